@@ -94,7 +94,7 @@ listener.name.controller.plain.sasl.jaas.config=`+plainModule+` username="broker
 	require.NoError(t, err)
 	check := func(kind string) {
 		require.Contains(t, replication(client(keys, "broker", "wrong")), "rejects the name or password", kind)
-		require.Contains(t, replication(client(trust, "broker", "two")), "does not answer ApiVersions", kind)
+		require.Contains(t, replication(client(trust, "broker", "two")), "did not respond to ApiVersions", kind)
 		require.Contains(t, replication(client(keys, "guest", "three")), "CLUSTER_AUTHORIZATION_FAILED", kind)
 		out, _ := exec.Command(program, "doctor", "-bootstrap-controller", bootstrap, "-command-config", admin).CombinedOutput()
 		require.Contains(t, string(out), "leads epoch", kind)
@@ -126,7 +126,7 @@ listener.name.controller.plain.sasl.jaas.config=`+plainModule+` username="broker
 	for _, m := range controllers {
 		logs += m.process.out.String()
 	}
-	for _, line := range []string{"fences a broker", "registered a broker", "unfenced a broker"} {
+	for _, line := range []string{"fencing a broker", "registered a broker", "unfenced a broker"} {
 		require.Contains(t, logs, line)
 	}
 	l.allRead()

@@ -1,4 +1,4 @@
-# kraftd and nothing else. GoReleaser gives the binary.
+# The image contains only kraftd. GoReleaser supplies the binary.
 FROM scratch
 COPY kraftd /kraftd
 ENTRYPOINT ["/kraftd"]

@@ -26,7 +26,7 @@ import (
 	"github.com/quorate/quorate/internal/client"
 )
 
-// quorum is a Prometheus job.
+// quorum is a set of controllers that Prometheus scrapes as one job.
 type quorum struct {
 	*testing.T
 	name           string
@@ -35,7 +35,7 @@ type quorum struct {
 	nodes          []*process
 }
 
-// newQuorum starts n controllers. With split, each is the only voter of a quorum of its own.
+// newQuorum starts n controllers. If split is set, each is the only voter of its own quorum.
 func newQuorum(t *testing.T, name string, n int, split bool, settings ...string) *quorum {
 	q := &quorum{T: t, name: "kraftd-" + name, nodes: make([]*process, n)}
 	var voters []string
@@ -118,8 +118,8 @@ func (q *quorum) topic(replicas ...int32) [16]byte {
 	return r.(*kmsg.CreateTopicsResponse).Topics[0].TopicID
 }
 
-// TestAlerts produces the cause of each alert in a quorum of its own, under a real Prometheus. A minute of the rules
-// lasts three seconds here. In each quorum exactly the expected alerts must ever fire.
+// TestAlerts triggers each alert in a separate quorum, under a real Prometheus. One minute in the rules is scaled
+// to three seconds. Each quorum must fire exactly the expected alerts.
 func TestAlerts(t *testing.T) {
 	var jobs []map[string]any
 	want := map[string][]string{}
@@ -162,7 +162,7 @@ func TestAlerts(t *testing.T) {
 			}
 		}
 		if r, err := http.Get("http://" + addr + "/api/v1/query?query=" + url.QueryEscape(expr)); err == nil {
-			json.NewDecoder(r.Body).Decode(&body) // it fails while Prometheus starts
+			json.NewDecoder(r.Body).Decode(&body) // decoding fails while Prometheus is starting
 			r.Body.Close()
 		}
 		for _, r := range body.Data.Result {
@@ -212,7 +212,7 @@ func TestAlerts(t *testing.T) {
 		flapping.nodes[0].kill()
 		flapping.start(0)
 		flapping.must(wire.DescribeQuorumRequest())
-		time.Sleep(3 * time.Second) // for a scrape
+		time.Sleep(3 * time.Second) // wait for a scrape
 	}
 
 	got := map[string][]string{}
@@ -231,7 +231,7 @@ func TestAlerts(t *testing.T) {
 	for deadline := time.Now().Add(time.Minute); fired() < len(all) && time.Now().Before(deadline); {
 		time.Sleep(time.Second)
 	}
-	time.Sleep(15 * time.Second) // the longest "for", in which a wrong alert could still fire
+	time.Sleep(15 * time.Second) // wait for the longest "for" duration, during which an unexpected alert could still fire
 	fired()
 	for job, alerts := range want {
 		t.Logf("%s: %v", job, got[job])

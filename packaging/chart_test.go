@@ -70,7 +70,7 @@ func TestChartOnAPIServer(t *testing.T) {
 	require.Contains(t, string(out), "firstNodeId cannot change")
 }
 
-// object has the fields of the rendered objects that a kubelet would use.
+// object holds the fields of a rendered Kubernetes object that a kubelet would use.
 type object struct {
 	Kind string
 	Data map[string]string
@@ -203,7 +203,7 @@ func TestChartAsProcesses(t *testing.T) {
 	r.start(100, 101, 102)
 	r.await("installed")
 
-	// Even with the settings of the installation, the first pod does not start a second quorum.
+	// Even with the initial installation's settings, the first pod does not start a second quorum.
 	r.stop(100, 101, 102)
 	require.NoError(t, os.RemoveAll(r.volume(100)))
 	r.start(100)

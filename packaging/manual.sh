@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Man pages and completions of the programs, from their own help, into out/manual.
+# Generates the programs' man pages and shell completions from their help, in out/manual.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 rm -rf out/manual

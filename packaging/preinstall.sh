@@ -1,3 +1,3 @@
 #!/bin/sh
-# The user of the service. It keeps its directory when the package goes.
+# Creates the service user. Its directory is kept when the package is removed.
 getent passwd kraftd >/dev/null || useradd --system --user-group --home-dir /var/lib/kraftd --shell /usr/sbin/nologin kraftd

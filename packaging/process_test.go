@@ -30,7 +30,7 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// process runs until it is killed, or the test ends.
+// process is a program that runs until it is killed or the test ends.
 type process struct {
 	*exec.Cmd
 	log    string

@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# Installs Quorate as people do, from the archive and packages of `make dist` and by `go install`
-# from this clone as a git URL, and has each do its main job in an empty folder.
+# Installs Quorate as users do, from the archive and packages of `make dist` and by `go install`
+# from this clone as a git URL, and smoke-tests each installation in an empty folder.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
 work=$(mktemp -d)
 trap 'kill $(jobs -p) 2>/dev/null || :; rm -rf "$work"' EXIT
 
-job() { # job HOW BIN: the programs in BIN do what they are for
+job() { # job HOW BIN: smoke-tests the programs in BIN
   local bin=$2 dir port
   dir=$(mktemp -d -p "$work") && cd "$dir"
   "$bin/quorate" --version
@@ -31,7 +31,7 @@ if command -v dpkg >/dev/null; then
   job 'the packages for Debian' "$work/deb/usr/bin"
 fi
 
-# The image has kraftd and nothing else. Without a container engine the folder of the job is its root.
+# The image contains only kraftd. Without a container engine, the job's folder serves as its root.
 if unshare -r true 2>/dev/null; then
   mkdir "$work/image" && cp "$work/archive/quorate" "$work/image"
   printf '#!/bin/sh\n[ -e kraftd ] || cp "%s" .\nexec unshare -r -R . /kraftd "$@"\n' "$work/archive/kraftd" >"$work/image/kraftd"

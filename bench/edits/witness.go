@@ -20,7 +20,7 @@ var witnesses = map[string][]witness{
 	},
 	"bootstrap":  {{dir: "traces/setup", tests: "^Test(Recorded|Edited)$"}},
 	"clusterid":  {{dir: "traces/setup", tests: "^Test(Recorded|Edited)$"}},
-	"leadership": {{dir: "traces/metadatalog", tests: "^TestKafka"}, {dir: "impl/brokers", tests: "^TestChangeAgrees$"}},
+	"leadership": {{dir: "traces/metadatalog", tests: "^TestKafka"}, {dir: "impl/brokers", tests: "^TestChangeMatchesSpec$"}},
 }
 
 // runWitnesses runs the witnesses on the edits that the models did not detect, including those that seem

@@ -22,7 +22,7 @@ Exit codes: 0 the backup is intact, 1 it is damaged or was not made, 2 invalid u
   kraftd backup --verify backups/monday`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 || (out == "") == (verify == "") {
-				return usagef("give either -config and -out, or -verify")
+				return usagef("specify either -config and -out, or -verify")
 			}
 			return backup(file, out, verify, cmd.OutOrStdout())
 		},

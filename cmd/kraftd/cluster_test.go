@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestMain is kraftd itself, if it is started as such.
+// TestMain runs kraftd instead of the tests if KRAFTD_TEST is set.
 func TestMain(m *testing.M) {
 	if os.Getenv("KRAFTD_TEST") != "" {
 		main()
@@ -35,7 +35,7 @@ func startProcess(t *testing.T, args ...string) *process { return startWith(t, n
 // startWith starts kraftd with more environment variables.
 func startWith(t *testing.T, environ []string, args ...string) *process {
 	p := &process{Cmd: exec.Command(os.Args[0], args...)}
-	p.Env = append(os.Environ(), "KRAFTD_TEST=1", "GOGC=") // it decides how often it collects
+	p.Env = append(os.Environ(), "KRAFTD_TEST=1", "GOGC=") // an empty GOGC lets kraftd choose its own GC target
 	p.Env = append(p.Env, environ...)
 	p.Stdout, p.Stderr = &p.stdout, &p.stderr
 	require.NoError(t, p.Start())
@@ -49,8 +49,8 @@ func startWith(t *testing.T, environ []string, args ...string) *process {
 	return p
 }
 
-// Three nodes are formatted and started from files, elect a leader, which is told to
-// stop and hands over, and their files can be read.
+// Three nodes are formatted, start from configuration files and elect a leader. The leader hands over leadership
+// when it is stopped, and the nodes' files can be dumped.
 func TestThreeNodes(t *testing.T) {
 	dir := t.TempDir()
 	var addrs, voters []string
@@ -89,14 +89,14 @@ func TestThreeNodes(t *testing.T) {
 		return strings.Count(out, "\n") == 4 && !strings.Contains(out, "\t-1 ")
 	}, time.Minute, 20*time.Millisecond)
 
-	require.Eventually(t, func() bool { // and have registered, the leader too
+	require.Eventually(t, func() bool { // wait until all nodes, including the leader, have registered
 		_, out, _ := command("dump", "-print-data-log", fmt.Sprintf("%s/d%d/__cluster_metadata-0/%020d.log", dir, leader, 0))
 		return strings.Count(out, "REGISTER_CONTROLLER_RECORD") == 3
 	}, time.Minute, 20*time.Millisecond)
 
 	other := startProcess(t, "start", "-config", file(leader-1))
 	require.Error(t, other.Wait())
-	require.Contains(t, other.stderr.String(), "another process uses it")
+	require.Contains(t, other.stderr.String(), "another process is using it")
 
 	stopped := nodes[leader-1]
 	require.NoError(t, stopped.Process.Signal(syscall.SIGTERM))

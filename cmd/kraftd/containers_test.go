@@ -14,11 +14,11 @@ import (
 	"github.com/quorate/quorate/impl/node/loopback"
 )
 
-// containers are controllers that are configured by environment variables, and start without being formatted.
+// containers is a set of controllers that are configured by environment variables and start unformatted.
 type containers struct {
 	*testing.T
 	dir    string
-	addrs  []string // of nodes 1, 2, …
+	addrs  []string // addresses of nodes 1, 2, …
 	shared []string
 	nodes  map[int]*process
 }
@@ -60,7 +60,7 @@ func (c *containers) stop(ids ...int) {
 	}
 }
 
-// refuses starts a node, which must exit with an error.
+// refuses starts a node and requires it to exit with an error.
 func (c *containers) refuses(id int, want string, environ ...string) {
 	c.Helper()
 	p := c.run(id, "start", environ...)
@@ -69,7 +69,7 @@ func (c *containers) refuses(id int, want string, environ ...string) {
 	require.Contains(c, p.stderr.String(), want)
 }
 
-// awaitVoters waits until n voters have caught up, one of them with the given directory id, if any.
+// awaitVoters waits until n voters have caught up. If has is set, one of them must have that directory id.
 func (c *containers) awaitVoters(n int, has string) {
 	c.Helper()
 	require.Eventually(c, func() bool {

@@ -36,10 +36,10 @@ type versionsJSON struct {
 	Max int16 `json:"maxSupportedVersion"`
 }
 
-// control formats a control record as kafka-dump-log does: its type, and its fields as JSON. It returns
-// a text even with an error.
+// control formats a control record as kafka-dump-log does: its type, and its fields as JSON. It returns usable text
+// even if it also returns an error.
 func control(r log.Record) (string, error) {
-	kind := binary.BigEndian.Uint16(r.Key[2:]) // Records has checked its length
+	kind := binary.BigEndian.Uint16(r.Key[2:]) // Records has checked the key's length
 	in := &reader{b: r.Value}
 	var name string
 	var fields any
@@ -146,7 +146,7 @@ func (r *reader) tags() {
 	}
 }
 
-// ids are the voters of a LeaderChange; from version 1 on they have directory ids.
+// ids reads the voters of a LeaderChange record. From version 1, each voter has a directory id.
 func (r *reader) ids(version int16) []voterJSON {
 	all := []voterJSON{}
 	for n := r.uvarint() - 1; n > 0 && !r.bad; n-- {

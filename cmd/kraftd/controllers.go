@@ -20,26 +20,26 @@ import (
 	"github.com/quorate/quorate/internal/cmdline"
 )
 
-// changer carries out changes of the voters, and prints them.
-type changer struct {
+// voterChanger applies and prints changes to the voter set.
+type voterChanger struct {
 	quorumFlags
 	dryRun bool
 	quorum *quorumClient
 	out    io.Writer
 }
 
-func (c *changer) define(cmd *cobra.Command, fileUsage string) {
+func (c *voterChanger) define(cmd *cobra.Command, fileUsage string) {
 	cmd.Flags().BoolVar(&c.dryRun, "dry-run", false, "only print what would be done")
 	c.quorumFlags.define(cmd, fileUsage)
 }
 
-func (c *changer) open(cmd *cobra.Command) (err error) {
+func (c *voterChanger) open(cmd *cobra.Command) (err error) {
 	c.out = cmd.OutOrStdout()
 	c.quorum, err = c.connect()
 	return err
 }
 
-func (c *changer) do(doing, done, what string, q kmsg.Request) error {
+func (c *voterChanger) do(doing, done, what string, q kmsg.Request) error {
 	if c.dryRun {
 		done = "DRY RUN of " + doing
 	} else if err := c.quorum.change(q); err != nil {
@@ -49,20 +49,20 @@ func (c *changer) do(doing, done, what string, q kmsg.Request) error {
 	return err
 }
 
-func (c *changer) remove(id int32, directory [16]byte) error {
+func (c *voterChanger) remove(id int32, directory [16]byte) error {
 	q := kmsg.NewPtrRemoveRaftVoterRequest()
 	q.VoterID, q.VoterDirectoryID = id, directory
 	return c.do("removing", "Removed", fmt.Sprintf("KRaft controller %d with directory id %s", id, uuid(directory)), q)
 }
 
-func (c *changer) unregister(id int32) error {
+func (c *voterChanger) unregister(id int32) error {
 	q := kmsg.NewPtrUnregisterControllerRequest()
 	q.ControllerID = id
 	return c.do("unregistering", "Unregistered", fmt.Sprintf("KRaft controller %d", id), q)
 }
 
 func newAddController() *cobra.Command {
-	var c changer
+	var c voterChanger
 	cmd := &cobra.Command{
 		Use: "add-controller", Short: "Add a voter to a dynamic quorum",
 		Long: `Makes a controller a voter of a dynamic quorum, as kafka-metadata-quorum does. The controller must
@@ -104,7 +104,7 @@ func newController(file string) (v log.Voter, err error) {
 		return v, err
 	}
 	if !c.Controller {
-		return v, fmt.Errorf("%s: process.roles has no controller", file)
+		return v, fmt.Errorf("%s: process.roles does not include controller", file)
 	}
 	m, err := metaprops.Read(fs.OS{}, c.MetadataLogDir)
 	if err != nil {
@@ -117,7 +117,7 @@ func newController(file string) (v log.Voter, err error) {
 	for _, l := range c.Advertised {
 		e, err := format.ParseEndpoint(l.Name, kraftd.Reached(l.Addr))
 		if err != nil {
-			return v, fmt.Errorf("%s: the voter set needs this node's address, and %w: set advertised.listeners", file, err)
+			return v, fmt.Errorf("%s: the voter set needs this node's address, but %w: set advertised.listeners", file, err)
 		}
 		v.Endpoints = append(v.Endpoints, e)
 	}
@@ -125,13 +125,13 @@ func newController(file string) (v log.Voter, err error) {
 }
 
 func newRemoveController() *cobra.Command {
-	var c changer
+	var c voterChanger
 	var id int
 	var directory string
 	var unregister bool
 	cmd := &cobra.Command{
 		Use: "remove-controller", Short: "Remove a voter from a dynamic quorum",
-		Long: `Makes a voter of a dynamic quorum an observer. With controller.quorum.auto.join.enable, stop it
+		Long: `Turns a voter of a dynamic quorum into an observer. With controller.quorum.auto.join.enable, stop it
 first, or it will rejoin.`,
 		Example: "  kraftd quorum remove-controller --bootstrap-controller c1:9093 -i 4 -d Xb2FpQ0tRkOZ3w1cT9yHdA",
 		Args:    cmdline.NoArgs,
@@ -158,13 +158,13 @@ first, or it will rejoin.`,
 	}
 	cmd.Flags().IntVarP(&id, "controller-id", "i", 0, "the voter's node `ID`")
 	cmd.Flags().StringVarP(&directory, "controller-directory-id", "d", "", "the voter's directory `ID`")
-	cmd.Flags().BoolVar(&unregister, "unregister", false, "also delete its registration, if it will not return")
+	cmd.Flags().BoolVar(&unregister, "unregister", false, "also unregister the controller; use this if it will not rejoin")
 	c.define(cmd, clientFileUsage)
 	return cmd
 }
 
 func newKeepControllers() *cobra.Command {
-	var c changer
+	var c voterChanger
 	var ids []int32
 	cmd := &cobra.Command{
 		Use: "keep-controllers", Short: "Shrink a dynamic quorum to the given voters",
@@ -188,7 +188,7 @@ each step it waits until all given controllers are voters and have caught up. Re
 }
 
 // keep removes the voters that are not among ids.
-func (c *changer) keep(ids []int32, stderr io.Writer) error {
+func (c *voterChanger) keep(ids []int32, stderr io.Writer) error {
 	var removed []int32
 	for {
 		q, err := c.quorum.describe()
@@ -203,12 +203,12 @@ func (c *changer) keep(ids []int32, stderr io.Writer) error {
 		}
 		if i := slices.IndexFunc(ids, func(id int32) bool { return !q.caughtUp(id) }); i >= 0 {
 			if time.Until(c.quorum.deadline) < time.Second {
-				return fmt.Errorf("controller %d is not a voter, or has not caught up: start it before others are removed", ids[i])
+				return fmt.Errorf("controller %d is not a voter, or has not caught up: start it before you remove other voters", ids[i])
 			}
 			time.Sleep(retryAfter)
 			continue
 		}
-		// Voters that are down go first, so that the others keep a majority. The leader goes last.
+		// Remove voters that are down first, so that the others keep a majority. Remove the leader last.
 		next := slices.MinFunc(surplus, func(a, b replica) int { return q.rank(a.ReplicaID) - q.rank(b.ReplicaID) })
 		if err := c.remove(next.ReplicaID, next.ReplicaDirectoryID); err != nil {
 			return err
@@ -216,8 +216,8 @@ func (c *changer) keep(ids []int32, stderr io.Writer) error {
 		removed = append(removed, next.ReplicaID)
 	}
 	for _, id := range removed {
-		if err := c.unregister(id); err != nil { // an older metadata.version does not support it
-			fmt.Fprintf(stderr, "kraftd quorum: warning: controller %d stays registered: %v\n", id, err)
+		if err := c.unregister(id); err != nil { // older metadata.versions do not support unregistration
+			fmt.Fprintf(stderr, "kraftd quorum: warning: controller %d is still registered: %v\n", id, err)
 		}
 	}
 	return nil

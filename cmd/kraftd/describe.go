@@ -26,16 +26,16 @@ func newDescribe() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "describe", Short: "Print the leader's view of the quorum",
 		Long: `Prints the leader's view of the quorum, as kafka-metadata-quorum does. Any controller may be
-named: the leader is found through it.`,
+specified: the command finds the leader through that controller.`,
 		Example: `  kraftd quorum describe --status --bootstrap-controller 127.0.0.1:9091
   kraftd quorum describe --replication --bootstrap-controller c1:9093 --command-config admin.conf`,
 		Args: cmdline.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			switch {
 			case status == replication:
-				return usagef("want one of -status and -replication")
+				return usagef("specify exactly one of -status and -replication")
 			case human && !replication:
-				return usagef("-human-readable is only for -replication")
+				return usagef("-human-readable requires -replication")
 			}
 			quorum, err := f.connect()
 			if err != nil {
@@ -45,8 +45,8 @@ named: the leader is found through it.`,
 			if err != nil {
 				return err
 			}
-			if q.ErrorMessage != nil && *q.ErrorMessage != "" { // Kafka 3.9 sends an empty one
-				cmd.PrintErrf("kraftd quorum: warning: %s says: %s\n", q.by, *q.ErrorMessage)
+			if q.ErrorMessage != nil && *q.ErrorMessage != "" { // Kafka 3.9 sends an empty message
+				cmd.PrintErrf("kraftd quorum: warning: %s reports: %s\n", q.by, *q.ErrorMessage)
 			}
 			if status {
 				return q.printStatus(cmd.OutOrStdout())
@@ -71,20 +71,20 @@ type description struct {
 	nodes []kmsg.DescribeQuorumResponseNode
 }
 
-// describe asks the given nodes, and those that they name, until one is the leader. It waits while there is
-// no leader, or while all nodes refuse connections, as they do just after their start.
+// describe queries the given nodes, and the nodes that they report, until it finds the leader. It retries while
+// there is no leader, or while all nodes refuse connections, as they do just after starting.
 func (c *quorumClient) describe() (*description, error) {
 	var previous error
 	for began := time.Now(); ; {
-		q, again, err := c.describeOnce()
+		q, retry, err := c.describeOnce()
 		if err != nil && previous != nil && !time.Now().Before(c.deadline) {
 			err = previous // the last round was cut short
 		}
 		previous = err
 		if errors.Is(err, errNotLeader) && time.Until(c.deadline) < retryAfter {
-			return nil, fmt.Errorf("no leader is found within %v: %w", time.Since(began).Round(time.Second), err)
+			return nil, fmt.Errorf("no leader was found within %v: %w", time.Since(began).Round(time.Second), err)
 		}
-		if err == nil || !again || time.Until(c.deadline) < retryAfter {
+		if err == nil || !retry || time.Until(c.deadline) < retryAfter {
 			return q, err
 		}
 		time.Sleep(retryAfter)
@@ -93,8 +93,8 @@ func (c *quorumClient) describe() (*description, error) {
 
 const retryAfter = 100 * time.Millisecond
 
-// describeOnce asks each node once. again reports whether a retry may succeed.
-func (c *quorumClient) describeOnce() (q *description, again bool, err error) {
+// describeOnce queries each node once. The result again reports whether a retry may succeed.
+func (c *quorumClient) describeOnce() (q *description, retry bool, err error) {
 	addrs := slices.Clone(c.addrs)
 	var errs []error
 	refused := 0
@@ -118,8 +118,7 @@ func (c *quorumClient) describeOnce() (q *description, again bool, err error) {
 	return nil, refused == len(errs) || errors.Is(err, errNotLeader), err
 }
 
-// describeBy asks one node. If it is not the leader, others are the addresses of the
-// quorum, if it reports them.
+// describeBy queries one node. If that node is not the leader, others holds any quorum addresses that it reports.
 func describeBy(addr string, dialer client.Dialer, deadline time.Time) (q *description, others []string, err error) {
 	c, err := dialer.Dial(addr, deadline)
 	if err != nil {
@@ -150,7 +149,7 @@ func describeBy(addr string, dialer client.Dialer, deadline time.Time) (q *descr
 		return nil, nil, client.Refusal(r.ErrorCode, r.ErrorMessage)
 	}
 	if len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1 {
-		return nil, nil, fmt.Errorf("answers about %d topics", len(r.Topics))
+		return nil, nil, fmt.Errorf("returned %d topics instead of one", len(r.Topics))
 	}
 	for _, n := range r.Nodes {
 		for _, l := range n.Listeners {
@@ -169,7 +168,7 @@ func describeBy(addr string, dialer client.Dialer, deadline time.Time) (q *descr
 	}
 	q = &description{cluster, addr, p, r.Nodes}
 	if q.leader() == nil {
-		return nil, nil, fmt.Errorf("names leader %d, which is neither among the voters nor among the observers", p.LeaderID)
+		return nil, nil, fmt.Errorf("reports leader %d, which is neither a voter nor an observer", p.LeaderID)
 	}
 	return q, nil, nil
 }
@@ -182,7 +181,7 @@ func (q *description) leader() *replica {
 			return v
 		}
 	}
-	for i := range q.Observers { // it has removed itself
+	for i := range q.Observers { // the leader may have removed itself from the voters
 		if o := &q.Observers[i]; o.ReplicaID == q.LeaderID {
 			return o
 		}
@@ -192,7 +191,7 @@ func (q *description) leader() *replica {
 
 func (q *description) printStatus(w io.Writer) error {
 	leader := q.leader()
-	last := leader // the voter that is behind most
+	last := leader // the voter with the highest lag
 	for i := range q.CurrentVoters {
 		if v := &q.CurrentVoters[i]; v.LogEndOffset < last.LogEndOffset {
 			last = v

@@ -15,8 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestCommandsOfTheManual runs the first shell script of each page, on other ports.
-func TestCommandsOfTheManual(t *testing.T) {
+// TestManualCommands runs the first shell script of each page, on other ports.
+func TestManualCommands(t *testing.T) {
 	for _, program := range []string{"bash", "curl"} {
 		if _, err := exec.LookPath(program); err != nil {
 			t.Skip(err)

@@ -20,22 +20,22 @@ import (
 	"github.com/quorate/quorate/internal/cmdline"
 )
 
-// dumper prints files, and records whether any has a fault.
+// dumper prints files, and records whether any file is damaged.
 type dumper struct {
 	out, err     io.Writer
 	data, noMeta bool
 	quiet        bool  // of indexes
-	most         int64 // bytes of a log; 0: all
+	most         int64 // maximum bytes to read from a log; 0 means no limit
 	bad          bool
 }
 
-// wrong reports a fault in a file.
+// wrong reports damage in a file.
 func (d *dumper) wrong(format string, args ...any) {
 	d.bad = true
 	fmt.Fprintf(d.err, format+"\n", args...)
 }
 
-// errDamaged is returned after faults have been reported.
+// errDamaged is returned after the damage has been reported.
 var errDamaged = errors.New("a file is damaged or cannot be read: see above")
 
 func newDump() *cobra.Command {
@@ -60,7 +60,7 @@ Exit codes: 0 no damage, 1 a file is damaged or cannot be read, 2 invalid usage.
 	flags.BoolVar(&d.noMeta, "skip-record-metadata", false, "do not print offsets and sizes of records")
 	flags.StringVar(&files, "files", "", "more `FILES`, separated by commas, as for kafka-dump-log")
 	flags.Int64Var(&d.most, "max-bytes", 0, "read at most `N` bytes of a segment or checkpoint (default: all)")
-	flags.BoolVar(&d.quiet, "verify-index-only", false, "print only the faults of an index")
+	flags.BoolVar(&d.quiet, "verify-index-only", false, "print only the errors in an index")
 	// The remaining flags of kafka-dump-log.
 	cmdline.Alias(flags, "cluster-metadata-decoder", "print-data-log")
 	cmdline.Alias(flags, "index-sanity-check", "verify-index-only")
@@ -72,7 +72,7 @@ Exit codes: 0 no damage, 1 a file is damaged or cannot be read, 2 invalid usage.
 
 func (d *dumper) files(names []string) error {
 	if len(names) == 0 {
-		return usagef("no file is given")
+		return usagef("no file was specified")
 	}
 	for _, name := range names {
 		fmt.Fprintf(d.out, "Dumping %s\n", name)
@@ -93,7 +93,7 @@ func (d *dumper) file(name string) error {
 	if errors.Is(err, fs.ErrNotExist) && strings.HasSuffix(base, "index") {
 		segment := strings.TrimSuffix(name, filepath.Ext(name)) + ".log"
 		if _, none := os.Stat(segment); none == nil {
-			fmt.Fprintln(d.out, "no entries: a node writes the index of a segment with its first entry")
+			fmt.Fprintln(d.out, "no entries: a node writes a segment's index only once the index has an entry")
 			return nil
 		}
 	}
@@ -110,7 +110,7 @@ func (d *dumper) file(name string) error {
 	}
 	text := d.texts()[base]
 	if text == nil {
-		return fmt.Errorf("%s: not a file that kraftd dump knows", name)
+		return fmt.Errorf("%s: unknown file type", name)
 	}
 	if info.Size() > maxText {
 		return fmt.Errorf("%s: %d bytes exceeds the size limit for this file type", name, info.Size())
@@ -172,7 +172,7 @@ func (d *dumper) metaProperties(b []byte) error {
 	return nil
 }
 
-// quoted returns a text, in quotes if it could be misread without them.
+// quoted returns s, adding quotes if s would be ambiguous without them.
 func quoted(s string) string {
 	if q := strconv.Quote(s); s == "" || q != `"`+s+`"` || strings.ContainsRune(s, ' ') {
 		return q
@@ -220,9 +220,9 @@ func (d *dumper) index(name, base string) error {
 			return
 		}
 		if _, err := segment.ReadAt(head[:], pos); err != nil {
-			d.wrong("%s: offset %d is at position %d, where the segment has no batch", name, offset, pos)
+			d.wrong("%s: offset %d maps to position %d, but no batch starts there in the segment", name, offset, pos)
 		} else if last := header(head[:]).last(); last != offset {
-			d.wrong("%s: offset %d is at position %d, where a batch ends with offset %d", name, offset, pos, last)
+			d.wrong("%s: offset %d maps to position %d, but the batch there ends with offset %d", name, offset, pos, last)
 		}
 	})
 }
@@ -270,7 +270,7 @@ func (d *dumper) entries(name string, size int, f func([]byte)) error {
 func baseOffset(base, suffix string) (int64, error) {
 	offset, err := strconv.ParseInt(strings.TrimSuffix(base, suffix), 10, 64)
 	if err != nil || len(base) != 20+len(suffix) || offset < 0 {
-		return 0, errors.New("the name is not an offset of 20 digits")
+		return 0, errors.New("the file name is not a 20-digit offset")
 	}
 	return offset, nil
 }

@@ -15,13 +15,13 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// batch makes a record batch of format 2 by hand, as Kafka publishes the layout.
+// batch builds a format 2 record batch by hand, following Kafka's published layout.
 func batch(base int64, epoch int32, control bool, records ...[]byte) []byte {
 	var attributes uint16
 	if control {
 		attributes = 0x20
 	}
-	var tail []byte // what the checksum covers
+	var tail []byte // the bytes covered by the checksum
 	tail = binary.BigEndian.AppendUint16(tail, attributes)
 	tail = binary.BigEndian.AppendUint32(tail, uint32(len(records)-1))
 	tail = binary.BigEndian.AppendUint64(tail, 1700000000000)
@@ -41,7 +41,7 @@ func batch(base int64, epoch int32, control bool, records ...[]byte) []byte {
 	return append(b, tail...)
 }
 
-// record is key length, key, value length, value.
+// record encodes the key length, key, value length and value.
 func record(key, value []byte) []byte {
 	var b []byte
 	if key == nil {
@@ -54,7 +54,7 @@ func record(key, value []byte) []byte {
 
 func controlOf(kind byte, value ...byte) []byte { return record([]byte{0, 0, 0, kind}, value) }
 
-// leader 1, voters 1, 2, 3, granted by 1, 2: the example of kafka's record.
+// changed is a LeaderChange record taken from Kafka: leader 1, voters 1, 2 and 3, granting voters 1 and 2.
 var changed = []byte{0, 0, 0, 0, 0, 1, 4, 0, 0, 0, 1, 0, 0, 0, 0, 2, 0, 0, 0, 0, 3, 0, 3, 0, 0, 0, 1, 0, 0, 0, 0, 2, 0, 0}
 
 func write(t testing.TB, name string, content []byte) string {
@@ -142,15 +142,15 @@ func TestDumpDamage(t *testing.T) {
 		{segment, batch(0, 1, true, controlOf(2, changed[:20]...)), "LeaderChange malformed", "record 0: malformed LeaderChange"},
 		{segment, batch(0, 1, true, controlOf(4, 0, 0, 0, 0)), "SnapshotFooter malformed", "malformed SnapshotFooter"},
 		{segment, batch(0, 1, false, record([]byte("k"), []byte("x"))), "isvalid: true", "data record with a key"},
-		{"7.log", good, "", "the name is not an offset of 20 digits"},
-		{"x.checkpoint", good, "", "the name is not an offset of 20 digits and an epoch of 10"},
+		{"7.log", good, "", "the file name is not a 20-digit offset"},
+		{"x.checkpoint", good, "", "the file name is not a 20-digit offset followed by a 10-digit epoch"},
 		{"quorum-state", []byte("{}"), "", "data_version is missing"},
 		{"meta.properties", []byte("version=1"), "", "node.id is missing"},
 		{"leader-epoch-checkpoint", []byte("0\n2\n1 0\n"), "", `"2" entries, but the file has 1`},
 		{"leader-epoch-checkpoint", []byte("1\n0\n"), "", `version "1" is not 0`},
 		{"leader-epoch-checkpoint", []byte("0\n1\n1\n"), "", `line 3: "1" is not an epoch and an offset`},
 		{"x.index", make([]byte, 8), "", "the name is not an offset"},
-		{"other", nil, "", "not a file that kraftd dump knows"},
+		{"other", nil, "", "unknown file type"},
 	} {
 		code, out, errs := command("dump", write(t, c.name, c.content))
 		require.Equal(t, 1, code, "%s %q", c.name, c.content)
@@ -179,10 +179,10 @@ func TestDumpIndex(t *testing.T) {
 	require.NoError(t, os.WriteFile(segment, first, 0o600))
 	code, _, errs := command("dump", name)
 	require.Equal(t, 1, code)
-	require.Contains(t, errs, "offset 102 is at position "+sprint("%d", len(first))+", where the segment has no batch")
+	require.Contains(t, errs, "offset 102 maps to position "+sprint("%d", len(first))+", but no batch starts there in the segment")
 	require.NoError(t, os.WriteFile(segment, append(bytes.Clone(first), first...), 0o600))
 	_, _, errs = command("dump", name)
-	require.Contains(t, errs, "where a batch ends with offset 101")
+	require.Contains(t, errs, "but the batch there ends with offset 101")
 
 	times := binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(nil, 1700000000000), 2)
 	_, out, _ = command("dump", write(t, "00000000000000000100.timeindex", times))
@@ -205,7 +205,7 @@ func TestDumpText(t *testing.T) {
 	}
 }
 
-// Whatever is in a file, a dump ends, and says so if something is wrong.
+// A dump must terminate on any input, and report any damage.
 func FuzzDump(f *testing.F) {
 	for _, b := range [][]byte{batch(0, 1, true, controlOf(2, changed...)), batch(0, 1, true, controlOf(3, 0, 0, 0, 0, 0, 0, 0, 0, 0, 9, 0)),
 		batch(3, 1, false, record(nil, []byte("x"))), []byte(`{"data_version":0}`), []byte("version=1"), []byte("0\n1\n1 0\n")} {
@@ -233,8 +233,8 @@ func FuzzDump(f *testing.F) {
 
 func sprint(format string, args ...any) string { return fmt.Sprintf(format, args...) }
 
-// The flags of kafka-dump-log, with which people come.
-func TestDumpFlagsOfKafka(t *testing.T) {
+// The dump command accepts the flags that users know from kafka-dump-log.
+func TestDumpAcceptsKafkaFlags(t *testing.T) {
 	dir := t.TempDir()
 	segment := filepath.Join(dir, "00000000000000000000.log")
 	require.NoError(t, os.WriteFile(segment, nil, 0o644))

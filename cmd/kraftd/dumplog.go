@@ -20,7 +20,7 @@ const (
 	overhead   = 12
 )
 
-// header is the header of a batch of format 2, not checked (DefaultRecordBatch).
+// header is the unvalidated header of a format 2 batch (DefaultRecordBatch).
 type header []byte
 
 func (h header) i64(at int) int64 { return int64(binary.BigEndian.Uint64(h[at:])) }
@@ -101,10 +101,10 @@ func (d *dumper) title(base string) error {
 		fmt.Fprintf(d.out, "Log starting offset: %d\n", offset)
 		return nil
 	}
-	// %020d-%010d.checkpoint, or more before or after the suffix while it is written
-	// or deleted.
+	// The name is %020d-%010d.checkpoint. It has extra text around the suffix while the file is being written or
+	// deleted.
 	var end, epoch int64
-	err := errors.New("the name is not an offset of 20 digits and an epoch of 10")
+	err := errors.New("the file name is not a 20-digit offset followed by a 10-digit epoch")
 	if len(base) >= 31 && base[20] == '-' {
 		var err1, err2 error
 		end, err1 = strconv.ParseInt(base[:20], 10, 64)
@@ -137,14 +137,14 @@ func readBatch(f io.ReaderAt, at, size int64) ([]byte, error) {
 	return b, err
 }
 
-// padded reports whether only padding follows, as in the segment that an embedded node writes to.
+// padded reports whether only padding follows, as in the active segment of an embedded node.
 func padded(f io.ReaderAt, at, size int64) bool {
 	rest := make([]byte, min(size-at, 1<<20))
 	n, _ := f.ReadAt(rest, at)
 	return int64(n) == size-at && log.IsPadding(rest)
 }
 
-// batch prints a batch as kafka-dump-log does, and its records.
+// batch prints a batch and its records as kafka-dump-log does.
 func (d *dumper) batch(name string, at int64, b []byte) {
 	h := header(b)
 	valid := crc32.Checksum(b[21:], castagnoli) == h.crc()
@@ -166,7 +166,7 @@ func (d *dumper) batch(name string, at int64, b []byte) {
 	}
 	it := log.NewBatches(b)
 	if !it.Next() {
-		d.wrong("%s: the batch at byte %d is not one of KRaft: %v", name, at, it.Err())
+		d.wrong("%s: the batch at byte %d is not a valid KRaft batch: %v", name, at, it.Err())
 		return
 	}
 	batch := it.Batch()
@@ -217,7 +217,7 @@ func payload(b []byte) string {
 		return text
 	}
 	if r, _ := metadata.Decode(b); r.Config != nil || r.Scram != nil {
-		return fmt.Sprintf("%d bytes that look like a metadata record of type %d, and %v", len(b), r.Type, err)
+		return fmt.Sprintf("%d bytes that look like a metadata record of type %d but cannot be decoded: %v", len(b), r.Type, err)
 	}
 	return strconv.QuoteToASCII(string(b))
 }

@@ -48,7 +48,7 @@ Nothing is written if a directory is in use, or belongs to another node or clust
 	})
 	cmdline.Group(cmd, "Dynamic quorum", func(s *pflag.FlagSet) {
 		s.BoolVarP(&f.standalone, "standalone", "s", false, "make this node the only voter")
-		s.StringVarP(&f.initial, "initial-controllers", "I", "", "the first `VOTERS`, as id@host:port:directory,...; the same on all nodes")
+		s.StringVarP(&f.initial, "initial-controllers", "I", "", "the initial `VOTERS`, as id@host:port:directory,...; must be the same on all nodes")
 		s.BoolVarP(&f.noInitial, "no-initial-controllers", "N", false, "this node will join an existing quorum")
 	})
 	cmdline.Group(cmd, "Initial metadata", func(s *pflag.FlagSet) {
@@ -75,7 +75,7 @@ func (f *formatFlags) run(cmd *cobra.Command) error {
 		f.cluster = config.ClusterID(os.Environ())
 	}
 	if strings.TrimSpace(f.cluster) != f.cluster || strings.ContainsFunc(f.cluster, func(r rune) bool { return r < ' ' }) {
-		return usagef("-cluster-id %q: white space at an end, or control characters", f.cluster)
+		return usagef("-cluster-id %q has leading or trailing white space, or control characters", f.cluster)
 	}
 	c, err := loadConfig(f.file)
 	if err != nil {

@@ -54,7 +54,7 @@ func TestFormat(t *testing.T) {
 	require.NoError(t, err)
 	code, _, errs = command("format", "-c", file, "-t", "c=1")
 	require.Equal(t, 1, code)
-	require.Equal(t, "kraftd format: "+dir+`/m/n is already formatted, for node 1 of cluster "c=1"; -ignore-formatted leaves it as it is and formats the others`+"\n", after(errs))
+	require.Equal(t, "kraftd format: "+dir+`/m/n is already formatted, for node 1 of cluster "c=1"; use -ignore-formatted to skip it and format the other directories`+"\n", after(errs))
 	code, out, _ = command("format", "-c", file, "-t", "c=1", "-g")
 	require.Equal(t, 0, code)
 	require.Equal(t, "All of the log directories are already formatted.\n", out)
@@ -82,20 +82,20 @@ func TestFormat(t *testing.T) {
 	require.Contains(t, errs, dir+`/b/meta.properties: version "7" is not 0, 1 or 2`)
 }
 
-// after leaves out the line of a warning.
+// after returns s without its first line, which is a warning.
 func after(s string) string { _, rest, _ := strings.Cut(s, "\n"); return rest }
 
-// A directory in use, or one that cannot be made, is left alone, and so are the others.
-func TestFormatCannot(t *testing.T) {
+// If one directory is in use or cannot be created, format changes none of the directories.
+func TestFormatErrors(t *testing.T) {
 	file, dir := configuration(t, "")
 	require.NoError(t, os.Mkdir(dir+"/b", 0o700))
 	unlock, err := lock.Dir(dir + "/b")
 	require.NoError(t, err)
 	code, _, errs := command("format", "-config", file, "-cluster-id", "c")
 	require.Equal(t, 1, code)
-	require.Equal(t, "kraftd format: lock "+dir+"/b: this process uses it already\n", errs)
+	require.Equal(t, "kraftd format: lock "+dir+"/b: this process is already using it\n", errs)
 	unlock()
-	require.NoError(t, os.WriteFile(dir+"/m", nil, 0o600)) // m/n cannot be made
+	require.NoError(t, os.WriteFile(dir+"/m", nil, 0o600)) // prevents the creation of m/n
 	code, _, errs = command("format", "-config", file, "-cluster-id", "c")
 	require.Equal(t, 1, code)
 	require.Contains(t, errs, dir+"/m")
@@ -122,13 +122,13 @@ func TestUsage(t *testing.T) {
 		{"format -help", 0, "KIP-1170"},
 		{"random-uuid x", 2, `unexpected argument "x"`},
 		{"random-uuid -help", 0, "Usage"},
-		{"dump", 2, "no file is given"},
+		{"dump", 2, "no file was specified"},
 		{"dump -help", 0, "-print-data-log"},
 		{"dump /none/quorum-state", 1, "/none/quorum-state: no such file"},
 		{"quorum", 2, `want "quorum describe"`},
-		{"quorum describe", 2, "want one of -status and -replication"},
+		{"quorum describe", 2, "specify exactly one of -status and -replication"},
 		{"quorum describe -status -replication", 2, "want one of"},
-		{"quorum describe -status -human-readable", 2, "only for -replication"},
+		{"quorum describe -status -human-readable", 2, "requires -replication"},
 		{"dump nofile", 1, "nofile: no such file or directory"},
 		{"quorum remove-controller --bootstrap-server a:1 -i 3 -d AAAAAAAAAAAAAAAAAAAAAQ --unregister --dry-run", 0,
 			"DRY RUN of removing KRaft controller 3 with directory id AAAAAAAAAAAAAAAAAAAAAQ\nDRY RUN of unregistering KRaft controller 3\n"},
@@ -148,10 +148,10 @@ func TestUsage(t *testing.T) {
 	}
 	code, _, errs := command("format", "-config", file, "-cluster-id", " c")
 	require.Equal(t, 2, code)
-	require.Contains(t, errs, "white space at an end")
+	require.Contains(t, errs, "leading or trailing white space")
 }
 
-// A listener may be at all interfaces; what others are told may not.
+// A listener may bind all interfaces, but its advertised address must be a specific host.
 func TestFormatUnreachable(t *testing.T) {
 	file, dir := configuration(t, "controller.quorum.voters=\ncontroller.quorum.bootstrap.servers=127.0.0.1:1\nlisteners=CONTROLLER://0.0.0.0:9091\n")
 	code, _, errs := command("format", "-config", file, "-cluster-id", "c", "-standalone")
@@ -167,7 +167,7 @@ func TestRandomUUID(t *testing.T) {
 	require.NoError(t, err)
 }
 
-// Who takes two voters so that one may fail learns that neither may.
+// Formatting two voters prints a warning, since such a quorum tolerates no failure.
 func TestFormatEvenVoters(t *testing.T) {
 	file, _ := configuration(t, "")
 	b, err := os.ReadFile(file)

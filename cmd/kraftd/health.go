@@ -34,7 +34,7 @@ Exit codes: 0 healthy, 1 not healthy, 2 invalid usage or configuration.`,
 				return err
 			}
 			if !c.Controller {
-				return usagef("%s: process.roles has no controller, so the node has no listener to ask", c.File)
+				return usagef("%s: process.roles does not include controller, so the node has no listener to query", c.File)
 			}
 			addr := localAddress(c)
 			leader, err := leaderAt(addr, c, time.Now().Add(timeout))
@@ -65,7 +65,7 @@ func leaderAt(addr string, c *config.Config, deadline time.Time) (int32, error) 
 	settings.SSL.AnyHost = true // the certificate need not name the local address
 	dialer, err := client.NewDialer(settings)
 	if err != nil {
-		return 0, fmt.Errorf("cannot be asked: %w", err)
+		return 0, fmt.Errorf("cannot be queried: %w", err)
 	}
 	conn, err := dialer.Dial(addr, deadline)
 	if err != nil {
@@ -82,7 +82,7 @@ func leaderAt(addr string, c *config.Config, deadline time.Time) (int32, error) 
 	}
 	i := slices.IndexFunc(r.Topics, func(t kmsg.DescribeQuorumResponseTopic) bool { return len(t.Partitions) == 1 })
 	if i < 0 {
-		return 0, errors.New("does not describe the quorum")
+		return 0, errors.New("failed to describe the quorum")
 	}
 	switch p := r.Topics[i].Partitions[0]; {
 	case p.ErrorMessage != nil && *p.ErrorMessage != "":

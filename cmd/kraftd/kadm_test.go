@@ -22,7 +22,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// voters are three kraftd of one quorum.
+// voters is a quorum of three kraftd processes.
 type voters struct {
 	t     *testing.T
 	dir   string
@@ -30,7 +30,7 @@ type voters struct {
 	nodes []*process
 }
 
-// startVoters formats and starts them, with more lines in their configuration.
+// startVoters formats and starts three voters, with extra configuration lines.
 func startVoters(t *testing.T, more string) *voters {
 	v := &voters{t: t, dir: t.TempDir(), nodes: make([]*process, 3)}
 	var names []string
@@ -58,8 +58,7 @@ func (v *voters) start(i int) {
 	v.nodes[i] = startProcess(v.t, "start", "-config", v.file(i), "-log-format", "json")
 }
 
-// admin is a client that tries nothing a second time: what is not known to have happened
-// would happen twice.
+// admin returns a client without retries, since retrying a request with an unknown outcome could apply it twice.
 func (v *voters) admin() *kadm.Client {
 	cl, err := kgo.NewClient(kgo.SeedBrokers(v.addrs...), kgo.RequestRetries(0), kgo.RetryTimeout(2*time.Second),
 		kgo.DialTimeout(time.Second), kgo.MetadataMinAge(100*time.Millisecond))
@@ -68,7 +67,7 @@ func (v *voters) admin() *kadm.Client {
 	return kadm.NewClient(cl)
 }
 
-// leader waits for one that the nodes take for the leader.
+// leader waits until the nodes report a leader, and returns its id.
 func (v *voters) leader() int32 {
 	cl, err := kgo.NewClient(kgo.SeedBrokers(v.addrs...))
 	require.NoError(v.t, err)
@@ -77,7 +76,7 @@ func (v *voters) leader() int32 {
 	require.Eventually(v.t, func() bool {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
-		resp, err := cl.Request(ctx, kmsg.NewPtrMetadataRequest()) // kadm's may be old
+		resp, err := cl.Request(ctx, kmsg.NewPtrMetadataRequest()) // kadm's cached metadata may be stale
 		if err == nil {
 			leader = resp.(*kmsg.MetadataResponse).ControllerID
 		}
@@ -86,9 +85,8 @@ func (v *voters) leader() int32 {
 	return leader
 }
 
-// again does something until it is not refused by one that does not lead, which any node
-// may be that the client happens to ask.
-func again(t *testing.T, do func(context.Context) error) {
+// retry calls do until it reaches the leader. The client may pick any node, and other nodes refuse the request.
+func retry(t *testing.T, do func(context.Context) error) {
 	t.Helper()
 	var err error
 	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
@@ -110,7 +108,7 @@ func set(adm *kadm.Client, ctx context.Context, topic, name, value string) error
 	return rs[0].Err
 }
 
-// get is a value, "" if there is none.
+// get returns a configuration value, or "" if it is not set.
 func get(adm *kadm.Client, ctx context.Context, topic, name string) (string, error) {
 	rs, err := adm.DescribeTopicConfigs(ctx, topic)
 	if err != nil {
@@ -124,14 +122,14 @@ func get(adm *kadm.Client, ctx context.Context, topic, name string) (string, err
 	return "", rs[0].Err
 }
 
-// Franz-go talks to kraftd: what it offers, who leads, configurations of topics and
-// brokers, the log itself.
+// TestFranz uses the franz-go client to query kraftd's APIs, its leader, topic and broker configurations, and the
+// log.
 func TestFranz(t *testing.T) {
 	v := startVoters(t, "")
 	adm := v.admin()
 	leader := v.leader()
-	again(t, func(ctx context.Context) error { return set(adm, ctx, "foo", "segment.ms", "1000") })
-	again(t, func(ctx context.Context) error {
+	retry(t, func(ctx context.Context) error { return set(adm, ctx, "foo", "segment.ms", "1000") })
+	retry(t, func(ctx context.Context) error {
 		value, err := get(adm, ctx, "foo", "segment.ms")
 		require.Contains(t, []string{"", "1000"}, value)
 		return err
@@ -150,7 +148,7 @@ func TestFranz(t *testing.T) {
 		}
 	}
 
-	// A broker's go to the node of that id; only the leader answers.
+	// Requests for a broker's configuration go to the node with that id. Only the leader serves them.
 	for id := int32(1); id <= 3; id++ {
 		rs, err := adm.AlterBrokerConfigs(ctx, []kadm.AlterConfig{
 			{Op: kadm.SetConfig, Name: "log.retention.ms", Value: kmsg.StringPtr("7")},
@@ -172,7 +170,7 @@ func TestFranz(t *testing.T) {
 	}
 	require.Equal(t, []string{"log.retention.ms", "min.insync.replicas", "ssl.enabled.protocols"}, names, "what is set, and what the bootstrap has for all brokers")
 	require.Equal(t, "TLSv1.2,TLSv1.3", *described[0].Configs[2].Value, "APPEND starts from the default, as in Kafka")
-	again(t, func(ctx context.Context) error {
+	retry(t, func(ctx context.Context) error {
 		err := set(adm, ctx, "foo", "retention.ms", "soon")
 		if strings.Contains(fmt.Sprint(err), "INVALID_CONFIG") {
 			return nil
@@ -207,7 +205,7 @@ func TestFranz(t *testing.T) {
 	require.Contains(t, string(fetched.RecordBatches), "\x04foo\x0bsegment.ms\x051000")
 }
 
-// register is one configuration: an operation writes a value or reads one.
+// register is an operation on one configuration key: a write or a read.
 type register struct {
 	key   string
 	write bool
@@ -237,20 +235,19 @@ var registers = porcupine.Model{
 	DescribeOperation: func(in, out any) string { return fmt.Sprintf("%+v %v", in, out) },
 }
 
-// Clients write and read configurations while the leader is killed: what they saw is a
-// history of single registers.
+// Clients write and read configurations while the leader is killed. The history of each key must be linearizable.
 func TestConfigsAreLinearizable(t *testing.T) {
 	v := startVoters(t, "metadata.log.max.record.bytes.between.snapshots=20000\nmetadata.max.retention.bytes=30000\n")
 	first := v.admin()
 	leader := v.leader()
-	again(t, func(ctx context.Context) error { return set(first, ctx, "warm", "segment.ms", "1") })
+	retry(t, func(ctx context.Context) error { return set(first, ctx, "warm", "segment.ms", "1") })
 	const clients, keys, lasts = 4, 3, 4 * time.Second
 	began := time.Now()
 	now := func() int64 { return int64(time.Since(began)) }
 	var mu sync.Mutex
 	var history []porcupine.Operation
 	var writes, reads, unknown, refused int
-	inFlight := 0 // at the kill
+	inFlight := 0 // operations in flight when the leader is killed
 	var flying [clients]bool
 	working, rest := context.WithTimeout(context.Background(), lasts)
 	defer rest()
@@ -286,7 +283,7 @@ func TestConfigsAreLinearizable(t *testing.T) {
 				case err == nil:
 					reads++
 					history = append(history, op)
-				case in.write && !isRefusal(err): // it may take effect at any time from now on
+				case in.write && !isRefusal(err): // the write may take effect at any later time
 					unknown++
 					op.Return = math.MaxInt64
 					history = append(history, op)
@@ -308,7 +305,7 @@ func TestConfigsAreLinearizable(t *testing.T) {
 				inFlight++
 			}
 		}
-		if inFlight > 0 { // nobody can note an end before the kill
+		if inFlight > 0 { // no operation can record its end before the kill
 			require.NoError(t, v.nodes[leader-1].Process.Kill())
 		}
 		mu.Unlock()
@@ -330,7 +327,7 @@ func TestConfigsAreLinearizable(t *testing.T) {
 	result, _ := porcupine.CheckOperationsVerbose(registers, history, time.Minute)
 	require.Equal(t, porcupine.Ok, result)
 
-	// And the judge sees it when a value that was overwritten comes back.
+	// The linearizability checker must reject a history in which an overwritten value reappears.
 	bad := append([]porcupine.Operation{}, history...)
 	bad = append(bad, porcupine.Operation{ClientId: clients, Input: register{key: "t0", write: true, value: "new"}, Call: now(), Return: now() + 1},
 		porcupine.Operation{ClientId: clients, Input: register{key: "t0"}, Output: "no such value", Call: now() + 2, Return: now() + 3})
@@ -338,7 +335,7 @@ func TestConfigsAreLinearizable(t *testing.T) {
 	require.Equal(t, porcupine.Illegal, result)
 }
 
-// isRefusal: the node said that nothing has happened.
+// isRefusal reports whether err guarantees that the request had no effect.
 func isRefusal(err error) bool {
 	return strings.Contains(err.Error(), "NOT_CONTROLLER") || strings.Contains(err.Error(), "THROTTLING_QUOTA_EXCEEDED") ||
 		strings.Contains(err.Error(), "unable to dial")

@@ -20,18 +20,18 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// used holds a process that has ended to 256 MiB and 5 s of a processor.
+// used checks that an exited process used at most 256 MiB of memory and 5 s of CPU time.
 func used(t *testing.T, p *process) {
 	t.Helper()
 	u := p.ProcessState.SysUsage().(*syscall.Rusage)
-	const kib = 1024 // of Linux; others count bytes
+	const kib = 1024 // the unit on Linux; other systems report bytes
 	t.Logf("%d MiB, %v of a processor", u.Maxrss/kib, p.ProcessState.UserTime()+p.ProcessState.SystemTime())
 	require.Less(t, u.Maxrss*kib, int64(256<<20))
 	require.Less(t, p.ProcessState.UserTime()+p.ProcessState.SystemTime(), 5*time.Second)
 }
 
-// Requests of a megabyte that ask for much, or have much to compare, cost a node little, also if
-// nobody takes the answers.
+// One-megabyte requests that need large responses or many comparisons use few resources, even if the client never
+// reads the responses.
 func TestLargeRequests(t *testing.T) {
 	addr, dir := loopback.Addr(t), t.TempDir()
 	file := filepath.Join(dir, "f")
@@ -59,7 +59,7 @@ func TestLargeRequests(t *testing.T) {
 		r.Configs = []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: key, Value: &value}}
 		alter.Resources = append(alter.Resources, r)
 	}
-	set("", "metric.reporters", strings.Repeat("x", 30_000)) // no secret, so its value is answered
+	set("", "metric.reporters", strings.Repeat("x", 30_000)) // the key is not sensitive, so responses include its value
 	require.Eventually(t, func() bool {
 		r, err := c.Ask(alter)
 		require.NoError(t, err)
@@ -74,7 +74,7 @@ func TestLargeRequests(t *testing.T) {
 	}
 	describe.SetVersion(4)
 	describe.IncludeSynonyms = true
-	for range 6 { // who do not read
+	for range 6 { // clients that never read their responses
 		other := connect()
 		_, err := other.Write(kmsg.NewRequestFormatter().AppendRequest(nil, describe, 1))
 		require.NoError(t, err)
@@ -97,7 +97,7 @@ func TestLargeRequests(t *testing.T) {
 	require.NoError(t, err)
 	require.Zero(t, r.(*kmsg.IncrementalAlterConfigsResponse).Resources[0].ErrorCode)
 
-	// Requests that say that they have a million resources, and have none.
+	// These requests claim to have a million resources, but contain none.
 	lie := append([]byte{0, 44, 0, 1, 0, 0, 0, 9, 0, 0, 0}, binary.AppendUvarint(nil, 1_000_000)...)
 	lie = append(lie, bytes.Repeat([]byte{0xff}, 1<<20-len(lie))...)
 	var liars []*client.Conn
@@ -117,7 +117,7 @@ func TestLargeRequests(t *testing.T) {
 	used(t, p)
 }
 
-// A file that does not end, or has 500 MB, is no configuration.
+// An endless file, or a file of 500 MB, is rejected as a configuration.
 func TestEndlessFile(t *testing.T) {
 	large := filepath.Join(t.TempDir(), "large")
 	require.NoError(t, os.WriteFile(large, []byte("node.id=1\n"), 0o600))

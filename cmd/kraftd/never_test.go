@@ -15,8 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// mistakes are those of docs/never.md, by how their line begins. Each is made, and must end as
-// the line says.
+// mistakes maps the start of each entry in docs/never.md to a function that makes the mistake and checks the
+// documented outcome.
 var mistakes = map[string]func(*owner){
 	"change more than one voter of a static quorum": func(o *owner) {
 		o.format()
@@ -50,8 +50,8 @@ var mistakes = map[string]func(*owner){
 	},
 	"give two voters one address": func(o *owner) {
 		for voters, says := range map[string]string{
-			"1@127.0.0.1:1,2@localhost:1": "node.properties:5: controller.quorum.voters=1@127.0.0.1:1,2@localhost:1: voters 1 and 2 have one address, 127.0.0.1:1",
-			"1@0.0.0.0:1":                 `voter 1: nobody can connect to "0.0.0.0:1"`,
+			"1@127.0.0.1:1,2@localhost:1": "node.properties:5: controller.quorum.voters=1@127.0.0.1:1,2@localhost:1: voters 1 and 2 have the same address, 127.0.0.1:1",
+			"1@0.0.0.0:1":                 `voter 1: other nodes cannot connect to "0.0.0.0:1"`,
 		} {
 			o.set("controller.quorum.voters", voters)
 			o.refused(2, says)
@@ -89,7 +89,7 @@ var mistakes = map[string]func(*owner){
 	"format most voters anew": formatMostVoters,
 }
 
-func TestNever(t *testing.T) {
+func TestOperatorMistakes(t *testing.T) {
 	page, err := os.ReadFile("../../docs/never.md")
 	require.NoError(t, err)
 	lines := regexp.MustCompile(`(?m)^\| ([^|]+) \| [^|]+ \| [^|]+ \| [^|]+ \|$`).FindAllStringSubmatch(string(page), -1)
@@ -107,7 +107,7 @@ func TestNever(t *testing.T) {
 	}
 }
 
-// owner is somebody with a node, its configuration and its directory.
+// owner simulates the operator of one node, with its configuration and directory.
 type owner struct {
 	*testing.T
 	dir, file string
@@ -137,7 +137,7 @@ func (o *owner) set(key, value string) {
 	require.NoError(o, os.WriteFile(o.file, []byte(text), 0o600))
 }
 
-// log is a file beside the log.
+// log returns the path of a file in the metadata log's directory.
 func (o *owner) log(name string) string {
 	return filepath.Join(o.dir, "data", "__cluster_metadata-0", name)
 }
@@ -156,7 +156,7 @@ func (o *owner) stop(p *process) {
 	require.NoError(o, p.Wait())
 }
 
-// leads waits until a node knows a leader of an epoch above another, and returns the epoch.
+// leads waits until the node knows a leader with an epoch higher than above, and returns that epoch.
 func (o *owner) leads(above int) (epoch int) {
 	o.Helper()
 	state := regexp.MustCompile(`"leaderId":\d+,"leaderEpoch":(\d+)`)
@@ -170,7 +170,7 @@ func (o *owner) leads(above int) (epoch int) {
 	return epoch
 }
 
-// runs lets the node lead, and stops it.
+// runs starts the node, waits until it leads, and stops it.
 func (o *owner) runs() {
 	o.Helper()
 	before := o.committed()
@@ -179,7 +179,7 @@ func (o *owner) runs() {
 	o.stop(p)
 }
 
-// committed is up to where the node has noted that all is committed.
+// committed returns the offset that the node has recorded as committed.
 func (o *owner) committed() int {
 	b, _ := os.ReadFile(o.log("committed"))
 	n, _ := strconv.Atoi(strings.TrimSpace(string(b)))
@@ -213,7 +213,7 @@ func (o *owner) warned(says ...string) {
 	}
 }
 
-// formatMostVoters also does what the page says of that: it starts from the disk that is left.
+// formatMostVoters also follows the documented remedy: it recovers from the remaining disk.
 func formatMostVoters(only *owner) {
 	t := only.T
 	var addrs, voters []string
@@ -221,7 +221,7 @@ func formatMostVoters(only *owner) {
 		addrs = append(addrs, loopback.Addr(t))
 		voters = append(voters, fmt.Sprintf("%d@%s", id+1, addrs[id]))
 	}
-	// More users than the registrations of a start: else the logs might match by their epochs.
+	// Add more users than a start writes registrations. Otherwise the two logs might match by their epochs.
 	var users []string
 	for _, name := range []string{"alice", "bob", "carol", "dave", "erin", "frank", "grace", "heidi"} {
 		users = append(users, "-add-scram", "SCRAM-SHA-256=[name="+name+",password=secret]")
@@ -258,7 +258,7 @@ func formatMostVoters(only *owner) {
 		require.NoError(t, os.RemoveAll(o.dir+"/data"))
 		o.format()
 	}
-	for own := 0; own <= epoch; own = empty[0].leads(own) { // what they commit is of an epoch that the old disk has not seen
+	for own := 0; own <= epoch; own = empty[0].leads(own) { // make the new voters commit in an epoch that the old disk has not seen
 		if own > 0 {
 			stopAll(empty, running)
 		}

@@ -27,7 +27,7 @@ func contents(t *testing.T, dir string) map[string]string {
 	return all
 }
 
-// interop compares the verdicts with what happens after Kafka has run. These are the checks of the log and the keys.
+// TestPreflight covers the checks of the log and the keys. The interop tests compare the verdicts with real Kafka.
 func TestPreflight(t *testing.T) {
 	t.Parallel()
 	addr := loopback.Addr(t)
@@ -77,7 +77,7 @@ func TestPreflight(t *testing.T) {
 	check(tls, "ACLs admit User:broker as a node")
 	check(tls, "SAFE", "-principal", "User:CN=node,O=Quorate")
 	check(tls, "super.users lacks User:other", "-principal", "User:other")
-	check(tls+"authorizer.class.name=", "Kafka ignores it")
+	check(tls+"authorizer.class.name=", "Kafka then ignores it")
 	check(tls+"ssl.keystore.password=wrong", "ssl.keystore.password is wrong")
 	check(tls+otherTrust, "unknown authority")
 	check(tls+"controller.quorum.voters=1@other.invalid:1", "not other.invalid")

@@ -35,8 +35,8 @@ func newQuorum() *cobra.Command {
 	return cmd
 }
 
-// subcommandFirst moves the subcommand of quorum before its flags. kafka-metadata-quorum takes them in
-// the other order.
+// subcommandFirst moves the subcommand of quorum before its flags, since kafka-metadata-quorum takes the flags
+// first.
 func subcommandFirst(args []string) []string {
 	if len(args) == 0 || args[0] != "quorum" {
 		return args
@@ -101,7 +101,7 @@ func (f *quorumFlags) settings() (*config.Client, error) {
 	return config.LoadClient(f.file)
 }
 
-// change sends a request to the leader, and to the next one if the leader changes.
+// change sends a request to the leader, and resends it to the new leader if leadership changes.
 func (c *quorumClient) change(q kmsg.Request) error {
 	for {
 		d, err := c.describe()

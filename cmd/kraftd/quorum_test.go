@@ -16,8 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// fake serves requests of Kafka's protocol on loopback by a function, which returns the
-// response, or bytes that are sent as they are.
+// fake serves Kafka's protocol on a loopback address. The function answer returns either a response or raw bytes to
+// send.
 func fake(t *testing.T, answer func(kmsg.Request) (kmsg.Response, []byte)) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -82,7 +82,7 @@ func versions(keys ...[2]int16) *kmsg.ApiVersionsResponse {
 	return r
 }
 
-// describes answers as the leader of a quorum, or as another node of it.
+// describes returns a handler that responds as the leader of a quorum, or as another member.
 func describes(code int16, nodes []kmsg.DescribeQuorumResponseNode) func(kmsg.Request) (kmsg.Response, []byte) {
 	return func(req kmsg.Request) (kmsg.Response, []byte) {
 		switch req := req.(type) {
@@ -118,7 +118,7 @@ func nodesAt(addr string) []kmsg.DescribeQuorumResponseNode {
 	return []kmsg.DescribeQuorumResponseNode{{NodeID: 2, Listeners: []kmsg.DescribeQuorumResponseNodeListener{{Name: "CONTROLLER", Host: host, Port: p}}}}
 }
 
-// The leader is found through another node, and the output is that of Kafka's tool.
+// The command finds the leader through another node, and prints the same output as Kafka's tool.
 func TestQuorum(t *testing.T) {
 	leader := fake(t, describes(0, nodesAt("n2:9092")))
 	other := fake(t, describes(6, nodesAt(leader)))
@@ -150,8 +150,8 @@ CurrentObservers:       [{"id": 9}]
 	require.Regexp(t, `\t-1 *\t-1 *\tObserver`, out)
 }
 
-// What nodes say is wrong is printed: beside the output of a leader, and for lack of one.
-func TestQuorumSaysWhatIsWrong(t *testing.T) {
+// The command prints the problems that nodes report, both with the leader's output and when there is no leader.
+func TestQuorumReportsErrors(t *testing.T) {
 	says := func(code int16) string {
 		return fake(t, func(r kmsg.Request) (kmsg.Response, []byte) {
 			resp, raw := describes(code, nil)(r)
@@ -173,7 +173,7 @@ func TestQuorumSaysWhatIsWrong(t *testing.T) {
 	require.Contains(t, errs, one+" is not the leader: it rains\n"+two+" is not the leader: it rains\n")
 }
 
-// A quorum that elects is given time.
+// The command waits for an election to finish.
 func TestQuorumWaits(t *testing.T) {
 	var asked atomic.Int32
 	addr := fake(t, func(r kmsg.Request) (kmsg.Response, []byte) {
@@ -187,19 +187,19 @@ func TestQuorumWaits(t *testing.T) {
 	require.EqualValues(t, 3, asked.Load())
 }
 
-// Nodes that do not listen yet are given time too, up to -timeout.
+// The command waits, up to -timeout, for nodes that are not listening yet.
 func TestQuorumWaitsForListener(t *testing.T) {
 	addr := loopback.Addr(t)
 	code, _, errs := command("quorum", "describe", "-status", "-timeout", "250ms", "-bootstrap-controller", addr)
 	require.Equal(t, 1, code)
 	require.Contains(t, errs, addr+" cannot be reached")
 
-	// It listens only once it has been asked in vain.
+	// The node starts listening only after a connection attempt has failed.
 	started := make(chan error, 1)
 	deadline := time.Now().Add(time.Minute)
-	_, again, err := (&quorumClient{addrs: []string{addr}, deadline: deadline}).describeOnce()
+	_, retry, err := (&quorumClient{addrs: []string{addr}, deadline: deadline}).describeOnce()
 	require.ErrorIs(t, err, syscall.ECONNREFUSED)
-	require.True(t, again)
+	require.True(t, retry)
 	go func() {
 		time.Sleep(2 * retryAfter)
 		l, err := net.Listen("tcp", addr)
@@ -214,28 +214,28 @@ func TestQuorumWaitsForListener(t *testing.T) {
 	require.NoError(t, err)
 	require.EqualValues(t, 2, q.LeaderID)
 
-	// Who is there and says no is believed, whoever else is not there.
+	// A refusal from a reachable node ends the command, even if other nodes are unreachable.
 	no := fake(t, describes(31, nil))
-	_, again, err = (&quorumClient{addrs: []string{"127.0.0.1:1", no}, deadline: deadline}).describeOnce()
-	require.ErrorContains(t, err, "answers with error 31")
-	require.False(t, again)
+	_, retry, err = (&quorumClient{addrs: []string{"127.0.0.1:1", no}, deadline: deadline}).describeOnce()
+	require.ErrorContains(t, err, "returned error 31")
+	require.False(t, retry)
 }
 
 func TestQuorumRefused(t *testing.T) {
 	none := fake(t, describes(6, nil))
 	for addr, want := range map[string]string{
-		none:                                 "no leader is found within ",
+		none:                                 "no leader was found within ",
 		fake(t, describes(6, nodesAt(none))): none + " is not the leader",
-		fake(t, describes(31, nil)):          "answers with error 31",
-		fake(t, func(kmsg.Request) (kmsg.Response, []byte) { return nil, nil }):                               "does not answer ApiVersions: EOF",
+		fake(t, describes(31, nil)):          "returned error 31",
+		fake(t, func(kmsg.Request) (kmsg.Response, []byte) { return nil, nil }):                               "did not respond to ApiVersions: EOF",
 		fake(t, func(kmsg.Request) (kmsg.Response, []byte) { return versions(), nil }):                        "does not serve DescribeQuorum",
 		fake(t, func(kmsg.Request) (kmsg.Response, []byte) { return nil, []byte{0x7f, 0xff, 0xff, 0xff, 0} }): "frame of 2147483647 bytes",
 		fake(t, func(kmsg.Request) (kmsg.Response, []byte) { return nil, []byte{0, 0, 0, 9, 0, 0} }):          "unexpected EOF",
 		fake(t, func(kmsg.Request) (kmsg.Response, []byte) { return nil, []byte{0, 0, 0, 4, 0, 0, 0, 9} }):    "response to request 9, want 1",
-		fake(t, func(kmsg.Request) (kmsg.Response, []byte) { return nil, []byte{0, 0, 0, 5, 0, 0, 0, 1, 0} }): "does not answer ApiVersions: malformed",
+		fake(t, func(kmsg.Request) (kmsg.Response, []byte) { return nil, []byte{0, 0, 0, 5, 0, 0, 0, 1, 0} }): "did not respond to ApiVersions: malformed",
 		fake(t, func(kmsg.Request) (kmsg.Response, []byte) {
 			return nil, []byte{0, 0, 0, 10, 0, 0, 0, 1, 0, 35, 0, 0, 0, 0}
-		}): "answers with error 35",
+		}): "returned error 35",
 		fake(t, func(r kmsg.Request) (kmsg.Response, []byte) {
 			if r.Key() == 18 {
 				return versions([2]int16{55, 2}), nil
@@ -254,7 +254,7 @@ func TestQuorumRefused(t *testing.T) {
 				d.Topics[0].Partitions[0].LeaderID = 7
 			}
 			return resp, raw
-		}): "names leader 7, which is neither among the voters nor among the observers",
+		}): "reports leader 7, which is neither a voter nor an observer",
 	} {
 		code, out, errs := command("quorum", "describe", "-status", "-timeout", "5s", "-bootstrap-controller", addr)
 		require.Equal(t, 1, code, want)

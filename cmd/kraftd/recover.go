@@ -43,19 +43,19 @@ Exit codes: 0 planned or done, 1 refused or failed, 2 invalid usage.`,
 		Example: `  kraftd recover --config 1.properties                  # repair damaged files
   kraftd recover --config 1.properties --voters 1       # make node 1 the only voter
   kraftd recover --config 1.properties --voters 1 --from backup --from broker4
-  kraftd recover --config 2.properties --from node1     # take over node 1's recovered log`,
+  kraftd recover --config 2.properties --from node1     # copy node 1's recovered log`,
 		RunE: func(cmd *cobra.Command, args []string) error { return f.run(args, cmd.OutOrStdout()) },
 	}
 	cmdline.Group(cmd, "Flags", func(s *pflag.FlagSet) {
 		s.StringVar(&f.file, "config", "", "the controller's configuration `FILE`")
-		s.BoolVar(&f.dryRun, "dry-run", true, "only print the plan; --dry-run=false carries it out")
-		s.BoolVar(&f.AcceptLoss, "accept-loss", false, "go ahead although the plan lists records that are lost")
-		s.BoolVar(&f.undo, "undo", false, "bring back the log that the last recovery replaced")
+		s.BoolVar(&f.dryRun, "dry-run", true, "only print the plan; use --dry-run=false to execute it")
+		s.BoolVar(&f.AcceptLoss, "accept-loss", false, "proceed even if the plan loses records")
+		s.BoolVar(&f.undo, "undo", false, "restore the log that the last recovery replaced")
 		s.BoolVar(&f.asJSON, "json", false, "print the plan as JSON")
 	})
 	cmdline.Group(cmd, "Copies of the log", func(s *pflag.FlagSet) {
 		s.StringArrayVar(&f.From, "from", nil, "also read the `DIR` of a controller, a broker or a backup (repeatable)")
-		s.StringVar(&f.Use, "use", "", "continue from this `DIR`, instead of the copy that loses least")
+		s.StringVar(&f.Use, "use", "", "recover from this `DIR` instead of the copy that loses the least data")
 		s.Func("seen-epoch", "an `EPOCH` that a lost node is known to have reached", func(s string) (err error) {
 			f.SeenEpoch, err = parseNumber(s)
 			return err
@@ -85,7 +85,7 @@ func (f *recoverFlags) run(args []string, stdout io.Writer) error {
 		return err
 	}
 	if !c.Controller {
-		return usagef("%s is a broker's configuration: recover a controller, and give it the broker's directory with -from", f.file)
+		return usagef("%s is a broker's configuration: recover a controller, and pass the broker's directory with -from", f.file)
 	}
 	if err := checkTarget(c, o.From, f.dryRun); err != nil {
 		return err
@@ -154,7 +154,7 @@ func checkTarget(c *config.Config, from []string, dryRun bool) error {
 	}
 	if info, err := os.Stat(c.MetadataLogDir); err == nil && !dryRun && os.Geteuid() == 0 {
 		if owner := info.Sys().(*syscall.Stat_t).Uid; owner != 0 {
-			return fmt.Errorf("%s belongs to user %d, who could not read files that root writes: run this command as that user", c.MetadataLogDir, owner)
+			return fmt.Errorf("%s belongs to user %d, who could not read files written by root: run this command as that user", c.MetadataLogDir, owner)
 		}
 	}
 	return nil

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/impl/recovery"
 )
 
-// TestBackupAndRecover restores a dynamic quorum from the backup of a running node, with a
-// configuration that only Kafka could start on.
+// TestBackupAndRecover restores a dynamic quorum from the backup of a running node, using a configuration that
+// Kafka accepts but kraftd start does not.
 func TestBackupAndRecover(t *testing.T) {
 	o := newOwner(t, 1, "", "127.0.0.1:0")
 	o.set("controller.quorum.bootstrap.servers", "127.0.0.1:1")

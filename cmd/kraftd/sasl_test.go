@@ -93,7 +93,7 @@ super.users=User:node;User:admin
 		{quorum, dialer(admin, sasl.Plain, "node", "secret"), deadline},
 		{quorum[:1], dialer(admin, sasl.Scram256, "admin", "secret"), deadline},
 		{quorum[1:], dialer(admin, sasl.Scram512, "admin", "other"), deadline},
-		{second[:1], dialer(admin, "", "", ""), deadline}, // the follower must name the leader's second listener
+		{second[:1], dialer(admin, "", "", ""), deadline}, // the follower must report the leader's second listener
 		{second[1:], dialer(admin, "", "", ""), deadline},
 	} {
 		require.Eventually(t, func() bool { _, err := allowed.describe(); return err == nil }, time.Minute, 50*time.Millisecond, allowed.dialer.Login)
@@ -121,17 +121,17 @@ super.users=User:node;User:admin
 		{quorum[0], dialer(admin, sasl.Plain, "admin", "secret"), "rejects the name or password"},
 		{quorum[0], dialer(admin, sasl.Scram512, "admin", "secret"), "rejects the name or password"},
 		{quorum[0], dialer(admin, sasl.Scram256, "node", "secret"), "rejects the name or password"},
-		{quorum[0], dialer(trustOnly, sasl.Plain, "node", "secret"), "does not answer ApiVersions"},
+		{quorum[0], dialer(trustOnly, sasl.Plain, "node", "secret"), "did not respond to ApiVersions"},
 		{quorum[0], dialer(admin+"ssl.enabled.protocols=TLSv1.2", sasl.Plain, "node", "secret"), "protocol version not supported"},
-		{second[0], dialer(trustOnly, "", "", ""), "does not answer ApiVersions"},
-		{second[0], dialer(stores(t, ca, "node"), "", "", ""), "does not answer ApiVersions"}, // no rule matches
+		{second[0], dialer(trustOnly, "", "", ""), "did not respond to ApiVersions"},
+		{second[0], dialer(stores(t, ca, "node"), "", "", ""), "did not respond to ApiVersions"}, // no rule matches
 		{second[0], dialer(admin, sasl.Plain, "node", "secret"), "does not use SASL"},
 	} {
 		_, err := c.dialer.Dial(c.addr, deadline)
 		require.ErrorContains(t, err, c.want)
 	}
 
-	// Every API is refused before a login, and after one that is not in super.users.
+	// Every API is refused before login, and after login as a user who is not in super.users.
 	anonymous := dialer(admin, "", "", "")
 	conn, err := anonymous.Dial(quorum[0], deadline)
 	require.NoError(t, err)

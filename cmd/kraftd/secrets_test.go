@@ -21,9 +21,9 @@ import (
 	"github.com/quorate/quorate/impl/metadata"
 )
 
-// What is secret stays in the log and its checkpoints: no answer, log line, metric, trace, nor
-// what a command prints has it, while all of them have what is not secret.
-func TestSecretsStay(t *testing.T) {
+// Secrets appear only in the log and its checkpoints. Responses, log lines, metrics, traces and command output must
+// omit them, but must include the values that are not secret.
+func TestSecretsAreNotPrinted(t *testing.T) {
 	const secret, open = "hunter2", "12345"
 	addr, dir := loopback.Addr(t), t.TempDir()
 	file := filepath.Join(dir, "node.properties")
@@ -46,14 +46,14 @@ func TestSecretsStay(t *testing.T) {
 		{Name: "log.cleaner.backoff.ms", Value: value(open)}, {Name: "ssl.keystore.password", Value: value(secret)},
 		{Name: "listener.name.external.scram-sha-256.sasl.jaas.config", Value: value(secret)}, {Name: "my.plugin.token", Value: value(secret)},
 	}
-	again(t, func(ctx context.Context) error {
+	retry(t, func(ctx context.Context) error {
 		rs, err := admin.AlterBrokerConfigs(ctx, set)
 		if err != nil {
 			return err
 		}
 		return rs[0].Err
 	})
-	again(t, func(ctx context.Context) error {
+	retry(t, func(ctx context.Context) error {
 		rs, err := admin.DescribeBrokerConfigs(ctx)
 		if err != nil {
 			return err
@@ -107,7 +107,7 @@ func TestSecretsStay(t *testing.T) {
 	}
 	shown := 0
 	for place, text := range said {
-		for _, s := range []string{secret, "aHVudGVyMg==", "68756e74657232"} { // and in base64 and hexadecimal
+		for _, s := range []string{secret, "aHVudGVyMg==", "68756e74657232"} { // also check the base64 and hexadecimal encodings
 			require.NotContains(t, text, s, place)
 		}
 		if strings.Contains(text, open) {

@@ -14,8 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A node of TLS is described to who may ask, and to nobody else. It takes new
-// certificates while it runs.
+// A node that uses TLS describes the quorum only to authorized clients, and reloads its certificates while running.
 func TestQuorumTLS(t *testing.T) {
 	dir := t.TempDir()
 	addr := loopback.Addr(t)
@@ -25,7 +24,7 @@ func TestQuorumTLS(t *testing.T) {
 		require.NoError(t, os.Rename(file+".new", file))
 		return file
 	}
-	// inline is PEM as it stands in a properties file.
+	// inline escapes PEM text for a properties file.
 	inline := func(s string) string { return strings.ReplaceAll(strings.TrimSpace(s), "\n", "\\n") }
 	first, second := tlstest.NewAuthority(t, "first"), tlstest.NewAuthority(t, "second")
 	stores := func(a *tlstest.Authority) {
@@ -56,10 +55,10 @@ func TestQuorumTLS(t *testing.T) {
 	}, time.Minute, 20*time.Millisecond)
 	code, _, errs = describe("-command-config", client(first, "stranger"))
 	require.Equal(t, 1, code)
-	require.Contains(t, errs, "answers with error 31")
+	require.Contains(t, errs, "returned error 31")
 	code, _, errs = describe()
 	require.Equal(t, 1, code)
-	require.Contains(t, errs, "does not answer ApiVersions")
+	require.Contains(t, errs, "did not respond to ApiVersions")
 	code, _, errs = describe("-command-config", client(second, "other"))
 	require.Equal(t, 1, code)
 	require.Contains(t, errs, "cannot be reached by TLS: tls: failed to verify certificate")

@@ -19,7 +19,7 @@ type acl struct {
 	permission      kmsg.ACLPermissionType
 }
 
-// lastOperation is the highest that Kafka 4.4 knows: TWO_PHASE_COMMIT.
+// lastOperation is the highest ACL operation that Kafka 4.4 defines: TWO_PHASE_COMMIT.
 const lastOperation kmsg.ACLOperation = 15
 
 // aclsOf returns all ACLs with their ids.
@@ -76,17 +76,17 @@ func (a acl) refuse(version metadata.Version) *refusal {
 	case a.permission != kmsg.ACLPermissionTypeAllow && a.permission != kmsg.ACLPermissionTypeDeny:
 		return refused(kerr.InvalidRequest, "permission type %s: want ALLOW or DENY", a.permission)
 	case a.name == "" || a.host == "":
-		return refused(kerr.InvalidRequest, "an ACL needs a resource name and a host; * stands for all")
+		return refused(kerr.InvalidRequest, "an ACL needs a resource name and a host; use * to match all")
 	case unreadable(a.name, a.principal, a.host):
 		return refusedText
 	case a.kind == kmsg.ACLResourceTypeCluster && a.name != clusterName:
-		return refused(kerr.InvalidRequest, "the cluster is called %s in an ACL, not %q", clusterName, a.name)
+		return refused(kerr.InvalidRequest, "the cluster resource in an ACL must be named %s, not %q", clusterName, a.name)
 	case !strings.Contains(a.principal, ":"):
-		return refused(kerr.InvalidRequest, "principal %q: want a type and a name, as User:alice", a.principal)
+		return refused(kerr.InvalidRequest, "principal %q: want a type and a name, such as User:alice", a.principal)
 	case !strings.Contains(a.host, "/"):
 		return nil
 	case version < hasBlocks:
-		return refused(kerr.UnsupportedVersion, "host %q: a block of addresses needs metadata.version %s", a.host, hasBlocks)
+		return refused(kerr.UnsupportedVersion, "host %q: CIDR blocks require metadata.version %s", a.host, hasBlocks)
 	}
 	if _, ok := parseBlock(a.host); !ok {
 		return refused(kerr.InvalidRequest, "host %q is not a CIDR block such as 10.0.0.0/8", a.host)
@@ -102,7 +102,7 @@ func (f *filter) refuse() *refusal {
 		f.ResourcePatternType < kmsg.ACLResourcePatternTypeAny || f.ResourcePatternType > kmsg.ACLResourcePatternTypePrefixed ||
 		f.Operation < kmsg.ACLOperationAny || f.Operation > lastOperation ||
 		f.PermissionType < kmsg.ACLPermissionTypeAny || f.PermissionType > kmsg.ACLPermissionTypeAllow {
-		return refused(kerr.InvalidRequest, "the filter has a type or an operation that is not known")
+		return refused(kerr.InvalidRequest, "the filter has an unknown type or operation")
 	}
 	return nil
 }
@@ -128,7 +128,7 @@ func (f *filter) names(p pattern) bool {
 	return same || p.name == wildcard
 }
 
-// DeleteACLs answers DeleteAcls (AclControlManager.deleteAcls).
+// DeleteACLs handles DeleteAcls (AclControlManager.deleteAcls).
 func DeleteACLs(m *image.Image, q *kmsg.DeleteACLsRequest, e *Env) ([][]byte, *kmsg.DeleteACLsResponse) {
 	d := &draft{Env: e, m: m}
 	resp := q.ResponseKind().(*kmsg.DeleteACLsResponse)

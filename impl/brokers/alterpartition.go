@@ -60,8 +60,8 @@ func (d *draft) alter(q *kmsg.AlterPartitionRequest, topic records.UUID, a *kmsg
 	return out
 }
 
-// refuseISR makes Kafka's checks, in Kafka's order (validateAlterPartitionData). If the leader has a newer epoch
-// than this controller, another controller is active.
+// refuseISR validates an ISR change with Kafka's checks, in Kafka's order (validateAlterPartitionData). If the
+// leader has a newer epoch than this controller knows, another controller is active.
 func (d *draft) refuseISR(from int32, topic records.UUID, p *records.PartitionRecord, a *kmsg.AlterPartitionRequestTopicPartition, isr []kmsg.AlterPartitionRequestTopicPartitionNewEpochISR) *kerr.Error {
 	has := func(id int32) bool {
 		return slices.ContainsFunc(isr, func(r kmsg.AlterPartitionRequestTopicPartitionNewEpochISR) bool { return r.BrokerID == id })

@@ -12,7 +12,7 @@ import (
 )
 
 func TestRegisterRefuses(t *testing.T) {
-	r := newRig(t, metadata.ELRFeature)
+	r := newFixture(t, metadata.ELRFeature)
 	r.start(1)
 	type q = kmsg.BrokerRegistrationRequest
 	for _, x := range []struct {
@@ -44,7 +44,7 @@ func TestRegisterRefuses(t *testing.T) {
 }
 
 func TestRegisterAgain(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	r.start(1)
 	first := r.m.Brokers[1].BrokerEpoch
 	epoch, code := r.register(request(1, 1))
@@ -60,9 +60,9 @@ func TestRegisterAgain(t *testing.T) {
 	assert.Equal(t, kerr.StaleBrokerEpoch.Code, r.heartbeat(1, func(q *kmsg.BrokerHeartbeatRequest) { q.BrokerEpoch = first }).ErrorCode)
 }
 
-// TestUnfence: a broker has to know itself. That the log goes on does not keep it out (KAFKA-13959).
+// A broker is unfenced once it has read its own registration, even if the log keeps growing (KAFKA-13959).
 func TestUnfence(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	r.register(request(1, 1))
 	at := r.m.Brokers[1].Offset
 	r.commit(&records.NoOpRecord{}, &records.NoOpRecord{})
@@ -77,10 +77,10 @@ func TestUnfence(t *testing.T) {
 
 // A dead broker must not take over leadership from another dead broker (KAFKA-13173).
 func TestSessionsEndTogether(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	r.start(1, 2, 3)
 	r.topic([]int32{1, 2, 3}, []int32{2, 1}, []int32{3, 1})
-	r.passes(3)
+	r.advanceTime(3)
 	r.is(0, 3, []int32{3}, nil)
 	r.is(1, nobody, []int32{2}, nil) // the last in-sync replica stays in the ISR
 	r.is(2, 3, []int32{3}, nil)
@@ -90,16 +90,16 @@ func TestSessionsEndTogether(t *testing.T) {
 }
 
 func TestSessions(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	r.start(1, 2)
 	s := NewSessions(timeout) // another controller
 	_, ended := s.Ended(r.m, r.now)
 	assert.False(t, ended, "each has a fresh session")
 	q := kmsg.NewPtrBrokerHeartbeatRequest()
 	q.BrokerID, q.BrokerEpoch = 1, r.m.Brokers[1].BrokerEpoch
-	s.Heard(q, r.now.Add(timeout)) // and is answered too late (KAFKA-15019)
+	s.Heard(q, r.now.Add(timeout)) // the heartbeat counts even if its response is late (KAFKA-15019)
 	q.BrokerID, q.BrokerEpoch = 2, r.m.Brokers[2].BrokerEpoch-1
-	s.Heard(q, r.now.Add(timeout)) // an earlier life
+	s.Heard(q, r.now.Add(timeout)) // a heartbeat with an earlier broker epoch
 	id, ended := s.Ended(r.m, r.now.Add(timeout+1))
 	assert.True(t, ended)
 	assert.EqualValues(t, 2, id)
@@ -108,7 +108,7 @@ func TestSessions(t *testing.T) {
 }
 
 func TestControlledShutdown(t *testing.T) {
-	r := newRig(t, metadata.ELRFeature)
+	r := newFixture(t, metadata.ELRFeature)
 	r.start(1, 2, 3)
 	r.topic([]int32{1, 2, 3}, []int32{2, 3, 1})
 	resp := r.heartbeat(1, wantsShutdown)
@@ -142,13 +142,13 @@ func TestControlledShutdown(t *testing.T) {
 // KAFKA-18635).
 func TestEligibleReplicas(t *testing.T) {
 	for _, clean := range []bool{true, false} {
-		r := newRig(t, metadata.ELRFeature)
+		r := newFixture(t, metadata.ELRFeature)
 		r.start(1, 2)
 		r.topic([]int32{1, 2})
 		r.minISR("2")
-		r.passes(2)
+		r.advanceTime(2)
 		r.is(0, 2, []int32{2}, []int32{1})
-		r.passes()
+		r.advanceTime()
 		r.is(0, nobody, nil, []int32{1, 2})
 		assert.Equal(t, []int32{2}, r.partition(0).LastKnownElr)
 		for id := range int32(2) {
@@ -170,10 +170,9 @@ func TestEligibleReplicas(t *testing.T) {
 	}
 }
 
-// TestUncleanRestart: a leader that comes back before anybody missed it does not lead on
-// (KAFKA-18106).
+// A leader that restarts uncleanly loses its leadership, even if its absence was not noticed (KAFKA-18106).
 func TestUncleanRestart(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	r.start(1, 2)
 	r.topic([]int32{1, 2})
 	epoch := r.partition(0).LeaderEpoch
@@ -185,11 +184,11 @@ func TestUncleanRestart(t *testing.T) {
 }
 
 func TestUnregister(t *testing.T) {
-	r := newRig(t, metadata.ELRFeature)
+	r := newFixture(t, metadata.ELRFeature)
 	r.start(1, 2)
 	r.topic([]int32{1, 2})
 	r.minISR("2")
-	r.passes(1)
+	r.advanceTime(1)
 	r.is(0, 1, []int32{1}, []int32{2})
 	q := kmsg.NewPtrUnregisterBrokerRequest()
 	q.BrokerID = 2
@@ -203,7 +202,7 @@ func TestUnregister(t *testing.T) {
 }
 
 func TestDirectories(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	q := request(1, 1)
 	q.LogDirs = [][16]byte{{1, 100}, {1, 101}}
 	r.register(q)

@@ -32,7 +32,7 @@ const nobody int32 = image.NoLeader
 // Levels of LeaderRecoveryState.
 const (
 	recovered  int8 = 0
-	recovering int8 = 1 // elected from outside the ISR and the ELR, and has not yet reported its recovery
+	recovering int8 = 1 // the leader was elected from outside the ISR and ELR, and has not reported recovery yet
 )
 
 // change writes the record that turns partition p into n (PartitionChangeBuilder.build). It also completes a
@@ -70,7 +70,7 @@ func (d *draft) change(p *records.PartitionRecord, n records.PartitionRecord, c 
 	case elected:
 		r.Leader = n.Leader
 	case !subset(p.Replicas, n.Replicas), s.version < keepsEpoch && !subset(p.Isr, n.Isr):
-		r.Leader = n.Leader // a new leader epoch makes the removed replicas notice
+		r.Leader = n.Leader // bump the leader epoch so that the removed replicas notice
 	case r.Isr == nil && r.Replicas == nil && r.AddingReplicas == nil && r.RemovingReplicas == nil && r.Directories == nil &&
 		r.EligibleLeaderReplicas == nil && r.LastKnownElr == nil && r.LeaderRecoveryState < 0:
 		return nil
@@ -85,7 +85,7 @@ func (d *draft) elect(p, n *records.PartitionRecord, c cause, elr bool) (leader 
 	if len(has) == 0 {
 		has = n.EligibleLeaderReplicas
 	}
-	may := func(id int32) bool { return slices.Contains(has, id) && d.present(n, id, c) }
+	may := func(id int32) bool { return slices.Contains(has, id) && d.canLead(n, id, c) }
 	if c.election == preferred && may(n.Replicas[0]) {
 		return n.Replicas[0], true
 	}
@@ -95,19 +95,19 @@ func (d *draft) elect(p, n *records.PartitionRecord, c cause, elr bool) (leader 
 	if i := slices.IndexFunc(n.Replicas, may); i >= 0 {
 		return n.Replicas[i], true
 	}
-	if last := p.LastKnownElr; elr && len(has) == 0 && len(last) == 1 && d.present(n, last[0], c) {
+	if last := p.LastKnownElr; elr && len(has) == 0 && len(last) == 1 && d.canLead(n, last[0], c) {
 		return last[0], false
 	}
 	if c.election == unclean {
-		if i := slices.IndexFunc(n.Replicas, func(id int32) bool { return d.present(n, id, c) }); i >= 0 {
+		if i := slices.IndexFunc(n.Replicas, func(id int32) bool { return d.canLead(n, id, c) }); i >= 0 {
 			return n.Replicas[i], false
 		}
 	}
 	return nobody, true
 }
 
-// present reports whether a replica could lead: its broker is active and its directory is online.
-func (d *draft) present(p *records.PartitionRecord, id int32, c cause) bool {
+// canLead reports whether a replica could lead: its broker is active and its directory is online.
+func (d *draft) canLead(p *records.PartitionRecord, id int32, c cause) bool {
 	b, i := d.m.Brokers[id], slices.Index(p.Replicas, id)
 	return id != c.gone && i >= 0 && active(b) && (i >= len(p.Directories) || serves(b, p.Directories[i]))
 }
@@ -178,10 +178,10 @@ func difference(p, n *records.PartitionRecord) records.PartitionChangeRecord {
 		Directories: other(p.Directories, n.Directories),
 	}
 	if len(r.EligibleLeaderReplicas) == len(p.EligibleLeaderReplicas) && subset(r.EligibleLeaderReplicas, p.EligibleLeaderReplicas) {
-		r.EligibleLeaderReplicas = nil // in another order
+		r.EligibleLeaderReplicas = nil // only the order differs
 	}
 	if len(p.Directories) == 0 && slices.Equal(n.Directories, make([]records.UUID, len(p.Replicas))) {
-		r.Directories = nil // a partition from before directories had ids has only migrating ones
+		r.Directories = nil // a partition that predates directory ids has only migrating directories
 	}
 	if p.LeaderRecoveryState != n.LeaderRecoveryState {
 		r.LeaderRecoveryState = n.LeaderRecoveryState

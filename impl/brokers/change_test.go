@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/spec/leadership"
 )
 
-const anyBroker = 5 // ids are below
+const anyBroker = 5 // all broker ids are below this value
 
 func ids(s leadership.Set) (list []int32) {
 	for id := range int32(anyBroker) {
@@ -31,7 +31,7 @@ func setOf(list []int32) (s leadership.Set) {
 	return s
 }
 
-// abstract is a partition as the specification has it.
+// abstract converts a partition to the specification's representation.
 func abstract(p *records.PartitionRecord) leadership.Partition {
 	last := leadership.None
 	if len(p.LastKnownElr) > 0 {
@@ -43,8 +43,8 @@ func abstract(p *records.PartitionRecord) leadership.Partition {
 	}
 }
 
-// TestChangeAgrees compares changes of random partitions with the specification.
-func TestChangeAgrees(t *testing.T) {
+// TestChangeMatchesSpec compares changes of random partitions with the specification.
+func TestChangeMatchesSpec(t *testing.T) {
 	r := rand.New(rand.NewPCG(7, 7))
 	rules := leadership.CleanRules()
 	set := func(of leadership.Set) leadership.Set { return of & leadership.Set(r.Uint32()) }
@@ -62,11 +62,11 @@ func TestChangeAgrees(t *testing.T) {
 		}
 		write(&records.FeatureLevelRecord{Name: metadata.VersionFeature, FeatureLevel: int16(version)},
 			&records.FeatureLevelRecord{Name: metadata.ELRFeature, FeatureLevel: int16(elr)})
-		var present leadership.Set
+		var canLead leadership.Set
 		for id := range int32(anyBroker) {
 			b := &records.RegisterBrokerRecord{BrokerID: id, Fenced: r.IntN(3) == 0, InControlledShutdown: r.IntN(6) == 0}
 			if write(b); !b.Fenced && !b.InControlledShutdown {
-				present |= leadership.Of(int8(id))
+				canLead |= leadership.Of(int8(id))
 			}
 		}
 		old := leadership.Partition{Replicas: leadership.Set(1 + r.IntN(1<<anyBroker-1)), Leader: leadership.None, Last: leadership.None, LeaderEpoch: 3, Epoch: 4}
@@ -97,7 +97,7 @@ func TestChangeAgrees(t *testing.T) {
 		gone := leadership.Of(int8(c.gone))
 		target := old.Same()
 		target.ISR = set(old.Replicas) &^ gone
-		target.Active, target.HasELR, target.Election = present&^gone, elr > 0, leadership.Election(c.election)
+		target.Active, target.HasELR, target.Election = canLead&^gone, elr > 0, leadership.Election(c.election)
 		target.ShrinkElects = version < keepsEpoch
 		target.MinISR = min(int(minISR[0]-'0'), old.Replicas.Len())
 		if c.lost {

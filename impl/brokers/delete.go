@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// DeleteTopics answers DeleteTopics (ControllerApis.deleteTopics).
+// DeleteTopics handles DeleteTopics (ControllerApis.deleteTopics).
 func DeleteTopics(m *image.Image, q *kmsg.DeleteTopicsRequest, e *Env) ([][]byte, *kmsg.DeleteTopicsResponse) {
 	d := &draft{Env: e, m: m}
 	resp := q.ResponseKind().(*kmsg.DeleteTopicsResponse)
@@ -48,7 +48,7 @@ func DeleteTopics(m *image.Image, q *kmsg.DeleteTopicsRequest, e *Env) ([][]byte
 		reported := false
 		switch byID := of.TopicID != [16]byte{}; {
 		case byID == (of.Topic != nil):
-			wrong = refused(kerr.InvalidRequest, "give either a topic's name or its id")
+			wrong = refused(kerr.InvalidRequest, "specify either a topic's name or its id")
 		case byID:
 			wrong, reported = repeated(ids, "topic", of.TopicID)
 		default:
@@ -60,7 +60,7 @@ func DeleteTopics(m *image.Image, q *kmsg.DeleteTopicsRequest, e *Env) ([][]byte
 		}
 		if wrong == nil && !reported {
 			if _, alsoByID := ids[t.TopicID]; of.Topic != nil && alsoByID {
-				wrong = refused(kerr.InvalidRequest, "topic %s is given by name and by id", t.Name)
+				wrong = refused(kerr.InvalidRequest, "topic %s is specified both by name and by id", t.Name)
 			} else if reported = of.Topic == nil && names[t.Name] == 1 && d.mayDeleteByName(t); !reported {
 				wrong = d.remove(t, quota)
 			}
@@ -98,8 +98,8 @@ func (d *draft) remove(t *records.TopicRecord, quota *mutationQuota) *refusal {
 	return wrong
 }
 
-// deletable returns the topic with a name or an id, and why the client may not delete it. The topic is nil if
-// the client must not learn of it: without DESCRIBE, a client does not even learn whether a name exists.
+// deletable looks up a topic by name or id, and returns a refusal if the client may not delete it. The topic is nil
+// if it must be hidden: without DESCRIBE, a client must not learn whether a name exists.
 func (d *draft) deletable(of kmsg.DeleteTopicsRequestTopic) (*records.TopicRecord, *refusal) {
 	rights := d.Rights.unless(kmsg.ACLOperationDelete)
 	t := d.m.TopicOf(of.TopicID)

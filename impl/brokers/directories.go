@@ -67,10 +67,10 @@ func (d *draft) moves(id int32, topic records.UUID, partition int32, dir records
 	return nil
 }
 
-// owns reports whether a broker may name a directory: it is online, reserved, or one that the broker's
-// heartbeats report as failed. Any other directory belongs to a second process with the broker's id, which
-// is refused registration but reads the broker's epoch from the metadata. Kafka takes the replica offline then.
-// A real broker retries, and succeeds after its next heartbeat.
+// owns reports whether a broker may assign replicas to a directory. The directory must be online, reserved, or
+// reported as failed by the broker's heartbeats. Any other directory belongs to a second process with the same
+// broker id, which cannot register but can read the broker's epoch from the metadata. Kafka takes the replica
+// offline in that case. A legitimate broker retries, and succeeds after its next heartbeat.
 func (d *draft) owns(b *image.Broker, dir records.UUID) bool {
 	s := d.Sessions.of(b, d.Now)
 	return serves(b, dir) || reserved(dir) || s != nil && slices.Contains(uuids(s.failed), dir)

@@ -25,7 +25,7 @@ type Env struct {
 	Sessions *Sessions
 	Random   *rand.Rand
 	Defaults Defaults
-	// Rights are those of the client whose request is decided, and Client identifies it.
+	// Rights are the permissions of the requesting client, and Client identifies that client.
 	Rights *Rights
 	Client Client
 	// Settings are nil if the controller has no configuration file.
@@ -46,7 +46,8 @@ type Settings struct {
 	// Static holds the keys for which [configdef.Inherited] is true.
 	Static map[string]string
 	Tokens TokenSettings
-	// QuotaWindow is how long a client may save up its controller_mutation_rate. 0 means 11 seconds.
+	// QuotaWindow is the period over which a client may accumulate unused controller_mutation_rate. Zero means 11
+	// seconds.
 	QuotaWindow time.Duration
 }
 
@@ -75,8 +76,8 @@ const (
 	hasBlocks  metadata.Version = 32 // 4.4-IV1: the host of an ACL may be a block of addresses
 )
 
-// draft holds the records of a decision, and the metadata with them applied. So a second change of a partition
-// builds on the first (KAFKA-13173).
+// draft holds the records of a decision, and the metadata with those records applied. A second change to a
+// partition therefore builds on the first (KAFKA-13173).
 type draft struct {
 	*Env
 	m       *image.Image
@@ -84,7 +85,7 @@ type draft struct {
 	applied int // how many of the records are applied to m
 	encoder image.Encoder
 	decoder records.Decoder
-	changed records.PartitionChangeRecord // the last one
+	changed records.PartitionChangeRecord // the most recent partition change
 
 	topic settings // cached for the topic that was used last
 }
@@ -121,7 +122,7 @@ func (d *draft) image() *image.Image {
 			err = d.m.Replay(r, d.Next+int64(d.applied))
 		}
 		if err != nil {
-			panic(fmt.Sprintf("brokers: a decision wrote what cannot be: %v", err))
+			panic(fmt.Sprintf("brokers: a decision produced an invalid record: %v", err))
 		}
 		d.topic = settings{}
 	}

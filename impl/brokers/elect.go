@@ -50,7 +50,7 @@ func needless(p *records.PartitionRecord, how election) bool {
 	return how == preferred && p.Leader == p.Replicas[0] || how == unclean && p.Leader != nobody
 }
 
-// elected holds the election for one partition, and returns its result.
+// elected runs the election for one partition, and returns its result.
 func (d *draft) elected(topic string, partition int32, how election) kmsg.ElectLeadersResponseTopicPartition {
 	out := kmsg.NewElectLeadersResponseTopicPartition()
 	out.Partition = partition
@@ -63,18 +63,18 @@ func (d *draft) elected(topic string, partition int32, how election) kmsg.ElectL
 	case p == nil:
 		wrong = refused(kerr.UnknownTopicOrPartition, "there is no partition %s-%d", topic, partition)
 	case needless(p, how):
-		wrong = refused(kerr.ElectionNotNeeded, "broker %d leads partition %s-%d", p.Leader, topic, partition)
+		wrong = refused(kerr.ElectionNotNeeded, "broker %d already leads partition %s-%d", p.Leader, topic, partition)
 	case d.change(p, *p, cause{gone: nobody, election: how}) != nil:
 	case how == preferred:
-		wrong = refused(kerr.PreferredLeaderNotAvailable, "broker %d, the first replica of partition %s-%d, is not in sync, or not there", p.Replicas[0], topic, partition)
+		wrong = refused(kerr.PreferredLeaderNotAvailable, "broker %d, the preferred replica of partition %s-%d, is out of sync or unavailable", p.Replicas[0], topic, partition)
 	default:
-		wrong = refused(kerr.EligibleLeadersNotAvailable, "none of the brokers %v, which have partition %s-%d, is there", p.Replicas, topic, partition)
+		wrong = refused(kerr.EligibleLeadersNotAvailable, "none of the replicas %v of partition %s-%d is available", p.Replicas, topic, partition)
 	}
 	out.ErrorCode, out.ErrorMessage = wrong.fields()
 	return out
 }
 
-// maxElections is the most leader changes in one call of Balance (MAX_ELECTIONS_PER_IMBALANCE).
+// maxElections is the maximum number of leader changes in one call of Balance (MAX_ELECTIONS_PER_IMBALANCE).
 const maxElections = 1000
 
 // Balance moves leadership to preferred replicas, and elects leaders for leaderless partitions, uncleanly where

@@ -12,12 +12,12 @@ import (
 	"github.com/quorate/quorate/kafka/records"
 )
 
-type ask = kmsg.AlterPartitionRequestTopicPartition
+type isrRequest = kmsg.AlterPartitionRequestTopicPartition
 
-// asks is a leader that wants an ISR of some brokers, in the state of the partition that is.
-func (r *rig) asks(from int32, isr []int32, change ...func(*ask)) kmsg.AlterPartitionResponseTopicPartition {
+// asks sends an AlterPartition request from a leader for the given ISR, using the partition's current epochs.
+func (r *fixture) asks(from int32, isr []int32, change ...func(*isrRequest)) kmsg.AlterPartitionResponseTopicPartition {
 	p := r.partition(0)
-	a := ask{LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch}
+	a := isrRequest{LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch}
 	for _, id := range isr {
 		epoch := int64(0)
 		if b := r.m.Brokers[id]; b != nil {
@@ -30,7 +30,7 @@ func (r *rig) asks(from int32, isr []int32, change ...func(*ask)) kmsg.AlterPart
 	}
 	q := kmsg.NewPtrAlterPartitionRequest()
 	q.Version, q.BrokerID, q.BrokerEpoch = 3, from, r.m.Brokers[from].BrokerEpoch
-	q.Topics = []kmsg.AlterPartitionRequestTopic{{TopicID: orders, Partitions: []ask{a}}}
+	q.Topics = []kmsg.AlterPartitionRequestTopic{{TopicID: orders, Partitions: []isrRequest{a}}}
 	all, resp := AlterPartition(r.m, q, r.at())
 	require.Zero(r, resp.ErrorCode)
 	r.write(all)
@@ -38,7 +38,7 @@ func (r *rig) asks(from int32, isr []int32, change ...func(*ask)) kmsg.AlterPart
 }
 
 func TestAlterPartition(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	r.start(1, 2, 3, 4)
 	r.topic([]int32{1, 2, 3})
 	out := r.asks(1, []int32{1, 2})
@@ -50,23 +50,23 @@ func TestAlterPartition(t *testing.T) {
 		name   string
 		from   int32
 		isr    []int32
-		change func(*ask)
+		change func(*isrRequest)
 		want   *kerr.Error
 	}{
-		{"no such partition", 1, []int32{1}, func(a *ask) { a.Partition = 7 }, kerr.UnknownTopicOrPartition},
-		{"a later leader epoch", 1, []int32{1}, func(a *ask) { a.LeaderEpoch++ }, kerr.NotController},
-		{"a later partition epoch", 1, []int32{1}, func(a *ask) { a.PartitionEpoch++ }, kerr.NotController},
-		{"an earlier leader epoch", 1, []int32{1}, func(a *ask) { a.LeaderEpoch-- }, kerr.FencedLeaderEpoch},
+		{"no such partition", 1, []int32{1}, func(a *isrRequest) { a.Partition = 7 }, kerr.UnknownTopicOrPartition},
+		{"a later leader epoch", 1, []int32{1}, func(a *isrRequest) { a.LeaderEpoch++ }, kerr.NotController},
+		{"a later partition epoch", 1, []int32{1}, func(a *isrRequest) { a.PartitionEpoch++ }, kerr.NotController},
+		{"an earlier leader epoch", 1, []int32{1}, func(a *isrRequest) { a.LeaderEpoch-- }, kerr.FencedLeaderEpoch},
 		{"not the leader", 2, []int32{2}, nil, kerr.InvalidRequest},
-		{"an earlier partition epoch", 1, []int32{1}, func(a *ask) { a.PartitionEpoch-- }, kerr.InvalidUpdateVersion},
+		{"an earlier partition epoch", 1, []int32{1}, func(a *isrRequest) { a.PartitionEpoch-- }, kerr.InvalidUpdateVersion},
 		{"no replica", 1, []int32{1, 4}, nil, kerr.InvalidRequest},
 		{"twice", 1, []int32{1, 2, 2}, nil, kerr.InvalidRequest},
 		{"without the leader", 1, []int32{2}, nil, kerr.InvalidRequest},
-		{"recovering again", 1, []int32{1}, func(a *ask) { a.LeaderRecoveryState = recovering }, kerr.InvalidRequest},
-		{"an earlier life", 1, []int32{1, 3}, func(a *ask) { a.NewEpochISR[1].BrokerEpoch-- }, kerr.IneligibleReplica},
+		{"recovering again", 1, []int32{1}, func(a *isrRequest) { a.LeaderRecoveryState = recovering }, kerr.InvalidRequest},
+		{"an earlier life", 1, []int32{1, 3}, func(a *isrRequest) { a.NewEpochISR[1].BrokerEpoch-- }, kerr.IneligibleReplica},
 	} {
 		if x.change == nil {
-			x.change = func(*ask) {}
+			x.change = func(*isrRequest) {}
 		}
 		before := r.next
 		assert.Equal(t, x.want.Code, r.asks(x.from, x.isr, x.change).ErrorCode, x.name)
@@ -83,8 +83,8 @@ func TestAlterPartition(t *testing.T) {
 	assert.Equal(t, kerr.StaleBrokerEpoch.Code, resp.ErrorCode)
 	q.BrokerEpoch = r.m.Brokers[1].BrokerEpoch
 	p := r.partition(0)
-	same := ask{LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch, NewISR: []int32{1}}
-	q.Topics = []kmsg.AlterPartitionRequestTopic{{TopicID: orders, Partitions: []ask{same, same}}, {Partitions: []ask{same}}}
+	same := isrRequest{LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch, NewISR: []int32{1}}
+	q.Topics = []kmsg.AlterPartitionRequestTopic{{TopicID: orders, Partitions: []isrRequest{same, same}}, {Partitions: []isrRequest{same}}}
 	all, resp := AlterPartition(r.m, q, r.at())
 	r.write(all)
 	assert.Zero(t, resp.Topics[0].Partitions[0].ErrorCode)
@@ -92,7 +92,7 @@ func TestAlterPartition(t *testing.T) {
 	assert.Equal(t, kerr.UnknownTopicID.Code, resp.Topics[1].Partitions[0].ErrorCode)
 }
 
-func (r *rig) elect(how int8, topics ...kmsg.ElectLeadersRequestTopic) *kmsg.ElectLeadersResponse {
+func (r *fixture) elect(how int8, topics ...kmsg.ElectLeadersRequestTopic) *kmsg.ElectLeadersResponse {
 	q := kmsg.NewPtrElectLeadersRequest()
 	q.Version, q.ElectionType, q.Topics = 2, how, topics
 	all, resp := ElectLeaders(r.m, q, r.at())
@@ -101,10 +101,10 @@ func (r *rig) elect(how int8, topics ...kmsg.ElectLeadersRequestTopic) *kmsg.Ele
 }
 
 func TestElectLeaders(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	r.start(1, 2, 3)
 	r.topic([]int32{1, 2}, []int32{2, 1}, []int32{3})
-	r.passes(2) // 1 and 3 are gone
+	r.advanceTime(2) // the sessions of brokers 1 and 3 expire
 	r.is(0, 2, []int32{2}, nil)
 	r.heartbeat(1)
 	all := kmsg.ElectLeadersRequestTopic{Topic: "orders", Partitions: []int32{0, 1, 7}}
@@ -124,14 +124,14 @@ func TestElectLeaders(t *testing.T) {
 	assert.Equal(t, kerr.InvalidRequest.Code, r.elect(2).ErrorCode)
 }
 
-// TestUncleanElection: on demand, or as configured; then the leader has to report.
+// An unclean election happens on request or by configuration. The new leader must then report its recovery.
 func TestUncleanElection(t *testing.T) {
 	for _, configured := range []bool{false, true} {
-		r := newRig(t)
+		r := newFixture(t)
 		r.start(1, 2)
 		r.topic([]int32{1, 2})
-		r.passes(1)
-		r.passes()
+		r.advanceTime(1)
+		r.advanceTime()
 		r.is(0, nobody, []int32{1}, nil)
 		r.heartbeat(2)
 		r.is(0, nobody, []int32{1}, nil)
@@ -147,7 +147,7 @@ func TestUncleanElection(t *testing.T) {
 		}
 		r.is(0, 2, []int32{2}, nil)
 		assert.Equal(t, recovering, r.partition(0).LeaderRecoveryState)
-		still := func(a *ask) { a.LeaderRecoveryState = recovering }
+		still := func(a *isrRequest) { a.LeaderRecoveryState = recovering }
 		r.heartbeat(1)
 		assert.Equal(t, kerr.InvalidRequest.Code, r.asks(2, []int32{1, 2}, still).ErrorCode)
 		assert.Zero(t, r.asks(2, []int32{2}).ErrorCode)
@@ -157,10 +157,10 @@ func TestUncleanElection(t *testing.T) {
 }
 
 func TestBalance(t *testing.T) {
-	r := newRig(t, metadata.ELRFeature)
+	r := newFixture(t, metadata.ELRFeature)
 	r.start(1, 2)
 	r.topic([]int32{1, 2})
-	r.passes(2)
+	r.advanceTime(2)
 	r.heartbeat(1)
 	r.asks(2, []int32{1, 2})
 	r.env.Defaults.KeepLeaders = true
@@ -173,7 +173,7 @@ func TestBalance(t *testing.T) {
 }
 
 func TestAssignReplicasToDirs(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	q := request(1, 1)
 	q.LogDirs = [][16]byte{{1, 100}, {1, 101}}
 	r.register(q)
@@ -207,9 +207,9 @@ func TestAssignReplicasToDirs(t *testing.T) {
 	r.is(0, nobody, []int32{2}, nil)
 }
 
-// BenchmarkFence is a broker that is in 100,000 ISRs.
+// BenchmarkFence measures fencing a broker that is in 100,000 ISRs.
 func BenchmarkFence(b *testing.B) {
-	r := newRig(&testing.T{})
+	r := newFixture(&testing.T{})
 	r.start(1, 2, 3)
 	for i := range 10 {
 		r.create(topicOf(string(rune('a'+i)), 9_900, 3))

@@ -20,7 +20,7 @@ func Fence(m *image.Image, id int32, e *Env) [][]byte {
 	return d.records
 }
 
-// Unregister answers UnregisterBroker (ReplicationControlManager.unregisterBroker).
+// Unregister handles UnregisterBroker (ReplicationControlManager.unregisterBroker).
 func Unregister(m *image.Image, q *kmsg.UnregisterBrokerRequest, e *Env) ([][]byte, *kmsg.UnregisterBrokerResponse) {
 	resp := q.ResponseKind().(*kmsg.UnregisterBrokerResponse)
 	b := m.Brokers[q.BrokerID]
@@ -30,14 +30,14 @@ func Unregister(m *image.Image, q *kmsg.UnregisterBrokerRequest, e *Env) ([][]by
 		return nil, resp
 	}
 	d := &draft{Env: e, m: m}
-	d.leaves(b.BrokerID, true) // if it registers again, its data is unknown
+	d.removeBroker(b.BrokerID, true) // the broker may have lost data by the time it registers again
 	d.write(&records.UnregisterBrokerRecord{BrokerID: b.BrokerID, BrokerEpoch: b.BrokerEpoch})
 	return d.records, resp
 }
 
 // fence takes a broker out of each ISR, and then fences it (handleBrokerFenced).
 func (d *draft) fence(b *image.Broker) {
-	d.leaves(b.BrokerID, false)
+	d.removeBroker(b.BrokerID, false)
 	d.write(&records.BrokerRegistrationChangeRecord{BrokerID: b.BrokerID, BrokerEpoch: b.BrokerEpoch, Fenced: 1})
 }
 
@@ -52,9 +52,9 @@ func (d *draft) unfence(b *image.Broker) {
 	}
 }
 
-// leaves removes a broker from every ISR and leadership (generateLeaderAndIsrUpdates). If it has lost data, it is
+// removeBroker removes a broker from every ISR and leadership (generateLeaderAndIsrUpdates). If it has lost data, it is
 // also removed from every ELR.
-func (d *draft) leaves(id int32, lost bool) {
+func (d *draft) removeBroker(id int32, lost bool) {
 	for p := range d.image().Partitions() {
 		if p.Leader == id || slices.Contains(p.Isr, id) || lost && slices.Contains(p.EligibleLeaderReplicas, id) {
 			d.goes(p, id, lost)

@@ -21,11 +21,12 @@ func Heartbeat(m *image.Image, q *kmsg.BrokerHeartbeatRequest, e *Env) ([][]byte
 	}
 	d := &draft{Env: e, m: m}
 	d.directories(b, q)
-	// The log may grow faster than a broker reads, so it only has to reach its own registration (KAFKA-13959).
+	// The log may grow faster than a broker reads it, so the broker only has to reach its own registration
+	// (KAFKA-13959).
 	resp.IsCaughtUp = q.CurrentMetadataOffset >= b.Offset
 	switch {
 	case b.Fenced && q.WantShutdown:
-		d.leaves(b.BrokerID, false) // it may be the last member of an ISR from before ELR was enabled
+		d.removeBroker(b.BrokerID, false) // the broker may be the last member of an ISR from before ELR was enabled
 		resp.ShouldShutdown = true
 	case b.Fenced:
 		if resp.IsCaughtUp && !q.WantFence && !b.InControlledShutdown {
@@ -45,7 +46,7 @@ func Heartbeat(m *image.Image, q *kmsg.BrokerHeartbeatRequest, e *Env) ([][]byte
 }
 
 // shutDown advances a controlled shutdown (handleBrokerInControlledShutdown). It reports whether the broker may
-// stop: it leads nothing, and all active brokers know that.
+// stop, which requires that it leads no partition and that all active brokers have seen the leader changes.
 func (d *draft) shutDown(b *image.Broker) bool {
 	s := d.Sessions.of(b, d.Now)
 	leads := false
@@ -58,7 +59,7 @@ func (d *draft) shutDown(b *image.Broker) bool {
 		if !b.InControlledShutdown {
 			d.write(&records.BrokerRegistrationChangeRecord{BrokerID: b.BrokerID, BrokerEpoch: b.BrokerEpoch, InControlledShutdown: 1})
 		}
-		d.leaves(b.BrokerID, false)
+		d.removeBroker(b.BrokerID, false)
 		s.left = d.Next + int64(len(d.records)) - 1
 		return false
 	}

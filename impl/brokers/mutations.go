@@ -19,14 +19,14 @@ const mutationRate = "controller_mutation_rate"
 type bucket struct {
 	tokens  float64
 	updated time.Time
-	full    time.Time // when it has refilled, and can be forgotten
+	full    time.Time // the time when the bucket is full again and can be deleted
 }
 
 // mutationQuota applies a client's quota to one request. Nil is unlimited.
 type mutationQuota struct {
 	*bucket
 	rate, burst float64
-	// strict is set if the request's version allows THROTTLING_QUOTA_EXCEEDED. Older ones are only delayed.
+	// strict is set if the request's version allows THROTTLING_QUOTA_EXCEEDED. Older requests are only delayed.
 	strict bool
 	wait   int32 // milliseconds
 }
@@ -44,10 +44,10 @@ func (d *draft) mutationQuota(strict bool) *mutationQuota {
 			}
 			var shared entity
 			if u != nil {
-				shared.user = party{true, user}
+				shared.user = entityPart{true, user}
 			}
 			if c != nil {
-				shared.client = party{true, d.Client.ID}
+				shared.client = entityPart{true, d.Client.ID}
 			}
 			burst := quota.Value * cmp.Or(d.configuration().QuotaWindow, 11*time.Second).Seconds()
 			b := d.Sessions.bucket(shared, d.Now)
@@ -67,7 +67,7 @@ func (s *Sessions) bucket(of entity, now time.Time) *bucket {
 	return s.buckets[of]
 }
 
-// take charges for some partitions. A bucket that is not empty may go into debt.
+// take charges the quota for the given number of partitions. A bucket that is not empty may go negative.
 func (q *mutationQuota) take(partitions int) *refusal {
 	if q == nil {
 		return nil

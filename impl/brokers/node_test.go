@@ -9,20 +9,20 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// node is a broker of the simulation: its replicas have messages, and a crash may cut their logs.
+// node is a simulated broker. Its replicas hold messages, and a crash may truncate their logs.
 type node struct {
 	id    int32
 	up    bool
 	life  byte
-	epoch int64 // -1: it is not registered
-	clean int64 // the epoch before a clean stop, -1 if the last one was none
-	stops bool  // it wants to
+	epoch int64 // -1 if the broker is not registered
+	clean int64 // the epoch before a clean shutdown, or -1 if the last shutdown was unclean
+	stops bool  // the broker wants to shut down
 	view  *image.Image
-	read  int64 // the offset that view has
+	read  int64 // the metadata offset of view
 	logs  map[at]*replica
 }
 
-// at is a partition.
+// at identifies a partition.
 type at struct {
 	topic records.UUID
 	n     int32
@@ -32,17 +32,17 @@ type message struct{ number, epoch int32 }
 
 type replica struct {
 	log   []message
-	epoch int32 // in which the rest counts
-	// The state of a leader.
-	began   int // where its epoch begins
+	epoch int32 // the leader epoch to which the other fields apply
+	// The remaining fields are used only on the leader.
+	began   int // the offset at which the leader's epoch begins
 	hw      int
 	has     map[int32]follower
-	pending []int32 // the ISR that it has requested from the controller
+	pending []int32 // the ISR that the leader has requested from the controller
 }
 
 type follower struct {
 	end    int
-	epoch  int64 // of the broker that fetched
+	epoch  int64 // the broker epoch of the fetching follower
 	caught time.Time
 }
 
@@ -58,7 +58,7 @@ func (n *node) replica(p at) *replica {
 	return r
 }
 
-// leads is the partition as a leader knows it; nil: this node does not know that it leads it.
+// leads returns the node's view of a partition, or nil unless the node believes that it is the leader.
 func (n *node) leads(p at) *records.PartitionRecord {
 	if !n.up || n.view == nil || n.epoch < 0 {
 		return nil
@@ -69,7 +69,7 @@ func (n *node) leads(p at) *records.PartitionRecord {
 	return nil
 }
 
-// learn reads the metadata.
+// learn makes a broker read the metadata log.
 func (s *sim) learn(n *node) {
 	if !n.up {
 		return
@@ -126,8 +126,8 @@ func (s *sim) fetch(f, l *node, p at, some int) {
 	s.commits(l, p)
 }
 
-// counts reports whether a leader waits for a replica before it commits: one in the ISR, in the requested ISR, or
-// caught up and about to join (Partition.maybeIncrementLeaderHW).
+// counts reports whether a leader waits for a replica before committing. It does so if the replica is in the ISR,
+// is in the requested ISR, or has caught up and is about to join (Partition.maybeIncrementLeaderHW).
 func (s *sim) counts(n *node, x *records.PartitionRecord, r *replica, id int32) bool {
 	return slices.Contains(x.Isr, id) || slices.Contains(r.pending, id) ||
 		s.eligible(n, id) && !r.has[id].caught.IsZero() && s.now.Sub(r.has[id].caught) < maxLag
@@ -154,8 +154,8 @@ func (s *sim) commits(n *node, p at) {
 	}
 }
 
-// asks is a leader that wants a replica in the ISR that has caught up, or one out that is slow; nil if
-// neither is so.
+// asks returns a leader's request to add a caught-up replica to the ISR or to remove a slow replica. It returns nil
+// if no change is needed.
 func (s *sim) asks(n *node, p at) *kmsg.AlterPartitionRequest {
 	x := n.leads(p)
 	if x == nil {
@@ -178,7 +178,7 @@ func (s *sim) asks(n *node, p at) *kmsg.AlterPartitionRequest {
 		if id != n.id {
 			epoch = r.has[id].epoch
 		}
-		if epoch == 0 { // it has not fetched in this epoch
+		if epoch == 0 { // the follower has not fetched in this epoch
 			epoch = n.view.Brokers[id].BrokerEpoch
 		}
 		a.NewEpochISR = append(a.NewEpochISR, kmsg.AlterPartitionRequestTopicPartitionNewEpochISR{BrokerID: id, BrokerEpoch: epoch})
@@ -197,14 +197,14 @@ func (s *sim) ends(n *node, clean bool) {
 		n.clean = n.epoch
 		return
 	}
-	for _, p := range s.partitions() { // in an order that does not depend on a map
+	for _, p := range s.partitions() { // iterate in a deterministic order
 		if r := n.logs[p]; r != nil && s.cuts && s.IntN(2) == 0 {
 			r.log = r.log[:s.IntN(len(r.log)+1)]
 		}
 	}
 }
 
-// starts is a new process.
+// starts starts a new broker process.
 func (s *sim) starts(n *node) {
 	n.up, n.stops, n.epoch = true, false, -1
 	n.life++

@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// CreatePartitions answers CreatePartitions (ReplicationControlManager.createPartitions).
+// CreatePartitions handles CreatePartitions (ReplicationControlManager.createPartitions).
 func CreatePartitions(m *image.Image, q *kmsg.CreatePartitionsRequest, e *Env) ([][]byte, *kmsg.CreatePartitionsResponse) {
 	d := &draft{Env: e, m: m}
 	resp := q.ResponseKind().(*kmsg.CreatePartitionsResponse)
@@ -49,7 +49,7 @@ func CreatePartitions(m *image.Image, q *kmsg.CreatePartitionsRequest, e *Env) (
 	return d.records, resp
 }
 
-// shape returns a topic's number of partitions, and the number of replicas of its first one.
+// shape returns a topic's partition count, and the replica count of its first partition.
 func (d *draft) shape(t *records.TopicRecord) (partitions, replicas int) {
 	for p := range d.m.PartitionsOf(t.TopicID) {
 		if partitions++; partitions == 1 {
@@ -72,9 +72,9 @@ func (d *draft) extend(q *kmsg.CreatePartitionsRequestTopic, quota *mutationQuot
 	more := int(q.Count) - has
 	switch {
 	case more <= 0:
-		return refused(kerr.InvalidPartitions, "topic %s has %d partition(s), and %d is no more than that", q.Topic, has, q.Count)
+		return refused(kerr.InvalidPartitions, "topic %s already has %d partition(s): the new count, %d, must be higher", q.Topic, has, q.Count)
 	case q.Assignment != nil && len(q.Assignment) != more:
-		return refused(kerr.InvalidReplicaAssignment, "%d partition(s) are to be added, and the replicas of %d are given", more, len(q.Assignment))
+		return refused(kerr.InvalidReplicaAssignment, "the request adds %d partition(s), but assigns replicas for %d", more, len(q.Assignment))
 	}
 	if wrong := quota.take(more); wrong != nil {
 		return wrong
@@ -125,12 +125,12 @@ func (d *draft) assign(t *kmsg.CreateTopicsRequestTopic) ([][]int32, *refusal) {
 // assigned returns the replicas that the request lists.
 func (d *draft) assigned(t *kmsg.CreateTopicsRequestTopic) ([][]int32, *refusal) {
 	if t.ReplicationFactor != -1 || t.NumPartitions != -1 {
-		return nil, refused(kerr.InvalidRequest, "replicas are assigned: replication factor and number of partitions must be -1, not %d and %d", t.ReplicationFactor, t.NumPartitions)
+		return nil, refused(kerr.InvalidRequest, "with a manual replica assignment, the replication factor and partition count must be -1, not %d and %d", t.ReplicationFactor, t.NumPartitions)
 	}
 	all := make([][]int32, len(t.ReplicaAssignment))
 	for _, a := range t.ReplicaAssignment {
 		if a.Partition < 0 || int(a.Partition) >= len(all) || all[a.Partition] != nil {
-			return nil, refused(kerr.InvalidReplicaAssignment, "replicas are assigned to partition %d: want each from 0 to %d once", a.Partition, len(all)-1)
+			return nil, refused(kerr.InvalidReplicaAssignment, "invalid replica assignment for partition %d: each partition from 0 to %d must appear exactly once", a.Partition, len(all)-1)
 		}
 		if wrong := d.refuseReplicas(a.Replicas, len(t.ReplicaAssignment[0].Replicas)); wrong != nil {
 			return nil, wrong
@@ -144,7 +144,7 @@ func (d *draft) assigned(t *kmsg.CreateTopicsRequestTopic) ([][]int32, *refusal)
 // (validateManualPartitionAssignment).
 func (d *draft) refuseReplicas(ids []int32, want int) *refusal {
 	if len(ids) == 0 || len(ids) != want {
-		return refused(kerr.InvalidReplicaAssignment, "a partition is assigned to brokers %v: want %d", ids, max(1, want))
+		return refused(kerr.InvalidReplicaAssignment, "a partition is assigned to brokers %v: want %d replicas", ids, max(1, want))
 	}
 	for i, id := range ids {
 		switch b := d.m.Brokers[id]; {

@@ -15,19 +15,19 @@ import (
 type placement struct {
 	random *rand.Rand
 	racks  []*rack
-	// brokers counts all brokers, and unfenced the unfenced ones.
+	// brokers is the number of brokers, and unfenced is the number of unfenced brokers.
 	brokers, unfenced int
 	first             int // the rack of the next leader
-	round             int // since all were shuffled
+	round             int // partitions placed since the last shuffle
 }
 
 type rack struct {
 	name             string
-	unfenced, fenced turns
+	unfenced, fenced rotation
 }
 
-// turns is a list of brokers that rotates by one for each partition.
-type turns struct {
+// rotation is a list of brokers that rotates by one for each partition.
+type rotation struct {
 	ids          []int32
 	first, taken int
 	round        int // the round of the last call
@@ -71,7 +71,7 @@ func newPlacement(m *image.Image, random *rand.Rand) *placement {
 		p.brokers++
 	}
 	for _, r := range p.racks {
-		for _, t := range []*turns{&r.unfenced, &r.fenced} {
+		for _, t := range []*rotation{&r.unfenced, &r.fenced} {
 			if len(t.ids) > 0 {
 				t.first = random.IntN(len(t.ids))
 			}
@@ -86,17 +86,17 @@ func newPlacement(m *image.Image, random *rand.Rand) *placement {
 // refuse returns why the replication factor is impossible, or nil.
 func (p *placement) refuse(replicas int) *refusal {
 	if p.unfenced == 0 {
-		return refused(kerr.InvalidReplicationFactor, "no broker can lead a new partition: each is fenced, shuts down, or has all its log directories cordoned")
+		return refused(kerr.InvalidReplicationFactor, "no broker can lead a new partition: every broker is fenced, is shutting down, or has all its log directories cordoned")
 	}
 	if replicas > p.brokers {
-		return refused(kerr.InvalidReplicationFactor, "replication factor %d is more than the %d broker(s) that take new replicas", replicas, p.brokers)
+		return refused(kerr.InvalidReplicationFactor, "replication factor %d exceeds the %d broker(s) that can host new replicas", replicas, p.brokers)
 	}
 	return nil
 }
 
 // next returns the replicas of the next partition, with its leader first.
 func (p *placement) next(replicas int) []int32 {
-	if p.round == p.unfenced && p.unfenced > 1 { // or each leader would always get the same followers
+	if p.round == p.unfenced && p.unfenced > 1 { // otherwise each leader would always get the same followers
 		p.shuffle()
 	}
 	all := make([]int32, 0, replicas)
@@ -121,8 +121,8 @@ func (p *placement) next(replicas int) []int32 {
 	return all
 }
 
-// next appends the broker whose turn it is, if there is one left in this round.
-func (t *turns) next(round int, to []int32) []int32 {
+// next appends the next broker in the rotation, if any is left in this round.
+func (t *rotation) next(round int, to []int32) []int32 {
 	if t.round != round && len(t.ids) > 0 {
 		t.round, t.taken, t.first = round, 0, (t.first+1)%len(t.ids)
 	}

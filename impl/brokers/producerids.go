@@ -24,7 +24,7 @@ func AllocateProducerIDs(m *image.Image, q *kmsg.AllocateProducerIDsRequest, _ *
 		resp.ProducerIDStart = last.NextProducerID
 	}
 	if resp.ProducerIDStart > math.MaxInt64-idBlock {
-		resp.ErrorCode = kerr.UnknownServerError.Code // there are none left
+		resp.ErrorCode = kerr.UnknownServerError.Code // the producer ids are exhausted
 		return nil, resp
 	}
 	resp.ProducerIDLen = idBlock

@@ -27,16 +27,16 @@ var quotas = map[string]struct {
 }
 
 // entity is the user, client id or address that a quota applies to.
-type entity struct{ user, client, ip party }
+type entity struct{ user, client, ip entityPart }
 
-// party is one part of an entity. An empty name means the default.
-type party struct {
+// entityPart is one part of an entity. An empty name means the default.
+type entityPart struct {
 	given bool
 	name  string
 }
 
-// AlterQuotas answers AlterClientQuotas (ClientQuotaControlManager.alterClientQuotas). The quotas of an
-// entity change together or not at all.
+// AlterQuotas handles AlterClientQuotas (ClientQuotaControlManager.alterClientQuotas). The quotas of an entity
+// change atomically.
 func AlterQuotas(m *image.Image, q *kmsg.AlterClientQuotasRequest, e *Env) ([][]byte, *kmsg.AlterClientQuotasResponse) {
 	d := &draft{Env: e, m: m}
 	resp := q.ResponseKind().(*kmsg.AlterClientQuotasResponse)
@@ -73,7 +73,7 @@ func AlterQuotas(m *image.Image, q *kmsg.AlterClientQuotasRequest, e *Env) ([][]
 	return d.records, resp
 }
 
-// partsOf returns the parts of an entity, sorted by type. If a type is repeated, its last name counts.
+// partsOf returns the parts of an entity, sorted by type. If a type is repeated, the last name wins.
 func partsOf(entry kmsg.AlterClientQuotasRequestEntry) (parts []records.EntityData) {
 	names := map[string]*string{}
 	for _, p := range entry.Entity {
@@ -101,7 +101,7 @@ func nameOf(parts []records.EntityData) string {
 // entityOf validates the parts of an entity.
 func entityOf(parts []records.EntityData) (entity, *refusal) {
 	var who entity
-	places := map[string]*party{"user": &who.user, "client-id": &who.client, "ip": &who.ip}
+	places := map[string]*entityPart{"user": &who.user, "client-id": &who.client, "ip": &who.ip}
 	for _, p := range parts {
 		at := places[p.EntityType]
 		switch {
@@ -118,7 +118,7 @@ func entityOf(parts []records.EntityData) (entity, *refusal) {
 		at.given = true
 	}
 	if who.ip.given == (who.user.given || who.client.given) {
-		return entity{}, refused(kerr.InvalidRequest, "an entity is a user, a client-id, both, or an ip")
+		return entity{}, refused(kerr.InvalidRequest, "a quota entity must be a user, a client-id, a user with a client-id, or an ip")
 	}
 	if addr, ok := parseAddress(who.ip.name); who.ip.name != "" && (!ok || addr.Zone() != "") {
 		return entity{}, refused(kerr.InvalidRequest, "%q is not an IP address, and the controllers do not look up host names", who.ip.name)
@@ -135,13 +135,13 @@ func (d *draft) limit(of []records.EntityData, address bool, ops []kmsg.AlterCli
 		was, _ := d.m.Replaced(r).(*records.ClientQuotaRecord)
 		switch quota, known := quotas[op.Key]; {
 		case seen[op.Key]:
-			return refused(kerr.InvalidRequest, "quota %s is named twice", op.Key)
+			return refused(kerr.InvalidRequest, "quota %s is specified twice", op.Key)
 		case op.Remove:
 			if was != nil {
 				all = append(all, r)
 			}
 		case !known || quota.ofAddress != address:
-			return refused(kerr.InvalidRequest, "this kind of entity has no quota %q", op.Key)
+			return refused(kerr.InvalidRequest, "quota %q is not valid for this entity type", op.Key)
 		case !(op.Value > 0 && op.Value <= quota.most):
 			return refused(kerr.InvalidRequest, "%s is %v: want more than 0, and at most %v", op.Key, op.Value, quota.most)
 		case quota.whole && math.Mod(op.Value, 1) > 1e-6:

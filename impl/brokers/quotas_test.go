@@ -15,7 +15,7 @@ import (
 func TestQuotas(t *testing.T) {
 	type op = kmsg.AlterClientQuotasRequestEntryOp
 	rate, gone := op{Key: "producer_byte_rate", Value: 1000}, op{Key: "producer_byte_rate", Remove: true}
-	r := newRig(t)
+	r := newFixture(t)
 	for i, c := range []struct {
 		kind    string
 		ops     []op
@@ -42,7 +42,7 @@ func TestQuotas(t *testing.T) {
 }
 
 func TestMutationQuota(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	r.start(1)
 	r.commit(
 		&records.ClientQuotaRecord{Entity: []records.EntityData{{EntityType: "user"}}, Key: mutationRate, Value: 2},

@@ -45,7 +45,7 @@ func (d *draft) reassign(topic string, x kmsg.AlterPartitionAssignmentsRequestTo
 		return wrong
 	}
 	if has := len(p.Replicas) - len(p.RemovingReplicas); !resizes && len(x.Replicas) != has {
-		return refused(kerr.InvalidReplicationFactor, "partition %s-%d has %d replicas, and would have %d", topic, x.Partition, has, len(x.Replicas))
+		return refused(kerr.InvalidReplicationFactor, "the reassignment would change the replica count of partition %s-%d from %d to %d", topic, x.Partition, has, len(x.Replicas))
 	}
 	// A replica that was being added and is no longer wanted is removed like any other.
 	n := *p
@@ -92,13 +92,13 @@ func (d *draft) cancel(topic string, p *records.PartitionRecord) *refusal {
 	}
 	n.AddingReplicas, n.RemovingReplicas = nil, nil
 	if len(n.Isr) == 0 && c.election != unclean || len(n.Replicas) == 0 {
-		return refused(kerr.InvalidReplicaAssignment, "partition %s-%d cannot go back to brokers %v: none of them is in sync, and an unclean election is not allowed", topic, p.PartitionID, n.Replicas)
+		return refused(kerr.InvalidReplicaAssignment, "partition %s-%d cannot revert to brokers %v: none of them is in sync, and unclean election is disabled", topic, p.PartitionID, n.Replicas)
 	}
 	d.change(p, n, c)
 	return nil
 }
 
-// ListPartitionReassignments answers ListPartitionReassignments, and writes nothing.
+// ListPartitionReassignments handles ListPartitionReassignments. It writes no records.
 func ListPartitionReassignments(m *image.Image, q *kmsg.ListPartitionReassignmentsRequest, _ *Env) ([][]byte, *kmsg.ListPartitionReassignmentsResponse) {
 	resp := q.ResponseKind().(*kmsg.ListPartitionReassignmentsResponse)
 	list := func(t *records.TopicRecord, partitions iter.Seq[*records.PartitionRecord]) {

@@ -11,31 +11,31 @@ import (
 	"github.com/quorate/quorate/kafka/records"
 )
 
-type goal = kmsg.AlterPartitionAssignmentsRequestTopicPartition
+type reassignTarget = kmsg.AlterPartitionAssignmentsRequestTopicPartition
 
-func (r *rig) reassigns(topic string, to goal) ([][]byte, int16) {
+func (r *fixture) reassigns(topic string, to reassignTarget) ([][]byte, int16) {
 	q := kmsg.NewPtrAlterPartitionAssignmentsRequest()
-	q.Version, q.Topics = 1, []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: topic, Partitions: []goal{to}}}
+	q.Version, q.Topics = 1, []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: topic, Partitions: []reassignTarget{to}}}
 	q.AllowReplicationFactorChange = false
 	all, resp := AlterPartitionReassignments(r.m, q, r.at())
 	return all, resp.Topics[0].Partitions[0].ErrorCode
 }
 
-// goes asks for other replicas of orders-0; none: it is to stay where it was.
-func (r *rig) goes(ids ...int32) int16 {
-	all, code := r.reassigns("orders", goal{Replicas: ids})
+// goes reassigns orders-0 to the given replicas. With no ids, it cancels the reassignment.
+func (r *fixture) goes(ids ...int32) int16 {
+	all, code := r.reassigns("orders", reassignTarget{Replicas: ids})
 	r.write(all)
 	return code
 }
 
 func TestReassign(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	r.start(1, 2, 3)
 	r.topic([]int32{1, 2})
 	assert.Equal(t, kerr.NoReassignmentInProgress.Code, r.goes())
 	assert.Equal(t, kerr.InvalidReplicationFactor.Code, r.goes(1))
 	assert.Equal(t, kerr.InvalidReplicaAssignment.Code, r.goes(1, 9))
-	_, code := r.reassigns("orders", goal{Partition: 5, Replicas: []int32{1, 2}})
+	_, code := r.reassigns("orders", reassignTarget{Partition: 5, Replicas: []int32{1, 2}})
 	assert.Equal(t, kerr.UnknownTopicOrPartition.Code, code)
 
 	assert.Zero(t, r.goes(3, 2))
@@ -59,7 +59,7 @@ func TestReassign(t *testing.T) {
 // Reassigning to the old replicas and cancelling both restore the old replicas.
 func TestReassignBack(t *testing.T) {
 	for _, back := range [][]int32{nil, {1, 2}} {
-		r := newRig(t)
+		r := newFixture(t)
 		r.start(1, 2, 3)
 		r.topic([]int32{1, 2})
 		assert.Zero(t, r.goes(1, 3))

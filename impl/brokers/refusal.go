@@ -23,7 +23,7 @@ func refused(e *kerr.Error, format string, args ...any) *refusal {
 // refuseCount refuses a request with too many items.
 func refuseCount(n int, things string) *refusal {
 	if n > MaxRecords {
-		return refused(kerr.InvalidRequest, "a request may be about %d %s at most", MaxRecords, things)
+		return refused(kerr.InvalidRequest, "a request may contain at most %d %s", MaxRecords, things)
 	}
 	return nil
 }
@@ -31,12 +31,12 @@ func refuseCount(n int, things string) *refusal {
 // refusedBatch is the error of an atomic request that would write more than one batch.
 var refusedBatch = refused(kerr.PolicyViolation, "the request would write more than %d metadata records: split it", MaxRecords)
 
-// unreadable reports whether Kafka would fail on a record with one of these strings, or read another string.
+// unreadable reports whether Kafka would reject or misread a record that contains one of these strings.
 func unreadable(texts ...string) bool {
 	return slices.ContainsFunc(texts, func(s string) bool { return len(s) > configdef.MaxText || !utf8.ValidString(s) })
 }
 
-var refusedText = refused(kerr.InvalidRequest, "a name must be UTF-8, of at most %d bytes", configdef.MaxText)
+var refusedText = refused(kerr.InvalidRequest, "a name must be valid UTF-8 and at most %d bytes long", configdef.MaxText)
 
 // fields returns the error code and message for a response.
 func (r *refusal) fields() (code int16, message *string) {
@@ -46,13 +46,13 @@ func (r *refusal) fields() (code int16, message *string) {
 	return r.code, kmsg.StringPtr(r.message)
 }
 
-// repeated refuses a thing that a request names more than once. reported is set from the second call on,
-// since the response has one entry for it.
+// repeated refuses an item that appears more than once in a request. The result reported is true from the second
+// call on, since the response has only one entry for the item.
 func repeated[T comparable](times map[T]int, kind string, name T) (wrong *refusal, reported bool) {
 	n := times[name]
 	if n > 1 {
 		times[name] = 0
-		return refused(kerr.InvalidRequest, "%s %v is named %d times", kind, name, n), false
+		return refused(kerr.InvalidRequest, "%s %v appears %d times in the request", kind, name, n), false
 	}
 	return nil, n == 0
 }

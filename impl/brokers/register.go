@@ -36,14 +36,14 @@ func Register(m *image.Image, q *kmsg.BrokerRegistrationRequest, e *Env) ([][]by
 		r.BrokerEpoch, r.Fenced, r.InControlledShutdown = b.BrokerEpoch, b.Fenced, b.InControlledShutdown
 	} else { // KAFKA-18635: only a broker that stopped cleanly knows its previous epoch
 		clean := b != nil && q.Version >= 3 && b.BrokerEpoch == q.PreviousBrokerEpoch
-		d.leaves(q.BrokerID, !clean)
+		d.removeBroker(q.BrokerID, !clean)
 	}
 	d.write(r)
 	resp.BrokerEpoch = r.BrokerEpoch
 	return d.records, resp
 }
 
-// refuse makes Kafka's checks of a registration, in Kafka's order.
+// refuse validates a registration with Kafka's checks, in Kafka's order.
 func refuse(m *image.Image, q *kmsg.BrokerRegistrationRequest, e *Env) *kerr.Error {
 	if q.ClusterID != e.ClusterID {
 		return kerr.InconsistentClusterID

@@ -13,15 +13,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Special names in ACLs.
+// These names have a special meaning in ACLs.
 const (
 	clusterName = "kafka-cluster"
 	wildcard    = "*"
 	anyUser     = "User:*"
 )
 
-// Rights are the permissions that the ACLs give one client (StandardAuthorizerData). A nil *Rights is a super
-// user's, and allows everything.
+// Rights are the permissions that the ACLs give one client (StandardAuthorizerData). A nil *Rights represents a
+// super user, and allows everything.
 type Rights struct {
 	principal string
 	open      bool
@@ -39,7 +39,7 @@ type pattern struct {
 // grant has a bit for each operation.
 type grant struct{ allowed, denied uint32 }
 
-// implied maps an operation to those that allowing it also allows. Denying one implies nothing.
+// implied maps an operation to the operations that are also allowed when it is allowed. Denials imply nothing.
 var implied = map[kmsg.ACLOperation]uint32{
 	kmsg.ACLOperationRead: 1 << kmsg.ACLOperationDescribe, kmsg.ACLOperationWrite: 1 << kmsg.ACLOperationDescribe,
 	kmsg.ACLOperationDelete: 1 << kmsg.ACLOperationDescribe, kmsg.ACLOperationAlter: 1 << kmsg.ACLOperationDescribe,
@@ -137,7 +137,8 @@ func (r *Rights) May(op kmsg.ACLOperation, kind kmsg.ACLResourceType, name strin
 	return all.allowed&asked != 0 && all.denied&asked == 0
 }
 
-// Lacks describes the right that the client lacks for an operation, or returns "".
+// Lacks describes the permission that the client is missing for an operation. It returns "" if the operation is
+// allowed.
 func (r *Rights) Lacks(op kmsg.ACLOperation, kind kmsg.ACLResourceType, name string) string {
 	if r.May(op, kind, name) {
 		return ""

@@ -14,8 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// rule reads an ACL: "allow User:alice * create topic prefixed team-".
-func (r *rig) rule(text string) (c kmsg.CreateACLsRequestCreation) {
+// rule parses an ACL such as "allow User:alice * create topic prefixed team-".
+func (r *fixture) rule(text string) (c kmsg.CreateACLsRequestCreation) {
 	w := strings.Split(text, " ")
 	c.Principal, c.Host, c.ResourceName = w[1], w[2], w[6]
 	require.NoError(r, c.PermissionType.UnmarshalText([]byte(w[0])))
@@ -25,8 +25,8 @@ func (r *rig) rule(text string) (c kmsg.CreateACLsRequestCreation) {
 	return c
 }
 
-// grant creates ACLs, and returns the error of the first.
-func (r *rig) grant(rules ...string) error {
+// grant creates ACLs, and returns the error of the first one.
+func (r *fixture) grant(rules ...string) error {
 	q := kmsg.NewPtrCreateACLsRequest()
 	for _, text := range rules {
 		q.Creations = append(q.Creations, r.rule(text))
@@ -39,7 +39,7 @@ func (r *rig) grant(rules ...string) error {
 func TestRights(t *testing.T) {
 	for _, c := range []struct {
 		rules, from string
-		may, open   bool // alice describe the topic orders; with allow.everyone.if.no.acl.found
+		may, open   bool // whether alice may describe orders, without and with allow.everyone.if.no.acl.found
 	}{
 		{"allow User:alice * describe topic literal orders", "10.0.0.1", true, true},
 		{"allow User:alice * describe topic literal order", "10.0.0.1", false, true},
@@ -55,7 +55,7 @@ func TestRights(t *testing.T) {
 		{"allow User:alice 10.0.0.0/24 all topic literal orders", "10.0.1.0", false, false},
 		{"allow User:alice 0:0:0:0:0:0:0:1 all topic literal orders", "::1", true, true},
 	} {
-		r := newRig(t)
+		r := newFixture(t)
 		require.NoError(t, r.grant(strings.Split(c.rules, ";")...))
 		for open, want := range map[bool]bool{false: c.may, true: c.open} {
 			rights := RightsOf(r.m, "User:alice", netip.MustParseAddr(c.from), open)
@@ -66,7 +66,7 @@ func TestRights(t *testing.T) {
 
 // A client that may not describe a topic learns neither its name nor whether it exists.
 func TestHiddenTopic(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	r.start(1)
 	r.topic([]int32{1})
 	q := kmsg.NewPtrDeleteTopicsRequest()
@@ -81,11 +81,11 @@ func TestHiddenTopic(t *testing.T) {
 	}
 }
 
-// Nothing is written that would end a node of Kafka: an ACL twice, its removal twice, or a name that
-// Java does not read as it is.
+// The controller never writes records that would crash a Kafka node: a duplicate ACL, a duplicate removal, or a
+// name that Java would decode differently.
 func TestACLsThatKafkaReplays(t *testing.T) {
 	const rule = "allow User:alice * read topic literal "
-	r := newRig(t)
+	r := newFixture(t)
 	require.NoError(t, r.grant(rule+"a", rule+"a"))
 	require.NoError(t, r.grant(rule+"a"))
 	require.ErrorIs(t, r.grant(rule+"\xff"), kerr.InvalidRequest)

@@ -22,7 +22,7 @@ func AlterCredentials(m *image.Image, q *kmsg.AlterUserSCRAMCredentialsRequest, 
 	of := map[string]*change{}
 	add := func(c *change) {
 		if first := of[c.user]; first != nil {
-			first.wrong = cmp.Or(first.wrong, refused(kerr.DuplicateResource, "a request changes one credential of a user"))
+			first.wrong = cmp.Or(first.wrong, refused(kerr.DuplicateResource, "a request may change only one credential per user"))
 			return
 		}
 		of[c.user], all = c, append(all, c)
@@ -31,7 +31,7 @@ func AlterCredentials(m *image.Image, q *kmsg.AlterUserSCRAMCredentialsRequest, 
 		r := &records.RemoveUserScramCredentialRecord{Name: u.Name, Mechanism: u.Mechanism}
 		wrong := refuseUser(m, u.Name, u.Mechanism)
 		if wrong == nil && m.Replaced(r) == nil {
-			wrong = refused(kerr.ResourceNotFound, "the user has no credential of %s", metadata.ScramMechanism(u.Mechanism))
+			wrong = refused(kerr.ResourceNotFound, "the user has no %s credential", metadata.ScramMechanism(u.Mechanism))
 		}
 		add(&change{u.Name, r, wrong})
 	}
@@ -67,7 +67,7 @@ func refuseUser(m *image.Image, name string, mechanism int8) *refusal {
 	case m.Version() < metadata.ScramVersion:
 		return refused(kerr.UnsupportedVersion, "SCRAM needs metadata.version %s", metadata.ScramVersion)
 	case name == "":
-		return refused(kerr.UnacceptableCredential, "the user has no name")
+		return refused(kerr.UnacceptableCredential, "the user name is empty")
 	case unreadable(name):
 		return refusedText
 	case by != metadata.ScramSHA256 && by != metadata.ScramSHA512:

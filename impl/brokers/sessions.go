@@ -16,10 +16,10 @@ import (
 type Sessions struct {
 	timeout time.Duration // broker.session.timeout.ms
 	all     map[life]*session
-	buckets map[entity]*bucket // of mutation quotas, which also start afresh with each active controller
+	buckets map[entity]*bucket // the mutation quota buckets, which also reset when the active controller changes
 }
 
-// life is a broker and its epoch. A heartbeat with an earlier epoch extends no session.
+// life identifies a broker by id and epoch. A heartbeat with an earlier epoch does not extend the session.
 type life struct {
 	id    int32
 	epoch int64
@@ -28,7 +28,7 @@ type life struct {
 type session struct {
 	contact time.Time
 	read    int64      // the broker's metadata offset, or -1 if unknown
-	left    int64      // the offset from which it leads nothing, or -1 unless it is shutting down
+	left    int64      // the offset at which the broker gave up all leadership, or -1 if it is not shutting down
 	failed  [][16]byte // the directories that heartbeats report as offline
 }
 

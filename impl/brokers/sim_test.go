@@ -18,14 +18,14 @@ import (
 // sim is a seeded simulation of brokers that crash, lose unflushed data, lag, and repeat stale requests, under a
 // series of controllers.
 type sim struct {
-	*rig
+	*fixture
 	*rand.Rand
 	nodes   []*node
 	cuts    bool
 	written int32
-	// acked are messages that no clean election may lose.
+	// acked holds the acknowledged messages, which a clean election must not lose.
 	acked map[at]map[int32]bool
-	// mail are requests that may arrive again.
+	// mail holds requests that may be delivered again.
 	mail []kmsg.Request
 }
 
@@ -37,7 +37,7 @@ func newSim(t *testing.T, seed uint64) *sim {
 	if s.cuts = s.IntN(3) > 0; s.cuts { // without an ELR, the last in-sync replica leads even if it lost data
 		features = append(features, metadata.ELRFeature)
 	}
-	s.rig = newRig(t, features...)
+	s.fixture = newFixture(t, features...)
 	s.env.Random = s.Rand
 	for id := range int32(simNodes) {
 		n := &node{id: id, clean: -1, logs: map[at]*replica{}}
@@ -135,7 +135,7 @@ func (s *sim) registers(n *node) {
 	}
 }
 
-// beats sends a heartbeat, and ends a process that may stop.
+// beats sends a heartbeat, and stops the process if the controller allows it to shut down.
 func (s *sim) beats(n *node) {
 	if !n.up || n.epoch < 0 || n.view == nil {
 		return
@@ -147,7 +147,7 @@ func (s *sim) beats(n *node) {
 	}
 }
 
-// send has the controller answer a request of a broker, which may come again.
+// send delivers a broker's request to the controller. The request may be delivered again later.
 func (s *sim) send(q kmsg.Request) (resp kmsg.Response) {
 	var all [][]byte
 	switch q := q.(type) {
@@ -193,12 +193,12 @@ func (s *sim) step() {
 		if q := s.asks(leader, on); q != nil {
 			if s.IntN(3) > 0 {
 				s.send(q)
-			} else { // it is late, or lost
+			} else { // the request is delayed or lost
 				s.mail = append(s.mail, q)
 			}
 		}
 	case dice < 88:
-		if len(s.mail) > 0 { // rather one of the last
+		if len(s.mail) > 0 { // prefer a recent request
 			s.send(s.mail[max(len(s.mail)-1-s.IntN(8), 0)])
 		}
 	case dice < 89:
@@ -235,7 +235,7 @@ func (s *sim) step() {
 	}
 }
 
-// moves reassigns a partition to other brokers, or takes that back.
+// moves reassigns a partition to other brokers, or cancels the reassignment.
 func (s *sim) moves(p at) {
 	x := s.m.Partition(p.topic, p.n)
 	to := kmsg.AlterPartitionAssignmentsRequestTopicPartition{Partition: p.n}
@@ -248,8 +248,9 @@ func (s *sim) moves(p at) {
 	s.decided(all)
 }
 
-// heals runs without faults for a while. The metadata log keeps growing, so no broker is ever at its end.
-func (s *sim) heals() {
+// runWithoutFaults runs the simulation without faults for a while. The metadata log keeps growing, so no broker
+// ever reaches its end.
+func (s *sim) runWithoutFaults() {
 	for range 20 {
 		s.now = s.now.Add(timeout / 3)
 		for _, n := range s.nodes {
@@ -294,8 +295,9 @@ func (s *sim) replicates() {
 	}
 }
 
-// stopsOne has a broker shut down while clients write: they need not wait for it (KAFKA-15021).
-func (s *sim) stopsOne() {
+// shutDownOne shuts down a broker while clients write, and checks that the writes do not wait for that broker
+// (KAFKA-15021).
+func (s *sim) shutDownOne() {
 	last := s.nodes[s.IntN(simNodes)]
 	last.stops = true
 	s.beats(last)
@@ -326,9 +328,9 @@ func TestSimulation(t *testing.T) {
 				for range 250 {
 					s.step()
 				}
-				s.heals()
+				s.runWithoutFaults()
 			}
-			s.stopsOne()
+			s.shutDownOne()
 			for _, of := range s.acked {
 				acked += len(of)
 			}

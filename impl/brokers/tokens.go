@@ -33,7 +33,7 @@ func (s TokenSettings) hmac(tokenID string) []byte {
 // createTokens is the ACL operation that lets a client create tokens for another user (KIP-373).
 const createTokens kmsg.ACLOperation = 13
 
-// CreateToken answers CreateDelegationToken (DelegationTokenControlManager.createDelegationToken).
+// CreateToken handles CreateDelegationToken (DelegationTokenControlManager.createDelegationToken).
 func CreateToken(m *image.Image, q *kmsg.CreateDelegationTokenRequest, e *Env) ([][]byte, *kmsg.CreateDelegationTokenResponse) {
 	d, s := &draft{Env: e, m: m}, e.configuration().Tokens
 	resp := q.ResponseKind().(*kmsg.CreateDelegationTokenResponse)
@@ -76,7 +76,7 @@ func CreateToken(m *image.Image, q *kmsg.CreateDelegationTokenRequest, e *Env) (
 	return d.records, resp
 }
 
-// RenewToken answers RenewDelegationToken.
+// RenewToken handles RenewDelegationToken.
 func RenewToken(m *image.Image, q *kmsg.RenewDelegationTokenRequest, e *Env) ([][]byte, *kmsg.RenewDelegationTokenResponse) {
 	d := &draft{Env: e, m: m}
 	resp := q.ResponseKind().(*kmsg.RenewDelegationTokenResponse)
@@ -93,7 +93,7 @@ func RenewToken(m *image.Image, q *kmsg.RenewDelegationTokenRequest, e *Env) ([]
 	return d.records, resp
 }
 
-// ExpireToken answers ExpireDelegationToken. A negative period revokes the token.
+// ExpireToken handles ExpireDelegationToken. A negative period revokes the token.
 func ExpireToken(m *image.Image, q *kmsg.ExpireDelegationTokenRequest, e *Env) ([][]byte, *kmsg.ExpireDelegationTokenResponse) {
 	d := &draft{Env: e, m: m}
 	resp := q.ResponseKind().(*kmsg.ExpireDelegationTokenResponse)
@@ -124,7 +124,7 @@ func SweepTokens(m *image.Image, e *Env) [][]byte {
 	return d.records
 }
 
-// refuseTokens returns an error if the cluster has no delegation tokens.
+// refuseTokens returns an error if the cluster does not support delegation tokens.
 func (d *draft) refuseTokens() *kerr.Error {
 	switch {
 	case d.configuration().Tokens.Secret == "":

@@ -12,7 +12,7 @@ import (
 
 // A token can be renewed up to its maximum lifetime. Then it expires and is removed.
 func TestTokenLifetime(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	r.env.Settings = &Settings{Tokens: TokenSettings{Secret: "secret", MaxLifetime: 1500, Expiry: 1000}}
 	r.env.Client = Client{Principal: "User:alice", MayUseTokens: true}
 	start := r.now.UnixMilli()

@@ -13,13 +13,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// MaxRecords is the most records that one atomic request may write.
+// MaxRecords is the maximum number of records that one atomic request may write.
 const MaxRecords = 10_000
 
 // metadataTopic is the name of the log of the quorum.
 const metadataTopic = "__cluster_metadata"
 
-// CreateTopics answers CreateTopics (ReplicationControlManager.createTopics).
+// CreateTopics handles CreateTopics (ReplicationControlManager.createTopics).
 func CreateTopics(m *image.Image, q *kmsg.CreateTopicsRequest, e *Env) ([][]byte, *kmsg.CreateTopicsResponse) {
 	d := &draft{Env: e, m: m}
 	resp := q.ResponseKind().(*kmsg.CreateTopicsResponse)
@@ -177,7 +177,7 @@ func (d *draft) similar(q *kmsg.CreateTopicsRequest) map[string]string {
 	return names
 }
 
-// topicConfigs validates the configuration of a new topic. If a key is repeated, its last value counts.
+// topicConfigs validates the configuration of a new topic. If a key is repeated, the last value wins.
 func topicConfigs(configs []kmsg.CreateTopicsRequestTopicConfig, rules configdef.Rules) (map[string]string, *refusal) {
 	values := map[string]string{}
 	for _, c := range configs {

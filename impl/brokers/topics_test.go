@@ -34,7 +34,7 @@ func configured(t newTopic, name string, value *string) newTopic {
 	return t
 }
 
-func (r *rig) create(topics ...newTopic) []kmsg.CreateTopicsResponseTopic {
+func (r *fixture) create(topics ...newTopic) []kmsg.CreateTopicsResponseTopic {
 	q := kmsg.NewPtrCreateTopicsRequest()
 	q.Version, q.Topics = 7, topics
 	all, resp := CreateTopics(r.m, q, r.at())
@@ -43,7 +43,7 @@ func (r *rig) create(topics ...newTopic) []kmsg.CreateTopicsResponseTopic {
 }
 
 func TestCreateTopics(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	r.start(1, 2, 3)
 	r.register(request(4, 1)) // fenced
 	two := "2"
@@ -112,7 +112,7 @@ func TestCreateTopics(t *testing.T) {
 }
 
 func TestDeleteTopics(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	r.start(1)
 	r.create(topicOf("a", 1, 1), topicOf("b", 1, 1), topicOf("c", 1, 1))
 	a, b, c, none := "a", "b", "c", "none"
@@ -138,7 +138,7 @@ func TestDeleteTopics(t *testing.T) {
 }
 
 func TestCreatePartitions(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	r.start(1, 2, 3)
 	r.create(topicOf("a", 2, 2))
 	type q = kmsg.CreatePartitionsRequestTopic
@@ -167,10 +167,9 @@ func TestCreatePartitions(t *testing.T) {
 	assert.Nil(t, r.m.Partition(id, 9))
 }
 
-// TestPlacement: each broker leads as often as the others, and replicas are on as many racks as there
-// are.
+// Leaders are spread evenly over the brokers, and a partition's replicas use as many racks as possible.
 func TestPlacement(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	for id := range int32(6) {
 		q := request(id, 1)
 		rack := string("abc"[id/2])
@@ -208,7 +207,7 @@ func TestPlacement(t *testing.T) {
 }
 
 func TestProducerIDs(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	r.start(1)
 	q := kmsg.NewPtrAllocateProducerIDsRequest()
 	q.BrokerID, q.BrokerEpoch = 1, r.m.Brokers[1].BrokerEpoch
@@ -226,9 +225,9 @@ func TestProducerIDs(t *testing.T) {
 	assert.Equal(t, kerr.StaleBrokerEpoch.Code, resp.ErrorCode)
 }
 
-// A topic does not inherit what was set on its name before it existed.
+// A new topic does not inherit settings that were stored under its name before it existed.
 func TestCreateDiscardsEarlierSettings(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	for _, name := range []string{"retention.ms", "segment.ms"} {
 		r.commit(&records.ConfigRecord{ResourceType: configdef.Topic, ResourceName: "t", Name: name, Value: new("1000")})
 	}
@@ -239,7 +238,7 @@ func TestCreateDiscardsEarlierSettings(t *testing.T) {
 
 // In a rolling restart, a broker that has stopped cleanly still gets replicas.
 func TestStoppedBrokerGetsReplicas(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	r.start(1, 2, 3)
 	r.topic([]int32{3, 1})
 	require.False(t, r.heartbeat(3, wantsShutdown).ShouldShutdown)

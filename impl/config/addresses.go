@@ -17,18 +17,17 @@ type AddressError struct {
 
 func (e *AddressError) Error() string {
 	if len(e.Voters) == 1 {
-		return fmt.Sprintf("voter %d: nobody can connect to %q", e.Voters[0], e.Addr)
+		return fmt.Sprintf("voter %d: other nodes cannot connect to %q", e.Voters[0], e.Addr)
 	}
 	ids := make([]string, len(e.Voters))
 	for i, id := range e.Voters {
 		ids[i] = strconv.Itoa(int(id))
 	}
 	last := len(ids) - 1
-	return fmt.Sprintf("voters %s and %s have one address, %s: each needs its own", strings.Join(ids[:last], ", "), ids[last], e.Addr)
+	return fmt.Sprintf("voters %s and %s have the same address, %s: each needs its own", strings.Join(ids[:last], ", "), ids[last], e.Addr)
 }
 
-// CheckAddresses refuses voters that others cannot connect to, and voters at one address. It
-// returns an [*AddressError].
+// CheckAddresses returns an [*AddressError] if a voter's address is unreachable or is shared with another voter.
 func CheckAddresses(voters []Voter) error {
 	at := map[string][]int32{}
 	for _, v := range voters {

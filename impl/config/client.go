@@ -85,8 +85,8 @@ func nodeClient(name string, entries []properties.Entry, environ []string) (*Cli
 	return c.Client(), nil
 }
 
-// EnvironmentClient returns the settings with which the node that KAFKA_ variables configure connects to the
-// controllers. Without such variables the protocol is PLAINTEXT.
+// EnvironmentClient returns the client settings of the node that the KAFKA_ variables configure. Without such
+// variables, the protocol is PLAINTEXT.
 func EnvironmentClient(environ []string) (*Client, error) {
 	entries, err := environmentEntries(environ)
 	if err != nil {

@@ -25,23 +25,23 @@ import (
 
 // Config is a validated configuration.
 type Config struct {
-	// File it was read from.
+	// File is the file that the configuration was read from.
 	File string
 	// NodeID is node.id.
 	NodeID int32
 	// Controller and Broker are the roles in process.roles.
 	Controller, Broker bool
-	// Voters is controller.quorum.voters. Empty: the voter set is a dynamic one (KIP-853).
+	// Voters is controller.quorum.voters. It is empty if the voter set is dynamic (KIP-853).
 	Voters []Voter
-	// Bootstrap is controller.quorum.bootstrap.servers, host:port each.
+	// Bootstrap is controller.quorum.bootstrap.servers, a list of host:port addresses.
 	Bootstrap []string
-	// AutoJoin is controller.quorum.auto.join.enable: a controller that is no voter of a dynamic
-	// voter set becomes one by itself (KIP-1186).
+	// AutoJoin is controller.quorum.auto.join.enable. If it is set, a controller adds itself to a dynamic voter set
+	// (KIP-1186).
 	AutoJoin bool
-	// ControllerListeners is controller.listener.names, in upper case. The first is the
-	// one by which nodes of the quorum reach each other.
+	// ControllerListeners is controller.listener.names, in upper case. Quorum members reach each other through the
+	// first listener.
 	ControllerListeners []string
-	// Listeners and Advertised (advertised.listeners, or its default from Listeners).
+	// Listeners is listeners. Advertised is advertised.listeners, or a default derived from Listeners.
 	Listeners, Advertised []Listener
 	// LogDirs is log.dirs. MetadataLogDir is metadata.log.dir, or the first of LogDirs.
 	LogDirs        []string
@@ -56,8 +56,8 @@ type Config struct {
 	Login sasl.Login
 	// Security holds the settings of each controller listener that is not PLAINTEXT, by name.
 	Security map[string]Security
-	// SuperUsers is super.users: principals such as "User:CN=controller-2". Nil: it is not
-	// given.
+	// SuperUsers is super.users, a list of principals such as "User:CN=controller-2". It is nil if the key is not
+	// set.
 	SuperUsers []string
 	// Authorizer reports whether authorizer.class.name is set. AllowWithoutACL is
 	// allow.everyone.if.no.acl.found.
@@ -76,13 +76,13 @@ type Config struct {
 	// QuotaWindow is controller.quota.window.num times controller.quota.window.size.seconds.
 	QuotaWindow time.Duration
 
-	// Warnings describe settings that are valid but probably unintended, one on a line.
+	// Warnings describe settings that are valid but probably unintended. Each warning is one line.
 	Warnings []string
 	// Ignored are the keys that have no effect. Each also has a warning.
 	Ignored []string
-	set     map[string]int // line of each key in the file
+	set     map[string]int // the line number of each key in the file
 
-	quorumListener Listener // of a broker
+	quorumListener Listener // set only on a broker
 }
 
 // Voter is a member of the static voter set.
@@ -93,7 +93,7 @@ type Voter struct {
 
 // Listener is a named address to listen on.
 type Listener struct {
-	// Name in upper case. Protocol comes from listener.security.protocol.map.
+	// Name is in upper case. Protocol comes from listener.security.protocol.map.
 	Name     string
 	Protocol Protocol
 	// Addr is host:port. The host is empty for all interfaces.
@@ -131,7 +131,7 @@ func (p Protocol) valid() bool { return p.ID() >= 0 }
 type Quorum struct {
 	ElectionTimeout, FetchTimeout, ElectionBackoffMax time.Duration
 	AppendLinger, RequestTimeout, RetryBackoff        time.Duration
-	// Registration bounds how long an observer that starts may take to register
+	// Registration limits how long a starting observer may take to register
 	// (initial.broker.registration.timeout.ms).
 	Registration time.Duration
 	// FetchBytes and SnapshotBytes limit the size of one fetch
@@ -139,7 +139,7 @@ type Quorum struct {
 	FetchBytes, SnapshotBytes int32
 }
 
-// Log is how the log and its snapshots are kept. -1 is no limit in retention.
+// Log holds the settings of the log and its snapshots. A retention of -1 means no limit.
 type Log struct {
 	SegmentBytes     int64         // metadata.log.segment.bytes
 	SegmentAge       time.Duration // metadata.log.segment.ms
@@ -168,34 +168,34 @@ type Tokens struct {
 	Check               time.Duration // delegation.token.expiry.check.interval.ms
 }
 
-// Quorate are settings that Kafka does not have.
+// Quorate holds the settings that Kafka does not have.
 type Quorate struct {
-	// MetricsListener is host:port of HTTP for metrics and health
-	// (quorate.metrics.listener). Empty: none.
+	// MetricsListener is the host:port that serves metrics and health over HTTP (quorate.metrics.listener). It is
+	// empty if disabled.
 	MetricsListener string
-	// CatchUpBytes is how much log a leader keeps for a replica that is catching up
-	// (quorate.catchup.max.bytes). 0: derived from the snapshot's size; -1: only what retention keeps.
+	// CatchUpBytes is how much log a leader keeps for a replica that is catching up (quorate.catchup.max.bytes).
+	// Zero derives the limit from the snapshot's size, and -1 keeps nothing beyond normal retention.
 	CatchUpBytes int64
-	// TraceFile is where events are recorded (quorate.trace.file). Empty: nowhere.
+	// TraceFile is the file in which events are recorded (quorate.trace.file). It is empty if tracing is disabled.
 	TraceFile string
-	// TraceDir holds the recordings that are started on a running node
-	// (quorate.trace.dir). Empty: none can be started.
+	// TraceDir is the directory for traces that are started on a running node (quorate.trace.dir). If it is empty,
+	// such traces are disabled.
 	TraceDir string
-	// UnformattedVoters: voters of a static quorum may start without format, and the first
-	// leader draws the cluster id. It is the second revision of KIP-1262
-	// (quorate.unformatted.voters), and not safe where disks are lost.
+	// UnformattedVoters lets the voters of a static quorum start unformatted; the first leader then generates the
+	// cluster id (quorate.unformatted.voters). This is the second revision of KIP-1262, and is unsafe if disks can
+	// be lost.
 	UnformattedVoters bool
-	// BeforeKIP1170: the zero checkpoint is loaded as Kafka did before that proposal, as
-	// committed state (quorate.internal.before.kip1170). For tests of upgrades.
+	// BeforeKIP1170 loads the zero checkpoint as committed state, as Kafka did before KIP-1170
+	// (quorate.internal.before.kip1170). It exists for upgrade tests.
 	BeforeKIP1170 bool
-	// DeleteLegacy: bootstrap.checkpoint is deleted once a committed snapshot has
-	// replaced it (quorate.bootstrap.checkpoint.delete).
+	// DeleteLegacy deletes bootstrap.checkpoint once a committed snapshot has replaced it
+	// (quorate.bootstrap.checkpoint.delete).
 	DeleteLegacy bool
-	// ClientListener is host:port of the provisional client protocol
-	// (quorate.client.listener). Empty: none.
+	// ClientListener is the host:port of the provisional client protocol (quorate.client.listener). It is empty if
+	// disabled.
 	ClientListener string
-	// Format selects when start formats an empty directory (quorate.format). Empty: [FormatAuto] for a
-	// configuration from the environment, and otherwise [FormatNever].
+	// Format selects when kraftd start formats an empty directory (quorate.format). The default is [FormatAuto] for
+	// a configuration from the environment, and [FormatNever] otherwise.
 	Format string
 	// FormatRelease is the default of format's --release-version (quorate.format.release.version).
 	FormatRelease string
@@ -219,8 +219,8 @@ const (
 // IsSet reports whether the file has a key.
 func (c *Config) IsSet(key string) bool { return c.set[key] > 0 }
 
-// ControllerListener is the listener of the quorum. A broker has none of its own: the
-// address is empty, and name and protocol are those of the quorum.
+// ControllerListener returns the quorum's listener. A broker has no such listener, so it gets the quorum's listener
+// name and protocol with an empty address.
 func (c *Config) ControllerListener() Listener {
 	if !c.Controller || len(c.ControllerListeners) == 0 {
 		return c.quorumListener
@@ -236,8 +236,8 @@ func (c *Config) IsVoter() bool {
 // Error describes one invalid setting.
 type Error struct {
 	File string
-	Line int // from 1; 0: the key is missing
-	// Key and Value as they stand in the file; Value is empty if Line is 0.
+	Line int // 1-based, or 0 if the key is missing
+	// Key and Value are as written in the file. Value is empty if Line is 0.
 	Key, Value string
 	Reason     string
 }
@@ -265,7 +265,7 @@ func short(value string) string {
 	return strings.ToValidUTF8(value[:most], "") + "…"
 }
 
-// Load reads a file.
+// Load reads and validates a configuration file.
 func Load(name string) (*Config, error) {
 	b, err := fs.ReadText(name)
 	if err != nil {
@@ -274,13 +274,13 @@ func Load(name string) (*Config, error) {
 	return Parse(name, b)
 }
 
-// Parse reads the content of a file. The name is for messages. An error is one or
-// more [*Error], joined.
+// Parse parses the content of a configuration file. The name is used only in messages. The error joins one or more
+// [*Error] values.
 func Parse(name string, content []byte) (*Config, error) { return parse(name, content, nil) }
 
-// LoadStorage reads a file for a tool that only works on the node's directories. It also accepts
-// files of Kafka's controllers and brokers with settings that kraftd could not run with. Only the
-// node's id, roles, directories and static voters are sure to be valid in the result.
+// LoadStorage reads a file for a tool that only works on the node's directories. It also accepts Kafka controller
+// and broker files with settings that kraftd does not support. Only the node's id, roles, directories and static
+// voters are guaranteed to be valid in the result.
 func LoadStorage(name string) (*Config, error) {
 	b, err := fs.ReadText(name)
 	if err != nil {
@@ -314,7 +314,7 @@ func parseEntries(name string, entries []properties.Entry, environ []string) (*C
 	if len(entries) == 0 {
 		r.errs = append(r.errs, &Error{File: name, Reason: "is empty, or has only comments"})
 	} else if !c.IsSet("node.id") && (c.IsSet("KAFKA_NODE_ID") || c.IsSet("KAFKA_CFG_NODE_ID") || strings.HasPrefix(r.values["export"].Value, "KAFKA_")) {
-		return nil, []error{&Error{File: name, Reason: "has variables such as KAFKA_NODE_ID, not properties: put them into the environment, and leave out -config"}}
+		return nil, []error{&Error{File: name, Reason: "contains environment variables such as KAFKA_NODE_ID, not properties: export them, and omit -config"}}
 	}
 	r.node(c)
 	r.network(c)
@@ -359,14 +359,14 @@ func entriesOf(name string, content []byte) ([]properties.Entry, error) {
 }
 
 func (r *reader) node(c *Config) {
-	// broker.id is the name of node.id before KRaft.
+	// broker.id is the pre-KRaft name of node.id.
 	key := "node.id"
 	if old, ok := r.values["broker.id"]; ok {
 		r.used["broker.id"] = true
 		if now, ok := r.values["node.id"]; !ok {
 			r.values["node.id"], key = old, "broker.id"
 		} else if now.Value != old.Value {
-			r.refuse("broker.id", "is not node.id, which is %s: want one of them, or the same", now.Value)
+			r.refuse("broker.id", "differs from node.id, which is %s: set only one of them, or use the same value", now.Value)
 		}
 	}
 	c.NodeID = int32(r.integer(key, required, 0, math.MaxInt32))
@@ -381,7 +381,7 @@ func (r *reader) node(c *Config) {
 	switch {
 	case len(c.LogDirs) == 0:
 		// Kafka's default is /tmp/kafka-logs.
-		r.missing("log.dirs", "is required: Kafka's default, below /tmp, may not survive a reboot")
+		r.missing("log.dirs", "is required: Kafka's default, under /tmp, may not survive a reboot")
 	case c.MetadataLogDir == "":
 		c.MetadataLogDir = c.LogDirs[0]
 	}
@@ -416,7 +416,7 @@ func (r *reader) roles(c *Config) {
 
 func (r *reader) quorum(c *Config) {
 	c.Quorum = Quorum{
-		// Kafka takes 0 for the first two, with which no leader lasts.
+		// Kafka accepts 0 for the first two timeouts, although no leader can survive with that value.
 		ElectionTimeout:    r.millis("controller.quorum.election.timeout.ms", 1000, 1, math.MaxInt32),
 		FetchTimeout:       r.millis("controller.quorum.fetch.timeout.ms", 2000, 1, math.MaxInt32),
 		ElectionBackoffMax: r.millis("controller.quorum.election.backoff.max.ms", 1000, 1, math.MaxInt32),
@@ -427,13 +427,13 @@ func (r *reader) quorum(c *Config) {
 		FetchBytes:         int32(r.integer("controller.quorum.fetch.max.bytes", 1<<20, 1, math.MaxInt32)),
 		SnapshotBytes:      int32(r.integer("controller.quorum.fetch.snapshot.max.bytes", 1<<20, 1, math.MaxInt32)),
 	}
-	// How long a fetch waits at the leader follows from these, and is never less than 1 ms.
+	// The leader's fetch wait is derived from these timeouts, and is never less than 1 ms.
 	for _, t := range []struct {
 		key  string
 		time time.Duration
 	}{{"controller.quorum.fetch.timeout.ms", c.Quorum.FetchTimeout}, {"controller.quorum.request.timeout.ms", c.Quorum.RequestTimeout}} {
 		if t.time == time.Millisecond && !r.failed(t.key) {
-			r.refuse(t.key, "followers would abandon a healthy leader, which holds a fetch for up to 1 ms: want at least 2")
+			r.refuse(t.key, "is too short: followers would abandon a healthy leader, which may delay a fetch response by 1 ms: want at least 2")
 		}
 	}
 }
@@ -482,7 +482,7 @@ func (r *reader) inherited(c *Config, entries []properties.Entry) {
 			continue
 		}
 		if valid := configdef.Parses(configdef.Broker, e.Key, e.Value); !valid && !r.used[e.Key] {
-			r.warn("%s is ignored: its value does not have the key's type", r.where(e.Key))
+			r.warn("%s is ignored: its value has the wrong type", r.where(e.Key))
 		} else if valid {
 			if c.Inherited == nil {
 				c.Inherited = map[string]string{}
@@ -519,7 +519,7 @@ func (r *reader) quorate(c *Config) {
 		case err != nil:
 			r.refuse(l.key, "%v", err)
 		case !loopback(host):
-			r.warn("%s=%s is reached from other machines, and has no authentication", r.where(l.key), *l.to)
+			r.warn("%s=%s is reachable from other machines, but has no authentication", r.where(l.key), *l.to)
 		}
 	}
 }

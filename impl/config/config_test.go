@@ -19,7 +19,7 @@ controller.quorum.voters=1@127.0.0.1:9091,2@127.0.0.1:9092,3@127.0.0.1:9093
 log.dirs=/var/lib/kraft
 `
 
-// What is not said is as in Kafka 4 (QuorumConfig, MetadataLogConfig).
+// Unset keys have Kafka 4's defaults (QuorumConfig, MetadataLogConfig).
 func TestDefaults(t *testing.T) {
 	c, err := Parse("f", []byte(minimal))
 	require.NoError(t, err)
@@ -46,7 +46,7 @@ func TestDefaults(t *testing.T) {
 	assert.False(t, c.IsSet("metadata.log.dir"))
 }
 
-func TestAll(t *testing.T) {
+func TestAllKeys(t *testing.T) {
 	c, err := Parse("f", []byte(`
 node.id = 2
 process.roles : controller
@@ -126,56 +126,56 @@ unstable.feature.versions.enable=true
 	}, c)
 }
 
-// Each line is put in place of what minimal says of its key.
+// Each test line replaces the setting with the same key in the minimal configuration.
 func TestRefused(t *testing.T) {
 	for line, want := range map[string]string{
 		"node.id=":                        "f: node.id: is required",
 		"node.id=-1":                      "f:1: node.id=-1: want a number from 0 to 2147483647",
 		"node.id=1x":                      "f:1: node.id=1x: want a number from 0 to 2147483647",
 		"node.id=2147483648":              "f:1: node.id=2147483648: want a number from 0 to 2147483647",
-		"node.id=4":                       "f:5: controller.quorum.voters=1@127.0.0.1:9091,2@127.0.0.1:9092,3@127.0.0.1:9093: node.id 4 is not listed, and a controller must be a voter",
+		"node.id=4":                       "f:5: controller.quorum.voters=1@127.0.0.1:9091,2@127.0.0.1:9092,3@127.0.0.1:9093: node.id 4 is not listed, but a controller must be a voter",
 		"process.roles=":                  `f: process.roles: is required: want "controller" (there is no ZooKeeper mode)`,
 		"process.roles=broker,broker":     "f:2: process.roles=broker,broker: broker is given twice",
-		"process.roles=broker\nnode.id=4": "f:4: listeners=CONTROLLER://127.0.0.1:9091: CONTROLLER is in controller.listener.names, and a broker has none of those",
-		"process.roles=broker\nlisteners=B://a:1":                                           "f:5: controller.quorum.voters=1@127.0.0.1:9091,2@127.0.0.1:9092,3@127.0.0.1:9093: node.id 1 is listed, and a broker must not be a voter",
+		"process.roles=broker\nnode.id=4": "f:4: listeners=CONTROLLER://127.0.0.1:9091: CONTROLLER is in controller.listener.names: a broker cannot have a controller listener",
+		"process.roles=broker\nlisteners=B://a:1":                                           "f:5: controller.quorum.voters=1@127.0.0.1:9091,2@127.0.0.1:9092,3@127.0.0.1:9093: node.id 1 is listed, but a broker must not be a voter",
 		"process.roles=broker\nnode.id=4\nlisteners=\nlistener.security.protocol.map=B:SSL": "f:3: controller.listener.names=CONTROLLER: CONTROLLER is not in listener.security.protocol.map",
 		"unstable.feature.versions.enable=yes":                                              "f:7: unstable.feature.versions.enable=yes: want true or false",
 		"process.roles=leader":                                                              `f:2: process.roles=leader: "leader" is not a role: want controller or broker`,
 		"process.roles=controller,controller":                                               "f:2: process.roles=controller,controller: controller is given twice",
-		"controller.listener.names=":                                                        "f: controller.listener.names: is required, and must name one of listeners",
-		"controller.listener.names=OTHER,CONTROLLER":                                        "f:3: controller.listener.names=OTHER,CONTROLLER: OTHER, the listener of the quorum, is not one of listeners",
+		"controller.listener.names=":                                                        "f: controller.listener.names: is required, and must name an entry of listeners",
+		"controller.listener.names=OTHER,CONTROLLER":                                        "f:3: controller.listener.names=OTHER,CONTROLLER: OTHER, the quorum's listener, is not in listeners",
 		"listeners=":                                  "f: listeners: is required: want CONTROLLER://host:port",
 		"listeners=CONTROLLER":                        `f:4: listeners=CONTROLLER: "CONTROLLER" is not NAME://host:port`,
 		"listeners=CONTROLLER://127.0.0.1":            `f:4: listeners=CONTROLLER://127.0.0.1: "CONTROLLER://127.0.0.1" is not NAME://host:port`,
 		"listeners=CONTROLLER://127.0.0.1:65536":      `f:4: listeners=CONTROLLER://127.0.0.1:65536: "CONTROLLER://127.0.0.1:65536" is not NAME://host:port`,
-		"listeners=CONTROLLER://a:1,B://a:2":          "f:4: listeners=CONTROLLER://a:1,B://a:2: B is not in controller.listener.names, and a controller has no others",
+		"listeners=CONTROLLER://a:1,B://a:2":          "f:4: listeners=CONTROLLER://a:1,B://a:2: B is not in controller.listener.names: a controller can have only controller listeners",
 		"listeners=CONTROLLER://a:1,CONTROLLER://a:2": "f:4: listeners=CONTROLLER://a:1,CONTROLLER://a:2: CONTROLLER is given twice",
 		"listeners=CONTROLLER://a:1,B://:1\ncontroller.listener.names=CONTROLLER,B":          "f:4: listeners=CONTROLLER://a:1,B://:1: CONTROLLER and B have the same port 1",
 		"listener.security.protocol.map=OTHER:SSL":                                           "f:4: listeners=CONTROLLER://127.0.0.1:9091: CONTROLLER is not in listener.security.protocol.map",
 		"listener.security.protocol.map=CONTROLLER":                                          `f:7: listener.security.protocol.map=CONTROLLER: "CONTROLLER" is not NAME:PROTOCOL`,
 		"listener.security.protocol.map=CONTROLLER:TCP":                                      `f:7: listener.security.protocol.map=CONTROLLER:TCP: "TCP" is not a security protocol: want PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL`,
 		"listener.security.protocol.map=CONTROLLER:SSL":                                      "f: ssl.keystore.location: is required, since listener CONTROLLER is SSL",
-		"advertised.listeners=CONTROLLER://0.0.0.0:1":                                        `f:7: advertised.listeners=CONTROLLER://0.0.0.0:1: CONTROLLER: nobody can connect to "0.0.0.0:1"`,
+		"advertised.listeners=CONTROLLER://0.0.0.0:1":                                        `f:7: advertised.listeners=CONTROLLER://0.0.0.0:1: CONTROLLER: other nodes cannot connect to "0.0.0.0:1"`,
 		"advertised.listeners=CONTROLLER://:0":                                               `f:7: advertised.listeners=CONTROLLER://:0: "CONTROLLER://:0" is not NAME://host:port`,
-		"advertised.listeners=B://a:1":                                                       "f:7: advertised.listeners=B://a:1: B is not in controller.listener.names, and a controller has no others",
-		"advertised.listeners=B://a:1\ncontroller.listener.names=CONTROLLER,B":               "f:7: advertised.listeners=B://a:1: B is not one of listeners",
+		"advertised.listeners=B://a:1":                                                       "f:7: advertised.listeners=B://a:1: B is not in controller.listener.names: a controller can have only controller listeners",
+		"advertised.listeners=B://a:1\ncontroller.listener.names=CONTROLLER,B":               "f:7: advertised.listeners=B://a:1: B is not in listeners",
 		"controller.quorum.voters=":                                                          "f: controller.quorum.voters: is required: want id@host:port, separated by commas; or controller.quorum.bootstrap.servers, for a dynamic voter set",
 		"controller.quorum.voters=1":                                                         `f:5: controller.quorum.voters=1: "1" is not id@host:port`,
 		"controller.quorum.voters=1@a:0":                                                     `f:5: controller.quorum.voters=1@a:0: "1@a:0" is not id@host:port`,
 		"controller.quorum.voters=-1@a:1":                                                    `f:5: controller.quorum.voters=-1@a:1: "-1@a:1" is not id@host:port`,
 		"controller.quorum.voters=1@a:1,1@b:1":                                               "f:5: controller.quorum.voters=1@a:1,1@b:1: voter 1 is given twice",
-		"controller.quorum.voters=1@a:1,2@b:1,3@A.:1":                                        "f:5: controller.quorum.voters=1@a:1,2@b:1,3@A.:1: voters 1 and 3 have one address, a:1: each needs its own",
-		"controller.quorum.voters=1@localhost:01,2@[::ffff:127.0.0.1]:1,3@127.0.0.1:1":       "f:5: controller.quorum.voters=1@localhost:01,2@[::ffff:127.0.0.1]:1,3@127.0.0.1:1: voters 1, 2 and 3 have one address, localhost:01: each needs its own",
-		"controller.quorum.voters=2@b:1,1@0.0.0.0:1":                                         `f:5: controller.quorum.voters=2@b:1,1@0.0.0.0:1: voter 1: nobody can connect to "0.0.0.0:1"`,
-		"controller.quorum.voters=1@[::]:1":                                                  `f:5: controller.quorum.voters=1@[::]:1: voter 1: nobody can connect to "[::]:1"`,
+		"controller.quorum.voters=1@a:1,2@b:1,3@A.:1":                                        "f:5: controller.quorum.voters=1@a:1,2@b:1,3@A.:1: voters 1 and 3 have the same address, a:1: each needs its own",
+		"controller.quorum.voters=1@localhost:01,2@[::ffff:127.0.0.1]:1,3@127.0.0.1:1":       "f:5: controller.quorum.voters=1@localhost:01,2@[::ffff:127.0.0.1]:1,3@127.0.0.1:1: voters 1, 2 and 3 have the same address, localhost:01: each needs its own",
+		"controller.quorum.voters=2@b:1,1@0.0.0.0:1":                                         `f:5: controller.quorum.voters=2@b:1,1@0.0.0.0:1: voter 1: other nodes cannot connect to "0.0.0.0:1"`,
+		"controller.quorum.voters=1@[::]:1":                                                  `f:5: controller.quorum.voters=1@[::]:1: voter 1: other nodes cannot connect to "[::]:1"`,
 		"controller.quorum.bootstrap.servers=a":                                              `f:7: controller.quorum.bootstrap.servers=a: "a" is not host:port`,
-		"log.dirs=":                                                                          "f: log.dirs: is required: Kafka's default, below /tmp, may not survive a reboot",
+		"log.dirs=":                                                                          "f: log.dirs: is required: Kafka's default, under /tmp, may not survive a reboot",
 		"log.dirs=/a,/b,/a/":                                                                 "f:6: log.dirs=/a,/b,/a/: /a/ is given twice",
 		"controller.quorum.election.timeout.ms=0":                                            "f:7: controller.quorum.election.timeout.ms=0: want a number from 1 to 2147483647",
 		"controller.quorum.fetch.timeout.ms=1.5":                                             "f:7: controller.quorum.fetch.timeout.ms=1.5: want a number from 1 to 2147483647",
 		"controller.quorum.append.linger.ms=-1":                                              "f:7: controller.quorum.append.linger.ms=-1: want a number from 0 to 2147483647",
-		"controller.quorum.fetch.timeout.ms=1":                                               "f:7: controller.quorum.fetch.timeout.ms=1: followers would abandon a healthy leader, which holds a fetch for up to 1 ms: want at least 2",
-		"controller.quorum.request.timeout.ms=1":                                             "f:7: controller.quorum.request.timeout.ms=1: followers would abandon a healthy leader, which holds a fetch for up to 1 ms: want at least 2",
+		"controller.quorum.fetch.timeout.ms=1":                                               "f:7: controller.quorum.fetch.timeout.ms=1: is too short: followers would abandon a healthy leader, which may delay a fetch response by 1 ms: want at least 2",
+		"controller.quorum.request.timeout.ms=1":                                             "f:7: controller.quorum.request.timeout.ms=1: is too short: followers would abandon a healthy leader, which may delay a fetch response by 1 ms: want at least 2",
 		"controller.quorum.request.timeout.ms=99999999999999999999":                          "f:7: controller.quorum.request.timeout.ms=99999999999999999999: want a number from 1 to 2147483647",
 		"metadata.log.segment.bytes=8388607":                                                 "f:7: metadata.log.segment.bytes=8388607: want a number from 8388608 to 2147483647",
 		"metadata.max.retention.ms=-2":                                                       "f:7: metadata.max.retention.ms=-2: want a number from -1 to 9223372036854",
@@ -184,8 +184,8 @@ func TestRefused(t *testing.T) {
 		"ssl.truststore.type=PKCS11":                                                         "f:7: ssl.truststore.type=PKCS11: want JKS, PKCS12 or PEM: keytool -importkeystore converts other stores",
 		"max.connections=0":                                                                  "f:7: max.connections=0: want a number from 1 to 2147483647",
 		"ssl.endpoint.identification.algorithm=none":                                         "f:7: ssl.endpoint.identification.algorithm=none: want https, or an empty value to disable the host name check",
-		"ssl.keystore.type=PEM\nssl.keystore.key=k":                                          "f: ssl.keystore.key: and ssl.keystore.certificate.chain are given together, or neither",
-		"ssl.truststore.type=PEM\nssl.truststore.location=/t\nssl.truststore.certificates=c": "f:8: ssl.truststore.location=/t: a file is given, and its content too: want one of them",
+		"ssl.keystore.type=PEM\nssl.keystore.key=k":                                          "f: ssl.keystore.key: and ssl.keystore.certificate.chain must be set together",
+		"ssl.truststore.type=PEM\nssl.truststore.location=/t\nssl.truststore.certificates=c": "f:8: ssl.truststore.location=/t: both a file and inline content are set: set only one",
 		"authorizer.class.name=x":                                                            "f:7: authorizer.class.name=x: only org.apache.kafka.metadata.authorizer.StandardAuthorizer is supported",
 		"authorizer.class.name=" + standardAuthorizer:                                        "f: super.users: is required with an authorizer: list the principals of all controllers and brokers, since no others may use the listener",
 		"super.users=User:CN=x":                                                              "f:7: super.users=User:CN=x: the nodes would refuse each other: without SASL or ssl.client.auth=required, every client of the listener is User:ANONYMOUS",
@@ -251,7 +251,7 @@ func TestSeveralErrors(t *testing.T) {
 	}
 	_, err := Parse("f", []byte(with("node.id=x\nlog.dirs=\nmetadata.log.segment.ms=y")))
 	require.EqualError(t, err, "f:1: node.id=x: want a number from 0 to 2147483647\n"+
-		"f: log.dirs: is required: Kafka's default, below /tmp, may not survive a reboot\n"+
+		"f: log.dirs: is required: Kafka's default, under /tmp, may not survive a reboot\n"+
 		"f:7: metadata.log.segment.ms=y: want a number from 1 to 9223372036854")
 }
 
@@ -265,8 +265,8 @@ controller.quorum.election.timeout=5
 	require.NoError(t, err)
 	assert.Equal(t, int32(2), c.NodeID, "the last counts, as in Java")
 	assert.Equal(t, []string{
-		"f:9: node.id is also on line 1, which does not count",
-		"f:10: quorate.metrics.listener=0.0.0.0:9990 is reached from other machines, and has no authentication",
+		"f:9: node.id is also set on line 1, which is ignored",
+		"f:10: quorate.metrics.listener=0.0.0.0:9990 is reachable from other machines, but has no authentication",
 		"f:8: num.network.threads is not a key that kraftd knows, and has no effect",
 		"f:11: controller.quorum.election.timeout is not a key that kraftd knows, and has no effect",
 	}, c.Warnings)

@@ -23,7 +23,7 @@ const noLine = math.MaxInt32
 // ErrNoEnvironment is returned by [LoadWith] if neither a file nor the environment configures a node.
 var ErrNoEnvironment = errors.New("KAFKA_NODE_ID is not set")
 
-// Where the image apache/kafka expects mounted files.
+// The apache/kafka image expects mounted files at these paths.
 var (
 	mountedFile = "/mnt/shared/config/server.properties"
 	secretsDir  = "/etc/kafka/secrets"
@@ -55,13 +55,13 @@ func getenv(environ []string, name string) (value string) {
 	return value
 }
 
-// ClusterID returns the cluster id that environ has, or "".
+// ClusterID returns the cluster id that is set in environ, or "".
 func ClusterID(environ []string) string {
 	return strings.TrimSpace(cmp.Or(getenv(environ, "CLUSTER_ID"), getenv(environ, "KAFKA_CLUSTER_ID"), getenv(environ, "KAFKA_KRAFT_CLUSTER_ID")))
 }
 
-// LoadWith reads a file, or without a name the KAFKA_ variables of environ, by the rules of the image
-// apache/kafka. Each override, key=value, then replaces a setting.
+// LoadWith reads the named file. If name is empty, it reads the KAFKA_ variables in environ, following the rules of
+// the apache/kafka image. Each override, in the form key=value, then replaces a setting.
 func LoadWith(name string, environ, overrides []string) (*Config, error) {
 	c, errs := Inspect(name, environ, overrides)
 	if len(errs) > 0 {
@@ -87,7 +87,7 @@ func Inspect(name string, environ, overrides []string) (*Config, []error) {
 	for _, override := range overrides {
 		key, value, ok := strings.Cut(override, "=")
 		if key = strings.TrimSpace(key); !ok || key == "" {
-			return nil, []error{errors.New("an -override is not key=value")}
+			return nil, []error{errors.New("an -override value is not in the form key=value")}
 		}
 		entries = replace(entries, key, value)
 	}
@@ -124,7 +124,7 @@ func environmentEntries(environ []string) ([]properties.Entry, error) {
 			secrets = append(secrets, properties.Entry{Key: key, Value: value})
 			continue
 		}
-		// The image writes each value into a properties file, where backslashes escape.
+		// The image writes each value into a properties file, where a backslash starts an escape.
 		if !strings.ContainsAny(strings.TrimSpace(value), "\r\n") {
 			parsed, err := properties.Parse([]byte("key=" + value))
 			if err != nil {

@@ -15,7 +15,7 @@ type loginModule struct {
 	options map[string]string
 }
 
-// jaasToken returns a pattern for a token of Java's StreamTokenizer, as it is set up for JAAS. The groups
+// jaasToken returns a pattern that matches one token of Java's StreamTokenizer, as configured for JAAS. The groups
 // are: ignored text, a word, the content of "…" and of '…', and any other character.
 func jaasToken(letters, singleQuote string) *regexp.Regexp {
 	letters += `A-Za-z_$\x{a0}-\x{10ffff}`
@@ -57,7 +57,7 @@ func (p *jaasParser) next() {
 	p.text, p.symbol = "", "end"
 }
 
-// take consumes the current token if it is the symbol, or with "" if it is text.
+// take consumes the current token if it equals symbol. An empty symbol matches any text token.
 func (p *jaasParser) take(symbol string) (text string, ok bool) {
 	if text, ok = p.text, p.symbol == symbol; ok {
 		p.next()
@@ -65,7 +65,7 @@ func (p *jaasParser) take(symbol string) (text string, ok bool) {
 	return text, ok
 }
 
-// module reads: class flag key=value… ;
+// module parses one login module, in the form "class flag key=value… ;".
 func (p *jaasParser) module() (loginModule, error) {
 	class, ok := p.take("")
 	if !ok {
@@ -103,7 +103,7 @@ func parseJAAS(text string) (loginModule, error) {
 	return m, err
 }
 
-// parseJAASFile parses a file of sections, each: Name { module… };
+// parseJAASFile parses a JAAS file, whose sections have the form "Name { module… };".
 func parseJAASFile(text string) (map[string][]loginModule, error) {
 	p := jaasParser{token: fileToken, rest: strings.TrimPrefix(text, "\ufeff")}
 	sections := map[string][]loginModule{}

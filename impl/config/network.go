@@ -9,15 +9,14 @@ import (
 	"strings"
 )
 
-// network reads listeners and voters, with the rules of Kafka's KafkaConfig for the roles
-// of the node.
+// network reads the listeners and voters, and applies the rules of Kafka's KafkaConfig for the node's roles.
 func (r *reader) network(c *Config) {
 	protocols := r.protocols()
 	for _, name := range r.list("controller.listener.names") {
 		c.ControllerListeners = append(c.ControllerListeners, strings.ToUpper(name))
 	}
 	if len(c.ControllerListeners) == 0 {
-		r.missing("controller.listener.names", "is required, and must name one of listeners")
+		r.missing("controller.listener.names", "is required, and must name an entry of listeners")
 	}
 	defer r.voters(c)
 	if len(c.ControllerListeners) == 0 || r.failed("process.roles") { // the roles decide which listeners are valid
@@ -42,14 +41,14 @@ func (r *reader) network(c *Config) {
 		return
 	case named(c.Listeners, first).Name == "":
 		if !r.failed("listeners") {
-			r.refuse("controller.listener.names", "%s, the listener of the quorum, is not one of listeners", first)
+			r.refuse("controller.listener.names", "%s, the quorum's listener, is not in listeners", first)
 		}
 		return
 	}
 	r.advertised(c, protocols)
 	for _, l := range c.Listeners {
 		if host, _, _ := splitAddr(l.Addr, true); l.Protocol == Plaintext && !loopback(host) {
-			r.warn("%s: %s is reached from other machines, and PLAINTEXT has no authentication", r.where("listeners"), l.Name)
+			r.warn("%s: %s is reachable from other machines, but PLAINTEXT has no authentication", r.where("listeners"), l.Name)
 		}
 	}
 }
@@ -106,10 +105,10 @@ func (r *reader) listeners(key string, protocols map[string]Protocol, c *Config)
 			r.refuse(key, "%v", err)
 			continue
 		case !ofController && !c.Broker:
-			r.refuse(key, "%s is not in controller.listener.names, and a controller has no others", name)
+			r.refuse(key, "%s is not in controller.listener.names: a controller can have only controller listeners", name)
 			continue
 		case ofController && !c.Controller:
-			r.refuse(key, "%s is in controller.listener.names, and a broker has none of those", name)
+			r.refuse(key, "%s is in controller.listener.names: a broker cannot have a controller listener", name)
 			continue
 		case !known:
 			r.refuse(key, "%s is not in listener.security.protocol.map", name)
@@ -128,7 +127,7 @@ func (r *reader) listeners(key string, protocols map[string]Protocol, c *Config)
 	return all
 }
 
-// splitListener takes NAME://host:port apart.
+// splitListener splits NAME://host:port into its parts.
 func splitListener(item string, listen bool) (name, host string, port uint16, err error) {
 	name, addr, ok := strings.Cut(item, "://")
 	if host, port, err = splitAddr(addr, true); !ok || name == "" || err != nil || port == 0 && !listen {
@@ -143,10 +142,10 @@ func (r *reader) advertised(c *Config, protocols map[string]Protocol) {
 	for _, l := range c.Advertised {
 		host, _, _ := splitAddr(l.Addr, true)
 		switch {
-		case host != "" && !Reachable(host): // without one it is the machine's name
-			r.refuse(key, "%s: nobody can connect to %q", l.Name, l.Addr)
+		case host != "" && !Reachable(host): // an empty host means the machine's name
+			r.refuse(key, "%s: other nodes cannot connect to %q", l.Name, l.Addr)
 		case named(c.Listeners, l.Name).Name == "":
-			r.refuse(key, "%s is not one of listeners", l.Name)
+			r.refuse(key, "%s is not in listeners", l.Name)
 		}
 	}
 	for _, l := range c.Listeners {
@@ -163,7 +162,7 @@ func (r *reader) voters(c *Config) {
 		if err != nil {
 			r.refuse(bootstrap, "%v", err)
 		} else if !Reachable(host) {
-			r.warn("%s: nobody on another machine can connect to %q", r.where(bootstrap), item)
+			r.warn("%s: other machines cannot connect to %q", r.where(bootstrap), item)
 		}
 		c.Bootstrap = append(c.Bootstrap, item)
 	}
@@ -195,9 +194,9 @@ func (r *reader) voters(c *Config) {
 		r.missing(key, "is required: want id@host:port, separated by commas; or "+bootstrap+", for a dynamic voter set")
 	case len(c.Voters) == 0 || r.failed("node.id") || r.failed("process.roles"):
 	case c.Controller && !self:
-		r.refuse(key, "node.id %d is not listed, and a controller must be a voter", c.NodeID)
+		r.refuse(key, "node.id %d is not listed, but a controller must be a voter", c.NodeID)
 	case !c.Controller && self:
-		r.refuse(key, "node.id %d is listed, and a broker must not be a voter", c.NodeID)
+		r.refuse(key, "node.id %d is listed, but a broker must not be a voter", c.NodeID)
 	}
 }
 
@@ -213,8 +212,8 @@ func parseVoter(item string) (Voter, error) {
 	return Voter{int32(n), addr}, nil
 }
 
-// splitAddr takes host:port apart. Only to listen may the host be empty, for all
-// interfaces, or the port 0, for any.
+// splitAddr splits host:port. If listen is set, it also accepts an empty host (all interfaces) and port 0 (any
+// port).
 func splitAddr(addr string, listen bool) (host string, port uint16, err error) {
 	host, p, err := net.SplitHostPort(addr)
 	n, err2 := strconv.ParseUint(p, 10, 16)

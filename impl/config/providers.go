@@ -11,16 +11,16 @@ import (
 	"github.com/quorate/quorate/impl/properties"
 )
 
-// placeholder is ${provider:key}, or ${provider:path:key}.
+// placeholder matches ${provider:key} and ${provider:path:key}.
 var placeholder = regexp.MustCompile(`\$\{([^}:]*):(?:([^}]*?):)?([^}]*)\}`)
 
-// The limits of the number of placeholders, and of their total size after expansion.
+// These constants limit the number of placeholders and their total size after expansion.
 const (
 	maxFilled      = 1000
 	maxFilledBytes = fs.MaxText
 )
 
-// provider gives the value of a key, below a path if it has one.
+// provider returns the value of a key. The path may be empty.
 type provider func(path, key string) (string, error)
 
 // providers reads config.providers. A value that is not available is an error, whereas Kafka would
@@ -42,20 +42,20 @@ func (r *reader) providers() map[string]provider {
 				if v, ok := os.LookupEnv(key); ok && pattern.MatchString(key) {
 					return v, nil
 				}
-				return "", fmt.Errorf("there is no variable %s in the environment, or it is not allowed", key)
+				return "", fmt.Errorf("environment variable %s is not set, or is not allowed", key)
 			}
 		case "FileConfigProvider":
 			all[name] = func(path, key string) (string, error) { return fromProperties(allowed, path, key) }
 		case "DirectoryConfigProvider":
 			all[name] = func(path, key string) (string, error) {
 				b, err := provided(allowed, filepath.Join(path, filepath.Base(key)))
-				return strings.TrimRight(string(b), "\r\n"), err // as editors end files
+				return strings.TrimRight(string(b), "\r\n"), err // editors end files with a newline
 			}
 		case "":
 			r.refuse("config.providers", "%sclass is missing", prefix)
 		default:
-			all[name] = func(_, _ string) (string, error) { // an error only if a key that kraftd reads uses it
-				return "", fmt.Errorf("%s is a Java plug-in: want EnvVarConfigProvider, FileConfigProvider or DirectoryConfigProvider of Kafka", class)
+			all[name] = func(_, _ string) (string, error) { // fail only if kraftd reads a key that uses this provider
+				return "", fmt.Errorf("%s is a Java plug-in: want Kafka's EnvVarConfigProvider, FileConfigProvider or DirectoryConfigProvider", class)
 			}
 		}
 	}
@@ -74,12 +74,12 @@ func (r *reader) fill() {
 		filled := placeholder.ReplaceAllStringFunc(e.Value, func(whole string) string {
 			part := placeholder.FindStringSubmatch(whole)
 			if times++; times > maxFilled || size > maxFilledBytes {
-				r.unfilled[key] = fmt.Sprintf("there are more than %d placeholders in the file, or more than %d bytes to fill in", maxFilled, maxFilledBytes)
+				r.unfilled[key] = fmt.Sprintf("the file has more than %d placeholders, or their values exceed %d bytes", maxFilled, maxFilledBytes)
 				return whole
 			}
 			from, ok := all[part[1]]
 			if !ok {
-				r.unfilled[key] = fmt.Sprintf("%s is a placeholder, and config.providers does not name %q", whole, part[1])
+				r.unfilled[key] = fmt.Sprintf("%s is a placeholder, but config.providers does not list %q", whole, part[1])
 				return whole
 			}
 			v, err := from(part[2], part[3])
@@ -103,7 +103,7 @@ func fromProperties(allowed []string, path, key string) (string, error) {
 	}
 	entries, err := properties.Parse(b)
 	if err != nil {
-		return "", fmt.Errorf("%s cannot be read as properties", path) // its text may be secret
+		return "", fmt.Errorf("%s cannot be read as properties", path) // omit the parse error, which may quote a secret
 	}
 	for i := len(entries) - 1; i >= 0; i-- {
 		if entries[i].Key == key {
@@ -113,7 +113,7 @@ func fromProperties(allowed []string, path, key string) (string, error) {
 	return "", fmt.Errorf("%s has no %s", path, key)
 }
 
-// provided reads a file below one of the allowed paths, or anywhere if there are none.
+// provided reads a file that must be under one of the allowed paths. An empty list allows any path.
 func provided(allowed []string, path string) ([]byte, error) {
 	inside := len(allowed) == 0
 	for _, dir := range allowed {
@@ -121,7 +121,7 @@ func provided(allowed []string, path string) ([]byte, error) {
 		inside = inside || err == nil && filepath.IsLocal(rel)
 	}
 	if !inside {
-		return nil, fmt.Errorf("%s is not below allowed.paths", path)
+		return nil, fmt.Errorf("%s is outside allowed.paths", path)
 	}
 	return fs.ReadText(path)
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A configuration may take values from elsewhere, as Kafka's may.
+// Configuration providers supply values from the environment and from files, as in Kafka.
 func TestProviders(t *testing.T) {
 	t.Setenv("LOGS", "/logs")
 	t.Setenv("SECRET", "x")
@@ -29,20 +29,20 @@ func TestProviders(t *testing.T) {
 	assert.Len(t, c.Warnings, 1, "num.io.threads means nothing here, and so needs no value: %v", c.Warnings)
 
 	for line, want := range map[string]string{
-		"log.dirs=${env:LOGS}":                                                     `f:6: log.dirs=${env:LOGS}: ${env:LOGS} is a placeholder, and config.providers does not name "env"`,
-		providers + "log.dirs=${env:LOST}":                                         "there is no variable LOST in the environment, or it is not allowed",
-		providers + "log.dirs=${env:SECRET}":                                       "there is no variable SECRET in the environment, or it is not allowed",
-		providers + "log.dirs=${file:/etc/passwd:x}":                               "/etc/passwd is not below allowed.paths",
+		"log.dirs=${env:LOGS}":                                                     `f:6: log.dirs=${env:LOGS}: ${env:LOGS} is a placeholder, but config.providers does not list "env"`,
+		providers + "log.dirs=${env:LOST}":                                         "environment variable LOST is not set, or is not allowed",
+		providers + "log.dirs=${env:SECRET}":                                       "environment variable SECRET is not set, or is not allowed",
+		providers + "log.dirs=${file:/etc/passwd:x}":                               "/etc/passwd is outside allowed.paths",
 		providers + "log.dirs=${dir:" + dir + ":none}":                             "no such file",
 		"config.providers=x":                                                       "config.providers.x.class is missing",
-		"config.providers=x\nconfig.providers.x.class=a.Vault\nlog.dirs=${x:dirs}": "want EnvVarConfigProvider, FileConfigProvider or DirectoryConfigProvider",
+		"config.providers=x\nconfig.providers.x.class=a.Vault\nlog.dirs=${x:dirs}": "want Kafka's EnvVarConfigProvider, FileConfigProvider or DirectoryConfigProvider",
 	} {
 		_, err := Parse("f", []byte(with(line)))
 		assert.ErrorContains(t, err, want, line)
 	}
 }
 
-// No configuration takes much memory or time, whatever is in it.
+// Parsing uses bounded memory and time for any input.
 func TestLimits(t *testing.T) {
 	t.Setenv("LONG", strings.Repeat("x", 100_000))
 	const env = "config.providers=env\nconfig.providers.env.class=EnvVarConfigProvider\n"
@@ -65,7 +65,7 @@ func TestLimits(t *testing.T) {
 	require.ErrorContains(t, err, "/dev/zero")
 }
 
-// Kafka's own files map protocols to listeners that a node does not have.
+// Kafka's stock configuration files map protocols to listeners that the node does not have.
 func TestStockFile(t *testing.T) {
 	c, err := Parse("f", []byte(with("listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL")))
 	require.NoError(t, err)
@@ -79,15 +79,15 @@ func TestBrokerID(t *testing.T) {
 	assert.EqualValues(t, 2, c.NodeID)
 	assert.Empty(t, c.Warnings)
 	_, err = Parse("f", []byte("broker.id=1\nnode.id=2\n"+rest))
-	assert.EqualError(t, err, "f:1: broker.id=1: is not node.id, which is 2: want one of them, or the same")
+	assert.EqualError(t, err, "f:1: broker.id=1: differs from node.id, which is 2: set only one of them, or use the same value")
 }
 
-// What is wrong is said of the key that the file has, and a file without keys is called so.
+// Errors name the key that the file actually uses, and a file without keys is reported as such.
 func TestRealCause(t *testing.T) {
 	rest := strings.Replace(with("node.id=none"), "node.id=none\n", "", 1)
 	for text, want := range map[string]string{
 		"broker.id=x\n" + rest:         "f:1: broker.id=x: want a number",
-		"broker.id=${env:ID}\n" + rest: `f:1: broker.id=${env:ID}: ${env:ID} is a placeholder, and config.providers does not name "env"`,
+		"broker.id=${env:ID}\n" + rest: `f:1: broker.id=${env:ID}: ${env:ID} is a placeholder, but config.providers does not list "env"`,
 		"":                             "f: is empty, or has only comments",
 		"# node.id=1\n":                "f: is empty, or has only comments",
 	} {

@@ -30,7 +30,7 @@ func newReader(file string, entries []properties.Entry, environ []string) *reade
 		e.Value = strings.TrimSpace(e.Value)
 		before, repeated := r.values[e.Key]
 		if r.values[e.Key] = e; repeated {
-			r.warn("%s is also on line %d, which does not count", r.where(e.Key), before.Line)
+			r.warn("%s is also set on line %d, which is ignored", r.where(e.Key), before.Line)
 		}
 	}
 	r.fill()
@@ -45,14 +45,14 @@ func (r *reader) where(key string) string {
 	return r.file + ": " + shown(key)
 }
 
-// add records an error, unless another listener has had the same one.
+// add records an error, unless the same error was already recorded for another listener.
 func (r *reader) add(e Error) {
 	if !r.reported[e] {
 		r.reported[e], r.errs = true, append(r.errs, &e)
 	}
 }
 
-// required as a default: the key must be there.
+// required is a special default value that marks a key as mandatory.
 const required = math.MinInt64
 
 // maxMillis is the longest time that a time.Duration holds, in milliseconds: 292 years.
@@ -115,7 +115,7 @@ func (r *reader) text(key, otherwise string) string {
 	return otherwise
 }
 
-// maxListed is how many entries a list may have.
+// maxListed is the maximum number of entries in a list.
 const maxListed = 1000
 
 // list reads a comma-separated value.
@@ -153,7 +153,7 @@ func (r *reader) integer(key string, otherwise, least, most int64) int64 {
 	return n
 }
 
-// millis reads a duration. -1, where it is allowed, stays -1: no limit.
+// millis reads a duration in milliseconds. Where -1 is allowed, it is returned unchanged and means no limit.
 func (r *reader) millis(key string, otherwise, least, most int64) time.Duration {
 	n := r.integer(key, otherwise, least, most)
 	if n < 0 {
@@ -165,7 +165,7 @@ func (r *reader) millis(key string, otherwise, least, most int64) time.Duration 
 // boolean reads true or false in any letter case, as Kafka does. The default is false.
 func (r *reader) boolean(key string) bool { return r.booleanOr(key, "false") }
 
-// booleanOr is boolean with another default.
+// booleanOr is like boolean, but takes a default value.
 func (r *reader) booleanOr(key, missing string) bool {
 	switch v := r.text(key, missing); strings.ToLower(v) {
 	case "true":

@@ -7,15 +7,15 @@ import (
 	"strings"
 )
 
-// waiverKey lists the restrictions that the operator accepts to lose.
+// waiverKey is the key that lists the restrictions that the operator agrees to run without.
 const waiverKey = "quorate.unenforced.keys"
 
-// restriction is a key with which Kafka's controller limits access, and that kraftd cannot enforce.
+// restriction describes a key that limits access in Kafka's controller, but that kraftd cannot enforce.
 type restriction struct {
 	reason string
-	// harmless matches the values that restrict nothing. The empty value never does.
+	// harmless matches the values that restrict nothing. The empty value is always harmless.
 	harmless *regexp.Regexp
-	// tls and sasl limit the key to listeners with such a protocol.
+	// tls and sasl limit the restriction to listeners that use TLS or SASL.
 	tls, sasl bool
 }
 
@@ -58,7 +58,7 @@ func (r *reader) restrictions(c *Config) {
 			case e.Value == "", limit.harmless != nil && limit.harmless.MatchString(e.Value):
 				continue
 			case slices.Contains(waived, key) || slices.Contains(waived, name):
-				r.warn("%s is not enforced, as %s allows", r.where(key), waiverKey)
+				r.warn("%s is not enforced, because %s lists it", r.where(key), waiverKey)
 			default:
 				r.refuse(key, "this restriction would not be enforced: %s. Remove the key, or add it to %s to run without it", limit.reason, waiverKey)
 			}

@@ -44,8 +44,8 @@ func (r *reader) jaasFile() (name string) {
 	return r.text(jaasFileKey, name)
 }
 
-// modules returns the login modules of a key or, without it, of the first section that the JAAS file has.
-// It returns nil after an error.
+// modules returns the login modules in the value of key. If the key is not set, it uses the first of the given
+// sections that exists in the JAAS file. It returns nil after an error.
 func (r *reader) modules(key string, sections ...string) []loginModule {
 	if text := r.text(key, ""); text != "" {
 		m, err := parseJAAS(text)

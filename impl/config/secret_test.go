@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// No error and no warning about a file tells a secret of it, however it is written.
-func TestSecretsStay(t *testing.T) {
+// Errors and warnings never reveal a secret, however malformed the file is.
+func TestSecretsAreNotPrinted(t *testing.T) {
 	const secret = "hunter2Secret"
 	for _, lines := range []string{
 		"ssl.keystore.password=" + secret,

@@ -13,7 +13,7 @@ import (
 type Security struct {
 	// SSL applies if the protocol uses TLS.
 	SSL SSL
-	// SASL is nil unless the protocol uses it.
+	// SASL is nil unless the protocol uses SASL.
 	SASL *sasl.Server
 }
 

@@ -14,8 +14,8 @@ type SSL struct {
 	// certificates. Alternatively, Key (ssl.keystore.key) and Chain (ssl.keystore.certificate.chain) hold
 	// them as PEM text.
 	Keystore, Key, Chain string
-	// Truststore (ssl.truststore.location) is such a file with the trusted authorities. Alternatively,
-	// Authorities (ssl.truststore.certificates) holds them as PEM text.
+	// Truststore (ssl.truststore.location) is a PEM, PKCS12 or JKS file with the trusted authorities.
+	// Alternatively, Authorities (ssl.truststore.certificates) holds them as PEM text.
 	Truststore, Authorities string
 	// ClientAuth is ssl.client.auth: none, requested or required.
 	ClientAuth string
@@ -64,11 +64,11 @@ func (r *reader) ssl(prefix string) SSL {
 			r.refuse(key, "want JKS, PKCS12 or PEM: keytool -importkeystore converts other stores")
 		}
 		if store.file != "" && store.values != "" {
-			r.refuse(at("ssl."+store.kind+".location"), "a file is given, and its content too: want one of them")
+			r.refuse(at("ssl."+store.kind+".location"), "both a file and inline content are set: set only one")
 		}
 	}
 	if (s.Key == "") != (s.Chain == "") {
-		r.missing(at("ssl.keystore.key"), "and ssl.keystore.certificate.chain are given together, or neither")
+		r.missing(at("ssl.keystore.key"), "and ssl.keystore.certificate.chain must be set together")
 	}
 	host := at("ssl.endpoint.identification.algorithm")
 	if v, ok := r.values[host]; ok && v.Value == "" {

@@ -14,7 +14,7 @@ import (
 	"sync"
 )
 
-// Resources that have configurations (ConfigResource.Type).
+// These are the resource types that have configurations (ConfigResource.Type).
 const (
 	Topic   int8 = 2
 	Broker  int8 = 4
@@ -22,7 +22,7 @@ const (
 	Group   int8 = 32
 )
 
-// Type of a configuration (DescribeConfigs response, ConfigType).
+// Type is the data type of a configuration key (ConfigType in the DescribeConfigs response).
 type Type int8
 
 // The types.
@@ -119,7 +119,7 @@ func parse(table string) map[int8]map[string][]*definition {
 	return all
 }
 
-// lookup returns the definition of a key in the newest of some releases that has one, or nil.
+// lookup returns the definition of a key in the newest of the given releases that defines it, or nil.
 func lookup(in Releases, resource int8, name string) (newest *definition) {
 	for _, d := range definitions()[resource][name] {
 		if d.releases&in != 0 && (newest == nil || d.releases&in > newest.releases&in) {
@@ -176,7 +176,7 @@ func Sensitive(resource int8, name string) bool {
 	return t == Password || t == Unknown
 }
 
-const maxName = 249 // characters of a topic's name
+const maxName = 249 // the maximum length of a topic name
 
 var topicName = regexp.MustCompile(`^[a-zA-Z0-9._-]+$`)
 

@@ -41,8 +41,8 @@ type Setting struct {
 	Source Source
 }
 
-// Keys returns the sorted keys that describe a topic, a group or a subscription with the configuration own:
-// all keys of the brokers' releases, except internal ones that are not set.
+// Keys returns the sorted keys that describe a topic, group or subscription whose stored configuration is own.
+// These are all keys of the brokers' releases, except internal keys that are not set.
 func (r Rules) Keys(resource int8, own Values) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(definitions()[resource])), func(name string) bool {
 		_, set := own.get(name)
@@ -71,7 +71,7 @@ func (r Rules) Resolve(resource int8, name string, own Values) Setting {
 	return Setting{name, d.initial, FromDefault}
 }
 
-// inherited returns the broker settings that a key inherits from, by falling precedence.
+// inherited returns the broker settings that a key inherits from, highest precedence first.
 func (r Rules) inherited(d *definition) (all []Setting) {
 	for i, values := range []Values{r.Node, r.Cluster, r.Static} {
 		for _, from := range d.inherits {
@@ -88,8 +88,8 @@ func (r Rules) inherited(d *definition) (all []Setting) {
 	return all
 }
 
-// Describe returns one of [Rules.Keys] as DescribeConfigs does: the parsed value, and the settings that apply to
-// the key, by falling precedence (ConfigHelper.createTopicConfigEntry).
+// Describe describes one of [Rules.Keys] as DescribeConfigs does. It returns the parsed value and the settings that
+// apply to the key, highest precedence first (ConfigHelper.createTopicConfigEntry).
 func (r Rules) Describe(resource int8, name string, own Values) (effective Setting, synonyms []Setting) {
 	d := r.lookup(resource, name)
 	effective = r.Resolve(resource, name, own)
@@ -102,7 +102,7 @@ func (r Rules) Describe(resource int8, name string, own Values) (effective Setti
 	}
 	if effective.Source == ownSource[resource] {
 		synonyms = append(synonyms, effective)
-	} else if name == assignorName { // the first one is the default
+	} else if name == assignorName { // the first assignor is the default
 		first, _, _ := strings.Cut(r.static(assignors), ",")
 		effective.Value = &first
 	}

@@ -12,7 +12,7 @@ import (
 
 // Brokers parse values with Java's library, which differs from Go's in both directions.
 
-// trim is String.trim: it removes control characters and spaces, but no other Unicode white space.
+// trim implements Java's String.trim: it removes control characters and spaces, but no other Unicode white space.
 func trim(s string) string { return strings.TrimFunc(s, func(r rune) bool { return r <= ' ' }) }
 
 // splitList splits a list as ConfigDef.parseType does. Empty elements are kept.
@@ -27,7 +27,7 @@ func splitList(value string) []string {
 	return all
 }
 
-// Split is String.split for a plain separator: it trims nothing, and drops trailing empty elements.
+// Split implements Java's String.split for a plain separator: it trims nothing, and drops trailing empty elements.
 func Split(value, separator string) []string {
 	all := strings.Split(value, separator)
 	for value != "" && len(all) > 0 && all[len(all)-1] == "" {
@@ -36,7 +36,7 @@ func Split(value, separator string) []string {
 	return all
 }
 
-// ParseInt is Long.parseLong for a number of the given size. Java accepts the digits of any script.
+// ParseInt implements Java's Long.parseLong for a number of the given size. Java accepts the digits of any script.
 func ParseInt(s string, bits int) (int64, bool) {
 	n, err := strconv.ParseInt(strings.Map(func(r rune) rune {
 		for _, digits := range unicode.Nd.R16 {
@@ -55,7 +55,7 @@ func ParseInt(s string, bits int) (int64, bool) {
 var javaDouble = regexp.MustCompile(`^(?:[+-]?(NaN)|([+-]?Infinity)|` +
 	`([+-]?(?:(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?|0[xX](?:[[:xdigit:]]+\.?[[:xdigit:]]*|\.[[:xdigit:]]+)[pP][+-]?\d+))[fFdD]?)$`)
 
-// parseDouble is Double.parseDouble.
+// parseDouble implements Java's Double.parseDouble.
 func parseDouble(s string) (float64, bool) {
 	m := javaDouble.FindStringSubmatch(s)
 	if m == nil {
@@ -65,7 +65,7 @@ func parseDouble(s string) (float64, bool) {
 	return f, true
 }
 
-// formatDouble is Double.toString.
+// formatDouble implements Java's Double.toString.
 func formatDouble(f float64) string {
 	withPoint := func(s string) string {
 		if strings.Contains(s, ".") {
@@ -103,7 +103,7 @@ func validDuration(s string) bool {
 // patternToken matches the next token of a Java regular expression.
 var patternToken = regexp.MustCompile(`(?s)^(?:\\Q.*?(?:\\E|$)|\\[pP](?:\{\w*\}|.)|\\u[[:xdigit:]]{4}|\\x(?:[[:xdigit:]]{2}|\{[[:xdigit:]]+\})|\\0[0-7]|\\.|.)`)
 
-// Prefixes of a Java regular expression outside a character class.
+// These patterns match the start of a Java regular expression, outside a character class.
 var (
 	patternGroup  = regexp.MustCompile(`^\(\?(?:[=!>]|<[=!]|<[a-zA-Z][a-zA-Z0-9]*>|[imsdu]*(?:-[imsdu]+)?[:)])`)
 	patternRepeat = regexp.MustCompile(`^(?:[*+?]|\{\d{1,9}\})[?+]?`)

@@ -5,16 +5,17 @@ import (
 	"strconv"
 )
 
-// threadCounts are the keys that a broker lets at most double or halve in one step.
+// threadCounts are the keys whose values a broker allows to at most double or halve in one step.
 var threadCounts = []string{
 	"background.threads", "log.cleaner.threads", "num.io.threads", "num.network.threads", "num.recovery.threads.per.data.dir", "num.replica.fetchers",
 	"remote.log.manager.copier.thread.pool.size", "remote.log.manager.expiration.thread.pool.size", "remote.log.manager.follower.thread.pool.size",
 	"remote.log.reader.threads",
 }
 
-// ValidateReconfiguration makes the checks that a broker makes of its own configuration before it forwards a change
-// (validateReconfiguration in DynamicBrokerConfig). A broker that reads a change that fails them reports a metadata
-// fault and applies no dynamic setting. A controller does not have the broker's file, so it assumes the defaults.
+// ValidateReconfiguration runs the checks that a broker applies to its own configuration before it forwards a
+// change (validateReconfiguration in DynamicBrokerConfig). If a committed change fails these checks, the broker
+// reports a metadata fault and applies no dynamic settings. A controller does not have the broker's file, so it
+// assumes the defaults.
 func (r Rules) ValidateReconfiguration(before, after Values, set []string) *Error {
 	number := func(own Values, name string) (int64, bool) {
 		for _, values := range []Values{own, r.Cluster, r.Static} {

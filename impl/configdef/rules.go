@@ -17,8 +17,8 @@ const MaxText = math.MaxInt16
 // Rules validates configurations for one cluster. The zero value has the rules and defaults of the
 // newest release.
 type Rules struct {
-	// Releases are those of the brokers. A key must be defined in one of them, and a value must be valid
-	// in each one that defines the key.
+	// Releases are the Kafka releases that the brokers run. A key must be defined in one of them, and a value must
+	// be valid in each release that defines the key.
 	Releases Releases
 	// Node and Cluster are the dynamic broker configurations of the controller and of all brokers, and
 	// Static is the controller's file. They provide defaults and limits, in this order.
@@ -46,7 +46,7 @@ func (v Values) text(name string) string { value, _ := v.get(name); return value
 // Error describes an invalid configuration.
 type Error struct {
 	Message string
-	// Request is set where Kafka answers INVALID_REQUEST instead of INVALID_CONFIG.
+	// Request is set if Kafka returns INVALID_REQUEST instead of INVALID_CONFIG for this error.
 	Request bool
 }
 
@@ -117,7 +117,7 @@ func (r Rules) checkValue(resource int8, name, value string) *Error {
 		return invalid("The configuration value of %s cannot be added because it exceeds the maximum value size of %d bytes.", name, MaxText)
 	}
 	if resource == Broker && strings.Contains(value, "${") {
-		return nil // a broker's configuration provider replaces it
+		return nil // a broker's configuration provider replaces the placeholder
 	}
 	if n, ok := ParseInt(trim(value), 64); resource == Broker && (name == "log.retention.ms" || name == "log.cleaner.threads") && ok && n == 0 {
 		return invalid("%s must not be 0", name) // Kafka then applies none of the dynamic settings
@@ -137,9 +137,9 @@ func (r Rules) checkValue(resource int8, name, value string) *Error {
 	return nil
 }
 
-// Stored returns the text to store for a valid value. That is the value itself, except where Kafka accepts
-// surrounding spaces but then fails on them: brokers in replication rates and the integers of groups and (in 3.9) client metrics,
-// and controllers in min.insync.replicas.
+// Stored returns the text to store for a valid value. It trims surrounding spaces where Kafka accepts them but
+// later fails on them: on brokers for replication rates and for the integer settings of groups and (in 3.9) client
+// metrics, and on controllers for min.insync.replicas. Other values are returned unchanged.
 func Stored(resource int8, name, value string) string {
 	if (resource == Group || resource == Metrics) && TypeOf(resource, name) == Int || name == "min.insync.replicas" ||
 		resource == Broker && (strings.HasSuffix(name, ".throttled.rate") || name == "replica.alter.log.dirs.io.max.bytes.per.second") {
@@ -228,7 +228,7 @@ func (r Rules) checkGroup(after Values, set []string) *Error {
 				return invalid("%s must not contain duplicate tag keys", name)
 			}
 		case assignorName:
-			// An entry with a dot is a Java class, whose assignor's name only a broker knows.
+			// An entry with a dot is a Java class name. Only a broker can know that assignor's name.
 			if known := r.static(assignors); !slices.Contains(Elements(known), value) && !strings.Contains(known, ".") {
 				return invalid("%s %q is not in group.streams.assignors (%s)", name, value, known)
 			}

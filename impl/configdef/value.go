@@ -10,7 +10,7 @@ import (
 
 // parsed is a value after ConfigDef.parseType.
 type parsed struct {
-	text   string // as Kafka prints it
+	text   string // the value as Kafka prints it
 	number float64
 	list   []string
 }
@@ -55,7 +55,7 @@ func distinct(list []string) []string {
 	})
 }
 
-// check returns what a value should be instead, or "" if it is valid.
+// check returns a description of the valid values if value is invalid, and "" otherwise.
 func (d *definition) check(value string) (want string) {
 	v, want := d.parse(value)
 	if validate := validators[d.validator]; want == "" && validate != nil && !validate(d.allowed, v) {

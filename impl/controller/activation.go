@@ -25,7 +25,7 @@ type term struct {
 }
 
 // activeTerm returns the term in which this node is the active controller, or nil. It waits for an activation in
-// progress, so that no write or response precedes it.
+// progress, so that no write or response precedes the activation.
 func (c *Controller) activeTerm() *term {
 	t := c.term.Load()
 	if t == nil {
@@ -61,7 +61,7 @@ func (c *Controller) LeaderChange(l node.Leadership) {
 	c.term.Store(t)
 	go c.watch(t)
 	if c.cfg.MaxIdle > 0 {
-		go c.keepMoving(t)
+		go c.writeNoOps(t)
 	}
 	records, err := c.activation()
 	c.activates(l.Epoch, records, err)
@@ -81,16 +81,16 @@ func (c *Controller) LeaderChange(l node.Leadership) {
 		case err == nil:
 			t.active = true
 		case errors.Is(err, node.ErrNotLeader), errors.Is(err, node.ErrUnknown), errors.Is(err, node.ErrStopped):
-			// The next leader decides again, from whatever was committed.
+			// The next leader repeats the activation, based on the committed records.
 		default:
 			quorum.Fail(fmt.Errorf("activation in epoch %d: %w", t.epoch, err))
 		}
 	}()
 }
 
-// keepMoving writes a NoOpRecord whenever the log has been idle for the given time. This lets other nodes
+// writeNoOps writes a NoOpRecord whenever the log has been idle for Config.MaxIdle. This lets other nodes
 // distinguish an idle cluster from a lost connection (QuorumController.registerWriteNoOpRecord).
-func (c *Controller) keepMoving(t *term) {
+func (c *Controller) writeNoOps(t *term) {
 	<-t.activated
 	<-c.used
 	tick := time.NewTicker(c.cfg.MaxIdle)
@@ -114,18 +114,18 @@ func (c *Controller) keepMoving(t *term) {
 	}
 }
 
-// activation returns the records that a new leader must write first (ActivationRecordsGenerator). It aborts an open
-// transaction, and writes the bootstrap unless the state outside that transaction has it (MustWrite and MustAbort
-// of spec/bootstrap).
+// activation returns the records that a new leader must write first (ActivationRecordsGenerator). They abort any
+// open transaction, and add the bootstrap records unless the state outside that transaction already has them
+// (MustWrite and MustAbort in spec/bootstrap).
 func (c *Controller) activation() ([][]byte, error) {
 	var records [][]byte
 	open, version := c.state.transaction != nil, c.state.version()
 	if version > 0 {
 		switch {
 		case open && version < metadata.TransactionVersion:
-			return nil, fmt.Errorf("a transaction is open, and metadata.version %s cannot end it", version)
+			return nil, fmt.Errorf("a transaction is open, but metadata.version %s does not support ending it", version)
 		case open:
-			slog.Warn("aborts the transaction of a leader before", "node", c.cfg.Node, "records", len(c.state.transaction))
+			slog.Warn("aborting the previous leader's transaction", "node", c.cfg.Node, "records", len(c.state.transaction))
 			records = append(records, metadata.AppendAbortTransaction(nil, failover))
 		}
 		return records, nil
@@ -134,13 +134,13 @@ func (c *Controller) activation() ([][]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	slog.Info("writes the bootstrap of the cluster", "node", c.cfg.Node, "records", len(b.records), "metadata.version", b.version.String(), "source", b.source)
+	slog.Info("writing the cluster's bootstrap records", "node", c.cfg.Node, "records", len(b.records), "metadata.version", b.version.String(), "source", b.source)
 	if b.version < metadata.TransactionVersion {
 		if open {
-			return nil, fmt.Errorf("a transaction is open, and metadata.version %s of %s cannot end it", b.version, b.source)
+			return nil, fmt.Errorf("a transaction is open, but metadata.version %s of %s does not support ending it", b.version, b.source)
 		}
 		if n := len(chunksOf(b.records, maxBatchRecords)); n > 1 {
-			return nil, fmt.Errorf("the %d records of %s are too many for one batch, and metadata.version %s has no transactions", len(b.records), b.source, b.version)
+			return nil, fmt.Errorf("the %d records of %s do not fit in one batch, and metadata.version %s does not support transactions", len(b.records), b.source, b.version)
 		}
 		return b.records, nil
 	}
@@ -152,13 +152,13 @@ func (c *Controller) activation() ([][]byte, error) {
 	return append(records, metadata.AppendEndTransaction(nil)), nil
 }
 
-// Kafka's name for the bootstrap transaction, and its reason for aborting an open one.
+// These are Kafka's name for the bootstrap transaction, and Kafka's reason for aborting an open transaction.
 const (
 	bootstrapName = "Bootstrap records"
 	failover      = "Controller failover"
 )
 
-// bootstrapRecords returns the source's records, and those derived from them.
+// bootstrapRecords returns the records of the bootstrap source, and the records derived from them.
 func (c *Controller) bootstrapRecords() (bootstrap, error) {
 	b, err := c.source()
 	if err != nil {
@@ -170,15 +170,15 @@ func (c *Controller) bootstrapRecords() (bootstrap, error) {
 		return bootstrap{}, fmt.Errorf("%s has a cluster id, which metadata.version %s does not support", b.source, b.version)
 	case b.version < metadata.ClusterIDVersion:
 	case b.cluster == "" && own == "" && c.cfg.DrawsClusterID:
-		// The id must not be used before it is committed. If it never is, this node forgets it.
+		// The id must not be used before it is committed. If it is never committed, this node discards it.
 		b.cluster = metaprops.NewDirectoryID().String()
 		at := len(b.features)
 		b.records = slices.Insert(slices.Clone(b.records), at, metadata.AppendClusterID(nil, b.cluster))
-		slog.Warn("draws the cluster id", "node", c.cfg.Node, "cluster", b.cluster)
+		slog.Warn("generating the cluster id", "node", c.cfg.Node, "cluster", b.cluster)
 	case b.cluster == "":
 		return bootstrap{}, fmt.Errorf("%s has metadata.version %s and no cluster id: this controller was not formatted properly", b.source, b.version)
 	case own != "" && own != b.cluster:
-		return bootstrap{}, fmt.Errorf("%s has cluster id %q, and meta.properties has %q", b.source, b.cluster, own)
+		return bootstrap{}, fmt.Errorf("%s has cluster id %q, but meta.properties has %q", b.source, b.cluster, own)
 	}
 	if b.features[metadata.ELRFeature] > 0 {
 		b.records = append(slices.Clone(b.records), c.insyncRecord())
@@ -197,12 +197,13 @@ func (c *Controller) writeChunks(quorum Quorum, epoch int32, records [][]byte) e
 	return nil
 }
 
-// Limits of a batch (QuorumController.MAX_RECORDS_PER_BATCH, KafkaRaftClient.MAX_BATCH_SIZE_BYTES).
+// These constants limit the size of a batch (QuorumController.MAX_RECORDS_PER_BATCH,
+// KafkaRaftClient.MAX_BATCH_SIZE_BYTES).
 const (
 	maxBatchRecords = 10_000
 	maxBatchBytes   = 8 << 20
-	batchOverhead   = 61 // bytes of its header
-	recordOverhead  = 20 // the most bytes of a record other than its value
+	batchOverhead   = 61 // the size of a batch header in bytes
+	recordOverhead  = 20 // the maximum size of a record without its value
 )
 
 // chunksOf splits records into non-empty batches, within the limits on records and bytes.

@@ -45,7 +45,7 @@ type at struct {
 
 func (a at) ID() snapshot.ID { return a.id }
 
-// lead has a controller lead, with a log of before, and returns its node.
+// lead makes a controller the leader of a log that holds the given records, and returns its quorum.
 func lead(t testing.TB, c *Controller, before ...[]byte) *quorum {
 	t.Helper()
 	q := &quorum{c: c, epoch: 7, records: before}
@@ -58,8 +58,8 @@ func lead(t testing.TB, c *Controller, before ...[]byte) *quorum {
 	return q
 }
 
-// The four cases of KIP-1170, and the two that it leaves out, with and without
-// transactions, and with one that a leader before left open.
+// TestActivation covers the four cases of KIP-1170 and the two that the KIP omits: with and without transactions,
+// and with a transaction that the previous leader left open.
 func TestActivation(t *testing.T) {
 	legacy := Legacy{Name: "d/bootstrap.checkpoint", Records: [][]byte{mv(v13), setting("from", "legacy")}}
 	two := Config{Defaults: brokers.Defaults{MinInsyncReplicas: 2}}
@@ -68,7 +68,7 @@ func TestActivation(t *testing.T) {
 	}
 	for name, of := range map[string]struct {
 		cfg    Config
-		zero   memory // nil: no callback
+		zero   memory // nil if LoadBootstrap is not called
 		before memory
 		want   memory // written
 		fails  string
@@ -93,21 +93,21 @@ func TestActivation(t *testing.T) {
 
 		"written":                     {zero: withID(v35), before: memory{mv(v13)}},
 		"written, open":               {zero: withID(v35), before: memory{mv(v13), begin, setting("a", "1")}, want: memory{abort}},
-		"written, open, no way":       {zero: withID(v35), before: memory{mv(v12), begin}, fails: "a transaction is open, and metadata.version 3.6-IV0 cannot end it"},
+		"written, open, no way":       {zero: withID(v35), before: memory{mv(v12), begin}, fails: "a transaction is open, but metadata.version 3.6-IV0 does not support ending it"},
 		"begun":                       {zero: memory{mv(v13)}, before: memory{begin}, want: memory{abort, begin, mv(v13), end}},                           // H2
 		"begun, version inside":       {zero: memory{mv(v13)}, before: memory{begin, mv(v13), credential("a")}, want: memory{abort, begin, mv(v13), end}}, // H1
-		"begun, no way":               {zero: memory{mv(v12)}, before: memory{begin, mv(v13)}, fails: "a transaction is open, and metadata.version 3.6-IV0 of"},
+		"begun, no way":               {zero: memory{mv(v12)}, before: memory{begin, mv(v13)}, fails: "a transaction is open, but metadata.version 3.6-IV0 of"},
 		"aborted":                     {zero: memory{mv(v13)}, before: memory{begin, mv(v13), abort}, want: memory{begin, mv(v13), end}},
 		"ended":                       {zero: memory{mv(v13)}, before: memory{begin, mv(v13), end}},
-		"of another cluster":          {cfg: Config{ClusterID: "Y", Legacy: Legacy{Name: "old", Records: withID(v35)}}, fails: `old has cluster id "X", and meta.properties has "Y"`},
+		"of another cluster":          {cfg: Config{ClusterID: "Y", Legacy: Legacy{Name: "old", Records: withID(v35)}}, fails: `old has cluster id "X", but meta.properties has "Y"`},
 		"no id":                       {cfg: Config{ClusterID: "Y"}, zero: memory{mv(v35)}, fails: "was not formatted properly"},
 		"an id too early":             {zero: memory{mv(v13), metadata.AppendClusterID(nil, "X")}, fails: "is not supported at metadata.version"},
 		"an id twice":                 {zero: memory{mv(v35), metadata.AppendClusterID(nil, "X"), metadata.AppendClusterID(nil, "Y")}, fails: `the cluster id is "X"`},
 		"no version":                  {zero: memory{credential("a")}, fails: "does not set a metadata.version"},
-		"a transaction in it":         {zero: memory{begin, mv(v13), end}, fails: "in a bootstrap"},
-		"zero of another cluster":     {cfg: Config{ClusterID: "Y"}, zero: withID(v35), fails: `it has cluster id "X", and meta.properties has "Y"`},
+		"a transaction in it":         {zero: memory{begin, mv(v13), end}, fails: "in bootstrap metadata"},
+		"zero of another cluster":     {cfg: Config{ClusterID: "Y"}, zero: withID(v35), fails: `the bootstrap metadata has cluster id "X", but meta.properties has "Y"`},
 		"zero of the same cluster":    {cfg: Config{ClusterID: "X"}, zero: withID(v35), want: slices.Concat(memory{begin}, withID(v35), memory{end})},
-		"atomic, 10 000 and a record": {zero: append(memory{mv(v12)}, slices.Repeat(memory{credential("a")}, 10_000)...), fails: "are too many for one batch"},
+		"atomic, 10 000 and a record": {zero: append(memory{mv(v12)}, slices.Repeat(memory{credential("a")}, 10_000)...), fails: "do not fit in one batch"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := New(of.cfg)
@@ -164,8 +164,8 @@ func TestChunks(t *testing.T) {
 	require.Equal(t, []int{1, 1}, size(2, 8<<20), "one that is too large alone is for the log to refuse")
 }
 
-// The leader fails after each record of its activation, with and without its log reaching the others. In the end
-// there must be exactly one complete bootstrap (OneBootstrap and AllOrNothing of spec/bootstrap).
+// The leader fails after each record of its activation, both before and after its log is replicated. In the end
+// there must be exactly one complete bootstrap (OneBootstrap and AllOrNothing in spec/bootstrap).
 func TestActivationFailover(t *testing.T) {
 	points := 0
 	for _, version := range []metadata.Version{v12, v13, v35} {
@@ -187,7 +187,7 @@ func TestActivationFailover(t *testing.T) {
 				continue // one batch
 			}
 			second := lead(t, make1(), first[:cut:cut]...).records
-			for again := range len(second) + 1 - cut { // the second one is lost too
+			for again := range len(second) + 1 - cut { // the second leader fails too
 				if version < metadata.TransactionVersion && again > 0 && again < len(second)-cut {
 					continue
 				}
@@ -213,7 +213,7 @@ func TestActivationFailover(t *testing.T) {
 	t.Logf("%d points at which leaders were lost", points)
 }
 
-// A leader that is deposed while it activates is not active, and does not end.
+// A leader that is deposed during activation does not become active, and does not exit.
 func TestActivationDeposed(t *testing.T) {
 	c := New(Config{})
 	q := &quorum{c: c, epoch: 7, wait: make(chan struct{}), begun: make(chan struct{}, 1)}
@@ -242,8 +242,8 @@ func TestActivationDeposed(t *testing.T) {
 	require.ErrorContains(t, q.failed, "activation in epoch 7")
 }
 
-// Nothing of a transaction is seen before it ends, and nothing at all of one that is
-// aborted; markers that do not belong where they stand are errors.
+// A transaction's records are invisible until it ends, and stay invisible if it is aborted. Misplaced transaction
+// markers are errors.
 func TestTransaction(t *testing.T) {
 	c := New(Config{})
 	apply := func(records ...[]byte) error {
@@ -267,7 +267,7 @@ func TestTransaction(t *testing.T) {
 	require.ErrorContains(t, New(Config{}).Load(memory{mv(v13), begin}), "a snapshot must not contain the start of a transaction")
 }
 
-// Credentials are kept one for each user and mechanism, and are gone when they are removed.
+// The controller stores one credential per user and mechanism, and deletes it on removal.
 func TestCredentials(t *testing.T) {
 	removed := append(metadata.AppendString(metadata.AppendFrame(nil, metadata.TypeRemoveScramCredential, 0), "a"), 1, 0)
 	c := New(Config{})
@@ -281,8 +281,8 @@ func TestCredentials(t *testing.T) {
 	require.Equal(t, memory{mv(v13), credential("a"), credential("b")}, m)
 }
 
-// A node without a cluster id adopts the first committed one, once, and calls Learn before using it. A node with
-// another id exits.
+// A node without a cluster id adopts the first committed id, and calls Learn once before using it. A node with a
+// different id exits.
 func TestLearn(t *testing.T) {
 	var told []string
 	refuse := errors.New("disk is full")
@@ -299,7 +299,7 @@ func TestLearn(t *testing.T) {
 	require.NoError(t, c.Load(at{memory{mv(v35), id}, snapshot.ID{End: 3, Epoch: 1}}))
 	require.Len(t, told, 2)
 	other := metadata.AppendClusterID(nil, "other")
-	require.ErrorContains(t, c.Load(at{memory{mv(v35), other}, snapshot.ID{End: 9, Epoch: 1}}), `the log has cluster id "other", and meta.properties has "my cluster"`)
+	require.ErrorContains(t, c.Load(at{memory{mv(v35), other}, snapshot.ID{End: 9, Epoch: 1}}), `the log has cluster id "other", but meta.properties has "my cluster"`)
 	require.Error(t, New(Config{ClusterID: "Y"}).Load(memory{mv(v35), id}))
 
 	loads := 0
@@ -311,9 +311,9 @@ func TestLearn(t *testing.T) {
 	require.Equal(t, 1, loads)
 }
 
-// The first leader of a cluster whose voters were not formatted draws the id, and does not
-// use it before it is committed (R2 of KIP-1262).
-func TestDrawsClusterID(t *testing.T) {
+// If the voters were not formatted, the first leader generates the cluster id, and does not use it before it is
+// committed (R2 of KIP-1262).
+func TestGeneratesClusterID(t *testing.T) {
 	cfg := Config{DefaultVersion: v35, DrawsClusterID: true}
 	c := New(cfg)
 	q := lead(t, c)
@@ -323,14 +323,14 @@ func TestDrawsClusterID(t *testing.T) {
 	require.Equal(t, id, c.knownID())
 	require.Equal(t, texts(memory{begin, mv(v35), metadata.AppendClusterID(nil, id), end}), texts(q.records))
 	other := New(cfg)
-	q = lead(t, other, q.records[:3:3]...) // begun by one that was lost
+	q = lead(t, other, q.records[:3:3]...) // a leader that failed began the transaction
 	require.NoError(t, q.failed)
 	require.NotEqual(t, id, other.knownID())
 	require.Equal(t, other.ClusterID(), other.knownID())
 }
 
-// The log of an idle cluster moves on, as long as its leader leads.
-func TestKeepsMoving(t *testing.T) {
+// The leader of an idle cluster keeps appending NoOpRecords until it loses leadership.
+func TestWritesNoOps(t *testing.T) {
 	c := New(Config{MaxIdle: time.Millisecond})
 	require.NoError(t, c.LoadBootstrap(memory{mv(v13)}))
 	q := lead(t, c)
@@ -340,7 +340,7 @@ func TestKeepsMoving(t *testing.T) {
 		return q.records
 	}
 	require.Eventually(t, func() bool { return len(written()) > 4 }, time.Minute, time.Millisecond)
-	c.turn.Lock() // a decision is made, which is to begin at the next offset
+	c.turn.Lock() // simulate a decision in progress, which relies on the next offset
 	was := len(written())
 	time.Sleep(20 * time.Millisecond)
 	require.Len(t, written(), was)

@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Operations of IncrementalAlterConfigs.
+// These are the operations of IncrementalAlterConfigs.
 const (
 	opSet      = 0
 	opDelete   = 1
@@ -23,17 +23,17 @@ const (
 // change is an IncrementalAlterConfigs or AlterConfigs request in progress.
 type change struct {
 	resources []kmsg.IncrementalAlterConfigsRequestResource
-	times     map[resource]int // how often each is in resources
+	times     map[resource]int // how often each resource appears in resources
 	replace   bool             // AlterConfigs: keys that are not named are deleted
 	validate  bool             // only
-	forwarded bool             // by a broker
-	rights    *brokers.Rights  // of the client
-	refused   []*refusal       // by resource; nil on success
+	forwarded bool             // the request was forwarded by a broker
+	rights    *brokers.Rights  // the client's permissions
+	refused   []*refusal       // one entry per resource; nil on success
 	came      time.Time
 	done      chan struct{}
 }
 
-// alter answers IncrementalAlterConfigs (ControllerApis.handleIncrementalAlterConfigs). Each resource changes
+// alter handles IncrementalAlterConfigs (ControllerApis.handleIncrementalAlterConfigs). Each resource changes
 // atomically, and independently of the others.
 func (c *Controller) alter(q *kmsg.IncrementalAlterConfigsRequest, who node.Caller, replace bool) *kmsg.IncrementalAlterConfigsResponse {
 	ch := &change{
@@ -61,7 +61,7 @@ func (c *Controller) alter(q *kmsg.IncrementalAlterConfigsRequest, who node.Call
 	return resp
 }
 
-// replace answers AlterConfigs, which replaces the whole configuration of each resource.
+// replace handles AlterConfigs, which replaces the whole configuration of each resource.
 func (c *Controller) replace(q *kmsg.AlterConfigsRequest, who node.Caller) kmsg.Response {
 	incremental := &kmsg.IncrementalAlterConfigsRequest{ValidateOnly: q.ValidateOnly}
 	for _, r := range q.Resources {
@@ -92,7 +92,7 @@ func (c *Controller) submit(ch *change) {
 	}
 }
 
-// drain processes the queue until it is empty. Every batch returns, at the latest when the node stops or loses
+// drain processes the queue until it is empty. Every batch finishes, at the latest when the node stops or loses
 // leadership.
 func (c *Controller) drain() {
 	q := &c.queue
@@ -116,11 +116,11 @@ func (c *Controller) drain() {
 	}
 }
 
-// maxTogether is the most changes in one batch.
+// maxTogether is the maximum number of changes in one batch.
 const maxTogether = 500
 
-// commit validates changes and commits their records as one batch. It holds the turn, so the state has all
-// earlier decisions. Nothing is committed if another node has led in between.
+// commit validates changes and commits their records as one batch. It holds c.turn, so the state includes all
+// earlier decisions. Nothing is committed if another node has become leader in the meantime.
 func (c *Controller) commit(group []*change) {
 	ctx := context.Background()
 	epoch, quorum := c.activeEpoch(), c.quorum.Load()
@@ -132,7 +132,7 @@ func (c *Controller) commit(group []*change) {
 		case len(all) > 0:
 			c.writes(epoch)
 			_, last = (*quorum).ProposeIn(ctx, epoch, all)
-		default: // the answer depends on the state, which must not be stale
+		default: // the response depends on the state, which must not be stale
 			_, last = (*quorum).Read(ctx)
 		}
 	}

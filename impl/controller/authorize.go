@@ -52,13 +52,13 @@ func (c *Controller) Guarded() bool {
 	return c.image.Has(new(records.AccessControlEntryRecord))
 }
 
-// Authorize implements [node.Guarded]. Only the active controller is sure to have all ACLs.
+// Authorize implements [node.Guarded]. Only the active controller is guaranteed to have all ACLs.
 func (c *Controller) Authorize(who node.Caller, q kmsg.Request) (code int16, why string) {
 	switch op, known := needs[kmsg.Key(q.Key())]; {
 	case !c.cfg.Authorizer:
 		why = who.Principal + " is not one of super.users of the controllers, which apply no ACLs without authorizer.class.name."
 	case !known:
-		why = "Only super.users of the controllers may ask for this."
+		why = "Only super.users of the controllers may send this request."
 	case c.activeTerm() == nil:
 		return notController, ""
 	case op != byResource:
@@ -82,11 +82,11 @@ func (c *Controller) rights(who node.Caller) *brokers.Rights {
 	return brokers.RightsOf(m, who.Principal, addr.AddrPort().Addr(), c.cfg.AllowWithoutACL)
 }
 
-// decidedFor is [decided] for a decision that depends on who the client is.
+// decidedFor is like [decided], for a decision that depends on the client's identity.
 func decidedFor[Q kmsg.Request, R kmsg.Response](ctx context.Context, c *Controller, q Q, by decision[Q, R]) kmsg.Response {
 	who := node.CallerOf(ctx)
 	rights := c.rights(who)
-	// A broker has checked that a client whose request it forwards is authenticated (ControllerApis.allowTokenRequests).
+	// A broker forwards only the requests of authenticated clients (ControllerApis.allowTokenRequests).
 	client := brokers.Client{Principal: who.Principal, ID: who.ClientID, MayUseTokens: !who.TokenAuthenticated && (who.Forwarded || who.Principal != node.Anonymous)}
 	return decided(c, q, func(m *image.Image, q Q, e *brokers.Env) ([][]byte, R) {
 		e.Rights, e.Client = rights, client
@@ -94,8 +94,8 @@ func decidedFor[Q kmsg.Request, R kmsg.Response](ctx context.Context, c *Control
 	})
 }
 
-// decidedOnACLs is decided for ACL requests. It refuses them without an authorizer, since the ACLs would not be
-// enforced.
+// decidedOnACLs is like [decided], for ACL requests. It refuses them if there is no authorizer, since the ACLs
+// would not be enforced.
 func decidedOnACLs[Q kmsg.Request, R kmsg.Response](c *Controller, q Q, by decision[Q, R]) kmsg.Response {
 	if !c.cfg.Authorizer {
 		return wire.Failed(q, kerr.SecurityDisabled.Code, "The controllers have no authorizer.class.name.")
@@ -103,7 +103,7 @@ func decidedOnACLs[Q kmsg.Request, R kmsg.Response](c *Controller, q Q, by decis
 	return decided(c, q, by)
 }
 
-// refuseAlter refuses a client who may not change the configurations of a resource.
+// refuseAlter returns a refusal if the client may not change the configuration of a resource.
 func refuseAlter(rights *brokers.Rights, r resource) *refusal {
 	const op = kmsg.ACLOperationAlterConfigs
 	var refused refusal

@@ -50,19 +50,19 @@ func (c *Controller) LoadBootstrap(r node.SnapshotReader) error {
 		return err
 	}
 	if own := c.knownID(); own != "" && b.cluster != "" && own != b.cluster {
-		return fmt.Errorf("it has cluster id %q, and meta.properties has %q", b.cluster, own)
+		return fmt.Errorf("the bootstrap metadata has cluster id %q, but meta.properties has %q", b.cluster, own)
 	}
-	slog.Info("loaded a bootstrap", "node", c.cfg.Node, "source", b.source, "records", len(records), "metadata.version", b.version.String(), "digest", digest(records))
+	slog.Info("loaded bootstrap metadata", "node", c.cfg.Node, "source", b.source, "records", len(records), "metadata.version", b.version.String(), "digest", digest(records))
 	if c.cfg.Legacy.Name != "" {
-		slog.Warn("there are two bootstraps: the zero checkpoint is taken, and bootstrap.checkpoint is ignored",
+		slog.Warn("found two sources of bootstrap metadata: using the zero checkpoint and ignoring bootstrap.checkpoint",
 			"node", c.cfg.Node, "zero", c.cfg.ZeroName, "ignored", c.cfg.Legacy.Name)
 	}
 	c.zero = &b
 	return nil
 }
 
-// digest identifies a bootstrap in log messages, so that operators can compare those of all controllers. Nothing
-// else checks that they are equal.
+// digest identifies a set of bootstrap records in log messages, so that operators can compare the controllers.
+// Nothing else checks that all controllers have the same records.
 func digest(records [][]byte) string {
 	h := sha256.New()
 	for _, r := range records {
@@ -99,7 +99,7 @@ func newBootstrap(source string, records [][]byte) (bootstrap, error) {
 		if d, err := metadata.Decode(r); err == nil && slices.Contains([]uint64{
 			metadata.TypeBeginTransaction, metadata.TypeEndTransaction, metadata.TypeAbortTransaction,
 		}, d.Type) {
-			return b, fmt.Errorf("%s: record %d: %s is not allowed in a bootstrap", source, i, d)
+			return b, fmt.Errorf("%s: record %d: %s is not allowed in bootstrap metadata", source, i, d)
 		}
 		if err := s.replay(r, -1); err != nil {
 			return b, fmt.Errorf("%s: record %d: %w", source, i, err)
@@ -115,4 +115,4 @@ func newBootstrap(source string, records [][]byte) (bootstrap, error) {
 	return b, nil
 }
 
-var errNoVersion = errors.New("the bootstrap does not set a metadata.version")
+var errNoVersion = errors.New("the bootstrap metadata does not set a metadata.version")

@@ -23,7 +23,7 @@ func asBroker(id int32) *kmsg.BrokerRegistrationRequest {
 	return q
 }
 
-// cluster is a controller that leads, with brokers.
+// cluster is an active controller with simulated brokers.
 type cluster struct {
 	testing.TB
 	c      *Controller
@@ -102,12 +102,12 @@ func TestSessionsEndTogether(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		require.Zero(t, k.c.Figures().ActiveBrokers)
 		k.c.LeaderChange(node.Leadership{Epoch: k.q.epoch + 1, Leader: 9})
-		time.Sleep(time.Second) // its goroutines see it
+		time.Sleep(time.Second) // let the controller's goroutines notice the change
 	})
 }
 
-// During a decision, heartbeats that change nothing are answered, and the next decision waits for the first one's
-// records.
+// While a decision is in progress, heartbeats that change nothing still get a response, and the next decision waits
+// for the first decision's records.
 func TestOneDecisionAtATime(t *testing.T) {
 	k := newCluster(t, 1)
 	k.q.wait, k.q.begun = make(chan struct{}), make(chan struct{}, 9)
@@ -142,7 +142,7 @@ func TestShutdownIsMeasured(t *testing.T) {
 		require.Equal(t, time.Second, f.Silences[1])
 		k.c.LeaderChange(node.Leadership{Epoch: k.q.epoch + 1, Leader: 9})
 		require.Empty(t, k.c.Figures().Silences)
-		time.Sleep(time.Second) // its goroutines see it
+		time.Sleep(time.Second) // let the controller's goroutines notice the change
 	})
 }
 
@@ -163,7 +163,7 @@ func TestMissingResources(t *testing.T) {
 		q.Features[0].MaxSupportedVersion = int16(level)
 		require.Zero(t, k.c.Handle(context.Background(), q).(*kmsg.BrokerRegistrationResponse).ErrorCode)
 	}
-	register(5, metadata.MaxVersion) // a kraftd that observes
+	register(5, metadata.MaxVersion) // a kraftd observer
 	require.Equal(t, []int16{0, 0}, codes("topic t retention.ms = 1", "broker 7 log.retention.ms = 1"))
 	register(1, 33)
 	require.Equal(t, []int16{3, 102, 0}, codes("topic t retention.ms = 2", "broker 7 log.retention.ms = 2", "broker 1 log.retention.ms = 2"))

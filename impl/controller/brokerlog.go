@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/kafka/records"
 )
 
-// registerBroker answers BrokerRegistration, and logs the outcome. Refusals are logged at most once a
-// second, since brokers retry.
+// registerBroker handles BrokerRegistration, and logs the outcome. Refusals are logged at most once a second, since
+// brokers retry.
 func (c *Controller) registerBroker(q *kmsg.BrokerRegistrationRequest) kmsg.Response {
 	resp := decided(c, q, brokers.Register).(*kmsg.BrokerRegistrationResponse)
 	log := slog.With("node", c.cfg.Node, "broker", q.BrokerID, "incarnation", records.UUID(q.IncarnationID).String())
@@ -26,7 +26,7 @@ func (c *Controller) registerBroker(q *kmsg.BrokerRegistrationRequest) kmsg.Resp
 	return resp
 }
 
-// decideHeartbeat answers a heartbeat that may change the broker's state, and logs the change.
+// decideHeartbeat handles a heartbeat that may change the broker's state, and logs the change.
 func (c *Controller) decideHeartbeat(q *kmsg.BrokerHeartbeatRequest) kmsg.Response {
 	var wasFenced bool
 	resp := decided(c, q, func(m *image.Image, q *kmsg.BrokerHeartbeatRequest, e *brokers.Env) ([][]byte, *kmsg.BrokerHeartbeatResponse) {

@@ -22,7 +22,7 @@ type configBatch struct {
 	rules   configdef.Rules
 	voters  []node.Voter
 	records [][]byte
-	changed map[resource]map[string]*string // by the records; a nil value is deleted
+	changed map[resource]map[string]*string // the keys that the records change; nil marks a deletion
 }
 
 // configRecords returns the records of the valid changes in a group, and sets the refusals of the others.
@@ -58,7 +58,7 @@ func stored(m *image.Image, r resource) configdef.Values {
 
 var duplicateResource = &refusal{invalidRequest, "Duplicate resource."}
 
-// alter appends the records that change one resource, or returns why there are none.
+// alter appends the records that change one resource, or returns the reason for refusing the change.
 func (b *configBatch) alter(ch *change, q *kmsg.IncrementalAlterConfigsRequestResource) *refusal {
 	r := resource{int8(q.ResourceType), q.ResourceName}
 	switch {
@@ -100,8 +100,8 @@ func (b *configBatch) alter(ch *change, q *kmsg.IncrementalAlterConfigsRequestRe
 	return nil
 }
 
-// values returns the new value of each key that the operations change; nil deletes the key. If a key is
-// repeated, its last operation counts.
+// values returns the new value of each key that the operations change; nil deletes the key. If a key is repeated,
+// the last operation wins.
 func (b *configBatch) values(r resource, before configdef.Values, ops []kmsg.IncrementalAlterConfigsRequestResourceConfig, replace bool) (map[string]*string, *refusal) {
 	values := map[string]*string{}
 	for _, op := range slices.Backward(ops) {
@@ -165,7 +165,7 @@ func listed(op kmsg.IncrementalAlterConfigOp, list, given []string) []string {
 	return list
 }
 
-// validate makes Kafka's checks, in Kafka's order (ConfigurationControlManager.validateAlterConfig).
+// validate runs Kafka's checks, in Kafka's order (ConfigurationControlManager.validateAlterConfig).
 func (b *configBatch) validate(r resource, before configdef.Values, values map[string]*string, names []string, forwarded bool) *refusal {
 	var set []string
 	deletes := false
@@ -192,8 +192,8 @@ func (b *configBatch) validate(r resource, before configdef.Values, values map[s
 	} else if err != nil {
 		return &refusal{invalidConfig, err.Message}
 	}
-	// Programs use quorums without brokers to store settings of topics that never exist. Such settings can
-	// still be deleted once there are brokers.
+	// Programs use quorums without brokers to store settings for topics that are never created. Such settings can
+	// still be deleted after brokers have registered.
 	if b.rules.Releases == 0 || deletes && set == nil {
 		return nil
 	}
@@ -232,7 +232,7 @@ func (b *configBatch) checkBrokerKey(r resource, name string, before configdef.V
 		return &refusal{invalidConfig, "Cluster-level min.insync.replicas cannot be removed while ELR is enabled."}
 	case name != cordonedDirs:
 	case b.m.Version() < metadata.CordonsDirectories:
-		return &refusal{invalidConfig, fmt.Sprintf("%s needs metadata.version %s, and it is %s.", name, metadata.CordonsDirectories, b.m.Version())}
+		return &refusal{invalidConfig, fmt.Sprintf("%s requires metadata.version %s, but the current version is %s.", name, metadata.CordonsDirectories, b.m.Version())}
 	case !forwarded && value != nil: // only the broker knows its directories
 		old, _ := before(name)
 		if added := listed(opSubtract, slices.Compact(slices.Sorted(slices.Values(configdef.Elements(*value)))), configdef.Elements(old)); len(added) > 0 {
@@ -248,7 +248,7 @@ func (b *configBatch) clearELR(r resource, name string) {
 	if name != insyncReplicas || b.m.Features[metadata.ELRFeature] == 0 {
 		return
 	}
-	clears := new(records.ClearElrRecord) // of all topics
+	clears := new(records.ClearElrRecord) // an empty topic name means all topics
 	if r.kind == topicResource {
 		if clears.TopicName = r.name; b.m.Topic(r.name) == nil {
 			return
@@ -262,7 +262,7 @@ func checkResource(r resource) *refusal {
 	switch r.kind {
 	case brokerResource:
 		if n, ok := configdef.ParseInt(r.name, 32); r.name != "" && (!ok || n < 0) {
-			return &refusal{invalidRequest, fmt.Sprintf("Broker id %q is not a number of at least 0.", r.name)}
+			return &refusal{invalidRequest, fmt.Sprintf("Broker id %q is not a non-negative integer.", r.name)}
 		}
 	case topicResource:
 		switch {

@@ -18,7 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// APIs that are answered.
+// These are the APIs that the controller serves.
 const (
 	metadataAPI       wire.API = 3
 	describeConfigs   wire.API = 32
@@ -49,7 +49,7 @@ const (
 	unregistration    wire.API = 94
 )
 
-// Error codes of Kafka's protocol.
+// These are error codes of Kafka's protocol.
 const (
 	unknownServerError      = -1
 	unknownTopicOrPartition = 3
@@ -70,7 +70,7 @@ type Quorum interface {
 	ProposeIn(ctx context.Context, epoch int32, records [][]byte) (offset int64, err error)
 	Read(ctx context.Context) (offset int64, err error)
 	Leader() core.ReplicaID
-	// Fail ends the node.
+	// Fail stops the node with an error.
 	Fail(err error)
 }
 
@@ -93,7 +93,7 @@ type Controller struct {
 	begun bool
 	// served is the last epoch in which a client's write was recorded.
 	served atomic.Int32
-	// decisions that were begun.
+	// decisions counts the decisions that have started.
 	decisions atomic.Int64
 	// refusalLogged is the second in which a refused registration was last logged.
 	refusalLogged atomic.Int64
@@ -104,7 +104,7 @@ type Controller struct {
 	turn      sync.Mutex // held from reading the state for a decision until its records are applied
 }
 
-// Config of a Controller.
+// Config configures a [Controller].
 type Config struct {
 	// Node is the node's id, for messages.
 	Node int32
@@ -131,8 +131,8 @@ type Config struct {
 	// Authorizer enables ACLs, which authorize forwarded requests of clients other than the node's SuperUsers. With
 	// AllowWithoutACL, anyone may use a resource that has no ACL.
 	Authorizer, AllowWithoutACL bool
-	// SessionTimeout is how long a broker may be silent before it is fenced
-	// (broker.session.timeout.ms). 0: 9 seconds.
+	// SessionTimeout is how long a broker may send no heartbeat before it is fenced (broker.session.timeout.ms).
+	// Zero means 9 seconds.
 	SessionTimeout time.Duration
 	// Balance is the interval at which leadership moves back to preferred replicas. 0 means 5 minutes.
 	Balance time.Duration
@@ -142,10 +142,10 @@ type Config struct {
 	// DrawsClusterID makes the first leader generate a cluster id if it was given none (the second revision of
 	// KIP-1262).
 	DrawsClusterID bool
-	// Loaded, if not nil, is called after loading a committed snapshot with a metadata.version. The bootstrap files
-	// are no longer needed then.
+	// Loaded, if not nil, is called after loading a committed snapshot with a metadata.version. From then on, the
+	// bootstrap files are not needed.
 	Loaded func() error
-	// Decided, if not nil, is called with the time that a decision waited for its turn, and the time that it took.
+	// Decided, if not nil, is called after each decision with its queue time and its processing time.
 	Decided func(waited, took time.Duration)
 	// Trace, if not nil, records the controller's actions.
 	Trace *setup.Recorder
@@ -226,7 +226,7 @@ func (c *Controller) learn() error {
 	case committed == "" || committed == own:
 		return nil
 	case own != "":
-		return fmt.Errorf("the log has cluster id %q, and meta.properties has %q", committed, own)
+		return fmt.Errorf("the log has cluster id %q, but meta.properties has %q", committed, own)
 	}
 	c.adopts(committed)
 	if c.cfg.Learn != nil {
@@ -347,7 +347,7 @@ func refusalOf(err error) *refusal {
 	case err == nil:
 		return nil
 	case errors.Is(err, node.ErrUnknown):
-		return &refusal{requestTimedOut, "the leader was deposed before the change was committed; it may yet be"}
+		return &refusal{requestTimedOut, "the leader was deposed before the change was committed; the change may still be committed"}
 	case errors.Is(err, node.ErrNotLeader), errors.Is(err, node.ErrStopped):
 		return &refusal{notController, "this is not the active controller"}
 	case errors.Is(err, node.ErrBusy):

@@ -30,7 +30,7 @@ type quorum struct {
 	reads   int
 	err     error
 	failed  error         // the error that the node was stopped with
-	wait    chan struct{} // if not nil, proposals wait for it
+	wait    chan struct{} // if not nil, proposals wait for this channel
 	begun   chan struct{}
 }
 
@@ -74,7 +74,7 @@ func (q *quorum) Fail(err error) {
 	q.failed = err
 }
 
-// all are the configurations of a resource.
+// all returns the configuration of a resource.
 func (s *state) all(r resource) map[string]string {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -86,13 +86,12 @@ func newController() (*Controller, *quorum) {
 	q := &quorum{c: c, epoch: 3}
 	c.Use(q)
 	c.LeaderChange(node.Leadership{Epoch: 3, Leader: 2, Self: true})
-	c.activeEpoch() // the bootstrap is written
+	c.activeEpoch() // waits until the bootstrap records are written
 	q.batches = 0
 	return c, q
 }
 
-// op is a text such as "topic foo retention.ms = 5"; the operators are = + - and x, which
-// deletes.
+// operation parses a text such as "topic foo retention.ms = 5". The operators are =, +, - and x, which deletes.
 func operation(text string) (r kmsg.IncrementalAlterConfigsRequestResource) {
 	kinds := map[string]kmsg.ConfigResourceType{"topic": 2, "broker": 4, "logger": 8, "metrics": 16, "group": 32, "what": 99}
 	ops := map[string]kmsg.IncrementalAlterConfigOp{"=": 0, "x": 1, "+": 2, "-": 3, "?": 9}
@@ -159,7 +158,7 @@ func TestAlter(t *testing.T) {
 		op   string
 		code int16
 		says string   // the message
-		then []string // of topic foo
+		then []string // the resulting configuration of topic foo
 	}{
 		{"topic foo retention.ms = 5", 0, "", []string{"retention.ms=5/1/5 5/1"}},
 		{"topic foo retention.ms = -2", 40, "want [-1,...]", nil},
@@ -191,8 +190,8 @@ func TestAlter(t *testing.T) {
 		{"topic _ retention.ms = 1", 42, "Default topic resources", nil},
 		{"topic a/b retention.ms = 1", 17, "not a valid topic name", nil},
 		{"topic .. retention.ms = 1", 17, "not a valid topic name", nil},
-		{"broker x any.name = 1", 42, "not a number", nil},
-		{"broker -1 any.name = 1", 42, "not a number", nil},
+		{"broker x any.name = 1", 42, "not a non-negative integer", nil},
+		{"broker -1 any.name = 1", 42, "not a non-negative integer", nil},
 		{"logger 1 any.name = 1", 42, "Unexpected resource type 8", nil},
 		{"what 1 any.name = 1", 35, "Unknown resource type 99", nil},
 		{"metrics _ interval.ms = 1", 42, "can't be empty", nil},
@@ -221,7 +220,7 @@ func TestAlter(t *testing.T) {
 		}
 	}
 
-	// One resource is all or nothing, others go on; twice the same is refused.
+	// Each resource changes atomically and independently of the others. A repeated resource is refused.
 	codes, messages := alter(c, false, "topic a segment.ms = 1", "topic b segment.ms = 0", "topic c segment.ms = 1", "topic c segment.ms = 2")
 	require.Equal(t, []int16{0, 40, 42}, codes)
 	require.Contains(t, messages[2], "Duplicate resource.")
@@ -240,7 +239,7 @@ func TestAlter(t *testing.T) {
 	}
 }
 
-// A broker has those of all brokers where it has none of its own.
+// A broker inherits the cluster-wide value of any key that it does not set itself.
 func TestDescribeBroker(t *testing.T) {
 	c, q := newController()
 	codes, _ := alter(c, false, "broker _ log.retention.ms = 1", "broker 7 log.retention.ms = 2")
@@ -255,7 +254,7 @@ func TestDescribeBroker(t *testing.T) {
 	require.Empty(t, all)
 	_, code := described(c, 4, "seven", nil)
 	require.EqualValues(t, 42, code)
-	// A broker's is written even if it is so already, a topic's is not.
+	// An unchanged value is written again for a broker, but not for a topic.
 	for op, more := range map[string]int{"broker 7 log.retention.ms = 2": 1, "broker 7 none x": 1, "topic t segment.ms x": 0} {
 		before := len(q.records)
 		alter(c, false, op)
@@ -290,14 +289,14 @@ func TestDescribeIsBounded(t *testing.T) {
 	require.Equal(t, make([]int16, 4), describe(most, []string{"none"}, "1", "2", "3", "4"))
 }
 
-// APPEND has each element once; SUBTRACT takes one away for each that it names.
-func TestListed(t *testing.T) {
+// APPEND adds only elements that are not in the list yet. SUBTRACT removes one occurrence of each named element.
+func TestAppendAndSubtract(t *testing.T) {
 	require.Equal(t, []string{"a", "b", "b", "c"}, listed(opAppend, []string{"a", "b", "b"}, []string{"c", "a", "c"}))
 	require.Equal(t, []string{"b", "c"}, listed(opSubtract, []string{"a", "b", "b", "c"}, []string{"b", "x", "a"}))
 }
 
-// An operation sees all earlier ones, also uncommitted ones. All waiting changes form one batch.
-func TestChangesWaitTogether(t *testing.T) {
+// An operation sees all earlier operations, even uncommitted ones. All waiting changes form one batch.
+func TestChangesAreBatched(t *testing.T) {
 	c, q := newController()
 	q.wait, q.begun = make(chan struct{}), make(chan struct{}, 10)
 	var wg sync.WaitGroup
@@ -324,7 +323,8 @@ func TestChangesWaitTogether(t *testing.T) {
 	v := c.all(resource{topicResource, "t"})["leader.replication.throttled.replicas"]
 	require.Len(t, configdef.Elements(v), many)
 
-	// Too much for one batch is not too much for two; alone it is.
+	// Changes that do not fit in one batch together are split into two. A single change that is too large is
+	// refused.
 	big := func(n int) *kmsg.IncrementalAlterConfigsRequest {
 		q := kmsg.NewPtrIncrementalAlterConfigsRequest()
 		r := operation("broker 1 x0 = 1")
@@ -419,8 +419,8 @@ func (m memory) Records(yield func([]byte) error) error {
 	return nil
 }
 
-// A snapshot is the state when it was cut, the same at each replica, and all that a log of
-// Kafka's had. There is none before a metadata.version, nor within a transaction.
+// A snapshot holds the state at the time it was started, is identical on every replica, and preserves all records
+// of a Kafka log. No snapshot is taken before a metadata.version is set, or inside a transaction.
 func TestSnapshot(t *testing.T) {
 	feature := func(level byte) []byte { return []byte("\x01\x0c\x00\x02m\x00" + string(level) + "\x00") }
 	begin, end, abort := []byte("\x01\x17\x00\x00"), []byte("\x01\x18\x00\x00"), []byte("\x01\x19\x00\x00")
@@ -432,7 +432,7 @@ func TestSnapshot(t *testing.T) {
 		return r.Append(nil)
 	}
 	version := []byte("\x01\x0c\x00\x11metadata.version\x00\x19\x00")
-	topic := []byte("\x01\x63\x00whatever") // of a newer Kafka
+	topic := []byte("\x01\x63\x00whatever") // a record from a newer Kafka
 	a, b := newState(), newState()
 	apply := func(s *state, records ...[]byte) {
 		for _, r := range records {

@@ -93,7 +93,7 @@ func begun(d *fs.Double) (*diskQuorum, error) {
 	return q, nil
 }
 
-// lead has it lead, and activate.
+// lead makes the controller the leader, and runs its activation.
 func (q *diskQuorum) lead() error {
 	if _, err := q.l.AppendLeaderChange(q.epoch, 1, []int32{1}, []int32{1}, 1); err != nil {
 		return err
@@ -104,7 +104,7 @@ func (q *diskQuorum) lead() error {
 	q.c.Use(q)
 	q.c.LeaderChange(node.Leadership{Epoch: q.epoch, Leader: 1, Self: true})
 	q.c.activeEpoch()
-	q.c.LeaderChange(node.Leadership{Epoch: q.epoch + 1, Leader: core.NoReplica}) // it has nothing more to do
+	q.c.LeaderChange(node.Leadership{Epoch: q.epoch + 1, Leader: core.NoReplica}) // end the term, since the activation is done
 	return q.failed
 }
 
@@ -145,9 +145,9 @@ func activationCases() (all []crashtest.Case[outcome]) {
 			written = slices.Concat([][]byte{begin}, want, [][]byte{end})
 		}
 		for _, legacy := range []bool{false, true} {
-			for before := 0; before < len(written); before++ { // records that a leader before has committed
+			for before := 0; before < len(written); before++ { // the number of records that the previous leader committed
 				if version < metadata.TransactionVersion && before > 0 {
-					break // they are one batch
+					break // the records form a single batch
 				}
 				all = append(all, activationCase(version, legacy, want, written[:before]))
 			}
@@ -191,7 +191,7 @@ func activationCase(version metadata.Version, legacy bool, want, before [][]byte
 				return s, err
 			}
 			if version >= metadata.TransactionVersion {
-				q.c.chunk = 2 // so that there are several
+				q.c.chunk = 2 // split the activation into several batches
 			}
 			if err := q.lead(); err != nil {
 				return either, err
@@ -231,6 +231,6 @@ func activationCase(version metadata.Version, legacy bool, want, before [][]byte
 }
 
 // TestEveryCrash crashes an activation at each file operation, keeping none, some or all of the unflushed data.
-// Afterwards the bootstrap is absent or complete, and complete if the controller was active. The next start writes
-// a missing one exactly once.
+// Afterwards the bootstrap must be absent or complete, and complete if the controller was active. If it is absent,
+// the next start writes it exactly once.
 func TestEveryCrash(t *testing.T) { crashtest.Sweep(t, activationCases()) }

@@ -67,7 +67,8 @@ func (c *Controller) decide(by func(*image.Image, *brokers.Env) [][]byte) error 
 	return proposeAll(*quorum, t.epoch, slices.Values(chunksOf(all, cmp.Or(c.chunk, maxBatchRecords))))
 }
 
-// takeTurn waits until all earlier decisions are done. asked is when this one was requested.
+// takeTurn waits until all earlier decisions are done. The argument asked is the time when this decision was
+// requested.
 func (c *Controller) takeTurn(asked time.Time) (end func()) {
 	c.turn.Lock()
 	c.decisions.Add(1)
@@ -80,7 +81,7 @@ func (c *Controller) takeTurn(asked time.Time) (end func()) {
 	}
 }
 
-// proposeAll commits batches in order. With a real node, it proposes each one while the earlier ones are still in
+// proposeAll commits batches in order. With a real node, it proposes each batch while the earlier ones are still in
 // flight.
 func proposeAll(q Quorum, epoch int32, batches iter.Seq[[][]byte]) error {
 	if n, ok := q.(interface {
@@ -104,7 +105,7 @@ func (c *Controller) env(t *term, next int64) *brokers.Env {
 	}
 }
 
-// heartbeat handles BrokerHeartbeat. Most heartbeats change nothing and do not wait for their turn, so that a busy
+// heartbeat handles BrokerHeartbeat. Most heartbeats change nothing and bypass the decision queue, so that a busy
 // controller does not make a broker seem dead.
 func (c *Controller) heartbeat(q *kmsg.BrokerHeartbeatRequest) kmsg.Response {
 	now := time.Now()
@@ -128,7 +129,7 @@ func (c *Controller) heartbeat(q *kmsg.BrokerHeartbeatRequest) kmsg.Response {
 	return c.decideHeartbeat(q)
 }
 
-// assignDirectories answers AssignReplicasToDirs, and warns of directories that the broker does not have.
+// assignDirectories handles AssignReplicasToDirs, and warns of directories that the broker does not have.
 func (c *Controller) assignDirectories(q *kmsg.AssignReplicasToDirsRequest) kmsg.Response {
 	resp := decided(c, q, brokers.AssignReplicasToDirs).(*kmsg.AssignReplicasToDirsResponse)
 	for _, dir := range resp.Directories {
@@ -145,7 +146,7 @@ func (c *Controller) assignDirectories(q *kmsg.AssignReplicasToDirsRequest) kmsg
 	return resp
 }
 
-// The intervals for checking sessions, and for moving leadership to preferred replicas
+// These are the intervals for checking sessions, and for moving leadership to preferred replicas
 // (leader.imbalance.check.interval.seconds).
 const (
 	sessionCheck    = 250 * time.Millisecond
@@ -208,7 +209,7 @@ func (c *Controller) fence(t *term) (err error) {
 			if !due {
 				return nil
 			}
-			slog.Warn("fences a broker that has sent no heartbeat", "node", c.cfg.Node, "broker", id)
+			slog.Warn("fencing a broker whose heartbeats have stopped", "node", c.cfg.Node, "broker", id)
 			return brokers.Fence(m, id, e)
 		})
 	}

@@ -16,10 +16,10 @@ import (
 // resource many times.
 const maxDescribed = 8 << 20
 
-// perConfig is the least size of a configuration in a response, apart from its name and value.
+// perConfig is the minimum size of a configuration entry in a response, excluding its name and value.
 const perConfig = 64
 
-// describe answers DescribeConfigs with one linearizable read for all resources (ConfigHelper.describeConfigs).
+// describe handles DescribeConfigs with one linearizable read for all resources (ConfigHelper.describeConfigs).
 func (c *Controller) describe(ctx context.Context, q *kmsg.DescribeConfigsRequest) kmsg.Response {
 	err := node.ErrNotLeader
 	if quorum := c.quorum.Load(); quorum != nil && c.activeEpoch() > 0 {
@@ -33,7 +33,7 @@ func (c *Controller) describe(ctx context.Context, q *kmsg.DescribeConfigsReques
 	}
 	resp := kmsg.NewPtrDescribeConfigsResponse()
 	most := cmp.Or(c.describes, maxDescribed)
-	tooMuch := &refusal{messageTooLarge, fmt.Sprintf("An answer has at most %d bytes of configurations, and this would have more: ask for fewer resources at a time, or for some names only.", most)}
+	tooMuch := &refusal{messageTooLarge, fmt.Sprintf("The response would exceed the limit of %d bytes of configurations: request fewer resources at a time, or only specific keys.", most)}
 	left := most
 	for _, r := range q.Resources {
 		out := kmsg.NewDescribeConfigsResponseResource()
@@ -53,7 +53,8 @@ func (c *Controller) describe(ctx context.Context, q *kmsg.DescribeConfigsReques
 				out.Configs, wrong = nil, tooMuch
 			}
 		}
-		// Error messages count too. The response ends with the first resource over the limit.
+		// Error messages count toward the limit too. The response ends with the first resource that exceeds the
+		// limit.
 		if out.ErrorCode, out.ErrorMessage = wrong.fields(); full {
 			out.ErrorMessage = nil
 		} else if out.ErrorMessage != nil {
@@ -77,11 +78,12 @@ func (c *Controller) refuseMissing(of resource) *refusal {
 	return &refusal{unknownTopicOrPartition, fmt.Sprintf("The topic '%s' does not exist.", of.name)}
 }
 
-// configs returns the named keys of a resource, or all if names is nil. It subtracts their size from left, and
-// returns nil if that falls below 0.
+// configs returns the named keys of a resource, or all keys if names is nil. It subtracts their size from left, and
+// returns nil if left becomes negative.
 //
-// In a cluster with brokers, a topic, a group or a subscription is described as in Kafka, with its defaults.
-// Otherwise, and for a broker, whose file is not known here, only the keys that are set are returned.
+// In a cluster with brokers, a topic, group or subscription is described with its defaults, as in Kafka. In all
+// other cases, only the keys that are set are returned. That includes brokers, whose configuration files the
+// controller does not have.
 func (c *Controller) configs(of resource, q *kmsg.DescribeConfigsRequest, names []string, left *int) (out []kmsg.DescribeConfigsResponseResourceConfig) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()

@@ -7,10 +7,9 @@
 //	n, err := node.Start(node.Config{…, Machine: c, Service: c})
 //	c.Use(n)
 //
-// IncrementalAlterConfigs becomes ConfigRecords, one batch for all requests that wait, and
-// is answered when they are committed and applied. DescribeConfigs is a linearizable
-// read. Both are NOT_CONTROLLER unless this node leads and its machine has applied
-// everything of earlier epochs.
+// IncrementalAlterConfigs produces ConfigRecords, in one batch for all waiting requests. The response is sent once
+// the records are committed and applied. DescribeConfigs is a linearizable read. Both return NOT_CONTROLLER unless
+// this node is the leader and its state machine has applied all records of earlier epochs.
 //
 // A new leader activates before it serves. It aborts a transaction that an earlier leader left open, and writes the
 // bootstrap unless a metadata.version is set outside transactions. The bootstrap is read at startup from the zero
@@ -19,14 +18,15 @@
 // writes the cluster id with the first version that supports one. A node that started without an id learns it from
 // that record.
 //
-// Package brokers decides on the requests of brokers, and on those that they forward for clients in an Envelope.
+// Package brokers handles the requests of brokers, and the client requests that they forward in an Envelope.
 // decide.go runs one decision at a time, each on the result of all earlier ones. authorize.go authorizes clients.
 //
 // configs.go validates configuration changes by the rules of package configdef. docs/divergence.md lists
 // the intended differences from Kafka's controller.
 //
-// Kafka's controllers can follow this one. Their ControllerRegistration becomes a RegisterControllerRecord.
+// Kafka's controllers can follow this controller. Their ControllerRegistration requests become
+// RegisterControllerRecords.
 //
-// It also reads logs that Kafka wrote. Package image holds the resulting metadata, which goes into snapshots.
-// Records of unknown types are preserved unchanged.
+// The controller also reads logs that Kafka wrote. Package image holds the resulting metadata, which goes into
+// snapshots. Records of unknown types are preserved unchanged.
 package controller

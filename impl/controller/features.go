@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Ways to change the level of a feature (UpdateFeatures, UpgradeType).
+// These are the ways to change the level of a feature (UpgradeType in UpdateFeatures).
 const (
 	upgrade         = 1
 	unsafeDowngrade = 3
@@ -47,7 +47,8 @@ func (c *Controller) Finalized() (levels []wire.Feature, offset int64) {
 }
 
 // updateFeatures handles UpdateFeatures atomically (FeatureControlManager.updateFeatures). The cluster id goes into
-// the same batch as the first metadata.version that supports one, so that the log has both or neither (KIP-1262).
+// the same batch as the first metadata.version that supports cluster ids, so that the log has both or neither
+// (KIP-1262).
 func (c *Controller) updateFeatures(ctx context.Context, q *kmsg.UpdateFeaturesRequest) kmsg.Response {
 	resp := kmsg.NewPtrUpdateFeaturesResponse()
 	epoch, quorum := c.activeEpoch(), c.quorum.Load()
@@ -61,7 +62,7 @@ func (c *Controller) updateFeatures(ctx context.Context, q *kmsg.UpdateFeaturesR
 		levels[u.Feature] = u.MaxVersionLevel
 	}
 	var records [][]byte
-	last := map[string]int{} // of a feature that is repeated, the last update counts
+	last := map[string]int{} // if a feature is repeated, the last update wins
 	for i, u := range q.FeatureUpdates {
 		last[u.Feature] = i
 	}
@@ -120,13 +121,13 @@ func (c *Controller) kraftVersion() int16 {
 	return 0
 }
 
-// checkUpdate refuses a level that the cluster cannot have now, in the order of Kafka's checks. levels are the
-// levels after the update.
+// checkUpdate refuses a feature level that the cluster cannot use now, checking in Kafka's order. The levels map
+// holds the levels after the update.
 func (c *Controller) checkUpdate(version int16, u kmsg.UpdateFeaturesRequestFeatureUpdate, levels map[string]int16) *refusal {
 	was, to := c.levels()[u.Feature], u.MaxVersionLevel
 	if version == 0 {
 		if u.UpgradeType = upgrade; u.AllowDowngrade && to < was {
-			u.UpgradeType = 2 // one that loses nothing
+			u.UpgradeType = 2 // a safe downgrade
 		}
 	}
 	why := ""
@@ -164,17 +165,17 @@ func (c *Controller) checkUpdate(version int16, u kmsg.UpdateFeaturesRequestFeat
 func (c *Controller) checkVersion(was, to metadata.Version, unsafe bool) *refusal {
 	switch {
 	case to > was && to >= metadata.ClusterIDVersion && c.knownID() == "":
-		return &refusal{featureUpdateFailed, "this controller does not know its cluster id, which metadata.version " + to.String() + " has in the log"}
+		return &refusal{featureUpdateFailed, "this controller does not know its cluster id, which metadata.version " + to.String() + " stores in the log"}
 	case to < was && min(was, metadata.ClusterIDVersion-1).Loses(to):
-		return &refusal{invalidUpdateVersion, fmt.Sprintf("Unsupported metadata.version downgrade from %d to %d. It might delete metadata, also if it is asked for as an unsafe one.", was, to)}
+		return &refusal{invalidUpdateVersion, fmt.Sprintf("Unsupported metadata.version downgrade from %d to %d. It might delete metadata, so it is refused even as an unsafe downgrade.", was, to)}
 	case to < metadata.ClusterIDVersion && was >= metadata.ClusterIDVersion && !unsafe:
-		return &refusal{invalidUpdateVersion, fmt.Sprintf("metadata.version %s has no cluster id: the downgrade from %s would lose it, and so must be an unsafe one", to, was)}
+		return &refusal{invalidUpdateVersion, fmt.Sprintf("metadata.version %s has no cluster id: the downgrade from %s would lose the id, so it must be requested as unsafe", to, was)}
 	}
 	return nil
 }
 
 // levelRecords returns the records that change a feature's level. A metadata.version is followed by the cluster's
-// existing id, never a new one, which would lock out every node that knows the old one.
+// existing id. A new id would lock out every node that knows the old one.
 func (c *Controller) levelRecords(u kmsg.UpdateFeaturesRequestFeatureUpdate) (records [][]byte) {
 	if u.MaxVersionLevel == c.levels()[u.Feature] {
 		return nil
@@ -239,7 +240,8 @@ func (c *Controller) unsupported(feature string, to int16) string {
 	return ""
 }
 
-// supportOf returns the range of levels that a node supports. For a feature that it does not list, that is only 0.
+// supportOf returns the range of levels that a node supports. A node supports only level 0 of a feature that it
+// does not list.
 func supportOf[F records.BrokerFeature | records.ControllerFeature](all []F, feature string) records.BrokerFeature {
 	for _, f := range all {
 		if f := records.BrokerFeature(f); f.Name == feature {

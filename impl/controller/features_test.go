@@ -25,8 +25,8 @@ func update(c *Controller, feature string, to metadata.Version, kind int8) (code
 	return r.ErrorCode, message
 }
 
-// An upgrade writes the cluster id that there is, in one batch with the version that first
-// has it; a downgrade that loses it must be asked for as one (UpgradeKeeps, IDGate).
+// An upgrade writes the existing cluster id in the same batch as the first version that supports it. A downgrade
+// that loses the id must be requested as unsafe (UpgradeKeeps, IDGate).
 func TestUpdateFeatures(t *testing.T) {
 	c := New(Config{ClusterID: "my cluster"})
 	require.NoError(t, c.LoadBootstrap(memory{mv(v13)}))
@@ -55,7 +55,7 @@ func TestUpdateFeatures(t *testing.T) {
 		{"metadata.version", 33, upgrade, 0, "", nil},
 		{"metadata.version", 32, upgrade, 95, "Can't downgrade the version of this feature", nil},
 		{"metadata.version", 32, 2, 95, "It might delete metadata", nil},
-		{"metadata.version", 32, unsafeDowngrade, 95, "also if it is asked for as an unsafe one", nil},
+		{"metadata.version", 32, unsafeDowngrade, 95, "refused even as an unsafe downgrade", nil},
 		{"group.version", 1, upgrade, 0, "", memory{level("group.version", 1)}},
 		{"group.version", 0, 2, 0, "", memory{level("group.version", 0)}},
 		{"group.version", 2, upgrade, 95, "This controller supports levels 0 to 1.", nil},
@@ -63,7 +63,7 @@ func TestUpdateFeatures(t *testing.T) {
 		{"metadata.version", 33, 2, 95, "would lose it", nil},
 		{"metadata.version", 32, unsafeDowngrade, 95, "It might delete metadata", nil},
 		{"metadata.version", 33, unsafeDowngrade, 0, "", memory{mv(33)}},
-		{"metadata.version", v35, upgrade, 0, "", memory{mv(v35), id}}, // the same again
+		{"metadata.version", v35, upgrade, 0, "", memory{mv(v35), id}}, // repeat the same update
 	} {
 		before, batches := len(q.records), q.batches
 		code, message := update(c, step.feature, step.to, step.kind)
@@ -121,7 +121,7 @@ func TestUpdateFeaturesSupport(t *testing.T) {
 	require.EqualValues(t, 96, code)
 	require.Contains(t, message, "does not know its cluster id")
 
-	// One update that is refused refuses all, and to validate changes nothing.
+	// If one update is refused, all are refused. A validate-only request changes nothing.
 	r := kmsg.NewPtrUpdateFeaturesRequest()
 	r.Version, r.ValidateOnly = 1, true
 	one := kmsg.UpdateFeaturesRequestFeatureUpdate{Feature: "metadata.version", MaxVersionLevel: 20, UpgradeType: upgrade}
@@ -131,7 +131,7 @@ func TestUpdateFeaturesSupport(t *testing.T) {
 	r.ValidateOnly, r.FeatureUpdates = false, append(r.FeatureUpdates, kmsg.UpdateFeaturesRequestFeatureUpdate{Feature: "other.version", MaxVersionLevel: 1, UpgradeType: upgrade})
 	require.EqualValues(t, invalidUpdateVersion, unknown.Handle(context.Background(), r).(*kmsg.UpdateFeaturesResponse).ErrorCode)
 	require.Equal(t, v13, unknown.version())
-	// Version 0 has downgrades by another field.
+	// Version 0 requests a downgrade with a different field.
 	r.Version, r.FeatureUpdates = 0, r.FeatureUpdates[:1]
 	require.Zero(t, unknown.Handle(context.Background(), r).(*kmsg.UpdateFeaturesResponse).ErrorCode)
 	r.FeatureUpdates[0].MaxVersionLevel, r.FeatureUpdates[0].UpgradeType = 18, 0
@@ -141,8 +141,8 @@ func TestUpdateFeaturesSupport(t *testing.T) {
 	require.EqualValues(t, 18, unknown.version())
 }
 
-// Eligible leader replicas need a cluster-wide min.insync.replicas. An existing value stays, and otherwise the
-// controller's is used.
+// Eligible leader replicas need a cluster-wide min.insync.replicas. An existing value is kept; otherwise the
+// controller's own value is used.
 func TestUpdateEligibleReplicas(t *testing.T) {
 	const elr = "eligible.leader.replicas.version"
 	c := New(Config{Defaults: brokers.Defaults{MinInsyncReplicas: 2}})
@@ -154,7 +154,7 @@ func TestUpdateEligibleReplicas(t *testing.T) {
 	codes, _ := alter(c, false, "broker 1 min.insync.replicas = 3")
 	require.Equal(t, []int16{0}, codes)
 
-	// Both at once, as the tools of Kafka send them.
+	// Update both features in one request, as Kafka's tools do.
 	r := kmsg.NewPtrUpdateFeaturesRequest()
 	r.Version = 1
 	for feature, to := range map[string]int16{elr: 1, "metadata.version": 23} {
@@ -168,7 +168,7 @@ func TestUpdateEligibleReplicas(t *testing.T) {
 	_, own := c.all(resource{brokerResource, "1"})["min.insync.replicas"]
 	require.False(t, own)
 
-	// And so it stays.
+	// Later changes cannot set the value on a broker, or remove it from the cluster.
 	codes, messages := alter(c, false, "broker 1 min.insync.replicas = 3", "broker _ min.insync.replicas x")
 	require.Equal(t, []int16{40, 40}, codes)
 	require.Equal(t, []string{"Broker-level min.insync.replicas cannot be altered while ELR is enabled.", "Cluster-level min.insync.replicas cannot be removed while ELR is enabled."}, messages)

@@ -14,23 +14,23 @@ type Figures struct {
 	Topics, Partitions           int
 	// Offline counts the partitions without a leader, and Imbalanced those whose leader is not the first replica.
 	Offline, Imbalanced int
-	// Levels of features that are in use.
+	// Levels holds the level of each feature in use.
 	Levels map[string]int16
 	// StoppingBrokers counts the brokers in controlled shutdown. They also count as fenced or active.
 	StoppingBrokers int
 	// States holds each broker's state. A leader also reports the time since each broker's last heartbeat.
 	States   map[int32]BrokerState
 	Silences map[int32]time.Duration
-	// Decisions that were begun.
+	// Decisions counts the decisions that have started.
 	Decisions int
 	// Elections counts partition elections since the last snapshot was loaded.
 	Elections image.Elections
 }
 
-// BrokerState has the numbers of Kafka's BrokerRegistrationState.
+// BrokerState is a broker's state, numbered as in Kafka's BrokerRegistrationState.
 type BrokerState int
 
-// States of a broker that is registered.
+// These are the states of a registered broker.
 const (
 	Fenced   BrokerState = 10
 	Stopping BrokerState = 20

@@ -10,9 +10,9 @@ import (
 )
 
 // Snapshot implements [node.Machine]. It writes metadata.version, the other features, the cluster id and then the
-// rest. It takes no snapshot without a metadata.version, because that would supersede the bootstrap snapshot
-// without its contents (MaySnapshot of spec/bootstrap). Nor does it take one within a transaction, which may still
-// abort.
+// rest. It takes no snapshot before a metadata.version is set, because that snapshot would replace the bootstrap
+// snapshot and lose its contents (MaySnapshot in spec/bootstrap). It also takes none inside a transaction, which
+// may still abort.
 func (s *state) Snapshot() (func(node.SnapshotWriter) error, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -12,7 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// A log with fields that a newer Kafka has is followed, and no snapshot cuts them off.
+// The controller applies records with fields from a newer Kafka, but takes no snapshot, which would drop those
+// fields.
 func TestNewerFields(t *testing.T) {
 	s := newState()
 	record := []byte("\x01\x0c\x00\x02m\x00\x01\x01\x09\x01x") // a FeatureLevelRecord with a tagged field 9
@@ -80,7 +81,7 @@ type counted int
 
 func (c *counted) Append(records [][]byte) error { *c += counted(len(records)); return nil }
 
-// Fencing a broker that is in 100,000 partitions, without disks and other nodes.
+// BenchmarkFence measures fencing a broker that is in 100,000 partitions, without disks or other nodes.
 func BenchmarkFence(b *testing.B) {
 	for b.Loop() {
 		b.StopTimer()

@@ -41,14 +41,14 @@ func (c *Controller) serves() bool {
 
 // start describes the state machine's initial state.
 type start struct {
-	zero    bool // it loaded the zero checkpoint as a bootstrap, with these records
+	zero    bool // the zero checkpoint was loaded as bootstrap records
 	records [][]byte
 	snap    *event.Snap
-	old     bool  // it loaded the zero checkpoint as a snapshot
+	old     bool  // the zero checkpoint was loaded as a snapshot
 	failed  error // the error that stops the node
 }
 
-// begins records the state machine's start, once.
+// begins records the state machine's start. Only the first call has an effect.
 func (c *Controller) begins(s start) {
 	if c.begun || c.cfg.Trace == nil {
 		return
@@ -76,7 +76,8 @@ func (c *Controller) begins(s start) {
 	c.record(e)
 }
 
-// loaded records that a snapshot has replaced the state. failed is the error that stops the node, if any.
+// loaded records that a snapshot has replaced the state. The argument failed is the error that stops the node, if
+// any.
 func (c *Controller) loaded(id snapshot.ID, failed error) {
 	if c.cfg.Trace == nil {
 		return
@@ -96,8 +97,8 @@ func (c *Controller) loaded(id snapshot.ID, failed error) {
 	}
 }
 
-// replayed records a batch, unless it has no record that the specifications model. failed is the error that stops
-// the node, if any.
+// replayed records a batch, unless the specifications model none of its records. The argument failed is the error
+// that stops the node, if any.
 func (c *Controller) replayed(b node.Batch, failed error) {
 	if c.cfg.Trace == nil {
 		return
@@ -173,24 +174,24 @@ func (c *Controller) activates(epoch int32, records [][]byte, failed error) {
 
 // appends records the next batch of an activation, before it is handed to the replica.
 func (c *Controller) appends(epoch int32, chunk [][]byte) {
-	c.hands(event.Event{Action: "AppendChunk", Epoch: epoch, Records: setup.RecordsOf(chunk)})
+	c.recordExternal(event.Event{Action: "AppendChunk", Epoch: epoch, Records: setup.RecordsOf(chunk)})
 }
 
 // upgrades records a change of metadata.version, before it is proposed.
 func (c *Controller) upgrades(epoch int32, records [][]byte) {
 	id := c.knownID()
-	c.hands(event.Event{Action: "UpgradeFeatures", Epoch: epoch, Records: setup.RecordsOf(records), ID: &id})
+	c.recordExternal(event.Event{Action: "UpgradeFeatures", Epoch: epoch, Records: setup.RecordsOf(records), ID: &id})
 }
 
-// writes records the first client write in an epoch, which represents all of them.
+// writes records the first client write in an epoch. That event represents all writes of the epoch.
 func (c *Controller) writes(epoch int32) {
 	if c.served.Swap(epoch) != epoch {
-		c.hands(event.Event{Action: "AppendOrdinary", Epoch: epoch})
+		c.recordExternal(event.Event{Action: "AppendOrdinary", Epoch: epoch})
 	}
 }
 
-// hands records an event from a goroutine other than the state machine's.
-func (c *Controller) hands(e event.Event) {
+// recordExternal records an event from a goroutine other than the state machine's.
+func (c *Controller) recordExternal(e event.Event) {
 	if c.cfg.Trace == nil {
 		return
 	}

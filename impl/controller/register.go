@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// invalidRegistration: Kafka's INVALID_REGISTRATION.
+// invalidRegistration is Kafka's INVALID_REGISTRATION error code.
 const invalidRegistration = 119
 
 // lastProtocol is the highest number of a security protocol: PLAINTEXT, SSL,
@@ -35,10 +35,10 @@ func registerController(m *image.Image, q *kmsg.ControllerRegistrationRequest, _
 	return [][]byte{image.Encode(controllerRecord(q), m.Version())}, resp
 }
 
-// notRegistered: Kafka's CONTROLLER_ID_NOT_REGISTERED.
+// notRegistered is Kafka's CONTROLLER_ID_NOT_REGISTERED error code.
 const notRegistered = 136
 
-// unregisterController answers UnregisterController (ClusterControlManager.unregisterController).
+// unregisterController handles UnregisterController (ClusterControlManager.unregisterController).
 func (c *Controller) unregisterController(m *image.Image, q *kmsg.UnregisterControllerRequest, _ *brokers.Env) ([][]byte, *kmsg.UnregisterControllerResponse) {
 	resp := kmsg.NewPtrUnregisterControllerResponse()
 	var refused *refusal

@@ -23,7 +23,7 @@ const registered = "011b00" + "00000003" + "3ce7d5f38e6a45999ce5acd9a9f3fc47" + 
 	"147472616e73616374696f6e2e76657273696f6e" + "0000" + "0002" + "00" +
 	"21656c696769626c652e6c65616465722e7265706c696361732e76657273696f6e" + "0000" + "0001" + "00" + "00"
 
-// asRegistered is the request that it had got.
+// asRegistered returns the request from which Kafka wrote that record.
 func asRegistered() *kmsg.ControllerRegistrationRequest {
 	q := kmsg.NewPtrControllerRegistrationRequest()
 	q.ControllerID = 3
@@ -48,8 +48,8 @@ func register(t *testing.T, c *Controller, q *kmsg.ControllerRegistrationRequest
 	return r.ErrorCode
 }
 
-// The first registration in a log stands behind the bootstrap; each is the record
-// that Kafka writes; and only the last one of a controller goes into snapshots.
+// Registrations follow the bootstrap records in the log, and match the records that Kafka writes. A snapshot
+// contains only each controller's latest registration.
 func TestRegistration(t *testing.T) {
 	c := New(Config{})
 	require.EqualValues(t, 41, register(t, c, asRegistered()), "no node yet")
@@ -86,7 +86,7 @@ func TestRegistration(t *testing.T) {
 	require.Equal(t, c.image.Controllers, loaded.image.Controllers)
 }
 
-// A controller that will not come back is forgotten, also by snapshots.
+// An unregistered controller is removed from the metadata and from snapshots.
 func TestUnregister(t *testing.T) {
 	c := New(Config{})
 	require.NoError(t, c.LoadBootstrap(memory{mv(32)}))
@@ -136,7 +136,7 @@ func hexOf(records [][]byte) (out []string) {
 	return out
 }
 
-// A registration that is cut off is no record.
+// A truncated registration record is rejected.
 func TestRegistrationCutOff(t *testing.T) {
 	b, err := hex.DecodeString(registered)
 	require.NoError(t, err)

@@ -2,8 +2,8 @@ package controller
 
 import "github.com/quorate/quorate/impl/image"
 
-// Replay applies snapshots and batches as a controller does, but without a quorum. It is for tools
-// that read a stopped node's log, and for one goroutine.
+// Replay applies snapshots and batches as a controller does, but without a quorum. It is for tools that read a
+// stopped node's log, and is not safe for concurrent use.
 type Replay struct{ state }
 
 // NewReplay returns a Replay with empty metadata.

@@ -6,7 +6,7 @@ import (
 	"github.com/quorate/quorate/impl/configdef"
 )
 
-// Types of resources (ConfigResource.Type).
+// These are the resource types (ConfigResource.Type).
 const (
 	unknownResource int8 = 0
 	topicResource        = configdef.Topic

@@ -24,11 +24,11 @@ type resource struct {
 type state struct {
 	mu      sync.RWMutex
 	image   *image.Image // guarded by mu
-	cluster string       // of the ClusterIdRecord; guarded by mu
+	cluster string       // the id in the ClusterIdRecord; guarded by mu
 	last    int64        // offset of the last record; guarded by mu
 
-	// Only the state machine's goroutine uses these.
-	transaction [][]byte // the records of the open transaction, from its first
+	// Only the state machine's goroutine uses the following fields.
+	transaction [][]byte // the records of the open transaction, starting with its first
 	decoder     records.Decoder
 	newer       bool // a record had unknown fields, which a snapshot would lose
 }
@@ -98,7 +98,7 @@ func (s *state) replay(b []byte, offset int64) error {
 		return s.takeUnknown(b)
 	case unknown != nil && !s.newer:
 		s.newer = true
-		slog.Warn("a newer Kafka wrote to the log: no snapshot is taken, which would lose what is not known here", "record", unknown.Error())
+		slog.Warn("the log has records from a newer Kafka: snapshots are disabled, because they would lose the unknown data", "record", unknown.Error())
 	}
 	if err := s.image.Replay(r, offset); err != nil {
 		return err
@@ -125,7 +125,7 @@ func (s *state) takeUnknown(b []byte) error {
 	case s.image.Version() < metadata.ClusterIDVersion:
 		return fmt.Errorf("%s is not supported at metadata.version %s", r, s.image.Version())
 	case s.cluster != "" && s.cluster != r.ClusterID:
-		return fmt.Errorf("%s, and the cluster id is %q", r, s.cluster)
+		return fmt.Errorf("%s, but the cluster id is %q", r, s.cluster)
 	}
 	s.cluster = r.ClusterID
 	return nil

@@ -13,16 +13,16 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// known is how many of the directories are formatted for sure, of all that were to be.
+// known counts the directories that are known to be formatted, and all directories to format.
 type known struct{ done, all int }
 
-// drawer draws ids: the first that are not on the disk, so that a process draws others than
-// those before, and there are few in all.
-type drawer struct {
+// idGenerator returns the lowest directory ids that are not on the disk yet. Each process thus gets different ids
+// from earlier processes, while the number of distinct ids stays small.
+type idGenerator struct {
 	used map[metaprops.DirectoryID]bool
 }
 
-func (w *drawer) next() metaprops.DirectoryID {
+func (w *idGenerator) next() metaprops.DirectoryID {
 	for n := byte(1); ; n++ {
 		if id := (metaprops.DirectoryID{0: 1, 15: n}); !w.used[id] {
 			w.used[id] = true
@@ -31,9 +31,9 @@ func (w *drawer) next() metaprops.DirectoryID {
 	}
 }
 
-func newDrawer(d *fs.Double) *drawer {
-	d = d.Clone() // whose reads do not fail, and do not count
-	w := &drawer{map[metaprops.DirectoryID]bool{}}
+func newIDGenerator(d *fs.Double) *idGenerator {
+	d = d.Clone() // reads of the clone neither fail nor count as operations
+	w := &idGenerator{map[metaprops.DirectoryID]bool{}}
 	set, _ := metaprops.Load(d, dirs)
 	for _, dir := range set.Dirs {
 		w.used[dir.Directory] = true
@@ -45,7 +45,7 @@ func newDrawer(d *fs.Double) *drawer {
 	return w
 }
 
-// crashCase formats the directories p/d0, of the metadata log, and p/d1.
+// crashCase formats two directories: p/d0, which holds the metadata log, and p/d1.
 type crashCase struct {
 	name string
 	with func(o *Options)
@@ -53,14 +53,14 @@ type crashCase struct {
 	before func(d *fs.Double) error
 	// formatted is set if p/d1 is already formatted.
 	formatted bool
-	// again: the process after a crash is format, and not a start.
+	// again is set if format runs after the crash, instead of a node start.
 	again bool
 }
 
 var dirs = []string{"p/d0", "p/d1"}
 
 func (c crashCase) plan(d *fs.Double) *Plan {
-	o := Options{Node: 1, Controller: true, StaticVoters: true, Dirs: dirs, ClusterID: "X", IgnoreFormatted: true, Timestamp: 7, NewID: newDrawer(d).next}
+	o := Options{Node: 1, Controller: true, StaticVoters: true, Dirs: dirs, ClusterID: "X", IgnoreFormatted: true, Timestamp: 7, NewID: newIDGenerator(d).next}
 	c.with(&o)
 	p, err := New(o)
 	if err != nil {
@@ -69,9 +69,9 @@ func (c crashCase) plan(d *fs.Double) *Plan {
 	return p
 }
 
-// of is a sweep over format, a start, format once more and a start.
+// of returns a crash test case that runs format, a start, format again, and another start.
 func (c crashCase) of() crashtest.Case[known] {
-	// format is a process that formats, or finds that all is formatted.
+	// format simulates a process that formats the directories, or finds them already formatted.
 	format := func(d *fs.Double, k *known) error {
 		return c.plan(d).Run(d, func(Formatted) { k.done++ })
 	}
@@ -92,8 +92,8 @@ func (c crashCase) of() crashtest.Case[known] {
 			return k, err
 		},
 		// Inspect the disk as a starting node would, without changing it. Directories that were reported as
-		// formatted must be so, data directories first. A controller's formatted metadata directory must have its
-		// own complete bootstrap.
+		// formatted must be formatted, data directories first. A controller's formatted metadata directory must
+		// have its own complete bootstrap.
 		Recover: func(t testing.TB, d *fs.Double, k known) (known, error) {
 			if err := c.check(d, k); err != nil || !c.again {
 				return k, err
@@ -142,7 +142,7 @@ func (c crashCase) check(d *fs.Double, k known) error {
 	}
 	_, err = set.Decide(metaprops.Start{
 		Node: 1, Zero: local.ZeroClusterID, Bootstrap: metaprops.IsBootstrap(plan.o.Controller, plan.o.StaticVoters && plan.o.Controller, local.HasZero, false),
-	}, newDrawer(d).next)
+	}, newIDGenerator(d).next)
 	if err != nil && formatted == len(dirs) {
 		return fmt.Errorf("all are formatted, and no start: %w", err)
 	}
@@ -177,7 +177,7 @@ func crashCases() (all []crashtest.Case[known]) {
 		{name: "broker", with: func(o *Options) { o.Controller = false }},
 		{
 			name: "again", with: func(o *Options) { o.StaticVoters, o.Standalone = false, &endpoint },
-			// The files of a process that was killed before it wrote meta.properties.
+			// Create the files of a process that was killed before it wrote meta.properties.
 			before: func(d *fs.Double) error {
 				c := crashCase{with: func(o *Options) { o.StaticVoters, o.Standalone = false, &endpoint }}
 				return errors.Join(c.plan(d).Run(d, func(Formatted) {}), d.Remove("p/d0/"+metaprops.FileName), d.Remove("p/d1/"+metaprops.FileName))
@@ -186,7 +186,7 @@ func crashCases() (all []crashtest.Case[known]) {
 		{
 			name: "metadata only", with: func(o *Options) {}, formatted: true,
 			before: func(d *fs.Double) error {
-				p := metaprops.Properties{Version: 1, ClusterID: "X", NodeID: 1, Directory: newDrawer(d).next()}
+				p := metaprops.Properties{Version: 1, ClusterID: "X", NodeID: 1, Directory: newIDGenerator(d).next()}
 				return errors.Join(d.Mkdir("p"), d.Mkdir("p/d1"), metaprops.Write(d, "p/d1", p))
 			},
 		},
@@ -204,7 +204,7 @@ func TestEveryCrash(t *testing.T) {
 	require.Greater(t, total.Points, 50)
 }
 
-// TestEveryFlush: each of the flushes is needed for that.
+// TestEveryFlush checks that every flush is necessary for crash safety.
 func TestEveryFlush(t *testing.T) { crashtest.Flushes(t, crashCases(), nil) }
 
 // An error names the operation and the file, and format can be run again.

@@ -15,9 +15,9 @@ import (
 
 const initial = "1@127.0.0.1:19191:JEXY6aqzQY-32P5TStzaFg,2@127.0.0.1:19292:MvDxzVmcRsaTz33bUuRU6A"
 
-// valid are options of a controller of a static quorum.
+// valid returns valid options for a controller of a static quorum.
 func valid(t *testing.T, change func(o *Options)) Options {
-	o := Options{Node: 1, Controller: true, StaticVoters: true, Dirs: dirs, ClusterID: "X", NewID: newDrawer(fs.NewDouble()).next}
+	o := Options{Node: 1, Controller: true, StaticVoters: true, Dirs: dirs, ClusterID: "X", NewID: newIDGenerator(fs.NewDouble()).next}
 	change(&o)
 	return o
 }
@@ -42,14 +42,14 @@ func TestRules(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		change func(o *Options)
-		says   string // "": it is right
+		says   string // the expected error, or "" if the options are valid
 	}{
 		{"static", func(o *Options) {}, ""},
 		{"static, no initial controllers", func(o *Options) { o.NoInitial = true }, ""},
 		{"static and standalone", func(o *Options) { o.Standalone = here }, "controller.quorum.voters is set"},
 		{"static and initial", func(o *Options) { o.Initial = voters }, "controller.quorum.voters is set"},
-		{"standalone and initial", func(o *Options) { o.Initial, o.Standalone = voters, here }, "exclude each other"},
-		{"initial and none", func(o *Options) { o.Initial, o.NoInitial, o.StaticVoters = voters, true, false }, "exclude each other"},
+		{"standalone and initial", func(o *Options) { o.Initial, o.Standalone = voters, here }, "are mutually exclusive"},
+		{"initial and none", func(o *Options) { o.Initial, o.NoInitial, o.StaticVoters = voters, true, false }, "are mutually exclusive"},
 		{"dynamic, nothing", func(o *Options) { o.StaticVoters = false }, "want one of -standalone"},
 		{"dynamic, standalone", func(o *Options) { o.StaticVoters, o.Standalone = false, here }, ""},
 		{"dynamic, initial", func(o *Options) { o.StaticVoters, o.Initial = false, voters }, ""},
@@ -63,18 +63,18 @@ func TestRules(t *testing.T) {
 			o.StaticVoters, o.NoInitial, o.Features = false, true, map[string]int16{"kraft.version": 0}
 		}, "a dynamic quorum has kraft.version 1"},
 		{"dynamic below 3.9", func(o *Options) { o.StaticVoters, o.Standalone, o.Release = false, here, "3.4" }, ""},
-		{"two versions", func(o *Options) { o.Release = "4.0"; feature("metadata.version", 20)(o) }, "exclude each other"},
+		{"two versions", func(o *Options) { o.Release = "4.0"; feature("metadata.version", 20)(o) }, "are mutually exclusive"},
 		{"version 6", feature("metadata.version", 6), "want 7 to 35"},
 		{"version 36", func(o *Options) { o.Unstable = true; feature("metadata.version", 36)(o) }, "want 7 to 35"},
 		{"no such release", func(o *Options) { o.Release = "9.9" }, `-release-version "9.9" is not a metadata.version`},
 		{"unstable", feature("metadata.version", 34), "4.5-IV0 is not for production yet"},
-		{"unstable release", func(o *Options) { o.Release = "4.5-IV1" }, "unstable.feature.versions.enable=true allows it"},
+		{"unstable release", func(o *Options) { o.Release = "4.5-IV1" }, "set unstable.feature.versions.enable=true to allow it"},
 		{"allowed", func(o *Options) { o.Unstable = true; feature("metadata.version", 34)(o) }, ""},
 		{"no such feature", feature("foo", 1), "-feature foo: unknown feature; want eligible.leader.replicas.version, group.version"},
 		{"level too high", feature("group.version", 7), "-feature group.version=7: want 0 to 1"},
 		{"level below 0", feature("group.version", -1), "want 0 to 1"},
 		{"level 0", feature("group.version", 0), ""},
-		{"needs", func(o *Options) { o.Release = "3.9"; feature("eligible.leader.replicas.version", 1)(o) }, "needs metadata.version 4.0-IV1 or later, and this is 3.9-IV0"},
+		{"needs", func(o *Options) { o.Release = "3.9"; feature("eligible.leader.replicas.version", 1)(o) }, "requires metadata.version 4.0-IV1 or later, but the selected version is 3.9-IV0"},
 		{"needs, and has", func(o *Options) { o.Release = "4.0"; feature("eligible.leader.replicas.version", 1)(o) }, ""},
 		{"credential", func(o *Options) { o.Credentials, o.Release = scram, "3.5" }, ""},
 		{"credential too early", func(o *Options) { o.Credentials, o.Release = scram, "3.5-IV1" }, "-add-scram needs metadata.version 3.5-IV2"},
@@ -98,7 +98,7 @@ func TestRules(t *testing.T) {
 	}
 }
 
-// TestDefaults: the levels at each release are those of kafka-storage version-mapping.
+// The default feature levels of each release match kafka-storage version-mapping.
 func TestDefaults(t *testing.T) {
 	for release, want := range map[string]string{
 		"3.3-IV3": "7", "3.9": "21", "4.0-IV0": "22 group.version=1", "4.0-IV1": "23 group.version=1",
@@ -132,7 +132,7 @@ func TestDefaults(t *testing.T) {
 	}
 }
 
-// With levels that are not for production the latest that Kafka has is the default.
+// If unstable feature levels are allowed, the default is the latest level that Kafka has.
 func TestUnstableDefault(t *testing.T) {
 	p, err := New(valid(t, func(o *Options) { o.Unstable = true }))
 	require.NoError(t, err)
@@ -204,9 +204,9 @@ func TestDirectories(t *testing.T) {
 	}
 }
 
-// TestKinds: directories are called as kafka-storage calls them, and a controller that is
-// not among the first voters has a zero checkpoint too.
-func TestKinds(t *testing.T) {
+// Directories are described with the same terms as in kafka-storage. A controller that is not an initial voter also
+// gets a zero checkpoint.
+func TestDirectoryKinds(t *testing.T) {
 	voters, err := ParseVoters(initial, "CONTROLLER")
 	require.NoError(t, err)
 	for _, c := range []struct {
@@ -248,12 +248,12 @@ func TestParse(t *testing.T) {
 	require.Equal(t, []log.VoterEndpoint{{Name: "C", Host: "::1", Port: 9}}, voters[0].Endpoints)
 	require.EqualValues(t, 1, voters[0].ID)
 	for bad, says := range map[string]string{
-		"": `"" is not an id`, "1": "there is no directory", "x@h:1:JEXY6aqzQY-32P5TStzaFg": `"x" is not an id`, "-1@h:1:JEXY6aqzQY-32P5TStzaFg": "is not an id",
+		"": `"" is not an id`, "1": "the directory id is missing", "x@h:1:JEXY6aqzQY-32P5TStzaFg": `"x" is not an id`, "-1@h:1:JEXY6aqzQY-32P5TStzaFg": "is not an id",
 		"1@h:1": `"h" is not host:port`, "1@h:0:JEXY6aqzQY-32P5TStzaFg": "is not host:port", "1@h:1:JEXY": "is not 16 bytes",
 		"1@h:1:AAAAAAAAAAAAAAAAAAAAAQ":                              "reserved",
 		"1@h:1:JEXY6aqzQY-32P5TStzaFg,1@h:2:MvDxzVmcRsaTz33bUuRU6A": "is given twice",
 		"1@h:1:JEXY6aqzQY-32P5TStzaFg,2@h:2:JEXY6aqzQY-32P5TStzaFg": "is given twice",
-		"1@h:1:JEXY6aqzQY-32P5TStzaFg,2@h:1:MvDxzVmcRsaTz33bUuRU6A": "voters 1 and 2 have one address, h:1",
+		"1@h:1:JEXY6aqzQY-32P5TStzaFg,2@h:1:MvDxzVmcRsaTz33bUuRU6A": "voters 1 and 2 have the same address, h:1",
 		"1@0.0.0.0:1:JEXY6aqzQY-32P5TStzaFg":                        `"0.0.0.0:1" is not an address that other nodes can connect to`,
 		"1@h:1:JEXY6aqzQY-32P5TStzaFg,":                             `"" is not an id`,
 	} {
@@ -293,7 +293,7 @@ func TestCredentials(t *testing.T) {
 		"SCRAM-SHA-256=[name=\xff,password=hunter2]":                        "name is not UTF-8",
 		`SCRAM-SHA-256=[name="a,c",password=hunter2]`:                       "no comma in a value",
 		"SCRAM-SHA-256=[name=a,name=b,password=hunter2]":                    "name is given twice",
-		"SCRAM-SHA-256=[name=a,saltedpassword=YCE=]":                        "needs the salt",
+		"SCRAM-SHA-256=[name=a,saltedpassword=YCE=]":                        "requires the salt",
 		"SCRAM-SHA-256=[name=a,saltedpassword=YCE,salt=N3E=]":               "saltedpassword is not in base64",
 		"SCRAM-SHA-256=[name=a,password=hunter2,salt=N3E]":                  "salt is not in base64",
 		"SCRAM-SHA-256=[name=a,password=hunter2,saltedpassword=YCE=,salt=]": "salt is not in base64",
@@ -315,7 +315,7 @@ func FuzzParse(f *testing.F) {
 			require.NoError(t, err)
 			require.Equal(t, voters, again)
 		}
-		if len(s) < 200 { // a password costs time
+		if len(s) < 200 { // hashing a long password is slow
 			if c, err := ParseCredential(s); err == nil {
 				r, err := metadata.Decode(c.Append(nil))
 				require.NoError(t, err)

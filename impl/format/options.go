@@ -19,7 +19,7 @@ type Options struct {
 	Node int32
 	// Controller is set if process.roles includes controller.
 	Controller bool
-	// StaticVoters: controller.quorum.voters is set.
+	// StaticVoters is set if controller.quorum.voters is set.
 	StaticVoters bool
 	// Dirs are the log directories, starting with the metadata log's.
 	Dirs []string
@@ -36,17 +36,17 @@ type Options struct {
 	NoInitial bool
 	// IgnoreFormatted is --ignore-formatted.
 	IgnoreFormatted bool
-	// Release is --release-version, such as 4.4-IV2; empty: the latest for production.
+	// Release is --release-version, such as 4.4-IV2. Empty means the latest production release.
 	Release string
-	// Features are those of --feature.
+	// Features holds the levels set with --feature.
 	Features map[string]int16
-	// Credentials are those of --add-scram.
+	// Credentials holds the credentials added with --add-scram.
 	Credentials []metadata.ScramCredential
 	// Unstable is unstable.feature.versions.enable.
 	Unstable bool
 	// Timestamp is the time of the written records, in milliseconds since 1970.
 	Timestamp int64
-	// NewID draws directory ids.
+	// NewID generates directory ids.
 	NewID func() metaprops.DirectoryID
 }
 
@@ -66,11 +66,12 @@ func (p *Plan) Version() metadata.Version { return p.version }
 // controller appends (KafkaRaftClient.MAX_BATCH_SIZE_BYTES).
 const MaxBootstrapBytes = 8 << 20
 
-// maxAtomic is the most records that a controller writes at once (QuorumController.MAX_RECORDS_PER_USER_OP).
-// Without transactions, the whole bootstrap must fit.
+// maxAtomic is the maximum number of records that a controller writes at once
+// (QuorumController.MAX_RECORDS_PER_USER_OP). Without transactions, the whole bootstrap must fit.
 const maxAtomic = 10000
 
-// New validates options by those rules of kafka-storage format that need no disk.
+// New validates the options and returns a plan. It applies the rules of kafka-storage format that need no disk
+// access.
 func New(o Options) (*Plan, error) {
 	p := &Plan{o: o}
 	for _, rule := range []func() error{p.quorum, p.versions, p.credentials, p.clusterID, p.bootstrap} {
@@ -97,12 +98,12 @@ func (p *Plan) quorum() error {
 	}
 	switch {
 	case given > 1:
-		return errors.New("-standalone, -initial-controllers and -no-initial-controllers exclude each other")
+		return errors.New("-standalone, -initial-controllers and -no-initial-controllers are mutually exclusive")
 	case o.Standalone != nil && !o.Controller:
-		return errors.New("-standalone is for controllers, and process.roles has none")
+		return errors.New("-standalone requires the controller role in process.roles")
 	case o.StaticVoters && (o.Standalone != nil || o.Initial != nil):
-		return errors.New("controller.quorum.voters is set, and with it the voters are static: " +
-			"for a dynamic quorum (-standalone, -initial-controllers) set controller.quorum.bootstrap.servers in its place")
+		return errors.New("controller.quorum.voters is set, so the voters are static: " +
+			"for a dynamic quorum (-standalone, -initial-controllers), set controller.quorum.bootstrap.servers instead")
 	case o.Controller && !o.StaticVoters && given == 0:
 		return errors.New("controller.quorum.voters is not set, so the initial voters must be specified: " +
 			"want one of -standalone, -initial-controllers and -no-initial-controllers")
@@ -112,7 +113,7 @@ func (p *Plan) quorum() error {
 	}
 	if level, ok := o.Features[metadata.KRaftVersionFeature]; ok && level != p.kraft {
 		if o.dynamic() {
-			return fmt.Errorf("-feature %s=%d: a dynamic quorum has %[1]s 1", metadata.KRaftVersionFeature, level)
+			return fmt.Errorf("-feature %s=%d: a dynamic quorum requires %[1]s 1", metadata.KRaftVersionFeature, level)
 		}
 		return fmt.Errorf("-feature %s=%d: want 0, unless controller.quorum.voters is not set and one of -standalone, "+
 			"-initial-controllers and -no-initial-controllers is given", metadata.KRaftVersionFeature, level)
@@ -135,7 +136,7 @@ func (p *Plan) versions() error {
 	}
 	switch {
 	case ok && o.Release != "":
-		return fmt.Errorf("-release-version and -feature %s exclude each other", metadata.VersionFeature)
+		return fmt.Errorf("-release-version and -feature %s are mutually exclusive", metadata.VersionFeature)
 	case ok:
 		if p.version = metadata.Version(level); !p.version.Known() {
 			return fmt.Errorf("-feature %s=%d: want %d to %d", metadata.VersionFeature, level, metadata.MinVersion, metadata.MaxVersion)
@@ -147,7 +148,7 @@ func (p *Plan) versions() error {
 		}
 	}
 	if p.version > metadata.LatestProduction && !o.Unstable {
-		return fmt.Errorf("%s %s is not for production yet: unstable.feature.versions.enable=true allows it", metadata.VersionFeature, p.version)
+		return fmt.Errorf("%s %s is not production-ready: set unstable.feature.versions.enable=true to allow it", metadata.VersionFeature, p.version)
 	}
 	for _, name := range slices.Sorted(maps.Keys(o.Features)) {
 		if name == metadata.VersionFeature || name == metadata.KRaftVersionFeature {
@@ -160,7 +161,7 @@ func (p *Plan) versions() error {
 		if level := o.Features[name]; level < 0 || level > f.Max() {
 			return fmt.Errorf("-feature %s=%d: want 0 to %d", name, level, f.Max())
 		} else if needs := f.Needs(level); p.version < needs {
-			return fmt.Errorf("-feature %s=%d needs %s %s or later, and this is %s", name, level, metadata.VersionFeature, needs, p.version)
+			return fmt.Errorf("-feature %s=%d requires %s %s or later, but the selected version is %s", name, level, metadata.VersionFeature, needs, p.version)
 		}
 	}
 	return nil
@@ -168,7 +169,7 @@ func (p *Plan) versions() error {
 
 func (p *Plan) credentials() error {
 	if len(p.o.Credentials) > 0 && p.version < metadata.ScramVersion {
-		return fmt.Errorf("-add-scram needs %s %s or later, and this is %s", metadata.VersionFeature, metadata.ScramVersion, p.version)
+		return fmt.Errorf("-add-scram requires %s %s or later, but the selected version is %s", metadata.VersionFeature, metadata.ScramVersion, p.version)
 	}
 	for i, c := range p.o.Credentials {
 		for _, other := range p.o.Credentials[:i] {
@@ -187,7 +188,7 @@ func (p *Plan) clusterID() error {
 	case id == "" && !p.o.MayLackID:
 		return errors.New("-cluster-id is required")
 	case id == "" && p.version < metadata.ClusterIDVersion:
-		return fmt.Errorf("-cluster-id is optional from %s %s on, but this is %s, which cannot store a generated id",
+		return fmt.Errorf("-cluster-id is optional only with %s %s or later; the selected version, %s, cannot store a generated id",
 			metadata.VersionFeature, metadata.ClusterIDVersion, p.version)
 	}
 	return nil
@@ -219,10 +220,10 @@ func (p *Plan) bootstrap() error {
 	}
 	switch {
 	case batch.Size() > MaxBootstrapBytes:
-		return fmt.Errorf("the %d records that the cluster is to begin with have %d bytes, and a batch at most %d: give fewer credentials",
+		return fmt.Errorf("the %d bootstrap records take %d bytes, but a batch holds at most %d: add fewer credentials",
 			len(p.records), batch.Size(), MaxBootstrapBytes)
 	case len(p.records) > maxAtomic && p.version < metadata.TransactionVersion:
-		return fmt.Errorf("there are %d bootstrap records, but without transactions (%s %s) at most %d can be written: give fewer credentials",
+		return fmt.Errorf("there are %d bootstrap records, but without transactions (%s %s) at most %d can be written: add fewer credentials",
 			len(p.records), metadata.VersionFeature, metadata.TransactionVersion, maxAtomic)
 	}
 	return nil

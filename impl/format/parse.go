@@ -40,7 +40,7 @@ func ParseVoters(s, name string) ([]log.Voter, error) {
 	if err := config.CheckAddresses(at); err != nil {
 		return nil, err
 	}
-	slices.SortFunc(voters, func(a, b log.Voter) int { return cmp.Compare(a.ID, b.ID) }) // as Kafka writes them
+	slices.SortFunc(voters, func(a, b log.Voter) int { return cmp.Compare(a.ID, b.ID) }) // Kafka writes the voters in this order
 	return voters, nil
 }
 
@@ -52,7 +52,7 @@ func parseVoter(item, name string) (v log.Voter, err error) {
 	}
 	colon := strings.LastIndexByte(rest, ':')
 	if colon < 0 {
-		return v, errors.New("there is no directory")
+		return v, errors.New("the directory id is missing")
 	}
 	e, err := ParseEndpoint(name, rest[:colon])
 	if err != nil {
@@ -88,7 +88,7 @@ func ParseFeature(s string) (name string, level int16, err error) {
 	return name, int16(n), nil
 }
 
-// Keys of a credential.
+// These are the keys of a credential.
 const (
 	keyName       = "name"
 	keyPassword   = "password"
@@ -160,9 +160,9 @@ func salted(m metadata.ScramMechanism, iterations int32, values map[string]strin
 	}
 	switch {
 	case plain == given:
-		return c, errors.New("want one of password and saltedpassword")
+		return c, errors.New("specify exactly one of password and saltedpassword")
 	case given && !hasSalt:
-		return c, errors.New("saltedpassword needs the salt that it was made with")
+		return c, errors.New("saltedpassword requires the salt that was used to compute it")
 	case plain && password == "":
 		return c, errors.New("password is empty")
 	}

@@ -20,14 +20,14 @@ type Formatted struct {
 	Kind string
 }
 
-// Check validates the options against the directories, and changes nothing. todo is the number of directories to
+// Check validates the options against the directories, and changes nothing. It returns the number of directories to
 // format: those without meta.properties, and those of version 2 without a cluster id.
 func (p *Plan) Check(fsys fs.FS) (todo int, err error) {
 	dirs, err := p.todo(fsys)
 	return len(dirs), err
 }
 
-// todo returns the directories to write, with their contents. The metadata log's comes last.
+// todo returns the directories to write, with their contents. The metadata log's directory comes last.
 func (p *Plan) todo(fsys fs.FS) ([]metaprops.Dir, error) {
 	set, err := metaprops.Load(fsys, p.o.Dirs)
 	if err != nil {
@@ -35,7 +35,7 @@ func (p *Plan) todo(fsys fs.FS) ([]metaprops.Dir, error) {
 	}
 	for _, d := range set.Dirs {
 		if d.Formatted && !p.o.IgnoreFormatted {
-			return nil, fmt.Errorf("%s is already formatted, for node %d of cluster %q; -ignore-formatted leaves it as it is and formats the others",
+			return nil, fmt.Errorf("%s is already formatted, for node %d of cluster %q; use -ignore-formatted to skip it and format the other directories",
 				d.Path, d.NodeID, d.ClusterID)
 		}
 	}
@@ -58,7 +58,7 @@ func (p *Plan) todo(fsys fs.FS) ([]metaprops.Dir, error) {
 		set.Dirs[i] = d
 		todo = append(todo, d)
 	}
-	// Check again, since a voter's metadata directory has a given id, which could collide.
+	// Check again, since a voter's metadata directory has a preassigned id, which could collide with another.
 	return todo, set.Check(p.o.Node, p.o.ClusterID)
 }
 
@@ -71,7 +71,7 @@ func (p *Plan) metaVersion() int {
 	return 1
 }
 
-// directory returns the id for a directory. An initial voter's comes from the voter set.
+// directory returns the id for a directory. An initial voter's metadata directory gets its id from the voter set.
 func (p *Plan) directory(i int) metaprops.DirectoryID {
 	if v := p.voter(); i == 0 && v >= 0 {
 		return metaprops.DirectoryID(p.voters[v].Directory)

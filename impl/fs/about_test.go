@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The file is named once, whoever names it.
-func TestAbout(t *testing.T) {
+// The error names the file exactly once, whichever layer adds the name.
+func TestAboutNamesFileOnce(t *testing.T) {
 	full := errors.New("no space left on device")
 	const want = "write /d/f: no space left on device"
 	require.EqualError(t, About("write", "/d/f", full), want)

@@ -5,45 +5,44 @@ import (
 	"slices"
 )
 
-// Chooser decides whether a crash keeps one operation that was not flushed. It
-// is asked in a fixed order. The operation is one of
+// Chooser decides whether a crash keeps an unflushed operation. It is called in a fixed order. The operation is one
+// of
 //
-//   - OpCreate, OpRename, OpRemove, OpMkdir: a change of names; a rename is one
-//     change;
+//   - OpCreate, OpRename, OpRemove, OpMkdir: a change to a directory; a rename counts
+//     as a single change;
 //   - OpWrite: Off and Len are the part of a write within one sector. Once one
-//     part of a sector is refused, later parts of it are not offered: a disk
+//     write to a sector is lost, later writes to it are lost too, since a disk
 //     holds a sector as it was at some moment;
-//   - OpExtend: the file grows to Off although what was written there may be
-//     lost, and reads as zeros then;
+//   - OpExtend: the file grows to Off, although the data written there may be
+//     lost and then reads as zeros;
 //   - OpTruncate.
 //
 // The operations that it keeps are applied in their original order.
 type Chooser func(Op) bool
 
-// KeepAll keeps all that was not flushed.
+// KeepAll keeps all unflushed operations.
 func KeepAll(Op) bool { return true }
 
-// KeepNone loses all that was not flushed.
+// KeepNone loses all unflushed operations.
 func KeepNone(Op) bool { return false }
 
-// KeepBelow keeps the operations with a number less than n: the disk as if its
-// operations had become durable in order.
+// KeepBelow keeps the operations numbered below n, as if operations had become durable in order.
 func KeepBelow(n int) Chooser {
 	return func(op Op) bool { return op.N < n }
 }
 
-// LoseOnly keeps everything but one operation, by number.
+// LoseOnly keeps all operations except number n.
 func LoseOnly(n int) Chooser {
 	return func(op Op) bool { return op.N != n }
 }
 
-// KeepOnly loses everything but one operation, by number.
+// KeepOnly loses all operations except number n.
 func KeepOnly(n int) Chooser {
 	return func(op Op) bool { return op.N == n }
 }
 
-// KeepRandom keeps about one in two, by a generator seeded with seed
-// (splitmix64). One Chooser serves one crash.
+// KeepRandom keeps each operation with probability 1/2, using a splitmix64 generator with the given seed. Use a new
+// Chooser for each crash.
 func KeepRandom(seed uint64) Chooser {
 	return func(Op) bool {
 		seed += 0x9e3779b97f4a7c15
@@ -54,9 +53,9 @@ func KeepRandom(seed uint64) Chooser {
 	}
 }
 
-// Crash returns the disk as it is found after a loss of power now: all flushed operations, and the
-// others that keep chooses. All of it is durable. The receiver does not change, so one run can be
-// crashed in many ways. Faults and counters are reset.
+// Crash returns the disk as it would be after a power loss now. The result has all flushed operations and the
+// unflushed ones that keep selects, and is fully durable. Its faults and counters are reset. The receiver does not
+// change, so one run can be crashed in many ways.
 func (d *Double) Crash(keep Chooser) *Double {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -72,8 +71,8 @@ func (d *Double) Restart() {
 	d.fault, d.rfault, d.watch = nil, nil, nil
 }
 
-// crash copies the surviving tree: first the names, in the order of their changes, then their targets, sorted. memo
-// is needed because an unflushed rename may leave two names for one file.
+// crash copies the surviving tree: first the names, in the order of their changes, then their targets, sorted. The
+// memo map is needed because an unflushed rename may leave two names for one file.
 func (n *node) crash(keep Chooser, memo map[*node]*node) *node {
 	if done := memo[n]; done != nil {
 		return done
@@ -146,15 +145,15 @@ func (n *node) write(op Op, p []byte, off int64) {
 	n.pending = append(n.pending, dataOp{op: op, data: slices.Clone(p)})
 }
 
-// truncate also serves Create, which empties a file.
+// truncate sets a file's size. Create also uses it to empty a file.
 func (n *node) truncate(op Op, size int64) {
 	op.Kind, op.Off = OpTruncate, size
 	n.data = resize(n.data, size)
 	n.pending = append(n.pending, dataOp{op: op})
 }
 
-// loseWrites forgets the writes since the last flush, as Linux does when writing back fails: the pages
-// are clean and the process still sees them, but no later flush writes them. The length is kept.
+// loseWrites drops the writes since the last flush, as Linux does when writeback fails: the pages are marked clean
+// and the process still sees them, but no later flush writes them. The file's length is kept.
 func (n *node) loseWrites() {
 	kept := n.pending[:0]
 	for _, c := range n.pending {

@@ -10,7 +10,7 @@ import (
 	"sync"
 )
 
-// SectorSize is the unit in bytes that [Double] writes to disk as a whole.
+// SectorSize is the number of bytes that [Double] writes to disk atomically.
 const SectorSize = 512
 
 // Double is an in-memory disk for tests. It tracks which operations were flushed. [Double.Crash] returns the disk
@@ -40,9 +40,9 @@ var _ FS = (*Double)(nil)
 type node struct {
 	dir bool
 
-	data    []byte   // as the process sees it
-	disk    []byte   // as it is on disk
-	pending []dataOp // changes between the two
+	data    []byte   // the content as the process sees it
+	disk    []byte   // the durable content
+	pending []dataOp // the unflushed changes from disk to data
 
 	names        map[string]*node
 	diskNames    map[string]*node
@@ -51,13 +51,13 @@ type node struct {
 
 type dataOp struct {
 	op   Op
-	data []byte // of a write
+	data []byte // the bytes of a write
 }
 
 type nameOp struct {
 	op       Op
-	name, to string // to: of a rename
-	node     *node  // the target of name (for a rename, of to) afterwards; nil if removed
+	name, to string // to is the new name of a rename
+	node     *node  // the node that the resulting name refers to; nil for a removal
 }
 
 func newDir() *node {
@@ -167,7 +167,7 @@ func (d *Double) Rename(from, to string) error {
 		return err
 	}
 	if dir != dir2 {
-		return fmt.Errorf("rename %s to %s: not in one directory", from, to)
+		return fmt.Errorf("rename %s to %s: not in the same directory", from, to)
 	}
 	n := dir.names[base]
 	if n == nil {
@@ -250,8 +250,7 @@ func (d *Double) Mkdir(dir string) error {
 	return d.end(op, fault)
 }
 
-// SyncDir implements [FS]. A failure that was asked for flushes nothing and
-// loses nothing.
+// SyncDir implements [FS]. An injected failure flushes nothing and loses nothing.
 func (d *Double) SyncDir(dir string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()

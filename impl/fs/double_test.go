@@ -32,8 +32,8 @@ func read(t *testing.T, fsys FS, name string) string {
 	return string(b)
 }
 
-// TestBoth does the same on a real disk and on the double.
-func TestBoth(t *testing.T) {
+// TestDoubleMatchesOS runs the same operations on a real disk and on a Double.
+func TestDoubleMatchesOS(t *testing.T) {
 	for _, c := range []struct {
 		fsys FS
 		root string
@@ -85,7 +85,7 @@ func TestBoth(t *testing.T) {
 	}
 }
 
-// outcomes crashes in every way there is and returns what is found.
+// outcomes crashes the disk in every possible way, and returns the results of look.
 func outcomes(t *testing.T, d *Double, look func(*Double) string) map[string]bool {
 	all := map[string]bool{}
 	for _, disk := range d.Crashes() {
@@ -230,7 +230,7 @@ func TestFaults(t *testing.T) {
 	assert.Equal(t, "02cd12", read(t, d, "h")[:6])
 }
 
-// TestWriteFile crashes in each operation in every way.
+// TestWriteFile crashes WriteFile at each operation in every possible way.
 func TestWriteFile(t *testing.T) {
 	crashes := 0
 	for k := 1; ; k++ {
@@ -251,9 +251,8 @@ func TestWriteFile(t *testing.T) {
 	}
 }
 
-// TestDeterminism: one seed, one disk.
-// TestMkdirAll: what it made outlives the machine, and so does what a process before had
-// made and not flushed.
+// Directories that MkdirAll creates survive a power loss. So do directories that an earlier process created but did
+// not flush.
 func TestMkdirAll(t *testing.T) {
 	d := NewDouble()
 	require.NoError(t, MkdirAll(d, "/a/b/c"))

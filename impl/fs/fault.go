@@ -9,7 +9,7 @@ import (
 // Kind is a kind of operation of a [Double].
 type Kind int
 
-// Kinds of operations. OpExtend occurs only in a [Chooser].
+// These are the kinds of operations. OpExtend occurs only in a [Chooser].
 const (
 	OpCreate Kind = iota
 	OpWrite
@@ -32,9 +32,9 @@ type Op struct {
 	// N numbers the operations of a disk, from 1.
 	N    int
 	Kind Kind
-	// Path is the file or directory, of a rename the new name.
+	// Path is the file or directory. For a rename, it is the new name.
 	Path string
-	// Off and Len in bytes belong to writes; Off of a truncation is the size.
+	// Off and Len are the byte range of a write. For a truncation, Off is the new size.
 	Off, Len int64
 }
 
@@ -47,31 +47,31 @@ func (o Op) String() string {
 type Fault int
 
 const (
-	// None: the operation succeeds.
+	// None lets the operation succeed.
 	None Fault = iota
-	// Crash stops the process in the operation: it may have happened or not (see
-	// [Double.Crash]), and it and all later ones return [ErrCrashed].
+	// Crash stops the process during the operation, which may or may not take effect (see [Double.Crash]). That
+	// operation and all later ones return [ErrCrashed].
 	Crash
-	// Error fails the operation with [ErrInjected]. A failed Sync loses the data written since the last one,
+	// Error fails the operation with [ErrInjected]. A failed Sync loses the data written since the previous Sync,
 	// although that data is still readable and a later Sync succeeds. A failed write writes nothing.
 	Error
-	// TornWrite fails a write with [ErrInjected] after half of it.
+	// TornWrite writes half of the data, and then fails with [ErrInjected].
 	TornWrite
-	// DiskFull fails a write with [ErrNoSpace] after half of it, and all later
-	// writes and creations too.
+	// DiskFull writes half of the data, and then fails with [ErrNoSpace]. All later writes and file creations fail
+	// too.
 	DiskFull
-	// Unflushed: a Sync or SyncDir succeeds and flushes nothing, as if the call were
-	// not in the source. It does nothing to other operations.
+	// Unflushed makes a Sync or SyncDir succeed without flushing, as if the call were missing. It does not affect
+	// other operations.
 	Unflushed
-	// ReadOnly fails the operation with [ErrReadOnly], as on a file system that was
-	// mounted read-only: give it to all.
+	// ReadOnly fails the operation with [ErrReadOnly]. Inject it into every operation to simulate a read-only file
+	// system.
 	ReadOnly
 	// BitFlip flips one bit of the data read (see [Double.FailRead]).
 	BitFlip
 )
 
-// Errors that a Double returns when it was asked to: in a [*fs.PathError] with the kind
-// of operation and the path, as the operating system does; ErrCrashed alone.
+// A Double returns these errors for injected faults. Except for ErrCrashed, it wraps them in a [*fs.PathError] with
+// the operation and the path, as the operating system does.
 var (
 	ErrCrashed  = errors.New("fs: the process has crashed")
 	ErrInjected = errors.New("fs: injected failure")
@@ -89,45 +89,45 @@ func (d *Double) FailAt(n int, fault Fault) {
 	})
 }
 
-// Fail calls choose before each operation to select its fault; nil injects none. choose runs with the
-// disk locked and must not use it.
+// Fail calls choose before each operation to select its fault. A nil function injects no faults. The function runs
+// with the disk locked, and must not use the disk.
 func (d *Double) Fail(choose func(Op) Fault) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.fault = choose
 }
 
-// Watch calls see before each operation; now returns the disk as it is then. nil: no
-// longer. It is called with the disk locked and must not use it.
+// Watch calls see before each operation; the now callback returns the disk's state at that point. A nil function
+// stops watching. The function runs with the disk locked, and must not use the disk.
 func (d *Double) Watch(see func(op Op, now func() *Double)) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.watch = see
 }
 
-// FailRead asks choose before each read, numbered from 1: None, Error or
-// BitFlip. nil: nothing.
+// FailRead calls choose before each read, numbered from 1, to select None, Error or BitFlip. A nil function injects
+// no faults.
 func (d *Double) FailRead(choose func(n int, name string) Fault) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.rfault = choose
 }
 
-// Ops returns how many operations were begun.
+// Ops returns the number of operations started.
 func (d *Double) Ops() int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.ops
 }
 
-// Reads returns how many reads were begun.
+// Reads returns the number of reads started.
 func (d *Double) Reads() int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.reads
 }
 
-// Flip changes bits of a byte on disk, durably: the medium has decayed.
+// Flip durably flips bits of one byte, to simulate bit rot.
 func (d *Double) Flip(name string, off int64, mask byte) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()

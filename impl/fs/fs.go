@@ -9,7 +9,7 @@ import (
 	"slices"
 )
 
-// Errors that every implementation wraps; test with errors.Is.
+// Every implementation wraps these errors. Test for them with errors.Is.
 var (
 	// ErrNotExist means that a file or directory is missing.
 	ErrNotExist = fs.ErrNotExist
@@ -19,16 +19,15 @@ var (
 	ErrPermission = fs.ErrPermission
 )
 
-// FS is a file system. Paths use forward slashes. Nothing but [File.Sync] and
-// SyncDir makes anything durable, and neither does the other's work: a file that
-// was flushed is lost with its name if the directory was not.
+// FS is a file system. Paths use forward slashes. Only [File.Sync] and SyncDir make changes durable, and both are
+// needed: a crash can lose a flushed file if its directory was not flushed.
 type FS interface {
-	// Create opens a file for reading and writing, emptied if it exists.
+	// Create opens a file for reading and writing, truncating it if it exists.
 	Create(name string) (File, error)
 	// Open opens an existing file for reading and writing.
 	Open(name string) (File, error)
-	// Rename gives a file another name in the same directory, in place of the
-	// file that had it. After a crash the name leads to the one or to the other.
+	// Rename renames a file within its directory, replacing any file with the new name. After a crash, that name
+	// refers to either the old or the new file.
 	Rename(from, to string) error
 	// Remove removes a file.
 	Remove(name string) error
@@ -40,8 +39,7 @@ type FS interface {
 	SyncDir(dir string) error
 }
 
-// File is an open file. It has no position: every access names its offset in
-// bytes.
+// File is an open file. It has no current position: every access specifies a byte offset.
 type File interface {
 	io.ReaderAt
 	io.WriterAt
@@ -50,14 +48,14 @@ type File interface {
 	Size() (int64, error)
 	// Truncate changes the length; added bytes read as zeros.
 	Truncate(size int64) error
-	// Sync makes content and length durable, not the name. After a failure, the writes since the last
-	// success are in an unknown state, and another Sync that succeeds does not change that: stop using
+	// Sync makes the file's content and length durable, but not its name. After a failure, the writes since the
+	// last successful Sync are in an unknown state, even if a later Sync succeeds. The caller must then stop using
 	// the file.
 	Sync() error
 }
 
-// OpenRead opens an existing file for reading: also one that may not be written,
-// as Kafka leaves its snapshots, if the file system has a method of this name.
+// OpenRead opens an existing file for reading. If the file system has an OpenRead method, this also works for
+// read-only files, such as Kafka's snapshots.
 func OpenRead(fsys FS, name string) (File, error) {
 	if r, ok := fsys.(interface {
 		OpenRead(name string) (File, error)
@@ -67,7 +65,7 @@ func OpenRead(fsys FS, name string) (File, error) {
 	return fsys.Open(name)
 }
 
-// maxFile is the largest file that is read as a whole: an index has 10 MiB, others a few lines.
+// maxFile is the size limit for files that are read whole. An index has 10 MiB; the other files have a few lines.
 const maxFile = 16 << 20
 
 // ReadFile returns the content of a file.
@@ -82,7 +80,7 @@ func ReadFile(fsys FS, name string) ([]byte, error) {
 		return nil, fmt.Errorf("size of %s: %w", name, err)
 	}
 	if size > maxFile {
-		return nil, fmt.Errorf("%s has %d bytes, at most %d are allowed for such a file", name, size, maxFile)
+		return nil, fmt.Errorf("%s has %d bytes, but the limit for this kind of file is %d", name, size, maxFile)
 	}
 	b := make([]byte, size)
 	if n, err := f.ReadAt(b, 0); err != nil && !(errors.Is(err, io.EOF) && n == len(b)) {
@@ -91,9 +89,8 @@ func ReadFile(fsys FS, name string) ([]byte, error) {
 	return b, nil
 }
 
-// WriteFile durably puts a file in place of the one that had the name: a crash
-// at any moment leaves the old content or the new. It writes name.tmp, flushes
-// it, renames it and flushes the directory, as Kafka does
+// WriteFile replaces a file atomically and durably: a crash at any moment leaves either the old or the new content.
+// It writes name.tmp, flushes it, renames it and flushes the directory, as Kafka does
 // (Utils.atomicMoveWithFallback, CheckpointFile.write).
 func WriteFile(fsys FS, name string, content []byte) error {
 	tmp := name + ".tmp"
@@ -109,8 +106,8 @@ func WriteFile(fsys FS, name string, content []byte) error {
 	return nil
 }
 
-// About adds an operation and a file name to an error, unless it has them, as those of the operating
-// system do.
+// About adds an operation and a file name to an error, unless the error already has them, as operating system
+// errors do.
 func About(op, name string, err error) error {
 	var says *fs.PathError
 	if errors.As(err, &says) && says.Path == name {
@@ -134,9 +131,8 @@ func writeNew(fsys FS, name string, content []byte) error {
 	return nil
 }
 
-// MkdirAll makes a directory and those above it that are missing, and makes their names
-// durable, each before there is anything in it: one that was there before may have been
-// made by a process that was killed right then.
+// MkdirAll creates a directory and any missing parents, and makes each name durable before creating anything below
+// it. It also flushes the name of an existing directory, whose creator may have been killed before flushing it.
 func MkdirAll(fsys FS, dir string) error {
 	var missing []string
 	at := path.Clean(dir)
@@ -151,12 +147,12 @@ func MkdirAll(fsys FS, dir string) error {
 		missing = append(missing, at)
 		at = path.Dir(at)
 	}
-	// A process that may not read the parent did not create anything in it.
+	// A process that cannot read the parent directory cannot have created anything in it.
 	if err := fsys.SyncDir(path.Dir(at)); err != nil && !errors.Is(err, ErrPermission) {
 		return fmt.Errorf("flush directory %s: %w", path.Dir(at), err)
 	}
 	for _, made := range slices.Backward(missing) {
-		if err := fsys.Mkdir(made); err != nil && !errors.Is(err, ErrExist) { // another process may have
+		if err := fsys.Mkdir(made); err != nil && !errors.Is(err, ErrExist) { // another process may have created it
 			return fmt.Errorf("make %s: %w", made, err)
 		}
 		if err := fsys.SyncDir(path.Dir(made)); err != nil {

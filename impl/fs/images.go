@@ -11,10 +11,9 @@ import (
 // Fingerprint is a digest of all names and contents of a disk.
 type Fingerprint [sha256.Size]byte
 
-// Crashes yields every disk that a crash now can leave, each once, as [Double.Crash]
-// with every possible Chooser would, by its fingerprint. Their number is the product of
-// the contents that each file may have, over all sets of names: use it where few things
-// were not flushed.
+// Crashes yields each distinct disk that a crash at this point can leave, with its fingerprint. The result is the
+// same as calling [Double.Crash] with every possible Chooser. The number of disks grows exponentially, so use
+// Crashes only if few operations are unflushed.
 func (d *Double) Crashes() iter.Seq2[Fingerprint, func() *Double] {
 	return func(yield func(Fingerprint, func() *Double) bool) {
 		d.mu.Lock()
@@ -74,19 +73,19 @@ func (n *node) clone(memo map[*node]*node) *node {
 	return c
 }
 
-// image is a tree as a crash leaves it.
+// image is a directory tree after a crash.
 type image struct {
 	n     *node
 	print Fingerprint
 }
 
-// images are the trees that crashes can leave.
+// images enumerates the trees that crashes can leave.
 type images struct {
 	contents map[*node][]image // of files
 }
 
-// each calls yield with each image of a tree, which is good during the call, until it
-// returns false.
+// each calls yield with each crash image of a tree, until yield returns false. An image is valid only during the
+// call.
 func (e *images) each(n *node, yield func(image) bool) bool {
 	if !n.dir {
 		for _, i := range e.of(n) {
@@ -109,15 +108,13 @@ func (e *images) each(n *node, yield func(image) bool) bool {
 type product struct {
 	e     *images
 	names map[string]*node
-	// chosen: one file may have two names, that from before a rename and that from after
-	// another one.
+	// chosen holds the image picked for each node, since renames can leave one file with two names.
 	chosen map[*node]image
 	out    *node
 	yield  func(image) bool
 }
 
-// next does so for the names that are left. text has the names and fingerprints of the
-// others.
+// next enumerates the images of the remaining names. The text holds the names and fingerprints chosen so far.
 func (p *product) next(left []string, text []byte) bool {
 	if len(left) == 0 {
 		return p.yield(image{p.out, sha256.Sum256(text)})
@@ -156,12 +153,12 @@ func (e *images) of(n *node) []image {
 	return all
 }
 
-// nameSets are the names that a crash may leave in a directory, each set once.
+// nameSets returns the distinct sets of names that a crash may leave in a directory.
 func nameSets(n *node) []map[string]*node {
 	if len(n.pendingNames) == 0 {
 		return []map[string]*node{n.diskNames}
 	}
-	number := map[*node]uint64{} // of the files, so that sets can be compared
+	number := map[*node]uint64{} // numbers the files, so that sets can be compared
 	key := func(names map[string]*node) string {
 		var b []byte
 		for _, name := range slices.Sorted(maps.Keys(names)) {
@@ -188,9 +185,9 @@ func nameSets(n *node) []map[string]*node {
 	return all
 }
 
-// answers calls do with Choosers that together answer its questions in every way.
+// answers calls do once for every possible sequence of Chooser decisions.
 func answers(do func(Chooser)) {
-	var given []bool // counts up in binary
+	var given []bool // the decisions, incremented like a binary counter
 	for {
 		asked := 0
 		do(func(Op) bool {
@@ -212,8 +209,8 @@ func answers(do func(Chooser)) {
 	}
 }
 
-// FlushAll makes all that is pending durable, as a system does on its own in time. It is
-// no operation.
+// FlushAll makes all pending operations durable, as an operating system eventually does. It does not count as an
+// operation.
 func (d *Double) FlushAll() {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// render is all of a disk as text.
+// render returns the whole content of a disk as text.
 func render(t *testing.T, d *Double, dir string) (text string) {
 	names, err := d.List(dir)
 	require.NoError(t, err)
@@ -22,8 +22,8 @@ func render(t *testing.T, d *Double, dir string) (text string) {
 	return text
 }
 
-// TestCrashesAreAll: what Crashes yields is what Crash makes of every Chooser, once.
-func TestCrashesAreAll(t *testing.T) {
+// Crashes yields exactly the distinct disks that Crash returns for all possible Choosers.
+func TestCrashesAreComplete(t *testing.T) {
 	d := NewDouble()
 	require.NoError(t, d.Mkdir("d"))
 	require.NoError(t, create(t, d, "d/a", "old").Sync())
@@ -50,7 +50,7 @@ func TestCrashesAreAll(t *testing.T) {
 	assert.Greater(t, len(want), 100)
 }
 
-// TestTwoNames: a file that has two names after a crash has one content.
+// If a file has two names after a crash, both names have the same content.
 func TestTwoNames(t *testing.T) {
 	d := NewDouble()
 	create(t, d, "a", "x")

@@ -26,8 +26,7 @@ func (f osFile) Size() (int64, error) {
 // MaxText is the size limit of configuration, key and secret files, in bytes.
 const MaxText = 1 << 20
 
-// ReadText reads such a file, which may be a pipe. One that is larger is refused before it is
-// read.
+// ReadText reads a configuration, key or secret file, which may be a pipe. It refuses a file larger than [MaxText].
 func ReadText(name string) ([]byte, error) {
 	f, err := os.Open(name)
 	if err != nil {

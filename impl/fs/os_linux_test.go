@@ -11,8 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestOSErrors: the system's errors name operation and file, on a full disk and in a
-// directory that may not be written.
+// Operating system errors name the operation and the file, both on a full disk and in a read-only directory.
 func TestOSErrors(t *testing.T) {
 	f, err := OS{}.Open("/dev/full")
 	require.NoError(t, err)
@@ -39,8 +38,8 @@ func TestOSErrors(t *testing.T) {
 
 const nobody = 65534
 
-// asNobody gives this goroutine's thread, until the end of the test, the rights of a
-// user to whom modes apply. They are the thread's own, which others must not share.
+// asNobody runs this goroutine's thread as an unprivileged user until the test ends, so that file modes are
+// enforced. The credentials are per thread, so no other goroutine may use that thread.
 func asNobody(t *testing.T) {
 	runtime.LockOSThread()
 	set := func(uid uintptr) { syscall.RawSyscall(syscall.SYS_SETFSUID, uid, 0, 0) }

@@ -5,7 +5,7 @@ import (
 	"syscall"
 )
 
-// Sync leaves out the times of the file, which would cost another write.
+// Sync flushes the file without its timestamps, which would cost another write.
 func (f osFile) Sync() error {
 	raw, err := f.SyscallConn()
 	if err != nil {

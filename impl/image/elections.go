@@ -8,7 +8,7 @@ import (
 
 // Elections counts leaders that were elected from outside the ISR.
 type Elections struct {
-	// Unclean counts elections that may have lost records, and FromELR elections from the ELR, which did not.
+	// Unclean counts elections that may have lost records. FromELR counts elections from the ELR, which lose none.
 	Unclean, FromELR int
 }
 

@@ -31,16 +31,17 @@ type Image struct {
 	// others holds the latest record for each name, of the types that this package does not interpret.
 	others *btree.Map[string, records.Record]
 	// unknown holds the encoded records of a newer Kafka. They are never modified.
-	unknown [][]byte
-	alike   *alike // nil until a partition is replayed
-	owner   *int   // marks the pages that no copy shares
-	last    *page  // that was changed
+	unknown   [][]byte
+	listCache *listCache // nil until a partition is replayed
+	owner     *int       // marks the pages that no copy shares
+	last      *page      // the most recently changed page
 }
 
 // Broker is the current state of a registered broker.
 type Broker struct {
 	records.RegisterBrokerRecord
-	// Offset is the offset of its registration, which it must read before it is unfenced (KAFKA-13959).
+	// Offset is the offset of the broker's registration record, which the broker must read before it is unfenced
+	// (KAFKA-13959).
 	Offset int64
 }
 
@@ -76,13 +77,13 @@ func (m *Image) Version() metadata.Version {
 	return metadata.Version(m.Features[metadata.VersionFeature])
 }
 
-// Topic returns the topic with a name, or nil.
+// Topic returns the topic with the given name, or nil.
 func (m *Image) Topic(name string) *records.TopicRecord {
 	t, _ := m.names.Get(name)
 	return t
 }
 
-// TopicOf returns the topic with an id, or nil.
+// TopicOf returns the topic with the given id, or nil.
 func (m *Image) TopicOf(id records.UUID) *records.TopicRecord {
 	t, _ := m.topics.Get(&records.TopicRecord{TopicID: id})
 	return t
@@ -100,8 +101,8 @@ func (m *Image) Partition(topic records.UUID, number int32) *records.PartitionRe
 	return r
 }
 
-// Partitions returns all partitions, by topic. Each record is valid until the next one. Its lists stay valid, and
-// must not be modified.
+// Partitions returns all partitions, ordered by topic. Each record is valid only until the next iteration. Its
+// lists stay valid, but must not be modified.
 func (m *Image) Partitions() iter.Seq[*records.PartitionRecord] {
 	return func(yield func(*records.PartitionRecord) bool) {
 		r := new(records.PartitionRecord)
@@ -241,7 +242,7 @@ func bit(b bool) int {
 	return 0
 }
 
-// errUnknown returns the error for a record that refers to something missing. No controller writes such a record.
+// errUnknown returns the error for a record that refers to a missing entity. No controller writes such a record.
 func errUnknown(r records.Record, of any) error {
 	return fmt.Errorf("%s refers to %v, which does not exist", records.Name(r), of)
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// source makes records about few things, so that they meet.
+// source generates random records about a small set of entities, so that the records interact.
 type source struct{ *rand.Rand }
 
 func (s source) id() records.UUID { return records.UUID{byte(1 + s.IntN(4))} }
@@ -36,7 +36,7 @@ func (s source) value() *string {
 
 func (s source) record() records.Record {
 	broker, flag := int32(s.IntN(3)), int8(s.IntN(3)-1)
-	partition := 20*broker - 1 // on three pages
+	partition := 20*broker - 1 // spread the partitions over three pages
 	kinds := []func() records.Record{
 		func() records.Record {
 			return &records.FeatureLevelRecord{Name: s.name(), FeatureLevel: int16(s.IntN(3))}
@@ -100,8 +100,8 @@ func encoded(m *Image) (all [][]byte) {
 }
 
 // An image loaded from a snapshot equals the original: it has the same records, and later records have the same
-// effect on both. A copy is unaffected meanwhile.
-func TestSnapshotIsTheImage(t *testing.T) {
+// effect on both. Those records do not affect an earlier copy.
+func TestSnapshotMatchesImage(t *testing.T) {
 	taken, refused := 0, 0
 	for seed := range uint64(300) {
 		s := source{rand.New(rand.NewPCG(seed, 1))}
@@ -133,8 +133,8 @@ func TestSnapshotIsTheImage(t *testing.T) {
 	require.Greater(t, taken, 3*refused, "most records count")
 }
 
-// Lookups of missing things return nothing, and a record that refers to one changes nothing.
-func TestNotThere(t *testing.T) {
+// Lookups of missing entities return nothing, and a record that refers to a missing entity changes nothing.
+func TestMissingEntities(t *testing.T) {
 	m := New()
 	for _, r := range []records.Record{
 		&records.UnregisterBrokerRecord{}, &records.FenceBrokerRecord{}, &records.RemoveTopicRecord{}, &records.PartitionRecord{},
@@ -144,7 +144,7 @@ func TestNotThere(t *testing.T) {
 	}
 	require.Empty(t, encoded(m))
 	require.NoError(t, m.Replay(&records.TopicRecord{Name: "t2", TopicID: records.UUID{2}}, 0))
-	require.ErrorContains(t, m.Replay(&records.PartitionRecord{TopicID: records.UUID{2}}, 0), "without a replica")
+	require.ErrorContains(t, m.Replay(&records.PartitionRecord{TopicID: records.UUID{2}}, 0), "has no replicas")
 	require.Nil(t, m.Topic("t"))
 	require.Nil(t, m.TopicOf(records.UUID{}))
 	require.Nil(t, m.Partition(records.UUID{}, 0))
@@ -194,8 +194,8 @@ func heap(b *testing.B, m *Image) uint64 {
 	return with.HeapAlloc - without.HeapAlloc
 }
 
-// Partitions with equal lists share them, and keep no memory of the replayed record.
-func TestAlike(t *testing.T) {
+// Partitions with equal lists share them, and do not retain the replayed record's memory.
+func TestEqualListsAreShared(t *testing.T) {
 	m := New()
 	topic := records.UUID{1}
 	require.NoError(t, m.Replay(&records.TopicRecord{Name: "t", TopicID: topic}, 0))

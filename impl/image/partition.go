@@ -69,7 +69,7 @@ func (m *Image) page(topic records.UUID, number int32) *page {
 	return g
 }
 
-// changing is like [Image.page], but returns a page that may be modified. It caches the last one.
+// changing is like [Image.page], but returns a page that may be modified. It caches the most recent page.
 func (m *Image) changing(topic records.UUID, number int32) *page {
 	if g := m.last; g == nil || g.topic != topic || g.first != number&^(pageSize-1) {
 		m.last = m.page(topic, number)
@@ -80,7 +80,7 @@ func (m *Image) changing(topic records.UUID, number int32) *page {
 // put stores a partition. Readers assume that it has at least one replica.
 func (m *Image) put(p *records.PartitionRecord) error {
 	if len(p.Replicas) == 0 {
-		return fmt.Errorf("partition %s-%d without a replica", p.TopicID, p.PartitionID)
+		return fmt.Errorf("partition %s-%d has no replicas", p.TopicID, p.PartitionID)
 	}
 	g := m.changing(p.TopicID, p.PartitionID)
 	if g == nil || g.owner != m.owner {
@@ -94,18 +94,18 @@ func (m *Image) put(p *records.PartitionRecord) error {
 	for int(p.PartitionID-g.first) >= len(g.partitions) {
 		g.partitions = append(g.partitions, partition{})
 	}
-	if m.alike == nil {
-		m.alike = new(alike)
+	if m.listCache == nil {
+		m.listCache = new(listCache)
 	}
-	g.partitions[p.PartitionID-g.first] = m.alike.partition(p)
+	g.partitions[p.PartitionID-g.first] = m.listCache.partition(p)
 	return nil
 }
 
-// alike caches recently used lists, so that partitions can share them.
-type alike [1024]*lists
+// listCache caches recently used lists, so that partitions can share them.
+type listCache [1024]*lists
 
 // partition converts a record to its stored form, which shares no memory with the record.
-func (a *alike) partition(r *records.PartitionRecord) partition {
+func (a *listCache) partition(r *records.PartitionRecord) partition {
 	l := lists{r.Replicas, r.Isr, r.RemovingReplicas, r.AddingReplicas, r.EligibleLeaderReplicas, r.LastKnownElr, r.Directories}
 	at := &a[l.hash()%uint64(len(a))]
 	if *at == nil || !(*at).same(&l) {

@@ -160,8 +160,8 @@ func (m *Image) clearELR(r *records.ClearElrRecord) error {
 	return nil
 }
 
-// Special leader ids (LeaderConstants). NoChange in a change record keeps the leader, and NoLeader marks a
-// partition without one.
+// These are the special leader ids (LeaderConstants). NoChange in a change record keeps the leader, and NoLeader
+// marks a partition without a leader.
 const (
 	NoChange = -2
 	NoLeader = -1
@@ -205,8 +205,8 @@ func kindOf(r records.Record) string { return fmt.Sprintf("%02d ", r.Type()) }
 // nameOf returns the name under which a record is stored.
 func nameOf(r records.Record) string { name, _ := otherName(r); return name }
 
-// otherName returns the name of the thing that a record describes, and whether the record removes it. A later
-// record with the same name replaces an earlier one.
+// otherName returns the name of the entity that a record describes, and whether the record removes that entity. A
+// later record with the same name replaces an earlier one.
 func otherName(r records.Record) (name string, gone bool) {
 	kind := kindOf(r)
 	switch r := r.(type) {
@@ -223,7 +223,7 @@ func otherName(r records.Record) (name string, gone bool) {
 	case *records.RemoveDelegationTokenRecord:
 		return kindOf(new(records.DelegationTokenRecord)) + r.TokenID, true
 	case *records.ClientQuotaRecord:
-		var of []string // in any order
+		var of []string // the order of the parts must not matter
 		for _, e := range r.Entity {
 			name := "by default"
 			if e.EntityName != nil {
@@ -234,5 +234,5 @@ func otherName(r records.Record) (name string, gone bool) {
 		slices.Sort(of)
 		return kind + strings.Join(of, ", ") + ": " + r.Key, r.Remove
 	}
-	return kind, false // a cluster has only one
+	return kind, false // a cluster has only one such record
 }

@@ -13,7 +13,7 @@ func Encode(r records.Record, v metadata.Version) []byte {
 // Encoder is like [Encode], but allocates memory for many records at once.
 type Encoder struct {
 	Version metadata.Version
-	room    []byte // the unused rest of that memory
+	room    []byte // the unused part of the current allocation
 	piece   int
 }
 

@@ -15,10 +15,10 @@ import (
 	"github.com/quorate/quorate/internal/cmdline"
 )
 
-// An empty directory is either new or the replacement of a lost disk. Formatting the latter would let a
-// static voter vote twice, or create a second dynamic quorum. So start formats a controller only in two
-// cases: it will join a running dynamic quorum as an observer, or quorate.format allows a new cluster and all
-// controllers report that they are empty too. Until then the node answers as an emptyNode.
+// An empty directory is either new or the replacement of a lost disk. Formatting a replacement would let a static
+// voter vote twice, or create a second dynamic quorum. So kraftd start formats a controller in only two cases: the
+// controller will join a running dynamic quorum as an observer, or quorate.format allows a new cluster and all
+// controllers report that they are empty too. Until then, an emptyNode serves the node's listener.
 
 const (
 	// imageClusterID is the default of CLUSTER_ID in the image apache/kafka.
@@ -64,14 +64,14 @@ func (o *options) autoFormat(log *slog.Logger, signals <-chan os.Signal, stdout 
 		return err
 	}
 	defer func() { o.node.Listener = self.handOver() }()
-	f := &formation{o: o, self: self, log: log, signals: signals, began: time.Now()}
+	f := &autoFormatter{o: o, self: self, log: log, signals: signals, began: time.Now()}
 	if c.IsVoter() {
 		return f.static(format)
 	}
 	return f.dynamic(format)
 }
 
-// allEmpty reports whether the directories are missing, or hold only what a new volume does.
+// allEmpty reports whether the directories are missing, or hold only the entries of a new volume.
 func allEmpty(dirs []string) bool {
 	for _, dir := range dirs {
 		entries, err := os.ReadDir(dir)
@@ -84,8 +84,8 @@ func allEmpty(dirs []string) bool {
 	return true
 }
 
-// formation decides with the other controllers whether an empty node may be formatted.
-type formation struct {
+// autoFormatter decides with the other controllers whether an empty node may be formatted.
+type autoFormatter struct {
 	o       *options
 	self    *emptyNode
 	log     *slog.Logger
@@ -95,8 +95,8 @@ type formation struct {
 
 var errTimeout = errors.New("initial.broker.registration.timeout.ms has passed")
 
-// poll asks the addresses until decide returns an error, or nothing more to wait for.
-func (f *formation) poll(addrs []string, decide func([]peerState) (waitsFor string, err error)) error {
+// poll queries the addresses until decide returns an error or has nothing left to wait for.
+func (f *autoFormatter) poll(addrs []string, decide func([]peerState) (waitsFor string, err error)) error {
 	for logged := time.Now(); ; {
 		waitsFor, err := decide(f.self.survey(addrs))
 		switch {
@@ -116,8 +116,8 @@ func (f *formation) poll(addrs []string, decide func([]peerState) (waitsFor stri
 	}
 }
 
-// pending returns what must happen before a new quorum may be created, or "".
-func (f *formation) pending(peers []peerState) string {
+// pending describes the condition that must be met before a new quorum may be created, or returns "".
+func (f *autoFormatter) pending(peers []peerState) string {
 	for _, p := range peers {
 		if p.stage == unreachable {
 			return fmt.Sprintf("%s to report that it is empty too, but it %v", p.addr, p.err)
@@ -129,16 +129,16 @@ func (f *formation) pending(peers []peerState) string {
 	return ""
 }
 
-func (f *formation) refuse(reason error, remedy string) error {
+func (f *autoFormatter) refuse(reason error, remedy string) error {
 	if reason == nil || errors.Is(reason, errInterrupted) {
 		return reason
 	}
 	return fmt.Errorf("%s is not formatted, as it may replace a lost disk: %w. Check that the right volume is mounted. %s", f.o.node.Dir, reason, remedy)
 }
 
-// static formats a voter once all others are empty. It then waits until they are formatted too, since they
-// would refuse if they saw this one running.
-func (f *formation) static(format func(standalone bool) error) error {
+// static formats a voter once all other voters are empty. It then waits until they are formatted too, since they
+// would refuse to format if they saw this voter running.
+func (f *autoFormatter) static(format func(standalone bool) error) error {
 	others := slices.DeleteFunc(slices.Clone(f.o.file.Voters), func(v config.Voter) bool { return v.ID == f.o.file.NodeID })
 	var addrs []string
 	for _, v := range others {
@@ -174,9 +174,9 @@ func (f *formation) static(format func(standalone bool) error) error {
 	return err
 }
 
-// dynamic formats a controller as an observer once a bootstrap server runs. With quorate.format=bootstrap,
-// if all of them are empty, the one with the lowest id becomes the first voter.
-func (f *formation) dynamic(format func(standalone bool) error) error {
+// dynamic formats a controller as an observer once a bootstrap server is running. With quorate.format=bootstrap, if
+// all bootstrap servers are empty, the one with the lowest id becomes the first voter.
+func (f *autoFormatter) dynamic(format func(standalone bool) error) error {
 	c, standalone, mayCreate := f.o.file, false, f.o.formatMode != config.FormatAuto
 	err := f.poll(c.Bootstrap, func(peers []peerState) (string, error) {
 		if slices.ContainsFunc(peers, func(p peerState) bool { return p.stage == running }) {

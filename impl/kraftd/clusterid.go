@@ -82,8 +82,8 @@ func (d *discovery) voters() (nodes []node.Voter, dynamic bool) {
 	return nodes, true
 }
 
-// learn writes a committed cluster id to every directory, the metadata log's last, and only then gives it
-// to the node. The state machine waits for it.
+// learn writes a committed cluster id to every directory, the metadata log's last, and only then passes the id to
+// the node. The state machine blocks until learn returns.
 func (d *discovery) learn(id string) error {
 	if d.o.file != nil {
 		if err := d.o.persist(metaprops.Adopting(d.o.dirs, id), d.log); err != nil {
@@ -112,8 +112,8 @@ func (o *options) deleteLegacy(log *slog.Logger) error {
 	return fs.OS{}.SyncDir(dir)
 }
 
-// awaitLeader waits until an observer knows its cluster id and the high watermark. At the deadline it
-// returns the reason why not. A voter of a dynamic quorum does not wait.
+// awaitLeader waits until an observer knows its cluster id and the high watermark. At the deadline, it returns an
+// error that explains what is missing. A voter of a dynamic quorum does not wait.
 func (d *discovery) awaitLeader(deadline time.Time) (voter bool, err error) {
 	n := d.node
 	tick := time.NewTicker(10 * time.Millisecond)
@@ -151,20 +151,20 @@ func (d *discovery) late() error {
 	id := d.node.ClusterID()
 	switch {
 	case id == "" && d.node.State().HighWatermark < 0:
-		return fmt.Errorf("%w: within %v none of %s has answered as leader of a quorum", errLate, timeout, from)
+		return fmt.Errorf("%w: timed out after %v: none of %s responded as the leader of a quorum", errLate, timeout, from)
 	case id == "":
-		return fmt.Errorf("%w: the log of %s has no cluster id after %v. It has one from metadata.version %s (level %d) on: "+
-			"upgrade the cluster to it, or format this node with -cluster-id", errLate, from, timeout, metadata.ClusterIDVersion, metadata.ClusterIDVersion)
+		return fmt.Errorf("%w: the log of %s has no cluster id after %v. The log stores the id only with metadata.version %s (level %d) or later: "+
+			"upgrade the cluster to that version, or format this node with -cluster-id", errLate, from, timeout, metadata.ClusterIDVersion, metadata.ClusterIDVersion)
 	case d.node.Inconsistent():
 		return fmt.Errorf("%w: this node is of cluster %q, and %s answers INCONSISTENT_CLUSTER_ID", errLate, id, from)
 	}
-	return fmt.Errorf("%w: within %v none of %s has answered as leader of cluster %q", errLate, timeout, from, id)
+	return fmt.Errorf("%w: timed out after %v: none of %s responded as the leader of cluster %q", errLate, timeout, from, id)
 }
 
 // errLate is wrapped by the errors of an observer that could not join.
-var errLate = errors.New("not let in (initial.broker.registration.timeout.ms)")
+var errLate = errors.New("not admitted to the cluster in time (initial.broker.registration.timeout.ms)")
 
-// legacy reads the bootstrap.checkpoint that Kafka up to 4.3 writes. An unreadable one is an error only
+// legacy reads the bootstrap.checkpoint file that Kafka 4.3 and earlier write. An unreadable file is an error only
 // if it is needed.
 func (o *options) legacy() controller.Legacy {
 	b, ok, err := metadata.ReadLegacy(fs.OS{}, o.node.Dir)

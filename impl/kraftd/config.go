@@ -19,7 +19,7 @@ import (
 	"github.com/quorate/quorate/impl/ssl"
 )
 
-// load reads a configuration file, or without a name the environment.
+// load reads a configuration file, or the environment if name is empty.
 func (o *options) load(name string, overrides ...string) error {
 	c, err := config.LoadWith(name, os.Environ(), overrides)
 	if err != nil {
@@ -28,12 +28,12 @@ func (o *options) load(name string, overrides ...string) error {
 	return o.use(c)
 }
 
-// use maps a configuration onto that of a node. The cluster and directory ids follow when the directories
-// are claimed.
+// use converts a configuration to a node's settings. The cluster and directory ids are filled in later, when the
+// directories are claimed.
 func (o *options) use(c *config.Config) error {
 	o.file, o.warnings, o.metrics = c, c.Warnings, cmp.Or(o.metrics, c.Quorate.MetricsListener)
 	if c.Broker && c.Controller {
-		return fmt.Errorf("%s: process.roles: kraftd cannot be a broker for clients: run the controller as a node of its own, with process.roles=controller", c.File)
+		return fmt.Errorf("%s: process.roles: kraftd cannot serve clients as a broker: run the controller as a separate node, with process.roles=controller", c.File)
 	}
 	listener := c.ControllerListener()
 	o.node = node.Config{
@@ -50,13 +50,13 @@ func (o *options) use(c *config.Config) error {
 		o.formatMode = config.FormatAuto
 	}
 	if o.formatMode != config.FormatNever || c.File == config.Environment {
-		o.node.ClusterID = config.ClusterID(os.Environ()) // a formatted directory must have it
+		o.node.ClusterID = config.ClusterID(os.Environ()) // a formatted directory must have this id
 	}
 	static := isStatic(c)
 	if !static {
 		o.node.Bootstrap, o.node.AutoJoin, o.node.JoinOnce = c.Bootstrap, c.AutoJoin, c.Quorate.JoinOnce
 	}
-	// Without a host, the node's address in controller.quorum.voters is better than a guess of its name.
+	// If the listener has no host, prefer the node's address in controller.quorum.voters to a guessed host name.
 	if addr := advertised(c, listener.Name); c.Controller && (!c.IsVoter() || !strings.HasPrefix(addr, ":")) {
 		o.node.Advertised = Reached(addr)
 	}
@@ -66,11 +66,11 @@ func (o *options) use(c *config.Config) error {
 	if err := o.useListeners(c); err != nil {
 		return fmt.Errorf("%s: %w", c.File, err)
 	}
-	o.node.Log.PadBytes = -1 // operators run Kafka's tools on the files of a node that is up
+	o.node.Log.PadBytes = -1 // no padding, because operators run Kafka's tools on a running node's files
 	o.node.Log.SegmentBytes, o.node.Log.SegmentMs = c.Log.SegmentBytes, c.Log.SegmentAge.Milliseconds()
 	o.node.LoadsZeroAsSnapshot = c.Quorate.BeforeKIP1170
 	if c.Broker {
-		o.warnings = append(o.warnings, "process.roles has broker: kraftd keeps the metadata log of one, and has no listener for clients")
+		o.warnings = append(o.warnings, "process.roles includes broker: kraftd replicates the metadata log as a broker does, but does not serve clients")
 	}
 	for _, v := range c.Voters {
 		o.node.Voters = append(o.node.Voters, node.Voter{ID: core.ReplicaID(v.ID), Addr: v.Addr})
@@ -81,7 +81,7 @@ func (o *options) use(c *config.Config) error {
 	}
 	for _, key := range []string{"controller.quorum.bootstrap.servers", "controller.quorum.auto.join.enable"} {
 		if c.IsSet(key) && static {
-			o.warnings = append(o.warnings, key+" has no effect beside controller.quorum.voters: the voters are static")
+			o.warnings = append(o.warnings, key+" is ignored because controller.quorum.voters is set: the voters are static")
 		}
 	}
 	return nil
@@ -147,7 +147,7 @@ func Check(c *config.Config) (refusals []error, warnings []string) {
 func retention(c *config.Config) snapshot.Retention {
 	r := snapshot.Retention{MaxBytes: c.Log.RetentionBytes, MaxMs: c.Log.RetentionAge.Milliseconds()}
 	if r == (snapshot.Retention{}) {
-		r.MaxBytes = 1 // keep the minimum, as 0 asks; the zero value would select the default
+		r.MaxBytes = 1 // a configured 0 keeps the minimum, but 0 here would select the default
 	}
 	return r
 }
@@ -161,7 +161,7 @@ func isStatic(c *config.Config) bool {
 		return false
 	}
 	dynamic, err := driver.IsDynamic(fs.OS{}, filepath.Join(c.MetadataLogDir, metadata.LogDir))
-	return !dynamic || err != nil // starting reports the error
+	return !dynamic || err != nil // the error is reported later, when the node starts
 }
 
 // TLS reads the keys and certificates that a configuration names.

@@ -16,9 +16,9 @@ import (
 	"github.com/quorate/quorate/impl/metaprops"
 )
 
-// claim locks the log directories, and decides from their meta.properties and the configuration how
-// the node starts ([metaprops.Set.Decide]). After a refusal nothing has changed.
-// The metadata directory is left to the node, which locks it itself.
+// claim locks the log directories, and decides from their meta.properties and the configuration how the node starts
+// ([metaprops.Set.Decide]). If it refuses to start, it has changed nothing. It leaves the metadata directory
+// unlocked, because the node locks that directory itself.
 func (o *options) claim(log *slog.Logger) (release func(), err error) {
 	dirs := Directories(o.file)
 	d, err := o.decide(dirs)
@@ -51,7 +51,7 @@ func (o *options) claim(log *slog.Logger) (release func(), err error) {
 		}
 		locks = append(locks, unlock)
 	}
-	d, err = o.decide(dirs) // again, since another process may have changed them before the lock
+	d, err = o.decide(dirs) // decide again, since another process may have changed the directories before they were locked
 	o.recordStart(d, err)
 	if err != nil {
 		return nil, err
@@ -73,19 +73,19 @@ func (o *options) decide(dirs []string) (metaprops.Decision, error) {
 		Bootstrap: metaprops.IsBootstrap(c.Controller, c.IsVoter(), local.HasZero, c.Quorate.UnformattedVoters),
 		KeepLog:   c.IsVoter() && c.Quorate.UnformattedVoters,
 	}
-	set, _ := metaprops.Load(fs.OS{}, dirs) // an error is in the set too
+	set, _ := metaprops.Load(fs.OS{}, dirs) // the set also records any error
 	o.found = o.foundOf(local, set)
 	d, err := set.Decide(start, metaprops.NewDirectoryID)
 	if errors.Is(err, metaprops.ErrNotFormatted) && c.File == config.Environment {
 		return d, fmt.Errorf("%w: if this node is new, run kraftd format once, with the same variables and CLUSTER_ID", err)
 	} else if errors.Is(err, metaprops.ErrNotFormatted) {
-		return d, fmt.Errorf("%w: kraftd format -config %s -cluster-id ID formats it", err, c.File)
+		return d, fmt.Errorf("%w: format it with kraftd format -config %s -cluster-id ID", err, c.File)
 	}
 	if err == nil {
 		err = zeroErr
 	}
 	for _, dir := range dirs[1:] {
-		// It is below metadata.log.dir and nowhere else.
+		// The metadata log must be only in metadata.log.dir.
 		if _, statErr := os.Stat(filepath.Join(dir, metadata.LogDir)); statErr == nil && err == nil {
 			err = fmt.Errorf("%s has a %s, but metadata.log.dir is %s", dir, metadata.LogDir, dirs[0])
 		}
@@ -100,7 +100,7 @@ func (o *options) prepare(d metaprops.Decision, log *slog.Logger) error {
 		log.Warn("a log directory is offline", "dir", dir.Path, "error", dir.Err)
 	}
 	if d.DropLog {
-		log.Warn("drops the metadata log: it may be of another cluster than the one that is found", "dir", filepath.Join(o.file.MetadataLogDir, metadata.LogDir))
+		log.Warn("deleting the metadata log: it may belong to a different cluster than the discovered one", "dir", filepath.Join(o.file.MetadataLogDir, metadata.LogDir))
 		if err := dropLog(o.file.MetadataLogDir); err != nil {
 			return err
 		}
@@ -116,7 +116,7 @@ func (o *options) prepare(d metaprops.Decision, log *slog.Logger) error {
 	return nil
 }
 
-// persist writes meta.properties of directories.
+// persist writes the meta.properties files of the given directories.
 func (o *options) persist(write []metaprops.Dir, log *slog.Logger) error {
 	if err := metaprops.Persist(o.fsys(), write, o.file.MetadataLogDir, o.offline(log)); err != nil {
 		return err
@@ -141,8 +141,8 @@ func (o *options) offline(log *slog.Logger) func(metaprops.Dir, error) {
 	}
 }
 
-// dropLog removes log, snapshots and quorum state, which an observer may at any time. The
-// number of the incarnation stays, so that no connection is named twice.
+// dropLog removes the log, snapshots and quorum state, which is always safe for an observer. It keeps the
+// incarnation number, so that connection ids stay unique.
 func dropLog(dir string) error {
 	if err := os.RemoveAll(filepath.Join(dir, metadata.LogDir)); err != nil {
 		return err

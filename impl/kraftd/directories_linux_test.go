@@ -6,8 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestDropLog: that the log is gone is flushed. Directories of /proc cannot be, and the
-// kernel says so when it is asked to.
+// dropLog must flush the removal of the log. The test detects the flush by using a directory in /proc, where
+// flushing fails.
 func TestDropLog(t *testing.T) {
 	require.NoError(t, dropLog(t.TempDir()))
 	require.Error(t, dropLog("/proc/self/task"))

@@ -25,8 +25,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// setup writes the configuration of the only voter of a quorum, and formats its
-// directories m (of the metadata log), a and b.
+// setup writes the configuration of a quorum's only voter, and formats its directories: m, which holds the metadata
+// log, a and b.
 func setup(t *testing.T, more string) (file, dir string) {
 	t.Helper()
 	dir = t.TempDir()
@@ -39,7 +39,7 @@ func setup(t *testing.T, more string) (file, dir string) {
 		require.NoError(t, os.Mkdir(filepath.Join(dir, d), 0o755))
 		p := metaprops.Properties{Version: 1, ClusterID: "c", NodeID: 1, Directory: metaprops.NewDirectoryID()}
 		if i == 0 {
-			p.Directory = metaprops.DirectoryID{} // as an older Kafka leaves it
+			p.Directory = metaprops.DirectoryID{} // older Kafka versions write no directory id
 		}
 		require.NoError(t, metaprops.Write(fs.OS{}, filepath.Join(dir, d), p))
 	}
@@ -84,7 +84,7 @@ func TestFromFile(t *testing.T) {
 	require.EqualValues(t, 7*24*3600*1000, o.node.Log.SegmentMs)
 	require.Equal(t, "127.0.0.1:0", o.metrics)
 
-	// It leads, says so in logs and metrics, and resigns when it is told to stop.
+	// The node becomes leader, reports that in its logs and metrics, and resigns when it is stopped.
 	signals := make(chan os.Signal, 2)
 	var errs logs
 	out, in := io.Pipe()
@@ -142,7 +142,7 @@ func TestFromFile(t *testing.T) {
 
 func TestFileRefused(t *testing.T) {
 	for name, c := range map[string]struct {
-		more string // of the configuration
+		more string // extra configuration lines
 		do   func(t *testing.T, dir string)
 		code int
 		says string
@@ -172,7 +172,7 @@ func TestFileRefused(t *testing.T) {
 			unlock, err := lock.Dir(dir + "/a")
 			require.NoError(t, err)
 			t.Cleanup(unlock)
-		}, 1, "/a: this process uses it already"},
+		}, 1, "/a: this process is already using it"},
 		"no directory of the trace": {"quorate.trace.file=/nowhere/x.events\n", nil, 1, "quorate.trace.file: /nowhere/x.events: open /nowhere/"},
 		"port in use": {"", func(t *testing.T, dir string) {
 			l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -206,8 +206,7 @@ func TestFileRefused(t *testing.T) {
 	require.Contains(t, stderr.String(), "-id cannot be combined with -config")
 }
 
-// SIGTERM comes twice as a rule, and the second says no more than the first. A SIGINT ends
-// a node that does not end by itself.
+// A second SIGTERM is ignored, since SIGTERM often arrives twice. A SIGINT forces a stuck node to exit.
 func TestSecondSignal(t *testing.T) {
 	for _, second := range []os.Signal{syscall.SIGTERM, os.Interrupt} {
 		busy := make(blocked)
@@ -215,7 +214,7 @@ func TestSecondSignal(t *testing.T) {
 		require.NoError(t, err)
 		signals := make(chan os.Signal)
 		go func() {
-			signals <- second // it is taken now
+			signals <- second // the first signal has been received
 			if second == syscall.SIGTERM {
 				close(busy)
 			}
@@ -231,7 +230,7 @@ func TestSecondSignal(t *testing.T) {
 	}
 }
 
-// blocked keeps a node in a step until it is closed.
+// blocked blocks a node inside a step until the channel is closed.
 type blocked chan struct{}
 
 func (b blocked) Stepped(time.Time, time.Time, node.State) { <-b }

@@ -17,13 +17,13 @@ import (
 	"github.com/quorate/quorate/internal/client"
 )
 
-// stage is how far a controller is with its first start.
+// stage is a controller's progress through its first start.
 type stage int16
 
 const (
 	unreachable stage = iota
 	empty
-	formatted // by this process, which has not started its replica yet
+	formatted // formatted by this process, which has not started its replica yet
 	running
 )
 
@@ -115,7 +115,7 @@ func (e *emptyNode) serve(conn net.Conn) {
 		case req.API == wire.DescribeQuorum:
 			frame = codec.AppendDescribeQuorum(nil, &req, &wire.Quorum{
 				Error: core.NotLeaderOrFollower, Leader: core.NoReplica, HighWatermark: core.UnknownOffset,
-				Message: "its directory is empty, and it waits for the other controllers before it formats it",
+				Message: "its directory is empty, and it is waiting for the other controllers before formatting",
 			})
 		case m.Kind != 0 && (m.Kind != core.Fetch || m.Offset > 0):
 			err := fmt.Errorf("node %d at %s has been part of a cluster before", m.From.ID, conn.RemoteAddr())
@@ -130,15 +130,15 @@ func (e *emptyNode) serve(conn net.Conn) {
 	}
 }
 
-// peerState is what a controller reported.
+// peerState is the state that another controller reported.
 type peerState struct {
 	addr  string
 	stage stage
 	id    int32
-	err   error // why it is unreachable
+	err   error // why the controller is unreachable
 }
 
-// survey asks all addresses for their stages.
+// survey queries all addresses for their stages.
 func (e *emptyNode) survey(addrs []string) []peerState {
 	dialer := client.Dialer{TLS: e.cfg.TLS, Login: e.cfg.Login}
 	peers := make([]peerState, len(addrs))

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/impl/wire"
 )
 
-// A broker that has a log shows that the cluster is not new. One without a log does not.
+// A broker that has a log proves that the cluster is not new. A broker without a log proves nothing.
 func TestEmptyNodeNoticesOldReplicas(t *testing.T) {
 	e := &emptyNode{cfg: node.Config{ID: 1}}
 	for _, offset := range []core.Offset{0, 7} {

@@ -29,15 +29,15 @@ import (
 // options holds the settings from the command line and the configuration.
 type options struct {
 	node       node.Config
-	file       *config.Config  // nil: there is none
-	dirs       []metaprops.Dir // log directories of file that are in use, that of the metadata log first
-	metrics    string          // host:port; empty: none
+	file       *config.Config  // nil without a configuration
+	dirs       []metaprops.Dir // the configured log directories that are in use, the metadata log's first
+	metrics    string          // host:port, or empty if disabled
 	formatMode string          // quorate.format
 	json       bool
 	level      slog.Level
 	warnings   []string
-	setup      *record.Recorder // nil: not recorded
-	found      *event.Found     // the state of the directories at the start; nil: not recorded
+	setup      *record.Recorder // nil if tracing is off
+	found      *event.Found     // the state of the directories at startup; nil if tracing is off
 }
 
 // logs returns the log handler.
@@ -91,7 +91,7 @@ Exit codes: 0 stopped by a signal, 1 the node failed, 2 invalid usage or configu
 		s.StringVar(&f.config, "config", "", "the configuration `FILE`")
 		s.StringArrayVar(&f.overrides, "override", nil, "replace a setting, as `KEY=VALUE` (repeatable)")
 		s.StringVar(&f.format, "format", "", "`WHEN` to format an empty directory (quorate.format): never; auto, to join a running dynamic quorum; "+
-			"bootstrap, also to create a cluster if all controllers are empty; always, which is for tests and hides a lost disk (default: auto with KAFKA_ variables, else never)")
+			"bootstrap, also to create a cluster if all controllers are empty; always, for tests only, since it hides the loss of a disk (default: auto with KAFKA_ variables, else never)")
 		s.StringVar(&f.metrics, "metrics", "", "serve metrics and health over HTTP at `HOST:PORT` (quorate.metrics.listener)")
 		s.StringVar(&f.logFormat, "log-format", "text", "the log `FORMAT`: text or json")
 		s.StringVar(&f.logLevel, "log-level", "info", "the lowest `LEVEL` to log: debug, info, warn or error")
@@ -129,7 +129,7 @@ func (f *startFlags) defineNode(s *pflag.FlagSet) {
 }
 
 var (
-	// withConfig are the flags that may be combined with a file or the environment.
+	// withConfig lists the flags that may be combined with a file or the environment.
 	withConfig = []string{"config", "format", "log-format", "log-level", "metrics", "override"}
 	logLevels  = []string{"debug", "info", "warn", "error"}
 )
@@ -230,7 +230,7 @@ func (f *startFlags) resolveNode() (err error) {
 
 func parseVoters(text string) (voters []node.Voter, err error) {
 	if text == "" {
-		return nil, errors.New("none are given, want id@host:port,…")
+		return nil, errors.New("no voters are specified: want id@host:port,…")
 	}
 	var at []config.Voter
 	for part := range strings.SplitSeq(text, ",") {

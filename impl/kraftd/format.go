@@ -34,7 +34,7 @@ func FormatOptions(c *config.Config, cluster string, standalone bool) (format.Op
 		name := c.ControllerListeners[0]
 		var err error
 		if *o.Standalone, err = format.ParseEndpoint(name, Reached(advertised(c, name))); err != nil {
-			return o, fmt.Errorf("-standalone: the voter set needs this node's address, and %w: set advertised.listeners", err)
+			return o, fmt.Errorf("-standalone: the voter set needs this node's address, but %w: set advertised.listeners", err)
 		}
 	}
 	return o, nil
@@ -64,7 +64,7 @@ func Format(c *config.Config, o format.Options, stdout io.Writer, warn func(stri
 	}
 	for _, dir := range o.Dirs {
 		if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
-			continue // it cannot be in use
+			continue // a missing directory cannot be in use
 		}
 		unlock, err := lock.Dir(dir)
 		if err != nil {

@@ -13,8 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Who listens at all interfaces tells others the name of the machine.
-func TestReached(t *testing.T) {
+// A node that listens on all interfaces advertises the machine's host name.
+func TestWildcardListenerAdvertisesHostName(t *testing.T) {
 	require.Equal(t, "n1:9093", Reached("n1:9093"))
 	require.Equal(t, "0.0.0.0:9093", Reached("0.0.0.0:9093"), "which is refused where it matters")
 	host, port, err := net.SplitHostPort(Reached(":9093"))
@@ -30,7 +30,7 @@ func TestReached(t *testing.T) {
 	}
 }
 
-// Where the voters are in the log, controller.quorum.voters does not hide advertised.listeners.
+// If the voters are stored in the log, controller.quorum.voters does not override advertised.listeners.
 func TestAdvertisedBesideVoters(t *testing.T) {
 	file, dir := setup(t, "listeners=C://[::]:9093\nadvertised.listeners=C://n1:9094\n")
 	dir = filepath.Join(dir, "m", metadata.LogDir)

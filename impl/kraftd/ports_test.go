@@ -56,7 +56,7 @@ func TestEveryPortIsAuthorized(t *testing.T) {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
 	})
-	_, err = out.Read(make([]byte, 1)) // it prints a line when all listeners are open
+	_, err = out.Read(make([]byte, 1)) // the child prints a line when all listeners are open
 	require.NoError(t, err)
 
 	require.ElementsMatch(t, []string{controller, metrics, client}, porttest.Listening(t, cmd.Process.Pid), "check the access rules of a new listener here")

@@ -16,9 +16,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Every node registers with the active controller: a broker by BrokerRegistration, with the cluster
-// id that it knows now, a controller by ControllerRegistration, once for each start
-// (BrokerLifecycleManager, ControllerRegistrationManager).
+// Every node registers with the active controller, once per start. A broker sends BrokerRegistration with its
+// current cluster id, and a controller sends ControllerRegistration (BrokerLifecycleManager,
+// ControllerRegistrationManager).
 
 // register retries until the registration is accepted. A broker gives up at the deadline.
 func (d *discovery) register(deadline time.Time, voter bool) error {
@@ -45,9 +45,9 @@ func (d *discovery) register(deadline time.Time, voter bool) error {
 		case err == nil && code == int16(wire.InconsistentClusterID):
 			return fmt.Errorf("%w: this node is of cluster %q, and the active controller answers INCONSISTENT_CLUSTER_ID", errLate, d.node.ClusterID())
 		case err == nil:
-			err = fmt.Errorf("the active controller answers with error %d", code)
+			err = fmt.Errorf("the active controller returned error %d", code)
 		}
-		if last != err.Error() && !voter { // a voter elects its leader first
+		if last != err.Error() && !voter { // failures are normal for a voter until a leader is elected
 			last = err.Error()
 			d.log.Info("is not registered yet", "error", err)
 		}
@@ -65,7 +65,7 @@ func (d *discovery) register(deadline time.Time, voter bool) error {
 	}
 }
 
-// The delay after a failed registration, and the limit of a voter's backoff.
+// These are the delay after a failed registration, and the limit of a voter's backoff.
 const (
 	registerAgain  = 100 * time.Millisecond
 	registerSeldom = 5 * time.Second

@@ -29,13 +29,13 @@ import (
 	"github.com/quorate/quorate/internal/cmdline"
 )
 
-// stopTimeout bounds a clean stop. A leader waits a second for the others to notice its resignation,
-// and the rest is for the disk.
+// stopTimeout bounds a clean stop. A leader waits one second for the other voters to notice its resignation. The
+// remaining time is for disk I/O.
 const stopTimeout = 10 * time.Second
 
-// Start runs a node from the flags of kraftd start, until it fails or the process receives SIGINT or
-// SIGTERM. A leader resigns first, unless another SIGINT follows. name is the program's name in
-// messages. Start returns an exit code.
+// Start runs a node from the flags of kraftd start, until it fails or the process receives SIGINT or SIGTERM. A
+// leader resigns first, unless another SIGINT follows. Messages use name as the program's name. Start returns an
+// exit code.
 func Start(name string, args []string, stdout, stderr io.Writer) int {
 	cmd := StartCommand()
 	cmd.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: name}
@@ -134,7 +134,7 @@ func (o *options) observes() bool { return o.file != nil && !o.file.IsVoter() }
 // serve runs the node once.
 func (o *options) serve(log *slog.Logger, tracker *metrics.Tracker, record *recorder, endpoint net.Listener, signals <-chan os.Signal, stdout io.Writer, deadline time.Time) error {
 	d := &discovery{log: log, o: o, begun: make(chan struct{})}
-	// With the provisional client protocol it replicates values, else configurations.
+	// With the provisional client protocol, the node replicates plain values. Otherwise it runs a controller.
 	var configs *controller.Controller
 	if o.node.ClientListen == "" {
 		configs = d.controller(tracker.Decided)
@@ -178,7 +178,7 @@ func (o *options) serve(log *slog.Logger, tracker *metrics.Tracker, record *reco
 			if !voter {
 				voter, err = d.awaitLeader(deadline)
 			}
-			if err == nil && configs != nil && (voter || n.ClusterID() != "") { // else it has ended
+			if err == nil && configs != nil && (voter || n.ClusterID() != "") { // otherwise the node has stopped
 				err = d.register(deadline, voter)
 			}
 			if errors.Is(err, errLate) {
@@ -226,10 +226,10 @@ func stop(n *node.Node, signals <-chan os.Signal) error {
 			return err
 		case s := <-signals:
 			if s == os.Interrupt {
-				return fmt.Errorf("at once, by a second signal (%s)", s)
+				return fmt.Errorf("forced by a second signal (%s)", s)
 			}
 		case <-late:
-			return fmt.Errorf("not within %v of the signal", stopTimeout)
+			return fmt.Errorf("timed out %v after the signal", stopTimeout)
 		}
 	}
 }
@@ -250,13 +250,13 @@ func reload(keys []*node.TLS, signals <-chan os.Signal, log *slog.Logger) {
 		}
 		for _, t := range keys {
 			if err := t.Reload(); err != nil {
-				log.Error("the new keys and certificates cannot be used, the old ones stay in use", "error", err)
+				log.Error("cannot use the new keys and certificates; keeping the old ones", "error", err)
 			}
 		}
 	}
 }
 
-// refused reports whether an error is about a configuration that contradicts the disk.
+// refused reports whether an error means that the configuration contradicts the data on disk.
 func refused(err error) bool {
 	var voters *node.VotersError
 	var owner *node.OwnerError
@@ -273,8 +273,8 @@ func (o *options) advise(err error) error {
 	if o.file != nil {
 		where = o.file.File + ": controller.quorum.voters"
 	}
-	return fmt.Errorf("%w. Nothing was changed. Set %s to the voters as they were. Voters that are to change "+
-		"need a dynamic quorum, to which kraftd quorum add-controller adds one at a time (docs/never.md)", err, where)
+	return fmt.Errorf("%w. Nothing was changed. Restore the previous value of %s. To change the voters, you "+
+		"need a dynamic quorum, where kraftd quorum add-controller adds one voter at a time (docs/never.md)", err, where)
 }
 
 // observer passes states to the metrics, and logs changes of the replica's role.

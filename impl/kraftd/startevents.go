@@ -16,15 +16,14 @@ import (
 	event "github.com/quorate/quorate/traces/event/setup"
 )
 
-// This file records the events of a node's start and of its cluster id, beside the replica's trace. See
-// package impl/setup.
+// This file records startup and cluster id events, next to the replica's trace. See package impl/setup.
 
 // recordConcerns opens the recorder if the replica is traced from its start.
 func (o *options) recordConcerns() (err error) {
 	if o.node.Trace != "" {
 		if o.setup, err = record.Open(o.node.Trace, int32(o.node.ID)); err != nil {
 			key := "quorate.trace.file"
-			if o.file.Quorate.TraceFile == "" { // a recording that goes on
+			if o.file.Quorate.TraceFile == "" { // a recording is being resumed
 				key = "quorate.trace.dir"
 			}
 			return fmt.Errorf("%s: %s: %w", key, o.node.Trace, err)
@@ -95,12 +94,12 @@ func (o *options) recordOffline(dir string) {
 	o.record("FailMeta", event.Event{Dir: slices.Index(Directories(o.file), dir)})
 }
 
-// recordID records that the node uses its cluster id from now on, or, if it is empty, looks
-// for it.
+// recordID records that the node uses the given cluster id from now on. An empty id means that the node begins
+// discovery.
 func (o *options) recordID(id string) { o.record("SetMemory", event.Event{ID: &id}) }
 
-// recordNewLeader records that a node without a cluster id turns to another leader, and has dropped
-// the log of the one before.
+// recordNewLeader records that a node without a cluster id has switched to another leader, and has deleted the
+// previous leader's log.
 func (o *options) recordNewLeader() { o.record("Fetch", event.Event{Drops: true}) }
 
 // registered records that the active controller has accepted the registration.
@@ -114,8 +113,8 @@ func (o *options) legacyDeleted() {
 	o.setup.Record(event.Event{Concern: event.Bootstrap, Action: "DeleteLegacy"})
 }
 
-// becomesVoter returns a function that records once that the observer has become a voter, or nil if it
-// cannot become one.
+// becomesVoter returns a function that records, once, that the observer has become a voter. It returns nil if the
+// node cannot become a voter.
 func (o *options) becomesVoter() func(node.State) {
 	if o.setup == nil || !o.observes() || !o.file.Controller || o.found == nil || o.found.Role != event.Observer {
 		return nil
@@ -135,7 +134,8 @@ func (o *options) becomesVoter() func(node.State) {
 	}
 }
 
-// zeroDeleted returns a function that records once that the zero checkpoint is gone, or nil if there is none.
+// zeroDeleted returns a function that records, once, that the zero checkpoint was deleted. It returns nil if there
+// is no zero checkpoint.
 func (o *options) zeroDeleted() func() {
 	if o.setup == nil || o.found == nil || !o.found.Zero {
 		return nil

@@ -19,16 +19,16 @@ import (
 	"github.com/quorate/quorate/impl/node"
 )
 
-// recorder switches the recording of a node:
+// recorder starts and stops a node's trace recording over HTTP:
 //
 //	GET    /trace           the file and the number of events, as JSON
 //	POST   /trace?run=NAME  begins, in a directory of that name
 //	DELETE /trace           ends
 //
-// Only programs of this machine are served, and no page of another origin in a browser. A
-// marker file makes a recording continue after a restart.
+// It serves only local clients, and rejects cross-origin browser requests. A marker file makes a recording continue
+// after a restart.
 type recorder struct {
-	dir  string // quorate.trace.dir; empty: no recording may begin
+	dir  string // quorate.trace.dir; if empty, recording is disabled
 	node atomic.Pointer[node.Node]
 	cfg  *node.Config
 }
@@ -58,13 +58,13 @@ func (r *recorder) resume() error {
 	}
 	run := strings.TrimSpace(string(b))
 	if !runName.MatchString(run) {
-		return fmt.Errorf("%s: %q is not the name of a run", r.on(), run)
+		return fmt.Errorf("%s: %q is not a valid run name", r.on(), run)
 	}
 	r.cfg.Trace, r.cfg.TraceOptional = r.file(run), true
 	return nil
 }
 
-// handler serves /trace before anything else.
+// handler serves /trace, and passes other requests to next.
 func (r *recorder) handler(next http.Handler) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("/trace", r.serve)
@@ -75,12 +75,12 @@ func (r *recorder) handler(next http.Handler) http.Handler {
 func (r *recorder) serve(w http.ResponseWriter, q *http.Request) {
 	host, _, err := net.SplitHostPort(q.RemoteAddr)
 	if ip := net.ParseIP(host); err != nil || ip == nil || !ip.IsLoopback() {
-		http.Error(w, "only from this machine", http.StatusForbidden)
+		http.Error(w, "only requests from this machine are allowed", http.StatusForbidden)
 		return
 	}
 	n := r.node.Load()
 	if n == nil {
-		http.Error(w, "the node starts", http.StatusServiceUnavailable)
+		http.Error(w, "the node is starting", http.StatusServiceUnavailable)
 		return
 	}
 	switch q.Method {
@@ -110,13 +110,13 @@ func (r *recorder) serve(w http.ResponseWriter, q *http.Request) {
 	}{file, events})
 }
 
-// begin begins a recording, in a new file.
+// begin starts a recording in a new file.
 func (r *recorder) begin(ctx context.Context, n *node.Node, run string) error {
 	switch {
 	case r.dir == "":
 		return errors.New("quorate.trace.dir is not set")
 	case !runName.MatchString(run):
-		return fmt.Errorf("run %q: up to 100 letters, digits, dots, underscores and hyphens", run)
+		return fmt.Errorf("invalid run name %q: want up to 100 letters, digits, dots, underscores and hyphens", run)
 	}
 	if file, _ := n.Tracing(); file != "" {
 		return fmt.Errorf("%w: %s", node.ErrTracing, file)
@@ -140,7 +140,7 @@ func (r *recorder) describe(n *node.Node, dir string) error {
 		Voters    []int32 `json:"voters"`
 		Observers []int32 `json:"observers,omitempty"`
 		PreVote   bool    `json:"preVote"`
-		// KRaftVersion is 1 where the voters are in the log.
+		// KRaftVersion is 1 if the voters are stored in the log.
 		KRaftVersion int16 `json:"kraftVersion,omitempty"`
 	}{Kind: "real", PreVote: !r.cfg.DisablePreVote}
 	for _, v := range r.cfg.Voters {

@@ -14,8 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Recording is switched by HTTP, by programs of this machine only, and goes on after a
-// restart until it is switched off.
+// Only local clients can start and stop a recording over HTTP. The recording continues across restarts until it is
+// stopped.
 func TestTraceSwitch(t *testing.T) {
 	cfg := node.Config{ID: 1, Dir: t.TempDir(), Voters: []node.Voter{{ID: 1, Addr: "127.0.0.1:1"}}, Listen: "127.0.0.1:0",
 		Core: core.Config{ElectionTimeout: 50, FetchTimeout: 100}}
@@ -37,7 +37,7 @@ func TestTraceSwitch(t *testing.T) {
 		require.Equal(t, code, got, body)
 		require.Contains(t, body, text)
 	}
-	refused(503, "the node starts", "GET", "/trace")
+	refused(503, "the node is starting", "GET", "/trace")
 	start := func() *node.Node {
 		require.NoError(t, r.resume())
 		n, err := node.Start(cfg)
@@ -50,7 +50,7 @@ func TestTraceSwitch(t *testing.T) {
 	n := start()
 	refused(409, "quorate.trace.dir is not set", "POST", "/trace?run=a")
 	r.dir = t.TempDir()
-	refused(403, "only from this machine", "POST", "/trace?run=a", func(q *http.Request) { q.RemoteAddr = "192.0.2.1:1" })
+	refused(403, "only requests from this machine", "POST", "/trace?run=a", func(q *http.Request) { q.RemoteAddr = "192.0.2.1:1" })
 	refused(403, "", "POST", "/trace?run=a", func(q *http.Request) { q.Header.Set("Sec-Fetch-Site", "cross-site") })
 	for _, run := range []string{"", "../a", "a/b", ".a", "a%00"} {
 		refused(409, "letters, digits", "POST", "/trace?run="+run)
@@ -80,7 +80,7 @@ func TestTraceSwitch(t *testing.T) {
 	require.Equal(t, filepath.Join(r.dir, "b", "node-1.events"), status(ask("POST", "/trace?run=b")))
 	require.Empty(t, status(ask("DELETE", "/trace")))
 
-	// A file that cannot be continued is no reason not to start.
+	// The node starts even if the trace file cannot be continued.
 	n.Kill()
 	cfg.Trace = ""
 	require.NoError(t, os.WriteFile(r.on(), []byte("a\n"), 0o600))
@@ -88,5 +88,5 @@ func TestTraceSwitch(t *testing.T) {
 	require.Empty(t, status(ask("GET", "/trace")))
 	require.NoError(t, os.WriteFile(r.on(), []byte("../../a\n"), 0o600))
 	cfg.Trace = ""
-	require.ErrorContains(t, r.resume(), "not the name of a run")
+	require.ErrorContains(t, r.resume(), "not a valid run name")
 }

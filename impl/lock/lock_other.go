@@ -1,6 +1,6 @@
 //go:build !unix
 
-// Package lock keeps a log directory for one process, in the way that Kafka does.
+// Package lock locks a log directory for one process, compatibly with Kafka.
 package lock
 
 import "errors"

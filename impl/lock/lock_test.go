@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A directory has one user, also if one of them takes locks as Kafka does. (The other
-// process is this test, started anew.) On Linux this holds the locks of other systems, too.
+// Only one process can lock a directory, even if one of them locks it the way Kafka does. The second process is
+// another run of this test binary. On Linux, the test also covers the kind of lock that other systems use.
 func TestLockDir(t *testing.T) {
 	if dir := os.Getenv("QUORATE_TEST_LOCK"); dir != "" {
 		f, err := os.OpenFile(dir+"/.lock", os.O_CREATE|os.O_RDWR, 0o644)
@@ -23,7 +23,7 @@ func TestLockDir(t *testing.T) {
 			return
 		}
 		os.Stdout.WriteString("locked\n")
-		os.Stdin.Read(make([]byte, 1)) // until the other closes it
+		os.Stdin.Read(make([]byte, 1)) // blocks until the parent closes stdin
 		return
 	}
 	t.Run("own", func(t *testing.T) { testLockDir(t, setLock()) })
@@ -43,13 +43,13 @@ func testLockDir(t *testing.T, command int) {
 		b := make([]byte, 20)
 		n, err := out.Read(b)
 		require.NoError(t, err)
-		line, _, _ := strings.Cut(string(b[:n]), "\n") // the test's own verdict may follow
+		line, _, _ := strings.Cut(string(b[:n]), "\n") // the child's test output may follow
 		return line, func() { in.Close(); cmd.Wait() }
 	}
 
 	unlock, err := lockDir(dir, command)
 	require.NoError(t, err)
-	copied := t.TempDir() // with hard links, as some backups are made
+	copied := t.TempDir() // a copy made with hard links, as some backups are
 	require.NoError(t, os.Link(dir+"/.lock", copied+"/.lock"))
 	for _, again := range []string{dir, dir + "/../" + dir[strings.LastIndex(dir, "/")+1:], copied} {
 		_, err = lockDir(again, command)

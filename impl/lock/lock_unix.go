@@ -1,6 +1,6 @@
 //go:build unix
 
-// Package lock keeps a log directory for one process, in the way that Kafka does.
+// Package lock locks a log directory for one process, compatibly with Kafka.
 package lock
 
 import (
@@ -13,12 +13,12 @@ import (
 )
 
 var (
-	errLocked = errors.New("another process uses it")
-	errHeld   = errors.New("this process uses it already")
+	errLocked = errors.New("another process is using it")
+	errHeld   = errors.New("this process is already using it")
 )
 
-// setLock is F_SETLK; on Linux it is F_OFD_SETLK, a lock of the open file and not of the process,
-// so that no other part of the process can lose it. Kafka's and this one exclude each other.
+// setLock returns F_SETLK, or F_OFD_SETLK on Linux. An OFD lock belongs to the open file instead of the process, so
+// other code in the process cannot release it by accident. It still conflicts with Kafka's lock.
 func setLock() int {
 	if runtime.GOOS == "linux" {
 		return 37
@@ -26,18 +26,18 @@ func setLock() int {
 	return syscall.F_SETLK
 }
 
-// held are the .lock files that this process has locked.
+// held lists the .lock files that this process has locked.
 var held struct {
 	sync.Mutex
 	files []os.FileInfo
 }
 
-// Dir takes the .lock of a log directory, which goes with the process. The lock is the
-// one that Kafka takes: Java's FileChannel.tryLock is fcntl, of all bytes, on every Unix.
-// No flock beside it: on macOS and the BSDs the two would block each other here.
+// Dir locks the .lock file of a log directory. The lock is released when the process exits. It is the same lock
+// that Kafka takes: on every Unix, Java's FileChannel.tryLock is an fcntl lock on the whole file. Dir does not also
+// call flock, because the two locks would conflict on macOS and the BSDs.
 //
-// Systems give such a lock to a process twice, and take it away when the process closes any
-// descriptor of the file. So what is in held is refused before it is opened.
+// The system grants an fcntl lock to the same process twice, and releases it when the process closes any descriptor
+// of the file. Dir therefore refuses a file that is in held before opening it.
 func Dir(dir string) (unlock func(), err error) { return lockDir(dir, setLock()) }
 
 func lockDir(dir string, command int) (unlock func(), err error) {
@@ -51,7 +51,7 @@ func lockDir(dir string, command int) (unlock func(), err error) {
 	if err != nil {
 		return nil, err
 	}
-	whole := syscall.Flock_t{Type: syscall.F_WRLCK} // length 0: to the end, however far
+	whole := syscall.Flock_t{Type: syscall.F_WRLCK} // length 0 covers the whole file, even if it grows
 	err = syscall.FcntlFlock(f.Fd(), command, &whole)
 	if errors.Is(err, syscall.EAGAIN) || errors.Is(err, syscall.EACCES) {
 		err = errLocked

@@ -18,17 +18,16 @@ type Appended struct {
 	Digest uint64
 }
 
-// AppendLeaderChange appends the control record that opens an epoch, and more of them
-// in the same batch. The timestamp is in milliseconds since 1970. Errors:
-// ErrNotFlushed, ErrRecords (an epoch less than the last one), ErrFailed.
+// AppendLeaderChange appends the control record that opens an epoch, and any further control records, as one batch.
+// The timestamp is in milliseconds since 1970. Errors: ErrNotFlushed, ErrRecords (an epoch less than the last one),
+// ErrFailed.
 func (l *Log) AppendLeaderChange(epoch int32, leader int32, voters, granting []int32, timestamp int64, more ...ControlRecord) (Appended, error) {
 	change := LeaderChange{Leader: leader, Voters: voters, Granting: granting}
 	l.buf = AppendLeaderChangeBatch(l.buf[:0], l.end, epoch, change, timestamp, more...)
 	return l.appendOwn(epoch)
 }
 
-// AppendControl appends a batch of control records. Timestamp and errors are those of
-// AppendLeaderChange.
+// AppendControl appends a batch of control records. The timestamp and errors are as for AppendLeaderChange.
 func (l *Log) AppendControl(epoch int32, timestamp int64, records ...ControlRecord) (Appended, error) {
 	l.buf = appendControlBatch(l.buf[:0], l.end, epoch, timestamp, records...)
 	return l.appendOwn(epoch)
@@ -65,9 +64,9 @@ func (l *Log) appendOwn(epoch int32) (Appended, error) {
 }
 
 // AppendRaw appends batches as a leader sent them. It appends all valid batches before the first invalid one, and
-// returns them with a [*BatchError] for that one (as Kafka does since KAFKA-18838). A batch is valid if it is
-// complete, its checksum matches, its offset is the log end offset, and its epoch does not decrease. Other errors:
-// ErrNotFlushed, ErrFailed.
+// returns them with a [*BatchError] for the invalid batch (as Kafka does since KAFKA-18838). A batch is valid if it
+// is complete, its checksum matches, its offset is the log end offset, and its epoch does not decrease. Other
+// errors: ErrNotFlushed, ErrFailed.
 func (l *Log) AppendRaw(raw []byte) (Appended, error) {
 	l.batches = l.batches[:0]
 	it := NewBatchesAt(raw[:min(len(raw), math.MaxInt32)], l.end, l.lastEpoch())
@@ -104,7 +103,7 @@ func (l *Log) append(b []byte) (Appended, error) {
 		err = l.pad(seg, int64(len(b)))
 	}
 	if err != nil {
-		// A full disk may have taken the first batches, which were not acknowledged.
+		// A write to a full disk may have stored the first batches. Remove them, since they were not acknowledged.
 		_ = seg.cut(seg.size)
 		return done, l.failLocked("write "+seg.name, err)
 	}
@@ -118,7 +117,7 @@ func (l *Log) append(b []byte) (Appended, error) {
 	return done, nil
 }
 
-// tail caches the last append, unless it is large: followers and the state machine read it next.
+// tail caches the last append, unless it is large, because followers and the state machine read it next.
 type tail struct {
 	base, end int64
 	bytes     []byte
@@ -139,7 +138,7 @@ func (t *tail) keep(b []byte, done Appended) {
 // add records a batch that is in the file.
 func (l *Log) add(seg *segment, b Batch) {
 	if len(l.epochs) == 0 || b.Epoch > l.lastEpoch() {
-		l.epochs = startBelow(l.epochs, b.Base) // not one that began here and has no records
+		l.epochs = startBelow(l.epochs, b.Base) // drop any epoch that began here and has no records
 		l.epochs = append(l.epochs, EpochStart{Epoch: b.Epoch, StartOffset: b.Base})
 		l.newEpochs = true
 	}
@@ -151,10 +150,8 @@ func (l *Log) add(seg *segment, b Batch) {
 	l.end = b.End
 }
 
-// roll starts a new segment if the active one has no room for n more bytes, or is too
-// old. All
-// that is in the old one is flushed first: so no segment but the last can have a
-// torn tail.
+// roll starts a new segment if the active one has no room for n more bytes, or is too old. It flushes the old
+// segment first, so only the last segment can have a torn tail.
 func (l *Log) roll(n int64) error {
 	seg := l.active()
 	last, age := l.end-seg.base, int64(0)
@@ -196,7 +193,7 @@ const segmentSuffix = ".log"
 
 func segmentName(base int64) string { return fmt.Sprintf("%020d", base) + segmentSuffix }
 
-// create makes an empty segment; its name is not durable.
+// create creates an empty segment. The file's name is not durable yet.
 func (l *Log) create(base int64, digest uint64) (*segment, error) {
 	name := path.Join(l.dir, segmentName(base))
 	f, err := l.fsys.Create(name)

@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// Layout of a record batch, big-endian (Apache Kafka, DefaultRecordBatch).
+// These constants describe the big-endian layout of a record batch (Apache Kafka, DefaultRecordBatch).
 const (
 	posLength      = 8  // int32: bytes after this field
 	posEpoch       = 12 // int32: partition leader epoch; outside the checksum
@@ -35,23 +35,23 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// Batch is one record batch: a header that was checked, and its bytes.
+// Batch is one record batch: a validated header, and the batch's bytes.
 type Batch struct {
 	// Base is the offset of the first record, End the offset after the last.
 	Base, End int64
-	// Epoch is the epoch of the leader that appended it.
+	// Epoch is the epoch of the leader that appended the batch.
 	Epoch int32
-	// Control: the records are the protocol's own, such as LeaderChange.
+	// Control is set if the batch holds control records, such as LeaderChange.
 	Control bool
-	// Timestamp is the largest of the records, in milliseconds since 1970.
+	// Timestamp is the largest record timestamp, in milliseconds since 1970.
 	Timestamp int64
 	// Bytes is the whole batch with its header. It is part of the buffer that was
 	// parsed.
 	Bytes []byte
 }
 
-// AppendRuns adds the records of the batch to runs, in the last run where they are alike.
-// Control records that KRaft does not write count as LeaderChange.
+// AppendRuns adds the batch's records to runs, extending the last run if they are of the same kind. Control records
+// that KRaft does not write count as LeaderChange.
 func (b Batch) AppendRuns(runs []event.Run) []event.Run {
 	if !b.Control {
 		return event.AppendRun(runs, event.Run{Epoch: b.Epoch, Kind: event.Data, Count: b.End - b.Base})
@@ -73,7 +73,7 @@ func (b Batch) AppendRuns(runs []event.Run) []event.Run {
 		runs = event.AppendRun(runs, run)
 		return nil
 	})
-	if err != nil { // not of ours: its checksum is right
+	if err != nil { // the checksum is valid, so another implementation wrote these records
 		return event.AppendRun(runs[:n], event.Run{Epoch: b.Epoch, Kind: event.LeaderChange, Count: b.End - b.Base})
 	}
 	return runs
@@ -83,9 +83,9 @@ func (b Batch) AppendRuns(runs []event.Run) []event.Run {
 type BatchError struct {
 	// Pos is the position of the invalid batch in the input, in bytes.
 	Pos int
-	// Offset is the offset that a batch there should have, -1 if any would do.
+	// Offset is the expected base offset of the batch, or -1 if any offset is allowed.
 	Offset int64
-	// Incomplete: the bytes end before the batch does.
+	// Incomplete is set if the input ends inside the batch.
 	Incomplete bool
 	Reason     string
 }
@@ -98,8 +98,8 @@ func (e *BatchError) Error() string {
 	return fmt.Sprintf("record batch at byte %d (offset %d): %s", e.Pos, e.Offset, e.Reason)
 }
 
-// parse reads the batch at the start of b. The reason is empty if it is valid by
-// itself: complete, of format 2, with a right checksum and a sensible header.
+// parse reads the batch at the start of b. The reason is empty if the batch is valid on its own: complete, in
+// format 2, with a correct checksum and a plausible header.
 func parse(b []byte) (batch Batch, reason string, incomplete bool) {
 	if len(b) < lengthOverhead {
 		return batch, fmt.Sprintf("%d bytes are too few for a header", len(b)), true
@@ -117,7 +117,7 @@ func parse(b []byte) (batch Batch, reason string, incomplete bool) {
 	}
 	b = b[:size:size]
 	if want, have := binary.BigEndian.Uint32(b[posCRC:]), crc32.Checksum(b[posAttributes:], castagnoli); want != have {
-		return batch, fmt.Sprintf("checksum is %08x, of the bytes %08x", want, have), false
+		return batch, fmt.Sprintf("stored checksum %08x does not match computed checksum %08x", want, have), false
 	}
 	attributes := binary.BigEndian.Uint16(b[posAttributes:])
 	if attributes&^attributeControl != 0 {
@@ -143,9 +143,8 @@ func parse(b []byte) (batch Batch, reason string, incomplete bool) {
 	}, "", false
 }
 
-// Batches reads successive batches and checks each: complete, magic, checksum,
-// header, offsets without gaps, epochs that do not decrease. It never panics,
-// whatever the bytes.
+// Batches iterates over consecutive batches. It validates each batch's length, magic, checksum and header, and
+// checks that offsets have no gaps and epochs do not decrease. It does not panic on any input.
 //
 //	it := log.NewBatches(bytes)
 //	for it.Next() {
@@ -155,8 +154,8 @@ func parse(b []byte) (batch Batch, reason string, incomplete bool) {
 type Batches struct {
 	rest  []byte
 	pos   int
-	next  int64 // offset that the next batch must have, -1 if any
-	epoch int32 // least epoch that the next batch may have
+	next  int64 // the required offset of the next batch, or -1 for any
+	epoch int32 // the minimum epoch of the next batch
 	batch Batch
 	err   *BatchError
 }

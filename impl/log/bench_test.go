@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// value is of the size of a small metadata record.
+// value has the size of a small metadata record.
 var value = bytes.Repeat([]byte("m"), 100)
 
 func openOS(b *testing.B) *Log {

@@ -2,8 +2,8 @@ package log
 
 import "encoding/binary"
 
-// Builder makes a batch of data records that come one by one. The zero value has to
-// be Reset; reused, it costs no allocation.
+// Builder builds a batch of data records incrementally. Call Reset before using the zero value. A reused Builder
+// does not allocate.
 type Builder struct {
 	buf   []byte
 	count int
@@ -21,14 +21,14 @@ func (b *Builder) Add(value []byte) {
 	b.count++
 }
 
-// Size returns how many bytes the batch has.
+// Size returns the size of the batch in bytes.
 func (b *Builder) Size() int { return len(b.buf) }
 
-// Count returns how many records the batch has.
+// Count returns the number of records in the batch.
 func (b *Builder) Count() int { return b.count }
 
-// Batch completes the batch, which needs a record, and returns its bytes: they are
-// good until Reset.
+// Batch completes the batch, which must have at least one record, and returns its bytes. They are valid until the
+// next Reset.
 func (b *Builder) Batch() []byte {
 	binary.BigEndian.PutUint32(b.buf[posLastDelta:], uint32(b.count-1))
 	binary.BigEndian.PutUint32(b.buf[posRecordCount:], uint32(b.count))

@@ -8,7 +8,7 @@ import (
 // ControlType is the type of a control record (ControlRecordType).
 type ControlType int16
 
-// The types that KRaft knows. Kafka's reader dies of any other.
+// These are the control record types that KRaft defines. Kafka's reader crashes on any other type.
 const (
 	ControlLeaderChange   ControlType = 2
 	ControlSnapshotHeader ControlType = 3
@@ -33,12 +33,12 @@ func (t ControlType) String() string {
 	return fmt.Sprintf("control record of type %d", int16(t))
 }
 
-// key is the key of a control record: int16 version 0, int16 type.
+// key returns the key of a control record: int16 version 0, int16 type.
 func (t ControlType) key() []byte {
 	return binary.BigEndian.AppendUint16(make([]byte, 2, 4), uint16(t))
 }
 
-// Control returns the type of a record of a control batch, -1 if its key has none.
+// Control returns the type of a control record, or -1 if its key has no type.
 func (r Record) Control() ControlType {
 	if len(r.Key) < 4 {
 		return -1
@@ -49,9 +49,9 @@ func (r Record) Control() ControlType {
 // snapshotVersion is the version of SnapshotHeaderRecord and SnapshotFooterRecord.
 const snapshotVersion = 0
 
-// AppendSnapshotHeaderBatch appends the control batch that a snapshot starts with. lastTimestamp is that
-// of the last record that the snapshot covers; both timestamps are in milliseconds since 1970. more are
-// further records of the same batch: KRaftVersion and KRaftVoters, from kraft.version 1 on.
+// AppendSnapshotHeaderBatch appends the first control batch of a snapshot. The lastTimestamp is the timestamp of
+// the last record that the snapshot covers; both timestamps are in milliseconds since 1970. The records in more go
+// into the same batch: with kraft.version 1 or later, they are KRaftVersion and KRaftVoters.
 func AppendSnapshotHeaderBatch(dst []byte, base int64, epoch int32, lastTimestamp, timestamp int64, more ...ControlRecord) []byte {
 	value := binary.BigEndian.AppendUint16(nil, snapshotVersion)
 	value = binary.BigEndian.AppendUint64(value, uint64(lastTimestamp))
@@ -75,8 +75,8 @@ func appendControlBatch(dst []byte, base int64, epoch int32, timestamp int64, re
 	return seal(dst, start)
 }
 
-// ParseSnapshotHeader decodes the value of a SnapshotHeader record: the timestamp of the last record
-// that the snapshot covers, in milliseconds since 1970. ok is false if it is malformed.
+// ParseSnapshotHeader decodes the value of a SnapshotHeader record. It returns the timestamp of the last record
+// that the snapshot covers, in milliseconds since 1970, or false if the value is malformed.
 func ParseSnapshotHeader(value []byte) (lastTimestamp int64, ok bool) {
 	if len(value) < 10 || binary.BigEndian.Uint16(value) != snapshotVersion || !onlyTags(value[10:]) {
 		return 0, false
@@ -84,13 +84,13 @@ func ParseSnapshotHeader(value []byte) (lastTimestamp int64, ok bool) {
 	return int64(binary.BigEndian.Uint64(value[2:])), true
 }
 
-// ParseSnapshotFooter reports whether it is the value of a SnapshotFooter record.
+// ParseSnapshotFooter reports whether value is a valid SnapshotFooter record.
 func ParseSnapshotFooter(value []byte) bool {
 	return len(value) >= 2 && binary.BigEndian.Uint16(value) == snapshotVersion && onlyTags(value[2:])
 }
 
-// onlyTags reports whether b is a section of tagged fields and nothing else. Which fields
-// does not matter: a newer Kafka may add some.
+// onlyTags reports whether b consists only of a tagged field section. It accepts any tags, since a newer Kafka may
+// add some.
 func onlyTags(b []byte) bool {
 	count, used := binary.Uvarint(b)
 	if used <= 0 {

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// open is a log that is used, and what it must be.
+// used is an open log with its expected state.
 type used struct {
 	l *Log
 	model
@@ -20,14 +20,14 @@ type used struct {
 
 type steps func(t testing.TB) []step
 
-// crashCase opens a log, does before, and is about do. Nothing of do is flushed on the
-// way but by the log.
+// crashCase returns a case that opens a log, runs before, and injects crashes into do. Only the log itself flushes
+// during do.
 func crashCase(name string, cfg Config, before, do steps) crashtest.Case[used] {
 	return crashtest.Case[used]{
 		Name: name,
 		Before: func(t testing.TB, d *fs.Double) (used, error) {
 			u := used{model: model{saved: noElection, saving: noElection}}
-			if before == nil { // not even the directory
+			if before == nil { // start without even the log's directory
 				return u, nil
 			}
 			var err error
@@ -80,15 +80,14 @@ func (u used) all(t testing.TB, list []step) (used, error) {
 	return u, nil
 }
 
-// checkDerived: when all of a log is flushed, so is what the files say that follow from
-// it, and they say so.
+// checkDerived checks that the derived files of a fully flushed log are durable and match its batches.
 func checkDerived(t testing.TB, l *Log) {
 	if l.FlushedEnd() != l.EndOffset() || l.truncated || errors.Is(l.Err(), ErrClosed) {
 		return
 	}
 	disk := l.fsys.(*fs.Double).Crash(fs.KeepNone)
 	checkpoint, err := fs.ReadFile(disk, testDir+"/"+epochFile)
-	if len(l.Epochs()) > 0 || !errors.Is(err, fs.ErrNotExist) { // a new log has none yet
+	if len(l.Epochs()) > 0 || !errors.Is(err, fs.ErrNotExist) { // a new log has no epoch file yet
 		require.NoError(t, err)
 		require.Equal(t, string(renderEpochs(l.Epochs())), string(checkpoint))
 	}
@@ -102,7 +101,7 @@ func checkDerived(t testing.TB, l *Log) {
 	}
 }
 
-// key tells which outcomes a model allows.
+// key identifies the outcomes that a model allows.
 func (m *model) key() string {
 	digest := m.begin.digest
 	for _, b := range m.written {
@@ -136,7 +135,7 @@ func list(s ...func(t testing.TB) step) steps {
 	}
 }
 
-// Steps by their arguments, for a testing.TB that comes later.
+// These functions build steps whose testing.TB is supplied later.
 func tData(epoch int32, sizes ...int) func(testing.TB) step {
 	return func(t testing.TB) step { return data(t, epoch, sizes...) }
 }
@@ -160,17 +159,15 @@ func tSave(testing.TB) step     { return save }
 func tClose(testing.TB) step    { return closeLog }
 func tDelete(t testing.TB) step { return deleteOld(t) }
 
-// Of two segments that go away whole, a crash leaves each file under either name or not
-// at all: thousands of disks, and half a minute for each case. One segment is always
-// tried.
+// When two whole segments are removed, a crash can leave each file under either name or missing. That gives
+// thousands of disks, and takes half a minute per case. Removing one segment is always tested.
 var segments = flag.Bool("segments", false, "also crash the removal of two segments at once")
 
-// crashCases have each operation of a log with what it can meet: within a segment and
-// over several, with all before it flushed and with some of it not. The deep ones are for
-// runs that are not short.
+// crashCases returns cases for every log operation: within one segment and across several, with earlier data
+// flushed and unflushed. The deep cases are skipped in short runs.
 func crashCases(deep bool) (all []crashtest.Case[used]) {
 	exact := Config{SegmentBytes: 2000, RecoveryPointBytes: 1, IndexIntervalBytes: 300}
-	rare := Config{SegmentBytes: 2000, IndexIntervalBytes: 300} // recovery points are rare
+	rare := Config{SegmentBytes: 2000, IndexIntervalBytes: 300} // rarely saves the recovery point
 	one := list(tChange(1), tData(1, 100), tFlush)
 	two := list(tChange(1), tData(1, 700), tData(1, 900), tFlush, tData(1, 900), tFlush)
 	three := list(tChange(1), tData(1, 900), tData(1, 900), tFlush, tData(1, 900), tData(1, 900), tChange(2), tFlush, tData(2, 900), tData(2, 900), tFlush)
@@ -222,8 +219,7 @@ func crashCases(deep bool) (all []crashtest.Case[used]) {
 		foreignCase("go on after Kafka and advance", exact, list(tAdvance(0), tChange(4), tFlush)))
 }
 
-// foreignCase opens a log that Kafka has cut since it was used here, below the recovery
-// point.
+// foreignCase opens a log that Kafka has truncated below the recovery point since this package last used it.
 func foreignCase(name string, cfg Config, do steps) crashtest.Case[used] {
 	c := crashCase(name, cfg, list(tChange(1), tData(1, 100), tChange(2), tAdvance(2), tFlush), do)
 	before := c.Before
@@ -246,11 +242,10 @@ func foreignCase(name string, cfg Config, do steps) crashtest.Case[used] {
 	return c
 }
 
-// TestEveryCrash: no crash at any operation, of any of them, loses what was flushed,
-// leaves a gap, or a log that does not open.
+// No crash at any operation may lose flushed data, leave a gap, or leave a log that cannot be opened.
 func TestEveryCrash(t *testing.T) { crashtest.Sweep(t, crashCases(!testing.Short())) }
 
-// TestEveryFlush: each of the flushes is needed for that.
+// TestEveryFlush checks that every flush is necessary for crash safety.
 func TestEveryFlush(t *testing.T) {
 	crashtest.Flushes(t, crashCases(false), map[string]string{
 		"syncdir fs.WriteFile < log.(*Log).openMetadata < log.(*Log).open":           "the directory is flushed again before Open returns",
@@ -259,5 +254,5 @@ func TestEveryFlush(t *testing.T) {
 	})
 }
 
-// TestEveryFailure: what fails is said, by operation and file, and nothing is lost.
+// Every I/O failure is reported with its operation and file, and loses no data.
 func TestEveryFailure(t *testing.T) { crashtest.Failures(t, crashCases(false)) }

@@ -12,10 +12,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// exact never lets damage below the flushed end pass for a torn tail.
+// exact saves the recovery point at every flush, so damage to flushed data is never mistaken for a torn tail.
 var exact = Config{SegmentBytes: 2000, RecoveryPointBytes: 1, IndexIntervalBytes: 300}
 
-// flushedLog is a log of several segments and epochs, all flushed.
+// flushedLog returns a fully flushed log with several segments and epochs.
 func flushedLog(t testing.TB, cfg Config) (*fs.Double, model) {
 	d := fs.NewDouble()
 	m, err := run(t, d, cfg, []step{
@@ -27,8 +27,8 @@ func flushedLog(t testing.TB, cfg Config) (*fs.Double, model) {
 	return d.Crash(fs.KeepAll), m // the indexes are never flushed
 }
 
-// damaged opens a damaged log: an error that names file and position and changes
-// nothing, or all of the log.
+// damaged opens a damaged log. Open must either return the whole log, or change nothing and return an error with
+// the file and position.
 func damaged(t testing.TB, d *fs.Double, m model, what string) {
 	before, err := files(d, testDir)
 	require.NoError(t, err)
@@ -81,7 +81,7 @@ func TestLostFiles(t *testing.T) {
 	for _, name := range names {
 		d := clean.Crash(fs.KeepNone)
 		require.NoError(t, d.Remove(testDir+"/"+name))
-		if name != pointFile { // without it, nothing is known to have been flushed
+		if name != pointFile { // without the recovery point, no data is known to have been flushed
 			damaged(t, d, m, name+" removed")
 		}
 		d = clean.Crash(fs.KeepNone)
@@ -98,13 +98,12 @@ func TestLostFiles(t *testing.T) {
 	_, err = d.Create(testDir + "/1.log")
 	require.NoError(t, err)
 	_, _, err = Open(d, testDir, exact)
-	assert.ErrorContains(t, err, "not the name of a segment")
+	assert.ErrorContains(t, err, "not a valid segment name")
 }
 
-// TestCorruptOrTorn is K-D02: the same damage, with and without what shows that
-// it is not the trace of a crash.
+// TestCorruptOrTorn opens logs with the same damage, with and without evidence that a crash cannot have caused it.
 func TestCorruptOrTorn(t *testing.T) {
-	cfg := Config{} // nothing but the first offset is known to have been flushed
+	cfg := Config{} // only the first offset is known to have been flushed
 	clean := fs.NewDouble()
 	m, err := run(t, clean, cfg, []step{
 		data(t, 1, 300), data(t, 1, 2000), data(t, 1, 300), flush,
@@ -160,7 +159,7 @@ func TestReadDamage(t *testing.T) {
 		assert.Equal(t, err, l.Read(&span, 0, 1000, 100))
 		assert.Equal(t, err, l.Flush())
 	}
-	// While opening: what is in memory is bad, the disk is not. Nothing is lost.
+	// A read returns bad data during Open, but the disk is intact. No data may be lost.
 	clean, m := flushedLog(t, exact)
 	d := clean.Crash(fs.KeepNone)
 	_, _, err := Open(d, testDir, exact)
@@ -186,14 +185,15 @@ func FuzzOpen(f *testing.F) {
 	f.Add([]byte{}, uint16(500), []byte{0}, true)
 	f.Add(append(bytes.Clone(first), first...), uint16(0), []byte{}, false)
 	f.Fuzz(func(t *testing.T, content []byte, at uint16, patch []byte, cut bool) {
-		// Damage to a log that was flushed: an error, or all is there.
+		// After damage to a flushed log, Open returns either an error or the whole log.
 		d := clean.Crash(fs.KeepNone)
 		names, err := d.List(testDir)
 		require.NoError(t, err)
 		overwrite(t, d, testDir+"/"+names[int(at)%len(names)], int64(at/3)%2000, patch, cut)
 		damaged(t, d, m, "")
 
-		// Any content: an error and nothing changed, or a log that stays.
+		// For arbitrary content, Open either fails without changing anything, or returns a log that reopens
+		// unchanged.
 		d = fs.NewDouble()
 		require.NoError(t, d.Mkdir(testDir))
 		name := testDir + "/" + segmentName(0)
@@ -231,9 +231,9 @@ func overwrite(t testing.TB, d *fs.Double, name string, at int64, patch []byte, 
 	}
 }
 
-// TestDecayWhileOpen flips bits of every byte of the segments of an open log: what
-// is read is what was written, or an error that names the file. The epoch of a batch
-// is outside its checksum, so no follower could tell.
+// TestDecayWhileOpen flips bits in every byte of an open log's segments. A read must return either the written data
+// or an error that names the file. A batch's checksum does not cover its epoch, so a follower could not detect
+// damage there.
 func TestDecayWhileOpen(t *testing.T) {
 	clean, _ := flushedLog(t, exact)
 	all, err := files(clean, testDir)
@@ -270,8 +270,8 @@ func TestDecayWhileOpen(t *testing.T) {
 	}
 }
 
-// unbroken is a log of 20 flushed batches whose process has ended, by Close or as
-// it would by a crash. Nothing of it is below a recovery point that Flush wrote.
+// unbroken returns a log of 20 flushed batches whose process has ended, by Close or by a crash. Flush has not saved
+// a recovery point that covers any of them.
 func unbroken(t *testing.T, end func(*Log) error) (*fs.Double, model) {
 	d := fs.NewDouble()
 	l, _, err := Open(d, testDir, Config{})
@@ -286,7 +286,7 @@ func unbroken(t *testing.T, end func(*Log) error) (*fs.Double, model) {
 	return d, m
 }
 
-// TestClose: what was closed is flushed, and no damage to it is a torn tail.
+// Close flushes the log, and later damage is never treated as a torn tail.
 func TestClose(t *testing.T) {
 	clean, m := unbroken(t, (*Log).Close)
 	all, err := files(clean.Crash(fs.KeepNone), testDir)
@@ -315,17 +315,16 @@ func TestClose(t *testing.T) {
 	m.check(t, l)
 	assert.Zero(t, found.CutBytes)
 
-	// An error of the flush is not lost with the log.
+	// Close returns the error of a failed flush.
 	require.NoError(t, data(t, 3, 100)(l, &m))
 	clean.FailAt(clean.Ops()+1, fs.Error)
 	require.ErrorIs(t, l.Close(), ErrFailed)
 	require.NoError(t, l.Close())
 }
 
-// TestKnownWithoutPoint: a process that was killed leaves no recovery point, but no
-// crash takes away the start of an epoch that is in leader-epoch-checkpoint, or the
-// first segment.
-func TestKnownWithoutPoint(t *testing.T) {
+// A killed process leaves no recovery point. Damage is still detected if it removes the first segment, or the start
+// of an epoch in leader-epoch-checkpoint, since no crash can do that.
+func TestDetectedWithoutRecoveryPoint(t *testing.T) {
 	clean, m := unbroken(t, func(l *Log) error { return errors.Join(l.Flush(), l.Abandon()) })
 	all, err := files(clean, testDir)
 	require.NoError(t, err)
@@ -352,8 +351,8 @@ func TestKnownWithoutPoint(t *testing.T) {
 	}
 }
 
-// TestEpochDecay flips the epoch of each batch above the recovery point: file and
-// position are named and nothing is changed, but for a later epoch in the last batch.
+// TestEpochDecay flips the epoch of each batch above the recovery point. Open must report the file and position,
+// and change nothing. The exception is a higher epoch in the last batch, which is undetectable.
 func TestEpochDecay(t *testing.T) {
 	clean, m := unbroken(t, func(l *Log) error { return errors.Join(l.Flush(), l.Abandon()) })
 	pos := int64(0)
@@ -364,7 +363,7 @@ func TestEpochDecay(t *testing.T) {
 			require.NoError(t, d.Flip(name, pos+posEpoch+3, 1<<bit))
 			what := fmt.Sprintf("batch %d, bit %d", i, bit)
 			if i == len(m.batches)-1 && 3^1<<bit > 3 {
-				continue // as if a next leader had begun
+				continue // indistinguishable from a new leader's epoch
 			}
 			before, err := files(d, testDir)
 			require.NoError(t, err)
@@ -372,7 +371,7 @@ func TestEpochDecay(t *testing.T) {
 			var corrupt *CorruptError
 			require.ErrorAs(t, err, &corrupt, what)
 			require.Equal(t, name, corrupt.File, what)
-			require.Contains(t, []int64{b.Base, b.End}, corrupt.Offset, what) // it, or the one that it does not fit
+			require.Contains(t, []int64{b.Base, b.End}, corrupt.Offset, what) // the damaged batch, or the next batch, which contradicts it
 			after, err := files(d, testDir)
 			require.NoError(t, err)
 			require.Equal(t, before, after, what)
@@ -381,8 +380,7 @@ func TestEpochDecay(t *testing.T) {
 	}
 }
 
-// TestNewSegmentLost: the name of a segment that was flushed is known, or the log
-// would do without it.
+// Open detects the loss of a newly flushed segment, instead of silently ending the log before it.
 func TestNewSegmentLost(t *testing.T) {
 	d := fs.NewDouble()
 	_, err := run(t, d, Config{SegmentBytes: 1000}, []step{data(t, 1, 900), flush, data(t, 1, 900), flush}, false)
@@ -392,8 +390,8 @@ func TestNewSegmentLost(t *testing.T) {
 	require.ErrorContains(t, err, "flushed up to offset 2")
 }
 
-// TestKafkaCheckpoint: Kafka writes leader-epoch-checkpoint before the batches that it
-// speaks of, and there is no recovery point: the file is only rewritten.
+// Kafka writes leader-epoch-checkpoint before the batches that it describes, and writes no recovery point. Open
+// then just rewrites the checkpoint.
 func TestKafkaCheckpoint(t *testing.T) {
 	d := fs.NewDouble()
 	m, err := run(t, d, Config{}, []step{data(t, 3, 10), flush}, false)

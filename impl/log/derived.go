@@ -19,12 +19,12 @@ const (
 	pointFile    = PointFile
 )
 
-// PointFile is the name of a file in the directory of each log that was opened here,
-// and of none that only Kafka has used.
+// PointFile is the name of the recovery point file. It exists in every log that this package has opened, and not in
+// a log that only Kafka has used.
 const PointFile = "recovery-point"
 
-// renderEpochs is the content of leader-epoch-checkpoint: version, number of
-// entries, entries (LeaderEpochCheckpointFile).
+// renderEpochs returns the content of leader-epoch-checkpoint: the version, the number of entries, and the entries
+// (LeaderEpochCheckpointFile).
 func renderEpochs(epochs []EpochStart) []byte {
 	b := fmt.Appendf(nil, "0\n%d\n", len(epochs))
 	for _, e := range epochs {
@@ -33,14 +33,14 @@ func renderEpochs(epochs []EpochStart) []byte {
 	return b
 }
 
-// recoveryPoint is the file that records the offset below which the log was flushed: 20 digits, a space,
-// the CRC-32C of the digits in hexadecimal, a newline. It is overwritten in place; it lies within one
-// sector, which is written as a whole. Kafka ignores the file.
+// recoveryPoint is the file that records the offset below which the log was flushed. It holds 20 digits, a space,
+// the CRC-32C of the digits in hexadecimal, and a newline. It is overwritten in place, which is atomic because it
+// fits in one sector. Kafka ignores the file.
 type recoveryPoint struct {
 	name    string
 	file    fs.File
 	offset  int64 // the offset in the file, or -1 if there is no file
-	written int64 // Log.written when it was saved
+	written int64 // the value of Log.written at the last save
 }
 
 const pointSize = 20 + 1 + 8 + 1
@@ -58,7 +58,7 @@ func parsePoint(b []byte) (offset int64, ok bool) {
 	return offset, err == nil && string(renderPoint(offset)) == string(b)
 }
 
-// save is write, and restarts the count of bytes until the next one.
+// save is like write, but also resets the byte count that triggers the next save.
 func (p *recoveryPoint) save(offset, written int64) error {
 	p.written = written
 	return p.write(offset)
@@ -93,8 +93,8 @@ func startBelow(epochs []EpochStart, offset int64) []EpochStart {
 	return epochs[:sort.Search(len(epochs), func(i int) bool { return epochs[i].StartOffset >= offset })]
 }
 
-// readEpochs reads leader-epoch-checkpoint into saved. One that is missing or
-// unreadable is only rewritten: it follows from the batches.
+// readEpochs reads leader-epoch-checkpoint into l.saved. A missing or unreadable file is not an error, since it can
+// be rebuilt from the batches.
 func (l *Log) readEpochs() error {
 	b, err := fs.ReadFile(l.fsys, path.Join(l.dir, epochFile))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -111,9 +111,9 @@ func (l *Log) readEpochs() error {
 	return nil
 }
 
-// known is an offset below which all was flushed: Flush writes the recovery point
-// and leader-epoch-checkpoint after the batches, and TruncateTo before. Without a
-// recovery point the files are those of Kafka, which writes the checkpoint first.
+// known returns an offset below which all records are known to have been flushed. It relies on the write order:
+// Flush updates the recovery point and leader-epoch-checkpoint after the batches, and TruncateTo updates them
+// first. Without a recovery point, the files come from Kafka, which writes the checkpoint first.
 func (l *Log) known() int64 {
 	if l.point.offset < 0 {
 		return l.start.offset
@@ -121,7 +121,7 @@ func (l *Log) known() int64 {
 	known := max(l.point.offset, l.start.offset)
 	if n := len(l.saved); n > 0 {
 		last := l.saved[n-1].StartOffset
-		// The entry for the start of the log may be of an epoch without records.
+		// The entry for the start of the log may belong to an epoch without records.
 		if last > l.start.offset || l.start.offset == 0 {
 			known = max(known, last+1)
 		}
@@ -129,9 +129,9 @@ func (l *Log) known() int64 {
 	return known
 }
 
-// checkEpochs compares the epochs of the batches with leader-epoch-checkpoint: it
-// has all that start below the recovery point, and none that they have not. The
-// checksum of a batch does not cover its epoch.
+// checkEpochs compares the batches' epochs with leader-epoch-checkpoint, since a batch's checksum does not cover
+// its epoch. The file must list every epoch that starts below the recovery point, and no epoch that the batches
+// lack.
 func (l *Log) checkEpochs() error {
 	l.newEpochs = l.unreadable || !slices.Equal(l.epochs, l.saved)
 	if !l.readable || l.point.offset < 0 || l.start.reset {
@@ -142,22 +142,22 @@ func (l *Log) checkEpochs() error {
 		switch {
 		case i >= len(saved):
 			if e := epochs[i]; e.StartOffset < l.point.offset {
-				return l.CorruptAt(e.StartOffset, fmt.Sprintf("epoch %d starts, but not in %s", e.Epoch, epochFile))
+				return l.CorruptAt(e.StartOffset, fmt.Sprintf("epoch %d starts here, but is missing from %s", e.Epoch, epochFile))
 			}
 		case i >= len(epochs):
 			e := saved[i]
-			return l.CorruptAt(e.StartOffset, fmt.Sprintf("epoch %d does not start, but does in %s", e.Epoch, epochFile))
+			return l.CorruptAt(e.StartOffset, fmt.Sprintf("epoch %d does not start here, but is listed in %s", e.Epoch, epochFile))
 		case epochs[i] != saved[i]:
 			e, s := epochs[i], saved[i]
 			return l.CorruptAt(min(e.StartOffset, s.StartOffset),
-				fmt.Sprintf("epoch %d starts at offset %d, but in %s it is epoch %d at offset %d; one of the two files is damaged", e.Epoch, e.StartOffset, epochFile, s.Epoch, s.StartOffset))
+				fmt.Sprintf("epoch %d starts at offset %d, but %s has epoch %d at offset %d; one of the two files is damaged", e.Epoch, e.StartOffset, epochFile, s.Epoch, s.StartOffset))
 		}
 	}
 	return nil
 }
 
-// began returns the epochs without that of the record before the log: it may have no
-// records in it.
+// began returns the epochs without the epoch of the record before the log start, which may have no records in the
+// log.
 func (l *Log) began(epochs []EpochStart) []EpochStart {
 	if l.start.offset > 0 && len(epochs) > 0 && epochs[0] == (EpochStart{Epoch: l.start.epoch, StartOffset: l.start.offset}) {
 		return epochs[1:]
@@ -165,8 +165,7 @@ func (l *Log) began(epochs []EpochStart) []EpochStart {
 	return epochs
 }
 
-// CorruptAt is an error that names the file and the position of the batch that
-// holds an offset.
+// CorruptAt returns an error with the file and position of the batch that holds an offset.
 func (l *Log) CorruptAt(offset int64, reason string) *CorruptError {
 	e := &CorruptError{File: l.dir, Offset: offset, Reason: reason}
 	if s := l.segmentOf(offset); s >= 0 {
@@ -179,8 +178,8 @@ func (l *Log) CorruptAt(offset int64, reason string) *CorruptError {
 	return e
 }
 
-// EndsTooEarly returns the error for a log that must reach further than Open has found, for the
-// reason given. It names the damage that ended the scan, if any. It is for the check of [OpenChecked].
+// EndsTooEarly returns the error for a log that is shorter than it must be, for the given reason. The error names
+// the damage that ended the scan, if any. It is meant for the check function of [OpenChecked].
 func (l *Log) EndsTooEarly(reason string) *CorruptError {
 	if l.found.CutBytes > 0 {
 		return &CorruptError{File: l.found.File, Pos: l.found.Pos, Offset: l.end, Reason: l.found.Reason + "; " + reason}
@@ -192,7 +191,7 @@ func (l *Log) EndsTooEarly(reason string) *CorruptError {
 	return e
 }
 
-// writeDerived brings the files that follow from the batches up to date.
+// writeDerived updates the files that are derived from the batches.
 func (l *Log) writeDerived() error {
 	if l.newEpochs {
 		if err := fs.WriteFile(l.fsys, path.Join(l.dir, epochFile), renderEpochs(l.epochs)); err != nil {

@@ -5,10 +5,9 @@ import (
 	"math/bits"
 )
 
-// chain returns the digest of a log at the end of a batch: XXH64 of the bytes of the batch, seeded with
-// the digest at its start. At offset 0 it is 0. It runs at several bytes a cycle and depends on all
-// earlier batches, so that two logs that agree at an offset have one digest there, and others hardly
-// ever.
+// chain returns the digest of a log at the end of a batch: the XXH64 of the batch's bytes, seeded with the digest
+// at the batch's start. The digest at offset 0 is 0. It is fast, and depends on all earlier batches, so two logs
+// have the same digest at an offset if they are equal up to there, and almost never otherwise.
 func chain(previous uint64, batch []byte) uint64 {
 	return xxh64(previous, batch)
 }
@@ -26,7 +25,7 @@ func xxh64(seed uint64, b []byte) uint64 {
 	n := uint64(len(b))
 	h := seed + prime5
 	if len(b) >= 32 {
-		var p1, p2 uint64 = prime1, prime2 // variables: the sums wrap
+		var p1, p2 uint64 = prime1, prime2 // variables, since constant sums would overflow
 		v1, v2, v3, v4 := seed+p1+p2, seed+p2, seed, seed-p1
 		for ; len(b) >= 32; b = b[32:] {
 			v1 = round(v1, binary.LittleEndian.Uint64(b))

@@ -1,5 +1,4 @@
-// Package log is Kafka's log: record batches of format 2 in segment files, as
-// Apache Kafka writes and reads them.
+// Package log implements Kafka's log: format 2 record batches in segment files, compatible with Apache Kafka.
 //
 // Read [Log], [Config] and [Batch] first. A log is a directory:
 //
@@ -18,28 +17,24 @@
 //	   │              TruncateTo ──Flush──► Append is allowed again
 //	  Open: scan, cut a torn tail, refuse corruption
 //
-// Nothing is retried: after a write or flush that failed, and after a bad
-// checksum, every call returns that error.
+// The log never retries. After a failed write or flush, or a bad checksum, every call returns that error.
 //
-// A torn tail and corruption look alike, and cutting a log where it is corrupt
-// loses acknowledged records (Alagappan et al., "Protocol-Aware Recovery for
-// Consensus-Based Storage", FAST 2018). See [Open] for how they are told apart.
+// A torn tail and corruption look alike, and truncating a corrupt log loses acknowledged records (Alagappan et al.,
+// "Protocol-Aware Recovery for Consensus-Based Storage", FAST 2018). See [Open] for how the log distinguishes them.
 //
 // The records below the start of the log are in a snapshot, which this package does not read:
 //
 //	AdvanceStart ──► log-start ──DeleteOld──► segments wholly below it are gone
 //	ResetTo: log-start says reset ──► segments go ──► an empty log at the snapshot's end
 //
-// The index files are for Kafka, and equal those that it would build. They are written when a segment is
-// rolled and when the log is closed, and are validated and rebuilt when it is opened. They are never
-// flushed. Reads use an index in memory, of 16 bytes for each batch, which is several times faster than
-// .index and the segment (BenchmarkLookup).
+// The index files exist only for Kafka, and are identical to the ones that Kafka would build. They are written when
+// a segment is rolled and when the log is closed, and are validated and rebuilt when the log is opened. They are
+// never flushed. Reads use an in-memory index of 16 bytes per batch, which is several times faster than a lookup
+// through the .index file (BenchmarkLookup).
 //
-// Compression and transactions are not supported, and no segment is preallocated: a
-// flush is not faster for it (BenchmarkPreallocate), but it is for padding
-// (Config.PadBytes). Kafka ignores recovery-point and
-// log-start; where Kafka has used a log since, remove both before opening it here:
-// Kafka truncates below the one and deletes above the other, and writes
-// leader-epoch-checkpoint before the batches that it speaks of. The package does not
-// lock the directory against another process.
+// Compression and transactions are not supported. Segments are not preallocated, since that does not speed up
+// flushes (BenchmarkPreallocate); padding does (Config.PadBytes). Kafka ignores recovery-point and log-start. If
+// Kafka has used a log since this package did, remove both files before opening it: Kafka may truncate below the
+// recovery point and delete records above the log start, and it writes leader-epoch-checkpoint before the batches
+// that the file describes. The package does not lock the directory against another process.
 package log

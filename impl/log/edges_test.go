@@ -9,10 +9,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestNaturalZeros: zeros that every batch has at the edge of a sector do not
-// make a flipped bit a lost write. The second batch starts 5 bytes before the end
-// of a sector (an offset starts with zeros), or ends 1 byte after it (a record
-// ends with the count of its headers, 0).
+// Zeros that every batch has at a sector boundary must not make a flipped bit look like a lost write. The second
+// batch starts 5 bytes before the end of a sector (an offset starts with zeros), or ends 1 byte after it (a record
+// ends with its header count, 0).
 func TestNaturalZeros(t *testing.T) {
 	overhead := len(AppendDataBatch(nil, 0, 1, [][]byte{make([]byte, 400)}, 0)) - 400
 	for what, sizes := range map[string][2]int{
@@ -31,8 +30,8 @@ func TestNaturalZeros(t *testing.T) {
 	}
 }
 
-// TestNamed: the error names the damaged file and batch, not where it shows.
-func TestNamed(t *testing.T) {
+// The error names the damaged file and batch, not the position where the damage was detected.
+func TestErrorNamesDamagedBatch(t *testing.T) {
 	for _, cfg := range []Config{exact, {SegmentBytes: exact.SegmentBytes}, {}} {
 		testNamed(t, cfg)
 	}
@@ -46,7 +45,7 @@ func TestNamed(t *testing.T) {
 
 func testNamed(t *testing.T, cfg Config) {
 	clean, m := flushedLog(t, cfg)
-	pos, base := int64(0), int64(0) // of the batch in its segment
+	pos, base := int64(0), int64(0) // the batch's position in its segment, and its base offset
 	for _, b := range m.batches {
 		seg := segmentName(base)
 		if _, err := clean.Open(testDir + "/" + segmentName(b.Base)); err == nil {
@@ -68,8 +67,8 @@ func testNamed(t *testing.T, cfg Config) {
 	}
 }
 
-// TestBatchInValue: a value that is a batch itself does not make a torn tail
-// corrupt, unless it fits.
+// A record value that is itself a batch does not make a torn tail look corrupt, unless that batch could continue
+// the log.
 func TestBatchInValue(t *testing.T) {
 	inner := AppendDataBatch(nil, 1000, 5, [][]byte{[]byte("inner")}, 0)
 	d, l := open(t, Config{})
@@ -87,8 +86,7 @@ func TestBatchInValue(t *testing.T) {
 	assert.EqualValues(t, 1, again.EndOffset())
 }
 
-// TestTruncateWhileFlushing: an append beside a flush waits for no truncation; it
-// is refused until that is durable.
+// An append does not wait for a truncation that is being flushed. It is refused until the truncation is durable.
 func TestTruncateWhileFlushing(t *testing.T) {
 	d, l := open(t, Config{})
 	for range 2 {
@@ -99,7 +97,7 @@ func TestTruncateWhileFlushing(t *testing.T) {
 	_, err := l.TruncateTo(1)
 	require.NoError(t, err)
 	refused := 0
-	d.Fail(func(op fs.Op) fs.Fault { // the refusal does not reach the disk
+	d.Fail(func(op fs.Op) fs.Fault { // the refused append must not touch the disk
 		if op.Kind == fs.OpSync {
 			_, err := l.AppendData(1, [][]byte{{1}}, 0)
 			assert.ErrorIs(t, err, ErrNotFlushed)
@@ -114,7 +112,7 @@ func TestTruncateWhileFlushing(t *testing.T) {
 	require.NoError(t, err)
 }
 
-// TestTruncatedEpochs: epochs that went away leave the checkpoint too.
+// Truncated epochs are also removed from leader-epoch-checkpoint.
 func TestTruncatedEpochs(t *testing.T) {
 	d := fs.NewDouble()
 	_, err := run(t, d, Config{}, []step{data(t, 1, 1), flush, data(t, 2, 1), data(t, 3, 1), flush, truncate(t, 2), flush}, true)
@@ -124,7 +122,7 @@ func TestTruncatedEpochs(t *testing.T) {
 	assert.Equal(t, "0\n1\n1 0\n", string(b))
 }
 
-// TestFullDisk: of a write that the disk took in part nothing is left, not even whole batches.
+// A partial write to a full disk is removed entirely, including its complete batches.
 func TestFullDisk(t *testing.T) {
 	disk := fs.NewDouble()
 	l, _, err := Open(disk, "d", Config{})

@@ -7,16 +7,16 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 )
 
-// Flush makes all earlier appends and truncations durable, with the names of new segments and
-// leader-epoch-checkpoint. It costs one flush of a file, and more only after a new segment, a new epoch,
-// a truncation, or RecoveryPointBytes. It does nothing if nothing changed. Error: ErrFailed.
+// Flush makes all earlier appends and truncations durable, together with the names of new segments and
+// leader-epoch-checkpoint. It usually costs one fsync, and more only after a new segment, a new epoch, a
+// truncation, or RecoveryPointBytes. It does nothing if nothing changed. Error: ErrFailed.
 func (l *Log) Flush() error {
 	l.flushing.Lock()
 	defer l.flushing.Unlock()
 	return l.flush()
 }
 
-// flush needs l.flushing.
+// flush implements Flush. The caller must hold l.flushing.
 func (l *Log) flush() error {
 	l.mu.Lock()
 	seg, end, written, err := l.active(), l.end, l.written, l.err
@@ -26,7 +26,7 @@ func (l *Log) flush() error {
 	if newEpochs {
 		epochs = slices.Clone(l.epochs)
 	}
-	// If this fails the log does, so nothing is lost with these.
+	// It is safe to clear these flags now, because a failed flush makes the whole log fail.
 	l.newName, l.newEpochs = false, false
 	changed := truncated || newName || newEpochs || end != l.flushed
 	l.mu.Unlock()
@@ -48,10 +48,10 @@ func (l *Log) flush() error {
 		}
 		l.saved = epochs
 	}
-	// Also when a segment is new: else the log would do without the file.
+	// Also save the recovery point for a new segment, or the loss of its file would go unnoticed.
 	if newName || written-l.point.written >= l.cfg.RecoveryPointBytes {
 		l.saving.Lock()
-		defer l.saving.Unlock() // after flushed has risen, or SaveRecoveryPoint would see a lower one
+		defer l.saving.Unlock() // unlock after l.flushed is raised, or SaveRecoveryPoint would save a lower offset
 		if err := l.point.save(end, written); err != nil {
 			return l.fail("write "+l.point.name, err)
 		}
@@ -66,9 +66,9 @@ func (l *Log) flush() error {
 	return nil
 }
 
-// SaveRecoveryPoint durably raises the recovery point to the flushed end, so that the next Open
-// does not take damage below it for a torn write. It may run beside all other methods, and does
-// not delay appends or flushes. Error: ErrFailed.
+// SaveRecoveryPoint durably raises the recovery point to the flushed end, so that the next Open does not mistake
+// damage below it for a torn write. It may run concurrently with all other methods, and does not delay appends or
+// flushes. Error: ErrFailed.
 func (l *Log) SaveRecoveryPoint() error {
 	l.saving.Lock()
 	defer l.saving.Unlock()

@@ -6,9 +6,9 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 )
 
-// ReadFlushed returns an offset up to which the log in dir is known to have been flushed, without
-// reading its segments. It changes nothing. If a file is damaged, it returns the error and the
-// offset that follows from the others.
+// ReadFlushed returns an offset up to which the log in dir is known to have been flushed, without reading its
+// segments. It changes nothing. If a file is damaged, it returns the error and the offset that the other files
+// imply.
 func ReadFlushed(fsys fs.FS, dir string) (int64, error) {
 	names, err := fsys.List(dir)
 	if err != nil {

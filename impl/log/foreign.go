@@ -11,12 +11,11 @@ import (
 )
 
 const (
-	// producerSuffix is that of Kafka's snapshots of producers (%020d.snapshot). It
-	// takes one whenever it opens a log that is not empty.
+	// producerSuffix is the suffix of Kafka's producer snapshots (%020d.snapshot). Kafka writes one whenever it
+	// opens a non-empty log.
 	producerSuffix = ".snapshot"
-	// kafkaIndexSize is the size of the index of the segment that Kafka writes, in
-	// bytes: it is allocated as a whole, and cut when the segment is left
-	// (segment.index.bytes).
+	// kafkaIndexSize is the size in bytes of the active segment's index in Kafka, which preallocates the file and
+	// trims it when the segment is rolled (segment.index.bytes).
 	kafkaIndexSize = 10 << 20
 )
 
@@ -55,9 +54,9 @@ func (l *Log) readForeign(names []string) error {
 	return nil
 }
 
-// doubtStart drops the start of the log if the segments are not those that it was
-// written for: after Kafka the log starts with its first segment.
-func (l *Log) doubtStart(bases []int64) {
+// discardStaleStart ignores the stored log start if it does not match the segments. After Kafka has used a log, the
+// log starts with its first segment.
+func (l *Log) discardStaleStart(bases []int64) {
 	if l.foreign && (l.start.reset || len(bases) > 0 && bases[0] > l.start.offset) {
 		l.start, l.startGone = logStart{}, true
 	}

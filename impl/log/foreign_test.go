@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// usedByKafka leaves what tells that Kafka has used the log, and what was a log of
-// three records in epochs 3, 3 and 5 as Kafka leaves it.
+// usedByKafka adds the files that show that Kafka has used the log, and rewrites a log of three records in epochs
+// 3, 3 and 5 as Kafka would leave it.
 func usedByKafka(t *testing.T, d *fs.Double, base int64, batches [][]byte, files map[string]string) {
 	old := testDir + "/" + segmentName(0)
 	if base > 0 {
@@ -29,7 +29,7 @@ func usedByKafka(t *testing.T, d *fs.Double, base int64, batches [][]byte, files
 	require.NoError(t, d.SyncDir(testDir))
 }
 
-// ours is a log that was closed, with a recovery point at its end.
+// ours returns a log that this package closed, with a recovery point at its end.
 func ours(t *testing.T) (d *fs.Double, batches [][]byte) {
 	d = fs.NewDouble()
 	l, _, err := Open(d, testDir, exact)
@@ -45,7 +45,7 @@ func ours(t *testing.T) (d *fs.Double, batches [][]byte) {
 	return d, batches
 }
 
-// Kafka leaves our files as they are, whatever it does to the log.
+// Kafka does not update recovery-point and log-start, however it changes the log.
 func TestUsedByKafka(t *testing.T) {
 	index := string(make([]byte, kafkaIndexSize))
 	other := AppendDataBatch(nil, 2, 4, [][]byte{{9}}, 1)
@@ -75,7 +75,7 @@ func TestUsedByKafka(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			d, batches := ours(t)
 			usedByKafka(t, d, c.base, c.batches(batches), c.files)
-			for range 2 { // and from then on it is ours
+			for range 2 { // the second Open finds a log that this package used last
 				l, _, err := Open(d, testDir, exact)
 				require.NoError(t, err)
 				require.Equal(t, []any{c.start, c.end, c.epoch}, []any{l.StartOffset(), l.EndOffset(), l.LastEpoch()})
@@ -94,12 +94,12 @@ func TestUsedByKafka(t *testing.T) {
 			}
 		})
 	}
-	// Without Kafka's traces it is damage.
+	// Without evidence that Kafka used the log, the same change is corruption.
 	d, batches := ours(t)
 	usedByKafka(t, d, 0, batches[:1], map[string]string{epochFile: "0\n1\n3 0\n"})
 	_, _, err := Open(d, testDir, exact)
 	require.ErrorContains(t, err, "flushed up to offset 3")
-	// And what is damage also to Kafka stays so: nothing is changed.
+	// Damage that Kafka would also reject is still reported, and nothing is changed.
 	d, batches = ours(t)
 	batches[1][len(batches[1])-1] ^= 1
 	usedByKafka(t, d, 0, batches, map[string]string{"00000000000000000003.snapshot": ""})

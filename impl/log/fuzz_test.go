@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// FuzzEpochs: leader-epoch-checkpoint. What is accepted is what we would write.
+// FuzzEpochs checks that any accepted leader-epoch-checkpoint is identical to the file that the log would write.
 func FuzzEpochs(f *testing.F) {
 	f.Add([]byte("0\n0\n"))
 	f.Add([]byte("0\n3\n3 0\n4 6\n5 7\n"))
@@ -36,7 +36,7 @@ func FuzzPoint(f *testing.F) {
 	})
 }
 
-// FuzzIndex: .index and .timeindex are never believed.
+// FuzzIndex checks that the log never trusts the contents of .index and .timeindex.
 func FuzzIndex(f *testing.F) {
 	f.Add([]byte{}, false)
 	f.Add([]byte{0, 0, 0, 7, 0, 0, 0x17, 0xfa}, false)
@@ -53,8 +53,8 @@ func FuzzIndex(f *testing.F) {
 	})
 }
 
-// openWith opens a log in which a file has the content given. It opens, or says what is
-// wrong with that file or another; then it has changed nothing.
+// openWith opens a log in which one file has the given content. Open must either succeed, or report a damaged file
+// without changing anything.
 func openWith(t testing.TB, name string, content []byte) (*fs.Double, *Log) {
 	cfg := Config{SegmentBytes: 800, IndexIntervalBytes: 300}
 	d := fs.NewDouble()

@@ -11,30 +11,29 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 )
 
-// sparse is the content of Kafka's index files for a segment. An entry is added before a batch if more
-// than Config.IndexIntervalBytes follow the last one (LogSegment.append, LogSegment.recover).
+// sparse is the content of Kafka's index files for a segment. A batch gets an entry if more than
+// Config.IndexIntervalBytes were written since the last entry (LogSegment.append, LogSegment.recover).
 type sparse struct {
 	offsets []offsetEntry
 	times   []timeEntry
 	lastPos int64 // position of the batch of the last entry, 0 if there is none
 
-	// The largest timestamp so far, -1 if there is no batch, and the last offset of
-	// the first batch that has it.
+	// maxTime is the largest timestamp so far, or -1 if there is no batch. maxAt is the last offset of the first
+	// batch with that timestamp.
 	maxTime int64
 	maxAt   uint32
 
 	firstTime int64 // timestamp of the first batch
-	batches   bool  // there is one
+	batches   bool  // the segment has at least one batch
 	onDisk    bool  // the files exist
 }
 
-// offsetEntry is 8 bytes of the .index file: the last offset of a batch, less the base
-// of the segment, and its position in bytes.
+// offsetEntry is an 8-byte entry of the .index file: a batch's last offset, relative to the segment's base, and its
+// byte position.
 type offsetEntry struct{ rel, pos uint32 }
 
-// timeEntry is 12 bytes of the .timeindex file: the largest timestamp up to a batch, in
-// milliseconds since 1970, and the last offset of the first batch that has it, less the
-// base of the segment.
+// timeEntry is a 12-byte entry of the .timeindex file: the largest timestamp so far, in milliseconds since 1970,
+// and the last offset of the first batch with that timestamp, relative to the segment's base.
 type timeEntry struct {
 	time int64
 	rel  uint32
@@ -62,8 +61,8 @@ func (x *sparse) add(timestamp int64, last uint32, pos, interval int64) {
 	}
 }
 
-// withTime returns the entries of the time index with one for the largest timestamp so
-// far, which a segment that is left has at its end.
+// withTime returns the time index entries, plus a final entry for the largest timestamp so far. A rolled segment's
+// index ends with such an entry.
 func (x *sparse) withTime() []timeEntry {
 	last := int64(-1)
 	if n := len(x.times); n > 0 {
@@ -112,7 +111,7 @@ func renderTimes(entries []timeEntry) []byte {
 	return b
 }
 
-// files are the names that a segment may have.
+// files returns the names of the files that a segment may have.
 func (s *segment) files() []string {
 	return []string{s.name, s.indexName(indexSuffix), s.indexName(timeIndexSuffix)}
 }
@@ -121,8 +120,8 @@ func (s *segment) indexName(suffix string) string {
 	return strings.TrimSuffix(s.name, segmentSuffix) + suffix
 }
 
-// writeIndex writes the index files of a segment, unless they are as they should be. They follow from
-// the batches and are not flushed: Open, as Kafka does, rebuilds them if they are wrong.
+// writeIndex writes the index files of a segment, unless they are already correct. It does not flush them: they are
+// derived from the batches, and both Open and Kafka rebuild them if they are wrong.
 func (l *Log) writeIndex(seg *segment) error {
 	for _, f := range []struct {
 		name    string
@@ -155,7 +154,7 @@ func (l *Log) writeIfOther(name string, content []byte) error {
 	return errors.Join(err, f.Close())
 }
 
-// removeIndex removes the index files of a segment of which a part goes away.
+// removeIndex removes the index files of a segment that is being truncated.
 func (l *Log) removeIndex(seg *segment) error {
 	if !seg.sparse.onDisk {
 		return nil
@@ -194,8 +193,7 @@ func (s *segment) at(pos int64) int {
 	return sort.Search(len(s.index), func(i int) bool { return int64(s.index[i].pos) >= pos })
 }
 
-// leftovers removes files that no segment has: of segments that a process before was
-// removing, and indexes without their segment.
+// leftovers removes orphaned files: segments that an earlier process was deleting, and indexes without a segment.
 func (l *Log) leftovers(names []string) error {
 	for _, name := range names {
 		left := strings.HasSuffix(name, segmentSuffix+deletedSuffix) || strings.HasSuffix(name, indexSuffix+deletedSuffix) ||

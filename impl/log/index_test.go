@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// kafkaIndexes are the index files of a segment by the published layout and Kafka's
-// rule (LogSegment.recover), from the bytes of the segment.
+// kafkaIndexes builds the index files from a segment's bytes, following the published layout and Kafka's rule
+// (LogSegment.recover).
 func kafkaIndexes(segment []byte, base int64, interval int) (index, timeIndex []byte) {
 	maxTime, maxAt, lastTime, lastPos := int64(-1), int64(0), int64(-1), 0
 	times := func() {
@@ -39,7 +39,7 @@ func kafkaIndexes(segment []byte, base int64, interval int) (index, timeIndex []
 	return index, timeIndex
 }
 
-// checkIndexes compares all index files with those of Kafka.
+// checkIndexes compares all index files with the ones that Kafka would build.
 func checkIndexes(t testing.TB, d fs.FS, interval int, withActive bool) (entries int) {
 	all, err := files(d, testDir)
 	require.NoError(t, err)
@@ -95,7 +95,7 @@ func TestIndexVectors(t *testing.T) {
 	assert.Equal(t, unhex(t, `000000000000005a 00000001`), []byte(all["00000000000000000012.timeindex"]))
 }
 
-// TestIndexes: after every script the index files are what Kafka would have rebuilt.
+// After every script, the index files equal the ones that Kafka would rebuild.
 func TestIndexes(t *testing.T) {
 	entries := 0
 	for seed := range uint64(20) {
@@ -107,10 +107,10 @@ func TestIndexes(t *testing.T) {
 		damage(t, d, int(seed))
 		l, _, err := Open(d, testDir, cfg)
 		require.NoError(t, err)
-		_, _, err = l.DeleteOld() // whose indexes are not made anew
+		_, _, err = l.DeleteOld() // the indexes of old segments are not rebuilt
 		require.NoError(t, err)
 		checkIndexes(t, d, 700, false)
-		for i := range 5 { // timestamps up and down, then back to the middle of them
+		for i := range 5 { // timestamps rise and fall; the log is then truncated to the middle
 			_, err := l.AppendData(max(l.LastEpoch(), 1), [][]byte{make([]byte, 300)}, int64(100+i*(i%2)*int(seed)))
 			require.NoError(t, err)
 		}
@@ -122,7 +122,7 @@ func TestIndexes(t *testing.T) {
 	assert.Greater(t, entries, 100)
 }
 
-// damage spoils, shortens or removes index files.
+// damage corrupts, truncates or removes index files.
 func damage(t testing.TB, d *fs.Double, seed int) {
 	all, err := files(d, testDir)
 	require.NoError(t, err)
@@ -142,13 +142,14 @@ func damage(t testing.TB, d *fs.Double, seed int) {
 			require.NoError(t, err)
 		}
 	}
-	f, err := d.Create(testDir + "/" + segmentName(1 << 40)[:20] + ".index") // of no segment
+	f, err := d.Create(testDir + "/" + segmentName(1 << 40)[:20] + ".index") // an index without a segment
 	require.NoError(t, err)
 	_, err = f.WriteAt(make([]byte, 8), 0)
 	require.NoError(t, err)
 }
 
-// TestRollByTime is Kafka's rule: from the first batch of the segment to the next one.
+// TestRollByTime checks Kafka's rule, which compares the timestamps of the segment's first batch and the next
+// batch.
 func TestRollByTime(t *testing.T) {
 	_, l := open(t, Config{SegmentMs: 1000})
 	at := func(time int64, segments int) {
@@ -170,9 +171,8 @@ func TestRollByTime(t *testing.T) {
 	at(10001, 2)
 }
 
-// BenchmarkLookup finds batches of 170 bytes in a segment of 64 MiB: by the index in
-// memory, which has every batch, and by the entries of the .index file, from which one
-// reads on in the segment.
+// BenchmarkLookup finds 170-byte batches in a 64 MiB segment in two ways: with the in-memory index, which has every
+// batch, and with the .index file followed by a scan of the segment.
 func BenchmarkLookup(b *testing.B) {
 	l := openOS(b)
 	for l.active().size < 64<<20 {

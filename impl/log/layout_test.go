@@ -25,8 +25,8 @@ func crc32c(b []byte) uint32 {
 	return ^crc
 }
 
-// TestKafkaDirectory: each file of a directory as Kafka lays it out, written here by
-// hand, is read; and what is written when the log is closed is written here by hand too.
+// TestKafkaDirectory opens a hand-written directory in Kafka's layout, and compares the files after Close with
+// hand-written expectations.
 func TestKafkaDirectory(t *testing.T) {
 	assert.EqualValues(t, 0xe3069283, crc32c([]byte("123456789")), "the check value of the catalogue")
 	segment := append(unhex(t, leaderChangeHex), unhex(t, dataHex)...)

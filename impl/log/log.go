@@ -14,26 +14,25 @@ import (
 // (Uuid.METADATA_TOPIC_ID).
 var MetadataTopicID = [16]byte{15: 1}
 
-// Config is how a log is kept. The zero value is Kafka's defaults.
+// Config configures a log. The zero value selects Kafka's defaults.
 type Config struct {
-	// SegmentBytes: a segment that would grow beyond it is left for a new one. 0
-	// is 1 GiB (metadata.log.segment.bytes); the most is 2 GiB - 1.
+	// SegmentBytes is the size limit at which a new segment is started (metadata.log.segment.bytes). Zero means 1
+	// GiB; the maximum is 2 GiB - 1.
 	SegmentBytes int64
-	// RecoveryPointBytes is the number of flushed bytes after which Flush also saves the recovery point,
-	// at the cost of a second flush. Damage below that point is never mistaken for a torn tail. 0 is 1
-	// MiB; 1 saves it at every Flush.
+	// RecoveryPointBytes is the number of flushed bytes after which Flush also saves the recovery point, at the
+	// cost of a second flush. Damage below that point is never mistaken for a torn tail. Zero means 1 MiB; 1 saves
+	// the recovery point at every Flush.
 	RecoveryPointBytes int64
-	// SegmentMs also rolls a segment when the timestamps of its first batch and the next one are more
-	// than this many milliseconds apart. 0 is 7 days (metadata.log.segment.ms).
+	// SegmentMs also rolls a segment when the timestamps of its first batch and the next batch are more than this
+	// many milliseconds apart. Zero means 7 days (metadata.log.segment.ms).
 	SegmentMs int64
-	// IndexIntervalBytes is the approximate distance between index entries. 0 is 4096
-	// (index.interval.bytes).
+	// IndexIntervalBytes is the approximate distance between index entries. Zero means 4096 (index.interval.bytes).
 	IndexIntervalBytes int64
-	// PadBytes, if it is above 0, is the size of a block of the file system. The last segment is
-	// padded to the end of its block while the log is open, which makes small flushes quicker.
-	// Kafka's tools report the padding as invalid bytes at the end of the file.
+	// PadBytes, if positive, is the block size of the file system. While the log is open, the last segment is
+	// padded to the end of its block, which makes small flushes faster. Kafka's tools report the padding as invalid
+	// bytes at the end of the file.
 	PadBytes int64
-	// TopicID is in partition.metadata. All zeros is [MetadataTopicID].
+	// TopicID is the id stored in partition.metadata. The zero value means [MetadataTopicID].
 	TopicID [16]byte
 }
 
@@ -51,26 +50,26 @@ func (c Config) withDefaults() Config {
 	if c.IndexIntervalBytes <= 0 {
 		c.IndexIntervalBytes = 4096
 	}
-	c.PadBytes += -c.PadBytes & (fs.SectorSize - 1) // so that a sector has padding or zeros, and not both
+	c.PadBytes += -c.PadBytes & (fs.SectorSize - 1) // round up to whole sectors, so that no sector mixes padding and zeros
 	if c.TopicID == [16]byte{} {
 		c.TopicID = MetadataTopicID
 	}
 	return c
 }
 
-// Errors that methods return wrapped; test with errors.Is.
+// Methods return these errors wrapped. Test for them with errors.Is.
 var (
-	// ErrFailed: a write, a flush or the check of a read failed, in this call or before. The log cannot
-	// be used any more, and must not be retried.
+	// ErrFailed means that a write, a flush or the validation of a read failed, in this call or an earlier one. The
+	// log is unusable, and the call must not be retried.
 	ErrFailed = errors.New("log has failed")
-	// ErrClosed: Close was called.
+	// ErrClosed is returned after Close.
 	ErrClosed = errors.New("log is closed")
-	// ErrOffset: the offset is not in the log. The log is as before.
+	// ErrOffset means that the offset is not in the log. The log is unchanged.
 	ErrOffset = errors.New("offset out of range")
-	// ErrNotFlushed: an append after a truncation that was not flushed. A crash
-	// could bring the old batches back behind the new. The log is as before.
+	// ErrNotFlushed is returned for an append after an unflushed truncation, since a crash could then restore the
+	// old batches behind the new ones. The log is unchanged.
 	ErrNotFlushed = errors.New("truncation is not flushed")
-	// ErrRecords: the records may not be appended. The log is as before.
+	// ErrRecords means that the records are invalid for this log. The log is unchanged.
 	ErrRecords = errors.New("records refused")
 )
 
@@ -79,7 +78,7 @@ type CorruptError struct {
 	File string
 	// Pos is the position in the file, in bytes.
 	Pos int64
-	// Offset is the log offset that should be there, -1 if it is not about one.
+	// Offset is the log offset expected at that position, or -1 if no offset applies.
 	Offset int64
 	Reason string
 }
@@ -98,10 +97,9 @@ type EpochStart struct {
 	StartOffset int64
 }
 
-// Log is an open log. One goroutine, the writer, calls the Append methods and
-// TruncateTo. Flush may run beside it in another, so that the next batch is
-// written while the last one is flushed; all other methods may be called from
-// anywhere.
+// Log is an open log. A single goroutine, the writer, calls the Append methods and TruncateTo. Flush may run
+// concurrently in another goroutine, so that the next batch is written while the previous one is flushed. All other
+// methods are safe for concurrent use.
 type Log struct {
 	fsys fs.FS
 	dir  string
@@ -110,19 +108,19 @@ type Log struct {
 	// flushing is held by every operation that flushes or removes: Flush, a roll, TruncateTo, Close. It is taken
 	// before mu.
 	flushing sync.Mutex
-	// saving is held by whatever changes the recovery point. It is taken after flushing and before
-	// mu, so that SaveRecoveryPoint does not delay a flush.
+	// saving is held while the recovery point changes. It is taken after flushing and before mu, so that
+	// SaveRecoveryPoint does not delay a flush.
 	saving sync.Mutex
-	point  recoveryPoint // by saving; point.written by flushing
+	point  recoveryPoint // guarded by saving; point.written is guarded by flushing
 	// saved mirrors leader-epoch-checkpoint, guarded by flushing: the prefix of epochs that have a
 	// durable record.
 	saved []EpochStart
 
 	mu        sync.RWMutex
-	segments  []*segment // by mu; never empty; only the last one grows
-	old       []*segment // wholly below start, and not open
+	segments  []*segment // guarded by mu; never empty; only the last segment grows
+	old       []*segment // closed segments that lie entirely below start
 	start     logStart
-	adopted   bool // start is that of a log that only Kafka has used
+	adopted   bool // start was derived from a log that only Kafka has used
 	foreign   bool // Kafka has used the log since it was last opened
 	startGone bool // the file log-start is outdated
 	producers []string
@@ -131,19 +129,19 @@ type Log struct {
 	epochs    []EpochStart
 	flushed   int64
 	written   int64 // bytes appended since Open
-	truncated bool  // since the last flush
+	truncated bool  // the log was truncated since the last flush
 	newName   bool  // a segment was created since the last flush
 	newEpochs bool  // leader-epoch-checkpoint is out of date
 	err       error // sticky
 	tail      tail
 
-	voterSets []VoterSet // of the records that Open found
+	voterSets []VoterSet // the voter sets in the records that Open found
 
 	found Recovered // by Open
 
-	readable, unreadable bool // leader-epoch-checkpoint, when it was opened; neither: it was missing
+	readable, unreadable bool // the state of leader-epoch-checkpoint at Open; both are false if it was missing
 
-	// Of the writer.
+	// Only the writer uses the following fields.
 	buf     []byte
 	batches []Batch
 }
@@ -154,9 +152,9 @@ type segment struct {
 	start uint64 // digest at base
 	name  string
 	file  fs.File
-	size  int64 // of its batches
+	size  int64 // total size of its batches
 	index []entry
-	// padded is where its padding ends; it has none unless that is beyond size.
+	// padded is the position where the padding ends. The segment has padding only if padded exceeds size.
 	padded int64
 
 	sparse sparse // the contents of Kafka's index files
@@ -166,7 +164,7 @@ type segment struct {
 type entry struct {
 	rel    uint32 // base offset of the batch - base of the segment
 	pos    uint32
-	digest uint64 // at the end of the batch
+	digest uint64 // the digest at the end of the batch
 }
 
 // find returns the index of the batch that holds an offset of the segment.
@@ -246,8 +244,8 @@ func (l *Log) Bounds() (start, end, flushed int64, digest uint64) {
 	return l.start.offset, l.end, l.flushed, l.digest
 }
 
-// DigestAt returns the chained digest at an offset, which must be the base of a
-// batch or the end of the log; false if it is not.
+// DigestAt returns the chained digest at an offset. It returns false unless the offset is the base of a batch or
+// the end of the log.
 func (l *Log) DigestAt(offset int64) (uint64, bool) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -290,10 +288,10 @@ func (l *Log) Epochs() []EpochStart {
 	return append([]EpochStart(nil), l.epochs...)
 }
 
-// EndOffsetForEpoch returns the largest epoch in the log that is not larger than
-// the given one, and where it ends. An epoch beyond the last gets the last epoch
-// and the end of the log; one before the first gets itself and the start
-// (LeaderEpochFileCache.endOffsetFor, KafkaRaftLog.endOffsetForEpoch).
+// EndOffsetForEpoch returns the largest epoch in the log that does not exceed the given one, and that epoch's end
+// offset. For an epoch after the last, it returns the last epoch and the end of the log. For an epoch before the
+// first, it returns the given epoch and the log start (LeaderEpochFileCache.endOffsetFor,
+// KafkaRaftLog.endOffsetForEpoch).
 func (l *Log) EndOffsetForEpoch(epoch int32) event.EpochEnd {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -307,15 +305,15 @@ func (l *Log) EndOffsetForEpoch(epoch int32) event.EpochEnd {
 	return event.EpochEnd{Epoch: l.epochs[next-1].Epoch, EndOffset: l.epochs[next].StartOffset}
 }
 
-// Err returns the error that every call returns since the log has failed or was
-// closed, nil if it works.
+// Err returns the error that every call returns after the log has failed or was closed. It returns nil while the
+// log is usable.
 func (l *Log) Err() error {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	return l.err
 }
 
-// fail makes the log unusable. Without mu.
+// fail makes the log unusable. The caller must not hold l.mu.
 func (l *Log) fail(what string, err error) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -329,9 +327,8 @@ func (l *Log) failLocked(what string, err error) error {
 	return l.err
 }
 
-// Close flushes the log, unless it has failed, with the recovery point at its end:
-// no damage done while it is closed passes for the trace of a crash. Then it closes
-// the files. An error is of either.
+// Close flushes the log, unless it has failed, and closes its files. It saves the recovery point at the end of the
+// log, so that later damage is never mistaken for a torn write. It returns any error from flushing or closing.
 func (l *Log) Close() error {
 	l.flushing.Lock()
 	err := l.flushUnpadded()
@@ -354,7 +351,7 @@ func (l *Log) Close() error {
 	return errors.Join(err, l.Abandon())
 }
 
-// Abandon closes the files and flushes nothing, as the end of the process would.
+// Abandon closes the files without flushing, as a killed process would.
 func (l *Log) Abandon() error {
 	l.flushing.Lock()
 	defer l.flushing.Unlock()
@@ -382,11 +379,11 @@ func (l *Log) closeFiles() error {
 	return errors.Join(errs...)
 }
 
-// SegmentInfo is a segment as retention sees it.
+// SegmentInfo describes a segment for retention decisions.
 type SegmentInfo struct {
 	// Base is the offset of its first record.
 	Base int64
-	// Size in bytes.
+	// Size is the segment's size in bytes.
 	Size int64
 }
 

@@ -18,7 +18,7 @@ func open(t testing.TB, cfg Config) (*fs.Double, *Log) {
 	return d, l
 }
 
-// TestFiles: the files of a small log are Kafka's.
+// The files of a small log are identical to Kafka's.
 func TestFiles(t *testing.T) {
 	d, l := open(t, Config{})
 	for i, b := range []string{"a", "b", "c", "d", "e", "f", "g"} {
@@ -92,7 +92,7 @@ func TestRefused(t *testing.T) {
 	assert.EqualValues(t, 1, l.EndOffset())
 }
 
-// TestAppendRawPrefix is KAFKA-18838: the good batches before a bad one count.
+// AppendRaw keeps the valid batches before an invalid one (KAFKA-18838).
 func TestAppendRawPrefix(t *testing.T) {
 	_, leader := open(t, Config{})
 	for range 3 {
@@ -115,7 +115,7 @@ func TestAppendRawPrefix(t *testing.T) {
 		require.EqualValues(t, n/size, done.End)
 		require.EqualValues(t, n/size, follower.EndOffset())
 		if at := n % size; at > posEpoch && at < posMagic {
-			continue // another epoch, and a good one: the checksum does not cover it
+			continue // the changed epoch is still valid, and the checksum does not cover it
 		}
 		damaged := bytes.Clone(span.Bytes)
 		damaged[n] ^= 0x80
@@ -129,8 +129,8 @@ func TestAppendRawPrefix(t *testing.T) {
 	}
 }
 
-// TestFlushBesideAppend: the writer goes on while it is flushed and read.
-func TestFlushBesideAppend(t *testing.T) {
+// The writer can append while other goroutines flush and read.
+func TestFlushDuringAppend(t *testing.T) {
 	_, l := open(t, Config{SegmentBytes: 5000, RecoveryPointBytes: 1000})
 	stop := make(chan struct{})
 	var beside sync.WaitGroup
@@ -164,7 +164,7 @@ func TestFlushBesideAppend(t *testing.T) {
 	require.EqualValues(t, 500, l.FlushedEnd())
 }
 
-// TestFlushCounts: what a flush costs.
+// TestFlushCounts checks how many fsyncs each Flush performs.
 func TestFlushCounts(t *testing.T) {
 	d, l := open(t, Config{})
 	var kinds []string

@@ -15,13 +15,13 @@ import (
 
 const testDir = "topic-0"
 
-// model is what a log must be, as a list of batches.
+// model is the expected state of a log, as a list of batches.
 type model struct {
-	batches []Batch  // also those below start, since the log began anew
-	begin   logStart // where the first of batches is
-	// start is where the log starts; a crash leaves that or starting.
+	batches []Batch  // all batches since the last reset, including those below start
+	begin   logStart // the position of the first element of batches
+	// start is the log start. A crash leaves either start or starting.
 	start, starting int64
-	// reset is what a crash may leave instead of all the rest.
+	// reset is an alternative state that a crash during a reset may leave.
 	reset *model
 	// A crash leaves the first n of written, where n is at least flushed.
 	written []Batch
@@ -44,7 +44,7 @@ func (m *model) epoch() int32 {
 	return m.epochBefore(m.end())
 }
 
-// epochBefore is the epoch of the record before an offset.
+// epochBefore returns the epoch of the record before an offset.
 func (m *model) epochBefore(offset int64) int32 {
 	epoch := m.begin.epoch
 	for _, b := range m.batches {
@@ -64,8 +64,7 @@ func raw(t testing.TB, b []byte) Batch {
 	return it.Batch()
 }
 
-// add notes batches that an append is about to write: from now on they may be on
-// disk.
+// add records the batches that an append is about to write. From now on, they may be on disk.
 func (m *model) add(batches ...Batch) {
 	m.batches = append(m.batches[:len(m.batches):len(m.batches)], batches...)
 	m.written = m.batches
@@ -165,7 +164,7 @@ func save(l *Log, m *model) error {
 	return err
 }
 
-// truncate cuts to so many offsets before the end.
+// truncate returns a step that removes the last back offsets.
 func truncate(t testing.TB, back int64) step {
 	return func(l *Log, m *model) error {
 		to := max(m.end()-back, m.start)
@@ -186,7 +185,7 @@ func truncate(t testing.TB, back int64) step {
 	}
 }
 
-// advance moves the start to so many batches before the end.
+// advance returns a step that moves the log start to back batches before the end.
 func advance(t testing.TB, back int) step {
 	return func(l *Log, m *model) error {
 		offset := m.end()
@@ -226,7 +225,7 @@ func deleteOld(t testing.TB) step {
 	}
 }
 
-// reset installs a snapshot that ends so many offsets after the end of the log.
+// reset returns a step that installs a snapshot ending gap offsets after the end of the log.
 func reset(t testing.TB, gap int64) step {
 	return func(l *Log, m *model) error {
 		begin := logStart{offset: max(1, m.end()+gap), epoch: m.epoch() + 1, digest: uint64(m.end()) * 77}
@@ -240,7 +239,7 @@ func reset(t testing.TB, gap int64) step {
 	}
 }
 
-// same is require.Equal for sweeps: it costs nothing where it holds.
+// same is a faster require.Equal for sweeps: it costs almost nothing if the values are equal.
 func same[T comparable](t testing.TB, want, have T) {
 	if want != have {
 		t.Helper()
@@ -248,7 +247,7 @@ func same[T comparable](t testing.TB, want, have T) {
 	}
 }
 
-// check compares every observation with what the model says.
+// check compares all observable state of the log with the model.
 func (m *model) check(t testing.TB, l *Log) {
 	require.NoError(t, l.Err())
 	same(t, m.end(), l.EndOffset())
@@ -282,7 +281,7 @@ func (m *model) check(t testing.TB, l *Log) {
 	m.checkReads(t, l)
 }
 
-// epochs is where each epoch starts.
+// epochs returns the start offset of each epoch.
 func (m *model) epochs() (epochs []EpochStart) {
 	if m.start > 0 {
 		epochs = append(epochs, EpochStart{m.epochBefore(m.start), m.start})
@@ -334,7 +333,7 @@ func (m *model) checkReads(t testing.TB, l *Log) {
 			continue
 		}
 		want = append(want, b.Bytes...)
-		same(t, nil, l.Read(&span, b.End-1, 0, b.End)) // within the batch: the whole of it
+		same(t, nil, l.Read(&span, b.End-1, 0, b.End)) // a read from inside a batch returns the whole batch
 		same(t, true, bytes.Equal(b.Bytes, span.Bytes))
 		same(t, [2]int64{b.Base, b.End}, [2]int64{span.Base, span.End})
 		same(t, 1, len(span.Runs))
@@ -358,10 +357,10 @@ func run(t testing.TB, d *fs.Double, cfg Config, steps []step, checked bool) (m 
 			if errors.Is(err, quorumstate.ErrFailed) {
 				return m, err
 			}
-			// It fails for ever, with the same error.
+			// All later calls fail with the same error.
 			require.ErrorIs(t, err, ErrFailed)
 			require.Equal(t, err, l.Flush())
-			for _, n := range []int{1, 1900} { // the second one rolls
+			for _, n := range []int{1, 1900} { // the second append would roll the segment
 				_, again := l.AppendData(99, [][]byte{make([]byte, n)}, 0)
 				require.Equal(t, err, again)
 			}
@@ -381,8 +380,8 @@ func run(t testing.TB, d *fs.Double, cfg Config, steps []step, checked bool) (m 
 	return m, nil
 }
 
-// recover opens a log after a crash and says which of the model's batches it
-// found: all that were flushed, and of the others some, in order.
+// recover opens a log after a crash and returns the model that matches it. The log must have all flushed batches,
+// followed by a prefix of the unflushed ones.
 func (m *model) recover(t testing.TB, d *fs.Double, cfg Config) (*Log, model) {
 	l, found, err := Open(d, testDir, cfg)
 	require.NoError(t, err)
@@ -407,7 +406,7 @@ func (m *model) recover(t testing.TB, d *fs.Double, cfg Config) (*Log, model) {
 	return l, after
 }
 
-// randomScript is a list of steps that depends only on the seed.
+// randomScript returns a list of steps that depends only on the seed.
 func randomScript(t testing.TB, seed uint64, n int) (steps []step) {
 	r := rand.New(rand.NewPCG(seed, 1))
 	epoch := int32(1)

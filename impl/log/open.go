@@ -16,35 +16,33 @@ import (
 type Recovered struct {
 	// End is the end offset of the log.
 	End int64
-	// CutBytes is how many bytes were cut off the end of File at position Pos, and
-	// why. 0: none.
+	// CutBytes is the number of bytes that were truncated from File at position Pos for Reason, or 0 if none were.
 	CutBytes int64
 	File     string
 	Pos      int64
 	Reason   string
 }
 
-// Open opens the log in a directory, made if it is missing (its parent must
-// exist), and makes durable all that it keeps. It reads every segment and checks
-// every batch: checksum, offsets without gaps, epochs that do not decrease.
+// Open opens the log in dir, and makes all data that it keeps durable. It creates dir if needed; the parent must
+// exist. It reads every segment, and checks that every batch has a valid checksum, that offsets have no gaps, and
+// that epochs do not decrease.
 //
-// The first bad batch ends the log, and the rest is cut off if a crash can explain it. Otherwise the
-// error is a [*CorruptError], and nothing is changed. Damage is corruption
+// The first bad batch ends the log. If a crash can explain the damage, Open truncates the rest. Otherwise it
+// returns a [*CorruptError] and changes nothing. Damage is corruption
 //
 //   - in any segment but the last, since a segment is flushed before the next one
 //     is started;
 //   - below the recovery point, and up to the start of the last epoch of
-//     leader-epoch-checkpoint, since all of that was flushed (this is also how
-//     missing segments show);
-//   - where epochs are not those of leader-epoch-checkpoint, or go down: the
+//     leader-epoch-checkpoint, since that data was flushed (this also detects
+//     missing segments);
+//   - where epochs contradict leader-epoch-checkpoint or decrease, since the
 //     checksum of a batch does not cover its epoch;
-//   - where a valid batch with a fitting offset follows, unless whole sectors of
+//   - where a valid batch with a plausible offset follows, unless whole sectors of
 //     zeros or padding before it show writes that never reached the disk: a crash
 //     may lose the first of two writes and keep the second.
 //
-// Above these offsets, damage in the last batch or with zeroed sectors cannot be told from a torn write.
-// Config.RecoveryPointBytes and [Log.SaveRecoveryPoint] bound how much that can be; after Close it is
-// nothing.
+// Above these offsets, damage in the last batch or with zeroed sectors is indistinguishable from a torn write.
+// Config.RecoveryPointBytes and [Log.SaveRecoveryPoint] bound the amount of such data. After Close there is none.
 //
 // The tail above the recovery point is written again before it is flushed: after a failed flush in the
 // previous process, the kernel may hold pages that are marked clean but were never written.
@@ -52,8 +50,8 @@ func Open(fsys fs.FS, dir string, cfg Config) (*Log, Recovered, error) {
 	return OpenChecked(fsys, dir, cfg, func(*Log) error { return nil })
 }
 
-// OpenChecked is like Open, but calls check after reading the log and before changing anything, and
-// fails if check does. check may inspect the log, but not modify it.
+// OpenChecked is like Open, but calls check after reading the log and before changing anything, and fails if check
+// fails. The check function may inspect the log, but must not modify it.
 func OpenChecked(fsys fs.FS, dir string, cfg Config, check func(*Log) error) (*Log, Recovered, error) {
 	l := &Log{fsys: fsys, dir: dir, cfg: cfg.withDefaults()}
 	found, err := l.open(check)
@@ -131,7 +129,7 @@ func (l *Log) writeIndexes(names []string) error {
 			return err
 		}
 	}
-	seg := l.active() // it is written when the segment is left
+	seg := l.active() // the active segment's index is written when it is rolled
 	seg.sparse.onDisk = true
 	return l.removeIndex(seg)
 }
@@ -145,15 +143,15 @@ func (l *Log) makeDir() ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Also if it was there: it may have been made just before a process died.
+	// Flush the parent even if the directory existed: a process may have died just after creating it.
 	if err := l.fsys.SyncDir(path.Dir(l.dir)); err != nil {
 		return nil, fmt.Errorf("flush parent: %w", err)
 	}
 	return names, nil
 }
 
-// openMetadata validates partition.metadata (PartitionMetadataFile). With create, it writes a
-// missing one.
+// openMetadata validates partition.metadata (PartitionMetadataFile). If create is set, it writes the file if it is
+// missing.
 func (l *Log) openMetadata(create bool) error {
 	name := path.Join(l.dir, metadataFile)
 	want := "version: 0\ntopic_id: " + base64.RawURLEncoding.EncodeToString(l.cfg.TopicID[:])
@@ -185,7 +183,7 @@ func (l *Log) readPoint() error {
 	}
 	offset, ok := parsePoint(b)
 	if !ok {
-		return &CorruptError{File: l.point.name, Offset: -1, Reason: fmt.Sprintf("%q is not an offset with its checksum", b)}
+		return &CorruptError{File: l.point.name, Offset: -1, Reason: fmt.Sprintf("%q is not a valid offset with a checksum", b)}
 	}
 	l.point.offset = offset
 	return nil
@@ -197,8 +195,8 @@ func (l *Log) scan(names []string) (Recovered, error) {
 	if err != nil {
 		return Recovered{}, err
 	}
-	l.doubtStart(bases)
-	if l.start.reset { // nothing of the segments counts
+	l.discardStaleStart(bases)
+	if l.start.reset { // a reset makes all segments obsolete
 		for _, base := range bases {
 			l.old = append(l.old, &segment{base: base, name: path.Join(l.dir, segmentName(base))})
 		}
@@ -216,8 +214,8 @@ func (l *Log) scan(names []string) (Recovered, error) {
 		return Recovered{}, err
 	}
 	if len(bases) == 0 && (l.point.offset >= 0 || len(l.saved) > 0 || l.unreadable || l.start.offset > 0) {
-		// The first segment is made durably before any of these files, and not removed
-		// before the next one is.
+		// The first segment is made durable before any of these files, and is not removed before the next segment
+		// is durable.
 		return Recovered{}, &CorruptError{File: path.Join(l.dir, segmentName(l.start.offset)), Offset: l.start.offset,
 			Reason: fmt.Sprintf("the segment is missing, although %s, %s or %s exists", pointFile, epochFile, startFile)}
 	}
@@ -227,31 +225,31 @@ func (l *Log) scan(names []string) (Recovered, error) {
 	}
 	l.epochs = l.collapse(l.epochs)
 	if l.end < l.known() {
-		return found, l.CorruptAt(l.end, fmt.Sprintf("log ends, but was flushed up to offset %d", l.known()))
+		return found, l.CorruptAt(l.end, fmt.Sprintf("the log ends here, but was flushed up to offset %d", l.known()))
 	}
 	found.End = l.end
 	return found, nil
 }
 
-// bases are the offsets in the names of segments, in order.
+// bases returns the base offsets in the segments' file names, in order.
 func (l *Log) bases(names []string) (bases []int64, err error) {
-	for _, name := range names { // sorted, and so are the bases
+	for _, name := range names { // the names are sorted, so the bases are too
 		stem, ok := strings.CutSuffix(name, segmentSuffix)
 		if !ok {
 			continue
 		}
 		base, err := strconv.ParseInt(stem, 10, 64)
 		if err != nil || name != segmentName(base) {
-			return nil, &CorruptError{File: path.Join(l.dir, name), Offset: -1, Reason: "not the name of a segment"}
+			return nil, &CorruptError{File: path.Join(l.dir, name), Offset: -1, Reason: "not a valid segment name"}
 		}
 		bases = append(bases, base)
 	}
 	return bases, nil
 }
 
-// adopt makes the start of a log that only Kafka has used that of its first segment.
-// The epoch of the record before it is in the name of a snapshot that ends there; if
-// there is none, then no snapshot was installed, and an epoch of the log will do.
+// adopt sets the start of a log that only Kafka has used to the base of its first segment. The epoch of the
+// preceding record comes from the name of a snapshot that ends there. Without such a snapshot, none was installed,
+// so an epoch from the log is sufficient.
 func (l *Log) adopt(base int64, names []string) error {
 	epoch := int32(-1)
 	for _, name := range names {
@@ -270,7 +268,7 @@ func (l *Log) adopt(base int64, names []string) error {
 		defer f.Close()
 		var head [HeaderSize]byte
 		if err := readFull(f, head[:], 0); err != nil {
-			return &CorruptError{File: path.Join(l.dir, segmentName(base)), Offset: base, Reason: "the log starts here, and has neither a batch nor a snapshot that ends here"}
+			return &CorruptError{File: path.Join(l.dir, segmentName(base)), Offset: base, Reason: "the log starts here, but has neither a batch nor a snapshot that ends here"}
 		}
 		epoch = max(0, int32(binary.BigEndian.Uint32(head[posEpoch:])))
 	}
@@ -279,8 +277,8 @@ func (l *Log) adopt(base int64, names []string) error {
 	return nil
 }
 
-// setAside takes the segments that are wholly below the start of the log out of the
-// list. They are not read: a crash may have brought some of them back.
+// setAside removes the segments that lie entirely below the log start from the list. They are not read, since a
+// crash may have restored only some of them.
 func (l *Log) setAside(bases []int64) ([]int64, error) {
 	for len(bases) > 1 && bases[1] <= l.start.offset {
 		seg := &segment{base: bases[0], name: path.Join(l.dir, segmentName(bases[0]))}
@@ -315,7 +313,7 @@ func (l *Log) scanFrom(bases []int64) (found Recovered, err error) {
 		name := path.Join(l.dir, segmentName(base))
 		if base != l.end {
 			return found, &CorruptError{File: name, Offset: l.end,
-				Reason: fmt.Sprintf("segment starts at offset %d, but %s ends at offset %d: that one has the wrong length, or a segment is missing", base, segmentName(bases[i-1]), l.end)}
+				Reason: fmt.Sprintf("segment starts at offset %d, but %s ends at offset %d: that segment has the wrong length, or a segment is missing", base, segmentName(bases[i-1]), l.end)}
 		}
 		seg := &segment{base: base, start: l.digest, name: name}
 		if seg.file, err = l.fsys.Open(name); err != nil {

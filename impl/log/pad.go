@@ -2,22 +2,21 @@ package log
 
 import "bytes"
 
-// A flush that changes the length of a file has to write its inode too, or the file system's
-// journal. So the last segment may be padded to the end of its block (Config.PadBytes), and the
-// next small batches overwrite the padding. It is cut off when the segment is left or the log is
-// closed, and after a crash by Open.
+// A flush that changes a file's length must also write its inode or the file system's journal. To avoid that, the
+// last segment may be padded to the end of its block (Config.PadBytes), and the next small batches overwrite the
+// padding. The padding is removed when the segment is rolled or the log is closed, and by Open after a crash.
 
-// padByte reads as the start of a batch that is longer than any file, which Kafka takes for the
-// end (FileLogInputStream.nextBatch). At zeros it throws.
+// padByte makes padding look like the start of a batch that is longer than any file, which Kafka treats as the end
+// of the log (FileLogInputStream.nextBatch). Zeros would make Kafka throw an exception.
 const padByte = 0x7f
 
-// IsPadding reports whether all that follows the last batch of a segment is padding.
+// IsPadding reports whether rest, the bytes after a segment's last batch, is only padding.
 func IsPadding(rest []byte) bool { return filledWith(rest, padByte) }
 
 func filledWith(b []byte, c byte) bool { return bytes.Count(b, []byte{c}) == len(b) }
 
-// pad pads a segment behind n bytes that were just written at its size, unless it is padded there
-// or few such batches would fit. It needs mu.
+// pad adds padding after n bytes that were just appended to a segment. It does nothing if the segment is already
+// padded there, or if few batches of that size would fit. The caller must hold l.mu.
 func (l *Log) pad(seg *segment, n int64) error {
 	end, block := seg.size+n, l.cfg.PadBytes
 	if 2*n > block || end <= seg.padded || end%block == 0 {
@@ -31,7 +30,7 @@ func (l *Log) pad(seg *segment, n int64) error {
 	return nil
 }
 
-// flushUnpadded cuts off the padding, and flushes. It needs flushing.
+// flushUnpadded removes the padding and flushes. The caller must hold l.flushing.
 func (l *Log) flushUnpadded() error {
 	l.mu.Lock()
 	if seg := l.active(); l.err == nil && seg.padded > seg.size {
@@ -44,7 +43,7 @@ func (l *Log) flushUnpadded() error {
 	return l.flush()
 }
 
-// cut ends the file of a segment at a position.
+// cut truncates a segment's file at a position.
 func (s *segment) cut(pos int64) error {
 	s.padded = 0
 	return s.file.Truncate(pos)

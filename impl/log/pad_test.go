@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// padded is an open log with two small batches, and their bytes.
+// padded returns an open log with two small batches, and their bytes.
 func padded(t *testing.T, d *fs.Double) (*Log, []byte) {
 	l, _, err := Open(d, testDir, Config{SegmentBytes: 5000, PadBytes: 4000})
 	require.NoError(t, err)
@@ -28,7 +28,7 @@ func firstSegment(t *testing.T, d *fs.Double) []byte {
 	return b
 }
 
-// Padding is there while a segment grows, in whole sectors, and never after.
+// Only the active segment of an open log is padded, and always to whole sectors.
 func TestPadding(t *testing.T) {
 	for name, leave := range map[string]func(*fs.Double, *Log) error{
 		"close": func(_ *fs.Double, l *Log) error { return l.Close() },
@@ -53,8 +53,8 @@ func TestPadding(t *testing.T) {
 	}
 }
 
-// Bytes that look like padding do not hide that flushed batches are gone.
-func TestPaddingOverWhatWasFlushed(t *testing.T) {
+// Bytes that look like padding must not hide the loss of flushed batches.
+func TestPaddingOverFlushedData(t *testing.T) {
 	d := fs.NewDouble()
 	l, batches := padded(t, d)
 	require.NoError(t, l.Close())

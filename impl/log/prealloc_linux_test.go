@@ -9,9 +9,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// BenchmarkPreallocate appends and flushes, in a file that grows and in one whose 64
-// MiB were allocated before: with the length that it has (as Kafka's segments must
-// have, which it reads to the end), or with all of them.
+// BenchmarkPreallocate measures appending and flushing in a growing file and in files with 64 MiB preallocated. One
+// preallocated file keeps its logical length, as Kafka requires since it reads segments to the end. The other has
+// the full length.
 func BenchmarkPreallocate(b *testing.B) {
 	const keepSize, space = 1, 64 << 20
 	for _, size := range []int{200, 64 << 10} {

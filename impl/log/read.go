@@ -12,18 +12,18 @@ import (
 type Span struct {
 	// Bytes are whole batches, as they are in the file.
 	Bytes []byte
-	// Base is the offset of the first record of Bytes, End the offset after the
-	// last; both are where the read started if there is nothing.
+	// Base is the offset of the first record in Bytes, and End is the offset after the last. For an empty result,
+	// both are the offset at which the read started.
 	Base, End int64
 	// Runs are the records of Bytes.
 	Runs []event.Run
 }
 
-// Read reads whole batches into span, whose former content it overwrites: from the batch that holds the
-// offset from, up to maxBytes bytes but at least one batch, and no batch with records at or above upTo.
-// It may return less than there is (it stops at the end of a segment), and nothing if from is upTo or
-// the end of the log. The batches are validated; a bad checksum makes the log fail. Errors: ErrOffset
-// (from is not in the log), ErrFailed.
+// Read reads whole batches into span, overwriting its content. It starts with the batch that holds offset from, and
+// reads up to maxBytes bytes, but at least one batch. It excludes any batch with records at or above upTo. It stops
+// at the end of a segment, so it may return less than is available. It returns nothing if from is upTo or the end
+// of the log. The batches are validated; a bad checksum makes the log fail. Errors: ErrOffset (from is not in the
+// log), ErrFailed.
 func (l *Log) Read(span *Span, from int64, maxBytes int, upTo int64) error {
 	corrupt, err := l.read(span, from, maxBytes, upTo)
 	if corrupt != nil {
@@ -75,13 +75,13 @@ func (l *Log) read(span *Span, from int64, maxBytes int, upTo int64) (corrupt, e
 		}
 		// The checksum does not cover a batch's epoch, so a follower could not detect damage to it.
 		if len(epochs) == 0 || b.Epoch != epochs[0].Epoch {
-			reason := fmt.Sprintf("the batch is of epoch %d, and was not when it was written", b.Epoch)
+			reason := fmt.Sprintf("the batch now has epoch %d, but was written with a different epoch", b.Epoch)
 			return &CorruptError{File: seg.name, Pos: pos + int64(it.pos-len(b.Bytes)), Offset: b.Base, Reason: reason}, nil
 		}
 		span.Runs = b.AppendRuns(span.Runs)
 	}
 	if it.err != nil || it.next != span.End {
-		reason := "batches do not end as they did when they were written"
+		reason := "batch boundaries have changed since the batches were written"
 		if it.err != nil {
 			reason = it.err.Reason
 		}
@@ -90,14 +90,14 @@ func (l *Log) read(span *Span, from int64, maxBytes int, upTo int64) (corrupt, e
 	return nil, nil
 }
 
-// epochsFrom is the part of the epoch cache from the epoch of an offset on.
+// epochsFrom returns the epoch cache, starting at the epoch that contains an offset.
 func (l *Log) epochsFrom(offset int64) []EpochStart {
 	next := sort.Search(len(l.epochs), func(i int) bool { return l.epochs[i].StartOffset > offset })
 	return l.epochs[max(0, next-1):]
 }
 
-// lastToRead returns the last batch of the segment to read after batch first,
-// which is less than first if there is nothing.
+// lastToRead returns the index of the last batch to read from the segment, starting at batch first. The result is
+// less than first if there is nothing to read.
 func (l *Log) lastToRead(s, first, maxBytes int, upTo int64) int {
 	seg := l.segments[s]
 	maxPos := int64(seg.index[first].pos) + int64(max(maxBytes, 0))

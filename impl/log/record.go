@@ -18,12 +18,12 @@ type Record struct {
 // LeaderChange is the first record of an epoch (LeaderChangeMessage, version 0).
 type LeaderChange struct {
 	Leader int32
-	// Voters are all ids of the voter set, Granting those that voted for Leader.
+	// Voters are the ids of all voters, and Granting are the ids of the voters that voted for Leader.
 	Voters, Granting []int32
 }
 
-// AppendDataBatch appends a batch of data records to dst: null key, the given
-// values. There must be at least one.
+// AppendDataBatch appends a batch of data records with null keys and the given values to dst. There must be at
+// least one value.
 func AppendDataBatch(dst []byte, base int64, epoch int32, values [][]byte, timestamp int64) []byte {
 	start := len(dst)
 	dst = appendHeader(dst, base, epoch, 0, len(values), timestamp)
@@ -33,8 +33,8 @@ func AppendDataBatch(dst []byte, base int64, epoch int32, values [][]byte, times
 	return seal(dst, start)
 }
 
-// AppendLeaderChangeBatch appends a control batch of one LeaderChange record, and more
-// control records behind it, to dst.
+// AppendLeaderChangeBatch appends a control batch to dst. The batch holds one LeaderChange record, followed by any
+// further control records.
 func AppendLeaderChangeBatch(dst []byte, base int64, epoch int32, change LeaderChange, timestamp int64, more ...ControlRecord) []byte {
 	first := ControlRecord{ControlLeaderChange, appendLeaderChange(nil, change)}
 	return appendControlBatch(dst, base, epoch, timestamp, append([]ControlRecord{first}, more...)...)
@@ -42,10 +42,10 @@ func AppendLeaderChangeBatch(dst []byte, base int64, epoch int32, change LeaderC
 
 func appendHeader(dst []byte, base int64, epoch int32, attributes uint16, count int, timestamp int64) []byte {
 	dst = binary.BigEndian.AppendUint64(dst, uint64(base))
-	dst = binary.BigEndian.AppendUint32(dst, 0) // length, by seal
+	dst = binary.BigEndian.AppendUint32(dst, 0) // length, filled in by seal
 	dst = binary.BigEndian.AppendUint32(dst, uint32(epoch))
 	dst = append(dst, magic)
-	dst = binary.BigEndian.AppendUint32(dst, 0) // checksum, by seal
+	dst = binary.BigEndian.AppendUint32(dst, 0) // checksum, filled in by seal
 	dst = binary.BigEndian.AppendUint16(dst, attributes)
 	dst = binary.BigEndian.AppendUint32(dst, uint32(count-1))
 	dst = binary.BigEndian.AppendUint64(dst, uint64(timestamp))
@@ -85,8 +85,7 @@ func appendRecord(dst []byte, delta int, key, value []byte) []byte {
 	return append(dst, 0) // headers
 }
 
-// varintSize is the length in bytes of a zig-zag varint (binary.AppendVarint
-// writes Kafka's).
+// varintSize returns the length in bytes of a zig-zag varint. Kafka uses the same encoding as binary.AppendVarint.
 func varintSize(v int64) int {
 	n := 1
 	for u := uint64(v)<<1 ^ uint64(v>>63); u >= 0x80; u >>= 7 {
@@ -108,9 +107,10 @@ func appendLeaderChange(dst []byte, c LeaderChange) []byte {
 	return append(dst, 0) // tagged fields
 }
 
-// Records calls yield with each record of the batch, and stops at and returns its first error. Key and Value alias
-// the batch. Besides malformed bytes, it rejects the same records as Kafka's RecordsIterator: a timestamp delta,
-// headers, a data record with a key or without a value, and a control record that lacks either.
+// Records calls yield with each record of the batch. If yield returns an error, Records stops and returns that
+// error. Key and Value alias the batch. Besides malformed bytes, it rejects the same records as Kafka's
+// RecordsIterator: a timestamp delta, headers, a data record with a key or without a value, and a control record
+// that lacks either.
 func (b Batch) Records(yield func(Record) error) error {
 	rest := b.Bytes[HeaderSize:]
 	for offset := b.Base; offset < b.End; offset++ {

@@ -45,9 +45,8 @@ func (l *Log) scanSegment(seg *segment, last bool) (Recovered, error) {
 		return Recovered{}, nil
 	}
 	if b, reason, _ := parse(rest); reason == "" && b.Base == l.end {
-		// No write that was lost leaves a batch that is right but for its epoch, which
-		// the checksum does not cover.
-		corrupt.Reason += "; its checksum is right"
+		// A lost write cannot leave a batch whose only defect is its epoch, which the checksum does not cover.
+		corrupt.Reason += "; its checksum is valid"
 		return Recovered{}, corrupt
 	}
 	if later := findBatch(rest, l.end, l.lastEpoch()); later > 0 && !lostSector(rest, later, seg.size, l.end) {
@@ -87,11 +86,11 @@ func (l *Log) scanBatches(seg *segment, size int64) (*BatchError, error) {
 	return nil, nil
 }
 
-// checkStart checks that the log starts between two batches, after one of the epoch in log-start.
+// checkStart checks that the log starts at a batch boundary, and that the epoch there matches log-start.
 func (l *Log) checkStart(b Batch) string {
 	switch start := l.start; {
 	case b.Base < start.offset && b.End > start.offset:
-		return fmt.Sprintf("the log starts at offset %d, within a batch up to %d", start.offset, b.End)
+		return fmt.Sprintf("the log starts at offset %d, inside a batch that extends to %d", start.offset, b.End)
 	case b.End == start.offset && b.Epoch != start.epoch:
 		return fmt.Sprintf("batch of epoch %d, but the log starts after a record of epoch %d", b.Epoch, start.epoch)
 	}
@@ -106,9 +105,8 @@ func readFull(f fs.File, b []byte, pos int64) error {
 	return nil
 }
 
-// findBatch returns the position in b, after the first byte, of a valid batch
-// that can follow in a log with the given end, 0 if there is none. The batches
-// between have at least 7 bytes for each record.
+// findBatch searches b, after its first byte, for a valid batch that could follow a log with the given end offset.
+// It returns that batch's position, or 0 if there is none. The skipped batches need at least 7 bytes per record.
 func findBatch(b []byte, end int64, epoch int32) int {
 	for at := posMagic + 1; at < len(b); at++ {
 		next := bytes.IndexByte(b[at:], magic)
@@ -129,15 +127,14 @@ func findBatch(b []byte, end int64, epoch int32) int {
 	return 0
 }
 
-// lostSector reports whether a sector was never written that holds some of the n bytes between a log
-// that ends at file position pos with the given end offset, and a valid batch: all zeros or padding,
-// where the log has something else. b is the file from pos on. A disk holds each sector as it was at one
-// moment, and one that was not written since the file grew reads as zeros.
+// lostSector reports whether an unwritten sector explains the n bad bytes between the end of the log and a later
+// valid batch. The log ends at file position pos and offset end, and b holds the file from pos on. Sectors are
+// written atomically, so a sector that was never written reads as all zeros or all padding where the log must have
+// other bytes.
 func lostSector(b []byte, n int, pos, end int64) bool {
 	for at := 0; at < n; {
 		next := at + fs.SectorSize - int((pos+int64(at))%fs.SectorSize)
-		// Where it holds the start of the valid batch too, these are the zeros that
-		// an offset starts with.
+		// If the sector also holds the start of the valid batch, those bytes are the leading zeros of its offset.
 		sector := b[at:min(next, len(b))]
 		if IsPadding(sector) || allZero(sector) && (at > 0 || headNotZero(next, end)) {
 			return true
@@ -147,8 +144,8 @@ func lostSector(b []byte, n int, pos, end int64) bool {
 	return false
 }
 
-// headNotZero reports whether the first n bytes of a batch with the given base
-// offset have one that is not zero. The length field does.
+// headNotZero reports whether the first n bytes of a batch with the given base offset include a nonzero byte. The
+// length field is never zero.
 func headNotZero(n int, base int64) bool {
 	var head [posLength]byte
 	binary.BigEndian.PutUint64(head[:], uint64(base))

@@ -11,16 +11,15 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 )
 
-// startFile is the file that records where the log starts: "start" or "reset", the offset, the epoch of
-// the record before it, the digest there, and the CRC-32C of the text up to there. Kafka ignores it:
-// there the log starts with its first segment after a restart. It is missing as long as the log starts
-// at 0.
+// startFile is the file that records the log start. It holds "start" or "reset", the offset, the epoch of the
+// preceding record, the digest at the offset, and a CRC-32C of all that text. The file does not exist while the log
+// starts at 0. Kafka ignores it, and starts the log at its first segment after a restart.
 const startFile = "log-start"
 
-// logStart is the content of the file.
+// logStart is the content of the log-start file.
 type logStart struct {
 	offset int64
-	// epoch is that of the record before offset, 0 at offset 0.
+	// epoch is the epoch of the record before offset, or 0 at offset 0.
 	epoch int32
 	// digest is the chained digest at offset.
 	digest uint64
@@ -46,13 +45,13 @@ func parseStart(b []byte) (s logStart, ok bool) {
 	return s, s.offset > 0 && s.epoch >= 0 && string(s.render()) == string(b)
 }
 
-// StartDigest is a digest for a log that starts at an offset, where the digest of the earlier records is
-// not known. The epoch is that of the record before it.
+// StartDigest returns a digest for a log that starts at an offset where the digest of the earlier records is
+// unknown. The epoch is the epoch of the preceding record.
 func StartDigest(offset int64, epoch int32) uint64 {
 	return chain(0, logStart{offset: offset, epoch: epoch}.render())
 }
 
-// readStart reads the file into l.start.
+// readStart reads the log-start file into l.start.
 func (l *Log) readStart() error {
 	name := path.Join(l.dir, startFile)
 	b, err := fs.ReadFile(l.fsys, name)
@@ -73,31 +72,30 @@ func (l *Log) writeStart(s logStart) error {
 	return fs.WriteFile(l.fsys, path.Join(l.dir, startFile), s.render())
 }
 
-// StartOffset returns the offset of the first record: 0, or the one set by AdvanceStart or ResetTo, also
-// before a restart.
+// StartOffset returns the offset of the first record: 0, or the offset set by AdvanceStart or ResetTo. It persists
+// across restarts.
 func (l *Log) StartOffset() int64 {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	return l.start.offset
 }
 
-// StartEpoch returns the epoch of the record before StartOffset, 0 if that is 0.
+// StartEpoch returns the epoch of the record before StartOffset, or 0 if StartOffset is 0.
 func (l *Log) StartEpoch() int32 {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	return l.start.epoch
 }
 
-// IsBoundary reports whether an offset is where a batch starts, or the end of the log.
-// The end of a snapshot must be, or a follower that installs it would ask for a part
-// of a batch (KAFKA-14619).
+// IsBoundary reports whether an offset is the start of a batch or the end of the log. A snapshot must end at such a
+// boundary, or a follower that installs it would fetch part of a batch (KAFKA-14619).
 func (l *Log) IsBoundary(offset int64) bool {
 	_, ok := l.DigestAt(offset)
 	return ok
 }
 
-// EpochOf returns the epoch of the record at an offset, or of the last one before the
-// log; false if neither is in the log.
+// EpochOf returns the epoch of the record at an offset, which may also be the last record before the log start. It
+// returns false for any other offset outside the log.
 func (l *Log) EpochOf(offset int64) (int32, bool) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -114,10 +112,10 @@ func (l *Log) epochOf(offset int64) (int32, bool) {
 	return l.epochsFrom(offset)[0].Epoch, true
 }
 
-// AdvanceStart moves the start of the log up to an offset; epoch is that of the record before it. The
-// caller must ensure that a durable snapshot covers the earlier records. The start is durable when
-// AdvanceStart returns, and nothing is deleted yet (see DeleteOld). At or below the start it does
-// nothing. Errors: ErrOffset (the end of no batch, or of a batch of another epoch), ErrFailed.
+// AdvanceStart moves the log start up to an offset; epoch is the epoch of the preceding record. The caller must
+// ensure that a durable snapshot covers the earlier records. The new start is durable when AdvanceStart returns,
+// but nothing is deleted yet (see DeleteOld). An offset at or below the current start has no effect. Errors:
+// ErrOffset (no batch of that epoch ends at the offset), ErrFailed.
 func (l *Log) AdvanceStart(offset int64, epoch int32) error {
 	l.flushing.Lock()
 	defer l.flushing.Unlock()
@@ -125,8 +123,7 @@ func (l *Log) AdvanceStart(offset int64, epoch int32) error {
 	if err != nil || next == l.start {
 		return err
 	}
-	// The record before the start is durable, or a crash would leave a log that ends
-	// before it starts.
+	// Flush the record before the new start first, or a crash could leave a log that ends before it starts.
 	if err := l.flush(); err != nil {
 		return err
 	}
@@ -146,7 +143,7 @@ func (l *Log) AdvanceStart(offset int64, epoch int32) error {
 	return nil
 }
 
-// nextStart is the start of the log at an offset, or the one that it has.
+// nextStart returns the log start for an offset, or the current start if the offset is not above it.
 func (l *Log) nextStart(offset int64, epoch int32) (logStart, error) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -161,8 +158,8 @@ func (l *Log) nextStart(offset int64, epoch int32) (logStart, error) {
 		return l.start, fmt.Errorf("set the log start to %d with previous epoch %d, but that record has epoch %d: %w", offset, epoch, have, ErrOffset)
 	}
 	if l.start.offset > 0 && l.start.digest == StartDigest(l.start.offset, l.start.epoch) {
-		// The digest of the records before this start is unknown, and so is the next one. That must
-		// still be evident after a restart.
+		// The digest at the current start is unknown, so the next one is unknown too. That must still be detectable
+		// after a restart.
 		digest = StartDigest(offset, epoch)
 	}
 	return logStart{offset: offset, epoch: epoch, digest: digest}, nil
@@ -187,9 +184,9 @@ func (l *Log) below(epochs []EpochStart, end int64) []EpochStart {
 	return l.collapse(startBelow(epochs, end))
 }
 
-// DeleteOld removes the segments that are wholly below the start of the log: they get
-// other names first, as in Kafka. It returns how many, and their bytes. A crash may
-// bring some back; then the next DeleteOld removes them. Error: ErrFailed.
+// DeleteOld removes the segments that lie entirely below the log start, renaming them first as Kafka does. It
+// returns their number and total size. A crash may restore some of them; the next DeleteOld then removes them.
+// Error: ErrFailed.
 func (l *Log) DeleteOld() (n int, bytes int64, err error) {
 	l.flushing.Lock()
 	defer l.flushing.Unlock()
@@ -214,7 +211,7 @@ func (l *Log) DeleteOld() (n int, bytes int64, err error) {
 	return n, bytes, nil
 }
 
-// deletedSuffix is of a file that is being removed.
+// deletedSuffix marks a file that is being removed.
 const deletedSuffix = ".deleted"
 
 // remove removes the files of a segment.
@@ -238,10 +235,10 @@ func (l *Log) remove(seg *segment) error {
 	return nil
 }
 
-// ResetTo empties the log, so that it restarts at the end of a snapshot that was installed: end is its
-// end, epoch that of the record before. The digest is that of a log which has these records, or
-// StartDigest if it is unknown. A crash leaves the old log or the new one. Errors: ErrOffset (end is not
-// above 0, epoch is negative), ErrFailed.
+// ResetTo empties the log, so that it restarts at the end of an installed snapshot. The arguments are the
+// snapshot's end offset, the epoch of its last record, and the digest of the log up to there, or StartDigest if
+// that is unknown. A crash leaves either the old or the new log. Errors: ErrOffset (end is not above 0, epoch is
+// negative), ErrFailed.
 func (l *Log) ResetTo(end int64, epoch int32, digest uint64) error {
 	l.flushing.Lock()
 	defer l.flushing.Unlock()
@@ -264,15 +261,15 @@ func (l *Log) ResetTo(end int64, epoch int32, digest uint64) error {
 	l.old = doomed
 	if err := l.finishReset(); err != nil {
 		if len(l.segments) == 0 {
-			l.segments = doomed // they will not be used again
+			l.segments = doomed // these segments are never used again
 		}
 		return l.failLocked("reset", err)
 	}
 	return nil
 }
 
-// resumeReset goes on with a reset that a process before has begun. It may have died
-// between renaming log-start and flushing that, and nothing goes before it is durable.
+// resumeReset finishes a reset that an earlier process began. That process may have died between renaming log-start
+// and flushing the directory, so nothing is removed until the rename is durable.
 func (l *Log) resumeReset(names []string) error {
 	if err := l.fsys.SyncDir(l.dir); err != nil {
 		return fmt.Errorf("flush directory: %w", err)
@@ -283,7 +280,7 @@ func (l *Log) resumeReset(names []string) error {
 	return l.finishReset()
 }
 
-// emptyAt is the log in memory that is empty at a start.
+// emptyAt sets the in-memory state to an empty log with the given start.
 func (l *Log) emptyAt(start logStart) {
 	l.start, l.end, l.digest, l.flushed = start, start.offset, start.digest, start.offset
 	l.segments, l.epochs = nil, l.collapse(nil)

@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestStart: what the files say when the start has moved is durable, and is that of
-// Kafka where Kafka has the file (LeaderEpochFileCache.truncateFromStart).
+// After the log start moves, the files are durable, and those that Kafka also has match Kafka's
+// (LeaderEpochFileCache.truncateFromStart).
 func TestStart(t *testing.T) {
 	d, l := open(t, Config{SegmentBytes: 500})
 	for i, epoch := range []int32{1, 1, 2, 2, 4, 4} {
@@ -67,7 +67,7 @@ func TestStart(t *testing.T) {
 	assert.Equal(t, []string{segmentName(100), epochFile, startFile, metadataFile, pointFile}, names)
 	require.NoError(t, l.Close())
 
-	// A log that does not fit where it says that it starts.
+	// Open rejects a log-start file that contradicts the log.
 	for _, c := range []struct{ content, reason string }{
 		{"nonsense", "not a valid log start"},
 		{string(logStart{offset: 99, epoch: 7}.render()), "segment starts at offset 100"},
@@ -85,8 +85,7 @@ func TestStart(t *testing.T) {
 	require.ErrorContains(t, err, "segment starts at offset 100", "what is before is gone")
 }
 
-// TestStartWithinBatch: a start that splits a batch, or that is after a record of
-// another epoch.
+// A log start is rejected if it splits a batch, or if the preceding record has a different epoch.
 func TestStartWithinBatch(t *testing.T) {
 	clean, _ := flushedLog(t, exact)
 	for start, reason := range map[logStart]string{
@@ -119,7 +118,7 @@ func TestAdopt(t *testing.T) {
 		require.NoError(t, fs.WriteFile(d, testDir+"/"+name, nil))
 	}
 	batch := unhex(t, leaderChangeHex)
-	// Installed and nothing appended since.
+	// Kafka installed a snapshot, and has appended nothing since.
 	d := kafka()
 	checkpoint(d, "00000000000000000007-0000000003.checkpoint")
 	l, _, err := Open(d, testDir, Config{})
@@ -135,7 +134,7 @@ func TestAdopt(t *testing.T) {
 	assert.EqualValues(t, 3, l.StartEpoch())
 	assert.EqualValues(t, 5, l.LastEpoch())
 
-	// Cleaned: the snapshot ends behind the first segment's base.
+	// Kafka deleted old segments, so the snapshot ends after the first segment's base.
 	d = kafka(batch, unhex(t, dataHex))
 	checkpoint(d, "00000000000000000008-0000000005.checkpoint")
 	l, _, err = Open(d, testDir, Config{})
@@ -165,9 +164,9 @@ func FuzzStart(f *testing.F) {
 	})
 }
 
-// A log that began with a snapshot of another replica has digests that mean nothing, also
-// after its start has moved and the process has ended: each start says so.
-func TestStartOfUnknown(t *testing.T) {
+// A log that began with another replica's snapshot has meaningless digests. Every later log start must record that,
+// even across restarts.
+func TestStartWithUnknownDigests(t *testing.T) {
 	d, l := open(t, Config{})
 	require.NoError(t, l.ResetTo(10, 1, StartDigest(10, 1)))
 	for range 5 {
@@ -182,7 +181,7 @@ func TestStartOfUnknown(t *testing.T) {
 		digest, ok := again.DigestAt(start)
 		require.True(t, ok)
 		require.Equal(t, StartDigest(start, 2), digest)
-		require.NoError(t, l.AdvanceStart(18, 2)) // from the one before
+		require.NoError(t, l.AdvanceStart(18, 2)) // advance from the previous start
 	}
 	known, m := open(t, Config{})
 	_, err := m.AppendData(2, [][]byte{{1}}, 0)

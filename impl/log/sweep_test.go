@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// sweepScript has every kind of operation: batches that end within and at the
-// edge of sectors, rolls, truncations within a segment and over several.
+// sweepScript returns every kind of operation: batches that end inside sectors and at their boundaries, rolls, and
+// truncations within one segment and across several.
 func sweepScript(t testing.TB) []step {
 	return []step{
 		save, change(t, 1), flush,
@@ -26,9 +26,9 @@ func sweepScript(t testing.TB) []step {
 	}
 }
 
-// startScript is retention and install: the start moves within a segment, to the edge
-// of one and to the end of the log, over what is flushed and what is not; segments are
-// deleted; the log begins anew behind its end, before it, and at its last segment.
+// startScript returns retention and snapshot installation steps. The log start moves inside a segment, to a segment
+// boundary and to the end of the log, over flushed and unflushed data. Segments are deleted. The log is reset
+// beyond its end, before its end, and at its last segment.
 func startScript(t testing.TB) []step {
 	return []step{
 		change(t, 1), data(t, 1, 700), data(t, 1, 700), flush, // rolls twice
@@ -47,8 +47,7 @@ type named struct {
 	keep fs.Chooser
 }
 
-// choices are some of the ways for a crash to keep what was not flushed when the disk had
-// begun n operations.
+// choices returns a sample of the ways in which a crash after n operations can keep unflushed data.
 func choices(n, random int) (all []named) {
 	all = append(all, named{"all", fs.KeepAll}, named{"none", fs.KeepNone})
 	for k := max(1, n-3); k <= n; k++ {
@@ -63,12 +62,12 @@ func choices(n, random int) (all []named) {
 	return all
 }
 
-// restarts are the disks that were restarted, by what the model allows on them: crashes often
-// leave the same.
+// restarts records the combinations of disk and model that were already tested, since many crashes leave the same
+// disk.
 type restarts map[string]bool
 
 func (r restarts) restart(t *testing.T, m model, d *fs.Double, cfg Config) {
-	for print := range d.Crashes() { // one, as all of it is durable
+	for print := range d.Crashes() { // yields one disk, since all data is durable
 		key := m.key() + string(print[:])
 		if !r[key] {
 			restart(t, m, d, cfg)
@@ -77,8 +76,8 @@ func (r restarts) restart(t *testing.T, m model, d *fs.Double, cfg Config) {
 	}
 }
 
-// sweep makes each operation of the script fail in turn, restarts in many ways
-// and checks what is found. It returns how many points and crashes.
+// sweep fails each operation of the script in turn, restarts in many ways and checks the recovered log. It returns
+// the number of failure points and crashes.
 func sweep(t *testing.T, cfg Config, steps []step, fault fs.Fault, random int) (points, crashes int) {
 	where, done := "without a fault", restarts{}
 	defer func() {
@@ -102,7 +101,7 @@ func sweep(t *testing.T, cfg Config, steps []step, fault fs.Fault, random int) (
 			where = fmt.Sprintf("fault %d at %d of %d, keep %s", fault, k, clean.Ops(), c.name)
 			done.restart(t, m, d.Crash(c.keep), cfg)
 		}
-		// The process died, the machine did not: what Open found is durable.
+		// The process died without a power loss. Open must make the data that it finds durable.
 		d.Restart()
 		where = fmt.Sprintf("fault %d at %d of %d, process restarts", fault, k, clean.Ops())
 		l, after := m.recover(t, d, cfg)
@@ -113,10 +112,10 @@ func sweep(t *testing.T, cfg Config, steps []step, fault fs.Fault, random int) (
 	return points, crashes
 }
 
-// restart opens the log after a crash, lets it live on, and crashes again.
+// restart opens the log after a crash, uses it, and crashes again.
 func restart(t *testing.T, m model, d *fs.Double, cfg Config) {
 	l, after := m.recover(t, d, cfg)
-	again := d.Crash(fs.KeepNone) // all that Open kept is durable
+	again := d.Crash(fs.KeepNone) // all data that Open kept must be durable
 	l2, _ := after.recover(t, again, cfg)
 	require.NoError(t, l2.Abandon())
 	e := max(after.epoch(), 1)
@@ -132,8 +131,8 @@ func restart(t *testing.T, m model, d *fs.Double, cfg Config) {
 	require.NoError(t, l.Abandon())
 }
 
-// TestCrashSweep is of long scripts, in which a crash can leave too much to try it all;
-// TestEveryCrash is of short ones.
+// TestCrashSweep samples the crashes of long scripts, which have too many to try them all. TestEveryCrash tries all
+// crashes of short scripts.
 func TestCrashSweep(t *testing.T) {
 	for _, cfg := range some(testConfigs) {
 		points, crashes := sweep(t, cfg, sweepScript(t), fs.Crash, 2)
@@ -141,7 +140,7 @@ func TestCrashSweep(t *testing.T) {
 	}
 }
 
-// some is less than all in a short run.
+// some returns a subset of the configurations in a short run, and all of them otherwise.
 func some(all []Config) []Config {
 	if testing.Short() {
 		return all[:1]
@@ -149,10 +148,10 @@ func some(all []Config) []Config {
 	return all
 }
 
-// scripts: 60 take two minutes.
+// Running 60 scripts takes two minutes.
 var scripts = flag.Uint64("scripts", 3, "number of random scripts to crash at every operation")
 
-// TestStartSweep is TestCrashSweep for what moves the start.
+// TestStartSweep is like TestCrashSweep, for operations that move the log start.
 func TestStartSweep(t *testing.T) {
 	for _, cfg := range some(testConfigs) {
 		points, crashes := sweep(t, cfg, startScript(t), fs.Crash, 1)
@@ -182,9 +181,8 @@ func TestFailureSweep(t *testing.T) {
 	}
 }
 
-// TestOpenSweep crashes the opening of a log whose last process died with a new
-// segment that was not flushed: what Open writes last must not become durable
-// before what it speaks of.
+// TestOpenSweep crashes Open on a log whose last process died with an unflushed new segment. The files that Open
+// writes last must not become durable before the data that they describe.
 func TestOpenSweep(t *testing.T) {
 	cfg := testConfigs[0]
 	crashes, done := 0, restarts{}

@@ -8,15 +8,14 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 )
 
-// TruncateTo removes all batches but those whose last offset is less than the
-// given one, and returns the new end of the log: the given offset, or the base of
-// the batch that holds it. It is not durable before Flush, and no append is
-// allowed before; a crash may leave any end between the old one and the new.
-// Errors: ErrOffset (below the start), ErrFailed.
+// TruncateTo keeps only the batches whose last offset is less than the given one. It returns the new end of the
+// log: the given offset, or the base of the batch that holds it. The truncation is not durable, and appends are
+// refused, until Flush. A crash before then may leave any end between the old and the new. Errors: ErrOffset (below
+// the start), ErrFailed.
 //
-// Where it removes whole segments it does so durably, the last one first, so that no crash leaves a gap;
-// and the recovery point goes down durably before anything else happens, and then
-// leader-epoch-checkpoint: neither ever covers records that a crash may lose.
+// Whole segments are removed durably, last first, so that no crash leaves a gap. Before anything else, TruncateTo
+// durably lowers the recovery point and then updates leader-epoch-checkpoint, so neither file ever covers records
+// that a crash may lose.
 func (l *Log) TruncateTo(offset int64) (int64, error) {
 	l.flushing.Lock()
 	defer l.flushing.Unlock()
@@ -28,7 +27,7 @@ func (l *Log) TruncateTo(offset int64) (int64, error) {
 		return l.end, l.err
 	}
 	if offset < l.start.offset {
-		return l.end, fmt.Errorf("truncate to %d a log that starts at %d: %w", offset, l.start.offset, ErrOffset)
+		return l.end, fmt.Errorf("truncate to %d, but the log starts at %d: %w", offset, l.start.offset, ErrOffset)
 	}
 	if offset >= l.end {
 		return l.end, nil
@@ -72,8 +71,8 @@ func (l *Log) TruncateTo(offset int64) (int64, error) {
 	return end, nil
 }
 
-// BatchStart is where the batch begins that holds an offset: TruncateTo cuts there. An offset
-// that the log does not have is returned as it is.
+// BatchStart returns the base of the batch that holds an offset, which is where TruncateTo cuts. An offset outside
+// the log is returned unchanged.
 func (l *Log) BatchStart(offset int64) int64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// unhex reads hexadecimal with blanks and comments from # to the end of a line.
+// unhex decodes hexadecimal text, ignoring white space and # comments.
 func unhex(t testing.TB, s string) []byte {
 	t.Helper()
 	var digits strings.Builder
@@ -106,7 +106,7 @@ func TestVectors(t *testing.T) {
 	assert.NoError(t, it.Err())
 }
 
-// TestKmsg compares with franz-go's codec, which is not ours.
+// TestKmsg compares the encoding with franz-go's independent codec.
 func TestKmsg(t *testing.T) {
 	var batch kmsg.RecordBatch
 	require.NoError(t, batch.ReadFrom(unhex(t, leaderChangeHex)))
@@ -229,7 +229,7 @@ func FuzzBatches(f *testing.F) {
 	f.Add(AppendLeaderChangeBatch(nil, 7, 2, LeaderChange{Leader: 1, Voters: []int32{1}, Granting: []int32{1}}, 9,
 		KRaftVersionControl(1), KRaftVotersControl([]Voter{voter(1, "2445d8e9aab3418fb7d8fe534adcda16", 19191)})))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		// So that mutated records get past the checksum.
+		// Fix the checksum, so that mutated records reach the parser.
 		if len(b) > HeaderSize && len(b) < 1<<16 {
 			fixed := seal(bytes.Clone(b), 0)
 			fuzzBatches(t, fixed)
@@ -256,7 +256,7 @@ func fuzzBatches(t *testing.T, b []byte) {
 		if batch.Control && batch.Controls(func(Record, []Voter) error { controls++; return nil }) == nil {
 			require.Equal(t, n, controls)
 		}
-		for _, r := range batch.AppendRuns(nil) { // whatever they are, none is left out
+		for _, r := range batch.AppendRuns(nil) { // the runs must cover every record, even invalid ones
 			n -= r.Count
 		}
 		require.LessOrEqual(t, n, int64(0))

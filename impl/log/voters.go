@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// ControlRecord is a control record that may stand in a batch with others.
+// ControlRecord is a control record that can share a batch with other control records.
 type ControlRecord struct {
 	Kind  ControlType
 	Value []byte
@@ -28,20 +28,20 @@ type Voter struct {
 	ID        int32
 	Directory [16]byte
 	Endpoints []VoterEndpoint
-	// MinVersion and MaxVersion are the levels of kraft.version that it can do.
+	// MinVersion and MaxVersion bound the kraft.version levels that the voter supports.
 	MinVersion, MaxVersion int16
 }
 
 // votersVersion is the version of KRaftVersionRecord and VotersRecord.
 const votersVersion = 0
 
-// KRaftVersionControl is a KRaftVersion record of a level.
+// KRaftVersionControl returns a KRaftVersion record with the given level.
 func KRaftVersionControl(level int16) ControlRecord {
 	value := binary.BigEndian.AppendUint16(nil, votersVersion)
 	return ControlRecord{ControlKRaftVersion, append(binary.BigEndian.AppendUint16(value, uint16(level)), 0)}
 }
 
-// KRaftVotersControl is a KRaftVoters record of a voter set (VotersRecord).
+// KRaftVotersControl returns a KRaftVoters record with the given voter set (VotersRecord).
 func KRaftVotersControl(voters []Voter) ControlRecord {
 	b := binary.BigEndian.AppendUint16(nil, votersVersion)
 	b = binary.AppendUvarint(b, uint64(len(voters))+1)
@@ -55,7 +55,7 @@ func KRaftVotersControl(voters []Voter) ControlRecord {
 		}
 		b = binary.BigEndian.AppendUint16(b, uint16(v.MinVersion))
 		b = binary.BigEndian.AppendUint16(b, uint16(v.MaxVersion))
-		b = append(b, 0, 0) // no tagged fields of the versions, nor of the voter
+		b = append(b, 0, 0) // no tagged fields for the version range or the voter
 	}
 	return ControlRecord{ControlKRaftVoters, append(b, 0)}
 }
@@ -64,8 +64,8 @@ func appendCompact(b []byte, s string) []byte {
 	return append(binary.AppendUvarint(b, uint64(len(s))+1), s...)
 }
 
-// ParseKRaftVersion decodes the value of a KRaftVersion record: a level of kraft.version. ok is false if
-// it is malformed.
+// ParseKRaftVersion decodes the kraft.version level in a KRaftVersion record's value. It returns false if the value
+// is malformed.
 func ParseKRaftVersion(value []byte) (level int16, ok bool) {
 	if len(value) < 4 || binary.BigEndian.Uint16(value) != votersVersion || !onlyTags(value[4:]) {
 		return 0, false
@@ -77,7 +77,7 @@ func ParseKRaftVersion(value []byte) (level int16, ok bool) {
 func ParseKRaftVoters(value []byte) ([]Voter, error) {
 	r := votersReader{b: value}
 	if version := r.uint16(); !r.short && version != votersVersion {
-		return nil, fmt.Errorf("voters of version %d, want %d", version, votersVersion)
+		return nil, fmt.Errorf("voters record has version %d, want %d", version, votersVersion)
 	}
 	var voters []Voter
 	for range r.count() {
@@ -109,13 +109,13 @@ type VoterSet struct {
 	Voters []Voter
 }
 
-// VoterSets are the KRaftVoters records that Open found at or behind the log start, ascending.
+// VoterSets returns the KRaftVoters records that Open found at or after the log start, in offset order.
 func (l *Log) VoterSets() []VoterSet { return l.voterSets }
 
-// maxKRaftVersion is the level of kraft.version that is known here.
+// maxKRaftVersion is the highest supported kraft.version.
 const maxKRaftVersion = 1
 
-// noteVoters takes the voter sets of a batch that Open has read.
+// noteVoters records the voter sets in a batch that Open has read.
 func (l *Log) noteVoters(b Batch) error {
 	if !b.Control || b.End <= l.start.offset {
 		return nil
@@ -132,8 +132,8 @@ func (l *Log) noteVoters(b Batch) error {
 	return nil
 }
 
-// Controls calls yield with each record of a control batch, and the voters of one that has a voter set.
-// Errors: those of Records; an unsupported level of kraft.version; those of yield.
+// Controls calls yield with each record of a control batch, and with its voters if it is a KRaftVoters record. It
+// returns the errors of Records and of yield, and an error for an unsupported kraft.version.
 func (b Batch) Controls(yield func(r Record, voters []Voter) error) error {
 	return b.Records(func(r Record) error {
 		switch r.Control() {
@@ -143,7 +143,7 @@ func (b Batch) Controls(yield func(r Record, voters []Voter) error) error {
 				return fmt.Errorf("record %d: malformed %s", r.Offset, ControlKRaftVersion)
 			}
 			if level < 0 || level > maxKRaftVersion {
-				return fmt.Errorf("record %d: kraft.version %d is not supported, at most %d is", r.Offset, level, maxKRaftVersion)
+				return fmt.Errorf("record %d: kraft.version %d is not supported; the maximum is %d", r.Offset, level, maxKRaftVersion)
 			}
 		case ControlKRaftVoters:
 			voters, err := ParseKRaftVoters(r.Value)
@@ -167,14 +167,14 @@ func checkVoters(voters []Voter) error {
 		}
 		for _, other := range voters[:i] {
 			if other.ID == v.ID {
-				return fmt.Errorf("voter %d is there twice", v.ID)
+				return fmt.Errorf("voter %d is listed twice", v.ID)
 			}
 		}
 	}
 	return nil
 }
 
-// keys are the voters as traces name them, ascending by id.
+// keys returns the voters' trace identifiers, sorted by id.
 func keys(voters []Voter) []event.Node {
 	nodes := make([]event.Node, 0, len(voters))
 	for _, v := range voters {
@@ -188,7 +188,7 @@ func keys(voters []Voter) []event.Node {
 	return nodes
 }
 
-// votersReader reads fields one after the other. Once short it reads zeros.
+// votersReader reads consecutive fields. After the input runs out, it returns zeros.
 type votersReader struct {
 	b     []byte
 	short bool
@@ -228,7 +228,7 @@ func (r *votersReader) uvarint() uint64 {
 	return v
 }
 
-// count is the length of a compact array: no more than there are bytes.
+// count reads the length of a compact array, which cannot exceed the number of remaining bytes.
 func (r *votersReader) count() uint64 {
 	n := r.uvarint()
 	if n == 0 || n-1 > uint64(len(r.b)) {

@@ -14,16 +14,17 @@ import (
 // LogDir is the directory of the metadata log, below metadata.log.dir.
 const LogDir = "__cluster_metadata-0"
 
-// LegacyFile is the file in metadata.log.dir that holds a cluster's initial records, up to Kafka 4.3. It is read
-// but never written.
+// LegacyFile is the file in metadata.log.dir in which Kafka 4.3 and earlier store a cluster's initial records. It
+// is read but never written.
 const LegacyFile = "bootstrap.checkpoint"
 
 // ZeroID is the id of the zero checkpoint, the snapshot before the first record of the log.
 var ZeroID = snapshot.ID{End: 0, Epoch: 0}
 
-// Bootstrap is the content of a zero checkpoint or a legacy file. Format wrote it, and it is not committed.
+// Bootstrap is the content of a zero checkpoint or a legacy file. It is written during formatting, and is not
+// committed.
 type Bootstrap struct {
-	// File is the file that it was read from.
+	// File is the file that the bootstrap was read from.
 	File string
 	// KRaftVersion and Voters are for the replica: the level of kraft.version, and the initial voters of a dynamic
 	// quorum. A static quorum has none.
@@ -39,8 +40,8 @@ type Bootstrap struct {
 	ClusterID string
 }
 
-// ReadZero reads the zero checkpoint below metadata.log.dir. ok is false if there is none, or if a newer snapshot
-// supersedes it.
+// ReadZero reads the zero checkpoint under metadata.log.dir. It returns false if there is none, or if a newer
+// snapshot supersedes it.
 func ReadZero(fsys fs.FS, metadataLogDir string) (b Bootstrap, ok bool, err error) {
 	dir := path.Join(metadataLogDir, LogDir)
 	id, ok, err := snapshot.Latest(fsys, dir)
@@ -54,8 +55,7 @@ func ReadZero(fsys fs.FS, metadataLogDir string) (b Bootstrap, ok bool, err erro
 	return b, err == nil, err
 }
 
-// ReadLegacy reads bootstrap.checkpoint below metadata.log.dir. ok is false if there is
-// none.
+// ReadLegacy reads bootstrap.checkpoint in metadata.log.dir. It returns false if there is none.
 func ReadLegacy(fsys fs.FS, metadataLogDir string) (b Bootstrap, ok bool, err error) {
 	b, err = read(fsys, path.Join(metadataLogDir, LegacyFile))
 	if errors.Is(err, fs.ErrNotExist) {

@@ -35,7 +35,7 @@ const (
 		"1a00000008000000040600000000"
 )
 
-// put writes a file, and makes the directory that it is in.
+// put writes a file, creating its directory if needed.
 func put(t testing.TB, d *fs.Double, name, content string) {
 	b, err := hex.DecodeString(content)
 	require.NoError(t, err)
@@ -96,7 +96,7 @@ func TestZero(t *testing.T) {
 	require.Equal(t, LatestProduction, b.Version)
 	require.Equal(t, []log.VoterEndpoint{{Name: "CONTROLLER", Host: "127.0.0.1", Port: 19191}}, b.Voters[0].Endpoints)
 
-	// One that a snapshot of the log has replaced does not count.
+	// A zero checkpoint that a later snapshot has superseded is ignored.
 	w, err := snapshot.Create(d, "d/"+LogDir, snapshot.ID{End: 9, Epoch: 1}, 0)
 	require.NoError(t, err)
 	require.NoError(t, w.Freeze())

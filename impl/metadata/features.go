@@ -6,10 +6,10 @@ const ELRFeature = "eligible.leader.replicas.version"
 // Feature is a feature of Kafka 4.4 other than metadata.version and kraft.version.
 type Feature struct {
 	Name string
-	// from lists the metadata.version from which format defaults to level 1, 2 and so on, or 0 if it never does.
-	// Its length is the highest level.
+	// from lists the metadata.versions at which the default level becomes 1, 2 and so on. An entry is 0 if that
+	// level is never the default. The list's length is the highest level.
 	from []Version
-	// needs is the least metadata.version for any level above 0.
+	// needs is the minimum metadata.version for any level above 0.
 	needs Version
 }
 
@@ -55,7 +55,7 @@ func (f Feature) Default(v Version) int16 {
 	return 0
 }
 
-// Needs returns the least metadata.version for a level.
+// Needs returns the minimum metadata.version for a level.
 func (f Feature) Needs(level int16) Version {
 	if level == 0 {
 		return MinVersion

@@ -9,10 +9,10 @@ import (
 	"github.com/quorate/quorate/kafka/records"
 )
 
-// Format returns a framed record as kafka-dump-log prints it with --cluster-metadata-decoder, with
-// secrets hidden. Types that [Record] has no fields for get one more key, "bytes", with the size of
-// their body. A record that cannot be decoded has "bytes" but no "data", and the key "error" gives
-// the reason for that, or names fields that were skipped. The error is that of [Decode].
+// Format returns a framed record as kafka-dump-log prints it with --cluster-metadata-decoder, with secrets hidden.
+// Types that [Record] has no fields for get an extra key, "bytes", with the size of their body. A record that
+// cannot be decoded has "bytes" but no "data". The key "error" gives the reason, or names the fields that were
+// skipped. The returned error comes from [Decode].
 func Format(b []byte) (string, error) {
 	r, err := Decode(b)
 	if err != nil {

@@ -8,7 +8,8 @@ import (
 	"github.com/quorate/quorate/kafka/records"
 )
 
-// TestFormat covers what Kafka's tool does not print. interop's TestDump compares the rest with it.
+// TestFormat covers the output that Kafka's tool does not have. TestDump in interop compares the rest with that
+// tool.
 func TestFormat(t *testing.T) {
 	topic := records.Append(nil, &records.TopicRecord{Name: "orders", TopicID: records.UUID{15: 1}}, 0)
 	fields := `"data":{"name":"orders","topicId":"AAAAAAAAAAAAAAAAAAAAAQ"}`

@@ -13,9 +13,9 @@ import (
 type Local struct {
 	// HasZero is set if there is a zero checkpoint, even a superseded one.
 	HasZero bool
-	// ZeroClusterID is the cluster id in the zero checkpoint, unless that is superseded. SnapshotClusterID is the
-	// one in the latest snapshot, which is committed. The log is not read, since a starting node does not know
-	// which of its records are committed.
+	// ZeroClusterID is the cluster id in the zero checkpoint, unless that checkpoint is superseded.
+	// SnapshotClusterID is the cluster id in the latest snapshot, which is committed. The log is not read, since a
+	// starting node does not know which of its records are committed.
 	ZeroClusterID, SnapshotClusterID string
 	// HasLog is set if there is a log, a snapshot or a replica's state.
 	HasLog bool
@@ -58,7 +58,8 @@ func ReadLocal(fsys fs.FS, metadataLogDir string) (l Local, err error) {
 	return l, err
 }
 
-// clusterIDOf returns the cluster id in a snapshot, or "". A snapshot of other records than metadata has none.
+// clusterIDOf returns the cluster id in a snapshot, or "". A snapshot that does not hold metadata records has no
+// cluster id.
 func clusterIDOf(fsys fs.FS, dir string, of snapshot.ID) (id string, err error) {
 	r, err := snapshot.Open(fsys, dir, of)
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/quorate/quorate/kafka/records"
 )
 
-// Types of metadata records that this package handles (MetadataRecordType).
+// These are the metadata record types that this package handles (MetadataRecordType).
 const (
 	TypeRegisterBroker        = 0
 	TypeConfig                = 4
@@ -21,7 +21,7 @@ const (
 	TypeRegisterController    = 27
 	TypeUnregisterController  = 29
 	// TypeClusterID is the type of KIP-1262's ClusterIdRecord, which no released Kafka has. The proposal used 29,
-	// but KIP-1312 has taken that, and this is the next free number.
+	// but KIP-1312 has taken that number, so this is the next free one.
 	TypeClusterID = 30
 )
 

@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// The bytes are those of the published layout: frame version, type and version as
-// unsigned varints, then int8, compact strings (length+1 as a varint), no tagged fields.
+// The expected bytes follow the published layout: frame version, type and version as unsigned varints, then an
+// int8, compact strings (length+1 as a varint), and no tagged fields.
 func TestRecordLayout(t *testing.T) {
 	long := string(make([]byte, 200))
 	for _, of := range []struct {
@@ -67,7 +67,7 @@ func TestRecordLayout(t *testing.T) {
 	for bad, says := range map[string]string{
 		"":                                       "bad varint",
 		"\x00\x04\x00":                           "frame version 0, want 1",
-		"\x01\x04\x00\x02\x00\x01":               "text is null",
+		"\x01\x04\x00\x02\x00\x01":               "a non-nullable string is null",
 		"\x01\x04\x00\x02\x05foo":                "1 bytes are missing",
 		"\x01\x04\x00\x02\x02\xff\x02n\x02v\x00": "not UTF-8",
 		"\x01\x04\x00\x02\x02f\x02n\x02v\x01\x05\x09": "9 bytes are missing",
@@ -115,9 +115,8 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// The bytes are those of Kafka 4.4.0: of a log that its controller began, and of a zero
-// checkpoint that kafka-storage format --add-scram wrote. That of ClusterIdRecord is as
-// KIP-1262 describes it.
+// The expected bytes come from Kafka 4.4.0: from a new controller's log, and from a zero checkpoint written by
+// kafka-storage format --add-scram. The ClusterIdRecord follows KIP-1262.
 func TestBootstrapRecords(t *testing.T) {
 	alice := ScramCredential{Name: "alice", Mechanism: ScramSHA256, Salt: []byte("1lv4pdnw4fwq7notcxm0ycve2"), Iterations: 8192,
 		StoredKey: unhex(t, "5d322aa071e8decb1c758c7270bd3bba1f2eb661e7f5f5ed8eac8317aec28d25"),
@@ -150,7 +149,7 @@ func TestBootstrapRecords(t *testing.T) {
 		_, err = Decode([]byte(of.have + "\x00"))
 		require.ErrorIs(t, err, ErrRecord)
 	}
-	// The inputs from which Kafka derived it.
+	// These are the inputs from which Kafka derived the credential.
 	salted, err := base64.StdEncoding.DecodeString("mT0yyUUxnlJaC99HXgRTSYlbuqa4FSGtJCJfTMvjYCE=")
 	require.NoError(t, err)
 	require.Equal(t, alice, ScramSHA256.Credential("alice", alice.Salt, salted, 8192))
@@ -168,7 +167,7 @@ func TestBootstrapRecords(t *testing.T) {
 	}
 }
 
-// TestScramPassword: a password that Kafka 4.4.0 salted, with the salt that it drew.
+// TestScramPassword reproduces a salted password from Kafka 4.4.0, using Kafka's salt.
 func TestScramPassword(t *testing.T) {
 	salt := []byte("14r6vm6a2vu8e7uk3u926jaztl")
 	salted, err := ScramSHA512.SaltPassword("pw", salt, 4096)
@@ -187,7 +186,7 @@ func unhex(t *testing.T, s string) []byte {
 	return b
 }
 
-// TestVersions: names and levels are those of kafka-storage version-mapping.
+// Version names and levels match kafka-storage version-mapping.
 func TestVersions(t *testing.T) {
 	for name, level := range map[string]Version{
 		"3.3-IV3": 7, "3.4-IV0": 8, "3.4": 8, "3.5-IV2": 11, "3.5": 11, "3.6": 14, "3.7": 19, "3.8": 20, "3.9": 21, "3.9.1": 21, "4.0-IV0": 22, "4.0": 25,

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/kafka/records"
 )
 
-// ScramMechanism is a mechanism of SASL/SCRAM by its number (ScramMechanism.type).
+// ScramMechanism is the number of a SASL/SCRAM mechanism (ScramMechanism.type).
 type ScramMechanism int8
 
 // The mechanisms.

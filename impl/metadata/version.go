@@ -11,13 +11,13 @@ import (
 // (MetadataVersion).
 type Version int16
 
-// Names of features.
+// These are the names of features.
 const (
 	VersionFeature      = "metadata.version"
 	KRaftVersionFeature = "kraft.version"
 )
 
-// Levels that the code refers to.
+// These are the metadata.version levels that the code refers to.
 const (
 	MinVersion           Version = 7  // 3.3-IV3, the lowest that Kafka 4 supports
 	ScramVersion         Version = 11 // 3.5-IV2: credentials may be written by format
@@ -25,11 +25,11 @@ const (
 	TransactionVersion   Version = 13 // 3.6-IV1: BeginTransactionRecord and the others
 	// CordonsDirectories lets a broker close some of its directories to new partitions.
 	CordonsDirectories Version = 30 // 4.3-IV0
-	// UnregistersControllers has the UnregisterControllerRecord.
+	// UnregistersControllers is the first level with UnregisterControllerRecord.
 	UnregistersControllers Version = 33 // 4.4-IV2
-	// LatestProduction is format's default.
+	// LatestProduction is the default level for formatting.
 	LatestProduction Version = 33 // 4.4-IV2
-	// LatestTesting is format's default when unstable versions are enabled.
+	// LatestTesting is the default level for formatting if unstable versions are enabled.
 	LatestTesting Version = 34 // 4.5-IV0
 	// ClusterIDVersion is the first level that allows a ClusterIdRecord (KIP-1262). No released Kafka has it. The
 	// level that the proposal used has since been taken, and this is the next free one. It is the only level here

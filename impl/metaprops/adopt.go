@@ -7,10 +7,10 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 )
 
-// Persist writes the files of directories, in the order given: those of data, and last, if it is among
-// them, that of the metadata log, whose path is given. A data directory that cannot be written goes
-// offline, as one whose disk fails later would; a failure in that of the metadata log is an error. When
-// it returns nil, all online files are durable, and only then may their content be used (KIP-1262).
+// Persist writes the meta.properties of the directories in the given order: data directories first, and the
+// metadata log's directory, if included, last. A data directory that cannot be written goes offline, as it would
+// after a later disk failure. A failure in the metadata log's directory is an error. When Persist returns nil, the
+// files of all online directories are durable, and only then may their content be used (KIP-1262).
 func Persist(fsys fs.FS, write []Dir, metadata string, offline func(Dir, error)) error {
 	for _, d := range write {
 		err := Write(fsys, d.Path, d.Properties)
@@ -25,9 +25,9 @@ func Persist(fsys fs.FS, write []Dir, metadata string, offline func(Dir, error))
 	return nil
 }
 
-// Settle makes the files that a starting node has read durable. The previous process may have been
-// killed between renaming a file and flushing its directory, so a power loss could still undo an id that
-// this one is about to announce. Offline is as in [Persist].
+// Settle makes the files that a starting node has read durable. The previous process may have been killed between
+// renaming a file and flushing its directory, so a power loss could still undo an id that this process is about to
+// announce. Directories go offline as in [Persist].
 func Settle(fsys fs.FS, dirs []Dir, metadata string, offline func(Dir, error)) error {
 	for _, d := range dirs {
 		if !d.Formatted {
@@ -45,9 +45,9 @@ func Settle(fsys fs.FS, dirs []Dir, metadata string, offline func(Dir, error)) e
 	return nil
 }
 
-// Adopting are directories, given as they are, that of the metadata log first, as they have
-// to be written when the node has learned its cluster id: with all else as it was, in the
-// order that [Persist] asks for. Those that have the id stay.
+// Adopting returns the directories to write after a node has learned its cluster id, in the order that [Persist]
+// requires. In dirs, the metadata log's directory comes first. All other properties are preserved, and directories
+// that already have the id are omitted.
 func Adopting(dirs []Dir, id string) (write []Dir) {
 	for _, d := range slices.Backward(dirs) {
 		if d.ClusterID == "" {

@@ -11,23 +11,23 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// mind is what may be found of a node with two directories: which cluster ids, "" for none,
-// and once it has used its directory ids, which.
-type mind struct {
+// nodeMemory describes the allowed states of a node with two directories: its possible cluster ids ("" for none),
+// and its directory ids once it has used them.
+type nodeMemory struct {
 	ids  []string
 	dirs []DirectoryID
 }
 
 var paths = []string{"m", "a"}
 
-// startOn is the start of a broker: it decides, and writes what is missing. It draws ids
-// that depend on nothing else.
+// startOn simulates the start of a broker: it calls Decide and writes the missing files. It generates deterministic
+// ids.
 func startOn(fsys fs.FS, draw byte) (Decision, []Dir, error) {
 	set, err := Load(fsys, paths)
 	if err != nil {
 		return Decision{}, nil, err
 	}
-	n := byte(0) // no directory gets the id of another
+	n := byte(0) // keeps the directory ids distinct
 	for _, d := range set.Dirs {
 		if d.Formatted {
 			n++
@@ -54,13 +54,13 @@ func startOn(fsys fs.FS, draw byte) (Decision, []Dir, error) {
 	return d, dirs, err
 }
 
-func adoptionCases() (all []crashtest.Case[mind]) {
+func adoptionCases() (all []crashtest.Case[nodeMemory]) {
 	prepare := func(t testing.TB, d *fs.Double) {
 		for _, dir := range paths {
 			require.NoError(t, d.Mkdir(dir))
 		}
 	}
-	recover := func(t testing.TB, d *fs.Double, s mind) (mind, error) {
+	recover := func(t testing.TB, d *fs.Double, s nodeMemory) (nodeMemory, error) {
 		decision, dirs, err := startOn(d, 100)
 		if err != nil {
 			return s, err
@@ -73,15 +73,15 @@ func adoptionCases() (all []crashtest.Case[mind]) {
 				return s, fmt.Errorf("directory id %s of %s was %s", dir.Directory, dir.Path, s.dirs[i])
 			}
 		}
-		now := mind{ids: []string{decision.ClusterID}, dirs: []DirectoryID{dirs[0].Directory, dirs[1].Directory}}
+		now := nodeMemory{ids: []string{decision.ClusterID}, dirs: []DirectoryID{dirs[0].Directory, dirs[1].Directory}}
 		again, _, err := startOn(d, 200)
 		if err != nil || len(again.Write) > 0 || again.ClusterID != decision.ClusterID {
 			return s, fmt.Errorf("the next start writes %v and has %q: %w", again.Write, again.ClusterID, err)
 		}
 		return now, nil
 	}
-	// live: who has no id yet may go to another cluster, and then has that one's alone.
-	live := func(t testing.TB, d *fs.Double, s mind) error {
+	// A node without an id may still join another cluster, and must then have only that cluster's id.
+	live := func(t testing.TB, d *fs.Double, s nodeMemory) error {
 		decision, dirs, err := startOn(d, 100)
 		require.NoError(t, err)
 		want := decision.ClusterID
@@ -96,32 +96,32 @@ func adoptionCases() (all []crashtest.Case[mind]) {
 		}
 		return set.Check(4, want)
 	}
-	key := func(s mind) string { return fmt.Sprint(s) }
-	return []crashtest.Case[mind]{
+	key := func(s nodeMemory) string { return fmt.Sprint(s) }
+	return []crashtest.Case[nodeMemory]{
 		{
 			Name: "write without an id",
-			Before: func(t testing.TB, d *fs.Double) (mind, error) {
+			Before: func(t testing.TB, d *fs.Double) (nodeMemory, error) {
 				prepare(t, d)
-				return mind{ids: []string{""}}, nil
+				return nodeMemory{ids: []string{""}}, nil
 			},
-			Do: func(t testing.TB, d *fs.Double, s mind) (mind, error) {
+			Do: func(t testing.TB, d *fs.Double, s nodeMemory) (nodeMemory, error) {
 				_, dirs, err := startOn(d, 0)
 				if err != nil {
 					return s, err
 				}
-				return mind{ids: s.ids, dirs: []DirectoryID{dirs[0].Directory, dirs[1].Directory}}, nil
+				return nodeMemory{ids: s.ids, dirs: []DirectoryID{dirs[0].Directory, dirs[1].Directory}}, nil
 			},
 			Recover: recover, Live: live, Key: key,
 		},
 		{
 			Name: "adopt",
-			Before: func(t testing.TB, d *fs.Double) (mind, error) {
+			Before: func(t testing.TB, d *fs.Double) (nodeMemory, error) {
 				prepare(t, d)
 				_, dirs, err := startOn(d, 0)
-				return mind{ids: []string{""}, dirs: []DirectoryID{dirs[0].Directory, dirs[1].Directory}}, err
+				return nodeMemory{ids: []string{""}, dirs: []DirectoryID{dirs[0].Directory, dirs[1].Directory}}, err
 			},
-			Do: func(t testing.TB, d *fs.Double, s mind) (mind, error) {
-				either := mind{ids: []string{"", "A"}, dirs: s.dirs}
+			Do: func(t testing.TB, d *fs.Double, s nodeMemory) (nodeMemory, error) {
+				either := nodeMemory{ids: []string{"", "A"}, dirs: s.dirs}
 				set, err := Load(d, paths)
 				if err != nil {
 					return s, err
@@ -129,18 +129,18 @@ func adoptionCases() (all []crashtest.Case[mind]) {
 				if err := Persist(d, Adopting(set.Dirs, "A"), paths[0], func(Dir, error) {}); err != nil {
 					return either, err
 				}
-				// It is in memory now, and so in requests.
-				return mind{ids: []string{"A"}, dirs: s.dirs}, nil
+				// The id is now in memory, and therefore appears in requests.
+				return nodeMemory{ids: []string{"A"}, dirs: s.dirs}, nil
 			},
 			Recover: recover, Live: live, Key: key,
 		},
 	}
 }
 
-// TestEveryCrashOfAdoption: whatever disk step of writing meta.properties without an id, or
-// of adopting one, is the last, the next start has no id or that one, the one if it was
-// used, and the directory ids that were used; and completes what is missing by itself.
+// TestEveryCrashOfAdoption crashes at every disk operation of writing meta.properties without a cluster id, and of
+// adopting an id. The next start must find either no id or the adopted id, and the adopted id if it was already
+// used. It must keep the directory ids that were used, and write any missing files.
 func TestEveryCrashOfAdoption(t *testing.T) { crashtest.Sweep(t, adoptionCases()) }
 
-// TestEveryFlushOfAdoption: each of the flushes is needed for that.
+// TestEveryFlushOfAdoption checks that every flush is necessary for crash safety.
 func TestEveryFlushOfAdoption(t *testing.T) { crashtest.Flushes(t, adoptionCases(), nil) }

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// files are the contents of which a crash may leave any, "" for no file.
+// files lists the contents that a crash may leave; "" means no file.
 type files []string
 
 func crashCases() (all []crashtest.Case[files]) {
@@ -31,8 +31,7 @@ func crashCases() (all []crashtest.Case[files]) {
 				}
 				return files{string(anew.Encode())}, nil
 			},
-			// Who reads the file does not make its name durable: a crash may still take it
-			// back to what it was.
+			// Reading the file does not make its name durable, so a crash may still restore the old content.
 			Recover: func(t testing.TB, d *fs.Double, s files) (files, error) {
 				p, err := Read(d, "d")
 				if errors.Is(err, fs.ErrNotExist) {
@@ -55,12 +54,11 @@ func crashCases() (all []crashtest.Case[files]) {
 	return all
 }
 
-// TestEveryCrash: a crash leaves the old file or the new one, and the new one once it was
-// written.
+// A crash leaves either the old or the new file, and always the new file once Write has returned.
 func TestEveryCrash(t *testing.T) { crashtest.Sweep(t, crashCases()) }
 
-// TestEveryFlush: each of the flushes is needed for that.
+// TestEveryFlush checks that every flush is necessary for crash safety.
 func TestEveryFlush(t *testing.T) { crashtest.Flushes(t, crashCases(), nil) }
 
-// TestEveryFailure: what fails is said, by operation and file, and nothing is lost.
+// Every I/O failure is reported with its operation and file, and loses no data.
 func TestEveryFailure(t *testing.T) { crashtest.Failures(t, crashCases()) }

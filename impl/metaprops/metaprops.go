@@ -1,14 +1,13 @@
-// Package metaprops keeps meta.properties, the file by which a directory knows which
-// node of which cluster it belongs to.
+// Package metaprops reads and writes meta.properties, the file that records the node and cluster to which a
+// directory belongs.
 //
-// Read [Properties], [Load], [Set.Check] and [Set.Decide] first. A node has one file in each
-// of its log directories; [Load] reads them all, Check refuses those of another node or
-// cluster, Decide is the table by which a node starts, and [Write] replaces one file as a
-// whole.
+// Read [Properties], [Load], [Set.Check] and [Set.Decide] first. A node has one file in each of its log
+// directories. [Load] reads them all, Check rejects the files of another node or cluster, Decide determines how the
+// node starts, and [Write] replaces one file atomically.
 //
-// Versions 0, 1 and 2 are read, and 1 and 2 written (Kafka's MetaProperties, and the version 2 of
-// KIP-1262, in which the cluster id may be missing). The package does not lock directories: the caller
-// that starts or formats a node does.
+// The package reads versions 0, 1 and 2, and writes versions 1 and 2. Versions 0 and 1 are Kafka's MetaProperties;
+// version 2, from KIP-1262, may lack the cluster id. The package does not lock directories: the caller that starts
+// or formats a node must do that.
 package metaprops
 
 import (
@@ -32,10 +31,10 @@ const FileName = "meta.properties"
 // NoNode means that a file of version 0 has no node id.
 const NoNode int32 = -1
 
-// DirectoryID is the id of a directory; zero: it has none.
+// DirectoryID is the id of a directory. The zero value means no id.
 type DirectoryID [16]byte
 
-// String is the id as Kafka writes it, unpadded base64url; empty if there is none.
+// String returns the id in unpadded base64url, as Kafka writes it. It returns "" for the zero value.
 func (d DirectoryID) String() string {
 	if d == (DirectoryID{}) {
 		return ""
@@ -55,17 +54,16 @@ func ParseDirectoryID(s string) (DirectoryID, error) {
 	return DirectoryID{}, fmt.Errorf("%q is %w", s, errReserved)
 }
 
-// errReserved is wrapped by errors of ids that no directory may have.
+// errReserved is wrapped by the error for a reserved directory id.
 var errReserved = errors.New("reserved")
 
-// reserved: Kafka gives the first hundred ids a meaning (DirectoryId.reserved).
+// reserved reports whether the id is one of the first hundred, which Kafka reserves (DirectoryId.reserved).
 func (d DirectoryID) reserved() bool {
 	return binary.BigEndian.Uint64(d[:]) == 0 && binary.BigEndian.Uint64(d[8:]) < 100
 }
 
-// NewDirectoryID returns a random id (a UUID of version 4). It is not reserved, and
-// its text does not start with a dash, which a command line would take for a flag
-// (Uuid.randomUuid). Cluster ids are made alike.
+// NewDirectoryID returns a random id (a version 4 UUID). The id is not reserved, and its text does not start with a
+// dash, which a command line would mistake for a flag (Uuid.randomUuid). Cluster ids are generated the same way.
 func NewDirectoryID() DirectoryID {
 	for {
 		var id DirectoryID
@@ -78,21 +76,21 @@ func NewDirectoryID() DirectoryID {
 	}
 }
 
-// Properties is the content of a file.
+// Properties is the content of a meta.properties file.
 type Properties struct {
 	// Version is 0, 1 or 2.
 	Version int
-	// ClusterID is any text; empty: not known (versions 0 and 2).
+	// ClusterID can be any text. It is empty if unknown, which versions 0 and 2 allow.
 	ClusterID string
-	// NodeID is node.id, in version 0 broker.id. NoNode: not stated (version 0).
+	// NodeID is node.id, or broker.id in version 0. It is NoNode if a version 0 file has no id.
 	NodeID int32
 	// Directory is directory.id.
 	Directory DirectoryID
-	// Other are the entries that mean nothing here. Encode keeps them.
+	// Other holds the entries that this package does not interpret. Encode preserves them.
 	Other []properties.Entry
 }
 
-// Keys of the file. In version 0 node.id is broker.id.
+// These are the keys of the file. Version 0 has broker.id instead of node.id.
 const (
 	keyVersion   = "version"
 	keyCluster   = "cluster.id"
@@ -150,8 +148,7 @@ func Decode(content []byte) (Properties, error) {
 	return p, nil
 }
 
-// Encode returns the content of a file. Keys are sorted: the same properties have the
-// same bytes.
+// Encode returns the content of a file. It sorts the keys, so equal properties produce equal bytes.
 func (p Properties) Encode() []byte {
 	entries := append([]properties.Entry{{Key: keyVersion, Value: strconv.Itoa(p.Version)}}, p.Other...)
 	if p.ClusterID != "" {
@@ -170,7 +167,7 @@ func (p Properties) Encode() []byte {
 	return properties.Append(nil, entries)
 }
 
-// Read reads the file of a directory. An error wraps [fs.ErrNotExist] if it has none.
+// Read reads a directory's meta.properties. The error wraps [fs.ErrNotExist] if the file is missing.
 func Read(fsys fs.FS, dir string) (Properties, error) {
 	name := path.Join(dir, FileName)
 	b, err := fs.ReadFile(fsys, name)
@@ -188,7 +185,7 @@ func Read(fsys fs.FS, dir string) (Properties, error) {
 // the old file or the new one.
 func Write(fsys fs.FS, dir string, p Properties) error {
 	content := p.Encode()
-	if _, err := Decode(content); err != nil { // it would not be read again
+	if _, err := Decode(content); err != nil { // never write a file that could not be read back
 		return fmt.Errorf("%s: %w", path.Join(dir, FileName), err)
 	}
 	return fs.WriteFile(fsys, path.Join(dir, FileName), content)
@@ -198,7 +195,7 @@ func Write(fsys fs.FS, dir string, p Properties) error {
 type Dir struct {
 	Path string
 	Properties
-	// Formatted: there is a file. The zero Properties are of one that has none.
+	// Formatted is set if the file exists. Otherwise Properties is the zero value.
 	Formatted bool
 	// Err is the error from reading the file.
 	Err error
@@ -209,9 +206,9 @@ type Set struct {
 	Dirs []Dir
 }
 
-// Load reads the files of directories. One that is missing, or has no file, is not
-// formatted; one whose file cannot be read is in the set with its Err, and all of those are
-// the error.
+// Load reads the meta.properties of the directories. A directory that is missing or has no such file is
+// unformatted. A directory whose file cannot be read is included in the set with its Err, and Load returns all such
+// errors.
 func Load(fsys fs.FS, dirs []string) (Set, error) {
 	var s Set
 	var errs []error
@@ -229,10 +226,9 @@ func Load(fsys fs.FS, dirs []string) (Set, error) {
 	return s, errors.Join(errs...)
 }
 
-// Check refuses directories that are not all of this node and of one cluster: the
-// given one, if it is not empty. Two with one directory id are refused as well, since
-// one of them must be a copy (MetaPropertiesEnsemble.verify). An error names the file
-// and both sides.
+// Check returns an error unless all directories belong to this node and to one cluster, which must be the given
+// cluster if that is not empty. It also rejects two directories with the same id, since one must be a copy
+// (MetaPropertiesEnsemble.verify). The error names the file and both conflicting values.
 func (s Set) Check(node int32, cluster string) error {
 	var errs []error
 	from := "the configuration"

@@ -13,7 +13,7 @@ import (
 // 18 64 b4, and so on.
 var ggs = DirectoryID{0x18, 0x64, 0xb4, 0xea, 0xa3, 0xbb, 0x48, 0x9d, 0x8e, 0xf8, 0x7b, 0xad, 0x81, 0x54, 0x10, 0x4b}
 
-// Files as Kafka and its tools leave them.
+// TestVectors parses files that Kafka and its tools wrote.
 func TestVectors(t *testing.T) {
 	for content, want := range map[string]Properties{
 		"#\n#Thu Nov 26 10:11:12 UTC 2026\ncluster.id=Vp1Qnpk6Rh2zwk1aNEeqXw\ndirectory.id=GGS06qO7SJ2O-HutgVQQSw\nnode.id=3000\nversion=1\n": {1, "Vp1Qnpk6Rh2zwk1aNEeqXw", 3000, ggs, nil},
@@ -79,7 +79,7 @@ func TestCheck(t *testing.T) {
 		dirs    []Dir
 		node    int32
 		cluster string
-		says    string // "" if all is well
+		says    string // the expected error, or "" for success
 	}{
 		{[]Dir{dir("a", "c", 1, ggs), dir("b", "c", 1, other)}, 1, "c", ""},
 		{[]Dir{dir("a", "c", 1, ggs), {Path: "b"}}, 1, "", ""},
@@ -132,8 +132,7 @@ func TestNewDirectoryID(t *testing.T) {
 	}
 }
 
-// TestSweep fails and crashes each operation of writing a file anew: what is found is
-// the old one or the new one.
+// TestSweep fails and crashes each operation of replacing a file. The result must be the old or the new file.
 func TestSweep(t *testing.T) {
 	before := Properties{Version: 1, ClusterID: "c", NodeID: 1}
 	after := before
@@ -186,7 +185,7 @@ func FuzzDecode(f *testing.F) {
 		}
 		again, err := Decode(p.Encode())
 		require.NoError(t, err)
-		for i := range p.Other { // in the order of their keys now
+		for i := range p.Other { // the entries are now sorted by key
 			require.Contains(t, again.Other, p.Other[i])
 		}
 		p.Other, again.Other = nil, nil

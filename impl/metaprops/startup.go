@@ -11,23 +11,22 @@ import (
 type Start struct {
 	// Node is node.id.
 	Node int32
-	// Bootstrap: the node takes part in the election of the first leader, so that its
-	// directories must be formatted ([IsBootstrap]).
+	// Bootstrap is set if the node takes part in electing the first leader, so its directories must be formatted
+	// ([IsBootstrap]).
 	Bootstrap bool
-	// Zero is the cluster id in the zero checkpoint, Snapshot that in the latest committed snapshot.
-	// Empty: there is none.
+	// Zero is the cluster id in the zero checkpoint, and Snapshot is the cluster id in the latest committed
+	// snapshot. Each is empty if there is no such id.
 	Zero, Snapshot string
-	// HasLog: the metadata directory has a log, or a snapshot of one.
+	// HasLog is set if the metadata directory has a log or a snapshot.
 	HasLog bool
-	// KeepLog: a node that does not know its cluster goes on with the log that it has. It
-	// is for voters that are not formatted (the second revision of KIP-1262).
+	// KeepLog lets a node without a cluster id keep its existing log. It is for unformatted voters (the second
+	// revision of KIP-1262).
 	KeepLog bool
 }
 
-// IsBootstrap reports whether a node is a bootstrap controller of KIP-1262: a voter of a static
-// quorum, unless those may start unformatted (the second revision), or a controller with a
-// zero checkpoint. That is more than there are: format gives a zero checkpoint to a
-// controller that is no voter, too.
+// IsBootstrap reports whether a node is a bootstrap controller as defined by KIP-1262. That is a voter of a static
+// quorum, unless voters may start unformatted (the second revision), or a controller with a zero checkpoint. The
+// result is conservative, since formatting also writes a zero checkpoint for controllers that are not voters.
 func IsBootstrap(controller, staticVoter, hasZero, unformattedVoters bool) bool {
 	if staticVoter {
 		return !unformattedVoters
@@ -35,35 +34,35 @@ func IsBootstrap(controller, staticVoter, hasZero, unformattedVoters bool) bool 
 	return controller && hasZero
 }
 
-// Decision is how a node starts.
+// Decision describes how a node starts.
 type Decision struct {
-	// ClusterID is that of the node; empty: it must be learned from the quorum.
+	// ClusterID is the node's cluster id. If it is empty, the node must learn it from the quorum.
 	ClusterID string
 	// Directory is the id of the metadata directory.
 	Directory DirectoryID
-	// Write are the directories whose file must be written first, in this order. That of the metadata
-	// log is last, so its file shows that all others were tried.
+	// Write lists the directories whose files must be written before the node starts, in order. The metadata log's
+	// directory is last, so its file proves that all others were attempted.
 	Write []Dir
 	// Offline are data directories that cannot be read, each with its Err.
 	Offline []Dir
-	// Online are the others, as they are once Write is done; that of the metadata log first.
+	// Online holds the readable directories, as they will be after the writes. The metadata log's directory is
+	// first.
 	Online Set
 	// DropLog means that the log may belong to another cluster. It must be removed before anything is
 	// fetched, which is always safe for an observer.
 	DropLog bool
-	// Row is that of the table in docs/kip-1262.md.
+	// Row is the matching row of the table in docs/kip-1262.md.
 	Row string
 }
 
-// ErrNotFormatted is wrapped by errors of directories that format has to prepare.
+// ErrNotFormatted is wrapped by the error for directories that must be formatted first.
 var ErrNotFormatted = errors.New("not formatted")
 
-// Decide implements the table of starts in docs/kip-1262.md. The set is the result of [Load], with the
-// directory of the metadata log first. newID generates directory ids. Errors name the files, which are
-// left unchanged.
+// Decide implements the startup table in docs/kip-1262.md. The set is the result of [Load], with the metadata log's
+// directory first. The function newID generates directory ids. Errors name the files, which are left unchanged.
 func (s Set) Decide(o Start, newID func() DirectoryID) (Decision, error) {
 	if len(s.Dirs) == 0 {
-		return Decision{}, errors.New("there is no log directory")
+		return Decision{}, errors.New("no log directory is configured")
 	}
 	for i, dir := range s.Dirs { // rows 10, 14, 15, 16, 17
 		if dir.Err != nil && (i == 0 || errors.Is(dir.Err, errReserved)) {
@@ -117,7 +116,7 @@ func (s Set) Decide(o Start, newID func() DirectoryID) (Decision, error) {
 	return d, nil
 }
 
-// readable is the set without directories that cannot be read.
+// readable returns the set without its unreadable directories.
 func (s Set) readable() Set {
 	return Set{slices.DeleteFunc(slices.Clone(s.Dirs), func(d Dir) bool { return d.Err != nil })}
 }
@@ -127,9 +126,9 @@ func (o Start) refuse(s Set, id string, missing, bare []string) error {
 	switch {
 	case o.Bootstrap && len(missing) > 0: // rows 1, 6, 7, 18
 		return fmt.Errorf("%s is %w, as a controller that takes part in the first election must be "+
-			"(a voter that has lost its disk must not come back empty)", missing[0], ErrNotFormatted)
+			"(a voter that has lost its disk must not rejoin with an empty one)", missing[0], ErrNotFormatted)
 	case o.Bootstrap && id == "": // rows 4, 7, 21
-		return fmt.Errorf("%s has no cluster.id, and a controller that takes part in the first election must know it: format -cluster-id writes it",
+		return fmt.Errorf("%s has no cluster.id, which a controller needs to take part in the first election: write it with format -cluster-id",
 			path.Join(bare[0], FileName))
 	case id == "":
 		return nil
@@ -141,7 +140,7 @@ func (o Start) refuse(s Set, id string, missing, bare []string) error {
 	return nil
 }
 
-// idFile is a file that has the cluster id.
+// idFile returns the name of a file that has the given cluster id.
 func (s Set) idFile(id string) string {
 	for _, d := range s.Dirs {
 		if d.Err == nil && d.ClusterID == id {
@@ -151,7 +150,7 @@ func (s Set) idFile(id string) string {
 	return FileName
 }
 
-// row names the row of the table by how many directories are missing, or have no id.
+// row returns the table row, based on how many directories are missing or have no id.
 func row(id string, missing, bare, all int) string {
 	switch {
 	case missing == all:
@@ -168,8 +167,8 @@ func row(id string, missing, bare, all int) string {
 	return "2, 3, 11"
 }
 
-// completed returns the content that a file must get, or false if it may stay. A missing file is written
-// in version 2; an existing one keeps its version and its ids.
+// completed returns the content that must be written to a file, or false if the file needs no change. A missing
+// file is written in version 2; an existing file keeps its version and its ids.
 func completed(d Dir, node int32, id string, newID func() DirectoryID) (Properties, bool) {
 	p := d.Properties
 	switch {

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Files of node 1 as they stand in a directory.
+// These are the meta.properties files of node 1.
 const (
 	v0X   = "cluster.id=X\nbroker.id=1\n"
 	v0    = "broker.id=1\n"
@@ -27,8 +27,8 @@ func withDirectory(content string, n byte) string {
 	return "directory.id=" + (DirectoryID{0: 1, 15: n}).String() + "\n" + content
 }
 
-// draws are ids that a start draws.
-func draws() func() DirectoryID {
+// idGenerator returns a deterministic generator of directory ids.
+func idGenerator() func() DirectoryID {
 	n := byte(100)
 	return func() DirectoryID {
 		n++
@@ -36,17 +36,17 @@ func draws() func() DirectoryID {
 	}
 }
 
-// TestTable is the table of starts of docs/kip-1262.md, row by row, for those that are no
-// bootstrap controllers and for those that are.
+// TestTable checks each row of the startup table in docs/kip-1262.md, for bootstrap controllers and for other
+// nodes.
 func TestTable(t *testing.T) {
 	for _, c := range []struct {
 		row       string
 		meta      string // meta.properties of the metadata directory, "" for none
-		data      string // of a data directory
-		start     Start  // but for Node and Bootstrap
-		says      string // "": it starts with the id
-		id        string // "": it is to be learned
-		bootstrap string // what a bootstrap controller is told; "": as the others
+		data      string // meta.properties of a data directory
+		start     Start  // Node and Bootstrap are set by the test
+		says      string // the expected error, or "" if the node starts
+		id        string // the expected cluster id, or "" if it must be learned
+		bootstrap string // the expected error for a bootstrap controller, or "" if the same as for other nodes
 		write     int    // files
 		offline   int
 		drop      bool
@@ -99,7 +99,7 @@ func TestTable(t *testing.T) {
 			start := c.start
 			start.Node, start.Bootstrap = 1, bootstrap
 			before := d.Ops()
-			have, err := set.Decide(start, draws())
+			have, err := set.Decide(start, idGenerator())
 			require.Equal(t, before, d.Ops(), "to decide is to write nothing")
 			says := c.says
 			if bootstrap && says == "" {
@@ -119,7 +119,7 @@ func TestTable(t *testing.T) {
 			if c.write == 2 {
 				assert.Equal(t, "m", have.Write[1].Path, "that of the metadata log last")
 			}
-			// What was decided is what is read then.
+			// After the writes, loading the directories returns the decided state.
 			for _, dir := range have.Write {
 				require.NoError(t, Write(d, dir.Path, dir.Properties), what)
 			}
@@ -140,7 +140,7 @@ func TestTable(t *testing.T) {
 			}
 		}
 	}
-	_, err := Set{}.Decide(Start{}, draws())
+	_, err := Set{}.Decide(Start{}, idGenerator())
 	require.ErrorContains(t, err, "no log directory")
 }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/impl/node"
 )
 
-// again are second names of metrics. The JMX exporter calls the group raft-metrics raft_metrics by
-// itself, and raftmetrics by the rules that most dashboards are made for.
+// again maps metrics to their aliases. The JMX exporter renames the group raft-metrics to raft_metrics by default,
+// and to raftmetrics under the rules that most dashboards assume.
 var again = map[*prometheus.Desc]*prometheus.Desc{}
 
 // kafka describes a metric of Kafka's group raft-metrics.
@@ -24,8 +24,8 @@ func kafka(name, help string, labels ...string) *prometheus.Desc {
 	return d
 }
 
-// controllerOf describes a metric of Kafka's KafkaController, as the JMX exporter calls it, and
-// serverOf one of another type of Kafka's server.
+// controllerOf describes a KafkaController metric under its JMX exporter name. serverOf does the same for Kafka's
+// other server metrics.
 func controllerOf(name, help string, labels ...string) *prometheus.Desc {
 	return prometheus.NewDesc("kafka_controller_kafkacontroller_"+strings.ToLower(name), help, labels, nil)
 }
@@ -34,46 +34,46 @@ func serverOf(kind, name, help string, labels ...string) *prometheus.Desc {
 	return prometheus.NewDesc("kafka_server_"+strings.ToLower(kind+"_"+name), help, labels, nil)
 }
 
-func ours(name, help string) *prometheus.Desc {
+func quorateDesc(name, help string) *prometheus.Desc {
 	return prometheus.NewDesc("quorate_"+name, help, nil, nil)
 }
 
 var (
 	currentState     = kafka("current-state", "1 for the state that the replica is in: leader, candidate, prospective, prospective-voted, follower, unattached, unattached-voted or observer.", "state")
 	currentLeader    = kafka("current-leader", "Id of the leader; -1 if none is known.")
-	currentVote      = kafka("current-vote", "Id of the replica that has the vote of this one; -1 if none.")
-	currentDirectory = kafka("current-vote-directory-id", "1 for the directory id that has the vote of this replica.", "directory_id")
+	currentVote      = kafka("current-vote", "Id of the replica that this replica voted for; -1 if none.")
+	currentDirectory = kafka("current-vote-directory-id", "1 for the directory id that this replica voted for.", "directory_id")
 	currentEpoch     = kafka("current-epoch", "Epoch of the quorum.")
 	highWatermark    = kafka("high-watermark", "High watermark, exclusive; -1 if it is not known.")
 	logEndOffset     = kafka("log-end-offset", "End offset of the log, exclusive.")
 	logEndEpoch      = kafka("log-end-epoch", "Epoch of the last record of the log.")
 	unknownVoters    = kafka("number-unknown-voter-connections", "Voters whose address is not known: always 0, since the voter set is static.")
 	numberOfVoters   = kafka("number-of-voters", "Size of the voter set.")
-	commitAvg        = kafka("commit-latency-avg", "Average time in milliseconds from when a leader takes records to when they are committed; NaN if there were none.")
-	commitMax        = kafka("commit-latency-max", "Longest time in milliseconds from when a leader takes records to when they are committed; NaN if there were none.")
-	electionAvg      = kafka("election-latency-avg", "Average time in milliseconds from when this replica stands to when it knows a leader; NaN if there was no election.")
-	electionMax      = kafka("election-latency-max", "Longest time in milliseconds from when this replica stands to when it knows a leader; NaN if there was no election.")
+	commitAvg        = kafka("commit-latency-avg", "Average time in milliseconds from append to commit on the leader; NaN if no records were committed.")
+	commitMax        = kafka("commit-latency-max", "Longest time in milliseconds from append to commit on the leader; NaN if no records were committed.")
+	electionAvg      = kafka("election-latency-avg", "Average time in milliseconds from when this replica starts an election until it knows a leader; NaN if there was no election.")
+	electionMax      = kafka("election-latency-max", "Longest time in milliseconds from when this replica starts an election until it knows a leader; NaN if there was no election.")
 	appendRate       = kafka("append-records-rate", "Records appended as leader, per second.")
 	fetchRate        = kafka("fetch-records-rate", "Records fetched from the leader, per second.")
-	pollIdle         = kafka("poll-idle-ratio-avg", "Share of its time in which the loop of the replica waits.")
+	pollIdle         = kafka("poll-idle-ratio-avg", "Fraction of time that the replica's event loop is idle.")
 
-	observerCount     = kafka("number-of-observers", "Replicas that fetch from this leader and are no voters.")
-	uncommittedVoters = kafka("uncommitted-voter-change", "1 at a leader while a change of the voters is not committed.")
+	observerCount     = kafka("number-of-observers", "Replicas that fetch from this leader and are not voters.")
+	uncommittedVoters = kafka("uncommitted-voter-change", "1 on the leader while a voter change is uncommitted.")
 
 	activeControllers = controllerOf("ActiveControllerCount", "1 at the leader, 0 elsewhere.")
 	lastApplied       = controllerOf("LastAppliedRecordOffset", "Offset of the last record that was applied to the state machine; -1 if there was none.")
 	lastCommitted     = controllerOf("LastCommittedRecordOffset", "Offset of the last record that is known to be committed; -1 if there is none.")
 	lastTimestamp     = controllerOf("LastAppliedRecordTimestamp", "Timestamp of the last record that was applied, in milliseconds since 1970; -1 if there was none.")
 	lastLag           = controllerOf("LastAppliedRecordLagMs", "Age of the last record that was applied, in milliseconds; 0 at the leader.")
-	newControllers    = controllerOf("NewActiveControllersCount", "How often this node has seen a leader come, since the start.")
-	metadataErrors    = controllerOf("MetadataErrorCount", "Errors in records of the log: always 0, since such an error ends the node.")
+	newControllers    = controllerOf("NewActiveControllersCount", "Leader changes that this node has seen since the start.")
+	metadataErrors    = controllerOf("MetadataErrorCount", "Errors in log records: always 0, since such an error stops the node.")
 	ignoredVoters     = controllerOf("IgnoredStaticVoters", "1 if controller.quorum.voters is set and has no effect, as the voters are in the log.")
 	fencedBrokers     = controllerOf("FencedBrokerCount", "Brokers that are registered and fenced.")
 	activeBrokers     = controllerOf("ActiveBrokerCount", "Brokers that are registered and not fenced.")
 	topicCount        = controllerOf("GlobalTopicCount", "Topics.")
 	partitionCount    = controllerOf("GlobalPartitionCount", "Partitions of all topics.")
-	offlinePartitions = controllerOf("OfflinePartitionsCount", "Partitions that nobody leads.")
-	imbalanced        = controllerOf("PreferredReplicaImbalanceCount", "Partitions that another than the first replica leads.")
+	offlinePartitions = controllerOf("OfflinePartitionsCount", "Partitions without a leader.")
+	imbalanced        = controllerOf("PreferredReplicaImbalanceCount", "Partitions whose leader is not the preferred replica.")
 
 	currentVersion    = serverOf("MetadataLoader", "CurrentMetadataVersion", "Level of metadata.version; 0 if there is none yet.")
 	currentController = serverOf("MetadataLoader", "CurrentControllerId", "Id of the leader; -1 if none is known.")
@@ -82,20 +82,20 @@ var (
 	snapshotBytes     = serverOf("SnapshotEmitter", "LatestSnapshotGeneratedBytes", "Size of the last snapshot that was taken, or else loaded; 0 if there was none.")
 	snapshotAge       = serverOf("SnapshotEmitter", "LatestSnapshotGeneratedAgeMs", "Milliseconds since the last snapshot was taken, or else since the start.")
 
-	appendTotal   = ours("append_records_total", "Records appended as leader since the start.")
-	fetchTotal    = ours("fetch_records_total", "Records fetched from a leader since the start.")
-	electionTotal = ours("elections_total", "Elections in which this replica stood, and which ended with a leader, since the start.")
-	flushedOffset = ours("log_flushed_offset", "Offset below which the log is durable.")
-	startOffset   = ours("log_start_offset", "Offset at which the log starts.")
-	appliedOffset = ours("applied_offset", "Offset below which records were applied to the state machine.")
-	incarnation   = ours("incarnation", "How often the replica has started.")
+	appendTotal   = quorateDesc("append_records_total", "Records appended as leader since the start.")
+	fetchTotal    = quorateDesc("fetch_records_total", "Records fetched from a leader since the start.")
+	electionTotal = quorateDesc("elections_total", "Elections that this replica started and that ended with a leader, since the start.")
+	flushedOffset = quorateDesc("log_flushed_offset", "Offset below which the log is durable.")
+	startOffset   = quorateDesc("log_start_offset", "Offset at which the log starts.")
+	appliedOffset = quorateDesc("applied_offset", "Offset below which records were applied to the state machine.")
+	incarnation   = quorateDesc("incarnation", "Number of times that the replica has started.")
 
-	connections      = ours("connections", "Connections that were accepted and are open.")
-	voterConnections = ours("voter_connections", "Connections that were accepted, are open, and are of voters.")
-	requests         = ours("requests_in_progress", "Requests of others that are not answered: parked fetches, mostly.")
-	unsentBytes      = ours("unsent_bytes", "Bytes of responses that were not taken yet.")
+	connections      = quorateDesc("connections", "Open inbound connections.")
+	voterConnections = quorateDesc("voter_connections", "Open inbound connections from voters.")
+	requests         = quorateDesc("requests_in_progress", "Inbound requests awaiting a response, mostly parked fetches.")
+	unsentBytes      = quorateDesc("unsent_bytes", "Bytes of responses that have not been sent yet.")
 	refusedTotal     = prometheus.NewDesc("quorate_refused_total", "Connections and requests that were refused since the start.", []string{"reason"}, nil)
-	stalled          = prometheus.NewDesc("quorate_catch_up_stalled", "1 while this follower does not catch up for the reason.", []string{"reason"}, nil)
+	stalled          = prometheus.NewDesc("quorate_catch_up_stalled", "1 while this follower cannot catch up for the labeled reason.", []string{"reason"}, nil)
 	setbacksTotal    = prometheus.NewDesc("quorate_catch_up_setbacks_total", "Failed transfers from the leader since the start.", []string{"reason"}, nil)
 )
 
@@ -165,7 +165,7 @@ func (t *Tracker) Collect(c chan<- prometheus.Metric) {
 	gauge(appendRate, t.appends.rate(now))
 	gauge(fetchRate, t.fetches.rate(now))
 	idle, busy := t.idle.total(now).sum, t.busy.total(now).sum
-	idle += max(0, now.Sub(t.ended).Seconds()) // the step after has not begun
+	idle += max(0, now.Sub(t.ended).Seconds()) // the next step has not begun
 	gauge(pollIdle, idle/max(idle+busy, 1e-9))
 
 	gauge(activeControllers, one(s.Role == core.Leader))
@@ -228,7 +228,7 @@ func one(is bool) float64 {
 	return 0
 }
 
-// camel is the name of a feature as Kafka's metrics have it: group.version is groupVersion.
+// camel converts a feature name to the form in Kafka's metrics: group.version becomes groupVersion.
 func camel(feature string) string {
 	words := strings.Split(feature, ".")
 	for i, w := range words[1:] {

@@ -11,19 +11,19 @@ import (
 
 var (
 	stoppingBrokers   = controllerOf("ControlledShutdownBrokerCount", "Brokers that have begun a controlled shutdown, and have not registered since.")
-	brokerState       = controllerOf("BrokerRegistrationState", "10 if a broker is fenced, else 20 if it shuts down, else 30.", "broker")
-	brokerSilence     = controllerOf("TimeSinceLastHeartbeatReceivedMs", "Milliseconds since the leader heard of a broker, at most the timeout of a session.", "broker")
-	operationsStarted = controllerOf("EventQueueOperationsStartedCount", "Decisions that were begun since the start.")
-	uncleanElections  = meterOf("UncleanLeaderElections", "Leaders of partitions that were elected from outside ISR and ELR.")
-	electionsFromELR  = meterOf("ElectionFromEligibleLeaderReplicas", "Leaders of partitions that were elected from the ELR.")
+	brokerState       = controllerOf("BrokerRegistrationState", "10 if a broker is fenced, 20 if it is shutting down, otherwise 30.", "broker")
+	brokerSilence     = controllerOf("TimeSinceLastHeartbeatReceivedMs", "Milliseconds since the leader last heard from a broker, capped at the session timeout.", "broker")
+	operationsStarted = controllerOf("EventQueueOperationsStartedCount", "Controller operations started since the node started.")
+	uncleanElections  = meterOf("UncleanLeaderElections", "Partition leaders elected from outside the ISR and ELR.")
+	electionsFromELR  = meterOf("ElectionFromEligibleLeaderReplicas", "Partition leaders elected from the ELR.")
 )
 
-// meterOf is the count of a meter of Kafka's ControllerStats, whose name ends in PerSec.
+// meterOf describes the count of a meter in Kafka's ControllerStats. The meter's name ends in PerSec.
 func meterOf(name, help string) *prometheus.Desc {
 	return prometheus.NewDesc("kafka_controller_controllerstats_"+strings.ToLower(name)+"_total", help, nil, nil)
 }
 
-// eventTimes is a histogram of Kafka's ControllerEventManager, with its quantiles.
+// eventTimes returns a histogram of Kafka's ControllerEventManager, with the same quantiles.
 func eventTimes(name, help string) prometheus.Summary {
 	return prometheus.NewSummary(prometheus.SummaryOpts{
 		Name: "kafka_controller_controllereventmanager_" + strings.ToLower(name), Help: help, MaxAge: 2 * sampleTime, AgeBuckets: 2,
@@ -37,8 +37,8 @@ func (t *Tracker) Decided(waited, took time.Duration) {
 	t.took.Observe(1000 * took.Seconds())
 }
 
-// collectController holds no lock while it asks: a controller may be busy, and the replica must not
-// wait for it.
+// collectController collects the controller's metrics without holding a lock, since the controller may be busy and
+// the replica must not wait for it.
 func (t *Tracker) collectController(c chan<- prometheus.Metric) {
 	t.mu.Lock()
 	figures := t.figures

@@ -16,7 +16,7 @@ import (
 //	/healthz  200 while the loop of the node goes on (Tracker.Alive), else 503
 //	/readyz   200 while the node is in a quorum that works (Tracker.Ready), else 503
 //
-// It is read-only, and has no authentication.
+// The handler is read-only, and has no authentication.
 func Handler(t *Tracker, limit time.Duration) http.Handler {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(t, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))

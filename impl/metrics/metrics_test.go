@@ -32,17 +32,17 @@ func state(role core.Role, epoch core.Epoch, leader core.ReplicaID, hw, end core
 	}}
 }
 
-// tracker has a clock that the test sets.
+// tracker returns a Tracker with a clock that the test controls.
 func tracker(id core.ReplicaID) (*Tracker, *time.Time) {
 	t, now := NewTracker(core.ReplicaKey{ID: id, Directory: core.DirectoryID{15: 200}}, voters), t0
 	t.now = func() time.Time { return now }
 	return t, &now
 }
 
-// value is the value of a metric without labels.
+// value returns the value of a metric without labels.
 func value(t *testing.T, tr *Tracker, name string) float64 {
 	t.Helper()
-	registry := prometheus.NewPedanticRegistry() // which holds Collect to Describe
+	registry := prometheus.NewPedanticRegistry() // checks that Collect matches Describe
 	registry.MustRegister(tr)
 	all, err := registry.Gather()
 	require.NoError(t, err)
@@ -55,7 +55,7 @@ func value(t *testing.T, tr *Tracker, name string) float64 {
 	return 0
 }
 
-// A replica stands, is elected, appends, and sees its records committed.
+// A replica starts an election, becomes leader, appends records, and sees them committed.
 func TestLeader(t *testing.T) {
 	tr, now := tracker(1)
 	require.Zero(t, testutil.CollectAndCount(tr), "nothing is known before the start")
@@ -79,7 +79,7 @@ func TestLeader(t *testing.T) {
 # HELP kafka_server_raft_metrics_current_state 1 for the state that the replica is in: leader, candidate, prospective, prospective-voted, follower, unattached, unattached-voted or observer.
 # TYPE kafka_server_raft_metrics_current_state gauge
 kafka_server_raft_metrics_current_state{state="leader"} 1
-# HELP kafka_server_raft_metrics_current_vote_directory_id 1 for the directory id that has the vote of this replica.
+# HELP kafka_server_raft_metrics_current_vote_directory_id 1 for the directory id that this replica voted for.
 # TYPE kafka_server_raft_metrics_current_vote_directory_id gauge
 kafka_server_raft_metrics_current_vote_directory_id{directory_id="AAAAAAAAAAAAAAAAAAAAyA"} 1
 `), "kafka_server_raft_metrics_current_state", "kafka_server_raft_metrics_current_vote_directory_id"))
@@ -100,7 +100,7 @@ kafka_server_raft_metrics_current_vote_directory_id{directory_id="AAAAAAAAAAAAAA
 	assert.EqualValues(t, 1, value(t, tr, "quorate_elections_total"))
 	assert.EqualValues(t, 4, value(t, tr, "quorate_incarnation"))
 
-	*now = at(1130 + 60_000) // all that was is out of the window
+	*now = at(1130 + 60_000) // all earlier samples have left the window
 	assert.True(t, math.IsNaN(value(t, tr, "kafka_server_raft_metrics_commit_latency_avg")))
 	assert.True(t, math.IsNaN(value(t, tr, "kafka_server_raft_metrics_election_latency_max")))
 	assert.Zero(t, value(t, tr, "kafka_server_raft_metrics_append_records_rate"))
@@ -108,7 +108,7 @@ kafka_server_raft_metrics_current_vote_directory_id{directory_id="AAAAAAAAAAAAAA
 	assert.EqualValues(t, 11, value(t, tr, "quorate_append_records_total"))
 }
 
-// What a leader wrote and then lost is not counted as committed by another.
+// Records that a deposed leader lost are not counted as committed when another leader commits those offsets.
 func TestLostLeadership(t *testing.T) {
 	tr, now := tracker(1)
 	tr.Stepped(at(0), at(0), state(core.Leader, 4, 1, 5, 5))
@@ -199,10 +199,10 @@ func TestHandler(t *testing.T) {
 	says("/healthz", 200, "ok")
 	says("/readyz", 503, "node 1 knows no leader")
 	tr.Stepped(t0, t0, state(core.Follower, 1, 2, -1, 0))
-	says("/readyz", 503, "node 1 does not know yet what is committed")
+	says("/readyz", 503, "node 1 does not know the high watermark yet")
 	tr.Stepped(t0, t0, state(core.Follower, 1, 2, 0, 0))
 	says("/readyz", 200, "ok")
-	network := node.Network{Trouble: "nobody answers"} // as its leader does not, which it still names
+	network := node.Network{Trouble: "nobody answers"} // the node still names a leader that does not respond
 	tr.Watch(func() node.Network { return network })
 	says("/readyz", 503, "node 1 knows no leader: nobody answers")
 	network.Trouble = ""
@@ -221,7 +221,7 @@ func TestHandler(t *testing.T) {
 	require.Equal(t, http.StatusMethodNotAllowed, w.Code)
 }
 
-// BenchmarkStepped is what following a node costs per step.
+// BenchmarkStepped measures the tracker's overhead per step.
 func BenchmarkStepped(b *testing.B) {
 	tr := NewTracker(core.ReplicaKey{ID: 1}, voters)
 	now := time.Now()
@@ -231,7 +231,7 @@ func BenchmarkStepped(b *testing.B) {
 	}
 }
 
-// Two leaderships of which no state between was seen are not one.
+// Two terms as leader are kept apart, even if no state between them was observed.
 func TestNextLeadership(t *testing.T) {
 	tr, now := tracker(1)
 	tr.Stepped(at(0), at(0), state(core.Leader, 4, 1, 5, 5))
@@ -241,7 +241,7 @@ func TestNextLeadership(t *testing.T) {
 	assert.True(t, math.IsNaN(value(t, tr, "kafka_server_raft_metrics_commit_latency_max")))
 }
 
-// The alerts that everybody has are on these names.
+// Common Kafka alerts depend on these metric names.
 func TestControllerMetrics(t *testing.T) {
 	tr, now := tracker(1)
 	tr.Stepped(at(0), at(1), state(core.Follower, 1, 2, 7, 9))
@@ -290,7 +290,7 @@ func TestControllerMetrics(t *testing.T) {
 	assert.EqualValues(t, 3, value(t, tr, "kafka_server_raftmetrics_number_of_observers"))
 }
 
-// What the node has to do with others is asked for when the metrics are.
+// Network statistics are read from the node when the metrics are collected.
 func TestNetwork(t *testing.T) {
 	tr, _ := tracker(1)
 	tr.Stepped(at(0), at(1), state(core.Follower, 1, 2, 0, 0))

@@ -1,13 +1,12 @@
-// Package metrics reports a node's health: Prometheus metrics by the names of Kafka's raft-metrics, and
-// whether it is alive and ready.
+// Package metrics reports a node's health: Prometheus metrics with the names of Kafka's raft-metrics, liveness and
+// readiness.
 //
-// Read [Tracker] first. It is the [node.Observer] of a node and keeps the figures; it is
-// a [prometheus.Collector] as well. [Handler] serves it by HTTP.
+// Read [Tracker] first. It is a node's [node.Observer] and a [prometheus.Collector], and holds the measurements.
+// [Handler] serves them over HTTP.
 //
-// What Kafka calls commit-latency-avg in the group raft-metrics is here
-// kafka_server_raft_metrics_commit_latency_avg, the name that the JMX exporter gives it.
-// Averages, maxima and rates are over Kafka's default window: two samples of 30 s, the
-// current and the last one.
+// Metrics have the names that the JMX exporter gives them: commit-latency-avg in Kafka's raft-metrics group is
+// kafka_server_raft_metrics_commit_latency_avg. Averages, maxima and rates cover Kafka's default window, which is
+// the current and the previous 30-second sample.
 package metrics
 
 import (
@@ -20,11 +19,11 @@ import (
 	"github.com/quorate/quorate/impl/node"
 )
 
-// maxUncommitted bounds the appends whose time to commit is measured at a time. While
-// there are more, some are not.
+// maxUncommitted limits the number of uncommitted appends whose commit latency is tracked. Further appends are not
+// measured.
 const maxUncommitted = 4096
 
-// Tracker follows the states of a node. Its methods may be called from anywhere.
+// Tracker derives metrics from a node's states. It is safe for concurrent use.
 type Tracker struct {
 	self core.ReplicaKey
 	now  func() time.Time
@@ -33,18 +32,18 @@ type Tracker struct {
 	requests     requestMetrics
 
 	mu          sync.Mutex
-	began       time.Time           // when the process did, or nearly so
-	static      bool                // voters are configured
+	began       time.Time           // approximately the start time of the process
+	static      bool                // the voters are set in the configuration
 	voters      int                 // guarded by mu
 	voter       bool                // guarded by mu
-	network     func() node.Network // nil: not known; guarded by mu, as all below
+	network     func() node.Network // nil if unknown; this and all following fields are guarded by mu
 	figures     func() controller.Figures
-	controllers uint64 // leaders that have come
+	controllers uint64 // the number of leader changes seen
 	state       node.State
 	stepped     bool
-	ended       time.Time  // of the last step
-	uncommitted []appended // what this leader wrote and is not committed, oldest first
-	electing    time.Time  // since when; zero: no election is going on
+	ended       time.Time  // the end of the last step
+	uncommitted []appended // this leader's uncommitted appends, oldest first
+	electing    time.Time  // the start of the current election, or zero if there is none
 
 	commit, election  window // milliseconds
 	appends, fetches  window // records
@@ -58,11 +57,11 @@ type appended struct {
 	at  time.Time
 }
 
-// NewTracker makes a Tracker of a replica.
+// NewTracker returns a Tracker for a replica.
 func NewTracker(self core.ReplicaKey, voters []node.Voter) *Tracker {
 	t := &Tracker{self: self, began: time.Now(), static: len(voters) > 0, voters: len(voters), now: time.Now, requests: newRequestMetrics()}
-	t.waited = eventTimes("EventQueueTimeMs", "Milliseconds that a decision waited for those before it.")
-	t.took = eventTimes("EventQueueProcessingTimeMs", "Milliseconds from the beginning of a decision until it was committed and applied.")
+	t.waited = eventTimes("EventQueueTimeMs", "Milliseconds that a controller operation waited in the queue.")
+	t.took = eventTimes("EventQueueProcessingTimeMs", "Milliseconds from the start of a controller operation until it was committed and applied.")
 	for _, v := range voters {
 		t.voter = t.voter || v.ID == self.ID
 	}
@@ -108,8 +107,8 @@ func (t *Tracker) Stepped(began, ended time.Time, s node.State) {
 	t.state, t.ended = s, ended
 }
 
-// elect measures from when a replica first stands in an election until it knows a leader
-// (KafkaRaftClient: from the transition to a candidate to that to leader or follower).
+// elect measures the time from when a replica first starts an election until it knows a leader. KafkaRaftClient
+// likewise measures from becoming a candidate to becoming a leader or follower.
 func (t *Tracker) elect(at time.Time, s node.State) {
 	switch {
 	case s.Role == core.Prospective || s.Role == core.Candidate:
@@ -124,7 +123,7 @@ func (t *Tracker) elect(at time.Time, s node.State) {
 	}
 }
 
-// grow counts records, and measures how long those of a leader take to be committed.
+// grow counts new records, and measures a leader's commit latency.
 func (t *Tracker) grow(began, ended time.Time, s node.State) {
 	if s.Role != core.Leader || s.Epoch != t.state.Epoch {
 		t.uncommitted = t.uncommitted[:0]
@@ -152,8 +151,8 @@ func (t *Tracker) grow(began, ended time.Time, s node.State) {
 	}
 }
 
-// Ready reports whether the node takes part in a quorum that works: it knows the leader of its epoch and
-// the high watermark. The reason is empty then.
+// Ready returns "" if the node is part of a working quorum, which means that it knows the leader of its epoch and
+// the high watermark. Otherwise it returns the reason.
 func (t *Tracker) Ready() (reason string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -171,14 +170,13 @@ func (t *Tracker) Ready() (reason string) {
 	case t.state.Leader == core.NoReplica:
 		return "knows no leader"
 	case t.state.HighWatermark < 0:
-		return "does not know yet what is committed"
+		return "does not know the high watermark yet"
 	}
 	return ""
 }
 
-// Alive reports whether the loop of the node goes on: its last step is not older than
-// limit. Every replica steps at least as often as its timers run out. The reason is
-// empty then.
+// Alive returns "" if the node's event loop is running, which means that its last step is no older than limit.
+// Otherwise it returns the reason. Every replica steps at least whenever one of its timers expires.
 func (t *Tracker) Alive(limit time.Duration) (reason string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -186,13 +184,13 @@ func (t *Tracker) Alive(limit time.Duration) (reason string) {
 	case !t.stepped:
 		return "starts"
 	case age > limit:
-		return "has been in one step for " + age.Round(time.Millisecond).String()
+		return "has been stuck in one step for " + age.Round(time.Millisecond).String()
 	}
 	return ""
 }
 
-// stateName is current-state as Kafka 4 calls it (KafkaRaftMetrics). A leader that has
-// resigned is unattached.
+// stateName returns the current-state value in Kafka 4's terms (KafkaRaftMetrics). A leader that has resigned is
+// unattached.
 func (t *Tracker) stateName() string {
 	voted := t.state.Voted.ID != core.NoReplica
 	switch t.state.Role {
@@ -218,8 +216,8 @@ func (t *Tracker) stateName() string {
 	return "unattached"
 }
 
-// vote is current-vote: that of a leader and of a candidate is their own, and a follower's is not
-// reported, as in Kafka.
+// vote returns the current-vote value. As in Kafka, leaders and candidates report themselves, and followers report
+// no vote.
 func (t *Tracker) vote() core.ReplicaKey {
 	switch t.state.Role {
 	case core.Leader, core.Candidate:

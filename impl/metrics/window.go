@@ -5,10 +5,9 @@ import "time"
 // sampleTime is how long a sample lasts (metrics.sample.window.ms).
 const sampleTime = 30 * time.Second
 
-// window keeps figures of the current sample and the one before
-// (metrics.num.samples = 2).
+// window aggregates the values of the current and the previous sample (metrics.num.samples = 2).
 type window struct {
-	start    time.Time // of now; zero: nothing was ever added
+	start    time.Time // the start of the current sample, or zero if nothing was ever added
 	now, old sample
 }
 
@@ -17,7 +16,7 @@ type sample struct {
 	sum, max float64
 }
 
-// add adds a figure. Times do not go back.
+// add adds a value. Times must not decrease.
 func (w *window) add(at time.Time, v float64) {
 	w.roll(at)
 	s := &w.now
@@ -50,8 +49,8 @@ func (w *window) total(at time.Time) sample {
 	return s
 }
 
-// rate is the sum per second. The window counts as one sample at least, so that a few
-// figures in the first second are not a large rate (Rate.windowSize).
+// rate returns the sum per second. The window counts as at least one sample long, so that a few values in the first
+// second do not produce a large rate (Rate.windowSize).
 func (w *window) rate(at time.Time) float64 {
 	s := w.total(at)
 	if s.n == 0 {

@@ -405,7 +405,7 @@ func TestDirectoryIsLocked(t *testing.T) {
 	c := newCluster(t, 1, false, nil)
 	cfg := c.config(0)
 	_, err := Start(cfg)
-	require.ErrorContains(t, err, "this process uses it already")
+	require.ErrorContains(t, err, "this process is already using it")
 }
 
 func TestConfigErrors(t *testing.T) {

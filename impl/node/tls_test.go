@@ -242,7 +242,7 @@ func TestTLSReload(t *testing.T) {
 	again, err := dialTLS(t, n, first.tls("admin", "x", ClientAuthNone))
 	require.NoError(t, err)
 	ask[*kmsg.ApiVersionsResponse](again, apiVersions())
-	require.Contains(t, captured.String(), "the old ones stay in use")
+	require.Contains(t, captured.String(), "keeping the old ones")
 	require.ErrorContains(t, secure.Reload(), "no certificate in PEM form")
 
 	key, chain = second.Issue("node", "127.0.0.1")

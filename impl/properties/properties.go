@@ -1,10 +1,9 @@
-// Package properties reads and writes the text format of java.util.Properties, which
-// Kafka's configuration files and meta.properties have.
+// Package properties reads and writes the text format of java.util.Properties, which Kafka uses for configuration
+// files and meta.properties.
 //
-// [Parse] keeps the line of each entry, so that whoever reads a configuration can say
-// where something is wrong; libraries for this format do not. Text is UTF-8, as
-// Kafka reads meta.properties. (It reads configuration files as ISO 8859-1, which is
-// the same for ASCII.)
+// Unlike other libraries for this format, [Parse] keeps each entry's line number, so that callers can report where
+// an error is. Text is UTF-8, which is how Kafka reads meta.properties. Kafka reads configuration files as ISO
+// 8859-1, which is the same for ASCII.
 package properties
 
 import (
@@ -16,31 +15,30 @@ import (
 	"unicode/utf8"
 )
 
-// Entry is a key with its value. If a key occurs twice, the last one counts.
+// Entry is a key with its value. If a key occurs twice, the last entry wins.
 type Entry struct {
 	Key, Value string
-	// Line on which the entry starts, from 1.
+	// Line is the 1-based line on which the entry starts.
 	Line int
 }
 
-// Error is what is wrong with a text, and on which line, from 1.
+// Error describes a syntax error and its 1-based line.
 type Error struct {
 	Line int
-	// Key of a value that is wrong, of which Reason quotes a part.
+	// Key is the key of the invalid value. Reason quotes part of that value.
 	Key    string
 	Reason string
 }
 
 func (e *Error) Error() string { return fmt.Sprintf("line %d: %s", e.Line, e.Reason) }
 
-// Parse returns the entries of a text in their order. What Java refuses it refuses:
-// a \u that is not followed by four hexadecimal digits. It also refuses what is not
-// UTF-8. In two things it differs from Java: a backslash alone on the last line is no
-// entry, and a byte order mark is no part of the first key. An error is an [*Error].
+// Parse returns the entries of a text in order. Like Java, it rejects a \u that is not followed by four hexadecimal
+// digits. It also rejects invalid UTF-8. It differs from Java in two more ways: a lone backslash on the last line
+// is not an entry, and a byte order mark is not part of the first key. The error is an [*Error].
 func Parse(text []byte) ([]Entry, error) {
 	var entries []Entry
-	if len(text) >= 6 && (text[2]|text[4] == 0) != (text[3]|text[5] == 0) { // every other byte
-		return nil, &Error{Line: 1, Reason: "is not UTF-8 but UTF-16: save it as UTF-8"}
+	if len(text) >= 6 && (text[2]|text[4] == 0) != (text[3]|text[5] == 0) { // in UTF-16, every other byte of ASCII text is zero
+		return nil, &Error{Line: 1, Reason: "is UTF-16: save it as UTF-8"}
 	}
 	r := reader{rest: strings.TrimPrefix(string(text), "\ufeff"), line: 1}
 	for {
@@ -59,22 +57,21 @@ func Parse(text []byte) ([]Entry, error) {
 		}{{key, &e.Key}, {value, &e.Value}} {
 			var bad string
 			if *part.to, bad = unescape(part.raw); bad != "" {
-				return nil, &Error{number, e.Key, fmt.Sprintf("%q is not a \\u with four hexadecimal digits", bad)}
+				return nil, &Error{number, e.Key, fmt.Sprintf("%q is not a valid \\u escape: want four hexadecimal digits", bad)}
 			}
 		}
 		entries = append(entries, e)
 	}
 }
 
-// reader makes logical lines of natural ones.
+// reader joins physical lines into logical lines.
 type reader struct {
 	rest string
-	line int // of what rest starts with
+	line int // the line number at the start of rest
 }
 
-// next is the next logical line that is neither blank nor a comment, with escapes,
-// and the number of its first natural line. A line that ends with an odd number of
-// backslashes goes on in the next one.
+// next returns the next logical line that is neither blank nor a comment, still escaped, and the number of its
+// first physical line. A line that ends with an odd number of backslashes continues on the next line.
 func (r *reader) next() (line string, number int, ok bool) {
 	for r.rest != "" {
 		number = r.line
@@ -99,7 +96,7 @@ const space = " \t\f"
 
 func comment(line string) bool { return line != "" && (line[0] == '#' || line[0] == '!') }
 
-// natural takes a line off the rest, without its end and the white space before it.
+// natural consumes one physical line, and returns it without leading white space or the line ending.
 func (r *reader) natural() string {
 	i := strings.IndexAny(r.rest, "\r\n")
 	if i < 0 {
@@ -116,8 +113,8 @@ func (r *reader) natural() string {
 	return line
 }
 
-// continued says whether a line ends with an odd number of backslashes. At the end of
-// the text such a backslash is dropped.
+// continued reports whether a line ends with an odd number of backslashes. At the end of the text, such a backslash
+// is dropped.
 func continued(line string) bool {
 	n := len(line) - len(strings.TrimRight(line, `\`))
 	return n%2 == 1
@@ -141,8 +138,8 @@ func split(line string) (key, value string) {
 	return line[:end], value
 }
 
-// unescape replaces escapes. bad is an escape that is malformed. A \u is a unit of
-// UTF-16; half of a pair becomes U+FFFD.
+// unescape replaces escape sequences, and returns any malformed sequence as bad. A \u is a UTF-16 code unit; an
+// unpaired surrogate becomes U+FFFD.
 func unescape(s string) (_ string, bad string) {
 	if !strings.Contains(s, `\`) {
 		return s, ""
@@ -155,7 +152,7 @@ func unescape(s string) (_ string, bad string) {
 			i += n
 			continue
 		}
-		i++ // a backslash is never the last: see continued
+		i++ // a backslash is never the last byte; see continued
 		switch s[i] {
 		case 'u':
 			digits := s[i+1 : min(i+5, len(s))]
@@ -168,7 +165,7 @@ func unescape(s string) (_ string, bad string) {
 		case 't', 'n', 'r', 'f':
 			units = append(units, uint16("\t\n\r\f"[strings.IndexByte("tnrf", s[i])]))
 			i++
-		default: // whatever it is, also a part of a longer rune
+		default: // copy any other byte, even part of a multibyte rune
 			r, n := utf8.DecodeRuneInString(s[i:])
 			units = utf16.AppendRune(units, r)
 			i += n
@@ -191,8 +188,8 @@ func Append(dst []byte, entries []Entry) []byte {
 	return dst
 }
 
-// appendEscaped escapes what Properties.store does: in a key all spaces, in a value
-// the first.
+// appendEscaped escapes text as Properties.store does. It escapes all spaces in a key, but only a leading space in
+// a value.
 func appendEscaped(dst []byte, s string, key bool) []byte {
 	for i := 0; i < len(s); i++ {
 		switch c := s[i]; c {

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// What java.util.Properties.load (OpenJDK 17) makes of the texts.
+// The expected results come from java.util.Properties.load (OpenJDK 17).
 func TestAsJava(t *testing.T) {
 	for text, want := range map[string][]Entry{
 		"":                              nil,

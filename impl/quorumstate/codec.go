@@ -36,8 +36,7 @@ type file1 struct {
 	DataVersion      int16  `json:"data_version"`
 }
 
-// Encode returns the content of the file. Version 0 has no voted directory id,
-// so it is forgotten; version 1 has no voters.
+// Encode returns the content of the file. Version 0 omits the voted directory id, and version 1 omits the voters.
 func Encode(e Election, version int16, voters []int32) ([]byte, error) {
 	if err := e.check(); err != nil {
 		return nil, err
@@ -61,9 +60,8 @@ func Encode(e Election, version int16, voters []int32) ([]byte, error) {
 	return nil, fmt.Errorf("data_version %d is not supported", version)
 }
 
-// Decode parses the content of the file and returns its data_version. Fields
-// that Kafka's reader insists on must be there (leaderId, leaderEpoch, votedId;
-// in version 1 votedDirectoryId); others are ignored.
+// Decode parses the content of the file and returns its data_version. It requires the same fields as Kafka's reader
+// (leaderId, leaderEpoch, votedId, and in version 1 votedDirectoryId), and ignores all others.
 func Decode(content []byte) (Election, int16, error) {
 	d := json.NewDecoder(bytes.NewReader(content))
 	d.UseNumber()

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// elections are those of which a crash may leave any.
+// elections lists the states that a crash may leave.
 type elections []Election
 
 var nobody = Election{Leader: None, Voted: None}
@@ -67,11 +67,11 @@ func crashCases() (all []crashtest.Case[elections]) {
 	return all
 }
 
-// TestEveryCrash: a vote that was saved, or that a start has found, is not taken back.
+// A crash never undoes a vote that was saved, or that a restart has loaded.
 func TestEveryCrash(t *testing.T) { crashtest.Sweep(t, crashCases()) }
 
-// TestEveryFlush: each of the flushes is needed for that.
+// TestEveryFlush checks that every flush is necessary for crash safety.
 func TestEveryFlush(t *testing.T) { crashtest.Flushes(t, crashCases(), nil) }
 
-// TestEveryFailure: what fails is said, by operation and file, and nothing is lost.
+// Every I/O failure is reported with its operation and file, and loses no data.
 func TestEveryFailure(t *testing.T) { crashtest.Failures(t, crashCases()) }

@@ -13,18 +13,18 @@ import (
 // FileName is the name of the file in the directory of the log.
 const FileName = "quorum-state"
 
-// None is the leader or the vote where there is none.
+// None means that there is no leader or no vote.
 const None = -1
 
 // Election is the state that a replica must not forget.
 type Election struct {
 	// Epoch is the epoch that the replica is in.
 	Epoch int32
-	// Leader of the epoch, None if not known.
+	// Leader is the leader of the epoch, or None if it is unknown.
 	Leader int32
-	// Voted is the replica voted for in the epoch, None if the vote is not cast.
+	// Voted is the replica that got this replica's vote in the epoch, or None.
 	Voted int32
-	// VotedDirectory is its directory id, all zeros if not known.
+	// VotedDirectory is the directory id of the Voted replica, or all zeros if it is unknown.
 	VotedDirectory [16]byte
 }
 
@@ -33,8 +33,8 @@ func (e Election) check() error {
 	switch {
 	case e.Epoch < 0:
 		return fmt.Errorf("epoch %d is negative", e.Epoch)
-	case e.Epoch == math.MaxInt32: // kept free, so that an epoch can be counted up
-		return fmt.Errorf("epoch %d is above the last", e.Epoch)
+	case e.Epoch == math.MaxInt32: // reserved, so that every valid epoch can be incremented
+		return fmt.Errorf("epoch %d exceeds the maximum", e.Epoch)
 	case e.Leader < None:
 		return fmt.Errorf("leader %d is not a replica id", e.Leader)
 	case e.Voted < None:
@@ -53,7 +53,7 @@ type Config struct {
 	Voters []int32
 }
 
-// Store is the file. It is for one goroutine.
+// Store loads and saves the quorum-state file. It is not safe for concurrent use.
 type Store struct {
 	fsys fs.FS
 	name string
@@ -61,24 +61,23 @@ type Store struct {
 	err  error
 }
 
-// ErrFailed: a save failed, in this call or before. The replica must stop.
+// ErrFailed means that a save failed, in this call or an earlier one. The replica must stop.
 var ErrFailed = errors.New("quorum state has failed")
 
-// New returns the store of the file of the given name, usually
-// path.Join(dir, FileName). It touches nothing. It panics if cfg.Version is
-// neither 0 nor 1.
+// New returns a store for the named file, usually path.Join(dir, FileName). It does not access the disk. It panics
+// if cfg.Version is neither 0 nor 1.
 func New(fsys fs.FS, name string, cfg Config) *Store {
 	s := &Store{fsys: fsys, name: name, cfg: cfg}
 	s.UseVersion(cfg.Version)
 	return s
 }
 
-// Load returns the election in the file; found is false if there is none, and the election is then of
-// epoch 0 without leader and vote. Either data_version is read. An error names the file; a damaged file
-// is never treated as a missing one, since that would allow a second vote in an epoch.
+// Load returns the election in the file, which may have either data_version. If there is no file, found is false,
+// and the election has epoch 0, no leader and no vote. An error names the file. A damaged file is never treated as
+// missing, since that would allow a second vote in an epoch.
 //
-// The returned state is durable: the process that saved it may have died between the rename and the
-// flush of the directory, and a state that was acted on must not go away with a loss of power.
+// Load makes the returned state durable. The process that saved it may have died between the rename and the
+// directory flush, and a power loss must not undo a state that the replica has acted on.
 func (s *Store) Load() (e Election, found bool, err error) {
 	e = Election{Leader: None, Voted: None}
 	if s.err != nil {
@@ -102,8 +101,7 @@ func (s *Store) Load() (e Election, found bool, err error) {
 	return read, true, nil
 }
 
-// Voters are the static voters that a file names; none if there is no file, or it is of a
-// dynamic quorum.
+// Voters returns the static voters in the file. It returns none if there is no file, or if the quorum is dynamic.
 func Voters(fsys fs.FS, name string) ([]int32, error) {
 	b, err := fs.ReadFile(fsys, name)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -126,8 +124,7 @@ func Voters(fsys fs.FS, name string) ([]int32, error) {
 	return ids, nil
 }
 
-// UseVersion is the data_version to write from now on. Like New it panics at others than
-// 0 and 1.
+// UseVersion sets the data_version to write from now on. Like New, it panics unless the version is 0 or 1.
 func (s *Store) UseVersion(version int16) {
 	if version != 0 && version != 1 {
 		panic(fmt.Sprintf("quorumstate: data_version %d", version))
@@ -135,8 +132,8 @@ func (s *Store) UseVersion(version int16) {
 	s.cfg.Version = version
 }
 
-// Save durably replaces the file. After a failure it returns the same error for
-// ever (wrapping [ErrFailed]), and so does Load.
+// Save durably replaces the file. After a failure, Save and Load always return the same error, which wraps
+// [ErrFailed].
 func (s *Store) Save(e Election) error {
 	if s.err != nil {
 		return s.err

@@ -11,7 +11,7 @@ import (
 
 var ggs = [16]byte{0x19, 0x64, 0xb4, 0xea, 0xa3, 0xbb, 0x48, 0x9d, 0x8e, 0xf8, 0x7b, 0xa0, 0xb6, 0x05, 0x10, 0x43}
 
-// The lines are Apache Kafka's.
+// These lines were written by Apache Kafka.
 const (
 	line0     = `{"clusterId":"","leaderId":1,"leaderEpoch":2,"votedId":-1,"appliedOffset":0,"currentVoters":[{"voterId":1},{"voterId":2},{"voterId":3}],"data_version":0}`
 	line1     = `{"leaderId":-1,"leaderEpoch":2,"votedId":1,"votedDirectoryId":"GGS06qO7SJ2O-HutgVQQSw","data_version":1}`
@@ -77,7 +77,7 @@ func TestRefused(t *testing.T) {
 		`{"leaderId":1,"leaderEpoch":2147483648,"votedId":-1,"data_version":0}`:                                    "leaderEpoch 2147483648 is out of range",
 		`{"leaderId":1,"leaderEpoch":1.5,"votedId":-1,"data_version":0}`:                                           "out of range",
 		`{"leaderId":1,"leaderEpoch":-1,"votedId":-1,"data_version":0}`:                                            "epoch -1 is negative",
-		`{"leaderId":1,"leaderEpoch":2147483647,"votedId":-1,"data_version":0}`:                                    "epoch 2147483647 is above the last",
+		`{"leaderId":1,"leaderEpoch":2147483647,"votedId":-1,"data_version":0}`:                                    "epoch 2147483647 exceeds the maximum",
 		`{"leaderId":-2,"leaderEpoch":1,"votedId":-1,"data_version":0}`:                                            "leader -2",
 		`{"leaderId":1,"leaderEpoch":1,"votedId":-5,"data_version":0}`:                                             "vote -5",
 		`{"leaderId":1,"leaderEpoch":1,"votedId":1,"data_version":1}`:                                              "votedDirectoryId is missing",
@@ -99,8 +99,7 @@ func TestRefused(t *testing.T) {
 	}
 }
 
-// TestSweep fails and crashes each operation of some saves: what is found is the
-// old state or the new.
+// TestSweep fails and crashes each operation of several saves. The result must be the old or the new state.
 func TestSweep(t *testing.T) {
 	states := []Election{
 		{Epoch: 1, Leader: None, Voted: 1, VotedDirectory: ggs},
@@ -122,7 +121,7 @@ func TestSweep(t *testing.T) {
 				}
 			}
 			require.Equal(t, ops, max(d.Ops(), ops))
-			if err == nil { // the fault was not for this operation
+			if err == nil { // the fault does not apply to this operation
 				require.Equal(t, ops, d.Ops())
 				continue
 			}
@@ -141,7 +140,7 @@ func TestSweep(t *testing.T) {
 					allowed[0] = states[saved-1]
 				}
 				require.Contains(t, allowed, e, where)
-				// What was loaded stays.
+				// A loaded state must survive a power loss.
 				after, _, err := New(d.Crash(fs.KeepNone), FileName, Config{}).Load()
 				require.NoError(t, err, where)
 				require.Equal(t, e, after, where)

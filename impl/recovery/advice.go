@@ -67,7 +67,7 @@ func (p *planner) presentVoters(old []int32) (present []int32) {
 	return present
 }
 
-// brokers returns the brokers that are registered in any copy, and stay so.
+// brokers returns the brokers that are registered in any copy and are not being dropped.
 func (p *planner) brokers() []int32 {
 	var ids []int32
 	for _, s := range p.states {
@@ -106,7 +106,7 @@ func (h *history) String() string {
 	return fmt.Sprintf("offsets 0 to %d", h.end().end)
 }
 
-// String describes a loss in one sentence, followed by its changes, one on a line.
+// String describes a loss in one sentence, followed by its changes, one per line.
 func (l Loss) String() string {
 	const listed = 40
 	state := "may have been committed"
@@ -114,7 +114,7 @@ func (l Loss) String() string {
 		state = "include committed records"
 	}
 	if l.Unreadable {
-		state += ", and which damage makes unreadable"
+		state += ", and which are unreadable because of damage"
 	}
 	text := fmt.Sprintf("offsets %d to %d of %s, which %s", l.From, l.To, l.Copy, state)
 	for _, change := range l.Changes[:min(listed, len(l.Changes))] {
@@ -168,7 +168,7 @@ func (p *Plan) String() string {
 	if p.Action == Rebuild && len(p.Losses) == 0 {
 		b.WriteString("\nThis plan loses nothing that these copies have.\n")
 	}
-	section("Before you go ahead", "-", p.Warnings)
+	section("Before you proceed", "-", p.Warnings)
 	section("Next", "", p.Steps)
 	return strings.TrimPrefix(b.String(), "\n")
 }

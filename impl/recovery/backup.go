@@ -20,10 +20,10 @@ const (
 	backupNote = "Restore this backup with kraftd recover. Do not start a node on it.\n"
 )
 
-// Backup copies a node's log to out, which must be new or empty, and verifies the copy. The node
-// may be running. The copy is a log that the node had at one moment, and holds every record that it
-// had written when Backup was called, unless its leader has since replaced that record.
-// Restore it with [Apply]: a node must not be started on it.
+// Backup copies a node's log to out, which must be new or empty, and verifies the copy. The node may be running.
+// The copy is a state that the node's log had at some moment. It holds every record that the node had written when
+// Backup was called, unless the leader has since replaced that record. Restore it with [Apply]; do not start a node
+// on it directly.
 func Backup(cfg node.Config, out string) (Copy, error) {
 	fsys := fileSystem(cfg)
 	if names, err := fsys.List(out); len(names) > 0 {
@@ -31,7 +31,7 @@ func Backup(cfg node.Config, out string) (Copy, error) {
 	} else if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return Copy{}, err
 	}
-	// A truncation or a deleted segment on a running node looks like damage, but only once.
+	// On a running node, a truncation or a deleted segment looks like damage, so retry.
 	const attempts = 5
 	var damage []string
 	var err error
@@ -54,8 +54,8 @@ func Backup(cfg node.Config, out string) (Copy, error) {
 	return c, err
 }
 
-// copyReplica stages a backup. It returns the source's damage, which is an error unless tolerate is
-// set and intact data covers it.
+// copyReplica stages a backup, and returns any damage in the source. Damage is an error unless tolerate is set and
+// intact data covers it.
 func copyReplica(fsys fs.FS, cfg node.Config, out string, tolerate bool) ([]string, error) {
 	r, err := readReplica(fsys, cfg.Dir)
 	if err != nil {
@@ -126,7 +126,7 @@ func verify(fsys fs.FS, dir string) (Copy, error) {
 	case len(r.damage) > 0:
 		err = damageError(r)
 	case r.history.end().end == 0:
-		err = fmt.Errorf("%s holds no records: name a directory that contains %s", dir, metadata.LogDir)
+		err = fmt.Errorf("%s holds no records: specify a directory that contains %s", dir, metadata.LogDir)
 	}
 	return c.copies()[0], err
 }

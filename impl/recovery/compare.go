@@ -12,22 +12,22 @@ import (
 // Copy describes one copy of the log.
 type Copy struct {
 	Dir string `json:"dir"`
-	// Node is the node.id in its meta.properties, or -1.
+	// Node is the node.id in the copy's meta.properties, or -1.
 	Node int32 `json:"node"`
-	// Start and End bound the log that can be rebuilt from it, and LastEpoch is the epoch at End.
+	// Start and End bound the log that can be rebuilt from the copy, and LastEpoch is the epoch at End.
 	Start     int64 `json:"start"`
 	End       int64 `json:"end"`
 	LastEpoch int32 `json:"lastEpoch"`
-	// Epoch is the highest epoch that it has seen.
+	// Epoch is the highest epoch that the copy has seen.
 	Epoch int32 `json:"epoch"`
-	// Committed is the offset below which it knows the log to be committed.
+	// Committed is the offset below which the copy knows the log to be committed.
 	Committed int64 `json:"committed"`
-	// Topics is the number of its topics, or -1 if it does not hold Kafka's metadata.
+	// Topics is the number of topics, or -1 if the copy does not hold Kafka's metadata.
 	Topics int `json:"topics"`
-	// Damage lists its damaged or missing files, and Notes what else is unusual.
+	// Damage lists the damaged or missing files, and Notes lists other anomalies.
 	Damage []string `json:"damage,omitempty"`
 	Notes  []string `json:"notes,omitempty"`
-	// Losses are what is known to be lost if this copy is chosen.
+	// Losses are the records known to be lost if this copy is chosen.
 	Losses []Loss `json:"losses,omitempty"`
 }
 
@@ -39,7 +39,7 @@ type comparison struct {
 
 func compare(fsys fs.FS, dirs []string) (*comparison, error) {
 	c := &comparison{states: map[*history]*summary{}}
-	var first *replica // with a cluster id
+	var first *replica // the first copy that has a cluster id
 	for _, dir := range dirs {
 		r, err := readReplica(fsys, path.Clean(dir))
 		if err != nil {
@@ -52,7 +52,7 @@ func compare(fsys fs.FS, dirs []string) (*comparison, error) {
 		c.replicas = append(c.replicas, r)
 		switch id := r.meta.ClusterID; {
 		case len(c.replicas) > 1 && len(r.files) == 0 && id == "":
-			return c, fmt.Errorf("%s holds no log: name a directory that contains %s, and unpack archives first", dir, metadata.LogDir)
+			return c, fmt.Errorf("%s holds no log: specify a directory that contains %s, and unpack archives first", dir, metadata.LogDir)
 		case id == "":
 		case first == nil:
 			first = r
@@ -78,7 +78,7 @@ func (c *comparison) close() {
 	}
 }
 
-// state returns the metadata at the end of a copy's history, or nil if it holds something else.
+// state returns the metadata at the end of a copy's history, or nil if the log does not hold Kafka's metadata.
 func (c *comparison) state(h *history) *summary { return c.states[h] }
 
 func (c *comparison) copies() (all []Copy) {
@@ -96,8 +96,8 @@ func (c *comparison) copies() (all []Copy) {
 	return all
 }
 
-// choose returns the most up-to-date copy among those that hold every record known to be committed
-// (choose in spec/recovery). Copies from before a recovery have no say, since it has replaced them.
+// choose returns the most up-to-date copy among those that hold every record known to be committed (choose in
+// spec/recovery). It ignores copies from before a recovery, since the recovery has superseded them.
 func (c *comparison) choose() (*replica, error) {
 	recovered := int32(0)
 	for _, r := range c.replicas {

@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/impl/fs/crashtest"
 )
 
-// crashCase runs an operation on node 1. After a crash the node must refuse to start, or find
-// its old log or the new one; the new one if the operation returned. S is whether it did.
+// crashCase runs an operation on node 1. After a crash, the node must refuse to start, or find its old or its new
+// log. It must find the new log if the operation returned. The case's state records whether the operation returned.
 func crashCase(name, script string, prepare, operation func(*fs.Double) error) crashtest.Case[bool] {
 	var old, result string
 	describe := func(t testing.TB, d *fs.Double) (string, error) {
@@ -82,7 +82,7 @@ func TestEveryCrash(t *testing.T) {
 	}))
 }
 
-// TestBackupIsDurable loses all that was not flushed when Backup has returned.
+// TestBackupIsDurable discards all unflushed data after Backup returns.
 func TestBackupIsDurable(t *testing.T) {
 	d := cluster(t, "e1 v21 +a S +b")
 	made, err := Backup(configOf(d, 1), "out")

@@ -33,7 +33,7 @@ func TestRepair(t *testing.T) {
 			require.NoError(t, err, "%s: %s", name, how)
 			counts[string(plan.Action)]++
 			if plan.Action == None && name == "quorum-state" {
-				continue // It has no checksum.
+				continue // This file has no checksum.
 			}
 			found, err := start(t, cfg)
 			require.NoError(t, err, "%s: %s\n%s", name, how, plan)

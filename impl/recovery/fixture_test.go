@@ -31,7 +31,7 @@ func topicID(name string) (id records.UUID) {
 	return id
 }
 
-// recordOf returns the metadata record that a word of a script stands for.
+// recordOf returns the metadata record for one word of a script.
 func recordOf(word string) []byte {
 	var n int32
 	fmt.Sscanf(word[1:], "%d", &n)
@@ -132,7 +132,7 @@ func configOf(d *fs.Double, id core.ReplicaID, static ...core.ReplicaID) node.Co
 	return node.Config{FS: d, ID: id, Dir: fmt.Sprint("n", id), Voters: voters(static...)}
 }
 
-// opened is what a starting node finds.
+// opened is the state that a starting node finds.
 type opened struct {
 	disk   core.DiskState
 	topics string

@@ -41,7 +41,7 @@ func link(all []*replica) {
 	for _, r := range all {
 		r.history = r.join(all)
 		if alone := r.join([]*replica{r}); alone.end().end < r.claimed.end && len(r.damage) == 0 {
-			r.damaged("%s: offsets %d to %d are not all there, and no snapshot covers them", r.logDir, alone.end().end, r.claimed.end)
+			r.damaged("%s: offsets %d to %d are incomplete, and no snapshot covers them", r.logDir, alone.end().end, r.claimed.end)
 		}
 		for i := 1; i < len(r.runs) && len(r.damage) == 0; i++ {
 			if before := r.runs[i-1]; r.runs[i][0].base > r.history.start.end {
@@ -101,8 +101,8 @@ func find(run []batch, offset int64) int {
 	return i
 }
 
-// complete adds the snapshots that belong to a run. It returns nil if the run starts after offset 0
-// and none does.
+// complete adds the snapshots that belong to a run. It returns nil if the run starts after offset 0 and has no
+// snapshot.
 func (r *replica) complete(run []batch, all []*replica) *history {
 	h := &history{batches: run}
 	for _, owner := range all {
@@ -190,7 +190,7 @@ func (h *history) voters() []log.Voter {
 	return nil
 }
 
-// last returns the last batch for which is returns true, or nil.
+// last returns the last batch that satisfies the predicate, or nil.
 func (h *history) last(is func(*batch) bool) *batch {
 	for i := range slices.Backward(h.batches) {
 		if is(&h.batches[i]) {

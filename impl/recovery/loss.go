@@ -19,7 +19,8 @@ type Loss struct {
 	// From and To are offsets; To is exclusive.
 	From int64 `json:"from"`
 	To   int64 `json:"to"`
-	// Committed is set if the copy knows some of them to be committed. Otherwise they may be.
+	// Committed is set if the copy knows that some of the records are committed. Otherwise they may or may not be
+	// committed.
 	Committed bool `json:"committed"`
 	// Unreadable is set if damage hides the records or their effect.
 	Unreadable bool `json:"unreadable,omitempty"`
@@ -30,8 +31,8 @@ type Loss struct {
 // committedEnd returns the end of the readable part of the copy that it knows to be committed.
 func (r *replica) committedEnd() position { return r.history.at(r.committed) }
 
-// losses returns what the copies have and h lacks. It leaves out records that cannot have been
-// committed, and those that change no metadata.
+// losses returns the records that the copies have and h lacks. It omits records that cannot have been committed,
+// and records that change no metadata.
 func (c *comparison) losses(h *history) (losses []Loss) {
 	committed := int64(0)
 	for _, r := range c.replicas {
@@ -63,7 +64,7 @@ func (c *comparison) describe(loss *Loss, h, other *history) bool {
 		data := other.last(func(b *batch) bool { return b.control == nil })
 		return other.start.end > loss.From || data != nil && data.end > loss.From
 	}
-	base := kept // the metadata where the two logs part
+	base := kept // the metadata at the point where the two logs diverge
 	if loss.From < h.end().end && loss.From >= h.start.end {
 		if state, err := h.replay(loss.From); err == nil {
 			base = summarize(state.Image())
@@ -93,7 +94,7 @@ func (c *comparison) describe(loss *Loss, h, other *history) bool {
 		}
 	}
 	if moved > 0 {
-		loss.Changes = append(loss.Changes, fmt.Sprintf("later leaders or ISRs of %s: a replica that is behind may lead them, and lose messages", count(moved, "partition")))
+		loss.Changes = append(loss.Changes, fmt.Sprintf("later leaders or ISRs of %s: a lagging replica may become their leader and lose messages", count(moved, "partition")))
 	}
 	return len(loss.Changes) > 0
 }
@@ -121,7 +122,7 @@ func summarize(m *image.Image) *summary {
 		case *records.TopicRecord:
 			topic, partitions = "topic "+r.Name, 0
 			name = topic
-		case *records.PartitionRecord: // They follow their topic.
+		case *records.PartitionRecord: // Partitions are reported with their topic.
 			partitions++
 			s.items[topic] = fmt.Sprint(r.TopicID, partitions)
 		case *records.FeatureLevelRecord:
@@ -143,7 +144,7 @@ func summarize(m *image.Image) *summary {
 		case *records.DelegationTokenRecord:
 			name = fmt.Sprintf("delegation token %s of %q", r.TokenID, r.Owner)
 		case *records.ProducerIdsRecord:
-			name = "the allocation of producer ids, so that some are given out twice"
+			name = "the allocation of producer ids, so some ids will be issued twice"
 		}
 		if name != "" {
 			s.items[name] = string(image.Encode(r, m.Version()))

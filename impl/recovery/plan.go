@@ -14,13 +14,13 @@ import (
 	"github.com/quorate/quorate/impl/quorumstate"
 )
 
-// Options select a recovery. With neither Voters nor anything to drop, the quorum stays as it is:
-// the node's damaged files are repaired, or it takes over a log that was recovered on another voter.
+// Options select a recovery. Without Voters or nodes to drop, the quorum is unchanged: the node's damaged files are
+// repaired, or the node copies a log that was recovered on another voter.
 type Options struct {
 	// From are other copies of the log: directories of voters, observers, brokers and backups.
 	// They are only read.
 	From []string
-	// Use is the copy to continue from. By default it is the one that loses least.
+	// Use is the copy to recover from. The default is the copy that loses the least data.
 	Use string
 	// Voters are the voters of the rebuilt quorum. In a static quorum they must be those of the
 	// node's configuration. In a dynamic one, an omitted address or directory id is taken from
@@ -34,7 +34,7 @@ type Options struct {
 	AcceptLoss bool
 }
 
-// Action is what a plan does to the node's directory.
+// Action is the kind of change that a plan makes to the node's directory.
 type Action string
 
 // The actions.
@@ -49,16 +49,16 @@ const (
 	Adopt Action = "adopt"
 	// Resume finishes an [Apply] or [Undo] that was interrupted.
 	Resume Action = "resume"
-	// Restore brings back the log that the last [Apply] replaced.
+	// Restore restores the log that the last [Apply] replaced.
 	Restore Action = "restore"
 )
 
-// epochMargin is how far a recovery moves past the highest epoch that it has seen, because the lost
-// nodes may have gone further.
+// epochMargin is how far a recovery advances beyond the highest known epoch, because the lost nodes may have
+// reached higher epochs.
 const epochMargin = 1000
 
 // ErrLoss is returned if a plan discards records and [Options.AcceptLoss] is not set.
-var ErrLoss = errors.New("this discards records that may be committed: add -accept-loss to go ahead")
+var ErrLoss = errors.New("this discards records that may be committed: add -accept-loss to proceed")
 
 // Plan describes a recovery. Its String method prints it for an operator.
 type Plan struct {
@@ -71,14 +71,14 @@ type Plan struct {
 	Epoch int32 `json:"epoch,omitempty"`
 	// Losses are the records that some copy has and the result lacks.
 	Losses []Loss `json:"losses,omitempty"`
-	// Changes are what is done to the directory, Warnings what cannot be known, and Steps what the
-	// operator must do afterwards.
+	// Changes lists the changes to the directory, Warnings lists the risks that cannot be ruled out, and Steps
+	// lists the operator's follow-up actions.
 	Changes  []string `json:"changes,omitempty"`
 	Warnings []string `json:"warnings,omitempty"`
 	Steps    []string `json:"steps,omitempty"`
 }
 
-// planner makes a plan, and the contents of the directory that it leads to.
+// planner builds a plan, and the contents of the resulting directory.
 type planner struct {
 	Plan
 	Options
@@ -90,8 +90,8 @@ type planner struct {
 	contents contents
 }
 
-// NewPlan compares the directory of a stopped node with other copies, and returns what [Apply]
-// would do. It changes nothing. With an error it may still return the comparison.
+// NewPlan compares the directory of a stopped node with other copies, and returns the plan that [Apply] would
+// execute. It changes nothing. On error, it may still return the comparison.
 func NewPlan(cfg node.Config, o Options) (*Plan, error) { return run(cfg, o, false) }
 
 // Apply carries out the plan of [NewPlan], and keeps the old log for [Undo]. If it is interrupted,
@@ -127,7 +127,7 @@ func run(cfg node.Config, o Options, apply bool) (*Plan, error) {
 		return nil, err
 	}
 	p.Chosen, p.Epoch = p.chosen.dir, p.contents.election.Epoch
-	p.Changes = append(p.Changes, fmt.Sprintf("keep the present log in %s", path.Join(dir.path, kept)))
+	p.Changes = append(p.Changes, fmt.Sprintf("keep the current log in %s", path.Join(dir.path, kept)))
 	switch {
 	case !apply:
 		return &p.Plan, nil
@@ -137,8 +137,8 @@ func run(cfg node.Config, o Options, apply bool) (*Plan, error) {
 	return &p.Plan, dir.install(&p.contents, kept)
 }
 
-// askNode adds the damage for which the node itself refuses to open its log, such as a damaged
-// file that only repeats what the batches contain.
+// askNode adds any damage that makes the node itself refuse to open its log, such as a damaged file that is derived
+// from the batches.
 func (p *planner) askNode() {
 	if len(p.own.damage) > 0 || len(p.own.files) == 0 {
 		return
@@ -153,10 +153,10 @@ func (p *planner) askNode() {
 func (p *planner) decide() (err error) {
 	meta, err := metaprops.Read(p.dir.fsys, p.dir.path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%w: restore this file, or format a new directory and give this one to -from", err)
+		return fmt.Errorf("%w: restore this file, or format a new directory and pass this one to -from", err)
 	}
 	if err == nil && meta.NodeID != metaprops.NoNode && meta.NodeID != int32(p.node.ID) {
-		return fmt.Errorf("%s belongs to node %d, not to node %d: format a directory for this node, and give this one to -from", p.dir.path, meta.NodeID, p.node.ID)
+		return fmt.Errorf("%s belongs to node %d, not to node %d: format a directory for this node, and pass this one to -from", p.dir.path, meta.NodeID, p.node.ID)
 	}
 	if p.Use == "" {
 		p.chosen, err = p.choose()
@@ -169,7 +169,7 @@ func (p *planner) decide() (err error) {
 		return err
 	}
 	p.contents = contents{history: p.chosen.history, config: p.node.Log}
-	// The chosen log may be the result of the same request, on which no leader has run yet.
+	// The chosen log may be the result of an identical earlier recovery, with no leader elected since.
 	opened := p.chosen.history.last((*batch).opensEpoch)
 	done := opened != nil && opened.recovers() && p.satisfied()
 	unchanged := len(p.Voters) == 0 && len(p.DropControllers)+len(p.DropBrokers) == 0
@@ -181,7 +181,7 @@ func (p *planner) decide() (err error) {
 	case len(p.own.damage) > 0:
 		err = p.repair()
 	case unchanged:
-		p.Steps = []string{"This node's files are intact. If a majority of the voters is lost for good, name the new ones with -voters."}
+		p.Steps = []string{"This node's files are intact. If a majority of the voters is permanently lost, list the new voters with -voters."}
 	default:
 		p.Steps = []string{"This node is already recovered."}
 	}
@@ -194,13 +194,13 @@ func (p *planner) decide() (err error) {
 	return err
 }
 
-// repair rewrites the node's log with no record less than it had, and keeps its vote.
+// repair rewrites the node's log without losing any record, and keeps its vote.
 func (p *planner) repair() error {
 	own := p.own
 	covers := func(r *replica) bool {
 		end := r.history.end()
 		if own.hasElection && end.epoch > own.election.Epoch {
-			return r.history.contains(own.committedEnd()) // It is the log of a leader that this node has not heard of.
+			return r.history.contains(own.committedEnd()) // The copy is the log of a leader that this node has not heard of.
 		}
 		complete := own.history.end().end >= own.claimed.end || r.history.contains(own.history.end()) || end.epoch > own.claimed.epoch
 		return complete && end.end >= own.claimed.end && end.epoch >= own.claimed.epoch && r.history.contains(own.committedEnd())
@@ -221,7 +221,7 @@ func (p *planner) repair() error {
 		}
 		p.contents.election = noVote(epoch)
 		p.Changes = append(p.Changes, fmt.Sprintf("move to epoch %d, because the node's last vote is unknown", epoch))
-		p.Warnings = append(p.Warnings, "The quorum will hold one election when this node starts. If its epoch is already higher, give that to -seen-epoch.")
+		p.Warnings = append(p.Warnings, "The quorum will hold one election when this node starts. If the quorum's epoch is already higher, pass it to -seen-epoch.")
 	}
 	p.Steps = []string{"Start the node."}
 	p.contents.static = p.staticVoters()
@@ -252,7 +252,7 @@ func noVote(epoch int32) quorumstate.Election {
 	return quorumstate.Election{Epoch: epoch, Leader: quorumstate.None, Voted: quorumstate.None}
 }
 
-// newEpoch returns an epoch well above all that were seen, including those of earlier recoveries.
+// newEpoch returns an epoch well above all known epochs, including those of earlier recoveries.
 func (p *planner) newEpoch() (int32, error) {
 	seen, err := p.dir.keptEpoch()
 	seen = max(seen, p.SeenEpoch)
@@ -260,7 +260,7 @@ func (p *planner) newEpoch() (int32, error) {
 		seen = max(seen, r.epoch())
 	}
 	if seen > math.MaxInt32-2*epochMargin {
-		return 0, fmt.Errorf("epoch %d leaves no room for a later one: leave out the copy that has it", seen)
+		return 0, fmt.Errorf("epoch %d is too high to be followed by a new epoch: omit the copy that contains it", seen)
 	}
 	return seen + epochMargin, err
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/impl/node"
 )
 
-// countWrites counts the operations from now on that change a disk.
+// countWrites counts the operations that change a disk from now on.
 func countWrites(d *fs.Double) *int {
 	n := new(int)
 	d.Watch(func(op fs.Op, _ func() *fs.Double) {
@@ -89,22 +89,22 @@ func TestRefusals(t *testing.T) {
 		static     []core.ReplicaID
 		o          Options
 	}{
-		"two quorums have run":             {own: "e1 v21 +a !", other: "e2 v21 +b !", o: Options{From: []string{"n2"}, Voters: voters(1)}},
-		"no copy has a record":             {o: Options{Voters: voters(1)}},
-		"edit controller.quorum.voters":    {own: static, static: []core.ReplicaID{1, 2, 3}, o: Options{Voters: voters(1)}},
-		"list its new voters in":           {own: static, o: Options{Voters: voters(1)}},
-		"recover node 1 first":             {other: dynamic, id: 2, o: Options{Voters: voters(2, 1)}},
-		"not one of the new voters 2":      {own: dynamic, o: Options{Voters: voters(2)}},
-		"4@HOST:PORT:DIRECTORY_ID":         {own: dynamic, o: Options{Voters: voters(1, 4)}},
-		"voter 1 is listed twice":          {own: dynamic, o: Options{Voters: voters(1, 1)}},
-		"have one address":                 {own: dynamic, o: Options{Voters: []node.Voter{{ID: 1}, {ID: 2, Addr: "old:1"}}}},
-		"neither n1 nor one of the copies": {own: dynamic, o: Options{Use: "n2"}},
-		"controller 1 is a voter":          {own: static, static: []core.ReplicaID{1}, o: Options{DropControllers: []int32{1}}},
-		"registered controllers are [1, 5": {own: static, static: []core.ReplicaID{1}, o: Options{DropControllers: []int32{6}}},
-		"broker 8 is not fenced":           {own: static, static: []core.ReplicaID{1}, o: Options{DropBrokers: []int32{8}}},
-		"belongs to cluster other":         {own: dynamic, o: Options{From: []string{"foreign"}}},
-		"empty holds no log":               {own: dynamic, o: Options{From: []string{"empty"}}},
-		"leaves no room":                   {own: dynamic, o: Options{Voters: voters(1), SeenEpoch: 1<<31 - 1}},
+		"two quorums have run":                   {own: "e1 v21 +a !", other: "e2 v21 +b !", o: Options{From: []string{"n2"}, Voters: voters(1)}},
+		"no copy has a record":                   {o: Options{Voters: voters(1)}},
+		"edit controller.quorum.voters":          {own: static, static: []core.ReplicaID{1, 2, 3}, o: Options{Voters: voters(1)}},
+		"list its new voters in":                 {own: static, o: Options{Voters: voters(1)}},
+		"recover node 1 first":                   {other: dynamic, id: 2, o: Options{Voters: voters(2, 1)}},
+		"not one of the new voters 2":            {own: dynamic, o: Options{Voters: voters(2)}},
+		"4@HOST:PORT:DIRECTORY_ID":               {own: dynamic, o: Options{Voters: voters(1, 4)}},
+		"voter 1 is listed twice":                {own: dynamic, o: Options{Voters: voters(1, 1)}},
+		"have one address":                       {own: dynamic, o: Options{Voters: []node.Voter{{ID: 1}, {ID: 2, Addr: "old:1"}}}},
+		"neither n1 nor one of the copies":       {own: dynamic, o: Options{Use: "n2"}},
+		"controller 1 is a voter":                {own: static, static: []core.ReplicaID{1}, o: Options{DropControllers: []int32{1}}},
+		"registered controllers are [1, 5":       {own: static, static: []core.ReplicaID{1}, o: Options{DropControllers: []int32{6}}},
+		"broker 8 is not fenced":                 {own: static, static: []core.ReplicaID{1}, o: Options{DropBrokers: []int32{8}}},
+		"belongs to cluster other":               {own: dynamic, o: Options{From: []string{"foreign"}}},
+		"empty holds no log":                     {own: dynamic, o: Options{From: []string{"empty"}}},
+		"too high to be followed by a new epoch": {own: dynamic, o: Options{Voters: voters(1), SeenEpoch: 1<<31 - 1}},
 	} {
 		d := cluster(t, c.own, c.other)
 		require.NoError(t, d.Mkdir("empty"))
@@ -146,7 +146,8 @@ func TestNewAddresses(t *testing.T) {
 }
 
 func TestDrop(t *testing.T) {
-	// Only level 33 has a record that drops a controller. The open transaction must not swallow it.
+	// Only level 33 has a record that unregisters a controller. That record must not become part of the open
+	// transaction.
 	for version, snapshots := range map[string]int{"v21": 1, "v33": 0} {
 		d := cluster(t, "E1 "+version+" c1 c5 b7 B8 +a ( +b")
 		_, err := Apply(configOf(d, 1), Options{Voters: voters(1), DropControllers: []int32{5}, DropBrokers: []int32{7}})

@@ -32,10 +32,10 @@ func (p *planner) rebuild() error {
 	ids := idsOf(voters)
 	switch own := int32(p.node.ID); {
 	case !slices.Contains(ids, own):
-		return fmt.Errorf("node %d is not one of the new voters %s: recover a node that is, and give it this directory with -from", own, list(ids))
+		return fmt.Errorf("node %d is not one of the new voters %s: recover one of those voters, and pass this directory with -from", own, list(ids))
 	case own != ids[0]:
 		// Separate recoveries could use one epoch for different logs (each-voter-decides in spec/recovery).
-		return fmt.Errorf("voters %s must all get the same log: recover node %d first, with this directory in -from, and give its directory to -from here before you start it", list(ids), ids[0])
+		return fmt.Errorf("voters %s must all get the same log: recover node %d first, with this directory in -from; then, before starting that node, pass its directory to -from here", list(ids), ids[0])
 	}
 	epoch, err := p.newEpoch()
 	if err != nil {
@@ -43,10 +43,10 @@ func (p *planner) rebuild() error {
 	}
 	p.Action, p.Losses = Rebuild, p.losses(h)
 	p.contents.election, p.contents.voters = noVote(epoch), ids
-	p.Changes = append(p.Changes, fmt.Sprintf("take the log of %s, %s", p.chosen.dir, h), fmt.Sprintf("open epoch %d", epoch))
+	p.Changes = append(p.Changes, fmt.Sprintf("use the log of %s, %s", p.chosen.dir, h), fmt.Sprintf("open epoch %d", epoch))
 	if h.voters() == nil {
 		p.contents.static = ids
-		p.Changes = append(p.Changes, "make the static voters "+list(ids))
+		p.Changes = append(p.Changes, "set the static voters to "+list(ids))
 	} else {
 		p.contents.controls = []log.ControlRecord{log.KRaftVersionControl(1), log.KRaftVotersControl(voters)}
 		for _, v := range voters {
@@ -152,7 +152,7 @@ func (p *planner) ownDirectory() [16]byte {
 	return cmp.Or([16]byte(p.node.Directory), [16]byte(p.own.meta.Directory))
 }
 
-// completeVoter fills in what the operator left out of a dynamic voter.
+// completeVoter fills in the fields of a dynamic voter that the operator omitted.
 func (p *planner) completeVoter(want node.Voter, old []log.Voter) (log.Voter, error) {
 	v := log.Voter{ID: int32(want.ID), MaxVersion: 1}
 	if i := slices.IndexFunc(old, func(o log.Voter) bool { return o.ID == v.ID }); i >= 0 {
@@ -222,7 +222,8 @@ func (p *planner) satisfied() bool {
 	})
 }
 
-// drop removes registrations: by records, or by a snapshot if the metadata.version has no record.
+// drop removes registrations by writing records, or by writing a snapshot if the metadata.version has no suitable
+// record.
 func (p *planner) drop(voters []int32) error {
 	if len(p.DropControllers)+len(p.DropBrokers) == 0 {
 		return nil
@@ -269,9 +270,9 @@ func (p *planner) drop(voters []int32) error {
 		}
 	}
 	if p.contents.snapshot, err = state.Snapshot(); err != nil {
-		return fmt.Errorf("%s has records of a newer Kafka, which a new snapshot would lose: use a newer kraftd", p.chosen.dir)
+		return fmt.Errorf("%s has records from a newer Kafka, which a new snapshot would lose: use a newer kraftd", p.chosen.dir)
 	}
-	p.Changes = append(p.Changes, fmt.Sprintf("replace the log by a snapshot, which every other node will load, because %s %s has no record that drops a controller",
+	p.Changes = append(p.Changes, fmt.Sprintf("replace the log with a snapshot, which every other node will load, because %s %s has no record type that unregisters a controller",
 		metadata.VersionFeature, m.Version()))
 	return nil
 }

@@ -20,19 +20,19 @@ import (
 	"github.com/quorate/quorate/impl/snapshot"
 )
 
-// replica is the intact part of one copy of the log. Its files stay open, so that a running node
-// may delete them meanwhile.
+// replica is the intact part of one copy of the log. It keeps its files open, so that it can still read them if a
+// running node deletes them.
 type replica struct {
-	dir, logDir string // as given by the caller, and the directory of the segments
+	dir, logDir string // dir is the path that the caller gave; logDir holds the segments
 	meta        metaprops.Properties
 	election    quorumstate.Election
 	hasElection bool
-	backup      bool // Backup wrote it, so it is not its node's latest state
+	backup      bool // the copy is a backup, not its node's latest state
 	// runs are sequences of consecutive batches, in the order of their offsets.
 	runs      [][]batch
 	zero      *snapshot.Reader
 	snapshots []*snapshot.Reader // without the zero checkpoint, oldest first
-	// The copy once reached claimed, and knew everything below committed to be committed.
+	// The copy's log once reached the position claimed, and was known to be committed below the offset committed.
 	claimed   position
 	committed int64
 	damage    []string
@@ -64,11 +64,12 @@ type control struct {
 
 func (b *batch) opensEpoch() bool { return b.control != nil && b.control.change != nil }
 
-// recovers reports whether a recovery wrote the batch. An elected leader has at least its own vote.
+// recovers reports whether a recovery wrote the batch. Such a batch has no granting voters, whereas an elected
+// leader has at least its own vote.
 func (b *batch) recovers() bool { return b.opensEpoch() && len(b.control.change.Granting) == 0 }
 
-// readReplica reads dir, which is a log directory or has one. An error means that nothing can be said
-// about the copy; damage is recorded in the result.
+// readReplica reads dir, which is a log directory or contains one. An error means that the copy cannot be examined
+// at all; damage is recorded in the result.
 func readReplica(fsys fs.FS, dir string) (*replica, error) {
 	r := &replica{dir: dir, logDir: path.Join(dir, metadata.LogDir), meta: metaprops.Properties{NodeID: metaprops.NoNode}}
 	parent := dir
@@ -95,7 +96,8 @@ func readReplica(fsys fs.FS, dir string) (*replica, error) {
 		return r, nil
 	}
 	r.backup = slices.Contains(names, backupFile)
-	// On a running node, this order makes the offsets no later, and the epoch no earlier, than the log.
+	// On a running node, this read order ensures that the offsets are no newer than the log, and the epoch no
+	// older.
 	r.readOffsets(fsys)
 	for _, name := range names {
 		var err error
@@ -203,7 +205,7 @@ func (r *replica) readSegment(fsys fs.FS, name string, next int64) error {
 	in := bufio.NewReaderSize(io.NewSectionReader(f, 0, size), int(min(size, 2*log.MaxBatchBytes))+log.HeaderSize)
 	good := int64(0) // the end of the last intact batch
 	for at := int64(0); at < size; {
-		// The checksum does not cover the base offset, so that must follow from the batch before.
+		// The checksum does not cover the base offset, so check the offset against the previous batch.
 		b, err := peekBatch(in, size-at, next, next+at-good)
 		if err != nil {
 			return fs.About("read", name, err)
@@ -279,8 +281,8 @@ func (r *replica) add(b batch) {
 	r.runs[last] = append(r.runs[last], b)
 }
 
-// dropWrongEpochs removes batches whose epoch, which the checksum does not cover, cannot be right.
-// If two neighbours contradict each other, either may be wrong, and both go.
+// dropWrongEpochs removes batches with an impossible epoch, which the checksum does not cover. If two adjacent
+// batches contradict each other, either may be wrong, so both are removed.
 func (r *replica) dropWrongEpochs() {
 	follows := func(a, b *batch) bool {
 		return a.epoch == b.epoch && !b.opensEpoch() || a.epoch < b.epoch && b.opensEpoch()
@@ -301,7 +303,7 @@ func (r *replica) dropWrongEpochs() {
 			if b.epoch <= 0 || r.hasElection && b.epoch > r.election.Epoch ||
 				i > 0 && !follows(&run[i-1], b) || i+1 < len(run) && !follows(b, &run[i+1]) {
 				if i == 0 || from < i {
-					r.damaged("%s: the epoch at offset %d contradicts the next batch, the one before, or %s", b.segment.name, b.base, quorumstate.FileName)
+					r.damaged("%s: the epoch at offset %d contradicts the next batch, the previous batch, or %s", b.segment.name, b.base, quorumstate.FileName)
 				}
 				r.claim(position{end: b.end})
 				keep(i)

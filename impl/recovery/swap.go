@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/impl/quorumstate"
 )
 
-// Log directories beside the node's own are named __cluster_metadata-0.KIND-stray. A Kafka broker
-// refuses a directory whose name is not that of a partition, and ignores names of this form.
+// Extra log directories next to the node's own are named __cluster_metadata-0.KIND-stray. A Kafka broker ignores
+// names of this form, but refuses other directories that are not named like a partition.
 const (
 	staged   = metadata.LogDir + ".staged-stray"
 	original = metadata.LogDir + ".original"
@@ -25,14 +25,14 @@ const (
 	stray    = "-stray"
 )
 
-// While directories are exchanged, meta.properties ends with their names and an invalid version,
-// so that neither Kafka nor this project starts on half of the exchange.
+// While directories are being exchanged, meta.properties ends with their names and an invalid version, so that
+// neither Kafka nor kraftd starts on a half-finished exchange.
 const (
 	swapMark = "\n# exchanging log directories: "
 	blocked  = "version=kraftd recover was interrupted: run it again with -dry-run=false\n"
 )
 
-// resultFile holds the end offset and epoch of a recovered log, by which Undo notices later changes.
+// resultFile holds the end offset and epoch of a recovered log, which lets Undo detect later changes.
 const resultFile = "recovered"
 
 // directory is the directory of the node that is being recovered.
@@ -94,7 +94,7 @@ func (d directory) nextName(kind string) (string, error) {
 func (d directory) keptEpoch() (epoch int32, err error) {
 	kept, err := d.kept(original, undone)
 	for _, name := range kept {
-		b, _ := fs.ReadFile(d.fsys, d.join(name, quorumstate.FileName)) // It may be the damaged file.
+		b, _ := fs.ReadFile(d.fsys, d.join(name, quorumstate.FileName)) // Ignore errors: this may be the damaged file.
 		if e, _, err := quorumstate.Decode(b); err == nil {
 			epoch = max(epoch, e.Epoch)
 		}
@@ -102,7 +102,7 @@ func (d directory) keptEpoch() (epoch int32, err error) {
 	return epoch, err
 }
 
-// install writes a new log, and puts it in the place of the node's, which gets the name keep.
+// install writes a new log and swaps it with the node's log, which is renamed to keep.
 func (d directory) install(c *contents, keep string) error {
 	end, err := c.write(d.fsys, d.join(staged))
 	if err != nil {
@@ -111,7 +111,7 @@ func (d directory) install(c *contents, keep string) error {
 	if err := fs.WriteFile(d.fsys, d.join(staged, resultFile), fmt.Appendln(nil, end, c.election.Epoch)); err != nil {
 		return err
 	}
-	// A node refuses a log in our format unless it knows how often it has started.
+	// A node refuses a log in this project's format unless the incarnation file records its number of starts.
 	const incarnation = "incarnation"
 	if _, err := fs.ReadFile(d.fsys, d.join(incarnation)); errors.Is(err, fs.ErrNotExist) {
 		if err := fs.WriteFile(d.fsys, d.join(incarnation), []byte("0\n")); err != nil {
@@ -139,7 +139,7 @@ func (d directory) swap(in, out string) error {
 	return err
 }
 
-// resume returns a plan if an exchange is under way, and finishes it if apply is set.
+// resume returns a plan if an exchange is unfinished, and finishes the exchange if apply is set.
 func (d directory) resume(apply bool) (*Plan, error) {
 	name := d.join(metaprops.FileName)
 	text, err := fs.ReadFile(d.fsys, name)
@@ -169,7 +169,7 @@ func (d directory) resume(apply bool) (*Plan, error) {
 	rename := func(from, to string) func() error {
 		return func() error { return d.fsys.Rename(d.join(from), d.join(to)) }
 	}
-	// Each step is flushed before the next. The empty first one flushes that of a process that was killed.
+	// Each step is flushed before the next. The empty first step flushes the last step of a killed process.
 	steps := []func() error{func() error { return nil }}
 	if slices.Contains(names, in) {
 		if slices.Contains(names, metadata.LogDir) {
@@ -194,8 +194,8 @@ func (d directory) resume(apply bool) (*Plan, error) {
 	return plan, nil
 }
 
-// Undo brings back the log that the last [Apply] replaced, and keeps the recovered one. If the node
-// has run since, it needs acceptLoss. With dryRun it only returns the plan.
+// Undo restores the log that the last [Apply] replaced, and keeps the recovered log. If the node has run since the
+// recovery, acceptLoss must be set. With dryRun, Undo only returns the plan.
 func Undo(cfg node.Config, acceptLoss, dryRun bool) (*Plan, error) {
 	d, unlock, err := openDirectory(cfg, !dryRun)
 	if err != nil {
@@ -224,14 +224,14 @@ func Undo(cfg node.Config, acceptLoss, dryRun bool) (*Plan, error) {
 	r.close()
 	plan := &Plan{
 		Action:  Restore,
-		Changes: []string{"keep the present log in " + d.join(out), "bring back " + d.join(in)},
+		Changes: []string{"keep the current log in " + d.join(out), "bring back " + d.join(in)},
 		Steps:   []string{"Undo the recovery on every other node that received it, and restore their configurations, before you start any."},
 	}
 	var end, epoch int64
 	result, _ := fs.ReadFile(d.fsys, d.join(metadata.LogDir, resultFile))
 	if _, err := fmt.Sscan(string(result), &end, &epoch); err != nil || end != r.claimed.end || epoch != int64(r.epoch()) {
 		plan.Losses = []Loss{{Copy: d.path, From: min(end, r.claimed.end), To: r.claimed.end, Committed: r.committed > end}}
-		plan.Warnings = []string{"The node has run since the recovery. It will forget its records and votes since then, and nodes that fetched them will be ahead of it."}
+		plan.Warnings = []string{"The node has run since the recovery. It will lose the records and votes from that time, and nodes that fetched those records will be ahead of it."}
 	}
 	switch {
 	case dryRun:

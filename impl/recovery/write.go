@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/impl/snapshot"
 )
 
-// contents is what a new log directory will hold.
+// contents describes a new log directory.
 type contents struct {
 	history   *history
 	config    log.Config
@@ -34,8 +34,7 @@ type contents struct {
 // now returns the timestamp of new batches.
 var now = func() int64 { return time.Now().UnixMilli() }
 
-// write durably fills dir, and discards what an interrupted call left there. It returns the end
-// offset of the log.
+// write durably fills dir, discarding any leftovers of an interrupted call. It returns the end offset of the log.
 func (c *contents) write(fsys fs.FS, dir string) (int64, error) {
 	if err := makeEmpty(fsys, dir); err != nil {
 		return 0, err
@@ -89,7 +88,7 @@ func makeEmpty(fsys fs.FS, dir string) error {
 func (c *contents) copyHistory(fsys fs.FS, dir string, l *log.Log) error {
 	h := c.history
 	for i, s := range append([]*snapshot.Reader{h.zero}, h.snapshots...) {
-		// Only the snapshot at the log start and the latest one are of use.
+		// Only the snapshot at the log start and the latest snapshot are needed.
 		if s != nil && (s.ID().End == h.start.end || i == len(h.snapshots)) {
 			if err := copySnapshot(fsys, path.Join(dir, s.ID().FileName()), s); err != nil {
 				return err

@@ -16,7 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 )
 
-// The supported mechanisms.
+// These are the supported mechanisms.
 const (
 	Plain    = "PLAIN"
 	Scram256 = "SCRAM-SHA-256"
@@ -56,8 +56,8 @@ func (l Login) Client() sasl.Mechanism {
 	return nil
 }
 
-// Authenticate logs in on a connection that has exchanged ApiVersions. offered reports whether the server
-// listed SaslHandshake. ask sends a request in the newest common version and returns its response.
+// Authenticate logs in on a connection that has exchanged ApiVersions. Set offered if the server listed
+// SaslHandshake. The function ask must send a request in the newest common version and return its response.
 func (l Login) Authenticate(offered bool, ask func(kmsg.Request) (kmsg.Response, error)) error {
 	mechanism := l.Client()
 	switch {

@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/impl/wire"
 )
 
-// The requests of the exchange.
+// These are the requests of the SASL exchange.
 const (
 	Handshake    = wire.API(kmsg.SASLHandshake)
 	Authenticate = wire.API(kmsg.SASLAuthenticate)
@@ -39,7 +39,7 @@ const (
 
 // Server holds the SASL settings of a listener.
 type Server struct {
-	// Mechanisms are the enabled ones (sasl.enabled.mechanisms).
+	// Mechanisms lists the enabled mechanisms (sasl.enabled.mechanisms).
 	Mechanisms []string
 	// Passwords maps the users of PLAIN to their passwords.
 	Passwords map[string]string
@@ -50,7 +50,7 @@ type Server struct {
 	Lifetime time.Duration
 }
 
-// Credential is what a server stores of a SCRAM password.
+// Credential holds the keys that a server stores for a SCRAM password.
 type Credential struct {
 	Salt, StoredKey, ServerKey []byte
 	Iterations                 int
@@ -95,14 +95,14 @@ func (s *Server) plain(token string) (user, challenge string, err error) {
 	}
 	user = parts[1]
 	password, known := s.Passwords[user]
-	want, got := sha256.Sum256([]byte(password)), sha256.Sum256([]byte(parts[2])) // hides the length too
+	want, got := sha256.Sum256([]byte(password)), sha256.Sum256([]byte(parts[2])) // comparing hashes also hides the password's length
 	switch matches := subtle.ConstantTimeCompare(want[:], got[:]) == 1; {
 	case !known:
 		return "", "", failed("PLAIN user %.100q is not in the JAAS configuration", user)
 	case !matches:
 		return "", "", failed("wrong password for PLAIN user %.100q", user)
 	case parts[0] != "" && parts[0] != user:
-		return "", "", failed("PLAIN user %.100q asks to act as another user", user)
+		return "", "", failed("PLAIN user %.100q tried to act as another user", user)
 	}
 	return user, "", nil
 }
@@ -129,10 +129,10 @@ func (s *Server) scram(mechanism string) func(string) (user, challenge string, e
 		switch challenge, err = c.Step(token); {
 		case unknown != nil:
 			return "", "", unknown
-		case err != nil: // its text may quote the message
+		case err != nil: // the error text may quote the client's message
 			return "", "", failed("wrong password or malformed message for %s user %.100q", mechanism, c.Username())
 		case c.Username() == "" || c.AuthzID() != "" && c.AuthzID() != c.Username():
-			return "", "", failed("%s user %.100q asks to act as another user", mechanism, c.Username())
+			return "", "", failed("%s user %.100q tried to act as another user", mechanism, c.Username())
 		case c.Valid():
 			user = c.Username()
 		}
@@ -148,7 +148,7 @@ type exchange struct {
 	raw   bool // after SaslHandshake version 0, tokens have no request header
 }
 
-// read reads a request. One that is not allowed is not decoded.
+// read reads a request, and decodes it only if its API is allowed.
 func (e *exchange) read(allowed ...wire.API) error {
 	frame, err := wire.ReadFrame(e.conn, MaxFrame, nil)
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 )
 
 // FS returns a file system that records operations on each directory's meta.properties, and on the zero checkpoint.
-// The first of dirs holds the metadata log. Set formats if the operations are those of format.
+// The first of dirs holds the metadata log. Set formats if the caller is formatting the directories.
 func (r *Recorder) FS(fsys fs.FS, dirs []string, formats bool) fs.FS {
 	if r == nil {
 		return fsys
@@ -188,7 +188,7 @@ func (f *files) SyncDir(dir string) error {
 	}
 	for i, d := range f.dirs {
 		switch {
-		case d != clean || f.formats && !f.named[i]: // it was only made
+		case d != clean || f.formats && !f.named[i]: // the directory was only created
 		case f.formats && f.zero && i == 0:
 			f.bootstrap("FlushMetaDirectory")
 		default:

@@ -41,7 +41,7 @@ func Open(trace string, node int32) (*Recorder, error) {
 	return r, nil
 }
 
-// Watch stamps later events with the replica's incarnation and its number of events, as at returns them.
+// Watch stamps later events with the replica's incarnation and event count, which it gets by calling at.
 func (r *Recorder) Watch(at func() (inc int32, events int64)) {
 	if r == nil {
 		return
@@ -65,7 +65,7 @@ func (r *Recorder) Record(e setup.Event) {
 		e.Inc, e.After = r.at()
 	}
 	if err := r.sink(&e); err != nil {
-		slog.Error("the trace of bootstrap and cluster id ends: it cannot be written", "error", err)
+		slog.Error("cannot write the bootstrap and cluster id trace; tracing has stopped", "error", err)
 		r.sink = nil
 	}
 }

@@ -56,7 +56,7 @@ func TestFormat(t *testing.T) {
 	}, got)
 }
 
-// unformatted are two directories that a node has made, which lack its cluster id.
+// unformatted returns two directories that a node has created, without a cluster id.
 func unformatted(t *testing.T) (*fs.Double, []metaprops.Dir) {
 	disk := fs.NewDouble()
 	var dirs []metaprops.Dir
@@ -83,7 +83,7 @@ func TestAdoption(t *testing.T) {
 }
 
 // Only operations that succeed are recorded.
-func TestWhatHappens(t *testing.T) {
+func TestOnlySuccessfulOperationsAreRecorded(t *testing.T) {
 	disk, dirs := unformatted(t)
 	var got recorded
 	fsys := got.recorder().FS(disk, []string{"/d0", "/d1"}, false)

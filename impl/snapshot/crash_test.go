@@ -10,10 +10,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// done says which of swept are there for sure, and which may be.
+// done lists the snapshots of swept that must exist, and those that may exist.
 type done struct{ durable, possible []ID }
 
-// crashCase is about what is done with a directory of snapshots.
+// crashCase returns a crash test case for operations on a snapshot directory.
 func crashCase(name string, before, do func(t testing.TB, d *fs.Double, m *done) error) crashtest.Case[done] {
 	run := func(f func(t testing.TB, d *fs.Double, m *done) error) func(testing.TB, *fs.Double, done) (done, error) {
 		return func(t testing.TB, d *fs.Double, m done) (done, error) {
@@ -48,7 +48,7 @@ func crashCase(name string, before, do func(t testing.TB, d *fs.Double, m *done)
 			}
 			return done{durable: ids, possible: ids}, nil
 		},
-		// The next process receives what is not there, from the same replica.
+		// The next process receives the missing snapshots from the same replica.
 		Live: func(t testing.TB, d *fs.Double, m done) error {
 			for i, id := range swept {
 				image := image(t, i)
@@ -73,7 +73,7 @@ func crashCase(name string, before, do func(t testing.TB, d *fs.Double, m *done)
 	}
 }
 
-// Things to do, with snapshot i of swept.
+// These functions return operations on snapshot i of swept.
 
 func creates(i int) func(testing.TB, *fs.Double, *done) error {
 	return func(t testing.TB, d *fs.Double, m *done) error {
@@ -112,7 +112,7 @@ func aborts(i int) func(testing.TB, *fs.Double, *done) error {
 	}
 }
 
-// receives in chunks; after the first one the process is another, if it restarts.
+// receives receives a snapshot in chunks. If restarts is set, the process restarts after the first chunk.
 func receives(i int, restarts bool) func(testing.TB, *fs.Double, *done) error {
 	return func(t testing.TB, d *fs.Double, m *done) error {
 		image := image(t, i)
@@ -169,12 +169,11 @@ func crashCases() []crashtest.Case[done] {
 	}
 }
 
-// TestEveryCrash: no crash at any operation, of any of them, loses a snapshot that was
-// frozen, or leaves one under its name that is not whole.
+// No crash at any operation may lose a frozen snapshot, or leave an incomplete snapshot under its final name.
 func TestEveryCrash(t *testing.T) { crashtest.Sweep(t, crashCases()) }
 
-// TestEveryFlush: each of the flushes is needed for that.
+// TestEveryFlush checks that every flush is necessary for crash safety.
 func TestEveryFlush(t *testing.T) { crashtest.Flushes(t, crashCases(), nil) }
 
-// TestEveryFailure: what fails is said, by operation and file, and nothing is lost.
+// Every I/O failure is reported with its operation and file, and loses no data.
 func TestEveryFailure(t *testing.T) { crashtest.Failures(t, crashCases()) }

@@ -34,9 +34,8 @@ func Latest(fsys fs.FS, dir string) (ID, bool, error) {
 	return ids[len(ids)-1], true, nil
 }
 
-// Delete removes a snapshot: it loses its name first, as in Kafka. It is not durable,
-// and need not be: a crash may bring the snapshot back, whole. Error: fs.ErrNotExist,
-// those of the file system.
+// Delete removes a snapshot, renaming it first as Kafka does. The removal is not durable, and need not be: a crash
+// may restore the complete snapshot. It returns fs.ErrNotExist or another file system error.
 func Delete(fsys fs.FS, dir string, id ID) error {
 	name := path.Join(dir, id.FileName())
 	gone := path.Join(dir, id.stem()+deletedSuffix)
@@ -46,10 +45,10 @@ func Delete(fsys fs.FS, dir string, id ID) error {
 	return remove(fsys, gone)
 }
 
-// Recover is called at startup. It removes the previous process's leftovers: snapshots that were being
-// written or removed, and those being received that are not newer than the latest one. It makes the
-// names of the others durable, since the process may have died between renaming and flushing. It returns
-// the snapshots, oldest first. The directory must exist.
+// Recover must be called at startup. It removes the previous process's leftovers: snapshots that were being written
+// or removed, and partly received snapshots that are not newer than the latest one. It makes the names of the
+// remaining snapshots durable, since the process may have died between renaming and flushing. It returns the
+// snapshots, oldest first. The directory must exist.
 func Recover(fsys fs.FS, dir string) ([]ID, error) {
 	ids, err := List(fsys, dir)
 	if err != nil {
@@ -75,9 +74,9 @@ func Recover(fsys fs.FS, dir string) ([]ID, error) {
 	return ids, nil
 }
 
-// Covering returns the newest of the snapshots, given oldest first, that ends at or after the log start;
-// false if there is none and the log starts at 0. It is an error if records are gone that no snapshot
-// covers.
+// Covering returns the newest snapshot that ends at or after the log start; ids must be sorted oldest first. It
+// returns false if there is none and the log starts at 0. It returns an error if no snapshot covers the records
+// before the log start.
 func Covering(ids []ID, start int64) (ID, bool, error) {
 	for _, id := range slices.Backward(ids) {
 		if id.End >= start {
@@ -90,8 +89,8 @@ func Covering(ids []ID, start int64) (ID, bool, error) {
 	return ID{}, false, nil
 }
 
-// Stale returns the snapshots that end before the start of the log: nothing is read
-// after them. They may be deleted.
+// Stale returns the snapshots that end before the log start. The log cannot continue from them, so they may be
+// deleted.
 func Stale(ids []ID, start int64) []ID {
 	var stale []ID
 	for _, id := range ids {

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// FuzzName: a name is that of the snapshot that has it, and of no other.
+// FuzzName checks that file names and snapshot ids map one to one.
 func FuzzName(f *testing.F) {
 	f.Add("00000000000000001000-0000000003.checkpoint")
 	f.Add("00000000000000001000-0000000003-local.checkpoint.part")

@@ -10,9 +10,9 @@ import (
 
 // ID names a snapshot.
 type ID struct {
-	// End is the offset after the last record that it covers.
+	// End is the offset after the last record that the snapshot covers.
 	End int64
-	// Epoch is the epoch of that record.
+	// Epoch is the epoch of the last record that the snapshot covers.
 	Epoch int32
 }
 
@@ -31,7 +31,7 @@ func (id ID) check() error {
 	return nil
 }
 
-// Ends of the names of files (Snapshots).
+// These are the suffixes of snapshot files (Snapshots).
 const (
 	suffix        = ".checkpoint"
 	partSuffix    = suffix + ".part"
@@ -44,11 +44,11 @@ func (id ID) stem() string {
 	return fmt.Sprintf("%0*d-%0*d", offsetDigits, id.End, epochDigits, id.Epoch)
 }
 
-// FileName is the name of the file of a snapshot.
+// FileName returns the name of the snapshot's file.
 func (id ID) FileName() string { return id.stem() + suffix }
 
-// Between the digits and the suffix of a .part file Kafka has a random number. Here it is the writer's
-// name, so that two copies of one snapshot do not collide.
+// Kafka puts a random number between the digits and the suffix of a .part file. This package puts the writer's name
+// there, so that two copies of one snapshot do not collide.
 const localPart = "-local"
 
 func fromPart(source int32) string { return fmt.Sprintf("-from-%d", source) }
@@ -88,8 +88,7 @@ func parse(name string) (id ID, who string, k kind) {
 	return id, stem[width:], k
 }
 
-// ParseFileName returns the snapshot whose file has the name; false for all other
-// files.
+// ParseFileName returns the id in a snapshot's file name. It returns false for any other file.
 func ParseFileName(name string) (ID, bool) {
 	id, _, k := parse(path.Base(name))
 	return id, k == frozen
@@ -98,7 +97,7 @@ func ParseFileName(name string) (ID, bool) {
 // CorruptError reports which file is damaged, and where. Such damage is never repaired automatically.
 type CorruptError struct {
 	File string
-	// Pos is the position in the file, in bytes, of the batch that is bad.
+	// Pos is the byte position of the bad batch in the file.
 	Pos    int64
 	Reason string
 }

@@ -10,13 +10,12 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// disk is what a replica keeps, as its driver does: a log and snapshots of it. The
-// state of its machine is the list of all records, so that nothing can go unseen.
+// disk holds a log and its snapshots, managed as a replica's driver does. The state machine's state is the list of
+// all records, so that any lost record is detected.
 type disk struct {
 	fsys fs.FS
 	log  *log.Log
-	// history is what the records are, one for each offset; those below flushed, and
-	// below committed, must be found after a crash.
+	// history holds the expected record at each offset. Records below flushed or committed must survive a crash.
 	history []string
 	flushed int
 	// next is the history after an installation that may have happened.
@@ -46,7 +45,7 @@ func (n *disk) flush() error {
 	return err
 }
 
-// take makes a snapshot of all below an offset.
+// take takes a snapshot of all records below an offset.
 func (n *disk) take(end int64, history []string) error {
 	epoch, _ := n.log.EpochOf(end - 1)
 	w, err := Create(n.fsys, dir, ID{End: end, Epoch: epoch}, end)
@@ -59,7 +58,7 @@ func (n *disk) take(end int64, history []string) error {
 	return w.Freeze()
 }
 
-// clean drops all before the newest snapshot.
+// clean deletes everything before the newest snapshot.
 func (n *disk) clean() error {
 	ids, err := List(n.fsys, dir)
 	if err != nil {
@@ -78,7 +77,7 @@ func (n *disk) clean() error {
 	return err
 }
 
-// install receives a snapshot of another history, and begins the log anew behind it.
+// install receives a snapshot of another history, and resets the log to the snapshot's end.
 func (n *disk) install(id ID, history []string) error {
 	image := func() []byte {
 		d := fs.NewDouble()
@@ -121,8 +120,8 @@ func must(err error) {
 	}
 }
 
-// histories of the leaders of epochs 2 and 3, whose snapshots are installed: over a
-// log that ends before, and over one that is longer and has diverged.
+// otherHistory returns the history of the leader of epoch 2 or 3. Their snapshots are installed over a shorter log,
+// and over a longer log that has diverged.
 func otherHistory(own []string, common, end int) []string {
 	h := slices.Clone(own[:common])
 	for len(h) < end {
@@ -144,7 +143,7 @@ func (n *disk) script() error {
 			return n.install(ID{40, 2}, otherHistory(n.history, 12, 40))
 		},
 		func() error { return n.append(2, 4) }, n.flush, func() error { return n.append(2, 4) }, n.flush,
-		func() error { // a leader of epoch 3 has only up to 42 of that
+		func() error { // the leader of epoch 3 shares that history only up to offset 42
 			n.flushed = 42
 			return n.install(ID{43, 3}, otherHistory(n.history, 42, 43))
 		},
@@ -158,7 +157,7 @@ func (n *disk) script() error {
 	return nil
 }
 
-// restart is what a driver does at its start; it returns the state of the machine.
+// restart recovers the disk as a driver does at startup, and returns the state machine's state.
 func restart(t testing.TB, fsys fs.FS) (*log.Log, []string) {
 	ids, err := Recover(fsys, dir)
 	require.NoError(t, err)
@@ -168,7 +167,7 @@ func restart(t testing.TB, fsys fs.FS) (*log.Log, []string) {
 	require.NoError(t, err, "records are gone that no snapshot covers")
 	var state []string
 	if found {
-		if id.Compare(ID{End: l.EndOffset(), Epoch: l.LastEpoch()}) > 0 { // died before the reset
+		if id.Compare(ID{End: l.EndOffset(), Epoch: l.LastEpoch()}) > 0 { // the process died before resetting the log
 			require.NoError(t, l.ResetTo(id.End, id.Epoch, 1))
 		}
 		r, err := Open(fsys, dir, id)
@@ -194,9 +193,9 @@ func restart(t testing.TB, fsys fs.FS) (*log.Log, []string) {
 	return l, state
 }
 
-// TestNodeSweep crashes at every operation of appending, rolling, snapshots, retention
-// and installation: what the next process finds is a beginning of the history with all
-// that was flushed, or the one that was being installed.
+// TestNodeSweep crashes at every operation of appending, rolling, taking snapshots, retention and installation. The
+// next process must find either a prefix of the history with all flushed records, or the history that was being
+// installed.
 func TestNodeSweep(t *testing.T) {
 	start := func() (*fs.Double, *disk) {
 		d := newDir(t)

@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 )
 
-// ErrClosed: the snapshot was frozen, aborted, discarded or closed.
+// ErrClosed means that the snapshot was frozen, aborted, discarded or closed.
 var ErrClosed = errors.New("snapshot is closed")
 
 // part is a file that becomes a snapshot.
@@ -24,10 +24,10 @@ type part struct {
 	gone bool
 }
 
-// ID returns the name of the snapshot.
+// ID returns the snapshot's id.
 func (p *part) ID() ID { return p.id }
 
-// Size returns how many bytes the file has.
+// Size returns the size of the file in bytes.
 func (p *part) Size() int64 { return p.size }
 
 func (p *part) write(b []byte) error {
@@ -42,8 +42,8 @@ func (p *part) write(b []byte) error {
 	return nil
 }
 
-// freeze flushes the file, gives it its name, and flushes that: in this order, or a
-// crash could leave a snapshot that is not whole.
+// freeze flushes the file, renames it, and flushes the directory. In any other order, a crash could leave an
+// incomplete snapshot.
 func (p *part) freeze() error {
 	to := path.Join(p.dir, p.id.FileName())
 	if p.err = p.file.Sync(); p.err != nil {
@@ -83,7 +83,7 @@ func (p *part) discard() error {
 	return errors.Join(err, remove(p.fsys, p.name))
 }
 
-// remove removes a file, which may be gone already.
+// remove removes a file. A missing file is not an error.
 func remove(fsys fs.FS, name string) error {
 	if err := fsys.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("remove %s: %w", name, err)

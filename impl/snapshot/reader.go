@@ -8,8 +8,7 @@ import (
 	"github.com/quorate/quorate/impl/log"
 )
 
-// Reader reads a snapshot. Its methods may be called from several goroutines. It goes
-// on while the snapshot is deleted.
+// Reader reads a snapshot. It is safe for concurrent use, and keeps working if the snapshot is deleted.
 type Reader struct {
 	id            ID
 	name          string
@@ -20,14 +19,13 @@ type Reader struct {
 	voters        []log.Voter
 }
 
-// Open opens a snapshot and checks its first batch. Errors: fs.ErrNotExist,
-// [*CorruptError], those of the file system.
+// Open opens a snapshot and checks its first batch. It returns fs.ErrNotExist, a [*CorruptError], or another file
+// system error.
 func Open(fsys fs.FS, dir string, id ID) (*Reader, error) {
 	return OpenFile(fsys, path.Join(dir, id.FileName()), id)
 }
 
-// OpenFile is Open for a snapshot in a file of another name, such as Kafka's
-// bootstrap.checkpoint.
+// OpenFile is like Open, for a snapshot with a different file name, such as Kafka's bootstrap.checkpoint.
 func OpenFile(fsys fs.FS, name string, id ID) (*Reader, error) {
 	if err := id.check(); err != nil {
 		return nil, err
@@ -51,36 +49,35 @@ func OpenFile(fsys fs.FS, name string, id ID) (*Reader, error) {
 	return r, nil
 }
 
-// ID returns the name of the snapshot.
+// ID returns the snapshot's id.
 func (r *Reader) ID() ID { return r.id }
 
-// Size returns how many bytes the file has.
+// Size returns the size of the file in bytes.
 func (r *Reader) Size() int64 { return r.size }
 
 // LastTimestamp returns the timestamp of the last record that the snapshot covers, in
 // milliseconds since 1970.
 func (r *Reader) LastTimestamp() int64 { return r.lastTimestamp }
 
-// KRaftVersion is the kraft.version that was in force, 0 if the header has none.
+// KRaftVersion returns the kraft.version in the header, or 0 if the header has none.
 func (r *Reader) KRaftVersion() int16 { return r.kraftVersion }
 
 // Voters returns the voters in the header, if any.
 func (r *Reader) Voters() []log.Voter { return r.voters }
 
-// ReadAt reads bytes of the file as they are, for another replica, which checks them
-// (FetchSnapshot). It implements [io.ReaderAt].
+// ReadAt reads raw bytes for a FetchSnapshot response; the receiving replica validates them. It implements
+// [io.ReaderAt].
 func (r *Reader) ReadAt(p []byte, pos int64) (int, error) { return r.file.ReadAt(p, pos) }
 
 // Close closes the file.
 func (r *Reader) Close() error { return r.file.Close() }
 
-// Batches begins to read the data batches.
+// Batches returns an iterator over the data batches.
 func (r *Reader) Batches() *Batches {
 	return &Batches{scan: newScanner(r.file, r.name, r.id, r.size)}
 }
 
-// Verify reads and checks the whole file. Errors: [*CorruptError], those of the file
-// system.
+// Verify reads and checks the whole file. It returns a [*CorruptError] or a file system error.
 func (r *Reader) Verify() error {
 	it := r.Batches()
 	for it.Next() {
@@ -88,8 +85,8 @@ func (r *Reader) Verify() error {
 	return it.Err()
 }
 
-// VerifyChecksums is Verify without parsing the records of data batches, which is several times
-// faster and detects the same damage to a file that was once valid.
+// VerifyChecksums is like Verify, but does not parse the records of data batches. It is several times faster, and
+// detects the same damage in a file that was once valid.
 func (r *Reader) VerifyChecksums() error {
 	it := r.Batches()
 	it.scan.unparsed = true
@@ -98,12 +95,12 @@ func (r *Reader) VerifyChecksums() error {
 	return it.Err()
 }
 
-// Records calls yield with each data record in order, until it returns an error, which Records returns.
-// The value is valid only during the call. Records performs the checks of Verify, but may find damage
-// after it has yielded records: use them only if it returns nil.
+// Records calls yield with each data record in order. If yield returns an error, Records stops and returns that
+// error. A value is valid only during the call. Records performs the checks of Verify, but may find damage after it
+// has yielded records, so use them only if it returns nil.
 func (r *Reader) Records(yield func(value []byte) error) error {
 	it := r.Batches()
-	it.scan.unparsed = true // they are parsed here, once
+	it.scan.unparsed = true // the records are parsed only once, below
 	for it.Next() {
 		var stopped error
 		err := it.Batch().Records(func(r log.Record) error {
@@ -122,9 +119,8 @@ func (r *Reader) Records(yield func(value []byte) error) error {
 	return it.Err()
 }
 
-// Batches reads the data batches of a snapshot in order and checks every batch: its
-// checksum, its records, that offsets have no gap, that the epoch is that of the
-// snapshot, that the header is first and the footer last.
+// Batches iterates over the data batches of a snapshot. It validates each batch's checksum, records and epoch, and
+// checks that offsets have no gaps, that the header is first, and that the footer is last.
 //
 //	it := r.Batches()
 //	for it.Next() {
@@ -144,7 +140,7 @@ func (it *Batches) Next() bool {
 	return false
 }
 
-// Batch returns the batch that Next moved to. Its bytes are good until Next.
+// Batch returns the current batch. Its bytes are valid until the next call of Next.
 func (it *Batches) Batch() log.Batch { return it.scan.batch }
 
 // Err returns the error that ended the iteration too early: a [*CorruptError] or an error of the file

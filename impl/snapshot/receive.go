@@ -9,19 +9,18 @@ import (
 	"github.com/quorate/quorate/impl/log"
 )
 
-// ErrPosition: a chunk does not start where the file ends. Nothing has changed.
+// ErrPosition means that a chunk does not start at the end of the file. The file is unchanged.
 var ErrPosition = errors.New("the chunk does not continue the data received so far")
 
-// Partial is a snapshot that is received in chunks (FetchSnapshot). It is for one
-// goroutine. After an error of the file system every call returns that error, and
-// only Discard and Close are left.
+// Partial is a snapshot that is being received in chunks (FetchSnapshot). It is not safe for concurrent use. After
+// a file system error, every method except Discard and Close returns that error.
 type Partial struct {
 	part
-	verified int64 // the size at which all of it was good
+	verified int64 // the file size at the last successful verification
 	voters   []log.Voter
 }
 
-// Voters are the voters that the header has, once Verify has found it good; nil if none.
+// Voters returns the voters in the header after a successful Verify, or nil if there are none.
 func (p *Partial) Voters() []log.Voter { return p.voters }
 
 // Receive starts receiving a snapshot from a replica, or resumes an earlier process's transfer from the
@@ -91,8 +90,8 @@ func (p *Partial) resume() error {
 	return nil
 }
 
-// Append adds a chunk, which need not be whole batches, at a position, which must equal Size. Errors:
-// ErrPosition, those of the file system.
+// Append adds a chunk at a position, which must equal Size. The chunk need not consist of whole batches. Append
+// returns ErrPosition or a file system error.
 func (p *Partial) Append(position int64, chunk []byte) error {
 	if p.err != nil {
 		return p.err
@@ -103,8 +102,8 @@ func (p *Partial) Append(position int64, chunk []byte) error {
 	return p.write(chunk)
 }
 
-// Verify does the slow part of Freeze: it checks and flushes the file, without renaming it. Its errors
-// are those of Freeze.
+// Verify does the slow part of Freeze: it checks and flushes the file, without renaming it. It returns the same
+// errors as Freeze.
 func (p *Partial) Verify() error {
 	if err := p.check(); err != nil {
 		return err
@@ -115,7 +114,7 @@ func (p *Partial) Verify() error {
 	return p.err
 }
 
-// check reads the file, unless that was done and nothing has come since.
+// check verifies the file, unless it is unchanged since the last verification.
 func (p *Partial) check() error {
 	if p.err != nil || p.verified == p.size && p.size > 0 {
 		return p.err
@@ -129,8 +128,8 @@ func (p *Partial) check() error {
 	return s.err
 }
 
-// Freeze checks that the file is a whole snapshot, and makes it durable under its name, in place of one
-// that has it. Errors: [*CorruptError], after which only Discard makes sense; those of the file system.
+// Freeze checks that the file is a complete snapshot, and makes it durable under its final name, replacing any
+// existing snapshot. It returns a file system error or a [*CorruptError]; after the latter, call Discard.
 func (p *Partial) Freeze() error {
 	if err := p.check(); err != nil {
 		return err

@@ -8,8 +8,7 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 )
 
-// Verify finds what is bad before the name is given, and what comes after it is looked
-// at again.
+// Verify detects damage before the file is renamed, and data appended after Verify is checked again.
 func TestVerify(t *testing.T) {
 	fsys := fs.NewDouble()
 	require.NoError(t, fsys.Mkdir("d"))

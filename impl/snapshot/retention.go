@@ -5,22 +5,21 @@ import "github.com/quorate/quorate/impl/log"
 // Retention limits the log and snapshots that are kept (KafkaMetadataLog.maybeClean). The latest
 // snapshot is always kept.
 type Retention struct {
-	// MaxBytes of log and snapshots: older ones are dropped while there are more
-	// (metadata.max.retention.bytes). Less than 0: no limit. Only whole segments are
-	// deleted, so they must be smaller than this.
+	// MaxBytes limits the total size of the log and snapshots; the oldest are deleted while it is exceeded
+	// (metadata.max.retention.bytes). A negative value means no limit. Only whole segments are deleted, so segments
+	// must be smaller than this limit.
 	MaxBytes int64
-	// MaxMs: a snapshot whose last record is older, in milliseconds, is dropped
-	// (metadata.max.retention.ms). Less than 0: no limit.
+	// MaxMs is the age in milliseconds of a snapshot's last record above which the snapshot is deleted
+	// (metadata.max.retention.ms). A negative value means no limit.
 	MaxMs int64
 }
 
-// Stored is a snapshot as Retention sees it.
+// Stored describes a snapshot for retention decisions.
 type Stored struct {
 	ID ID
-	// Size in bytes.
+	// Size is the snapshot's size in bytes.
 	Size int64
-	// LastTimestamp is that of the last record that it covers, in milliseconds since
-	// 1970.
+	// LastTimestamp is the timestamp of the last record that the snapshot covers, in milliseconds since 1970.
 	LastTimestamp int64
 }
 
@@ -58,16 +57,16 @@ func (r Retention) Keep(stored []Stored, segments []log.SegmentInfo, now int64) 
 
 // Policy determines when a snapshot is due (SnapshotGenerator).
 type Policy struct {
-	// MaxBytes of records since the last snapshot (metadata.log.max.record.bytes.between.snapshots). 0 disables the
-	// limit.
+	// MaxBytes is the size of new records that triggers a snapshot
+	// (metadata.log.max.record.bytes.between.snapshots). Zero disables the limit.
 	MaxBytes int64
-	// MaxIntervalMs since the last snapshot, if there are new records (metadata.log.max.snapshot.interval.ms). 0
-	// disables the limit.
+	// MaxIntervalMs is the time after which new records trigger a snapshot (metadata.log.max.snapshot.interval.ms).
+	// Zero disables the limit.
 	MaxIntervalMs int64
 }
 
-// Due reports whether it is time for a snapshot, by the bytes of committed records since
-// the last one and the milliseconds since then.
+// Due reports whether a snapshot is due, given the bytes committed and the milliseconds elapsed since the last
+// snapshot.
 func (p Policy) Due(bytes, ms int64) bool {
 	if bytes <= 0 {
 		return false

@@ -19,10 +19,10 @@ type scanner struct {
 	size int64
 
 	buf []byte
-	// The bytes of the file from pos on that are read are buf[from:to].
+	// buf[from:to] holds the buffered bytes of the file, starting at pos.
 	from, to int
 	pos      int64
-	offset   int64 // of the next batch
+	offset   int64 // the offset of the next batch
 
 	batch         log.Batch
 	lastTimestamp int64
@@ -70,7 +70,7 @@ func (s *scanner) next() bool {
 	}
 }
 
-// take checks the batch that is next, and moves past it.
+// take validates the next batch, and moves past it.
 func (s *scanner) take(b log.Batch) bool {
 	reason := s.check(b)
 	if reason != "" {
@@ -122,7 +122,7 @@ func (s *scanner) header(b log.Batch) string {
 		case kind == log.ControlKRaftVoters:
 			s.voters = voters
 		default:
-			return fmt.Errorf("%s in the batch of the header", kind)
+			return fmt.Errorf("%s in the header batch", kind)
 		}
 		if !ok {
 			return fmt.Errorf("malformed %s", kind)
@@ -154,8 +154,7 @@ func reasonOf(err error) string {
 	return err.Error()
 }
 
-// fill reads more of the file: twice as much as there is, if that was too little for
-// one batch.
+// fill reads more of the file. It doubles the buffer if one batch does not fit.
 func (s *scanner) fill() error {
 	have := copy(s.buf, s.buf[s.from:s.to])
 	if have == len(s.buf) {

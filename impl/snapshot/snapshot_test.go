@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// write makes a snapshot of records with the sizes.
+// write writes a snapshot with records of the given sizes.
 func write(t testing.TB, fsys fs.FS, dir string, id ID, sizes ...int) []string {
 	w, err := Create(fsys, dir, id, 5)
 	require.NoError(t, err)
@@ -23,7 +23,7 @@ func write(t testing.TB, fsys fs.FS, dir string, id ID, sizes ...int) []string {
 		v := bytes.Repeat([]byte{byte('a' + i%26)}, n)
 		want = append(want, string(v))
 		require.NoError(t, w.Append([][]byte{v}))
-		v[0] = '?' // it was copied
+		v[0] = '?' // Append must have copied the value
 	}
 	require.NoError(t, w.Freeze())
 	return want
@@ -214,7 +214,7 @@ func TestDirectory(t *testing.T) {
 	assert.Equal(t, []string{c.FileName(), b.FileName(), ID{End: 60, Epoch: 3}.stem() + "-from-2.checkpoint.part", "quorum-state", "x.checkpoint.part"}, names(t, d))
 }
 
-// TestOS does on a real disk what Kafka leaves: a snapshot that may only be read.
+// TestOS reads a read-only snapshot, as Kafka leaves it, on a real disk.
 func TestOS(t *testing.T) {
 	real := t.TempDir()
 	want := write(t, fs.OS{}, real, vectorID, 100, 600<<10)
@@ -245,14 +245,14 @@ func TestRetention(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		r     Retention
-		n     int // of the snapshots
+		n     int // the number of snapshots
 		now   int64
 		keep  ID
 		clean bool
 	}{
 		{"nothing", Retention{-1, -1}, 3, 1 << 40, ID{}, false},
 		{"enough room", Retention{2300, -1}, 3, 0, ID{}, false},
-		// At 20 the first two segments go with the first snapshot.
+		// At offset 20, the first two segments are deleted with the first snapshot.
 		{"one byte too many", Retention{2299, -1}, 3, 0, ID{20, 1}, true},
 		{"just enough after the first", Retention{1200, -1}, 3, 0, ID{20, 1}, true},
 		{"not enough after the first", Retention{1199, -1}, 3, 0, ID{30, 2}, true},

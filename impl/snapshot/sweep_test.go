@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// life is what a directory of snapshots must be: a crash leaves all of durable, and of
-// the others any.
+// life is the expected state of a snapshot directory. A crash must keep all durable snapshots, and may keep any of
+// the others.
 type life struct {
 	durable, possible []ID
 }
@@ -29,7 +29,7 @@ func bytesOf(records []string) (all [][]byte) {
 	return all
 }
 
-// image is the file of one of swept as another replica has it.
+// image returns the file of snapshot i of swept, as another replica would have it.
 func image(t testing.TB, i int) []byte {
 	d := newDir(t)
 	w, err := Create(d, dir, swept[i], int64(i))
@@ -111,7 +111,7 @@ func (m *life) script(d *fs.Double, images [][]byte) error {
 	return nil
 }
 
-// recovered holds what is found against the model, and lets the next process go on.
+// recovered checks the recovered directory against the model, and lets the next process continue.
 func (m *life) recovered(t testing.TB, d *fs.Double, images [][]byte) []ID {
 	ids, err := Recover(d, dir)
 	require.NoError(t, err)
@@ -147,8 +147,8 @@ func (m *life) recovered(t testing.TB, d *fs.Double, images [][]byte) []ID {
 	return ids
 }
 
-// TestSweep makes every operation fail in turn, restarts in many ways and checks what
-// is found. TestEveryCrash is the same for crashes, in every way.
+// TestSweep fails every operation in turn, restarts in many ways and checks the result. TestEveryCrash does the
+// same exhaustively for crashes.
 func TestSweep(t *testing.T) {
 	images := [][]byte{image(t, 0), image(t, 1), image(t, 2)}
 	clean := newDir(t)
@@ -168,7 +168,7 @@ func TestSweep(t *testing.T) {
 				crashes++
 				m.recovered(t, after, images)
 			}
-			// The process died, the machine did not: what Recover found is durable.
+			// The process died without a power loss. Recover must make the snapshots that it finds durable.
 			d.Restart()
 			ids, err := Recover(d, dir)
 			require.NoError(t, err)
@@ -179,8 +179,7 @@ func TestSweep(t *testing.T) {
 	}
 }
 
-// crashesOf yields the disk after every crash that is possible, if these are not too
-// many, else after some of all kinds.
+// crashesOf yields the disk after every possible crash. If there are too many, it yields a varied sample.
 func crashesOf(d *fs.Double) iter.Seq[*fs.Double] {
 	const most = 32
 	return func(yield func(*fs.Double) bool) {
@@ -204,8 +203,7 @@ func crashesOf(d *fs.Double) iter.Seq[*fs.Double] {
 	}
 }
 
-// choices are ways for a crash to keep what was not flushed when the disk had begun n
-// operations.
+// choices returns some of the ways in which a crash after n operations can keep unflushed data.
 func choices(n int) []fs.Chooser {
 	all := []fs.Chooser{fs.KeepAll, fs.KeepNone}
 	for k := max(1, n-4); k <= n; k++ {
@@ -217,8 +215,7 @@ func choices(n int) []fs.Chooser {
 	return all
 }
 
-// TestFailedFlush: a flush that failed took what was written since; a snapshot that is
-// received again is written again.
+// A failed flush loses the data written since the previous flush, so a resumed transfer must write that data again.
 func TestFailedFlush(t *testing.T) {
 	b := image(t, 1)
 	d := newDir(t)

@@ -13,10 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// unhex reads hexadecimal with blanks and comments from # to the end of a line. The
-// lengths and checksums of batches, written as LLLLLLLL and CCCCCCCC, are computed
-// here from the published layout: the length is of what follows it, the CRC-32C of
-// what follows that.
+// unhex decodes hexadecimal text, ignoring white space and # comments. It computes the batch lengths and checksums,
+// written as LLLLLLLL and CCCCCCCC, from the published layout: each covers the bytes that follow it.
 func unhex(t testing.TB, s string) []byte {
 	t.Helper()
 	var all []byte
@@ -35,7 +33,7 @@ func unhex(t testing.TB, s string) []byte {
 	return all
 }
 
-// sealed fills length and checksum of a batch in.
+// sealed fills in the length and checksum of a batch.
 func sealed(b []byte) []byte {
 	if len(b) >= 21 {
 		binary.BigEndian.PutUint32(b[8:], uint32(len(b)-12))
@@ -118,8 +116,7 @@ const votersHex = `batch:
 	1c 00 00 04 08 0000 0006 08 0000 01 00 00 # no voters
 `
 
-// quorumHex is the same with a voter: id, directory, endpoint C at h:9092, kraft.version
-// 0 to 1.
+// quorumHex is like votersHex, with one voter: id, directory, endpoint C at h:9092, kraft.version 0 to 1.
 const quorumHex = `batch:
 	0000000000000000
 	LLLLLLLL
@@ -172,7 +169,7 @@ func recordsOf(t testing.TB, r *Reader) []string {
 	return all
 }
 
-// TestVectors: our bytes are those of the published layout, and those are read.
+// The writer produces the published layout, and the reader accepts it.
 func TestVectors(t *testing.T) {
 	d := newDir(t)
 	w, err := Create(d, dir, vectorID, vectorTime)
@@ -200,10 +197,10 @@ func TestVectors(t *testing.T) {
 	require.NoError(t, r.Close())
 }
 
-// TestKafka: what Kafka writes and we do not is read too.
+// The reader also accepts variants that only Kafka writes.
 func TestKafka(t *testing.T) {
 	d := newDir(t)
-	id := ID{Epoch: 3} // as the bootstrap snapshot of kafka-storage format: offset 0
+	id := ID{Epoch: 3} // offset 0, like the bootstrap snapshot of kafka-storage format
 	footer := unhex(t, footerHex)
 	put(t, d, id.FileName(), append(unhex(t, votersHex), footer...))
 	r, err := Open(d, dir, id)
@@ -217,7 +214,7 @@ func TestKafka(t *testing.T) {
 	require.NoError(t, r.Verify())
 	assert.EqualValues(t, vectorTime, r.LastTimestamp())
 
-	// A tagged field of the future.
+	// An unknown tagged field is accepted.
 	header := unhex(t, strings.NewReplacer("2a   ", "30   ", "16   ", "1c   ", "fe56800 00  #", "fe56800 01 07 01 55  #").Replace(headerHex))
 
 	put(t, d, id.FileName(), append(header, unhex(t, dataHex+footerHex)...))
@@ -234,7 +231,7 @@ func TestStructure(t *testing.T) {
 	}
 	for _, c := range []struct {
 		name, content, reason string
-		pos                   int // of the batch: 0 header, 1 data, 2 footer, 3 after all
+		pos                   int // the bad batch: 0 header, 1 data, 2 footer, 3 after the footer
 	}{
 		{"empty", "", "ends without a footer after 0 bytes", 0},
 		{"no header", with(dataHex, "0000000000000001", "0000000000000000"), "the first batch is not a snapshot header", 0},
@@ -242,7 +239,7 @@ func TestStructure(t *testing.T) {
 		{"unknown first", with(headerHex, "0000 0003", "0000 0009"), "starts with control record of type 9", 0},
 		{"header version", with(headerHex, "0000 0000018bcfe56800 00", "0001 0000018bcfe56800 00"), "malformed SnapshotHeader", 0},
 		{"header tags", with(headerHex, "0000 0000018bcfe56800 00", "0000 0000018bcfe56800 01"), "malformed SnapshotHeader", 0},
-		{"leader change in header", with(votersHex, "0000 0005", "0000 0002"), "LeaderChange in the batch of the header", 0},
+		{"leader change in header", with(votersHex, "0000 0005", "0000 0002"), "LeaderChange in the header batch", 0},
 		{"other epoch", headerHex + with(dataHex, "00000003", "00000004"), "batch of epoch 4", 1},
 		{"older epoch", headerHex + with(dataHex, "00000003", "00000002"), "epoch 2 after epoch 3", 1},
 		{"gap", headerHex + with(dataHex, "0000000000000001", "0000000000000002"), "base offset is 2", 1},
@@ -261,7 +258,7 @@ func TestStructure(t *testing.T) {
 			if err == nil {
 				err = r.Verify()
 			}
-			if r != nil { // whoever reads the records finds the same
+			if r != nil { // reading the records must report the same error
 				require.Equal(t, err, r.Records(func([]byte) error { return nil }))
 			}
 			var corrupt *CorruptError
@@ -274,7 +271,7 @@ func TestStructure(t *testing.T) {
 	}
 }
 
-// TestDecay flips a bit of every byte, and cuts the file at every byte: each is seen.
+// TestDecay flips a bit in every byte, and truncates the file at every byte. All damage must be detected.
 func TestDecay(t *testing.T) {
 	good := unhex(t, headerHex+dataHex+footerHex)
 	check := func(content []byte, what string, at int) {
@@ -328,7 +325,7 @@ func FuzzReader(f *testing.F) {
 			}
 			require.Equal(t, good, it.Err() == nil)
 		}
-		// Received in two pieces, with a restart between them, it is the same.
+		// Receiving the file in two chunks, with a restart between them, gives the same result.
 		p, err := Receive(d, dir, ID{End: 9, Epoch: 3}, 2)
 		require.NoError(t, err)
 		require.NoError(t, p.Append(0, b[:len(b)/2]))
@@ -348,7 +345,7 @@ func FuzzReader(f *testing.F) {
 	})
 }
 
-// sealAll makes the checksums of all batches right, as far as their lengths lead.
+// sealAll fixes the checksums of all batches that can be found by following their lengths.
 func sealAll(b []byte) []byte {
 	b = bytes.Clone(b)
 	for rest := b; len(rest) >= 61; {

@@ -9,15 +9,14 @@ import (
 	"github.com/quorate/quorate/impl/log"
 )
 
-// batchBytes is how large a batch of a snapshot becomes, in bytes, unless one record
-// is larger.
+// batchBytes is the maximum size of a snapshot batch in bytes, unless a single record is larger.
 const batchBytes = 512 << 10
 
-// ErrRecord: a record may not be in a snapshot. Nothing of the call was taken.
+// ErrRecord means that a record is not allowed in a snapshot. None of the call's records were added.
 var ErrRecord = errors.New("record refused")
 
-// Writer writes a snapshot. It is for one goroutine. After an error other than
-// ErrRecord every call returns that error, and only Abort is left.
+// Writer writes a snapshot. It is not safe for concurrent use. After an error other than ErrRecord, every method
+// except Abort returns that error.
 type Writer struct {
 	part
 	timestamp int64
@@ -25,11 +24,10 @@ type Writer struct {
 	batch     log.Builder
 }
 
-// Create begins a snapshot in a directory. lastTimestamp is that of the last record
-// that it covers, in milliseconds since 1970; the batches have it too, so that
-// replicas that write the same records write the same bytes. voters are control records
-// that follow the header (KRaftVersion, KRaftVoters). Errors: fs.ErrExist if
-// there is such a snapshot already, those of the file system.
+// Create begins a snapshot in a directory. The lastTimestamp is the timestamp of the last record that the snapshot
+// covers, in milliseconds since 1970. The batches use it too, so that replicas that write the same records write
+// the same bytes. The voters are control records that follow the header (KRaftVersion, KRaftVoters). Create returns
+// fs.ErrExist if the snapshot already exists, or another file system error.
 func Create(fsys fs.FS, dir string, id ID, lastTimestamp int64, voters ...log.ControlRecord) (*Writer, error) {
 	names, err := fsys.List(dir)
 	if err != nil {
@@ -43,9 +41,8 @@ func Create(fsys fs.FS, dir string, id ID, lastTimestamp int64, voters ...log.Co
 	return Replace(fsys, dir, id, lastTimestamp, voters...)
 }
 
-// Replace is Create for a snapshot that may be there already: Freeze puts the new one in
-// its place. It is for format, which is repeated after a crash; no process may have the old
-// one open.
+// Replace is like Create, but Freeze replaces any existing snapshot with the same id. It is meant for formatting,
+// which is repeated after a crash. No process may have the old snapshot open.
 func Replace(fsys fs.FS, dir string, id ID, lastTimestamp int64, voters ...log.ControlRecord) (*Writer, error) {
 	if err := id.check(); err != nil {
 		return nil, err
@@ -63,8 +60,8 @@ func Replace(fsys fs.FS, dir string, id ID, lastTimestamp int64, voters ...log.C
 	return w, nil
 }
 
-// Append adds records, each of at least one byte. They are copied. Errors: ErrRecord
-// (an empty one, or one that is larger than a batch may be), those of the file system.
+// Append copies records into the snapshot. It returns ErrRecord for a record that is empty or too large for a
+// batch, or a file system error.
 func (w *Writer) Append(records [][]byte) error {
 	if w.err != nil {
 		return w.err
@@ -85,7 +82,7 @@ func (w *Writer) Append(records [][]byte) error {
 	return nil
 }
 
-// Most bytes that a record has besides its value, and a batch of one record.
+// These are the maximum overheads in bytes of a record, and of a batch with one record.
 const (
 	recordOverhead = 20
 	overhead       = log.HeaderSize + recordOverhead
@@ -118,5 +115,5 @@ func (w *Writer) Freeze() error {
 	return w.freeze()
 }
 
-// Abort ends the writing and removes the file. After Freeze it does nothing.
+// Abort stops writing and removes the file. After Freeze it does nothing.
 func (w *Writer) Abort() error { return w.discard() }

@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/impl/node/tlstest"
 )
 
-// FuzzPEM reads keystores and truststores. A block that was read is read again from one
-// line, as a properties file has it.
+// FuzzPEM parses keystores and truststores. Each accepted block must also parse as a single line, as in a
+// properties file.
 func FuzzPEM(f *testing.F) {
 	a := tlstest.NewAuthority(f, "ca")
 	key, chain := a.Issue("n", "h")
@@ -34,7 +34,7 @@ func FuzzPEM(f *testing.F) {
 	})
 }
 
-// FuzzDistinguishedName reads names as they stand in certificates.
+// FuzzDistinguishedName formats arbitrary encoded certificate names.
 func FuzzDistinguishedName(f *testing.F) {
 	for _, s := range []string{"3000", "300c310a3008060355040a130178", "30463111300f0603550407130820202074776f2020310e300c060355040a0c0523686173683121300c060355040b13056d756c7469301106035504030c0ac3bc626572206d696368"} {
 		b, _ := hex.DecodeString(s)

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// attributes are the names that X500Principal.getName(RFC2253), and so Kafka's default
-// principal, writes; others are numbers.
+// attributes lists the attribute names that X500Principal.getName(RFC2253) prints, and that Kafka's default
+// principal therefore uses. Other attributes are printed as numbers.
 var attributes = map[string]string{
 	"2.5.4.3": "CN", "2.5.4.6": "C", "2.5.4.7": "L", "2.5.4.8": "ST", "2.5.4.9": "STREET", "2.5.4.10": "O", "2.5.4.11": "OU",
 	"0.9.2342.19200300.100.1.25": "DC", "0.9.2342.19200300.100.1.1": "UID",

@@ -24,7 +24,7 @@ func pemBlocks(b []byte) (all []block, err error) {
 	for _, m := range pemBlock.FindAllSubmatch(b, -1) {
 		kind := string(m[1])
 		if kind != string(m[3]) {
-			return nil, fmt.Errorf("a block begins as %s and ends as %s", kind, m[3])
+			return nil, fmt.Errorf("a PEM block begins as %s but ends as %s", kind, m[3])
 		}
 		der, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(string(m[2])), ""))
 		if err != nil {
@@ -53,7 +53,7 @@ func keyPair(keyText, chainText []byte) (*tls.Certificate, error) {
 		}
 	}
 	if key == nil {
-		return nil, errors.New("no private key in PEM form (one with a password is not supported)")
+		return nil, errors.New("no private key in PEM form (encrypted keys are not supported)")
 	}
 	chain, err := pemCertificates(chainText)
 	if err != nil {

@@ -10,8 +10,8 @@ import (
 
 // rule is one of ssl.principal.mapping.rules: DEFAULT, or RULE:pattern/replacement/[LU].
 type rule struct {
-	// whole matches a complete name, and is nil for DEFAULT. first finds the first match, and next one
-	// that follows the first character of its input. Their group 1 is the match.
+	// whole matches a complete name, and is nil for DEFAULT. first finds the first match. next finds a match after
+	// the first character of its input. In first and next, group 1 is the match.
 	whole, first, next *regexp.Regexp
 	template           string // for Regexp.Expand
 	letterCase         string // L, U or empty
@@ -81,7 +81,7 @@ func template(replacement string, pattern *regexp.Regexp) (string, error) {
 			return "", fmt.Errorf(`%s in the replacement names no group of the pattern: write \$ for a dollar sign`, token)
 		case int(token[1]-'0') > groups:
 			b.WriteString("$" + token)
-		default: // the number has as many digits as still name a group
+		default: // consume digits while the number still names a group
 			n, rest := 0, token[1:]
 			for rest != "" && 10*n+int(rest[0]-'0') <= groups {
 				n, rest = 10*n+int(rest[0]-'0'), rest[1:]
@@ -110,7 +110,7 @@ func (r *rule) apply(name string) (string, bool) {
 	return name, true
 }
 
-// replaceAll is Java's String.replaceAll. Unlike Go's, it also replaces an empty match that directly
+// replaceAll implements Java's String.replaceAll. Unlike Go, Java also replaces an empty match that directly
 // follows another match: RULE:.*/x/ yields xx.
 func (r *rule) replaceAll(s string) string {
 	var out []byte

@@ -38,8 +38,8 @@ type Config struct {
 	// KeystorePassword and TruststorePassword open PKCS12 and JKS files. KeyPassword (ssl.key.password)
 	// decrypts the key of a JKS file, and defaults to KeystorePassword.
 	KeystorePassword, KeyPassword, TruststorePassword string
-	// Protocols (ssl.enabled.protocols) and CipherSuites (ssl.cipher.suites) are lists with commas.
-	// They default to TLS 1.2 and 1.3 with Go's suites.
+	// Protocols (ssl.enabled.protocols) and CipherSuites (ssl.cipher.suites) are comma-separated lists. They
+	// default to TLS 1.2 and 1.3 with Go's suites.
 	Protocols, CipherSuites string
 	// PrincipalRules is ssl.principal.mapping.rules. Empty means DEFAULT.
 	PrincipalRules string
@@ -48,7 +48,7 @@ type Config struct {
 // ClientAuth selects whether clients need a certificate.
 type ClientAuth uint8
 
-// The values of ssl.client.auth.
+// These are the values of ssl.client.auth.
 const (
 	ClientAuthNone ClientAuth = iota
 	ClientAuthRequested
@@ -64,13 +64,13 @@ type TLS struct {
 	mu    sync.Mutex
 	files []os.FileInfo // as of the last load; guarded by mu
 	keys  keys          // guarded by mu
-	err   string        // of the last reload; guarded by mu
+	err   string        // the error of the last reload; guarded by mu
 }
 
 // keys is the loaded content of the stores.
 type keys struct {
 	certificate *tls.Certificate // nil: none
-	roots       *x509.CertPool   // nil: the operating system's
+	roots       *x509.CertPool   // nil means the operating system's roots
 	server      *tls.Config
 }
 
@@ -108,7 +108,7 @@ func (t *TLS) current() keys {
 			t.err = ""
 		case err.Error() != t.err:
 			t.err = err.Error()
-			slog.Error("TLS: the new files cannot be used, the old ones stay in use", "error", err)
+			slog.Error("TLS: cannot use the new files; keeping the old ones", "error", err)
 		}
 	}
 	return t.keys
@@ -242,7 +242,8 @@ func (t *TLS) Client(host string) *tls.Config {
 	c := t.policy.config()
 	c.RootCAs, c.ServerName = k.roots, host
 	if k.certificate != nil {
-		// Send it even if the server asks for other authorities, so that the server reports the mismatch.
+		// Send the certificate even if the server asks for other authorities, so that the server reports the
+		// mismatch.
 		c.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return k.certificate, nil }
 	}
 	c.InsecureSkipVerify = true // VerifyConnection checks the chain and the host instead

@@ -47,8 +47,7 @@ func TestFiles(t *testing.T) {
 	require.ErrorContains(t, err, "a listener needs a key")
 }
 
-// The names and their bytes are those that Java 17 gave, by X500Principal.getName(),
-// of those bytes.
+// The expected names are the results of Java 17's X500Principal.getName() for these bytes.
 func TestDistinguishedName(t *testing.T) {
 	for der, want := range map[string]string{
 		"30819b310a300806035504091301733111300f060a0992268993f22c6401011301753111300f060a0992268993f22c640119160164310c300a06035504081303782c79311b301906035504070c12706c75732b73656d693b6c743c712262735c310b3009060355040613024445310f300d060355040a1306747261696c20310e300c060355040b1305206c656164310e300c06035504030c05613d622363": `CN=a\=b\#c,OU=\ lead,O=trail\ ,C=DE,L=plus\+semi\;lt\<q\"bs\\,ST=x\,y,DC=d,UID=u,STREET=s`,
@@ -63,7 +62,7 @@ func TestDistinguishedName(t *testing.T) {
 	}
 }
 
-// An empty file is not the same as none, with which the authorities of the system would be trusted.
+// An empty file must not be treated as a missing setting, which would trust the system's authorities.
 func TestEmptyFiles(t *testing.T) {
 	empty := filepath.Join(t.TempDir(), "empty.pem")
 	require.NoError(t, os.WriteFile(empty, nil, 0o600))

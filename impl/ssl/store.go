@@ -23,7 +23,7 @@ func isPKCS12(b []byte) bool { return len(b) > 1 && b[0] == 0x30 && b[1] >= 0x80
 
 var (
 	errJCEKS       = errors.New("JCEKS is not supported: convert the file with keytool -importkeystore -deststoretype PKCS12")
-	errSeveralKeys = errors.New("the store has more than one private key: copy this node's to a new store with keytool -importkeystore -srcalias")
+	errSeveralKeys = errors.New("the store has more than one private key: copy this node's key to a new store with keytool -importkeystore -srcalias")
 )
 
 func wrongPassword(key string) error { return fmt.Errorf("%s is wrong, or the file is damaged", key) }

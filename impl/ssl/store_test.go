@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/impl/node/tlstest"
 )
 
-// interop has the same checks with keytool's files, and with Java as the oracle.
+// The interop tests run the same checks on keytool's files, with Java as the oracle.
 func TestStores(t *testing.T) {
 	a := tlstest.NewAuthority(t, "ca")
 	key, chain := a.Issue("node", "h")
@@ -104,7 +104,7 @@ func TestSuitesAndProtocols(t *testing.T) {
 	_, err = connect(t, with("TLSv1.3", ""), with("TLSv1.1,TLSv1.2", ""), "h")
 	require.ErrorContains(t, err, "protocol version")
 	for want, cfg := range map[string]Config{
-		"before TLS 1.2": with("TLSv1", ""), "is not a protocol": with("TLS1.3", ""), "none of them": with("TLSv1.2", "TLS_AES_128_GCM_SHA256"),
+		"before TLS 1.2": with("TLSv1", ""), "is not a protocol": with("TLS1.3", ""), "none of the listed suites": with("TLSv1.2", "TLS_AES_128_GCM_SHA256"),
 	} {
 		_, err := New(cfg)
 		require.ErrorContains(t, err, want)

@@ -46,7 +46,7 @@ func newPolicy(protocols, suites string) (policy, error) {
 		v12 = v12 && slices.ContainsFunc(p.suites, func(s uint16) bool { return !isTLS13(s) })
 		v13 = v13 && slices.ContainsFunc(p.suites, isTLS13)
 		if !v12 && !v13 {
-			return p, errors.New("ssl.cipher.suites: none of them is supported with the enabled protocols: add an AES-GCM or ChaCha20 suite of TLS 1.3, or one with ECDHE")
+			return p, errors.New("ssl.cipher.suites: none of the listed suites is supported with the enabled protocols: add a TLS 1.3 AES-GCM or ChaCha20 suite, or an ECDHE suite")
 		}
 	}
 	p.min, p.max = tls.VersionTLS12, tls.VersionTLS13

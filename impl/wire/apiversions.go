@@ -12,7 +12,7 @@ import (
 // softwareName matches valid names and versions of client software (KIP-511).
 var softwareName = regexp.MustCompile(`^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$`)
 
-// readApiVersionsRequest refuses clients that name their software badly.
+// readApiVersionsRequest reads an ApiVersions request, and refuses an invalid client software name or version.
 func readApiVersionsRequest(body []byte, version int16) (core.ErrorCode, error) {
 	r := kmsg.NewApiVersionsRequest()
 	r.Version = version
@@ -103,19 +103,19 @@ func (c *Codec) AppendApiVersionsRequest(dst []byte, h Header) []byte {
 type Peer struct {
 	// Versions are the newest ones that both ends understand.
 	Versions Negotiated
-	// Offered are all versions of all APIs that it serves.
+	// Offered holds the version ranges of all APIs that the node serves.
 	Offered map[API]Versions
-	// Node is its id, or NoReplica if it reports none.
+	// Node is the node's id, or NoReplica if it reports none.
 	Node core.ReplicaID
-	// KRaftVersion is the range of kraft.version that it supports.
+	// KRaftVersion is the kraft.version range that the node supports.
 	KRaftVersion Versions
-	// DescribesCluster is the result of the function of that name for its response.
+	// DescribesCluster is the result of [DescribesCluster] for the node's response.
 	DescribesCluster bool
 }
 
-// DescribesCluster reports whether a controller may be sent DescribeCluster now. One of ours always
-// may. One of Kafka refuses it, and logs an error with a stack trace, until it has read a
-// metadata.version with KIP-919 from the log (ControllerApis.handleDescribeCluster).
+// DescribesCluster reports whether a controller can serve DescribeCluster now. A Quorate controller always can. A
+// Kafka controller refuses the request, and logs a stack trace, until it has read a metadata.version with KIP-919
+// from the log (ControllerApis.handleDescribeCluster).
 func DescribesCluster(r *kmsg.ApiVersionsResponse) bool {
 	const kip919 = 15 // 3.7-IV0
 	return nodeOf(r) != core.NoReplica || slices.ContainsFunc(r.FinalizedFeatures, func(f kmsg.ApiVersionsResponseFinalizedFeature) bool {
@@ -123,7 +123,7 @@ func DescribesCluster(r *kmsg.ApiVersionsResponse) bool {
 	})
 }
 
-// ReadApiVersions is ReadPeer for the versions only.
+// ReadApiVersions is like ReadPeer, but returns only the versions.
 func (c *Codec) ReadApiVersions(frame []byte, h Header) (Negotiated, core.ErrorCode, error) {
 	p, code, err := c.ReadPeer(frame, h)
 	return p.Versions, code, err
@@ -141,7 +141,7 @@ func (c *Codec) ReadPeer(frame []byte, h Header) (p Peer, code core.ErrorCode, e
 	r := kmsg.NewApiVersionsResponse()
 	r.Version = h.Version
 	if len(body) >= 2 && core.ErrorCode(int16(body[0])<<8|int16(body[1])) == core.UnsupportedVersion {
-		return p, core.UnsupportedVersion, nil // the body is of version 0
+		return p, core.UnsupportedVersion, nil // the body has version 0
 	}
 	if err := r.ReadFrom(body); err != nil {
 		return p, 0, bodyError(h, err)
@@ -169,7 +169,7 @@ func (c *Codec) ReadPeer(frame []byte, h Header) (p Peer, code core.ErrorCode, e
 	return p, core.None, nil
 }
 
-// nodeOf is the id in nodeTag, NoReplica if there is none.
+// nodeOf returns the id in nodeTag, or NoReplica if the tag is missing.
 func nodeOf(r *kmsg.ApiVersionsResponse) core.ReplicaID {
 	node := core.NoReplica
 	r.UnknownTags.Each(func(tag uint32, value []byte) {

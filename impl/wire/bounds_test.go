@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Requests of replicas are small: one that is well-formed, and too large, is none.
+// Replica requests are small, so an oversized one is rejected even if it is well-formed.
 func TestLargeMessages(t *testing.T) {
 	c := testCodec()
 	for count, fine := range map[int]bool{1000: true, 4000: false} {
@@ -24,12 +24,12 @@ func TestLargeMessages(t *testing.T) {
 	}
 }
 
-// Nobody gets more by asking for more.
+// A fetch that requests more than the limit is capped at the limit.
 func TestLargeFetches(t *testing.T) {
 	c := testCodec()
-	for asked, want := range map[int32]int32{math.MinInt32: 0, 0: 0, 1 << 20: 1 << 20, MaxRecords: MaxRecords, math.MaxInt32: MaxRecords} {
+	for decodeRequest, want := range map[int32]int32{math.MinInt32: 0, 0: 0, 1 << 20: 1 << 20, MaxRecords: MaxRecords, math.MaxInt32: MaxRecords} {
 		for kind, version := range map[core.MessageKind]int16{core.Fetch: 18, core.FetchSnapshot: 1} {
-			m := core.Message{Kind: kind, Epoch: 1, MaxBytes: asked}
+			m := core.Message{Kind: kind, Epoch: 1, MaxBytes: decodeRequest}
 			frame, _ := c.AppendRequest(nil, Header{Version: version}, &m)
 			var req Request
 			require.NoError(t, c.ReadRequest(frame[4:], &req))
@@ -38,8 +38,8 @@ func TestLargeFetches(t *testing.T) {
 	}
 }
 
-// A chunk lies within its snapshot.
-func TestChunksOutside(t *testing.T) {
+// A chunk that extends outside its snapshot is rejected.
+func TestChunkOutsideSnapshot(t *testing.T) {
 	c := testCodec()
 	h := Header{API: FetchSnapshot, Version: 1}
 	for _, test := range []struct {

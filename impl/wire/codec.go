@@ -10,7 +10,7 @@ import (
 // API is a Kafka API key.
 type API int16
 
-// APIs that a replica serves.
+// These are the APIs that a replica serves.
 const (
 	Fetch            API = 1
 	ApiVersions      API = 18
@@ -18,39 +18,37 @@ const (
 	BeginQuorumEpoch API = 53
 	EndQuorumEpoch   API = 54
 	FetchSnapshot    API = 59
-	Envelope         API = 58 // which a service lists that has requests forwarded to it
+	Envelope         API = 58 // listed by a service that accepts forwarded requests
 )
 
-// InconsistentClusterID is answered here and never seen by the core.
+// InconsistentClusterID is returned by this package; the core never sees such requests.
 const InconsistentClusterID core.ErrorCode = 104
 
-// The partition that a quorum replicates.
+// topicName is the topic of the partition that a quorum replicates.
 const topicName = "__cluster_metadata"
 
 // topicID is AAAAAAAAAAAAAAAAAAAAAQ, the id that Kafka reserves for the topic.
 var topicID = [16]byte{15: 1}
 
-// Endpoint is where a replica can be reached, on the listener of the quorum.
+// Endpoint is a replica's address on the quorum's listener.
 type Endpoint struct {
 	Host string
 	Port uint16
 }
 
-// Codec turns messages into frames and back. All replicas of a quorum have equal
-// ones, but for the versions during an upgrade. It is safe for concurrent use while
-// nothing is changed.
+// Codec encodes messages as frames and decodes them. All replicas of a quorum use equal codecs, except for the
+// versions during an upgrade. It is safe for concurrent use as long as its fields are not modified.
 type Codec struct {
-	// ClusterID is stated in requests and compared with that of requests received,
-	// unless one of them states none. Empty: none, until LearnClusterID.
+	// ClusterID is sent in requests, and compared with the id in received requests if both are set. If it is empty,
+	// the node has no id until LearnClusterID is called.
 	ClusterID string
 	// PreVote enables Vote up to version 2. Without it, Vote is as before Kafka 4.0.
 	PreVote bool
-	// MaxFetch is the highest version of Fetch: 17, or 18 where a follower states its high watermark and
-	// learns of a higher one at once (KIP-1166). 0: 18.
+	// MaxFetch is the highest Fetch version: 17 or 18. In version 18, a follower sends its high watermark and is
+	// notified of a higher one immediately (KIP-1166). Zero means 18.
 	MaxFetch int16
 
-	// Endpoints are where replicas can be reached, until UseVoters is called. Those of the leader are
-	// named in responses.
+	// Endpoints are the replicas' addresses until UseVoters is called. Responses include the leader's endpoint.
 	Endpoints map[core.ReplicaID]Endpoint
 	// Known, if not nil, returns the endpoint of a leader that is not a voter. A node always knows its
 	// own, and Kafka's replicas cannot follow a leader without an address.
@@ -59,11 +57,10 @@ type Codec struct {
 	Told func(core.ReplicaID, Endpoint)
 	// Node, if not nil, is reported in ApiVersions responses: see nodeTag.
 	Node *core.ReplicaID
-	// Extra are further APIs that the caller answers (see Request.Body). They cannot replace those of
-	// the quorum.
+	// Extra lists further APIs that the caller serves (see Request.Body). They cannot override the quorum's APIs.
 	Extra map[API]Versions
-	// Listener is the name of the listener of the quorum (controller.listener.names);
-	// it must be the same at all replicas. Empty: CONTROLLER.
+	// Listener is the name of the quorum's listener (controller.listener.names), which must be the same on all
+	// replicas. The default is CONTROLLER.
 	Listener string
 	// Features are listed in ApiVersions responses, besides kraft.version.
 	Features []Feature
@@ -76,35 +73,35 @@ type Codec struct {
 	voters  atomic.Pointer[voters]
 }
 
-// voters are the voter set as the log has it.
+// voters holds the voter set from the log.
 type voters struct {
 	endpoints map[core.ReplicaID]Endpoint
 }
 
-// UseVoters sets the endpoints of a dynamic voter set, and so kraft.version 1.
+// UseVoters sets the endpoints of a dynamic voter set, which implies kraft.version 1.
 func (c *Codec) UseVoters(endpoints map[core.ReplicaID]Endpoint) { c.voters.Store(&voters{endpoints}) }
 
 // UseStaticVoters undoes UseVoters: kraft.version is 0, and Endpoints apply.
 func (c *Codec) UseStaticVoters() { c.voters.Store(nil) }
 
-// where replicas can be reached.
-func (c *Codec) where() map[core.ReplicaID]Endpoint {
+// endpointsByID returns the current endpoints of the replicas.
+func (c *Codec) endpointsByID() map[core.ReplicaID]Endpoint {
 	if v := c.voters.Load(); v != nil {
 		return v.endpoints
 	}
 	return c.Endpoints
 }
 
-// whereIs returns the endpoint of a leader.
-func (c *Codec) whereIs(leader core.ReplicaID) (Endpoint, bool) {
-	e, ok := c.where()[leader]
+// leaderEndpoint returns the endpoint of a leader.
+func (c *Codec) leaderEndpoint(leader core.ReplicaID) (Endpoint, bool) {
+	e, ok := c.endpointsByID()[leader]
 	if !ok && leader >= 0 && c.Known != nil {
 		return c.Known(leader)
 	}
 	return e, ok
 }
 
-// KRaftVersion is the level of kraft.version in force.
+// KRaftVersion returns the current kraft.version.
 func (c *Codec) KRaftVersion() int16 {
 	if c.voters.Load() != nil {
 		return 1
@@ -112,28 +109,28 @@ func (c *Codec) KRaftVersion() int16 {
 	return 0
 }
 
-func (c *Codec) told(id int32, host string, port int32) {
+func (c *Codec) learnEndpoint(id int32, host string, port int32) {
 	if c.Told != nil && id >= 0 && host != "" && port > 0 && port <= math.MaxUint16 {
 		c.Told(core.ReplicaID(id), Endpoint{host, uint16(port)})
 	}
 }
 
-// Feature is a feature of a cluster, as UpdateFeatures knows them.
+// Feature is a cluster feature, as used by UpdateFeatures.
 type Feature struct {
 	Name string
-	// Min to Max are the levels that are supported; Finalized is the one in use, 0: none.
+	// Min and Max bound the supported levels. Finalized is the level in use, or 0.
 	Min, Max, Finalized int16
 }
 
-// MaxKRaftVersion is the highest level of kraft.version that is known here. A leader asks
-// for it before it adds a voter, which has to know the level in force.
+// MaxKRaftVersion is the highest supported kraft.version. Before adding a voter, a leader checks that the voter
+// supports the current level.
 const MaxKRaftVersion = 1
 
 func (c *Codec) kraftVersion() Feature {
 	return Feature{Name: "kraft.version", Max: MaxKRaftVersion, Finalized: c.KRaftVersion()}
 }
 
-// Versions is a range of versions of an API. The zero value is none.
+// Versions is a range of API versions. The zero value means that the API is not supported.
 type Versions struct {
 	Min, Max int16
 	OK       bool
@@ -170,13 +167,13 @@ func (c *Codec) Supported(api API) Versions {
 	return c.Extra[api]
 }
 
-// served are the APIs in the order in which they are listed.
+// served lists the APIs in the order of an ApiVersions response.
 var served = [...]API{Fetch, ApiVersions, Vote, BeginQuorumEpoch, EndQuorumEpoch, DescribeQuorum, FetchSnapshot, DescribeCluster, AddRaftVoter, RemoveRaftVoter, UpdateRaftVoter}
 
 func (v Versions) has(version int16) bool { return v.OK && version >= v.Min && version <= v.Max }
 
-// Negotiated are the newest versions that both ends of a connection understand, of
-// the APIs for which there is one.
+// Negotiated maps each API to the newest version that both ends of a connection support. APIs without a common
+// version are absent.
 type Negotiated map[API]int16
 
 func apiOf(kind core.MessageKind) API {
@@ -215,7 +212,7 @@ func kindOf(api API) core.MessageKind {
 // including those on existing connections.
 func (c *Codec) LearnClusterID(id string) { c.learned.Store(&id) }
 
-// Cluster is the cluster id that the node knows, empty if it knows none.
+// Cluster returns the node's cluster id, or "" if it is unknown.
 func (c *Codec) Cluster() string {
 	if id := c.learned.Load(); id != nil {
 		return *id
@@ -236,7 +233,7 @@ func (c *Codec) inconsistent(id *string) bool {
 	return id != nil && own != "" && *id != own
 }
 
-// foreignCluster reports whether a request is of another cluster, and keeps of which.
+// foreignCluster reports whether a request comes from another cluster, and stores that cluster's id in req.
 func (c *Codec) foreignCluster(req *Request, id *string) bool {
 	if !c.inconsistent(id) {
 		return false

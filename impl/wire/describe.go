@@ -8,13 +8,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Requests that describe the quorum and the cluster. They are answered beside the core.
+// These requests describe the quorum and the cluster. They are served outside the core.
 const (
 	DescribeQuorum  API = 55
 	DescribeCluster API = 60
 )
 
-// Error codes of these.
+// These are the error codes of the describe requests.
 const (
 	unknownTopicOrPartition = 3
 	mismatchedEndpointType  = 114
@@ -24,8 +24,8 @@ const (
 // Quorum is the content of a DescribeQuorum response. Times are milliseconds since 1970, -1 if there was
 // none.
 type Quorum struct {
-	// Error is NotLeaderOrFollower if the replica does not lead. Voters and Observers have
-	// no more than its own log end then.
+	// Error is NotLeaderOrFollower if the replica is not the leader. Voters and Observers then contain only the
+	// replica's own log end offset.
 	Error core.ErrorCode
 	// Message describes a known problem of the quorum, if any.
 	Message           string
@@ -35,23 +35,23 @@ type Quorum struct {
 	Voters, Observers []QuorumReplica
 }
 
-// QuorumReplica is one line of a Quorum.
+// QuorumReplica describes one replica in a Quorum.
 type QuorumReplica struct {
 	Key                     core.ReplicaKey
 	LogEnd                  core.Offset
 	LastFetch, LastCaughtUp int64
 }
 
-// DescribeQuorumRequest asks for the one partition that there is.
+// DescribeQuorumRequest returns a request for the metadata partition.
 func DescribeQuorumRequest() kmsg.Request {
 	r := kmsg.NewPtrDescribeQuorumRequest()
 	r.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: topicName, Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{Partition: 0}}}}
 	return r
 }
 
-// AppendDescribeQuorum appends the frame of a DescribeQuorum response. A request for anything but the
-// one partition is answered with an error for each that it names. Unlike Kafka's, an error response also
-// has the voters' endpoints, so that the client can find the leader.
+// AppendDescribeQuorum appends the frame of a DescribeQuorum response. A request for anything other than the
+// metadata partition gets an error for each partition that it names. Unlike in Kafka, an error response also has
+// the voters' endpoints, so that the client can find the leader.
 func (c *Codec) AppendDescribeQuorum(dst []byte, req *Request, q *Quorum) []byte {
 	r := kmsg.NewDescribeQuorumResponse()
 	r.Version = req.Version
@@ -73,7 +73,7 @@ func (c *Codec) AppendDescribeQuorum(dst []byte, req *Request, q *Quorum) []byte
 		p.CurrentVoters, p.Observers = quorumReplicas(q.Voters), quorumReplicas(q.Observers)
 		r.Topics = []kmsg.DescribeQuorumResponseTopic{{Topic: topicName, Partitions: []kmsg.DescribeQuorumResponseTopicPartition{p}}}
 		for _, id := range c.nodes() {
-			e := c.where()[id]
+			e := c.endpointsByID()[id]
 			r.Nodes = append(r.Nodes, kmsg.DescribeQuorumResponseNode{NodeID: int32(id), Listeners: []kmsg.DescribeQuorumResponseNodeListener{{
 				Name: c.listener(), Host: e.Host, Port: e.Port,
 			}}})
@@ -94,9 +94,8 @@ func quorumReplicas(all []QuorumReplica) (out []kmsg.DescribeQuorumResponseTopic
 	return out
 }
 
-// AppendDescribeCluster appends the frame of a DescribeCluster response: the nodes of
-// the quorum, and which of them leads. It must have been asked for controllers
-// (ControllerApis.handleDescribeCluster); version 0 can only ask for brokers.
+// AppendDescribeCluster appends the frame of a DescribeCluster response, with the quorum's nodes and its leader.
+// The request must ask for controllers (ControllerApis.handleDescribeCluster); version 0 can only ask for brokers.
 func (c *Codec) AppendDescribeCluster(dst []byte, req *Request, leader core.ReplicaID) []byte {
 	const controllers = 2
 	r := kmsg.NewDescribeClusterResponse()
@@ -109,11 +108,11 @@ func (c *Codec) AppendDescribeCluster(dst []byte, req *Request, leader core.Repl
 				1<<kmsg.ACLOperationDescribeConfigs | 1<<kmsg.ACLOperationAlterConfigs | 1<<kmsg.ACLOperationIdempotentWrite
 		}
 		for _, id := range c.nodes() {
-			e := c.where()[id]
+			e := c.endpointsByID()[id]
 			r.Brokers = append(r.Brokers, kmsg.DescribeClusterResponseBroker{NodeID: int32(id), Host: e.Host, Port: int32(e.Port)})
 		}
 	case 1:
-		if r.ErrorCode = mismatchedEndpointType; req.Version == 0 { // which has no such error
+		if r.ErrorCode = mismatchedEndpointType; req.Version == 0 { // version 0 lacks this error code
 			r.ErrorCode = int16(core.InvalidRequest)
 		}
 	default:
@@ -124,7 +123,7 @@ func (c *Codec) AppendDescribeCluster(dst []byte, req *Request, leader core.Repl
 	return endFrame(r.AppendTo(dst), start)
 }
 
-// nodes are the replicas that can be reached, ascending.
+// nodes returns the ids of the replicas with known endpoints, in ascending order.
 func (c *Codec) nodes() []core.ReplicaID {
-	return slices.Sorted(maps.Keys(c.where()))
+	return slices.Sorted(maps.Keys(c.endpointsByID()))
 }

@@ -10,8 +10,8 @@ import (
 
 var describing = &Codec{ClusterID: "c", Listener: "X", Endpoints: map[core.ReplicaID]Endpoint{2: {"h2", 92}, 1: {"h1", 91}}}
 
-// asked reads a request as it arrives.
-func asked(t *testing.T, r kmsg.Request) *Request {
+// decodeRequest encodes a request, and decodes it as a server would.
+func decodeRequest(t *testing.T, r kmsg.Request) *Request {
 	t.Helper()
 	frame := kmsg.NewRequestFormatter().AppendRequest(nil, r, 5)
 	req := new(Request)
@@ -53,7 +53,7 @@ func TestDescribeQuorumBytes(t *testing.T) {
 		head + "\x02" + name + partition + state + "\x02" + "\x00\x00\x00\x01" + end + times + "\x00" + "\x01" + "\x00" + "\x00" + "\x00",
 		head + "\x00" + "\x02" + name + partition + "\x00" + state + "\x02" + "\x00\x00\x00\x01" + directory + end + times + "\x00" + "\x01" + "\x00" + "\x00" + nodes + "\x00",
 	} {
-		req := asked(t, quorumRequest(int16(version), topic(topicName, 0)))
+		req := decodeRequest(t, quorumRequest(int16(version), topic(topicName, 0)))
 		frame := describing.AppendDescribeQuorum(nil, req, q)
 		require.Equal(t, []byte(want), frame[4:], "version %d", version)
 	}
@@ -61,7 +61,7 @@ func TestDescribeQuorumBytes(t *testing.T) {
 
 func TestDescribeQuorumRefused(t *testing.T) {
 	read := func(r *kmsg.DescribeQuorumRequest, q *Quorum) *kmsg.DescribeQuorumResponse {
-		frame := describing.AppendDescribeQuorum(nil, asked(t, r), q)
+		frame := describing.AppendDescribeQuorum(nil, decodeRequest(t, r), q)
 		resp := kmsg.NewPtrDescribeQuorumResponse()
 		resp.Version = r.Version
 		require.NoError(t, resp.ReadFrom(frame[9:]))
@@ -89,7 +89,7 @@ func TestDescribeQuorumRefused(t *testing.T) {
 	require.EqualValues(t, 2, p.LeaderID)
 	require.Len(t, resp.Nodes, 2, "where to ask instead")
 
-	// What is cut off, or of a version that is not served, ends the connection.
+	// A truncated request or an unsupported version closes the connection.
 	frame := kmsg.NewRequestFormatter().AppendRequest(nil, quorumRequest(2, topic(topicName, 0)), 5)[4:]
 	for n := range frame {
 		require.Error(t, describing.ReadRequest(frame[:n], new(Request)), "%d bytes", n)
@@ -106,7 +106,7 @@ func TestDescribeCluster(t *testing.T) {
 	}{{1, 2, 0}, {1, 1, 114}, {0, 1, 42}, {1, 3, 115}, {1, -1, 115}} {
 		r := kmsg.NewPtrDescribeClusterRequest()
 		r.Version, r.EndpointType = c.version, c.kind
-		frame := describing.AppendDescribeCluster(nil, asked(t, r), 2)
+		frame := describing.AppendDescribeCluster(nil, decodeRequest(t, r), 2)
 		resp := kmsg.NewPtrDescribeClusterResponse()
 		resp.Version = c.version
 		require.NoError(t, resp.ReadFrom(frame[9:]))

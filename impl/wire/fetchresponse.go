@@ -6,9 +6,9 @@ import (
 	"github.com/quorate/quorate/impl/core"
 )
 
-// appendFetchResponse is the only body that is written by hand: it is on the hot path, and kmsg would
-// allocate its nested slices for each. A test compares it with kmsg. All versions that are served, 13 to
-// 18, look alike.
+// appendFetchResponse encodes a Fetch response by hand, because it is on the hot path and kmsg would allocate
+// nested slices for each response. A test compares it with kmsg. All served versions, 13 to 18, have the same
+// layout.
 func (c *Codec) appendFetchResponse(dst []byte, version int16, m *core.Message) []byte {
 	be := binary.BigEndian
 	dst = be.AppendUint32(dst, 0) // throttle time
@@ -58,7 +58,7 @@ func (c *Codec) appendFetchResponse(dst []byte, version int16, m *core.Message) 
 	if !ok || version < 17 {
 		return append(dst, 0)
 	}
-	// One tagged field, node endpoints: an array of one of id, host, port, null rack.
+	// The only tagged field is the node endpoints: an array with one entry of id, host, port and a null rack.
 	host := uint64(len(e.Host))
 	size := 1 + 4 + uvarintSize(host+1) + int(host) + 4 + 1 + 1
 	dst = append(dst, 1, 0)

@@ -27,8 +27,8 @@ func (c *Codec) appendFetchSnapshotRequest(dst []byte, version int16, m *core.Me
 	return r.AppendTo(dst)
 }
 
-// readFetchSnapshotRequest is not as strict as the others: one other partition is
-// answered where the partition's error stands.
+// readFetchSnapshotRequest reads a FetchSnapshot request. Unlike the other readers, it accepts a single unknown
+// partition, which gets a partition-level error.
 func (c *Codec) readFetchSnapshotRequest(body []byte, version int16, req *Request, m *core.Message) (core.ErrorCode, error) {
 	r := kmsg.NewFetchSnapshotRequest()
 	r.Version = version
@@ -67,7 +67,7 @@ func (c *Codec) appendFetchSnapshotResponse(dst []byte, version int16, m *core.M
 	return r.AppendTo(dst)
 }
 
-// unknownPartition answers a request for another partition than the one there is.
+// unknownPartition returns the response to a request for a partition other than the metadata partition.
 func unknownPartition(req *Request) kmsg.Response {
 	p := kmsg.NewFetchSnapshotResponseTopicPartition()
 	p.Partition, p.ErrorCode, p.Bytes = req.partition, unknownTopicOrPartition, []byte{}
@@ -83,8 +83,8 @@ func (c *Codec) readFetchSnapshotResponse(body []byte, e Expect, m *core.Message
 		return 0, err
 	}
 	if r.ErrorCode == kerr.UnknownServerError.Code {
-		// Kafka 4.4 sends this in place of every error of the partition (docs/findings.md). Ending the transfer is
-		// right for all of them: the next Fetch gets the current leader or snapshot.
+		// Kafka 4.4 sends this code instead of every partition-level error (docs/findings.md). Ending the transfer
+		// is correct for all of those errors: the next Fetch gets the current leader or snapshot.
 		answer(m, int16(core.SnapshotNotFound), int32(core.NoReplica), int32(e.Epoch))
 		return core.None, nil
 	}
@@ -102,7 +102,7 @@ func (c *Codec) readFetchSnapshotResponse(body []byte, e Expect, m *core.Message
 		m.Chunk = p.Bytes
 	}
 	if m.Position < 0 || m.Size < 0 || int64(len(m.Chunk)) > m.Size-min(m.Position, m.Size) {
-		return 0, malformed("%d bytes from %d on of a snapshot of %d bytes", len(m.Chunk), m.Position, m.Size)
+		return 0, malformed("%d bytes at position %d of a snapshot of %d bytes", len(m.Chunk), m.Position, m.Size)
 	}
 	return core.None, nil
 }

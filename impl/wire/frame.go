@@ -7,28 +7,27 @@ import (
 	"io"
 )
 
-// Limits of the frames that a replica accepts, in bytes.
+// These constants limit the frames that a replica accepts, in bytes.
 const (
-	// MaxRequest bounds requests of any kind, and responses but those that follow.
+	// MaxRequest bounds all requests and responses that have no specific limit below.
 	MaxRequest = 1 << 20
 	// MaxBrokerRequest bounds the requests in which a broker reports on all of its partitions, or
 	// forwards a client's request (socket.request.max.bytes).
 	MaxBrokerRequest = 100 << 20
-	// MaxMessage bounds the requests of replicas: they have a few hundred bytes, and a
-	// client id of at most 32 KiB. A body may become a hundred times as large in memory.
+	// MaxMessage bounds replica requests, which have a few hundred bytes plus a client id of at most 32 KiB. A
+	// decoded body may be a hundred times as large in memory.
 	MaxMessage = 64 << 10
 	// MaxRecords caps the bytes that a Fetch or FetchSnapshot gets, unless a single batch is larger
 	// (KafkaRaftClient.MAX_FETCH_SIZE_BYTES).
 	MaxRecords = 8 << 20
-	// MaxResponse bounds responses: a Fetch response has at most the bytes asked
-	// for, or one batch.
+	// MaxResponse bounds responses. A Fetch response has at most the requested number of bytes, or one batch.
 	MaxResponse = 32 << 20
 )
 
-// firstRead is how much of a frame is read before its length is believed.
+// firstRead is the number of bytes of a frame that are read before its declared length is trusted.
 const firstRead = 64 << 10
 
-// ErrMalformed is wrapped by every error about invalid bytes. Their connection should be closed.
+// ErrMalformed is wrapped by every error about invalid bytes. The caller should close the connection.
 var ErrMalformed = errors.New("malformed")
 
 func malformed(format string, args ...any) error {

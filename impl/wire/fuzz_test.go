@@ -12,17 +12,16 @@ func FuzzFrame(f *testing.F) {
 	f.Add([]byte{0, 0, 0, 1, 5}, 4)
 	f.Add([]byte{0xff, 0, 0, 1, 5}, 0)
 	f.Add([]byte{0, 2, 0, 1, 5}, 100)
-	f.Fuzz(func(t *testing.T, b []byte, room int) {
+	f.Fuzz(func(t *testing.T, b []byte, sizeHint int) {
 		const limit = 1 << 20
-		got, err := ReadFrame(bytes.NewReader(b), limit, make([]byte, 0, min(max(room, 0), limit)))
+		got, err := ReadFrame(bytes.NewReader(b), limit, make([]byte, 0, min(max(sizeHint, 0), limit)))
 		if err == nil && (len(b) < 4+len(got) || !bytes.Equal(b[4:4+len(got)], got)) {
 			t.Fatalf("frame %x of %x", got, b)
 		}
 	})
 }
 
-// FuzzRequest covers headers and the bodies of all requests. What is accepted must
-// be what is sent again.
+// FuzzRequest covers the headers and bodies of all requests. Every accepted request must survive a round trip.
 func FuzzRequest(f *testing.F) {
 	c := testCodec()
 	c.Extra = map[API]Versions{32: {1, 4, true}, 44: {0, 1, true}}

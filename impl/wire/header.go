@@ -11,8 +11,8 @@ type Header struct {
 	ClientID string
 }
 
-// flexible reports whether the request is of a version with tagged fields. Where the
-// version is too new to know, it is: newer versions do not lose them.
+// flexible reports whether the request's version has tagged fields. An unknown newer version counts as flexible,
+// since newer versions never drop them.
 func (h Header) flexible() bool {
 	switch h.API {
 	case Fetch:
@@ -90,7 +90,7 @@ func readResponseHeader(frame []byte, h Header) ([]byte, error) {
 	return skipTags(frame[4:])
 }
 
-// skipTags skips the tagged fields of a header. None is known.
+// skipTags skips the tagged fields of a header without interpreting them.
 func skipTags(b []byte) ([]byte, error) {
 	count, b, ok := uvarint(b)
 	if !ok {

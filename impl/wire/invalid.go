@@ -2,8 +2,8 @@ package wire
 
 import "github.com/quorate/quorate/impl/core"
 
-// invalid finds values that no replica can mean. Neither the core nor a trace has to deal
-// with them.
+// invalid reports whether a message has values that no correct replica would send. Such messages never reach the
+// core or a trace.
 func invalid(m *core.Message) bool {
 	return m.Epoch < 0 || m.Epoch > core.MaxEpoch || m.Offset < 0 || m.LastEpoch < 0 || m.MaxWait < 0 ||
 		m.From.ID < 0 && !fetches(m)
@@ -12,9 +12,8 @@ func invalid(m *core.Message) bool {
 // fetches reports whether the message is a fetch, whose sender need not have an id.
 func fetches(m *core.Message) bool { return m.Kind == core.Fetch || m.Kind == core.FetchSnapshot }
 
-// Answer is the response to an Invalid request by a replica in an epoch that knows a leader, or none.
-// The checks and their order are those of KafkaRaftClient, but for an epoch of 2^31 - 1, which is
-// invalid here.
+// Answer returns the response to an Invalid request, given the replica's epoch and leader, if any. It applies
+// KafkaRaftClient's checks in the same order, except that it also rejects the epoch 2^31 - 1.
 func (req *Request) Answer(epoch core.Epoch, leader core.ReplicaID) core.Message {
 	m := &req.Message
 	answer := core.Message{Kind: m.Kind, Response: true, Epoch: epoch, Leader: leader, PreVote: m.PreVote}
@@ -33,7 +32,7 @@ func (req *Request) Answer(epoch core.Epoch, leader core.ReplicaID) core.Message
 		answer.Error = core.InvalidRequest
 	case m.Epoch < epoch:
 		answer.Error = core.FencedLeaderEpoch
-	case fetches(m): // in an epoch above all
+	case fetches(m): // the epoch is above the maximum
 		answer.Error = core.UnknownLeaderEpoch
 	default:
 		answer.Error = core.InvalidRequest

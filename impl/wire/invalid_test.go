@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Each field of each request out of range, as a replica answers it that is in epoch 5: the
-// partition's error, by the order of Kafka's checks. The core sees none of them.
+// TestInvalidRequests sets each field of each request out of range, and checks the partition error from a replica
+// in epoch 5, which follows the order of Kafka's checks. None of these requests reaches the core.
 func TestInvalidRequests(t *testing.T) {
 	const own = 5
 	vote := core.Message{Kind: core.Vote, From: core.ReplicaKey{ID: 2}, To: core.NoKey, Epoch: 7, LastEpoch: 6, Offset: 9}
@@ -67,7 +67,7 @@ func TestInvalidRequests(t *testing.T) {
 		answer := req.Answer(own, 1)
 		require.Equal(t, test.want, answer.Error, "%v: %s", m.Kind, test.name)
 
-		// It is read as any other answer: with the epoch and the leader.
+		// The response decodes like any other, with the epoch and the leader.
 		var have core.Message
 		code, err := c.ReadResponse(c.AppendResponse(nil, req.Header, &answer)[4:], ExpectFor(req.Header, &m), &have)
 		require.NoError(t, err)
@@ -77,7 +77,7 @@ func TestInvalidRequests(t *testing.T) {
 		require.Equal(t, test.want, have.Error)
 	}
 
-	// At the edge of the range, and what need not be in one.
+	// Boundary values, and fields without a range, are valid.
 	for _, m := range []core.Message{
 		{Kind: core.Vote, Epoch: core.MaxEpoch, LastEpoch: core.MaxEpoch - 1, Offset: math.MaxInt64},
 		{Kind: core.Vote, Epoch: 1},

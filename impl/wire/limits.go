@@ -8,14 +8,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Limits of the content of a request. An element of one byte can take a hundred when it is decoded,
-// so the size of the frame does not bound memory.
+// These constants limit the content of a request. A one-byte element can take a hundred bytes when decoded, so the
+// frame size alone does not bound memory.
 const (
-	// maxItems bounds each outermost array, for whose elements a response has results and messages.
+	// maxItems bounds each outermost array, since the response has a result and a message for each element.
 	maxItems = 50_000
 	// maxElements bounds the elements of all arrays and the bytes of all tagged fields together.
 	maxElements = 250_000
-	// brokerFactor multiplies both where a broker reports on all of its partitions at once.
+	// brokerFactor multiplies both limits for requests in which a broker reports on all of its partitions at once.
 	brokerFactor = 4
 	// maxText bounds the bytes of all strings, which decoding copies.
 	maxText = 8 << 20
@@ -37,8 +37,8 @@ func (e *LimitError) Error() string {
 // Unwrap returns ErrMalformed.
 func (e *LimitError) Unwrap() error { return ErrMalformed }
 
-// AppendLimitRefusal appends the response to a request that exceeds a limit. It appends nothing if
-// that response has errors only for the items of the request, which are unknown.
+// AppendLimitRefusal appends the response to a request that exceeds a limit. It appends nothing if the response
+// type has only per-item errors, since the items were not decoded.
 func (c *Codec) AppendLimitRefusal(dst []byte, h Header, limit *LimitError) []byte {
 	if r := Failed(requestOf(h), int16(core.MessageTooLarge), limit.Error()); r != nil && HasError(r, int16(core.MessageTooLarge)) {
 		return c.AppendBody(dst, h, r)
@@ -70,7 +70,7 @@ type scanner struct {
 	flexible       bool
 	rest           []byte
 	elements, text int
-	factor         int // of maxItems and maxElements
+	factor         int // multiplies maxItems and maxElements
 	err            error
 }
 

@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// randomize fills a value of kmsg.
+// randomize fills a kmsg value with random data.
 func randomize(r *rand.Rand, v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Struct:
@@ -71,7 +71,7 @@ func TestShapes(t *testing.T) {
 		}
 	}
 	require.Equal(t, []string{"Fetch", "FetchSnapshot", "DescribeTopicPartitions", "UpdateRaftVoter"}, slices.DeleteFunc(without, func(name string) bool {
-		return strings.HasPrefix(name, "Streams") // no controller serves them
+		return strings.HasPrefix(name, "Streams") // no controller serves these requests
 	}), "these are limited to MaxMessage")
 }
 

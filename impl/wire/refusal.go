@@ -8,8 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// AppendRefusal appends the frame of a response that has only an error. It returns dst unchanged if that
-// kind of response has no known place for one.
+// AppendRefusal appends the frame of a response that has only an error. It returns dst unchanged if the response
+// type has no known error field.
 func (c *Codec) AppendRefusal(dst []byte, req *Request, code core.ErrorCode) []byte {
 	if req.API == ApiVersions {
 		return c.AppendApiVersions(dst, req.Header, code)
@@ -40,7 +40,7 @@ func HasError(r kmsg.Response, code int16) bool {
 	return anyError(reflect.ValueOf(r).Elem(), func(c int16) bool { return c == code })
 }
 
-// FirstError returns the first error code of a response or its entries that is not 0, or 0.
+// FirstError returns the first nonzero error code in a response or its entries, or 0 if there is none.
 func FirstError(r kmsg.Response) (code int16) {
 	anyError(reflect.ValueOf(r).Elem(), func(c int16) bool { code = c; return c != 0 })
 	return code
@@ -61,8 +61,8 @@ func anyError(of reflect.Value, match func(int16) bool) bool {
 	return false
 }
 
-// Failed is a response that has nothing but an error, which stands where that kind of response has
-// it: with each thing that was asked about, or once. Nil: it has none.
+// Failed returns a response that has only an error, either at the top level or for each requested item, depending
+// on the response type. It returns nil if the type has no error field.
 func Failed(q kmsg.Request, code int16, message string) kmsg.Response {
 	var says *string
 	if message != "" {
@@ -169,7 +169,7 @@ func Failed(q kmsg.Request, code int16, message string) kmsg.Response {
 	default:
 		of := reflect.ValueOf(response).Elem()
 		field := of.FieldByName("ErrorCode")
-		if _, metadata := response.(*kmsg.MetadataResponse); !field.IsValid() || metadata { // which has it in its last versions only
+		if _, metadata := response.(*kmsg.MetadataResponse); !field.IsValid() || metadata { // Metadata has a top-level error only in its newest versions
 			return nil
 		}
 		field.SetInt(int64(code))

@@ -7,23 +7,23 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Request is a request as it was read.
+// Request is a decoded request.
 type Request struct {
 	Header
-	// Refused is the error for a request that AppendRefusal must answer. The other fields are then
+	// Refused is the error code for a request that must be answered with AppendRefusal. The other fields are then
 	// meaningless.
 	Refused core.ErrorCode
-	// ClusterID is that of the sender, if the request is refused for it.
+	// ClusterID is the sender's cluster id, if the request is refused because of that id.
 	ClusterID string
-	// Message is for the core; Kind is 0 for other requests. If Invalid, no replica would send it: it
-	// does not go to the core, and Answer is the response.
+	// Message is the message for the core; its Kind is 0 for other requests. If Invalid is set, no correct replica
+	// would send the message: it does not go to the core, and Answer returns the response.
 	Message core.Message
 	Invalid bool
 	// Body is a request that is neither for the core nor ApiVersions. It is answered by
 	// AppendDescribeQuorum, AppendDescribeCluster or AppendBody.
 	Body kmsg.Request
 
-	// The unknown partition that a FetchSnapshot request named.
+	// topic and partition name the unknown partition of a FetchSnapshot request.
 	topic     string
 	partition int32
 }
@@ -69,7 +69,7 @@ func (c *Codec) appendBeginRequest(dst []byte, version int16, m *core.Message) [
 	r := kmsg.NewBeginQuorumEpochRequest()
 	r.Version, r.ClusterID, r.VoterID = version, c.clusterID(), int32(m.To.ID)
 	r.Topics = []kmsg.BeginQuorumEpochRequestTopic{{Topic: topicName, Partitions: []kmsg.BeginQuorumEpochRequestTopicPartition{p}}}
-	if e, ok := c.whereIs(m.From.ID); ok {
+	if e, ok := c.leaderEndpoint(m.From.ID); ok {
 		r.LeaderEndpoints = []kmsg.BeginQuorumEpochRequestLeaderEndpoint{{Name: c.listener(), Host: e.Host, Port: e.Port}}
 	}
 	return r.AppendTo(dst)
@@ -86,7 +86,7 @@ func (c *Codec) appendEndRequest(dst []byte, version int16, m *core.Message) []b
 	r := kmsg.NewEndQuorumEpochRequest()
 	r.Version, r.ClusterID = version, c.clusterID()
 	r.Topics = []kmsg.EndQuorumEpochRequestTopic{{Topic: topicName, Partitions: []kmsg.EndQuorumEpochRequestTopicPartition{p}}}
-	if e, ok := c.whereIs(m.From.ID); ok {
+	if e, ok := c.leaderEndpoint(m.From.ID); ok {
 		r.LeaderEndpoints = []kmsg.EndQuorumEpochRequestLeaderEndpoint{{Name: c.listener(), Host: e.Host, Port: e.Port}}
 	}
 	return r.AppendTo(dst)
@@ -96,7 +96,7 @@ func (c *Codec) appendFetchRequest(dst []byte, version int16, m *core.Message) [
 	p := kmsg.NewFetchRequestTopicPartition()
 	p.CurrentLeaderEpoch, p.FetchOffset, p.LastFetchedEpoch = int32(m.Epoch), int64(m.Offset), int32(m.LastEpoch)
 	p.PartitionMaxBytes = 0 // as Kafka does; only MaxBytes counts
-	// Tagged fields of later versions would be written in any version.
+	// Check the version, because kmsg writes tagged fields in every version.
 	if version >= 17 {
 		p.ReplicaDirectoryID = m.From.Directory
 	}
@@ -140,7 +140,7 @@ func (c *Codec) ReadRequest(frame []byte, req *Request) error {
 	}
 	m := core.Message{Kind: kindOf(h.API), To: core.NoKey}
 	if m.Kind == 0 {
-		return bodyError(h, readAside(body, req))
+		return bodyError(h, readExtra(body, req))
 	}
 	if len(frame) > MaxMessage {
 		return malformed("request of API %d has %d bytes, at most %d are allowed", h.API, len(frame), MaxMessage)
@@ -215,7 +215,7 @@ func (c *Codec) readBeginRequest(body []byte, version int16, req *Request, m *co
 	m.Epoch = core.Epoch(p.LeaderEpoch)
 	for _, e := range r.LeaderEndpoints {
 		if e.Name == c.listener() {
-			c.told(p.LeaderID, e.Host, int32(e.Port))
+			c.learnEndpoint(p.LeaderID, e.Host, int32(e.Port))
 		}
 	}
 	return core.None, nil

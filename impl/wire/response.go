@@ -24,8 +24,8 @@ func (c *Codec) AppendResponse(dst []byte, h Header, m *core.Message) []byte {
 	return endFrame(dst, start)
 }
 
-// namedLeader is the endpoint to name in a response, if there is one.
-func (c *Codec) namedLeader(m *core.Message) (Endpoint, bool) { return c.whereIs(m.Leader) }
+// namedLeader returns the leader endpoint to include in a response, if any.
+func (c *Codec) namedLeader(m *core.Message) (Endpoint, bool) { return c.leaderEndpoint(m.Leader) }
 
 func (c *Codec) appendVoteResponse(dst []byte, version int16, m *core.Message) []byte {
 	p := kmsg.NewVoteResponseTopicPartition()
@@ -87,7 +87,7 @@ func ExpectFor(h Header, m *core.Message) Expect {
 	return e
 }
 
-// Limit is the most bytes that the frame of the response may have.
+// Limit returns the maximum size of the response frame in bytes.
 func (e Expect) Limit() int {
 	if e.API == Fetch || e.API == FetchSnapshot {
 		return MaxResponse
@@ -95,9 +95,9 @@ func (e Expect) Limit() int {
 	return MaxRequest
 }
 
-// ReadResponse reads the frame of a response into m, whose Records are a part of it and whose Batches
-// the caller fills in when it has checked them. The code is a top-level error; m then means nothing.
-// After an error the connection must be closed.
+// ReadResponse reads the frame of a response into m. The Records of m alias the frame, and the caller fills in
+// Batches after validating them. A nonzero code is a top-level error, and m is then meaningless. After an error,
+// the connection must be closed.
 func (c *Codec) ReadResponse(frame []byte, e Expect, m *core.Message) (core.ErrorCode, error) {
 	*m = core.Message{Kind: kindOf(e.API), Response: true, From: core.NoKey, To: core.NoKey, PreVote: e.PreVote, Read: e.Read}
 	body, err := readResponseHeader(frame, e.Header)
@@ -136,8 +136,8 @@ func (c *Codec) ReadResponse(frame []byte, e Expect, m *core.Message) (core.Erro
 }
 
 var (
-	errPartitions = malformed("not exactly the one partition that was asked for")
-	errSnapshot   = malformed("a snapshot that ends at 0, or records beside a snapshot")
+	errPartitions = malformed("the response does not contain exactly the requested partition")
+	errSnapshot   = malformed("the response has a snapshot that ends at offset 0, or both records and a snapshot")
 )
 
 func answer(m *core.Message, code int16, leader, epoch int32) {
@@ -159,7 +159,7 @@ func (c *Codec) readVoteResponse(body []byte, version int16, m *core.Message) (c
 	p := &r.Topics[0].Partitions[0]
 	answer(m, p.ErrorCode, p.LeaderID, p.LeaderEpoch)
 	for _, e := range r.NodeEndpoints {
-		c.told(e.NodeID, e.Host, int32(e.Port))
+		c.learnEndpoint(e.NodeID, e.Host, int32(e.Port))
 	}
 	m.Granted = p.VoteGranted
 	return core.None, nil
@@ -180,7 +180,7 @@ func (c *Codec) readBeginResponse(body []byte, version int16, m *core.Message) (
 	p := &r.Topics[0].Partitions[0]
 	answer(m, p.ErrorCode, p.LeaderID, p.LeaderEpoch)
 	for _, e := range r.NodeEndpoints {
-		c.told(e.NodeID, e.Host, int32(e.Port))
+		c.learnEndpoint(e.NodeID, e.Host, int32(e.Port))
 	}
 	return core.None, nil
 }
@@ -200,7 +200,7 @@ func (c *Codec) readEndResponse(body []byte, version int16, m *core.Message) (co
 	p := &r.Topics[0].Partitions[0]
 	answer(m, p.ErrorCode, p.LeaderID, p.LeaderEpoch)
 	for _, e := range r.NodeEndpoints {
-		c.told(e.NodeID, e.Host, int32(e.Port))
+		c.learnEndpoint(e.NodeID, e.Host, int32(e.Port))
 	}
 	return core.None, nil
 }
@@ -219,7 +219,7 @@ func (c *Codec) readFetchResponse(body []byte, e Expect, m *core.Message) (core.
 		return 0, errPartitions
 	}
 	p := &r.Topics[0].Partitions[0]
-	if p.SnapshotID.EndOffset >= 0 && p.SnapshotID.Epoch >= 0 { // as Kafka asks
+	if p.SnapshotID.EndOffset >= 0 && p.SnapshotID.Epoch >= 0 { // the same condition as in Kafka
 		m.SnapshotID = snapshotID(p.SnapshotID.EndOffset, p.SnapshotID.Epoch)
 		if m.SnapshotID == core.NoSnapshot || len(p.RecordBatches) > 0 {
 			return 0, errSnapshot
@@ -227,7 +227,7 @@ func (c *Codec) readFetchResponse(body []byte, e Expect, m *core.Message) (core.
 	}
 	answer(m, p.ErrorCode, p.CurrentLeader.LeaderID, p.CurrentLeader.LeaderEpoch)
 	for _, e := range r.Brokers { // NodeEndpoints
-		c.told(e.NodeID, e.Host, e.Port)
+		c.learnEndpoint(e.NodeID, e.Host, e.Port)
 	}
 	m.HighWatermark = core.Offset(p.HighWatermark)
 	m.Diverging = core.EpochEnd{Epoch: core.Epoch(p.DivergingEpoch.Epoch), End: core.Offset(p.DivergingEpoch.EndOffset)}

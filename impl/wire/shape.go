@@ -8,8 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// kmsg has no schemas at run time. The shape of a request is therefore derived from its Go type,
-// and kmsg's encoder shows which fields a version has. So it cannot drift from the decoder.
+// kmsg has no schemas at run time. The shape of a request is therefore derived from its Go type, and kmsg's encoder
+// shows which fields each version has. This keeps the shape consistent with the decoder.
 
 type shapeKind uint8
 
@@ -24,12 +24,12 @@ const (
 // shape describes the encoding of a value.
 type shape struct {
 	kind shapeKind
-	size int // of a fixedKind, in bytes
+	size int // the size of a fixedKind value, in bytes
 	// parts are the element of an array, or the untagged fields of a struct.
 	parts []*shape
 }
 
-var shapes sync.Map // of Header, with API and Version only, to *shape
+var shapes sync.Map // maps a Header with only API and Version set to its *shape
 
 // shapeOf returns the shape of a request's body, or nil if the request has a struct outside an array.
 func shapeOf(h Header) *shape {
@@ -43,7 +43,7 @@ func shapeOf(h Header) *shape {
 	return l.(*shape)
 }
 
-// derive returns the shape of v, which is a part of q, and may change it.
+// derive returns the shape of v, which is a part of q. It may modify v.
 func derive(q kmsg.Request, v reflect.Value) *shape {
 	switch t := v.Type(); t.Kind() {
 	case reflect.String:
@@ -101,7 +101,7 @@ func deriveStruct(q kmsg.Request, v reflect.Value) *shape {
 	return l
 }
 
-// vary changes a value: one of variable length gets length n, and any other becomes different.
+// vary changes a value. A variable-length value gets length n, and any other value gets a different value.
 func vary(v reflect.Value, n int) {
 	switch v.Kind() {
 	case reflect.String:

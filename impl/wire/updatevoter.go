@@ -8,25 +8,25 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Requests that change the voter set (KIP-853). UpdateRaftVoter gives the leader a voter's endpoints and supported
-// versions. A Kafka voter sends it to each leader, even with a static voter set (kraft.version 0); Kafka's leader
-// then keeps it in memory for a later upgrade. This implementation keeps nothing: an upgrade takes the directory
-// ids from fetches, and queries the voters for their versions.
+// These requests change the voter set (KIP-853). UpdateRaftVoter gives the leader a voter's endpoints and supported
+// versions. A Kafka voter sends it to each leader, even with a static voter set (kraft.version 0), and Kafka's
+// leader keeps the data in memory for a later upgrade. This implementation keeps nothing: an upgrade takes the
+// directory ids from fetches, and queries the voters for their versions.
 const (
 	AddRaftVoter    API = 80
 	RemoveRaftVoter API = 81
 	UpdateRaftVoter API = 82
 )
 
-// Inconsistent reports whether a cluster id, which may be missing, is of another cluster.
+// Inconsistent reports whether a cluster id, which may be nil, belongs to another cluster.
 func (c *Codec) Inconsistent(id *string) bool { return c.inconsistent(id) }
 
-// ListenerName is that of the listener of the quorum.
+// ListenerName returns the name of the quorum's listener.
 func (c *Codec) ListenerName() string { return c.listener() }
 
-// AppendUpdateRaftVoter appends the frame of an UpdateRaftVoter response, as a leader
-// with a static voter set gives it (KafkaRaftClient.handleUpdateVoterRequest). State is
-// that of the replica, which leads or not.
+// AppendUpdateRaftVoter appends the frame of an UpdateRaftVoter response for a static voter set
+// (KafkaRaftClient.handleUpdateVoterRequest). It takes the state of the responding replica, which need not be the
+// leader.
 func (c *Codec) AppendUpdateRaftVoter(dst []byte, req *Request, s core.State) []byte {
 	return c.AppendUpdatedVoter(dst, req, s, c.updateVoter(req.Body.(*kmsg.UpdateRaftVoterRequest), s))
 }
@@ -37,15 +37,15 @@ func (c *Codec) AppendUpdatedVoter(dst []byte, req *Request, s core.State, code 
 	r.ErrorCode = int16(code)
 	if r.ErrorCode != int16(InconsistentClusterID) {
 		r.CurrentLeader.LeaderID, r.CurrentLeader.LeaderEpoch = int32(s.Leader), int32(s.Epoch)
-		e, _ := c.whereIs(s.Leader)
+		e, _ := c.leaderEndpoint(s.Leader)
 		r.CurrentLeader.Host, r.CurrentLeader.Port = e.Host, int32(e.Port)
 	}
 	return c.AppendBody(dst, req.Header, r)
 }
 
-// updateVoter makes the checks of Kafka, in its order.
+// updateVoter validates the request with Kafka's checks, in Kafka's order.
 func (c *Codec) updateVoter(q *kmsg.UpdateRaftVoterRequest, s core.State) core.ErrorCode {
-	_, voter := c.where()[core.ReplicaID(q.VoterID)]
+	_, voter := c.endpointsByID()[core.ReplicaID(q.VoterID)]
 	supported := q.KRaftVersionFeature
 	switch {
 	case c.inconsistent(q.ClusterID):

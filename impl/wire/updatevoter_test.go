@@ -8,8 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// What a Kafka controller sends to each leader is answered as by a leader of Kafka, check
-// by check.
+// Each UpdateRaftVoter check produces the same response as on a Kafka leader.
 func TestUpdateRaftVoter(t *testing.T) {
 	leads := core.State{Role: core.Leader, Leader: 1, Epoch: 7, HighWatermark: 9}
 	for _, c := range []struct {
@@ -46,7 +45,7 @@ func TestUpdateRaftVoter(t *testing.T) {
 		q.Listeners = []kmsg.UpdateRaftVoterRequestListener{{Name: "X", Host: "h2", Port: 92}}
 		q.KRaftVersionFeature.MaxSupportedVersion = 1
 		c.change(q, &s)
-		frame := describing.AppendUpdateRaftVoter(nil, asked(t, q), s)
+		frame := describing.AppendUpdateRaftVoter(nil, decodeRequest(t, q), s)
 		r := kmsg.NewPtrUpdateRaftVoterResponse()
 		require.NoError(t, r.ReadFrom(frame[9:]), c.name)
 		require.Equal(t, c.code, r.ErrorCode, c.name)

@@ -10,9 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// layout writes bytes by the rules of Kafka's protocol guide and the fields of its message
-// definitions (clients/src/main/resources/common/message/*.json), of which it knows
-// nothing itself: neither our encoder nor kmsg has a part in it.
+// layout builds expected bytes from Kafka's protocol guide and message definitions
+// (clients/src/main/resources/common/message/*.json). It is independent of this package's encoder and of kmsg.
 type layout []byte
 
 func (l *layout) i8(v int8)    { *l = append(*l, byte(v)) }
@@ -24,7 +23,7 @@ func (l *layout) raw(b ...byte) {
 	*l = append(*l, b...)
 }
 
-// uvarint: seven bits a byte, the lowest first; all but the last have the top bit.
+// uvarint writes seven bits per byte, lowest first. All bytes but the last have the top bit set.
 func (l *layout) uvarint(v uint32) {
 	for v > 127 {
 		l.raw(byte(v) | 128)
@@ -33,25 +32,25 @@ func (l *layout) uvarint(v uint32) {
 	l.raw(byte(v))
 }
 
-// str: a compact string, which has its length plus 1 before it.
+// str writes a compact string, prefixed by its length plus 1.
 func (l *layout) str(s string) {
 	l.uvarint(uint32(len(s)) + 1)
 	l.raw([]byte(s)...)
 }
 
-// plain: a string of versions that are not flexible, with an int16 before it.
+// plain writes a string of a non-flexible version, prefixed by its length as an int16.
 func (l *layout) plain(s string) {
 	l.i16(int16(len(s)))
 	l.raw([]byte(s)...)
 }
 
-// items: the length plus 1 of a compact array, which follows.
+// items writes the length of a compact array, plus 1.
 func (l *layout) items(n int) { l.uvarint(uint32(n) + 1) }
 
-// tags: a number of tagged fields, which follow.
+// tags writes the number of tagged fields that follow.
 func (l *layout) tags(n uint32) { l.uvarint(n) }
 
-// tag: a tagged field.
+// tag writes a tagged field.
 func (l *layout) tag(number uint32, fill func(*layout)) {
 	var body layout
 	fill(&body)
@@ -60,7 +59,7 @@ func (l *layout) tag(number uint32, fill func(*layout)) {
 	l.raw(body...)
 }
 
-// framed: the size and then all of it.
+// framed returns the bytes, prefixed by their size.
 func (l layout) framed() []byte {
 	return append(binary.BigEndian.AppendUint32(nil, uint32(len(l))), l...)
 }
@@ -101,8 +100,8 @@ type vector struct {
 	bytes func(version int16) []byte
 }
 
-// VoteRequest.json, BeginQuorumEpochRequest.json, EndQuorumEpochRequest.json,
-// FetchRequest.json, FetchSnapshotRequest.json.
+// These vectors follow VoteRequest.json, BeginQuorumEpochRequest.json, EndQuorumEpochRequest.json,
+// FetchRequest.json and FetchSnapshotRequest.json.
 var requestVectors = []vector{
 	{
 		core.Message{Kind: core.Vote, From: core.ReplicaKey{ID: 3, Directory: dirA}, To: core.ReplicaKey{ID: 2, Directory: dirB}, Epoch: vectorEpoch, LastEpoch: 4, Offset: 258},
@@ -127,9 +126,9 @@ var requestVectors = []vector{
 			if version >= 2 {
 				l.i8(0) // PreVote
 			}
-			l.tags(0) // of the partition
-			l.tags(0) // of the topic
-			l.tags(0) // of the request
+			l.tags(0) // the partition's tagged fields
+			l.tags(0) // the topic's tagged fields
+			l.tags(0) // the request's tagged fields
 			return l.framed()
 		},
 	},
@@ -273,8 +272,8 @@ var requestVectors = []vector{
 	},
 }
 
-// raftResponse is what the responses to Vote, BeginQuorumEpoch and EndQuorumEpoch have in
-// common; tail are the fields of the partition behind LeaderEpoch.
+// raftResponse writes the common part of the Vote, BeginQuorumEpoch and EndQuorumEpoch responses. The function tail
+// writes the partition's fields after LeaderEpoch.
 func raftResponse(endpoints bool, tail func(*layout)) []byte {
 	l := responseLayout(true)
 	l.i16(0)   // ErrorCode
@@ -292,7 +291,7 @@ func raftResponse(endpoints bool, tail func(*layout)) []byte {
 	return l.framed()
 }
 
-// nodeEndpoints: NodeEndpoints, tag 0 of the response.
+// nodeEndpoints writes NodeEndpoints, tag 0 of the response.
 func nodeEndpoints(l *layout, there bool) {
 	if !there {
 		l.tags(0)
@@ -325,13 +324,13 @@ func fetchLayout(version, code int16, highWatermark int64, records string, tags 
 	l.i64(0)             // LogStartOffset
 	l.raw(0)             // AbortedTransactions: null
 	l.i32(-1)            // PreferredReadReplica
-	l.str(records)       // Records: compact bytes are written as strings are
+	l.str(records)       // Records: compact bytes are encoded like strings
 	l.tags(uint32(len(tags)))
 	for _, tag := range tags {
 		tag(l)
 	}
 	l.tags(0)
-	if version < 17 { // 16 has the field, and KRaft does not use it
+	if version < 17 { // version 16 has the field, but KRaft does not use it
 		l.tags(0)
 		return l.framed()
 	}
@@ -340,7 +339,7 @@ func fetchLayout(version, code int16, highWatermark int64, records string, tags 
 		l.items(1)
 		l.i32(2) // NodeId
 		l.str("h2")
-		l.i32(9092) // Port, of four bytes here
+		l.i32(9092) // Port, which has four bytes here
 		l.raw(0)    // Rack: null
 		l.tags(0)
 	})
@@ -355,8 +354,8 @@ func currentLeader(l *layout) {
 	})
 }
 
-// VoteResponse.json, BeginQuorumEpochResponse.json, EndQuorumEpochResponse.json,
-// FetchResponse.json, FetchSnapshotResponse.json.
+// These vectors follow VoteResponse.json, BeginQuorumEpochResponse.json, EndQuorumEpochResponse.json,
+// FetchResponse.json and FetchSnapshotResponse.json.
 var responseVectors = []vector{
 	{
 		core.Message{Kind: core.Vote, Epoch: vectorEpoch, Leader: 2, Error: core.FencedLeaderEpoch, Granted: true},
@@ -434,8 +433,8 @@ var responseVectors = []vector{
 	},
 }
 
-// Requests and responses of all versions that are served, byte by byte, in both
-// directions.
+// TestVectors encodes and decodes the requests and responses of all served versions, and compares them byte by
+// byte.
 func TestVectors(t *testing.T) {
 	c := testCodec()
 	for _, v := range requestVectors {
@@ -475,7 +474,7 @@ func TestVectors(t *testing.T) {
 	}
 }
 
-// A refusal as a whole, at the top of each response.
+// TestRefusalVectors checks the top-level error of each response type.
 func TestRefusalVectors(t *testing.T) {
 	c := testCodec()
 	for api, fill := range map[API]func(*layout){
@@ -492,7 +491,7 @@ func TestRefusalVectors(t *testing.T) {
 		have := c.AppendRefusal(nil, &Request{Header: Header{API: api, Version: c.Supported(api).Max, Correlation: 7}}, 31)
 		require.Equal(t, l.framed(), have, "API %d", api)
 	}
-	// Of another partition, where that has its error.
+	// A request for another partition gets a partition-level error.
 	l := responseLayout(true)
 	l.i32(0)
 	l.i16(0)
@@ -514,8 +513,8 @@ func TestRefusalVectors(t *testing.T) {
 	require.Equal(t, l.framed(), c.AppendRefusal(nil, req, unknownTopicOrPartition))
 }
 
-// ApiVersionsRequest.json and ApiVersionsResponse.json, of all versions and of one that
-// is not known. Its response has no tagged fields in the header.
+// These vectors follow ApiVersionsRequest.json and ApiVersionsResponse.json, for all versions and one unknown
+// version. The response header has no tagged fields.
 func TestApiVersionsVectors(t *testing.T) {
 	c := testCodec()
 	c.Features = []Feature{{Name: "metadata.version", Min: 7, Max: 20, Finalized: 19}}
@@ -571,7 +570,7 @@ func TestApiVersionsVectors(t *testing.T) {
 			r.i32(0)
 			r.tags(3)
 			r.tag(0, func(l *layout) { // SupportedFeatures
-				l.items(min(int(version), 4) - 2) // not of level 0 before version 4
+				l.items(min(int(version), 4) - 2) // features with a minimum level of 0 are omitted before version 4
 				if version >= 4 {
 					l.str("kraft.version")
 					l.i16(0)
@@ -596,7 +595,7 @@ func TestApiVersionsVectors(t *testing.T) {
 	}
 }
 
-// answer is what a node sends.
+// answer returns a node's response to a request.
 func (c *Codec) answer(req Request) []byte {
 	if req.Refused != core.None {
 		return c.AppendRefusal(nil, &req, req.Refused)
@@ -604,7 +603,7 @@ func (c *Codec) answer(req Request) []byte {
 	return c.AppendApiVersions(nil, req.Header, core.None)
 }
 
-// The names of client software are looked at as Kafka does (KIP-511).
+// Client software names are validated as in Kafka (KIP-511).
 func TestSoftwareNames(t *testing.T) {
 	c := testCodec()
 	for name, want := range map[string]core.ErrorCode{
@@ -635,7 +634,7 @@ func TestSoftwareNames(t *testing.T) {
 	}
 }
 
-// DescribeQuorumRequest.json, DescribeQuorumResponse.json, DescribeClusterRequest.json and
+// These vectors follow DescribeQuorumRequest.json, DescribeQuorumResponse.json, DescribeClusterRequest.json and
 // DescribeClusterResponse.json.
 func TestDescribeVectors(t *testing.T) {
 	c := testCodec()
@@ -739,7 +738,7 @@ func TestDescribeVectors(t *testing.T) {
 	}
 }
 
-// AddRaftVoterRequest.json, RemoveRaftVoterRequest.json and their responses.
+// These vectors follow AddRaftVoterRequest.json, RemoveRaftVoterRequest.json and their responses.
 func TestRaftVoterVectors(t *testing.T) {
 	c := &Codec{}
 	for version := int16(0); version <= 1; version++ {
@@ -792,8 +791,7 @@ func TestRaftVoterVectors(t *testing.T) {
 	require.Equal(t, r.framed(), c.AppendRefusal(nil, &req, 127))
 }
 
-// Where kraft.version is 1 it is told as finalized; and a node tells who it is in a field
-// that Kafka skips.
+// A dynamic quorum reports kraft.version 1 as finalized. A node reports its id in a tagged field that Kafka skips.
 func TestApiVersionsOfDynamicQuorum(t *testing.T) {
 	id := core.ReplicaID(7)
 	c := &Codec{Node: &id}

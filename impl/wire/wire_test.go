@@ -36,7 +36,7 @@ func unhex(t testing.TB, parts ...string) []byte {
 
 const topicHex = "13" + "5f5f636c75737465725f6d65746164617461" // compact string __cluster_metadata
 
-// Bytes written down by hand from Kafka's message definitions.
+// The expected bytes were written by hand from Kafka's message definitions.
 func TestVoteRequestBytes(t *testing.T) {
 	m := core.Message{Kind: core.Vote, From: core.ReplicaKey{ID: 3, Directory: dirA}, To: core.ReplicaKey{ID: 2, Directory: dirB},
 		Epoch: 5, LastEpoch: 4, Offset: 258, PreVote: true}
@@ -80,8 +80,8 @@ func TestFetchRequestBytes(t *testing.T) {
 	require.Equal(t, m, req.Message)
 }
 
-// fixSize checks the length of a frame and puts 0x99 in its place, so that the bytes
-// written by hand need not count themselves.
+// fixSize checks a frame's length field and replaces it with 0x99, so that the hand-written bytes need no correct
+// length.
 func fixSize(frame []byte) []byte {
 	if int(binary.BigEndian.Uint32(frame)) != len(frame)-4 {
 		return nil
@@ -90,8 +90,8 @@ func fixSize(frame []byte) []byte {
 	return frame
 }
 
-// The header of a version that is not flexible has no tagged fields, in either
-// direction, and the response to ApiVersions never has.
+// Headers of non-flexible versions have no tagged fields, in either direction. The ApiVersions response header
+// never has any.
 func TestHeaders(t *testing.T) {
 	h := Header{API: ApiVersions, Version: 0, Correlation: -2, ClientID: "x"}
 	require.Equal(t, unhex(t, "0012 0000 fffffffe 0001 78"), appendRequestHeader(nil, h))
@@ -196,7 +196,7 @@ func TestRoundTrip(t *testing.T) {
 	}
 }
 
-// An epoch above the last is no epoch.
+// An epoch above the maximum is rejected.
 func TestResponseEpochs(t *testing.T) {
 	c := testCodec()
 	for _, m := range responses() {
@@ -211,9 +211,9 @@ func TestResponseEpochs(t *testing.T) {
 	}
 }
 
-// A leader need not be a voter: it may be about to leave. Its address is told all the same, since
-// a node of Kafka does not go on without.
-func TestLeaderThatIsNoVoter(t *testing.T) {
+// A leader that is about to leave may not be a voter. Responses still include its address, since a Kafka node
+// cannot proceed without it.
+func TestLeaderOutsideVoterSet(t *testing.T) {
 	c := testCodec()
 	away := Endpoint{"away", 9099}
 	c.Known = func(id core.ReplicaID) (Endpoint, bool) { return away, id == 99 }
@@ -227,8 +227,8 @@ func TestLeaderThatIsNoVoter(t *testing.T) {
 	require.Contains(t, string(frame), away.Host)
 }
 
-// The Fetch response written by hand is what kmsg writes.
-func TestFetchResponseIsThatOfKmsg(t *testing.T) {
+// The hand-written Fetch response encoder produces the same bytes as kmsg.
+func TestFetchResponseMatchesKmsg(t *testing.T) {
 	c := testCodec()
 	c.Endpoints[9] = Endpoint{strings.Repeat("long.", 60), 9}
 	for _, m := range responses() {
@@ -339,7 +339,7 @@ func TestApiVersions(t *testing.T) {
 		require.Equal(t, Negotiated{ApiVersions: 5, Fetch: 18, Vote: 2, BeginQuorumEpoch: 1, EndQuorumEpoch: 1, DescribeQuorum: 2, FetchSnapshot: 1, DescribeCluster: 2, AddRaftVoter: 1, RemoveRaftVoter: 0, UpdateRaftVoter: 0}, n)
 	}
 
-	// A client that says whom it means says it whole.
+	// A client that names the target node must set both the cluster id and the node id.
 	one := kmsg.NewPtrApiVersionsRequest()
 	one.Version, one.ClientSoftwareName, one.ClientSoftwareVersion, one.NodeID = 5, "a", "1", 3
 	read := func() core.ErrorCode {
@@ -365,7 +365,7 @@ func TestApiVersions(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, core.UnsupportedVersion, code)
 
-	// The newest version that both know is taken.
+	// The newest version that both ends support is chosen.
 	before := testCodec()
 	before.PreVote, before.MaxFetch = false, 17
 	h.Version = 4
@@ -402,7 +402,7 @@ func TestReadFrame(t *testing.T) {
 	require.True(t, bytes.Equal(big, got))
 }
 
-// A length that nobody backs with bytes costs no memory.
+// A large declared length allocates little memory if the bytes never arrive.
 func TestLyingLengthAllocatesLittle(t *testing.T) {
 	lie := append(binary.BigEndian.AppendUint32(nil, MaxResponse), 1, 2, 3)
 	r := bytes.NewReader(nil)

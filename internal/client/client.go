@@ -1,6 +1,6 @@
 // Package client sends single requests to controllers, for the commands of kraftd.
 //
-// Its errors continue a sentence that starts with the node's address.
+// Its error messages are meant to follow the node's address, as in "host:9093 cannot be reached".
 package client
 
 import (
@@ -65,7 +65,7 @@ func (d Dialer) connect(addr string, deadline time.Time) (net.Conn, error) {
 		}
 		return conn, nil
 	}
-	host, _, _ := net.SplitHostPort(addr) // dialing reports a bad address
+	host, _, _ := net.SplitHostPort(addr) // a bad address is reported when dialing
 	conn, err := tls.DialWithDialer(dialer, "tcp", addr, d.TLS.Client(host))
 	if err != nil {
 		return nil, fmt.Errorf("cannot be reached by TLS: %w", err)
@@ -78,7 +78,7 @@ func (c *Conn) open(login sasl.Login) error {
 	q.Version, q.ClientSoftwareName, q.ClientSoftwareVersion = 3, "kraftd", "0"
 	r, frame, err := c.exchange(q)
 	c.header.Version = q.Version
-	peer, code, _ := c.codec.ReadPeer(frame, c.header) // unlike kmsg, it understands a refusal in version 0
+	peer, code, _ := c.codec.ReadPeer(frame, c.header) // unlike kmsg, ReadPeer understands a version 0 refusal
 	if code != 0 {
 		return Refusal(int16(code), nil)
 	} else if err != nil {
@@ -86,7 +86,7 @@ func (c *Conn) open(login sasl.Login) error {
 	}
 	c.Peer, c.Features = peer, r.(*kmsg.ApiVersionsResponse).SupportedFeatures
 	if err := login.Authenticate(c.Serves(kmsg.SASLHandshake) >= 0, c.Ask); err != nil {
-		return fmt.Errorf("does not accept the login: %w", err)
+		return fmt.Errorf("rejected the login: %w", err)
 	}
 	return nil
 }
@@ -119,7 +119,7 @@ func (c *Conn) exchange(q kmsg.Request) (r kmsg.Response, frame []byte, err erro
 		r, err = c.codec.ReadBody(frame, c.header, q)
 	}
 	if err != nil {
-		return nil, frame, fmt.Errorf("does not answer %s: %w (check that both ends use the same security protocol)", kmsg.NameForKey(q.Key()), err)
+		return nil, frame, fmt.Errorf("did not respond to %s: %w (check that both ends use the same security protocol)", kmsg.NameForKey(q.Key()), err)
 	}
 	return r, frame, nil
 }
@@ -128,7 +128,7 @@ func (c *Conn) exchange(q kmsg.Request) (r kmsg.Response, frame []byte, err erro
 func Refusal(code int16, message *string) error {
 	name := kerr.TypedErrorForCode(code).Message
 	if message == nil {
-		return fmt.Errorf("answers with error %d (%s)", code, name)
+		return fmt.Errorf("returned error %d (%s)", code, name)
 	}
-	return fmt.Errorf("answers with error %d (%s): %s", code, name, *message)
+	return fmt.Errorf("returned error %d (%s): %s", code, name, *message)
 }

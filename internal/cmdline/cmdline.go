@@ -79,13 +79,13 @@ func Run(root *cobra.Command, args []string, stdout, stderr io.Writer) int {
 // normalize finds the command, and rewrites its flags as --name. Any flag may have one dash or two. Values
 // are left alone, even if they start with a dash, as a cluster id may.
 func normalize(root *cobra.Command, args []string) (*cobra.Command, []string, error) {
-	args = append([]string{}, args...) // not nil, or cobra reads os.Args
+	args = append([]string{}, args...) // must not be nil, or cobra reads os.Args
 	if len(args) > 0 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) {
 		return root, args, nil
 	}
 	cmd, i := root, 0
 	for ; i < len(args) && !strings.HasPrefix(args[i], "-"); i++ {
-		cmd, _, _ = root.Find(args[:i+1]) // executing reports an unknown command
+		cmd, _, _ = root.Find(args[:i+1]) // an unknown command is reported on execution
 	}
 	if i > 0 && cmd.HasSubCommands() && cmd.Name() != args[i-1] {
 		return cmd, args[:i], nil // the flags belong to a misspelled command
@@ -123,7 +123,7 @@ func Alias(flags *pflag.FlagSet, alias, name string) {
 
 const groupKey = "group"
 
-// Group adds the flags that define creates to a command. Help lists them under the title.
+// Group calls define, and adds the flags that it creates to a command. Help lists them under the title.
 func Group(cmd *cobra.Command, title string, define func(*pflag.FlagSet)) {
 	flags := pflag.NewFlagSet(title, pflag.ContinueOnError)
 	flags.SortFlags, cmd.Flags().SortFlags = false, false

@@ -99,10 +99,10 @@ func (b *Batch) parse(raw []byte) error {
 		Time: int64(binary.BigEndian.Uint64(raw[27:])), Control: attributes>>5&1 == 1, Count: int32(binary.BigEndian.Uint32(raw[57:])), body: raw[headerSize:],
 	}
 	if sum := crc32.Checksum(raw[21:], castagnoli); sum != b.Checksum {
-		return fmt.Errorf("offset %d: the checksum is %08x, the batch says %08x", b.Base, sum, b.Checksum)
+		return fmt.Errorf("offset %d: the computed checksum is %08x, but the batch header has %08x", b.Base, sum, b.Checksum)
 	}
 	if c := attributes & 7; c != 0 {
-		return fmt.Errorf("offset %d: compressed (type %d), which a metadata log never is", b.Base, c)
+		return fmt.Errorf("offset %d: the batch is compressed (type %d), which is not supported in a metadata log", b.Base, c)
 	}
 	return nil
 }
@@ -130,7 +130,7 @@ func (b *Batch) Records(f func(e *Entry) bool) error {
 	for i := range b.Count {
 		size := d.varint()
 		if d.err != nil || size < 0 || size > int64(len(d.b)) {
-			return fmt.Errorf("offset %d: a record that does not fit its batch", b.Base+int64(i))
+			return fmt.Errorf("offset %d: a record does not fit in its batch", b.Base+int64(i))
 		}
 		r := decoder{b: d.b[:size]}
 		d.b = d.b[size:]

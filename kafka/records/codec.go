@@ -12,14 +12,14 @@ import (
 type decoder struct {
 	b   []byte
 	err error
-	// unknown is the first tag that is in no schema, plus 1, or 0 if there was none.
-	unknown uint64
-	again   *again
+	// unknown is the first unknown tag plus 1, or 0 if there was none.
+	unknown    uint64
+	reuseCache *reuseCache
 }
 
-// again is reusable memory for a record's lists, valid until the next record is read. If it is nil, each list is
+// reuseCache is reusable memory for a record's lists, valid until the next record is read. If it is nil, each list is
 // allocated.
-type again struct {
+type reuseCache struct {
 	int32s []int32
 	uuids  []UUID
 }
@@ -80,24 +80,24 @@ func (d *decoder) string() string {
 	if s := d.nullable(); s != nil {
 		return *s
 	}
-	d.fail("text is null")
+	d.fail("a non-nullable string is null")
 	return ""
 }
 
 func (d *decoder) bytes() []byte { return []byte(d.string()) }
 
 func (d *decoder) int32s(nullable bool) []int32 {
-	if d.again == nil {
+	if d.reuseCache == nil {
 		return array(d, nullable, (*decoder).int32)
 	}
-	return arrayIn(&d.again.int32s, d, nullable, (*decoder).int32)
+	return arrayIn(&d.reuseCache.int32s, d, nullable, (*decoder).int32)
 }
 
 func (d *decoder) uuids(nullable bool) []UUID {
-	if d.again == nil {
+	if d.reuseCache == nil {
 		return array(d, nullable, (*decoder).uuid)
 	}
-	return arrayIn(&d.again.uuids, d, nullable, (*decoder).uuid)
+	return arrayIn(&d.reuseCache.uuids, d, nullable, (*decoder).uuid)
 }
 
 // array reads an array, and returns nil for a null one.
@@ -111,12 +111,12 @@ func arrayIn[T any](room *[]T, d *decoder, nullable bool, one func(*decoder) T) 
 	n := d.uvarint()
 	if n == 0 {
 		if !nullable {
-			d.fail("an array is null")
+			d.fail("a non-nullable array is null")
 		}
 		return nil
 	}
-	if n-1 > uint64(len(d.b)) { // no element is empty
-		d.fail("an array of %d, in %d bytes", n-1, len(d.b))
+	if n-1 > uint64(len(d.b)) { // every element takes at least one byte
+		d.fail("an array of %d elements does not fit in %d bytes", n-1, len(d.b))
 		return nil
 	}
 	list, from := *room, len(*room)
@@ -209,7 +209,7 @@ func (t *tags) begin(b []byte) []byte {
 
 // add starts a field, and end writes its length.
 func (t *tags) add(b []byte, tag uint64) []byte {
-	b[t.number]++ // no record has 128
+	b[t.number]++ // one byte suffices: no record has 128 tagged fields
 	b = append(binary.AppendUvarint(b, tag), 0)
 	t.field = len(b)
 	return b

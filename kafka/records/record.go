@@ -25,7 +25,7 @@ type kind struct {
 // frameVersion is the version of the frame around a record (MetadataRecordSerde).
 const frameVersion = 1
 
-// Errors of [Decode].
+// These are the errors of [Decode].
 var (
 	// ErrRecord means that the bytes are not a metadata record.
 	ErrRecord = errors.New("not a metadata record")
@@ -39,10 +39,10 @@ func Decode(b []byte) (Record, int16, error) { return decode(&decoder{b: b}, nil
 
 // Decoder decodes a series of records, and reuses memory.
 type Decoder struct {
-	decoder   decoder
-	again     again
-	partition PartitionRecord
-	change    PartitionChangeRecord
+	decoder    decoder
+	reuseCache reuseCache
+	partition  PartitionRecord
+	change     PartitionChangeRecord
 }
 
 // Decode is like the function [Decode], but a PartitionRecord or PartitionChangeRecord is valid only until the next
@@ -57,8 +57,8 @@ func (l *Decoder) make(number uint64, k kind) Record {
 	if l == nil || number != l.partition.Type() && number != l.change.Type() {
 		return k.make()
 	}
-	l.again.int32s, l.again.uuids = l.again.int32s[:0], l.again.uuids[:0]
-	l.decoder.again = &l.again
+	l.reuseCache.int32s, l.reuseCache.uuids = l.reuseCache.int32s[:0], l.reuseCache.uuids[:0]
+	l.decoder.reuseCache = &l.reuseCache
 	if number == l.partition.Type() {
 		l.partition = PartitionRecord{}
 		return &l.partition
@@ -100,7 +100,7 @@ func DecodeBody(body []byte, r Record, version int16) error {
 func (d *decoder) record(r Record, version int16) {
 	r.read(d, version)
 	if d.err == nil && len(d.b) > 0 {
-		d.fail("%d bytes after its end", len(d.b))
+		d.fail("%d bytes after the end of the record", len(d.b))
 	}
 }
 
@@ -117,7 +117,7 @@ func decode(d *decoder, l *Decoder) (Record, int16, error) {
 	d.record(r, min(v, k.newest))
 	switch {
 	case d.err != nil && v > k.newest:
-		return nil, v, fmt.Errorf("%w version %d of %s; %d is known", ErrUnknown, v, k.name, k.newest)
+		return nil, v, fmt.Errorf("%w version %d of %s; the newest known version is %d", ErrUnknown, v, k.name, k.newest)
 	case d.err != nil:
 		return nil, v, fmt.Errorf("%w: %s: %w", ErrRecord, k.name, d.err)
 	case d.unknown > 0:

@@ -15,8 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// kafkaLog is a metadata log that a controller of Kafka 4.4.0 wrote while its brokers were killed,
-// started and given other partitions.
+// kafkaLog returns a metadata log that a Kafka 4.4.0 controller wrote while brokers were killed and restarted, and
+// partitions were reassigned.
 func kafkaLog(t *testing.T) []byte {
 	f, err := os.Open("testdata/kafka-4.4.0.log.zst")
 	require.NoError(t, err)
@@ -29,8 +29,8 @@ func kafkaLog(t *testing.T) []byte {
 	return b
 }
 
-// TestKafkaLog reads every record of it, also where the one before was read, and writes it again: the same
-// bytes.
+// TestKafkaLog decodes every record of that log, also with a reused Decoder, and checks that re-encoding gives the
+// same bytes.
 func TestKafkaLog(t *testing.T) {
 	log := kafkaLog(t)
 	var d Decoder
@@ -59,9 +59,9 @@ func TestKafkaLog(t *testing.T) {
 				require.NotEmpty(t, b.LogDirs)
 			}
 			require.Equal(t, e.Value, Append(nil, record, version), "%d: %s", e.Offset, Name(record))
-			again, _, err := d.Decode(e.Value)
+			reuseCache, _, err := d.Decode(e.Value)
 			require.NoError(t, err, e.Offset)
-			require.Equal(t, record, again)
+			require.Equal(t, record, reuseCache)
 			return true
 		}))
 	}
@@ -72,7 +72,7 @@ func TestKafkaLog(t *testing.T) {
 	}
 }
 
-// TestDamaged: whatever the bytes are, they are read or refused.
+// Decoding damaged bytes either succeeds or returns an error, and never panics.
 func TestDamaged(t *testing.T) {
 	dice := rand.New(rand.NewPCG(1, 1))
 	r := NewReader(bytes.NewReader(kafkaLog(t)))
@@ -117,7 +117,7 @@ func TestBatches(t *testing.T) {
 		"cut header": {log[:5], ErrTorn.Error()},
 		"zeros":      {make([]byte, 100), "zeros from byte 0 on"},
 		"padding":    {bytes.Repeat([]byte{0x7f}, 100), "padding from byte 0 on"},
-		"damaged":    {append(bytes.Clone(log[:len(log)-1]), 0xff), "offset 5: the checksum is"},
+		"damaged":    {append(bytes.Clone(log[:len(log)-1]), 0xff), "offset 5: the computed checksum is"},
 		"text":       {bytes.Repeat([]byte("no log"), 50), "byte 0: not a batch"},
 	} {
 		_, err := NewReader(bytes.NewReader(c.log)).Next()
@@ -125,7 +125,7 @@ func TestBatches(t *testing.T) {
 	}
 }
 
-// TestNewer: what no schema has is named, and the rest read if it can be.
+// Unknown types and fields are reported, and the rest of the record is decoded if possible.
 func TestNewer(t *testing.T) {
 	topic := Append(nil, &TopicRecord{Name: "orders"}, 0)
 	_, _, err := Decode([]byte{1, 99, 0})
@@ -149,8 +149,8 @@ func TestNewer(t *testing.T) {
 	}
 }
 
-// TestClaims: a few damaged bytes do not take the memory of the batch that they claim to be.
-func TestClaims(t *testing.T) {
+// A damaged length field must not make the reader allocate the claimed batch size.
+func TestDamagedLengthAllocatesLittle(t *testing.T) {
 	head := binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(nil, 1), maxBatch)
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)

@@ -9,7 +9,7 @@ firstNodeId: 0
 # to false once the quorum runs.
 newCluster: null
 # The Kafka release whose features a new cluster gets, such as "4.0". It must not be newer than the
-# brokers. Empty: the latest.
+# brokers. If empty, the latest release is used.
 releaseVersion: ""
 
 image:
@@ -25,17 +25,17 @@ config: {}
 env: []
 
 tls:
-  # A secret with a certificate for *.NAME.NAMESPACE.svc.CLUSTER_DOMAIN. Empty: no TLS.
+  # A secret with a certificate for *.NAME.NAMESPACE.svc.CLUSTER_DOMAIN. If empty, TLS is off.
   secretName: ""
-  # Its keys that hold the stores, as PEM, PKCS12 or JKS. Renewed files are used without a restart.
+  # The secret's keys that hold the stores, as PEM, PKCS12 or JKS. Renewed files are used without a restart.
   keystore: tls-combined.pem
   truststore: ca.crt
-  # Its key that holds the stores' password, if they have one.
+  # The secret's key that holds the stores' password, if they have one.
   passwordKey: ""
   clientAuth: required
 
 sasl:
-  # A secret with a JAAS file, whose section KafkaServer has a PlainLoginModule. Empty: no SASL.
+  # A secret with a JAAS file, whose section KafkaServer has a PlainLoginModule. If empty, SASL is off.
   secretName: ""
   key: jaas.conf
   # Controllers use PLAIN with each other. Brokers and tools may also use SCRAM.
@@ -48,12 +48,12 @@ clusterDomain: cluster.local
 
 storage:
   size: 8Gi
-  # Empty: the default class.
+  # If empty, the default storage class is used.
   className: ""
 
 resources:
   requests: {cpu: 100m, memory: 256Mi}
-# required keeps controllers on different machines. preferred allows a cluster with fewer machines.
+# "required" keeps controllers on different machines. "preferred" allows a cluster with fewer machines.
 antiAffinity: required
 nodeSelector: {}
 tolerations: []

@@ -1,5 +1,5 @@
 # Prometheus rules for kraftd. Scrape each quorum as one job whose name contains "kraftd". During a migration,
-# include the JMX exporters of Kafka's controllers in it.
+# include the JMX exporters of Kafka's controllers in that job.
 groups:
   - name: kraftd
     rules:
@@ -24,7 +24,7 @@ groups:
         annotations:
           summary: "{{ $value }} controllers lead at once, so there is more than one quorum."
           description: "Stop the newer one. See docs/no-leader.md."
-      # It counts the voters that have what was committed a minute ago. Their states would not do: a voter
+      # This counts the voters that have the records committed a minute ago. States are unreliable: a voter
       # that is cut off alternates between follower and prospective.
       - alert: KraftdVoterMissing
         expr: |
@@ -59,7 +59,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} keeps refusing clients: {{ $labels.reason }}."
-          description: "Its log names them. See docs/security.md."
+          description: "The node's log names the clients. See docs/security.md."
       - alert: KraftdBrokerRefused
         expr: increase(quorate_request_errors_total{request="BrokerRegistration", error!="NOT_CONTROLLER"}[1m]) > 0
         for: 2m
@@ -75,7 +75,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} brokers are fenced."
-          description: "Start them, or unregister those that are gone for good."
+          description: "Start them, or unregister those that were permanently removed."
       - alert: KraftdPartitionsOffline
         expr: |
           kafka_controller_kafkacontroller_offlinepartitionscount > 0

@@ -12,16 +12,16 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// fresh is what the log of a new quorum has: LeaderChange, and the bootstrap.
+// fresh returns the expected log of a new quorum: a LeaderChange record and the bootstrap records.
 func fresh(records ...string) [][]string { return [][]string{{"LeaderChange"}, records} }
 
-// has waits until the log of a node is these batches.
-func (p *place) has(want [][]string) {
+// has waits until the node's log consists of the given batches.
+func (p *nodeDirs) has(want [][]string) {
 	p.t.Helper()
 	eventually(p.t, fmt.Sprintf("the log is %v", want), func() bool { return slices.EqualFunc(want, p.batches(), slices.Equal) })
 }
 
-var _ = add(10, "case 3, static, three nodes: one transaction, told of when it is committed", func(t *testing.T) {
+var _ = add(10, "case 3, static, three nodes: one transaction, published when it is committed", func(t *testing.T) {
 	q := newQuorum(t, 3, "A", append(bootstrapOf("A"), credentials(1)...))
 	q.start(0)
 	eventually(t, "it is reached", func() bool { _, _, ok := features(t, q.addrs[0]); return ok })
@@ -54,14 +54,14 @@ var _ = add(13, "case 1: bootstrap.checkpoint and no zero checkpoint", func(t *t
 	q.places[0].has(fresh(inTransaction(mv(20), setting("a", "1"))...))
 })
 
-var _ = add(15, "case 4: the zero checkpoint is taken, and there is one warning that names both", func(t *testing.T) {
+var _ = add(15, "case 4: the zero checkpoint is used, and one warning names both files", func(t *testing.T) {
 	q := newQuorum(t, 1, "A", [][]byte{mv(21)})
 	p := q.places[0]
 	p.legacy(mv(20), setting("a", "1"))
 	s := q.start()[0]
 	p.has(fresh(inTransaction(mv(21))...))
 	var warnings []string
-	for line := range strings.Lines(s.said()) {
+	for line := range strings.Lines(s.logText()) {
 		if strings.Contains(line, "level=WARN") && strings.Contains(line, "two bootstraps") {
 			warnings = append(warnings, line)
 		}
@@ -81,7 +81,7 @@ var _ = add(16, "case 5: the default where it needs no id; an id that is missing
 	q.places[0].has([][]string{{"LeaderChange"}})
 })
 
-var _ = add(17, "a bootstrap.checkpoint that is too old, and is not needed, is not looked at", func(t *testing.T) {
+var _ = add(17, "a bootstrap.checkpoint that is too old, and is not needed, is ignored", func(t *testing.T) {
 	q := newQuorum(t, 1, "A", nil)
 	p := q.places[0]
 	p.legacy(mv(1))
@@ -93,7 +93,7 @@ var _ = add(17, "a bootstrap.checkpoint that is too old, and is not needed, is n
 	require.Equal(t, text(mv(20), setting("a", "1")), p.data())
 	s.kill()
 
-	empty := newQuorum(t, 1, "A", nil) // and where it is needed it is said
+	empty := newQuorum(t, 1, "A", nil) // an unsupported legacy file is reported only when it is needed
 	empty.places[0].legacy(mv(1))
 	empty.start()[0].fails(metadata.LegacyFile, "metadata.version level 1 is not supported")
 	require.Empty(t, empty.places[0].data())
@@ -114,18 +114,18 @@ var _ = add(18, "another zero checkpoint beside a log changes nothing", func(t *
 	require.Equal(t, map[string]int16{"metadata.version": 20}, levels)
 })
 
-var _ = add(19, "a leader lost after the first of three chunks: aborted and written anew, each credential once", func(t *testing.T) {
+var _ = add(19, "a leader lost after the first of three chunks: aborted and rewritten, each credential once", func(t *testing.T) {
 	boot := slices.Concat(bootstrapOf("A"), credentials(25_000))
 	q := newQuorum(t, 3, "A", boot, "metadata.log.max.record.bytes.between.snapshots=1000", "metadata.max.retention.bytes=100000000")
 	first := append([][]byte{begin}, boot[:9_999]...)
 	for _, p := range q.places {
 		p.history(3, leaderChange, first)
 	}
-	watcher := newPlace(t, append(slices.Clone(broker), "controller.quorum.voters="+q.voters)...)
-	watcher.launch() // it learns the id, and so publishes, only from what has ended
+	watcher := newNodeDirs(t, append(slices.Clone(broker), "controller.quorum.voters="+q.voters)...)
+	watcher.launch() // the observer learns and publishes the id only from a completed transaction
 	q.start(1, 2)
 	p := q.places[1]
-	unregistered := func(list []string) []string { // the watcher registers when it can
+	unregistered := func(list []string) []string { // the observer registers at an unpredictable time
 		return slices.DeleteFunc(list, func(r string) bool { return strings.Contains(r, "REGISTER_BROKER_RECORD") })
 	}
 	eventually(t, "the bootstrap is written", func() bool { d := unregistered(p.data()); return d[len(d)-1] == text(end)[0] })
@@ -185,12 +185,12 @@ var _ = add(22, "after a snapshot and retention the zero checkpoint is gone, boo
 	eventually(t, "it leads", func() bool { epoch, _, _ := features(t, q.addrs[0]); return epoch >= 0 })
 	q.set("b", "1")
 	s.runs()
-	require.NotContains(t, s.said(), "writes the bootstrap")
+	require.NotContains(t, s.logText(), "writing the cluster's bootstrap")
 	require.LessOrEqual(t, len(p.data()), before+1)
 })
 
-// snapshots are the names of those that hold something of the log.
-func (p *place) snapshots() (names []string) {
+// snapshots returns the names of the snapshots that cover part of the log.
+func (p *nodeDirs) snapshots() (names []string) {
 	all, err := filepath.Glob(filepath.Join(p.dir(0), metadata.LogDir, "*.checkpoint"))
 	require.NoError(p.t, err)
 	for _, name := range all {
@@ -205,7 +205,7 @@ var _ = add(23, "a controller of three that was wiped and formatted (static): it
 	q := newQuorum(t, 3, "A", bootstrapOf("A"))
 	s := q.start()
 	q.set("a", "1")
-	for _, p := range q.places { // or the disk that is lost may be one of two that have what is committed
+	for _, p := range q.places { // otherwise the lost disk could be one of only two with the committed records
 		eventually(t, "all have it", func() bool { return slices.Contains(p.data(), text(setting("a", "1"))[0]) })
 	}
 	p := q.places[2]
@@ -220,7 +220,7 @@ var _ = add(23, "a controller of three that was wiped and formatted (static): it
 		eventually(t, "all have it", func() bool { return slices.Contains(p.data(), text(setting("b", "1"))[0]) })
 		require.NotContains(t, p.data(), text(setting("never", "1"))[0])
 	}
-	require.NotContains(t, again.said(), "writes the bootstrap")
+	require.NotContains(t, again.logText(), "writing the cluster's bootstrap")
 	require.FileExists(t, p.path(zeroName))
 })
 
@@ -231,7 +231,7 @@ var _ = add(24, "new format, loaded as before KIP-1170: no bootstrap is committe
 	q.set("a", "1")
 	require.Equal(t, text(setting("a", "1")), p.data(), "a log without a metadata.version: the old loading takes the zero checkpoint for committed")
 	s.kill()
-	p.configure(q.configuration(0)[:6]...) // the software as it is
+	p.configure(q.configuration(0)[:6]...) // restart with the current behavior
 	q.start()
 	p.waitData(append(text(setting("a", "1")), inTransaction(bootstrapOf("A")...)...)...)
 })

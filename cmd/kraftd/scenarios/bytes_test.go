@@ -12,13 +12,13 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// metaV1 is meta.properties as format writes it.
+// metaV1 returns a version 1 meta.properties, as kraftd format writes it.
 func metaV1(cluster string, node int32, directory metaprops.DirectoryID) string {
 	return fmt.Sprintf("cluster.id=%s\ndirectory.id=%s\nnode.id=%d\nversion=1\n", cluster, directory, node)
 }
 
-// Records of a zero checkpoint in hexadecimal, as Kafka 4.4.0 writes them but for the level
-// of metadata.version and the cluster id.
+// These are the records of a zero checkpoint in hexadecimal, as Kafka 4.4.0 writes them, except for the
+// metadata.version level and the cluster id.
 const (
 	headerKey, kraftKey, votersKey, footerKey = "00000003", "00000005", "00000006", "00000004"
 
@@ -32,21 +32,21 @@ const (
 	transaction2     = "010c00" + "147472616e73616374696f6e2e76657273696f6e" + "0002" + "00"
 )
 
-// version is the FeatureLevelRecord of a metadata.version.
+// version returns the FeatureLevelRecord of a metadata.version.
 func version(level int16) string {
 	return "010c00" + "116d657461646174612e76657273696f6e" + fmt.Sprintf("%04x", level) + "00"
 }
 
-// clusterID is a ClusterIdRecord.
+// clusterID returns a ClusterIdRecord.
 func clusterID(id string) string {
 	return "011e00" + fmt.Sprintf("%02x", len(id)+1) + hex.EncodeToString([]byte(id)) + "00"
 }
 
-// latest are the records of the features that go with the latest metadata.versions.
+// latest holds the default feature records of the latest metadata.versions.
 var latest = []string{eligibleLeaders1, group1, share2, streams1, transaction2}
 
-// checkpoint is a zero checkpoint: control records that follow the header, as key and
-// value, and data records, all in hexadecimal. timestamp is that of its batches.
+// checkpoint builds a zero checkpoint from control records (key and value) and data records, all in hexadecimal.
+// All its batches get the given timestamp.
 func checkpoint(t *testing.T, timestamp uint64, controls [][2]string, records []string) []byte {
 	t.Helper()
 	header := [][2]string{{headerKey, fmt.Sprintf("0000%016x00", timestamp)}}
@@ -60,8 +60,8 @@ func checkpoint(t *testing.T, timestamp uint64, controls [][2]string, records []
 	return batch(t, b, base+len(data), timestamp, [][2]string{{footerKey, footerValue}})
 }
 
-// batch appends a record batch of epoch 0 (DefaultRecordBatch). It is written here once more,
-// so that what format writes is not compared with itself.
+// batch appends a record batch of epoch 0 (DefaultRecordBatch). It duplicates the production encoder on purpose, so
+// that the test does not compare that encoder with itself.
 func batch(t *testing.T, dst []byte, base int, timestamp uint64, records [][2]string) []byte {
 	t.Helper()
 	attributes := uint16(0)
@@ -96,11 +96,11 @@ func batch(t *testing.T, dst []byte, base int, timestamp uint64, records [][2]st
 	return append(dst, tail...)
 }
 
-// timestampOf is that of the first batch of a checkpoint.
+// timestampOf returns the timestamp of a checkpoint's first batch.
 func timestampOf(content string) uint64 { return binary.BigEndian.Uint64([]byte(content[27:])) }
 
-// requireZero compares the zero checkpoint of a place byte by byte.
-func (p *place) requireZero(controls [][2]string, records ...string) {
+// requireZero compares the node's zero checkpoint with the expected bytes.
+func (p *nodeDirs) requireZero(controls [][2]string, records ...string) {
 	p.t.Helper()
 	have := p.read(zeroName)
 	want := checkpoint(p.t, timestampOf(have), controls, records)

@@ -12,20 +12,20 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// observer is a broker with empty directories, of a quorum that is reached at voters.
-func observer(t *testing.T, voters string, lines ...string) *place {
-	return newPlace(t, watching(voters, lines...)...)
+// observer returns a broker with empty directories, configured with the given voters.
+func observer(t *testing.T, voters string, lines ...string) *nodeDirs {
+	return newNodeDirs(t, observerConfig(voters, lines...)...)
 }
 
-func watching(voters string, lines ...string) []string {
+func observerConfig(voters string, lines ...string) []string {
 	return append(append(slices.Clone(broker), "controller.quorum.voters="+voters,
 		"controller.quorum.election.timeout.ms=500", "controller.quorum.fetch.timeout.ms=1000"), lines...)
 }
 
-// knows waits until a node has an id in both directories, and says so.
-func (p *place) knows(id string, s *process) {
+// knows waits until the node has stored the cluster id in both directories and has logged it.
+func (p *nodeDirs) knows(id string, s *process) {
 	p.t.Helper()
-	s.says("learned the cluster id")
+	s.awaitLog("learned the cluster id")
 	for i := range 2 {
 		m := p.meta(i)
 		require.Equal(p.t, 2, m.Version)
@@ -33,9 +33,9 @@ func (p *place) knows(id string, s *process) {
 	}
 }
 
-// afterID holds what a leader was asked against what may be asked: null until the id is
-// known, and never again after.
-func afterID(t *testing.T, p *proxy, id string) {
+// requireIDAfterLearning checks the cluster id in the requests that the leader received: it must be null until the
+// node learns the id, and never null afterwards.
+func requireIDAfterLearning(t *testing.T, p *proxy, id string) {
 	t.Helper()
 	eventually(t, "requests carry the id", func() bool { return slices.Contains(p.requestsSeen(), "Fetch "+id) })
 	known := false
@@ -65,12 +65,12 @@ var _ = add(25, "a broker with empty directories learns the id by Fetch, and reg
 		before.ClusterID = "A"
 		require.Equal(t, before, p.meta(i), "nothing else changes")
 	}
-	afterID(t, proxy, "A")
+	requireIDAfterLearning(t, proxy, "A")
 	require.Contains(t, proxy.requestsSeen(), "Fetch null")
 	require.NotContains(t, p.names(), zeroName)
 })
 
-// behind runs a quorum of one until its log starts after its bootstrap.
+// behind runs a single-voter quorum until its log start has moved past the bootstrap records.
 func behind(t *testing.T, id string) *quorum {
 	q := newQuorum(t, 1, id, bootstrapOf(id), "metadata.log.max.record.bytes.between.snapshots=100", "metadata.max.retention.bytes=0")
 	q.start()
@@ -88,7 +88,7 @@ var _ = add(26, "the same by FetchSnapshot, where the log starts after the boots
 	proxy := newProxy(t, q.addrs[0])
 	p := observer(t, "1@"+proxy.addr)
 	p.knows("A", p.launch())
-	afterID(t, proxy, "A")
+	requireIDAfterLearning(t, proxy, "A")
 	require.Contains(t, proxy.requestsSeen(), "FetchSnapshot null")
 })
 
@@ -98,15 +98,15 @@ var _ = add(27, "killed between two directories: the other is completed without 
 	d1 := metaprops.Properties{Version: 2, NodeID: 4, Directory: metaprops.NewDirectoryID(), ClusterID: "A"}
 	p.setMeta(0, d0)
 	p.setMeta(1, d1)
-	p.launch().says("serves")
+	p.launch().awaitLog("serves")
 	d0.ClusterID = "A"
 	require.Equal(t, d0, p.meta(0))
 	require.Equal(t, d1, p.meta(1))
 })
 
-var _ = add(28, "unknown, and restarted against another cluster: it joins that, and keeps nothing of the first", func(t *testing.T) {
-	// Both logs have a batch that ends at offset 5, in epoch 1: a leader of B would go on
-	// from the end of what the node has of A.
+var _ = add(28, "a node without an id, restarted against another cluster: it joins that cluster and drops the first log", func(t *testing.T) {
+	// Both logs have a batch that ends at offset 5 in epoch 1, so B's leader would continue from the end of the
+	// node's copy of A's log.
 	a := newQuorum(t, 1, "A", [][]byte{mv(10), setting("broker.rack", "A"), setting("x", "1"), setting("y", "1")})
 	a.start()
 	p := observer(t, a.voters)
@@ -117,24 +117,24 @@ var _ = add(28, "unknown, and restarted against another cluster: it joins that, 
 	b := newQuorum(t, 1, "B", bootstrapOf("B"))
 	b.start()
 	b.set("broker.rack", "B")
-	p.configure(watching(b.voters)...)
+	p.configure(observerConfig(b.voters)...)
 	p.knows("B", p.launch())
 	b.places[0].has(p.batches())
 	require.NotContains(t, p.data(), text(setting("broker.rack", "A"))[0])
 })
 
-// other: a node of A is started against B.
-func other(t *testing.T, p *place) {
+// other starts a node of cluster A against cluster B, and checks that it fails.
+func other(t *testing.T, p *nodeDirs) {
 	b := newQuorum(t, 1, "B", bootstrapOf("B"))
 	b.start()
 	b.places[0].has(fresh(inTransaction(bootstrapOf("B")...)...))
 	proxy := newProxy(t, b.addrs[0])
-	p.configure(watching("1@"+proxy.addr, late)...)
+	p.configure(observerConfig("1@"+proxy.addr, late)...)
 	metas := []string{p.read("d0/meta.properties"), p.read("d1/meta.properties")}
 	p.launch().fails("INCONSISTENT_CLUSTER_ID", `this node is of cluster "A"`)
 	require.Equal(t, metas, []string{p.read("d0/meta.properties"), p.read("d1/meta.properties")})
 	require.Equal(t, fresh(inTransaction(bootstrapOf("B")...)...), b.places[0].batches())
-	for _, r := range proxy.requestsSeen() { // the last two to say of which cluster that is
+	for _, r := range proxy.requestsSeen() { // the last two requests only find out the other cluster's id
 		require.Contains(t, []string{"ApiVersions", "Fetch A", "DescribeCluster", "DescribeQuorum"}, r)
 	}
 }
@@ -155,10 +155,9 @@ var _ = add(30, "the same with an id that was learned", func(t *testing.T) {
 	other(t, p)
 })
 
-// beforeID: before its id is durable an observer asks for nothing but ApiVersions, Fetch and
-// FetchSnapshot.
+// beforeID checks that an observer sends only ApiVersions, Fetch and FetchSnapshot until its cluster id is durable.
 func beforeID(t *testing.T) {
-	q := newQuorum(t, 1, "A", [][]byte{mv(20)}) // no id yet
+	q := newQuorum(t, 1, "A", [][]byte{mv(20)}) // this version has no cluster id record
 	q.start()
 	proxy := newProxy(t, q.addrs[0])
 	p := observer(t, "1@"+proxy.addr)
@@ -169,24 +168,24 @@ func beforeID(t *testing.T) {
 	}
 	q.upgrade(idVersion, 1)
 	p.knows("A", s)
-	afterID(t, proxy, "A")
+	requireIDAfterLearning(t, proxy, "A")
 }
 
-// late is a deadline that is enough to be answered, on a busy machine too.
+// late sets a timeout that is long enough for a response, even on a busy machine.
 const late = "initial.broker.registration.timeout.ms=6000"
 
-var _ = add(37, "a cluster below the version that has ids: an unformatted broker gives up, and says why", func(t *testing.T) {
+var _ = add(37, "a cluster below the version that has ids: an unformatted broker gives up, and reports why", func(t *testing.T) {
 	q := newQuorum(t, 1, "A", [][]byte{mv(20)})
 	q.start()
 	p := observer(t, q.voters, late)
-	p.launch().fails("has no cluster id after 6s. It has one from metadata.version 4.5-IV1 (level 35) on", q.addrs[0])
+	p.launch().fails("has no cluster id after 6s. The log stores the id only with metadata.version 4.5-IV1 (level 35) or later", q.addrs[0])
 	for i := range 2 {
 		require.Equal(t, 2, p.meta(i).Version)
 		require.Empty(t, p.meta(i).ClusterID)
 	}
 })
 
-var _ = add(38, "an upgrade writes version and id in one batch, and who waits takes it", func(t *testing.T) {
+var _ = add(38, "an upgrade writes version and id in one batch, and a waiting node adopts the id", func(t *testing.T) {
 	q := newQuorum(t, 1, "A", [][]byte{mv(20)})
 	q.start()
 	p := observer(t, q.voters)
@@ -198,10 +197,10 @@ var _ = add(38, "an upgrade writes version and id in one batch, and who waits ta
 	require.True(t, slices.ContainsFunc(q.places[0].batches(), func(b []string) bool {
 		return slices.Equal(text(mv(idVersion), idRecord("A")), b)
 	}), "one batch")
-	s.says("registered")
+	s.awaitLog("registered")
 })
 
-var _ = add(39, "a leader lost with the upgrade in its log alone: nothing of it counts, and it is repeated", func(t *testing.T) {
+var _ = add(39, "a leader lost before it replicates the upgrade: the upgrade has no effect, and is repeated", func(t *testing.T) {
 	q := newQuorum(t, 3, "A", [][]byte{mv(20)})
 	boot := [][]byte{begin, mv(20), end}
 	q.places[0].history(3, leaderChange, boot, [][]byte{mv(idVersion), idRecord("A")})
@@ -220,7 +219,7 @@ var _ = add(39, "a leader lost with the upgrade in its log alone: nothing of it 
 	}
 })
 
-var _ = add(40, "upgraded twice: the id is there twice, and is one", func(t *testing.T) {
+var _ = add(40, "upgraded twice: the log has the same id twice", func(t *testing.T) {
 	q := newQuorum(t, 1, "A", [][]byte{mv(20)}, "metadata.log.max.record.bytes.between.snapshots=1")
 	q.start()
 	q.upgrade(idVersion, 1)
@@ -239,30 +238,30 @@ var _ = add(40, "upgraded twice: the id is there twice, and is one", func(t *tes
 	})
 })
 
-var _ = add(43, "a data directory that cannot be written goes offline; without that of the metadata log the node ends", func(t *testing.T) {
+var _ = add(43, "a data directory that cannot be written goes offline; if it is the metadata directory, the node exits", func(t *testing.T) {
 	q := newQuorum(t, 1, "A", [][]byte{mv(20)})
 	q.start()
 	p, m := observer(t, q.voters), observer(t, q.voters)
 	s, ends := p.launch(), m.launch()
-	for _, o := range []*place{p, m} {
+	for _, o := range []*nodeDirs{p, m} {
 		eventually(t, "it waits", func() bool { return len(o.data()) == 3 })
 	}
-	// A directory where the new file would be written, which stops root too.
+	// Create a directory in place of the new file, so that the write fails even for root.
 	require.NoError(t, os.Mkdir(p.path("d1/meta.properties.tmp"), 0o755))
 	require.NoError(t, os.Mkdir(m.path("d0/meta.properties.tmp"), 0o755))
 	q.upgrade(idVersion, 1)
-	s.says("learned the cluster id")
-	s.says("a log directory is offline")
+	s.awaitLog("learned the cluster id")
+	s.awaitLog("a log directory is offline")
 	require.Equal(t, "A", p.meta(0).ClusterID)
 	require.Empty(t, p.meta(1).ClusterID)
 	s.runs()
 	ends.fails("persist cluster id", "metadata directory "+m.dir(0))
 	require.Empty(t, m.meta(0).ClusterID)
-	require.NotContains(t, ends.said(), "learned the cluster id")
+	require.NotContains(t, ends.logText(), "learned the cluster id")
 })
 
 var _ = add(45, "a peer with another id is refused, and the quorum keeps its leader and epoch", func(t *testing.T) {
-	// Nobody but the third has a reason to stand, however busy the machine.
+	// Only the third node has a reason to start an election, however busy the machine is.
 	q := newQuorum(t, 3, "A", bootstrapOf("A"), "controller.quorum.election.timeout.ms=2000", "controller.quorum.fetch.timeout.ms=30000")
 	q.places[2].configure(append(q.configuration(2), "controller.quorum.election.timeout.ms=300", "controller.quorum.fetch.timeout.ms=600")...)
 	for i := range 2 {
@@ -286,8 +285,8 @@ var _ = add(45, "a peer with another id is refused, and the quorum keeps its lea
 	id, epoch := leader()
 	require.Positive(t, id)
 	s := q.start(2)[0]
-	s.says("INCONSISTENT_CLUSTER_ID")
-	s.says("is Prospective")
+	s.awaitLog("INCONSISTENT_CLUSTER_ID")
+	s.awaitLog("is Prospective")
 	q.set("a", "2")
 	after, then := leader()
 	require.Equal(t, []int32{id, epoch}, []int32{after, then})
@@ -296,13 +295,13 @@ var _ = add(45, "a peer with another id is refused, and the quorum keeps its lea
 	require.Equal(t, "B", q.places[2].meta(0).ClusterID)
 })
 
-var _ = add(47, "(R2) three voters that nobody formatted: one id, drawn by the first leader", func(t *testing.T) {
+var _ = add(47, "(R2) three unformatted voters: one id, generated by the first leader", func(t *testing.T) {
 	q := newQuorum(t, 3, "", nil, "quorate.unformatted.voters=true")
-	asked := newAsked(t)
+	idProbe := newIDProbe(t)
 	s := q.start()
-	asked.learns(q)
+	idProbe.learns(q)
 	for i, p := range q.places {
-		s[i].says("learned the cluster id")
+		s[i].awaitLog("learned the cluster id")
 		require.Equal(t, 2, p.meta(0).Version)
 	}
 	id := q.places[0].meta(0).ClusterID
@@ -321,11 +320,11 @@ var _ = add(47, "(R2) three voters that nobody formatted: one id, drawn by the f
 	}
 	s[0].kill()
 	q.start(0)
-	eventually(t, "it serves again", func() bool { _, ok := asked.knows(q, 0); return ok })
-	asked.check(q, id)
+	eventually(t, "it serves again", func() bool { _, ok := idProbe.knows(q, 0); return ok })
+	idProbe.check(q, id)
 })
 
-var _ = add(48, "(R2) a leader lost with the id that it drew in its log alone: another is drawn, and it takes that", func(t *testing.T) {
+var _ = add(48, "(R2) a leader lost before it replicates its new id: the next leader generates another, which the first adopts", func(t *testing.T) {
 	q := newQuorum(t, 3, "", nil, "quorate.unformatted.voters=true")
 	for i, p := range q.places {
 		for d := range 2 {
@@ -335,14 +334,14 @@ var _ = add(48, "(R2) a leader lost with the id that it drew in its log alone: a
 	q.places[0].history(3, leaderChange, append(append([][]byte{begin}, bootstrapOf("lost")...), end))
 	q.places[1].history(3, leaderChange)
 	q.places[2].history(3, leaderChange)
-	q.start(1, 2)[0].says("learned the cluster id")
+	q.start(1, 2)[0].awaitLog("learned the cluster id")
 	id := q.places[1].meta(0).ClusterID
 	require.NotEqual(t, "lost", id)
 	q.places[0].knows(id, q.start(0)[0])
 	require.NotContains(t, q.places[0].data(), text(idRecord("lost"))[0])
 })
 
-var _ = add(50, "a downgrade that loses the id: who knows it runs on, who does not waits in vain", func(t *testing.T) {
+var _ = add(50, "a downgrade that loses the id: nodes that know the id keep running, and other nodes time out", func(t *testing.T) {
 	q := newQuorum(t, 1, "A", bootstrapOf("A"), "metadata.log.max.record.bytes.between.snapshots=1", "metadata.max.retention.bytes=0")
 	q.start()
 	known := observer(t, q.voters)

@@ -1,5 +1,5 @@
-// Package scenarios plays acceptance scenarios of bootstrap (KIP-1170) and of cluster-id
-// discovery (KIP-1262) with real directories and processes of kraftd.
+// Package scenarios runs acceptance scenarios for bootstrap (KIP-1170) and cluster-id discovery (KIP-1262) with
+// real directories and kraftd processes.
 //
 // The package contains only tests. Read scenario_test.go first: a scenario gives the initial directories, the
 // commands, and the expected directories, byte for byte where deterministic. docs/kip-1170.md and docs/kip-1262.md
@@ -7,5 +7,5 @@
 //
 //	go test -v -run TestScenario/07 ./cmd/kraftd/scenarios
 //
-// The test of all scenarios prints a table of results.
+// TestScenario prints a table of results.
 package scenarios

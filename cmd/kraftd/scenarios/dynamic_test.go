@@ -16,7 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// dynamic is a controller of a quorum whose voters are in the log, reached at an address.
+// dynamic returns the configuration lines of a controller in a dynamic quorum with the given bootstrap server.
 func dynamic(node int, listen, bootstrap string, lines ...string) []string {
 	return append([]string{
 		fmt.Sprintf("node.id=%d", node), "listeners=CONTROLLER://" + listen,
@@ -25,11 +25,11 @@ func dynamic(node int, listen, bootstrap string, lines ...string) []string {
 	}, lines...)
 }
 
-// firstBatch is what the first leader of a dynamic quorum writes.
+// firstBatch lists the records that the first leader of a dynamic quorum writes.
 var firstBatch = []string{"LeaderChange", "KRaftVersion", "KRaftVoters"}
 
-// voters are those of the last KRaftVoters record of the log, as id@directory.
-func (p *place) voters() (list []string) {
+// voters returns the voters in the log's last KRaftVoters record, as id@directory.
+func (p *nodeDirs) voters() (list []string) {
 	p.t.Helper()
 	p.each(func(b log.Batch) {
 		if !b.Control {
@@ -48,21 +48,21 @@ func (p *place) voters() (list []string) {
 	return list
 }
 
-// listens is the address of the listener in the configuration.
-func (p *place) listens() string {
+// listens returns the configured listener address.
+func (p *nodeDirs) listens() string {
 	_, rest, _ := strings.Cut(p.read("node.properties"), "\nlisteners=CONTROLLER://")
 	addr, _, _ := strings.Cut(rest, "\n")
 	return addr
 }
 
-// voter is the node of a place, as voters lists it.
-func (p *place) voter() string {
+// voter returns this node as id@directory, the format of the voters method.
+func (p *nodeDirs) voter() string {
 	m := p.meta(0)
 	return fmt.Sprintf("%d@%s", m.NodeID, m.Directory)
 }
 
-// elects waits until the voters of a log are these places.
-func (p *place) elects(of ...*place) {
+// elects waits until the voters in the log are the given nodes.
+func (p *nodeDirs) elects(of ...*nodeDirs) {
 	p.t.Helper()
 	var want []string
 	for _, o := range of {
@@ -72,11 +72,11 @@ func (p *place) elects(of ...*place) {
 	eventually(p.t, fmt.Sprintf("the voters are %v", want), func() bool { return slices.Equal(want, p.voters()) })
 }
 
-// zeroRecords are the records of the zero checkpoint, as the log has them.
-func (p *place) zeroRecords() []string { return inTransaction(p.zero().Records...) }
+// zeroRecords returns the records of the zero checkpoint, as they appear in the log.
+func (p *nodeDirs) zeroRecords() []string { return inTransaction(p.zero().Records...) }
 
-// withoutRecords leaves only the voters in a zero checkpoint.
-func (p *place) withoutRecords() {
+// withoutRecords removes everything but the voters from the zero checkpoint.
+func (p *nodeDirs) withoutRecords() {
 	p.t.Helper()
 	voters := p.zero().Voters
 	w, err := snapshot.Replace(kfs.OS{}, filepath.Join(p.dir(0), metadata.LogDir), metadata.ZeroID, 1, log.KRaftVersionControl(1), log.KRaftVotersControl(voters))
@@ -86,7 +86,7 @@ func (p *place) withoutRecords() {
 
 var _ = add(11, "case 3, dynamic standalone: the voters first, then the bootstrap", func(t *testing.T) {
 	addr := ports(t, 1)[0]
-	p := newPlace(t, dynamic(1, addr, addr, unstable)...)
+	p := newNodeDirs(t, dynamic(1, addr, addr, unstable)...)
 	p.formatted("-t", "A", "-standalone", "-feature", fmt.Sprint(metadata.VersionFeature, "=", int(idVersion)))
 	s := p.launch()
 	eventually(t, "the bootstrap is in the log", func() bool { return len(p.batches()) == 2 })
@@ -97,13 +97,13 @@ var _ = add(11, "case 3, dynamic standalone: the voters first, then the bootstra
 	require.Equal(t, boot[:n], want[1][:n])
 	require.Equal(t, boot[n], want[1][len(want[1])-1])
 	require.Contains(t, boot, text(idRecord("A"))[0])
-	for _, more := range want[1][n : len(want[1])-1] { // a default that goes with a feature
+	for _, more := range want[1][n : len(want[1])-1] { // a default setting that a feature adds
 		require.Contains(t, more, "CONFIG_RECORD")
 	}
 	p.elects(p)
 	require.Contains(t, p.read("d0/"+metadata.LogDir+"/quorum-state"), `"data_version":1`)
 	s.stop()
-	p.launch() // and later leaders write no voters
+	p.launch() // later leaders must not write the voters again
 	p.has(append(want, []string{"LeaderChange"}))
 })
 
@@ -114,7 +114,7 @@ var _ = add(14, "case 2: a zero checkpoint without metadata records leaves it to
 	q.places[0].has(fresh(inTransaction(mv(20), setting("a", "1"))...))
 
 	addr := ports(t, 1)[0]
-	p := newPlace(t, dynamic(1, addr, addr)...)
+	p := newNodeDirs(t, dynamic(1, addr, addr)...)
 	p.formatted("-t", "A", "-standalone")
 	p.withoutRecords()
 	p.legacy(mv(20), setting("a", "1"))
@@ -127,16 +127,16 @@ var _ = add(35, "a controller with empty directories learns the id, registers, a
 	joins(t, 1)
 })
 
-// joins runs a voter, and controllers with empty directories that join it by themselves. All
-// that they ask of it goes through a proxy.
-func joins(t *testing.T, joiners int) (places []*place, nodes []*process) {
+// joins runs one voter, and controllers with empty directories that join it automatically. All their requests to
+// the voter go through a proxy.
+func joins(t *testing.T, joiners int) (places []*nodeDirs, nodes []*process) {
 	addrs := ports(t, 1+joiners)
 	proxy := newProxy(t, addrs[0])
-	first := newPlace(t, dynamic(1, addrs[0], proxy.addr, "advertised.listeners=CONTROLLER://"+proxy.addr, unstable)...)
+	first := newNodeDirs(t, dynamic(1, addrs[0], proxy.addr, "advertised.listeners=CONTROLLER://"+proxy.addr, unstable)...)
 	first.formatted("-t", "A", "-standalone", "-feature", fmt.Sprint(metadata.VersionFeature, "=", int(idVersion)))
-	places, nodes = []*place{first}, []*process{first.launch()}
+	places, nodes = []*nodeDirs{first}, []*process{first.launch()}
 	for i := range joiners {
-		p := newPlace(t, dynamic(2+i, addrs[1+i], proxy.addr, "controller.quorum.auto.join.enable=true")...)
+		p := newNodeDirs(t, dynamic(2+i, addrs[1+i], proxy.addr, "controller.quorum.auto.join.enable=true")...)
 		s := p.launch()
 		p.knows("A", s)
 		places, nodes = append(places, p), append(nodes, s)
@@ -150,7 +150,7 @@ func joins(t *testing.T, joiners int) (places []*place, nodes []*process) {
 	}
 	require.Contains(t, seen, "AddRaftVoter A")
 	eventually(t, "it registers", func() bool { return slices.Contains(proxy.requestsSeen(), "ControllerRegistration") })
-	nodes[len(nodes)-1].says("msg=registered")
+	nodes[len(nodes)-1].awaitLog("msg=registered")
 	require.NotContains(t, seen, "AddRaftVoter null")
 	for _, p := range places {
 		p.elects(places...)
@@ -158,9 +158,9 @@ func joins(t *testing.T, joiners int) (places []*place, nodes []*process) {
 	return places, nodes
 }
 
-var _ = add(36, "a node that joined becomes leader: what it says carries the id, and nobody writes another", func(t *testing.T) {
+var _ = add(36, "a node that joined becomes leader: its requests carry the id, and no other id is written", func(t *testing.T) {
 	places, nodes := joins(t, 2)
-	// The first voter goes, and what is left is who joined.
+	// Kill the first voter, so that only the nodes that joined remain.
 	nodes[0].kill()
 	before := places[1].data()
 	eventually(t, "one of them leads", func() bool {
@@ -188,6 +188,6 @@ var _ = add(36, "a node that joined becomes leader: what it says carries the id,
 		require.NoError(t, err)
 		require.Equal(t, "A", r.ClusterID)
 	}
-	nodes[1].kill() // a quorum of one of three is none
+	nodes[1].kill() // one voter of three is not a majority
 	nodes[2].kill()
 })

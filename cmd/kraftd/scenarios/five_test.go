@@ -18,14 +18,12 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestFiveConcerns has election, commit, bootstrap, snapshot and cluster-id discovery in one
-// run: three controllers are formatted and bootstrap their cluster, snapshots are taken and
-// the log start follows, one observer that was never formatted learns the cluster id by
-// Fetch and one by FetchSnapshot, nodes of both kinds are killed at random, and an observer
-// is restarted against another cluster. What all of them did is held against the
-// specification: elections, commits and snapshots against package spec, to which a log that is
-// dropped, as a node does while it does not know its cluster, is a lost disk; bootstrap and
-// cluster ids against spec/bootstrap and spec/clusterid on the same logs.
+// TestFiveConcerns covers election, commit, bootstrap, snapshots and cluster-id discovery in one run. Three
+// controllers are formatted, bootstrap their cluster, take snapshots and advance the log start. Two unformatted
+// observers learn the cluster id, one by Fetch and one by FetchSnapshot. Nodes of both kinds are killed at random,
+// and an observer is restarted against another cluster. All traces are then validated. Elections, commits and
+// snapshots are checked against package spec, which treats a log that a node deletes before it knows its cluster as
+// a lost disk. Bootstrap and cluster ids are checked against spec/bootstrap and spec/clusterid.
 func TestFiveConcerns(t *testing.T) {
 	const kills = 12
 	q := newQuorum(t, 3, "", nil, "metadata.log.max.record.bytes.between.snapshots=4000", "metadata.max.retention.bytes=4000",
@@ -33,7 +31,7 @@ func TestFiveConcerns(t *testing.T) {
 	for _, p := range q.places {
 		p.formatted("-t", "A", "-r", "4.5-IV1")
 	}
-	other := newQuorum(t, 3, "B", bootstrapOf("B")) // with voters of the same names
+	other := newQuorum(t, 3, "B", bootstrapOf("B")) // its voters have the same ids
 	other.start()
 	for _, p := range other.places {
 		p.waitData(inTransaction(bootstrapOf("B")...)...)
@@ -41,8 +39,8 @@ func TestFiveConcerns(t *testing.T) {
 
 	nodes := q.start()
 	places := slices.Clone(q.places)
-	watch := func(id int) *place {
-		p := newPlace(t, watching(q.voters, fmt.Sprintf("node.id=%d", id))...)
+	watch := func(id int) *nodeDirs {
+		p := newNodeDirs(t, observerConfig(q.voters, fmt.Sprintf("node.id=%d", id))...)
 		places, nodes = append(places, p), append(nodes, p.launch())
 		return p
 	}
@@ -87,10 +85,10 @@ func TestFiveConcerns(t *testing.T) {
 		})
 	}
 
-	// Against another cluster an observer ends, with its files as they were.
+	// An observer that is started against another cluster exits without changing its files.
 	nodes[3].stop()
 	metas := []string{byFetch.read("d0/meta.properties"), byFetch.read("d1/meta.properties")}
-	byFetch.configure(watching(other.voters, "node.id=4", late)...)
+	byFetch.configure(observerConfig(other.voters, "node.id=4", late)...)
 	byFetch.launch().fails("INCONSISTENT_CLUSTER_ID")
 	require.Equal(t, metas, []string{byFetch.read("d0/meta.properties"), byFetch.read("d1/meta.properties")})
 	for _, p := range other.places {
@@ -134,16 +132,16 @@ func TestFiveConcerns(t *testing.T) {
 	require.GreaterOrEqual(t, adopted, 2, "once by Fetch, once by FetchSnapshot")
 	require.Positive(t, beside.Events[recorded.Bootstrap]["InstallSnapshot"])
 	require.Equal(t, 1, beside.Events[recorded.ClusterID]["Timeout"], "at the other cluster")
-	held := map[string]int{}
+	counts := map[string]int{}
 	for action, times := range res.Stats.Actions {
-		held[concernOf(action)] += times
+		counts[concernOf(action)] += times
 	}
 	t.Logf("accepted: election %d events, commit %d, snapshot %d, bootstrap %d, cluster id %d; %d crashes, hidden steps %v",
-		held["election"], held["commit"], held["snapshot"], beside.Of(recorded.Bootstrap), beside.Of(recorded.ClusterID), res.Stats.Crashes, res.Stats.Hidden)
+		counts["election"], counts["commit"], counts["snapshot"], beside.Of(recorded.Bootstrap), beside.Of(recorded.ClusterID), res.Stats.Crashes, res.Stats.Hidden)
 	t.Logf("beside the traces: %s", beside.Text())
 }
 
-// concernOf is which of the concerns an action of a replica belongs to.
+// concernOf returns which of the five concerns a replica's action belongs to.
 func concernOf(action string) string {
 	for _, of := range []struct{ concern, words string }{
 		{"snapshot", "Snapshot AdvanceLogStart"},
@@ -159,8 +157,8 @@ func concernOf(action string) string {
 	return "commit"
 }
 
-// beginning are the records of the latest snapshot that say how the cluster began.
-func (p *place) beginning() (list []string) {
+// beginning returns the bootstrap records in the latest snapshot.
+func (p *nodeDirs) beginning() (list []string) {
 	for _, r := range p.snapshot() {
 		if strings.Contains(r, `"`+metadata.VersionFeature+`"`) || strings.Contains(r, "CLUSTER_ID") {
 			list = append(list, r)

@@ -40,14 +40,14 @@ var _ = add(44, "two processes on the same empty directories: one runs, and the 
 			default:
 			}
 		}
-		return ended != nil && strings.Contains(runs.said(), " serves ")
+		return ended != nil && strings.Contains(runs.logText(), " serves ")
 	})
 	require.Positive(t, ended.ProcessState.ExitCode())
-	require.Contains(t, ended.said(), "another process uses it")
+	require.Contains(t, ended.logText(), "another process is using it")
 	runs.runs()
 	ids := []string{p.meta(0).Directory.String(), p.meta(1).Directory.String()}
 	for i, id := range ids {
-		require.Equal(t, 1, strings.Count(runs.said(), "directory="+id), "written once, by who runs: %s", p.dir(i))
+		require.Equal(t, 1, strings.Count(runs.logText(), "directory="+id), "written once, by who runs: %s", p.dir(i))
 	}
 	require.Len(t, slices.Compact(slices.Sorted(slices.Values(ids))), 2)
 })

@@ -12,8 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// process is a node that runs. It is killed when the test ends, and what it said shown if
-// the test failed.
+// process is a running node. It is killed when the test ends, and its output is shown if the test failed.
 type process struct {
 	*exec.Cmd
 	t              *testing.T
@@ -21,7 +20,7 @@ type process struct {
 	exited         chan struct{}
 }
 
-// output is what a process writes, while it does.
+// output collects the output of a running process.
 type output struct {
 	mu sync.Mutex
 	b  bytes.Buffer // guarded by mu
@@ -39,8 +38,8 @@ func (o *output) String() string {
 	return o.b.String()
 }
 
-// launch starts kraftd with the configuration of the place.
-func (p *place) launch() *process {
+// launch starts kraftd with the node's configuration.
+func (p *nodeDirs) launch() *process {
 	p.t.Helper()
 	n := &process{Cmd: exec.Command(kraftd, "start", "-config", p.config()), t: p.t, exited: make(chan struct{})}
 	n.Stdout, n.Stderr = &n.stdout, &n.stderr
@@ -59,7 +58,7 @@ func (p *place) launch() *process {
 }
 
 // starts launches a node, and waits until it serves.
-func (p *place) starts() *process {
+func (p *nodeDirs) starts() *process {
 	p.t.Helper()
 	n := p.launch()
 	eventually(p.t, "the node serves", func() bool {
@@ -73,13 +72,13 @@ func (p *place) starts() *process {
 	return n
 }
 
-// kill is kill -9.
+// kill sends SIGKILL to the node.
 func (n *process) kill() {
 	n.Process.Kill()
 	<-n.exited
 }
 
-// stop tells a node to stop, and waits until it has.
+// stop signals the node to shut down, and waits until it exits.
 func (n *process) stop() {
 	n.t.Helper()
 	require.NoError(n.t, n.Process.Signal(syscall.SIGTERM))
@@ -87,7 +86,7 @@ func (n *process) stop() {
 	require.Zero(n.t, n.ProcessState.ExitCode(), n.stderr.String())
 }
 
-// ends waits for the end of a node.
+// ends waits for the node to exit.
 func (n *process) ends() {
 	n.t.Helper()
 	select {
@@ -97,7 +96,7 @@ func (n *process) ends() {
 	}
 }
 
-// eventually waits until something is so.
+// eventually waits until a condition holds.
 func eventually(t *testing.T, what string, is func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(patience); !is(); time.Sleep(20 * time.Millisecond) {

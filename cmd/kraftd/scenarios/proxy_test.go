@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// proxy stands before a node and notes what it is asked.
+// proxy forwards connections to a node and records the requests.
 type proxy struct {
 	addr string
 	mu   sync.Mutex
@@ -108,7 +108,7 @@ func (p *proxy) note(frame []byte) {
 	}
 }
 
-// requestsSeen are the requests that came, successive ones that are alike once.
+// requestsSeen returns the received requests, with consecutive duplicates removed.
 func (p *proxy) requestsSeen() []string {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -22,36 +22,37 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// said is what it has said so far.
-func (n *process) said() string { return n.stdout.String() + n.stderr.String() }
+// logText returns the node's output so far.
+func (n *process) logText() string { return n.stdout.String() + n.stderr.String() }
 
-// fails waits until it ends by itself, with a code that is not 0, and has said something.
-func (n *process) fails(says ...string) {
+// fails waits until the node exits on its own with a nonzero code, and checks that its output contains the given
+// texts.
+func (n *process) fails(want ...string) {
 	n.t.Helper()
 	n.ends()
-	require.Positive(n.t, n.ProcessState.ExitCode(), n.said())
-	for _, text := range says {
-		require.Contains(n.t, n.said(), text)
+	require.Positive(n.t, n.ProcessState.ExitCode(), n.logText())
+	for _, text := range want {
+		require.Contains(n.t, n.logText(), text)
 	}
 }
 
-// says waits until it has said something.
-func (n *process) says(text string) {
+// awaitLog waits until the node's output contains text.
+func (n *process) awaitLog(text string) {
 	n.t.Helper()
-	eventually(n.t, "it says "+text, func() bool { return strings.Contains(n.said(), text) })
+	eventually(n.t, "it says "+text, func() bool { return strings.Contains(n.logText(), text) })
 }
 
-// runs: it has not ended.
+// runs checks that the node is still running.
 func (n *process) runs() {
 	n.t.Helper()
 	select {
 	case <-n.exited:
-		require.Fail(n.t, "it has ended", n.said())
+		require.Fail(n.t, "it has ended", n.logText())
 	default:
 	}
 }
 
-// ports are free ones, each another.
+// ports returns n distinct addresses with free ports.
 func ports(t *testing.T, n int) (addrs []string) {
 	t.Helper()
 	for range n {
@@ -60,17 +61,17 @@ func ports(t *testing.T, n int) (addrs []string) {
 	return addrs
 }
 
-// quorum are the voters of a static quorum, formatted and not started.
+// quorum holds the voters of a static quorum, formatted but not started.
 type quorum struct {
 	t      *testing.T
 	addrs  []string
 	voters string
-	places []*place
+	places []*nodeDirs
 	lines  []string
 }
 
-// newQuorum makes n voters of cluster id, each with records in its zero checkpoint; nil:
-// it has none. Without an id they are not formatted.
+// newQuorum creates n voters of cluster id, each with the given records in its zero checkpoint. If records is nil,
+// they have no zero checkpoint. If id is empty, they are not formatted.
 func newQuorum(t *testing.T, n int, id string, zero [][]byte, lines ...string) *quorum {
 	q := &quorum{t: t, addrs: ports(t, n), lines: lines}
 	for i, addr := range q.addrs {
@@ -78,7 +79,7 @@ func newQuorum(t *testing.T, n int, id string, zero [][]byte, lines ...string) *
 	}
 	q.voters = q.voters[1:]
 	for i := range n {
-		p := newPlace(t, q.configuration(i)...)
+		p := newNodeDirs(t, q.configuration(i)...)
 		q.places = append(q.places, p)
 		if id != "" {
 			p.prepare(int32(i+1), id, zero)
@@ -107,7 +108,7 @@ func (q *quorum) start(which ...int) (started []*process) {
 }
 
 // prepare formats the directories as format would, with records of the test's choice.
-func (p *place) prepare(node int32, id string, zero [][]byte) {
+func (p *nodeDirs) prepare(node int32, id string, zero [][]byte) {
 	p.t.Helper()
 	require.NoError(p.t, os.MkdirAll(filepath.Join(p.dir(0), metadata.LogDir), 0o755))
 	require.NoError(p.t, os.MkdirAll(p.dir(1), 0o755))
@@ -119,15 +120,15 @@ func (p *place) prepare(node int32, id string, zero [][]byte) {
 	}
 }
 
-func (p *place) setMeta(i int, m metaprops.Properties) {
+func (p *nodeDirs) setMeta(i int, m metaprops.Properties) {
 	p.t.Helper()
 	p.changed()
 	require.NoError(p.t, os.MkdirAll(p.dir(i), 0o755))
 	require.NoError(p.t, metaprops.Write(kfs.OS{}, p.dir(i), m))
 }
 
-// checkpoint writes a zero checkpoint, in place of any that there is.
-func (p *place) checkpoint(records [][]byte) {
+// checkpoint writes a zero checkpoint, replacing any existing one.
+func (p *nodeDirs) checkpoint(records [][]byte) {
 	p.t.Helper()
 	p.changed()
 	w, err := snapshot.Replace(kfs.OS{}, filepath.Join(p.dir(0), metadata.LogDir), metadata.ZeroID, time.Now().UnixMilli())
@@ -137,7 +138,7 @@ func (p *place) checkpoint(records [][]byte) {
 }
 
 // legacy writes a bootstrap.checkpoint.
-func (p *place) legacy(records ...[]byte) {
+func (p *nodeDirs) legacy(records ...[]byte) {
 	p.t.Helper()
 	dir := p.t.TempDir()
 	w, err := snapshot.Create(kfs.OS{}, dir, metadata.ZeroID, 1)
@@ -149,9 +150,9 @@ func (p *place) legacy(records ...[]byte) {
 	p.write("d0/"+metadata.LegacyFile, string(b))
 }
 
-// history gives a node a past: that voter 1 led epoch 1 and wrote batches, of which this
-// node has these. An empty one is the LeaderChange of epoch 1.
-func (p *place) history(voters int, batches ...[][]byte) {
+// history writes a log in which voter 1 led epoch 1 and wrote the given batches. An empty batch stands for the
+// LeaderChange record of epoch 1.
+func (p *nodeDirs) history(voters int, batches ...[][]byte) {
 	p.t.Helper()
 	p.changed()
 	dir := filepath.Join(p.dir(0), metadata.LogDir)
@@ -179,9 +180,9 @@ func (p *place) history(voters int, batches ...[][]byte) {
 
 var leaderChange [][]byte
 
-// batches are those of the log, each the texts of its records; what is at its end and is
-// not whole yet is left out, and so are registrations of controllers, which come when they come. Where there are thousands of one kind they are counted.
-func (p *place) batches() (list [][]string) {
+// batches returns the log's batches, each as the texts of its records. It omits an incomplete final batch, and
+// controller registrations, whose timing is unpredictable. Long runs of one record type are replaced by a count.
+func (p *nodeDirs) batches() (list [][]string) {
 	p.t.Helper()
 	p.each(func(b log.Batch) {
 		var batch []string
@@ -205,7 +206,7 @@ func (p *place) batches() (list [][]string) {
 }
 
 // each calls do with each batch of the log.
-func (p *place) each(do func(b log.Batch)) {
+func (p *nodeDirs) each(do func(b log.Batch)) {
 	p.t.Helper()
 	names, err := filepath.Glob(filepath.Join(p.dir(0), metadata.LogDir, "*.log"))
 	require.NoError(p.t, err)
@@ -220,8 +221,8 @@ func (p *place) each(do func(b log.Batch)) {
 	}
 }
 
-// data are the records of the log that are not the protocol's, in order.
-func (p *place) data() (list []string) {
+// data returns the log's data records in order, without control records.
+func (p *nodeDirs) data() (list []string) {
 	for _, b := range p.batches() {
 		for _, r := range b {
 			if strings.HasPrefix(r, "{") {
@@ -233,7 +234,7 @@ func (p *place) data() (list []string) {
 }
 
 // waitData waits until the log has these records, and no others.
-func (p *place) waitData(want ...string) {
+func (p *nodeDirs) waitData(want ...string) {
 	p.t.Helper()
 	eventually(p.t, "the log has the records", func() bool { return slices.Equal(want, p.data()) })
 }
@@ -265,7 +266,7 @@ var (
 
 const idVersion = metadata.ClusterIDVersion
 
-// bootstrapOf is a zero checkpoint of a cluster with an id.
+// bootstrapOf returns the zero checkpoint records of a cluster with the given id.
 func bootstrapOf(id string) [][]byte { return [][]byte{mv(idVersion), idRecord(id)} }
 
 func text(records ...[]byte) (list []string) {
@@ -279,7 +280,7 @@ func text(records ...[]byte) (list []string) {
 	return list
 }
 
-// inTransaction is how records stand in a log.
+// inTransaction returns the texts of the records, wrapped in a transaction as they appear in a log.
 func inTransaction(records ...[]byte) []string {
 	return text(slices.Concat([][]byte{begin}, records, [][]byte{end})...)
 }
@@ -297,7 +298,7 @@ func ask[R kmsg.Response](t *testing.T, addr string, q kmsg.Request) (R, error) 
 	return r, err
 }
 
-// features are the finalized ones that a node tells of; false: it is not reached.
+// features returns the finalized features that a node reports. It returns false if the node is unreachable.
 func features(t *testing.T, addr string) (epoch int64, levels map[string]int16, ok bool) {
 	t.Helper()
 	q := kmsg.NewPtrApiVersionsRequest()
@@ -313,7 +314,7 @@ func features(t *testing.T, addr string) (epoch int64, levels map[string]int16, 
 	return r.FinalizedFeaturesEpoch, levels, true
 }
 
-// upgrade changes metadata.version, by whoever leads.
+// upgrade changes metadata.version through the current leader.
 func (q *quorum) upgrade(to metadata.Version, kind int8) {
 	q.t.Helper()
 	eventually(q.t, "metadata.version changes", func() bool {
@@ -328,7 +329,7 @@ func (q *quorum) upgrade(to metadata.Version, kind int8) {
 	})
 }
 
-// set sets a configuration, by whoever leads.
+// set sets a configuration value through the current leader.
 func (q *quorum) set(name, value string) {
 	q.t.Helper()
 	eventually(q.t, "a configuration is set", func() bool {
@@ -345,8 +346,8 @@ func (q *quorum) set(name, value string) {
 	})
 }
 
-// snapshot are the records of the latest snapshot, those of configurations and of controllers left out.
-func (p *place) snapshot() (list []string) {
+// snapshot returns the records of the latest snapshot, without configurations and controller registrations.
+func (p *nodeDirs) snapshot() (list []string) {
 	p.t.Helper()
 	dir := filepath.Join(p.dir(0), metadata.LogDir)
 	id, ok, err := snapshot.Latest(kfs.OS{}, dir)

@@ -18,7 +18,7 @@ import (
 // patience bounds every wait for a process. It is long, since machines may be busy.
 const patience = 60 * time.Second
 
-// kraftd is the program, built once for all.
+// kraftd is the path of the binary, which is built once for all tests.
 var kraftd string
 
 func TestMain(m *testing.M) { os.Exit(prepare(m)) }
@@ -41,26 +41,26 @@ func prepare(m *testing.M) int {
 // last is the number of the last scenario.
 const last = 50
 
-// open are those that nothing plays yet, each with what it waits for.
+// open lists the scenarios that are not implemented yet, each with the reason.
 var open = map[int]string{}
 
-// scenario is one of them.
+// scenario is one numbered acceptance scenario.
 type scenario struct {
 	number int
 	title  string
 	play   func(t *testing.T)
 }
 
-// all are the scenarios. Files add theirs with [add].
+// all holds the scenarios. Each file registers its scenarios with [add].
 var all []scenario
 
-// add is called when variables are initialised: var _ = add(1, "…", func(t *testing.T) {…}).
+// add registers a scenario during variable initialization: var _ = add(1, "…", func(t *testing.T) {…}).
 func add(number int, title string, play func(t *testing.T)) bool {
 	all = append(all, scenario{number, title, play})
 	return true
 }
 
-// TestScenario plays all scenarios, and prints which have passed.
+// TestScenario runs all scenarios, and prints which ones passed.
 func TestScenario(t *testing.T) {
 	slices.SortFunc(all, func(a, b scenario) int { return a.number - b.number })
 	var mu sync.Mutex
@@ -92,7 +92,7 @@ func TestScenario(t *testing.T) {
 	}
 }
 
-// TestNumbers: each number is that of one scenario, or of one that is open.
+// TestNumbers checks that each number belongs to exactly one scenario, implemented or not.
 func TestNumbers(t *testing.T) {
 	have := slices.Collect(maps.Keys(open))
 	for _, s := range all {

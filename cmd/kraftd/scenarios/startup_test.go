@@ -9,14 +9,14 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// start runs kraftd start, which is to end.
-func (p *place) start() result {
+// start runs kraftd start and waits for it to exit.
+func (p *nodeDirs) start() result {
 	p.t.Helper()
 	return run(p.t, "start", "-config", p.config())
 }
 
-// put writes meta.properties of a log directory in a version; an empty id is left out.
-func (p *place) put(i, version int, cluster string, node int32) metaprops.DirectoryID {
+// put writes the meta.properties of log directory i in the given version. An empty id is omitted.
+func (p *nodeDirs) put(i, version int, cluster string, node int32) metaprops.DirectoryID {
 	p.t.Helper()
 	d := metaprops.NewDirectoryID()
 	text := fmt.Sprintf("directory.id=%s\nnode.id=%d\nversion=%d\n", d, node, version)
@@ -29,7 +29,7 @@ func (p *place) put(i, version int, cluster string, node int32) metaprops.Direct
 
 var _ = add(31, "directories of two clusters: no start, whatever the role", func(t *testing.T) {
 	for node, lines := range map[int32][]string{1: nil, 4: broker} {
-		p := newPlace(t, lines...)
+		p := newNodeDirs(t, lines...)
 		p.put(0, 1, "A", node)
 		p.put(1, 1, "B", node)
 		p.refused(`d1/meta.properties is of cluster "B", and `+p.path("d0/meta.properties")+` of cluster "A"`, p.start)
@@ -37,7 +37,7 @@ var _ = add(31, "directories of two clusters: no start, whatever the role", func
 })
 
 var _ = add(33, "a static voter with empty directories: no start, and they stay empty", func(t *testing.T) {
-	p := newPlace(t)
+	p := newNodeDirs(t)
 	p.refused("d0 is not formatted, as a controller that takes part in the first election must be", p.start)
 	require.NoDirExists(t, p.dir(0))
 	for i := range 2 {
@@ -52,15 +52,15 @@ var _ = add(33, "a static voter with empty directories: no start, and they stay 
 })
 
 var _ = add(42, "meta.properties that cannot be read: no start in the metadata directory, else the directory is offline", func(t *testing.T) {
-	for _, c := range []struct{ content, says string }{
+	for _, c := range []struct{ content, want string }{
 		{"version=3\nnode.id=1\ncluster.id=X\n", `version "3" is not 0, 1 or 2`},
 		{"version=1\nnode.id=1\n", "cluster.id is missing or empty"},
 	} {
-		p := newPlace(t)
+		p := newNodeDirs(t)
 		p.formatted("-t", "X")
 		good := p.read("d0/meta.properties")
 		p.write("d0/meta.properties", c.content)
-		p.refused("d0/meta.properties: "+c.says, p.start)
+		p.refused("d0/meta.properties: "+c.want, p.start)
 		p.write("d0/meta.properties", good)
 		p.write("d1/meta.properties", c.content)
 		n := p.starts()
@@ -72,7 +72,7 @@ var _ = add(42, "meta.properties that cannot be read: no start in the metadata d
 })
 
 var _ = add(46, "meta.properties of one cluster and a zero checkpoint of another: no start", func(t *testing.T) {
-	p := newPlace(t, unstable)
+	p := newNodeDirs(t, unstable)
 	p.formatted("-t", "Y", "-f", withID)
 	for i := range 2 {
 		p.put(i, 1, "X", 1)
@@ -82,7 +82,7 @@ var _ = add(46, "meta.properties of one cluster and a zero checkpoint of another
 })
 
 var _ = add(32, "a broker with one directory of a cluster and an empty one: that becomes V2, and the other stays", func(t *testing.T) {
-	p := newPlace(t, broker...)
+	p := newNodeDirs(t, broker...)
 	d0 := p.put(0, 1, "A", 4)
 	before := p.read("d0/meta.properties")
 	n := p.starts()
@@ -94,13 +94,13 @@ var _ = add(32, "a broker with one directory of a cluster and an empty one: that
 })
 
 var _ = add(34, "a dynamic voter that has lost meta.properties, and has its zero checkpoint: no start", func(t *testing.T) {
-	p := newPlace(t, dynamicQuorum...)
+	p := newNodeDirs(t, dynamicQuorum...)
 	p.formatted("-t", "X", "--standalone")
 	p.changed()
 	require.NoError(t, os.Remove(p.path("d0/meta.properties")))
 	p.refused("d0 is not formatted, as a controller that takes part in the first election must be", p.start)
 	require.NoFileExists(t, p.path("d0/meta.properties"))
-	// So it is if all of them are gone.
+	// The same applies if all directories are missing.
 	p.changed()
 	require.NoError(t, os.Remove(p.path("d1/meta.properties")))
 	p.refused("d0 is not formatted", p.start)

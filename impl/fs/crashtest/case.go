@@ -10,14 +10,14 @@ import (
 
 // Case is a sequence of disk operations. S describes the states that are allowed after a crash.
 //
-// A function that finds something wrong returns an error, or fails its testing.TB, which
-// is not that of the test. They must do the same whenever they are called.
+// Each function reports a problem by returning an error or by failing its testing.TB, which is separate from the
+// test's own. All functions must be deterministic.
 type Case[S any] struct {
 	Name string
-	// Before prepares an empty disk. All of it is durable before Do begins.
+	// Before prepares an empty disk. Everything that it writes is made durable before Do begins.
 	Before func(t testing.TB, d *fs.Double) (S, error)
-	// Do performs the operations and returns the states allowed from now on. The result is also valid with an
-	// error, which means that it could not continue.
+	// Do performs the operations and returns the states that are allowed afterwards. The returned states are valid
+	// even with an error, which means that Do could not continue.
 	Do func(t testing.TB, d *fs.Double, s S) (S, error)
 	// Recover acts as a new process. It returns an error if s does not allow the state that it finds. Otherwise it
 	// returns that state as the only one allowed from now on.
@@ -44,7 +44,7 @@ func try(t testing.TB, f func(testing.TB) error) (err error) {
 	return f(p)
 }
 
-// probe notes failures instead of failing the test.
+// probe is a testing.TB that records failures instead of failing the test.
 type probe struct {
 	testing.TB
 	failed error
@@ -65,7 +65,7 @@ func (p *probe) FailNow()                          { p.Fail(); panic(stopped{}) 
 func (p *probe) Failed() bool                      { return p.failed != nil }
 func (p *probe) Helper()                           {}
 
-// begin returns a disk on which Before was done and is durable.
+// begin returns a disk on which Before has run and been made durable.
 func (c *Case[S]) begin(t testing.TB) (d *fs.Double, s S, err error) {
 	d = fs.NewDouble()
 	err = try(t, func(t testing.TB) (err error) {

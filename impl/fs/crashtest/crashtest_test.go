@@ -9,8 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// replace is a case that puts "new" in place of "old" by a function, and a start that is
-// a function too.
+// replace returns a case that replaces "old" with "new", using the given write and start functions.
 func replace(write func(d *fs.Double) error, start func(d *fs.Double) error) Case[string] {
 	return Case[string]{
 		Name:   "replace",
@@ -38,7 +37,7 @@ func replace(write func(d *fs.Double) error, start func(d *fs.Double) error) Cas
 func whole(d *fs.Double) error { return fs.WriteFile(d, "f", []byte("new")) }
 func flush(d *fs.Double) error { return d.SyncDir("/") }
 
-// in steps of one operation each, but those left out.
+// steps returns a write function that performs one operation per step, skipping the steps in left.
 func steps(left ...int) func(d *fs.Double) error {
 	return func(d *fs.Double) error {
 		f, err := d.Create("t")
@@ -73,7 +72,7 @@ func TestSweep(t *testing.T) {
 		"start does not flush the name that it goes by": replace(whole, func(*fs.Double) error { return nil }),
 		"panic":          replace(whole, func(d *fs.Double) error { panic("x") }),
 		"start destroys": replace(whole, func(d *fs.Double) error { _, err := d.Create("f"); return err }),
-		// Only a crash in the start shows it.
+		// Only a crash during the restart reveals this bug.
 		"start destroys and mends": replace(whole, func(d *fs.Double) error {
 			b, err := fs.ReadFile(d, "f")
 			if err != nil {
@@ -96,7 +95,7 @@ func TestFlushes(t *testing.T) {
 	Flushes(t, []Case[string]{replace(whole, start)}, nil)
 	p := &probe{TB: t}
 	Flushes(p, []Case[string]{replace(twice, start)}, nil)
-	require.ErrorContains(t, p.failed, "nothing is wrong without syncdir")
+	require.ErrorContains(t, p.failed, "omitting syncdir")
 	p = &probe{TB: t}
 	Flushes(p, []Case[string]{replace(whole, start)}, map[string]string{"no such flush": "why"})
 	require.ErrorContains(t, p.failed, `no flush is "no such flush"`)

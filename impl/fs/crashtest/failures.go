@@ -19,10 +19,10 @@ var faults = []struct {
 	{fs.DiskFull, "ENOSPC", fs.ErrNoSpace}, {fs.ReadOnly, "EROFS", fs.ErrReadOnly},
 }
 
-// Failures fails each operation and read of Do and of the following start in every way: an I/O error, a partial
-// write, a full disk, and a disk that turns read-only. Each failure must give an error that names the operation and
-// the file. The next process must find an allowed state, with and without a power loss. It returns the number of
-// failures injected.
+// Failures injects every kind of failure into each operation and read of Do and of the following restart: an I/O
+// error, a partial write, a full disk, and a disk that turns read-only. Each failure must produce an error that
+// names the operation and the file. The next process must find an allowed state, with and without a power loss.
+// Failures returns the number of failures injected.
 func Failures[S any](t *testing.T, cases []Case[S]) (total int) {
 	t.Helper()
 	disks := 0
@@ -63,10 +63,10 @@ func (f *failures[S]) run() error {
 			if err := f.next(d, known, what); err != nil {
 				return err
 			}
-			// A start that fails, on the disk that the first left.
+			// Also fail the restart, on the disk that the first failure left behind.
 			for j, failed := 1, k == 1; failed; j++ {
 				again := d.Clone()
-				what := fmt.Sprintf("%s; %s at operation %d of the start", what, fault.name, j)
+				what := fmt.Sprintf("%s; %s at operation %d of the restart", what, fault.name, j)
 				failed, err = f.fail(again, j, fault.fault, func() error {
 					_, err := f.c.recover(f.t, again, known)
 					return err
@@ -83,8 +83,8 @@ func (f *failures[S]) run() error {
 	return f.reads()
 }
 
-// fail calls do with a disk whose k-th operation fails; failed is false if there are
-// fewer.
+// fail calls do with a disk whose k-th operation fails. The result failed is false if do performs fewer than k
+// operations.
 func (f *failures[S]) fail(d *fs.Double, k int, fault fs.Fault, do func() error, want error) (failed bool, err error) {
 	at := d.Ops() + k
 	var hit fs.Op
@@ -105,7 +105,7 @@ func (f *failures[S]) fail(d *fs.Double, k int, fault fs.Fault, do func() error,
 	case !failed:
 		return false, nil
 	case err == nil:
-		return true, fmt.Errorf("nobody says that %v failed", hit)
+		return true, fmt.Errorf("the failure of %v was not reported", hit)
 	}
 	f.n++
 	return true, named(err, want, hit.Kind.String(), hit.Path)
@@ -118,7 +118,7 @@ func named(err, want error, kind, path string) error {
 		return err
 	// A testing.TB failure has only text.
 	case !errors.Is(err, want) && !strings.Contains(err.Error(), want.Error()):
-		return fmt.Errorf("error is not that of %s %s: %w", kind, path, err)
+		return fmt.Errorf("error does not wrap the failure of %s %s: %w", kind, path, err)
 	case !strings.Contains(err.Error(), kind) || !strings.Contains(err.Error(), path):
 		return fmt.Errorf("error does not name %s and %s: %w", kind, path, err)
 	}
@@ -143,7 +143,7 @@ func (f *failures[S]) next(d *fs.Double, known S, what string) error {
 	return nil
 }
 
-// reads makes each read fail, of Do and of the start after it.
+// reads fails each read of Do and of the following restart, one at a time.
 func (f *failures[S]) reads() error {
 	for k, failed := 1, true; failed; k++ {
 		d, known, err := f.c.begin(f.t)
@@ -153,7 +153,7 @@ func (f *failures[S]) reads() error {
 		before := d.Reads()
 		file := f.failRead(d, before+k)
 		known, err = f.c.do(f.t, d, known)
-		if *file == "" { // fewer reads than that: those of the start
+		if *file == "" { // Do had fewer than n reads, so fail a read of the restart
 			if err != nil {
 				return fmt.Errorf("without a failure: %w", err)
 			}
@@ -165,7 +165,7 @@ func (f *failures[S]) reads() error {
 		if failed = *file != ""; failed {
 			f.n++
 			if err == nil {
-				return fmt.Errorf("nobody says that read %d failed, of %s", k, *file)
+				return fmt.Errorf("the failure of read %d, of %s, was not reported", k, *file)
 			}
 			if err := named(err, fs.ErrInjected, "read", *file); err != nil {
 				return err
@@ -178,7 +178,7 @@ func (f *failures[S]) reads() error {
 	return nil
 }
 
-// failRead makes read n fail. The result receives the name of its file.
+// failRead makes read n fail. The returned pointer is set to the name of that read's file.
 func (f *failures[S]) failRead(d *fs.Double, n int) *string {
 	file := new(string)
 	d.FailRead(func(at int, name string) fs.Fault {

@@ -12,12 +12,12 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 )
 
-// site is a flush in the source, with the calls that lead to it.
+// site identifies a flush by its location in the source and its callers.
 type site struct {
 	// name is the kind of flush and the functions, innermost first.
 	name  string
 	lines string
-	// id is both.
+	// id combines the name and the source lines.
 	id string
 }
 
@@ -26,14 +26,13 @@ func (s *site) is(op fs.Op) bool {
 	return (op.Kind == fs.OpSync || op.Kind == fs.OpSyncDir) && here(op).id == s.id
 }
 
-// here is the site of a flush that is being done: the frames between the disk and the
-// test, two of them outside of package fs. A function that flushes for several reasons
-// has one site for each caller.
+// here returns the site of the flush in progress. It uses the stack frames between the disk and the test, including
+// two frames outside package fs. A function that flushes for several callers therefore has one site per caller.
 func here(op fs.Op) site {
 	var pcs [32]uintptr
 	frames := runtime.CallersFrames(pcs[:runtime.Callers(2, pcs[:])])
 	var names, lines []string
-	callers := 0 // of a function of package fs, or of the disk
+	callers := 0 // counts the frames outside package fs
 	for {
 		f, more := frames.Next()
 		file := path.Base(f.File)
@@ -58,9 +57,9 @@ func here(op fs.Op) site {
 }
 
 // Flushes omits each flush of the cases in turn, identified by its location and caller, and requires the sweep to
-// fail. unneeded maps the names of flushes that may be omitted to the reason; an entry that does not occur also
-// fails the test. Names are as logged; several flushes with one name in a function get the suffixes #1, #2 and so
-// on.
+// fail. The map unneeded lists the flushes that may be omitted, by name, each with a reason. An entry that matches
+// no flush also fails the test. Names are as logged; several flushes with the same name in one function get the
+// suffixes #1, #2 and so on.
 func Flushes[S any](t testing.TB, cases []Case[S], unneeded map[string]string) {
 	t.Helper()
 	sites := map[string]site{}
@@ -92,7 +91,7 @@ func Flushes[S any](t testing.TB, cases []Case[S], unneeded map[string]string) {
 		where, err := without(t, cases, uses[id], &left)
 		if err == nil {
 			missed++
-			t.Errorf("nothing is wrong without %s (%s)", name, left.lines)
+			t.Errorf("omitting %s (%s) causes no failure", name, left.lines)
 			continue
 		}
 		what, _, _ := strings.Cut(strings.TrimSpace(err.Error()), "\n")
@@ -100,13 +99,14 @@ func Flushes[S any](t testing.TB, cases []Case[S], unneeded map[string]string) {
 	}
 	for name := range unneeded {
 		if !used[name] {
-			t.Errorf("no flush is %q", name)
+			t.Errorf("no flush matches %q", name)
 		}
 	}
-	t.Logf("TOTAL %d flushes by place and caller: %d noticed when left out, %d not, %d that are not needed", len(sites), len(sites)-missed-len(used), missed, len(used))
+	t.Logf("TOTAL %d flushes by call site and caller: %d detected when omitted, %d undetected, %d unnecessary", len(sites), len(sites)-missed-len(used), missed, len(used))
 }
 
-// without sweeps cases until one detects an omitted flush, and returns its name and the failure.
+// without sweeps the cases with one flush omitted, until a case detects the omission. It returns that case's name
+// and failure.
 func without[S any](t testing.TB, cases []Case[S], try []int, left *site) (string, error) {
 	for _, i := range try {
 		s := sweep[S]{t: t, c: &cases[i], left: left}
@@ -117,8 +117,8 @@ func without[S any](t testing.TB, cases []Case[S], try []int, left *site) (strin
 	return "", nil
 }
 
-// flushesOf are the flushes of Do and of the start after it, whether it was killed
-// before its first operation, in one, or after the last.
+// flushesOf returns the flush sites of Do and of the following restart, with Do killed before, during and after
+// each of its operations.
 func flushesOf[S any](t testing.TB, c *Case[S]) (list []site) {
 	seen := map[string]bool{}
 	note := func(at int) func(op fs.Op) fs.Fault {

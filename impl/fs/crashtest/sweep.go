@@ -10,13 +10,13 @@ import (
 
 // Result counts the cases tried.
 type Result struct {
-	// Points are the operations of Do that were crashed.
+	// Points counts the operations of Do at which a crash was injected.
 	Points int
-	// Disks are those that crashes can leave, each counted once for each S.
+	// Disks counts the distinct pairs of a crashed disk and its S.
 	Disks int
-	// Recoveries are the operations of Recover that were crashed, on all disks.
+	// Recoveries counts the operations of Recover at which a crash was injected, over all disks.
 	Recoveries int
-	// Outcomes is how many different ones were recovered.
+	// Outcomes counts the distinct recovered states.
 	Outcomes int
 }
 
@@ -32,12 +32,10 @@ func (r Result) String() string {
 	return fmt.Sprintf("%d crash points, %d disks, %d crash points of recoveries, %d outcomes", r.Points, r.Disks, r.Recoveries, r.Outcomes)
 }
 
-// Sweep crashes each case at every operation and recovers every disk that this can
-// leave; each recovery is crashed in the same way, until no new disk turns up. At every
-// operation of Do the process is also killed without the machine and started again; that
-// start is crashed at every operation, and unless the run is short it is killed at every
-// operation too, and the start after that crashed. The first thing that is wrong fails
-// the test.
+// Sweep crashes each case at every operation, and recovers every disk that the crash can leave. Each recovery is
+// crashed in the same way, until no new disk appears. At every operation of Do, Sweep also kills the process
+// without a power loss and restarts it, and crashes that restart at every operation. Unless the test is short, it
+// also kills the restart at every operation, and crashes the next restart. The first violation fails the test.
 func Sweep[S any](t *testing.T, cases []Case[S]) (total Result) {
 	t.Helper()
 	for i := range cases {
@@ -61,22 +59,21 @@ type sweep[S any] struct {
 	t testing.TB
 	c *Case[S]
 	Result
-	left     *site // the flush that is left out, if one is
-	kills    int   // how many starts in a row are killed, after a first kill
+	left     *site // the omitted flush, if any
+	kills    int   // the number of consecutive restarts to kill after the first kill
 	seen     map[string]bool
 	outcomes map[string]bool
 	todo     []found[S]
 }
 
-// found is a disk that a crash left.
+// found is a disk left by a crash.
 type found[S any] struct {
 	disk *fs.Double
 	s    S
 	how  *how
 }
 
-// how a disk came about: the last step, in an operation if that has a number, and the
-// one before.
+// how describes the history of a disk: the last step, its operation number if any, and the previous step.
 type how struct {
 	what   string
 	op     fs.Op
@@ -112,7 +109,7 @@ func (s *sweep[S]) run() error {
 	}
 }
 
-// point crashes operation k of Do. crashed is false if there are fewer.
+// point crashes Do at operation k. The result crashed is false if Do has fewer than k operations.
 func (s *sweep[S]) point(k int) (crashed bool, err error) {
 	d, known, err := s.c.begin(s.t)
 	if err != nil {
@@ -133,7 +130,7 @@ func (s *sweep[S]) point(k int) (crashed bool, err error) {
 	return crashed, s.recover(d, known, &how{what: "kill instead of " + h.String()}, s.kills)
 }
 
-// arm makes the disk crash in its k-th operation from now on, 0: in none.
+// arm makes the disk crash at its k-th next operation. If k is 0, the disk does not crash.
 func (s *sweep[S]) arm(d *fs.Double, k int, last *fs.Op) {
 	at := d.Ops() + k
 	d.Fail(func(op fs.Op) fs.Fault {
@@ -152,7 +149,7 @@ func (s *sweep[S]) arm(d *fs.Double, k int, last *fs.Op) {
 
 func (s *sweep[S]) key(known S) [sha256.Size]byte { return sha256.Sum256([]byte(s.c.Key(known))) }
 
-// crash notes every disk that a crash now can leave.
+// crash records every disk that a crash at this point can leave.
 func (s *sweep[S]) crash(d *fs.Double, known S, key [sha256.Size]byte, h *how) {
 	for print, after := range d.Crashes() {
 		id := string(key[:]) + string(print[:])
@@ -164,7 +161,7 @@ func (s *sweep[S]) crash(d *fs.Double, known S, key [sha256.Size]byte, h *how) {
 	}
 }
 
-// rest recovers all disks, and those that crashes in that leave.
+// rest recovers all recorded disks, including those left by crashes during recovery.
 func (s *sweep[S]) rest() error {
 	for len(s.todo) > 0 {
 		f := s.todo[len(s.todo)-1]
@@ -179,11 +176,10 @@ func (s *sweep[S]) rest() error {
 	return nil
 }
 
-// recover starts on a disk, and notes every disk that a crash in any operation of the
-// start can leave, or a crash after it. Before an operation that flushes, a crash leaves
-// all that it leaves in the operations since the flush before: to lose these wholly is
-// one way to crash. The start is killed in each operation as well, if kills is not 0,
-// and so is the start after that while kills lasts.
+// recover runs Recover on a disk, and records every disk that a crash during or after the recovery can leave.
+// Crashing just before each flush is enough: such a crash may lose any suffix of the operations since the previous
+// flush, so it covers the crashes in those operations. If kills is not 0, the recovery is also killed at each
+// operation, and so are the following recoveries, up to kills times.
 func (s *sweep[S]) recover(d *fs.Double, known S, h *how, kills int) error {
 	var killed []found[S]
 	key := s.key(known)
@@ -191,10 +187,10 @@ func (s *sweep[S]) recover(d *fs.Double, known S, h *how, kills int) error {
 	d.Watch(func(op fs.Op, now func() *fs.Double) {
 		s.Recoveries++
 		if kills > 0 {
-			killed = append(killed, found[S]{now(), known, &how{"kill in the start", op, h}})
+			killed = append(killed, found[S]{now(), known, &how{"kill during the restart", op, h}})
 		}
 		if op.Kind == fs.OpSync || op.Kind == fs.OpSyncDir {
-			s.crash(now(), known, key, &how{"crash in the start", op, h})
+			s.crash(now(), known, key, &how{"crash during the restart", op, h})
 		}
 	})
 	after, err := s.c.recover(s.t, d, known)
@@ -204,7 +200,7 @@ func (s *sweep[S]) recover(d *fs.Double, known S, h *how, kills int) error {
 		return fmt.Errorf("%s: %w", h, err)
 	}
 	s.outcomes[s.c.Key(after)] = true
-	s.crash(d, after, s.key(after), &how{what: "crash after the start", before: h})
+	s.crash(d, after, s.key(after), &how{what: "crash after the restart", before: h})
 	for _, f := range killed {
 		if err := s.recover(f.disk, f.s, f.how, kills-1); err != nil {
 			return err
@@ -213,7 +209,7 @@ func (s *sweep[S]) recover(d *fs.Double, known S, h *how, kills int) error {
 	return nil
 }
 
-// live lets a process live on a disk.
+// live runs Case.Live on a recovered disk.
 func (s *sweep[S]) live(f found[S]) error {
 	if s.c.Live == nil {
 		return nil

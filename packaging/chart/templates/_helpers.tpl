@@ -62,7 +62,7 @@ KAFKA_{{ $key | replace "_" "__" | replace "-" "___" | replace "." "_" | upper }
 {{- end }}
 {{- end }}
 
-{{/* What the controllers and the scale-down job have in common: the pod, the container, its variables and its mounts. */}}
+{{/* Shared by the controllers and the scale-down job: the pod, the container, its variables and its mounts. */}}
 {{- define "kraftd.pod" -}}
 automountServiceAccountToken: false
 enableServiceLinks: false # a service named kafka would add KAFKA_ variables

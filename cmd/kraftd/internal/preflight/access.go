@@ -21,7 +21,7 @@ import (
 	"github.com/quorate/quorate/kafka/records"
 )
 
-// access checks that those who use the controller now could still do so.
+// access checks that the controller's current clients would still be authorized.
 func (c *checker) access(principals []string) {
 	cfg := c.config
 	if own := c.ownPrincipal(); own != "" {
@@ -43,13 +43,13 @@ func (c *checker) access(principals []string) {
 		c.directAccess()
 	case cfg.Authorizer:
 	case cfg.SuperUsers != nil && !c.onlyAnonymous():
-		c.block("super.users is set without authorizer.class.name. Kafka ignores it then, but kraftd would refuse all other principals, also through brokers: remove super.users, or add the authorizer")
+		c.block("super.users is set without authorizer.class.name. Kafka then ignores it, but kraftd would refuse all other principals, even in requests that brokers forward: remove super.users, or add the authorizer")
 	case hasACLs:
-		c.block("the cluster has ACLs, and this controller has no authorizer, so kraftd would refuse what brokers forward: set authorizer.class.name and super.users as on the brokers")
+		c.block("the cluster has ACLs, but this controller has no authorizer, so kraftd would refuse requests that brokers forward: set authorizer.class.name and super.users as on the brokers")
 	}
 }
 
-// onlyAnonymous reports whether all clients of the cluster are anonymous, and allowed.
+// onlyAnonymous reports whether all clients of the cluster are anonymous and anonymous access is allowed.
 func (c *checker) onlyAnonymous() bool {
 	for _, b := range c.image.Brokers {
 		if slices.ContainsFunc(b.EndPoints, func(e records.BrokerEndpoint) bool { return e.SecurityProtocol != config.Plaintext.ID() }) {
@@ -94,7 +94,8 @@ func (c *checker) directAccess() {
 	}
 }
 
-// users returns the principals that can authenticate on any listener. complete is false if certificates add others.
+// users returns the principals that can authenticate on any listener. The result complete is false if client
+// certificates can add other principals.
 func (c *checker) users() (principals []string, complete bool) {
 	complete = true
 	for _, l := range c.config.Listeners {

@@ -17,7 +17,7 @@ import (
 // forwarded requests, ISR changes and directory assignments.
 const connectionsPerNode = 5
 
-// metadata reads the log, and checks what it holds.
+// metadata reads the metadata log and checks its contents.
 func (c *checker) metadata() {
 	dir := c.config.MetadataLogDir
 	m, err := recovery.Metadata(dir)
@@ -52,7 +52,7 @@ func (c *checker) metadata() {
 		c.block("the migration from ZooKeeper is not finished: finish it with Kafka's controllers first")
 	}
 	if need := connectionsPerNode * len(m.Brokers); need > c.config.MaxConnections {
-		c.block("max.connections is %d, and %d brokers need up to %d: raise it (Kafka's default is unlimited)", c.config.MaxConnections, len(m.Brokers), need)
+		c.block("max.connections is %d, but %d brokers need up to %d: raise it (Kafka's default is unlimited)", c.config.MaxConnections, len(m.Brokers), need)
 	}
 	if m.Has(new(records.DelegationTokenRecord)) && c.config.Tokens.Secret == "" {
 		c.differ("the cluster has delegation tokens, which cannot be renewed or revoked without delegation.token.secret.key")
@@ -69,9 +69,9 @@ func (c *checker) dynamicSettings() {
 		if slices.ContainsFunc(c.config.ControllerListeners, func(name string) bool {
 			return strings.HasPrefix(r.Name, "listener.name."+strings.ToLower(name)+".")
 		}) {
-			c.block("%s is set dynamically, and kraftd reads its listeners' settings only from the file: move it there, and delete it with kafka-configs", r.Name)
+			c.block("%s is set dynamically, but kraftd reads listener settings only from the configuration file: move it there, and delete it with kafka-configs", r.Name)
 		} else if strings.HasPrefix(r.Name, "max.connection") {
-			c.differ("%s is set dynamically, and applies only to the brokers now", r.Name)
+			c.differ("%s is set dynamically, and would apply only to the brokers", r.Name)
 		}
 	}
 }

@@ -19,7 +19,8 @@ import (
 type Report struct {
 	// Safe is set if there are no blockers.
 	Safe bool `json:"safe"`
-	// Blockers keep kraftd from starting, break the cluster, or leave it unknown whether they would.
+	// Blockers are problems that prevent kraftd from starting or break the cluster, and checks that could not be
+	// completed.
 	Blockers []string `json:"blockers"`
 	// Differences change the controller's behavior without breaking the cluster.
 	Differences []string `json:"differences"`
@@ -44,8 +45,8 @@ func (c *checker) differ(format string, args ...any) {
 	c.Differences = append(c.Differences, fmt.Sprintf(format, args...))
 }
 
-// Check checks a configuration, given the errors of [config.Inspect]. principals, if not empty, are all
-// that connect to the controllers.
+// Check checks a configuration, given the errors of [config.Inspect]. If principals is not empty, it lists every
+// principal that connects to the controllers.
 func Check(cfg *config.Config, errs []error, principals []string) *Report {
 	c := &checker{config: cfg, Report: Report{Blockers: []string{}, Differences: []string{}, Ignored: []string{}, Checked: []string{}}}
 	for _, err := range errs {
@@ -100,7 +101,7 @@ func (c *checker) encoding() {
 		}
 		return
 	}
-	text, _ := fs.ReadText(c.config.File) // it has been read once
+	text, _ := fs.ReadText(c.config.File) // the file was already read successfully
 	for i, line := range strings.Split(strings.TrimPrefix(string(text), "\ufeff"), "\n") {
 		if nonASCII.MatchString(line) {
 			c.block("%s:%d %s", c.config.File, i+1, reason)

@@ -7,9 +7,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// What somebody else answers is listed, read in all its versions, and answered with the
-// header that its version has. It cannot take the place of what a replica answers.
-func TestAside(t *testing.T) {
+// Extra APIs are listed in ApiVersions, decoded in all their versions, and answered with the right header version.
+// They cannot override a replica's own APIs.
+func TestExtraAPIs(t *testing.T) {
 	const alter, describe API = 44, 32
 	c := &Codec{Extra: map[API]Versions{alter: {0, 1, true}, describe: {1, 4, true}, Vote: {0, 99, true}}}
 	require.Equal(t, Versions{0, 1, true}, c.Supported(alter))

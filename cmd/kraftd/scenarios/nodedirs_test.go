@@ -17,24 +17,24 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// place is where a node lives: a configuration, and log directories d0, which is that of
-// the metadata log, and d1. None is made before it is formatted.
-type place struct {
+// nodeDirs holds a node's configuration and its log directories: d0, which has the metadata log, and d1. The
+// directories do not exist until they are formatted.
+type nodeDirs struct {
 	t    *testing.T
 	root string
 }
 
-// newPlace writes a configuration: lines in place of, or beside, those of a controller of
-// a static quorum, node 1.
-func newPlace(t *testing.T, lines ...string) *place {
-	p := &place{t: t, root: t.TempDir()}
-	t.Cleanup(p.held)
+// newNodeDirs writes the configuration of node 1, a controller of a static quorum. The given lines replace or
+// extend the defaults.
+func newNodeDirs(t *testing.T, lines ...string) *nodeDirs {
+	p := &nodeDirs{t: t, root: t.TempDir()}
+	t.Cleanup(p.checkTraces)
 	p.configure(lines...)
 	return p
 }
 
-// configure writes the configuration anew. A line KEY= takes a key away.
-func (p *place) configure(lines ...string) {
+// configure rewrites the configuration. A line of the form KEY= removes that key.
+func (p *nodeDirs) configure(lines ...string) {
 	all := []string{
 		"node.id=1", "process.roles=controller", "controller.listener.names=CONTROLLER", "listeners=CONTROLLER://127.0.0.1:0",
 		"controller.quorum.voters=1@127.0.0.1:9091", "log.dirs=" + p.dir(0) + "," + p.dir(1),
@@ -55,22 +55,22 @@ func (p *place) configure(lines ...string) {
 	p.write("node.properties", strings.Join(all, "\n")+"\n")
 }
 
-// Lines of configurations.
+// These are commonly used configuration lines.
 var (
 	dynamicQuorum = []string{"controller.quorum.voters=", "controller.quorum.bootstrap.servers=127.0.0.1:9091", "listeners=CONTROLLER://127.0.0.1:9091"}
 	broker        = []string{"node.id=4", "process.roles=broker", "listeners=PLAINTEXT://127.0.0.1:0"}
 )
 
-func (p *place) path(name string) string { return filepath.Join(p.root, name) }
+func (p *nodeDirs) path(name string) string { return filepath.Join(p.root, name) }
 
-// dir is a log directory.
-func (p *place) dir(i int) string { return p.path(fmt.Sprintf("d%d", i)) }
+// dir returns the path of log directory i.
+func (p *nodeDirs) dir(i int) string { return p.path(fmt.Sprintf("d%d", i)) }
 
-// config is the name of the configuration.
-func (p *place) config() string { return p.path("node.properties") }
+// config returns the path of the configuration file.
+func (p *nodeDirs) config() string { return p.path("node.properties") }
 
-// write writes a file, and makes the directory that it is in.
-func (p *place) write(name, content string) {
+// write writes a file, creating its directory if needed.
+func (p *nodeDirs) write(name, content string) {
 	p.t.Helper()
 	if filepath.Dir(name) != "." {
 		p.changed()
@@ -79,16 +79,16 @@ func (p *place) write(name, content string) {
 	require.NoError(p.t, os.WriteFile(p.path(name), []byte(content), 0o644))
 }
 
-func (p *place) read(name string) string {
+func (p *nodeDirs) read(name string) string {
 	p.t.Helper()
 	b, err := os.ReadFile(p.path(name))
 	require.NoError(p.t, err)
 	return string(b)
 }
 
-// tree is all that there is in the log directories: the content of each file, by its name;
-// a directory is "/". Locks are left out: that there is one says nothing.
-func (p *place) tree() map[string]string {
+// tree returns the contents of the log directories by file name. A directory's value is "/". Lock files are
+// omitted, since their presence means nothing.
+func (p *nodeDirs) tree() map[string]string {
 	p.t.Helper()
 	all := map[string]string{}
 	for i := range 2 {
@@ -113,8 +113,8 @@ func (p *place) tree() map[string]string {
 	return all
 }
 
-// names are those of the files in the log directories.
-func (p *place) names() (list []string) {
+// names returns the names of the files in the log directories.
+func (p *nodeDirs) names() (list []string) {
 	for name, content := range p.tree() {
 		if content != "/" {
 			list = append(list, name)
@@ -123,8 +123,8 @@ func (p *place) names() (list []string) {
 	return list
 }
 
-// meta is the meta.properties of a log directory.
-func (p *place) meta(i int) metaprops.Properties {
+// meta returns the meta.properties of log directory i.
+func (p *nodeDirs) meta(i int) metaprops.Properties {
 	p.t.Helper()
 	m, err := metaprops.Read(kfs.OS{}, p.dir(i))
 	require.NoError(p.t, err)
@@ -134,8 +134,8 @@ func (p *place) meta(i int) metaprops.Properties {
 // zeroName is the name of the zero checkpoint.
 var zeroName = "d0/" + metadata.LogDir + "/" + metadata.ZeroID.FileName()
 
-// zero is the zero checkpoint.
-func (p *place) zero() metadata.Bootstrap {
+// zero reads the zero checkpoint.
+func (p *nodeDirs) zero() metadata.Bootstrap {
 	p.t.Helper()
 	b, ok, err := metadata.ReadZero(kfs.OS{}, p.dir(0))
 	require.NoError(p.t, err)
@@ -143,7 +143,7 @@ func (p *place) zero() metadata.Bootstrap {
 	return b
 }
 
-// result is how a command ended.
+// result is the outcome of a command.
 type result struct {
 	code           int
 	stdout, stderr string
@@ -151,7 +151,7 @@ type result struct {
 
 func (r result) String() string { return fmt.Sprintf("exit code %d\n%s%s", r.code, r.stdout, r.stderr) }
 
-// run runs kraftd to its end.
+// run runs kraftd and waits for it to exit.
 func run(t *testing.T, args ...string) result {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
@@ -167,25 +167,25 @@ func run(t *testing.T, args ...string) result {
 	return result{cmd.ProcessState.ExitCode(), stdout.String(), stderr.String()}
 }
 
-// format runs kraftd format with the configuration of the place.
-func (p *place) format(args ...string) result {
+// format runs kraftd format with the node's configuration.
+func (p *nodeDirs) format(args ...string) result {
 	p.t.Helper()
 	return run(p.t, append([]string{"format", "-c", p.config()}, args...)...)
 }
 
 // formatted runs kraftd format, which must succeed.
-func (p *place) formatted(args ...string) {
+func (p *nodeDirs) formatted(args ...string) {
 	p.t.Helper()
 	r := p.format(args...)
 	require.Zero(p.t, r.code, r.String())
 }
 
-// refused runs a command, which must fail, say something, and change nothing.
-func (p *place) refused(says string, command func() result) {
+// refused runs a command and requires it to fail with the given message, without changing any file.
+func (p *nodeDirs) refused(want string, command func() result) {
 	p.t.Helper()
 	before := p.tree()
 	r := command()
 	require.NotZero(p.t, r.code, r.String())
-	require.Contains(p.t, r.stderr, says)
+	require.Contains(p.t, r.stderr, want)
 	require.Equal(p.t, before, p.tree(), "nothing changes")
 }

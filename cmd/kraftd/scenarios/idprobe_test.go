@@ -13,23 +13,22 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// asked is what nodes answered who were asked for the id of their cluster, and when.
-type asked struct {
+// idProbe records the nodes' responses to cluster id queries, with their times.
+type idProbe struct {
 	t     *testing.T
 	began time.Time
 	mu    sync.Mutex
 	h     history.Objects
 }
 
-func newAsked(t *testing.T) *asked {
-	return &asked{t: t, began: time.Now(), h: history.Objects{Object: history.ClusterID, Header: history.Header{Run: t.Name(), Clock: "ns"}}}
+func newIDProbe(t *testing.T) *idProbe {
+	return &idProbe{t: t, began: time.Now(), h: history.Objects{Object: history.ClusterID, Header: history.Header{Run: t.Name(), Clock: "ns"}}}
 }
 
-func (a *asked) now() int64 { return int64(time.Since(a.began)) }
+func (a *idProbe) now() int64 { return int64(time.Since(a.began)) }
 
-// knows asks the ith node of a quorum once, and says what it knows; false: it was not
-// reached, which says nothing.
-func (a *asked) knows(q *quorum, i int) (string, bool) {
+// knows queries node i of a quorum once, and returns its cluster id. It returns false if the node was unreachable.
+func (a *idProbe) knows(q *quorum, i int) (string, bool) {
 	req := kmsg.NewPtrDescribeClusterRequest()
 	req.EndpointType = 2 // controllers
 	call := a.now()
@@ -45,15 +44,15 @@ func (a *asked) knows(q *quorum, i int) (string, bool) {
 	return r.ClusterID, true
 }
 
-// learns asks all nodes of a quorum, at once and again and again, until each knows an id
-// and has said so three times.
-func (a *asked) learns(q *quorum) {
+// learns queries all nodes of a quorum concurrently and repeatedly, until each has reported a cluster id three
+// times.
+func (a *idProbe) learns(q *quorum) {
 	var wg sync.WaitGroup
 	for i := range q.addrs {
 		wg.Go(func() {
-			for said, until := 0, time.Now().Add(time.Minute); said < 3 && time.Now().Before(until); time.Sleep(5 * time.Millisecond) {
+			for answers, until := 0, time.Now().Add(time.Minute); answers < 3 && time.Now().Before(until); time.Sleep(5 * time.Millisecond) {
 				if id, ok := a.knows(q, i); ok && id != "" {
-					said++
+					answers++
 				}
 			}
 		})
@@ -61,9 +60,9 @@ func (a *asked) learns(q *quorum) {
 	wg.Wait()
 }
 
-// check holds the answers against nodes that each learn id at some time, nobody saw when,
-// and know it for ever. CLUSTER_ID_HISTORY=file keeps them.
-func (a *asked) check(q *quorum, id string) {
+// check validates the responses against a model in which each node learns id at an unknown time and never forgets
+// it. Set CLUSTER_ID_HISTORY to a file name to save the responses.
+func (a *idProbe) check(q *quorum, id string) {
 	for i := range q.addrs {
 		a.h.Ops = append(a.h.Ops, linear.ObjectOp{
 			Key: fmt.Sprint("node ", i+1), Return: a.now(), Outcome: linear.Unknown, Input: &linear.ClusterIDOp{Set: true, ID: id},
@@ -78,11 +77,11 @@ func (a *asked) check(q *quorum, id string) {
 	res, err := a.h.Check(linear.Limits{}, "")
 	require.NoError(a.t, err)
 	require.Equal(a.t, linear.Linearizable, res.Verdict, "%s %+v", res.Reason, res.Violation)
-	said := make(map[string]int)
+	answers := make(map[string]int)
 	for _, op := range a.h.Ops {
 		if op.Input.(*linear.ClusterIDOp).ID == id && op.Reads {
-			said[op.Key]++
+			answers[op.Key]++
 		}
 	}
-	require.Len(a.t, said, len(q.addrs), "each said what it knows")
+	require.Len(a.t, answers, len(q.addrs), "each said what it knows")
 }

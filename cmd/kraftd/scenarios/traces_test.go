@@ -15,18 +15,17 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// traceFile is the trace of the replica of a place; what it does about bootstrap and cluster
-// id is recorded beside it.
+// traceFile is the name of a replica's trace. Bootstrap and cluster id events are recorded in a file next to it.
 const traceFile = "trace.ndjson"
 
-// counted are the events of all places that were held against the specification.
+// counted counts the events of all nodes that were validated against the specification.
 var counted struct {
 	mu     sync.Mutex
 	places int
 	events map[string]map[string]int // by concern and action
 }
 
-// countedText says how many.
+// countedText formats the event counts.
 func countedText() string {
 	counted.mu.Lock()
 	defer counted.mu.Unlock()
@@ -41,16 +40,16 @@ func countedText() string {
 	return text.String()
 }
 
-// recordings are what the nodes of a place have recorded beside their traces.
-func (p *place) recordings() (names []string) {
+// recordings returns the files in which the node recorded its bootstrap and cluster id events.
+func (p *nodeDirs) recordings() (names []string) {
 	names, err := filepath.Glob(p.path("concerns-*.ndjson"))
 	require.NoError(p.t, err)
 	return names
 }
 
-// changed is called when the test changes files of a node by hand: what was recorded before
-// does not lead to them.
-func (p *place) changed() {
+// changed must be called when a test edits a node's files directly, since earlier recordings no longer explain
+// those files.
+func (p *nodeDirs) changed() {
 	p.t.Helper()
 	for _, name := range append(p.recordings(), p.path(traceFile)) {
 		if err := os.Remove(name); !os.IsNotExist(err) {
@@ -59,9 +58,9 @@ func (p *place) changed() {
 	}
 }
 
-// held holds what the node of a place has done, as a process may be killed between a step and
-// its event, against the specification of bootstrap and cluster ids.
-func (p *place) held() {
+// checkTraces validates the node's recordings against the specification of bootstrap and cluster ids. It allows for
+// a process that was killed between a step and its event.
+func (p *nodeDirs) checkTraces() {
 	for _, name := range p.recordings() {
 		in := setup.File(name)
 		if _, err := os.Stat(p.path(traceFile)); err == nil {

@@ -17,9 +17,9 @@ import (
 	"github.com/quorate/quorate/traces/metadatalog"
 )
 
-// rig is a controller without a quorum. Its decisions commit at once and go to a log, which is validated when the
+// fixture is a controller without a quorum. Its decisions commit at once and go to a log, which is validated when the
 // test ends.
-type rig struct {
+type fixture struct {
 	*testing.T
 	m    *image.Image
 	log  []byte
@@ -33,20 +33,20 @@ const (
 	latest  = metadata.LatestProduction
 )
 
-func newRig(t *testing.T, features ...string) *rig {
-	r := &rig{T: t, m: image.New(), now: time.UnixMilli(1_700_000_000_000)}
+func newFixture(t *testing.T, features ...string) *fixture {
+	r := &fixture{T: t, m: image.New(), now: time.UnixMilli(1_700_000_000_000)}
 	r.env = Env{ClusterID: "it", Sessions: NewSessions(timeout), Random: rand.New(rand.NewPCG(1, 2)),
 		Defaults: Defaults{NumPartitions: 1, ReplicationFactor: 3, MinInsyncReplicas: 1}}
 	r.commit(&records.FeatureLevelRecord{Name: metadata.VersionFeature, FeatureLevel: int16(latest)})
 	for _, f := range features {
 		r.commit(&records.FeatureLevelRecord{Name: f, FeatureLevel: 1})
 	}
-	t.Cleanup(r.judge)
+	t.Cleanup(r.checkInvariants)
 	return r
 }
 
 // commit writes records.
-func (r *rig) commit(all ...records.Record) {
+func (r *fixture) commit(all ...records.Record) {
 	var values [][]byte
 	for _, record := range all {
 		values = append(values, image.Encode(record, latest))
@@ -55,7 +55,7 @@ func (r *rig) commit(all ...records.Record) {
 }
 
 // write appends a batch of records, and replays it as decoded.
-func (r *rig) write(values [][]byte) {
+func (r *fixture) write(values [][]byte) {
 	if len(values) == 0 {
 		return
 	}
@@ -68,7 +68,7 @@ func (r *rig) write(values [][]byte) {
 	r.next += int64(len(values))
 }
 
-func (r *rig) judge() {
+func (r *fixture) checkInvariants() {
 	name := filepath.Join(r.TempDir(), "00000000000000000000.log")
 	require.NoError(r, os.WriteFile(name, r.log, 0o644))
 	report, err := metadatalog.Check(name)
@@ -77,8 +77,8 @@ func (r *rig) judge() {
 	assert.Empty(r, report.Unknown)
 }
 
-// at is the Env of the next decision.
-func (r *rig) at() *Env {
+// at returns the Env of the next decision.
+func (r *fixture) at() *Env {
 	r.env.Next, r.env.Now = r.next, r.now
 	return &r.env
 }
@@ -95,14 +95,14 @@ func request(id int32, life byte) *kmsg.BrokerRegistrationRequest {
 	return q
 }
 
-func (r *rig) register(q *kmsg.BrokerRegistrationRequest) (epoch int64, code int16) {
+func (r *fixture) register(q *kmsg.BrokerRegistrationRequest) (epoch int64, code int16) {
 	all, resp := Register(r.m, q, r.at())
 	r.write(all)
 	return resp.BrokerEpoch, resp.ErrorCode
 }
 
-// heartbeat is one of the present life of a broker that has read everything.
-func (r *rig) heartbeat(id int32, change ...func(*kmsg.BrokerHeartbeatRequest)) *kmsg.BrokerHeartbeatResponse {
+// heartbeat sends a heartbeat with the current epoch of a broker that has read the whole log.
+func (r *fixture) heartbeat(id int32, change ...func(*kmsg.BrokerHeartbeatRequest)) *kmsg.BrokerHeartbeatResponse {
 	q := kmsg.NewPtrBrokerHeartbeatRequest()
 	q.Version, q.BrokerID, q.BrokerEpoch, q.CurrentMetadataOffset = 2, id, r.m.Brokers[id].BrokerEpoch, r.next-1
 	for _, c := range change {
@@ -116,8 +116,8 @@ func (r *rig) heartbeat(id int32, change ...func(*kmsg.BrokerHeartbeatRequest)) 
 
 func wantsShutdown(q *kmsg.BrokerHeartbeatRequest) { q.WantShutdown = true }
 
-// start registers brokers and lets them take part.
-func (r *rig) start(ids ...int32) {
+// start registers and unfences brokers.
+func (r *fixture) start(ids ...int32) {
 	for _, id := range ids {
 		_, code := r.register(request(id, 1))
 		require.Zero(r, code)
@@ -127,9 +127,10 @@ func (r *rig) start(ids ...int32) {
 	}
 }
 
-// passes has time go by, with heartbeats of some, until all sessions that have ended are dealt with.
-func (r *rig) passes(alive ...int32) {
-	r.env.Sessions.Ended(r.m, r.now) // each has a session from now on
+// advanceTime advances the clock, with heartbeats from the alive brokers only, and fences every broker whose
+// session has expired.
+func (r *fixture) advanceTime(alive ...int32) {
+	r.env.Sessions.Ended(r.m, r.now) // start a session for each broker
 	r.now = r.now.Add(timeout)
 	for _, id := range alive {
 		r.heartbeat(id)
@@ -146,8 +147,8 @@ func (r *rig) passes(alive ...int32) {
 
 var orders = records.UUID{7, 7}
 
-// topic makes the topic orders, with one partition on each of some replicas, which all take part.
-func (r *rig) topic(replicas ...[]int32) {
+// topic creates the topic orders, with one partition for each replica list and all replicas in sync.
+func (r *fixture) topic(replicas ...[]int32) {
 	all := []records.Record{&records.TopicRecord{Name: "orders", TopicID: orders}}
 	for i, ids := range replicas {
 		p := &records.PartitionRecord{TopicID: orders, PartitionID: int32(i), Replicas: ids, Isr: ids, Leader: ids[0]}
@@ -159,14 +160,14 @@ func (r *rig) topic(replicas ...[]int32) {
 	r.commit(all...)
 }
 
-func (r *rig) partition(i int32) *records.PartitionRecord { return r.m.Partition(orders, i) }
+func (r *fixture) partition(i int32) *records.PartitionRecord { return r.m.Partition(orders, i) }
 
-func (r *rig) minISR(n string) {
+func (r *fixture) minISR(n string) {
 	r.commit(&records.ConfigRecord{ResourceType: 2, ResourceName: "orders", Name: "min.insync.replicas", Value: &n})
 }
 
-// is holds leader, ISR and ELR of a partition.
-func (r *rig) is(i, leader int32, isr, elr []int32) {
+// is checks the leader, ISR and ELR of a partition.
+func (r *fixture) is(i, leader int32, isr, elr []int32) {
 	r.Helper()
 	p := r.partition(i)
 	assert.Equal(r, leader, p.Leader, "leader")

@@ -8,7 +8,7 @@ import (
 
 // Client requests that the caller answers itself (see [Codec.Extra]) are decoded by kmsg.
 
-// requestOf is an empty request of a version, nil if kmsg does not know the API.
+// requestOf returns an empty request for a header's API and version, or nil if kmsg does not know the API.
 func requestOf(h Header) kmsg.Request {
 	r := kmsg.RequestForKey(int16(h.API))
 	if r != nil {
@@ -17,8 +17,8 @@ func requestOf(h Header) kmsg.Request {
 	return r
 }
 
-// readAside reads the body of a request that is not for the core.
-func readAside(body []byte, req *Request) error {
+// readExtra reads the body of a request that is not for the core.
+func readExtra(body []byte, req *Request) error {
 	r := requestOf(req.Header)
 	if r == nil {
 		return malformed("no such API")
@@ -35,12 +35,12 @@ func (c *Codec) AppendBody(dst []byte, h Header, r kmsg.Response) []byte {
 	r.SetVersion(h.Version)
 	dst, start := beginFrame(dst)
 	dst = appendResponseHeader(dst, h)
-	return endFrame(r.AppendTo(slices.Grow(dst, room(r))), start)
+	return endFrame(r.AppendTo(slices.Grow(dst, sizeHint(r))), start)
 }
 
-// room is about the size of an answer that a small request can make large, else 0. A buffer that
-// grows to it step by step takes five times as much.
-func room(r kmsg.Response) (size int) {
+// sizeHint estimates the size of a response that can be much larger than its request, and returns 0 for other
+// responses. Growing a buffer to that size incrementally would allocate five times as much.
+func sizeHint(r kmsg.Response) (size int) {
 	described, ok := r.(*kmsg.DescribeConfigsResponse)
 	if !ok {
 		return 0
@@ -62,7 +62,7 @@ func room(r kmsg.Response) (size int) {
 	return size
 }
 
-// AppendBodyRequest appends the frame of a request of kmsg, of its version.
+// AppendBodyRequest appends the frame of a kmsg request, in the version set on the request.
 func (c *Codec) AppendBodyRequest(dst []byte, h Header, q kmsg.Request) []byte {
 	h.API, h.Version = API(q.Key()), q.GetVersion()
 	dst, start := beginFrame(dst)
@@ -70,7 +70,7 @@ func (c *Codec) AppendBodyRequest(dst []byte, h Header, q kmsg.Request) []byte {
 	return endFrame(q.AppendTo(dst), start)
 }
 
-// ReadBody reads the frame of the response to a request of kmsg.
+// ReadBody reads the frame of the response to a kmsg request.
 func (c *Codec) ReadBody(frame []byte, h Header, q kmsg.Request) (kmsg.Response, error) {
 	h.API, h.Version = API(q.Key()), q.GetVersion()
 	body, err := readResponseHeader(frame, h)
@@ -81,11 +81,11 @@ func (c *Codec) ReadBody(frame []byte, h Header, q kmsg.Request) (kmsg.Response,
 	return r, bodyError(h, r.ReadFrom(body))
 }
 
-// listed are all APIs that are served, ascending.
+// listed returns all served APIs, in ascending order.
 func (c *Codec) listed() []API {
 	all := slices.Clone(served[:])
 	for api := range c.Extra {
-		if c.aside(api) {
+		if c.isExtra(api) {
 			all = append(all, api)
 		}
 	}
@@ -93,8 +93,8 @@ func (c *Codec) listed() []API {
 	return all
 }
 
-// aside reports whether an API is one of [Codec.Extra].
-func (c *Codec) aside(api API) bool {
+// isExtra reports whether an API is one of [Codec.Extra].
+func (c *Codec) isExtra(api API) bool {
 	_, extra := c.Extra[api]
 	return extra && !slices.Contains(served[:], api)
 }
