@@ -217,7 +217,7 @@ func (r *recovery) loseTwoDisks() {
 	r.controllers = r.controllers[2:]
 	r.configure()
 	plan := r.recover(r.controllers[0], "-voters", "3", "-drop-controller", "1,2", "-from", r.brokers[0].dir, "-from", r.brokers[1].dir)
-	require.Contains(r, plan, "replace the log by a snapshot")
+	require.Contains(r, plan, "replace the log with a snapshot")
 	r.resume(plan, "alone")
 }
 

@@ -149,7 +149,7 @@ func TestDumpDamage(t *testing.T) {
 		{"leader-epoch-checkpoint", []byte("0\n2\n1 0\n"), "", `"2" entries, but the file has 1`},
 		{"leader-epoch-checkpoint", []byte("1\n0\n"), "", `version "1" is not 0`},
 		{"leader-epoch-checkpoint", []byte("0\n1\n1\n"), "", `line 3: "1" is not an epoch and an offset`},
-		{"x.index", make([]byte, 8), "", "the name is not an offset"},
+		{"x.index", make([]byte, 8), "", "the file name is not a 20-digit offset"},
 		{"other", nil, "", "unknown file type"},
 	} {
 		code, out, errs := command("dump", write(t, c.name, c.content))

@@ -127,7 +127,7 @@ func TestUsage(t *testing.T) {
 		{"dump /none/quorum-state", 1, "/none/quorum-state: no such file"},
 		{"quorum", 2, `want "quorum describe"`},
 		{"quorum describe", 2, "specify exactly one of -status and -replication"},
-		{"quorum describe -status -replication", 2, "want one of"},
+		{"quorum describe -status -replication", 2, "specify exactly one of"},
 		{"quorum describe -status -human-readable", 2, "requires -replication"},
 		{"dump nofile", 1, "nofile: no such file or directory"},
 		{"quorum remove-controller --bootstrap-server a:1 -i 3 -d AAAAAAAAAAAAAAAAAAAAAQ --unregister --dry-run", 0,

@@ -86,7 +86,7 @@ func TestLargeRequests(t *testing.T) {
 	require.Len(t, *all[0].Configs[0].Value, 30_000)
 	assert.Less(t, len(r.AppendTo(nil)), 8<<20+2*len(describe.AppendTo(nil)))
 	first := slices.IndexFunc(all, func(r kmsg.DescribeConfigsResponseResource) bool { return r.ErrorCode != 0 })
-	require.Contains(t, *all[first].ErrorMessage, "at most 8388608 bytes")
+	require.Contains(t, *all[first].ErrorMessage, "limit of 8388608 bytes")
 	require.Equal(t, all[first].ErrorCode, all[len(all)-1].ErrorCode)
 
 	alter.Resources, alter.ValidateOnly = nil, true

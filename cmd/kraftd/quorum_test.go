@@ -165,7 +165,7 @@ func TestQuorumReportsErrors(t *testing.T) {
 	code, out, errs := command("quorum", "describe", "-status", "-bootstrap-controller", leader)
 	require.Equal(t, 0, code)
 	require.Contains(t, out, "LeaderId:               2\n")
-	require.Equal(t, "kraftd quorum: warning: "+leader+" says: it rains\n", errs)
+	require.Equal(t, "kraftd quorum: warning: "+leader+" reports: it rains\n", errs)
 	one, two := says(6), says(6)
 	code, out, errs = command("quorum", "describe", "-status", "-timeout", "200ms", "-bootstrap-controller", one+","+two)
 	require.Equal(t, 1, code)
@@ -247,7 +247,7 @@ func TestQuorumRefused(t *testing.T) {
 				return versions([2]int16{55, 0}), nil
 			}
 			return kmsg.NewPtrDescribeQuorumResponse(), nil
-		}): "answers about 0 topics",
+		}): "returned 0 topics",
 		fake(t, func(r kmsg.Request) (kmsg.Response, []byte) {
 			resp, raw := describes(0, nil)(r)
 			if d, ok := resp.(*kmsg.DescribeQuorumResponse); ok {

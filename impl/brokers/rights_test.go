@@ -108,5 +108,5 @@ func TestACLsThatKafkaReplays(t *testing.T) {
 	all, resp = DeleteACLs(r.m, q, r.at())
 	require.Empty(t, all)
 	require.Empty(t, resp.Results[0].MatchingACLs)
-	require.Contains(t, *resp.Results[0].ErrorMessage, "10000 ACLs at most")
+	require.Contains(t, *resp.Results[0].ErrorMessage, "at most 10000 ACLs")
 }

@@ -79,7 +79,7 @@ func TestCreateTopics(t *testing.T) {
 		{topicOf("__cluster_metadata", 1, 1), kerr.InvalidRequest, "quorum's log"},
 		{topicOf("x", 0, 1), kerr.InvalidPartitions, "0 partitions"},
 		{topicOf("x", 1, 0), kerr.InvalidReplicationFactor, "replication factor 0"},
-		{topicOf("x", 1, 5), kerr.InvalidReplicationFactor, "more than the 4 broker(s)"},
+		{topicOf("x", 1, 5), kerr.InvalidReplicationFactor, "exceeds the 4 broker(s)"},
 		{topicOf("x", 10_000, 1), kerr.PolicyViolation, "more than 10000"},
 		{configured(topicOf("x", 1, 1), "retention.ms", nil), kerr.InvalidConfig, "Null value"},
 		{configured(topicOf("x", 1, 1), "min.insync.replicas", &bad), kerr.InvalidConfig, `Invalid value "0"`},

@@ -191,7 +191,7 @@ func TestRefused(t *testing.T) {
 		"super.users=User:CN=x":                                                              "f:7: super.users=User:CN=x: the nodes would refuse each other: without SASL or ssl.client.auth=required, every client of the listener is User:ANONYMOUS",
 		"super.users=CN=x":                                                                   `f:7: super.users=CN=x: "CN=x" is not User:name (separated by semicolons)`,
 		"quorate.metrics.listener=9990":                                                      `f:7: quorate.metrics.listener=9990: "9990" is not host:port`,
-		"x=\\u12":                                                                            `f:7: "\\u12" is not a \u with four hexadecimal digits`,
+		"x=\\u12":                                                                            `f:7: "\\u12" is not a valid \u escape: want four hexadecimal digits`,
 	} {
 		_, err := Parse("f", []byte(with(line)))
 		assert.EqualError(t, err, want, "%s", line)

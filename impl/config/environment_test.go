@@ -24,7 +24,7 @@ func TestEnvironment(t *testing.T) {
 	_, err = LoadWith("", environ, []string{"node.id=x"})
 	require.ErrorContains(t, err, "the environment: node.id: want a number from 0 to 2147483647 (variable KAFKA_NODE_ID)")
 	_, err = LoadWith("", environ, []string{"node.id"})
-	require.ErrorContains(t, err, "not key=value")
+	require.ErrorContains(t, err, "not in the form key=value")
 	_, err = LoadWith("", environ[2:], nil)
 	require.ErrorIs(t, err, ErrNoEnvironment)
 }
@@ -44,5 +44,5 @@ func TestMountedFiles(t *testing.T) {
 	require.Equal(t, SSL{Keystore: filepath.Join(secretsDir, "node.jks"), KeystorePassword: "secret", Authorities: "a\nb\\", ClientAuth: "none"}, c.SSL)
 
 	_, err = Parse("node.env", []byte("KAFKA_NODE_ID=1\nKAFKA_PROCESS_ROLES=controller\n"))
-	require.ErrorContains(t, err, "node.env: has variables such as KAFKA_NODE_ID")
+	require.ErrorContains(t, err, "node.env: contains environment variables such as KAFKA_NODE_ID")
 }

@@ -50,7 +50,7 @@ func TestLimits(t *testing.T) {
 	for name, text := range map[string]string{
 		"at most 1000 are allowed":     with("log.dirs=" + strings.Repeat("a,", 200_000)),
 		"more than 1000 placeholders":  with(env + "log.dirs=" + strings.Repeat("${env:PWD}", 1001)),
-		"more than 1048576 bytes to":   with(env + "log.dirs=" + strings.Repeat("${env:LONG}", 900)),
+		"values exceed 1048576 bytes":  with(env + "log.dirs=" + strings.Repeat("${env:LONG}", 900)),
 		"has more than 1048576 bytes,": with(strings.Repeat("#", 1<<20)),
 	} {
 		file := filepath.Join(dir, "f")

@@ -277,7 +277,7 @@ func TestDescribeIsBounded(t *testing.T) {
 		}
 		for _, of := range c.Handle(context.Background(), q).(*kmsg.DescribeConfigsResponse).Resources {
 			if of.ErrorCode != 0 && !slices.Contains(codes, of.ErrorCode) {
-				require.Contains(t, *of.ErrorMessage, fmt.Sprintf("at most %d bytes", most))
+				require.Contains(t, *of.ErrorMessage, fmt.Sprintf("limit of %d bytes", most))
 			}
 			codes = append(codes, of.ErrorCode)
 		}

@@ -60,7 +60,7 @@ func TestUpdateFeatures(t *testing.T) {
 		{"group.version", 0, 2, 0, "", memory{level("group.version", 0)}},
 		{"group.version", 2, upgrade, 95, "This controller supports levels 0 to 1.", nil},
 		{"metadata.version", v35, upgrade, 0, "", memory{mv(v35), id}},
-		{"metadata.version", 33, 2, 95, "would lose it", nil},
+		{"metadata.version", 33, 2, 95, "would lose the id", nil},
 		{"metadata.version", 32, unsafeDowngrade, 95, "It might delete metadata", nil},
 		{"metadata.version", 33, unsafeDowngrade, 0, "", memory{mv(33)}},
 		{"metadata.version", v35, upgrade, 0, "", memory{mv(v35), id}}, // repeat the same update

@@ -55,19 +55,19 @@ func TestRules(t *testing.T) {
 		{"dynamic, initial", func(o *Options) { o.StaticVoters, o.Initial = false, voters }, ""},
 		{"dynamic, none", func(o *Options) { o.StaticVoters, o.NoInitial = false, true }, ""},
 		{"broker", func(o *Options) { o.Controller, o.StaticVoters = false, false }, ""},
-		{"broker, standalone", func(o *Options) { o.Controller, o.StaticVoters, o.Standalone = false, false, here }, "is for controllers"},
+		{"broker, standalone", func(o *Options) { o.Controller, o.StaticVoters, o.Standalone = false, false, here }, "requires the controller role"},
 		{"broker, initial", func(o *Options) { o.Controller, o.StaticVoters, o.Initial = false, false, voters }, ""},
 		{"static, kraft.version 1", feature("kraft.version", 1), "-feature kraft.version=1: want 0"},
 		{"static, kraft.version 0", feature("kraft.version", 0), ""},
 		{"dynamic, kraft.version 0", func(o *Options) {
 			o.StaticVoters, o.NoInitial, o.Features = false, true, map[string]int16{"kraft.version": 0}
-		}, "a dynamic quorum has kraft.version 1"},
+		}, "a dynamic quorum requires kraft.version 1"},
 		{"dynamic below 3.9", func(o *Options) { o.StaticVoters, o.Standalone, o.Release = false, here, "3.4" }, ""},
 		{"two versions", func(o *Options) { o.Release = "4.0"; feature("metadata.version", 20)(o) }, "are mutually exclusive"},
 		{"version 6", feature("metadata.version", 6), "want 7 to 35"},
 		{"version 36", func(o *Options) { o.Unstable = true; feature("metadata.version", 36)(o) }, "want 7 to 35"},
 		{"no such release", func(o *Options) { o.Release = "9.9" }, `-release-version "9.9" is not a metadata.version`},
-		{"unstable", feature("metadata.version", 34), "4.5-IV0 is not for production yet"},
+		{"unstable", feature("metadata.version", 34), "4.5-IV0 is not production-ready"},
 		{"unstable release", func(o *Options) { o.Release = "4.5-IV1" }, "set unstable.feature.versions.enable=true to allow it"},
 		{"allowed", func(o *Options) { o.Unstable = true; feature("metadata.version", 34)(o) }, ""},
 		{"no such feature", feature("foo", 1), "-feature foo: unknown feature; want eligible.leader.replicas.version, group.version"},
@@ -77,10 +77,10 @@ func TestRules(t *testing.T) {
 		{"needs", func(o *Options) { o.Release = "3.9"; feature("eligible.leader.replicas.version", 1)(o) }, "requires metadata.version 4.0-IV1 or later, but the selected version is 3.9-IV0"},
 		{"needs, and has", func(o *Options) { o.Release = "4.0"; feature("eligible.leader.replicas.version", 1)(o) }, ""},
 		{"credential", func(o *Options) { o.Credentials, o.Release = scram, "3.5" }, ""},
-		{"credential too early", func(o *Options) { o.Credentials, o.Release = scram, "3.5-IV1" }, "-add-scram needs metadata.version 3.5-IV2"},
+		{"credential too early", func(o *Options) { o.Credentials, o.Release = scram, "3.5-IV1" }, "-add-scram requires metadata.version 3.5-IV2"},
 		{"credential twice", func(o *Options) { o.Credentials = append(scram, scram...) }, `SCRAM-SHA-256 of "a" is given twice`},
 		{"no id", func(o *Options) { o.ClusterID = "" }, "-cluster-id is required"},
-		{"no id, too early", func(o *Options) { o.ClusterID, o.MayLackID = "", true }, "is optional from metadata.version 4.5-IV1 on"},
+		{"no id, too early", func(o *Options) { o.ClusterID, o.MayLackID = "", true }, "is optional only with metadata.version 4.5-IV1 or later"},
 		{"no id, R2", func(o *Options) { o.ClusterID, o.MayLackID, o.Unstable, o.Release = "", true, true, "4.5-IV1" }, ""},
 		{"many without transactions", func(o *Options) {
 			o.Release = "3.5"
@@ -284,7 +284,7 @@ func TestCredentials(t *testing.T) {
 	for bad, says := range map[string]string{
 		"foo": `"foo" is not SCRAM-SHA-256 or SCRAM-SHA-512`, "SCRAM-SHA-1=[name=a,password=hunter2]": "is not SCRAM-SHA-256",
 		"SCRAM-SHA-256": "want MECHANISM=[", "SCRAM-SHA-256=name=a,password=hunter2": "want MECHANISM=[", "SCRAM-SHA-256=[name=a,password=hunter2": "want MECHANISM=[",
-		"SCRAM-SHA-256=[name=a]": "want one of password and saltedpassword", "SCRAM-SHA-256=[password=hunter2]": "name is required",
+		"SCRAM-SHA-256=[name=a]": "specify exactly one of password and saltedpassword", "SCRAM-SHA-256=[password=hunter2]": "name is required",
 		"SCRAM-SHA-256=[name=,password=hunter2]": "name is required", "SCRAM-SHA-256=[name=a,password=]": "password is empty",
 		"SCRAM-SHA-256=[name=a,password=hunter2,iterations=100]":            "iterations=100: want 4096 to 16384",
 		"SCRAM-SHA-256=[name=a,password=hunter2,iterations=99999]":          "want 4096 to 16384",
@@ -297,7 +297,7 @@ func TestCredentials(t *testing.T) {
 		"SCRAM-SHA-256=[name=a,saltedpassword=YCE,salt=N3E=]":               "saltedpassword is not in base64",
 		"SCRAM-SHA-256=[name=a,password=hunter2,salt=N3E]":                  "salt is not in base64",
 		"SCRAM-SHA-256=[name=a,password=hunter2,saltedpassword=YCE=,salt=]": "salt is not in base64",
-		"SCRAM-SHA-256=[name=a,password=hunter2,saltedpassword=YCE=]":       "want one of",
+		"SCRAM-SHA-256=[name=a,password=hunter2,saltedpassword=YCE=]":       "specify exactly one of",
 	} {
 		_, err := ParseCredential(bad)
 		require.ErrorContains(t, err, says, bad)

@@ -4,11 +4,11 @@
 //
 //	00000000000000000000.log   batches; the name is the first offset
 //	00000000000000012345.log   the last segment is the one that grows
-//	00000000000000000000.index, .timeindex   where some of its batches are
+//	00000000000000000000.index, .timeindex   sparse indexes of a segment
 //	leader-epoch-checkpoint    first offset of each epoch (derived, rewritten)
 //	partition.metadata         topic id
-//	recovery-point             ours: an offset below which all is flushed
-//	log-start                  ours: where the log starts, if not at 0
+//	recovery-point             not in Kafka: the offset below which the log is flushed
+//	log-start                  not in Kafka: the log start offset, if it is not 0
 //
 // The life of a batch:
 //
@@ -24,8 +24,8 @@
 //
 // The records below the start of the log are in a snapshot, which this package does not read:
 //
-//	AdvanceStart ──► log-start ──DeleteOld──► segments wholly below it are gone
-//	ResetTo: log-start says reset ──► segments go ──► an empty log at the snapshot's end
+//	AdvanceStart ──► log-start ──DeleteOld──► segments below the start are deleted
+//	ResetTo: log-start is marked ──► segments are deleted ──► an empty log at the snapshot's end
 //
 // The index files exist only for Kafka, and are identical to the ones that Kafka would build. They are written when
 // a segment is rolled and when the log is closed, and are validated and rebuilt when the log is opened. They are

@@ -89,7 +89,7 @@ func TestStart(t *testing.T) {
 func TestStartWithinBatch(t *testing.T) {
 	clean, _ := flushedLog(t, exact)
 	for start, reason := range map[logStart]string{
-		{offset: 5, epoch: 2}: "the log starts at offset 5, within a batch up to 6",
+		{offset: 5, epoch: 2}: "the log starts at offset 5, inside a batch that extends to 6",
 		{offset: 6, epoch: 1}: "batch of epoch 2, but the log starts after a record of epoch 1",
 	} {
 		d := clean.Crash(fs.KeepAll)

@@ -44,7 +44,7 @@ func TestAsJava(t *testing.T) {
 
 func TestRefused(t *testing.T) {
 	for text, reason := range map[string]string{
-		"a=b\n\nc=\\u12":     `line 3: "\\u12" is not a \u with four hexadecimal digits`,
+		"a=b\n\nc=\\u12":     `line 3: "\\u12" is not a valid \u escape: want four hexadecimal digits`,
 		`\u00g0=b`:           `line 1: "\\u00g0" is not`,
 		`a=\u+123`:           `line 1: "\\u+123" is not`,
 		`a=\u`:               `line 1: "\\u" is not`,

@@ -97,7 +97,7 @@ func TestRefusals(t *testing.T) {
 		"not one of the new voters 2":            {own: dynamic, o: Options{Voters: voters(2)}},
 		"4@HOST:PORT:DIRECTORY_ID":               {own: dynamic, o: Options{Voters: voters(1, 4)}},
 		"voter 1 is listed twice":                {own: dynamic, o: Options{Voters: voters(1, 1)}},
-		"have one address":                       {own: dynamic, o: Options{Voters: []node.Voter{{ID: 1}, {ID: 2, Addr: "old:1"}}}},
+		"have the same address":                  {own: dynamic, o: Options{Voters: []node.Voter{{ID: 1}, {ID: 2, Addr: "old:1"}}}},
 		"neither n1 nor one of the copies":       {own: dynamic, o: Options{Use: "n2"}},
 		"controller 1 is a voter":                {own: static, static: []core.ReplicaID{1}, o: Options{DropControllers: []int32{1}}},
 		"registered controllers are [1, 5":       {own: static, static: []core.ReplicaID{1}, o: Options{DropControllers: []int32{6}}},

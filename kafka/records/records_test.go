@@ -140,7 +140,7 @@ func TestNewer(t *testing.T) {
 	assert.Equal(t, "orders", r.(*TopicRecord).Name)
 	newer = append(newer, 1, 2, 3)
 	r, _, err = Decode(newer)
-	assert.ErrorContains(t, err, "unknown version 3 of TopicRecord; 0 is known")
+	assert.ErrorContains(t, err, "unknown version 3 of TopicRecord; the newest known version is 0")
 	assert.Nil(t, r)
 	for _, bad := range [][]byte{nil, {1}, {2, 2, 0}, topic[:10], append(bytes.Clone(topic), 0)} {
 		_, _, err = Decode(bad)

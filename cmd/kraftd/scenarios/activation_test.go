@@ -62,7 +62,7 @@ var _ = add(15, "case 4: the zero checkpoint is used, and one warning names both
 	p.has(fresh(inTransaction(mv(21))...))
 	var warnings []string
 	for line := range strings.Lines(s.logText()) {
-		if strings.Contains(line, "level=WARN") && strings.Contains(line, "two bootstraps") {
+		if strings.Contains(line, "level=WARN") && strings.Contains(line, "two sources of bootstrap metadata") {
 			warnings = append(warnings, line)
 		}
 	}

@@ -98,15 +98,15 @@ func TestFlushes(t *testing.T) {
 	require.ErrorContains(t, p.failed, "omitting syncdir")
 	p = &probe{TB: t}
 	Flushes(p, []Case[string]{replace(whole, start)}, map[string]string{"no such flush": "why"})
-	require.ErrorContains(t, p.failed, `no flush is "no such flush"`)
+	require.ErrorContains(t, p.failed, `no flush matches "no such flush"`)
 }
 
 func TestFailures(t *testing.T) {
 	require.Equal(t, 4*(5+1)+1, Failures(t, []Case[string]{replace(whole, flush)}))
 	for what, write := range map[string]func(d *fs.Double) error{
-		"nobody says":   func(d *fs.Double) error { _ = whole(d); return nil },
-		"does not name": func(d *fs.Double) error { return unnamed(whole(d)) },
-		"not that of":   func(d *fs.Double) error { return vague(whole(d)) },
+		"was not reported": func(d *fs.Double) error { _ = whole(d); return nil },
+		"does not name":    func(d *fs.Double) error { return unnamed(whole(d)) },
+		"does not wrap":    func(d *fs.Double) error { return vague(whole(d)) },
 	} {
 		f := failures[string]{sweep[string]{t: t, c: ref(replace(write, flush)), seen: map[string]bool{}, outcomes: map[string]bool{}}, 0}
 		require.ErrorContains(t, f.run(), what)
