@@ -46,7 +46,7 @@ const (
 // searchLayers searches all layers. With a goal, it records parents, stops at the first state in layerChecked that
 // satisfies the goal, and returns that node.
 func (l *liveRun[S]) searchLayers(q question, goal func(s uint32) bool) (*layers, uint32) {
-	y := &layers{seen: make([]uint8, l.n)}
+	y := &layers{seen: make([]uint8, l.n), queue: make([]uint32, 0, l.n)}
 	if goal != nil {
 		y.parent, y.edge = make([]uint32, 4*l.n), make([]uint32, 4*l.n)
 	}
@@ -90,6 +90,9 @@ func (l *liveRun[S]) searchLayers(q question, goal func(s uint32) bool) (*layers
 		}
 		for e := l.first[s]; e < l.first[s+1] && hit == noNode; e++ {
 			t := l.to[e]
+			if y.seen[t]>>layer&1 == 1 { // the usual case, and the cheapest test
+				continue
+			}
 			if layer&layerSuffix != 0 && (l.never(e) || l.atoms[t]&final.Always != final.Always) {
 				continue
 			}

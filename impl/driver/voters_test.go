@@ -50,5 +50,5 @@ func TestRecordsOfVoterSets(t *testing.T) {
 	// An event that readers would reject is not written.
 	e := event.Event{Attach: new(event.Attach)}
 	merged := event.Run{Epoch: 4, Kind: event.KRaftVoters, Count: 2, Voters: nodes(1, 3)}
-	require.ErrorContains(t, d.attachRecords(&e, Records{End: 5, Runs: append(want[:2:2], merged)}), "attach.log[2]: a run of 2 KRaftVoters records")
+	require.ErrorContains(t, d.attachRecords(&e, Records{End: 5, Runs: append(want[:2:2], merged)}), "attach.log[2]: a run has 2 KRaftVoters records")
 }

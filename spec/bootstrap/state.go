@@ -127,15 +127,21 @@ func (m Image) Stable() Image {
 
 // Apply replays a record.
 func (m Image) Apply(r Record) Image {
+	m.apply(r)
+	return m
+}
+
+// apply is Apply in place, which is several times faster in a loop.
+func (m *Image) apply(r Record) {
 	switch r.Kind() {
 	case Begin:
 		if m.Tx == 0 {
-			return Image{Version: m.Version, Rest: m.Rest, Tx: 1, StableVersion: m.Version, StableRest: m.Rest}
+			m.Tx, m.StableVersion, m.StableRest = 1, m.Version, m.Rest
 		}
 	case End:
-		return Image{Version: m.Version, Rest: m.Rest}
+		m.Tx, m.StableVersion, m.StableRest = 0, NoContent, NoContent
 	case Abort:
-		return m.Stable()
+		*m = m.Stable()
 	case Version:
 		m.Version = r.Content()
 	case Rest:
@@ -143,7 +149,6 @@ func (m Image) Apply(r Record) Image {
 	case Whole:
 		m.Version, m.Rest = r.Content(), r.Content()
 	}
-	return m
 }
 
 // Log holds the records of a controller, without gaps. Entries after the end are zero.
@@ -249,7 +254,7 @@ func (c *Controller) ImageAt(offset uint8) Image {
 		m, from = Image{Version: c.SnapVersion, Rest: c.SnapRest}, c.Snap
 	}
 	for i := from; i < offset; i++ {
-		m = m.Apply(c.Log[i])
+		m.apply(c.Log[i])
 	}
 	return m
 }
@@ -322,7 +327,7 @@ func EffectOf(l *Log, end uint8) (e Effect) {
 			e.Early = e.Early || e.Bootstraps == 0
 		}
 		e.Bare = e.Bare || !voters
-		e.Image = e.Apply(r)
+		e.apply(r)
 	}
 	return e
 }

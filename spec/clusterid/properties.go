@@ -179,7 +179,7 @@ func (m *machine) checkCluster(c *Cluster, k int) (bad contract.Props) {
 		if at >= int(c.HighWatermark) {
 			continue
 		}
-		image = image.Apply(r)
+		image.apply(r)
 		now := image.Stable()
 		bad |= IDGate.If((now.Version == 2) != (now.ID != NoID))
 		if now.ID != NoID {

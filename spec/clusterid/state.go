@@ -133,13 +133,19 @@ func (m Image) Stable() Image {
 }
 
 func (m Image) Apply(r Record) Image {
+	m.apply(r)
+	return m
+}
+
+// apply is Apply in place, which is several times faster in a loop.
+func (m *Image) apply(r Record) {
 	switch r.Kind() {
 	case Begin:
 		m.Tx, m.OldVersion, m.OldID = true, m.Version, m.ID
 	case End:
-		return Image{Version: m.Version, ID: m.ID}
+		m.Tx, m.OldVersion, m.OldID = false, 0, NoID
 	case Abort:
-		return m.Stable()
+		*m = m.Stable()
 	case Version:
 		m.Version = 1
 	case NewVersion:
@@ -151,14 +157,13 @@ func (m Image) Apply(r Record) Image {
 	case Downgrade:
 		m.Version, m.ID = 1, NoID
 	}
-	return m
 }
 
 // ImageOf replays the records in [from, to) on top of a snapshot.
 func ImageOf(l *Log, from, to uint8, snapshot Image) Image {
 	m := snapshot
 	for _, r := range l[from:max(from, to)] {
-		m = m.Apply(r)
+		m.apply(r)
 	}
 	return m
 }
@@ -285,7 +290,7 @@ func (c *Cluster) committed() Image { return ImageOf(&c.Log, 0, c.HighWatermark,
 func (c *Cluster) everCommitted(id ID) bool {
 	m := Image{}
 	for _, r := range c.Log[:c.HighWatermark] {
-		if m = m.Apply(r); m.Stable().ID == id {
+		if m.apply(r); m.Stable().ID == id {
 			return true
 		}
 	}

@@ -231,7 +231,7 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 		if m.model.Timeouts && lead < 0 {
 			by(i, Timeout, 0, m.Timeout(n))
 		}
-		for keep := range 1 << MaxDirs {
+		for keep := 0; keep < 1<<MaxDirs && m.model.Crashes > 0; keep++ {
 			if lead >= 0 {
 				m.unlead(&t, i, lead)
 			}
@@ -262,8 +262,10 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 // cluster emits the steps of cluster k.
 func (m *machine) cluster(s, t *State, k int, by func(int, Action, int, bool), budget func(int, Action, int, *uint8, uint8, contract.Bound, bool), bounded func(contract.Bound)) {
 	c, p := &t.K[k], m.model.Nodes+k
-	if _, ok := m.next(c, k, s.own(k)); ok && c.Log.end() == MaxLog {
-		bounded(boundLog)
+	if c.Log.end() == MaxLog {
+		if _, ok := m.next(c, k, s.own(k)); ok {
+			bounded(boundLog)
+		}
 	}
 	ok := m.appendNext(c, k, s.own(k))
 	if l := c.Leader; ok && m.Rules.DrawsEarly && l != External && c.Log[c.Log.end()-1].ID() != NoID && t.N[l-1].Mem == NoID {
@@ -277,7 +279,9 @@ func (m *machine) cluster(s, t *State, k int, by func(int, Action, int, bool), b
 		budget(p, UpgradeFeatures, 0, &t.Upgrades, m.model.Upgrades, boundUpgrades, m.upgrade(c, k))
 		budget(p, DowngradeFeatures, 0, &t.Upgrades, m.model.Upgrades, boundUpgrades, m.downgrade(c, k))
 	}
-	budget(p, TakeSnapshot, 0, &t.Snapshots, m.model.Snapshots, boundSnapshots, m.takeSnapshot(c))
+	if m.model.Snapshots > 0 {
+		budget(p, TakeSnapshot, 0, &t.Snapshots, m.model.Snapshots, boundSnapshots, m.takeSnapshot(c))
+	}
 	for end := s.K[k].HighWatermark; end <= s.K[k].Log.end(); end++ {
 		if int(s.K[k].Epoch) < m.model.Epochs {
 			by(p, ChangeLeader, int(end), m.change(c, end))

@@ -190,6 +190,12 @@ func (s *System) pass(old, next *Process, from *contract.Step[kraft.Replica, kra
 	}
 }
 
+// emptyList returns the reusable list for the replica's steps.
+func (s *System) emptyList() *replicaSteps {
+	s.list.List, s.list.Bounded = s.list.List[:0], 0
+	return &s.list
+}
+
 // Local implements contract.System.
 func (s *System) Local(p *Process, b contract.Budget, out *stepList) {
 	if b == 0 {
@@ -206,8 +212,8 @@ func (s *System) Local(p *Process, b contract.Budget, out *stepList) {
 	if b == 0 {
 		s.upgrade(p, out)
 	}
-	list := replicaSteps{}
-	s.replicas.Local(&p.Replica, b, &list)
+	list := s.emptyList()
+	s.replicas.Local(&p.Replica, b, list)
 	out.Bounded |= list.Bounded
 	for i := range list.List {
 		from := &list.List[i]
@@ -293,8 +299,8 @@ func (s *System) Deliver(p *Process, m *Msg, out *stepList) {
 		s.add(p, p, Refuse, 0, out)
 		return
 	}
-	list := replicaSteps{}
-	s.replicas.Deliver(&p.Replica, &m.Msg, &list)
+	list := s.emptyList()
+	s.replicas.Deliver(&p.Replica, &m.Msg, list)
 	out.Bounded |= list.Bounded
 	for i := range list.List {
 		from := &list.List[i]
@@ -348,6 +354,18 @@ func (s *System) Observe(g *kraft.Ghost, v *contract.View[Process]) contract.Pro
 	bad := g.Observe(kraft.Quorum{Voters: s.model.ours()}, replicas[:v.N], v.Actor, &v.Old.Replica)
 	bad |= CommittedByMajority.If(bad&kraft.HwSound != 0 && v.P[v.Actor].HighWatermark > 0)
 	return bad & (fromSpec | CommittedByMajority)
+}
+
+// Outline implements contract.Outliner.
+func (s *System) Outline(p *Process, of contract.Sight) Process {
+	replica := s.replicas.Outline(&p.Replica, of)
+	if of != contract.SightChecked {
+		return Process{Replica: replica}
+	}
+	seen := *p
+	seen.Replica = replica
+	seen.ID, seen.Election = p.ID, p.Election
+	return seen
 }
 
 // DescribeMessage implements contract.System.

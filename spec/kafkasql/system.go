@@ -199,9 +199,10 @@ func (g *emitter) by(p int, a Action, arg uint32, ok bool) {
 }
 
 // budget emits a step that the model allows only limit times.
-func (g *emitter) budget(p int, a Action, arg uint32, used *uint8, limit uint8, b contract.Bound, ok bool) {
+func (g *emitter) budget(p int, a Action, arg uint32, used *uint8, limit uint8, b contract.Bound, step func() bool) {
 	switch {
-	case limit == 0 || !ok:
+	case limit == 0:
+	case !step():
 		g.t = *g.s
 	case *used == limit:
 		g.bounded(b)
@@ -257,7 +258,7 @@ func (m *machine) works(g *emitter, i int) {
 	r, _ := m.operation(g.s)
 	arg := record(g.s.N, r)
 	g.by(i, Append, arg, m.request(&g.t, i, false))
-	g.budget(i, Append, arg|1<<12, &g.t.Lost, m.model.Lost, boundLost, m.request(&g.t, i, true))
+	g.budget(i, Append, arg|1<<12, &g.t.Lost, m.model.Lost, boundLost, func() bool { return m.request(&g.t, i, true) })
 	g.by(i, RetryAppend, uint32(n.Unsure), m.retryAppend(&g.t, i))
 	g.by(i, RegisterWaiter, uint32(n.Unregistered), m.register(&g.t, i))
 }
@@ -278,13 +279,13 @@ func (m *machine) attemptSteps(g *emitter, i int) {
 	g.t = *g.s
 	half := 1 + uint32(bit(n.Step == HalfUploaded))
 	g.by(i, UploadChunk, arg|half<<8, m.uploadChunk(&g.t, i, false))
-	g.budget(i, UploadChunk, arg|half<<8|1<<12, &g.t.Damages, m.model.Damages, boundDamages, m.model.LosesUploads && m.uploadChunk(&g.t, i, true))
+	g.budget(i, UploadChunk, arg|half<<8|1<<12, &g.t.Damages, m.model.Damages, boundDamages, func() bool { return m.model.LosesUploads && m.uploadChunk(&g.t, i, true) })
 	g.by(i, VerifyUpload, arg, m.verifyUpload(&g.t, i))
 	g.by(i, AbandonAttempt, arg, m.abandonAttempt(&g.t, i, false))
-	g.budget(i, AbandonAttempt, arg|1<<12, &g.t.Failures, m.model.Failures, boundFailures, m.abandonAttempt(&g.t, i, true))
+	g.budget(i, AbandonAttempt, arg|1<<12, &g.t.Failures, m.model.Failures, boundFailures, func() bool { return m.abandonAttempt(&g.t, i, true) })
 	g.by(i, AppendCommit, arg, m.appendCommit(&g.t, i, false))
 	if !m.model.Clients {
-		g.budget(i, AppendCommit, arg|1<<12, &g.t.Lost, m.model.Lost, boundLost, m.appendCommit(&g.t, i, true))
+		g.budget(i, AppendCommit, arg|1<<12, &g.t.Lost, m.model.Lost, boundLost, func() bool { return m.appendCommit(&g.t, i, true) })
 	}
 }
 
@@ -323,7 +324,7 @@ func (m *machine) locks(g *emitter, i int) {
 	half := 1 + uint32(bit(n.Step == HalfUploaded))
 	g.by(i, WriteDataChunk, arg|half<<8, m.writeDataChunk(&g.t, i, false))
 	if !m.rules.Idempotent {
-		g.budget(i, WriteDataChunk, arg|half<<8|1<<12, &g.t.Lost, m.model.Lost, boundLost, m.writeDataChunk(&g.t, i, true))
+		g.budget(i, WriteDataChunk, arg|half<<8|1<<12, &g.t.Lost, m.model.Lost, boundLost, func() bool { return m.writeDataChunk(&g.t, i, true) })
 	}
 	g.by(i, SendCommit, arg, m.sendCommit(&g.t, i))
 }
@@ -335,14 +336,14 @@ func (m *machine) faultSteps(g *emitter, i int) {
 		g.by(i, Pause, 0, m.pause(&g.t, i))
 		return
 	}
-	g.budget(i, Crash, 0, &g.t.Crashes, m.model.Crashes, boundCrashes, m.crash(&g.t, i))
-	g.budget(i, Pause, 0, &g.t.Pauses, m.model.Pauses, boundPauses, m.pause(&g.t, i))
+	g.budget(i, Crash, 0, &g.t.Crashes, m.model.Crashes, boundCrashes, func() bool { return m.crash(&g.t, i) })
+	g.budget(i, Pause, 0, &g.t.Pauses, m.model.Pauses, boundPauses, func() bool { return m.pause(&g.t, i) })
 	if m.model.KeepDisk {
-		g.budget(i, LoseDisk, 0, &g.t.Disks, m.model.Disks, boundDisks, m.loseDisk(&g.t, i))
+		g.budget(i, LoseDisk, 0, &g.t.Disks, m.model.Disks, boundDisks, func() bool { return m.loseDisk(&g.t, i) })
 	}
-	g.budget(i, ClockJump, uint32(n.Ahead), &g.t.Jumps, m.model.Jumps, boundJumps, m.clockJump(&g.t, i))
+	g.budget(i, ClockJump, uint32(n.Ahead), &g.t.Jumps, m.model.Jumps, boundJumps, func() bool { return m.clockJump(&g.t, i) })
 	for _, v := range []uint8{1, 2} {
-		g.budget(i, ChangeVersion, uint32(v), &g.t.Moves, m.model.Moves, boundMoves, m.changeVersion(&g.t, i, v))
+		g.budget(i, ChangeVersion, uint32(v), &g.t.Moves, m.model.Moves, boundMoves, func() bool { return m.changeVersion(&g.t, i, v) })
 	}
 }
 
@@ -355,21 +356,21 @@ func (m *machine) others(g *emitter) {
 	if !m.model.Clients {
 		g.by(clients, Append, record(g.s.N, r), m.write(&g.t))
 	}
-	g.budget(operator, TrimJournal, uint32(min(m.rules.TrimTo(g.s), g.s.N)), &g.t.Trims, m.model.Trims, boundTrims, m.trimJournal(&g.t))
-	g.budget(operator, RetentionByTime, uint32(g.s.LogStart+1), &g.t.Trims, m.model.Trims, boundTrims, m.retentionByTime(&g.t))
-	g.budget(operator, TrimData, 0, &g.t.Collected, m.model.Collections, boundCollected, m.trimData(&g.t))
+	g.budget(operator, TrimJournal, uint32(min(m.rules.TrimTo(g.s), g.s.N)), &g.t.Trims, m.model.Trims, boundTrims, func() bool { return m.trimJournal(&g.t) })
+	g.budget(operator, RetentionByTime, uint32(g.s.LogStart+1), &g.t.Trims, m.model.Trims, boundTrims, func() bool { return m.retentionByTime(&g.t) })
+	g.budget(operator, TrimData, 0, &g.t.Collected, m.model.Collections, boundCollected, func() bool { return m.trimData(&g.t) })
 	for key := uint8(1); key <= g.s.NAtts; key++ {
 		arg := uint32(key) | uint32(g.s.Atts[key-1].Off)<<4
-		g.budget(operator, CollectGarbage, arg, &g.t.Collected, m.model.Collections, boundCollected, m.collectGarbage(&g.t, key))
+		g.budget(operator, CollectGarbage, arg, &g.t.Collected, m.model.Collections, boundCollected, func() bool { return m.collectGarbage(&g.t, key) })
 		if !m.model.LosesUploads {
-			g.budget(-1, DamageObject, arg, &g.t.Damages, m.model.Damages, boundDamages, m.damageObject(&g.t, key))
+			g.budget(-1, DamageObject, arg, &g.t.Damages, m.model.Damages, boundDamages, func() bool { return m.damageObject(&g.t, key) })
 		}
 	}
 	for to := g.s.LogStart; to < g.s.N; to++ {
-		g.budget(-1, RewindJournal, uint32(to), &g.t.Rewinds, m.model.Rewinds, boundRewinds, m.rewindJournal(&g.t, to))
+		g.budget(-1, RewindJournal, uint32(to), &g.t.Rewinds, m.model.Rewinds, boundRewinds, func() bool { return m.rewindJournal(&g.t, to) })
 	}
 	if m.model.Recreates {
-		g.budget(-1, RecreateJournal, 0, &g.t.Rewinds, m.model.Rewinds, boundRewinds, g.s.Journal == 1 && m.recreateJournal(&g.t))
+		g.budget(-1, RecreateJournal, 0, &g.t.Rewinds, m.model.Rewinds, boundRewinds, func() bool { return g.s.Journal == 1 && m.recreateJournal(&g.t) })
 	}
 }
 

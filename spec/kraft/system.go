@@ -18,6 +18,7 @@ type System struct {
 	variant        Variant
 	changed, clean *Rules
 	Scratch        Outbox
+	next           Replica // scratch for Try; a local variable would be allocated
 	offered        *[contract.MaxBudgets][]ActionID
 }
 
@@ -147,30 +148,31 @@ type Steps = contract.Steps[Replica, Msg]
 
 // Try runs one action on a copy of r, together with the steps that the model merges into it, and emits the result.
 func (s *System) Try(r *Replica, m *Msg, a ActionID, args Args, out *Steps) bool {
-	next := *r
-	if !s.Take(a, &next, m, args) {
+	next := &s.next
+	*next = *r
+	if !s.Take(a, next, m, args) {
 		return false
 	}
 	var sends [1]Msg
 	sent := copy(sends[:], s.Scratch.Messages())
 	reached := s.Ctx.Reached
-	violated := CheckStep(a, r, &next) | CheckSent(r, &next, sends[:sent])
-	reached |= ReachStep(a, r, &next)
+	violated := CheckStep(a, r, next) | CheckSent(r, next, sends[:sent])
+	reached |= ReachStep(a, r, next)
 	if a == ActionCrash && !s.model.StaysDown || a == ActionLoseDisk && !s.model.StaysDown {
-		down := next
-		s.Take(ActionRestart, &next, nil, Args{})
-		reached |= s.Ctx.Reached | ReachStep(ActionRestart, &down, &next)
-		violated |= CheckStep(ActionRestart, &down, &next)
+		down := *next
+		s.Take(ActionRestart, next, nil, Args{})
+		reached |= s.Ctx.Reached | ReachStep(ActionRestart, &down, next)
+		violated |= CheckStep(ActionRestart, &down, next)
 	}
 	if s.model.MergeFlush && next.Role != Down && !next.Flushed() {
-		dirty := next
-		s.Take(ActionFlush, &next, nil, Args{Count: int64(next.Log.End())})
-		reached |= s.Ctx.Reached | ReachStep(ActionFlush, &dirty, &next)
-		violated |= CheckStep(ActionFlush, &dirty, &next)
+		dirty := *next
+		s.Take(ActionFlush, next, nil, Args{Count: int64(next.Log.End())})
+		reached |= s.Ctx.Reached | ReachStep(ActionFlush, &dirty, next)
+		violated |= CheckStep(ActionFlush, &dirty, next)
 	}
 	step := out.Add()
 	step.Instance = contract.Instance{Action: contract.ActionID(a), Args: Pack(args)}
-	step.Next = next
+	step.Next = *next
 	for _, m := range sends[:sent] {
 		if m.Response && s.model.silences(m.Kind) {
 			continue
@@ -180,7 +182,7 @@ func (s *System) Try(r *Replica, m *Msg, a ActionID, args Args, out *Steps) bool
 	}
 	step.Keep = args.Park && m != nil
 	step.Violated, step.Reached = violated, reached
-	step.Observe = Concerns(r, &next)
+	step.Observe = Concerns(r, next)
 	return true
 }
 

@@ -48,6 +48,9 @@ const (
 	_
 	// flagSlow: the step sends two messages, or an immediate one.
 	flagSlow
+	// flagPlain: the step violates nothing, needs no Observe, and sends at most one message, which is
+	// immediate and goes to another process.
+	flagPlain
 )
 
 // listing is a cached list of transitions: its place in the arena (low 32 bits), its length (12

@@ -16,9 +16,13 @@ import (
 //
 // A rank's message is a byte of flags, its new components, and a batch for each of its workers. A
 // batch is a count, the packed states, and for each state its ref and hint as varints.
+//
+// States that are close in a level share most components, and the caches of steps depend on that.
+// To keep this order, a rank sends its own states to itself too, and merges the batches that the
+// same worker of every rank has filled.
 const (
 	outboxBytes = 4 << 20
-	sentBits    = 16
+	sentBits    = 14
 
 	moreFlag = 1 // the rank has states left to expand
 	haltFlag = 2
@@ -37,7 +41,7 @@ type outbox[S any] struct {
 	to       []batch[S]
 	bytes    int
 	detached detached[S]
-	// sent filters out most duplicates. It has recent fingerprints, mixed with their tags.
+	// sent filters out most duplicates. It has recent fingerprints, mixed with a second hash.
 	sent [1 << sentBits]uint64
 }
 
@@ -54,40 +58,48 @@ func ownerOf(fp uint64, ranks int) int {
 	return store.Home(store.Mix(fp, store.HashK3)*store.Spread, ranks)
 }
 
-// route moves the states of other ranks from the ring to the outbox, and returns how many are left.
-func (w *worker[S]) route(n int) (left int) {
-	k, o, me := w.sink, w.outbox, w.run.peers.rank()
+// route moves the first n states of the ring to the outbox. Every rank generates the initial
+// states, so of those it sends none, and keeps its own in the ring. It returns how many it keeps.
+func (w *worker[S]) route(n int) (kept int) {
+	k, o := w.sink, w.outbox
+	if k.parent == store.Initial {
+		for i, fp := range k.fps[:n] {
+			if ownerOf(fp, len(o.to)) == w.run.peers.rank() {
+				k.ring[kept], k.fps[kept], k.refs[kept], k.hints[kept] = k.ring[i], fp, k.refs[i], k.hints[i]
+				kept++
+			}
+		}
+		return kept
+	}
 	var owners [ringSize]uint16
-	var own, remote uint64
+	var unsent uint64
+	var hashes [ringSize]uint64 // independent of the fingerprints, which may collide in a large search
+	if w.tagger != nil {
+		store.HashStates(hashes[:n], store.WordsOf(&k.ring), len(store.WordsOf(&w.blank))) // cheaper than tags
+	} else if w.run.wide {
+		w.tagRing(n)
+		for i, tag := range k.tags[:n] {
+			hashes[i] = uint64(tag) * store.Spread
+		}
+	}
 	for i, fp := range k.fps[:n] {
 		to, bit := ownerOf(fp, len(o.to)), uint64(1)<<(i%ringSize)
-		sent, mixed := &o.sent[store.Scramble(fp)>>(64-sentBits)], fp^uint64(k.tags[i])*store.Spread
-		unsent, mine := bit, uint64(0)
+		sent, mixed := &o.sent[store.Scramble(fp)>>(64-sentBits)], fp^hashes[i]
 		if *sent == mixed && mixed != 0 && w.run.archive == nil {
-			unsent = 0
+			bit = 0
 		}
-		if to == me {
-			mine = unsent
-		}
-		*sent, owners[i], own, remote = mixed, uint16(to), own|mine, remote|unsent&^mine
-		o.to[to].mask |= unsent &^ mine
+		*sent, owners[i], unsent = mixed, uint16(to), unsent|bit
+		o.to[to].mask |= bit
 	}
 	if w.run.numbers != nil {
-		w.run.numbers.export(k.ring[:], remote)
+		w.run.numbers.export(k.ring[:], unsent)
 	}
-	for remote != 0 {
-		b := &o.to[owners[bits.TrailingZeros64(remote)]]
-		if k.parent != store.Initial { // every rank finds the initial states itself
-			w.addToBatch(b)
-		}
-		remote, b.mask = remote&^b.mask, 0
+	for unsent != 0 {
+		b := &o.to[owners[bits.TrailingZeros64(unsent)]]
+		w.addToBatch(b)
+		unsent, b.mask = unsent&^b.mask, 0
 	}
-	for ; own != 0; own &= own - 1 {
-		i := bits.TrailingZeros64(own)
-		k.ring[left], k.fps[left], k.tags[left], k.refs[left], k.hints[left] = k.ring[i], k.fps[i], k.tags[i], k.refs[i], k.hints[i]
-		left++
-	}
-	return left
+	return 0
 }
 
 func (w *worker[S]) addToBatch(b *batch[S]) {
@@ -122,6 +134,14 @@ type message []byte
 var errMessage = &store.Fault{Cause: errors.New("a message of another rank is damaged: check that all ranks run the same program")}
 
 func (m *message) number() uint64 {
+	if b := *m; len(b) > 0 && b[0] < 0x80 {
+		*m = b[1:]
+		return uint64(b[0])
+	}
+	return m.longNumber()
+}
+
+func (m *message) longNumber() uint64 {
 	x, n := binary.Uvarint(*m)
 	if n <= 0 {
 		panic(errMessage)
@@ -140,9 +160,11 @@ func (m *message) field() (field []byte) {
 }
 
 // arrival is a batch that has been received.
-type arrival struct {
-	from, n      int
-	states, refs message
+type arrival[S any] struct {
+	from, n, read int
+	states, refs  message
+	parent        store.Ordinal // of the last state read
+	last          S
 }
 
 // exchangeRound ends a round, and reports whether the level needs another.
@@ -161,23 +183,24 @@ func (s *search[S]) exchangeRound() (more bool) {
 	for to := range s.outgoing {
 		m := appendField(append(s.outgoing[to][:0], flags), components)
 		for _, w := range s.workers {
-			if b := &w.outbox.to[to]; b.n > 0 {
-				m = appendField(appendField(binary.AppendUvarint(m, b.n), b.states), b.refs)
-				*b = batch[S]{states: b.states[:0], refs: b.refs[:0]}
-			}
-			w.outbox.bytes = 0
+			b := &w.outbox.to[to]
+			m = appendField(appendField(binary.AppendUvarint(m, b.n), b.states), b.refs)
+			*b, w.outbox.bytes = batch[S]{states: b.states[:0], refs: b.refs[:0]}, 0
 		}
 		s.outgoing[to] = m
 	}
-	var arrivals []arrival
+	var arrivals [][]arrival[S] // by the sender's worker
 	for from, b := range s.peers.exchange(s.outgoing) {
 		m := message(b)
 		flags |= byte(m.number())
 		if components := m.field(); s.numbers != nil {
 			s.numbers.learn(from, components)
 		}
-		for len(m) > 0 {
-			arrivals = append(arrivals, arrival{from, int(m.number()), m.field(), m.field()})
+		for worker := 0; len(m) > 0; worker++ {
+			if worker == len(arrivals) {
+				arrivals = append(arrivals, nil)
+			}
+			arrivals[worker] = append(arrivals[worker], arrival[S]{from: from, n: int(m.number()), states: m.field(), refs: m.field()})
 		}
 	}
 	if s.failure == nil { // or else the rings are needed to locate it
@@ -190,14 +213,14 @@ func (s *search[S]) exchangeRound() (more bool) {
 }
 
 // receive has the workers insert batches.
-func (s *search[S]) receive(arrivals []arrival) {
+func (s *search[S]) receive(arrivals [][]arrival[S]) {
 	var next atomic.Int64
 	var wg sync.WaitGroup
 	for _, w := range s.active(len(arrivals)) {
 		wg.Go(func() {
 			defer s.recoverWorker(w)
 			for i := next.Add(1); int(i) <= len(arrivals); i = next.Add(1) {
-				w.receive(arrivals[i-1])
+				w.merge(arrivals[i-1])
 			}
 			w.distinctNow.Store(w.log.Used)
 		})
@@ -205,29 +228,42 @@ func (s *search[S]) receive(arrivals []arrival) {
 	wg.Wait()
 }
 
-func (w *worker[S]) receive(a arrival) {
-	k, parent := w.sink, store.Ordinal(0)
-	clear(store.BytesOf(&w.unpacked))
-	for ; a.n > 0; a.n -= ringSize {
-		n := min(a.n, ringSize)
-		if a.states = w.codec.UnpackAll(a.states, &w.unpacked, k.ring[:n]); a.states == nil {
-			panic(errMessage)
-		}
-		for i := range n {
-			parent += store.Ordinal(a.refs.number())
-			if k.refs[i] = store.MakeRef(parent, uint32(a.refs.number())); w.hinted != nil {
-				k.hints[i] = uint32(a.refs.number())
-			}
-			if d := w.outbox.detached; d != nil {
-				d.Attach(&k.ring[i], a.refs.field())
-			}
-		}
-		if w.run.numbers != nil {
-			w.run.numbers.adopt(a.from, k.ring[:n])
-		}
-		if w.hashRing(n); w.run.wide {
-			w.tagRing(n)
-		}
-		w.insert(n, false)
+// merge inserts batches in turns, and takes the same fraction of each in a turn.
+func (w *worker[S]) merge(batches []arrival[S]) {
+	turns := 0
+	for i := range batches {
+		turns = max(turns, (batches[i].n+ringSize-1)/ringSize)
 	}
+	for turn := 1; turn <= turns; turn++ {
+		for i := range batches {
+			if a := &batches[i]; a.read < a.n*turn/turns {
+				w.receive(a, min(a.n-a.read, ringSize))
+			}
+		}
+	}
+}
+
+// receive inserts the next n states of a batch.
+func (w *worker[S]) receive(a *arrival[S], n int) {
+	k := w.sink
+	if a.states = w.codec.UnpackAll(a.states, &a.last, k.ring[:n]); a.states == nil {
+		panic(errMessage)
+	}
+	a.read += n
+	for i := range n {
+		a.parent += store.Ordinal(a.refs.number())
+		if k.refs[i] = store.MakeRef(a.parent, uint32(a.refs.number())); w.hinted != nil {
+			k.hints[i] = uint32(a.refs.number())
+		}
+		if d := w.outbox.detached; d != nil {
+			d.Attach(&k.ring[i], a.refs.field())
+		}
+	}
+	if w.run.numbers != nil {
+		w.run.numbers.adopt(a.from, k.ring[:n])
+	}
+	if w.hashRing(n); w.run.wide {
+		w.tagRing(n)
+	}
+	w.insert(n, false)
 }

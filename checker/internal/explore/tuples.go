@@ -265,6 +265,10 @@ func (w *tupleWorker) take(out *Sink[Tuple], from, kept *frame, i int, l listing
 			if e.flags&flagKeep != 0 {
 				f = kept
 			}
+			if e.flags&(flagSlow|flagPlain) == flagSlow|flagPlain && !out.aside {
+				w.request(out, f, i, e, message)
+				continue
+			}
 			if e.flags&flagSlow != 0 || w.explains {
 				w.takeSlowly(out, f, i, e, message)
 				continue

@@ -206,11 +206,13 @@ func (w *worker[S]) drain() {
 		w.reducer.canonicalize(k.ring[:], k.hints[:], 1<<n-1)
 		pending = false
 	}
+	if w.outbox != nil {
+		if n = w.route(n); n == 0 {
+			return
+		}
+	}
 	if s.wide {
 		w.tagRing(n)
-	}
-	if w.outbox != nil {
-		n = w.route(n)
 	}
 	w.insert(n, pending)
 }

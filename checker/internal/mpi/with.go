@@ -90,6 +90,9 @@ func (w *world) Exchange(send [][]byte) ([][]byte, error) {
 	sendSizes, sendAt, receiveSizes, receiveAt := ints(), ints(), ints(), ints()
 	w.sent = w.sent[:0]
 	for to, b := range send {
+		if to == w.Rank() {
+			b = nil // it is returned as it is
+		}
 		sendSizes[to], sendAt[to] = C.int(len(b)), C.int(len(w.sent))
 		if w.sent = append(w.sent, b...); len(w.sent) > math.MaxInt32 {
 			return nil, errTooLarge
@@ -108,6 +111,7 @@ func (w *world) Exchange(send [][]byte) ([][]byte, error) {
 	for from := range received {
 		received[from] = w.received[receiveAt[from]:][:receiveSizes[from]]
 	}
+	received[w.rank] = send[w.rank]
 	return received, nil
 }
 

@@ -39,11 +39,24 @@ func (w *tupleWorker) takeSlowly(out *Sink[Tuple], f *frame, i int, e *transitio
 	if !w.fits(out, f, e.conn, e.inFlight()) {
 		return
 	}
+	w.beginChain(f, i, e, message)
+	w.settle(out, 0)
+}
+
+// beginChain sets level 0 to the result of transition e of process i in f.
+func (w *tupleWorker) beginChain(f *frame, i int, e *transition, message uint32) {
 	l := &w.stack[0]
 	l.frame, l.judged, l.hint, l.n = *f, judged{}, 0, 0
 	l.process, l.instance, l.message, l.kept = i, e.instance(), message, e.flags&flagKeep != 0
 	w.step(l, i, e, false)
-	w.settle(out, 0)
+}
+
+// extendChain sets level d+1 to the result of handling the last pending message of level d by transition e.
+func (w *tupleWorker) extendChain(d int, e *transition) {
+	l, next := &w.stack[d], &w.stack[d+1]
+	p := l.pending[l.n-1]
+	next.follow(l, int(p.dst), p.message, e.instance())
+	w.step(next, int(p.dst), e, true)
 }
 
 // step takes transition e of process i in l, where its messages fit. Its immediate messages are
@@ -109,8 +122,7 @@ func (w *tupleWorker) settle(out *Sink[Tuple], d int) {
 	list := w.lists.list(listed)
 	for k := range list {
 		if e := &list[k]; w.fits(out, &l.frame, e.conn, e.inFlight()) {
-			next.follow(l, dst, p.message, e.instance())
-			w.step(next, dst, e, true)
+			w.extendChain(d, e)
 			w.settle(out, d+1)
 		}
 	}
