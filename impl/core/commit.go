@@ -112,6 +112,7 @@ func (r *Replica) append(appends []queuedAppend) {
 	}
 	r.grow(end)
 	r.lead.batch, r.lead.batchAt = base, r.now
+	r.countWriters(int64(end - base))
 	r.recordAppend(base, r.epoch, event.Data, int64(end-base))
 	o := r.op(OpAppendData)
 	o.Base, o.End, o.Epoch, o.Records = base, end, r.epoch, r.batch[first:len(r.batch):len(r.batch)]
@@ -222,6 +223,7 @@ func (r *Replica) advanceHighWatermark() {
 	}
 	r.assert(hw <= r.log.end, "the high watermark is past the log end")
 	r.assert(hw >= r.hwFloor, "the high watermark decreased")
+	r.expectWriters(hw - max(r.hw, l.epochStart))
 	r.hw, r.hwFloor = hw, hw
 	l.committed = r.now
 }

@@ -10,11 +10,15 @@ type fetchRequest struct {
 	deadline    Ticks
 }
 
-// hasten shortens a fetch's wait to one tick if the high watermark has risen. Records that arrive within
-// that tick share the response, so a commit costs one response instead of two.
+// hasten shortens a fetch's wait if there is something to send. A higher high watermark waits for at least one
+// tick: records that arrive meanwhile share the response, so a commit costs one response instead of two.
 func (f *fetchRequest) hasten(r *Replica) {
-	if f.message.HighWatermark < r.hw { // always false for NoHighWatermark
-		f.deadline = min(f.deadline, r.now+1)
+	switch m := &f.message; {
+	case r.waitsForWriters(m):
+	case m.Offset < r.log.end:
+		f.deadline = min(f.deadline, r.now+r.reserve(m))
+	case m.HighWatermark < r.hw: // always false for NoHighWatermark
+		f.deadline = min(f.deadline, r.now+max(1, r.reserve(m)))
 	}
 }
 
@@ -25,7 +29,7 @@ func (r *Replica) handleFetchRequest(in *Input) {
 	if r.parkPipelined(in, &answer) {
 		return
 	}
-	if answer.continuesLog() && readTo == 0 && m.MaxWait > 0 {
+	if answer.continuesLog() && m.MaxWait > 0 && (readTo == 0 || r.waitsForWriters(m) || r.reserve(m) > 0) {
 		wait := m.MaxWait
 		if m.From.ID >= 0 {
 			// A Kafka replica requests a 500 ms wait even if its fetch timeout is shorter.
@@ -51,6 +55,7 @@ func (r *Replica) fetchRequest(m *Message) (answer Message, readTo Offset) {
 	if i := voterIndex(r.voters, m.From); i >= 0 {
 		v := &r.lead.voters[i]
 		v.end, v.lastFetch, v.hasFetch = m.Offset, r.now, true
+		v.response.acknowledge(r.now, m.Offset)
 		r.noteQuorum(i)
 		r.advanceHighWatermark()
 	}
@@ -120,6 +125,10 @@ func (r *Replica) answerFetch(in *Input, answer *Message, readTo Offset) {
 		Kind: OpSendResponse, Conn: in.Conn, Correlation: in.Correlation, Message: *answer,
 		ReadTo: readTo, MaxBytes: m.MaxBytes,
 	}
+	if i := voterIndex(r.voters, m.From); readTo > 0 && answer.Window == 0 && i >= 0 {
+		v := &r.lead.voters[i].response
+		v.end, v.at = readTo, r.now
+	}
 	r.finish(actHandleFetchRequest, noArgs, in, &send)
 }
 
@@ -129,9 +138,7 @@ func (r *Replica) wakeParked() {
 	kept := 0
 	for i := range r.parked {
 		f := &r.parked[i]
-		m := &f.message
-		f.hasten(r)
-		if r.log.end > m.Offset || r.now >= f.deadline {
+		if f.hasten(r); r.now >= f.deadline {
 			r.completeFetch(f)
 			continue
 		}

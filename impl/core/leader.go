@@ -16,12 +16,14 @@ type leaderState struct {
 	committed     Ticks      // the last time the high watermark rose or the log was fully committed
 	batchAt       Ticks      // when the last client batch was written
 	latency       minLatency // of commits
+	returns       returningWriters
 }
 
 type voterState struct {
 	end       Offset      // the last valid fetch offset; for the leader, its flushed end
 	directory DirectoryID // directory id in the last valid fetch
 	lastFetch Ticks
+	response  lastResponse
 	hasFetch  bool
 	fetched   bool // the voter has fetched since the check-quorum timer was set
 	beginDue  bool // a BeginQuorumEpoch is to be sent
@@ -242,6 +244,9 @@ func (r *Replica) leaderWake() Ticks {
 	}
 	if r.Distant() && r.now < r.nextBatch() {
 		wake = min(wake, r.nextBatch())
+	}
+	if r.awaitsWriters() && len(r.parked) > 0 {
+		wake = min(wake, r.lead.returns.until)
 	}
 	if r.transfer.active {
 		wake = min(wake, r.transfer.deadline)
