@@ -185,23 +185,18 @@ func (g *Gate) Models(m *module.Module, title, note string) error {
 			goals = append(goals, p.Name)
 		}
 	}
+	small := g.runSmall(m, budgets)
 	for i := range m.Models {
 		c := Of(&m.Models[i])
 		if c.Deep && !g.Deep {
 			continue
 		}
-		run, err := c.New(module.Variant{})
-		if err != nil {
-			return err
-		}
-		opt := g.Options
-		opt.Projected, opt.KeepGoing = budgets && hasBudgets(run.Info()), c.Unsafe != ""
-		res, err := c.Run(module.Variant{}, opt, !g.Full)
-		if err != nil {
-			return fmt.Errorf("model %s: %w", c.Name, err)
-		}
-		if !opt.Projected {
-			res.Projected = res.Distinct
+		res := small[i]
+		if res == nil {
+			var err error
+			if res, err = c.runPinned(g.Options, budgets, !g.Full); err != nil {
+				return err
+			}
 		}
 		before := g.Wrong
 		verdict := g.Judge(c.Model, res)

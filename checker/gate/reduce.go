@@ -1,6 +1,8 @@
 package gate
 
 import (
+	"fmt"
+
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/checker/report"
@@ -40,4 +42,42 @@ func (c *Case) Run(v module.Variant, opt checker.Options, mayReduce bool) (*chec
 func isPlainSearch(o *checker.Options) bool {
 	return !o.Symmetry && !o.Exact && !o.Explain && !o.Coverage && !o.SkipValidation && o.Counterexamples <= 1 && o.Order == report.BreadthFirst &&
 		o.MaxDistinct == 0 && o.MaxDepth == 0 && o.Mem == 0 && o.Checkpoint == "" && o.Resume == "" && o.Cluster == nil
+}
+
+// runPinned explores the unchanged model. If projected is set, it counts the states without their budgets too.
+func (c *Case) runPinned(opt checker.Options, projected, mayReduce bool) (*checker.Result, error) {
+	run, err := c.New(module.Variant{})
+	if err != nil {
+		return nil, err
+	}
+	opt.Projected, opt.KeepGoing = projected && hasBudgets(run.Info()), c.Unsafe != ""
+	res, err := c.Run(module.Variant{}, opt, mayReduce)
+	if err != nil {
+		return nil, fmt.Errorf("model %s: %w", c.Name, err)
+	}
+	if !opt.Projected {
+		res.Projected = res.Distinct
+	}
+	return res, nil
+}
+
+// smallModel is the number of states below which several workers mostly wait for each other.
+const smallModel = 200_000
+
+// runSmall explores the small models of m side by side, with one worker each. The result has an
+// entry for each model. That is nil if the model was skipped or failed: the caller then explores
+// it, and so reports only the first error.
+func (g *Gate) runSmall(m *module.Module, projected bool) []*checker.Result {
+	opt := g.Options
+	if opt.Progress != nil || !isPlainSearch(&opt) {
+		return make([]*checker.Result, len(m.Models))
+	}
+	opt.Workers = 1
+	results, _ := AtOnce(g.Options.Workers, len(m.Models), func(i int) (*checker.Result, error) {
+		if c := Of(&m.Models[i]); !c.Deep && c.Distinct > 0 && c.Distinct < smallModel {
+			return c.runPinned(opt, projected, !g.Full)
+		}
+		return nil, nil
+	})
+	return results
 }

@@ -58,10 +58,13 @@ func Deletions(models []*kraft.Model, workers int, done func(Deletion)) ([]Delet
 	all, err := gate.AtOnce(workers, len(list), func(i int) (Deletion, error) {
 		d := list[i]
 		for _, m := range used[d] {
-			opt := checker.Options{Workers: 1, Properties: outcomes, MaxDistinct: 5 * clean[m].Distinct}
+			if clean[m].unchangedBy(m, d) {
+				continue
+			}
+			opt := checker.Options{Workers: 1, Properties: outcomes, MaxDistinct: 5 * clean[m].Distinct, ExpectedStates: clean[m].Distinct}
 			opt.SkipValidation = true // the clean model was validated
 			res, err := spec.Subject(kraft.NewSystem(m, d.variant())).Run(opt)
-			if d.Property, err = caughtBy(clean[m], res, err); err != nil {
+			if d.Property, err = caughtBy(clean[m].Result, res, err); err != nil {
 				return d, fmt.Errorf("model %s: %w", m.Name, err)
 			}
 			if d.Property != "" {
@@ -91,16 +94,16 @@ func (d Deletion) variant() kraft.Variant {
 }
 
 // exercised explores the unmutated models, and lists the guards and effects that each uses.
-func exercised(models []*kraft.Model, workers int) (map[Deletion][]*kraft.Model, map[*kraft.Model]*checker.Result, error) {
+func exercised(models []*kraft.Model, workers int) (map[Deletion][]*kraft.Model, map[*kraft.Model]cleanRun, error) {
 	used := map[Deletion][]*kraft.Model{}
-	clean := map[*kraft.Model]*checker.Result{}
+	clean := map[*kraft.Model]cleanRun{}
 	for _, m := range models {
 		seen := &watcher{System: kraft.NewSystem(m, kraft.Variant{}), merged: m.MergeFlush, used: map[Deletion]bool{}}
 		res, err := spec.Subject(seen).Run(checker.Options{Workers: workers})
 		if err != nil {
 			return nil, nil, fmt.Errorf("model %s: %w", m.Name, err)
 		}
-		clean[m] = res
+		clean[m] = cleanRun{res, seen.calls}
 		for a, byGuard := range seen.Coverage() {
 			for g, n := range byGuard {
 				if n[0] > 0 {
@@ -121,17 +124,20 @@ type watcher struct {
 	// merged is set if the model flushes immediately. Such a flush is not an effect of the action.
 	merged bool
 	used   map[Deletion]bool
+	calls  []stepsCall
 }
 
 func (w *watcher) Local(r *kraft.Replica, b contract.Budget, out *contract.Steps[kraft.Replica, kraft.Msg]) {
 	n := len(out.List)
 	w.System.Local(r, b, out)
+	w.calls = append(w.calls, stepsCall{replica: *r, budget: b})
 	w.note(r, out.List[n:])
 }
 
 func (w *watcher) Deliver(r *kraft.Replica, m *kraft.Msg, out *contract.Steps[kraft.Replica, kraft.Msg]) {
 	n := len(out.List)
 	w.System.Deliver(r, m, out)
+	w.calls = append(w.calls, stepsCall{replica: *r, message: new(*m)})
 	w.note(r, out.List[n:])
 }
 

@@ -116,6 +116,12 @@ func (k *Sink[S]) advance(a contract.ActionID) (full bool) {
 	return k.n == ringSize
 }
 
+// countOnly counts a step whose successor is already known.
+func (k *Sink[S]) countOnly(a contract.ActionID) {
+	k.fired[a] += k.weight
+	k.Edge++
+}
+
 func (k *Sink[S]) commitSlowly(process int, i contract.Instance, violated, reached contract.Props) {
 	if k.uses[i.Action] < inspectUses || violated|reached != 0 {
 		k.notice(i.Action, violated, reached)
