@@ -33,8 +33,11 @@
 // through the .index file (BenchmarkLookup).
 //
 // Compression and transactions are not supported. Segments are not preallocated, since that does not speed up
-// flushes (BenchmarkPreallocate); padding does (Config.PadBytes). Kafka ignores recovery-point and log-start. If
-// Kafka has used a log since this package did, remove both files before opening it: Kafka may truncate below the
-// recovery point and delete records above the log start, and it writes leader-epoch-checkpoint before the batches
-// that the file describes. The package does not lock the directory against another process.
+// flushes (BenchmarkPreallocate); padding does (Config.PadBytes). The package does not lock the directory against
+// another process.
+//
+// Kafka ignores recovery-point and log-start, so both may be stale after Kafka has used a log: Kafka may truncate
+// below the recovery point, reset the log or delete segments. Open detects such use from Kafka's producer snapshots
+// or its preallocated index file. It then discards recovery-point, and discards log-start if that file marks a reset
+// or is below the first segment. Neither file has to be removed by hand.
 package log

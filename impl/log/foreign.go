@@ -21,7 +21,7 @@ const (
 
 // readForeign detects whether Kafka has used the log since the last Open. Kafka does not update
 // recovery-point and log-start, but may have truncated the log, reset it to a snapshot, or deleted
-// segments. Both files are then ignored.
+// segments. The recovery point is then ignored, and discardStaleStart checks the log start.
 func (l *Log) readForeign(names []string) error {
 	last := "" // the last segment
 	for _, name := range names {
