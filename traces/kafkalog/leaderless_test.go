@@ -1,0 +1,54 @@
+package kafkalog_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/leaderless"
+	"github.com/quorate/quorate/internal/diagnosis"
+	"github.com/quorate/quorate/traces/kafkalog"
+)
+
+// TestLeaderlessTexts checks that the texts that package leaderless currently produces are recognized in a log, with
+// the right cause and peer. It fails if a text is reworded without updating the patterns.
+func TestLeaderlessTexts(t *testing.T) {
+	voter := func(id core.ReplicaID) leaderless.Voter {
+		return leaderless.Voter{Key: core.ReplicaKey{ID: id, Directory: core.DirectoryID{byte(id)}}, Addr: fmt.Sprintf("h%d:9093", id)}
+	}
+	voters := []leaderless.Voter{voter(1), voter(2)}
+	for name, c := range map[string]struct {
+		change func(self *leaderless.Replica, peer *leaderless.Peer)
+		cause  diagnosis.Cause
+		peer   int32
+	}{
+		"silent":        {func(_ *leaderless.Replica, p *leaderless.Peer) { p.Trouble = leaderless.Silent }, diagnosis.LostMajority, -1},
+		"unknown host":  {func(_ *leaderless.Replica, p *leaderless.Peer) { p.Trouble = leaderless.Nameless }, diagnosis.UnknownHost, -1},
+		"no TLS":        {func(_ *leaderless.Replica, p *leaderless.Peer) { p.Trouble = leaderless.Insecure }, diagnosis.Authentication, 2},
+		"other cluster": {func(_ *leaderless.Replica, p *leaderless.Peer) { p.Says.ClusterID = "b" }, diagnosis.ClusterID, 2},
+		"replaced disk": {func(_ *leaderless.Replica, p *leaderless.Peer) { p.Says.Key.Directory[0]++ }, diagnosis.DirectoryID, 2},
+		"other voters":  {func(_ *leaderless.Replica, p *leaderless.Peer) { p.Says.Voters = voters[1:] }, diagnosis.VotersDiffer, 2},
+		"no voters":     {func(s *leaderless.Replica, p *leaderless.Peer) { s.Voters, p.Says.Voters = nil, nil }, diagnosis.NoVoters, -1},
+		"refused": {func(_ *leaderless.Replica, p *leaderless.Peer) {
+			p.Trouble, p.Reason = leaderless.Refuses, "CLUSTER_AUTHORIZATION_FAILED"
+		}, diagnosis.Authorization, 2},
+		"observer": {func(s *leaderless.Replica, p *leaderless.Peer) { s.Voters, p.Trouble = voters[1:], leaderless.Silent }, "", -1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			replica := func(v leaderless.Voter) leaderless.Replica {
+				return leaderless.Replica{Key: v.Key, ClusterID: "a", Leader: core.NoReplica, Voters: voters}
+			}
+			view := leaderless.View{Self: replica(voters[0]), Peers: []leaderless.Peer{{Voter: voters[1], Says: replica(voters[1])}}}
+			c.change(&view.Self, &view.Peers[0])
+			line := fmt.Sprintf(`time=2026-01-02T03:00:05Z level=WARN msg="there is no leader" node=1 why=%q`, view.Cause().Text)
+			timeline, err := kafkalog.ReadTimeline(write(t, "kraftd.log", []string{line}))
+			require.NoError(t, err)
+			require.Len(t, timeline.Signs, 1, line)
+			assert.Equal(t, c.cause, timeline.Signs[0].Cause, line)
+			assert.Equal(t, c.peer, timeline.Signs[0].Peer, line)
+		})
+	}
+}
