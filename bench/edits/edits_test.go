@@ -120,7 +120,14 @@ func TestList(t *testing.T) {
 	again, err := listed(file, edits)
 	require.NoError(t, err)
 	assert.Equal(t, []edit{edits[1], edits[3]}, again)
-	edits[3].New = "c"
+	edits[3].Where = "p.go:20"
+	again, err = listed(file, edits)
+	require.NoError(t, err, "the line number is ignored")
+	assert.Equal(t, []edit{edits[1], edits[3]}, again)
+	edits[3].Where = "q.go:20"
+	_, err = listed(file, edits)
+	assert.ErrorContains(t, err, "is out of date")
+	edits[3].Where, edits[3].New = "p.go:1", "c"
 	_, err = listed(file, edits)
 	assert.ErrorContains(t, err, "is out of date")
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -30,15 +31,21 @@ func writeList(file string, edits []edit, verdicts []verdict) error {
 	return os.WriteFile(file, text, 0o644)
 }
 
-// listed returns the edits of the sample that appear in file. It fails if the file was written for a different
-// version of the source.
+// lineNumber matches the line number in the second column of a row.
+var lineNumber = regexp.MustCompile(`^(\d+\t[^\t]*):\d+\t`)
+
+func withoutLine(row string) string { return lineNumber.ReplaceAllString(row, "$1\t") }
+
+// listed returns the edits of the sample that appear in file. It identifies an edit by its number in the sample,
+// and by its file, function, operator and source text. It ignores the line number, which changes whenever a comment
+// is edited. It fails if the file was written for a different version of the code.
 func listed(file string, sample []edit) (edits []edit, err error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return nil, fmt.Errorf("%w: run without -again", err)
 	}
 	for line := range strings.Lines(strings.TrimPrefix(string(text), heading)) {
-		i := slices.IndexFunc(sample, func(e edit) bool { return strings.HasPrefix(line, e.row()+"\t") })
+		i := slices.IndexFunc(sample, func(e edit) bool { return strings.HasPrefix(withoutLine(line), withoutLine(e.row())+"\t") })
 		if i < 0 {
 			return nil, fmt.Errorf("%s is out of date: the current sample has no edit %q; run without -again", file, oneLine(line))
 		}
