@@ -221,7 +221,7 @@ func TestMistakesInPropertiesAndInfo(t *testing.T) {
 	} {
 		for _, args := range []string{"check -model m", "check -model m -order dfs", "simulate -behaviours 20 -workers 1"} {
 			if s.name == "Check remembers earlier states" && args[0] == 's' {
-				s.want = "a counterexample violates nothing"
+				s.want = "a counterexample violates no property"
 			}
 			s.try(t, args)
 		}
@@ -342,7 +342,7 @@ func TestMistakesThatMergeStates(t *testing.T) {
 		{"no slip", commit(""), 0, "holds"},
 		{"Canonical misses a field", commit("field"), 2, "invalid symmetry…field"},
 		{"one process has a step of its own", commit("step"), 2, "invalid symmetry…has no counterpart in the other"},
-		{"a property names a process", commit("property"), 2, "invalid symmetry…property Consistent tells them apart"},
+		{"a property names a process", commit("property"), 2, "invalid symmetry…property Consistent distinguishes them"},
 	} {
 		s.try(t, "check -model 2pc3 -symmetry")
 	}

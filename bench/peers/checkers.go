@@ -13,28 +13,28 @@ import (
 	"github.com/quorate/quorate/bench/internal/peer"
 )
 
-// outcome is one exploration by one checker. Steps leave the initial state out.
+// outcome is the result of one run of one checker. The step count excludes the initial state.
 type outcome struct {
 	distinct, steps uint64
 	run             peer.Run
-	// within is how far steps may be off: Spin prints eight digits.
+	// within is the tolerance of the step count, since Spin prints only eight digits.
 	within uint64
 }
 
-// contender is a model checker in one setting.
+// contender is a model checker in one configuration.
 type contender struct {
 	name    string
 	workers int
-	// needs are the commands that it cannot do without.
+	// needs lists the commands that the checker requires.
 	needs []string
-	// module is the only one that it can check; "": any.
+	// module is the only module that the checker supports, or "" if it supports all.
 	module string
 	// build prepares dir for run. It is not timed.
 	build func(ctx context.Context, dir string, m *model) error
 	run   func(ctx context.Context, dir string, m *model) (*outcome, error)
 }
 
-// quorate is ours; times of others are given as multiples of it.
+// quorate is the name of this project's checker. Other checkers' times are shown as multiples of its time.
 const quorate = "quorate"
 
 func checkers(command string, tlc peer.TLC) []contender {
@@ -67,8 +67,8 @@ func ours(command string, workers int) contender {
 	}
 }
 
-// spin compiles for a full search that loses no state, with the partial-order
-// reduction off. -E: a state without successors is no error.
+// spin returns a Spin contender that runs an exhaustive search without partial-order reduction. The flag -E makes
+// Spin accept states without successors.
 func spin(name string, defines ...string) contender {
 	return contender{
 		name: name, workers: 1, needs: []string{"spin", "gcc"},
@@ -104,7 +104,7 @@ func parseSpin(r *peer.Run) (*outcome, error) {
 		return nil, fmt.Errorf("spin: no counts in its output:\n%s", r.Tail(10))
 	case !strings.Contains(r.Output, "errors: 0") || strings.Contains(r.Output, "max search depth too small") ||
 		strings.Contains(r.Output, "Search not completed"):
-		return nil, fmt.Errorf("spin did not search everything:\n%s", r.Tail(30))
+		return nil, fmt.Errorf("spin did not complete the search:\n%s", r.Tail(30))
 	}
 	n, err := strconv.ParseFloat(steps[1], 64)
 	if err != nil {
@@ -148,13 +148,13 @@ var rumurEnd = regexp.MustCompile(`(?m)^\s*(\d+) states, (\d+) rules fired in`)
 func parseRumur(r *peer.Run) (*outcome, error) {
 	n := rumurEnd.FindStringSubmatch(r.Output)
 	if n == nil || r.Exit != 0 || !strings.Contains(r.Output, "No error found") {
-		return nil, fmt.Errorf("rumur did not search everything:\n%s", r.Tail(15))
+		return nil, fmt.Errorf("rumur did not complete the search:\n%s", r.Tail(15))
 	}
 	return &outcome{distinct: number(n[1]), steps: number(n[2]), run: *r}, nil
 }
 
-// stateright runs its own example of two-phase commit, with a thread for each processor. A state
-// that it has seen is a step too.
+// stateright returns a contender that runs Stateright's own two-phase commit example, with one thread per
+// processor. Stateright's "states" count includes duplicates, so it corresponds to our step count.
 func stateright() contender {
 	const program = "2pc"
 	return contender{

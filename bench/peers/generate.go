@@ -5,16 +5,16 @@ import (
 	"strings"
 )
 
-// model is one size of one of the two protocols.
+// model is one of the two protocols at a given size.
 type model struct {
 	name, module string
-	// sizes: resource managers; or servers and terms.
+	// n is the number of resource managers or servers. terms is the number of terms, or 0 for two-phase commit.
 	n, terms int
-	// The counts that every checker must report: states and transitions.
+	// distinct and steps are the numbers of states and transitions that every checker must report.
 	distinct, steps uint64
 }
 
-// models with their counts, which rumur and Spin agree on, and TLC for the first two.
+// models lists the models with their expected counts. rumur and Spin confirm all counts, and TLC the first two.
 var models = []model{
 	{"elect3_3", "Elect", 3, 3, 194_179, 639_858},
 	{"2pc7", "TwoPhase", 7, 0, 296_448, 2_744_705},
@@ -22,7 +22,7 @@ var models = []model{
 	{"2pc9", "TwoPhase", 9, 0, 10_340_352, 123_558_401},
 }
 
-// text is one input file, built by lines.
+// text builds an input file line by line.
 type text struct{ strings.Builder }
 
 func (t *text) line(format string, args ...any) { fmt.Fprintf(t, format+"\n", args...) }
@@ -159,8 +159,8 @@ invariant "OneLeaderPerTerm"
 	return t.String()
 }
 
-// Sets are bits. The invariant is an assertion that each state can reach in a step,
-// which is only enabled where it fails.
+// promelaTwoPhase returns the Promela source of two-phase commit. Sets are bit masks. The invariant is encoded as a
+// failing assertion, in a step that is enabled only where the invariant is violated.
 func (m *model) promelaTwoPhase() string {
 	var t text
 	t.line("/* rm: 0 working 1 prepared 2 committed 3 aborted; tm: 0 init 1 committed 2 aborted */")

@@ -1,14 +1,15 @@
-// Command peers runs the same small protocols in several model checkers, one after the
-// other in one run on one machine: ours, Spin, rumur, Stateright, and TLC where its jar is given.
-// All must count the same states and steps; times and memory are printed.
+// Command peers benchmarks several model checkers on the same small protocols: quorate, Spin, rumur, Stateright,
+// and TLC if its jar is given. The checkers run one at a time, and must all count the same states and steps. The
+// command prints their times and memory use.
 //
 //	go run ./bench/peers -quick
 //	go run ./bench/peers -jar tla2tools.jar -n 5
 //	go run ./bench/peers -models elect3_4 -checkers 'quorate,Spin BFS,Spin DFS'
 //
-// Stateright has its own example of two-phase commit: cargo install stateright --example 2pc
+// Stateright runs its own two-phase commit example. Install it with: cargo install stateright --example 2pc
 //
-// It exits with 1 if counts differ, and 2 if it cannot run. Checkers that are not installed are listed and skipped.
+// The exit code is 1 if the counts differ, and 2 if the benchmark cannot run. Checkers that are not installed are
+// listed and skipped.
 package main
 
 import (
@@ -29,21 +30,21 @@ import (
 //go:embed Elect.tla TwoPhase.tla
 var modules embed.FS
 
-// slow are pairs of a checker and a model that take minutes: run with -slow only.
+// slow lists the combinations of checker and model that take minutes. They run only with -slow.
 var slow = []string{"TLC 2pc9", "TLC elect3_4", "rumur 2pc9"}
 
 func main() {
 	jar := flag.String("jar", os.Getenv("TLA2TOOLS"), "tla2tools.jar; default: TLA2TOOLS")
 	java := flag.String("java", "java", "the java command")
-	heap := flag.String("heap", "4g", "the largest heap of TLC")
-	command := flag.String("quorate", "bin/quorate", "our command")
-	out := flag.String("out", "out/peers", "a directory for inputs and programs")
+	heap := flag.String("heap", "4g", "maximum heap size of TLC")
+	command := flag.String("quorate", "bin/quorate", "path of the quorate command")
+	out := flag.String("out", "out/peers", "directory for generated inputs and programs")
 	names := flag.String("models", "", "models, separated by commas; default: all")
 	only := flag.String("checkers", "", "checkers, separated by commas; default: all")
-	quick := flag.Bool("quick", false, "the two small models only")
-	all := flag.Bool("slow", false, "also what takes minutes: "+strings.Join(slow, ", "))
-	times := flag.Int("n", 3, "how often each is run, by turns; the median counts")
-	timeout := flag.Duration("timeout", 20*time.Minute, "the longest that one run may take")
+	quick := flag.Bool("quick", false, "run only the two small models")
+	all := flag.Bool("slow", false, "also run the combinations that take minutes: "+strings.Join(slow, ", "))
+	times := flag.Int("n", 3, "number of runs of each checker; the median is reported")
+	timeout := flag.Duration("timeout", 20*time.Minute, "time limit of one run")
 	get := flag.Bool("install", false, "install missing spin, rumur and gcc with apt-get, using sudo unless run as root")
 	flag.Parse()
 	if flag.NArg() > 0 {
@@ -72,7 +73,7 @@ func main() {
 	}
 	run := available(checkers(*command, tlc), *only)
 	if *jar == "" {
-		fmt.Println("TLC: SKIPPED: no jar (TLA2TOOLS; docs/tla/README.md says where to get it)")
+		fmt.Println("TLC: SKIPPED: no jar (set TLA2TOOLS; see docs/tla/README.md)")
 	}
 	same := true
 	for _, m := range chosen {
@@ -83,7 +84,7 @@ func main() {
 		same = report(m, rows) && same
 	}
 	if !same {
-		fmt.Println("\nDIFFERENT: the checkers do not count the same")
+		fmt.Println("\nDIFFERENT: the checkers report different counts")
 		os.Exit(1)
 	}
 }
@@ -102,12 +103,12 @@ func chooseModels(names string, quick bool) []*model {
 		}
 	}
 	if names != "" && len(chosen) != len(strings.Split(names, ",")) {
-		fatal("-models %s: not all of them exist", names)
+		fatal("-models %s: the list contains an unknown model", names)
 	}
 	return chosen
 }
 
-// available leaves out, with a word, checkers that are not here.
+// available returns the selected checkers that are installed, and prints a line for each missing checker.
 func available(all []contender, only string) []contender {
 	var run []contender
 	if only != "" {
@@ -117,7 +118,7 @@ func available(all []contender, only string) []contender {
 				for _, c := range all {
 					known = append(known, c.name)
 				}
-				fatal("no checker %q: there are %s", name, strings.Join(slices.Compact(known), ", "))
+				fatal("unknown checker %q: want one of %s", name, strings.Join(slices.Compact(known), ", "))
 			}
 		}
 	}
@@ -133,7 +134,7 @@ func available(all []contender, only string) []contender {
 		case len(missing) == 0:
 			run = append(run, c)
 		case c.name == quorate:
-			fatal("no %s: make build", c.needs[0])
+			fatal("%s not found: run make build", c.needs[0])
 		default:
 			fmt.Printf("%s, %d workers: SKIPPED: no %s (-install installs spin, rumur and gcc)\n", c.name, c.workers, strings.Join(missing, ", "))
 		}
@@ -168,18 +169,18 @@ func install(commands ...string) {
 	}
 }
 
-// row is a checker on a model, over all its runs.
+// row holds all runs of one checker on one model.
 type row struct {
 	checker  *contender
 	outcomes []*outcome
-	// base is the memory that the checker takes for next to no state.
+	// base is the checker's peak memory on a tiny model.
 	base int64
 }
 
 // tiny is a model with very few states, to measure a checker's startup cost.
 var tiny = &model{name: "2pc3", module: "TwoPhase", n: 3, distinct: 288, steps: 1_145}
 
-// measure runs the checkers on a model in alternation, so that background load affects all equally.
+// measure runs the checkers on a model in alternation, so that background load affects them equally.
 func measure(run []contender, m *model, dir string, times int, timeout time.Duration, all bool) ([]row, error) {
 	ctx := context.Background()
 	var rows []row
@@ -233,12 +234,12 @@ func (r *row) median(of func(*outcome) float64) float64 {
 	return (all[(n-1)/2] + all[n/2]) / 2
 }
 
-// report prints the rows of a model and returns whether all counts are the known ones.
-// Times are compared with those of our checker on as many workers.
+// report prints the rows of a model and reports whether all counts are as expected. Times are compared with
+// quorate's time for the same number of workers.
 func report(m *model, rows []row) bool {
 	seconds := func(o *outcome) float64 { return o.run.Seconds }
 	cpu := func(o *outcome) float64 { return o.run.CPU }
-	fmt.Printf("\n| %s | workers | distinct | steps | s | CPU s | M steps/s | peak MB | B/state | time to ours | CPU to ours |\n", m.name)
+	fmt.Printf("\n| %s | workers | distinct | steps | s | CPU s | M steps/s | peak MB | B/state | time vs. quorate | CPU vs. quorate |\n", m.name)
 	fmt.Println("|---|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|")
 	same := true
 	for i := range rows {
@@ -257,7 +258,7 @@ func report(m *model, rows []row) bool {
 			s, c, float64(o.steps)/s/1e6, peak/1e6, max(0, peak-float64(r.base))/float64(o.distinct), ratio, ratioCPU)
 		for _, o := range r.outcomes {
 			if o.distinct != m.distinct || max(o.steps, m.steps)-min(o.steps, m.steps) > o.within {
-				fmt.Printf("%s: %d states, %d steps; known are %d and %d\n", r.checker.name, o.distinct, o.steps, m.distinct, m.steps)
+				fmt.Printf("%s: %d states, %d steps; expected %d and %d\n", r.checker.name, o.distinct, o.steps, m.distinct, m.steps)
 				same = false
 			}
 		}

@@ -61,7 +61,7 @@ func TestParseStateright(t *testing.T) {
 	assert.Error(t, err)
 }
 
-// Our checker also gives the counts that the others must give.
+// Quorate's checker must report the same counts that are required of the other checkers.
 func TestCounts(t *testing.T) {
 	for i := range models {
 		m := &models[i]

@@ -203,16 +203,16 @@ func (d *differ[S]) Check(*pair) (violated, reached contract.Props) { return 0, 
 // Fingerprint returns the fingerprint of the underlying state, which is the same on both sides.
 func (d *differ[S]) Fingerprint(p *pair) uint64 {
 	if p.Side == onlyB {
-		return store.Mix(d.fb(explore.Opened[S](&p.B)), store.HashK2)
+		return store.Mix(d.fb(explore.FromParcel[S](&p.B)), store.HashK2)
 	}
-	return store.Mix(d.fa(explore.Opened[S](&p.A)), store.HashK1+p.Side)
+	return store.Mix(d.fa(explore.FromParcel[S](&p.A)), store.HashK1+p.Side)
 }
 
 func (d *differ[S]) Describe(p *pair) []contract.Field {
 	if p.Side == onlyB {
-		return d.b.Describe(explore.Opened[S](&p.B))
+		return d.b.Describe(explore.FromParcel[S](&p.B))
 	}
-	return d.a.Describe(explore.Opened[S](&p.A))
+	return d.a.Describe(explore.FromParcel[S](&p.A))
 }
 
 func (d *differ[S]) Fork() explore.Spec[pair] {
@@ -268,8 +268,8 @@ func (w *differWorker[S]) Next(p *pair, out *explore.Sink[pair]) {
 		return
 	}
 	w.begin(out)
-	w.a.Next(explore.Opened[S](&p.A), w.sinkA)
-	w.b.Next(explore.Opened[S](&p.B), w.sinkB)
+	w.a.Next(explore.FromParcel[S](&p.A), w.sinkA)
+	w.b.Next(explore.FromParcel[S](&p.B), w.sinkB)
 	w.match(out)
 	out.Met |= w.sinkA.Met | w.sinkB.Met
 }
@@ -374,7 +374,7 @@ func (d *differ[S]) divergence(trace []report.TraceStep, side uint64) *Divergenc
 	var parted *S // the state of the other side before the last step
 	for i := range trace {
 		p := trace[i].State.(pair)
-		declare, others := *explore.Opened[S](&p.A), *explore.Opened[S](&p.B)
+		declare, others := *explore.FromParcel[S](&p.A), *explore.FromParcel[S](&p.B)
 		if side == onlyB {
 			declare, others = others, declare
 		}

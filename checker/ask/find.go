@@ -64,7 +64,7 @@ func Find[S any](spec explore.Spec[S], text string, opt explore.Options) (_ *rep
 		return nil, err
 	}
 	if n := len(r.Witness); n > 0 && matches(new(r.Witness[n-1].State.(S))) == 0 {
-		return nil, explore.Mistake("%s: Env returned different values for the same state: it must depend only on the state", r.Spec)
+		return nil, explore.ModelErrorf("%s: Env returned different values for the same state: it must depend only on the state", r.Spec)
 	}
 	r.Question = text
 	return r, nil
@@ -92,7 +92,7 @@ func (q *query[S]) find(opt explore.Options) (*report.Result, error) {
 	r.Stuck, r.Stopped = 0, 0
 	for i := range r.Witness {
 		s := r.Witness[i].State.(queryState)
-		r.Witness[i].State = *explore.Opened[S](&s.S)
+		r.Witness[i].State = *explore.FromParcel[S](&s.S)
 	}
 	return r, nil
 }

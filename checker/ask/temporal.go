@@ -264,11 +264,11 @@ func (a *querySpec[S]) Info() *contract.Info { return a.info }
 func (a *querySpec[S]) Check(*queryState) (violated, reached contract.Props) { return 0, 0 }
 
 func (a *querySpec[S]) Fingerprint(s *queryState) uint64 {
-	return store.Mix(a.finger(explore.Opened[S](&s.S))^s.Q*store.Spread, store.HashK1)
+	return store.Mix(a.finger(explore.FromParcel[S](&s.S))^s.Q*store.Spread, store.HashK1)
 }
 
 func (a *querySpec[S]) Describe(s *queryState) []contract.Field {
-	fields := a.spec.Describe(explore.Opened[S](&s.S))
+	fields := a.spec.Describe(explore.FromParcel[S](&s.S))
 	for i, text := range a.automaton.Waits(uint32(s.Q)) {
 		fields = append(fields, contract.Field{Path: fmt.Sprintf("question.waits for %d", i+1), Value: text})
 	}
@@ -288,7 +288,7 @@ func (w *queryWorker[S]) Finish()             { w.valid.Finish() }
 
 // Narrate forwards to the underlying specification.
 func (a *querySpec[S]) Narrate(before, after *queryState, step *report.TraceStep, messages []explore.Traffic) string {
-	return explore.Narrate(a.query.spec, explore.Opened[S](&before.S), explore.Opened[S](&after.S), step, messages)
+	return explore.Narrate(a.query.spec, explore.FromParcel[S](&before.S), explore.FromParcel[S](&after.S), step, messages)
 }
 
 // queryWorker is one worker's copy of a querySpec.
@@ -316,7 +316,7 @@ func (w *queryWorker[S]) Init(out *explore.Sink[queryState]) {
 
 func (w *queryWorker[S]) Next(s *queryState, out *explore.Sink[queryState]) {
 	w.begin(s, out)
-	w.valid.Next(explore.Opened[S](&s.S), w.sink)
+	w.valid.Next(explore.FromParcel[S](&s.S), w.sink)
 	out.Met |= w.sink.Met
 }
 
@@ -383,7 +383,7 @@ func (w *queryWorker[S]) evalPredicates(c *explore.Successor[S]) uint64 {
 func (w *queryWorker[S]) addStep(env map[string]any, c *explore.Successor[S], a *predicate) {
 	from, action, process := c.State, "", ""
 	if w.from != nil {
-		from, action, process = explore.Opened[S](&w.from.S), w.info.Actions[c.Instance.Action], w.info.ProcessName(c.Process)
+		from, action, process = explore.FromParcel[S](&w.from.S), w.info.Actions[c.Instance.Action], w.info.ProcessName(c.Process)
 	} else {
 		w.before, w.fields = nil, nil // an initial state is its own previous state
 	}

@@ -39,7 +39,7 @@ func TestOutOfDiskOrMemory(t *testing.T) {
 		code := examples.Run(t.Context(), []string{"check", "-model", "lease", "-checkpoint", t.TempDir(), "-checkpoint-every", "0s"}, &out, &errs)
 		assert.Equal(t, int(Holds), code, errs.String())
 	})
-	assert.Contains(t, errs.String(), "the checkpoint of depth 2 failed, and the search goes on; there is none before it")
+	assert.Contains(t, errs.String(), "the checkpoint at depth 2 failed, but the search continues; there is no earlier checkpoint")
 
 	p := &Program{Name: "p", Modules: examples.Modules, More: func() []*cobra.Command {
 		return []*cobra.Command{{Use: "ask", RunE: func(*cobra.Command, []string) error {
@@ -97,7 +97,7 @@ func TestLarger(t *testing.T) {
 	assert.NotContains(t, out, "clients=5", "there is no such model")
 	code, out = run(t, examples, "check -model elect3_2 -max-states 10000 -larger 1m")
 	assert.Equal(t, Holds, code, out)
-	assert.Contains(t, out, "not ended")
+	assert.Contains(t, out, "incomplete; no violation")
 	code, _ = run(t, examples, "check -larger 1s")
 	assert.Equal(t, Usage, code)
 }
@@ -119,7 +119,7 @@ func TestModule(t *testing.T) {
 		{"check -module examples/lease -json", Violated, `^{"model":"lease".*\n$`},
 		{"check -module examples/elect,examples/lease -max-states 1000", Violated, `(?s)limit reached.*112\*`},
 		{"check -module examples/leas", Usage, `did you mean "examples/lease"`},
-		{"check -model lease", Violated, `(?s)has 112 .*pinned are 113 .*check -module examples/lease`},
+		{"check -model lease", Violated, `(?s)has 112 .*the pins are 113 .*check -module examples/lease`},
 	} {
 		code, out := run(t, p, c.args)
 		assert.Equal(t, c.code, code, c.args)

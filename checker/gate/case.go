@@ -16,16 +16,16 @@ type Verdict int
 
 // Verdicts.
 const (
-	Holds    Verdict = 0 // as it should
+	Holds    Verdict = 0 // the result is as expected
 	Violated Verdict = 1
-	Usage    Verdict = 2 // the question is malformed
-	Limit    Verdict = 3 // it ended before its end: nothing is claimed
+	Usage    Verdict = 2 // the request is invalid
+	Limit    Verdict = 3 // the run ended early, so there is no verdict
 )
 
 // Error implements error.
 func (v Verdict) Error() string { return fmt.Sprintf("exit code %d", int(v)) }
 
-// Err is the verdict as an error, nil if all is as it should be.
+// Err returns the verdict as an error, or nil if the verdict is Holds.
 func (v Verdict) Err() error {
 	if v == Holds {
 		return nil
@@ -33,7 +33,7 @@ func (v Verdict) Err() error {
 	return v
 }
 
-// Worse returns the more severe of two verdicts: a violation, then a run that could not be made, then a limit.
+// Worse returns the more severe of two verdicts. Violated is the most severe, followed by Usage and Limit.
 func (v Verdict) Worse(w Verdict) Verdict {
 	if v == Holds || w == Holds {
 		return max(v, w)
@@ -47,35 +47,35 @@ type Case struct {
 	// Variant is the variant that the model's file specifies.
 	Variant module.Variant
 	Expect  Expectation
-	// Pinned is the file that has the numbers of the model.
+	// Pinned is the name of the file that holds the model's pinned counts.
 	Pinned string
-	// listed is the name that the model had before constants were set, and set their flags.
+	// listed is the model's name before any constants were set. The field set holds the flags that set them.
 	listed string
-	base   *module.Model // the model before that
+	base   *module.Model // the model before any constants were set
 	set    []string
 }
 
 // Expectation is the required outcome of a run. The zero value expects all properties to hold.
 type Expectation struct {
-	// Verdict is "holds", "violates" or "never", of Property where it names one.
+	// Verdict is "holds", "violates" or "never". Property, if set, is the property that the verdict applies to.
 	Verdict, Property string
 	// Why explains why the model is expected to violate a property.
 	Why string
 }
 
-// Of is the case of a model that a module lists.
+// Of returns the case for a model of a module.
 func Of(m *module.Model) *Case {
 	c := &Case{Model: m, Pinned: m.Module().Pinned}
 	if m.Unsafe != "" {
 		c.Expect = Expectation{
-			Verdict: "violates", // the first violated property, which need not be m.Unsafe
-			Why:     "the model is there to show an assumption without which " + m.Unsafe + " does not hold",
+			Verdict: "violates", // the run stops at the first violated property, which need not be m.Unsafe
+			Why:     "the model demonstrates an assumption without which " + m.Unsafe + " does not hold",
 		}
 	}
 	return c
 }
 
-// With is the same model with constants set.
+// With returns the case for the same model with the given constants.
 func (c *Case) With(list []module.Setting) (*Case, error) {
 	m, err := c.Set(list)
 	if err != nil {
@@ -91,7 +91,7 @@ func (c *Case) With(list []module.Setting) (*Case, error) {
 	return changed, nil
 }
 
-// Under is v, or the variant of the model if v is none.
+// Under returns v, or the model's own variant if v is the zero value.
 func (c *Case) Under(v module.Variant) module.Variant {
 	if v == (module.Variant{}) {
 		return c.Variant
@@ -99,12 +99,12 @@ func (c *Case) Under(v module.Variant) module.Variant {
 	return v
 }
 
-// New is the model under v, or else under its own variant, to be explored.
+// New instantiates the model with variant v, or with its own variant if v is the zero value.
 func (c *Case) New(v module.Variant) (checker.Runnable, error) {
 	return c.Model.New(c.Under(v))
 }
 
-// Explore runs the model as it is.
+// Explore runs the model with its own variant.
 func (c *Case) Explore(opt checker.Options) (*checker.Result, error) {
 	r, err := c.New(module.Variant{})
 	if err != nil {
@@ -116,32 +116,32 @@ func (c *Case) Explore(opt checker.Options) (*checker.Result, error) {
 // Judge compares a result with the model's expectations: a mutation may be caught by an unreached goal, a model may
 // be expected to violate a property, and state counts are pinned. If flags change the model, only the verdict
 // counts.
-func (c *Case) Judge(asked module.Variant, r *checker.Result) (v Verdict, note string) {
+func (c *Case) Judge(requested module.Variant, r *checker.Result) (v Verdict, note string) {
 	v = Verdict(r.Status.ExitCode())
 	switch {
 	case r.Status == report.Vacuous:
 		return Violated, "VACUOUS: " + r.Vacuity
-	case asked != (module.Variant{}) || v == Limit:
+	case requested != (module.Variant{}) || v == Limit:
 	case c.Expect.Verdict != "":
 		if !c.Expect.met(r) {
 			return Violated, "NOT AS EXPECTED: " + strings.TrimSpace(c.Expect.Verdict+" "+c.Expect.Property)
 		}
-		return c.pinned(r, "as expected"+report.Prefixed(": ", c.Expect.Why))
+		return c.checkPins(r, "as expected"+report.Prefixed(": ", c.Expect.Why))
 	case r.Status == checker.Holds:
-		if note := c.lost(r); note != "" {
+		if note := c.lostGoal(r); note != "" {
 			return Violated, note
 		}
-		return c.pinned(r, "")
+		return c.checkPins(r, "")
 	}
-	if note := c.NeverReached(asked, r); note != "" {
+	if note := c.NeverReached(requested, r); note != "" {
 		return Violated, note
 	}
 	return v, ""
 }
 
 // NeverReached describes how a mutation is caught by an unreached goal in its listed model, or returns "".
-func (c *Case) NeverReached(asked module.Variant, r *checker.Result) string {
-	v := c.Under(asked)
+func (c *Case) NeverReached(requested module.Variant, r *checker.Result) string {
+	v := c.Under(requested)
 	mu, ok := c.Module().MutationNamed(v.Mutation)
 	if !ok || v != (module.Variant{Mutation: mu.ID}) || mu.Model != c.Name || r.Status != checker.Holds || !slices.Contains(r.Never(), mu.Property) {
 		return ""
@@ -149,8 +149,8 @@ func (c *Case) NeverReached(asked module.Variant, r *checker.Result) string {
 	return fmt.Sprintf("caught: %s is never reached", mu.Property)
 }
 
-// lost names the goal that the model no longer reaches, if that identifies a mutation.
-func (c *Case) lost(r *checker.Result) string {
+// lostGoal returns a message if the run misses a goal whose absence indicates a known bug, and otherwise "".
+func (c *Case) lostGoal(r *checker.Result) string {
 	for _, mu := range c.Module().Mutations {
 		if mu.Model == c.Name && mu.Steps == 0 && mu.Harmless == "" && slices.Contains(r.Never(), mu.Property) {
 			return fmt.Sprintf("NEVER REACHED: %s, as with the bug %s", mu.Property, mu.ID)
@@ -168,13 +168,13 @@ func (c *Case) Changed() string {
 			models, states = models+1, states+m.Distinct
 		}
 	}
-	return fmt.Sprintf(`The specification reaches other states than when these numbers were written.
-  If you wanted no change of behaviour, that is a mistake. If you did, this model finds no
-  harm in it. Run check -module %s for all its models (%d, with %s states)
-  and for liveness. If all hold, pin the new numbers.`, c.Module().Name, models, Count(states))
+	return fmt.Sprintf(`The reachable states have changed since these counts were pinned.
+  If you did not intend to change the behaviour, that is a mistake. If you did, this model
+  finds no violation. Run check -module %s for all its models (%d, with %s states)
+  and for liveness. If all hold, pin the new counts.`, c.Module().Name, models, Count(states))
 }
 
-// met reports whether a run that came to its end did so as it must.
+// met reports whether a completed run has the expected outcome.
 func (x Expectation) met(r *checker.Result) bool {
 	switch x.Verdict {
 	case "violates":
@@ -185,25 +185,25 @@ func (x Expectation) met(r *checker.Result) bool {
 	return x.Verdict == "holds" && r.Status == checker.Holds
 }
 
-// Unmoved is the note on a run with the pinned counts, for a user who may have edited the specification.
-const Unmoved = `The numbers are as pinned: if you have edited a rule, this model does not see it.`
+// Unmoved is printed after a run with the pinned counts, for users who may have edited the specification.
+const Unmoved = `The counts match the pins: if you have edited a rule, this model does not detect the edit.`
 
 // NotPinned is the prefix of the report on a run whose counts differ from the pins.
 const NotPinned = "NOT AS PINNED"
 
-// pinned holds the numbers of a run to those that the model must give; 0 is not held.
-// A run that a violation has ended has none.
-func (c *Case) pinned(r *checker.Result, note string) (Verdict, string) {
+// checkPins compares the counts of a run with the pinned counts. It ignores pins that are 0, and runs that ended at
+// a violation.
+func (c *Case) checkPins(r *checker.Result, note string) (Verdict, string) {
 	distinct := r.Distinct
 	if r.Symmetry > 0 {
 		distinct = r.Unreduced
 	}
 	p := c.Pin
 	if r.Status == checker.Holds && (p.Distinct != 0 && distinct != p.Distinct || p.Depth != 0 && r.Order == report.BreadthFirst && r.Depth != p.Depth) {
-		return Violated, fmt.Sprintf(NotPinned+": this run has %s states and depth %d, pinned are %s and %d (%s)", Count(distinct), r.Depth, Count(p.Distinct), p.Depth, c.Pinned)
+		return Violated, fmt.Sprintf(NotPinned+": this run has %s states and depth %d, but the pins are %s and %d (%s)", Count(distinct), r.Depth, Count(p.Distinct), p.Depth, c.Pinned)
 	}
 	return Holds, note
 }
 
-// Count prints a number with its thousands set apart.
+// Count formats a number with thousands separators.
 func Count(n uint64) string { return report.Thousands(n) }

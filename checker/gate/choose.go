@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// Cases are the models of modules, and those that are known by name only.
+// Cases returns the cases for the modules' models, and for their model families, which run only if they are named.
 func Cases(modules []*module.Module) (list, families []*Case) {
 	for _, m := range modules {
 		for i := range m.Models {
@@ -23,7 +23,7 @@ func Cases(modules []*module.Module) (list, families []*Case) {
 	return list, families
 }
 
-// Find returns the model of that name.
+// Find returns the case for the named model.
 func Find(modules []*module.Module, name string) (*Case, error) {
 	models, families := Cases(modules)
 	list, err := Matching([]string{name}, models, families)
@@ -31,18 +31,18 @@ func Find(modules []*module.Module, name string) (*Case, error) {
 		return nil, err
 	}
 	if len(list) != 1 {
-		return nil, fmt.Errorf("%q is %d models; want one", name, len(list))
+		return nil, fmt.Errorf("%q matches %d models; want exactly one", name, len(list))
 	}
 	return list[0], nil
 }
 
-// Matching returns the models with these names, or whose names match these patterns,
-// each once, in the order in which they were asked for. Others are known by name only.
+// Matching returns the cases that match the given names or patterns, in the order of names and without duplicates.
+// The cases in others match only their exact names.
 func Matching(names []string, list, others []*Case) ([]*Case, error) {
 	var out []*Case
 	for _, name := range names {
 		if name == "" {
-			return nil, errors.New("-model wants the name of a model")
+			return nil, errors.New("-model needs the name of a model")
 		}
 		if name == "all" {
 			name = "*"

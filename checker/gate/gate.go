@@ -16,9 +16,9 @@ import (
 // Gate runs the catalogues of modules, prints a line for each run, and counts the failures.
 type Gate struct {
 	Out io.Writer
-	// Options of every run, of which the context ends all.
+	// Options applies to every run. Canceling its context ends all runs.
 	Options checker.Options
-	// Deep has it explore the big models too.
+	// Deep includes the large models.
 	Deep bool
 	// Full turns off the symmetry that models with pinned orbits use by default.
 	Full bool
@@ -30,16 +30,16 @@ type Gate struct {
 	// Wrong counts the failures. Cut reports that a run ended early, so there is no overall verdict.
 	Wrong int
 	Cut   bool
-	// changed: some count is another than the one that is pinned.
+	// changed is set if a count differs from its pin.
 	changed bool
-	// blocked: something that should happen does not, so new counts must not be pinned.
+	// blocked is set if an expected action or goal is never reached. New counts must then not be pinned.
 	blocked bool
-	// summary lists the failures, and accounts for this many of Wrong.
+	// summary lists the failures. covered is the number of failures in Wrong that summary includes.
 	summary []string
 	covered int
-	// broken lists the unexpected violations.
-	broken []broken
-	// Results has the runs of models by name.
+	// violations lists the unexpected violations.
+	violations []violation
+	// Results holds the result of each run, by model name.
 	Results map[string]*checker.Result
 }
 
@@ -62,8 +62,8 @@ func (g *Gate) Modules(modules []*module.Module) error {
 	return g.InTheEnd(modules, false)
 }
 
-// Section runs one part of a suite. If the gate is brief, it prints the part's tables only if
-// something in them is wrong, and one line otherwise.
+// Section runs one part of a suite. If Brief is set, it prints the part's tables only on failure, and otherwise
+// prints one line.
 func (g *Gate) Section(title string, part func(*Gate) error) error {
 	if !g.Brief {
 		return part(g)
@@ -85,7 +85,7 @@ func (g *Gate) Section(title string, part func(*Gate) error) error {
 	return err
 }
 
-// Outcome reports whether all is as it should be.
+// Outcome returns the overall verdict of all runs so far.
 func (g *Gate) Outcome() Verdict {
 	switch {
 	case g.Wrong > 0:
@@ -96,60 +96,62 @@ func (g *Gate) Outcome() Verdict {
 	return Holds
 }
 
-// Verdict is the outcome, and prints it if not all is as it should be.
+// Verdict returns the overall verdict, and prints a summary unless the verdict is Holds.
 func (g *Gate) Verdict() Verdict {
 	v := g.Outcome()
 	if v == Violated {
-		fmt.Fprint(g.Out, "\nNot as they should be, in the tables above:\n", strings.Join(g.summary, ""))
+		fmt.Fprint(g.Out, "\nUnexpected results in the tables above:\n", strings.Join(g.summary, ""))
 		if g.Wrong > g.covered {
-			fmt.Fprintf(g.Out, "  Checks outside the tables of models: %d, marked with *, capitals or \"unexplained:\"\n", g.Wrong-g.covered)
+			fmt.Fprintf(g.Out, "  Failed checks outside the model tables: %d, marked with *, capitals or \"unexplained:\"\n", g.Wrong-g.covered)
 		}
 		if g.changed {
 			fmt.Fprintln(g.Out, "A count with * differs from its pin: a change has altered the reachable states.")
 		}
 		if g.blocked {
-			fmt.Fprintln(g.Out, "Something that should happen is never reached, so properties may hold only because progress is\nblocked. Look for a wrong guard or a bound that is too low. Do not pin these counts.")
+			fmt.Fprintln(g.Out, "An expected action or goal is never reached, so properties may hold only because progress is\nblocked. Look for a wrong guard or a bound that is too low. Do not pin these counts.")
 		}
 		if g.OnlyChanged() {
-			fmt.Fprintln(g.Out, "No model violates a property that it should not. If you wanted other behaviour,\npin the new counts. If you did not, it is a mistake.")
+			fmt.Fprintln(g.Out, "No model violates a property unexpectedly. If you intended to change the behaviour,\npin the new counts. Otherwise the change is a mistake.")
 		}
 	}
 	if g.Cut {
-		fmt.Fprintln(g.Out, "\nEnded before the end: there is no verdict on what was not explored")
+		fmt.Fprintln(g.Out, "\nA run ended early: there is no verdict on the unexplored states")
 	}
 	return v
 }
 
-// sum adds to the summary the names of the failures since Wrong had the value before.
-func (g *Gate) sum(before int, what string, names []string) {
+// addToSummary adds a line with the names of failed runs to the summary. before is the value of Wrong before those
+// runs.
+func (g *Gate) addToSummary(before int, what string, names []string) {
 	if len(names) > 0 {
 		g.covered += g.Wrong - before
 		g.summary = append(g.summary, "  "+strings.Join(report.Fold(what+": "+strings.Join(names, ", "), 96), "\n    ")+"\n")
 	}
 }
 
-// OnlyChanged reports that counts differ from the pins, but no property is violated and every goal is reached.
-func (g *Gate) OnlyChanged() bool { return g.changed && len(g.broken) == 0 && !g.Cut && !g.blocked }
+// OnlyChanged reports whether counts differ from the pins although no property is violated and every goal is
+// reached.
+func (g *Gate) OnlyChanged() bool { return g.changed && len(g.violations) == 0 && !g.Cut && !g.blocked }
 
-// broken is a model that violates properties, and the command that shows how.
-type broken struct{ command, model, properties string }
+// violation is a model that violates properties, with the command that shows the counterexample.
+type violation struct{ command, model, properties string }
 
-// breaks notes that a model violates properties.
-func (g *Gate) breaks(command, model string, properties []string) {
-	b := broken{command, model, strings.Join(properties, ", ")}
-	if len(properties) > 0 && !slices.Contains(g.broken, b) { // the run with symmetry reports it again
-		g.broken = append(g.broken, b)
+// recordViolation records that a model violates the given properties.
+func (g *Gate) recordViolation(command, model string, properties []string) {
+	b := violation{command, model, strings.Join(properties, ", ")}
+	if len(properties) > 0 && !slices.Contains(g.violations, b) { // the run with symmetry reports the same violation again
+		g.violations = append(g.violations, b)
 	}
 }
 
 // Counterexamples lists the unexpected violations, each with the command that shows its counterexample.
 func (g *Gate) Counterexamples(program string) error {
-	if len(g.broken) == 0 {
+	if len(g.violations) == 0 {
 		return nil
 	}
-	fmt.Fprintln(g.Out, "\nProperties are violated. These commands show how:")
+	fmt.Fprintln(g.Out, "\nProperties are violated. These commands show the counterexamples:")
 	tw := report.NewColumns(g.Out)
-	for _, b := range g.broken {
+	for _, b := range g.violations {
 		fmt.Fprintf(tw, "  %s %s -model %s\t%s\n", program, b.command, b.model, b.properties)
 	}
 	return tw.Flush()
@@ -159,16 +161,16 @@ func (g *Gate) Counterexamples(program string) error {
 // sometimes property reached, in some model. The last line includes note.
 func (g *Gate) Models(m *module.Module, title, note string) error {
 	pinned := slices.ContainsFunc(m.Models, func(x module.Model) bool { return x.Distinct > 0 })
-	mark := func(res *checker.Result, now, then uint64) string {
-		if !pinned { // of no model, and so not forgotten of one
-			return Count(now)
+	mark := func(res *checker.Result, got, want uint64) string {
+		if !pinned { // the module pins no model, so a missing pin is not an error
+			return Count(got)
 		}
-		return g.Mark(res, now, then)
+		return g.Mark(res, got, want)
 	}
 	budgets := slices.ContainsFunc(m.Models, func(x module.Model) bool { return x.Projected > 0 })
 	fmt.Fprintf(g.Out, "%s\n\n", title)
 	tw := report.NewColumns(g.Out)
-	projected := func(text string) string { // the column that only models with budgets have
+	projected := func(text string) string { // only modules with budgets have this column
 		if budgets {
 			return text + "\t"
 		}
@@ -177,9 +179,9 @@ func (g *Gate) Models(m *module.Module, title, note string) error {
 	fmt.Fprintf(tw, "model\tdistinct\t%sgenerated\tdepth\tproperties\tsometimes\tseconds\t\n", projected("without budgets"))
 	var distinct, generated uint64
 	var seconds float64
-	atFirst, rows, wrong := g.Wrong, 0, []string{}
+	wrongAtStart, rows, wrong := g.Wrong, 0, []string{}
 	reached, fired := map[string]bool{}, map[string]bool{}
-	var goals []string // those of the listing, and of each model
+	var goals []string // the goals of the module and of each model
 	for _, p := range m.Properties {
 		if p.Kind == checker.Sometimes {
 			goals = append(goals, p.Name)
@@ -205,7 +207,7 @@ func (g *Gate) Models(m *module.Module, title, note string) error {
 			g.blocked = g.blocked || res.Status == checker.Holds
 			verdict += ", " + c.Meets + " NEVER REACHED"
 		}
-		if lost := c.lost(res); lost != "" && res.Status == checker.Holds {
+		if lost := c.lostGoal(res); lost != "" && res.Status == checker.Holds {
 			g.Wrong++
 			g.blocked, verdict = true, verdict+", "+lost
 		}
@@ -237,7 +239,7 @@ func (g *Gate) Models(m *module.Module, title, note string) error {
 		}
 	}
 	fmt.Fprintf(tw, "all\t%s\t%s%s\t\t\t\t%.2f\t%s\n", Count(distinct), projected(""), Count(generated), seconds, note)
-	g.sum(atFirst, fmt.Sprintf("Models of %s, %d of %d", m.Name, len(wrong), rows), wrong)
+	g.addToSummary(wrongAtStart, fmt.Sprintf("Models of %s, %d of %d", m.Name, len(wrong), rows), wrong)
 	if err := tw.Flush(); err != nil || g.Cut {
 		return err
 	}
@@ -254,8 +256,8 @@ func (g *Gate) Models(m *module.Module, title, note string) error {
 		}
 	}
 	g.Wrong += len(missing)
-	g.blocked = g.blocked || len(missing) > 0 && len(g.broken) == 0 // a violation ends a run early
-	g.sum(g.Wrong-len(missing), "Never reached in any model of "+m.Name, missing)
+	g.blocked = g.blocked || len(missing) > 0 && len(g.violations) == 0 // a violation ends a run early
+	g.addToSummary(g.Wrong-len(missing), "Never reached in any model of "+m.Name, missing)
 	return nil
 }
 
@@ -263,7 +265,7 @@ func hasBudgets(info *checker.Info) bool {
 	return slices.ContainsFunc(info.Budgets, func(b contract.BudgetInfo) bool { return b.Limit > 0 })
 }
 
-// Known explores a model, and compares it with counts that are known from elsewhere.
+// Known explores a model and compares the result with counts from an external source.
 func (g *Gate) Known(modules []*module.Module, name string, opt checker.Options, distinct, generated uint64) (res *checker.Result, note string, err error) {
 	c, err := Find(modules, name)
 	if err != nil {
@@ -274,21 +276,21 @@ func (g *Gate) Known(modules []*module.Module, name string, opt checker.Options,
 		return nil, "", err
 	}
 	before := g.Wrong
-	note = "as known"
+	note = "as expected"
 	switch {
 	case res.Status == checker.Limit:
 		note, g.Cut = "limit reached", true
 	case res.Distinct != distinct || res.Generated != generated:
 		g.Wrong++
-		note = fmt.Sprintf("* known: %s distinct, %s generated", Count(distinct), Count(generated))
+		note = fmt.Sprintf("* expected: %s distinct, %s generated", Count(distinct), Count(generated))
 	}
-	if !opt.Symmetry { // else it is one more look at the same model
+	if !opt.Symmetry { // a run with symmetry repeats a model that is already recorded
 		g.record(c, res, before)
 	}
 	return res, note, nil
 }
 
-// record keeps a run; before is how many things were wrong before it.
+// record stores the result of a run. before is the value of Wrong before the run.
 func (g *Gate) record(c *Case, res *checker.Result, before int) {
 	if g.Results == nil {
 		g.Results = map[string]*checker.Result{}
@@ -306,19 +308,19 @@ func (g *Gate) record(c *Case, res *checker.Result, before int) {
 	}
 }
 
-// Mark formats a count of a run, with the pinned count if that differs.
-func (g *Gate) Mark(res *checker.Result, now, then uint64) string {
-	if now == then || res.LimitedBy != "" {
-		return Count(now)
+// Mark formats a count of a run. If the count differs from its pin, Mark appends the pin and counts a failure.
+func (g *Gate) Mark(res *checker.Result, got, want uint64) string {
+	if got == want || res.LimitedBy != "" {
+		return Count(got)
 	}
 	g.Wrong++
 	g.changed = true
-	return fmt.Sprintf("%s* (pinned %s)", Count(now), Count(then))
+	return fmt.Sprintf("%s* (pinned %s)", Count(got), Count(want))
 }
 
-// Judge compares the verdict with the model's expected one.
+// Judge compares a run's verdict with the model's expected verdict, and returns the text for the table.
 func (g *Gate) Judge(m *module.Model, res *checker.Result) string {
-	violated := judged(res, "violated")
+	violated := withVerdict(res, "violated")
 	g.Cut = g.Cut || res.LimitedBy != ""
 	switch {
 	case res.Status == checker.Limit, res.LimitedBy != "" && m.Unsafe != "":
@@ -331,14 +333,14 @@ func (g *Gate) Judge(m *module.Model, res *checker.Result) string {
 		return fmt.Sprintf("%s is expected to be violated", m.Unsafe)
 	case len(violated) > 0:
 		g.Wrong++
-		g.breaks("check", m.Name, violated)
+		g.recordViolation("check", m.Name, violated)
 		return "VIOLATED: " + strings.Join(violated, ", ")
 	}
-	return fmt.Sprintf("%d hold", len(judged(res, "holds")))
+	return fmt.Sprintf("%d hold", len(withVerdict(res, "holds")))
 }
 
-// judged returns the properties with the given verdict.
-func judged(res *checker.Result, verdict string) (names []string) {
+// withVerdict returns the names of the properties that have the given verdict.
+func withVerdict(res *checker.Result, verdict string) (names []string) {
 	for _, p := range res.Properties {
 		if p.Verdict == verdict {
 			names = append(names, p.Name)
@@ -349,5 +351,5 @@ func judged(res *checker.Result, verdict string) (names []string) {
 
 func sometimes(res *checker.Result) string {
 	all := slices.DeleteFunc(slices.Clone(res.Properties), func(p report.PropertyResult) bool { return p.Kind != "sometimes" })
-	return fmt.Sprintf("%d of %d", len(judged(res, "reached")), len(all))
+	return fmt.Sprintf("%d of %d", len(withVerdict(res, "reached")), len(all))
 }

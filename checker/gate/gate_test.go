@@ -15,43 +15,43 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// lamp goes on, and off again unless it sticks.
-type lamp struct{ sticks bool }
+// lampSpec models a lamp that turns on, and then turns off again unless it sticks.
+type lampSpec struct{ sticks bool }
 
-type light struct {
+type lampState struct {
 	On uint8
 	_  [7]uint8
 }
 
-func (*lamp) Info() *checker.Info {
+func (*lampSpec) Info() *checker.Info {
 	return &checker.Info{Name: "lamp", Actions: []string{"SwitchOn", "SwitchOff"}, Properties: properties, Processes: []string{"lamp"}}
 }
 
 var properties = []checker.Property{{Name: "Lit", Kind: checker.Sometimes}}
 
-func (*lamp) Init(yield func(*light)) { yield(&light{}) }
+func (*lampSpec) Init(yield func(*lampState)) { yield(&lampState{}) }
 
-func (l *lamp) Next(s *light, yield func(module.Step[light]), _ func(contract.Bound)) {
+func (l *lampSpec) Next(s *lampState, yield func(module.Step[lampState]), _ func(contract.Bound)) {
 	if s.On == 0 {
-		yield(module.Step[light]{Next: &light{On: 1}, Reached: 1})
+		yield(module.Step[lampState]{Next: &lampState{On: 1}, Reached: 1})
 	} else if !l.sticks {
-		yield(module.Step[light]{Instance: checker.Instance{Action: 1}, Next: &light{}})
+		yield(module.Step[lampState]{Instance: checker.Instance{Action: 1}, Next: &lampState{}})
 	}
 }
 
-func (*lamp) Check(*light) checker.Props      { return 0 }
-func (*lamp) Describe(*light) []checker.Field { return nil }
-func (*lamp) Env(*light) map[string]any       { return nil }
-func (*lamp) Atoms(s *light) contract.Atoms   { return contract.Atoms(1 - s.On) }
+func (*lampSpec) Check(*lampState) checker.Props      { return 0 }
+func (*lampSpec) Describe(*lampState) []checker.Field { return nil }
+func (*lampSpec) Env(*lampState) map[string]any       { return nil }
+func (*lampSpec) Atoms(s *lampState) contract.Atoms   { return contract.Atoms(1 - s.On) }
 
-func lamps() *module.Module {
-	return module.Of(&module.Listing[struct{}, lamp]{
+func lampModule() *module.Module {
+	return module.Of(&module.Listing[struct{}, lampSpec]{
 		Name: "lamp", Actions: []string{"SwitchOn", "SwitchOff"}, Properties: properties, Models: []struct{}{{}},
 		About: func(*struct{}) module.Model { return module.Model{Name: "lamp"} },
 		Pins:  map[string]module.Pin{"lamp": {Distinct: 2, Depth: 2}},
-		Mutations: []module.Mutated[lamp]{{
+		Mutations: []module.Mutated[lampSpec]{{
 			Mutation: module.Mutation{ID: "sticks", Model: "lamp", Harmless: "it is only never dark again"},
-			Override: func(l *lamp) { l.sticks = true },
+			Override: func(l *lampSpec) { l.sticks = true },
 		}},
 		Lives: []module.Live{{
 			Name: "live-lamp", Model: "lamp", Pin: module.LivePin{Distinct: 2, Suffix: 2, Fair: 1},
@@ -61,7 +61,7 @@ func lamps() *module.Module {
 			},
 			Mutations: []module.LiveMutation{{ID: "sticks", Property: "DarkAgain", Stem: 1}},
 		}},
-		New: func(_ *struct{}, l *lamp, _ module.Drop) module.Subject { return module.Stepped[light](l) },
+		New: func(_ *struct{}, l *lampSpec, _ module.Drop) module.Subject { return module.Stepped[lampState](l) },
 	})
 }
 
@@ -69,7 +69,7 @@ type action uint8
 
 func (a action) String() string { return []string{"SwitchOn", "SwitchOff"}[a] }
 
-// run holds a module to what it lists.
+// run checks a module against its catalogue, and returns the verdict and the output.
 func run(t *testing.T, m *module.Module) (gate.Verdict, string) {
 	t.Helper()
 	var out strings.Builder
@@ -79,13 +79,13 @@ func run(t *testing.T, m *module.Module) (gate.Verdict, string) {
 	return g.Verdict(), out.String()
 }
 
-// What a module lists holds, and whatever is changed in the list is noticed.
+// The gate accepts a correct catalogue, and detects every change to it.
 func TestModules(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		change  func(*module.Module)
 		verdict gate.Verdict
-		says    string
+		text    string
 	}{
 		{"as listed", func(*module.Module) {}, gate.Holds, "1 liveness bugs of lamp, 1 caught as pinned"},
 		{"states", func(m *module.Module) { m.Models[0].Distinct = 3 }, gate.Violated, "2* (pinned 3)"},
@@ -100,20 +100,20 @@ func TestModules(t *testing.T) {
 		{"a live pin", func(m *module.Module) { m.Lives[0].Pin.Fair = 2 }, gate.Violated, "1* (pinned 2, 2, 2)"},
 		{"a lasso", func(m *module.Module) { m.Lives[0].Mutations[0].Cycle = 1 }, gate.Violated, "* (pinned 1 and 1) DarkAgain"},
 	} {
-		m := lamps()
+		m := lampModule()
 		c.change(m)
 		verdict, out := run(t, m)
 		assert.Equal(t, c.verdict, verdict, "%s\n%s", c.name, out)
-		assert.Contains(t, out, c.says, c.name)
+		assert.Contains(t, out, c.text, c.name)
 	}
 }
 
-// What violates a property is listed once, with the command that shows how; and then nobody is
-// told to pin its counts.
+// A violating model is listed once, with the command that shows the counterexample. The output then does not advise
+// pinning new counts.
 func TestCounterexamples(t *testing.T) {
 	var out strings.Builder
 	g := &gate.Gate{Out: &out, Options: checker.Options{Context: t.Context(), Workers: 1}}
-	m := lamps()
+	m := lampModule()
 	m.Models[0].Distinct++
 	m.Lives[0].Liveness.Properties[0].Form = contract.EventuallyAlways
 	require.NoError(t, g.Modules([]*module.Module{m}))
@@ -123,19 +123,19 @@ func TestCounterexamples(t *testing.T) {
 	require.Equal(t, gate.Violated, g.Verdict())
 	require.NoError(t, g.Counterexamples("lamps"))
 	assert.NotContains(t, out.String(), "pin the new counts")
-	assert.NotContains(t, out.String(), "Ended before the end")
-	_, list, _ := strings.Cut(out.String(), "These commands show how:\n")
+	assert.NotContains(t, out.String(), "A run ended early")
+	_, list, _ := strings.Cut(out.String(), "These commands show the counterexamples:\n")
 	assert.Equal(t, "  lamps live -model live-lamp  DarkAgain\n  lamps check -model lamp      Lit\n", list)
 }
 
-// A run that was cut off says so, also if something was wrong by then.
+// The output mentions that a run ended early, even if a failure was found before that.
 func TestCutOff(t *testing.T) {
 	var out strings.Builder
 	g := &gate.Gate{Out: &out, Wrong: 1, Cut: true}
 	g.Mark(&checker.Result{}, 2, 3)
 	assert.Equal(t, gate.Violated, g.Verdict())
-	assert.Contains(t, out.String(), "Ended before the end")
-	assert.Contains(t, out.String(), "Checks outside the tables of models: 2")
+	assert.Contains(t, out.String(), "A run ended early")
+	assert.Contains(t, out.String(), "Failed checks outside the model tables: 2")
 	assert.NotContains(t, out.String(), "No model violates")
 }
 
@@ -160,7 +160,7 @@ func TestTry(t *testing.T) {
 	assert.False(t, m.OnlyInTheEnd(mu))
 }
 
-// A run is held to what is expected of it, unless flags have changed the model.
+// A run is compared with its expectation, unless flags have changed the model.
 func TestJudge(t *testing.T) {
 	c, err := gate.Find([]*module.Module{lease.Module()}, "lease")
 	require.NoError(t, err)
@@ -173,7 +173,7 @@ func TestJudge(t *testing.T) {
 		note    string
 	}{
 		{gate.Expectation{}, 112, gate.Holds, ""},
-		{gate.Expectation{}, 113, gate.Violated, "NOT AS PINNED: this run has 112 states and depth 8, pinned are 113 and 8 (checker/examples/lease/listed.go)"},
+		{gate.Expectation{}, 113, gate.Violated, "NOT AS PINNED: this run has 112 states and depth 8, but the pins are 113 and 8 (checker/examples/lease/listed.go)"},
 		{gate.Expectation{Verdict: "holds"}, 112, gate.Holds, "as expected"},
 		{gate.Expectation{Verdict: "violates", Property: "NoStaleWrite"}, 112, gate.Violated, "NOT AS EXPECTED: violates NoStaleWrite"},
 		{gate.Expectation{Verdict: "never", Property: "TwoBelieve"}, 112, gate.Violated, "NOT AS EXPECTED: never TwoBelieve"},
@@ -197,7 +197,7 @@ func TestJudge(t *testing.T) {
 	assert.Equal(t, "NEVER REACHED: "+mu.Property+", as with the bug "+mu.ID, note)
 }
 
-// A model that is there to violate something is not held to its pins if a limit ends its run.
+// If a limit ends the run of a model with an expected violation, its pins are not checked.
 func TestCutOffAfterAnExpectedViolation(t *testing.T) {
 	g := &gate.Gate{}
 	r := &checker.Result{Status: checker.Violated, LimitedBy: "states"}

@@ -12,16 +12,16 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// Limits of the search for an outcome, in states: of one model, and of all.
+// The maximum number of states that FindHarm explores, for each model and in total.
 const (
-	harmEach = 400_000
-	harmAll  = 8_000_000
+	maxHarmStatesPerModel = 400_000
+	maxHarmStates         = 8_000_000
 )
 
 // growth estimates how much larger a model is with one bound raised.
 const growth = 4
 
-// isOutcome reports whether a violation of p is harm that a user would see.
+// isOutcome reports whether p is an outcome: a property whose violation a user would notice.
 func isOutcome(m *module.Module, p *checker.Property) bool {
 	return p.Kind != checker.Sometimes && p.Restates == "" && !slices.Contains(m.Structural, p.Name)
 }
@@ -33,7 +33,7 @@ func GuardOnly(m *module.Module, r *checker.Result) bool {
 	})
 }
 
-// Harm is a violated outcome.
+// Harm is a run that violates an outcome, which is a property whose violation a user would notice.
 type Harm struct {
 	Case   *Case
 	Result *checker.Result
@@ -44,28 +44,28 @@ func (h *Harm) Flags() string {
 	return cmp.Or(h.Case.listed, h.Case.Name) + strings.Join(h.Case.set, "") + " -property " + h.Result.Violations[0].Property
 }
 
-// FindHarm looks for a violated outcome near models that violate only restated guards. It explores
-// those models and then raises up to three of their bounds, always continuing from the smallest model.
-// It returns nil if it finds none within its limits, which proves nothing.
+// FindHarm looks for a violated outcome, starting from models that violate only restated guards. It explores those
+// models and then raises up to three of their bounds, always continuing from the smallest model. It returns nil if
+// it finds no violation within its limits, which does not prove that there is none.
 func FindHarm(cases []*Case, v module.Variant, opt checker.Options) (*Harm, error) {
 	type candidate struct {
 		*Case
 		raises int
-		size   uint64 // estimated states
+		size   uint64 // estimated number of states
 	}
 	var queue []candidate
 	for _, c := range cases {
 		queue = append(queue, candidate{c, 0, c.Distinct})
 	}
 	tried := map[string]bool{}
-	for states := uint64(0); len(queue) > 0 && states < harmAll; queue = queue[1:] {
+	for states := uint64(0); len(queue) > 0 && states < maxHarmStates; queue = queue[1:] {
 		slices.SortStableFunc(queue, func(a, b candidate) int { return cmp.Compare(a.size, b.size) })
 		c := queue[0]
 		run, err := c.New(v)
 		if err != nil {
 			return nil, err
 		}
-		search := checker.Options{Context: opt.Context, Workers: opt.Workers, SkipValidation: true, MaxDistinct: harmEach}
+		search := checker.Options{Context: opt.Context, Workers: opt.Workers, SkipValidation: true, MaxDistinct: maxHarmStatesPerModel}
 		for _, p := range run.Info().Properties {
 			if isOutcome(c.Module(), &p) {
 				search.Properties = append(search.Properties, p.Name)
@@ -76,7 +76,7 @@ func FindHarm(cases []*Case, v module.Variant, opt checker.Options) (*Harm, erro
 		}
 		res, err := run.Run(search)
 		if _, ok := errors.AsType[*checker.ModelError](err); ok {
-			continue // past a broken guard, a state may not fit the model
+			continue // with a broken guard, a state may exceed the model's capacity
 		} else if err != nil {
 			return nil, fmt.Errorf("%s: %w", c.Name, err)
 		}
@@ -145,7 +145,7 @@ func (g *Gate) showHarm(m *module.Module) error {
 	}
 	name := h.Result.Violations[0].Name()
 	fmt.Fprintf(g.Out, "\nThese models violate only restated guards. A further search VIOLATES %s: -model %s\n", name, h.Flags())
-	g.broken = slices.Insert(g.broken, 0, broken{"check", h.Flags(), name})
+	g.violations = slices.Insert(g.violations, 0, violation{"check", h.Flags(), name})
 	return nil
 }
 

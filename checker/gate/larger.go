@@ -14,15 +14,15 @@ import (
 	"github.com/quorate/quorate/checker/module"
 )
 
-// Larger explores a model that holds with each of its numbers raised by one, within a time limit each, and prints
-// the results and their cost. base is the run of the unchanged model. A run that times out changes no verdict. The
-// note names the first violation, with the command that shows it.
+// Larger explores larger versions of a passing model, each with one numeric constant raised by one, and prints
+// their results and costs. Each run has the given time limit, and a timeout does not change the verdict. base is
+// the result of the unchanged model. The returned note names the first violation and the command that shows it.
 func (c *Case) Larger(out io.Writer, command string, v module.Variant, base *checker.Result, opt checker.Options, each time.Duration) (verdict Verdict, note string, err error) {
 	if len(c.raised()) == 0 {
 		return 0, "", fmt.Errorf("-larger: %s has no numeric constant to raise: list its constants in a module.Listing", c.Name)
 	}
-	const row = "  %-38s %12s %8s  %s\n" // printed as they come
-	fmt.Fprintf(out, "\n  With one more of each, for %v at most:\n\n"+row, each, "", "states", "seconds", "verdict")
+	const row = "  %-38s %12s %8s  %s\n" // fixed widths, since each row is printed when its run ends
+	fmt.Fprintf(out, "\n  With each constant raised by one, for at most %v each:\n\n"+row, each, "", "states", "seconds", "verdict")
 	all := cmp.Or(opt.Context, context.Background())
 	opt.Checkpoint, opt.Resume = "", "" // those are of the model itself
 	for _, s := range c.raised() {
@@ -33,7 +33,7 @@ func (c *Case) Larger(out io.Writer, command string, v module.Variant, base *che
 			flags += " -set " + along.Name + "=" + along.Value
 		}
 		if err != nil {
-			continue // there is no such model
+			continue // the raised value is invalid for this model
 		}
 		run, err := larger.New(v)
 		if err != nil {
@@ -46,24 +46,24 @@ func (c *Case) Larger(out io.Writer, command string, v module.Variant, base *che
 		if err != nil {
 			return 0, "", fmt.Errorf("%s: %w", larger.Name, err)
 		}
-		says := "holds"
+		text := "holds"
 		switch {
 		case len(r.Violations) > 0:
-			verdict, says = Violated, "VIOLATES "+r.Violations[0].Name()
-			note = cmp.Or(note, fmt.Sprintf("A larger model %s: %s -model %s%s", says, command, larger.listed, strings.Join(larger.set, "")))
+			verdict, text = Violated, "VIOLATES "+r.Violations[0].Name()
+			note = cmp.Or(note, fmt.Sprintf("A larger model %s: %s -model %s%s", text, command, larger.listed, strings.Join(larger.set, "")))
 		case all.Err() != nil:
 			return cmp.Or(verdict, Limit), note, nil
 		case r.Status == checker.Limit:
-			says = fmt.Sprintf("not ended; nothing found before depth %d", r.Depth)
+			text = fmt.Sprintf("incomplete; no violation before depth %d", r.Depth)
 		case r.Distinct == base.Distinct:
-			says = "holds, with no more states"
+			text = "holds, with no additional states"
 		}
-		fmt.Fprintf(out, row, flags, Count(r.Distinct), fmt.Sprintf("%.2f", r.Seconds), says)
+		fmt.Fprintf(out, row, flags, Count(r.Distinct), fmt.Sprintf("%.2f", r.Seconds), text)
 	}
 	return verdict, note, nil
 }
 
-// raised are the constants that count something, each with one more.
+// raised returns a setting for each numeric constant, with its value increased by one.
 func (c *Case) raised() (list []module.Setting) {
 	for _, v := range c.Values() {
 		n, err := strconv.Atoi(v.Value)

@@ -48,7 +48,7 @@ func (g *Gate) runLives(m *module.Module, bugs bool) (all []liveRun, err error) 
 	return slices.DeleteFunc(all, func(r liveRun) bool { return err == nil && r.Status == checker.Limit }), err
 }
 
-// asPinned reports whether the numbers are those of the model, or the lasso that of the bug.
+// asPinned reports whether the counts match the model's pin or, for a bug, whether the lasso matches the bug's pin.
 func (r *liveRun) asPinned() bool {
 	if r.bug != nil {
 		p := &r.Properties[0]
@@ -57,8 +57,8 @@ func (r *liveRun) asPinned() bool {
 	return r.Pin == (module.LivePin{}) || r.Pin == module.LivePinOf(r.Result) && r.Hopeless == 0
 }
 
-// InTheEnd writes a line for each live model of modules, and compares it with its pin; with
-// bugs it then puts back each bug that they catch.
+// InTheEnd checks each live model of the modules against its pin, and prints one line for each. If bugs is set, it
+// also checks that the models catch their liveness bugs.
 func (g *Gate) InTheEnd(modules []*module.Module, bugs bool) error {
 	fmt.Fprintf(g.Out, "Liveness (suffix: states in which the assumptions may hold;\nfair: components in which a behaviour may stay; * differs from what is pinned)\n\n")
 	tw := report.NewColumns(g.Out)
@@ -85,7 +85,7 @@ func (g *Gate) InTheEnd(modules []*module.Module, bugs bool) error {
 				text += " (within the bounds: " + strings.Join(r.Within, ", ") + ")"
 			}
 			g.blocked = g.blocked || r.Status == report.Vacuous || r.Hopeless > 0 && !r.asPinned()
-			g.breaks("live", r.Name, violated)
+			g.recordViolation("live", r.Name, violated)
 			if !r.asPinned() {
 				g.changed = true
 				mark = fmt.Sprintf("* (pinned %s, %s, %s)", Count(r.Pin.Distinct), Count(r.Pin.Suffix), Count(r.Pin.Fair))
@@ -96,7 +96,7 @@ func (g *Gate) InTheEnd(modules []*module.Module, bugs bool) error {
 			fmt.Fprintf(tw, "%s\t%s\t%s\t%s\t%s%s\t%d hold%s\t%.2f\n", r.Name, Count(r.Distinct), Count(r.Suffix), Count(r.Components), Count(r.Fair), mark, held, text, r.Seconds)
 		}
 	}
-	g.sum(before, fmt.Sprintf("Live models, %d of %d", len(wrong), rows), wrong)
+	g.addToSummary(before, fmt.Sprintf("Live models, %d of %d", len(wrong), rows), wrong)
 	if err := tw.Flush(); err != nil || !bugs {
 		return err
 	}
@@ -108,7 +108,7 @@ func (g *Gate) InTheEnd(modules []*module.Module, bugs bool) error {
 	return nil
 }
 
-// LiveBug is a bug that keeps something from ever coming about, and how it was caught.
+// LiveBug describes a bug that violates a liveness property, and how it was caught.
 type LiveBug struct {
 	ID       string  `json:"id"`
 	Title    string  `json:"title"`
@@ -123,8 +123,8 @@ type LiveBug struct {
 	Seconds  float64 `json:"seconds"`
 }
 
-// LiveBugs puts each bug back that live models of a module catch, in the order in which it
-// lists them.
+// LiveBugs checks that a module's live models catch each of their bugs, and prints the results in the order of the
+// module's mutations.
 func (g *Gate) LiveBugs(m *module.Module, asJSON bool) error {
 	runs, err := g.runLives(m, true)
 	if err != nil || len(runs) == 0 {
@@ -136,7 +136,7 @@ func (g *Gate) LiveBugs(m *module.Module, asJSON bool) error {
 	}
 	slices.SortStableFunc(runs, func(a, b liveRun) int { return place(a) - place(b) })
 	tw := report.NewColumns(out)
-	fmt.Fprintln(tw, "\nliveness bug\tcaught by\tstem\tcycle\tmodel\tstates\tseconds\twhat is wrong")
+	fmt.Fprintln(tw, "\nliveness bug\tcaught by\tstem\tcycle\tmodel\tstates\tseconds\tdescription")
 	missed := 0
 	for _, r := range runs {
 		p, mu := r.Properties[0], m.Mutations[place(r)]
@@ -159,9 +159,8 @@ func (g *Gate) LiveBugs(m *module.Module, asJSON bool) error {
 	return tw.Flush()
 }
 
-// AtOnce runs n pieces of work, so many at once, 0 being one for each processor, and returns their
-// results in order.
-// Each is one goroutine, and those of one table do not depend on each other.
+// AtOnce calls work for each index below n, and returns the results in order. It runs up to workers calls
+// concurrently, or one per processor if workers is 0. The calls must be independent of each other.
 func AtOnce[T any](workers, n int, work func(i int) (T, error)) ([]T, error) {
 	if workers <= 0 {
 		workers = runtime.GOMAXPROCS(0)

@@ -8,10 +8,10 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// Run explores the model under a variant, and uses its pins to save work. They size the table. And
-// if mayReduce is set, a model with pinned orbits is first explored with symmetry, counting as if
-// without. That result is returned only if it holds with all counts as pinned: an edit can break a
-// symmetry, so anything else is decided by a search without it.
+// Run explores the model under a variant, and uses the pins to save work. The pinned count determines the table
+// size. If mayReduce is set, a model with pinned orbits is first explored with symmetry, with counts scaled to
+// those of a full search. That result is returned only if all properties hold and all counts match the pins. In
+// every other case Run repeats the search without symmetry, since an edit may have broken the symmetry.
 func (c *Case) Run(v module.Variant, opt checker.Options, mayReduce bool) (*checker.Result, error) {
 	run, err := c.New(v)
 	if err != nil {
@@ -38,7 +38,7 @@ func (c *Case) Run(v module.Variant, opt checker.Options, mayReduce bool) (*chec
 	return run.Run(opt)
 }
 
-// isPlainSearch reports whether opt asks for a whole breadth-first search in one process's memory.
+// isPlainSearch reports whether o selects a complete breadth-first search in the memory of one process.
 func isPlainSearch(o *checker.Options) bool {
 	return !o.Symmetry && !o.Exact && !o.Explain && !o.Coverage && !o.SkipValidation && o.Counterexamples <= 1 && o.Order == report.BreadthFirst &&
 		o.MaxDistinct == 0 && o.MaxDepth == 0 && o.Mem == 0 && o.Checkpoint == "" && o.Resume == "" && o.Cluster == nil
@@ -64,9 +64,9 @@ func (c *Case) runPinned(opt checker.Options, projected, mayReduce bool) (*check
 // smallModel is the number of states below which several workers mostly wait for each other.
 const smallModel = 200_000
 
-// runSmall explores the small models of m side by side, with one worker each. The result has an
-// entry for each model. That is nil if the model was skipped or failed: the caller then explores
-// it, and so reports only the first error.
+// runSmall explores the small models of m concurrently, with one worker each. The result has an entry for each
+// model, which is nil if the model was skipped or failed. The caller explores such models itself, so that only the
+// first error is reported.
 func (g *Gate) runSmall(m *module.Module, projected bool) []*checker.Result {
 	opt := g.Options
 	if opt.Progress != nil || !isPlainSearch(&opt) {

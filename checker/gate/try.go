@@ -12,17 +12,18 @@ import (
 type Attempt struct {
 	Mutation *module.Mutation
 	Result   *checker.Result
-	// Caught by its property, in Steps, or by never being reached if Steps is 0.
+	// Caught is set if the mutation's property detects it. Steps is the length of the counterexample, or 0 if the
+	// property is a goal that is never reached.
 	Caught bool
 	Steps  int
 	// Harm names a property that a supposedly harmless mutation violates.
 	Harm string
-	// Parting describes where the counterexample leaves the unmutated protocol, if the module supports that.
+	// Parting describes where the counterexample diverges from the unmutated protocol, if the module supports that.
 	Parting string
 }
 
-// AsPinned reports whether the mutation was caught in as many steps as it must be, or did
-// no harm if it should not.
+// AsPinned reports whether the mutation was caught in the pinned number of steps or, for a harmless mutation,
+// whether all properties hold.
 func (a *Attempt) AsPinned() bool {
 	if a.Mutation.Harmless != "" {
 		return a.Result.Status == checker.Holds && a.Harm == ""
@@ -37,7 +38,7 @@ func (a *Attempt) By() string {
 	case mu.Harmless != "" && a.Harm != "":
 		return "NOT HARMLESS: violates " + a.Harm
 	case mu.Harmless != "":
-		return "nothing, as it should be"
+		return "nothing, as expected"
 	case !a.Caught:
 		return "NOT CAUGHT by " + mu.Property
 	case !a.AsPinned():
@@ -48,8 +49,8 @@ func (a *Attempt) By() string {
 	return mu.Property
 }
 
-// Try explores the model of a mutation, judging its property alone, or all of them if it
-// should do no harm.
+// Try explores the model of a mutation. It checks only the mutation's property, or all properties if the mutation
+// is listed as harmless.
 func Try(m *module.Module, mu *module.Mutation, opt checker.Options) (*Attempt, error) {
 	if mu.Harmless == "" {
 		opt.Properties = []string{mu.Property}
@@ -97,8 +98,8 @@ func TryAll(m *module.Module, opt checker.Options) ([]*Attempt, error) {
 	return AtOnce(at, len(all), func(i int) (*Attempt, error) { return Try(m, all[i], opt) })
 }
 
-// Alone reports whether a mutation goes unnoticed in its model without one of the topics
-// that meet there. All properties are asked that do not restate a guard.
+// Alone reports whether a mutation goes undetected when the named feature is switched off in its model. It checks
+// all properties that do not restate a guard.
 func Alone(m *module.Module, mu *module.Mutation, without string, opt checker.Options) (unnoticed bool, err error) {
 	for _, p := range m.Properties {
 		if p.Restates == "" {
@@ -112,7 +113,7 @@ func Alone(m *module.Module, mu *module.Mutation, without string, opt checker.Op
 	return res.Status == checker.Holds && len(res.Violations) == 0, nil
 }
 
-// Explore runs a model of a module by its name, with constants set.
+// Explore runs the named model of a module, with the given constants.
 func Explore(m *module.Module, name string, set []module.Setting, v module.Variant, opt checker.Options) (*checker.Result, error) {
 	model, ok := m.ModelNamed(name)
 	if !ok {

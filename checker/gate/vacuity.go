@@ -11,18 +11,18 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// vacuity returns why a run that holds has checked nothing, or "" if it has checked something.
+// vacuity returns the reason why a passing run checked nothing, or "" if the run is not vacuous.
 func vacuity(m *module.Model, r *checker.Result) string {
 	if len(r.Properties) > 0 {
 		return blocked(r)
 	}
 	if slices.ContainsFunc(m.Module().LiveModels(), func(l module.Live) bool { return l.Model == m.Name }) {
-		return "no safety property was checked: the command live checks the liveness properties"
+		return "no safety property was checked: use the live command to check the liveness properties"
 	}
 	return "no property was checked: list one in Info.Properties"
 }
 
-// blocked returns what keeps a model from taking any step, or from sending any message.
+// blocked returns the reason why a model cannot take any step or send any message, or "".
 func blocked(r *checker.Result) string {
 	var bounds []string
 	for _, b := range r.Bounds {
@@ -42,26 +42,26 @@ func blocked(r *checker.Result) string {
 	return "no step was taken, so only the initial states were checked: check Init and the guards"
 }
 
-// mostProbed is how many states of a module's other models are searched for a goal that one
-// model does not reach.
-const mostProbed = 200_000
+// maxProbed limits the number of states of a module's other models that are searched for a goal that one model does
+// not reach.
+const maxProbed = 200_000
 
-// MarkVacuous changes the status of a run that holds to vacuous if it has checked nothing, or if no
-// model of the module reaches one of its goals. If the other models are too large to find
-// that out, it returns the goals that remain open.
-func (c *Case) MarkVacuous(asked module.Variant, r *checker.Result, opt checker.Options) (open []string, err error) {
-	if r.Status != checker.Holds || c.Expect.Verdict == "never" || c.NeverReached(asked, r) != "" || asked == (module.Variant{}) && c.lost(r) != "" {
+// MarkVacuous changes the status of a passing run to vacuous if the run checked nothing, or if one of its goals is
+// unreachable in every model of the module. If the other models are too large to search, it returns the goals that
+// remain undecided.
+func (c *Case) MarkVacuous(requested module.Variant, r *checker.Result, opt checker.Options) (open []string, err error) {
+	if r.Status != checker.Holds || c.Expect.Verdict == "never" || c.NeverReached(requested, r) != "" || requested == (module.Variant{}) && c.lostGoal(r) != "" {
 		return nil, nil
 	}
-	probe := checker.Options{Context: opt.Context, Workers: 1, MaxDistinct: mostProbed}
+	probe := checker.Options{Context: opt.Context, Workers: 1, MaxDistinct: maxProbed}
 	why, never := vacuity(c.Model, r), r.Never()
-	if why != "" && len(r.Properties) > 0 && c.blockedBySettings(asked, probe) {
+	if why != "" && len(r.Properties) > 0 && c.blockedBySettings(requested, probe) {
 		why = ""
 	}
 	if why == "" && len(never) == len(r.Properties) && opt.Properties != nil {
-		why = "the properties that were asked for are never reached: " + strings.Join(never, ", ")
+		why = "the selected properties are never reached: " + strings.Join(never, ", ")
 	} else if len(never) > 0 {
-		never, sure, err := c.unreached(asked, never, probe)
+		never, sure, err := c.unreached(requested, never, probe)
 		switch {
 		case err != nil:
 			return nil, err
@@ -78,11 +78,11 @@ func (c *Case) MarkVacuous(asked module.Variant, r *checker.Result, opt checker.
 }
 
 // blockedBySettings reports whether the model is blocked only because of constants that were set.
-func (c *Case) blockedBySettings(asked module.Variant, opt checker.Options) bool {
+func (c *Case) blockedBySettings(requested module.Variant, opt checker.Options) bool {
 	if c.base == nil {
 		return false
 	}
-	run, err := c.base.New(c.Under(asked))
+	run, err := c.base.New(c.Under(requested))
 	if err != nil {
 		return false
 	}
@@ -90,8 +90,8 @@ func (c *Case) blockedBySettings(asked module.Variant, opt checker.Options) bool
 	return err == nil && blocked(r) == ""
 }
 
-// unreached returns those goals that the other models of the module do not reach either.
-func (c *Case) unreached(asked module.Variant, goals []string, opt checker.Options) (_ []string, sure bool, err error) {
+// unreached returns the goals that the module's other models do not reach either.
+func (c *Case) unreached(requested module.Variant, goals []string, opt checker.Options) (_ []string, sure bool, err error) {
 	m, pinned := c.Module(), uint64(0)
 	var others []*module.Model
 	for i := range m.Models {
@@ -99,12 +99,12 @@ func (c *Case) unreached(asked module.Variant, goals []string, opt checker.Optio
 			others, pinned = append(others, other), pinned+other.Distinct
 		}
 	}
-	if pinned > mostProbed {
+	if pinned > maxProbed {
 		return goals, false, nil
 	}
 	sure = true
 	for _, other := range others {
-		run, err := other.New(c.Under(asked))
+		run, err := other.New(c.Under(requested))
 		if errors.Is(err, module.ErrNoVariant) {
 			continue
 		} else if err != nil {
@@ -120,7 +120,7 @@ func (c *Case) unreached(asked module.Variant, goals []string, opt checker.Optio
 		if err != nil {
 			return nil, false, fmt.Errorf("model %s: %w", other.Name, err)
 		}
-		reached := judged(r, "reached")
+		reached := withVerdict(r, "reached")
 		goals = slices.DeleteFunc(goals, func(goal string) bool { return slices.Contains(reached, goal) })
 		sure = sure && r.Status != checker.Limit
 	}

@@ -583,7 +583,7 @@ func (run *simulation[S]) report() (stop func()) {
 		ProgressAfter: run.opt.ProgressAfter, ProgressInPlace: run.opt.ProgressInPlace,
 	}
 	rate := explore.Meter{At: run.began}
-	return explore.LinesOf(&o, run.began, func(now time.Time) string {
+	return explore.StartProgress(&o, run.began, func(now time.Time) string {
 		checked := run.checked.Load()
 		return fmt.Sprintf("%s, %s of seed %d: %s behaviours, %s steps, %s states checked, %s/s%s, %.0f s",
 			run.info.Name, run.result.Mode, run.opt.Seed, explore.Round(float64(run.behaviours.Load())), explore.Round(float64(run.steps.Load())),

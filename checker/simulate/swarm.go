@@ -124,11 +124,11 @@ func (w *simulator[S]) pushSuccessors(c *SwarmCounts, depth uint32, random uint6
 		if depth > 1 && w.randomWeight(k.Instance.Action) == 0 {
 			continue
 		}
-		s.list = append(s.list, explore.Entry[S]{State: k.State, Fp: k.Fp, Edge: k.Edge, Depth: depth, Lot: w.shuffle(k, random, depth)})
+		s.list = append(s.list, explore.Entry[S]{State: k.State, Fp: k.Fp, Edge: k.Edge, Depth: depth, SortKey: w.shuffle(k, random, depth)})
 	}
 	slices.SortFunc(s.list, func(a, b explore.Entry[S]) int {
-		if a.Lot != b.Lot {
-			return cmp.Compare(a.Lot, b.Lot)
+		if a.SortKey != b.SortKey {
+			return cmp.Compare(a.SortKey, b.SortKey)
 		}
 		return cmp.Compare(a.Fp, b.Fp)
 	})

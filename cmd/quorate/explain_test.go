@@ -71,22 +71,22 @@ func TestExplain(t *testing.T) {
 		says []string
 	}{
 		{"-model commit", exitHolds, []string{
-			"Every state that the model can reach within its bounds was judged, 11,707 of them.",
+			"All 11,707 states that the model can reach within its bounds were checked.",
 			`The bound "epochs" blocked a step in 11,706 states; it alone disabled BecomeCandidate in 11,706.`,
 			"The budget of 1 client records was used up in 9,837 states; it alone disabled Append in 9,837.",
 			"The model has no crashes, no lost disks,",
 			"Never taken, since the model allows no resignations: CheckQuorumResign, Resign.",
 			"Silent: no response to BeginQuorumEpoch ever arrives.", "Stand: only some replicas may become candidates, in epoch 1 {A}.",
-			"fingerprints of 64 bits", "Never reached: LogTruncated,"}},
-		{"-model commit -exact -property ElectionSafety", exitHolds, []string{"Whole states were compared", "Not judged: LogMatching, "}},
-		{"-model upgrade -symmetry", exitHolds, []string{"2 renamings in all", "MergeFlush: each write is flushed"}},
-		{"-model commit -max-depth 4", exitLimit, []string{"ended before its end (depth): behaviours of up to 3 steps"}},
+			"64-bit fingerprints", "Never reached: LogTruncated,"}},
+		{"-model commit -exact -property ElectionSafety", exitHolds, []string{"Whole states were compared", "Not checked: LogMatching, "}},
+		{"-model upgrade -symmetry", exitHolds, []string{"explored once (2 permutations)", "MergeFlush: each write is flushed"}},
+		{"-model commit -max-depth 4", exitLimit, []string{"ended early (depth) after exploring behaviours of up to 3 steps"}},
 		{"-model commit -order dfs", exitHolds, []string{"The actions that bounds disabled were not counted"}},
 		{"-model lease", exitHolds, []string{"were not counted"}},
 		{"-model figure8 -mutate KAFKA-12619", exitViolated, []string{
 			"one guard short: C: BecomeLeader, disabled by HasMajority", "disabled by NotGranted", // the voter varies among equally short counterexamples
-			"no shorter behaviour violates", "in flight was not reached in the explored states."}},
-		{"-model flush -mutate KAFKA-10533 -order dfs", exitViolated, []string{"one guard short: ", "the counterexample is rarely the shortest"}},
+			"no shorter counterexample exists", "in flight was not reached in the explored states."}},
+		{"-model flush -mutate KAFKA-10533 -order dfs", exitViolated, []string{"one guard short: ", "The counterexample is usually not the shortest"}},
 	} {
 		code, stdout, stderr := quorate(append([]string{"check", "-explain"}, strings.Fields(c.args)...)...)
 		assert.Equal(t, c.code, code, "%s\n%s", c.args, stderr)

@@ -15,7 +15,7 @@ func TestExploring(t *testing.T) {
 	}{
 		{"check -model commit -order dfs", exitHolds, "longest behaviour followed"},
 		{"check -model vote-restart -mutate vote-forgotten -order dfs", exitViolated, "this counterexample is rarely the shortest"},
-		{"check -model commit -order dfs -workers 2", exitUsage, "has one worker"},
+		{"check -model commit -order dfs -workers 2", exitUsage, "supports only one worker"},
 		{"check -model commit -order sideways", exitUsage, `unknown order "sideways"`},
 		{"check -model commit -witness ClientRecordCommitted", exitHolds, "a shortest path to ClientRecordCommitted, "},
 		{"check -model commit -witness all", exitViolated, "ReadServed is never reached"},

@@ -87,7 +87,7 @@ func TestLimits(t *testing.T) {
 		{"large models", "check -file " + large.Name(), "large: the file exceeds the limit of 1048576 bytes", 2},
 		{"endless replay", "replay -model election /dev/zero", "/dev/zero: the file exceeds the limit of 8388608 bytes", 2},
 		{"no memory", "check -model five-epochs -exact", "out of memory", 3}, // whole states exhaust the memory fastest
-		{"full disk", "check -model flush -checkpoint-every 1ns -checkpoint " + t.TempDir(), "failed, and the search goes on", 0},
+		{"full disk", "check -model flush -checkpoint-every 1ns -checkpoint " + t.TempDir(), "failed, but the search continues", 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			cmd := exec.Command(os.Args[0], "-test.run=^TestLimits$")

@@ -105,7 +105,7 @@ expect = "violates OneLeaderPerTerm"
 
 	code, stdout, _ = quorate("check", "-file", file, "-model", "again")
 	assert.Equal(t, exitViolated, code)
-	assert.Contains(t, stdout, "pinned are 20 and")
+	assert.Contains(t, stdout, "the pins are 20 and")
 
 	// The file's expected result does not apply if flags change the model.
 	code, stdout, _ = quorate("check", "-file", file, "-model", "mine", "-mutate", "vote-twice")

@@ -17,7 +17,7 @@ func TestSymmetryFlag(t *testing.T) {
 		{"check -model 2pc10 -symmetry", exitHolds, "3,300 distinct states, 43,297 steps"},
 		{"check -model vote-restart -symmetry -mutate KAFKA-10661", exitViolated, "violates"},
 		{"check -symmetry", exitUsage, "require -model"},
-		{"find -model commit -symmetry true", exitUsage, "symmetry cannot be used with a question, which may distinguish processes"},
+		{"find -model commit -symmetry true", exitUsage, "symmetry cannot be used with a query, which may distinguish processes"},
 	} {
 		code, out, err := quorate(fields(row.args)...)
 		assert.Equal(t, row.code, code, row.args)

@@ -1,7 +1,7 @@
 package kraft
 
-// orbits has, for models in which some replicas are interchangeable, how many
-// states are left when those that differ in names only count once.
+// orbits holds the pinned number of states up to symmetry, for the models that have interchangeable replicas.
+// States that differ only in replica names count once.
 var orbits = map[string]uint64{
 	"pair":            612_675,
 	"election":        319_463,
@@ -21,8 +21,8 @@ var orbits = map[string]uint64{
 	"snapshot":        14_806,
 }
 
-// Orbits is the pinned number of states up to symmetry, if the model has any
-// symmetry. They stand for as many states as Pin has.
+// Orbits returns the pinned number of states up to symmetry, if the model has any symmetry. The sizes of these
+// orbits add up to the state count of Pin.
 func (m *Model) Orbits() (uint64, bool) {
 	n, ok := orbits[m.Name]
 	return n, ok

@@ -2,14 +2,14 @@ package kraft
 
 import "github.com/quorate/quorate/checker/contract"
 
-// Interchangeable implements contract.Symmetric. It groups replicas with the same part in the model, distinguishing
-// voters from observers, Pre-Vote support, whether they run a variant, and the epochs in which they may be
-// candidates.
+// Interchangeable implements contract.Symmetric. It groups the replicas that the model configures identically. It
+// distinguishes voters from observers, and compares Pre-Vote support, use of a variant, and the epochs in which a
+// replica may be a candidate.
 func (s *System) Interchangeable() [][]uint8 {
 	m := s.model
 	type part struct {
 		voter, preVote, changed, changing, leads bool
-		stands                                   uint64 // by epoch
+		stands                                   uint64 // bit set of the epochs in which the replica may be a candidate
 	}
 	var parts []part
 	var groups [][]uint8

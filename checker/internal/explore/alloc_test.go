@@ -1,6 +1,6 @@
 //go:build !race
 
-// Under the race detector other things allocate.
+// The race detector allocates memory itself, so these tests do not run under it.
 
 package explore
 
@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/checker/internal/sample"
 )
 
-// TestStoreAllocatesNothingPerState compares runs of two sizes of a graph: what a run allocates
-// on the heap must not grow with the states but for the pages that have them.
+// TestStoreAllocatesNothingPerState compares runs on graphs of two sizes. Heap allocations must not grow with the
+// number of states, except for the pages that store them.
 func TestStoreAllocatesNothingPerState(t *testing.T) {
 	for name, opt := range map[string]Options{"memory": {}, "budget": {Mem: 4 << 20}} {
 		t.Run(name, func(t *testing.T) {
@@ -28,7 +28,7 @@ func TestStoreAllocatesNothingPerState(t *testing.T) {
 				require.NoError(t, err)
 				return after.Mallocs - before.Mallocs, r.Distinct
 			}
-			count(20_000) // what is allocated once
+			count(20_000) // warm up, to exclude one-time allocations
 			few, small := count(20_000)
 			many, large := count(220_000)
 			require.Greater(t, large, small+100_000)
@@ -39,8 +39,8 @@ func TestStoreAllocatesNothingPerState(t *testing.T) {
 	}
 }
 
-// TestNoAllocationPerState runs a second time, when everything is interned, and
-// demands that what is allocated does not grow with the states.
+// TestNoAllocationPerState measures a second run, in which all values are already interned. Its allocations must
+// not grow with the number of states.
 func TestNoAllocationPerState(t *testing.T) {
 	spec := Interned(&sample.Relay{Processes: 3, Immediate: true, Conn: true, InFlight: 2, MaxSeq: 2, Budgets: [4]uint8{0, 1, 0, 1}})
 	allocations := func() (uint64, uint64) {

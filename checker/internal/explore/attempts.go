@@ -6,19 +6,19 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 )
 
-// Attempter is implemented by specifications that can report why an action is disabled in a state: those of a
-// System that is an Explainer.
+// Attempter is implemented by specifications that can report why an action is disabled in a state. An interned
+// System supports this if it is an Explainer.
 type Attempter[S any] interface {
-	// CanExplain reports whether Attempts works.
+	// CanExplain reports whether Attempts is supported.
 	CanExplain() bool
-	// Unoffered is Explainer.Unoffered.
+	// Unoffered calls Explainer.Unoffered.
 	Unoffered(a contract.ActionID) string
-	// Attempts calls yield for each instance of an action in s, with the text of the
-	// message that it would take.
+	// Attempts calls yield for each instance of an action in s, with the text of the message that the instance
+	// would receive.
 	Attempts(s *S, a contract.ActionID, yield func(process int, message string, at *contract.Attempt))
-	// cuts calls yield for each step of s that nothing but a limit of the model keeps from
-	// being taken, with the bit of that limit. The same pair may come several times.
-	cuts(s *S, yield func(limit int, a contract.ActionID))
+	// blocked calls yield for each step of s that is disabled only by a limit of the model, with the bit of that
+	// limit. It may yield the same pair several times.
+	blocked(s *S, yield func(limit int, a contract.ActionID))
 }
 
 // Names of the conditions that disable a step and are neither guards nor bounds.
@@ -38,20 +38,20 @@ func (s *interned) Unoffered(a contract.ActionID) string {
 }
 
 func (s *interned) Attempts(t *Tuple, a contract.ActionID, yield func(process int, message string, at *contract.Attempt)) {
-	s.offers(t, func(process int, message uint32) {
+	s.eachInput(t, func(process int, message uint32) {
 		list, text := s.attemptsOf(a, t[process], message), ""
 		if message != 0 && len(list) > 0 {
 			text = s.describeMessage(message)
 		}
 		for _, at := range list {
-			yield(process, text, s.limited(t, message, &at))
+			yield(process, text, s.withStateLimits(t, message, &at))
 		}
 	})
 }
 
-// offers calls yield for each process by itself, with message 0, and then with each distinct
-// message that is in flight to it.
-func (e *tuples) offers(t *Tuple, yield func(process int, message uint32)) {
+// eachInput calls yield once for each process, with message 0, and then once for each distinct message in flight,
+// with its receiver.
+func (e *tuples) eachInput(t *Tuple, yield func(process int, message uint32)) {
 	for i := range e.size {
 		yield(i, 0)
 	}
@@ -62,33 +62,33 @@ func (e *tuples) offers(t *Tuple, yield func(process int, message uint32)) {
 	}
 }
 
-// sending holds the routes of a step's messages, and whether its received message stays in flight.
-type sending struct {
+// stepSends holds the routes of a step's messages, and whether the received message stays in flight.
+type stepSends struct {
 	sends []contract.Route
 	keep  bool
 }
 
-// hinders returns the condition that keeps a step from sending in t: a connection in use, or too many messages in
+// sendBlocked reports whether a step cannot send in t, because a connection is in use or too many messages are in
 // flight. message is the received message, or 0.
-func (e *tuples) hinders(t *Tuple, message uint32, step *sending) (busy, full bool) {
+func (e *tuples) sendBlocked(t *Tuple, message uint32, step *stepSends) (busy, full bool) {
 	conns := make([]uint16, 0, contract.MaxMessages+2)
 	for _, m := range e.network(t) {
 		if m == message && !step.keep {
-			message = 0 // a second copy stays
+			message = 0 // a second copy of the message stays in flight
 		} else {
 			conns = append(conns, e.inFlight.At(m).route.Conn)
 		}
 	}
-	flying := len(conns)
-	for _, way := range step.sends {
-		if way.Conn != 0 && slices.Contains(conns, way.Conn) {
+	inFlight := len(conns)
+	for _, route := range step.sends {
+		if route.Conn != 0 && slices.Contains(conns, route.Conn) {
 			return true, false
 		}
-		if conns = append(conns, way.Conn); !way.Immediate {
-			flying++
+		if conns = append(conns, route.Conn); !route.Immediate {
+			inFlight++
 		}
 	}
-	return false, flying > e.maxFlight
+	return false, inFlight > e.maxFlight
 }
 
 // attemptKey is the cache key for the attempts of one process.
@@ -97,24 +97,24 @@ type attemptKey struct {
 	process, message uint32
 }
 
-// remembered is a cached attempt with the routes of its messages.
-type remembered struct {
+// cachedAttempt is an attempt with the routes of its messages.
+type cachedAttempt struct {
 	contract.Attempt
-	sending
+	stepSends
 }
 
-// attemptsOf asks the System once for each process and message.
-func (s *interned) attemptsOf(a contract.ActionID, id, message uint32) []remembered {
+// attemptsOf returns the attempts of an action for a process state and a message. It caches the System's results.
+func (s *interned) attemptsOf(a contract.ActionID, id, message uint32) []cachedAttempt {
 	key := attemptKey{a, id, message}
-	if list, ok := s.tried.Load(key); ok {
-		return list.([]remembered)
+	if list, ok := s.attemptCache.Load(key); ok {
+		return list.([]cachedAttempt)
 	}
 	var m value
 	if message != 0 {
 		m = s.messages.clone(message)
 	}
-	list := []remembered{}
-	s.sys.attempts(a, s.procs.clone(id), m, func(at contract.Attempt) { list = append(list, remembered{Attempt: at}) })
+	list := []cachedAttempt{}
+	s.sys.attempts(a, s.procs.clone(id), m, func(at contract.Attempt) { list = append(list, cachedAttempt{Attempt: at}) })
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for k := range list {
@@ -122,7 +122,7 @@ func (s *interned) attemptsOf(a contract.ActionID, id, message uint32) []remembe
 		if len(at.Refused) > 0 {
 			continue
 		}
-		s.call(question{id: id, message: message, budget: at.Budget})
+		s.call(systemCall{id: id, message: message, budget: at.Budget})
 		for _, e := range s.steps.list {
 			if e.instance == at.Instance {
 				at.keep = e.keep
@@ -133,22 +133,22 @@ func (s *interned) attemptsOf(a contract.ActionID, id, message uint32) []remembe
 			}
 		}
 	}
-	s.tried.Store(key, list)
+	s.attemptCache.Store(key, list)
 	return list
 }
 
-// limited adds the conditions that depend on the whole state: a used-up budget and, for an otherwise enabled step,
-// a connection in use or too many messages in flight.
-func (s *interned) limited(t *Tuple, message uint32, r *remembered) *contract.Attempt {
+// withStateLimits adds the conditions that depend on the whole state: an exhausted budget and, for an otherwise
+// enabled step, a connection in use or too many messages in flight.
+func (s *interned) withStateLimits(t *Tuple, message uint32, r *cachedAttempt) *contract.Attempt {
 	at := &r.Attempt
-	at.Refused = slices.Clip(at.Refused) // which the memo keeps
+	at.Refused = slices.Clip(at.Refused) // append must not modify the cached slice
 	if b := at.Budget; b != 0 && t.budget(b) >= s.limits[b] {
 		at.Refused = append(at.Refused, contract.Refusal{Name: "budget of " + s.info.Budgets[b].Name, Bound: true})
 	}
 	if len(at.Refused) > 0 {
 		return at
 	}
-	if busy, full := s.hinders(t, message, &r.sending); busy {
+	if busy, full := s.sendBlocked(t, message, &r.stepSends); busy {
 		at.Refused = []contract.Refusal{{Name: refusedConnection}}
 	} else if full {
 		at.Refused = []contract.Refusal{{Name: refusedInFlight, Bound: true}}

@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/checker/internal/sample"
 )
 
-// Questions are told what the search would refuse to send.
-func TestWhatHindersSending(t *testing.T) {
+// Queries use the same conditions for sending as the search.
+func TestSendBlocked(t *testing.T) {
 	s := Interned(&sample.Relay{Processes: 2, Conn: true, InFlight: 2}).(*interned)
 	ping := s.intern(s.messages, 0, value(&sample.RelayM{Kind: sample.KindPing, Dst: 1}))
 	used, free, other := s.inFlight.At(ping).route, contract.Route{Conn: 100}, contract.Route{Conn: 101}
@@ -28,7 +28,7 @@ func TestWhatHindersSending(t *testing.T) {
 		"too many":              {sends: []contract.Route{free, other}, full: true},
 		"one takes no room":     {sends: []contract.Route{free, {Immediate: true}}},
 	} {
-		busy, full := s.hinders(&Tuple{tupleNet: ping}, c.takes, &sending{c.sends, c.keep})
+		busy, full := s.sendBlocked(&Tuple{tupleNet: ping}, c.takes, &stepSends{c.sends, c.keep})
 		assert.Equal(t, [2]bool{c.busy, c.full}, [2]bool{busy, full}, name)
 	}
 }

@@ -6,11 +6,10 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// A search that loses states, or counts some twice, would not notice: it would end
-// a little earlier or later and report a verdict. So it counts the same things in two
-// ways, where that costs next to nothing.
+// A search that lost states, or counted some twice, would still end normally and report a verdict. To detect such
+// faults, the audits compare counts that are computed in two independent ways, wherever that is cheap.
 
-// auditLevel compares the states that were expanded with those that the level had.
+// auditLevel compares the number of expanded states with the size of the level.
 func (s *search[S]) auditLevel() error {
 	had, expanded := s.width, uint64(0)
 	for _, w := range s.workers {
@@ -18,21 +17,21 @@ func (s *search[S]) auditLevel() error {
 		w.expanded = 0
 	}
 	if expanded != had && !s.halt.Load() {
-		return &store.Fault{Cause: fmt.Errorf("%s: level %d had %d states, and %d were expanded: this is a fault of the checker or of the machine, and no result counts",
+		return &store.Fault{Cause: fmt.Errorf("%s: level %d had %d states, but %d were expanded: this is a fault of the checker or of the machine, and the result is invalid",
 			s.info.Name, s.depth, had, expanded)}
 	}
 	return nil
 }
 
-// auditTable compares the table's size with the state count. States on disk are not in the table; their runs have
-// their own checksums and counts.
+// auditTable compares the table's size with the state count. It skips searches with states on disk, since the files
+// have their own checksums and counts.
 func (s *search[S]) auditTable() error {
 	distinct := s.distinct()
 	if s.disk != nil && (s.disk.old != nil || s.disk.flushed) {
 		return nil
 	}
 	if n := s.seen.Count(); n != distinct {
-		return &store.Fault{Cause: fmt.Errorf("%s: %d states were counted, and %d are in the table: this is a fault of the checker or of the machine, and no result counts",
+		return &store.Fault{Cause: fmt.Errorf("%s: %d states were counted, but %d are in the table: this is a fault of the checker or of the machine, and the result is invalid",
 			s.info.Name, distinct, n)}
 	}
 	return nil

@@ -8,8 +8,8 @@ import (
 	"github.com/quorate/quorate/checker/internal/sample"
 )
 
-// A search that loses a state from its frontier or from its table says so.
-func TestLossIsNoticed(t *testing.T) {
+// A search fails with an error if a state is lost from its frontier or from its table.
+func TestAuditDetectsLostStates(t *testing.T) {
 	begun := func() *search[sample.GridState] {
 		s, err := newSearch[sample.GridState](NewGrid(sample.Grid{Side: 40}), Options{Workers: 2}, nil)
 		require.NoError(t, err)

@@ -16,7 +16,7 @@ func reportRate(b *testing.B, generated, distinct uint64) {
 	b.ReportMetric(float64(distinct)/b.Elapsed().Seconds(), "distinct/s")
 }
 
-// BenchmarkRelay explores a System both ways.
+// BenchmarkRelay explores a System with both Interned and Flat.
 func BenchmarkRelay(b *testing.B) {
 	large := func() *sample.Relay {
 		return &sample.Relay{Processes: 3, InFlight: 3, Conn: true, MaxSeq: 2, Budgets: [4]uint8{0, 0, 1, 1}}
@@ -42,8 +42,7 @@ func benchmark(b *testing.B, run func(Options) (*report.Result, error), workers 
 	reportRate(b, generated, distinct)
 }
 
-// BenchmarkTable inserts fingerprints, three of four of them known, in batches
-// as a search does.
+// BenchmarkTable inserts fingerprints in batches, as a search does. Three quarters of them are duplicates.
 func BenchmarkTable(b *testing.B) {
 	t := store.NewTable(1 << 24)
 	defer t.Free()

@@ -6,33 +6,32 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 )
 
-// representative describes the state that stands for an orbit.
+// representative describes the canonical state of an orbit.
 type representative struct {
 	fp    uint64
-	perm  int // that makes it of the given state
-	fixed int // how many permutations leave it unchanged
+	perm  int // the permutation that maps the given state to the representative
+	fixed int // the number of permutations that leave the representative unchanged
 }
 
-// Under symmetry, a hint has two more fields above its bits for the parts of a state.
+// Under symmetry, a hint has two more fields, above the bits for the changed parts of a state.
 const (
 	fixedShift = 8  // representative.fixed
 	permShift  = 19 // representative.perm, until the state has been permuted
 	fieldMask  = 1<<11 - 1
 )
 
-// orbitsOf is the orbit of each number of a Tuple, at the same index.
+// orbitsOf holds the orbit of each component of a Tuple, at the component's index.
 type orbitsOf [16]*orbit
 
-// locate finds the representative of the orbit of t, without building it. The members of each
-// group are sorted by their marks, which are sums over the parts of the state and do not depend on
-// names. Where marks are equal, all orders are tried, and the least fingerprint wins. Nothing
-// depends on the numbers of components.
+// locate finds the representative of the orbit of t, without building it. It sorts the members of each group by
+// their marks, which are sums over the parts of the state and do not depend on names. If marks are equal, it tries
+// all orders and chooses the smallest fingerprint. The result does not depend on how components are numbered.
 func (w *tupleWorker) locate(t *Tuple) representative {
 	y := w.sym
 	if len(y.moved) > 3 {
 		return w.locateAny(t)
 	}
-	// One group of two or three, whose marks fit registers.
+	// This is the fast path for one group of two or three members, whose marks fit in registers.
 	var parts orbitsOf
 	g := w.ghosts.orbits.At(t.ghost())
 	parts[tupleGhost] = g
@@ -59,7 +58,7 @@ func above(a, b uint64) int {
 	return int(borrow)
 }
 
-// locateAny is locate for any groups.
+// locateAny is the general case of locate, for any number and size of groups.
 func (w *tupleWorker) locateAny(t *Tuple) representative {
 	y := w.sym
 	var parts orbitsOf
@@ -119,7 +118,7 @@ func (w *tupleWorker) imageSum(t *Tuple, parts *orbitsOf, k int) uint64 {
 	return h
 }
 
-// image turns t, whose orbits are given, into its image under permutation k.
+// image replaces t with its image under permutation k. parts holds the orbits of t's components.
 func (w *tupleWorker) image(t *Tuple, parts *orbitsOf, k int) {
 	for i, to := range w.sym.perms[k][:w.size] {
 		t[to&15] = parts[i&15].image(k).id
@@ -130,15 +129,15 @@ func (w *tupleWorker) image(t *Tuple, parts *orbitsOf, k int) {
 	t[tupleGhost] = parts[tupleGhost].image(k).id
 }
 
-// permute turns t into its image under permutation k.
+// permute replaces t with its image under permutation k.
 func (w *tupleWorker) permute(t *Tuple, k int) {
 	var parts orbitsOf
 	w.findOrbits(t, &parts)
 	w.image(t, &parts, k)
 }
 
-// breakTies is the end of locate if some marks are equal; k sorts the members in one way. Usually
-// members with equal marks can be swapped without changing t, and then any way will do.
+// breakTies completes locate if some marks are equal. k is one of the permutations that sort the members. Usually
+// members with equal marks can be swapped without changing t, and then k is as good as any other.
 func (w *tupleWorker) breakTies(t *Tuple, parts *orbitsOf, marks *[maxMoved]uint64, k int) representative {
 	y, fixed := w.sym, 1
 	for i := range y.groups {
@@ -175,12 +174,12 @@ func (w *tupleWorker) unchangedBy(t *Tuple, parts *orbitsOf, k int) bool {
 	if differs == 0 {
 		return true
 	}
-	u := *t // messages may have changed places
+	u := *t // the images of the messages may be in a different order
 	w.image(&u, parts, k)
 	return u == *t
 }
 
-// leastImage finds the least of the images that have the members in the order of their marks.
+// leastImage returns the smallest image in which the members are sorted by their marks.
 func (w *tupleWorker) leastImage(t *Tuple, parts *orbitsOf, marks *[maxMoved]uint64) (r representative) {
 	for _, k := range w.sorting(marks) {
 		switch fp := w.imageSum(t, parts, int(k)); {
@@ -241,14 +240,14 @@ func (y *symmetry) sorts(p contract.Perm, marks *[maxMoved]uint64) bool {
 	return true
 }
 
-// commit is Sink.commit. Under symmetry it gives the sink the representative's fingerprint, but
-// leaves the state as it is: most successors are known, and only the others need canonicalize.
+// commit wraps Sink.commit. Under symmetry it passes the representative's fingerprint to the sink, but does not
+// permute the state: most successors are duplicates, and only new states need canonicalize.
 func (w *tupleWorker) commit(out *Sink[Tuple], sum uint64, hint uint32, process int, i contract.Instance, violated, reached contract.Props) {
 	if w.sym != nil && out.collect == nil {
 		r := w.locate(&out.ring[out.n%ringSize])
 		sum, hint = r.fp, hint|uint32(r.fixed)<<fixedShift|uint32(r.perm)<<permShift
 	}
-	if out.aside || violated != 0 {
+	if out.slowPath || violated != 0 {
 		out.commit(sum, hint, process, i, violated, reached)
 		return
 	}
@@ -259,12 +258,12 @@ func (w *tupleWorker) commit(out *Sink[Tuple], sum uint64, hint uint32, process 
 	}
 }
 
-// canonicalize applies the permutation in the hint to each state that mask names, and to its hint.
+// canonicalize permutes each state that mask selects, and the state's hint, by the permutation stored in that hint.
 func (w *tupleWorker) canonicalize(states []Tuple, hints []uint32, mask uint64) {
 	for ; mask != 0; mask &= mask - 1 {
 		n := bits.TrailingZeros64(mask)
 		hint := hints[n]
-		if hint == everything { // Sink.Commit has called Canonical
+		if hint == allChanged { // Sink.Commit has called Canonical
 			continue
 		}
 		k := int(hint >> permShift)
@@ -277,10 +276,10 @@ func (w *tupleWorker) canonicalize(states []Tuple, hints []uint32, mask uint64) 
 	}
 }
 
-// orbitSize returns the number of states that a representative stands for.
+// orbitSize returns the number of states in the orbit of a representative.
 func (w *tupleWorker) orbitSize(t *Tuple, hint uint32) uint32 {
 	fixed := hint >> fixedShift & fieldMask
-	if hint == everything {
+	if hint == allChanged {
 		fixed = uint32(w.locate(t).fixed)
 	}
 	return uint32(len(w.sym.perms)) / fixed

@@ -26,12 +26,11 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// A checkpoint is a directory with all that a search knows between two levels, in
-// files of their own, and beside it a manifest that names them with their sizes and
-// checksums. The manifest is written last and put in place by renaming it, so it
-// always names a checkpoint that is whole; only then is the one before removed.
+// A checkpoint is a directory of files with the state of a search between two levels. A manifest next to the
+// directory lists the files with their sizes and checksums. The manifest is written last and renamed into place, so
+// it always refers to a complete checkpoint. The previous checkpoint is removed only after that.
 const (
-	// Format 2 is for searches with wide fingerprints or several ranks. Others write format 1.
+	// Searches with wide fingerprints or several ranks write format 2. All other searches write format 1.
 	checkpointFormat = 2
 	manifestName     = "MANIFEST"
 	preparedName     = manifestName + ".new"
@@ -52,7 +51,7 @@ type manifest struct {
 	Number   int      `json:"number"`
 	Files    []part   `json:"files"`
 	Runs     []runset.Run
-	Workers  int           `json:"workers"` // whose logs there are
+	Workers  int           `json:"workers"` // the number of parent logs
 	Elapsed  time.Duration `json:"elapsed"`
 	Distinct uint64        `json:"distinct"`
 
@@ -68,7 +67,7 @@ type manifest struct {
 	ArchivePages   uint64
 }
 
-// maxManifest is more than a manifest can have: some numbers for each level, file and action.
+// maxManifest is an upper bound on the size of a manifest, which has a few numbers for each level, file and action.
 const maxManifest = 64 << 20
 
 // part is a file of a checkpoint.
@@ -84,13 +83,13 @@ type identity struct {
 	Variant   string              `json:"variant"`
 	Constants []contract.Constant `json:"constants"`
 	State     string              `json:"state"`  // type and size
-	Digest    uint32              `json:"digest"` // of names and limits
+	Digest    uint32              `json:"digest"` // checksum of names and limits
 	Exact     bool                `json:"exact"`
 	Symmetry  bool                `json:"symmetry"`
 	Projected bool                `json:"projected"`
 	KeepGoing bool                `json:"keep_going"`
 	Selected  contract.Props      `json:"selected"`
-	Machine   string              `json:"machine"` // order and size of numbers
+	Machine   string              `json:"machine"` // word size and byte order
 	Wide      bool                `json:"wide,omitempty"`
 	Ranks     int                 `json:"ranks,omitempty"`
 }
@@ -102,12 +101,13 @@ func (s *search[S]) identity() identity {
 		Wide: s.wide, Ranks: len(s.outgoing),
 		Spec: info.Name, Variant: s.opt.Variant, Constants: info.Constants,
 		State: fmt.Sprintf("%s, %d bytes", typeName(reflect.TypeFor[S]()), unsafe.Sizeof(state)), Digest: digest(info, s.newer),
-		Exact: s.opt.Exact, Symmetry: s.opt.Symmetry, Projected: s.opt.Projected, KeepGoing: s.opt.KeepGoing, Selected: s.selected | s.unjudged,
+		Exact: s.opt.Exact, Symmetry: s.opt.Symmetry, Projected: s.opt.Projected, KeepGoing: s.opt.KeepGoing, Selected: s.selected | s.skipped,
 		Machine: fmt.Sprintf("%d bits, %v", 8*unsafe.Sizeof(uintptr(0)), binary.NativeEndian),
 	}
 }
 
-// digest is of the names and limits of a specification, without its newest properties.
+// digest returns a checksum of a specification's names and limits. It ignores the given number of trailing
+// properties.
 func digest(info *contract.Info, without int) uint32 {
 	properties := info.Properties[:len(info.Properties)-without]
 	names, _ := json.Marshal([]any{info.Actions, properties, info.Budgets, info.Bounds, info.Processes, info.MaxInFlight})
@@ -122,7 +122,7 @@ func typeName(t reflect.Type) string {
 	return t.String()
 }
 
-// differs describes how a search is not that of a checkpoint.
+// differs describes the differences between id and the identity of a checkpoint, or returns "" if there are none.
 func (id identity) differs(of identity) string {
 	if reflect.DeepEqual(id, of) {
 		return ""
@@ -145,8 +145,8 @@ func (id identity) differs(of identity) string {
 	return strings.Join(list, ", ")
 }
 
-// openCheckpoints claims the directory for checkpoints, reads the manifest of the one to resume, and
-// chooses the width of fingerprints, which depends on that.
+// openCheckpoints locks the checkpoint directory, reads the manifest of the checkpoint to resume, and then chooses
+// the fingerprint width, which depends on that manifest.
 func (s *search[S]) openCheckpoints() (err error) {
 	if err := s.peers.agree(s.claimCheckpoints()); err != nil {
 		return err
@@ -163,44 +163,44 @@ func (s *search[S]) openCheckpoints() (err error) {
 		}
 	}
 	if root := s.opt.Checkpoint; root != s.opt.Resume && s.opt.replaces == 0 && HasCheckpoint(root) {
-		err = fmt.Errorf("%s: there is a checkpoint already: resume it, or remove it", filepath.Join(root, manifestName))
+		err = fmt.Errorf("%s: a checkpoint already exists: resume it or remove it", filepath.Join(root, manifestName))
 	}
 	s.number = s.opt.replaces
 	return s.peers.agree(cmp.Or(err, s.chooseWidth(s.resumed)))
 }
 
-// claimCheckpoints makes the directory for checkpoints, and keeps other runs from it.
+// claimCheckpoints creates the checkpoint directory and locks it against other runs.
 func (s *search[S]) claimCheckpoints() error {
 	root := s.opt.Checkpoint
-	if s.goal != nil && (root != "" || s.opt.Resume != "") { // a checkpoint cannot identify a function
-		return fmt.Errorf("only a search that checks properties has checkpoints")
+	if s.goal != nil && (root != "" || s.opt.Resume != "") { // the goal is a function, which a checkpoint cannot identify
+		return fmt.Errorf("checkpoints are not supported for queries")
 	}
 	if root == "" {
 		return nil
 	}
 	if err := os.MkdirAll(root, 0o755); err != nil {
-		return fmt.Errorf("directory for checkpoints: %w", err)
+		return fmt.Errorf("checkpoint directory: %w", err)
 	}
 	f, err := os.OpenFile(filepath.Join(root, claimFile), os.O_RDWR|os.O_CREATE, 0o644)
 	if err != nil {
-		return fmt.Errorf("directory for checkpoints: %w", err)
+		return fmt.Errorf("checkpoint directory: %w", err)
 	}
 	if !store.TryLock(f) {
 		f.Close()
-		return fmt.Errorf("%s: another run writes its checkpoints there", root)
+		return fmt.Errorf("%s: the checkpoint directory is in use by another run", root)
 	}
 	s.claim = f
 	return nil
 }
 
-// HasCheckpoint reports whether there is a checkpoint in a directory.
+// HasCheckpoint reports whether dir contains a checkpoint.
 func HasCheckpoint(dir string) bool {
 	_, err := os.Stat(filepath.Join(dir, manifestName))
 	return dir != "" && (err == nil || isDistributed(dir))
 }
 
-// CheckpointHasSymmetry reports whether the checkpoint in a directory, or that of a rank in it, is
-// of a search with symmetry.
+// CheckpointHasSymmetry reports whether the checkpoint in dir was written by a search with symmetry. With a
+// cluster, it reads the checkpoints of all ranks.
 func CheckpointHasSymmetry(dir string, cluster Cluster) bool {
 	var p *peers
 	if cluster != nil {
@@ -210,8 +210,8 @@ func CheckpointHasSymmetry(dir string, cluster Cluster) bool {
 	return slices.Contains(gather(p, err == nil && m.Model.Symmetry), true)
 }
 
-// checkpoint writes one if it is time, or if a limit ends the search after a whole level. If that
-// fails, as on a full disk, the search goes on with the one before it.
+// checkpoint writes a checkpoint if one is due, or if a limit ends the search after a complete level. If writing
+// fails, for example on a full disk, the search continues and keeps the previous checkpoint.
 func (s *search[S]) checkpoint(more bool) error {
 	if s.opt.Checkpoint == "" || s.partial || !more && s.limitedBy == "" || more && !s.due {
 		return nil
@@ -220,7 +220,7 @@ func (s *search[S]) checkpoint(more bool) error {
 	err := s.peers.agree(s.prepareCheckpoint(m))
 	if err == nil {
 		if err = s.peers.agree(s.commitCheckpoint(m)); err != nil && s.peers != nil {
-			return fmt.Errorf("checkpoint: %w", err) // ranks may disagree on the last one until they resume
+			return fmt.Errorf("checkpoint: %w", err) // the ranks may disagree on the latest checkpoint until they resume
 		}
 	}
 	if err != nil {
@@ -230,29 +230,29 @@ func (s *search[S]) checkpoint(more bool) error {
 	return nil
 }
 
-// withoutCheckpoint removes a partly written checkpoint, unless the directory already points to it, and reports
-// which checkpoint remains.
+// withoutCheckpoint handles a failed checkpoint. It removes the partly written files, unless the manifest already
+// refers to them, and reports which checkpoint remains.
 func (s *search[S]) withoutCheckpoint(err error) {
 	if m, e := readManifest(s.opt.Checkpoint); e == nil && m.Number == s.number+1 {
 		s.number, s.last = m.Number, s.savedAt(s.opt.Checkpoint, m)
 	} else {
-		_ = durable.remove(filepath.Join(s.opt.Checkpoint, (&manifest{Number: s.number + 1}).dir())) // else the next one does
+		_ = durable.remove(filepath.Join(s.opt.Checkpoint, (&manifest{Number: s.number + 1}).dir())) // on failure, the next checkpoint removes it
 	}
 	if s.opt.Notes == nil {
 		return
 	}
-	kept := "there is none before it"
+	kept := "there is no earlier checkpoint"
 	if s.last != nil {
-		kept = fmt.Sprintf("there is one of depth %d", s.last.Depth)
+		kept = fmt.Sprintf("the last checkpoint is at depth %d", s.last.Depth)
 	}
-	fmt.Fprintf(s.opt.Notes, "the checkpoint of depth %d failed, and the search goes on; %s: %v\n", s.depth, kept, err)
+	fmt.Fprintf(s.opt.Notes, "the checkpoint at depth %d failed, but the search continues; %s: %v\n", s.depth, kept, err)
 }
 
 // prepareCheckpoint writes all files, and the manifest under a temporary name.
 func (s *search[S]) prepareCheckpoint(m *manifest) error {
 	root := s.opt.Checkpoint
 	dir := filepath.Join(root, m.dir())
-	if err := os.RemoveAll(dir); err != nil { // of a process that was killed
+	if err := os.RemoveAll(dir); err != nil { // a killed process may have left it behind
 		return err
 	}
 	if err := os.Mkdir(dir, 0o755); err != nil {
@@ -283,10 +283,10 @@ func (s *search[S]) prepareCheckpoint(m *manifest) error {
 	if err := m.prepare(root); err != nil || s.peers == nil {
 		return err
 	}
-	return syncDir(root) // other ranks rely on it
+	return syncDir(root) // other ranks rely on the prepared manifest being durable
 }
 
-// savedAt describes the checkpoint in a directory of this rank.
+// savedAt returns the report entry for this rank's checkpoint in dir.
 func (s *search[S]) savedAt(dir string, m *manifest) *report.SavedAt {
 	if s.peers != nil {
 		dir = filepath.Dir(dir)
@@ -314,7 +314,7 @@ func (s *search[S]) commitCheckpoint(m *manifest) error {
 
 func (m *manifest) dir() string { return fmt.Sprintf("checkpoint-%06d", m.Number) }
 
-// manifest collects the counts.
+// manifest returns a manifest with the current counts of the search.
 func (s *search[S]) manifest() *manifest {
 	m := &manifest{
 		Format: 1, Model: s.identity(), Number: s.number + 1, Workers: len(s.workers) + len(s.others),
@@ -339,14 +339,15 @@ func (s *search[S]) log(worker int) *store.ParentLog {
 	return s.others[worker-len(s.workers)]
 }
 
-// content is something that grows with the states: its file, how it is written, and read again.
+// content is a checkpoint file whose size depends on the number of states, with the functions that write and read
+// it.
 type content struct {
 	file    string
 	save    func(*bufio.Writer) error
 	restore func(*bufio.Reader) error
 }
 
-// contents are those of a checkpoint, in the order in which they must be read.
+// contents returns the files of a checkpoint, in the order in which they must be read.
 func (s *search[S]) contents(m *manifest) (list []content) {
 	if p, ok := s.spec.(persistent); ok {
 		list = append(list, content{"components", p.Save, p.Restore})
@@ -373,8 +374,8 @@ func (s *search[S]) contents(m *manifest) (list []content) {
 	default:
 		list = append(list, table("keys", s.seen, m.Distinct))
 	}
-	if s.seenToo != nil {
-		list = append(list, table("keys-without-budgets", s.seenToo, m.Projected))
+	if s.seenProjected != nil {
+		list = append(list, table("keys-without-budgets", s.seenProjected, m.Projected))
 	}
 	return append(list, content{"frontier", s.saveLevel, func(r *bufio.Reader) error { return s.restoreLevel(r, m.Chunks) }})
 }
@@ -390,7 +391,7 @@ func saveKeys(w *bufio.Writer, keys iter.Seq[uint64]) error {
 	return nil
 }
 
-// merged returns the keys of both, which ascend, in order.
+// merged merges two ascending sequences of keys.
 func merged(a, b iter.Seq[uint64]) iter.Seq[uint64] {
 	return func(yield func(uint64) bool) {
 		next, stop := iter.Pull(b)
@@ -413,11 +414,11 @@ func merged(a, b iter.Seq[uint64]) iter.Seq[uint64] {
 	}
 }
 
-// saveLevel writes the chunks of the level that is next to be expanded.
+// saveLevel writes the chunks of the next level to be expanded.
 func (s *search[S]) saveLevel(w *bufio.Writer) error {
 	buffer := make([]byte, s.chunks.room)
 	for _, c := range s.level {
-		var data []byte // nil in an exact search, where place locates it
+		var data []byte // nil in an exact search, where c.place points into the archive
 		if s.archive == nil {
 			var err error
 			if data, err = c.load(buffer); err != nil {
@@ -477,7 +478,7 @@ func commitManifest(root string) error {
 // readManifest reads the manifest of a directory, and checks all files that it names.
 func readManifest(root string) (*manifest, error) {
 	if isDistributed(root) {
-		return nil, fmt.Errorf("%s has the checkpoint of a distributed search: resume it with mpiexec, on as many ranks as it has", root)
+		return nil, fmt.Errorf("%s contains the checkpoint of a distributed search: resume it with mpiexec and the same number of ranks", root)
 	}
 	m, err := parseManifest(root, manifestName)
 	for i := 0; err == nil && i < len(m.Files); i++ {
@@ -496,21 +497,21 @@ func parseManifest(root, name string) (*manifest, error) {
 		return nil, err
 	}
 	defer f.Close()
-	text, err := io.ReadAll(io.LimitReader(f, maxManifest)) // of a longer one the sum is another
+	text, err := io.ReadAll(io.LimitReader(f, maxManifest)) // a longer file fails the checksum
 	if err != nil {
 		return nil, err
 	}
 	sum, body, _ := strings.Cut(string(text), "\n")
 	body, whole := strings.CutSuffix(body, "\n")
 	if !whole || sum != fmt.Sprintf("%08x", store.SumOf([]byte(body))) {
-		return nil, fmt.Errorf("%s: it is damaged", path)
+		return nil, fmt.Errorf("%s: the file is damaged", path)
 	}
 	m := &manifest{}
 	if err := json.Unmarshal([]byte(body), m); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	if m.Format < 1 || m.Format > checkpointFormat {
-		return nil, fmt.Errorf("%s: its format is %d, this program knows up to %d", path, m.Format, checkpointFormat)
+		return nil, fmt.Errorf("%s: checkpoint format %d is not supported: this program reads formats up to %d", path, m.Format, checkpointFormat)
 	}
 	return m, nil
 }
@@ -527,9 +528,9 @@ func (p part) check(dir string) error {
 	case err != nil:
 		return fmt.Errorf("%s: %w", path, err)
 	case size != p.Size:
-		return fmt.Errorf("%s: it has %d bytes, and had %d when it was written", path, size, p.Size)
+		return fmt.Errorf("%s: the file has %d bytes, but the manifest records %d", path, size, p.Size)
 	case sum.Sum32() != p.Sum:
-		return fmt.Errorf("%s: it is damaged", path)
+		return fmt.Errorf("%s: the file is damaged", path)
 	}
 	return nil
 }
@@ -549,7 +550,7 @@ func linkOrCopy(from, to string) error {
 
 func syncDir(path string) error {
 	if runtime.GOOS == "windows" {
-		return nil // directories cannot be flushed there
+		return nil // Windows cannot flush directories
 	}
 	d, err := os.Open(path)
 	if err != nil {

@@ -29,12 +29,12 @@ func checkpointRelay() Spec[Tuple] {
 	return Interned(sys)
 }
 
-// TestResumeGivesTheSameCounts stops runs of several kinds at a level, and goes on
-// with other numbers of workers.
+// TestResumeGivesTheSameCounts stops several kinds of runs at a given level, and resumes them with different
+// numbers of workers.
 func TestResumeGivesTheSameCounts(t *testing.T) {
 	kinds := map[string]Options{
 		"fingerprints": {}, "exact": {Exact: true}, "parents on disk": {ParentsOnDisk: true},
-		"budget": {Mem: 3 * leastMem[Tuple](t, 8)}, "projected": {Projected: true}, "exact and projected": {Exact: true, Projected: true},
+		"budget": {Mem: 3 * minBudget[Tuple](t, 8)}, "projected": {Projected: true}, "exact and projected": {Exact: true, Projected: true},
 	}
 	for name, opt := range kinds {
 		t.Run(name, func(t *testing.T) {
@@ -47,21 +47,21 @@ func TestResumeGivesTheSameCounts(t *testing.T) {
 			opt.Symmetry, opt.KeepGoing = true, true
 			r, err := Run(Interned(sys), opt)
 			require.NoError(t, err)
-			return figures(r)
+			return stableResult(r)
 		}
-		hasty(t)
+		skipSync(t)
 		dir := t.TempDir()
 		require.Equal(t, "depth", run(Options{Checkpoint: dir, MaxDepth: 4}).LimitedBy)
 		require.Equal(t, "depth", run(Options{Checkpoint: dir, Resume: dir, MaxDepth: 7}).LimitedBy)
 		assert.Equal(t, run(Options{}), run(Options{Resume: dir}))
 	})
 	t.Run("plain states, little memory", func(t *testing.T) {
-		resumed(t, func() Spec[loopState] { return &loops{size: 100_000, back: 99_990} }, Options{Mem: 3 * leastMem[loopState](t, 3)}, []int{9})
+		resumed(t, func() Spec[loopState] { return &loops{size: 100_000, back: 99_990} }, Options{Mem: 3 * minBudget[loopState](t, 3)}, []int{9})
 	})
 }
 
 func resumed[S comparable](t *testing.T, spec func() Spec[S], opt Options, depths []int) {
-	hasty(t)
+	skipSync(t)
 	opt.KeepGoing, opt.Workers = true, 2
 	want, err := Run(spec(), opt)
 	require.NoError(t, err)
@@ -77,7 +77,7 @@ func resumed[S comparable](t *testing.T, spec func() Spec[S], opt Options, depth
 			r, err := Run(spec(), first)
 			require.NoError(t, err)
 			require.Equal(t, "depth", r.LimitedBy)
-			// Twice, since the second run's checkpoints have to be good too.
+			// Resume twice, to test the checkpoints that a resumed run writes.
 			second := opt
 			second.Workers, second.Checkpoint, second.Resume, second.MaxDepth = workers[1], first.Checkpoint, first.Checkpoint, depth+3
 			_, err = Run(spec(), second)
@@ -89,7 +89,7 @@ func resumed[S comparable](t *testing.T, spec func() Spec[S], opt Options, depth
 			model := spec()
 			got, err := Run(model, second)
 			require.NoError(t, err)
-			assert.Equal(t, figures(want), figures(got), "%v workers, from level %d on", workers, depth)
+			assert.Equal(t, stableResult(want), stableResult(got), "%v workers, from level %d on", workers, depth)
 			for _, v := range got.Violations {
 				CheckTrace(t, model, v.Trace)
 			}
@@ -115,7 +115,7 @@ func TestResumeRefusesAnotherSearch(t *testing.T) {
 			_, err := Run(NewGrid(sample.Grid{Side: 100}), Options{Resume: dir, Variant: "KAFKA-1"})
 			return err
 		},
-		"there is a checkpoint already": func() error {
+		"a checkpoint already exists": func() error {
 			_, err := Run(NewGrid(sample.Grid{Side: 100}), Options{Checkpoint: dir})
 			return err
 		},
@@ -124,7 +124,7 @@ func TestResumeRefusesAnotherSearch(t *testing.T) {
 			return err
 		},
 		"the model has changed": func() error {
-			_, err := Run(&blurredGrid{grid{sample.Grid{Side: 100}}}, Options{Resume: dir})
+			_, err := Run(&rehashedGrid{grid{sample.Grid{Side: 100}}}, Options{Resume: dir})
 			return err
 		},
 	} {
@@ -132,19 +132,19 @@ func TestResumeRefusesAnotherSearch(t *testing.T) {
 	}
 }
 
-// Nothing is said of a property that was not asked of all states, however often a search goes on.
-func TestResumeLeavesOutAddedProperties(t *testing.T) {
+// A property that was not checked in all states gets no verdict, no matter how often the search is resumed.
+func TestResumeSkipsAddedProperties(t *testing.T) {
 	first := contract.Property{Name: "First"}
 	second, third := contract.Property{Name: "Second", Added: true}, contract.Property{Name: "Third", Added: true}
-	run := func(opt Options, properties ...contract.Property) (judged []string, err error) {
+	run := func(opt Options, properties ...contract.Property) (checked []string, err error) {
 		res, err := Run(NewGrid(sample.Grid{Side: 100, Properties: properties}), opt)
 		if err != nil {
 			return nil, err
 		}
 		for _, p := range res.Properties {
-			judged = append(judged, p.Name)
+			checked = append(checked, p.Name)
 		}
-		return judged, nil
+		return checked, nil
 	}
 	dir := t.TempDir()
 	want, err := run(Options{Checkpoint: dir, MaxDepth: 20}, first, second)
@@ -155,32 +155,31 @@ func TestResumeLeavesOutAddedProperties(t *testing.T) {
 		got, err := run(Options{Checkpoint: dir, Resume: dir, MaxDepth: depth, Notes: &notes}, first, second, third)
 		require.NoError(t, err)
 		assert.Equal(t, want, got)
-		assert.Equal(t, "Third is newer than the checkpoint, and is not judged\n", notes.String())
+		assert.Equal(t, "Third is newer than the checkpoint, and is not checked\n", notes.String())
 	}
 	_, err = run(Options{Resume: dir, Properties: []string{"Third"}}, first, second, third)
 	assert.ErrorContains(t, err, "belongs to a different search")
 }
 
-// blurredGrid has other fingerprints, and is a grid in everything else.
-type blurredGrid struct{ grid }
+// rehashedGrid is a grid with a different fingerprint function.
+type rehashedGrid struct{ grid }
 
-func (b *blurredGrid) Fingerprint(s *sample.GridState) uint64 {
+func (b *rehashedGrid) Fingerprint(s *sample.GridState) uint64 {
 	return uint64(s.X)<<32 | uint64(s.Y) + 1
 }
 
-// notRaced skips a test in `make race`, which is short: what is concurrent in it, if anything, is in others
-// too.
-func notRaced(t *testing.T) {
+// skipIfShort skips a test in short mode, which `make race` uses. Other tests cover the same concurrent code.
+func skipIfShort(t *testing.T) {
 	if testing.Short() {
-		t.Skip("make test runs it")
+		t.Skip("skipped in short mode")
 	}
 }
 
 // TestDamagedCheckpoints damages each file of a checkpoint in several ways.
 func TestDamagedCheckpoints(t *testing.T) {
-	notRaced(t)
+	skipIfShort(t)
 	dir := t.TempDir()
-	opt := Options{Checkpoint: dir, MaxDepth: 10, Workers: 2, Mem: leastMem[loopState](t, 2)}
+	opt := Options{Checkpoint: dir, MaxDepth: 10, Workers: 2, Mem: minBudget[loopState](t, 2)}
 	_, err := Run(&loops{size: 100_000}, opt)
 	require.NoError(t, err)
 	opt.Checkpoint, opt.MaxDepth = "", 0
@@ -218,7 +217,7 @@ func TestDamagedCheckpoints(t *testing.T) {
 		}
 	}
 	_, err = Run(&loops{size: 100_000}, opt)
-	require.NoError(t, err, "all is as it was")
+	require.NoError(t, err, "all files are restored")
 	opt.Mem = 0
 	_, err = Run(&loops{size: 100_000}, opt)
 	require.ErrorContains(t, err, "memory budget")
@@ -226,11 +225,11 @@ func TestDamagedCheckpoints(t *testing.T) {
 
 const childDir = "QUORATE_TEST_CHECKPOINT"
 
-// TestKilledRuns kills a process that writes checkpoints all the time, at random
-// moments, until one has come to the end.
+// TestKilledRuns repeatedly kills a process at a random moment while it writes checkpoints, and resumes it, until a
+// run completes.
 func TestKilledRuns(t *testing.T) {
 	spec := func() Spec[loopState] { return &loops{size: 60_000, back: 59_990} }
-	opt := Options{Workers: 2, Mem: leastMem[loopState](t, 2), KeepGoing: true}
+	opt := Options{Workers: 2, Mem: minBudget[loopState](t, 2), KeepGoing: true}
 	if dir := os.Getenv(childDir); dir != "" {
 		opt.Checkpoint, opt.Dir = dir, filepath.Dir(dir)
 		if _, err := os.Stat(filepath.Join(dir, manifestName)); err == nil {
@@ -238,13 +237,13 @@ func TestKilledRuns(t *testing.T) {
 		}
 		r, err := Run(spec(), opt)
 		require.NoError(t, err)
-		c := figures(r)
+		c := stableResult(r)
 		fmt.Printf("RESULT %+v\n", c)
 		return
 	}
 	want, err := Run(spec(), opt)
 	require.NoError(t, err)
-	text := fmt.Sprintf("RESULT %+v\n", figures(want))
+	text := fmt.Sprintf("RESULT %+v\n", stableResult(want))
 	r := rand.New(rand.NewPCG(uint64(time.Now().UnixNano()), 1))
 	dir := filepath.Join(t.TempDir(), "checkpoint")
 	resumed := 0
@@ -274,52 +273,51 @@ func TestKilledRuns(t *testing.T) {
 	t.Logf("killed runs that left a checkpoint: %d", resumed)
 }
 
-// TestCanceledRunsSayWhereToGoOn ends a run within a level. It finishes the level, if
-// that does not take long, and writes a checkpoint; or says which was the last.
-func TestCanceledRunsSayWhereToGoOn(t *testing.T) {
-	hasty(t)
+// TestCanceledRunReportsCheckpoint cancels a run in the middle of a level. The run either finishes the level
+// quickly and writes a checkpoint, or reports its previous checkpoint.
+func TestCanceledRunReportsCheckpoint(t *testing.T) {
+	skipSync(t)
 	spec := &loops{size: 30_000, back: 29_990}
 	want, err := Run(spec, Options{KeepGoing: true})
 	require.NoError(t, err)
-	for _, impatient := range []bool{false, true} {
+	for _, noGracePeriod := range []bool{false, true} {
 		ctx, cancel := context.WithCancel(t.Context())
-		opt := Options{Context: ctx, Checkpoint: t.TempDir(), CheckpointEvery: time.Hour, KeepGoing: true, Workers: 1, impatient: impatient}
-		if impatient {
+		opt := Options{Context: ctx, Checkpoint: t.TempDir(), CheckpointEvery: time.Hour, KeepGoing: true, Workers: 1, noGracePeriod: noGracePeriod}
+		if noGracePeriod {
 			opt.CheckpointEvery = 0
 		}
-		r, err := Run(&hurting{loops: spec, at: 9000, hurt: func() bool {
+		r, err := Run(&sabotaged{loops: spec, at: 9000, sabotage: func() bool {
 			cancel()
-			time.Sleep(10 * time.Millisecond) // stop is called by a goroutine of its own
+			time.Sleep(10 * time.Millisecond) // stop runs in a separate goroutine
 			return true
 		}}, opt)
 		require.NoError(t, err)
 		require.Equal(t, "canceled", r.LimitedBy)
-		require.Equal(t, impatient, r.Partial)
+		require.Equal(t, noGracePeriod, r.Partial)
 		require.NotNil(t, r.Checkpoint)
 		assert.Equal(t, opt.Checkpoint, r.Checkpoint.Dir)
-		assert.Equal(t, r.Depth-partLevels(r), r.Checkpoint.Depth)
+		assert.Equal(t, r.Depth-partialLevels(r), r.Checkpoint.Depth)
 		var text strings.Builder
 		require.NoError(t, r.WriteText(&text))
 		assert.Contains(t, text.String(), fmt.Sprintf("resume %s to continue from depth %d, with %s states\n", opt.Checkpoint, r.Checkpoint.Depth, report.Thousands(r.Checkpoint.Distinct)))
 		got, err := Run(spec, Options{Resume: opt.Checkpoint, KeepGoing: true})
 		require.NoError(t, err)
-		assert.Equal(t, figures(want), figures(got))
+		assert.Equal(t, stableResult(want), stableResult(got))
 		assert.Nil(t, got.Checkpoint)
 	}
 }
 
-// partLevels is how many levels at the end are not whole.
-func partLevels(r *report.Result) int {
+// partialLevels returns the number of incomplete levels at the end of a run.
+func partialLevels(r *report.Result) int {
 	if r.Partial {
 		return 1
 	}
 	return 0
 }
 
-// TestLimitsOfResumedRuns: a run that has come to its limit does not go beyond it
-// when it is resumed.
+// A run that has reached its limit does not exceed the limit when it is resumed.
 func TestLimitsOfResumedRuns(t *testing.T) {
-	hasty(t)
+	skipSync(t)
 	opt := Options{Checkpoint: t.TempDir(), MaxDepth: 20}
 	want, err := Run(NewGrid(sample.Grid{Side: 100}), opt)
 	require.NoError(t, err)
@@ -327,10 +325,10 @@ func TestLimitsOfResumedRuns(t *testing.T) {
 	opt.Resume = opt.Checkpoint
 	got, err := Run(NewGrid(sample.Grid{Side: 100}), opt)
 	require.NoError(t, err)
-	assert.Equal(t, figures(want), figures(got))
+	assert.Equal(t, stableResult(want), stableResult(got))
 }
 
-// gridWithAction is a grid with one more action, which is never taken, before the others.
+// gridWithAction is a grid with an additional first action, which is never taken.
 type gridWithAction struct {
 	grid
 	added []string
@@ -342,7 +340,7 @@ func (g *gridWithAction) Info() *contract.Info {
 	return &info
 }
 
-// A checkpoint from before an action was added keeps its counts under their names.
+// If an action was added after a checkpoint was written, the restored counts still belong to the right actions.
 func TestResumeWithAddedAction(t *testing.T) {
 	dir := t.TempDir()
 	g := grid{sample.Grid{Side: 100}}

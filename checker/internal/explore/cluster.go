@@ -19,16 +19,16 @@ import (
 type Cluster interface {
 	Rank() int
 	Size() int
-	// Exchange sends send[i] to rank i, and returns what each rank has sent to this one. All ranks
-	// call it equally often. The result is valid until the next call.
+	// Exchange sends send[i] to rank i, and returns the message from each rank to this rank. All ranks must call it
+	// the same number of times. The result is valid until the next call.
 	Exchange(send [][]byte) ([][]byte, error)
 }
 
-// peers is a search's connection to the other ranks. It is nil in a local search, and then
-// behaves like a cluster of one.
+// peers is a search's connection to the other ranks. It is nil in a local search, and then behaves like a cluster
+// with one rank.
 type peers struct {
 	Cluster
-	sent uint64 // bytes, to other ranks
+	sent uint64 // bytes sent to other ranks
 }
 
 func (p *peers) rank() int {
@@ -62,7 +62,7 @@ func gather[T any](p *peers, mine T) []T {
 		err = errors.Join(err, json.Unmarshal(b, &all[from]))
 	}
 	if err != nil {
-		panic(&store.Fault{Cause: fmt.Errorf("message of another rank: %w", err)})
+		panic(&store.Fault{Cause: fmt.Errorf("decode a message from another rank: %w", err)})
 	}
 	return all
 }
@@ -83,7 +83,7 @@ func (p *peers) agree(err error) error {
 	return err
 }
 
-// checkCluster returns an error for what ranks cannot compute from their shares of the states.
+// checkCluster returns an error for options that a distributed search does not support.
 func (o *Options) checkCluster() error {
 	switch {
 	case o.Cluster == nil:
@@ -91,12 +91,12 @@ func (o *Options) checkCluster() error {
 	case o.Cluster.Size() > store.MaxRanks:
 		return fmt.Errorf("%d ranks: the limit is %d", o.Cluster.Size(), store.MaxRanks)
 	case o.Order != report.BreadthFirst || o.Counterexamples > 1 || o.Projected || o.Coverage || o.Explain:
-		return errors.New("a distributed search is breadth first, for one counterexample, and has no coverage, explanation or count without budgets: run those in one process")
+		return errors.New("a distributed search does not support depth-first order, several counterexamples, coverage, explanations or counts without budgets: run those in one process")
 	}
 	return nil
 }
 
-// rankDir is the directory for the checkpoints of one rank.
+// rankDir returns the checkpoint directory of one rank.
 func rankDir(root string, rank int) string {
 	if root == "" {
 		return ""
@@ -104,12 +104,12 @@ func rankDir(root string, rank int) string {
 	return filepath.Join(root, fmt.Sprintf("rank-%d", rank))
 }
 
-// recoverCheckpoint sets Resume to this rank's part of the newest checkpoint that all ranks have
-// written, if there is one. A rank commits a checkpoint once all have prepared it. So if any has
-// committed it, the others have at least prepared it, and commit it now.
+// recoverCheckpoint sets Resume to this rank's part of the newest checkpoint that all ranks have written, if there
+// is one. A rank commits a checkpoint only after all ranks have prepared it. So if any rank has committed a
+// checkpoint, the others have at least prepared it, and they commit it now.
 func (p *peers) recoverCheckpoint(o *Options) error {
-	asked := o.Resume != ""
-	if !asked {
+	explicit := o.Resume != ""
+	if !explicit {
 		o.Resume = o.Checkpoint
 	}
 	if o.Resume == "" {
@@ -133,16 +133,16 @@ func (p *peers) recoverCheckpoint(o *Options) error {
 	}
 	switch {
 	case HasCheckpoint(root) && !isDistributed(root):
-		err = fmt.Errorf("%s has the checkpoint of a search in one process: resume it there, or name another directory", root)
-	case newest.Number == 0 && asked:
+		err = fmt.Errorf("%s contains the checkpoint of a single-process search: resume it in one process, or choose another directory", root)
+	case newest.Number == 0 && explicit:
 		err = fmt.Errorf("no checkpoint in %s", root)
 	case newest.Number == 0:
 		o.Resume = ""
 	case newest.Ranks != p.Size():
-		err = fmt.Errorf("%s has a checkpoint of %d ranks, and this search has %d: start %[2]d", root, newest.Ranks, p.Size())
+		err = fmt.Errorf("%s has a checkpoint of %d ranks, and this search has %d: start %[2]d ranks", root, newest.Ranks, p.Size())
 	case mine.Number < newest.Number:
 		if next, e := parseManifest(o.Resume, preparedName); e != nil || next.Number != newest.Number {
-			err = fmt.Errorf("%s lacks checkpoint %d, which other ranks have: give each rank the directory that it had before", o.Resume, newest.Number)
+			err = fmt.Errorf("%s lacks checkpoint %d, which other ranks have: give each rank the same directory as before", o.Resume, newest.Number)
 		} else {
 			err = commitManifest(o.Resume)
 		}
@@ -150,7 +150,7 @@ func (p *peers) recoverCheckpoint(o *Options) error {
 	return p.agree(err)
 }
 
-// isDistributed reports whether a directory has checkpoints of ranks, and none of its own.
+// isDistributed reports whether root contains per-rank checkpoints and no single-process checkpoint.
 func isDistributed(root string) bool {
 	_, own := os.Stat(filepath.Join(root, manifestName))
 	_, first := os.Stat(filepath.Join(rankDir(root, 0), manifestName))
@@ -166,17 +166,17 @@ func (p *peers) sameSearch(id identity, o *Options) error {
 	all := gather(p, search{id, fmt.Sprint(o.MaxDistinct, o.MaxDepth, o.Unreduced)})
 	for rank, other := range all {
 		if why := all[0].differs(other.identity); why != "" {
-			return fmt.Errorf("rank %d runs another search than rank 0: %s", rank, why)
+			return fmt.Errorf("rank %d runs a different search than rank 0: %s", rank, why)
 		} else if other.Limits != all[0].Limits {
-			return fmt.Errorf("rank %d has other limits than rank 0: give all ranks the same options", rank)
+			return fmt.Errorf("rank %d has different limits than rank 0: give all ranks the same options", rank)
 		}
 	}
 	return nil
 }
 
-// localEdges converts a path whose steps were taken by several ranks. Each rank numbers messages,
-// and so orders successors, in its own way. The rank that took a step describes it, and every rank
-// looks for it among its own successors.
+// localEdges converts a path whose steps were taken by several ranks into this rank's successor numbers. Ranks
+// number messages differently, and therefore order successors differently. The rank that took a step describes it,
+// and every rank looks for the step among its own successors.
 func (s *search[S]) localEdges(path []store.Ref) (edges []uint32, err error) {
 	w := s.workers[0]
 	describe := func(c Successor[S]) [5]uint64 {

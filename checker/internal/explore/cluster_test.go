@@ -15,11 +15,11 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// rank is a Cluster of goroutines.
+// rank implements Cluster with goroutines and channels.
 type rank struct {
 	id    int
-	links [][]chan []byte // by receiver and sender
-	left  int             // exchanges until it dies; negative: it does not
+	links [][]chan []byte // indexed by receiver and sender
+	left  int             // the number of exchanges until the rank dies, or negative for never
 }
 
 func (r *rank) Rank() int { return r.id }
@@ -44,7 +44,8 @@ func (r *rank) Exchange(send [][]byte) (received [][]byte, err error) {
 	return received, nil
 }
 
-// RunRanks runs a search on n ranks, of which the last dies after so many exchanges unless that is negative.
+// RunRanks runs a search on n ranks. The last rank dies after the given number of exchanges, unless that number is
+// negative.
 func RunRanks(n, exchanges int, run func(Options) (*report.Result, error), opt Options) ([]*report.Result, []error) {
 	links, results, errs := make([][]chan []byte, n), make([]*report.Result, n), make([]error, n)
 	for i := range n * n {
@@ -67,7 +68,7 @@ func RunRanks(n, exchanges int, run func(Options) (*report.Result, error), opt O
 	return results, errs
 }
 
-// RequireSameSearch compares all that does not depend on how a search is run.
+// RequireSameSearch compares the parts of two results that do not depend on how the search was run.
 func RequireSameSearch(t *testing.T, want, got *report.Result) {
 	t.Helper()
 	summary := func(r *report.Result) []any {
@@ -99,8 +100,8 @@ func TestRanksAgreeWithOneProcess(t *testing.T) {
 	}
 }
 
-// A rank dies at each exchange of some levels in turn, so also between preparing and committing a
-// checkpoint. The same options then resume.
+// The test kills a rank at each of several consecutive exchanges, including the exchange between preparing and
+// committing a checkpoint. A run with the same options must then resume.
 func TestRanksResumeAfterDeath(t *testing.T) {
 	defer func(was func(*os.File) error) { durable.sync = was }(durable.sync)
 	durable.sync = func(*os.File) error { return nil }
@@ -175,5 +176,5 @@ func TestRanksMustRunTheSameSearch(t *testing.T) {
 		opt.KeepGoing = opt.Cluster.Rank() == 1
 		return Run(NewGrid(sample.Grid{Side: 10}), opt)
 	}, Options{})
-	require.ErrorContains(t, errs[0], "rank 1 runs another search")
+	require.ErrorContains(t, errs[0], "rank 1 runs a different search")
 }

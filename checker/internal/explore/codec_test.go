@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// sparse is a state with few bytes set, as those of models are.
+// sparse sets a few random bytes of s, to imitate the states of real models.
 func sparse[S any](r *rand.Rand, s *S) {
 	b := store.BytesOf(s)
 	for range r.IntN(1 + len(b)/3) {
@@ -20,21 +20,21 @@ func sparse[S any](r *rand.Rand, s *S) {
 	}
 }
 
-func TestPackingsComeBack(t *testing.T) {
-	comeBack[sample.GridState](t)
-	comeBack[Tuple](t)
-	comeBack[[9]uint64](t)
-	comeBack[[40]uint64](t)
-	comeBack[[3]uint8](t)
-	comeBack[[77]uint8](t)
+func TestPackRoundTrip(t *testing.T) {
+	roundTrip[sample.GridState](t)
+	roundTrip[Tuple](t)
+	roundTrip[[9]uint64](t)
+	roundTrip[[40]uint64](t)
+	roundTrip[[3]uint8](t)
+	roundTrip[[77]uint8](t)
 }
 
-func comeBack[S comparable](t *testing.T) {
+func roundTrip[S comparable](t *testing.T) {
 	r := rand.New(rand.NewPCG(5, 6))
 	var c store.Codec[S]
 	var states []S
 	var before, got S
-	data := make([]byte, 0, 300*c.Most())
+	data := make([]byte, 0, 300*c.MaxSize())
 	for range 300 {
 		s := before
 		sparse(r, &s)
@@ -42,7 +42,7 @@ func comeBack[S comparable](t *testing.T) {
 		at := len(data)
 		data = c.Pack(data, &before, &s)
 		require.Equal(t, s, before)
-		require.LessOrEqual(t, len(data)-at, c.Most())
+		require.LessOrEqual(t, len(data)-at, c.MaxSize())
 	}
 	rest := data
 	for i, s := range states {
@@ -51,7 +51,7 @@ func comeBack[S comparable](t *testing.T) {
 		require.Equal(t, s, got, "state %d", i)
 	}
 	assert.Empty(t, rest)
-	for n := range 100 { // what is cut off is seen
+	for n := range 100 { // Unpack must handle truncated input
 		got = *new(S)
 		short, rest := data[:n:n], data[:n:n]
 		for len(rest) > 0 {
@@ -63,15 +63,15 @@ func comeBack[S comparable](t *testing.T) {
 	}
 }
 
-// TestNoPackingBeginsAnother is what exact searches compare by.
-func TestNoPackingBeginsAnother(t *testing.T) {
+// Exact searches compare packed states by prefix, so the encoding must be prefix-free.
+func TestEncodingIsPrefixFree(t *testing.T) {
 	r := rand.New(rand.NewPCG(7, 8))
 	var c store.Codec[[3]uint64]
 	packed := map[[3]uint64][]byte{}
 	for range 500 {
 		var s, zero [3]uint64
 		sparse(r, &s)
-		packed[s] = c.Pack(make([]byte, 0, c.Most()), &zero, &s)
+		packed[s] = c.Pack(make([]byte, 0, c.MaxSize()), &zero, &s)
 	}
 	for a, p := range packed {
 		for b, q := range packed {
@@ -86,7 +86,7 @@ func TestWidestStateFits(t *testing.T) {
 	for i := range all {
 		all[i] = ^uint64(0)
 	}
-	assert.Len(t, c.Pack(make([]byte, 0, c.Most()), &zero, &all), c.Most())
+	assert.Len(t, c.Pack(make([]byte, 0, c.MaxSize()), &zero, &all), c.MaxSize())
 	assert.NoError(t, checkPackable[[20]uint64]())
 	assert.ErrorContains(t, checkPackable[[1 << 20]uint8](), "the limit is")
 	assert.ErrorContains(t, checkPackable[struct{ A []int }](), "field A")

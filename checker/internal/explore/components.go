@@ -29,7 +29,7 @@ const (
 	seedProcess
 )
 
-// component numbers the values of one kind.
+// component interns the values of one kind: process states, messages or ghosts.
 type component struct {
 	*store.Interner
 	byteLayout
@@ -53,7 +53,7 @@ func newComponent(kind int, t reflect.Type) *component {
 
 func (c *component) newValue() value { return reflect.New(c.typ).UnsafePointer() }
 
-// clone returns a copy of a numbered value, which the System may modify.
+// clone returns a copy of an interned value. The System may modify the copy.
 func (c *component) clone(id uint32) value {
 	x := c.newValue()
 	copy(c.raw(x), c.Bytes(id))
@@ -65,20 +65,20 @@ func (c *component) hash(position int, x []byte) uint64 {
 	return store.HashBytes(x, c.seed+uint64(position))
 }
 
-// dictionary is the half of an interned System that knows what the numbers stand for. It calls
-// the System, under a lock, for steps that are not cached yet.
+// dictionary is the part of an interned System that maps numbers to values. It calls the System, under a lock, for
+// steps that are not cached yet.
 type dictionary struct {
 	tuples
 	sys                     *system
 	mu                      sync.Mutex
 	procs, messages, ghosts *component
-	outlines                *store.Interner // that of procs if the System has no Outline
-	outline                 value           // scratch
+	outlines                *store.Interner // the interner of procs if the System has no Outline
+	outline                 value           // scratch space
 	steps                   stepList
 	scratch                 []transition
 	bits                    PropertyBits
 	samples                 systemSamples
-	propIndex               map[judged]uint16
+	propIndex               map[stepProps]uint16
 }
 
 func (s *dictionary) kinds() [numKinds]*component {
@@ -100,7 +100,7 @@ func (s *dictionary) intern(c *component, position int, x value) uint32 {
 	return c.Put(h, b)
 }
 
-// enter records what the engine needs of a new value, before other workers can find its number.
+// enter records the engine's data for a new value. It must run before other workers can find the value's number.
 func (s *dictionary) enter(c *component, id uint32, position int, x value, h uint64) {
 	*c.tags.Grow(id) = seededTag(store.TagOf(c.raw(x)), c.seed+uint64(position))
 	switch c.kind {
@@ -118,7 +118,7 @@ func (s *dictionary) enter(c *component, id uint32, position int, x value, h uin
 		m := s.inFlight.Grow(id)
 		m.hash, m.route = h, s.sys.route(x)
 		if int(m.route.Dst) >= s.size {
-			panic(Mistake("message %s goes to process %d of %d: Route.Dst counts from 0, in the order of Info.Processes", s.sys.describeMessage(x), m.route.Dst, s.size))
+			panic(ModelErrorf("message %s is addressed to process %d, but there are only %d processes: Route.Dst counts from 0, in the order of Info.Processes", s.sys.describeMessage(x), m.route.Dst, s.size))
 		}
 	}
 }
@@ -135,7 +135,7 @@ func (s *dictionary) fillLocal(id uint32, b contract.Budget) listing {
 	if l := p.listing(b); l != 0 {
 		return l
 	}
-	s.ask(question{id: id, budget: b})
+	s.callValidated(systemCall{id: id, budget: b})
 	l := s.list(id)
 	if i := slices.IndexFunc(s.scratch, transition.sendsOne); b == 0 && i >= 0 {
 		p.conn = s.scratch[i].conn[0]
@@ -153,39 +153,39 @@ func (s *dictionary) fillDeliver(id, message uint32) listing {
 	if l := s.deliver.get(key); l != 0 {
 		return l
 	}
-	s.ask(question{id: id, message: message})
+	s.callValidated(systemCall{id: id, message: message})
 	l := s.list(id)
 	s.deliver.put(key, l)
 	return l
 }
 
-// fillFates caches what the environment may do to a message.
-func (s *dictionary) fillFates(id uint32) {
+// fillNetworkSteps caches the steps that the network can take on a message.
+func (s *dictionary) fillNetworkSteps(id uint32) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	m := s.inFlight.At(id)
-	if m.asked.Load() {
+	if m.cached.Load() {
 		return
 	}
-	s.sys.fates(s.messages.At(id), func(i contract.Instance, b contract.Budget, becomes []value) {
+	s.sys.networkSteps(s.messages.At(id), func(i contract.Instance, b contract.Budget, becomes []value) {
 		if b != 0 && int(b) >= s.budgets {
-			panic(Mistake("budget %d is not among Info.Budgets", b))
+			panic(ModelErrorf("budget %d is not listed in Info.Budgets", b))
 		}
 		requireNamedAction(s.info, i.Action)
-		to := fate{instance: i, n: len(becomes), budget: b}
+		to := networkStep{instance: i, n: len(becomes), budget: b}
 		for k, x := range becomes {
 			to.becomes[k] = s.intern(s.messages, 0, x)
 			to.delta += s.inFlight.At(to.becomes[k]).hash
 		}
 		if b == 0 || s.limits[b] > 0 {
-			m.fates = append(m.fates, to)
+			m.networkSteps = append(m.networkSteps, to)
 		}
 	})
-	m.asked.Store(true)
+	m.cached.Store(true)
 }
 
-// call sets s.steps to the System's answer, and returns the name of the method that gave it.
-func (s *dictionary) call(q question) (method string) {
+// call calls Local or Deliver, stores the result in s.steps, and returns the name of the method.
+func (s *dictionary) call(q systemCall) (method string) {
 	if q.message == 0 {
 		s.sys.steps(s.procs.At(q.id), nil, q.budget, &s.steps)
 		return "Local"
@@ -194,27 +194,28 @@ func (s *dictionary) call(q question) (method string) {
 	return "Deliver"
 }
 
-// ask is call, and validates the answer.
-func (s *dictionary) ask(q question) {
-	who := s.call(q)
+// callValidated is like call, but also validates the result.
+func (s *dictionary) callValidated(q systemCall) {
+	caller := s.call(q)
 	if input := s.procs.cleared(s.steps.input); !bytes.Equal(input, s.procs.Bytes(q.id)) {
-		if n := len(s.steps.list); n > 0 { // the first step that ends in the modified process, or the last
+		if n := len(s.steps.list); n > 0 { // name the first step that ends in the modified state, or else the last step
 			k := slices.IndexFunc(s.steps.list, func(e listedStep) bool { return bytes.Equal(s.procs.cleared(e.next), input) })
-			who += ", in " + actionName(s.info, s.steps.list[(k+n)%n].instance.Action) + ","
+			caller += ", in " + actionName(s.info, s.steps.list[(k+n)%n].instance.Action) + ","
 		}
-		panic(Mistake("%s: %s modifies the process that it was given: change a copy instead (step.Next = *r, then change step.Next)", s.info.Name, who))
+		panic(ModelErrorf("%s: %s modifies the process that it was given: change a copy instead (step.Next = *r, then change step.Next)", s.info.Name, caller))
 	}
 	s.record(q)
 }
 
-// list stores s.steps, which are those of process state id, and leaves them in s.scratch.
+// list converts s.steps, the steps of process state id, to transitions and caches them. The transitions also remain
+// in s.scratch.
 func (s *dictionary) list(id uint32) listing {
 	s.scratch = s.scratch[:0]
 	before := s.processes.At(id)
 	for k := range s.steps.list {
 		e := &s.steps.list[k]
 		to := transition{action: e.instance.Action, args: e.instance.Args, next: id}
-		if !bytes.Equal(s.procs.cleared(e.next), s.procs.Bytes(id)) { // cheaper than its hash
+		if !bytes.Equal(s.procs.cleared(e.next), s.procs.Bytes(id)) { // comparing is cheaper than hashing
 			to.next = s.intern(s.procs, int(before.position), e.next)
 		}
 		after := s.processes.At(to.next)
@@ -245,14 +246,14 @@ func (s *dictionary) list(id uint32) listing {
 		if !e.observe && e.violated == 0 && e.sendN < 2 && to.inFlight() == 0 && (e.sendN == 0 || to.dst[0] != before.position) {
 			to.flags |= flagPlain
 		}
-		to.props = s.internProps(e.judged)
+		to.props = s.internProps(e.stepProps)
 		s.scratch = append(s.scratch, to)
 	}
 	return s.lists.store(s.scratch, s.steps.bounded)
 }
 
-func (s *dictionary) internProps(p judged) uint16 {
-	if p == (judged{}) {
+func (s *dictionary) internProps(p stepProps) uint16 {
+	if p == (stepProps{}) {
 		return 0
 	}
 	id, ok := s.propIndex[p]
@@ -264,7 +265,7 @@ func (s *dictionary) internProps(p judged) uint16 {
 	return id
 }
 
-// internGhost is intern for a caller that does not hold the lock.
+// internGhost is like intern, for a caller that does not hold the lock.
 func (s *dictionary) internGhost(g value) uint32 {
 	b := s.ghosts.cleared(g)
 	if id := s.ghosts.Find(s.ghosts.hash(0, b), b); id != 0 {
@@ -283,7 +284,7 @@ func (s *dictionary) describeMessage(id uint32) string {
 	return s.sys.describeMessage(s.messages.At(id))
 }
 
-// parts returns the values that the numbers of t stand for.
+// parts returns the values of the components of t.
 func (s *dictionary) parts(t *Tuple) (processes, network []value, ghost value) {
 	all := make([]value, 0, s.size+s.maxFlight)
 	for _, id := range t[:s.size] {

@@ -10,17 +10,17 @@ import (
 )
 
 const (
-	timedStates = 64 // one state of so many is timed
+	timedStates = 64 // one in this many states is timed
 	timedDrains = 16
 )
 
-// actionMeter holds one worker's coverage counts. Without it, a worker pays one nil check per state.
+// actionMeter holds one worker's coverage counts. If coverage is off, it costs one nil check per state.
 type actionMeter struct {
-	current [4]uint64 // the actions of the state under way
+	current [4]uint64 // bit set of the actions taken in the current state
 	ring    [ringSize]contract.ActionID
 	enabled [math.MaxUint8 + 1]uint64
 	fresh   [math.MaxUint8 + 1]uint64
-	first   [math.MaxUint8 + 1]int // depth + 1; 0: never
+	first   [math.MaxUint8 + 1]int // 1 + the first depth at which the action is enabled, or 0 for never
 	depth   int
 
 	states, drains uint64
@@ -40,10 +40,10 @@ func (t *actionMeter) begin(depth int) {
 	}
 }
 
-// see is called for each step; n is its index in the ring.
-func (t *actionMeter) see(n int, a contract.ActionID) {
+// recordStep is called for each step. n is the step's index in the ring.
+func (t *actionMeter) recordStep(n int, a contract.ActionID) {
 	if t.states == 0 {
-		return // an initial state is no step
+		return // an initial state is not a step
 	}
 	t.ring[n] = a
 	t.current[a>>6] |= 1 << (a & 63)
@@ -79,7 +79,7 @@ func (t *actionMeter) beginDrain() {
 	}
 }
 
-// inserted receives the ring entries that are new states.
+// inserted counts the new states of each action. fresh is the mask of the ring entries that are new.
 func (t *actionMeter) inserted(n int, fresh uint64) {
 	if t.states == 0 {
 		return
@@ -97,7 +97,7 @@ func (t *actionMeter) endDrain() {
 	if t.drainTimed {
 		t.table += now.Sub(t.drained)
 	}
-	if t.timing { // the time of the table is not that of the next step
+	if t.timing { // do not charge the time spent in the table to the next step
 		t.last = t.last.Add(now.Sub(t.drained))
 	}
 }

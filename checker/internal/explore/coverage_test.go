@@ -44,7 +44,7 @@ func TestCoverage(t *testing.T) {
 	}
 	r, err := Run(NewGrid(sample.Grid{Side: 30}), Options{Coverage: true, MaxDepth: 5})
 	require.NoError(t, err)
-	assert.Len(t, r.Coverage.Warnings, 1, "of a run that did not end nothing more can be said")
+	assert.Len(t, r.Coverage.Warnings, 1, "an incomplete run gets no other warnings")
 	for _, opt := range []Options{{Order: report.DepthFirst}, {Counterexamples: 2}, {Mem: 1 << 30}} {
 		opt.Coverage = true
 		_, err := Run(NewGrid(sample.Grid{Side: 3}), opt)
@@ -52,7 +52,7 @@ func TestCoverage(t *testing.T) {
 	}
 }
 
-// What an action does later than at the beginning is found at its depth.
+// Coverage reports the depth at which each action is first enabled.
 func TestFirstDepth(t *testing.T) {
 	r, err := Run(Interned(&sample.Relay{Processes: 2, InFlight: 2, MaxSeq: 2, Budgets: [4]uint8{0, 1, 1, 1}}), Options{Coverage: true, KeepGoing: true, Workers: 2})
 	require.NoError(t, err)

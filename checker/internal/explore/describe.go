@@ -8,9 +8,8 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 )
 
-// describe lists the parts of a state of a System. A message is a field of its
-// own, whose path is its text, so that messages do not seem to change when one
-// before them is taken.
+// describe lists the parts of a System's state. Each message is a separate field with the message text as its path,
+// so that removing one message does not appear to change the others.
 func describe(sys *system, processes, network []value, ghost value, spent func(contract.Budget) uint8) []contract.Field {
 	info := sys.info
 	var list []contract.Field
@@ -31,7 +30,7 @@ func describe(sys *system, processes, network []value, ghost value, spent func(c
 	list = append(list, prefixedFields("ghost", sys.describeGhost(ghost))...)
 	for b := 1; b < len(info.Budgets); b++ {
 		if info.Budgets[b].Limit == 0 {
-			continue // the model does not have these steps
+			continue // the model disables the steps of this budget
 		}
 		list = append(list, budgetField(info, contract.Budget(b), spent(contract.Budget(b))))
 	}

@@ -14,9 +14,9 @@ import (
 // stack once, and the stack holds one behaviour with its pending siblings. A complete run has the same counts as a
 // breadth-first run.
 //
-// A bound on depth is sound: a state that is reached again by a shorter way is
-// expanded again, since more can lie within the bound. Counts are then those of a
-// breadth-first run with the same bound.
+// A depth bound is sound: a state that is reached again by a shorter path is expanded again, since more of its
+// successors may now be within the bound. The counts therefore equal those of a breadth-first run with the same
+// bound.
 func depthFirst[S any](spec Spec[S], opt Options) (result *report.Result, err error) {
 	switch {
 	case opt.Exact:
@@ -24,11 +24,11 @@ func depthFirst[S any](spec Spec[S], opt Options) (result *report.Result, err er
 	case opt.Projected:
 		return nil, fmt.Errorf("a depth-first search cannot count states without budgets")
 	case opt.onDisk():
-		return nil, fmt.Errorf("a depth-first search is in memory: -mem, -dir and the like go with breadth first")
+		return nil, fmt.Errorf("a depth-first search runs in memory: -mem, -dir and checkpoints need a breadth-first search")
 	case opt.MaxDepth > maxDepth:
-		return nil, fmt.Errorf("a depth-first search is bounded by at most %d levels", maxDepth)
+		return nil, fmt.Errorf("a depth-first search supports a depth bound of at most %d", maxDepth)
 	case opt.Workers > 1:
-		return nil, fmt.Errorf("a depth-first search has one worker, not %d", opt.Workers)
+		return nil, fmt.Errorf("a depth-first search supports only one worker, not %d", opt.Workers)
 	}
 	w, err := NewWalker(spec, &opt)
 	if err != nil {
@@ -63,22 +63,22 @@ type depthSearch[S any] struct {
 	stack     Stack[S]
 	began     time.Time
 	known     contract.Props
-	found     [64][]uint32 // the edges of a counterexample
+	found     [64][]uint32 // the edges of a counterexample, by property
 	deepest   uint32
-	cut       int // states at the bound whose steps were not taken
+	cut       int // the number of states that were not expanded because of the depth bound
 	limitedBy string
 	done      bool
 	shown     progress
 	touched   uint64
 }
 
-// Bits of a remembered depth: the steps of the state were counted, or were not
-// taken, since it lay at the bound.
+// The visited set stores a depth for each state, with two flags. counted means that the state's steps were counted.
+// cutOff means that the state was not expanded because of the depth bound.
 const (
 	counted  = 1 << 31
 	cutOff   = 1 << 30
 	depthOf  = cutOff - 1
-	maxDepth = depthOf // of a bound
+	maxDepth = depthOf // the largest supported depth bound
 )
 
 func (d *depthSearch[S]) explore() {
@@ -108,7 +108,7 @@ func (d *depthSearch[S]) explore() {
 		if bounded {
 			place, _ := d.seen.Add(top.Fp)
 			v := d.seen.Value(place)
-			if v&depthOf < top.Depth { // expanded meanwhile, nearer to the beginning
+			if v&depthOf < top.Depth { // the state has since been expanded at a smaller depth
 				d.stack.Pop()
 				continue
 			}
@@ -138,13 +138,13 @@ func (d *depthSearch[S]) explore() {
 	}
 }
 
-// push judges the children, and puts those on the stack that are new, the first on top.
+// push checks the children and pushes the new ones, so that the first child is on top.
 func (d *depthSearch[S]) push(depth uint32) (fresh int) {
 	var touched uint64
 	for i := range d.Children {
 		touched ^= d.seen.Touch(d.Children[i].Fp)
 	}
-	d.touched = touched // so that the loads are made
+	d.touched = touched // keeps the compiler from removing the loads
 	for i := len(d.Children) - 1; i >= 0; i-- {
 		k := &d.Children[i]
 		place, isNew := d.seen.Add(k.Fp)
@@ -155,7 +155,7 @@ func (d *depthSearch[S]) push(depth uint32) (fresh int) {
 			violated |= v
 		}
 		if violated &^= d.known; violated != 0 {
-			d.note(violated, k.Edge)
+			d.recordViolation(violated, k.Edge)
 		}
 		wanted := isNew
 		if d.seen.Values != nil {
@@ -171,7 +171,7 @@ func (d *depthSearch[S]) push(depth uint32) (fresh int) {
 	return fresh
 }
 
-func (d *depthSearch[S]) note(violated contract.Props, edge uint32) {
+func (d *depthSearch[S]) recordViolation(violated contract.Props, edge uint32) {
 	edges := append(d.stack.Path(), edge)
 	for i := range each(violated) {
 		d.found[i] = edges
@@ -189,7 +189,7 @@ func (d *depthSearch[S]) result(initial int) (*report.Result, error) {
 		Depth: int(d.deepest), Partial: d.limitedBy != "" && d.limitedBy != "depth",
 		TableBytes: d.seen.Peak, Memory: report.Memory{Tables: d.seen.Peak, Frontier: d.stack.peak()},
 	}
-	d.tell(r, d.began)
+	d.fillResult(r, d.began)
 	r.Properties = verdicts(d.Info, d.Selected, d.known, d.reached, d.limitedBy != "" || d.done)
 	known := d.known & (1<<len(d.Info.Properties) - 1)
 	for i := range each(known&^d.Restating, known&d.Restating) {
@@ -209,28 +209,28 @@ type Entry[S any] struct {
 	Edge, Depth uint32
 	// Expanded marks an entry of the current behaviour. The entries above it are its successors.
 	Expanded bool
-	Lot      float32 // of a swarm: its place among its siblings
+	SortKey  float32 // in a swarm search, the random key that orders siblings
 }
 
 const segmentLen = 1 << 10
 
-// Stack is in segments, so that it need not be copied when it grows, and shrinks.
+// Stack is a stack of entries. It is stored in segments, so that it can grow without copying and can shrink.
 type Stack[S any] struct {
-	segments []*[segmentLen]Entry[S]
-	N        int
-	most     int // segments
+	segments     []*[segmentLen]Entry[S]
+	N            int
+	peakSegments int
 }
 
-// peak is how many bytes it has taken at most.
+// peak returns the stack's peak size in bytes.
 func (s *Stack[S]) peak() uint64 {
 	var e Entry[S]
-	return uint64(s.most) * segmentLen * uint64(unsafe.Sizeof(e))
+	return uint64(s.peakSegments) * segmentLen * uint64(unsafe.Sizeof(e))
 }
 
 func (s *Stack[S]) Push(e Entry[S]) {
 	if s.N == len(s.segments)*segmentLen {
 		s.segments = append(s.segments, new([segmentLen]Entry[S]))
-		s.most = max(s.most, len(s.segments))
+		s.peakSegments = max(s.peakSegments, len(s.segments))
 	}
 	s.segments[s.N/segmentLen][s.N%segmentLen] = e
 	s.N++
@@ -248,7 +248,7 @@ func (s *Stack[S]) Pop() {
 	}
 }
 
-// Path has the edges of the behaviour that is being followed.
+// Path returns the edges of the current behaviour.
 func (s *Stack[S]) Path() []uint32 {
 	var edges []uint32
 	for i := range s.N {

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// counts are what does not depend on the order of a search.
+// counts returns the parts of a result that do not depend on the search order.
 func counts(r *report.Result) map[string]any {
 	return map[string]any{
 		"status": r.Status, "distinct": r.Distinct, "generated": r.Generated, "initial": r.Initial,
@@ -21,7 +21,7 @@ func counts(r *report.Result) map[string]any {
 	}
 }
 
-func TestDepthFirstCountsAsBreadthFirst(t *testing.T) {
+func TestDepthFirstMatchesBreadthFirst(t *testing.T) {
 	for _, g := range []*grid{NewGrid(sample.Grid{Side: 1}), NewGrid(sample.Grid{Side: 60}), NewGrid(sample.Grid{Side: 40, Bound: 10})} {
 		want, err := Run(g, Options{})
 		require.NoError(t, err)
@@ -33,8 +33,8 @@ func TestDepthFirstCountsAsBreadthFirst(t *testing.T) {
 	}
 }
 
-// ladder has states that a depth-first search first reaches by a long way: a step
-// up is tried before a leap, and what lies beyond depends on how far is left.
+// ladder has states that a depth-first search first reaches by a long path, because the single step is tried before
+// the jump. The states that are reachable from there depend on the remaining depth.
 type ladder struct{ grid }
 
 func (l *ladder) Next(s *sample.GridState, out *Sink[sample.GridState]) {

@@ -10,35 +10,35 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// disk lets a search see more states than fit in memory.
+// disk lets a search visit more states than fit in memory.
 //
-// There are two tables: a new one, search.seen, and an old one. When the new one is full, the old one's keys are
-// written to disk as a sorted run, the new one becomes the old one, and an empty one replaces it. The most recent
-// levels, to which most steps lead back, thus stay in memory. For a state in neither table, a filter shows either
-// that it is new, or that it may be on disk; then it is deferred (suspects.go).
+// There are two tables: the new table, search.seen, and the old table. When the new table is full, the old table's
+// keys are written to disk as a sorted run, the new table becomes the old table, and an empty table replaces it.
+// This keeps the most recent levels in memory, and most duplicates are found there. For a state in neither table, a
+// filter shows either that the state is new or that it may be on disk. In the second case the lookup is deferred
+// (deferred.go).
 type disk struct {
 	budget  store.Budget
 	runs    *runset.Set
 	filter  []uint64
-	old     []uint64 // slots of the old table; nil: none yet
+	old     []uint64 // slots of the old table, or nil before the first rotation
 	second  store.Region
-	flushed bool // there are runs
+	flushed bool // at least one run is on disk
 }
 
-// unscramble is the inverse of scramble.
+// unscramble is the inverse of store.Scramble.
 func unscramble(key uint64) uint64 {
 	const inverse = 0xf1de83e19937733d
 	fp := key * inverse
 	return fp ^ fp>>32
 }
 
-// insertSpilling is table.insert with a disk behind the table. States that may be
-// there are put aside.
+// insertSpilling is like Table.Insert, for a table that spills to disk. It defers the states that may be on disk.
 func (w *worker[S]) insertSpilling(n int) (fresh uint64) {
 	k, t, d := w.sink, w.run.seen, w.run.disk
-	for t.Enter(w.seen, k.fps[:n]); w.suspects.full(); t.Enter(w.seen, k.fps[:n]) {
-		t.Leave(w.seen, 0) // settling takes all handles, including this one
-		w.settleNow()
+	for t.Acquire(w.seen, k.fps[:n]); w.deferred.full(); t.Acquire(w.seen, k.fps[:n]) {
+		t.Release(w.seen, 0) // resolving takes all handles, including this one
+		w.resolveNow()
 	}
 	old := d.old
 	if old != nil {
@@ -49,33 +49,33 @@ func (w *worker[S]) insertSpilling(n int) (fresh uint64) {
 	var added uint64
 	for i, fp := range k.fps[:n] {
 		key := store.Scramble(fp)
-		if old != nil && holdsKey(old, key) || !t.Add(key) {
+		if old != nil && containsKey(old, key) || !t.Add(key) {
 			continue
 		}
 		added |= 1 << uint(i)
 		if d.flushed {
-			d.runs.Touch(key) // the misses of those that are added overlap too
+			d.runs.Touch(key) // prefetch the filter, so that its cache misses overlap too
 		}
 	}
 	if !d.flushed {
-		t.Leave(w.seen, added)
+		t.Release(w.seen, added)
 		return added
 	}
-	// Still with the handle: no key may reach the disk before it is a suspect.
+	// The handle is still held here, because a key must not reach the disk before its state is deferred.
 	for rest := added; rest != 0; rest &= rest - 1 {
 		i := bits.TrailingZeros64(rest)
 		if key := store.Scramble(k.fps[i]); d.runs.MayContain(key) {
-			w.suspects.add(key, &k.ring[i], k.refs[i], k.hints[i])
+			w.deferred.add(key, &k.ring[i], k.refs[i], k.hints[i])
 		} else {
 			fresh |= 1 << uint(i)
 		}
 	}
-	t.Leave(w.seen, added)
+	t.Release(w.seen, added)
 	return fresh
 }
 
-// holdsKey looks for a key in slots that do not change.
-func holdsKey(slots []uint64, key uint64) bool {
+// containsKey reports whether slots contains key. The slots must not change during the call.
+func containsKey(slots []uint64, key uint64) bool {
 	for i := store.Home(key, len(slots)); ; {
 		if v := slots[i]; v == key || v == 0 {
 			return v == key
@@ -86,21 +86,20 @@ func holdsKey(slots []uint64, key uint64) bool {
 	}
 }
 
-// settleNow decides about suspects because there is no room for more.
-func (w *worker[S]) settleNow() {
-	w.run.seen.Alone(func() {
-		if w.suspects.full() { // no other worker has settled meanwhile
-			w.run.settle(w)
+// resolveNow resolves the deferred states because the worker's buffer is full.
+func (w *worker[S]) resolveNow() {
+	w.run.seen.Exclusive(func() {
+		if w.deferred.full() { // another worker may have resolved them in the meantime
+			w.run.resolveDeferred(w)
 		}
 	})
 }
 
-// rotate makes room in the new table, which is full. The caller has the handles of
-// all workers.
+// rotate makes room in the new table, which is full. The caller holds the handles of all workers.
 func (s *search[S]) rotate(by *worker[S]) {
 	d, t := s.disk, s.seen
 	if len(t.Slots) < d.budget.Slots {
-		t.GrowTo(min(t.Larger(), d.budget.Slots))
+		t.GrowTo(min(t.NextSize(), d.budget.Slots))
 		return
 	}
 	if d.old == nil {
@@ -111,9 +110,9 @@ func (s *search[S]) rotate(by *worker[S]) {
 		t.Replace(slots, &d.old)
 		return
 	}
-	// Suspects must be decided about before their keys, which are in the tables,
-	// come to be on disk.
-	s.settle(by)
+	// The keys of deferred states are in the tables. Resolve those states before their keys are written to disk,
+	// where the lookup would find them.
+	s.resolveDeferred(by)
 	if err := d.runs.Add(ascending(d.old)); err != nil {
 		panic(&store.Fault{Cause: err})
 	}
@@ -122,22 +121,22 @@ func (s *search[S]) rotate(by *worker[S]) {
 	t.Replace(d.old, &d.old)
 }
 
-// ascending returns the keys of a table in order. Keys are out of order only within
-// a row of used slots, or if the row at the end has gone on at the beginning.
+// ascending returns the keys of a table in order. Keys are out of order only within a cluster of adjacent used
+// slots, or where the last cluster wraps around to the start of the table.
 func ascending(slots []uint64) iter.Seq[uint64] {
 	return func(yield func(uint64) bool) {
-		var row, around []uint64
+		var cluster, wrapped []uint64
 		end := func() bool {
-			slices.Sort(row)
-			for _, key := range row {
+			slices.Sort(cluster)
+			for _, key := range cluster {
 				if !yield(key) {
 					return false
 				}
 			}
-			row = row[:0]
+			cluster = cluster[:0]
 			return true
 		}
-		first := true // the row at the beginning
+		first := true // in the cluster at the start of the table
 		for i, key := range slots {
 			switch {
 			case key == 0:
@@ -146,12 +145,12 @@ func ascending(slots []uint64) iter.Seq[uint64] {
 					return
 				}
 			case first && store.Home(key, len(slots)) > i:
-				around = append(around, key)
+				wrapped = append(wrapped, key)
 			default:
-				row = append(row, key)
+				cluster = append(cluster, key)
 			}
 		}
-		row = append(row, around...)
+		cluster = append(cluster, wrapped...)
 		end()
 	}
 }

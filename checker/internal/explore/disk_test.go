@@ -20,9 +20,8 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// loops is a graph in which most steps lead to states seen long ago: numbers below
-// size, and from each to several others. In so many states the least budgets are
-// used up several times over.
+// loops is a graph in which most steps lead to states that were visited long ago. Its states are the numbers below
+// size, each with several successors. It is large enough to exceed the smallest memory budget several times.
 type loops struct{ size, back uint64 }
 
 type loopState struct{ N uint64 }
@@ -56,8 +55,8 @@ func (l *loops) Check(s *loopState) (violated, reached contract.Props) {
 
 func (l *loops) Describe(s *loopState) []contract.Field { return nil }
 
-// figures leaves out of a result what may differ from run to run.
-func figures(r *report.Result) report.Result {
+// stableResult returns a result without the fields that may differ between runs.
+func stableResult(r *report.Result) report.Result {
 	c := *r
 	c.Seconds, c.TableBytes, c.Memory, c.Workers, c.Witness = 0, 0, report.Memory{}, 0, nil
 	c.Violations = nil
@@ -67,13 +66,13 @@ func figures(r *report.Result) report.Result {
 	return c
 }
 
-// leastMem is the smallest budget that is taken.
-func leastMem[S any](t *testing.T, workers int) uint64 {
+// minBudget returns the smallest memory budget that a search accepts.
+func minBudget[S any](t *testing.T, workers int) uint64 {
 	var c store.Codec[S]
 	low, high := uint64(0), uint64(1<<30)
 	for low+1 < high {
 		mid := (low + high) / 2
-		if _, err := store.NewBudget(mid, workers, chunkRoom(c.Most())); err != nil {
+		if _, err := store.NewBudget(mid, workers, chunkRoom(c.MaxSize())); err != nil {
 			low = mid
 		} else {
 			high = mid
@@ -83,8 +82,7 @@ func leastMem[S any](t *testing.T, workers int) uint64 {
 	return high
 }
 
-// TestDiskGivesTheSameCounts explores within budgets that are much too small for
-// memory alone.
+// TestDiskGivesTheSameCounts explores with memory budgets that are far too small to hold all states.
 func TestDiskGivesTheSameCounts(t *testing.T) {
 	t.Run("loops", func(t *testing.T) {
 		sameCounts(t, func() Spec[loopState] { return &loops{size: 120_000} })
@@ -108,7 +106,7 @@ func sameCounts[S comparable](t *testing.T, spec func() Spec[S]) {
 		several = []int{2}
 	}
 	for _, workers := range several {
-		least := leastMem[S](t, workers)
+		least := minBudget[S](t, workers)
 		_, err := Run(spec(), Options{Workers: workers, Mem: least - 1})
 		require.ErrorContains(t, err, "too small")
 		budgets := []uint64{3 * least, 1 << 30}
@@ -120,11 +118,11 @@ func sameCounts[S comparable](t *testing.T, spec func() Spec[S]) {
 			model := spec()
 			got, err := Run(model, Options{Workers: workers, KeepGoing: true, Mem: mem, Dir: dir})
 			require.NoError(t, err)
-			assert.Equal(t, figures(want), figures(got), "%d workers, %d bytes", workers, mem)
+			assert.Equal(t, stableResult(want), stableResult(got), "%d workers, %d bytes", workers, mem)
 			assert.LessOrEqual(t, got.Memory.Total()-got.Memory.Parents, mem+mem/4)
 			if mem == least {
 				t.Logf("%d workers, %d bytes of %d: %+v", workers, mem, want.Memory.Total(), got.Memory)
-				assert.Greater(t, got.Memory.Disk, want.Distinct, "the test needs a disk that is used")
+				assert.Greater(t, got.Memory.Disk, want.Distinct, "the search must spill to disk")
 			}
 			for _, v := range got.Violations {
 				CheckTrace(t, model, v.Trace)
@@ -136,11 +134,10 @@ func sameCounts[S comparable](t *testing.T, spec func() Spec[S]) {
 	}
 }
 
-// TestDiskFailures has each file fail: the run must end with an error that names
-// it.
+// TestDiskFailures injects a failure into each file. The run must end with an error that names the file.
 func TestDiskFailures(t *testing.T) {
 	spec := &loops{size: 400_000, back: 399_999}
-	mem := leastMem[loopState](t, 2)
+	mem := minBudget[loopState](t, 2)
 	for _, name := range []string{"parents-0", "parents-1", "frontier-0-a", "frontier-1-b"} {
 		t.Run("full disk/"+name, func(t *testing.T) {
 			_, err := Run(spec, Options{Workers: 2, Mem: mem, Dir: t.TempDir(), openFile: func(path string) (*os.File, error) {
@@ -169,7 +166,7 @@ func TestDiskFailures(t *testing.T) {
 			t.Run(name+"/"+prefix, func(t *testing.T) {
 				dir := t.TempDir()
 				done := false
-				hurt := &hurting{loops: spec, at: at, hurt: func() bool {
+				sabotage := &sabotaged{loops: spec, at: at, sabotage: func() bool {
 					files, err := filepath.Glob(filepath.Join(dir, "*", prefix+"*"))
 					require.NoError(t, err)
 					require.NotEmpty(t, files)
@@ -184,9 +181,9 @@ func TestDiskFailures(t *testing.T) {
 					}
 					return done
 				}}
-				// One worker: then the damaged part has what a counterexample needs.
-				_, err := Run[loopState](hurt, Options{Workers: 1, Mem: mem, Dir: dir})
-				require.True(t, done, "the test needs to do harm")
+				// With one worker, the counterexample is sure to need the damaged part.
+				_, err := Run[loopState](sabotage, Options{Workers: 1, Mem: mem, Dir: dir})
+				require.True(t, done, "the test must damage a file")
 				require.ErrorContains(t, err, "/"+prefix)
 			})
 		}
@@ -197,19 +194,19 @@ func TestDiskFailures(t *testing.T) {
 	require.ErrorContains(t, err, "exact")
 }
 
-// hurting tries to do harm when states from at on are expanded, until it can.
-type hurting struct {
+// sabotaged calls sabotage while states numbered at or higher are expanded, until sabotage succeeds.
+type sabotaged struct {
 	*loops
-	at   uint64
-	hurt func() (done bool)
-	mu   sync.Mutex
-	done bool
+	at       uint64
+	sabotage func() (done bool)
+	mu       sync.Mutex
+	done     bool
 }
 
-func (h *hurting) Next(s *loopState, out *Sink[loopState]) {
+func (h *sabotaged) Next(s *loopState, out *Sink[loopState]) {
 	if s.N >= h.at && s.N%1000 == 0 {
 		h.mu.Lock()
-		h.done = h.done || h.hurt()
+		h.done = h.done || h.sabotage()
 		h.mu.Unlock()
 	}
 	h.loops.Next(s, out)
@@ -217,14 +214,14 @@ func (h *hurting) Next(s *loopState, out *Sink[loopState]) {
 
 func TestKeysOfATableAscend(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	for _, high := range []uint64{0, 1<<63 - 1, 0xffffff << 40} { // the last: rows go around the end
-		table := store.NewTable(store.LeastSlots)
-		for range store.Crowded(store.LeastSlots) {
+	for _, high := range []uint64{0, 1<<63 - 1, 0xffffff << 40} { // with the last value, clusters wrap around
+		table := store.NewTable(store.MinSlots)
+		for range store.MaxCapacity(store.MinSlots) {
 			table.Add(r.Uint64() | high | 1)
 		}
 		got := slices.Collect(ascending(table.Slots))
 		require.Equal(t, keysOf(table), got)
-		for key := range ascending(table.Slots) { // may be left early
+		for key := range ascending(table.Slots) { // the iterator must support an early break
 			require.Equal(t, got[0], key)
 			break
 		}

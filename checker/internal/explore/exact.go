@@ -7,23 +7,24 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// exactBuffer is where one worker puts the states that it finds.
+// exactBuffer is the archive page to which one worker writes its new states.
 type exactBuffer struct {
-	number uint64 // of its page; 0: none yet
+	number uint64 // the page number, or 0 before the first page
 	page   *store.StatePage
-	places [ringSize]uint64 // of the new states of a batch
+	places [ringSize]uint64 // archive positions of the new states of a batch
 	packed []byte
 }
 
-// insertExact is table.insert for the first n states of the ring, comparing whole states. A state is written before
-// its slot points to it. If another worker was faster, the space is reused for the next.
+// insertExact is like Table.Insert for the first n states of the ring, but compares whole states. A state is
+// written to the archive before a slot points to it. If the state turns out to be a duplicate, the next state
+// reuses its space.
 func (w *worker[S]) insertExact(n int) (fresh uint64) {
 	k, t, buffer := w.sink, w.run.seen, &w.buffer
-	t.Enter(w.seen, k.fps[:n])
+	t.Acquire(w.seen, k.fps[:n])
 	for i, fp := range k.fps[:n] {
 		clear(store.BytesOf(&w.blank))
 		packed := w.codec.Pack(buffer.packed[:0], &w.blank, &k.ring[i])
-		if buffer.page == nil || buffer.page.Used+len(packed) > store.StateRoom {
+		if buffer.page == nil || buffer.page.Used+len(packed) > store.PageSize {
 			buffer.number = w.run.archive.Add()
 			buffer.page = w.run.archive.Page(buffer.number)
 		}
@@ -37,15 +38,14 @@ func (w *worker[S]) insertExact(n int) (fresh uint64) {
 			buffer.page.Used += len(packed)
 		}
 	}
-	t.Leave(w.seen, fresh)
+	t.Release(w.seen, fresh)
 	return fresh
 }
 
-// refill inserts all states again into a table that was cleared. It reads them in
-// the order in which they lie, which is much faster than to ask for the key of one
-// slot after the other.
+// refill inserts all states again after the table was cleared. It reads the archive sequentially, which is much
+// faster than recomputing the key of each slot in table order.
 func (s *search[S]) refill() {
-	s.seen.Share(1, int(s.archive.Pages.Load())+1, 1, func(number, _ int) { s.refillPage(uint64(number)) })
+	s.seen.Parallel(1, int(s.archive.Pages.Load())+1, 1, func(number, _ int) { s.refillPage(uint64(number)) })
 }
 
 func (s *search[S]) refillPage(number uint64) {
@@ -56,8 +56,8 @@ func (s *search[S]) refillPage(number uint64) {
 		for n < ringSize && at < page.Used {
 			var state S
 			rest := store.Codec[S]{}.Unpack(page.Bytes[at:page.Used], &state)
-			keys[n], places[n] = store.Scramble(fingerprint(s.finger, &state)), number<<store.PageShift|uint64(at)
-			atomic.LoadUint64(&s.seen.Slots[store.Home(keys[n], len(s.seen.Slots))]) // as table.enter
+			keys[n], places[n] = store.Scramble(fingerprint(s.hasher, &state)), number<<store.PageShift|uint64(at)
+			atomic.LoadUint64(&s.seen.Slots[store.Home(keys[n], len(s.seen.Slots))]) // prefetch, as in Table.Acquire
 			at = page.Used - len(rest)
 			n++
 		}

@@ -9,20 +9,22 @@ import (
 	"github.com/quorate/quorate/checker/internal/sample"
 )
 
-// blurred is a grid whose fingerprints are not worth much.
-type blurred struct{ grid }
+// weakHashGrid is a grid whose fingerprints often collide.
+type weakHashGrid struct{ grid }
 
-func (b *blurred) Fingerprint(s *sample.GridState) uint64 { return uint64(s.X)<<40 | uint64(s.Y/4) }
+func (b *weakHashGrid) Fingerprint(s *sample.GridState) uint64 {
+	return uint64(s.X)<<40 | uint64(s.Y/4)
+}
 
-// TestExactMissesNothing has states share fingerprints.
+// An exact search finds all states, even if their fingerprints collide.
 func TestExactMissesNothing(t *testing.T) {
 	for _, workers := range []int{1, 2, 8} {
-		r, err := Run(&blurred{grid{sample.Grid{Side: 100}}}, Options{Workers: workers, tableBits: 12, SkipValidation: true})
+		r, err := Run(&weakHashGrid{grid{sample.Grid{Side: 100}}}, Options{Workers: workers, tableBits: 12, SkipValidation: true})
 		require.NoError(t, err)
 		assert.Less(t, r.Distinct, uint64(101*101), "the test needs fingerprints that collide")
 		assert.NotZero(t, r.Omission)
 
-		r, err = Run(&blurred{grid{sample.Grid{Side: 100}}}, Options{Workers: workers, tableBits: 12, Exact: true})
+		r, err = Run(&weakHashGrid{grid{sample.Grid{Side: 100}}}, Options{Workers: workers, tableBits: 12, Exact: true})
 		require.NoError(t, err)
 		assert.EqualValues(t, 101*101, r.Distinct)
 		assert.EqualValues(t, 2*100*101, r.Generated)

@@ -12,11 +12,11 @@ import (
 
 // explain describes the scope of a result, and annotates its counterexamples with the actions that one condition
 // disables. The tallies come from the workers, and may be nil.
-func explain[S any](spec Spec[S], opt *Options, selected contract.Props, r *report.Result, tallies []*cutTally[S]) *report.Explanation {
+func explain[S any](spec Spec[S], opt *Options, selected contract.Props, r *report.Result, tallies []*blockedTally[S]) *report.Explanation {
 	info := spec.Info()
 	x := &report.Explanation{Hides: info.Hides, Counted: len(tallies) > 0}
 	x.Complete = r.LimitedBy == "" && (r.Status == report.Holds || opt.KeepGoing)
-	total := map[cutting]uint64{}
+	total := map[blockedAction]uint64{}
 	for _, t := range tallies {
 		for c, n := range t.states {
 			total[c] += n
@@ -25,7 +25,7 @@ func explain[S any](spec Spec[S], opt *Options, selected contract.Props, r *repo
 	for i, limit := range Limits(info) {
 		line := report.Cut{BoundCount: r.Bounds[i]}
 		for a, name := range info.Actions {
-			if n := total[cutting{uint8(limit.Bit), contract.ActionID(a)}]; n > 0 {
+			if n := total[blockedAction{uint8(limit.Bit), contract.ActionID(a)}]; n > 0 {
 				line.Actions = append(line.Actions, report.ActionCut{Name: name, States: n})
 			}
 		}
@@ -44,7 +44,7 @@ func explain[S any](spec Spec[S], opt *Options, selected contract.Props, r *repo
 		x.Never = append(x.Never, never)
 	}
 	for _, v := range r.Violations {
-		noteOneShort(spec, v.Trace)
+		annotateOneShort(spec, v.Trace)
 	}
 	x.Notes = notes(info, opt, selected, r)
 	return x
@@ -56,55 +56,55 @@ func notes(info *contract.Info, opt *Options, selected contract.Props, r *report
 	add := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }
 	switch {
 	case r.Status == report.Violated && opt.KeepGoing && r.LimitedBy == "":
-		add("The violation is of the model within its bounds; the run went on to the end, and every other property is judged.")
+		add("The violation is within the model's bounds. The run continued to the end, so every other property was checked too.")
 	case r.Status == report.Violated && r.Order == report.DepthFirst:
-		add("The run ended at the violation, depth first: the counterexample is rarely the shortest, and the properties that are not violated are not judged.")
+		add("The depth-first search stopped at the violation. The counterexample is usually not the shortest, and the other properties have no verdict.")
 	case r.Status == report.Violated:
-		add("The run ended after the level in which the violation is: no shorter behaviour violates what is violated, and longer ones were not looked at, so that no other property is judged beyond %s.", report.StepsText(r.Depth-1))
+		add("The run stopped after the level with the violation, so no shorter counterexample exists. Other properties were checked only up to %s.", report.StepsText(r.Depth-1))
 	case r.Status == report.Limit:
 		where := report.StepsText(max(0, r.Depth-1))
 		if r.Partial {
-			where += ", and the last of these not all"
+			where += ", the last level only in part"
 		}
-		add("The run ended before its end (%s): behaviours of up to %s were looked at. What was seen violates nothing; nothing is said of the rest.", r.LimitedBy, where)
+		add("The run ended early (%s) after exploring behaviours of up to %s. The explored states violate no property; there is no verdict on the rest.", r.LimitedBy, where)
 	default:
-		add("Every state that the model can reach within its bounds was judged, %s of them. Of larger constants, and of what lies beyond a bound, nothing is said.", report.Thousands(r.Distinct))
+		add("All %s states that the model can reach within its bounds were checked. The verdict does not cover larger constants or states beyond a bound.", report.Thousands(r.Distinct))
 	}
 	if r.Exact {
 		add("Whole states were compared: none was missed.")
 	} else {
-		add("States were told apart by fingerprints of 64 bits. If two states had the same, the second was not explored: %.2g states are expected to be missed so. -exact compares whole states.", r.Omission)
+		add("States were compared by 64-bit fingerprints. If two states had the same fingerprint, the second was not explored. The expected number of missed states is %.2g. -exact compares whole states.", r.Omission)
 	}
 	if r.Symmetry > 0 {
-		add("Of the states that differ only in the names of interchangeable processes one was explored, %s renamings in all: counts are of such classes, and the verdict is that of all states, since steps and the properties judged do not depend on names.", report.Thousands(uint64(r.Symmetry)))
+		add("States that differ only in the names of interchangeable processes were explored once (%s permutations). The counts refer to these classes of states. The verdict covers all states, since the steps and the checked properties do not depend on names.", report.Thousands(uint64(r.Symmetry)))
 	}
 	if never := r.Never(); len(never) > 0 {
-		add("Never reached: %s. What is claimed of such behaviour holds here for want of it.", strings.Join(never, ", "))
+		add("Never reached: %s. Claims about these behaviours hold only vacuously.", strings.Join(never, ", "))
 	}
-	var unjudged, restating []string
+	var skipped, restating []string
 	for i, p := range info.Properties {
 		switch {
 		case selected>>i&1 == 0:
-			unjudged = append(unjudged, p.Name)
+			skipped = append(skipped, p.Name)
 		case p.Restates != "":
 			restating = append(restating, p.Name)
 		}
 	}
-	if len(unjudged) > 0 {
-		add("Not judged: %s.", strings.Join(unjudged, ", "))
+	if len(skipped) > 0 {
+		add("Not checked: %s.", strings.Join(skipped, ", "))
 	}
 	if len(restating) > 0 {
-		add("%s repeat what a guard says, and are no evidence that the guard is right.", strings.Join(restating, ", "))
+		add("These properties restate a guard, so they are no evidence that the guard is right: %s.", strings.Join(restating, ", "))
 	}
-	add("Judged are states and steps. That something comes about in the end is a question of liveness, and not judged here.")
+	add("Only states and steps were checked. Liveness, that is, whether something eventually happens, was not checked.")
 	return list
 }
 
-// lastSteps is the number of final states of a counterexample that noteOneShort annotates.
+// lastSteps is the number of final states of a counterexample that annotateOneShort annotates.
 const lastSteps = 3
 
-// noteOneShort annotates the last states of a behaviour with the actions that only one guard disables.
-func noteOneShort[S any](spec Spec[S], trace []report.TraceStep) {
+// annotateOneShort annotates the last states of a behaviour with the actions that only one guard disables.
+func annotateOneShort[S any](spec Spec[S], trace []report.TraceStep) {
 	e, ok := spec.(Attempter[S])
 	if !ok || !e.CanExplain() {
 		return

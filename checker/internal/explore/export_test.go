@@ -25,7 +25,7 @@ type (
 	RelayG = sample.RelayG
 )
 
-// Relays gives variants of the relay by name.
+// Relays returns named variants of the relay.
 func Relays() iter.Seq2[string, contract.System[sample.RelayR, sample.RelayM, sample.RelayG]] {
 	return func(yield func(string, contract.System[sample.RelayR, sample.RelayM, sample.RelayG]) bool) {
 		_ = yield("plain", &sample.Relay{Processes: 2, InFlight: 2, MaxSeq: 2, Budgets: [4]uint8{0, 1, 1, 1}}) &&

@@ -7,32 +7,33 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// recoverInto makes a panic the failure of the run.
-func (s *search[S]) recoverInto() {
+// recoverFailure recovers from a panic and records it as the failure of the run.
+func (s *search[S]) recoverFailure() {
 	if p := recover(); p != nil {
 		s.failed.Do(func() { s.failure = AsError(p) })
 		s.halt.Store(true)
 	}
 }
 
-// recoverWorker is recoverInto for a worker, which knows the state that it was working on.
+// recoverWorker is like recoverFailure, but also records the worker, so that the error can name the current state.
 func (s *search[S]) recoverWorker(w *worker[S]) {
 	if p := recover(); p != nil {
-		s.failed.Do(func() { s.failure, s.culprit = AsError(p), w })
+		s.failed.Do(func() { s.failure, s.failedWorker = AsError(p), w })
 		s.halt.Store(true)
 	}
 }
 
-// failureSite reports whether a rank has failed, and how the state was reached in which it did.
+// failureSite records whether a rank has failed, and how the failing state was reached.
 type failureSite struct {
 	Failed bool
 	Ref    *store.Ref
 }
 
-// locatedFailure returns the failure of any rank, with its path. All workers have stopped.
+// locatedFailure returns the failure of any rank, with the path to the failing state. All workers must have
+// stopped.
 func (s *search[S]) locatedFailure() error {
 	var state *S
-	mine, w := failureSite{Failed: s.failure != nil}, s.culprit
+	mine, w := failureSite{Failed: s.failure != nil}, s.failedWorker
 	if _, ofModel := s.failure.(*ModelError); ofModel && w != nil {
 		if i := w.checking - 1; i >= 0 {
 			state, mine.Ref = &w.sink.ring[i], &w.sink.refs[i]

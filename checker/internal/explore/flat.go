@@ -11,11 +11,11 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// flatProcesses is part of the size of a FlatState, which checkpoints depend on.
+// flatProcesses determines the size of a FlatState, so changing it invalidates checkpoints.
 const flatProcesses = 6
 
-// FlatState is a state of a System as plain structs. Parts beyond the number of
-// processes and of messages are zero; messages are sorted by their bytes.
+// FlatState is a System's state as plain structs. Unused process and message entries are zero, and messages are
+// sorted by their bytes.
 type FlatState[R, M, G comparable] struct {
 	Processes [flatProcesses]R
 	Network   [contract.MaxMessages]M
@@ -33,7 +33,7 @@ func Flat[R, M, G comparable](sys contract.System[R, M, G]) Spec[FlatState[R, M,
 		panic(err)
 	}
 	if n := len(info.Processes); n > flatProcesses {
-		panic(fmt.Errorf("%s has %d processes, and Flat has room for %d: use Interned", info.Name, n, flatProcesses))
+		panic(fmt.Errorf("%s has %d processes, but Flat supports at most %d: use Interned", info.Name, n, flatProcesses))
 	}
 	return &flat[R, M, G]{sys: sys, erased: erased, info: info, layout: layoutsOf[R, M, G]()}
 }
@@ -43,7 +43,7 @@ type flat[R, M, G comparable] struct {
 	erased *system
 	info   *contract.Info
 	layout layouts[R, M, G]
-	mu     sync.Mutex // a System need not expect two callers at once
+	mu     sync.Mutex // a System need not be safe for concurrent use
 }
 
 func (f *flat[R, M, G]) Info() *contract.Info { return f.info }
@@ -149,9 +149,9 @@ func (f *flat[R, M, G]) Next(s *FlatState[R, M, G], out *Sink[FlatState[R, M, G]
 }
 
 func (f *flat[R, M, G]) environment(out *Sink[FlatState[R, M, G]], m *M, rest FlatState[R, M, G], text string) {
-	var fates contract.Fates[M]
-	f.sys.Network(m, &fates)
-	for _, a := range fates.List {
+	var networkSteps contract.Fates[M]
+	f.sys.Network(m, &networkSteps)
+	for _, a := range networkSteps.List {
 		t := rest
 		if a.Budget != 0 {
 			if t.Spent[a.Budget] >= f.info.Budgets[a.Budget].Limit {
@@ -180,7 +180,7 @@ func (f *flat[R, M, G]) send(out *Sink[FlatState[R, M, G]], s *FlatState[R, M, G
 	return true
 }
 
-// text describes a message, if details are wanted.
+// text describes a message, if the sink needs details.
 func (f *flat[R, M, G]) text(out *Sink[FlatState[R, M, G]], m *M) string {
 	if !out.Explains() {
 		return ""
@@ -188,7 +188,7 @@ func (f *flat[R, M, G]) text(out *Sink[FlatState[R, M, G]], m *M) string {
 	return f.sys.DescribeMessage(m)
 }
 
-// sent describes messages that a step sends, if details are wanted.
+// sent describes the messages that a step sends, if the sink needs details.
 func (f *flat[R, M, G]) sent(out *Sink[FlatState[R, M, G]], messages []M) (list []report.Sent) {
 	if !out.Explains() {
 		return nil
@@ -216,8 +216,8 @@ func (f *flat[R, M, G]) connectionsFree(s *FlatState[R, M, G], sends []M) bool {
 
 // flatPending is an immediate message that waits to be delivered.
 type flatPending[M any] struct {
-	message M
-	answer  bool
+	message  M
+	response bool
 }
 
 func (f *flat[R, M, G]) start(out *Sink[FlatState[R, M, G]], a flatStep[R, M, G], e *contract.Step[R, M]) {
@@ -229,7 +229,7 @@ func (f *flat[R, M, G]) start(out *Sink[FlatState[R, M, G]], a flatStep[R, M, G]
 
 // apply carries out a step of process i, and returns the immediate messages
 // that it sends.
-func (f *flat[R, M, G]) apply(out *Sink[FlatState[R, M, G]], a *flatStep[R, M, G], i int, e *contract.Step[R, M], answer bool) ([]flatPending[M], bool) {
+func (f *flat[R, M, G]) apply(out *Sink[FlatState[R, M, G]], a *flatStep[R, M, G], i int, e *contract.Step[R, M], response bool) ([]flatPending[M], bool) {
 	t := &a.state
 	sends := e.Sends[:e.SendN]
 	if !f.connectionsFree(t, sends) {
@@ -239,7 +239,7 @@ func (f *flat[R, M, G]) apply(out *Sink[FlatState[R, M, G]], a *flatStep[R, M, G
 	var queued []M
 	for _, m := range sends {
 		if f.sys.Route(&m).Immediate {
-			waiting = append(waiting, flatPending[M]{m, answer})
+			waiting = append(waiting, flatPending[M]{m, response})
 		} else {
 			queued = append(queued, m)
 		}
@@ -261,7 +261,8 @@ func (f *flat[R, M, G]) apply(out *Sink[FlatState[R, M, G]], a *flatStep[R, M, G
 	return waiting, true
 }
 
-// finish delivers immediate messages in every way, in sending order and depth first.
+// finish delivers the immediate messages depth first, in sending order, and explores every way to handle each of
+// them.
 func (f *flat[R, M, G]) finish(out *Sink[FlatState[R, M, G]], a flatStep[R, M, G], waiting []flatPending[M], deep int) {
 	if len(waiting) == 0 {
 		out.lost = false
@@ -288,7 +289,7 @@ func (f *flat[R, M, G]) finish(out *Sink[FlatState[R, M, G]], a flatStep[R, M, G
 		next.detail.Inner = append(slices.Clone(a.detail.Inner), in)
 		return next
 	}
-	if p.answer {
+	if p.response {
 		f.finish(out, with(report.InnerStep{Process: dst, Message: text, Lost: true}), rest, deep+1)
 	}
 	var steps contract.Steps[R, M]

@@ -5,8 +5,7 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// flatReduced is Flat up to symmetry, in the plainest way: of all images of a
-// state the least.
+// flatReduced is Flat with symmetry reduction. It computes all images of a state and chooses the smallest.
 type flatReduced[R, M, G comparable] struct {
 	*flat[R, M, G]
 	permuter contract.Symmetric[R, M, G]
@@ -46,7 +45,7 @@ func (f *flatReduced[R, M, G]) image(p contract.Perm, s *FlatState[R, M, G]) Fla
 	return t
 }
 
-// key is the bytes of all parts of a state.
+// key returns the bytes of all parts of a state.
 func (f *flatReduced[R, M, G]) key(s *FlatState[R, M, G]) string {
 	all := append(make([]byte, 0, len(store.BytesOf(s))), s.Spent[:]...)
 	for i := range f.info.Processes {

@@ -6,16 +6,14 @@ import (
 	"time"
 )
 
-// The widths of the levels of a breadth-first search rise and fall, roughly like a
-// bell: their logarithm grows more slowly from level to level, by about as much each
-// time. A forecast takes the mean of that slowing since growth was fastest, and goes on
-// with it until a level would be empty. How wrong that is was measured on all models
-// (testdata/levels.txt): a range has room for nine in ten of them, and is not given
-// while it would be wider than that a reader could do something with it.
+// The level widths of a breadth-first search roughly follow a bell curve: the growth of their logarithm slows by
+// about the same amount at each level. A forecast averages that slowdown since the fastest growth, and extrapolates
+// until a level would be empty. Its error was measured on all models (testdata/levels.txt). The range that is shown
+// is right for nine models in ten, and no range is shown while it is too wide to be useful.
 const (
-	forecastLevels = 12    // fewer levels show no trend
-	forecastStates = 2_000 // nor do fewer states
-	forecastWidth  = 5     // the widest range that is shown, upper over lower end
+	forecastLevels = 12    // the minimum number of levels for a forecast
+	forecastStates = 2_000 // the minimum number of states for a forecast
+	forecastWidth  = 5     // the maximum ratio of a range's upper end to its lower end
 )
 
 // forecastSpread holds the 5th and 95th percentiles, rounded outwards, of the ratio of actual to predicted
@@ -24,8 +22,8 @@ var forecastSpread = []struct{ upTo, low, high float64 }{
 	{0.05, 0.12, 1.2}, {0.15, 0.25, 1.2}, {0.4, 0.3, 1.5}, {0.8, 0.4, 2.5}, {1.5, 0.4, 11}, {3, 0.4, 13},
 }
 
-// forecast returns a range for the number of distinct states, from the widths of the
-// levels so far; false while it cannot be told.
+// forecast estimates a range for the final number of distinct states from the level widths so far. ok is false if
+// no useful estimate is possible yet.
 func forecast(levels []uint64) (low, high float64, ok bool) {
 	n := len(levels)
 	sum := float64(0)
@@ -36,7 +34,7 @@ func forecast(levels []uint64) (low, high float64, ok bool) {
 		return 0, 0, false
 	}
 	width := func(i int) float64 { return math.Log(float64(levels[i])) }
-	step := max(3, n/6) // growth is measured over several levels, since they alternate
+	step := max(3, n/6) // average the growth over several levels, since their widths alternate
 	growth := (width(n-1) - width(n-1-step)) / float64(step)
 	fastest := growth
 	for i := 1; i+step < n; i++ {
@@ -92,7 +90,7 @@ func roundRange(low, high float64) string {
 	return a + " to " + b
 }
 
-// durationText writes a time as roughly as a forecast knows it.
+// durationText formats a duration with the low precision that suits a forecast.
 func durationText(d time.Duration) string {
 	switch s := d.Seconds(); {
 	case s < 90:

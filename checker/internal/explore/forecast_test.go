@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// recordedLevels are the widths of the levels of many models, by name.
+// recordedLevels returns the level widths of many models, by model name.
 func recordedLevels(t *testing.T) map[string][]uint64 {
 	text, err := os.ReadFile("testdata/levels.txt")
 	require.NoError(t, err)
@@ -30,13 +30,13 @@ func recordedLevels(t *testing.T) map[string][]uint64 {
 	return models
 }
 
-// Replays every model, and asks at the end of each level.
+// TestForecast replays the levels of every model, and checks the forecasts at several stages of the search.
 func TestForecast(t *testing.T) {
 	models := recordedLevels(t)
 	require.Greater(t, len(models), 30)
 	for _, part := range []struct {
 		done         float64
-		shown, right float64 // at least these shares of the models, and of what is shown
+		shown, right float64 // minimum shares: of models with a forecast, and of forecasts that are right
 	}{{0.25, 0, 0.9}, {0.5, 0.3, 0.9}, {0.75, 0.9, 0.9}, {0.9, 0.95, 0.95}} {
 		shown, right := 0, 0
 		for name, levels := range models {
@@ -54,7 +54,7 @@ func TestForecast(t *testing.T) {
 			}
 			shown++
 			require.LessOrEqual(t, low, high)
-			require.GreaterOrEqual(t, low, float64(sum), "what was seen counts")
+			require.GreaterOrEqual(t, low, float64(sum), "the range includes the states seen so far")
 			if low <= float64(total) && float64(total) <= high {
 				right++
 			} else {

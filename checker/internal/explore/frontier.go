@@ -9,27 +9,26 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// chunk is a piece of a level, packed. Its states follow each other in the log of
-// the worker that found them, from base on. In an exact search the bytes are
-// those of the states that the worker keeps, each packed by itself; otherwise
-// each state is packed against the one before it.
+// chunk is a packed part of a level. Its states have consecutive ordinals, starting at base, in the log of the
+// worker that found them. In an exact search, data points into the archive, where each state is packed separately.
+// Otherwise each state is packed relative to the previous state.
 type chunk struct {
 	base store.Ordinal
 	n    int
 	data []byte
-	file *store.SpillFile // nil: data has the bytes
-	part store.Piece      // of the file
-	// place is where the archive has the first state, in an exact search.
+	file *store.SpillFile // nil if the bytes are in data
+	part store.Piece      // the chunk's location in file
+	// place is the archive position of the first state, in an exact search.
 	place uint64
 }
 
 const (
-	// chunkBytes is the room in a chunk. Small ones waste less at the end of a level,
-	// and a level of a few thousand states still has one for each of some workers.
+	// chunkBytes is the capacity of a chunk. Small chunks waste less space at the end of a level, and let several
+	// workers share a level of a few thousand states.
 	chunkBytes = 4 << 10
-	// chunkStates is how many states a worker takes at once, at most.
+	// chunkStates is the maximum number of states in a chunk.
 	chunkStates = 512
-	// maxPacked is the largest packing of a state that a chunk can hold.
+	// maxPacked is the size of the largest packed state that a chunk can hold.
 	maxPacked = slabBytes
 	slabBytes = 1 << 20
 )
@@ -42,29 +41,29 @@ func (c *chunk) load(dst []byte) ([]byte, error) {
 	return c.file.Read(dst, c.part)
 }
 
-// chunkPool has the chunks that are not in use. One that was expanded goes back to
-// it at once, so that a level gives its memory to the next while it shrinks.
+// chunkPool holds the unused chunks. A chunk is returned as soon as it has been expanded, so the next level reuses
+// the memory of the current level.
 type chunkPool struct {
 	mu    sync.Mutex
-	room  int // bytes of a chunk; 0: chunks only refer to bytes that are elsewhere
-	slab  int // bytes to make chunks of at once
-	most  int // bytes in memory, if there is a disk; 0: no limit
+	room  int // bytes per chunk, or 0 if chunks only point into the archive
+	slab  int // bytes to allocate at once
+	limit int // the memory limit in bytes if chunks can spill to disk, or 0 for no limit
 	held  int
 	free  []*chunk
 	slabs [][]uint64
 }
 
-// chunkRoom is the bytes of a chunk, for states whose packing has at most so many.
-func chunkRoom(mostPacked int) int {
-	return min(max(chunkBytes, 4*mostPacked+7)&^7, slabBytes)
+// chunkRoom returns the chunk size in bytes for states with the given maximum packed size.
+func chunkRoom(maxPackedSize int) int {
+	return min(max(chunkBytes, 4*maxPackedSize+7)&^7, slabBytes)
 }
 
-// get returns an empty chunk. If there is none and no memory for more, it returns nil,
-// unless it must have one.
+// get returns an empty chunk. If no chunk is free and the memory limit is reached, it returns nil unless must is
+// set.
 func (p *chunkPool) get(must bool) *chunk {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if len(p.free) == 0 && !must && p.most > 0 && p.held+p.slab > p.most {
+	if len(p.free) == 0 && !must && p.limit > 0 && p.held+p.slab > p.limit {
 		return nil
 	}
 	if len(p.free) == 0 {
@@ -76,7 +75,7 @@ func (p *chunkPool) get(must bool) *chunk {
 	return c
 }
 
-// put takes back the memory of a chunk that is no longer needed; one on disk has none.
+// put returns a chunk to the pool. It ignores chunks on disk, which hold no memory.
 func (p *chunkPool) put(c *chunk) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -85,7 +84,7 @@ func (p *chunkPool) put(c *chunk) {
 	}
 }
 
-// more makes chunks of one slab of memory.
+// more allocates one slab and splits it into free chunks.
 func (p *chunkPool) more() {
 	if p.room == 0 {
 		p.free = append(p.free, new(chunk))
@@ -109,10 +108,10 @@ func (p *chunkPool) release() {
 	p.slabs, p.free = nil, nil
 }
 
-// spillBytes is how much of the frontier is written at once.
+// spillBytes is the number of frontier bytes that are written to disk at once.
 const spillBytes = 256 << 10
 
-// spillChunks writes chunks of the next level to disk, the oldest in memory first.
+// spillChunks writes the oldest in-memory chunks of the next level to disk.
 func (w *worker[S]) spillChunks() {
 	from := w.spilled
 	n := from
@@ -134,9 +133,9 @@ func (w *worker[S]) spillChunks() {
 	w.spilled = n
 }
 
-// line merges the workers' chunks into one queue. Chunks in memory come first, since the next level soon needs
-// their space.
-func (s *search[S]) line() error {
+// queueChunks merges the workers' chunks into one queue. Chunks in memory come first, since the next level will
+// soon need their space.
+func (s *search[S]) queueChunks() error {
 	for _, onDisk := range []bool{false, true} {
 		for _, w := range s.workers {
 			for _, c := range w.next {
@@ -152,7 +151,7 @@ func (s *search[S]) line() error {
 		if w.out == nil {
 			continue
 		}
-		if err := w.in.Reset(); err != nil { // the level before is expanded
+		if err := w.in.Reset(); err != nil { // the previous level has been expanded
 			return err
 		}
 		w.in, w.out = w.out, w.in
@@ -160,11 +159,11 @@ func (s *search[S]) line() error {
 	return nil
 }
 
-// share is a part of a level that one worker takes chunks from first.
+// share is the range of a level's chunks that one worker takes first.
 type share struct {
 	next atomic.Int64
 	end  int64
-	_    [6]uint64 // shares are on different cache lines
+	_    [6]uint64 // keeps shares on different cache lines
 }
 
 // share divides the level among the workers. Each starts mostly with the states that it found, which are still in
@@ -186,7 +185,7 @@ func (s *search[S]) share() {
 	}
 }
 
-// take returns the index of a chunk that nobody has taken, or -1.
+// take claims the next chunk for a worker and returns its index, or -1 if none is left.
 func (s *search[S]) take(worker int) int {
 	for _, shares := range s.shares {
 		for k := range shares {
@@ -201,14 +200,14 @@ func (s *search[S]) take(worker int) int {
 	return -1
 }
 
-// checkPackable refuses state types that bytes alone cannot bring back.
+// checkPackable rejects state types that cannot be restored from their bytes, or that are too large.
 func checkPackable[S any]() error {
 	t := reflect.TypeFor[S]()
 	if err := store.PackableType(t); err != nil {
 		return fmt.Errorf("state type %s: %w", t, err)
 	}
-	if most := (store.Codec[S]{}).Most(); most > maxPacked {
-		return fmt.Errorf("state type %s: a state of %d bytes may need %d bytes packed, the limit is %d", t, t.Size(), most, maxPacked)
+	if limit := (store.Codec[S]{}).MaxSize(); limit > maxPacked {
+		return fmt.Errorf("state type %s: a state of %d bytes may need %d bytes packed, the limit is %d", t, t.Size(), limit, maxPacked)
 	}
 	return nil
 }

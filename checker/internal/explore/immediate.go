@@ -7,18 +7,18 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// maxInner is how many immediate messages one step may lead to.
+// maxInner is the maximum number of immediate messages that one step may cause.
 const maxInner = 12
 
-// level is an intermediate state of a step that delivers immediate messages. A chain of levels is the step followed
-// by the handling of each message.
-type level struct {
+// partialStep is an intermediate state of a step that delivers immediate messages. tupleWorker.stack holds a chain
+// of them: one for the step itself, and one for each message that was handled.
+type partialStep struct {
 	frame
-	judged
+	stepProps
 	hint    uint32
-	pending [4]pending // the next one last
+	pending [4]pending // a stack: the last entry is delivered next
 	n       int
-	// how this level was reached from the one before it
+	// The following fields describe the transition from the previous entry of the chain.
 	process  int
 	instance contract.Instance
 	message  uint32
@@ -29,29 +29,29 @@ type level struct {
 
 // pending is an immediate message that was sent and not yet delivered.
 type pending struct {
-	message uint32
-	dst     uint8
-	answer  bool // it may be lost
+	message  uint32
+	dst      uint8
+	response bool // the message is a response, and may be lost
 }
 
-// takeSlowly is take for transitions that need more than a look-up.
+// takeSlowly is the general case of take, for transitions that need more than a cache lookup.
 func (w *tupleWorker) takeSlowly(out *Sink[Tuple], f *frame, i int, e *transition, message uint32) {
 	if !w.fits(out, f, e.conn, e.inFlight()) {
 		return
 	}
 	w.beginChain(f, i, e, message)
-	w.settle(out, 0)
+	w.deliverPending(out, 0)
 }
 
-// beginChain sets level 0 to the result of transition e of process i in f.
+// beginChain sets w.stack[0] to the result of transition e of process i in f.
 func (w *tupleWorker) beginChain(f *frame, i int, e *transition, message uint32) {
 	l := &w.stack[0]
-	l.frame, l.judged, l.hint, l.n = *f, judged{}, 0, 0
+	l.frame, l.stepProps, l.hint, l.n = *f, stepProps{}, 0, 0
 	l.process, l.instance, l.message, l.kept = i, e.instance(), message, e.flags&flagKeep != 0
 	w.step(l, i, e, false)
 }
 
-// extendChain sets level d+1 to the result of handling the last pending message of level d by transition e.
+// extendChain sets w.stack[d+1] to the result of handling the next pending message of w.stack[d] by transition e.
 func (w *tupleWorker) extendChain(d int, e *transition) {
 	l, next := &w.stack[d], &w.stack[d+1]
 	p := l.pending[l.n-1]
@@ -59,16 +59,16 @@ func (w *tupleWorker) extendChain(d int, e *transition) {
 	w.step(next, int(p.dst), e, true)
 }
 
-// step takes transition e of process i in l, where its messages fit. Its immediate messages are
-// pending afterwards.
-func (w *tupleWorker) step(l *level, i int, e *transition, inner bool) {
+// step applies transition e of process i to l, and adds its immediate messages to l.pending. The caller has checked
+// that the messages fit.
+func (w *tupleWorker) step(l *partialStep, i int, e *transition, inner bool) {
 	for k := len(e.out) - 1; k >= 0; k-- {
 		switch {
 		case e.out[k] == 0:
 		case e.flags&(flagImmediate<<k) == 0:
 			l.add(w.net, e.out[k], e.conn[k])
 		case l.n == len(l.pending):
-			panic(fmt.Errorf("checker: more than %d immediate messages wait at once", len(l.pending)))
+			panic(fmt.Errorf("checker: more than %d immediate messages are pending at once", len(l.pending)))
 		default:
 			l.pending[l.n] = pending{e.out[k], e.dst[k], inner}
 			l.n++
@@ -99,8 +99,9 @@ func (w *tupleWorker) step(l *level, i int, e *transition, inner bool) {
 	}
 }
 
-// settle delivers the pending messages of level d in every order, and emits the states with none pending.
-func (w *tupleWorker) settle(out *Sink[Tuple], d int) {
+// deliverPending delivers the pending messages of w.stack[d], and explores every way to handle or lose each of
+// them. It emits the states in which no message is pending.
+func (w *tupleWorker) deliverPending(out *Sink[Tuple], d int) {
 	l := &w.stack[d]
 	if l.n == 0 {
 		w.emit(out, d)
@@ -112,10 +113,10 @@ func (w *tupleWorker) settle(out *Sink[Tuple], d int) {
 	p := l.pending[l.n-1]
 	dst := int(p.dst)
 	next := &w.stack[d+1]
-	if p.answer {
+	if p.response {
 		next.follow(l, dst, p.message, contract.Instance{})
 		next.lost, next.sends = true, [2]uint32{}
-		w.settle(out, d+1)
+		w.deliverPending(out, d+1)
 	}
 	listed := w.deliverList(l.t[dst], p.message)
 	out.Met |= w.lists.bounds(listed)
@@ -123,18 +124,18 @@ func (w *tupleWorker) settle(out *Sink[Tuple], d int) {
 	for k := range list {
 		if e := &list[k]; w.fits(out, &l.frame, e.conn, e.inFlight()) {
 			w.extendChain(d, e)
-			w.settle(out, d+1)
+			w.deliverPending(out, d+1)
 		}
 	}
 }
 
-// follow makes l the level in which a process takes the last pending message of the one before.
-func (l *level) follow(before *level, process int, message uint32, i contract.Instance) {
-	l.frame, l.judged, l.hint, l.pending, l.n = before.frame, before.judged, before.hint, before.pending, before.n-1
+// follow initializes l as the successor of before in which a process receives the next pending message.
+func (l *partialStep) follow(before *partialStep, process int, message uint32, i contract.Instance) {
+	l.frame, l.stepProps, l.hint, l.pending, l.n = before.frame, before.stepProps, before.hint, before.pending, before.n-1
 	l.process, l.message, l.instance, l.lost = process, message, i, false
 }
 
-// emit commits the state of level d.
+// emit commits the state of w.stack[d].
 func (w *tupleWorker) emit(out *Sink[Tuple], d int) {
 	first, l := &w.stack[0], &w.stack[d]
 	out.lost = false
@@ -170,7 +171,7 @@ func (w *tupleWorker) details(d int) Detail {
 	return t
 }
 
-// sent describes messages by number; 0 is none.
+// sent describes the messages with the given numbers. It skips the number 0.
 func (w *tupleWorker) sent(messages []uint32) []report.Sent {
 	var list []report.Sent
 	for _, m := range messages {

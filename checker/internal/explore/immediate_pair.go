@@ -1,9 +1,9 @@
 package explore
 
-// request is takeSlowly for the most frequent chain of immediate messages: process i sends one
-// request, the receiver sends at most one response, and handling that sends nothing. It counts the
-// same steps in the same order, but keeps no intermediate states, and does not emit a state that
-// it has just emitted or expanded. Other branches of the chain are passed on to settle.
+// request is a fast version of takeSlowly for the most frequent chain of immediate messages: process i sends one
+// request, the receiver sends at most one response, and the response handler sends nothing. It counts the same
+// steps in the same order, but keeps no intermediate states, and does not emit a state that was just emitted or
+// expanded. It passes all other branches of the chain to deliverPending.
 func (w *tupleWorker) request(out *Sink[Tuple], f *frame, i int, e *transition, message uint32) {
 	if f.busy(e.conn[0]) {
 		return
@@ -11,28 +11,28 @@ func (w *tupleWorker) request(out *Sink[Tuple], f *frame, i int, e *transition, 
 	dst := int(e.dst[0])
 	listed := w.deliverList(f.t[dst&15], e.out[0])
 	out.Met |= w.lists.bounds(listed)
-	answers := w.lists.list(listed)
-	known := uint32(0) // a state of the receiver with which e.next needs no lookup
+	responses := w.lists.list(listed)
+	known := uint32(0) // a receiver state that, together with e.next, gives an already visited state
 	if f == &w.base && e.next == f.t[i&15] {
 		known = f.t[dst&15]
 	}
-	for k := range answers {
-		a := &answers[k]
+	for k := range responses {
+		a := &responses[k]
 		if a.flags&flagPlain == 0 || a.out[0] != 0 && int(a.dst[0]) != i {
 			if w.fits(out, f, a.conn, a.inFlight()) {
 				w.beginChain(f, i, e, message)
 				w.extendChain(0, a)
-				w.settle(out, 1)
+				w.deliverPending(out, 1)
 			}
 			continue
 		}
 		if f.busy(a.conn[0]) {
 			continue
 		}
-		// First the step without a response: there is none, or it is lost.
+		// Emit the step without a response first. Either no response is sent, or it is lost.
 		sum, hint := f.sum+e.delta+a.delta, e.hint(i)|a.hint(dst)
-		w.noteReached(out, e)
-		w.noteInner(out, a)
+		w.recordReached(out, e)
+		w.countInner(out, a)
 		if a.next == known {
 			out.countOnly(e.action)
 		} else {
@@ -43,20 +43,20 @@ func (w *tupleWorker) request(out *Sink[Tuple], f *frame, i int, e *transition, 
 		}
 		listed := w.deliverList(e.next, a.out[0])
 		out.Met |= w.lists.bounds(listed)
-		handlings := w.lists.list(listed)
-		for k := range handlings {
-			b := &handlings[k]
+		handlers := w.lists.list(listed)
+		for k := range handlers {
+			b := &handlers[k]
 			if b.flags&(flagPlain|flagSlow) != flagPlain {
 				if w.fits(out, f, b.conn, b.inFlight()) {
 					w.beginChain(f, i, e, message)
 					w.extendChain(0, a)
 					w.extendChain(1, b)
-					w.settle(out, 2)
+					w.deliverPending(out, 2)
 				}
 				continue
 			}
 			out.Within[a.action] += out.weight
-			if w.noteInner(out, b); b.next == e.next {
+			if w.countInner(out, b); b.next == e.next {
 				out.countOnly(e.action)
 			} else {
 				w.emitPair(out, f, i, e, b.next, a.next, sum+b.delta, hint|b.hint(i))
@@ -65,13 +65,13 @@ func (w *tupleWorker) request(out *Sink[Tuple], f *frame, i int, e *transition, 
 	}
 }
 
-func (w *tupleWorker) noteReached(out *Sink[Tuple], e *transition) {
+func (w *tupleWorker) recordReached(out *Sink[Tuple], e *transition) {
 	out.reached |= w.props.At(uint32(e.props)).reached
 }
 
-// noteInner counts a transition that handles an immediate message.
-func (w *tupleWorker) noteInner(out *Sink[Tuple], e *transition) {
-	w.noteReached(out, e)
+// countInner counts a transition that handles an immediate message.
+func (w *tupleWorker) countInner(out *Sink[Tuple], e *transition) {
+	w.recordReached(out, e)
 	out.Within[e.action] += out.weight
 }
 

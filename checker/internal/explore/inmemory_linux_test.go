@@ -8,12 +8,12 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// What leaves memory goes to a disk, unless somebody says otherwise.
+// A search spills to a real disk, unless the user chooses another directory.
 func TestPlaces(t *testing.T) {
 	const memory = "/dev/shm"
 	var s syscall.Statfs_t
 	if err := syscall.Statfs(memory, &s); err != nil || !inMemory(memory) {
-		t.Skipf("%s is no memory here", memory)
+		t.Skipf("%s is not an in-memory file system", memory)
 	}
 	require.False(t, inMemory("/proc"))
 	require.False(t, inMemory(memory+"/none"))

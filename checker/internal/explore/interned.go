@@ -26,7 +26,7 @@ func intern(sys *system) *interned {
 	if err := systemError(info, sys.types); err != nil {
 		panic(err)
 	}
-	s := &dictionary{sys: sys, propIndex: map[judged]uint16{}, bits: propertyBits(info)}
+	s := &dictionary{sys: sys, propIndex: map[stepProps]uint16{}, bits: propertyBits(info)}
 	s.procs, s.messages, s.ghosts = newComponent(processKind, sys.types[processKind]), newComponent(messageKind, sys.types[messageKind]), newComponent(ghostKind, sys.types[ghostKind])
 	s.info, s.size, s.net, s.maxFlight = info, len(info.Processes), max(tupleNet, len(info.Processes)), info.MaxInFlight
 	s.ghostHash, s.outlines = &s.ghosts.Hashes, s.procs.Interner
@@ -34,7 +34,7 @@ func intern(sys *system) *interned {
 		s.outlines, s.outline = store.NewInterner(s.procs.size), s.procs.newValue()
 	}
 	s.deliver, s.lists.maskIndex = newMemo(), map[uint32]listing{}
-	s.inFlight.Grow(0) // number 0 is no message, and no property
+	s.inFlight.Grow(0) // reserve number 0 for "no message" and "no properties"
 	s.messages.tags.Grow(0)
 	s.props.Grow(0)
 	s.budgets = len(info.Budgets)
@@ -57,10 +57,10 @@ func systemError(info *contract.Info, types [numKinds]reflect.Type) error {
 		return err
 	}
 	if n := len(info.Processes); n == 0 || n > contract.MaxProcesses {
-		return fmt.Errorf("%s has %d processes, at least 1 and at most %d fit", info.Name, n, contract.MaxProcesses)
+		return fmt.Errorf("%s has %d processes: want between 1 and %d", info.Name, n, contract.MaxProcesses)
 	}
-	if n, most := info.MaxInFlight, tupleGhost-max(tupleNet, len(info.Processes)); n < 0 || n > most {
-		return fmt.Errorf("%s allows %d messages in flight, the limit is %d with %d processes", info.Name, n, most, len(info.Processes))
+	if n, limit := info.MaxInFlight, tupleGhost-max(tupleNet, len(info.Processes)); n < 0 || n > limit {
+		return fmt.Errorf("%s allows %d messages in flight, the limit is %d with %d processes", info.Name, n, limit, len(info.Processes))
 	}
 	for _, t := range types {
 		if err := plainType(t, true); err != nil {
@@ -70,13 +70,13 @@ func systemError(info *contract.Info, types [numKinds]reflect.Type) error {
 	return nil
 }
 
-// interned is a System as a Spec. It may be used by several workers; each does
-// better with a fork.
+// interned adapts a System to the Spec interface. It is safe for concurrent use, but is faster if each worker uses
+// its own fork.
 type interned struct {
 	*dictionary
-	idle  sync.Pool
-	tried sync.Map // attemptKey: []remembered, for questions
-	cut   sync.Map // cutKey: []cuttable
+	idle           sync.Pool
+	attemptCache   sync.Map // maps attemptKey to []cachedAttempt, for queries
+	blockableCache sync.Map // maps blockableKey to []blockable
 }
 
 func (s *interned) Fork() Spec[Tuple] {
@@ -94,7 +94,7 @@ func (s *interned) Init(out *Sink[Tuple]) {
 	defer unlock()
 	s.sys.init(func(processes, network []value, ghost value) {
 		if len(processes) != s.size || len(network) > s.maxFlight {
-			panic(fmt.Errorf("initial state with %d processes and %d messages, for %d and at most %d",
+			panic(fmt.Errorf("an initial state has %d processes and %d messages: want %d processes and at most %d messages",
 				len(processes), len(network), s.size, s.maxFlight))
 		}
 		var t Tuple
@@ -169,11 +169,11 @@ func (s *interned) GuardCounts() []contract.GuardCount {
 // Env implements Environment.
 func (s *interned) Env(t *Tuple) map[string]any { return s.sys.env(s.parts(t)) }
 
-// internedWorker is a fork for one worker.
+// internedWorker is one worker's fork of an interned System.
 type internedWorker struct {
 	*interned
-	w        *tupleWorker
-	stoodFor uint64
+	w           *tupleWorker
+	represented uint64
 }
 
 // Next implements Spec.
@@ -181,12 +181,12 @@ func (s *internedWorker) Next(t *Tuple, out *Sink[Tuple]) { s.w.next(t, out) }
 
 // Check implements Spec.
 func (s *internedWorker) Check(t *Tuple) (violated, reached contract.Props) {
-	return s.w.check(t, everything), 0
+	return s.w.check(t, allChanged), 0
 }
 
 func (s *internedWorker) checkChanged(t *Tuple, hint uint32) (violated, reached contract.Props) {
 	if s.sym != nil {
-		s.stoodFor += uint64(s.w.orbitSize(t, hint))
+		s.represented += uint64(s.w.orbitSize(t, hint))
 	}
 	if hint&partHints == 0 {
 		return 0, 0
@@ -194,7 +194,7 @@ func (s *internedWorker) checkChanged(t *Tuple, hint uint32) (violated, reached 
 	return s.w.check(t, hint), 0
 }
 
-// EachPart leaves out messages, which have no names.
+// EachPart calls part for each process, the ghost and each budget. It skips messages, which have no names.
 func (s *interned) EachPart(t *Tuple, part func(key uint64, fields func() []contract.Field)) {
 	for i := range s.size {
 		part(uint64(i+1)<<32|uint64(t[i]), func() []contract.Field {

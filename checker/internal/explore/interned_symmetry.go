@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// reduced implements reducible: the same System, with numbers of its own.
+// reduced implements reducible. It interns the same System again, with a separate numbering.
 func (s *interned) reduced() (Spec[Tuple], error) {
 	y, err := symmetryOf(s.sys)
 	if err != nil {
@@ -22,7 +22,7 @@ func (s *interned) reduced() (Spec[Tuple], error) {
 	for _, c := range to.kinds() {
 		c.orbits = new(store.Pages[orbit])
 	}
-	*to.messages.orbits.Grow(0) = orbit{images: &make([]image, len(y.perms))[0], row: &y.row(0)[0]} // no message
+	*to.messages.orbits.Grow(0) = orbit{images: &make([]image, len(y.perms))[0], row: &y.row(0)[0]} // number 0 means no message
 	return to, nil
 }
 
@@ -39,7 +39,7 @@ func symmetryOf(sys *system) (*symmetry, error) {
 	for _, g := range y.groups {
 		members := y.moved[g.from:g.to]
 		if n := len(info.Processes); int(members[0]) < n && int(members[len(members)-1]) >= n {
-			return nil, fmt.Errorf("%s: processes and others in one group %v that may be exchanged", info.Name, members)
+			return nil, fmt.Errorf("%s: the interchangeable group %v mixes processes and other numbers", info.Name, members)
 		}
 	}
 	return y, nil
@@ -72,11 +72,11 @@ func (s *internedWorker) Canonical(t *Tuple) {
 }
 
 // permutations implements orbitCounter.
-func (s *internedWorker) permutations() (order int, stoodFor uint64) {
+func (s *internedWorker) permutations() (order int, represented uint64) {
 	if s.sym == nil {
 		return 1, 0
 	}
-	return len(s.sym.perms), s.stoodFor
+	return len(s.sym.perms), s.represented
 }
 
 // canonicalize implements reducer.

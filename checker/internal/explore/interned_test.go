@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// TestVerdictsDoNotDependOnWorkers includes the violating state itself.
+// The verdicts, and even the violating states, are the same for any number of workers.
 func TestVerdictsDoNotDependOnWorkers(t *testing.T) {
 	for name, sys := range Relays() {
 		var first *report.Result
@@ -40,8 +40,8 @@ func TestVerdictsDoNotDependOnWorkers(t *testing.T) {
 	}
 }
 
-// TestFingerprintSeesEveryPart changes each part of a tuple.
-func TestFingerprintSeesEveryPart(t *testing.T) {
+// Changing any part of a tuple changes its fingerprint.
+func TestFingerprintCoversEveryPart(t *testing.T) {
 	sys := &sample.Relay{Processes: 3, InFlight: 3, MaxSeq: 2, Budgets: [4]uint8{0, 3, 3, 3}}
 	spec := Interned(sys).(*interned)
 	r, err := Run(Spec[Tuple](spec), Options{MaxDepth: 6, Projected: true, KeepGoing: true})
@@ -69,7 +69,7 @@ func TestFingerprintSeesEveryPart(t *testing.T) {
 		}
 	}
 	for m := uint32(1); m <= spec.messages.N; m++ {
-		for k := 1; k <= 3; k++ { // copies count
+		for k := 1; k <= 3; k++ { // the number of copies matters
 			u := base
 			for x := range k {
 				u[tupleNet+x] = m
@@ -87,7 +87,7 @@ func TestFingerprintSeesEveryPart(t *testing.T) {
 	}
 }
 
-func TestComponentsMustBeTheirBytes(t *testing.T) {
+func TestComponentTypesAreValidated(t *testing.T) {
 	type padded struct {
 		A uint8
 		B uint32
@@ -120,29 +120,29 @@ func TestTupleKeepsMessagesSorted(t *testing.T) {
 	}
 }
 
-// meddler changes what it is only given to look at.
-type meddler struct {
+// mutatingRelay modifies a process state that it may only read.
+type mutatingRelay struct {
 	*sample.Relay
 	in string
 }
 
-func (m meddler) Local(r *sample.RelayR, b contract.Budget, out *contract.Steps[sample.RelayR, sample.RelayM]) {
+func (m mutatingRelay) Local(r *sample.RelayR, b contract.Budget, out *contract.Steps[sample.RelayR, sample.RelayM]) {
 	m.Relay.Local(r, b, out)
 	if m.in == "Local" {
 		r.Spare++
 	}
 }
 
-func (m meddler) Deliver(r *sample.RelayR, msg *sample.RelayM, out *contract.Steps[sample.RelayR, sample.RelayM]) {
+func (m mutatingRelay) Deliver(r *sample.RelayR, msg *sample.RelayM, out *contract.Steps[sample.RelayR, sample.RelayM]) {
 	m.Relay.Deliver(r, msg, out)
 	if m.in == "Deliver" {
 		r.Spare++
 	}
 }
 
-func TestStepsMustNotChangeWhatTheySee(t *testing.T) {
+func TestStepsMustNotModifyInput(t *testing.T) {
 	for _, method := range []string{"Local", "Deliver"} {
-		_, err := Run(Interned(meddler{&sample.Relay{Processes: 2, InFlight: 1, MaxSeq: 1}, method}), Options{})
+		_, err := Run(Interned(mutatingRelay{&sample.Relay{Processes: 2, InFlight: 1, MaxSeq: 1}, method}), Options{})
 		assert.Regexp(t, method+`, in action \w+, modifies the process`, err)
 	}
 }

@@ -20,7 +20,8 @@ func runner(m *kraft.Model, v kraft.Variant) func(explore.Options) (*report.Resu
 	}
 }
 
-// With symmetry, in one process or several, every count can be that of the search without it.
+// A search with symmetry can report the same counts as a search without it, both in one process and on several
+// ranks.
 func TestUnreducedCounts(t *testing.T) {
 	restart, _ := models.ModelNamed("vote-restart")
 	snapshot, _ := models.ModelNamed("snapshot")
@@ -86,7 +87,7 @@ func (echoes) DescribeMessage(*uint8) string                           { return 
 func (echoes) DescribeGhost(*uint8) []contract.Field                   { return nil }
 func (echoes) Env([]*[2]uint8, []*uint8, *uint8) map[string]any        { return nil }
 
-// Each of seven processes is before, in or after its message's flight, but not six or seven in it.
+// The message of each of seven processes is unsent, in flight or delivered. At most five messages can be in flight.
 func TestSevenProcesses(t *testing.T) {
 	r, err := module.Interned(echoes{7}).Run(explore.Options{})
 	require.NoError(t, err)

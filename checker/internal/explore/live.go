@@ -61,7 +61,7 @@ type LiveSpec[S any] interface {
 	Atoms(s *S) contract.Atoms
 }
 
-// LiveOf returns a specification as one with liveness properties, if it or its System has them.
+// LiveOf returns spec as a LiveSpec, if spec or its System has liveness properties.
 func LiveOf[S any](spec Spec[S]) (LiveSpec[S], bool) {
 	if live, ok := spec.(LiveSpec[S]); ok {
 		return live, true

@@ -12,13 +12,13 @@ import (
 // transition is one process's step, in component numbers.
 type transition struct {
 	delta  uint64 // the change to the sum of hashes
-	next   uint32 // id of the process after it
-	acting uint32 // the number of its SightActing outline
+	next   uint32 // the number of the process state after the step
+	acting uint32 // the number of the new state's SightActing outline
 	out    [2]uint32
-	conn   [2]uint16 // of out
-	dst    [2]uint8  // of out
+	conn   [2]uint16 // the connection of each message in out
+	dst    [2]uint8  // the receiver of each message in out
 	args   uint32
-	props  uint16 // index into tuples.props, 0: none
+	props  uint16 // index into tuples.props, or 0 for none
 	action contract.ActionID
 	flags  uint8
 }
@@ -35,26 +35,27 @@ func (e *transition) inFlight() int {
 	return int(min(e.out[0], 1)+min(e.out[1], 1)) - bits.OnesCount8(e.flags&(flagImmediate|flagImmediate<<1))
 }
 
-// hint is the part of a state that a step of process i changes for checks.
+// hint returns the hint bit of process i if the step changes a field that the invariants read, and otherwise 0.
 func (e *transition) hint(i int) uint32 { return uint32(e.flags&flagChecked/flagChecked) << (i & 7) }
 
 const (
 	flagObserve uint8 = 1 << iota
 	flagKeep
-	// flagChecked: checks see a difference.
+	// flagChecked means that the step changes a field that the invariants read.
 	flagChecked
-	// flagImmediate+i: out[i] is delivered within the step.
+	// flagImmediate<<i means that out[i] is delivered within the step.
 	flagImmediate
 	_
-	// flagSlow: the step sends two messages, or an immediate one.
+	// flagSlow means that the step sends two messages, or an immediate message.
 	flagSlow
-	// flagPlain: the step violates nothing, needs no Observe, and sends at most one message, which is
-	// immediate and goes to another process.
+	// flagPlain means that the step violates no property, does not need Observe, and sends either nothing or one
+	// immediate message to another process.
 	flagPlain
 )
 
-// listing is a cached list of transitions: its place in the arena (low 32 bits), its length (12
-// bits), and the number of the bounds that kept others out of it. 0 is a list not yet computed.
+// listing refers to a cached list of transitions. It packs the list's position in the arena (the low 32 bits), its
+// length (12 bits), and the index of the mask of bounds that disabled other transitions. The value 0 means that the
+// list has not been computed yet.
 type listing uint64
 
 const (
@@ -69,7 +70,7 @@ func (l listing) len() int { return int(l >> 32 % arenaLen) }
 // arena keeps lists of transitions in pages that do not move.
 type arena struct {
 	last, used int
-	// masks has the distinct masks of bounds.
+	// masks holds the distinct bit masks of bounds.
 	masks     store.Pages[uint32]
 	maskIndex map[uint32]listing
 	page      [1 << 16]*[arenaLen]transition
@@ -104,10 +105,10 @@ func (a *arena) list(l listing) []transition {
 	return a.page[uint16(l>>16)][from : from+l.len()]
 }
 
-// bounds returns the bounds that kept steps out of l.
+// bounds returns the mask of the bounds that excluded steps from l.
 func (a *arena) bounds(l listing) uint64 { return uint64(*a.masks.At(uint32(l >> 44 % (1 << 19)))) }
 
-// memo remembers lists by key. Look-ups take no lock; put needs one.
+// memo is a hash map from keys to listings. get takes no lock, but the caller of put must hold one.
 type memo struct {
 	entries atomic.Pointer[[]memoEntry]
 	n       int
@@ -141,7 +142,7 @@ func (m *memo) get(key uint64) listing {
 	}
 }
 
-// put adds a key, not 0, that get does not know.
+// put adds a key, which must be nonzero and not yet in the map.
 func (m *memo) put(key uint64, list listing) {
 	entries := *m.entries.Load()
 	if m.n++; 2*m.n > len(entries) {
@@ -165,5 +166,5 @@ func putEntry(entries []memoEntry, key uint64, list listing) {
 		i = (i + 1) & mask
 	}
 	entries[i].list = list
-	atomic.StoreUint64(&entries[i].key, key) // the list first: readers take no lock
+	atomic.StoreUint64(&entries[i].key, key) // publish the key last, since readers take no lock
 }

@@ -17,19 +17,19 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// ModelError is a mistake in a specification: it panicked, or it broke a rule that the
-// checker relies on, such as modifying the state that it was given.
+// ModelError is an error in a specification. The specification either panicked or broke a rule that the checker
+// relies on, for example by modifying its input state.
 type ModelError struct {
 	Cause any
-	// Stack is that of the panic, empty if the specification did not panic.
+	// Stack is the stack trace of the panic, or empty if the specification did not panic.
 	Stack string
 
 	site *errorSite
 }
 
-// errorSite says where a ModelError happened.
+// errorSite describes where a ModelError happened.
 type errorSite struct {
-	frames []runtime.Frame // of a panic: the calls in the specification, innermost first
+	frames []runtime.Frame // the specification's stack frames at the panic, innermost first
 	during string          // the action or method that panicked
 	fields []contract.Field
 	trace  []report.TraceStep
@@ -68,15 +68,15 @@ func (e *ModelError) Error() string {
 	return strings.TrimRight(b.String(), "\n")
 }
 
-// Mistake returns the error for a specification that breaks a rule. Code that runs inside
-// a search panics with it.
-func Mistake(format string, args ...any) *ModelError {
+// ModelErrorf returns the error for a specification that breaks a rule. Code that runs inside a search panics with
+// this error.
+func ModelErrorf(format string, args ...any) *ModelError {
 	return &ModelError{Cause: fmt.Errorf(format, args...), site: &errorSite{}}
 }
 
-// NotRepeatable returns the error for a path that ends differently when it is taken again.
+// NotRepeatable returns the error for a path that ends differently when it is replayed.
 func NotRepeatable(info *contract.Info, what string) error {
-	return Mistake("%s: %s when its steps are taken again, so Init, Next or Check is not deterministic: "+
+	return ModelErrorf("%s: %s when the steps are replayed, so Init, Next or Check is not deterministic: "+
 		"do not range over a map, use random numbers or the clock, or keep data outside the state", info.Name, what)
 }
 
@@ -112,10 +112,10 @@ func inChecker(f runtime.Frame) bool {
 
 // specFrames returns the calls between the current panic and the checker.
 func specFrames() (list []runtime.Frame) {
-	const most = 8
+	const limit = 8
 	pcs := make([]uintptr, 128)
 	frames, panicking := runtime.CallersFrames(pcs[:runtime.Callers(0, pcs)]), false
-	for more := true; more && len(list) < most; {
+	for more := true; more && len(list) < limit; {
 		var f runtime.Frame
 		switch f, more = frames.Next(); {
 		case strings.HasPrefix(f.Function, "runtime.") || strings.HasPrefix(f.Function, "internal/"):
@@ -130,9 +130,9 @@ func specFrames() (list []runtime.Frame) {
 	return list
 }
 
-// panicked names what was running in these frames. A step is not named before it is
-// committed, so an action is known only by a function of its name, or if there is no other.
-func panicked(info *contract.Info, frames []runtime.Frame) string {
+// panicContext returns the name of the action or method that was running in these frames. A step has no name until
+// it is committed, so an action is identified only if a function has its name, or if it is the only action.
+func panicContext(info *contract.Info, frames []runtime.Frame) string {
 	method := ""
 	for _, f := range frames {
 		for _, name := range strings.Split(path.Base(f.Function), ".")[1:] {
@@ -156,35 +156,35 @@ func panicked(info *contract.Info, frames []runtime.Frame) string {
 	return method
 }
 
-// Locate adds to a ModelError the state in which it happened and the path that way
-// returns, unless that ends elsewhere. Other errors are returned as they are.
-func Locate[S any](err error, spec Spec[S], state *S, way func() ([]report.TraceStep, error)) (same error) {
+// Locate adds the failing state to a ModelError. It also adds the path that findPath returns, if that path ends in
+// the failing state. Other errors are returned unchanged.
+func Locate[S any](err error, spec Spec[S], state *S, findPath func() ([]report.TraceStep, error)) (same error) {
 	same = err
 	e, ok := err.(*ModelError)
 	if !ok || e.site == nil || e.site.fields != nil {
 		return err
 	}
-	e.site.during = panicked(spec.Info(), e.site.frames)
+	e.site.during = panicContext(spec.Info(), e.site.frames)
 	if state == nil {
 		return err
 	}
 	defer func() { _ = recover() }() // the specification may panic again: report the first error
 	e.site.fields = spec.Describe(new(*state))
-	trace, failed := way()
+	trace, failed := findPath()
 	if failed != nil {
 		return err
 	}
-	last, finger := trace[len(trace)-1].State.(S), FingerprintOf(spec)
-	if canon, ok := spec.(contract.SymmetricSpec[S]); ok && finger(&last) != finger(state) {
+	last, hasher := trace[len(trace)-1].State.(S), FingerprintOf(spec)
+	if canon, ok := spec.(contract.SymmetricSpec[S]); ok && hasher(&last) != hasher(state) {
 		canon.Canonical(&last)
 	}
-	if finger(&last) == finger(state) {
+	if hasher(&last) == hasher(state) {
 		e.site.trace = trace
 	}
 	return err
 }
 
-// Expand calls f, which works on a state, and adds the state and its path to a panic.
+// Expand calls f, which processes state. If f panics, Expand adds the state and its path to the panic.
 func Expand[S any](spec Spec[S], state *S, edges func() []uint32, f func()) {
 	defer func() {
 		if p := recover(); p != nil {

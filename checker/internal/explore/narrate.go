@@ -5,8 +5,8 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// narrator is implemented by specifications that can describe a step in plain words: those of a System that is a
-// Narrator, and their wrappers.
+// narrator is implemented by specifications that can describe a step in plain words: an interned System that is a
+// Narrator, and its wrappers.
 type narrator[S any] interface {
 	Narrate(before, after *S, step *report.TraceStep, messages []Traffic) string
 }
@@ -19,14 +19,14 @@ func Narrate[S any](spec Spec[S], before, after *S, step *report.TraceStep, mess
 	return ""
 }
 
-// Traffic has the numbers of the message that a part of a step takes and of those that it
-// sends; 0 is none.
+// Traffic holds the numbers of the messages that one part of a step receives and sends. The number 0 means no
+// message.
 type Traffic struct {
 	message uint32
 	sends   [2]uint32
 }
 
-// Narrate has the words of the System.
+// Narrate returns the System's description of a step, or "" if the System is not a Narrator.
 func (s *interned) Narrate(before, after *Tuple, step *report.TraceStep, messages []Traffic) string {
 	if s.sys.narrate == nil {
 		return ""

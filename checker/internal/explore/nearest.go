@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// startSurvey prepares a survey of a specification, by one goroutine.
+// startSurvey prepares a single-threaded survey of a specification.
 func startSurvey[S any](spec Spec[S], opt Options, what string) (*survey[S], func(), error) {
 	switch {
 	case opt.Exact:
@@ -19,13 +19,13 @@ func startSurvey[S any](spec Spec[S], opt Options, what string) (*survey[S], fun
 	case opt.Projected:
 		return nil, nil, fmt.Errorf("a search for %s does not count states without budgets", what)
 	case opt.Order != report.BreadthFirst:
-		return nil, nil, fmt.Errorf("a search for %s is breadth first, to find short ones", what)
+		return nil, nil, fmt.Errorf("a search for %s must be breadth first, so that the results are short", what)
 	case opt.onDisk():
 		return nil, nil, fmt.Errorf("a search for %s runs in memory and does not support files", what)
 	case opt.Symmetry:
 		return nil, nil, fmt.Errorf("a search for %s does not support symmetry", what)
 	case opt.Workers > 1:
-		return nil, nil, fmt.Errorf("a search for %s has one worker, not %d", what, opt.Workers)
+		return nil, nil, fmt.Errorf("a search for %s supports only one worker, not %d", what, opt.Workers)
 	}
 	w, err := NewWalker(spec, &opt)
 	if err != nil {
@@ -35,7 +35,7 @@ func startSurvey[S any](spec Spec[S], opt Options, what string) (*survey[S], fun
 	s.depthLimit = opt.MaxDepth
 	began := time.Now()
 	rate := Meter{At: began}
-	stop := LinesOf(&opt, began, func(now time.Time) string {
+	stop := StartProgress(&opt, began, func(now time.Time) string {
 		generated := s.shown.generated.Load()
 		return fmt.Sprintf("%s, for %s: level %d of %s states, %s distinct, %s generated, %s/s%s, %.0f s",
 			w.Info.Name, what, s.shown.level.Load(), Round(float64(s.shown.queue.Load())), Round(float64(s.shown.distinct.Load())),
@@ -59,13 +59,13 @@ func (s *survey[S]) result(began time.Time) *report.Result {
 	r.Memory = report.Memory{
 		Tables: s.seen.Peak, Frontier: 2 * r.Widest * uint64(unsafe.Sizeof(one)), Parents: 8*uint64(cap(s.log)) + uint64(cap(s.actions)),
 	}
-	s.tell(r, began)
+	s.fillResult(r, began)
 	return r
 }
 
-// Witnesses looks for a shortest behaviour to each of the named Sometimes properties,
-// or to all. Status is Found if each has one, Absent if some are never reached, and
-// Limit if the search ended before that was known.
+// Witnesses looks for a shortest behaviour that reaches each of the named Sometimes properties, or each Sometimes
+// property if names is nil. The status is Found if all are reached, Absent if some are unreachable, and Limit if
+// the search ended too early to decide.
 func Witnesses[S any](spec Spec[S], names []string, opt Options) (result *report.Result, err error) {
 	began := time.Now()
 	opt.Properties = nil
@@ -93,12 +93,12 @@ func Witnesses[S any](spec Spec[S], names []string, opt Options) (result *report
 	if wanted == 0 {
 		return nil, fmt.Errorf("%s has no Sometimes property", s.Info.Name)
 	}
-	var ways [64]store.Ref
+	var refs [64]store.Ref
 	var order []int
 	missing := wanted
-	s.run(func(k *Child[S], way store.Ref, _, reached contract.Props) (follow, more bool) {
+	s.run(func(k *Child[S], ref store.Ref, _, reached contract.Props) (follow, more bool) {
 		for i := range each((reached | k.Reached) & missing) {
-			ways[i], order, missing = way, append(order, i), missing&^(1<<i)
+			refs[i], order, missing = ref, append(order, i), missing&^(1<<i)
 		}
 		return true, missing != 0
 	})
@@ -111,7 +111,7 @@ func Witnesses[S any](spec Spec[S], names []string, opt Options) (result *report
 		r.Status = report.Absent
 	}
 	for _, i := range order {
-		trace, err := retraceShowing(s.spec, i, s.edges(ways[i]))
+		trace, err := retraceShowing(s.spec, i, s.edges(refs[i]))
 		if err != nil {
 			return nil, err
 		}
@@ -124,8 +124,8 @@ func Witnesses[S any](spec Spec[S], names []string, opt Options) (result *report
 // actionCounts counts each action in a behaviour.
 type actionCounts [math.MaxUint8 + 1]uint16
 
-// within reports whether a behaviour with counts c contains all steps of one with counts d: it is the same with
-// added steps, or in another order.
+// within reports whether a behaviour with counts c takes every action at least as often as a behaviour with counts
+// d. The first is then the second with added or reordered steps.
 func (d *actionCounts) within(c *actionCounts) bool {
 	for i := range d {
 		if d[i] > c[i] {
@@ -136,9 +136,9 @@ func (d *actionCounts) within(c *actionCounts) bool {
 }
 
 // severalCounterexamples explores breadth first until it has the requested number of distinct counterexamples. Two
-// are distinct if they differ in the property or the last action, or if neither contains all actions of the other.
-// It does not expand violating states. Properties that restate a guard are ignored, unless they are selected or
-// nothing else is violated.
+// counterexamples are distinct if they differ in the property or the last action, or if neither contains all
+// actions of the other. Violating states are not expanded. Properties that restate a guard are ignored, unless they
+// are selected or nothing else is violated.
 func severalCounterexamples[S any](spec Spec[S], opt Options) (result *report.Result, err error) {
 	began := time.Now()
 	s, stop, err := startSurvey(spec, opt, "several counterexamples")
@@ -151,16 +151,16 @@ func severalCounterexamples[S any](spec Spec[S], opt Options) (result *report.Re
 		property int
 		last     contract.ActionID
 		counts   actionCounts
-		way      store.Ref
+		ref      store.Ref
 	}
 	var list, restated []example
 	var known contract.Props
 	s.actions = []contract.ActionID{}
-	s.run(func(k *Child[S], way store.Ref, violated, _ contract.Props) (follow, more bool) {
+	s.run(func(k *Child[S], ref store.Ref, violated, _ contract.Props) (follow, more bool) {
 		violated |= k.Violated
 		if opt.Properties == nil {
 			for i := range each(violated & s.Restating &^ known) {
-				restated, known = append(restated, example{property: i, way: way}), known|1<<i
+				restated, known = append(restated, example{property: i, ref: ref}), known|1<<i
 			}
 			violated &^= s.Restating
 		}
@@ -168,7 +168,7 @@ func severalCounterexamples[S any](spec Spec[S], opt Options) (result *report.Re
 			return true, true
 		}
 		known |= violated
-		counts := s.count(k.Instance.Action, way)
+		counts := s.count(k.Instance.Action, ref)
 		for i := range s.Info.Properties {
 			if violated>>i&1 == 0 || len(list) == opt.Counterexamples {
 				continue
@@ -179,19 +179,19 @@ func severalCounterexamples[S any](spec Spec[S], opt Options) (result *report.Re
 				old = old || e.property == i && e.last == k.Instance.Action && e.counts.within(&counts)
 			}
 			if !old {
-				list = append(list, example{i, k.Instance.Action, counts, way})
+				list = append(list, example{i, k.Instance.Action, counts, ref})
 			}
 		}
 		return false, len(list) < opt.Counterexamples
 	})
 	r := s.result(began)
-	ended := s.limitedBy != "" || len(list) > 0 // what follows a violation was not explored
+	ended := s.limitedBy != "" || len(list) > 0 // the successors of violating states were not explored
 	if len(list) == 0 {
 		list = restated
 	}
 	r.Properties = verdicts(s.Info, s.Selected, known, s.reached, ended)
 	for _, e := range list {
-		v, err := s.Violation(e.property, s.edges(e.way))
+		v, err := s.Violation(e.property, s.edges(e.ref))
 		if err != nil {
 			return nil, err
 		}
@@ -201,13 +201,13 @@ func severalCounterexamples[S any](spec Spec[S], opt Options) (result *report.Re
 	return r, nil
 }
 
-// count counts the actions of the behaviour that ends with a step.
-func (s *survey[S]) count(last contract.ActionID, way store.Ref) (c actionCounts) {
-	if way.Parent() == store.Initial {
+// count returns the action counts of the behaviour that ends with the given step.
+func (s *survey[S]) count(last contract.ActionID, ref store.Ref) (c actionCounts) {
+	if ref.Parent() == store.Initial {
 		return c
 	}
 	c[last]++
-	for r := way; r.Parent() != store.Initial; {
+	for r := ref; r.Parent() != store.Initial; {
 		o := r.Parent()
 		if r = s.log[o]; r.Parent() != store.Initial {
 			c[s.actions[o]]++

@@ -40,8 +40,8 @@ func TestWitnesses(t *testing.T) {
 	assert.Error(t, err)
 }
 
-// A survey counts what Run counts, level by level.
-func TestSurveyCountsAsRun(t *testing.T) {
+// A survey has the same counts as Run, at every level.
+func TestSurveyMatchesRun(t *testing.T) {
 	spec := Interned(&sample.Relay{Processes: 3, InFlight: 2, MaxSeq: 1, Budgets: [4]uint8{0, 0, 0, 1}})
 	want, err := Run(spec, Options{KeepGoing: true})
 	require.NoError(t, err)
@@ -83,7 +83,7 @@ func TestCounterexamplesDiffer(t *testing.T) {
 		}
 	}
 
-	// On the grid all ways to the wall are one in another order, but for the last step.
+	// On the grid, all paths to the wall are reorderings of each other, and can differ only in their last step.
 	r, err = Run(NewGrid(sample.Grid{Side: 9, Wall: 3}), Options{Counterexamples: 5})
 	require.NoError(t, err)
 	require.Len(t, r.Violations, 1, "the second way to a state is not a second state")

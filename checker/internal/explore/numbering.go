@@ -7,14 +7,14 @@ import (
 	"math/bits"
 )
 
-// translator converts states between the numbers of this rank and those that all ranks share.
+// translator converts states between this rank's component numbers and the numbers that all ranks share.
 type translator[S any] interface {
 	persistent
-	// export converts the states that mask names, for sending. Workers call it concurrently.
+	// export converts the states that mask selects to shared numbers, for sending. Workers call it concurrently.
 	export(states []S, mask uint64)
 	// announce returns the components that were numbered since the last round.
 	announce() []byte
-	// learn takes the announcement of each rank, this one's too, in the order of ranks.
+	// learn processes one rank's announcement. It is called for every rank, including this one, in rank order.
 	learn(from int, components []byte)
 	// adopt converts states that a rank has exported in this round. Workers call it concurrently.
 	adopt(from int, states []S)
@@ -25,11 +25,11 @@ type translator[S any] interface {
 // in which a value is announced, states refer to it by its index in the announcement.
 type numbering struct {
 	*dictionary
-	shared, local [numKinds][]uint32   // by local number, and by shared number
+	shared, local [numKinds][]uint32   // shared is indexed by local number, and local by shared number
 	announced     [][numKinds][]uint32 // local numbers, by rank and index
 }
 
-// announcedBit marks an index in an announcement. It is above every number.
+// announcedBit marks an index into an announcement. It is larger than every component number.
 const announcedBit = 1 << 24
 
 func (s *interned) translator(ranks int) translator[Tuple] {
@@ -83,7 +83,7 @@ func (n *numbering) announce() []byte {
 		known[kind] = uint32(len(n.shared[kind]) - 1)
 	}
 	var b bytes.Buffer
-	_ = n.writeComponents(bufio.NewWriter(&b), known) // a buffer does not fail
+	_ = n.writeComponents(bufio.NewWriter(&b), known) // writing to a buffer cannot fail
 	return b.Bytes()
 }
 
@@ -118,7 +118,7 @@ func (n *numbering) Save(w *bufio.Writer) error {
 	return nil
 }
 
-// Restore implements persistent. The dictionary has been restored.
+// Restore implements persistent. The dictionary must be restored first.
 func (n *numbering) Restore(r *bufio.Reader) error {
 	for _, c := range n.kinds() {
 		ids := make([]uint32, c.N)

@@ -7,21 +7,20 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// observations caches the results of Observe that violate nothing. An entry replaces whichever was
-// in its place.
+// observations is a direct-mapped cache of the Observe calls that violate no property.
 type observations [1 << observationBits]observation
 
 const observationBits = 14
 
-// observation is all that Observe sees, in numbers, and the ghost after it.
+// observation holds the inputs of Observe, as component numbers, and the resulting ghost.
 type observation struct {
 	key   [4]uint64
 	after uint32
 }
 
-// observe returns the ghost after the step of process actor from old to t, whose ghost is still
-// the one before. acted and acting number the outlines of the actor before and after, and watched
-// those of all processes.
+// observe returns the ghost after process actor steps from state old to its state in t. t still has the previous
+// ghost. acted and acting are the numbers of the actor's outlines before and after the step, and watched holds the
+// numbers of all processes' outlines.
 func (w *tupleWorker) observe(t *Tuple, actor int, old, acted, acting uint32, watched *[contract.MaxProcesses]uint32) (ghost uint32, violated contract.Props) {
 	own := watched[actor]
 	watched[actor] = acting
@@ -57,7 +56,7 @@ func (w *tupleWorker) callObserve(t *Tuple, actor int, old uint32) (uint32, cont
 		w.inspectObserve(t, old, violated)
 	}
 	if bytes.Equal(w.ghosts.cleared(w.ghost), before) {
-		return t.ghost(), violated // the usual case, and cheaper than its hash
+		return t.ghost(), violated // the ghost is usually unchanged, and comparing is cheaper than hashing
 	}
 	return w.internGhost(w.ghost), violated
 }

@@ -20,25 +20,24 @@ import (
 // Options configures a run. The zero value explores all states on all cores, and stops after the first level with a
 // violation.
 type Options struct {
-	// Context ends the run early, with status Limit. nil: context.Background().
+	// Context ends the run early, with status Limit, when it is canceled. The default is context.Background().
 	Context context.Context
-	// Workers is the number of goroutines that expand states. 0: GOMAXPROCS.
+	// Workers is the number of goroutines that expand states. The default is GOMAXPROCS.
 	Workers int
-	// MaxDistinct ends the run, with status Limit, after the level in which that
-	// many distinct states are passed, or at once when twice as many are. 0: none.
+	// MaxDistinct ends the run, with status Limit, after the level in which the number of distinct states reaches
+	// this value. At twice this value the run ends immediately. 0 means no limit.
 	MaxDistinct uint64
-	// MaxDepth ends the run, with status Limit, after so many levels. 0: none.
+	// MaxDepth ends the run, with status Limit, after this many levels. 0 means no limit.
 	MaxDepth int
 	// Properties names the properties to check; nil means all.
 	Properties []string
-	// KeepGoing explores past violations, to the end.
+	// KeepGoing continues the search after a violation, until all states are explored.
 	KeepGoing bool
-	// Projected also counts the distinct states with budget counters left out;
-	// the specification must be a Projector. It costs a second table.
+	// Projected also counts the states that are distinct when budget counters are ignored. The specification must
+	// be a Projector. This needs a second table.
 	Projected bool
-	// Exact keeps every state and compares states, not fingerprints: no state can
-	// be missed, at the price of memory. States must be their bytes, which those
-	// of Flat are not.
+	// Exact stores every state and compares states instead of fingerprints. This needs more memory, but no state
+	// can be missed. Equal states must have equal bytes, which is not true of the states of Flat.
 	Exact bool
 	// Symmetry explores one state of each orbit of the specification's declared symmetry. Distinct then counts
 	// orbits, and Generated the steps from one state of each.
@@ -46,23 +45,22 @@ type Options struct {
 	// Explain fills Result.Explanation, and TraceStep.OneShort at the end of
 	// counterexamples.
 	Explain bool
-	// Counterexamples, if more than 1, asks for so many that differ in more than the
-	// order of their steps, the shortest first. Such a run has one worker, and ends when
-	// it has them.
+	// Counterexamples, if greater than 1, is the number of counterexamples to find, shortest first. They differ in
+	// more than the order of their steps. The run uses one worker, and ends when it has found enough.
 	Counterexamples int
 	// Coverage also counts each action and guard, and samples their time. It slows the run by a few percent.
 	Coverage bool
-	// SkipValidation turns off the sampled checks of the specification itself: that Next is
-	// deterministic and leaves its input alone, and that a declared symmetry is one. The verdict
-	// is wrong if it is not so. Counterexamples are verified in any case.
+	// SkipValidation turns off the sampled checks of the specification itself: that Next is deterministic and does
+	// not modify its input, and that a declared symmetry is valid. If the specification breaks these rules, the
+	// verdict may be wrong. Counterexamples are always verified.
 	SkipValidation bool
 	// WithinBounds makes a liveness run treat the bounds of the model as guards: see
 	// contract.Liveness.WithinBounds.
 	WithinBounds bool
-	// Order is that in which states are visited.
+	// Order is the order in which states are visited.
 	Order report.Order
-	// Progress gets a line about the run every ProgressEvery (0: one second), from
-	// ProgressAfter on. ProgressInPlace overwrites it, for a terminal.
+	// Progress receives a status line every ProgressEvery (by default one second), starting after ProgressAfter.
+	// With ProgressInPlace, each line overwrites the previous line, for use in a terminal.
 	Progress        io.Writer
 	ProgressEvery   time.Duration
 	ProgressAfter   time.Duration
@@ -71,21 +69,21 @@ type Options struct {
 	// Mem limits the bytes for visited and queued states; the rest goes to disk. 0 means no limit and no disk. The
 	// engine's step caches are not counted.
 	Mem uint64
-	// Dir is where files go; they are removed at the end. "": the system's directory
-	// for temporary files, or /var/tmp if that is in memory and TMPDIR does not name it.
+	// Dir is the directory for temporary files, which are removed at the end. The default is the system's temporary
+	// directory, or /var/tmp if that directory is in memory and TMPDIR is not set.
 	Dir string
-	// Notes, if not nil, gets a line about files in Dir that a run has left which was
-	// killed, which are removed, and about a checkpoint that could not be written.
+	// Notes, if not nil, receives one-line notices, for example when the files of a killed run are removed from
+	// Dir, or when a checkpoint cannot be written.
 	Notes io.Writer
 	// ParentsOnDisk keeps the data for rebuilding counterexamples, one or two bytes per state, on disk. Mem implies
 	// it.
 	ParentsOnDisk bool
 
-	// Checkpoint is a directory to which the search writes, between two levels and
-	// when CheckpointEvery has passed (0: after each level), all that it needs to go
-	// on later. One whole checkpoint is always there. A run that ends for a limit after
-	// a whole level writes one too, and one whose Context ends finishes its level if
-	// that takes some seconds only.
+	// Checkpoint is a directory in which the search saves its progress, so that it can be resumed. A checkpoint is
+	// written between two levels once CheckpointEvery has passed, or after each level if CheckpointEvery is 0. The
+	// previous checkpoint is kept until the new one is complete. A run that reaches a limit after a complete level
+	// also writes a checkpoint. If Context is canceled, the run first finishes its level, provided that this takes
+	// only a few seconds.
 	Checkpoint      string
 	CheckpointEvery time.Duration
 	// Resume is a directory with a checkpoint to resume, with any number of workers. The specification and the
@@ -95,31 +93,31 @@ type Options struct {
 	// variant's checkpoint is refused.
 	Variant string
 
-	// ExpectedStates is about how many states the search will store, if that is known. It sizes the
-	// table and chooses the fingerprints. A wrong number costs time or memory, never a state.
+	// ExpectedStates is an estimate of the number of states that the search will store, or 0 if unknown. It
+	// determines the table size and the fingerprint width. A wrong estimate costs time or memory, but never loses a
+	// state.
 	ExpectedStates uint64
-	// FingerprintBits is 64 or 96. 0: as in the checkpoint that is resumed, or else 96 for a large
-	// or distributed search. A search that turns out to be large starts again with 96.
+	// FingerprintBits is 64 or 96. If it is 0, a resumed search uses the width of its checkpoint, and a large or
+	// distributed search uses 96 bits. A search that turns out to be large restarts with 96 bits.
 	FingerprintBits int
-	// Unreduced makes a search of an interned System with Symmetry report the counts of the search
-	// without it: each representative counts once for each state of its orbit. Limits still count
-	// representatives.
+	// Unreduced makes a search with Symmetry report the counts of a search without symmetry: each representative
+	// counts once for each state of its orbit. It requires an interned System. Limits still count representatives.
 	Unreduced bool
-	// Cluster, if not nil, shares the search with other processes. Each has a directory of its own
-	// in Checkpoint, and a checkpoint that is already there is resumed.
+	// Cluster, if not nil, distributes the search over several processes. Each process has its own subdirectory of
+	// Checkpoint, and an existing checkpoint there is resumed.
 	Cluster Cluster
 
-	replaces   int                                 // the number of a checkpoint with narrow fingerprints, which may be overwritten
-	largeFrom  uint64                              // for tests: in place of largeSearch
-	roundBytes int                                 // for tests: in place of outboxBytes
-	openFile   func(path string) (*os.File, error) // for tests: makes the files
-	impatient  bool                                // for tests: finishes no level when Context ends
-	tableBits  uint                                // of the first table; small ones in tests, so that they grow
+	replaces      int                                 // the number of a checkpoint with narrow fingerprints, which may be overwritten
+	largeFrom     uint64                              // for tests: overrides largeSearch
+	roundBytes    int                                 // for tests: overrides outboxBytes
+	openFile      func(path string) (*os.File, error) // for tests: creates the files
+	noGracePeriod bool                                // for tests: do not finish the level when Context is canceled
+	tableBits     uint                                // for tests: log2 of the initial table size, to force growth
 }
 
-// patience is how long a level may take to its end when Context has ended.
-func (o *Options) patience() time.Duration {
-	if o.impatient {
+// gracePeriod returns the time that the current level may still take after Context is canceled.
+func (o *Options) gracePeriod() time.Duration {
+	if o.noGracePeriod {
 		return 0
 	}
 	return 5 * time.Second
@@ -127,7 +125,7 @@ func (o *Options) patience() time.Duration {
 
 func (o *Options) large() uint64 { return cmp.Or(o.largeFrom, largeSearch) }
 
-// expected is ExpectedStates, or 0 if a limit will probably end the search first.
+// expected returns ExpectedStates, or 0 if a limit will probably end the search first.
 func (o *Options) expected() uint64 {
 	if o.MaxDepth > 0 || o.MaxDistinct > 0 && o.MaxDistinct < o.ExpectedStates {
 		return 0
@@ -135,7 +133,7 @@ func (o *Options) expected() uint64 {
 	return o.ExpectedStates
 }
 
-// onDisk reports that a search is to keep something in files.
+// onDisk reports whether the search uses files.
 func (o *Options) onDisk() bool {
 	return o.Mem > 0 || o.Dir != "" || o.ParentsOnDisk || o.Checkpoint != "" || o.Resume != ""
 }
@@ -148,7 +146,7 @@ func (o *Options) workers() int {
 	if n <= 0 {
 		n = runtime.GOMAXPROCS(0)
 	}
-	return min(n, store.MaxWorkers-1) // the last ordinal of all is taken by initial
+	return min(n, store.MaxWorkers-1) // store.Initial uses the last worker number
 }
 
 // selected turns property names into a set.
@@ -166,13 +164,13 @@ func (o *Options) selected(info *contract.Info) (contract.Props, error) {
 	}
 	for _, want := range o.Properties {
 		if !slices.Contains(names, want) {
-			return 0, fmt.Errorf("%s has no property %q; it has %q", info.Name, want, names)
+			return 0, fmt.Errorf("%s has no property %q; its properties are %q", info.Name, want, names)
 		}
 	}
 	return set, nil
 }
 
-// restating are the properties that restate a guard.
+// restating returns the properties that restate a guard.
 func restating(info *contract.Info) (set contract.Props) {
 	for i, p := range info.Properties {
 		if p.Restates != "" {
@@ -182,7 +180,7 @@ func restating(info *contract.Info) (set contract.Props) {
 	return set
 }
 
-// each returns the numbers of the properties of some sets, set by set.
+// each iterates over the property numbers in the given sets, one set after another.
 func each(sets ...contract.Props) iter.Seq[int] {
 	return func(yield func(int) bool) {
 		for _, set := range sets {

@@ -9,11 +9,11 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// orbit is what a search with symmetry needs of a value of a component: its image under each
-// permutation, and a mark for each number that may move.
+// orbit holds the symmetry data of one component value: its image under each permutation, and a mark for each
+// interchangeable number.
 //
-// All images of a value share one table, that of the first of them. row maps a permutation of this
-// value to the permutation of the first value that gives the same image.
+// All values of an orbit share the image table of the orbit's first value. row maps a permutation of this value to
+// the permutation of the first value that gives the same image.
 type orbit struct {
 	images *image
 	row    *uint16
@@ -22,7 +22,7 @@ type orbit struct {
 	mark [maxMoved]uint64
 }
 
-// image is a value and its hash, by number.
+// image is the number and the hash of a permuted value.
 type image struct {
 	hash uint64
 	id   uint32
@@ -34,14 +34,14 @@ func (o *orbit) image(k int) *image {
 	return (*image)(unsafe.Add(unsafe.Pointer(o.images), uintptr(at)*unsafe.Sizeof(image{})))
 }
 
-// internOrbit numbers x, which is new, and all its images at once, so that nothing depends on
-// which of them was found first. It returns the number of x.
+// internOrbit interns the new value x together with all its images, so that nothing depends on which of them was
+// found first. It returns the number of x.
 func (s *dictionary) internOrbit(c *component, position int, x value) uint32 {
 	type member struct {
 		value    value
 		hash     uint64
 		position int
-		by       int // the permutation that makes it of x
+		by       int // the permutation that maps x to this value
 	}
 	y, base := s.sym, c.N+1
 	members, images := make([]member, 0, len(y.perms)), make([]image, len(y.perms))
@@ -66,7 +66,7 @@ func (s *dictionary) internOrbit(c *component, position int, x value) uint32 {
 			mark[a] += store.Mix(images[k].hash^store.HashK1, (uint64(p[i])+1)*store.Spread)
 		}
 	}
-	c.Room(len(members))
+	c.CheckRoom(len(members))
 	for j, m := range members {
 		o := c.orbits.Grow(base + uint32(j))
 		o.images, o.row = &images[0], &y.row(m.by)[0]
@@ -81,8 +81,8 @@ func (s *dictionary) internOrbit(c *component, position int, x value) uint32 {
 	return base
 }
 
-// row returns, for each permutation, the number of the one that applies perms[first] and then it.
-// The caller holds the dictionary's lock.
+// row returns a table that maps each permutation q to the index of the composition that applies perms[first] and
+// then q. The caller holds the dictionary's lock.
 func (y *symmetry) row(first int) []uint16 {
 	if y.rows == nil {
 		y.rows = make([][]uint16, len(y.perms))

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-func TestTraceInWords(t *testing.T) {
+func TestTraceText(t *testing.T) {
 	sys := &sample.Relay{Processes: 2, InFlight: 1, MaxSeq: 1, CountTwice: true, Budgets: [4]uint8{0, 1, 0, 0}}
 	r, err := Run(Interned(sys), Options{Workers: 1, Properties: []string{"AnswersBounded"}})
 	require.NoError(t, err)
@@ -52,9 +52,9 @@ func TestTraceInWords(t *testing.T) {
 	assert.Regexp(t, `(?m)^  violates AnswersBounded \(always\): no more answers than are asked for$`, counts)
 	assert.Regexp(t, `(?m)^    messages +in flight +1 +\d+$`, counts)
 	assert.Regexp(t, `(?m)^    AnswersBounded +always +violated$`, counts)
-	assert.NotContains(t, counts, "Lose", "beside a counterexample only what was taken")
+	assert.NotContains(t, counts, "Lose", "a report with a counterexample lists only the actions that were taken")
 
-	// A run that holds says what was not covered too.
+	// A passing run also reports the actions that were never taken.
 	held := &sample.Relay{Processes: 2, InFlight: 1, MaxSeq: 1, Budgets: [4]uint8{0, 1, 0, 0}}
 	r, err = Run(Interned(held), Options{Workers: 1, Properties: []string{}})
 	require.NoError(t, err)

@@ -54,8 +54,8 @@ func (l *byteLayout) add(t reflect.Type, at uintptr, name string) {
 // raw returns the memory of x.
 func (l *byteLayout) raw(x value) []byte { return unsafe.Slice((*byte)(x), l.size) }
 
-// cleared clears the padding of x and returns its memory. It does not write to a value that is
-// already clear, so workers may share one.
+// cleared clears the padding of x and returns its memory. It does not write if the padding is already zero, so
+// workers may share such a value.
 func (l *byteLayout) cleared(x value) []byte {
 	b := l.raw(x)
 	for _, i := range l.padding {
@@ -72,7 +72,7 @@ func (l *byteLayout) requireNilPointers(x value) {
 	for _, p := range l.pointers {
 		for _, b := range l.raw(x)[p.offset:][:p.size] {
 			if b != 0 {
-				panic(Mistake("field %s holds a pointer, so states would share what it points to: store the value itself", p.name))
+				panic(ModelErrorf("field %s holds a pointer, so states would share what it points to: store the value itself", p.name))
 			}
 		}
 	}
@@ -85,7 +85,7 @@ func layoutOf[T any]() layout[T] { return layout[T]{byteLayoutOf(reflect.TypeFor
 
 func (l *layout[T]) bytes(x *T) []byte { return l.cleared(value(x)) }
 
-// layouts are those of the components of a System.
+// layouts holds the layouts of a System's components.
 type layouts[R, M, G any] struct {
 	process layout[R]
 	message layout[M]

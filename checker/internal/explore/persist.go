@@ -21,14 +21,14 @@ func (s *dictionary) Save(w *bufio.Writer) error { return s.writeComponents(w, [
 func (s *dictionary) Restore(r *bufio.Reader) error {
 	return s.readComponents(r, func(c *component, i, id uint32) error {
 		if id != i+1 {
-			return fmt.Errorf("%s %d has become number %d", c.name, i+1, id)
+			return fmt.Errorf("%s %d was restored with the wrong number %d", c.name, i+1, id)
 		}
 		return nil
 	})
 }
 
-// writeComponents writes the values with numbers above the given ones, in order. A process state
-// follows its position, since its number depends on that.
+// writeComponents writes the values with numbers above those in after, in order. Each process state is preceded by
+// its position, since its number depends on the position.
 func (s *dictionary) writeComponents(w *bufio.Writer, after [numKinds]uint32) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -43,11 +43,11 @@ func (s *dictionary) writeComponents(w *bufio.Writer, after [numKinds]uint32) er
 			w.Write(c.Bytes(id))
 		}
 	}
-	return w.Flush() // with the first error of any write
+	return w.Flush() // Flush returns the first error of any write
 }
 
-// readComponents interns what writeComponents wrote, and passes the index and number of each value
-// to interned.
+// readComponents interns the values that writeComponents wrote, and calls interned with the index and number of
+// each value.
 func (s *dictionary) readComponents(r io.Reader, interned func(c *component, i, id uint32) error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -63,7 +63,7 @@ func (s *dictionary) readComponents(r io.Reader, interned func(c *component, i, 
 					return err
 				}
 				if int(position[0]) >= s.size {
-					return fmt.Errorf("process state %d is of process %d of %d", i+1, position[0], s.size)
+					return fmt.Errorf("process state %d belongs to process %d, but there are only %d processes", i+1, position[0], s.size)
 				}
 			}
 			if _, err := io.ReadFull(r, c.raw(c.scratch)); err != nil {

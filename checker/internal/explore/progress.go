@@ -15,10 +15,9 @@ type progress struct {
 	_                                 [4]uint64
 }
 
-// lines writes a line about a run now and then, until the returned function is
-// called. In place, each line takes the place of the one before, and the last is
-// wiped away: a terminal then ends with the result alone.
-func LinesOf(o *Options, began time.Time, line func(now time.Time) string) (stop func()) {
+// StartProgress periodically prints a progress line, until the returned function is called. With ProgressInPlace,
+// each line overwrites the previous line and the last line is erased, so that a terminal shows only the result.
+func StartProgress(o *Options, began time.Time, line func(now time.Time) string) (stop func()) {
 	if o.Progress == nil {
 		return func() {}
 	}
@@ -57,11 +56,11 @@ func LinesOf(o *Options, began time.Time, line func(now time.Time) string) (stop
 	return func() { close(done); wg.Wait() }
 }
 
-// Meter returns the rate at which a count grows, over the time since it was asked.
+// Meter measures the rate at which a count grows between calls of Read.
 type Meter struct {
 	before uint64
 	At     time.Time
-	rate   float64 // a second, smoothed
+	rate   float64 // per second, smoothed
 }
 
 func (m *Meter) Read(now time.Time, count uint64) float64 {
@@ -97,7 +96,7 @@ func MemoryText() string {
 	return fmt.Sprintf(", %s of memory", BinaryBytes(n))
 }
 
-// BinaryBytes writes 1610612736 as 1.5 GiB.
+// BinaryBytes formats 1610612736 as 1.5 GiB.
 func BinaryBytes(n uint64) string {
 	switch {
 	case n >= 10<<30:
@@ -125,11 +124,11 @@ func Round(n float64) string {
 	return fmt.Sprintf("%.0f", n)
 }
 
-// reportProgress reports on a breadth-first run.
+// reportProgress starts the progress report of a breadth-first run.
 func (s *search[S]) reportProgress() (stop func()) {
 	var rate, fresh Meter
 	rate.At, fresh.At = s.began, s.began
-	return LinesOf(&s.opt, s.began, func(now time.Time) string {
+	return StartProgress(&s.opt, s.began, func(now time.Time) string {
 		generated := uint64(0)
 		for _, w := range s.workers {
 			generated += w.generatedNow.Load()
@@ -147,10 +146,10 @@ func (s *search[S]) reportProgress() (stop func()) {
 	})
 }
 
-// report reports on a depth-first run.
+// report starts the progress report of a depth-first run.
 func (d *depthSearch[S]) report() (stop func()) {
 	rate := Meter{At: d.began}
-	return LinesOf(&d.opt, d.began, func(now time.Time) string {
+	return StartProgress(&d.opt, d.began, func(now time.Time) string {
 		generated := d.shown.generated.Load()
 		return fmt.Sprintf("%s, depth first: %s distinct, %s generated, %s/s, deepest %d, %s on the stack%s, %.0f s",
 			d.Info.Name, Round(float64(d.shown.distinct.Load())), Round(float64(generated)), Round(rate.Read(now, generated)),

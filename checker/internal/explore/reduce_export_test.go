@@ -5,48 +5,46 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// Ways to leave out steps of states in which every place in flight is taken, so that
-// nobody can send; others are always expanded in full.
+// These are experimental partial-order reductions. OnlyReceivers and WithLinks omit steps only in states where the
+// network is full, so that no process can send. They expand all other states completely.
 const (
 	WholeSearch = iota
-	// OnlyReceivers takes the steps of processes to which a message is in flight, and
-	// those of the network.
+	// OnlyReceivers takes only the steps of the network and of the processes that have a message in flight to them.
 	OnlyReceivers
-	// WithLinks adds processes whose steps, before the next message is handled, may
-	// be seen by it: through ghosts, or in exchanges that happen at once.
+	// WithLinks also takes the steps of processes that may affect the handling of the next message, through ghosts
+	// or immediate messages.
 	WithLinks
-	// DropUseless takes only the loss of a message whose handling would change
-	// nothing, in any state. A bound of what that can save: no care is taken that the
-	// message stays useless.
+	// DropUseless takes only the step that loses a message, in any state where handling that message would change
+	// nothing. It gives an upper bound on the savings, since it does not check that the message stays useless.
 	DropUseless
 )
 
-// Reach is what a search found.
+// Reach summarizes the result of a search.
 type Reach struct {
 	States uint64
-	// Roomy are the states with a free place in flight. If each message can be lost at
-	// no cost, every state has the processes and ghosts of a roomy one.
-	Roomy             uint64
+	// WithFreeSlot counts the states in which the network is not full. If every message can be lost without a
+	// budget, every state has the same processes and ghosts as one of these states.
+	WithFreeSlot      uint64
 	Violated, Reached contract.Props
 }
 
-// ReachOf explores sys to the end, on through violations.
-func ReachOf[R, M, G comparable](sys contract.System[R, M, G], way int) (r Reach) {
+// ReachOf explores all states of sys, and continues after violations.
+func ReachOf[R, M, G comparable](sys contract.System[R, M, G], mode int) (r Reach) {
 	w := Interned(sys).(*interned).Fork().(*internedWorker)
 	seen := store.NewSeen(16, false)
 	defer seen.Free()
 	var queue, next []Tuple
-	a := &early{tupleWorker: w.w, way: way, local: map[uint32]reachable{}, handled: map[uint64]bool{}}
+	a := &partialExpander{tupleWorker: w.w, mode: mode, local: map[uint32]reachable{}, handled: map[uint64]bool{}}
 	sink := NewCollector(func(c Successor[Tuple]) {
 		r.Violated |= c.Violated
 		r.Reached |= c.reached
 		if _, fresh := seen.Add(max(a.sum(c.State), 1)); !fresh {
 			return
 		}
-		r.Violated |= a.check(c.State, everything)
+		r.Violated |= a.check(c.State, allChanged)
 		r.States++
 		if len(a.network(c.State)) < a.maxFlight {
-			r.Roomy++
+			r.WithFreeSlot++
 		}
 		next = append(next, *c.State)
 	})
@@ -62,23 +60,23 @@ func ReachOf[R, M, G comparable](sys contract.System[R, M, G], way int) (r Reach
 	return r
 }
 
-// early takes part of the steps of a state.
-type early struct {
+// partialExpander takes a subset of the steps of each state.
+type partialExpander struct {
 	*tupleWorker
-	way     int
+	mode    int
 	local   map[uint32]reachable
 	handled map[uint64]bool
 }
 
-// reachable is what a process comes to by local steps that cost nothing and send
-// nothing. One that costs something is not followed, and taken for ghostly.
+// reachable holds the states that a process can reach by local steps that use no budget and put no message in
+// flight. Steps that use a budget are not followed, and are assumed to affect ghosts.
 type reachable struct {
-	ids       []uint32
-	ghostly   bool
-	immediate bool
+	ids           []uint32
+	affectsGhosts bool
+	immediate     bool
 }
 
-func (a *early) reach(i int, id uint32) reachable {
+func (a *partialExpander) reach(i int, id uint32) reachable {
 	if r, ok := a.local[id]; ok {
 		return r
 	}
@@ -99,7 +97,7 @@ func (a *early) reach(i int, id uint32) reachable {
 				} else if e.out[0] != 0 {
 					continue
 				}
-				r.ghostly = r.ghostly || b > 0 || a.ghostly(at, e)
+				r.affectsGhosts = r.affectsGhosts || b > 0 || a.affectsGhosts(at, e)
 				if b == 0 && !known[e.next] {
 					known[e.next] = true
 					r.ids = append(r.ids, e.next)
@@ -111,7 +109,7 @@ func (a *early) reach(i int, id uint32) reachable {
 	return r
 }
 
-func (a *early) handlesGhostly(i int, id, m uint32) bool {
+func (a *partialExpander) handlingAffectsGhosts(i int, id, m uint32) bool {
 	key := uint64(id)<<32 | uint64(m)
 	if g, ok := a.handled[key]; ok {
 		return g
@@ -120,44 +118,44 @@ func (a *early) handlesGhostly(i int, id, m uint32) bool {
 	for _, at := range a.reach(i, id).ids {
 		list := a.lists.list(a.deliverList(at, m))
 		for k := range list {
-			g = g || a.ghostly(at, &list[k]) || list[k].flags&(flagImmediate|flagImmediate<<1) != 0
+			g = g || a.affectsGhosts(at, &list[k]) || list[k].flags&(flagImmediate|flagImmediate<<1) != 0
 		}
 	}
 	a.handled[key] = g
 	return g
 }
 
-func (a *early) next(t *Tuple, out *Sink[Tuple]) {
+func (a *partialExpander) next(t *Tuple, out *Sink[Tuple]) {
 	w := a.tupleWorker
 	w.begin(t, out)
 	f := &w.base
 	all := uint32(1)<<w.size - 1
 	procs := all
-	if a.way == DropUseless {
+	if a.mode == DropUseless {
 		for x := range f.n {
 			if m := t[tupleNet+x]; a.useless(t, x) {
-				w.without(x, w.inFlight.At(t[tupleNet+x]).hash)
-				w.applyFates(out, m, w.inFlight.At(t[tupleNet+x]))
+				w.dropMessage(x, w.inFlight.At(t[tupleNet+x]).hash)
+				w.takeNetworkSteps(out, m, w.inFlight.At(t[tupleNet+x]))
 				return
 			}
 		}
 	}
-	if (a.way == OnlyReceivers || a.way == WithLinks) && f.n == w.maxFlight {
+	if (a.mode == OnlyReceivers || a.mode == WithLinks) && f.n == w.maxFlight {
 		procs = 0
-		ghostly := false
+		affectsGhosts := false
 		for x := range f.n {
 			dst := int(w.inFlight.At(t[tupleNet+x]).route.Dst)
 			procs |= 1 << dst
-			if a.way == WithLinks {
-				ghostly = ghostly || a.reach(dst, t[dst]).ghostly || a.handlesGhostly(dst, t[dst], t[tupleNet+x])
+			if a.mode == WithLinks {
+				affectsGhosts = affectsGhosts || a.reach(dst, t[dst]).affectsGhosts || a.handlingAffectsGhosts(dst, t[dst], t[tupleNet+x])
 			}
 		}
-		if a.way == WithLinks {
+		if a.mode == WithLinks {
 			for i := range w.size {
 				r := a.reach(i, t[i])
 				if r.immediate {
 					procs = all
-				} else if ghostly && r.ghostly {
+				} else if affectsGhosts && r.affectsGhosts {
 					procs |= 1 << i
 				}
 			}
@@ -177,9 +175,9 @@ func (a *early) next(t *Tuple, out *Sink[Tuple]) {
 	local(f, 0)
 	for _, b := range w.counters {
 		if t.budget(b) < w.limits[b] {
-			w.paid = w.base
-			w.spend(&w.paid, b)
-			local(&w.paid, b)
+			w.charged = w.base
+			w.spend(&w.charged, b)
+			local(&w.charged, b)
 		}
 	}
 	for x := range f.n {
@@ -187,22 +185,22 @@ func (a *early) next(t *Tuple, out *Sink[Tuple]) {
 		if x > 0 && m == t[tupleNet+x-1] {
 			continue
 		}
-		w.without(x, w.inFlight.At(t[tupleNet+x]).hash)
+		w.dropMessage(x, w.inFlight.At(t[tupleNet+x]).hash)
 		dst := int(w.inFlight.At(t[tupleNet+x]).route.Dst)
 		list := w.lists.list(w.deliverList(t[dst], m))
 		for k := range list {
 			if list[k].flags&flagKeep != 0 {
 				w.takeSlowly(out, f, dst, &list[k], m)
 			} else {
-				w.takeSlowly(out, &w.less, dst, &list[k], m)
+				w.takeSlowly(out, &w.dropped, dst, &list[k], m)
 			}
 		}
-		w.applyFates(out, m, w.inFlight.At(t[tupleNet+x]))
+		w.takeNetworkSteps(out, m, w.inFlight.At(t[tupleNet+x]))
 	}
 }
 
-// useless says that handling the message changes nothing.
-func (a *early) useless(t *Tuple, x int) bool {
+// useless reports whether handling message x changes nothing.
+func (a *partialExpander) useless(t *Tuple, x int) bool {
 	dst := int(a.inFlight.At(t[tupleNet+x]).route.Dst)
 	list := a.lists.list(a.deliverList(t[dst], t[tupleNet+x]))
 	for k := range list {
@@ -214,7 +212,7 @@ func (a *early) useless(t *Tuple, x int) bool {
 	return true
 }
 
-// ghostly says that ghosts may depend on when the step is taken.
-func (a *early) ghostly(id uint32, e *transition) bool {
+// affectsGhosts reports whether the ghosts may depend on when the step is taken.
+func (a *partialExpander) affectsGhosts(id uint32, e *transition) bool {
 	return e.flags&flagObserve != 0 || a.processes.At(id).outline[contract.SightWatched] != a.processes.At(e.next).outline[contract.SightWatched]
 }

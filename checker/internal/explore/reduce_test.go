@@ -11,11 +11,10 @@ import (
 	"github.com/quorate/quorate/spec/kraft/models"
 )
 
-// What the search with all links leaves out is never a state with a free place in
-// flight, and so no verdict.
-func TestReductionKeepsRoomyStates(t *testing.T) {
+// WithLinks never omits a state in which the network has a free slot, so it changes no verdict.
+func TestReductionKeepsStatesWithFreeSlot(t *testing.T) {
 	if testing.Short() {
-		t.Skip("make test runs it, and make race has the engines elsewhere")
+		t.Skip("skipped in short mode; other tests cover the engines under the race detector")
 	}
 	for _, name := range []string{"commit", "vote-restart"} {
 		t.Run(name, func(t *testing.T) {
@@ -38,10 +37,10 @@ func TestReductionKeepsRoomyStates(t *testing.T) {
 	}
 }
 
-// BenchmarkReduction measures how many times fewer states the ways to leave out steps
-// reach, and how many of the states with a free place in flight they lose.
+// BenchmarkReduction measures the factor by which each reduction shrinks the state space, and how many states with
+// a free network slot it loses.
 //
-//	go test -run '^$' -bench Reduction -benchtime 1x ./checker
+//	go test -run '^$' -bench Reduction -benchtime 1x ./checker/internal/explore
 func BenchmarkReduction(b *testing.B) {
 	for i := range models.Models {
 		m := &models.Models[i]
@@ -52,11 +51,11 @@ func BenchmarkReduction(b *testing.B) {
 			for range b.N {
 				whole := explore.ReachOf(kraft.NewSystem(m, kraft.Variant{}), explore.WholeSearch)
 				b.ReportMetric(float64(whole.States), "states")
-				for way, name := range map[int]string{explore.OnlyReceivers: "receivers", explore.WithLinks: "links", explore.DropUseless: "useless"} {
-					part := explore.ReachOf(kraft.NewSystem(m, kraft.Variant{}), way)
+				for mode, name := range map[int]string{explore.OnlyReceivers: "receivers", explore.WithLinks: "links", explore.DropUseless: "useless"} {
+					part := explore.ReachOf(kraft.NewSystem(m, kraft.Variant{}), mode)
 					b.ReportMetric(float64(whole.States)/float64(part.States), "x-"+name)
-					if way != explore.DropUseless {
-						b.ReportMetric(float64(whole.Roomy)-float64(part.Roomy), "lost-"+name)
+					if mode != explore.DropUseless {
+						b.ReportMetric(float64(whole.WithFreeSlot)-float64(part.WithFreeSlot), "lost-"+name)
 					}
 				}
 			}

@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// resume restores a checkpoint, to the state of the search after nextLevel.
+// resume restores a checkpoint. The search is then in the same state as after nextLevel.
 func (s *search[S]) resume() (more bool, err error) {
 	if err := s.peers.agree(s.restore(s.resumed)); err != nil {
 		return false, fmt.Errorf("resume: %w", err)
@@ -32,27 +32,27 @@ func (s *search[S]) resume() (more bool, err error) {
 func (s *search[S]) restore(m *manifest) error {
 	dir := filepath.Join(s.opt.Resume, m.dir())
 	s.insertAddedActions(m)
-	s.leaveOutAdded(m.Model.Digest)
+	s.skipAddedProperties(m.Model.Digest)
 	if why := s.identity().differs(m.Model); why != "" {
 		return fmt.Errorf("%s belongs to a different search: %s", dir, why)
 	}
 	if len(m.Runs) > 0 && s.disk == nil {
-		return fmt.Errorf("%s has states on disk: it needs a memory budget", dir)
+		return fmt.Errorf("%s has states on disk: resume it with a memory budget (-mem)", dir)
 	}
 	if s.opt.Notes != nil {
-		for i := range each(s.unjudged) {
-			fmt.Fprintf(s.opt.Notes, "%s is newer than the checkpoint, and is not judged\n", s.info.Properties[i].Name)
+		for i := range each(s.skipped) {
+			fmt.Fprintf(s.opt.Notes, "%s is newer than the checkpoint, and is not checked\n", s.info.Properties[i].Name)
 		}
 	}
 	s.count(m)
 	if err := s.readParts(m, dir); err != nil {
 		return err
 	}
-	return s.lineUp()
+	return s.promoteLevel()
 }
 
-// insertAddedActions updates the manifest of a checkpoint that was written before
-// [contract.Info.AddedActions] existed: its digest, and its counts by action.
+// insertAddedActions updates the digest and the per-action counts in the manifest of a checkpoint that was written
+// before the actions in [contract.Info.AddedActions] existed.
 func (s *search[S]) insertAddedActions(m *manifest) {
 	added := func(name string) bool { return slices.Contains(s.info.AddedActions, name) }
 	old := *s.info
@@ -73,15 +73,15 @@ func (s *search[S]) insertAddedActions(m *manifest) {
 	}
 }
 
-// leaveOutAdded disables the properties that were added after a checkpoint with this digest, since its states were
-// not checked for them.
-func (s *search[S]) leaveOutAdded(of uint32) {
+// skipAddedProperties disables the properties that were added after the checkpoint with the given digest was
+// written, since the checkpoint's states were not checked for them.
+func (s *search[S]) skipAddedProperties(of uint32) {
 	all := s.info.Properties
 	var added contract.Props
 	for i := len(all) - 1; i >= 0 && all[i].Added; i-- {
 		added |= 1 << i
 		if digest(s.info, len(all)-i) == of {
-			s.newer, s.unjudged, s.selected = len(all)-i, s.selected&added, s.selected&^added
+			s.newer, s.skipped, s.selected = len(all)-i, s.selected&added, s.selected&^added
 			return
 		}
 	}
@@ -93,7 +93,7 @@ func (s *search[S]) count(m *manifest) {
 	s.number, s.depth, s.levels, s.found = m.Number, m.Depth, m.Levels, m.Found
 	s.known, s.reached, s.began = m.Known, m.Reached, time.Now().Add(-m.Elapsed)
 	w.generated, w.projected, w.stuck, w.stopped = m.Generated, m.Projected, m.Stuck, m.Stopped
-	w.deadEnd, s.stoodFor = m.DeadEnd, m.Unreduced
+	w.deadEnd, s.represented = m.DeadEnd, m.Unreduced
 	w.sink.fired, w.sink.Within, w.bits = m.Fired, m.Within, m.Bits
 	w.generatedNow.Store(w.generated)
 	s.levelsNow.Store(&m.Levels)
@@ -146,7 +146,7 @@ func readPart(path string, restore func(*bufio.Reader) error) error {
 	return nil
 }
 
-// restoreStates fills archive and table of an exact search.
+// restoreStates fills the archive and the table of an exact search.
 func (s *search[S]) restoreStates(r *bufio.Reader, m *manifest) error {
 	if err := s.archive.Restore(r, m.ArchivePages); err != nil {
 		return err
@@ -156,11 +156,11 @@ func (s *search[S]) restoreStates(r *bufio.Reader, m *manifest) error {
 	return nil
 }
 
-// restoreRuns takes the runs of a checkpoint as those of this run.
+// restoreRuns links or copies the checkpoint's sorted runs into the work directory, and opens them.
 func (s *search[S]) restoreRuns(m *manifest, dir string) error {
 	for _, r := range m.Runs {
 		if filepath.Base(r.File) != r.File {
-			return fmt.Errorf("%s: a run cannot be named %q", dir, r.File)
+			return fmt.Errorf("%s: invalid file name %q in the manifest", dir, r.File)
 		}
 		if err := linkOrCopy(filepath.Join(dir, r.File), filepath.Join(s.dir.path, r.File)); err != nil {
 			return err
@@ -176,7 +176,7 @@ func (s *search[S]) restoreRuns(m *manifest, dir string) error {
 	return nil
 }
 
-// Restore takes the keys that were in memory as a run.
+// Restore reads the keys that were in memory at the checkpoint, and writes them to disk as a sorted run.
 func (d *disk) Restore(r *bufio.Reader) error {
 	var failure error
 	if err := d.runs.Add(store.RestoreKeys(r, &failure)); err != nil {
@@ -186,8 +186,8 @@ func (d *disk) Restore(r *bufio.Reader) error {
 	return failure
 }
 
-// restoreLevel makes chunks for worker 0 to hand on. Each must begin with a state
-// that was seen, which it does not if states are packed or numbered otherwise.
+// restoreLevel reads the frontier into the chunks of worker 0. It checks that the first state of each chunk is in
+// the visited set, which detects a change in how states are packed or numbered.
 func (s *search[S]) restoreLevel(r *bufio.Reader, chunks int) error {
 	w := s.workers[0]
 	head := make([]uint64, 4)
@@ -202,7 +202,7 @@ func (s *search[S]) restoreLevel(r *bufio.Reader, chunks int) error {
 			c.data = s.archive.At(c.place)
 		} else {
 			if head[3] > uint64(cap(c.data)) {
-				return fmt.Errorf("a chunk of %d bytes, at most %d fit", head[3], cap(c.data))
+				return fmt.Errorf("a frontier chunk has %d bytes, but the limit is %d", head[3], cap(c.data))
 			}
 			c.data = c.data[:head[3]]
 			if _, err := io.ReadFull(r, c.data); err != nil {
@@ -211,10 +211,10 @@ func (s *search[S]) restoreLevel(r *bufio.Reader, chunks int) error {
 		}
 		var first S
 		if rest := w.codec.Unpack(c.data, &first); rest == nil {
-			return fmt.Errorf("a chunk does not begin with a state")
+			return fmt.Errorf("a frontier chunk does not begin with a valid state")
 		}
-		if key := store.Scramble(fingerprint(s.finger, &first)); s.archive == nil && s.disk == nil && !holdsKey(s.seen.Slots, key) {
-			return fmt.Errorf("a state that is to be expanded was not seen: the model has changed")
+		if key := store.Scramble(fingerprint(s.hasher, &first)); s.archive == nil && s.disk == nil && !containsKey(s.seen.Slots, key) {
+			return fmt.Errorf("a frontier state is missing from the visited set: the model has changed")
 		}
 	}
 	w.closeChunk()

@@ -21,35 +21,34 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// farthest is how far from its place a key of a table is at most.
-func farthest(slots []uint64) (most int) {
+// maxProbeDistance returns the largest distance of any key from its home slot.
+func maxProbeDistance(slots []uint64) (distance int) {
 	for i, key := range slots {
 		if key != 0 {
 			d := i - store.Home(key, len(slots))
 			if d < 0 {
 				d += len(slots)
 			}
-			most = max(most, d)
+			distance = max(distance, d)
 		}
 	}
-	return most
+	return distance
 }
 
-// watching calls look before each piece that is read.
-type watching struct {
+// observedReader calls look before each read.
+type observedReader struct {
 	r    *bytes.Reader
 	look func()
 }
 
-func (w watching) Read(b []byte) (int, error) {
+func (w observedReader) Read(b []byte) (int, error) {
 	w.look()
 	return w.r.Read(b)
 }
 
-// TestKeysOfACheckpointSpreadOut restores ascending keys into a table that is too
-// small for them. They must never pile up at its beginning, where each would be
-// inserted behind all others.
-func TestKeysOfACheckpointSpreadOut(t *testing.T) {
+// TestRestoredKeysSpreadOut restores ascending keys into a table that is too small for them. The keys must not pile
+// up at the start of the table, where each insertion would probe past all earlier keys.
+func TestRestoredKeysSpreadOut(t *testing.T) {
 	r := rand.New(rand.NewPCG(5, 6))
 	keys := make([]uint64, 50_000)
 	for i := range keys {
@@ -59,42 +58,42 @@ func TestKeysOfACheckpointSpreadOut(t *testing.T) {
 	var b bytes.Buffer
 	require.NoError(t, binary.Write(&b, binary.LittleEndian, keys))
 	for _, handles := range []int{1, 8} {
-		table := store.NewTable(store.LeastSlots)
+		table := store.NewTable(store.MinSlots)
 		for range handles {
 			table.Handle()
 		}
-		in := bufio.NewReaderSize(watching{bytes.NewReader(b.Bytes()), func() {
-			require.Less(t, farthest(table.Slots), 1000)
+		in := bufio.NewReaderSize(observedReader{bytes.NewReader(b.Bytes()), func() {
+			require.Less(t, maxProbeDistance(table.Slots), 1000)
 		}}, 1<<12)
 		require.NoError(t, table.Restore(in, uint64(len(keys))))
 		require.Equal(t, keys, keysOf(table))
 		h := table.Handles[0]
-		for n := range uint64(100_000) { // goes on to grow as if they had been inserted
+		for n := range uint64(100_000) { // the table must continue to grow as if the keys had been inserted normally
 			table.Insert(h, []uint64{n*store.Spread + 1})
 		}
-		assert.LessOrEqual(t, int64(len(keysOf(table))), store.Room(len(table.Slots)))
+		assert.LessOrEqual(t, int64(len(keysOf(table))), store.Capacity(len(table.Slots)))
 		table.Free()
 	}
 	for n, want := range map[uint64]string{49_999: "exceeds the recorded number of keys", 50_001: "1 keys are missing"} {
-		table := store.NewTable(store.LeastSlots)
+		table := store.NewTable(store.MinSlots)
 		table.Handle()
 		require.ErrorContains(t, table.Restore(bufio.NewReader(bytes.NewReader(b.Bytes())), n), want)
 		table.Free()
 	}
 }
 
-// TestResumeWithLittleMemory goes on with tables that do not hold the keys of the
-// checkpoint, both of runs that had room for all and of runs that had not.
+// TestResumeWithLittleMemory resumes with tables that are too small for the checkpoint's keys. It uses checkpoints
+// that were written both with and without a memory budget.
 func TestResumeWithLittleMemory(t *testing.T) {
-	hasty(t)
+	skipSync(t)
 	spec := func() Spec[loopState] { return &loops{size: 60_000, back: 59_990} }
-	least := leastMem[loopState](t, 2)
+	least := minBudget[loopState](t, 2)
 	want, err := Run(spec(), Options{KeepGoing: true, Workers: 2})
 	require.NoError(t, err)
 	for _, before := range []uint64{0, least} {
 		for _, after := range []uint64{0, least} {
 			if before != 0 && after == 0 {
-				continue // refused
+				continue // states on disk cannot be resumed without a memory budget
 			}
 			t.Run(fmt.Sprintf("%d then %d bytes", before, after), func(t *testing.T) {
 				dir := t.TempDir()
@@ -102,23 +101,22 @@ func TestResumeWithLittleMemory(t *testing.T) {
 				require.NoError(t, err)
 				m, err := readManifest(dir)
 				require.NoError(t, err)
-				require.Greater(t, int64(m.Distinct), 3*store.Room(store.LeastSlots), "the test needs more keys than fit")
+				require.Greater(t, int64(m.Distinct), 3*store.Capacity(store.MinSlots), "the test needs more keys than fit")
 				got, err := Run(spec(), Options{KeepGoing: true, Workers: 2, Mem: after, Resume: dir, tableBits: 12})
 				require.NoError(t, err)
-				assert.Equal(t, figures(want), figures(got))
+				assert.Equal(t, stableResult(want), stableResult(got))
 			})
 		}
 	}
 }
 
-// TestKeysGoToDiskOnResume: within a budget, keys of a checkpoint never come into
-// the tables.
+// With a memory budget, the keys of a checkpoint go directly to disk and never enter the tables.
 func TestKeysGoToDiskOnResume(t *testing.T) {
 	dir := t.TempDir()
 	spec := &loops{size: 60_000}
 	_, err := Run(spec, Options{Checkpoint: dir, MaxDepth: 10})
 	require.NoError(t, err)
-	s, err := newSearch[loopState](spec, Options{Resume: dir, Mem: leastMem[loopState](t, 1), Workers: 1}, nil)
+	s, err := newSearch[loopState](spec, Options{Resume: dir, Mem: minBudget[loopState](t, 1), Workers: 1}, nil)
 	require.NoError(t, err)
 	defer s.free()
 	require.NoError(t, s.useDisk())
@@ -131,8 +129,8 @@ func TestKeysGoToDiskOnResume(t *testing.T) {
 	assert.Zero(t, s.seen.Claimed.Load())
 }
 
-// crash has everything fail from the n-th step on that makes a checkpoint durable,
-// until it is repaired, and says which steps were taken.
+// crash makes the file operations of a checkpoint fail after the first n, until repair is called. steps records the
+// operations that succeeded.
 func crash(n int) (steps *[]string, repair func()) {
 	was := durable
 	steps = new([]string)
@@ -152,7 +150,7 @@ func crash(n int) (steps *[]string, repair func()) {
 		if st.IsDir() {
 			what = "sync directory"
 		}
-		return step(what, f.Name()) // no disk loses power here, and they are slow
+		return step(what, f.Name()) // skip the real sync, which is slow and matters only on power loss
 	}
 	durable.rename = func(from, to string) error {
 		if err := step("rename", to); err != nil {
@@ -169,8 +167,8 @@ func crash(n int) (steps *[]string, repair func()) {
 	return steps, func() { durable = was }
 }
 
-// hasty has checkpoints not wait for the disk, which takes most of a test's time.
-func hasty(t *testing.T) {
+// skipSync disables the syncing of checkpoints, which would take most of a test's time.
+func skipSync(t *testing.T) {
 	was := durable
 	t.Cleanup(func() { durable = was })
 	durable.sync = func(*os.File) error { return nil }
@@ -178,13 +176,13 @@ func hasty(t *testing.T) {
 
 var errCrash = errors.New("crash")
 
-// TestCheckpointsAreDurableInOrder has a second checkpoint fail at each of its
-// steps. There must be a whole one after it, from which a run goes on.
+// TestCheckpointsAreDurableInOrder makes a second checkpoint fail at each of its steps. Afterwards there must
+// always be a complete checkpoint from which a run can resume.
 func TestCheckpointsAreDurableInOrder(t *testing.T) {
-	notRaced(t)
-	hasty(t)
+	skipIfShort(t)
+	skipSync(t)
 	spec := func() Spec[loopState] { return &loops{size: 30_000, back: 29_990} }
-	opt := Options{Workers: 1, KeepGoing: true, Mem: leastMem[loopState](t, 1)}
+	opt := Options{Workers: 1, KeepGoing: true, Mem: minBudget[loopState](t, 1)}
 	want, err := Run(spec(), opt)
 	require.NoError(t, err)
 	stride := 1
@@ -204,28 +202,28 @@ func TestCheckpointsAreDurableInOrder(t *testing.T) {
 		steps, repair := crash(n)
 		_, err = Run(spec(), second)
 		repair()
-		require.NoError(t, err, "a search goes on without a checkpoint")
+		require.NoError(t, err, "a search continues after a failed checkpoint")
 		m, e := readManifest(dir)
 		require.NoError(t, e, "after %q", *steps)
-		goOn := opt
-		goOn.Resume, goOn.Checkpoint = dir, dir
-		got, e := Run(spec(), goOn)
+		resumeOpt := opt
+		resumeOpt.Resume, resumeOpt.Checkpoint = dir, dir
+		got, e := Run(spec(), resumeOpt)
 		require.NoError(t, e, "after %q", *steps)
-		require.Equal(t, figures(want), figures(got), "after %q", *steps)
+		require.Equal(t, stableResult(want), stableResult(got), "after %q", *steps)
 		left, e := os.ReadDir(dir)
 		require.NoError(t, e)
-		assert.Len(t, left, 3, "but for the lock nothing of the crash is left after the next checkpoint: %v", left)
+		assert.Len(t, left, 3, "the next checkpoint removes the leftovers of the crash: %v", left)
 		if notes.Len() == 0 {
 			inOrder(t, *steps, m)
 			break
 		}
-		require.Regexp(t, `^the checkpoint of depth \d+ failed, and the search goes on; there is one of depth \d+: crash`, notes.String())
+		require.Regexp(t, `^the checkpoint at depth \d+ failed, but the search continues; the last checkpoint is at depth \d+: crash`, notes.String())
 		require.Less(t, n, 100)
 	}
 }
 
-// inOrder demands that a manifest is put in its place after all that it names, and
-// that nothing is removed before.
+// inOrder checks that the manifest is renamed into place after all its files are synced, and before any file is
+// removed.
 func inOrder(t *testing.T, steps []string, m *manifest) {
 	from := slices.Index(steps, "rename "+manifestName)
 	require.GreaterOrEqual(t, from, 0)
@@ -240,7 +238,7 @@ func inOrder(t *testing.T, steps []string, m *manifest) {
 	assert.NotEmpty(t, m.Files)
 }
 
-// constants is a grid whose Info names one.
+// constants is a grid whose Info lists a constant.
 type constants struct {
 	grid
 	value int
@@ -262,10 +260,9 @@ func TestResumeRefusesOtherConstants(t *testing.T) {
 	require.NoError(t, err)
 }
 
-// Two runs that write their checkpoints to one directory would take them from each
-// other.
-func TestCheckpointsAreOfOneRun(t *testing.T) {
-	notRaced(t)
+// Two runs must not share a checkpoint directory, since each would remove the other's checkpoints.
+func TestCheckpointDirectoryIsLocked(t *testing.T) {
+	skipIfShort(t)
 	if !store.Locks {
 		return
 	}
@@ -274,7 +271,7 @@ func TestCheckpointsAreOfOneRun(t *testing.T) {
 	require.NoError(t, claimed.claimCheckpoints())
 	opt := Options{Checkpoint: dir, CheckpointEvery: 1}
 	_, err := Run(Spec[sample.GridState](NewGrid(sample.Grid{Side: 40})), opt)
-	require.EqualError(t, err, dir+": another run writes its checkpoints there")
+	require.EqualError(t, err, dir+": the checkpoint directory is in use by another run")
 	require.NoError(t, claimed.claim.Close())
 	_, err = Run(Spec[sample.GridState](NewGrid(sample.Grid{Side: 40})), opt)
 	require.NoError(t, err)

@@ -10,16 +10,16 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// In a distributed search each state belongs to one rank, chosen by its fingerprint. A level takes
-// one or more rounds. In a round, each worker expands states until its outbox is full, then the
-// ranks exchange outboxes, then the workers insert what has arrived.
+// In a distributed search each state belongs to one rank, chosen by its fingerprint. A level takes one or more
+// rounds. In a round, each worker expands states until its outbox is full. The ranks then exchange outboxes, and
+// the workers insert the received states.
 //
 // A rank's message is a byte of flags, its new components, and a batch for each of its workers. A
 // batch is a count, the packed states, and for each state its ref and hint as varints.
 //
-// States that are close in a level share most components, and the caches of steps depend on that.
-// To keep this order, a rank sends its own states to itself too, and merges the batches that the
-// same worker of every rank has filled.
+// Neighbouring states in a level share most components, which makes the step caches effective. To preserve this
+// order, a rank also sends its own states to itself, and interleaves the batches that come from the same worker
+// number on every rank.
 const (
 	outboxBytes = 4 << 20
 	sentBits    = 14
@@ -28,38 +28,38 @@ const (
 	haltFlag = 2
 )
 
-// detached is implemented by specifications that keep a part of some states in a table of the process.
+// detached is implemented by specifications that store a part of some states in a process-local table.
 type detached[S any] interface {
 	// Attachment returns the part of a state that is in the table, or nil.
 	Attachment(s *S) []byte
-	// Attach adds it to the table of another process.
+	// Attach adds an attachment from another process to the local table.
 	Attach(s *S, attachment []byte)
 }
 
-// outbox has the successors that a worker has found for other ranks in this round.
+// outbox holds the successors that a worker has found in this round, by destination rank.
 type outbox[S any] struct {
 	to       []batch[S]
 	bytes    int
 	detached detached[S]
-	// sent filters out most duplicates. It has recent fingerprints, mixed with a second hash.
+	// sent filters out most duplicates. It holds recent fingerprints, mixed with a second hash.
 	sent [1 << sentBits]uint64
 }
 
 type batch[S any] struct {
 	n            uint64
 	states, refs []byte
-	parent       store.Ordinal // of the last state
+	parent       store.Ordinal // the parent of the last state
 	mask         uint64        // the states of the ring that route is about to add
 	last         S
 }
 
-// ownerOf returns the rank of a state. It must not correlate with the state's place in the table.
+// ownerOf returns the rank that owns a state. The rank must not correlate with the state's slot in the table.
 func ownerOf(fp uint64, ranks int) int {
 	return store.Home(store.Mix(fp, store.HashK3)*store.Spread, ranks)
 }
 
-// route moves the first n states of the ring to the outbox. Every rank generates the initial
-// states, so of those it sends none, and keeps its own in the ring. It returns how many it keeps.
+// route moves the first n states of the ring to the outbox, and returns the number of states that stay in the ring.
+// Only initial states stay: every rank generates all of them, so it keeps its own and sends none.
 func (w *worker[S]) route(n int) (kept int) {
 	k, o := w.sink, w.outbox
 	if k.parent == store.Initial {
@@ -104,7 +104,7 @@ func (w *worker[S]) route(n int) (kept int) {
 
 func (w *worker[S]) addToBatch(b *batch[S]) {
 	k, before := w.sink, len(b.states)+len(b.refs)
-	if need := ringSize * w.codec.Most(); cap(b.states)-len(b.states) < need {
+	if need := ringSize * w.codec.MaxSize(); cap(b.states)-len(b.states) < need {
 		b.states = append(make([]byte, 0, 2*cap(b.states)+need), b.states...)
 	}
 	b.states = w.codec.PackSome(b.states, &b.last, k.ring[:], b.mask)
@@ -128,10 +128,10 @@ func appendField(b, field []byte) []byte {
 	return append(binary.AppendUvarint(b, uint64(len(field))), field...)
 }
 
-// message reads what another rank has sent.
+// message is the unread part of a message from another rank.
 type message []byte
 
-var errMessage = &store.Fault{Cause: errors.New("a message of another rank is damaged: check that all ranks run the same program")}
+var errMessage = &store.Fault{Cause: errors.New("a message from another rank is damaged: check that all ranks run the same program")}
 
 func (m *message) number() uint64 {
 	if b := *m; len(b) > 0 && b[0] < 0x80 {
@@ -163,7 +163,7 @@ func (m *message) field() (field []byte) {
 type arrival[S any] struct {
 	from, n, read int
 	states, refs  message
-	parent        store.Ordinal // of the last state read
+	parent        store.Ordinal // the parent of the last state that was read
 	last          S
 }
 
@@ -189,7 +189,7 @@ func (s *search[S]) exchangeRound() (more bool) {
 		}
 		s.outgoing[to] = m
 	}
-	var arrivals [][]arrival[S] // by the sender's worker
+	var arrivals [][]arrival[S] // indexed by the sending worker
 	for from, b := range s.peers.exchange(s.outgoing) {
 		m := message(b)
 		flags |= byte(m.number())
@@ -203,7 +203,7 @@ func (s *search[S]) exchangeRound() (more bool) {
 			arrivals[worker] = append(arrivals[worker], arrival[S]{from: from, n: int(m.number()), states: m.field(), refs: m.field()})
 		}
 	}
-	if s.failure == nil { // or else the rings are needed to locate it
+	if s.failure == nil { // after a failure, keep the rings intact to locate the failing state
 		s.receive(arrivals)
 	}
 	if flags&haltFlag != 0 {
@@ -212,7 +212,7 @@ func (s *search[S]) exchangeRound() (more bool) {
 	return flags == moreFlag
 }
 
-// receive has the workers insert batches.
+// receive inserts the received batches, using all workers.
 func (s *search[S]) receive(arrivals [][]arrival[S]) {
 	var next atomic.Int64
 	var wg sync.WaitGroup
@@ -228,7 +228,7 @@ func (s *search[S]) receive(arrivals [][]arrival[S]) {
 	wg.Wait()
 }
 
-// merge inserts batches in turns, and takes the same fraction of each in a turn.
+// merge inserts the batches interleaved. Each turn takes the same fraction of every batch.
 func (w *worker[S]) merge(batches []arrival[S]) {
 	turns := 0
 	for i := range batches {

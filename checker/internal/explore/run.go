@@ -16,13 +16,12 @@ import (
 
 // Run explores the reachable states of spec, breadth first.
 //
-// The verdict, the counts and the length of counterexamples do not depend on
-// the number of workers: a level in which a property is violated is explored to
-// its end, and of the states that violate it the one with the least fingerprint
-// is reported. Which of several equally short ways to it is shown may differ.
+// The verdict, the counts and the length of counterexamples do not depend on the number of workers. A level with a
+// violation is explored to its end, and the violating state with the smallest fingerprint is reported. If several
+// equally short paths lead to that state, the path that is shown may vary.
 func Run[S any](spec Spec[S], opt Options) (*report.Result, error) {
 	if opt.Counterexamples < 0 {
-		return nil, fmt.Errorf("%d counterexamples: want a number from 1", opt.Counterexamples)
+		return nil, fmt.Errorf("invalid number of counterexamples %d: want at least 1", opt.Counterexamples)
 	}
 	if opt.Coverage && (opt.Order != report.BreadthFirst || opt.Counterexamples > 1 || opt.Mem > 0 || opt.Resume != "") {
 		return nil, fmt.Errorf("coverage needs a breadth-first search in memory, with one counterexample and without -resume")
@@ -53,72 +52,72 @@ func Run[S any](spec Spec[S], opt Options) (*report.Result, error) {
 	return r, err
 }
 
-// search is one run.
+// search holds the state of one breadth-first run.
 type search[S any] struct {
-	info       *contract.Info
-	opt        Options
-	goal       func(*S) contract.Props // for questions, the answers that a state satisfies; nil checks properties
-	seen       *store.Table
-	seenToo    *store.Table // without budgets
-	finger     contract.Fingerprinter[S]
-	archive    *store.Archive // nil: only fingerprints are kept
-	chunks     *chunkPool
-	spec       Spec[S]
-	others     []*store.ParentLog // of workers of the run that was resumed, beyond those of this
-	before     uint64             // states in them
-	stoodFor   uint64             // by all states of that run, up to symmetry
-	number     int                // of the last checkpoint
-	last       *report.SavedAt    // that checkpoint
-	saved      time.Time          // when that was
-	claim      *os.File           // keeps other runs from the directory for checkpoints
-	disk       *disk              // nil: everything is in memory
-	dir        *workDir
-	memory     report.Memory
-	mostPacked int
-	workers    []*worker[S]
-	selected   contract.Props
-	unjudged   contract.Props // asked for, but newer than the checkpoint that was resumed
-	newer      int            // how many properties that checkpoint does not know
-	restating  contract.Props
-	known      contract.Props // violated on an earlier level
-	found      [64]finding
-	reached    contract.Props
-	depth      int
-	levels     []uint64
-	levelsNow  atomic.Pointer[[]uint64] // for the progress report
-	began      time.Time
-	limitedBy  string
-	partial    bool
-	serial     bool // Next writes to the specification, so only one worker may call it
+	info          *contract.Info
+	opt           Options
+	goal          func(*S) contract.Props // for queries, returns the goals that a state satisfies; nil when checking properties
+	seen          *store.Table
+	seenProjected *store.Table // fingerprints that ignore budgets
+	hasher        contract.Fingerprinter[S]
+	archive       *store.Archive // nil unless the search is exact
+	chunks        *chunkPool
+	spec          Spec[S]
+	others        []*store.ParentLog // logs of the resumed run's surplus workers
+	before        uint64             // the number of states in others
+	represented   uint64             // the number of states in the orbits that the resumed run found
+	number        int                // the number of the last checkpoint
+	last          *report.SavedAt    // the last checkpoint
+	saved         time.Time          // the time of the last checkpoint
+	claim         *os.File           // the lock file of the checkpoint directory
+	disk          *disk              // nil without a memory budget
+	dir           *workDir
+	memory        report.Memory
+	maxPackedSize int
+	workers       []*worker[S]
+	selected      contract.Props
+	skipped       contract.Props // selected, but newer than the resumed checkpoint
+	newer         int            // the number of properties that are newer than the resumed checkpoint
+	restating     contract.Props
+	known         contract.Props // properties that were violated on an earlier level
+	found         [64]finding
+	reached       contract.Props
+	depth         int
+	levels        []uint64
+	levelsNow     atomic.Pointer[[]uint64] // for the progress report
+	began         time.Time
+	limitedBy     string
+	partial       bool
+	serial        bool // Next writes to the specification, so only one worker may call it
 
 	wide       bool // fingerprints have tags
-	widens     bool // see chooseWidth
+	widens     bool // the search may restart with wide fingerprints
 	resumed    *manifest
 	fullLevels []uint64 // the widths of the levels without symmetry, if Unreduced
 
 	peers     *peers
-	numbers   translator[S] // nil if states mean the same on every rank
-	outgoing  [][]byte      // by rank
-	elsewhere atomic.Uint64 // states of other ranks, after the last level
-	width     uint64        // states of this rank in the current level
-	due       bool          // some rank wants a checkpoint
+	numbers   translator[S] // nil if states have the same encoding on every rank
+	outgoing  [][]byte      // message buffers, by rank
+	elsewhere atomic.Uint64 // the number of states on other ranks after the last level
+	width     uint64        // the number of this rank's states in the current level
+	due       bool          // a checkpoint is due on some rank
 
 	level    []*chunk
-	shares   [2][]share // of the chunks in memory, and of those on disk
+	shares   [2][]share // shares of the chunks in memory, and of the chunks on disk
 	taken    atomic.Int64
 	halt     atomic.Bool
 	overfull atomic.Bool
-	// for stop
+	// These fields are read by stop.
 	levelBegan, sizeNow atomic.Int64
 
-	ended   context.Context
-	failure error
-	culprit *worker[S] // that failed
-	failed  sync.Once
+	ended        context.Context
+	failure      error
+	failedWorker *worker[S] // the worker that failed
+	failed       sync.Once
 }
 
-// Search is the breadth-first search. If goal is not nil, it looks for states that answer a
-// question instead of checking properties.
+// Search runs a breadth-first search. If goal is not nil, it looks for states that satisfy a query instead of
+// checking properties.
 func Search[S any](spec Spec[S], opt Options, goal func(*S) contract.Props) (*report.Result, error) {
 	began := time.Now()
 	r, err := searchOnce(spec, opt, goal, &opt.replaces)
@@ -136,8 +135,8 @@ func Search[S any](spec Spec[S], opt Options, goal func(*S) contract.Props) (*re
 	return r, err
 }
 
-// searchOnce is Search with one width of fingerprints. With errOutgrown, it sets saved to the
-// number of its last checkpoint.
+// searchOnce runs Search with one fingerprint width. If it returns errOutgrown, it sets *saved to the number of its
+// last checkpoint.
 func searchOnce[S any](spec Spec[S], opt Options, goal func(*S) contract.Props, saved *int) (result *report.Result, err error) {
 	if err := opt.checkCluster(); err != nil {
 		return nil, err
@@ -205,7 +204,7 @@ func searchOnce[S any](spec Spec[S], opt Options, goal func(*S) contract.Props, 
 	return result, nil
 }
 
-// finish runs the checks of the search and the specification that follow the last level.
+// finish audits the table and completes the validation of the specification, after the last level.
 func (s *search[S]) finish() (err error) {
 	defer Recover(&err)
 	if err := s.auditTable(); err != nil {
@@ -241,7 +240,7 @@ func newSearch[S any](spec Spec[S], opt Options, goal func(*S) contract.Props) (
 		return nil, err
 	}
 	s.restating = restating(info)
-	s.finger, _ = spec.(contract.Fingerprinter[S])
+	s.hasher, _ = spec.(contract.Fingerprinter[S])
 	if err := checkPackable[S](); err != nil {
 		return nil, err
 	}
@@ -251,14 +250,14 @@ func newSearch[S any](spec Spec[S], opt Options, goal func(*S) contract.Props) (
 	s.saved = s.began
 	projector, _ := spec.(contract.Projector[S])
 	if opt.Projected && projector == nil {
-		return nil, fmt.Errorf("%s cannot leave budgets out of a fingerprint", info.Name)
+		return nil, fmt.Errorf("%s cannot count states without budgets: it does not implement Projector", info.Name)
 	}
 	first := 1 << 18
 	if opt.tableBits != 0 {
 		first = 1 << opt.tableBits
 	}
-	s.mostPacked = store.Codec[S]{}.Most()
-	s.chunks = &chunkPool{room: chunkRoom(s.mostPacked), slab: slabBytes}
+	s.maxPackedSize = store.Codec[S]{}.MaxSize()
+	s.chunks = &chunkPool{room: chunkRoom(s.maxPackedSize), slab: slabBytes}
 	if opt.Mem > 0 {
 		budget, err := store.NewBudget(opt.Mem, opt.workers(), s.chunks.room)
 		if err != nil {
@@ -300,12 +299,12 @@ func newSearch[S any](spec Spec[S], opt Options, goal func(*S) contract.Props) (
 		s.archive, s.chunks.room, s.seen.Refill = &store.Archive{}, 0, s.refill
 	}
 	if opt.Projected {
-		s.seenToo = store.NewTable(first)
-		s.seenToo.Expected = expected
+		s.seenProjected = store.NewTable(first)
+		s.seenProjected.Expected = expected
 	}
 	for id := range opt.workers() {
 		w := &worker[S]{run: s, id: id, spec: Fork(spec), sink: &Sink[S]{weight: 1}}
-		w.finger, _ = w.spec.(contract.Fingerprinter[S])
+		w.hasher, _ = w.spec.(contract.Fingerprinter[S])
 		if opt.Symmetry {
 			w.canon, _ = w.spec.(contract.SymmetricSpec[S])
 		}
@@ -323,24 +322,24 @@ func newSearch[S any](spec Spec[S], opt Options, goal func(*S) contract.Props) (
 		w.tagger, _ = w.spec.(tagger[S])
 		w.hinted, _ = w.spec.(hinted[S])
 		if opt.Explain && goal == nil && opt.Resume == "" {
-			w.cuts = newCutTally(w.spec)
+			w.blocked = newBlockedTally(w.spec)
 		}
-		w.sink.canon, w.sink.finger = w.canon, w.finger
+		w.sink.canon, w.sink.hasher = w.canon, w.hasher
 		w.sink.w, w.valid = w, NewValidator(w.spec, &opt)
-		if goal != nil { // a question ignores properties
+		if goal != nil { // a query ignores properties
 			w.valid.Bits = PropertyBits{}
 		}
 		if opt.Coverage {
 			w.tally = &actionMeter{}
-			w.sink.tally, w.sink.aside = w.tally, true
+			w.sink.tally, w.sink.slowPath = w.tally, true
 		}
 		w.seen = s.seen.Handle()
-		w.sink.lazy = w.finger == nil && w.canon == nil && !w.sink.aside
+		w.sink.lazy = w.hasher == nil && w.canon == nil && !w.sink.slowPath
 		if opt.Projected {
 			w.projector, _ = w.spec.(contract.Projector[S])
-			w.seenToo = s.seenToo.Handle()
+			w.seenProjected = s.seenProjected.Handle()
 		}
-		w.buffer.packed = make([]byte, s.mostPacked)
+		w.buffer.packed = make([]byte, s.maxPackedSize)
 		s.workers = append(s.workers, w)
 	}
 	return s, nil
@@ -351,8 +350,8 @@ func (s *search[S]) free() {
 		s.claim.Close()
 	}
 	s.seen.Free()
-	if s.seenToo != nil {
-		s.seenToo.Free()
+	if s.seenProjected != nil {
+		s.seenProjected.Free()
 	}
 	for _, l := range s.others {
 		l.Free()
@@ -361,21 +360,21 @@ func (s *search[S]) free() {
 		w.log.Free()
 	}
 	s.chunks.release()
-	s.leaveDisk()
+	s.closeDisk()
 	if s.archive != nil {
 		s.archive.Free()
 	}
 }
 
-// levelSummary is what one rank knows after a level.
+// levelSummary is one rank's status after a level.
 type levelSummary struct {
 	Width, Distinct, Unreduced       uint64
 	Reached                          contract.Props
-	Findings                         map[int]finding // by property, the least of this level
+	Findings                         map[int]finding // the smallest finding of this level, by property
 	Partial, Overfull, Canceled, Due bool
 }
 
-// summarize combines the summaries of all ranks, so that they all decide alike.
+// summarize combines the summaries of all ranks, so that all ranks make the same decisions.
 func (s *search[S]) summarize() (all levelSummary) {
 	mine := levelSummary{
 		Width: s.width, Distinct: s.distinct(), Findings: map[int]finding{}, Overfull: s.overfull.Load(), Canceled: s.ended.Err() != nil,
@@ -385,7 +384,7 @@ func (s *search[S]) summarize() (all levelSummary) {
 	for _, w := range s.workers {
 		mine.Reached |= w.sink.reached
 		for p := range each(w.foundNow) {
-			mine.note(p, w.findings[p])
+			mine.recordViolation(p, w.findings[p])
 		}
 		w.foundNow = 0
 	}
@@ -394,21 +393,21 @@ func (s *search[S]) summarize() (all levelSummary) {
 		all.Width, all.Distinct, all.Unreduced, all.Reached = all.Width+r.Width, all.Distinct+r.Distinct, all.Unreduced+r.Unreduced, all.Reached|r.Reached
 		all.Partial, all.Overfull, all.Canceled, all.Due = all.Partial || r.Partial, all.Overfull || r.Overfull, all.Canceled || r.Canceled, all.Due || r.Due
 		for p, f := range r.Findings {
-			all.note(p, f)
+			all.recordViolation(p, f)
 		}
 	}
 	s.elsewhere.Store(all.Distinct - mine.Distinct)
 	return all
 }
 
-func (l *levelSummary) note(property int, f finding) {
+func (l *levelSummary) recordViolation(property int, f finding) {
 	if least, ok := l.Findings[property]; !ok || f.less(least) {
 		l.Findings[property] = f
 	}
 }
 
-// lineUp makes what the workers have found the current level.
-func (s *search[S]) lineUp() error {
+// promoteLevel makes the workers' new states the current level.
+func (s *search[S]) promoteLevel() error {
 	s.level, s.width = s.level[:0], 0
 	for _, w := range s.workers {
 		w.closeChunk()
@@ -416,15 +415,15 @@ func (s *search[S]) lineUp() error {
 			s.width += uint64(c.n)
 		}
 	}
-	return s.line()
+	return s.queueChunks()
 }
 
 // nextLevel collects the workers' new states, and reports whether to expand them.
 func (s *search[S]) nextLevel() (bool, error) {
-	if err := s.lineUp(); err != nil {
+	if err := s.promoteLevel(); err != nil {
 		return false, err
 	}
-	s.noteMemory()
+	s.recordMemory()
 	all := s.summarize()
 	s.reached, s.due = s.reached|all.Reached, all.Due
 	for p, f := range all.Findings {
@@ -454,12 +453,12 @@ func (s *search[S]) nextLevel() (bool, error) {
 	return s.limitedBy == "", nil
 }
 
-// endedByViolation reports that a violation ends the search, and leaves other properties open.
+// endedByViolation reports whether a violation ends the search, which leaves the other properties undecided.
 func (s *search[S]) endedByViolation() bool {
 	return s.known&^s.restating != 0 && !s.opt.KeepGoing
 }
 
-// limit returns what ends the search between two levels, "" if nothing does.
+// limit returns the name of the limit that ends the search between two levels, or "".
 func (s *search[S]) limit(all levelSummary) string {
 	switch {
 	case all.Canceled:
@@ -472,13 +471,13 @@ func (s *search[S]) limit(all levelSummary) string {
 	return ""
 }
 
-// stop ends the search when its context does: at once, unless there are checkpoints
-// and the level will be at its end soon. Then there is one to be written.
+// stop is called when the context is canceled. It halts the search immediately, unless checkpoints are enabled and
+// the level will end soon. In that case the level is finished, so that a checkpoint can be written.
 func (s *search[S]) stop() {
 	if s.opt.Checkpoint != "" {
 		taken, size := s.taken.Load(), s.sizeNow.Load()
 		spent := time.Since(time.Unix(0, s.levelBegan.Load()))
-		if taken > 0 && float64(spent)/float64(taken)*float64(size-taken) < float64(s.opt.patience()) {
+		if taken > 0 && float64(spent)/float64(taken)*float64(size-taken) < float64(s.opt.gracePeriod()) {
 			return
 		}
 	}
@@ -511,7 +510,7 @@ func (s *search[S]) expandLevel() error {
 	return s.endLevel()
 }
 
-// active returns the workers for so many pieces of work, at least one.
+// active returns one worker for each piece of work, but at least one and at most all workers.
 func (s *search[S]) active(pieces int) []*worker[S] {
 	if s.serial {
 		pieces = 1
@@ -522,7 +521,7 @@ func (s *search[S]) active(pieces int) []*worker[S] {
 // endLevel resolves the states that may be on disk, and returns the failure of any rank.
 func (s *search[S]) endLevel() error {
 	if s.failure == nil {
-		s.failure = s.settleLevel()
+		s.failure = s.resolveLevel()
 	}
 	return s.locatedFailure()
 }
@@ -545,8 +544,8 @@ func (s *search[S]) expandSome(w *worker[S]) {
 	w.drain()
 }
 
-// distinct counts this rank's states between two levels. distinctNow estimates those of all ranks
-// at any time.
+// distinct returns the number of this rank's states. It may be called only between two levels, whereas distinctNow
+// estimates the total of all ranks at any time.
 func (s *search[S]) distinct() uint64 {
 	n := s.before
 	for _, w := range s.workers {
@@ -563,7 +562,7 @@ func (s *search[S]) distinctNow() uint64 {
 	return n
 }
 
-// refOf returns how a state was reached. All ranks call it together.
+// refOf returns the step by which a state was reached. All ranks must call it together.
 func (s *search[S]) refOf(o store.Ordinal) (r store.Ref, err error) {
 	if o.Rank() == s.peers.rank() {
 		r, err = s.log(o.Worker()).At(o.Index())

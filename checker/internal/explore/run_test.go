@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// grid is a [Grid] as a specification.
+// grid adapts a [sample.Grid] to the Spec interface.
 type grid struct{ sample.Grid }
 
 func (g *grid) Init(out *Sink[sample.GridState])                      { g.Begin(out) }
@@ -42,7 +42,7 @@ func TestCountsOfAGrid(t *testing.T) {
 	}
 }
 
-func TestTerminalStatesAreToldApart(t *testing.T) {
+func TestStuckDiffersFromBounded(t *testing.T) {
 	r, err := Run(NewGrid(sample.Grid{Side: 20, Bound: 10}), Options{})
 	require.NoError(t, err)
 	assert.EqualValues(t, 11*11, r.Distinct)
@@ -53,8 +53,8 @@ func TestTerminalStatesAreToldApart(t *testing.T) {
 	assert.Equal(t, []string{"Corner"}, r.Never())
 }
 
-// TestViolationEndsAfterItsLevel also has a property that restates a guard: it
-// must be reported, and must not end the run.
+// TestViolationEndsAfterItsLevel also violates a property that restates a guard. That violation must be reported,
+// but must not end the run.
 func TestViolationEndsAfterItsLevel(t *testing.T) {
 	for _, workers := range []int{1, 2, 8} {
 		r, err := Run(NewGrid(sample.Grid{Side: 50, Wall: 5}), Options{Workers: workers})
@@ -78,7 +78,7 @@ func TestViolationEndsAfterItsLevel(t *testing.T) {
 	}
 }
 
-// TestLeastViolatingStateIsReported has many states of one level violate.
+// If many states of one level violate a property, the same state is reported for any number of workers.
 func TestLeastViolatingStateIsReported(t *testing.T) {
 	var want any
 	side := uint32(2000)
@@ -96,7 +96,7 @@ func TestLeastViolatingStateIsReported(t *testing.T) {
 	}
 }
 
-// CheckTrace holds each step of a counterexample against the specification.
+// CheckTrace verifies that each step of a counterexample is a step of the specification.
 func CheckTrace[S comparable](t *testing.T, spec Spec[S], trace []report.TraceStep) {
 	t.Helper()
 	spec.Init(NewCollector(func(c Successor[S]) {
@@ -115,7 +115,7 @@ func CheckTrace[S comparable](t *testing.T, spec Spec[S], trace []report.TraceSt
 	}
 }
 
-func TestOnlyRestatingDoesNotCatch(t *testing.T) {
+func TestRestatedGuardIsNotACatch(t *testing.T) {
 	r, err := Run(NewGrid(sample.Grid{Side: 9, Wall: 5}), Options{Properties: []string{"Straight", "Corner"}})
 	require.NoError(t, err)
 	assert.Equal(t, report.Violated, r.Status)
@@ -156,7 +156,7 @@ func TestLimits(t *testing.T) {
 	assert.Equal(t, "canceled", r.LimitedBy)
 }
 
-func TestMistakesOfAModelAreErrors(t *testing.T) {
+func TestModelErrors(t *testing.T) {
 	for _, workers := range []int{1, 8} {
 		_, err := Run(NewGrid(sample.Grid{Side: 1000, PanicAt: 400}), Options{Workers: workers})
 		var e *ModelError
@@ -175,7 +175,7 @@ func TestMistakesOfAModelAreErrors(t *testing.T) {
 	assert.ErrorContains(t, err, "budgets")
 }
 
-func TestStatesMustBeTheirBytes(t *testing.T) {
+func TestCheckPlain(t *testing.T) {
 	assert.ErrorContains(t, CheckPlain[struct {
 		A uint8
 		B uint64

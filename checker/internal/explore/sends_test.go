@@ -10,8 +10,7 @@ import (
 	"github.com/quorate/quorate/checker/internal/sample"
 )
 
-// explained lists every step between reachable states in words, with what it takes
-// and sends.
+// explained describes every step between reachable states, including the messages that it receives and sends.
 func explained[S comparable](spec Spec[S]) []string {
 	var list []string
 	var queue []S
@@ -27,7 +26,7 @@ func explained[S comparable](spec Spec[S]) []string {
 		state := queue[n]
 		from := fmt.Sprint(spec.Describe(&state))
 		spec.Next(&state, NewCollector(func(c Successor[S]) {
-			c.Detail.traffic = nil // numbers, which an interned System alone has
+			c.Detail.traffic = nil // only an interned System has message numbers
 			list = append(list, fmt.Sprintf("%s: %d %v %+v", from, c.Process, c.Instance, c.Detail))
 			visit(c.State)
 		}))
@@ -36,8 +35,8 @@ func explained[S comparable](spec Spec[S]) []string {
 	return list
 }
 
-// Both engines say the same of what each step takes, keeps and sends.
-func TestStepsSayWhatTheySend(t *testing.T) {
+// Interned and Flat report the same received, kept and sent messages for each step.
+func TestStepDetailsAgree(t *testing.T) {
 	three := 2
 	if testing.Short() {
 		three = 1

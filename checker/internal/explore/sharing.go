@@ -9,11 +9,11 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// memoryHash hashes the memory that a value refers to, to find out whether Next writes to
-// its specification: workers would then overwrite each other's data. It skips maps, the types
-// of package sync, and whatever lies deeper than a few pointers.
+// memoryHash hashes the memory that a value refers to. It is used to detect whether Next writes to its
+// specification, in which case workers would overwrite each other's data. It skips maps, the types of package sync,
+// and data that is more than depth pointers away.
 func memoryHash(v reflect.Value, depth int) (h uint64) {
-	const mostElements = 256
+	const maxElements = 256
 	if depth == 0 || !v.IsValid() || strings.HasPrefix(v.Type().PkgPath(), "sync") {
 		return 0
 	}
@@ -30,7 +30,7 @@ func memoryHash(v reflect.Value, depth int) (h uint64) {
 		v, depth = v.Slice(0, v.Cap()), depth-1
 		fallthrough
 	case reflect.Array:
-		for i := range min(v.Len(), mostElements) {
+		for i := range min(v.Len(), maxElements) {
 			add(memoryHash(v.Index(i), depth))
 		}
 	case reflect.Map, reflect.Func, reflect.Chan:

@@ -9,60 +9,60 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// shrinker makes a counterexample that was found at random, or on a stack, one that
-// can be read: another behaviour that violates the same property, in fewer steps.
+// shrinker shortens a counterexample from a random or depth-first search. It looks for a behaviour that violates
+// the same property in fewer steps.
 type shrinker[S any] struct {
 	w        *Walker[S]
-	property contract.Props // one
-	// near is how many states may be searched for a shorter way, and steps how many
-	// may be taken again to see which can be left out.
+	property contract.Props // exactly one bit is set
+	// near limits the number of states that are searched for a shorter path. steps limits the number of steps that
+	// are replayed to find removable steps.
 	near, steps int
 }
 
-// nearby is large enough for the states within a few actions, and small enough to search in a second.
+// maxNearbyStates is large enough for the states within a few actions, and small enough to search in a second.
 const (
-	nearby  = 1 << 18
-	retaken = 50_000
+	maxNearbyStates  = 1 << 18
+	maxReplayedSteps = 50_000
 )
 
-// Shrink returns the edges of a behaviour that violates the property, at most as long
-// as the one given. Every step is validated by taking it. Same input, same output.
+// Shrink returns the edges of a behaviour that violates the property and is no longer than the given behaviour. It
+// validates every step by replaying it. The result is deterministic.
 func Shrink[S any](spec Spec[S], property int, edges []uint32) (_ []uint32, err error) {
 	defer Recover(&err)
 	w, err := NewWalker(spec, &Options{SkipValidation: true})
 	if err != nil {
 		return nil, err
 	}
-	z := &shrinker[S]{w: w, property: 1 << property, near: nearby, steps: retaken}
+	z := &shrinker[S]{w: w, property: 1 << property, near: maxNearbyStates, steps: maxReplayedSteps}
 	edges, err = z.shortcut(edges)
 	if err != nil {
 		return nil, err
 	}
-	if shorter := z.around(edges); shorter != nil {
+	if shorter := z.searchNearby(edges); shorter != nil {
 		return shorter, nil
 	}
 	if edges, err = z.drop(edges); err != nil {
 		return nil, err
 	}
-	if shorter := z.around(edges); shorter != nil {
+	if shorter := z.searchNearby(edges); shorter != nil {
 		return shorter, nil
 	}
 	return edges, nil
 }
 
-// violates reports whether the step to a child violates the property, or its state does.
+// violates reports whether a child's state, or the step to it, violates the property.
 func (z *shrinker[S]) violates(k *Child[S]) bool {
 	if k.Violated&z.property != 0 {
 		return true
 	}
 	c := *k
-	c.hint = everything // the child may be judged apart from its parent
+	c.hint = allChanged // check all parts, since the parent may not have been checked
 	violated, _ := z.w.Check(&c)
 	return violated&z.property != 0
 }
 
-// along takes the steps of a behaviour.
-func (z *shrinker[S]) along(edges []uint32) ([]Child[S], error) {
+// followEdges replays a behaviour and returns its states.
+func (z *shrinker[S]) followEdges(edges []uint32) ([]Child[S], error) {
 	var path []Child[S]
 	z.w.Begin()
 	for i, e := range edges {
@@ -78,10 +78,10 @@ func (z *shrinker[S]) along(edges []uint32) ([]Child[S], error) {
 	return path, nil
 }
 
-// shortcut ends the behaviour at its first violation, and jumps from each state to the latest state of the path
-// that one step reaches.
+// shortcut ends the behaviour at its first violation, and skips from each state to the latest state of the path
+// that is reachable in one step.
 func (z *shrinker[S]) shortcut(edges []uint32) ([]uint32, error) {
-	path, err := z.along(edges)
+	path, err := z.followEdges(edges)
 	if err != nil {
 		return nil, err
 	}
@@ -106,18 +106,17 @@ func (z *shrinker[S]) shortcut(edges []uint32) ([]uint32, error) {
 			}
 		}
 		if best < 0 {
-			return nil, NotRepeatable(z.w.Info, "a counterexample violates nothing")
+			return nil, NotRepeatable(z.w.Info, "a counterexample violates no property")
 		}
 		out = append(out, z.w.Children[best].Edge)
 		i = far
 	}
 }
 
-// around searches the part of the model in which only the steps of the behaviour are
-// taken, by the same processes and with the same parameters, for a shortest way. It
-// returns nil if that part is too large.
-func (z *shrinker[S]) around(edges []uint32) []uint32 {
-	path, err := z.along(edges)
+// searchNearby looks for a shortest counterexample that uses only the steps of the given behaviour, with the same
+// processes and parameters. It returns nil if the search exceeds z.near states.
+func (z *shrinker[S]) searchNearby(edges []uint32) []uint32 {
+	path, err := z.followEdges(edges)
 	if err != nil {
 		return nil
 	}
@@ -132,12 +131,12 @@ func (z *shrinker[S]) around(edges []uint32) []uint32 {
 	s := newSurvey(z.w, context.Background(), uint64(z.near))
 	defer s.free()
 	var found []uint32
-	s.run(func(k *Child[S], way store.Ref, violated, _ contract.Props) (follow, more bool) {
-		if way.Parent() != store.Initial && !allowed[step{k.Process, k.Instance}] {
+	s.run(func(k *Child[S], ref store.Ref, violated, _ contract.Props) (follow, more bool) {
+		if ref.Parent() != store.Initial && !allowed[step{k.Process, k.Instance}] {
 			return false, true
 		}
 		if (violated|k.Violated)&z.property != 0 {
-			found = s.edges(way)
+			found = s.edges(ref)
 			return false, false
 		}
 		return true, true
@@ -161,10 +160,10 @@ func labelOf[S any](c *Successor[S]) stepLabel {
 	return l
 }
 
-// drop removes steps, singly and in runs, as long as the rest still violates. A step that becomes disabled is
-// removed too.
+// drop removes single steps and ranges of steps, as long as the remaining behaviour still violates the property.
+// Steps that become disabled are removed too.
 func (z *shrinker[S]) drop(edges []uint32) ([]uint32, error) {
-	path, err := z.along(edges)
+	path, err := z.followEdges(edges)
 	if err != nil {
 		return nil, err
 	}
@@ -190,8 +189,8 @@ func (z *shrinker[S]) drop(edges []uint32) ([]uint32, error) {
 	return edges, nil
 }
 
-// replay takes those of the steps that are enabled, and returns them and the
-// behaviour up to where it violates; nil if it does not.
+// replay takes the labelled steps up to the first violation, and skips those that are disabled. It returns the
+// steps taken and their edges, or nil if there is no violation.
 func (z *shrinker[S]) replay(at Child[S], labels []stepLabel) (taken []stepLabel, edges []uint32) {
 	edges = []uint32{at.Edge}
 	for _, want := range labels {

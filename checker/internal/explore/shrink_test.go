@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// Where the part of the model around a counterexample is too large, steps are dropped.
+// If too many states are near a counterexample to search them, the shrinker drops steps instead.
 func TestShrinkByDropping(t *testing.T) {
 	buggy := sample.SimulatedRelay()
 	buggy.CountTwice, buggy.InFlight = true, 1
@@ -28,12 +28,12 @@ func TestShrinkByDropping(t *testing.T) {
 	w, err := NewWalker(spec, &Options{})
 	require.NoError(t, err)
 	edges := edgesOf(t, w, trace)
-	z := &shrinker[Tuple]{w: w, property: 1 << property, near: 1, steps: retaken}
+	z := &shrinker[Tuple]{w: w, property: 1 << property, near: 1, steps: maxReplayedSteps}
 	after, err := z.shortcut(edges)
 	require.NoError(t, err)
 	after, err = z.drop(after)
 	require.NoError(t, err)
-	assert.Nil(t, z.around(after), "one state is not enough")
+	assert.Nil(t, z.searchNearby(after), "one state is not enough")
 	assert.Less(t, len(after), len(edges))
 	short, err := Retrace(spec, spec.Info(), after)
 	require.NoError(t, err)
@@ -43,7 +43,7 @@ func TestShrinkByDropping(t *testing.T) {
 	assert.NotZero(t, violated&(1<<property))
 }
 
-// edgesOf finds the numbers of the steps of a trace.
+// edgesOf returns the successor numbers of the steps of a trace.
 func edgesOf(t *testing.T, w *Walker[Tuple], trace []report.TraceStep) []uint32 {
 	var edges []uint32
 	w.Begin()

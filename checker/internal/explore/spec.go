@@ -5,29 +5,27 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// Spec is a transition system over states of type S: a fixed-size value
-// without pointers, whose bytes are its canonical encoding (so no padding, and
-// unused parts are zero), and whose size is a multiple of 8.
+// Spec is a transition system over states of type S. S is a fixed-size type without pointers or padding, and its
+// size is a multiple of 8. The bytes of a state are its canonical encoding, so unused parts must be zero.
 //
-// A Spec must be usable by several workers at once.
+// A Spec must be safe for concurrent use by several workers.
 type Spec[S any] interface {
 	Info() *contract.Info
 	// Init emits the initial states.
 	Init(out *Sink[S])
-	// Next emits every successor of s, enabled steps only. It must not change s.
+	// Next emits the successor of s for every enabled step. It must not change s.
 	Next(s *S, out *Sink[S])
 	// Check returns the invariants that s violates, and the Sometimes
 	// properties that it reaches.
 	Check(s *S) (violated, reached contract.Props)
-	// Describe lists the parts of s, for a reader and for differences.
+	// Describe lists the parts of s, for display and for comparing states.
 	Describe(s *S) []contract.Field
 }
 
-// forker is implemented by specifications that keep scratch memory, of which
-// each worker needs its own.
+// forker is implemented by specifications with scratch memory that workers cannot share.
 type forker[S any] interface{ Fork() Spec[S] }
 
-// Fork is a specification for one worker.
+// Fork returns a specification for use by one worker.
 func Fork[S any](spec Spec[S]) Spec[S] {
 	if f, ok := spec.(forker[S]); ok {
 		return f.Fork()
@@ -43,10 +41,11 @@ func FingerprintOf[S any](spec Spec[S]) func(*S) uint64 {
 	return func(s *S) uint64 { return store.HashWords(store.WordsOf(s)) }
 }
 
-// Successors lists those of a state by their edges, and of nil the initial states.
+// Successors returns the successors of a state, indexed by edge number. If from is nil, it returns the initial
+// states.
 func Successors[S any](spec Spec[S], from *S) []Successor[S] { return successors(spec, from, false) }
 
-// successors is Successors, which if plain spends no time on details.
+// successors is like Successors, but omits the step details if plain is set.
 func successors[S any](spec Spec[S], from *S, plain bool) (list []Successor[S]) {
 	sink := NewCollector(func(c Successor[S]) {
 		c.State = new(*c.State)

@@ -5,8 +5,9 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// deadEnd is a state without a step that no bound explains; Depth 0: there was none. Of several
-// the one on the first level counts, and there the one with the least fingerprint.
+// deadEnd is a stuck state: it has no successors, and no bound disabled any of its steps. Depth is 0 if there is no
+// such state. Among several stuck states, the search keeps the one with the smallest depth, and then the smallest
+// fingerprint.
 type deadEnd struct {
 	Depth int
 	FP    uint64
@@ -19,8 +20,8 @@ func (d *deadEnd) take(e deadEnd) {
 	}
 }
 
-// noteStuck is called for the state being expanded.
-func (w *worker[S]) noteStuck() {
+// recordStuck records that the state being expanded is stuck.
+func (w *worker[S]) recordStuck() {
 	w.stuck += w.sink.weight
 	if w.deadEnd.Depth == 0 || w.run.depth <= w.deadEnd.Depth {
 		w.deadEnd.take(deadEnd{w.run.depth, w.fingerprint(w.sink.current), w.sink.parent})
@@ -34,8 +35,8 @@ func (s *search[S]) deadEnd() (first deadEnd) {
 	return first
 }
 
-// wayToStuck is a shortest behaviour that ends without a step, nil if there is none.
-func (s *search[S]) wayToStuck(d deadEnd) ([]report.TraceStep, error) {
+// stuckTrace returns a shortest behaviour that ends in a stuck state, or nil if there is none.
+func (s *search[S]) stuckTrace(d deadEnd) ([]report.TraceStep, error) {
 	if d.Depth == 0 {
 		return nil, nil
 	}

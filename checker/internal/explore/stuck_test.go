@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 )
 
-// fork has a short way to an end, state 1, and a long one, to state 9.
+// fork has a short path to the terminal state 1, and a long path to the terminal state 9.
 type fork struct{}
 
 func (fork) Info() *contract.Info { return &contract.Info{Name: "fork", Actions: []string{"Go"}} }
@@ -33,7 +33,7 @@ func (fork) Describe(s *uint64) []contract.Field {
 	return []contract.Field{{Path: "at", Value: string(rune('0' + *s))}}
 }
 
-// The way to a stuck state is the shortest, also if the search went on from a checkpoint later.
+// The reported path to a stuck state is the shortest, even if the search was later resumed from a checkpoint.
 func TestStuck(t *testing.T) {
 	for _, workers := range []int{1, 3} {
 		dir := t.TempDir()

@@ -9,17 +9,16 @@ import (
 )
 
 // survey is a single-threaded breadth-first search that passes every step to a callback, which selects the steps to
-// follow. It answers questions that Run cannot: several nearest states at once, or the nearest within a part of the
-// model.
+// follow. Unlike Run, it can find several nearest states at once, or the nearest state within a part of the model.
 type survey[S any] struct {
 	*Walker[S]
 	seen *store.Seen
 	log  []store.Ref // how each state was first reached
-	// limit is the number of states after which it ends. 0: none.
+	// limit is the maximum number of states, or 0 for no limit.
 	limit uint64
-	// depthLimit is the number of levels after which it ends. 0: none.
+	// depthLimit is the maximum number of levels, or 0 for no limit.
 	depthLimit int
-	// actions, unless nil, gets the action by which each state was first reached.
+	// actions, if not nil, records the action by which each state was first reached.
 	actions   []contract.ActionID
 	initials  uint64
 	context   context.Context
@@ -28,10 +27,10 @@ type survey[S any] struct {
 	shown     progress
 }
 
-// visit is told of a step to a child, and by which way, with
-// the invariants that a new state violates and the properties that it reaches. It
-// says whether to follow the new state, and whether to go on at all.
-type visit[S any] func(k *Child[S], way store.Ref, violated, reached contract.Props) (follow, more bool)
+// visit is called for each step, with the child and the ref that leads to it. If the child is a new state, violated
+// and reached hold its properties. The results select whether to expand the child, and whether to continue the
+// search.
+type visit[S any] func(k *Child[S], ref store.Ref, violated, reached contract.Props) (follow, more bool)
 
 func newSurvey[S any](w *Walker[S], ctx context.Context, limit uint64) *survey[S] {
 	return &survey[S]{Walker: w, seen: store.NewSeen(12, false), limit: limit, context: ctx}
@@ -82,7 +81,7 @@ func (s *survey[S]) run(see visit[S]) {
 	}
 }
 
-// take shows the children of a state, and appends those to follow to the next level.
+// take passes the children of a state to see, and appends the selected new children to the next level.
 func (s *survey[S]) take(parent store.Ordinal, next []S, see visit[S]) ([]S, bool) {
 	for i := range s.Children {
 		k := &s.Children[i]
@@ -91,13 +90,13 @@ func (s *survey[S]) take(parent store.Ordinal, next []S, see visit[S]) ([]S, boo
 		if fresh {
 			violated, reached = s.Check(k)
 		}
-		way := store.MakeRef(parent, k.Edge)
-		follow, more := see(k, way, violated, reached)
+		ref := store.MakeRef(parent, k.Edge)
+		follow, more := see(k, ref, violated, reached)
 		if fresh && follow {
 			if s.Size() >= store.IndexRun-1 {
-				panic("checker: a search by one goroutine has more states than an ordinal can hold")
+				panic("checker: too many states for a single-threaded search")
 			}
-			s.log = append(s.log, way)
+			s.log = append(s.log, ref)
 			if s.actions != nil {
 				s.actions = append(s.actions, k.Instance.Action)
 			}
@@ -110,12 +109,12 @@ func (s *survey[S]) take(parent store.Ordinal, next []S, see visit[S]) ([]S, boo
 	return next, true
 }
 
-// edges is the behaviour that ends with a step.
-func (s *survey[S]) edges(way store.Ref) []uint32 {
-	edges := []uint32{way.Edge()}
-	for way.Parent() != store.Initial {
-		way = s.log[way.Parent()]
-		edges = append(edges, way.Edge())
+// edges returns the successor numbers of the behaviour that ends with the given step.
+func (s *survey[S]) edges(ref store.Ref) []uint32 {
+	edges := []uint32{ref.Edge()}
+	for ref.Parent() != store.Initial {
+		ref = s.log[ref.Parent()]
+		edges = append(edges, ref.Edge())
 	}
 	slices.Reverse(edges)
 	return edges

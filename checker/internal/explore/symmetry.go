@@ -7,34 +7,32 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 )
 
-// The limits of a group of permutations. Each value of a component of a System
-// has an image for each permutation.
+// These constants limit the size of a symmetry group, since each component value stores one image per permutation.
 const (
 	maxExchanged = 6
 	maxMoved     = 12
 	maxOrder     = 1440
 )
 
-// symmetry is a group of permutations: the product of all permutations of each
-// group of numbers that may be exchanged.
+// symmetry is a permutation group: the product of all permutations within each group of interchangeable numbers.
 type symmetry struct {
-	perms  []contract.Perm // the identity first
+	perms  []contract.Perm // starts with the identity
 	moved  []uint8
 	groups []exchangeable
 	swaps  [maxMoved][maxMoved]int // the permutation that swaps two members of one group
-	rows   [][]uint16              // see row
+	rows   [][]uint16              // the cached results of row
 }
 
-// exchangeable is one group, as symmetry.moved[from:to]. A permutation is found by
-// how it orders the images of the members: bit by bit, for each pair of members,
-// whether that of the first is larger.
+// exchangeable is one group of interchangeable numbers, symmetry.moved[from:to]. byOrder finds a permutation by how
+// it orders the members. Its index has one bit for each pair of members, which is set if the first member's image
+// is larger.
 type exchangeable struct {
 	from, to int
 	stride   int
 	byOrder  []uint16
 }
 
-// newSymmetry returns all permutations of n numbers within the groups.
+// newSymmetry returns the permutations of n numbers that move each number only within its group.
 func newSymmetry(n int, groups [][]uint8) (*symmetry, error) {
 	for _, g := range groups {
 		for _, i := range g {
@@ -51,7 +49,7 @@ func newSymmetry(n int, groups [][]uint8) (*symmetry, error) {
 			continue
 		}
 		if len(g) > maxExchanged {
-			return nil, fmt.Errorf("a group of %d numbers that may be exchanged, the limit is %d", len(g), maxExchanged)
+			return nil, fmt.Errorf("an interchangeable group has %d members, but the limit is %d", len(g), maxExchanged)
 		}
 		members := slices.Sorted(slices.Values(g))
 		for k, i := range members {
@@ -76,7 +74,7 @@ func newSymmetry(n int, groups [][]uint8) (*symmetry, error) {
 	return y, nil
 }
 
-// add multiplies the group by all permutations of the members.
+// add extends y with all permutations of the members.
 func (y *symmetry) add(members []uint8) {
 	g := exchangeable{
 		from: len(y.moved), to: len(y.moved) + len(members), stride: len(y.perms),
@@ -98,7 +96,7 @@ func (y *symmetry) add(members []uint8) {
 	y.groups = append(y.groups, g)
 }
 
-// permutations are those of n numbers, the identity first.
+// permutations returns all permutations of n numbers, starting with the identity.
 func permutations(n int) [][]uint8 {
 	if n == 0 {
 		return [][]uint8{nil}
@@ -112,7 +110,7 @@ func permutations(n int) [][]uint8 {
 	return all
 }
 
-// order is how p orders the images of the members of g.
+// order returns the index into g.byOrder that describes how p orders the members of g.
 func (y *symmetry) order(g *exchangeable, p contract.Perm) int {
 	order, bit := 0, 0
 	for a := g.from; a < g.to; a++ {
@@ -126,7 +124,7 @@ func (y *symmetry) order(g *exchangeable, p contract.Perm) int {
 	return order
 }
 
-// index is the place of p in perms.
+// index returns the position of p in perms.
 func (y *symmetry) index(p contract.Perm) int {
 	k := 0
 	for i := range y.groups {
@@ -141,19 +139,18 @@ type reducible[S any] interface {
 	reduced() (Spec[S], error)
 }
 
-// reduce is the specification whose states stand for their orbits, if opt asks
-// for that.
-func reduce[S any](spec Spec[S], opt *Options, selected contract.Props, question bool) (Spec[S], error) {
+// reduce returns a specification whose states represent orbits if opt.Symmetry is set, and otherwise returns spec.
+func reduce[S any](spec Spec[S], opt *Options, selected contract.Props, query bool) (Spec[S], error) {
 	if !opt.Symmetry {
 		return spec, nil
 	}
 	info := spec.Info()
-	if question {
-		return nil, fmt.Errorf("%s: symmetry cannot be used with a question, which may distinguish processes", info.Name)
+	if query {
+		return nil, fmt.Errorf("%s: symmetry cannot be used with a query, which may distinguish processes", info.Name)
 	}
 	for i, p := range info.Properties {
 		if p.Asymmetric && selected>>i&1 == 1 {
-			return nil, fmt.Errorf("%s: property %s tells processes apart; name the others to judge them up to symmetry", info.Name, p.Name)
+			return nil, fmt.Errorf("%s: property %s distinguishes processes, so it cannot be checked with symmetry: select the other properties", info.Name, p.Name)
 		}
 	}
 	if r, ok := spec.(reducible[S]); ok {
@@ -168,14 +165,14 @@ func reduce[S any](spec Spec[S], opt *Options, selected contract.Props, question
 	return spec, nil
 }
 
-// realEdges turns numbers of successors of representatives into those of a
-// behaviour of the specification: each state of it is some image of the
-// representative, and the step to the next is the same image of the step there.
+// realEdges converts a path through representatives into a behaviour of the specification. Each state of the
+// behaviour is an image of the corresponding representative, and each step is the same image of the
+// representative's step.
 func realEdges[S any](spec Spec[S], canon contract.SymmetricSpec[S], edges []uint32) ([]uint32, error) {
 	missing := func(k int) error {
-		return Mistake("%s: invalid symmetry: step %d of a path has no counterpart once processes are exchanged: check that all processes follow the same rules, and that every field is permuted", spec.Info().Name, k)
+		return ModelErrorf("%s: invalid symmetry: step %d of a path has no counterpart once processes are exchanged: check that all processes follow the same rules, and that every field is permuted", spec.Info().Name, k)
 	}
-	finger := FingerprintOf(spec)
+	hasher := FingerprintOf(spec)
 	var representative, real *S
 	var out []uint32
 	for k, edge := range edges {
@@ -186,15 +183,15 @@ func realEdges[S any](spec Spec[S], canon contract.SymmetricSpec[S], edges []uin
 		want := list[edge]
 		canon.Canonical(want.State)
 		list = successors(spec, real, true)
-		at := int(edge) // the initial state is taken as it is
+		at := int(edge) // the initial state needs no conversion
 		if k > 0 {
 			same := func(c Successor[S]) bool {
 				image := *c.State
 				canon.Canonical(&image)
-				return c.Violated == want.Violated && finger(&image) == finger(want.State)
+				return c.Violated == want.Violated && hasher(&image) == hasher(want.State)
 			}
 			if at = slices.IndexFunc(list, func(c Successor[S]) bool { return c.Instance.Action == want.Instance.Action && same(c) }); at < 0 {
-				at = slices.IndexFunc(list, same) // each process may have actions of its own
+				at = slices.IndexFunc(list, same) // the same step may be a different action in another process
 			}
 		}
 		if at < 0 {
@@ -206,16 +203,15 @@ func realEdges[S any](spec Spec[S], canon contract.SymmetricSpec[S], edges []uin
 	return out, nil
 }
 
-// orbitCounter is implemented by specifications that know how many states the representatives
-// that they have checked stand for.
+// orbitCounter is implemented by specifications that sum the orbit sizes of the representatives that they check.
 type orbitCounter interface {
-	permutations() (order int, stoodFor uint64)
+	permutations() (order int, represented uint64)
 }
 
-// reducer is implemented by the workers of an interned System. It is used if they have symmetry.
+// reducer is implemented by the workers of an interned System. It is used only in a search with symmetry.
 type reducer[S any] interface {
 	orbitCounter
-	// canonicalize replaces the committed states that mask names by their representatives.
+	// canonicalize replaces the committed states that mask selects with their representatives.
 	canonicalize(states []S, hints []uint32, mask uint64)
 	// weighSteps makes Next set the sink's weight to the size of the state's orbit.
 	weighSteps()
@@ -223,14 +219,14 @@ type reducer[S any] interface {
 	orbitWithoutBudgets(s *S) (fp, size uint64)
 }
 
-// orbits returns the number of permutations, and of the states that this process's representatives
-// stand for. Both are 0 without symmetry, or if the specification does not count them.
+// orbits returns the number of permutations, and the total size of the orbits that this rank has found. Both are 0
+// without symmetry, or if the specification does not count them.
 func (s *search[S]) orbits() (order int, unreduced uint64) {
-	unreduced = s.stoodFor
+	unreduced = s.represented
 	for _, w := range s.workers {
 		if t, ok := w.spec.(orbitCounter); ok && s.opt.Symmetry {
-			n, stoodFor := t.permutations()
-			order, unreduced = n, unreduced+stoodFor
+			n, represented := t.permutations()
+			order, unreduced = n, unreduced+represented
 		}
 	}
 	if order == 1 {

@@ -7,21 +7,21 @@ import (
 	"github.com/quorate/quorate/checker/internal/sample"
 )
 
-// twins is the relay with properties that do not tell processes apart.
-type twins struct {
+// symmetricRelay is a relay whose properties do not distinguish processes.
+type symmetricRelay struct {
 	sample.Relay
 	groups [][]uint8
-	pinger bool   // one process has pinged another to begin with, whichever
-	forget string // what is not permuted
+	pinger bool   // add an initial state for each ping from one process to another
+	forget string // the name of a field that the Permute methods skip
 }
 
-func (y *twins) Info() *contract.Info {
+func (y *symmetricRelay) Info() *contract.Info {
 	info := y.Relay.Info()
 	info.Properties[5].Asymmetric = y.pinger
 	return info
 }
 
-func (y *twins) Init(yield func([]sample.RelayR, []sample.RelayM, sample.RelayG)) {
+func (y *symmetricRelay) Init(yield func([]sample.RelayR, []sample.RelayM, sample.RelayG)) {
 	var list []sample.RelayR
 	for i := range y.Processes {
 		list = append(list, sample.RelayR{ID: uint8(i)})
@@ -39,13 +39,13 @@ func (y *twins) Init(yield func([]sample.RelayR, []sample.RelayM, sample.RelayG)
 	}
 }
 
-func (y *twins) CheckPair(a, b *sample.RelayR) contract.Props {
+func (y *symmetricRelay) CheckPair(a, b *sample.RelayR) contract.Props {
 	return y.Relay.CheckPair(a, b) | y.Relay.CheckPair(b, a)
 }
 
-func (y *twins) Interchangeable() [][]uint8 { return y.groups }
+func (y *symmetricRelay) Interchangeable() [][]uint8 { return y.groups }
 
-func (y *twins) PermuteProcess(p contract.Perm, r *sample.RelayR) sample.RelayR {
+func (y *symmetricRelay) PermuteProcess(p contract.Perm, r *sample.RelayR) sample.RelayR {
 	q := *r
 	q.ID = p[r.ID]
 	if r.Waiting != 0 && y.forget != "waiting" {
@@ -59,14 +59,14 @@ func (y *twins) PermuteProcess(p contract.Perm, r *sample.RelayR) sample.RelayR 
 	return q
 }
 
-func (y *twins) PermuteMessage(p contract.Perm, m *sample.RelayM) sample.RelayM {
+func (y *symmetricRelay) PermuteMessage(p contract.Perm, m *sample.RelayM) sample.RelayM {
 	if y.forget == "source" {
 		return sample.RelayM{Kind: m.Kind, Src: m.Src, Dst: p[m.Dst], Seq: m.Seq}
 	}
 	return sample.RelayM{Kind: m.Kind, Src: p[m.Src], Dst: p[m.Dst], Seq: m.Seq}
 }
 
-func (y *twins) PermuteGhost(p contract.Perm, g *sample.RelayG) sample.RelayG {
+func (y *symmetricRelay) PermuteGhost(p contract.Perm, g *sample.RelayG) sample.RelayG {
 	q := *g
 	if y.forget != "ghost" {
 		for i := range y.Processes {
@@ -76,15 +76,15 @@ func (y *twins) PermuteGhost(p contract.Perm, g *sample.RelayG) sample.RelayG {
 	return q
 }
 
-// SymmetricRelays gives small Systems that declare symmetry.
+// SymmetricRelays returns small Systems that declare symmetry.
 func SymmetricRelays() iter.Seq2[string, contract.System[sample.RelayR, sample.RelayM, sample.RelayG]] {
 	all := [][]uint8{{0, 1, 2}}
 	return func(yield func(string, contract.System[sample.RelayR, sample.RelayM, sample.RelayG]) bool) {
-		_ = yield("two", &twins{groups: [][]uint8{{1, 0}}, Relay: sample.Relay{Processes: 2, InFlight: 2, MaxSeq: 2, Budgets: [4]uint8{0, 1, 1, 1}}}) &&
-			yield("three", &twins{groups: all, Relay: sample.Relay{Processes: 3, InFlight: 2, MaxSeq: 1}}) &&
-			yield("pinged", &twins{groups: all, pinger: true, Relay: sample.Relay{Processes: 3, InFlight: 1, MaxSeq: 1, Budgets: [4]uint8{0, 0, 1, 0}}}) &&
-			yield("some", &twins{groups: [][]uint8{{0}, {1, 2}}, Relay: sample.Relay{Processes: 3, Conn: true, InFlight: 2, MaxSeq: 1}}) &&
-			yield("none", &twins{Relay: sample.Relay{Processes: 3, InFlight: 1, MaxSeq: 1, Budgets: [4]uint8{0, 0, 1, 1}}}) &&
-			yield("mutated", &twins{groups: [][]uint8{{0, 1}}, Relay: sample.Relay{Processes: 2, CountTwice: true, InFlight: 2, MaxSeq: 1, Budgets: [4]uint8{0, 1, 0, 0}}})
+		_ = yield("two", &symmetricRelay{groups: [][]uint8{{1, 0}}, Relay: sample.Relay{Processes: 2, InFlight: 2, MaxSeq: 2, Budgets: [4]uint8{0, 1, 1, 1}}}) &&
+			yield("three", &symmetricRelay{groups: all, Relay: sample.Relay{Processes: 3, InFlight: 2, MaxSeq: 1}}) &&
+			yield("pinged", &symmetricRelay{groups: all, pinger: true, Relay: sample.Relay{Processes: 3, InFlight: 1, MaxSeq: 1, Budgets: [4]uint8{0, 0, 1, 0}}}) &&
+			yield("some", &symmetricRelay{groups: [][]uint8{{0}, {1, 2}}, Relay: sample.Relay{Processes: 3, Conn: true, InFlight: 2, MaxSeq: 1}}) &&
+			yield("none", &symmetricRelay{Relay: sample.Relay{Processes: 3, InFlight: 1, MaxSeq: 1, Budgets: [4]uint8{0, 0, 1, 1}}}) &&
+			yield("mutated", &symmetricRelay{groups: [][]uint8{{0, 1}}, Relay: sample.Relay{Processes: 2, CountTwice: true, InFlight: 2, MaxSeq: 1, Budgets: [4]uint8{0, 1, 0, 0}}})
 	}
 }

@@ -13,7 +13,7 @@ import (
 )
 
 func TestSymmetryIsExact(t *testing.T) {
-	notRaced(t)
+	skipIfShort(t)
 	for name, sys := range SymmetricRelays() {
 		t.Run(name, func(t *testing.T) {
 			orbits, err := VerifySymmetry(sys, 200_000)
@@ -31,10 +31,10 @@ func TestSymmetryIsExact(t *testing.T) {
 	}
 }
 
-// TestForgottenFieldIsFound leaves out one field after the other.
+// VerifySymmetry detects each field that a Permute method skips.
 func TestForgottenFieldIsFound(t *testing.T) {
 	for _, field := range []string{"waiting", "heard", "source", "ghost"} {
-		sys := &twins{
+		sys := &symmetricRelay{
 			groups: [][]uint8{{0, 1}}, forget: field,
 			Relay: sample.Relay{Processes: 2, InFlight: 2, MaxSeq: 2},
 		}
@@ -44,11 +44,11 @@ func TestForgottenFieldIsFound(t *testing.T) {
 	}
 }
 
-// TestSymmetryIsRefused wants errors that say why.
+// If symmetry cannot be used, the error gives the reason.
 func TestSymmetryIsRefused(t *testing.T) {
-	relays := map[string]*twins{}
+	relays := map[string]*symmetricRelay{}
 	for name, sys := range SymmetricRelays() {
-		relays[name] = sys.(*twins)
+		relays[name] = sys.(*symmetricRelay)
 	}
 	sym := Options{Symmetry: true}
 	refused := func(want string, err error) {
@@ -58,11 +58,11 @@ func TestSymmetryIsRefused(t *testing.T) {
 	_, err := Run(Interned(contract.System[sample.RelayR, sample.RelayM, sample.RelayG](&relays["two"].Relay)), sym)
 	refused("declares no symmetry", err)
 	_, err = Run(Interned(relays["pinged"]), sym)
-	refused("Lagging tells processes apart", err)
+	refused("Lagging distinguishes processes", err)
 	_, err = Run(Interned(relays["pinged"]), Options{Symmetry: true, Properties: []string{"SeqSeen"}})
 	assert.NoError(t, err)
 	_, err = Search(Interned(relays["two"]), sym, func(*Tuple) contract.Props { return 0 })
-	refused("symmetry cannot be used with a question, which may distinguish processes", err)
+	refused("symmetry cannot be used with a query, which may distinguish processes", err)
 	_, err = Run(Interned(relays["two"]), Options{Symmetry: true, Order: report.DepthFirst})
 	refused("symmetry needs a breadth-first search", err)
 	for text, groups := range map[string][][]uint8{
@@ -110,7 +110,7 @@ func TestTracesUpToSymmetry(t *testing.T) {
 	}
 }
 
-// asFlat finds the steps of a trace among those of Flat, by what a reader sees.
+// asFlat converts a trace to the states of Flat, by matching their descriptions.
 func asFlat(t *testing.T, sys contract.System[sample.RelayR, sample.RelayM, sample.RelayG], trace []report.TraceStep) []report.TraceStep {
 	spec := Flat(sys)
 	var out []report.TraceStep
@@ -129,7 +129,7 @@ func asFlat(t *testing.T, sys contract.System[sample.RelayR, sample.RelayM, samp
 		} else {
 			spec.Next(&now, sink)
 		}
-		require.True(t, found, "step %d of a counterexample is none of the specification: %s", k, step.Step)
+		require.True(t, found, "step %d of a counterexample is not a step of the specification: %s", k, step.Step)
 		now = step.State.(FlatState[sample.RelayR, sample.RelayM, sample.RelayG])
 		out = append(out, step)
 	}
@@ -137,7 +137,7 @@ func asFlat(t *testing.T, sys contract.System[sample.RelayR, sample.RelayM, samp
 }
 
 func TestContentOrder(t *testing.T) {
-	sys := &twins{groups: [][]uint8{{0, 1}}, Relay: sample.Relay{Processes: 2, InFlight: 2, MaxSeq: 2}}
+	sys := &symmetricRelay{groups: [][]uint8{{0, 1}}, Relay: sample.Relay{Processes: 2, InFlight: 2, MaxSeq: 2}}
 	reduced, err := Interned(contract.System[sample.RelayR, sample.RelayM, sample.RelayG](sys)).(*interned).reduced()
 	require.NoError(t, err)
 	s := reduced.(*interned)

@@ -35,15 +35,15 @@ func VerifySymmetry[R, M, G comparable](sys contract.System[R, M, G], limit int)
 				t := v.images[k](s)
 				twice, once := plain.image(q, &t), v.images[both](s)
 				if v.key(&twice) != v.key(&once) {
-					return 0, fmt.Errorf("%s: %v and then %v is not %v", f.info.Name, p, q, y.perms[both])
+					return 0, fmt.Errorf("%s: invalid symmetry: applying %v and then %v differs from applying %v", f.info.Name, p, q, y.perms[both])
 				}
 			}
 		}
 	}
-	return v.orbits, verifiedBy(&v, Interned(sys), true)
+	return v.orbits, compareWithSearch(&v, Interned(sys), true)
 }
 
-// generators are permutations of which all others are made.
+// generators returns permutations that generate the whole group.
 func (y *symmetry) generators() []contract.Perm {
 	var list []contract.Perm
 	for _, g := range y.groups {
@@ -54,8 +54,8 @@ func (y *symmetry) generators() []contract.Perm {
 	return list
 }
 
-// VerifySymmetricSpec is VerifySymmetry for a plain specification, whose images
-// under each permutation are given.
+// VerifySymmetricSpec is like VerifySymmetry, for a plain specification. images has one function for each
+// permutation.
 func VerifySymmetricSpec[S any](spec Spec[S], images []func(*S) S, limit int) (orbits int, err error) {
 	canon, ok := spec.(contract.SymmetricSpec[S])
 	if !ok {
@@ -71,7 +71,7 @@ func VerifySymmetricSpec[S any](spec Spec[S], images []func(*S) S, limit int) (o
 	if err := v.run(); err != nil {
 		return 0, err
 	}
-	return v.orbits, verifiedBy(&v, spec, false)
+	return v.orbits, compareWithSearch(&v, spec, false)
 }
 
 // verification is one brute-force comparison.
@@ -87,7 +87,7 @@ type verification[S any] struct {
 	after   map[string][]verifiedStep[S]
 	initial map[string]bool
 	orbits  int
-	steps   uint64 // from one state of each orbit
+	steps   uint64 // the total number of steps from one state of each orbit
 }
 
 type verifiedStep[S any] struct {
@@ -104,7 +104,7 @@ func (v *verification[S]) run() error {
 	for k := range v.initial {
 		for p, image := range v.images {
 			if t := image(v.states[k]); !v.initial[v.key(&t)] {
-				return fmt.Errorf("%s: %s of an initial state is not initial", v.spec.Info().Name, v.names[p])
+				return fmt.Errorf("%s: %s of an initial state is not an initial state", v.spec.Info().Name, v.names[p])
 			}
 		}
 	}
@@ -178,12 +178,12 @@ func (v *verification[S]) state(key string, s *S) error {
 		violated, reached := v.spec.Check(s)
 		violatedThere, reachedThere := v.spec.Check(&t)
 		if (violated^violatedThere|reached^reachedThere)&symmetric != 0 {
-			return fail("has another verdict; is a property asymmetric?")
+			return fail("has a different verdict; is a property asymmetric?")
 		}
 		other := t
 		v.canon.Canonical(&other)
 		if v.key(&other) != v.key(&canonical) {
-			return fail("has another representative")
+			return fail("has a different representative")
 		}
 		var want []verifiedStep[S]
 		for _, n := range v.after[key] {
@@ -192,7 +192,7 @@ func (v *verification[S]) state(key string, s *S) error {
 			want = append(want, n)
 		}
 		if !sameSteps(want, v.after[k], symmetric) {
-			return fail("has other steps")
+			return fail("has different steps")
 		}
 	}
 	if !inOrbit {
@@ -211,8 +211,8 @@ func sameSteps[S any](a, b []verifiedStep[S], symmetric contract.Props) bool {
 	return slices.EqualFunc(a, b, func(x, y verifiedStep[S]) bool { return order(x, y) == 0 })
 }
 
-// verifiedBy compares a search with symmetry against the brute-force counts.
-func verifiedBy[S, T any](v *verification[S], spec Spec[T], counts bool) error {
+// compareWithSearch compares a search with symmetry against the brute-force counts.
+func compareWithSearch[S, T any](v *verification[S], spec Spec[T], counts bool) error {
 	opt := Options{Symmetry: true, KeepGoing: true, Exact: true}
 	for _, p := range spec.Info().Properties {
 		if !p.Asymmetric {
@@ -224,10 +224,10 @@ func verifiedBy[S, T any](v *verification[S], spec Spec[T], counts bool) error {
 	case err != nil:
 		return err
 	case r.Distinct != uint64(v.orbits) || r.Generated != v.steps:
-		return fmt.Errorf("%s: %d states and %d steps up to symmetry, but %d orbits, with %d steps from one state of each",
+		return fmt.Errorf("%s: the search with symmetry found %d states and %d steps, but brute force found %d orbits and %d steps",
 			r.Spec, r.Distinct, r.Generated, v.orbits, v.steps)
 	case counts && r.Unreduced != uint64(len(v.states)):
-		return fmt.Errorf("%s: orbits of %d states altogether, but %d are reachable", r.Spec, r.Unreduced, len(v.states))
+		return fmt.Errorf("%s: the orbit sizes add up to %d states, but %d states are reachable", r.Spec, r.Unreduced, len(v.states))
 	}
 	return nil
 }

@@ -10,21 +10,21 @@ import (
 // value is the address of a process state, message or ghost.
 type value = unsafe.Pointer
 
-// system is a contract.System without its types. Generic code is compiled again in each package
-// that instantiates it, after every edit of a specification. So eraseSystem is the only generic
-// part of an interned System, and everything else works on addresses and bytes.
+// system is a contract.System with its type parameters erased. Go compiles generic code again in each package that
+// instantiates it, after every edit of a specification. To keep that fast, eraseSystem is the only generic part of
+// an interned System, and everything else works on addresses and bytes.
 //
-// Functions of an optional interface are nil if the System does not implement it.
+// The functions of an optional interface are nil if the System does not implement that interface.
 type system struct {
 	original any
 	info     *contract.Info
 	types    [numKinds]reflect.Type
 
-	// These three share scratch memory, so they need the dictionary's lock.
+	// init, steps and networkSteps share scratch memory, so their callers must hold the dictionary's lock.
 	init func(yield func(processes, network []value, ghost value))
 	// steps calls Deliver on copies of r and m, or Local if m is nil.
-	steps func(r, m value, b contract.Budget, out *stepList)
-	fates func(m value, yield func(i contract.Instance, b contract.Budget, becomes []value))
+	steps        func(r, m value, b contract.Budget, out *stepList)
+	networkSteps func(m value, yield func(i contract.Instance, b contract.Budget, becomes []value))
 
 	route           func(m value) contract.Route
 	observe         func(g value, v *contract.View[byte]) contract.Props
@@ -44,7 +44,7 @@ type system struct {
 	atoms          func(processes, network []value, g value) contract.Atoms
 }
 
-// stepList is a contract.Steps without its types.
+// stepList is a contract.Steps with its type parameters erased.
 type stepList struct {
 	list    []listedStep
 	bounded uint32
@@ -57,17 +57,17 @@ type listedStep struct {
 	sends         [2]value
 	sendN         uint8
 	keep, observe bool
-	judged
+	stepProps
 }
 
 func eraseSystem[R, M, G comparable](sys contract.System[R, M, G]) *system {
 	var scratch struct {
-		r     R
-		m     M
-		steps contract.Steps[R, M]
-		fates contract.Fates[M]
+		r            R
+		m            M
+		steps        contract.Steps[R, M]
+		networkSteps contract.Fates[M]
 	}
-	// The pointers in slices, views and parts differ only in their types.
+	// The casts are safe because these slices, views and parts differ only in the types of their pointers.
 	rs := func(list []value) []*R { return *(*[]*R)(value(&list)) }
 	ms := func(list []value) []*M { return *(*[]*M)(value(&list)) }
 	s := &system{
@@ -97,15 +97,15 @@ func eraseSystem[R, M, G comparable](sys contract.System[R, M, G]) *system {
 			for k := range steps.List {
 				e := &steps.List[k]
 				out.list = append(out.list, listedStep{
-					e.Instance, value(&e.Next), [2]value{value(&e.Sends[0]), value(&e.Sends[1])}, e.SendN, e.Keep, e.Observe, judged{e.Violated, e.Reached},
+					e.Instance, value(&e.Next), [2]value{value(&e.Sends[0]), value(&e.Sends[1])}, e.SendN, e.Keep, e.Observe, stepProps{e.Violated, e.Reached},
 				})
 			}
 		},
-		fates: func(m value, yield func(contract.Instance, contract.Budget, []value)) {
-			scratch.m, scratch.fates.List = *(*M)(m), scratch.fates.List[:0]
-			sys.Network(&scratch.m, &scratch.fates)
-			for k := range scratch.fates.List {
-				f := &scratch.fates.List[k]
+		networkSteps: func(m value, yield func(contract.Instance, contract.Budget, []value)) {
+			scratch.m, scratch.networkSteps.List = *(*M)(m), scratch.networkSteps.List[:0]
+			sys.Network(&scratch.m, &scratch.networkSteps)
+			for k := range scratch.networkSteps.List {
+				f := &scratch.networkSteps.List[k]
 				yield(f.Instance, f.Budget, []value{value(&f.Becomes[0]), value(&f.Becomes[1])}[:f.N])
 			}
 		},

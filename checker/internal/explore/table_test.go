@@ -52,8 +52,8 @@ func TestTableGrowsWhileInserting(t *testing.T) {
 	}
 }
 
-// TestWorkersInsertTheSameAtOnce has goroutines start together on the same
-// fingerprints, in small tables that are soon too small, many times.
+// TestWorkersInsertTheSameAtOnce repeatedly starts several goroutines that insert the same fingerprints at the same
+// time, into a table that soon has to grow.
 func TestWorkersInsertTheSameAtOnce(t *testing.T) {
 	const goroutines, each = 4, 8192
 	for round := range 60 {
@@ -81,8 +81,8 @@ func TestWorkersInsertTheSameAtOnce(t *testing.T) {
 	}
 }
 
-// TestHashSeesEveryByte flips each bit of contents of several sizes.
-func TestHashSeesEveryByte(t *testing.T) {
+// Flipping any bit of the input changes the hash, for inputs of several sizes.
+func TestHashCoversEveryByte(t *testing.T) {
 	seen := map[uint64]bool{}
 	for size := range 100 {
 		content := make([]byte, size)

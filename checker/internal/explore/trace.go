@@ -8,8 +8,7 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// Trace rebuilds the behaviour that ends with the step r, by taking the steps
-// of the log again.
+// Trace rebuilds the behaviour that ends with the step r, by replaying the steps in the parent log.
 func (s *search[S]) Trace(r store.Ref) ([]report.TraceStep, error) {
 	edges, err := s.edges(r)
 	if err != nil {
@@ -41,7 +40,7 @@ func (s *search[S]) edges(r store.Ref) (edges []uint32, err error) {
 	return edges, nil
 }
 
-// traceTo is Trace for a path that must end in the state with a fingerprint.
+// traceTo is like Trace, but verifies that the path ends in the state with fingerprint fp.
 func (s *search[S]) traceTo(r store.Ref, fp uint64) ([]report.TraceStep, error) {
 	trace, err := s.Trace(r)
 	if err != nil {
@@ -52,13 +51,13 @@ func (s *search[S]) traceTo(r store.Ref, fp uint64) ([]report.TraceStep, error) 
 		w.canon.Canonical(&last)
 	}
 	if w.fingerprint(&last) != fp {
-		return nil, NotRepeatable(s.info, "a path ends in another state")
+		return nil, NotRepeatable(s.info, "a path ends in a different state")
 	}
 	return trace, nil
 }
 
-// retraceShowing is Retrace for a behaviour whose last state or step must violate a property,
-// or reach it if it is a Sometimes property.
+// retraceShowing is like Retrace, but verifies that the last state or step violates the property, or reaches it if
+// it is a Sometimes property.
 func retraceShowing[S any](spec Spec[S], property int, edges []uint32) ([]report.TraceStep, error) {
 	info := spec.Info()
 	trace, last, err := retrace(spec, info, edges)
@@ -75,8 +74,8 @@ func retraceShowing[S any](spec Spec[S], property int, edges []uint32) ([]report
 	return trace, nil
 }
 
-// Retrace is the behaviour that takes of the initial states, and then of the
-// successors of each state, the one with the next number.
+// Retrace replays a path and returns its behaviour. The first edge selects an initial state, and each further edge
+// selects a successor of the previous state.
 func Retrace[S any](spec Spec[S], info *contract.Info, edges []uint32) ([]report.TraceStep, error) {
 	steps, _, err := retrace(spec, info, edges)
 	return steps, err

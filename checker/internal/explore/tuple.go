@@ -2,14 +2,13 @@ package explore
 
 import "github.com/quorate/quorate/checker/contract"
 
-// Tuple is a state of an interned System: numbers of its components, in one
-// cache line. First the processes, then the messages in flight, sorted, 0
-// beyond the last, then the ghosts, then the budget counters. A seventh process
-// takes the place of the sixth message.
+// Tuple is a state of an interned System. It holds the numbers of the state's components in one cache line: the
+// processes, the messages in flight (sorted and padded with 0), the ghost, and the budget counters. A seventh
+// process reduces the maximum number of messages from six to five.
 type Tuple [16]uint32
 
 const (
-	tupleNet     = 6 // the first message, with up to six processes
+	tupleNet     = 6 // the index of the first message, with up to six processes
 	tupleGhost   = tupleNet + contract.MaxMessages
 	tupleBudgets = tupleGhost + 1 // three words of four counters
 )
@@ -34,7 +33,7 @@ func (e *tuples) network(t *Tuple) []uint32 {
 	return t[e.net:x]
 }
 
-// insert sorts a message into the n others that begin at t[net].
+// insert adds a message to the sorted list of n messages that starts at t[net].
 func (t *Tuple) insert(net, n int, message uint32) {
 	for x := net; x < net+n; x++ {
 		other := t[x&15]
@@ -43,7 +42,7 @@ func (t *Tuple) insert(net, n int, message uint32) {
 	t[(net+n)&15] = message
 }
 
-// remove takes out message x of the n that begin at t[net].
+// remove deletes message x from the list of n messages that starts at t[net].
 func (t *Tuple) remove(net, n, x int) {
 	for y := net + x; y+1 < net+n; y++ {
 		t[y&15] = t[(y+1)&15]

@@ -21,23 +21,23 @@ type tuples struct {
 	counters  []contract.Budget
 	ghostHash *store.Pages[uint64]
 	deliver   *memo
-	sym       *symmetry // nil: states stand for themselves
+	sym       *symmetry // nil without symmetry
 
-	// spent[b][n] is the hash of a counter. A counter at 0 adds nothing.
+	// spent[b][n] is the hash of budget b's counter with the value n. The hash of the value 0 is 0.
 	spent [contract.MaxBudgets][math.MaxUint8 + 1]uint64
 
 	processes store.Pages[processEntry]
 	inFlight  store.Pages[messageEntry]
-	props     store.Pages[judged]
+	props     store.Pages[stepProps]
 	lists     arena
 }
 
-// processEntry is what the engine needs of a process state. It fills two cache lines.
+// processEntry holds the engine's data for a process state. It fills two cache lines.
 type processEntry struct {
 	hash    uint64
 	outline [contract.NumSights]uint32
-	// whenFull is local[0] without the steps that send one message, for states without room for it.
-	// It is 0 if there is no such step. conn is the connection of the first of them.
+	// whenFull is local[0] without the steps that send one message, for use when the network is full. It is 0 if
+	// there is no such step. conn is the connection of the first such step.
 	conn     uint16
 	position uint8
 	whenFull listing
@@ -48,29 +48,28 @@ func (p *processEntry) listing(b contract.Budget) listing {
 	return listing(atomic.LoadUint64((*uint64)(&p.local[b])))
 }
 
-// messageEntry is what the engine needs of a message.
+// messageEntry holds the engine's data for a message.
 type messageEntry struct {
-	hash  uint64
-	route contract.Route
-	asked atomic.Bool // whether fates is filled
-	fates []fate
+	hash         uint64
+	route        contract.Route
+	cached       atomic.Bool // whether networkSteps has been computed
+	networkSteps []networkStep
 }
 
-// fate is a Fate in numbers.
-type fate struct {
+// networkStep is a contract.Fate, expressed in component numbers.
+type networkStep struct {
 	instance contract.Instance
 	becomes  [2]uint32
 	n        int
 	budget   contract.Budget
-	delta    uint64 // the hashes of the resulting components
+	delta    uint64 // the sum of the hashes of the resulting messages
 }
 
-// judged holds the properties that a step violates and reaches.
-type judged struct{ violated, reached contract.Props }
+// stepProps holds the properties that a step violates and reaches.
+type stepProps struct{ violated, reached contract.Props }
 
-// sum is the hash of a state: the sum of those of its parts, so that a step
-// changes it by a number that is known before. The hash of a process contains
-// its position.
+// sum returns the hash of a state, which is the sum of the hashes of its parts. A step therefore changes the hash
+// by a precomputed amount. The hash of a process includes its position.
 func (e *tuples) sum(t *Tuple) uint64 { return e.sumWithoutBudgets(t) + e.sumOfBudgets(t) }
 
 func (e *tuples) sumOfBudgets(t *Tuple) (h uint64) {
@@ -86,7 +85,7 @@ func (e *tuples) sumWithoutBudgets(t *Tuple) uint64 {
 		h += e.processes.At(id).hash
 	}
 	for _, id := range t[e.net : e.net+e.maxFlight] {
-		h += e.inFlight.At(id).hash // 0 for number 0
+		h += e.inFlight.At(id).hash // an empty slot has hash 0
 	}
 	return h
 }
@@ -97,7 +96,7 @@ type frame struct {
 	t     Tuple
 	sum   uint64
 	n     int       // messages in flight
-	conns [2]uint64 // eight of 16 bits
+	conns [2]uint64 // eight 16-bit connection numbers
 }
 
 // spend counts a step of budget b.
@@ -107,7 +106,7 @@ func (e *tuples) spend(f *frame, b contract.Budget) {
 	f.sum += e.spent[b][f.t.budget(b)]
 }
 
-// busy reports whether a message of the connection is in flight, so that no other may be sent.
+// busy reports whether a message is in flight on the connection, in which case no other message may be sent on it.
 func (f *frame) busy(conn uint16) bool {
 	const ones = 0x0001_0001_0001_0001
 	a, b := f.conns[0]^uint64(conn)*ones, f.conns[1]^uint64(conn)*ones
@@ -124,30 +123,31 @@ func (f *frame) add(net int, message uint32, conn uint16) {
 // tupleWorker takes steps for one worker.
 type tupleWorker struct {
 	*dictionary
-	// of the state that is expanded
+	// The next three fields describe the state that is being expanded.
 	base    frame
 	now     [contract.MaxProcesses]*processEntry
-	watched [contract.MaxProcesses]uint32 // the numbers of their SightWatched outlines
-	// explains: the sink wants details. direct: it takes fingerprints as they are.
+	watched [contract.MaxProcesses]uint32 // the numbers of the processes' SightWatched outlines
+	// explains is set if the sink needs step details. direct is set if fingerprints can be written directly to the
+	// ring.
 	explains, direct bool
 	weighted         bool // a step counts once for each state of the orbit
 
 	view         contract.View[byte]
-	ghost, again value // scratch, for Observe
-	calls        int   // of Observe
+	ghost, again value // scratch space for Observe
+	calls        int   // the number of Observe calls
 	sorters      map[uint64][]uint16
 
-	less  frame // base without one message
-	paid  frame // base with one more step of a budget
-	stack [maxInner + 2]level
+	dropped frame // base without one message
+	charged frame // base with one more unit of a budget spent
+	stack   [maxInner + 2]partialStep
 
-	clean        clean
+	checkCache   checkCache
 	observations observations
 }
 
-// begin makes t the state that is expanded.
+// begin prepares the expansion of t.
 func (w *tupleWorker) begin(t *Tuple, out *Sink[Tuple]) {
-	w.explains, w.direct = out.Explains(), w.sym == nil && !out.aside
+	w.explains, w.direct = out.Explains(), w.sym == nil && !out.slowPath
 	f := &w.base
 	f.t = *t
 	h := *w.ghostHash.At(t.ghost()) + w.sumOfBudgets(t)
@@ -157,7 +157,7 @@ func (w *tupleWorker) begin(t *Tuple, out *Sink[Tuple]) {
 		h += p.hash
 	}
 	n, low, high := 0, uint64(0), uint64(0)
-	for x, id := range t[w.net : w.net+w.maxFlight] { // empty places too, which saves a branch
+	for x, id := range t[w.net : w.net+w.maxFlight] { // including empty slots saves a branch
 		m := w.inFlight.At(id)
 		h += m.hash
 		n += int(-uint64(id) >> 63)
@@ -170,9 +170,9 @@ func (w *tupleWorker) begin(t *Tuple, out *Sink[Tuple]) {
 	f.sum, f.n, f.conns[0], f.conns[1] = h, n, low, high
 }
 
-// without sets w.less to the base without its message x, whose hash is h.
-func (w *tupleWorker) without(x int, h uint64) {
-	f, g := &w.base, &w.less
+// dropMessage sets w.dropped to w.base without message x, whose hash is h.
+func (w *tupleWorker) dropMessage(x int, h uint64) {
+	f, g := &w.base, &w.dropped
 	g.t, g.sum, g.n, g.conns[0], g.conns[1] = f.t, f.sum-h, f.n-1, f.conns[0], f.conns[1]
 	g.t.remove(w.net, f.n, x)
 	g.conns[x>>2&1] &^= 0xffff << (x & 3 * 16)
@@ -217,28 +217,28 @@ func (w *tupleWorker) next(t *Tuple, out *Sink[Tuple]) {
 			out.Met |= 1 << (BudgetBit + b)
 			continue
 		}
-		w.pay(t, b, out)
+		w.takeBudgeted(t, b, out)
 	}
 	previous := uint32(0)
 	for x, id := range t[w.net : w.net+f.n] {
 		if id == previous {
-			continue // a second copy: the same steps
+			continue // a second copy has the same steps
 		}
 		previous = id
 		m := w.inFlight.At(id)
-		w.without(x, m.hash)
+		w.dropMessage(x, m.hash)
 		dst := int(m.route.Dst)
 		l := w.deliverList(t[dst&15], id)
 		if out.Met |= w.lists.bounds(l); l.len() > 0 {
-			w.take(out, &w.less, f, dst, l, id)
+			w.take(out, &w.dropped, f, dst, l, id)
 		}
-		w.applyFates(out, id, m)
+		w.takeNetworkSteps(out, id, m)
 	}
 }
 
-// pay emits the successors that cost budget b, which t has left.
-func (w *tupleWorker) pay(t *Tuple, b contract.Budget, out *Sink[Tuple]) {
-	paid := false
+// takeBudgeted emits the successors that cost budget b. The budget must not be exhausted in t.
+func (w *tupleWorker) takeBudgeted(t *Tuple, b contract.Budget, out *Sink[Tuple]) {
+	charged := false
 	for i, p := range w.now[:w.size] {
 		l := p.listing(b)
 		if l == 0 {
@@ -247,16 +247,16 @@ func (w *tupleWorker) pay(t *Tuple, b contract.Budget, out *Sink[Tuple]) {
 		if out.Met |= w.lists.bounds(l); l.len() == 0 {
 			continue
 		}
-		if !paid {
-			w.paid, paid = w.base, true
-			w.spend(&w.paid, b)
+		if !charged {
+			w.charged, charged = w.base, true
+			w.spend(&w.charged, b)
 		}
-		w.take(out, &w.paid, &w.paid, i, l, 0)
+		w.take(out, &w.charged, &w.charged, i, l, 0)
 	}
 }
 
-// take emits the states to which the transitions of process i lead from a frame, or from kept if
-// they leave the message in flight. The message, if any, is the one that they handle.
+// take emits the successors for the transitions l of process i. A transition starts in the frame from, or in the
+// frame kept if it leaves its message in flight. message is the received message, or 0.
 func (w *tupleWorker) take(out *Sink[Tuple], from, kept *frame, i int, l listing, message uint32) {
 	list := w.lists.list(l)
 	for k := range list {
@@ -265,7 +265,7 @@ func (w *tupleWorker) take(out *Sink[Tuple], from, kept *frame, i int, l listing
 			if e.flags&flagKeep != 0 {
 				f = kept
 			}
-			if e.flags&(flagSlow|flagPlain) == flagSlow|flagPlain && !out.aside {
+			if e.flags&(flagSlow|flagPlain) == flagSlow|flagPlain && !out.slowPath {
 				w.request(out, f, i, e, message)
 				continue
 			}
@@ -311,28 +311,28 @@ func (w *tupleWorker) take(out *Sink[Tuple], from, kept *frame, i int, l listing
 	}
 }
 
-// applyFates emits what the environment may do to a message, without which the state is w.less.
-func (w *tupleWorker) applyFates(out *Sink[Tuple], id uint32, m *messageEntry) {
-	if !m.asked.Load() {
-		w.fillFates(id)
+// takeNetworkSteps emits the network's steps on a message. w.dropped must hold the state without that message.
+func (w *tupleWorker) takeNetworkSteps(out *Sink[Tuple], id uint32, m *messageEntry) {
+	if !m.cached.Load() {
+		w.fillNetworkSteps(id)
 	}
-	for k := range m.fates {
-		a := &m.fates[k]
-		if a.budget != 0 && w.less.t.budget(a.budget) >= w.limits[a.budget] {
+	for k := range m.networkSteps {
+		a := &m.networkSteps[k]
+		if a.budget != 0 && w.dropped.t.budget(a.budget) >= w.limits[a.budget] {
 			continue
 		}
 		if a.n == 0 && a.budget == 0 && !w.explains {
-			if out.ring[out.n%ringSize] = w.less.t; !w.direct {
-				w.commit(out, w.less.sum, 0, -1, a.instance, 0, 0)
+			if out.ring[out.n%ringSize] = w.dropped.t; !w.direct {
+				w.commit(out, w.dropped.sum, 0, -1, a.instance, 0, 0)
 				continue
 			}
-			out.fps[out.n%ringSize], out.hints[out.n%ringSize] = max(w.less.sum, 1), 0
+			out.fps[out.n%ringSize], out.hints[out.n%ringSize] = max(w.dropped.sum, 1), 0
 			if out.advance(a.instance.Action) {
 				out.w.drain()
 			}
 			continue
 		}
-		g := w.less
+		g := w.dropped
 		if a.budget != 0 {
 			w.spend(&g, a.budget)
 		}

@@ -2,10 +2,10 @@ package explore
 
 import "github.com/quorate/quorate/checker/report"
 
-func (s *search[S]) noteMemory() {
+func (s *search[S]) recordMemory() {
 	now := report.Memory{Tables: s.seen.Bytes(), Frontier: uint64(s.chunks.held)}
-	if s.seenToo != nil {
-		now.Tables += s.seenToo.Bytes()
+	if s.seenProjected != nil {
+		now.Tables += s.seenProjected.Bytes()
 	}
 	if s.archive != nil {
 		now.States = s.archive.Bytes()
@@ -16,7 +16,7 @@ func (s *search[S]) noteMemory() {
 			now.Disk += uint64(w.log.File.Size)
 		}
 		if w.out != nil {
-			now.Suspects += w.suspects.bytes()
+			now.Suspects += w.deferred.bytes()
 			now.Disk += uint64(w.in.Size + w.out.Size)
 		}
 	}

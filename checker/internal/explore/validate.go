@@ -19,7 +19,7 @@ func CheckInfo(info *contract.Info) error {
 	case len(info.Bounds) > BudgetBit:
 		return fmt.Errorf("%s has %d bounds, the limit is %d", info.Name, len(info.Bounds), BudgetBit)
 	case len(info.Budgets) > 0 && info.Budgets[0].Limit > 0:
-		return fmt.Errorf("%s: budget %q is entry 0 of Info.Budgets, which stands for free steps and is never counted: put {} before it", info.Name, info.Budgets[0].Name)
+		return fmt.Errorf("%s: budget %q is entry 0 of Info.Budgets, which is reserved for steps without a budget: put {} before it", info.Name, info.Budgets[0].Name)
 	}
 	for _, p := range info.Properties {
 		if p.Kind > contract.Sometimes {
@@ -40,7 +40,7 @@ func CheckSpec[S any](spec Spec[S]) error {
 	return CheckPlain[S]()
 }
 
-// CheckPlain refuses state types whose bytes are not their value.
+// CheckPlain rejects state types whose values cannot be compared by their bytes.
 func CheckPlain[S any]() error {
 	t := reflect.TypeFor[S]()
 	if err := plainType(t, false); err != nil {
@@ -52,8 +52,8 @@ func CheckPlain[S any]() error {
 	return nil
 }
 
-// plainType refuses types with padding, or whose equality is not that of their
-// bytes. In a component of a System it allows padding and pointers: see layout.
+// plainType rejects types that have padding, or that cannot be compared by their bytes. In a component of a System
+// it allows padding and pointers: see byteLayout.
 func plainType(t reflect.Type, component bool) error {
 	switch t.Kind() {
 	case reflect.Bool, reflect.Int, reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64,
@@ -65,11 +65,11 @@ func plainType(t reflect.Type, component bool) error {
 		end, padding := uintptr(0), error(nil)
 		for i := range t.NumField() {
 			f := t.Field(i)
-			if err := plainType(f.Type, component); err != nil { // before padding, which may go with the field
+			if err := plainType(f.Type, component); err != nil { // report this first, since fixing the field may also remove the padding
 				return fmt.Errorf("field %s: %w", f.Name, err)
 			}
 			if f.Offset != end && padding == nil {
-				padding = fmt.Errorf("%d bytes of padding before field %s: put the fields with the largest numbers first", f.Offset-end, f.Name)
+				padding = fmt.Errorf("%d bytes of padding before field %s: put the widest fields first", f.Offset-end, f.Name)
 			}
 			end = f.Offset + f.Type.Size()
 		}

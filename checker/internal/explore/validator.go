@@ -16,9 +16,10 @@ const (
 	inspectFirst = 2048
 	inspectEvery = 2048
 	inspectUses  = 8
-	// A breadth-first search compares the input of Next before and after in so many states.
+	// comparedStates is the number of states in which a breadth-first search checks that Next does not modify its
+	// input.
 	comparedStates = 1 << 15
-	// Finish expands at most so many states again.
+	// maxSamples is the maximum number of states that Finish expands again.
 	maxSamples = 1024
 )
 
@@ -27,19 +28,20 @@ const (
 type Validator[S any] struct {
 	spec    Spec[S]
 	info    *contract.Info
-	finger  func(*S) uint64
+	hasher  func(*S) uint64
 	layout  layout[S]
-	checked SelfValidating[S] // nil for the specification of a user
+	checked SelfValidating[S] // nil for a user's own specification
 	off     bool
-	// repeat is false if calls are counted, so that Next must be called once per state.
+	// repeat is false if guard evaluations are counted, because Next must then be called only once per state.
 	repeat bool
 	Bits   PropertyBits
 
 	inspected, wait int
 	input           S
-	// leftover stands for what Slot returns in a search: it is nonzero wherever a state was.
+	// leftover imitates the stale data that Slot returns in a search. Each byte is nonzero if it was nonzero in any
+	// inspected state.
 	leftover S
-	plain    bool // S has no pointers
+	plain    bool // S is packable, so its bytes can be mixed
 	probe    *probe[S]
 	samples  []inspectedState[S]
 }
@@ -59,9 +61,9 @@ type inspectedState[S any] struct {
 	steps []probedStep
 }
 
-// NewValidator returns a validator of a specification that one goroutine uses.
+// NewValidator returns a validator for use by one goroutine.
 func NewValidator[S any](spec Spec[S], opt *Options) *Validator[S] {
-	v := &Validator[S]{spec: spec, info: spec.Info(), finger: FingerprintOf(spec), layout: layoutOf[S](), off: opt.SkipValidation}
+	v := &Validator[S]{spec: spec, info: spec.Info(), hasher: FingerprintOf(spec), layout: layoutOf[S](), off: opt.SkipValidation}
 	v.plain = store.PackableType(reflect.TypeFor[S]()) == nil
 	v.checked, _ = spec.(SelfValidating[S])
 	_, counts := spec.(contract.GuardCounter)
@@ -95,11 +97,11 @@ func (v *Validator[S]) Next(s *S, out *Sink[S]) {
 		v.spec.Next(s, out)
 		return
 	}
-	v.input = *s // a copy, so that s is intact for the report
+	v.input = *s // pass a copy, so that s is intact for the report
 	v.spec.Next(&v.input, out)
-	if out.novel || !bytes.Equal(store.BytesOf(s), store.BytesOf(&v.input)) {
+	if out.newAction || !bytes.Equal(store.BytesOf(s), store.BytesOf(&v.input)) {
 		modified := !v.equal(s, &v.input)
-		out.novel = false
+		out.newAction = false
 		if modified || v.inspected >= inspectFirst {
 			v.inspect(s)
 		}
@@ -109,9 +111,9 @@ func (v *Validator[S]) Next(s *S, out *Sink[S]) {
 	}
 }
 
-// takeWait returns how many states the caller may expand without the validator, and counts
-// them as expanded. That is none in the first states of a search. Later, comparing the input of
-// every call would cost several percent.
+// takeWait returns the number of states that the caller may expand without the validator, and counts them as
+// expanded. It returns 0 at the start of a search. Later calls are only sampled, since comparing the input of every
+// call would cost several percent.
 func (v *Validator[S]) takeWait() (states int) {
 	if v.inspected > inspectFirst+comparedStates/inspectEvery {
 		states, v.wait = v.wait, 0
@@ -136,12 +138,12 @@ func (v *Validator[S]) inspect(s *S) {
 	first := slices.Clone(v.steps(s, new(S)))
 	v.addLeftover(s)
 	if action, differ := firstDifference(first, v.steps(s, &v.leftover)); differ {
-		for range 16 { // the order of a small map often repeats
+		for range 16 { // a small map often iterates in the same order by chance
 			if action, differ := firstDifference(first, v.steps(s, new(S))); differ {
 				panic(v.unrepeatable("Next", action))
 			}
 		}
-		panic(Mistake("%s: the successor by %s depends on what out.Slot() held before, which is an unrelated state: "+
+		panic(ModelErrorf("%s: the successor by %s depends on what out.Slot() held before, which is an unrelated state: "+
 			"call out.Slot() once for each step, and assign the whole value (*t = *s) before changing it", v.info.Name, actionName(v.info, action)))
 	}
 	if len(v.samples) < maxSamples && (len(v.samples) < maxSamples/8 || v.inspected%8 == 0) {
@@ -169,12 +171,12 @@ func (v *Validator[S]) inspectCheck(s *S) {
 		panic(v.modified("Check"))
 	}
 	if v2, r2 := v.spec.Check(&v.input); v2 != violated || r2 != reached {
-		panic(Mistake("%s: Check gives different results for the same state: it must depend on nothing but the state", v.info.Name))
+		panic(ModelErrorf("%s: Check gives different results for the same state: it must depend on nothing but the state", v.info.Name))
 	}
 }
 
-// Finish expands some of the inspected states again. That exposes data which the specification
-// keeps outside the state, and which changed during the search.
+// Finish expands some of the inspected states again. This detects data that the specification keeps outside the
+// state and that changed during the search.
 func (v *Validator[S]) Finish() {
 	if v.checked != nil && !v.off {
 		v.checked.Finish()
@@ -188,8 +190,8 @@ func (v *Validator[S]) Finish() {
 	}
 }
 
-func (v *Validator[S]) modified(who string) *ModelError {
-	return Mistake("%s: %s modifies the state that it was given: change a copy instead (t := *s, not t := s)", v.info.Name, who)
+func (v *Validator[S]) modified(caller string) *ModelError {
+	return ModelErrorf("%s: %s modifies the state that it was given: change a copy instead (t := *s, not t := s)", v.info.Name, caller)
 }
 
 func (v *Validator[S]) unrepeatable(method string, a contract.ActionID) *ModelError {
@@ -197,7 +199,7 @@ func (v *Validator[S]) unrepeatable(method string, a contract.ActionID) *ModelEr
 	if method != "Init" {
 		what = "different steps for the same state, first at " + actionName(v.info, a)
 	}
-	return Mistake("%s: two calls of %s give %s: %s", v.info.Name, method, what, determinismAdvice)
+	return ModelErrorf("%s: two calls of %s give %s: %s", v.info.Name, method, what, determinismAdvice)
 }
 
 const determinismAdvice = "it must be deterministic, so do not range over a map, use random numbers or the clock, " +
@@ -210,12 +212,12 @@ func actionName(info *contract.Info, a contract.ActionID) string {
 	return fmt.Sprintf("action %d", a)
 }
 
-// probedStep is all that a search sees of a step.
+// probedStep holds the parts of a step that affect a search.
 type probedStep struct {
 	fp       uint64
 	process  int
 	instance contract.Instance
-	judged
+	stepProps
 }
 
 // firstDifference returns the action of the first step in which two lists differ.
@@ -255,7 +257,7 @@ func (v *Validator[S]) steps(s, fill *S) []probedStep {
 		v.spec.Init(p.sink)
 		return p.steps
 	}
-	v.input, p.fromFP = *s, v.finger(s)
+	v.input, p.fromFP = *s, v.hasher(s)
 	v.spec.Next(&v.input, p.sink)
 	v.requireCommittedIntact()
 	if !v.equal(s, &v.input) {
@@ -267,7 +269,7 @@ func (v *Validator[S]) steps(s, fill *S) []probedStep {
 func (v *Validator[S]) probed(c Successor[S]) {
 	p := v.probe
 	if p.from != nil {
-		if !v.equal(p.from, &v.input) || v.finger(&v.input) != p.fromFP {
+		if !v.equal(p.from, &v.input) || v.hasher(&v.input) != p.fromFP {
 			panic(v.modified(actionName(v.info, c.Instance.Action)))
 		}
 		v.requireCommittedIntact()
@@ -275,33 +277,33 @@ func (v *Validator[S]) probed(c Successor[S]) {
 		p.previous = *c.State
 		p.sink.n = 1 - p.sink.n
 	}
-	p.steps = append(p.steps, probedStep{v.finger(c.State), c.Process, c.Instance, judged{c.Violated, c.reached}})
+	p.steps = append(p.steps, probedStep{v.hasher(c.State), c.Process, c.Instance, stepProps{c.Violated, c.reached}})
 	*p.sink.Slot() = p.fill
 }
 
 func (v *Validator[S]) requireCommittedIntact() {
 	p := v.probe
 	if n := len(p.steps); n > 0 && !v.equal(&p.previous, &p.sink.ring[1-p.sink.n]) {
-		panic(Mistake("%s: the successor by %s is modified after out.Commit: make all changes before Commit, and call out.Slot() again for the next step",
+		panic(ModelErrorf("%s: the successor by %s is modified after out.Commit: make all changes before Commit, and call out.Slot() again for the next step",
 			v.info.Name, actionName(v.info, p.steps[n-1].instance.Action)))
 	}
 }
 
 func requireNamedAction(info *contract.Info, a contract.ActionID) {
 	if n := len(info.Actions); n > 0 && int(a) >= n {
-		panic(Mistake("%s: a step has action number %d, but Info.Actions has only %d names: list every action, in the order of their numbers", info.Name, a, n))
+		panic(ModelErrorf("%s: a step has action number %d, but Info.Actions has only %d names: list every action, in the order of their numbers", info.Name, a, n))
 	}
 }
 
-// PropertyBits has the bits that a specification must not report as violated, and as reached.
-// The zero value allows all.
+// PropertyBits holds the property bits that a specification must not report as violated, and those that it must not
+// report as reached. The zero value allows all bits.
 type PropertyBits struct {
 	info *contract.Info
-	judged
+	stepProps
 }
 
 func propertyBits(info *contract.Info) PropertyBits {
-	b := PropertyBits{info, judged{^contract.Props(0), ^contract.Props(0)}}
+	b := PropertyBits{info, stepProps{^contract.Props(0), ^contract.Props(0)}}
 	for i, p := range info.Properties {
 		if p.Kind == contract.Sometimes {
 			b.reached &^= 1 << i
@@ -316,25 +318,25 @@ func (b *PropertyBits) misplaced(violated, reached contract.Props) bool {
 	return violated&b.violated|reached&b.reached != 0
 }
 
-// require panics if a method reports a property in the wrong place.
+// require panics if a method reports an unknown property, or a property of the wrong kind.
 func (b *PropertyBits) require(method string, violated, reached contract.Props) {
 	if b.misplaced(violated, reached) {
-		panic(b.mistake(method, violated, reached))
+		panic(b.modelError(method, violated, reached))
 	}
 }
 
-func (b *PropertyBits) mistake(who string, violated, reached contract.Props) *ModelError {
+func (b *PropertyBits) modelError(caller string, violated, reached contract.Props) *ModelError {
 	const advice = "violated comes before reached, and bit i stands for Info.Properties[i]"
 	for i := range each(violated&b.violated, reached&b.reached) {
 		if i >= len(b.info.Properties) {
-			return Mistake("%s: %s reports property bit %d, which has no name: Info.Properties has %d entries, and bit i (1 << i) stands for entry i",
-				b.info.Name, who, i, len(b.info.Properties))
+			return ModelErrorf("%s: %s reports property bit %d, which has no name: Info.Properties has %d entries, and bit i (1 << i) stands for entry i",
+				b.info.Name, caller, i, len(b.info.Properties))
 		}
 		p := b.info.Properties[i]
 		if p.Kind == contract.Sometimes {
-			return Mistake("%s: %s reports the Sometimes property %s as violated, but it can only be reached: %s", b.info.Name, who, p.Name, advice)
+			return ModelErrorf("%s: %s reports the Sometimes property %s as violated, but it can only be reached: %s", b.info.Name, caller, p.Name, advice)
 		}
-		return Mistake("%s: %s reports the %s property %s as reached, but it can only be violated (a goal needs Kind: Sometimes): %s", b.info.Name, who, p.Kind, p.Name, advice)
+		return ModelErrorf("%s: %s reports the %s property %s as reached, but it can only be violated (a goal needs Kind: Sometimes): %s", b.info.Name, caller, p.Kind, p.Name, advice)
 	}
 	return nil
 }

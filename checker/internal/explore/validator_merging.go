@@ -8,12 +8,12 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// merging validates that the states which a search took for one, by symmetry or by a
-// fingerprint of the specification's own, behave alike. It explores the model without merging:
-// breadth first, and then in random walks.
+// merging validates that merged states behave alike. A search merges states if it uses symmetry or the
+// specification's own fingerprint. The validation explores the model without merging, first breadth first and then
+// in random walks.
 type merging[S any] struct {
 	spec   Spec[S]
-	finger func(*S) uint64
+	hasher func(*S) uint64
 	canon  contract.SymmetricSpec[S] // nil without symmetry
 	props  contract.Props
 	first  map[uint64]S // without symmetry: the first state with each fingerprint
@@ -21,9 +21,9 @@ type merging[S any] struct {
 	list   []Successor[S]
 }
 
-// validateMerging runs after a search that visited so many states and gave a verdict.
+// validateMerging runs the validation after a complete search. visited is the number of states in that search.
 func validateMerging[S any](spec Spec[S], opt *Options, selected contract.Props, visited uint64) (err error) {
-	m := &merging[S]{spec: spec, finger: FingerprintOf(spec), props: selected, first: map[uint64]S{}}
+	m := &merging[S]{spec: spec, hasher: FingerprintOf(spec), props: selected, first: map[uint64]S{}}
 	if opt.Symmetry {
 		m.canon, _ = spec.(contract.SymmetricSpec[S])
 	}
@@ -60,7 +60,7 @@ func validateMerging[S any](spec Spec[S], opt *Options, selected contract.Props,
 		}
 	}
 	if len(queue) <= inspectFirst {
-		return nil // that was every state
+		return nil // all states have been validated
 	}
 	const longestWalk = 256
 	random := rand.New(rand.NewPCG(1, 1))
@@ -77,8 +77,8 @@ func validateMerging[S any](spec Spec[S], opt *Options, selected contract.Props,
 	return nil
 }
 
-// expand returns the successors of s, or the initial states if s is nil. It panics if the state
-// that stands for s behaves differently.
+// expand returns the successors of s, or the initial states if s is nil. It panics if the state that s is merged
+// with behaves differently.
 func (m *merging[S]) expand(s *S) []Successor[S] {
 	list := m.successors(s)
 	if s == nil {
@@ -87,10 +87,10 @@ func (m *merging[S]) expand(s *S) []Successor[S] {
 	other := *s
 	if m.canon != nil {
 		m.canon.Canonical(&other)
-	} else if first, ok := m.first[m.finger(s)]; ok {
+	} else if first, ok := m.first[m.hasher(s)]; ok {
 		other = first
 	} else {
-		m.first[m.finger(s)] = *s
+		m.first[m.hasher(s)] = *s
 	}
 	if slices.Equal(store.BytesOf(s), store.BytesOf(&other)) {
 		return list
@@ -99,19 +99,19 @@ func (m *merging[S]) expand(s *S) []Successor[S] {
 	violated, reached := m.spec.Check(s)
 	violatedThere, reachedThere := m.spec.Check(&other)
 	for i := range each((violated ^ violatedThere | reached ^ reachedThere) & m.props & (1<<len(info.Properties) - 1)) {
-		panic(m.mistake(&other, "property "+info.Properties[i].Name+" tells them apart"))
+		panic(m.modelError(&other, "property "+info.Properties[i].Name+" distinguishes them"))
 	}
 	there := m.successors(&other)
 	ours, theirs := m.outcomes(list), m.outcomes(there)
 	for i, c := range slices.Concat(list, there) {
 		if i < len(ours) && !slices.Contains(theirs, ours[i]) || i >= len(ours) && !slices.Contains(ours, theirs[i-len(ours)]) {
-			panic(m.mistake(&other, "a step of "+actionName(info, c.Instance.Action)+" in one has no counterpart in the other"))
+			panic(m.modelError(&other, "a step of "+actionName(info, c.Instance.Action)+" in one has no counterpart in the other"))
 		}
 	}
 	return list
 }
 
-// successors is the function of that name with a sink that is allocated once.
+// successors is like the function successors, but reuses one sink.
 func (m *merging[S]) successors(s *S) []Successor[S] {
 	if m.sink == nil {
 		m.sink = NewCollector(func(c Successor[S]) {
@@ -129,7 +129,7 @@ func (m *merging[S]) successors(s *S) []Successor[S] {
 	return m.list
 }
 
-// outcomes returns what a search would see of each step.
+// outcomes returns the fingerprint and the properties of each step.
 func (m *merging[S]) outcomes(list []Successor[S]) []probedStep {
 	seen := make([]probedStep, 0, len(list))
 	var t S
@@ -138,20 +138,20 @@ func (m *merging[S]) outcomes(list []Successor[S]) []probedStep {
 		if m.canon != nil {
 			m.canon.Canonical(&t)
 		}
-		seen = append(seen, probedStep{fp: m.finger(&t), judged: judged{c.Violated & m.props, c.reached & m.props}})
+		seen = append(seen, probedStep{fp: m.hasher(&t), stepProps: stepProps{c.Violated & m.props, c.reached & m.props}})
 	}
 	return seen
 }
 
-func (m *merging[S]) mistake(other *S, difference string) *ModelError {
+func (m *merging[S]) modelError(other *S, difference string) *ModelError {
 	name, text := m.spec.Info().Name, ""
 	for _, f := range m.spec.Describe(other) {
 		text += ", " + f.Path + " " + f.Value
 	}
 	if m.canon == nil {
-		return Mistake("%s: Fingerprint is the same for two states that differ%s: it must cover every field that a step or property reads\n  the other state%s",
+		return ModelErrorf("%s: Fingerprint is the same for two states that differ%s: it must cover every field that a step or property reads\n  the other state%s",
 			name, ": "+difference, text)
 	}
-	return Mistake("%s: invalid symmetry: a state and its canonical form are not interchangeable: %s. Either the processes do not all follow the same rules, "+
+	return ModelErrorf("%s: invalid symmetry: a state and its canonical form are not interchangeable: %s. Either the processes do not all follow the same rules, "+
 		"or Canonical (in a System, a Permute method) misses a field, or gives interchangeable states different forms\n  the canonical form%s", name, difference, text)
 }

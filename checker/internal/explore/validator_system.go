@@ -9,11 +9,11 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// An interned System is asked once for the steps of each process state, so the checker
-// validates it differently from a Spec: Finish asks some of those questions again.
+// The engine calls an interned System only once for each process state, so it validates a System differently from a
+// Spec: Finish repeats a sample of those calls.
 
-// question is a call of Local, or of Deliver if message is not 0, and a hash of its steps.
-type question struct {
+// systemCall records a call of Local, or of Deliver if message is not 0, with hashes of the resulting steps.
+type systemCall struct {
 	id, message uint32
 	budget      contract.Budget
 	steps       []stepHash
@@ -24,40 +24,41 @@ type stepHash struct {
 	hash   uint64
 }
 
-// systemSamples is what a dictionary records for validation, under its lock.
+// systemSamples holds the data that a dictionary records for validation. The dictionary's lock guards it.
 type systemSamples struct {
-	asked     int
-	questions []question
-	// filled and sent are set for the actions that have filled Step.Sends, and set Step.SendN.
+	total int
+	calls []systemCall
+	// filled marks the actions that have filled Step.Sends, and sent marks the actions that have set Step.SendN.
 	filled, sent [256]bool
-	// repeated are the guard counts that come from asking again.
+	// repeated holds the guard counts that were caused by repeated calls.
 	repeated []contract.GuardCount
 }
 
 // record validates the steps that the System has just listed, and keeps a sample of them.
-func (s *dictionary) record(q question) {
+func (s *dictionary) record(q systemCall) {
 	for k := range s.steps.list {
 		e := &s.steps.list[k]
 		a := e.instance.Action
 		requireNamedAction(s.info, a)
 		if s.bits.misplaced(e.violated, e.reached) {
-			panic(s.bits.mistake(actionName(s.info, a), e.violated, e.reached))
+			panic(s.bits.modelError(actionName(s.info, a), e.violated, e.reached))
 		}
 		if int(e.sendN) > len(e.sends) {
-			panic(Mistake("%s: %s sets SendN to %d, but a step sends at most %d messages: split it", s.info.Name, actionName(s.info, a), e.sendN, len(e.sends)))
+			panic(ModelErrorf("%s: %s sets SendN to %d, but a step sends at most %d messages: split it", s.info.Name, actionName(s.info, a), e.sendN, len(e.sends)))
 		}
 		s.samples.sent[a] = s.samples.sent[a] || e.sendN > 0
 		s.samples.filled[a] = s.samples.filled[a] || !s.samples.sent[a] && !isZero(s.messages.cleared(e.sends[0]))
 	}
-	if s.samples.asked++; s.samples.asked <= maxSamples || s.samples.asked%256 == 0 {
+	if s.samples.total++; s.samples.total <= maxSamples || s.samples.total%256 == 0 {
 		q.steps = s.stepHashes()
-		s.samples.questions = append(s.samples.questions, q)
+		s.samples.calls = append(s.samples.calls, q)
 	}
 }
 
 func isZero(b []byte) bool { return bytes.Count(b, []byte{0}) == len(b) }
 
-// stepHashes summarises s.steps. Their order does not matter, since the first answer is kept.
+// stepHashes returns the sorted hashes of s.steps. The order of the steps may vary, since only the first result is
+// cached.
 func (s *dictionary) stepHashes() (list []stepHash) {
 	for k := range s.steps.list {
 		e := &s.steps.list[k]
@@ -77,23 +78,23 @@ func (s *dictionary) Finish() {
 	defer s.mu.Unlock()
 	for a, filled := range s.samples.filled {
 		if filled && !s.samples.sent[a] {
-			panic(Mistake("%s: %s fills Step.Sends but never sets Step.SendN, so it sends nothing", s.info.Name, actionName(s.info, contract.ActionID(a))))
+			panic(ModelErrorf("%s: %s fills Step.Sends but never sets Step.SendN, so it sends nothing", s.info.Name, actionName(s.info, contract.ActionID(a))))
 		}
 	}
 	s.requireStoredIntact()
 	before := s.rawGuardCounts()
-	for _, q := range s.samples.questions {
+	for _, q := range s.samples.calls {
 		method := s.call(q)
 		if again := s.stepHashes(); !slices.Equal(again, q.steps) {
 			either := slices.Concat(again, q.steps)
 			odd := max(0, slices.IndexFunc(either, func(h stepHash) bool { return slices.Contains(again, h) != slices.Contains(q.steps, h) }))
-			err := Mistake("%s: two calls of %s give different steps for the same process state, at %s: %s",
+			err := ModelErrorf("%s: two calls of %s give different steps for the same process state, at %s: %s",
 				s.info.Name, method, actionName(s.info, either[odd].action), determinismAdvice)
 			err.site.fields = s.sys.describeProcess(s.procs.At(q.id))
 			panic(err)
 		}
 	}
-	s.samples.questions = nil
+	s.samples.calls = nil
 	s.samples.repeated = minus(s.rawGuardCounts(), minus(before, s.samples.repeated))
 }
 
@@ -122,13 +123,13 @@ func (s *dictionary) requireStoredIntact() {
 		intact = intact && s.ghosts.hash(0, s.ghosts.Bytes(id)) == *s.ghosts.Hashes.At(id)
 	}
 	if !intact {
-		panic(Mistake("%s: CheckOne, CheckPair, Observe or Env modifies a process or ghost that it may only read: "+
+		panic(ModelErrorf("%s: CheckOne, CheckPair, Observe or Env modifies a process or ghost that it may only read: "+
 			"only Observe may write, and only to its first argument", s.info.Name))
 	}
 }
 
-// Inspect implements SelfValidating: the invariants must see the same in outlines as in
-// whole processes.
+// Inspect implements SelfValidating. It checks that the invariants give the same results for outlines as for whole
+// processes.
 func (s *dictionary) Inspect(t *Tuple) {
 	if s.sys.outline == nil {
 		return
@@ -143,7 +144,7 @@ func (s *dictionary) Inspect(t *Tuple) {
 	}
 }
 
-// inspectObserve compares what Observe made of outlines with what it makes of whole processes.
+// inspectObserve checks that Observe gives the same result for outlines as for whole processes.
 func (w *tupleWorker) inspectObserve(t *Tuple, old uint32, violated contract.Props) {
 	w.view.Old = (*byte)(w.procs.At(old))
 	for i := range w.size {
@@ -157,8 +158,8 @@ func (s *dictionary) requireSameInOutline(method string, same bool) {
 	switch {
 	case same:
 	case s.sys.outline == nil:
-		panic(Mistake("%s: two calls of %s give different results: %s", s.info.Name, method, determinismAdvice))
+		panic(ModelErrorf("%s: two calls of %s give different results: %s", s.info.Name, method, determinismAdvice))
 	default:
-		panic(Mistake("%s: %s reads a field that Outline leaves out, so it would see zero there: copy the field in Outline", s.info.Name, method))
+		panic(ModelErrorf("%s: %s reads a field that Outline leaves out, so it would see zero there: copy the field in Outline", s.info.Name, method))
 	}
 }

@@ -13,11 +13,11 @@ import (
 type Walker[S any] struct {
 	Info     *contract.Info
 	spec     Spec[S]
-	finger   contract.Fingerprinter[S]
+	hasher   contract.Fingerprinter[S]
 	hinted   hinted[S]
 	Sink     *Sink[S]
 	Selected contract.Props
-	// Restating are the properties that restate a guard: they end no search.
+	// Restating holds the properties that restate a guard. Violating them does not end a search.
 	Restating contract.Props
 	// Children are the successors of the state that was expanded last.
 	Children []Child[S]
@@ -56,7 +56,7 @@ func NewWalker[S any](spec Spec[S], opt *Options) (*Walker[S], error) {
 	}
 	w := &Walker[S]{Info: info, spec: Fork(spec), Selected: selected, Restating: restating(info)}
 	w.valid = NewValidator(w.spec, opt)
-	w.finger, _ = w.spec.(contract.Fingerprinter[S])
+	w.hasher, _ = w.spec.(contract.Fingerprinter[S])
 	w.hinted, _ = w.spec.(hinted[S])
 	w.Sink = NewCollector(w.add)
 	w.Sink.Plain = true
@@ -66,7 +66,7 @@ func NewWalker[S any](spec Spec[S], opt *Options) (*Walker[S], error) {
 func (w *Walker[S]) add(c Successor[S]) {
 	fp := c.Fp
 	if fp == 0 {
-		fp = fingerprint(w.finger, c.State)
+		fp = fingerprint(w.hasher, c.State)
 	}
 	w.Children = append(w.Children, Child[S]{
 		State: *c.State, Fp: fp, Violated: c.Violated & w.Selected, Reached: c.reached,
@@ -74,17 +74,17 @@ func (w *Walker[S]) add(c Successor[S]) {
 	})
 }
 
-// Begin sets children to the initial states.
+// Begin sets Children to the initial states.
 func (w *Walker[S]) Begin() {
 	w.Children, w.Sink.Edge = w.Children[:0], 0
 	w.expanding = nil
 	w.valid.Init(w.Sink)
 	for i := range w.Children {
-		w.Children[i].hint = everything
+		w.Children[i].hint = allChanged
 	}
 }
 
-// expand sets children to the successors of s, and counts them.
+// expand sets Children to the successors of s, and counts them.
 func (w *Walker[S]) expand(s *S) {
 	w.Enumerate(s)
 	k := w.Sink
@@ -105,18 +105,18 @@ func (w *Walker[S]) expand(s *S) {
 	}
 }
 
-// Enumerate is expand without counting.
+// Enumerate is like expand, but does not update the counts.
 func (w *Walker[S]) Enumerate(s *S) {
 	k := w.Sink
 	w.Children, k.Edge, k.Met = w.Children[:0], 0, 0
 	w.expanding = s
 	w.valid.Next(s, k)
 	if k.Edge > store.MaxEdge {
-		panic("checker: a state has more successors than an edge number can hold")
+		panic("checker: a state has too many successors for a 24-bit edge number")
 	}
 }
 
-// Check judges the state of a child, whose parent was judged before.
+// Check evaluates the properties in a child's state. The child's parent must have been checked before.
 func (w *Walker[S]) Check(c *Child[S]) (violated, reached contract.Props) {
 	w.checking = c
 	if w.hinted != nil {
@@ -157,13 +157,13 @@ func (w *Walker[S]) Recover(err *error) {
 	})
 }
 
-// tell fills a result with the counts.
-func (w *Walker[S]) tell(r *report.Result, began time.Time) {
+// fillResult copies the walker's counts into a result.
+func (w *Walker[S]) fillResult(r *report.Result, began time.Time) {
 	r.Workers, w.Within = 1, w.Sink.Within
 	w.fill(r, w.Info, began)
 }
 
-// Violation is a violated property with the behaviour of these edges.
+// Violation returns the report of a violated property, with the behaviour that edges describes.
 func (w *Walker[S]) Violation(property int, edges []uint32) (report.Violation, error) {
 	return violation(w.spec, property, edges)
 }

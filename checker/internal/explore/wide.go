@@ -9,12 +9,12 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// largeSearch is the number of states from which fingerprints have 96 bits. With 64, about one
-// such search in 25 would miss a state.
+// largeSearch is the number of states at which a search switches to 96-bit fingerprints. With 64 bits, about one in
+// 25 searches of this size would miss a state.
 const largeSearch = 1 << 29
 
-// errOutgrown ends a search that has become large, so that it starts again with wide fingerprints.
-// The visited states are gone, so their fingerprints cannot be extended.
+// errOutgrown ends a search that has become large, so that it restarts with wide fingerprints. The visited states
+// are not stored, so their fingerprints cannot be extended.
 var errOutgrown = errors.New("too many states for 64-bit fingerprints")
 
 // tagger is implemented by specifications whose own fingerprints can have 32 more bits.
@@ -22,7 +22,7 @@ type tagger[S any] interface {
 	tag(states []S, tags []uint32)
 }
 
-// chooseWidth sets s.wide, and s.widens if the search may start again with wide fingerprints.
+// chooseWidth sets s.wide. It also sets s.widens if the search may restart with wide fingerprints.
 func (s *search[S]) chooseWidth(resumed *manifest) error {
 	o, obstacle := &s.opt, ""
 	_, tags := s.spec.(tagger[S])
@@ -52,7 +52,8 @@ func (s *search[S]) chooseWidth(resumed *manifest) error {
 	return nil
 }
 
-// outgrown reports whether the search is large, or of unknown size and about to be.
+// outgrown reports whether the search must restart with wide fingerprints, because it is large, or has exceeded its
+// expected size and will soon be large.
 func (s *search[S]) outgrown() bool {
 	n, growing := s.distinct(), s.levels[len(s.levels)-1] == slices.Max(s.levels)
 	return s.widens && (n >= s.opt.large() || n >= s.opt.large()/4 && n > s.opt.ExpectedStates && growing)

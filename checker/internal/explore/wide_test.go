@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// colliding has only 16 different fingerprints of 64 bits.
+// colliding has only 16 distinct 64-bit fingerprints.
 type colliding struct{ Spec[sample.GridState] }
 
 func (colliding) Fingerprint(s *sample.GridState) uint64 {
@@ -27,7 +27,7 @@ func (colliding) tag(states []sample.GridState, tags []uint32) {
 	}
 }
 
-func TestTagsTellCollidingStatesApart(t *testing.T) {
+func TestTagsDistinguishCollidingStates(t *testing.T) {
 	grid := NewGrid(sample.Grid{Side: 12})
 	want, err := Run(grid, Options{KeepGoing: true})
 	require.NoError(t, err)
@@ -56,7 +56,8 @@ func TestLargeSearchesBecomeWide(t *testing.T) {
 		require.Equal(t, restarts, strings.Count(notes.String(), "starting again"))
 	}
 
-	// A narrow checkpoint is resumed, outgrown and replaced by a wide one, which is resumed as such.
+	// A search resumes a 64-bit checkpoint, outgrows it and replaces it with a 96-bit checkpoint. The next search
+	// resumes with 96 bits.
 	dir := t.TempDir()
 	for _, opt := range []Options{{MaxDepth: 2}, {Resume: dir, MaxDepth: want.Depth - 2, largeFrom: 100}, {Resume: dir}} {
 		opt.KeepGoing, opt.Checkpoint, opt.CheckpointEvery = true, dir, 1<<62
@@ -75,7 +76,7 @@ type zeros struct{}
 
 func (zeros) Read(b []byte) (int, error) { clear(b); return len(b), nil }
 
-// A worker whose log is nearly at 2^32 states goes on, and finds its way back.
+// A worker can number more than 2^32 states, and can still rebuild the paths to them.
 func TestWorkerNumbersMoreThan32Bits(t *testing.T) {
 	if testing.Short() {
 		t.Skip("the index of the log takes 128 MB")

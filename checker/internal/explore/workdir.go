@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// workDir is a directory for the files of one run. A file in it is locked as long as
-// the process lives; a directory whose file is not locked is of one that was killed.
+// workDir is the directory for the temporary files of one run. The process holds a lock on its owner file, so a
+// directory with an unlocked owner file belongs to a killed run.
 type workDir struct {
 	path  string
 	owner *os.File
@@ -33,12 +33,12 @@ func (o *Options) newWorkDir() (*workDir, error) {
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("directory for the files of the run: %w", err)
+		return nil, fmt.Errorf("create the directory for temporary files: %w", err)
 	}
 	d := &workDir{path: path, open: o.openFile}
-	if d.owner, err = own(path); err != nil {
+	if d.owner, err = lockOwnerFile(path); err != nil {
 		d.remove()
-		return nil, fmt.Errorf("directory for the files of the run: %w", err)
+		return nil, fmt.Errorf("create the directory for temporary files: %w", err)
 	}
 	if d.open == nil {
 		d.open = func(path string) (*os.File, error) {
@@ -62,7 +62,7 @@ func places(dir, tmpdir, temp string) []string {
 
 func (o *Options) places() []string { return places(o.Dir, os.Getenv("TMPDIR"), os.TempDir()) }
 
-// diskTemp is for temporary files that are large (hier(7), file-hierarchy(7)).
+// diskTemp is the standard directory for large temporary files (hier(7), file-hierarchy(7)).
 const diskTemp = "/var/tmp"
 
 func (d *workDir) file(format string, args ...any) (*store.SpillFile, error) {
@@ -74,8 +74,9 @@ func (d *workDir) file(format string, args ...any) (*store.SpillFile, error) {
 	return &store.SpillFile{F: f}, nil
 }
 
-// own locks a file before giving it its final name, so that it is never visible unlocked.
-func own(dir string) (*os.File, error) {
+// lockOwnerFile creates and locks the owner file before giving it its final name, so that it is never visible
+// unlocked.
+func lockOwnerFile(dir string) (*os.File, error) {
 	name := filepath.Join(dir, ownerFile)
 	f, err := os.OpenFile(name+".new", os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o644)
 	if err != nil {
@@ -83,7 +84,7 @@ func own(dir string) (*os.File, error) {
 	}
 	if !store.TryLock(f) {
 		f.Close()
-		return nil, fmt.Errorf("%s: it cannot be locked", f.Name())
+		return nil, fmt.Errorf("%s: cannot lock the file", f.Name())
 	}
 	if err := os.Rename(name+".new", name); err != nil {
 		f.Close()
@@ -110,13 +111,13 @@ func (o *Options) removeStale() {
 		}
 		stale := filepath.Dir(path)
 		if store.TryLock(f) && os.RemoveAll(stale) == nil && o.Notes != nil {
-			fmt.Fprintf(o.Notes, "removed %s, which a run that was killed has left\n", stale)
+			fmt.Fprintf(o.Notes, "removed %s, which a killed run left behind\n", stale)
 		}
 		f.Close()
 	}
 }
 
-// remove closes and deletes everything, the lock last.
+// remove closes and deletes all files. It releases the lock last.
 func (d *workDir) remove() {
 	for _, f := range d.files {
 		f.Close()
@@ -150,11 +151,11 @@ func (s *search[S]) useDisk() (err error) {
 	if d.runs, err = runset.Create(s.dir.path, runset.Options{Filter: d.filter}); err != nil {
 		return err
 	}
-	s.chunks.most = d.budget.Chunks
+	s.chunks.limit = d.budget.Chunks
 	s.chunks.slab = min(slabBytes, max(1, d.budget.Chunks/8/s.chunks.room)*s.chunks.room)
 	s.seen.Spill = func(h *store.Handle) { s.rotate(s.workers[h.Worker]) }
 	for _, w := range s.workers {
-		w.suspects.init(d.budget.Suspects, s.mostPacked)
+		w.deferred.init(d.budget.Deferred, s.maxPackedSize)
 		w.reading = make([]byte, s.chunks.room)
 		if w.in, err = s.dir.file("frontier-%d-a", w.id); err != nil {
 			return err
@@ -166,7 +167,7 @@ func (s *search[S]) useDisk() (err error) {
 	return nil
 }
 
-func (s *search[S]) leaveDisk() {
+func (s *search[S]) closeDisk() {
 	if s.disk != nil {
 		if s.disk.runs != nil {
 			s.disk.runs.Close()
@@ -183,7 +184,7 @@ func (s *search[S]) leaveDisk() {
 func (o *Options) checkDisk() error {
 	switch {
 	case o.Mem > 0 && o.Exact:
-		return fmt.Errorf("an exact search keeps all states in memory: it takes no memory budget")
+		return fmt.Errorf("an exact search keeps all states in memory, and cannot be used with a memory budget")
 	case o.Mem > 0 && o.Projected:
 		return fmt.Errorf("counting states without budgets cannot be used with a memory budget")
 	}

@@ -1,6 +1,6 @@
 //go:build linux || darwin
 
-// Elsewhere there are no locks, and nothing is removed.
+// Other systems have no file locks, so stale directories are not removed there.
 
 package explore
 
@@ -17,13 +17,13 @@ import (
 
 const leftDir = "QUORATE_TEST_LEFT"
 
-// TestFilesOfKilledRunsAreRemoved kills a process within its run. The next run
-// removes what it has left, and nothing else.
+// TestFilesOfKilledRunsAreRemoved kills a process during its run. The next run must remove that process's files,
+// and nothing else.
 func TestFilesOfKilledRunsAreRemoved(t *testing.T) {
 	spec := &loops{size: 10_000}
-	opt := Options{Workers: 1, Mem: leastMem[loopState](t, 1), Dir: os.Getenv(leftDir)}
+	opt := Options{Workers: 1, Mem: minBudget[loopState](t, 1), Dir: os.Getenv(leftDir)}
 	if opt.Dir != "" {
-		_, _ = Run[loopState](&hurting{loops: spec, at: 5000, hurt: func() bool {
+		_, _ = Run[loopState](&sabotaged{loops: spec, at: 5000, sabotage: func() bool {
 			self, _ := os.FindProcess(os.Getpid())
 			_ = self.Kill()
 			select {}
@@ -47,8 +47,8 @@ func TestFilesOfKilledRunsAreRemoved(t *testing.T) {
 	opt.Notes = &notes
 	_, err = Run(spec, opt)
 	require.NoError(t, err)
-	assert.Equal(t, "removed "+filepath.Dir(left[0])+", which a run that was killed has left\n", notes.String())
+	assert.Equal(t, "removed "+filepath.Dir(left[0])+", which a killed run left behind\n", notes.String())
 	assert.NoDirExists(t, filepath.Dir(left[0]))
-	assert.DirExists(t, living.path, "its process lives")
+	assert.DirExists(t, living.path, "its process is still running")
 	assert.DirExists(t, other, "it is not ours")
 }

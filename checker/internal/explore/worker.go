@@ -9,13 +9,13 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// hinted is implemented by specifications that check a state faster given the hint, passed to Sink.commit, of which
-// parts changed.
+// hinted is implemented by specifications that can check a state faster if they know which parts changed. The hint
+// is the value that was passed to Sink.commit.
 type hinted[S any] interface {
 	checkChanged(s *S, hint uint32) (violated, reached contract.Props)
 }
 
-// batchSize is how many states are unpacked at once.
+// batchSize is the number of states that are unpacked at once.
 const batchSize = 16
 
 // worker expands states: it owns a sink, the log of the states that it found,
@@ -25,13 +25,13 @@ type worker[S any] struct {
 	id        int
 	spec      Spec[S]
 	valid     *Validator[S]
-	unchecked int // states to expand before valid is used again
-	checking  int // 1 + the place in the ring of the state that is being checked; 0: none
+	unchecked int // the number of states to expand before the validator is used again
+	checking  int // 1 + the ring index of the state that is being checked, or 0
 	hinted    hinted[S]
-	finger    contract.Fingerprinter[S]
-	canon     contract.SymmetricSpec[S] // nil: states stand for themselves
+	hasher    contract.Fingerprinter[S]
+	canon     contract.SymmetricSpec[S] // nil without symmetry
 	reducer   reducer[S]                // nil unless successors are committed before they are canonical
-	tagger    tagger[S]                 // nil: tags are hashes of a state's bytes
+	tagger    tagger[S]                 // if nil, tags are hashes of a state's bytes
 	outbox    *outbox[S]                // nil unless the search is distributed
 	sink      *Sink[S]
 	tally     *actionMeter // nil unless coverage is counted
@@ -39,40 +39,40 @@ type worker[S any] struct {
 	log       store.ParentLog
 	codec     store.Codec[S]
 	batch     [batchSize]S // the states that are being expanded
-	unpacked  S            // the last of them
-	before    S            // the last one packed into cur
-	blank     S            // zero, for codec
-	cur       *chunk       // to which new states go; nil: none yet
+	unpacked  S            // the last state that was unpacked
+	before    S            // the last state that was packed into cur
+	blank     S            // a zero state, for the codec
+	cur       *chunk       // the chunk that receives new states, or nil
 	next      []*chunk
-	spare     []*chunk // that it expanded, whose memory its caches still have
-	spilled   int      // of next, from its beginning
+	spare     []*chunk // expanded chunks, whose memory is still in this worker's CPU caches
+	spilled   int      // the number of leading chunks of next that are on disk
 	spilling  []byte
-	reading   []byte           // for chunks on disk
-	in, out   *store.SpillFile // chunks of this level and of the next; nil: all in memory
-	suspects  suspects[S]      // used if there is a disk
-	buffer    exactBuffer      // filled if the search is exact
+	reading   []byte            // a buffer for reading chunks from disk
+	in, out   *store.SpillFile  // spilled chunks of this level and of the next; nil without a memory budget
+	deferred  deferredStates[S] // used only with a memory budget
+	buffer    exactBuffer       // used only in an exact search
 
-	projector    contract.Projector[S]
-	projectedFPs [ringSize]uint64
-	seenToo      *store.Handle
-	projected    uint64
+	projector     contract.Projector[S]
+	projectedFPs  [ringSize]uint64
+	seenProjected *store.Handle
+	projected     uint64
 
 	bits           [BoundBits]uint64
-	cuts           *cutTally[S] // nil: not counted
+	blocked        *blockedTally[S] // nil unless blocked steps are counted
 	stuck, stopped uint64
 	deadEnd        deadEnd
 	generated      uint64
-	expanded       uint64 // of this level
+	expanded       uint64 // the number of states expanded in this level
 	findings       [64]finding
 	foundNow       contract.Props
 
-	// published for the progress report and for limits
+	// These counts are published for the progress report and for limits.
 	distinctNow, generatedNow atomic.Uint64
 }
 
-// finding is a violation: the state's fingerprint, its predecessor's for a step property, and its path. Of several
-// in one level the least is kept, so that the result does not depend on scheduling. Checkpoints use these field
-// names.
+// finding records a violation: the state's fingerprint, a tie-breaker for step properties, and the step to the
+// state. The smallest finding of a level is kept, so that the result does not depend on scheduling. Checkpoints use
+// these field names.
 type finding struct {
 	FP, Tie uint64
 	Ref     store.Ref
@@ -80,9 +80,9 @@ type finding struct {
 
 func (f finding) less(g finding) bool { return f.FP < g.FP || f.FP == g.FP && f.Tie < g.Tie }
 
-func (w *worker[S]) fingerprint(s *S) uint64 { return fingerprint(w.finger, s) }
+func (w *worker[S]) fingerprint(s *S) uint64 { return fingerprint(w.hasher, s) }
 
-// fingerprint is never 0, which stands for none.
+// fingerprint returns the fingerprint of s. It never returns 0, which marks an empty slot.
 func fingerprint[S any](f contract.Fingerprinter[S], s *S) uint64 {
 	fp := uint64(0)
 	if f != nil {
@@ -93,7 +93,7 @@ func fingerprint[S any](f contract.Fingerprinter[S], s *S) uint64 {
 	return max(fp, 1)
 }
 
-// begin emits the initial states. Init finds zeros in each slot.
+// begin emits the initial states. Every slot that Init receives is zeroed.
 func (w *worker[S]) begin() {
 	defer w.run.recoverWorker(w)
 	w.sink.parent = store.Initial
@@ -122,8 +122,8 @@ func (w *worker[S]) expand(c *chunk) {
 		k.parent, k.Edge, k.Met, k.current = c.base+store.Ordinal(i), 0, 0, state
 		if w.unchecked > 0 {
 			w.unchecked--
-			if w.spec.Next(state, k); k.novel {
-				k.novel = false
+			if w.spec.Next(state, k); k.newAction {
+				k.newAction = false
 				w.reload(start, i, state)
 				w.valid.inspect(state)
 			}
@@ -137,17 +137,17 @@ func (w *worker[S]) expand(c *chunk) {
 		}
 		w.generated += uint64(k.Edge) * k.weight
 		if k.Edge > store.MaxEdge {
-			panic("checker: a state has more successors than an edge number can hold")
+			panic("checker: a state has too many successors for a 24-bit edge number")
 		}
 		if k.Edge == 0 {
 			if k.Met == 0 {
-				w.noteStuck()
+				w.recordStuck()
 			} else {
 				w.stopped += k.weight
 			}
 		}
-		if w.cuts != nil && k.Met != 0 {
-			w.cuts.add(state)
+		if w.blocked != nil && k.Met != 0 {
+			w.blocked.add(state)
 		}
 		for b := k.Met; b != 0; b &= b - 1 {
 			w.bits[bits.TrailingZeros64(b)] += k.weight
@@ -156,7 +156,7 @@ func (w *worker[S]) expand(c *chunk) {
 	w.expanded += uint64(c.n)
 	w.distinctNow.Store(w.log.Used)
 	w.generatedNow.Store(w.generated)
-	if c.file == nil && len(w.spare) < mostSpare {
+	if c.file == nil && len(w.spare) < maxSpare {
 		w.spare = append(w.spare, c)
 	} else {
 		w.run.chunks.put(c)
@@ -200,7 +200,7 @@ func (w *worker[S]) drain() {
 	if k.lazy {
 		w.hashRing(n)
 	}
-	// Unless only fingerprints decide what is new, all states must be canonical first.
+	// If insertion uses more than the fingerprints, all states must be made canonical first.
 	s, pending := w.run, w.reducer != nil
 	if pending && (s.wide || s.archive != nil || s.disk != nil || w.outbox != nil) {
 		w.reducer.canonicalize(k.ring[:], k.hints[:], 1<<n-1)
@@ -220,17 +220,17 @@ func (w *worker[S]) drain() {
 // hashRing computes the fingerprints of the first n states of the ring.
 func (w *worker[S]) hashRing(n int) {
 	k := w.sink
-	if w.finger == nil {
+	if w.hasher == nil {
 		store.HashStates(k.fps[:n], store.WordsOf(&k.ring), len(store.WordsOf(&w.blank)))
 		return
 	}
 	for i := range n {
-		k.fps[i] = max(w.finger.Fingerprint(&k.ring[i]), 1)
+		k.fps[i] = max(w.hasher.Fingerprint(&k.ring[i]), 1)
 	}
 }
 
-// insert adds the first n states of the ring to the visited set, and keeps and checks the new ones.
-// If pending, those are not canonical yet.
+// insert adds the first n states of the ring to the visited set, and keeps and checks the new states. If pending is
+// set, the states are not canonical yet.
 func (w *worker[S]) insert(n int, pending bool) {
 	k := w.sink
 	var fresh uint64
@@ -262,17 +262,17 @@ func (w *worker[S]) insert(n int, pending bool) {
 	w.checking = 0
 }
 
-const mostSpare = 64
+const maxSpare = 64
 
-// keep adds the states that mask names to the next level, and their refs to the log.
+// keep adds the states that mask selects to the next level, and their refs to the log.
 func (w *worker[S]) keep(states []S, refs []store.Ref, mask uint64) {
 	if w.log.Used >= store.MaxIndex-ringSize {
-		panic(&store.Fault{Cause: fmt.Errorf("a worker has more than the %d states that it can number: use more workers", uint64(store.MaxIndex))})
+		panic(&store.Fault{Cause: fmt.Errorf("a worker has exceeded its limit of %d states: use more workers", uint64(store.MaxIndex))})
 	}
 	for mask != 0 {
 		some := mask & -mask
 		if w.run.archive != nil {
-			w.point(w.buffer.places[bits.TrailingZeros64(some)])
+			w.keepArchived(w.buffer.places[bits.TrailingZeros64(some)])
 		} else {
 			if w.room() == 0 {
 				w.openChunk()
@@ -290,8 +290,8 @@ func (w *worker[S]) keep(states []S, refs []store.Ref, mask uint64) {
 	}
 }
 
-// room returns how many more states are sure to fit the current chunk. Their ordinals must be
-// consecutive too.
+// room returns the number of further states that are guaranteed to fit in the current chunk with consecutive
+// ordinals.
 func (w *worker[S]) room() int {
 	c := w.cur
 	if c == nil {
@@ -301,11 +301,11 @@ func (w *worker[S]) room() int {
 	if w.run.archive != nil {
 		return n
 	}
-	return min(n, (cap(c.data)-len(c.data))/w.codec.Most())
+	return min(n, (cap(c.data)-len(c.data))/w.codec.MaxSize())
 }
 
-// point adds a state that is in the archive to the next level. A chunk is a part of a page.
-func (w *worker[S]) point(place uint64) {
+// keepArchived adds a state from the archive to the next level. A chunk never spans archive pages.
+func (w *worker[S]) keepArchived(place uint64) {
 	if w.room() == 0 || w.cur.place>>store.PageShift != place>>store.PageShift {
 		w.openChunk()
 		w.cur.place = place
@@ -336,7 +336,7 @@ func (w *worker[S]) closeChunk() {
 func (w *worker[S]) check(s *S, fp uint64, r store.Ref, hint uint32) {
 	if w.run.goal != nil {
 		if answers := w.run.goal(s); answers != 0 {
-			w.note(answers, finding{FP: fp, Ref: r})
+			w.recordViolation(answers, finding{FP: fp, Ref: r})
 		}
 		return
 	}
@@ -349,24 +349,24 @@ func (w *worker[S]) check(s *S, fp uint64, r store.Ref, hint uint32) {
 	if violated|reached != 0 {
 		w.valid.Bits.require("Check", violated, reached)
 		w.sink.reached |= reached
-		w.note(violated, finding{FP: fp, Ref: r})
+		w.recordViolation(violated, finding{FP: fp, Ref: r})
 	}
 }
 
 // stepViolates records properties violated by the step that is being committed.
 func (w *worker[S]) stepViolates(violated contract.Props, fp uint64, process int, i contract.Instance) {
 	if w.run.goal != nil {
-		return // a question checks no properties
+		return // a query checks no properties
 	}
 	k := w.sink
 	tie := store.Mix(uint64(i.Args)<<8^uint64(i.Action)^store.HashK1, uint64(process+1)^store.HashK2)
 	if k.current != nil {
 		tie = store.Mix(tie^w.fingerprint(k.current), store.HashK3)
 	}
-	w.note(violated, finding{FP: fp, Tie: tie, Ref: store.MakeRef(k.parent, k.Edge)})
+	w.recordViolation(violated, finding{FP: fp, Tie: tie, Ref: store.MakeRef(k.parent, k.Edge)})
 }
 
-func (w *worker[S]) note(violated contract.Props, f finding) {
+func (w *worker[S]) recordViolation(violated contract.Props, f finding) {
 	violated &= w.run.selected &^ w.run.known
 	for ; violated != 0; violated &= violated - 1 {
 		p := bits.TrailingZeros64(uint64(violated))
@@ -377,7 +377,7 @@ func (w *worker[S]) note(violated contract.Props, f finding) {
 	}
 }
 
-// project counts the new states that are new without their budgets too.
+// project counts the new states that are also new when budgets are ignored.
 func (w *worker[S]) project(fresh uint64) {
 	var sizes [ringSize]uint16
 	fps := w.projectedFPs[:0]
@@ -390,7 +390,7 @@ func (w *worker[S]) project(fresh uint64) {
 		}
 		sizes[len(fps)], fps = uint16(size), append(fps, max(fp, 1))
 	}
-	for fresh = w.run.seenToo.Insert(w.seenToo, fps); fresh != 0; fresh &= fresh - 1 {
+	for fresh = w.run.seenProjected.Insert(w.seenProjected, fps); fresh != 0; fresh &= fresh - 1 {
 		w.projected += uint64(sizes[bits.TrailingZeros64(fresh)])
 	}
 }

@@ -1,5 +1,5 @@
-// Package mpi connects the ranks of a distributed search. It needs cgo and an MPI library, so it
-// does that only in programs that are built with the tag mpi:
+// Package mpi connects the ranks of a distributed search. It needs cgo and an MPI library, so it works only in
+// programs that are built with the tag mpi:
 //
 //	CC=mpicc go build -tags mpi ./cmd/quorate
 package mpi

@@ -72,9 +72,9 @@ type world struct {
 	sent, received []byte
 }
 
-// Start initializes MPI. Errors of later calls end all ranks, which is MPI's default.
+// Start initializes MPI. An error in any later call ends all ranks, which is MPI's default.
 func Start() (World, error) {
-	runtime.LockOSThread() // the thread that starts MPI must end it
+	runtime.LockOSThread() // MPI must be finalized on the thread that initialized it
 	var rank, size C.int
 	if C.start(&rank, &size) == 0 {
 		return nil, errors.New("MPI did not start with MPI_THREAD_SERIALIZED: use a library with thread support")
@@ -91,7 +91,7 @@ func (w *world) Exchange(send [][]byte) ([][]byte, error) {
 	w.sent = w.sent[:0]
 	for to, b := range send {
 		if to == w.Rank() {
-			b = nil // it is returned as it is
+			b = nil // this rank's own message bypasses MPI
 		}
 		sendSizes[to], sendAt[to] = C.int(len(b)), C.int(len(w.sent))
 		if w.sent = append(w.sent, b...); len(w.sent) > math.MaxInt32 {
@@ -115,14 +115,14 @@ func (w *world) Exchange(send [][]byte) ([][]byte, error) {
 	return received, nil
 }
 
-var errTooLarge = fmt.Errorf("a round has more than the %d bytes that MPI can count: use fewer workers in each rank", math.MaxInt32)
+var errTooLarge = fmt.Errorf("a round exceeds MPI's limit of %d bytes: use fewer workers in each rank", math.MaxInt32)
 
 func (w *world) AwaitAll(limit time.Duration) bool {
 	return C.await_all(C.double(limit.Seconds())) != 0
 }
 func (w *world) Abort(code int) { C.abort_all(C.int(code)) }
 
-// Close has a time limit because MPI_Finalize of MPICH 4.0 can hang for ever over TCP.
+// Close finalizes MPI. It has a time limit because MPI_Finalize of MPICH 4.0 can hang forever over TCP.
 func (w *world) Close(code int) {
 	defer time.AfterFunc(20*time.Second, func() { os.Exit(code) }).Stop()
 	C.MPI_Finalize()

@@ -21,8 +21,8 @@ import (
 	"github.com/quorate/quorate/spec"
 )
 
-// With rankVariable set, the test binary is a checker of KRaft. If the variable names a file, rank
-// 1 is killed once that exists.
+// If rankVariable is set, the test binary acts as a KRaft checker. If the variable names a file, rank 1 kills
+// itself as soon as that file exists.
 const rankVariable = "QUORATE_TEST_RANK"
 
 func TestMain(m *testing.M) {
@@ -61,7 +61,7 @@ func TestCounts(t *testing.T) {
 	for ranks, args := range map[int]string{1: "-model commit", 3: "-model flush", 4: "-model vote-restart -symmetry"} {
 		local, _, _ := check(t, 0, "", args)
 		r, code, stderr := check(t, ranks, "", args)
-		require.Zero(t, code, stderr) // so the counts are as pinned
+		require.Zero(t, code, stderr) // exit code 0 means that the counts match the pins
 		require.Equal(t, ranks, r.Ranks)
 		require.Equal(t, local.Levels, r.Levels)
 		require.Equal(t, local.Actions, r.Actions)

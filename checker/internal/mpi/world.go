@@ -2,17 +2,17 @@ package mpi
 
 import "time"
 
-// World is all ranks that were started together. One goroutine at a time may use it.
+// World is the set of ranks that were started together. It is not safe for concurrent use.
 type World interface {
 	Rank() int
 	Size() int
 	// Exchange implements checker.Cluster.
 	Exchange(send [][]byte) ([][]byte, error)
-	// AwaitAll reports whether all ranks call it within the time; 0 is no limit. It may be called
-	// once, also while other ranks wait in Exchange.
+	// AwaitAll reports whether all ranks call it within the time limit. A limit of 0 waits forever. It may be
+	// called only once, but other ranks may be waiting in Exchange at that time.
 	AwaitAll(limit time.Duration) bool
-	// Close ends the use of MPI. All ranks call it, once all output is written. If it does not
-	// finish, it ends the process with the exit code.
+	// Close finalizes MPI. All ranks must call it after writing their output. If finalizing hangs, Close exits the
+	// process with the given code.
 	Close(code int)
 	// Abort ends all ranks with an exit code.
 	Abort(code int)

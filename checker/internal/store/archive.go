@@ -9,14 +9,14 @@ import (
 	"sync/atomic"
 )
 
-// In an exact search a slot of the table holds the place of a packed state, below
-// some bits of its key. Only states that agree in those bits are compared. They
-// are low bits, since the high ones gave the slot.
+// In an exact search, a table slot holds the archive position of a packed state in its low bits, and some bits of
+// the state's key in its high bits. States are compared only if those key bits match. The slot stores the key's low
+// bits, since the high bits already determine the slot.
 const (
 	placeBits = 40
 	placeMask = 1<<placeBits - 1
 	PageShift = 20
-	StateRoom = 1 << PageShift // bytes of a page
+	PageSize  = 1 << PageShift // bytes per page
 )
 
 func exactSlot(key, place uint64) uint64 { return key<<placeBits | place }
@@ -26,38 +26,38 @@ func exactSlot(key, place uint64) uint64 { return key<<placeBits | place }
 type Archive struct {
 	mu    sync.Mutex
 	dir   [1 << (placeBits - PageShift - 10)]*[1 << 10]*StatePage
-	Pages atomic.Uint64 // in use; number 0 is not, so that no place is 0
+	Pages atomic.Uint64 // the number of pages in use; numbering starts at 1, so that no position is 0
 }
 
 type StatePage struct {
 	Used  int
-	Bytes *[StateRoom]byte
+	Bytes *[PageSize]byte
 }
 
 func (a *Archive) Page(number uint64) *StatePage { return a.dir[number>>10][number&(1<<10-1)] }
 
-// At returns the bytes from a place on.
+// At returns the bytes from a position to the end of its page.
 func (a *Archive) At(place uint64) []byte {
-	return a.Page(place >> PageShift).Bytes[place&(StateRoom-1):]
+	return a.Page(place >> PageShift).Bytes[place&(PageSize-1):]
 }
 
-// Add makes a page, and returns its number.
+// Add allocates a page and returns its number.
 func (a *Archive) Add() uint64 {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	number := a.Pages.Load() + 1
 	if number >= 1<<(placeBits-PageShift) {
-		panic(&Fault{fmt.Errorf("more than %d bytes of packed states", uint64(1)<<placeBits)})
+		panic(&Fault{fmt.Errorf("the packed states exceed the limit of %d bytes", uint64(1)<<placeBits)})
 	}
 	if a.dir[number>>10] == nil {
 		a.dir[number>>10] = new([1 << 10]*StatePage)
 	}
-	a.dir[number>>10][number&(1<<10-1)] = &StatePage{Bytes: (*[StateRoom]byte)(BytesOfWords(AllocWords(StateRoom / 8)))}
+	a.dir[number>>10][number&(1<<10-1)] = &StatePage{Bytes: (*[PageSize]byte)(BytesOfWords(AllocWords(PageSize / 8)))}
 	a.Pages.Store(number)
 	return number
 }
 
-func (a *Archive) Bytes() uint64 { return a.Pages.Load() * StateRoom }
+func (a *Archive) Bytes() uint64 { return a.Pages.Load() * PageSize }
 
 func (a *Archive) Free() {
 	for i := range a.Pages.Swap(0) {
@@ -65,7 +65,8 @@ func (a *Archive) Free() {
 	}
 }
 
-// AddExact inserts a place unless there is one of the same state.
+// AddExact inserts the archive position of a state, unless the table already has an equal state. It reports whether
+// the state is new.
 func (t *Table) AddExact(key, place uint64, same func(place uint64) bool) bool {
 	slots, slot := t.Slots, exactSlot(key, place)
 	for i := Home(key, len(slots)); ; {
@@ -105,8 +106,8 @@ func (a *Archive) Restore(r *bufio.Reader, pages uint64) error {
 		if err := binary.Read(r, binary.LittleEndian, &used); err != nil {
 			return err
 		}
-		if used > StateRoom {
-			return fmt.Errorf("a page of %d bytes, at most %d fit", used, StateRoom)
+		if used > PageSize {
+			return fmt.Errorf("an archive page has %d bytes, but the limit is %d", used, PageSize)
 		}
 		p.Used = int(used)
 		if _, err := io.ReadFull(r, p.Bytes[:used]); err != nil {

@@ -7,23 +7,22 @@ import (
 	"unsafe"
 )
 
-// Codec packs a state as its difference from another: the zero state, or the one packed before. Consecutively found
-// states share most of their bytes.
+// Codec packs a state as its difference from a base state, which is either the zero state or the previously packed
+// state. Consecutively found states share most of their bytes.
 //
 // For each eight words of a state, one byte marks the words that differ. Each such word then has one byte that
 // marks its differing bytes, followed by their exclusive or. The encoding is prefix-free, so packed states can be
 // compared and read without their lengths.
 type Codec[S any] struct{}
 
-// Most is the length of the longest packing.
-func (Codec[S]) Most() int {
+// MaxSize returns the maximum size of a packed state.
+func (Codec[S]) MaxSize() int {
 	var s S
 	words := (int(unsafe.Sizeof(s)) + 7) / 8
 	return words*9 + (words+7)/8
 }
 
-// Pack appends the packing of s to dst, which has room for it, and makes it the
-// state before.
+// Pack appends the encoding of s relative to *before to dst, and sets *before to *s. dst must have enough capacity.
 func (c Codec[S]) Pack(dst []byte, before, s *S) []byte {
 	if unsafe.Sizeof(*s)%8 == 0 {
 		return PackWords(dst, WordsOf(before), WordsOf(s))
@@ -31,8 +30,8 @@ func (c Codec[S]) Pack(dst []byte, before, s *S) []byte {
 	return c.packOdd(dst, before, s)
 }
 
-// packOdd is for states of other sizes than whole words, which are few and slow
-// anyhow: those of Flat.
+// packOdd packs states whose size is not a multiple of 8. Only the states of Flat need this, so speed does not
+// matter.
 func (c Codec[S]) packOdd(dst []byte, before, s *S) []byte {
 	n := (int(unsafe.Sizeof(*s)) + 7) / 8
 	both := make([]uint64, 2*n)
@@ -43,8 +42,8 @@ func (c Codec[S]) packOdd(dst []byte, before, s *S) []byte {
 	return dst
 }
 
-// Unpack changes s, the state before, to the one packed in src, and returns the
-// rest of src. It returns nil if src is not a packing.
+// Unpack decodes one state from src into s, which must hold the base state. It returns the rest of src, or nil if
+// src is malformed.
 func (c Codec[S]) Unpack(src []byte, s *S) []byte {
 	if unsafe.Sizeof(*s)%8 == 0 {
 		return UnpackWords(src, WordsOf(s))
@@ -56,11 +55,11 @@ func (c Codec[S]) Unpack(src []byte, s *S) []byte {
 	return rest
 }
 
-// PackSome appends the packings of the states that mask names. dst has room for all of them.
+// PackSome appends the encodings of the states that mask selects. dst must have enough capacity for all of them.
 func (c Codec[S]) PackSome(dst []byte, before *S, states []S, mask uint64) []byte {
 	if size := unsafe.Sizeof(*before); useSIMD && size%8 == 0 && size > 0 && mask != 0 {
 		_ = states[bits.Len64(mask)-1]
-		room := dst[len(dst) : len(dst)+bits.OnesCount64(mask)*c.Most()]
+		room := dst[len(dst) : len(dst)+bits.OnesCount64(mask)*c.MaxSize()]
 		return dst[:len(dst)+packSIMD(&room[0], WordsOf(before), (*uint64)(unsafe.Pointer(&states[0])), mask)]
 	}
 	for ; mask != 0; mask &= mask - 1 {
@@ -69,11 +68,11 @@ func (c Codec[S]) PackSome(dst []byte, before *S, states []S, mask uint64) []byt
 	return dst
 }
 
-// UnpackAll fills states from src, sets before to the last of them, and returns the rest of src.
-// It returns nil if src has fewer packings.
+// UnpackAll fills states from src, sets *before to the last state, and returns the rest of src. It returns nil if
+// src holds too few states.
 func (c Codec[S]) UnpackAll(src []byte, before *S, states []S) []byte {
-	// The assembly reads past the end of a packing, so it needs room for the longest.
-	if size, limit := unsafe.Sizeof(*before), min(len(src), cap(src)-c.Most()+1); useSIMD && size%8 == 0 && size > 0 && limit > 0 && len(states) > 0 {
+	// The assembly reads past the end of a packed state, so src needs spare capacity for the largest state.
+	if size, limit := unsafe.Sizeof(*before), min(len(src), cap(src)-c.MaxSize()+1); useSIMD && size%8 == 0 && size > 0 && limit > 0 && len(states) > 0 {
 		n, read := unpackSIMD(&src[0], limit, WordsOf(before), (*uint64)(unsafe.Pointer(&states[0])), len(states))
 		if read > len(src) {
 			return nil
@@ -154,15 +153,15 @@ func UnpackWords(src []byte, words []uint64) []byte {
 	return src
 }
 
-// usedBytes has a bit for each byte of x that is not 0.
+// usedBytes returns a mask with one bit for each nonzero byte of x.
 func usedBytes(x uint64) byte {
 	const low7 = 0x7f7f7f7f7f7f7f7f
 	high := ((x&low7 + low7) | x) &^ low7 // the high bit of each byte that is not 0
 	return byte(high >> 7 * 0x0102040810204080 >> 56)
 }
 
-// PackableType allows pointers, since those of components are nil whenever the
-// engine sees them.
+// PackableType returns an error if values of type t cannot be packed. It allows pointers, since the pointers in
+// components are nil whenever the engine sees them.
 func PackableType(t reflect.Type) error {
 	switch t.Kind() {
 	case reflect.Array:
@@ -181,12 +180,12 @@ func PackableType(t reflect.Type) error {
 	}
 }
 
-// BytesOfWords is the memory of w.
+// BytesOfWords returns the memory of w as bytes.
 func BytesOfWords(w []uint64) []byte {
 	return unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(w))), len(w)*8)
 }
 
-// wordsOfBytes is the memory of b, which bytesOfWords gave.
+// wordsOfBytes is the inverse of BytesOfWords.
 func wordsOfBytes(b []byte) []uint64 {
 	return unsafe.Slice((*uint64)(unsafe.Pointer(unsafe.SliceData(b))), len(b)/8)
 }

@@ -1,7 +1,7 @@
 package store
 
-// engineError is a failure of the machine, or a limit of the engine, and not of
-// the model. Workers panic with it.
+// Fault is an error that the machine or a limit of the engine causes, as opposed to an error in the model. Workers
+// panic with it.
 type Fault struct{ Cause error }
 
 func (e *Fault) Error() string { return e.Cause.Error() }

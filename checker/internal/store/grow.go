@@ -8,38 +8,39 @@ import (
 	"unsafe"
 )
 
-// Maximum load factors, in percent. A fuller table is slower, since a search for an absent key spans several cache
-// lines. Large tables and tables that spill accept that to save memory.
+// These are the maximum load factors, in percent. A fuller table is slower, since a search for an absent key spans
+// several cache lines. Large tables and tables that spill accept that to save memory.
 const (
-	fullShare    = 65
-	crowdedShare = 80
+	maxLoad      = 65
+	maxLoadLarge = 80
 	largeTable   = 1 << 28 // slots, 2 GiB
 )
 
-// Room is how many of n slots may be used.
-func Room(n int) int64 {
+// Capacity returns the number of keys that a table with n slots may hold.
+func Capacity(n int) int64 {
 	if n < largeTable {
-		return int64(n) / 100 * fullShare
+		return int64(n) / 100 * maxLoad
 	}
-	return Crowded(n)
+	return MaxCapacity(n)
 }
 
-func Crowded(n int) int64 { return int64(n) / 100 * crowdedShare }
+// MaxCapacity returns the number of keys that n slots hold at the higher load factor.
+func MaxCapacity(n int) int64 { return int64(n) / 100 * maxLoadLarge }
 
 // slotsFor returns the size of a table that has room for n keys.
 func slotsFor(n uint64) int {
-	if slots := n / fullShare * 100; slots < largeTable {
+	if slots := n / maxLoad * 100; slots < largeTable {
 		return int(slots)
 	}
-	return max(int(n/crowdedShare*100), largeTable)
+	return max(int(n/maxLoadLarge*100), largeTable)
 }
 
-// Larger is the size to grow to. Small tables grow fast; large ones by steps that
-// leave little unused, as each step costs a pass over memory in order and no more.
-func (t *Table) Larger() int {
+// NextSize returns the size to which the table should grow. Small tables grow quickly. Large tables grow in small
+// steps that waste little memory, since each step costs only one sequential pass.
+func (t *Table) NextSize() int {
 	n := len(t.Slots)
-	// An edited specification may end early, so the expected size is trusted only once the search
-	// has come near it.
+	// The search of an edited specification may end early, so the table grows to the expected size only after the
+	// search has come close to it.
 	if want := slotsFor(t.Expected + t.Expected/32 + uint64(len(t.Handles)+1)*quotaBlock); t.Expected > 0 && want > n+n/16 {
 		if want <= 64*n {
 			return want
@@ -58,7 +59,7 @@ func (t *Table) Larger() int {
 	}
 }
 
-// GrowTo makes the table larger. The caller is its only user.
+// GrowTo enlarges the table to n slots. The caller must have exclusive access.
 func (t *Table) GrowTo(n int) {
 	old := len(t.Slots)
 	t.extend(n)
@@ -67,7 +68,7 @@ func (t *Table) GrowTo(n int) {
 		t.Refill()
 		return
 	}
-	t.spreadOut(old)
+	t.rehash(old)
 }
 
 func (t *Table) extend(n int) {
@@ -82,35 +83,34 @@ func (t *Table) extend(n int) {
 		}
 		t.Tags = unsafe.Slice((*uint32)(unsafe.Pointer(&words[0])), n)
 	}
-	t.limit.Add(Room(n) - Room(len(t.Slots)))
+	t.limit.Add(Capacity(n) - Capacity(len(t.Slots)))
 	t.Slots = slots
 }
 
-const GrowPart = 1 << 16 // slots that a helper takes at once
+const GrowPart = 1 << 16 // the number of slots that a goroutine moves at once
 
-// spreadOut moves the keys of the first old slots to their places in all of them,
-// without a second array. The keys whose new places lie beyond the old array go
-// first. They come from its top, which is then free for those whose new places lie
-// there, and so on downwards. Each such pass may be shared, since it reads and
-// writes different parts of the array. A key that collisions have pushed around the
-// end of the array lies among smaller ones, and goes to its place with these.
-func (t *Table) spreadOut(old int) {
+// rehash moves the keys in the first old slots to their positions in the enlarged table, without a second array. It
+// first moves the keys whose new positions are beyond the old array. These keys come from the top of the old array,
+// which frees that range for the next pass, and so on downwards. Each pass can run in parallel, since it reads and
+// writes different parts of the array. A key that wrapped around the end of the array is stored among smaller keys,
+// and is moved together with them.
+func (t *Table) rehash(old int) {
 	slots, n := t.Slots, len(t.Slots)
-	var aside []entry // keys that are not where such a pass expects them
+	var displaced []entry // keys that a pass could not place; they are inserted at the end
 	var mu sync.Mutex
 	put := func(rest []entry) {
 		mu.Lock()
-		aside = append(aside, rest...)
+		displaced = append(displaced, rest...)
 		mu.Unlock()
 	}
-	top := old // from here on every key is at its new place
-	for top > LeastSlots/4 {
-		from := Home(leastAt(top, n), old) // keys from there on have places from top on
-		t.Share(from, top, GrowPart, func(first, end int) {
-			// The places that no key of another part has.
-			low, high := max(top, Home(leastAt(first, old), n)), n
+	top := old // all keys at or above top are in their new positions
+	for top > MinSlots/4 {
+		from := Home(minKeyAt(top, n), old) // the keys at or above from move to positions at or above top
+		t.Parallel(from, top, GrowPart, func(first, end int) {
+			// No other part writes to the slots between low and high.
+			low, high := max(top, Home(minKeyAt(first, old), n)), n
 			if end < old {
-				high = Home(leastAt(end, old), n)
+				high = Home(minKeyAt(end, old), n)
 			}
 			put(t.moveUp(first, end, low, high))
 		})
@@ -118,10 +118,10 @@ func (t *Table) spreadOut(old int) {
 	}
 	for i, key := range slots[:top] {
 		if key != 0 {
-			aside = append(aside, t.takeOut(i))
+			displaced = append(displaced, t.remove(i))
 		}
 	}
-	for _, e := range aside {
+	for _, e := range displaced {
 		t.add(e)
 	}
 }
@@ -139,8 +139,8 @@ func (t *Table) add(e entry) bool {
 	return t.Add(e.key)
 }
 
-// takeOut empties slot i and returns what it held.
-func (t *Table) takeOut(i int) (e entry) {
+// remove empties slot i and returns its entry.
+func (t *Table) remove(i int) (e entry) {
 	e.key, t.Slots[i] = t.Slots[i], 0
 	if t.wide {
 		e.tag, t.Tags[i] = t.Tags[i], 0
@@ -148,8 +148,8 @@ func (t *Table) takeOut(i int) (e entry) {
 	return e
 }
 
-// leastAt is the least key that has its home in slot i of n, or later.
-func leastAt(i, n int) uint64 {
+// minKeyAt returns the smallest key whose home slot is at least i, in a table with n slots.
+func minKeyAt(i, n int) uint64 {
 	least, remainder := bits.Div64(uint64(i), 0, uint64(n))
 	if remainder > 0 {
 		least++
@@ -163,13 +163,13 @@ func (t *Table) moveUp(first, end, low, high int) (rest []entry) {
 	slots := t.Slots
 	places := slots[:high]
 	for from := first; from < end; from += 64 {
-		used := uint64(0) // found without a branch, which would be mispredicted
+		used := uint64(0) // computed without branches, which would be mispredicted
 		for i, key := range slots[from:min(from+64, end)] {
 			used |= (key | -key) >> 63 << (i & 63)
 		}
 	next:
 		for ; used != 0; used &= used - 1 {
-			e := t.takeOut(from + bits.TrailingZeros64(used))
+			e := t.remove(from + bits.TrailingZeros64(used))
 			if j := Home(e.key, len(slots)); j >= low {
 				for ; j < len(places); j++ {
 					if places[j] == 0 {
@@ -186,9 +186,9 @@ func (t *Table) moveUp(first, end, low, high int) (rest []entry) {
 	return rest
 }
 
-// Share processes the range from from to to in parallel, in parts of the given size. The caller holds all workers'
-// handles, so their cores are idle.
-func (t *Table) Share(from, to, size int, work func(first, end int)) {
+// Parallel calls work concurrently on parts of the range [from, to), each of the given size. The caller holds all
+// workers' handles, so their cores are idle.
+func (t *Table) Parallel(from, to, size int, work func(first, end int)) {
 	var next atomic.Int64
 	next.Store(int64(from))
 	all := func() {

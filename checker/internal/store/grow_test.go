@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestTableGrowsInPlace grows tables of several kinds of keys by several factors:
-// all keys stay, and each is still found from its place on.
+// TestTableGrowsInPlace grows tables with several key distributions by several factors. No key may be lost, and a
+// lookup must still find each key.
 func TestTableGrowsInPlace(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	kinds := map[string]func(i int) uint64{
@@ -21,17 +21,17 @@ func TestTableGrowsInPlace(t *testing.T) {
 		"in lumps":   func(i int) uint64 { return uint64(i%5)<<61 | uint64(i+1) },
 		"both ends":  func(i int) uint64 { return uint64(i)<<63 | uint64(i+1)<<32 ^ -uint64(i&1) },
 	}
-	sizes, percents, share := []int{LeastSlots, 5000, 3 * GrowPart}, []int{101, 125, 150, 200, 400}, crowdedShare
+	sizes, percents, share := []int{MinSlots, 5000, 3 * GrowPart}, []int{101, 125, 150, 200, 400}, maxLoadLarge
 	if testing.Short() {
-		sizes, percents, share = []int{5000, 3 * GrowPart}, []int{125, 400}, crowdedShare/8
+		sizes, percents, share = []int{5000, 3 * GrowPart}, []int{125, 400}, maxLoadLarge/8
 	}
 	for name, key := range kinds {
 		for _, n := range sizes {
 			share := share
 			if name == "even" {
-				share = crowdedShare
+				share = maxLoadLarge
 			} else if n > 10_000 {
-				continue // long rows of collisions
+				continue // these keys collide so often that a large table would be slow
 			}
 			for _, percent := range percents {
 				t.Run(fmt.Sprintf("%s/%d/%d%%", name, n, percent), func(t *testing.T) {
@@ -50,7 +50,7 @@ func TestTableGrowsInPlace(t *testing.T) {
 					table.GrowTo(n * percent / 100)
 					require.Equal(t, want, keysOf(table))
 					for _, k := range want {
-						require.False(t, table.Add(k), "%x is not found from its place on", k)
+						require.False(t, table.Add(k), "%x is not found by a lookup", k)
 					}
 					assert.Len(t, keysOf(table), len(want))
 				})

@@ -6,8 +6,8 @@ import (
 	"unsafe"
 )
 
-// The constants and the multiply-and-fold step are those of wyhash, which is
-// fast on short inputs and passes the usual tests of hash functions.
+// The constants and the multiply-and-fold step come from wyhash, which is fast on short inputs and passes the usual
+// hash quality tests.
 const (
 	HashK0 = 0xa0761d6478bd642f
 	HashK1 = 0xe7037ed1a0b428db
@@ -20,7 +20,7 @@ func Mix(a, b uint64) uint64 {
 	return hi ^ lo
 }
 
-// HashWords hashes a state of whole words.
+// HashWords hashes a state that consists of whole words.
 func HashWords(w []uint64) uint64 {
 	h := uint64(HashK0)
 	n := uint64(len(w))
@@ -34,9 +34,9 @@ func HashWords(w []uint64) uint64 {
 	return Mix(h^HashK3, n^HashK1)
 }
 
-// HashStates sets fps[i] to the hash of the i-th state in words, or to 1 where that is 0.
+// HashStates sets fps[i] to the hash of the i-th state in words. It replaces a hash of 0 with 1.
 func HashStates(fps, words []uint64, size int) {
-	if size == 4 { // unrolled, as HashWords is not
+	if size == 4 { // an unrolled version of HashWords
 		for i := range fps {
 			w := (*[4]uint64)(words[4*i:])
 			h := Mix(w[0]^HashK1^HashK0, w[1]^HashK2)
@@ -45,7 +45,7 @@ func HashStates(fps, words []uint64, size int) {
 		return
 	}
 	i := 0
-	for ; i+4 <= len(fps); i += 4 { // each hash is one chain of multiplications, so four overlap
+	for ; i+4 <= len(fps); i += 4 { // interleave four hashes, since each is a serial chain of multiplications
 		a, b, c, d := words[i*size:][:size], words[(i+1)*size:][:size], words[(i+2)*size:][:size], words[(i+3)*size:][:size]
 		h, j := [4]uint64{}, 1
 		h0, h1, h2, h3 := uint64(HashK0), uint64(HashK0), uint64(HashK0), uint64(HashK0)
@@ -66,8 +66,8 @@ func HashStates(fps, words []uint64, size int) {
 	}
 }
 
-// TagOf returns 32 more bits of fingerprint for a state or component. They come from other
-// constants and another order of operands than HashWords and HashBytes, so they are independent.
+// TagOf returns 32 more fingerprint bits for a state or component. It uses different constants and a different
+// operand order than HashWords and HashBytes, so the bits are independent.
 func TagOf(b []byte) uint32 {
 	h := uint64(len(b))
 	for len(b) >= 8 {
@@ -87,7 +87,7 @@ func TagOf(b []byte) uint32 {
 func HashBytes(b []byte, seed uint64) uint64 {
 	h := Mix(seed^HashK0, HashK3)
 	n := uint64(len(b))
-	if len(b) >= 64 { // two chains at once
+	if len(b) >= 64 { // run two multiplication chains in parallel
 		g := Mix(h^HashK2, HashK1)
 		for len(b) >= 32 {
 			h = Mix(binary.LittleEndian.Uint64(b)^HashK1^h, binary.LittleEndian.Uint64(b[8:])^HashK2)
@@ -106,12 +106,12 @@ func HashBytes(b []byte, seed uint64) uint64 {
 	return Mix(Mix(h^HashK3, n^HashK1), HashK2)
 }
 
-// BytesOf is the memory of *x.
+// BytesOf returns the memory of *x as bytes.
 func BytesOf[T any](x *T) []byte {
 	return unsafe.Slice((*byte)(unsafe.Pointer(x)), unsafe.Sizeof(*x))
 }
 
-// WordsOf is the memory of *x, whose size must be a multiple of 8.
+// WordsOf returns the memory of *x as words. The size of *x must be a multiple of 8.
 func WordsOf[T any](x *T) []uint64 {
 	return unsafe.Slice((*uint64)(unsafe.Pointer(x)), unsafe.Sizeof(*x)/8)
 }

@@ -9,7 +9,8 @@ import (
 
 const Locks = true
 
-// TryLock locks a file until it is closed or the process ends, unless it is locked.
+// TryLock tries to lock f without blocking, and reports whether it succeeded. The lock lasts until f is closed or
+// the process ends.
 func TryLock(f *os.File) bool {
 	return syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) == nil
 }

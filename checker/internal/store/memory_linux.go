@@ -4,7 +4,7 @@ package store
 
 import "syscall"
 
-// advise asks for huge pages: random look-ups then miss the TLB less often.
+// advise requests huge pages, which reduce the TLB misses of random lookups.
 func advise(b []byte) {
 	const hugePage = 2 << 20
 	if len(b) >= hugePage {

@@ -2,8 +2,8 @@
 
 package store
 
-// AllocWords gives n zero words. The race detector sees only the heap, so under
-// it they come from there.
+// AllocWords returns n zeroed words. This version allocates them on the heap, because the race detector sees only
+// heap memory.
 func AllocWords(n int) []uint64 { return make([]uint64, n) }
 
 func FreeWords([]uint64) {}

@@ -9,9 +9,9 @@ import (
 	"syscall"
 )
 
-// AllocWords gives n zero words outside the heap, so that the collector does
-// not see gigabytes that hold no pointer, and so that they can be returned at
-// once. Memory that is not to be had is the end of the run.
+// AllocWords returns n zeroed words outside the Go heap. The garbage collector then does not account for gigabytes
+// of pointer-free data, and the memory can be freed immediately. AllocWords panics with a Fault if the memory is
+// not available.
 func AllocWords(n int) []uint64 {
 	b, err := mapBytes(n*8, syscall.PROT_READ|syscall.PROT_WRITE, 0)
 	if err != nil {
@@ -21,9 +21,9 @@ func AllocWords(n int) []uint64 {
 	return wordsOfBytes(b)
 }
 
-// spareBytes of the addresses that a process may have (ulimit -v) are left to Go: its heap takes
-// 64 MB at a time, and a thread its stack, and if they are not to be had the process dies without
-// a word of ours.
+// spareBytes is the amount of address space (ulimit -v) that is left for the Go runtime, which needs it for thread
+// stacks and for 64 MB heap arenas. If the runtime runs out, the process crashes before the checker can report an
+// error.
 const spareBytes = 192 << 20
 
 func mapBytes(n, protection, flags int) ([]byte, error) {
@@ -42,18 +42,18 @@ func FreeWords(w []uint64) {
 	}
 }
 
-// Region is an array of words that can grow without moving: it reserves a range
-// of addresses that no machine can fill, and asks for memory as it grows. If the
-// range is full, or addresses are limited, it grows by moving.
+// Region is an array of words that can grow without moving. It reserves a very large address range, and commits
+// memory as it grows. If the range is full or the address space is limited, it grows by moving.
 type Region struct {
 	reserved []byte
-	usable   int // bytes of it
+	usable   int // the number of committed bytes in reserved
 }
 
 const reserveBytes = 1 << 40
 
-// limited reports whether what is reserved is taken from somebody else.
-var limited = sync.OnceValue(func() bool {
+// addressLimited reports whether the address space is limited, so that a large reservation could starve other
+// allocations.
+var addressLimited = sync.OnceValue(func() bool {
 	var l syscall.Rlimit
 	return syscall.Getrlimit(syscall.RLIMIT_AS, &l) == nil && l.Cur < 64*reserveBytes
 })
@@ -70,7 +70,7 @@ func (r *Region) Extend(n int) ([]uint64, error) {
 	if need > r.usable {
 		more := r.reserved[r.usable:need]
 		if err := syscall.Mprotect(more, syscall.PROT_READ|syscall.PROT_WRITE); err != nil {
-			return nil, fmt.Errorf("get %d bytes of memory: %w", len(more), err)
+			return nil, fmt.Errorf("commit %d bytes of memory: %w", len(more), err)
 		}
 		r.usable = need
 		advise(r.reserved[:need])
@@ -81,7 +81,7 @@ func (r *Region) Extend(n int) ([]uint64, error) {
 // reserve maps a range of at least need bytes and moves the contents to it.
 func (r *Region) reserve(need int) error {
 	size := max(reserveBytes, need)
-	if limited() {
+	if addressLimited() {
 		size = need
 	}
 	for ; ; size = max(size/4, need) {

@@ -5,9 +5,9 @@ import (
 	"math/big"
 )
 
-// Ordinal numbers a distinct state: the rank and the worker that found it, and its index in that
-// worker's log. From the lowest bit: 32 bits of the index, 8 of the worker, 8 more of the index,
-// and 16 of the rank. Checkpoints of format 1 have only the first two parts.
+// Ordinal identifies a distinct state by the rank and the worker that found it, and by its index in that worker's
+// log. Starting at the lowest bit, it holds 32 bits of the index, 8 bits of the worker, 8 more bits of the index,
+// and 16 bits of the rank. Checkpoints of format 1 have only the first two parts.
 type Ordinal uint64
 
 const (
@@ -20,7 +20,7 @@ const (
 	edgeBits = 24
 	MaxEdge  = 1<<edgeBits - 1
 
-	// Initial stands for the state before an initial state.
+	// Initial is the parent of the initial states.
 	Initial Ordinal = 1<<40 - 1
 )
 
@@ -31,9 +31,9 @@ func (o Ordinal) Rank() int     { return int(o >> 48) }
 func (o Ordinal) Worker() int   { return int(uint8(o >> 32)) }
 func (o Ordinal) Index() uint64 { return uint64(uint8(o>>40))<<32 | uint64(uint32(o)) }
 
-// Ref records how a state was first reached: the ordinal of its predecessor, and its place among
-// that state's successors, counted from 0 in the order in which Next emits them. Running Next again
-// finds the step, so one ref per state is enough for counterexamples of any length.
+// Ref records how a state was first reached: the ordinal of its predecessor, and its edge number. The edge number
+// is the state's index among the predecessor's successors, in the order in which Next emits them. Running Next
+// again finds the step, so one ref per state is enough for counterexamples of any length.
 type Ref struct {
 	parent Ordinal
 	edge   uint32
@@ -53,7 +53,7 @@ func (r Ref) MarshalJSON() ([]byte, error) {
 func (r *Ref) UnmarshalJSON(text []byte) error {
 	n, ok := new(big.Int).SetString(string(text), 10)
 	if !ok || n.Sign() < 0 || n.BitLen() > 64+edgeBits {
-		return fmt.Errorf("%s is not a reference to a state", text)
+		return fmt.Errorf("invalid state reference %s", text)
 	}
 	r.edge = uint32(new(big.Int).And(n, big.NewInt(MaxEdge)).Uint64())
 	r.parent = Ordinal(n.Rsh(n, edgeBits).Uint64())

@@ -22,7 +22,7 @@ type Pages[T any] struct {
 
 func (p *Pages[T]) At(id uint32) *T { return &p.page[id>>pageBits%maxPages][id%pageLen] }
 
-// Grow makes room for id. Only the holder of the lock may call it.
+// Grow makes room for id and returns its entry. The caller must hold the lock that serializes writers.
 func (p *Pages[T]) Grow(id uint32) *T {
 	if p.page[id>>pageBits] == nil {
 		p.page[id>>pageBits] = new([pageLen]T)
@@ -30,13 +30,13 @@ func (p *Pages[T]) Grow(id uint32) *T {
 	return p.At(id)
 }
 
-// Interner numbers distinct values of one size, from 1 on. Values are bytes, which the garbage
-// collector does not scan. Lookups take no lock; Put needs one.
+// Interner numbers distinct values of one size, starting at 1. It stores values as bytes, which the garbage
+// collector does not scan. Lookups take no lock, but the caller of Put must hold one.
 type Interner struct {
 	pages        [maxPages]unsafe.Pointer
 	size, stride uintptr
 	Hashes       Pages[uint64]
-	index        atomic.Pointer[[]uint32] // open addressing; 0 is free
+	index        atomic.Pointer[[]uint32] // open addressing; 0 marks a free slot
 	N            uint32
 }
 
@@ -48,12 +48,12 @@ func NewInterner(size uintptr) *Interner {
 	return t
 }
 
-// At returns the address of a value. It never changes.
+// At returns the address of a value. The address never changes.
 func (t *Interner) At(id uint32) unsafe.Pointer {
 	return unsafe.Add(t.pages[id>>pageBits%maxPages], uintptr(id%pageLen)*t.stride)
 }
 
-// Bytes returns a value.
+// Bytes returns the bytes of a value.
 func (t *Interner) Bytes(id uint32) []byte { return unsafe.Slice((*byte)(t.At(id)), t.size) }
 
 // Find returns the id of a value with hash h, or 0.
@@ -71,7 +71,7 @@ func (t *Interner) Find(h uint64, x []byte) uint32 {
 	}
 }
 
-// Intern returns the id of a value with hash h, which may be new.
+// Intern returns the id of a value with hash h, and adds the value if it is new.
 func (t *Interner) Intern(h uint64, x []byte) uint32 {
 	if id := t.Find(h, x); id != 0 {
 		return id
@@ -79,16 +79,16 @@ func (t *Interner) Intern(h uint64, x []byte) uint32 {
 	return t.Put(h, x)
 }
 
-// Room panics unless n more values fit.
-func (t *Interner) Room(n int) {
+// CheckRoom panics unless n more values fit.
+func (t *Interner) CheckRoom(n int) {
 	if int(t.N)+n > maxIDs {
 		panic(fmt.Errorf("checker: more than %d distinct values of one component", maxIDs))
 	}
 }
 
-// Put numbers a value that Find does not know.
+// Put adds a value that is not yet interned, and returns its id.
 func (t *Interner) Put(h uint64, x []byte) uint32 {
-	t.Room(1)
+	t.CheckRoom(1)
 	id := t.N + 1
 	if page := &t.pages[id>>pageBits]; *page == nil {
 		*page = unsafe.Pointer(&make([]uint64, pageLen*t.stride/8)[0])

@@ -10,28 +10,28 @@ import (
 	"slices"
 )
 
-// ParentLog has the ref of every state that one worker found first. A worker
-// expands states in the order of their ordinals, a chunk at a time, so that most
-// parents follow the one before closely; such a ref takes one byte.
+// ParentLog stores the ref of every state that one worker discovered. A worker expands the states of a chunk in
+// ordinal order, so the parent of a ref is usually close to the parent of the previous ref. Such a ref takes one
+// byte.
 //
-// The bytes are in pages, in memory or, but for the last, in a file.
+// The log is stored in pages. If File is set, all pages except the last are on disk.
 type ParentLog struct {
-	Used   uint64 // refs
-	size   int64  // bytes
+	Used   uint64 // the number of refs
+	size   int64  // the number of bytes
 	blocks []int64
-	parent Ordinal // of the last ref
-	page   []byte  // the last one, as far as it is filled
-	ended  []Piece // the others
+	parent Ordinal // the parent of the last ref
+	page   []byte  // the filled part of the last page
+	closed []Piece // the earlier pages
 	full   [][]byte
-	File   *SpillFile // nil: in memory
+	File   *SpillFile // nil if the pages are in memory
 }
 
 const (
-	logPage  = 1 << 16 // bytes
-	logBlock = 256     // refs; a block can be read without those before it
+	logPage  = 1 << 16 // bytes per page
+	logBlock = 256     // refs per block; each block can be decoded independently
 
 	// A ref starts with a byte that holds its edge and, in the low bits, the distance from the previous ref's
-	// parent. The maximum value of each means that a varint follows.
+	// parent. The maximum value in either field means that a varint follows.
 	stepBits    = 3
 	farStep     = 1<<stepBits - 1
 	farEdge     = 1<<(8-stepBits) - 1
@@ -47,7 +47,7 @@ func (l *ParentLog) Add(r Ref) {
 	step, edge := uint64(r.Parent()-l.parent), r.Edge()
 	l.parent = r.Parent()
 	if len(l.page)+maxRefBytes > cap(l.page) {
-		l.turn()
+		l.newPage()
 	}
 	n := len(l.page)
 	if step < farStep && edge < farEdge {
@@ -58,9 +58,9 @@ func (l *ParentLog) Add(r Ref) {
 	l.size += int64(len(l.page) - n)
 }
 
-// AddSome adds the refs that mask names.
+// AddSome adds the refs that mask selects.
 func (l *ParentLog) AddSome(refs []Ref, mask uint64) {
-	// The usual refs are written here, with the log's fields in registers.
+	// This fast path writes one-byte refs, and keeps the log's fields in registers.
 	for mask != 0 {
 		page, parent, n := l.page[len(l.page):cap(l.page)], l.parent, 0
 		for most := min(len(page)-maxRefBytes, int(-l.Used%logBlock)); mask != 0 && n < most; mask &= mask - 1 {
@@ -92,10 +92,10 @@ func appendFar(b []byte, step uint64, edge uint32) []byte {
 	return b
 }
 
-// turn begins a page.
-func (l *ParentLog) turn() {
+// newPage closes the current page and starts a new page.
+func (l *ParentLog) newPage() {
 	if l.page != nil {
-		l.ended = append(l.ended, Piece{l.size - int64(len(l.page)), uint32(len(l.page)), SumOf(l.page)})
+		l.closed = append(l.closed, Piece{l.size - int64(len(l.page)), uint32(len(l.page)), SumOf(l.page)})
 		if l.File != nil {
 			if err := l.File.Write(l.page); err != nil {
 				panic(&Fault{err})
@@ -108,7 +108,7 @@ func (l *ParentLog) turn() {
 	l.page = BytesOfWords(AllocWords(logPage / 8))[:0]
 }
 
-// At is the ref of the state with this index.
+// At returns the ref of the state with the given index.
 func (l *ParentLog) At(index uint64) (Ref, error) {
 	block := int(index / logBlock)
 	end := l.size
@@ -123,7 +123,7 @@ func (l *ParentLog) At(index uint64) (Ref, error) {
 	for i := uint64(0); ; i++ {
 		step, edge, n := refAt(b)
 		if n == 0 {
-			return Ref{}, fmt.Errorf("the log of parents is damaged at byte %d", end-int64(len(b)))
+			return Ref{}, fmt.Errorf("the parent log is damaged at byte %d", end-int64(len(b)))
 		}
 		b = b[n:]
 		parent += Ordinal(step)
@@ -133,7 +133,7 @@ func (l *ParentLog) At(index uint64) (Ref, error) {
 	}
 }
 
-// refAt decodes a ref, of so many bytes, 0 if there is none.
+// refAt decodes the ref at the start of b. n is its length in bytes, or 0 if b is empty or malformed.
 func refAt(b []byte) (step uint64, edge uint32, n int) {
 	if len(b) == 0 {
 		return 0, 0, 0
@@ -156,7 +156,7 @@ func refAt(b []byte) (step uint64, edge uint32, n int) {
 	return step, edge, n
 }
 
-// read returns the bytes between two places of the log.
+// read returns the bytes between two offsets of the log.
 func (l *ParentLog) read(from, to int64) ([]byte, error) {
 	b := make([]byte, 0, to-from)
 	take := func(page []byte, at int64) {
@@ -164,31 +164,31 @@ func (l *ParentLog) read(from, to int64) ([]byte, error) {
 			b = append(b, page[max(from-at, 0):min(to-at, int64(len(page)))]...)
 		}
 	}
-	first, _ := slices.BinarySearchFunc(l.ended, from, func(p Piece, from int64) int {
+	first, _ := slices.BinarySearchFunc(l.closed, from, func(p Piece, from int64) int {
 		return cmp.Compare(p.At+int64(p.Size), from+1)
 	})
-	for i := first; i < len(l.ended) && l.ended[i].At < to; i++ {
-		page, err := l.endedPage(i, nil)
+	for i := first; i < len(l.closed) && l.closed[i].At < to; i++ {
+		page, err := l.closedPage(i, nil)
 		if err != nil {
 			return nil, err
 		}
-		take(page, l.ended[i].At)
+		take(page, l.closed[i].At)
 	}
 	take(l.page, l.size-int64(len(l.page)))
 	return b, nil
 }
 
-// endedPage returns a page before the last, read into dst if it is on disk.
-func (l *ParentLog) endedPage(i int, dst []byte) ([]byte, error) {
+// closedPage returns page i, which must not be the last page. A page on disk is read into dst.
+func (l *ParentLog) closedPage(i int, dst []byte) ([]byte, error) {
 	if l.File == nil {
 		return l.full[i], nil
 	}
-	return l.File.Read(dst, l.ended[i])
+	return l.File.Read(dst, l.closed[i])
 }
 
-// Bytes is the memory that the log takes.
+// Bytes returns the memory that the log uses.
 func (l *ParentLog) Bytes() uint64 {
-	n := uint64(cap(l.page) + 8*cap(l.blocks) + 16*cap(l.ended))
+	n := uint64(cap(l.page) + 8*cap(l.blocks) + 16*cap(l.closed))
 	for _, p := range l.full {
 		n += uint64(cap(p))
 	}
@@ -203,9 +203,9 @@ func (l *ParentLog) Free() {
 }
 
 func (l *ParentLog) Save(w *bufio.Writer) error {
-	head := []uint64{l.Used, uint64(l.size), uint64(l.parent), uint64(len(l.blocks)), uint64(len(l.ended))}
+	head := []uint64{l.Used, uint64(l.size), uint64(l.parent), uint64(len(l.blocks)), uint64(len(l.closed))}
 	var sizes []uint32
-	for _, p := range l.ended {
+	for _, p := range l.closed {
 		sizes = append(sizes, p.Size)
 	}
 	for _, v := range []any{head, l.blocks, sizes} {
@@ -214,8 +214,8 @@ func (l *ParentLog) Save(w *bufio.Writer) error {
 		}
 	}
 	buffer := make([]byte, logPage)
-	for i := range l.ended {
-		page, err := l.endedPage(i, buffer)
+	for i := range l.closed {
+		page, err := l.closedPage(i, buffer)
 		if err != nil {
 			return err
 		}
@@ -241,11 +241,11 @@ func (l *ParentLog) Restore(r *bufio.Reader) error {
 		}
 	}
 	for l.size < int64(head[1]) {
-		size := int64(head[1]) - l.size // of the last page
+		size := int64(head[1]) - l.size // the size of the last page
 		if len(sizes) > 0 {
 			size, sizes = int64(sizes[0]), sizes[1:]
 		}
-		l.turn()
+		l.newPage()
 		l.page = l.page[:size]
 		if _, err := io.ReadFull(r, l.page); err != nil {
 			return err

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestParentLogKeepsRefs has refs of all kinds, in memory and in a file.
+// TestParentLogKeepsRefs stores and reads refs of all kinds, in memory and in a file.
 func TestParentLogKeepsRefs(t *testing.T) {
 	for _, onDisk := range []bool{false, true} {
 		var l ParentLog
@@ -65,5 +65,5 @@ func TestParentLogKeepsRefs(t *testing.T) {
 		}
 	}
 	assert.Equal(t, Initial, MakeRef(Initial, 7).Parent())
-	assert.NotEqual(t, Initial, MakeOrdinal(0, MaxWorkers-2, 1<<32-1), "no state may have the ordinal of none")
+	assert.NotEqual(t, Initial, MakeOrdinal(0, MaxWorkers-2, 1<<32-1), "no state may have the ordinal Initial")
 }

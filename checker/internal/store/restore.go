@@ -8,7 +8,8 @@ import (
 	"iter"
 )
 
-// RestoreKeys returns the keys of a checkpoint, which ascend.
+// RestoreKeys iterates over the keys of a checkpoint, which are in ascending order. It stores a read error in
+// *failure.
 func RestoreKeys(r *bufio.Reader, failure *error) iter.Seq[uint64] {
 	return func(yield func(uint64) bool) {
 		var b [8]byte
@@ -27,8 +28,8 @@ func RestoreKeys(r *bufio.Reader, failure *error) iter.Seq[uint64] {
 	}
 }
 
-// Restore inserts n keys. Room for all is made first: as they ascend, a table that
-// grew meanwhile would have them all at its beginning.
+// Restore inserts n keys. It grows the table first, because ascending keys would pile up at the start of a table
+// that is still small.
 func (t *Table) Restore(r *bufio.Reader, n uint64) error {
 	t.MakeRoom(n)
 	if t.wide {
@@ -76,10 +77,10 @@ func (t *Table) restoreWide(r *bufio.Reader, n uint64) error {
 	return nil
 }
 
-// MakeRoom makes an empty table large enough for n slots, and claims them.
+// MakeRoom makes an empty table large enough for n keys, and claims their slots.
 func (t *Table) MakeRoom(n uint64) {
-	for Room(len(t.Slots)) < int64(n)+int64(len(t.Handles)*quotaBlock) {
-		t.extend(t.Larger())
+	for Capacity(len(t.Slots)) < int64(n)+int64(len(t.Handles)*quotaBlock) {
+		t.extend(t.NextSize())
 	}
 	t.Claimed.Add(int64(n))
 }

@@ -1,13 +1,13 @@
 package store
 
-// Seen is the set of fingerprints that a search of one goroutine has passed, with
-// a number for each if that is asked for. It lies outside the heap, like table.
+// Seen is the set of visited fingerprints of a single-threaded search, optionally with a number for each
+// fingerprint. Like Table, it is stored outside the Go heap.
 type Seen struct {
 	slots  []uint64
-	Values []uint64 // two of 32 bits in a word; nil: none are kept
+	Values []uint64 // two 32-bit values per word, or nil if no values are stored
 	shift  uint
 	N      int
-	Peak   uint64 // bytes, both arrays while growing
+	Peak   uint64 // peak size in bytes, including both copies during growth
 }
 
 func NewSeen(bitCount uint, values bool) *Seen {
@@ -21,7 +21,7 @@ func NewSeen(bitCount uint, values bool) *Seen {
 
 func (s *Seen) bytes() uint64 { return uint64(len(s.slots)+len(s.Values)) * 8 }
 
-// Touch loads the places of fps, so that the cache misses of several overlap.
+// Touch loads the home slot of fp, so that the cache misses of several lookups overlap.
 func (s *Seen) Touch(fp uint64) uint64 { return s.slots[fp*Spread>>s.shift] }
 
 // Add inserts fp, which must not be 0, and returns its slot and whether it is new. Slots are valid until the next

@@ -4,12 +4,12 @@ package store
 
 import "math/bits"
 
-// useSIMD selects the assembly versions of the table's and the codec's inner loops. They give the
-// same results as the portable ones. The race detector does not see assembly, so it gets the latter.
+// useSIMD selects the assembly versions of the inner loops of the table and the codec. They give the same results
+// as the portable versions. Builds with the race detector use the portable versions, since it cannot see assembly.
 var useSIMD = hasAVX2()
 
-// gather[m] is the PSHUFB pattern that moves the bytes named by m to the front of a word, and
-// scatter[m] the pattern that moves them back.
+// gather[m] is the PSHUFB pattern that moves the bytes selected by m to the front of a word, and scatter[m] is the
+// pattern that moves them back.
 var gather, scatter = func() (gather, scatter [256][8]byte) {
 	for m := range 256 {
 		n := byte(0)
@@ -37,8 +37,8 @@ func hasAVX2() bool {
 func cpuid(leaf uint32) (ax, bx, cx uint32)
 func xgetbv() uint32
 
-// insertSIMD inserts up to 64 fingerprints. It leaves those whose probe reaches the last slots to
-// the caller.
+// insertSIMD inserts up to 64 fingerprints. It skips fingerprints whose probe reaches the last slots, and marks
+// them in left for the caller to insert.
 //
 //go:noescape
 func insertSIMD(slots, fps []uint64) (fresh, left uint64)
@@ -48,13 +48,13 @@ func insertSIMD(slots, fps []uint64) (fresh, left uint64)
 //go:noescape
 func prefetchSIMD(slots []uint64, tags []uint32, fps []uint64)
 
-// packSIMD packs the states named by a mask, and returns the number of bytes. There must be room.
+// packSIMD packs the states that mask selects, and returns the number of bytes written. dst must be large enough.
 //
 //go:noescape
 func packSIMD(dst *byte, before []uint64, states *uint64, mask uint64) int
 
-// unpackSIMD unpacks up to n states, each against the one before it, as long as one begins within
-// the first limit bytes. It stops at a malformed one.
+// unpackSIMD unpacks up to n states, each relative to the previous state. It stops at a malformed state, or at a
+// state that starts beyond the first limit bytes.
 //
 //go:noescape
 func unpackSIMD(src *byte, limit int, before []uint64, states *uint64, n int) (unpacked, read int)

@@ -17,8 +17,8 @@ TEXT ·xgetbv(SB), NOSPLIT, $0-4
 	MOVL AX, ret+0(FP)
 	RET
 
-// HOME turns the fingerprint in AX into its key, in BX, and its slot among R8 slots, in DX.
-// R9 is Spread.
+// HOME computes the key (BX) and the home slot (DX) of the fingerprint in AX.
+// R8 holds the number of slots, and R9 holds Spread.
 #define HOME \
 	MOVQ  AX, BX \
 	SHRQ  $32, BX \
@@ -27,7 +27,7 @@ TEXT ·xgetbv(SB), NOSPLIT, $0-4
 	MOVQ  BX, AX \
 	MULQ  R8
 
-// Three passes, so that cache misses overlap and few branches depend on the table's contents:
+// It makes three passes, so that cache misses overlap and few branches depend on the table's contents:
 // prefetch, drop the keys that are in their first four slots, insert the rest.
 TEXT ·insertSIMD(SB), 0, $1024-64
 	MOVQ slots_base+0(FP), DI
@@ -35,7 +35,7 @@ TEXT ·insertSIMD(SB), 0, $1024-64
 	MOVQ fps_base+24(FP), SI
 	MOVQ fps_len+32(FP), R10
 	MOVQ $0x9e3779b97f4a7c15, R9
-	LEAQ -4(R8), R13             // the last slot at which four can be loaded
+	LEAQ -4(R8), R13             // the last slot at which four slots can be loaded
 	XORL CX, CX
 
 prefetch:
@@ -159,7 +159,7 @@ state:
 group:
 	MOVQ DI, R10   // the group's first byte
 	INCQ DI
-	XORL R12, R12  // its value
+	XORL R12, R12  // that byte's value
 	MOVL $1, R13
 
 word:

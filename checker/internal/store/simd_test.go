@@ -12,17 +12,17 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// bothWays runs f with the assembly, where there is any, and without.
-func bothWays(f func()) {
+// withAndWithoutSIMD runs f with the assembly code, if it is available, and again with the portable code.
+func withAndWithoutSIMD(f func()) {
 	defer func(was bool) { useSIMD = was }(useSIMD)
 	f()
 	useSIMD = false
 	f()
 }
 
-// Batches are packed byte for byte as single states are, which is what checkpoints hold.
+// Packing a batch gives the same bytes as packing its states one by one. Checkpoints depend on this encoding.
 func TestBatchesPackAsSingleStates(t *testing.T) {
-	bothWays(func() {
+	withAndWithoutSIMD(func() {
 		packsAsSingleStates[[1]uint64](t)
 		packsAsSingleStates[[4]uint64](t)
 		packsAsSingleStates[[8]uint64](t)
@@ -38,7 +38,7 @@ func packsAsSingleStates[S comparable](t *testing.T) {
 	for range 100 {
 		var s, one, batch S
 		var states, kept []S
-		mask, want := r.Uint64()|1, make([]byte, 0, 64*c.Most())
+		mask, want := r.Uint64()|1, make([]byte, 0, 64*c.MaxSize())
 		for i := range 64 {
 			for b, n := BytesOf(&s), r.IntN(1<<r.IntN(9)); n > 0; n-- {
 				b[r.IntN(len(b))] = byte(r.Uint32())
@@ -47,7 +47,7 @@ func packsAsSingleStates[S comparable](t *testing.T) {
 				kept, want = append(kept, s), c.Pack(want, &one, &s)
 			}
 		}
-		packed := c.PackSome(make([]byte, 0, bits.OnesCount64(mask)*c.Most()), &batch, states, mask)
+		packed := c.PackSome(make([]byte, 0, bits.OnesCount64(mask)*c.MaxSize()), &batch, states, mask)
 		require.Equal(t, want, packed)
 		require.Equal(t, one, batch)
 		for _, src := range [][]byte{packed, slices.Clip(packed)} {
@@ -61,7 +61,7 @@ func packsAsSingleStates[S comparable](t *testing.T) {
 }
 
 func TestWordBeyondTheStateIsRefused(t *testing.T) {
-	bothWays(func() {
+	withAndWithoutSIMD(func() {
 		states := make([][3]uint64, 2)
 		src := append(make([]byte, 0, 100), 1<<3, 1, 7)
 		require.Nil(t, Codec[[3]uint64]{}.UnpackAll(src, new([3]uint64), states[:1]))
@@ -69,7 +69,7 @@ func TestWordBeyondTheStateIsRefused(t *testing.T) {
 	})
 }
 
-func TestHashStatesIsHashWords(t *testing.T) {
+func TestHashStatesMatchesHashWords(t *testing.T) {
 	words := make([]uint64, 60)
 	for i := range words {
 		words[i] = Scramble(uint64(i))
@@ -83,10 +83,10 @@ func TestHashStatesIsHashWords(t *testing.T) {
 	}
 }
 
-// Both kinds of table agree with a map, while they grow, and where probes wrap around.
+// Narrow and wide tables agree with a map, including while they grow and when probes wrap around.
 func TestInsertAgreesWithMap(t *testing.T) {
 	const inverse = 0xf1de83e19937733d
-	bothWays(func() {
+	withAndWithoutSIMD(func() {
 		for _, table := range []*Table{NewTable(0), NewWideTable(0)} {
 			r, h, seen := rand.New(rand.NewPCG(3, 4)), table.Handle(), map[entry]bool{}
 			for range 1000 {
@@ -94,7 +94,7 @@ func TestInsertAgreesWithMap(t *testing.T) {
 				for i := range fps {
 					e := entry{Scramble(1 + r.Uint64N(20_000)), 1}
 					if r.IntN(20) == 0 {
-						e.key = ^r.Uint64N(100) // in the last slot
+						e.key = ^r.Uint64N(100) // a key whose home is the last slot
 					}
 					if table.wide {
 						e.tag += r.Uint32N(3)
@@ -132,7 +132,7 @@ func TestOrdinals(t *testing.T) {
 	o := MakeOrdinal(MaxRanks-1, 7, MaxIndex-2)
 	require.Equal(t, []uint64{MaxRanks - 1, 7, MaxIndex - 2}, []uint64{uint64(o.Rank()), uint64(o.Worker()), o.Index()})
 	for ref, want := range map[Ref]string{
-		MakeRef(MakeOrdinal(0, 1, 2), 3): "72057594071482371", // as format 1 has it
+		MakeRef(MakeOrdinal(0, 1, 2), 3): "72057594071482371", // the encoding of checkpoint format 1
 		MakeRef(o, MaxEdge):              "",
 	} {
 		text, err := json.Marshal(ref)

@@ -10,14 +10,14 @@ import (
 
 var Castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// SpillFile is written at its end, and read in pieces whose sums are kept in
-// memory. Errors name the file.
+// SpillFile is an append-only file that is read in pieces, whose checksums are kept in memory. Its errors include
+// the file name.
 type SpillFile struct {
 	F    *os.File
 	Size int64
 }
 
-// Piece is a part of a spillFile.
+// Piece is the location and checksum of a part of a SpillFile.
 type Piece struct {
 	At   int64
 	Size uint32
@@ -35,7 +35,7 @@ func (f *SpillFile) Write(b []byte) error {
 	return err
 }
 
-// Read returns a piece, in dst if that has the room.
+// Read returns the bytes of a piece, and verifies its checksum. It reuses dst if dst is large enough.
 func (f *SpillFile) Read(dst []byte, p Piece) ([]byte, error) {
 	if cap(dst) < int(p.Size) {
 		dst = make([]byte, p.Size)

@@ -7,10 +7,10 @@ import (
 	"sync/atomic"
 )
 
-// Table is the set of fingerprints seen: open addressing over an array outside
-// the heap, inserted into by compare-and-swap.
+// Table is the set of visited fingerprints. It is an open-addressing hash table outside the Go heap, and inserts
+// with compare-and-swap.
 //
-// A slot holds the fingerprint's key, scramble(fp), which is invertible. A key's home slot is at the fraction
+// A slot holds the fingerprint's key, Scramble(fp), which is invertible. A key's home slot is at the fraction
 // key/2^64 of the array. Keys are therefore in ascending order, except for collisions, at any array size. The size
 // need not be a power of two, and the array can grow in place (grow.go).
 //
@@ -23,7 +23,7 @@ import (
 type Table struct {
 	Slots []uint64
 	Tags  []uint32 // nil unless the table is wide
-	// Expected is the number of keys that the table will probably get, 0 if unknown.
+	// Expected is the estimated final number of keys, or 0 if unknown.
 	Expected  uint64
 	wide      bool
 	memory    Region
@@ -32,14 +32,14 @@ type Table struct {
 	grow      sync.Mutex
 	Claimed   atomic.Int64
 	limit     atomic.Int64
-	// Spill makes room instead of enlarging the table; nil: it is enlarged.
+	// Spill, if not nil, is called to make room instead of growing the table.
 	Spill func(h *Handle)
-	// Refill inserts everything again into a table that was cleared, for slots
-	// that are not keys; nil: slots are keys, and are moved.
+	// Refill, if not nil, reinserts all entries after the table has grown and been cleared. It is needed if slots
+	// do not hold plain keys, which the table could move itself.
 	Refill func()
 }
 
-// Handle is one worker's right to insert.
+// Handle holds one worker's lock and quota for inserting into a table.
 type Handle struct {
 	mu     sync.Mutex
 	quota  int
@@ -50,25 +50,25 @@ type Handle struct {
 const (
 	Spread     = 0x9e3779b97f4a7c15
 	quotaBlock = 256
-	LeastSlots = 1 << 12
+	MinSlots   = 1 << 12
 )
 
-// Scramble is a bijection, with scramble(0) = 0, whose high bits depend on all
-// bits: fingerprints that a specification makes itself may be small numbers.
+// Scramble is a bijection that maps 0 to 0, and whose high bits depend on all input bits. This is needed because a
+// specification's own fingerprints may be small numbers.
 func Scramble(fp uint64) uint64 {
 	return (fp ^ fp>>32) * Spread
 }
 
 func NewTable(slots int) *Table {
 	t := &Table{}
-	t.extend(max(slots, LeastSlots))
+	t.extend(max(slots, MinSlots))
 	return t
 }
 
 // NewWideTable returns a table for fingerprints of 96 bits.
 func NewWideTable(slots int) *Table {
 	t := &Table{wide: true}
-	t.extend(max(slots, LeastSlots))
+	t.extend(max(slots, MinSlots))
 	return t
 }
 
@@ -78,43 +78,43 @@ func (t *Table) Handle() *Handle {
 	return h
 }
 
-// Home is the place of a key in n slots.
+// Home returns the home slot of a key in a table with n slots.
 func Home(key uint64, n int) int {
 	i, _ := bits.Mul64(key, uint64(n))
 	return int(i)
 }
 
-// Insert adds up to 64 fingerprints, none of them 0, and returns a bit for each that is new.
+// Insert adds up to 64 nonzero fingerprints, and returns a mask of those that are new.
 func (t *Table) Insert(h *Handle, fps []uint64) (fresh uint64) {
 	left := uint64(1)<<len(fps) - 1
 	if useSIMD && 0 < len(fps) && len(fps) <= 64 {
 		t.lock(h, len(fps))
 		fresh, left = insertSIMD(t.Slots, fps)
 	} else {
-		t.Enter(h, fps)
+		t.Acquire(h, fps)
 	}
 	for ; left != 0; left &= left - 1 {
 		if i := bits.TrailingZeros64(left); t.Add(Scramble(fps[i])) {
 			fresh |= 1 << uint(i)
 		}
 	}
-	t.Leave(h, fresh)
+	t.Release(h, fresh)
 	return fresh
 }
 
-// InsertWide is Insert for a wide table. No tag is 0.
+// InsertWide is like Insert, for a wide table. Tags must be nonzero.
 func (t *Table) InsertWide(h *Handle, fps []uint64, tags []uint32) (fresh uint64) {
-	t.Enter(h, fps)
+	t.Acquire(h, fps)
 	for i, fp := range fps {
 		if t.AddWide(Scramble(fp), tags[i]) {
 			fresh |= 1 << uint(i)
 		}
 	}
-	t.Leave(h, fresh)
+	t.Release(h, fresh)
 	return fresh
 }
 
-// lock takes the right to insert n keys.
+// lock locks h, and claims enough quota to insert n keys.
 func (t *Table) lock(h *Handle, n int) {
 	h.mu.Lock()
 	for h.quota < n {
@@ -125,8 +125,8 @@ func (t *Table) lock(h *Handle, n int) {
 	}
 }
 
-// Enter takes the right to insert fps, and touches their slots so that the cache misses overlap.
-func (t *Table) Enter(h *Handle, fps []uint64) {
+// Acquire locks h for inserting fps, and prefetches their slots so that the cache misses overlap.
+func (t *Table) Acquire(h *Handle, fps []uint64) {
 	t.lock(h, len(fps))
 	if useSIMD && t.wide {
 		prefetchSIMD(t.Slots, t.Tags, fps)
@@ -138,8 +138,8 @@ func (t *Table) Enter(h *Handle, fps []uint64) {
 	}
 }
 
-// Leave returns the right back, after those of fresh were inserted.
-func (t *Table) Leave(h *Handle, fresh uint64) {
+// Release unlocks h, and deducts the inserted keys from its quota. fresh has one bit for each inserted key.
+func (t *Table) Release(h *Handle, fresh uint64) {
 	h.quota -= bits.OnesCount64(fresh)
 	h.mu.Unlock()
 }
@@ -176,7 +176,7 @@ func (t *Table) AddWide(key uint64, tag uint32) bool {
 			}
 			continue
 		case key:
-			for atomic.LoadUint32(&t.Tags[i]) == 0 { // the worker that wrote the key is about to write it
+			for atomic.LoadUint32(&t.Tags[i]) == 0 { // the worker that wrote the key is about to write the tag
 				runtime.Gosched()
 			}
 			if atomic.LoadUint32(&t.Tags[i]) == tag {
@@ -202,19 +202,19 @@ func (t *Table) claim(h *Handle) int {
 }
 
 func (t *Table) enlarge(h *Handle) {
-	t.Alone(func() {
-		for t.Claimed.Load()+quotaBlock > t.limit.Load() { // unless another worker has grown it meanwhile
+	t.Exclusive(func() {
+		for t.Claimed.Load()+quotaBlock > t.limit.Load() { // another worker may have grown the table in the meantime
 			if t.Spill != nil {
 				t.Spill(h)
 			} else {
-				t.GrowTo(t.Larger())
+				t.GrowTo(t.NextSize())
 			}
 		}
 	})
 }
 
-// Alone does something while no worker inserts.
-func (t *Table) Alone(do func()) {
+// Exclusive calls do while no worker can insert.
+func (t *Table) Exclusive(do func()) {
 	t.grow.Lock()
 	defer t.grow.Unlock()
 	for _, h := range t.Handles {
@@ -224,7 +224,7 @@ func (t *Table) Alone(do func()) {
 	do()
 }
 
-// Bytes is the memory that the table takes.
+// Bytes returns the memory that the table uses.
 func (t *Table) Bytes() uint64 { return uint64(len(t.Slots))*8 + uint64(len(t.Tags))*4 }
 
 func (t *Table) Free() {
@@ -233,7 +233,7 @@ func (t *Table) Free() {
 	t.Slots, t.Tags = nil, nil
 }
 
-// Count is the number of keys. The caller is the only user of the table.
+// Count returns the number of keys. The caller must have exclusive access.
 func (t *Table) Count() (keys uint64) {
 	for _, key := range t.Slots {
 		keys += (key | -key) >> 63 // a branch would be mispredicted
@@ -241,13 +241,13 @@ func (t *Table) Count() (keys uint64) {
 	return keys
 }
 
-// Replace puts empty slots in the place of those in use, which become old. Quotas
-// that were claimed before are still good, so there must be room for them too.
+// Replace switches the table to the given empty slots, and stores the previous slots in *old. Quotas that were
+// already claimed remain valid, so the new limit leaves room for them.
 func (t *Table) Replace(slots []uint64, old *[]uint64) {
 	*old, t.Slots = t.Slots, slots
-	owed := int64(len(t.Handles) * quotaBlock)
+	reserved := int64(len(t.Handles) * quotaBlock)
 	for _, h := range t.Handles {
-		owed += int64(h.quota)
+		reserved += int64(h.quota)
 	}
-	t.limit.Store(t.Claimed.Load() + Crowded(len(slots)) - owed)
+	t.limit.Store(t.Claimed.Load() + MaxCapacity(len(slots)) - reserved)
 }

@@ -4,8 +4,8 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// accuser is implemented by specifications that can explain a violation: interned Systems.
-type accuser[S any] interface {
+// violationExplainer is implemented by specifications that can explain a violation, such as interned Systems.
+type violationExplainer[S any] interface {
 	explainViolation(v *report.Violation, property int, before, after *S)
 }
 
@@ -30,7 +30,7 @@ func violation[S any](spec Spec[S], property int, edges []uint32) (report.Violat
 	}
 	p := spec.Info().Properties[property]
 	v := report.Violation{Property: p.Name, Kind: p.Kind.String(), Doc: p.Doc, Restates: p.Restates, Trace: trace}
-	if a, ok := spec.(accuser[S]); ok {
+	if a, ok := spec.(violationExplainer[S]); ok {
 		last := len(trace) - 1
 		before, after := trace[max(0, last-1)].State.(S), trace[last].State.(S)
 		a.explainViolation(&v, property, &before, &after)

@@ -11,15 +11,15 @@ const (
 	partHints = 2*ghostHint - 1
 )
 
-// clean remembers pairs of components that violate nothing. It forgets when two
-// pairs want the same place, and then asks again.
-type clean struct {
+// checkCache is a direct-mapped cache of the pairs of components that violate no invariant. An evicted pair is
+// checked again.
+type checkCache struct {
 	pairs [1 << 14]uint64
 	ones  [1 << 12]uint64
 }
 
-// check returns the invariants that t violates in the parts that hint names.
-// The others are as in the state before, where they were checked.
+// check returns the invariants that t violates in the parts that hint selects. The other parts are unchanged from
+// the predecessor, where they were already checked.
 func (w *tupleWorker) check(t *Tuple, hint uint32) (violated contract.Props) {
 	var seen [contract.MaxProcesses]uint32
 	for i := range w.size {
@@ -30,7 +30,7 @@ func (w *tupleWorker) check(t *Tuple, hint uint32) (violated contract.Props) {
 			continue
 		}
 		key := uint64(seen[i])<<32 | uint64(t.ghost())
-		slot := &w.clean.ones[key*store.Spread>>(64-12)]
+		slot := &w.checkCache.ones[key*store.Spread>>(64-12)]
 		if *slot != key {
 			p := w.sys.checkOne(w.outlines.At(seen[i]), w.ghosts.At(t.ghost()))
 			w.bits.require("CheckOne", p, 0)
@@ -45,7 +45,7 @@ func (w *tupleWorker) check(t *Tuple, hint uint32) (violated contract.Props) {
 				continue
 			}
 			key := uint64(seen[i])<<32 | uint64(seen[j])
-			slot := &w.clean.pairs[key*store.Spread>>(64-14)]
+			slot := &w.checkCache.pairs[key*store.Spread>>(64-14)]
 			if *slot != key {
 				p := w.sys.checkPair(w.outlines.At(seen[i]), w.outlines.At(seen[j]))
 				w.bits.require("CheckPair", p, 0)

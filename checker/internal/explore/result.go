@@ -17,7 +17,7 @@ type totals struct {
 	Bits                                 [BoundBits]uint64
 }
 
-// totals are those of all workers.
+// totals returns the sum of all workers' counts.
 func (s *search[S]) totals() (c totals) {
 	for _, w := range s.workers {
 		c.add(&totals{w.generated, w.projected, w.stuck, w.stopped, w.sink.fired, w.sink.Within, w.bits})
@@ -36,7 +36,7 @@ func (c *totals) add(d *totals) {
 	}
 }
 
-// rankSummary is what one rank contributes to the result.
+// rankSummary is one rank's contribution to the result.
 type rankSummary struct {
 	totals
 	Distinct, Unreduced, Sent uint64
@@ -54,7 +54,7 @@ func (c *totals) fill(r *report.Result, info *contract.Info, began time.Time) {
 		r.Actions[i] = report.ActionCount{Name: name, Fired: c.Fired[i], Within: c.Within[i]}
 	}
 	limits := Limits(info)
-	for bit, states := range c.Bits { // those that Info leaves out
+	for bit, states := range c.Bits { // add the limits that were hit but are not listed in Info
 		switch {
 		case states == 0 || slices.ContainsFunc(limits, func(l Limit) bool { return l.Bit == bit }):
 		case bit == InFlightBit:
@@ -110,14 +110,14 @@ func (s *search[S]) result() (*report.Result, error) {
 		r.Checkpoint = s.last
 	}
 	if s.goal != nil {
-		return r, s.judgeGoal(r)
+		return r, s.addGoalResult(r)
 	}
-	if err := s.judge(r); err != nil {
+	if err := s.addVerdicts(r); err != nil {
 		return r, err
 	}
 	if len(r.Violations) == 0 {
 		var err error
-		if r.StuckTrace, err = s.wayToStuck(stuck); err != nil {
+		if r.StuckTrace, err = s.stuckTrace(stuck); err != nil {
 			return r, err
 		}
 	}
@@ -128,17 +128,17 @@ func (s *search[S]) result() (*report.Result, error) {
 	if !s.opt.Explain {
 		return r, nil
 	}
-	var tallies []*cutTally[S]
+	var tallies []*blockedTally[S]
 	for _, w := range s.workers {
-		if w.cuts != nil {
-			tallies = append(tallies, w.cuts)
+		if w.blocked != nil {
+			tallies = append(tallies, w.blocked)
 		}
 	}
 	r.Explanation = explain(s.workers[0].spec, &s.opt, s.selected, r, tallies)
 	return r, nil
 }
 
-func (s *search[S]) judge(r *report.Result) error {
+func (s *search[S]) addVerdicts(r *report.Result) error {
 	known := s.known & s.selected
 	r.Properties = verdicts(s.info, s.selected, known, s.reached, s.limitedBy != "" || s.endedByViolation())
 	for i := range each(known&^s.restating, known&s.restating) {
@@ -156,8 +156,8 @@ func (s *search[S]) judge(r *report.Result) error {
 	return nil
 }
 
-// verdicts classifies the selected properties as violated, reached or neither. If the search ended early, the last
-// group is open.
+// verdicts classifies the selected properties as violated, reached or neither. If the search ended early,
+// properties that are neither violated nor reached get the verdict "open".
 func verdicts(info *contract.Info, selected, known, reached contract.Props, early bool) []report.PropertyResult {
 	var list []report.PropertyResult
 	for i, p := range info.Properties {
@@ -181,7 +181,7 @@ func verdicts(info *contract.Info, selected, known, reached contract.Props, earl
 	return list
 }
 
-func (s *search[S]) judgeGoal(r *report.Result) error {
+func (s *search[S]) addGoalResult(r *report.Result) error {
 	if r.Status != report.Limit {
 		r.Status = report.Absent
 	}
@@ -199,13 +199,13 @@ func (s *search[S]) judgeGoal(r *report.Result) error {
 	return nil
 }
 
-// Limit is a bound of a model, a budget, or the room for messages, and its bit in Sink.Met.
+// Limit is a bound, a budget or the maximum number of messages in flight, with its bit in Sink.Met.
 type Limit struct {
 	report.BoundCount
 	Bit int
 }
 
-// Limits are those of a model, in the order of Result.Bounds.
+// Limits returns the limits of a model, in the order of Result.Bounds.
 func Limits(info *contract.Info) (list []Limit) {
 	for i, name := range info.Bounds {
 		list = append(list, Limit{report.BoundCount{Name: name, Kind: "bound"}, i})
@@ -221,9 +221,9 @@ func Limits(info *contract.Info) (list []Limit) {
 	return list
 }
 
-// Omissions is the expected number of states that share their fingerprint with
-// another: each of the generated states that is not new had the chance to be
-// new and be taken for an old one. It is TLC's optimistic estimate.
+// Omissions returns the expected number of states that are missed because of fingerprint collisions. Each generated
+// state that appeared to be a duplicate may have been a new state with a colliding fingerprint. This is TLC's
+// optimistic estimate.
 func Omissions(distinct, generated uint64) float64 {
 	n, repeated := float64(distinct), float64(max(generated, distinct)-distinct)
 	return (n*n/2 + n*repeated) / (1 << 63) / 2
