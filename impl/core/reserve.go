@@ -1,14 +1,21 @@
 package core
 
 // Without pipelining, a voter has one fetch per round trip, and a record waits for the next fetch. If the leader
-// answers all voters at once, that takes half a round trip on average. So a distant leader keeps a fetch in reserve
+// answers all voters at once, that takes half a round trip on average. So over a slow network the leader keeps a fetch in reserve
 // while a majority gets the whole log without it, and uses it for the next record.
 //
 // Writers that wait for each commit miss the very fetch that commits their records. If most writes follow a commit
 // closely, fetches wait for those writers.
 
-// steadyAppends is the number of uncommitted appends from which fetches are spaced evenly.
-const steadyAppends = 24
+const (
+	// reserveFrom is the commit latency from which fetches are kept in reserve. Below it, flushes vary by more than
+	// a reserve would save, so it is better to let all voters race.
+	reserveFrom Ticks = 8
+	// steadyAppends is the number of uncommitted appends from which fetches are spaced evenly.
+	steadyAppends = 24
+)
+
+func (r *Replica) mayReserve() bool { return r.lead.latency.get() >= reserveFrom && !r.transfer.active }
 
 // lastResponse is the last response with records that a voter got without pipelining.
 type lastResponse struct {
@@ -60,7 +67,7 @@ func (r *Replica) countWriters(n int64) {
 // awaitsWriters reports whether the fetches of voters wait for the writers of the last commit.
 func (r *Replica) awaitsWriters() bool {
 	w := &r.lead.returns
-	return r.now < w.until && r.log.end < w.expected && 4*w.prompt > 3*w.all
+	return r.mayReserve() && r.now < w.until && r.log.end < w.expected && 4*w.prompt > 3*w.all
 }
 
 // waitsForWriters reports whether this fetch does.
@@ -72,7 +79,7 @@ func (r *Replica) waitsForWriters(m *Message) bool {
 // if answering it would not commit the log sooner. Under steady load every fetch finds new records, so one that
 // closely follows another voter's waits once, until the fetches are evenly spaced.
 func (r *Replica) reserve(m *Message) (wait Ticks) {
-	if !r.Distant() || r.transfer.active {
+	if !r.mayReserve() {
 		return 0
 	}
 	i := voterIndex(r.voters, m.From)

@@ -26,16 +26,16 @@ func TestBreaks(t *testing.T) {
 	for _, c := range []struct{ released, current, want string }{
 		{"func F(a int)", "func F(b int); func G()", ""},
 		{"func F()", "", "p.F is gone"},
-		{"func F(int)", "func F(int64)", "p.F was func(int) (), and is func(int64) ()"},
+		{"func F(int)", "func F(int64)", "p.F changed from func(int) () to func(int64) ()"},
 		{"type T struct{}; func (*T) M()", "type T struct{}", "(*p.T).M is gone"},
 		{"type T struct{}; func (T) M()", "type T struct{}; func (*T) M()", "(p.T).M is gone"},
 		{"type T struct{ A int }", "type T struct{ B int }", "p.T.A is gone"},
 		{"type T struct{ A int }", "type T struct{ U }; type U struct{ A int }", ""},
 		{"type T struct{ A int }", "type T struct{ A int; B []int }", "p.T comparable is gone"},
-		{"type I interface{ A() }", "type I interface{ A(); B() }", "p.I methods was A, and is A, B"},
+		{"type I interface{ A() }", "type I interface{ A(); B() }", "p.I methods changed from A to A, B"},
 		{"type T int; func F(T)", "type U int; type T = U; func F(U)", ""},
 		{"type T int; func F(T)", "type u int; type T = u; func F(u)", ""},
-		{"type T int; func F(T)", "type U int; type T int; func F(U)", "p.F was func(p.T) (), and is func(p.U) ()"},
+		{"type T int; func F(T)", "type U int; type T int; func F(U)", "p.F changed from func(p.T) () to func(p.U) ()"},
 		{"type T[S any] []S; func F[S any](T[S])", "type U[X any] []X; type T[Y any] = U[Y]; func F[Z any](U[Z])", ""},
 	} {
 		source := func(s string) string { // functions need bodies

@@ -285,6 +285,13 @@ func (s *coreCast) calm() {
 			s.step(m, core.Input{Kind: core.InputTick})
 		}
 	}
+	// The clock makes the network look slow, so a leader may keep fetches in reserve.
+	for _, m := range s.machines {
+		if m.core.State().Role == core.Leader && m.out.Wake > m.now && m.out.Wake <= m.now+100 {
+			m.now = m.out.Wake
+			s.step(m, core.Input{Kind: core.InputTick})
+		}
+	}
 }
 
 // Deliver implements story.Cast.

@@ -2,6 +2,7 @@ package scenarios
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -354,6 +355,9 @@ func (p *nodeDirs) snapshot() (list []string) {
 	require.NoError(p.t, err)
 	require.True(p.t, ok)
 	r, err := snapshot.Open(kfs.OS{}, dir, id)
+	if errors.Is(err, os.ErrNotExist) { // the node has just replaced it by a newer one
+		return p.snapshot()
+	}
 	require.NoError(p.t, err)
 	defer r.Close()
 	require.NoError(p.t, r.Records(func(b []byte) error {
