@@ -51,14 +51,13 @@ func roundTrip[S comparable](t *testing.T) {
 		require.Equal(t, s, got, "state %d", i)
 	}
 	assert.Empty(t, rest)
-	for n := range 100 { // Unpack must handle truncated input
+	for n := range 100 { // Unpack must reject a truncated encoding, and decode the whole ones before it
 		got = *new(S)
-		short, rest := data[:n:n], data[:n:n]
-		for len(rest) > 0 {
-			rest = c.Unpack(rest, &got)
-		}
-		if rest != nil {
-			assert.True(t, bytes.HasPrefix(data, short))
+		rest := data[:n:n]
+		for i := 0; len(rest) > 0; i++ {
+			if rest = c.Unpack(rest, &got); rest != nil {
+				require.Equal(t, states[i], got, "state %d of the first %d bytes", i, n)
+			}
 		}
 	}
 }

@@ -73,7 +73,8 @@ func notes(info *contract.Info, opt *Options, selected contract.Props, r *report
 	if r.Exact {
 		add("Whole states were compared: none was missed.")
 	} else {
-		add("States were compared by 64-bit fingerprints. If two states had the same fingerprint, the second was not explored. The expected number of missed states is %.2g. -exact compares whole states.", r.Omission)
+		add("States were compared by %d-bit fingerprints. If two states had the same fingerprint, the second was not explored. The expected number of missed states is %.2g. -exact compares whole states.",
+			max(64, r.FingerprintBits), r.Omission)
 	}
 	if r.Symmetry > 0 {
 		add("States that differ only in the names of interchangeable processes were explored once (%s permutations). The counts refer to these classes of states. The verdict covers all states, since the steps and the checked properties do not depend on names.", report.Thousands(uint64(r.Symmetry)))

@@ -58,7 +58,10 @@ func newSymmetry(n int, groups [][]uint8) (*symmetry, error) {
 			}
 		}
 		y.add(members)
-		if len(y.perms) > maxOrder || len(y.moved) > maxMoved {
+		if len(y.moved) > maxMoved {
+			return nil, fmt.Errorf("groups %v have more than %d members in all", groups, maxMoved)
+		}
+		if len(y.perms) > maxOrder {
 			return nil, fmt.Errorf("groups %v allow more than %d permutations", groups, maxOrder)
 		}
 	}
