@@ -74,8 +74,8 @@ func (r *Rejection) Behaviour(title string) report.Behaviour {
 	return b
 }
 
-// withPast adds the causal past to the rejection of node n's next event, in a possible order: a few events for the
-// text, and more for a diagram.
+// withPast adds to r the events that causally precede node n's rejected event, in a valid order. The text report
+// gets a few of them, and a diagram gets more.
 func (v *validator) withPast(n int, r *Rejection) *Rejection {
 	r.nodes = v.members.IDs
 	for _, p := range v.causes(n) {

@@ -523,7 +523,7 @@ func (f *follower) captured(l *incarnation, e Event, m *followedImage) error {
 	}
 	at := slices.Index(l.at, position{e.Offset, e.Epoch})
 	if at < 0 && e.Offset <= l.pos {
-		return fmt.Errorf("the instance has not been at this offset since the capture began at offset %d", l.at[0].off)
+		return fmt.Errorf("the captured offset is not one that the instance reached after the capture began at offset %d", l.at[0].off)
 	}
 	if at < 0 {
 		l.owes = e.Offset
@@ -554,7 +554,7 @@ func (f *follower) checkCleanup(e Event) error {
 	for _, id := range e.Kept {
 		m := f.images[id]
 		if m != nil && m.gone {
-			// Another process has since collected the image, so better images must have existed.
+			// Another process deleted this image later, which requires better images: use one of those instead.
 			id = f.better(id, e.Kept, kept)
 			m = f.images[id]
 		}

@@ -138,7 +138,7 @@ type tupleWorker struct {
 	sorters      map[uint64][]uint16
 
 	dropped frame // base without one message
-	charged frame // base with one more unit of a budget spent
+	charged frame // a copy of base in which one budget counter is incremented
 	stack   [maxInner + 2]partialStep
 
 	checkCache   checkCache

@@ -205,7 +205,7 @@ func (s *reach) steps() []step.Hidden {
 // goal is the goal of a search for hidden steps.
 type goal struct {
 	e *event.Event // the event that the steps precede, or nil if they must send want
-	// owed lists the node's messages that no event sends, and that later events receive.
+	// owed lists the messages from this node that are received later, but have no recorded send.
 	owed []order.Owed
 	// want is a message that the steps must send.
 	want *event.Message
