@@ -64,10 +64,10 @@ func TestRegistry(t *testing.T) {
 	want = b.digest(t)
 	whole.awaitDigest(t, want)
 	answer := registryRun(t, command, "trim", "--dry-run", "--url", b.url)
-	require.Contains(t, answer, fmt.Sprintf("the journal began at offset 0 and would be trimmed to %d,", first.Offset))
+	require.Contains(t, answer, fmt.Sprintf("the journal began at offset 0 and would be trimmed to %d;", first.Offset))
 	require.EqualValues(t, 0, broker.offset(t, "earliest"), "a dry run trims nothing")
 	answer = registryRun(t, command, "trim", "--url", b.url)
-	require.Contains(t, answer, fmt.Sprintf("the journal began at offset 0 and is trimmed to %d,", first.Offset))
+	require.Contains(t, answer, fmt.Sprintf("the journal began at offset 0 and is trimmed to %d;", first.Offset))
 	require.Equal(t, first.Offset, broker.offset(t, "earliest"))
 	b.process.kill()
 

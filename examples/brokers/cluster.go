@@ -28,7 +28,7 @@ func findJava() (*java, error) {
 			return &java{program, filepath.Join(filepath.Dir(jars[len(jars)-1]), "*")}, nil
 		}
 	}
-	return nil, errors.New("Kafka's jars were not found: set KAFKA_HOME, or run make interop")
+	return nil, errors.New("the Kafka jars were not found: set KAFKA_HOME, or run make interop")
 }
 
 // cluster holds the controllers, followed by the brokers.

@@ -246,7 +246,7 @@ func (r *Replica) leaderWake() Ticks {
 		wake = min(wake, r.nextBatch())
 	}
 	if r.awaitsWriters() && len(r.parked) > 0 {
-		wake = min(wake, r.lead.returns.until)
+		wake = min(wake, r.lead.returns.awaited)
 	}
 	if r.transfer.active {
 		wake = min(wake, r.transfer.deadline)

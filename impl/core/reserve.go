@@ -39,6 +39,7 @@ func (p *lastResponse) acknowledge(now Ticks, offset Offset) {
 type returningWriters struct {
 	expected    Offset // the log end once the writers of the last commits have written again
 	until       Ticks  // a later write is not prompt
+	awaited     Ticks  // fetches wait until then; slower writers form a second group, on another voter's fetch
 	prompt, all int64  // records of the last few round trips
 	halved      Ticks  // when those counts were last halved
 }
@@ -48,7 +49,8 @@ func (r *Replica) expectWriters(n Offset) {
 	w := &r.lead.returns
 	if r.now >= w.until {
 		// Each follower commits at most once per round trip, so at most half of all writes are prompt by chance.
-		w.expected, w.until = r.log.end, r.now+r.lead.latency.get()/Ticks(2*max(2, len(r.voters)-1))
+		window := r.lead.latency.get() / Ticks(2*max(2, len(r.voters)-1))
+		w.expected, w.until, w.awaited = r.log.end, r.now+window, r.now+window/2
 	}
 	w.expected += n
 }
@@ -67,7 +69,7 @@ func (r *Replica) countWriters(n int64) {
 // awaitsWriters reports whether the fetches of voters wait for the writers of the last commit.
 func (r *Replica) awaitsWriters() bool {
 	w := &r.lead.returns
-	return r.mayReserve() && r.now < w.until && r.log.end < w.expected && 4*w.prompt > 3*w.all
+	return r.mayReserve() && r.now < w.awaited && r.log.end < w.expected && 4*w.prompt > 3*w.all
 }
 
 // waitsForWriters reports whether this fetch does.

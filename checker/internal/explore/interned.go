@@ -143,11 +143,15 @@ func (s *interned) tag(states []Tuple, tags []uint32) {
 		for _, id := range t[s.net : s.net+s.maxFlight] {
 			tag += *s.messages.tags.At(id)
 		}
-		for _, b := range s.counters {
-			tag += seededTag(uint32(b)<<8|uint32(t.budget(b)), seedBudget)
-		}
-		tags[i] = max(tag, 1)
+		tags[i] = max(tag+s.tagOfBudgets(t), 1)
 	}
+}
+
+func (e *tuples) tagOfBudgets(t *Tuple) (tag uint32) {
+	for _, b := range e.counters {
+		tag += seededTag(uint32(b)<<8|uint32(t.budget(b)), seedBudget)
+	}
+	return tag
 }
 
 // FingerprintWithoutBudgets implements Projector.

@@ -16,8 +16,9 @@ type translator[S any] interface {
 	announce() []byte
 	// learn processes one rank's announcement. It is called for every rank, including this one, in rank order.
 	learn(from int, components []byte)
-	// adopt converts states that a rank has exported in this round. Workers call it concurrently.
-	adopt(from int, states []S)
+	// adopt converts states that a rank has exported in this round, and computes their fingerprints and tags.
+	// Workers call it concurrently.
+	adopt(from int, states []S, fps []uint64, tags []uint32)
 }
 
 // numbering is the translator of an interned System. All ranks learn the same announcements in the
@@ -25,17 +26,24 @@ type translator[S any] interface {
 // in which a value is announced, states refer to it by its index in the announcement.
 type numbering struct {
 	*dictionary
-	shared, local [numKinds][]uint32   // shared is indexed by local number, and local by shared number
-	announced     [][numKinds][]uint32 // local numbers, by rank and index
+	shared    [numKinds][]uint32       // by local number
+	local     [numKinds][]localValue   // by shared number
+	announced [][numKinds][]localValue // by rank and index
+}
+
+// localValue is the local number of a value, with its part of a state's fingerprint.
+type localValue struct {
+	id, tag uint32
+	hash    uint64
 }
 
 // announcedBit marks an index into an announcement. It is larger than every component number.
 const announcedBit = 1 << 24
 
 func (s *interned) translator(ranks int) translator[Tuple] {
-	n := &numbering{dictionary: s.dictionary, announced: make([][numKinds][]uint32, ranks)}
+	n := &numbering{dictionary: s.dictionary, announced: make([][numKinds][]localValue, ranks)}
 	for kind := range numKinds {
-		n.shared[kind], n.local[kind] = []uint32{0}, []uint32{0}
+		n.shared[kind], n.local[kind] = []uint32{0}, []localValue{{}}
 	}
 	return n
 }
@@ -58,15 +66,19 @@ func (n *numbering) export(states []Tuple, mask uint64) {
 	}
 }
 
-func (n *numbering) adopt(from int, states []Tuple) {
-	convert := func(kind int, id uint32) uint32 {
-		if local := n.local[kind]; int(id) < len(local) {
-			return local[id]
-		}
-		return n.announced[from][kind][id-announcedBit]
-	}
+func (n *numbering) adopt(from int, states []Tuple, fps []uint64, tags []uint32) {
 	for i := range states {
 		t := &states[i]
+		sum, tag := n.sumOfBudgets(t), n.tagOfBudgets(t)
+		convert := func(kind int, id uint32) uint32 {
+			values := n.local[kind]
+			if id >= announcedBit {
+				values, id = n.announced[from][kind], id-announcedBit
+			}
+			v := &values[id]
+			sum, tag = sum+v.hash, tag+v.tag
+			return v.id
+		}
 		for p, id := range t[:n.size] {
 			t[p] = convert(processKind, id)
 		}
@@ -74,6 +86,7 @@ func (n *numbering) adopt(from int, states []Tuple) {
 			t.insert(n.net, x, convert(messageKind, t[n.net+x]))
 		}
 		t[tupleGhost] = convert(ghostKind, t.ghost())
+		fps[i], tags[i] = max(sum, 1), max(tag, 1)
 	}
 }
 
@@ -88,10 +101,9 @@ func (n *numbering) announce() []byte {
 }
 
 func (n *numbering) learn(from int, components []byte) {
-	n.announced[from] = [numKinds][]uint32{}
+	n.announced[from] = [numKinds][]localValue{}
 	err := n.readComponents(bytes.NewReader(components), func(c *component, _, id uint32) error {
-		n.announced[from][c.kind] = append(n.announced[from][c.kind], id)
-		n.share(c, id)
+		n.announced[from][c.kind] = append(n.announced[from][c.kind], n.share(c, id))
 		return nil
 	})
 	if err != nil {
@@ -100,22 +112,23 @@ func (n *numbering) learn(from int, components []byte) {
 }
 
 // share assigns the next shared number to a value, unless it has one.
-func (n *numbering) share(c *component, id uint32) {
-	shared := &n.shared[c.kind]
+func (n *numbering) share(c *component, id uint32) localValue {
+	shared, v := &n.shared[c.kind], localValue{id, *c.tags.At(id), *c.Hashes.At(id)}
 	*shared = append(*shared, make([]uint32, int(c.N)+1-len(*shared))...)
 	if (*shared)[id] == 0 {
-		(*shared)[id], n.local[c.kind] = uint32(len(n.local[c.kind])), append(n.local[c.kind], id)
+		(*shared)[id], n.local[c.kind] = uint32(len(n.local[c.kind])), append(n.local[c.kind], v)
 	}
+	return v
 }
 
 // Save implements persistent. Between levels, every value has a shared number.
 func (n *numbering) Save(w *bufio.Writer) error {
 	for _, local := range n.local {
-		if err := binary.Write(w, binary.LittleEndian, local[1:]); err != nil {
-			return err
+		for _, v := range local[1:] {
+			w.Write(binary.LittleEndian.AppendUint32(w.AvailableBuffer(), v.id))
 		}
 	}
-	return nil
+	return w.Flush() // returns the first error of any write
 }
 
 // Restore implements persistent. The dictionary must be restored first.

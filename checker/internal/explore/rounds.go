@@ -260,9 +260,8 @@ func (w *worker[S]) receive(a *arrival[S], n int) {
 		}
 	}
 	if w.run.numbers != nil {
-		w.run.numbers.adopt(a.from, k.ring[:n])
-	}
-	if w.hashRing(n); w.run.wide {
+		w.run.numbers.adopt(a.from, k.ring[:n], k.fps[:n], k.tags[:n])
+	} else if w.hashRing(n); w.run.wide {
 		w.tagRing(n)
 	}
 	w.insert(n, false)

@@ -19,11 +19,11 @@ static int start(int *rank, int *size) {
 
 // await polls a request, with pauses that double up to a limit. MPI's blocking calls spin, which
 // takes a core from ranks that are still working on the same machine.
-static int await(MPI_Request *request, long longest_pause, double seconds) {
+static int await(MPI_Request *request, int tests, long longest_pause, double seconds) {
 	struct timespec pause = {0, 20000};
 	double began = MPI_Wtime();
 	for (;;) {
-		for (int i = 0, done; i < 16; i++) {
+		for (int i = 0, done; i < tests; i++) {
 			MPI_Test(request, &done, MPI_STATUS_IGNORE);
 			if (done) return 1;
 		}
@@ -37,19 +37,19 @@ static int await(MPI_Request *request, long longest_pause, double seconds) {
 static void exchange_sizes(int *send, int *receive) {
 	MPI_Request request;
 	MPI_Ialltoall(send, 1, MPI_INT, receive, 1, MPI_INT, MPI_COMM_WORLD, &request);
-	await(&request, 1000000, 0);
+	await(&request, 2, 2000000, 0);
 }
 
 static void exchange(void *send, int *send_sizes, int *send_at, void *receive, int *receive_sizes, int *receive_at) {
 	MPI_Request request;
 	MPI_Ialltoallv(send, send_sizes, send_at, MPI_BYTE, receive, receive_sizes, receive_at, MPI_BYTE, MPI_COMM_WORLD, &request);
-	await(&request, 300000, 0);
+	await(&request, 16, 300000, 0);
 }
 
 static int await_all(double seconds) {
 	MPI_Request request;
 	MPI_Ibarrier(ending, &request);
-	return await(&request, 1000000, seconds);
+	return await(&request, 2, 1000000, seconds);
 }
 
 static void abort_all(int code) { MPI_Abort(MPI_COMM_WORLD, code); }
