@@ -182,7 +182,7 @@ quorums: ## Compare commits with etcd's raft, hashicorp's and a bare log (QUORUM
 # Each figure is measured together with a peer or a baseline, so that machines can be compared.
 figures: build ## Rerun the measurements of docs/benchmarks.md, in half an hour (TLA2TOOLS=jar adds TLC)
 	go run ./bench/peers -jar "$(TLA2TOOLS)" $(PEERFLAGS)
-	if [ -n "$(TLA2TOOLS)" ]; then go run ./bench/tla -jar "$(TLA2TOOLS)" -models prevote-exchanges,flush,reads,upgrade,four; fi
+	if [ -n "$(TLA2TOOLS)" ]; then go run ./bench/tla -jar "$(TLA2TOOLS)" -models prevote-exchanges,flush,upgrade; fi
 	rm -rf out/million
 	bin/tracegen sim -seeds 5 -voters 3 -observers -1 -ticks 100000000 -steps 1010000 -out out/million
 	GOMAXPROCS=1 bin/quorate trace check -stats out/million
