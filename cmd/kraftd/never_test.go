@@ -156,16 +156,25 @@ func (o *owner) stop(p *process) {
 	require.NoError(o, p.Wait())
 }
 
-// leads waits until the node knows a leader with an epoch higher than above, and returns that epoch.
+// state returns the leader (-1 if unknown) and the epoch in the node's quorum-state.
+func (o *owner) state() (leader, epoch int) {
+	b, _ := os.ReadFile(o.log("quorum-state"))
+	m := regexp.MustCompile(`"leaderId":(-?\d+),"leaderEpoch":(\d+)`).FindSubmatch(b)
+	if m == nil {
+		return -1, 0
+	}
+	leader, _ = strconv.Atoi(string(m[1]))
+	epoch, _ = strconv.Atoi(string(m[2]))
+	return leader, epoch
+}
+
+// leads waits until the running node knows a leader with an epoch higher than above, and returns that epoch.
 func (o *owner) leads(above int) (epoch int) {
 	o.Helper()
-	state := regexp.MustCompile(`"leaderId":\d+,"leaderEpoch":(\d+)`)
 	require.Eventually(o, func() bool {
-		b, _ := os.ReadFile(o.log("quorum-state"))
-		if m := state.FindSubmatch(b); m != nil {
-			epoch, _ = strconv.Atoi(string(m[1]))
-		}
-		return epoch > above
+		var leader int
+		leader, epoch = o.state()
+		return leader >= 0 && epoch > above
 	}, time.Minute, 5*time.Millisecond)
 	return epoch
 }
@@ -221,10 +230,11 @@ func formatMostVoters(only *owner) {
 		addrs = append(addrs, loopback.Addr(t))
 		voters = append(voters, fmt.Sprintf("%d@%s", id+1, addrs[id]))
 	}
-	// Add more users than a start writes registrations. Otherwise the two logs might match by their epochs.
-	var users []string
-	for _, name := range []string{"alice", "bob", "carol", "dave", "erin", "frank", "grace", "heidi"} {
-		users = append(users, "-add-scram", "SCRAM-SHA-256=[name="+name+",password=secret]")
+	// The old log must be longer than the new one is in the same epoch, or the two match by their epochs. The new
+	// log grows by three records per epoch, and the old quorum may need several epochs to elect its first leader.
+	users := []string{"-add-scram", "SCRAM-SHA-256=[name=alice,password=secret]"}
+	for i := range 40 {
+		users = append(users, "-add-scram", fmt.Sprintf("SCRAM-SHA-256=[name=user%d,password=secret]", i))
 	}
 	var nodes []*owner
 	for i := range 3 {
@@ -251,7 +261,8 @@ func formatMostVoters(only *owner) {
 	nodes[0].commits(3)
 	stopAll(nodes, running)
 	require.True(t, hasAlice(nodes[0]))
-	epoch := nodes[0].leads(0)
+	_, epoch := nodes[0].state() // it may have stopped during an election, and know no leader
+	require.Positive(t, epoch)
 
 	empty := nodes[1:]
 	for _, o := range empty {

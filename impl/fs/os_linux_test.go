@@ -23,6 +23,7 @@ func TestOSErrors(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, WriteFile(OS{}, dir+"/a", []byte("old")))
 	require.NoError(t, os.Chmod(dir, 0o555))
+	t.Cleanup(func() { assert.NoError(t, os.Chmod(dir, 0o755)) }) // only root can empty a read-only directory
 	if os.Geteuid() == 0 {
 		require.NoError(t, os.Chmod(filepath.Dir(dir), 0o755))
 		require.NoError(t, os.Chown(dir+"/a", nobody, nobody))
