@@ -2,6 +2,7 @@ package brokers
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -105,6 +106,27 @@ func TestSessions(t *testing.T) {
 	assert.EqualValues(t, 2, id)
 	s.Ended(r.m, r.now.Add(3*timeout))
 	assert.Len(t, s.all, 2, "an earlier life is forgotten")
+}
+
+// A contact time never moves backwards, and the time in which the controller was paused does not count.
+func TestSessionClock(t *testing.T) {
+	r := newFixture(t)
+	r.start(1)
+	s, b, start := r.env.Sessions, r.m.Brokers[1], r.now
+	at := func(seconds int) time.Time { return start.Add(time.Duration(seconds) * time.Second) }
+	q := &kmsg.BrokerHeartbeatRequest{BrokerID: 1, BrokerEpoch: b.BrokerEpoch}
+	s.Heard(q, at(5))
+	s.Heard(q, at(1)) // its goroutine read the time earlier, and got the lock later
+	assert.False(t, s.Expired(b, at(14)))
+
+	s.Heard(q, at(20))
+	s.Tick(at(20), time.Second)
+	assert.False(t, s.Expired(b, at(80)), "the pause counts as one second, even before the next tick")
+	for second := 80; second <= 88; second++ {
+		s.Tick(at(second), time.Second)
+		assert.False(t, s.Expired(b, at(second)))
+	}
+	assert.True(t, s.Expired(b, at(89)), "a dead broker is still detected")
 }
 
 func TestControlledShutdown(t *testing.T) {

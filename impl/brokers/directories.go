@@ -72,6 +72,5 @@ func (d *draft) moves(id int32, topic records.UUID, partition int32, dir records
 // broker id, which cannot register but can read the broker's epoch from the metadata. Kafka takes the replica
 // offline in that case. A legitimate broker retries, and succeeds after its next heartbeat.
 func (d *draft) owns(b *image.Broker, dir records.UUID) bool {
-	s := d.Sessions.of(b, d.Now)
-	return serves(b, dir) || reserved(dir) || s != nil && slices.Contains(uuids(s.failed), dir)
+	return serves(b, dir) || reserved(dir) || slices.Contains(d.Sessions.get(b, d.Now).failed, [16]byte(dir))
 }

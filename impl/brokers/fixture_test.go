@@ -109,9 +109,22 @@ func (r *fixture) heartbeat(id int32, change ...func(*kmsg.BrokerHeartbeatReques
 		c(q)
 	}
 	r.env.Sessions.Heard(q, r.now)
-	all, resp := Heartbeat(r.m, q, r.at())
+	all, resp := r.decideHeartbeat(q)
 	r.write(all)
 	return resp
+}
+
+// decideHeartbeat calls Heartbeat, and checks that UnchangedHeartbeat agrees with it.
+func (r *fixture) decideHeartbeat(q *kmsg.BrokerHeartbeatRequest) ([][]byte, *kmsg.BrokerHeartbeatResponse) {
+	unchanged := UnchangedHeartbeat(r.m, q, r.env.Sessions, r.now)
+	all, resp := Heartbeat(r.m, q, r.at())
+	if unchanged != nil {
+		require.Empty(r, all)
+		require.Equal(r, resp, unchanged)
+	} else if !q.WantShutdown && !r.m.Brokers[q.BrokerID].InControlledShutdown && len(q.OfflineLogDirs) == 0 {
+		require.NotEmpty(r, all, "the heartbeat would wait for nothing")
+	}
+	return all, resp
 }
 
 func wantsShutdown(q *kmsg.BrokerHeartbeatRequest) { q.WantShutdown = true }

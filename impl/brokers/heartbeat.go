@@ -2,6 +2,7 @@ package brokers
 
 import (
 	"slices"
+	"time"
 
 	"github.com/quorate/quorate/impl/image"
 	"github.com/quorate/quorate/impl/metadata"
@@ -45,10 +46,37 @@ func Heartbeat(m *image.Image, q *kmsg.BrokerHeartbeatRequest, e *Env) ([][]byte
 	return d.records, resp
 }
 
+// UnchangedHeartbeat returns the response of [Heartbeat] if the request changes no metadata, or nil if it may. It
+// reads no partitions, and may run beside a decision.
+func UnchangedHeartbeat(m *image.Image, q *kmsg.BrokerHeartbeatRequest, s *Sessions, now time.Time) *kmsg.BrokerHeartbeatResponse {
+	resp := q.ResponseKind().(*kmsg.BrokerHeartbeatResponse)
+	if stale(m, q.BrokerID, q.BrokerEpoch) {
+		resp.ErrorCode = kerr.StaleBrokerEpoch.Code
+		return resp
+	}
+	b := m.Brokers[q.BrokerID]
+	resp.IsFenced, resp.IsCaughtUp = b.Fenced, q.CurrentMetadataOffset >= b.Offset
+	var changes bool
+	switch {
+	case reportsFailure(m, b, q), changesCordon(m, b, q):
+		changes = true
+	case b.Fenced:
+		changes = q.WantShutdown || resp.IsCaughtUp && !q.WantFence && !b.InControlledShutdown
+	case b.InControlledShutdown:
+		left := s.get(b, now).left
+		changes = left < 0 || s.seen(m, now) >= left
+	default:
+		changes = q.WantFence || q.WantShutdown
+	}
+	if changes {
+		return nil
+	}
+	return resp
+}
+
 // shutDown advances a controlled shutdown (handleBrokerInControlledShutdown). It reports whether the broker may
 // stop, which requires that it leads no partition and that all active brokers have seen the leader changes.
 func (d *draft) shutDown(b *image.Broker) bool {
-	s := d.Sessions.of(b, d.Now)
 	leads := false
 	for p := range d.image().Partitions() {
 		if leads = p.Leader == b.BrokerID; leads {
@@ -60,14 +88,16 @@ func (d *draft) shutDown(b *image.Broker) bool {
 			d.write(&records.BrokerRegistrationChangeRecord{BrokerID: b.BrokerID, BrokerEpoch: b.BrokerEpoch, InControlledShutdown: 1})
 		}
 		d.removeBroker(b.BrokerID, false)
-		s.left = d.Next + int64(len(d.records)) - 1
+		d.Sessions.setLeft(b, d.Next+int64(len(d.records))-1, d.Now)
 		return false
 	}
 	if b.InControlledShutdown {
-		if s.left < 0 { // an earlier controller began the shutdown
-			s.left = d.Next - 1
+		left := d.Sessions.get(b, d.Now).left
+		if left < 0 { // an earlier controller began the shutdown
+			left = d.Next - 1
+			d.Sessions.setLeft(b, left, d.Now)
 		}
-		if d.Sessions.seen(d.m, d.Now) < s.left {
+		if d.Sessions.seen(d.m, d.Now) < left {
 			return false
 		}
 	}
@@ -79,7 +109,7 @@ func (d *draft) shutDown(b *image.Broker) bool {
 func (d *draft) directories(b *image.Broker, q *kmsg.BrokerHeartbeatRequest) {
 	failed := uuids(q.OfflineLogDirs)
 	has := func(dir records.UUID) bool { return slices.Contains(failed, dir) }
-	if d.m.Version() >= hasDirs && slices.ContainsFunc(b.LogDirs, has) {
+	if reportsFailure(d.m, b, q) {
 		for p := range d.m.Partitions() {
 			if i := slices.Index(p.Replicas, b.BrokerID); i >= 0 && i < len(p.Directories) && has(p.Directories[i]) {
 				d.goes(p, b.BrokerID, false)
@@ -89,9 +119,19 @@ func (d *draft) directories(b *image.Broker, q *kmsg.BrokerHeartbeatRequest) {
 			d.write(&records.BrokerRegistrationChangeRecord{BrokerID: b.BrokerID, BrokerEpoch: b.BrokerEpoch, LogDirs: rest})
 		}
 	}
+	if changesCordon(d.m, b, q) {
+		d.write(&records.BrokerRegistrationChangeRecord{BrokerID: b.BrokerID, BrokerEpoch: b.BrokerEpoch, CordonedLogDirs: uuids(q.CordonedLogDirs)})
+	}
+}
+
+// reportsFailure reports whether a heartbeat names a failed directory that the metadata lists as online.
+func reportsFailure(m *image.Image, b *image.Broker, q *kmsg.BrokerHeartbeatRequest) bool {
+	return m.Version() >= hasDirs && slices.ContainsFunc(q.OfflineLogDirs, func(dir [16]byte) bool { return slices.Contains(b.LogDirs, dir) })
+}
+
+// changesCordon reports whether a heartbeat's cordoned directories differ from those in the metadata.
+func changesCordon(m *image.Image, b *image.Broker, q *kmsg.BrokerHeartbeatRequest) bool {
 	cordoned := uuids(q.CordonedLogDirs)
 	known := b.CordonedLogDirs != nil && subset(cordoned, b.CordonedLogDirs) && subset(b.CordonedLogDirs, cordoned)
-	if d.m.Version() >= metadata.CordonsDirectories && q.CordonedLogDirs != nil && !known {
-		d.write(&records.BrokerRegistrationChangeRecord{BrokerID: b.BrokerID, BrokerEpoch: b.BrokerEpoch, CordonedLogDirs: cordoned})
-	}
+	return m.Version() >= metadata.CordonsDirectories && q.CordonedLogDirs != nil && !known
 }

@@ -48,10 +48,8 @@ func refuse(m *image.Image, q *kmsg.BrokerRegistrationRequest, e *Env) *kerr.Err
 	if q.ClusterID != e.ClusterID {
 		return kerr.InconsistentClusterID
 	}
-	if b := m.Brokers[q.BrokerID]; b != nil && b.IncarnationID != q.IncarnationID {
-		if s := e.Sessions.of(b, e.Now); s != nil && !e.Sessions.ended(s, e.Now) {
-			return kerr.DuplicateBrokerRegistration
-		}
+	if b := m.Brokers[q.BrokerID]; b != nil && b.IncarnationID != q.IncarnationID && !e.Sessions.Expired(b, e.Now) {
+		return kerr.DuplicateBrokerRegistration
 	}
 	if q.IsMigratingZkBroker {
 		return kerr.BrokerIDNotRegistered

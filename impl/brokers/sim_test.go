@@ -153,7 +153,7 @@ func (s *sim) send(q kmsg.Request) (resp kmsg.Response) {
 	switch q := q.(type) {
 	case *kmsg.BrokerHeartbeatRequest:
 		s.env.Sessions.Heard(q, s.now)
-		all, resp = Heartbeat(s.m, q, s.at())
+		all, resp = s.decideHeartbeat(q)
 	case *kmsg.AlterPartitionRequest:
 		all, resp = AlterPartition(s.m, q, s.at())
 	}

@@ -7,9 +7,11 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"time"
+	"sync"
+	"sync/atomic"
 
 	"github.com/quorate/quorate/impl/brokers"
+	"github.com/quorate/quorate/impl/image"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
@@ -21,7 +23,18 @@ type term struct {
 	// activated is closed when activation has ended, and active is set if it succeeded.
 	activated chan struct{}
 	active    bool
-	sessions  sessionsOf
+	ended     chan struct{} // closed when the node no longer leads in this epoch
+	sessions  *brokers.Sessions
+	// committed is a read-only copy of the applied metadata, which needs no lock.
+	committed atomic.Pointer[image.Image]
+}
+
+// publish updates the committed metadata of a term, which may be nil. Only the state machine's goroutine may call it.
+func (c *Controller) publish(t *term) {
+	if t != nil {
+		m, _ := c.copyImage()
+		t.committed.Store(m)
+	}
 }
 
 // activeTerm returns the term in which this node is the active controller, or nil. It waits for an activation in
@@ -51,18 +64,18 @@ func (c *Controller) activeEpoch() int32 {
 func (c *Controller) LeaderChange(l node.Leadership) {
 	c.begins(start{})
 	c.stepsDown()
+	if t := c.term.Swap(nil); t != nil {
+		close(t.ended)
+	}
 	if !l.Self {
-		c.term.Store(nil)
 		return
 	}
 	c.claims(l.Epoch)
-	t := &term{epoch: l.Epoch, activated: make(chan struct{})}
-	t.sessions.all = brokers.NewSessions(cmp.Or(c.cfg.SessionTimeout, defaultSessions))
+	t := &term{epoch: l.Epoch, activated: make(chan struct{}), ended: make(chan struct{})}
+	t.sessions = brokers.NewSharedSessions(cmp.Or(c.cfg.SessionTimeout, defaultSessions), new(sync.Mutex))
+	c.publish(t)
 	c.term.Store(t)
-	go c.watch(t)
-	if c.cfg.MaxIdle > 0 {
-		go c.writeNoOps(t)
-	}
+	c.startTasks(t)
 	records, err := c.activation()
 	c.activates(l.Epoch, records, err)
 	if err == nil && len(records) == 0 {
@@ -86,32 +99,6 @@ func (c *Controller) LeaderChange(l node.Leadership) {
 			quorum.Fail(fmt.Errorf("activation in epoch %d: %w", t.epoch, err))
 		}
 	}()
-}
-
-// writeNoOps writes a NoOpRecord whenever the log has been idle for Config.MaxIdle. This lets other nodes
-// distinguish an idle cluster from a lost connection (QuorumController.registerWriteNoOpRecord).
-func (c *Controller) writeNoOps(t *term) {
-	<-t.activated
-	<-c.used
-	tick := time.NewTicker(c.cfg.MaxIdle)
-	defer tick.Stop()
-	for last := int64(-1); t.active && c.term.Load() == t; <-tick.C {
-		c.mu.RLock()
-		end := c.last
-		c.mu.RUnlock()
-		if end != last {
-			last = end
-			continue
-		}
-		if !c.turn.TryLock() {
-			continue // a decision in progress relies on the next offset
-		}
-		_, err := (*c.quorum.Load()).ProposeIn(context.Background(), t.epoch, [][]byte{metadata.AppendNoOp(nil)})
-		c.turn.Unlock()
-		if err != nil && !errors.Is(err, node.ErrBusy) {
-			return
-		}
-	}
 }
 
 // activation returns the records that a new leader must write first (ActivationRecordsGenerator). They abort any

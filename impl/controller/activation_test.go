@@ -340,11 +340,11 @@ func TestWritesNoOps(t *testing.T) {
 		return q.records
 	}
 	require.Eventually(t, func() bool { return len(written()) > 4 }, time.Minute, time.Millisecond)
-	c.turn.Lock() // simulate a decision in progress, which relies on the next offset
+	require.NoError(t, c.queue.enter(t.Context(), ordinary)) // simulate a decision in progress, which relies on the next offset
 	was := len(written())
 	time.Sleep(20 * time.Millisecond)
 	require.Len(t, written(), was)
-	c.turn.Unlock()
+	c.queue.leave()
 	require.Eventually(t, func() bool { return len(written()) > was }, time.Minute, time.Millisecond)
 	all := written()
 	require.Equal(t, []byte{1, 20, 0, 0}, all[len(all)-1])

@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/quorate/quorate/impl/brokers"
@@ -35,7 +37,7 @@ type change struct {
 
 // alter handles IncrementalAlterConfigs (ControllerApis.handleIncrementalAlterConfigs). Each resource changes
 // atomically, and independently of the others.
-func (c *Controller) alter(q *kmsg.IncrementalAlterConfigsRequest, who node.Caller, replace bool) *kmsg.IncrementalAlterConfigsResponse {
+func (c *Controller) alter(ctx context.Context, q *kmsg.IncrementalAlterConfigsRequest, who node.Caller, replace bool) *kmsg.IncrementalAlterConfigsResponse {
 	ch := &change{
 		resources: q.Resources, times: map[resource]int{}, replace: replace, validate: q.ValidateOnly, forwarded: who.Forwarded,
 		rights: c.rights(who), refused: make([]*refusal, len(q.Resources)), done: make(chan struct{}),
@@ -43,8 +45,7 @@ func (c *Controller) alter(q *kmsg.IncrementalAlterConfigsRequest, who node.Call
 	for _, r := range q.Resources {
 		ch.times[resource{int8(r.ResourceType), r.ResourceName}]++
 	}
-	c.submit(ch)
-	<-ch.done
+	c.submit(ctx, ch)
 	resp := kmsg.NewPtrIncrementalAlterConfigsResponse()
 	for i, r := range q.Resources {
 		if ch.refused[i] == duplicateResource { // reported once
@@ -62,7 +63,7 @@ func (c *Controller) alter(q *kmsg.IncrementalAlterConfigsRequest, who node.Call
 }
 
 // replace handles AlterConfigs, which replaces the whole configuration of each resource.
-func (c *Controller) replace(q *kmsg.AlterConfigsRequest, who node.Caller) kmsg.Response {
+func (c *Controller) replace(ctx context.Context, q *kmsg.AlterConfigsRequest) kmsg.Response {
 	incremental := &kmsg.IncrementalAlterConfigsRequest{ValidateOnly: q.ValidateOnly}
 	for _, r := range q.Resources {
 		sets := kmsg.IncrementalAlterConfigsRequestResource{ResourceType: r.ResourceType, ResourceName: r.ResourceName}
@@ -72,30 +73,57 @@ func (c *Controller) replace(q *kmsg.AlterConfigsRequest, who node.Caller) kmsg.
 		incremental.Resources = append(incremental.Resources, sets)
 	}
 	resp := kmsg.NewPtrAlterConfigsResponse()
-	for _, r := range c.alter(incremental, who, true).Resources {
+	for _, r := range c.alter(ctx, incremental, node.CallerOf(ctx), true).Resources {
 		resp.Resources = append(resp.Resources, kmsg.AlterConfigsResponseResource(r))
 	}
 	return resp
 }
 
-// submit queues a change, and starts a goroutine that drains the queue if none is running.
-func (c *Controller) submit(ch *change) {
+// changeQueue holds the changes that wait for the previous batch to commit.
+type changeQueue struct {
+	mu      sync.Mutex
+	waiting []*change // guarded by mu
+	busy    bool      // a goroutine is draining the queue; guarded by mu
+}
+
+// submit queues a change and waits for its result. It withdraws a waiting change if the client disconnects.
+func (c *Controller) submit(ctx context.Context, ch *change) {
 	ch.came = time.Now()
-	q := &c.queue
+	q := &c.changes
 	q.mu.Lock()
+	if len(q.waiting) >= maxWaiting {
+		q.mu.Unlock()
+		refuseAll([]*change{ch}, errQueueFull)
+		return
+	}
 	q.waiting = append(q.waiting, ch)
-	begin := !q.busy
-	q.busy = true
-	q.mu.Unlock()
-	if begin {
+	var disconnected <-chan struct{}
+	if q.busy {
+		disconnected = node.Disconnected(ctx)
+	} else {
+		q.busy = true
 		go c.drain()
 	}
+	q.mu.Unlock()
+	select {
+	case <-ch.done:
+		return
+	case <-disconnected:
+	}
+	q.mu.Lock()
+	if i := slices.Index(q.waiting, ch); i >= 0 {
+		q.waiting = slices.Delete(q.waiting, i, i+1)
+		refuseAll([]*change{ch}, errDisconnected)
+		close(ch.done)
+	}
+	q.mu.Unlock()
+	<-ch.done
 }
 
 // drain processes the queue until it is empty. Every batch finishes, at the latest when the node stops or loses
 // leadership.
 func (c *Controller) drain() {
-	q := &c.queue
+	q := &c.changes
 	for {
 		q.mu.Lock()
 		n := min(len(q.waiting), maxTogether)
@@ -107,9 +135,12 @@ func (c *Controller) drain() {
 			return
 		}
 		q.mu.Unlock()
-		end := c.takeTurn(group[0].came)
-		c.commit(group)
-		end()
+		if end, err := c.takeTurn(context.Background(), ordinary, group[0].came); err != nil {
+			refuseAll(group, err)
+		} else {
+			c.commit(group)
+			end()
+		}
 		for _, ch := range group {
 			close(ch.done)
 		}
@@ -119,7 +150,7 @@ func (c *Controller) drain() {
 // maxTogether is the maximum number of changes in one batch.
 const maxTogether = 500
 
-// commit validates changes and commits their records as one batch. It holds c.turn, so the state includes all
+// commit validates changes and commits their records as one batch. It holds c.queue, so the state includes all
 // earlier decisions. Nothing is committed if another node has become leader in the meantime.
 func (c *Controller) commit(group []*change) {
 	ctx := context.Background()
@@ -143,7 +174,12 @@ func (c *Controller) commit(group []*change) {
 		}
 		return
 	}
-	if refused := refusalOf(last); refused != nil {
+	refuseAll(group, last)
+}
+
+// refuseAll reports an error, if not nil, for each resource that has no refusal yet.
+func refuseAll(group []*change, err error) {
+	if refused := refusalOf(err); refused != nil {
 		for _, ch := range group {
 			for i := range ch.refused {
 				ch.refused[i] = cmp.Or(ch.refused[i], refused)

@@ -75,9 +75,7 @@ func (c *Controller) rights(who node.Caller) *brokers.Rights {
 	if !who.Forwarded || who.Authorised {
 		return nil
 	}
-	c.mu.Lock()
-	m := c.image.Copy()
-	c.mu.Unlock()
+	m, _ := c.copyImage()
 	addr, _ := who.Addr.(*net.TCPAddr)
 	return brokers.RightsOf(m, who.Principal, addr.AddrPort().Addr(), c.cfg.AllowWithoutACL)
 }
@@ -88,7 +86,7 @@ func decidedFor[Q kmsg.Request, R kmsg.Response](ctx context.Context, c *Control
 	rights := c.rights(who)
 	// A broker forwards only the requests of authenticated clients (ControllerApis.allowTokenRequests).
 	client := brokers.Client{Principal: who.Principal, ID: who.ClientID, MayUseTokens: !who.TokenAuthenticated && (who.Forwarded || who.Principal != node.Anonymous)}
-	return decided(c, q, func(m *image.Image, q Q, e *brokers.Env) ([][]byte, R) {
+	return decided(ctx, c, q, func(m *image.Image, q Q, e *brokers.Env) ([][]byte, R) {
 		e.Rights, e.Client = rights, client
 		return by(m, q, e)
 	})
@@ -96,11 +94,11 @@ func decidedFor[Q kmsg.Request, R kmsg.Response](ctx context.Context, c *Control
 
 // decidedOnACLs is like [decided], for ACL requests. It refuses them if there is no authorizer, since the ACLs
 // would not be enforced.
-func decidedOnACLs[Q kmsg.Request, R kmsg.Response](c *Controller, q Q, by decision[Q, R]) kmsg.Response {
+func decidedOnACLs[Q kmsg.Request, R kmsg.Response](ctx context.Context, c *Controller, q Q, by decision[Q, R]) kmsg.Response {
 	if !c.cfg.Authorizer {
 		return wire.Failed(q, kerr.SecurityDisabled.Code, "The controllers have no authorizer.class.name.")
 	}
-	return decided(c, q, by)
+	return decided(ctx, c, q, by)
 }
 
 // refuseAlter returns a refusal if the client may not change the configuration of a resource.

@@ -27,10 +27,8 @@ type configBatch struct {
 
 // configRecords returns the records of the valid changes in a group, and sets the refusals of the others.
 func (c *Controller) configRecords(group []*change) [][]byte {
-	voters := c.voters()
-	c.mu.RLock()
-	defer c.mu.RUnlock()
-	b := configBatch{m: c.image, rules: brokers.RulesOf(c.image, c.cfg.Settings), voters: voters, changed: map[resource]map[string]*string{}}
+	m, _ := c.copyImage()
+	b := configBatch{m: m, rules: brokers.RulesOf(m, c.cfg.Settings), voters: c.voters(), changed: map[resource]map[string]*string{}}
 	for _, ch := range group {
 		for i := range ch.resources {
 			ch.refused[i] = b.alter(ch, &ch.resources[i])

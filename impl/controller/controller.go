@@ -100,8 +100,8 @@ type Controller struct {
 
 	chunk     int // records in one batch of an activation; 0 means maxBatchRecords
 	describes int // bytes of configurations in one response; 0 means maxDescribed
-	queue     queue
-	turn      sync.Mutex // held from reading the state for a decision until its records are applied
+	changes   changeQueue
+	queue     queue // held from reading the state for a decision until its records are applied
 }
 
 // Config configures a [Controller].
@@ -187,6 +187,7 @@ func (c *Controller) Apply(b node.Batch) error {
 	if err := c.state.Apply(b); err != nil {
 		return err
 	}
+	c.publish(c.term.Load())
 	if c.knownID() == "" { // applying the record makes the node adopt the id
 		c.replayed(b, nil)
 		return c.learn()
@@ -201,6 +202,7 @@ func (c *Controller) Load(r node.SnapshotReader) error {
 	if err := c.state.Load(r); err != nil {
 		return err
 	}
+	c.publish(c.term.Load())
 	known := c.knownID() != ""
 	if !known {
 		c.loaded(r.ID(), nil)
@@ -277,9 +279,9 @@ func (c *Controller) APIs() map[wire.API]wire.Versions {
 func (c *Controller) Handle(ctx context.Context, q kmsg.Request) kmsg.Response {
 	switch q := q.(type) {
 	case *kmsg.IncrementalAlterConfigsRequest:
-		return c.alter(q, node.CallerOf(ctx), false)
+		return c.alter(ctx, q, node.CallerOf(ctx), false)
 	case *kmsg.AlterConfigsRequest:
-		return c.replace(q, node.CallerOf(ctx))
+		return c.replace(ctx, q)
 	case *kmsg.CreateDelegationTokenRequest:
 		return decidedFor(ctx, c, q, brokers.CreateToken)
 	case *kmsg.RenewDelegationTokenRequest:
@@ -291,15 +293,15 @@ func (c *Controller) Handle(ctx context.Context, q kmsg.Request) kmsg.Response {
 	case *kmsg.UpdateFeaturesRequest:
 		return c.updateFeatures(ctx, q)
 	case *kmsg.ControllerRegistrationRequest:
-		return decided(c, q, registerController)
+		return decided(ctx, c, q, registerController)
 	case *kmsg.UnregisterControllerRequest:
-		return decided(c, q, c.unregisterController)
+		return decided(ctx, c, q, c.unregisterController)
 	case *kmsg.BrokerRegistrationRequest:
-		return c.registerBroker(q)
+		return c.registerBroker(ctx, q)
 	case *kmsg.BrokerHeartbeatRequest:
-		return c.heartbeat(q)
+		return c.heartbeat(ctx, q)
 	case *kmsg.UnregisterBrokerRequest:
-		return decided(c, q, brokers.Unregister)
+		return decided(ctx, c, q, brokers.Unregister)
 	case *kmsg.CreateTopicsRequest:
 		return decidedFor(ctx, c, q, brokers.CreateTopics)
 	case *kmsg.DeleteTopicsRequest:
@@ -307,27 +309,27 @@ func (c *Controller) Handle(ctx context.Context, q kmsg.Request) kmsg.Response {
 	case *kmsg.CreatePartitionsRequest:
 		return decidedFor(ctx, c, q, brokers.CreatePartitions)
 	case *kmsg.AllocateProducerIDsRequest:
-		return decided(c, q, brokers.AllocateProducerIDs)
+		return decided(ctx, c, q, brokers.AllocateProducerIDs)
 	case *kmsg.AssignReplicasToDirsRequest:
-		return c.assignDirectories(q)
+		return c.assignDirectories(ctx, q)
 	case *kmsg.AlterPartitionRequest:
-		return decided(c, q, brokers.AlterPartition)
+		return decided(ctx, c, q, brokers.AlterPartition)
 	case *kmsg.ElectLeadersRequest:
-		return decided(c, q, brokers.ElectLeaders)
+		return decided(ctx, c, q, brokers.ElectLeaders)
 	case *kmsg.AlterPartitionAssignmentsRequest:
-		return decided(c, q, brokers.AlterPartitionReassignments)
+		return decided(ctx, c, q, brokers.AlterPartitionReassignments)
 	case *kmsg.ListPartitionReassignmentsRequest:
-		return decided(c, q, brokers.ListPartitionReassignments)
+		return decided(ctx, c, q, brokers.ListPartitionReassignments)
 	case *kmsg.DescribeACLsRequest:
-		return decidedOnACLs(c, q, brokers.DescribeACLs)
+		return decidedOnACLs(ctx, c, q, brokers.DescribeACLs)
 	case *kmsg.CreateACLsRequest:
-		return decidedOnACLs(c, q, brokers.CreateACLs)
+		return decidedOnACLs(ctx, c, q, brokers.CreateACLs)
 	case *kmsg.DeleteACLsRequest:
-		return decidedOnACLs(c, q, brokers.DeleteACLs)
+		return decidedOnACLs(ctx, c, q, brokers.DeleteACLs)
 	case *kmsg.AlterClientQuotasRequest:
-		return decided(c, q, brokers.AlterQuotas)
+		return decided(ctx, c, q, brokers.AlterQuotas)
 	case *kmsg.AlterUserSCRAMCredentialsRequest:
-		return decided(c, q, brokers.AlterCredentials)
+		return decided(ctx, c, q, brokers.AlterCredentials)
 	case *kmsg.MetadataRequest:
 		return c.metadata(q, node.CallerOf(ctx).Listener)
 	}
@@ -352,6 +354,8 @@ func refusalOf(err error) *refusal {
 		return &refusal{notController, "this is not the active controller"}
 	case errors.Is(err, node.ErrBusy):
 		code = throttlingQuotaExceeded
+	case errors.Is(err, errDisconnected):
+		code = requestTimedOut
 	case errors.Is(err, errTooManyRecords):
 		code = kerr.PolicyViolation.Code
 	case errors.Is(err, node.ErrTooLarge):
@@ -367,11 +371,4 @@ func (r *refusal) fields() (int16, *string) {
 		return 0, nil
 	}
 	return r.code, kmsg.StringPtr(r.message)
-}
-
-// queue holds the changes that wait for the previous batch to commit.
-type queue struct {
-	mu      sync.Mutex
-	waiting []*change // guarded by mu
-	busy    bool      // a goroutine is draining the queue; guarded by mu
 }

@@ -310,9 +310,9 @@ func TestChangesAreBatched(t *testing.T) {
 		})
 	}
 	for {
-		c.queue.mu.Lock()
-		n := len(c.queue.waiting)
-		c.queue.mu.Unlock()
+		c.changes.mu.Lock()
+		n := len(c.changes.waiting)
+		c.changes.mu.Unlock()
 		if n == many {
 			break
 		}

@@ -56,7 +56,12 @@ func (c *Controller) updateFeatures(ctx context.Context, q *kmsg.UpdateFeaturesR
 		resp.ErrorCode = notController
 		return resp
 	}
-	defer c.takeTurn(time.Now())()
+	end, err := c.takeTurn(ctx, ordinary, time.Now())
+	if err != nil {
+		resp.ErrorCode, resp.ErrorMessage = refusalOf(err).fields()
+		return resp
+	}
+	defer end()
 	levels := c.levels()
 	for _, u := range q.FeatureUpdates {
 		levels[u.Feature] = u.MaxVersionLevel
@@ -89,7 +94,6 @@ func (c *Controller) updateFeatures(ctx context.Context, q *kmsg.UpdateFeaturesR
 	if levels[metadata.ELRFeature] > 0 {
 		records = append(c.replicaRecords(), records...)
 	}
-	var err error
 	if len(records) > 0 {
 		c.upgrades(epoch, records)
 		_, err = (*quorum).ProposeIn(ctx, epoch, records)

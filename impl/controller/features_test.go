@@ -186,7 +186,7 @@ func TestCordonedDirectories(t *testing.T) {
 	set := func(forwarded bool, op string) int16 {
 		q := kmsg.NewPtrIncrementalAlterConfigsRequest()
 		q.Resources = append(q.Resources, operation("broker 1 cordoned.log.dirs "+op))
-		return c.alter(q, node.Caller{Forwarded: forwarded, Authorised: true}, false).Resources[0].ErrorCode
+		return c.alter(t.Context(), q, node.Caller{Forwarded: forwarded, Authorised: true}, false).Resources[0].ErrorCode
 	}
 	require.EqualValues(t, invalidConfig, set(false, "= /a"))
 	require.Zero(t, set(true, "= /a,/b"))

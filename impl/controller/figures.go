@@ -1,7 +1,6 @@
 package controller
 
 import (
-	"maps"
 	"time"
 
 	"github.com/quorate/quorate/impl/image"
@@ -40,17 +39,14 @@ const (
 // Figures returns the metrics of the applied state.
 func (c *Controller) Figures() (f Figures) {
 	f.Decisions, f.States = int(c.decisions.Load()), map[int32]BrokerState{}
+	m, _ := c.copyImage()
 	if t := c.term.Load(); t != nil {
-		t.sessions.mu.Lock()
-		c.mu.RLock()
-		f.Silences = t.sessions.all.Silences(c.image, time.Now())
-		c.mu.RUnlock()
-		t.sessions.mu.Unlock()
+		f.Silences = t.sessions.Silences(m, time.Now())
 	}
 	c.mu.RLock()
-	defer c.mu.RUnlock()
-	f.Levels, f.Elections = maps.Clone(c.image.Features), c.image.Elections
-	for id, b := range c.image.Brokers {
+	f.Levels, f.Elections = m.Features, c.image.Elections
+	c.mu.RUnlock()
+	for id, b := range m.Brokers {
 		f.States[id] = Active
 		if b.InControlledShutdown {
 			f.States[id] = Stopping
@@ -63,10 +59,10 @@ func (c *Controller) Figures() (f Figures) {
 			f.ActiveBrokers++
 		}
 	}
-	for range c.image.Topics() {
+	for range m.Topics() {
 		f.Topics++
 	}
-	for p := range c.image.Partitions() {
+	for p := range m.Partitions() {
 		f.Partitions++
 		if p.Leader == image.NoLeader {
 			f.Offline++

@@ -42,6 +42,14 @@ func (s *state) version() metadata.Version {
 	return s.image.Version()
 }
 
+// copyImage returns a copy of the metadata, and the offset after its last record. Long reads use a copy, so that they
+// do not hold s.mu.
+func (s *state) copyImage() (m *image.Image, next int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.image.Copy(), s.last + 1
+}
+
 // ClusterID returns the id in the committed ClusterIdRecord, or "".
 func (s *state) ClusterID() string {
 	s.mu.RLock()

@@ -18,7 +18,7 @@ import (
 type Image struct {
 	// Features maps each enabled feature to its level, which is never 0.
 	Features map[string]int16
-	// Brokers and Controllers hold the registered nodes.
+	// Brokers and Controllers hold the registered nodes. Copies share Brokers until a record changes it.
 	Brokers     map[int32]*Broker
 	Controllers map[int32]*records.RegisterControllerRecord
 	// Elections counts the elections that this image replayed. Copies and snapshots do not include it.
@@ -35,6 +35,8 @@ type Image struct {
 	listCache *listCache // nil until a partition is replayed
 	owner     *int       // marks the pages that no copy shares
 	last      *page      // the most recently changed page
+	// brokersOwner equals owner if no copy shares Brokers.
+	brokersOwner *int
 }
 
 // Broker is the current state of a registered broker.
@@ -66,7 +68,7 @@ func (m *Image) Copy() *Image {
 	m.owner = new(int)
 	return &Image{
 		owner:    new(int),
-		Features: maps.Clone(m.Features), Brokers: maps.Clone(m.Brokers), Controllers: maps.Clone(m.Controllers),
+		Features: maps.Clone(m.Features), Brokers: m.Brokers, Controllers: maps.Clone(m.Controllers),
 		names: m.names.Copy(), topics: m.topics.Copy(), pages: m.pages.Copy(), configs: m.configs.Copy(), others: m.others.Copy(),
 		unknown: slices.Clip(m.unknown),
 	}

@@ -2,6 +2,7 @@ package image
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -24,12 +25,12 @@ func (m *Image) Replay(r records.Record, offset int64) error {
 	case *records.UnregisterControllerRecord:
 		delete(m.Controllers, r.ControllerID)
 	case *records.RegisterBrokerRecord:
-		m.Brokers[r.BrokerID] = &Broker{*r, offset}
+		m.ownBrokers()[r.BrokerID] = &Broker{*r, offset}
 	case *records.UnregisterBrokerRecord:
 		if m.Brokers[r.BrokerID] == nil {
 			return errUnknown(r, r.BrokerID)
 		}
-		delete(m.Brokers, r.BrokerID)
+		delete(m.ownBrokers(), r.BrokerID)
 	case *records.FenceBrokerRecord:
 		return m.changeBroker(r, r.ID, func(b *Broker) { b.Fenced = true })
 	case *records.UnfenceBrokerRecord:
@@ -95,6 +96,14 @@ func (m *Image) Replay(r records.Record, offset int64) error {
 	return nil
 }
 
+// ownBrokers returns m.Brokers for modification.
+func (m *Image) ownBrokers() map[int32]*Broker {
+	if m.brokersOwner != m.owner {
+		m.Brokers, m.brokersOwner = maps.Clone(m.Brokers), m.owner
+	}
+	return m.Brokers
+}
+
 // changeBroker replaces a broker by a modified copy.
 func (m *Image) changeBroker(r records.Record, id int32, change func(*Broker)) error {
 	b := m.Brokers[id]
@@ -103,7 +112,7 @@ func (m *Image) changeBroker(r records.Record, id int32, change func(*Broker)) e
 	}
 	changed := *b
 	change(&changed)
-	m.Brokers[id] = &changed
+	m.ownBrokers()[id] = &changed
 	return nil
 }
 

@@ -22,6 +22,11 @@ type Service interface {
 	Handle(ctx context.Context, q kmsg.Request) kmsg.Response
 }
 
+// Disconnected returns a channel that is closed if the client disconnects while a [Service] handles its request, so
+// that the service can skip work whose response nobody would read. Call it only from the goroutine that runs Handle,
+// with the context that Handle received. For any other context it returns nil.
+func Disconnected(ctx context.Context) <-chan struct{} { return server.Disconnected(ctx) }
+
 // Featured is a [Service] whose features are listed in ApiVersions responses.
 type Featured interface {
 	// Supported returns the service's features and their supported levels.

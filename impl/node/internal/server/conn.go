@@ -53,6 +53,9 @@ type Conn struct {
 	large  int32 // size of the large request in progress, if any; owned by read
 	named  named
 
+	reader  *bufio.Reader     // owned by read, or by the watcher while it runs
+	watcher disconnectWatcher // owned by read
+
 	mu      sync.Mutex
 	open    int   // requests whose responses are not written yet; guarded by mu
 	pending int   // open requests that were passed to the core; guarded by mu
@@ -80,7 +83,7 @@ func (s *Server) serve(conn net.Conn, l *Listener) {
 		return
 	}
 	var cancel context.CancelFunc
-	c.ctx, cancel = context.WithCancel(WithCaller(s.group.Ctx, c.caller))
+	c.ctx, cancel = context.WithCancel(WithCaller(context.WithValue(s.group.Ctx, connKey{}, c), c.caller))
 	defer cancel()
 	c.now.Init(c.conn)
 	stop := make(chan struct{})
@@ -198,6 +201,7 @@ func (c *Conn) releaseLarge() {
 // has seen the connection.
 func (c *Conn) read() (known bool) {
 	r := bufio.NewReaderSize(c.conn, 4<<10)
+	c.reader = r
 	var buf []byte
 	trial := time.Now().Add(c.s.cfg.Limits.Trial)
 	defer c.releaseLarge()
@@ -232,7 +236,7 @@ func (c *Conn) read() (known bool) {
 			} else {
 				f.B = c.s.cfg.Answer(c.ctx, f.B[:0], req)
 			}
-			if len(f.B) == 0 {
+			if c.stopWatcher() || len(f.B) == 0 {
 				return known
 			}
 			c.mu.Lock()
