@@ -1,4 +1,4 @@
-# Every target prints what it does not cover. Only `race`, `mpi` and `distributed` need a C compiler.
+# `make help` lists the targets. `build`, `test` and `check` need only Go.
 
 SMOKE    ?= Fetch|Commit
 SEEDS    ?= 1-20
