@@ -68,6 +68,37 @@ func TestChartOnAPIServer(t *testing.T) {
 	require.Equal(t, "auto 5 "+checksum, state())
 	out, _ := exec.Command("helm", "upgrade", "q", "chart", "--reuse-values", "--set", "firstNodeId=0").CombinedOutput()
 	require.Contains(t, string(out), "firstNodeId cannot change")
+
+	// The pods of a second release exist only as objects, whose readiness the test sets.
+	run(t, "kubectl", "create", "serviceaccount", "default")
+	run(t, "helm", "install", "r", "chart", "--set", "clusterId=x")
+	for id := range 3 {
+		run(t, "kubectl", "run", fmt.Sprint("r-kraftd-", id), "--image=none")
+	}
+	const both = `listeners=[{"name":"CONTROLLER","port":9093,"protocol":"PLAINTEXT"},{"name":"SECURE","port":9094}]`
+	for _, c := range []struct{ ready, values, refusal string }{
+		{"111", `image.tag="2"`, ""},
+		{"011", `image.tag="2"`, "r-kraftd-0 is not ready"},
+		{"101", `image.tag="2"`, "r-kraftd-1 is not ready"},
+		{"110", `image.tag="2"`, ""}, // the rollout begins with the pod that is down
+		{"000", `image.tag="2"`, ""},
+		{"011", `replicas=5`, ""},
+		{"011", `image.tag="2",updateStrategy="OnDelete"`, ""},
+		{"111", `sasl.secretName="s"`, "cannot change from listener CONTROLLER://:9093 (PLAINTEXT) to CONTROLLER://:9093 (SASL_PLAINTEXT)"},
+		{"111", `ports.controller=9000`, "cannot change from listener"},
+		{"111", `sasl.secretName="s",` + both, ""},
+		{"110", `sasl.secretName="s",` + both, "before the previous rollout has finished"},
+	} {
+		for id, ready := range c.ready {
+			run(t, "kubectl", "patch", "pod", fmt.Sprint("r-kraftd-", id), "--subresource=status", "-p",
+				fmt.Sprintf(`{"status": {"conditions": [{"type": "Ready", "status": %q}]}}`, map[rune]string{'0': "False", '1': "True"}[ready]))
+		}
+		run(t, "kubectl", "patch", "statefulset/r-kraftd", "--subresource=status", "-p",
+			fmt.Sprintf(`{"status": {"replicas": 3, "updatedReplicas": 3, "readyReplicas": %d}}`, strings.Count(c.ready, "1")))
+		out, err := exec.Command("helm", "upgrade", "r", "chart", "--reuse-values", "--dry-run=server", "--set-json", c.values).CombinedOutput()
+		require.Equal(t, c.refusal != "", err != nil, "%v: %s", c, out)
+		require.Contains(t, string(out), c.refusal)
+	}
 }
 
 // object holds the fields of a rendered Kubernetes object that a kubelet would use.

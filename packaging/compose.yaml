@@ -14,7 +14,7 @@ x-cluster: &cluster
 x-controller: &controller
   build: {context: ../bin, dockerfile: ../packaging/Dockerfile}
   restart: on-failure
-  healthcheck: {test: [CMD, /kraftd, health], interval: 2s, start_period: 30s}
+  healthcheck: {test: [CMD, /kraftd, health, --voter], interval: 2s, start_period: 30s}
 
 x-controller-environment: &controller-environment
   <<: *cluster

@@ -42,9 +42,13 @@ func newContainers(t *testing.T, n int, dynamic bool) *containers {
 
 func (c *containers) volume(id int) string { return filepath.Join(c.dir, fmt.Sprint(id)) }
 
-func (c *containers) run(id int, command string, environ ...string) *process {
+func (c *containers) environ(id int) []string {
 	own := []string{fmt.Sprint("KAFKA_NODE_ID=", id), "KAFKA_LISTENERS=C://" + c.addrs[id-1], "KAFKA_LOG_DIRS=" + c.volume(id)}
-	return startWith(c.T, append(append(own, c.shared...), environ...), command)
+	return append(own, c.shared...)
+}
+
+func (c *containers) run(id int, command string, environ ...string) *process {
+	return startWith(c.T, append(c.environ(id), environ...), command)
 }
 
 func (c *containers) start(ids ...int) {

@@ -3,14 +3,18 @@ package main
 import (
 	"errors"
 	"fmt"
+	"io"
 	"net"
+	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/quorate/quorate/impl/config"
+	"github.com/quorate/quorate/impl/kraftd"
 	"github.com/quorate/quorate/impl/wire"
 	"github.com/quorate/quorate/internal/client"
 	"github.com/quorate/quorate/internal/cmdline"
@@ -19,10 +23,15 @@ import (
 func newHealth() *cobra.Command {
 	var file string
 	var timeout time.Duration
+	var voter bool
 	cmd := &cobra.Command{
 		Use: "health", Short: "Check that the controller on this machine has a leader",
 		Long: `Checks that the controller on this machine is running, knows a leader, and reports no trouble. It
 connects to the controller listener with the node's own settings, from --config or KAFKA_ variables.
+A controller that quorate.format=bootstrap formatted for a new quorum must also have become a voter.
+
+With --voter, the controller must vote and have caught up, so that another one may be stopped. This
+needs quorate.metrics.listener.
 
 Exit codes: 0 healthy, 1 not healthy, 2 invalid usage or configuration.`,
 		Example: `  kraftd health --config node1.properties
@@ -36,10 +45,21 @@ Exit codes: 0 healthy, 1 not healthy, 2 invalid usage or configuration.`,
 			if !c.Controller {
 				return usagef("%s: process.roles does not include controller, so the node has no listener to query", c.File)
 			}
-			addr := localAddress(c)
-			leader, err := leaderAt(addr, c, time.Now().Add(timeout))
+			if voter && c.Quorate.MetricsListener == "" {
+				return usagef("%s: -voter needs quorate.metrics.listener", c.File)
+			}
+			addr, deadline := localAddress(c.ControllerListener().Addr), time.Now().Add(timeout)
+			leader, err := leaderAt(addr, c, deadline)
+			if err == nil {
+				err = kraftd.LeftOut(c)
+			}
 			if err != nil {
 				return fmt.Errorf("node %d at %s %w", c.NodeID, addr, err)
+			}
+			if voter {
+				if err := votes(localAddress(c.Quorate.MetricsListener), deadline); err != nil {
+					return err
+				}
 			}
 			_, err = fmt.Fprintf(cmd.OutOrStdout(), "node %d is healthy: the leader is node %d\n", c.NodeID, leader)
 			return err
@@ -47,16 +67,32 @@ Exit codes: 0 healthy, 1 not healthy, 2 invalid usage or configuration.`,
 	}
 	cmd.Flags().StringVar(&file, "config", "", "the node's configuration `FILE`")
 	cmd.Flags().DurationVar(&timeout, "timeout", 5*time.Second, "how long to wait for the response")
+	cmd.Flags().BoolVar(&voter, "voter", false, "also require that the controller votes and has caught up")
 	return cmd
 }
 
-// localAddress returns the address of the quorum's listener for clients on the same machine.
-func localAddress(c *config.Config) string {
-	host, port, _ := net.SplitHostPort(c.ControllerListener().Addr) // validated
+// localAddress returns the address of a listener for clients on the same machine.
+func localAddress(listen string) string {
+	host, port, _ := net.SplitHostPort(listen) // validated
 	if !config.Reachable(host) {
 		host = "127.0.0.1"
 	}
 	return net.JoinHostPort(host, port)
+}
+
+// votes returns an error unless the node whose metrics listener is at addr votes and has caught up.
+func votes(addr string, deadline time.Time) error {
+	direct := http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: max(time.Until(deadline), time.Millisecond)}
+	r, err := direct.Get("http://" + addr + kraftd.VoterPath)
+	if err != nil {
+		return err
+	}
+	defer r.Body.Close()
+	reason, err := io.ReadAll(io.LimitReader(r.Body, 1<<16))
+	if err == nil && r.StatusCode != http.StatusOK {
+		err = errors.New(strings.TrimSpace(string(reason)))
+	}
+	return err
 }
 
 // leaderAt returns the leader that the node at addr knows.

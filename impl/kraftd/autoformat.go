@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/quorate/quorate/impl/config"
@@ -65,6 +66,14 @@ func (o *options) autoFormat(log *slog.Logger, signals <-chan os.Signal, stdout 
 	}
 	defer func() { o.node.Listener = self.handOver() }()
 	f := &autoFormatter{o: o, self: self, log: log, signals: signals, began: time.Now()}
+	f.waitsFor.Store(new("the other controllers"))
+	if o.metrics != "" {
+		_, stop, err := o.serveHTTP(o.waitingHandler(&f.waitsFor))
+		if err != nil {
+			return err
+		}
+		defer stop()
+	}
 	if c.IsVoter() {
 		return f.static(format)
 	}
@@ -91,22 +100,32 @@ type autoFormatter struct {
 	log     *slog.Logger
 	signals <-chan os.Signal
 	began   time.Time
+	// waitsFor is the reason that readiness probes get.
+	waitsFor atomic.Pointer[string]
+}
+
+// waitsForPeers reports whether a controller waits for its quorum without a time limit. One that formats itself
+// does, unless the limit is set: it usually runs in a container, and each exit would lengthen the delay of its restart.
+func (o *options) waitsForPeers() bool {
+	return o.file.Controller && o.formatMode != config.FormatNever && !o.file.IsSet("initial.broker.registration.timeout.ms")
 }
 
 var errTimeout = errors.New("initial.broker.registration.timeout.ms has passed")
 
-// poll queries the addresses until decide returns an error or has nothing left to wait for.
-func (f *autoFormatter) poll(addrs []string, decide func([]peerState) (waitsFor string, err error)) error {
-	for logged := time.Now(); ; {
+// poll queries the addresses until decide returns an error or has nothing left to wait for. The log shows the remedy.
+func (f *autoFormatter) poll(addrs []string, remedy string, decide func([]peerState) (waitsFor string, err error)) error {
+	for logged, every := time.Now(), 5*time.Second; ; {
 		waitsFor, err := decide(f.self.survey(addrs))
+		f.waitsFor.Store(&waitsFor)
+		limited := !f.o.waitsForPeers() || stage(f.self.stage.Load()) == formatted
 		switch {
 		case waitsFor == "" || err != nil:
 			return err
-		case time.Since(f.began) > f.o.file.Quorum.Registration+listenTime:
+		case limited && time.Since(f.began) > f.o.file.Quorum.Registration+listenTime:
 			return fmt.Errorf("%w while waiting for %s", errTimeout, waitsFor)
-		case time.Since(logged) > 5*time.Second:
-			logged = time.Now()
-			f.log.Info("the directory is empty: waiting for " + waitsFor)
+		case time.Since(logged) > every:
+			logged, every = time.Now(), min(2*every, time.Minute)
+			f.log.Info("the directory is empty: waiting for "+waitsFor, "remedy", remedy)
 		}
 		select {
 		case <-f.signals:
@@ -144,7 +163,8 @@ func (f *autoFormatter) static(format func(standalone bool) error) error {
 	for _, v := range others {
 		addrs = append(addrs, v.Addr)
 	}
-	err := f.poll(addrs, func(peers []peerState) (string, error) {
+	const remedy = "If the quorum is new, or a majority of its voters is intact, run kraftd format, or start once with -format always (docs/never.md); otherwise see docs/recovery.md"
+	err := f.poll(addrs, "start all voters", func(peers []peerState) (string, error) {
 		for i, p := range peers {
 			if p.stage == running {
 				return "", fmt.Errorf("voter %d at %s is already running", others[i].ID, p.addr)
@@ -155,14 +175,15 @@ func (f *autoFormatter) static(format func(standalone bool) error) error {
 		return f.pending(peers), f.self.evidence()
 	})
 	if err != nil {
-		return f.refuse(err, "If the quorum is new, or a majority of its voters is intact, run kraftd format, or start once with -format always (docs/never.md); otherwise see docs/recovery.md")
+		return f.refuse(err, remedy)
 	}
 	f.log.Warn("all voters are empty: creating a new cluster. If it existed before, keep its brokers stopped and see docs/recovery.md")
 	if err := format(false); err != nil {
 		return err
 	}
 	f.self.stage.Store(int32(formatted))
-	err = f.poll(addrs, func(peers []peerState) (string, error) {
+	f.began = time.Now()
+	err = f.poll(addrs, "start all voters", func(peers []peerState) (string, error) {
 		if i := slices.IndexFunc(peers, func(p peerState) bool { return p.stage < formatted }); i >= 0 {
 			return peers[i].addr + " to be formatted", nil
 		}
@@ -178,7 +199,10 @@ func (f *autoFormatter) static(format func(standalone bool) error) error {
 // all bootstrap servers are empty, the one with the lowest id becomes the first voter.
 func (f *autoFormatter) dynamic(format func(standalone bool) error) error {
 	c, standalone, mayCreate := f.o.file, false, f.o.formatMode != config.FormatAuto
-	err := f.poll(c.Bootstrap, func(peers []peerState) (string, error) {
+	const remedy = "To create a new quorum, run kraftd format -standalone on one node, or list all controllers as bootstrap servers and set quorate.format=bootstrap and controller.quorum.auto.join.enable=true"
+	listed := false // this node is a bootstrap server
+	err := f.poll(c.Bootstrap, remedy, func(peers []peerState) (string, error) {
+		listed = listed || slices.ContainsFunc(peers, func(p peerState) bool { return p.stage == empty && p.id == c.NodeID })
 		if slices.ContainsFunc(peers, func(p peerState) bool { return p.stage == running }) {
 			return "", nil
 		}
@@ -198,10 +222,13 @@ func (f *autoFormatter) dynamic(format func(standalone bool) error) error {
 		return "", nil
 	})
 	if err != nil {
-		return f.refuse(err, "To create a new quorum, run kraftd format -standalone on one node, or list all controllers as bootstrap servers and set quorate.format=bootstrap")
+		return f.refuse(err, remedy)
 	}
 	if standalone {
 		f.log.Warn("all bootstrap servers are empty: creating a new cluster. If it existed before, keep its brokers stopped and see docs/recovery.md")
 	}
-	return format(standalone)
+	if err := format(standalone); err != nil || standalone || !mayCreate || !listed {
+		return err
+	}
+	return expectVoter(f.o.node.Dir)
 }

@@ -129,7 +129,7 @@ func (d *discovery) awaitLeader(deadline time.Time) (voter bool, err error) {
 			return false, nil
 		case <-tick.C:
 		}
-		if !time.Now().Before(deadline) {
+		if !time.Now().Before(deadline) && (!d.o.waitsForPeers() || n.ClusterID() == "" || n.Inconsistent()) {
 			err := d.late()
 			if why := n.Trouble(); why != "" {
 				err = fmt.Errorf("%w: %s", err, why)

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -36,8 +37,9 @@ type options struct {
 	json       bool
 	level      slog.Level
 	warnings   []string
-	setup      *record.Recorder // nil if tracing is off
-	found      *event.Found     // the state of the directories at startup; nil if tracing is off
+	setup      *record.Recorder           // nil if tracing is off
+	found      *event.Found               // the state of the directories at startup; nil if tracing is off
+	membership atomic.Pointer[membership] // nil until the node has started
 }
 
 // logs returns the log handler.

@@ -2,7 +2,7 @@
 //
 // Begin with [Start]. flags.go parses the command line, and config.go maps a configuration onto a node.
 // autoformat.go and directories.go prepare the log directories. clusterid.go and register.go join the
-// cluster.
+// cluster. voting.go reports whether the node votes.
 package kraftd
 
 import (
@@ -11,7 +11,6 @@ import (
 	"io"
 	"log/slog"
 	"net"
-	"net/http"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -100,16 +99,14 @@ func (o *options) run(log *slog.Logger, signals <-chan os.Signal, stdout io.Writ
 	}
 	tracker := metrics.NewTracker(core.ReplicaKey{ID: o.node.ID, Directory: o.node.Directory}, o.node.Voters)
 	o.node.Observer = &observer{tracker: tracker, log: log, zero: o.zeroDeleted(), voter: o.becomesVoter()}
-	var endpoint net.Listener
+	var endpoint net.Addr
 	if o.metrics != "" {
-		var err error
-		if endpoint, err = net.Listen("tcp", o.metrics); err != nil {
-			return fmt.Errorf("metrics: %w", err)
+		addr, stop, err := o.serveHTTP(record.handler(o.runningHandler(tracker, &o.membership)))
+		if err != nil {
+			return err
 		}
-		o.node.Answered = tracker.Answered
-		server := &http.Server{Handler: record.handler(metrics.Handler(tracker, o.stuck())), ReadTimeout: 10 * time.Second, WriteTimeout: 10 * time.Second}
-		go server.Serve(endpoint)
-		defer server.Close()
+		defer stop()
+		endpoint, o.node.Answered = addr, tracker.Answered
 	}
 	deadline := time.Now().Add(time.Hour)
 	if o.observes() {
@@ -132,7 +129,7 @@ func (o *options) run(log *slog.Logger, signals <-chan os.Signal, stdout io.Writ
 func (o *options) observes() bool { return o.file != nil && !o.file.IsVoter() }
 
 // serve runs the node once.
-func (o *options) serve(log *slog.Logger, tracker *metrics.Tracker, record *recorder, endpoint net.Listener, signals <-chan os.Signal, stdout io.Writer, deadline time.Time) error {
+func (o *options) serve(log *slog.Logger, tracker *metrics.Tracker, record *recorder, endpoint net.Addr, signals <-chan os.Signal, stdout io.Writer, deadline time.Time) error {
 	d := &discovery{log: log, o: o, begun: make(chan struct{})}
 	// With the provisional client protocol, the node replicates plain values. Otherwise it runs a controller.
 	var configs *controller.Controller
@@ -163,12 +160,17 @@ func (o *options) serve(log *slog.Logger, tracker *metrics.Tracker, record *reco
 	}
 	record.node.Store(n)
 	tracker.Watch(n.Network)
+	m := &membership{node: n, cfg: o.node, file: o.file, tracker: tracker, stuck: o.stuck()}
+	o.membership.Store(m)
+	if o.file != nil && o.file.Controller {
+		go m.watch(log)
+	}
 	serves := fmt.Sprintf("node %d incarnation %d serves %s", o.node.ID, n.State().Incarnation, n.Addr())
 	if addr := n.ClientAddr(); addr != nil {
 		serves += fmt.Sprintf(", clients %s", addr)
 	}
 	if endpoint != nil {
-		serves += fmt.Sprintf(", metrics %s", endpoint.Addr())
+		serves += fmt.Sprintf(", metrics %s", endpoint)
 	}
 	fmt.Fprintln(stdout, serves)
 	log.Info("started", "incarnation", n.State().Incarnation, "dir", o.node.Dir, "listen", n.Addr().String(), "logEnd", n.State().LogEnd)

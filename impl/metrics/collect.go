@@ -89,6 +89,7 @@ var (
 	startOffset   = quorateDesc("log_start_offset", "Offset at which the log starts.")
 	appliedOffset = quorateDesc("applied_offset", "Offset below which records were applied to the state machine.")
 	incarnation   = quorateDesc("incarnation", "Number of times that the replica has started.")
+	notVoting     = quorateDesc("not_voting", "1 while this controller is meant to be a voter, but is not one.")
 
 	connections      = quorateDesc("connections", "Open inbound connections.")
 	voterConnections = quorateDesc("voter_connections", "Open inbound connections from voters.")
@@ -112,7 +113,7 @@ func (t *Tracker) Describe(c chan<- *prometheus.Desc) {
 		observerCount, uncommittedVoters, activeControllers, lastApplied, lastCommitted, lastTimestamp, lastLag, newControllers, metadataErrors, ignoredVoters,
 		fencedBrokers, activeBrokers, topicCount, partitionCount, offlinePartitions, imbalanced, currentVersion, currentController, finalizedLevel, snapshotsLoaded, snapshotBytes, snapshotAge,
 		stoppingBrokers, brokerState, brokerSilence, operationsStarted, uncleanElections, electionsFromELR, t.waited.Desc(), t.took.Desc(),
-		appendTotal, fetchTotal, electionTotal, flushedOffset, startOffset, appliedOffset, incarnation,
+		appendTotal, fetchTotal, electionTotal, flushedOffset, startOffset, appliedOffset, incarnation, notVoting,
 		connections, voterConnections, requests, unsentBytes, refusedTotal, stalled, setbacksTotal,
 	} {
 		c <- d
@@ -126,6 +127,9 @@ func (t *Tracker) Collect(c chan<- prometheus.Metric) {
 	t.requests.errors.Collect(c)
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if t.stepped || t.notVoting {
+		c <- prometheus.MustNewConstMetric(notVoting, prometheus.GaugeValue, one(t.notVoting))
+	}
 	if !t.stepped {
 		return
 	}

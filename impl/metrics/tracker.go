@@ -38,6 +38,7 @@ type Tracker struct {
 	voter       bool                // guarded by mu
 	network     func() node.Network // nil if unknown; this and all following fields are guarded by mu
 	figures     func() controller.Figures
+	notVoting   bool
 	controllers uint64 // the number of leader changes seen
 	state       node.State
 	stepped     bool
@@ -82,6 +83,13 @@ func (t *Tracker) WatchController(figures func() controller.Figures) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.figures = figures
+}
+
+// SetNotVoting sets whether the node is meant to be a voter, but is not one.
+func (t *Tracker) SetNotVoting(is bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.notVoting = is
 }
 
 // Stepped implements [node.Observer].

@@ -41,6 +41,15 @@ sasl:
   # Controllers use PLAIN with each other. Brokers and tools may also use SCRAM.
   mechanisms: [PLAIN]
 
+# The listeners, each with a name, a port and optionally a protocol. The controllers use the first with each
+# other. The default protocol follows from the secrets above, and the default list is
+# [{name: CONTROLLER, port: <ports.controller>}]. A second listener lets a running quorum switch to TLS or SASL.
+listeners: []
+
+# With RollingUpdate, an upgrade restarts the pods, and is refused if that would leave no majority. With OnDelete,
+# you delete each pod yourself.
+updateStrategy: RollingUpdate
+
 ports:
   controller: 9093
   metrics: 9404

@@ -19,21 +19,39 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{/* The addresses of all controllers. */}}
 {{- define "kraftd.addresses" -}}
 {{- range $i, $id := splitList "," (include "kraftd.ids" .) -}}
-{{ if $i }},{{ end }}{{ include "kraftd.name" $ }}-{{ $id }}.{{ include "kraftd.domain" $ }}:{{ $.Values.ports.controller }}
+{{ if $i }},{{ end }}{{ include "kraftd.name" $ }}-{{ $id }}.{{ include "kraftd.domain" $ }}:{{ include "kraftd.port" $ }}
 {{- end }}
 {{- end }}
 
-{{- define "kraftd.protocol" -}}
-{{ if .Values.sasl.secretName }}SASL_{{ end }}{{ if .Values.tls.secretName }}SSL{{ else }}PLAINTEXT{{ end }}
+{{/* The listeners with their defaults, as a JSON list. The controllers use the first with each other. */}}
+{{- define "kraftd.listeners" -}}
+{{- $protocol := print (ternary "SASL_" "" (not (empty .Values.sasl.secretName))) (ternary "SSL" "PLAINTEXT" (not (empty .Values.tls.secretName))) }}
+{{- $all := list }}
+{{- range .Values.listeners | default (list (dict "name" "CONTROLLER" "port" .Values.ports.controller)) }}
+{{- $all = append $all (dict "name" .name "port" (toString (int .port)) "protocol" (.protocol | default $protocol)) }}
+{{- end }}
+{{- toJson $all }}
+{{- end }}
+
+{{/* All listeners, separated by commas. The argument is a list: the chart, and a format for name, port and protocol. */}}
+{{- define "kraftd.eachListener" -}}
+{{- range $i, $l := include "kraftd.listeners" (first .) | fromJsonArray -}}
+{{ if $i }},{{ end }}{{ printf (last $) $l.name $l.port $l.protocol }}
+{{- end }}
+{{- end }}
+
+{{/* The port of the first listener. */}}
+{{- define "kraftd.port" -}}
+{{ (include "kraftd.listeners" . | fromJsonArray | first).port }}
 {{- end }}
 
 {{/* The variables whose change restarts the pods. */}}
 {{- define "kraftd.settings" -}}
 {{- $keys := dict
   "process.roles" "controller"
-  "controller.listener.names" "CONTROLLER"
-  "listeners" (printf "CONTROLLER://:%d" (int .Values.ports.controller))
-  "listener.security.protocol.map" (printf "CONTROLLER:%s" (include "kraftd.protocol" .))
+  "controller.listener.names" (include "kraftd.eachListener" (list . "%[1]s"))
+  "listeners" (include "kraftd.eachListener" (list . "%[1]s://:%[2]s"))
+  "listener.security.protocol.map" (include "kraftd.eachListener" (list . "%[1]s:%[3]s"))
   "log.dirs" "/var/lib/kraftd/data"
   "controller.quorum.auto.join.enable" true
   "quorate.auto.join.once" true
@@ -41,7 +59,11 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- if .Values.tls.secretName }}
 {{- $_ := set $keys "ssl.keystore.location" (print "/etc/kraftd/tls/" .Values.tls.keystore) }}
 {{- $_ := set $keys "ssl.truststore.location" (print "/etc/kraftd/tls/" .Values.tls.truststore) }}
-{{- $_ := set $keys "listener.name.controller.ssl.client.auth" .Values.tls.clientAuth }}
+{{- range include "kraftd.listeners" . | fromJsonArray }}
+{{- if hasSuffix "SSL" .protocol }}
+{{- $_ := set $keys (printf "listener.name.%s.ssl.client.auth" (lower .name)) $.Values.tls.clientAuth }}
+{{- end }}
+{{- end }}
 {{- end }}
 {{- if .Values.sasl.secretName }}
 {{- $_ := set $keys "quorate.jaas.file" (print "/etc/kraftd/sasl/" .Values.sasl.key) }}

@@ -4,6 +4,7 @@ metadata:
   name: {{ include "kraftd.name" . }}
   labels: {{- include "kraftd.selector" . | nindent 4 }}
 spec:
-  maxUnavailable: 1
+  # Fewer than three controllers have no majority without one of them.
+  maxUnavailable: {{ ternary 1 0 (ge (int .Values.replicas) 3) }}
   selector:
     matchLabels: {{- include "kraftd.selector" . | nindent 6 }}

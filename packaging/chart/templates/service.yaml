@@ -9,5 +9,5 @@ spec:
   publishNotReadyAddresses: true
   selector: {{- include "kraftd.selector" . | nindent 4 }}
   ports:
-    - {name: controller, port: {{ .Values.ports.controller }}}
+    - {name: controller, port: {{ include "kraftd.port" . }}}
     - {name: metrics, port: {{ .Values.ports.metrics }}}

@@ -1,56 +1,65 @@
+{{/* The pod template of the controllers. */}}
+{{- define "kraftd.podTemplate" -}}
+metadata:
+  labels: {{- include "kraftd.selector" . | nindent 4 }}
+  annotations:
+    checksum/settings: {{ include "kraftd.settings" . | sha256sum }}
+    prometheus.io/scrape: "true"
+    prometheus.io/port: {{ quote .Values.ports.metrics }}
+    {{- with .Values.podAnnotations }}{{ toYaml . | nindent 4 }}{{ end }}
+spec:
+  {{- include "kraftd.pod" . | nindent 2 }}
+  affinity:
+    podAntiAffinity:
+      {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "kraftd.selector" . | fromYaml)) }}
+      {{- if eq .Values.antiAffinity "required" }}
+      requiredDuringSchedulingIgnoredDuringExecution: [{{ toJson $term }}]
+      {{- else }}
+      preferredDuringSchedulingIgnoredDuringExecution: [{weight: 100, podAffinityTerm: {{ toJson $term }}}]
+      {{- end }}
+  containers:
+    - {{- include "kraftd.container" . | nindent 6 }}
+      args: [start]
+      env:
+        - name: KAFKA_NODE_ID
+          valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}
+        - name: POD_NAME
+          valueFrom: {fieldRef: {fieldPath: metadata.name}}
+        - name: KAFKA_ADVERTISED_LISTENERS
+          value: {{ include "kraftd.eachListener" (list . (print "%[1]s://$(POD_NAME)." (include "kraftd.domain" .) ":%[2]s")) }}
+        {{- include "kraftd.env" . | nindent 8 }}
+      ports:
+        - {name: controller, containerPort: {{ include "kraftd.port" . }}}
+        - {name: metrics, containerPort: {{ .Values.ports.metrics }}}
+      volumeMounts:
+        - {name: data, mountPath: /var/lib/kraftd}
+        {{- include "kraftd.mounts" . | nindent 8 }}
+      # A controller checks its log before it serves HTTP.
+      startupProbe: {httpGet: {path: /healthz, port: metrics}, periodSeconds: 2, failureThreshold: 300}
+      livenessProbe: {httpGet: {path: /healthz, port: metrics}, periodSeconds: 10, timeoutSeconds: 5}
+      # Ready means that the controller votes and has caught up, so that another one may stop.
+      readinessProbe: {httpGet: {path: /readyz/voter, port: metrics}, periodSeconds: 2, timeoutSeconds: 3, failureThreshold: 1}
+{{- end }}
+{{- $rollout := print (.Values.updateStrategy | default "RollingUpdate") (include "kraftd.podTemplate" .) | sha256sum }}
+{{- include "kraftd.checkUpgrade" (dict "chart" . "rollout" $rollout) }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ include "kraftd.name" . }}
   labels: {{- include "kraftd.selector" . | nindent 4 }}
+  annotations:
+    checksum/rollout: {{ $rollout }}
 spec:
   serviceName: {{ include "kraftd.name" . }}
   replicas: {{ .Values.replicas }}
   ordinals: {start: {{ int .Values.firstNodeId }}}
   # No controller is ready before a majority runs.
   podManagementPolicy: Parallel
+  updateStrategy: {type: {{ .Values.updateStrategy | default "RollingUpdate" }}}
   minReadySeconds: 10
   selector:
     matchLabels: {{- include "kraftd.selector" . | nindent 6 }}
-  template:
-    metadata:
-      labels: {{- include "kraftd.selector" . | nindent 8 }}
-      annotations:
-        checksum/settings: {{ include "kraftd.settings" . | sha256sum }}
-        prometheus.io/scrape: "true"
-        prometheus.io/port: {{ quote .Values.ports.metrics }}
-        {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
-    spec:
-      {{- include "kraftd.pod" . | nindent 6 }}
-      affinity:
-        podAntiAffinity:
-          {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "kraftd.selector" . | fromYaml)) }}
-          {{- if eq .Values.antiAffinity "required" }}
-          requiredDuringSchedulingIgnoredDuringExecution: [{{ toJson $term }}]
-          {{- else }}
-          preferredDuringSchedulingIgnoredDuringExecution: [{weight: 100, podAffinityTerm: {{ toJson $term }}}]
-          {{- end }}
-      containers:
-        - {{- include "kraftd.container" . | nindent 10 }}
-          args: [start]
-          env:
-            - name: KAFKA_NODE_ID
-              valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}
-            - name: POD_NAME
-              valueFrom: {fieldRef: {fieldPath: metadata.name}}
-            - name: KAFKA_ADVERTISED_LISTENERS
-              value: CONTROLLER://$(POD_NAME).{{ include "kraftd.domain" . }}:{{ .Values.ports.controller }}
-            {{- include "kraftd.env" . | nindent 12 }}
-          ports:
-            - {name: controller, containerPort: {{ .Values.ports.controller }}}
-            - {name: metrics, containerPort: {{ .Values.ports.metrics }}}
-          volumeMounts:
-            - {name: data, mountPath: /var/lib/kraftd}
-            {{- include "kraftd.mounts" . | nindent 12 }}
-          # An empty controller waits for the others before it serves HTTP.
-          startupProbe: {httpGet: {path: /healthz, port: metrics}, periodSeconds: 2, failureThreshold: 300}
-          livenessProbe: {httpGet: {path: /healthz, port: metrics}, periodSeconds: 10, timeoutSeconds: 5}
-          readinessProbe: {httpGet: {path: /readyz, port: metrics}, periodSeconds: 2, timeoutSeconds: 2}
+  template: {{- include "kraftd.podTemplate" . | nindent 4 }}
   volumeClaimTemplates:
     - metadata: {name: data}
       spec:

@@ -1,0 +1,60 @@
+{{/*
+Refuses an upgrade whose rollout would leave no majority. The argument has the chart and the checksum of its rollout.
+Nothing is checked if the pods are replaced by hand, or if none is ready: there is then no quorum to lose.
+*/}}
+{{- define "kraftd.checkUpgrade" }}
+{{- $rollout := .rollout }}
+{{- with .chart }}
+{{- $name := include "kraftd.name" . }}
+{{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- if and $live (ne (toString .Values.updateStrategy) "OnDelete") (ne (dig "metadata" "annotations" "checksum/rollout" "" $live) $rollout) }}
+{{- /* The rollout goes from the highest id down. It waits for the pods above the one that it restarts, but not for those below. */}}
+{{- $ready := false }}
+{{- $down := list }}
+{{- range splitList "," (include "kraftd.ids" .) | reverse }}
+{{- $pod := lookup "v1" "Pod" $.chart.Release.Namespace (printf "%s-%s" $name .) }}
+{{- $up := false }}
+{{- range dig "status" "conditions" list $pod }}
+{{- $up = or $up (and (eq .type "Ready") (eq .status "True") (not (dig "metadata" "deletionTimestamp" "" $pod))) }}
+{{- end }}
+{{- if $up }}{{ $ready = true }}{{ else if $ready }}{{ $down = append $down (printf "%s-%s" $name .) }}{{ end }}
+{{- end }}
+{{- if and $down (ge (len $down) (div (sub .Values.replicas 1) 2)) }}
+{{- fail (printf "%s is not ready, so restarting another controller would leave no majority. Repair it first. If that needs new values, upgrade with updateStrategy=OnDelete and delete only that pod" (join ", " $down)) }}
+{{- end }}
+{{- if and $ready (gt (int $live.spec.replicas) 1) }}
+{{- include "kraftd.checkListeners" (dict "chart" . "live" $live) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* During a rollout, old and new pods must each serve the listener that the others connect to. */}}
+{{- define "kraftd.checkListeners" }}
+{{- $before := dig "data" dict (lookup "v1" "ConfigMap" .chart.Release.Namespace (include "kraftd.name" .chart)) }}
+{{- $old := include "kraftd.served" $before | splitList "," }}
+{{- $new := include "kraftd.served" (include "kraftd.settings" .chart | fromYaml) | splitList "," }}
+{{- if and $before (ne (toJson $old) (toJson $new)) }}
+{{- if not (and (has (first $old) $new) (has (first $new) $old)) }}
+{{- fail (printf "the controllers cannot change from listener %s to %s in one step, since old and new pods could not connect. Add a second listener, then put it first, then remove the old one (docs/containers.md)" (first $old) (first $new)) }}
+{{- end }}
+{{- if ne (int .live.spec.replicas) (int .chart.Values.replicas) }}
+{{- fail "change the listeners and the replicas in separate upgrades" }}
+{{- end }}
+{{- $done := and (eq (int .live.status.updatedReplicas) (int .live.spec.replicas)) (eq (int .live.status.readyReplicas) (int .live.spec.replicas)) }}
+{{- if not $done }}
+{{- fail "the listeners cannot change before the previous rollout has finished: wait for kubectl rollout status, or undo it with helm rollback" }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The listeners in a map of variables, each as NAME://:PORT (PROTOCOL), in the order of their names. */}}
+{{- define "kraftd.served" }}
+{{- $all := list }}
+{{- range $name := get . "KAFKA_CONTROLLER_LISTENER_NAMES" | splitList "," }}
+{{- $address := regexFind (printf "\\b%s://[^,]*" $name) (get $ "KAFKA_LISTENERS") }}
+{{- $protocol := regexFind (printf "\\b%s:[^,]*" $name) (get $ "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP") | trimPrefix (print $name ":") }}
+{{- $all = append $all (printf "%s (%s)" $address $protocol) }}
+{{- end }}
+{{- join "," $all }}
+{{- end }}
