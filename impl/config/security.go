@@ -44,7 +44,7 @@ func (r *reader) security(c *Config) {
 	}
 	r.quorumSecurity(c)
 	r.used[jaasFileKey] = true
-	c.MaxConnections = int(r.integer("max.connections", 256, 1, math.MaxInt32))
+	c.MaxConnections = int(r.integer("max.connections", 8192, 1, math.MaxInt32))
 	r.authorization(c)
 }
 

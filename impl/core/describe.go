@@ -19,7 +19,7 @@ const (
 	// (LeaderState.OBSERVER_SESSION_TIMEOUT_MS).
 	observerSession Ticks = 300_000
 	// maxObservers bounds the tracked observers, because a client can claim any id.
-	maxObservers = 1000
+	maxObservers = 2000
 )
 
 // follow records a valid fetch of a voter or an observer. Adding a voter depends on whether it has

@@ -102,7 +102,8 @@ type Config struct {
 	Core core.Config
 	// Log configures the log's storage. PadBytes defaults to 4096 here, and -1 disables padding.
 	Log log.Config
-	// MaxConnections limits the accepted connections, not counting those from voters. The default is 256.
+	// MaxConnections limits the accepted connections, not counting those from voters. The default is 8192,
+	// which suits 1,000 Kafka brokers. The process's limit of open files may lower it.
 	MaxConnections int
 	// TLS, if not nil, secures the quorum's listener and the connections to peers.
 	TLS *TLS
@@ -149,7 +150,7 @@ const logDir = "__cluster_metadata-0"
 
 func (c *Config) defaults() {
 	if c.MaxConnections <= 0 {
-		c.MaxConnections = 256
+		c.MaxConnections = 8192
 	}
 	if c.Retention == (snapshot.Retention{}) {
 		c.Retention = snapshot.Retention{MaxBytes: 100 << 20, MaxMs: 7 * 24 * 3600 * 1000}

@@ -2,6 +2,7 @@ package server
 
 import (
 	"bufio"
+	"container/list"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -22,7 +23,7 @@ import (
 const (
 	// keptBuffer and keptRequest are the largest response and request buffers that are reused.
 	keptBuffer  = 16 << 20
-	keptRequest = wire.MaxMessage
+	keptRequest = smallRequest
 	// collectAfter is the request size that triggers a garbage collection before the next large request is read.
 	// The collector's own pacing would let three such requests accumulate.
 	collectAfter = 32 << 20
@@ -42,6 +43,9 @@ type Conn struct {
 	now  dial.Direct   // lets the loop write small responses directly
 	done chan struct{} // closed when write has ended
 
+	closed chan struct{} // closed by close
+	close  func()        // closes raw, and ends any wait for memory
+
 	listener *Listener
 	expires  time.Time // when the SASL session expires; zero for never
 
@@ -52,6 +56,10 @@ type Conn struct {
 	proven bool  // the peer has sent a KRaft request; owned by read
 	large  int32 // size of the large request in progress, if any; owned by read
 	named  named
+
+	established bool          // the client has sent a valid request that it may send; owned by read
+	fresh       *list.Element // in the limiter's list of new connections; guarded by the limiter
+	admitted    int           // the bytes of the server's budget that the current request holds; owned by read
 
 	reader  *bufio.Reader     // owned by read, or by the watcher while it runs
 	watcher disconnectWatcher // owned by read
@@ -72,13 +80,18 @@ func (c *Conn) Codec() *wire.Codec { return c.listener.Codec }
 
 // serve serves a connection of Kafka's protocol until it ends, or until the limiter evicts it.
 func (s *Server) serve(conn net.Conn, l *Listener) {
-	defer conn.Close()
 	c := &Conn{
 		s: s, id: core.ConnID(s.accepted.Add(1)), raw: conn, conn: conn, listener: l,
 		out: make(chan *Frame, core.MaxFetchWindow), free: make(chan struct{}, 1), done: make(chan struct{}),
 	}
+	c.closed = make(chan struct{})
+	c.close = sync.OnceFunc(func() { close(c.closed); conn.Close() })
+	defer c.close()
+	defer context.AfterFunc(s.group.Ctx, c.close)()
 	c.evict(s.limiter.take(c))
 	defer s.limiter.leave(c)
+	c.evictFresh(s.limiter.excessFresh())
+	defer time.AfterFunc(s.cfg.Limits.Trial, func() { c.evictFresh(s.limiter.lingering(c)) }).Stop()
 	if !c.handshake() {
 		return
 	}
@@ -102,7 +115,15 @@ func (s *Server) serve(conn net.Conn, l *Listener) {
 func (c *Conn) evict(other *Conn) {
 	if other != nil {
 		c.s.Refuse(RefusedConnection, other.raw, "too many connections: closing a non-voter's connection or a voter's oldest connection", "max.connections", c.s.cfg.MaxConnections)
-		other.raw.Close()
+		other.close()
+	}
+}
+
+// evictFresh is evict for a connection that has not sent a valid request.
+func (c *Conn) evictFresh(other *Conn) {
+	if other != nil {
+		c.s.Refuse(RefusedConnection, other.raw, "too many connections have not sent a valid request: closing one")
+		other.close()
 	}
 }
 
@@ -126,11 +147,7 @@ func (c *Conn) await(r *bufio.Reader, trial time.Time) error {
 
 // request reads the next request, and logs the reason if it is refused.
 func (c *Conn) request(r *bufio.Reader, buf []byte) (req *wire.Request, kept []byte, err error) {
-	limit, err := c.limit(r)
-	if err != nil {
-		return nil, nil, err
-	}
-	buf, err = wire.ReadFrame(r, limit, buf)
+	buf, err = c.readFrame(r, buf)
 	switch {
 	case errors.Is(err, wire.ErrMalformed):
 		c.s.Refuse(RefusedFrame, c.raw, "the request is too large, or not in Kafka's protocol", "error", err)
@@ -155,12 +172,30 @@ func (c *Conn) request(r *bufio.Reader, buf []byte) (req *wire.Request, kept []b
 	return req, buf, nil
 }
 
+// readFrame reads the next frame, once there is memory for it.
+func (c *Conn) readFrame(r *bufio.Reader, buf []byte) ([]byte, error) {
+	limit, err := c.limit(r)
+	if err != nil {
+		return nil, err
+	}
+	if head, _ := r.Peek(min(4, r.Buffered())); len(head) == 4 {
+		if size := binary.BigEndian.Uint32(head); size > smallRequest && size <= wire.MaxRequest {
+			arrived, err := c.admit(int(size))
+			if err != nil {
+				return nil, err
+			}
+			defer arrived()
+		}
+	}
+	return wire.ReadFrame(r, limit, buf)
+}
+
 // limit returns the size limit of the next request. Only one request at a time, of an authorized
 // caller, may exceed wire.MaxRequest.
 func (c *Conn) limit(r *bufio.Reader) (int, error) {
 	head, err := r.Peek(4)
 	if err != nil {
-		return wire.MaxRequest, nil // the next read reports the error
+		return 0, err
 	}
 	size := int32(binary.BigEndian.Uint32(head))
 	if size <= wire.MaxRequest || !c.caller.Authorised {
@@ -179,15 +214,19 @@ func (c *Conn) limit(r *bufio.Reader) (int, error) {
 	select {
 	case c.s.large <- struct{}{}:
 		c.large = size
-	case <-c.ctx.Done():
-		return 0, c.ctx.Err()
+	case <-c.closed:
+		return 0, net.ErrClosed
 	}
 	c.conn.SetReadDeadline(time.Now().Add(c.s.cfg.Limits.Frame))
 	return wire.MaxBrokerRequest, nil
 }
 
-// releaseLarge lets another connection send a large request.
-func (c *Conn) releaseLarge() {
+// releaseMemory lets other connections use the memory of the last request.
+func (c *Conn) releaseMemory() {
+	if c.admitted > 0 {
+		c.s.budget.release(c.admitted)
+		c.admitted = 0
+	}
 	if c.large > 0 {
 		if c.large > collectAfter {
 			runtime.GC()
@@ -204,9 +243,9 @@ func (c *Conn) read() (known bool) {
 	c.reader = r
 	var buf []byte
 	trial := time.Now().Add(c.s.cfg.Limits.Trial)
-	defer c.releaseLarge()
+	defer c.releaseMemory()
 	for {
-		c.releaseLarge()
+		c.releaseMemory()
 		if c.await(r, trial) != nil {
 			return known
 		}
@@ -223,6 +262,10 @@ func (c *Conn) read() (known bool) {
 			return known
 		}
 		allowed := limit == nil && c.authorize(req)
+		if allowed && c.caller.Authorised && !c.established {
+			c.established = true
+			c.s.limiter.establish(c)
+		}
 		if allowed && req.ClusterID != "" {
 			c.s.LogForeignNode(c.raw, req)
 		}

@@ -1,8 +1,11 @@
 package server
 
 import (
+	"container/list"
+	"math"
 	"slices"
 	"sync"
+	"syscall"
 
 	"github.com/quorate/quorate/impl/core"
 )
@@ -13,12 +16,18 @@ import (
 //
 //	ordinary ── limit ──┐
 //	on trial ── kept  ──┼─► voter: at most PerVoter for each
+//
+// Whatever its slot, a connection is fresh until it sends a valid request that it may send. Fresh connections have a
+// lower limit, so that they cannot take the slots of a large cluster's brokers.
 type connLimiter struct {
 	limit, kept int
 	voters      map[core.ReplicaID][]*Conn // connections of the other voters; guarded by mu
 	mu          sync.Mutex
 	ordinary    int     // guarded by mu
 	trial       []*Conn // oldest first; guarded by mu
+
+	maxFresh int
+	fresh    list.List // of *Conn, oldest first; guarded by mu
 }
 
 // slot is the limit against which a connection counts.
@@ -63,6 +72,7 @@ func (p *connLimiter) setVoters(self core.ReplicaID, ids []core.ReplicaID) {
 func (p *connLimiter) take(c *Conn) (evicted *Conn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	c.fresh = p.fresh.PushBack(c)
 	if p.ordinary < p.limit {
 		p.ordinary++
 		c.slot = ordinarySlot
@@ -108,8 +118,53 @@ func (p *connLimiter) proven(c *Conn, id core.ReplicaID) (evicted *Conn) {
 func (p *connLimiter) leave(c *Conn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.drop(c)
+}
+
+// drop frees a connection's slot, and returns the connection. The caller holds mu.
+func (p *connLimiter) drop(c *Conn) *Conn {
 	p.remove(c)
-	c.slot = noSlot
+	p.fresh.Remove(c.fresh)
+	c.slot, c.fresh.Value = noSlot, nil
+	return c
+}
+
+// establish records that a connection is no longer fresh.
+func (p *connLimiter) establish(c *Conn) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.fresh.Remove(c.fresh)
+	c.fresh.Value = nil
+}
+
+// excessFresh evicts the oldest fresh connection if there are too many.
+func (p *connLimiter) excessFresh() (evicted *Conn) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.fresh.Len() <= p.maxFresh {
+		return nil
+	}
+	return p.drop(p.fresh.Front().Value.(*Conn))
+}
+
+// lingering evicts a connection that is still fresh after the trial time, unless there are few such connections.
+func (p *connLimiter) lingering(c *Conn) (evicted *Conn) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if c.fresh.Value == nil || p.fresh.Len() <= p.maxFresh/8 {
+		return nil
+	}
+	return p.drop(c)
+}
+
+// descriptorLimit returns how many connections the process can hold and still open its log's files.
+func descriptorLimit() int {
+	var files syscall.Rlimit
+	if syscall.Getrlimit(syscall.RLIMIT_NOFILE, &files) != nil {
+		return math.MaxInt32
+	}
+	n := int(min(uint64(files.Cur), math.MaxInt32))
+	return n - min(n/4, 1024)
 }
 
 func (p *connLimiter) remove(c *Conn) {

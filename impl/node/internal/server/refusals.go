@@ -24,7 +24,7 @@ const (
 	RefusedSlowSender
 	// RefusedSlowReader means that the client did not read the response in time.
 	RefusedSlowReader
-	// RefusedMemory means that too many response bytes were unread.
+	// RefusedMemory means that too many bytes of responses were unread, or of requests were in progress.
 	RefusedMemory
 	// RefusedAuthentication means that the SASL login failed, or that no mapping rule matches the certificate.
 	RefusedAuthentication

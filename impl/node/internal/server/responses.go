@@ -108,7 +108,7 @@ func (c *Conn) enqueue(f *Frame) {
 		}
 	}
 	c.unsent += int64(len(f.B))
-	if all := c.s.unsent.Add(int64(len(f.B))); all > c.s.cfg.Limits.Unsent && !c.s.limiter.isVoter(c) {
+	if all := c.s.unsent.Add(int64(len(f.B))); all > c.s.cfg.Limits.Unsent && c.unsent > smallRequest && !c.s.limiter.isVoter(c) {
 		c.s.Refuse(RefusedMemory, c.raw, "too many response bytes are unread", "bytes", all, "limit", c.s.cfg.Limits.Unsent)
 		c.raw.Close()
 		return

@@ -31,12 +31,18 @@ type Limits struct {
 	Write time.Duration
 	// Unsent bounds the unread bytes of responses to clients that are not voters.
 	Unsent int64
+	// Requests bounds the bytes of the requests, between smallRequest and wire.MaxRequest, that are being read or
+	// handled. Contended is how long such a request may take to arrive while others wait for memory.
+	Requests  int
+	Contended time.Duration
+	// Fresh bounds the connections that have not sent a valid request. An eighth of them may stay beyond Trial.
+	Fresh int
 }
 
 // DefaultLimits are used unless a test sets tighter ones.
 var DefaultLimits = Limits{
 	Handshake: 10 * time.Second, Trial: 5 * time.Second, Idle: 10 * time.Minute, Frame: 30 * time.Second, Write: 30 * time.Second,
-	Unsent: 256 << 20,
+	Unsent: 256 << 20, Requests: 64 << 20, Contended: time.Second, Fresh: 2048,
 }
 
 // Config configures a Server.
@@ -77,6 +83,7 @@ type Server struct {
 	untrustedCodec *wire.Codec
 	allowed        map[string]bool // the super users; nil: everyone
 	large          chan struct{}   // holds a token while a request above wire.MaxRequest is served
+	budget         budget
 	foreign        foreignNodes
 	accepted       atomic.Uint64
 	requests       atomic.Int64 // requests that the replica has not answered
@@ -90,7 +97,12 @@ func New(cfg Config, group *lifecycle.Group, replica Replica) *Server {
 	if cfg.Limits == (Limits{}) {
 		cfg.Limits = DefaultLimits
 	}
-	s := &Server{cfg: cfg, group: group, replica: replica, large: make(chan struct{}, 1), limiter: &connLimiter{limit: cfg.MaxConnections, kept: TrialSlots}}
+	if most := descriptorLimit(); cfg.MaxConnections > most {
+		group.Log().Info("the limit of open files allows fewer connections than max.connections", "node", int(cfg.ID), "connections", most)
+		cfg.MaxConnections = most
+	}
+	s := &Server{cfg: cfg, group: group, replica: replica, large: make(chan struct{}, 1), limiter: &connLimiter{limit: cfg.MaxConnections, kept: TrialSlots, maxFresh: cfg.Limits.Fresh}}
+	s.budget.free = cfg.Limits.Requests
 	if cfg.SuperUsers != nil {
 		s.untrustedCodec = &wire.Codec{PreVote: cfg.Codec.PreVote, MaxFetch: cfg.Codec.MaxFetch, Extra: cfg.Codec.Extra}
 		s.allowed = map[string]bool{}
