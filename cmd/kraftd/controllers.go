@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/impl/kraftd"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metaprops"
+	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/internal/cmdline"
 )
 
@@ -24,6 +25,7 @@ import (
 type voterChanger struct {
 	quorumFlags
 	dryRun bool
+	force  bool
 	quorum *quorumClient
 	out    io.Writer
 }
@@ -52,6 +54,9 @@ func (c *voterChanger) do(doing, done, what string, q kmsg.Request) error {
 func (c *voterChanger) remove(id int32, directory [16]byte) error {
 	q := kmsg.NewPtrRemoveRaftVoterRequest()
 	q.VoterID, q.VoterDirectoryID = id, directory
+	if c.force {
+		q.UnknownTags.Set(node.ForceTag, []byte{1})
+	}
 	return c.do("removing", "Removed", fmt.Sprintf("KRaft controller %d with directory id %s", id, uuid(directory)), q)
 }
 
@@ -132,7 +137,7 @@ func newRemoveController() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "remove-controller", Short: "Remove a voter from a dynamic quorum",
 		Long: `Turns a voter of a dynamic quorum into an observer. With controller.quorum.auto.join.enable, stop it
-first, or it will rejoin.`,
+first, or it will rejoin. The leader refuses if no majority of the remaining voters is running.`,
 		Example: "  kraftd quorum remove-controller --bootstrap-controller c1:9093 -i 4 -d Xb2FpQ0tRkOZ3w1cT9yHdA",
 		Args:    cmdline.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -158,6 +163,7 @@ first, or it will rejoin.`,
 	}
 	cmd.Flags().IntVarP(&id, "controller-id", "i", 0, "the voter's node `ID`")
 	cmd.Flags().StringVarP(&directory, "controller-directory-id", "d", "", "the voter's directory `ID`")
+	cmd.Flags().BoolVar(&c.force, "force", false, "remove the voter even if the quorum then has no leader until other voters return")
 	cmd.Flags().BoolVar(&unregister, "unregister", false, "also unregister the controller; use this if it will not rejoin")
 	c.define(cmd, clientFileUsage)
 	return cmd

@@ -19,13 +19,14 @@ import (
 // A running voter is removed and unregistered with the short flags of Kafka's tool.
 func TestRemoveController(t *testing.T) {
 	dirs, addrs, metrics := []string{t.TempDir(), t.TempDir()}, []string{loopback.Addr(t), loopback.Addr(t)}, loopback.Addr(t)
+	var last *process
 	start := func(i int, how, more string) (file string) {
 		file = filepath.Join(t.TempDir(), "f")
 		require.NoError(t, os.WriteFile(file, fmt.Appendf(nil, "node.id=%d\nprocess.roles=controller\ncontroller.listener.names=C\nlisteners=C://%s\n"+
 			"controller.quorum.bootstrap.servers=%s\ncontroller.quorum.fetch.timeout.ms=60000\nlog.dirs=%s\n%s", i+1, addrs[i], addrs[0], dirs[i], more), 0o600))
 		code, _, errs := command("format", "-config", file, "-cluster-id", "x", how)
 		require.Zero(t, code, errs)
-		startProcess(t, "start", "-config", file)
+		last = startProcess(t, "start", "-config", file)
 		return file
 	}
 	until := func(want string, times int, args ...string) (out string) {
@@ -59,4 +60,17 @@ func TestRemoveController(t *testing.T) {
 	page, err := io.ReadAll(r.Body)
 	require.NoError(t, err)
 	require.Regexp(t, `eventqueuetimems_count [1-9]`, string(page), "these decisions were timed")
+
+	// The leader cannot remove itself while the other voter is down, except with --force.
+	until("Added controller 2", 1, "quorum", "add-controller", "--bootstrap-controller", addrs[0], "--command-config", second)
+	require.NoError(t, last.Process.Kill())
+	last.Wait()
+	meta, err = metaprops.Read(fs.OS{}, dirs[0])
+	require.NoError(t, err)
+	remove := []string{"quorum", "remove-controller", "--bootstrap-controller", addrs[0], "-i", "1", "-d", meta.Directory.String(), "-timeout", "1m"}
+	code, _, errs = command(remove...)
+	require.Equal(t, 1, code)
+	require.Contains(t, errs, "no live majority: of the voters [2], [2] are not fetching")
+	_, _, errs = command(append(remove, "--force")...)
+	require.Contains(t, errs, "no majority of the new voter set replicated the change in time")
 }

@@ -67,6 +67,16 @@ var mistakes = map[string]func(*owner){
 		o.set("controller.quorum.voters", "2@127.0.0.1:1")
 		o.refused(2, "meta.properties has node.id 1, and the configuration has 2")
 	},
+	"start a node on a backup": func(o *owner) {
+		o.format()
+		o.runs()
+		code, _, errs := command("backup", "-config", o.file, "-out", o.dir+"/backup")
+		require.Zero(o, code, errs)
+		require.NoError(o, os.WriteFile(o.dir+"/backup/incarnation", []byte("9\n"), 0o600))
+		o.set("log.dirs", o.dir+"/backup")
+		o.refused(1, "the directory is a backup")
+		require.NoFileExists(o, o.dir+"/backup/.lock")
+	},
 	"point `metadata.log.dir` to an empty place": func(o *owner) {
 		o.format()
 		o.runs()

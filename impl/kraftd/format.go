@@ -62,9 +62,20 @@ func Format(c *config.Config, o format.Options, stdout io.Writer, warn func(stri
 	if err != nil {
 		return err
 	}
+	// Missing directories come last, so that none is created if another is in use.
+	var existing, missing []string
 	for _, dir := range o.Dirs {
 		if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
-			continue // a missing directory cannot be in use
+			missing = append(missing, dir)
+		} else {
+			existing = append(existing, dir)
+		}
+	}
+	for i, dir := range append(existing, missing...) {
+		if i >= len(existing) {
+			if err := fs.MkdirAll(fs.OS{}, dir); err != nil {
+				return err
+			}
 		}
 		unlock, err := lock.Dir(dir)
 		if err != nil {

@@ -106,7 +106,7 @@ func (v *View) advice(kind Trouble) string {
 	case otherNode:
 		return "Each node needs its own address: correct the voter addresses or the listeners"
 	case otherDisk:
-		return "Restore the node's old disk. Once there is a leader, you can instead replace the voter: kraftd quorum remove-controller, then add-controller"
+		return "Mount the node's original disk, but never a backup or an older copy of it. Once there is a leader, you can instead replace the voter: kraftd quorum remove-controller, then add-controller"
 	}
 	if v.Dynamic {
 		return "The nodes were not formatted with the same -initial-controllers, or a voter was removed: reformat the nodes that hold no data"

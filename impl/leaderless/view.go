@@ -153,7 +153,7 @@ func (v *View) noVoters(found []finding) Cause {
 	if slices.ContainsFunc(ok, func(p *Peer) bool { return len(p.Says.Voters) > 0 || p.Says.LogEnd == core.UnknownOffset }) {
 		return v.observerCause(found)
 	}
-	return v.cause("no voters", fmt.Sprintf("%s, as was every reachable node (%s). To start the quorum, reformat one node with -standalone, "+
+	return v.cause("no voters", fmt.Sprintf("%s, as was every reachable node (%s). If the quorum has never run, reformat one node with -standalone, "+
 		"and add the others (kraftd quorum add-controller)", hint, strings.Join(names(ok), ", ")), found)
 }
 

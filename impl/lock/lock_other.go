@@ -9,3 +9,6 @@ import "errors"
 func Dir(string) (func(), error) {
 	return nil, errors.New("locks are not supported on this system")
 }
+
+// InUse reports false, because no directory can be locked.
+func InUse(string) bool { return false }

@@ -44,7 +44,7 @@ func lockDir(dir string, command int) (unlock func(), err error) {
 	held.Lock()
 	defer held.Unlock()
 	name := dir + "/.lock"
-	if found, err := os.Stat(name); err == nil && slices.ContainsFunc(held.files, func(h os.FileInfo) bool { return os.SameFile(h, found) }) {
+	if isHeld(name) {
 		return nil, errHeld
 	}
 	f, err := os.OpenFile(name, os.O_CREATE|os.O_RDWR, 0o640)
@@ -71,4 +71,26 @@ func lockDir(dir string, command int) (unlock func(), err error) {
 		f.Close()
 		held.files = slices.DeleteFunc(held.files, func(h os.FileInfo) bool { return h == mine })
 	}, nil
+}
+
+// InUse reports whether this or another process has locked a log directory. It creates no file and takes no lock.
+func InUse(dir string) bool {
+	held.Lock()
+	defer held.Unlock()
+	if isHeld(dir + "/.lock") {
+		return true
+	}
+	f, err := os.Open(dir + "/.lock")
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	whole := syscall.Flock_t{Type: syscall.F_WRLCK}
+	return syscall.FcntlFlock(f.Fd(), syscall.F_GETLK, &whole) == nil && whole.Type != syscall.F_UNLCK
+}
+
+// isHeld reports whether a file is in held, whose mutex the caller holds.
+func isHeld(name string) bool {
+	found, err := os.Stat(name)
+	return err == nil && slices.ContainsFunc(held.files, func(h os.FileInfo) bool { return os.SameFile(h, found) })
 }

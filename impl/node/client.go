@@ -78,6 +78,12 @@ func (n *Node) Read(ctx context.Context) (offset int64, err error) {
 	return r.Offset, opError(r.Err)
 }
 
+// ReadIndex is [Node.Read] without waiting for this node's state machine.
+func (n *Node) ReadIndex(ctx context.Context) (offset int64, err error) {
+	r := n.loop.Do(ctx, loop.NewReadIndex())
+	return r.Offset, opError(r.Err)
+}
+
 // WaitApplied waits until this node's machine has applied all records below an offset. With an offset
 // from the leader's [Node.Read], it is a barrier for linearizable reads at a follower.
 func (n *Node) WaitApplied(ctx context.Context, offset int64) error {

@@ -49,6 +49,8 @@ type Config struct {
 	// FS is the file system of Dir. If it is nil, the operating system's is used, and Dir is locked against other
 	// processes.
 	FS fs.FS
+	// Locked means that the caller holds the lock of Dir until the node is done.
+	Locked bool
 	// Listen is the host:port of the quorum's listener. The default is a free port on 127.0.0.1. Listener, if not
 	// nil, is used instead.
 	Listen   string

@@ -63,8 +63,8 @@ func nextIncarnation(fsys fs.FS, dir string, least int32) (int32, error) {
 			return 0, fmt.Errorf("list %s: %w", dir, err)
 		}
 		if slices.Contains(files, log.PointFile) {
-			return 0, fmt.Errorf("%s: the file is missing although a log exists, so the last incarnation is unknown: "+
-				"create the file with a number at least as high as every earlier incarnation", name)
+			return 0, fmt.Errorf("%s: the file is missing although a log exists, so the directory is incomplete or a copy, and may lack records and votes: "+
+				"use the node's original directory, or replace it like a lost disk (docs/never.md)", name)
 		}
 	}
 	next := max(last, int64(least)) + 1

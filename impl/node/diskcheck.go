@@ -31,7 +31,7 @@ func (e *OwnerError) Error() string {
 }
 
 // CheckDisk compares Dir with the rest of the configuration, and changes nothing. Start does so first.
-// It returns a [*VotersError], an [*OwnerError], or an error from reading a file.
+// It returns a [*VotersError], an [*OwnerError], [ErrBackup], or an error from reading a file.
 func (c *Config) CheckDisk() error {
 	err := c.checkDisk()
 	var voters *VotersError
@@ -45,6 +45,9 @@ func (c *Config) checkDisk() error {
 	fsys := c.FS
 	if fsys == nil {
 		fsys = fs.OS{}
+	}
+	if err := checkNotBackup(fsys, c.Dir); err != nil {
+		return err
 	}
 	if p, err := metaprops.Read(fsys, c.Dir); err == nil {
 		e := &OwnerError{File: path.Join(c.Dir, metaprops.FileName)}
@@ -115,6 +118,6 @@ func withRemedy(err error) error {
 	if !errors.As(err, &inLog) && !errors.As(err, &inSnapshot) {
 		return err
 	}
-	return fmt.Errorf("%w. Nothing was discarded. Back up the directory, then restore the file, run `kraftd recover` if this is a kraftd node, "+
-		"or replace the disk while a majority is healthy (docs/never.md)", err)
+	return fmt.Errorf("%w. Nothing was discarded. Keep a copy of the directory, then repair it, or replace the disk while a majority is healthy (docs/never.md). "+
+		"Do not put an older copy of the file or of the directory in its place", err)
 }

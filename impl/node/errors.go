@@ -42,7 +42,7 @@ type OpError struct {
 	Leader core.ReplicaID
 	// Reason explains Code. It may be empty.
 	Reason string
-	// Cause is set if Code is None.
+	// Cause is set if Code is None, and for [ErrNoMajority].
 	Cause error
 }
 

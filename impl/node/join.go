@@ -53,7 +53,7 @@ func (n *Node) bootstrap(addr string, index int) {
 // address is an alternative to the one in the log.
 func (n *Node) identifyBootstrap(addr string) {
 	p := leaderless.Peer{Voter: leaderless.Voter{Key: core.NoKey, Addr: addr}}
-	if n.probePeer(&p) != nil || p.Says.ClusterID != n.ClusterID() {
+	if n.probePeer(n.group.Ctx, &p) != nil || p.Says.ClusterID != n.ClusterID() {
 		return
 	}
 	if v, ok := n.State().VoterSet.Find(p.Says.Key.ID); ok && v.Key == p.Says.Key {

@@ -25,15 +25,22 @@ import (
 // leader, for one change at a time. Errors are [*OpError]: DUPLICATE_VOTER, INVALID_REQUEST (the replica does not
 // support kraft.version 1, or has no endpoint for the quorum's listener), REQUEST_TIMED_OUT (another change is in
 // progress, or the replica is unreachable or has not caught up; the call may be retried), UNSUPPORTED_VERSION (the
-// voter set is static: see [Node.UpgradeKRaftVersion]).
+// voter set is static: see [Node.UpgradeKRaftVersion]). The error is also [ErrNoMajority] if too few of the
+// resulting voters are running.
 func (n *Node) AddVoter(ctx context.Context, v log.Voter) error {
 	return n.change(ctx, &core.Input{Kind: core.InputAddVoter, Voter: n.coreVoter(v)})
 }
 
 // RemoveVoter makes a voter an observer, and returns when that is committed. A leader may remove itself.
-// Errors are those of AddVoter, and VOTER_NOT_FOUND.
+// Errors are those of AddVoter, and VOTER_NOT_FOUND. [ErrNoMajority] has the code INVALID_REQUEST.
 func (n *Node) RemoveVoter(ctx context.Context, key core.ReplicaKey) error {
 	return n.change(ctx, &core.Input{Kind: core.InputRemoveVoter, Voter: core.Voter{Key: key}})
+}
+
+// ForceRemoveVoter is [Node.RemoveVoter] without the check for a live majority. The quorum then has no leader until
+// a majority of the remaining voters runs.
+func (n *Node) ForceRemoveVoter(ctx context.Context, key core.ReplicaKey) error {
+	return n.submitChange(ctx, &core.Input{Kind: core.InputRemoveVoter, Voter: core.Voter{Key: key}}, nil)
 }
 
 // Voters returns the current voter set, committed or not. dynamic is false if the set comes from the configuration.
@@ -51,8 +58,24 @@ func (n *Node) coreVoter(v log.Voter) core.Voter {
 	return c
 }
 
+// change makes a voter change, unless it would leave no live majority.
 func (n *Node) change(ctx context.Context, in *core.Input) error {
-	err := opError(n.loop.Do(ctx, loop.NewChange(in)).Err)
+	if in.Kind != core.InputAddVoter && in.Kind != core.InputRemoveVoter {
+		return n.submitChange(ctx, in, nil)
+	}
+	examined, err := n.requireMajority(ctx, in)
+	if err == nil {
+		return n.submitChange(ctx, in, examined)
+	}
+	if err.Code != core.None {
+		n.logRefusedChange(in, err)
+	}
+	return err
+}
+
+// submitChange passes a change to the core. If from is not nil, it must still be the voter set.
+func (n *Node) submitChange(ctx context.Context, in *core.Input, from *core.VoterSet) error {
+	err := opError(n.loop.Do(ctx, loop.NewChangeOf(from, in)).Err)
 	if op, ok := err.(*OpError); ok && op.Code != core.None {
 		n.logRefusedChange(in, op)
 	}
@@ -106,7 +129,13 @@ func (n *Node) changeVoters(ctx context.Context, dst []byte, req *wire.Request) 
 			return n.codec.AppendBody(dst, req.Header, r)
 		}
 		key := core.ReplicaKey{ID: core.ReplicaID(q.VoterID), Directory: q.VoterDirectoryID}
-		r.ErrorCode, r.ErrorMessage = errorOf(n.RemoveVoter(ctx, key))
+		remove := n.RemoveVoter
+		q.UnknownTags.Each(func(tag uint32, _ []byte) {
+			if tag == ForceTag {
+				remove = n.ForceRemoveVoter
+			}
+		})
+		r.ErrorCode, r.ErrorMessage = errorOf(remove(ctx, key))
 		return n.codec.AppendBody(dst, req.Header, r)
 	case *kmsg.UpdateRaftVoterRequest:
 		return n.updateVoter(ctx, dst, req, q)

@@ -119,7 +119,7 @@ func (n *Node) view(s State, silence time.Duration) *leaderless.View {
 	for i := range v.Peers {
 		p := &v.Peers[i]
 		asking.Go(func() {
-			if err := n.probePeer(p); err != nil {
+			if err := n.probePeer(n.group.Ctx, p); err != nil {
 				p.Trouble, p.Reason = trouble(err)
 				p.Since = since[p.Key.ID]
 			}
@@ -137,11 +137,11 @@ var errForeign = errors.New("not a controller: it does not serve the Vote API")
 
 // probePeer asks a peer for its identity and its view of the quorum. It waits longer than a request
 // timeout, to distinguish a slow peer from an absent one.
-func (n *Node) probePeer(p *leaderless.Peer) error {
+func (n *Node) probePeer(ctx context.Context, p *leaderless.Peer) error {
 	s := &p.Says
 	s.Key, s.Leader, s.LogEnd = core.NoKey, core.NoReplica, core.UnknownOffset
 	timeout := max(2*n.requestTimeout(), 2*time.Second)
-	conn, err := n.dial(n.group.Ctx, p.Addr, timeout)
+	conn, err := n.dial(ctx, p.Addr, timeout)
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
+	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/leaderless"
 	"github.com/quorate/quorate/impl/node/internal/lifecycle"
 	"github.com/quorate/quorate/impl/node/internal/loop"
@@ -79,14 +80,19 @@ func (n *Node) open() (err error) {
 			recording.Close(true)
 		}
 	}()
-	if err := n.validateDisk(); err != nil {
+	if err := n.cfg.CheckDisk(); err != nil { // before the lock, which creates a file
 		return err
 	}
-	fsys, unlock, err := openDir(n.cfg.FS, n.cfg.Dir)
-	if err != nil {
+	fsys, unlock := n.cfg.FS, func() {}
+	if n.cfg.Locked && fsys == nil {
+		fsys = fs.OS{}
+	} else if fsys, unlock, err = openDir(fsys, n.cfg.Dir); err != nil {
 		return err
 	}
 	n.unlock, n.fsys = unlock, fsys
+	if err := n.validateDisk(); err != nil { // again, because another process may have changed the directory
+		return err
+	}
 	var last event.Event
 	var found bool
 	if n.cfg.Trace != "" {

@@ -35,8 +35,8 @@ type StateMachine interface {
 	Restore(r io.Reader) error
 }
 
-// Config configures a Node. ID, Dir, Addr and Machine are required. A new directory also needs exactly one of
-// Bootstrap, Join and Restore.
+// Config configures a Node. ID, Dir, Addr and Machine are required. A new directory also needs Bootstrap, Join,
+// both of them, or Restore.
 type Config struct {
 	// ID is a non-negative number that is unique in the cluster.
 	ID int
@@ -48,12 +48,17 @@ type Config struct {
 	// Machine must be empty: the node rebuilds its state from Dir.
 	Machine StateMachine
 
-	// Bootstrap creates a cluster with this node as its only voter. It is ignored after the first start.
+	// Bootstrap creates a cluster with this node as its only voter. It is ignored after the first start. On an
+	// empty directory it always does so, even if that replaces a lost disk.
+	//
+	// Together with Join, which must then list the same addresses on all nodes, including this one, it creates a
+	// cluster only if all those nodes are running and empty. Otherwise the node joins.
 	Bootstrap bool
 	// Join lists the Addr of one or more members of the cluster to join. After the first start they only
 	// help to find the leader.
 	Join []string
-	// Observer, with Join, makes a node that replicates and serves, but does not vote.
+	// Observer, with Join, makes a node that replicates and serves, but does not vote. It does not demote
+	// a voter: Remove does.
 	Observer bool
 	// Restore creates a cluster like Bootstrap, with the state in a backup or in a stopped node's directory.
 	// Dir must be new.
@@ -63,6 +68,9 @@ type Config struct {
 	SnapshotBytes int64
 	// TLS, if not nil, secures the connections between the nodes.
 	TLS *node.TLS
+	// SuperUsers lists the principals of the nodes' certificates, such as "User:CN=node1". If it is nil, every
+	// client that TLS accepts can write and change the members.
+	SuperUsers []string
 	// Logger receives the node's log messages. The default is [slog.Default].
 	Logger *slog.Logger
 	// Dial opens the connections to other nodes. The default is plain TCP.
@@ -74,12 +82,6 @@ type Config struct {
 }
 
 func (c *Config) check() error {
-	ways := 0
-	for _, set := range []bool{c.Bootstrap, len(c.Join) > 0, c.Restore != ""} {
-		if set {
-			ways++
-		}
-	}
 	switch {
 	case c.Machine == nil:
 		return errors.New("Config.Machine is nil")
@@ -89,8 +91,12 @@ func (c *Config) check() error {
 		return fmt.Errorf("Config.ID is %d: want 0 to %d", c.ID, math.MaxInt32)
 	case c.SnapshotBytes < 0:
 		return errors.New("Config.SnapshotBytes is negative")
-	case ways > 1:
-		return errors.New("Config has more than one of Bootstrap, Join and Restore")
+	case c.Restore != "" && (c.Bootstrap || len(c.Join) > 0):
+		return errors.New("Config has more than one of Bootstrap, Join and Restore: Restore must be alone")
+	case c.Bootstrap && len(c.Join) > 0 && !slices.Contains(c.Join, c.Addr):
+		return errors.New("Config has more than one of Bootstrap, Join and Restore: with Bootstrap, Join must list all nodes, including Config.Addr")
+	case c.Observer && c.Bootstrap && len(c.Join) > 0:
+		return errors.New("Config.Observer excludes Config.Bootstrap")
 	case c.Observer && len(c.Join) == 0:
 		return errors.New("Config.Observer needs Config.Join")
 	}
@@ -107,7 +113,7 @@ func (c *Config) node() node.Config {
 	cfg := node.Config{
 		ID: core.ReplicaID(c.ID), Dir: c.Dir, Listen: cmp.Or(c.Listen, c.Addr), Advertised: c.Addr,
 		Bootstrap: append(slices.Clone(c.Join), c.Addr), Snapshots: snapshot.Policy{MaxBytes: cmp.Or(c.SnapshotBytes, 16<<20)},
-		TLS: c.TLS, Logger: c.Logger, Dial: c.Dial,
+		TLS: c.TLS, SuperUsers: c.SuperUsers, Logger: c.Logger, Dial: c.Dial,
 	}
 	if c.Tune != nil {
 		c.Tune(&cfg)

@@ -1,8 +1,6 @@
 package replicated
 
 import (
-	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"path"
@@ -10,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/lock"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
@@ -24,23 +22,100 @@ import (
 // that is removed later therefore does not add itself again.
 const joiningFile = "joining"
 
-// prepare creates the directory if it is new, and sets the node's identity in cfg. meta.properties is
-// written last, so a directory without it has never been part of a cluster.
-func (c *Config) prepare(ctx context.Context, cfg *node.Config) (joining bool, err error) {
+// directory describes a node's directory before the node starts.
+type directory struct {
+	// isNew is set if meta.properties is missing. That file is written last, so the directory has never been part
+	// of a cluster.
+	isNew   bool
+	joining bool
+	meta    metaprops.Properties
+}
+
+// lockDir locks the directory, and returns what it holds. It checks the directory before it locks it, so that a
+// refusal leaves no file, and again afterwards, because another node may have changed it.
+func (c *Config) lockDir(cfg *node.Config) (d directory, unlock func(), err error) {
+	if d, err = c.inspect(cfg); err != nil || cfg.FS != nil {
+		return d, func() {}, err
+	}
+	if err := fs.MkdirAll(fs.OS{}, c.Dir); err != nil {
+		return d, nil, err
+	}
+	if unlock, err = lock.Dir(c.Dir); err != nil {
+		return d, nil, fmt.Errorf("lock %s: %w", c.Dir, err)
+	}
+	cfg.Locked = true
+	if d, err = c.inspect(cfg); err != nil {
+		unlock()
+	}
+	return d, unlock, err
+}
+
+// inspect compares the directory with the configuration, and changes nothing.
+func (c *Config) inspect(cfg *node.Config) (d directory, err error) {
+	if err := cfg.CheckDisk(); errors.Is(err, node.ErrBackup) {
+		return d, fmt.Errorf("%s: %w. If a majority of the voters runs, Remove this node and Join with an empty Config.Dir. "+
+			"Otherwise name the backup in Config.Restore, with a new Config.Dir", c.Dir, node.ErrBackup)
+	} else if err != nil {
+		return d, err
+	}
 	fsys := fileSystem(cfg)
-	p, err := metaprops.Read(fsys, c.Dir)
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		p, err = c.create(ctx, cfg)
-	case err == nil && c.Restore != "":
-		err = fmt.Errorf("%s already holds a node: restore into a new directory, or omit Config.Restore to restart it", c.Dir)
-	}
+	names, err := list(fsys, c.Dir)
 	if err != nil {
-		return false, err
+		return d, err
 	}
-	cfg.ClusterID, cfg.Directory, cfg.Properties = p.ClusterID, core.DirectoryID(p.Directory), path.Join(c.Dir, metaprops.FileName)
-	names, err := fsys.List(c.Dir)
-	return slices.Contains(names, joiningFile) && !c.Observer, err
+	logFiles, err := list(fsys, path.Join(c.Dir, metadata.LogDir))
+	if err != nil {
+		return d, err
+	}
+	d.meta, err = metaprops.Read(fsys, c.Dir)
+	d.isNew, d.joining = errors.Is(err, fs.ErrNotExist), slices.Contains(names, joiningFile)
+	// An interrupted bootstrap leaves only the zero checkpoint.
+	used := slices.ContainsFunc(logFiles, func(name string) bool { return !c.Bootstrap || !strings.HasPrefix(name, snapshot.ID{}.FileName()) })
+	switch {
+	case err != nil && !d.isNew:
+		return d, err
+	case !d.isNew && c.Restore != "":
+		return d, fmt.Errorf("%s already holds a node: restore into a new directory, or omit Config.Restore to restart it", c.Dir)
+	case !d.isNew && !d.joining && len(logFiles) == 0:
+		return d, fmt.Errorf("%s has lost its log, and a voter without its log can elect a leader that lacks acknowledged commands: "+
+			"Remove this node, and Join with an empty directory", c.Dir)
+	case !d.isNew:
+		return d, nil
+	case used:
+		return d, fmt.Errorf("%s has a log but no %s: if a majority of the voters runs, Remove this node and Join with an empty directory; "+
+			"otherwise name this one in Config.Restore", c.Dir, metaprops.FileName)
+	case slices.Contains(names, log.PointFile):
+		return d, fmt.Errorf("%s is the log inside a node's directory: set Config.Dir to its parent", c.Dir)
+	case c.Restore != "":
+		return d, c.checkSource(cfg)
+	case !c.Bootstrap && len(c.Join) == 0:
+		return d, fmt.Errorf("%s holds no node: check that its volume is mounted, or set Config.Join, Config.Bootstrap or Config.Restore", c.Dir)
+	}
+	return d, nil
+}
+
+// checkSource validates Config.Restore.
+func (c *Config) checkSource(cfg *node.Config) error {
+	fsys := fileSystem(cfg)
+	if _, err := fsys.List(c.Restore); err != nil {
+		return fmt.Errorf("Config.Restore: %w", err)
+	}
+	if _, err := fsys.List(path.Join(c.Restore, metadata.LogDir)); err != nil {
+		return fmt.Errorf("%s is neither a backup nor a node's directory: %w", c.Restore, err)
+	}
+	if cfg.FS == nil && lock.InUse(c.Restore) {
+		return fmt.Errorf("%s belongs to a running node, whose later commands the new cluster would lack: stop the old cluster, or restore a Backup", c.Restore)
+	}
+	return nil
+}
+
+// list returns the names in a directory, which may be missing.
+func list(fsys fs.FS, dir string) ([]string, error) {
+	names, err := fsys.List(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	return names, err
 }
 
 func fileSystem(cfg *node.Config) fs.FS {
@@ -50,49 +125,37 @@ func fileSystem(cfg *node.Config) fs.FS {
 	return cfg.FS
 }
 
-func (c *Config) create(ctx context.Context, cfg *node.Config) (p metaprops.Properties, err error) {
-	fsys, logDir := fileSystem(cfg), path.Join(c.Dir, metadata.LogDir)
-	// A bootstrapped or restored cluster has a new id, so that it never mixes with an earlier one.
-	p = metaprops.Properties{Version: 1, NodeID: int32(c.ID), Directory: metaprops.NewDirectoryID(), ClusterID: metaprops.NewDirectoryID().String()}
-	cfg.Directory = core.DirectoryID(p.Directory)
-	names, err := fsys.List(logDir)
-	if errors.Is(err, fs.ErrNotExist) {
-		err = nil
-	} else if err != nil {
-		return p, err
-	}
-	// An interrupted bootstrap leaves only the zero checkpoint.
-	if slices.ContainsFunc(names, func(name string) bool { return !c.Bootstrap || !strings.HasPrefix(name, snapshot.ID{}.FileName()) }) {
-		return p, fmt.Errorf("%s has a log but no %s: use a new directory, or name this one in Config.Restore", c.Dir, metaprops.FileName)
-	}
-	switch {
-	case len(c.Join) > 0:
-		p.ClusterID, err = c.askCluster(ctx, cfg)
-	case !c.Bootstrap && c.Restore == "":
-		err = fmt.Errorf("%s holds no node: set Config.Bootstrap, Config.Join or Config.Restore", c.Dir)
-	case c.Restore != "":
-		if _, err = fsys.List(c.Restore); err != nil {
-			err = fmt.Errorf("Config.Restore: %w", err)
-		} else if _, err = fsys.List(path.Join(c.Restore, metadata.LogDir)); err != nil {
-			err = fmt.Errorf("%s is neither a backup nor a node's directory: %w", c.Restore, err)
-		}
-	}
+// create fills a new directory, which the caller has locked.
+func (c *Config) create(cfg node.Config, d directory) error {
+	fsys, logDir := fileSystem(&cfg), path.Join(c.Dir, metadata.LogDir)
+	err := fs.MkdirAll(fsys, c.Dir)
 	if err == nil {
-		err = fs.MkdirAll(fsys, c.Dir)
+		err = c.removeLeftovers(fsys)
 	}
 	switch {
 	case err != nil:
-	case c.Bootstrap:
-		err = writeFirstVoter(fsys, logDir, voter(cfg, cfg.ID, cfg.Directory, c.Addr))
-	case c.Restore != "":
-		_, err = recovery.Apply(*cfg, recovery.Options{From: []string{c.Restore}, Voters: []node.Voter{{ID: cfg.ID, Addr: c.Addr}}})
-	default:
+	case d.joining:
 		err = fs.WriteFile(fsys, path.Join(c.Dir, joiningFile), nil)
+	case c.Restore != "":
+		cfg.FS, cfg.ClusterID = fsys, "" // with a file system, Apply does not lock again
+		_, err = recovery.Apply(cfg, recovery.Options{From: []string{c.Restore}, Voters: []node.Voter{{ID: cfg.ID, Addr: c.Addr}}})
+	default:
+		err = writeFirstVoter(fsys, logDir, voter(&cfg, cfg.ID, cfg.Directory, c.Addr))
 	}
 	if err != nil {
-		return p, err
+		return err
 	}
-	return p, metaprops.Write(fsys, c.Dir, p)
+	return metaprops.Write(fsys, c.Dir, d.meta)
+}
+
+// removeLeftovers removes the files of an interrupted call of create: a zero checkpoint or joiningFile.
+func (c *Config) removeLeftovers(fsys fs.FS) error {
+	for _, name := range []string{joiningFile, path.Join(metadata.LogDir, snapshot.ID{}.FileName())} {
+		if err := fsys.Remove(path.Join(c.Dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	return nil
 }
 
 func writeFirstVoter(fsys fs.FS, logDir string, v log.Voter) error {
@@ -107,33 +170,4 @@ func writeFirstVoter(fsys fs.FS, logDir string, v log.Voter) error {
 		return errors.Join(err, w.Abort())
 	}
 	return nil
-}
-
-// askCluster returns the id of the cluster to join. It tries the members until one answers.
-func (c *Config) askCluster(ctx context.Context, cfg *node.Config) (string, error) {
-	failures := make([]error, len(c.Join))
-	for {
-		for i, addr := range c.Join {
-			response, err := node.Call(ctx, *cfg, addr, nil)
-			var about clusterInfo
-			if err == nil {
-				err = json.Unmarshal(response, &about)
-			}
-			if err != nil {
-				if failures[i] == nil || ctx.Err() == nil {
-					failures[i] = fmt.Errorf("%s: %w", addr, err)
-				}
-				continue
-			}
-			if at := slices.IndexFunc(about.Voters, func(m Member) bool { return m.ID == c.ID }); at >= 0 {
-				return "", fmt.Errorf("id %d belongs to the voter at %s: choose another id, or Remove that voter if it has lost its disk", c.ID, about.Voters[at].Addr)
-			}
-			return about.ID, nil
-		}
-		select {
-		case <-time.After(maxBackoff):
-		case <-ctx.Done():
-			return "", fmt.Errorf("no member in Config.Join responds: %w", errors.Join(append(failures, ctx.Err())...))
-		}
-	}
 }

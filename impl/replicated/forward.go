@@ -34,7 +34,7 @@ func (n *Node) do(ctx context.Context, q message) ([]byte, error) {
 		leadership := n.currentLeadership()
 		var r message
 		switch {
-		case n.node.Leader() == n.cfg.ID:
+		case n.node.State().Role == core.Leader:
 			r = n.serve(ctx, q)
 		case q.kind >= kindAdd: // these requests are slow, so do not batch them with others
 			r = n.call(ctx, []message{q})[0]
@@ -51,6 +51,8 @@ func (n *Node) do(ctx context.Context, q message) ([]byte, error) {
 		case kindExpired, kindForgotten:
 			unknown = unknown || r.kind == kindForgotten
 			return fail(ErrSession, string(r.body))
+		case kindNoMajority:
+			return fail(ErrNoMajority, string(r.body))
 		case kindOversized:
 			unknown = true
 			return fail(ErrTooLarge, string(r.body))
@@ -95,7 +97,7 @@ type forwarded struct {
 }
 
 func (n *Node) forward(ctx context.Context, q message) message {
-	if n.node.Leader() == core.NoReplica {
+	if s := n.node.State(); s.Leader == core.NoReplica || s.Role == core.Resigned {
 		return failure(kindRetry, "there is no leader")
 	}
 	f, response := &n.forwarder, make(chan message, 1)

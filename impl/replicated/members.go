@@ -1,6 +1,7 @@
 package replicated
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
+	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
 )
 
@@ -19,11 +21,16 @@ import (
 type Member struct {
 	ID   int
 	Addr string
+	// Directory is the id of the voter's directory. A node that joins with a new directory is another member, even
+	// if it reuses an ID.
+	Directory string
 }
 
 // Status is one node's view of the cluster. It may be out of date.
 type Status struct {
 	ID int
+	// Directory is the id of this node's directory. The node votes if a Member has its ID and Directory.
+	Directory string
 	// Leader is -1 if none is known.
 	Leader int
 	Voters []Member
@@ -36,12 +43,15 @@ type Status struct {
 // Status returns this node's view of the cluster.
 func (n *Node) Status() Status {
 	state := n.node.State()
-	s := Status{ID: int(state.ID), Leader: int(state.Leader), Applied: state.Applied, Trouble: n.node.Trouble()}
+	s := Status{
+		ID: int(state.ID), Directory: metaprops.DirectoryID(n.cfg.Directory).String(), Leader: int(state.Leader), Applied: state.Applied,
+		Trouble: cmp.Or(n.node.Trouble(), n.observerTrouble()),
+	}
 	if state.Role != core.Leader && state.Role != core.Follower {
 		s.Leader = -1
 	}
 	for _, v := range driver.Voters(state.VoterSet.Voters) {
-		m := Member{ID: int(v.ID)}
+		m := Member{ID: int(v.ID), Directory: metaprops.DirectoryID(v.Directory).String()}
 		if len(v.Endpoints) > 0 {
 			m.Addr = net.JoinHostPort(v.Endpoints[0].Host, strconv.Itoa(int(v.Endpoints[0].Port)))
 		}
@@ -50,11 +60,20 @@ func (n *Node) Status() Status {
 	return s
 }
 
+// observerTrouble reports a voter that is configured as an observer.
+func (n *Node) observerTrouble() string {
+	if v, ok := n.node.State().VoterSet.Find(n.cfg.ID); !n.observer || !ok || v.Key != n.key() {
+		return ""
+	}
+	return "Config.Observer is set, but this node is a voter and still votes: Remove it to make it an observer"
+}
+
 // change is the subject of a request about membership or leadership.
 type change struct {
 	ID        core.ReplicaID
 	Directory core.DirectoryID
 	Addr      string
+	Force     bool
 }
 
 func (n *Node) change(ctx context.Context, k kind, c change) error {
@@ -68,7 +87,7 @@ func (n *Node) changeVoters(ctx context.Context, k kind, c change) error {
 	if err := n.change(ctx, k, c); err != nil {
 		return err
 	}
-	if err := n.barrier(ctx); err != nil {
+	if err := n.awaitLog(ctx); err != nil {
 		return fmt.Errorf("the change is committed, but this node has not caught up with it (%w): %w", ErrUnknown, err)
 	}
 	return nil
@@ -78,7 +97,7 @@ func (n *Node) join(ctx context.Context) error {
 	if err := n.barrier(ctx); err != nil {
 		return fmt.Errorf("catch up with the cluster: %w", err)
 	}
-	if err := n.changeVoters(ctx, kindAdd, change{n.cfg.ID, n.cfg.Directory, n.cfg.Advertised}); err != nil {
+	if err := n.changeVoters(ctx, kindAdd, change{ID: n.cfg.ID, Directory: n.cfg.Directory, Addr: n.cfg.Advertised}); err != nil {
 		return fmt.Errorf("become a voter: %w", err)
 	}
 	fsys := fileSystem(&n.cfg)
@@ -89,17 +108,37 @@ func (n *Node) join(ctx context.Context) error {
 }
 
 // Remove removes a voter, which may be down, the leader or this node. It succeeds if the id is not a
-// voter's. A removed node that keeps running is an observer.
-func (n *Node) Remove(ctx context.Context, id int) error {
+// voter's. A removed node that keeps running is an observer. The error is ErrNoMajority if most of the
+// remaining voters are down: remove those first.
+func (n *Node) Remove(ctx context.Context, id int) error { return n.remove(ctx, id, false) }
+
+// ForceRemove is [Node.Remove] even if most of the remaining voters are down. The cluster then stops until they
+// return, and the call fails with ErrUnknown if its context ends before that.
+func (n *Node) ForceRemove(ctx context.Context, id int) error { return n.remove(ctx, id, true) }
+
+func (n *Node) remove(ctx context.Context, id int, force bool) error {
 	if id < 0 || id > math.MaxInt32 {
 		return fmt.Errorf("%d is not a node id", id)
 	}
-	return n.changeVoters(ctx, kindRemove, change{ID: core.ReplicaID(id)})
+	// The request names the directory, so that a retry cannot remove a node that has joined with the id since.
+	var state node.State
+	if err := n.awaitLog(ctx); err != nil {
+		return err
+	}
+	if err := n.await(ctx, "an earlier voter change", func(s node.State) bool { state = s; return s.VoterSet.Offset < s.HighWatermark }); err != nil {
+		return err
+	}
+	v, isVoter := state.VoterSet.Find(core.ReplicaID(id))
+	if !isVoter {
+		return nil
+	}
+	return n.changeVoters(ctx, kindRemove, change{ID: v.Key.ID, Directory: v.Key.Directory, Force: force})
 }
 
-// Leave removes this node from the voters, and closes it. Its directory may then be deleted.
+// Leave removes this node from the voters, and closes it. Its directory may then be deleted. If the removal fails,
+// for example with ErrNoMajority, the node keeps running. Leave never removes another node that has this one's id.
 func (n *Node) Leave(ctx context.Context) error {
-	if err := n.Remove(ctx, int(n.cfg.ID)); err != nil {
+	if err := n.changeVoters(ctx, kindRemove, change{ID: n.cfg.ID, Directory: n.cfg.Directory}); err != nil {
 		return err
 	}
 	return n.Close()
@@ -115,7 +154,7 @@ func (n *Node) TransferLeadership(ctx context.Context, id int) error {
 
 // serveChange makes one attempt at a change. A change that is already in effect succeeds.
 func (n *Node) serveChange(ctx context.Context, k kind, c change) message {
-	if _, err := n.node.Read(ctx); err != nil { // a deposed leader's voter set may be out of date
+	if _, err := n.node.ReadIndex(ctx); err != nil { // a deposed leader's voter set may be out of date
 		return response(nil, err)
 	}
 	s := n.node.State()
@@ -131,8 +170,11 @@ func (n *Node) serveChange(ctx context.Context, k kind, c change) message {
 			return failure(kindRefused, "transfer to node %d: %s", c.ID, op.Reason) // each attempt pauses the commands
 		}
 		return response(nil, err)
+	case k == kindRemove && c.Directory != core.DirectoryID{} && v.Key.Directory != c.Directory: // already removed
 	case k == kindRemove && isVoter && len(s.VoterSet.Voters) == 1:
 		return failure(kindRefused, "node %d is the only voter, so it cannot be removed", c.ID)
+	case k == kindRemove && isVoter && c.Force:
+		return response(nil, n.node.ForceRemoveVoter(ctx, v.Key))
 	case k == kindRemove && isVoter:
 		return response(nil, n.node.RemoveVoter(ctx, v.Key))
 	case k == kindAdd && !isVoter:

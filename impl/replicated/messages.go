@@ -27,13 +27,14 @@ const (
 
 // Response kinds. Except for kindOK, the body is an error text.
 const (
-	kindOK        kind = iota + 64
-	kindRetry          // the request has had no effect
-	kindUnknown        // the request may have taken effect
-	kindRefused        // the request had no effect, and a retry would fail too
-	kindExpired        // the session was unknown
-	kindForgotten      // the session no longer knows the outcome
-	kindOversized      // the result is too large
+	kindOK         kind = iota + 64
+	kindRetry           // the request has had no effect
+	kindUnknown         // the request may have taken effect
+	kindRefused         // the request had no effect, and a retry would fail too
+	kindExpired         // the session was unknown
+	kindForgotten       // the session no longer knows the outcome
+	kindOversized       // the result is too large
+	kindNoMajority      // the change would leave no live majority
 )
 
 func failure(k kind, format string, args ...any) message {

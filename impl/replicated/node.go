@@ -8,9 +8,9 @@ import (
 	"log/slog"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/quorate/quorate/impl/core"
-	"github.com/quorate/quorate/impl/metrics"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/recovery"
 	"github.com/quorate/quorate/impl/replicated/internal/session"
@@ -28,6 +28,8 @@ var (
 	// ErrTooLarge means that a command exceeds 4 MiB. Together with ErrUnknown, it means that the command was
 	// executed and its result exceeds 4 MiB.
 	ErrTooLarge = errors.New("the limit of 4 MiB is exceeded")
+	// ErrNoMajority means that a change of the voters was refused, because too few of the remaining ones are running.
+	ErrNoMajority = node.ErrNoMajority
 	// ErrSession means that the session has expired, never existed, or has moved past the sequence number.
 	ErrSession = errors.New("the session cannot execute the command")
 )
@@ -36,6 +38,8 @@ var (
 // and retry until their context ends, so give it a deadline.
 type Node struct {
 	cfg       node.Config
+	observer  bool     // Config.Observer
+	cleanups  []func() // run when the node has stopped
 	node      *node.Node
 	started   chan struct{} // closed when node is set
 	machine   *session.Machine
@@ -50,57 +54,12 @@ type Node struct {
 	endLeadership context.CancelFunc
 }
 
-// Open starts a node. If it joins a cluster, Open returns when it has caught up and become a voter.
-// Otherwise it does not wait for other nodes. ctx limits only the call.
-func Open(ctx context.Context, cfg Config) (*Node, error) {
-	n, err := open(ctx, cfg)
-	if err != nil {
-		return nil, fmt.Errorf("open node %d: %w", cfg.ID, err)
-	}
-	return n, nil
+func (n *Node) key() core.ReplicaKey {
+	return core.ReplicaKey{ID: n.cfg.ID, Directory: n.cfg.Directory}
 }
 
-func open(ctx context.Context, cfg Config) (*Node, error) {
-	if err := cfg.check(); err != nil {
-		return nil, err
-	}
-	n := &Node{cfg: cfg.node(), machine: session.New(cfg.Machine), started: make(chan struct{}), done: make(chan struct{})}
-	n.session.opening = make(chan struct{}, 1)
-	n.leadership, n.endLeadership = context.WithCancel(context.Background())
-	joining, err := cfg.prepare(ctx, &n.cfg)
-	if err != nil {
-		return nil, err
-	}
-	n.cfg.Machine, n.cfg.OnCall = machine{n}, n.onCall
-	tracker := metrics.NewTracker(core.ReplicaKey{ID: n.cfg.ID, Directory: n.cfg.Directory}, nil)
-	if cfg.Metrics != nil {
-		n.cfg.Observer = tracker
-	}
-	if n.node, err = node.Start(n.cfg); err != nil {
-		return nil, err
-	}
-	close(n.started)
-	registered := false
-	if cfg.Metrics != nil {
-		tracker.Watch(n.node.Network)
-		err = cfg.Metrics.Register(tracker)
-		registered = err == nil
-	}
-	go func() {
-		<-n.node.Done()
-		n.leaderChanged()
-		if registered {
-			cfg.Metrics.Unregister(tracker)
-		}
-		close(n.done)
-	}()
-	if err == nil && joining {
-		err = n.join(ctx)
-	}
-	if err != nil {
-		return nil, errors.Join(err, n.Close())
-	}
-	return n, nil
+func (n *Node) log() *slog.Logger {
+	return cmp.Or(n.cfg.Logger, slog.Default()).With("node", int(n.cfg.ID))
 }
 
 // Close stops the node, which stays a member. A leader resigns first.
@@ -144,6 +103,30 @@ func (n *Node) barrier(ctx context.Context) error {
 	return n.node.WaitApplied(ctx, offset)
 }
 
+// awaitLog waits until this node's log, and so its voter set, has everything that was committed before the call.
+// It waits for no state machine.
+func (n *Node) awaitLog(ctx context.Context) error {
+	offset, err := n.doForOffset(ctx, message{kind: kindRead})
+	if err != nil {
+		return err
+	}
+	return n.await(ctx, "the log to catch up", func(s node.State) bool { return int64(s.HighWatermark) >= offset })
+}
+
+// await polls the node's state until it satisfies a condition.
+func (n *Node) await(ctx context.Context, what string, reached func(node.State) bool) error {
+	for wait := time.Millisecond; !reached(n.node.State()); wait = min(2*wait, 10*time.Millisecond) {
+		select {
+		case <-time.After(wait):
+		case <-ctx.Done():
+			return fmt.Errorf("wait for %s: %w", what, ctx.Err())
+		case <-n.node.Done():
+			return ErrStopped
+		}
+	}
+	return nil
+}
+
 // Snapshot takes a snapshot on this node now, and returns when it is durable.
 func (n *Node) Snapshot(ctx context.Context) error {
 	_, err := n.node.Snapshot(ctx)
@@ -153,7 +136,7 @@ func (n *Node) Snapshot(ctx context.Context) error {
 // Backup writes a verified copy of the state to a new or empty directory, for [Config].Restore. It holds
 // every command that completed before the call.
 func (n *Node) Backup(ctx context.Context, dir string) error {
-	if err := n.barrier(ctx); err != nil {
+	if err := n.awaitLog(ctx); err != nil {
 		return err
 	}
 	_, err := recovery.Backup(n.cfg, dir)
@@ -197,7 +180,7 @@ func (m machine) Load(r node.SnapshotReader) error { return m.n.machine.Load(r.R
 
 func (m machine) LeaderChange(l node.Leadership) {
 	if l.Leader != core.NoReplica {
-		cmp.Or(m.n.cfg.Logger, slog.Default()).Info("new leader", "node", int(m.n.cfg.ID), "leader", int(l.Leader), "epoch", l.Epoch)
+		m.n.log().Info("new leader", "leader", int(l.Leader), "epoch", l.Epoch)
 	}
 	m.n.leaderChanged()
 }

@@ -309,6 +309,9 @@ func TestLoggerAndMetrics(t *testing.T) {
 	_, err := replicated.Open(testContext(t), complete(t, replicated.Config{Bootstrap: true, Metrics: registry}))
 	require.ErrorContains(t, err, "duplicate")
 	require.NotEmpty(t, must(registry.Gather()))
+	for range 2 { // the leader is logged before the second command is applied
+		must(n.Apply(testContext(t), []byte("1")))
+	}
 	require.NoError(t, n.Close())
 	require.Empty(t, must(registry.Gather()))
 	require.Equal(t, 1, strings.Count(string(logged.text), "using voter set"))

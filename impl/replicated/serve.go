@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -21,18 +22,11 @@ const (
 	serveTimeout = time.Minute
 )
 
-// clusterInfo is the response to an empty call, with which a new node finds the cluster.
-type clusterInfo struct {
-	ID     string
-	Voters []Member
-}
-
 // onCall serves the requests of another node.
 func (n *Node) onCall(ctx context.Context, call []byte) []byte {
 	<-n.started
 	if len(call) == 0 {
-		about, _ := json.Marshal(clusterInfo{n.cfg.ClusterID, n.Status().Voters}) // strings and numbers cannot fail
-		return about
+		return n.describeCluster(ctx)
 	}
 	requests := decode(call)
 	if len(requests) == 0 {
@@ -65,7 +59,7 @@ func (n *Node) serve(ctx context.Context, q message) message {
 	var err error
 	switch q.kind {
 	case kindRead:
-		offset, err = n.node.Read(ctx)
+		offset, err = n.node.ReadIndex(ctx)
 	case kindOpen:
 		if len(q.body) != 8 {
 			return failure(kindRefused, "the request is malformed")
@@ -119,6 +113,8 @@ func response(body []byte, err error) message {
 		known := *op
 		known.Unknown = false // the caller adds the unknown outcome itself
 		return failure(kindUnknown, "%v", &known)
+	case op.Code == core.InvalidRequest && errors.Is(err, ErrNoMajority):
+		return failure(kindNoMajority, "%s", strings.TrimPrefix(op.Reason, ErrNoMajority.Error()+": "))
 	case op.Code == core.NotLeaderOrFollower:
 		return failure(kindRetry, "there is no leader")
 	case op.Code == core.None, op.Code == core.RequestTimedOut, op.Code == core.ThrottlingQuotaExceeded:

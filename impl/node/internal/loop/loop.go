@@ -15,6 +15,7 @@ package loop
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"sync/atomic"
@@ -209,6 +210,21 @@ func (n *Loop) Response(from *peers.Conn, in core.Input, broken error, more bool
 
 // Ask calls f between two steps. It returns false if the node stops instead.
 func (n *Loop) Ask(f func(*core.Replica)) bool { return n.ask(func(l *stepper) { f(l.replica) }) }
+
+// AskWithin is Ask for a caller with a context. After an error, f may still run, so its results must not be used.
+func (n *Loop) AskWithin(ctx context.Context, f func(*core.Replica)) error {
+	asked := make(chan bool, 1)
+	go func() { asked <- n.Ask(f) }()
+	select {
+	case ok := <-asked:
+		if !ok {
+			return lifecycle.ErrStopped
+		}
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
 
 func (n *Loop) ask(f func(*stepper)) bool {
 	done := make(chan struct{})

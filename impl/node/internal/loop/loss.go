@@ -16,7 +16,8 @@ type LossError struct {
 
 func (e *LossError) Error() string {
 	return fmt.Sprintf("%s: offsets %d to %d are committed, but replica %d, the leader of epoch %d, lacks them: most voters have lost their disks, or were not voters before. "+
-		"Nothing was truncated. To keep the records, stop all voters and run kraftd recover (docs/recovery.md); to discard them, move the directory away and restart",
+		"Nothing was truncated, and this may be the only copy of the records. To keep them, stop all voters and rebuild the quorum from this directory (docs/recovery.md); "+
+		"to discard them, replace this node like a lost disk",
 		e.Dir, e.From, e.To, e.Leader, e.Epoch)
 }
 

@@ -21,11 +21,13 @@ const (
 type Op struct {
 	records  [][]byte
 	size     int
-	epoch    int32       // the epoch required for the append, or 0 for any
-	change   *core.Input // a voter set change, or nil
-	done     chan Result // buffered, with capacity 1
-	taken    atomic.Bool // set when the loop claims the operation or its caller withdraws it
-	sequence *Sequence   // nil unless the append is part of a sequence
+	epoch    int32          // the epoch required for the append, or 0 for any
+	change   *core.Input    // a voter set change, or nil
+	from     *core.VoterSet // the voter set required for the change, or nil for any
+	early    bool           // the read does not wait for the state machine
+	done     chan Result    // buffered, with capacity 1
+	taken    atomic.Bool    // set when the loop claims the operation or its caller withdraws it
+	sequence *Sequence      // nil unless the append is part of a sequence
 }
 
 // Sequence links appends of one writer: after one has failed, the later ones fail too.
@@ -59,6 +61,14 @@ type finished struct {
 
 // NewRead returns a read barrier.
 func NewRead() *Op { return &Op{done: make(chan Result, 1)} }
+
+// NewReadIndex returns a read that does not wait for the state machine.
+func NewReadIndex() *Op { return &Op{early: true, done: make(chan Result, 1)} }
+
+// NewChangeOf is NewChange for a change that fails unless from, if not nil, is still the voter set.
+func NewChangeOf(from *core.VoterSet, in *core.Input) *Op {
+	return &Op{change: in, from: from, done: make(chan Result, 1)}
+}
 
 // NewChange returns an operation that changes the voter set.
 func NewChange(in *core.Input) *Op { return &Op{change: in, done: make(chan Result, 1)} }
@@ -239,6 +249,10 @@ func (l *stepper) submitted(op *Op) error {
 	if !l.take(op) {
 		return nil
 	}
+	if s := l.replica.State(); op.from != nil && op.from != l.replica.VoterSet() && s.Role == core.Leader {
+		op.fail(&Failure{Code: core.RequestTimedOut, Leader: s.Leader, Reason: "another voter change is in progress"})
+		return nil
+	}
 	in := core.Input{Kind: core.InputRead}
 	if op.change != nil {
 		in = *op.change
@@ -270,7 +284,7 @@ func (l *stepper) finish() {
 				op.fail(&Failure{
 					Code: f.result.Error, Unknown: f.result.Unknown && op.writes(), Leader: l.replica.State().Leader, Reason: f.result.Reason,
 				})
-			case op.change != nil:
+			case op.change != nil || op.early:
 				op.done <- Result{Offset: offset}
 			case op.records == nil:
 				l.committed.add(op, Result{Offset: offset}, offset)

@@ -1,0 +1,141 @@
+package replicated
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"path"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/metaprops"
+	"github.com/quorate/quorate/impl/metrics"
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/impl/replicated/internal/session"
+)
+
+// Open starts a node. If it joins a cluster, Open returns when it has caught up and become a voter.
+// Otherwise it does not wait for other nodes. ctx limits only the call.
+func Open(ctx context.Context, cfg Config) (*Node, error) {
+	n, err := open(ctx, cfg)
+	if err != nil {
+		return nil, fmt.Errorf("open node %d: %w", cfg.ID, err)
+	}
+	return n, nil
+}
+
+func open(ctx context.Context, cfg Config) (*Node, error) {
+	if err := cmp.Or(cfg.check(), ctx.Err()); err != nil {
+		return nil, err
+	}
+	n := &Node{cfg: cfg.node(), observer: cfg.Observer, machine: session.New(cfg.Machine), started: make(chan struct{}), done: make(chan struct{})}
+	n.session.opening = make(chan struct{}, 1)
+	n.leadership, n.endLeadership = context.WithCancel(context.Background())
+	n.cfg.Machine, n.cfg.OnCall = machine{n}, n.onCall
+	if err := n.cfg.Core.CheckTimes(); err != nil {
+		return nil, err
+	}
+	d, unlock, err := cfg.lockDir(&n.cfg)
+	if err != nil {
+		return nil, err
+	}
+	n.cleanups = append(n.cleanups, unlock)
+	if err := n.start(ctx, &cfg, &d); err != nil {
+		n.cleanUp()
+		return nil, err
+	}
+	go func() {
+		<-n.node.Done()
+		n.leaderChanged()
+		n.cleanUp()
+		close(n.done)
+	}()
+	if trouble := n.observerTrouble(); trouble != "" {
+		n.log().Warn(trouble)
+	}
+	switch {
+	case d.joining && !cfg.Observer:
+		err = n.join(ctx)
+	case d.isNew && cfg.Bootstrap && len(cfg.sortedJoin()) > 1:
+		// If the only voter acknowledged a command and lost its disk, all nodes would be empty again.
+		err = n.await(ctx, "another node to join", func(s node.State) bool { return len(s.VoterSet.Voters) > 1 })
+	}
+	if err != nil {
+		return nil, errors.Join(err, n.Close())
+	}
+	return n, nil
+}
+
+// start starts the underlying node. It writes to a new directory only after every other step that may fail.
+func (n *Node) start(ctx context.Context, cfg *Config, d *directory) (err error) {
+	if d.isNew {
+		if err := n.identify(ctx, cfg, d); err != nil {
+			return err
+		}
+	}
+	n.cfg.ClusterID, n.cfg.Directory, n.cfg.Properties = d.meta.ClusterID, core.DirectoryID(d.meta.Directory), path.Join(cfg.Dir, metaprops.FileName)
+	if err := n.listen(); err != nil {
+		return err
+	}
+	tracker := metrics.NewTracker(n.key(), nil)
+	if cfg.Metrics != nil {
+		if err := cfg.Metrics.Register(tracker); err != nil {
+			return err
+		}
+		n.cfg.Observer, n.cleanups = tracker, append(n.cleanups, func() { cfg.Metrics.Unregister(tracker) })
+	}
+	if d.isNew {
+		if err := cfg.create(n.cfg, *d); err != nil {
+			return err
+		}
+	}
+	if n.node, err = node.Start(n.cfg); err != nil {
+		return err
+	}
+	tracker.Watch(n.node.Network)
+	close(n.started)
+	return nil
+}
+
+// identify chooses the ids of a new directory. A bootstrapped or restored cluster has a new id, so that it never
+// mixes with an earlier one.
+func (n *Node) identify(ctx context.Context, cfg *Config, d *directory) (err error) {
+	cluster := ""
+	if cfg.Bootstrap && len(cfg.Join) > 0 {
+		if err := n.listen(); err != nil {
+			return err
+		}
+		stop, err := cfg.answerEmpty(&n.cfg)
+		if err != nil {
+			return err
+		}
+		defer stop()
+	}
+	if len(cfg.Join) > 0 {
+		cluster, err = cfg.findCluster(ctx, &n.cfg)
+	}
+	d.joining = cluster != ""
+	d.meta = metaprops.Properties{
+		Version: 1, NodeID: int32(cfg.ID), Directory: metaprops.NewDirectoryID(), ClusterID: cmp.Or(cluster, metaprops.NewDirectoryID().String()),
+	}
+	return err
+}
+
+// listen opens the listener, unless there is one.
+func (n *Node) listen() error {
+	if n.cfg.Listener != nil {
+		return nil
+	}
+	listener, err := net.Listen("tcp", n.cfg.Listen)
+	if err == nil {
+		n.cfg.Listener, n.cleanups = listener, append(n.cleanups, func() { listener.Close() })
+	}
+	return err
+}
+
+func (n *Node) cleanUp() {
+	for _, f := range n.cleanups {
+		f()
+	}
+}
