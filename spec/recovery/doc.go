@@ -5,6 +5,7 @@
 // non-empty set of their copies, chooses one, and appends a record that opens a new epoch and names
 // the new voters (operator.go). That log is installed on each new voter in several steps, and a
 // node may be started between any two. Then the new quorum runs. Some models let old voters return.
+// In others, old voters are still running at the time of the plan, or are brokers too (combined.go).
 //
 // Read [Properties] first. No committed record is lost if the copies include a majority of the old
 // voters. Otherwise the result keeps every record that a copy knows to be committed, and the plan

@@ -22,11 +22,27 @@ type Rules struct {
 	NoBlock bool
 	// KeepBrokerCopy never tells the operator to replace the broker's copy.
 	KeepBrokerCopy bool
+	// NoAsk does not ask whether old voters are running.
+	NoAsk bool
+	// AskOnlyForLeader goes ahead unless a running old voter is the leader.
+	AskOnlyForLeader bool
+	// IgnorePartitions finds losses only in the copies of the log.
+	IgnorePartitions bool
+	// WipeDirectory empties the directory of a combined node that is no longer a voter.
+	WipeDirectory bool
+	// CombinedAsBroker lets such a node keep a log that the result contains, as a broker may.
+	CombinedAsBroker bool
 }
 
-// plan stops all nodes, compares the given copies and decides on the recovered log. forget is set if the copies do
-// not record their high watermark, as is the case for Kafka between snapshots.
-func (m *machine) plan(s *State, copies, voters Set, forget bool) (violated, reached contract.Props) {
+// refuses reports whether the tool refuses to go ahead, after it has asked the old voters that are running.
+func (m *machine) refuses(s *State, running Set) bool {
+	return !m.rules.NoAsk && (running&s.Leading != 0 || running.majorityOf(allVoters) && !m.rules.AskOnlyForLeader)
+}
+
+// plan stops all nodes but those in running, compares the given copies and decides on the recovered log. forget is
+// set if the copies do not record their high watermark, as is the case for Kafka between snapshots.
+func (m *machine) plan(s *State, copies, voters, running Set, forget bool) (violated, reached contract.Props) {
+	before := *s
 	var known Log // the longest prefix that a copy knows to be committed
 	seen := uint8(0)
 	for i := range numNodes {
@@ -50,6 +66,10 @@ func (m *machine) plan(s *State, copies, voters Set, forget bool) (violated, rea
 		refuted := log.common(chosen) < known.common(chosen) || m.rules.TrustNewerEpoch && chosen.newer(log)
 		announced = announced || !chosen.contains(log) && !refuted
 	}
+	partitions, lost := m.partitions(&before, chosen)
+	reached |= OnlyPartitionsShowLoss.If(lost != 0 && !announced) | RunningVoterTolerated.If(running != 0)
+	announced = announced || lost != 0 && !m.rules.IgnorePartitions
+	violated |= PartitionLossAnnounced.If(lost != 0 && !announced)
 	for i := range copies.members {
 		log := s.Nodes[i].Log
 		dropped := log.common(s.Committed) > log.common(chosen)
@@ -69,12 +89,16 @@ func (m *machine) plan(s *State, copies, voters Set, forget bool) (violated, rea
 		kind = recoveredAlone
 	}
 	*s = State{
-		Nodes: s.Nodes, Result: chosen, Committed: chosen,
+		Nodes: s.Nodes, Result: chosen, Committed: chosen, Leading: s.Leading & running, Partitions: partitions,
 		Replace: m.model.Broker && !m.rules.KeepBrokerCopy && (!copies.has(broker) || !chosen.contains(s.Nodes[broker].Log)),
 	}
 	s.Result.append(record(epoch, 0, kind))
 	for i := range numNodes {
-		m.stop(s, i, copies, voters)
+		if running.has(i) {
+			s.Nodes[i].Phase = Returned
+		} else {
+			m.stop(s, i, copies, voters)
+		}
 	}
 	return violated, reached
 }
@@ -103,6 +127,10 @@ func (m *machine) stop(s *State, i int, copies, voters Set) {
 		*n = Node{Log: s.Result, Epoch: s.Result.lastEpoch(), Phase: Stopped}
 	case i == broker:
 		n.Phase = Stopped
+	case !voters.has(i) && m.model.Combined && copies.has(i):
+		n.Phase = Demoted
+	case !voters.has(i) && m.model.Combined:
+		*n = Node{Phase: Demoted}
 	case !voters.has(i) && m.model.Returns > 0:
 		n.Phase = Gone
 	case !voters.has(i):

@@ -12,6 +12,8 @@ var pins = map[string]module.Pin{
 	"recovery-one-returns":      {Distinct: 35318, Depth: 25},
 	"recovery-newer-returns":    {Distinct: 36680, Depth: 25},
 	"recovery-majority-returns": {Distinct: 5532, Depth: 23},
+	"recovery-combined":         {Distinct: 9260, Depth: 30},
+	"recovery-running":          {Distinct: 13236, Depth: 27},
 	"recovery-deep":             {Distinct: 3135086, Depth: 40},
 	"recovery-returns-deep":     {Distinct: 2414875, Depth: 36},
 }

@@ -17,9 +17,15 @@ const (
 	SavedByBroker
 	OlderEpochChosen
 	BrokerFollows
+
+	PartitionsKept
+	PartitionLossAnnounced
+	OnlyPartitionsShowLoss
+	DemotedNodeServes
+	RunningVoterTolerated
 )
 
-// Properties lists the safety properties, followed by the reachability properties.
+// Properties lists the safety and reachability properties.
 var Properties = []contract.Property{
 	{Name: "MajorityLosesNothing", Kind: contract.Always, Subject: "Plan", Doc: "with the copies of a majority of the old voters, the result has every committed record"},
 	{Name: "KnownCommitsKept", Kind: contract.Always, Subject: "Plan", Doc: "the result has every record that a copy knows to be committed"},
@@ -34,6 +40,12 @@ var Properties = []contract.Property{
 	{Name: "SavedByBroker", Kind: contract.Sometimes, Doc: "all voters are lost, and the broker's copy has every committed record"},
 	{Name: "OlderEpochChosen", Kind: contract.Sometimes, Doc: "the most up-to-date copy lacks a committed record, and another is chosen"},
 	{Name: "BrokerFollows", Kind: contract.Sometimes, Doc: "the broker learns of a commit of the new quorum"},
+
+	{Name: "PartitionsKept", Kind: contract.Always, Subject: "Demote", Doc: "no step removes a partition of a topic that the result has"},
+	{Name: "PartitionLossAnnounced", Kind: contract.Always, Subject: "Plan", Doc: "if a node has a partition of a topic that the result lacks, the plan announces a loss"},
+	{Name: "OnlyPartitionsShowLoss", Kind: contract.Sometimes, Doc: "a topic is lost that no copy of the log has, and its partitions show it"},
+	{Name: "DemotedNodeServes", Kind: contract.Sometimes, Doc: "a combined node that is no longer a voter follows the new quorum, with its partitions"},
+	{Name: "RunningVoterTolerated", Kind: contract.Sometimes, Doc: "the plan goes ahead while one old voter runs without leading"},
 }
 
 // Check implements module.Spec.

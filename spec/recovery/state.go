@@ -127,9 +127,10 @@ const (
 	Ready          // may be started
 	Gone           // an old voter that the plan assumes will stay down
 	Returned       // an old voter that runs on its old disk despite the plan
+	Demoted        // a combined node that is no longer a voter, and waits for the operator
 )
 
-var phaseNames = []string{"up", "stopped", "blocked", "log moved away", "log replaced", "ready", "gone", "returned"}
+var phaseNames = []string{"up", "stopped", "blocked", "log moved away", "log replaced", "ready", "gone", "returned", "demoted"}
 
 // Node is the disk of a node, and its phase.
 type Node struct {
@@ -159,7 +160,9 @@ type State struct {
 	// Elections and Appends count steps, before the plan and again after it.
 	Elections, Appends uint8
 	Returns            uint8
-	_                  [3]uint8
+	// Partitions holds the combined nodes that have a partition of a topic in Result.
+	Partitions Set
+	_          [2]uint8
 }
 
 func (s *State) planned() bool { return s.Result.End > 0 }

@@ -16,9 +16,10 @@ const (
 	actionInstall
 	actionStart
 	actionReturn
+	actionDemote
 )
 
-var actionNames = []string{"Elect", "Append", "Fetch", "Commit", "Plan", "Install", "Start", "Return"}
+var actionNames = []string{"Elect", "Append", "Fetch", "Commit", "Plan", "Install", "Start", "Return", "Demote"}
 
 const (
 	boundElections contract.Bound = iota
@@ -39,14 +40,18 @@ type Model struct {
 	Snapshot bool
 	// Broker adds the broker, which is otherwise gone from the start.
 	Broker bool
-	Deep   bool
+	// Combined makes the voters brokers too, with partitions next to their logs.
+	Combined bool
+	// Running lets the operator plan while B and C still run. The tool reaches every running voter.
+	Running bool
+	Deep    bool
 	// Unsafe names the property that the model is expected to violate, to show that an assumption is necessary.
 	Unsafe string
 }
 
 func (m *Model) constants() string {
-	return fmt.Sprintf("elections %d, appends %d, elections after %d, margin %d, returns %d, snapshot %t, broker %t",
-		m.Elections, m.Appends, m.ElectionsAfter, m.Margin, m.Returns, m.Snapshot, m.Broker)
+	return fmt.Sprintf("elections %d, appends %d, elections after %d, margin %d, returns %d, snapshot %t, broker %t, combined %t, running %t",
+		m.Elections, m.Appends, m.ElectionsAfter, m.Margin, m.Returns, m.Snapshot, m.Broker, m.Combined, m.Running)
 }
 
 type machine struct {
@@ -115,9 +120,12 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 		for follower := range numNodes {
 			violated, enabled = fetch(&t, follower, i)
 			reached = BrokerFollows.If(s.planned() && t.Nodes[broker].Committed > s.Result.End)
+			reached |= DemotedNodeServes.If(s.Result.voters() == onlyA && follower != i && t.Partitions.has(follower) && t.Nodes[follower].Committed > s.Result.End)
 			step(follower, actionFetch, 1<<i, enabled)
 		}
 		step(numNodes, actionInstall, 1<<i, m.install(&t, i))
+		violated, enabled = m.demote(&t, i)
+		step(numNodes, actionDemote, 1<<i, enabled)
 		step(i, actionReturn, 0, within(restartOldVoter(&t, i), &t.Returns, m.model.Returns, boundReturns))
 	}
 	for i := range numNodes {
@@ -133,9 +141,15 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 	if m.model.ElectionsAfter == 0 {
 		choices = choices[:2]
 	}
+	if m.model.Running {
+		choices = append(choices, runningB, runningC, runningB|runningC)
+	}
 	for copies := Set(1); copies <= all; copies++ {
 		for _, options := range choices {
-			violated, reached = m.plan(&t, copies, newVoters(options), options&forgotten != 0)
+			if m.refuses(s, runningVoters(options)) {
+				continue
+			}
+			violated, reached = m.plan(&t, copies, newVoters(options), runningVoters(options), options&forgotten != 0)
 			step(numNodes, actionPlan, copies|options, true)
 		}
 	}
@@ -145,7 +159,11 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 const (
 	keepVoters Set = 1 << (numNodes + iota)
 	forgotten
+	runningB
+	runningC
 )
+
+func runningVoters(options Set) Set { return options / runningB << 1 }
 
 func newVoters(options Set) Set {
 	if options&keepVoters != 0 {
@@ -161,9 +179,12 @@ func formatStep(_ int, i contract.Instance) string {
 		return fmt.Sprintf("%s(votes of %s)", action, args)
 	case actionFetch:
 		return fmt.Sprintf("%s(from %s)", action, args)
-	case actionInstall:
+	case actionInstall, actionDemote:
 		return fmt.Sprintf("%s(on %s)", action, args)
 	case actionPlan:
+		if running := runningVoters(args); running != 0 {
+			return fmt.Sprintf("%s(copies %s, new voters %s, while %s run)", action, args&allNodes, newVoters(args), running)
+		}
 		if args&forgotten != 0 {
 			return fmt.Sprintf("%s(copies %s without high watermarks, new voters %s)", action, args&allNodes, newVoters(args))
 		}
@@ -187,6 +208,7 @@ func (m *machine) Describe(s *State) []contract.Field {
 	fields.Add("committed", s.Committed.String(), true)
 	fields.Add("result", s.Result.String(), s.planned())
 	fields.Add("broker's copy", "replaced", s.Replace)
+	fields.Add("have partitions", s.Partitions.String(), s.Partitions != 0)
 	return fields
 }
 
