@@ -4,7 +4,9 @@ import (
 	"archive/tar"
 	"archive/zip"
 	"bufio"
+	"cmp"
 	"compress/bzip2"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -129,7 +131,7 @@ func (b *Bundle) unzip(root *os.Root, name string) error {
 	if size > float64(b.limits.Bytes-b.unpacked) {
 		return b.tooLarge()
 	}
-	var first error // an error in one entry does not affect later entries
+	var failed entryErrors
 	for _, f := range z.File {
 		if !f.Mode().IsRegular() {
 			continue
@@ -144,38 +146,75 @@ func (b *Bundle) unzip(root *os.Root, name string) error {
 		if errors.Is(err, errLimit) {
 			return err
 		}
-		if err != nil && first == nil {
-			first = fmt.Errorf("%s: %w", f.Name, err)
-		}
+		failed.add(f.Name, err)
 	}
-	return first
+	return failed.join(nil)
 }
 
 func (b *Bundle) untar(root *os.Root, r io.Reader) error {
+	var failed entryErrors
 	for archive := tar.NewReader(r); ; {
 		h, err := archive.Next()
 		switch {
 		case err == io.EOF:
 			_, err = b.copy(io.Discard, r) // verifies the checksum of a compressed stream
-			return err
+			return failed.join(err)
 		case err != nil && !errors.Is(err, tar.ErrInsecurePath):
-			return err
+			return failed.join(err)
 		case h.Size > b.limits.Bytes-b.unpacked:
 			return b.tooLarge()
 		case h.Typeflag == tar.TypeReg, h.Typeflag == tar.TypeGNUSparse:
 			err = b.extract(root, h.Name, archive)
 		case h.Typeflag == tar.TypeLink:
-			var first *os.File
-			if first, err = root.Open(local(h.Linkname)); err == nil {
-				err = errors.Join(b.extract(root, h.Name, first), first.Close())
-			}
+			err = b.link(root, h.Name, h.Linkname)
 		default: // directories, devices and symbolic links have no contents
 			err = b.count()
 		}
-		if err != nil {
+		if errors.Is(err, errLimit) {
 			return fmt.Errorf("%s: %w", h.Name, err)
 		}
+		failed.add(h.Name, err)
 	}
+}
+
+// link extracts a hard link as a copy. GNU tar stores the second mention of a file as a link to itself.
+func (b *Bundle) link(root *os.Root, name, target string) error {
+	if local(name) == local(target) || isAppleDouble(name) {
+		return b.count()
+	}
+	first, err := root.Open(local(target))
+	if err != nil {
+		return cmp.Or(b.count(), err)
+	}
+	return errors.Join(b.extract(root, name, first), first.Close())
+}
+
+// entryErrors summarizes the entries that could not be unpacked. They do not affect later entries.
+type entryErrors struct {
+	first error
+	more  int
+}
+
+func (e *entryErrors) add(name string, err error) {
+	switch {
+	case err == nil:
+	case e.first == nil:
+		e.first = fmt.Errorf("%s: %w", name, err)
+	default:
+		e.more++
+	}
+}
+
+// join returns the summary, together with the error that ended the archive, if any.
+func (e *entryErrors) join(last error) error {
+	err := e.first
+	if e.more > 0 {
+		err = fmt.Errorf("%w (and %d more entries)", err, e.more)
+	}
+	if err != nil && last != nil && !errors.Is(err, last) {
+		return fmt.Errorf("%w; then %w", err, last)
+	}
+	return cmp.Or(err, last)
 }
 
 // local turns the name of an entry into a relative path that stays inside its directory.
@@ -183,17 +222,27 @@ func local(name string) string {
 	return filepath.FromSlash(path.Clean("/" + strings.ReplaceAll(name, `\`, "/"))[1:])
 }
 
+// isAppleDouble reports whether an entry is one of the metadata files that macOS adds.
+func isAppleDouble(name string) bool { return strings.HasPrefix(filepath.Base(local(name)), "._") }
+
 // extract writes one entry to a file. On failure it removes the file, because a partial file would look like
 // damage.
 func (b *Bundle) extract(root *os.Root, name string, r io.Reader) error {
 	name = local(name)
-	if err := b.count(); err != nil || strings.HasPrefix(filepath.Base(name), "._") { // macOS adds these metadata files
+	if err := b.count(); err != nil || isAppleDouble(name) {
 		return err
+	}
+	// An entry whose name is taken goes to a directory of its own, which keeps its name and its siblings.
+	earlier := name
+	if info, err := root.Lstat(name); err == nil && info.Mode().IsRegular() {
+		key := [2]string{root.Name(), name}
+		b.repeats[key]++
+		name = filepath.Join(fmt.Sprintf("(copy %d)", b.repeats[key]+1), name)
 	}
 	if err := root.MkdirAll(filepath.Dir(name), 0o700); err != nil {
 		return err
 	}
-	w, err := root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	w, err := root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
 	}
@@ -201,7 +250,28 @@ func (b *Bundle) extract(root *os.Root, name string, r io.Reader) error {
 	if err = errors.Join(err, w.Close()); err != nil {
 		return errors.Join(err, root.Remove(name))
 	}
+	if name != earlier && sameContents(root, name, earlier) {
+		return root.Remove(name)
+	}
 	return nil
+}
+
+// sameContents reports whether two files can be read and are equal.
+func sameContents(root *os.Root, a, b string) bool {
+	var sums [2]string
+	for i, name := range []string{a, b} {
+		f, err := root.Open(name)
+		if err != nil {
+			return false
+		}
+		sum := sha256.New()
+		_, err = io.Copy(sum, f)
+		if errors.Join(err, f.Close()) != nil {
+			return false
+		}
+		sums[i] = string(sum.Sum(nil))
+	}
+	return sums[0] == sums[1]
 }
 
 func (b *Bundle) count() error {

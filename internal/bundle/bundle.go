@@ -50,10 +50,13 @@ type Bundle struct {
 	unpacked int64
 	entries  int
 	seen     map[string]bool // real paths
-	temp     string
+	// repeats counts the further entries of each name, by the archive's directory and the name.
+	repeats map[[2]string]int
+	temp    string
 }
 
-// errLimit makes Open fail. After any other error in an archive, only the rest of that archive is skipped.
+// errLimit makes Open fail. After any other error in an archive, only that entry is skipped, or the rest of a
+// stream that cannot be read further.
 var errLimit = errors.New("unpack it and name only the logs and metadata directories")
 
 // Open lists the files of args, in which "-" is standard input. progress may be nil.
@@ -63,7 +66,7 @@ func Open(args []string, progress func(doing string, bytes int64)) (*Bundle, err
 
 // Open is like the function [Open] with other limits.
 func (l Limits) Open(args []string, progress func(doing string, bytes int64)) (*Bundle, error) {
-	b := &Bundle{limits: l, seen: map[string]bool{}, Progress: progress}
+	b := &Bundle{limits: l, seen: map[string]bool{}, repeats: map[[2]string]int{}, Progress: progress}
 	for _, arg := range args {
 		if err := b.addArg(arg); err != nil {
 			return nil, errors.Join(err, b.Close())

@@ -101,3 +101,40 @@ func TestRefusals(t *testing.T) {
 		require.ErrorContains(t, err, want)
 	}
 }
+
+// TestRepeatedAndBadEntries checks that no entry replaces another, and that a bad entry costs only itself.
+func TestRepeatedAndBadEntries(t *testing.T) {
+	t.Chdir(t.TempDir())
+	type entry struct{ name, text, link string }
+	repeated := []entry{{name: "a/b.log", text: "one"}, {name: "./a/b.log", text: "two"}, {name: "a/b.log", text: "one"}, {name: "a/b.log/c", text: "below a file"}, {name: "z", text: "last"}}
+	var asTar, asZip bytes.Buffer
+	w, z := tar.NewWriter(&asTar), zip.NewWriter(&asZip)
+	for _, e := range append(repeated, entry{name: "z", link: "./z"}, entry{name: "y", link: "missing"}) {
+		h := &tar.Header{Name: e.name, Size: int64(len(e.text)), Linkname: e.link, Typeflag: tar.TypeLink}
+		if e.link == "" {
+			h.Typeflag = tar.TypeReg
+			f, err := z.Create(e.name)
+			require.NoError(t, err)
+			f.Write([]byte(e.text))
+		}
+		require.NoError(t, w.WriteHeader(h))
+		w.Write([]byte(e.text))
+	}
+	require.NoError(t, w.Close())
+	require.NoError(t, z.Close())
+	for _, content := range [][]byte{asTar.Bytes(), asZip.Bytes()} {
+		require.NoError(t, os.WriteFile("in", content, 0o600))
+		b, err := Open([]string{"in"}, nil)
+		require.NoError(t, err)
+		found := map[string]string{}
+		for _, f := range b.Files {
+			text, err := os.ReadFile(f.Path)
+			require.NoError(t, err)
+			found[filepath.ToSlash(f.Name)] = string(text)
+		}
+		require.Equal(t, map[string]string{"in/a/b.log": "one", "in/(copy 2)/a/b.log": "two", "in/z": "last"}, found)
+		require.Len(t, b.Unread, 1)
+		require.ErrorContains(t, b.Unread[0], "a/b.log/c")
+		require.NoError(t, b.Close())
+	}
+}
