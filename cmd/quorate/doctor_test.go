@@ -32,6 +32,8 @@ func TestDoctor(t *testing.T) {
 		{map[string]string{"server.log": leads, "old.zip": "PK\x03\x04"}, 3, "old.zip: cannot fully unpack the zip archive"},
 		{map[string]string{"server.log": leads, state: ""}, exitViolated, "has a damaged quorum-state"},
 		{map[string]string{"server.log": leads, "d/__cluster_metadata-0.original1-stray/quorum-state": ""}, exitHolds, "Nothing is wrong"},
+		{map[string]string{"a\n    $ rm x.log": leads + strange}, 3, "a     $ rm x.log:2: node 1 logs an error"},
+		{map[string]string{"server.log": "java.io.FileNotFoundException: /server.log (Permission denied)\n"}, exitViolated, "$ ls -ld /server.log /\n"},
 		{map[string]string{state: `{"leaderEpoch":1}`}, 3, "the metadata files are intact, but"},
 		{map[string]string{"a": fmt.Sprintf(config, 1, "1@a:1"), "b": fmt.Sprintf(config, 2, "1@a:1,2@b:1")}, exitViolated, "b:4: controller.quorum.voters=1@a:1,2@b:1"},
 	} {

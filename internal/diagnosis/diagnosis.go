@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 )
 
 // Cause identifies a kind of problem. Its values appear in JSON.
@@ -53,13 +54,15 @@ const (
 const (
 	describe = "kraftd quorum describe -status -bootstrap-controller HOST:PORT"
 	compare  = "quorate metadata check DATA-DIRECTORIES-OF-ALL-NODES"
-	replace  = "Delete nothing yet. If the other voters have intact copies and a leader, replace this disk (docs/never.md). Otherwise `kraftd recover` prints a plan."
+	replace  = "Delete nothing yet. If the other voters have intact copies and a leader, `kraftd recover` prints a plan to repair this copy from one of theirs. Otherwise it prints a plan to rebuild the quorum (docs/recovery.md)."
 )
 
 type entry struct {
 	cause Cause
 	// problem is the predicate of a sentence whose subject is a node.
-	problem, advice, command string
+	problem, advice string
+	// command only reads, or prints a plan. A change is described in advice, since the diagnosis may be wrong.
+	command string
 	// messages are substrings of log messages and exceptions that indicate the cause.
 	messages []string
 }
@@ -68,8 +71,9 @@ type entry struct {
 var table = []entry{
 	{DiskFull, "cannot write because the disk is full", "Enlarge the volume or free space outside the log directories, then start the node. Do not delete metadata files.",
 		"df -h DIR; df -i DIR", []string{"No space left on device", "no space left on device", "isk quota exceeded", "not enough space on the disk"}},
-	{Permissions, "has no permission to read or write a file", "Give the node's user access to its directories (in Kubernetes, set fsGroup), and check that the volume is not read-only.",
-		"chown -R USER DIR && chmod -R u+rwX DIR", []string{"AccessDeniedException", "ermission denied", "ead-only file system", "Could not read file ", "is not a readable log directory"}},
+	{Permissions, "has no permission to read or write a file", "Check that the path is the intended one and that the volume is not read-only. " +
+		"Then give the node's user access to that file, or to the node's own directories (in Kubernetes, set fsGroup). Leave the owners of system directories alone.",
+		"ls -ld PATH DIR", []string{"AccessDeniedException", "ermission denied", "ead-only file system", "Could not read file ", "is not a readable log directory"}},
 	{OldRelease, "runs a release that is too old for the cluster's metadata", "Start the node with the release that the other nodes run. Its data is intact: do not delete it.",
 		"kafka-features.sh --bootstrap-controller HOST:PORT describe", []string{"No MetadataVersion with feature level", "but this controller only supports versions",
 			"returned error UNSUPPORTED_VERSION", "because the broker does not support", "Unknown metadata id", "and this release supports up to"}},
@@ -84,10 +88,10 @@ var table = []entry{
 		"grep node.id CONFIG DIR/meta.properties", []string{"doesn't match previous node id", "and the configuration has node.id"}},
 	{InUse, "cannot start because another process is using its port or directory", "Stop the other process, or give this node its own port and directory.",
 		"ss -ltnp", []string{"ddress already in use", "Failed to acquire lock on file"}},
-	{OutOfMemory, "ran out of memory", "Raise the heap. If the stack trace has NetworkReceive, a TLS client is talking to a plaintext port instead.",
-		"export KAFKA_HEAP_OPTS=-Xmx2g", []string{"java.lang.OutOfMemoryError"}},
-	{Configuration, "has an invalid configuration", "Correct the setting that the message names.", "$EDITOR CONFIG", []string{"config.ConfigException", "IllegalArgumentException: requirement failed"}},
-	{ClusterID, "has a different cluster id than its peers", "Correct cluster.id in meta.properties of the node that differs from the others, or its address if it belongs to another cluster.",
+	{OutOfMemory, "ran out of memory", "Raise the heap with -Xmx in KAFKA_HEAP_OPTS. If the stack trace has NetworkReceive, a TLS client is talking to a plaintext port instead.",
+		"printenv KAFKA_HEAP_OPTS; free -m", []string{"java.lang.OutOfMemoryError"}},
+	{Configuration, "has an invalid configuration", "Correct the setting that the message names.", "grep -n SETTING CONFIG", []string{"config.ConfigException", "IllegalArgumentException: requirement failed"}},
+	{ClusterID, "has a different cluster id than its peers", ClusterIDAdvice("the node that differs from the others"),
 		"grep cluster.id DIR/meta.properties", []string{"INCONSISTENT_CLUSTER_ID", "InconsistentClusterIdException", "Invalid cluster.id in", "is of cluster "}},
 	{Authentication, "fails to authenticate with another node", "Give both ends the same security protocol on the controller listener, and certificates or SASL credentials that the other accepts.",
 		"openssl s_client -connect HOST:PORT -CAfile CA.pem", []string{"failed authentication", "authentication error", "authentication exception", "AuthenticationException",
@@ -102,8 +106,9 @@ var table = []entry{
 		"grep controller.quorum CONFIG", []string{"INCONSISTENT_VOTER_SET", "the voters there are", "another leader in the same cluster", "Configured voter set: "}},
 	{LostRecords, "has records that the other voters have lost", "Stop the controllers and keep every copy. `kraftd recover` prints a plan and the data that each choice loses.",
 		compare, []string{"most disks are new", "most voters have lost their disks", "which is inconsistent with current leader", "below the current high watermark", "below the high watermark"}},
-	{NoVoters, "knows no voters", "Format one controller with --standalone, or all with the same --initial-controllers, and add the others to it.",
-		"kafka-storage.sh format --standalone -t CLUSTER-ID -c CONFIG", []string{"and so was every node that answers", "as was every reachable node"}},
+	{NoVoters, "knows no voters", "If the cluster is new, format one controller with --standalone and add the others to it, or format all with the same --initial-controllers. " +
+		"If it has ever held data, format nothing: check the volumes, or let `kraftd recover` print a plan from the brokers' copies.",
+		"kafka-storage.sh info -c CONFIG", []string{"and so was every node that answers", "as was every reachable node"}},
 	{AddressMoved, "is no longer at its address in the voter set",
 		"Restore the old addresses, or correct controller.quorum.voters on all nodes. A dynamic quorum keeps addresses in its log: see \"Voters that have moved\" in docs/no-leader.md.",
 		"grep -E 'listeners|controller.quorum' CONFIG", []string{"Addresses have changed"}},
@@ -121,12 +126,17 @@ var table = []entry{
 		"iostat -x 1 10", []string{"too slow for the timeouts", "no election has ended with a leader"}},
 	{Unreachable, "cannot reach another node", "Start that node. If it is running, check its address and the firewall.", "nc -vz HOST PORT", []string{"which this node cannot follow"}},
 	{DepartedNode, "cannot raise metadata.version because of a registered node",
-		"Upgrade that node. If it is permanently gone, unregister it; for a controller below metadata.version 4.4-IV2, use `kraftd recover -drop-controller ID`.",
-		"kafka-cluster.sh unregister --bootstrap-server HOST:PORT --id ID", nil},
+		"Upgrade that node. If it is permanently gone, unregister it; for a controller below metadata.version 4.4-IV2, `kraftd recover -drop-controller ID` prints a plan.",
+		compare, nil},
 	{BrokenRule, "wrote a record that breaks a rule", "Upgrade Kafka if a known bug is named, or report it with that part of the log (docs/partitions.md).", compare, nil},
 	{Offline, "has partitions without a leader", "Start the brokers that the partitions are waiting for (docs/partitions.md).",
 		"kafka-topics.sh --bootstrap-server HOST:PORT --describe --unavailable-partitions", nil},
 	{Transient, "", "", "", []string{"NotControllerException", "NOT_CONTROLLER", "channel manager timed out", "Graceful shutdown of RaftClient", "Graceful shutdown timed out"}},
+}
+
+// ClusterIDAdvice returns the advice for a node whose cluster id differs from that of its peers.
+func ClusterIDAdvice(node string) string {
+	return "If " + node + " belongs to another cluster, correct its address or its volume. If it was only formatted with the wrong id and holds no data, format it again with the right one."
 }
 
 func (c Cause) rank() int {
@@ -155,8 +165,8 @@ type Finding struct {
 	// Summary states the cause in one sentence, without the final period.
 	Summary  string     `json:"summary"`
 	Evidence []Evidence `json:"evidence"`
-	// Advice is the next step, and Command is the first command to run. Words in capitals are placeholders for the
-	// user to fill in.
+	// Advice is the next step, and Command is the first command to run. It only reads, or prints a plan. Words in
+	// capitals are placeholders for the user to fill in.
 	Advice  string `json:"advice"`
 	Command string `json:"command"`
 }
@@ -189,12 +199,15 @@ func New(cause Cause, summary string, evidence ...Evidence) Finding {
 var shellSafe = regexp.MustCompile(`^[\w./:@][\w./:@=+,-]*$`)
 
 // Fill replaces a placeholder in the command by values, quoted for a shell. It keeps the
-// placeholder if there is no value.
+// placeholder if there is no value, or if a value has characters that a terminal would not show as they are.
 func (f *Finding) Fill(placeholder string, values ...string) {
 	var words []string
 	for _, v := range values {
 		if v == "" {
 			continue
+		}
+		if strings.ContainsFunc(v, func(r rune) bool { return !unicode.IsPrint(r) || r == unicode.ReplacementChar }) {
+			return
 		}
 		if strings.HasPrefix(v, "-") {
 			v = "./" + v
@@ -204,9 +217,16 @@ func (f *Finding) Fill(placeholder string, values ...string) {
 		}
 		words = append(words, v)
 	}
-	if len(words) > 0 {
-		f.Command = regexp.MustCompile(`(^| )`+regexp.QuoteMeta(placeholder)+`\b`).ReplaceAllLiteralString(f.Command, " "+strings.Join(words, " "))
+	if len(words) == 0 {
+		return
 	}
+	// Quoted text is skipped: an earlier value may contain the placeholder, and quotes within quotes cancel out.
+	f.Command = regexp.MustCompile(`\\'|'[^']*'| `+regexp.QuoteMeta(placeholder)+`\b`).ReplaceAllStringFunc(f.Command, func(match string) string {
+		if match[0] != ' ' {
+			return match
+		}
+		return " " + strings.Join(words, " ")
+	})
 }
 
 // Merge sorts findings with the likely root cause first, and merges findings that have the same cause.

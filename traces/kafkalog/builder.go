@@ -71,6 +71,7 @@ type builder struct {
 	truncated bool
 	// registered is the last time that a controller logged a broker's registration.
 	registered int64
+	recurring  recurring
 }
 
 // MaxFacts is the maximum number of events in a timeline: elections, connections and errors, counting repeated
@@ -118,6 +119,12 @@ func (t *builder) line(l *line) {
 	if l.file != t.file {
 		t.file, t.node, t.unowned = l.file, -1, len(t.facts)
 	}
+	if hasDate(t.to) && l.when != 0 && !hasDate(l.when) {
+		l.when, l.undated = t.to, true
+	}
+	if hasDate(l.when) && !hasDate(t.from) {
+		t.from = l.when
+	}
 	if l.when != 0 && (t.from == 0 || l.when < t.from) {
 		t.from = l.when
 	}
@@ -131,6 +138,7 @@ func (t *builder) line(l *line) {
 	if !marked {
 		l.node = t.node
 	}
+	t.recurring.add(l)
 	if t.node = l.node; l.node < 0 {
 		t.problem(l, &fact{node: -1, peer: -1})
 		return
@@ -149,6 +157,9 @@ func (t *builder) line(l *line) {
 		n.last = line{file: l.file, at: l.at, when: l.when, undated: l.undated}
 	}
 }
+
+// hasDate reports whether a time has a date. A time of day alone, as in a container's start script, is in 1970.
+func hasDate(when int64) bool { return when > int64(365*24*time.Hour) }
 
 // kafkaLine processes an entry logged by Kafka.
 func (t *builder) kafkaLine(n *nodeLog, l *line) {

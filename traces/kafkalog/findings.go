@@ -191,6 +191,7 @@ func (d *diagnoser) namedCauses() {
 				dir = path.Dir(dir)
 			}
 			f.Fill("DIR", dir)
+			f.Fill("PATH", m[1])
 		}
 		for _, s := range list {
 			if host, port := splitAddress(s.address); host != "" {
@@ -220,7 +221,6 @@ func (d *diagnoser) namedCauses() {
 			}
 		case diagnosis.DepartedNode:
 			f.Summary = fmt.Sprintf("metadata.version cannot be raised because node %d is registered with an older release", s.Peer)
-			f.Fill("ID", fmt.Sprint(s.Peer))
 		}
 	}
 }
@@ -250,7 +250,7 @@ func (d *diagnoser) clusterID(f *Finding, list []*Symptom) {
 	odd := slices.MaxFunc(slices.Sorted(maps.Keys(others)), func(a, b int32) int { return cmp.Compare(len(others[a]), len(others[b])) })
 	f.Summary = fmt.Sprintf("node %d has a different cluster id than %s", odd, diagnosis.Nodes(others[odd]...))
 	if len(others[odd]) > len(others[others[odd][0]]) {
-		f.Advice = fmt.Sprintf("Correct cluster.id in meta.properties of node %d, or its address if it belongs to another cluster.", odd)
+		f.Advice = diagnosis.ClusterIDAdvice(diagnosis.Nodes(odd))
 	}
 }
 

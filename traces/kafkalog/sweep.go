@@ -19,6 +19,8 @@ func (t *builder) timeline() *Timeline {
 	for _, f := range t.facts {
 		if f.when == 0 { // from a file without dates, such as the output of a failed start
 			f.when, f.last = t.to, t.to
+		} else if hasDate(t.from) && !hasDate(f.when) {
+			f.when, f.last, f.undated = t.from, max(f.last, t.from), true
 		}
 		a.roles = a.roles || f.kind == becomes
 	}
@@ -75,6 +77,7 @@ func (t *builder) timeline() *Timeline {
 		}
 	}
 	a.Leader = s.leader
+	a.Recurring = t.recurringErrors(a)
 	t.diagnose(a)
 	return a
 }

@@ -162,9 +162,11 @@ func (r *Report) advise(ref *replica, all []*replica) {
 		l := all[slices.IndexFunc(all, func(l *replica) bool { return l.Name == d.Copy })]
 		switch {
 		case l.Node >= 0 && len(voters) > 0 && !l.isVoter(voters):
-			d.Remedy = fmt.Sprintf("Node %d is not a voter. If the quorum has a leader, stop the node and move %s away: it fetches the log again", l.Node, l.Name)
+			d.Remedy = fmt.Sprintf("Node %d is not a voter. If the quorum has a leader, stop the node and replace %s with a copy of the leader's. "+
+				"A broker that starts without one may set partitions aside", l.Node, l.Name)
 		case len(voters) > 0 && len(intact) > len(voters)/2:
-			d.Remedy = fmt.Sprintf("The intact copies %s are a majority of the %d voters. Once they have a leader, replace the damaged disk (docs/never.md, \"One disk is lost\")",
+			d.Remedy = fmt.Sprintf("The intact copies %s are a majority of the %d voters. Once they have a leader, replace the damaged disk (docs/never.md, \"One disk is lost\"). "+
+				"If it also holds partitions, keep it: `kraftd recover` prints a plan to repair the metadata log alone",
 				strings.Join(intact, " and "), len(voters))
 		default:
 			d.Remedy = "These copies do not show an intact majority of the voters, so delete nothing. Check the other controllers' and the brokers' copies too; " +

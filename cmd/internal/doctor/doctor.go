@@ -98,6 +98,9 @@ func (r *Report) readLogs(b *bundle.Bundle) {
 			past += s.Count
 		}
 	}
+	for i := range logs.Recurring {
+		r.Unexplained = append(r.Unexplained, logs.Recurring[i].Evidence())
+	}
 	if past > 0 {
 		r.Notes = append(r.Notes, fmt.Sprintf("Errors that are resolved by the end of the logs were logged %s. `quorate kafka-log` lists them", count(past, "time")))
 	}

@@ -44,13 +44,17 @@ func (r *Report) History() string {
 // WriteText writes the cause, the evidence and the next step, followed by a list of the examined input.
 func (r *Report) WriteText(w io.Writer) error {
 	var b strings.Builder
-	line := func(format string, args ...any) { // file names and messages may contain terminal control characters
-		b.WriteString(strings.Map(func(c rune) rune {
-			if c != '\n' && unicode.IsControl(c) {
-				return ' '
-			}
-			return c
-		}, fmt.Sprintf(format+"\n", args...)))
+	// File names and messages may contain terminal control characters, or line breaks that make them look like advice.
+	line := func(format string, args ...any) {
+		for i, arg := range args {
+			args[i] = strings.Map(func(c rune) rune {
+				if unicode.IsControl(c) {
+					return ' '
+				}
+				return c
+			}, fmt.Sprint(arg))
+		}
+		fmt.Fprintf(&b, format+"\n", args...)
 	}
 	line("%s", r.Headline())
 	for i, f := range r.Findings {
@@ -72,7 +76,7 @@ func (r *Report) WriteText(w io.Writer) error {
 			line("  %v", item(i))
 		}
 		if n > most {
-			line("  (and %d more; -json lists all)", n-most)
+			line("  (and %v more; -json lists all)", n-most)
 		}
 	}
 	list("Not explained", len(r.Unexplained), func(i int) any { return r.Unexplained[i] })
@@ -80,7 +84,10 @@ func (r *Report) WriteText(w io.Writer) error {
 	list("Bring", len(r.Bring), func(i int) any { return r.Bring[i] })
 	list("Notes", len(r.Notes), func(i int) any { return r.Notes[i] + "." })
 	list("Live nodes", len(r.Live), func(i int) any { return r.Live[i].Address + ": " + r.Live[i].Text })
-	line("\n%s", strings.TrimSpace(r.Input()+"\n"+r.History()))
+	line("\n%s", r.Input())
+	for text := range strings.Lines(r.History()) {
+		line("%s", strings.TrimSpace(text))
+	}
 	_, err := io.WriteString(w, b.String())
 	return err
 }

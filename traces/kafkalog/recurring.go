@@ -1,0 +1,130 @@
+package kafkalog
+
+import (
+	"cmp"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/diagnosis"
+)
+
+// Kafka logs many lasting failures as WARN or INFO, and no list of messages covers them. Such lines are grouped by
+// template instead, and a group is reported if it continues to the end of the log.
+
+const (
+	// A group needs minRepeats lines over at least minSpan, which distinguishes it from the retries of one start or
+	// one election. It ends at a pause of maxPause.
+	minRepeats = 4
+	minSpan    = int64(patience)
+	maxPause   = int64(2 * time.Minute)
+	// maxTemplates bounds the memory.
+	maxTemplates = 10_000
+)
+
+// template identifies the lines of a node that differ only in names and numbers.
+type template struct {
+	node         int32
+	words, error string
+}
+
+// repetition is the latest group of lines with one template.
+type repetition struct {
+	first, last, longestPause int64
+	count                     int
+	file                      string
+	line                      int64
+	text, exception           string
+}
+
+// recurring holds the latest group of each template.
+type recurring map[template]*repetition
+
+// errorName matches the name of an exception, or of an error code after a word such as "error".
+var errorName = regexp.MustCompile(`\b[A-Z]\w+Exception\b|(?:[Ee]rror|ailed|ailure)[\w ]{0,20}?[ :='"(\[{]+([A-Z]{3,}(?:_[A-Z]+)+)\b`)
+
+// errorOf returns the error that an entry carries, or "".
+func errorOf(l *line) string {
+	if l.exception != "" {
+		class, _, _ := strings.Cut(l.exception, ":")
+		return class
+	}
+	mentions := strings.Contains(l.text, "rror") || strings.Contains(l.text, "ail")
+	if strings.Contains(l.text, "Exception") || mentions && strings.Contains(l.text, "_") {
+		if m := errorName.FindStringSubmatch(l.text[:min(len(l.text), 1000)]); m != nil {
+			return cmp.Or(m[1], m[0])
+		}
+	}
+	if l.level == "WARN" && (mentions || strings.Contains(l.text, "could not") || strings.Contains(l.text, "nable to")) {
+		return l.level
+	}
+	return ""
+}
+
+// firstWords returns the first words of a message that consist only of letters.
+func firstWords(text string) string {
+	var words []string
+	for word := range strings.FieldsSeq(text) {
+		if strings.ContainsFunc(strings.TrimRight(word, ":,."), func(r rune) bool { return r|0x20 < 'a' || r|0x20 > 'z' }) {
+			continue
+		}
+		if words = append(words, word); len(words) == 3 {
+			break
+		}
+	}
+	return strings.Clone(strings.Join(words, " "))
+}
+
+// add processes an entry. Errors are symptoms already, and kraftd logs a lasting problem only once.
+func (r *recurring) add(l *line) {
+	if l.level == "ERROR" || l.level == "FATAL" || l.level == "DEBUG" || l.level == "TRACE" || l.context == kraftd || l.when == 0 {
+		return
+	}
+	name := errorOf(l)
+	if name == "" {
+		return
+	}
+	key := template{l.node, firstWords(l.text), name}
+	switch g := (*r)[key]; {
+	case g != nil && l.when <= g.last: // the same instant, or a copy of the line in another file
+	case g != nil && l.when-g.last < maxPause:
+		g.count, g.longestPause, g.last = g.count+1, max(g.longestPause, l.when-g.last), l.when
+	default:
+		if *r == nil {
+			*r = recurring{}
+		} else if len(*r) >= maxTemplates {
+			maps.DeleteFunc(*r, func(_ template, g *repetition) bool { return g.count < minRepeats || l.when-g.last >= maxPause })
+		}
+		if key.error = strings.Clone(name); len(*r) < maxTemplates {
+			(*r)[key] = &repetition{first: l.when, last: l.when, count: 1, file: l.file, line: l.at, text: shorten(l.text), exception: l.thrown()}
+		}
+	}
+}
+
+// recurringErrors returns the groups that continue to the end, except those that are symptoms of the timeline.
+func (t *builder) recurringErrors(a *Timeline) (list []Symptom) {
+	for key, g := range t.recurring {
+		end := t.to
+		if n := t.nodes[key.node]; n != nil {
+			if end = n.end; n.started > g.last {
+				continue
+			}
+		}
+		// The group continues if the next line is not overdue.
+		continues := end-g.last <= 2*g.longestPause && end-g.last <= 3*(g.last-g.first)/int64(g.count) && t.to-g.last < recent
+		if g.count < minRepeats || g.last-g.first < minSpan || !continues || diagnosis.Classify(g.text+" "+g.exception) == diagnosis.Transient ||
+			slices.ContainsFunc(a.Signs, func(s Symptom) bool { return s.File == g.file && s.Line == g.line }) {
+			continue
+		}
+		list = append(list, Symptom{
+			At: moment(g.first), Last: moment(g.last), Node: key.node, Kind: Reported, Peer: -1, Text: g.text, Exception: g.exception,
+			Ongoing: true, Count: g.count, File: g.file, Line: g.line,
+		})
+	}
+	slices.SortFunc(list, func(a, b Symptom) int {
+		return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line))
+	})
+	return list
+}
