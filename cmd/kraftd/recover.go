@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"os"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,6 +31,7 @@ type recoverFlags struct {
 	recovery.Options
 	file                 string
 	dryRun, undo, asJSON bool
+	ignored              []string
 }
 
 func newRecover() *cobra.Command {
@@ -37,7 +40,8 @@ func newRecover() *cobra.Command {
 		Use: "recover", Short: "Repair a stopped node, or rebuild a quorum from surviving copies",
 		Long: `Repairs a stopped controller's metadata log, or rebuilds a quorum from surviving copies of it.
 The directories may be Kafka's or kraftd's. By default it prints a plan and changes nothing.
-It keeps the old log for --undo, and never touches partition data. See docs/recovery.md.
+It keeps the old log for --undo, and never touches partition data. Before a rebuild it asks the old
+voters, and refuses while they have a leader or a majority is running. See docs/recovery.md.
 
 Exit codes: 0 planned or done, 1 refused or failed, 2 invalid usage.`,
 		Example: `  kraftd recover --config 1.properties                  # repair damaged files
@@ -61,6 +65,10 @@ Exit codes: 0 planned or done, 1 refused or failed, 2 invalid usage.`,
 			return err
 		})
 	})
+	cmdline.Group(cmd, "The old quorum", func(s *pflag.FlagSet) {
+		s.StringSliceVar(&f.Addresses, "bootstrap-controller", nil, "also ask the old voters at these `HOST:PORT`s, separated by commas")
+		s.StringSliceVar(&f.ignored, "ignore-address", nil, "do not ask this `HOST:PORT`, which no longer belongs to the quorum (repeatable)")
+	})
 	cmdline.Group(cmd, "The new quorum", func(s *pflag.FlagSet) {
 		s.Func("voters", "the new `VOTERS`, as ID[@HOST:PORT[:DIRECTORY_ID]],...", func(s string) (err error) {
 			f.Voters, err = parseNewVoters(s)
@@ -80,6 +88,11 @@ func (f *recoverFlags) run(args []string, stdout io.Writer) error {
 	case f.undo && len(o.From)+len(o.Use)+len(o.Voters)+len(o.DropControllers)+len(o.DropBrokers) > 0:
 		return usagef("-undo cannot be combined with -from, -use, -voters, -drop-controller or -drop-broker")
 	}
+	for _, addr := range slices.Concat(o.Addresses, f.ignored) {
+		if host, _, err := net.SplitHostPort(addr); err != nil || host == "" || strings.TrimSpace(addr) != addr {
+			return usagef("%q is not HOST:PORT", addr)
+		}
+	}
 	c, cfg, err := loadNode(f.file)
 	if err != nil {
 		return err
@@ -90,6 +103,7 @@ func (f *recoverFlags) run(args []string, stdout io.Writer) error {
 	if err := checkTarget(c, o.From, f.dryRun); err != nil {
 		return err
 	}
+	o.LogDirs, o.Addresses, o.Ask = c.LogDirs, slices.Concat(o.Addresses, c.Bootstrap), askVoters(f.file, f.ignored)
 	var plan *recovery.Plan
 	switch {
 	case f.undo:
@@ -107,6 +121,8 @@ func (f *recoverFlags) run(args []string, stdout io.Writer) error {
 		fmt.Fprint(stdout, plan)
 	case !f.dryRun:
 		fmt.Fprintf(stdout, "%s\nDone.\n", plan)
+	case plan.QuorumRuns:
+		fmt.Fprintf(stdout, "%s\nNothing was changed. This plan cannot be carried out while the quorum is running.\n", plan)
 	case len(plan.Losses) > 0:
 		fmt.Fprintf(stdout, "%s\nNothing was changed. To carry out this plan, add -dry-run=false -accept-loss.\n", plan)
 	default:
@@ -142,15 +158,16 @@ func loadNode(file string) (*config.Config, node.Config, error) {
 func checkTarget(c *config.Config, from []string, dryRun bool) error {
 	if _, err := metaprops.Read(fs.OS{}, c.MetadataLogDir); errors.Is(err, fs.ErrNotExist) {
 		cluster, mode := "ID", " -no-initial-controllers"
-		for _, dir := range from {
+		for _, dir := range slices.Concat(from, c.LogDirs) {
 			if p, err := metaprops.Read(fs.OS{}, dir); err == nil && p.ClusterID != "" {
-				cluster = quoted(p.ClusterID)
+				cluster = shellWord(p.ClusterID)
 			}
 		}
 		if len(c.Voters) > 0 {
 			mode = ""
 		}
-		return fmt.Errorf("%s is not formatted: first run kraftd format -config %s -cluster-id %s%s", c.MetadataLogDir, quoted(c.File), cluster, mode)
+		return fmt.Errorf("%s is not formatted: check that the right volume is mounted, and if it is new, run kraftd format -config %s -cluster-id %s -ignore-formatted%s",
+			c.MetadataLogDir, shellWord(c.File), cluster, mode)
 	}
 	if info, err := os.Stat(c.MetadataLogDir); err == nil && !dryRun && os.Geteuid() == 0 {
 		if owner := info.Sys().(*syscall.Stat_t).Uid; owner != 0 {
@@ -158,6 +175,16 @@ func checkTarget(c *config.Config, from []string, dryRun bool) error {
 		}
 	}
 	return nil
+}
+
+var plainWord = regexp.MustCompile(`^[\w./:@+,-]+$`)
+
+// shellWord quotes s for a POSIX shell.
+func shellWord(s string) string {
+	if plainWord.MatchString(s) {
+		return s
+	}
+	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
 }
 
 func parseNumber(s string) (int32, error) {

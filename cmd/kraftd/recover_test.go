@@ -6,6 +6,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -18,8 +19,9 @@ import (
 // Kafka accepts but kraftd start does not.
 func TestBackupAndRecover(t *testing.T) {
 	o := newOwner(t, 1, "", "127.0.0.1:0")
-	o.set("controller.quorum.bootstrap.servers", "127.0.0.1:1")
-	o.set("advertised.listeners", "CONTROLLER://127.0.0.1:1")
+	before, after := loopback.Addr(t), loopback.Addr(t)
+	o.set("controller.quorum.bootstrap.servers", before)
+	o.set("advertised.listeners", "CONTROLLER://"+before)
 	o.format("-standalone")
 	expect := func(code int, text string, args ...string) string {
 		t.Helper()
@@ -29,7 +31,7 @@ func TestBackupAndRecover(t *testing.T) {
 		return out
 	}
 	backup := o.dir + "/backup"
-	restore := []string{"recover", "-config", o.file, "-from", backup, "-voters", "1@127.0.0.1:2"}
+	restore := []string{"recover", "-config", o.file, "-from", backup, "-voters", "1@" + after}
 	running := o.start()
 	o.commits(3)
 	expect(0, "is intact: offsets 0 to", "backup", "-config", o.file, "-out", backup)
@@ -44,7 +46,7 @@ func TestBackupAndRecover(t *testing.T) {
 	o.set("ssl.keystore.location", "/no/such.jks")
 	require.Contains(t, expect(0, "Nothing was changed", restore...), "may be lost too", "a backup is not a voter's latest state")
 	var plan recovery.Plan
-	require.NoError(t, json.Unmarshal([]byte(expect(0, "at 127.0.0.1:2", append(restore, "-json", "-dry-run=false")...)), &plan))
+	require.NoError(t, json.Unmarshal([]byte(expect(0, "at "+after, append(restore, "-json", "-dry-run=false")...)), &plan))
 	require.Equal(t, recovery.Rebuild, plan.Action)
 	o.set("listener.security.protocol.map", "")
 	o.set("ssl.keystore.location", "")
@@ -89,4 +91,39 @@ func TestJoinAfterRecovery(t *testing.T) {
 	require.Zero(t, code, errs)
 	survivor.stop(first)
 	joiner.stop(second)
+}
+
+// TestRecoverBesideRunningQuorum stops one of three static voters, and takes it for the only survivor.
+func TestRecoverBesideRunningQuorum(t *testing.T) {
+	addrs := []string{loopback.Addr(t), loopback.Addr(t), loopback.Addr(t)}
+	var nodes []*owner
+	var running []*process
+	for i, addr := range addrs {
+		o := newOwner(t, i+1, fmt.Sprintf("1@%s,2@%s,3@%s", addrs[0], addrs[1], addrs[2]), addr)
+		o.format()
+		nodes, running = append(nodes, o), append(running, o.start())
+	}
+	o := nodes[0]
+	require.Eventually(t, func() bool {
+		_, out, _ := command("dump", "-print-data-log", o.log("00000000000000000000.log"))
+		return strings.Count(out, "REGISTER_CONTROLLER_RECORD") >= 3
+	}, time.Minute, 20*time.Millisecond)
+	o.stop(running[0])
+	o.set("controller.quorum.voters", "1@"+addrs[0])
+	rebuild := []string{"recover", "-config", o.file, "-voters", "1"}
+	code, out, _ := command(rebuild...)
+	require.Zero(t, code)
+	require.Contains(t, out, "cannot be carried out while the quorum is running")
+	_, out, _ = command(append(rebuild, "-ignore-address", addrs[1], "-ignore-address", addrs[2])...)
+	require.Contains(t, out, "To carry out this plan")
+
+	rebuild = append(rebuild, "-dry-run=false", "-accept-loss")
+	code, _, errs := command(rebuild...)
+	require.Equal(t, 1, code)
+	require.Contains(t, errs, "the quorum is still running: ")
+	require.NoDirExists(t, o.dir+"/data/__cluster_metadata-0.original1-stray")
+	nodes[1].stop(running[1])
+	nodes[2].stop(running[2])
+	code, _, errs = command(rebuild...)
+	require.Zero(t, code, errs)
 }

@@ -2,13 +2,11 @@ package recovery
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"text/tabwriter"
 
 	"github.com/quorate/quorate/impl/log"
-	"github.com/quorate/quorate/impl/metadata"
 )
 
 // advise adds the warnings and steps of a rebuild.
@@ -20,33 +18,15 @@ func (p *planner) advise(voters []int32) {
 		p.Warnings = append(p.Warnings, fmt.Sprintf("The copies include a majority of the old voters (%s of %s). If they are those voters' latest state, and not backups, "+
 			"the result has every committed record.", list(present), list(old)))
 	}
+	if i := slices.IndexFunc(p.replicas, func(o *replica) bool { return p.rewound(p.chosen, o) }); i >= 0 && p.Use == "" {
+		p.Warnings = append(p.Warnings, fmt.Sprintf("The chosen log was written after its disk had been emptied or restored. To continue from the original log instead, pass %s to -use.", p.replicas[i].dir))
+	}
 	gone := "Every old voter that is not recovered"
 	if ids := slices.DeleteFunc(slices.Clone(old), func(id int32) bool { return slices.Contains(voters, id) }); len(ids) > 0 {
 		gone += " (" + list(ids) + ")"
 	}
-	p.Warnings = append(p.Warnings, gone+" must stay down until its directory is wiped. A returning majority forms a second quorum.")
-
-	brokers := p.brokers()
-	p.Steps = append(p.Steps, "Keep all nodes stopped until their step below.")
-	if others := voters[1:]; len(others) > 0 {
-		p.Steps = append(p.Steps, fmt.Sprintf("Recover the other voters (%s): on each, run kraftd recover -config FILE -from COPY, where COPY is a copy of %s.", list(others), p.dir.path))
-	}
-	if len(brokers) > 0 {
-		p.Steps = append(p.Steps, fmt.Sprintf("Copy %s for the brokers that need it below. Never just delete a broker's copy: it may then set aside partitions.", p.dir.join(metadata.LogDir)))
-	}
-	p.Steps = append(p.Steps, "Start the new voters.")
-	if len(voters) < len(old) && p.contents.controls != nil {
-		p.Steps = append(p.Steps, "To add voters again, format each with -no-initial-controllers, start it, and run kraftd quorum add-controller.")
-	}
-	if len(brokers) == 0 {
-		p.Steps = append(p.Steps, fmt.Sprintf("If there are observers: on each, move %s away, set the new voters' addresses, and start it.", metadata.LogDir))
-		return
-	}
-	p.Steps = append(p.Steps, "On each broker, set the new voters' addresses. Leave its partition directories and meta.properties alone. "+
-		"A broker sets aside or deletes the partitions of topics that the result lacks, so copy those first.")
-	for _, id := range brokers {
-		p.Steps = append(p.Steps, fmt.Sprintf("Broker %d: %s", id, p.brokerStep(id)))
-	}
+	p.Warnings = append(p.Warnings, gone+" must stay down until its steps below start it. A majority that returns with its old metadata logs forms a second quorum.")
+	p.listSteps(voters)
 }
 
 // presentVoters returns the old voters whose own, complete directory is among the copies.
@@ -67,38 +47,6 @@ func (p *planner) presentVoters(old []int32) (present []int32) {
 	return present
 }
 
-// brokers returns the brokers that are registered in any copy and are not being dropped.
-func (p *planner) brokers() []int32 {
-	var ids []int32
-	for _, s := range p.states {
-		ids = slices.AppendSeq(ids, maps.Keys(s.image.Brokers))
-	}
-	slices.Sort(ids)
-	return slices.DeleteFunc(slices.Compact(ids), func(id int32) bool { return slices.Contains(p.DropBrokers, id) })
-}
-
-func (p *planner) brokerStep(id int32) string {
-	// An empty copy is not safe: Kafka may act on the leader's snapshot before it has the later
-	// records, and then sets aside the partitions of all topics that are newer than the snapshot.
-	replace := fmt.Sprintf("Replace its %s with a copy of the recovered one, and start it.", metadata.LogDir)
-	if slices.Contains(p.contents.voters, id) {
-		return "it is a new voter too, and needs nothing more."
-	}
-	step := "its copy was not compared. It may have records that the result lacks, so consider adding it to -from. " + replace
-	for _, r := range p.replicas {
-		switch {
-		case r.meta.NodeID != id:
-		case len(r.damage) > 0:
-			return "its copy is damaged. " + replace
-		case !p.chosen.history.contains(r.history.end()):
-			return "its copy is ahead of the result. " + replace
-		default:
-			step = fmt.Sprintf("the result contains its copy %s. Start it; if it has run since that copy was made, first replace its %s with a copy of the recovered one.", r.dir, metadata.LogDir)
-		}
-	}
-	return step
-}
-
 func (h *history) String() string {
 	if h.start.end > 0 {
 		return fmt.Sprintf("a snapshot at offset %d and the records up to offset %d", h.start.end, h.end().end)
@@ -117,6 +65,9 @@ func (l Loss) String() string {
 		state += ", and which are unreadable because of damage"
 	}
 	text := fmt.Sprintf("offsets %d to %d of %s, which %s", l.From, l.To, l.Copy, state)
+	if l.Partitions != nil {
+		text = fmt.Sprintf("%s in %s, which the broker will set aside or delete", count(len(l.Partitions), "partition"), l.Copy)
+	}
 	for _, change := range l.Changes[:min(listed, len(l.Changes))] {
 		text += "\n  " + change
 	}
@@ -138,7 +89,7 @@ func (p *Plan) String() string {
 			if mark == "" {
 				mark = fmt.Sprint(i+1, ".")
 			}
-			fmt.Fprintf(&b, "  %s %s\n", mark, strings.ReplaceAll(line, "\n", "\n    "))
+			fmt.Fprintf(&b, "  %s %s\n", mark, strings.ReplaceAll(line, "\n", "\n  "+strings.Repeat(" ", len(mark)+1)))
 		}
 	}
 	losses := func(title string, all []Loss) {
@@ -150,9 +101,9 @@ func (p *Plan) String() string {
 	}
 	if len(p.Copies) > 0 {
 		table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-		fmt.Fprintln(table, "copy\tnode\toffsets\tlast epoch\tepoch seen\tknown committed\ttopics")
+		fmt.Fprintln(table, "copy\tnode\toffsets\tlast epoch\tepoch seen\tknown committed\ttopics\tpartitions on disk")
 		for _, c := range p.Copies {
-			fmt.Fprintf(table, "%s\t%s\t%d to %d\t%d\t%d\tbelow %d\t%s\n", c.Dir, orUnknown(int(c.Node)), c.Start, c.End, c.LastEpoch, c.Epoch, c.Committed, orUnknown(c.Topics))
+			fmt.Fprintf(table, "%s\t%s\t%d to %d\t%d\t%d\tbelow %d\t%s\t%d\n", c.Dir, orUnknown(int(c.Node)), c.Start, c.End, c.LastEpoch, c.Epoch, c.Committed, orUnknown(c.Topics), c.Partitions)
 		}
 		table.Flush()
 	}

@@ -24,6 +24,8 @@ type Copy struct {
 	Committed int64 `json:"committed"`
 	// Topics is the number of topics, or -1 if the copy does not hold Kafka's metadata.
 	Topics int `json:"topics"`
+	// Partitions is the number of partition directories next to the log.
+	Partitions int `json:"partitions,omitempty"`
 	// Damage lists the damaged or missing files, and Notes lists other anomalies.
 	Damage []string `json:"damage,omitempty"`
 	Notes  []string `json:"notes,omitempty"`
@@ -35,9 +37,19 @@ type Copy struct {
 type comparison struct {
 	replicas []*replica
 	states   map[*history]*summary
+	// partitions are the partitions in the given directories, once addPartitions has read them.
+	partitions []partition
 }
 
 func compare(fsys fs.FS, dirs []string) (*comparison, error) {
+	c, err := readCopies(fsys, dirs)
+	if err == nil {
+		c.replay(c.replicas)
+	}
+	return c, err
+}
+
+func readCopies(fsys fs.FS, dirs []string) (*comparison, error) {
 	c := &comparison{states: map[*history]*summary{}}
 	var first *replica // the first copy that has a cluster id
 	for _, dir := range dirs {
@@ -51,7 +63,7 @@ func compare(fsys fs.FS, dirs []string) (*comparison, error) {
 		}
 		c.replicas = append(c.replicas, r)
 		switch id := r.meta.ClusterID; {
-		case len(c.replicas) > 1 && len(r.files) == 0 && id == "":
+		case len(c.replicas) > 1 && len(r.files) == 0 && id == "" && !hasPartitions(fsys, r.dir):
 			return c, fmt.Errorf("%s holds no log: specify a directory that contains %s, and unpack archives first", dir, metadata.LogDir)
 		case id == "":
 		case first == nil:
@@ -61,7 +73,17 @@ func compare(fsys fs.FS, dirs []string) (*comparison, error) {
 		}
 	}
 	link(c.replicas)
-	for _, r := range c.replicas {
+	return c, nil
+}
+
+func hasPartitions(fsys fs.FS, dir string) bool {
+	found, _ := readPartitions(fsys, dir, 0)
+	return len(found) > 0
+}
+
+// replay computes the metadata at the end of some copies.
+func (c *comparison) replay(replicas []*replica) {
+	for _, r := range replicas {
 		state, err := r.history.replay(r.history.end().end)
 		if err == nil {
 			c.states[r.history] = summarize(state.Image())
@@ -69,7 +91,6 @@ func compare(fsys fs.FS, dirs []string) (*comparison, error) {
 			r.notes = append(r.notes, fmt.Sprintf("its records cannot be read as Kafka's metadata (%v), so losses are given as offsets only", err))
 		}
 	}
-	return c, nil
 }
 
 func (c *comparison) close() {
@@ -88,9 +109,15 @@ func (c *comparison) copies() (all []Copy) {
 		if s := c.state(h); s != nil {
 			topics = len(slices.Collect(s.image.Topics()))
 		}
+		partitions := 0
+		for i := range c.partitions {
+			if c.partitions[i].dir == r.dataDir() {
+				partitions++
+			}
+		}
 		all = append(all, Copy{
 			Dir: r.dir, Node: r.meta.NodeID, Start: h.start.end, End: h.end().end, LastEpoch: h.end().epoch, Epoch: r.epoch(),
-			Committed: r.committed, Topics: topics, Damage: r.damage, Notes: r.notes, Losses: c.losses(h),
+			Committed: r.committed, Topics: topics, Partitions: partitions, Damage: r.damage, Notes: r.notes, Losses: c.losses(h),
 		})
 	}
 	return all

@@ -4,10 +4,11 @@
 //
 // [NewPlan] compares a stopped node's directory with other copies of the log and changes nothing.
 // [Apply] carries the plan out, and [Undo] brings the original back. [Backup] copies the log of a
-// running node, and [Verify] checks such a copy.
+// running node, and [Verify] checks such a copy. [FindRewind] reports copies that show lost records.
 //
 // Every operation has the same three stages. It reads all intact batches and snapshots of each copy
 // (replica.go), joins them into complete logs (history.go), and writes one of these to a new
 // directory (write.go). Apply then exchanges that directory with the node's (swap.go). No other
-// directory is written to.
+// directory is written to. A plan also examines the partitions next to each log (partitions.go), looks
+// for a running quorum (running.go), and lists the steps for each node (steps.go).
 package recovery

@@ -47,7 +47,10 @@ func recordOf(word string) []byte {
 	case '@':
 		return encode(&records.AccessControlEntryRecord{ID: topicID(word), ResourceType: 2, ResourceName: "t", PatternType: 3, Principal: "User:" + word[1:], Host: "*", Operation: 3, PermissionType: 2})
 	case 'c':
-		return encode(&records.RegisterControllerRecord{ControllerID: n})
+		return encode(&records.RegisterControllerRecord{ControllerID: n, EndPoints: []records.ControllerEndpoint{{Name: "CONTROLLER", Host: "registered", Port: uint16(n)}}})
+	case 'p': // "pa2" is partition 0 of topic a, on broker 2
+		replicas := []int32{int32(word[len(word)-1] - '0')}
+		return encode(&records.PartitionRecord{TopicID: topicID(word[1 : len(word)-1]), Replicas: replicas, Isr: replicas, Leader: replicas[0]})
 	case 'b', 'B': // B is not fenced
 		return encode(&records.RegisterBrokerRecord{BrokerID: n, Fenced: word[0] == 'b'})
 	case '(':

@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/kafka/records"
 )
 
-// Loss is a range of records that one copy has, or had, and a chosen log lacks.
+// Loss is a range of records that one copy has, or had, and a chosen log lacks. If Partitions is set, it is
+// instead the partitions in one directory that the chosen log lacks.
 type Loss struct {
 	// Copy is the directory that has the records.
 	Copy string `json:"copy"`
@@ -26,12 +27,16 @@ type Loss struct {
 	Unreadable bool `json:"unreadable,omitempty"`
 	// Changes are the lost topics, ACLs, settings and so on, if the log holds Kafka's metadata.
 	Changes []string `json:"changes,omitempty"`
+	// Partitions are the names of the partitions' directories. From and To are then 0.
+	Partitions []string `json:"partitions,omitempty"`
+
+	node int32 // the node that has the partitions
 }
 
 // committedEnd returns the end of the readable part of the copy that it knows to be committed.
 func (r *replica) committedEnd() position { return r.history.at(r.committed) }
 
-// losses returns the records that the copies have and h lacks. It omits records that cannot have been committed,
+// losses returns the records and partitions that the copies have and h lacks. It omits records that cannot have been committed,
 // and records that change no metadata.
 func (c *comparison) losses(h *history) (losses []Loss) {
 	committed := int64(0)
@@ -43,7 +48,7 @@ func (c *comparison) losses(h *history) (losses []Loss) {
 	for _, r := range c.replicas {
 		if own := r.history; !h.contains(own.end()) {
 			loss := Loss{Copy: r.dir, From: h.shared(own), To: own.end().end, Committed: !h.contains(r.committedEnd())}
-			if (loss.Committed || loss.From >= committed) && c.describe(&loss, h, own) {
+			if (loss.Committed || loss.From >= committed || h.reusesEpoch(own)) && c.describe(&loss, h, own) {
 				losses = append(losses, loss)
 			}
 		}
@@ -54,7 +59,7 @@ func (c *comparison) losses(h *history) (losses []Loss) {
 			losses = append(losses, Loss{Copy: r.dir, From: from, To: r.claimed.end, Committed: r.committed > from, Unreadable: true})
 		}
 	}
-	return losses
+	return append(losses, c.lostPartitions(h)...)
 }
 
 // describe fills in the changes that other has and h lacks, and reports whether anything is lost.

@@ -18,8 +18,15 @@ import (
 // repaired, or the node copies a log that was recovered on another voter.
 type Options struct {
 	// From are other copies of the log: directories of voters, observers, brokers and backups.
-	// They are only read.
+	// They are only read, and so are the partitions in them.
 	From []string
+	// LogDirs are further directories in which the node keeps partitions.
+	LogDirs []string
+	// Ask queries the node at an address, and is called concurrently. If it is nil, only the locks on the directories
+	// in From show whether the old quorum is running.
+	Ask func(addr string) Answer
+	// Addresses are asked in addition to those that the copies and the node's configuration have.
+	Addresses []string
 	// Use is the copy to recover from. The default is the copy that loses the least data.
 	Use string
 	// Voters are the voters of the rebuilt quorum. In a static quorum they must be those of the
@@ -58,7 +65,7 @@ const (
 const epochMargin = 1000
 
 // ErrLoss is returned if a plan discards records and [Options.AcceptLoss] is not set.
-var ErrLoss = errors.New("this discards records that may be committed: add -accept-loss to proceed")
+var ErrLoss = errors.New("this discards records that may be committed, or partitions: add -accept-loss to proceed")
 
 // Plan describes a recovery. Its String method prints it for an operator.
 type Plan struct {
@@ -69,10 +76,12 @@ type Plan struct {
 	Chosen string `json:"chosen,omitempty"`
 	// Epoch is the epoch that the node starts in.
 	Epoch int32 `json:"epoch,omitempty"`
-	// Losses are the records that some copy has and the result lacks.
+	// Losses are the records and partitions that some copy has and the result lacks.
 	Losses []Loss `json:"losses,omitempty"`
+	// QuorumRuns is set if the old quorum is running. [Apply] then returns [ErrRunning].
+	QuorumRuns bool `json:"quorumRuns,omitempty"`
 	// Changes lists the changes to the directory, Warnings lists the risks that cannot be ruled out, and Steps
-	// lists the operator's follow-up actions.
+	// lists the operator's follow-up actions. After a rebuild, it has one item for each node, with a line for each step.
 	Changes  []string `json:"changes,omitempty"`
 	Warnings []string `json:"warnings,omitempty"`
 	Steps    []string `json:"steps,omitempty"`
@@ -114,6 +123,9 @@ func run(cfg node.Config, o Options, apply bool) (*Plan, error) {
 		return nil, err
 	}
 	p.own = p.replicas[0]
+	if err := p.addPartitions(dir.fsys, o.LogDirs); err != nil {
+		return nil, err
+	}
 	p.askNode()
 	p.Action, p.Copies = None, p.copies()
 	if err := p.decide(); err != nil {
@@ -121,6 +133,13 @@ func run(cfg node.Config, o Options, apply bool) (*Plan, error) {
 	}
 	if p.Action == None {
 		return &p.Plan, nil
+	}
+	if p.Action != Repair {
+		if err := p.checkRunning(); err != nil && apply {
+			return &Plan{Action: None, Copies: p.Copies, QuorumRuns: true}, err
+		} else if err != nil {
+			p.QuorumRuns, p.Warnings = true, slices.Insert(p.Warnings, 0, "Do not proceed, because "+err.Error()+".")
+		}
 	}
 	kept, err := dir.nextName(original)
 	if err != nil {
@@ -236,7 +255,8 @@ func (p *planner) adopt() error {
 	p.Action, p.Losses, p.contents.static = Adopt, p.losses(p.chosen.history), p.staticVoters()
 	p.keepVote()
 	p.Changes = append(p.Changes, fmt.Sprintf("copy the recovered log of %s, %s", p.chosen.dir, p.chosen.history))
-	p.Steps = []string{"Start the node. Follow the other steps that the recovery of the first voter printed."}
+	p.savePartitions((*nodeSteps)(&p.Steps), int32(p.node.ID))
+	p.Steps = append(p.Steps, "Start the node. Follow the other steps that the recovery of the first voter printed.")
 	return nil
 }
 

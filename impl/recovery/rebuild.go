@@ -96,16 +96,7 @@ func (p *planner) staticVoters() (ids []int32) {
 }
 
 // oldVoters returns the ids of the voters at the end of the chosen log, if it records them.
-func (p *planner) oldVoters() []int32 {
-	h := p.chosen.history
-	if voters := h.voters(); voters != nil {
-		return idsOf(voters)
-	}
-	if b := h.last((*batch).opensEpoch); b != nil {
-		return slices.Sorted(slices.Values(b.control.change.Voters))
-	}
-	return nil
-}
+func (p *planner) oldVoters() []int32 { return p.chosen.history.voterIDs() }
 
 // newVoters returns the requested voters, by id. For a static quorum only their ids are set.
 func (p *planner) newVoters() (voters []log.Voter, err error) {
@@ -192,7 +183,7 @@ func (p *planner) checkMember() error {
 	id := int32(p.node.ID)
 	voters := p.chosen.history.voters()
 	if ids := p.oldVoters(); !slices.Contains(ids, id) {
-		return fmt.Errorf("node %d is not one of the voters %s in %s: start it with an empty log, and add it with kraftd quorum add-controller", id, list(ids), p.chosen.dir)
+		return fmt.Errorf("node %d is not one of the voters %s in %s: follow the steps that the recovery of the first voter printed for it", id, list(ids), p.chosen.dir)
 	} else if voters == nil && !slices.Equal(ids, p.staticVoters()) {
 		return fmt.Errorf("%s has the static voters %s: set controller.quorum.voters to them", p.chosen.dir, list(ids))
 	}

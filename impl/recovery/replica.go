@@ -50,6 +50,7 @@ type segment struct {
 type batch struct {
 	position
 	base    int64
+	time    int64
 	segment *segment
 	at      int64
 	size    int32
@@ -253,7 +254,7 @@ func peekBatch(in *bufio.Reader, left, least, most int64) (batch, error) {
 		return batch{}, nil
 	}
 	found := it.Batch()
-	b := batch{position: positionOf(found), base: base, size: int32(size)}
+	b := batch{position: positionOf(found), base: base, time: found.Timestamp, size: int32(size)}
 	if found.Control {
 		b.control = new(control)
 		if change, err := found.LeaderChange(); err == nil {

@@ -231,6 +231,9 @@ func Undo(cfg node.Config, acceptLoss, dryRun bool) (*Plan, error) {
 	result, _ := fs.ReadFile(d.fsys, d.join(metadata.LogDir, resultFile))
 	if _, err := fmt.Sscan(string(result), &end, &epoch); err != nil || end != r.claimed.end || epoch != int64(r.epoch()) {
 		plan.Losses = []Loss{{Copy: d.path, From: min(end, r.claimed.end), To: r.claimed.end, Committed: r.committed > end}}
+		if plan.Losses, err = d.describeUndo(plan.Losses[0], in); err != nil {
+			return nil, err
+		}
 		plan.Warnings = []string{"The node has run since the recovery. It will lose the records and votes from that time, and nodes that fetched those records will be ahead of it."}
 	}
 	switch {
@@ -240,4 +243,25 @@ func Undo(cfg node.Config, acceptLoss, dryRun bool) (*Plan, error) {
 		return plan, ErrLoss
 	}
 	return plan, d.swap(in, out)
+}
+
+// describeUndo adds the metadata and the partitions that are lost if the kept log replaces the current one.
+func (d directory) describeUndo(loss Loss, kept string) ([]Loss, error) {
+	c := &comparison{states: map[*history]*summary{}}
+	defer c.close()
+	for _, dir := range []string{d.path, d.join(kept)} {
+		r, err := readReplica(d.fsys, dir)
+		if err != nil {
+			return nil, err
+		}
+		link([]*replica{r})
+		c.replicas = append(c.replicas, r)
+	}
+	c.replay(c.replicas)
+	current, old := c.replicas[0].history, c.replicas[1].history
+	all := Loss{From: old.shared(current)}
+	c.describe(&all, old, current)
+	loss.Changes = all.Changes
+	err := c.addPartitions(d.fsys, nil)
+	return append([]Loss{loss}, c.lostPartitions(old)...), err
 }

@@ -6,9 +6,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/impl/recovery"
 	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/diagnosis"
 	"github.com/quorate/quorate/traces/metadatalog"
@@ -50,14 +52,62 @@ func (r *Report) readMetadata(files []bundle.File) {
 			}
 		}
 	}
+	rewound := r.findRewind(m, files)
 	for _, d := range m.Divergences {
-		if !d.Lost {
+		switch {
+		case rewound:
+		case d.Lost:
+			r.add(diagnosis.LostRecords, fmt.Sprintf("%s and %s have different records from offset %d on, and the files do not show which are the original ones", d.Copy, m.Checked, d.From),
+				diagnosis.Evidence{File: d.Copy, Text: d.Text})
+		default:
 			r.Notes = append(r.Notes, d.Text)
-			continue
 		}
-		r.add(diagnosis.LostRecords, fmt.Sprintf("the quorum has lost the records at offsets %d to %d, which %s still has", d.From, d.To, d.Copy), diagnosis.Evidence{File: d.Copy, Text: d.Text})
 	}
 	r.checkCluster(m)
+}
+
+// findRewind compares the copies with the code of kraftd recover. It reports whether the quorum has lost records, and
+// if so adds a finding.
+func (r *Report) findRewind(m *metadatalog.Report, files []bundle.File) bool {
+	paths := map[string]string{}
+	for _, f := range files {
+		paths[filepath.Dir(f.Name)] = filepath.Dir(f.Path)
+	}
+	var dirs []string
+	copies, clusters := map[string]metadatalog.Copy{}, map[string]bool{"": true}
+	for _, c := range m.Copies {
+		if dir := paths[c.Name]; dir != "" && c.End > 0 {
+			dirs, copies[dir], clusters[c.Cluster] = append(dirs, dir), c, true
+		}
+	}
+	if len(dirs) < 2 || len(clusters) > 2 { // compareIDs reports different clusters
+		return false
+	}
+	rewind, err := recovery.FindRewind(dirs)
+	if err != nil {
+		r.Unread = append(r.Unread, "the copies of the metadata log could not be compared: "+err.Error())
+	}
+	if rewind == nil {
+		return false
+	}
+	lacking := copies[rewind.Dir]
+	evidence := []diagnosis.Evidence{{File: lacking.Name, Text: fmt.Sprintf("this log was written later than the following, but without their records. It ends at offset %d in epoch %d", lacking.End, lacking.Epoch)}}
+	most := rewind.Losses[0]
+	for _, l := range rewind.Losses {
+		text := fmt.Sprintf("keep this copy: it has offsets %d to %d", l.From, l.To-1)
+		if n := min(len(l.Changes), 5); n > 0 {
+			text += ", with " + strings.Join(l.Changes[:n], ", ")
+			if more := len(l.Changes) - n; more > 0 {
+				text += fmt.Sprintf(" and %d more", more)
+			}
+		}
+		if evidence = append(evidence, diagnosis.Evidence{File: copies[l.Copy].Name, Text: text}); l.To > most.To {
+			most = l
+		}
+	}
+	r.add(diagnosis.LostRecords, fmt.Sprintf("the metadata log of %s was emptied or restored: the quorum has lost the records at offsets %d to %d, which %s still has",
+		diagnosis.Nodes(lacking.Node), most.From, most.To-1, copies[most.Copy].Name), evidence...)
+	return true
 }
 
 // compareIDs adds a finding for each copy with the wrong cluster id or directory id. It reports whether the cluster
