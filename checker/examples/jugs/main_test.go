@@ -26,6 +26,9 @@ func TestModuleOfItsOwn(t *testing.T) {
 	root, err := filepath.Abs("../../..")
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "main.go"), source, 0o666))
+	sums, err := os.ReadFile(filepath.Join(root, "go.sum")) // so that go mod tidy needs no checksum database
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "go.sum"), sums, 0o666))
 	quoted := "'" + root + "'"
 	commands := strings.NewReplacer("../quorate", quoted,
 		"go run", "go work init . "+quoted+"\ngo run"). // so packages are built once for all tests
