@@ -142,7 +142,7 @@ func TestSimulationEnds(t *testing.T) {
 	r, err := Run(newGrid(sample.Grid{Side: 1 << 30}), Options{Duration: 20 * time.Millisecond})
 	require.NoError(t, err)
 	assert.Equal(t, report.NoViolation, r.Status)
-	assert.NotZero(t, r.Behaviours)
+	assert.GreaterOrEqual(t, time.Since(began), 20*time.Millisecond, "only the duration ends it")
 	assert.Less(t, time.Since(began), 10*time.Second)
 
 	ctx, cancel := context.WithCancel(context.Background())

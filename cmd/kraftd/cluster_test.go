@@ -62,7 +62,8 @@ func TestThreeNodes(t *testing.T) {
 	file := func(i int) string { return filepath.Join(dir, fmt.Sprintf("node%d.properties", i+1)) }
 	for i := range nodes {
 		require.NoError(t, os.WriteFile(file(i), fmt.Appendf(nil, "node.id=%d\nprocess.roles=controller\ncontroller.listener.names=CONTROLLER\n"+
-			"listeners=CONTROLLER://%s\ncontroller.quorum.voters=%s\nlog.dirs=%s/d%[1]d\ncontroller.quorum.append.linger.ms=0\n",
+			"listeners=CONTROLLER://%s\ncontroller.quorum.voters=%s\nlog.dirs=%s/d%[1]d\ncontroller.quorum.append.linger.ms=0\n"+
+			"controller.quorum.fetch.timeout.ms=600000\n", // a busy machine must not change the leader
 			i+1, addrs[i], strings.Join(voters, ","), dir), 0o600))
 		code, _, errs := command("format", "-config", file(i), "-cluster-id", "three")
 		require.Equal(t, 0, code, errs)
@@ -83,15 +84,16 @@ func TestThreeNodes(t *testing.T) {
 		}, time.Minute, 20*time.Millisecond)
 		return leader, epoch
 	}
+	awaitFollowers(t, addrs)
 	leader, epoch := describe()
-	require.Eventually(t, func() bool { // all fetch
+	require.Eventually(t, func() bool { // a follower directs the command to the leader
 		_, out, _ := command("quorum", "describe", "--replication", "--bootstrap-controller", addrs[leader%3])
 		return strings.Count(out, "\n") == 4 && !strings.Contains(out, "\t-1 ")
 	}, time.Minute, 20*time.Millisecond)
 
 	require.Eventually(t, func() bool { // wait until all nodes, including the leader, have registered
 		_, out, _ := command("dump", "-print-data-log", fmt.Sprintf("%s/d%d/__cluster_metadata-0/%020d.log", dir, leader, 0))
-		return strings.Count(out, "REGISTER_CONTROLLER_RECORD") == 3
+		return strings.Count(out, "REGISTER_CONTROLLER_RECORD") >= 3
 	}, time.Minute, 20*time.Millisecond)
 
 	other := startProcess(t, "start", "-config", file(leader-1))

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 	"github.com/quorate/quorate/impl/node/loopback"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -30,7 +32,8 @@ type voters struct {
 	nodes []*process
 }
 
-// startVoters formats and starts three voters, with extra configuration lines.
+// startVoters formats and starts three voters, with extra configuration lines. It returns when all of them follow
+// one leader. Their fetch timeout never expires, so a busy machine does not change the leader.
 func startVoters(t *testing.T, more string) *voters {
 	v := &voters{t: t, dir: t.TempDir(), nodes: make([]*process, 3)}
 	var names []string
@@ -41,13 +44,23 @@ func startVoters(t *testing.T, more string) *voters {
 	for i := range v.nodes {
 		require.NoError(t, os.WriteFile(v.file(i), fmt.Appendf(nil, "node.id=%d\nprocess.roles=controller\ncontroller.listener.names=CONTROLLER\n"+
 			"listeners=CONTROLLER://%s\ncontroller.quorum.voters=%s\nlog.dirs=%s/d%[1]d\ncontroller.quorum.append.linger.ms=0\n"+
-			"controller.quorum.election.timeout.ms=300\ncontroller.quorum.fetch.timeout.ms=800\n%[5]s",
+			"controller.quorum.election.timeout.ms=300\ncontroller.quorum.fetch.timeout.ms=600000\n%[5]s",
 			i+1, v.addrs[i], strings.Join(names, ","), v.dir, more), 0o600))
 		code, _, errs := command("format", "-config", v.file(i), "-cluster-id", "three")
 		require.Equal(t, 0, code, errs)
 		v.start(i)
 	}
+	awaitFollowers(t, v.addrs)
 	return v
+}
+
+// awaitFollowers waits until every voter has fetched in the leader's epoch, so that no election is in progress.
+func awaitFollowers(t *testing.T, addrs []string) {
+	t.Helper()
+	require.Eventually(t, func() bool {
+		_, out, _ := command("quorum", "describe", "--replication", "--bootstrap-controller", strings.Join(addrs, ","))
+		return strings.Count(out, "\n") == 1+len(addrs) && !strings.Contains(out, "\t-1 ")
+	}, time.Minute, 20*time.Millisecond)
 }
 
 func (v *voters) file(i int) string {
@@ -249,7 +262,7 @@ func TestConfigsAreLinearizable(t *testing.T) {
 	var writes, reads, unknown, refused int
 	inFlight := 0 // operations in flight when the leader is killed
 	var flying [clients]bool
-	working, rest := context.WithTimeout(context.Background(), lasts)
+	working, rest := context.WithCancel(t.Context())
 	defer rest()
 	var wg sync.WaitGroup
 	for w := range clients {
@@ -314,16 +327,16 @@ func TestConfigsAreLinearizable(t *testing.T) {
 	killed := now()
 	time.Sleep(lasts / 8)
 	v.start(int(leader - 1))
+	time.Sleep(lasts - time.Since(began))
+	assert.Eventually(t, func() bool {
+		mu.Lock()
+		defer mu.Unlock()
+		return slices.ContainsFunc(history, func(op porcupine.Operation) bool { return op.Call > killed && op.Return != math.MaxInt64 })
+	}, time.Minute, 10*time.Millisecond, "it works again after the failover")
+	rest()
 	wg.Wait()
 	t.Logf("%d writes, %d reads, %d of unknown outcome, %d refused; %d in flight at the kill", writes, reads, unknown, refused, inFlight)
 	require.Positive(t, inFlight)
-	after := 0
-	for _, op := range history {
-		if op.Call > killed && op.Return != math.MaxInt64 {
-			after++
-		}
-	}
-	require.Positive(t, after, "it works again after the failover")
 	result, _ := porcupine.CheckOperationsVerbose(registers, history, time.Minute)
 	require.Equal(t, porcupine.Ok, result)
 

@@ -170,7 +170,11 @@ func TestQuorumReportsErrors(t *testing.T) {
 	code, out, errs = command("quorum", "describe", "-status", "-timeout", "200ms", "-bootstrap-controller", one+","+two)
 	require.Equal(t, 1, code)
 	require.Empty(t, out)
-	require.Contains(t, errs, one+" is not the leader: it rains\n"+two+" is not the leader: it rains\n")
+	require.Contains(t, errs, one)
+	require.Contains(t, errs, two)
+	// A busy machine may not get both responses within that timeout.
+	_, _, err := (&quorumClient{addrs: []string{one, two}, deadline: time.Now().Add(time.Minute)}).describeOnce()
+	require.EqualError(t, err, one+" is not the leader: it rains\n"+two+" is not the leader: it rains")
 }
 
 // The command waits for an election to finish.

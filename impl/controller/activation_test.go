@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/quorate/quorate/impl/brokers"
@@ -330,7 +331,9 @@ func TestGeneratesClusterID(t *testing.T) {
 }
 
 // The leader of an idle cluster keeps appending NoOpRecords until it loses leadership.
-func TestWritesNoOps(t *testing.T) {
+func TestWritesNoOps(t *testing.T) { synctest.Test(t, testWritesNoOps) }
+
+func testWritesNoOps(t *testing.T) {
 	c := New(Config{MaxIdle: time.Millisecond})
 	require.NoError(t, c.LoadBootstrap(memory{mv(v13)}))
 	q := lead(t, c)

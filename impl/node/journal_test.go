@@ -15,7 +15,7 @@ func TestCommittedAndTrimTo(t *testing.T) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	of, adjust := journals(3, nil)
-	c := newCluster(t, 3, true, adjust)
+	c := newSteadyCluster(t, 3, true, adjust)
 	var want []string
 	for i := range 30 {
 		want = append(want, fmt.Sprint("value ", i))

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/snapshot"
+	"github.com/quorate/quorate/impl/wire"
 	"github.com/stretchr/testify/require"
 )
 
@@ -282,7 +283,7 @@ func TestMachineFailure(t *testing.T) {
 // once.
 func TestLeaderChange(t *testing.T) {
 	of, adjust := journals(3, nil)
-	c := newCluster(t, 3, false, adjust)
+	c := newSteadyCluster(t, 3, false, adjust)
 	for i := range 10 {
 		c.append(fmt.Sprint(i))
 	}
@@ -290,6 +291,7 @@ func TestLeaderChange(t *testing.T) {
 	oldEpoch := int32(c.nodes[old].State().Epoch)
 	require.NoError(t, c.nodes[old].Close())
 	c.nodes[old] = nil
+	c.settle()
 	c.append("of the next epoch")
 	leader := c.leader()
 	n, j := c.nodes[leader], of[leader]
@@ -316,7 +318,7 @@ func TestLeaderChange(t *testing.T) {
 // The records of one call form one batch, and Propose returns its position. An invalid call is rejected and writes
 // nothing.
 func TestPropose(t *testing.T) {
-	c := newCluster(t, 3, false, func(cfg *Config) { cfg.Core.MaxBatchRecords = 5 })
+	c := newSteadyCluster(t, 3, false, func(cfg *Config) { cfg.Core.MaxBatchRecords = 5 })
 	c.append("first")
 	n := c.nodes[c.leader()]
 	ctx := context.Background()
@@ -359,11 +361,10 @@ func TestPropose(t *testing.T) {
 // appends beyond the queue limit immediately, and the queued appends when it resigns. Those appends never take
 // effect.
 func TestBackpressure(t *testing.T) {
-	c := newCluster(t, 3, false, func(cfg *Config) { cfg.Core.MaxPendingAppends, cfg.Core.FetchTimeout = 3, 1000 })
+	c := newSteadyCluster(t, 3, false, func(cfg *Config) { cfg.Core.MaxPendingAppends = 3 })
 	// No append is committed first: after a slow one, the leader would overlap batches.
 	leader := c.leader()
 	n := c.nodes[leader]
-	require.Eventually(t, func() bool { s := n.State(); return s.HighWatermark == s.LogEnd }, time.Minute, time.Millisecond)
 	for i := range c.nodes {
 		if i != leader {
 			c.kill(i)
@@ -393,6 +394,12 @@ func TestBackpressure(t *testing.T) {
 			}
 		})
 	}
+	require.Eventually(t, func() bool { mu.Lock(); defer mu.Unlock(); return busy >= 17 }, time.Minute, time.Millisecond)
+	// A candidate in a later epoch ends the leader's epoch.
+	vote, _ := n.codec.AppendRequest(nil, wire.Header{Version: 2}, &core.Message{
+		Kind: core.Vote, From: core.ReplicaKey{ID: c.voters[(leader+1)%3].ID}, To: core.NoKey, Epoch: n.State().Epoch + 1,
+	})
+	rawRequest(t, n.Addr(), vote)
 	wg.Wait()
 	require.Equal(t, []int{17, 2, 1}, []int{busy, refused, unknown})
 }

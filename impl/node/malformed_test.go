@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"context"
 	"encoding/binary"
-	"errors"
 	"io"
 	"math/rand/v2"
 	"net"
@@ -16,17 +15,27 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// rawExchange sends bytes to a listener, and returns the bytes received until the connection closes or goes idle.
-func rawExchange(t testing.TB, addr net.Addr, b []byte) (answer []byte, closed bool) {
+// rawSend connects to a listener and sends bytes.
+func rawSend(t testing.TB, addr net.Addr, b []byte) net.Conn {
 	t.Helper()
 	conn, err := net.Dial("tcp", addr.String())
 	require.NoError(t, err)
-	defer conn.Close()
-	conn.SetDeadline(time.Now().Add(150 * time.Millisecond))
-	conn.Write(b)
-	answer, err = io.ReadAll(conn)
-	var timeout net.Error
-	return answer, !(errors.As(err, &timeout) && timeout.Timeout())
+	t.Cleanup(func() { conn.Close() })
+	conn.SetDeadline(time.Now().Add(time.Minute))
+	conn.Write(b) // the listener may close the connection first
+	return conn
+}
+
+// rawRequest sends bytes to a listener, and returns the response frame with its length.
+func rawRequest(t testing.TB, addr net.Addr, b []byte) []byte {
+	t.Helper()
+	conn := rawSend(t, addr, b)
+	var size uint32
+	require.NoError(t, binary.Read(conn, binary.BigEndian, &size))
+	body := make([]byte, size)
+	_, err := io.ReadFull(conn, body)
+	require.NoError(t, err)
+	return framed(body...)
 }
 
 func framed(b ...byte) []byte {
@@ -53,22 +62,20 @@ func TestMalformedRequests(t *testing.T) {
 		"bytes after a tag": framed(0, 18, 0, 3, 0, 0, 0, 1, 0, 0, 9, 9, 9, 9),
 	}
 	for name, b := range closing {
-		answer, closed := rawExchange(t, n.Addr(), b)
-		require.True(t, closed, name)
+		answer, err := io.ReadAll(rawSend(t, n.Addr(), b))
+		require.False(t, isTimeout(err), name)
 		require.Empty(t, answer, name)
 	}
 	// The server keeps waiting for the rest of an incomplete frame, and does not respond.
-	answer, closed := rawExchange(t, n.Addr(), vote[:len(vote)-1])
-	require.False(t, closed)
-	require.Empty(t, answer)
+	open(t, rawSend(t, n.Addr(), vote[:len(vote)-1]))
 
 	// A wrong cluster id and an unknown ApiVersions version get error responses.
 	other := n.cfg.codec()
 	other.ClusterID = "another"
 	b, _ := other.AppendRequest(nil, wire.Header{Version: 2}, &core.Message{Kind: core.Vote, From: core.ReplicaKey{ID: 7}, To: core.NoKey})
-	answer, _ = rawExchange(t, n.Addr(), b)
+	answer := rawRequest(t, n.Addr(), b)
 	require.Equal(t, wire.InconsistentClusterID, core.ErrorCode(binary.BigEndian.Uint16(answer[9:])))
-	answer, _ = rawExchange(t, n.Addr(), framed(0, 18, 0, 77, 0, 0, 0, 1, 0, 0, 0))
+	answer = rawRequest(t, n.Addr(), framed(0, 18, 0, 77, 0, 0, 0, 1, 0, 0, 0))
 	require.Equal(t, core.UnsupportedVersion, core.ErrorCode(binary.BigEndian.Uint16(answer[8:])))
 
 	random := rand.New(rand.NewPCG(1, 2))
@@ -146,7 +153,7 @@ func TestFetchInsideBatch(t *testing.T) {
 	h := wire.Header{Version: n.codec.Supported(wire.Fetch).Max, ClientID: "x"}
 	b, code := n.codec.AppendRequest(nil, h, &m)
 	require.Equal(t, core.None, code)
-	b, _ = rawExchange(t, n.Addr(), b)
+	b = rawRequest(t, n.Addr(), b)
 	var answer core.Message
 	code, err = n.codec.ReadResponse(b[4:], wire.ExpectFor(h, &m), &answer)
 	require.NoError(t, err)
@@ -224,6 +231,7 @@ func TestClientProtocol(t *testing.T) {
 	require.False(t, p.Unknown)
 	require.Error(t, do(Request{Op: "dance"}).Err())
 
-	answer, _ := rawExchange(t, c.nodes[0].ClientAddr(), []byte("garbage\n{\"op\":\"read\",\"what\":1}\n"))
-	require.Contains(t, string(answer), "INVALID_REQUEST")
+	answer, err := bufio.NewReader(rawSend(t, c.nodes[0].ClientAddr(), []byte("garbage\n{\"op\":\"read\",\"what\":1}\n"))).ReadString('\n')
+	require.NoError(t, err)
+	require.Contains(t, answer, "INVALID_REQUEST")
 }

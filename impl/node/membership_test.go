@@ -266,7 +266,7 @@ func TestMembership(t *testing.T) {
 	for _, v := range c.nodes[3].Values(0) {
 		values = append(values, string(v.Value))
 	}
-	require.Equal(t, []string{"one", "two", "three", "four"}, values)
+	require.Equal(t, []string{"one", "two", "three", "four"}, slices.Compact(values), "a proposal is repeated if the leader changes")
 }
 
 // A node that loses its disk restarts with a new directory id, as a different replica.

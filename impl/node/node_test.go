@@ -53,6 +53,42 @@ func newCluster(t testing.TB, size int, trace bool, adjust func(*Config)) *clust
 	return c
 }
 
+// newSteadyCluster returns a cluster whose leader changes only when the test causes it, however busy the machine
+// is. Its fetch timeout never expires; followers notice a stopped leader by its closed port.
+func newSteadyCluster(t testing.TB, size int, trace bool, adjust func(*Config)) *cluster {
+	c := newCluster(t, size, trace, func(cfg *Config) {
+		if adjust != nil {
+			adjust(cfg)
+		}
+		cfg.Core.FetchTimeout = never
+	})
+	c.settle()
+	return c
+}
+
+// never is a timeout that does not expire during a test.
+const never = 600_000
+
+// settle waits until all running nodes have fetched the leader's log, so that no election is in progress. It returns
+// the leader.
+func (c *cluster) settle() (leader int) {
+	c.t.Helper()
+	require.Eventually(c.t, func() bool {
+		leader = c.leader()
+		want := c.nodes[leader].State()
+		for _, n := range c.nodes {
+			if n == nil {
+				continue
+			}
+			if s := n.State(); s.Epoch != want.Epoch || s.Leader != want.ID || s.LastEpoch != want.Epoch || s.HighWatermark != want.LogEnd {
+				return false
+			}
+		}
+		return true
+	}, time.Minute, 2*time.Millisecond)
+	return leader
+}
+
 func (c *cluster) config(i int) Config {
 	cfg := Config{
 		ID: c.voters[i].ID, Dir: filepath.Join(c.dir, fmt.Sprint(i+1)), Voters: c.voters, ClusterID: "test",
@@ -119,12 +155,13 @@ func (c *cluster) append(value string) {
 	c.t.Helper()
 	for range 100 {
 		n := c.nodes[c.leader()]
-		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
+		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 		_, err := propose(ctx, n, []byte(value))
 		cancel()
 		if err == nil {
 			return
 		}
+		require.NotErrorIs(c.t, err, context.DeadlineExceeded) // repeating a slow append would write the value twice
 		time.Sleep(10 * time.Millisecond)
 	}
 	c.t.Fatalf("%s was not appended", value)
@@ -151,7 +188,7 @@ func (c *cluster) converge() {
 }
 
 func TestThreeNodes(t *testing.T) {
-	c := newCluster(t, 3, true, nil)
+	c := newSteadyCluster(t, 3, true, nil)
 	leader := c.leader()
 	for i := range 20 {
 		c.append(fmt.Sprintf("a%d", i))
@@ -235,7 +272,7 @@ func (c *cluster) checkTraces() {
 func TestGracefulClose(t *testing.T) {
 	// Without the fix for KAFKA-20895, a follower may reject the successor's pre-vote, and both then wait for their
 	// fetch timeouts.
-	c := newCluster(t, 3, false, func(cfg *Config) { cfg.Core.FetchTimeout, cfg.Core.GrantPreVoteAfterEnd = 60_000, true })
+	c := newSteadyCluster(t, 3, false, func(cfg *Config) { cfg.Core.GrantPreVoteAfterEnd = true })
 	c.append("a")
 	c.converge()
 	leader := c.leader()
@@ -371,8 +408,7 @@ func TestBeforePreVote(t *testing.T) {
 }
 
 func TestConcurrentClients(t *testing.T) {
-	c := newCluster(t, 3, true, nil)
-	c.leader()
+	c := newSteadyCluster(t, 3, true, nil)
 	var wg sync.WaitGroup
 	var mu sync.Mutex
 	acknowledged := map[string]int64{}

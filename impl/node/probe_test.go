@@ -36,6 +36,8 @@ func TestOtherCluster(t *testing.T) {
 	c := newCluster(t, 3, false, func(cfg *Config) {
 		if cfg.ID == 3 {
 			cfg.ClusterID, cfg.Properties = "tset", "d/meta.properties"
+		} else {
+			cfg.Core.FetchTimeout = never
 		}
 	})
 	requireTrouble(t, c.nodes[2], fmt.Sprintf("Node 1 at %s, node 2 at %s: belongs to cluster test, while this node is of cluster tset (d/meta.properties)",

@@ -66,10 +66,10 @@ func captureLogs(t testing.TB) *logs {
 }
 
 func tlsCluster(t testing.TB, a authority, size int, auth ClientAuth) *cluster {
-	return newCluster(t, size, false, func(cfg *Config) {
+	return newSteadyCluster(t, size, false, func(cfg *Config) {
 		cfg.TLS = a.tls("node", "127.0.0.1", auth)
 		// The election timeout must exceed a handshake, even on a busy machine.
-		cfg.Core.ElectionTimeout, cfg.Core.FetchTimeout = 500, 1000
+		cfg.Core.ElectionTimeout = 500
 		if auth != ClientAuthNone {
 			cfg.SuperUsers = []string{principal("node"), principal("admin")}
 		}

@@ -124,11 +124,13 @@ func fetchSnapshot(t *testing.T, value int, chunk int32, cut int64, wiped bool) 
 		}
 	}
 	c.start(lost)
-	require.Eventually(t, func() bool { return slices.Equal(want, of[lost].texts()) }, time.Minute, time.Millisecond)
+	// An append is repeated if the leader changes, so a value may occur twice.
+	hasAll := func() bool { return slices.Equal(want, slices.Compact(of[lost].texts())) }
+	require.Eventually(t, hasAll, time.Minute, time.Millisecond)
 	require.NotEmpty(t, of[lost].loaded())
 	require.Positive(t, c.nodes[lost].State().LogStart)
 	add(2)
-	require.Eventually(t, func() bool { return slices.Equal(want, of[lost].texts()) }, time.Minute, time.Millisecond)
+	require.Eventually(t, hasAll, time.Minute, time.Millisecond)
 	if cut > 0 {
 		require.Positive(t, cuts[0].Load()+cuts[1].Load())
 	}

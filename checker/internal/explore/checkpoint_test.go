@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -275,7 +276,9 @@ func TestKilledRuns(t *testing.T) {
 
 // TestCanceledRunReportsCheckpoint cancels a run in the middle of a level. The run either finishes the level
 // quickly and writes a checkpoint, or reports its previous checkpoint.
-func TestCanceledRunReportsCheckpoint(t *testing.T) {
+func TestCanceledRunReportsCheckpoint(t *testing.T) { synctest.Test(t, testCanceledRun) }
+
+func testCanceledRun(t *testing.T) {
 	skipSync(t)
 	spec := &loops{size: 30_000, back: 29_990}
 	want, err := Run(spec, Options{KeepGoing: true})
@@ -288,7 +291,7 @@ func TestCanceledRunReportsCheckpoint(t *testing.T) {
 		}
 		r, err := Run(&sabotaged{loops: spec, at: 9000, sabotage: func() bool {
 			cancel()
-			time.Sleep(10 * time.Millisecond) // stop runs in a separate goroutine
+			synctest.Wait() // stop runs in a separate goroutine
 			return true
 		}}, opt)
 		require.NoError(t, err)

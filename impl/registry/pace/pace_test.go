@@ -5,6 +5,7 @@ import (
 	"context"
 	"io"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -16,15 +17,17 @@ func work() {
 	}
 }
 
-func TestRest(t *testing.T) {
+func TestRest(t *testing.T) { synctest.Test(t, testRest) }
+
+// testRest runs on a simulated clock, on which only sleeping takes time.
+func testRest(t *testing.T) {
 	ctx := context.Background()
 	p := New(0.25)
 	for range 10 {
-		work()
+		time.Sleep(slice)
 		require.NoError(t, p.Step(ctx))
 	}
-	// Each rest is at least three times the work before it, up to the cap, however busy the machine is.
-	require.GreaterOrEqual(t, p.Rested(), 10*3*slice)
+	require.Equal(t, 10*3*slice, p.Rested())
 	before := p.Rested()
 	require.NoError(t, p.Step(ctx))
 	require.Equal(t, before, p.Rested(), "a rest without work")

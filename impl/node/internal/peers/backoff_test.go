@@ -34,9 +34,8 @@ func TestReconnectBackoff(t *testing.T) {
 		require.LessOrEqual(t, wait, want*time.Millisecond*12/10+time.Second)
 	}
 	require.Equal(t, 2, strings.Count(captured.String(), `addr=h:1 error="attempt`), "the same failure is logged once")
-	began := time.Now()
 	require.NoError(t, d.wait(group.Ctx))
-	require.GreaterOrEqual(t, time.Since(began), 300*time.Millisecond)
+	require.False(t, time.Now().Before(d.next))
 	n.dialed(d, 2, "h:1", nil)
 	require.NoError(t, d.wait(group.Ctx))
 	require.Contains(t, captured.String(), "connected again")
