@@ -49,7 +49,7 @@ Exit codes: 0 healthy, 1 not healthy, 2 invalid usage or configuration.`,
 				return usagef("%s: -voter needs quorate.metrics.listener", c.File)
 			}
 			addr, deadline := localAddress(c.ControllerListener().Addr), time.Now().Add(timeout)
-			leader, err := leaderAt(addr, c, deadline)
+			leader, err := leaderAt(addr, kraftd.Effective(c), deadline)
 			if err == nil {
 				err = kraftd.LeftOut(c)
 			}

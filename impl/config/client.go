@@ -88,9 +88,9 @@ func nodeClient(name string, entries []properties.Entry, environ []string) (*Cli
 // EnvironmentClient returns the client settings of the node that the KAFKA_ variables configure. Without such
 // variables, the protocol is PLAINTEXT.
 func EnvironmentClient(environ []string) (*Client, error) {
-	entries, err := environmentEntries(environ)
+	image, err := readEnvironment(environ, nil)
 	if err != nil {
 		return nil, err
 	}
-	return nodeClient(Environment, entries, environ)
+	return nodeClient(Environment, image.entries, image.environ)
 }

@@ -70,6 +70,7 @@ type Config struct {
 	MinInsyncReplicas int
 	// MaxConnections is max.connections: the limit of accepted connections, excluding those of voters.
 	MaxConnections int
+	Bans           Bans
 	// Inherited holds the broker keys that give topics and groups their defaults and limits.
 	Inherited map[string]string
 	Tokens    Tokens
@@ -80,7 +81,14 @@ type Config struct {
 	Warnings []string
 	// Ignored are the keys that have no effect. Each also has a warning.
 	Ignored []string
-	set     map[string]int // the line number of each key in the file
+	// Unknown are the ignored keys, variables and JVM options that may restrict access to a Kafka controller.
+	Unknown []string
+	// InitialVoters names the variable that lists the first voters of a dynamic quorum in another image, if it is set.
+	InitialVoters string
+
+	source *source
+	waived []string       // quorate.unenforced.keys
+	set    map[string]int // the line number of each key in the file
 
 	quorumListener Listener // set only on a broker
 }
@@ -307,7 +315,7 @@ func parse(name string, content []byte, keys []string) (*Config, error) {
 
 func parseEntries(name string, entries []properties.Entry, environ []string) (*Config, []error) {
 	r := newReader(name, entries, environ)
-	c := &Config{File: name, set: map[string]int{}}
+	c := &Config{File: name, set: map[string]int{}, source: &source{entries}}
 	for key, e := range r.values {
 		c.set[key] = e.Line
 	}
@@ -329,6 +337,9 @@ func parseEntries(name string, entries []properties.Entry, environ []string) (*C
 		if !r.used[e.Key] {
 			r.used[e.Key] = true
 			c.Ignored = append(c.Ignored, shown(e.Key))
+			if c.unknown(e.Key) {
+				c.Unknown = append(c.Unknown, shown(e.Key))
+			}
 			r.warn("%s is not a key that kraftd knows, and has no effect", r.where(e.Key))
 		}
 	}

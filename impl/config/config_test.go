@@ -105,7 +105,7 @@ unstable.feature.versions.enable=true
 `))
 	require.NoError(t, err)
 	assert.Empty(t, c.Warnings)
-	c.set = nil
+	c.set, c.source = nil, nil
 	ms := time.Millisecond
 	assert.Equal(t, &Config{
 		File: "f", NodeID: 2, Controller: true, UnstableFeatures: true, MinInsyncReplicas: 2,

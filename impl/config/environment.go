@@ -57,6 +57,7 @@ func getenv(environ []string, name string) (value string) {
 
 // ClusterID returns the cluster id that is set in environ, or "".
 func ClusterID(environ []string) string {
+	environ, _ = expandFiles(environ) // LoadWith reports the error
 	return strings.TrimSpace(cmp.Or(getenv(environ, "CLUSTER_ID"), getenv(environ, "KAFKA_CLUSTER_ID"), getenv(environ, "KAFKA_KRAFT_CLUSTER_ID")))
 }
 
@@ -75,11 +76,11 @@ func LoadWith(name string, environ, overrides []string) (*Config, error) {
 func Inspect(name string, environ, overrides []string) (*Config, []error) {
 	var entries []properties.Entry
 	var err error
+	image := new(bitnami)
 	if name != "" {
 		entries, err = readEntries(name)
-	} else {
-		name = Environment
-		entries, err = environmentEntries(environ)
+	} else if image, err = readEnvironment(environ, overrides); err == nil {
+		name, entries, environ = Environment, image.entries, image.environ
 	}
 	if err != nil {
 		return nil, []error{err}
@@ -96,7 +97,38 @@ func Inspect(name string, environ, overrides []string) (*Config, []error) {
 	}) {
 		return nil, []error{ErrNoEnvironment}
 	}
-	return parseEntries(name, entries, environ)
+	c, errs := parseEntries(name, entries, environ)
+	if c == nil || name != Environment {
+		return c, errs
+	}
+	c.Warnings = append(c.Warnings, image.warnings...)
+	for _, variable := range []string{"KAFKA_INITIAL_CONTROLLERS", "STORAGE_FORMAT_ARGS"} {
+		if value := getenv(environ, variable); value != "" {
+			c.Warnings = append(c.Warnings, variable+" has no effect: quorate.format decides how an empty directory is formatted")
+			if strings.Contains(value, "@") {
+				c.InitialVoters = variable
+			}
+		}
+	}
+	return c, append(image.errs, errs...)
+}
+
+// readEnvironment returns the settings of the variables, with those that Bitnami's image derives from them.
+func readEnvironment(environ, overrides []string) (b *bitnami, err error) {
+	b = new(bitnami)
+	if b.environ, err = expandFiles(environ); err != nil {
+		return nil, err
+	}
+	if b.entries, err = environmentEntries(b.environ); err != nil {
+		return nil, err
+	}
+	for _, override := range overrides { // the derived settings depend on them
+		if key, value, ok := strings.Cut(override, "="); ok {
+			b.entries = replace(b.entries, strings.TrimSpace(key), value)
+		}
+	}
+	b.derive()
+	return b, nil
 }
 
 func replace(entries []properties.Entry, key, value string) []properties.Entry {
@@ -114,7 +146,7 @@ func environmentEntries(environ []string) ([]properties.Entry, error) {
 	for _, variable := range slices.Sorted(slices.Values(environ)) {
 		full, value, _ := strings.Cut(variable, "=")
 		name, ok := strings.CutPrefix(full, "KAFKA_")
-		if !ok || slices.Contains(notSettings, name) {
+		if !ok || slices.Contains(notSettings, name) || bitnamiVariable(full) {
 			continue
 		}
 		if key := secretVariables[name]; key != "" {
@@ -132,8 +164,12 @@ func environmentEntries(environ []string) ([]properties.Entry, error) {
 			}
 			value = parsed[0].Value
 		}
-		name = strings.TrimPrefix(name, "CFG_") // Bitnami's image has this prefix
-		entries = replace(entries, variableToKey.Replace(strings.ToLower(name)), value)
+		name, ofBitnami := strings.CutPrefix(name, "CFG_")
+		key := variableToKey.Replace(strings.ToLower(name))
+		if ofBitnami {
+			key = bitnamiListeners.Replace(key)
+		}
+		entries = replace(entries, key, value)
 	}
 	for _, e := range secrets {
 		entries = replace(entries, e.Key, e.Value)

@@ -28,6 +28,10 @@ func newReader(file string, entries []properties.Entry, environ []string) *reade
 	r := &reader{file: file, environ: environ, values: map[string]properties.Entry{}, used: map[string]bool{}, unfilled: map[string]string{}, reported: map[Error]bool{}}
 	for _, e := range entries {
 		e.Value = strings.TrimSpace(e.Value)
+		if at := joinedSecret.FindStringIndex(e.Value); at != nil && !secret(e.Key) && !strings.Contains(e.Value[:at[0]], "${") {
+			e.Value = e.Value[:at[0]] + "…"
+			r.unfilled[e.Key] = "continues on a line that sets a secret: remove the backslash at the end of the line"
+		}
 		before, repeated := r.values[e.Key]
 		if r.values[e.Key] = e; repeated {
 			r.warn("%s is also set on line %d, which is ignored", r.where(e.Key), before.Line)
@@ -36,6 +40,9 @@ func newReader(file string, entries []properties.Entry, environ []string) *reade
 	r.fill()
 	return r
 }
+
+// joinedSecret matches the end of a secret's key within a value. A stray backslash joins two lines in this way.
+var joinedSecret = regexp.MustCompile(`\.(password|secret|secret\.key|jaas\.config|keystore\.key)(\s*[=:]|\s+\S)`)
 
 // where returns the file, line and name of a key, for a warning.
 func (r *reader) where(key string) string {

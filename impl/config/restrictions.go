@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/quorate/quorate/impl/configdef"
 )
 
 // waiverKey is the key that lists the restrictions that the operator agrees to run without.
@@ -40,27 +42,57 @@ var restrictions = map[string]restriction{
 	"sasl.login.callback.handler.class":   {reason: noPlugins, sasl: true},
 	"sasl.login.class":                    {reason: noPlugins, sasl: true},
 	"zookeeper.metadata.migration.enable": {reason: "kraftd does not write to ZooKeeper, so finish that migration first", harmless: regexp.MustCompile(`^(?i:false)$`)},
-	// A limit of 0 connections bans an address.
-	"max.connections.per.ip":           {reason: "kraftd does not filter addresses", harmless: regexp.MustCompile(`[1-9]`)},
-	"max.connections.per.ip.overrides": {reason: "kraftd does not filter addresses", harmless: regexp.MustCompile(`^([^,]*:\s*0*[1-9]\d*\s*(,|$))*$`)},
+}
+
+// Waives reports whether quorate.unenforced.keys lists a key or a JVM option.
+func (c *Config) Waives(key string) bool { return slices.Contains(c.waived, key) }
+
+// waived is like [Config.Waives], and warns about a waived key.
+func (r *reader) waived(c *Config, key string) bool {
+	if c.Waives(key) {
+		r.used[key] = true
+		r.warn("%s is not enforced, because %s lists it", r.where(key), waiverKey)
+	}
+	return c.Waives(key)
+}
+
+func unenforced(reason string) string {
+	return "this restriction would not be enforced: " + reason + ". Remove the key, or add it to " + waiverKey + " to run without it"
+}
+
+var (
+	// securityKey matches the keys whose names suggest that they restrict access.
+	securityKey = regexp.MustCompile(`(?i)tls|ssl|sasl|auth|acl|jaas|passw|secur|cert|trust|keystore|principal|user|allow|deny|polic|hidden`)
+	// harmlessVariable matches the variables, as keys, that Kubernetes sets for services, and those that locate
+	// Kafka's installation.
+	harmlessVariable = regexp.MustCompile(`(^|\.)(service\.(host|port.*)|port(\.\d+\.(tcp|udp|sctp).*)?)$|^(home|debug)$`)
+)
+
+// unknown reports whether an ignored key may restrict access. Kafka ignores keys that it does not define, but a plug-in
+// may read them, and an image's scripts may give a variable any meaning.
+func (c *Config) unknown(key string) bool {
+	return configdef.TypeOf(configdef.Broker, key) == configdef.Unknown && !c.Waives(key) && !strings.HasPrefix(key, "config.providers.") &&
+		(securityKey.MatchString(shown(key)) || c.File == Environment && !harmlessVariable.MatchString(key))
 }
 
 // restrictions refuses the keys that limit access and cannot be enforced, unless they are waived.
 func (r *reader) restrictions(c *Config) {
-	waived := r.list(waiverKey)
+	c.waived = r.list(waiverKey)
 	if !c.Controller {
 		return
 	}
+	c.Bans = r.bans(c)
+	r.jvm(c)
 	for _, name := range slices.Sorted(maps.Keys(restrictions)) {
 		limit := restrictions[name]
 		for _, key := range limit.keys(c, name) {
 			switch e := r.values[key]; {
 			case e.Value == "", limit.harmless != nil && limit.harmless.MatchString(e.Value):
 				continue
-			case slices.Contains(waived, key) || slices.Contains(waived, name):
+			case c.Waives(key) || c.Waives(name):
 				r.warn("%s is not enforced, because %s lists it", r.where(key), waiverKey)
 			default:
-				r.refuse(key, "this restriction would not be enforced: %s. Remove the key, or add it to %s to run without it", limit.reason, waiverKey)
+				r.refuse(key, "%s", unenforced(limit.reason))
 			}
 			r.used[key] = true
 		}

@@ -2,7 +2,6 @@ package config
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -29,19 +28,6 @@ func unsupported(mechanism string) string {
 		return "OAUTHBEARER (OAuth) is not supported"
 	}
 	return fmt.Sprintf("%q is not a supported mechanism", mechanism)
-}
-
-// jaasOption matches the JVM option that names a JAAS file.
-var jaasOption = regexp.MustCompile(`-Djava\.security\.auth\.login\.config==?["']?(?:file:(?://)?)?([^\s"']+)`)
-
-// jaasFile returns the name of the JAAS file, or "". Kafka's start script passes these variables to the JVM.
-func (r *reader) jaasFile() (name string) {
-	for _, variable := range []string{"JAVA_TOOL_OPTIONS", "KAFKA_OPTS", "EXTRA_ARGS"} {
-		for _, m := range jaasOption.FindAllStringSubmatch(getenv(r.environ, variable), -1) {
-			name = m[1]
-		}
-	}
-	return r.text(jaasFileKey, name)
 }
 
 // modules returns the login modules in the value of key. If the key is not set, it uses the first of the given

@@ -64,20 +64,24 @@ func (r *reader) listenerSecurity(l Listener) (s Security) {
 	if l.Protocol.UsesSASL() {
 		s.SASL = r.saslServer(l.Name)
 	}
-	if !l.Protocol.UsesTLS() {
-		return s
+	if l.Protocol.UsesTLS() {
+		s.SSL = r.listenerSSL(l)
 	}
+	return s
+}
+
+func (r *reader) listenerSSL(l Listener) SSL {
 	prefix := prefixOf(l.Name)
-	s.SSL = r.ssl(prefix)
-	if key := "ssl.client.auth"; s.SASL != nil && r.prefixed(prefix, key) == key && s.SSL.ClientAuth != "none" {
-		s.SSL.ClientAuth = "none"
+	s := r.ssl(prefix)
+	if key := "ssl.client.auth"; l.Protocol.UsesSASL() && r.prefixed(prefix, key) == key && s.ClientAuth != "none" {
+		s.ClientAuth = "none"
 		r.warn("%s does not apply to SASL_SSL listeners, as in Kafka: set %s to ask for certificates", r.where(key), prefix+key)
 	}
-	if s.SSL.Keystore == "" && s.SSL.Key == "" {
+	if s.Keystore == "" && s.Key == "" {
 		r.missing("ssl.keystore.location", fmt.Sprintf("is required, since listener %s is %s", l.Name, l.Protocol))
 	}
-	if s.SSL.ClientAuth != "none" && s.SSL.Truststore == "" && s.SSL.Authorities == "" {
-		r.missing("ssl.truststore.location", fmt.Sprintf("is required, since ssl.client.auth is %s", s.SSL.ClientAuth))
+	if s.ClientAuth != "none" && s.Truststore == "" && s.Authorities == "" {
+		r.missing("ssl.truststore.location", fmt.Sprintf("is required, since ssl.client.auth is %s", s.ClientAuth))
 	}
 	return s
 }

@@ -27,6 +27,8 @@ type SSL struct {
 	Protocols, CipherSuites string
 	// PrincipalRules is ssl.principal.mapping.rules, or empty for DEFAULT.
 	PrincipalRules string
+	// AllowNewName (ssl.allow.dn.changes) and AllowFewerHosts (ssl.allow.san.changes) apply to dynamic keystores.
+	AllowNewName, AllowFewerHosts bool
 }
 
 var clientAuth = map[string]ssl.ClientAuth{
@@ -34,13 +36,20 @@ var clientAuth = map[string]ssl.ClientAuth{
 }
 
 // Load reads the keys and certificates.
-func (s SSL) Load() (*ssl.TLS, error) {
-	return ssl.New(ssl.Config{
+func (s SSL) Load() (*ssl.TLS, error) { return ssl.New(s.config()) }
+
+// Replace checks that these stores can replace those of t, and with commit replaces them.
+func (s SSL) Replace(t *ssl.TLS, commit bool) error {
+	return t.Replace(ssl.Replacement{Stores: s.config(), AllowNewName: s.AllowNewName, AllowFewerHosts: s.AllowFewerHosts, CheckOnly: !commit})
+}
+
+func (s SSL) config() ssl.Config {
+	return ssl.Config{
 		Keystore: s.Keystore, Key: s.Key, Chain: s.Chain, Truststore: s.Truststore, Authorities: s.Authorities,
 		ClientAuth: clientAuth[s.ClientAuth], AnyHost: s.AnyHost,
 		KeystorePassword: s.KeystorePassword, KeyPassword: s.KeyPassword, TruststorePassword: s.TruststorePassword,
 		Protocols: s.Protocols, CipherSuites: s.CipherSuites, PrincipalRules: s.PrincipalRules,
-	})
+	}
 }
 
 // ssl reads the ssl.* keys, preferring those with the prefix.
@@ -53,6 +62,7 @@ func (r *reader) ssl(prefix string) SSL {
 		ClientAuth:       strings.ToLower(r.text(at("ssl.client.auth"), "none")),
 		KeystorePassword: text("ssl.keystore.password"), KeyPassword: text("ssl.key.password"), TruststorePassword: text("ssl.truststore.password"),
 		Protocols: text("ssl.enabled.protocols"), CipherSuites: text("ssl.cipher.suites"),
+		AllowNewName: r.boolean(at("ssl.allow.dn.changes")), AllowFewerHosts: r.boolean(at("ssl.allow.san.changes")),
 	}
 	if _, ok := clientAuth[s.ClientAuth]; !ok {
 		r.refuse(at("ssl.client.auth"), "want none, requested or required")

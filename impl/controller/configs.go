@@ -18,6 +18,7 @@ import (
 
 // configBatch turns configuration changes into records (ConfigurationControlManager).
 type configBatch struct {
+	cfg     *Config
 	m       *image.Image
 	rules   configdef.Rules
 	voters  []node.Voter
@@ -28,7 +29,7 @@ type configBatch struct {
 // configRecords returns the records of the valid changes in a group, and sets the refusals of the others.
 func (c *Controller) configRecords(group []*change) [][]byte {
 	m, _ := c.copyImage()
-	b := configBatch{m: m, rules: brokers.RulesOf(m, c.cfg.Settings), voters: c.voters(), changed: map[resource]map[string]*string{}}
+	b := configBatch{cfg: &c.cfg, m: m, rules: brokers.RulesOf(m, c.cfg.Settings), voters: c.voters(), changed: map[resource]map[string]*string{}}
 	for _, ch := range group {
 		for i := range ch.resources {
 			ch.refused[i] = b.alter(ch, &ch.resources[i])
@@ -76,7 +77,10 @@ func (b *configBatch) alter(ch *change, q *kmsg.IncrementalAlterConfigsRequestRe
 		return refused
 	}
 	names := slices.Sorted(maps.Keys(values))
-	if refused := b.validate(r, before, values, names, ch.forwarded); refused != nil || ch.validate {
+	if refused := b.validate(r, before, values, names, ch.forwarded); refused != nil {
+		return refused
+	}
+	if refused := b.checkNode(r, values); refused != nil || ch.validate {
 		return refused
 	}
 	for _, name := range names {

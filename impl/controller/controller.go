@@ -147,6 +147,8 @@ type Config struct {
 	Loaded func() error
 	// Decided, if not nil, is called after each decision with its queue time and its processing time.
 	Decided func(waited, took time.Duration)
+	// CheckNode, if not nil, can refuse a change of the configuration of a controller, or of the cluster's defaults.
+	CheckNode func(NodeChange) error
 	// Trace, if not nil, records the controller's actions.
 	Trace *setup.Recorder
 }

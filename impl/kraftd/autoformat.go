@@ -60,6 +60,10 @@ func (o *options) autoFormat(log *slog.Logger, signals <-chan os.Signal, stdout 
 		return fmt.Errorf("%s is not formatted, as it may replace a lost disk. Check that the right volume is mounted. "+
 			"To create a new cluster, start all voters with --format bootstrap or KAFKA_QUORATE_FORMAT=bootstrap", o.node.Dir)
 	}
+	if !c.IsVoter() && c.InitialVoters != "" && !c.AutoJoin {
+		return cmdline.Usagef("%s is not supported, so this controller would not vote: run kraftd format -initial-controllers, "+
+			"or set quorate.format=bootstrap and controller.quorum.auto.join.enable=true", c.InitialVoters)
+	}
 	self, err := o.listenEmpty()
 	if err != nil {
 		return err

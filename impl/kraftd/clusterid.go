@@ -42,6 +42,9 @@ func (d *discovery) controller(decided func(waited, took time.Duration)) *contro
 	if o.file == nil {
 		return controller.New(cfg)
 	}
+	if o.access != nil {
+		cfg.CheckNode = o.access.check
+	}
 	b := o.file.Brokers
 	cfg.MaxIdle, cfg.SessionTimeout, cfg.Balance = o.file.Log.MaxIdle, b.SessionTimeout, b.Balance
 	cfg.Authorizer, cfg.AllowWithoutACL = o.file.Authorizer, o.file.AllowWithoutACL

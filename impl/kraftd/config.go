@@ -94,6 +94,7 @@ func (o *options) useListeners(c *config.Config) (err error) {
 		o.node.TLS, err = c.Client().TLS()
 		return err
 	}
+	o.access = &accessControl{file: c, keys: map[string]*ssl.TLS{}}
 	for _, l := range c.Listeners {
 		security := c.Security[l.Name]
 		var keys *ssl.TLS
@@ -101,6 +102,7 @@ func (o *options) useListeners(c *config.Config) (err error) {
 			if keys, err = security.SSL.Load(); err != nil {
 				return fmt.Errorf("listener %s: %w", l.Name, err)
 			}
+			o.access.keys[l.Name] = keys
 		}
 		if l.Name == o.node.ListenerName {
 			o.node.TLS, o.node.SASL = keys, security.SASL

@@ -86,6 +86,9 @@ func (e *emptyNode) evidence() error {
 
 func (e *emptyNode) serve(conn net.Conn) {
 	defer conn.Close()
+	if e.cfg.Admit != nil && !e.cfg.Admit(e.cfg.ListenerName, conn.RemoteAddr()) {
+		return
+	}
 	conn.SetDeadline(time.Now().Add(emptyTimeout))
 	codec := &wire.Codec{Node: &e.cfg.ID, PreVote: true, Features: []wire.Feature{{Name: stageFeature, Min: 1, Max: int16(e.stage.Load())}}}
 	if e.cfg.TLS != nil {

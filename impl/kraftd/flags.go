@@ -39,6 +39,7 @@ type options struct {
 	warnings   []string
 	setup      *record.Recorder           // nil if tracing is off
 	found      *event.Found               // the state of the directories at startup; nil if tracing is off
+	access     *accessControl             // nil unless a configuration makes the node a controller
 	membership atomic.Pointer[membership] // nil until the node has started
 }
 

@@ -2,7 +2,7 @@
 //
 // Begin with [Start]. flags.go parses the command line, and config.go maps a configuration onto a node.
 // autoformat.go and directories.go prepare the log directories. clusterid.go and register.go join the
-// cluster. voting.go reports whether the node votes.
+// cluster. voting.go reports whether the node votes, and access.go applies dynamic stores and bans.
 package kraftd
 
 import (
@@ -14,6 +14,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"sync"
 	"syscall"
 	"time"
 
@@ -71,6 +72,14 @@ func (o *options) start(stdout, stderr io.Writer) error {
 
 // run runs the node. It returns nil after a clean stop by a signal.
 func (o *options) run(log *slog.Logger, signals <-chan os.Signal, stdout io.Writer) error {
+	if o.access != nil {
+		saved, err := savedAccess(o.file)
+		if err != nil {
+			return err
+		}
+		o.access.apply(saved, log)
+		o.node.Admit = o.access.admit
+	}
 	if o.file != nil {
 		if err := o.autoFormat(log, signals, stdout); err != nil {
 			return err
@@ -157,6 +166,17 @@ func (o *options) serve(log *slog.Logger, tracker *metrics.Tracker, record *reco
 	if configs != nil {
 		configs.Use(n)
 		tracker.WatchController(configs.Figures)
+	}
+	if configs != nil && o.access != nil {
+		var following sync.WaitGroup
+		following.Go(func() { o.access.follow(n, configs, log) })
+		defer func() {
+			select {
+			case <-n.Done():
+				following.Wait()
+			default: // the node did not stop in time
+			}
+		}()
 	}
 	record.node.Store(n)
 	tracker.Watch(n.Network)

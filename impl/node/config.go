@@ -107,6 +107,8 @@ type Config struct {
 	// MaxConnections limits the accepted connections, not counting those from voters. The default is 8192,
 	// which suits 1,000 Kafka brokers. The process's limit of open files may lower it.
 	MaxConnections int
+	// Admit, if not nil, reports whether a new connection to the named listener is served.
+	Admit func(listener string, from net.Addr) bool
 	// TLS, if not nil, secures the quorum's listener and the connections to peers.
 	TLS *TLS
 	// SASL, if not nil, authenticates the clients of the quorum's listener. Login, if not zero, is used on

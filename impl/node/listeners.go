@@ -66,11 +66,13 @@ func advertisedAddr(advertised string, socket net.Listener) string {
 }
 
 func (n *Node) serveListeners() {
-	n.group.Go(func() { n.server.Serve(n.listener, server.Listener{TLS: n.cfg.TLS, SASL: n.cfg.SASL, Codec: n.codec}) })
+	n.group.Go(func() {
+		n.server.Serve(n.admitting(n.cfg.ListenerName, n.listener), server.Listener{TLS: n.cfg.TLS, SASL: n.cfg.SASL, Codec: n.codec})
+	})
 	for _, l := range n.listeners {
 		codec := &wire.Codec{Listener: l.Name, Known: func(id core.ReplicaID) (wire.Endpoint, bool) { return n.Endpoint(id, l.Name) }}
 		n.group.Go(func() {
-			n.server.Serve(l.socket, server.Listener{Name: l.Name, TLS: l.TLS, SASL: l.SASL, Codec: codec})
+			n.server.Serve(n.admitting(l.Name, l.socket), server.Listener{Name: l.Name, TLS: l.TLS, SASL: l.SASL, Codec: codec})
 		})
 	}
 }

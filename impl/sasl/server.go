@@ -5,6 +5,7 @@ import (
 	"crypto/subtle"
 	"encoding/binary"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -107,6 +108,9 @@ func (s *Server) plain(token string) (user, challenge string, err error) {
 	return user, "", nil
 }
 
+// tokenLogin matches a SCRAM message whose user is the id of a delegation token (KIP-48).
+var tokenLogin = regexp.MustCompile(`,tokenauth=(?i:true)(,|$)`)
+
 // scram returns a function that verifies the messages of one RFC 5802 conversation.
 func (s *Server) scram(mechanism string) func(string) (user, challenge string, err error) {
 	hash := scram.SHA256
@@ -127,6 +131,8 @@ func (s *Server) scram(mechanism string) func(string) (user, challenge string, e
 	c := server.NewConversation()
 	return func(token string) (user, challenge string, err error) {
 		switch challenge, err = c.Step(token); {
+		case tokenLogin.MatchString(token):
+			return "", "", failed("the client logs in with a delegation token, which is not supported")
 		case unknown != nil:
 			return "", "", unknown
 		case err != nil: // the error text may quote the client's message

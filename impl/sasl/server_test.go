@@ -53,6 +53,7 @@ func TestAccept(t *testing.T) {
 		"lacks a user name":       append(handshake(Plain), token("\x00empty\x00")...),
 		"act as another user":     append(handshake(Plain), token("admin"+login)...),
 		"has no SCRAM-SHA-256":    append(handshake(Scram256), token("n,,n=alice,r=x")...),
+		"with a delegation token": append(handshake(Scram256), token("n,,n=alice,r=x,tokenauth=true")...),
 		"not in sasl.enabled":     append(handshake(Scram512), token(login)...),
 		"sent SASLAuthenticate":   token(login),
 		"sent SASLHandshake":      append(handshake(Scram256), handshake(Plain)...),

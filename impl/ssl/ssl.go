@@ -221,6 +221,14 @@ func (t *TLS) Principal(c *x509.Certificate) (string, error) {
 func (t *TLS) server(k keys) *tls.Config {
 	c := t.policy.config()
 	c.ClientAuth, c.ClientCAs, c.SessionTicketsDisabled = clientAuth[t.cfg.ClientAuth], k.roots, true
+	c.VerifyConnection = func(s tls.ConnectionState) error {
+		if len(s.VerifiedChains) > 0 && len(s.VerifiedChains[0]) > 1 { // Java skips a certificate that is in the truststore
+			if err := checkUsage(s.VerifiedChains[0][0]); err != nil {
+				return err
+			}
+		}
+		return t.policy.verify(s)
+	}
 	if k.certificate != nil {
 		c.Certificates = []tls.Certificate{*k.certificate}
 	}

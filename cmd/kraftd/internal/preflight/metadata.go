@@ -8,6 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/quorate/quorate/impl/config"
+	"github.com/quorate/quorate/impl/kraftd"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/recovery"
 	"github.com/quorate/quorate/kafka/records"
@@ -60,18 +62,25 @@ func (c *checker) metadata() {
 	c.dynamicSettings()
 }
 
-// dynamicSettings reports settings in the log that a Kafka controller applies to its own listeners.
+// dynamicSettings checks the settings in the log that a Kafka controller applies to its own listeners. Later checks
+// see the configuration with them.
 func (c *checker) dynamicSettings() {
-	for r := range c.image.AllConfigs() {
-		if r.ResourceType != int8(kmsg.ConfigResourceTypeBroker) || r.ResourceName != "" && r.ResourceName != fmt.Sprint(c.config.NodeID) {
-			continue
-		}
-		if slices.ContainsFunc(c.config.ControllerListeners, func(name string) bool {
-			return strings.HasPrefix(r.Name, "listener.name."+strings.ToLower(name)+".")
-		}) {
-			c.block("%s is set dynamically, but kraftd reads listener settings only from the configuration file: move it there, and delete it with kafka-configs", r.Name)
-		} else if strings.HasPrefix(r.Name, "max.connection") {
-			c.differ("%s is set dynamically, and would apply only to the brokers", r.Name)
+	of := func(node string) map[string]string {
+		return maps.Collect(c.image.Configs(int8(kmsg.ConfigResourceTypeBroker), node))
+	}
+	d := config.Dynamic{Node: of(fmt.Sprint(c.config.NodeID)), Cluster: of("")}
+	var errs []error
+	c.config, errs = kraftd.CheckDynamic(c.config, d)
+	for _, err := range errs {
+		c.block("%v", err)
+	}
+	applied := c.config.Applied(d)
+	if keys := slices.Concat(slices.Sorted(maps.Keys(applied.Node)), slices.Sorted(maps.Keys(applied.Cluster))); keys != nil && errs == nil {
+		c.Checked = append(c.Checked, "the dynamic configurations "+strings.Join(keys, ", "))
+	}
+	for _, key := range slices.Concat(slices.Sorted(maps.Keys(d.Node)), slices.Sorted(maps.Keys(d.Cluster))) {
+		if strings.Contains(key, "max.connection") {
+			c.differ("%s is set dynamically: kraftd applies only a limit of 0 for an address or a listener", key)
 		}
 	}
 }

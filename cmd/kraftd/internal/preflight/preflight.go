@@ -118,7 +118,7 @@ var effects = []struct {
 	{regexp.MustCompile(`^confluent\.(support|license)\.`), false, "kraftd has no Confluent extensions"},
 	{regexp.MustCompile(`^confluent\.`), true, "Confluent Server extends Kafka's records and requests, and kraftd implements only Apache Kafka's. If this node runs the community edition, remove these keys"},
 	{regexp.MustCompile(`^(kafka\.)?metrics?\.|\.metrics\.reporter\.`), false, "kraftd runs no metrics reporters: scrape quorate.metrics.listener instead"},
-	{regexp.MustCompile(`max\.connections(\.per\.ip(\.overrides)?)?$|max\.connection\.creation\.rate$`), false, "kraftd limits only the total number of connections, with max.connections"},
+	{regexp.MustCompile(`max\.connections(\.per\.ip(\.overrides)?)?$|max\.connection\.creation\.rate$`), false, "kraftd limits only the total number of connections, with max.connections. Of the other limits it applies only 0"},
 	{regexp.MustCompile(`^connections\.max\.idle\.ms$`), false, "kraftd closes idle connections after 10 minutes"},
 	{regexp.MustCompile(`^(socket\.request\.max\.bytes|sasl\.server\.max\.receive\.size|queued\.max\.)`), false, "kraftd has fixed size limits (docs/limits.md)"},
 	{regexp.MustCompile(`^early\.start\.listeners$`), false, "kraftd opens all listeners at once"},
@@ -143,7 +143,13 @@ func (c *checker) keys() {
 			c.differ("%s: %s", strings.Join(matched, ", "), e.text)
 		}
 	}
-	c.Ignored = append(c.Ignored, rest...)
+	unknown := slices.DeleteFunc(slices.Clone(c.config.Unknown), func(key string) bool { // drop those that were just described
+		return slices.Contains(c.config.Ignored, key) && !slices.Contains(rest, key)
+	})
+	if len(unknown) > 0 {
+		c.block("%s: the effect on Kafka's controller is unknown, and kraftd would ignore it. If it does not restrict access, remove it or list it in quorate.unenforced.keys", strings.Join(unknown, ", "))
+	}
+	c.Ignored = append(c.Ignored, slices.DeleteFunc(rest, func(key string) bool { return slices.Contains(unknown, key) })...)
 	if !c.config.IsSet("controller.quorum.append.linger.ms") {
 		c.differ("controller.quorum.append.linger.ms defaults to 0 instead of 25, so commits are faster")
 	}
@@ -151,6 +157,9 @@ func (c *checker) keys() {
 		c.differ("kraftd has no JMX: set quorate.metrics.listener to serve the controller's metrics to Prometheus")
 	}
 	for _, l := range c.config.Listeners {
+		if l.Protocol.UsesTLS() && c.config.Security[l.Name].SSL.ClientAuth != "none" {
+			c.differ("listener %s: kraftd refuses client certificates that are signed with SHA-1 or have a negative serial number, which Java accepts: check those of the brokers and tools", l.Name)
+		}
 		if s := c.config.Security[l.Name].SASL; s != nil && s.Lifetime > 0 {
 			c.differ("connections.max.reauth.ms: listener %s closes a connection after that time, and the client reconnects instead of re-authenticating", l.Name)
 		}

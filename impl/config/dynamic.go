@@ -1,0 +1,113 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/impl/properties"
+)
+
+// Dynamic holds the broker configurations in the metadata log that apply to a node.
+type Dynamic struct {
+	// Node has the keys that are set for the node's id. They take precedence over the defaults in Cluster.
+	Node    map[string]string `json:"node,omitempty"`
+	Cluster map[string]string `json:"cluster,omitempty"`
+}
+
+var (
+	// storeKey matches the keys of a listener that Kafka applies without a restart (SslConfigs.RECONFIGURABLE_CONFIGS).
+	storeKey = regexp.MustCompile(`^ssl\.((key|trust)store\.(type|location|password)|key\.password|keystore\.(key|certificate\.chain)|truststore\.certificates)$`)
+	// ruleKey matches the keys that restrict access whatever a listener's protocol is.
+	ruleKey = regexp.MustCompile(`^(super\.users|authorizer\.class\.name|allow\.everyone\.if\.no\.acl\.found|principal\.builder\.class|listener\.security\.protocol\.map)$`)
+	saslKey = regexp.MustCompile(`(^|\.)(sasl\.|connections\.max\.reauth\.ms$)`)
+)
+
+// dynamicKey classifies a key of a dynamic configuration. It reports whether the key restricts access to the
+// controller, and if so, whether the controller applies it.
+func (c *Config) dynamicKey(key string, perNode bool) (restricts, applies bool) {
+	if c.Waives(key) {
+		return false, false
+	}
+	if key == perIPKey || key == overridesKey {
+		return true, true
+	}
+	for _, l := range c.Listeners {
+		name, prefixed := strings.CutPrefix(key, prefixOf(l.Name))
+		switch {
+		case !slices.Contains(c.ControllerListeners, l.Name):
+		case !prefixed && (!perNode || strings.HasPrefix(key, "listener.name.")): // meant for brokers
+		case prefixed && name == "max.connections":
+			return true, true
+		case l.Protocol.UsesTLS() && strings.HasPrefix(name, "ssl."):
+			return true, prefixed && perNode && storeKey.MatchString(name)
+		case l.Protocol.UsesSASL() && saslKey.MatchString(name), ruleKey.MatchString(name):
+			return true, false
+		}
+	}
+	return false, false
+}
+
+// Unapplied returns an error for each key of d that would restrict access to the controller, but that it does not
+// apply. Kafka's controller ignores these keys too.
+func (c *Config) Unapplied(d Dynamic) (errs []error) {
+	for i, values := range []map[string]string{d.Node, d.Cluster} {
+		for _, key := range slices.Sorted(maps.Keys(values)) {
+			if restricts, applies := c.dynamicKey(key, i == 0); restricts && !applies {
+				errs = append(errs, fmt.Errorf("%s has no effect as a dynamic configuration of a controller: set it in the controller's file. "+
+					"Only keystores and truststores can change, for one node and with the prefix listener.name.NAME", key))
+			}
+		}
+	}
+	return errs
+}
+
+// Applied returns the keys of d that restrict access and that the controller applies.
+func (c *Config) Applied(d Dynamic) Dynamic {
+	only := func(values map[string]string, perNode bool) map[string]string {
+		values = maps.Clone(values)
+		maps.DeleteFunc(values, func(key, _ string) bool { _, applies := c.dynamicKey(key, perNode); return !applies })
+		return values
+	}
+	return Dynamic{Node: only(d.Node, true), Cluster: only(d.Cluster, false)}
+}
+
+// With returns a copy of the configuration with the stores and bans of d. A listener whose keys in d are invalid keeps
+// its settings, and the error names the keys. No file is opened, except by configuration providers.
+func (c *Config) With(d Dynamic) (*Config, error) {
+	d = c.Applied(d)
+	if len(d.Node)+len(d.Cluster) == 0 {
+		return c, nil
+	}
+	entries := slices.Clone(c.source.entries)
+	for _, values := range []map[string]string{d.Cluster, d.Node} {
+		for key, value := range values {
+			entries = replace(entries, key, value)
+		}
+	}
+	r := newReader("dynamic configuration", entries, nil)
+	with := *c
+	with.Security = maps.Clone(c.Security)
+	for _, l := range c.Listeners {
+		if security, ok := c.Security[l.Name]; ok && l.Protocol.UsesTLS() {
+			before := len(r.errs)
+			if security.SSL = r.listenerSSL(l); len(r.errs) == before {
+				with.Security[l.Name] = security
+			}
+		}
+	}
+	if quorum := c.ControllerListener(); quorum.Protocol.UsesTLS() && c.Controller {
+		with.SSL = with.Security[quorum.Name].SSL
+	}
+	before := len(r.errs)
+	if bans := r.bans(c); len(r.errs) == before {
+		with.Bans = bans
+	}
+	return &with, errors.Join(r.errs...)
+}
+
+// source holds the settings as they were written.
+type source struct{ entries []properties.Entry }

@@ -1,0 +1,199 @@
+package kraftd
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/quorate/quorate/impl/config"
+	"github.com/quorate/quorate/impl/controller"
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/impl/ssl"
+)
+
+const (
+	// accessFile holds the dynamic configurations that restrict access. A node reads its log only once it has a
+	// leader, so without this copy a restart would admit the clients that those configurations exclude.
+	accessFile = ".dynamic-access"
+	// accessRetry is the delay before settings that could not be applied are tried again.
+	accessRetry = 2 * time.Second
+)
+
+// accessControl applies the stores and bans of a controller's file and of its dynamic configurations.
+type accessControl struct {
+	file     *config.Config
+	keys     map[string]*ssl.TLS // by listener
+	bans     atomic.Pointer[banList]
+	loggedAt atomic.Int64 // the second in which a ban was last logged
+	// current is in effect, unless failure says why it is not. Only one goroutine at a time uses these two.
+	current config.Dynamic
+	failure string
+}
+
+// admit implements [node.Config.Admit].
+func (a *accessControl) admit(listener string, from net.Addr) bool {
+	if l := a.bans.Load(); l == nil || l.admits(listener, from) {
+		return true
+	}
+	if now := time.Now().Unix(); a.loggedAt.Swap(now) != now {
+		slog.Warn("refused a connection: its limit in max.connections.per.ip, its overrides or the listener's max.connections is 0", "listener", listener, "from", from.String())
+	}
+	return false
+}
+
+// stores loads the stores that d selects, and with commit uses them for new connections. A listener whose stores are
+// invalid keeps its old ones.
+func (a *accessControl) stores(d config.Dynamic, commit bool) (*config.Config, error) {
+	with, err := a.file.With(d)
+	for _, name := range slices.Sorted(maps.Keys(a.keys)) {
+		stores := with.Security[name].SSL
+		if stores == a.file.Security[name].SSL && !commit {
+			continue // the file's settings were valid at the start
+		}
+		if failed := stores.Replace(a.keys[name], commit); failed != nil {
+			err = errors.Join(err, fmt.Errorf("listener %s: %w", name, failed))
+		}
+	}
+	return with, err
+}
+
+// check implements [controller.Config.CheckNode]. It assumes that the other controllers have the same listeners, but
+// cannot check their files.
+func (a *accessControl) check(change controller.NodeChange) error {
+	set, after := config.Dynamic{Node: change.Set}, config.Dynamic{Node: change.After, Cluster: change.Other}
+	if change.Node < 0 {
+		set, after = config.Dynamic{Cluster: change.Set}, config.Dynamic{Node: change.Other, Cluster: change.After}
+	}
+	if errs := a.file.Unapplied(set); errs != nil {
+		return errs[0]
+	}
+	applied := a.file.Applied(set)
+	if len(applied.Node)+len(applied.Cluster) == 0 || change.Node >= 0 && change.Node != a.file.NodeID {
+		return nil
+	}
+	_, err := a.stores(after, false)
+	if err != nil && slices.ContainsFunc(slices.Collect(maps.Values(after.Node)), func(v string) bool { return strings.Contains(v, "${") }) {
+		slog.Warn("refused a dynamic configuration", "error", err) // the error may quote the value of a placeholder
+		return errors.New("the new settings are invalid: see the controller's log")
+	}
+	return err
+}
+
+// apply puts d into effect as far as it is valid, and logs the outcome.
+func (a *accessControl) apply(d config.Dynamic, log *slog.Logger) {
+	with, err := a.stores(d, true)
+	bans, unresolved := resolveBans(with.Bans)
+	a.bans.Store(bans)
+	changed, failure := !equalDynamic(d, a.current), ""
+	if err = errors.Join(err, unresolved); err != nil {
+		if failure = err.Error(); failure != a.failure {
+			log.Error("cannot apply all access settings: retrying", "error", err)
+		}
+	} else if changed || a.failure != "" {
+		log.Info("applied the dynamic access settings", "keys", slices.Concat(slices.Sorted(maps.Keys(d.Node)), slices.Sorted(maps.Keys(d.Cluster))))
+	}
+	a.current, a.failure = d, failure
+}
+
+func equalDynamic(a, b config.Dynamic) bool {
+	return maps.Equal(a.Node, b.Node) && maps.Equal(a.Cluster, b.Cluster)
+}
+
+// savedAccess returns the dynamic configurations that the node applied last.
+func savedAccess(c *config.Config) (d config.Dynamic, err error) {
+	name := filepath.Join(c.MetadataLogDir, accessFile)
+	b, err := fs.ReadText(name)
+	if errors.Is(err, os.ErrNotExist) {
+		return d, nil
+	} else if err == nil {
+		err = json.Unmarshal(b, &d)
+	}
+	if err != nil {
+		return d, fmt.Errorf("%s: %w. It is a copy of settings in the log, and may be deleted", name, err)
+	}
+	return c.Applied(d), nil
+}
+
+func (a *accessControl) save(d config.Dynamic) error {
+	b, err := json.Marshal(d)
+	if err != nil {
+		return err
+	}
+	return fs.WriteFile(fs.OS{}, filepath.Join(a.file.MetadataLogDir, accessFile), b)
+}
+
+// follow applies the committed configurations until the node stops. It skips those that the node passes while it
+// replays its log.
+func (a *accessControl) follow(n *node.Node, c *controller.Controller, log *slog.Logger) {
+	tick := time.NewTicker(50 * time.Millisecond)
+	defer tick.Stop()
+	replayed, seen, tried := int64(-1), int64(-1), time.Now()
+	var all config.Dynamic
+	for {
+		select {
+		case <-n.Done():
+			return
+		case <-tick.C:
+		}
+		s, d := n.State(), a.current
+		if replayed < 0 {
+			replayed = int64(s.HighWatermark)
+		}
+		if replayed >= 0 && s.Applied >= replayed && s.Applied != seen {
+			var now config.Dynamic
+			if now.Node, now.Cluster = c.NodeConfigs(); seen < 0 || !equalDynamic(now, all) {
+				for _, err := range a.file.Unapplied(now) {
+					log.Warn(err.Error())
+				}
+				all, d = now, a.file.Applied(now)
+			}
+			seen = s.Applied
+		}
+		changed := !equalDynamic(d, a.current)
+		if changed {
+			if err := a.save(d); err != nil {
+				n.Fail(err)
+			}
+		}
+		if changed || a.failure != "" && time.Since(tried) > accessRetry {
+			a.apply(d, log)
+			tried = time.Now()
+		}
+	}
+}
+
+// Effective returns a controller's configuration with the dynamic stores that it applied last, if they can be loaded.
+func Effective(c *config.Config) *config.Config {
+	if d, err := savedAccess(c); err == nil {
+		with, _ := c.With(d) // invalid settings are left out
+		if _, err := with.Client().TLS(); err == nil {
+			return with
+		}
+	}
+	return c
+}
+
+// CheckDynamic returns the dynamic configurations that a controller would not apply, and its configuration with the
+// others. It changes nothing.
+func CheckDynamic(c *config.Config, d config.Dynamic) (*config.Config, []error) {
+	var o options
+	errs := c.Unapplied(d)
+	if o.use(c) != nil || o.access == nil { // [Check] reports the error
+		return c, errs
+	}
+	with, err := o.access.stores(d, false)
+	if err != nil {
+		return c, append(errs, fmt.Errorf("a dynamic configuration cannot be applied: %w", err))
+	}
+	return with, errs
+}
