@@ -34,6 +34,7 @@ func TestDoctor(t *testing.T) {
 		{map[string]string{"server.log": leads, "d/__cluster_metadata-0.original1-stray/quorum-state": ""}, exitHolds, "Nothing is wrong"},
 		{map[string]string{"a\n    $ rm x.log": leads + strange}, 3, "a     $ rm x.log:2: node 1 logs an error"},
 		{map[string]string{"server.log": "java.io.FileNotFoundException: /server.log (Permission denied)\n"}, exitViolated, "$ ls -ld /server.log /\n"},
+		{map[string]string{"paste": "WARN [BrokerServer id=1] Creation failed with error 'SOMETHING_NEW'\n"}, 3, "paste:1: node 1 reports: Creation failed"},
 		{map[string]string{state: `{"leaderEpoch":1}`}, 3, "the metadata files are intact, but"},
 		{map[string]string{"a": fmt.Sprintf(config, 1, "1@a:1"), "b": fmt.Sprintf(config, 2, "1@a:1,2@b:1")}, exitViolated, "b:4: controller.quorum.voters=1@a:1,2@b:1"},
 	} {

@@ -72,6 +72,7 @@ type builder struct {
 	// registered is the last time that a controller logged a broker's registration.
 	registered int64
 	recurring  recurring
+	entries    int
 }
 
 // MaxFacts is the maximum number of events in a timeline: elections, connections and errors, counting repeated
@@ -138,6 +139,7 @@ func (t *builder) line(l *line) {
 	if !marked {
 		l.node = t.node
 	}
+	t.entries++
 	t.recurring.add(l)
 	if t.node = l.node; l.node < 0 {
 		t.problem(l, &fact{node: -1, peer: -1})

@@ -20,6 +20,8 @@ const (
 	minRepeats = 4
 	minSpan    = int64(patience)
 	maxPause   = int64(2 * time.Minute)
+	// An input of at most maxExcerpt entries that shows no role is an excerpt, which someone chose for its errors.
+	maxExcerpt = 100
 	// maxTemplates bounds the memory.
 	maxTemplates = 10_000
 )
@@ -79,7 +81,7 @@ func firstWords(text string) string {
 
 // add processes an entry. Errors are symptoms already, and kraftd logs a lasting problem only once.
 func (r *recurring) add(l *line) {
-	if l.level == "ERROR" || l.level == "FATAL" || l.level == "DEBUG" || l.level == "TRACE" || l.context == kraftd || l.when == 0 {
+	if l.level == "ERROR" || l.level == "FATAL" || l.level == "DEBUG" || l.level == "TRACE" || l.context == kraftd {
 		return
 	}
 	name := errorOf(l)
@@ -103,8 +105,10 @@ func (r *recurring) add(l *line) {
 	}
 }
 
-// recurringErrors returns the groups that continue to the end, except those that are symptoms of the timeline.
+// recurringErrors returns the groups that continue to the end, or all groups of an excerpt. It omits those that are
+// symptoms of the timeline.
 func (t *builder) recurringErrors(a *Timeline) (list []Symptom) {
+	excerpt := t.entries <= maxExcerpt && !a.roles
 	for key, g := range t.recurring {
 		end := t.to
 		if n := t.nodes[key.node]; n != nil {
@@ -114,7 +118,7 @@ func (t *builder) recurringErrors(a *Timeline) (list []Symptom) {
 		}
 		// The group continues if the next line is not overdue.
 		continues := end-g.last <= 2*g.longestPause && end-g.last <= 3*(g.last-g.first)/int64(g.count) && t.to-g.last < recent
-		if g.count < minRepeats || g.last-g.first < minSpan || !continues || diagnosis.Classify(g.text+" "+g.exception) == diagnosis.Transient ||
+		if !excerpt && (g.count < minRepeats || g.last-g.first < minSpan || !continues) || diagnosis.Classify(g.text+" "+g.exception) == diagnosis.Transient ||
 			slices.ContainsFunc(a.Signs, func(s Symptom) bool { return s.File == g.file && s.Line == g.line }) {
 			continue
 		}

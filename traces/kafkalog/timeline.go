@@ -23,7 +23,8 @@ type Timeline struct {
 	Leader int32 `json:"leader"`
 	// Signs are all symptoms in order, including every ERROR line.
 	Signs []Symptom `json:"signs"`
-	// Recurring are the other messages that carry an error and repeat until the end of their node's log.
+	// Recurring are the other messages that carry an error and repeat until the end of their node's log. In a
+	// short excerpt, they need not repeat.
 	Recurring []Symptom `json:"recurring,omitempty"`
 	// Findings are the causes that still hold at the end, the likely root cause first.
 	Findings []Finding `json:"findings"`

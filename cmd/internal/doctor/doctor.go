@@ -88,6 +88,9 @@ func (r *Report) readLogs(b *bundle.Bundle) {
 	r.Findings = append(r.Findings, logs.Findings...)
 	r.Timeline = logs.Events()
 	r.Timeline = r.Timeline[max(0, len(r.Timeline)-maxEvents):]
+	for i := range logs.Recurring {
+		r.Unexplained = append(r.Unexplained, logs.Recurring[i].Evidence())
+	}
 	past := 0
 	for i := range logs.Signs {
 		switch s := &logs.Signs[i]; {
@@ -97,9 +100,6 @@ func (r *Report) readLogs(b *bundle.Bundle) {
 		case !s.Ongoing && (s.Kind == kafkalog.Fault || s.Kind == kafkalog.Refused):
 			past += s.Count
 		}
-	}
-	for i := range logs.Recurring {
-		r.Unexplained = append(r.Unexplained, logs.Recurring[i].Evidence())
 	}
 	if past > 0 {
 		r.Notes = append(r.Notes, fmt.Sprintf("Errors that are resolved by the end of the logs were logged %s. `quorate kafka-log` lists them", count(past, "time")))
