@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path"
@@ -33,6 +34,12 @@ type applier struct {
 	postponed     atomic.Bool
 	snapshotBytes atomic.Int64 // size of the latest snapshot
 
+	// failed is the failure of the last snapshot, or nil.
+	failed atomic.Pointer[snapshotFailure]
+	// goroutines tracks the goroutines that call the machine, and calling counts their calls.
+	goroutines sync.WaitGroup
+	calling    atomic.Int32
+
 	mu    sync.Mutex
 	stats Applied // guarded by mu
 
@@ -50,6 +57,8 @@ type applier struct {
 	leadership Leadership
 	bytes      int64     // applied since the last snapshot
 	since      time.Time // time of the last snapshot
+	spread     float64   // scales the distance to the next snapshot
+	committed  int64     // the offset up to which records are applied without a leader
 }
 
 // Applied describes the state machine's progress, for metrics.
@@ -86,7 +95,10 @@ const followerApplyDelay = 5 * time.Millisecond
 
 // run applies until the node stops.
 func (a *applier) run() {
-	a.since = time.Now()
+	a.resetSnapshotDistance()
+	if a.n.cfg.ApplyAtStart && a.n.calls == nil { // recorded calls must follow the high watermark of the trace
+		a.committed = int64(a.n.storage.Disk().Committed)
+	}
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
@@ -132,15 +144,17 @@ func (a *applier) catchUpTo(s *loop.State) error {
 		} else if err := a.load(s.Snapshot); err != nil {
 			return err
 		}
+		a.release()
 	}
+	committed := max(int64(s.HighWatermark), a.committed)
 	for {
 		a.notifyLeader(s)
 		applied := a.applied.Load()
-		if applied >= int64(s.HighWatermark) || a.n.group.Ctx.Err() != nil {
+		if applied >= committed || a.n.group.Ctx.Err() != nil {
 			return nil
 		}
 		l := a.n.storage.Log()
-		switch err := l.Read(&a.span, applied, applyBytes, int64(s.HighWatermark)); {
+		switch err := l.Read(&a.span, applied, applyBytes, committed); {
 		case err != nil && applied < l.StartOffset():
 			return nil // a snapshot was installed, which the next state will show
 		case err != nil:
@@ -166,7 +180,7 @@ func (a *applier) apply() error {
 			if a.records = batch.Records; err != nil {
 				return err
 			}
-			if err := recovering(func() error { return a.machine.Apply(batch) }); err != nil {
+			if err := a.call(func() error { return a.machine.Apply(batch) }); err != nil {
 				return fmt.Errorf("apply the batch at offset %d: %w", b.Base, err)
 			}
 			applied.Records = digests(a.n, batch.Records, func(r Record) []byte { return r.Value })
@@ -199,7 +213,7 @@ func (a *applier) load(id core.SnapshotID) error {
 		return err
 	}
 	defer r.Close()
-	if err := recovering(func() error { return a.machine.Load(r) }); err != nil {
+	if err := a.call(func() error { return a.machine.Load(r) }); err != nil {
 		return fmt.Errorf("load snapshot %s: %w", r.ID(), err)
 	}
 	a.n.recordCall(calls.Event{Action: calls.Load, End: int64(id.End), Epoch: int32(id.Epoch)})
@@ -211,7 +225,8 @@ func (a *applier) load(id core.SnapshotID) error {
 		}
 	})
 	a.snapshotBytes.Store(r.Size())
-	a.bytes, a.since = 0, time.Now()
+	a.resetSnapshotDistance()
+	a.failed.Store(nil)
 	a.applied.Store(int64(id.End))
 	return nil
 }
@@ -235,7 +250,7 @@ func (a *applier) loadBootstrap() error {
 	if !a.n.cfg.LoadsZeroAsSnapshot {
 		load = bootstrapper.LoadBootstrap
 	}
-	if err := recovering(func() error { return load(r) }); err != nil {
+	if err := a.call(func() error { return load(r) }); err != nil {
 		return fmt.Errorf("load the zero checkpoint %s: %w", path.Join(a.n.logDir(), r.ID().FileName()), err)
 	}
 	return nil
@@ -254,8 +269,32 @@ func (a *applier) notifyLeader(s *loop.State) {
 		a.n.recordCall(calls.Event{Action: calls.Lead, Epoch: l.Epoch})
 	}
 	// LeaderChange returns no error, but it may panic.
-	if err := recovering(func() error { a.machine.LeaderChange(l); return nil }); err != nil {
+	if err := a.call(func() error { a.machine.LeaderChange(l); return nil }); err != nil {
 		a.n.group.Fail(fmt.Errorf("state machine: leader change in epoch %d: %w", l.Epoch, err))
+	}
+}
+
+// call calls the machine.
+func (a *applier) call(f func() error) error {
+	a.calling.Add(1)
+	defer a.calling.Add(-1)
+	return recovering(f)
+}
+
+// wait waits for the applier's goroutines after the node has stopped. It gives up on a call of the machine after
+// [Config].MachineTimeout. That goroutine then ends when the call returns.
+func (a *applier) wait() error {
+	done := make(chan struct{})
+	go func() { a.goroutines.Wait(); close(done) }()
+	for {
+		select {
+		case <-done:
+			return nil
+		case <-time.After(cmp.Or(a.n.cfg.MachineTimeout, time.Hour)):
+			if a.n.cfg.MachineTimeout > 0 && a.calling.Load() > 0 {
+				return fmt.Errorf("the node has stopped, but a call of the state machine has not returned within %v and may still be running", a.n.cfg.MachineTimeout)
+			}
+		}
 	}
 }
 

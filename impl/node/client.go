@@ -102,6 +102,12 @@ func (n *Node) WaitApplied(ctx context.Context, offset int64) error {
 	}
 }
 
+// StopWaitingForMachine fails the calls of Propose and Read that are committed, and wait only for this node's
+// machine. Their error is ErrNotLeader, and for Propose also ErrUnknown.
+func (n *Node) StopWaitingForMachine() {
+	n.loop.FailCommitted(loop.Failure{Code: core.NotLeaderOrFollower, Leader: n.Leader(), Reason: "this node's state machine is behind"})
+}
+
 // TransferLeadership makes another voter the leader, and returns once this node has learned of the new leader. It
 // must be called on the leader. Writes are delayed until the voter has the whole log, for at most a request
 // timeout. Errors are [*OpError]: ErrNotLeader, VOTER_NOT_FOUND, and REQUEST_TIMED_OUT if the voter did not catch

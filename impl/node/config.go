@@ -138,6 +138,15 @@ type Config struct {
 	// Snapshots determines when the node takes a snapshot of the machine. The zero value disables automatic
 	// snapshots.
 	Snapshots snapshot.Policy
+	// SpreadSnapshots varies the distance between snapshots at random, so that nodes take them at different times,
+	// and keeps it above the size of the last snapshot, so that they never cost more writes than the log.
+	SpreadSnapshots bool
+	// RetrySnapshots makes the node retry after a failure to take or write a snapshot, instead of stopping.
+	RetrySnapshots bool
+	// ApplyAtStart makes the node apply the records that it knew to be committed, without waiting for a leader.
+	ApplyAtStart bool
+	// MachineTimeout, if not 0, limits how long a node that stops waits for a call of the machine to return.
+	MachineTimeout time.Duration
 	// Retention limits the log and snapshots that are kept. Zero: 100 MiB, 7 days, as in Kafka. It is
 	// checked after each snapshot and every RetentionCheck (1 minute). So that MaxBytes bounds the
 	// directory, it also limits Log.SegmentBytes and Snapshots.MaxBytes.

@@ -8,7 +8,7 @@ import (
 // Machine is the state machine that the quorum replicates. Every node applies the same committed records
 // in the same order. The methods are called one at a time, by a dedicated goroutine, so a slow machine
 // delays this node's clients but no election. An error or a panic in any method stops the node (see
-// [Node.Err]).
+// [Node.Err] and [Config].RetrySnapshots).
 type Machine interface {
 	// Apply applies a batch. Batches arrive in log order, without the protocol's control records.
 	Apply(b Batch) error

@@ -103,6 +103,10 @@ func (n *Node) Values(from int64) []Value {
 // Done is closed when the node has stopped, for whatever reason.
 func (n *Node) Done() <-chan struct{} { return n.done }
 
+// Stopping reports whether the node has stopped, or only waits for its goroutines. A machine may then end a long call
+// with [ErrStopped].
+func (n *Node) Stopping() bool { return n.group.Stopped() }
+
 // Err returns the error that stopped the node, or nil after Close or Kill.
 func (n *Node) Err() error {
 	if err := n.closeErr.Load(); err != nil {

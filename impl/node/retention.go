@@ -46,6 +46,9 @@ func (c *Config) snapshotPolicy(snapshotBytes int64) snapshot.Policy {
 	if gap := max(c.Retention.MaxBytes/2, snapshotBytes, minSnapshotGap); c.boundsBytes() && (p.MaxBytes <= 0 || p.MaxBytes > gap) {
 		p.MaxBytes = gap
 	}
+	if c.SpreadSnapshots && p.MaxBytes > 0 {
+		p.MaxBytes = max(p.MaxBytes, 2*snapshotBytes) // see minSpread
+	}
 	return p
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
@@ -14,11 +15,16 @@ import (
 
 // Snapshot takes a snapshot that covers at least the currently applied records, regardless of [Config].Snapshots.
 // It waits until the snapshot is durable, and returns the end offset of the latest snapshot. [Config].Retention
-// determines how much of the log is then deleted.
+// determines how much of the log is then deleted. With [Config].RetrySnapshots, it returns the error of a failed
+// attempt.
 func (n *Node) Snapshot(ctx context.Context) (end int64, err error) {
+	earlier := n.applier.failed.Load()
 	for applied := n.State().Applied; err == nil; err = n.pause(ctx) {
 		if end = int64(n.State().Snapshot.End); end >= applied {
 			break
+		}
+		if f := n.applier.failed.Load(); f != nil && f != earlier {
+			return end, f.err
 		}
 		if !n.applier.writing.Load() {
 			n.applier.wanted.Store(true)
@@ -28,15 +34,64 @@ func (n *Node) Snapshot(ctx context.Context) (end int64, err error) {
 	return end, err
 }
 
+const (
+	// minSpread is the shortest distance between snapshots with [Config].SpreadSnapshots, as a share of the policy's.
+	minSpread = 0.5
+	// The delay before a failed snapshot is retried doubles between these limits.
+	minSnapshotRetry, maxSnapshotRetry = 100 * time.Millisecond, 30 * time.Second
+)
+
+// snapshotFailure is the last of some consecutive failures.
+type snapshotFailure struct {
+	err   error
+	delay time.Duration
+	retry time.Time
+}
+
+// snapshotFailed schedules a retry if the configuration asks for one, and otherwise returns the error.
+func (a *applier) snapshotFailed(err error) error {
+	if !a.n.cfg.RetrySnapshots {
+		return err
+	}
+	delay := minSnapshotRetry
+	if last := a.failed.Load(); last != nil {
+		delay = min(2*last.delay, maxSnapshotRetry)
+	}
+	a.failed.Store(&snapshotFailure{err, delay, time.Now().Add(delay)})
+	a.n.group.Log().Warn("a snapshot has failed, and will be retried", "node", int(a.n.cfg.ID), "after", delay, "error", err)
+	a.awake()
+	return nil
+}
+
+// trouble explains why the node has no recent snapshot, or is empty.
+func (a *applier) trouble() string {
+	if f := a.failed.Load(); f != nil {
+		return fmt.Sprintf("the log grows until a snapshot succeeds, and the last one failed: %v", f.err)
+	}
+	return ""
+}
+
+// resetSnapshotDistance starts to count towards the next snapshot.
+func (a *applier) resetSnapshotDistance() {
+	a.bytes, a.since, a.spread = 0, time.Now(), 1
+	if a.n.cfg.SpreadSnapshots {
+		a.spread -= (1 - minSpread) * rand.Float64()
+	}
+}
+
 // takeSnapshot starts a snapshot of the applied state, if one is due and allowed. next is when to check
 // again.
 func (a *applier) takeSnapshot() (next time.Duration, err error) {
 	policy, passed := a.n.cfg.snapshotPolicy(a.snapshotBytes.Load()), time.Since(a.since).Milliseconds()
-	wanted := a.wanted.Swap(false) && a.bytes > 0
-	if a.writing.Load() || a.postponed.Load() && !wanted {
+	writing, failed := a.writing.Load(), a.failed.Load()
+	wanted := a.wanted.Swap(false) && (a.bytes > 0 || failed != nil)
+	if writing || a.postponed.Load() && !wanted {
 		return time.Hour, nil // the writer or the cleaner wakes the applier
 	}
-	if !wanted && !policy.Due(a.bytes, passed) {
+	if !wanted && failed != nil && time.Now().Before(failed.retry) {
+		return time.Until(failed.retry), nil
+	}
+	if !wanted && failed == nil && !policy.Due(int64(float64(a.bytes)/a.spread), passed) {
 		if policy.MaxIntervalMs > 0 && a.bytes > 0 {
 			return time.Duration(policy.MaxIntervalMs-passed) * time.Millisecond, nil
 		}
@@ -53,24 +108,28 @@ func (a *applier) takeSnapshot() (next time.Duration, err error) {
 	case errors.Is(refused, core.ErrSnapshotUnflushed), errors.Is(refused, core.ErrSnapshotUncommitted):
 		return retryAfter, nil // a flush is in progress, or a new leader has no high watermark yet
 	case errors.Is(refused, core.ErrSnapshotOld):
-		a.bytes, a.since = 0, time.Now()
+		a.resetSnapshotDistance()
+		a.failed.Store(nil)
 		return time.Hour, nil
 	case refused != nil:
 		return 0, fmt.Errorf("snapshot %s: %w", stored(id), refused)
 	}
 	var write func(SnapshotWriter) error
-	err = recovering(func() (err error) { write, err = a.machine.Snapshot(); return err })
+	err = a.call(func() (err error) { write, err = a.machine.Snapshot(); return err })
 	if errors.Is(err, ErrNoSnapshot) {
 		return time.Hour, nil // still due: the next applied record wakes the applier
 	}
 	if err != nil {
-		return 0, fmt.Errorf("make snapshot %s: %w", stored(id), err)
+		return time.Hour, a.snapshotFailed(fmt.Errorf("make snapshot %s: %w", stored(id), err))
 	}
-	a.bytes, a.since = 0, time.Now()
+	if a.n.group.Stopped() {
+		return time.Hour, nil // the directory may be unlocked already
+	}
+	a.resetSnapshotDistance()
 	a.n.recordCall(calls.Event{Action: calls.Snapshot, End: int64(id.End), Epoch: int32(id.Epoch)})
 	a.writing.Store(true)
 	timestamp := a.timestamp
-	a.n.group.Go(func() { a.writeSnapshot(id, timestamp, voters, write) })
+	a.goroutines.Go(func() { a.writeSnapshot(id, timestamp, voters, write) })
 	return time.Hour, nil
 }
 
@@ -82,9 +141,15 @@ func (a *applier) writeSnapshot(id core.SnapshotID, timestamp int64, voters *cor
 	case a.n.group.Ctx.Err() != nil:
 		return
 	case err != nil:
-		a.n.group.Fail(fmt.Errorf("state machine: write snapshot %s: %w", stored(id), err))
+		if err := a.snapshotFailed(fmt.Errorf("write snapshot %s: %w", stored(id), err)); err != nil {
+			a.n.group.Fail(fmt.Errorf("state machine: %w", err))
+			return
+		}
+		a.writing.Store(false)
+		a.awake()
 		return
 	}
+	a.failed.Store(nil)
 	a.snapshotBytes.Store(size)
 	a.note(func(f *Applied) { f.SnapshotBytes, f.Taken = size, time.Now() })
 	a.n.group.Log().Info("wrote a snapshot", "node", a.n.cfg.ID, "snapshot", stored(id).String(), "bytes", size, "took", time.Since(began).Round(time.Millisecond))
@@ -98,7 +163,7 @@ func (a *applier) freezeSnapshot(id snapshot.ID, timestamp int64, voters *core.V
 	if err != nil {
 		return 0, err
 	}
-	err = recovering(func() error { return write(stoppable{w, a.n}) })
+	err = a.call(func() error { return write(stoppable{w, a.n}) })
 	if err == nil && a.n.group.Ctx.Err() != nil {
 		err = ErrStopped
 	}

@@ -55,7 +55,7 @@ func Start(cfg Config) (*Node, error) {
 			n.group.Log().Warn(even, "node", int(cfg.ID))
 		}
 	}
-	n.group.Go(n.applier.run)
+	n.applier.goroutines.Go(n.applier.run)
 	n.group.Go(n.cleaner)
 	n.group.Go(n.joiner)
 	n.group.Go(n.announce)
@@ -202,7 +202,11 @@ func (n *Node) withoutTrace(r *loop.Recording, err error) error {
 func (n *Node) run() {
 	n.loop.Run()
 	n.group.Wait()
-	if err := n.loop.Close(); err != nil {
+	stuck := n.applier.wait()
+	if err := cmp.Or(n.loop.Close(), stuck); err != nil {
+		if cause := n.group.Err(); cause != nil {
+			err = errors.Join(cause, err)
+		}
 		n.closeErr.Store(&err)
 	}
 	n.release()

@@ -21,7 +21,7 @@ import (
 )
 
 // StateMachine is the replicated state. It needs no lock: only calls of Query overlap, with each other. A
-// panic in Apply, or an error from Snapshot or Restore, stops the node.
+// panic in Apply, or an error from Restore, stops the node. A failed snapshot is retried.
 type StateMachine interface {
 	// Apply executes a committed command, on every node in the same order. It must be deterministic, and
 	// report an invalid command in its result. It may keep the slice.
@@ -64,7 +64,9 @@ type Config struct {
 	// Dir must be new.
 	Restore string
 
-	// SnapshotBytes is how much the log may grow between snapshots. The default is 16 MiB.
+	// SnapshotBytes is how much the log may grow between snapshots. The default is 16 MiB. Each node draws a distance
+	// from the upper half of that, so that they do not all take one at once. It is never less than the last
+	// snapshot's size.
 	SnapshotBytes int64
 	// TLS, if not nil, secures the connections between the nodes.
 	TLS *node.TLS
@@ -114,6 +116,7 @@ func (c *Config) node() node.Config {
 		ID: core.ReplicaID(c.ID), Dir: c.Dir, Listen: cmp.Or(c.Listen, c.Addr), Advertised: c.Addr,
 		Bootstrap: append(slices.Clone(c.Join), c.Addr), Snapshots: snapshot.Policy{MaxBytes: cmp.Or(c.SnapshotBytes, 16<<20)},
 		TLS: c.TLS, SuperUsers: c.SuperUsers, Logger: c.Logger, Dial: c.Dial,
+		SpreadSnapshots: true, RetrySnapshots: true, ApplyAtStart: true, MachineTimeout: machineTimeout,
 	}
 	if c.Tune != nil {
 		c.Tune(&cfg)

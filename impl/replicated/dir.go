@@ -1,6 +1,7 @@
 package replicated
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"path"
@@ -126,7 +127,7 @@ func fileSystem(cfg *node.Config) fs.FS {
 }
 
 // create fills a new directory, which the caller has locked.
-func (c *Config) create(cfg node.Config, d directory) error {
+func (c *Config) create(ctx context.Context, cfg node.Config, d directory) error {
 	fsys, logDir := fileSystem(&cfg), path.Join(c.Dir, metadata.LogDir)
 	err := fs.MkdirAll(fsys, c.Dir)
 	if err == nil {
@@ -137,8 +138,11 @@ func (c *Config) create(cfg node.Config, d directory) error {
 	case d.joining:
 		err = fs.WriteFile(fsys, path.Join(c.Dir, joiningFile), nil)
 	case c.Restore != "":
-		cfg.FS, cfg.ClusterID = fsys, "" // with a file system, Apply does not lock again
+		cfg.FS, cfg.ClusterID = cancelableFS{fsys, ctx}, "" // with a file system, Apply does not lock again
 		_, err = recovery.Apply(cfg, recovery.Options{From: []string{c.Restore}, Voters: []node.Voter{{ID: cfg.ID, Addr: c.Addr}}})
+		if err != nil && ctx.Err() != nil {
+			err = fmt.Errorf("restore %s: %w", c.Restore, ctx.Err())
+		}
 	default:
 		err = writeFirstVoter(fsys, logDir, voter(&cfg, cfg.ID, cfg.Directory, c.Addr))
 	}

@@ -67,7 +67,7 @@ func (n *Node) do(ctx context.Context, q message) ([]byte, error) {
 			return fail(ErrStopped, "")
 		}
 	}
-	return fail(ctx.Err(), cmp.Or(n.node.Trouble(), string(last.body)))
+	return fail(ctx.Err(), cmp.Or(n.trouble(), string(last.body)))
 }
 
 func (n *Node) doForOffset(ctx context.Context, q message) (int64, error) {

@@ -36,7 +36,8 @@ type Status struct {
 	Voters []Member
 	// Applied is the log offset up to which this node's machine has applied commands.
 	Applied int64
-	// Trouble explains why the node has no leader or does not catch up, once that is known.
+	// Trouble explains why the node has no leader or does not catch up, once that is known. It also reports a
+	// machine that is stalled, and a snapshot that has failed.
 	Trouble string
 }
 
@@ -44,11 +45,8 @@ type Status struct {
 func (n *Node) Status() Status {
 	state := n.node.State()
 	s := Status{
-		ID: int(state.ID), Directory: metaprops.DirectoryID(n.cfg.Directory).String(), Leader: int(state.Leader), Applied: state.Applied,
-		Trouble: cmp.Or(n.node.Trouble(), n.observerTrouble()),
-	}
-	if state.Role != core.Leader && state.Role != core.Follower {
-		s.Leader = -1
+		ID: int(state.ID), Directory: metaprops.DirectoryID(n.cfg.Directory).String(), Leader: leaderOf(state), Applied: state.Applied,
+		Trouble: n.trouble(),
 	}
 	for _, v := range driver.Voters(state.VoterSet.Voters) {
 		m := Member{ID: int(v.ID), Directory: metaprops.DirectoryID(v.Directory).String()}
@@ -58,6 +56,10 @@ func (n *Node) Status() Status {
 		s.Voters = append(s.Voters, m)
 	}
 	return s
+}
+
+func (n *Node) trouble() string {
+	return cmp.Or(n.machineTrouble(), n.node.Trouble(), n.observerTrouble())
 }
 
 // observerTrouble reports a voter that is configured as an observer.
@@ -141,7 +143,7 @@ func (n *Node) Leave(ctx context.Context) error {
 	if err := n.changeVoters(ctx, kindRemove, change{ID: n.cfg.ID, Directory: n.cfg.Directory}); err != nil {
 		return err
 	}
-	return n.Close()
+	return n.closeWithin(ctx)
 }
 
 // TransferLeadership makes a voter the leader. Commands pause until it has caught up and is elected.

@@ -23,6 +23,7 @@ const (
 	kindAdd                      // a change, in JSON
 	kindRemove                   // a change
 	kindTransfer                 // a change
+	kindProgress                 // for any node; the response is its progress, in JSON
 )
 
 // Response kinds. Except for kindOK, the body is an error text.

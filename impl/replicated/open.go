@@ -7,16 +7,27 @@ import (
 	"fmt"
 	"net"
 	"path"
+	"time"
 
 	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/driver"
+	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/metrics"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/replicated/internal/session"
 )
 
-// Open starts a node. If it joins a cluster, Open returns when it has caught up and become a voter.
-// Otherwise it does not wait for other nodes. ctx limits only the call.
+const (
+	// machineTimeout is how long Close waits for a call of the machine.
+	machineTimeout = 2 * time.Second
+	// abortTimeout is how long a failed Open waits for the node to close. It is shorter, since the caller's
+	// context may have ended.
+	abortTimeout = 1500 * time.Millisecond
+)
+
+// Open starts a node, and restores its machine from the latest snapshot. If the node joins a cluster, Open returns
+// when it has caught up and become a voter. A restart does not wait for other nodes. ctx limits only the call.
 func Open(ctx context.Context, cfg Config) (*Node, error) {
 	n, err := open(ctx, cfg)
 	if err != nil {
@@ -47,22 +58,31 @@ func open(ctx context.Context, cfg Config) (*Node, error) {
 	}
 	go func() {
 		<-n.node.Done()
-		n.leaderChanged()
+		n.mu.Lock()
+		n.endLeadership()
+		n.mu.Unlock()
 		n.cleanUp()
 		close(n.done)
 	}()
+	go n.watch()
 	if trouble := n.observerTrouble(); trouble != "" {
 		n.log().Warn(trouble)
 	}
-	switch {
+	switch err = n.node.WaitApplied(ctx, 0); {
+	case err != nil:
+		err = fmt.Errorf("restore the state machine: %w", err)
 	case d.joining && !cfg.Observer:
 		err = n.join(ctx)
+	case d.joining && d.isNew:
+		err = n.barrier(ctx)
 	case d.isNew && cfg.Bootstrap && len(cfg.sortedJoin()) > 1:
 		// If the only voter acknowledged a command and lost its disk, all nodes would be empty again.
 		err = n.await(ctx, "another node to join", func(s node.State) bool { return len(s.VoterSet.Voters) > 1 })
 	}
 	if err != nil {
-		return nil, errors.Join(err, n.Close())
+		closing, cancel := context.WithTimeout(context.Background(), abortTimeout)
+		defer cancel()
+		return nil, errors.Join(err, n.closeWithin(closing))
 	}
 	return n, nil
 }
@@ -86,12 +106,20 @@ func (n *Node) start(ctx context.Context, cfg *Config, d *directory) (err error)
 		n.cfg.Observer, n.cleanups = tracker, append(n.cleanups, func() { cfg.Metrics.Unregister(tracker) })
 	}
 	if d.isNew {
-		if err := cfg.create(n.cfg, *d); err != nil {
+		if err := cfg.create(ctx, n.cfg, *d); err != nil {
 			return err
 		}
 	}
+	committed, err := driver.ReadCommitted(fileSystem(&n.cfg), path.Join(cfg.Dir, metadata.LogDir))
+	if err != nil {
+		return err
+	}
 	if n.node, err = node.Start(n.cfg); err != nil {
 		return err
+	}
+	n.replayTo = max(int64(committed), 1)
+	if s := n.node.State(); len(s.VoterSet.Voters) == 1 && s.VoterSet.Voters[0].Key == n.key() {
+		n.replayTo = max(n.replayTo, int64(s.LogEnd)) // the only voter commits its whole log at once
 	}
 	tracker.Watch(n.node.Network)
 	close(n.started)

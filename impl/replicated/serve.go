@@ -53,7 +53,7 @@ func (n *Node) onCall(ctx context.Context, call []byte) []byte {
 	return encode(responses)
 }
 
-// serve makes one attempt at a request. It succeeds only at the leader.
+// serve makes one attempt at a request. Except for kindProgress, it succeeds only at the leader.
 func (n *Node) serve(ctx context.Context, q message) message {
 	var offset int64
 	var err error
@@ -73,6 +73,9 @@ func (n *Node) serve(ctx context.Context, q message) message {
 			return failure(kindRefused, "the request is malformed")
 		}
 		return n.serveChange(ctx, q.kind, c)
+	case kindProgress:
+		body, _ := json.Marshal(n.progress()) // strings and numbers cannot fail
+		return message{kindOK, body}
 	default:
 		return failure(kindRefused, "the leader does not support request %d: upgrade it", q.kind)
 	}

@@ -33,6 +33,19 @@ func (c *committedOps) abandon() {
 	c.waiting = nil
 }
 
+// FailCommitted fails the operations that wait for the state machine.
+func (n *Loop) FailCommitted(f Failure) {
+	c := &n.committed
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, w := range c.waiting {
+		failure := f
+		failure.Unknown = w.op.writes()
+		w.op.done <- Result{Err: &failure}
+	}
+	c.waiting = nil
+}
+
 // Release completes the operations whose records are applied. The queue is nearly in commit order, and
 // all offsets in it are committed, so an operation behind another waits only briefly.
 func (n *Loop) Release(applied int64) {

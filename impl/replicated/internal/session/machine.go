@@ -8,6 +8,7 @@ package session
 import (
 	"bytes"
 	"container/list"
+	"context"
 	"encoding/binary"
 	"fmt"
 	"io"
@@ -114,21 +115,59 @@ type session struct {
 	results  map[uint64][]byte // each value is an Outcome byte followed by the result
 }
 
-// Machine is a User with its sessions. It is safe for concurrent use.
-type Machine struct {
-	mu       sync.RWMutex
-	user     User
+// table holds the sessions.
+type table struct {
 	sessions map[ID]*list.Element
 	byUse    list.List // of *session, least recently used first
 	evicted  int64     // lastUsed of the last session that was evicted
-	broken   bool      // an update of the wrapped machine failed partway
+}
+
+func newTable() *table { return &table{sessions: map[ID]*list.Element{}} }
+
+// Machine is a User with its sessions. Apply, Snapshot and Load must be called one at a time. The other methods
+// may overlap with them, and do not wait for the wrapped machine unless they say so.
+type Machine struct {
+	mu     sync.Mutex
+	*table // changed only with mu
+
+	guard  guard
+	user   User
+	broken bool // an update of the wrapped machine failed partway; guarded by guard
 }
 
 // New returns a machine without sessions.
-func New(user User) *Machine { return &Machine{user: user, sessions: map[ID]*list.Element{}} }
+func New(user User) *Machine {
+	return &Machine{user: user, table: newTable(), guard: guard{turn: make(chan struct{}, 1)}}
+}
 
 // Apply applies a record.
 func (m *Machine) Apply(offset int64, record []byte) error {
+	s, seq, command, err := m.admit(offset, record)
+	if s == nil {
+		return err
+	}
+	result := m.execute(command)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	s.results[seq] = result
+	return nil
+}
+
+// execute executes a command, and returns its Outcome byte followed by its result.
+func (m *Machine) execute(command []byte) []byte {
+	m.guard.lock(inApply)
+	defer m.guard.unlock()
+	m.broken = true // stays set if the call panics
+	result := m.user.Apply(bytes.Clone(command))
+	m.broken = false
+	if len(result) > MaxResult {
+		return []byte{byte(Oversized)}
+	}
+	return append([]byte{byte(Executed)}, result...)
+}
+
+// admit applies a record to the sessions. If it has a command to execute, admit returns that with its session.
+func (m *Machine) admit(offset int64, record []byte) (s *session, seq uint64, command []byte, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if len(record) == 9 && record[0] == openRecord {
@@ -138,37 +177,29 @@ func (m *Machine) Apply(offset int64, record []byte) error {
 			m.evicted = oldest.lastUsed
 		}
 		m.add(&session{id: ID{offset, binary.BigEndian.Uint64(record[1:])}, lastUsed: offset})
-		return nil
+		return nil, 0, nil, nil
 	}
 	h, command, ok := ParseCommand(record)
 	if !ok {
-		return fmt.Errorf("the record at offset %d is not a command: the log was written by a newer version, or not by package replicated", offset)
+		return nil, 0, nil, fmt.Errorf("the record at offset %d is not a command: the log was written by a newer version, or not by package replicated", offset)
 	}
 	e := m.sessions[h.ID]
 	if e == nil {
-		return nil
+		return nil, 0, nil, nil
 	}
 	m.byUse.MoveToBack(e)
-	s := e.Value.(*session)
+	s = e.Value.(*session)
 	s.lastUsed = offset
 	s.raiseFloor(h.Floor)
 	if h.Seq < s.floor || s.results[h.Seq] != nil {
-		return nil
+		return nil, 0, nil, nil
 	}
-	m.broken = true // stays set if the call panics
-	result := m.user.Apply(bytes.Clone(command))
-	m.broken = false
-	if len(result) > MaxResult {
-		s.results[h.Seq] = []byte{byte(Oversized)}
-	} else {
-		s.results[h.Seq] = append([]byte{byte(Executed)}, result...)
-	}
-	return nil
+	return s, h.Seq, command, nil
 }
 
-func (m *Machine) add(s *session) {
+func (t *table) add(s *session) {
 	s.results = map[uint64][]byte{}
-	m.sessions[s.id] = m.byUse.PushBack(s)
+	t.sessions[s.id] = t.byUse.PushBack(s)
 }
 
 // raiseFloor discards the results below floor.
@@ -184,8 +215,8 @@ func (s *session) raiseFloor(floor uint64) {
 
 // Result returns the result and outcome of a command. Its record, at the given offset, must have been applied.
 func (m *Machine) Result(h Header, offset int64) ([]byte, Outcome) {
-	m.mu.RLock()
-	defer m.mu.RUnlock()
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	e := m.sessions[h.ID]
 	switch {
 	case e == nil && m.evicted >= offset:
@@ -200,12 +231,29 @@ func (m *Machine) Result(h Header, offset int64) ([]byte, Outcome) {
 	return bytes.Clone(result[1:]), Outcome(result[0])
 }
 
-// Query queries the wrapped machine. ok is false if that machine has failed and its state is invalid.
-func (m *Machine) Query(query []byte) (result []byte, ok bool) {
-	m.mu.RLock()
-	defer m.mu.RUnlock()
-	if m.broken {
+// Call names the method of the wrapped machine that an update is in or waits for, or is empty.
+func (m *Machine) Call() string { return callNames[m.guard.call.Load()] }
+
+// View is a read lock on the wrapped machine, for one query.
+type View struct{ m *Machine }
+
+// View waits until the wrapped machine is not being updated.
+func (m *Machine) View(ctx context.Context) (View, error) { return View{m}, m.guard.readLock(ctx) }
+
+// TryView is View without waiting.
+func (m *Machine) TryView() (View, bool) { return View{m}, m.guard.rw.TryRLock() }
+
+// Query queries the wrapped machine, and ends the view. ok is false if that machine has failed and its state is invalid.
+func (v View) Query(query []byte) (result []byte, ok bool) {
+	defer v.m.guard.rw.RUnlock()
+	if v.m.broken {
 		return nil, false
 	}
-	return bytes.Clone(m.user.Query(query)), true
+	return bytes.Clone(v.m.user.Query(query)), true
+}
+
+// Query waits for a view and queries it.
+func (m *Machine) Query(query []byte) (result []byte, ok bool) {
+	v, _ := m.View(context.Background()) // cannot fail with this context
+	return v.Query(query)
 }

@@ -27,8 +27,8 @@ const (
 // Snapshot captures the state. The returned function passes it to emit, record by record, and may run
 // concurrently with Apply.
 func (m *Machine) Snapshot() (func(emit func(record []byte) error) error, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
+	m.guard.lock(inSnapshot)
+	defer m.guard.unlock()
 	write, err := m.user.Snapshot()
 	if err != nil {
 		return nil, err
@@ -70,47 +70,50 @@ var errFormat = errors.New("the snapshot was written by a newer version, or not 
 
 // Load replaces the state by a snapshot. records calls its argument with each record.
 func (m *Machine) Load(records func(yield func(record []byte) error) error) error {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.broken, m.evicted = true, -1
-	clear(m.sessions)
-	m.byUse.Init()
+	m.guard.lock(inRestore)
+	defer m.guard.unlock()
+	t := newTable()
+	m.broken, t.evicted = true, -1
 	r, w := io.Pipe()
 	read := make(chan error, 1)
 	go func() {
-		err := records(func(record []byte) error { return m.loadPart(record, w) })
+		err := records(func(record []byte) error { return t.loadPart(record, w) })
 		w.CloseWithError(err)
 		read <- err
 	}()
 	defer r.Close() // ends the goroutine after a panic
 	err := m.user.Restore(r)
 	io.Copy(io.Discard, r) // read to the end, because corruption may only show there
-	if err = cmp.Or(<-read, err); err == nil && m.evicted < 0 {
+	if err = cmp.Or(<-read, err); err == nil && t.evicted < 0 {
 		err = errFormat
 	}
-	m.broken = err != nil
+	if m.broken = err != nil; err == nil {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		m.table = t
+	}
 	return err
 }
 
-func (m *Machine) loadPart(record []byte, data io.Writer) error {
-	if len(record) == 0 || (record[0] == headerPart) != (m.evicted < 0) {
+func (t *table) loadPart(record []byte, data io.Writer) error {
+	if len(record) == 0 || (record[0] == headerPart) != (t.evicted < 0) {
 		return errFormat
 	}
 	var a, b, c, d uint64
 	switch body := record[1:]; record[0] {
 	case headerPart:
 		if _, ok := readNumbers(body, &a, &b); ok && a == snapshotVersion {
-			m.evicted = int64(b)
+			t.evicted = int64(b)
 			return nil
 		}
 	case sessionPart:
 		if _, ok := readNumbers(body, &a, &b, &c, &d); ok {
-			m.add(&session{id: ID{int64(a), b}, floor: c, lastUsed: int64(d)})
+			t.add(&session{id: ID{int64(a), b}, floor: c, lastUsed: int64(d)})
 			return nil
 		}
 	case resultPart:
-		if result, ok := readNumbers(body, &a); ok && len(result) > 0 && m.byUse.Len() > 0 {
-			m.byUse.Back().Value.(*session).results[a] = bytes.Clone(result)
+		if result, ok := readNumbers(body, &a); ok && len(result) > 0 && t.byUse.Len() > 0 {
+			t.byUse.Back().Value.(*session).results[a] = bytes.Clone(result)
 			return nil
 		}
 	case dataPart:

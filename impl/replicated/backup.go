@@ -1,0 +1,81 @@
+package replicated
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/recovery"
+)
+
+// Backup writes a verified copy of the state to a new or empty directory, for [Config].Restore. It holds
+// every command that completed before the call. After an error, the directory is empty again.
+func (n *Node) Backup(ctx context.Context, dir string) error {
+	if err := n.awaitLog(ctx); err != nil {
+		return err
+	}
+	cfg, fsys := n.cfg, fileSystem(&n.cfg)
+	before, err := list(fsys, dir)
+	if err != nil {
+		return err
+	}
+	cfg.FS = cancelableFS{fsys, ctx}
+	if _, err = recovery.Backup(cfg, dir); err == nil || len(before) > 0 {
+		return err
+	}
+	if ctx.Err() != nil { // a failed read looks like damage
+		err = fmt.Errorf("back up to %s: %w", dir, ctx.Err())
+	}
+	return errors.Join(err, empty(fsys, dir))
+}
+
+// empty removes the contents of a directory, which may be missing.
+func empty(fsys fs.FS, dir string) error {
+	names, err := list(fsys, dir)
+	for _, name := range names {
+		if name = path.Join(dir, name); fsys.Remove(name) != nil {
+			err = errors.Join(err, empty(fsys, name), fsys.Remove(name))
+		}
+	}
+	return err
+}
+
+// cancelableFS is a file system whose files fail to read and write once a context has ended.
+type cancelableFS struct {
+	fs.FS
+	ctx context.Context
+}
+
+func (c cancelableFS) Create(name string) (fs.File, error) { return c.wrap(c.FS.Create(name)) }
+
+func (c cancelableFS) Open(name string) (fs.File, error) { return c.wrap(c.FS.Open(name)) }
+
+func (c cancelableFS) OpenRead(name string) (fs.File, error) { return c.wrap(fs.OpenRead(c.FS, name)) }
+
+func (c cancelableFS) wrap(f fs.File, err error) (fs.File, error) {
+	if err != nil {
+		return nil, err
+	}
+	return cancelableFile{f, c.ctx}, nil
+}
+
+type cancelableFile struct {
+	fs.File
+	ctx context.Context
+}
+
+func (f cancelableFile) ReadAt(b []byte, at int64) (int, error) {
+	if err := f.ctx.Err(); err != nil {
+		return 0, err
+	}
+	return f.File.ReadAt(b, at)
+}
+
+func (f cancelableFile) WriteAt(b []byte, at int64) (int, error) {
+	if err := f.ctx.Err(); err != nil {
+		return 0, err
+	}
+	return f.File.WriteAt(b, at)
+}

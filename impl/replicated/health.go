@@ -1,0 +1,137 @@
+package replicated
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/node"
+)
+
+// Results come from the leader's machine, so the cluster would wait for it. A machine is stalled if it has not
+// applied what was committed a fetch timeout ago. Its node then reports that, and hands the leadership to a voter
+// whose machine has.
+
+// healthChecks is how often per fetch timeout the machine is checked. Checks are counted and not timed, so that a
+// pause of the whole process is no stall.
+const healthChecks = 20
+
+// stallTimeout returns the fetch timeout, after which a node also suspects its leader.
+func (n *Node) stallTimeout() time.Duration {
+	return time.Duration(n.cfg.Core.WithTimes().FetchTimeout) * time.Millisecond
+}
+
+// watch checks the machine until the node stops.
+func (n *Node) watch() {
+	tick := time.NewTicker(max(n.stallTimeout()/healthChecks, time.Millisecond))
+	defer tick.Stop()
+	var committed [healthChecks]int64 // the high watermarks of the last checks
+	var nextHandOver time.Time
+	for i, highest := 0, int64(0); ; i = (i + 1) % healthChecks {
+		select {
+		case <-tick.C:
+		case <-n.node.Done():
+			return
+		}
+		n.observeLeader() // a stalled machine is not notified
+		s, due := n.node.State(), committed[i]
+		highest = max(highest, int64(s.HighWatermark))
+		committed[i] = highest
+		if s.Applied >= due {
+			if n.stall.Swap(nil) != nil {
+				n.log().Info("the state machine has caught up")
+			}
+			continue
+		}
+		why := fmt.Sprintf("the state machine is more than %v behind: it has applied the log up to offset %d of %d", n.stallTimeout(), s.Applied, highest)
+		if call := n.machine.Call(); call != "" {
+			why += ", and is in a call of " + call
+		}
+		if n.stall.Swap(&why) == nil {
+			n.log().Warn(why)
+		}
+		if s.Role != core.Leader {
+			n.node.StopWaitingForMachine() // so that these commands are retried at the leader
+		} else if time.Now().After(nextHandOver) {
+			n.handOver(due)
+			nextHandOver = time.Now().Add(n.stallTimeout() / 4)
+		}
+	}
+}
+
+// handOver transfers the leadership to the voter whose machine is furthest ahead, if that has reached an offset.
+// If all machines are slow, the leader stays.
+func (n *Node) handOver(offset int64) {
+	ctx, cancel := context.WithTimeout(context.Background(), n.stallTimeout()/2)
+	defer cancel()
+	voters, to := n.Status().Voters, -1
+	for i, p := range n.askProgress(ctx, voters) {
+		if p.err == nil && voters[i].ID != int(n.cfg.ID) && p.Applied >= offset {
+			to, offset = voters[i].ID, p.Applied
+		}
+	}
+	if to < 0 {
+		return
+	}
+	n.log().Warn("handing over the leadership, because the state machine is behind", "to", to)
+	ctx, cancel = context.WithTimeout(context.Background(), 2*n.stallTimeout())
+	defer cancel()
+	if err := n.node.TransferLeadership(ctx, core.ReplicaID(to)); err != nil {
+		n.log().Warn("cannot hand over the leadership", "to", to, "error", err)
+	}
+}
+
+// machineTrouble explains a stall, or is empty.
+func (n *Node) machineTrouble() string {
+	if why := n.stall.Load(); why != nil {
+		return *why
+	}
+	return ""
+}
+
+// progress is the response to kindProgress.
+type progress struct {
+	Directory string
+	Applied   int64
+	Trouble   string
+	err       error // why there is no response
+}
+
+func (n *Node) progress() progress {
+	s := n.Status()
+	return progress{Directory: s.Directory, Applied: s.Applied, Trouble: s.Trouble}
+}
+
+// askProgress asks the voters at once for the progress of their machines.
+func (n *Node) askProgress(ctx context.Context, voters []Member) []progress {
+	all, own := make([]progress, len(voters)), n.progress()
+	request := encode([]message{{kindCluster, []byte(n.cfg.ClusterID)}, {kind: kindProgress}})
+	var asking sync.WaitGroup
+	for i, v := range voters {
+		if v.Directory == own.Directory {
+			all[i] = own
+			continue
+		}
+		asking.Go(func() {
+			body, err := node.Call(ctx, n.cfg, v.Addr, request)
+			switch r := decode(body); {
+			case err != nil:
+			case len(r) != 1:
+				err = errors.New("the response is malformed")
+			case r[0].kind != kindOK:
+				err = errors.New(string(r[0].body))
+			default:
+				if err = json.Unmarshal(r[0].body, &all[i]); err == nil && all[i].Directory != v.Directory {
+					err = fmt.Errorf("a node with another directory responds at %s", v.Addr)
+				}
+			}
+			all[i].err = err
+		})
+	}
+	asking.Wait()
+	return all
+}

@@ -1,0 +1,125 @@
+package replicated
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/impl/replicated/internal/session"
+)
+
+// Query answers a query from this node's machine, after the machine has applied every command that completed before
+// the call. It is linearizable, and writes nothing to the log. If ctx ends, the machine's Query may still be running.
+func (n *Node) Query(ctx context.Context, query []byte) ([]byte, error) {
+	if err := n.barrier(ctx); err != nil {
+		return nil, err
+	}
+	view, err := n.machine.View(ctx)
+	if err != nil {
+		return nil, n.withTrouble(err)
+	}
+	if ctx.Done() == nil {
+		return answerQuery(view, query)
+	}
+	type outcome struct {
+		result   []byte
+		err      error
+		panicked any
+	}
+	done, query := make(chan outcome, 1), bytes.Clone(query)
+	go func() {
+		var o outcome
+		defer func() { o.panicked = recover(); done <- o }()
+		o.result, o.err = answerQuery(view, query)
+	}()
+	select {
+	case o := <-done:
+		if o.panicked != nil {
+			panic(o.panicked) // in the caller's goroutine, where it can be recovered
+		}
+		return o.result, o.err
+	case <-ctx.Done():
+		return nil, fmt.Errorf("%w: the state machine has not returned from Query", ctx.Err())
+	}
+}
+
+// QueryStale answers a query from this node's machine, even without a leader. The answer may be arbitrarily stale.
+// After a restart it includes the commands that the node knew to be committed, which after a crash may lack
+// those of the last second.
+//
+// It waits for no other node, but up to a fetch timeout for a machine that is busy or replays the log. Then it
+// fails with ErrBusy.
+func (n *Node) QueryStale(query []byte) ([]byte, error) {
+	if n.replayed.Load() {
+		if view, ok := n.machine.TryView(); ok {
+			return answerQuery(view, query)
+		}
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), n.stallTimeout())
+	defer cancel()
+	if !n.replayed.Load() {
+		if err := n.node.WaitApplied(ctx, n.replayTo); err == ErrStopped {
+			return nil, err
+		} else if err != nil {
+			return nil, n.withTrouble(fmt.Errorf("%w: the state machine has applied the log only up to offset %d of %d", ErrBusy, n.node.State().Applied, n.replayTo))
+		}
+		n.replayed.Store(true)
+	}
+	view, err := n.machine.View(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("%w: the state machine has not returned from %s", ErrBusy, cmp.Or(n.machine.Call(), "a call"))
+	}
+	return answerQuery(view, query)
+}
+
+func answerQuery(view session.View, query []byte) ([]byte, error) {
+	result, ok := view.Query(query)
+	if !ok {
+		return nil, ErrStopped
+	}
+	return result, nil
+}
+
+// barrier waits until this node has applied everything that was committed before the call.
+func (n *Node) barrier(ctx context.Context) error {
+	offset, err := n.doForOffset(ctx, message{kind: kindRead})
+	if err != nil {
+		return err
+	}
+	return n.withTrouble(n.node.WaitApplied(ctx, offset))
+}
+
+// withTrouble adds the node's trouble to an error, which may be nil.
+func (n *Node) withTrouble(err error) error {
+	if err == nil || n.trouble() == "" {
+		return err
+	}
+	return fmt.Errorf("%w: %s", err, n.trouble())
+}
+
+// awaitLog waits until this node's log, and so its voter set, has everything that was committed before the call.
+// It waits for no state machine.
+func (n *Node) awaitLog(ctx context.Context) error {
+	offset, err := n.doForOffset(ctx, message{kind: kindRead})
+	if err != nil {
+		return err
+	}
+	return n.await(ctx, "the log to catch up", func(s node.State) bool { return int64(s.HighWatermark) >= offset })
+}
+
+// await polls the node's state until it satisfies a condition.
+func (n *Node) await(ctx context.Context, what string, reached func(node.State) bool) error {
+	for wait := time.Millisecond; !reached(n.node.State()); wait = min(2*wait, 10*time.Millisecond) {
+		select {
+		case <-time.After(wait):
+		case <-ctx.Done():
+			return fmt.Errorf("wait for %s: %w", what, ctx.Err())
+		case <-n.node.Done():
+			return ErrStopped
+		}
+	}
+	return nil
+}
