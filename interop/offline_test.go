@@ -18,7 +18,7 @@ func TestMinISRWhileOffline(t *testing.T) {
 	if os.Getenv("CI") != "" {
 		t.Skip("this test only demonstrates Kafka's behaviour")
 	}
-	for _, begin := range []func(*member, *testing.T){(*member).startKraftd, (*member).startBusy} {
+	for i, begin := range []func(*member, *testing.T){(*member).startKraftd, (*member).startBusy} {
 		m := cluster(t, 1, map[string]string{"broker.session.timeout.ms": "3600000"})[0]
 		m.formatKraftd(t, stubCluster)
 		begin(m, t)
@@ -55,6 +55,10 @@ func TestMinISRWhileOffline(t *testing.T) {
 			return kerr.ErrorForCode(r.(*kmsg.ElectLeadersResponse).Topics[0].Partitions[0].ErrorCode)
 		}
 		require.ErrorIs(t, elect(unclean, "kept"), kerr.ElectionNotNeeded, m.kind())
+		if i == 0 { // kraftd keeps the ELR
+			require.ErrorIs(t, elect(unclean, "changed"), kerr.ElectionNotNeeded)
+			continue
+		}
 		require.ErrorIs(t, elect(preferred, "changed"), kerr.PreferredLeaderNotAvailable, m.kind())
 		require.NoError(t, elect(unclean, "changed"), m.kind())
 	}

@@ -192,6 +192,23 @@ func TestEligibleReplicas(t *testing.T) {
 	}
 }
 
+// The records of a change of min.insync.replicas beside an offline partition pass the fixture's validator.
+func TestClearELRWhileOffline(t *testing.T) {
+	r := newFixture(t, metadata.ELRFeature)
+	r.start(1, 2, 3)
+	r.topic([]int32{1, 2}, []int32{3, 1})
+	r.minISR("2")
+	r.advanceTime(3)
+	before, with := ClearELR(r.m, []string{"orders", ""})
+	assert.Empty(t, with)
+	r.write(before)
+	r.minISR("1")
+	r.is(0, nobody, nil, []int32{1, 2})
+	r.is(1, 3, []int32{3}, nil)
+	r.heartbeat(2)
+	r.is(0, 2, []int32{2}, nil)
+}
+
 // A leader that restarts uncleanly loses its leadership, even if its absence was not noticed (KAFKA-18106).
 func TestUncleanRestart(t *testing.T) {
 	r := newFixture(t)

@@ -54,6 +54,9 @@ func (d *draft) change(p *records.PartitionRecord, n records.PartitionRecord, c 
 		n.Isr, n.EligibleLeaderReplicas, n.LeaderRecoveryState = []int32{n.Leader}, nil, recovering
 	case slices.Contains(n.EligibleLeaderReplicas, n.Leader):
 		n.Isr, n.EligibleLeaderReplicas = []int32{n.Leader}, without(n.EligibleLeaderReplicas, n.Leader)
+		if s.minISR == 1 { // it may have been lowered while there was no leader, and the new one commits alone
+			n.EligibleLeaderReplicas = nil
+		}
 	}
 	if len(n.Isr) == 0 && !elr {
 		n.Isr = p.Isr // keep the last in-sync replicas

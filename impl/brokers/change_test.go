@@ -114,6 +114,7 @@ func TestChangeMatchesSpec(t *testing.T) {
 			changed++
 			is = image.Changed(p, change)
 		}
+		target.KeepsOffline = true
 		want := rules.Change(old, target)
 		require.Equal(t, want, abstract(is), "case %d: %+v becomes %+v by %+v", n, old, target, c)
 		if want.Recovering > old.Recovering {

@@ -157,12 +157,12 @@ func (c *Controller) commit(group []*change) {
 	epoch, quorum := c.activeEpoch(), c.quorum.Load()
 	last := node.ErrNotLeader
 	if epoch > 0 && quorum != nil {
-		switch all := c.configRecords(group); {
+		switch before, all := c.configRecords(group); {
 		case len(all) > brokers.MaxRecords:
 			last = errTooManyRecords
 		case len(all) > 0:
 			c.writes(epoch)
-			_, last = (*quorum).ProposeIn(ctx, epoch, all)
+			last = proposeAll(*quorum, epoch, slices.Values(append(chunksOf(before, maxBatchRecords), all)))
 		default: // the response depends on the state, which must not be stale
 			_, last = (*quorum).Read(ctx)
 		}

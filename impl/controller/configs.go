@@ -24,10 +24,12 @@ type configBatch struct {
 	voters  []node.Voter
 	records [][]byte
 	changed map[resource]map[string]*string // the keys that the records change; nil marks a deletion
+	minISRs []string                        // the topics whose min.insync.replicas changes; "" means all
 }
 
-// configRecords returns the records of the valid changes in a group, and sets the refusals of the others.
-func (c *Controller) configRecords(group []*change) [][]byte {
+// configRecords returns the records of the valid changes in a group, and sets the refusals of the others. The
+// records in atomic need one batch, and those in before precede it.
+func (c *Controller) configRecords(group []*change) (before, atomic [][]byte) {
 	m, _ := c.copyImage()
 	b := configBatch{cfg: &c.cfg, m: m, rules: brokers.RulesOf(m, c.cfg.Settings), voters: c.voters(), changed: map[resource]map[string]*string{}}
 	for _, ch := range group {
@@ -35,7 +37,8 @@ func (c *Controller) configRecords(group []*change) [][]byte {
 			ch.refused[i] = b.alter(ch, &ch.resources[i])
 		}
 	}
-	return b.records
+	before, with := brokers.ClearELR(m, b.minISRs)
+	return before, append(b.records, with...)
 }
 
 // overlay returns base with some keys changed. A nil value deletes its key.
@@ -93,7 +96,9 @@ func (b *configBatch) alter(ch *change, q *kmsg.IncrementalAlterConfigsRequestRe
 			continue
 		}
 		b.records = append(b.records, image.Encode(&records.ConfigRecord{ResourceType: r.kind, ResourceName: r.name, Name: name, Value: v}, b.m.Version()))
-		b.clearELR(r, name)
+		if name == insyncReplicas && (r.kind == topicResource || r.kind == brokerResource) {
+			b.minISRs = append(b.minISRs, r.name) // with ELR, only the cluster's default can be set for brokers
+		}
 		if b.changed[r] == nil {
 			b.changed[r] = map[string]*string{}
 		}
@@ -242,21 +247,6 @@ func (b *configBatch) checkBrokerKey(r resource, name string, before configdef.V
 		}
 	}
 	return nil
-}
-
-// clearELR clears the eligible leader replicas when min.insync.replicas changes, since records may then be
-// committed without them (KAFKA-16540, createClearElrRecordsAsNeeded).
-func (b *configBatch) clearELR(r resource, name string) {
-	if name != insyncReplicas || b.m.Features[metadata.ELRFeature] == 0 {
-		return
-	}
-	clears := new(records.ClearElrRecord) // an empty topic name means all topics
-	if r.kind == topicResource {
-		if clears.TopicName = r.name; b.m.Topic(r.name) == nil {
-			return
-		}
-	}
-	b.records = append(b.records, image.Encode(clears, b.m.Version()))
 }
 
 // checkResource refuses an invalid type or name of a resource (ControllerConfigurationValidator).

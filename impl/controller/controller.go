@@ -124,6 +124,9 @@ type Config struct {
 	// DefaultVersion is the metadata.version of a cluster without a bootstrap. 0 means the latest production
 	// version.
 	DefaultVersion metadata.Version
+	// StableFeatures refuses an upgrade to a metadata.version that is not ready for production, and omits those
+	// levels from [Controller.Supported] (unstable.feature.versions.enable=false). A cluster that has one keeps it.
+	StableFeatures bool
 	// Defaults apply to topics and elections that have no setting of their own.
 	Defaults brokers.Defaults
 	// Settings configure inherited defaults, delegation tokens and quotas. Nil means Kafka's defaults.

@@ -25,6 +25,16 @@ var _ node.Featured = (*Controller)(nil)
 
 // Supported implements [node.Featured].
 func (c *Controller) Supported() []wire.Feature {
+	all := Readable()
+	if c.cfg.StableFeatures {
+		all[0].Max = int16(metadata.LatestProduction)
+	}
+	return all
+}
+
+// Readable returns the levels at which a controller can follow a log, whatever its configuration. metadata.version
+// comes first.
+func Readable() []wire.Feature {
 	all := []wire.Feature{{Name: metadata.VersionFeature, Min: int16(metadata.MinVersion), Max: int16(metadata.MaxVersion)}}
 	for _, name := range metadata.FeatureNames() {
 		f, _ := metadata.FeatureOf(name)
@@ -168,6 +178,8 @@ func (c *Controller) checkUpdate(version int16, u kmsg.UpdateFeaturesRequestFeat
 // checkVersion refuses a metadata.version that would lose existing metadata.
 func (c *Controller) checkVersion(was, to metadata.Version, unsafe bool) *refusal {
 	switch {
+	case to > was && to > metadata.LatestProduction && c.cfg.StableFeatures:
+		return &refusal{invalidUpdateVersion, fmt.Sprintf("%s %s is not production-ready: set unstable.feature.versions.enable=true on the controllers to allow it.", metadata.VersionFeature, to)}
 	case to > was && to >= metadata.ClusterIDVersion && c.knownID() == "":
 		return &refusal{featureUpdateFailed, "this controller does not know its cluster id, which metadata.version " + to.String() + " stores in the log"}
 	case to < was && min(was, metadata.ClusterIDVersion-1).Loses(to):
@@ -221,7 +233,7 @@ func (c *Controller) insyncRecord() []byte {
 
 // unsupported describes a registered node that does not support a level of a feature, or returns "".
 func (c *Controller) unsupported(feature string, to int16) string {
-	supported := append(c.Supported(), wire.Feature{Name: metadata.KRaftVersionFeature, Max: wire.MaxKRaftVersion})
+	supported := append(Readable(), wire.Feature{Name: metadata.KRaftVersionFeature, Max: wire.MaxKRaftVersion})
 	i := slices.IndexFunc(supported, func(f wire.Feature) bool { return f.Name == feature })
 	if i < 0 {
 		return "This controller does not know this feature."

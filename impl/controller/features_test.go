@@ -175,9 +175,66 @@ func TestUpdateEligibleReplicas(t *testing.T) {
 	codes, _ = alter(c, false, "broker _ min.insync.replicas = 3", "topic foo min.insync.replicas = 1")
 	require.Equal(t, []int16{0, 0}, codes)
 	// A change of the value clears the ELR (KAFKA-16540).
-	cleared, _, err := records.Decode(q.records[len(q.records)-2])
+	cleared, _, err := records.Decode(q.records[len(q.records)-1])
 	require.NoError(t, err)
 	require.Equal(t, &records.ClearElrRecord{}, cleared)
+}
+
+// A change of min.insync.replicas clears the ELR of partitions with a leader, and leaves the others electable.
+func TestMinISRWhileOffline(t *testing.T) {
+	for _, of := range []string{"topic t", "broker _"} {
+		k := newCluster(t)
+		code, _ := update(k.c, metadata.ELRFeature, 1, upgrade)
+		require.Zero(t, code)
+		for id := int32(1); id <= 3; id++ {
+			q := asBroker(id)
+			q.Features = append(q.Features, kmsg.BrokerRegistrationRequestFeature{Name: metadata.ELRFeature, MaxSupportedVersion: 1})
+			k.epochs[id] = k.c.Handle(t.Context(), q).(*kmsg.BrokerRegistrationResponse).BrokerEpoch
+			k.beat(id)
+		}
+		require.Zero(t, k.create("t", 1, 1, 2))
+		k.c.Handle(t.Context(), &kmsg.CreatePartitionsRequest{Topics: []kmsg.CreatePartitionsRequestTopic{
+			{Topic: "t", Count: 2, Assignment: []kmsg.CreatePartitionsRequestTopicAssignment{{Replicas: []int32{3, 1}}}},
+		}})
+		set := func(value string) {
+			codes, _ := alter(k.c, false, of+" min.insync.replicas = "+value)
+			require.Equal(t, []int16{0}, codes)
+		}
+		partition := func(n int32) *records.PartitionRecord {
+			m, _ := k.c.copyImage()
+			return m.Partition(m.Topic("t").TopicID, n)
+		}
+		set("2")
+		for id := int32(1); id <= 2; id++ {
+			require.True(t, k.send(kmsg.BrokerHeartbeatRequest{BrokerID: id, WantFence: true}).IsFenced)
+		}
+		require.Equal(t, []int32{1}, partition(1).EligibleLeaderReplicas)
+		set("1")
+		require.Empty(t, partition(1).EligibleLeaderReplicas, "its leader may now commit alone")
+		k.beat(1)
+		require.EqualValues(t, 1, partition(0).Leader)
+		require.Zero(t, partition(0).LeaderRecoveryState)
+		require.Empty(t, partition(0).EligibleLeaderReplicas)
+	}
+}
+
+// A level that is not ready for production needs unstable.feature.versions.enable, unless the cluster already has it.
+func TestUnstableVersions(t *testing.T) {
+	for _, x := range []struct {
+		from, to metadata.Version
+		how      int8
+		want     int16
+	}{{30, 33, upgrade, 0}, {33, 34, upgrade, 95}, {33, 35, upgrade, 95}, {34, 35, upgrade, 95}, {34, 34, upgrade, 0}, {34, 33, unsafeDowngrade, 0}} {
+		c := New(Config{ClusterID: "A", StableFeatures: true})
+		require.NoError(t, c.LoadBootstrap(memory{mv(x.from)}))
+		lead(t, c)
+		code, message := update(c, metadata.VersionFeature, x.to, x.how)
+		require.Equal(t, x.want, code, "%+v: %s", x, message)
+		require.EqualValues(t, metadata.LatestProduction, c.Supported()[0].Max)
+		if code != 0 {
+			require.Contains(t, message, "unstable.feature.versions.enable=true")
+		}
+	}
 }
 
 // Only a broker knows its directories, so only forwarded requests may cordon one.

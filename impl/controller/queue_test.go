@@ -91,18 +91,20 @@ func TestQueue(t *testing.T) {
 					q.leave()
 				}
 			}()
-			synctest.Wait()
 		}
 		abandoned, abandon := context.WithCancel(t.Context())
 		wait(t.Context(), ordinary, "first client")
+		synctest.Wait()
 		for range maxWaiting - 1 {
 			wait(abandoned, ordinary, "abandoned")
 		}
+		synctest.Wait()
 		require.ErrorIs(t, q.enter(t.Context(), ordinary), node.ErrBusy)
 		wait(t.Context(), lifecycle, "broker")
 		abandon()
 		synctest.Wait()
 		wait(t.Context(), ordinary, "second client")
+		synctest.Wait()
 		q.leave()
 		synctest.Wait()
 		require.Equal(t, []string{"broker", "first client", "second client"}, order)

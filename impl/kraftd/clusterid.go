@@ -37,7 +37,8 @@ func (d *discovery) controller(decided func(waited, took time.Duration)) *contro
 	o := d.o
 	cfg := controller.Config{
 		Node: int32(o.node.ID), ClusterID: o.node.ClusterID, Nodes: o.node.Voters, Voters: d.voters, Learn: d.learn, Decided: decided,
-		Trace: o.setup, Legacy: o.legacy(), ZeroName: filepath.Join(o.node.Dir, metadata.LogDir, metadata.ZeroID.FileName()),
+		StableFeatures: o.file == nil || !o.file.UnstableFeatures,
+		Trace:          o.setup, Legacy: o.legacy(), ZeroName: filepath.Join(o.node.Dir, metadata.LogDir, metadata.ZeroID.FileName()),
 	}
 	if o.file == nil {
 		return controller.New(cfg)

@@ -74,6 +74,11 @@ func (c *Codec) features(r *kmsg.ApiVersionsResponse) {
 	}
 	for _, f := range append([]Feature{c.kraftVersion()}, finalized...) {
 		if f.Finalized > 0 {
+			for i := range r.SupportedFeatures { // a level in use is supported, even if it is no longer offered
+				if s := &r.SupportedFeatures[i]; s.Name == f.Name {
+					s.MaxVersion = max(s.MaxVersion, f.Finalized)
+				}
+			}
 			r.FinalizedFeaturesEpoch = offset
 			r.FinalizedFeatures = append(r.FinalizedFeatures, kmsg.ApiVersionsResponseFinalizedFeature{
 				Name: f.Name, MinVersionLevel: f.Finalized, MaxVersionLevel: f.Finalized,

@@ -26,6 +26,8 @@ type Target struct {
 	ShrinkElects bool
 	Recovered    bool // the leader reports that it has recovered
 	Election     Election
+	// KeepsOffline is [Model].KeepsOffline: the ELR may date from a higher min.insync.replicas.
+	KeepsOffline bool
 }
 
 // Same returns the target that keeps the partition unchanged if possible.
@@ -63,6 +65,9 @@ func (r *Rules) Change(p Partition, t Target) Partition {
 		t.ISR, n.ELR, n.Recovering = Of(leader), 0, 1
 	case n.ELR.Has(leader):
 		t.ISR, n.ELR = Of(leader), n.ELR&^Of(leader)
+		if t.KeepsOffline && t.MinISR == 1 && !r.OutlastsElection {
+			n.ELR = 0 // the new leader commits alone
+		}
 	}
 	if t.ISR != 0 || t.HasELR {
 		n.ISR = t.ISR

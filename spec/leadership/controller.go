@@ -21,6 +21,7 @@ func (s *State) become(p Partition) {
 
 func (m *machine) changed(p *Partition, c *Controller, t Target) Partition {
 	t.MinISR, t.HasELR = min(int(c.MinISR), p.Replicas.Len()), !m.model.NoELR
+	t.KeepsOffline = m.model.KeepsOffline
 	return m.rules.Change(*p, t)
 }
 
@@ -215,7 +216,8 @@ func (m *machine) setMinISR(s *State, to uint8) bool {
 	}
 	c.MinISR = to
 	s.Least = min(s.Least, to)
-	if p := c.P; m.rules.ClearsELR && (p.ELR != 0 || p.Last != None) {
+	kept := c.P.Leader == None && m.model.KeepsOffline && !m.rules.ClearsOffline
+	if p := c.P; m.rules.ClearsELR && !kept && (p.ELR != 0 || p.Last != None) {
 		p.ELR, p.Last = 0, None // ClearElrRecord clears both; see docs/findings.md
 		p.Epoch++
 		s.become(p)

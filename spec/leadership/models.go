@@ -29,8 +29,11 @@ type Model struct {
 	Delays    uint8
 	// Resizes lets a reassignment change the replication factor by one.
 	Resizes bool
-	Deep    bool
-	Unsafe  string
+	// KeepsOffline selects kraftd's rule for a change of min.insync.replicas: a partition without a leader commits
+	// nothing, so it keeps its ELR and its last known leader until the next election. Kafka clears them.
+	KeepsOffline bool
+	Deep         bool
+	Unsafe       string
 }
 
 // Models lists the models of this module.
@@ -70,6 +73,10 @@ var Models = []Model{
 	{
 		Name: "leadership-min-isr", Why: "min.insync.replicas changes",
 		Brokers: 2, MinISR: 2, Messages: 2, Epochs: 5, Crashes: 2, Cuts: 1, MinISRs: 2, Alters: 2, Prefers: true,
+	},
+	{
+		Name: "leadership-offline", Why: "min.insync.replicas changes while the partition has no leader, which keeps its ELR",
+		Brokers: 2, MinISR: 2, Messages: 1, Epochs: 6, Crashes: 1, Cuts: 1, Expired: 3, MinISRs: 1, KeepsOffline: true,
 	},
 	{
 		Name: "leadership-recovery", Why: "a deposed leader acknowledges a message while one that was elected uncleanly recovers",
@@ -122,6 +129,9 @@ func (m *Model) constants() string {
 		m.Brokers, m.replicas(), m.MinISR, m.Messages, m.Epochs, m.Crashes, m.Cuts, m.Expired, m.Stops, m.Moves, m.Deposed, m.Alters)
 	if m.Followers {
 		text += fmt.Sprintf(", followers with high watermarks, delayed responses %d", m.Delays)
+	}
+	if m.KeepsOffline {
+		text += ", a partition without a leader keeps its ELR"
 	}
 	if m.Resizes {
 		text += ", replication factor changes"

@@ -14,6 +14,7 @@ var pins = map[string]module.Pin{
 	"leadership-move-back":        {Distinct: 83462, Depth: 21},
 	"leadership-deposed":          {Distinct: 19910, Depth: 13},
 	"leadership-min-isr":          {Distinct: 106594, Depth: 24},
+	"leadership-offline":          {Distinct: 19479, Depth: 16},
 	"leadership-recovery":         {Distinct: 121992, Depth: 28},
 	"leadership-without-elr":      {Distinct: 382, Depth: 13},
 	"leadership-no-rebalance":     {Distinct: 1496, Depth: 11},

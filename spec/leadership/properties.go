@@ -49,6 +49,7 @@ const (
 	MovedAgain
 	CutShort
 	FollowerLearned
+	OfflineStaysElectable
 )
 
 // Properties lists the properties in the order of their bits.
@@ -98,6 +99,7 @@ var Properties = []contract.Property{
 	{Name: "MovedAgain", Kind: contract.Sometimes, Added: true, Doc: "a reassignment begins after another one has ended"},
 	{Name: "CutShort", Kind: contract.Sometimes, Added: true, Doc: "the controller is deposed between the batches of an operation"},
 	{Name: "FollowerLearned", Kind: contract.Sometimes, Added: true, Doc: "a follower reads the metadata later than it was written"},
+	{Name: "OfflineStaysElectable", Kind: contract.Always, Added: true, Doc: "a change of min.insync.replicas keeps the replicas that may lead a partition without a leader"},
 }
 
 // Check implements module.Spec.
@@ -136,6 +138,7 @@ func (m *machine) checkStep(a Action, s, t *State) (bad, reached contract.Props)
 		reached |= Recovered
 	}
 	bad |= MovedAsAsked.If(a != Reassign && is.Replicas&^is.Removing != was.Replicas&^was.Removing)
+	bad |= OfflineStaysElectable.If(m.model.KeepsOffline && a == SetMinISR && was.Leader == None && is.CouldLead() != was.CouldLead())
 	reached |= Moved.If(is.Adding|is.Removing == 0 && was.Adding|was.Removing != 0)
 	if is.Adding|is.Removing == 0 {
 		reached |= Resized.If(is.Replicas.Len() != m.model.replicas().Len())

@@ -26,6 +26,10 @@ type Rules struct {
 	Together bool
 	// ClearsELR makes a change of min.insync.replicas clear the ELR.
 	ClearsELR bool
+	// ClearsOffline makes it do so without a leader, even in a model with KeepsOffline.
+	ClearsOffline bool
+	// OutlastsElection keeps such an ELR after the next election, even if the leader may commit alone.
+	OutlastsElection bool
 	// AnyDirectory lets the controller assign a replica to a directory that its broker never registered.
 	AnyDirectory bool
 

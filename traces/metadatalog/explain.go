@@ -22,6 +22,7 @@ const (
 	reassigned
 	cancelled
 	assigned // AssignReplicasToDirs
+	cleared  // kraftd clears the ELR for a change of min.insync.replicas
 )
 
 // reason is a cause and the broker that it concerns.
@@ -55,6 +56,9 @@ func (j *validator) explain(p *partition, old *leadership.Partition, r *records.
 			}
 			for _, target.MinISR = range limits {
 				want := rules.Change(*old, target)
+				if target.MinISR == 1 && old.Leader == leadership.None && want.Leader != leadership.None && is.ELR == 0 {
+					want.ELR = 0 // kraftd kept the ELR while min.insync.replicas was lowered, and clears it now
+				}
 				ok := same(&want, is)
 				if ok || first.cause == unexplained {
 					first = reason{cause: c, broker: b, want: want, is: *is}
@@ -124,6 +128,11 @@ func (j *validator) explain(p *partition, old *leadership.Partition, r *records.
 			return first
 		}
 	}
+	if kept := *old; old.Leader != leadership.None && old.ELR != 0 && !moves {
+		if kept.ELR = 0; same(&kept, is) {
+			return reason{cause: cleared}
+		}
+	}
 	to = base
 	to.Election = leadership.Preferred
 	if (old.Leader == leadership.None || active.Has(old.Leader)) && try(preferred, leadership.None, to) {
@@ -178,6 +187,8 @@ func (r *reason) text(on *placement) string {
 		return "a reassignment is cancelled"
 	case assigned:
 		return "a replica is assigned to another directory"
+	case cleared:
+		return "min.insync.replicas changes"
 	}
 	if r.want == r.is {
 		return "no event explains this record: it changes nothing"

@@ -93,6 +93,7 @@ func (q *quorum) configuration(i int) []string {
 	return append([]string{
 		fmt.Sprintf("node.id=%d", i+1), "listeners=CONTROLLER://" + q.addrs[i], "controller.quorum.voters=" + q.voters,
 		"controller.quorum.append.linger.ms=0", "controller.quorum.election.timeout.ms=500", "controller.quorum.fetch.timeout.ms=1000",
+		unstable, // the scenarios upgrade to the level with a cluster id
 	}, q.lines...)
 }
 

@@ -35,7 +35,6 @@ func (g *generator) updateFeatures() {
 		case metadata.VersionFeature:
 			u.MaxVersionLevel = oneOf(g, int16(g.m.Version())+int16(g.IntN(5)-2), int16(g.IntN(38)))
 			q.Version, q.ValidateOnly = max(q.Version, 1), true
-			g.diverges(newerLevels, u.MaxVersionLevel > newestLevel && u.MaxVersionLevel <= int16(metadata.MaxVersion))
 		case metadata.KRaftVersionFeature:
 			u.MaxVersionLevel = oneOf[int16](g, 0, 0, -1, 2)
 		}

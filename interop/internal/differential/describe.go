@@ -174,9 +174,6 @@ func (s *Side) describeResponse(resp kmsg.Response) string {
 				r.ApiKeys[i].MinVersion = 0
 			}
 		}
-		for i, f := range r.SupportedFeatures {
-			r.SupportedFeatures[i].MaxVersion = min(f.MaxVersion, newestLevel)
-		}
 	}
 	return p.print("", reflect.ValueOf(resp).Elem())
 }

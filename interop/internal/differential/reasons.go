@@ -22,7 +22,7 @@ const (
 	onlyReplicas     = "Only replicas are eligible leaders, and a reverted reassignment ends"
 	cancelUnclean    = "Cancelling a reassignment while only new replicas are in sync"
 	stoppedBroker    = "A broker that began a controlled shutdown completes it"
-	newerLevels      = "`kraftd` supports two more levels of `metadata.version`"
+	keepsOffline     = "A partition without a leader keeps its eligible leader replicas"
 	repeatedEntity   = "Quotas of an entity that a request names twice are not changed"
 	oldDowngrade     = "Version 0 of UpdateFeatures can downgrade"
 	oneChange        = "A replica that is assigned to a failed directory goes offline in one record"

@@ -46,6 +46,7 @@ type Side struct {
 	// request.
 	stale, urgent bool
 	marks         int
+	minISRChanges int // counts the records that change a min.insync.replicas
 
 	episode episodeState
 }
@@ -251,6 +252,9 @@ func (s *Side) replay(e *records.Entry) {
 		s.urgent = true
 	case *records.ConfigRecord:
 		s.urgent = s.urgent || r.ResourceType == configdef.Broker
+		if r.Name == "min.insync.replicas" {
+			s.minISRChanges++
+		}
 	}
 	if s.stale = true; err == nil {
 		err = s.m.Replay(r, e.Offset)
@@ -308,12 +312,19 @@ func (s *Side) observe(c call) Outcome {
 		s.catchUp()
 	}
 	o := Outcome{API: key.Name(), Intended: c.intended, Request: s.describeCall(c), Response: "the connection is closed"}
+	before, offline := s.minISRChanges, false
+	for p := range s.m.Partitions() {
+		offline = offline || p.Leader < 0 && len(p.EligibleLeaderReplicas)+len(p.LastKnownElr) > 0
+	}
 	resp, err := s.exchange(c)
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		fail("%s: no response to %s", s.addr, o.Request)
 	}
 	if s.tail() {
 		o.Changes = s.changes(c.placed)
+	}
+	if offline && (key == kmsg.AlterConfigs || key == kmsg.IncrementalAlterConfigs) && s.minISRChanges > before {
+		o.Intended = keepsOffline
 	}
 	for p := range s.m.Partitions() {
 		if s.lags && slices.ContainsFunc(p.EligibleLeaderReplicas, func(id int32) bool { return !slices.Contains(p.Replicas, id) }) {
