@@ -15,8 +15,14 @@ import (
 )
 
 // Apply executes a command on the cluster, and returns the result of [StateMachine].Apply. It retries after lost
-// messages and leader changes, but the command is executed at most once.
-func (n *Node) Apply(ctx context.Context, command []byte) ([]byte, error) {
+// messages and leader changes, but the command is executed at most once. While the machine is overloaded, Apply
+// waits before it proposes the command. If ctx ends during that time, the command is never executed.
+func (n *Node) Apply(ctx context.Context, command []byte) (result []byte, err error) {
+	ticket, err := n.enter(ctx, command)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { n.leave(ctx, ticket, err) }()
 	for {
 		h, err := n.session.next(ctx, n)
 		if err != nil {
@@ -47,23 +53,19 @@ func (f *Future) Result() ([]byte, error) {
 	return f.result, f.err
 }
 
-// maxSubmitted bounds the pending commands of Submit.
-const maxSubmitted = 10_000
-
 // Submit is [Node.Apply] without blocking. Commands that are pending together may be executed in any
-// order. With 10,000 pending, the result is ErrBusy.
+// order. The future fails at once with ErrBusy if 10,000 commands or 32 MiB are pending, or if the machine would need
+// more than five seconds for them, or more than half of the time until ctx ends.
 func (n *Node) Submit(ctx context.Context, command []byte) *Future {
 	f := &Future{done: make(chan struct{})}
-	if n.submitted.Add(1) > maxSubmitted {
-		n.submitted.Add(-1)
-		f.err = ErrBusy
+	if f.err = n.reserve(ctx, command); f.err != nil {
 		close(f.done)
 		return f
 	}
 	command = bytes.Clone(command)
 	go func() {
 		f.result, f.err = n.Apply(ctx, command)
-		n.submitted.Add(-1)
+		n.unreserve(command)
 		close(f.done)
 	}()
 	return f
@@ -92,7 +94,12 @@ func (n *Node) ApplyOnce(ctx context.Context, s Session, seq uint64, command []b
 	if err1 != nil || err2 != nil {
 		return nil, fmt.Errorf("%w: %.40q is not a result of NewSession", ErrSession, s)
 	}
+	ticket, err := n.enter(ctx, command)
+	if err != nil {
+		return nil, err
+	}
 	result, err := n.execute(ctx, session.Header{ID: session.ID{Offset: offset, Nonce: nonce}, Seq: seq, Floor: seq}, command)
+	n.leave(ctx, ticket, err)
 	if errors.Is(err, ErrSession) && !errors.Is(err, ErrUnknown) {
 		err = fmt.Errorf("%w (%w)", err, ErrUnknown) // an earlier call may have executed the command
 	}
@@ -100,9 +107,6 @@ func (n *Node) ApplyOnce(ctx context.Context, s Session, seq uint64, command []b
 }
 
 func (n *Node) execute(ctx context.Context, h session.Header, command []byte) ([]byte, error) {
-	if len(command) > session.MaxCommand {
-		return nil, fmt.Errorf("the command has %d bytes: %w", len(command), ErrTooLarge)
-	}
 	return n.do(ctx, message{kindCommand, session.CommandRecord(h, command)})
 }
 

@@ -36,7 +36,7 @@ func (n *Node) do(ctx context.Context, q message) ([]byte, error) {
 		switch {
 		case n.node.State().Role == core.Leader:
 			r = n.serve(ctx, q)
-		case q.kind >= kindAdd: // these requests are slow, so do not batch them with others
+		case q.kind >= kindAdd && q.kind != kindApplied: // these requests are slow or timed, so do not batch them with others
 			r = n.call(ctx, []message{q})[0]
 		default:
 			r = n.forward(ctx, q)
@@ -118,21 +118,28 @@ func (n *Node) forward(ctx context.Context, q message) message {
 // sendQueued makes calls until the queue is empty.
 func (n *Node) sendQueued() {
 	for batch := n.forwarder.take(); batch != nil; batch = n.forwarder.take() {
-		requests := make([]message, len(batch))
+		requests := make([]message, len(batch), len(batch)+1)
 		for i, f := range batch {
 			requests[i] = f.request
 		}
-		for i, r := range n.call(n.currentLeadership(), requests) {
-			batch[i].response <- r
+		leadership := n.currentLeadership()
+		responses := n.call(leadership, append(requests, message{kind: kindCost}))
+		if r := responses[len(batch)]; r.kind == kindOK && leadership.Err() == nil { // an older version refuses it
+			cost, _ := binary.Varint(r.body)
+			n.leaderCost.Store(max(0, cost))
+		}
+		for i, f := range batch {
+			f.response <- responses[i]
 		}
 	}
 }
 
-// take returns the requests for the next call. If there are none, the caller must stop sending.
+// take returns the requests for the next call. It leaves room for kindCost. If there are none, the caller must stop
+// sending.
 func (f *forwarder) take() (batch []forwarded) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for size := 0; len(f.queue) > 0 && len(batch) < maxCallRequests; f.queue = f.queue[1:] {
+	for size := 0; len(f.queue) > 0 && len(batch) < maxCallRequests-1; f.queue = f.queue[1:] {
 		next := f.queue[0]
 		if size += len(next.request.body); size > maxCallBytes && batch != nil {
 			break

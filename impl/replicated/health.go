@@ -38,6 +38,9 @@ func (n *Node) watch() {
 			return
 		}
 		n.observeLeader() // a stalled machine is not notified
+		if i%(healthChecks/4) == 0 && n.window.Congested() {
+			go n.measureTrip()
+		}
 		s, due := n.node.State(), committed[i]
 		highest = max(highest, int64(s.HighWatermark))
 		committed[i] = highest

@@ -1,6 +1,8 @@
 package replicated
 
 import (
+	"time"
+
 	"github.com/quorate/quorate/impl/node"
 )
 
@@ -12,6 +14,7 @@ func (m machine) stopping() bool { return m.n.node.Stopping() }
 
 func (m machine) Apply(b node.Batch) error {
 	<-m.n.started
+	began, before := time.Now(), m.n.machine.Executed()
 	for _, r := range b.Records {
 		if m.stopping() {
 			return ErrStopped
@@ -20,6 +23,7 @@ func (m machine) Apply(b node.Batch) error {
 			return err
 		}
 	}
+	m.n.meter.Add(m.n.machine.Executed()-before, time.Since(began))
 	return nil
 }
 

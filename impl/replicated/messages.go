@@ -24,6 +24,9 @@ const (
 	kindRemove                   // a change
 	kindTransfer                 // a change
 	kindProgress                 // for any node; the response is its progress, in JSON
+	kindCost                     // the response is the cost of a command in nanoseconds, after the others in the call
+	kindTrip                     // kindRead, but never batched with commands
+	kindApplied                  // kindRead that waits for the leader's machine
 )
 
 // Response kinds. Except for kindOK, the body is an error text.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/impl/replicated/internal/flow"
 	"github.com/quorate/quorate/impl/replicated/internal/session"
 )
 
@@ -44,8 +45,12 @@ type Node struct {
 	machine   *session.Machine
 	session   ownSession
 	forwarder forwarder
-	submitted atomic.Int32
 	done      chan struct{}
+
+	window                    *flow.Window
+	meter                     flow.Meter   // of this node's machine
+	leaderCost                atomic.Int64 // as the leader has reported it to this follower, or 0
+	submitted, submittedBytes atomic.Int64
 
 	stall atomic.Pointer[string] // explains a stall of the machine, or is nil
 	// QueryStale waits until the machine has reached replayTo.
@@ -113,6 +118,8 @@ func (n *Node) observeLeader() {
 	changed := now != n.term
 	if changed {
 		n.term = now
+		n.window.Reset()
+		n.leaderCost.Store(0)
 		n.endLeadership()
 		n.leadership, n.endLeadership = context.WithCancel(context.Background())
 	}

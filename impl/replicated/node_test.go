@@ -39,7 +39,7 @@ func testContext(t *testing.T) context.Context {
 }
 
 // complete fills in the missing fields of a configuration.
-func complete(t *testing.T, cfg replicated.Config) replicated.Config {
+func complete(t testing.TB, cfg replicated.Config) replicated.Config {
 	cfg.Dir, cfg.Addr, cfg.Machine = cmp.Or(cfg.Dir, t.TempDir()), cmp.Or(cfg.Addr, loopback.Addr(t)), cmp.Or[replicated.StateMachine](cfg.Machine, new(counter))
 	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	cfg.Tune = func(c *node.Config) {

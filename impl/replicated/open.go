@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/metrics"
 	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/impl/replicated/internal/flow"
 	"github.com/quorate/quorate/impl/replicated/internal/session"
 )
 
@@ -41,7 +42,7 @@ func open(ctx context.Context, cfg Config) (*Node, error) {
 		return nil, err
 	}
 	n := &Node{cfg: cfg.node(), observer: cfg.Observer, machine: session.New(cfg.Machine), started: make(chan struct{}), done: make(chan struct{})}
-	n.session.opening = make(chan struct{}, 1)
+	n.session.opening, n.window = make(chan struct{}, 1), flow.NewWindow()
 	n.leadership, n.endLeadership = context.WithCancel(context.Background())
 	n.cfg.Machine, n.cfg.OnCall = machine{n}, n.onCall
 	if err := n.cfg.Core.CheckTimes(); err != nil {

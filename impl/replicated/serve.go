@@ -41,12 +41,16 @@ func (n *Node) onCall(ctx context.Context, call []byte) []byte {
 	responses := make([]message, len(requests))
 	var serving sync.WaitGroup
 	for i, q := range requests {
-		serving.Go(func() { responses[i] = n.serve(ctx, q) })
+		if q.kind != kindCost {
+			serving.Go(func() { responses[i] = n.serve(ctx, q) })
+		}
 	}
 	serving.Wait()
 	size := 0
 	for i, r := range responses {
-		if size += len(r.body); size > maxResponseBytes {
+		if requests[i].kind == kindCost {
+			responses[i] = message{kindOK, binary.AppendVarint(nil, int64(n.meter.Cost()))}
+		} else if size += len(r.body); size > maxResponseBytes {
 			responses[i] = failure(kindUnknown, "the results did not fit into one response")
 		}
 	}
@@ -58,7 +62,9 @@ func (n *Node) serve(ctx context.Context, q message) message {
 	var offset int64
 	var err error
 	switch q.kind {
-	case kindRead:
+	case kindApplied:
+		offset, err = n.node.Read(ctx)
+	case kindRead, kindTrip:
 		offset, err = n.node.ReadIndex(ctx)
 	case kindOpen:
 		if len(q.body) != 8 {
@@ -86,6 +92,9 @@ func (n *Node) serveCommand(ctx context.Context, record []byte) message {
 	h, _, ok := session.ParseCommand(record)
 	if !ok { // a malformed record in the log would stop every node
 		return failure(kindRefused, "the request is malformed")
+	}
+	if n.overloaded() {
+		return failure(kindRetry, "the leader's state machine is behind")
 	}
 	offset, _, err := n.node.Propose(ctx, [][]byte{record})
 	if err != nil {

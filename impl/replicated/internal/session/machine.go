@@ -130,9 +130,10 @@ type Machine struct {
 	mu     sync.Mutex
 	*table // changed only with mu
 
-	guard  guard
-	user   User
-	broken bool // an update of the wrapped machine failed partway; guarded by guard
+	guard    guard
+	user     User
+	executed int
+	broken   bool // an update of the wrapped machine failed partway; guarded by guard
 }
 
 // New returns a machine without sessions.
@@ -160,6 +161,7 @@ func (m *Machine) execute(command []byte) []byte {
 	m.broken = true // stays set if the call panics
 	result := m.user.Apply(bytes.Clone(command))
 	m.broken = false
+	m.executed++
 	if len(result) > MaxResult {
 		return []byte{byte(Oversized)}
 	}
@@ -230,6 +232,9 @@ func (m *Machine) Result(h Header, offset int64) ([]byte, Outcome) {
 	}
 	return bytes.Clone(result[1:]), Outcome(result[0])
 }
+
+// Executed counts the commands that Apply has executed. It must not overlap with Apply.
+func (m *Machine) Executed() int { return m.executed }
 
 // Call names the method of the wrapped machine that an update is in or waits for, or is empty.
 func (m *Machine) Call() string { return callNames[m.guard.call.Load()] }

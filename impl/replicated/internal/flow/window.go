@@ -1,0 +1,158 @@
+// Package flow limits the commands that a node has in flight, so that an overloaded state machine spends its time
+// on commands whose callers still wait.
+//
+// A command in the log is executed even if its caller has given up. So commands wait before they are proposed, and
+// the log gets only enough to keep the machine busy.
+package flow
+
+import (
+	"cmp"
+	"container/list"
+	"context"
+	"sync"
+	"time"
+)
+
+const (
+	// MaxBytes bounds the commands in flight. A larger command is sent alone.
+	MaxBytes = 8 << 20
+	// backlog is how much work a node's commands may queue at the machine, besides those that travel.
+	backlog = 50 * time.Millisecond
+	// The window starts small, and doubles per round trip while it is in use, because a burst may cost more than
+	// the earlier commands.
+	minCommands, firstCommands = 2, 64
+	// maxLatency bounds the samples of latency, which may include an election.
+	maxLatency = time.Second
+)
+
+// Window admits commands. It is safe for concurrent use.
+type Window struct {
+	mu              sync.Mutex
+	commands, bytes int // in flight
+	limit           int
+	trip            time.Duration // the shortest round trip to a majority, or 0
+	latency         time.Duration // the average latency of commands that had to wait
+
+	// Callers are admitted in order of arrival, unless their deadline is too near for that: under overload, the oldest
+	// caller would always be the one about to give up. Those become late, and get any spare room, the newest first.
+	waiting, late list.List // of *waiter
+}
+
+type waiter struct {
+	size     int
+	deadline time.Time // zero: none
+	admitted chan struct{}
+	in       *list.List // nil once it is admitted
+	at       *list.Element
+}
+
+// Ticket is the place of a command in a Window.
+type Ticket struct {
+	size  int
+	began time.Time // zero unless the command had to wait
+}
+
+// NewWindow returns an empty window.
+func NewWindow() *Window { return &Window{limit: firstCommands} }
+
+// Enter waits until there is room for a command. It fails only if the context ends.
+func (w *Window) Enter(ctx context.Context, size int) (Ticket, error) {
+	if err := ctx.Err(); err != nil {
+		return Ticket{}, err
+	}
+	w.mu.Lock()
+	if w.waiting.Len()+w.late.Len() == 0 && w.fits(size) {
+		w.commands, w.bytes = w.commands+1, w.bytes+size
+		w.mu.Unlock()
+		return Ticket{size: size}, nil
+	}
+	me := &waiter{size: size, admitted: make(chan struct{}), in: &w.waiting}
+	me.deadline, _ = ctx.Deadline()
+	me.at = w.waiting.PushBack(me)
+	w.admit()
+	w.mu.Unlock()
+	select {
+	case <-me.admitted:
+		return Ticket{size: size, began: time.Now()}, nil
+	case <-ctx.Done():
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if me.in != nil {
+		me.in.Remove(me.at)
+	} else {
+		w.commands, w.bytes = w.commands-1, w.bytes-size
+	}
+	w.admit()
+	return Ticket{}, ctx.Err()
+}
+
+// Leave frees a command's place, once the machine has no more work with it. cost is the time that the leader's
+// machine takes per command, or 0 if that is unknown.
+func (w *Window) Leave(t Ticket, cost time.Duration) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if !t.began.IsZero() {
+		w.latency += (min(time.Since(t.began), maxLatency) - w.latency) / 8
+	}
+	if cost > 0 {
+		if 2*w.commands >= w.limit || w.waiting.Len()+w.late.Len() > 0 {
+			w.limit++
+		}
+		// Commands complete in batches, so one round trip's worth would leave the machine idle half of the time.
+		w.limit = max(minCommands, min(w.limit, int((backlog+3*w.trip)/cost)))
+	}
+	w.commands, w.bytes = w.commands-1, w.bytes-t.size
+	w.admit()
+}
+
+// Congested reports whether callers wait.
+func (w *Window) Congested() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.waiting.Len()+w.late.Len() > 0
+}
+
+// AddTrip records the latency of a request that reached a majority, and did not wait for the machine.
+func (w *Window) AddTrip(took time.Duration) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.trip = min(cmp.Or(w.trip, maxLatency), took)
+}
+
+// Reset forgets the measured latencies, for a new leader.
+func (w *Window) Reset() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.trip, w.latency = 0, 0
+}
+
+func (w *Window) fits(size int) bool {
+	return w.commands == 0 || w.commands < w.limit && w.bytes+size <= MaxBytes
+}
+
+// admit admits waiting callers while there is room.
+func (w *Window) admit() {
+	for w.commands < w.limit && w.waiting.Len()+w.late.Len() > 0 {
+		next := w.next()
+		if !w.fits(next.size) {
+			return
+		}
+		next.in.Remove(next.at)
+		next.in, w.commands, w.bytes = nil, w.commands+1, w.bytes+next.size
+		close(next.admitted)
+	}
+}
+
+// next returns the caller whose turn it is. There must be one.
+func (w *Window) next() *waiter {
+	for w.waiting.Len() > 0 {
+		first := w.waiting.Front().Value.(*waiter)
+		if first.deadline.IsZero() || time.Until(first.deadline) > 2*max(w.latency, 2*backlog) {
+			return first
+		}
+		w.waiting.Remove(first.at)
+		first.in, first.at = &w.late, w.late.PushBack(first)
+	}
+	return w.late.Back().Value.(*waiter)
+}
