@@ -2,6 +2,7 @@ package brokers
 
 import (
 	"iter"
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/impl/image"
@@ -22,16 +23,9 @@ type acl struct {
 // lastOperation is the highest ACL operation that Kafka 4.4 defines: TWO_PHASE_COMMIT.
 const lastOperation kmsg.ACLOperation = 15
 
-// aclsOf returns all ACLs with their ids.
-func aclsOf(m *image.Image) iter.Seq2[records.UUID, acl] {
-	return func(yield func(records.UUID, acl) bool) {
-		for r := range m.ACLs() {
-			of := pattern{kmsg.ACLResourceType(r.ResourceType), kmsg.ACLResourcePatternType(r.PatternType), r.ResourceName}
-			if !yield(r.ID, acl{of, r.Principal, r.Host, kmsg.ACLOperation(r.Operation), kmsg.ACLPermissionType(r.PermissionType)}) {
-				return
-			}
-		}
-	}
+func aclOf(r *records.AccessControlEntryRecord) acl {
+	of := pattern{kmsg.ACLResourceType(r.ResourceType), kmsg.ACLResourcePatternType(r.PatternType), r.ResourceName}
+	return acl{of, r.Principal, r.Host, kmsg.ACLOperation(r.Operation), kmsg.ACLPermissionType(r.PermissionType)}
 }
 
 // CreateACLs handles CreateAcls (AclControlManager.createAcls). An existing ACL is not written again, because
@@ -39,10 +33,7 @@ func aclsOf(m *image.Image) iter.Seq2[records.UUID, acl] {
 func CreateACLs(m *image.Image, q *kmsg.CreateACLsRequest, e *Env) ([][]byte, *kmsg.CreateACLsResponse) {
 	d := &draft{Env: e, m: m}
 	resp := q.ResponseKind().(*kmsg.CreateACLsResponse)
-	there := map[acl]bool{}
-	for _, a := range aclsOf(m) {
-		there[a] = true
-	}
+	created := map[acl]bool{}
 	tooMany := refuseCount(len(q.Creations), "ACLs")
 	for _, c := range q.Creations {
 		a := acl{pattern{c.ResourceType, c.ResourcePatternType, c.ResourceName}, c.Principal, c.Host, c.Operation, c.PermissionType}
@@ -50,12 +41,13 @@ func CreateACLs(m *image.Image, q *kmsg.CreateACLsRequest, e *Env) ([][]byte, *k
 		if wrong == nil {
 			wrong = a.refuse(m.Version())
 		}
-		if wrong == nil && !there[a] {
-			there[a] = true
-			d.write(&records.AccessControlEntryRecord{
-				ID: d.newID(), ResourceType: int8(a.kind), ResourceName: a.name, PatternType: int8(a.how),
-				Principal: a.principal, Host: a.host, Operation: int8(a.operation), PermissionType: int8(a.permission),
-			})
+		r := records.AccessControlEntryRecord{
+			ResourceType: int8(a.kind), ResourceName: a.name, PatternType: int8(a.how),
+			Principal: a.principal, Host: a.host, Operation: int8(a.operation), PermissionType: int8(a.permission),
+		}
+		if wrong == nil && !created[a] && !exists(m.ACLsLike(image.ByContent, r)) {
+			created[a], r.ID = true, d.newID()
+			d.write(&r)
 		}
 		var out kmsg.CreateACLsResponseResult
 		out.ErrorCode, out.ErrorMessage = wrong.fields()
@@ -128,43 +120,72 @@ func (f *filter) names(p pattern) bool {
 	return same || p.name == wildcard
 }
 
+// candidates returns some ACLs, including all that the filter selects, from the index that suits it best.
+func (f *filter) candidates(m *image.Image) []iter.Seq[*records.AccessControlEntryRecord] {
+	example, key := records.AccessControlEntryRecord{ResourceType: int8(f.ResourceType)}, image.ByName
+	if f.Principal != nil {
+		example.Principal, key = *f.Principal, image.ByPrincipalAndName
+	}
+	var all []iter.Seq[*records.AccessControlEntryRecord]
+	switch {
+	case f.ResourceName != nil:
+		for how, name := range patternsOf(m, *f.ResourceName) {
+			if example.PatternType, example.ResourceName = int8(how), name; f.names(pattern{how: how, name: name}) {
+				all = append(all, m.ACLsLike(key, example))
+			}
+		}
+		return all
+	case f.Principal != nil:
+		key = image.ByPrincipal
+	case f.Host != nil:
+		example.Host, key = *f.Host, image.ByHost
+	case f.ResourceType != kmsg.ACLResourceTypeAny:
+		key = image.ByResourceType
+	default:
+		return append(all, m.ACLs())
+	}
+	return append(all, m.ACLsLike(key, example))
+}
+
+// selected returns the ACLs that the filter selects, ordered by id.
+func (f *filter) selected(m *image.Image) (all []*records.AccessControlEntryRecord) {
+	for _, some := range f.candidates(m) {
+		for r := range some {
+			if f.selects(aclOf(r)) {
+				all = append(all, r)
+			}
+		}
+	}
+	slices.SortFunc(all, func(a, b *records.AccessControlEntryRecord) int { return compareIDs(a.ID, b.ID) })
+	return all
+}
+
 // DeleteACLs handles DeleteAcls (AclControlManager.deleteAcls).
 func DeleteACLs(m *image.Image, q *kmsg.DeleteACLsRequest, e *Env) ([][]byte, *kmsg.DeleteACLsResponse) {
 	d := &draft{Env: e, m: m}
 	resp := q.ResponseKind().(*kmsg.DeleteACLsResponse)
 	resp.Results = make([]kmsg.DeleteACLsResponseResult, len(q.Filters))
-	named, others := map[string][]int{}, []int(nil) // most filters name one resource, and are indexed by it
-	for i := range q.Filters {
-		f := (*filter)(&q.Filters[i])
-		switch wrong := f.refuse(); {
-		case wrong != nil:
-			resp.Results[i].ErrorCode, resp.Results[i].ErrorMessage = wrong.fields()
-		case f.ResourceName != nil && f.ResourcePatternType != kmsg.ACLResourcePatternTypeMatch:
-			named[*f.ResourceName] = append(named[*f.ResourceName], i)
-		default:
-			others = append(others, i)
-		}
-	}
+	removed := map[records.UUID]bool{}
+	unmatched := map[string]bool{} // a repeated filter without a match must not repeat a long search
 	found, tooMany := 0, refuseCount(len(q.Filters), "filters")
-	for id, a := range aclsOf(m) {
-		if tooMany != nil {
-			break
+	for i := 0; i < len(q.Filters) && tooMany == nil; i++ {
+		f, out := (*filter)(&q.Filters[i]), &resp.Results[i]
+		key := string((&kmsg.DeleteACLsRequest{Version: 1, Filters: q.Filters[i : i+1]}).AppendTo(nil))
+		if out.ErrorCode, out.ErrorMessage = f.refuse().fields(); out.ErrorCode != 0 || unmatched[key] {
+			continue
 		}
-		before := found
-		for _, filters := range [][]int{named[a.name], others} {
-			for _, i := range filters {
-				if (*filter)(&q.Filters[i]).selects(a) {
-					found++
-					resp.Results[i].MatchingACLs = append(resp.Results[i].MatchingACLs, kmsg.DeleteACLsResponseResultMatchingACL{
-						ResourceType: a.kind, ResourceName: a.name, ResourcePatternType: a.how,
-						Principal: a.principal, Host: a.host, Operation: a.operation, PermissionType: a.permission,
-					})
-				}
+		for _, r := range f.selected(m) {
+			a := aclOf(r)
+			out.MatchingACLs = append(out.MatchingACLs, kmsg.DeleteACLsResponseResultMatchingACL{
+				ResourceType: a.kind, ResourceName: a.name, ResourcePatternType: a.how,
+				Principal: a.principal, Host: a.host, Operation: a.operation, PermissionType: a.permission,
+			})
+			if !removed[r.ID] {
+				removed[r.ID] = true
+				d.write(&records.RemoveAccessControlEntryRecord{ID: r.ID})
 			}
 		}
-		if found > before {
-			d.write(&records.RemoveAccessControlEntryRecord{ID: id})
-		}
+		found, unmatched[key] = found+len(out.MatchingACLs), out.MatchingACLs == nil
 		tooMany = refuseCount(found, "ACLs")
 	}
 	if tooMany == nil {
@@ -188,10 +209,8 @@ func DescribeACLs(m *image.Image, q *kmsg.DescribeACLsRequest, _ *Env) ([][]byte
 		return nil, resp
 	}
 	places := map[pattern]int{}
-	for _, a := range aclsOf(m) {
-		if !f.selects(a) {
-			continue
-		}
+	for _, record := range f.selected(m) {
+		a := aclOf(record)
 		if _, ok := places[a.pattern]; !ok {
 			places[a.pattern] = len(resp.Resources)
 			resp.Resources = append(resp.Resources, kmsg.DescribeACLsResponseResource{ResourceType: a.kind, ResourceName: a.name, ResourcePatternType: a.how})

@@ -16,18 +16,9 @@ func RulesOf(m *image.Image, s *Settings) configdef.Rules {
 	dynamic := func(broker string) configdef.Values {
 		return func(name string) (string, bool) { return m.Config(configdef.Broker, broker, name) }
 	}
-	rules := configdef.Rules{Cluster: dynamic("")}
+	rules := configdef.Rules{Cluster: dynamic(""), Releases: m.Releases()}
 	if s != nil {
 		rules.Node, rules.Static = dynamic(strconv.Itoa(int(s.Node))), configdef.ValuesOf(s.Static)
-	}
-	for _, b := range m.Brokers {
-		for _, f := range b.Features {
-			// A kraftd with the role broker loads no configurations. It stays fenced, and supports a
-			// metadata.version that no Kafka release has.
-			if observer := b.Fenced && f.MaxSupportedVersion == int16(metadata.MaxVersion); f.Name == metadata.VersionFeature && !observer {
-				rules.Releases |= configdef.ReleaseOf(f.MaxSupportedVersion)
-			}
-		}
 	}
 	return rules
 }
@@ -46,7 +37,7 @@ func ClearELR(m *image.Image, topics []string) (before, with [][]byte) {
 		topics = []string{""}
 	}
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(topics))) {
-		partitions := m.Partitions()
+		partitions := m.PartitionsIn(image.WithELR)
 		if t := m.Topic(name); t != nil {
 			partitions = m.PartitionsOf(t.TopicID)
 		} else if name != "" {

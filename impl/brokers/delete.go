@@ -87,11 +87,7 @@ func (d *draft) mayDeleteByName(t *records.TopicRecord) bool {
 
 // remove deletes a topic if the quota allows it.
 func (d *draft) remove(t *records.TopicRecord, quota *mutationQuota) *refusal {
-	partitions := 0
-	for range d.m.PartitionsOf(t.TopicID) {
-		partitions++
-	}
-	wrong := quota.take(partitions)
+	wrong := quota.take(d.m.PartitionCount(t.TopicID))
 	if wrong == nil {
 		d.write(&records.RemoveTopicRecord{TopicID: t.TopicID})
 	}

@@ -82,13 +82,15 @@ const maxElections = 1000
 // once if more is true.
 func Balance(m *image.Image, e *Env) (all [][]byte, more bool) {
 	d := &draft{Env: e, m: m}
-	for p := range m.Partitions() {
-		if p.Leader == nobody {
-			d.change(p, *p, cause{gone: nobody, election: d.allowed(p)})
-		} else if p.Leader != p.Replicas[0] && !e.Defaults.KeepLeaders {
-			d.change(p, *p, cause{gone: nobody, election: preferred})
+	if !e.Defaults.KeepLeaders {
+		for p := range m.PartitionsIn(image.Rebalanceable) {
+			if d.change(p, *p, cause{gone: nobody, election: preferred}); len(d.records) == maxElections {
+				return d.records, true
+			}
 		}
-		if len(d.records) == maxElections {
+	}
+	for p := range m.PartitionsIn(image.Offline) {
+		if d.change(p, *p, cause{gone: nobody, election: d.allowed(p)}); len(d.records) == maxElections {
 			return d.records, true
 		}
 	}

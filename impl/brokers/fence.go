@@ -44,8 +44,12 @@ func (d *draft) fence(b *image.Broker) {
 // unfence activates a broker, and then tries to elect a leader for each partition without one (handleBrokerUnfenced).
 func (d *draft) unfence(b *image.Broker) {
 	d.write(&records.BrokerRegistrationChangeRecord{BrokerID: b.BrokerID, BrokerEpoch: b.BrokerEpoch, Fenced: -1})
-	m := d.image()
-	for p := range m.Partitions() {
+	m, c := d.image(), d.cache()
+	candidates := m.PartitionsOn(b.BrokerID)
+	if c.elected != m.ElectionsRevision() { // otherwise no other offline partition can get a leader
+		candidates, c.elected = m.PartitionsIn(image.Offline), m.ElectionsRevision()
+	}
+	for p := range candidates {
 		if p.Leader == nobody {
 			d.change(p, *p, cause{gone: nobody, election: d.allowed(p)})
 		}
@@ -55,7 +59,7 @@ func (d *draft) unfence(b *image.Broker) {
 // removeBroker removes a broker from every ISR and leadership (generateLeaderAndIsrUpdates). If it has lost data, it is
 // also removed from every ELR.
 func (d *draft) removeBroker(id int32, lost bool) {
-	for p := range d.image().Partitions() {
+	for p := range d.image().PartitionsOn(id) {
 		if p.Leader == id || slices.Contains(p.Isr, id) || lost && slices.Contains(p.EligibleLeaderReplicas, id) {
 			d.goes(p, id, lost)
 		}

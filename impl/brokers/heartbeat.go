@@ -78,7 +78,7 @@ func UnchangedHeartbeat(m *image.Image, q *kmsg.BrokerHeartbeatRequest, s *Sessi
 // stop, which requires that it leads no partition and that all active brokers have seen the leader changes.
 func (d *draft) shutDown(b *image.Broker) bool {
 	leads := false
-	for p := range d.image().Partitions() {
+	for p := range d.image().PartitionsOn(b.BrokerID) {
 		if leads = p.Leader == b.BrokerID; leads {
 			break
 		}
@@ -110,7 +110,7 @@ func (d *draft) directories(b *image.Broker, q *kmsg.BrokerHeartbeatRequest) {
 	failed := uuids(q.OfflineLogDirs)
 	has := func(dir records.UUID) bool { return slices.Contains(failed, dir) }
 	if reportsFailure(d.m, b, q) {
-		for p := range d.m.Partitions() {
+		for p := range d.m.PartitionsOn(b.BrokerID) {
 			if i := slices.Index(p.Replicas, b.BrokerID); i >= 0 && i < len(p.Directories) && has(p.Directories[i]) {
 				d.goes(p, b.BrokerID, false)
 			}

@@ -61,7 +61,10 @@ func (d *draft) mutationQuota(strict bool) *mutationQuota {
 // bucket returns the bucket of an entity. A new one is full.
 func (s *Sessions) bucket(of entity, now time.Time) *bucket {
 	if s.buckets[of] == nil {
-		maps.DeleteFunc(s.buckets, func(_ entity, b *bucket) bool { return now.After(b.full) })
+		if len(s.buckets) >= s.maxBuckets {
+			maps.DeleteFunc(s.buckets, func(_ entity, b *bucket) bool { return now.After(b.full) })
+			s.maxBuckets = 2 * len(s.buckets)
+		}
 		s.buckets[of] = &bucket{tokens: math.Inf(1), updated: now}
 	}
 	return s.buckets[of]

@@ -51,12 +51,10 @@ func CreatePartitions(m *image.Image, q *kmsg.CreatePartitionsRequest, e *Env) (
 
 // shape returns a topic's partition count, and the replica count of its first partition.
 func (d *draft) shape(t *records.TopicRecord) (partitions, replicas int) {
-	for p := range d.m.PartitionsOf(t.TopicID) {
-		if partitions++; partitions == 1 {
-			replicas = len(p.Replicas)
-		}
+	if p := d.m.Partition(t.TopicID, 0); p != nil {
+		replicas = len(p.Replicas)
 	}
-	return partitions, replicas
+	return d.m.PartitionCount(t.TopicID), replicas
 }
 
 // extend writes new partitions of a topic, or returns why they cannot be added.
@@ -161,7 +159,7 @@ func (d *draft) refuseReplicas(ids []int32, want int) *refusal {
 
 // place spreads partitions over the brokers.
 func (d *draft) place(partitions, replicas int) ([][]int32, *refusal) {
-	to := newPlacement(d.m, d.Random)
+	to := d.newPlacement()
 	if wrong := to.refuse(replicas); wrong != nil {
 		return nil, wrong
 	}

@@ -47,8 +47,9 @@ func cordoned(b *image.Broker) bool {
 	return len(b.LogDirs) > 0
 }
 
-func newPlacement(m *image.Image, random *rand.Rand) *placement {
-	p := &placement{random: random}
+// placementOf sorts the brokers into racks. Call start on the result.
+func placementOf(m *image.Image) *placement {
+	p := new(placement)
 	for _, b := range sorted(m) {
 		if !usable(b) {
 			continue
@@ -70,7 +71,15 @@ func newPlacement(m *image.Image, random *rand.Rand) *placement {
 		to.ids = append(to.ids, b.BrokerID)
 		p.brokers++
 	}
-	for _, r := range p.racks {
+	return p
+}
+
+// start returns a copy that begins at random brokers. It shares the lists of brokers until it shuffles them.
+func (p placement) start(random *rand.Rand) *placement {
+	p.random, p.racks = random, slices.Clone(p.racks)
+	for i := range p.racks {
+		r := new(*p.racks[i])
+		p.racks[i] = r
 		for _, t := range []*rotation{&r.unfenced, &r.fenced} {
 			if len(t.ids) > 0 {
 				t.first = random.IntN(len(t.ids))
@@ -80,7 +89,7 @@ func newPlacement(m *image.Image, random *rand.Rand) *placement {
 	if len(p.racks) > 0 {
 		p.first = random.IntN(len(p.racks))
 	}
-	return p
+	return &p
 }
 
 // refuse returns why the replication factor is impossible, or nil.
@@ -137,6 +146,7 @@ func (p *placement) shuffle() {
 	p.round = 0
 	p.random.Shuffle(len(p.racks), func(i, j int) { p.racks[i], p.racks[j] = p.racks[j], p.racks[i] })
 	for _, r := range p.racks {
+		r.unfenced.ids, r.fenced.ids = slices.Clone(r.unfenced.ids), slices.Clone(r.fenced.ids)
 		for _, ids := range [][]int32{r.unfenced.ids, r.fenced.ids} {
 			p.random.Shuffle(len(ids), func(i, j int) { ids[i], ids[j] = ids[j], ids[i] })
 		}

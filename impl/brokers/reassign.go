@@ -1,7 +1,10 @@
 package brokers
 
 import (
+	"bytes"
+	"cmp"
 	"iter"
+	"maps"
 	"slices"
 
 	"github.com/quorate/quorate/impl/image"
@@ -124,9 +127,16 @@ func ListPartitionReassignments(m *image.Image, q *kmsg.ListPartitionReassignmen
 		}
 	}
 	if q.Topics == nil {
-		for t := range m.Topics() {
-			list(t, m.PartitionsOf(t.TopicID))
+		moving := map[records.UUID][]*records.PartitionRecord{}
+		for p := range m.PartitionsIn(image.Reassigning) {
+			moving[p.TopicID] = append(moving[p.TopicID], new(*p))
+		}
+		for _, id := range slices.SortedFunc(maps.Keys(moving), compareIDs) {
+			slices.SortFunc(moving[id], func(a, b *records.PartitionRecord) int { return cmp.Compare(a.PartitionID, b.PartitionID) })
+			list(m.TopicOf(id), slices.Values(moving[id]))
 		}
 	}
 	return nil, resp
 }
+
+func compareIDs(a, b records.UUID) int { return bytes.Compare(a[:], b[:]) }

@@ -3,12 +3,14 @@ package brokers
 import (
 	"encoding/binary"
 	"fmt"
+	"iter"
 	"net/netip"
 	"regexp"
 	"strings"
 
 	"github.com/quorate/quorate/impl/configdef"
 	"github.com/quorate/quorate/impl/image"
+	"github.com/quorate/quorate/kafka/records"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -25,8 +27,8 @@ const (
 type Rights struct {
 	principal string
 	open      bool
-	grants    map[pattern]grant // includes patterns whose ACLs are all for other clients
-	lengths   map[int]bool      // of prefixes
+	m         *image.Image
+	at        func(host string) bool // matches the client's address
 }
 
 // pattern is the set of resources that an ACL covers.
@@ -47,25 +49,9 @@ var implied = map[kmsg.ACLOperation]uint32{
 }
 
 // RightsOf returns the rights of a principal at an address. If open is set, anyone may use a resource that has no
-// ACL (allow.everyone.if.no.acl.found).
+// ACL (allow.everyone.if.no.acl.found). The image must not change while the rights are in use.
 func RightsOf(m *image.Image, principal string, addr netip.Addr, open bool) *Rights {
-	r := &Rights{principal, open, map[pattern]grant{}, map[int]bool{}}
-	at := hostsOf(addr.Unmap())
-	for _, a := range aclsOf(m) {
-		g := r.grants[a.pattern]
-		switch bit := uint32(1) << uint8(a.operation); {
-		case a.principal != principal && a.principal != anyUser, !at(a.host):
-		case a.permission == kmsg.ACLPermissionTypeAllow:
-			g.allowed |= bit | implied[a.operation]
-		default:
-			g.denied |= bit
-		}
-		r.grants[a.pattern] = g
-		if a.how == kmsg.ACLResourcePatternTypePrefixed {
-			r.lengths[len(a.name)] = true
-		}
-	}
-	return r
+	return &Rights{principal, open, m, hostsOf(addr.Unmap())}
 }
 
 // hostsOf returns a function that reports whether an ACL's host matches an address. Brokers compare the text that
@@ -119,15 +105,22 @@ func (r *Rights) May(op kmsg.ACLOperation, kind kmsg.ACLResourceType, name strin
 	}
 	var all grant
 	ruled := false
-	add := func(how kmsg.ACLResourcePatternType, name string) {
-		g, ok := r.grants[pattern{kind, how, name}]
-		all, ruled = grant{all.allowed | g.allowed, all.denied | g.denied}, ruled || ok
-	}
-	add(kmsg.ACLResourcePatternTypeLiteral, name)
-	add(kmsg.ACLResourcePatternTypeLiteral, wildcard)
-	for n := range r.lengths {
-		if n <= len(name) {
-			add(kmsg.ACLResourcePatternTypePrefixed, name[:n])
+	for how, name := range patternsOf(r.m, name) {
+		example := records.AccessControlEntryRecord{ResourceType: int8(kind), PatternType: int8(how), ResourceName: name}
+		if !exists(r.m.ACLsLike(image.ByPattern, example)) {
+			continue
+		}
+		ruled = true
+		for _, example.Principal = range []string{r.principal, anyUser} {
+			for a := range r.m.ACLsLike(image.ByPrincipalAndPattern, example) {
+				switch bit := uint32(1) << uint8(a.Operation); {
+				case !r.at(a.Host):
+				case kmsg.ACLPermissionType(a.PermissionType) == kmsg.ACLPermissionTypeAllow:
+					all.allowed |= bit | implied[kmsg.ACLOperation(a.Operation)]
+				default:
+					all.denied |= bit
+				}
+			}
 		}
 	}
 	if !ruled {
@@ -135,6 +128,28 @@ func (r *Rights) May(op kmsg.ACLOperation, kind kmsg.ACLResourceType, name strin
 	}
 	asked := uint32(1)<<op | 1<<kmsg.ACLOperationAll
 	return all.allowed&asked != 0 && all.denied&asked == 0
+}
+
+// patternsOf returns the pattern types and names that may cover a resource.
+func patternsOf(m *image.Image, name string) iter.Seq2[kmsg.ACLResourcePatternType, string] {
+	const literal, prefixed = kmsg.ACLResourcePatternTypeLiteral, kmsg.ACLResourcePatternTypePrefixed
+	return func(yield func(kmsg.ACLResourcePatternType, string) bool) {
+		if !yield(literal, name) || name != wildcard && !yield(literal, wildcard) {
+			return
+		}
+		for prefix := range m.ACLPrefixes(int8(prefixed), name) {
+			if !yield(prefixed, prefix) {
+				return
+			}
+		}
+	}
+}
+
+func exists[T any](all iter.Seq[T]) bool {
+	for range all {
+		return true
+	}
+	return false
 }
 
 // Lacks describes the permission that the client is missing for an operation. It returns "" if the operation is

@@ -16,8 +16,10 @@ import (
 //
 // It is safe for concurrent use only if it comes from [NewSharedSessions].
 type Sessions struct {
-	timeout time.Duration      // broker.session.timeout.ms
-	buckets map[entity]*bucket // the mutation quota buckets, which only decisions use
+	timeout    time.Duration      // broker.session.timeout.ms
+	buckets    map[entity]*bucket // the mutation quota buckets, which only decisions use
+	maxBuckets int                // the number of buckets at which full ones are deleted
+	cache      cache
 
 	mu  Locker
 	all map[life]*session // guarded by mu, as are the sessions and the following fields

@@ -73,6 +73,7 @@ func CreateToken(m *image.Image, q *kmsg.CreateDelegationTokenRequest, e *Env) (
 	d.write(t)
 	resp.IssueTimestamp, resp.ExpiryTimestamp, resp.MaxTimestamp = t.IssueTimestamp, t.ExpirationTimestamp, t.MaxTimestamp
 	resp.TokenID, resp.HMAC = t.TokenID, s.hmac(t.TokenID)
+	d.cache().addToken(t.TokenID, resp.HMAC)
 	return d.records, resp
 }
 
@@ -144,10 +145,8 @@ func (d *draft) token(mac []byte, expiry *int64) (*records.DelegationTokenRecord
 	if err := d.refuseTokens(); err != nil {
 		return nil, err
 	}
-	for t := range d.m.Tokens() {
-		if hmac.Equal(mac, d.configuration().Tokens.hmac(t.TokenID)) {
-			return t, nil
-		}
+	if t := d.tokenOf(mac); t != nil {
+		return t, nil
 	}
 	return nil, kerr.DelegationTokenNotFound
 }

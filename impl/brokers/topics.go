@@ -23,7 +23,7 @@ const metadataTopic = "__cluster_metadata"
 func CreateTopics(m *image.Image, q *kmsg.CreateTopicsRequest, e *Env) ([][]byte, *kmsg.CreateTopicsResponse) {
 	d := &draft{Env: e, m: m}
 	resp := q.ResponseKind().(*kmsg.CreateTopicsResponse)
-	times, names := map[string]int{}, d.similar(q)
+	times, names := map[string]int{}, map[string]string{} // names maps unified names to the new topics
 	for i := range q.Topics {
 		times[q.Topics[i].Topic]++
 	}
@@ -141,7 +141,11 @@ func (d *draft) refuseCreator(name string) *refusal {
 }
 
 func (d *draft) refuseName(name string, names map[string]string) *refusal {
-	switch other := names[unified(name)]; {
+	other := names[unified(name)]
+	if t := d.m.CollidingTopic(name); t != nil {
+		other = t.Name
+	}
+	switch {
 	case d.m.Topic(name) != nil:
 		return refused(kerr.TopicAlreadyExists, "Topic '%s' already exists.", name)
 	case !configdef.TopicName(name):
@@ -158,23 +162,6 @@ func unified(name string) string {
 		return ""
 	}
 	return strings.ReplaceAll(name, ".", "_")
-}
-
-// similar maps unified names to existing topics, if the request has a name that could collide.
-func (d *draft) similar(q *kmsg.CreateTopicsRequest) map[string]string {
-	names := map[string]string{}
-	for i := range q.Topics {
-		if unified(q.Topics[i].Topic) == "" {
-			continue
-		}
-		for t := range d.m.Topics() {
-			if key := unified(t.Name); key != "" {
-				names[key] = t.Name
-			}
-		}
-		break
-	}
-	return names
 }
 
 // topicConfigs validates the configuration of a new topic. If a key is repeated, the last value wins.

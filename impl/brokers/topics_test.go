@@ -178,7 +178,7 @@ func TestPlacement(t *testing.T) {
 		r.heartbeat(id)
 	}
 	for seed := range uint64(20) {
-		p := newPlacement(r.m, rand.New(rand.NewPCG(seed, 0)))
+		p := placementOf(r.m).start(rand.New(rand.NewPCG(seed, 0)))
 		leads, has, follows := map[int32]int{}, map[int32]int{}, map[[2]int32]bool{}
 		for range 600 {
 			ids := p.next(3)
@@ -198,7 +198,7 @@ func TestPlacement(t *testing.T) {
 		assert.Len(t, follows, 24, "who follows a leader is one broker of any other rack")
 	}
 	r.write(Fence(r.m, 5, r.at()))
-	p := newPlacement(r.m, rand.New(rand.NewPCG(1, 0)))
+	p := placementOf(r.m).start(rand.New(rand.NewPCG(1, 0)))
 	for range 100 {
 		ids := p.next(6)
 		assert.NotEqualValues(t, 5, ids[0])

@@ -68,6 +68,8 @@ type Config struct {
 	// MinInsyncReplicas is min.insync.replicas: the cluster-wide value when eligible leader
 	// replicas are enabled.
 	MinInsyncReplicas int
+	// GrowSnapshotGap is set if the file leaves metadata.log.max.record.bytes.between.snapshots at its default.
+	GrowSnapshotGap bool
 	// MaxConnections is max.connections: the limit of accepted connections, excluding those of voters.
 	MaxConnections int
 	Bans           Bans
@@ -459,6 +461,7 @@ func (r *reader) log(c *Config) {
 		SnapshotInterval: r.millis("metadata.log.max.snapshot.interval.ms", 3600*1000, 0, maxMillis),
 		MaxIdle:          r.millis("metadata.max.idle.interval.ms", 500, 0, math.MaxInt32),
 	}
+	c.GrowSnapshotGap = r.text("metadata.log.max.record.bytes.between.snapshots", "") == ""
 	if e, ok := r.values["internal.metadata.log.segment.bytes"]; ok && e.Value != "" { // for tests, as in Kafka
 		c.Log.SegmentBytes = r.integer(e.Key, 1<<30, 12, math.MaxInt32)
 	}

@@ -215,8 +215,8 @@ func (c *Controller) replicaRecords() (records [][]byte) {
 	if _, ok := c.image.Config(brokerResource, "", insyncReplicas); !ok {
 		records = append(records, c.insyncRecord())
 	}
-	for r := range c.image.AllConfigs() {
-		if r.ResourceType == brokerResource && r.ResourceName != "" && r.Name == insyncReplicas {
+	for r := range c.image.ConfigsOfKind(brokerResource) {
+		if r.ResourceName != "" && r.Name == insyncReplicas {
 			records = append(records, metadata.ConfigRecord{ResourceType: brokerResource, ResourceName: r.ResourceName, Name: insyncReplicas}.Append(nil))
 		}
 	}

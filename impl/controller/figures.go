@@ -59,17 +59,7 @@ func (c *Controller) Figures() (f Figures) {
 			f.ActiveBrokers++
 		}
 	}
-	for range m.Topics() {
-		f.Topics++
-	}
-	for p := range m.Partitions() {
-		f.Partitions++
-		if p.Leader == image.NoLeader {
-			f.Offline++
-		}
-		if p.Leader != p.Replicas[0] {
-			f.Imbalanced++
-		}
-	}
+	n := m.Counts()
+	f.Topics, f.Partitions, f.Offline, f.Imbalanced = n.Topics, n.Partitions, n.Offline, n.Imbalanced
 	return f
 }

@@ -31,12 +31,22 @@ type Image struct {
 	// others holds the latest record for each name, of the types that this package does not interpret.
 	others *btree.Map[string, records.Record]
 	// unknown holds the encoded records of a newer Kafka. They are never modified.
-	unknown   [][]byte
-	listCache *listCache // nil until a partition is replayed
-	owner     *int       // marks the pages that no copy shares
-	last      *page      // the most recently changed page
+	unknown [][]byte
+	lists   *listCache // nil until a partition is replayed
+	owner   *int       // marks the pages that no copy shares
+	last    *page      // the most recently changed page
 	// brokersOwner equals owner if no copy shares Brokers.
 	brokersOwner *int
+
+	// The remaining fields are derived from the metadata, so that a request costs only what it touches.
+	similar               *btree.BTreeG[*records.TopicRecord] // the topics whose names may collide
+	numbered              *btree.Map[uint64, *page]
+	nextPage              uint64
+	byBroker, byCondition pageSets
+	acls                  aclIndexes
+	counts                Counts
+	releases              [8]int32 // the number of brokers for each bit of configdef.Releases
+	brokers, elections    Revision
 }
 
 // Broker is the current state of a registered broker.
@@ -57,6 +67,11 @@ func New() *Image {
 			return bytes.Compare(a.TopicID[:], b.TopicID[:]) < 0
 		}, o),
 		pages: btree.NewBTreeGOptions(before, o), owner: new(int),
+		similar: btree.NewBTreeGOptions(func(a, b *records.TopicRecord) bool {
+			return cmp.Or(compareUnified(a.Name, b.Name), bytes.Compare(a.TopicID[:], b.TopicID[:])) < 0
+		}, o),
+		numbered: new(btree.Map[uint64, *page]), byBroker: newPageSets(), byCondition: newPageSets(), acls: newACLIndexes(),
+		brokers: newRevision(), elections: newRevision(),
 		configs: btree.NewBTreeGOptions(func(a, b *records.ConfigRecord) bool {
 			return cmp.Or(cmp.Compare(a.ResourceType, b.ResourceType), cmp.Compare(a.ResourceName, b.ResourceName), cmp.Compare(a.Name, b.Name)) < 0
 		}, o),
@@ -71,6 +86,8 @@ func (m *Image) Copy() *Image {
 		Features: maps.Clone(m.Features), Brokers: m.Brokers, Controllers: maps.Clone(m.Controllers),
 		names: m.names.Copy(), topics: m.topics.Copy(), pages: m.pages.Copy(), configs: m.configs.Copy(), others: m.others.Copy(),
 		unknown: slices.Clip(m.unknown),
+		similar: m.similar.Copy(), numbered: m.numbered.Copy(), nextPage: m.nextPage, byBroker: m.byBroker.copy(), byCondition: m.byCondition.copy(),
+		acls: m.acls.copy(), counts: m.counts, releases: m.releases, brokers: m.brokers, elections: m.elections,
 	}
 }
 
@@ -83,6 +100,34 @@ func (m *Image) Version() metadata.Version {
 func (m *Image) Topic(name string) *records.TopicRecord {
 	t, _ := m.names.Get(name)
 	return t
+}
+
+// CollidingTopic returns a topic whose name equals the given one if '.' and '_' count as the same, or nil
+// (Topic.hasCollision). A name with neither collides with none.
+func (m *Image) CollidingTopic(name string) (found *records.TopicRecord) {
+	m.similar.Ascend(&records.TopicRecord{Name: name}, func(t *records.TopicRecord) bool {
+		if compareUnified(t.Name, name) == 0 {
+			found = t
+		}
+		return false
+	})
+	return found
+}
+
+// compareUnified compares names as if each '.' were '_'.
+func compareUnified(a, b string) int {
+	unified := func(c byte) byte {
+		if c == '.' {
+			return '_'
+		}
+		return c
+	}
+	for i := range min(len(a), len(b)) {
+		if a[i] != b[i] && unified(a[i]) != unified(b[i]) {
+			return cmp.Compare(unified(a[i]), unified(b[i]))
+		}
+	}
+	return cmp.Compare(len(a), len(b))
 }
 
 // TopicOf returns the topic with the given id, or nil.
@@ -137,6 +182,13 @@ func (m *Image) Configs(kind int8, resource string) iter.Seq2[string, string] {
 		m.configs.Ascend(&records.ConfigRecord{ResourceType: kind, ResourceName: resource}, func(c *records.ConfigRecord) bool {
 			return c.ResourceType == kind && c.ResourceName == resource && yield(c.Name, *c.Value)
 		})
+	}
+}
+
+// ConfigsOfKind returns the configurations of all resources of one type.
+func (m *Image) ConfigsOfKind(kind int8) iter.Seq[*records.ConfigRecord] {
+	return func(yield func(*records.ConfigRecord) bool) {
+		m.configs.Ascend(&records.ConfigRecord{ResourceType: kind}, func(c *records.ConfigRecord) bool { return c.ResourceType == kind && yield(c) })
 	}
 }
 

@@ -211,7 +211,7 @@ func TestEqualListsAreShared(t *testing.T) {
 	p.Replicas[0], p.Isr[1], p.Directories[2] = 7, 7, records.UUID{7}
 	a, b := m.Partition(topic, 0), m.Partition(topic, 2)
 	require.Equal(t, want, *a)
-	require.Same(t, &a.Replicas[0], &b.Isr[0])
+	require.Same(t, &a.Replicas[0], &b.Replicas[0])
 	require.Same(t, &a.Directories[0], &b.Directories[0])
 
 	p.Replicas, p.Isr, p.AddingReplicas, p.Directories = want.Replicas, want.Isr, nil, want.Directories

@@ -2,8 +2,8 @@ package image
 
 import (
 	"bytes"
-	"encoding/binary"
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/quorate/quorate/kafka/records"
@@ -16,7 +16,9 @@ const pageSize = 32
 type page struct {
 	topic      records.UUID
 	first      int32
-	owner      *int // identifies the image that may modify the page
+	meeting    [conditions]int8 // how many partitions meet each condition
+	number     uint64           // identifies the page in the indexes
+	owner      *int             // identifies the image that may modify the page
 	partitions []partition
 }
 
@@ -24,14 +26,29 @@ type page struct {
 type partition struct {
 	leader, leaderEpoch, epoch int32
 	recovery                   int8
-	*lists                     // nil if the partition does not exist
+	conditions                 uint8 // a bit for each Condition
+	*lists                           // nil if the partition does not exist
 }
 
-// lists are a partition's lists of brokers and directories. They are immutable, and shared, since most partitions
-// use few distinct sets of brokers.
-type lists struct {
-	replicas, isr, removing, adding, elr, lastKnown []int32
-	directories                                     []records.UUID
+// has reports whether the partition exists and names a broker.
+func (p *partition) has(id int32) bool {
+	return p.lists != nil && (slices.Contains(p.brokers, id) || p.leader == id && id >= 0)
+}
+
+// eachBroker calls f at least once for each broker that the partition names.
+func (p *partition) eachBroker(f func(id int32)) {
+	if p.lists == nil {
+		return
+	}
+	replicas := p.brokers[:p.lengths[0]]
+	for i, id := range p.brokers {
+		if i < len(replicas) || !slices.Contains(replicas, id) {
+			f(id)
+		}
+	}
+	if p.leader >= 0 && !slices.Contains(replicas, p.leader) {
+		f(p.leader)
+	}
 }
 
 func before(a, b *page) bool {
@@ -45,11 +62,9 @@ func (g *page) read(number int32, r *records.PartitionRecord) bool {
 		return false
 	}
 	p := &g.partitions[number-g.first]
-	*r = records.PartitionRecord{
-		PartitionID: number, TopicID: g.topic, Replicas: p.replicas, Isr: p.isr, RemovingReplicas: p.removing, AddingReplicas: p.adding,
-		Leader: p.leader, LeaderEpoch: p.leaderEpoch, PartitionEpoch: p.epoch, LeaderRecoveryState: p.recovery,
-		Directories: p.directories, EligibleLeaderReplicas: p.elr, LastKnownElr: p.lastKnown,
-	}
+	r.PartitionID, r.TopicID = number, g.topic
+	r.Leader, r.LeaderEpoch, r.PartitionEpoch, r.LeaderRecoveryState = p.leader, p.leaderEpoch, p.epoch, p.recovery
+	p.lists.read(r)
 	return true
 }
 
@@ -83,81 +98,50 @@ func (m *Image) put(p *records.PartitionRecord) error {
 		return fmt.Errorf("partition %s-%d has no replicas", p.TopicID, p.PartitionID)
 	}
 	g := m.changing(p.TopicID, p.PartitionID)
+	i := int(p.PartitionID & (pageSize - 1))
+	var was partition
+	if g != nil && i < len(g.partitions) {
+		was = g.partitions[i]
+	}
+	is := partition{p.Leader, p.LeaderEpoch, p.PartitionEpoch, p.LeaderRecoveryState, conditionsOf(p), m.listCache().lists(p, was.lists)}
+	if is.lists == nil {
+		return fmt.Errorf("partition %s-%d has a list of more than %d brokers", p.TopicID, p.PartitionID, maxList)
+	}
 	if g == nil || g.owner != m.owner {
-		n := &page{topic: p.TopicID, first: p.PartitionID &^ (pageSize - 1), owner: m.owner}
-		if g != nil {
+		n := &page{topic: p.TopicID, first: p.PartitionID &^ (pageSize - 1), number: m.nextPage}
+		if g == nil {
+			m.nextPage++
+		} else {
+			*n = *g
 			n.partitions = slices.Clone(g.partitions)
 		}
+		n.owner = m.owner
 		m.pages.Set(n)
+		m.numbered.Set(n.number, n)
 		m.last, g = n, n
 	}
-	for int(p.PartitionID-g.first) >= len(g.partitions) {
+	for i >= len(g.partitions) {
 		g.partitions = append(g.partitions, partition{})
 	}
-	if m.listCache == nil {
-		m.listCache = new(listCache)
-	}
-	g.partitions[p.PartitionID-g.first] = m.listCache.partition(p)
+	g.partitions[i] = is
+	m.reindex(g, &was, &g.partitions[i])
 	return nil
 }
 
-// listCache caches recently used lists, so that partitions can share them.
-type listCache [1024]*lists
-
-// partition converts a record to its stored form, which shares no memory with the record.
-func (a *listCache) partition(r *records.PartitionRecord) partition {
-	l := lists{r.Replicas, r.Isr, r.RemovingReplicas, r.AddingReplicas, r.EligibleLeaderReplicas, r.LastKnownElr, r.Directories}
-	at := &a[l.hash()%uint64(len(a))]
-	if *at == nil || !(*at).same(&l) {
-		*at = l.clone()
+func (m *Image) listCache() *listCache {
+	if m.lists == nil {
+		m.lists = new(listCache)
 	}
-	return partition{r.Leader, r.LeaderEpoch, r.PartitionEpoch, r.LeaderRecoveryState, *at}
+	return m.lists
 }
 
-func (l *lists) brokers() [6]*[]int32 {
-	return [...]*[]int32{&l.replicas, &l.isr, &l.removing, &l.adding, &l.elr, &l.lastKnown}
-}
-
-func (l *lists) hash() (h uint64) {
-	const prime = 0x9e3779b97f4a7c15
-	for _, list := range l.brokers() {
-		h = (h + uint64(len(*list))) * prime
-		for _, id := range *list {
-			h = (h ^ h>>32 ^ uint64(id)) * prime
+// PartitionCount returns the number of partitions of a topic, which are numbered from 0.
+func (m *Image) PartitionCount(topic records.UUID) (n int) {
+	m.pages.Descend(&page{topic: topic, first: math.MaxInt32}, func(g *page) bool {
+		if g.topic == topic {
+			n = int(g.first) + len(g.partitions)
 		}
-	}
-	for i := range l.directories {
-		d := &l.directories[i]
-		h = (h ^ h>>32 ^ binary.LittleEndian.Uint64(d[:8]) ^ binary.LittleEndian.Uint64(d[8:])) * prime
-	}
-	return h ^ h>>32
-}
-
-func (l *lists) same(o *lists) bool {
-	all := o.brokers()
-	for i, list := range l.brokers() {
-		if !equal(*list, *all[i]) {
-			return false
-		}
-	}
-	return equal(l.directories, o.directories)
-}
-
-// equal distinguishes a nil list from an empty one.
-func equal[T comparable](a, b []T) bool { return slices.Equal(a, b) && (a == nil) == (b == nil) }
-
-// clone returns a copy in which equal lists of brokers share memory.
-func (l *lists) clone() *lists {
-	n := *l
-	all := n.brokers()
-	for i, list := range all {
-		*list = slices.Clone(*list)
-		for _, other := range all[:i] {
-			if len(*list) > 0 && slices.Equal(*other, *list) {
-				*list = *other
-			}
-		}
-	}
-	n.directories = slices.Clone(n.directories)
-	return &n
+		return false
+	})
+	return n
 }

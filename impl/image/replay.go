@@ -15,6 +15,9 @@ import (
 // not modify afterwards. It returns an error, and changes nothing, for a record that no controller would write in
 // this state.
 func (m *Image) Replay(r records.Record, offset int64) error {
+	if affectsElections(r) {
+		m.elections = newRevision()
+	}
 	switch r := r.(type) {
 	case *records.FeatureLevelRecord:
 		if m.Features[r.Name] = r.FeatureLevel; r.FeatureLevel == 0 {
@@ -25,12 +28,12 @@ func (m *Image) Replay(r records.Record, offset int64) error {
 	case *records.UnregisterControllerRecord:
 		delete(m.Controllers, r.ControllerID)
 	case *records.RegisterBrokerRecord:
-		m.ownBrokers()[r.BrokerID] = &Broker{*r, offset}
+		m.setBroker(r.BrokerID, &Broker{*r, offset})
 	case *records.UnregisterBrokerRecord:
 		if m.Brokers[r.BrokerID] == nil {
 			return errUnknown(r, r.BrokerID)
 		}
-		delete(m.ownBrokers(), r.BrokerID)
+		m.setBroker(r.BrokerID, nil)
 	case *records.FenceBrokerRecord:
 		return m.changeBroker(r, r.ID, func(b *Broker) { b.Fenced = true })
 	case *records.UnfenceBrokerRecord:
@@ -59,6 +62,9 @@ func (m *Image) Replay(r records.Record, offset int64) error {
 		}
 		m.names.Set(r.Name, r)
 		m.topics.Set(r)
+		if strings.ContainsAny(r.Name, "._") {
+			m.similar.Set(r)
+		}
 	case *records.RemoveTopicRecord:
 		return m.removeTopic(r)
 	case *records.PartitionRecord:
@@ -88,20 +94,26 @@ func (m *Image) Replay(r records.Record, offset int64) error {
 	case *records.NoOpRecord, *records.ZkMigrationStateRecord:
 	default:
 		if name, gone := otherName(r); gone {
-			m.others.Delete(name)
+			was, _ := m.others.Delete(name)
+			m.acls.replace(was, nil)
 		} else {
-			m.others.Set(name, r)
+			was, _ := m.others.Set(name, r)
+			m.acls.replace(was, r)
 		}
 	}
 	return nil
 }
 
-// ownBrokers returns m.Brokers for modification.
-func (m *Image) ownBrokers() map[int32]*Broker {
+// setBroker stores a broker, or removes it if b is nil.
+func (m *Image) setBroker(id int32, b *Broker) {
 	if m.brokersOwner != m.owner {
 		m.Brokers, m.brokersOwner = maps.Clone(m.Brokers), m.owner
 	}
-	return m.Brokers
+	m.countRelease(m.Brokers[id], -1)
+	m.countRelease(b, 1)
+	if m.Brokers[id], m.brokers = b, newRevision(); b == nil {
+		delete(m.Brokers, id)
+	}
 }
 
 // changeBroker replaces a broker by a modified copy.
@@ -112,7 +124,7 @@ func (m *Image) changeBroker(r records.Record, id int32, change func(*Broker)) e
 	}
 	changed := *b
 	change(&changed)
-	m.ownBrokers()[id] = &changed
+	m.setBroker(id, &changed)
 	return nil
 }
 
@@ -129,7 +141,7 @@ func (m *Image) removeTopic(r *records.RemoveTopicRecord) error {
 		return g.topic == r.TopicID
 	})
 	for _, g := range gone {
-		m.pages.Delete(g)
+		m.removePage(g)
 	}
 	m.last = nil
 	var configs []string
@@ -140,12 +152,13 @@ func (m *Image) removeTopic(r *records.RemoveTopicRecord) error {
 		m.configs.Delete(&records.ConfigRecord{ResourceType: configdef.Topic, ResourceName: t.Name, Name: name})
 	}
 	m.topics.Delete(t)
+	m.similar.Delete(t)
 	m.names.Delete(t.Name)
 	return nil
 }
 
 func (m *Image) clearELR(r *records.ClearElrRecord) error {
-	all := m.Partitions()
+	all := m.PartitionsIn(WithELR)
 	if r.TopicName != "" {
 		t := m.Topic(r.TopicName)
 		if t == nil {

@@ -1,0 +1,61 @@
+package image
+
+import (
+	"math/bits"
+
+	"github.com/quorate/quorate/impl/configdef"
+	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/kafka/records"
+)
+
+// Revision identifies the state of a part of an image, so that results derived from it can be cached. If two images
+// have the same revision, that part is the same. No image has the zero Revision.
+type Revision struct{ id *byte }
+
+func newRevision() Revision { return Revision{new(byte)} }
+
+// BrokersRevision returns the revision of [Image].Brokers.
+func (m *Image) BrokersRevision() Revision { return m.brokers }
+
+// ElectionsRevision returns the revision of the settings, directories and assignments that leader elections depend
+// on. While it stays the same, an offline partition can get a leader only when one of its own brokers changes.
+func (m *Image) ElectionsRevision() Revision { return m.elections }
+
+// affectsElections reports whether a record changes [Image.ElectionsRevision].
+func affectsElections(r records.Record) bool {
+	switch r := r.(type) {
+	case *records.PartitionChangeRecord:
+		return r.Replicas != nil || r.AddingReplicas != nil || r.RemovingReplicas != nil || r.Directories != nil
+	case *records.ConfigRecord:
+		return r.Name == "min.insync.replicas" || r.Name == "unclean.leader.election.enable"
+	case *records.RegisterBrokerRecord:
+		return !r.Fenced
+	case *records.BrokerRegistrationChangeRecord:
+		return len(r.LogDirs) > 0 || r.InControlledShutdown < 0
+	case *records.FeatureLevelRecord, *records.ClearElrRecord:
+		return true
+	}
+	return false
+}
+
+// Releases returns the Kafka releases of the registered brokers.
+func (m *Image) Releases() (all configdef.Releases) {
+	for i, n := range m.releases {
+		all |= configdef.Releases(bit(n > 0) << i)
+	}
+	return all
+}
+
+// countRelease counts the release of a broker, which may be nil, n times.
+func (m *Image) countRelease(b *Broker, n int32) {
+	if b == nil {
+		return
+	}
+	for _, f := range b.Features {
+		// A kraftd with the role broker loads no configurations. It stays fenced, and supports a metadata.version
+		// that no Kafka release has.
+		if observer := b.Fenced && f.MaxSupportedVersion == int16(metadata.MaxVersion); f.Name == metadata.VersionFeature && !observer {
+			m.releases[bits.TrailingZeros8(uint8(configdef.ReleaseOf(f.MaxSupportedVersion)))] += n
+		}
+	}
+}
