@@ -3,17 +3,19 @@ package chromium
 
 import (
 	"bytes"
+	"fmt"
 	"html"
 	"os"
 	"os/exec"
 	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 )
 
 // Run opens a page that drives the page under test, and returns the text of its pre element. It fails the test if
-// anything is written to the console, and skips it if there is no browser.
+// anything is written to the console, and skips it if there is no browser that this user can start.
 func Run(t *testing.T, url string) string {
 	var browser string
 	for _, name := range []string{"chromium", "chromium-browser", "google-chrome"} {
@@ -35,6 +37,10 @@ func Run(t *testing.T, url string) string {
 	cmd := exec.CommandContext(t.Context(), browser, append(args, url)...)
 	cmd.Stderr = &console
 	dom, err := cmd.Output()
+	if err != nil && strings.Contains(console.String(), "No usable sandbox") {
+		fmt.Printf("browser: SKIPPED: %s: Chromium's sandbox needs user namespaces or the package chromium-sandbox\n", t.Name())
+		t.SkipNow()
+	}
 	require.NoError(t, err, console.String())
 	require.Empty(t, regexp.MustCompile(`CONSOLE.*`).FindAllString(console.String(), -1), url)
 	text := regexp.MustCompile(`(?s)<pre>(.*)</pre>`).FindSubmatch(dom)
