@@ -112,6 +112,7 @@ func TestDependencies(t *testing.T) {
 		{"spec", []string{"impl/...", "traces/...", "cmd/...", "bench/..."}, "the specification stands alone"},
 		{"impl", []string{"spec/...", "checker/..."}, "the implementation is not derived from the specification"},
 		{"checker", []string{"spec/...", "impl/...", "traces/..."}, "the engine knows nothing of Kafka"},
+		{"impl/replicated", []string{"impl/controller", "impl/brokers", "impl/kraftd"}, "a program that embeds the library does not ship Kafka's controller"},
 		{"cmd/kraftd", []string{"spec/...", "checker/..."}, "the node ships without specification and checker"},
 	}
 	out, err := exec.Command("go", "list", "-e", "-deps", "-json=ImportPath,Deps", "./...").Output()

@@ -106,13 +106,13 @@ func (c *Controller) LeaderChange(l node.Leadership) {
 // (MustWrite and MustAbort in spec/bootstrap).
 func (c *Controller) activation() ([][]byte, error) {
 	var records [][]byte
-	open, version := c.state.transaction != nil, c.state.version()
+	open, version := c.state.log.Transaction != nil, c.state.version()
 	if version > 0 {
 		switch {
 		case open && version < metadata.TransactionVersion:
 			return nil, fmt.Errorf("a transaction is open, but metadata.version %s does not support ending it", version)
 		case open:
-			slog.Warn("aborting the previous leader's transaction", "node", c.cfg.Node, "records", len(c.state.transaction))
+			slog.Warn("aborting the previous leader's transaction", "node", c.cfg.Node, "records", len(c.state.log.Transaction))
 			records = append(records, metadata.AppendAbortTransaction(nil, failover))
 		}
 		return records, nil

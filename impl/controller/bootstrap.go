@@ -105,7 +105,7 @@ func newBootstrap(source string, records [][]byte) (bootstrap, error) {
 			return b, fmt.Errorf("%s: record %d: %w", source, i, err)
 		}
 	}
-	b.version, b.features, b.cluster = s.image.Version(), s.image.Features, s.cluster
+	b.version, b.features, b.cluster = s.image.Version(), s.image.Features, s.log.Cluster
 	switch {
 	case b.version == 0:
 		return b, fmt.Errorf("%s: %w", source, errNoVersion)

@@ -114,13 +114,13 @@ type outcome struct{ none, whole bool }
 // found returns the outcome that a controller has after reading its log.
 func (q *diskQuorum) found(want [][]byte) (outcome, error) {
 	if q.c.version() == 0 {
-		if len(slices.Collect(q.c.image.All())) > 0 || q.c.cluster != "" {
+		if len(slices.Collect(q.c.image.All())) > 0 || q.c.state.log.Cluster != "" {
 			return outcome{}, fmt.Errorf("a part of a bootstrap counts")
 		}
 		return outcome{none: true}, nil
 	}
 	write, err := q.c.state.Snapshot()
-	if q.c.transaction != nil {
+	if q.c.state.log.Transaction != nil {
 		return outcome{}, fmt.Errorf("a transaction is open behind a bootstrap")
 	}
 	var m memory

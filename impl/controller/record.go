@@ -19,7 +19,7 @@ func (c *Controller) record(e event.Event) {
 		return
 	}
 	c.mu.RLock()
-	e.Image = &event.Image{Level: int16(c.image.Version()), Cluster: c.cluster, Open: c.transaction != nil}
+	e.Image = &event.Image{Level: int16(c.image.Version()), Cluster: c.state.log.Cluster, Open: c.state.log.Transaction != nil}
 	c.mu.RUnlock()
 	e.Memory, e.Active = c.knownID(), c.serves()
 	c.cfg.Trace.Record(e)

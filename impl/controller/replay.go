@@ -1,16 +1,10 @@
 package controller
 
-import "github.com/quorate/quorate/impl/image"
+import "github.com/quorate/quorate/impl/internal/replay"
 
 // Replay applies snapshots and batches as a controller does, but without a quorum. It is for tools that read a
 // stopped node's log, and is not safe for concurrent use.
-type Replay struct{ state }
+type Replay struct{ replay.Log }
 
 // NewReplay returns a Replay with empty metadata.
-func NewReplay() *Replay { return &Replay{newState()} }
-
-// Image returns the metadata so far, without the records of an open transaction.
-func (r *Replay) Image() *image.Image { return r.image }
-
-// InTransaction reports whether the last transaction is still open.
-func (r *Replay) InTransaction() bool { return r.transaction != nil }
+func NewReplay() *Replay { return &Replay{*replay.NewLog()} }

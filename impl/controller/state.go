@@ -1,16 +1,12 @@
 package controller
 
 import (
-	"errors"
-	"fmt"
-	"log/slog"
-	"slices"
 	"sync"
 
 	"github.com/quorate/quorate/impl/image"
+	"github.com/quorate/quorate/impl/internal/replay"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/node"
-	"github.com/quorate/quorate/kafka/records"
 )
 
 // resource identifies a topic, broker or other owner of configurations.
@@ -22,15 +18,10 @@ type resource struct {
 // state is the result of the records so far, without those of an open transaction. Only the state machine's
 // goroutine changes it.
 type state struct {
-	mu      sync.RWMutex
-	image   *image.Image // guarded by mu
-	cluster string       // the id in the ClusterIdRecord; guarded by mu
-	last    int64        // offset of the last record; guarded by mu
-
-	// Only the state machine's goroutine uses the following fields.
-	transaction [][]byte // the records of the open transaction, starting with its first
-	decoder     records.Decoder
-	newer       bool // a record had unknown fields, which a snapshot would lose
+	mu    sync.RWMutex
+	image *image.Image // guarded by mu
+	log   replay.State // guarded by mu
+	last  int64        // offset of the last record; guarded by mu
 }
 
 func newState() state { return state{image: image.New()} }
@@ -54,87 +45,38 @@ func (s *state) copyImage() (m *image.Image, next int64) {
 func (s *state) ClusterID() string {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	return s.cluster
+	return s.log.Cluster
 }
 
 // Apply implements [node.Machine].
 func (s *state) Apply(b node.Batch) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, r := range b.Records {
-		if err := s.replay(r.Value, r.Offset); err != nil {
-			return fmt.Errorf("record %d: %w", r.Offset, err)
-		}
+	if err := s.log.Batch(s.image, b); err != nil {
+		return err
 	}
 	s.last = b.End - 1
 	return nil
 }
 
-// replay applies a record (QuorumController.replay).
-func (s *state) replay(b []byte, offset int64) error {
-	r, _, unknown := s.decoder.Decode(b)
-	if unknown != nil && !errors.Is(unknown, records.ErrUnknown) {
-		return unknown
-	}
-	switch r.(type) {
-	case *records.BeginTransactionRecord:
-		if s.transaction != nil {
-			return fmt.Errorf("%s within a transaction", records.Name(r))
-		}
-		s.transaction = [][]byte{slices.Clone(b)}
-		return nil
-	case *records.AbortTransactionRecord, *records.EndTransactionRecord:
-		all := s.transaction
-		if all == nil {
-			return fmt.Errorf("%s without a transaction", records.Name(r))
-		}
-		if s.transaction = nil; r.Type() == metadata.TypeAbortTransaction {
-			return nil
-		}
-		for _, b := range all[1:] {
-			if err := s.replay(b, offset); err != nil {
-				return err
-			}
-		}
-		return nil
-	}
-	switch {
-	case s.transaction != nil:
-		s.transaction = append(s.transaction, slices.Clone(b))
-		return nil
-	case r == nil:
-		return s.takeUnknown(b)
-	case unknown != nil && !s.newer:
-		s.newer = true
-		slog.Warn("the log has records from a newer Kafka: snapshots are disabled, because they would lose the unknown data", "record", unknown.Error())
-	}
-	if err := s.image.Replay(r, offset); err != nil {
-		return err
-	}
-	if v := s.image.Version(); v > metadata.MaxVersion {
-		return fmt.Errorf("the log has %s %s, and this release supports up to %s: run a newer release", metadata.VersionFeature, v, metadata.MaxVersion)
-	}
-	if s.image.Version() < metadata.ClusterIDVersion {
-		s.cluster = "" // that is what such a downgrade loses
-	}
-	return nil
+// replay applies a record.
+func (s *state) replay(b []byte, offset int64) error { return s.log.Record(s.image, b, offset) }
+
+// Snapshot implements [node.Machine].
+func (s *state) Snapshot() (func(node.SnapshotWriter) error, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.log.Snapshot(s.image)
 }
 
-// takeUnknown applies a record whose type is not in Kafka's schemas. That is a ClusterIdRecord, or a record of a
-// newer Kafka, which is preserved unchanged.
-func (s *state) takeUnknown(b []byte) error {
-	r, err := metadata.Decode(b)
-	switch {
-	case err != nil:
+// Load implements [node.Machine].
+func (s *state) Load(r node.SnapshotReader) error {
+	m, log, err := replay.Load(r)
+	if err != nil {
 		return err
-	case r.ClusterID == "":
-		s.image.Keep(slices.Clone(b))
-		return nil
-	case s.image.Version() < metadata.ClusterIDVersion:
-		return fmt.Errorf("%s is not supported at metadata.version %s", r, s.image.Version())
-	case s.cluster != "" && s.cluster != r.ClusterID:
-		return fmt.Errorf("%s, but the cluster id is %q", r, s.cluster)
 	}
-	s.cluster = r.ClusterID
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.image, s.log, s.last = m, log, r.ID().End-1
 	return nil
 }

@@ -83,8 +83,24 @@ func (v *View) check(p *Peer) finding {
 	return finding{}
 }
 
+// embeddedAdvice holds the remedies that differ for package replicated.
+var embeddedAdvice = map[Trouble]string{
+	Silent:          "Start the stopped nodes. If addresses have changed, Config.Join must list the current addresses on all nodes",
+	Insecure:        "Both ends need Config.TLS, with certificates that the other trusts",
+	Unauthenticated: "The other nodes must accept this node's Login",
+	Foreign:         "The address must be another node's Config.Addr, and both ends or neither must have Config.TLS",
+	Refuses:         "Add this node's principal to Config.SuperUsers on the nodes that refuse it",
+	otherCluster:    "Correct the address, or stop that node. Config.Bootstrap without Config.Join creates a new cluster on every empty directory",
+	otherNode:       "Each node needs its own Config.Addr",
+	otherDisk:       "Mount the node's original disk, but never a backup or an older copy of it. Once there is a leader, you can instead Remove the voter and let it Join",
+	otherVoters:     "If this node was removed, it can Join again with an empty directory",
+}
+
 // advice returns the remedy for a trouble.
 func (v *View) advice(kind Trouble) string {
+	if text := embeddedAdvice[kind]; v.Embedded && text != "" {
+		return text
+	}
 	switch kind {
 	case Silent:
 		if v.Dynamic {

@@ -19,7 +19,9 @@ type View struct {
 	Addr string
 	// Dynamic is set if the voters come from the log, not from the configuration.
 	Dynamic bool
-	Peers   []Peer
+	// Embedded selects advice for package replicated instead of kraftd.
+	Embedded bool
+	Peers    []Peer
 	// Election is the election timeout, within which responses must arrive.
 	Election time.Duration
 	// Without is how long there has been no leader.
@@ -136,7 +138,9 @@ func same(a, b core.ReplicaKey) bool {
 // observerCause returns the cause for an observer, which depends on a voter to lead.
 func (v *View) observerCause(found []finding) Cause {
 	head := "this node is not a voter, so it depends on the voters to elect a leader"
-	if ok := v.healthyPeers(); len(ok) > 0 {
+	if ok := v.healthyPeers(); len(ok) > 0 && v.Embedded {
+		return v.cause("observer", fmt.Sprintf("%s: no leader is known to %s, whose Status has the reason", head, strings.Join(names(ok), ", ")), found)
+	} else if len(ok) > 0 {
 		return v.cause("observer", fmt.Sprintf("%s: no leader is known to %s. For the reason, run: kraftd quorum describe -status -bootstrap-controller %s",
 			head, strings.Join(names(ok), ", "), ok[0].Addr), found)
 	}
@@ -146,6 +150,9 @@ func (v *View) observerCause(found []finding) Cause {
 // noVoters returns the cause when no node has a voter set.
 func (v *View) noVoters(found []finding) Cause {
 	const hint = "this node has no voter set, because it was formatted to join a quorum (-no-initial-controllers)"
+	if v.Embedded {
+		return v.cause("no voters", "this node is joining, and has not reached a leader through Config.Join yet", found)
+	}
 	ok := v.healthyPeers()
 	if len(ok) == 0 {
 		return v.cause("no voters", hint+", and it cannot reach a node that has one", found)
@@ -173,18 +180,22 @@ func (v *View) undecidedCause(found []finding) Cause {
 			"Electing one of those nodes would lose committed records: restore their old disks, or restore them from this node's directory",
 			v.Self.LogEnd, strings.Join(names(empty), ", "))}
 	}
+	election, fetch := "controller.quorum.election.timeout.ms", "controller.quorum.fetch.timeout.ms"
+	if v.Embedded {
+		election, fetch = "Core.ElectionTimeout", "Core.FetchTimeout"
+	}
 	for _, p := range v.healthyPeers() {
 		if p.Trip*2 > v.Election && v.Election > 0 {
-			return Cause{"slow", fmt.Sprintf("the network is too slow for the timeouts: a response from %s took %v, and controller.quorum.election.timeout.ms is %d. "+
-				"On all nodes, set that timeout to at least ten times the response time, and controller.quorum.fetch.timeout.ms to twice the election timeout",
-				name(p), p.Trip.Round(time.Millisecond), v.Election.Milliseconds())}
+			return Cause{"slow", fmt.Sprintf("the network is too slow for the timeouts: a response from %s took %v, and %s is %d. "+
+				"On all nodes, set that timeout to at least ten times the response time, and %s to twice the election timeout",
+				name(p), p.Trip.Round(time.Millisecond), election, v.Election.Milliseconds(), fetch)}
 		}
 	}
 	if v.Without < 10*v.Election {
 		return Cause{} // too early to rule out ordinary split votes
 	}
 	return v.cause("undecided", fmt.Sprintf("enough voters are reachable (%s), but no election has ended with a leader. If this continues, the timeouts "+
-		"(controller.quorum.election.timeout.ms is %d) are too short for these machines", strings.Join(names(v.healthyPeers()), ", "), v.Election.Milliseconds()), found)
+		"(%s is %d) are too short for these machines", strings.Join(names(v.healthyPeers()), ", "), election, v.Election.Milliseconds()), found)
 }
 
 // empty returns the peers with empty logs, if this node's log is not empty.
@@ -223,9 +234,12 @@ func (v *View) Rival() Cause {
 	if len(rivals) == 0 {
 		return v.others()
 	}
-	return Cause{key, fmt.Sprintf("another leader in the same cluster (%s): %s; this node leads with the voters %s. These are separate quorums that do not replicate each other's writes. "+
-		"This happens after kraftd format -standalone on more than one node: keep one node, reformat the others with -no-initial-controllers, and add them (kraftd quorum add-controller)",
-		v.Self.ClusterID, strings.Join(rivals, ", "), ids(v.Self.Voters))}
+	remedy := "This happens after kraftd format -standalone on more than one node: keep one node, reformat the others with -no-initial-controllers, and add them (kraftd quorum add-controller)"
+	if v.Embedded {
+		remedy = "Keep one of them, and let the nodes of the others Join it with empty directories"
+	}
+	return Cause{key, fmt.Sprintf("another leader in the same cluster (%s): %s; this node leads with the voters %s. These are separate quorums that do not replicate each other's writes. %s",
+		v.Self.ClusterID, strings.Join(rivals, ", "), ids(v.Self.Voters), remedy)}
 }
 
 // others reports nodes of a static quorum whose voter set differs from this leader's.

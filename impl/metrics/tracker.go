@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/quorate/quorate/impl/controller"
 	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/internal/figures"
 	"github.com/quorate/quorate/impl/node"
 )
 
@@ -37,7 +37,7 @@ type Tracker struct {
 	voters      int                 // guarded by mu
 	voter       bool                // guarded by mu
 	network     func() node.Network // nil if unknown; this and all following fields are guarded by mu
-	figures     func() controller.Figures
+	figures     func() figures.Figures
 	notVoting   bool
 	controllers uint64 // the number of leader changes seen
 	state       node.State
@@ -79,10 +79,10 @@ func (t *Tracker) Watch(network func() node.Network) {
 }
 
 // WatchController sets the source of the controller's figures.
-func (t *Tracker) WatchController(figures func() controller.Figures) {
+func (t *Tracker) WatchController(source func() figures.Figures) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.figures = figures
+	t.figures = source
 }
 
 // SetNotVoting sets whether the node is meant to be a voter, but is not one.

@@ -79,6 +79,8 @@ type Config struct {
 	ClusterID string
 	// Properties is the path of the file that holds the cluster id, if any. It is used in messages.
 	Properties string
+	// Embedded makes [Node.Trouble] give advice in the terms of package replicated instead of kraftd.
+	Embedded bool
 	// Discover marks an observer that has yet to learn its cluster id. It cannot verify that two leaders
 	// belong to one cluster, so it stops with [ErrOtherLeader] instead of following a second one.
 	Discover bool

@@ -96,7 +96,7 @@ func (n *Node) view(s State, silence time.Duration) *leaderless.View {
 			Key: core.ReplicaKey{ID: n.cfg.ID, Directory: n.cfg.Directory}, ClusterID: n.ClusterID(),
 			Epoch: s.Epoch, Leader: s.Leader, LogEnd: s.LogEnd,
 		},
-		File: n.cfg.Properties, Dynamic: s.VoterSet.Dynamic(),
+		File: n.cfg.Properties, Dynamic: s.VoterSet.Dynamic(), Embedded: n.cfg.Embedded,
 		Election: n.electionTimeout(), Without: silence,
 	}
 	if own, err := n.ownVoter(); err == nil {

@@ -17,7 +17,7 @@ import (
 // backupFile marks a log directory as a backup.
 const (
 	backupFile = "backup"
-	backupNote = "Restore this backup with kraftd recover. Do not start a node on it.\n"
+	backupNote = "Restore this backup with kraftd recover, or with Config.Restore if it is of an embedded node. Do not start a node on it.\n"
 )
 
 // Backup copies a node's log to out, which must be new or empty, and verifies the copy. The node may be running.
@@ -129,4 +129,10 @@ func verify(fsys fs.FS, dir string) (Copy, error) {
 		err = fmt.Errorf("%s holds no records: specify a directory that contains %s", dir, metadata.LogDir)
 	}
 	return c.copies()[0], err
+}
+
+// Interrupted reports whether a call of [Apply] or [Undo] on a node's directory is unfinished.
+func Interrupted(cfg node.Config) bool {
+	plan, _ := directory{fileSystem(cfg), path.Clean(cfg.Dir)}.resume(false)
+	return plan != nil
 }

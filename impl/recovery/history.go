@@ -6,8 +6,8 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/quorate/quorate/impl/controller"
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/replay"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/node"
@@ -229,8 +229,8 @@ func (h *history) read(from, to int64, f func(log.Batch) error) error {
 }
 
 // replay returns the Kafka metadata at an offset, which must not be below the start.
-func (h *history) replay(end int64) (*controller.Replay, error) {
-	state, from := controller.NewReplay(), int64(0)
+func (h *history) replay(end int64) (*replay.Log, error) {
+	state, from := replay.NewLog(), int64(0)
 	for _, s := range slices.Backward(h.snapshots) {
 		if s.ID().End <= end {
 			if err := state.Load(s); err != nil {

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"strings"
 
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/recovery"
 )
 
@@ -29,6 +31,25 @@ func (n *Node) Backup(ctx context.Context, dir string) error {
 		err = fmt.Errorf("back up to %s: %w", dir, ctx.Err())
 	}
 	return errors.Join(err, empty(fsys, dir))
+}
+
+// restore fills a new directory from Config.Restore. Its errors leave out the advice of package recovery, which
+// names the flags of a command.
+func (c *Config) restore(ctx context.Context, cfg node.Config) error {
+	cfg.FS, cfg.ClusterID = cancelableFS{fileSystem(&cfg), ctx}, "" // with a file system, Apply does not lock again
+	plan, err := recovery.Apply(cfg, recovery.Options{From: []string{c.Restore}, Voters: []node.Voter{{ID: cfg.ID, Addr: c.Addr}}})
+	switch {
+	case err == nil:
+		return nil
+	case ctx.Err() != nil:
+		err = ctx.Err()
+	case errors.Is(err, recovery.ErrLoss):
+		err = errors.New("it is damaged and lacks committed commands: use another backup, or another node's directory")
+	case plan != nil && plan.Action == recovery.None:
+		problem, _, _ := strings.Cut(err.Error(), ": ")
+		err = fmt.Errorf("%s: use another backup, or another node's directory", problem)
+	}
+	return fmt.Errorf("restore %s: %w", c.Restore, err)
 }
 
 // empty removes the contents of a directory, which may be missing.

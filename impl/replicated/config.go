@@ -116,7 +116,7 @@ func (c *Config) node() node.Config {
 		ID: core.ReplicaID(c.ID), Dir: c.Dir, Listen: cmp.Or(c.Listen, c.Addr), Advertised: c.Addr,
 		Bootstrap: append(slices.Clone(c.Join), c.Addr), Snapshots: snapshot.Policy{MaxBytes: cmp.Or(c.SnapshotBytes, 16<<20)},
 		TLS: c.TLS, SuperUsers: c.SuperUsers, Logger: c.Logger, Dial: c.Dial,
-		SpreadSnapshots: true, RetrySnapshots: true, ApplyAtStart: true, MachineTimeout: machineTimeout,
+		Embedded: true, SpreadSnapshots: true, RetrySnapshots: true, ApplyAtStart: true, MachineTimeout: machineTimeout,
 	}
 	if c.Tune != nil {
 		c.Tune(&cfg)

@@ -56,6 +56,8 @@ func (c *Config) inspect(cfg *node.Config) (d directory, err error) {
 	if err := cfg.CheckDisk(); errors.Is(err, node.ErrBackup) {
 		return d, fmt.Errorf("%s: %w. If a majority of the voters runs, Remove this node and Join with an empty Config.Dir. "+
 			"Otherwise name the backup in Config.Restore, with a new Config.Dir", c.Dir, node.ErrBackup)
+	} else if err != nil && recovery.Interrupted(*cfg) {
+		return d, fmt.Errorf("%s holds an interrupted restore: restore into a new directory", c.Dir)
 	} else if err != nil {
 		return d, err
 	}
@@ -138,11 +140,7 @@ func (c *Config) create(ctx context.Context, cfg node.Config, d directory) error
 	case d.joining:
 		err = fs.WriteFile(fsys, path.Join(c.Dir, joiningFile), nil)
 	case c.Restore != "":
-		cfg.FS, cfg.ClusterID = cancelableFS{fsys, ctx}, "" // with a file system, Apply does not lock again
-		_, err = recovery.Apply(cfg, recovery.Options{From: []string{c.Restore}, Voters: []node.Voter{{ID: cfg.ID, Addr: c.Addr}}})
-		if err != nil && ctx.Err() != nil {
-			err = fmt.Errorf("restore %s: %w", c.Restore, ctx.Err())
-		}
+		err = c.restore(ctx, cfg)
 	default:
 		err = writeFirstVoter(fsys, logDir, voter(&cfg, cfg.ID, cfg.Directory, c.Addr))
 	}

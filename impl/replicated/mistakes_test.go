@@ -209,3 +209,29 @@ func TestSharedConfigurationsMustAgree(t *testing.T) {
 		require.Error(t, <-errs)
 	}
 }
+
+// Advice names the fields of Config, and never the flags or settings of the controller's program.
+func TestAdviceIsForLibraryUsers(t *testing.T) {
+	t.Parallel()
+	const foreign = `kraftd| -[a-z]|controller\.`
+	all := cluster(t, 2, replicated.Config{})
+	observer := open(t, replicated.Config{ID: 2, Join: all[1].cfg.Join, Observer: true})
+	require.NoError(t, all[0].Close())
+	for want, n := range map[string]*member{"Config.Join must list": all[1], "whose Status has the reason": observer} {
+		awaitTrouble(t, n, want)
+		require.NotRegexp(t, foreign, n.Status().Trouble)
+	}
+
+	for _, segment := range must(filepath.Glob(filepath.Join(all[0].cfg.Dir, "*", "*.log"))) {
+		require.NoError(t, os.Truncate(segment, 10))
+	}
+	interrupted := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(interrupted, "meta.properties"), []byte(
+		"\n# exchanging log directories: a-stray b-stray\nversion=kraftd recover was interrupted\n"), 0o600))
+	for _, cfg := range []replicated.Config{all[0].cfg, {Restore: all[0].cfg.Dir}, {Dir: interrupted, Restore: all[0].cfg.Dir}} {
+		_, err := replicated.Open(testContext(t), complete(t, cfg))
+		require.Error(t, err)
+		require.NotRegexp(t, foreign, err.Error())
+		t.Log(err)
+	}
+}

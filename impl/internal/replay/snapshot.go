@@ -1,6 +1,7 @@
-package controller
+package replay
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/quorate/quorate/impl/image"
@@ -9,17 +10,15 @@ import (
 	"github.com/quorate/quorate/kafka/records"
 )
 
-// Snapshot implements [node.Machine]. It writes metadata.version, the other features, the cluster id and then the
+// Snapshot captures the metadata. It writes metadata.version, the other features, the cluster id and then the
 // rest. It takes no snapshot before a metadata.version is set, because that snapshot would replace the bootstrap
 // snapshot and lose its contents (MaySnapshot in spec/bootstrap). It also takes none inside a transaction, which
 // may still abort.
-func (s *state) Snapshot() (func(node.SnapshotWriter) error, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.image.Version() == 0 || s.transaction != nil || s.newer {
+func (s *State) Snapshot(m *image.Image) (func(node.SnapshotWriter) error, error) {
+	if m.Version() == 0 || s.Transaction != nil || s.newer {
 		return nil, node.ErrNoSnapshot
 	}
-	m, cluster := s.image.Copy(), s.cluster
+	m, cluster := m.Copy(), s.Cluster
 	return func(w node.SnapshotWriter) error { return write(w, m, cluster) }, nil
 }
 
@@ -58,26 +57,18 @@ func write(w node.SnapshotWriter, m *image.Image, cluster string) error {
 	return w.Append(part)
 }
 
-// Load implements [node.Machine].
-func (s *state) Load(r node.SnapshotReader) error {
-	loaded := newState()
-	n, last := 0, r.ID().End-1
+// Load returns the metadata in a snapshot.
+func Load(r node.SnapshotReader) (*image.Image, State, error) {
+	m, s, n := image.New(), State{}, 0
 	err := r.Records(func(b []byte) error {
-		if err := loaded.replay(b, last); err != nil {
+		if err := s.Record(m, b, r.ID().End-1); err != nil {
 			return fmt.Errorf("record %d: %w", n, err)
 		}
 		n++
 		return nil
 	})
-	if err == nil && loaded.transaction != nil {
-		err = fmt.Errorf("a snapshot must not contain the start of a transaction")
+	if err == nil && s.Transaction != nil {
+		err = errors.New("a snapshot must not contain the start of a transaction")
 	}
-	if err != nil {
-		return err
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.image, s.cluster, s.last = loaded.image, loaded.cluster, last
-	s.transaction, s.newer = nil, loaded.newer
-	return nil
+	return m, s, err
 }
