@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/cmd/internal/version"
+	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/kraftd"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/internal/cmdline"
@@ -68,7 +69,9 @@ Flags may have one dash or two. Exit codes: 0 success, 1 failure, 2 invalid usag
 	}
 	const other = "Other commands:"
 	group("Running a node:", kraftd.StartCommand(), newFormat(), newPreflight(), newHealth())
-	group("Operating a quorum:", newQuorum(), newDump(), newBackup(), newRecover())
+	rebuild := newRecover()
+	rebuild.PersistentPreRun = func(*cobra.Command, []string) { fs.InheritOwners() }
+	group("Operating a quorum:", newQuorum(), newDump(), newBackup(), rebuild)
 	group(other, newRandomUUID(), &cobra.Command{Use: "version", Short: "Print the version", Run: printVersion})
 	root.SetHelpCommandGroupID(other)
 	root.SetCompletionCommandGroupID(other)

@@ -42,7 +42,11 @@ func ReadText(name string) ([]byte, error) {
 
 // Create implements [FS].
 func (OS) Create(name string) (File, error) {
-	return openOS(name, os.O_RDWR|os.O_CREATE|os.O_TRUNC)
+	f, err := Create(name, true)
+	if err != nil {
+		return nil, err
+	}
+	return osFile{f}, nil
 }
 
 // Open implements [FS].
@@ -83,7 +87,7 @@ func (OS) List(dir string) ([]string, error) {
 }
 
 // Mkdir implements [FS].
-func (OS) Mkdir(dir string) error { return os.Mkdir(dir, 0o750) }
+func (OS) Mkdir(dir string) error { return mkdir(dir) }
 
 // SyncDir implements [FS].
 func (OS) SyncDir(dir string) error {

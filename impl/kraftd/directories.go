@@ -64,6 +64,20 @@ func (o *options) claim(log *slog.Logger) (release func(), err error) {
 	return unlockAll, nil
 }
 
+// adoptFiles gives the files that an earlier run as root left in the log directories to the owners of those
+// directories.
+func (o *options) adoptFiles(log *slog.Logger) {
+	dirs := []string{o.node.Dir}
+	if o.file != nil {
+		dirs = Directories(o.file)
+	}
+	for _, dir := range dirs {
+		if err := fs.AdoptFiles(dir, ".lock", "incarnation", metaprops.FileName, metadata.LegacyFile, metadata.LogDir, accessFile, expectedVoterFile); err != nil {
+			log.Warn("the directory's owner cannot use the files of this process: run kraftd as that user", "error", err)
+		}
+	}
+}
+
 // decide reads the log directories, and changes nothing.
 func (o *options) decide(dirs []string) (metaprops.Decision, error) {
 	c := o.file

@@ -43,6 +43,7 @@ func FormatOptions(c *config.Config, cluster string, standalone bool) (format.Op
 // Format formats a node's directories, and prints a line for each. If it refuses, it has changed nothing:
 // it checks the directories before it locks them, and again afterwards.
 func Format(c *config.Config, o format.Options, stdout io.Writer, warn func(string)) error {
+	fs.InheritOwners()
 	plan, err := format.New(o)
 	if err != nil {
 		return cmdline.Usagef("%w", err)

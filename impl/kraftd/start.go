@@ -22,6 +22,7 @@ import (
 
 	"github.com/quorate/quorate/impl/controller"
 	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/metrics"
 	"github.com/quorate/quorate/impl/node"
@@ -72,6 +73,7 @@ func (o *options) start(stdout, stderr io.Writer) error {
 
 // run runs the node. It returns nil after a clean stop by a signal.
 func (o *options) run(log *slog.Logger, signals <-chan os.Signal, stdout io.Writer) error {
+	fs.InheritOwners()
 	if o.access != nil {
 		saved, err := savedAccess(o.file)
 		if err != nil {
@@ -106,6 +108,7 @@ func (o *options) run(log *slog.Logger, signals <-chan os.Signal, stdout io.Writ
 		}
 		defer release()
 	}
+	o.adoptFiles(log)
 	tracker := metrics.NewTracker(core.ReplicaKey{ID: o.node.ID, Directory: o.node.Directory}, o.node.Voters)
 	o.node.Observer = &observer{tracker: tracker, log: log, zero: o.zeroDeleted(), voter: o.becomesVoter()}
 	var endpoint net.Addr

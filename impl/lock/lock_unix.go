@@ -10,6 +10,8 @@ import (
 	"slices"
 	"sync"
 	"syscall"
+
+	"github.com/quorate/quorate/impl/fs"
 )
 
 var (
@@ -47,7 +49,7 @@ func lockDir(dir string, command int) (unlock func(), err error) {
 	if isHeld(name) {
 		return nil, errHeld
 	}
-	f, err := os.OpenFile(name, os.O_CREATE|os.O_RDWR, 0o640)
+	f, err := fs.Create(name, false)
 	if err != nil {
 		return nil, err
 	}
