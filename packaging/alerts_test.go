@@ -37,7 +37,7 @@ type quorum struct {
 
 // newQuorum starts n controllers. If split is set, each is the only voter of its own quorum.
 func newQuorum(t *testing.T, name string, n int, split bool, settings ...string) *quorum {
-	q := &quorum{T: t, name: "kraftd-" + name, nodes: make([]*process, n)}
+	q := &quorum{T: t, name: name, nodes: make([]*process, n)}
 	var voters []string
 	for i := range n {
 		q.addrs, q.metrics = append(q.addrs, loopback.Addr(t)), append(q.metrics, loopback.Addr(t))
@@ -123,8 +123,14 @@ func (q *quorum) topic(replicas ...int32) [16]byte {
 func TestAlerts(t *testing.T) {
 	var jobs []map[string]any
 	want := map[string][]string{}
+	targets := t.TempDir()
+	discover := func(q *quorum, addrs []string) string {
+		b, err := json.Marshal([]any{map[string]any{"targets": addrs}})
+		require.NoError(t, err)
+		return write(t, targets, q.name+".json", string(b))
+	}
 	add := func(q *quorum, alerts ...string) *quorum {
-		jobs = append(jobs, map[string]any{"job_name": q.name, "static_configs": []any{map[string]any{"targets": q.metrics}}})
+		jobs = append(jobs, map[string]any{"job_name": q.name, "file_sd_configs": []any{map[string]any{"files": []string{discover(q, q.metrics)}}}})
 		want[q.name] = alerts
 		q.must(wire.DescribeQuorumRequest())
 		return q
@@ -133,6 +139,8 @@ func TestAlerts(t *testing.T) {
 	minority := add(newQuorum(t, "minority-down", 3, false), "Down", "VoterMissing")
 	majority := add(newQuorum(t, "majority-down", 3, false), "Down", "NoLeader", "VoterMissing")
 	isolated := add(newQuorum(t, "voter-locked-out", 3, false), "ClientsRefused", "VoterMissing")
+	absent := add(newQuorum(t, "all-pending", 1, false), "Absent")
+	empty := add(newQuorum(t, "empty", 1, false), "NotVoting")
 	add(newQuorum(t, "split", 2, true), "SeveralLeaders")
 	flapping := add(newQuorum(t, "flapping", 1, false), "FrequentElections")
 	slow := add(newQuorum(t, "slow", 1, false, "KAFKA_CONTROLLER_QUORUM_APPEND_LINGER_MS=1500"), "SlowRequests")
@@ -170,7 +178,7 @@ func TestAlerts(t *testing.T) {
 		}
 		return labels
 	}
-	eventually(t, "all nodes are scraped", func() bool { return len(query("up == 1")) == 21 })
+	eventually(t, "all nodes are scraped", func() bool { return len(query("up == 1")) == 23 })
 
 	// Ordinary operation: a broker with a topic, one mistyped password, and a restart of the leader.
 	healthy.broker(10)
@@ -186,6 +194,10 @@ func TestAlerts(t *testing.T) {
 		isolated.environ[0][i] = strings.ReplaceAll(variable, `"p"`, `"other"`)
 	}
 	isolated.start(0)
+	discover(absent, []string{})
+	empty.nodes[0].kill()
+	empty.environ[0] = append(empty.environ[0], "KAFKA_LOG_DIRS="+t.TempDir(), "KAFKA_QUORATE_FORMAT=auto", "KAFKA_CONTROLLER_QUORUM_VOTERS=", "KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS="+empty.addrs[0])
+	empty.start(0)
 	minority.nodes[0].kill()
 	majority.nodes[0].kill()
 	majority.nodes[1].kill()

@@ -1,15 +1,14 @@
 package main
 
 import (
+	"context"
 	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
 	"net"
-	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -71,56 +70,9 @@ type description struct {
 	nodes []kmsg.DescribeQuorumResponseNode
 }
 
-// describe queries the given nodes, and the nodes that they report, until it finds the leader. It retries while
-// there is no leader, or while all nodes refuse connections, as they do just after starting.
-func (c *quorumClient) describe() (*description, error) {
-	var previous error
-	for began := time.Now(); ; {
-		q, retry, err := c.describeOnce()
-		if err != nil && previous != nil && !time.Now().Before(c.deadline) {
-			err = previous // the last round was cut short
-		}
-		previous = err
-		if errors.Is(err, errNotLeader) && time.Until(c.deadline) < retryAfter {
-			return nil, fmt.Errorf("no leader was found within %v: %w", time.Since(began).Round(time.Second), err)
-		}
-		if err == nil || !retry || time.Until(c.deadline) < retryAfter {
-			return q, err
-		}
-		time.Sleep(retryAfter)
-	}
-}
-
-const retryAfter = 100 * time.Millisecond
-
-// describeOnce queries each node once. The result again reports whether a retry may succeed.
-func (c *quorumClient) describeOnce() (q *description, retry bool, err error) {
-	addrs := slices.Clone(c.addrs)
-	var errs []error
-	refused := 0
-	for i := 0; i < len(addrs); i++ {
-		addr := addrs[i]
-		q, others, err := describeBy(addr, c.dialer, c.deadline)
-		if err == nil {
-			return q, false, nil
-		}
-		if errors.Is(err, syscall.ECONNREFUSED) {
-			refused++
-		}
-		errs = append(errs, fmt.Errorf("%s %w", addr, err))
-		for _, other := range others {
-			if !slices.Contains(addrs, other) {
-				addrs = append(addrs, other)
-			}
-		}
-	}
-	err = errors.Join(errs...)
-	return nil, refused == len(errs) || errors.Is(err, errNotLeader), err
-}
-
 // describeBy queries one node. If that node is not the leader, others holds any quorum addresses that it reports.
-func describeBy(addr string, dialer client.Dialer, deadline time.Time) (q *description, others []string, err error) {
-	c, err := dialer.Dial(addr, deadline)
+func describeBy(ctx context.Context, addr string, dialer client.Dialer) (q *description, others []string, err error) {
+	c, err := dialer.DialContext(ctx, addr)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -7,7 +7,6 @@ import (
 	"net"
 	"strings"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
@@ -173,8 +172,10 @@ func TestQuorumReportsErrors(t *testing.T) {
 	require.Contains(t, errs, one)
 	require.Contains(t, errs, two)
 	// A busy machine may not get both responses within that timeout.
-	_, _, err := (&quorumClient{addrs: []string{one, two}, deadline: time.Now().Add(time.Minute)}).describeOnce()
-	require.EqualError(t, err, one+" is not the leader: it rains\n"+two+" is not the leader: it rains")
+	require.Eventually(t, func() bool {
+		_, err := (&quorumClient{addrs: []string{one, two}, deadline: time.Now().Add(300 * time.Millisecond)}).describe()
+		return strings.HasSuffix(err.Error(), ": "+one+" is not the leader: it rains\n"+two+" is not the leader: it rains")
+	}, time.Minute, time.Millisecond)
 }
 
 // The command waits for an election to finish.
@@ -201,9 +202,6 @@ func TestQuorumWaitsForListener(t *testing.T) {
 	// The node starts listening only after a connection attempt has failed.
 	started := make(chan error, 1)
 	deadline := time.Now().Add(time.Minute)
-	_, retry, err := (&quorumClient{addrs: []string{addr}, deadline: deadline}).describeOnce()
-	require.ErrorIs(t, err, syscall.ECONNREFUSED)
-	require.True(t, retry)
 	go func() {
 		time.Sleep(2 * retryAfter)
 		l, err := net.Listen("tcp", addr)
@@ -220,9 +218,9 @@ func TestQuorumWaitsForListener(t *testing.T) {
 
 	// A refusal from a reachable node ends the command, even if other nodes are unreachable.
 	no := fake(t, describes(31, nil))
-	_, retry, err = (&quorumClient{addrs: []string{"127.0.0.1:1", no}, deadline: deadline}).describeOnce()
+	_, err = (&quorumClient{addrs: []string{"127.0.0.1:1", no}, deadline: deadline}).describe()
 	require.ErrorContains(t, err, "returned error 31")
-	require.False(t, retry)
+	require.True(t, time.Now().Before(deadline))
 }
 
 func TestQuorumRefused(t *testing.T) {

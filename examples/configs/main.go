@@ -51,7 +51,8 @@ func run(bootstrap string, timeout time.Duration, args []string) error {
 	if bootstrap == "" || len(args) < 2 {
 		return errUsage
 	}
-	cl, err := kgo.NewClient(kgo.SeedBrokers(strings.Split(bootstrap, ",")...), kgo.RetryTimeout(time.Second))
+	cl, err := kgo.NewClient(kgo.SeedBrokers(strings.Split(bootstrap, ",")...), kgo.RetryTimeout(time.Second),
+		kgo.DialTimeout(2*time.Second), kgo.RequestTimeoutOverhead(2*time.Second)) // a node that hangs costs this much
 	if err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@
 package client
 
 import (
+	"context"
 	"crypto/tls"
 	"fmt"
 	"net"
@@ -43,10 +44,20 @@ type Conn struct {
 
 // Dial connects and authenticates. The deadline also applies to all requests.
 func (d Dialer) Dial(addr string, deadline time.Time) (*Conn, error) {
-	conn, err := d.connect(addr, deadline)
+	return d.dial(context.Background(), addr, deadline)
+}
+
+// DialContext is like Dial, but closes the connection when the context ends.
+func (d Dialer) DialContext(ctx context.Context, addr string) (*Conn, error) {
+	return d.dial(ctx, addr, time.Time{})
+}
+
+func (d Dialer) dial(ctx context.Context, addr string, deadline time.Time) (*Conn, error) {
+	conn, err := d.connect(ctx, addr, deadline)
 	if err != nil {
 		return nil, err
 	}
+	context.AfterFunc(ctx, func() { conn.Close() })
 	conn.SetDeadline(deadline)
 	c := &Conn{Conn: conn, header: wire.Header{ClientID: "kraftd"}}
 	if err := c.open(d.Login); err != nil {
@@ -56,17 +67,17 @@ func (d Dialer) Dial(addr string, deadline time.Time) (*Conn, error) {
 	return c, nil
 }
 
-func (d Dialer) connect(addr string, deadline time.Time) (net.Conn, error) {
+func (d Dialer) connect(ctx context.Context, addr string, deadline time.Time) (net.Conn, error) {
 	dialer := &net.Dialer{Deadline: deadline}
 	if d.TLS == nil {
-		conn, err := dialer.Dial("tcp", addr)
+		conn, err := dialer.DialContext(ctx, "tcp", addr)
 		if err != nil {
 			return nil, fmt.Errorf("cannot be reached: %w", err)
 		}
 		return conn, nil
 	}
 	host, _, _ := net.SplitHostPort(addr) // a bad address is reported when dialing
-	conn, err := tls.DialWithDialer(dialer, "tcp", addr, d.TLS.Client(host))
+	conn, err := (&tls.Dialer{NetDialer: dialer, Config: d.TLS.Client(host)}).DialContext(ctx, "tcp", addr)
 	if err != nil {
 		return nil, fmt.Errorf("cannot be reached by TLS: %w", err)
 	}

@@ -1,15 +1,37 @@
-# Prometheus rules for kraftd. Scrape each quorum as one job whose name contains "kraftd". During a migration,
-# include the JMX exporters of Kafka's controllers in that job.
+# Prometheus rules for kraftd. Scrape each quorum as one job, or in its own namespace. During a migration, include
+# the JMX exporters of Kafka's controllers in that job.
 groups:
   - name: kraftd
     rules:
+      # A target is a controller if a label says so, or if it has served a controller's metrics.
       - alert: KraftdDown
-        expr: up{job=~".*kraftd.*"} == 0
+        expr: |
+          up == 0 and (up{job=~".*kraftd.*"} or up{app_kubernetes_io_name="kraftd"} or up{container="kraftd"})
+          or up == 0 and on (job, instance) last_over_time(quorate_incarnation[24h])
+          or up == 0 and on (namespace, job, pod) last_over_time(quorate_incarnation{pod!=""}[24h])
         for: 2m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} does not serve its metrics."
           description: "Read its log, or run quorate doctor on it."
+      # Discovery drops a pod that has no address, so no other rule notices if all of them are gone.
+      - alert: KraftdAbsent
+        expr: |
+          count by (namespace, job) (last_over_time(quorate_incarnation[24h]))
+            unless count by (namespace, job) (quorate_incarnation or quorate_not_voting)
+          or absent(last_over_time(quorate_incarnation[24h]) or quorate_not_voting)
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "No controller of the quorum serves metrics."
+          description: "Check that its pods are scheduled. If the quorum was removed on purpose, silence this alert for a day."
+      - alert: KraftdNotVoting
+        expr: quorate_not_voting == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} should be a voter, but is not."
+          description: "Its log gives the remedy, and /readyz/voter the reason."
       - alert: KraftdNoLeader
         expr: max by (namespace, job) (kafka_controller_kafkacontroller_activecontrollercount) == 0
         for: 30s
