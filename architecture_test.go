@@ -81,6 +81,7 @@ var table = []row{
 	{"internal/kraftproof", []string{"internal/logic", "spec", "spec/kraft", "checker/..."}, "it ties the proof to the specification, and knows no implementation"},
 	{"internal/client", []string{"impl/config", "impl/sasl", "impl/ssl", "impl/wire"}, "it is a client, not a node"},
 	{"cmd", []string{"..."}, "commands put everything together"},
+	{"cmd/internal/kafkatest/judge", []string{"cmd/internal/kafkatest/peer", "spec/kraft", "checker/contract", "kafka/records"}, "the judge must not depend on the replicas that it validates"},
 	{"cmd/kraftd", []string{"cmd/kraftd/internal/...", "cmd/internal/version", "internal/cmdline", "internal/client", "kafka/...", "impl/...", "traces/event", "traces/event/setup"}, "the node ships without the specification, the checker and the validator"},
 	{"packaging", nil, "files"},
 	{"examples", []string{"impl/...", "traces/event"}, "an example imports only what a user of the node can"},

@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
+
+	"github.com/quorate/quorate/internal/kafkajars"
 )
 
 // kafka and kraftd are the two implementations under test.
@@ -39,7 +41,7 @@ func TestMain(m *testing.M) {
 func prepare(m *testing.M) int {
 	var err error
 	if kafka, err = resolve(); err != nil {
-		var missing *missingError
+		var missing *kafkajars.MissingError
 		if errors.As(err, &missing) {
 			fmt.Printf("interop: SKIPPED: all tests: %v\n", err)
 			return 0

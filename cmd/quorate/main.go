@@ -40,7 +40,9 @@ var program = &command.Program{
 			cmd.GroupID = groupRuns
 			expandGlobs(cmd)
 		}
-		return append(all, prove, newCampaign(), newExamples())
+		kafka := newKafka()
+		kafka.GroupID = groupRuns
+		return append(all, kafka, prove, newCampaign(), newExamples())
 	},
 }
 

@@ -4,17 +4,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"iter"
-	"math"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/quorate/quorate/checker/linear"
+	"github.com/quorate/quorate/cmd/internal/campaign"
 	"github.com/quorate/quorate/impl/sim"
 )
 
@@ -117,7 +115,7 @@ func (s *simulation) run(out string, stdout, stderr io.Writer) (int, error) {
 	if err != nil {
 		return exitUsage, err
 	}
-	seeds, err := parseSeeds(s.seeds)
+	seeds, err := campaign.ParseSeeds(s.seeds)
 	if err != nil {
 		return exitUsage, err
 	}
@@ -126,7 +124,7 @@ func (s *simulation) run(out string, stdout, stderr io.Writer) (int, error) {
 	}
 	code := exitOK
 	var total sim.Stats
-	for seed := range seedsOf(seeds, func() bool { return false }) {
+	for seed := range campaign.SeedsOf(seeds, func() bool { return false }) {
 		cfg := base
 		cfg.Seed = seed
 		stats, broken, err := s.record(out, cfg, stdout)
@@ -205,40 +203,6 @@ func printTotal(w io.Writer, t *sim.Stats, cfg sim.Config) (never []string) {
 		fmt.Fprintf(w, "never: %s\n", strings.Join(never, ", "))
 	}
 	return never
-}
-
-// parseSeeds parses lists of ranges.
-func parseSeeds(text string) ([][2]uint64, error) {
-	var list [][2]uint64
-	for part := range strings.SplitSeq(text, ",") {
-		first, last, isRange := strings.Cut(part, "-")
-		if !isRange {
-			last = first
-		}
-		a, err := strconv.ParseUint(first, 10, 64)
-		b, err2 := strconv.ParseUint(last, 10, 64)
-		if err != nil || err2 != nil || b < a {
-			return nil, fmt.Errorf("-seeds %q: want numbers and ranges, such as 7, 1-20 or 1-5,9", text)
-		}
-		list = append(list, [2]uint64{a, b})
-	}
-	return list, nil
-}
-
-// seedsOf yields the seeds in ranges, and then continues with higher seeds while more returns true.
-func seedsOf(ranges [][2]uint64, more func() bool) iter.Seq[uint64] {
-	return func(yield func(uint64) bool) {
-		for i, r := range ranges {
-			for seed := r[0]; seed <= r[1] || i == len(ranges)-1 && more(); seed++ {
-				if !yield(seed) {
-					return
-				}
-				if seed == math.MaxUint64 {
-					break
-				}
-			}
-		}
-	}
 }
 
 func makeRunDir(out, kind string, seed uint64) (string, error) {

@@ -20,6 +20,7 @@ import (
 
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/linear"
+	"github.com/quorate/quorate/cmd/internal/campaign"
 	"github.com/quorate/quorate/cmd/internal/cputime"
 	"github.com/quorate/quorate/impl/sim"
 	"github.com/quorate/quorate/spec/kraft"
@@ -203,7 +204,7 @@ func (s *simulation) check(out string, base sim.Config, ranges [][2]uint64, stdo
 	}
 	var wg sync.WaitGroup
 	running := make(chan struct{}, s.checking.workers)
-	for seed := range seedsOf(ranges, func() bool { return time.Since(began) < s.checking.period }) {
+	for seed := range campaign.SeedsOf(ranges, func() bool { return time.Since(began) < s.checking.period }) {
 		running <- struct{}{}
 		if v.enough() || ctx.Err() != nil {
 			break

@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/cmd/internal/campaign"
 )
 
 // TestSimCheck checks that runs are validated in memory, and that no files are written for runs that pass.
@@ -87,7 +89,7 @@ func TestSimCheckArgs(t *testing.T) {
 
 func TestSeedsOf(t *testing.T) {
 	list := func(ranges [][2]uint64, more int) []uint64 {
-		return slices.Collect(seedsOf(ranges, func() bool { more--; return more >= 0 }))
+		return slices.Collect(campaign.SeedsOf(ranges, func() bool { more--; return more >= 0 }))
 	}
 	require.Equal(t, []uint64{7}, list([][2]uint64{{7, 7}}, 0))
 	require.Equal(t, []uint64{1, 2, 9, 4, 5, 6, 7}, list([][2]uint64{{1, 2}, {9, 9}, {4, 5}}, 2))

@@ -89,6 +89,19 @@ func (r *Reader) Next() (*Batch, error) {
 	return &r.batch, nil
 }
 
+// CutBatch parses the batch at the start of raw, and returns the bytes after it. The batch refers to raw.
+func CutBatch(raw []byte) (b Batch, rest []byte, err error) {
+	if len(raw) < headerSize {
+		return b, raw, ErrTorn
+	}
+	size := lengthSize + int64(int32(binary.BigEndian.Uint32(raw[8:])))
+	if size < headerSize || size > int64(len(raw)) {
+		return b, raw, ErrTorn
+	}
+	err = b.parse(raw[:size])
+	return b, raw[size:], err
+}
+
 func (b *Batch) parse(raw []byte) error {
 	if magic := raw[16]; magic != 2 {
 		return fmt.Errorf("not a batch: magic %d, want 2", magic)

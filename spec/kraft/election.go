@@ -210,6 +210,7 @@ func CheckQuorumResign(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	}
 	leaveRole(r)
 	r.Role = Resigned
+	c.Rules.Resigned(r)
 	c.resetTimer()
 	return true
 }
@@ -222,6 +223,7 @@ func Resign(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	}
 	leaveRole(r)
 	r.Role = Resigned
+	c.Rules.Resigned(r)
 	c.resetTimer()
 	return true
 }

@@ -27,6 +27,10 @@ type Rules struct {
 	AnswersStale func(r *Replica, m *Msg) bool
 	// Heeds reports whether r adopts the epoch and leader that a response names.
 	Heeds func(c *Ctx, r *Replica, m *Msg) bool
+	// Follows reports whether r becomes a follower when a message names the leader of its current epoch.
+	Follows func(r *Replica) bool
+	// Resigned updates a leader that has just resigned. By default it keeps its high watermark.
+	Resigned func(r *Replica)
 	// MayResign lets a leader without fetches resign. MayLeave lets a resigned leader move to the next epoch.
 	MayResign, MayLeave func(r *Replica) bool
 	// WritesLeaderChange reports whether a leader still has to write its LeaderChange record.
@@ -113,7 +117,7 @@ type Rules struct {
 	FlushesInstall, KeepsOldSnapshots func(r *Replica) bool
 }
 
-// CleanRules returns the rules of Kafka 4.x.
+// CleanRules returns the rules of the protocol. [ReleasedRules] has those of Kafka's releases.
 func CleanRules() *Rules {
 	return &Rules{
 		Majority: func(n int) int { return n/2 + 1 },
@@ -131,6 +135,8 @@ func CleanRules() *Rules {
 		MayAbandon:         func(r *Replica) bool { return r.Role == Prospective },
 		AnswersStale:       func(*Replica, *Msg) bool { return true },
 		Heeds:              func(*Ctx, *Replica, *Msg) bool { return true },
+		Follows:            func(r *Replica) bool { return r.Role == Unattached || r.Role == Prospective || r.Role == Candidate },
+		Resigned:           func(*Replica) {},
 		MayResign:          func(r *Replica) bool { return r.Role == Leader },
 		MayLeave:           func(r *Replica) bool { return r.Role == Resigned },
 		WritesLeaderChange: func(r *Replica) bool { return !r.LeaderChangeWritten },

@@ -53,8 +53,7 @@ func (c *Ctx) transition(r *Replica, e Epoch, leader ID) {
 		} else {
 			c.becomeUnattached(r, e)
 		}
-	case leader != Nobody && leader != r.ID &&
-		(r.Role == Unattached || r.Role == Prospective || r.Role == Candidate):
+	case leader != Nobody && leader != r.ID && c.Rules.Follows(r):
 		c.becomeFollower(r, e, leader)
 	}
 }

@@ -1,0 +1,136 @@
+package kafkatest
+
+import (
+	"embed"
+	"fmt"
+	"slices"
+
+	"github.com/quorate/quorate/cmd/internal/kafkatest/judge"
+	"github.com/quorate/quorate/spec/kraft"
+)
+
+// Bug is a known bug of Apache Kafka. docs/findings.md has its cause, conditions and workaround.
+type Bug struct {
+	Name, Title string
+	// Fixed is the first release without the bug, or 0. From there on, its symptom is a new finding.
+	Fixed kraft.Release
+	// exits, spins and stalls recognize the bug in an exception, a busy loop or a lack of progress. The judge
+	// recognizes the bugs that have none of them.
+	exits, spins, stalls func(*symptom) bool
+}
+
+// Bugs lists the known bugs, the most harmful first.
+var Bugs = []Bug{
+	{Name: judge.SplitBrain, Title: "two leaders commit different records at the same offsets"},
+	{Name: judge.LostCommit, Title: "a leader lacks a committed record"},
+	{
+		Name: kraft.StaleVoterSet.ID, Title: "after a truncation, a replica misses voter changes",
+		exits: func(s *symptom) bool {
+			return s.threw("overlapping majority", "VoterSetHistory.addAt") && s.judge.SkippedVoters(s.node.Node)
+		},
+	},
+	{Name: kraft.EmptyVoterSet.ID, Title: "after a snapshot and a truncation, a replica has no voter set"},
+	{Name: judge.CommitBeforeFlush, Title: "a sole voter commits records before it flushes them"},
+	{Name: kraft.LostCandidateRestarts.ID, Title: "a candidate that lost restarts as a candidate of that epoch"},
+	{
+		Name: "removed-voter-answers", Title: "the leader exits when a voter that it has just removed answers BeginQuorumEpoch",
+		exits: func(s *symptom) bool {
+			return s.threw("Unexpected acknowledgement from non-voter", "handleBeginQuorumEpochResponse")
+		},
+	},
+	{
+		Name: "removed-loser", Title: "a removed voter that lost the last election never starts again",
+		exits: func(s *symptom) bool {
+			return s.threw("must be in the set of voters", "CandidateState.<init>", "QuorumState.initialize")
+		},
+	},
+	{
+		Name: "unknown-leader-resigns", Title: "a voter exits on EndQuorumEpoch from a leader outside its voter set",
+		exits: func(s *symptom) bool { return s.threw("Unknown leader endpoints", "handleEndQuorumEpochRequest") },
+	},
+	{
+		Name: "leader-with-new-disk", Title: "a leader that returns with a new disk exits while others still name it",
+		exits: func(s *symptom) bool {
+			return s.node.Disk > 1 && s.threw(fmt.Sprintf("with leader OptionalInt[%d]", s.node.Node), "which is inconsistent with current leader")
+		},
+	},
+	{
+		Name: kraft.SnapshotNotAhead.ID, Title: "a follower exits, and then stays stuck, if a snapshot is not ahead of its log",
+		exits: func(s *symptom) bool {
+			return s.threw("Full log truncation expected but didn't happen") && s.node.state.Snapshot.Epoch < s.node.state.LastEpoch
+		},
+	},
+	{
+		Name: "leader-outside-voters-answers", Title: "a replica that restarts with a leader outside its voter set exits when that leader answers",
+		exits: func(s *symptom) bool {
+			return s.node.state.Leader >= 0 && s.threw("Expected to be Follower", "UnattachedState", "handleFetchResponse")
+		},
+	},
+	{
+		Name: "no-last-epoch", Title: "a replica exits when it has restarted and truncates its log to the end of its snapshot",
+		exits: func(s *symptom) bool {
+			return s.threw("Log doesn't have a last fetch epoch") && s.node.state.LogEnd == s.node.state.Snapshot.End && s.node.state.LogStart < s.node.state.LogEnd
+		},
+	},
+	{
+		Name: "leader-removal-deadlock", Title: "a leader that stops before others have its removal leaves the quorum without a leader",
+		stalls: func(s *symptom) bool {
+			n := s.node
+			return s.leader() == nil && !n.isVoter() && slices.ContainsFunc(s.nodes, func(o *node) bool {
+				return o.isVoter() && n.in(o.state.Voters) && o.state.LogEnd < n.state.LogEnd && o.state.LastEpoch <= n.state.LastEpoch
+			})
+		},
+	},
+	{
+		Name: "observer-spins", Title: "an observer whose fetch timer has expired polls without waiting",
+		spins: func(s *symptom) bool { return s.node.standing() == "follower observer" },
+	},
+	{
+		Name: "unattached-observer-spins", Title: "an observer that finds no leader after its start polls without waiting",
+		spins: func(s *symptom) bool { return s.node.standing() == "unattached observer" },
+	},
+	{
+		Name: "update-voter-spins", Title: "a follower that waits to send UpdateRaftVoter polls without waiting", Fixed: 402,
+		spins: func(s *symptom) bool { return s.node.release == 401 && s.node.standing() == "follower" },
+	},
+	{
+		Name: "KAFKA-19354", Title: "an observer whose fetch timer has expired never returns to its leader", Fixed: 402,
+		stalls: func(s *symptom) bool {
+			l := s.leader()
+			return s.node.standing() == "follower observer" && l != nil && s.node.state.Epoch == l.state.Epoch && !s.bootstrapsFrom(s.node, l)
+		},
+	},
+	{
+		Name: "KAFKA-18001", Title: "a voter exits when it has to send UpdateRaftVoter", Fixed: 400,
+		exits: func(s *symptom) bool { return s.threw("Unexpected type for requestData: UpdateRaftVoterRequestData") },
+	},
+	{Name: judge.SnapshotErrorLost, Title: "every FetchSnapshot error becomes UNKNOWN_SERVER_ERROR"},
+}
+
+// In reports whether a Kafka release may have the bug. Our replica, whose release is 0, has none.
+func (b *Bug) In(r kraft.Release) bool { return r != 0 && (b.Fixed == 0 || r < b.Fixed) }
+
+// BugNamed returns the bug with a name, or nil.
+func BugNamed(name string) *Bug {
+	if i := slices.IndexFunc(Bugs, func(b Bug) bool { return b.Name == name }); i >= 0 {
+		return &Bugs[i]
+	}
+	return nil
+}
+
+// BugNames returns the names of all bugs.
+func BugNames() (names []string) {
+	for _, b := range Bugs {
+		names = append(names, b.Name)
+	}
+	return names
+}
+
+//go:embed scripts/*.txt
+var scripts embed.FS
+
+// Script returns a script that shows the bug.
+func (b *Bug) Script() string {
+	text, _ := scripts.ReadFile("scripts/" + b.Name + ".txt") // a test checks that each bug has one
+	return string(text)
+}

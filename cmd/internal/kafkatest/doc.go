@@ -1,0 +1,12 @@
+// Package kafkatest runs Apache Kafka's own Raft code under deterministic schedules, and validates every step against
+// the specification. It implements `quorate kafka`; docs/test-kafka.md is the manual.
+//
+//	generate.go ─► script ─► cluster ◄──► peer: jvm (Kafka) or native (our replica)
+//	shrink.go ─────┘           │ steps
+//	                           ▼
+//	                         judge ─► findings.go ─► story.go, campaign.go
+//
+// A [Script] has one command on each line (commands.go). The cluster owns the clock (cluster.go), the network
+// (network.go) and the disks (disk.go), so a script gives the same run every time. progress.go has the checks that
+// need time, which the specification does not model.
+package kafkatest

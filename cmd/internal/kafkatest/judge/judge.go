@@ -1,0 +1,328 @@
+// Package judge validates the steps of hosted replicas against spec/kraft while they run.
+//
+// The host orders all steps and observes each replica's whole state, so nothing is hidden and there is no search. For
+// each step, the judge takes the actions of the specification that the step's input and effects imply (step.go), and
+// compares the messages (message.go) and the resulting state (compare.go). Each action is followed by a check of the
+// properties. Messages in flight are those that the specification sent.
+//
+// Kafka's replicas are judged by [kraft.ReleasedRules]. A step that a known bug explains is reported under the bug's
+// name, and the specification then follows the replica, so that later steps are still judged.
+package judge
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/cmd/internal/kafkatest/peer"
+	"github.com/quorate/quorate/spec/kraft"
+)
+
+// Names of the known bugs that the judge recognizes, besides the [kraft.Switch] values.
+const (
+	SplitBrain        = "split-brain"
+	LostCommit        = "lost-commit"
+	CommitBeforeFlush = "commit-before-flush"
+	SnapshotErrorLost = "snapshot-error-lost"
+)
+
+// Config describes a cluster.
+type Config struct {
+	// Nodes describes node 1, 2, and so on. The first Voters of them are the initial voters.
+	Nodes  []Node
+	Voters int
+	// Dynamic is set if the quorum begins at kraft.version 1. Otherwise it may be upgraded.
+	Dynamic bool
+	// Record keeps the steps for a story.
+	Record bool
+}
+
+// Node describes a node's software.
+type Node struct {
+	// Release is 0 for this project's replica.
+	Release kraft.Release
+	Broker  bool
+}
+
+// Report is something that a replica must not do.
+type Report struct {
+	// Known is the name of the known bug that explains it, or empty. Kind is the same for reports with a like cause.
+	Known, Kind string
+	Node        int32
+	Text        string
+}
+
+// Judge holds the specification's state for one run.
+type Judge struct {
+	// Reports lists the reports so far, one of each kind. Actions counts the actions that were taken.
+	Reports []Report
+	Actions int64
+	// Story has every action, if Config.Record is set.
+	Story []Entry
+
+	config   Config
+	quorum   kraft.Quorum
+	ghost    kraft.Ghost
+	replicas []*replica // a node with a new disk is a new replica
+	states   []*kraft.Replica
+	current  []*replica // by node, from 1
+	hashes   map[int64]uint64
+	outbox   kraft.Outbox
+	trial    kraft.Trial
+	before   kraft.Replica
+	sent     []*Message
+	now      int64
+
+	// damage is the known bug that has broken a property. stopped is set once steps can no longer be judged.
+	damage  string
+	stopped bool
+}
+
+// replica is a replica of the specification, with what was observed of the real one.
+type replica struct {
+	kraft.Replica
+	Node
+	key peer.Key
+	ctx kraft.Ctx
+	// rules has the rules without and with a zero checkpoint.
+	rules map[bool]*kraft.Rules
+	// base is the voter set while the log has none.
+	base kraft.Set
+
+	seen      peer.State
+	persisted peer.Election
+	committed kraft.Offset // the highest high watermark of the running process
+	unwritten kraft.Epoch  // see kraft.UnwrittenEpochCounts
+	waiting   map[int32]*Message
+	voterBugs voterBugs
+}
+
+// New returns a judge for a cluster in which no node has started.
+func New(c Config) *Judge {
+	j := &Judge{
+		config: c, ghost: kraft.NewLargeGhost(), hashes: map[int64]uint64{}, current: make([]*replica, len(c.Nodes)+1),
+		quorum: kraft.Quorum{Voters: kraft.All(c.Voters), Dynamic: true},
+	}
+	for i := range c.Nodes {
+		j.add(peer.Key{Node: int32(i + 1), Disk: 1})
+	}
+	return j
+}
+
+func (j *Judge) add(key peer.Key) {
+	node := j.config.Nodes[key.Node-1]
+	r := &replica{Node: node, key: key, rules: map[bool]*kraft.Rules{}}
+	version := kraft.PreVote
+	if r.isKafka() {
+		version = node.Release.Version()
+	}
+	r.Replica = kraft.NewLargeReplica(kraft.ID(len(j.replicas)+1), version)
+	r.Role = kraft.Down
+	if !j.config.Dynamic || j.quorum.Voters.Has(r.ID) {
+		r.base = j.quorum.Voters
+	}
+	r.ctx = kraft.Ctx{Voters: r.base, Dynamic: true, BeginsStatic: !j.config.Dynamic, Trial: &j.trial}
+	r.useRules()
+	j.replicas, j.states, j.current[key.Node] = append(j.replicas, r), append(j.states, &r.Replica), r
+	var old kraft.Set
+	for _, r := range j.replicas {
+		if r.Version&kraft.PreVote == 0 {
+			old = old.With(r.ID)
+		}
+	}
+	for _, r := range j.replicas {
+		r.ctx.Old = old
+	}
+}
+
+func (r *replica) isKafka() bool { return r.Release != 0 }
+
+// has reports whether the replica's software has a difference from the protocol.
+func (r *replica) has(s *kraft.Switch) bool { return r.isKafka() && s.In(r.Release) }
+
+func (r *replica) newRules(also ...*kraft.Switch) *kraft.Rules {
+	if !r.isKafka() {
+		return kraft.CleanRules()
+	}
+	if r.Broker {
+		also = append(also, kraft.BrokerDoesNotFlush)
+	}
+	if r.seen.ZeroCheckpoint {
+		also = append(also, kraft.ZeroCheckpointKeepsLog)
+	}
+	return kraft.ReleasedRules(r.Release, also...)
+}
+
+func (r *replica) useRules() {
+	if r.ctx.Rules = r.rules[r.seen.ZeroCheckpoint]; r.ctx.Rules == nil {
+		r.ctx.Rules = r.newRules()
+		r.rules[r.seen.ZeroCheckpoint] = r.ctx.Rules
+	}
+}
+
+// Stopped reports whether the judge no longer follows the run, because of an earlier report.
+func (j *Judge) Stopped() bool { return j.stopped }
+
+// Stop ends the judging of a run that a known bug has taken outside the specification.
+func (j *Judge) Stop(bug string) { j.stopped, j.damage = true, bug }
+
+// Damage returns the known bug that has corrupted the node's state or the whole quorum, or "".
+func (j *Judge) Damage(node int32) string {
+	if j.damage != "" {
+		return j.damage
+	}
+	return j.current[node].voterBugs.hit
+}
+
+// Flushed returns the offset below which the node's log is durable.
+func (j *Judge) Flushed(node int32) int64 { return int64(j.current[node].FlushedEnd()) }
+
+// Crash records that a node's process has ended, and that its log keeps the records below an offset.
+func (j *Judge) Crash(node int32, keep int64) {
+	r := j.current[node]
+	if j.stopped || r.Role == kraft.Down {
+		return
+	}
+	defer j.recover()
+	// A replica that has lost the records below its snapshot starts at the snapshot.
+	kept := r.Log.Slice(0, max(kraft.Offset(keep), r.Snapshots.Latest().End))
+	rules := *r.ctx.Rules
+	rules.Survivors = func(*kraft.Replica) []kraft.Log { return []kraft.Log{kept} }
+	r.ctx.Rules = &rules
+	j.take(r, kraft.ActionCrash, nil, kraft.Args{})
+}
+
+// MayReplaceDisk reports whether the specification has room for another replica.
+func (j *Judge) MayReplaceDisk() bool { return len(j.replicas) < kraft.MaxReplicas }
+
+// ReplaceDisk gives a stopped node a new identity. Its former replica stays down for ever.
+func (j *Judge) ReplaceDisk(key peer.Key) { j.add(key) }
+
+// MayProgress reports whether enough voters still have their disks to elect a leader.
+func (j *Judge) MayProgress() bool {
+	var intact kraft.Set
+	best := j.current[1]
+	for _, r := range j.current[1:] {
+		intact = intact.With(r.ID)
+		if a, b := &r.Log, &best.Log; a.LastEpoch() > b.LastEpoch() || a.LastEpoch() == b.LastEpoch() && a.End() > b.End() {
+			best = r
+		}
+	}
+	voters := best.votersInLog()
+	if voters == 0 {
+		voters = j.quorum.Voters
+	}
+	return 2*(voters&intact).Len() > voters.Len()
+}
+
+// rejection is the panic value that ends the judging of a step.
+type rejection struct{ Report }
+
+// reject reports a step that the specification does not allow, and does not return.
+func (j *Judge) reject(r *replica, kind, format string, args ...any) {
+	panic(rejection{Report{Kind: kind, Node: r.key.Node, Text: fmt.Sprintf("node %v: ", r.key) + fmt.Sprintf(format, args...)}})
+}
+
+func (j *Judge) recover() {
+	switch p := recover().(type) {
+	case nil:
+	case rejection:
+		if j.stopped = true; j.damage == "" { // otherwise the step follows from a broken property
+			j.report(p.Report)
+		}
+	default:
+		panic(p)
+	}
+}
+
+func (j *Judge) known(r *replica, bug, format string, args ...any) {
+	j.report(Report{Known: bug, Kind: bug, Node: r.key.Node, Text: fmt.Sprintf(format, args...)})
+}
+
+func (j *Judge) report(r Report) {
+	if !slices.ContainsFunc(j.Reports, func(o Report) bool { return o.Kind == r.Kind }) {
+		j.Reports = append(j.Reports, r)
+	}
+}
+
+// take takes an action, and checks the properties. It returns the message that the action sent, if any.
+func (j *Judge) take(r *replica, a kraft.ActionID, in *Message, args kraft.Args, waived ...kraft.Guard) *Message {
+	j.before = r.Replica
+	j.trial.Granted = kraft.Guards(waived...)
+	var received *kraft.Msg
+	if in != nil {
+		received = &in.spec
+	}
+	if !r.ctx.Take(a, &r.Replica, received, args, &j.outbox) {
+		j.reject(r, fmt.Sprintf("%v without %v", a, j.trial.Refused), "it takes the step %v, but the guard %v is false. Before the step: %s", a, j.trial.Refused, j.describe(r))
+	}
+	j.Actions++
+	var out *Message
+	sent := j.outbox.Messages()
+	if len(sent) > 0 {
+		out = &Message{spec: sent[0], from: r}
+	}
+	r.committed = max(r.committed, r.HighWatermark)
+	if a == kraft.ActionBecomeLeader && r.has(kraft.UnwrittenEpochCounts) {
+		r.unwritten = r.Election.Epoch
+	} else if a == kraft.ActionCrash || r.Log.End() != j.before.Log.End() {
+		r.unwritten = 0
+	}
+	r.voterBugs.follow(r, a, &j.before)
+	if j.config.Record {
+		j.record(r, a, &j.before, in, out)
+	}
+	if bad := j.violated(r, a, &j.before) | kraft.CheckSent(&j.before, &r.Replica, sent); bad != 0 {
+		j.blame(r, a, bad)
+	}
+	return out
+}
+
+// violated returns the properties that a step of r violates.
+func (j *Judge) violated(r *replica, a kraft.ActionID, old *kraft.Replica) contract.Props {
+	now := &r.Replica
+	bad := kraft.CheckStep(a, old, now)
+	if now.Role == kraft.Resigned && r.has(kraft.ResignedForgetsHighWatermark) {
+		bad &^= kraft.MonotonicHighWatermark
+	}
+	if old.Role == now.Role && old.HighWatermark == now.HighWatermark && old.Log.End() == now.Log.End() && old.LogStart == now.LogStart &&
+		a != kraft.ActionFlush && a != kraft.ActionTakeSnapshot {
+		return bad // nothing that the invariants read has changed
+	}
+	if kraft.Concerns(old, now) {
+		bad |= j.ghost.Observe(j.quorum, j.states, r.ID.Index(), old)
+	}
+	for _, other := range j.replicas {
+		if other == r || other.Role == kraft.Leader {
+			bad |= kraft.CheckOne(&other.Replica, &j.ghost) &^ kraft.VoterSetFromLog // compareVoters checks that one
+		}
+		if other != r {
+			bad |= kraft.CheckPair(now, &other.Replica)
+		}
+	}
+	return bad
+}
+
+// blame reports violated properties. They are expected once a replica with a wrong voter set has led.
+func (j *Judge) blame(r *replica, a kraft.ActionID, bad contract.Props) {
+	var names, texts []string
+	for i, p := range kraft.Properties {
+		if bad&(1<<i) != 0 {
+			names, texts = append(names, p.Name), append(texts, p.Name+" ("+p.Doc+")")
+		}
+	}
+	i := slices.IndexFunc(j.replicas, func(r *replica) bool { return r.voterBugs.led })
+	if i < 0 {
+		j.reject(r, names[0]+" is violated", "the step %v violates %s", a, strings.Join(texts, " and "))
+	}
+	j.damage = j.replicas[i].voterBugs.hit
+	cause := fmt.Sprintf("node %v led with a wrong voter set", j.replicas[i].key)
+	switch {
+	case bad&kraft.StateMachineSafety != 0:
+		j.known(r, SplitBrain, "node %v commits other records than another node did at the same offsets, because %s", r.key, cause)
+		panic(rejection{})
+	case bad&kraft.CommittedStable != 0:
+		j.known(r, LostCommit, "a leader lacks a committed record, because %s", cause)
+	}
+}

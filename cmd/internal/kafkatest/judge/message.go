@@ -1,0 +1,261 @@
+package judge
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/cmd/internal/kafkatest/peer"
+	"github.com/quorate/quorate/spec/kraft"
+)
+
+// Message is a message in flight, as the specification sent it.
+type Message struct {
+	spec         kraft.Msg
+	from         *replica
+	api, version int16
+	// addressee is the replica that a request names, if it names one by its directory.
+	addressee *replica
+	// expired is the response that a parked fetch gets if nothing happens until it expires.
+	expired *Message
+	// voter is the subject of a voter change that is acknowledged once it is committed.
+	voter *replica
+	// countsAsFetch is set in a successful response to UpdateRaftVoter.
+	countsAsFetch bool
+	// snapshotVoters has the voter sets that a snapshot may hold: see voterBugs.
+	snapshotVoters [bugVariants]kraft.Set
+	// entry is the position in the story of the step that sent the message.
+	entry int
+}
+
+// Kafka's error codes.
+const (
+	notLeaderOrFollower = 6
+	invalidRequest      = 42
+	invalidVoterKey     = 125
+)
+
+var errorCodes = [...]int16{
+	kraft.NoErrorCode: 0, kraft.NotLeaderOrFollower: notLeaderOrFollower, kraft.FencedLeaderEpoch: 74, kraft.UnknownLeaderEpoch: 75,
+	kraft.SnapshotNotFound: 98, kraft.PositionOutOfRange: 99,
+}
+
+var sendActions = map[int16]kraft.ActionID{
+	peer.Vote: kraft.ActionSendVoteRequest, peer.BeginQuorumEpoch: kraft.ActionSendBeginQuorumEpoch, peer.EndQuorumEpoch: kraft.ActionSendEndQuorumEpoch,
+	peer.Fetch: kraft.ActionSendFetch, peer.FetchSnapshot: kraft.ActionSendFetchSnapshot,
+}
+
+// sendRequest takes the action that sends a request, and compares the two.
+func (j *Judge) sendRequest(r *replica, e *peer.Effect) *Message {
+	action, modelled := sendActions[e.API]
+	if !modelled || e.Body == nil {
+		return nil
+	}
+	w, err := readRequest(e.API, e.Version, e.Body)
+	if err != nil {
+		j.reject(r, "unreadable request", "it sends a request that cannot be read: %v", err)
+	}
+	to, addressee := j.current[e.To], (*replica)(nil)
+	if w.addressee.Disk != 0 {
+		to = j.replicaOf(w.addressee)
+		addressee = to
+	} else {
+		for _, known := range j.replicas { // the sender may mean an earlier disk of that node
+			if known.key.Node == e.To && (known.ID == r.Election.Leader || r.Role == kraft.Resigned && r.Voters.Has(known.ID)) {
+				to = known
+			}
+		}
+	}
+	var waived []kraft.Guard
+	if to == r && e.API == peer.Fetch && r.has(kraft.FetchesFromItself) {
+		waived = []kraft.Guard{kraft.ToOther}
+	}
+	j.checkPersisted(r)
+	m := j.take(r, action, nil, kraft.Args{Dst: to.ID}, waived...)
+	m.api, m.version, m.addressee = e.API, e.Version, addressee
+	c := comparison{}
+	compare(&c, "sender", r.key.Node, w.sender.Node)
+	if w.sender.Disk != 0 {
+		compare(&c, "sender's disk", r.key.Disk, w.sender.Disk)
+	}
+	compare(&c, "epoch", int32(m.spec.Epoch), w.epoch)
+	compare(&c, "offset", int64(m.spec.Offset), w.offset)
+	compare(&c, "last epoch", int32(m.spec.LastEpoch), w.lastEpoch)
+	compare(&c, "pre-vote", m.spec.PreVote, w.preVote)
+	compare(&c, "snapshot", snapshotID(m.spec.Snapshot), w.snapshot)
+	compare(&c, "position", m.spec.Position, w.position)
+	j.conclude(r, &c, m.spec.Kind.String()+" request")
+	return m
+}
+
+// handleRequest takes the handler of a request. It returns the response, if the replica sent it in the same step.
+func (j *Judge) handleRequest(r *replica, s *peer.Step, call *peer.Call, in *Message) *Message {
+	request := &Message{api: call.API, version: call.Version}
+	if in != nil {
+		*request = *in
+		request.spec.Dst = r.ID
+		request.spec.ToNewDirectory = in.addressee != nil && in.addressee != r
+		if in.spec.Kind == kraft.Vote && in.spec.LastEpoch < r.unwritten {
+			request.spec.LastEpoch, request.spec.Offset = 0, kraft.Unknown // behind any log
+		}
+	} else if w, err := readRequest(call.API, call.Version, call.Body); err == nil && w.awaitsCommit {
+		request.voter = j.replicaOf(w.addressee)
+	}
+	if i := slices.IndexFunc(s.Effects, func(e peer.Effect) bool { return e.Kind == peer.Replied && e.ID == s.ID }); i >= 0 {
+		return j.respond(r, request, &s.Effects[i], false)
+	}
+	r.waiting[s.ID] = request
+	switch {
+	case in == nil:
+	case call.API != peer.Fetch && !s.Interrupted:
+		j.reject(r, "no response", "it does not answer a %v request", in.spec.Kind)
+	case call.API == peer.Fetch && !r.isKafka():
+		j.take(r, kraft.ActionHandleFetchRequest, request, kraft.Args{Park: true})
+	default: // Kafka builds the response at once, and sends it if nothing happens
+		request.expired = j.take(r, kraft.HandlerOf(&request.spec), request, kraft.Args{})
+	}
+	return nil
+}
+
+// lateResponse judges effect i of a step, which answers an earlier request.
+func (j *Judge) lateResponse(r *replica, s *peer.Step, i int) *Message {
+	e := &s.Effects[i]
+	request := r.waiting[e.ID]
+	if request == nil {
+		j.reject(r, "second response", "it answers a request twice")
+	}
+	delete(r.waiting, e.ID)
+	if s.Cause == peer.ByExpiry && request.expired != nil {
+		j.compareResponse(r, request, request.expired, j.readResponse(r, request, e), true)
+		return request.expired
+	}
+	// Kafka answers parked fetches just before it resigns, and between a write and its flush. No input intervenes,
+	// so the specification may take those steps first.
+	j.changeRole(r, s.Cause)
+	if r.isKafka() && slices.ContainsFunc(s.Effects[i:], func(e peer.Effect) bool { return e.Kind == peer.Flushed }) {
+		j.flush(r)
+	} else if s.Interrupted {
+		if j.checkUnflushedCommit(r); j.stopped {
+			panic(rejection{})
+		}
+		if r.Role == kraft.Leader {
+			r.ctx.AdvanceHighWatermark(&r.Replica) // a new voter set may need fewer copies
+		}
+	}
+	return j.respond(r, request, e, true)
+}
+
+func (j *Judge) readResponse(r *replica, request *Message, e *peer.Effect) *wireResponse {
+	w, err := readResponse(request.api, request.version, e.Body)
+	if err != nil {
+		j.reject(r, "unreadable response", "it sends a response to API %d that cannot be read: %v", request.api, err)
+	}
+	return w
+}
+
+// respond takes the handler that sends a response, and compares the two.
+func (j *Judge) respond(r *replica, request *Message, e *peer.Effect, late bool) *Message {
+	if e.Body == nil && request.api == peer.FetchSnapshot && r.isKafka() {
+		size := request.spec.Position + 1 // any size with which the position is valid
+		if m := j.take(r, kraft.ActionHandleFetchSnapshotRequest, request, kraft.Args{Size: size}); m.spec.Error != kraft.NoErrorCode {
+			j.known(r, SnapshotErrorLost, "node %v cannot serialize its FetchSnapshot response with the error %v", r.key, m.spec.Error)
+			return nil
+		}
+	}
+	w := j.readResponse(r, request, e)
+	m := &request.spec
+	switch {
+	case request.voter != nil && w.errorCode == 0:
+		voters, _ := r.Log.VotersBelow(r.committed)
+		if voters.Has(request.voter.ID) != (request.api == peer.AddVoter) {
+			j.reject(r, "uncommitted voter change", "it acknowledges the change of voter %v, which is not committed", request.voter.key)
+		}
+		return nil
+	case request.api == peer.UpdateVoter && w.epoch >= 0:
+		return j.nameLeader(r, w)
+	case request.from == nil:
+		return nil
+	case w.errorCode == invalidRequest && m.Kind == kraft.Vote && !m.PreVote && m.LastEpoch >= m.Epoch:
+		return j.nameLeader(r, w) // only lost-candidate-restarts sends such a request
+	}
+	args := kraft.Args{Count: w.bytes, Size: w.size}
+	for _, b := range w.batches {
+		args.Count += b.count
+	}
+	was := r.Election
+	response := j.take(r, kraft.HandlerOf(m), request, args)
+	if r.Role == kraft.Prospective && r.Election != was && r.has(kraft.VoteRestartsPreVote) {
+		r.Granted = kraft.SetOf(r.ID)
+	}
+	if response == nil {
+		j.reject(r, "unexpected response", "it answers a %v request that needs no response", m.Kind)
+	}
+	j.compareResponse(r, request, response, w, late)
+	if m.Kind == kraft.FetchSnapshot {
+		response.snapshotVoters = r.voterBugs.inSnapshot(m.Snapshot.End)
+	}
+	return response
+}
+
+// nameLeader returns a message that only tells its receiver the sender's epoch and leader. It stands for a response
+// that the specification does not have.
+func (j *Judge) nameLeader(r *replica, w *wireResponse) *Message {
+	c := comparison{}
+	compare(&c, "epoch", int32(r.Election.Epoch), w.epoch)
+	compare(&c, "leader", j.keyOf(r.Election.Leader).Node, w.leader)
+	j.conclude(r, &c, "response")
+	m := kraft.Msg{Kind: kraft.EndQuorumEpoch, Response: true, Src: r.ID, Epoch: r.Election.Epoch, Leader: r.Election.Leader}
+	if i := slices.Index(errorCodes[:], w.errorCode); i >= 0 {
+		m.Error = kraft.Error(i)
+	}
+	return &Message{spec: m, from: r, countsAsFetch: w.errorCode == 0, entry: -1}
+}
+
+func (j *Judge) compareResponse(r *replica, request, response *Message, w *wireResponse, late bool) {
+	m := &response.spec
+	code := errorCodes[m.Error]
+	switch {
+	case code == 0 && request.spec.ToNewDirectory:
+		code = invalidVoterKey
+	case late && m.Error == kraft.FencedLeaderEpoch && w.errorCode == notLeaderOrFollower:
+		code, m.Error = notLeaderOrFollower, kraft.NotLeaderOrFollower // the receiver treats both alike
+	}
+	if m.Diverging && m.DivergingEnd == 0 && r.seen.ZeroCheckpoint && r.has(kraft.ZeroCheckpointKeepsLog) {
+		m.DivergingEpoch = 0 // the checkpoint's epoch; the follower truncates to 0 either way
+	}
+	c := comparison{}
+	compare(&c, "error", code, w.errorCode)
+	compare(&c, "epoch", int32(m.Epoch), w.epoch)
+	compare(&c, "leader", j.keyOf(m.Leader).Node, w.leader)
+	compare(&c, "granted", m.Granted, w.granted)
+	if m.Error == kraft.NoErrorCode {
+		compare(&c, "high watermark", int64(m.HighWatermark), w.highWatermark)
+		compare(&c, "diverging", m.Diverging, w.diverging)
+		compare(&c, "diverging epoch", int32(m.DivergingEpoch), w.divergingEpoch)
+		compare(&c, "diverging end", int64(m.DivergingEnd), w.divergingEnd)
+		compare(&c, "snapshot", snapshotID(m.Snapshot), w.snapshot)
+		compare(&c, "position", m.Position, w.position)
+	}
+	j.conclude(r, &c, m.Kind.String()+" response")
+	if m.Kind == kraft.Fetch {
+		j.compareBatches(r, "sent", m.Records, m.Offset, w.batches)
+	}
+}
+
+// handleResponse takes the handler of a response. in is nil for a failed request.
+func (j *Judge) handleResponse(r *replica, in *Message) {
+	if in == nil {
+		return
+	}
+	m := &in.spec
+	m.Dst = r.ID
+	current := m.Epoch == r.Election.Epoch && r.Role == kraft.Follower
+	if current && m.Kind == kraft.Fetch && m.Snapshot.End > 0 && r.Fetching.Snapshot.End > 0 && r.isKafka() {
+		j.take(r, kraft.ActionAbandonSnapshot, nil, kraft.Args{}) // Kafka begins the transfer again
+	}
+	if m.Kind == kraft.FetchSnapshot {
+		r.voterBugs.received = in.snapshotVoters
+	}
+	j.take(r, kraft.HandlerOf(m), in, kraft.Args{})
+	if current && in.countsAsFetch && r.has(kraft.UpdateVoterNamesLeader) {
+		r.HasFetched = true
+	}
+}

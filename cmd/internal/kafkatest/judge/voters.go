@@ -1,0 +1,161 @@
+package judge
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/spec/kraft"
+)
+
+// compareVoters compares the voter set that a replica uses with the one in its log. If a known bug explains the
+// difference, the specification continues with the replica's set.
+func (j *Judge) compareVoters(r *replica) {
+	seen := j.setOf(r.seen.Voters)
+	if !j.config.Dynamic && seen == r.base && r.seen.Voters[0].Disk == 0 {
+		seen = 0 // the static voters
+	}
+	want := r.votersInLog()
+	if seen == want || want == 0 && seen == r.base && j.config.Dynamic {
+		r.Voters, r.ctx.Voters, r.voterBugs.wrong = want, r.base, false
+		return
+	}
+	bug := r.voterBugs.explain(seen)
+	if bug == nil || !r.isKafka() {
+		j.reject(r, "wrong voter set", "it uses the voters %s, but its log has %s", j.names(seen), j.names(want))
+	}
+	if r.Voters = seen; j.config.Dynamic {
+		r.ctx.Voters = 0
+	}
+	if !r.voterBugs.wrong {
+		j.known(r, bug.ID, "node %v uses the voters %v, but its log has %s", r.key, r.seen.Voters, j.names(want))
+	}
+	r.voterBugs.hit, r.voterBugs.wrong = bug.ID, true
+}
+
+// SkippedVoters reports whether stale-voter-set has made a node's process miss a voter record.
+func (j *Judge) SkippedVoters(node int32) bool { return j.current[node].voterBugs.skipped }
+
+// votersInLog returns the set of the last voter record, or the empty set.
+func (r *replica) votersInLog() kraft.Set {
+	voters, _ := r.Log.VotersBelow(r.Log.End())
+	return voters
+}
+
+// voterBugs predicts the voter set of a Kafka replica that has stale-voter-set, empty-voter-set, or both. A wrong set
+// is attributed to these bugs only if it is exactly the predicted one, so that they cannot hide another bug.
+type voterBugs struct {
+	variants [bugVariants]voterHistory
+	// received has each variant's set in the snapshot that is being fetched.
+	received [bugVariants]kraft.Set
+	// hit is the bug that last gave the replica a wrong set. wrong is set while it has one, and led once it has
+	// led with one.
+	hit        string
+	wrong, led bool
+	// skipped is set if stale-voter-set has made the process miss a voter set, even one that is no longer in force.
+	skipped bool
+}
+
+const (
+	onlyStale = iota
+	onlyEmpty
+	bothBugs
+	bugVariants
+)
+
+// voterHistory has the state of Kafka's KRaftControlRecordStateMachine.
+type voterHistory struct {
+	entries []voterEntry
+	// next is the offset from which the log has not been read.
+	next kraft.Offset
+	// snapshots has the set that was written to each snapshot, by its end.
+	snapshots map[kraft.Offset]kraft.Set
+}
+
+type voterEntry struct {
+	offset kraft.Offset
+	voters kraft.Set
+}
+
+func (b *voterBugs) explain(seen kraft.Set) *kraft.Switch {
+	for variant, bug := range [bugVariants]*kraft.Switch{kraft.StaleVoterSet, kraft.EmptyVoterSet, kraft.StaleVoterSet} {
+		if h := &b.variants[variant]; h.below(h.next) == seen {
+			return bug
+		}
+	}
+	return nil
+}
+
+func (b *voterBugs) inSnapshot(end kraft.Offset) (sets [bugVariants]kraft.Set) {
+	for i := range b.variants {
+		sets[i] = b.variants[i].snapshots[end]
+	}
+	return sets
+}
+
+// follow updates the predictions after an action of r.
+func (b *voterBugs) follow(r *replica, a kraft.ActionID, old *kraft.Replica) {
+	b.led = b.led || b.wrong && r.Role == kraft.Leader
+	if _, at := r.Log.VotersBelow(b.variants[onlyStale].next); at >= old.Log.End() || a == kraft.ActionRestart {
+		b.skipped = a != kraft.ActionRestart
+	}
+	snapshot := r.Snapshots.Latest().End
+	for variant := range b.variants {
+		h := &b.variants[variant]
+		stale, empty := r.isKafka() && variant != onlyEmpty, r.isKafka() && variant != onlyStale
+		switch {
+		case a == kraft.ActionCrash:
+			continue
+		case a == kraft.ActionRestart:
+			if h.snapshots == nil {
+				h.snapshots = map[kraft.Offset]kraft.Set{}
+				if !r.ctx.BeginsStatic {
+					h.snapshots[0] = r.base
+				}
+			}
+			h.load(snapshot)
+		case a == kraft.ActionInstallSnapshot:
+			if h.snapshots[snapshot] = b.received[variant]; !stale || h.next < snapshot {
+				h.load(snapshot)
+			}
+		case a == kraft.ActionTakeSnapshot:
+			h.snapshots[snapshot] = h.below(snapshot)
+			for empty && len(h.entries) > 1 && h.entries[1].offset <= snapshot {
+				h.entries = h.entries[1:]
+			}
+		case r.Log.End() < old.Log.End():
+			h.entries = slices.DeleteFunc(h.entries, func(e voterEntry) bool { return e.offset >= r.Log.End() })
+			if !stale {
+				h.next = r.Log.End()
+			}
+		}
+		h.read(&r.Log)
+	}
+}
+
+func (h *voterHistory) load(snapshot kraft.Offset) {
+	h.entries, h.next = nil, snapshot
+	if voters := h.snapshots[snapshot]; voters != 0 {
+		h.entries = []voterEntry{{snapshot - 1, voters}}
+	}
+}
+
+// read adds the voter records that have not been read.
+func (h *voterHistory) read(log *kraft.Log) {
+	if log.End() <= h.next {
+		return
+	}
+	known := len(h.entries)
+	for voters, at := log.VotersBelow(log.End()); at >= h.next; voters, at = log.VotersBelow(at) {
+		h.entries = slices.Insert(h.entries, known, voterEntry{at, voters})
+	}
+	h.next = log.End()
+}
+
+// below returns the last set below an offset, or the empty set.
+func (h *voterHistory) below(end kraft.Offset) kraft.Set {
+	for _, e := range slices.Backward(h.entries) {
+		if e.offset < end {
+			return e.voters
+		}
+	}
+	return 0
+}

@@ -1,0 +1,118 @@
+package quorate;
+
+import java.lang.reflect.Field;
+import java.nio.ByteBuffer;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.raft.ElectionState;
+import org.apache.kafka.raft.EpochState;
+import org.apache.kafka.raft.FollowerState;
+import org.apache.kafka.raft.KafkaRaftClient;
+import org.apache.kafka.raft.QuorumState;
+import org.apache.kafka.raft.RaftLog;
+import org.apache.kafka.raft.RaftResponse;
+import org.apache.kafka.raft.ReplicaKey;
+import org.apache.kafka.raft.RequestManager;
+import org.apache.kafka.raft.VoterSet;
+import org.apache.kafka.raft.internals.KRaftControlRecordStateMachine;
+import org.apache.kafka.server.common.OffsetAndEpoch;
+import org.apache.kafka.snapshot.RawSnapshotWriter;
+
+/** Reads the state of an initialized client without changing it. See peer.State. */
+final class Observer {
+  private static final List<String> ROLES =
+      List.of("Unattached", "Prospective", "Candidate", "Leader", "Follower", "Resigned");
+  private static final Field QUORUM = Releases.field(KafkaRaftClient.class, "quorum");
+  private static final Field CONTROLS = Releases.field(KafkaRaftClient.class, "partitionState");
+  private static final Field REQUESTS = Releases.field(KafkaRaftClient.class, "requestManager");
+  private static final Field STATE = Releases.field(QuorumState.class, "state");
+
+  private final QuorumState quorum;
+  private final KRaftControlRecordStateMachine controls;
+  private final RequestManager requests;
+  private final RaftLog log;
+  private final Machine machine;
+
+  private ByteBuffer previous = ByteBuffer.allocate(1024);
+  private ByteBuffer current = ByteBuffer.allocate(1024);
+  private VoterSet voterSet;
+  private List<ReplicaKey> sortedVoters;
+
+  Observer(KafkaRaftClient<Long> client, RaftLog log, Machine machine) {
+    this.quorum = (QuorumState) Releases.read(QUORUM, client);
+    this.controls = (KRaftControlRecordStateMachine) Releases.read(CONTROLS, client);
+    this.requests = (RequestManager) Releases.read(REQUESTS, client);
+    this.log = log;
+    this.machine = machine;
+  }
+
+  EpochState epochState() {
+    return (EpochState) Releases.read(STATE, quorum);
+  }
+
+  boolean expects(RaftResponse.Inbound response) {
+    return requests.isResponseExpected(response.source(), response.correlationId());
+  }
+
+  /** Returns the encoded state, or null if it has not changed since the last call. */
+  ByteBuffer changedState() {
+    ByteBuffer out = previous.clear();
+    previous = current;
+    current = out;
+
+    EpochState state = epochState();
+    int role = ROLES.indexOf(state.name());
+    if (role < 0) {
+      throw new Releases.Unsupported("the role " + state.name() + " is unknown");
+    }
+    out.put((byte) role);
+    putElection(out, state.election());
+    out.putLong(state.highWatermark().map(mark -> mark.offset()).orElse(-1L));
+    out.putLong(log.startOffset()).putLong(log.endOffset().offset()).putInt(lastEpoch());
+    putSnapshot(out, log.latestSnapshotId());
+    out.put((byte) (log.earliestSnapshotId().filter(id -> id.offset() == 0).isPresent() ? 1 : 0));
+    Optional<RawSnapshotWriter> fetching =
+        state instanceof FollowerState follower ? follower.fetchingSnapshot() : Optional.empty();
+    putSnapshot(out, fetching.map(RawSnapshotWriter::snapshotId));
+    out.putLong(machine.state().offset()).putLong(machine.state().hash());
+    out.putInt(machine.ledEpoch());
+    voters().forEach(voter -> putKey(out, voter));
+    return out.flip().equals(previous) ? null : out;
+  }
+
+  private int lastEpoch() {
+    try {
+      return log.lastFetchedEpoch();
+    } catch (KafkaException inconsistent) {
+      return -1;
+    }
+  }
+
+  private List<ReplicaKey> voters() {
+    if (voterSet != controls.lastVoterSet()) {
+      voterSet = controls.lastVoterSet();
+      sortedVoters =
+          voterSet.voterKeys().stream().sorted(Comparator.comparingInt(ReplicaKey::id)).toList();
+    }
+    return sortedVoters;
+  }
+
+  static void putElection(ByteBuffer out, ElectionState election) {
+    out.putInt(election.epoch()).putInt(election.leaderIdOrSentinel());
+    out.putInt(election.hasVoted() ? election.votedKey().id() : -1);
+  }
+
+  private static void putKey(ByteBuffer out, ReplicaKey key) {
+    Uuid directory = key.directoryId().orElse(Uuid.ZERO_UUID);
+    out.putInt(key.id());
+    out.putLong(directory.getMostSignificantBits()).putLong(directory.getLeastSignificantBits());
+  }
+
+  private static void putSnapshot(ByteBuffer out, Optional<OffsetAndEpoch> id) {
+    out.putLong(id.isPresent() ? id.get().offset() : 0);
+    out.putInt(id.isPresent() ? id.get().epoch() : 0);
+  }
+}

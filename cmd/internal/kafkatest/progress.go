@@ -1,0 +1,150 @@
+package kafkatest
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/cmd/internal/kafkatest/peer"
+	"github.com/quorate/quorate/spec/kraft"
+)
+
+// Limits on time, in milliseconds. The replicas run with Kafka's default timeouts.
+const (
+	// busyLimit is how long a replica may poll without waiting. Meanwhile it is polled once in busyInterval.
+	busyLimit, busyInterval = 300, 50
+	// A leader must resign if no majority has contacted it for two periods of check-quorum, plus a margin.
+	unheardLimit = 7000
+	// After the faults end, all nodes must apply a new record within settleLimit, and then keep their leader for
+	// calmPeriod, which exceeds the fetch timeout and check-quorum's period.
+	settleLimit, calmPeriod = 60_000, 3500
+)
+
+// watch holds the times that the checks of a running process need.
+type watch struct {
+	busySince int64 // 0 if it is not busy
+	// heard has the time of each node's last request. leadsSince is when the leader's epoch or voters last changed.
+	heard      [maxNodes]int64
+	leadsSince int64
+	epoch      int32
+	voters     []peer.Key
+}
+
+// watch checks a node after a call.
+func (c *cluster) watch(n *node, call *peer.Call, busy bool) {
+	w := &n.watch
+	if busy {
+		n.wake = c.now + busyInterval
+	}
+	if !busy || w.busySince == 0 {
+		w.busySince = c.now * int64(count(busy))
+	} else if c.now-w.busySince > busyLimit {
+		c.found(c.explainBusyLoop(n))
+	}
+	if n.role() != kraft.Leader || w.epoch != n.state.Epoch || !slices.Equal(w.voters, n.state.Voters) {
+		w.leadsSince, w.epoch, w.voters = c.now, n.state.Epoch*int32(count(n.role() == kraft.Leader)), n.state.Voters
+	}
+	if call.Op != peer.Poll || c.now-w.leadsSince <= unheardLimit || len(w.voters) == 1 {
+		return
+	}
+	heard := 0
+	for _, voter := range w.voters {
+		heard += count(voter.Node == n.Node || c.now-w.heard[voter.Node-1] <= unheardLimit)
+	}
+	if 2*heard <= len(w.voters) {
+		c.found(Finding{Kind: "leader without a majority does not resign", Node: n.Node,
+			Text: fmt.Sprintf("node %v still leads, although no majority has contacted it for %d ms", n.Key, unheardLimit)})
+	}
+}
+
+func count(b bool) int {
+	if b {
+		return 1
+	}
+	return 0
+}
+
+// settle ends all faults, and restarts nodes that exit, as a supervisor does. It then checks that the quorum works.
+func (c *cluster) settle() {
+	c.heal()
+	c.latency, c.slowPercent, c.lossPercent, c.duplicatePercent = calmLatency, 0, 0, 0
+	for _, n := range c.nodes {
+		if n.failsFlush {
+			c.kill(n)
+		}
+	}
+	if !c.judge.MayProgress() || c.judge.Stopped() && c.judge.Damage(1) != kraft.SnapshotNotAhead.ID {
+		return
+	}
+	var goal int64
+	for _, n := range c.nodes {
+		goal = max(goal, n.state.Applied+1)
+	}
+	behind := func(n *node) bool { return !n.up() || n.stopping || n.state.Applied < goal && c.canFindLeader(n) }
+	astray := func(n *node) bool { return n.role() != kraft.Follower && n != c.leader() && c.canFindLeader(n) }
+	var steady *node // the leader that all nodes have followed since a time
+	var since int64
+	var steadyEpoch int32
+	for end := c.now + settleLimit; c.now < end && !c.ended(); {
+		c.startAll()
+		l := c.leader()
+		switch {
+		case l == nil || slices.ContainsFunc(c.nodes, behind):
+			if steady = nil; l != nil && l.state.LogEnd < goal {
+				c.append(l, 1)
+			}
+		case l != steady || l.state.Epoch != steadyEpoch || slices.ContainsFunc(c.nodes, astray):
+			steady, steadyEpoch, since = l, l.state.Epoch, c.now
+		case c.now-since >= calmPeriod:
+			c.outcome.Progress = true
+			return
+		}
+		c.runUntil(500, nil)
+	}
+	if !c.ended() && c.judge.MayProgress() {
+		c.found(c.explainStall(slices.DeleteFunc(slices.Clone(c.nodes), func(n *node) bool { return !behind(n) }), goal))
+	}
+}
+
+// canFindLeader reports whether a node or one of its bootstrap servers is a voter. If all of those were removed, the
+// configuration is at fault.
+func (c *cluster) canFindLeader(n *node) bool {
+	l := c.leader()
+	return l == nil || slices.ContainsFunc(c.nodes, func(o *node) bool { return o.in(l.state.Voters) && (o == n || c.bootstrapsFrom(n, o)) })
+}
+
+func (c *cluster) bootstrapsFrom(n, server *node) bool {
+	config := c.config(n)
+	return slices.Contains(config.Bootstrap, server.Node) || slices.Contains(config.StaticVoters, server.Node)
+}
+
+func (c *cluster) show() {
+	for _, n := range c.nodes {
+		c.note(n.describe())
+	}
+}
+
+func (c *cluster) describe() string {
+	var list []string
+	for _, n := range c.nodes {
+		list = append(list, n.describe())
+	}
+	return strings.Join(list, "\n")
+}
+
+// standing returns the node's role, such as "follower" or "unattached observer".
+func (n *node) standing() string {
+	switch {
+	case !n.up():
+		return "down"
+	case !n.isVoter():
+		return strings.ToLower(n.role().String()) + " observer"
+	}
+	return strings.ToLower(n.role().String())
+}
+
+func (n *node) describe() string {
+	s := &n.state
+	return fmt.Sprintf("node %v: %s, epoch %d, leader %d, log %d to %d, last epoch %d, high watermark %d, snapshot %d, voters %v",
+		n.Key, n.standing(), s.Epoch, s.Leader, s.LogStart, s.LogEnd, s.LastEpoch, s.HighWatermark, s.Snapshot.End, s.Voters)
+}

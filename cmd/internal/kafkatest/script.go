@@ -1,0 +1,172 @@
+package kafkatest
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Script describes a run: a cluster, and the commands that are applied to it.
+type Script struct {
+	Setup    Setup
+	Commands []Command
+}
+
+// Setup holds the settings of a script's first line, such as "init voters=3 nodes=4 dynamic=1".
+type Setup map[string]int
+
+// setting describes a key of [Setup].
+type setting struct{ fallback, most int }
+
+const maxNodes = 7
+
+var settings = map[string]setting{
+	"seed":      {1, 1<<31 - 1},
+	"voters":    {3, maxNodes},
+	"nodes":     {0, maxNodes},   // 0: as many as voters
+	"brokers":   {0, maxNodes},   // the last nodes are brokers
+	"dynamic":   {0, 1},          // kraft.version
+	"autojoin":  {0, 1},          // controller.quorum.auto.join.enable
+	"bootstrap": {0, maxNodes},   // 0: all controllers; n: the initial voters from n on
+	"segment":   {1e6, 1e6},      // metadata.log.segment.ms
+	"chunk":     {1 << 20, 1e7},  // bytes in a response
+	"builds":    {0, 99_999_999}, // digit i from the right is the build of node i
+}
+
+func (s Setup) get(key string) int {
+	if value, ok := s[key]; ok {
+		return value
+	}
+	return settings[key].fallback
+}
+
+func (s Setup) nodes() int { return max(s.get("nodes"), s.get("voters")) }
+
+func (s Setup) check() error {
+	switch {
+	case s.get("voters") == 0 || s.get("segment") == 0 || s.get("chunk") == 0:
+		return errors.New("voters, segment and chunk must be positive")
+	case s.get("brokers") > s.nodes()-s.get("voters"):
+		return errors.New("there are more brokers than nodes that are not voters")
+	case s.get("bootstrap") > s.get("voters"):
+		return errors.New("bootstrap must name a voter")
+	}
+	return nil
+}
+
+// Command is a line of a script. An argument is a number, or [Leader].
+type Command struct {
+	Name string
+	Args []int
+}
+
+// Leader is the argument "L": the running leader of the highest epoch. If there is none, the command does nothing.
+const Leader = -1
+
+func (c Command) String() string {
+	text := c.Name
+	for _, arg := range c.Args {
+		if arg == Leader {
+			text += " L"
+		} else {
+			text += " " + strconv.Itoa(arg)
+		}
+	}
+	return text
+}
+
+func (s *Script) String() string {
+	var b strings.Builder
+	b.WriteString("init")
+	for _, key := range slices.Sorted(maps.Keys(s.Setup)) {
+		if s.Setup[key] != settings[key].fallback {
+			fmt.Fprintf(&b, " %s=%d", key, s.Setup[key])
+		}
+	}
+	for _, c := range s.Commands {
+		fmt.Fprint(&b, "\n", c)
+	}
+	return b.String() + "\n"
+}
+
+// ParseScript parses a script. Case, blank lines and comments after # do not matter.
+func ParseScript(text string) (*Script, error) {
+	if strings.ContainsRune(text, 0) {
+		return nil, errors.New("the script is UTF-16 or binary; save it as UTF-8")
+	}
+	var s *Script
+	lines := strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(strings.TrimPrefix(text, "\ufeff"))
+	for i, line := range strings.Split(lines, "\n") {
+		line, _, _ = strings.Cut(strings.ToLower(line), "#")
+		words := strings.Fields(line)
+		var err error
+		switch {
+		case len(words) == 0:
+		case (s == nil) != (words[0] == "init"):
+			err = errors.New("a script has one init line, which comes first")
+		case s == nil:
+			s = &Script{}
+			s.Setup, err = parseSetup(words[1:])
+		default:
+			var c Command
+			c, err = parseCommand(words, s.Setup.nodes())
+			s.Commands = append(s.Commands, c)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("line %d: %w", i+1, err)
+		}
+	}
+	if s == nil {
+		return nil, errors.New("the script is empty")
+	}
+	return s, nil
+}
+
+func parseSetup(words []string) (Setup, error) {
+	setup := Setup{}
+	for _, word := range words {
+		key, text, _ := strings.Cut(word, "=")
+		limits, known := settings[key]
+		if !known {
+			return nil, fmt.Errorf("unknown setting %q; there are %s", key, strings.Join(slices.Sorted(maps.Keys(settings)), ", "))
+		}
+		value, err := strconv.Atoi(text)
+		if err != nil || value < 0 || value > limits.most {
+			return nil, fmt.Errorf("%s must be a number from 0 to %d", key, limits.most)
+		}
+		setup[key] = value
+	}
+	return setup, setup.check()
+}
+
+// maxNumber limits durations and counts in a script.
+const maxNumber = 600_000
+
+func parseCommand(words []string, nodes int) (Command, error) {
+	c := Command{Name: words[0]}
+	kind, known := commands[c.Name]
+	if !known {
+		return c, fmt.Errorf("unknown command %q; there are %s", c.Name, strings.Join(slices.Sorted(maps.Keys(commands)), ", "))
+	}
+	parameters := strings.Fields(kind.parameters)
+	required := len(parameters) - strings.Count(kind.parameters, "[")
+	if n := len(words) - 1; n < required || n > len(parameters) && !strings.HasSuffix(kind.parameters, "...") {
+		return c, fmt.Errorf("usage: %s %s", c.Name, kind.parameters)
+	}
+	for i, word := range words[1:] {
+		value, err := strconv.Atoi(word)
+		switch isNode := strings.HasPrefix(parameters[min(i, len(parameters)-1)], "NODE"); {
+		case isNode && word == "l":
+			value = Leader
+		case isNode && (err != nil || value < 1 || value > nodes):
+			return c, fmt.Errorf("%s: %q is not L or a node from 1 to %d", c.Name, word, nodes)
+		case err != nil || value < 0 || value > maxNumber:
+			return c, fmt.Errorf("%s: %q is not a number from 0 to %d", c.Name, word, maxNumber)
+		}
+		c.Args = append(c.Args, value)
+	}
+	return c, nil
+}

@@ -1,0 +1,58 @@
+package kafkatest
+
+import (
+	"maps"
+	"slices"
+)
+
+// Shows returns the finding of a kind, or nil.
+func (o *Outcome) Shows(kind string) *Finding {
+	if i := slices.IndexFunc(o.Findings, func(f Finding) bool { return f.Kind == kind }); i >= 0 {
+		return &o.Findings[i]
+	}
+	return nil
+}
+
+// Shrink returns a script with fewer commands and settings that still has a finding of the given kind. It plays at
+// most the given number of scripts.
+func (l *Lab) Shrink(s *Script, kind string, runs int) (*Script, error) {
+	quiet := Lab{Builds: l.Builds, Dir: l.Dir}
+	var err error
+	return shrink(s, func(candidate *Script) bool {
+		if runs--; runs < 0 || err != nil {
+			return false
+		}
+		var o *Outcome
+		o, err = quiet.Play(candidate)
+		return err == nil && o.Shows(kind) != nil
+	}), err
+}
+
+func shrink(best *Script, fails func(*Script) bool) *Script {
+	try := func(candidate *Script) bool {
+		ok := fails(candidate)
+		if ok {
+			best = candidate
+		}
+		return ok
+	}
+	for before := ""; before != best.String(); {
+		before = best.String()
+		for size := max(len(best.Commands)/2, 1); size > 0; size /= 2 {
+			for end := len(best.Commands); end > 0; end -= size {
+				try(&Script{best.Setup, slices.Concat(best.Commands[:max(end-size, 0)], best.Commands[end:])})
+			}
+		}
+		for _, key := range slices.Sorted(maps.Keys(best.Setup)) {
+			simpler := maps.Clone(best.Setup)
+			if delete(simpler, key); key == "nodes" {
+				simpler[key] = best.Setup.nodes() - 1
+			}
+			// Parsing checks that the commands still fit the cluster.
+			if candidate, err := ParseScript((&Script{simpler, best.Commands}).String()); err == nil && candidate.String() != best.String() && simpler.nodes() <= best.Setup.nodes() {
+				try(candidate)
+			}
+		}
+	}
+	return best
+}

@@ -1,0 +1,137 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorate/quorate/checker/command"
+	"github.com/quorate/quorate/checker/report"
+	"github.com/quorate/quorate/cmd/internal/kafkatest"
+)
+
+// kafkaPlay holds the flags of kafka play.
+type kafkaPlay struct {
+	kafkaFlags
+	output command.Output
+	logs   string
+}
+
+func newKafkaPlay() *cobra.Command {
+	p := &kafkaPlay{}
+	cmd := &cobra.Command{
+		Use:   "play BUG|SCRIPT|SEED [BUILD...]",
+		Short: "Replay a known bug, a script or a seed on Kafka builds, and print its story",
+		Long: `Run one schedule on each BUILD (default: latest), and print what happened. The schedule is that of
+a known bug (quorate kafka bugs), a script file (docs/test-kafka.md), or a seed of kafka test.
+
+Exit codes: 0 nothing new, 1 a new finding, 2 the script or the build could not be run.`,
+		Example: `  quorate kafka play split-brain 4.4.0
+  quorate kafka play split-brain out/patched-classes:4.4.0 -fail-on-known
+  quorate kafka play script.txt 4.1.0 -format html -o run.html
+  quorate kafka play 17 4.0.0 -logs out/logs`,
+		Args: some("kafka play: name a known bug, a script or a seed"),
+		RunE: p.run,
+	}
+	p.register(cmd)
+	p.output.Register(cmd)
+	f := cmd.Flags()
+	f.Lookup("format").Usage = "output format: text or json, or svg, html or itf for the steps that led to each finding"
+	f.BoolVar(&p.output.Details, "details", false, "print every action of the specification")
+	f.StringVar(&p.logs, "logs", "", "write each node's log at TRACE to this directory")
+	return cmd
+}
+
+// kafkaSchedule returns a function that runs the schedule that an argument names.
+func kafkaSchedule(name string) (func(*kafkatest.Lab) (*kafkatest.Outcome, error), error) {
+	file, err := os.ReadFile(name)
+	text := string(file)
+	if err != nil {
+		if seed, err := strconv.ParseUint(name, 10, 31); err == nil {
+			return func(l *kafkatest.Lab) (*kafkatest.Outcome, error) { return l.Random(int(seed)) }, nil
+		}
+		bug := kafkatest.BugNamed(name)
+		if bug == nil {
+			return nil, fmt.Errorf("%w, and it is neither a seed nor a bug that `quorate kafka bugs` lists", err)
+		}
+		text = bug.Script()
+	}
+	script, err := kafkatest.ParseScript(text)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	return func(l *kafkatest.Lab) (*kafkatest.Outcome, error) { return l.Play(script) }, nil
+}
+
+func (p *kafkaPlay) run(cmd *cobra.Command, args []string) error {
+	if p.logs != "" && len(args) > 2 {
+		return errors.New("-logs needs a single build")
+	}
+	schedule, err := kafkaSchedule(args[0])
+	if err = errors.Join(err, p.output.Check()); err != nil {
+		return err
+	}
+	environments, err := p.environments(cmd, args[1:])
+	if err == nil && p.logs != "" {
+		err = os.MkdirAll(p.logs, 0o755)
+	}
+	if err != nil {
+		return err
+	}
+	verdict := command.Holds
+	text, lines := report.TextOrJSON(cmd.OutOrStdout(), p.output.Format == "json")
+	if p.output.Draws() && p.output.File == "" {
+		text = cmd.ErrOrStderr()
+	}
+	for _, e := range environments {
+		lab, end, err := e.Open(command.Context(cmd))
+		if err != nil {
+			return err
+		}
+		lab.Record, lab.Logs = true, p.logs
+		o, err := schedule(lab)
+		if end(); err != nil {
+			return err
+		}
+		printKafkaRun(text, lab.Releases(), o, p.output.Details)
+		for i := range o.Findings {
+			if p.fails(&o.Findings[i]) {
+				verdict = command.Violated
+			}
+			p.output.Behaviours = slices.Insert(p.output.Behaviours, 0, o.Story.Diagram(&o.Findings[i]))
+		}
+		if lines != nil {
+			run := map[string]any{"releases": lab.Releases(), "script": o.Script.String(), "steps": o.Steps, "progress": o.Progress, "findings": append([]kafkatest.Finding{}, o.Findings...)}
+			if err := lines.Encode(run); err != nil {
+				return err
+			}
+		}
+	}
+	return p.output.End(verdict)
+}
+
+func printKafkaRun(w io.Writer, releases string, o *kafkatest.Outcome, details bool) {
+	init, _, _ := strings.Cut(o.Script.String(), "\n")
+	fmt.Fprintf(w, "Kafka %s\n seconds  > %s\n%s\n", releases, init, o.Story.Text(details))
+	for _, f := range o.Findings {
+		status := "new finding"
+		if f.Known {
+			status = "known bug"
+		}
+		first, _, _ := strings.Cut(f.Text, "\n")
+		fmt.Fprintf(w, "Kafka %s: %s (%s): %s\n%s", releases, f.Kind, status, first, report.Prefixed("    ", f.Exception))
+	}
+	if len(o.Findings) == 0 {
+		fmt.Fprintf(w, "Kafka %s: no finding in %d steps", releases, o.Steps)
+		if !o.Progress {
+			fmt.Fprint(w, "; progress was not checked")
+		}
+		fmt.Fprintln(w)
+	}
+}

@@ -1,0 +1,204 @@
+package kraft
+
+import "fmt"
+
+// "Kafka as released" is the protocol with the differences below. docs/divergence.md lists them, and the properties
+// that still hold.
+
+// Release is a Kafka release without its patch level: 401 is 4.1.
+type Release int
+
+// ParseRelease returns the release of a version such as "4.1.0" or "4.5.0-SNAPSHOT".
+func ParseRelease(version string) (Release, error) {
+	var major, minor Release
+	if _, err := fmt.Sscanf(version, "%d.%d", &major, &minor); err != nil || major < 0 || minor < 0 || minor > 99 {
+		return 0, fmt.Errorf("%q is not a Kafka version, such as 4.1.0", version)
+	}
+	return 100*major + minor, nil
+}
+
+func (r Release) String() string { return fmt.Sprintf("%d.%d", r/100, r%100) }
+
+// Version returns the features of the release's replicas.
+func (r Release) Version() Version {
+	if r >= 400 {
+		return PreVote
+	}
+	return 0
+}
+
+// Switch is a difference between Kafka's replicas and the protocol.
+type Switch struct {
+	ID, Title string
+	// From and To are the first and the last release with the difference. 0 means no limit.
+	From, To Release
+	// Override changes the rules. If it is nil, the difference is not a decision of one rule: validators apply it, and
+	// models omit it.
+	Override func(*Rules)
+	// Conditional is set if the difference applies only to some replicas or at some times, as its title says.
+	Conditional bool
+	// Bug is set for a step that must be reported. Validators do not allow it; only models include it.
+	Bug bool
+}
+
+// In reports whether a release has the difference.
+func (s *Switch) In(r Release) bool { return r >= s.From && (s.To == 0 || r <= s.To) }
+
+// Differences that validators allow.
+var (
+	AsksBootstrapServers = &Switch{
+		ID: "asks-bootstrap-servers", Title: "a voter whose leader does not answer fetches from the bootstrap servers", From: 400,
+		Override: func(r *Rules) { r.MayAsk = func(*Ctx, *Replica, ID) bool { return true } },
+	}
+	FetchesFromItself = &Switch{
+		ID: "fetches-from-itself", Title: "a replica that is among its own bootstrap servers fetches from itself",
+	}
+	ProspectiveIgnoresLeader = &Switch{
+		ID: "prospective-ignores-leader", Title: "a prospective voter stays prospective when it hears of the leader that it already knows", From: 400,
+		Override: func(r *Rules) {
+			clean := r.Follows
+			r.Follows = func(r *Replica) bool { return clean(r) && r.Election.Leader == Nobody }
+		},
+	}
+	VoteRestartsPreVote = &Switch{
+		ID: "vote-restarts-pre-vote", Title: "a prospective voter that grants a vote forgets the pre-votes that it has", From: 400,
+	}
+	ResignedForgetsHighWatermark = &Switch{
+		ID: "resigned-forgets-high-watermark", Title: "a leader forgets its high watermark when it resigns",
+		Override: func(r *Rules) { r.Resigned = func(r *Replica) { r.HighWatermark = Unknown } },
+	}
+	SnapshotOfFormerCommit = &Switch{
+		ID: "snapshot-of-former-commit", Title: "a replica without a high watermark takes a snapshot below the one that it had before",
+	}
+	UnwrittenEpochCounts = &Switch{
+		ID: "unwritten-epoch-counts", Title: "a leader that resigns before its first record still compares logs by its epoch",
+	}
+	LeaderForgetsVote = &Switch{
+		ID: "leader-forgets-vote", Title: "a leader drops its vote for itself",
+	}
+	FollowerForgetsVote = &Switch{
+		ID: "follower-forgets-vote", Title: "a follower drops its vote", To: 309,
+	}
+	SoleVoterStandsAtOnce = &Switch{
+		ID: "sole-voter-stands-at-once", Title: "a sole voter that restarts as resigned stands without first leaving its epoch", From: 400,
+	}
+	RemovedLeaderLeavesEpoch = &Switch{
+		ID: "removed-leader-leaves-epoch", Title: "a resigned leader that is no voter moves to the next epoch, although it has no Pre-Vote", To: 309,
+	}
+	UpdateVoterNamesLeader = &Switch{
+		ID: "update-voter-names-leader", Title: "a replica learns the epoch and leader from a response to UpdateRaftVoter, which counts as a fetch",
+	}
+	ObserverRefusesPreVotes = &Switch{
+		ID: "observer-refuses-pre-votes", Title: "an observer that has fetched from its leader refuses pre-votes", From: 400,
+		Override: func(r *Rules) {
+			clean := r.MayGrant
+			r.MayGrant = func(c *Ctx, r *Replica, m *Msg) bool { return clean(c, r, m) && !r.HasFetched }
+		},
+	}
+	OnlyVotersStand = &Switch{
+		ID: "only-voters-stand", Title: "a replica does not stand for election once its log has its removal, committed or not",
+		Override: func(r *Rules) { r.Electable = func(c *Ctx, r *Replica) bool { return c.IsVoter(r) } },
+	}
+	TruncationNotFlushed = &Switch{
+		ID: "truncation-not-flushed", Title: "a truncation is flushed only with the next append",
+		Override: func(r *Rules) {
+			appendsFlushed := func(r *Replica) bool { return r.FlushedEnd() == r.Log.End() }
+			r.MayAcknowledge, r.MayClaim = appendsFlushed, appendsFlushed
+			r.MayAppend = func(*Replica) bool { return true }
+		},
+	}
+	BrokerDoesNotFlush = &Switch{
+		ID: "broker-does-not-flush", Title: "a broker fetches and takes snapshots without flushing its log", Conditional: true,
+		Override: func(r *Rules) {
+			always := func(*Replica) bool { return true }
+			r.MayAcknowledge, r.MaySnapshotUnflushed = always, always
+		},
+	}
+	ZeroCheckpointKeepsLog = &Switch{
+		ID: "zero-checkpoint-keeps-log", Title: "while a leader has its zero checkpoint, it sends only empty replicas to a snapshot", Conditional: true,
+		Override: func(r *Rules) {
+			r.BelowLog = func(r *Replica, m *Msg) bool { return m.Offset == 0 && r.Snapshots.Latest().End > 0 }
+		},
+	}
+	LogStartFallsBack = &Switch{
+		ID: "log-start-falls-back", Title: "after a restart, the log starts at its first segment again",
+	}
+)
+
+// Bugs. docs/findings.md describes them.
+var (
+	LostCandidateRestarts = &Switch{
+		ID: "lost-candidate-restarts", Title: "a candidate that lost and followed the winner restarts as a candidate of that epoch", From: 400, Bug: true,
+		Override: func(r *Rules) {
+			clean := r.RoleAtStart
+			r.RoleAtStart = func(c *Ctx, r *Replica) Role {
+				if r.Election.Voted == r.ID && r.Election.Leader != r.ID {
+					r.Election.Leader, r.Stored.Leader = Nobody, Nobody
+				}
+				return clean(c, r)
+			}
+		},
+	}
+	SnapshotNotAhead = &Switch{
+		ID: "snapshot-not-ahead", Title: "a snapshot is installed only if it is ahead of the log by epoch, then by offset", Bug: true,
+		Override: func(r *Rules) {
+			clean := r.Wants
+			r.Wants = func(r *Replica, s Snapshot) bool {
+				last := r.Log.LastEpoch()
+				return clean(r, s) && (s.Epoch > last || s.Epoch == last && s.End > r.Log.End())
+			}
+		},
+	}
+	// StaleVoterSet reads the former log end from the disk, so it needs TruncationNotFlushed and covers only the first
+	// append after a truncation. Kafka remembers that offset until it restarts.
+	StaleVoterSet = &Switch{
+		ID: "stale-voter-set", Title: "after a truncation, a replica skips the voter records below its former log end", Bug: true,
+		Override: func(r *Rules) {
+			clean := r.VotersFrom
+			r.VotersFrom = func(r *Replica, after Happened) Set {
+				if _, at := r.Log.lastVoters(); after == Appended && r.Role != Leader && at < r.Disk.End() {
+					return r.Voters
+				}
+				return clean(r, after)
+			}
+		},
+	}
+	EmptyVoterSet = &Switch{
+		ID: "empty-voter-set", Title: "a snapshot that ends just before a voter record discards the set that a truncation would restore", Bug: true,
+		Override: func(r *Rules) {
+			clean := r.VotersFrom
+			r.VotersFrom = func(r *Replica, after Happened) Set {
+				voters := clean(r, after)
+				if after == Truncated && voters != r.Voters && r.Snapshots.endsAt(r.Log.End()) {
+					return 0
+				}
+				return voters
+			}
+		},
+	}
+)
+
+// Switches lists all differences.
+var Switches = []*Switch{
+	AsksBootstrapServers, FetchesFromItself, ProspectiveIgnoresLeader, ResignedForgetsHighWatermark, LeaderForgetsVote, FollowerForgetsVote,
+	SoleVoterStandsAtOnce, RemovedLeaderLeavesEpoch, UpdateVoterNamesLeader, ObserverRefusesPreVotes, OnlyVotersStand, TruncationNotFlushed,
+	VoteRestartsPreVote, SnapshotOfFormerCommit, UnwrittenEpochCounts, BrokerDoesNotFlush, ZeroCheckpointKeepsLog, LogStartFallsBack,
+	LostCandidateRestarts, SnapshotNotAhead, StaleVoterSet, EmptyVoterSet,
+}
+
+// ReleasedRules returns the rules that a release's replicas follow when they hit no bug. Conditional differences
+// and bugs apply only if they are named.
+func ReleasedRules(release Release, also ...*Switch) *Rules {
+	r := CleanRules()
+	for _, s := range Switches {
+		if s.Override != nil && s.In(release) && !s.Conditional && !s.Bug {
+			s.Override(r)
+		}
+	}
+	for _, s := range also {
+		if s.Override != nil && s.In(release) {
+			s.Override(r)
+		}
+	}
+	return r
+}
