@@ -24,14 +24,21 @@ type term struct {
 	activated chan struct{}
 	active    bool
 	ended     chan struct{} // closed when the node no longer leads in this epoch
-	sessions  *brokers.Sessions
+	// superseded is set when the term has ended, or when records of a later epoch are applied.
+	superseded atomic.Bool
+	pipeline   pipeline
+	sessions   *brokers.Sessions
 	// committed is a read-only copy of the applied metadata, which needs no lock.
 	committed atomic.Pointer[image.Image]
 }
 
-// publish updates the committed metadata of a term, which may be nil. Only the state machine's goroutine may call it.
-func (c *Controller) publish(t *term) {
+// publish updates the committed metadata of a term, which may be nil, after records of an epoch were applied. Only the
+// state machine's goroutine may call it.
+func (c *Controller) publish(t *term, epoch int32) {
 	if t != nil {
+		if epoch > t.epoch {
+			t.superseded.Store(true)
+		}
 		m, _ := c.copyImage()
 		t.committed.Store(m)
 	}
@@ -65,6 +72,7 @@ func (c *Controller) LeaderChange(l node.Leadership) {
 	c.begins(start{})
 	c.stepsDown()
 	if t := c.term.Swap(nil); t != nil {
+		t.superseded.Store(true)
 		close(t.ended)
 	}
 	if !l.Self {
@@ -73,7 +81,8 @@ func (c *Controller) LeaderChange(l node.Leadership) {
 	c.claims(l.Epoch)
 	t := &term{epoch: l.Epoch, activated: make(chan struct{}), ended: make(chan struct{})}
 	t.sessions = brokers.NewSharedSessions(cmp.Or(c.cfg.SessionTimeout, defaultSessions), new(sync.Mutex))
-	c.publish(t)
+	t.pipeline.c, t.pipeline.t = c, t
+	c.publish(t, t.epoch)
 	c.term.Store(t)
 	c.startTasks(t)
 	records, err := c.activation()

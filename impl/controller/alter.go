@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/brokers"
+	"github.com/quorate/quorate/impl/image"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -135,12 +136,7 @@ func (c *Controller) drain() {
 			return
 		}
 		q.mu.Unlock()
-		if end, err := c.takeTurn(context.Background(), ordinary, group[0].came); err != nil {
-			refuseAll(group, err)
-		} else {
-			c.commit(group)
-			end()
-		}
+		c.commit(group)
 		for _, ch := range group {
 			close(ch.done)
 		}
@@ -150,24 +146,28 @@ func (c *Controller) drain() {
 // maxTogether is the maximum number of changes in one batch.
 const maxTogether = 500
 
-// commit validates changes and commits their records as one batch. It holds c.queue, so the state includes all
-// earlier decisions. Nothing is committed if another node has become leader in the meantime.
+// commit validates changes and commits their records as one batch. Nothing is committed if another node has become
+// leader in the meantime.
 func (c *Controller) commit(group []*change) {
-	ctx := context.Background()
-	epoch, quorum := c.activeEpoch(), c.quorum.Load()
-	last := node.ErrNotLeader
-	if epoch > 0 && quorum != nil {
-		switch before, all := c.configRecords(group); {
+	var tooLarge error
+	last := <-c.begin(context.Background(), ordinary, group[0].came, func(m *image.Image, _ *brokers.Env) [][][]byte {
+		switch before, all := c.configRecords(m, group); {
 		case len(all) > brokers.MaxRecords:
-			last = errTooManyRecords
+			tooLarge = errTooManyRecords
+		case sizeOf(all) > maxBatchBytes: // the node would refuse it, which fails the later decisions too
+			tooLarge = errTooManyBytes
 		case len(all) > 0:
-			c.writes(epoch)
-			last = proposeAll(*quorum, epoch, slices.Values(append(chunksOf(before, maxBatchRecords), all)))
-		default: // the response depends on the state, which must not be stale
-			_, last = (*quorum).Read(ctx)
+			return append(c.batches(before), all)
+		}
+		return nil
+	})
+	if last != nil { // a refusal may be based on records that were never committed
+		for _, ch := range group {
+			clear(ch.refused)
 		}
 	}
-	if errors.Is(last, node.ErrTooLarge) && len(group) > 1 {
+	last = cmp.Or(last, tooLarge)
+	if errors.Is(last, node.ErrTooLarge) && !errors.Is(last, node.ErrUnknown) && len(group) > 1 {
 		for i := range group {
 			clear(group[i].refused)
 			c.commit(group[i : i+1])
@@ -188,4 +188,7 @@ func refuseAll(group []*change, err error) {
 	}
 }
 
-var errTooManyRecords = fmt.Errorf("%w: the request would write more than %d metadata records: split it", node.ErrTooLarge, brokers.MaxRecords)
+var (
+	errTooManyRecords = fmt.Errorf("%w: the request would write more than %d metadata records: split it", node.ErrTooLarge, brokers.MaxRecords)
+	errTooManyBytes   = fmt.Errorf("%w: the request would write more than %d bytes of metadata records: split it", node.ErrTooLarge, maxBatchBytes)
+)

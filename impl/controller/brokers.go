@@ -38,8 +38,14 @@ func (c *Controller) heartbeat(ctx context.Context, q *kmsg.BrokerHeartbeatReque
 	}
 	now := time.Now()
 	t.sessions.Heard(q, now)
-	if resp := brokers.UnchangedHeartbeat(t.committed.Load(), q, t.sessions, now); resp != nil {
+	m := t.committed.Load()
+	if resp := brokers.UnchangedHeartbeat(m, q, t.sessions, now); resp != nil {
 		return resp
+	}
+	if q.CurrentMetadataOffset < m.Brokers[q.BrokerID].Offset {
+		// The pipeline predicts offsets without control records, so its offset of the registration may be too low.
+		q = new(*q)
+		q.CurrentMetadataOffset = -1
 	}
 	release := t.sessions.Hold(q, now)
 	defer func() { release(time.Now()) }()

@@ -29,8 +29,7 @@ type configBatch struct {
 
 // configRecords returns the records of the valid changes in a group, and sets the refusals of the others. The
 // records in atomic need one batch, and those in before precede it.
-func (c *Controller) configRecords(group []*change) (before, atomic [][]byte) {
-	m, _ := c.copyImage()
+func (c *Controller) configRecords(m *image.Image, group []*change) (before, atomic [][]byte) {
 	b := configBatch{cfg: &c.cfg, m: m, rules: brokers.RulesOf(m, c.cfg.Settings), voters: c.voters(), changed: map[resource]map[string]*string{}}
 	for _, ch := range group {
 		for i := range ch.resources {

@@ -101,7 +101,7 @@ type Controller struct {
 	chunk     int // records in one batch of an activation; 0 means maxBatchRecords
 	describes int // bytes of configurations in one response; 0 means maxDescribed
 	changes   changeQueue
-	queue     queue // held from reading the state for a decision until its records are applied
+	queue     queue // held from reading the state for a decision until its records are submitted
 }
 
 // Config configures a [Controller].
@@ -148,7 +148,8 @@ type Config struct {
 	// Loaded, if not nil, is called after loading a committed snapshot with a metadata.version. From then on, the
 	// bootstrap files are not needed.
 	Loaded func() error
-	// Decided, if not nil, is called after each decision with its queue time and its processing time.
+	// Decided, if not nil, is called after each decision with its queue time and its processing time, which
+	// excludes the commit.
 	Decided func(waited, took time.Duration)
 	// CheckNode, if not nil, can refuse a change of the configuration of a controller, or of the cluster's defaults.
 	CheckNode func(NodeChange) error
@@ -192,7 +193,7 @@ func (c *Controller) Apply(b node.Batch) error {
 	if err := c.state.Apply(b); err != nil {
 		return err
 	}
-	c.publish(c.term.Load())
+	c.publish(c.term.Load(), b.Epoch)
 	if c.knownID() == "" { // applying the record makes the node adopt the id
 		c.replayed(b, nil)
 		return c.learn()
@@ -207,7 +208,7 @@ func (c *Controller) Load(r node.SnapshotReader) error {
 	if err := c.state.Load(r); err != nil {
 		return err
 	}
-	c.publish(c.term.Load())
+	c.publish(c.term.Load(), r.ID().Epoch)
 	known := c.knownID() != ""
 	if !known {
 		c.loaded(r.ID(), nil)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"iter"
 	"math/rand/v2"
-	"slices"
 	"time"
 
 	"github.com/quorate/quorate/impl/brokers"
@@ -16,8 +15,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// This file runs the decisions of package brokers one at a time, each after all earlier ones are committed and
-// applied. Two decisions from the same metadata could undo each other (KAFKA-13173).
+// This file runs the decisions of package brokers one at a time, each on the result of all earlier ones. Two decisions
+// from the same metadata could undo each other (KAFKA-13173).
 
 // decision returns the records and the response for a request.
 type decision[Q kmsg.Request, R kmsg.Response] = func(*image.Image, Q, *brokers.Env) ([][]byte, R)
@@ -42,31 +41,45 @@ func priorityOf(q kmsg.Request) priority {
 	return ordinary
 }
 
-// decide runs a decision and commits its records, in order, before the next decision starts.
+// decide runs a decision, and waits until its records are committed and applied.
 func (c *Controller) decide(ctx context.Context, p priority, by func(*image.Image, *brokers.Env) [][]byte) error {
-	t, quorum := c.activeTerm(), c.quorum.Load()
-	if t == nil || quorum == nil {
-		return node.ErrNotLeader
-	}
-	end, err := c.takeTurn(ctx, p, time.Now())
-	if err != nil {
-		return err
-	}
-	defer end()
-	m, next := c.copyImage()
-	if c.term.Load() != t {
-		return node.ErrNotLeader
-	}
-	all := by(m, c.env(t, next))
-	if len(all) == 0 { // the response depends on the state, which may be stale
-		_, err := (*quorum).Read(context.Background())
-		return err
-	}
-	c.writes(t.epoch)
-	return proposeAll(*quorum, t.epoch, slices.Values(chunksOf(all, cmp.Or(c.chunk, maxBatchRecords))))
+	return <-c.begin(ctx, p, time.Now(), func(m *image.Image, e *brokers.Env) [][][]byte { return c.batches(by(m, e)) })
 }
 
-// takeTurn waits until all earlier decisions are done. The argument asked is the time when this decision was
+func (c *Controller) batches(records [][]byte) [][][]byte {
+	return chunksOf(records, cmp.Or(c.chunk, maxBatchRecords))
+}
+
+// begin runs a decision that returns batches, and submits them. The channel receives the outcome. The decision may
+// see uncommitted records, so nothing that it computed may be revealed unless the outcome is nil. It must not keep
+// or modify the image.
+func (c *Controller) begin(ctx context.Context, p priority, asked time.Time, by func(*image.Image, *brokers.Env) [][][]byte) <-chan error {
+	failed := func(err error) <-chan error {
+		done := make(chan error, 1)
+		done <- err
+		return done
+	}
+	t := c.activeTerm()
+	if t == nil || c.quorum.Load() == nil {
+		return failed(node.ErrNotLeader)
+	}
+	end, err := c.takeTurn(ctx, p, asked)
+	if err != nil {
+		return failed(err)
+	}
+	defer end()
+	r := t.pipeline.state()
+	if t.superseded.Load() {
+		return failed(node.ErrNotLeader)
+	}
+	batches := by(r.image, c.env(t, r.next))
+	if len(batches) > 0 {
+		c.writes(t.epoch)
+	}
+	return t.pipeline.submit(r, batches)
+}
+
+// takeTurn waits until all earlier decisions are made. The argument asked is the time when this decision was
 // requested.
 func (c *Controller) takeTurn(ctx context.Context, p priority, asked time.Time) (end func(), err error) {
 	if err := c.queue.enter(ctx, p); err != nil {

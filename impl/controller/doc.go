@@ -19,8 +19,9 @@
 // that record.
 //
 // Package brokers handles the requests of brokers, and the client requests that they forward in an Envelope.
-// decide.go runs one decision at a time, each on the result of all earlier ones. queue.go orders the waiting
-// requests, which heartbeats that change nothing bypass (brokers.go). authorize.go authorizes clients.
+// decide.go runs one decision at a time, each on the result of all earlier ones. pipeline.go commits them
+// in groups, and responses wait for the commit. queue.go orders the waiting requests,
+// which heartbeats that change nothing bypass (brokers.go). authorize.go authorizes clients.
 //
 // configs.go validates configuration changes by the rules of package configdef. docs/divergence.md lists
 // the intended differences from Kafka's controller.

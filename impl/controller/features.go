@@ -61,8 +61,8 @@ func (c *Controller) Finalized() (levels []wire.Feature, offset int64) {
 // (KIP-1262).
 func (c *Controller) updateFeatures(ctx context.Context, q *kmsg.UpdateFeaturesRequest) kmsg.Response {
 	resp := kmsg.NewPtrUpdateFeaturesResponse()
-	epoch, quorum := c.activeEpoch(), c.quorum.Load()
-	if epoch <= 0 || quorum == nil {
+	t, quorum := c.activeTerm(), c.quorum.Load()
+	if t == nil || quorum == nil {
 		resp.ErrorCode = notController
 		return resp
 	}
@@ -72,6 +72,8 @@ func (c *Controller) updateFeatures(ctx context.Context, q *kmsg.UpdateFeaturesR
 		return resp
 	}
 	defer end()
+	t.pipeline.drain() // the checks read the committed state, and later decisions depend on the new levels
+	epoch := t.epoch
 	levels := c.levels()
 	for _, u := range q.FeatureUpdates {
 		levels[u.Feature] = u.MaxVersionLevel

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/impl/brokers"
@@ -58,37 +59,46 @@ func (c *Controller) every(t *term, interval time.Duration, task func() error) {
 		case <-tick.C:
 		}
 		switch err := task(); {
-		case err == nil, errors.Is(err, node.ErrBusy), errors.Is(err, node.ErrNotLeader), errors.Is(err, node.ErrUnknown), errors.Is(err, node.ErrStopped):
+		case err == nil, errors.Is(err, node.ErrBusy), lostLeadership(err):
 		default:
 			slog.Warn("a periodic task of the controller failed", "node", c.cfg.Node, "error", err)
 		}
 	}
 }
 
-// fenceExpired fences the brokers whose sessions have expired, one at a time.
-func (c *Controller) fenceExpired(t *term) error {
-	for {
-		if _, due := t.sessions.Ended(t.committed.Load(), time.Now()); !due {
-			return nil
-		}
-		var id int32
-		var fence [][]byte
-		err := c.decide(context.Background(), lifecycle, func(m *image.Image, e *brokers.Env) [][]byte {
-			var due bool
-			if id, due = e.Sessions.Ended(m, e.Now); !due {
+// fenceExpired fences the brokers whose sessions have expired, one in each decision.
+func (c *Controller) fenceExpired(t *term) (err error) {
+	type fencing struct {
+		id   int32
+		done <-chan error
+	}
+	var all []fencing
+	for _, due := t.sessions.Ended(t.committed.Load(), time.Now()); due; {
+		var f fencing
+		due = false
+		f.done = c.begin(context.Background(), lifecycle, time.Now(), func(m *image.Image, e *brokers.Env) [][][]byte {
+			id, ended := e.Sessions.Ended(m, e.Now)
+			if !ended || slices.ContainsFunc(all, func(f fencing) bool { return f.id == id }) { // its fencing has failed
 				return nil
 			}
-			// With many partitions this takes long enough for a heartbeat to arrive.
-			if all := brokers.Fence(m, id, e); e.Sessions.Expired(m.Brokers[id], time.Now()) {
-				fence = all
+			records := brokers.Fence(m, id, e)
+			// With many partitions that takes long enough for a heartbeat to arrive.
+			if f.id, due = id, e.Sessions.Expired(m.Brokers[id], time.Now()); !due {
+				return nil
 			}
-			return fence
+			return c.batches(records)
 		})
-		if err != nil || fence == nil {
-			return err
+		if due {
+			all = append(all, f)
 		}
-		slog.Warn("fencing a broker whose heartbeats have stopped", "node", c.cfg.Node, "broker", id)
 	}
+	for _, f := range all {
+		failed := <-f.done
+		if err = cmp.Or(err, failed); failed == nil {
+			slog.Warn("fencing a broker whose heartbeats have stopped", "node", c.cfg.Node, "broker", f.id)
+		}
+	}
+	return err
 }
 
 // balance moves leadership to preferred replicas.
@@ -115,7 +125,7 @@ func (c *Controller) writeNoOp(t *term, last *int64) error {
 	if err := c.queue.enter(context.Background(), ordinary); err != nil { // a decision relies on the next offset
 		return err
 	}
-	defer c.queue.leave()
-	_, err := (*c.quorum.Load()).ProposeIn(context.Background(), t.epoch, [][]byte{metadata.AppendNoOp(nil)})
-	return err
+	done := t.pipeline.submit(t.pipeline.state(), [][][]byte{{metadata.AppendNoOp(nil)}})
+	c.queue.leave()
+	return <-done
 }

@@ -6,4 +6,6 @@
 // Read [Partition] first, then [Rules.Change], which makes every decision. controller.go has the controller's
 // actions, and broker.go the brokers'. `quorate metadata check` also validates a cluster's metadata log with
 // [Partition.Judge] and Change.
+//
+// pipeline_test.go specifies how kraftd's controller decides before its earlier decisions are committed.
 package leadership

@@ -1,0 +1,204 @@
+package controller
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/quorate/quorate/impl/image"
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/kafka/records"
+)
+
+// pipeline lets a term's decisions run before the earlier ones are committed. It writes them in order, one group at
+// a time, so all decisions that were made during one commit share the next. spec/leadership/pipeline_test.go
+// specifies it.
+//
+// Only the holder of [Controller].queue may call its methods.
+type pipeline struct {
+	c *Controller
+	t *term
+
+	mu      sync.Mutex
+	current *run // the run with uncommitted decisions, or nil; guarded by mu
+}
+
+// run is a series of decisions, each on the result of the one before. If one fails, all later ones fail too, and the
+// next run starts from the committed state.
+type run struct {
+	// These fields belong to the holder of the queue. The records in unapplied are replayed only if another decision
+	// needs them.
+	image     *image.Image
+	next      int64 // the offset after the records in image
+	unapplied [][][]byte
+	decoder   records.Decoder
+	size      int
+
+	// These fields are guarded by the pipeline's mu.
+	waiting []*proposal
+	failed  error
+	idle    chan struct{} // closed when the run has no more uncommitted decisions
+}
+
+// proposal is a decision that waits for its commit. It has no batches if it changed nothing.
+type proposal struct {
+	batches [][][]byte
+	done    chan error
+}
+
+// A run ends when its size exceeds maxRun. This bounds the uncommitted decisions, and the memory that the run's image
+// does not share with the committed one. Records and decisions count with an overhead in bytes.
+const (
+	maxRun      = 16 << 20
+	perRecord   = 128
+	perDecision = maxRun / maxWaiting
+)
+
+// state returns the run for the next decision. Its image includes all earlier decisions.
+func (p *pipeline) state() *run {
+	p.mu.Lock()
+	r := p.current
+	p.mu.Unlock()
+	if r == nil || r.size > maxRun || r.catchUp() != nil { // the state machine reports an invalid record
+		p.drain()
+		r = new(run)
+		r.image, r.next = p.c.copyImage()
+	}
+	return r
+}
+
+// catchUp applies the records of the run's decisions to its image.
+func (r *run) catchUp() error {
+	for _, batch := range r.unapplied {
+		for _, b := range batch {
+			record, _, err := r.decoder.Decode(b)
+			if err == nil {
+				err = r.image.Replay(record, r.next)
+			}
+			if err != nil {
+				return err
+			}
+			r.next++
+		}
+	}
+	r.unapplied = nil
+	return nil
+}
+
+// drain waits until every decision has been applied or has failed.
+func (p *pipeline) drain() {
+	p.mu.Lock()
+	r := p.current
+	p.mu.Unlock()
+	if r != nil {
+		<-r.idle
+	}
+}
+
+// submit queues the batches of a decision that was made on a run's image. The channel receives the outcome, once they
+// and all earlier ones are committed and applied.
+func (p *pipeline) submit(r *run, batches [][][]byte) <-chan error {
+	r.unapplied, r.size = append(r.unapplied, batches...), r.size+perDecision
+	for _, batch := range batches {
+		r.size += sizeOf(batch) + perRecord*len(batch)
+	}
+	x := &proposal{batches, make(chan error, 1)}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if r.failed != nil {
+		x.done <- r.failed
+		return x.done
+	}
+	r.waiting = append(r.waiting, x)
+	if p.current == nil {
+		p.current, r.idle = r, make(chan struct{})
+		go p.write(r)
+	}
+	return x.done
+}
+
+func sizeOf(batch [][]byte) (bytes int) {
+	for _, b := range batch {
+		bytes += len(b)
+	}
+	return bytes
+}
+
+// write commits a run's decisions until none is waiting, or until one fails.
+func (p *pipeline) write(r *run) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for len(r.waiting) > 0 {
+		group := r.waiting
+		r.waiting = nil
+		p.mu.Unlock()
+		err := p.commit(group)
+		p.mu.Lock()
+		if err != nil {
+			r.failed = notWritten(err)
+			for _, x := range r.waiting {
+				x.done <- r.failed
+			}
+			r.waiting = nil
+		}
+		for _, x := range group {
+			x.done <- err
+		}
+	}
+	p.current = nil
+	close(r.idle)
+}
+
+// notWritten returns the error of a decision that is discarded because an earlier one failed.
+func notWritten(cause error) error {
+	if lostLeadership(cause) {
+		return node.ErrNotLeader
+	}
+	return fmt.Errorf("%w: an earlier request failed, so this one was discarded: retry it", node.ErrBusy)
+}
+
+func lostLeadership(err error) bool {
+	return errors.Is(err, node.ErrNotLeader) || errors.Is(err, node.ErrStopped) || errors.Is(err, node.ErrUnknown)
+}
+
+// commit writes a group of decisions, and waits until they are applied. That also proves that this node led when it
+// made them. A group without records needs a read barrier instead.
+func (p *pipeline) commit(group []*proposal) error {
+	quorum, batches := *p.c.quorum.Load(), merge(group)
+	if len(batches) == 0 {
+		_, err := quorum.Read(context.Background())
+		if err == nil && p.t.superseded.Load() {
+			return node.ErrNotLeader
+		}
+		return err
+	}
+	err := proposeAll(quorum, p.t.epoch, slices.Values(batches))
+	if err != nil && len(group) > 1 && len(batches) > 1 { // the earlier batches may be committed
+		return fmt.Errorf("%w: %w", node.ErrUnknown, err)
+	}
+	return err
+}
+
+// These are the limits of a batch that several decisions share.
+const (
+	sharedRecords = 1000
+	sharedBytes   = 1 << 20
+)
+
+// merge returns the batches of a group. It joins small ones, and never splits one.
+func merge(group []*proposal) (all [][][]byte) {
+	bytes := 0 // of the last batch
+	for _, x := range group {
+		for i, batch := range x.batches {
+			size, last := sizeOf(batch), len(all)-1
+			if i == 0 && last >= 0 && len(all[last])+len(batch) <= sharedRecords && bytes+size <= sharedBytes {
+				all[last], bytes = append(all[last], batch...), bytes+size
+			} else {
+				all, bytes = append(all, slices.Clip(batch)), size
+			}
+		}
+	}
+	return all
+}

@@ -1,0 +1,157 @@
+package controller
+
+import (
+	"context"
+	"fmt"
+	"runtime"
+	"testing"
+	"testing/synctest"
+
+	"github.com/quorate/quorate/impl/brokers"
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/image"
+	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/impl/node"
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// hold makes each batch wait for a send on k.q.wait.
+func (k *cluster) hold() { k.q.wait, k.q.begun = make(chan struct{}), make(chan struct{}, 100) }
+
+// start runs a request until it blocks, and returns a channel for its error code.
+func (k *cluster) start(request func() int16) chan int16 {
+	code := make(chan int16, 1)
+	go func() { code <- request() }()
+	synctest.Wait()
+	return code
+}
+
+func (k *cluster) startCreate(topic string, partitions int) chan int16 {
+	return k.start(func() int16 { return k.create(topic, partitions, 1) })
+}
+
+func (k *cluster) commitOne() {
+	k.q.wait <- struct{}{}
+	synctest.Wait()
+}
+
+// Decisions see uncommitted records and share a batch. Neither responses nor reads reveal those records.
+func TestPipeline(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k := newCluster(t, 1)
+		defer k.resign()
+		k.hold()
+		batches := k.q.batches
+		codes := []chan int16{k.startCreate("a", 1), k.startCreate("a", 1)}
+		for i := range 50 {
+			codes = append(codes, k.startCreate(fmt.Sprint("b", i), 1))
+		}
+		registered := make(chan int64, 1)
+		go func() {
+			registered <- k.c.Handle(t.Context(), asBroker(2)).(*kmsg.BrokerRegistrationResponse).BrokerEpoch
+		}()
+		synctest.Wait()
+		for _, code := range codes {
+			require.Empty(t, code)
+		}
+		_, code := described(k.c, 2, "a", nil)
+		require.EqualValues(t, unknownTopicOrPartition, code)
+		require.Zero(t, k.c.Figures().Topics)
+
+		k.commitOne()
+		require.Zero(t, <-codes[0])
+		k.commitOne()
+		require.Equal(t, kerr.TopicAlreadyExists.Code, <-codes[1])
+		for _, code := range codes[2:] {
+			require.Zero(t, <-code)
+		}
+		require.Equal(t, batches+2, k.q.batches)
+		require.EqualValues(t, len(k.q.records)-1, <-registered, "a broker's epoch is the offset of its record")
+	})
+}
+
+// When a write fails, the decisions that built on it fail too, and later ones start from the committed state.
+func TestPipelineFailure(t *testing.T) {
+	for _, x := range []struct {
+		err          error
+		first, later int16
+	}{
+		{&node.OpError{Code: core.NotLeaderOrFollower, Unknown: true}, requestTimedOut, notController},
+		{&node.OpError{Code: core.ThrottlingQuotaExceeded}, throttlingQuotaExceeded, throttlingQuotaExceeded},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			k := newCluster(t, 1)
+			defer k.resign()
+			k.hold()
+			first, repeated, other := k.startCreate("a", 1), k.startCreate("a", 1), k.startCreate("b", 1)
+			config := k.start(func() int16 { codes, _ := alter(k.c, false, "topic a segment.ms = 5"); return codes[0] })
+			proceed := make(chan struct{})
+			running := k.start(func() int16 {
+				return refusalOf(k.c.decide(context.Background(), ordinary, func(*image.Image, *brokers.Env) [][]byte {
+					<-proceed
+					return [][]byte{metadata.AppendNoOp(nil)}
+				})).code
+			})
+			k.q.err = x.err
+			k.commitOne()
+			k.q.err, k.q.wait = nil, nil
+			close(proceed)
+			require.Equal(t, []int16{x.first, x.later, x.later, x.later, x.later}, []int16{<-first, <-repeated, <-other, <-config, <-running})
+			require.Zero(t, k.create("a", 1, 1))
+			require.Equal(t, 1, k.c.Figures().Topics)
+		})
+	}
+}
+
+// If a group fails after its first batch, no client is told that nothing was written.
+func TestPartlyCommittedGroup(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k := newCluster(t, 1)
+		defer k.resign()
+		k.hold()
+		first, second, third := k.startCreate("a", 1), k.startCreate("b", 600), k.startCreate("c", 600)
+		k.commitOne()
+		k.commitOne()
+		k.q.err = &node.OpError{Code: core.NotLeaderOrFollower}
+		k.commitOne()
+		require.Equal(t, []int16{0, requestTimedOut, requestTimedOut}, []int16{<-first, <-second, <-third})
+		require.Equal(t, 2, k.c.Figures().Topics)
+	})
+}
+
+// A decision that writes nothing fails if another leader has written, even if this node leads again.
+func TestStaleDecision(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k := newCluster(t, 1)
+		defer k.resign()
+		require.ErrorIs(t, k.c.decide(t.Context(), ordinary, func(*image.Image, *brokers.Env) [][]byte {
+			require.NoError(t, k.c.Apply(node.Batch{Base: 100, End: 101, Epoch: k.q.epoch + 1}))
+			return nil
+		}), node.ErrNotLeader)
+	})
+}
+
+// The uncommitted state is bounded: further decisions wait for the commit.
+func TestRunIsBounded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k := newCluster(t, 1)
+		defer k.resign()
+		k.hold()
+		decided := 0
+		for range maxWaiting + 100 {
+			go k.c.decide(t.Context(), ordinary, func(*image.Image, *brokers.Env) [][]byte {
+				decided++
+				return [][]byte{metadata.AppendNoOp(nil)}
+			})
+			runtime.Gosched()
+		}
+		synctest.Wait()
+		require.Greater(t, decided, maxWaiting/2)
+		require.LessOrEqual(t, decided, maxWaiting)
+		close(k.q.wait)
+		synctest.Wait()
+		require.Greater(t, decided, maxWaiting)
+	})
+}
