@@ -13,7 +13,7 @@ var _ = add(41, "a cluster with an id that is no UUID: an upgrade writes it, and
 	const id = "my cluster"
 	q := newQuorum(t, 1, "", nil)
 	v := q.places[0]
-	v.formatted("-t", id)
+	v.formatted("-t", id, "-release-version", "4.4")
 	v.requireMeta(id, 1)
 	v.requireZero(nil, append([]string{version(33)}, latest...)...)
 	q.start()
