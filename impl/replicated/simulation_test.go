@@ -2,11 +2,17 @@ package replicated_test
 
 import (
 	"encoding/json"
+	"flag"
+	"fmt"
 	"io"
+	"math/rand/v2"
 	"os"
+	"strconv"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/anishathalye/porcupine"
 	"github.com/quorate/quorate/impl/replicated"
 	"github.com/quorate/quorate/impl/replicated/simtest"
 	"github.com/stretchr/testify/require"
@@ -50,6 +56,85 @@ func (a *aliased) Snapshot() (func(io.Writer) error, error) {
 	return func(w io.Writer) error { return json.NewEncoder(w).Encode(a.sum) }, nil
 }
 
+// stamped stores a value that differs between replicas, and that no result shows.
+type stamped struct {
+	counter
+	stamp uint64
+}
+
+func (s *stamped) Apply(command []byte) []byte {
+	s.stamp = uint64(time.Now().UnixNano())
+	return s.counter.Apply(command)
+}
+
+func (s *stamped) Snapshot() (func(io.Writer) error, error) {
+	sum, stamp := s.sum, s.stamp
+	return func(w io.Writer) error { _, err := fmt.Fprintln(w, sum, stamp); return err }, nil
+}
+
+// noisy has a snapshot that differs each time, or only in its order.
+type noisy struct {
+	counter
+	noise func() string
+}
+
+func (n *noisy) Snapshot() (func(io.Writer) error, error) {
+	sum := n.sum
+	return func(w io.Writer) error { _, err := fmt.Fprintln(w, sum, n.noise()); return err }, nil
+}
+
+func TestSimulationAcceptsVaryingSnapshots(t *testing.T) {
+	report, err := simulate(1, func() replicated.StateMachine {
+		return &noisy{noise: func() string { return fmt.Sprint(rand.Perm(20)) }}
+	})
+	require.NoError(t, err)
+	require.Positive(t, report.StatesCompared)
+	report, err = simulate(1, func() replicated.StateMachine { return &noisy{noise: func() string { return fmt.Sprint(rand.Int()) }} })
+	require.NoError(t, err)
+	require.Zero(t, report.StatesCompared)
+}
+
+// increments returns a configuration for a machine that behaves like counter.
+func increments(seed uint64, machine func() replicated.StateMachine) simtest.Config {
+	return simtest.Config{
+		Seed: seed, New: machine, Duration: 3 * time.Second,
+		Next: func(r *rand.Rand) simtest.Op { return simtest.Op{Query: r.IntN(3) == 0, Input: []byte("1")} },
+		Model: porcupine.Model{
+			Init: func() any { return 0 },
+			Step: func(state, input, output any) (bool, any) {
+				sum := state.(int)
+				if !input.(simtest.Op).Query {
+					sum++
+				}
+				return string(output.([]byte)) == strconv.Itoa(sum), sum
+			},
+		},
+	}
+}
+
+var operatedSeeds = flag.Uint64("operate", 2, "number of seeds for TestOperator")
+
+func TestOperator(t *testing.T) {
+	t.Parallel()
+	for seed := range *operatedSeeds {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Parallel()
+			report, err := simtest.Operate(increments(seed, func() replicated.StateMachine { return new(counter) }))
+			require.NoError(t, err)
+			require.NotEmpty(t, report.History)
+			t.Log(len(report.History), report.StatesCompared, report.SnapshotErrors, strings.Join(report.Actions, "; "))
+		})
+	}
+}
+
+func TestOperatorFindsStoredClock(t *testing.T) {
+	t.Parallel()
+	cfg := increments(0, func() replicated.StateMachine { return new(stamped) })
+	cfg.Duration = time.Minute // it ends at the first difference
+	_, err := simtest.Operate(cfg)
+	require.ErrorContains(t, err, "two replicas have different states")
+}
+
 func TestSimulationFindsBugs(t *testing.T) {
 	starts := int64(0)
 	for name, c := range map[string]struct {
@@ -59,6 +144,7 @@ func TestSimulationFindsBugs(t *testing.T) {
 		"forgetful":        {func() replicated.StateMachine { return new(forgetful) }, "Snapshot and Restore lose state|not linearizable"},
 		"nondeterministic": {func() replicated.StateMachine { starts++; return &counter{starts} }, "Apply is not deterministic"},
 		"cached":           {func() replicated.StateMachine { return new(cached) }, "not linearizable: no order of the operations explains the result"},
+		"stamped":          {func() replicated.StateMachine { return new(stamped) }, "two replicas have different states"},
 		"aliased":          {func() replicated.StateMachine { return new(aliased) }, "Snapshot must copy"},
 	} {
 		var err error

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 
 	"github.com/anishathalye/porcupine"
+	"github.com/quorate/quorate/impl/replicated"
 	"github.com/quorate/quorate/impl/replicated/internal/session"
 	"github.com/quorate/quorate/impl/sim"
 )
@@ -25,6 +26,8 @@ type application struct {
 	world    sim.World
 	random   *rand.Rand
 	machines map[int]*session.Machine
+	users    map[int]replicated.StateMachine
+	states   states
 	results  map[int64][]byte // each offset's result on the first node that applied it
 	busy     int              // clients with an operation in progress
 }
@@ -37,7 +40,8 @@ func (a *application) Start(w sim.World) {
 }
 
 func (a *application) Reset(node int) {
-	a.machines[node] = session.New(a.cfg.New())
+	a.users[node] = a.cfg.New()
+	a.machines[node] = session.New(a.users[node])
 }
 
 func (a *application) Idle() bool { return a.busy == 0 }
@@ -52,10 +56,13 @@ func (a *application) Apply(node int, offset int64, record []byte) error {
 	}
 	result, _ := a.machines[node].Result(h, offset)
 	if first, seen := a.results[offset]; seen && !bytes.Equal(first, result) {
-		return fmt.Errorf("the command %.200q returned %.200q and, when applied again, %.200q: Apply is not deterministic, or Snapshot and Restore lose state", command, first, result)
+		return differentResults(command, first, result)
 	}
 	a.results[offset] = result
-	return nil
+	if h.Seq%(compareEvery/4) > 0 { // numbers are per client, and a run may have few commands
+		return nil
+	}
+	return a.states.check(offset, a.users[node])
 }
 
 // apply applies a record. Occasionally it does so between calling Snapshot and writing that snapshot, and checks
