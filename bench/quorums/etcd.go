@@ -28,7 +28,7 @@ type raftNode struct {
 	leading  atomic.Bool
 	writes   chan raftWrite
 	received chan *pb.Message
-	peers    [size + 1]chan *pb.Message
+	peers    [maxVoters + 1]chan *pb.Message
 	waiting  map[uint64]chan error // keyed by the number at the start of the value
 	last     uint64
 }

@@ -20,7 +20,7 @@ type floor struct {
 	more    sync.Cond
 	log     []byte        // values; mu guards this and the following fields
 	start   int64         // offset of the first byte of log; all nodes have the earlier data
-	flushed [size]int64   // durable end offset of each node, or -1 if unknown
+	flushed []int64       // durable end offset of each node, or -1 if unknown
 	waiting []floorWriter // ascending
 }
 
@@ -39,7 +39,8 @@ func startFloor(c config) (node, error) {
 	if err != nil {
 		return nil, err
 	}
-	n := &floor{flushed: [size]int64{0, -1, -1}}
+	n := &floor{flushed: slices.Repeat([]int64{-1}, len(c.Addrs))}
+	n.flushed[0] = 0
 	n.more.L = &n.mu
 	if c.ID != 1 {
 		go func() {
@@ -58,7 +59,7 @@ func startFloor(c config) (node, error) {
 	}
 	go func() { exit(n.flush(d)) }()
 	go func() {
-		for i := 1; i < size; i++ {
+		for i := 1; i < len(c.Addrs); i++ {
 			conn, err := l.Accept()
 			if err != nil {
 				exit(err)
@@ -78,7 +79,7 @@ func exit(err error) {
 func (n *floor) leads() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return slices.Min(n.flushed[:]) >= 0
+	return slices.Min(n.flushed) >= 0
 }
 
 func (n *floor) propose(value []byte) error {
@@ -104,15 +105,15 @@ func (n *floor) after(at int64) []byte {
 	return n.log[at-n.start : len(n.log) : len(n.log)]
 }
 
-// recordFlushed records a node's durable end offset. Data on two of three nodes is committed.
+// recordFlushed records a node's durable end offset. Data on a majority is committed.
 func (n *floor) recordFlushed(node int, end int64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.flushed[node] = end
-	ends := n.flushed
-	slices.Sort(ends[:])
+	ends := append(make([]int64, 0, maxVoters), n.flushed...)
+	slices.Sort(ends)
 	done := 0
-	for ; done < len(n.waiting) && n.waiting[done].end <= ends[size/2]; done++ {
+	for ; done < len(n.waiting) && n.waiting[done].end <= ends[(len(ends)-1)/2]; done++ {
 		n.waiting[done].done <- struct{}{}
 	}
 	n.waiting = n.waiting[:copy(n.waiting, n.waiting[done:])]

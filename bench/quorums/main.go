@@ -4,9 +4,12 @@
 //	go run . -n 200 -for 60ms
 //	go run . -dir /dev/shm -clients 1,256 -only quorate,etcd
 //	go run . -delay 25ms -pause 200ms -clients 32 -for 4s
+//	go run . -voters 5 -only quorate,replicated -against /path/to/an/older/build
 //	go run . -kill -n 7
 //
-// Each quorum is three processes on loopback, with the writers in the leader's process. Quorums run in alternation,
+// "quorate" is package node, and "replicated" the package above it.
+//
+// Each quorum is three processes (or -voters) on loopback, with the writers in the leader's process. Quorums run in alternation,
 // and medians are printed. On a busy machine, use many short turns and read the last column, which compares each
 // turn with our adjacent one. With -kill it measures the time without a leader after kill -9, and with -stop after
 // SIGSTOP. It exits with 1 if a quorum fails, and with 2 if it cannot run.
@@ -56,6 +59,7 @@ var quorums = []struct {
 }{
 	{"quorate", startQuorate},
 	{plain, startPlain},
+	{"replicated", startReplicated},
 	{"etcd", startEtcd},
 	{"hashicorp", startHashicorp},
 	{"floor", startFloor},
@@ -64,12 +68,19 @@ var quorums = []struct {
 // plain is our node with one fetch in flight, as in Kafka. It runs by default only with -delay.
 const plain = "quorate-plain"
 
+// other ends the names of the quorums that the program in -against runs.
+const other = "-other"
+
+const maxVoters = 9
+
 func main() {
 	serveIfNode()
 	var o options
 	flag.StringVar(&o.dir, "dir", os.TempDir(), "directory for the nodes' files; flushes cost nothing on a tmpfs")
 	flag.StringVar(&o.trace, "trace", "", "directory for Quorate's traces, for quorate trace check; default: no traces")
 	flag.IntVar(&o.times, "n", 5, "number of runs of each quorum, in alternation; the median is reported")
+	flag.IntVar(&o.voters, "voters", 3, "number of nodes in each quorum")
+	flag.StringVar(&o.against, "against", "", "another build of this `program`, which also runs each quorum")
 	flag.IntVar(&o.size, "bytes", 100, "size of each value in bytes")
 	flag.DurationVar(&o.lasts, "for", 700*time.Millisecond, "duration of each run")
 	flag.DurationVar(&o.delay, "delay", 0, "one-way network delay between the nodes")
@@ -85,6 +96,8 @@ func main() {
 	case err != nil:
 	case flag.NArg() > 0:
 		err = fmt.Errorf("unexpected argument %q", flag.Arg(0))
+	case o.voters < 3 || o.voters > maxVoters:
+		err = fmt.Errorf("-voters must be 3 to %d", maxVoters)
 	case o.delay < 0 || o.pause < 0:
 		err = errors.New("-delay and -pause must not be negative")
 	case o.times < 1 || o.size < 8 || o.lasts <= 0 || *kill && *stop:
@@ -110,8 +123,8 @@ func main() {
 
 // options holds the settings of a run.
 type options struct {
-	dir, trace          string
-	times, size         int
+	dir, trace, against string
+	times, size, voters int
 	lasts, delay, pause time.Duration
 	quick               bool
 	names               []string
@@ -130,6 +143,11 @@ func (o *options) choose(only, clients string) error {
 	for _, name := range o.names {
 		if !slices.Contains(known, name) {
 			return fmt.Errorf("unknown quorum %q; known: %s", name, strings.Join(known, ", "))
+		}
+	}
+	if o.against != "" {
+		for _, name := range o.names {
+			o.names = append(o.names, name+other)
 		}
 	}
 	for text := range strings.SplitSeq(clients, ",") {
@@ -191,9 +209,12 @@ func (o *options) runTurns(turns, writers int, runs [][]result) error {
 }
 
 // ratioToQuorate formats the ratio of a quorum's p50 to Quorate's: the median over the rounds and its 95 % confidence
-// interval.
+// interval. A quorum of the other build is compared with the same quorum of this one.
 func (o *options) ratioToQuorate(runs [][]result, i int) string {
 	quorateNode := slices.Index(o.names, quorums[0].name)
+	if own, ok := strings.CutSuffix(o.names[i], other); ok {
+		quorateNode = slices.Index(o.names, own)
+	}
 	if quorateNode < 0 || quorateNode == i {
 		return ""
 	}
@@ -212,7 +233,7 @@ func (o *options) failovers(signal syscall.Signal) error {
 	runs := map[string][]float64{}
 	for range o.times {
 		for _, name := range o.names {
-			if name == "floor" {
+			if strings.HasPrefix(name, "floor") {
 				continue // this quorum has a fixed leader
 			}
 			q, err := o.start(name)

@@ -47,7 +47,7 @@ func TestQuorums(t *testing.T) {
 // No commit can be quicker than a round trip through the proxies.
 func TestDelay(t *testing.T) {
 	t.Parallel()
-	o := options{dir: t.TempDir(), delay: 5 * time.Millisecond}
+	o := options{dir: t.TempDir(), delay: 5 * time.Millisecond, voters: 5}
 	started, err := o.start(plain)
 	require.NoError(t, err)
 	defer started.end()
@@ -61,7 +61,7 @@ func TestChoose(t *testing.T) {
 	require.NoError(t, o.choose("", "1,16"))
 	require.Equal(t, []int{1, 16}, o.clients)
 	require.Len(t, o.names, len(quorums)-1)
-	require.EqualError(t, o.choose("zookeeper", "1"), `unknown quorum "zookeeper"; known: quorate, quorate-plain, etcd, hashicorp, floor`)
+	require.EqualError(t, o.choose("zookeeper", "1"), `unknown quorum "zookeeper"; known: quorate, quorate-plain, replicated, etcd, hashicorp, floor`)
 	require.ErrorContains(t, o.choose("", "0"), `number of writers "0"`)
 	require.Equal(t, 2.5, median([]float64{4, 1, 3, 2}, func(v float64) float64 { return v }))
 }

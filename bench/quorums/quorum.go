@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -10,13 +11,14 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
 	"github.com/quorate/quorate/impl/node/loopback"
 )
 
-// quorum is three child processes, each running one node. Requests and responses are single lines of JSON.
+// quorum is a set of child processes, each running one node. Requests and responses are single lines of JSON.
 type quorum struct {
 	dir   string
 	nodes []*process
@@ -30,16 +32,18 @@ type process struct {
 	out *json.Decoder
 }
 
-const size = 3
-
 // start starts the processes of a quorum.
 func (o *options) start(name string) (*quorum, error) {
 	dir, err := os.MkdirTemp(o.dir, "quorums-"+name+"-")
 	if err != nil {
 		return nil, err
 	}
-	q := &quorum{dir: dir}
+	q, program := &quorum{dir: dir}, os.Args[0]
+	if strings.HasSuffix(name, other) {
+		program = o.against
+	}
 	var addrs, listens []string
+	size := cmp.Or(o.voters, 3)
 	for range size {
 		addr, release, err := loopback.Hold()
 		if err != nil {
@@ -61,7 +65,7 @@ func (o *options) start(name string) (*quorum, error) {
 		if o.trace != "" {
 			c.Trace = filepath.Join(o.trace, filepath.Base(dir))
 		}
-		if err := q.add(name, c); err != nil {
+		if err := q.add(program, strings.TrimSuffix(name, other), c); err != nil {
 			return nil, errors.Join(fmt.Errorf("%s: %w", name, err), q.end())
 		}
 	}
@@ -69,12 +73,12 @@ func (o *options) start(name string) (*quorum, error) {
 }
 
 // add starts a process.
-func (q *quorum) add(name string, c config) error {
+func (q *quorum) add(program, name string, c config) error {
 	text, err := json.Marshal(setup{name, c})
 	if err != nil {
 		return err
 	}
-	p := &process{cmd: exec.Command(os.Args[0], nodeCommand, string(text))}
+	p := &process{cmd: exec.Command(program, nodeCommand, string(text))}
 	stderr, err := os.Create(c.Dir + ".err")
 	if err != nil {
 		return err
@@ -193,7 +197,7 @@ func (q *quorum) failover(signal syscall.Signal) (time.Duration, error) {
 	}
 	// Wait a random time, because a leader can fail at any point between two heartbeats.
 	time.Sleep(time.Duration(time.Now().UnixNano() % int64(200*time.Millisecond)))
-	first := make(chan answer, size)
+	first := make(chan answer, len(q.nodes))
 	for i, p := range q.nodes {
 		if i != leader {
 			go func() {
