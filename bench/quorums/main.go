@@ -4,10 +4,8 @@
 //	go run . -n 200 -for 60ms
 //	go run . -dir /dev/shm -clients 1,256 -only quorate,etcd
 //	go run . -delay 25ms -pause 200ms -clients 32 -for 4s
-//	go run . -voters 5 -only quorate,replicated -against /path/to/an/older/build
+//	go run . -voters 5 -only quorate -against /path/to/an/older/build
 //	go run . -kill -n 7
-//
-// "quorate" is package node, and "replicated" the package above it.
 //
 // Each quorum is three processes (or -voters) on loopback, with the writers in the leader's process. Quorums run in alternation,
 // and medians are printed. On a busy machine, use many short turns and read the last column, which compares each
@@ -59,7 +57,6 @@ var quorums = []struct {
 }{
 	{"quorate", startQuorate},
 	{plain, startPlain},
-	{"replicated", startReplicated},
 	{"etcd", startEtcd},
 	{"hashicorp", startHashicorp},
 	{"floor", startFloor},

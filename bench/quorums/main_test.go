@@ -61,7 +61,7 @@ func TestChoose(t *testing.T) {
 	require.NoError(t, o.choose("", "1,16"))
 	require.Equal(t, []int{1, 16}, o.clients)
 	require.Len(t, o.names, len(quorums)-1)
-	require.EqualError(t, o.choose("zookeeper", "1"), `unknown quorum "zookeeper"; known: quorate, quorate-plain, replicated, etcd, hashicorp, floor`)
+	require.EqualError(t, o.choose("zookeeper", "1"), `unknown quorum "zookeeper"; known: quorate, quorate-plain, etcd, hashicorp, floor`)
 	require.ErrorContains(t, o.choose("", "0"), `number of writers "0"`)
 	require.Equal(t, 2.5, median([]float64{4, 1, 3, 2}, func(v float64) float64 { return v }))
 }
