@@ -34,8 +34,8 @@ var bootstraps = []Defect{
 
 	// Adoption of the cluster id.
 	{Name: "id-of-open-transaction", Bootstrap: true, Wrong: "a cluster id takes effect before its transaction ends", Edits: []Edit{
-		{"impl/controller/state.go", "\tcase s.transaction != nil:\n",
-			"\tcase s.transaction != nil:\n\t\tif d, err := metadata.Decode(b); err == nil && d.ClusterID != \"\" {\n\t\t\ts.cluster = d.ClusterID\n\t\t}\n"},
+		{"impl/internal/replay/replay.go", "\tcase s.Transaction != nil:\n",
+			"\tcase s.Transaction != nil:\n\t\tif d, err := metadata.Decode(b); err == nil && d.ClusterID != \"\" {\n\t\t\ts.Cluster = d.ClusterID\n\t\t}\n"},
 	}},
 	{Name: "id-not-stored", Bootstrap: true, Wrong: "a node uses a discovered cluster id without storing it", Edits: []Edit{
 		control("\tif c.cfg.Learn != nil {\n", "\tif c.cfg.Learn != nil && committed == \"\" {\n"),

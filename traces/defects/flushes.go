@@ -206,6 +206,9 @@ var Flushes = []Flush{
 	{Site: "impl/kraftd/directories.go: fs.OS{}.SyncDir(dir)", What: "the deletion of an unformatted observer's log, before it learns a cluster id", Tests: "TestDropLog", NoSeeds: true},
 
 	{Site: "impl/kraftd/clusterid.go: fs.OS{}.SyncDir(dir)", Reason: "if the file reappears, the next process deletes it again"},
+	{Site: "impl/kraftd/access.go: fs.WriteFile(fs.OS{}, filepath.Join(a.file.MetadataLogDir, accessFile), b)", Reason: "a copy of settings in the log, which the node applies again once it has replayed the log"},
+	{Site: "impl/kraftd/access.go: a.save(d)", Reason: "writes that copy of the settings"},
+	{Site: "impl/kraftd/voting.go: fs.OS{}.SyncDir(dir)", Reason: "if the marker file is lost, the node is not reported as left out of the voters; it is not replica state"},
 	{Site: "impl/setup/files.go: w.File.Sync()", Reason: "forwards a flush whose caller is listed in this table"},
 	{Site: "impl/setup/files.go: f.FS.SyncDir(dir)", Reason: "forwards a flush whose caller is listed in this table"},
 	{Site: "impl/snapshot/receive.go: p.file.Sync()", Reason: "Freeze also flushes; this background flush only makes Freeze faster"},
