@@ -20,7 +20,7 @@ A BUILD is a release such as 4.1.0, or latest, which Maven downloads; or a direc
 distribution, jars, classes or a built source tree. Join several as in a class path to put
 patched classes first: out/classes:4.1.0. A JDK, 17 or later, is needed.`,
 	}
-	cmd.AddCommand(newKafkaTest(), newKafkaPlay())
+	cmd.AddCommand(newKafkaTest(), newKafkaPlay(), newKafkaBugs(), newKafkaSteer(), newKafkaCheck())
 	return cmd
 }
 

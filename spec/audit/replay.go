@@ -33,70 +33,97 @@ type globalState struct {
 	network  []kraft.Msg
 }
 
-// Replay runs a mutation's counterexample on the unmutated protocol. It returns an error if the counterexample is
-// not a behaviour of the mutated protocol, or is also a behaviour of the unmutated one.
-func Replay(m *kraft.Model, mu *kraft.Mutation, trace []report.TraceStep) (Parting, error) {
-	mutated := kraft.NewSystem(m, kraft.Variant{Mutation: mu})
-	clean := kraft.NewSystem(m, kraft.Variant{})
+// Taken is a step of one replica in a behaviour.
+type Taken struct {
+	// Step is the step of the behaviour, counted from 1. A step that is a whole exchange has several entries.
+	Step     int
+	Instance checker.Instance
+	// Text describes the step. Received is the message that it handles, or nil.
+	Text          string
+	Received      *kraft.Msg
+	Before, After kraft.Replica
+	Sent          []kraft.Msg
+}
+
+// Unfold returns the steps that the replicas take in a behaviour of a system.
+func Unfold(s *kraft.System, trace []report.TraceStep) (steps []Taken, err error) {
 	var w globalState
-	mutated.Init(func(r []kraft.Replica, n []kraft.Msg, _ kraft.Ghost) {
+	s.Init(func(r []kraft.Replica, n []kraft.Msg, _ kraft.Ghost) {
 		w.replicas, w.network = slices.Clone(r), slices.Clone(n)
 	})
 	for n, step := range trace[1:] {
-		count := n + 1
-		parts := []report.InnerStep{{Process: step.Process, Instance: step.Instance, Step: step.Step, Message: step.Message}}
+		parts := []report.InnerStep{{Process: step.Process, Actor: step.Actor, Instance: step.Instance, Step: step.Step, Message: step.Message}}
 		for _, part := range append(parts, step.Inner...) {
-			parted, where, err := w.take(mutated, clean, part)
+			taken, err := w.take(s, part)
 			if err != nil {
-				return Parting{}, fmt.Errorf("step %d (%s %s): %w", count, part.Step, part.Message, err)
+				return nil, fmt.Errorf("step %d (%s %s): %w", n+1, part.Step, part.Message, err)
 			}
-			if parted {
-				where.Step = count
-				return where, nil
+			if taken != nil {
+				taken.Step = n + 1
+				steps = append(steps, *taken)
 			}
+		}
+	}
+	return steps, nil
+}
+
+// PartsFrom reports whether another system refuses the step, or takes it with a different effect.
+func (t *Taken) PartsFrom(other *kraft.System) (Parting, bool) {
+	where := Parting{Step: t.Step, Action: kraft.ActionID(t.Instance.Action)}
+	got, ok := find(other, &t.Before, t.Received, t.Instance)
+	if !ok {
+		where.Guard = other.Refusal(&t.Before, t.Received, t.Instance)
+		return where, true
+	}
+	return where, got.Next != t.After || !slices.Equal(got.Sends[:got.SendN], t.Sent)
+}
+
+// Replay runs a mutation's counterexample on the unmutated protocol. It returns an error if the counterexample is
+// not a behaviour of the mutated protocol, or is also a behaviour of the unmutated one.
+func Replay(m *kraft.Model, mu *kraft.Mutation, trace []report.TraceStep) (Parting, error) {
+	steps, err := Unfold(kraft.NewSystem(m, kraft.Variant{Mutation: mu}), trace)
+	if err != nil {
+		return Parting{}, err
+	}
+	clean := kraft.NewSystem(m, kraft.Variant{})
+	for i := range steps {
+		if where, parted := steps[i].PartsFrom(clean); parted {
+			return where, nil
 		}
 	}
 	return Parting{}, fmt.Errorf("the unmutated protocol also allows all %d steps", len(trace)-1)
 }
 
-// take executes one step of the mutated protocol, and reports whether the unmutated protocol behaves differently.
-func (w *globalState) take(mutated, clean *kraft.System, part report.InnerStep) (bool, Parting, error) {
+// take executes one step. It returns nil for a step of the network.
+func (w *globalState) take(s *kraft.System, part report.InnerStep) (*Taken, error) {
 	var m *kraft.Msg
 	at := -1
 	if part.Message != "" {
 		if at = slices.IndexFunc(w.network, func(m kraft.Msg) bool { return m.String() == part.Message }); at < 0 {
-			return false, Parting{}, fmt.Errorf("the message is not among the %d messages in flight", len(w.network))
+			return nil, fmt.Errorf("the message is not among the %d messages in flight", len(w.network))
 		}
 		in := w.network[at]
 		m = &in
 	}
 	if part.Lost {
 		w.network = slices.Delete(w.network, at, at+1)
-		return false, Parting{}, nil
+		return nil, nil
 	}
 	if part.Process < 0 {
-		return false, Parting{}, w.environment(mutated, at, part.Instance)
+		return nil, w.environment(s, at, part.Instance)
 	}
 	r := &w.replicas[part.Process]
-	want, ok := find(mutated, r, m, part.Instance)
+	step, ok := find(s, r, m, part.Instance)
 	if !ok {
-		return false, Parting{}, fmt.Errorf("the mutated protocol cannot take this step")
+		return nil, fmt.Errorf("the protocol cannot take this step")
 	}
-	got, ok := find(clean, r, m, part.Instance)
-	where := Parting{Action: kraft.ActionID(part.Instance.Action)}
-	if !ok {
-		where.Guard = clean.Refusal(r, m, part.Instance)
-		return true, where, nil
-	}
-	if got.Next != want.Next || got.SendN != want.SendN || got.Sends != want.Sends {
-		return true, where, nil
-	}
-	if at >= 0 && !want.Keep {
+	taken := &Taken{Instance: part.Instance, Text: part.Actor + " " + part.Step, Received: m, Before: *r, After: step.Next, Sent: step.Sends[:step.SendN]}
+	if at >= 0 && !step.Keep {
 		w.network = slices.Delete(w.network, at, at+1)
 	}
-	*r = want.Next
-	w.network = append(w.network, want.Sends[:want.SendN]...)
-	return false, Parting{}, nil
+	*r = step.Next
+	w.network = append(w.network, taken.Sent...)
+	return taken, nil
 }
 
 func (w *globalState) environment(s *kraft.System, at int, i checker.Instance) error {

@@ -186,6 +186,18 @@ var Switches = []*Switch{
 	LostCandidateRestarts, SnapshotNotAhead, StaleVoterSet, EmptyVoterSet,
 }
 
+// AsReleased returns the variant of the protocol that a release runs. With bugs, it includes those that the rules can
+// express.
+func AsReleased(release Release, bugs bool) Variant {
+	var also []*Switch
+	for _, s := range Switches {
+		if bugs && s.Bug {
+			also = append(also, s)
+		}
+	}
+	return Variant{Mutation: &Mutation{ID: "kafka-" + release.String(), Override: func(r *Rules) { *r = *ReleasedRules(release, also...) }}}
+}
+
 // ReleasedRules returns the rules that a release's replicas follow when they hit no bug. Conditional differences
 // and bugs apply only if they are named.
 func ReleasedRules(release Release, also ...*Switch) *Rules {

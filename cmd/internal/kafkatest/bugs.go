@@ -12,11 +12,12 @@ import (
 // Bug is a known bug of Apache Kafka. docs/findings.md has its cause, conditions and workaround.
 type Bug struct {
 	Name, Title string
-	// Fixed is the first release without the bug, or 0. From there on, its symptom is a new finding.
-	Fixed kraft.Release
-	// exits, spins and stalls recognize the bug in an exception, a busy loop or a lack of progress. The judge
-	// recognizes the bugs that have none of them.
-	exits, spins, stalls func(*symptom) bool
+	// From is the first release with the bug, and Fixed the first without it. 0 means no limit. In other releases,
+	// its symptom is a new finding.
+	From, Fixed kraft.Release
+	// These functions recognize the bug in an exception, a busy loop, a lack of progress, or a snapshot inside a batch.
+	// The judge recognizes the bugs that have none of them.
+	exits, spins, stalls, splitsBatch func(*symptom) bool
 }
 
 // Bugs lists the known bugs, the most harmful first.
@@ -31,7 +32,7 @@ var Bugs = []Bug{
 	},
 	{Name: kraft.EmptyVoterSet.ID, Title: "after a snapshot and a truncation, a replica has no voter set"},
 	{Name: judge.CommitBeforeFlush, Title: "a sole voter commits records before it flushes them"},
-	{Name: kraft.LostCandidateRestarts.ID, Title: "a candidate that lost restarts as a candidate of that epoch"},
+	{Name: kraft.LostCandidateRestarts.ID, Title: "a candidate that lost restarts as a candidate of that epoch", From: 400},
 	{
 		Name: "removed-voter-answers", Title: "the leader exits when a voter that it has just removed answers BeginQuorumEpoch",
 		exits: func(s *symptom) bool {
@@ -39,7 +40,7 @@ var Bugs = []Bug{
 		},
 	},
 	{
-		Name: "removed-loser", Title: "a removed voter that lost the last election never starts again",
+		Name: "removed-loser", Title: "a removed voter that lost the last election never starts again", From: 400,
 		exits: func(s *symptom) bool {
 			return s.threw("must be in the set of voters", "CandidateState.<init>", "QuorumState.initialize")
 		},
@@ -76,13 +77,20 @@ var Bugs = []Bug{
 		Name: "leader-removal-deadlock", Title: "a leader that stops before others have its removal leaves the quorum without a leader",
 		stalls: func(s *symptom) bool {
 			n := s.node
-			return s.leader() == nil && !n.isVoter() && slices.ContainsFunc(s.nodes, func(o *node) bool {
+			return s.leader() == nil && n.up() && !n.isVoter() && slices.ContainsFunc(s.nodes, func(o *node) bool {
 				return o.isVoter() && n.in(o.state.Voters) && o.state.LogEnd < n.state.LogEnd && o.state.LastEpoch <= n.state.LastEpoch
 			})
 		},
 	},
 	{
-		Name: "observer-spins", Title: "an observer whose fetch timer has expired polls without waiting",
+		Name: "added-voter-refuses", Title: "a voter that has not yet fetched its addition refuses pre-votes for ever", From: 400,
+		stalls: func(s *symptom) bool {
+			return s.leader() == nil && s.node.standing() == "follower observer" &&
+				slices.ContainsFunc(s.nodes, func(o *node) bool { return o.up() && o.isVoter() && s.node.in(o.state.Voters) })
+		},
+	},
+	{
+		Name: "observer-spins", Title: "an observer whose fetch timer has expired polls without waiting", From: 402,
 		spins: func(s *symptom) bool { return s.node.standing() == "follower observer" },
 	},
 	{
@@ -90,8 +98,8 @@ var Bugs = []Bug{
 		spins: func(s *symptom) bool { return s.node.standing() == "unattached observer" },
 	},
 	{
-		Name: "update-voter-spins", Title: "a follower that waits to send UpdateRaftVoter polls without waiting", Fixed: 402,
-		spins: func(s *symptom) bool { return s.node.release == 401 && s.node.standing() == "follower" },
+		Name: "update-voter-spins", Title: "a follower that waits to send UpdateRaftVoter polls without waiting", From: 401, Fixed: 402,
+		spins: func(s *symptom) bool { return s.node.standing() == "follower" },
 	},
 	{
 		Name: "KAFKA-19354", Title: "an observer whose fetch timer has expired never returns to its leader", Fixed: 402,
@@ -104,11 +112,28 @@ var Bugs = []Bug{
 		Name: "KAFKA-18001", Title: "a voter exits when it has to send UpdateRaftVoter", Fixed: 400,
 		exits: func(s *symptom) bool { return s.threw("Unexpected type for requestData: UpdateRaftVoterRequestData") },
 	},
+	{
+		Name: "KAFKA-14619", Title: "a snapshot may end inside a batch", Fixed: 400,
+		splitsBatch: func(*symptom) bool { return true },
+	},
 	{Name: judge.SnapshotErrorLost, Title: "every FetchSnapshot error becomes UNKNOWN_SERVER_ERROR"},
 }
 
 // In reports whether a Kafka release may have the bug. Our replica, whose release is 0, has none.
-func (b *Bug) In(r kraft.Release) bool { return r != 0 && (b.Fixed == 0 || r < b.Fixed) }
+func (b *Bug) In(r kraft.Release) bool { return r != 0 && r >= b.From && (b.Fixed == 0 || r < b.Fixed) }
+
+// Releases describes the releases that have the bug.
+func (b *Bug) Releases() string {
+	switch {
+	case b.From != 0 && b.Fixed != 0:
+		return fmt.Sprintf("from %v, before %v", b.From, b.Fixed)
+	case b.From != 0:
+		return fmt.Sprintf("from %v", b.From)
+	case b.Fixed != 0:
+		return fmt.Sprintf("before %v", b.Fixed)
+	}
+	return "all"
+}
 
 // BugNamed returns the bug with a name, or nil.
 func BugNamed(name string) *Bug {

@@ -84,6 +84,7 @@ type cluster struct {
 	digest  hash.Hash64
 	outcome Outcome
 	notes   []note
+	batches []writtenBatch
 	// reported counts the judge's reports that are in the outcome. failed is set by a new finding.
 	reported int
 	failed   bool
@@ -96,6 +97,7 @@ type node struct {
 	build   peer.Build
 	release kraft.Release // 0 for our replica
 	broker  bool
+	lost    bool // it never starts again
 	moves   int
 	skew    int64 // how far the node's clock is ahead
 	starts  int64
@@ -152,7 +154,7 @@ func (l *Lab) newCluster(setup Setup) (*cluster, error) {
 				return nil, err
 			}
 		}
-		c.nodes, config.Nodes = append(c.nodes, n), append(config.Nodes, judge.Node{Release: n.release, Broker: n.broker})
+		c.nodes, config.Nodes = append(c.nodes, n), append(config.Nodes, judge.Node{Release: n.release, Broker: n.broker, RefusesPreVotes: c.seemsOld(n.Node)})
 	}
 	c.judge = judge.New(config)
 	return c, nil
@@ -178,6 +180,8 @@ func random(setup Setup, purpose uint64) *rand.Rand {
 	return rand.New(rand.NewPCG(uint64(setup.get("seed")), purpose))
 }
 
+func (c *cluster) seemsOld(node int32) bool { return c.script.Setup.get("old")>>(node-1)&1 == 1 }
+
 func (c *cluster) config(n *node) peer.Config {
 	setup := c.script.Setup
 	config := peer.Config{
@@ -185,6 +189,9 @@ func (c *cluster) config(n *node) peer.Config {
 		SegmentMillis: setup.get("segment"), ChunkBytes: setup.get("chunk"), Logs: n.log != nil,
 		Seed: random(setup, uint64(n.starts)<<8|uint64(n.Node)).Int64(), Nodes: int32(len(c.nodes)),
 		Version: func(to int32, api int16) int16 {
+			if api == peer.Vote && (c.seemsOld(n.Node) || c.seemsOld(to)) {
+				return 1
+			}
 			return min(n.build.MaxVersion(api), c.nodes[to-1].build.MaxVersion(api), kmsg.RequestForKey(api).MaxVersion())
 		},
 		ZeroCheckpoint: n.release >= 404 && !n.broker, // KIP-1170
@@ -206,7 +213,7 @@ func (c *cluster) config(n *node) peer.Config {
 }
 
 func (c *cluster) start(n *node) {
-	if n.up() {
+	if n.up() || n.lost {
 		return
 	}
 	n.starts, n.exitedWith = n.starts+1, ""
@@ -262,6 +269,8 @@ func (c *cluster) call(n *node, call *peer.Call, in *judge.Message) {
 		}
 		for k := range step.Effects {
 			switch e := &step.Effects[k]; e.Kind {
+			case peer.Appended:
+				c.noteBatches(e.Body)
 			case peer.Sent:
 				c.send(n, e, sent[0])
 				sent = sent[1:]

@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/cmd/internal/kafkatest/peer"
 )
 
-// commandKind declares a command. Parameters that begin with NODE are passed as nodes, and the others as numbers.
+// commandKind declares a command. Parameters named NODE are passed as nodes, and the others as numbers.
 type commandKind struct {
 	parameters string
 	run        func(c *cluster, nodes []*node, numbers []int)
@@ -21,7 +21,7 @@ var commands = map[string]commandKind{
 	"run":     {"MS", func(c *cluster, _ []*node, ms []int) { c.runUntil(int64(ms[0]), nil) }},
 	"elect":   {"", whole((*cluster).elect)},
 	"catchup": {"", whole((*cluster).catchUp)},
-	"settle":  {"", whole((*cluster).settle)},
+	"settle":  {"[NODE]", func(c *cluster, lost []*node, _ []int) { c.settle(lost) }},
 	"show":    {"", whole((*cluster).show)},
 	"tick": {"NODE MS", func(c *cluster, n []*node, ms []int) {
 		n[0].skew += int64(ms[0])
@@ -57,10 +57,11 @@ var commands = map[string]commandKind{
 	"move": {"NODE", one(func(c *cluster, n *node) { n.moves++; c.restart(n) })},
 
 	// Clients and operators.
-	"append":  {"NODE COUNT", func(c *cluster, n []*node, count []int) { c.append(n[0], count[0]) }},
-	"resign":  {"NODE", call(peer.Resign)},
-	"clean":   {"NODE", call(peer.Clean)},
-	"upgrade": {"NODE", call(peer.Upgrade)},
+	"append":   {"NODE COUNT", func(c *cluster, n []*node, count []int) { c.append(n[0], count[0]) }},
+	"resign":   {"NODE", call(peer.Resign)},
+	"clean":    {"NODE", call(peer.Clean)},
+	"midbatch": {"NODE", one((*cluster).snapshotInside)},
+	"upgrade":  {"NODE", call(peer.Upgrade)},
 	"snapshot": {"NODE [BATCHES_AGO]", func(c *cluster, n []*node, ago []int) {
 		c.command(n[0], peer.Call{Op: peer.Snapshot, Count: int32(append(ago, 0)[0])})
 	}},
@@ -102,7 +103,7 @@ func (c *cluster) execute(command Command) {
 	var numbers []int
 	for i, arg := range command.Args {
 		switch {
-		case !strings.HasPrefix(parameters[min(i, len(parameters)-1)], "NODE"):
+		case !strings.Contains(parameters[min(i, len(parameters)-1)], "NODE"):
 			numbers = append(numbers, arg)
 		case arg != Leader:
 			nodes = append(nodes, c.nodes[arg-1])

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/cmd/internal/kafkatest/peer"
@@ -69,4 +70,33 @@ func (c *cluster) loseUnflushed(n *node) int64 {
 		}
 	}
 	return end
+}
+
+// writtenBatch is a batch that some leader wrote.
+type writtenBatch struct {
+	base, end int64
+	epoch     int32
+	bytes     int
+}
+
+func (c *cluster) noteBatches(raw []byte) {
+	for b, rest, err := records.CutBatch(raw); err == nil; b, rest, err = records.CutBatch(raw) {
+		c.batches, raw = append(c.batches, writtenBatch{b.Base, b.End(), b.Epoch, len(raw) - len(rest)}), rest
+	}
+}
+
+// snapshotInside asks a node for a snapshot that ends inside its last batch, which it must refuse.
+func (c *cluster) snapshotInside(n *node) {
+	s := &n.state
+	i := slices.IndexFunc(c.batches, func(b writtenBatch) bool { return b.end == s.LogEnd && b.epoch == s.LastEpoch && b.end-b.base > 1 })
+	if i < 0 || s.Applied < s.LogEnd || s.Snapshot.End >= s.LogEnd {
+		return
+	}
+	end := s.LogEnd - 1
+	if c.command(n, peer.Call{Op: peer.TrySnapshot, Value: end, Count: s.LastEpoch}); s.Snapshot.End == end {
+		f := Finding{Kind: "snapshot inside a batch", Text: fmt.Sprintf("node %v writes a snapshot that ends at offset %d, inside a batch; a replica that installs it cannot fetch the rest", n.Key, end)}
+		f = (&symptom{cluster: c, node: n}).explain(f, func(b *Bug) func(*symptom) bool { return b.splitsBatch })
+		c.found(f)
+		c.judge.Stop(f.Kind)
+	}
 }

@@ -110,7 +110,11 @@ func (g *generator) schedule() {
 			}
 		}
 	}
-	g.do("settle")
+	if g.chance(20) {
+		g.do("settle", g.target())
+	} else {
+		g.do("settle")
+	}
 }
 
 func (g *generator) faults() []func() {
@@ -187,7 +191,9 @@ func (g *generator) operations() []func() {
 			g.do("snapshot", n, pick(g, 0, 0, 1, 2))
 			g.do("clean", n)
 		}
-		list = append(list, write, snapshot, compact)
+		if list = append(list, write, snapshot, compact); g.chance(5) {
+			list = append(list, func() { g.do("midbatch", g.target()) })
+		}
 	}
 	if g.cluster.script.Setup.get("dynamic") == 1 && g.chance(85) || g.chance(40) {
 		removes := pick(g, 0, 30, 30, 60)

@@ -35,6 +35,9 @@ type network struct {
 	// deliveries numbers the delivered requests.
 	deliveries int32
 
+	// unqueued gives each request a connection of its own, as if the previous one had timed out.
+	unqueued bool
+
 	latency, slowPercent, lossPercent, duplicatePercent int
 }
 
@@ -125,6 +128,9 @@ func (c *cluster) send(n *node, e *peer.Effect, m *judge.Message) {
 		})
 	}
 	c.exchanges = append(c.exchanges, x)
+	if c.unqueued {
+		x.connection = x.correlation
+	}
 	c.useConnection(n, x.connection)
 }
 

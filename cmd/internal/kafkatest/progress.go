@@ -65,7 +65,12 @@ func count(b bool) int {
 }
 
 // settle ends all faults, and restarts nodes that exit, as a supervisor does. It then checks that the quorum works.
-func (c *cluster) settle() {
+// The lost nodes stop for good.
+func (c *cluster) settle(lost []*node) {
+	for _, n := range lost {
+		c.kill(n)
+		n.lost = true
+	}
 	c.heal()
 	c.latency, c.slowPercent, c.lossPercent, c.duplicatePercent = calmLatency, 0, 0, 0
 	for _, n := range c.nodes {
@@ -73,15 +78,19 @@ func (c *cluster) settle() {
 			c.kill(n)
 		}
 	}
-	if !c.judge.MayProgress() || c.judge.Stopped() && c.judge.Damage(1) != kraft.SnapshotNotAhead.ID {
+	if !c.mayProgress() || c.judge.Stopped() && c.judge.Damage(1) != kraft.SnapshotNotAhead.ID {
 		return
 	}
 	var goal int64
 	for _, n := range c.nodes {
 		goal = max(goal, n.state.Applied+1)
 	}
-	behind := func(n *node) bool { return !n.up() || n.stopping || n.state.Applied < goal && c.canFindLeader(n) }
-	astray := func(n *node) bool { return n.role() != kraft.Follower && n != c.leader() && c.canFindLeader(n) }
+	behind := func(n *node) bool {
+		return !n.lost && (!n.up() || n.stopping || n.state.Applied < goal && c.canFindLeader(n))
+	}
+	astray := func(n *node) bool {
+		return !n.lost && n.role() != kraft.Follower && n != c.leader() && c.canFindLeader(n)
+	}
 	var steady *node // the leader that all nodes have followed since a time
 	var since int64
 	var steadyEpoch int32
@@ -101,16 +110,20 @@ func (c *cluster) settle() {
 		}
 		c.runUntil(500, nil)
 	}
-	if !c.ended() && c.judge.MayProgress() {
+	if !c.ended() && c.mayProgress() {
 		c.found(c.explainStall(slices.DeleteFunc(slices.Clone(c.nodes), func(n *node) bool { return !behind(n) }), goal))
 	}
+}
+
+func (c *cluster) mayProgress() bool {
+	return c.judge.MayProgress(func(id int32) bool { return !c.nodes[id-1].lost })
 }
 
 // canFindLeader reports whether a node or one of its bootstrap servers is a voter. If all of those were removed, the
 // configuration is at fault.
 func (c *cluster) canFindLeader(n *node) bool {
 	l := c.leader()
-	return l == nil || slices.ContainsFunc(c.nodes, func(o *node) bool { return o.in(l.state.Voters) && (o == n || c.bootstrapsFrom(n, o)) })
+	return l == nil || slices.ContainsFunc(c.nodes, func(o *node) bool { return !o.lost && o.in(l.state.Voters) && (o == n || c.bootstrapsFrom(n, o)) })
 }
 
 func (c *cluster) bootstrapsFrom(n, server *node) bool {

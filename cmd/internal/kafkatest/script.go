@@ -26,14 +26,15 @@ const maxNodes = 7
 var settings = map[string]setting{
 	"seed":      {1, 1<<31 - 1},
 	"voters":    {3, maxNodes},
-	"nodes":     {0, maxNodes},   // 0: as many as voters
-	"brokers":   {0, maxNodes},   // the last nodes are brokers
-	"dynamic":   {0, 1},          // kraft.version
-	"autojoin":  {0, 1},          // controller.quorum.auto.join.enable
-	"bootstrap": {0, maxNodes},   // 0: all controllers; n: the initial voters from n on
-	"segment":   {1e6, 1e6},      // metadata.log.segment.ms
-	"chunk":     {1 << 20, 1e7},  // bytes in a response
-	"builds":    {0, 99_999_999}, // digit i from the right is the build of node i
+	"nodes":     {0, maxNodes},        // 0: as many as voters
+	"brokers":   {0, maxNodes},        // the last nodes are brokers
+	"dynamic":   {0, 1},               // kraft.version
+	"autojoin":  {0, 1},               // controller.quorum.auto.join.enable
+	"bootstrap": {0, maxNodes},        // 0: all controllers; n: the initial voters from n on
+	"segment":   {1e6, 1e6},           // metadata.log.segment.ms
+	"chunk":     {1 << 20, 1e7},       // bytes in a response
+	"old":       {0, 1<<maxNodes - 1}, // bit i-1 makes node i seem too old for pre-votes
+	"builds":    {0, 99_999_999},      // digit i from the right is the build of node i
 }
 
 func (s Setup) get(key string) int {
@@ -158,7 +159,7 @@ func parseCommand(words []string, nodes int) (Command, error) {
 	}
 	for i, word := range words[1:] {
 		value, err := strconv.Atoi(word)
-		switch isNode := strings.HasPrefix(parameters[min(i, len(parameters)-1)], "NODE"); {
+		switch isNode := strings.Contains(parameters[min(i, len(parameters)-1)], "NODE"); {
 		case isNode && word == "l":
 			value = Leader
 		case isNode && (err != nil || value < 1 || value > nodes):

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/cmd/internal/campaign"
 	"github.com/quorate/quorate/cmd/internal/kafkatest/jvm"
+	"github.com/quorate/quorate/cmd/internal/kafkatest/native"
 	"github.com/quorate/quorate/cmd/internal/kafkatest/peer"
 	"github.com/quorate/quorate/internal/kafkajars"
 )
@@ -87,7 +88,7 @@ func (e *Environment) Open(ctx context.Context) (*Lab, func() time.Duration, err
 	}
 	for _, s := range e.Software {
 		if s.program == nil {
-			lab.Builds = append(lab.Builds, nativeBuild())
+			lab.Builds = append(lab.Builds, native.Build{})
 			continue
 		}
 		j, err := s.program.Start(ctx, e.JavaOptions...)
@@ -108,8 +109,6 @@ func (l *Lab) Releases() string {
 	}
 	return strings.Join(names, " + ")
 }
-
-func nativeBuild() peer.Build { return nil }
 
 // Arguments returns the arguments of a command line that name the builds.
 func (e *Environment) Arguments() string {

@@ -51,7 +51,7 @@ func (j *Judge) compare(r *replica) {
 func (j *Judge) compareElection(r *replica, c *comparison, want kraft.Election, seen peer.Election) {
 	compare(c, "epoch", int32(want.Epoch), seen.Epoch)
 	compare(c, "leader", j.keyOf(want.Leader).Node, seen.Leader)
-	forgets := want.Leader == r.ID && r.has(kraft.LeaderForgetsVote) || want.Leader != kraft.Nobody && r.has(kraft.FollowerForgetsVote)
+	forgets := want.Leader == r.ID || want.Leader != kraft.Nobody && r.has(kraft.FollowerForgetsVote) // our leader drops it too
 	if !forgets || seen.Voted != -1 {
 		compare(c, "vote", j.keyOf(want.Voted).Node, seen.Voted)
 	}

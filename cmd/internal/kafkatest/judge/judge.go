@@ -10,6 +10,7 @@
 package judge
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -43,6 +44,8 @@ type Node struct {
 	// Release is 0 for this project's replica.
 	Release kraft.Release
 	Broker  bool
+	// RefusesPreVotes is set if pre-votes fail as unsupported, although the software has them.
+	RefusesPreVotes bool
 }
 
 // Report is something that a replica must not do.
@@ -127,7 +130,7 @@ func (j *Judge) add(key peer.Key) {
 	j.replicas, j.states, j.current[key.Node] = append(j.replicas, r), append(j.states, &r.Replica), r
 	var old kraft.Set
 	for _, r := range j.replicas {
-		if r.Version&kraft.PreVote == 0 {
+		if r.Version&kraft.PreVote == 0 || r.RefusesPreVotes {
 			old = old.With(r.ID)
 		}
 	}
@@ -199,20 +202,24 @@ func (j *Judge) MayReplaceDisk() bool { return len(j.replicas) < kraft.MaxReplic
 // ReplaceDisk gives a stopped node a new identity. Its former replica stays down for ever.
 func (j *Judge) ReplaceDisk(key peer.Key) { j.add(key) }
 
-// MayProgress reports whether enough voters still have their disks to elect a leader.
-func (j *Judge) MayProgress() bool {
+// MayProgress reports whether the nodes that remain can elect a leader: a replica among them has a majority of its
+// voter set there, and no log among them is ahead of its own.
+func (j *Judge) MayProgress(remains func(node int32) bool) bool {
 	var intact kraft.Set
-	best := j.current[1]
+	var best *replica
 	for _, r := range j.current[1:] {
+		if !remains(r.key.Node) {
+			continue
+		}
 		intact = intact.With(r.ID)
-		if a, b := &r.Log, &best.Log; a.LastEpoch() > b.LastEpoch() || a.LastEpoch() == b.LastEpoch() && a.End() > b.End() {
+		if best == nil || r.Log.LastEpoch() > best.Log.LastEpoch() || r.Log.LastEpoch() == best.Log.LastEpoch() && r.Log.End() > best.Log.End() {
 			best = r
 		}
 	}
-	voters := best.votersInLog()
-	if voters == 0 {
-		voters = j.quorum.Voters
+	if best == nil {
+		return false
 	}
+	voters := cmp.Or(best.votersInLog(), j.quorum.Voters)
 	return 2*(voters&intact).Len() > voters.Len()
 }
 

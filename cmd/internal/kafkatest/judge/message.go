@@ -26,6 +26,9 @@ type Message struct {
 	entry int
 }
 
+// Spec returns the message in the specification's terms.
+func (m *Message) Spec() *kraft.Msg { return &m.spec }
+
 // Kafka's error codes.
 const (
 	notLeaderOrFollower = 6
@@ -67,6 +70,9 @@ func (j *Judge) sendRequest(r *replica, e *peer.Effect) *Message {
 	var waived []kraft.Guard
 	if to == r && e.API == peer.Fetch && r.has(kraft.FetchesFromItself) {
 		waived = []kraft.Guard{kraft.ToOther}
+	}
+	if e.API == peer.Fetch && kraft.Role(r.seen.Role) == kraft.Unattached {
+		waived = append(waived, kraft.ToLeader) // see replica.role
 	}
 	j.checkPersisted(r)
 	m := j.take(r, action, nil, kraft.Args{Dst: to.ID}, waived...)
@@ -140,7 +146,20 @@ func (j *Judge) lateResponse(r *replica, s *peer.Step, i int) *Message {
 			r.ctx.AdvanceHighWatermark(&r.Replica) // a new voter set may need fewer copies
 		}
 	}
+	if request.expired != nil {
+		j.countNested(r, s.Effects[i+1:], j.readResponse(r, request, e).highWatermark)
+	}
 	return j.respond(r, request, e, true)
+}
+
+// countNested counts the parked fetches that later effects answer, until the high watermark is the given one. Kafka
+// counts a parked fetch again when it wakes, and if that commits records, it answers the other fetches first.
+func (j *Judge) countNested(r *replica, later []peer.Effect, highWatermark int64) {
+	for _, e := range slices.Backward(later) {
+		if parked := r.waiting[e.ID]; e.Kind == peer.Replied && parked != nil && parked.expired != nil && int64(r.HighWatermark) < highWatermark {
+			j.take(r, kraft.ActionHandleFetchRequest, parked, kraft.Args{Park: true})
+		}
+	}
 }
 
 func (j *Judge) readResponse(r *replica, request *Message, e *peer.Effect) *wireResponse {

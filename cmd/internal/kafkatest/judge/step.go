@@ -113,8 +113,8 @@ func (j *Judge) checkUnflushedCommit(r *replica) {
 	j.Stop(CommitBeforeFlush)
 }
 
-// role returns the observed role in the specification's terms. Kafka calls a follower unattached if it does not know
-// its leader's address.
+// role returns the observed role in the specification's terms. A replica that restarts without its leader's address
+// calls itself unattached, and looks for the leader. To the specification it is a follower.
 func (r *replica) role() kraft.Role {
 	if role := kraft.Role(r.seen.Role); role != kraft.Unattached || r.seen.Leader < 0 {
 		return role

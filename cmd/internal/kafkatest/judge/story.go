@@ -20,12 +20,13 @@ type Entry struct {
 	// or -1.
 	Received, Sent string
 	Sender         int
-	// Fields is the node's state after the step.
-	Fields []contract.Field
+	// Fields and Replica are the node's state after the step.
+	Fields  []contract.Field
+	Replica kraft.Replica
 }
 
 func (j *Judge) record(r *replica, a kraft.ActionID, old *kraft.Replica, in, out *Message) {
-	e := Entry{Time: j.now, Node: r.key.Node, Action: a.String(), Sender: -1, Fields: j.fields(r)}
+	e := Entry{Time: j.now, Node: r.key.Node, Action: a.String(), Sender: -1, Fields: j.fields(r), Replica: r.Replica}
 	if changes := j.changes(r, a, old); len(changes) > 0 {
 		e.Sentence = fmt.Sprintf("node %v %s", r.key, strings.Join(changes, ", and "))
 	}

@@ -36,7 +36,7 @@ func appendCall(b []byte, slot int32, c *peer.Call, config *peer.Config) []byte 
 		b = append(kbin.AppendInt32(b, c.ID), c.Body...)
 	case peer.Failure:
 		b = kbin.AppendInt16(kbin.AppendInt32(b, c.ID), c.Error)
-	case peer.Append:
+	case peer.Append, peer.TrySnapshot:
 		b = kbin.AppendInt32(kbin.AppendInt64(b, c.Value), c.Count)
 	case peer.Snapshot:
 		b = kbin.AppendInt32(b, c.Count)

@@ -103,18 +103,19 @@ type Op uint8
 
 // Kinds of calls, with the fields of Call that they use.
 const (
-	Start     Op = iota
-	Poll         // only lets time pass
-	Request      // ID, API, Version, Body
-	Response     // ID, Body
-	Failure      // ID, Error: a request has no response
-	Append       // Value, Count: a client appends consecutive numbers, if the replica leads
-	Resign       // if the replica leads
-	Shutdown     // begins a clean stop
-	Snapshot     // Count: takes a snapshot of the state of that many batches ago
-	Clean        // deletes the log below the latest snapshot
-	Upgrade      // to kraft.version 1, if the replica leads and its release can
-	FailFlush    // the process will stop just before its next flush
+	Start       Op = iota
+	Poll           // only lets time pass
+	Request        // ID, API, Version, Body
+	Response       // ID, Body
+	Failure        // ID, Error: a request has no response
+	Append         // Value, Count: a client appends consecutive numbers, if the replica leads
+	Resign         // if the replica leads
+	Shutdown       // begins a clean stop
+	Snapshot       // Count: takes a snapshot of the state of that many batches ago
+	TrySnapshot    // Value, Count: asks for a snapshot with that end and epoch, which the replica may refuse
+	Clean          // deletes the log below the latest snapshot
+	Upgrade        // to kraft.version 1, if the replica leads and its release can
+	FailFlush      // the process will stop just before its next flush
 	Kill
 )
 

@@ -33,6 +33,7 @@ public final class Host {
     RESIGN,
     SHUTDOWN,
     SNAPSHOT,
+    TRY_SNAPSHOT,
     CLEAN,
     UPGRADE,
     FAIL_FLUSH,
@@ -120,6 +121,7 @@ public final class Host {
       case RESIGN -> replica.resign();
       case SHUTDOWN -> replica.shutdown();
       case SNAPSHOT -> replica.snapshot(in.getInt());
+      case TRY_SNAPSHOT -> replica.trySnapshot(in.getLong(), in.getInt());
       case CLEAN -> replica.clean();
       case UPGRADE -> replica.upgrade();
       case FAIL_FLUSH -> replica.failNextFlush();

@@ -35,6 +35,11 @@ final class Machine implements RaftClient.Listener<Long>, RecordSerde<Long> {
     return batches < history.size() ? history.get(history.size() - 1 - batches) : null;
   }
 
+  /** Returns the hash of the records below an offset, or 0 if no applied batch ends there. */
+  long hashAt(long offset) {
+    return history.stream().filter(past -> past.offset() == offset).mapToLong(State::hash).sum();
+  }
+
   /** Returns the epoch in which the machine was told that it leads, or -1. */
   int ledEpoch() {
     return ledEpoch;

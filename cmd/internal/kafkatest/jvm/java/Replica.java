@@ -6,6 +6,7 @@ import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
+import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Random;
@@ -187,15 +188,10 @@ final class Replica {
     return false;
   }
 
-  private boolean leads() {
-    return observer.epochState() instanceof LeaderState<?> leader
-        && leader.epoch() == machine.ledEpoch();
-  }
-
   void append(long firstValue, int count) {
-    if (leads()) {
+    if (observer.epochState() instanceof LeaderState<?> leader) {
       List<Long> values = LongStream.range(firstValue, firstValue + count).boxed().toList();
-      client.prepareAppend(machine.ledEpoch(), values);
+      client.prepareAppend(leader.epoch(), values);
       client.schedulePreparedAppend();
     }
   }
@@ -215,9 +211,21 @@ final class Replica {
   void snapshot(int batchesAgo) {
     Machine.State state = machine.stateBefore(batchesAgo);
     long latest = storage.log().latestSnapshotId().map(OffsetAndEpoch::offset).orElse(0L);
-    if (state == null || state.offset() <= latest) {
-      return;
+    if (state != null && state.offset() > latest) {
+      writeSnapshot(state);
     }
+  }
+
+  /** Asks for a snapshot that Kafka may refuse. */
+  void trySnapshot(long offset, int epoch) {
+    try {
+      writeSnapshot(new Machine.State(offset, epoch, machine.hashAt(offset)));
+    } catch (IllegalArgumentException | NoSuchElementException refused) {
+      endStep();
+    }
+  }
+
+  private void writeSnapshot(Machine.State state) {
     cause = Cause.COMMAND;
     var id = new OffsetAndEpoch(state.offset(), state.epoch());
     try (var writer = client.createSnapshot(id, clock.milliseconds()).orElseThrow()) {
@@ -238,7 +246,9 @@ final class Replica {
   }
 
   void upgrade() {
-    if (UPGRADE.isEmpty() || !leads()) {
+    if (UPGRADE.isEmpty()
+        || !(observer.epochState() instanceof LeaderState<?> leader)
+        || leader.epoch() != machine.ledEpoch()) {
       return;
     }
     try {
