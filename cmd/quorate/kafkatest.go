@@ -50,7 +50,7 @@ Exit codes: 0 nothing new, 1 a new finding, 2 the build could not be run, 3 inte
 	f := cmd.Flags()
 	f.StringVar(&t.seeds, "seeds", "1-300", "the seeds of the schedules, such as 7, 1-20 or 1-5,9")
 	f.DurationVar(&t.period, "for", 0, "run consecutive seeds for this long on each build, beginning with the first of -seeds")
-	f.StringVar(&t.until, "until", "", "stop at the first run with this known bug, and write its report")
+	f.StringVar(&t.until, "until", "", `stop at the first run with this known bug, and write its report; or "new" for any new finding`)
 	f.IntVar(&t.workers, "workers", runtime.GOMAXPROCS(0), "the number of JVMs for each build, of about 300 MB each")
 	f.StringVar(&t.out, "out", "kafka-findings", "directory for the reports")
 	f.BoolVar(&t.noReports, "no-reports", false, "only count the findings")
@@ -65,7 +65,7 @@ func (t *kafkaTest) run(cmd *cobra.Command, builds []string) error {
 		return err
 	case t.workers < 1 || t.period < 0:
 		return errors.New("-workers must be positive, and -for must not be negative")
-	case t.until != "" && kafkatest.BugNamed(t.until) == nil:
+	case t.until != "" && t.until != kafkatest.AnyNew && kafkatest.BugNamed(t.until) == nil:
 		return report.Unknown("bug", t.until, kafkatest.BugNames())
 	case t.period > 0:
 		ranges = [][2]uint64{{ranges[0][0], ranges[0][0]}}

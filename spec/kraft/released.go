@@ -47,7 +47,7 @@ func (s *Switch) In(r Release) bool { return r >= s.From && (s.To == 0 || r <= s
 // Differences that validators allow.
 var (
 	AsksBootstrapServers = &Switch{
-		ID: "asks-bootstrap-servers", Title: "a voter whose leader does not answer fetches from the bootstrap servers", From: 400,
+		ID: "asks-bootstrap-servers", Title: "a voter whose leader does not answer fetches from the bootstrap servers (not in 3.9.0)",
 		Override: func(r *Rules) { r.MayAsk = func(*Ctx, *Replica, ID) bool { return true } },
 	}
 	FetchesFromItself = &Switch{

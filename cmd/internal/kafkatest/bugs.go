@@ -6,15 +6,18 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/cmd/internal/kafkatest/judge"
+	"github.com/quorate/quorate/cmd/internal/kafkatest/peer"
 	"github.com/quorate/quorate/spec/kraft"
 )
 
 // Bug is a known bug of Apache Kafka. docs/findings.md has its cause, conditions and workaround.
 type Bug struct {
 	Name, Title string
-	// From is the first release with the bug, and Fixed the first without it. 0 means no limit. In other releases,
+	// From is the first release with the bug, and Fixed the first without it. "" means no limit. In other releases,
 	// its symptom is a new finding.
-	From, Fixed kraft.Release
+	From, Fixed string
+	// Also names a later release that still has the bug, because it was branched before the fix.
+	Also string
 	// These functions recognize the bug in an exception, a busy loop, a lack of progress, or a snapshot inside a batch.
 	// The judge recognizes the bugs that have none of them.
 	exits, spins, stalls, splitsBatch func(*symptom) bool
@@ -32,7 +35,7 @@ var Bugs = []Bug{
 	},
 	{Name: kraft.EmptyVoterSet.ID, Title: "after a snapshot and a truncation, a replica has no voter set"},
 	{Name: judge.CommitBeforeFlush, Title: "a sole voter commits records before it flushes them"},
-	{Name: kraft.LostCandidateRestarts.ID, Title: "a candidate that lost restarts as a candidate of that epoch", From: 400},
+	{Name: kraft.LostCandidateRestarts.ID, Title: "a candidate that lost restarts as a candidate of that epoch", From: "4.0.0"},
 	{
 		Name: "removed-voter-answers", Title: "the leader exits when a voter that it has just removed answers BeginQuorumEpoch",
 		exits: func(s *symptom) bool {
@@ -40,7 +43,7 @@ var Bugs = []Bug{
 		},
 	},
 	{
-		Name: "removed-loser", Title: "a removed voter that lost the last election never starts again", From: 400,
+		Name: "removed-loser", Title: "a removed voter that lost the last election never starts again", From: "4.0.0",
 		exits: func(s *symptom) bool {
 			return s.threw("must be in the set of voters", "CandidateState.<init>", "QuorumState.initialize")
 		},
@@ -64,7 +67,7 @@ var Bugs = []Bug{
 	{
 		Name: "leader-outside-voters-answers", Title: "a replica that restarts with a leader outside its voter set exits when that leader answers",
 		exits: func(s *symptom) bool {
-			return s.node.state.Leader >= 0 && s.threw("Expected to be Follower", "UnattachedState", "handleFetchResponse")
+			return s.node.state.Leader >= 0 && s.threw("Expected to be Follower", "state is Unattached", "handleFetchResponse")
 		},
 	},
 	{
@@ -83,14 +86,14 @@ var Bugs = []Bug{
 		},
 	},
 	{
-		Name: "added-voter-refuses", Title: "a voter that has not yet fetched its addition refuses pre-votes for ever", From: 400,
+		Name: "added-voter-refuses", Title: "a voter that has not yet fetched its addition refuses pre-votes for ever", From: "4.0.0",
 		stalls: func(s *symptom) bool {
 			return s.leader() == nil && s.node.standing() == "follower observer" &&
 				slices.ContainsFunc(s.nodes, func(o *node) bool { return o.up() && o.isVoter() && s.node.in(o.state.Voters) })
 		},
 	},
 	{
-		Name: "observer-spins", Title: "an observer whose fetch timer has expired polls without waiting", From: 402,
+		Name: "observer-spins", Title: "an observer whose fetch timer has expired polls without waiting", From: "4.2.0",
 		spins: func(s *symptom) bool { return s.node.standing() == "follower observer" },
 	},
 	{
@@ -98,38 +101,55 @@ var Bugs = []Bug{
 		spins: func(s *symptom) bool { return s.node.standing() == "unattached observer" },
 	},
 	{
-		Name: "update-voter-spins", Title: "a follower that waits to send UpdateRaftVoter polls without waiting", From: 401, Fixed: 402,
+		Name: "KAFKA-19605", Title: "a follower that waits to send UpdateRaftVoter polls without waiting", From: "4.1.0", Fixed: "4.2.0",
 		spins: func(s *symptom) bool { return s.node.standing() == "follower" },
 	},
 	{
-		Name: "KAFKA-19354", Title: "an observer whose fetch timer has expired never returns to its leader", Fixed: 402,
+		Name: "KAFKA-19354", Title: "an observer whose fetch timer has expired never returns to its leader", Fixed: "4.2.0",
 		stalls: func(s *symptom) bool {
 			l := s.leader()
 			return s.node.standing() == "follower observer" && l != nil && s.node.state.Epoch == l.state.Epoch && !s.bootstrapsFrom(s.node, l)
 		},
 	},
 	{
-		Name: "KAFKA-18001", Title: "a voter exits when it has to send UpdateRaftVoter", Fixed: 400,
+		Name: "KAFKA-18001", Title: "a voter exits when it has to send UpdateRaftVoter", Fixed: "3.9.1",
 		exits: func(s *symptom) bool { return s.threw("Unexpected type for requestData: UpdateRaftVoterRequestData") },
 	},
 	{
-		Name: "KAFKA-14619", Title: "a snapshot may end inside a batch", Fixed: 400,
+		Name: "KAFKA-18723", Title: "a follower exits on a damaged batch in a Fetch response", Fixed: "3.9.1", Also: "4.0.0",
+		exits: func(s *symptom) bool {
+			return s.threw("Record is corrupt") && s.call.Op == peer.Response && s.call.API == peer.Fetch
+		},
+	},
+	{
+		Name: "KAFKA-14619", Title: "a snapshot may end inside a batch", Fixed: "4.0.0",
 		splitsBatch: func(*symptom) bool { return true },
 	},
 	{Name: judge.SnapshotErrorLost, Title: "every FetchSnapshot error becomes UNKNOWN_SERVER_ERROR"},
 }
 
-// In reports whether a Kafka release may have the bug. Our replica, whose release is 0, has none.
-func (b *Bug) In(r kraft.Release) bool { return r != 0 && r >= b.From && (b.Fixed == 0 || r < b.Fixed) }
+// In reports whether a release has the bug. Our replica has none.
+func (b *Bug) In(release string) bool {
+	atLeast := func(other string) bool { return slices.Compare(versionNumbers(release), versionNumbers(other)) >= 0 }
+	return release != peer.Quorate && atLeast(b.From) && (b.Fixed == "" || !atLeast(b.Fixed) || release == b.Also)
+}
+
+func versionNumbers(release string) []int {
+	n := make([]int, 3)
+	_, _ = fmt.Sscanf(release, "%d.%d.%d", &n[0], &n[1], &n[2]) // missing numbers are 0
+	return n
+}
 
 // Releases describes the releases that have the bug.
 func (b *Bug) Releases() string {
 	switch {
-	case b.From != 0 && b.Fixed != 0:
+	case b.From != "" && b.Fixed != "":
 		return fmt.Sprintf("from %v, before %v", b.From, b.Fixed)
-	case b.From != 0:
+	case b.From != "":
 		return fmt.Sprintf("from %v", b.From)
-	case b.Fixed != 0:
+	case b.Also != "":
+		return fmt.Sprintf("before %v, and %v", b.Fixed, b.Also)
+	case b.Fixed != "":
 		return fmt.Sprintf("before %v", b.Fixed)
 	}
 	return "all"

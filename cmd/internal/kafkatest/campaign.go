@@ -18,11 +18,14 @@ type Campaign struct {
 	Environment
 	Seeds   iter.Seq[uint64]
 	Workers int
-	// Until, if not empty, ends the campaign at the first finding of that kind.
+	// Until, if not empty, ends the campaign at the first finding of that kind, or at [AnyNew] one.
 	Until string
 	// Each, if not nil, is called after each run, by one goroutine at a time.
 	Each func(seed int, o *Outcome, sofar *Summary)
 }
+
+// AnyNew is the value of Campaign.Until that stands for any new finding.
+const AnyNew = "new"
 
 // Summary is the result of a campaign.
 type Summary struct {
@@ -78,7 +81,7 @@ func (c *Campaign) Run(ctx context.Context) (*Summary, error) {
 			if summary.add(seed, o); c.Each != nil {
 				c.Each(seed, o, summary)
 			}
-			if o.Shows(c.Until) != nil {
+			if o.Shows(c.Until) != nil || c.Until == AnyNew && o.HasNew() {
 				stop()
 			}
 		}

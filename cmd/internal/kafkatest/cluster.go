@@ -112,9 +112,11 @@ type node struct {
 
 // running is the state of a node that a stop of its process resets.
 type running struct {
-	process                      peer.Process
-	paused, stopping, failsFlush bool
-	wake                         int64 // on the cluster's clock
+	process                               peer.Process
+	paused, stopping, failsFlush, stalled bool
+	// corruptNext damages the next records that the node fetches.
+	corruptNext bool
+	wake        int64 // on the cluster's clock
 	// requests has the requests that the process has received and not answered, by the number of their delivery.
 	requests map[int32]*exchange
 	watch    watch

@@ -34,6 +34,7 @@ var commands = map[string]commandKind{
 	"cut":     {"NODE NODE", func(c *cluster, n []*node, _ []int) { c.link(n[0], n[1]).state = cut }},
 	"hold":    {"NODE NODE", func(c *cluster, n []*node, _ []int) { c.link(n[0], n[1]).state = held }},
 	"isolate": {"NODE...", func(c *cluster, n []*node, _ []int) { c.isolate(n) }},
+	"corrupt": {"NODE", one(func(_ *cluster, n *node) { n.corruptNext = n.up() })},
 	"heal":    {"", whole((*cluster).heal)},
 	"deliver": {"NODE NODE", oldest((*cluster).deliver)},
 	"drop":    {"NODE NODE", oldest((*cluster).drop)},
@@ -60,6 +61,8 @@ var commands = map[string]commandKind{
 	"append":   {"NODE COUNT", func(c *cluster, n []*node, count []int) { c.append(n[0], count[0]) }},
 	"resign":   {"NODE", call(peer.Resign)},
 	"clean":    {"NODE", call(peer.Clean)},
+	"stray":    {"NODE", one((*cluster).stray)},
+	"stall":    {"NODE", one(func(c *cluster, n *node) { c.stall(n, true) })},
 	"midbatch": {"NODE", one((*cluster).snapshotInside)},
 	"upgrade":  {"NODE", call(peer.Upgrade)},
 	"snapshot": {"NODE [BATCHES_AGO]", func(c *cluster, n []*node, ago []int) {
@@ -123,6 +126,12 @@ func (c *cluster) command(n *node, call peer.Call) bool {
 	}
 	c.call(n, &call, nil)
 	return true
+}
+
+func (c *cluster) stall(n *node, stalled bool) {
+	if c.command(n, peer.Call{Op: peer.Stall, Count: int32(count(stalled))}) {
+		n.stalled = stalled && n.up()
+	}
 }
 
 func (c *cluster) append(n *node, count int) {

@@ -58,7 +58,7 @@ func (s *symptom) threw(texts ...string) bool {
 func (s *symptom) explain(f Finding, matches func(*Bug) func(*symptom) bool) Finding {
 	f.Node = s.node.Node
 	for i := range Bugs {
-		if b := &Bugs[i]; matches(b) != nil && b.In(s.node.release) && matches(b)(s) {
+		if b := &Bugs[i]; matches(b) != nil && b.In(s.node.build.Release()) && matches(b)(s) {
 			f.Kind, f.Known = b.Name, true
 			return f
 		}

@@ -131,7 +131,7 @@ func (g *generator) faults() []func() {
 		}
 	}
 	return append(subset(g, 30,
-		on("crash"), on("restart"), on("shutdown"), on("pause"), on("poweroff"), on("failflush"), on("move"), on("resign"),
+		on("crash"), on("restart"), on("shutdown"), on("pause"), on("poweroff"), on("failflush"), on("move"), on("resign"), on("corrupt"), on("stall"),
 		link("cut"), link("hold"), link("reset"), link("drop"), link("dup"), g.wipe,
 		func() { g.do("tick", g.victim, pick(g, 500, 2000, 3000)) },
 		func() { g.do("latency", pick(g, 3, 30, 300), pick(g, 0, 5, 20)) },
@@ -184,6 +184,9 @@ func (g *generator) wipe() {
 func (g *generator) operations() []func() {
 	write := func() { g.do("append", Leader, pick(g, 1, 1, 2, 3)) }
 	list := []func(){write}
+	if g.chance(5) {
+		list = append(list, func() { g.do("stray", g.target()) })
+	}
 	if g.chance(60) {
 		snapshot := func() { g.do("snapshot", g.target(), pick(g, 0, 0, 0, 1, 2)) }
 		compact := func() {

@@ -14,7 +14,6 @@ import (
 
 	"github.com/quorate/quorate/cmd/internal/campaign"
 	"github.com/quorate/quorate/internal/kafkajars"
-	"github.com/quorate/quorate/spec/kraft"
 )
 
 var kafkaBuilds = flag.String("kafka", "latest", "the builds to test, separated by commas")
@@ -48,14 +47,12 @@ func openLab(t *testing.T, e Environment) *Lab {
 func TestBugsOnKafka(t *testing.T) {
 	eachBuild(t, func(t *testing.T, e Environment) {
 		lab := openLab(t, e)
-		release, err := kraft.ParseRelease(lab.Releases())
-		require.NoError(t, err)
 		for _, bug := range Bugs {
 			script, err := ParseScript(bug.Script())
 			require.NoError(t, err, bug.Name)
 			o, err := lab.Play(script)
 			require.NoError(t, err)
-			assert.Equal(t, bug.In(release), o.Shows(bug.Name) != nil, "%s in %s", bug.Name, lab.Releases())
+			assert.Equal(t, bug.In(lab.Releases()), o.Shows(bug.Name) != nil, "%s in %s", bug.Name, lab.Releases())
 			assert.False(t, o.HasNew(), "%s in %s: %v", bug.Name, lab.Releases(), o.Findings)
 		}
 	})

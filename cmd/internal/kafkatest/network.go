@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/cmd/internal/kafkatest/judge"
 	"github.com/quorate/quorate/cmd/internal/kafkatest/peer"
+	"github.com/quorate/quorate/kafka/records"
 )
 
 // As in Kafka's NetworkClient, a connection carries one request at a time, and a request that gets no response
@@ -34,6 +35,8 @@ type network struct {
 	exchanges []*exchange // those that the requester still waits for
 	// deliveries numbers the delivered requests.
 	deliveries int32
+	// lastReply is the latest response to an operator.
+	lastReply []byte
 
 	// unqueued gives each request a connection of its own, as if the previous one had timed out.
 	unqueued bool
@@ -106,10 +109,12 @@ func (c *cluster) isolate(group []*node) {
 	}
 }
 
-// heal opens all links, and resumes all nodes.
+// heal opens all links, and resumes all nodes and state machines.
 func (c *cluster) heal() {
 	for _, from := range c.nodes {
-		from.paused = false
+		if from.paused = false; from.stalled {
+			c.stall(from, false)
+		}
 		for _, to := range c.nodes {
 			c.link(from, to).state = open
 		}
@@ -149,6 +154,7 @@ func (c *cluster) reply(n *node, e *peer.Effect, m *judge.Message) {
 	delete(n.requests, e.ID)
 	switch {
 	case x == nil: // an operator's request
+		c.lastReply = e.Body
 	case e.Body == nil:
 		c.refuse(x, unknownServerError)
 	default:
@@ -209,6 +215,9 @@ func (c *cluster) deliver(p *packet) {
 	case !p.request && p.response == nil:
 		c.finish(p.exchange, &peer.Call{Op: peer.Failure, Error: p.errorCode}, nil)
 	case !p.request:
+		if p.to.corruptNext && p.api == peer.Fetch && !p.finished {
+			p.to.corruptNext = !c.corrupt(p)
+		}
 		c.finish(p.exchange, &peer.Call{Op: peer.Response, Body: p.response}, p.answer)
 	case !p.to.up() || p.to.starts != p.starts:
 		c.refuse(p.exchange, brokerNotAvailable)
@@ -225,6 +234,24 @@ func (c *cluster) deliver(p *packet) {
 		p.to.watch.heard[p.from.Node-1] = c.now
 		c.call(p.to, &peer.Call{Op: peer.Request, ID: c.deliveries, API: p.api, Version: p.version, Body: p.body}, p.message)
 	}
+}
+
+// corrupt changes a bit in the first batch of a Fetch response, and reports whether it has one. Kafka's leader can send
+// such bytes if it truncates its log while the response is in the socket.
+func (c *cluster) corrupt(p *packet) bool {
+	p.response = slices.Clone(p.response)
+	response := kmsg.FetchResponse{Version: p.version}
+	if response.ReadFrom(p.response) != nil || p.answer == nil {
+		return false
+	}
+	batches := response.Topics[0].Partitions[0].RecordBatches // a part of p.response
+	_, rest, err := records.CutBatch(batches)
+	if err != nil {
+		return false
+	}
+	batches[len(batches)-len(rest)-1] ^= 1
+	p.answer = p.answer.WithoutRecords()
+	return true
 }
 
 // finish gives a requester its response or failure, unless it already has one.

@@ -29,6 +29,13 @@ type Message struct {
 // Spec returns the message in the specification's terms.
 func (m *Message) Spec() *kraft.Msg { return &m.spec }
 
+// WithoutRecords returns a Fetch response whose records the receiver must discard.
+func (m *Message) WithoutRecords() *Message {
+	damaged := *m
+	damaged.spec.Records = kraft.Log{}
+	return &damaged
+}
+
 // Kafka's error codes.
 const (
 	notLeaderOrFollower = 6
@@ -94,6 +101,9 @@ func (j *Judge) sendRequest(r *replica, e *peer.Effect) *Message {
 
 // handleRequest takes the handler of a request. It returns the response, if the replica sent it in the same step.
 func (j *Judge) handleRequest(r *replica, s *peer.Step, call *peer.Call, in *Message) *Message {
+	if call.Stray {
+		return nil
+	}
 	request := &Message{api: call.API, version: call.Version}
 	if in != nil {
 		*request = *in

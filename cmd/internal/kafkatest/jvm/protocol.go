@@ -38,7 +38,7 @@ func appendCall(b []byte, slot int32, c *peer.Call, config *peer.Config) []byte 
 		b = kbin.AppendInt16(kbin.AppendInt32(b, c.ID), c.Error)
 	case peer.Append, peer.TrySnapshot:
 		b = kbin.AppendInt32(kbin.AppendInt64(b, c.Value), c.Count)
-	case peer.Snapshot:
+	case peer.Snapshot, peer.Stall:
 		b = kbin.AppendInt32(b, c.Count)
 	}
 	binary.BigEndian.PutUint32(b[start-4:], uint32(len(b)-start))

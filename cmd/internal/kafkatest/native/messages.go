@@ -65,10 +65,7 @@ func (p *process) response(c *peer.Call) error {
 		if in.Error, err = p.codec.ReadResponse(append(append(kbin.AppendInt32(nil, c.ID), 0), c.Body...), expected, &m); err != nil {
 			return err
 		}
-		if in.Error == core.None {
-			if err := driver.TakeBatches(&m); err != nil && len(m.Batches) == 0 { // Kafka cuts the last batch at MaxBytes
-				return err
-			}
+		if in.Error == core.None && (driver.TakeBatches(&m) == nil || len(m.Batches) > 0) {
 			p.driver.Locate(&m)
 			in.Kind, in.Message = core.InputResponse, &m
 		}

@@ -116,6 +116,7 @@ const (
 	Clean          // deletes the log below the latest snapshot
 	Upgrade        // to kraft.version 1, if the replica leads and its release can
 	FailFlush      // the process will stop just before its next flush
+	Stall          // Count: 1 makes the state machine postpone its calls, and 0 makes it continue
 	Kill
 )
 
@@ -127,9 +128,11 @@ type Call struct {
 	// ID is the caller's number for a request that it delivers, or the correlation id of one that the replica sent.
 	ID                  int32
 	API, Version, Error int16
-	Body                []byte
-	Value               int64
-	Count               int32
+	// Stray marks a request from outside the cluster, which must change nothing.
+	Stray bool
+	Body  []byte
+	Value int64
+	Count int32
 }
 
 // Result is the outcome of a call. It is valid until the process's next call, except for the bodies of

@@ -37,6 +37,7 @@ public final class Host {
     CLEAN,
     UPGRADE,
     FAIL_FLUSH,
+    STALL,
     KILL
   }
 
@@ -125,6 +126,7 @@ public final class Host {
       case CLEAN -> replica.clean();
       case UPGRADE -> replica.upgrade();
       case FAIL_FLUSH -> replica.failNextFlush();
+      case STALL -> replica.machine().stall(in.getInt() != 0);
       case POLL, KILL -> {}
     }
   }

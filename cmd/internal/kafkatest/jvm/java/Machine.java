@@ -1,7 +1,9 @@
 package quorate;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
 import org.apache.kafka.common.protocol.Readable;
 import org.apache.kafka.common.protocol.Writable;
@@ -21,6 +23,8 @@ final class Machine implements RaftClient.Listener<Long>, RecordSerde<Long> {
   private final List<State> history = new ArrayList<>();
   private State state = new State(0, 0, 0);
   private int ledEpoch = -1;
+  private final Queue<Runnable> postponed = new ArrayDeque<>();
+  private boolean stalled;
 
   Machine(int nodeId) {
     this.nodeId = nodeId;
@@ -45,8 +49,25 @@ final class Machine implements RaftClient.Listener<Long>, RecordSerde<Long> {
     return ledEpoch;
   }
 
+  /** Postpones the client's calls, or runs them. A real controller runs them in another thread. */
+  void stall(boolean stall) {
+    stalled = stall;
+    while (!stalled && !postponed.isEmpty()) {
+      postponed.remove().run();
+    }
+  }
+
+  private void enqueue(Runnable call) {
+    postponed.add(call);
+    stall(stalled);
+  }
+
   @Override
   public void handleCommit(BatchReader<Long> reader) {
+    enqueue(() -> apply(reader));
+  }
+
+  private void apply(BatchReader<Long> reader) {
     try (reader) {
       while (reader.hasNext()) {
         Batch<Long> batch = reader.next();
@@ -62,6 +83,10 @@ final class Machine implements RaftClient.Listener<Long>, RecordSerde<Long> {
 
   @Override
   public void handleLoadSnapshot(SnapshotReader<Long> reader) {
+    enqueue(() -> load(reader));
+  }
+
+  private void load(SnapshotReader<Long> reader) {
     try (reader) {
       long hash = 0;
       while (reader.hasNext()) {
@@ -81,7 +106,7 @@ final class Machine implements RaftClient.Listener<Long>, RecordSerde<Long> {
 
   @Override
   public void handleLeaderChange(LeaderAndEpoch leader) {
-    ledEpoch = leader.isLeader(nodeId) ? leader.epoch() : -1;
+    enqueue(() -> ledEpoch = leader.isLeader(nodeId) ? leader.epoch() : -1);
   }
 
   @Override

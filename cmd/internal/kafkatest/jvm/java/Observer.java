@@ -30,6 +30,7 @@ final class Observer {
   private static final Field REQUESTS = Releases.field(KafkaRaftClient.class, "requestManager");
   private static final Field STATE = Releases.field(QuorumState.class, "state");
 
+  private final KafkaRaftClient<Long> client;
   private final QuorumState quorum;
   private final KRaftControlRecordStateMachine controls;
   private final RequestManager requests;
@@ -42,6 +43,7 @@ final class Observer {
   private List<ReplicaKey> sortedVoters;
 
   Observer(KafkaRaftClient<Long> client, RaftLog log, Machine machine) {
+    this.client = client;
     this.quorum = (QuorumState) Releases.read(QUORUM, client);
     this.controls = (KRaftControlRecordStateMachine) Releases.read(CONTROLS, client);
     this.requests = (RequestManager) Releases.read(REQUESTS, client);
@@ -70,7 +72,7 @@ final class Observer {
     }
     out.put((byte) role);
     putElection(out, state.election());
-    out.putLong(state.highWatermark().map(mark -> mark.offset()).orElse(-1L));
+    out.putLong(client.highWatermark().orElse(-1));
     out.putLong(log.startOffset()).putLong(log.endOffset().offset()).putInt(lastEpoch());
     putSnapshot(out, log.latestSnapshotId());
     out.put((byte) (log.earliestSnapshotId().filter(id -> id.offset() == 0).isPresent() ? 1 : 0));

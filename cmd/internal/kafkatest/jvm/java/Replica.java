@@ -75,6 +75,10 @@ final class Replica {
     return network;
   }
 
+  Machine machine() {
+    return machine;
+  }
+
   void advanceTo(long now) {
     if (clock.advanceTo(now)) {
       cause = Cause.EXPIRY;
@@ -185,6 +189,8 @@ final class Replica {
         return true;
       }
     }
+    client.close();
+    endStep();
     return false;
   }
 
@@ -199,6 +205,8 @@ final class Replica {
   void resign() {
     if (observer.epochState() instanceof LeaderState<?> leader) {
       client.resign(leader.epoch());
+    } else if (machine.ledEpoch() >= 0) { // the machine has not yet heard of the change
+      client.resign(machine.ledEpoch());
     }
   }
 
