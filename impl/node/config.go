@@ -140,9 +140,13 @@ type Config struct {
 	// Snapshots determines when the node takes a snapshot of the machine. The zero value disables automatic
 	// snapshots.
 	Snapshots snapshot.Policy
-	// SpreadSnapshots varies the distance between snapshots at random, so that nodes take them at different times,
-	// and keeps it above the size of the last snapshot, so that they never cost more writes than the log.
+	// SpreadSnapshots varies the distance between snapshots at random, so that nodes take them at different times.
 	SpreadSnapshots bool
+	// ScaleSnapshots keeps that distance above the size of the last snapshot, so that they cost no more than the log.
+	ScaleSnapshots bool
+	// PrepareSnapshot, if not nil, is called with a verified snapshot from the leader, before the node installs it.
+	// After an error the node fetches a snapshot again. The context ends when the node stops.
+	PrepareSnapshot func(context.Context, SnapshotReader) error
 	// RetrySnapshots makes the node retry after a failure to take or write a snapshot, instead of stopping.
 	RetrySnapshots bool
 	// ApplyAtStart makes the node apply the records that it knew to be committed, without waiting for a leader.

@@ -48,6 +48,7 @@ type Node struct {
 
 	idleConns      connPool
 	cause          atomic.Pointer[leaderless.Cause] // the result of the last leader probe
+	unprepared     atomic.Pointer[error]            // the last error of Config.PrepareSnapshot, until a call succeeds
 	removed        atomic.Bool                      // this process has seen its removal from the voter set
 	votesAt        *core.Offset                     // offset of the latest voter set, if this node is in it; owned by the loop
 	loggedVoters   string                           // the voters in the last log message; owned by the loop
@@ -90,6 +91,9 @@ func (n *Node) State() State {
 
 // Leader returns the leader known to the node, or NoReplica.
 func (n *Node) Leader() core.ReplicaID { return n.loop.State().Leader }
+
+// LeaderAddr returns the address of the leader known to the node, or "".
+func (n *Node) LeaderAddr() string { return n.addresses.Addr(n.Leader()) }
 
 // Values returns committed values starting at an offset, up to a limit. It works only with the default state
 // machine. The caller must not modify the values.

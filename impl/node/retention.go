@@ -46,7 +46,7 @@ func (c *Config) snapshotPolicy(snapshotBytes int64) snapshot.Policy {
 	if gap := max(c.Retention.MaxBytes/2, snapshotBytes, minSnapshotGap); c.boundsBytes() && (p.MaxBytes <= 0 || p.MaxBytes > gap) {
 		p.MaxBytes = gap
 	}
-	if c.SpreadSnapshots && p.MaxBytes > 0 {
+	if c.ScaleSnapshots && p.MaxBytes > 0 {
 		p.MaxBytes = max(p.MaxBytes, 2*snapshotBytes) // see minSpread
 	}
 	return p

@@ -159,7 +159,7 @@ func (n *Node) open() (err error) {
 	cfg := loop.Config{
 		Core: n.coreCfg, Incarnation: n.incarnation, Start: n.start, Driver: n.storage, Dir: n.cfg.Dir, LogDir: n.logDir(),
 		Codec: n.codec, Dialer: &n.dialer, Addresses: &n.addresses, Recording: recording, Discover: n.cfg.Discover,
-		UseVoters: n.useVoters, CheckVoter: n.probeVoter,
+		UseVoters: n.useVoters, CheckVoter: n.probeVoter, PrepareSnapshot: n.prepareSnapshot,
 	}
 	if observer := n.cfg.Observer; observer != nil {
 		cfg.Stepped = func(began, ended time.Time) { observer.Stepped(began, ended, n.State()) }

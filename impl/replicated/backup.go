@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"path"
 	"strings"
 
@@ -24,7 +25,12 @@ func (n *Node) Backup(ctx context.Context, dir string) error {
 		return err
 	}
 	cfg.FS = cancelableFS{fsys, ctx}
-	if _, err = recovery.Backup(cfg, dir); err == nil || len(before) > 0 {
+	if n.machine.OnDisk() && len(before) == 0 {
+		err = n.backupOnDisk(ctx, cfg, dir)
+	} else {
+		_, err = recovery.Backup(cfg, dir)
+	}
+	if err == nil || len(before) > 0 {
 		return err
 	}
 	if ctx.Err() != nil { // a failed read looks like damage
@@ -33,11 +39,65 @@ func (n *Node) Backup(ctx context.Context, dir string) error {
 	return errors.Join(err, empty(fsys, dir))
 }
 
+// backupOnDisk copies the log and then the state of a DiskMachine, which it captures first.
+func (n *Node) backupOnDisk(ctx context.Context, cfg node.Config, dir string) error {
+	defer n.checkpoints.hold()()
+	if err := n.barrier(ctx); err != nil { // the machine must have reached the latest checkpoint
+		return err
+	}
+	type capture struct {
+		index, applied, resultsFrom int64
+		write                       func(io.Writer) error
+		err                         error
+	}
+	captured := make(chan capture)
+	go func() {
+		c := capture{applied: n.node.State().Applied}
+		c.index, c.write, c.err = n.machine.Export()
+		c.resultsFrom = n.resultsFrom()
+		select {
+		case captured <- c:
+		case <-ctx.Done():
+			if c.err == nil {
+				c.write(writerFunc(func([]byte) error { return ctx.Err() })) // so that the machine releases its view
+			}
+		}
+	}()
+	var c capture
+	select {
+	case c = <-captured:
+	case <-ctx.Done():
+		c.err = ctx.Err()
+	}
+	if c.err != nil {
+		return c.err
+	}
+	_, err := recovery.Backup(cfg, dir)
+	if err == nil && n.resultsFrom() > c.applied {
+		err = errors.New("this node fell behind the leader during the backup: try again")
+	}
+	if err != nil || c.index == 0 {
+		c.write(writerFunc(func([]byte) error { return ErrStopped })) // as above
+		return err
+	}
+	return stage(cfg.FS, path.Join(dir, stateDir), c.index, c.resultsFrom, c.write)
+}
+
 // restore fills a new directory from Config.Restore. Its errors leave out the advice of package recovery, which
 // names the flags of a command.
-func (c *Config) restore(ctx context.Context, cfg node.Config) error {
+func (c *Config) restore(ctx context.Context, cfg node.Config, index int64) error {
 	cfg.FS, cfg.ClusterID = cancelableFS{fileSystem(&cfg), ctx}, "" // with a file system, Apply does not lock again
-	plan, err := recovery.Apply(cfg, recovery.Options{From: []string{c.Restore}, Voters: []node.Voter{{ID: cfg.ID, Addr: c.Addr}}})
+	options := recovery.Options{From: []string{c.Restore}, Voters: []node.Voter{{ID: cfg.ID, Addr: c.Addr}}}
+	if index > 0 {
+		plan, err := recovery.NewPlan(cfg, options)
+		if err == nil && index >= plan.Copies[1].End {
+			return fmt.Errorf("the state machine has index %d, but the log in %s ends at %d: restore from another node, or from a backup", index, c.Restore, plan.Copies[1].End)
+		}
+	}
+	if err := copyStaged(cfg.FS, c.Restore, c.Dir); err != nil {
+		return fmt.Errorf("restore %s: %w", c.Restore, err)
+	}
+	plan, err := recovery.Apply(cfg, options)
 	switch {
 	case err == nil:
 		return nil

@@ -45,7 +45,8 @@ type Config struct {
 	// Addr is the host:port at which the other nodes reach this one. Listen is where the node listens, if
 	// that differs.
 	Addr, Listen string
-	// Machine must be empty: the node rebuilds its state from Dir.
+	// Machine must be empty: the node rebuilds its state from Dir. A [DiskMachine] instead resumes from its
+	// own storage, which must be empty only if Dir is new.
 	Machine StateMachine
 
 	// Bootstrap creates a cluster with this node as its only voter. It is ignored after the first start. On an
@@ -116,7 +117,10 @@ func (c *Config) node() node.Config {
 		ID: core.ReplicaID(c.ID), Dir: c.Dir, Listen: cmp.Or(c.Listen, c.Addr), Advertised: c.Addr,
 		Bootstrap: append(slices.Clone(c.Join), c.Addr), Snapshots: snapshot.Policy{MaxBytes: cmp.Or(c.SnapshotBytes, 16<<20)},
 		TLS: c.TLS, SuperUsers: c.SuperUsers, Logger: c.Logger, Dial: c.Dial,
-		Embedded: true, SpreadSnapshots: true, RetrySnapshots: true, ApplyAtStart: true, MachineTimeout: machineTimeout,
+		Embedded: true, SpreadSnapshots: true, ScaleSnapshots: true, RetrySnapshots: true, ApplyAtStart: true, MachineTimeout: machineTimeout,
+	}
+	if _, onDisk := c.Machine.(DiskMachine); onDisk {
+		cfg.ScaleSnapshots, cfg.CatchUpBytes = false, diskCatchUpBytes
 	}
 	if c.Tune != nil {
 		c.Tune(&cfg)

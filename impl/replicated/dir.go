@@ -128,8 +128,8 @@ func fileSystem(cfg *node.Config) fs.FS {
 	return cfg.FS
 }
 
-// create fills a new directory, which the caller has locked.
-func (c *Config) create(ctx context.Context, cfg node.Config, d directory) error {
+// create fills a new directory, which the caller has locked. index is that of a DiskMachine, or 0.
+func (c *Config) create(ctx context.Context, cfg node.Config, d directory, index int64) error {
 	fsys, logDir := fileSystem(&cfg), path.Join(c.Dir, metadata.LogDir)
 	err := fs.MkdirAll(fsys, c.Dir)
 	if err == nil {
@@ -140,7 +140,7 @@ func (c *Config) create(ctx context.Context, cfg node.Config, d directory) error
 	case d.joining:
 		err = fs.WriteFile(fsys, path.Join(c.Dir, joiningFile), nil)
 	case c.Restore != "":
-		err = c.restore(ctx, cfg)
+		err = c.restore(ctx, cfg, index)
 	default:
 		err = writeFirstVoter(fsys, logDir, voter(&cfg, cfg.ID, cfg.Directory, c.Addr))
 	}
@@ -150,14 +150,19 @@ func (c *Config) create(ctx context.Context, cfg node.Config, d directory) error
 	return metaprops.Write(fsys, c.Dir, d.meta)
 }
 
-// removeLeftovers removes the files of an interrupted call of create: a zero checkpoint or joiningFile.
+// removeLeftovers removes the files of an interrupted call of create: a zero checkpoint, joiningFile or staged
+// states.
 func (c *Config) removeLeftovers(fsys fs.FS) error {
 	for _, name := range []string{joiningFile, path.Join(metadata.LogDir, snapshot.ID{}.FileName())} {
 		if err := fsys.Remove(path.Join(c.Dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}
-	return nil
+	ids, err := listStaged(fsys, path.Join(c.Dir, stateDir))
+	for _, id := range ids {
+		err = errors.Join(err, snapshot.Delete(fsys, path.Join(c.Dir, stateDir), id))
+	}
+	return err
 }
 
 func writeFirstVoter(fsys fs.FS, logDir string, v log.Voter) error {

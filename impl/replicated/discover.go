@@ -43,7 +43,7 @@ const confirmTimeout = time.Second
 
 // describeCluster answers an empty call.
 func (n *Node) describeCluster(ctx context.Context) []byte {
-	ctx, cancel := context.WithTimeout(ctx, min(confirmTimeout, time.Duration(n.cfg.Core.WithTimes().RequestTimeout)*time.Millisecond))
+	ctx, cancel := context.WithTimeout(ctx, min(confirmTimeout, n.requestTimeout()))
 	defer cancel()
 	stale := n.awaitLog(ctx) != nil
 	about, _ := json.Marshal(clusterInfo{n.cfg.ClusterID, n.Status().Voters, stale}) // strings and numbers cannot fail

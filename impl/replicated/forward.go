@@ -168,3 +168,12 @@ func (n *Node) call(ctx context.Context, requests []message) []message {
 	}
 	return slices.Repeat([]message{failed}, len(requests))
 }
+
+// callNode sends a request to any node, on a new connection.
+func (n *Node) callNode(ctx context.Context, addr string, q message) (message, error) {
+	body, err := node.Call(ctx, n.cfg, addr, encode([]message{{kindCluster, []byte(n.cfg.ClusterID)}, q}))
+	if responses := decode(body); err == nil && len(responses) == 1 {
+		return responses[0], nil
+	}
+	return message{}, cmp.Or(err, errors.New("the response is malformed"))
+}

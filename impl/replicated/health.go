@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
-	"github.com/quorate/quorate/impl/node"
 )
 
 // Results come from the leader's machine, so the cluster would wait for it. A machine is stalled if it has not
@@ -23,6 +22,10 @@ const healthChecks = 20
 // stallTimeout returns the fetch timeout, after which a node also suspects its leader.
 func (n *Node) stallTimeout() time.Duration {
 	return time.Duration(n.cfg.Core.WithTimes().FetchTimeout) * time.Millisecond
+}
+
+func (n *Node) requestTimeout() time.Duration {
+	return time.Duration(n.cfg.Core.WithTimes().RequestTimeout) * time.Millisecond
 }
 
 // watch checks the machine until the node stops.
@@ -112,7 +115,6 @@ func (n *Node) progress() progress {
 // askProgress asks the voters at once for the progress of their machines.
 func (n *Node) askProgress(ctx context.Context, voters []Member) []progress {
 	all, own := make([]progress, len(voters)), n.progress()
-	request := encode([]message{{kindCluster, []byte(n.cfg.ClusterID)}, {kind: kindProgress}})
 	var asking sync.WaitGroup
 	for i, v := range voters {
 		if v.Directory == own.Directory {
@@ -120,15 +122,13 @@ func (n *Node) askProgress(ctx context.Context, voters []Member) []progress {
 			continue
 		}
 		asking.Go(func() {
-			body, err := node.Call(ctx, n.cfg, v.Addr, request)
-			switch r := decode(body); {
+			r, err := n.callNode(ctx, v.Addr, message{kind: kindProgress})
+			switch {
 			case err != nil:
-			case len(r) != 1:
-				err = errors.New("the response is malformed")
-			case r[0].kind != kindOK:
-				err = errors.New(string(r[0].body))
+			case r.kind != kindOK:
+				err = errors.New(string(r.body))
 			default:
-				if err = json.Unmarshal(r[0].body, &all[i]); err == nil && all[i].Directory != v.Directory {
+				if err = json.Unmarshal(r.body, &all[i]); err == nil && all[i].Directory != v.Directory {
 					err = fmt.Errorf("a node with another directory responds at %s", v.Addr)
 				}
 			}

@@ -9,16 +9,14 @@ import (
 // machine implements [node.Machine].
 type machine struct{ n *Node }
 
-// stopping reports whether the node stops, which waits for the machine.
-func (m machine) stopping() bool { return m.n.node.Stopping() }
-
 func (m machine) Apply(b node.Batch) error {
 	<-m.n.started
 	began, before := time.Now(), m.n.machine.Executed()
 	for _, r := range b.Records {
-		if m.stopping() {
+		if m.n.node.Stopping() {
 			return ErrStopped
 		}
+		m.n.checkpoints.behind += int64(len(r.Value))
 		if err := m.n.machine.Apply(r.Offset, r.Value); err != nil {
 			return err
 		}
@@ -28,7 +26,11 @@ func (m machine) Apply(b node.Batch) error {
 }
 
 func (m machine) Snapshot() (func(node.SnapshotWriter) error, error) {
-	write, err := m.n.machine.Snapshot()
+	capture := m.n.machine.Snapshot
+	if m.n.machine.OnDisk() {
+		capture = m.n.checkpoint
+	}
+	write, err := capture()
 	return func(w node.SnapshotWriter) error {
 		return write(func(record []byte) error { return w.Append([][]byte{record}) })
 	}, err
@@ -36,14 +38,22 @@ func (m machine) Snapshot() (func(node.SnapshotWriter) error, error) {
 
 func (m machine) Load(r node.SnapshotReader) error {
 	<-m.n.started
-	return m.n.machine.Load(func(yield func([]byte) error) error {
+	if m.n.machine.OnDisk() {
+		return m.n.loadOnDisk(r, m.n.untilStopped(r))
+	}
+	return m.n.machine.Load(m.n.untilStopped(r))
+}
+
+// untilStopped returns the records of a snapshot, which end early if the node stops.
+func (n *Node) untilStopped(r node.SnapshotReader) func(yield func([]byte) error) error {
+	return func(yield func([]byte) error) error {
 		return r.Records(func(record []byte) error {
-			if m.stopping() {
+			if n.node.Stopping() {
 				return ErrStopped
 			}
 			return yield(record)
 		})
-	})
+	}
 }
 
 func (m machine) LeaderChange(node.Leadership) {

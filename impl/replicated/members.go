@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"iter"
 	"math"
 	"net"
 	"path"
@@ -56,6 +57,58 @@ func (n *Node) Status() Status {
 		s.Voters = append(s.Voters, m)
 	}
 	return s
+}
+
+// Leaders yields the leader that this node knows, or -1, at once and then after each change, until the context ends
+// or the node stops. It skips changes while the caller is busy. Like Status it may be out of date, so two nodes can
+// each be told that they lead: it is no lock.
+func (n *Node) Leaders(ctx context.Context) iter.Seq[int] {
+	return func(yield func(int) bool) {
+		for last := -2; ctx.Err() == nil && !n.node.Stopping(); {
+			n.observeLeader()
+			n.mu.Lock()
+			leadership, leader := n.leadership, n.term.leader
+			n.mu.Unlock()
+			if leader != last && !yield(leader) {
+				return
+			}
+			last = leader
+			select {
+			case <-leadership.Done():
+			case <-ctx.Done():
+			case <-n.node.Done():
+			}
+		}
+	}
+}
+
+// Lag describes how far a voter's machine is behind.
+type Lag struct {
+	Member
+	// Records is the number of committed log records that the machine has not applied, or -1 if Err is set.
+	Records int64
+	// Trouble is that of the voter's Status.
+	Trouble string
+	// Err is set if the voter did not answer within a request timeout.
+	Err error
+}
+
+// Lags asks every voter how far its machine is behind what was committed before the call. It needs a leader, but
+// waits for no machine.
+func (n *Node) Lags(ctx context.Context) ([]Lag, error) {
+	if err := n.awaitLog(ctx); err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, n.requestTimeout())
+	defer cancel()
+	committed, voters := int64(n.node.State().HighWatermark), n.Status().Voters
+	lags := make([]Lag, len(voters))
+	for i, p := range n.askProgress(ctx, voters) {
+		if lags[i] = (Lag{voters[i], max(0, committed-p.Applied), p.Trouble, p.err}); p.err != nil {
+			lags[i].Records = -1
+		}
+	}
+	return lags, nil
 }
 
 func (n *Node) trouble() string {

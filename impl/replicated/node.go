@@ -57,11 +57,15 @@ type Node struct {
 	replayTo int64
 	replayed atomic.Bool
 
+	checkpoints checkpoints
+	pulling     sync.Mutex // held while another node's state is staged
+
 	// leadership ends when the leader changes or the node stops.
 	mu            sync.Mutex
 	leadership    context.Context // guarded by mu
 	endLeadership context.CancelFunc
-	term          term // guarded by mu
+	exports       map[uint64]*export // guarded by mu
+	term          term               // guarded by mu
 }
 
 func (n *Node) key() core.ReplicaKey {

@@ -44,7 +44,7 @@ func open(ctx context.Context, cfg Config) (*Node, error) {
 	n := &Node{cfg: cfg.node(), observer: cfg.Observer, machine: session.New(cfg.Machine), started: make(chan struct{}), done: make(chan struct{})}
 	n.session.opening, n.window = make(chan struct{}, 1), flow.NewWindow()
 	n.leadership, n.endLeadership = context.WithCancel(context.Background())
-	n.cfg.Machine, n.cfg.OnCall = machine{n}, n.onCall
+	n.cfg.Machine, n.cfg.OnCall, n.cfg.PrepareSnapshot, n.exports = machine{n}, n.onCall, n.prepareSnapshot, map[uint64]*export{}
 	if err := n.cfg.Core.CheckTimes(); err != nil {
 		return nil, err
 	}
@@ -90,7 +90,15 @@ func open(ctx context.Context, cfg Config) (*Node, error) {
 
 // start starts the underlying node. It writes to a new directory only after every other step that may fail.
 func (n *Node) start(ctx context.Context, cfg *Config, d *directory) (err error) {
+	if disk, ok := cfg.Machine.(DiskMachine); ok {
+		if n.machine, err = session.NewOnDisk(disk); err != nil {
+			return err
+		}
+	}
 	if d.isNew {
+		if err := cfg.checkMachine(&n.cfg, n.machine.Index()); err != nil {
+			return err
+		}
 		if err := n.identify(ctx, cfg, d); err != nil {
 			return err
 		}
@@ -107,9 +115,12 @@ func (n *Node) start(ctx context.Context, cfg *Config, d *directory) (err error)
 		n.cfg.Observer, n.cleanups = tracker, append(n.cleanups, func() { cfg.Metrics.Unregister(tracker) })
 	}
 	if d.isNew {
-		if err := cfg.create(ctx, n.cfg, *d); err != nil {
+		if err := cfg.create(ctx, n.cfg, *d, n.machine.Index()); err != nil {
 			return err
 		}
+	}
+	if err := dropPartialStates(&n.cfg); err != nil {
+		return err
 	}
 	committed, err := driver.ReadCommitted(fileSystem(&n.cfg), path.Join(cfg.Dir, metadata.LogDir))
 	if err != nil {

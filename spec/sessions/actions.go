@@ -5,6 +5,9 @@
 // Requests and responses may be lost, delayed or reordered. The log is abstract: a record is committed and
 // applied at the leader in one step, which package kraft justifies. A change of leader appears as a
 // request that fails after it has taken effect.
+//
+// With restarts, the follower's machine is on disk. It keeps its state, while its sessions return to the last
+// checkpoint. It then replays the log, and executes only the commands above its index.
 package sessions
 
 const (
@@ -78,12 +81,16 @@ type State struct {
 	// Index, is in flight.
 	Asking, Answered bool
 	Index            uint8
+	// Checkpoint is the follower at its last checkpoint. Stored is the index of its machine on disk.
+	Checkpoint       Replica
+	Stored, Restarts uint8
 	_                [7]uint8
 }
 
 // Rules enables mistakes in the protocol.
 type Rules struct {
 	SnapshotOmitsResults, ReopensSession, AcceptsBelowFloor, FloorIsOwnSeq, RenewsInDoubt bool
+	ReplayExecutes, ReplaySkipsSessions                                                   bool
 	ReadSkipsWait, ReadSharesRequest                                                      bool
 }
 
@@ -120,6 +127,31 @@ func (rules *Rules) apply(r *Replica, record Record) outcome {
 	r.Results |= 1 << record.Seq
 	r.Runs[record.Command]++
 	return executed
+}
+
+// applyOnDisk applies the next record at a follower whose machine is on disk.
+func (rules *Rules) applyOnDisk(s *State) {
+	f := &s.Follower
+	record, before := s.Log[f.Applied], f.Runs
+	replays := f.Applied < s.Stored
+	if replays && record.Seq != 0 && rules.ReplaySkipsSessions {
+		f.Applied++
+		return
+	}
+	rules.apply(f, record)
+	if replays && !rules.ReplayExecutes {
+		f.Runs = before
+	} else if f.Runs != before {
+		s.Stored = f.Applied
+	}
+}
+
+// restart returns the follower's sessions to its checkpoint. Its machine keeps what it has executed.
+func restart(s *State) {
+	runs := s.Follower.Runs
+	s.Follower = s.Checkpoint
+	s.Follower.Runs = runs
+	s.Restarts++
 }
 
 // commit appends a record, and applies it at the leader.

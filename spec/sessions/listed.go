@@ -14,6 +14,7 @@ var listing = module.Listing[Model, Rules]{
 		module.Number("sends", 1, 3, func(m *Model) *uint8 { return &m.Sends }),
 		module.Number("evictions", 0, 2, func(m *Model) *uint8 { return &m.Evictions }),
 		module.Number("reads", 0, numReads, func(m *Model) *uint8 { return &m.Reads }),
+		module.Number("restarts", 0, 2, func(m *Model) *uint8 { return &m.Restarts }),
 	},
 	Check: func(*Model) error { return nil },
 	New:   func(m *Model, r *Rules, _ module.Drop) module.Subject { return module.Stepped[State](&machine{m, r}) },
@@ -22,6 +23,7 @@ var listing = module.Listing[Model, Rules]{
 var models = []Model{
 	{Name: "sessions", Why: "two concurrent commands are retried, and their session may be evicted", Sends: 3, Evictions: 1},
 	{Name: "sessions-reads", Why: "two reads at a follower that lags or installs a snapshot", Sends: 1, Reads: 2},
+	{Name: "sessions-disk", Why: "a follower whose machine is on disk restarts between a command and its retry", Sends: 2, Restarts: 1},
 }
 
 var mutations = []module.Mutated[Rules]{
@@ -40,6 +42,12 @@ var mutations = []module.Mutated[Rules]{
 	module.Bug("renews-in-doubt", "a command moves to a new session after an attempt without a response", "",
 		"The first attempt is executed and its response lost. The session expires, and the command runs again in the next.",
 		"sessions", "AtMostOnce", 9, func(r *Rules) { r.RenewsInDoubt = true }),
+	module.Bug("replay-executes", "a machine on disk executes the log again after a restart", "",
+		"The follower executes a command, restarts, and replays it.",
+		"sessions-disk", "AtMostOnce", 7, func(r *Rules) { r.ReplayExecutes = true }),
+	module.Bug("replay-skips-sessions", "the commands up to a machine's index are not recorded in the sessions", "",
+		"The follower skips a command after a restart, and executes its retry.",
+		"sessions-disk", "AtMostOnce", 10, func(r *Rules) { r.ReplaySkipsSessions = true }),
 	module.Bug("read-skips-wait", "a follower reads before it has applied up to the read index", "Ongaro 2014, 6.4",
 		"The follower gets the index and answers from its older state.",
 		"sessions-reads", "FreshRead", 6, func(r *Rules) { r.ReadSkipsWait = true }),

@@ -7,4 +7,5 @@ import "github.com/quorate/quorate/checker/module"
 var pins = map[string]module.Pin{
 	"sessions":       {Distinct: 489445, Depth: 19},
 	"sessions-reads": {Distinct: 44077, Depth: 18},
+	"sessions-disk":  {Distinct: 22467, Depth: 20},
 }

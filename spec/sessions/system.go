@@ -42,9 +42,11 @@ const (
 	actionAnswerIndex
 	actionReceiveIndex
 	actionServeRead
+	actionCheckpoint
+	actionRestart
 )
 
-var actionNames = []string{"Open", "Evict", "Send", "Abandon", "Commit", "Apply", "Install", "BeginRead", "AskIndex", "AnswerIndex", "ReceiveIndex", "ServeRead"}
+var actionNames = []string{"Open", "Evict", "Send", "Abandon", "Commit", "Apply", "Install", "BeginRead", "AskIndex", "AnswerIndex", "ReceiveIndex", "ServeRead", "Checkpoint", "Restart"}
 
 const leader, follower = 0, 1
 
@@ -53,10 +55,12 @@ type Model struct {
 	Name, Why string
 	// Sends bounds the attempts of each command.
 	Sends, Evictions, Reads uint8
+	// Restarts bounds the restarts of the follower. If it is not 0, the follower's machine is on disk.
+	Restarts uint8
 }
 
 func (m *Model) constants() string {
-	return fmt.Sprintf("sends %d, evictions %d, reads %d", m.Sends, m.Evictions, m.Reads)
+	return fmt.Sprintf("sends %d, evictions %d, reads %d, restarts %d", m.Sends, m.Evictions, m.Reads, m.Restarts)
 }
 
 type machine struct {
@@ -115,10 +119,24 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), _ func(contract
 		}
 	}
 	if s.Follower.Applied < s.Leader.Applied {
-		rules.apply(&t.Follower, s.Log[s.Follower.Applied])
+		if m.model.Restarts > 0 {
+			rules.applyOnDisk(&t)
+		} else {
+			rules.apply(&t.Follower, s.Log[s.Follower.Applied])
+		}
 		step(follower, actionApply, 0, true)
 	}
-	step(follower, actionInstall, 0, rules.install(&t))
+	installs := rules.install(&t)
+	if m.model.Restarts > 0 {
+		t.Checkpoint, t.Stored = t.Follower, t.Follower.Applied
+	}
+	step(follower, actionInstall, 0, installs)
+	if s.Restarts < m.model.Restarts {
+		t.Checkpoint = s.Follower
+		step(follower, actionCheckpoint, 0, s.Checkpoint != s.Follower)
+		restart(&t)
+		step(follower, actionRestart, 0, s.Follower.Applied > s.Checkpoint.Applied)
+	}
 
 	for i, r := range s.Reads[:m.model.Reads] {
 		step(follower, actionBeginRead, i, rules.beginRead(&t, i))
@@ -162,6 +180,7 @@ func (m *machine) Describe(s *State) []contract.Field {
 	fields.Add("log", fmt.Sprintf("%+v", s.Log[:s.Leader.Applied]), true)
 	fields.Add("leader", fmt.Sprintf("%+v", s.Leader), true)
 	fields.Add("follower", fmt.Sprintf("%+v", s.Follower), true)
+	fields.Add("disk", fmt.Sprintf("index %d, checkpoint %+v", s.Stored, s.Checkpoint), m.model.Restarts > 0)
 	fields.Add("session", fmt.Sprint(s.Session), true)
 	for i, c := range s.Commands {
 		fields.Add(fmt.Sprint("command ", i+1), fmt.Sprintf("%s, awaits attempt %d, in doubt %t, in flight %v", phaseNames[c.Phase], c.Waiting, c.Doubt, c.InFlight[:c.Sends]), c.Sends > 0)

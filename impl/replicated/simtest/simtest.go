@@ -31,7 +31,8 @@ type Op struct {
 // Config configures a run. New, Next and Model are required.
 type Config struct {
 	Seed uint64
-	// New returns an empty machine. It is called for each start of a node.
+	// New returns an empty machine. It is called for each start of a node. A [replicated.DiskMachine] is
+	// tested through ApplyAt, Snapshot and Restore, but does not resume from its storage.
 	New func() replicated.StateMachine
 	// Next returns a client's next operation. It must take all randomness from r.
 	Next func(r *rand.Rand) Op
@@ -76,6 +77,7 @@ func (cfg *Config) complete() error {
 	if cfg.Nodes < 0 || cfg.Nodes > 9 {
 		return fmt.Errorf("simtest: Config.Nodes is %d: want 1 to 9", cfg.Nodes)
 	}
+	cfg.New, cfg.State = withApply(cfg.New), unwrapping(cfg.State)
 	cfg.Nodes, cfg.Clients, cfg.Duration = cmp.Or(cfg.Nodes, 3), cmp.Or(cfg.Clients, 4), cmp.Or(cfg.Duration, 5*time.Second)
 	return nil
 }

@@ -68,6 +68,9 @@ func (l *stepper) VerifySnapshot(id core.SnapshotID, transfer int64) error {
 			return
 		default:
 			in.VoterSet = n.cfg.Driver.VerifiedVoters()
+			if n.cfg.PrepareSnapshot(id) != nil {
+				in.Error, in.VoterSet = core.InvalidRequest, nil
+			}
 		}
 		n.give(in)
 	})

@@ -57,6 +57,8 @@ type Config struct {
 	UseVoters func(*core.VoterSet)
 	// CheckVoter asks a prospective voter for its versions. It runs outside the loop.
 	CheckVoter func(core.Voter) (v core.Voter, refused core.ErrorCode, why string)
+	// PrepareSnapshot is called with a verified snapshot, outside the loop. An error discards the snapshot.
+	PrepareSnapshot func(core.SnapshotID) error
 	// Stepped, if not nil, is called after each step.
 	Stepped func(began, ended time.Time)
 }

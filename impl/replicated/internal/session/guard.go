@@ -21,9 +21,10 @@ const (
 	inApply
 	inSnapshot
 	inRestore
+	inSync
 )
 
-var callNames = [...]string{"", "Query", "Apply", "Snapshot", "Restore"}
+var callNames = [...]string{"", "Query", "Apply", "Snapshot", "Restore", "Sync"}
 
 func (g *guard) lock(call int32) {
 	g.turn <- struct{}{}

@@ -14,6 +14,7 @@ import (
 	"io"
 	"maps"
 	"sync"
+	"sync/atomic"
 )
 
 // These limits are constants because they must be the same on all nodes.
@@ -120,6 +121,7 @@ type table struct {
 	sessions map[ID]*list.Element
 	byUse    list.List // of *session, least recently used first
 	evicted  int64     // lastUsed of the last session that was evicted
+	last     int64     // offset of the last command that was executed, or -1 if that is unknown
 }
 
 func newTable() *table { return &table{sessions: map[ID]*list.Element{}} }
@@ -132,6 +134,8 @@ type Machine struct {
 
 	guard    guard
 	user     User
+	disk     Disk         // user, if it is on disk
+	index    atomic.Int64 // of disk; changed only with guard
 	executed int
 	broken   bool // an update of the wrapped machine failed partway; guarded by guard
 }
@@ -147,25 +151,32 @@ func (m *Machine) Apply(offset int64, record []byte) error {
 	if s == nil {
 		return err
 	}
-	result := m.execute(command)
+	result, err := m.execute(offset, command)
+	if err != nil {
+		return err
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	s.results[seq] = result
+	s.results[seq], m.last = result, offset
 	return nil
 }
 
 // execute executes a command, and returns its Outcome byte followed by its result.
-func (m *Machine) execute(command []byte) []byte {
+func (m *Machine) execute(offset int64, command []byte) (result []byte, err error) {
 	m.guard.lock(inApply)
 	defer m.guard.unlock()
-	m.broken = true // stays set if the call panics
-	result := m.user.Apply(bytes.Clone(command))
-	m.broken = false
-	m.executed++
-	if len(result) > MaxResult {
-		return []byte{byte(Oversized)}
+	m.broken = true // stays set if the call panics or fails
+	if m.disk == nil {
+		result = m.user.Apply(bytes.Clone(command))
+		m.executed++
+	} else if result, err = m.applyOnDisk(offset, bytes.Clone(command)); err != nil {
+		return nil, err
 	}
-	return append([]byte{byte(Executed)}, result...)
+	m.broken = false
+	if len(result) > MaxResult {
+		return []byte{byte(Oversized)}, nil
+	}
+	return append([]byte{byte(Executed)}, result...), nil
 }
 
 // admit applies a record to the sessions. If it has a command to execute, admit returns that with its session.

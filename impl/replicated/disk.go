@@ -1,0 +1,226 @@
+package replicated
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"slices"
+	"sync/atomic"
+
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/impl/replicated/internal/session"
+	"github.com/quorate/quorate/impl/snapshot"
+)
+
+// DiskMachine is a [StateMachine] that stores its state, for example in a database. A restart resumes after the
+// machine's own index, and the node does not copy the state to trim its log. Snapshot and Restore serve only backups
+// and nodes that are new or far behind. Apply is never called. All nodes of a cluster must have a DiskMachine, or
+// none.
+//
+// The state includes the index and the stored results: Snapshot must write them, and Restore must replace them. After
+// a crash, the state must be one that the machine had after some call, no older than the last Sync. A crash in
+// Restore may also leave it with index 0.
+type DiskMachine interface {
+	StateMachine
+	// ApplyAt is Apply for the command at an index. Indexes are positive and ascend, with gaps. It must store the
+	// command's effect, the index and the result atomically. An error means that the storage has failed, and stops the
+	// node.
+	ApplyAt(index int64, command []byte) (result []byte, err error)
+	// Index returns the index of the last stored command, or 0.
+	Index() (int64, error)
+	// Result returns the result that ApplyAt has stored for an index. Sessions need it after a restart.
+	Result(index int64) ([]byte, error)
+	// Sync makes the state durable. It should delete the results below the index keep.
+	Sync(keep int64) error
+}
+
+// The snapshots of such a node are checkpoints, which hold only the sessions. A node that needs another's state, or
+// is restored from a backup, first stages a copy of it in stateDir. It accepts the leader's checkpoint only after
+// that, so a voter never discards log without having the state.
+
+// stateDir holds staged states, in a node's directory and in a backup. Each is a file in the format of a snapshot. Its
+// end offset is the machine's index, and its timestamp the offset from which it has all results.
+const stateDir = "state"
+
+const (
+	// diskCatchUpBytes is the log that a leader retains for a node that catches up. The default follows the size of a
+	// snapshot, which a checkpoint does not show.
+	diskCatchUpBytes = 4 << 30
+	stagedRecordSize = 256 << 10
+)
+
+// checkpoints suspends checkpoints, so that the log stays complete while the state is copied.
+type checkpoints struct {
+	holds  atomic.Int32
+	behind int64 // bytes applied since the last one, which limit a suspension; only the machine's goroutine uses it
+}
+
+func (c *checkpoints) hold() (release func()) {
+	c.holds.Add(1)
+	return func() { c.holds.Add(-1) }
+}
+
+// checkpoint implements Snapshot for a machine on disk.
+func (n *Node) checkpoint() (func(emit func([]byte) error) error, error) {
+	if c := &n.checkpoints; c.holds.Load() > 0 && c.behind < diskCatchUpBytes || !n.machine.MayCheckpoint() {
+		return nil, node.ErrNoSnapshot
+	}
+	if _, err := n.syncMachine(); err != nil {
+		return nil, err
+	}
+	n.checkpoints.behind = 0
+	return n.machine.Checkpoint(), nil
+}
+
+// resultsFrom returns the offset from which the machine must keep results: a restart replays the log from there.
+func (n *Node) resultsFrom() int64 { return max(0, int64(n.node.State().Snapshot.End)) }
+
+// syncMachine makes the machine durable, and deletes the staged states that it has reached.
+func (n *Node) syncMachine() (index int64, err error) {
+	if index, err = n.machine.Sync(n.resultsFrom()); err != nil {
+		return 0, err
+	}
+	fsys, dir := fileSystem(&n.cfg), path.Join(n.cfg.Dir, stateDir)
+	ids, err := listStaged(fsys, dir)
+	for _, id := range ids {
+		if id.End <= index {
+			if failed := fsys.Remove(path.Join(dir, id.FileName())); !errors.Is(failed, fs.ErrNotExist) {
+				err = errors.Join(err, failed)
+			}
+		}
+	}
+	return index, err
+}
+
+// loadOnDisk implements Load for a machine on disk. It restores the machine only if that is behind the snapshot.
+func (n *Node) loadOnDisk(r node.SnapshotReader, records func(func([]byte) error) error) error {
+	need, isCheckpoint, err := readCheckpoint(r)
+	switch {
+	case err != nil:
+		return err
+	case !isCheckpoint && n.machine.Index() < r.ID().End: // written before the machine was on disk
+		return n.machine.Load(records)
+	case isCheckpoint && n.machine.Index() < need:
+		if err := n.restoreStaged(need, r.ID().End); err != nil {
+			return err
+		}
+	}
+	return n.machine.LoadSessions(records)
+}
+
+func (n *Node) restoreStaged(need, end int64) error {
+	staged, err := n.openStaged(need, end)
+	if err != nil {
+		return err
+	}
+	if staged == nil {
+		return fmt.Errorf("the state machine is at index %d, but the log needs it to have index %d: its storage is lost, out of date, or not durable after Sync. "+
+			"Mount that storage, or Remove this node and Join with an empty directory and an empty machine", n.machine.Index(), need)
+	}
+	defer staged.Close()
+	if err := n.machine.Import(staged.ID().End, n.untilStopped(staged)); err != nil {
+		return err
+	}
+	_, err = n.syncMachine()
+	return err
+}
+
+// readCheckpoint returns the index that a machine needs for a snapshot, if that is a checkpoint.
+func readCheckpoint(r node.SnapshotReader) (need int64, ok bool, err error) {
+	err = r.Records(func(header []byte) error {
+		need, ok = session.ParseCheckpoint(header)
+		return io.EOF
+	})
+	if errors.Is(err, io.EOF) {
+		err = nil
+	}
+	return need, ok, err
+}
+
+func listStaged(fsys fs.FS, dir string) ([]snapshot.ID, error) {
+	ids, err := snapshot.List(fsys, dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	return ids, err
+}
+
+// openStaged returns a staged state that suits a checkpoint, or nil. The checkpoint needs an index, and ends at an
+// offset.
+func (n *Node) openStaged(need, end int64) (*snapshot.Reader, error) {
+	fsys, dir := fileSystem(&n.cfg), path.Join(n.cfg.Dir, stateDir)
+	ids, err := listStaged(fsys, dir)
+	for _, id := range ids {
+		if id.End < need {
+			continue
+		}
+		r, err := snapshot.Open(fsys, dir, id)
+		if err != nil || r.LastTimestamp() <= end {
+			return r, err
+		}
+		r.Close()
+	}
+	return nil, err
+}
+
+// stage durably writes a machine's state at an index to dir, with the results from an offset.
+func stage(fsys fs.FS, dir string, index, resultsFrom int64, write func(io.Writer) error) error {
+	if err := fs.MkdirAll(fsys, dir); err != nil {
+		return err
+	}
+	w, err := snapshot.Replace(fsys, dir, snapshot.ID{End: index, Epoch: 1}, resultsFrom)
+	if err != nil {
+		return err
+	}
+	buffered := bufio.NewWriterSize(writerFunc(func(b []byte) error { return w.Append(slices.Collect(slices.Chunk(b, stagedRecordSize))) }), stagedRecordSize)
+	if err = write(buffered); err == nil {
+		err = buffered.Flush()
+	}
+	if err == nil {
+		err = w.Freeze()
+	}
+	if err != nil {
+		return errors.Join(err, w.Abort())
+	}
+	return nil
+}
+
+type writerFunc func([]byte) error
+
+func (f writerFunc) Write(b []byte) (int, error) {
+	if err := f(b); err != nil {
+		return 0, err
+	}
+	return len(b), nil
+}
+
+// copyStaged copies the staged states from one directory of a node or a backup to another.
+func copyStaged(fsys fs.FS, from, to string) error {
+	ids, err := listStaged(fsys, path.Join(from, stateDir))
+	for _, id := range ids {
+		r, err := snapshot.Open(fsys, path.Join(from, stateDir), id)
+		if err != nil {
+			return err
+		}
+		err = stage(fsys, path.Join(to, stateDir), id.End, r.LastTimestamp(), func(w io.Writer) error {
+			return r.Records(func(b []byte) error { _, err := w.Write(b); return err })
+		})
+		if err = errors.Join(err, r.Close()); err != nil {
+			return err
+		}
+	}
+	return err
+}
+
+// checkMachine refuses a machine with state for a new directory. It would skip the commands up to its index. A
+// restore may keep the machine of a stopped node: [Config.restore] compares it with the log.
+func (c *Config) checkMachine(cfg *node.Config, index int64) error {
+	source := node.Config{FS: cfg.FS, Dir: c.Restore}
+	if index == 0 || c.Restore != "" && !errors.Is(source.CheckDisk(), node.ErrBackup) {
+		return nil
+	}
+	return fmt.Errorf("%s is new, but the state machine already has index %d: check that the node's volume is mounted, or start with an empty machine", c.Dir, index)
+}

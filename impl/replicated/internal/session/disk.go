@@ -1,0 +1,125 @@
+package session
+
+import (
+	"fmt"
+	"io"
+)
+
+// A machine on disk keeps its state across restarts, but its sessions do not. A checkpoint is a snapshot of only the
+// sessions, taken after the machine is durable. A restart loads it and replays the log. The commands up to the
+// machine's index are then not executed again, and their results come from the machine.
+
+// Disk is a User that stores its state. See replicated.DiskMachine.
+type Disk interface {
+	User
+	ApplyAt(index int64, command []byte) (result []byte, err error)
+	Index() (int64, error)
+	Result(index int64) ([]byte, error)
+	Sync(keep int64) error
+}
+
+// NewOnDisk returns a machine without sessions, which resumes after the index of the wrapped machine.
+func NewOnDisk(disk Disk) (*Machine, error) {
+	m := New(disk)
+	m.disk = disk
+	return m, m.readIndex()
+}
+
+func (m *Machine) readIndex() error {
+	index, err := m.disk.Index()
+	if err != nil {
+		return fmt.Errorf("read the index of the state machine: %w", err)
+	}
+	m.index.Store(index)
+	return nil
+}
+
+// OnDisk reports whether the machine was made by NewOnDisk.
+func (m *Machine) OnDisk() bool { return m.disk != nil }
+
+// Index returns the offset of the last command in a machine on disk, or 0.
+func (m *Machine) Index() int64 { return m.index.Load() }
+
+// applyOnDisk returns the result of the command at an offset, and executes it unless the machine already has.
+func (m *Machine) applyOnDisk(offset int64, command []byte) (result []byte, err error) {
+	if offset <= m.Index() {
+		if result, err = m.disk.Result(offset); err != nil {
+			err = fmt.Errorf("read the result of index %d: %w", offset, err)
+		}
+		return result, err
+	}
+	if result, err = m.disk.ApplyAt(offset, command); err == nil {
+		m.index.Store(offset)
+		m.executed++
+	}
+	return result, err
+}
+
+// Sync makes a machine on disk durable, and returns its index. It needs no results below keep. It may overlap with
+// any method.
+func (m *Machine) Sync(keep int64) (index int64, err error) {
+	m.guard.lock(inSync)
+	defer m.guard.unlock()
+	if m.broken {
+		return 0, errBroken
+	}
+	return m.Index(), m.disk.Sync(keep)
+}
+
+// MayCheckpoint reports whether the index that a checkpoint needs is known. A snapshot does not record it, so it is
+// unknown from loading one until the next command.
+func (m *Machine) MayCheckpoint() bool { return m.last >= 0 }
+
+// Checkpoint is Snapshot without the wrapped machine's state. Sync must have succeeded since the last Apply.
+func (m *Machine) Checkpoint() func(emit func(record []byte) error) error {
+	parts := m.parts(appendNumbers([]byte{headerPart}, checkpointVersion, uint64(m.evicted), uint64(m.last)))
+	return func(emit func([]byte) error) error { return emitAll(parts, emit) }
+}
+
+// ParseCheckpoint returns the index that a machine needs for a checkpoint, given its first record. ok is false for
+// any other snapshot.
+func ParseCheckpoint(header []byte) (index int64, ok bool) {
+	var version, evicted, last uint64
+	if len(header) > 0 && header[0] == headerPart {
+		_, ok = readNumbers(header[1:], &version, &evicted, &last)
+	}
+	return int64(last), ok && version == checkpointVersion
+}
+
+// Export captures the state of a machine on disk for Import, without the sessions. It may overlap with any method.
+func (m *Machine) Export() (index int64, write func(io.Writer) error, err error) {
+	m.guard.lock(inSnapshot)
+	defer m.guard.unlock()
+	if m.broken {
+		return 0, nil, errBroken
+	}
+	write, err = m.user.Snapshot()
+	return m.Index(), write, err
+}
+
+// Import replaces the state of a machine on disk by one that Export has captured at an index. records calls its
+// argument with each piece. The sessions are invalid until Load has loaded a checkpoint.
+func (m *Machine) Import(index int64, records func(yield func(data []byte) error) error) error {
+	m.guard.lock(inRestore)
+	defer m.guard.unlock()
+	m.broken = true
+	err := m.restore(func(w io.Writer) error {
+		return records(func(data []byte) error { _, err := w.Write(data); return err })
+	})
+	if err == nil && m.Index() != index {
+		err = fmt.Errorf("the state machine has index %d after Restore, but had %d in Snapshot: the snapshot must include the index and the results", m.Index(), index)
+	}
+	m.broken = err != nil
+	return err
+}
+
+// LoadSessions replaces only the sessions by those of a snapshot or a checkpoint. The wrapped machine must already
+// have every command that it covers.
+func (m *Machine) LoadSessions(records func(yield func(record []byte) error) error) error {
+	t := newTable()
+	t.evicted = -1
+	if err := records(func(record []byte) error { return t.loadPart(record, io.Discard) }); err != nil {
+		return err
+	}
+	return m.useTable(t)
+}
