@@ -32,7 +32,7 @@ func AlterPartition(m *image.Image, q *kmsg.AlterPartitionRequest, e *Env) ([][]
 func (d *draft) alter(q *kmsg.AlterPartitionRequest, topic records.UUID, a *kmsg.AlterPartitionRequestTopicPartition) kmsg.AlterPartitionResponseTopicPartition {
 	out := kmsg.NewAlterPartitionResponseTopicPartition()
 	out.Partition = a.Partition
-	p := d.image().Partition(topic, a.Partition)
+	p := d.partition(topic, a.Partition)
 	isr := a.NewEpochISR
 	if q.Version < 3 {
 		for _, id := range a.NewISR {

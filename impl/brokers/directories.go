@@ -45,7 +45,7 @@ func AssignReplicasToDirs(m *image.Image, q *kmsg.AssignReplicasToDirsRequest, e
 
 // moves records the directory of a replica. If that directory has failed, the replica goes offline.
 func (d *draft) moves(id int32, topic records.UUID, partition int32, dir records.UUID) *kerr.Error {
-	p := d.image().Partition(topic, partition)
+	p := d.partition(topic, partition)
 	switch {
 	case d.m.TopicOf(topic) == nil:
 		return kerr.UnknownTopicID

@@ -86,6 +86,7 @@ type draft struct {
 	encoder image.Encoder
 	decoder records.Decoder
 	changed records.PartitionChangeRecord // the most recent partition change
+	visited map[partitionID]bool
 
 	topic settings // cached for the topic that was used last
 }
@@ -127,6 +128,25 @@ func (d *draft) image() *image.Image {
 		d.topic = settings{}
 	}
 	return d.m
+}
+
+// partition returns a partition with the draft's changes, or nil. It applies the draft's records only if they may
+// affect the partition, so all of the draft's partition changes must start here.
+func (d *draft) partition(topic records.UUID, number int32) *records.PartitionRecord {
+	if d.visited == nil {
+		d.visited = map[partitionID]bool{}
+	}
+	if id := (partitionID{topic, number}); d.visited[id] || d.changed.Replicas != nil { // the replica count caps a topic's min.insync.replicas
+		d.image()
+	} else {
+		d.visited[id] = true
+	}
+	return d.m.Partition(topic, number)
+}
+
+type partitionID struct {
+	topic  records.UUID
+	number int32
 }
 
 // settings returns the settings of a topic.

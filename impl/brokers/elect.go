@@ -55,8 +55,8 @@ func (d *draft) elected(topic string, partition int32, how election) kmsg.ElectL
 	out := kmsg.NewElectLeadersResponseTopicPartition()
 	out.Partition = partition
 	var p *records.PartitionRecord
-	if t := d.image().Topic(topic); t != nil {
-		p = d.m.Partition(t.TopicID, partition)
+	if t := d.m.Topic(topic); t != nil {
+		p = d.partition(t.TopicID, partition)
 	}
 	var wrong *refusal
 	switch {

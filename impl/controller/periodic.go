@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"runtime"
 	"slices"
 	"time"
 
@@ -26,6 +27,7 @@ const (
 func (c *Controller) startTasks(t *term) {
 	check := max(time.Millisecond, min(sessionCheck, cmp.Or(c.cfg.SessionTimeout, defaultSessions)/8))
 	go c.every(t, check, func() error {
+		runtime.Gosched() // wait behind all runnable goroutines, as a heartbeat that has arrived does
 		t.sessions.Tick(time.Now(), 2*check)
 		return nil
 	})

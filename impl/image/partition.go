@@ -26,13 +26,14 @@ type page struct {
 type partition struct {
 	leader, leaderEpoch, epoch int32
 	recovery                   int8
-	conditions                 uint8 // a bit for each Condition
-	*lists                           // nil if the partition does not exist
+	conditions                 uint8  // a bit for each Condition
+	filter                     uint16 // has bit id%16 of each broker, so that most searches need not load the lists
+	*lists                            // nil if the partition does not exist
 }
 
 // has reports whether the partition exists and names a broker.
 func (p *partition) has(id int32) bool {
-	return p.lists != nil && (slices.Contains(p.brokers, id) || p.leader == id && id >= 0)
+	return p.filter>>(id&15)&1 != 0 && (slices.Contains(p.brokers, id) || p.leader == id && id >= 0)
 }
 
 // eachBroker calls f at least once for each broker that the partition names.
@@ -103,10 +104,11 @@ func (m *Image) put(p *records.PartitionRecord) error {
 	if g != nil && i < len(g.partitions) {
 		was = g.partitions[i]
 	}
-	is := partition{p.Leader, p.LeaderEpoch, p.PartitionEpoch, p.LeaderRecoveryState, conditionsOf(p), m.listCache().lists(p, was.lists)}
+	is := partition{p.Leader, p.LeaderEpoch, p.PartitionEpoch, p.LeaderRecoveryState, conditionsOf(p), 0, m.listCache().lists(p, was.lists)}
 	if is.lists == nil {
 		return fmt.Errorf("partition %s-%d has a list of more than %d brokers", p.TopicID, p.PartitionID, maxList)
 	}
+	is.eachBroker(func(id int32) { is.filter |= 1 << (id & 15) })
 	if g == nil || g.owner != m.owner {
 		n := &page{topic: p.TopicID, first: p.PartitionID &^ (pageSize - 1), number: m.nextPage}
 		if g == nil {

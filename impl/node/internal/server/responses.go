@@ -111,6 +111,7 @@ func (c *Conn) enqueue(f *Frame) {
 	if all := c.s.unsent.Add(int64(len(f.B))); all > c.s.cfg.Limits.Unsent && c.unsent > smallRequest && !c.s.limiter.isVoter(c) {
 		c.s.Refuse(RefusedMemory, c.raw, "too many response bytes are unread", "bytes", all, "limit", c.s.cfg.Limits.Unsent)
 		c.raw.Close()
+		f.free() // one append may answer a thousand fetches, so the next response must reuse the buffer
 		return
 	}
 	select {
