@@ -39,6 +39,28 @@ func TestDifferential(t *testing.T) {
 	t.Logf("\n%s", table)
 }
 
+// TestDifferentialRace compares the results of concurrent clients.
+func TestDifferentialRace(t *testing.T) {
+	if !strings.HasPrefix(kafka.version, "4.4.") {
+		t.Skipf("kraftd follows the controller of Kafka 4.4, not %s", kafka.version)
+	}
+	result := func(java bool) []string {
+		m, _ := startSide(t, differential.RaceProfile, java)
+		defer m.process.kill()
+		race := &differential.Race{Addrs: []string{m.addr}}
+		require.NoError(t, race.Run())
+		side, err := differential.Open(differential.RaceProfile, m.addr, m.dir, java)
+		require.NoError(t, err)
+		defer side.Close()
+		return race.Result(side)
+	}
+	theirs := result(true)
+	require.Equal(t, theirs, result(false))
+	if *record {
+		require.NoError(t, os.WriteFile("internal/differential/testdata/race.txt", []byte(strings.Join(theirs, "\n")+"\n"), 0o644))
+	}
+}
+
 func compareControllers(t *testing.T, p differential.Profile, table differential.Table) {
 	java, theirs := startSide(t, p, true)
 	controller, ours := startSide(t, p, false)

@@ -5,6 +5,8 @@
 // the response and the change of the metadata log, with the random parts replaced. [Compare] compares
 // outcomes, and [Shrink] reduces an episode with a difference to a few steps.
 //
+// A [Race] adds concurrent clients, and failovers in the middle of their requests.
+//
 // TestDifferential in package interop runs it against Kafka. TestRecorded compares kraftd with the
 // outcomes of Kafka in testdata, and needs no Java.
 package differential

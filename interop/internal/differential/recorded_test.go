@@ -35,8 +35,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// start formats and starts a kraftd, and returns its directory.
-func start(t *testing.T, id int, addrs []string, p Profile, settings map[string]string) string {
+// start formats and starts a kraftd, and returns its directory and its process.
+func start(t *testing.T, id int, addrs []string, p Profile, settings map[string]string) (string, *os.Process) {
 	dir := t.TempDir()
 	data, file := filepath.Join(dir, "data"), filepath.Join(dir, "node.properties")
 	var voters []string
@@ -68,7 +68,7 @@ func start(t *testing.T, id int, addrs []string, p Profile, settings map[string]
 		stdin.Close()
 		cmd.Wait()
 	})
-	return data
+	return data, cmd.Process
 }
 
 // TestRecorded compares kraftd with the recorded outcomes of Kafka 4.4.0 in the same episodes. After changing the
@@ -85,7 +85,8 @@ func TestRecorded(t *testing.T) {
 				addrs = append(addrs, loopback.Addr(t))
 				start(t, 2, addrs, p, LeaderSettings)
 			}
-			side, err := Open(p, addrs[0], start(t, 1, addrs, p, p.Settings()), false)
+			dir, _ := start(t, 1, addrs, p, p.Settings())
+			side, err := Open(p, addrs[0], dir, false)
 			require.NoError(t, err)
 			defer side.Close()
 			for seed, kafka := range episodes {
