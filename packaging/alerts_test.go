@@ -118,8 +118,40 @@ func (q *quorum) topic(replicas ...int32) [16]byte {
 	return r.(*kmsg.CreateTopicsResponse).Topics[0].TopicID
 }
 
-// TestAlerts triggers each alert in a separate quorum, under a real Prometheus. One minute in the rules is scaled
-// to three seconds. Each quorum must fire exactly the expected alerts.
+// startPrometheus starts a Prometheus with the rules, in which one minute is scaled to three seconds. It returns a
+// function that returns the labels of a query's results.
+func startPrometheus(t *testing.T, jobs []map[string]any) func(expr string) []map[string]string {
+	dir, addr := t.TempDir(), loopback.Addr(t)
+	rules, err := os.ReadFile("monitoring/alerts.yaml")
+	require.NoError(t, err)
+	scaled := regexp.MustCompile(`(\[|for: |offset )\d+[ms]`).ReplaceAllStringFunc(string(rules), func(s string) string {
+		i := strings.IndexAny(s, "0123456789")
+		d, _ := time.ParseDuration(s[i:])
+		return fmt.Sprintf("%s%dms", s[:i], d.Milliseconds()/20)
+	})
+	config, err := json.Marshal(map[string]any{
+		"global": map[string]string{"scrape_interval": "1s", "evaluation_interval": "1s"}, "rule_files": []string{write(t, dir, "rules.yaml", scaled)}, "scrape_configs": jobs,
+	})
+	require.NoError(t, err)
+	start(t, nil, "prometheus", "--config.file", write(t, dir, "config.yaml", string(config)), "--storage.tsdb.path", dir+"/data", "--web.listen-address", addr)
+	return func(expr string) (labels []map[string]string) {
+		var body struct {
+			Data struct {
+				Result []struct{ Metric map[string]string }
+			}
+		}
+		if r, err := http.Get("http://" + addr + "/api/v1/query?query=" + url.QueryEscape(expr)); err == nil {
+			json.NewDecoder(r.Body).Decode(&body) // decoding fails while Prometheus is starting
+			r.Body.Close()
+		}
+		for _, r := range body.Data.Result {
+			labels = append(labels, r.Metric)
+		}
+		return labels
+	}
+}
+
+// TestAlerts triggers each alert in a separate quorum. Each quorum must fire exactly the expected alerts.
 func TestAlerts(t *testing.T) {
 	var jobs []map[string]any
 	want := map[string][]string{}
@@ -150,34 +182,7 @@ func TestAlerts(t *testing.T) {
 	offline := add(newQuorum(t, "replicas-down", 1, false), "BrokerFenced", "PartitionsOffline")
 	unclean := add(newQuorum(t, "unclean", 1, false, "KAFKA_UNCLEAN_LEADER_ELECTION_ENABLE=true"), "BrokerFenced", "UncleanElection")
 
-	dir, addr := t.TempDir(), loopback.Addr(t)
-	rules, err := os.ReadFile("monitoring/alerts.yaml")
-	require.NoError(t, err)
-	scaled := regexp.MustCompile(`(\[|for: |offset )\d+[ms]`).ReplaceAllStringFunc(string(rules), func(s string) string {
-		i := strings.IndexAny(s, "0123456789")
-		d, _ := time.ParseDuration(s[i:])
-		return fmt.Sprintf("%s%dms", s[:i], d.Milliseconds()/20)
-	})
-	config, err := json.Marshal(map[string]any{
-		"global": map[string]string{"scrape_interval": "1s", "evaluation_interval": "1s"}, "rule_files": []string{write(t, dir, "rules.yaml", scaled)}, "scrape_configs": jobs,
-	})
-	require.NoError(t, err)
-	start(t, nil, "prometheus", "--config.file", write(t, dir, "config.yaml", string(config)), "--storage.tsdb.path", dir+"/data", "--web.listen-address", addr)
-	query := func(expr string) (labels []map[string]string) {
-		var body struct {
-			Data struct {
-				Result []struct{ Metric map[string]string }
-			}
-		}
-		if r, err := http.Get("http://" + addr + "/api/v1/query?query=" + url.QueryEscape(expr)); err == nil {
-			json.NewDecoder(r.Body).Decode(&body) // decoding fails while Prometheus is starting
-			r.Body.Close()
-		}
-		for _, r := range body.Data.Result {
-			labels = append(labels, r.Metric)
-		}
-		return labels
-	}
+	query := startPrometheus(t, jobs)
 	eventually(t, "all nodes are scraped", func() bool { return len(query("up == 1")) == 23 })
 
 	// Ordinary operation: a broker with a topic, one mistyped password, and a restart of the leader.
@@ -250,7 +255,9 @@ func TestAlerts(t *testing.T) {
 		assert.ElementsMatch(t, alerts, got[job], job)
 	}
 	slices.Sort(all)
-	require.Len(t, slices.Compact(all), strings.Count(scaled, "- alert:"), "each alert has a cause")
+	rules, err := os.ReadFile("monitoring/alerts.yaml")
+	require.NoError(t, err)
+	require.Len(t, slices.Compact(all), strings.Count(string(rules), "- alert:"), "each alert has a cause")
 
 	var dashboard struct {
 		Panels []struct{ Targets []struct{ Expr string } }

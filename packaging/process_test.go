@@ -17,7 +17,14 @@ import (
 // kraftd is the program under test.
 var kraftd string
 
+// insideVariable is set for a test that runs again in namespaces, where nothing can be built.
+const insideVariable = "INSIDE_NAMESPACES"
+
 func TestMain(m *testing.M) {
+	if os.Getenv(insideVariable) != "" {
+		m.Run()
+		return
+	}
 	dir, err := os.MkdirTemp("", "deploy")
 	if err != nil {
 		panic(err)
@@ -51,12 +58,13 @@ func start(t *testing.T, environ []string, program string, args ...string) *proc
 	}()
 	t.Cleanup(func() {
 		if p.kill(); t.Failed() {
-			text := p.output()
-			t.Logf("%s:\n%s", program, text[max(0, len(text)-2000):])
+			t.Logf("%s:\n%s", program, tail(p.output()))
 		}
 	})
 	return p
 }
+
+func tail(text string) string { return text[max(0, len(text)-2000):] }
 
 func (p *process) kill() {
 	p.Process.Kill()
@@ -84,7 +92,7 @@ func write(t *testing.T, dir, name, content string) string {
 
 func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(3 * time.Minute); !ok(); time.Sleep(200 * time.Millisecond) {
+	for deadline := time.Now().Add(5 * time.Minute); !ok(); time.Sleep(200 * time.Millisecond) {
 		require.True(t, time.Now().Before(deadline), "timed out: %s", what)
 	}
 }

@@ -149,7 +149,8 @@ func (m *membership) committed(ctx context.Context) (core.Offset, error) {
 }
 
 // unreachable returns "" if the node's address among the voters leads to this node. After a move, DNS can return the
-// old address for some time. The node then follows its leader, but the others could not follow it.
+// old address for some time. The node then follows its leader, but the others could not follow it. This cannot
+// be seen if the name is in /etc/hosts, as in a pod.
 func (m *membership) unreachable(ctx context.Context) string {
 	const unlisted = "is a voter, but the voter set does not have its listener "
 	for _, l := range m.cfg.Listeners { // the voters may switch to it next

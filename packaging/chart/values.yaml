@@ -54,6 +54,8 @@ ports:
   controller: 9093
   metrics: 9404
 clusterDomain: cluster.local
+# How long cluster DNS may return the old address of a pod. A new pod is not Ready before that, plus 5 seconds.
+dnsCacheSeconds: 30
 
 storage:
   size: 8Gi

@@ -37,8 +37,9 @@ spec:
       # A controller checks its log before it serves HTTP.
       startupProbe: {httpGet: {path: /healthz, port: metrics}, periodSeconds: 2, failureThreshold: 300}
       livenessProbe: {httpGet: {path: /healthz, port: metrics}, periodSeconds: 10, timeoutSeconds: 5}
-      # Ready means that the controller votes and has caught up, so that another one may stop.
-      readinessProbe: {httpGet: {path: /readyz/voter, port: metrics}, periodSeconds: 2, timeoutSeconds: 3, failureThreshold: 1}
+      # Ready means that the controller votes and has caught up, so that another one may stop. The pod cannot
+      # check that the others resolve its name to its new address, since its own name is in its /etc/hosts.
+      readinessProbe: {httpGet: {path: /readyz/voter, port: metrics}, initialDelaySeconds: {{ add (dig "dnsCacheSeconds" 30 .Values.AsMap) 5 }}, periodSeconds: 2, timeoutSeconds: 3, failureThreshold: 1}
 {{- end }}
 {{- $rollout := print (.Values.updateStrategy | default "RollingUpdate") (include "kraftd.podTemplate" .) | sha256sum }}
 {{- include "kraftd.checkUpgrade" (dict "chart" . "rollout" $rollout) }}

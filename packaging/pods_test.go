@@ -1,0 +1,226 @@
+//go:build deploy && linux
+
+package packaging
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"net/http"
+	"os"
+	"os/exec"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/impl/node/tlstest"
+	"github.com/quorate/quorate/impl/ssl"
+)
+
+const podValues = "clusterId=4L6g3nShT-eMCtK--X86sw,releaseVersion=4.0,antiAffinity=preferred,image.repository=local/kraftd,image.pullPolicy=Never"
+
+// release is the chart on real pods. Its operations follow docs/containers.md, and wait for nothing but Ready.
+type release struct {
+	*kubernetes
+	writer   *writer
+	replicas int
+	upgrades int
+}
+
+func podName(id int) string { return fmt.Sprint("q-kraftd-", id) }
+
+// awaitReady waits until the rollout has finished and all pods are Ready.
+func (r *release) awaitReady() {
+	r.Helper()
+	eventually(r.T, "all pods are Ready", func() bool {
+		var set struct {
+			Metadata struct{ Generation int }
+			Status   struct{ ObservedGeneration, UpdatedReplicas, ReadyReplicas, Replicas int }
+		}
+		r.call("GET", "/apis/apps/v1/namespaces/kafka/statefulsets/q-kraftd", nil, &set)
+		s, pods := set.Status, r.list("pods")
+		for id := range r.replicas {
+			if !pods[podName(id)].ready() {
+				return false
+			}
+		}
+		return s.ObservedGeneration == set.Metadata.Generation && s.UpdatedReplicas == r.replicas && s.ReadyReplicas == r.replicas && s.Replicas == r.replicas
+	})
+}
+
+// do runs an operation, waits for Ready, and checks that every volume has all acknowledged writes.
+func (r *release) do(name string, operation func()) {
+	r.Helper()
+	began := time.Now()
+	operation()
+	r.awaitReady()
+	took := time.Since(began)
+	acked, gap := r.writer.gap()
+	claims := r.list("persistentvolumeclaims")
+	for id := range r.replicas {
+		r.writer.requireStored(r.volume(claims["data-"+podName(id)])+"/data", acked)
+	}
+	for name, p := range r.list("pods") {
+		for _, c := range p.Status.ContainerStatuses {
+			require.Zero(r, c.RestartCount, "%s has restarted", name)
+		}
+	}
+	if !strings.HasSuffix(name, "delete all pods") {
+		require.Less(r, gap, 15*time.Second, "%s: the quorum was down for longer than an election can explain", name)
+	}
+	r.Logf("%-28s took %3.0f s; longest wait for a write %4.1f s; %d writes on each volume", name, took.Seconds(), gap.Seconds(), acked)
+}
+
+func (r *release) helmUpgrade(args ...string) *exec.Cmd {
+	return exec.Command("helm", append([]string{"upgrade", "q", "chart", "--reuse-values"}, args...)...)
+}
+
+func (r *release) change(args ...string) {
+	r.Helper()
+	run(r.T, "helm", r.helmUpgrade(args...).Args[1:]...)
+}
+
+// newSettings returns arguments that restart all pods.
+func (r *release) newSettings() []string {
+	r.upgrades++
+	return []string{"--set-string", fmt.Sprint("podAnnotations.upgrade=", r.upgrades)}
+}
+
+func (r *release) upgrade() { r.change(r.newSettings()...) }
+
+func (r *release) remove(kind, name string) {
+	r.Helper()
+	require.Contains(r, []int{http.StatusOK, http.StatusAccepted}, r.call("DELETE", inKafka+kind+"/"+name, nil, nil))
+}
+
+func (r *release) replaceVolume(id int) {
+	r.remove("persistentvolumeclaims", "data-"+podName(id))
+	r.remove("pods", podName(id))
+}
+
+func (r *release) replaceVolumes() {
+	for id := range r.replicas {
+		r.replaceVolume(id)
+		r.awaitReady()
+	}
+}
+
+func (r *release) evict(id int) int {
+	return r.call("POST", inKafka+"pods/"+podName(id)+"/eviction", object{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": object{"name": podName(id)}}, nil)
+}
+
+// drain evicts all pods as fast as the disruption budget allows.
+func (r *release) drain() {
+	for id := range r.replicas {
+		eventually(r.T, "the eviction is allowed", func() bool { return r.evict(id) == http.StatusCreated })
+	}
+}
+
+func (r *release) upgradeWithPendingPod() {
+	r.withhold("data-" + podName(0))
+	r.replaceVolume(0)
+	eventually(r.T, "pod 0 is Pending", func() bool { return r.list("pods")[podName(0)].Status.Phase == "Pending" })
+	eventually(r.T, "the others are Ready", func() bool { p := r.list("pods"); return p[podName(1)].ready() && p[podName(2)].ready() })
+	out, _ := r.helmUpgrade(r.newSettings()...).CombinedOutput()
+	require.Contains(r, string(out), podName(0)+" is not ready")
+	require.Equal(r, http.StatusTooManyRequests, r.evict(2))
+	r.withhold("")
+}
+
+func (r *release) scale(replicas int) {
+	r.change("--set", fmt.Sprint("replicas=", replicas))
+	r.replicas = replicas
+	r.awaitReady()
+}
+
+func (r *release) deleteAll() {
+	for id := range r.replicas {
+		r.remove("pods", podName(id))
+	}
+}
+
+func (r *release) switchToSASL() {
+	run(r.T, "kubectl", "create", "secret", "generic", "logins",
+		`--from-literal=jaas.conf=KafkaServer { org.apache.kafka.common.security.plain.PlainLoginModule required username="c" password="p" user_c="p"; };`)
+	const old, secure = `{"name":"CONTROLLER","port":9093,"protocol":"PLAINTEXT"}`, `{"name":"SECURE","port":9094}`
+	for _, listeners := range []string{old + "," + secure, secure + "," + old, secure} {
+		r.change("--set", "sasl.secretName=logins", "--set-json", "listeners=["+listeners+"]")
+		r.awaitReady()
+	}
+}
+
+// TestPods runs the chart on a kubelet, under PodSecurity "restricted", while a client writes. With OPERATIONS=N it
+// begins with the released chart, and runs every operation and then N more in an order that SEED selects.
+func TestPods(t *testing.T) {
+	operations, err := strconv.Atoi(os.Getenv("OPERATIONS"))
+	long := err == nil
+	if !inNamespaces(t, long) {
+		return
+	}
+	r := &release{kubernetes: startKubernetes(t), replicas: 3}
+	if !long {
+		keys := r.installLate()
+		r.writer = startWriter(r.kubernetes, keys)
+		r.do("upgrade with a pod Pending", r.upgradeWithPendingPod)
+		r.do("replace all volumes", r.replaceVolumes)
+		return
+	}
+	run(t, "helm", "install", "q", "released-chart", "--set", podValues+",image.tag=released")
+	r.awaitReady()
+	r.writer = startWriter(r.kubernetes, nil)
+	r.do("wait for three voters", func() { time.Sleep(40 * time.Second) }) // the released probe does not wait for them
+	r.withBroker(func() { r.do("upgrade the released chart", func() { r.change("--set", "image.tag=current") }) })
+	all := map[string]func(){
+		"upgrade": r.upgrade, "upgrade with a pod Pending": r.upgradeWithPendingPod, "drain": r.drain, "delete all pods": r.deleteAll,
+		"replace all volumes": r.replaceVolumes, "scale to 5 and back": func() { r.scale(5); r.scale(3) },
+	}
+	names := slices.Sorted(maps.Keys(all))
+	for _, name := range names {
+		r.do(name, all[name])
+	}
+	r.do("switch to SASL", r.switchToSASL)
+	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("SEED"), "1"), 10, 64)
+	require.NoError(t, err)
+	random := rand.New(rand.NewPCG(seed, 0))
+	for i := range operations {
+		name := names[random.IntN(len(names))]
+		r.do(fmt.Sprint(i+1, ": ", name), all[name])
+	}
+}
+
+// installLate installs the chart with TLS, provides its volumes late, and requires the alerts of a Prometheus that
+// discovers pods. It returns a client's keys.
+func (r *release) installLate() *ssl.TLS {
+	ca := tlstest.NewAuthority(r, "ca")
+	key, chain := ca.Issue("controller", "*.q-kraftd.kafka.svc.cluster.local")
+	keys, err := ssl.New(ssl.Config{Key: key, Chain: chain, Authorities: ca.PEM, AnyHost: true})
+	require.NoError(r, err)
+	run(r.T, "kubectl", "create", "secret", "generic", "certificates", "--from-literal=tls-combined.pem="+key+chain, "--from-literal=ca.crt="+ca.PEM)
+	r.withhold("data-")
+	run(r.T, "helm", "install", "q", "chart", "--set", podValues+",image.tag=current,tls.secretName=certificates")
+	query := startPrometheus(r.T, []map[string]any{{
+		"job_name":              "pods",
+		"kubernetes_sd_configs": []object{{"role": "pod", "kubeconfig_file": os.Getenv("KUBECONFIG")}},
+		"relabel_configs": []object{
+			{"source_labels": []string{"__meta_kubernetes_pod_container_port_name"}, "regex": "metrics", "action": "keep"},
+			{"source_labels": []string{"__meta_kubernetes_namespace"}, "target_label": "namespace"},
+		},
+	}})
+	fires := func(alert string, n int) {
+		eventually(r.T, alert, func() bool { return len(query(`ALERTS{alertstate="firing", alertname=~"`+alert+`"}`)) == n })
+	}
+	fires("KraftdAbsent", 1)
+	r.withhold("data-" + podName(2))
+	began := time.Now()
+	fires("KraftdNotVoting", 2)
+	time.Sleep(70*time.Second - time.Since(began)) // longer than Kafka's controller would wait
+	r.withhold("")
+	r.awaitReady()
+	fires(".*", 0)
+	return keys
+}
