@@ -161,9 +161,10 @@ interop: ## Test files and nodes against Apache Kafka (needs Java and Maven)
 	go vet -tags interop ./interop
 	go test -tags interop -count=1 -timeout 15m -v ./interop
 
-# It needs helm, kubectl, kube-apiserver, etcd and prometheus in PATH; conda-forge has them.
+# It needs helm, kubectl, kube-apiserver, etcd and prometheus in PATH; conda-forge has them. Real pods also need
+# root, kubelet, kube-controller-manager, kube-scheduler, coredns, containerd, runc and the CNI plug-ins.
 deploy: ## Test the Helm chart and the alert rules (needs Kubernetes's tools and Prometheus)
-	go test -tags deploy -count=1 -timeout 15m -v ./packaging
+	go test -tags deploy -count=1 -timeout 30m -v ./packaging
 
 # pip, npm and Maven download packages into a cache (docs/registry-api.md). Missing dependencies are reported.
 clients: ## Test the registry against Python and JavaScript clients and reference schema checkers
