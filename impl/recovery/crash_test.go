@@ -95,3 +95,15 @@ func TestBackupIsDurable(t *testing.T) {
 	require.NoError(t, err)
 	require.True(t, r.backup)
 }
+
+// A repair must not turn a backup into a directory on which a node starts.
+func TestBackupIsNotRepaired(t *testing.T) {
+	d := cluster(t, "e1 v21 +a S +b")
+	cfg := configOf(d, 1)
+	_, err := Backup(cfg, "out")
+	require.NoError(t, err)
+	require.NoError(t, fs.WriteFile(d, "out/__cluster_metadata-0/quorum-state", []byte("damaged")))
+	cfg.Dir = "out"
+	_, err = Apply(cfg, Options{})
+	require.ErrorContains(t, err, "out is a backup")
+}

@@ -216,6 +216,9 @@ func (p *planner) decide() (err error) {
 // repair rewrites the node's log without losing any record, and keeps its vote.
 func (p *planner) repair() error {
 	own := p.own
+	if own.backup { // the result would no longer be marked as one
+		return fmt.Errorf("%s is a backup, and lacks the node's later records and votes: pass it to -from, with a new directory", own.dir)
+	}
 	covers := func(r *replica) bool {
 		end := r.history.end()
 		if own.hasElection && end.epoch > own.election.Epoch {

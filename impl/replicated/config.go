@@ -120,7 +120,7 @@ func (c *Config) node() node.Config {
 		Embedded: true, SpreadSnapshots: true, ScaleSnapshots: true, RetrySnapshots: true, ApplyAtStart: true, MachineTimeout: machineTimeout,
 	}
 	if _, onDisk := c.Machine.(DiskMachine); onDisk {
-		cfg.ScaleSnapshots, cfg.CatchUpBytes = false, diskCatchUpBytes
+		cfg.ScaleSnapshots, cfg.CatchUpBytes, cfg.Retention = false, diskCatchUpBytes, snapshot.Retention{MaxBytes: diskRetentionBytes, MaxMs: -1}
 	}
 	if c.Tune != nil {
 		c.Tune(&cfg)

@@ -49,7 +49,9 @@ const (
 	// diskCatchUpBytes is the log that a leader retains for a node that catches up. The default follows the size of a
 	// snapshot, which a checkpoint does not show.
 	diskCatchUpBytes = 4 << 30
-	stagedRecordSize = 256 << 10
+	// diskRetentionBytes is the log that is kept otherwise. A restart reads it, and little else.
+	diskRetentionBytes = 64 << 20
+	stagedRecordSize   = 256 << 10
 )
 
 // checkpoints suspends checkpoints, so that the log stays complete while the state is copied.
