@@ -131,13 +131,7 @@ var snapshotMutations = []kraft.Mutation{
 		Source: "found here: docs/findings.md; KafkaMetadataLog.truncateToLatestSnapshot",
 		Story: "C has an abandoned record of epoch 2 at offset 0. A, the leader of epoch 3, has a committed record of epoch 1 there, and its log starts after it. C fetches from offset 1 with last epoch 2, and is told to fetch the snapshot (1, epoch 1), " +
 			"which is not ahead of (1, epoch 2): Kafka throws, and C is stopped. No safety property can see it.",
-		Override: func(r *kraft.Rules) {
-			clean := r.Wants
-			r.Wants = func(r *kraft.Replica, s kraft.Snapshot) bool {
-				last := r.Log.LastEpoch()
-				return clean(r, s) && (s.Epoch > last || s.Epoch == last && s.End > r.Log.End())
-			}
-		},
-		Model: "snapshot-diverged", Property: "SnapshotInstalledOverLaterEpoch", Action: kraft.ActionHandleFetchResponse,
+		Override: kraft.SnapshotNotAhead.Override,
+		Model:    "snapshot-diverged", Property: "SnapshotInstalledOverLaterEpoch", Action: kraft.ActionHandleFetchResponse,
 	},
 }
