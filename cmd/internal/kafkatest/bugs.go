@@ -93,6 +93,18 @@ var Bugs = []Bug{
 		},
 	},
 	{
+		Name: "outdated-voter-raises-epoch", Title: "a voter that has missed a voter change keeps raising the epoch", Fixed: "4.0.0",
+		stalls: func(s *symptom) bool {
+			return slices.ContainsFunc(s.nodes, func(o *node) bool {
+				if l := s.leader(); l != nil { // o was removed, and draws the node away from the leader
+					return o.standing() == "candidate" && !o.in(l.state.Voters) && s.node.in(o.state.Voters) && s.node.state.Epoch > l.state.Epoch
+				}
+				// The node was added and needs o's vote, but o stands for each epoch first.
+				return o.standing() == "candidate" && !s.node.in(o.state.Voters) && s.node.isVoter() && o.in(s.node.state.Voters) && o.state.LogEnd < s.node.state.LogEnd
+			})
+		},
+	},
+	{
 		Name: "observer-spins", Title: "an observer whose fetch timer has expired polls without waiting", From: "4.2.0",
 		spins: func(s *symptom) bool { return s.node.standing() == "follower observer" },
 	},

@@ -108,6 +108,7 @@ func (g *generator) schedule() {
 			if g.gap(); g.chance(50) {
 				g.do("catchup")
 			}
+			g.pursue()
 		}
 	}
 	if g.chance(20) {
@@ -161,6 +162,24 @@ func (g *generator) split() {
 		g.do("elect")
 		g.do("catchup")
 	}
+}
+
+// pursue looks for the harm of a wrong voter set. If a voter has the leader's log but another set, it changes the
+// voters further, and splits the cluster for long enough that both sides can elect a leader.
+func (g *generator) pursue() {
+	l := g.cluster.leader()
+	if l == nil || !slices.ContainsFunc(g.cluster.nodes, func(n *node) bool {
+		return n.isVoter() && n.state.LogEnd == l.state.LogEnd && n.state.LastEpoch == l.state.LastEpoch && !slices.Equal(n.state.Voters, l.state.Voters)
+	}) {
+		return
+	}
+	for range g.IntN(3) {
+		g.changeVoters(30)
+	}
+	g.split()
+	g.do("append", Leader, 1)
+	g.do("run", 6000)
+	g.do("heal")
 }
 
 // wipe replaces a disk, unless that would leave a voter set without a majority.

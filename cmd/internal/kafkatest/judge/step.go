@@ -190,6 +190,14 @@ func (j *Judge) appended(r *replica, raw []byte) {
 	for _, b := range batches {
 		from, was := r.Log.End(), r.ctx.VoterSet(&r.Replica)
 		voters := j.setOf(b.voters)
+		if r.voterBugs.wrong && voters != 0 && (voters^r.votersInLog()).Len() > 1 {
+			j.damage = r.voterBugs.hit // other replicas may refuse this record, or exit
+		}
+		var waived []kraft.Guard
+		if at, missed := r.missedLastVoters(); missed && voters != 0 && at >= r.HighWatermark {
+			j.known(r, kraft.StaleVoterSet.ID, "node %v changes the voters, because it has missed its uncommitted change at offset %d", r.key, at)
+			waived = []kraft.Guard{kraft.NoUncommittedChange}
+		}
 		switch added, removed := voters&^was, was&^voters; {
 		case b.kinds[0] == kraft.Data:
 			j.take(r, kraft.ActionAppend, nil, kraft.Args{Count: b.count})
@@ -198,11 +206,11 @@ func (j *Judge) appended(r *replica, raw []byte) {
 		case b.kinds[0] == kraft.KRaftVersion:
 			j.take(r, kraft.ActionUpgradeKRaftVersion, nil, kraft.Args{})
 		case added != 0:
-			j.take(r, kraft.ActionAddVoter, nil, kraft.Args{Voter: first(added)})
+			j.take(r, kraft.ActionAddVoter, nil, kraft.Args{Voter: first(added)}, waived...)
 		case removed != 0:
-			j.take(r, kraft.ActionRemoveVoter, nil, kraft.Args{Voter: first(removed)})
+			j.take(r, kraft.ActionRemoveVoter, nil, kraft.Args{Voter: first(removed)}, waived...)
 		default:
-			j.take(r, kraft.ActionUpdateVoter, nil, kraft.Args{Voter: first(voters)})
+			j.take(r, kraft.ActionUpdateVoter, nil, kraft.Args{Voter: first(voters)}, waived...)
 		}
 		j.compareBatches(r, "written", r.Log.Slice(from, r.Log.End()), from, []batch{b})
 	}

@@ -34,6 +34,13 @@ func (j *Judge) compareVoters(r *replica) {
 // SkippedVoters reports whether stale-voter-set has made a node's process miss a voter record.
 func (j *Judge) SkippedVoters(node int32) bool { return j.current[node].voterBugs.skipped }
 
+// missedLastVoters returns the offset of the log's last voter record, and whether stale-voter-set has made the replica
+// miss it. If that record only changes an address, the voter set does not show this.
+func (r *replica) missedLastVoters() (kraft.Offset, bool) {
+	_, at := r.Log.VotersBelow(r.Log.End())
+	return at, r.voterBugs.skipped && at >= 0 && !slices.ContainsFunc(r.voterBugs.variants[onlyStale].entries, func(e voterEntry) bool { return e.offset >= at })
+}
+
 // votersInLog returns the set of the last voter record, or the empty set.
 func (r *replica) votersInLog() kraft.Set {
 	voters, _ := r.Log.VotersBelow(r.Log.End())
