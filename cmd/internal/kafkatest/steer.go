@@ -147,9 +147,13 @@ func cannot(format string, args ...any) *failure {
 func (s *steering) take(t *audit.Taken, outside bool) *failure {
 	n := s.nodes[t.After.ID.Index()]
 	action := kraft.ActionID(t.Instance.Action)
-	done := func() bool { return s.find(n, t, outside) >= 0 && s.hasSent(t) }
+	reports := len(s.judge.Reports)
+	// A bug's effect may appear in the story only after its action.
+	exact := func() bool { return outside && len(s.judge.Reports) == reports }
+	found := func() int { return s.find(n, t, exact()) }
+	done := func() bool { return found() >= 0 && s.hasSent(t) }
 	ahead := difference(s.latest(n), &t.Before)
-	if action.Handles() && len(t.Sent) == 0 || action == kraft.ActionCrash || !done() {
+	if action.Handles() && len(t.Sent) == 0 || action == kraft.ActionCrash || action == kraft.ActionStartRead || !done() {
 		if f := s.stimulate(n, t, done); f != nil {
 			return f
 		}
@@ -161,8 +165,8 @@ func (s *steering) take(t *audit.Taken, outside bool) *failure {
 		return &failure{exits, "it exits with the bug " + n.exitedWith}
 	}
 	if done() {
-		s.reached[n.Node-1] = s.find(n, t, outside)
-		if reason := hiddenDifference(&s.judge.Story[s.reached[n.Node-1]].Replica, &t.After); outside && reason != "" {
+		s.reached[n.Node-1] = found()
+		if reason := hiddenDifference(&s.judge.Story[s.reached[n.Node-1]].Replica, &t.After); exact() && reason != "" {
 			return &failure{notTaken, reason}
 		}
 		return nil

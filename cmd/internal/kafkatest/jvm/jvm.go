@@ -46,6 +46,8 @@ type JVM struct {
 // Start starts a JVM with additional options.
 func (p *Program) Start(ctx context.Context, options ...string) (*JVM, error) {
 	args := []string{"-Xmx300m", "-Xmn64m", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-XX:+DisplayVMOutputToStderr", "-Xlog:disable"}
+	// The host fixes the iteration order of immutable sets. Code that was compiled earlier would keep the random one.
+	args = append(args, "-XX:CompileCommand=quiet", "-XX:CompileCommand=CompileThresholdScaling,java.util.ImmutableCollections*::*,200.0")
 	args = append(append(args, options...), "-cp", strings.Join(p.classPath, string(os.PathListSeparator)), "quorate.Host")
 	j := &JVM{cmd: exec.CommandContext(ctx, p.java, args...), versions: map[int16]int16{}, calls: make(chan *process, 256)}
 	j.cmd.Stderr = &j.stderr
