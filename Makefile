@@ -24,7 +24,7 @@ lint gofmt vet staticcheck govulncheck systems test race check: export GOGC ?= 8
 lint gofmt vet staticcheck govulncheck systems test race: export GOMEMLIMIT ?= 3GiB
 
 .DEFAULT_GOAL := help
-.PHONY: help api build check check-deep mpi distributed prove chaos upgrade crash test race bench trace simulate demo five soak walk defects edits nearby interop deploy clients tla peers quorums figures pictures systems dist installed lint gofmt vet staticcheck govulncheck fuzz clean
+.PHONY: help api build check check-deep mpi distributed prove chaos upgrade crash test race bench trace simulate demo five soak walk defects edits nearby interop kafka deploy clients tla peers quorums figures pictures systems dist installed lint gofmt vet staticcheck govulncheck fuzz clean
 
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-11s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -67,6 +67,7 @@ check-deep: build ## Run check plus large models, an hour of simulation (SIMTIME
 	go test -count=1 -v -run TestDamageSweep ./impl/node -every-byte
 	$(MAKE) soak
 	$(MAKE) chaos CHAOS=300
+	$(MAKE) kafka KAFKA=3.9.0,4.0.0,4.1.0,latest KAFKATIME=5m
 	$(MAKE) fuzz
 
 prove: build ## Prove safety for any size with z3 or cvc5 (SOLVERS=z3,cvc5 for both)
@@ -161,6 +162,11 @@ interop: ## Test files and nodes against Apache Kafka (needs Java and Maven)
 	go vet -tags interop ./interop
 	go test -tags interop -count=1 -timeout 15m -v ./interop
 
+KAFKA ?= latest
+KAFKATIME ?= 1m
+kafka: ## Test Kafka's own Raft code (KAFKA=4.1.0,latest and KAFKATIME; needs a JDK and Maven)
+	go test -tags interop -count=1 -timeout 2h -v ./cmd/internal/kafkatest -kafka $(KAFKA) -kafka.time $(KAFKATIME)
+
 # It needs helm, kubectl, kube-apiserver, etcd and prometheus in PATH; conda-forge has them. Real pods also need
 # root, kubelet, kube-controller-manager, kube-scheduler, coredns, containerd, runc and the CNI plug-ins.
 deploy: ## Test the Helm chart and the alert rules (needs Kubernetes's tools and Prometheus)
@@ -220,7 +226,7 @@ vet:
 
 staticcheck: bin/tools/staticcheck
 	@for m in $(MODULES); do (cd $$m && $(CURDIR)/bin/tools/staticcheck ./...) || exit 1; done
-	@bin/tools/staticcheck -tags interop,deploy ./interop ./packaging
+	@bin/tools/staticcheck -tags interop,deploy ./interop ./packaging ./cmd/internal/kafkatest
 	@cd impl/registry && $(CURDIR)/bin/tools/staticcheck -tags interop ./interop
 
 # A scan of a small package tests whether the vulnerability database is reachable. If it is not, the same

@@ -100,7 +100,7 @@ func checkReleased(cmd *cobra.Command, release kraft.Release, bugs bool, only st
 	if explored == 0 {
 		return fmt.Errorf("-model %q is not a model of the module election that Kafka %v can run", only, release)
 	}
-	fmt.Fprintf(w, "\nproperty\tverdict in %d models with %s states\n", explored, report.Thousands(states))
+	fmt.Fprintf(w, "\nproperty\tverdict (models: %d, states: %s)\n", explored, report.Thousands(states))
 	for _, p := range kraft.Properties {
 		if in := violated[p.Name]; len(in) > 0 {
 			fmt.Fprintf(w, "%s\tviolated in %d, such as %s\n", p.Name, len(in), strings.Join(in[:min(len(in), 2)], " and "))

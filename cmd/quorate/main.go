@@ -24,11 +24,13 @@ func main() { program.Main() }
 
 // program has the generic checker commands and the Kafka-specific ones.
 var program = &command.Program{
-	Name: "quorate", Short: "Explore executable specifications",
+	Name: "quorate", Short: "Model-check KRaft, Apache Kafka's Raft; test Kafka's own code, and diagnose its quorums",
 	Example: `  quorate models
   quorate check -model figure8
   quorate check -mutate KAFKA-12619 -format html -o bug.html
-  quorate find -model election 'count(replicas, .role == "Leader") > 1'`,
+  quorate find -model election 'count(replicas, .role == "Leader") > 1'
+  quorate kafka play split-brain 4.4.0
+  quorate doctor /var/log/kafka`,
 	Modules: audit.Modules, Suite: audit.Suite, Help: help, Nearby: "make nearby",
 	Interrupted: bundle.RemoveAll,
 	Groups:      []*cobra.Group{{ID: groupRuns, Title: "Recorded runs and logs:"}},

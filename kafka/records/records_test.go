@@ -122,7 +122,12 @@ func TestBatches(t *testing.T) {
 	} {
 		_, err := NewReader(bytes.NewReader(c.log)).Next()
 		assert.ErrorContains(t, err, c.says, name)
+		_, _, err = CutBatch(c.log)
+		assert.Error(t, err, name)
 	}
+	first, rest, err := CutBatch(append(bytes.Clone(log), "next"...))
+	require.NoError(t, err)
+	assert.Equal(t, []any{int64(7), "next"}, []any{first.End(), string(rest)})
 }
 
 // Unknown types and fields are reported, and the rest of the record is decoded if possible.

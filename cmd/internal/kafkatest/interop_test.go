@@ -5,18 +5,27 @@ package kafkatest
 import (
 	"errors"
 	"flag"
+	"fmt"
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/cmd/internal/campaign"
 	"github.com/quorate/quorate/internal/kafkajars"
+	"github.com/quorate/quorate/spec"
+	"github.com/quorate/quorate/spec/kraft"
+	"github.com/quorate/quorate/spec/kraft/models"
 )
 
-var kafkaBuilds = flag.String("kafka", "latest", "the builds to test, separated by commas")
+var (
+	kafkaBuilds = flag.String("kafka", "latest", "the builds to test, separated by commas")
+	kafkaTime   = flag.Duration("kafka.time", time.Minute, "how long TestCampaignOnKafka runs on each build")
+)
 
 // eachBuild runs a test with each build, mixed with the named others.
 func eachBuild(t *testing.T, test func(*testing.T, Environment), with ...string) {
@@ -26,7 +35,8 @@ func eachBuild(t *testing.T, test func(*testing.T, Environment), with ...string)
 			for _, name := range append([]string{name}, with...) {
 				software, err := Prepare(t.Context(), name, os.Stderr)
 				if _, missing := errors.AsType[*kafkajars.MissingError](err); missing {
-					t.Skip(err)
+					fmt.Println("kafka: SKIPPED:", err)
+					t.SkipNow()
 				}
 				require.NoError(t, err)
 				e.Software = append(e.Software, software)
@@ -36,21 +46,12 @@ func eachBuild(t *testing.T, test func(*testing.T, Environment), with ...string)
 	}
 }
 
-func openLab(t *testing.T, e Environment) *Lab {
-	lab, end, err := e.Open(t.Context())
-	require.NoError(t, err)
-	t.Cleanup(func() { end() })
-	return lab
-}
-
 // Each bug's script shows it in exactly the releases that are listed for it, and shows nothing new.
 func TestBugsOnKafka(t *testing.T) {
 	eachBuild(t, func(t *testing.T, e Environment) {
 		lab := openLab(t, e)
 		for _, bug := range Bugs {
-			script, err := ParseScript(bug.Script())
-			require.NoError(t, err, bug.Name)
-			o, err := lab.Play(script)
+			o, err := lab.Play(mustParse(t, bug.Script()))
 			require.NoError(t, err)
 			assert.Equal(t, bug.In(lab.Releases()), o.Shows(bug.Name) != nil, "%s in %s", bug.Name, lab.Releases())
 			assert.False(t, o.HasNew(), "%s in %s: %v", bug.Name, lab.Releases(), o.Findings)
@@ -62,10 +63,7 @@ func TestBugsOnKafka(t *testing.T) {
 func TestSameRunInTwoJVMs(t *testing.T) {
 	eachBuild(t, func(t *testing.T, e Environment) {
 		digests := map[int]uint64{}
-		c := Campaign{Environment: e, Workers: 1, Seeds: campaign.SeedsOf([][2]uint64{{1, 10}}, func() bool { return false })}
-		c.Each = func(seed int, o *Outcome, _ *Summary) { digests[seed] = o.Digest }
-		_, err := c.Run(t.Context())
-		require.NoError(t, err)
+		runSeeds(t, Campaign{Environment: e, Workers: 1, Each: func(seed int, o *Outcome, _ *Summary) { digests[seed] = o.Digest }}, 10)
 		require.Len(t, digests, 10)
 		lab := openLab(t, e)
 		lab.Logs = t.TempDir()
@@ -78,4 +76,41 @@ func TestSameRunInTwoJVMs(t *testing.T) {
 			assert.Equal(t, want, o.Digest, "the script of seed %d", seed)
 		}
 	}, "quorate")
+}
+
+// Random schedules, alone and mixed with our replica, have no new finding.
+func TestCampaignOnKafka(t *testing.T) {
+	eachBuild(t, func(t *testing.T, mixed Environment) {
+		for i, e := range []Environment{{Software: mixed.Software[:1]}, mixed} {
+			end := time.Now().Add(*kafkaTime * time.Duration(3-2*i) / 4)
+			c := Campaign{Environment: e, Workers: 1, Seeds: campaign.SeedsOf([][2]uint64{{1, 20}}, func() bool { return time.Now().Before(end) })}
+			s, err := c.Run(t.Context())
+			require.NoError(t, err)
+			fmt.Printf("interop: Kafka %s: %d runs, %d steps, %d runs with known bugs\n", s.Releases, s.Runs, s.Steps, s.Known)
+			assert.Greater(t, s.Progress, s.Runs/2)
+			for _, f := range s.Findings {
+				assert.True(t, f.Known, "%s: %s\nrepeat with: quorate kafka test -seeds %d %s", f.Kind, f.Text, f.Seed, e.Arguments())
+			}
+		}
+	}, "quorate")
+}
+
+// Kafka follows a correct behaviour, and refuses the counterexample of a bug that it has fixed.
+func TestSteerOnKafka(t *testing.T) {
+	eachBuild(t, func(t *testing.T, e Environment) {
+		lab := openLab(t, e)
+		mutation, _ := models.MutationNamed("KAFKA-10661")
+		model, _ := models.ModelNamed(mutation.Model)
+		buggy := kraft.Variant{Mutation: mutation}
+		result, err := spec.Subject(kraft.NewSystem(model, buggy)).Run(checker.Options{Workers: 1, Properties: []string{mutation.Property}})
+		require.NoError(t, err)
+		trace := result.Violations[0].Trace
+		steered, err := lab.Steer(model, buggy, trace)
+		require.NoError(t, err)
+		require.Equal(t, Refuses, steered.Answer, steered)
+		assert.Contains(t, steered.Text, "Restart")
+		steered, err = lab.Steer(model, buggy, trace[:steered.Step-1])
+		require.NoError(t, err)
+		assert.Equal(t, Does, steered.Answer, steered)
+	})
 }

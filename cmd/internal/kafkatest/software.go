@@ -20,15 +20,17 @@ import (
 // Software is a build that is ready to run.
 type Software struct {
 	// Name is the argument that named it.
-	Name    string
-	program *jvm.Program // nil for our replica
+	Name string
+	// One of these is set: a program that each lab starts, or a build that runs in this process.
+	program *jvm.Program
+	local   peer.Build
 }
 
 // Prepare downloads and compiles what a build needs, and reports that to progress. The name is "quorate" for our
 // replica, "latest", or a class path whose entries are versions, directories or jars.
 func Prepare(ctx context.Context, name string, progress io.Writer) (*Software, error) {
 	if name == peer.Quorate {
-		return &Software{Name: name}, nil
+		return &Software{Name: name, local: native.Build{}}, nil
 	}
 	if _, err := kafkajars.Tool("javac"); err != nil { // before a long download
 		return nil, err
@@ -87,8 +89,8 @@ func (e *Environment) Open(ctx context.Context) (*Lab, func() time.Duration, err
 		return used
 	}
 	for _, s := range e.Software {
-		if s.program == nil {
-			lab.Builds = append(lab.Builds, native.Build{})
+		if s.local != nil {
+			lab.Builds = append(lab.Builds, s.local)
 			continue
 		}
 		j, err := s.program.Start(ctx, e.JavaOptions...)
