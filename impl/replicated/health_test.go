@@ -202,7 +202,12 @@ func TestSnapshotDistances(t *testing.T) {
 		require.NoError(t, n.Close())
 		return m.taken
 	}
-	require.False(t, slices.Equal(run(0), run(0)) && slices.Equal(run(0), run(0)), "nodes take their snapshots together")
+	first := run(0)
+	same := 0
+	for same < 2 && slices.Equal(first, run(0)) { // one run may be equal by chance
+		same++
+	}
+	require.Less(t, same, 2, "nodes take their snapshots together")
 	require.Len(t, run(2*commands*size), 1, "a large snapshot is rewritten for less log than its size")
 }
 
