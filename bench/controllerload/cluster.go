@@ -17,6 +17,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/quorate/quorate/impl/node/loopback"
 )
 
 // cluster is a quorum with its scripted brokers.
@@ -60,7 +62,7 @@ func newCluster(ctx context.Context, o *options, p program, out io.Writer) (c *c
 				return c, err
 			}
 			context.AfterFunc(c.ctx, func() { link.Close() })
-			go serveLink(link, node.addr, o.rtt/2)
+			go loopback.Delay(link, node.addr, o.rtt/2)
 			forPeers = link.Addr().String()
 		}
 		c.nodes, voters = append(c.nodes, node), append(voters, fmt.Sprint(id, "@", forPeers))
