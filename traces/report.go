@@ -24,6 +24,8 @@ type Rejection struct {
 	Action string `json:"action"`
 	// Why states the reason in one sentence.
 	Why string `json:"why"`
+	// KnownBug is the name of the bug of Apache Kafka that explains the event, if any (docs/findings.md).
+	KnownBug string `json:"known_bug,omitempty"`
 	// Guard is the guard that disabled the action, if any, and Values are its inputs.
 	Guard       string `json:"guard,omitempty"`
 	GuardValues string `json:"guard_values,omitempty"`
@@ -135,6 +137,7 @@ func (v *validator) mismatch(n int) *Rejection {
 		r.Why += fmt.Sprintf(", even after up to %d hidden steps", v.budget.Each[n])
 	}
 	v.lineOf(n, r)
+	v.nameBug(n, r)
 	if !v.queue.NewInc(n) && !in.OmittedSend[n] && (best.Blocked || !best.Taken || e.Action == "") {
 		r.Nearest = v.nearest(in, n, e)
 	}
@@ -442,8 +445,14 @@ func (v *validator) causes(n int) (list []order.Past) {
 func (r *Rejection) Text() string {
 	var lines []string
 	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
+	if r.Action == "" && r.Seq == 0 { // not about an event
+		return fmt.Sprintf("%s:%d: node %d: %s", short(r.File), r.Line, r.Node, r.Why)
+	}
 	add("%s:%d: node %d, incarnation %d, event %d: %s", short(r.File), r.Line, r.Node, r.Inc, r.Seq, r.Action)
 	add("  why: %s", r.Why)
+	if r.KnownBug != "" {
+		add("  known bug of Kafka: %s (docs/findings.md)", r.KnownBug)
+	}
 	const most = 5
 	for i, d := range r.Differences {
 		if i == most {

@@ -36,6 +36,8 @@ type Run struct {
 	Nodes []RunNode `json:"nodes,omitempty"`
 	// Unlogged describes the data that the recorder omits. It is nil if the recorder logs everything.
 	Unlogged *Unlogged `json:"unlogged,omitempty"`
+	// Kafka is set if the nodes are those of Apache Kafka.
+	Kafka *Kafka `json:"kafka,omitempty"`
 }
 
 // Unlogged describes the data that a recorder omits, so that nothing is concluded from its absence.
@@ -173,7 +175,11 @@ func ReadRun(path string) (*Run, error) {
 	if len(r.Voters) == 0 {
 		return nil, fmt.Errorf("%s: no voters", path)
 	}
-	if _, err := r.members(); err != nil {
+	members, err := r.members()
+	if err == nil {
+		_, err = r.Kafka.check(members)
+	}
+	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	if _, err := r.Unlogged.check(); err != nil {

@@ -24,7 +24,7 @@ type Options struct {
 	HiddenAt []int32
 	// NoInvariants skips the specification's properties.
 	NoInvariants bool
-	// Rules are the protocol's rules. Nil means kraft.CleanRules.
+	// Rules are the protocol's rules. Nil means kraft.CleanRules. If Run.Kafka is set, its release decides instead.
 	Rules *kraft.Rules
 	// Trial, if not nil, observes the guards of all tried actions.
 	Trial *kraft.Trial
@@ -43,14 +43,16 @@ type Options struct {
 type Verdict int
 
 // Verdicts. Accepted means that the run, with the reported hidden steps, is a behaviour of the specification and
-// satisfies its properties. OutOfBudget means that a limit was reached first.
+// satisfies its properties. OutOfBudget means that a limit was reached first. Undecided means that every event is a
+// step of the specification, but the run's description names a fault that the events may not show.
 const (
 	Accepted Verdict = iota
 	Rejected
 	OutOfBudget
+	Undecided
 )
 
-var verdictNames = [...]string{"accepted", "rejected", "out of budget"}
+var verdictNames = [...]string{"accepted", "rejected", "out of budget", "no verdict"}
 
 func (v Verdict) String() string { return verdictNames[v] }
 
@@ -82,6 +84,14 @@ type Result struct {
 // is a proof within the budget. The verdict is out of budget if there are too many choices, or if the events alone
 // have too many explanations.
 func Validate(inputs []Input, opt Options) (*Result, error) {
+	res, err := validateEvents(inputs, opt)
+	if err == nil {
+		opt.Run.withhold(res)
+	}
+	return res, err
+}
+
+func validateEvents(inputs []Input, opt Options) (*Result, error) {
 	res, err := validate(inputs, opt, likely)
 	if errors.Is(err, step.ErrStatic) && showsUpgrade(inputs) {
 		opt.beginsStatic = true
@@ -226,10 +236,17 @@ func validatorOf(inputs []order.Input, first []order.Node, opt Options) (*valida
 			return nil, fmt.Errorf("hidden steps are allowed at node %d, which is not in the run (replicas %v)", id, members.IDs)
 		}
 	}
+	kafka, err := run.Kafka.check(members)
+	if err != nil {
+		return nil, err
+	}
+	if kafka != nil {
+		kafka.AsksVoters = run.AsksVoters
+	}
 	// The pruning rules of internal/pernode assume a static voter set.
 	b := &global.Budget{
 		Hidden: opt.Hidden, MaxWorlds: opt.MaxWorlds, MaxSearch: opt.MaxSearch, NoInvariants: opt.NoInvariants,
-		Clean: opt.Rules == nil && !members.Dynamic && !run.AsksVoters,
+		Clean: opt.Rules == nil && !members.Dynamic && !run.AsksVoters && kafka == nil,
 	}
 	if opt.Rules == nil {
 		opt.Rules = kraft.CleanRules()
@@ -239,7 +256,7 @@ func validatorOf(inputs []order.Input, first []order.Node, opt Options) (*valida
 		rules.MayAsk = func(*kraft.Ctx, *kraft.Replica, kraft.ID) bool { return true }
 		opt.Rules = &rules
 	}
-	step := &step.Verifier{Members: members, Omitted: unsaid, Ctx: kraft.Ctx{Rules: opt.Rules, Voters: members.Voters, Dynamic: members.Dynamic, BeginsStatic: opt.beginsStatic, Trial: opt.Trial}}
+	step := &step.Verifier{Members: members, Omitted: unsaid, Kafka: kafka, Ctx: kraft.Ctx{Rules: opt.Rules, Voters: members.Voters, Dynamic: members.Dynamic, BeginsStatic: opt.beginsStatic, Trial: opt.Trial}}
 	for n, id := range members.IDs {
 		if run.Unlogged != nil {
 			b.Each[n] = run.Unlogged.Hidden

@@ -27,7 +27,7 @@ func newTraceCommand() *cobra.Command {
 	return cmd
 }
 
-var traceExits = [...]command.Verdict{traces.Accepted: command.Holds, traces.Rejected: command.Violated, traces.OutOfBudget: command.Limit}
+var traceExits = [...]command.Verdict{traces.Accepted: command.Holds, traces.Rejected: command.Violated, traces.OutOfBudget: command.Limit, traces.Undecided: command.Limit}
 
 // traceReport is the JSON result of one run.
 type traceReport struct {
@@ -59,7 +59,7 @@ Files concerns-*.ndjson (bootstrap and cluster ids) and calls-*.ndjson (state ma
 and the results of appends) in the same directory are checked too.
 
 Exit codes: 0 all accepted, 1 one rejected, 2 malformed input or a file that cannot be
-read or written, 3 a search budget was used up before an answer.`,
+read or written, 3 no verdict: a search budget was used up, or Kafka's logs do not show enough.`,
 		Example: `  quorate trace check traces/recorded
   quorate trace check -hidden 0 out/run
   quorate trace check -kafka-log raft-1.log raft-2.log raft-3.log`,
@@ -88,6 +88,9 @@ read or written, 3 a search budget was used up before an answer.`,
 				}
 				if kafkaLog && opt.Run.Unlogged == nil {
 					opt.Run.Unlogged = recordings[0].Run.Unlogged
+				}
+				if kafkaLog && opt.Run.Kafka == nil {
+					opt.Run.Kafka = recordings[0].Run.Kafka
 				}
 			}
 			return checkTraces(cmd, recordings, opt, asJSON, stats, &out)
@@ -234,7 +237,7 @@ func checkTraces(cmd *cobra.Command, list []traces.Recording, opt traces.Options
 		}
 		res, beside, judged := report.Traces, report.Setup, report.Verdict()
 		worst = worst.Worse(traceExits[judged])
-		if res.Rejection != nil && out.Draws() {
+		if res.Rejection != nil && res.Verdict != traces.Undecided && out.Draws() {
 			out.Behaviours = append(out.Behaviours, res.Rejection.Behaviour(rec.Name))
 		}
 		if asJSON {

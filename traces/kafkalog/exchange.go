@@ -18,6 +18,7 @@ type request struct {
 	events  []*recorded
 	answers []*recorded // the events that send its response
 	done    bool
+	sent    *sentRequest
 }
 
 // sentRequest is a request that a node sent.
@@ -33,12 +34,23 @@ type sentRequest struct {
 	answeredAt int64
 	handler    *recorded // the event that handles the response
 	failed     bool      // the sender got a network error
-	received   *request
+	// received is the arrival whose response was handled, or else one arrival. reached is the replica at which the
+	// request arrived, if it did.
+	received *request
+	reached  int32
+	arrived  bool
+}
+
+// resumedFetch is the event in which a leader answers a parked fetch of a peer.
+type resumedFetch struct {
+	peer  int32
+	event *recorded
 }
 
 func (n *node) inbound(l *line, rest string) error {
 	env, err := payload(rest)
-	if errors.Is(err, errNotRaft) || errors.Is(err, errSnapshot) && n.observed(env.peer) {
+	if errors.Is(err, errNotRaft) {
+		n.requestedChange(&env, rest)
 		n.end()
 		return nil
 	}
@@ -50,6 +62,7 @@ func (n *node) inbound(l *line, rest string) error {
 		return l.fail("unexpected %s in a request", env.class)
 	}
 	if env.peer < 0 || env.peer == n.id { // a consumer, or the node itself
+		n.ownFetches[env.content(env.peer, n.id)]++
 		n.end()
 		return nil
 	}
@@ -63,11 +76,15 @@ func (n *node) inbound(l *line, rest string) error {
 	return nil
 }
 
-// observed reports whether another node is known to be an observer.
-func (n *node) observed(id int32) bool { return n.voters != nil && !slices.Contains(n.voters, id) }
+// observed reports whether another node has only been an observer so far.
+func (n *node) observed(id int32) bool { return len(n.everVoters) > 0 && !n.everVoters[id] }
+
+var kinds = map[string]kraft.Kind{
+	event.Vote: kraft.Vote, event.Fetch: kraft.Fetch, event.FetchSnapshot: kraft.FetchSnapshot,
+	event.BeginQuorumEpoch: kraft.BeginQuorumEpoch, event.EndQuorumEpoch: kraft.EndQuorumEpoch,
+}
 
 func actionOf(m *event.Message) kraft.ActionID {
-	kinds := map[string]kraft.Kind{event.Vote: kraft.Vote, event.Fetch: kraft.Fetch, event.BeginQuorumEpoch: kraft.BeginQuorumEpoch, event.EndQuorumEpoch: kraft.EndQuorumEpoch}
 	return kraft.HandlerOf(&kraft.Msg{Kind: kinds[m.Kind], Response: m.Response})
 }
 
@@ -78,7 +95,8 @@ func (n *node) respond(l *line, rest string) error {
 	}
 	to, wrong := payload(in)
 	env, err := payload(out)
-	if errors.Is(err, errNotRaft) || errors.Is(wrong, errSnapshot) && n.observed(to.peer) {
+	if errors.Is(err, errNotRaft) || env.msg.Kind == updateRaftVoter {
+		n.refusedChange(&to, out)
 		return nil
 	}
 	if err != nil {
@@ -96,60 +114,97 @@ func (n *node) respond(l *line, rest string) error {
 	}
 	var r *request
 	for i := len(n.received) - 1; i >= 0 && r == nil; i-- {
-		if o := n.received[i]; o.inc == n.inc && !o.done && o.env.corr == to.corr && contentOf(o.env.peer, n.id, &o.env.msg) == contentOf(to.peer, n.id, &to.msg) {
+		if o := n.received[i]; o.inc == n.inc && !o.done && o.env.corr == to.corr && o.env.created == to.created &&
+			o.env.content(o.env.peer, n.id) == to.content(to.peer, n.id) {
 			r = o
 		}
 	}
 	if r == nil {
 		return l.fail("the response matches no pending request: correlation %d of %d; was %s at TRACE from the process's start?", to.corr, to.peer, raft)
 	}
-	e := r.events[0]
-	if n.handling != r && to.msg.Kind == event.Fetch { // the fetch was parked
-		if n.timedOut(l, r, &env.msg) {
-			return nil
-		}
-		if e, err = n.begin(l, kraft.ActionHandleFetchRequest); err != nil {
-			return err
-		}
-		m := r.env.msg
-		e.Recv = &m
-		n.handling = r
-		r.events = append(r.events, e)
+	complete(&env.msg, &to)
+	e := r.events[0] // also for a fetch that has expired: Kafka sends the response that it built at first
+	i := slices.IndexFunc(n.resumed, func(f resumedFetch) bool { return f.peer == to.peer })
+	switch {
+	case env.msg.Error == brokerNotAvailable && n.stopping && n.handling == r: // as if the request were lost
+		n.cur, n.handling, n.received = nil, nil, n.received[:len(n.received)-1]
+		return nil
+	case i >= 0 && to.msg.Kind == event.Fetch:
+		e = n.resumed[i].event
+		n.resumed = slices.Delete(n.resumed, i, i+1)
+		e.Recv, e.void, r.events = new(r.env.msg), false, append(r.events, e)
+		n.timedOut(e, &env.msg)
 	}
-	complete(&env.msg, &to.msg)
-	r.done = true
-	r.answers = append(r.answers, e)
-	e.Send, e.at.sent = []event.Message{env.msg}, l.row
+	r.done, r.answers = true, append(r.answers, e)
+	e.Args.Park, e.Send, e.at.sent = false, []event.Message{env.msg}, l.row
+	n.showSnapshots(e, &env)
 	return nil
 }
 
-// timedOut handles an empty response to a parked fetch that is logged after an append. A timer thread sends that
-// response without seeing the append, so its event is placed before the append (the TimeoutException in
-// KafkaRaftClient.handleFetchRequest). timedOut reports whether this case applies.
-func (n *node) timedOut(l *line, r *request, m *event.Message) bool {
-	if m.Error != 0 || m.Bytes > 0 || m.Diverging != nil || m.Snapshot != (event.SnapshotID{}) || n.known.LogEnd <= r.env.msg.Offset {
-		return false
-	}
+// resume begins the event that answers a parked fetch. The line with the response identifies the request.
+func (n *node) resume(l *line, rest string) error {
 	n.end()
+	return n.answerLater(l, rest)
+}
+
+// answerLater adds the event that answers a parked fetch, after the event in progress if there is one.
+func (n *node) answerLater(l *line, rest string) error {
+	f := fields{text: strings.TrimPrefix(rest, "ReplicaKey(id=")}
+	peer := f.int32("")
+	if f.err != nil {
+		return l.fail("the sender of a fetch: %w", f.err)
+	}
+	if peer < 0 || peer == n.id {
+		return nil
+	}
+	e := &recorded{at: where{first: l.row}, void: true, parked: true}
+	e.Action, e.Inc = kraft.ActionHandleFetchRequest.String(), n.inc
+	if n.resumed = slices.Insert(n.resumed, 0, resumedFetch{peer, e}); n.cur == nil {
+		n.cur = e
+	} else {
+		n.after = append(n.after, e)
+	}
+	return nil
+}
+
+// refuse is resume for a fetch that is refused. A leader does that just before it logs its resignation, and a
+// follower while it handles the message that made it one.
+func (n *node) refuse(l *line, rest string) error {
+	if n.known.Role == "Leader" {
+		e, err := n.begin(l, n.resignAction())
+		if err != nil {
+			return err
+		}
+		n.resignation = e
+		n.enter(event.State{Has: event.HasRole | event.HasEpoch | event.HasLeader, Role: "Resigned", Epoch: n.known.Epoch, Leader: n.id})
+	}
+	return n.answerLater(l, rest)
+}
+
+// timedOut handles an empty response to a parked fetch that is logged after an append. Before Kafka 3.8, a timer
+// thread builds that response without seeing the append, so the event is placed before the append.
+func (n *node) timedOut(e *recorded, m *event.Message) {
+	if e != n.cur || m.Error != 0 || m.Bytes > 0 || m.Diverging != nil || m.Snapshot != (event.SnapshotID{}) {
+		return
+	}
 	at := len(n.events)
-	for at > 0 && n.events[at-1].Inc == n.inc && n.events[at-1].Action == kraft.ActionAppend.String() && n.events[at-1].State.LogEnd > r.env.msg.Offset {
+	for at > 0 && n.events[at-1].is(kraft.ActionAppend) && n.events[at-1].State.LogEnd > e.Recv.Offset {
 		at--
 	}
-	if at == 0 || at == len(n.events) {
-		return false
+	if at > 0 && at < len(n.events) {
+		e.at.first, e.State = n.events[at].at.first, n.events[at-1].State
+		n.events, n.cur = slices.Insert(n.events, at, e), nil
 	}
-	e := &recorded{at: where{first: n.events[at].at.first, sent: l.row}}
-	got, answer := r.env.msg, *m
-	complete(&answer, &got)
-	e.Action, e.Inc, e.State = kraft.ActionHandleFetchRequest.String(), n.inc, n.events[at-1].State
-	e.Recv, e.Send = &got, []event.Message{answer}
-	n.events = slices.Insert(n.events, at, e)
-	r.events, r.answers, r.done = append(r.events, e), append(r.answers, e), true
-	return true
 }
 
 // complete fills in the fields of a response that only its request shows.
-func complete(m, request *event.Message) {
+func complete(m *event.Message, to *envelope) {
+	request := &to.msg
+	if m.Kind == event.FetchSnapshot && m.Error != 0 {
+		m.Snapshot, m.Position = request.Snapshot, request.Position
+	} else if m.Bytes < 0 { // a leader does not log the length of a chunk
+		m.Bytes = max(0, min(to.maxBytes, m.Size-m.Position))
+	}
 	m.PreVote = request.PreVote
 	// For an epoch older than the leader's whole log, Kafka reports the zero checkpoint's epoch
 	// (KafkaRaftLog.endOffsetForEpoch). The specification has no zero checkpoint, and reports the requested epoch.
@@ -165,6 +220,9 @@ func complete(m, request *event.Message) {
 func (n *node) send(l *line, rest string) error {
 	env, err := payload(rest)
 	if errors.Is(err, errNotRaft) {
+		if env.class == "UpdateRaftVoterRequestData" {
+			n.usesVoters()
+		}
 		return nil
 	}
 	if err != nil {
@@ -173,29 +231,21 @@ func (n *node) send(l *line, rest string) error {
 	if env.msg.Response {
 		return l.fail("unexpected %s in a request", env.class)
 	}
-	if env.peer < -1 { // a bootstrap server, identified by its address
-		_, address, _ := strings.Cut(l.text, "destination=")
-		address, _, _ = strings.Cut(address, " ")
-		id, known := n.addresses[address]
-		if !known {
-			n.end() // the server is not in this run, so its response is irrelevant
-			return nil
-		}
-		env.peer = id
-	}
-	if env.peer == n.id {
-		// Since KIP-853, a replica without a leader fetches from a random entry of
-		// controller.quorum.bootstrap.servers, which may be its own address. Such a fetch has no effect.
-		n.end()
-		return nil
-	}
 	e, err := n.begin(l, step.SendActions[env.msg.Kind])
 	if err != nil {
 		return err
 	}
 	m := env.msg
-	m.Conn = event.Conn{From: n.id, To: env.peer, Inc: n.inc, N: 1}
 	e.Send, e.at.sent = []event.Message{m}, l.row
+	if m.Kind == event.Fetch || m.Kind == event.Vote {
+		n.showLog(m.Offset, m.LastEpoch)
+	}
+	if dir := env.disks[0]; dir != "" {
+		n.process().dir = dir
+	}
+	if env.peer >= 0 && env.address != "" {
+		n.addresses[env.address] = env.peer
+	}
 	n.sent = append(n.sent, &sentRequest{env: env, inc: n.inc, after: n.previous, event: e})
 	return nil
 }
@@ -205,7 +255,8 @@ const maxOpen = 10_000
 
 func (n *node) answer(l *line, rest string) error {
 	env, err := payload(rest)
-	if errors.Is(err, errNotRaft) {
+	if n.end(); errors.Is(err, errNotRaft) {
+		n.requestedChange(&env, rest)
 		return nil
 	}
 	if err != nil {
@@ -214,13 +265,23 @@ func (n *node) answer(l *line, rest string) error {
 	if !env.msg.Response {
 		return l.fail("unexpected %s in a response", env.class)
 	}
+	if m := env.msg; m.Kind == updateRaftVoter || m.Error == brokerNotAvailable {
+		if m.Epoch < 0 || m.Epoch == 0 && m.Error != 0 { // a local error
+			return nil
+		}
+		e, err := n.begin(l, kraft.ActionHandleEndQuorumEpochResponse)
+		if err == nil {
+			e.Recv = &m
+			e.namesLeader(n.id)
+		}
+		return err
+	}
 	var to *sentRequest
 	for i := len(n.sent) - 1; i >= max(0, len(n.sent)-maxOpen) && to == nil; i-- {
 		if s := n.sent[i]; s.inc == n.inc && s.env.corr == env.corr && s.env.msg.Kind == env.msg.Kind {
 			to = s
 		}
 	}
-	n.end()
 	if env.local && to != nil {
 		to.failed = true
 	}
@@ -228,14 +289,13 @@ func (n *node) answer(l *line, rest string) error {
 		return nil // a local error, or a response to a request of an earlier process
 	}
 	m := env.msg
-	complete(&m, &to.env.msg)
+	complete(&m, &to.env)
 	to.answered, to.answer, to.answeredAt = true, m, l.when
 	e, err := n.begin(l, actionOf(&m))
 	if err != nil {
 		return err
 	}
-	m.Conn = to.event.Send[0].Conn
-	e.Recv, to.handler = &m, e
+	e.Recv, to.handler, n.answering = &m, e, to
 	return nil
 }
 
@@ -243,6 +303,9 @@ func (n *node) answer(l *line, rest string) error {
 func (n *node) ignore(l *line, _ string) error {
 	if n.cur == nil || n.cur.Recv == nil || !n.cur.Recv.Response {
 		return nil
+	}
+	if n.answering != nil && n.answering.handler == n.cur {
+		n.answering.handler = nil
 	}
 	n.cur = nil
 	return nil

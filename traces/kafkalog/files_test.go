@@ -70,7 +70,7 @@ func TestFilesOfANode(t *testing.T) {
 	for name, paths := range map[string][]string{"files": paths, "a folder": {dir}} {
 		res := validate(t, nil, paths...)
 		require.Equal(t, traces.Accepted, res.Verdict, name)
-		require.EqualValues(t, 639, res.Stats.Events, name)
+		require.EqualValues(t, 640, res.Stats.Events, name)
 	}
 
 	// An error names the right file and line among several files.
@@ -218,7 +218,7 @@ func TestRotatedAndSplit(t *testing.T) {
 			}
 			res := validate(t, nil, dir)
 			require.Equal(t, traces.Accepted, res.Verdict)
-			require.EqualValues(t, 639, res.Stats.Events)
+			require.EqualValues(t, 640, res.Stats.Events)
 		})
 	}
 }

@@ -9,25 +9,27 @@ type content struct {
 	kind             string
 	preVote          bool
 	epoch, lastEpoch int32
-	offset           int64
+	offset, position int64
+	disks            [2]string
 }
 
-func contentOf(from, to int32, m *event.Message) content {
-	return content{from, to, m.Kind, m.PreVote, m.Epoch, m.LastEpoch, m.Offset}
+func (e *envelope) content(from, to int32) content {
+	m := &e.msg
+	return content{from, to, m.Kind, m.PreVote, m.Epoch, m.LastEpoch + m.Snapshot.Epoch, m.Offset + m.Snapshot.End, m.Position, e.disks}
 }
 
 // match pairs each received request with a sent request, and gives the events of the request and its response the
 // same connection and correlation id. In Kafka's simulation, both sides log the same correlation id. Otherwise
 // requests with equal content are paired in order. If a node received exactly as many requests as the sender got
 // responses, there is only one pairing. If not, timestamps decide which of the unanswered requests arrived.
-// Timestamps never decide the order of events.
+// Timestamps never decide the order of events, and [repair] corrects pairs that contradict that order.
 //
 // It returns an error for each position at which the rest of a log is ignored.
 func match(nodes map[int32]*node) []error {
 	sent := map[content][]*sentRequest{}
 	for _, n := range nodes {
 		for _, s := range n.sent {
-			c := contentOf(n.id, s.env.peer, &s.env.msg)
+			c := s.env.content(n.id, s.env.peer)
 			sent[c] = append(sent[c], s)
 		}
 	}
@@ -35,7 +37,7 @@ func match(nodes map[int32]*node) []error {
 	var order []content // in the order of first receipt, for determinism
 	for _, id := range sorted(nodes) {
 		for _, r := range nodes[id].received {
-			c := contentOf(r.env.peer, id, &r.env.msg)
+			c := r.env.content(r.env.peer, id)
 			if got[c] == nil {
 				order = append(order, c)
 			}
@@ -50,18 +52,35 @@ func match(nodes map[int32]*node) []error {
 	} else {
 		clocks = pairInOrder(order, got, sent)
 	}
-	unlogged := findUnlogged(nodes, clocks, order, got, sent)
+	repairPairs(nodes)
+	for _, n := range nodes {
+		for _, s := range n.sent {
+			conn := event.Conn{From: n.replica(s.inc), To: s.env.peer, Inc: s.inc, N: 1}
+			if s.arrived {
+				conn.To = s.reached
+			}
+			s.event.Send[0].Conn = conn
+		}
+	}
+	unlogged := findUnlogged(nodes, clocks, order, got)
 	strange := int32(0)
 	for _, c := range order {
-		for _, s := range sent[c] {
-			if s.received != nil {
-				name(s.received, s.event.Send[0].Conn, s.env.corr)
+		for _, r := range got[c] {
+			if r.sent != nil {
+				name(r, r.sent.event.Send[0].Conn, r.sent.env.corr)
+			} else if r.events[0].Recv.Conn == (event.Conn{}) { // no log shows the request being sent
+				strange++
+				name(r, event.Conn{From: c.from, To: nodes[c.to].replica(r.inc), Inc: 1, N: 2}, strange)
 			}
 		}
-		for _, r := range got[c] {
-			if r.events[0].Recv.Conn == (event.Conn{}) { // no log shows the request being sent
-				strange++
-				name(r, event.Conn{From: c.from, To: c.to, Inc: 1, N: 2}, strange)
+	}
+	for _, n := range nodes {
+		for _, s := range n.sent {
+			if request := &s.event.Send[0]; s.handler != nil {
+				if s.received != nil {
+					request = s.received.events[0].Recv
+				}
+				s.handler.Recv.Conn, s.handler.Recv.Correlation = request.Conn, request.Correlation
 			}
 		}
 	}
@@ -99,9 +118,7 @@ func pairByID(received []*request, sent []*sentRequest) {
 
 // answeredBy reports whether m is the response that was sent.
 func (r *request) answeredBy(m event.Message) bool {
-	was := r.answers[0].Send[0]
-	return was.Error == m.Error && was.Epoch == m.Epoch && was.Leader == m.Leader && was.Granted == m.Granted &&
-		was.HighWatermark == m.HighWatermark && was.Bytes == m.Bytes
+	return answerOf(&r.answers[0].Send[0]) == answerOf(&m)
 }
 
 // name sets the connection and correlation id in all events that handle a request, and in its response.

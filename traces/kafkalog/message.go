@@ -19,16 +19,33 @@ type envelope struct {
 	peer int32
 	// local marks a response that the node's own network layer generated.
 	local bool
+	// address is the destination of a sent request.
+	address string
+	// disks has the directories of a request's sender and addressee, if it states them.
+	disks [2]string
+	// created is the time at which a request was sent or received, in milliseconds.
+	created int64
+	// maxBytes limits the response to a FetchSnapshot. logStart is the log start in a Fetch response.
+	maxBytes, logStart int64
 }
 
 // errNotRaft marks a message that is not between replicas of the quorum.
 var errNotRaft = errors.New("not a message of the raft protocol")
 
-var errSnapshot = errors.New("FetchSnapshot: logs of nodes that fetch snapshots cannot be validated")
+// Kafka's error codes.
+const (
+	notLeaderOrFollower = 6
+	brokerNotAvailable  = 8
+	snapshotNotFound    = 98
+)
+
+// updateRaftVoter is the kind of a response that the specification does not have, but that names a leader.
+const updateRaftVoter = "UpdateRaftVoter"
 
 // local lists the error codes that a node's network layer generates when there is no response:
-// BROKER_NOT_AVAILABLE, CLUSTER_AUTHORIZATION_FAILED and UNSUPPORTED_VERSION (KafkaNetworkChannel).
-var local = map[int16]bool{8: true, 31: true, 35: true}
+// BROKER_NOT_AVAILABLE, CLUSTER_AUTHORIZATION_FAILED and UNSUPPORTED_VERSION (KafkaNetworkChannel). A server sends
+// UNKNOWN_SERVER_ERROR in place of a response that it cannot serialize.
+var local = map[int16]bool{brokerNotAvailable: true, 31: true, 35: true, -1: true}
 
 // payload parses the message in a line.
 func payload(text string) (envelope, error) {
@@ -40,7 +57,10 @@ func payload(text string) (envelope, error) {
 	if head.err != nil || !found || !open {
 		return e, errors.New("the message has no correlationId or no data")
 	}
-	e.class = class
+	e.class = strings.Clone(class)
+	if at := strings.LastIndex(text, "createdTimeMs="); at >= 0 {
+		e.created = (&fields{text: text[at:]}).int64("createdTimeMs=")
+	}
 	f := &fields{text: body}
 	m := &e.msg
 	m.Correlation = e.corr
@@ -49,32 +69,39 @@ func payload(text string) (envelope, error) {
 		m.Kind = event.Fetch
 		e.peer = f.int32("ReplicaState(replicaId=")
 		m.Epoch, m.Offset, m.LastEpoch = f.int32("currentLeaderEpoch="), f.int64("fetchOffset="), f.int32("lastFetchedEpoch=")
+		e.disks[0] = directory(body, "replicaDirectoryId=")
 	case "VoteRequestData":
 		m.Kind = event.Vote
 		if f.has("candidateEpoch=") { // before Pre-Vote
 			e.peer, m.Epoch = f.int32("candidateId="), f.int32("candidateEpoch=")
+			e.disks[0] = directory(body, "candidateDirectoryId=")
 		} else {
 			e.peer, m.Epoch = f.int32("replicaId="), f.int32("replicaEpoch=")
+			e.disks[0] = directory(body, "replicaDirectoryId=")
 		}
 		m.Offset, m.LastEpoch = f.int64("lastOffset="), f.int32("lastOffsetEpoch=")
 		m.PreVote = f.has("preVote=") && f.bool("preVote=")
 	case "BeginQuorumEpochRequestData", "EndQuorumEpochRequestData":
 		m.Kind = strings.TrimSuffix(class, "RequestData")
 		e.peer, m.Epoch = f.int32("leaderId="), f.int32("leaderEpoch=")
-	case "FetchResponseData", "VoteResponseData", "BeginQuorumEpochResponseData", "EndQuorumEpochResponseData":
+	case "FetchResponseData", "FetchSnapshotResponseData", "VoteResponseData", "BeginQuorumEpochResponseData", "EndQuorumEpochResponseData":
 		m.Kind, m.Response = strings.TrimSuffix(class, "ResponseData"), true
 		return e, e.response(f)
-	case "FetchSnapshotRequestData", "FetchSnapshotResponseData":
-		e.peer = f.int32("replicaId=")
-		return e, errSnapshot
-	case "AddRaftVoterRequestData", "RemoveRaftVoterRequestData":
-		return e, fmt.Errorf("%s: logs of runs in which the voter set changes cannot be read", class)
+	case "FetchSnapshotRequestData":
+		m.Kind = event.FetchSnapshot
+		e.peer, e.disks[0], e.maxBytes = f.int32("replicaId="), directory(body, "replicaDirectoryId="), f.int64("maxBytes=")
+		m.Epoch, m.Position, m.Snapshot = f.int32("currentLeaderEpoch="), f.int64("position="), snapshotID(f)
+	case "UpdateRaftVoterResponseData":
+		m.Kind, m.Response, m.Error = updateRaftVoter, true, f.int16("errorCode=")
+		m.Leader, m.Epoch = f.int32("leaderId="), f.int32("leaderEpoch=")
+		return e, f.err
 	default:
 		if strings.HasSuffix(class, "RequestData") || strings.HasSuffix(class, "ResponseData") {
-			return e, errNotRaft // DescribeQuorum, ApiVersions, UpdateRaftVoter
+			return e, errNotRaft // DescribeQuorum, ApiVersions, voter changes
 		}
 		return e, fmt.Errorf("%s is not a known message", class)
 	}
+	e.disks[1] = directory(body, "voterDirectoryId=")
 	if strings.Contains(text, "destinationId=") { // before 3.9
 		to := fields{text: text}
 		e.peer = to.int32("destinationId=")
@@ -82,7 +109,8 @@ func payload(text string) (envelope, error) {
 	if strings.Contains(text, "destination=") {
 		to := fields{text: text}
 		e.peer = to.from("destination=").int32("(id: ")
-		f.err = errors.Join(f.err, to.err)
+		address, _, _ := strings.Cut(to.text, " ")
+		e.address, f.err = strings.Clone(address), errors.Join(f.err, to.err)
 	}
 	return e, f.err
 }
@@ -96,16 +124,24 @@ func (e *envelope) response(f *fields) error {
 		}
 		return f.err
 	}
-	if m.Kind == event.Fetch && f.has("PartitionData(") || m.Kind != event.Fetch {
+	if m.Kind == event.FetchSnapshot {
+		f.from("PartitionSnapshot(")
+	} else if m.Kind != event.Fetch || f.has("PartitionData(") {
 		f.from("PartitionData(")
 	}
 	m.Error = f.int16("errorCode=")
 	if m.Kind != event.Fetch {
 		m.Leader, m.Epoch = f.int32("leaderId="), f.int32("leaderEpoch=")
 		m.Granted = m.Kind == event.Vote && f.bool("voteGranted=")
+		if m.Kind == event.FetchSnapshot && m.Error == 0 {
+			m.Snapshot, m.Size, m.Position = snapshotID(f), f.int64("size="), f.int64("position=")
+			if m.Bytes = -1; f.has("Records(size=") {
+				m.Bytes = f.int64("Records(size=")
+			}
+		}
 		return f.err
 	}
-	m.HighWatermark = f.int64("highWatermark=")
+	m.HighWatermark, e.logStart = f.int64("highWatermark="), f.int64("logStartOffset=")
 	current := *f
 	current.from("currentLeader=")
 	m.Leader, m.Epoch = current.int32("leaderId="), current.int32("leaderEpoch=")
@@ -114,15 +150,22 @@ func (e *envelope) response(f *fields) error {
 	if end := diverging.int64("endOffset="); end >= 0 {
 		m.Diverging = &event.EpochEnd{Epoch: diverging.int32("epoch="), EndOffset: end}
 	}
-	snapshot := *f
-	snapshot.from("snapshotId=SnapshotId(")
-	if end := snapshot.int64("endOffset="); end >= 0 {
-		m.Snapshot = event.SnapshotID{End: end, Epoch: snapshot.int32("epoch=")}
-	}
+	m.Snapshot = snapshotID(f)
 	if f.has("Records(size=") {
 		m.Bytes = f.int64("Records(size=")
 	} else if !f.has("records=null") && f.err == nil {
 		f.err = errors.New("the size of the records is missing")
 	}
-	return errors.Join(f.err, current.err, diverging.err, snapshot.err)
+	return errors.Join(f.err, current.err, diverging.err)
+}
+
+// snapshotID parses the snapshot that a message names, if any.
+func snapshotID(f *fields) event.SnapshotID {
+	at := *f
+	at.from("snapshotId=SnapshotId(")
+	id := event.SnapshotID{End: at.int64("endOffset="), Epoch: at.int32("epoch=")}
+	if f.err = at.err; id.End < 0 {
+		return event.SnapshotID{}
+	}
+	return id
 }

@@ -12,7 +12,13 @@ import (
 
 // where holds the line numbers of an event's parts, counted across its node's files. 0 means that there is no
 // such line.
-type where struct{ first, sent, role, hw, log int64 }
+type where struct {
+	first, sent, role, hw, log int64
+	bug                        knownBug
+}
+
+// knownBug names the bug of Kafka that explains an event if a field differs from the specification.
+type knownBug struct{ name, field string }
 
 // part is one file of a node, and the number of lines in earlier files.
 type part struct {
@@ -27,6 +33,34 @@ type recorded struct {
 	// effects are the events of other nodes that handle this event's messages.
 	effects []*recorded
 	dropped bool
+	// void is set if the lines turned out not to be a step. parked is set if the event answers a parked fetch.
+	void, parked bool
+	// records is the number of records that a leader wrote.
+	records int64
+	// voters is the set of the process's last voter record, if hasVoters is set.
+	voters    []event.Node
+	hasVoters bool
+	// doubt is the offset of a truncation after which the process may have had no voters.
+	doubt int64
+	shown shown
+}
+
+func (e *recorded) is(action kraft.ActionID) bool { return e.Action == action.String() }
+
+// running is the state of a node that the start of a process resets.
+type running struct {
+	voterState
+	known     event.State // the replica's state, as far as it has been logged
+	committed int64       // the highest high watermark
+	wrote     bool        // the node has appended this epoch's LeaderChange record
+	silent    bool        // the majority did not fetch
+	stopping  bool
+	// unreachable is the stored leader, if the process does not know its address.
+	unreachable *int32
+	// resignation is the event of a resignation whose transition has not been logged yet.
+	resignation *recorded
+	// resumed holds the events that answer parked fetches, until their responses are logged.
+	resumed []resumedFetch
 }
 
 // node turns the lines of one node into events.
@@ -38,14 +72,19 @@ type node struct {
 	// cur is the event in progress, or nil. handling is the request that it handles, if any.
 	cur      *recorded
 	handling *request
-	known    event.State // the replica's state, as far as it has been logged
-	wrote    bool        // the node has appended this epoch's LeaderChange record
+	// after has the events whose lines are among those of cur. answering is the request of the last response.
+	after     []*recorded
+	answering *sentRequest
+	// ownFetches counts the fetches that the node received from itself.
+	ownFetches map[content]int
+	running
+	processes []*process // by incarnation
+	preVote   bool       // the lines are those of Kafka 4.0 or later
 	// traced is set once there was a line at TRACE. moved is the first transition other than a start. failed is the
 	// first error before any line at TRACE.
 	traced bool
 	moved  *Error
 	failed error
-	silent bool // the majority did not fetch
 	// last is the previous line. fresh is set at the start of a file. again is set while the file's lines repeat
 	// those of another file.
 	last         stampedText
@@ -58,11 +97,18 @@ type node struct {
 
 	received     []*request
 	sent         []*sentRequest
-	voters       []int32
-	votersAt     Error
 	startOmitted bool // the release does not log the start of the process
-	// addresses maps the voters' addresses to their ids.
-	addresses map[string]int32
+	// voters is the initial voter set, if the node knows it. records has the voter records that it has read,
+	// everVoters the nodes in any of these sets, and addresses their ids by address.
+	voters     []event.Node
+	votersAt   Error
+	records    []voterRecord
+	everVoters map[int32]bool
+	addresses  map[string]int32
+}
+
+func newNode(id int32) *node {
+	return &node{id: id, everVoters: map[int32]bool{}, addresses: map[string]int32{}, ownFetches: map[content]int{}}
 }
 
 // handler parses the lines with a given prefix, which begin or continue an event. The logger's class is not used,
@@ -82,12 +128,22 @@ var handlers = []handler{
 	{"Sent response OutboundResponse", (*node).respond, true},
 	{"Sent outbound request: OutboundRequest", (*node).send, true},
 	{"Ignoring response InboundResponse", (*node).ignore, false},
-	// These come from timers, so they end the event of the previous message.
+	{"Completing delayed fetch from ", (*node).resume, true},
+	{"Failed to handle fetch from ", (*node).refuse, false},
+	// These end the event of the previous message, since another action follows.
+	{"Insufficient remaining votes to become candidate", (*node).timer, false},
 	{"Election timed out", (*node).timer, false},
 	{"Election was not granted", (*node).timer, false},
 	{"Transitioning to Prospective", (*node).timer, false},
+	{"Transition to prospective", (*node).timer, false},
 	{"Reading KRaft snapshot and log", (*node).start, false},
 	{"Starting voters are ", (*node).starting, false},
+	{"Latest set of voters is ", (*node).readVoters, false},
+	{"Loading snapshot (", (*node).loading, false},
+	{"Fully truncated the log", (*node).installed, false},
+	{"The leader in election state ", (*node).storedLeader, false},
+	{"Appended kraft.version ", func(n *node, _ *line, _ string) error { n.upgrades = true; return nil }, false},
+	{"Beginning graceful shutdown", func(n *node, _ *line, _ string) error { n.stopping = true; return nil }, false},
 	{"Leader appended records at base offset ", (*node).appended, true},
 	{"Follower end offset updated to ", (*node).extended, true},
 	{"Truncated to offset ", (*node).truncated, false},
@@ -120,11 +176,13 @@ func ofProtocol(class string) bool { return slices.Contains(protocol, class) }
 // redundant lists the prefixes of the lines from those classes that add no information.
 var redundant = []string{
 	"Starting request manager", "Registered the listener", "Setting the next offset of", "Completed commit of", "Notifying listener",
-	"Failed to commit", "Vote request ", "Leader high watermark updated", "Completing delayed fetch", "Re-elect as candidate",
-	"Insufficient remaining votes", "Become candidate due to", "Election has timed out", "Beginning graceful shutdown", "Graceful shutdown",
+	"Failed to commit", "Vote request ", "Leader high watermark updated", "Re-elect as candidate",
+	"Insufficient remaining votes", "Become candidate due to", "Election has timed out", "Graceful shutdown",
 	"Latest snapshot", "Did not complete", "Connection for", "Attempting durable transition", "Voted for candidate",
-	"Rejecting vote request", "Rejecting Vote request", "Loading snapshot", "Latest kraft.version", "Latest set of voters",
-	"Fetching snapshot", "Fully truncated",
+	"Rejecting vote request", "Rejecting Vote request", "Latest kraft.version", "Fetching snapshot", "Appended voter set",
+	"A replica ", "Candidate sent a voter key", "Leader sent a voter key", "Voter key for ", "Detected non-monotonic", "Ignoring vote response", "Ignoring BeginQuorumEpoch",
+	"Not all voters support", "Overriding follower fetch timeout", "Received a vote request from", "Received user request to resign",
+	"The latest computed high watermark", "Unexpected error ", "Leader doesn't know about snapshot", "Ignoring call to resign",
 }
 
 func (n *node) timer(*line, string) error {
@@ -224,6 +282,11 @@ func (n *node) forget(gone func(id int32) bool) {
 	n.events = slices.DeleteFunc(n.events, func(e *recorded) bool { return drop[e] })
 }
 
+// dropVoid removes the events that are not steps.
+func (n *node) dropVoid() {
+	n.events = slices.DeleteFunc(n.events, func(e *recorded) bool { return e.void })
+}
+
 // begin ends the event in progress, and begins another.
 func (n *node) begin(l *line, action kraft.ActionID) (*recorded, error) {
 	if n.inc == 0 {
@@ -243,7 +306,14 @@ func (n *node) end() {
 	if n.handling != nil && n.cur.Action == kraft.ActionHandleFetchRequest.String() && !n.handling.done {
 		n.cur.Args.Park = true
 	}
-	n.cur.State = n.known
+	if n.cur.State = n.known; n.cur.is(kraft.ActionFlush) {
+		n.cur.State.Flushed, n.cur.State.Has = n.known.LogEnd, n.known.Has|event.HasFlushed
+	} else if n.cur.is(kraft.ActionInstallSnapshot) && n.cur.at.hw != 0 { // the snapshot's voters have been read
+		n.showVoters()
+	}
 	n.events = append(n.events, n.cur)
-	n.cur, n.handling = nil, nil
+	for _, e := range n.after {
+		e.State, n.events = n.known, append(n.events, e)
+	}
+	n.cur, n.handling, n.after = nil, nil, nil
 }

@@ -2,7 +2,6 @@ package kafkalog
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -12,7 +11,6 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/bundle"
-	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces"
 	"github.com/quorate/quorate/traces/event"
 )
@@ -28,7 +26,7 @@ const MaxEntries = 4_000_000
 // Log is the trace extracted from a cluster's logs.
 type Log struct {
 	Run traces.Run
-	// Events holds the events of each node, by id.
+	// Events holds the events of each node, by id. A node with a new disk has another id ([traces.Kafka]).
 	Events map[int32][]event.Event
 	// Lines is the number of lines read. Entries is the number of those that come from the Raft layer.
 	Lines, Entries int64
@@ -171,7 +169,7 @@ func (r *logReader) take(l *line) error {
 	}
 	n := r.nodes[l.node]
 	if n == nil {
-		n = &node{id: l.node}
+		n = newNode(l.node)
 		r.nodes[l.node] = n
 	}
 	if n.repeats(l) {
@@ -242,95 +240,6 @@ func (log *Log) leaveOut(nodes map[int32]*node) error {
 	return nil
 }
 
-// finish ends all events, matches requests, and records which nodes took part.
-func (log *Log) finish(nodes map[int32]*node) error {
-	var voters []int32
-	preVote := []int32{}
-	var pending error
-	if err := log.leaveOut(nodes); err != nil {
-		return err
-	}
-	for _, id := range sorted(nodes) {
-		n := nodes[id]
-		if n.failed != nil {
-			return n.failed
-		}
-		n.stop(never)
-		if n.voters != nil && voters != nil && !slices.Equal(n.voters, voters) {
-			at := n.votersAt
-			at.Err = fmt.Errorf("node %d starts with voters %v, but other nodes start with %v", id, n.voters, voters)
-			return &at
-		}
-		if n.voters != nil {
-			voters = n.voters
-		}
-		for _, r := range n.received {
-			if !r.done && r.env.msg.Kind != event.Fetch {
-				// Unless the node died before it responded, or the log ends here, lines are missing.
-				if last := n.events[len(n.events)-1]; r.events[0] != last && last.Inc == r.inc {
-					file, at := n.place(r.events[0].at.first)
-					pending = errors.Join(pending, &Error{file, at, errors.New("the request is never answered: are lines missing?")})
-				}
-			}
-		}
-	}
-	if pending != nil {
-		return pending
-	}
-	if len(voters) == 0 {
-		return errors.New(`no line "Starting voters are": the log must begin with the start of a node`)
-	}
-	log.nodes = nodes
-	for _, n := range nodes {
-		n.forget(func(id int32) bool { return nodes[id] == nil && !slices.Contains(voters, id) })
-	}
-	log.LeftOut = append(log.LeftOut, match(nodes)...)
-	for _, id := range sorted(nodes) {
-		n := nodes[id]
-		if !slices.Contains(voters, id) {
-			log.Run.Observers = append(log.Run.Observers, id)
-		}
-		asks := false
-		seq, inc := int64(0), int32(0)
-		if len(n.events) > 0 {
-			log.Events[id], log.where[id] = make([]event.Event, 0, len(n.events)), make([]where, 0, len(n.events))
-		}
-		for _, e := range n.events {
-			if e.Action == kraft.ActionSendFetch.String() && e.State.Role == "Follower" && e.Send[0].Conn.To != e.State.Leader {
-				log.Run.AsksVoters = true
-			}
-			if e.Inc != inc {
-				inc, seq = e.Inc, 0
-			}
-			seq++
-			e.Node, e.Seq, e.Step = event.Node{ID: id}, seq, e.at.first
-			asks = asks || e.State.Role == "Prospective"
-			log.Events[id] = append(log.Events[id], e.Event)
-			log.where[id] = append(log.where[id], e.at)
-		}
-		n.events, n.sent, n.received, n.stops = nil, nil, nil, nil // free these large slices
-		if asks {
-			preVote = append(preVote, id)
-		}
-	}
-	log.Run.Voters = voters
-	for _, id := range voters {
-		if len(log.Events[id]) == 0 {
-			log.Missing = append(log.Missing, id)
-		}
-	}
-	if len(preVote) > 0 { // assume that all nodes run the same release
-		log.Run.PreVote = traces.PreVote{All: true}
-	}
-	log.Run.Unlogged = &traces.Unlogged{
-		Actions: []string{"Flush", "TakeSnapshot", "AdvanceLogStart"},
-		Fields:  []string{traces.UnloggedLog, traces.UnloggedDurable, traces.UnloggedRecords},
-		Hidden:  Hidden,
-		Nodes:   log.Missing,
-	}
-	return nil
-}
-
 // Inputs returns the nodes' traces, with line numbers that refer to the logs.
 func (log *Log) Inputs() []traces.Input {
 	var list []traces.Input
@@ -365,6 +274,14 @@ func (s *source) Read(e *event.Event) error {
 // Line returns the first line of the last event.
 func (s *source) Line() int64 { return s.where[s.at-1].first }
 
+// KnownBug returns the bug of Kafka that explains a difference in a field of the last event, or "".
+func (s *source) KnownBug(field string) string {
+	if bug := s.where[s.at-1].bug; bug.field == field {
+		return bug.name
+	}
+	return ""
+}
+
 // LineOf returns the line that shows a field of the last event, or 0 if no separate line does.
 func (s *source) LineOf(field string) int64 {
 	w := &s.where[s.at-1]
@@ -373,9 +290,9 @@ func (s *source) LineOf(field string) int64 {
 		return w.sent
 	case field == "state.hw":
 		return w.hw
-	case field == "state.role", field == "state.epoch", field == "state.leader", field == "state.voted":
+	case field == "state.role", field == "state.epoch", field == "state.leader", field == "state.voted", field == "state.voters" && w.log == 0:
 		return w.role
-	case field == "state.logEnd", field == "state.lastEpoch":
+	case field == "state.logEnd", field == "state.lastEpoch", field == "state.voters":
 		return w.log
 	}
 	return 0

@@ -26,7 +26,7 @@ func TestReleasedKafka(t *testing.T) {
 		t.Fatal(res.Rejection.Text())
 	}
 	require.Equal(t, traces.Accepted, res.Verdict)
-	require.EqualValues(t, 639, res.Stats.Events)
+	require.EqualValues(t, 640, res.Stats.Events)
 	require.Equal(t, 1, res.Stats.Crashes)
 	require.Equal(t, map[string]int{"Flush": 48}, res.Stats.Hidden)
 	require.GreaterOrEqual(t, res.Stats.Actions["BecomeLeader"], 2)
@@ -36,7 +36,7 @@ func TestReleasedKafka(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, traces.PreVote{All: true}, log.Run.PreVote)
 	require.True(t, log.Run.AsksVoters, "a follower whose leader is gone asks others")
-	log.Run.AsksVoters = false
+	log.Run.AsksVoters, log.Run.Kafka.Release = false, "3.9"
 	res, err = traces.Validate(log.Inputs(), traces.Options{Run: &log.Run})
 	require.NoError(t, err)
 	require.Equal(t, "ToLeader", res.Rejection.Guard)
@@ -76,7 +76,7 @@ func TestReleasedKafkaDiverges(t *testing.T) {
 		t.Fatal(res.Rejection.Text())
 	}
 	require.Equal(t, traces.Accepted, res.Verdict)
-	require.EqualValues(t, 430, res.Stats.Events)
+	require.EqualValues(t, 431, res.Stats.Events)
 	require.Equal(t, 1, res.Stats.Crashes)
 }
 

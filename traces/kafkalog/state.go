@@ -2,61 +2,11 @@ package kafkalog
 
 import (
 	"errors"
-	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/event"
 )
-
-func (n *node) start(l *line, _ string) error {
-	n.stop(l.when)
-	n.inc++
-	n.known, n.wrote, n.silent = event.State{}, false, false
-	_, err := n.begin(l, kraft.ActionRestart)
-	return err
-}
-
-func (n *node) starting(l *line, rest string) error {
-	ids, addresses, err := votersIn(rest)
-	if err != nil {
-		return l.fail("the voters: %w", err)
-	}
-	if len(ids) == 0 {
-		return l.fail("the voter set is empty: only logs of a quorum that was formatted with its voters can be validated")
-	}
-	n.addresses = addresses
-	if n.voters != nil && !slices.Equal(n.voters, ids) {
-		return l.fail("node %d starts with voters %v, but started with %v earlier", n.id, ids, n.voters)
-	}
-	n.voters, n.votersAt = ids, Error{File: l.file, Line: l.at}
-	return nil
-}
-
-// votersIn parses a VoterSet, and returns its ids and addresses.
-func votersIn(text string) (ids []int32, addresses map[string]int32, err error) {
-	addresses = map[string]int32{}
-	for f := (fields{text: text}); f.has("=VoterNode("); {
-		f.from("VoterNode(")
-		id := f.int32("ReplicaKey(id=")
-		if f.err != nil {
-			return nil, nil, f.err
-		}
-		ids = append(ids, id)
-		voter, _, _ := strings.Cut(f.text, "=VoterNode(")
-		for endpoint := range strings.SplitSeq(voter, "ListenerName(") { // CONTROLLER)=host/address:port
-			_, address, _ := strings.Cut(endpoint, ")=")
-			if end := strings.IndexAny(address, ",}"); end >= 0 {
-				address = address[:end]
-			}
-			host, rest, _ := strings.Cut(address, "/")
-			if port := strings.LastIndexByte(rest, ':'); port >= 0 {
-				addresses[host+rest[port:]] = id
-			}
-		}
-	}
-	return ids, addresses, nil
-}
 
 // startUnlogged handles the start of a process before Kafka 3.9, which is visible only in the first transition.
 // That line also lists the voters.
@@ -65,14 +15,26 @@ func (n *node) startUnlogged(l *line) error {
 	if !found {
 		return l.fail("the initial transition lists no voters")
 	}
-	n.startOmitted, n.voters, n.votersAt = true, ids(list), Error{File: l.file, Line: l.at}
+	n.startOmitted, n.voters, n.votersAt = true, nil, Error{File: l.file, Line: l.at}
+	for _, id := range ids(list) {
+		n.voters, n.everVoters[id] = append(n.voters, event.Node{ID: id}), true
+	}
 	return n.start(l, "")
 }
 
-func (n *node) transition(l *line, _ string) error {
+// storedLeader handles a start without the leader's address. Kafka 3.9 omits that leader from its transition.
+func (n *node) storedLeader(l *line, rest string) error {
+	f := fields{text: rest}
+	if n.unreachable = new(f.int32("leaderId=OptionalInt[")); f.err != nil {
+		return l.fail("the stored leader: %w", f.err)
+	}
+	return nil
+}
+
+func (n *node) transition(l *line, rest string) error {
 	s, from, err := transition(l.text, n.id)
-	started := n.cur != nil && n.cur.Action == kraft.ActionRestart.String()
-	if s.Role != "" && err == nil && from == "" && !started && (n.startOmitted || n.voters == nil) {
+	started := n.cur != nil && n.cur.is(kraft.ActionRestart)
+	if s.Role != "" && err == nil && from == "" && !started && (n.startOmitted || n.inc == 0 && len(n.everVoters) == 0) {
 		if err := n.startUnlogged(l); err != nil {
 			return err
 		}
@@ -84,48 +46,80 @@ func (n *node) transition(l *line, _ string) error {
 	if err != nil {
 		return l.fail("%w", err)
 	}
-	action, own := kraft.ActionID(0), true
-	switch s.Role {
-	case "Leader":
-		action, n.wrote = kraft.ActionBecomeLeader, false
-	case "Candidate":
-		action = kraft.ActionBecomeCandidate
-	case "Prospective":
-		action = kraft.ActionBecomeProspective
-	case "Resigned":
-		if action = kraft.ActionResign; n.silent {
-			action = kraft.ActionCheckQuorumResign
-		}
-		n.silent = false
-	default:
-		switch byItself := n.cur == nil || n.cur.Recv == nil; {
-		case from == "Resigned" && byItself:
-			action = kraft.ActionLeaveResigned
-		case from == "Prospective" && byItself:
-			action = kraft.ActionAbandonPreVote
-		default:
-			own = false
-		}
+	n.preVote = n.preVote || s.Role == "Prospective" || strings.HasPrefix(rest, "UnattachedState(")
+	if n.unreachable != nil && s.Role == "Unattached" && (from == "" || from == "Unattached" && s.Epoch == n.known.Epoch) {
+		s.Leader = *n.unreachable
+	} else {
+		n.unreachable = nil
 	}
-	switch {
+	if s.Role == "Unattached" && s.Leader >= 0 { // Kafka's name for a follower that does not use its leader's address
+		s.Role = "Follower"
+	}
+	e := n.cur
+	switch action, own := n.actionTo(&s, from); {
 	case from == "": // a start
 		if !started {
 			return l.fail("the initial transition does not follow a process start")
 		}
+	case s.Role == "Resigned" && n.resignation != nil:
+		e = n.resignation
 	case own:
-		if _, err := n.begin(l, action); err != nil {
+		if e, err = n.begin(l, action); err != nil {
 			return err
 		}
-	case n.cur == nil || started:
+	case e == nil && len(n.events) > 0 && s.Role == n.known.Role && s.Epoch == n.known.Epoch && s.Leader == n.known.Leader:
+		e = n.events[len(n.events)-1] // nothing changes
+	case e == nil || started:
 		return l.fail("no message or timer explains the transition to %s: was %s at TRACE from the process's start?", s.Role, raft)
 	}
-	n.cur.at.role = l.row
-	const election = event.HasRole | event.HasEpoch | event.HasLeader | event.HasVoted | event.HasHighWatermark
-	log := n.known
-	n.known = s
-	n.known.Has |= log.Has &^ election
-	n.known.LogEnd, n.known.LastEpoch = log.LogEnd, log.LastEpoch
+	e.at.role, n.resignation = l.row, nil
+	n.enter(s)
+	state, _, _ := strings.Cut(rest, " from ")
+	n.listedVoters(e, state)
+	if f := (fields{text: state}); s.Role == "Leader" {
+		n.wrote, n.silent, n.changes, n.upgrades = false, false, nil, false
+		if start := f.int64("epochStartOffset="); f.err == nil {
+			n.showLog(start, -1)
+		}
+	} else if dir := directory(state, "localDirectoryId="); dir != "" {
+		n.process().dir = dir
+	}
 	return nil
+}
+
+// actionTo returns the action that leads to a state, unless the transition is part of handling a message.
+func (n *node) actionTo(s *event.State, from string) (action kraft.ActionID, own bool) {
+	// No line marks the end of a response's handling, but Kafka only moves to that response's epoch.
+	e := n.cur
+	byMessage := e != nil && e.Recv != nil && (e.Recv.Response && e.Recv.Epoch == s.Epoch ||
+		!e.Recv.Response && e.Send == nil && e.Recv.Kind != event.Fetch)
+	switch {
+	case s.Role == "Leader":
+		return kraft.ActionBecomeLeader, true
+	case s.Role == "Candidate":
+		return kraft.ActionBecomeCandidate, true
+	case s.Role == "Prospective": // a prospective voter that votes logs a transition too
+		return kraft.ActionBecomeProspective, from != "Prospective" || !byMessage
+	case s.Role == "Resigned":
+		return n.resignAction(), true
+	case from == "Resigned":
+		return kraft.ActionLeaveResigned, !byMessage
+	}
+	return kraft.ActionAbandonPreVote, from == "Prospective" && !byMessage
+}
+
+func (n *node) resignAction() kraft.ActionID {
+	if n.silent {
+		return kraft.ActionCheckQuorumResign
+	}
+	return kraft.ActionResign
+}
+
+// enter replaces the known role, election state and high watermark.
+func (n *node) enter(s event.State) {
+	s.Has |= n.known.Has & (event.HasLogEnd | event.HasLastEpoch)
+	s.LogEnd, s.LastEpoch = n.known.LogEnd, n.known.LastEpoch
+	n.known = s
 }
 
 func (n *node) highWatermark(l *line, rest string) error {
@@ -137,20 +131,21 @@ func (n *node) highWatermark(l *line, rest string) error {
 	if n.cur == nil {
 		return l.fail("no event explains the change of the high watermark")
 	}
-	if a := n.cur.Action; a == kraft.ActionAppend.String() || a == kraft.ActionAppendLeaderChange.String() {
-		// A sole voter counts its records before it flushes them (docs/divergence.md).
+	if n.cur.records > 0 {
+		// A leader computes its high watermark just before it flushes (docs/divergence.md).
 		if _, err := n.begin(l, kraft.ActionFlush); err != nil {
 			return err
 		}
 	}
-	n.cur.at.hw = l.row
+	n.cur.at.hw, n.committed = l.row, max(n.committed, hw)
 	n.known.HighWatermark, n.known.Has = hw, n.known.Has|event.HasHighWatermark
 	return nil
 }
 
 // logEnd records the log's end offset and last epoch.
 func (n *node) logEnd(l *line, end int64, last int32) {
-	n.known.LogEnd, n.known.LastEpoch = end, last
+	n.stale = n.stale || n.known.LogEnd < min(end, n.readEnd)
+	n.known.LogEnd, n.known.LastEpoch, n.readEnd = end, last, max(n.readEnd, end)
 	n.known.Has |= event.HasLogEnd | event.HasLastEpoch
 	n.cur.at.log = l.row
 }
@@ -162,28 +157,17 @@ func (n *node) appended(l *line, rest string) error {
 	if f.err != nil {
 		return l.fail("an append: %w", f.err)
 	}
-	action := kraft.ActionAppend
-	if !n.wrote {
-		action, n.wrote = kraft.ActionAppendLeaderChange, true
+	if end <= base {
+		return l.fail("invalid append of %d records", end-base)
 	}
+	action, args := n.appendAction(base, end)
 	e, err := n.begin(l, action)
 	if err != nil {
 		return err
 	}
-	if action == kraft.ActionAppend {
-		if e.Args.Count = end - base; e.Args.Count < 1 {
-			return l.fail("invalid append of %d records", e.Args.Count)
-		}
-	}
-	if action == kraft.ActionAppendLeaderChange && end > base+1 {
-		// The first leader also appends the kraft.version and the voters that the quorum was formatted with.
-		n.logEnd(l, base+1, last)
-		if e, err = n.begin(l, kraft.ActionAppend); err != nil {
-			return err
-		}
-		e.Args.Count = end - base - 1
-	}
+	e.Args, e.records = args, end-base
 	n.logEnd(l, end, last)
+	n.showVoters()
 	return nil
 }
 
@@ -197,6 +181,7 @@ func (n *node) extended(l *line, rest string) error {
 		return l.fail("the append does not follow a received message")
 	}
 	n.logEnd(l, end, last)
+	n.showVoters()
 	return nil
 }
 
@@ -211,5 +196,7 @@ func (n *node) truncated(l *line, rest string) error {
 	}
 	n.logEnd(l, end, 0)
 	n.known.Has &^= event.HasLastEpoch
+	n.truncateVoters(end)
+	n.showVoters()
 	return nil
 }

@@ -1,6 +1,7 @@
 package kafkalog
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -31,7 +32,11 @@ func (n *node) stop(restarted int64) {
 		return
 	}
 	s := stop{inc: n.inc, when: n.active, restarted: restarted}
-	if e := n.cur; e != nil && e.Recv != nil && e.Send == nil {
+	if n.known.Role == "" { // the process failed to start
+		n.end()
+		return
+	}
+	if e := n.cur; e != nil && n.after == nil && e.Recv != nil && e.Send == nil {
 		s.last = e
 	}
 	n.end()
@@ -51,7 +56,7 @@ func (n *node) stopBefore(arrived int64, k skew) *stop {
 
 // addLast appends an event to an incarnation. Nothing is known of the state after it.
 func (n *node) addLast(s *stop, action kraft.ActionID) *recorded {
-	i := slices.IndexFunc(n.events, func(e *recorded) bool { return e.Inc > s.inc })
+	i, _ := slices.BinarySearchFunc(n.events, s.inc+1, func(e *recorded, inc int32) int { return int(e.Inc - inc) })
 	e := &recorded{at: where{first: n.events[i-1].at.first}}
 	e.Action, e.Inc = action.String(), s.inc
 	n.events = slices.Insert(n.events, i, e)
@@ -61,7 +66,7 @@ func (n *node) addLast(s *stop, action kraft.ActionID) *recorded {
 // findUnlogged finds the messages that were sent after their sender's last line. Kafka logs a message after sending
 // it, so one such message may be added before each restart. It returns the events that handle messages sent after
 // the end of a log, which cannot be validated.
-func findUnlogged(nodes map[int32]*node, clocks skews, order []content, got map[content][]*request, sent map[content][]*sentRequest) (unlogged []*recorded) {
+func findUnlogged(nodes map[int32]*node, clocks skews, order []content, got map[content][]*request) (unlogged []*recorded) {
 	// missing returns the stop at which a message has to be added, if any.
 	missing := func(from, to int32, arrived int64, handler *recorded) *stop {
 		if nodes[from] == nil {
@@ -80,13 +85,10 @@ func findUnlogged(nodes map[int32]*node, clocks skews, order []content, got map[
 	for _, id := range sorted(nodes) {
 		for _, s := range nodes[id].sent {
 			r, peer := s.received, s.env.peer
-			if s.answered && (r == nil || !r.done) {
+			if s.handler != nil && (r == nil || !r.done) {
 				if at := missing(peer, id, s.answeredAt, s.handler); at != nil && r != nil && r.inc == at.inc {
 					nodes[peer].addResponse(at, r, s.answer)
 				}
-			}
-			if r != nil {
-				s.event.effects = r.events[:1]
 			}
 			if r != nil && r.done && s.handler != nil {
 				r.answers[0].effects = []*recorded{s.handler}
@@ -94,17 +96,14 @@ func findUnlogged(nodes map[int32]*node, clocks skews, order []content, got map[
 		}
 	}
 	for _, c := range order {
-		paired := map[*request]bool{}
-		for _, s := range sent[c] {
-			paired[s.received] = true
-		}
 		for _, r := range got[c] {
-			if paired[r] {
+			if r.sent != nil {
+				r.sent.event.effects = append(r.sent.event.effects, r.events[0])
 				continue
 			}
 			if at := missing(c.from, c.to, r.when, r.events[0]); at != nil {
 				e, m := nodes[c.from].addLast(at, step.SendActions[c.kind]), r.env.msg
-				m.Conn, m.Correlation = event.Conn{From: c.from, To: c.to, Inc: at.inc, N: 1}, math.MaxInt32
+				m.Conn, m.Correlation = event.Conn{From: nodes[c.from].replica(at.inc), To: nodes[c.to].replica(r.inc), Inc: at.inc, N: 1}, math.MaxInt32
 				e.Send = []event.Message{m}
 				name(r, m.Conn, m.Correlation)
 				at.last = nil // a later message shows that the event was complete
@@ -132,12 +131,19 @@ func trimEnds(nodes map[int32]*node, unlogged []*recorded) (leftOut []error) {
 		n *node
 		i int
 	}
-	positions := map[*recorded]position{}
+	why := errors.New("they follow a message that was sent after another node's log ends")
 	for _, n := range nodes {
 		for _, s := range n.stops {
+			if !n.finishTransfer(&s) {
+				unlogged, why = append(unlogged, s.last), errNotAhead
+				continue
+			}
 			n.addAppend(&s)
 			n.trimLast(s)
 		}
+	}
+	positions := map[*recorded]position{}
+	for _, n := range nodes {
 		for i := 0; len(unlogged) > 0 && i < len(n.events); i++ {
 			positions[n.events[i]] = position{n, i}
 		}
@@ -154,42 +160,33 @@ func trimEnds(nodes map[int32]*node, unlogged []*recorded) (leftOut []error) {
 		n := nodes[id]
 		if i := slices.IndexFunc(n.events, func(e *recorded) bool { return e.dropped }); i >= 0 {
 			file, line := n.place(n.events[i].at.first)
-			leftOut = append(leftOut, &Error{file, line, fmt.Errorf(
-				"the last %d events of node %d are not validated: they follow a message that was sent after another node's log ends", len(n.events)-i, id)})
+			leftOut = append(leftOut, &Error{file, line, fmt.Errorf("the last %d events of node %d are not validated: %w", len(n.events)-i, id, why)})
 			n.events = n.events[:i]
 		}
 	}
 	return leftOut
 }
 
-// addAppend adds an append that was written but not logged. The first request after the restart shows it.
+// addAppend adds an append that was written but not logged. The log after the restart shows it.
 func (n *node) addAppend(s *stop) {
-	restart := slices.IndexFunc(n.events, func(e *recorded) bool { return e.Inc > s.inc })
-	if restart < 1 {
+	i := slices.IndexFunc(n.events, func(e *recorded) bool { return e.Inc > s.inc })
+	if i < 1 || n.replica(n.events[i].Inc) != n.replica(s.inc) {
 		return
 	}
-	before := n.events[restart-1].State
-	for _, e := range n.events[restart:] {
-		if e.Inc > s.inc+1 || e.at.log != 0 || before.Has&event.HasLogEnd == 0 {
-			return
-		}
-		if e.Recv != nil || e.Send == nil || e.Send[0].Kind != event.Fetch && e.Send[0].Kind != event.Vote {
-			continue
-		}
-		m, last := e.Send[0], s.last
-		switch {
-		case m.Offset <= before.LogEnd:
-			return
-		case before.Role == "Leader" && before.LastEpoch == before.Epoch:
-			last = n.addLast(s, kraft.ActionAppend)
-			last.Args.Count = m.Offset - before.LogEnd
-		case last == nil || last.Recv.Bytes == 0 || last.at.log != 0:
-			return
-		}
-		last.State.LogEnd, last.State.LastEpoch, last.at.log = m.Offset, m.LastEpoch, e.at.sent
-		last.State.Has |= event.HasLogEnd | event.HasLastEpoch
+	before, found, last := n.events[i-1].State, n.events[i].State, s.last
+	switch {
+	case before.Has&found.Has&event.HasLogEnd == 0 || found.LogEnd <= before.LogEnd:
+		return
+	case before.Role == "Leader" && before.LastEpoch == before.Epoch:
+		last = n.addLast(s, kraft.ActionAppend)
+		last.Args.Count = found.LogEnd - before.LogEnd
+	case before.Role == "Leader":
+		last = n.addLast(s, kraft.ActionAppendLeaderChange)
+	case last == nil || last.Recv.Kind != event.Fetch || last.Recv.Bytes == 0 || last.at.log != 0:
 		return
 	}
+	last.State.LogEnd, last.State.LastEpoch, last.at.log = found.LogEnd, found.LastEpoch, n.events[i].at.first
+	last.State.Has = last.State.Has&^event.HasLastEpoch | found.Has&(event.HasLogEnd|event.HasLastEpoch)
 }
 
 // trimLast handles an event whose lines may be incomplete. If the event had no lasting effect, its message counts
@@ -200,14 +197,18 @@ func (n *node) trimLast(s stop) {
 		return
 	}
 	e, before := s.last, n.events[i-1].State
-	restart := before
-	if i+1 < len(n.events) && n.events[i+1].State.Role != "" {
+	restart := e.State
+	if i+1 < len(n.events) && n.events[i+1].State.Role != "" && n.replica(n.events[i+1].Inc) == n.replica(e.Inc) {
 		restart = n.events[i+1].State
 	}
 	voted := before.Has&restart.Has&event.HasVoted != 0 && restart.Voted != before.Voted
-	lasting := restart.Epoch != before.Epoch || restart.Leader != before.Leader || voted || e.at.log != 0
+	lasting := restart.Epoch != before.Epoch || restart.Leader != before.Leader || voted || e.at.log != 0 || e.at.hw != 0 || e.at.role != 0
 	e.Args.Park = e.Args.Park && before.Role == "Leader" && e.Recv.Epoch == before.Epoch && e.Recv.Offset <= before.LogEnd && e.Recv.LastEpoch == before.LastEpoch
-	if e.State.Has &= event.HasLogEnd | event.HasLastEpoch; !lasting && !e.Args.Park && (!e.Recv.Response || e.Recv.Bytes > 0 || e.Recv.Diverging != nil) {
+	e.State.Has &= event.HasLogEnd | event.HasLastEpoch
+	if e.at.log == 0 && (e.Recv.Bytes > 0 || e.Recv.Diverging != nil) {
+		e.State.Has = 0 // the log may have changed in memory
+	}
+	if !lasting && !e.Args.Park {
 		n.events = slices.Delete(n.events, i, i+1)
 	}
 }

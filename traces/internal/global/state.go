@@ -65,7 +65,7 @@ func (ws *Engine) Move(w *State, n int, a kraft.ActionID, next *kraft.Replica) c
 		return 0
 	}
 	now := &w.Replicas[n]
-	bad := kraft.CheckStep(a, &old, now)
+	bad := kraft.CheckStep(a, &old, now) &^ ws.Step.Kafka.Exempt(a, now)
 	ws.Queue.Stats.Checked++
 	others := w.ptrs[:len(ws.Members.IDs)]
 	all := ws.Cut.checkingCuts()

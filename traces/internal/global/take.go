@@ -193,8 +193,15 @@ func (ws *Engine) commit(w *State, n int, o *step.Outcome, e *event.Event) check
 		ws.Step.Tolerate(step.ResignedForgets)
 		w.Replicas[n].HighWatermark = kraft.Unknown
 	}
-	if step.Receives(e) && ws.Queue.Handle(w.Bag, n, o.Action == kraft.ActionHandleFetchRequest && !o.HasSent && !o.OmittedSend) {
-		ws.Queue.Stats.Copies++
+	if step.Receives(e) {
+		id := step.IDOf(e.Recv)
+		others := ws.Step.OtherResponses(w.Bag[id], e.Recv)
+		if ws.Queue.Handle(w.Bag, n, o.Action == kraft.ActionHandleFetchRequest && !o.HasSent && !o.OmittedSend) {
+			ws.Queue.Stats.Copies++
+		}
+		if others != nil {
+			w.Bag[id] = others
+		}
 	}
 	if o.HasSent {
 		s := step.Sends(e)

@@ -9,7 +9,7 @@ func (q *Queue) SentMessage(v *step.Verifier, bag map[step.MessageID]*step.SentM
 	id := step.IDOf(m)
 	l := &step.SentMessage{
 		Msg: o.Sent, Read: o.SentRead, By: step.Origin{Node: q.Members.IDs[n], Index: d.Taken, Line: d.Source.Line()},
-		Gen: q.Generation(), Open: v.RecordsOmitted(m) && m.Bytes > 0, Next: bag[id],
+		Gen: q.Generation(), Open: v.RecordsOmitted(m) && m.Bytes > 0, Bytes: m.Bytes, Next: bag[id],
 	}
 	if r := q.Members.Index(id.Receiver()); r >= 0 {
 		l.Inc = q.Nodes[r].Inc

@@ -17,6 +17,7 @@ type Verifier struct {
 	Outcomes []Outcome // the results
 	// Omitted describes the unlogged data. Free lists the nodes that may take hidden steps of any kind.
 	Omitted   Omitted
+	Kafka     *Kafka // nil unless the replicas are Kafka's
 	Free      [kraft.MaxReplicas]bool
 	Begins    [kraft.MaxReplicas]*event.Event // each node's Attach event, if it has one
 	flushTo   int64                           // end offset of a flush whose event omits it; 0 means the log end
@@ -27,6 +28,9 @@ type Verifier struct {
 
 // Act takes an action of a replica, and reports whether it was enabled.
 func (v *Verifier) Act(a kraft.ActionID, r *kraft.Replica, m *kraft.Msg, args kraft.Args) bool {
+	if v.Kafka != nil {
+		return v.actAsKafka(a, r, m, args)
+	}
 	return v.Ctx.Take(a, r, m, args, &v.outbox)
 }
 
@@ -52,6 +56,9 @@ type Outcome struct {
 // Apply adds to v.Outcomes each way in which event e of node n is a step from base. If there is none, c holds the
 // differences. first is set for the first event of an incarnation.
 func (v *Verifier) Apply(w *View, n int, base *kraft.Replica, first bool, e *event.Event, c *Comparison) {
+	if v.Kafka != nil {
+		v.Kafka.begin(n, base, first, e)
+	}
 	switch {
 	case e.Attach != nil || e.Detach != nil: // nothing happens
 		before := c.N
@@ -64,6 +71,8 @@ func (v *Verifier) Apply(w *View, n int, base *kraft.Replica, first bool, e *eve
 		Same(c, "action", kraft.ActionRestart.String(), e.Action)
 	case w.OmittedSend[n]:
 		c.Differ("send", "the message of the previous event", "nothing, but the incarnation continues")
+	case v.Kafka.namesLeader(e):
+		v.learnLeader(base, e, c)
 	case servesOutsider(e):
 		if v.unchanged(c, w, n, base, e) {
 			v.Tolerate(OutsiderFetched)
@@ -189,7 +198,7 @@ func (v *Verifier) Attempt(w *View, n int, base *kraft.Replica, a kraft.ActionID
 
 // handle calls Attempt with each message that the event may have received.
 func (v *Verifier) handle(w *View, n int, base *kraft.Replica, a kraft.ActionID, e *event.Event, c *Comparison) {
-	l := w.Bag[IDOf(e.Recv)]
+	l := v.handled(w.Bag[IDOf(e.Recv)], e.Recv)
 	if l == nil {
 		c.Differ("recv", "a message that was sent and not handled yet", Describe(e.Recv))
 		return
@@ -350,6 +359,12 @@ func (v *Verifier) args(a kraft.ActionID, base *kraft.Replica, e *event.Event, c
 	case kraft.ActionAddVoter, kraft.ActionRemoveVoter, kraft.ActionUpdateVoter:
 		want.Voter = e.Args.Voter
 		args.Voter = v.Members.subject(e, c)
+	case kraft.ActionTakeSnapshot, kraft.ActionAdvanceLogStart:
+		if v.Kafka != nil && e.Args.Count > 0 { // only the snapshot's end is known
+			args.Count, want.Count = e.Args.Count, e.Args.Count
+			break
+		}
+		fallthrough
 	default:
 		args, want.Snapshot = snapshotArgs(a, base, e, sends)
 	}
@@ -522,7 +537,11 @@ func (v *Verifier) restartFrom(w *View, n int, base *kraft.Replica, e *event.Eve
 		return
 	}
 	least := Comparison{N: 1 << 30}
-	logs := kraft.Survivors(base)
+	survivors := kraft.Survivors
+	if v.Kafka != nil {
+		survivors = v.Kafka.survivors
+	}
+	logs := survivors(base)
 	for k := range logs {
 		if e.State.Has&event.HasLogEnd != 0 && int64(logs[k].End()) != e.State.LogEnd && !c.Verbose {
 			continue

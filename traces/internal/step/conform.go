@@ -136,6 +136,9 @@ func (v *Verifier) Message(c *Comparison, at string, m *kraft.Msg, e *event.Mess
 	leader, code := int32(0), int16(0)
 	if m.Response {
 		leader, code = v.Members.Node(m.Leader), ErrorCodes[m.Error]
+		if m.ToNewDirectory && code == 0 {
+			code = invalidVoterKey
+		}
 	}
 	sameAt(c, at, ".leader", leader, e.Leader)
 	sameAt(c, at, ".error", code, e.Error)
@@ -186,7 +189,7 @@ func Direction(response bool) string {
 func (v *Verifier) IsSame(l *SentMessage, m *event.Message) bool {
 	var c Comparison
 	v.Message(&c, "", &l.Msg, m)
-	return c.N == 0
+	return c.N == 0 && (v.Kafka == nil || l.Bytes == 0 || l.Bytes == m.Bytes)
 }
 
 // WasSent reports whether a message is in a bag. It also tries the responses to copies of the request.
@@ -363,7 +366,8 @@ func (v *Verifier) votersState(c *Comparison, r *kraft.Replica, s *event.State) 
 		return
 	}
 	want, seen := v.Ctx.VotersOf(r), v.Members.VoterSet(s.Voters)
-	if want == seen || r.Voters == 0 && seen == 0 && !want.Has(r.ID) {
+	static := v.Kafka != nil && v.Ctx.BeginsStatic // an empty set then stands for the static voters
+	if want == seen || r.Voters == 0 && seen == 0 && (static || !want.Has(r.ID)) {
 		return
 	}
 	c.Differ("state.voters", fmt.Sprint(v.Members.nodeIDs(want)), fmt.Sprint(v.Members.nodeIDs(seen)))

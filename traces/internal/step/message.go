@@ -47,7 +47,9 @@ type SentMessage struct {
 	Parked, Handled bool
 	Gen             int64
 	// Open is set if an unknown prefix of the records was sent. The message then holds all available records.
-	Open bool
+	// Bytes is then their recorded size.
+	Open  bool
+	Bytes int64
 	// Inc is the receiver's incarnation at the time the message was sent.
 	Inc int32
 	// By is the event that sent the message.

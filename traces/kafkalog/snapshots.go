@@ -1,0 +1,163 @@
+package kafkalog
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/quorate/quorate/spec/kraft"
+	"github.com/quorate/quorate/traces/event"
+)
+
+// A replica does not log that it takes a snapshot or deletes the start of its log. Its responses and its next start
+// show both. This file adds those steps just before the first event that shows them.
+
+// shown is what an event shows about the replica's snapshots. Each field is an offset, or 0.
+type shown struct {
+	latest, held, deleted int64 // the ends of snapshots
+	logStart              int64
+}
+
+// showSnapshots records what a response shows.
+func (n *node) showSnapshots(e *recorded, response *envelope) {
+	switch m := &response.msg; {
+	case m.Kind == event.FetchSnapshot && m.Error == snapshotNotFound:
+		e.shown.deleted = m.Snapshot.End
+	case m.Error != 0:
+	case m.Kind == event.FetchSnapshot:
+		e.shown.held = m.Snapshot.End
+	case m.Kind == event.Fetch:
+		if e.shown.latest = m.Snapshot.End; response.logStart > n.process().logStart {
+			e.shown.logStart = response.logStart
+		}
+	}
+}
+
+// loading handles a snapshot that replaces the process's voter records, at its start or after a transfer.
+func (n *node) loading(l *line, rest string) error {
+	f := fields{text: rest}
+	end, epoch := f.offsetAndEpoch()
+	start := f.int64("log start offset (")
+	if f.err != nil {
+		return l.fail("a snapshot: %w", f.err)
+	}
+	if n.history, n.doubted = nil, nil; n.cur != nil && n.cur.is(kraft.ActionRestart) {
+		n.process().snapshot, n.process().logStart = event.SnapshotID{End: end, Epoch: epoch}, start
+	} else {
+		n.stale, n.readEnd = false, end
+	}
+	return nil
+}
+
+func (n *node) installed(l *line, rest string) error {
+	f := fields{text: rest}
+	end, epoch := f.from("after downloading snapshot").offsetAndEpoch()
+	if f.err != nil {
+		return l.fail("a snapshot: %w", f.err)
+	}
+	e, err := n.begin(l, kraft.ActionInstallSnapshot)
+	if err != nil {
+		return err
+	}
+	e.Args.Snapshot = event.SnapshotID{End: end, Epoch: epoch}
+	n.stale = n.stale || end <= n.readEnd
+	n.logEnd(l, end, epoch)
+	return nil
+}
+
+// snapshotSteps builds a replica's events with the steps that were not logged.
+type snapshotSteps struct {
+	events []*recorded
+	// ends has the ends of all snapshots that the replica is known to have had, in order.
+	ends             []int64
+	latest, logStart int64
+	// doubts has the truncations that may have followed a snapshot at their offset.
+	doubts []*recorded
+}
+
+// addSnapshots returns a replica's events with the steps that they imply, and the first event that remains in doubt.
+func addSnapshots(events []*recorded) (all []*recorded, doubt *recorded) {
+	var s snapshotSteps
+	for _, e := range events {
+		if e.shown != (shown{}) {
+			s.ends = append(s.ends, e.shown.latest, e.shown.held)
+			if !e.is(kraft.ActionRestart) { // a restarted log begins at a segment
+				s.ends = append(s.ends, e.shown.logStart)
+			}
+		}
+	}
+	slices.Sort(s.ends)
+	s.ends = slices.Compact(s.ends)
+	for _, e := range events {
+		switch last := len(s.events) - 1; {
+		case last < 0:
+		case !e.is(kraft.ActionRestart):
+			s.precede(e, e)
+		case s.events[last].Recv != nil && !s.events[last].Recv.Response && s.events[last].Send == nil: // must remain the last
+			unanswered := s.events[last]
+			s.events = s.events[:last]
+			s.precede(e, unanswered)
+			s.events = append(s.events, unanswered)
+		default:
+			s.precede(e, s.events[last])
+		}
+		switch {
+		case e.is(kraft.ActionRestart):
+			s.logStart = e.shown.logStart
+		case e.is(kraft.ActionInstallSnapshot):
+			s.latest, s.logStart = e.Args.Snapshot.End, e.Args.Snapshot.End
+		case e.doubt > 0:
+			s.doubts = append(s.doubts, e)
+		}
+		if e.shown.latest > 0 || e.is(kraft.ActionRestart) {
+			s.doubts = slices.DeleteFunc(s.doubts, func(d *recorded) bool { return e.shown.latest < d.doubt })
+		}
+		s.events = append(s.events, e)
+	}
+	if len(s.doubts) > 0 {
+		doubt = s.doubts[0]
+	}
+	return s.events, doubt
+}
+
+// precede adds the steps that e shows, in the process of the event beside.
+func (s *snapshotSteps) precede(e, beside *recorded) {
+	add := func(action kraft.ActionID, end int64) {
+		added := &recorded{at: where{first: beside.at.first}}
+		added.Action, added.Inc, added.Args.Count = action.String(), beside.Inc, end
+		s.events = append(s.events, added)
+	}
+	start := int64(0) // the log start is at a snapshot's end
+	if from := max(e.shown.logStart, min(e.shown.deleted, 1)+e.shown.deleted); from > s.logStart {
+		if i, _ := slices.BinarySearch(s.ends, from); i < len(s.ends) {
+			start = s.ends[i]
+		} else if start = e.State.HighWatermark; start >= from { // no line names the later snapshot
+			s.ends = append(s.ends, start)
+		}
+	}
+	for next, _ := slices.BinarySearch(s.ends, s.latest+1); next < len(s.ends) && s.ends[next] <= max(start, e.shown.latest, e.shown.held); next++ {
+		s.latest = s.ends[next]
+		add(kraft.ActionTakeSnapshot, s.latest)
+	}
+	if start > s.logStart {
+		s.logStart = start
+		add(kraft.ActionAdvanceLogStart, start)
+	}
+}
+
+// finishTransfer handles a process that ended after it had received a whole snapshot. The next process installs the
+// snapshot. If it is not ahead of the log, Kafka cannot, and finishTransfer reports false.
+func (n *node) finishTransfer(s *stop) bool {
+	e := s.last
+	if e == nil || e.Recv.Kind != event.FetchSnapshot || !e.Recv.Response || e.Recv.Error != 0 || e.Recv.Position+e.Recv.Bytes < e.Recv.Size ||
+		int(s.inc) >= len(n.processes) || n.processes[s.inc].snapshot != e.Recv.Snapshot {
+		return true
+	}
+	if id := e.Recv.Snapshot; e.State.LastEpoch > id.Epoch || e.State.LastEpoch == id.Epoch && e.State.LogEnd >= id.End {
+		return false
+	}
+	n.addLast(s, kraft.ActionInstallSnapshot).Args.Snapshot, s.last = e.Recv.Snapshot, nil
+	return true
+}
+
+// errNotAhead explains why the events after finishTransfer has failed are left out.
+var errNotAhead = fmt.Errorf("they follow Kafka's bug %s, after which a replica has a snapshot that its log does not continue", kraft.SnapshotNotAhead.ID)
