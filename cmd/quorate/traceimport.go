@@ -68,8 +68,11 @@ Exit codes: 0 read, 2 a line that cannot be read.`,
 	return cmd
 }
 
-// unknownLines reports the unrecognized lines that were skipped.
+// unknownLines reports the ids of replaced disks, and the lines that were skipped.
 func unknownLines(w io.Writer, log *kafkalog.Log) {
+	for _, id := range slices.Sorted(maps.Keys(log.Run.Kafka.NewDisks)) {
+		fmt.Fprintf(w, "node %d with a new disk is validated as node %d\n", log.Run.Kafka.NewDisks[id], id)
+	}
 	for _, why := range log.LeftOut {
 		fmt.Fprintf(w, "left out: %v\n", why)
 	}

@@ -17,7 +17,11 @@
 // An event consists of the lines from the start of one action to the start of the next ([node]). Kafka does not log
 // flushes, files, or the contents and number of records. Events omit this data, and the run declares it as
 // unlogged, along with any nodes that have no log ([traces.Unlogged]). Requests are matched between nodes by
-// content ([match]), since Kafka's correlation ids are local to a node.
+// content ([match], [repair]), since Kafka's correlation ids are local to a node.
+//
+// run.go then completes the events with what only later lines or other nodes show: the disk that a process found
+// (process.go), its voters (voters.go), its snapshots (snapshots.go), replaced disks (replicas.go), and the nodes
+// behind bootstrap servers (address.go).
 //
 // A malformed line of a known kind is an error that names the file and the line. Lines that do not
 // concern the protocol are skipped, and those of unknown kinds are counted ([Log].Unknown).

@@ -183,6 +183,7 @@ var redundant = []string{
 	"A replica ", "Candidate sent a voter key", "Leader sent a voter key", "Voter key for ", "Detected non-monotonic", "Ignoring vote response", "Ignoring BeginQuorumEpoch",
 	"Not all voters support", "Overriding follower fetch timeout", "Received a vote request from", "Received user request to resign",
 	"The latest computed high watermark", "Unexpected error ", "Leader doesn't know about snapshot", "Ignoring call to resign",
+	"Had an error during log cleaning",
 }
 
 func (n *node) timer(*line, string) error {

@@ -92,7 +92,7 @@ func addSnapshots(events []*recorded) (all []*recorded, doubt *recorded) {
 		case last < 0:
 		case !e.is(kraft.ActionRestart):
 			s.precede(e, e)
-		case s.events[last].Recv != nil && !s.events[last].Recv.Response && s.events[last].Send == nil: // must remain the last
+		case s.events[last].omitsResponse(): // must remain the last
 			unanswered := s.events[last]
 			s.events = s.events[:last]
 			s.precede(e, unanswered)
@@ -117,6 +117,11 @@ func addSnapshots(events []*recorded) (all []*recorded, doubt *recorded) {
 		doubt = s.doubts[0]
 	}
 	return s.events, doubt
+}
+
+// omitsResponse reports whether the event handles a request without answering or parking it.
+func (e *recorded) omitsResponse() bool {
+	return e.Recv != nil && !e.Recv.Response && e.Send == nil && !e.Args.Park
 }
 
 // precede adds the steps that e shows, in the process of the event beside.

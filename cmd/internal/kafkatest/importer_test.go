@@ -118,6 +118,9 @@ func compareVerdicts(t *testing.T, lab *kafkatest.Lab, seed int) string {
 			result += " as " + r.KnownBug
 		}
 	}
+	if slices.Contains(violations, kraft.EmptyVoterSet.ID) { // the logs may show only a skipped record that follows it
+		violations = append(violations, kraft.StaleVoterSet.ID)
+	}
 	switch {
 	case res.Verdict == traces.Undecided:
 		t.Logf("seed %d: %s: %s", seed, result, why)
