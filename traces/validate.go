@@ -240,9 +240,6 @@ func validatorOf(inputs []order.Input, first []order.Node, opt Options) (*valida
 	if err != nil {
 		return nil, err
 	}
-	if kafka != nil {
-		kafka.AsksVoters = run.AsksVoters
-	}
 	// The pruning rules of internal/pernode assume a static voter set.
 	b := &global.Budget{
 		Hidden: opt.Hidden, MaxWorlds: opt.MaxWorlds, MaxSearch: opt.MaxSearch, NoInvariants: opt.NoInvariants,

@@ -20,7 +20,7 @@ func TestImportKafkaLog(t *testing.T) {
 	for _, args := range [][]string{{dir}, {"-kafka-log", kafkaLogFile}} {
 		code, out := traceCheck(t, args...)
 		require.Equal(t, exitHolds, code, out)
-		require.Regexp(t, ` 4 +383 +0 .* 17 \(Flush 17\) +accepted`, out)
+		require.Regexp(t, ` 4 +383 +0 .* 12 \(Flush 12\) +accepted`, out)
 	}
 
 	code, _, stderr = quorate("trace", "import", "kafka-log", "-o", dir, kafkaLogFile)
@@ -32,6 +32,21 @@ func TestImportKafkaLog(t *testing.T) {
 	code, _, stderr = quorate("trace", "import", "kafka-log")
 	require.Equal(t, exitUsage, code)
 	require.Contains(t, stderr, "no logs given")
+}
+
+// An import keeps the verdict of logs with voter changes, snapshots, replaced disks and bugs.
+func TestImportKeepsVerdict(t *testing.T) {
+	for name, want := range map[string]int{
+		"new-disk": exitHolds, "upgrade": exitHolds, "stale-voter-set": exitViolated, "skipped-upgrade": exitViolated, "undecided": exitLimit,
+	} {
+		dir, file := filepath.Join(t.TempDir(), "run"), "../../traces/kafkalog/testdata/hosted/"+name+".log.zst"
+		code, _, stderr := quorate("trace", "import", "kafka-log", "-o", dir, file)
+		require.Equal(t, exitHolds, code, stderr)
+		for _, args := range [][]string{{dir}, {"-kafka-log", file}} {
+			code, out := traceCheck(t, args...)
+			require.Equal(t, want, code, out)
+		}
+	}
 }
 
 // A custom run.json can declare that the nodes use Pre-Vote.

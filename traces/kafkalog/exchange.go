@@ -62,7 +62,6 @@ func (n *node) inbound(l *line, rest string) error {
 		return l.fail("unexpected %s in a request", env.class)
 	}
 	if env.peer < 0 || env.peer == n.id { // a consumer, or the node itself
-		n.ownFetches[env.content(env.peer, n.id)]++
 		n.end()
 		return nil
 	}
@@ -107,9 +106,11 @@ func (n *node) respond(l *line, rest string) error {
 		return l.fail("cannot parse the request of a response: %w", wrong)
 	case !env.msg.Response || to.msg.Response || env.msg.Kind != to.msg.Kind:
 		return l.fail("unexpected %s in response to %s", env.class, to.class)
-	case env.local:
-		return l.fail("error %d", env.msg.Error)
-	case to.peer < 0, to.peer == n.id:
+	case to.peer < 0:
+		return nil
+	}
+	if complete(&env.msg, &to); to.peer == n.id {
+		n.ownFetches[exchange{to.content(n.id, n.id), answerOf(&env.msg)}]++
 		return nil
 	}
 	var r *request
@@ -122,11 +123,10 @@ func (n *node) respond(l *line, rest string) error {
 	if r == nil {
 		return l.fail("the response matches no pending request: correlation %d of %d; was %s at TRACE from the process's start?", to.corr, to.peer, raft)
 	}
-	complete(&env.msg, &to)
 	e := r.events[0] // also for a fetch that has expired: Kafka sends the response that it built at first
 	i := slices.IndexFunc(n.resumed, func(f resumedFetch) bool { return f.peer == to.peer })
 	switch {
-	case env.msg.Error == brokerNotAvailable && n.stopping && n.handling == r: // as if the request were lost
+	case (env.failed || env.msg.Error == brokerNotAvailable && n.stopping) && n.handling == r && e.at.role == 0: // as if the request were lost
 		n.cur, n.handling, n.received = nil, nil, n.received[:len(n.received)-1]
 		return nil
 	case i >= 0 && to.msg.Kind == event.Fetch:
@@ -282,10 +282,10 @@ func (n *node) answer(l *line, rest string) error {
 			to = s
 		}
 	}
-	if env.local && to != nil {
+	if env.failed && to != nil {
 		to.failed = true
 	}
-	if env.local || to == nil || to.answered {
+	if env.failed || to == nil || to.answered {
 		return nil // a local error, or a response to a request of an earlier process
 	}
 	m := env.msg

@@ -17,8 +17,9 @@ type envelope struct {
 	// peer is the other node: the destination of a sent request, or the sender of a received one.
 	// -1: a client.
 	peer int32
-	// local marks a response that the node's own network layer generated.
-	local bool
+	// failed marks a response that has only an error: the network layer's, or a refusal of the whole request, such as
+	// INCONSISTENT_CLUSTER_ID. The request then counts as lost.
+	failed bool
 	// address is the destination of a sent request.
 	address string
 	// disks has the directories of a request's sender and addressee, if it states them.
@@ -41,11 +42,6 @@ const (
 
 // updateRaftVoter is the kind of a response that the specification does not have, but that names a leader.
 const updateRaftVoter = "UpdateRaftVoter"
-
-// local lists the error codes that a node's network layer generates when there is no response:
-// BROKER_NOT_AVAILABLE, CLUSTER_AUTHORIZATION_FAILED and UNSUPPORTED_VERSION (KafkaNetworkChannel). A server sends
-// UNKNOWN_SERVER_ERROR in place of a response that it cannot serialize.
-var local = map[int16]bool{brokerNotAvailable: true, 31: true, 35: true, -1: true}
 
 // payload parses the message in a line.
 func payload(text string) (envelope, error) {
@@ -117,11 +113,7 @@ func payload(text string) (envelope, error) {
 
 func (e *envelope) response(f *fields) error {
 	m := &e.msg
-	top := f.int16("errorCode=")
-	if top != 0 {
-		if e.local = local[top]; !e.local {
-			return fmt.Errorf("top-level error %d: the specification has no such response", top)
-		}
+	if e.failed = f.int16("errorCode=") != 0; e.failed {
 		return f.err
 	}
 	if m.Kind == event.FetchSnapshot {

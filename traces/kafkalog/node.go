@@ -75,8 +75,8 @@ type node struct {
 	// after has the events whose lines are among those of cur. answering is the request of the last response.
 	after     []*recorded
 	answering *sentRequest
-	// ownFetches counts the fetches that the node received from itself.
-	ownFetches map[content]int
+	// ownFetches counts the fetches of its own that the node answered.
+	ownFetches map[exchange]int
 	running
 	processes []*process // by incarnation
 	preVote   bool       // the lines are those of Kafka 4.0 or later
@@ -108,7 +108,7 @@ type node struct {
 }
 
 func newNode(id int32) *node {
-	return &node{id: id, everVoters: map[int32]bool{}, addresses: map[string]int32{}, ownFetches: map[content]int{}}
+	return &node{id: id, everVoters: map[int32]bool{}, addresses: map[string]int32{}, ownFetches: map[exchange]int{}}
 }
 
 // handler parses the lines with a given prefix, which begin or continue an event. The logger's class is not used,
@@ -146,6 +146,7 @@ var handlers = []handler{
 	{"Beginning graceful shutdown", func(n *node, _ *line, _ string) error { n.stopping = true; return nil }, false},
 	{"Leader appended records at base offset ", (*node).appended, true},
 	{"Follower end offset updated to ", (*node).extended, true},
+	{"Failed to append the records with ", (*node).discarded, false},
 	{"Truncated to offset ", (*node).truncated, false},
 	{"Follower high watermark updated to ", (*node).highWatermark, false},
 	{completed, (*node).transition, false},

@@ -28,19 +28,20 @@ func TestReleasedKafka(t *testing.T) {
 	require.Equal(t, traces.Accepted, res.Verdict)
 	require.EqualValues(t, 640, res.Stats.Events)
 	require.Equal(t, 1, res.Stats.Crashes)
-	require.Equal(t, map[string]int{"Flush": 48}, res.Stats.Hidden)
+	require.Equal(t, map[string]int{"Flush": 47}, res.Stats.Hidden)
 	require.GreaterOrEqual(t, res.Stats.Actions["BecomeLeader"], 2)
 	require.Positive(t, res.Stats.Actions["BecomeProspective"])
 
 	log, err := kafkalog.Read(paths...)
 	require.NoError(t, err)
 	require.Equal(t, traces.PreVote{All: true}, log.Run.PreVote)
-	require.True(t, log.Run.AsksVoters, "a follower whose leader is gone asks others")
-	log.Run.AsksVoters, log.Run.Kafka.Release = false, "3.9"
+	require.Equal(t, &traces.Kafka{Release: "4.0"}, log.Run.Kafka)
+	kafka := log.Run.Kafka
+	log.Run.Kafka = nil
 	res, err = traces.Validate(log.Inputs(), traces.Options{Run: &log.Run})
 	require.NoError(t, err)
-	require.Equal(t, "ToLeader", res.Rejection.Guard)
-	log.Run.AsksVoters, log.Run.PreVote = true, traces.PreVote{}
+	require.Equal(t, "ToLeader", res.Rejection.Guard, "only in Kafka does a follower whose leader is gone ask others")
+	log.Run.Kafka, log.Run.PreVote = kafka, traces.PreVote{}
 	res, err = traces.Validate(log.Inputs(), traces.Options{Run: &log.Run})
 	require.NoError(t, err)
 	require.Equal(t, traces.Rejected, res.Verdict, "without Pre-Vote nobody is prospective")
@@ -50,7 +51,7 @@ func TestReleasedKafka(t *testing.T) {
 // formatted with initial voters and use bootstrap servers, and controllers with a broker that fetches a snapshot.
 // In each run, the leader of three processes is killed and restarted.
 func TestOtherReleases(t *testing.T) {
-	for release, events := range map[string]int{"3.7.2": 521, "3.9.1": 612, "4.4.0-formatted": 781, "4.4.0-broker": 969} {
+	for release, events := range map[string]int{"3.7.2": 521, "3.9.1": 612, "4.4.0-formatted": 777, "4.4.0-broker": 955} {
 		paths, err := filepath.Glob(filepath.Join("testdata", "kafka-"+release+"-?.log.zst"))
 		require.NoError(t, err)
 		res := validate(t, nil, paths...)

@@ -121,9 +121,6 @@ func (log *Log) add(n *node, replica int32, events []*recorded, q *quorum, names
 		if names.translate(e); e.Inc != inc {
 			inc, seq = e.Inc, 0
 		}
-		if e.is(kraft.ActionSendFetch) && e.State.Role == "Follower" && e.Send[0].Conn.To != e.State.Leader {
-			log.Run.AsksVoters = true
-		}
 		seq, row = seq+1, max(row, e.at.first)
 		e.Node, e.Seq, e.Step = event.Node{ID: replica}, seq, row
 		list, lines = append(list, e.Event), append(lines, e.at)

@@ -180,8 +180,20 @@ func (n *node) extended(l *line, rest string) error {
 	if n.cur == nil {
 		return l.fail("the append does not follow a received message")
 	}
+	if end > n.known.LogEnd {
+		n.cur.Args.Count = 0 // a prefix of the records was intact
+	}
 	n.logEnd(l, end, last)
 	n.showVoters()
+	return nil
+}
+
+// discarded handles a Fetch response whose records are corrupt.
+func (n *node) discarded(l *line, _ string) error {
+	if n.cur == nil || !n.cur.is(kraft.ActionHandleFetchResponse) {
+		return l.fail("the failed append does not follow a received message")
+	}
+	n.cur.Args.Count = n.cur.Recv.Bytes
 	return nil
 }
 

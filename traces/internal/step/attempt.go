@@ -359,6 +359,10 @@ func (v *Verifier) args(a kraft.ActionID, base *kraft.Replica, e *event.Event, c
 	case kraft.ActionAddVoter, kraft.ActionRemoveVoter, kraft.ActionUpdateVoter:
 		want.Voter = e.Args.Voter
 		args.Voter = v.Members.subject(e, c)
+	case kraft.ActionHandleFetchResponse:
+		if v.Kafka != nil { // the bytes that were discarded
+			want.Count = e.Args.Count
+		}
 	case kraft.ActionTakeSnapshot, kraft.ActionAdvanceLogStart:
 		if v.Kafka != nil && e.Args.Count > 0 { // only the snapshot's end is known
 			args.Count, want.Count = e.Args.Count, e.Args.Count

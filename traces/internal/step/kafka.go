@@ -12,8 +12,6 @@ import (
 // are in the rules. This file applies the others, and those that depend on a condition.
 type Kafka struct {
 	Release kraft.Release
-	// AsksVoters applies kraft.AsksBootstrapServers whatever the release, since 3.9.1 has it and 3.9.0 does not.
-	AsksVoters bool
 	// Brokers holds the replicas that need not flush. Host has the node of each replica, by index: a node that has
 	// lost its disk is several replicas.
 	Brokers kraft.Set
@@ -64,9 +62,7 @@ func (k *Kafka) rulesFor(r *kraft.Replica, m *kraft.Msg) *kraft.Rules {
 			k.rules = map[conditions]*kraft.Rules{}
 		}
 		k.rules[c] = kraft.ReleasedRules(k.Release, also...)
-		if k.rules[c].Survivors = k.survivors; k.AsksVoters {
-			kraft.AsksBootstrapServers.Override(k.rules[c])
-		}
+		k.rules[c].Survivors = k.survivors
 	}
 	return k.rules[c]
 }
@@ -142,6 +138,10 @@ func (v *Verifier) actAsKafka(a kraft.ActionID, r *kraft.Replica, m *kraft.Msg, 
 		m = &behind
 	case a == kraft.ActionHandleFetchResponse && m.Snapshot.End > 0 && m.Epoch == was.Epoch:
 		c.Take(kraft.ActionAbandonSnapshot, r, nil, kraft.Args{}, &v.outbox) // Kafka begins the transfer again
+	case a == kraft.ActionHandleFetchResponse && k.event.Args.Count > 0: // the records were corrupt
+		empty := *m
+		empty.Records = kraft.Log{}
+		m = &empty
 	case a == kraft.ActionRestart && k.has(kraft.LogStartFallsBack) && s.Has&event.HasLogStart != 0:
 		r.LogStart = min(r.LogStart, kraft.Offset(s.LogStart))
 	case a == kraft.ActionAppendLeaderChange:
