@@ -116,6 +116,7 @@ func (j *Judge) handleRequest(r *replica, s *peer.Step, call *peer.Call, in *Mes
 		request.voter = j.replicaOf(w.addressee)
 	}
 	if i := slices.IndexFunc(s.Effects, func(e peer.Effect) bool { return e.Kind == peer.Replied && e.ID == s.ID }); i >= 0 {
+		j.countOvertaken(r, s.Effects[:i])
 		return j.respond(r, request, &s.Effects[i], false)
 	}
 	r.waiting[s.ID] = request
@@ -168,6 +169,18 @@ func (j *Judge) countNested(r *replica, later []peer.Effect, highWatermark int64
 	for _, e := range slices.Backward(later) {
 		if parked := r.waiting[e.ID]; e.Kind == peer.Replied && parked != nil && parked.expired != nil && int64(r.HighWatermark) < highWatermark {
 			j.take(r, kraft.ActionHandleFetchRequest, parked, kraft.Args{Park: true})
+		}
+	}
+}
+
+// countOvertaken counts again the parked fetches that earlier effects answer, if a stale duplicate has lowered their
+// sender's offset since. A fetch can wake them, and so have them counted, without committing anything itself.
+func (j *Judge) countOvertaken(r *replica, earlier []peer.Effect) {
+	for _, e := range earlier {
+		parked := r.waiting[e.ID]
+		if e.Kind == peer.Replied && parked != nil && parked.expired != nil && r.Role == kraft.Leader &&
+			parked.spec.Kind == kraft.Fetch && r.End[parked.spec.Src.Index()] < parked.spec.Offset {
+			j.take(r, kraft.ActionHandleFetchRequest, parked, kraft.Args{})
 		}
 	}
 }
