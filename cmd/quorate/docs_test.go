@@ -47,7 +47,7 @@ func TestCommandsOfTheManual(t *testing.T) {
 		pages = append(pages, found...)
 	}
 	command := regexp.MustCompile("(?m)(?:^ *|`|=1 )(?:go run \\./(?:cmd|spec)/|bin/)?quorate ((?:'[^']*'|[^'`\n])+?)(?:`|  |$)")
-	parsed := regexp.MustCompile(`^[\w-]+( check| -file)?$| out/five.json |^defects |^explore `)
+	parsed := regexp.MustCompile(`^[\w-]+( check| -file)?$| out/five.json |^defects |^explore |^kafka (test|play|steer|check)\b`)
 	const (
 		run      = "traces/recorded/seed-19"
 		kafkaLog = "traces/kafkalog/testdata/initial-election.log.zst"

@@ -109,7 +109,7 @@ func (s *Story) Diagram(f *Finding) report.Behaviour {
 	if omitted := len(b.Trace) - 1 - maxDrawn; omitted > 0 {
 		b.Trace = b.Trace[omitted:]
 		b.Trace[0] = report.TraceStep{Process: -1, Fields: b.Trace[0].Fields}
-		b.Legend += fmt.Sprintf(", and so are the first %d steps", omitted)
+		b.Legend += fmt.Sprintf("; the drawing begins at step %d", omitted+1)
 	}
 	return b
 }
