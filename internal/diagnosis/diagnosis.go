@@ -68,7 +68,10 @@ type entry struct {
 }
 
 // table lists the causes in order: each cause comes before the causes that it can lead to.
-var table = []entry{
+var table = slices.Concat(localCauses, kafkaBugs, clusterCauses)
+
+// localCauses lie in one node's machine, files or configuration.
+var localCauses = []entry{
 	{DiskFull, "cannot write because the disk is full", "Enlarge the volume or free space outside the log directories, then start the node. Do not delete metadata files.",
 		"df -h DIR; df -i DIR", []string{"No space left on device", "no space left on device", "isk quota exceeded", "not enough space on the disk"}},
 	{Permissions, "has no permission to read or write a file", "Check that the path is the intended one and that the volume is not read-only. " +
@@ -91,6 +94,10 @@ var table = []entry{
 	{OutOfMemory, "ran out of memory", "Raise the heap with -Xmx in KAFKA_HEAP_OPTS. If the stack trace has NetworkReceive, a TLS client is talking to a plaintext port instead.",
 		"printenv KAFKA_HEAP_OPTS; free -m", []string{"java.lang.OutOfMemoryError"}},
 	{Configuration, "has an invalid configuration", "Correct the setting that the message names.", "grep -n SETTING CONFIG", []string{"config.ConfigException", "IllegalArgumentException: requirement failed"}},
+}
+
+// clusterCauses involve several nodes, or are not known in more detail.
+var clusterCauses = []entry{
 	{ClusterID, "has a different cluster id than its peers", ClusterIDAdvice("the node that differs from the others"),
 		"grep cluster.id DIR/meta.properties", []string{"INCONSISTENT_CLUSTER_ID", "InconsistentClusterIdException", "Invalid cluster.id in", "is of cluster "}},
 	{Authentication, "fails to authenticate with another node", "Give both ends the same security protocol on the controller listener, and certificates or SASL credentials that the other accepts.",
@@ -193,7 +200,12 @@ const maxEvidence = 6
 // New returns a finding with the usual advice for its cause.
 func New(cause Cause, summary string, evidence ...Evidence) Finding {
 	e := &table[cause.rank()]
-	return Finding{Cause: cause, Summary: summary, Evidence: evidence[:min(len(evidence), maxEvidence)], Advice: e.advice, Command: e.command}
+	f := Finding{Cause: cause, Summary: summary, Evidence: evidence[:min(len(evidence), maxEvidence)], Advice: e.advice, Command: e.command}
+	if cause.IsKafkaBug() {
+		f.Summary += " (Kafka's bug " + string(cause) + ")"
+		f.Advice += " See docs/findings.md."
+	}
+	return f
 }
 
 var shellSafe = regexp.MustCompile(`^[\w./:@][\w./:@=+,-]*$`)

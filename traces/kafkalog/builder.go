@@ -33,6 +33,8 @@ type fact struct {
 	fatal       bool  // the error ends the process
 	open        bool  // logged once, and holds until a later line ends it
 	ongoing     bool  // still holds at the end of the logs
+	// log is what the line shows of the node's log and voter set, or nil.
+	log *logFact
 }
 
 // view is a node's role and the leader that it knows.
@@ -47,6 +49,8 @@ const (
 	becomes Kind = "becomes"
 	fetches Kind = "fetches" // as a follower, from its leader
 	votes   Kind = "votes"   // for peer, or refuses to
+	logs    Kind = "logs"    // only fact.log is set
+	rejects Kind = "rejects" // a vote or pre-vote for peer, while the node is not in its own voter set
 )
 
 // builder collects facts while logs are read.
@@ -106,6 +110,9 @@ type nodeLog struct {
 	votersLine line
 	addresses  map[int32]string
 	dynamic    bool
+	// headed is the last epoch that the latest process led, or whose leadership it read from its disk.
+	headed   int32
+	restored bool // the role was read from the disk
 }
 
 // repeatGap is the longest pause between lines that count as one symptom.
@@ -181,9 +188,16 @@ func (t *builder) kafkaLine(n *nodeLog, l *line) {
 		if _, list, found := strings.Cut(to, "voters=["); found {
 			t.setVoters(n, l, ids(list))
 		}
-		f.kind = becomes
+		f.kind, f.log = becomes, logOfTransition(to, from)
 		t.transition(n, l, &f)
+	case says("Truncated to offset ") && l.context == "RaftManager":
+		t.addLog(l, logFact{kind: truncation, offset: numberAfter(l.text, "offset ")})
+	case says("Successfully wrote snapshot "):
+		t.addLog(l, logFact{kind: snapshotWritten, offset: numberAfter(l.text, "snapshot ")})
+	case says("High watermark set to LogOffsetMetadata"):
+		t.addLog(l, logFact{highWatermark: numberAfter(l.text, "offset=")})
 	case says("Loading snapshot ("):
+		t.addLog(l, logFact{kind: snapshotLoaded, offset: numberAfter(l.text, "offset=")})
 		n.loading = !strings.Contains(l.text, "offset=0,")
 	case says("Starting voters are "), says("Latest set of voters is "):
 		n.loading = false
@@ -194,10 +208,12 @@ func (t *builder) kafkaLine(n *nodeLog, l *line) {
 			n.addresses[addresses[address]] = strings.Clone(address)
 		}
 		slices.Sort(list)
-		t.setVoters(n, l, list)
+		if t.setVoters(n, l, list); says("Latest") {
+			t.addLog(l, logFact{kind: voterSet, offset: numberAfter(l.text, " at offset "), voters: list, directories: directoriesIn(l.text)})
+		}
 	case says("High watermark set to Optional["):
 		if f.kind = fetches; !n.fetched {
-			n.fetched = true
+			n.fetched, f.log = true, &logFact{highWatermark: numberAfter(l.text, "offset=")}
 			t.add(l, &f)
 		}
 	case says("Vote request "):
@@ -214,6 +230,9 @@ func (t *builder) kafkaLine(n *nodeLog, l *line) {
 		}
 		if f.kind, f.yes = votes, strings.Contains(l.text, " is granted"); s.err == nil && !s.has("preVote=true") {
 			t.add(l, &f)
+		}
+		if s.err == nil && !f.yes && n.dynamic && !slices.Contains(n.voters, l.node) {
+			t.add(l, &fact{node: l.node, peer: f.peer, kind: rejects, yes: s.has("preVote=true"), log: &logFact{offset: numberAfter(l.text, "lastOffset=")}})
 		}
 	case says("Becoming the active controller at epoch "), says("In the new epoch "), says("Renouncing the leadership"):
 		t.controller(l, &f)
@@ -237,7 +256,10 @@ func (t *builder) kafkaLine(n *nodeLog, l *line) {
 // transition processes a change of a node's role.
 func (t *builder) transition(n *nodeLog, l *line, f *fact) {
 	again := f.stored || n.role == "Prospective" && n.epoch == f.now.epoch // see sweep.take
-	n.ran, n.fetched, n.role, n.epoch = true, false, f.now.role, f.now.epoch
+	n.ran, n.fetched, n.role, n.epoch, n.restored = true, false, f.now.role, f.now.epoch, f.stored
+	if f.now.role == "Leader" || f.now.role == "Resigned" {
+		n.headed = f.now.epoch
+	}
 	if f.now.role == "Leader" || f.now.role == "Follower" && !again {
 		n.led, n.connected[f.now.leader] = max(n.led, l.when), max(n.connected[f.now.leader], l.when)
 	}
@@ -279,7 +301,7 @@ func (t *builder) begin(n *nodeLog, l *line) {
 			n.started, n.listens = l.when, nil
 		}
 	}
-	n.began, n.ran, n.stopped, n.failed, n.role = true, false, false, false, ""
+	n.began, n.ran, n.stopped, n.failed, n.role, n.headed = true, false, false, false, "", 0
 }
 
 // hash returns a digest of a message.
@@ -317,7 +339,7 @@ func (t *builder) add(l *line, f *fact) {
 		n.refused[f.peer] = max(n.refused[f.peer], f.when)
 	}
 	switch f.kind {
-	case Unreachable, Refused, Fault, Reported, Waiting:
+	case Unreachable, Refused, Fault, Reported, Waiting, rejects:
 		if t.repeats(f) {
 			return
 		}

@@ -26,6 +26,9 @@ func (l *line) continues(text string) {
 	for s := range strings.Lines(text) {
 		if s = strings.TrimSpace(s); isFrame(s) {
 			l.inSnapshot = l.inSnapshot || strings.Contains(s, "SnapshotReader")
+			if _, method, found := strings.Cut(s, "KafkaRaftClient.handle"); found && l.handler == "" {
+				l.handler, _, _ = strings.Cut(method, "(")
+			}
 		} else if e := strings.TrimSpace(exceptionIn(s)); e != "" && !strings.Contains(s, "Suppressed: ") {
 			if l.exception == "" {
 				l.exception = e

@@ -121,6 +121,7 @@ type diagnoser struct {
 func (t *builder) diagnose(a *Timeline) {
 	d := &diagnoser{builder: t, a: a, first: map[diagnosis.Cause]*Symptom{}}
 	d.namedCauses()
+	d.voterBugs()
 	d.differingVoters()
 	d.connections()
 	d.storm()
@@ -168,6 +169,8 @@ func (d *diagnoser) namedCauses() {
 	for _, s := range d.ongoing(func(s *Symptom) bool { return s.Cause != "" && s.Cause != diagnosis.Transient }) {
 		// A peer that is stopping or starting can abort a handshake, and its name may not resolve during that time.
 		brief := s.Kind == Unreachable && s.Count < 3 && !s.At.IsZero() && d.a.roles
+		// A replica usually recovers from these by itself.
+		brief = brief || s.Cause.IsKafkaBug() && !s.Fatal && s.Count < minRepeats && d.a.roles
 		if !brief && (s.Cause != diagnosis.UnknownHost || d.a.Leader < 0 && !d.brief()) {
 			byCause[s.Cause], explained[s.Node] = append(byCause[s.Cause], s), true
 		}

@@ -97,6 +97,7 @@ func (t *builder) kraftdLine(n *nodeLog, l *line) {
 			}
 		}
 		t.setVoters(n, l, n.voters)
+		t.addLog(l, logFact{kind: voterSet, offset: numberAfter(l.attributes["offset"], ""), voters: n.voters, reference: true})
 	case has("peer") && has("attempts"):
 		n.connected[number("peer")] = l.when
 	case has("peer") && has("error"):

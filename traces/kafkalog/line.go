@@ -26,6 +26,8 @@ type line struct {
 	// inSnapshot reports whether it was thrown while a snapshot was read.
 	exception, rootCause string
 	inSnapshot           bool
+	// handler is the message that KafkaRaftClient was handling, such as FetchResponse, if the stack trace shows one.
+	handler string
 	// attributes holds the key=value pairs of an entry logged by kraftd.
 	attributes map[string]string
 }

@@ -126,6 +126,7 @@ func (s *sweep) take(f *fact) {
 			break
 		}
 		s.see(f.node, f.now, f.when)
+	case logs, rejects: // see replay
 	case fetches:
 		if now := s.nodes[f.node]; now.role == "Follower" {
 			s.see(f.node, now, f.when)

@@ -35,6 +35,7 @@ var patterns = []struct {
 	{Unreachable, "Disconnecting from node ", regexp.MustCompile(`^(?P<peer>-?\d+) due to request timeout`), "no answer in time", ""},
 	{Unreachable, "Disconnecting from node ", regexp.MustCompile(`^(?P<peer>-?\d+) due to socket connection setup timeout`), "no connection in time", ""},
 	{Unreachable, "Error connecting to node ", regexp.MustCompile(`^(?P<at>\S+) \(id: (?P<peer>-?\d+)`), "no such name, or no route", ""},
+	{Refused, "Unexpected error UNKNOWN_SERVER_ERROR in FETCH_SNAPSHOT response", nil, "UNKNOWN_SERVER_ERROR", diagnosis.SnapshotErrorLost},
 	{Refused, "Unexpected error ", regexp.MustCompile(`^(?P<why>\w+) in \w+ response`), "", ""},
 	{Refused, "Received cluster authorization error", nil, "CLUSTER_AUTHORIZATION_FAILED", ""},
 	{Refused, "Request ", regexp.MustCompile(`failed due to (?P<why>authentication error|unsupported version error)`), "", ""},
@@ -112,6 +113,9 @@ func (t *builder) problem(l *line, f *fact) {
 		f.kind, f.cause = Fault, classify(l)
 		f.fatal = l.level == "FATAL" || has("Encountered fatal fault", "Exiting Kafka due to", "Fatal error during", "Shutdown broker because",
 			"Shutting down because", "Got exception while starting SharedServer")
+		if bug := bugOf(l, t.nodes[f.node], f.fatal); bug != "" {
+			f.cause = bug
+		}
 		if n := t.nodes[f.node]; n != nil && f.fatal {
 			if n.failed = true; n.loading && f.cause == diagnosis.DamagedFile && strings.Contains(l.exception, "Record") {
 				f.cause = diagnosis.DamagedSnapshot
@@ -121,6 +125,8 @@ func (t *builder) problem(l *line, f *fact) {
 		return
 	case l.context == "MetadataLoader" && has("know the high water mark"):
 		f.kind, f.text = Waiting, ""
+	case l.context == "RaftManager" && has("in the FETCH response which is already stored"):
+		f.cause = diagnosis.SnapshotNotAhead
 	case l.context == "RaftManager" && has("doesn't match the local key"):
 		m := voterKey.FindStringSubmatch(l.text)
 		if m == nil {

@@ -1,0 +1,164 @@
+package kafkalog
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/diagnosis"
+)
+
+// voterBugs adds findings for Kafka's bugs around voter changes that log no error.
+func (d *diagnoser) voterBugs() {
+	p := replayFacts(d.facts)
+	for _, g := range p.gaps {
+		d.electedWhileStale(p, g)
+	}
+	for _, g := range p.gaps {
+		d.staleVoters(p, g)
+	}
+	for _, id := range d.a.Nodes {
+		r := p.replicas[id]
+		if r == nil {
+			continue
+		}
+		if r.lost != nil {
+			text := "its voter set is empty"
+			if r.lost.kind == logs {
+				text = fmt.Sprintf("it truncates its log to offset %d, and its snapshot has discarded the voter set below that", r.lost.log.offset)
+			}
+			d.reportBug(diagnosis.EmptyVoterSet, id, "", r.lost.shows("%s", text))
+		}
+		d.deadlock(id, r)
+	}
+}
+
+// reportBug adds a finding whose summary is the cause's usual one, followed by details.
+func (d *diagnoser) reportBug(cause diagnosis.Cause, node int32, details string, symptoms ...*Symptom) {
+	var evidence []diagnosis.Evidence
+	for _, s := range symptoms {
+		evidence = append(evidence, s.Evidence())
+	}
+	if d.first[cause] == nil {
+		d.first[cause] = symptoms[0]
+	}
+	d.all = append(d.all, diagnosis.New(cause, diagnosis.Nodes(node)+" "+cause.Problem()+details, evidence...))
+}
+
+// shows returns a fact as a symptom with the given text.
+func (f *fact) shows(format string, args ...any) *Symptom {
+	return &Symptom{At: moment(f.when), Last: moment(f.last), Node: f.node, Kind: Reported, Peer: -1, Count: f.count, File: f.file, Line: f.line, Text: fmt.Sprintf(format, args...)}
+}
+
+func (f *fact) showsVoters() *Symptom {
+	return f.shows("the voters are %s at offset %d", diagnosis.Nodes(f.log.voters...), f.log.offset)
+}
+
+func (g *gap) evidence(missed *fact) []*Symptom {
+	return []*Symptom{g.uses.showsVoters(), g.truncation.shows("it truncates its log to offset %d", g.truncation.log.offset), missed.showsVoters()}
+}
+
+// staleVoters reports a node that still uses a voter set that its log has replaced.
+func (d *diagnoser) staleVoters(p *replay, g *gap) {
+	id := g.truncation.node
+	if g.ended || !d.running(id) && g.snapshot == nil {
+		return
+	}
+	missed := p.missed(g, math.MaxInt32)
+	// A follower logs nothing about its log end. If it has not timed out, it has fetched what its leader had.
+	if r := p.replicas[id]; r.state == g.state && d.running(id) {
+		var set *fact
+		for _, f := range p.written[g.state.now.epoch] {
+			if f.when <= d.nodes[id].end {
+				set = g.later(set, f)
+			}
+		}
+		if set != nil {
+			missed = g.unless(set)
+		}
+	}
+	if missed == nil && g.snapshot != nil {
+		missed = p.missed(&gap{truncation: g.truncation, uses: g.uses, commits: []commit{{g.snapshot, g.state.now.epoch, g.snapshot.log.offset}}}, math.MaxInt32)
+	}
+	if missed == nil {
+		return
+	}
+	details := fmt.Sprintf(": its voter set is stale, with %s instead of %s", diagnosis.Nodes(g.uses.log.voters...), diagnosis.Nodes(missed.log.voters...))
+	if slices.Equal(g.uses.log.voters, missed.log.voters) {
+		details = ": its voter set is stale, with an outdated directory id"
+	}
+	evidence := g.evidence(missed)
+	if g.snapshot != nil && g.snapshot.log.offset > missed.log.offset {
+		details += ", and a restart would read that set from its snapshot"
+		evidence = append(evidence, g.snapshot.shows("it has a snapshot that ends at offset %d", g.snapshot.log.offset))
+	}
+	d.reportBug(diagnosis.StaleVoterSet, id, details, evidence...)
+}
+
+// electedWhileStale reports the harm of an election that a node won with a stale voter set. No restart repairs it.
+func (d *diagnoser) electedWhileStale(p *replay, g *gap) {
+	for _, won := range g.elections {
+		epoch, start := won.now.epoch, won.log.offset
+		missed := p.missed(g, epoch)
+		if missed == nil {
+			continue
+		}
+		report := func(cause diagnosis.Cause, details string, harm *Symptom) {
+			d.reportBug(cause, won.node, details, append(g.evidence(missed), won.shows("it leads epoch %d from offset %d", epoch, start), harm)...)
+		}
+		if i := slices.IndexFunc(p.elections, func(f *fact) bool { return f.now.epoch == epoch && f.node != won.node }); i >= 0 {
+			other := p.elections[i]
+			report(diagnosis.SplitBrain, fmt.Sprintf(": node %d also leads epoch %d", other.node, epoch), other.shows("it leads epoch %d", epoch))
+			return
+		}
+		committed := slices.ContainsFunc(p.commits, func(c commit) bool { return c.epoch == epoch && c.offset > start })
+		var harm *Symptom
+		if i := slices.IndexFunc(p.commits, func(c commit) bool { return c.epoch < epoch && c.offset > start }); i >= 0 {
+			harm = p.commits[i].shows("the high watermark was %d in epoch %d", p.commits[i].offset, p.commits[i].epoch)
+		} else if i := slices.IndexFunc(d.a.Signs, func(s Symptom) bool {
+			return s.Fatal && s.Epoch == epoch && strings.Contains(s.Exception, "below the current high watermark")
+		}); i >= 0 {
+			harm = &d.a.Signs[i]
+		}
+		switch {
+		case harm != nil && committed:
+			report(diagnosis.SplitBrain, fmt.Sprintf(": two leaders have committed different records from offset %d", start), harm)
+			return
+		case harm != nil:
+			report(diagnosis.LostCommit, fmt.Sprintf(" from offset %d", start), harm)
+			return
+		}
+		for _, id := range d.a.Nodes { // a leader without a majority would have resigned
+			if r := p.replicas[id]; id != won.node && committed && r != nil && r.state != nil && r.state.now.role == "Leader" && r.state.now.epoch < epoch &&
+				d.running(id) && d.nodes[id].end-won.when > int64(patience) {
+				report(diagnosis.SplitBrain, fmt.Sprintf(": node %d still leads epoch %d", id, r.state.now.epoch), r.state.shows("it leads epoch %d", r.state.now.epoch))
+				return
+			}
+		}
+	}
+}
+
+// deadlock reports a node outside its own voter set that keeps refusing a vote that a candidate needs.
+func (d *diagnoser) deadlock(id int32, r *replica) {
+	if r.state == nil || !d.running(id) || slices.Contains(d.nodes[id].voters, id) {
+		return
+	}
+	if _, gone := d.gone()[d.a.Leader]; d.a.Leader >= 0 && !gone {
+		return
+	}
+	for _, f := range slices.Backward(r.rejects) {
+		if f.last-f.when < int64(patience) || d.a.To.Sub(moment(f.last)) > patience {
+			continue
+		}
+		refusal := f.shows("it refuses to vote for node %d, whose log ends at offset %d", f.peer, f.log.offset)
+		if r.removal != nil && f.log.offset <= r.removal.log.offset {
+			d.reportBug(diagnosis.RemovalDeadlock, id, "", r.removal.showsVoters(), refusal)
+			return
+		}
+		if r.state.now.role == "Follower" && f.yes {
+			d.reportBug(diagnosis.AddedVoterRefuses, id, "", r.state.shows("it follows node %d in epoch %d, as an observer", r.state.now.leader, r.state.now.epoch), refusal)
+			return
+		}
+	}
+}
