@@ -232,7 +232,7 @@ func (t *builder) kafkaLine(n *nodeLog, l *line) {
 			t.add(l, &f)
 		}
 		if s.err == nil && !f.yes && n.dynamic && !slices.Contains(n.voters, l.node) {
-			t.add(l, &fact{node: l.node, peer: f.peer, kind: rejects, yes: s.has("preVote=true"), log: &logFact{offset: numberAfter(l.text, "lastOffset=")}})
+			t.add(l, &fact{node: l.node, peer: f.peer, epoch: f.epoch, kind: rejects, yes: s.has("preVote=true"), log: &logFact{offset: numberAfter(l.text, "lastOffset=")}})
 		}
 	case says("Becoming the active controller at epoch "), says("In the new epoch "), says("Renouncing the leadership"):
 		t.controller(l, &f)

@@ -34,7 +34,7 @@ func bugOf(l *line, n *nodeLog, fatal bool) diagnosis.Cause {
 		return diagnosis.NoLastEpoch
 	case threw("Unexpected type for requestData: UpdateRaftVoterRequestData"):
 		return diagnosis.UpdateVoterExit
-	case threw("Record is corrupt") && l.handler == "FetchResponse" && !strings.Contains(l.text, "snapshot") && !l.inSnapshot:
+	case threw("Record is corrupt") && threw(") in topic partition ") && strings.Contains(l.text, "raft IO thread"): // the wording of an append
 		return diagnosis.DamagedFetch
 	case n == nil:
 	case threw("Received unexpected invalid request error") && handling("VoteResponse") && n.role == "Candidate" && n.restored:

@@ -163,6 +163,7 @@ func TestStaleVoterSet(t *testing.T) {
 	requireCauses(t, "stale-voter-set", "a restart would read that set", with(stale, one.restarts(30, 50, 1, 2, 3)), leader)
 
 	elected := func(start int) []string { return with(stale, one.timesOut(20, 2, 6), one.leads(21, 3, start)) }
+	requireCauses(t, "stale-voter-set", summary, with(stale, one.timesOut(20, 2, 3), one.leads(21, 3, 6)), leader)
 	split := with(elected(6), one.commits(21, 7))
 	requireCauses(t, "stale-voter-set", summary, split, leader)
 	requireCauses(t, "split-brain stale-voter-set", "node 2 also leads epoch 3", split, with(leader, two.leads(22, 3, 6)))
@@ -194,6 +195,7 @@ func TestVoterDeadlocks(t *testing.T) {
 
 	added := []string{three.follows(0, 1, 1), three.voters(0, 2, 1, 2), three.rejects(3, 20, 4)}
 	requireCauses(t, "added-voter-refuses", "node 3 refuses all pre-votes", added, candidate)
+	requireCauses(t, "added-voter-refuses", "node 3 refuses all pre-votes", added)
 	requireCauses(t, "", "", added, append(candidate, two.leads(21, 2, 4)))
 }
 

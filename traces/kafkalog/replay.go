@@ -104,6 +104,9 @@ type gap struct {
 	elections        []*fact
 	snapshot         *fact // written or loaded, with the set in use
 	ended            bool
+	// end is the node's log end when it was elected, if it has followed no other leader since the truncation.
+	end           int64
+	followedOther bool
 }
 
 // maxHistory limits the voter sets that are kept for a node or an epoch.
@@ -165,12 +168,17 @@ func (p *replay) transition(r *replica, f *fact) {
 	if r.state, r.loaded = f, nil; f.now.role == "Follower" || f.now.role == "Leader" {
 		r.rejects = nil
 	}
+	if g := r.gap; g != nil && f.now.role == "Follower" && f.now.epoch != g.state.now.epoch {
+		g.followedOther = true
+	}
 	if f.now.role != "Leader" {
 		return
 	}
 	p.elections = append(p.elections, f)
-	if r.gap != nil {
-		r.gap.elections = append(r.gap.elections, f)
+	if g := r.gap; g != nil && f.log != nil {
+		if g.elections = append(g.elections, f); len(g.elections) == 1 && !g.followedOther {
+			g.end = f.log.offset
+		}
 	}
 	if len(r.history) > 0 && !r.history[0].log.reference {
 		p.written[f.now.epoch] = append(p.written[f.now.epoch], r.history...)
@@ -216,6 +224,7 @@ func (p *replay) take(r *replica, f *fact) {
 				r.lost = f
 			}
 		case r.gap != nil && r.gap.uses == r.history[n-1] && r.gap.truncation.log.offset <= at:
+			r.gap.end = min(r.gap.end, at)
 		case r.state != nil:
 			r.endGap()
 			r.gap = &gap{truncation: f, uses: r.history[n-1], state: r.state}
@@ -250,6 +259,13 @@ func (p *replay) readVoters(r *replica, f *fact) {
 // missed returns the latest voter set that a node has in its log, below epoch before, and did not read during a gap.
 // It returns nil if there is none, or if the node uses the same voters anyway.
 func (p *replay) missed(g *gap, before int32) (set *fact) {
+	if g.end > 0 {
+		for _, f := range p.written[g.state.now.epoch] {
+			if f.log.offset < g.end {
+				set = g.later(set, f)
+			}
+		}
+	}
 	for _, c := range g.commits {
 		if c.epoch >= before {
 			break

@@ -144,20 +144,26 @@ func (d *diagnoser) deadlock(id int32, r *replica) {
 	if r.state == nil || !d.running(id) || slices.Contains(d.nodes[id].voters, id) {
 		return
 	}
-	if _, gone := d.gone()[d.a.Leader]; d.a.Leader >= 0 && !gone {
-		return
-	}
+	_, leaderless := d.gone()[d.a.Leader]
+	leaderless = leaderless || d.a.Leader < 0
 	for _, f := range slices.Backward(r.rejects) {
 		if f.last-f.when < int64(patience) || d.a.To.Sub(moment(f.last)) > patience {
 			continue
 		}
 		refusal := f.shows("it refuses to vote for node %d, whose log ends at offset %d", f.peer, f.log.offset)
 		if r.removal != nil && f.log.offset <= r.removal.log.offset {
-			d.reportBug(diagnosis.RemovalDeadlock, id, "", r.removal.showsVoters(), refusal)
-			return
+			if leaderless {
+				d.reportBug(diagnosis.RemovalDeadlock, id, "", r.removal.showsVoters(), refusal)
+				return
+			}
+			continue
 		}
-		if r.state.now.role == "Follower" && f.yes {
-			d.reportBug(diagnosis.AddedVoterRefuses, id, "", r.state.shows("it follows node %d in epoch %d, as an observer", r.state.now.leader, r.state.now.epoch), refusal)
+		// The node never times out, so the logs may still show its leader. If it could fetch from that leader, it
+		// would have the addition that the candidate has.
+		now := r.state.now
+		cutOff := r.gap == nil && f.epoch == now.epoch && d.a.Leader == now.leader
+		if now.role == "Follower" && f.yes && (leaderless || cutOff) {
+			d.reportBug(diagnosis.AddedVoterRefuses, id, "", r.state.shows("it follows node %d in epoch %d, as an observer", now.leader, now.epoch), refusal)
 			return
 		}
 	}
