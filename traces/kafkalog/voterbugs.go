@@ -144,7 +144,8 @@ func (d *diagnoser) deadlock(id int32, r *replica) {
 	if r.state == nil || !d.running(id) || slices.Contains(d.nodes[id].voters, id) {
 		return
 	}
-	_, leaderless := d.gone()[d.a.Leader]
+	gone := d.gone()
+	_, leaderless := gone[d.a.Leader]
 	leaderless = leaderless || d.a.Leader < 0
 	for _, f := range slices.Backward(r.rejects) {
 		if f.last-f.when < int64(patience) || d.a.To.Sub(moment(f.last)) > patience {
@@ -152,7 +153,9 @@ func (d *diagnoser) deadlock(id int32, r *replica) {
 		}
 		refusal := f.shows("it refuses to vote for node %d, whose log ends at offset %d", f.peer, f.log.offset)
 		if r.removal != nil && f.log.offset <= r.removal.log.offset {
-			if leaderless {
+			others := r.removal.log.voters
+			up := slices.DeleteFunc(slices.Clone(others), func(id int32) bool { _, is := gone[id]; return is || !d.running(id) })
+			if leaderless && len(up) <= (len(others)+1)/2 { // they are no majority of the former voters
 				d.reportBug(diagnosis.RemovalDeadlock, id, "", r.removal.showsVoters(), refusal)
 				return
 			}
