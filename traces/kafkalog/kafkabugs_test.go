@@ -195,7 +195,9 @@ func TestVoterDeadlocks(t *testing.T) {
 	requireCauses(t, "", "", []string{ // the other two of three can elect a leader
 		one.leads(0, 1, 0), one.voters(0, 2, 1, 2, 3), one.voters(1, 3, 2, 3), one.becomes(2, "Unattached(epoch=2)"), one.rejects(3, 20, 3),
 	})
+	requireCauses(t, "", "", append(removed, one.rejects(3, 20, 3)), append(candidate, two.voters(21, 3, 2)))
 
+	candidate = append(candidate, two.voters(3, 3, 1, 2, 3))
 	added := []string{three.follows(0, 1, 1), three.voters(0, 2, 1, 2), three.rejects(3, 20, 4)}
 	requireCauses(t, "added-voter-refuses", "node 3 refuses all pre-votes", added, candidate)
 	requireCauses(t, "added-voter-refuses", "node 3 refuses all pre-votes", added)

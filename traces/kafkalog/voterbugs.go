@@ -94,6 +94,9 @@ func (d *diagnoser) staleVoters(p *replay, g *gap) {
 		evidence = append(evidence, g.snapshot.shows("it has a snapshot that ends at offset %d", g.snapshot.log.offset))
 	}
 	d.reportBug(diagnosis.StaleVoterSet, id, details, evidence...)
+	if d.first[diagnosis.SplitBrain] != nil || d.first[diagnosis.LostCommit] != nil {
+		d.all[len(d.all)-1].Advice = "Restart nothing before the recovery above, which also replaces this voter set. See docs/findings.md."
+	}
 }
 
 // electedWhileStale reports the harm of an election that a node won with a stale voter set. No restart repairs it.
@@ -141,7 +144,7 @@ func (d *diagnoser) electedWhileStale(p *replay, g *gap) {
 
 // deadlock reports a node outside its own voter set that keeps refusing a vote that a candidate needs.
 func (d *diagnoser) deadlock(id int32, r *replica) {
-	if r.state == nil || !d.running(id) || slices.Contains(d.nodes[id].voters, id) {
+	if r.state == nil || r.state.now.role == "Leader" || !d.running(id) || slices.Contains(d.nodes[id].voters, id) {
 		return
 	}
 	gone := d.gone()
@@ -150,6 +153,9 @@ func (d *diagnoser) deadlock(id int32, r *replica) {
 	for _, f := range slices.Backward(r.rejects) {
 		if f.last-f.when < int64(patience) || d.a.To.Sub(moment(f.last)) > patience {
 			continue
+		}
+		if peer := d.nodes[f.peer]; peer != nil && len(peer.voters) > 0 && !slices.Contains(peer.voters, id) {
+			continue // the candidate no longer needs this vote
 		}
 		refusal := f.shows("it refuses to vote for node %d, whose log ends at offset %d", f.peer, f.log.offset)
 		if r.removal != nil && f.log.offset <= r.removal.log.offset {
