@@ -1,6 +1,8 @@
 package checker
 
 import (
+	"errors"
+
 	"github.com/quorate/quorate/checker/ask"
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/explore"
@@ -67,13 +69,29 @@ const (
 	Absent   = report.Absent
 )
 
-// Run explores every reachable state and checks all properties.
-func Run[S any](spec Spec[S], opt Options) (*Result, error) { return explore.Run(spec, opt) }
+// Run explores every reachable state and checks all properties. It returns an error instead of a pass if a System
+// tries to send a message while Info.MaxInFlight is 0.
+func Run[S any](spec Spec[S], opt Options) (*Result, error) {
+	return requireMessages(explore.Run(spec, opt))
+}
+
+func requireMessages(r *Result, err error) (*Result, error) {
+	if err != nil || r.Status != Holds && r.Status != Absent {
+		return r, err
+	}
+	for _, b := range r.Bounds {
+		if b.Kind == "in flight" && b.Limit == 0 && b.States > 0 {
+			r.Status, r.Vacuity = report.Vacuous, "no message can be sent, since Info.MaxInFlight is 0: set it to the number of messages that may be in flight"
+			return r, errors.New(r.Spec + ": " + r.Vacuity)
+		}
+	}
+	return r, nil
+}
 
 // Find searches for a shortest behaviour that matches a query in the language of expr-lang.org, such as "leaders ==
 // 2".
 func Find[S any](spec Spec[S], question string, opt Options) (*Result, error) {
-	return ask.Find(spec, question, opt)
+	return requireMessages(ask.Find(spec, question, opt))
 }
 
 // Erase hides a specification's state type, so that a program can explore and query any specification through one

@@ -544,3 +544,8 @@ func TestMistakesInLiveness(t *testing.T) {
 	(&fault{"within the bound", lock(true, "bounded"), 1, `violated (within the bounds: bound 0)…the bound "bound 0" blocks a step at the end`}).try(t, "live -within-bounds")
 	(&fault{"safety alone", lock(false, ""), 0, "Liveness was not checked: mine live -model mutex2"}).try(t, "check -model mutex2")
 }
+
+func TestRunRefusesASystemThatCannotSend(t *testing.T) {
+	_, err := checker.Run(checker.Interned(&faultyRing{tokenRing: &tokenRing{1}, fault: "MaxInFlight"}), checker.Options{Workers: 1})
+	require.ErrorContains(t, err, "Info.MaxInFlight is 0")
+}

@@ -46,6 +46,8 @@ type describedSubject[S any] struct {
 	state  *S
 	label  string
 	fields []contract.Field
+	// violated holds the properties that the current step violates.
+	violated contract.Props
 }
 
 // bytesOf and stateOf convert a state, which holds no pointers, to a string and back.
@@ -79,16 +81,24 @@ func (d *describedSubject[S]) Violated(state string) string {
 	return ""
 }
 
+// ViolatedByStep returns the name of a property that the current step violates, or "".
+func (d *describedSubject[S]) ViolatedByStep() string {
+	if d.violated == 0 {
+		return ""
+	}
+	return d.info.Properties[bits.TrailingZeros64(uint64(d.violated))].Name
+}
+
 func (d *describedSubject[S]) Steps(state string, action int, yield func(conform.Step)) {
 	from := stateOf[S](state)
 	if action == conform.Stutter {
-		d.state, d.label, d.fields = from, "The unchanged state", nil
+		d.state, d.label, d.fields, d.violated = from, "The unchanged state", nil, 0
 		yield(d)
 		return
 	}
 	for _, s := range explore.Successors(d.spec, from) {
 		if int(s.Instance.Action) == action {
-			d.state, d.label, d.fields = s.State, d.info.StepText(s.Process, s.Instance), nil
+			d.state, d.label, d.fields, d.violated = s.State, d.info.StepText(s.Process, s.Instance), nil, s.Violated
 			yield(d)
 		}
 	}

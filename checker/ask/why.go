@@ -147,7 +147,7 @@ func (x erased[S]) askWhy(action string) (*WhyResult, attempter[S], contract.Act
 		if without == nil {
 			return nil, nil, 0, fmt.Errorf("%s is explained by dropping each guard in turn, so the why command cannot be combined with -drop-guard", info.Name)
 		}
-		return &WhyResult{Spec: info.Name, Action: action, Status: report.Absent, SingleGuards: true}, newGuardDropper(spec, without), a, nil
+		return &WhyResult{Spec: info.Name, Action: action, Status: report.Absent, SingleGuards: true}, newGuardDropper(spec, a, without), a, nil
 	}
 	return &WhyResult{Spec: info.Name, Action: action, Status: report.Absent, Unoffered: e.Unoffered(a)}, e, a, nil
 }

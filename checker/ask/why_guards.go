@@ -22,6 +22,11 @@ func (e erased[S]) WithDroppedGuards(without func(contract.ActionID) map[string]
 	return e
 }
 
+// guardRemover is a specification whose variants, if they are built separately, may encode states differently.
+type guardRemover[S any] interface {
+	WithoutGuard(a contract.ActionID, name string) explore.Spec[S]
+}
+
 // guardDropper finds the steps that one guard refuses: those that appear when it is dropped.
 type guardDropper[S any] struct {
 	spec    explore.Spec[S]
@@ -29,10 +34,14 @@ type guardDropper[S any] struct {
 	without []explore.Spec[S]
 }
 
-func newGuardDropper[S any](spec explore.Spec[S], without map[string]Runnable) *guardDropper[S] {
+func newGuardDropper[S any](spec explore.Spec[S], a contract.ActionID, without map[string]Runnable) *guardDropper[S] {
 	d := &guardDropper[S]{spec: spec, guards: slices.Sorted(maps.Keys(without))}
 	for _, name := range d.guards {
-		d.without = append(d.without, without[name].(erased[S]).spec)
+		if own, ok := spec.(guardRemover[S]); ok {
+			d.without = append(d.without, own.WithoutGuard(a, name))
+		} else {
+			d.without = append(d.without, without[name].(erased[S]).spec)
+		}
 	}
 	return d
 }

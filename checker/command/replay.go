@@ -31,8 +31,8 @@ omits may have any value; network must list all messages. Each state must follow
 the one before it in one step, which must be the action that the trace names. A step
 that names no action of the model may also stutter. A loop must return to the same state.
 
-The files may instead be JSON lines as log/slog writes them, one file for each process
-or one combined file. A line whose "msg" names an action is a step, and its other keys are
+The files may instead be JSON lines from slog, zap, zerolog or logrus, one file for each
+process or one combined file. A line whose "msg" names an action is a step, and its other keys are
 compared with the step's argument ("arg") and with the state after it.
 
 Exits with 0 if the trace is accepted, even if it violates a property (which is
@@ -57,7 +57,7 @@ reported), with 1 if it is rejected, and with 3 if there is no verdict.`,
 				logs.MaxCandidates = limit
 				return f.validateLogs(cmd, model, files, logs)
 			}
-			if err := refuseFlags(cmd, "an ITF trace", "hidden", "stutter", "ignore", "skew"); err != nil {
+			if err := refuseFlags(cmd, "an ITF trace", "hidden", "stutter", "ignore", "skew", "allow-empty", "unordered", "strict"); err != nil {
 				return err
 			}
 			text, err := readAllText(files[0], args[0], maxITF)
@@ -90,9 +90,12 @@ reported), with 1 if it is rejected, and with 3 if there is no verdict.`,
 	cmd.Flags().StringSliceVar(&variables, "vars", nil, "the variables to compare (default: all that the trace has)")
 	cmd.Flags().BoolVar(&ignoreActions, "ignore-actions", false, "compare only variables, not the actions that the trace names")
 	cmd.Flags().StringSliceVar(&logs.Hidden, "hidden", nil, "for logs: actions that may happen without being logged")
-	cmd.Flags().StringSliceVar(&logs.Ignore, "ignore", nil, "for logs: unknown messages and attributes that are not misspellings")
+	cmd.Flags().StringSliceVar(&logs.Ignore, "ignore", nil, "for logs: messages and attributes that need not be checked")
 	cmd.Flags().StringSliceVar(&logs.Stutter, "stutter", nil, "for logs: messages that report the state without a step")
 	cmd.Flags().DurationVar(&logs.Skew, "skew", 0, "for several logs: the maximum clock skew between them")
+	cmd.Flags().BoolVar(&logs.AllowEmpty, "allow-empty", false, "for logs: accept a log without events")
+	cmd.Flags().BoolVar(&logs.Unordered, "unordered", false, "for several logs: accept any merge of events that their times do not order")
+	cmd.Flags().BoolVar(&logs.Strict, "strict", false, "for logs: give no verdict if an attribute was not compared or a last line is cut off")
 	cmd.Flags().IntVar(&limit, "max-states", 100_000, "stop with exit code 3 if more than this many model states match one state of the trace")
 	return cmd
 }

@@ -29,10 +29,10 @@ func (m *Model[S]) Check(opt checker.Options) (*Result, error) {
 	if err := d.Build(); err != nil {
 		return nil, err
 	}
-	return check(d.Subject(0, 0), d.Symmetric(), d.Live(), opt)
+	return check(d.Subject(0, 0), d.Symmetric(), d.Live(), d.CutsFairSteps, opt)
 }
 
-func check(s module.Subject, symmetric, live bool, opt checker.Options) (_ *Result, err error) {
+func check(s module.Subject, symmetric, live bool, cutsFairSteps func() bool, opt checker.Options) (_ *Result, err error) {
 	r := new(Result)
 	opt.Symmetry = symmetric
 	if r.Safety, err = s.Run(opt); err != nil {
@@ -40,6 +40,7 @@ func check(s module.Subject, symmetric, live bool, opt checker.Options) (_ *Resu
 	}
 	name, status, violations := s.Info().Name, r.Safety.Status, r.Safety.Violations
 	if opt.Symmetry = false; status == checker.Holds && live {
+		opt.WithinBounds = opt.WithinBounds || !cutsFairSteps()
 		if r.Liveness, err = s.RunLiveness(opt); err != nil {
 			return nil, err
 		}

@@ -15,7 +15,8 @@
 //	m.Invariant("Short", func(s *State) bool { return len(s.Queue) <= 2 })
 //
 // A state may hold numbers, bools, strings, and arrays, slices, maps, structs, [Set]s and [Network]s of them, but
-// no pointers or interfaces. Every function gets a private copy of the state, with maps that are never nil. An
+// no pointers or interfaces. Every function gets a private copy of the state, in which maps are never nil
+// and empty slices always are. Fields that share a slice or map are independent after the step. An
 // action changes its copy and returns true, or returns false if it is not enabled. An action must be deterministic:
 // it must not depend on anything outside the state, including map iteration order, and must not retain the copy.
 //

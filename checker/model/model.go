@@ -41,6 +41,13 @@ func (r *Rule[S]) When(name string, guard any) *Rule[S] {
 	return r
 }
 
+// Ensures claims that holds is true of every step of the action. It is a func(before, after *S) bool, or one that
+// also takes the argument.
+func (r *Rule[S]) Ensures(name string, holds any) *Rule[S] {
+	(*machine.Rule[S])(r).AddPostcondition(name, holds)
+	return r
+}
+
 // Fair assumes that the action is eventually taken if it stays enabled. This holds for each
 // argument of an [Action], for each actor of a [Choice] or [Receive], and otherwise for the action.
 func (r *Rule[S]) Fair() *Rule[S] {
@@ -89,6 +96,9 @@ func (m *Model[S]) Stabilizes(name string, goal func(s *S) bool) {
 	m.definition().AddLiveness(name, contract.EventuallyAlways, nil, goal)
 }
 
+// Describe sets the text that reports show for a property.
+func (m *Model[S]) Describe(property, text string) { m.definition().DescribeProperty(property, text) }
+
 // Refines claims that mapping turns each initial state of m into an initial state of abstract, and each step of m
 // into a step of abstract or a stuttering step. abstract must be fully defined before the call.
 func Refines[S, A any](m *Model[S], abstract *Model[A], mapping func(s *S) A) {
@@ -96,6 +106,7 @@ func Refines[S, A any](m *Model[S], abstract *Model[A], mapping func(s *S) A) {
 }
 
 // Bound keeps the model finite: steps to a state outside the bound are not taken, and reports count them.
+// Invariants and step invariants are still checked on such a step.
 func (m *Model[S]) Bound(name string, within func(s *S) bool) { m.definition().AddBound(name, within) }
 
 // View adds a derived variable, which queries and logs can name like a field of the state.

@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 	"unsafe"
 
 	"github.com/quorate/quorate/checker/internal/machine"
@@ -46,7 +47,8 @@ func (e Envelope[M]) String() string {
 }
 
 // Network is a state field that holds messages in flight. It has value semantics. The zero value delivers each
-// message exactly once, in any order. Set its faults in the initial state.
+// message exactly once, in any order. Each state has its own faults: initial states may differ in them, and an action
+// may switch a fault off, or on if some initial state has it.
 type Network[M any] struct {
 	// Lossy may lose any message, Duplicating may deliver it any number of times, and FIFO keeps
 	// the order of the messages from one actor to another.
@@ -55,29 +57,63 @@ type Network[M any] struct {
 	c value.Collection[Envelope[M]]
 }
 
-// Send sends a message.
-func (n *Network[M]) Send(from, to Actor, body M) {
-	n.set(appended(n.c.Items, Envelope[M]{from, to, body}))
+// codecs caches the codec of each type of message.
+var codecs sync.Map
+
+// codecOf returns nil for a type that a state cannot hold, which Build reports.
+func codecOf[M any]() *value.Codec {
+	c, ok := codecs.Load(reflect.TypeFor[M]())
+	if !ok {
+		c, _ = value.Compile(reflect.TypeFor[M]())
+		codecs.Store(reflect.TypeFor[M](), c)
+	}
+	return c.(*value.Codec)
 }
 
-func (n *Network[M]) set(items []Envelope[M]) {
-	n.c.Items, n.c.Order = items, value.Bag
+func same[M any](codec *value.Codec, a, b *Envelope[M]) bool {
+	return a.From == b.From && a.To == b.To && codec != nil && codec.Equal(unsafe.Pointer(&a.Body), unsafe.Pointer(&b.Body))
+}
+
+// Send sends a copy of a message.
+func (n *Network[M]) Send(from, to Actor, body M) {
+	n.requireOrder()
+	items, codec := appended(n.c.Items, Envelope[M]{from, to, body}), codecOf[M]()
+	sent := &items[len(items)-1]
+	if codec != nil && codec.Deep() {
+		(&value.Scratch{Strict: true}).Detach(codec, unsafe.Pointer(&sent.Body))
+	}
+	n.c.Order = value.Bag
 	if n.FIFO {
 		n.c.Order = value.Queues
 	} else if n.Duplicating {
 		n.c.Order = value.Set
+		for i := range n.c.Items {
+			if same(codec, &items[i], sent) {
+				return
+			}
+		}
+	}
+	n.c.Items = items
+}
+
+func (n *Network[M]) requireOrder() {
+	if n.FIFO && n.Len() > 0 && n.c.Order != value.Queues {
+		panic("a Network became FIFO with messages in flight, whose order is unknown: set FIFO before the first Send")
 	}
 }
 
 // Broadcast sends a message to each of the given actors except the sender.
 func (n *Network[M]) Broadcast(from Actor, to []Actor, body M) {
-	items := append(make([]Envelope[M], 0, n.Len()+len(to)), n.c.Items...)
 	for _, a := range to {
 		if a != from {
-			items = append(items, Envelope[M]{from, a, body})
+			n.Send(from, a, body)
 		}
 	}
-	n.set(items)
+}
+
+// Drop removes the messages for which drop returns true, such as those to an actor that crashes.
+func (n *Network[M]) Drop(drop func(e Envelope[M]) bool) {
+	n.c.Items = slices.DeleteFunc(slices.Clone(n.c.Items), drop)
 }
 
 // Len returns the number of messages in flight.
@@ -90,29 +126,32 @@ func (n Network[M]) All() iter.Seq[Envelope[M]] { return slices.Values(n.c.Items
 // in flight. A lossy network also gets the action "Lose", or "Lose"+name if that name is taken. A duplicating FIFO
 // network gets name+"Again", which leaves a copy at the head of the queue. Call Receive once for each network.
 func Receive[S, M any](m *Model[S], name string, network func(s *S) *Network[M], handle func(s *S, e Envelope[M]) bool) *Rule[S] {
-	d := m.definition()
-	codec, _ := value.Compile(reflect.TypeFor[Envelope[M]]()) // AddRule reports any error from Compile.
-	same := func(a, b *Envelope[M]) bool {
-		return a.From == b.From && a.To == b.To && codec.Equal(unsafe.Pointer(a), unsafe.Pointer(b))
+	d, codec := m.definition(), codecOf[M]()
+	var lossy, again bool
+	for i := range d.Declared() {
+		n := network(&d.Declared()[i])
+		lossy, again = lossy || n.Lossy, again || n.Duplicating && n.FIFO
 	}
 	// remove takes out the first copy of a message.
 	remove := func(s *S, e Envelope[M]) bool {
 		c := &network(s).c
 		i := 0
-		for !same(&e, &c.Items[i]) {
+		for !same(codec, &e, &c.Items[i]) {
 			i++
 		}
 		c.Items = removed(c.Items, i)
 		return true
 	}
 	// A decoded network is sorted, so equal messages are adjacent, as are the messages of one queue. Under FIFO,
-	// only the head of a queue can be delivered or lost: losing a later message is equivalent to losing it when it
-	// reaches the head.
+	// only the head of a queue can be delivered.
 	offered := func(s *S) (list []Envelope[M]) {
 		n := network(s)
+		if n.requireOrder(); n.Lossy && !lossy || n.Duplicating && n.FIFO && !again {
+			panic("an action gave the Network of " + name + " a fault that it has in no initial state: set its faults in an initial state")
+		}
 		list = n.c.Items // copied only when a message must be omitted
 		for i := len(list) - 1; i > 0; i-- {
-			if a, b := &n.c.Items[i-1], &n.c.Items[i]; n.FIFO && a.From == b.From && a.To == b.To || same(a, b) {
+			if a, b := &n.c.Items[i-1], &n.c.Items[i]; n.FIFO && a.From == b.From && a.To == b.To || same(codec, a, b) {
 				if len(list) == n.Len() {
 					list = slices.Clone(list)
 				}
@@ -121,19 +160,33 @@ func Receive[S, M any](m *Model[S], name string, network func(s *S) *Network[M],
 		}
 		return list
 	}
-	faults := *network(d.First())
 	receive := Choice(m, name, offered, func(s *S, e Envelope[M]) bool {
-		return (faults.Duplicating && !faults.FIFO || remove(s, e)) && handle(s, e)
+		n := network(s)
+		return (n.Duplicating && !n.FIFO || remove(s, e)) && handle(s, e)
 	})
-	if faults.Duplicating && faults.FIFO {
-		Choice(m, name+"Again", offered, handle)
+	if again {
+		Choice(m, name+"Again", offered, func(s *S, e Envelope[M]) bool {
+			n := network(s)
+			return n.Duplicating && n.FIFO && handle(s, e)
+		})
 	}
-	if faults.Lossy {
+	if lossy {
 		lose := "Lose"
 		if slices.ContainsFunc(d.Rules(), func(r *machine.Rule[S]) bool { return strings.HasPrefix(r.Name(), lose) }) {
 			lose += name
 		}
-		machine.AddRule(d, lose, machine.Arguments[S, Envelope[M]]{Choose: offered}, remove)
+		machine.AddRule(d, lose, machine.Arguments[S, Envelope[M]]{
+			Choose:    offered,
+			Positions: func(s *S) []Envelope[M] { return network(s).c.Items },
+			At: func(s *S, i int) bool {
+				n := network(s)
+				if !n.Lossy || i > 0 && same(codec, &n.c.Items[i-1], &n.c.Items[i]) {
+					return false
+				}
+				n.c.Items = removed(n.c.Items, i)
+				return true
+			},
+		}, func(s *S, e Envelope[M]) bool { return network(s).Lossy && remove(s, e) })
 	}
 	return receive
 }

@@ -34,6 +34,8 @@ type Subject interface {
 // Arguments is implemented by a Subject that knows which keys describe a step's argument.
 type Arguments interface {
 	IsArgument(action int, key string) bool
+	// Names returns the keys that an event of the action may have besides the fields of the state.
+	Names(action int) []string
 	// Select makes Steps skip the arguments that accept rejects, before the step is taken. accept may call only the
 	// Step's Label, and its Compare with argument keys. A nil function accepts all arguments.
 	Select(accept func(Step) bool)
@@ -63,7 +65,7 @@ type Log struct {
 
 // Options configure a validation.
 type Options struct {
-	// Ignore lists unknown messages and attributes that are not misspellings.
+	// Ignore lists messages and attributes that need not be checked.
 	Ignore []string
 	// Hidden are actions that may happen at any time without an event.
 	Hidden []string
@@ -75,6 +77,10 @@ type Options struct {
 	// MaxCandidates limits the number of simultaneous candidate states. If it is exceeded, there is no verdict. 0
 	// means 100,000.
 	MaxCandidates int
+	// AllowEmpty accepts a log without events, and Unordered several logs that their timestamps do not order.
+	AllowEmpty, Unordered bool
+	// Strict gives no verdict if an attribute that Ignore does not list was not compared, or a last line is torn.
+	Strict bool
 }
 
 // Limit returns MaxCandidates, or its default.
@@ -92,10 +98,12 @@ type run struct {
 	hidden  []int
 	options Options
 	result  *Result
-	keys    map[string]bool // whether any step had a value for the key
+	keys    map[use]*usage
 
 	event  *event          // the event being matched
 	accept func(Step) bool // reports whether a step has the event's argument
+
+	hiddenViolation string // the first hidden step that was excluded by a property
 
 	next []candidate
 	seen map[string]bool
@@ -106,7 +114,7 @@ type run struct {
 // unreadable.
 func Run(ctx context.Context, s Subject, logs []Log, o Options) (*Result, error) {
 	o.MaxCandidates = o.Limit()
-	r := &run{Subject: s, options: o, result: &Result{Skipped: map[string]int{}}, keys: map[string]bool{}, seen: map[string]bool{}}
+	r := &run{Subject: s, options: o, result: &Result{Skipped: map[string]int{}}, keys: map[use]*usage{}, seen: map[string]bool{}}
 	names, err := newMessages(s.Actions(), o.Stutter, r.result.Skipped)
 	if err != nil {
 		return nil, err
@@ -134,8 +142,16 @@ func Run(ctx context.Context, s Subject, logs []Log, o Options) (*Result, error)
 		r.streams = append(r.streams, newStream(log, names, len(logs) > 1))
 	}
 	for _, state := range s.Initial() {
-		r.add(state, make([]int, len(logs)))
+		if name := s.Violated(state); name != "" {
+			r.result.Explanation = "  an initial state violates " + name + "\n"
+		} else {
+			r.add(state, make([]int, len(logs)))
+		}
 	}
+	if len(r.next) == 0 {
+		return r.finish(Rejected), nil
+	}
+	r.result.Explanation = ""
 	for candidates := []candidate(nil); ; r.result.Events++ {
 		r.addHidden()
 		candidates, r.next = r.next, candidates[:0]
@@ -148,10 +164,10 @@ func Run(ctx context.Context, s Subject, logs []Log, o Options) (*Result, error)
 		switch {
 		case err != nil:
 			return nil, err
-		case ended && r.result.Events == 0:
+		case ended && r.result.Events == 0 && !o.AllowEmpty:
 			return nil, fmt.Errorf("the log has no events: the \"msg\" of an event must be one of %q", s.Actions())
 		case ended:
-			return r.checkSpelling(r.finish(Accepted), names.used), nil
+			return r.qualify(r.finish(Accepted), names.used), nil
 		case len(r.next) == 0:
 			r.result.Explanation = r.explain(candidates)
 			return r.finish(Rejected), nil
@@ -182,12 +198,20 @@ func (r *run) keyOf(state string, consumed []int) []byte {
 	return r.key
 }
 
-// addHidden adds all states that are reachable through hidden actions.
+// addHidden adds all states that are reachable through hidden actions without violating a property.
 func (r *run) addHidden() {
 	for i := 0; i < len(r.next) && len(r.next) <= r.options.MaxCandidates; i++ {
 		c := r.next[i]
 		for _, action := range r.hidden {
-			r.Steps(c.state, action, func(s Step) { r.add(s.State(), c.consumed) })
+			r.Steps(c.state, action, func(s Step) {
+				if state := s.State(); !r.seen[string(r.keyOf(state, c.consumed))] {
+					if name := r.violated(s, state); name == "" {
+						r.add(state, c.consumed)
+					} else if r.hiddenViolation == "" {
+						r.hiddenViolation = s.Label() + ", which violates " + name
+					}
+				}
+			})
 		}
 	}
 }
@@ -258,13 +282,46 @@ func (r *run) due(c candidate) func(yield func(int, *event) bool) {
 	}
 }
 
+// use is a key in the events of one action.
+type use struct {
+	action int
+	key    string
+}
+
+type usage struct {
+	compared bool
+	// beside holds the attributes of the first event that had the key.
+	beside []attribute
+}
+
 func (r *run) matches(s Step, e *event) bool {
-	for _, a := range e.attributes {
-		known, equal := s.Compare(a.key, a.value)
-		if was, seen := r.keys[a.key]; known && !was || !seen && len(r.keys) < maxNames {
-			r.keys[a.key] = known
+	return r.compare(s, e.attributes, func(a attribute, known, equal bool) bool {
+		u := r.keys[use{e.action, a.key}]
+		if u == nil && len(r.keys) < 10*maxNames {
+			u = &usage{beside: e.attributes}
+			r.keys[use{e.action, a.key}] = u
 		}
-		if known && !equal {
+		if u != nil && known {
+			u.compared = true
+		}
+		return equal || !known
+	})
+}
+
+// compare calls yield with the result for each attribute until it returns false. It replaces a group that names
+// nothing in the model by its attributes.
+func (r *run) compare(s Step, attributes []attribute, yield func(a attribute, known, equal bool) bool) bool {
+	for _, a := range attributes {
+		known, equal := s.Compare(a.key, a.value)
+		if !known && a.value.IsObject() && !slices.Contains(r.options.Ignore, a.key) {
+			var inner []attribute
+			for key, v := range a.value.ForEach {
+				inner = append(inner, attribute{key.Str, v})
+			}
+			if !r.compare(s, inner, yield) {
+				return false
+			}
+		} else if !yield(a, known, equal) {
 			return false
 		}
 	}

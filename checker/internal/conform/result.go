@@ -1,6 +1,7 @@
 package conform
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -29,8 +30,10 @@ type Result struct {
 	Compared []string `json:"compared"`
 	Ignored  []string `json:"ignored,omitempty"`
 	// Skipped counts, by message, the lines whose message is not an action.
-	Skipped     map[string]int `json:"skipped,omitempty"`
-	Explanation string         `json:"explanation,omitempty"`
+	Skipped map[string]int `json:"skipped,omitempty"`
+	// Warnings describe other parts of the logs that were not checked.
+	Warnings    []string `json:"warnings,omitempty"`
+	Explanation string   `json:"explanation,omitempty"`
 }
 
 func (r *Result) String() string {
@@ -47,6 +50,9 @@ func (r *Result) String() string {
 	if len(r.Ignored) > 0 {
 		text += fmt.Sprintf("  ignored, because the model has no such field, view or argument: %.20q\n", r.Ignored)
 	}
+	for _, warning := range r.Warnings {
+		text += "  warning: " + warning + "\n"
+	}
 	if names := slices.Sorted(maps.Keys(r.Skipped)); len(names) > 0 {
 		lines := 0
 		for _, n := range r.Skipped {
@@ -59,14 +65,34 @@ func (r *Result) String() string {
 
 func (r *run) finish(v Verdict) *Result {
 	r.result.Verdict = v
-	for _, key := range slices.Sorted(maps.Keys(r.keys)) {
-		if r.keys[key] {
-			r.result.Compared = append(r.result.Compared, key)
+	compared, ignored := map[string]bool{}, map[string][]string{}
+	for _, u := range r.uses() {
+		if r.keys[u].compared {
+			compared[u.key] = true
+		} else {
+			ignored[u.key] = append(ignored[u.key], r.actionName(u.action))
+		}
+	}
+	r.result.Compared = slices.Sorted(maps.Keys(compared))
+	for _, key := range slices.Sorted(maps.Keys(ignored)) {
+		if compared[key] {
+			r.result.Warnings = append(r.result.Warnings, fmt.Sprintf("%q was not compared in %s", key, strings.Join(ignored[key], ", ")))
 		} else {
 			r.result.Ignored = append(r.result.Ignored, key)
 		}
 	}
 	return r.result
+}
+
+func (r *run) uses() []use {
+	return slices.SortedFunc(maps.Keys(r.keys), func(a, b use) int { return cmp.Or(cmp.Compare(a.key, b.key), a.action-b.action) })
+}
+
+func (r *run) actionName(action int) string {
+	if action == Stutter {
+		return "a stuttering message"
+	}
+	return r.Actions()[action]
 }
 
 func (r *run) undecided(ctx context.Context) *Result {
@@ -130,6 +156,9 @@ func (r *run) explain(candidates []candidate) string {
 			}
 		}
 	}
+	if r.hiddenViolation != "" {
+		fmt.Fprintf(&b, "  Some hidden steps were excluded, such as %s.\n", r.hiddenViolation)
+	}
 	if len(r.streams) > 1 {
 		fmt.Fprintf(&b, "  The logs were merged by time, assuming that timestamps are off by at most %s.\n", r.options.Skew)
 	}
@@ -137,11 +166,12 @@ func (r *run) explain(candidates []candidate) string {
 }
 
 func (r *run) differences(s Step, e *event) (all []string) {
-	for _, a := range e.attributes {
-		if known, equal := s.Compare(a.key, a.value); known && !equal {
+	r.compare(s, e.attributes, func(a attribute, known, equal bool) bool {
+		if known && !equal {
 			all = append(all, fmt.Sprintf("gives %s = %s, but the log has %s", a.key, s.Value(a.key), a.value.Raw))
 		}
-	}
+		return true
+	})
 	if all == nil {
 		all = []string{"fits the log, but violates " + r.violated(s, s.State())}
 	}

@@ -3,8 +3,11 @@ package conform
 import (
 	"bufio"
 	"bytes"
+	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"time"
 
 	"github.com/tidwall/gjson"
@@ -78,11 +81,21 @@ type stream struct {
 	events   []*event
 	first    int      // the number of events[0]
 	recent   []*event // the last few events before events[0]
+	unended  bool     // the current line has no line break
+	torn     bool     // the last line was cut off
+	untimed  int      // the line of the first event without a time
+	// from and to are the earliest and latest time of an event.
+	from, to time.Time
 }
 
 func newStream(log Log, m *messages, timed bool) *stream {
 	s := &stream{name: log.Name, messages: m, timed: timed, lines: bufio.NewScanner(log)}
 	s.lines.Buffer(make([]byte, 64<<10), maxLine)
+	s.lines.Split(func(data []byte, atEOF bool) (int, []byte, error) {
+		n, line, err := bufio.ScanLines(data, atEOF)
+		s.unended = n > 0 && data[n-1] != '\n'
+		return n, line, err
+	})
 	return s
 }
 
@@ -96,7 +109,7 @@ func IsTrace(log *Log) bool {
 	log.Reader = buffered
 	head, _ := buffered.Peek(buffered.Size())
 	line, _, more := bytes.Cut(trim(head), []byte("\n"))
-	if len(line) == 0 || more && gjson.ValidBytes(line) || gjson.GetBytes(line, "msg").Type == gjson.String {
+	if len(line) == 0 || more && gjson.ValidBytes(line) || gjson.GetBytes(line, "msg").Type == gjson.String || gjson.GetBytes(line, "message").Type == gjson.String {
 		return false
 	}
 	return !bytes.HasPrefix(line, []byte("time=")) // The line is in slog's text format; parse returns a helpful error for that.
@@ -118,6 +131,7 @@ func (s *stream) window(from, to int) error {
 			return fmt.Errorf("%s:%d: %w", s.name, s.line, err)
 		} else if e != nil {
 			s.events = append(s.events, e)
+			s.noteTime(e)
 		}
 	}
 	if err := s.lines.Err(); err == bufio.ErrTooLong {
@@ -126,6 +140,19 @@ func (s *stream) window(from, to int) error {
 		return fmt.Errorf("%s: %w", s.name, err)
 	}
 	return nil
+}
+
+func (s *stream) noteTime(e *event) {
+	if e.time.IsZero() {
+		s.untimed = cmp.Or(s.untimed, e.line)
+		return
+	}
+	if s.from.IsZero() || e.time.Before(s.from) {
+		s.from = e.time
+	}
+	if e.time.After(s.to) {
+		s.to = e.time
+	}
 }
 
 // at returns an event within the window, or nil after the last.
@@ -146,25 +173,19 @@ func (s *stream) parse(line []byte) (_ *event, err error) {
 		return nil, errors.New("the log is in UTF-16: save it as UTF-8")
 	}
 	if line[0] != '{' || !gjson.Valid(e.text) {
+		if s.torn = s.unended && line[0] == '{' && json.NewDecoder(bytes.NewReader(line)).Decode(new(any)) == io.ErrUnexpectedEOF; s.torn {
+			return nil, nil
+		}
 		return nil, fmt.Errorf("the line is not a JSON object; log with slog.NewJSONHandler: %.80q", line)
 	}
-	message, named := "", false
 	for key, v := range gjson.Parse(e.text).ForEach {
-		switch {
-		case key.Str == "msg" && !named:
-			message, named = v.Str, true
-		case key.Str == "time" && !named:
-			if s.timed {
-				e.time, err = time.Parse(time.RFC3339Nano, v.Str)
-			}
-		case (key.Str == "level" || key.Str == "source") && !named: // slog writes these before msg.
-		default:
-			e.attributes = append(e.attributes, attribute{key.Str, v})
-		}
+		e.attributes = append(e.attributes, attribute{key.Str, v})
 	}
+	message, err := e.takeHeader(s.timed)
 	if err != nil {
-		return nil, fmt.Errorf("the time is not in RFC 3339 format: %w", err)
+		return nil, err
 	}
+	named := false
 	if e.action, named = s.messages.action(message); !named {
 		return nil, nil
 	}

@@ -20,6 +20,21 @@ import (
 // violation is explored to its end, and the violating state with the smallest fingerprint is reported. If several
 // equally short paths lead to that state, the path that is shown may vary.
 func Run[S any](spec Spec[S], opt Options) (*report.Result, error) {
+	r, err := runInOrder(spec, opt)
+	if a, ok := spec.(Audited); ok && err == nil && r.Status == report.Holds && !opt.SkipValidation {
+		if err := a.Audit(r, opt.Symmetry); err != nil {
+			return nil, err
+		}
+	}
+	return r, err
+}
+
+// Audited is implemented by a specification that tests its own assumptions after a search without a violation.
+type Audited interface {
+	Audit(r *report.Result, symmetry bool) error
+}
+
+func runInOrder[S any](spec Spec[S], opt Options) (*report.Result, error) {
 	if opt.Counterexamples < 0 {
 		return nil, fmt.Errorf("invalid number of counterexamples %d: want at least 1", opt.Counterexamples)
 	}

@@ -143,6 +143,10 @@ func (m *merging[S]) outcomes(list []Successor[S]) []probedStep {
 	return seen
 }
 
+// SymmetryAdvice lists the causes of an invalid symmetry in a specification of package model.
+const SymmetryAdvice = "Either an action or property treats the values given to model.Symmetric differently, for example in a tie-break, " +
+	`or an array that they index lacks the tag model:"by=T". The tag covers one dimension: make each row of a matrix a struct with a tagged array`
+
 func (m *merging[S]) modelError(other *S, difference string) *ModelError {
 	name, text := m.spec.Info().Name, ""
 	for _, f := range m.spec.Describe(other) {
@@ -151,6 +155,9 @@ func (m *merging[S]) modelError(other *S, difference string) *ModelError {
 	if m.canon == nil {
 		return ModelErrorf("%s: Fingerprint is the same for two states that differ%s: it must cover every field that a step or property reads\n  the other state%s",
 			name, ": "+difference, text)
+	}
+	if _, ok := m.spec.(Audited); ok {
+		return ModelErrorf("%s: invalid symmetry: a state and its permutation are not interchangeable: %s. %s\n  the permuted state%s", name, difference, SymmetryAdvice, text)
 	}
 	return ModelErrorf("%s: invalid symmetry: a state and its canonical form are not interchangeable: %s. Either the processes do not all follow the same rules, "+
 		"or Canonical (in a System, a Permute method) misses a field, or gives interchangeable states different forms\n  the canonical form%s", name, difference, text)

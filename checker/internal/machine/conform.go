@@ -40,7 +40,7 @@ func (d *Definition[S]) logSubject(drop dropped) conform.Subject {
 	l := &logSubject[S]{Definition: d, worker: d.NewWorker(), checker: d.NewWorker(), getters: map[*Rule[S]]map[string]func() reflect.Value{}}
 	l.worker.plain, l.worker.unnumbered, l.worker.dropped = true, true, drop
 	l.emit = func(s *Step) {
-		l.step = s
+		l.step, l.worker.work = s, *l.worker.successor(s)
 		l.yield(l)
 	}
 	l.arguments = map[argumentKey]bool{}
@@ -81,13 +81,33 @@ func (l *logSubject[S]) Disabled(conform.Step) string {
 
 // ViolatedByStep returns the name of a step invariant that the current step violates, or "".
 func (l *logSubject[S]) ViolatedByStep() string {
-	w := l.worker
-	for i := range l.properties {
-		if p := &l.properties[i]; p.Step != nil && l.rule != nil && !p.Step(w.copyTo(&w.other), &w.work) {
-			return p.Name
+	if l.rule != nil {
+		if violated := l.worker.violatedBy(l.step); violated != 0 {
+			return l.properties[bits.TrailingZeros64(uint64(violated))].Name
 		}
 	}
 	return ""
+}
+
+// Names returns the names of the views, and of an action's argument and its fields.
+func (l *logSubject[S]) Names(action int) (names []string) {
+	for _, v := range l.views {
+		names = append(names, v.name)
+	}
+	if action == conform.Stutter || l.rules[action].Type() == nil {
+		return names
+	}
+	t := l.rules[action].typ
+	if l.rules[action].actors {
+		names = append(names, "actor")
+	}
+	if t.PkgPath() != "" {
+		names = append(names, value.Name(t.Name()))
+	}
+	for i := 0; t.Kind() == reflect.Struct && i < t.NumField(); i++ {
+		names = append(names, value.Name(t.Field(i).Name))
+	}
+	return names
 }
 
 func stringBytes(s string) []byte { return unsafe.Slice(unsafe.StringData(s), len(s)) }
@@ -192,7 +212,7 @@ func (l *logSubject[S]) ofArgument(rule *Rule[S], key string) func() reflect.Val
 func (l *logSubject[S]) ofState(key string) func() reflect.Value {
 	for _, v := range l.views {
 		if value.Fold(v.name) == value.Fold(key) {
-			return func() reflect.Value { return reflect.ValueOf(v.get(&l.worker.work)) }
+			return func() reflect.Value { return reflect.ValueOf(v.get(l.worker.successor(l.step))) }
 		}
 	}
 	state := reflect.ValueOf(&l.worker.work).Elem()

@@ -3,9 +3,11 @@ package machine
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"unsafe"
 
 	"github.com/quorate/quorate/checker/contract"
@@ -38,6 +40,7 @@ type Definition[S any] struct {
 	workers         sync.Pool
 	subject         sync.Once
 	engine          module.Subject
+	cutsFair        atomic.Bool
 }
 
 type predicate[S any] struct {
@@ -55,6 +58,9 @@ type Property[S any] struct {
 	contract.Property
 	State func(*S) bool
 	Step  func(before, after *S) bool
+	// If rule is set, ofRule replaces Step, and applies only to the steps of that action.
+	rule   *Rule[S]
+	ofRule func(before, after *S, argument unsafe.Pointer) bool
 	// Terminal restricts an invariant to states in which no action is enabled.
 	Terminal bool
 }
@@ -82,6 +88,18 @@ func (d *Definition[S]) change(what string) {
 func (d *Definition[S]) AddProperty(p Property[S]) {
 	d.change(p.Name)
 	d.properties = append(d.properties, p)
+}
+
+// DescribeProperty sets the description of a property.
+func (d *Definition[S]) DescribeProperty(name, text string) {
+	d.change("the description of " + name)
+	if i := slices.IndexFunc(d.properties, func(p Property[S]) bool { return p.Name == name }); i >= 0 {
+		d.properties[i].Doc = text
+	} else if i := slices.IndexFunc(d.liveness, func(p contract.LivenessProperty) bool { return p.Name == name }); i >= 0 {
+		d.liveness[i].Doc = text
+	} else {
+		d.Fail("it has no property %q to describe: add the property first", name)
+	}
 }
 
 // AddBound drops the steps that lead to a state outside the bound.
@@ -132,13 +150,11 @@ func (d *Definition[S]) SetConstants(constants []contract.Constant) {
 	}
 }
 
-// First returns the first initial state, which must not be changed.
-func (d *Definition[S]) First() *S {
-	if len(d.initial) == 0 {
-		return new(S)
-	}
-	return &d.initial[0]
-}
+// Declared returns the initial states as they were given, which must not be changed.
+func (d *Definition[S]) Declared() []S { return d.initial }
+
+// CutsFairSteps reports whether a bound has excluded a step of a fair action in any search so far.
+func (d *Definition[S]) CutsFairSteps() bool { return d.cutsFair.Load() }
 
 // Symmetric reports whether any values are interchangeable.
 func (d *Definition[S]) Symmetric() bool { return len(d.domains) > 0 }
@@ -174,12 +190,15 @@ func (d *Definition[S]) build() {
 			d.starts, d.isStart[s] = append(d.starts, s), true
 		}
 	}
-	if s := reflect.ValueOf(d.First()).Elem(); s.Kind() == reflect.Struct {
-		for f, field := range value.Fields(s) {
+	for i := 0; i < len(d.initial) && reflect.TypeFor[S]().Kind() == reflect.Struct; i++ {
+		for f, field := range value.Fields(reflect.ValueOf(&d.initial[i]).Elem()) {
 			if value.IndexedBy(f) == actorType {
 				d.NameActors(field.Len())
 			}
 		}
+	}
+	if d.Live() && len(d.errs) == 0 && slices.ContainsFunc(d.rules, func(r *Rule[S]) bool { return r.fair && r.actors && r.listed < 0 }) {
+		d.discoverActors()
 	}
 	d.info = &contract.Info{Name: d.name, Constants: d.constants, Processes: d.actors, FormatStep: func(_ int, i contract.Instance) string {
 		return d.rules[i.Action].Label(i.Args)
@@ -219,6 +238,24 @@ func (d *Definition[S]) build() {
 		}
 	}
 	d.permute()
+}
+
+// discoverActors names the actors of the steps from the first states, since fairness is assumed for each actor.
+func (d *Definition[S]) discoverActors() {
+	defer func() { _ = recover() }() // The search will meet the same panic, and report the path to it.
+	const most = 5000
+	w, states, seen := d.NewWorker(), slices.Clone(d.starts), maps.Clone(d.isStart)
+	w.unnumbered = true
+	for i := 0; i < min(len(states), most); i++ {
+		w.Next(stringBytes(states[i]), func(s *Step) {
+			if d.rules[s.Action].fair && s.Actor < 64 {
+				d.NameActors(s.Actor + 1)
+			}
+			if s.Bound == 0 && !seen[string(s.State)] {
+				states, seen[string(s.State)] = append(states, string(s.State)), true
+			}
+		})
+	}
 }
 
 // permute lists every combination of a permutation of each domain.

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync"
 	"unsafe"
@@ -23,6 +24,10 @@ type program interface {
 	acquire(drop dropped) evaluator
 	release(evaluator)
 	logSubject(drop dropped) conform.Subject
+	Guards() [][]string
+	noteCut(contract.ActionID)
+	observer(drop dropped) func(state string) outcome
+	audit(drop dropped, first map[string]outcome, r *checker.Result, symmetry bool) error
 }
 
 type evaluator interface {
@@ -44,6 +49,12 @@ func (d *Definition[S]) acquire(drop dropped) evaluator {
 }
 
 func (d *Definition[S]) release(w evaluator) { d.workers.Put(w) }
+
+func (d *Definition[S]) noteCut(action contract.ActionID) {
+	if d.rules[action].fair && !d.cutsFair.Load() {
+		d.cutsFair.Store(true)
+	}
+}
 
 // Guards returns the names of the guards of each action.
 func (d *Definition[S]) Guards() (guards [][]string) {
@@ -107,23 +118,28 @@ func (d *Definition[S]) fairness() *contract.Liveness {
 //
 //go:noinline
 func newSubject(p program, info *contract.Info, live *contract.Liveness, drop dropped) module.Subject {
-	if size := sampleSize(p, drop); size < 32 {
-		return subjectOf(&spec[[4]uint64]{program: p, info: info, drop: drop}, live)
+	first, large := map[string]outcome{}, new(largeStates)
+	if size := sampleSize(p, drop, first); size < 32 {
+		return subjectOf(&spec[[4]uint64]{p, info, drop, first, large}, live)
 	} else if size < 96 {
-		return subjectOf(&spec[[12]uint64]{program: p, info: info, drop: drop}, live)
+		return subjectOf(&spec[[12]uint64]{p, info, drop, first, large}, live)
 	}
-	return subjectOf(&spec[[32]uint64]{program: p, info: info, drop: drop}, live)
+	return subjectOf(&spec[[32]uint64]{p, info, drop, first, large}, live)
 }
 
-func sampleSize(p program, drop dropped) (size int) {
+// sampleSize also records in first the outcome of each state when it is first evaluated.
+func sampleSize(p program, drop dropped, first map[string]outcome) (size int) {
 	defer func() { _ = recover() }() // The search will meet the same panic, and report the path to it.
 	const walks, steps = 16, 64
-	w, random := p.acquire(drop), rand.New(rand.NewPCG(1, 1))
+	w, observe, random := p.acquire(drop), p.observer(drop), rand.New(rand.NewPCG(1, 1))
 	for range walks {
 		state := []byte(p.Initial()[random.IntN(len(p.Initial()))])
 		for range steps {
 			size = max(size, len(state))
 			from, n := string(state), 0
+			if _, seen := first[from]; !seen {
+				first[from] = observe(from)
+			}
 			w.Next([]byte(from), func(s *Step) {
 				if s.Bound == 0 && string(s.State) != from {
 					if n++; random.IntN(n) == 0 {
@@ -149,10 +165,25 @@ type spec[W any] struct {
 	program
 	info  *contract.Info
 	drop  dropped
-	large [64]struct {
-		sync.Mutex
-		states map[digest]string
-	}
+	first map[string]outcome
+	large *largeStates
+}
+
+type largeStates [64]struct {
+	sync.Mutex
+	states map[digest]string
+}
+
+// WithoutGuard returns the specification without one guard. It has the same states and argument numbers.
+func (s *spec[W]) WithoutGuard(action contract.ActionID, name string) checker.Spec[W] {
+	other := *s
+	other.drop = dropped{action, slices.Index(s.Guards()[action], name) + 1}
+	return &other
+}
+
+// Audit implements explore.Audited.
+func (s *spec[W]) Audit(r *checker.Result, symmetry bool) error {
+	return s.audit(s.drop, s.first, r, symmetry)
 }
 
 type digest [16]byte
@@ -225,7 +256,9 @@ func (s *spec[W]) Next(from *W, out *checker.Sink[W]) {
 	w.Next(s.unpack(from), func(step *Step) {
 		if step.Bound > 0 {
 			out.Bounded(contract.Bound(step.Bound - 1))
-			return
+			if s.noteCut(step.Action); !step.Unsafe {
+				return
+			}
 		}
 		s.pack(out.Slot(), step.State)
 		out.Commit(step.Actor, step.Instance, step.Violated, 0)

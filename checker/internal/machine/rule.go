@@ -21,6 +21,7 @@ type Rule[S any] struct {
 	fair, strong bool
 	guards       []string
 	addGuard     func(any) bool
+	stepProperty func(any) func(before, after *S, argument unsafe.Pointer) bool
 	actor        func(argument unsafe.Pointer) int // if actors is set
 	// allows evaluates one guard.
 	allows func(guard int, s *S, argument unsafe.Pointer) bool
@@ -39,6 +40,10 @@ type Arguments[S, P any] struct {
 	Choose func(*S) []P
 	// Actor, if set, returns the actor that takes the step.
 	Actor func(*P) int
+	// Positions and At, if set, replace Choose and the step, except under Worker.HeadsOnly. At gets the index of its
+	// argument, so equal arguments may have different successors.
+	Positions func(*S) []P
+	At        func(*S, int) bool
 }
 
 // AddRule adds an action.
@@ -57,9 +62,13 @@ func AddRule[S, P any](d *Definition[S], name string, args Arguments[S, P], step
 			d.NameActors(args.Actor(&a.values[i]) + 1)
 		}
 	}
-	r.addGuard, r.bind, r.argument = a.addGuard, a.bind, a.argument
+	r.addGuard, r.stepProperty, r.bind, r.argument = a.addGuard, a.stepProperty, a.bind, a.argument
 	r.actor = func(argument unsafe.Pointer) int { return args.Actor((*P)(argument)) }
-	r.allows = func(guard int, s *S, argument unsafe.Pointer) bool { return a.guards[guard](s, *(*P)(argument)) }
+	r.allows = func(guard int, s *S, argument unsafe.Pointer) bool {
+		own := new(*(*P)(argument))
+		new(value.Scratch).Detach(codec, unsafe.Pointer(own))
+		return a.guards[guard](s, *own)
+	}
 	return r
 }
 
@@ -73,6 +82,9 @@ func (r *Rule[S]) Type() reflect.Type {
 	}
 	return r.typ
 }
+
+// Listed returns the number of the action's arguments, or -1 if they depend on the state.
+func (r *Rule[S]) Listed() int { return r.listed }
 
 // Argument returns a copy of the argument of a step.
 func (r *Rule[S]) Argument(number uint32) reflect.Value { return r.argument(number) }
@@ -106,6 +118,15 @@ func (r *Rule[S]) AddGuard(name string, guard any) {
 	r.guards = append(r.guards, name)
 }
 
+// AddPostcondition adds a property of the action's steps.
+func (r *Rule[S]) AddPostcondition(name string, holds any) {
+	f := r.stepProperty(holds)
+	if f == nil {
+		r.owner.Fail("property %s of %s has type %T: want func(before, after *%s) bool, which may also take a %s", name, r.name, holds, reflect.TypeFor[S](), r.typ)
+	}
+	r.owner.AddProperty(Property[S]{Property: contract.Property{Name: name, Kind: contract.Always, Doc: "it must hold of every step of " + r.name}, rule: r, ofRule: f})
+}
+
 type action[S, P any] struct {
 	Arguments[S, P]
 	step   func(*S, P) bool
@@ -130,6 +151,20 @@ func (a *action[S, P]) addGuard(guard any) bool {
 	return true
 }
 
+func (a *action[S, P]) stepProperty(holds any) func(before, after *S, argument unsafe.Pointer) bool {
+	switch f := holds.(type) {
+	case func(*S, *S) bool:
+		return func(before, after *S, _ unsafe.Pointer) bool { return f(before, after) }
+	case func(*S, *S, P) bool:
+		return func(before, after *S, argument unsafe.Pointer) bool {
+			own := new(*(*P)(argument))
+			new(value.Scratch).Detach(a.codec, unsafe.Pointer(own))
+			return f(before, after, *own)
+		}
+	}
+	return nil
+}
+
 func (a *action[S, P]) argument(number uint32) reflect.Value {
 	a.mu.RLock()
 	defer a.mu.RUnlock()
@@ -151,21 +186,32 @@ func (a *action[S, P]) number(encoded []byte) uint32 {
 	return n
 }
 
-// guarded returns the step with its guards, and with a private copy of a mutable argument.
+// guarded returns the step with its guards. Each gets a private copy of the state and of the argument.
 func (a *action[S, P]) guarded(w *Worker[S], id contract.ActionID) func(*S, P) bool {
-	if len(a.guards) == 0 && !a.codec.Deep() {
+	deep := a.codec.Deep()
+	if len(a.guards) == 0 && !deep {
 		return a.step
 	}
 	own := new(P)
-	return func(s *S, p P) bool {
+	private := func(p P) P {
 		*own = p
 		w.scratch.Detach(a.codec, unsafe.Pointer(own))
+		return *own
+	}
+	return func(s *S, p P) bool {
 		for i, guard := range a.guards {
-			if (w.dropped != dropped{id, i + 1}) && !guard(s, *own) {
+			if (w.dropped == dropped{id, i + 1}) {
+				continue
+			}
+			if deep && !guard(s, private(p)) || !deep && !guard(s, p) {
 				return false
 			}
+			w.copyTo(s)
 		}
-		return a.step(s, *own)
+		if deep {
+			p = private(p)
+		}
+		return a.step(s, p)
 	}
 }
 
@@ -199,9 +245,16 @@ func (a *action[S, P]) bind(w *Worker[S], id contract.ActionID) func() {
 	known := map[string]uint32{}
 	var encoded []byte
 	return func() {
-		list := a.Choose(w.copyTo(&w.source))
+		choose, byIndex := a.Choose, a.At != nil && !w.HeadsOnly
+		if byIndex {
+			choose = a.Positions
+		}
+		list := choose(w.copyTo(&w.source))
 		for i := range list {
-			if w.accept != nil && !w.accept(unsafe.Pointer(&list[i])) || !step(w.copyTo(&w.work), list[i]) {
+			if w.accept != nil && !w.accept(unsafe.Pointer(&list[i])) {
+				continue
+			}
+			if s := w.copyTo(&w.work); byIndex && !a.At(s, i) || !byIndex && !step(s, list[i]) {
 				continue
 			}
 			n, ok := uint32(0), w.unnumbered

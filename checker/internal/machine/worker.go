@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"reflect"
+	"slices"
 	"unsafe"
 
 	"github.com/quorate/quorate/checker/contract"
@@ -14,10 +15,12 @@ import (
 type Step struct {
 	contract.Instance
 	Actor int
-	// State is the encoded successor, unless Bound is set.
+	// State is the encoded successor.
 	State []byte
 	// Bound is the 1-based index of the bound that excludes the step from the model.
-	Bound    int
+	Bound int
+	// Unsafe is set if a step that a bound excludes violates a property, or leads to a state that does.
+	Unsafe   bool
 	Violated contract.Props
 	argument unsafe.Pointer
 }
@@ -32,23 +35,26 @@ type dropped struct {
 type Worker[S any] struct {
 	parent, work  S
 	source, other S
+	after         S // a copy of the successor
 	d             *Definition[S]
 	deep, plain   bool // plain: steps need no further checks
 	unnumbered    bool // steps need no Args
-	dropped       dropped
-	accept        func(argument unsafe.Pointer) bool // if set, chooses the arguments to try
-	scratch       value.Scratch
-	rules         []func()
-	emit          func(*Step)
-	step          Step
-	best          []byte
+	// HeadsOnly restricts the losses of a FIFO network to the heads of its queues.
+	HeadsOnly bool
+	dropped   dropped
+	accept    func(argument unsafe.Pointer) bool // if set, chooses the arguments to try
+	scratch   value.Scratch
+	rules     []func()
+	emit      func(*Step)
+	step      Step
+	best      []byte
 }
 
 // NewWorker returns a worker for the definition. Build must have succeeded.
 func (d *Definition[S]) NewWorker() *Worker[S] {
 	w := &Worker[S]{d: d, deep: d.codec.Deep(), plain: len(d.bounds) == 0}
 	for _, p := range d.properties {
-		w.plain = w.plain && p.Step == nil
+		w.plain = w.plain && p.State != nil
 	}
 	for id, r := range d.rules {
 		w.rules = append(w.rules, r.bind(w, contract.ActionID(id)))
@@ -89,19 +95,49 @@ func (w *Worker[S]) commit(action contract.ActionID, args uint32, actor int, arg
 	w.emit(s)
 }
 
+// successor returns a private copy of the state after a step.
+func (w *Worker[S]) successor(s *Step) *S {
+	if w.d.codec.Pointers() { // Decoding also sorts collections and makes nil maps.
+		w.scratch.Decode(s.State, w.d.codec, unsafe.Pointer(&w.after))
+	} else {
+		w.after = w.work
+	}
+	return &w.after
+}
+
 func (w *Worker[S]) checkStep(s *Step) {
-	s.Bound, s.Violated = 0, 0
+	s.Bound, s.Violated, s.Unsafe = 0, 0, false
 	for i, b := range w.d.bounds {
-		if !b.holds(&w.work) {
+		if !b.holds(w.successor(s)) {
 			s.Bound = i + 1
+			w.checkExcluded(s)
 			return
 		}
 	}
+	s.Violated = w.violatedBy(s)
+}
+
+// violatedBy returns the step invariants that a step violates.
+func (w *Worker[S]) violatedBy(s *Step) (violated contract.Props) {
 	for i := range w.d.properties {
-		if p := &w.d.properties[i]; p.Step != nil && !p.Step(w.copyTo(&w.other), &w.work) {
-			s.Violated |= 1 << i
+		if p := &w.d.properties[i]; p.Step != nil && !p.Step(w.copyTo(&w.other), w.successor(s)) ||
+			p.rule == w.d.rules[s.Action] && !p.ofRule(w.copyTo(&w.other), w.successor(s), s.argument) {
+			violated |= 1 << i
 		}
 	}
+	return violated
+}
+
+// checkExcluded checks the first step beyond a bound, so that a bound cannot hide a violation by excluding it.
+func (w *Worker[S]) checkExcluded(s *Step) {
+	defer func() { _ = recover() }() // A property may rely on the bound, for example to index an array.
+	s.Violated = w.violatedBy(s)
+	violates := s.Violated != 0
+	for i := 0; i < len(w.d.properties) && !violates; i++ {
+		p := &w.d.properties[i]
+		violates = p.State != nil && p.Kind == contract.Invariant && !p.Terminal && !p.State(w.successor(s))
+	}
+	s.Unsafe = violates && !slices.ContainsFunc(w.d.bounds, func(b predicate[S]) bool { return !b.holds(w.copyTo(&w.other)) })
 }
 
 // Check returns the invariants that a state violates, and the goals that it reaches.

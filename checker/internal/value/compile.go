@@ -93,6 +93,9 @@ type domain struct {
 // Deep reports whether a copy by assignment shares mutable memory with the original.
 func (c *Codec) Deep() bool { return c.deep }
 
+// Pointers reports whether the type has strings, slices, maps or collections.
+func (c *Codec) Pointers() bool { return c.pointers }
+
 // Compile returns the codec of a type, or an error that names the field which cannot be part of a
 // state. With domains, the codec can also permute their values; the encoding is the same.
 func Compile(t reflect.Type, domains ...Domain) (*Codec, error) {

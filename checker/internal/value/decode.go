@@ -2,6 +2,7 @@ package value
 
 import (
 	"encoding/binary"
+	"math/rand/v2"
 	"reflect"
 	"unsafe"
 )
@@ -85,6 +86,10 @@ func (s *Scratch) decodeComposite(b []byte, o *op, p unsafe.Pointer) []byte {
 		(*collection)(p).order, b = Order(b[0]-1), b[1:]
 		fallthrough
 	case opSlice:
+		if s.Strict && b[0] == 0x80 && b[1] == 0 {
+			*(*slice)(p) = slice{data: unsafe.Pointer(new(uint64))}
+			return b[2:]
+		}
 		n, b = uvarint(b)
 		*(*slice)(p) = s.allocate(o, int(n))
 		p = (*slice)(p).data
@@ -139,6 +144,9 @@ func (s *Scratch) Detach(c *Codec, p unsafe.Pointer) {
 			old := *(*slice)(q)
 			list := s.allocate(o, old.len)
 			if *(*slice)(q) = list; old.len == 0 {
+				if s.Strict {
+					(*slice)(q).data = old.data
+				}
 				continue
 			}
 			if size := old.len * int(o.elem.size); o.elem.pointers {
@@ -181,5 +189,22 @@ func (s *Scratch) detachMap(o *op, m reflect.Value) {
 			own.SetMapIndex(key, elem.Elem())
 		}
 	}
+	if s.Strict && own.Len() > 1 {
+		own, s.Shuffled = shuffled(own), true
+	}
 	m.Set(own)
+}
+
+// shuffled returns a map with the same entries, inserted in a random order. Go iterates over a small map in a
+// rotation of that order, and mostly starts at its first entry.
+func shuffled(m reflect.Value) reflect.Value {
+	var entries [][2]reflect.Value
+	for key, elem := range m.Seq2() {
+		entries = append(entries, [2]reflect.Value{key, elem})
+	}
+	other := reflect.MakeMap(m.Type())
+	for _, i := range rand.Perm(len(entries)) {
+		other.SetMapIndex(entries[i][0], entries[i][1])
+	}
+	return other
 }

@@ -13,6 +13,10 @@ import (
 type Scratch struct {
 	// Permutation, if set, maps each value of each domain to its new position.
 	Permutation [][]int
+	// Strict keeps an empty slice distinct from a nil one, and copies the entries of maps in a random order.
+	Strict bool
+	// Shuffled is set when a map of several entries is copied under Strict.
+	Shuffled bool
 
 	items   []item
 	sorted  []byte
@@ -76,6 +80,9 @@ func (s *Scratch) appendComposite(b []byte, c *Codec, o *op, p unsafe.Pointer) [
 		return s.appendElements(b, c, o, p, o.n)
 	case opSlice:
 		list := (*slice)(p)
+		if s.Strict && list.len == 0 && list.data != nil {
+			return append(b, 0x80, 0) // a longer encoding of the length 0
+		}
 		return s.appendElements(binary.AppendUvarint(b, uint64(list.len)), c, o, list.data, list.len)
 	case opCollection:
 		return s.appendCollection(b, o, (*collection)(p))

@@ -1,6 +1,7 @@
 package value
 
 import (
+	"encoding/base64"
 	"fmt"
 	"reflect"
 	"strconv"
@@ -33,6 +34,9 @@ func Matches(v reflect.Value, logged gjson.Result) bool {
 	switch k := v.Kind(); {
 	case logged.Type == gjson.String && !wraps:
 		s, named := v.Interface().(fmt.Stringer)
+		if k == reflect.Slice && v.Type().Elem().Kind() == reflect.Uint8 && base64.StdEncoding.EncodeToString(v.Bytes()) == logged.Str {
+			return true // as encoding/json writes bytes
+		}
 		return k == reflect.String && v.String() == logged.Str || named && s.String() == logged.Str
 	case logged.Type == gjson.Number:
 		return matchesNumber(v, logged)

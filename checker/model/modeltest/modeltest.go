@@ -35,18 +35,34 @@ func Check[S any](t testing.TB, m *model.Model[S]) *model.Result {
 	case err != nil:
 		t.Fatalf("%v\n\n%s", err, r)
 	default:
-		t.Logf("%s holds: %d states", r.Safety.Spec, r.Safety.Distinct)
+		cut := ""
+		for _, b := range r.Safety.Bounds {
+			if b.States > 0 {
+				cut += fmt.Sprintf("; the bound %s cut steps from %d of them", b.Name, b.States)
+			}
+		}
+		t.Logf("%s holds: %d states%s", r.Safety.Spec, r.Safety.Distinct, cut)
 	}
 	return r
 }
 
 func contextOf(t testing.TB) (context.Context, context.CancelFunc) {
-	if limited, ok := t.(interface{ Deadline() (time.Time, bool) }); ok {
-		if deadline, ok := limited.Deadline(); ok {
-			return context.WithDeadline(t.Context(), deadline.Add(-time.Until(deadline)/10))
-		}
+	if end, _ := deadline(t); !end.IsZero() {
+		return context.WithDeadline(t.Context(), end)
 	}
 	return context.WithCancel(t.Context())
+}
+
+// deadline returns a time shortly before the test's deadline, if it has one, and reports whether the test runs in a
+// synctest bubble.
+func deadline(t testing.TB) (end time.Time, inBubble bool) {
+	defer func() { inBubble = recover() != nil }() // Deadline panics in a bubble.
+	if limited, ok := t.(interface{ Deadline() (time.Time, bool) }); ok {
+		if at, ok := limited.Deadline(); ok {
+			end = at.Add(-time.Until(at) / 10)
+		}
+	}
+	return end, false
 }
 
 func definition[S any](t testing.TB, m *model.Model[S]) *machine.Definition[S] {
@@ -60,7 +76,7 @@ func definition[S any](t testing.TB, m *model.Model[S]) *machine.Definition[S] {
 
 // Logs holds the logs of one run: either one for each process, or a single combined log.
 //
-// A log has JSON lines, as from slog.NewJSONHandler. A line whose message names an action is an event
+// A log has JSON lines, as slog, zap, zerolog and logrus write them. A line whose message names an action is an event
 // of that action; other lines are skipped and counted. Each attribute of an event is compared with
 // the first of these that has its name, ignoring case and underscores:
 //
@@ -70,9 +86,10 @@ func definition[S any](t testing.TB, m *model.Model[S]) *machine.Definition[S] {
 //   - a field of the state after the step;
 //   - a field of the received message, which the group "body" names unambiguously.
 //
-// If an unknown message or attribute is one letter away from a name that the log never uses, there is
-// no verdict. Values that an event omits are unconstrained. The model's bounds do not apply, but its invariants and
-// step invariants do.
+// The attributes of a group that names none of these are compared like the others. There is no verdict if an
+// attribute names a part of the state but cannot be compared, or if a message or attribute looks misspelled. Values
+// that an event omits are unconstrained. The model's bounds do not apply, but its invariants and step invariants do,
+// also to hidden steps. A last line that was cut off is skipped with a warning.
 // A single log may instead be a trace in the Informal Trace Format, of at most 64 MiB.
 type Logs struct {
 	Files   []string
@@ -81,7 +98,7 @@ type Logs struct {
 	Hidden []string
 	// Stutter are messages that report the state without taking a step.
 	Stutter []string
-	// Ignore lists unknown messages and attributes that are not misspellings.
+	// Ignore lists messages, attributes and groups that need not be checked. It has no effect on names that are compared.
 	Ignore []string
 	// Skew is how far the timestamps of different logs may be off. Events that are closer than that
 	// may have happened in any order.
@@ -89,6 +106,11 @@ type Logs struct {
 	// MaxCandidates limits the number of states that the program may be in at one time. If it is exceeded, there is
 	// no verdict. 0 means 100,000.
 	MaxCandidates int
+	// AllowEmpty accepts a log without events. Unordered accepts several logs whose events have no time, or all the
+	// same time, if some merge of them fits. Otherwise there is no verdict.
+	AllowEmpty, Unordered bool
+	// Strict gives no verdict if an attribute that Ignore does not list was not compared, or a last line is cut off.
+	Strict bool
 }
 
 // Errors of [Validate].
@@ -128,7 +150,10 @@ func Validate[S any](ctx context.Context, m *model.Model[S], logs Logs) (string,
 	for i, r := range logs.Readers {
 		all = append(all, conform.Log{Name: fmt.Sprint("log", i+1), Reader: r})
 	}
-	o := conform.Options{Hidden: logs.Hidden, Stutter: logs.Stutter, Ignore: logs.Ignore, Skew: logs.Skew, MaxCandidates: logs.MaxCandidates}
+	o := conform.Options{
+		Hidden: logs.Hidden, Stutter: logs.Stutter, Ignore: logs.Ignore, Skew: logs.Skew, MaxCandidates: logs.MaxCandidates,
+		AllowEmpty: logs.AllowEmpty, Unordered: logs.Unordered, Strict: logs.Strict,
+	}
 	if len(all) == 1 && conform.IsTrace(&all[0]) {
 		return replay(ctx, d.Subject(0, 0), all[0], o)
 	}

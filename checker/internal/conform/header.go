@@ -1,0 +1,99 @@
+package conform
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/tidwall/gjson"
+)
+
+// takeHeader removes the attributes that the logger itself wrote, and returns the message. These are the layouts:
+//
+//	slog     {"time":…,"level":…,"source":{…},"msg":…, attributes}
+//	zap      {"level":…,"ts":…,"logger":…,"caller":…,"msg":…, attributes, "stacktrace":…}
+//	zerolog  {"level":…, attributes, "time":…,"caller":…,"message":…}
+//	logrus   all keys sorted, with the prefix "fields." on attributes named like its own
+//
+// A program may use the same names for its own attributes, so their position and value decide.
+func (e *event) takeHeader(timed bool) (message string, err error) {
+	all := e.attributes
+	msg := slices.IndexFunc(all, func(a attribute) bool { return a.key == "msg" })
+	last := len(all) - 1
+	zerolog := last >= 0 && all[last].key == "message" && (msg < 0 || all[msg].value.Type != gjson.String)
+	if zerolog {
+		msg = last
+	} else if msg < 0 {
+		msg = slices.IndexFunc(all, func(a attribute) bool { return a.key == "message" })
+	}
+	if msg < 0 {
+		return "", nil
+	}
+	message = all[msg].value.Str
+	clock := e.findTime(msg)
+	if clock < 0 && !zerolog {
+		clock = slices.IndexFunc(all[:msg], func(a attribute) bool { return a.key == "time" })
+		if clock >= 0 && timed {
+			return "", fmt.Errorf("the time %.40s is neither in RFC 3339 format nor a Unix time", all[clock].value.Raw)
+		}
+	}
+	e.attributes = all[:0]
+	leveled := false
+	for i, a := range all {
+		switch {
+		case i == msg || i == clock:
+		case a.key == "level" && i < msg && !leveled:
+			leveled = true
+		case (a.key == "source" || a.key == "logger") && i < msg && !zerolog:
+		case (a.key == "caller" || a.key == "file" || a.key == "stacktrace") && strings.Contains(a.value.Str, ".go:"):
+		default:
+			a.key = strings.TrimPrefix(a.key, "fields.")
+			e.attributes = append(e.attributes, a)
+		}
+	}
+	return message, nil
+}
+
+// findTime sets the event's time, and returns the index of its attribute or -1. It prefers one before the message.
+func (e *event) findTime(msg int) int {
+	for _, before := range []bool{true, false} {
+		for _, key := range []string{"time", "ts", "timestamp", "@timestamp"} {
+			for i, a := range e.attributes {
+				if a.key != key || i < msg != before {
+					continue
+				}
+				if at, ok := parseTime(a.value); ok {
+					e.time = at
+					return i
+				}
+			}
+		}
+	}
+	return -1
+}
+
+// parseTime parses a date, or a Unix time since 1973 in seconds, milliseconds, microseconds or nanoseconds.
+func parseTime(v gjson.Result) (time.Time, bool) {
+	if v.Type == gjson.Number {
+		switch {
+		case v.Num < 1e8:
+			return time.Time{}, false
+		case v.Num >= 1e17:
+			return time.Unix(0, v.Int()), true
+		}
+		unit := int64(time.Second)
+		for limit := 1e11; v.Num >= limit; limit *= 1000 {
+			unit /= 1000
+		}
+		whole, fraction := math.Modf(v.Num)
+		return time.Unix(0, int64(whole)*unit+int64(fraction*float64(unit))), true
+	}
+	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05Z0700", "2006-01-02 15:04:05Z07:00", time.DateTime} {
+		if at, err := time.Parse(layout, v.Str); err == nil {
+			return at, true
+		}
+	}
+	return time.Time{}, false
+}

@@ -1,0 +1,115 @@
+package conform
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/checker/internal/value"
+)
+
+// qualify withdraws an acceptance that rests on something that was not checked.
+func (r *run) qualify(result *Result, usedActions []bool) *Result {
+	r.checkStreams()
+	var unused []string
+	for i, name := range r.Actions() {
+		if !usedActions[i] {
+			unused = append(unused, name)
+		}
+	}
+	for _, message := range slices.Sorted(maps.Keys(result.Skipped)) {
+		if name := similar(message, unused); name != "" && !slices.Contains(r.options.Ignore, message) {
+			r.withdraw("the message %q was not checked, and may be a misspelling of %q: correct it, or list it as ignored", message, name)
+		}
+	}
+	r.checkAttributes()
+	return result
+}
+
+func (r *run) withdraw(format string, args ...any) {
+	r.result.Verdict = NoVerdict
+	r.result.Explanation += "  " + fmt.Sprintf(format, args...) + "\n"
+}
+
+func (r *run) checkStreams() {
+	var filled []*stream
+	for _, s := range r.streams {
+		if s.first+len(s.events) > 0 {
+			filled = append(filled, s)
+		} else if !r.options.AllowEmpty {
+			r.withdraw("%s has no events: check that it is the right log, or allow empty logs", s.name)
+		}
+		if text := fmt.Sprintf("%s:%d: the last line is cut off, and was skipped", s.name, s.line); s.torn && r.options.Strict {
+			r.withdraw("%s", text)
+		} else if s.torn {
+			r.result.Warnings = append(r.result.Warnings, text)
+		}
+	}
+	if len(filled) < 2 || r.options.Unordered {
+		return
+	}
+	constant := r.options.Skew == 0
+	for _, s := range filled {
+		if s.untimed > 0 {
+			r.withdraw(`%s:%d has no "time", "ts" or "timestamp", so the logs were merged in any order that fits: log the time, or allow unordered logs`, s.name, s.untimed)
+		}
+		constant = constant && s.untimed == 0 && s.from.Equal(s.to) && s.from.Equal(filled[0].from)
+	}
+	if constant {
+		r.withdraw("all events have the same time, so the logs were merged in any order that fits: log a finer time, or allow unordered logs")
+	}
+}
+
+func (r *run) checkAttributes() {
+	var fields []string
+	for _, field := range r.Describe(r.Initial()[0]) {
+		fields = append(fields, strings.FieldsFunc(field.Path, func(c rune) bool { return strings.ContainsRune(".[] ", c) })...)
+	}
+	for _, u := range r.uses() {
+		if r.keys[u].compared || slices.Contains(r.options.Ignore, u.key) {
+			continue
+		}
+		names := slices.Clone(fields)
+		if a, ok := r.Subject.(Arguments); ok {
+			names = append(names, a.Names(u.action)...)
+		}
+		names = slices.DeleteFunc(names, func(name string) bool {
+			return slices.ContainsFunc(r.keys[u].beside, func(a attribute) bool { return value.Fold(a.key) == value.Fold(name) })
+		})
+		last := value.Fold(u.key[strings.LastIndexByte(u.key, '.')+1:])
+		switch name := similar(u.key, names); {
+		case slices.ContainsFunc(fields, func(field string) bool { return value.Fold(field) == last }):
+			r.withdraw("the attribute %q of %s names a part of the state, but was not compared: add a view of that name, or list it as ignored", u.key, r.actionName(u.action))
+		case name != "":
+			r.withdraw("the attribute %q was not checked, and may be a misspelling of %q: correct it, or list it as ignored", u.key, name)
+		case r.options.Strict:
+			r.withdraw("the attribute %q of %s was not compared: add a view of that name, or list it as ignored", u.key, r.actionName(u.action))
+		}
+	}
+}
+
+// similar returns a name that is one edit away from unknown, or "".
+func similar(unknown string, names []string) string {
+	for _, name := range names {
+		if oneEdit(value.Fold(unknown), value.Fold(name)) {
+			return name
+		}
+	}
+	return ""
+}
+
+// oneEdit reports whether two names of at least four letters differ by one inserted, replaced or
+// transposed letter.
+func oneEdit(a, b string) bool {
+	if min(len(a), len(b)) < 4 {
+		return false
+	}
+	for a != "" && b != "" && a[0] == b[0] {
+		a, b = a[1:], b[1:]
+	}
+	for a != "" && b != "" && a[len(a)-1] == b[len(b)-1] {
+		a, b = a[:len(a)-1], b[:len(b)-1]
+	}
+	return max(len(a), len(b)) == 1 || len(a) == 2 && len(b) == 2 && a[0] == b[1] && a[1] == b[0]
+}

@@ -1,0 +1,167 @@
+package machine
+
+import (
+	"cmp"
+	"fmt"
+	"hash/maphash"
+	"math/bits"
+	"slices"
+	"strings"
+	"unsafe"
+
+	"github.com/quorate/quorate/checker"
+	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/internal/explore"
+	"github.com/quorate/quorate/checker/report"
+)
+
+const (
+	// smallModel is the largest number of states for which a pass is confirmed by a second search.
+	smallModel = 20_000
+	// maxAudited limits the second search, which may find more states because it does not use symmetry.
+	maxAudited = 200_000
+	// A state is evaluated again up to maxRepeats times, and a model about repeatBudget times in all. Go starts at the
+	// same key of a map of two entries seven times out of eight.
+	maxRepeats   = 128
+	repeatBudget = 20_000
+	// mapRepeats is the least number of repeats for a state that holds a map of several entries.
+	mapRepeats = 8
+)
+
+// outcome summarizes the results of all functions of a model for one state.
+type outcome struct {
+	steps             uint64 // the sum of the hashes of the steps
+	violated, reached contract.Props
+	atoms             contract.Atoms
+}
+
+var stepSeed = maphash.MakeSeed()
+
+// observe evaluates everything in a state, and calls visit, if set, with each step that a search would take.
+func (w *Worker[S]) observe(state string, visit func(*Step)) (o outcome) {
+	o.violated, o.reached = w.Check(stringBytes(state))
+	if len(w.d.atoms) > 0 {
+		o.atoms = w.atoms(stringBytes(state))
+	}
+	w.Next(stringBytes(state), func(s *Step) {
+		o.steps += maphash.Bytes(stepSeed, s.State) * (uint64(s.Action)<<8 | uint64(s.Bound)<<1 | 1)
+		if s.Bound == 0 || s.Unsafe {
+			if o.violated |= s.Violated; visit != nil {
+				visit(s)
+			}
+		}
+	})
+	return o
+}
+
+func (d *Definition[S]) auditor(drop dropped) *Worker[S] {
+	w := d.NewWorker()
+	w.dropped, w.unnumbered = drop, true
+	return w
+}
+
+func (d *Definition[S]) observer(drop dropped) func(state string) outcome {
+	w := d.auditor(drop)
+	return func(state string) outcome { return w.observe(state, nil) }
+}
+
+// audit returns an error if the pass r rests on a false assumption: that the model's functions depend only on the
+// state, that its symmetry is valid, or that it does not distinguish nil from empty slices. first holds the earliest
+// outcomes of some states.
+func (d *Definition[S]) audit(drop dropped, first map[string]outcome, r *checker.Result, symmetry bool) (err error) {
+	defer explore.Recover(&err)
+	w := d.auditor(drop)
+	for state, was := range first {
+		if w.observe(state, nil) != was {
+			return d.unrepeatable(w, state)
+		}
+	}
+	if r.Distinct > smallModel {
+		return nil
+	}
+	expected := int(r.Distinct)
+	if symmetry {
+		expected = min(expected*len(d.permutations), maxAudited)
+	}
+	var holding, reached contract.Props
+	for i, p := range d.properties {
+		verdict := func(v string) bool {
+			return slices.ContainsFunc(r.Properties, func(q report.PropertyResult) bool { return q.Name == p.Name && q.Verdict == v })
+		}
+		holding |= contract.Props(1 << i).If(verdict("holds"))
+		reached |= contract.Props(1 << i).If(verdict("reached"))
+	}
+	w.scratch.Strict = true
+	var states []string
+	seen := map[string]bool{}
+	add := func(s *Step) {
+		if !seen[string(s.State)] {
+			states = append(states, string(s.State))
+			seen[states[len(states)-1]] = true
+		}
+	}
+	for i := range d.initial {
+		add(&Step{State: w.scratch.Append(nil, d.codec, unsafe.Pointer(&d.initial[i]))})
+	}
+	for i := 0; i < len(states); i++ {
+		if i == min(4*expected+1000, maxAudited) {
+			return nil
+		}
+		w.scratch.Shuffled = false
+		o := w.observe(states[i], add)
+		repeats := min(repeatBudget/expected, maxRepeats)
+		if w.scratch.Shuffled {
+			repeats = max(repeats, mapRepeats)
+		}
+		for range repeats {
+			if w.observe(states[i], nil) != o {
+				return d.unrepeatable(w, states[i])
+			}
+		}
+		if wrong := o.violated & holding; wrong != 0 {
+			return d.unconfirmed(wrong, "is violated in or after the state "+d.text(w, states[i]), symmetry)
+		}
+		reached &^= o.reached
+	}
+	if reached != 0 {
+		return d.unconfirmed(reached, "is never reached", symmetry)
+	}
+	return nil
+}
+
+func (d *Definition[S]) text(w *Worker[S], state string) string {
+	w.load(stringBytes(state))
+	var parts []string
+	for _, f := range d.Describe(d.Encode(&w.parent)) {
+		parts = append(parts, f.Path+": "+f.Value)
+	}
+	return "{" + strings.Join(parts, ", ") + "}"
+}
+
+// unrepeatable returns the error for a state with two outcomes. It names the action if it can see it vary again.
+func (d *Definition[S]) unrepeatable(w *Worker[S], state string) error {
+	var before []uint64
+	culprit := ""
+	for i := 0; i < maxRepeats && culprit == ""; i++ {
+		sums := make([]uint64, len(d.rules))
+		w.observe(state, func(s *Step) { sums[s.Action] += maphash.Bytes(stepSeed, s.State) })
+		for a := range before {
+			if sums[a] != before[a] {
+				culprit = "action " + d.rules[a].name
+			}
+		}
+		before = sums
+	}
+	return explore.ModelErrorf("%s: two calls of %s give different results for the same state: it must be deterministic, so do not depend "+
+		"on the order of a map, use random numbers or the clock, or write to a captured variable\n  the state: %s",
+		d.name, cmp.Or(culprit, "an action or property"), d.text(w, state))
+}
+
+func (d *Definition[S]) unconfirmed(properties contract.Props, finding string, symmetry bool) error {
+	name := d.properties[bits.TrailingZeros64(uint64(properties))].Name
+	cause := "the model distinguishes a nil slice from an empty one, which the checker stores as nil: test len, or add a bool to the state"
+	if symmetry {
+		cause = fmt.Sprintf("invalid symmetry. %s. Otherwise, %s", explore.SymmetryAdvice, cause)
+	}
+	return explore.ModelErrorf("%s: in a search that merges no states, %s %s: %s", d.name, name, finding, cause)
+}

@@ -1,0 +1,123 @@
+package model_test
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/checker"
+	"github.com/quorate/quorate/checker/command"
+	"github.com/quorate/quorate/checker/model"
+	"github.com/quorate/quorate/checker/module"
+)
+
+type mixed struct {
+	N     int
+	Reply []int
+	Table map[int]bool
+	Marks [2]bool `model:"by=Actor"`
+	Net   model.Network[[]int]
+}
+
+func netOf(s *mixed) *model.Network[[]int] { return &s.Net }
+
+func TestNoFalsePass(t *testing.T) {
+	// Each model counts to 3,000, beyond the states that the search itself evaluates twice.
+	const late = 3000
+	for want, change := range map[string]func(*model.Model[mixed]){
+		"distinguishes a nil slice": func(m *model.Model[mixed]) {
+			m.Action("Reply", func(s *mixed) bool { s.Reply = []int{}; return true })
+			m.Invariant("NoReply", func(s *mixed) bool { return s.Reply == nil })
+		},
+		"violates Small": func(m *model.Model[mixed]) {
+			m.Bound("small", func(s *mixed) bool { return s.N < 5 })
+			m.Invariant("Small", func(s *mixed) bool { return s.N < 5 })
+		},
+		"action Pick": func(m *model.Model[mixed]) {
+			m.Action("Pick", func(s *mixed) bool {
+				for key := range s.Table {
+					s.Marks[key] = true
+					break
+				}
+				return s.N > late-10
+			})
+		},
+		"write to a captured variable": func(m *model.Model[mixed]) {
+			seen := map[int]bool{}
+			m.Action("Look", func(s *mixed) bool { s.Marks[0] = seen[s.N]; seen[s.N] = true; return s.N == 2 })
+		},
+		"invalid symmetry": func(m *model.Model[mixed]) {
+			model.Action(m, "Mark", model.Range[model.Actor](2), func(s *mixed, a model.Actor) bool {
+				was := s.Marks
+				s.Marks[a] = true
+				return s.N == late && was == [2]bool{}
+			})
+			m.Invariant("NotOnlyFirst", func(s *mixed) bool { return s.Marks != [2]bool{true, false} })
+			model.Symmetric(m, model.Range[model.Actor](2))
+		},
+		"has in no initial state": func(m *model.Model[mixed]) {
+			m.Action("Break", func(s *mixed) bool { s.Net.Lossy = true; return true })
+			model.Receive(m, "Get", netOf, func(*mixed, model.Envelope[[]int]) bool { return true })
+		},
+		"became FIFO": func(m *model.Model[mixed]) {
+			m.Action("Order", func(s *mixed) bool { s.Net.Send(0, 1, nil); s.Net.FIFO = true; return true })
+			model.Receive(m, "Get", netOf, func(*mixed, model.Envelope[[]int]) bool { return true })
+		},
+		"violates GotZero": func(m *model.Model[mixed]) {
+			m.Action("Send", func(s *mixed) bool { body := []int{0}; s.Net.Send(0, 1, body); body[0] = 1; return s.Net.Len() == 1 })
+			model.Receive(m, "Get", netOf, func(s *mixed, e model.Envelope[[]int]) bool { s.Marks[0] = e.Body[0] == 0; return true })
+			m.Invariant("GotZero", func(s *mixed) bool { return !s.Marks[0] })
+		},
+	} {
+		m := model.New("mixed", mixed{Table: map[int]bool{0: true, 1: true}})
+		m.Action("Count", func(s *mixed) bool { s.N++; return s.N <= late })
+		m.Invariant("Natural", func(s *mixed) bool { return s.N >= 0 })
+		change(m)
+		_, err := m.Check(checker.Options{Workers: 1})
+		require.ErrorContains(t, err, want)
+	}
+}
+
+// The receiver is named by no tag or argument, the bound cuts only an unfair action, and a crash drops messages.
+func TestLivenessWithoutFalseAlarms(t *testing.T) {
+	m := model.New("ping", mixed{})
+	model.Action(m, "Send", []model.Actor{0}, func(s *mixed, a model.Actor) bool { s.Net.Send(a, 3, nil); s.N++; return true })
+	m.Action("Crash", func(s *mixed) bool { s.Net.Drop(func(e model.Envelope[[]int]) bool { return e.To == 3 }); return true })
+	model.Receive(m, "Get", netOf, func(*mixed, model.Envelope[[]int]) bool { return true }).Fair()
+	m.Bound("sent", func(s *mixed) bool { return s.N <= 2 })
+	m.Stabilizes("Drains", func(s *mixed) bool { return s.Net.Len() == 0 })
+	m.StepInvariant("Grows", func(before, after *mixed) bool { return after.N >= before.N })
+	r, err := m.Check(checker.Options{})
+	require.NoError(t, err, "%v", r)
+	require.Equal(t, []string{"sent"}, r.Liveness.Within)
+}
+
+// Without its guard, the model has larger states and numbers its arguments differently.
+func TestWhyWithAGuardThatLimitsAQueue(t *testing.T) {
+	for _, job := range []string{"order", strings.Repeat("x", 300)} {
+		build := func(*model.Config) *model.Model[[]string] {
+			m := model.New("queue", []string{})
+			model.Choice(m, "Put", func(*[]string) []string { return []string{job} }, func(s *[]string, job string) bool { *s = append(*s, job); return true }).
+				When("Room", func(s *[]string) bool { return len(*s) < 2 })
+			return m
+		}
+		var out bytes.Buffer
+		p := &command.Program{Name: "p", Modules: []*module.Module{model.Module(build)}}
+		require.Zero(t, p.Run(t.Context(), strings.Fields("why -model queue Put"), &out, &out), "%s", &out)
+		require.Contains(t, out.String(), "Room")
+	}
+}
+
+func TestEnsures(t *testing.T) {
+	m := model.New("counter", 0)
+	m.Action("Reset", func(n *int) bool { *n = 0; return true })
+	model.Action(m, "Add", []int{1, 2}, func(n *int, k int) bool { *n = min(*n+k, 3); return true }).
+		Ensures("Exact", func(before, after *int, k int) bool { return *after == *before+k })
+	m.Describe("Exact", "nothing is lost")
+	r, err := m.Check(checker.Options{})
+	require.ErrorContains(t, err, "violates Exact")
+	require.Len(t, r.Safety.Violations[0].Trace, 3)
+	require.Contains(t, r.String(), "nothing is lost")
+}
