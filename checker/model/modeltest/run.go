@@ -18,32 +18,21 @@ type Run[S any] struct {
 	// Initial is the state that the path starts in.
 	Initial *S
 
-	d           *machine.Definition[S]
-	handlers    map[string]reflect.Value
-	comparisons []func(*S) error
-	cleanups    []func()
-	mistake     error // an error in the test's own setup
+	d                 *machine.Definition[S]
+	options           Options
+	handlers, results map[string]reflect.Value
+	comparisons       []func(*S) error
+	cleanups          []func()
+	mistake           error // an error in the test's own setup
 }
 
 // On sets the function that performs an action on the implementation. It takes the action's
 // argument, if there is one, and may return an error to fail the test. Every action needs one; for
 // an action that the implementation does not notice, use func() {}.
 func (r *Run[S]) On(action string, perform any) {
-	i := slices.IndexFunc(r.d.Rules(), func(rule *machine.Rule[S]) bool { return rule.Name() == action })
-	if i < 0 {
-		r.mistake = fmt.Errorf("On(%q): the model has no such action; it has %q", action, r.d.Info().Actions)
-		return
+	if r.rule("On", action) != nil {
+		r.handlers[action] = reflect.ValueOf(perform)
 	}
-	f, arg := reflect.ValueOf(perform), r.d.Rules()[i].Type()
-	if f.Kind() != reflect.Func || f.Type().NumIn() > 1 || f.Type().NumIn() == 1 && f.Type().In(0) != arg ||
-		f.Type().NumOut() > 1 || f.Type().NumOut() == 1 && f.Type().Out(0) != reflect.TypeFor[error]() {
-		want := "func()"
-		if arg != nil {
-			want = fmt.Sprintf("func(%s)", arg)
-		}
-		r.mistake = fmt.Errorf("On(%q): the function has type %T; want %s, which may return an error", action, perform, want)
-	}
-	r.handlers[action] = f
 }
 
 // Cleanup registers a function that runs at the end of the path.
@@ -66,37 +55,38 @@ func Compare[S, T any](r *Run[S], name string, expected func(s *S) T, observed f
 	})
 }
 
-// failure is a path, cut after the step at which the implementation went wrong.
-type failure struct {
-	path
-	err error
+// Returns sets the value that the handler of an action must return, before its error if it has one. expected is a
+// func(before, after *S) T, or one that also takes the action's argument.
+func (r *Run[S]) Returns(action string, expected any) {
+	rule := r.rule("Returns", action)
+	if rule == nil {
+		return
+	}
+	f, state := reflect.ValueOf(expected), reflect.TypeFor[*S]()
+	if f.Kind() != reflect.Func || f.Type().NumOut() != 1 || !takes(f, state, state) && !takes(f, state, state, rule.Type()) {
+		r.mistake = fmt.Errorf("Returns(%q): the function has type %T; want func(before, after %s) T, which may also take the argument", action, expected, state)
+	} else if _, err := value.Compile(f.Type().Out(0)); err != nil {
+		r.mistake = fmt.Errorf("Returns(%q): %w", action, err)
+	}
+	r.results[action] = f
 }
 
-// execute runs a fresh implementation along a path. An error is a mistake in setup.
-func execute[S any](d *machine.Definition[S], setup func(*Run[S]), p path) (f *failure, err error) {
-	r := &Run[S]{Initial: d.Decode([]byte(p.start)), d: d, handlers: map[string]reflect.Value{}}
-	taken := 0
-	defer func() {
-		if panicked := recover(); panicked != nil {
-			f = &failure{path{p.start, p.steps[:taken]}, fmt.Errorf("panic: %v\n%s", panicked, userStack())}
+func (r *Run[S]) rule(method, action string) *machine.Rule[S] {
+	i := slices.Index(r.d.Info().Actions, action)
+	if i < 0 {
+		r.mistake = fmt.Errorf("%s(%q): the model has no such action; it has %q", method, action, r.d.Info().Actions)
+		return nil
+	}
+	return r.d.Rules()[i]
+}
+
+func takes(f reflect.Value, types ...reflect.Type) bool {
+	for i := 0; i < len(types) && i < f.Type().NumIn(); i++ {
+		if f.Type().In(i) != types[i] {
+			return false
 		}
-		for _, cleanup := range slices.Backward(r.cleanups) {
-			cleanup()
-		}
-	}()
-	setup(r)
-	if err := r.checkSetup(); err != nil {
-		return nil, err
 	}
-	wrong := r.compare(p.start)
-	for taken < len(p.steps) && wrong == nil {
-		taken++
-		wrong = r.perform(p.steps[taken-1])
-	}
-	if wrong != nil {
-		return &failure{path{p.start, p.steps[:taken]}, wrong}, nil
-	}
-	return nil, nil
+	return f.Type().NumIn() == len(types)
 }
 
 func (r *Run[S]) checkSetup() error {
@@ -104,10 +94,13 @@ func (r *Run[S]) checkSetup() error {
 		return r.mistake
 	}
 	checks := len(r.comparisons) > 0
-	for _, name := range r.d.Info().Actions {
-		f, ok := r.handlers[name]
+	for _, rule := range r.d.Rules() {
+		f, ok := r.handlers[rule.Name()]
 		if !ok {
-			return fmt.Errorf("action %s has no handler: call On(%[1]q, ...)", name)
+			return fmt.Errorf("action %s has no handler: call On(%[1]q, ...)", rule.Name())
+		}
+		if err := r.checkHandler(rule, f); err != nil {
+			return err
 		}
 		checks = checks || f.Type().NumOut() > 0
 	}
@@ -117,17 +110,96 @@ func (r *Run[S]) checkSetup() error {
 	return nil
 }
 
-func (r *Run[S]) perform(s step) error {
+func (r *Run[S]) checkHandler(rule *machine.Rule[S], f reflect.Value) error {
+	name, arg := rule.Name(), rule.Type()
+	var result reflect.Type
+	expected, returns := r.results[name]
+	switch chosen := slices.Contains(r.options.Chosen, name); {
+	case chosen && returns:
+		return fmt.Errorf("Returns(%q): the handler already returns its choice", name)
+	case chosen:
+		arg, result = nil, arg
+	case returns:
+		result = expected.Type().Out(0)
+	}
+	refused := slices.Contains(r.options.Refused, name)
+	if f.Kind() == reflect.Func && (takes(f) || takes(f, arg)) {
+		n, values := f.Type().NumOut(), 0
+		if result != nil {
+			values = 1
+		}
+		if (n == values && !refused || n == values+1 && f.Type().Out(values) == reflect.TypeFor[error]()) && (result == nil || f.Type().Out(0) == result) {
+			return nil
+		}
+	}
+	want, have, verb := "func()", "nil", "may"
+	if arg != nil {
+		want = fmt.Sprintf("func(%s)", arg)
+	}
+	if result != nil {
+		want += " " + result.String()
+	}
+	if f.IsValid() {
+		have = f.Type().String()
+	}
+	if refused {
+		verb = "must"
+	}
+	return fmt.Errorf("On(%q): the function has type %s; want %s, which %s return an error", name, have, want, verb)
+}
+
+// perform calls the handler of a step from a state, and returns the step that the implementation took. within is false
+// if it chose to go beyond a bound.
+func (r *Run[S]) perform(from string, s step) (_ step, within bool, err error) {
 	rule := r.d.Rules()[s.Action]
 	f := r.handlers[rule.Name()]
 	var in []reflect.Value
 	if f.Type().NumIn() == 1 {
 		in = append(in, rule.Argument(s.Args))
 	}
-	if out := f.Call(in); len(out) == 1 && !out[0].IsNil() {
-		return out[0].Interface().(error)
+	out := f.Call(in)
+	if n := len(out); n > 0 && out[n-1].Type() == reflect.TypeFor[error]() && !out[n-1].IsNil() {
+		err = out[n-1].Interface().(error)
 	}
-	return r.compare(s.to)
+	expected, returns := r.results[rule.Name()]
+	switch {
+	case s.refused && err == nil:
+		return s, true, fmt.Errorf("the implementation accepts %s, but the model disables it", rule.Label(s.Args))
+	case s.refused:
+		return s, true, nil
+	case err != nil:
+		return s, true, err
+	case slices.Contains(r.options.Chosen, rule.Name()):
+		return r.choose(from, s, out[0])
+	case returns:
+		in = []reflect.Value{reflect.ValueOf(r.d.Decode([]byte(from))), reflect.ValueOf(r.d.Decode([]byte(s.to))), rule.Argument(s.Args)}
+		if want := expected.Call(in[:expected.Type().NumIn()])[0]; !equal(want, out[0]) {
+			err = fmt.Errorf("%s returns %s, but the model has %s", rule.Name(), value.Format(out[0]), value.Format(want))
+		}
+	}
+	return s, true, err
+}
+
+// choose returns the step of the planned action that has the argument which the implementation chose.
+func (r *Run[S]) choose(from string, planned step, arg reflect.Value) (taken step, within bool, err error) {
+	rule, w := r.d.Rules()[planned.Action], r.d.NewWorker()
+	taken, within, w.HeadsOnly = planned, true, true
+	err = fmt.Errorf("%s chooses %s, which the model does not allow", rule.Name(), value.Format(arg))
+	w.Next([]byte(from), func(s *machine.Step) {
+		if s.Action == planned.Action && equal(rule.Argument(s.Args), arg) {
+			taken, within, err = step{Instance: s.Instance, to: string(s.State)}, s.Bound == 0, nil
+		}
+	})
+	return taken, within, err
+}
+
+// equal compares two values of a type that a state may hold.
+func equal(a, b reflect.Value) bool {
+	codec, _ := value.Compile(a.Type())
+	p, q := reflect.New(a.Type()), reflect.New(a.Type())
+	p.Elem().Set(a)
+	q.Elem().Set(b)
+	return codec.Equal(p.UnsafePointer(), q.UnsafePointer())
 }
 
 func (r *Run[S]) compare(state string) error {

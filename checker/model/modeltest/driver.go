@@ -1,0 +1,279 @@
+package modeltest
+
+import (
+	"cmp"
+	"fmt"
+	"reflect"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/internal/machine"
+	"github.com/quorate/quorate/checker/model"
+)
+
+// step is an edge of the state graph, or, if refused is set, an attempt at a disabled step.
+type step struct {
+	contract.Instance
+	refused bool
+	to      string
+}
+
+type path struct {
+	start string
+	steps []step
+}
+
+func (p path) with(s step) path { return path{p.start, append(slices.Clip(p.steps), s)} }
+
+// after returns the state after the first n steps.
+func (p path) after(n int) string {
+	if n == 0 {
+		return p.start
+	}
+	return p.steps[n-1].to
+}
+
+// choice is an action in a state, whose argument the implementation chooses.
+type choice struct {
+	state  string
+	action contract.ActionID
+}
+
+type driver[S any] struct {
+	t      testing.TB
+	d      *machine.Definition[S]
+	worker *machine.Worker[S]
+	setup  func(*Run[S])
+
+	options Options
+	bubble  *testing.T // the parent of the bubbles, if there are any
+	timeout time.Duration
+	hangs   int
+	// chosen holds the first choices of the implementation that differed from a path. diverted counts such paths.
+	chosen   map[choice]uint32
+	diverted int
+
+	// The explored part of the state graph: its states in breadth-first order, and a shortest path to each.
+	states []string
+	edges  map[string][]step
+	parent map[string]edge
+	depth  map[string]int
+	size   int
+}
+
+type edge struct {
+	from string
+	step
+}
+
+func newDriver[S any](t testing.TB, m *model.Model[S], setup func(*Run[S]), o Options) *driver[S] {
+	t.Helper()
+	d := definition(t, m)
+	v := &driver[S]{t: t, d: d, worker: d.NewWorker(), setup: setup, options: o, timeout: cmp.Or(o.Timeout, 30*time.Second), chosen: map[choice]uint32{}}
+	v.worker.HeadsOnly = true
+	for _, name := range slices.Concat(o.Refused, o.Chosen) {
+		i := slices.Index(d.Info().Actions, name)
+		switch refused, chosen := slices.Contains(o.Refused, name), slices.Contains(o.Chosen, name); {
+		case i < 0:
+			t.Fatalf("Options: the model has no action %q; it has %q", name, d.Info().Actions)
+		case refused && (chosen || d.Rules()[i].Listed() < 0):
+			t.Fatalf("Options.Refused: %s has no fixed list of arguments to try", name)
+		case chosen && d.Rules()[i].Type() == nil:
+			t.Fatalf("Options.Chosen: %s has no argument to choose", name)
+		}
+	}
+	end, inBubble := deadline(t)
+	if inBubble {
+		v.timeout = 0 // The clock is not real.
+	} else if !end.IsZero() && o.Timeout == 0 {
+		v.timeout = min(v.timeout, max(time.Until(end)/2, time.Second))
+	}
+	if o.Bubble {
+		if v.bubble, _ = t.(*testing.T); v.bubble == nil || inBubble {
+			t.Fatal("Options.Bubble needs a *testing.T that is not in a bubble itself")
+		}
+	}
+	return v
+}
+
+// steps returns the steps to try in a state, ordered by action.
+func (v *driver[S]) steps(state string) (all []step) {
+	var enabled []contract.Instance
+	v.worker.Next([]byte(state), func(s *machine.Step) {
+		enabled = append(enabled, s.Instance)
+		if args, known := v.chosen[choice{state, s.Action}]; s.Bound == 0 && (!known || args == s.Args) {
+			all = append(all, step{Instance: s.Instance, to: string(s.State)})
+		}
+	})
+	for _, name := range v.options.Refused {
+		action := slices.Index(v.d.Info().Actions, name)
+		for args := range uint32(v.d.Rules()[action].Listed()) {
+			if i := (contract.Instance{Action: contract.ActionID(action), Args: args}); !slices.Contains(enabled, i) {
+				all = append(all, step{i, true, state})
+			}
+		}
+	}
+	slices.SortStableFunc(all, func(a, b step) int { return cmp.Compare(a.Action, b.Action) })
+	return all
+}
+
+func (v *driver[S]) labels(steps []step) (all []string) {
+	for _, s := range steps {
+		label := v.d.Rules()[s.Action].Label(s.Args)
+		if s.refused {
+			label = "!" + label
+		}
+		all = append(all, label)
+	}
+	return all
+}
+
+// explore builds the graph up to a depth, or all of it for -1. It returns false at maxEdges.
+func (v *driver[S]) explore(depth int) bool {
+	v.states, v.edges, v.parent, v.depth, v.size = slices.Clone(v.d.Initial()), map[string][]step{}, map[string]edge{}, map[string]int{}, 0
+	for _, state := range v.states {
+		v.depth[state] = 0
+	}
+	for i := 0; i < len(v.states) && v.depth[v.states[i]] != depth; i++ {
+		state := v.states[i]
+		v.edges[state] = v.steps(state)
+		if v.size += len(v.edges[state]); v.size > maxEdges {
+			return false
+		}
+		for _, s := range v.edges[state] {
+			if _, seen := v.depth[s.to]; !seen {
+				v.states, v.depth[s.to], v.parent[s.to] = append(v.states, s.to), v.depth[state]+1, edge{state, s}
+			}
+		}
+	}
+	return true
+}
+
+func (v *driver[S]) pathTo(state string) (p path) {
+	for v.depth[state] > 0 {
+		p.steps, state = append(p.steps, v.parent[state].step), v.parent[state].from
+	}
+	p.start = state
+	slices.Reverse(p.steps)
+	return p
+}
+
+// try runs a path and returns the steps that were taken, or fails the test.
+func (v *driver[S]) try(p path) path {
+	v.t.Helper()
+	taken, f := v.execute(p)
+	if f != nil {
+		f = v.shrink(v.shortest(v.shrink(f)))
+		v.t.Fatal(v.describe(f) + v.asTest(f))
+	}
+	if n := len(taken.steps); !slices.Equal(taken.steps, p.steps) {
+		v.diverted++
+		if n > 0 && taken.steps[n-1] != p.steps[n-1] {
+			c := choice{p.after(n - 1), taken.steps[n-1].Action}
+			if _, known := v.chosen[c]; !known {
+				v.chosen[c] = taken.steps[n-1].Args
+			}
+		}
+	}
+	return taken
+}
+
+// retry runs a path during shrinking. Since each hang takes a timeout, it gives up after a few.
+func (v *driver[S]) retry(p path) *failure {
+	const maxHangs = 8
+	if v.hangs >= maxHangs {
+		return nil
+	}
+	_, f := v.execute(p)
+	return f
+}
+
+// shortest tries the edges in breadth-first order, each on a shortest path to it.
+func (v *driver[S]) shortest(f *failure) *failure {
+	const attempts = 20_000
+	if v.edges == nil {
+		v.explore(len(f.steps) - 1)
+	}
+	tried := 0
+	for _, state := range v.states {
+		for _, s := range v.edges[state] {
+			if tried++; v.depth[state]+1 >= len(f.steps) || tried > attempts {
+				return f
+			}
+			if shorter := v.retry(v.pathTo(state).with(s)); shorter != nil {
+				return shorter
+			}
+		}
+	}
+	return f
+}
+
+// shrink removes sequences of steps as long as the remainder is a path of the model and still fails.
+func (v *driver[S]) shrink(f *failure) *failure {
+	for length := len(f.steps) - 1; length > 0; length-- {
+		for from := 0; from+length < len(f.steps); from++ {
+			if p, ok := v.follow(f.start, slices.Concat(f.steps[:from], f.steps[from+length:])); ok {
+				if shorter := v.retry(p); shorter != nil {
+					return v.shrink(shorter)
+				}
+			}
+		}
+	}
+	return f
+}
+
+func (v *driver[S]) follow(start string, steps []step) (path, bool) {
+	at := start
+	for i, want := range steps {
+		enabled, known := v.edges[at]
+		if !known {
+			enabled = v.steps(at)
+		}
+		j := slices.IndexFunc(enabled, func(s step) bool { return s.Instance == want.Instance })
+		if j < 0 {
+			return path{}, false
+		}
+		steps[i], at = enabled[j], enabled[j].to
+	}
+	return path{start, steps}, true
+}
+
+func (v *driver[S]) describe(f *failure) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "the implementation differs from model %s after %d steps:\n\n", v.d.Name(), len(f.steps))
+	last := f.start
+	for i, label := range v.labels(f.steps) {
+		fmt.Fprintf(&b, "  %3d  %s\n", i+1, label)
+		last = f.steps[i].to
+	}
+	fmt.Fprintf(&b, "\n%v\n\nThe model's state:\n", f.err)
+	for _, field := range v.d.Describe([]byte(last)) {
+		fmt.Fprintf(&b, "  %s: %s\n", field.Path, field.Value)
+	}
+	return b.String()
+}
+
+func (v *driver[S]) asTest(f *failure) string {
+	labels := v.labels(f.steps)
+	if starts := v.d.Initial(); len(starts) > 1 {
+		labels = slices.Insert(labels, 0, fmt.Sprintf("Init(%d)", slices.Index(starts, f.start)))
+	}
+	name := runtime.FuncForPC(reflect.ValueOf(v.setup).Pointer()).Name()
+	if name = name[strings.LastIndexByte(name, '.')+1:]; strings.HasPrefix(name, "func") || strings.HasSuffix(name, "-fm") || name[0] <= '9' {
+		name = "setup"
+	}
+	replay, options := "Replay", ""
+	if o := v.options; o.Bubble || len(o.Refused)+len(o.Chosen) > 0 {
+		replay, options = "ReplayWith", fmt.Sprintf(" modeltest.Options{Bubble: %t, Refused: %#v, Chosen: %#v},", o.Bubble, o.Refused, o.Chosen)
+		options = strings.ReplaceAll(options, "[]string(nil)", "nil")
+	}
+	text := "\nAs a test, where m is your model and " + name + " the function that you gave to Drive:\n\nfunc TestRegression(t *testing.T) {\n\tmodeltest." + replay + "(t, m, " + name + "," + options + "\n"
+	for _, label := range labels {
+		text += fmt.Sprintf("\t\t%q,\n", label)
+	}
+	return text + "\t)\n}"
+}

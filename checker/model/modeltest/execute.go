@@ -1,0 +1,167 @@
+package modeltest
+
+import (
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// failure is a path, cut after the step at which the implementation went wrong.
+type failure struct {
+	path
+	err error
+}
+
+// progress is shared between the goroutine that runs a path and the one that waits for it.
+type progress struct {
+	sync.Mutex
+	steps          []step // including the current one
+	wrong, mistake error
+	finished       bool
+}
+
+func (p *progress) update(f func()) {
+	p.Lock()
+	defer p.Unlock()
+	f()
+}
+
+// execute runs a fresh implementation along a path, in another goroutine so that it survives a hang or t.Fatal. It
+// returns the steps that were taken, which end early if the implementation chooses another one.
+func (v *driver[S]) execute(p path) (path, *failure) {
+	v.t.Helper()
+	at, done := new(progress), make(chan struct{})
+	go func() {
+		defer close(done)
+		if v.bubble == nil {
+			v.walk(p, at, func() {})
+		} else {
+			v.walkInBubble(p, at)
+		}
+	}()
+	hung := !v.await(at, done)
+	at.Lock()
+	defer at.Unlock()
+	switch {
+	case at.mistake != nil:
+		v.t.Fatal(at.mistake)
+	case v.t.Skipped():
+		v.t.SkipNow()
+	}
+	taken, wrong := path{p.start, slices.Clone(at.steps)}, at.wrong
+	if hung {
+		if v.hangs++; wrong == nil {
+			wrong = fmt.Errorf("hang: the last step, or a cleanup after it, did not return within %s", v.timeout)
+		}
+		if v.hangs == 1 {
+			v.timeout /= 10 // for shrinking
+		}
+	}
+	if wrong != nil {
+		return taken, &failure{taken, wrong}
+	}
+	return taken, nil
+}
+
+// await reports whether done is closed before any step exceeds the timeout.
+func (v *driver[S]) await(at *progress, done <-chan struct{}) bool {
+	const checks = 4
+	var tick <-chan time.Time
+	if v.timeout >= checks {
+		ticker := time.NewTicker(v.timeout / checks)
+		defer ticker.Stop()
+		tick = ticker.C
+	}
+	for steps, idle := 0, 0; idle < checks; {
+		select {
+		case <-done:
+			return true
+		case <-tick:
+			at.update(func() {
+				if idle++; steps != len(at.steps) {
+					steps, idle = len(at.steps), 0
+				}
+			})
+		}
+	}
+	return false
+}
+
+func (v *driver[S]) walkInBubble(p path, at *progress) {
+	defer func() {
+		// A bubble panics if goroutines stay blocked. That is normal after a path that ends with waiting callers.
+		panicked := recover()
+		if panicked != nil && !strings.HasPrefix(fmt.Sprint(panicked), "deadlock") {
+			panic(panicked)
+		}
+		at.update(func() {
+			if !at.finished && at.wrong == nil {
+				at.wrong = errors.New("hang: the last step did not return, and all goroutines are blocked")
+			}
+		})
+	}()
+	synctest.Test(v.bubble, func(*testing.T) {
+		done := make(chan struct{})
+		go func() {
+			defer close(done)
+			v.walk(p, at, synctest.Wait)
+		}()
+		<-done
+	})
+}
+
+// walk performs the steps of a path, and calls settle before each comparison.
+func (v *driver[S]) walk(p path, at *progress, settle func()) {
+	r := &Run[S]{Initial: v.d.Decode([]byte(p.start)), d: v.d, options: v.options, handlers: map[string]reflect.Value{}, results: map[string]reflect.Value{}}
+	defer at.guard(func() error {
+		for _, cleanup := range slices.Backward(r.cleanups) {
+			cleanup()
+		}
+		at.update(func() { at.finished = true })
+		return nil
+	})
+	at.guard(func() error {
+		v.setup(r)
+		if err := r.checkSetup(); err != nil {
+			at.update(func() { at.mistake = err })
+			return nil
+		}
+		settle()
+		wrong := r.compare(p.start)
+		for i := 0; i < len(p.steps) && wrong == nil; i++ {
+			at.update(func() { at.steps = append(at.steps, p.steps[i]) })
+			taken, within, err := r.perform(p.after(i), p.steps[i])
+			at.update(func() { at.steps[i] = taken })
+			if err != nil {
+				return err
+			}
+			settle()
+			if wrong = r.compare(taken.to); taken != p.steps[i] || !within {
+				break
+			}
+		}
+		return wrong
+	})
+}
+
+// guard calls f, and records its error, panic or exit unless something went wrong before.
+func (p *progress) guard(f func() error) {
+	wrong := errors.New("the last step ended the test with t.Fatal or t.FailNow; its message is above")
+	defer func() {
+		if panicked := recover(); panicked != nil {
+			wrong = fmt.Errorf("panic: %v\n%s", panicked, userStack())
+		}
+		p.update(func() {
+			if p.wrong == nil {
+				p.wrong = wrong
+			}
+		})
+	}()
+	wrong = f()
+}
