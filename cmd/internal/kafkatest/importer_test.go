@@ -5,6 +5,7 @@ package kafkatest_test
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
 	"maps"
@@ -20,6 +21,7 @@ import (
 
 	"github.com/quorate/quorate/cmd/internal/kafkatest"
 	"github.com/quorate/quorate/cmd/internal/kafkatest/judge"
+	"github.com/quorate/quorate/internal/kafkajars"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces"
 	"github.com/quorate/quorate/traces/kafkalog"
@@ -54,6 +56,9 @@ func TestImporter(t *testing.T) {
 	for build := range strings.SplitSeq(*importerBuilds, ",") {
 		t.Run(filepath.Base(build), func(t *testing.T) {
 			software, err := kafkatest.Prepare(t.Context(), build, t.Output())
+			if _, missing := errors.AsType[*kafkajars.MissingError](err); missing {
+				t.Skip(err)
+			}
 			require.NoError(t, err)
 			env := kafkatest.Environment{Software: []*kafkatest.Software{software}, JavaOptions: []string{"-XX:TieredStopAtLevel=1"}}
 			shared, end, err := env.Open(t.Context())
