@@ -28,7 +28,8 @@ const (
 		"`kraftd recover` prints a plan and the data that each choice loses (docs/recovery.md)."
 	repairCopy = "`kraftd recover` prints a plan to repair its copy from another voter's (docs/recovery.md)."
 	// A node writes the voter set that it uses into its snapshots, and reads its latest snapshot when it starts.
-	reloadVoters = "Restart that node before it takes a snapshot or leads, and compare its \"Starting voters are\" line with the leader's voters. " +
+	reloadVoters = "If that node has led since, restart nothing: the quorum may have split, so run the doctor on the logs of all controllers. " +
+		"Otherwise restart that node before it takes a snapshot or leads, and compare its \"Starting voters are\" line with the leader's voters. " +
 		"If they still differ, the wrong set is in its snapshot: stop it, and " + repairCopy
 )
 

@@ -43,6 +43,15 @@ func TestOwnReplicaHasNoKnownBug(t *testing.T) {
 	}
 }
 
+func TestStoryReportsCommandsWithoutEffect(t *testing.T) {
+	lab := openLab(t, ownReplica())
+	lab.Record = true
+	o, err := lab.Play(mustParse(t, "init dynamic=1 nodes=4\nadd L 4\nadd 1 4"))
+	require.NoError(t, err)
+	assert.Contains(t, o.Story.Text(false), "skipped, because there is no leader")
+	assert.Contains(t, o.Story.Text(false), "node 1 refuses with NOT_LEADER")
+}
+
 func TestCampaignOnOwnReplica(t *testing.T) {
 	one := runSeeds(t, Campaign{Environment: ownReplica(), Workers: 1}, 12)
 	assert.Empty(t, one.Findings)

@@ -1,12 +1,15 @@
 package kafkatest
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/quorate/quorate/cmd/internal/kafkatest/peer"
+	"github.com/quorate/quorate/impl/wire"
 )
 
 // commandKind declares a command. Parameters named NODE are passed as nodes, and the others as numbers.
@@ -111,6 +114,7 @@ func (c *cluster) execute(command Command) {
 		case arg != Leader:
 			nodes = append(nodes, c.nodes[arg-1])
 		case c.leader() == nil:
+			c.note("  skipped, because there is no leader")
 			return
 		default:
 			nodes = append(nodes, c.leader())
@@ -164,6 +168,11 @@ func (c *cluster) removeVoter(to, voter *node) {
 }
 
 func (c *cluster) adminRequest(to *node, request kmsg.Request) {
-	c.deliveries++
+	c.deliveries, c.lastReply = c.deliveries+1, nil
 	c.command(to, peer.Call{Op: peer.Request, ID: c.deliveries, API: request.Key(), Body: request.AppendTo(nil)})
+	if response := request.ResponseKind(); c.lastReply != nil && response.ReadFrom(c.lastReply) == nil {
+		if refusal := kerr.TypedErrorForCode(wire.FirstError(response)); refusal != nil {
+			c.note(fmt.Sprintf("  node %v refuses with %s", to.Key, refusal.Message))
+		}
+	}
 }
