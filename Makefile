@@ -246,7 +246,7 @@ govulncheck: bin/tools/govulncheck
 		echo "$$out" | grep -E '^Vulnerability|Found in|Fixed in'; echo "govulncheck: $$(go version) has these vulnerabilities; upgrade Go to fix them" ;; \
 	*) echo "$$m: $$out"; exit $$rc ;; esac; done
 
-api: ## Compare the Go API with the last release's
+api: ## Compare the Go API with those of the releases
 	GOWORK=off go -C tools test ./api
 	GOWORK=off go -C tools build -o ../bin/tools/ ./api
 	bin/tools/api testdata/api/*.txt.gz
