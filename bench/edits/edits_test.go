@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/internal/overlay"
 )
 
 const small = `package p
@@ -96,13 +97,11 @@ func TestOperators(t *testing.T) {
 
 // The step hook can be inserted into the file through which all modules except KRaft emit their steps.
 func TestWatchedSteps(t *testing.T) {
-	was, err := os.ReadFile("../../" + stepsFile)
-	require.NoError(t, err)
-	text, err := withStepHook(string(was))
-	require.NoError(t, err)
-	_, err = parser.ParseFile(token.NewFileSet(), stepsFile, text, 0)
+	files := overlay.Files{}
+	require.NoError(t, addStepHook(files, "../.."))
+	_, err := parser.ParseFile(token.NewFileSet(), stepsFile, files[stepsFile], 0)
 	assert.NoError(t, err)
-	_, err = withStepHook(text[:100])
+	err = addStepHook(overlay.Files{stepsFile: files[stepsFile][:100]}, "../..")
 	assert.ErrorContains(t, err, "cannot add the step hook")
 }
 

@@ -25,6 +25,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/internal/overlay"
 	"github.com/quorate/quorate/spec/audit"
 	"github.com/quorate/quorate/spec/kraft"
 )
@@ -205,29 +206,17 @@ func (r *run) build(s *source) error {
 		return err
 	}
 	text, _ := s.edited(r.edits)
-	overlay := struct{ Replace map[string]string }{map[string]string{}}
+	files := overlay.Files{}
 	for name, t := range text {
-		to, err := filepath.Abs(filepath.Join(r.dir, name))
-		if err != nil {
-			return err
-		}
-		from, _ := filepath.Abs(filepath.Join(s.dir, name))
-		overlay.Replace[from] = to
-		if err := os.WriteFile(to, []byte(t), 0o644); err != nil {
-			return err
-		}
+		files[s.dir+"/"+name] = t
 	}
 	if r.module != nil && r.module.Name != "election" {
-		if err := watchSteps(r.dir, overlay.Replace); err != nil {
+		if err := addStepHook(files, "."); err != nil {
 			return err
 		}
 	}
-	b, err := json.Marshal(overlay)
-	if err != nil {
-		return err
-	}
-	r.overlay = filepath.Join(r.dir, "overlay.json")
-	if err := os.WriteFile(r.overlay, b, 0o644); err != nil {
+	var err error
+	if r.overlay, err = files.Write(".", r.dir); err != nil {
 		return err
 	}
 	var hash string

@@ -4,14 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/quorate/quorate/bench/edits/on"
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/internal/overlay"
 )
 
 // stepsFile is the file through which all modules except KRaft emit their steps. The edited program patches it to
@@ -41,31 +39,14 @@ var watch = [][2]string{
 	l.Spec.Next(s,`},
 }
 
-// withStepHook returns the text of stepsFile with the step hook inserted.
-func withStepHook(text string) (string, error) {
+// addStepHook inserts the step hook into stepsFile.
+func addStepHook(files overlay.Files, root string) error {
 	for _, w := range watch {
-		if strings.Count(text, w[0]) != 1 {
-			return "", fmt.Errorf("cannot add the step hook: %s must contain %q exactly once", stepsFile, w[0])
+		if err := files.Replace(root, stepsFile, w[0], w[1]); err != nil {
+			return fmt.Errorf("cannot add the step hook: %w", err)
 		}
-		text = strings.Replace(text, w[0], w[1], 1)
 	}
-	return text, nil
-}
-
-// watchSteps adds the patched stepsFile to an overlay.
-func watchSteps(dir string, overlay map[string]string) error {
-	was, err := os.ReadFile(stepsFile)
-	if err != nil {
-		return err
-	}
-	text, err := withStepHook(string(was))
-	if err != nil {
-		return err
-	}
-	from, _ := filepath.Abs(stepsFile)
-	to, _ := filepath.Abs(filepath.Join(dir, "subject.go"))
-	overlay[from] = to
-	return os.WriteFile(to, []byte(text), 0o644)
+	return nil
 }
 
 // oneIn is the sampling interval: after the first states, steps are compared in one state out of oneIn.

@@ -6,11 +6,11 @@ package main
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"log"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/gate"
 	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/internal/overlay"
 	"github.com/quorate/quorate/spec/audit"
 )
 
@@ -49,12 +50,12 @@ func run(only []string) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	overlay, err := writeOverlay(".", dir)
+	overlayFile, err := writeOverlay(".", dir)
 	if err != nil {
 		return err
 	}
 	program := filepath.Join(dir, "edited")
-	if out, err := exec.Command("go", "build", "-overlay", overlay, "-o", program, "./bench/published").CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", "build", "-overlay", overlayFile, "-o", program, "./bench/published").CombinedOutput(); err != nil {
 		return fmt.Errorf("building the edited specifications: %w\n%s", err, out)
 	}
 	for _, b := range bugs {
@@ -72,38 +73,18 @@ func run(only []string) error {
 // writeOverlay writes edited copies of the sources under root to dir, and returns the path of the
 // overlay file for go build.
 func writeOverlay(root, dir string) (string, error) {
-	texts := map[string]string{}
+	files := overlay.Files{}
 	for _, b := range bugs {
 		for _, e := range b.edits {
-			path := filepath.Join(root, "spec", e.file)
-			if texts[path] == "" {
-				text, err := os.ReadFile(path)
-				if err != nil {
-					return "", err
-				}
-				texts[path] = string(text)
+			file := path.Join("spec", e.file)
+			if err := files.Replace(root, file, e.old, strings.ReplaceAll(e.new, "BUG", fmt.Sprintf("(publishedBug == %q)", b.id))); err != nil {
+				return "", fmt.Errorf("update %s in bench/published/bugs.go: %w", b.id, err)
 			}
-			if n := strings.Count(texts[path], e.old); n != 1 {
-				return "", fmt.Errorf("%s: %s contains %q %d times, want once: update bench/published/bugs.go", b.id, path, e.old, n)
-			}
-			texts[path] = strings.Replace(texts[path], e.old, strings.ReplaceAll(e.new, "BUG", fmt.Sprintf("(publishedBug == %q)", b.id)), 1)
-			pkg := filepath.Dir(path)
-			texts[filepath.Join(pkg, "published.go")] = fmt.Sprintf("package %s\nimport \"os\"\nvar publishedBug = os.Getenv(%q)\n", filepath.Base(pkg), variable)
+			pkg := path.Dir(file)
+			files[pkg+"/published.go"] = fmt.Sprintf("package %s\nimport \"os\"\nvar publishedBug = os.Getenv(%q)\n", path.Base(pkg), variable)
 		}
 	}
-	replace := map[string]string{}
-	for path, text := range texts {
-		replace[path] = filepath.Join(dir, fmt.Sprintf("%d.go", len(replace)))
-		if err := os.WriteFile(replace[path], []byte(text), 0o644); err != nil {
-			return "", err
-		}
-	}
-	text, err := json.Marshal(map[string]any{"Replace": replace})
-	if err != nil {
-		return "", err
-	}
-	overlay := filepath.Join(dir, "overlay.json")
-	return overlay, os.WriteFile(overlay, text, 0o644)
+	return files.Write(root, dir)
 }
 
 // report prints the score of the active bug.

@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/internal/overlay"
 )
 
 func root(t *testing.T) string {
@@ -23,13 +25,13 @@ func root(t *testing.T) string {
 // TestTexts checks that each text that a defect replaces occurs exactly once.
 func TestTexts(t *testing.T) {
 	root := root(t)
-	require.NoError(t, sources{}.apply(root, blind))
+	require.NoError(t, apply(overlay.Files{}, root, blind))
 	names := map[string]bool{}
 	for _, d := range Core {
 		require.False(t, names[d.Name], d.Name)
 		names[d.Name] = true
-		s := sources{}
-		require.NoError(t, s.apply(root, d.Edits), d.Name)
+		s := overlay.Files{}
+		require.NoError(t, apply(s, root, d.Edits), d.Name)
 		for file, text := range s {
 			_, err := parser.ParseFile(token.NewFileSet(), file, text, parser.SkipObjectResolution)
 			require.NoError(t, err, d.Name)
@@ -52,9 +54,9 @@ func f(n int) (_ int, err error) {
 func g() {}
 `
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "a.go"), []byte(clean), 0o644))
-	changed := func(old, new string) sources {
-		s := sources{}
-		require.NoError(t, s.apply(dir, []Edit{{"a.go", old, new}}))
+	changed := func(old, new string) overlay.Files {
+		s := overlay.Files{}
+		require.NoError(t, apply(s, dir, []Edit{{"a.go", old, new}}))
 		return s
 	}
 	s := newSwitches(dir)
@@ -107,12 +109,12 @@ func TestSites(t *testing.T) {
 func TestApply(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "a.go"), []byte("one two two"), 0o644))
-	require.ErrorContains(t, sources{}.apply(dir, []Edit{{"a.go", "three", "3"}}), "0 times")
-	require.ErrorContains(t, sources{}.apply(dir, []Edit{{"a.go", "two", "2"}}), "2 times")
-	require.ErrorContains(t, sources{}.apply(dir, []Edit{{"a.go", "one", "one"}}), "nothing")
-	require.ErrorIs(t, sources{}.apply(dir, []Edit{{"b.go", "one", "1"}}), os.ErrNotExist)
-	s := sources{}
-	require.NoError(t, s.apply(dir, []Edit{{"a.go", "one", "1 two"}, {"a.go", "1", "2"}}))
+	require.ErrorContains(t, apply(overlay.Files{}, dir, []Edit{{"a.go", "three", "3"}}), "0 times")
+	require.ErrorContains(t, apply(overlay.Files{}, dir, []Edit{{"a.go", "two", "2"}}), "2 times")
+	require.ErrorContains(t, apply(overlay.Files{}, dir, []Edit{{"a.go", "one", "one"}}), "nothing")
+	require.ErrorIs(t, apply(overlay.Files{}, dir, []Edit{{"b.go", "one", "1"}}), os.ErrNotExist)
+	s := overlay.Files{}
+	require.NoError(t, apply(s, dir, []Edit{{"a.go", "one", "1 two"}, {"a.go", "1", "2"}}))
 	require.Equal(t, "2 two two two", s["a.go"])
 }
 

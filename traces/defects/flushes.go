@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/quorate/quorate/internal/overlay"
 )
 
 // Site is a call that flushes data or requests a flush.
@@ -69,11 +71,11 @@ func isModule(dir string) bool {
 }
 
 func sitesOf(name, rel string) ([]Site, error) {
-	s := sources{}
-	if err := s.read(name, rel); err != nil {
+	b, err := os.ReadFile(name)
+	if err != nil {
 		return nil, err
 	}
-	text := s[rel]
+	text := string(b)
 	fset := token.NewFileSet()
 	file, err := parser.ParseFile(fset, rel, text, parser.SkipObjectResolution)
 	if err != nil {
@@ -110,9 +112,9 @@ func sitesOf(name, rel string) ([]Site, error) {
 }
 
 // without returns the file with the call removed. Its arguments are kept, so that no variable becomes unused.
-func (s *Site) without(root string) (sources, error) {
-	all := sources{}
-	if err := all.read(filepath.Join(root, filepath.FromSlash(s.File)), s.File); err != nil {
+func (s *Site) without(root string) (overlay.Files, error) {
+	all := overlay.Files{}
+	if err := all.Load(root, s.File); err != nil {
 		return nil, err
 	}
 	text := all[s.File]

@@ -1,12 +1,6 @@
 package defects
 
-import (
-	"encoding/json"
-	"fmt"
-	"os"
-	"path/filepath"
-	"strings"
-)
+import "github.com/quorate/quorate/internal/overlay"
 
 // Edit replaces a piece of text in a source file. The text must occur exactly once.
 type Edit struct {
@@ -28,53 +22,12 @@ var blind = []Edit{
 	},
 }
 
-// sources maps file names to their changed contents.
-type sources map[string]string
-
-// read loads a file unless it is already loaded.
-func (s sources) read(name, file string) error {
-	if _, ok := s[file]; ok {
-		return nil
-	}
-	b, err := os.ReadFile(name)
-	if err == nil {
-		s[file] = string(b)
-	}
-	return err
-}
-
-// apply applies edits to the files of the module at root. Edits of the same file are applied in order.
-func (s sources) apply(root string, edits []Edit) error {
+// apply applies edits, in order, to the files of the module at root.
+func apply(files overlay.Files, root string, edits []Edit) error {
 	for _, e := range edits {
-		if err := s.read(filepath.Join(root, filepath.FromSlash(e.File)), e.File); err != nil {
+		if err := files.Replace(root, e.File, e.Old, e.New); err != nil {
 			return err
 		}
-		text := s[e.File]
-		if n := strings.Count(text, e.Old); n != 1 {
-			return fmt.Errorf("%s: the text occurs %d times, want once:\n%s", e.File, n, e.Old)
-		}
-		if e.New == e.Old {
-			return fmt.Errorf("%s: the edit changes nothing:\n%s", e.File, e.Old)
-		}
-		s[e.File] = strings.Replace(text, e.Old, e.New, 1)
 	}
 	return nil
-}
-
-// write writes the changed sources and the overlay file into a directory, and returns the path of the overlay file.
-func (s sources) write(root, dir string) (string, error) {
-	replace := map[string]string{}
-	for file, text := range s {
-		copied := filepath.Join(dir, strings.ReplaceAll(file, "/", "_"))
-		if err := os.WriteFile(copied, []byte(text), 0o644); err != nil {
-			return "", err
-		}
-		replace[filepath.Join(root, filepath.FromSlash(file))] = copied
-	}
-	b, err := json.Marshal(map[string]any{"Replace": replace})
-	if err != nil {
-		return "", err
-	}
-	name := filepath.Join(dir, "overlay.json")
-	return name, os.WriteFile(name, b, 0o644)
 }

@@ -15,6 +15,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/quorate/quorate/internal/overlay"
 )
 
 // Options configures a run of the defects.
@@ -97,8 +99,8 @@ func NewBuild(ctx context.Context, root string, flushes []FlushResult, list []De
 		packages[path.Dir(f.File)] = packages[path.Dir(f.File)] || f.Tests != ""
 	}
 	for _, d := range list {
-		changed := sources{}
-		err := changed.apply(root, d.Edits)
+		changed := overlay.Files{}
+		err := apply(changed, root, d.Edits)
 		if err == nil {
 			err = s.add(d.Name, changed)
 		}
@@ -108,7 +110,7 @@ func NewBuild(ctx context.Context, root string, flushes []FlushResult, list []De
 		packages[d.pkg()] = true
 	}
 	all := s.sources()
-	if err := all.apply(root, blind); err != nil {
+	if err := apply(all, root, blind); err != nil {
 		return nil, err
 	}
 	b := &Build{root: root}
@@ -120,11 +122,11 @@ func NewBuild(ctx context.Context, root string, flushes []FlushResult, list []De
 			b.Close()
 		}
 	}()
-	overlay, err := all.write(root, b.dir)
+	overlayFile, err := all.Write(root, b.dir)
 	if err != nil {
 		return nil, err
 	}
-	args := []string{"test", "-c", "-vet=off", "-overlay", overlay, "-o", b.dir + string(filepath.Separator)}
+	args := []string{"test", "-c", "-vet=off", "-overlay", overlayFile, "-o", b.dir + string(filepath.Separator)}
 	for pkg, wanted := range packages {
 		if wanted {
 			b.packages = append(b.packages, pkg)

@@ -6,9 +6,10 @@ import (
 	"go/parser"
 	"go/token"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/quorate/quorate/internal/overlay"
 )
 
 // Switch is the environment variable that selects the defect of a process.
@@ -22,25 +23,25 @@ const Switch = "QUORATE_DEFECT"
 //		… original body …
 type switches struct {
 	root    string
-	clean   sources
+	clean   overlay.Files
 	names   []string
 	bodies  map[string]map[int]string // keyed by file and by the offset of the function body
 	defined map[string]string         // declarations of switches, by package directory
 }
 
 func newSwitches(root string) *switches {
-	return &switches{root: root, clean: sources{}, bodies: map[string]map[int]string{}, defined: map[string]string{}}
+	return &switches{root: root, clean: overlay.Files{}, bodies: map[string]map[int]string{}, defined: map[string]string{}}
 }
 
 // add adds a defect, given as the changed files.
-func (s *switches) add(name string, changed sources) error {
+func (s *switches) add(name string, changed overlay.Files) error {
 	if slices.Contains(s.names, name) {
 		return fmt.Errorf("defect %s is defined twice", name)
 	}
 	number := len(s.names)
 	s.names = append(s.names, name)
 	for file, text := range changed {
-		if err := s.clean.read(filepath.Join(s.root, filepath.FromSlash(file)), file); err != nil {
+		if err := s.clean.Load(s.root, file); err != nil {
 			return err
 		}
 		if err := s.compare(name, number, file, text); err != nil {
@@ -101,8 +102,8 @@ func (s *switches) compare(name string, number int, file, changed string) error 
 }
 
 // sources returns the files with all defects compiled in.
-func (s *switches) sources() sources {
-	all := sources{}
+func (s *switches) sources() overlay.Files {
+	all := overlay.Files{}
 	for file, bodies := range s.bodies {
 		text := s.clean[file]
 		var b strings.Builder
