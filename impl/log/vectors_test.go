@@ -134,18 +134,18 @@ func TestKmsg(t *testing.T) {
 // TestXXH64 compares with published values and with zstd, whose frames end with
 // the low half of XXH64 of the content.
 func TestXXH64(t *testing.T) {
-	assert.EqualValues(t, uint64(0xef46db3751d8e999), xxh64(0, nil))
-	assert.EqualValues(t, uint64(0xd24ec4f1a98c6e5b), xxh64(0, []byte("a")))
-	assert.EqualValues(t, uint64(0x44bc2cf5ad770999), xxh64(0, []byte("abc")))
+	assert.EqualValues(t, uint64(0xef46db3751d8e999), chain(0, nil))
+	assert.EqualValues(t, uint64(0xd24ec4f1a98c6e5b), chain(0, []byte("a")))
+	assert.EqualValues(t, uint64(0x44bc2cf5ad770999), chain(0, []byte("abc")))
 	enc, err := zstd.NewWriter(nil, zstd.WithEncoderCRC(true), zstd.WithEncoderConcurrency(1))
 	require.NoError(t, err)
 	var b []byte
 	for n := range 200 {
 		b = append(b, byte(n*37))
 		frame := enc.EncodeAll(b, nil)
-		assert.Equal(t, binary.LittleEndian.Uint32(frame[len(frame)-4:]), uint32(xxh64(0, b)), "%d bytes", n+1)
+		assert.Equal(t, binary.LittleEndian.Uint32(frame[len(frame)-4:]), uint32(chain(0, b)), "%d bytes", n+1)
 	}
-	assert.NotEqual(t, xxh64(1, b), xxh64(2, b))
+	assert.NotEqual(t, chain(1, b), chain(2, b))
 }
 
 func TestBadBatches(t *testing.T) {
