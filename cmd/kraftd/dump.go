@@ -221,7 +221,7 @@ func (d *dumper) index(name, base string) error {
 		}
 		if _, err := segment.ReadAt(head[:], pos); err != nil {
 			d.wrong("%s: offset %d maps to position %d, but no batch starts there in the segment", name, offset, pos)
-		} else if last := header(head[:]).last(); last != offset {
+		} else if last := headerOf(head[:]).last(); last != offset {
 			d.wrong("%s: offset %d maps to position %d, but the batch there ends with offset %d", name, offset, pos, last)
 		}
 	})

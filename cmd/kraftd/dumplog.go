@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -9,6 +8,8 @@ import (
 	"os"
 	"strconv"
 	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metadata"
@@ -21,20 +22,16 @@ const (
 )
 
 // header is the unvalidated header of a format 2 batch (DefaultRecordBatch).
-type header []byte
+type header struct{ kmsg.RecordBatch }
 
-func (h header) i64(at int) int64 { return int64(binary.BigEndian.Uint64(h[at:])) }
-func (h header) i32(at int) int64 { return int64(int32(binary.BigEndian.Uint32(h[at:]))) }
-func (h header) i16(at int) int64 { return int64(int16(binary.BigEndian.Uint16(h[at:]))) }
-
-func (h header) base() int64 { return h.i64(0) }
-func (h header) size() int64 { return overhead + h.i32(8) }
-func (h header) last() int64 { return h.base() + h.i32(23) }
-func (h header) magic() int8 { return int8(h[16]) }
-func (h header) crc() uint32 { return binary.BigEndian.Uint32(h[17:]) }
-func (h header) has(bit int) bool {
-	return h.i16(21)>>bit&1 != 0
+// headerOf decodes the header at the start of b, which has at least headerSize bytes.
+func headerOf(b []byte) (h header) {
+	h.ReadFrom(b) // fails only if the records are missing, after it has read the header
+	return h
 }
+
+func (h header) last() int64      { return h.FirstOffset + int64(h.LastOffsetDelta) }
+func (h header) has(bit int) bool { return h.Attributes>>bit&1 != 0 }
 
 var (
 	codecs     = [8]string{"none", "gzip", "snappy", "lz4", "zstd", "5", "6", "7"}
@@ -76,9 +73,9 @@ func (d *dumper) batchesIn(f io.ReaderAt, size int64, name, base string) error {
 			fmt.Fprintf(d.out, "Found %d invalid bytes at the end of %s\n", size-at, base)
 			return nil
 		}
-		h := header(b)
-		if next >= 0 && h.base() != next {
-			d.wrong("Non-consecutive offsets in %s: %d is followed by %d", name, next-1, h.base())
+		h := headerOf(b)
+		if next >= 0 && h.FirstOffset != next {
+			d.wrong("Non-consecutive offsets in %s: %d is followed by %d", name, next-1, h.FirstOffset)
 		}
 		next = h.last() + 1
 		d.batch(name, at, b)
@@ -128,8 +125,9 @@ func readBatch(f io.ReaderAt, at, size int64) ([]byte, error) {
 	if _, err := f.ReadAt(head[:], at); err != nil {
 		return nil, err
 	}
-	n := header(head[:]).size()
-	if n < headerSize || n > size-at || header(head[:]).magic() != 2 {
+	h := headerOf(head[:])
+	n := overhead + int64(h.Length)
+	if n < headerSize || n > size-at || h.Magic != 2 {
 		return nil, nil
 	}
 	b := make([]byte, n)
@@ -146,11 +144,11 @@ func padded(f io.ReaderAt, at, size int64) bool {
 
 // batch prints a batch and its records as kafka-dump-log does.
 func (d *dumper) batch(name string, at int64, b []byte) {
-	h := header(b)
-	valid := crc32.Checksum(b[21:], castagnoli) == h.crc()
+	h := headerOf(b)
+	valid := crc32.Checksum(b[21:], castagnoli) == uint32(h.CRC)
 	horizon := "OptionalLong.empty"
 	if h.has(6) {
-		horizon = fmt.Sprintf("OptionalLong[%d]", h.i64(27))
+		horizon = fmt.Sprintf("OptionalLong[%d]", h.FirstTimestamp)
 	}
 	timestamps := "CreateTime"
 	if h.has(3) {
@@ -158,8 +156,8 @@ func (d *dumper) batch(name string, at int64, b []byte) {
 	}
 	fmt.Fprintf(d.out, "baseOffset: %d lastOffset: %d count: %d baseSequence: %d lastSequence: %d producerId: %d producerEpoch: %d "+
 		"partitionLeaderEpoch: %d isTransactional: %t isControl: %t deleteHorizonMs: %s position: %d %s: %d size: %d magic: %d compresscodec: %s crc: %d isvalid: %t\n",
-		h.base(), h.last(), h.i32(57), h.i32(53), lastSequence(h), h.i64(43), h.i16(51),
-		h.i32(12), h.has(4), h.has(5), horizon, at, timestamps, h.i64(35), len(b), h.magic(), codecs[h.i16(21)&7], h.crc(), valid)
+		h.FirstOffset, h.last(), h.NumRecords, h.FirstSequence, lastSequence(h), h.ProducerID, h.ProducerEpoch,
+		h.PartitionLeaderEpoch, h.has(4), h.has(5), horizon, at, timestamps, h.MaxTimestamp, len(b), h.Magic, codecs[h.Attributes&7], uint32(h.CRC), valid)
 	if !valid {
 		d.wrong("%s: the checksum of the batch at byte %d is wrong", name, at)
 		return
@@ -180,10 +178,10 @@ func (d *dumper) batch(name string, at int64, b []byte) {
 }
 
 func lastSequence(h header) int64 {
-	if h.i32(53) < 0 {
+	if h.FirstSequence < 0 {
 		return -1
 	}
-	return int64(int32(h.i32(53) + h.i32(23)))
+	return int64(h.FirstSequence + h.LastOffsetDelta)
 }
 
 func (d *dumper) record(name string, b log.Batch, r log.Record) {

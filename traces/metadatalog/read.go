@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"io"
 	"iter"
 	"strings"
@@ -55,9 +54,7 @@ func (f *file) batches() iter.Seq2[*records.Batch, error] {
 // maxResumedBatch is the maximum size of the first batch after a damaged region. Kafka writes at most 8 MiB.
 const maxResumedBatch = 9 << 20
 
-var castagnoli = crc32.MakeTable(crc32.Castagnoli)
-
-// seekBatch advances r to the first batch with a valid checksum at or after byte from.
+// seekBatch advances r to the first valid batch at or after byte from. It parses only those with a plausible header.
 func seekBatch(r *bufio.Reader, from int64) (at int64, found bool) {
 	if _, err := io.CopyN(io.Discard, r, from); err != nil {
 		return 0, false
@@ -70,8 +67,10 @@ func seekBatch(r *bufio.Reader, from int64) (at int64, found bool) {
 			break
 		}
 		if size := int(int32(be.Uint32(h[8:]))); h[16] == 2 && size >= header-12 && size < maxResumedBatch-12 && be.Uint32(h[23:])+1 == be.Uint32(h[57:]) {
-			if b, err := r.Peek(size + 12); err == nil && crc32.Checksum(b[21:], castagnoli) == be.Uint32(b[17:]) {
-				return at, true
+			if b, err := r.Peek(size + 12); err == nil {
+				if _, _, err := records.CutBatch(b); err == nil {
+					return at, true
+				}
 			}
 			tries++
 		}
