@@ -26,8 +26,18 @@ lint gofmt vet staticcheck govulncheck systems test race: export GOMEMLIMIT ?= 3
 .DEFAULT_GOAL := help
 .PHONY: help api build check check-deep mpi distributed prove chaos upgrade crash test race bench trace simulate demo five soak walk defects edits nearby interop kafka deploy clients tla peers quorums figures pictures systems dist installed lint gofmt vet staticcheck govulncheck fuzz clean
 
+# The groups of `make help`. A target with a ## comment that is in none of them is listed under "Other".
+HELP := Build and try: help build demo mpi dist clean;
+HELP += Before a commit: lint test check race api systems nearby;
+HELP += Longer checks: check-deep prove simulate trace five walk crash soak chaos upgrade defects edits fuzz;
+HELP += Checks that need other programs: interop kafka clients tla deploy distributed installed;
+HELP += Measurements and pictures: bench peers quorums figures pictures;
+
 help: ## List the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-11s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' -v groups='$(HELP)' '/^[a-z-]+:.*## / { text[$$1] = $$2; all = all " " $$1 } \
+	END { n = split(groups " Other:" all, group, "; "); for (i = 1; i <= n; i++) { \
+		split(group[i], part, ": "); title = (i > 1 ? "\n" : "") part[1] ":\n"; m = split(part[2], name, " "); \
+		for (j = 1; j <= m; j++) if (name[j] in text) { printf "%s  make %-11s %s\n", title, name[j], text[name[j]]; title = ""; delete text[name[j]] } } }' $(MAKEFILE_LIST)
 
 build: ## Build the commands into bin/
 	go build -o bin/ ./cmd/...

@@ -22,7 +22,7 @@ var listing = module.Listing[kraft.Model, kraft.Variant]{
 	Models: models.Models, Blank: &kraft.Model{Voters: 3, Epochs: 1, InFlight: 1},
 	About: func(m *kraft.Model) module.Model {
 		orbits, _ := m.Orbits()
-		return module.Model{Name: m.Name, Why: m.Why, Constants: m.Constants(), Deep: m.Deep, Unsafe: m.Unsafe, Orbits: orbits}
+		return module.Model{Name: m.Name, Why: m.Why, Constants: m.Constants(), Deep: m.Deep, Unsafe: m.Unsafe, Orbits: orbits, Generated: models.Generated(m)}
 	},
 	Assumed: []string{"lost-disks"},
 	Along:   map[string]module.Setting{"epochs": {Name: "stand", Value: "any"}, "crashes": {Name: "merge-flush", Value: "false"}},

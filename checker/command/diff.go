@@ -24,24 +24,25 @@ func (p *Program) diff() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "diff [-model NAME] SIDE SIDE",
 		Short: "Find the shortest behaviour that distinguishes two variants",
-		Long: `Compare the behaviours of two variants of a specification. For each side, show the
-shortest behaviour that the other side lacks. Both can take all steps but the last; the
-report names the guard that disables it on the other side, or its different effect there.
+		Long: `Compare two variants of a specification, called sides. For each side, show the shortest
+behaviour that is impossible on the other side. The two sides differ only in its last
+step: the report names the guard that disables that step, or shows its different effect.
 
-A side is a model and its changes, joined by +:
+To write a side, join any of these with +:
 
   base                         the model of -model, unchanged
   election                     another model
   mutation=ID                  a mutation of the protocol: ` + p.Name + ` bugs
   drop=Action.Guard            without a guard
-  on=A,B                       apply the two above only to these processes
+  on=A,B                       apply mutation and drop only to these processes
   NAME=VALUE                   a constant: ` + p.Name + ` models NAME
 
-If both sides have the same initial state, whole states and steps are compared, and a
-bound or budget of one side counts as a difference. Otherwise (for example with different
-numbers of processes), and with -fields or -actions, only the selected fields and actions
-are compared: both sides must produce the same sequences of changes, ignoring other steps.
-This is also exact, but tracks sets of states and may need much memory.
+If both sides have the same initial state, whole states and steps are compared. A step
+that a bound or budget prevents on only one side counts as a difference.
+
+With -fields or -actions, or if the initial states differ, only the selected fields and
+actions are compared. Both sides must then change them in the same sequences, and other
+steps are ignored. This comparison is also exact, but may need much memory.
 ` + p.about("diff", "Name the fields with -fields.") + `
 
 Exits with 0 if the behaviours are the same, 1 if they differ, 3 if a limit was

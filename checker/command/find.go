@@ -18,19 +18,21 @@ Exits with 1 if there is no match.
 ` + p.about("find", `The specification defines the names (Env). A predicate can also use the last step: its
 action and process, a value before it (was.NAME), and changed("FIELD").`) + `
 
-Temporal operators, from lowest to highest precedence:
+Operators, from lowest to highest precedence. "Now" is the state in which an operator is
+evaluated:
 
   P then Q while R             P holds, Q holds later, and R holds in between
   P until Q                    Q holds now or later, and P holds until then
   P before Q                   P holds now or later, and Q does not hold up to then
-  P since Q                    Q holds now or later, and P from the next state to the end
+  P since Q                    Q holds now or later, and P holds in all states after it
   or, and
-  eventually P, always P       P holds now or later; P holds in this and all later states
-  never P, next P, finally P   P holds in no state; in the next state; in the last state
+  eventually P, always P       P holds in some state from now on; in all of them
+  never P, next P, finally P   P holds in none of them; in the next one; in the last one
   not
 
-Parentheses group. A query is evaluated at the first state, except that a bare predicate
-may hold anywhere. Behaviours are finite: states after the last one are not considered.`,
+Use parentheses to group. A query with a temporal operator is evaluated at the first
+state; a query without one matches any state. A behaviour ends at its last state, so
+"always" and "never" say nothing about what could follow.`,
 		Example: p.example("find", "-model MODEL 'QUESTION'"),
 		Args: func(_ *cobra.Command, args []string) error {
 			switch len(args) {

@@ -17,14 +17,17 @@ import (
 )
 
 func (p *Program) models() *cobra.Command {
-	var asJSON bool
+	var asJSON, all bool
 	var files []string
 	cmd := &cobra.Command{
 		Use:   "models [NAME]",
 		Short: "List the models, or the constants of one",
-		Long: `List the models. Those marked (deep) are large, and check runs them only with -deep or
-by name. With a name, list the bugs that the model catches and its constants: the name
-for -set and for files, the value, and the allowed values.`,
+		Long: `List the modules and the names of their models, without the generated ones. With -all,
+or if there are only a few, list every model with its purpose. Those marked (deep) are
+large, and check runs them only with -deep or by name.
+
+With a name, show the model's purpose, the bugs that it catches, and its constants: the
+name for -set and for files, the value, and the allowed values.`,
 		Example: p.example("models", "MODEL"),
 		Args:    cobra.MaximumNArgs(1),
 		ValidArgsFunction: func(cmd *cobra.Command, args []string, text string) ([]string, cobra.ShellCompDirective) {
@@ -44,6 +47,9 @@ for -set and for files, the value, and the allowed values.`,
 				return p.showModel(tw, args[0])
 			}
 			list, families := gate.Cases(p.Modules)
+			if !all && len(list)+len(families) > fewModels {
+				return p.summarizeModules(cmd.OutOrStdout())
+			}
 			var rows [][3]string
 			for _, c := range append(list, families...) {
 				why := c.Why
@@ -64,9 +70,56 @@ for -set and for files, the value, and the allowed values.`,
 			return tw.Flush()
 		},
 	}
+	cmd.Flags().BoolVar(&all, "all", false, "list every model with its purpose, including the generated ones")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "write JSON, one line for each model")
 	cmd.Flags().StringArrayVar(&files, "file", nil, "with -json, list the models of this TOML file instead")
 	return cmd
+}
+
+// fewModels is the largest number of models that are listed in full without -all.
+const fewModels = 30
+
+// summarizeModules writes each module with the names of its models, and counts the generated ones.
+func (p *Program) summarizeModules(w io.Writer) error {
+	var b strings.Builder
+	for _, m := range p.Modules {
+		var names, deep, live []string
+		generated := 0
+		for _, model := range slices.Concat(m.Models, m.Families) {
+			switch {
+			case model.Generated:
+				generated++
+			case model.Deep:
+				deep = append(deep, model.Name)
+			default:
+				names = append(names, model.Name)
+			}
+		}
+		for _, l := range m.Lives {
+			live = append(live, l.Name)
+		}
+		fmt.Fprintln(&b, strings.TrimSuffix(m.Name+": "+m.Doc, ": "))
+		row := func(label string, words []string) {
+			for _, line := range report.Fold(strings.Join(words, " "), 90) {
+				fmt.Fprintf(&b, "  %-6s  %s\n", label, line)
+				label = ""
+			}
+		}
+		row("models", names)
+		row("deep", deep)
+		row("live", live)
+		if generated > 0 {
+			fmt.Fprintf(&b, "  and %d generated\n", generated)
+		}
+	}
+	fmt.Fprintf(&b, `
+%[1]s models NAME         describes a model
+%[1]s models -all         describes all, including the generated ones
+%[1]s check -model NAME   checks a model; deep ones are large
+%[1]s live -model NAME    checks a live model
+`, p.Name)
+	_, err := io.WriteString(w, b.String())
+	return err
 }
 
 // listedModel is the JSON form of a model. Distinct and Depth are its pinned counts.

@@ -25,11 +25,14 @@ func (p *Program) replay() *cobra.Command {
 state and the nearest steps of the model. The trace is in the Informal Trace Format
 (ITF) of Apalache and Quint, or in the JSON of TLC (-dumpTrace json).
 
-Variables are those that -format itf writes: a record for each process, network as a
-map from messages to copies, ghost and budget. A variable or record field that the trace
-omits may have any value; network must list all messages. Each state must follow from
-the one before it in one step, which must be the action that the trace names. A step
-that names no action of the model may also stutter. A loop must return to the same state.
+The trace uses the variables that -format itf writes: one record for each process,
+"network" (a map from each message to its number of copies), "ghost" and "budget".
+Omitted variables and record fields match any value, but "network", if present, must
+list all messages.
+
+Each state must follow from the previous one in a single step, by the action that the
+trace names. If the model has no action of that name, the state may also stay unchanged.
+If the trace ends in a loop, the loop must return to the state where it began.
 
 The files may instead be JSON lines from slog, zap, zerolog or logrus, one file for each
 process or one combined file. A line whose "msg" names an action is a step, and its other keys are

@@ -38,5 +38,6 @@ func (b *builder[M, R]) derive(d *Derived) *Model {
 	}
 	about := b.model(&m)
 	about.Name, about.Why, about.Pin, about.Base = d.Name, d.Why, d.Pin, d.Base
+	about.Generated = true
 	return about
 }

@@ -58,6 +58,8 @@ type Model struct {
 	Meets string
 	// Base names the model from which this one is [Derived], if any.
 	Base string
+	// Generated marks a model that a program chose, as are all derived ones. Short listings leave it out.
+	Generated bool
 	Pin
 	// Orbits is the pinned number of states with symmetry, 0 if there is none. It lets a check use
 	// symmetry by default.

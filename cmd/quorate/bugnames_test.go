@@ -19,7 +19,7 @@ func TestNamesOfBugsAndLiveModels(t *testing.T) {
 		{"bugs show NO-Truncation", exitHolds, []string{"no-truncation: a follower"}},
 		{"bugs -list", exitHolds, []string{"KAFKA-12619", "wall-clock", "moving-target", "clusterid"}},
 		{"bugs -list -module kafkaqsl", exitUsage, []string{`did you mean "kafkasql"`}},
-		{"models", exitHolds, []string{"Live models", "live-kafkasql-t"}},
+		{"models -all", exitHolds, []string{"Live models", "live-kafkasql-t"}},
 		{"models live-kafkasql-t", exitHolds, []string{"live-kafkasql-t: ", "quorate live -model live-kafkasql-t", "catches"}},
 		{"why -help", exitHolds, []string{"Models of the module election"}},
 	} {

@@ -61,7 +61,8 @@ other modules have no named guards.`, Example: `  quorate why -model commit Resi
   quorate replay bug.itf.json -model figure8
   quorate replay bug.itf.json -model figure8 -vars A,C -format html -o bug.html`},
 	"models": {Example: `  quorate models
-  quorate models figure8`},
+  quorate models figure8
+  quorate models -all`},
 	"bugs": {Example: `  quorate bugs
   quorate bugs -list
   quorate bugs show KAFKA-12619`},

@@ -22,11 +22,13 @@ func newTraceShrink() *cobra.Command {
 		Short: "Minimize a rejected run",
 		Long: `Reduce a rejected run to the smallest run that is still rejected.
 
-First, only the events that the rejected event depends on are kept. Then whole nodes and
-single events are removed, as long as the run is rejected at the same event for the same
-reason. Removed events count as unknown: up to -most hidden steps may replace them, so the
-result is rejected for any such steps. It is written as a run, and the command that rejects
-it is printed. An interrupt ends the search and writes the best result so far.
+The command first drops the events on which the rejected event does not depend. It then
+removes whole nodes and single events, as long as the same event is rejected for the same
+reason. The validator may insert up to -most hidden steps in place of the removed events,
+and must reject the run whichever steps it inserts.
+
+The result is written to DIR, and the command that validates it is printed. An interrupt
+stops the search and writes the smallest run found so far.
 
 Exit codes: 0 written, 1 the run is not rejected, 2 malformed input or a file that cannot
 be read or written, 3 written after an interrupt.`,

@@ -102,7 +102,8 @@ func (n *Node) retain() (catchup.Decision, error) {
 	l := n.storage.Log()
 	due, ok := n.cfg.Retention.Keep(all, l.Segments(), time.Now().UnixMilli())
 	if !ok && ids[0].End > l.StartOffset() && n.cfg.boundsBytes() {
-		// Keep drops log only with an older snapshot, and this log has no zero checkpoint.
+		// Retention.Keep deletes segments only together with an older snapshot. None exists for the start of this
+		// log, so pass an empty one in its place.
 		bytes := snapshot.Retention{MaxBytes: n.cfg.Retention.MaxBytes, MaxMs: -1}
 		due, ok = bytes.Keep(append([]snapshot.Stored{{}}, all...), l.Segments(), 0)
 	}

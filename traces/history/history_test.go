@@ -179,7 +179,7 @@ func TestReport(t *testing.T) {
 	require.Equal(t, "run                      verdict                 ops       ok  unknown   failed  failover    beside  register", RowHeader)
 	require.Equal(t, "seed 1                   linearizable            200      189        5        6        19        89  linearizable", r.Row())
 	require.Equal(t, "seed 1: linearizable: 200 operations of 8 clients (101 appends, 99 reads; 189 ok, 5 unknown, 6 failed); "+
-		"19 while the leader changed (1 times), 89 reads beside appends; register linearizable (193 searched)", r.String())
+		"19 during leader changes (changes: 1), 89 reads beside appends; register linearizable (193 searched)", r.String())
 	log = append(log, Record{Value: "x"})
 	r, err = Check(h, log, Options{Whole: true})
 	require.NoError(t, err)

@@ -97,7 +97,7 @@ func failovers(h *History) []Mark {
 func (r *Report) String() string {
 	s := &r.Stats
 	text := fmt.Sprintf("%s: %v: %d operations of %d clients (%d appends, %d reads; %d ok, %d unknown, %d failed); "+
-		"%d while the leader changed (%d times), %d reads beside appends; register %v (%d searched)",
+		"%d during leader changes (changes: %d), %d reads beside appends; register %v (%d searched)",
 		r.Run, r.Verdict, s.Ops(), s.Clients, s.Appends, s.Reads, s.Known, s.Unknown, s.Failed,
 		s.InFailover, s.LeaderChanges, s.ConcurrentReads, r.Register.Verdict, r.Register.Searched)
 	if r.Why != "" {

@@ -113,7 +113,7 @@ func (l *replica) batches(from int64, problem func(f *file, offset int64, err er
 				case b.Base < next || exact && next >= 0 && b.Base > next:
 					err = fmt.Errorf("the batch at offset %d claims offset %d", next, b.Base)
 				case strict && exact && epoch >= 0 && (b.Epoch < epoch || b.Epoch > epoch && !b.Control && b.Base != s.base):
-					err = fmt.Errorf("offset %d: the batch claims epoch %d within epoch %d", b.Base, b.Epoch, epoch)
+					err = fmt.Errorf("offset %d: the batch has epoch %d after a batch of epoch %d, but an epoch can only increase, and only at a control batch", b.Base, b.Epoch, epoch)
 				}
 				if err != nil {
 					problem(s, max(next, 0), err)

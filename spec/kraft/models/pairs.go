@@ -7,6 +7,11 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
+const pairWhy = "conditions of which no other model has each two together"
+
+// Generated reports whether a model of [Models] was generated to combine constants.
+func Generated(m *kraft.Model) bool { return m.Why == pairWhy }
+
 // pairModels returns small models that combine a few constants. [Pairs] covers the pairs of conditions that they
 // miss.
 func pairModels() (list []kraft.Model) {
@@ -15,7 +20,7 @@ func pairModels() (list []kraft.Model) {
 		if err != nil {
 			panic(err)
 		}
-		m.Name, m.Why = p.name, "conditions of which no other model has each two together"
+		m.Name, m.Why = p.name, pairWhy
 		list = append(list, m)
 	}
 	return list
