@@ -24,8 +24,8 @@ var sizes = map[string]size{
 	"bootstrap":  {models: 16, deep: 2, properties: 47, mutations: 37},
 	"snapshot":   {models: 14, deep: 1, properties: 18, mutations: 12},
 	"cluster-id": {models: 16, deep: 1, properties: 51, mutations: 35},
-	"membership": {models: 44, deep: 2, properties: 12, mutations: 22},
-	"sessions":   {models: 2, properties: 7, mutations: 7},
+	"membership": {models: 44, deep: 2, properties: 12, mutations: 24},
+	"sessions":   {models: 3, properties: 7, mutations: 9},
 }
 
 // paired lists the concerns that have a composed model for each pair. Membership is not included, because its own
