@@ -63,7 +63,7 @@ func TestThreeNodes(t *testing.T) {
 	for i := range nodes {
 		require.NoError(t, os.WriteFile(file(i), fmt.Appendf(nil, "node.id=%d\nprocess.roles=controller\ncontroller.listener.names=CONTROLLER\n"+
 			"listeners=CONTROLLER://%s\ncontroller.quorum.voters=%s\nlog.dirs=%s/d%[1]d\ncontroller.quorum.append.linger.ms=0\n"+
-			"controller.quorum.fetch.timeout.ms=600000\n", // a busy machine must not change the leader
+			"controller.quorum.fetch.timeout.ms=20000\n", // a busy machine must not change the leader
 			i+1, addrs[i], strings.Join(voters, ","), dir), 0o600))
 		code, _, errs := command("format", "-config", file(i), "-cluster-id", "three")
 		require.Equal(t, 0, code, errs)

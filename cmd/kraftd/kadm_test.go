@@ -44,7 +44,7 @@ func startVoters(t *testing.T, more string) *voters {
 	for i := range v.nodes {
 		require.NoError(t, os.WriteFile(v.file(i), fmt.Appendf(nil, "node.id=%d\nprocess.roles=controller\ncontroller.listener.names=CONTROLLER\n"+
 			"listeners=CONTROLLER://%s\ncontroller.quorum.voters=%s\nlog.dirs=%s/d%[1]d\ncontroller.quorum.append.linger.ms=0\n"+
-			"controller.quorum.election.timeout.ms=300\ncontroller.quorum.fetch.timeout.ms=600000\n%[5]s",
+			"controller.quorum.election.timeout.ms=300\ncontroller.quorum.fetch.timeout.ms=20000\n%[5]s",
 			i+1, v.addrs[i], strings.Join(names, ","), v.dir, more), 0o600))
 		code, _, errs := command("format", "-config", v.file(i), "-cluster-id", "three")
 		require.Equal(t, 0, code, errs)

@@ -120,6 +120,8 @@ func TestTimeLimits(t *testing.T) {
 	slow.conn.(*net.TCPConn).SetReadBuffer(4 << 10)
 	fetch := fetchRequest(int32(n.State().Epoch))
 	fetch.MaxBytes = 1 << 30
+	from := &fetch.Topics[0].Partitions[0] // the large record, so that a few responses fill the socket's buffers
+	from.FetchOffset, from.LastFetchedEpoch = int64(n.State().LogEnd)-1, from.CurrentLeaderEpoch
 	require.Eventually(t, func() bool {
 		slow.conn.SetWriteDeadline(time.Now().Add(time.Millisecond))
 		slow.next++

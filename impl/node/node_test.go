@@ -53,14 +53,15 @@ func newCluster(t testing.TB, size int, trace bool, adjust func(*Config)) *clust
 	return c
 }
 
-// newSteadyCluster returns a cluster whose leader changes only when the test causes it, however busy the machine
-// is. Its fetch timeout never expires; followers notice a stopped leader by its closed port.
+// newSteadyCluster returns a cluster whose leader changes only when the test causes it, even on a busy machine.
+// Followers notice a stopped leader by its closed port. Each then stands only once, so the fetch timeout must still
+// expire in case that election fails.
 func newSteadyCluster(t testing.TB, size int, trace bool, adjust func(*Config)) *cluster {
 	c := newCluster(t, size, trace, func(cfg *Config) {
 		if adjust != nil {
 			adjust(cfg)
 		}
-		cfg.Core.FetchTimeout = never
+		cfg.Core.FetchTimeout = 20_000
 	})
 	c.settle()
 	return c
