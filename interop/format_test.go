@@ -91,6 +91,8 @@ func TestFormat(t *testing.T) {
 				require.Equal(t, strings.HasPrefix(c.name, "refused"), err != nil, "%s: %s", kind, out)
 				both[kind] = masked(t, root)
 			}
+			// kraftd locks the directories while it formats them. Kafka creates the same empty file when it starts.
+			maps.DeleteFunc(both["kraftd"], func(name, content string) bool { return filepath.Base(name) == ".lock" && content == "" })
 			require.Equal(t, slices.Sorted(maps.Keys(both["kafka"])), slices.Sorted(maps.Keys(both["kraftd"])))
 			for name, want := range both["kafka"] {
 				require.Equal(t, want, both["kraftd"][name], name)
