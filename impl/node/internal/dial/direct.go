@@ -25,7 +25,7 @@ func (d *Direct) Init(c net.Conn) {
 		d.raw, _ = tcp.SyscallConn()
 	}
 	d.call = func(fd uintptr) bool {
-		d.n, d.err = syscall.Write(int(fd), d.b)
+		d.n, d.err = writeDescriptor(fd, d.b)
 		return true
 	}
 }

@@ -2,10 +2,8 @@ package server
 
 import (
 	"container/list"
-	"math"
 	"slices"
 	"sync"
-	"syscall"
 
 	"github.com/quorate/quorate/impl/core"
 )
@@ -155,16 +153,6 @@ func (p *connLimiter) lingering(c *Conn) (evicted *Conn) {
 		return nil
 	}
 	return p.drop(c)
-}
-
-// descriptorLimit returns how many connections the process can hold and still open its log's files.
-func descriptorLimit() int {
-	var files syscall.Rlimit
-	if syscall.Getrlimit(syscall.RLIMIT_NOFILE, &files) != nil {
-		return math.MaxInt32
-	}
-	n := int(min(uint64(files.Cur), math.MaxInt32))
-	return n - min(n/4, 1024)
 }
 
 func (p *connLimiter) remove(c *Conn) {
