@@ -19,7 +19,13 @@ type Defect struct {
 }
 
 // pkg returns the package that contains the defect.
-func (d *Defect) pkg() string { return path.Dir(d.Edits[0].File) }
+func (d *Defect) pkg() string {
+	dir := path.Dir(d.Edits[0].File)
+	if dir == "impl/internal/replay" { // the controller's tests cover it
+		return "impl/controller"
+	}
+	return dir
+}
 
 func in(file, old, new string) Edit { return Edit{"impl/core/" + file, old, new} }
 
