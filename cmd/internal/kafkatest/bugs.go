@@ -137,7 +137,13 @@ var Bugs = []Bug{
 		Name: "KAFKA-14619", Title: "a snapshot may end inside a batch", Fixed: "4.0.0",
 		splitsBatch: func(*symptom) bool { return true },
 	},
-	{Name: judge.SnapshotErrorLost, Title: "every FetchSnapshot error becomes UNKNOWN_SERVER_ERROR"},
+	{
+		Name: judge.SnapshotErrorLost, Title: "every FetchSnapshot error becomes UNKNOWN_SERVER_ERROR",
+		stalls: func(s *symptom) bool { // it keeps asking for a snapshot that the leader has deleted
+			l, wanted := s.leader(), s.node.state.Fetching.End
+			return s.node.standing() == "follower observer" && l != nil && wanted > 0 && wanted < l.state.LogStart
+		},
+	},
 }
 
 // In reports whether a release has the bug. Our replica has none.
