@@ -126,9 +126,7 @@ func TestLockedCopies(t *testing.T) {
 		}
 		if id > 1 {
 			unlock, err := lock.Dir(dir)
-			if err != nil {
-				t.Skip(err)
-			}
+			require.NoError(t, err)
 			defer unlock()
 			o.From = append(o.From, dir)
 		}
