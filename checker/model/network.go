@@ -75,8 +75,13 @@ func codecOf[M any]() *value.Codec {
 	return c.(*value.Codec)
 }
 
-func same[M any](codec *value.Codec, a, b *Envelope[M]) bool {
-	return a.From == b.From && a.To == b.To && codec != nil && value.Same(codec, &a.Body, &b.Body)
+// sameBody is tested after onLinkOf, which the compiler inlines.
+func sameBody[M any](codec *value.Codec, a, b *Envelope[M]) bool {
+	return codec != nil && value.Same(codec, &a.Body, &b.Body)
+}
+
+func (e *Envelope[M]) onLinkOf(other *Envelope[M]) bool {
+	return e.From == other.From && e.To == other.To
 }
 
 // Send sends a copy of a message.
@@ -97,7 +102,7 @@ func (n *Network[M]) Send(from, to Actor, body M) {
 		n.c.Order = value.Set
 		codec := codecOf[M]()
 		for i := range n.c.Items {
-			if same(codec, &n.c.Items[i], &sent) {
+			if e := &n.c.Items[i]; e.onLinkOf(&sent) && sameBody(codec, e, &sent) {
 				return
 			}
 		}
@@ -146,7 +151,7 @@ func Receive[S, M any](m *Model[S], name string, network func(s *S) *Network[M],
 	remove := func(s *S, e Envelope[M]) bool {
 		c := &network(s).c
 		i := 0
-		for !same(codec, &e, &c.Items[i]) {
+		for !e.onLinkOf(&c.Items[i]) || !sameBody(codec, &e, &c.Items[i]) {
 			i++
 		}
 		c.Remove(i)
@@ -161,7 +166,7 @@ func Receive[S, M any](m *Model[S], name string, network func(s *S) *Network[M],
 		}
 		list := n.c
 		for i := n.Len() - 1; i > 0; i-- {
-			if a, b := &n.c.Items[i-1], &n.c.Items[i]; n.FIFO && a.From == b.From && a.To == b.To || same(codec, a, b) {
+			if a, b := &n.c.Items[i-1], &n.c.Items[i]; a.onLinkOf(b) && (n.FIFO || sameBody(codec, a, b)) {
 				list.Remove(i)
 			}
 		}
@@ -194,7 +199,7 @@ func Receive[S, M any](m *Model[S], name string, network func(s *S) *Network[M],
 			Positions: func(s *S) []Envelope[M] { return network(s).c.Items },
 			At: func(s *S, i int) bool {
 				n := network(s)
-				if !n.Lossy || i > 0 && same(codec, &n.c.Items[i-1], &n.c.Items[i]) {
+				if !n.Lossy || i > 0 && n.c.Items[i].onLinkOf(&n.c.Items[i-1]) && sameBody(codec, &n.c.Items[i-1], &n.c.Items[i]) {
 					return false
 				}
 				n.c.Remove(i)

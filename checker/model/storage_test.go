@@ -120,3 +120,25 @@ func TestGrowingCollections(t *testing.T) {
 	require.ErrorContains(t, err, "never takes Spoil")
 	require.EqualValues(t, size+1, r.Safety.Distinct)
 }
+
+// subsets returns the number of states of a model that adds items to a set. One item is zero, and each other
+// has one word set.
+func subsets[Item comparable](t *testing.T, words func(*Item) []int) uint64 {
+	type state struct{ Added model.Set[Item] }
+	items := make([]Item, 1+len(words(new(Item))))
+	for i := range items[1:] {
+		words(&items[i+1])[i] = 1
+	}
+	m := model.New("subsets", state{})
+	model.Action(m, "Add", items, func(s *state, item Item) bool { return s.Added.Add(item) })
+	m.Invariant("Found", func(s *state) bool { return model.Count(items, s.Added.Has) == s.Added.Len() })
+	r, err := m.Check(checker.Options{Workers: 1})
+	require.NoError(t, err)
+	return r.Safety.Distinct
+}
+
+func TestEveryWordOfAnItemCounts(t *testing.T) {
+	require.EqualValues(t, 1<<5, subsets(t, func(a *[4]int) []int { return a[:] }))
+	require.EqualValues(t, 1<<9, subsets(t, func(a *[8]int) []int { return a[:] }))
+	require.EqualValues(t, 1<<12, subsets(t, func(a *[11]int) []int { return a[:] }))
+}

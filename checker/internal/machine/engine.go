@@ -46,7 +46,7 @@ type evaluator interface {
 func (d *Definition[S]) newEvaluator(drop dropped, dictionaries *value.Dictionaries) evaluator {
 	w := d.NewWorker()
 	if w.dropped = drop; dictionaries != nil {
-		w.codec = dictionaries.Codec(&w.scratch)
+		w.codec, w.arenas = dictionaries.Codec(&w.scratch), true
 	}
 	return w
 }

@@ -277,7 +277,10 @@ func (a *action[S, P]) bind(w *Worker[S], id contract.ActionID) func() {
 			if w.accept != nil && !w.accept(unsafe.Pointer(&list[i])) {
 				continue
 			}
-			if s := w.begin(); byIndex && !a.At(s, i) || !byIndex && !step(s, list[i]) {
+			if w.work = w.fresh; w.deep {
+				w.detachWork()
+			}
+			if byIndex && !a.At(&w.work, i) || !byIndex && !step(&w.work, list[i]) {
 				continue
 			}
 			n, ok := uint32(0), w.unnumbered

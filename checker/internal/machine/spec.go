@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"runtime"
 	"slices"
 	"sync"
 	"unsafe"
@@ -46,7 +47,12 @@ type spec[W any] struct {
 	out              *checker.Sink[W]
 	slot             *W // of out, in which the stepper encodes the next successor
 	recent           *recentStates
+	expanded         uint
 }
+
+// yieldEvery is the number of states after which a search lets the garbage collector run. If all processors are
+// searching, a collection otherwise waits for the scheduler, and meanwhile every copy of a state has write barriers.
+const yieldEvery = 256
 
 // Fork returns a specification for one goroutine.
 func (s *spec[W]) Fork() checker.Spec[W] { return s.fork() }
@@ -95,19 +101,24 @@ func (s *spec[W]) Next(from *W, out *checker.Sink[W]) {
 		s.stepper.number(false)
 		s.step, s.emit = s.stepper.output(), s.committer()
 	}
-	s.out = out
-	s.clearSlot()
+	if s.expanded++; s.expanded%yieldEvery == 0 {
+		runtime.Gosched()
+	}
+	s.out, s.slot = out, out.Slot()
+	s.step.State = emptied(s.slot)
 	s.stepper.Next(s.unpack(from), s.emit)
 }
 
-// clearSlot makes the stepper encode its next successor directly in the sink.
-func (s *spec[W]) clearSlot() {
-	slot := s.out.Slot()
+// emptied clears a slot of the sink, and returns it as room for the stepper to encode its next successor.
+func emptied[W any](slot *W) []byte {
 	*slot = *new(W)
-	s.slot, s.step.State = slot, unsafe.Slice((*byte)(unsafe.Pointer(slot)), unsafe.Sizeof(*slot)-1)[:0]
+	return unsafe.Slice((*byte)(unsafe.Pointer(slot)), unsafe.Sizeof(*slot)-1)[:0]
 }
 
-// committer returns the function that passes a step to the sink. A method value would add two calls to each step.
+// committer returns the function that passes a step to the sink. A method value would add two calls to each step, and so
+// would inlining this function, since nothing is inlined into the copy of a closure.
+//
+//go:noinline
 func (s *spec[W]) committer() func(*Step) {
 	return func(step *Step) {
 		switch inPlace := unsafe.Pointer(unsafe.SliceData(step.State)) == unsafe.Pointer(s.slot); {
@@ -119,7 +130,8 @@ func (s *spec[W]) committer() func(*Step) {
 			}
 			commitTo(s.out, step)
 		}
-		s.clearSlot()
+		s.slot = s.out.Slot()
+		step.State = emptied(s.slot)
 	}
 }
 

@@ -36,14 +36,17 @@ type Worker[S any] struct {
 	after         S // a copy of the successor
 	// fresh is the parent, with its slices in the spare memory if spared is set. work is copied from it.
 	fresh        S
-	spare        value.Spare
+	spare        value.Spare[S]
 	flat, spared bool
 	spent        bool // a bound has had work in place of a copy
 	d            *Definition[S]
 	codec        *value.Codec // of the states that the worker receives and emits
 	deep, plain  bool         // plain: steps need no further checks
 	ofSteps      bool         // there are properties of steps
-	unnumbered   bool         // steps need no Args
+	bounds       []predicate[S]
+	lastUse      int  // the bound after which a successor is no longer needed, or -1
+	arenas       bool // collections are in the arenas of scratch
+	unnumbered   bool // steps need no Args
 	// HeadsOnly restricts the losses of a FIFO network to the heads of its queues.
 	HeadsOnly bool
 	// Unbounded ignores the bounds.
@@ -61,7 +64,10 @@ type Worker[S any] struct {
 func (d *Definition[S]) NewWorker() *Worker[S] {
 	w := &Worker[S]{d: d, codec: d.codec, deep: d.codec.Deep(), flat: d.codec.Flat(), plain: len(d.bounds) == 0}
 	w.ofSteps = slices.ContainsFunc(d.properties, func(p Property[S]) bool { return p.State == nil })
-	w.plain = w.plain && !w.ofSteps
+	w.plain, w.bounds, w.lastUse = w.plain && !w.ofSteps, d.bounds, -1
+	if !w.ofSteps && !d.codec.Unordered() {
+		w.lastUse = len(d.bounds) - 1
+	}
 	for id, r := range d.rules {
 		w.rules = append(w.rules, r.bind(w, contract.ActionID(id)))
 	}
@@ -83,7 +89,7 @@ func (w *Worker[S]) load(state []byte) {
 	w.scratch.Decode(state, w.codec, unsafe.Pointer(&w.parent))
 	w.scratch.Mark()
 	w.fresh = w.parent
-	w.spared = w.flat && w.spare.Attach(&w.scratch, w.codec, unsafe.Pointer(&w.fresh))
+	w.spared = w.flat && w.spare.Attach(&w.scratch, w.codec, &w.fresh)
 }
 
 // begin makes work a copy of the state.
@@ -156,8 +162,9 @@ func (w *Worker[S]) commit(action contract.ActionID, args uint32, actor int, arg
 	if !w.plain {
 		w.checkStep(s)
 	}
-	w.emit(s)
-	w.scratch.Release()
+	if w.emit(s); w.arenas {
+		w.scratch.Release()
+	}
 }
 
 // successor returns a private copy of the state after a step.
@@ -171,22 +178,18 @@ func (w *Worker[S]) successor(s *Step) *S {
 	return &w.after
 }
 
-// private reports whether a step has left work in the form of a decoded state, in memory of its own.
-func (w *Worker[S]) private() bool {
-	return w.spared && !w.d.codec.Unordered() && w.codec.SameSlices(unsafe.Pointer(&w.work), unsafe.Pointer(&w.fresh))
-}
-
 func (w *Worker[S]) checkStep(s *Step) {
 	s.Bound, s.Violated, s.Reached, s.Unsafe = 0, contract.PropSet{}, contract.PropSet{}, false
 	w.spent = false
-	for i := 0; i < len(w.d.bounds) && !w.Unbounded; i++ {
+	for i := 0; i < len(w.bounds) && !w.Unbounded; i++ {
 		after := &w.work
-		if last := i == len(w.d.bounds)-1 && !w.ofSteps; last && w.private() {
+		// The last function may have work itself, if the step has left it in the form of a decoded state.
+		if i == w.lastUse && (!w.deep || w.spared && value.SameSlices(w.codec, &w.work, &w.fresh)) {
 			w.spent = true
 		} else {
 			after = w.successor(s)
 		}
-		if !w.d.bounds[i].holds(after) {
+		if !w.bounds[i].holds(after) {
 			s.Bound = i + 1
 			w.checkExcluded(s)
 			return

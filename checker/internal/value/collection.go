@@ -49,10 +49,10 @@ type numbering struct {
 // short is the length up to which comparing all items is faster than finding the number of one.
 const short = 4
 
-func (a *numbering) indexed() bool { return a.sorted > short && a.order == Set }
+func (a *arena[T]) indexed() bool { return a.sorted > short && a.order == Set }
 
 // find returns the position of a number in a range of the arena, relative to its start, or -1.
-func (a *numbering) find(number byte, from, to int) int {
+func (a *arena[T]) find(number byte, from, to int) int {
 	i := from
 	if from == 0 && a.sorted <= to && a.indexed() && number != 0 {
 		if at := int(a.position[number]); at < a.sorted && a.numbers[at] == number {
@@ -71,8 +71,9 @@ func (a *numbering) find(number byte, from, to int) int {
 // typedItems is implemented by every Collection, for the operations that need the type of its items.
 type typedItems interface {
 	newArena() (items unsafe.Pointer, n *numbering)
-	// gather copies the items with the given numbers from one array to the start of another.
-	gather(to, from unsafe.Pointer, numbers []byte)
+	// gather copies the values with the given numbers to the free part of an arena, and reports whether no number is 0.
+	gather(arena, values unsafe.Pointer, numbers []byte) bool
+	assign(to, from unsafe.Pointer)
 }
 
 func isCollection(t reflect.Type) bool {
@@ -84,12 +85,22 @@ func (Collection[T]) newArena() (unsafe.Pointer, *numbering) {
 	return unsafe.Pointer(a), &a.numbering
 }
 
-func (Collection[T]) gather(to, from unsafe.Pointer, numbers []byte) {
-	items, all := unsafe.Slice((*T)(to), len(numbers)), (*[maxNumbers + 1]T)(from)
+func (Collection[T]) gather(to, values unsafe.Pointer, numbers []byte) bool {
+	a, all := (*arena[T])(to), (*[maxNumbers + 1]T)(values)
+	at := byte(a.used)
 	for i, n := range numbers {
-		items[i] = all[n]
+		if n == 0 {
+			return false
+		}
+		a.items[at+byte(i)], a.numbers[at+byte(i)] = all[n], n
+		if at == 0 {
+			a.position[n] = byte(i)
+		}
 	}
+	return true
 }
+
+func (Collection[T]) assign(to, from unsafe.Pointer) { *(*T)(to) = *(*T)(from) }
 
 // InArena reports whether the items lie in an arena. Their type then holds no slices or maps.
 func (c *Collection[T]) InArena() bool { return cap(c.Items) > len(c.Items) }
@@ -183,8 +194,12 @@ func (c *Collection[T]) Remove(i int) {
 			c.Items = c.Items[:i]
 			return
 		} else if start := a.used; start+n < arenaItems {
-			a.push(at, at+i)
-			c.Items = a.items[start:a.push(at+i+1, at+n)]
+			for j := range n - 1 {
+				from := byte(at + j + min(max(j+1-i, 0), 1)) // without a branch
+				a.items[byte(start+j)], a.numbers[byte(start+j)] = a.items[from], a.numbers[from]
+			}
+			a.used += n - 1
+			c.Items = a.items[start:a.used]
 			return
 		}
 	}

@@ -44,6 +44,7 @@ type op struct {
 	offset uintptr
 	n      int    // the number of bytes for opRaw and integers, or of elements for opArray
 	domain int    // the 1-based domain of an opSymmetric value, or of an array's or slice's indexes
+	stride int    // the size of a slice's elements if their memory is their encoding, and otherwise 0
 	elem   *Codec // the element codec of a container; for opSymmetric, the plain encoding
 	key    *Codec
 	typ    reflect.Type
@@ -170,7 +171,9 @@ func (k *compiler) add(ops *[]op, t reflect.Type, offset uintptr, by int, path s
 		o.elem, err = k.codec(t.Elem(), path)
 	case reflect.Slice:
 		o.kind = opSlice
-		o.elem, err = k.codec(t.Elem(), path)
+		if o.elem, err = k.codec(t.Elem(), path); err == nil && o.elem.flat && by == 0 {
+			o.stride = int(o.elem.size)
+		}
 	case reflect.Map:
 		o.kind = opMap
 		if o.key, err = k.codec(t.Key(), path); err == nil {

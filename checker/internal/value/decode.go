@@ -25,7 +25,7 @@ func (s *Scratch) allocate(o *op, n int) slice {
 		return slice{reflect.MakeSlice(o.typ, n, n).UnsafePointer(), n, n}
 	default:
 		if s.used+words > len(s.arena) {
-			s.arena, s.used = make([]uint64, max(2*len(s.arena), words)), 0
+			s.arena, s.used = make([]uint64, max(2*len(s.arena), words, 8)), 0
 		}
 		s.used += words
 		return slice{unsafe.Pointer(&s.arena[s.used-words]), n, n}
@@ -78,6 +78,14 @@ func (s *Scratch) Decode(b []byte, c *Codec, p unsafe.Pointer) []byte {
 			}
 		case opNumberedCollection:
 			b = s.decodeNumberedCollection(b, o, (*collection)(q))
+		case opSlice:
+			if n := int(b[0]); o.stride > 0 && uint(n-1) < 0x7f && s.used+(n*o.stride+7)>>3 <= len(s.arena) {
+				to := unsafe.Pointer(&s.arena[s.used])
+				s.used += (n*o.stride + 7) >> 3
+				*(*slice)(q), b = slice{to, n, n}, b[1+copy(unsafe.Slice((*byte)(to), n*o.stride), b[1:]):]
+			} else {
+				b = s.decodeComposite(b, o, q)
+			}
 		default:
 			b = s.decodeComposite(b, o, q)
 		}

@@ -71,8 +71,8 @@ func (s *Scratch) Append(b []byte, c *Codec, p unsafe.Pointer) []byte {
 		case opInt64:
 			n = *(*int64)(q)
 		case opSlice:
-			if list := (*slice)(q); o.elem.flat && o.domain == 0 && uint(list.len-1) < 0x7f {
-				b = append(append(b, byte(list.len)), unsafe.Slice((*byte)(list.data), list.len*int(o.elem.size))...)
+			if list := (*slice)(q); o.stride > 0 && uint(list.len-1) < 0x7f {
+				b = append(append(b, byte(list.len)), unsafe.Slice((*byte)(list.data), list.len*o.stride)...)
 			} else {
 				b = s.appendComposite(b, c, o, q)
 			}

@@ -156,23 +156,17 @@ func (s *Scratch) decodeNumberedCollection(b []byte, o *op, list *collection) []
 	count, b := uvarint(b[1:])
 	f, a, n := o.field, o.field.arena, int(count)
 	var numbers []byte
-	if a.used+n < arenaItems {
-		list.slice, numbers = slice{unsafe.Add(f.items, uintptr(a.used)*o.elem.size), n, arenaItems - a.used}, a.numbers[a.used:]
-		a.used += n
+	if at := a.used; at+n < arenaItems {
+		list.slice, numbers = slice{unsafe.Add(f.items, uintptr(at)*o.elem.size), n, arenaItems - at}, a.numbers[at:]
+		numbered := o.items.gather(f.items, f.values, b[:n])
+		if a.used += n; numbered {
+			if at == 0 {
+				a.sorted, a.order = n, list.order
+			}
+			return b[n:]
+		}
 	} else {
 		list.slice = s.allocate(o, n)
-	}
-	if bytes.IndexByte(b[:n], 0) < 0 {
-		if copy(numbers, b[:n]) == a.used {
-			a.sorted, a.order = a.used, list.order
-			if a.indexed() {
-				for i, number := range b[:a.used] {
-					a.position[number] = byte(i)
-				}
-			}
-		}
-		o.items.gather(list.data, f.values, b[:n])
-		return b[n:]
 	}
 	for i := range n {
 		if numbers != nil {
@@ -181,7 +175,7 @@ func (s *Scratch) decodeNumberedCollection(b []byte, o *op, list *collection) []
 		if item := unsafe.Add(list.data, uintptr(i)*o.elem.size); b[0] == 0 {
 			b = s.Decode(b[1:], o.elem, item)
 		} else {
-			o.items.gather(item, f.values, b[:1])
+			o.items.assign(item, f.value(b[0]))
 			b = b[1:]
 		}
 	}

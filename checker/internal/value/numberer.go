@@ -18,7 +18,9 @@ const (
 type numberer struct {
 	*dictionary
 	small      uintptr // a copy, which saves a load
-	memory     []word
+	memory     []word  // at least as many as first, padded with empty ones
+	first      [8]word // a copy, for number
+	words      int     // the number of words that are not empty
 	slots      [1 << slotBits]numbererSlot
 	remembered []uint64 // the words of each value
 	texts      []string // keeps the remembered addresses from being reused
@@ -31,44 +33,63 @@ type numberer struct {
 }
 
 type numbererSlot struct {
-	end    uint16 // of a value in remembered, or 0
+	start  uint16 // of a value in remembered
+	used   bool
 	number byte
 }
 
 func newNumberer(d *dictionary) *numberer {
-	n := &numberer{dictionary: d, small: d.small, memory: slices.Clone(d.words)}
+	words := slices.Clone(d.words)
 	for _, offset := range d.strings {
 		for at := uintptr(0); at < unsafe.Sizeof(""); at += 8 {
-			n.memory = append(n.memory, word{offset + at, 1<<64 - 1})
+			words = append(words, word{offset + at, 1<<64 - 1})
 		}
 	}
+	n := &numberer{dictionary: d, small: d.small, words: len(words)}
+	n.memory = append(words, n.first[copy(n.first[:], words):]...)
 	return n
 }
 
-// number returns the number of a value, or 0.
+// number returns the number of a value, or 0. Loops over the first words would be slower.
 func (n *numberer) number(p unsafe.Pointer) byte {
-	var padded uint64
+	var padded, e, f, g, h uint64
 	if n.small > 0 {
 		padded = n.loadSmall(p)
 		p = unsafe.Pointer(&padded)
 	}
-	memory, h := n.memory, uint64(0)
-	for _, w := range memory {
-		h = bits.RotateLeft64(h, 13) + w.load(p)
+	a, b, c, d := n.first[0].load(p), n.first[1].load(p), n.first[2].load(p), n.first[3].load(p)
+	sum := a + bits.RotateLeft64(b, 13) + bits.RotateLeft64(c, 26) + bits.RotateLeft64(d, 39)
+	if n.words > 4 {
+		e, f, g, h = n.first[4].load(p), n.first[5].load(p), n.first[6].load(p), n.first[7].load(p)
+		sum += bits.RotateLeft64(e, 52) + bits.RotateLeft64(f, 7) + bits.RotateLeft64(g, 20) + bits.RotateLeft64(h, 46)
 	}
-	for slot := (h ^ h>>32) * spread >> (64 - slotBits); ; slot++ {
-		found := n.slots[slot%(1<<slotBits)]
-		if found.end == 0 {
-			return n.remember(p, slot%(1<<slotBits))
-		}
-		known, differ := n.remembered[int(found.end)-len(memory):][:len(memory)], uint64(0)
-		for i, w := range memory {
-			differ |= w.load(p) ^ known[i]
-		}
-		if differ == 0 {
+	if found := &n.slots[firstSlot(sum)]; found.used && n.words <= 8 {
+		k := (*[8]uint64)(unsafe.Add(unsafe.Pointer(unsafe.SliceData(n.remembered)), 8*uintptr(found.start)))
+		if (a^k[0])|(b^k[1])|(c^k[2])|(d^k[3])|(e^k[4])|(f^k[5])|(g^k[6])|(h^k[7]) == 0 {
 			return found.number
 		}
 	}
+	return n.search(p, sum)
+}
+
+func firstSlot(sum uint64) uint64 { return (sum ^ sum>>32) * spread >> (64 - slotBits) }
+
+// search is number for any value, given the sum of its first words.
+func (n *numberer) search(p unsafe.Pointer, sum uint64) byte {
+	for _, w := range n.memory[len(n.first):] {
+		sum = bits.RotateLeft64(sum, 13) + w.load(p)
+	}
+	slot := firstSlot(sum)
+	for ; n.slots[slot].used; slot = (slot + 1) % (1 << slotBits) {
+		known, differ := n.remembered[n.slots[slot].start:], uint64(0)
+		for i, w := range n.memory {
+			differ |= w.load(p) ^ known[i]
+		}
+		if differ == 0 {
+			return n.slots[slot].number
+		}
+	}
+	return n.remember(p, slot)
 }
 
 // numberStrings writes the numbers of strings in the value at p to their positions, and reports whether all have one.
@@ -95,10 +116,10 @@ func (n *numberer) remember(p unsafe.Pointer, slot uint64) byte {
 		n.remembered, n.texts = n.remembered[:0], n.texts[:0]
 		return number
 	}
+	n.slots[slot] = numbererSlot{uint16(len(n.remembered)), true, number}
 	for _, w := range n.memory {
 		n.remembered = append(n.remembered, w.load(p))
 	}
-	n.slots[slot] = numbererSlot{uint16(len(n.remembered)), number}
 	for _, offset := range n.strings {
 		n.texts = append(n.texts, *(*string)(unsafe.Add(p, offset)))
 	}

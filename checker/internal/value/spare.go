@@ -11,36 +11,51 @@ func (c *Codec) Flat() bool {
 	return c.deep && !slices.ContainsFunc(c.shared, func(o op) bool { return o.kind != opSlice || o.elem.pointers || o.elem.size == 0 })
 }
 
-// Spare is the memory for one copy at a time of the slices of a value. It replaces Detach by copying one block.
-type Spare struct{ original, own []uint64 }
+// Spare is the memory for one copy at a time of the slices of a value of type S. It replaces Detach by copying one block.
+// It is generic because the compiler inlines other functions only into packages that import this one.
+type Spare[S any] struct {
+	original, own []uint64
+	// Short slices are in arrays, which are copied without a call.
+	short                   bool
+	shortOriginal, shortOwn [4]uint64
+}
 
 // Attach redirects the slices of the shallow copy at p to the spare memory. The original must be the only value that
 // s has decoded since Reset, and its type must be Flat. Restore then makes any assignment of the copy a deep copy.
-func (r *Spare) Attach(s *Scratch, c *Codec, p unsafe.Pointer) bool {
-	if r.original = s.arena[:s.used]; len(r.own) < s.used {
-		r.own = make([]uint64, len(s.arena))
+func (r *Spare[S]) Attach(s *Scratch, c *Codec, p *S) bool {
+	r.original, r.short = s.arena[:s.used], s.used <= len(r.shortOwn) && len(s.arena) >= len(r.shortOwn)
+	own := r.shortOwn[:]
+	if r.short {
+		r.shortOriginal = [4]uint64(s.arena)
+	} else if own = r.own; len(own) < s.used {
+		own = make([]uint64, len(s.arena))
+		r.own = own
 	}
 	for i := range c.shared {
-		if list := (*slice)(unsafe.Add(p, c.shared[i].offset)); list.len > 0 {
+		if list := (*slice)(unsafe.Add(unsafe.Pointer(p), c.shared[i].offset)); list.len > 0 {
 			at := (uintptr(list.data) - uintptr(unsafe.Pointer(unsafe.SliceData(r.original)))) / 8
 			if at >= uintptr(len(r.original)) { // The arena has grown meanwhile.
 				return false
 			}
-			list.data = unsafe.Pointer(&r.own[at])
+			list.data = unsafe.Pointer(&own[at])
 		}
 	}
 	return true
 }
 
 // Restore copies the original's elements to the spare memory.
-func (r *Spare) Restore() {
-	copy(r.own, r.original)
+func (r *Spare[S]) Restore() {
+	if r.short {
+		r.shortOwn = r.shortOriginal
+	} else {
+		copy(r.own, r.original)
+	}
 }
 
 // SameSlices reports whether two values of a Flat type have their slices in the same memory.
-func (c *Codec) SameSlices(p, q unsafe.Pointer) bool {
+func SameSlices[S any](c *Codec, p, q *S) bool {
 	for i := range c.shared {
-		if offset := c.shared[i].offset; *(*slice)(unsafe.Add(p, offset)) != *(*slice)(unsafe.Add(q, offset)) {
+		if at := c.shared[i].offset; *(*slice)(unsafe.Add(unsafe.Pointer(p), at)) != *(*slice)(unsafe.Add(unsafe.Pointer(q), at)) {
 			return false
 		}
 	}
