@@ -17,6 +17,7 @@ var ballast struct {
 // The garbage that may gather between two collections, beyond the size of the live heap. The hundreds of small
 // searches of a suite allocate much and keep little.
 const (
+	smallBallast   = 16 << 20
 	defaultBallast = 48 << 20
 	suiteBallast   = 160 << 20
 )
@@ -29,13 +30,13 @@ func collectLessOften(size int) {
 	}
 }
 
-// SaveMemory makes the garbage collector run as often as in any Go program. By default, [Program.Main] spends 48 MB
-// to run it less often.
+// SaveMemory makes the garbage collector run more often. [Program.Main] spends 48 MB to run it less often than in other
+// Go programs, and after this call 16 MB.
 func SaveMemory() {
 	ballast.Lock()
 	defer ballast.Unlock()
-	if ballast.bytes != nil {
-		ballast.bytes = nil
+	if len(ballast.bytes) > smallBallast {
+		ballast.bytes = make([]byte, smallBallast)
 		runtime.GC()
 	}
 }

@@ -13,6 +13,7 @@ type State struct {
 	ghost   kraft.Ghost
 	Hidden  [kraft.NumReplicaActions]int32
 	Reached checker.Props // the "sometimes" properties reached so far
+	clones  int32         // counts the calls of Clone on this state and its ancestors
 	key     uint64        // see keyOf
 }
 
@@ -34,8 +35,9 @@ func (w *State) link() {
 	}
 }
 
-// Clone returns an independent copy.
+// Clone returns an independent copy. From then on, neither state may change a message that both hold.
 func (w *State) Clone() *State {
+	w.clones++
 	c := *w
 	c.Shared = w.Copy()
 	c.link()
@@ -119,12 +121,7 @@ func (ws *Engine) Prune(w *State) {
 	for i := range ws.Members.IDs {
 		committed, flushed = max(committed, w.Replicas[i].HighWatermark), min(flushed, w.Replicas[i].FlushedEnd())
 	}
-	floor := min(committed, flushed)
-	for k := range w.Digests {
-		if k.End < floor && k.End > 0 {
-			delete(w.Digests, k)
-		}
-	}
+	w.DropDigests(min(committed, flushed))
 	generation := ws.Queue.Generation()
 	for id, l := range w.Bag {
 		switch age := generation - l.Gen; {

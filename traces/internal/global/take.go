@@ -196,7 +196,8 @@ func (ws *Engine) commit(w *State, n int, o *step.Outcome, e *event.Event) check
 	}
 	if received != nil {
 		others := ws.Step.OtherResponses(received, e.Recv)
-		if ws.Queue.Handle(w.Bag, n, received, o.Action == kraft.ActionHandleFetchRequest && !o.HasSent && !o.OmittedSend) {
+		parks := o.Action == kraft.ActionHandleFetchRequest && !o.HasSent && !o.OmittedSend
+		if ws.Queue.Handle(w.Bag, n, received, parks, received.Clones != w.clones) {
 			ws.Queue.Stats.Copies++
 		}
 		if others != nil {
@@ -206,7 +207,7 @@ func (ws *Engine) commit(w *State, n int, o *step.Outcome, e *event.Event) check
 	if o.HasSent {
 		s := step.Sends(e)
 		id, l := ws.Queue.SentMessage(ws.Step, w.Bag, n, o)
-		l.Past = ws.Cut.past[n] | ws.newInPast
+		l.Past, l.Clones = ws.Cut.past[n]|ws.newInPast, w.clones
 		if id.Response && received != nil { // it responds to that request
 			l.Unread = received.Unread
 		}
@@ -225,9 +226,9 @@ func (ws *Engine) commit(w *State, n int, o *step.Outcome, e *event.Event) check
 }
 
 func (ws *Engine) note(w *State, n int, digest uint64) {
-	k := step.DigestKeyOf(&w.Replicas[n].Log)
-	if _, known := w.Digests[k]; !known {
-		w.Digests[k] = step.NotedDigest{Digest: digest, Node: ws.Members.IDs[n], Line: ws.Queue.Nodes[n].Source.Line()}
+	log := &w.Replicas[n].Log
+	if _, known := w.Digest(n, log); !known {
+		w.Digests[step.DigestKeyOf(log)] = step.NotedDigest{Digest: digest, Node: ws.Members.IDs[n], Line: ws.Queue.Nodes[n].Source.Line()}
 	}
 }
 

@@ -18,18 +18,20 @@ func (q *Queue) SentMessage(v *step.Verifier, bag map[step.MessageID]*step.SentM
 }
 
 // Handle records that node n's next event handles or parks its message m. It reports whether the message had been
-// handled before.
-func (q *Queue) Handle(bag map[step.MessageID]*step.SentMessage, n int, m *step.SentMessage, parks bool) (again bool) {
+// handled before. It changes a copy of m if shared is set, which means that another bag may hold m too.
+func (q *Queue) Handle(bag map[step.MessageID]*step.SentMessage, n int, m *step.SentMessage, parks, shared bool) (again bool) {
 	id := step.IDOf(q.Nodes[n].Event.Recv)
 	q.LastFrom = m.By.Index
 	if id.Response {
 		delete(bag, id)
 		return false
 	}
-	l := *m
-	again = l.Handled && !parks
-	l.Parked, l.Handled = l.Parked || parks, l.Handled || !parks
-	l.Gen = q.Generation()
-	bag[id] = &l
+	if shared {
+		m = new(*m)
+		bag[id] = m
+	}
+	again = m.Handled && !parks
+	m.Parked, m.Handled = m.Parked || parks, m.Handled || !parks
+	m.Gen = q.Generation()
 	return again
 }

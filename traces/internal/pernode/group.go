@@ -328,7 +328,7 @@ func (ss *Engine) effectOf(s *group, n int, o *step.Outcome, e *event.Event, aft
 // applyEffect applies an event's effect to the shared data.
 func (ss *Engine) applyEffect(s *group, n int, e *event.Event, t *sharedEffect) {
 	if step.Receives(e) {
-		ss.queue.Handle(s.Bag, n, s.Bag[step.IDOf(e.Recv)], t.parked)
+		ss.queue.Handle(s.Bag, n, s.Bag[step.IDOf(e.Recv)], t.parked, true)
 	}
 	if t.sent != nil {
 		m := &step.Sends(e)[0]

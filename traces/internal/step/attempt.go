@@ -495,7 +495,7 @@ func (v *Verifier) digest(c *Comparison, w *View, n int, base, now *kraft.Replic
 		c.Digests++
 		c.Differ("digest", "", hex(e.State.Digest)+" in state, "+hex(e.Log.Digest)+" in log of the same event")
 	}
-	want, known := w.Digests[DigestKeyOf(&now.Log)]
+	want, known := w.Digest(n, &now.Log)
 	if !known {
 		return
 	}

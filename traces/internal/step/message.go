@@ -48,8 +48,8 @@ func (id MessageID) Receiver() int32 {
 
 func (id MessageID) Other() MessageID { id.Response = !id.Response; return id }
 
-// SentMessage is an immutable message that has been sent. A response is removed when it is handled. A request is
-// kept for a while, since a duplicate may arrive.
+// SentMessage is a message that has been sent, and is immutable while several states hold it. A response is removed
+// when it is handled. A request is kept for a while, since a duplicate may arrive.
 type SentMessage struct {
 	Msg kraft.Msg
 	// Next is another message with the same id: the response to a duplicate of the request.
@@ -65,6 +65,8 @@ type SentMessage struct {
 	Bytes int64
 	// Inc is the receiver's incarnation at the time the message was sent.
 	Inc int32
+	// Clones is how often its global state had been cloned at that time. Until that number changes, no other state holds it.
+	Clones int32
 	// By is the event that sent the message.
 	By Origin
 	// Past holds the late-starting recordings in the sender's causal past. Assumed is set if no event sends the
@@ -145,11 +147,34 @@ type Shared struct {
 	Bag     map[MessageID]*SentMessage
 	Digests map[DigestKey]NotedDigest
 	Sizes   map[SizeOf]int64 // the sizes that processes reported for their snapshots
+	// last holds the entry of Digests that each node found last. Most events leave the end of the log unchanged.
+	last [kraft.MaxReplicas]struct {
+		key   DigestKey
+		noted NotedDigest
+	}
+}
+
+// Digest returns the digest that is noted for the end of node n's log.
+func (s *Shared) Digest(n int, l *kraft.Log) (noted NotedDigest, known bool) {
+	key, last := DigestKeyOf(l), &s.last[n]
+	if key == last.key && key.End > 0 {
+		return last.noted, true
+	}
+	if noted, known = s.Digests[key]; known {
+		last.key, last.noted = key, noted
+	}
+	return noted, known
+}
+
+// DropDigests deletes the digests of the nonempty logs that end before an offset.
+func (s *Shared) DropDigests(before kraft.Offset) {
+	maps.DeleteFunc(s.Digests, func(k DigestKey, _ NotedDigest) bool { return k.End < before && k.End > 0 })
+	clear(s.last[:])
 }
 
 // Copy returns an independent copy.
 func (s *Shared) Copy() Shared {
-	return Shared{maps.Clone(s.Bag), maps.Clone(s.Digests), maps.Clone(s.Sizes)}
+	return Shared{Bag: maps.Clone(s.Bag), Digests: maps.Clone(s.Digests), Sizes: maps.Clone(s.Sizes)}
 }
 
 // Same reports whether the messages and digests are equal, ignoring which events recorded them.
