@@ -38,7 +38,7 @@ func (c *checker) judgePaste(files []bundle.File) {
 	}
 	r.Findings = slices.DeleteFunc(r.Findings, func(f diagnosis.Finding) bool {
 		shared := slices.Contains(sharedSymptoms, f.Cause) && !explains(f) || best.intro != "" && slices.ContainsFunc(f.Evidence, within) ||
-			f.Cause == diagnosis.OldRelease && refusedAPI.MatchString(best.quote) // Kafka reports a missing API as an unsupported version
+			f.Cause == diagnosis.OldRelease && best.intro != "" && refusedAPI.MatchString(best.quote) // Kafka reports a missing API as an unsupported version
 		if shared && best.weight == symptom {
 			r.Unexplained = append(r.Unexplained, slices.DeleteFunc(f.Evidence, func(e evidence) bool { return slices.Contains(r.Unexplained, e) })...)
 		}
