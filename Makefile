@@ -78,7 +78,7 @@ check-deep: build ## Run check plus large models, an hour of simulation (SIMTIME
 	$(MAKE) soak
 	$(MAKE) chaos CHAOS=300
 	cd bench/sqlite && go run . -for 10m
-	$(MAKE) kafka KAFKA=3.9.0,4.0.0,4.1.0,latest KAFKATIME=5m
+	$(MAKE) kafka KAFKA=3.9.0,4.0.0,4.1.0,4.2.0,latest KAFKATIME=5m
 	$(MAKE) fuzz
 
 prove: build ## Prove safety for any size with z3 or cvc5 (SOLVERS=z3,cvc5 for both)

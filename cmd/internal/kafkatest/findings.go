@@ -127,8 +127,9 @@ func (c *cluster) explainStall(behind []*node, goal int64) Finding {
 }
 
 func (c *cluster) explainStuck(n *node, f Finding) Finding {
-	const longestLife = 5000                                  // of a process that exits as soon as it hears from a certain node
-	if n.exitedWith != "" && c.now-n.exitedAt < longestLife { // it exits after every start
+	// A node that exits after every start may be running when the time is up, but for at most this many milliseconds.
+	const longestLife = 5000
+	if n.exitedWith != "" && c.now-n.exitedAt < longestLife {
 		f.Kind, f.Known, f.Node = n.exitedWith, true, n.Node
 		return f
 	}

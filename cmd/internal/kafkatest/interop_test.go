@@ -95,15 +95,19 @@ func TestCampaignOnKafka(t *testing.T) {
 	}, "quorate")
 }
 
-// On 4.4.0, the first seed leaves only observers with the latest voter set, so no progress is possible. In the second,
-// a node exits between its election and its first record. In the third, an automatic join overlaps an update of a voter.
-// In the fourth, a leader that has lost its log resigns towards a voter with a new disk. In the fifth, a node
-// keeps exiting, but runs when the time is up. The others are for 3.9.0,
-// where a wiped voter leaves an observer ahead, and for 4.2.0, where a woken fetch commits records after another's response.
+// A seed has the described effect on 4.4.0, unless another release is named. make check-deep runs those too.
 func TestRareRunsOnKafka(t *testing.T) {
 	eachBuild(t, func(t *testing.T, e Environment) {
 		lab := openLab(t, e)
-		for _, seed := range []int{401583, 401909, 34, 510216, 741738, 602079, 710157, 711230} {
+		for _, seed := range []int{
+			401583,         // only observers have the latest voter set, so no progress is possible
+			401909,         // a node exits between its election and its first record
+			34,             // an automatic join overlaps an update of a voter
+			510216,         // a leader that has lost its log resigns towards a voter with a new disk
+			741738,         // a node keeps exiting, but runs when the time is up
+			602079,         // 3.9.0: a wiped voter leaves an observer ahead
+			710157, 711230, // 4.2.0: a woken fetch commits records after another's response
+		} {
 			o, err := lab.Random(seed)
 			require.NoError(t, err)
 			assert.False(t, o.HasNew(), "seed %d: %v", seed, o.Findings)
