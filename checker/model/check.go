@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/internal/machine"
 	"github.com/quorate/quorate/checker/liveness"
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/checker/report"
@@ -24,23 +25,20 @@ type Result struct {
 // Check explores the model and checks all of its properties. It uses a declared symmetry for safety.
 // The error is nil only if every property holds, every goal is reached and every action is taken. The
 // result is nil if the model could not be explored.
-func (m *Model[S]) Check(opt checker.Options) (*Result, error) {
-	d := m.definition()
+func (m *Model[S]) Check(opt checker.Options) (*Result, error) { return check(m.definition(), opt) }
+
+func check(d *machine.Definition, opt checker.Options) (_ *Result, err error) {
 	if err := d.Build(); err != nil {
 		return nil, err
 	}
-	return check(d.Subject(0, 0), d.Symmetric(), d.Live(), d.CutsFairSteps, opt)
-}
-
-func check(s module.Subject, symmetric, live bool, cutsFairSteps func() bool, opt checker.Options) (_ *Result, err error) {
-	r := new(Result)
-	opt.Symmetry = symmetric
+	r, s, live := new(Result), d.Subject(0, 0), d.Live()
+	opt.Symmetry = d.Symmetric()
 	if r.Safety, err = s.Run(opt); err != nil {
 		return nil, err
 	}
 	name, status, violations := s.Info().Name, r.Safety.Status, r.Safety.Violations
 	if opt.Symmetry = false; status == checker.Holds && live {
-		opt.WithinBounds = opt.WithinBounds || !cutsFairSteps()
+		opt.WithinBounds = opt.WithinBounds || !d.CutsFairSteps()
 		if r.Liveness, err = s.RunLiveness(opt); err != nil {
 			return nil, err
 		}
@@ -143,5 +141,5 @@ func (c *Config) Named(name string, constants map[string]int, states uint64) {
 
 // Module returns a model with constants and bugs for command.Main. It calls build for each variant.
 func Module[S any](build func(*Config) *Model[S]) *module.Module {
-	return moduleOf(func(c *Config) definition { return build(c).definition() })
+	return moduleOf(func(c *Config) *machine.Definition { return build(c).definition() })
 }

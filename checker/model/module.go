@@ -9,18 +9,9 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/internal/machine"
 	"github.com/quorate/quorate/checker/module"
 )
-
-// definition is a model with its state type erased.
-type definition interface {
-	Name() string
-	SetConstants([]contract.Constant)
-	Build() error
-	Info() *contract.Info
-	Guards() [][]string
-	Subject(action contract.ActionID, guard int) module.Subject
-}
 
 // instance is a model with values for some constants, and its expected number of states, or 0.
 type instance struct {
@@ -30,7 +21,7 @@ type instance struct {
 }
 
 // moduleOf lists the constants, bugs and guards that build declares with its defaults.
-func moduleOf(build func(*Config) definition) *module.Module {
+func moduleOf(build func(*Config) *machine.Definition) *module.Module {
 	standard := new(Config)
 	first := build(standard)
 	l := &module.Listing[instance, string]{

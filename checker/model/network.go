@@ -22,8 +22,8 @@ type Actor int
 func (a Actor) String() string { return fmt.Sprint("n", int(a)) }
 
 // actorOf returns the function that finds the actor in an argument, or nil if it has none.
-func actorOf[P any]() func(*P) int {
-	t, offset := reflect.TypeFor[P](), uintptr(0)
+func actorOf(t reflect.Type) func(argument unsafe.Pointer) int {
+	offset := uintptr(0)
 	if t.Implements(reflect.TypeFor[interface{ envelope() }]()) {
 		t, offset = t.Field(1).Type, t.Field(1).Offset
 	} else if t.Kind() == reflect.Struct && t.NumField() > 0 {
@@ -32,7 +32,7 @@ func actorOf[P any]() func(*P) int {
 	if t != reflect.TypeFor[Actor]() {
 		return nil
 	}
-	return func(p *P) int { return int(*(*Actor)(unsafe.Add(unsafe.Pointer(p), offset))) }
+	return func(p unsafe.Pointer) int { return int(*(*Actor)(unsafe.Add(p, offset))) }
 }
 
 // Envelope is a message in flight.
@@ -143,8 +143,8 @@ func (n Network[M]) All() iter.Seq[Envelope[M]] { return slices.Values(n.c.Items
 func Receive[S, M any](m *Model[S], name string, network func(s *S) *Network[M], handle func(s *S, e Envelope[M]) bool) *Rule[S] {
 	d, codec := m.definition(), codecOf[M]()
 	var lossy, again bool
-	for i := range d.Declared() {
-		n := network(&d.Declared()[i])
+	for _, s := range d.Declared() {
+		n := network((*S)(s))
 		lossy, again = lossy || n.Lossy, again || n.Duplicating && n.FIFO
 	}
 	// remove takes out the first copy of a message.
@@ -172,13 +172,16 @@ func Receive[S, M any](m *Model[S], name string, network func(s *S) *Network[M],
 		}
 		return list.Items
 	}
-	d.AddNetwork(func(s *S) (all []report.Envelope) {
-		for e := range network(s).All() {
+	d.AddNetwork(func(s machine.State) (all []report.Envelope) {
+		for e := range network((*S)(s)).All() {
 			all = append(all, e.drawn())
 		}
 		return all
 	})
-	messages := machine.Arguments[S, Envelope[M]]{Choose: offered, Actor: actorOf[Envelope[M]](), Received: (*Envelope[M]).drawn}
+	messages := machine.Arguments[S, Envelope[M]]{
+		Choose: offered, Actor: actorOf(reflect.TypeFor[Envelope[M]]()),
+		Received: func(e unsafe.Pointer) report.Envelope { return (*Envelope[M])(e).drawn() },
+	}
 	receive := machine.AddRule(d, name, messages, func(s *S, e Envelope[M]) bool {
 		n := network(s)
 		return (n.Duplicating && !n.FIFO || remove(s, e)) && handle(s, e)
@@ -191,7 +194,7 @@ func Receive[S, M any](m *Model[S], name string, network func(s *S) *Network[M],
 	}
 	if lossy {
 		lose := "Lose"
-		if slices.ContainsFunc(d.Rules(), func(r *machine.Rule[S]) bool { return strings.HasPrefix(r.Name(), lose) }) {
+		if slices.ContainsFunc(d.Rules(), func(r *machine.Rule) bool { return strings.HasPrefix(r.Name(), lose) }) {
 			lose += name
 		}
 		machine.AddRule(d, lose, machine.Arguments[S, Envelope[M]]{

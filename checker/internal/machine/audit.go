@@ -6,7 +6,6 @@ import (
 	"hash/maphash"
 	"slices"
 	"strings"
-	"unsafe"
 
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"
@@ -37,7 +36,7 @@ type outcome struct {
 var stepSeed = maphash.MakeSeed()
 
 // observe evaluates everything in a state, and calls visit, if set, with each step that a search would take.
-func (w *Worker[S]) observe(state string, visit func(*Step)) (o outcome) {
+func (w *Worker) observe(state string, visit func(*Step)) (o outcome) {
 	if len(w.d.atoms) > 0 {
 		o.atoms = w.atoms(stringBytes(state))
 	} else {
@@ -55,7 +54,7 @@ func (w *Worker[S]) observe(state string, visit func(*Step)) (o outcome) {
 	return o
 }
 
-func (d *Definition[S]) auditor(drop dropped) *Worker[S] {
+func (d *Definition) auditor(drop dropped) *Worker {
 	w := d.NewWorker()
 	w.dropped, w.unnumbered = drop, true
 	return w
@@ -64,7 +63,7 @@ func (d *Definition[S]) auditor(drop dropped) *Worker[S] {
 // audit returns an error if the pass r rests on a false assumption: that the model's functions depend only on the
 // state, that its symmetry is valid, or that it does not distinguish nil from empty slices. first holds the earliest
 // outcomes of some states.
-func (d *Definition[S]) audit(drop dropped, first map[string]outcome, r *checker.Result, symmetry bool) (err error) {
+func (d *Definition) audit(drop dropped, first map[string]outcome, r *checker.Result, symmetry bool) (err error) {
 	defer explore.Recover(&err)
 	w := d.auditor(drop)
 	for state, was := range first {
@@ -100,7 +99,7 @@ func (d *Definition[S]) audit(drop dropped, first map[string]outcome, r *checker
 		}
 	}
 	for i := range d.initial {
-		add(&Step{State: w.scratch.Append(nil, d.codec, unsafe.Pointer(&d.initial[i]))})
+		add(&Step{State: w.scratch.Append(nil, d.codec, d.initial[i])})
 	}
 	for i := 0; i < len(states); i++ {
 		if i == min(4*expected+1000, maxAudited) {
@@ -128,17 +127,17 @@ func (d *Definition[S]) audit(drop dropped, first map[string]outcome, r *checker
 	return nil
 }
 
-func (d *Definition[S]) text(w *Worker[S], state string) string {
+func (d *Definition) text(w *Worker, state string) string {
 	w.load(stringBytes(state))
 	var parts []string
-	for _, f := range d.Describe(d.Encode(&w.parent)) {
+	for _, f := range d.Describe(d.Encode(w.parent)) {
 		parts = append(parts, f.Path+": "+f.Value)
 	}
 	return "{" + strings.Join(parts, ", ") + "}"
 }
 
 // unrepeatable returns the error for a state with two outcomes. It names the action if it can see it vary again.
-func (d *Definition[S]) unrepeatable(w *Worker[S], state string) error {
+func (d *Definition) unrepeatable(w *Worker, state string) error {
 	var before []uint64
 	culprit := ""
 	for i := 0; i < maxRepeats && culprit == ""; i++ {
@@ -156,7 +155,7 @@ func (d *Definition[S]) unrepeatable(w *Worker[S], state string) error {
 		d.name, cmp.Or(culprit, "an action or property"), d.text(w, state))
 }
 
-func (d *Definition[S]) unconfirmed(properties contract.PropSet, finding string, symmetry bool) error {
+func (d *Definition) unconfirmed(properties contract.PropSet, finding string, symmetry bool) error {
 	name := d.properties[properties.Lowest()].Name
 	cause := "the model distinguishes a nil slice from an empty one, which the checker stores as nil: test len, or add a bool to the state"
 	if symmetry {

@@ -13,12 +13,12 @@ import (
 
 // logSubject adapts a definition to the log validator, and also implements conform.Step for the current step.
 // Bounds do not apply, since a real program may exceed them.
-type logSubject[S any] struct {
-	*Definition[S]
-	worker, checker *Worker[S]
-	rule            *Rule[S] // nil for a stuttering step
+type logSubject struct {
+	*Definition
+	worker, checker *Worker
+	rule            *Rule // nil for a stuttering step
 	step            *Step
-	getters         map[*Rule[S]]map[string]func() reflect.Value
+	getters         map[*Rule]map[string]func() reflect.Value
 	yield           func(conform.Step)
 	emit            func(*Step)
 	arguments       map[argumentKey]bool
@@ -33,13 +33,14 @@ type argumentKey struct {
 }
 
 // LogSubject adapts the definition to package conform. Build must have succeeded.
-func (d *Definition[S]) LogSubject() conform.Subject { return d.logSubject(dropped{}) }
+func (d *Definition) LogSubject() conform.Subject { return d.logSubject(dropped{}) }
 
-func (d *Definition[S]) logSubject(drop dropped) conform.Subject {
-	l := &logSubject[S]{Definition: d, worker: d.NewWorker(), checker: d.NewWorker(), getters: map[*Rule[S]]map[string]func() reflect.Value{}}
+func (d *Definition) logSubject(drop dropped) conform.Subject {
+	l := &logSubject{Definition: d, worker: d.NewWorker(), checker: d.NewWorker(), getters: map[*Rule]map[string]func() reflect.Value{}}
 	l.worker.plain, l.worker.unnumbered, l.worker.dropped = true, true, drop
 	l.emit = func(s *Step) {
-		l.step, l.worker.work = s, *l.worker.successor(s)
+		l.step = s
+		d.assign(l.worker.work, l.worker.successor(s))
 		l.yield(l)
 	}
 	l.arguments = map[argumentKey]bool{}
@@ -53,7 +54,7 @@ func (d *Definition[S]) logSubject(drop dropped) conform.Subject {
 	return l
 }
 
-func (l *logSubject[S]) IsArgument(action int, key string) bool {
+func (l *logSubject) IsArgument(action int, key string) bool {
 	is, ok := l.arguments[argumentKey{action, key}]
 	if !ok && action != conform.Stutter {
 		if is = l.ofArgument(l.rules[action], key) != nil; len(l.arguments) < 10_000 {
@@ -63,13 +64,13 @@ func (l *logSubject[S]) IsArgument(action int, key string) bool {
 	return is
 }
 
-func (l *logSubject[S]) Select(accept func(conform.Step) bool) {
+func (l *logSubject) Select(accept func(conform.Step) bool) {
 	if l.accept, l.worker.accept = accept, l.try; accept == nil {
 		l.worker.accept = nil
 	}
 }
 
-func (l *logSubject[S]) Disabled(conform.Step) string {
+func (l *logSubject) Disabled(conform.Step) string {
 	for i, name := range l.rule.guards {
 		if !l.rule.allows(i, l.worker.before(), l.step.argument) {
 			return name
@@ -79,7 +80,7 @@ func (l *logSubject[S]) Disabled(conform.Step) string {
 }
 
 // ViolatedByStep returns the name of a step invariant that the current step violates, or "".
-func (l *logSubject[S]) ViolatedByStep() string {
+func (l *logSubject) ViolatedByStep() string {
 	if l.rule != nil {
 		if violated, _ := l.worker.stepProperties(l.step); violated.Any() {
 			return l.properties[violated.Lowest()].Name
@@ -89,7 +90,7 @@ func (l *logSubject[S]) ViolatedByStep() string {
 }
 
 // Names returns the names of the views, and of an action's argument and its fields.
-func (l *logSubject[S]) Names(action int) (names []string) {
+func (l *logSubject) Names(action int) (names []string) {
 	for _, v := range l.views {
 		names = append(names, v.name)
 	}
@@ -111,13 +112,13 @@ func (l *logSubject[S]) Names(action int) (names []string) {
 
 func stringBytes(s string) []byte { return unsafe.Slice(unsafe.StringData(s), len(s)) }
 
-func (l *logSubject[S]) Actions() []string { return l.info.Actions }
+func (l *logSubject) Actions() []string { return l.info.Actions }
 
-func (l *logSubject[S]) Describe(state string) []contract.Field {
+func (l *logSubject) Describe(state string) []contract.Field {
 	return l.Definition.Describe(stringBytes(state))
 }
 
-func (l *logSubject[S]) Steps(state string, action int, yield func(conform.Step)) {
+func (l *logSubject) Steps(state string, action int, yield func(conform.Step)) {
 	w := l.worker
 	w.load(stringBytes(state))
 	w.emit, l.yield = l.emit, yield
@@ -131,7 +132,7 @@ func (l *logSubject[S]) Steps(state string, action int, yield func(conform.Step)
 	w.rules[action]()
 }
 
-func (l *logSubject[S]) Violated(state string) string {
+func (l *logSubject) Violated(state string) string {
 	if len(l.properties) > 0 {
 		if violated, _ := l.checker.Check(stringBytes(state)); violated.Any() {
 			return l.properties[violated.Lowest()].Name
@@ -140,20 +141,20 @@ func (l *logSubject[S]) Violated(state string) string {
 	return ""
 }
 
-func (l *logSubject[S]) argument() reflect.Value {
+func (l *logSubject) argument() reflect.Value {
 	return reflect.NewAt(l.rule.typ, l.step.argument).Elem()
 }
 
-func (l *logSubject[S]) Label() string {
+func (l *logSubject) Label() string {
 	if l.rule == nil {
 		return "The unchanged state"
 	}
 	return l.rule.label(l.argument())
 }
 
-func (l *logSubject[S]) State() string { return string(l.step.State) }
+func (l *logSubject) State() string { return string(l.step.State) }
 
-func (l *logSubject[S]) Compare(key string, logged gjson.Result) (known, equal bool) {
+func (l *logSubject) Compare(key string, logged gjson.Result) (known, equal bool) {
 	get := l.getter(key)
 	if get == nil {
 		return false, false
@@ -162,7 +163,7 @@ func (l *logSubject[S]) Compare(key string, logged gjson.Result) (known, equal b
 	return true, v.IsValid() && value.Matches(v, logged) || !v.IsValid() && logged.Type == gjson.Null
 }
 
-func (l *logSubject[S]) Value(key string) string {
+func (l *logSubject) Value(key string) string {
 	v := l.getter(key)()
 	if !v.IsValid() {
 		return "nothing"
@@ -174,7 +175,7 @@ func (l *logSubject[S]) Value(key string) string {
 	return text
 }
 
-func (l *logSubject[S]) getter(key string) func() reflect.Value {
+func (l *logSubject) getter(key string) func() reflect.Value {
 	getters := l.getters[l.rule]
 	if getters == nil || len(getters) > 1000 {
 		getters = map[string]func() reflect.Value{}
@@ -191,7 +192,7 @@ func (l *logSubject[S]) getter(key string) func() reflect.Value {
 }
 
 // ofArgument resolves a key that names the step's actor or argument, or a field of the argument.
-func (l *logSubject[S]) ofArgument(rule *Rule[S], key string) func() reflect.Value {
+func (l *logSubject) ofArgument(rule *Rule, key string) func() reflect.Value {
 	if rule == nil || rule.Type() == nil {
 		return nil
 	}
@@ -208,13 +209,13 @@ func (l *logSubject[S]) ofArgument(rule *Rule[S], key string) func() reflect.Val
 }
 
 // ofState resolves a key that names a view, the acting actor's part of the state, or a field.
-func (l *logSubject[S]) ofState(key string) func() reflect.Value {
+func (l *logSubject) ofState(key string) func() reflect.Value {
 	for _, v := range l.views {
 		if value.Fold(v.name) == value.Fold(key) {
 			return func() reflect.Value { return reflect.ValueOf(v.get(l.worker.successor(l.step))) }
 		}
 	}
-	state := reflect.ValueOf(&l.worker.work).Elem()
+	state := l.value(l.worker.work)
 	if state.Kind() != reflect.Struct {
 		if value.Fold(key) != "state" {
 			return nil
@@ -251,7 +252,7 @@ func (l *logSubject[S]) ofState(key string) func() reflect.Value {
 }
 
 // ofBody resolves a key that names a field of the received message.
-func (l *logSubject[S]) ofBody(key string) func() reflect.Value {
+func (l *logSubject) ofBody(key string) func() reflect.Value {
 	if l.rule == nil || l.rule.Type() == nil || !l.rule.actors {
 		return nil
 	}

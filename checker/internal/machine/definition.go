@@ -16,17 +16,33 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// Definition is a specification over states of type S. It must not change once it is used.
-type Definition[S any] struct {
+// State points to a value of a definition's state type. Only the code that copies a state or passes an argument is
+// generic, since the compiler compiles that again for each model.
+type State = unsafe.Pointer
+
+// Predicate converts a function of a state. Both types take one pointer, so no wrapper is needed.
+func Predicate[S any](f func(*S) bool) func(State) bool {
+	return *(*func(State) bool)(unsafe.Pointer(&f))
+}
+
+// Relation is like Predicate, for a function of a step.
+func Relation[S any](f func(before, after *S) bool) func(before, after State) bool {
+	return *(*func(before, after State) bool)(unsafe.Pointer(&f))
+}
+
+// Definition is a specification. It must not change once it is used.
+type Definition struct {
 	name       string
-	initial    []S
-	rules      []*Rule[S]
-	properties []Property[S]
-	bounds     []predicate[S]
-	atoms      []predicate[S]
+	typ        reflect.Type
+	assign     func(to, from State)
+	initial    []State
+	rules      []*Rule
+	properties []Property
+	bounds     []predicate
+	atoms      []predicate
 	liveness   []contract.LivenessProperty
-	views      []view[S]
-	networks   []func(*S) []report.Envelope
+	views      []view
+	networks   []func(State) []report.Envelope
 	domains    []value.Domain
 	actors     []string
 	constants  []contract.Constant
@@ -45,57 +61,68 @@ type Definition[S any] struct {
 	cutsFair        atomic.Bool
 }
 
-type predicate[S any] struct {
+type predicate struct {
 	name  string
-	holds func(*S) bool
+	holds func(State) bool
 }
 
-type view[S any] struct {
+type view struct {
 	name string
-	get  func(*S) any
+	get  func(State) any
 }
 
 // Property is an invariant or a goal with State set, or a property or goal of steps with Step set.
-type Property[S any] struct {
+type Property struct {
 	contract.Property
-	State func(*S) bool
-	Step  func(before, after *S) bool
+	State func(State) bool
+	Step  func(before, after State) bool
 	// If rule is set, ofRule replaces Step, and applies only to the steps of that action.
-	rule   *Rule[S]
-	ofRule func(before, after *S, argument unsafe.Pointer) bool
+	rule   *Rule
+	ofRule func(before, after State, argument unsafe.Pointer) bool
 	// Terminal restricts an invariant to states in which no action is enabled.
 	Terminal bool
 }
 
 // New returns a definition without actions.
-func New[S any](name string, initial []S) *Definition[S] {
-	return &Definition[S]{name: name, initial: initial}
+func New[S any](name string, initial []S) *Definition {
+	d := &Definition{name: name, typ: reflect.TypeFor[S](), assign: func(to, from State) { *(*S)(to) = *(*S)(from) }}
+	for i := range initial {
+		d.initial = append(d.initial, State(&initial[i]))
+	}
+	return d
 }
 
+// Type returns the type of the states.
+func (d *Definition) Type() reflect.Type { return d.typ }
+
+func (d *Definition) newState() State { return reflect.New(d.typ).UnsafePointer() }
+
+func (d *Definition) value(s State) reflect.Value { return reflect.NewAt(d.typ, s).Elem() }
+
 // Name returns the name of the specification.
-func (d *Definition[S]) Name() string { return d.name }
+func (d *Definition) Name() string { return d.name }
 
 // Fail records a mistake in the definition, which Build returns.
-func (d *Definition[S]) Fail(format string, args ...any) {
+func (d *Definition) Fail(format string, args ...any) {
 	d.errs = append(d.errs, fmt.Errorf(format, args...))
 }
 
-func (d *Definition[S]) change(what string) {
+func (d *Definition) change(what string) {
 	if d.built {
 		panic(fmt.Sprintf("model %s: %s was added after the model was first used", d.name, what))
 	}
 }
 
 // AddProperty adds a safety property or a goal.
-func (d *Definition[S]) AddProperty(p Property[S]) {
+func (d *Definition) AddProperty(p Property) {
 	d.change(p.Name)
 	d.properties = append(d.properties, p)
 }
 
 // DescribeProperty sets the description of a property.
-func (d *Definition[S]) DescribeProperty(name, text string) {
+func (d *Definition) DescribeProperty(name, text string) {
 	d.change("the description of " + name)
-	if i := slices.IndexFunc(d.properties, func(p Property[S]) bool { return p.Name == name }); i >= 0 {
+	if i := slices.IndexFunc(d.properties, func(p Property) bool { return p.Name == name }); i >= 0 {
 		d.properties[i].Doc = text
 	} else if i := slices.IndexFunc(d.liveness, func(p contract.LivenessProperty) bool { return p.Name == name }); i >= 0 {
 		d.liveness[i].Doc = text
@@ -105,32 +132,32 @@ func (d *Definition[S]) DescribeProperty(name, text string) {
 }
 
 // AddBound drops the steps that lead to a state outside the bound.
-func (d *Definition[S]) AddBound(name string, within func(*S) bool) {
+func (d *Definition) AddBound(name string, within func(State) bool) {
 	d.change(name)
-	d.bounds = append(d.bounds, predicate[S]{name, within})
+	d.bounds = append(d.bounds, predicate{name, within})
 }
 
 // AddLiveness adds a liveness property. Only LeadsTo has a premise p.
-func (d *Definition[S]) AddLiveness(name string, form contract.LivenessForm, p, q func(*S) bool) {
+func (d *Definition) AddLiveness(name string, form contract.LivenessForm, p, q func(State) bool) {
 	d.change(name)
-	atom := func(role string, holds func(*S) bool) contract.Atoms {
+	atom := func(role string, holds func(State) bool) contract.Atoms {
 		if holds == nil {
 			return 0
 		}
-		d.atoms = append(d.atoms, predicate[S]{"the " + role + " of " + name, holds})
+		d.atoms = append(d.atoms, predicate{"the " + role + " of " + name, holds})
 		return 1 << (len(d.atoms) - 1)
 	}
 	d.liveness = append(d.liveness, contract.LivenessProperty{Name: name, Form: form, P: atom("premise", p), Q: atom("goal", q)})
 }
 
 // AddView adds a derived variable.
-func (d *Definition[S]) AddView(name string, get func(*S) any) {
+func (d *Definition) AddView(name string, get func(State) any) {
 	d.change(name)
-	d.views = append(d.views, view[S]{name, get})
+	d.views = append(d.views, view{name, get})
 }
 
 // AddSymmetry declares interchangeable values.
-func (d *Definition[S]) AddSymmetry(domain value.Domain) {
+func (d *Definition) AddSymmetry(domain value.Domain) {
 	d.change("a symmetry")
 	if slices.ContainsFunc(d.domains, func(other value.Domain) bool { return other.Type == domain.Type }) || domain.Type.PkgPath() == "" {
 		d.Fail("symmetric values of type %s need their own named type, which may be declared symmetric only once", domain.Type)
@@ -139,36 +166,36 @@ func (d *Definition[S]) AddSymmetry(domain value.Domain) {
 }
 
 // NameActors makes sure that the first n actors have lanes in a counterexample.
-func (d *Definition[S]) NameActors(n int) {
+func (d *Definition) NameActors(n int) {
 	for len(d.actors) < n {
 		d.actors = append(d.actors, fmt.Sprint("n", len(d.actors)))
 	}
 }
 
 // SetConstants records the constants that the definition was built with, unless it is in use.
-func (d *Definition[S]) SetConstants(constants []contract.Constant) {
+func (d *Definition) SetConstants(constants []contract.Constant) {
 	if !d.built {
 		d.constants = constants
 	}
 }
 
 // Declared returns the initial states as they were given, which must not be changed.
-func (d *Definition[S]) Declared() []S { return d.initial }
+func (d *Definition) Declared() []State { return d.initial }
 
 // CutsFairSteps reports whether a bound has excluded a step of a fair action in any search so far.
-func (d *Definition[S]) CutsFairSteps() bool { return d.cutsFair.Load() }
+func (d *Definition) CutsFairSteps() bool { return d.cutsFair.Load() }
 
 // Symmetric reports whether any values are interchangeable.
-func (d *Definition[S]) Symmetric() bool { return len(d.domains) > 0 }
+func (d *Definition) Symmetric() bool { return len(d.domains) > 0 }
 
 // Live reports whether there are liveness properties.
-func (d *Definition[S]) Live() bool { return len(d.liveness) > 0 }
+func (d *Definition) Live() bool { return len(d.liveness) > 0 }
 
 // maxPermutations limits the number of permutations tried to canonicalize one state.
 const maxPermutations = 40320
 
 // Build validates the definition and freezes it.
-func (d *Definition[S]) Build() error {
+func (d *Definition) Build() error {
 	d.once.Do(d.build)
 	if err := errors.Join(d.errs...); err != nil {
 		return fmt.Errorf("model %s: %w", d.name, err)
@@ -176,11 +203,11 @@ func (d *Definition[S]) Build() error {
 	return nil
 }
 
-func (d *Definition[S]) build() {
+func (d *Definition) build() {
 	d.built = true
 	var err error
-	if d.codec, err = value.Compile(reflect.TypeFor[S]()); err == nil {
-		d.permuted, err = value.Compile(reflect.TypeFor[S](), d.domains...)
+	if d.codec, err = value.Compile(d.typ); err == nil {
+		d.permuted, err = value.Compile(d.typ, d.domains...)
 	}
 	if err != nil {
 		d.Fail("%w", err)
@@ -188,18 +215,18 @@ func (d *Definition[S]) build() {
 	}
 	d.isStart = map[string]bool{}
 	for i := range d.initial {
-		if s := string(d.Encode(&d.initial[i])); !d.isStart[s] {
+		if s := string(d.Encode(d.initial[i])); !d.isStart[s] {
 			d.starts, d.isStart[s] = append(d.starts, s), true
 		}
 	}
-	for i := 0; i < len(d.initial) && reflect.TypeFor[S]().Kind() == reflect.Struct; i++ {
-		for f, field := range value.Fields(reflect.ValueOf(&d.initial[i]).Elem()) {
+	for i := 0; i < len(d.initial) && d.typ.Kind() == reflect.Struct; i++ {
+		for f, field := range value.Fields(d.value(d.initial[i])) {
 			if value.IndexedBy(f) == actorType {
 				d.NameActors(field.Len())
 			}
 		}
 	}
-	if d.Live() && len(d.errs) == 0 && slices.ContainsFunc(d.rules, func(r *Rule[S]) bool { return r.fair && r.actors && r.listed < 0 }) {
+	if d.Live() && len(d.errs) == 0 && slices.ContainsFunc(d.rules, func(r *Rule) bool { return r.fair && r.actors && r.listed < 0 }) {
 		d.discoverActors()
 	}
 	d.info = &contract.Info{Name: d.name, Constants: d.constants, Processes: d.actors, FormatStep: func(_ int, i contract.Instance) string {
@@ -243,7 +270,7 @@ func (d *Definition[S]) build() {
 }
 
 // discoverActors names the actors of the steps from the first states, since fairness is assumed for each actor.
-func (d *Definition[S]) discoverActors() {
+func (d *Definition) discoverActors() {
 	defer func() { _ = recover() }() // The search will meet the same panic, and report the path to it.
 	const most = 5000
 	w, states, seen := d.NewWorker(), slices.Clone(d.starts), maps.Clone(d.isStart)
@@ -261,7 +288,7 @@ func (d *Definition[S]) discoverActors() {
 }
 
 // permute lists every combination of a permutation of each domain.
-func (d *Definition[S]) permute() {
+func (d *Definition) permute() {
 	d.permutations = [][][]int{nil}
 	for _, domain := range d.domains {
 		orders := [][]int{nil}
@@ -289,19 +316,19 @@ func (d *Definition[S]) permute() {
 }
 
 // Initial returns the encoded initial states.
-func (d *Definition[S]) Initial() []string { return d.starts }
+func (d *Definition) Initial() []string { return d.starts }
 
 // Rules returns the actions.
-func (d *Definition[S]) Rules() []*Rule[S] { return d.rules }
+func (d *Definition) Rules() []*Rule { return d.rules }
 
 // Encode returns the encoding of a state.
-func (d *Definition[S]) Encode(s *S) []byte {
-	return new(value.Scratch).Append(nil, d.codec, unsafe.Pointer(s))
+func (d *Definition) Encode(s State) []byte {
+	return new(value.Scratch).Append(nil, d.codec, s)
 }
 
 // Decode returns a state that shares no memory with any other.
-func (d *Definition[S]) Decode(state []byte) *S {
-	s := new(S)
-	new(value.Scratch).Decode(state, d.codec, unsafe.Pointer(s))
+func (d *Definition) Decode(state []byte) State {
+	s := d.newState()
+	new(value.Scratch).Decode(state, d.codec, s)
 	return s
 }

@@ -14,7 +14,7 @@ import (
 const actorType = "Actor"
 
 // Describe lists the parts of an encoded state. Fields that are indexed by actors are listed by actor.
-func (d *Definition[S]) Describe(state []byte) []contract.Field {
+func (d *Definition) Describe(state []byte) []contract.Field {
 	var fields []contract.Field
 	var add func(path string, v reflect.Value)
 	add = func(path string, v reflect.Value) {
@@ -26,7 +26,7 @@ func (d *Definition[S]) Describe(state []byte) []contract.Field {
 			add(path+"."+value.Name(f.Name), field)
 		}
 	}
-	s := reflect.ValueOf(d.Decode(state)).Elem()
+	s := d.value(d.Decode(state))
 	if !value.IsRecord(s) {
 		add("state", s)
 		return fields
@@ -51,8 +51,8 @@ func (d *Definition[S]) Describe(state []byte) []contract.Field {
 	return fields
 }
 
-func (d *Definition[S]) env(state []byte) map[string]any {
-	s := reflect.ValueOf(d.Decode(state)).Elem()
+func (d *Definition) env(state []byte) map[string]any {
+	s := d.value(d.Decode(state))
 	env := map[string]any{"state": value.Plain(s)}
 	if value.IsRecord(s) {
 		env = env["state"].(map[string]any)
@@ -64,7 +64,7 @@ func (d *Definition[S]) env(state []byte) map[string]any {
 }
 
 // viewsOf returns the values of the views in an encoded state.
-func (d *Definition[S]) viewsOf(state []byte) (views []contract.Field) {
+func (d *Definition) viewsOf(state []byte) (views []contract.Field) {
 	for _, v := range d.views {
 		text := "nil"
 		if x := v.get(d.Decode(state)); x != nil {
@@ -76,12 +76,12 @@ func (d *Definition[S]) viewsOf(state []byte) (views []contract.Field) {
 }
 
 // AddNetwork adds a function that lists messages in flight, which diagrams draw as arrows.
-func (d *Definition[S]) AddNetwork(inFlight func(*S) []report.Envelope) {
+func (d *Definition) AddNetwork(inFlight func(State) []report.Envelope) {
 	d.networks = append(d.networks, inFlight)
 }
 
 // traffic compares the messages in flight before and after a step. It returns nil if there is no network.
-func (d *Definition[S]) traffic(before, after []byte, s *Step) *report.Traffic {
+func (d *Definition) traffic(before, after []byte, s *Step) *report.Traffic {
 	if len(d.networks) == 0 {
 		return nil
 	}

@@ -6,63 +6,27 @@ import (
 
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"
-	"github.com/quorate/quorate/checker/internal/conform"
 	"github.com/quorate/quorate/checker/internal/value"
 	"github.com/quorate/quorate/checker/module"
-	"github.com/quorate/quorate/checker/report"
 )
 
-// program is a Definition with its state type erased. The engine is instantiated for it once, in this package,
-// instead of once for each specification.
-type program interface {
-	Initial() []string
-	Describe(state []byte) []contract.Field
-	env(state []byte) map[string]any
-	viewsOf(state []byte) []contract.Field
-	traffic(before, after []byte, s *Step) *report.Traffic
-	growing(drop dropped) []string
-	newEvaluator(drop dropped, dictionaries *value.Dictionaries) evaluator
-	newDictionaries() *value.Dictionaries
-	hasNetwork() bool
-	logSubject(drop dropped) conform.Subject
-	Guards() [][]string
-	noteCut(contract.ActionID)
-	audit(drop dropped, first map[string]outcome, r *checker.Result, symmetry bool) error
-}
-
-type evaluator interface {
-	Next(state []byte, emit func(*Step))
-	Check(state []byte) (violated, reached contract.PropSet)
-	atoms(state []byte) contract.Atoms
-	canonical(state []byte) []byte
-	plainOf(state []byte) []byte
-	fromPlain(state []byte) []byte
-	number(on bool)
-	observe(state string, visit func(*Step)) outcome
-	output() *Step
-}
-
 // newEvaluator returns a worker for the encoding with the given dictionaries, or for the plain one if they are nil.
-func (d *Definition[S]) newEvaluator(drop dropped, dictionaries *value.Dictionaries) evaluator {
+func (d *Definition) newEvaluator(drop dropped, dictionaries *value.Dictionaries) *Worker {
 	w := d.NewWorker()
 	if w.dropped = drop; dictionaries != nil {
-		w.codec, w.arenas = dictionaries.Codec(&w.scratch), true
+		w.codec = dictionaries.Codec(&w.scratch)
 	}
 	return w
 }
 
-func (d *Definition[S]) newDictionaries() *value.Dictionaries { return value.NewDictionaries(d.codec) }
-
-func (d *Definition[S]) hasNetwork() bool { return len(d.networks) > 0 }
-
-func (d *Definition[S]) noteCut(action contract.ActionID) {
+func (d *Definition) noteCut(action contract.ActionID) {
 	if d.rules[action].fair && !d.cutsFair.Load() {
 		d.cutsFair.Store(true)
 	}
 }
 
 // Guards returns the names of the guards of each action.
-func (d *Definition[S]) Guards() (guards [][]string) {
+func (d *Definition) Guards() (guards [][]string) {
 	for _, r := range d.rules {
 		guards = append(guards, r.guards)
 	}
@@ -70,19 +34,19 @@ func (d *Definition[S]) Guards() (guards [][]string) {
 }
 
 // Info returns the definition's description for the engine. Build must have succeeded.
-func (d *Definition[S]) Info() *contract.Info { return d.info }
+func (d *Definition) Info() *contract.Info { return d.info }
 
 // Subject adapts the definition to the engine. If guard is above 0, that guard of the action is dropped.
-func (d *Definition[S]) Subject(action contract.ActionID, guard int) module.Subject {
+func (d *Definition) Subject(action contract.ActionID, guard int) module.Subject {
 	if guard > 0 {
-		return newSubject(d, d.info, d.fairness(), dropped{action, guard})
+		return d.newSubject(dropped{action, guard})
 	}
-	d.subject.Do(func() { d.engine = newSubject(d, d.info, d.fairness(), dropped{}) })
+	d.subject.Do(func() { d.engine = d.newSubject(dropped{}) })
 	return d.engine
 }
 
 // fairness returns the liveness properties with their assumptions, or nil if there are none.
-func (d *Definition[S]) fairness() *contract.Liveness {
+func (d *Definition) fairness() *contract.Liveness {
 	if !d.Live() {
 		return nil
 	}
@@ -122,17 +86,17 @@ func (d *Definition[S]) fairness() *contract.Liveness {
 // newSubject uses dictionaries if the state has fields for them.
 //
 //go:noinline
-func newSubject(p program, info *contract.Info, live *contract.Liveness, drop dropped) module.Subject {
-	s := newSample(p, drop)
-	plain, plainSize := setup{program: p, info: info, drop: drop, first: s.first}, s.size
+func (d *Definition) newSubject(drop dropped) module.Subject {
+	live, s := d.fairness(), newSample(d, drop)
+	plain, plainSize := setup{d: d, drop: drop, first: s.first}, s.size
 	numbered := plain
-	if numbered.dictionaries = p.newDictionaries(); !numbered.dictionaries.Useful() {
+	if numbered.dictionaries = value.NewDictionaries(d.codec); !numbered.dictionaries.Useful() {
 		return plain.subject(plainSize, live)
 	}
 	s.teach(numbered.dictionaries)
 	numbered.encoding = numbered.dictionaries.Freeze()
 	numbered.runPlain = func(opt checker.Options) (*checker.Result, error) { return plain.subject(plainSize, nil).Run(opt) }
-	size, w := 0, p.newEvaluator(drop, numbered.dictionaries)
+	size, w := 0, d.newEvaluator(drop, numbered.dictionaries)
 	for state := range s.successors {
 		size = max(size, len(w.fromPlain(stringBytes(state))))
 	}

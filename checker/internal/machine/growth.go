@@ -3,7 +3,6 @@ package machine
 import (
 	"maps"
 	"math/rand/v2"
-	"reflect"
 	"slices"
 
 	"github.com/quorate/quorate/checker/internal/value"
@@ -11,7 +10,7 @@ import (
 
 // growing returns the fields that seem to have no limit. It visits states depth first, in a random order, and
 // reports the fields that reach a new maximum in each quarter of that search.
-func (d *Definition[S]) growing(drop dropped) (fields []string) {
+func (d *Definition) growing(drop dropped) (fields []string) {
 	defer func() { _ = recover() }() // The model may panic in a state that the search has not reached.
 	const quarters, statesPerQuarter, maxBytes = 4, 400, 64 << 20
 	w, random := d.auditor(drop), rand.New(rand.NewPCG(1, 1))
@@ -26,7 +25,7 @@ func (d *Definition[S]) growing(drop dropped) (fields []string) {
 			last := len(stack) - 1
 			state := stringBytes(stack[last])
 			stack = stack[:last]
-			value.Sizes(reflect.ValueOf(d.Decode(state)).Elem(), "", largest)
+			value.Sizes(d.value(d.Decode(state)), "", largest)
 			w.Next(state, func(s *Step) {
 				if s.Bound == 0 && !seen[string(s.State)] {
 					stack, bytes = append(stack, string(s.State)), bytes+len(s.State)

@@ -12,8 +12,8 @@ var SampleSteps = 64
 // sample holds the states of seeded random walks. They determine the state size and the dictionaries, and so the
 // contents of checkpoints.
 type sample struct {
-	program
-	worker     evaluator
+	d          *Definition
+	worker     *Worker
 	random     *rand.Rand
 	successors map[string][]string
 	first      map[string]outcome // the outcome of each state when it was first evaluated
@@ -22,12 +22,12 @@ type sample struct {
 	size       int // of the largest state on a walk
 }
 
-func newSample(p program, drop dropped) *sample {
+func newSample(d *Definition, drop dropped) *sample {
 	s := &sample{
-		program: p, worker: p.newEvaluator(drop, nil), random: rand.New(rand.NewPCG(1, 1)),
+		d: d, worker: d.newEvaluator(drop, nil), random: rand.New(rand.NewPCG(1, 1)),
 		successors: map[string][]string{}, first: map[string]outcome{}, seen: map[string]bool{},
 	}
-	s.worker.number(false)
+	s.worker.unnumbered = true
 	s.walk()
 	return s
 }
@@ -42,7 +42,7 @@ func (s *sample) walk() {
 	defer func() { _ = recover() }() // The search will meet the same panic, and report the path to it.
 	const walks = 16
 	for range walks {
-		state := s.Initial()[s.random.IntN(len(s.Initial()))]
+		state := s.d.starts[s.random.IntN(len(s.d.starts))]
 		s.add(state)
 		for range SampleSteps {
 			s.size = max(s.size, len(state))

@@ -15,8 +15,7 @@ import (
 
 // setup is the part of a spec that its forks share.
 type setup struct {
-	program
-	info  *contract.Info
+	d     *Definition
 	drop  dropped
 	first map[string]outcome
 	// These are set unless states have the plain encoding. runPlain resumes a checkpoint that has it.
@@ -29,19 +28,19 @@ type setup struct {
 }
 
 // acquire returns a free worker. The engine calls a specification from several goroutines, and from within its own Next.
-func (s *setup) acquire() evaluator {
-	if w, ok := s.workers.Get().(evaluator); ok {
+func (s *setup) acquire() *Worker {
+	if w, ok := s.workers.Get().(*Worker); ok {
 		return w
 	}
-	return s.newEvaluator(s.drop, s.dictionaries)
+	return s.d.newEvaluator(s.drop, s.dictionaries)
 }
 
-// spec presents a program to the engine, with states of type W.
+// spec presents a definition to the engine, with states of type W.
 type spec[W any] struct {
 	setup
 	// The other fields belong to a fork. stepper serves Next in a breadth-first search, and checker serves Check.
 	forked           bool
-	stepper, checker evaluator
+	stepper, checker *Worker
 	step             *Step
 	emit             func(*Step)
 	out              *checker.Sink[W]
@@ -62,17 +61,17 @@ func (s *spec[W]) fork() *spec[W] { return &spec[W]{setup: s.setup, forked: true
 // WithoutGuard returns the specification without one guard. It has the same states and argument numbers.
 func (s *spec[W]) WithoutGuard(action contract.ActionID, name string) checker.Spec[W] {
 	other := &spec[W]{setup: s.setup}
-	other.drop, other.workers = dropped{action, slices.Index(s.Guards()[action], name) + 1}, new(sync.Pool)
+	other.drop, other.workers = dropped{action, slices.Index(s.d.Guards()[action], name) + 1}, new(sync.Pool)
 	return other
 }
 
 // Audit implements explore.Audited.
 func (s *spec[W]) Audit(r *checker.Result, symmetry bool) error {
-	return s.audit(s.drop, s.first, r, symmetry)
+	return s.d.audit(s.drop, s.first, r, symmetry)
 }
 
 // Growing implements explore.Audited.
-func (s *spec[W]) Growing() []string { return s.growing(s.drop) }
+func (s *spec[W]) Growing() []string { return s.d.growing(s.drop) }
 
 // Encoding implements explore.Encoded.
 func (s *spec[W]) Encoding() string { return s.encoding }
@@ -80,11 +79,11 @@ func (s *spec[W]) Encoding() string { return s.encoding }
 // RunPlain implements explore.Encoded.
 func (s *spec[W]) RunPlain(opt explore.Options) (*checker.Result, error) { return s.runPlain(opt) }
 
-func (s *spec[W]) Info() *contract.Info { return s.info }
+func (s *spec[W]) Info() *contract.Info { return s.d.info }
 
 func (s *spec[W]) Init(out *checker.Sink[W]) {
 	w := s.acquire()
-	for _, state := range s.Initial() {
+	for _, state := range s.d.starts {
 		s.pack(out.Slot(), w.fromPlain(stringBytes(state)), false)
 		out.Commit(-1, contract.Instance{}, 0, 0)
 	}
@@ -97,9 +96,9 @@ func (s *spec[W]) Next(from *W, out *checker.Sink[W]) {
 		return
 	}
 	if s.stepper == nil {
-		s.stepper = s.newEvaluator(s.drop, s.dictionaries)
-		s.stepper.number(false)
-		s.step, s.emit = s.stepper.output(), s.committer()
+		s.stepper = s.d.newEvaluator(s.drop, s.dictionaries)
+		s.stepper.unnumbered = true
+		s.step, s.emit = &s.stepper.step, s.committer()
 	}
 	if s.expanded++; s.expanded%yieldEvery == 0 {
 		runtime.Gosched()
@@ -146,7 +145,7 @@ func commitTo[W any](out *checker.Sink[W], step *Step) {
 // cut records that a bound excludes a step, and reports whether it is still needed for a counterexample.
 func (s *spec[W]) cut(step *Step, out *checker.Sink[W]) bool {
 	out.Bounded(contract.Bound(step.Bound - 1))
-	s.noteCut(step.Action)
+	s.d.noteCut(step.Action)
 	return step.Unsafe
 }
 
@@ -157,7 +156,7 @@ func (s *spec[W]) collect(from *W, out *checker.Sink[W]) {
 		s.large.add(digest(bytesOf(from)), state)
 	}
 	var before []byte
-	if out.Explains() && s.hasNetwork() {
+	if out.Explains() && len(s.d.networks) > 0 {
 		before = s.plain(state)
 	}
 	w.Next(state, func(step *Step) {
@@ -166,7 +165,7 @@ func (s *spec[W]) collect(from *W, out *checker.Sink[W]) {
 		}
 		s.pack(out.Slot(), step.State, false)
 		if before != nil {
-			out.Detail.Traffic = s.traffic(before, s.plain(step.State), step)
+			out.Detail.Traffic = s.d.traffic(before, s.plain(step.State), step)
 		}
 		commitTo(out, step)
 	})
@@ -204,13 +203,13 @@ func (s *setup) plain(state []byte) []byte {
 }
 
 func (s *spec[W]) Describe(state *W) []contract.Field {
-	return s.program.Describe(s.plain(s.unpack(state)))
+	return s.d.Describe(s.plain(s.unpack(state)))
 }
 
 // Views returns the derived variables of a state.
-func (s *spec[W]) Views(state *W) []contract.Field { return s.viewsOf(s.plain(s.unpack(state))) }
+func (s *spec[W]) Views(state *W) []contract.Field { return s.d.viewsOf(s.plain(s.unpack(state))) }
 
-func (s *spec[W]) Env(state *W) map[string]any { return s.env(s.plain(s.unpack(state))) }
+func (s *spec[W]) Env(state *W) map[string]any { return s.d.env(s.plain(s.unpack(state))) }
 
 func (s *spec[W]) Canonical(state *W) {
 	w := s.acquire()
@@ -219,7 +218,7 @@ func (s *spec[W]) Canonical(state *W) {
 }
 
 // LogSubject lets the replay command validate logs on encoded states of any size.
-func (s *spec[W]) LogSubject() conform.Subject { return s.logSubject(s.drop) }
+func (s *spec[W]) LogSubject() conform.Subject { return s.d.logSubject(s.drop) }
 
 type liveSpec[W any] struct {
 	*spec[W]

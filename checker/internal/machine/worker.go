@@ -30,22 +30,23 @@ type dropped struct {
 }
 
 // Worker evaluates a definition in one goroutine. Every user-supplied function gets its own copy of the state.
-type Worker[S any] struct {
-	parent, work  S
-	source, other S
-	after         S // a copy of the successor
+type Worker struct {
+	parent, work  State
+	source, other State
+	after         State // a copy of the successor
 	// fresh is the parent, with its slices in the spare memory if spared is set. work is copied from it.
-	fresh        S
-	spare        value.Spare[S]
+	fresh        State
+	spare        value.Spare
 	flat, spared bool
+	short        bool // spared is set, and the spare memory is short
 	spent        bool // a bound has had work in place of a copy
-	d            *Definition[S]
-	codec        *value.Codec // of the states that the worker receives and emits
-	deep, plain  bool         // plain: steps need no further checks
-	ofSteps      bool         // there are properties of steps
-	bounds       []predicate[S]
+	d            *Definition
+	codec        *value.Codec         // of the states that the worker receives and emits
+	deep, plain  bool                 // plain: steps need no further checks
+	ofSteps      bool                 // there are properties of steps
+	assign       func(to, from State) // this and bounds are those of d, and save a load
+	bounds       []predicate
 	lastUse      int  // the bound after which a successor is no longer needed, or -1
-	arenas       bool // collections are in the arenas of scratch
 	unnumbered   bool // steps need no Args
 	// HeadsOnly restricts the losses of a FIFO network to the heads of its queues.
 	HeadsOnly bool
@@ -56,14 +57,17 @@ type Worker[S any] struct {
 	scratch         value.Scratch
 	rules           []func()
 	emit            func(*Step)
-	step            Step
+	step            Step // the next successor is encoded in the memory of its State, if that fits
 	best, converted []byte
 }
 
 // NewWorker returns a worker for the definition. Build must have succeeded.
-func (d *Definition[S]) NewWorker() *Worker[S] {
-	w := &Worker[S]{d: d, codec: d.codec, deep: d.codec.Deep(), flat: d.codec.Flat(), plain: len(d.bounds) == 0}
-	w.ofSteps = slices.ContainsFunc(d.properties, func(p Property[S]) bool { return p.State == nil })
+func (d *Definition) NewWorker() *Worker {
+	w := &Worker{d: d, assign: d.assign, codec: d.codec, deep: d.codec.Deep(), flat: d.codec.Flat(), plain: len(d.bounds) == 0}
+	for _, s := range []*State{&w.parent, &w.work, &w.source, &w.other, &w.after, &w.fresh} {
+		*s = d.newState()
+	}
+	w.ofSteps = slices.ContainsFunc(d.properties, func(p Property) bool { return p.State == nil })
 	w.plain, w.bounds, w.lastUse = w.plain && !w.ofSteps, d.bounds, -1
 	if !w.ofSteps && !d.codec.Unordered() {
 		w.lastUse = len(d.bounds) - 1
@@ -83,108 +87,102 @@ const (
 	afterRole
 )
 
-func (w *Worker[S]) load(state []byte) {
+func (w *Worker) load(state []byte) {
 	w.scratch.Reset()
 	w.scratch.Role = parentRole
-	w.scratch.Decode(state, w.codec, unsafe.Pointer(&w.parent))
+	w.scratch.Decode(state, w.codec, w.parent)
 	w.scratch.Mark()
-	w.fresh = w.parent
-	w.spared = w.flat && w.spare.Attach(&w.scratch, w.codec, &w.fresh)
+	w.assign(w.fresh, w.parent)
+	w.spared = w.flat && w.spare.Attach(&w.scratch, w.codec, w.fresh)
+	w.short = w.spared && w.spare.Short
 }
 
 // begin makes work a copy of the state.
-func (w *Worker[S]) begin() *S {
-	if w.work = w.fresh; w.deep {
+func (w *Worker) begin() State {
+	if w.assign(w.work, w.fresh); w.deep {
 		w.detachWork()
 	}
-	return &w.work
+	return w.work
 }
 
-func (w *Worker[S]) detachWork() {
+func (w *Worker) detachWork() {
 	if w.spared {
 		w.spare.Restore()
 	} else {
-		w.copyTo(&w.work, workRole)
+		w.copyTo(w.work, workRole)
 	}
 }
 
-func (w *Worker[S]) copyTo(s *S, role int) *S {
-	if *s = w.parent; w.deep {
+func (w *Worker) copyTo(s State, role int) State {
+	if w.assign(s, w.parent); w.deep {
 		w.scratch.Role = role
-		w.scratch.Detach(w.codec, unsafe.Pointer(s))
+		w.scratch.Detach(w.codec, s)
 	}
 	return s
 }
 
 // before returns a copy of the state that leaves work intact.
-func (w *Worker[S]) before() *S { return w.copyTo(&w.other, otherRole) }
-
-// number sets whether steps get the number of an argument that depends on the state.
-func (w *Worker[S]) number(on bool) { w.unnumbered = !on }
-
-// output returns the step that the worker emits. It encodes the next successor in the memory of State, if that fits.
-func (w *Worker[S]) output() *Step { return &w.step }
+func (w *Worker) before() State { return w.copyTo(w.other, otherRole) }
 
 // plainOf converts a state from the worker's encoding to the plain one.
-func (w *Worker[S]) plainOf(state []byte) []byte {
+func (w *Worker) plainOf(state []byte) []byte {
 	w.load(state)
-	return w.d.Encode(&w.parent)
+	return w.d.Encode(w.parent)
 }
 
 // fromPlain is the inverse of plainOf. The result is valid until the next call.
-func (w *Worker[S]) fromPlain(state []byte) []byte {
+func (w *Worker) fromPlain(state []byte) []byte {
 	if w.codec == w.d.codec {
 		return state
 	}
 	w.scratch.Reset()
-	w.scratch.Decode(state, w.d.codec, unsafe.Pointer(&w.after))
-	w.converted = w.scratch.Append(w.converted[:0], w.codec, unsafe.Pointer(&w.after))
+	w.scratch.Decode(state, w.d.codec, w.after)
+	w.converted = w.scratch.Append(w.converted[:0], w.codec, w.after)
 	return w.converted
 }
 
 // Next calls emit with each step from an encoded state.
-func (w *Worker[S]) Next(state []byte, emit func(*Step)) {
+func (w *Worker) Next(state []byte, emit func(*Step)) {
 	w.load(state)
 	w.steps(emit)
 }
 
-func (w *Worker[S]) steps(emit func(*Step)) {
+func (w *Worker) steps(emit func(*Step)) {
 	w.emit = emit
 	for _, rule := range w.rules {
 		rule()
 	}
 }
 
-func (w *Worker[S]) commit(action contract.ActionID, args uint32, actor int, argument unsafe.Pointer) {
+func (w *Worker) commit(action contract.ActionID, args uint32, actor int, argument unsafe.Pointer) {
 	s := &w.step
 	s.Action, s.Args, s.Actor, s.argument = action, args, actor, argument
-	s.State = w.scratch.Append(s.State[:0], w.codec, unsafe.Pointer(&w.work))
+	s.State = w.scratch.Append(s.State[:0], w.codec, w.work)
 	if !w.plain {
 		w.checkStep(s)
 	}
-	if w.emit(s); w.arenas {
-		w.scratch.Release()
-	}
+	w.emit(s)
+	w.scratch.Release()
 }
 
 // successor returns a private copy of the state after a step.
-func (w *Worker[S]) successor(s *Step) *S {
+func (w *Worker) successor(s *Step) State {
 	if w.spent || w.d.codec.Unordered() { // Decoding also sorts collections and makes nil maps.
 		w.scratch.Role = afterRole
-		w.scratch.Decode(s.State, w.codec, unsafe.Pointer(&w.after))
-	} else if w.after = w.work; w.deep {
-		w.scratch.Detach(w.codec, unsafe.Pointer(&w.after))
+		w.scratch.Decode(s.State, w.codec, w.after)
+	} else if w.assign(w.after, w.work); w.deep {
+		w.scratch.Detach(w.codec, w.after)
 	}
-	return &w.after
+	return w.after
 }
 
-func (w *Worker[S]) checkStep(s *Step) {
+func (w *Worker) checkStep(s *Step) {
 	s.Bound, s.Violated, s.Reached, s.Unsafe = 0, contract.PropSet{}, contract.PropSet{}, false
 	w.spent = false
 	for i := 0; i < len(w.bounds) && !w.Unbounded; i++ {
-		after := &w.work
+		after := w.work
 		// The last function may have work itself, if the step has left it in the form of a decoded state.
-		if i == w.lastUse && (!w.deep || w.spared && value.SameSlices(w.codec, &w.work, &w.fresh)) {
+		if i == w.lastUse && (!w.deep || w.spared && w.codec.SameSlices(w.work, w.fresh)) {
 			w.spent = true
 		} else {
 			after = w.successor(s)
@@ -201,7 +199,7 @@ func (w *Worker[S]) checkStep(s *Step) {
 }
 
 // stepProperties returns the step invariants that a step violates, and the step goals that it reaches.
-func (w *Worker[S]) stepProperties(s *Step) (violated, reached contract.PropSet) {
+func (w *Worker) stepProperties(s *Step) (violated, reached contract.PropSet) {
 	for i := range w.d.properties {
 		p, holds := &w.d.properties[i], false
 		switch {
@@ -222,7 +220,7 @@ func (w *Worker[S]) stepProperties(s *Step) (violated, reached contract.PropSet)
 }
 
 // checkExcluded checks the first step beyond a bound, so that a bound cannot hide a violation by excluding it.
-func (w *Worker[S]) checkExcluded(s *Step) {
+func (w *Worker) checkExcluded(s *Step) {
 	defer func() { _ = recover() }() // A property may rely on the bound, for example to index an array.
 	s.Violated, _ = w.stepProperties(s)
 	violates := s.Violated.Any()
@@ -230,16 +228,16 @@ func (w *Worker[S]) checkExcluded(s *Step) {
 		p := &w.d.properties[i]
 		violates = p.State != nil && p.Kind == contract.Invariant && !p.Terminal && !p.State(w.successor(s))
 	}
-	s.Unsafe = violates && !slices.ContainsFunc(w.d.bounds, func(b predicate[S]) bool { return !b.holds(w.before()) })
+	s.Unsafe = violates && !slices.ContainsFunc(w.d.bounds, func(b predicate) bool { return !b.holds(w.before()) })
 }
 
 // Check returns the invariants that a state violates, and the goals that it reaches.
-func (w *Worker[S]) Check(state []byte) (violated, reached contract.PropSet) {
+func (w *Worker) Check(state []byte) (violated, reached contract.PropSet) {
 	w.load(state)
 	return w.check()
 }
 
-func (w *Worker[S]) check() (violated, reached contract.PropSet) {
+func (w *Worker) check() (violated, reached contract.PropSet) {
 	for i := range w.d.properties {
 		switch p := &w.d.properties[i]; {
 		case p.State == nil:
@@ -255,8 +253,8 @@ func (w *Worker[S]) check() (violated, reached contract.PropSet) {
 }
 
 // enabled reports whether any action changes the worker's state, even beyond a bound.
-func (w *Worker[S]) enabled() (any bool) {
-	w.best = w.scratch.Append(w.best[:0], w.codec, unsafe.Pointer(&w.parent))
+func (w *Worker) enabled() (any bool) {
+	w.best = w.scratch.Append(w.best[:0], w.codec, w.parent)
 	w.emit = func(s *Step) { any = any || !bytes.Equal(s.State, w.best) }
 	for i := 0; i < len(w.rules) && !any; i++ {
 		w.rules[i]()
@@ -264,7 +262,7 @@ func (w *Worker[S]) enabled() (any bool) {
 	return any
 }
 
-func (w *Worker[S]) atoms(state []byte) (atoms contract.Atoms) {
+func (w *Worker) atoms(state []byte) (atoms contract.Atoms) {
 	w.load(state)
 	for i, a := range w.d.atoms {
 		atoms |= contract.Atoms(1 << i).If(a.holds(w.begin()))
@@ -273,11 +271,11 @@ func (w *Worker[S]) atoms(state []byte) (atoms contract.Atoms) {
 }
 
 // canonical returns the least encoding among the permutations of a state.
-func (w *Worker[S]) canonical(state []byte) []byte {
+func (w *Worker) canonical(state []byte) []byte {
 	w.load(state)
 	for i, p := range w.d.permutations {
 		w.scratch.Permutation = p
-		w.step.State = w.scratch.Append(w.step.State[:0], w.d.permuted, unsafe.Pointer(&w.parent))
+		w.step.State = w.scratch.Append(w.step.State[:0], w.d.permuted, w.parent)
 		if i == 0 || bytes.Compare(w.step.State, w.best) < 0 {
 			w.best, w.step.State = w.step.State, w.best
 		}

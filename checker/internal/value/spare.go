@@ -11,28 +11,27 @@ func (c *Codec) Flat() bool {
 	return c.deep && !slices.ContainsFunc(c.shared, func(o op) bool { return o.kind != opSlice || o.elem.pointers || o.elem.size == 0 })
 }
 
-// Spare is the memory for one copy at a time of the slices of a value of type S. It replaces Detach by copying one block.
-// It is generic because the compiler inlines other functions only into packages that import this one.
-type Spare[S any] struct {
+// Spare is the memory for one copy at a time of the slices of a value. It replaces Detach by copying one block.
+type Spare struct {
 	original, own []uint64
-	// Short slices are in arrays, which are copied without a call.
-	short                   bool
-	shortOriginal, shortOwn [4]uint64
+	// If Short is set, Restore only assigns ShortOriginal to ShortOwn, which a caller may do itself.
+	Short                   bool
+	ShortOriginal, ShortOwn [4]uint64
 }
 
 // Attach redirects the slices of the shallow copy at p to the spare memory. The original must be the only value that
 // s has decoded since Reset, and its type must be Flat. Restore then makes any assignment of the copy a deep copy.
-func (r *Spare[S]) Attach(s *Scratch, c *Codec, p *S) bool {
-	r.original, r.short = s.arena[:s.used], s.used <= len(r.shortOwn) && len(s.arena) >= len(r.shortOwn)
-	own := r.shortOwn[:]
-	if r.short {
-		r.shortOriginal = [4]uint64(s.arena)
+func (r *Spare) Attach(s *Scratch, c *Codec, p unsafe.Pointer) bool {
+	r.original, r.Short = s.arena[:s.used], s.used <= len(r.ShortOwn) && len(s.arena) >= len(r.ShortOwn)
+	own := r.ShortOwn[:]
+	if r.Short {
+		r.ShortOriginal = [4]uint64(s.arena)
 	} else if own = r.own; len(own) < s.used {
 		own = make([]uint64, len(s.arena))
 		r.own = own
 	}
 	for i := range c.shared {
-		if list := (*slice)(unsafe.Add(unsafe.Pointer(p), c.shared[i].offset)); list.len > 0 {
+		if list := (*slice)(unsafe.Add(p, c.shared[i].offset)); list.len > 0 {
 			at := (uintptr(list.data) - uintptr(unsafe.Pointer(unsafe.SliceData(r.original)))) / 8
 			if at >= uintptr(len(r.original)) { // The arena has grown meanwhile.
 				return false
@@ -44,18 +43,18 @@ func (r *Spare[S]) Attach(s *Scratch, c *Codec, p *S) bool {
 }
 
 // Restore copies the original's elements to the spare memory.
-func (r *Spare[S]) Restore() {
-	if r.short {
-		r.shortOwn = r.shortOriginal
+func (r *Spare) Restore() {
+	if r.Short {
+		r.ShortOwn = r.ShortOriginal
 	} else {
 		copy(r.own, r.original)
 	}
 }
 
 // SameSlices reports whether two values of a Flat type have their slices in the same memory.
-func SameSlices[S any](c *Codec, p, q *S) bool {
+func (c *Codec) SameSlices(p, q unsafe.Pointer) bool {
 	for i := range c.shared {
-		if at := c.shared[i].offset; *(*slice)(unsafe.Add(unsafe.Pointer(p), at)) != *(*slice)(unsafe.Add(unsafe.Pointer(q), at)) {
+		if offset := c.shared[i].offset; *(*slice)(unsafe.Add(p, offset)) != *(*slice)(unsafe.Add(q, offset)) {
 			return false
 		}
 	}

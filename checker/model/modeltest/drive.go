@@ -54,7 +54,7 @@ func DriveWith[S any](t testing.TB, m *model.Model[S], setup func(r *Run[S]), o 
 	newDriver(t, m, setup, o).drive()
 }
 
-func (v *driver[S]) drive() {
+func (v *driver) drive() {
 	t := v.t
 	t.Helper()
 	var paths, covered, pairs int
@@ -85,7 +85,7 @@ func percent(part, whole int) int {
 	return 100 * part / whole
 }
 
-func (v *driver[S]) coverEdges() (paths int) {
+func (v *driver) coverEdges() (paths int) {
 	v.t.Helper()
 	covered := map[string]int{} // A state's edges are covered in order.
 	for _, state := range v.states {
@@ -104,7 +104,7 @@ func (v *driver[S]) coverEdges() (paths int) {
 }
 
 // coverPairs covers pairs of consecutive edges, nearest first, until the budget is spent.
-func (v *driver[S]) coverPairs() (covered, all int) {
+func (v *driver) coverPairs() (covered, all int) {
 	v.t.Helper()
 	budget, followers := cmp.Or(v.options.PairSteps, 50_000), map[edge]int{} // An edge's followers are covered in order.
 	for _, state := range v.states {
@@ -138,7 +138,12 @@ type Random struct {
 // bugs that depend on a history which the model's state does not record. It fails if an action is never taken.
 func DriveRandom[S any](t testing.TB, m *model.Model[S], setup func(r *Run[S]), o Random) {
 	t.Helper()
-	v, random, total := newDriver(t, m, setup, *cmp.Or(o.Options, &Options{})), rand.New(rand.NewPCG(o.Seed, 0)), 0
+	newDriver(t, m, setup, *cmp.Or(o.Options, &Options{})).driveRandom(o)
+}
+
+func (v *driver) driveRandom(o Random) {
+	t, random, total := v.t, rand.New(rand.NewPCG(o.Seed, 0)), 0
+	t.Helper()
 	untaken := slices.Clone(v.d.Info().Actions)
 	for range cmp.Or(o.Paths, 1000) {
 		p := path{start: v.d.Initial()[random.IntN(len(v.d.Initial()))]}
@@ -179,7 +184,12 @@ func Replay[S any](t testing.TB, m *model.Model[S], setup func(r *Run[S]), steps
 // ReplayWith is like [Replay], with options.
 func ReplayWith[S any](t testing.TB, m *model.Model[S], setup func(r *Run[S]), o Options, steps ...string) {
 	t.Helper()
-	v := newDriver(t, m, setup, o)
+	newDriver(t, m, setup, o).replay(steps)
+}
+
+func (v *driver) replay(steps []string) {
+	t := v.t
+	t.Helper()
 	at, steps := start(t, v.d, steps)
 	p := path{start: at}
 	for i, name := range steps {

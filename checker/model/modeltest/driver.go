@@ -43,11 +43,12 @@ type choice struct {
 	action contract.ActionID
 }
 
-type driver[S any] struct {
+type driver struct {
 	t      testing.TB
-	d      *machine.Definition[S]
-	worker *machine.Worker[S]
-	setup  func(*Run[S])
+	d      *machine.Definition
+	worker *machine.Worker
+	setup  func(r *run, initial machine.State)
+	given  any // the function that setup calls
 
 	options Options
 	bubble  *testing.T // the parent of the bubbles, if there are any
@@ -70,10 +71,16 @@ type edge struct {
 	step
 }
 
-func newDriver[S any](t testing.TB, m *model.Model[S], setup func(*Run[S]), o Options) *driver[S] {
+func newDriver[S any](t testing.TB, m *model.Model[S], setup func(*Run[S]), o Options) *driver {
 	t.Helper()
-	d := definition(t, m)
-	v := &driver[S]{t: t, d: d, worker: d.NewWorker(), setup: setup, options: o, timeout: cmp.Or(o.Timeout, 30*time.Second), chosen: map[choice]uint32{}}
+	v := driverOf(t, definition(t, m), o)
+	v.given, v.setup = setup, func(r *run, initial machine.State) { setup(&Run[S]{Initial: (*S)(initial), run: r}) }
+	return v
+}
+
+func driverOf(t testing.TB, d *machine.Definition, o Options) *driver {
+	t.Helper()
+	v := &driver{t: t, d: d, worker: d.NewWorker(), options: o, timeout: cmp.Or(o.Timeout, 30*time.Second), chosen: map[choice]uint32{}}
 	v.worker.HeadsOnly = true
 	for _, name := range slices.Concat(o.Refused, o.Chosen) {
 		i := slices.Index(d.Info().Actions, name)
@@ -101,7 +108,7 @@ func newDriver[S any](t testing.TB, m *model.Model[S], setup func(*Run[S]), o Op
 }
 
 // steps returns the steps to try in a state, ordered by action.
-func (v *driver[S]) steps(state string) (all []step) {
+func (v *driver) steps(state string) (all []step) {
 	var enabled []contract.Instance
 	v.worker.Next([]byte(state), func(s *machine.Step) {
 		enabled = append(enabled, s.Instance)
@@ -121,7 +128,7 @@ func (v *driver[S]) steps(state string) (all []step) {
 	return all
 }
 
-func (v *driver[S]) labels(steps []step) (all []string) {
+func (v *driver) labels(steps []step) (all []string) {
 	for _, s := range steps {
 		label := v.d.Rules()[s.Action].Label(s.Args)
 		if s.refused {
@@ -133,7 +140,7 @@ func (v *driver[S]) labels(steps []step) (all []string) {
 }
 
 // explore builds the graph up to a depth, or all of it for -1. It returns false at maxEdges.
-func (v *driver[S]) explore(depth int) bool {
+func (v *driver) explore(depth int) bool {
 	v.states, v.edges, v.parent, v.depth, v.size = slices.Clone(v.d.Initial()), map[string][]step{}, map[string]edge{}, map[string]int{}, 0
 	for _, state := range v.states {
 		v.depth[state] = 0
@@ -153,7 +160,7 @@ func (v *driver[S]) explore(depth int) bool {
 	return true
 }
 
-func (v *driver[S]) pathTo(state string) (p path) {
+func (v *driver) pathTo(state string) (p path) {
 	for v.depth[state] > 0 {
 		p.steps, state = append(p.steps, v.parent[state].step), v.parent[state].from
 	}
@@ -163,7 +170,7 @@ func (v *driver[S]) pathTo(state string) (p path) {
 }
 
 // try runs a path and returns the steps that were taken, or fails the test.
-func (v *driver[S]) try(p path) path {
+func (v *driver) try(p path) path {
 	v.t.Helper()
 	taken, f := v.execute(p)
 	if f != nil {
@@ -183,7 +190,7 @@ func (v *driver[S]) try(p path) path {
 }
 
 // retry runs a path during shrinking. Since each hang takes a timeout, it gives up after a few.
-func (v *driver[S]) retry(p path) *failure {
+func (v *driver) retry(p path) *failure {
 	const maxHangs = 8
 	if v.hangs >= maxHangs {
 		return nil
@@ -193,7 +200,7 @@ func (v *driver[S]) retry(p path) *failure {
 }
 
 // shortest tries the edges in breadth-first order, each on a shortest path to it.
-func (v *driver[S]) shortest(f *failure) *failure {
+func (v *driver) shortest(f *failure) *failure {
 	const attempts = 20_000
 	if v.edges == nil {
 		v.explore(len(f.steps) - 1)
@@ -213,7 +220,7 @@ func (v *driver[S]) shortest(f *failure) *failure {
 }
 
 // shrink removes sequences of steps as long as the remainder is a path of the model and still fails.
-func (v *driver[S]) shrink(f *failure) *failure {
+func (v *driver) shrink(f *failure) *failure {
 	for length := len(f.steps) - 1; length > 0; length-- {
 		for from := 0; from+length < len(f.steps); from++ {
 			if p, ok := v.follow(f.start, slices.Concat(f.steps[:from], f.steps[from+length:])); ok {
@@ -226,7 +233,7 @@ func (v *driver[S]) shrink(f *failure) *failure {
 	return f
 }
 
-func (v *driver[S]) follow(start string, steps []step) (path, bool) {
+func (v *driver) follow(start string, steps []step) (path, bool) {
 	at := start
 	for i, want := range steps {
 		enabled, known := v.edges[at]
@@ -242,7 +249,7 @@ func (v *driver[S]) follow(start string, steps []step) (path, bool) {
 	return path{start, steps}, true
 }
 
-func (v *driver[S]) describe(f *failure) string {
+func (v *driver) describe(f *failure) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "the implementation differs from model %s after %d steps:\n\n", v.d.Name(), len(f.steps))
 	last := f.start
@@ -257,12 +264,12 @@ func (v *driver[S]) describe(f *failure) string {
 	return b.String()
 }
 
-func (v *driver[S]) asTest(f *failure) string {
+func (v *driver) asTest(f *failure) string {
 	labels := v.labels(f.steps)
 	if starts := v.d.Initial(); len(starts) > 1 {
 		labels = slices.Insert(labels, 0, fmt.Sprintf("Init(%d)", slices.Index(starts, f.start)))
 	}
-	name := runtime.FuncForPC(reflect.ValueOf(v.setup).Pointer()).Name()
+	name := runtime.FuncForPC(reflect.ValueOf(v.given).Pointer()).Name()
 	if name = name[strings.LastIndexByte(name, '.')+1:]; strings.HasPrefix(name, "func") || strings.HasSuffix(name, "-fm") || name[0] <= '9' {
 		name = "setup"
 	}

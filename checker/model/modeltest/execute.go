@@ -34,7 +34,7 @@ func (p *progress) update(f func()) {
 
 // execute runs a fresh implementation along a path, in another goroutine so that it survives a hang or t.Fatal. It
 // returns the steps that were taken, which end early if the implementation chooses another one.
-func (v *driver[S]) execute(p path) (path, *failure) {
+func (v *driver) execute(p path) (path, *failure) {
 	v.t.Helper()
 	at, done := new(progress), make(chan struct{})
 	go func() {
@@ -70,7 +70,7 @@ func (v *driver[S]) execute(p path) (path, *failure) {
 }
 
 // await reports whether done is closed before any step exceeds the timeout.
-func (v *driver[S]) await(at *progress, done <-chan struct{}) bool {
+func (v *driver) await(at *progress, done <-chan struct{}) bool {
 	const checks = 4
 	var tick <-chan time.Time
 	if v.timeout >= checks {
@@ -93,7 +93,7 @@ func (v *driver[S]) await(at *progress, done <-chan struct{}) bool {
 	return false
 }
 
-func (v *driver[S]) walkInBubble(p path, at *progress) {
+func (v *driver) walkInBubble(p path, at *progress) {
 	defer func() {
 		// A bubble panics if goroutines stay blocked. That is normal after a path that ends with waiting callers.
 		panicked := recover()
@@ -117,8 +117,8 @@ func (v *driver[S]) walkInBubble(p path, at *progress) {
 }
 
 // walk performs the steps of a path, and calls settle before each comparison.
-func (v *driver[S]) walk(p path, at *progress, settle func()) {
-	r := &Run[S]{Initial: v.d.Decode([]byte(p.start)), d: v.d, options: v.options, handlers: map[string]reflect.Value{}, results: map[string]reflect.Value{}}
+func (v *driver) walk(p path, at *progress, settle func()) {
+	r := &run{d: v.d, options: v.options, handlers: map[string]reflect.Value{}, results: map[string]reflect.Value{}}
 	defer at.guard(func() error {
 		for _, cleanup := range slices.Backward(r.cleanups) {
 			cleanup()
@@ -127,7 +127,7 @@ func (v *driver[S]) walk(p path, at *progress, settle func()) {
 		return nil
 	})
 	at.guard(func() error {
-		v.setup(r)
+		v.setup(r, v.d.Decode([]byte(p.start)))
 		if err := r.checkSetup(); err != nil {
 			at.update(func() { at.mistake = err })
 			return nil

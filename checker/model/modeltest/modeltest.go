@@ -93,9 +93,9 @@ func deadline(t testing.TB) (end time.Time, inBubble bool) {
 	return end, false
 }
 
-func definition[S any](t testing.TB, m *model.Model[S]) *machine.Definition[S] {
+func definition[S any](t testing.TB, m *model.Model[S]) *machine.Definition {
 	t.Helper()
-	d := (*machine.Definition[S])(m)
+	d := (*machine.Definition)(m)
 	if err := d.Build(); err != nil {
 		t.Fatal(err)
 	}
@@ -162,7 +162,7 @@ func Conform[S any](t testing.TB, m *model.Model[S], logs Logs) {
 
 // Validate is like [Conform] for use outside tests. It returns a report, and an error unless the logs are accepted.
 func Validate[S any](ctx context.Context, m *model.Model[S], logs Logs) (string, error) {
-	d := (*machine.Definition[S])(m)
+	d := (*machine.Definition)(m)
 	if err := d.Build(); err != nil {
 		return "", err
 	}

@@ -17,11 +17,15 @@ import (
 type Run[S any] struct {
 	// Initial is the state that the path starts in.
 	Initial *S
+	run     *run
+}
 
-	d                 *machine.Definition[S]
+// run is the part of a Run that does not depend on the type of the state.
+type run struct {
+	d                 *machine.Definition
 	options           Options
 	handlers, results map[string]reflect.Value
-	comparisons       []func(*S) error
+	comparisons       []func(machine.State) error
 	cleanups          []func()
 	mistake           error // an error in the test's own setup
 }
@@ -30,24 +34,24 @@ type Run[S any] struct {
 // argument, if there is one, and may return an error to fail the test. Every action needs one; for
 // an action that the implementation does not notice, use func() {}.
 func (r *Run[S]) On(action string, perform any) {
-	if r.rule("On", action) != nil {
-		r.handlers[action] = reflect.ValueOf(perform)
+	if r.run.rule("On", action) != nil {
+		r.run.handlers[action] = reflect.ValueOf(perform)
 	}
 }
 
 // Cleanup registers a function that runs at the end of the path.
-func (r *Run[S]) Cleanup(f func()) { r.cleanups = append(r.cleanups, f) }
+func (r *Run[S]) Cleanup(f func()) { r.run.cleanups = append(r.run.cleanups, f) }
 
 // Compare adds a value that must be equal in the model and in the implementation, at the start and
 // after each step. Nil and empty slices or maps are equal.
 func Compare[S, T any](r *Run[S], name string, expected func(s *S) T, observed func() T) {
 	codec, err := value.Compile(reflect.TypeFor[T]())
 	if err != nil {
-		r.mistake = fmt.Errorf("Compare(%q): %w", name, err)
+		r.run.mistake = fmt.Errorf("Compare(%q): %w", name, err)
 	}
-	r.comparisons = append(r.comparisons, func(s *S) error {
+	r.run.comparisons = append(r.run.comparisons, func(s machine.State) error {
 		var scratch value.Scratch
-		want, have := expected(s), observed()
+		want, have := expected((*S)(s)), observed()
 		if slices.Equal(scratch.Append(nil, codec, unsafe.Pointer(&want)), scratch.Append(nil, codec, unsafe.Pointer(&have))) {
 			return nil
 		}
@@ -57,12 +61,14 @@ func Compare[S, T any](r *Run[S], name string, expected func(s *S) T, observed f
 
 // Returns sets the value that the handler of an action must return, before its error if it has one. expected is a
 // func(before, after *S) T, or one that also takes the action's argument.
-func (r *Run[S]) Returns(action string, expected any) {
+func (r *Run[S]) Returns(action string, expected any) { r.run.returns(action, expected) }
+
+func (r *run) returns(action string, expected any) {
 	rule := r.rule("Returns", action)
 	if rule == nil {
 		return
 	}
-	f, state := reflect.ValueOf(expected), reflect.TypeFor[*S]()
+	f, state := reflect.ValueOf(expected), reflect.PointerTo(r.d.Type())
 	if f.Kind() != reflect.Func || f.Type().NumOut() != 1 || !takes(f, state, state) && !takes(f, state, state, rule.Type()) {
 		r.mistake = fmt.Errorf("Returns(%q): the function has type %T; want func(before, after %s) T, which may also take the argument", action, expected, state)
 	} else if _, err := value.Compile(f.Type().Out(0)); err != nil {
@@ -71,7 +77,7 @@ func (r *Run[S]) Returns(action string, expected any) {
 	r.results[action] = f
 }
 
-func (r *Run[S]) rule(method, action string) *machine.Rule[S] {
+func (r *run) rule(method, action string) *machine.Rule {
 	i := slices.Index(r.d.Info().Actions, action)
 	if i < 0 {
 		r.mistake = fmt.Errorf("%s(%q): the model has no such action; it has %q", method, action, r.d.Info().Actions)
@@ -89,7 +95,7 @@ func takes(f reflect.Value, types ...reflect.Type) bool {
 	return f.Type().NumIn() == len(types)
 }
 
-func (r *Run[S]) checkSetup() error {
+func (r *run) checkSetup() error {
 	if r.mistake != nil {
 		return r.mistake
 	}
@@ -110,7 +116,7 @@ func (r *Run[S]) checkSetup() error {
 	return nil
 }
 
-func (r *Run[S]) checkHandler(rule *machine.Rule[S], f reflect.Value) error {
+func (r *run) checkHandler(rule *machine.Rule, f reflect.Value) error {
 	name, arg := rule.Name(), rule.Type()
 	var result reflect.Type
 	expected, returns := r.results[name]
@@ -150,7 +156,7 @@ func (r *Run[S]) checkHandler(rule *machine.Rule[S], f reflect.Value) error {
 
 // perform calls the handler of a step from a state, and returns the step that the implementation took. within is false
 // if it chose to go beyond a bound.
-func (r *Run[S]) perform(from string, s step) (_ step, within bool, err error) {
+func (r *run) perform(from string, s step) (_ step, within bool, err error) {
 	rule := r.d.Rules()[s.Action]
 	f := r.handlers[rule.Name()]
 	var in []reflect.Value
@@ -172,7 +178,7 @@ func (r *Run[S]) perform(from string, s step) (_ step, within bool, err error) {
 	case slices.Contains(r.options.Chosen, rule.Name()):
 		return r.choose(from, s, out[0])
 	case returns:
-		in = []reflect.Value{reflect.ValueOf(r.d.Decode([]byte(from))), reflect.ValueOf(r.d.Decode([]byte(s.to))), rule.Argument(s.Args)}
+		in = []reflect.Value{reflect.NewAt(r.d.Type(), r.d.Decode([]byte(from))), reflect.NewAt(r.d.Type(), r.d.Decode([]byte(s.to))), rule.Argument(s.Args)}
 		if want := expected.Call(in[:expected.Type().NumIn()])[0]; !equal(want, out[0]) {
 			err = fmt.Errorf("%s returns %s, but the model has %s", rule.Name(), value.Format(out[0]), value.Format(want))
 		}
@@ -181,7 +187,7 @@ func (r *Run[S]) perform(from string, s step) (_ step, within bool, err error) {
 }
 
 // choose returns the step of the planned action that has the argument which the implementation chose.
-func (r *Run[S]) choose(from string, planned step, arg reflect.Value) (taken step, within bool, err error) {
+func (r *run) choose(from string, planned step, arg reflect.Value) (taken step, within bool, err error) {
 	rule, w := r.d.Rules()[planned.Action], r.d.NewWorker()
 	taken, within, w.HeadsOnly = planned, true, true
 	err = fmt.Errorf("%s chooses %s, which the model does not allow", rule.Name(), value.Format(arg))
@@ -202,7 +208,7 @@ func equal(a, b reflect.Value) bool {
 	return codec.Equal(p.UnsafePointer(), q.UnsafePointer())
 }
 
-func (r *Run[S]) compare(state string) error {
+func (r *run) compare(state string) error {
 	var errs []error
 	for _, compare := range r.comparisons {
 		errs = append(errs, compare(r.d.Decode([]byte(state))))

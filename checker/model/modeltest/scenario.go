@@ -47,12 +47,12 @@ func Scenario[S any](t testing.TB, m *model.Model[S], steps ...string) *S {
 			check(steps[:i+1], violated[j])
 		}
 	}
-	return d.Decode([]byte(state))
+	return (*S)(d.Decode([]byte(state)))
 }
 
 // declares reports whether a label names an action, and one of its arguments if they are listed.
-func declares[S any](d *machine.Definition[S], label string) bool {
-	return slices.ContainsFunc(d.Rules(), func(r *machine.Rule[S]) bool {
+func declares(d *machine.Definition, label string) bool {
+	return slices.ContainsFunc(d.Rules(), func(r *machine.Rule) bool {
 		for n := range r.Listed() {
 			if r.Label(uint32(n)) == label {
 				return true
@@ -63,7 +63,7 @@ func declares[S any](d *machine.Definition[S], label string) bool {
 }
 
 // start returns the initial state of a path, and the names of its other steps.
-func start[S any](t testing.TB, d *machine.Definition[S], steps []string) (string, []string) {
+func start(t testing.TB, d *machine.Definition, steps []string) (string, []string) {
 	t.Helper()
 	starts, i := d.Initial(), 0
 	if len(starts) == 1 {

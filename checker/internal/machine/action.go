@@ -1,0 +1,145 @@
+package machine
+
+import (
+	"reflect"
+	"unsafe"
+
+	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/report"
+)
+
+// Arguments are the values that an action may be taken with: List, or the result of Choose.
+type Arguments[S, P any] struct {
+	List   []P
+	Choose func(*S) []P
+	// Actor, if set, returns the actor that takes the step.
+	Actor func(argument unsafe.Pointer) int
+	// Received, if set, returns the message that the step receives.
+	Received func(argument unsafe.Pointer) report.Envelope
+	// Positions and At, if set, replace Choose and the step, except under Worker.HeadsOnly. At gets the index of its
+	// argument, so equal arguments may have different successors.
+	Positions func(*S) []P
+	At        func(*S, int) bool
+}
+
+// action is the part of a Rule that depends on the types of the state and of the argument.
+type action[S, P any] struct {
+	Arguments[S, P]
+	rule   *Rule
+	step   func(*S, P) bool
+	guards []func(*S, P) bool
+}
+
+// AddRule adds an action.
+func AddRule[S, P any](d *Definition, name string, args Arguments[S, P], step func(*S, P) bool) *Rule {
+	listed := -1
+	if args.Choose == nil {
+		listed, args.List = len(args.List), append([]P(nil), args.List...)
+	}
+	r := d.newRule(name, reflect.TypeFor[P](), unsafe.Pointer(unsafe.SliceData(args.List)), listed, args.Actor)
+	r.typed, r.received = &action[S, P]{Arguments: args, rule: r, step: step}, args.Received
+	return r
+}
+
+func (a *action[S, P]) addGuard(guard any) bool {
+	switch g := guard.(type) {
+	case func(*S, P) bool:
+		a.guards = append(a.guards, g)
+	case func(*S) bool:
+		a.guards = append(a.guards, func(s *S, _ P) bool { return g(s) })
+	default:
+		return false
+	}
+	return true
+}
+
+func (a *action[S, P]) allows(guard int, s State, argument unsafe.Pointer) bool {
+	return a.guards[guard]((*S)(s), *(*P)(a.rule.copyOf(argument).UnsafePointer()))
+}
+
+func (a *action[S, P]) stepProperty(holds any) func(before, after State, argument unsafe.Pointer) bool {
+	switch f := holds.(type) {
+	case func(*S, *S) bool:
+		return func(before, after State, _ unsafe.Pointer) bool { return f((*S)(before), (*S)(after)) }
+	case func(*S, *S, P) bool:
+		return func(before, after State, argument unsafe.Pointer) bool {
+			return f((*S)(before), (*S)(after), *(*P)(a.rule.copyOf(argument).UnsafePointer()))
+		}
+	}
+	return nil
+}
+
+// guarded returns the step with its guards. Each gets a private copy of the state, in w.work, and of the argument.
+func (a *action[S, P]) guarded(w *Worker) func(*S, P) bool {
+	deep := a.rule.codec.Deep()
+	if len(a.guards) == 0 && !deep {
+		return a.step
+	}
+	own := new(P)
+	private := func(p P) P {
+		*own = p
+		w.scratch.Detach(a.rule.codec, unsafe.Pointer(own))
+		return *own
+	}
+	return func(s *S, p P) bool {
+		for i, guard := range a.guards {
+			if w.dropped.guard == i+1 && w.d.rules[w.dropped.action].main == a.rule.main {
+				continue
+			}
+			if deep && !guard(s, private(p)) || !deep && !guard(s, p) {
+				return false
+			}
+			w.begin()
+		}
+		if deep {
+			p = private(p)
+		}
+		return a.step(s, p)
+	}
+}
+
+// The loops over the arguments repeat the code of Worker.begin, to copy the state without a call.
+func (a *action[S, P]) bind(w *Worker, id contract.ActionID) func() {
+	step, work, fresh := a.guarded(w), (*S)(w.work), (*S)(w.fresh)
+	if a.Choose == nil {
+		list, actors := a.List, make([]int, len(a.List))
+		for i := range list {
+			actors[i] = a.rule.actorOf(unsafe.Pointer(&list[i]))
+		}
+		return func() {
+			for i := range list {
+				if w.accept != nil && !w.accept(unsafe.Pointer(&list[i])) {
+					continue
+				}
+				if *work = *fresh; w.short {
+					w.spare.ShortOwn = w.spare.ShortOriginal
+				} else if w.deep {
+					w.detachWork()
+				}
+				if step(work, list[i]) {
+					w.commit(id, uint32(i), actors[i], unsafe.Pointer(&list[i]))
+				}
+			}
+		}
+	}
+	commit := a.rule.committer(w, id)
+	return func() {
+		choose, byIndex := a.Choose, a.At != nil && !w.HeadsOnly
+		if byIndex {
+			choose = a.Positions
+		}
+		list := choose((*S)(w.copyTo(w.source, sourceRole)))
+		w.scratch.Mark()
+		for i := range list {
+			if w.accept != nil && !w.accept(unsafe.Pointer(&list[i])) {
+				continue
+			}
+			if *work = *fresh; w.deep {
+				w.detachWork()
+			}
+			if byIndex && a.At(work, i) || !byIndex && step(work, list[i]) {
+				commit(unsafe.Pointer(&list[i]))
+			}
+		}
+	}
+}
