@@ -117,11 +117,12 @@ upgrade: build ## Switch three nodes under load between the release (RELEASED) a
 
 # Many tests wait for processes and disks, so two packages per CPU are tested at once. The other modules
 # run in the background, and their output is printed last. with_tla compiles the tracing hooks of etcd's raft.
-AT_ONCE = -p=$(shell expr 2 \* $$(getconf _NPROCESSORS_ONLN))
+# make lint runs go vet. The packages are compiled first, or else the modules would compile the same ones at once.
+TEST = go test -vet=off -p=$(shell expr 2 \* $$(getconf _NPROCESSORS_ONLN)) $(TESTFLAGS)
 test: ## Run the tests of every module (for example, TESTFLAGS=-v)
-	@mkdir -p out; \
-	(rc=0; for m in $(filter-out ./,$(MODULES)); do (cd $$m && go test -tags with_tla $(AT_ONCE) $(TESTFLAGS) ./...) || rc=1; done; exit $$rc) >out/test-others 2>&1 & \
-	rc=0; go test $(AT_ONCE) $(TESTFLAGS) ./... || rc=1; wait $$! || rc=1; cat out/test-others; exit $$rc
+	@mkdir -p out; go list -e -export ./... github.com/stretchr/testify/require >/dev/null; \
+	(rc=0; for m in $(filter-out ./,$(MODULES)); do (cd $$m && $(TEST) -tags with_tla ./...) || rc=1; done; exit $$rc) >out/test-others 2>&1 & \
+	rc=0; $(TEST) ./... || rc=1; wait $$! || rc=1; cat out/test-others; exit $$rc
 
 race: ## Test the concurrent packages with the race detector
 	@if [ "$$(go env CGO_ENABLED)" = 1 ]; then go test -race -short $(TESTFLAGS) $(RACED) && go test -race -short $(TESTFLAGS) -run TestStrength ./traces; \

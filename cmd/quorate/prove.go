@@ -98,7 +98,9 @@ That is evidence, not proof. The states depend on -seed, and not on -workers.`,
 		mutations = append(mutations, mu.ID+"\t"+mu.Title)
 	}
 	command.Complete(cmd, "mutate", command.Fixed(mutations...))
-	command.Complete(cmd, "drop-guard", command.Fixed(slices.Sorted(slices.Values(spec.Module().Guards))...))
+	command.Complete(cmd, "drop-guard", func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
+		return slices.Sorted(slices.Values(spec.Module().Guards)), cobra.ShellCompDirectiveNoFileComp // too slow for every start
+	})
 	command.Profiled(cmd)
 	return cmd
 }
