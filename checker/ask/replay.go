@@ -274,7 +274,7 @@ func (r *replay[S]) nearStep(i int, c *explore.Successor[S], differs []Mismatch)
 // keepNearest inserts s into the list of nearest steps, which is sorted by the number of differences.
 func keepNearest(list []NearStep, s NearStep) []NearStep {
 	list = append(list, s)
-	slices.SortStableFunc(list, func(a, b NearStep) int { return len(a.Differs) - len(b.Differs) })
+	explore.SortStable(list, func(a, b NearStep) int { return len(a.Differs) - len(b.Differs) })
 	return list[:min(len(list), nearest)]
 }
 

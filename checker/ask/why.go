@@ -183,7 +183,7 @@ func examineLast[S any](w *WhyResult, spec explore.Spec[S], e attempter[S], a co
 			w.Status, w.Enabled = report.Found, 1
 		}
 	})
-	slices.SortStableFunc(w.At, func(a, b WhyAttempt) int { return len(a.Refused) - len(b.Refused) })
+	explore.SortStable(w.At, func(a, b WhyAttempt) int { return len(a.Refused) - len(b.Refused) })
 }
 
 // examineAll counts the disabling conditions over all states.
@@ -204,7 +204,7 @@ func examineAll[S any](w *WhyResult, spec explore.Spec[S], e attempter[S], a con
 		t.conditions[i].Nearest = r.Nearest[i+1]
 	}
 	w.Conditions = t.conditions
-	slices.SortStableFunc(w.Conditions, func(a, b WhyCondition) int {
+	explore.SortStable(w.Conditions, func(a, b WhyCondition) int {
 		return cmp.Or(cmp.Compare(b.Alone, a.Alone), cmp.Compare(a.Name, b.Name))
 	})
 	switch {

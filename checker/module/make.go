@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sort"
 	"strings"
 
 	"github.com/quorate/quorate/checker"
@@ -127,7 +128,9 @@ func (b *builder[M, R]) apply(to *M, name string, list []Setting) (string, error
 	place := func(s Setting) int {
 		return slices.IndexFunc(b.Constants, func(c Constant[M]) bool { return c.Name == s.Name })
 	}
-	for _, s := range slices.SortedStableFunc(slices.Values(list), func(x, y Setting) int { return place(x) - place(y) }) {
+	list = slices.Clone(list)
+	sort.SliceStable(list, func(i, j int) bool { return place(list[i]) < place(list[j]) }) // compiled once, unlike slices.SortStableFunc
+	for _, s := range list {
 		at, said := place(s), s.Name+"="+s.Value
 		if at < 0 {
 			var names []string

@@ -416,7 +416,7 @@ func (run *simulation[S]) finish(walks []*simulator[S]) (_ *Result, err error) {
 		}
 		r.Violations = append(r.Violations, Violation{Violation: v, Behaviour: p.First, Found: found})
 	}
-	slices.SortStableFunc(r.Violations, func(a, b Violation) int {
+	explore.SortStable(r.Violations, func(a, b Violation) int {
 		if (a.Restates == "") != (b.Restates == "") {
 			return len(a.Restates) - len(b.Restates)
 		}

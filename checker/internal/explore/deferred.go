@@ -107,7 +107,7 @@ func (s *search[S]) lookUpRange(part, parts, about int) error {
 			}
 		}
 	}
-	slices.SortFunc(list, func(a, b deferredKey) int { return cmp.Compare(a.key, b.key) })
+	sortByKey(list)
 	const batch = 1 << 14
 	keys, found := make([]uint64, 0, batch), make([]bool, batch)
 	for some := range slices.Chunk(list, batch) {
@@ -168,4 +168,9 @@ func (w *worker[S]) admit(s *S, key uint64, r store.Ref, hint uint32) {
 		w.lend(s, w.run.attachments.next, 1)
 	}
 	w.check(s, unscramble(key), r, hint)
+}
+
+//go:noinline
+func sortByKey(list []deferredKey) { // compiled once, unlike its caller
+	slices.SortFunc(list, func(a, b deferredKey) int { return cmp.Compare(a.key, b.key) })
 }

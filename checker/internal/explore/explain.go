@@ -29,7 +29,7 @@ func explain[S any](spec Spec[S], opt *Options, selected contract.PropSet, r *re
 				line.Actions = append(line.Actions, report.ActionCut{Name: name, States: n})
 			}
 		}
-		slices.SortStableFunc(line.Actions, func(a, b report.ActionCut) int { return cmp.Compare(b.States, a.States) })
+		SortStable(line.Actions, func(a, b report.ActionCut) int { return cmp.Compare(b.States, a.States) })
 		x.Cuts = append(x.Cuts, line)
 	}
 	e, _ := spec.(Attempter[S])

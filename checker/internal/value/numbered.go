@@ -22,6 +22,7 @@ type field struct {
 	copies  [16]entry
 	entries []entry
 	maps    [Roles]reusedMap
+	hasElem bool // its elements take memory, unlike struct{}
 }
 
 // entry is a key and an element, which are the fields of a struct at an address.
@@ -65,7 +66,7 @@ func (f *field) prepare(o *op, s *Scratch) {
 		f.items, f.arena = o.items.newArena()
 		f.arena.numberer, s.arenas = f.numberer, append(s.arenas, f.arena)
 	case opMap:
-		o.kind = opNumberedMap
+		o.kind, f.hasElem = opNumberedMap, o.elem.size > 0
 		for i := range f.copies {
 			f.copies[i] = entryOf(reflect.New(f.codec.typ).Elem())
 		}
@@ -191,8 +192,9 @@ func (f *field) scan(m reflect.Value) (entries entrySet, ok bool) {
 		copies := f.copies[:min(left, len(f.copies))]
 		for i := range copies {
 			it.Next()
-			copies[i].key.SetIterKey(&it)
-			copies[i].elem.SetIterValue(&it)
+			if copies[i].key.SetIterKey(&it); f.hasElem {
+				copies[i].elem.SetIterValue(&it)
+			}
 		}
 		for i := range copies {
 			entries.add(f.number(copies[i].address))
