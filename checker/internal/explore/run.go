@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -559,6 +560,7 @@ func (s *search[S]) endLevel() error {
 
 func (s *search[S]) expandSome(w *worker[S]) {
 	defer s.recoverWorker(w)
+	yields := s.yields()
 	for !s.halt.Load() && (w.outbox == nil || w.outbox.bytes < cmp.Or(s.opt.roundBytes, outboxBytes)) {
 		i := s.take(w.id)
 		if i < 0 {
@@ -566,7 +568,9 @@ func (s *search[S]) expandSome(w *worker[S]) {
 		}
 		s.taken.Add(1)
 		w.expand(s.level[i])
-		s.level[i] = nil
+		if s.level[i] = nil; yields {
+			runtime.Gosched()
+		}
 		if s.opt.MaxDistinct > 0 && s.distinctNow() > 2*s.opt.MaxDistinct {
 			s.overfull.Store(true)
 			s.halt.Store(true)

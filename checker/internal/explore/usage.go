@@ -1,6 +1,8 @@
 package explore
 
 import (
+	"runtime"
+
 	"github.com/quorate/quorate/checker/report"
 )
 
@@ -51,4 +53,12 @@ func (s *search[S]) recordMemory() {
 		s.memory = now
 	}
 	s.memory.Disk = disk
+}
+
+// yields reports whether workers should let the garbage collector run after each chunk. If all processors are searching,
+// a collection otherwise waits for the scheduler, and meanwhile every copy of a state has write barriers. If one is
+// idle, yielding would only wake it.
+func (s *search[S]) yields() bool {
+	_, allocates := s.spec.(Oversized[S])
+	return allocates && len(s.workers) >= runtime.GOMAXPROCS(0)
 }

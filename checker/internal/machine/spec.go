@@ -1,7 +1,6 @@
 package machine
 
 import (
-	"runtime"
 	"slices"
 	"sync"
 	"unsafe"
@@ -46,12 +45,7 @@ type spec[W any] struct {
 	out              *checker.Sink[W]
 	slot             *W // of out, in which the stepper encodes the next successor
 	recent           *recentStates
-	expanded         uint
 }
-
-// yieldEvery is the number of states after which a search lets the garbage collector run. If all processors are
-// searching, a collection otherwise waits for the scheduler, and meanwhile every copy of a state has write barriers.
-const yieldEvery = 256
 
 // Fork returns a specification for one goroutine.
 func (s *spec[W]) Fork() checker.Spec[W] { return s.fork() }
@@ -99,9 +93,6 @@ func (s *spec[W]) Next(from *W, out *checker.Sink[W]) {
 		s.stepper = s.d.newEvaluator(s.drop, s.dictionaries)
 		s.stepper.unnumbered = true
 		s.step, s.emit = &s.stepper.step, s.committer()
-	}
-	if s.expanded++; s.expanded%yieldEvery == 0 {
-		runtime.Gosched()
 	}
 	s.out, s.slot = out, out.Slot()
 	s.step.State = emptied(s.slot)
