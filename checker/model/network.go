@@ -147,14 +147,13 @@ func Receive[S, M any](m *Model[S], name string, network func(s *S) *Network[M],
 		n := network((*S)(s))
 		lossy, again = lossy || n.Lossy, again || n.Duplicating && n.FIFO
 	}
-	// remove takes out the first copy of a message.
+	// remove takes out the first copy of a message that is offered.
 	remove := func(s *S, e Envelope[M]) bool {
-		c := &network(s).c
-		i := 0
-		for !e.onLinkOf(&c.Items[i]) || !sameBody(codec, &e, &c.Items[i]) {
+		n, i := network(s), 0
+		for !e.onLinkOf(&n.c.Items[i]) || !n.FIFO && !sameBody(codec, &e, &n.c.Items[i]) {
 			i++
 		}
-		c.Remove(i)
+		n.c.Remove(i)
 		return true
 	}
 	// A decoded network is sorted, so equal messages are adjacent, as are the messages of one queue. Under FIFO,
@@ -164,13 +163,7 @@ func Receive[S, M any](m *Model[S], name string, network func(s *S) *Network[M],
 		if n.requireOrder(); n.Lossy && !lossy || n.Duplicating && n.FIFO && !again {
 			panic("an action gave the Network of " + name + " a fault that it has in no initial state: set its faults in an initial state")
 		}
-		list := n.c
-		for i := n.Len() - 1; i > 0; i-- {
-			if a, b := &n.c.Items[i-1], &n.c.Items[i]; a.onLinkOf(b) && (n.FIFO || sameBody(codec, a, b)) {
-				list.Remove(i)
-			}
-		}
-		return list.Items
+		return n.c.Firsts(func(a, b *Envelope[M]) bool { return a.onLinkOf(b) && (n.FIFO || sameBody(codec, a, b)) })
 	}
 	d.AddNetwork(func(s machine.State) (all []report.Envelope) {
 		for e := range network((*S)(s)).All() {

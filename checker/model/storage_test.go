@@ -142,3 +142,18 @@ func TestEveryWordOfAnItemCounts(t *testing.T) {
 	require.EqualValues(t, 1<<9, subsets(t, func(a *[8]int) []int { return a[:] }))
 	require.EqualValues(t, 1<<12, subsets(t, func(a *[11]int) []int { return a[:] }))
 }
+
+// A bound sees a successor in the form that an invariant sees, whichever step made it.
+func TestBoundsSeeSetsInOneForm(t *testing.T) {
+	type state struct{ Items model.Set[int] }
+	m := model.New("forms", state{})
+	model.Action(m, "Toggle", model.Range[int](6), func(s *state, n int) bool { return s.Items.Add(n) || s.Items.Remove(n) })
+	m.Bound("decoded", func(s *state) bool {
+		return slices.IsSorted(s.Items.Slice()) && (s.Items.Len() > 0 || reflect.DeepEqual(*s, state{}))
+	})
+	m.Invariant("Small", func(s *state) bool { return s.Items.Len() <= 6 })
+	r, err := m.Check(checker.Options{Workers: 1})
+	require.NoError(t, err)
+	require.EqualValues(t, 64, r.Safety.Distinct)
+	require.Zero(t, r.Safety.Bounds[0].States)
+}

@@ -69,7 +69,7 @@ func (d *Definition) NewWorker() *Worker {
 	}
 	w.ofSteps = slices.ContainsFunc(d.properties, func(p Property) bool { return p.State == nil })
 	w.plain, w.bounds, w.lastUse = w.plain && !w.ofSteps, d.bounds, -1
-	if !w.ofSteps && !d.codec.Unordered() {
+	if !w.ofSteps && !(w.deep && d.codec.Unordered()) {
 		w.lastUse = len(d.bounds) - 1
 	}
 	for id, r := range d.rules {
@@ -157,6 +157,7 @@ func (w *Worker) steps(emit func(*Step)) {
 func (w *Worker) commit(action contract.ActionID, args uint32, actor int, argument unsafe.Pointer) {
 	s := &w.step
 	s.Action, s.Args, s.Actor, s.argument = action, args, actor, argument
+	w.scratch.Normalized = false
 	s.State = w.scratch.Append(s.State[:0], w.codec, w.work)
 	if !w.plain {
 		w.checkStep(s)
@@ -167,7 +168,7 @@ func (w *Worker) commit(action contract.ActionID, args uint32, actor int, argume
 
 // successor returns a private copy of the state after a step.
 func (w *Worker) successor(s *Step) State {
-	if w.spent || w.d.codec.Unordered() { // Decoding also sorts collections and makes nil maps.
+	if w.spent || w.scratch.Normalized || w.deep && w.d.codec.Unordered() { // Decoding also sorts collections and makes nil maps.
 		w.scratch.Role = afterRole
 		w.scratch.Decode(s.State, w.codec, w.after)
 	} else if w.assign(w.after, w.work); w.deep {
@@ -182,7 +183,7 @@ func (w *Worker) checkStep(s *Step) {
 	for i := 0; i < len(w.bounds) && !w.Unbounded; i++ {
 		after := w.work
 		// The last function may have work itself, if the step has left it in the form of a decoded state.
-		if i == w.lastUse && (!w.deep || w.spared && w.codec.SameSlices(w.work, w.fresh)) {
+		if i == w.lastUse && (!w.deep && !w.scratch.Normalized || w.spared && w.codec.SameSlices(w.work, w.fresh)) {
 			w.spent = true
 		} else {
 			after = w.successor(s)

@@ -182,6 +182,26 @@ func (a *arena[T]) push(from, to int) int {
 	return a.used
 }
 
+// Firsts returns the items that are not alike the item before them.
+func (c *Collection[T]) Firsts(alike func(before, item *T) bool) []T {
+	n, firsts := len(c.Items), []T(nil)
+	if n < 2 {
+		return c.Items
+	}
+	if c.InArena() {
+		if a, _ := c.arena(); a.used+n < arenaItems {
+			firsts, a.used = a.items[a.used:a.used:a.used+n], a.used+n
+		}
+	}
+	firsts = append(slices.Grow(firsts, n), c.Items[0])
+	for i := 1; i < n; i++ {
+		if !alike(&c.Items[i-1], &c.Items[i]) {
+			firsts = append(firsts, c.Items[i])
+		}
+	}
+	return firsts
+}
+
 // Remove removes the item at a position.
 func (c *Collection[T]) Remove(i int) {
 	n := len(c.Items)

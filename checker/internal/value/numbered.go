@@ -92,6 +92,7 @@ func (s *Scratch) Release() {
 
 func (s *Scratch) appendNumberedCollection(b []byte, o *op, list *collection) []byte {
 	if list.len == 0 {
+		s.Normalized = s.Normalized || *list != collection{}
 		return append(b, 0)
 	}
 	f, start := o.field, len(b)
@@ -115,6 +116,7 @@ func (s *Scratch) appendNumberedCollection(b []byte, o *op, list *collection) []
 			highest = rank[n]
 			continue
 		}
+		s.Normalized = true
 		for ; j > 0 && rank[numbers[j-1]] > rank[n]; j-- {
 			numbers[j] = numbers[j-1]
 		}
