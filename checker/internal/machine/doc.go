@@ -1,9 +1,7 @@
 // Package machine runs the specifications of package model.
 //
-// A [Definition] collects actions and properties over a Go type, which only action.go knows at compile time.
-// A [Worker] evaluates them on
-// encoded states, always on private copies. spec.go presents that to the search engine as a
+// A [Definition] collects actions and properties over a Go type, which only action.go knows at compile time. A [Worker]
+// evaluates them on encoded states, always on private copies. spec.go presents that to the search engine as a
 // specification with fixed-size states, and conform.go to the log validator. sample.go chooses their size and
-// encoding, and large.go handles those that do not fit. audit.go tests
-// the assumptions behind a pass.
+// encoding, and large.go handles those that do not fit. audit.go tests the assumptions behind a pass.
 package machine

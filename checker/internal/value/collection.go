@@ -182,7 +182,7 @@ func (a *arena[T]) push(from, to int) int {
 	return a.used
 }
 
-// Firsts returns the items that are not alike the item before them.
+// Firsts returns the items that alike does not group with the item before them.
 func (c *Collection[T]) Firsts(alike func(before, item *T) bool) []T {
 	n, firsts := len(c.Items), []T(nil)
 	if n < 2 {

@@ -20,7 +20,7 @@ type Scratch struct {
 	// Role identifies the value that a codec of [Dictionaries] works on. It reuses the maps of the previous value of
 	// that role. The value of role 0 must not be modified.
 	Role int
-	// Normalized is set when a collection is encoded that would be decoded in another form.
+	// Normalized is set when Append encodes a collection that Decode may return in another form.
 	Normalized bool
 
 	items   []item
@@ -153,7 +153,7 @@ func (s *Scratch) appendElements(b []byte, c *Codec, o *op, p unsafe.Pointer, n 
 
 // appendCollection writes a 0 for an empty collection, and otherwise its order and its sorted items.
 func (s *Scratch) appendCollection(b []byte, o *op, list *collection) []byte {
-	s.Normalized = true // or not, which is seldom worth finding out
+	s.Normalized = true // assumed, since only collections without a dictionary come here
 	if list.len == 0 {
 		return append(b, 0)
 	}
