@@ -157,3 +157,13 @@ func TestBoundsSeeSetsInOneForm(t *testing.T) {
 	require.EqualValues(t, 64, r.Safety.Distinct)
 	require.Zero(t, r.Safety.Bounds[0].States)
 }
+
+func TestMapOfEmptyElements(t *testing.T) {
+	type state struct{ Keys map[int]struct{} }
+	m := model.New("keys", state{})
+	model.Action(m, "Add", model.Range[int](6), func(s *state, n int) bool { s.Keys[n] = struct{}{}; return true })
+	m.Invariant("Small", func(s *state) bool { return len(s.Keys) <= 6 })
+	r, err := m.Check(checker.Options{Workers: 1})
+	require.NoError(t, err)
+	require.EqualValues(t, 64, r.Safety.Distinct)
+}
