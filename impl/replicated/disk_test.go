@@ -255,3 +255,39 @@ func TestLeadersAndLags(t *testing.T) {
 	require.Positive(t, lags[2].Records)
 	require.Contains(t, lags[2].Trouble, "Apply")
 }
+
+// A database that is ahead of every log would skip new commands.
+func TestDiskMachineAheadOfLogIsRefused(t *testing.T) {
+	t.Parallel()
+	ctx := testContext(t)
+	ahead := func(d *database, index int64) *database {
+		state := d.now.clone()
+		state.Index = index
+		return &database{now: state}
+	}
+	d := newDatabase()
+	first := open(t, replicated.Config{Bootstrap: true, Machine: d})
+	must(first.Apply(ctx, []byte("1")))
+	observer := open(t, replicated.Config{ID: 1, Join: []string{first.cfg.Addr}, Observer: true, Machine: newDatabase()})
+	require.NoError(t, observer.Close())
+
+	observer = reopen(t, observer.cfg, ahead(d, 1000))
+	select {
+	case <-observer.Done():
+	case <-ctx.Done():
+	}
+	require.ErrorContains(t, observer.Err(), "has index 1000, but the cluster's log ends")
+
+	require.NoError(t, first.Close())
+	cfg := first.cfg
+	cfg.Machine = ahead(d, 1000)
+	_, err := replicated.Open(ctx, complete(t, cfg))
+	require.ErrorContains(t, err, "has index 1000, but the cluster's log ends")
+
+	// Each start appends a record, so the log soon passes an index that is only just ahead.
+	first = reopen(t, first.cfg, ahead(d, d.now.Index+1))
+	_, err = first.Apply(ctx, []byte("1"))
+	require.Error(t, err)
+	<-first.Done()
+	require.ErrorContains(t, first.Err(), "the log has no command there")
+}

@@ -11,6 +11,9 @@ type machine struct{ n *Node }
 
 func (m machine) Apply(b node.Batch) error {
 	<-m.n.started
+	if err := m.n.checkOwnBatch(b); err != nil {
+		return err
+	}
 	began, before := time.Now(), m.n.machine.Executed()
 	for _, r := range b.Records {
 		if m.n.node.Stopping() {

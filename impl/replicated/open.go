@@ -69,23 +69,32 @@ func open(ctx context.Context, cfg Config) (*Node, error) {
 	if trouble := n.observerTrouble(); trouble != "" {
 		n.log().Warn(trouble)
 	}
-	switch err = n.node.WaitApplied(ctx, 0); {
-	case err != nil:
-		err = fmt.Errorf("restore the state machine: %w", err)
-	case d.joining && !cfg.Observer:
-		err = n.join(ctx)
-	case d.joining && d.isNew:
-		err = n.barrier(ctx)
-	case d.isNew && cfg.Bootstrap && len(cfg.sortedJoin()) > 1:
-		// If the only voter acknowledged a command and lost its disk, all nodes would be empty again.
-		err = n.await(ctx, "another node to join", func(s node.State) bool { return len(s.VoterSet.Voters) > 1 })
-	}
-	if err != nil {
+	if err := n.awaitReady(ctx, &cfg, d); err != nil {
 		closing, cancel := context.WithTimeout(context.Background(), abortTimeout)
 		defer cancel()
 		return nil, errors.Join(err, n.closeWithin(closing))
 	}
 	return n, nil
+}
+
+// awaitReady waits until the machine is restored, and a new node has joined its cluster.
+func (n *Node) awaitReady(ctx context.Context, cfg *Config, d directory) error {
+	if err := n.node.WaitApplied(ctx, 0); err != nil {
+		return fmt.Errorf("restore the state machine: %w", err)
+	}
+	if err := n.checkIndex(); err != nil {
+		return err
+	}
+	switch {
+	case d.joining && !cfg.Observer:
+		return n.join(ctx)
+	case d.joining && d.isNew:
+		return n.barrier(ctx)
+	case d.isNew && cfg.Bootstrap && len(cfg.sortedJoin()) > 1:
+		// If the only voter acknowledged a command and lost its disk, all nodes would be empty again.
+		return n.await(ctx, "another node to join", func(s node.State) bool { return len(s.VoterSet.Voters) > 1 })
+	}
+	return nil
 }
 
 // start starts the underlying node. It writes to a new directory only after every other step that may fail.
@@ -130,7 +139,7 @@ func (n *Node) start(ctx context.Context, cfg *Config, d *directory) (err error)
 		return err
 	}
 	n.replayTo = max(int64(committed), 1)
-	if s := n.node.State(); len(s.VoterSet.Voters) == 1 && s.VoterSet.Voters[0].Key == n.key() {
+	if s := n.node.State(); n.isOnlyVoter(s) {
 		n.replayTo = max(n.replayTo, int64(s.LogEnd)) // the only voter commits its whole log at once
 	}
 	tracker.Watch(n.node.Network)

@@ -48,6 +48,10 @@ func (m *Machine) applyOnDisk(offset int64, command []byte) (result []byte, err 
 		}
 		return result, err
 	}
+	if index := m.Index(); m.last >= 0 && m.last < index {
+		return nil, fmt.Errorf("the state machine has index %d, but the log has no command there: "+
+			"the machine's storage does not belong to this node's directory", index)
+	}
 	if result, err = m.disk.ApplyAt(offset, command); err == nil {
 		m.index.Store(offset)
 		m.executed++
