@@ -33,9 +33,10 @@ func TestWriteWhole(t *testing.T) {
 	require.NoError(t, os.RemoveAll(filepath.Join(dir, "link")))
 	require.NoError(t, os.Mkdir(filepath.Join(dir, "full"), 0o700))
 	inner := filepath.Join(dir, "full", "y.html")
-	noSpace(t, func() { err = writeWhole(inner, make([]byte, 1<<20)) })
-	require.ErrorContains(t, err, "write "+inner+": ")
-	left, err := os.ReadDir(filepath.Join(dir, "full"))
-	require.NoError(t, err)
-	require.Empty(t, left)
+	noSpace(t, func() {
+		require.ErrorContains(t, writeWhole(inner, make([]byte, 1<<20)), "write "+inner+": ")
+		left, err := os.ReadDir(filepath.Join(dir, "full"))
+		require.NoError(t, err)
+		require.Empty(t, left)
+	})
 }

@@ -38,8 +38,9 @@ func TestOutOfDiskOrMemory(t *testing.T) {
 	noSpace(t, func() {
 		code := examples.Run(t.Context(), []string{"check", "-model", "lease", "-checkpoint", t.TempDir(), "-checkpoint-every", "0s"}, &out, &errs)
 		assert.Equal(t, int(Holds), code, errs.String())
+		assert.Contains(t, errs.String(),
+			"the checkpoint at depth 2 failed, but the search continues; there is no earlier checkpoint")
 	})
-	assert.Contains(t, errs.String(), "the checkpoint at depth 2 failed, but the search continues; there is no earlier checkpoint")
 
 	p := &Program{Name: "p", Modules: examples.Modules, More: func() []*cobra.Command {
 		return []*cobra.Command{{Use: "ask", RunE: func(*cobra.Command, []string) error {
