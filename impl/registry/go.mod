@@ -8,7 +8,7 @@ require (
 	github.com/jhump/protoreflect/v2 v2.0.1
 	github.com/klauspost/compress v1.20.4
 	github.com/prometheus/client_golang v1.23.2
-	github.com/quorate/quorate v0.0.0-20261226073115-9306871dcf4f
+	github.com/quorate/quorate v0.0.0-20261227073446-9e644c3db59e
 	github.com/santhosh-tekuri/jsonschema/v6 v6.0.3
 	github.com/spf13/cobra v1.10.2
 	github.com/stretchr/testify v1.12.1
@@ -57,3 +57,6 @@ require (
 	modernc.org/memory v1.12.1 // indirect
 	software.sslmate.com/src/go-pkcs12 v0.8.0 // indirect
 )
+
+// The registry is built with the replica beside it. The version above is only the minimum for importers.
+replace github.com/quorate/quorate => ../..

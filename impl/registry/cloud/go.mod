@@ -3,7 +3,7 @@ module github.com/quorate/quorate/impl/registry/cloud
 go 1.26.0
 
 require (
-	github.com/quorate/quorate/impl/registry v0.0.0-20261226073117-ffd440ed0fa3
+	github.com/quorate/quorate/impl/registry v0.0.0-20261227073446-9e644c3db59e
 	github.com/stretchr/testify v1.12.1
 	gocloud.dev v0.49.0
 )
@@ -81,7 +81,7 @@ require (
 	github.com/prometheus/client_model v0.6.2 // indirect
 	github.com/prometheus/common v0.66.1 // indirect
 	github.com/prometheus/procfs v0.16.1 // indirect
-	github.com/quorate/quorate v0.0.0-20261226073115-9306871dcf4f // indirect
+	github.com/quorate/quorate v0.0.0-20261227073446-9e644c3db59e // indirect
 	github.com/remyoudompheng/bigfft v0.0.0-20230129092748-24d4a6f8daec // indirect
 	github.com/santhosh-tekuri/jsonschema/v6 v6.0.3 // indirect
 	github.com/spf13/cobra v1.10.2 // indirect
@@ -126,4 +126,9 @@ require (
 	modernc.org/memory v1.12.1 // indirect
 	modernc.org/sqlite v1.62.0 // indirect
 	software.sslmate.com/src/go-pkcs12 v0.8.0 // indirect
+)
+
+replace (
+	github.com/quorate/quorate => ../../..
+	github.com/quorate/quorate/impl/registry => ..
 )
