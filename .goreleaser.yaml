@@ -35,7 +35,7 @@ archives:
       - NOTICE
       - README.md
       - {src: out/manual/*, dst: manual}
-      - {src: packaging/kraftd.service, dst: .}
+      - {src: packaging/kraftd.service, dst: kraftd.service}
 
 checksum:
   name_template: checksums.txt

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Installs Quorate as users do, from the archive and packages of `make dist` and by `go install`
 # from this clone as a git URL, and smoke-tests each installation in an empty folder.
+# The commands are read from docs/install.md.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
 work=$(mktemp -d)
@@ -24,7 +25,21 @@ job() { # job HOW BIN: smoke-tests the programs in BIN
   echo "installed by $1: it works"
 }
 
-mkdir "$work/archive" && tar xzf "$root"/out/dist/quorate_*_linux_*.tar.gz -C "$work/archive" --strip-components 1
+documented() { # documented HEADING: runs the commands in that section of docs/install.md
+  local commands
+  commands=$(awk -v heading="## $1" '
+    /^## / { inside = $0 == heading }
+    /^```/ { code = !code; next }
+    inside && code' "$root/docs/install.md")
+  sh -exc "${commands:?docs/install.md has no commands under $1}"
+}
+
+mkdir "$work/download"
+cd "$work/download"
+cp "$root"/out/dist/quorate_*_linux_"$(go env GOARCH)".tar.gz .
+documented 'From archives and packages'
+mv quorate_*/ "$work/archive"
+ls "$work"/archive/{tracegen,registry,kraftd.service,manual/quorate.1} >/dev/null
 job 'the archive' "$work/archive"
 if command -v dpkg >/dev/null; then
   for deb in "$root"/out/dist/*.deb; do dpkg -x "$deb" "$work/deb"; done
@@ -39,11 +54,11 @@ if unshare -r true 2>/dev/null; then
   job 'the contents of the image' "$work/image"
 else echo 'the image: SKIPPED: the root cannot be changed here'; fi
 
-commit=$(git -C "$root" rev-parse HEAD)
 export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0="url.file://$root/.insteadOf" GIT_CONFIG_VALUE_0=https://github.com/quorate/quorate
 export GOPRIVATE=github.com/quorate GOBIN=$work/go
 cd "$work"
-go install "github.com/quorate/quorate/cmd/...@$commit"
-go install "github.com/quorate/quorate/impl/registry/cmd/registry@$commit"
+documented 'With Go'
+cd "$root"
+documented 'The schema registry'
 "$work/go/registry" --version
 job 'go install' "$work/go"
