@@ -102,3 +102,18 @@ func TestNamesOfTheManual(t *testing.T) {
 		}
 	}
 }
+
+// The commands in the manual can be pasted into a shell, so a remark after one is a comment.
+func TestRemarksAreComments(t *testing.T) {
+	remark := regexp.MustCompile(`(?m)^(make|go|(bin/)?(quorate|kraftd|tracegen)) [^#\n]*[^#\s] {3,}[a-z].*`)
+	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md"} {
+		pages, err := filepath.Glob(pattern)
+		require.NoError(t, err)
+		require.NotEmpty(t, pages, pattern)
+		for _, page := range pages {
+			text, err := os.ReadFile(page)
+			require.NoError(t, err)
+			assert.Empty(t, remark.FindAllString(string(text), -1), page)
+		}
+	}
+}
