@@ -107,7 +107,7 @@ func startCombined(t *testing.T, dynamic bool) *combined {
 		m.settings = map[string]string{
 			"process.roles": "broker,controller", "listeners": "PLAINTEXT://" + broker + ",CONTROLLER://" + m.addr,
 			"listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT", "log.cleaner.dedupe.buffer.size": "4194304",
-			"initial.broker.registration.timeout.ms": "600000",
+			"initial.broker.registration.timeout.ms": "600000", "min.insync.replicas": "2",
 		}
 		format := []string{"format", "-t", recoveredCluster}
 		if dynamic {
@@ -144,7 +144,11 @@ func (r *combined) follow(m *member, step string) {
 		m.settings["process.roles"], m.settings["listeners"] = "broker", "PLAINTEXT://"+r.brokers[m.id-1]
 	case is(`Set (controller.quorum.\S+)=(\S+), `):
 		m.settings[found[1]] = found[2]
-	case is(`If one of its directories is new and empty`):
+	case is(`If one of its directories is new and empty, run kraftd (.*)`):
+		if _, err := os.Stat(m.dir); os.IsNotExist(err) {
+			kraftdRun(r.T, strings.Fields(strings.Replace(found[1], "FILE", m.config(r.T), 1))...)
+		}
+	case is(`Back up `): // the tests must pass without the backup
 	case is(`Replace its metadata log: move its __cluster_metadata-0, if it has one,`):
 		if err := os.Rename(log, filepath.Join(r.TempDir(), "old")); !os.IsNotExist(err) {
 			require.NoError(r, err)
@@ -172,12 +176,21 @@ func (r *combined) connect(opts ...kgo.Opt) (*kgo.Client, context.Context) {
 
 // produce creates a topic with the only replica of one partition on each given broker, and fills it.
 func (r *combined) produce(topic string, brokers ...int32) {
+	var assignment [][]int32
+	for _, id := range brokers {
+		assignment = append(assignment, []int32{id})
+	}
+	r.produceOn(topic, assignment)
+}
+
+// produceOn creates a topic with the given replicas for each partition, and fills it.
+func (r *combined) produceOn(topic string, assignment [][]int32) {
 	client, ctx := r.connect(kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.UnknownTopicRetries(-1))
 	defer client.Close()
 	request := kmsg.NewPtrCreateTopicsRequest()
 	request.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: topic, NumPartitions: -1, ReplicationFactor: -1}}
-	for i, id := range brokers {
-		request.Topics[0].ReplicaAssignment = append(request.Topics[0].ReplicaAssignment, kmsg.CreateTopicsRequestTopicReplicaAssignment{Partition: int32(i), Replicas: []int32{id}})
+	for i, replicas := range assignment {
+		request.Topics[0].ReplicaAssignment = append(request.Topics[0].ReplicaAssignment, kmsg.CreateTopicsRequestTopicReplicaAssignment{Partition: int32(i), Replicas: replicas})
 	}
 	for created := false; !created; time.Sleep(200 * time.Millisecond) {
 		require.NoError(r, ctx.Err(), "topic %s was not created", topic)
@@ -185,8 +198,8 @@ func (r *combined) produce(topic string, brokers ...int32) {
 		created = err == nil && (response.Topics[0].ErrorCode == 0 || response.Topics[0].ErrorCode == kerr.TopicAlreadyExists.Code)
 	}
 	var messages []*kgo.Record
-	for i := range messagesPerTopic * len(brokers) {
-		messages = append(messages, &kgo.Record{Topic: topic, Partition: int32(i % len(brokers)), Value: []byte(strconv.Itoa(i))})
+	for i := range messagesPerTopic * len(assignment) {
+		messages = append(messages, &kgo.Record{Topic: topic, Partition: int32(i % len(assignment)), Value: []byte(strconv.Itoa(i))})
 	}
 	require.NoError(r, client.ProduceSync(ctx, messages...).FirstErr())
 }

@@ -117,7 +117,7 @@ func (p *Plan) String() string {
 	section("Plan", "-", p.Changes)
 	losses("This plan loses", p.Losses)
 	if p.Action == Rebuild && len(p.Losses) == 0 {
-		b.WriteString("\nThis plan loses nothing that these copies have.\n")
+		b.WriteString("\nThe recovered log has all the metadata that these copies have.\n")
 	}
 	section("Before you proceed", "-", p.Warnings)
 	section("Next", "", p.Steps)

@@ -41,7 +41,7 @@ func TestPartitionsCountAsLost(t *testing.T) {
 	require.Equal(t, []string{"late-0"}, plan.Losses[1].Partitions)
 	require.Equal(t, 1, plan.Copies[2].Partitions)
 	require.Contains(t, plan.Steps[1], "Copy late-0 from more")
-	require.NotContains(t, plan.String(), "loses nothing")
+	require.NotContains(t, plan.String(), "has all the metadata")
 
 	o.AcceptLoss = true
 	_, err = Apply(cfg, o)
@@ -57,13 +57,31 @@ func TestStepsOfCombinedNodes(t *testing.T) {
 		script := opens + " v21 b1 b2 b4 +a pa1"
 		plan, err := NewPlan(configOf(cluster(t, script, script), 1, 1), Options{From: []string{"n2"}, Voters: voters(1)})
 		require.NoError(t, err)
-		require.Len(t, plan.Steps, 5)
+		require.Len(t, plan.Steps, 6)
 		require.Regexp(t, `^Node 1 \(broker and controller\).*\na. Copy .* COPY.\nb. Check that it has a-0`, plan.Steps[1])
 		require.Regexp(t, `^Node 2 \(broker and controller\).*\na. Back up its partitions.*\nb. .*`+want, plan.Steps[2])
 		require.Regexp(t, `^Broker 4: `, plan.Steps[3])
 		require.Regexp(t, `^Controller 3: `, plan.Steps[4])
 		require.NotRegexp(t, `(?i)wipe|\. (delete|empty)`, plan.String())
 	}
+}
+
+// TestEmptyBrokersWait checks that no step starts a broker whose partitions were not seen, without a check.
+func TestEmptyBrokersWait(t *testing.T) {
+	const script = "E1 v21 b1 b2 b4 +a pa2 +b pb4"
+	d := cluster(t, script, script, "", script)
+	plan, err := NewPlan(configOf(d, 1), Options{Voters: voters(1)})
+	require.NoError(t, err)
+	require.Regexp(t, `(?s)^Node 2.*Check that it has a-0.*leave it stopped.*Start it`, plan.Steps[2])
+	require.Regexp(t, `(?s)^Broker 4.*Check that it has b-0.*leave it stopped.*Start it`, plan.Steps[3])
+	require.Contains(t, plan.Steps[len(plan.Steps)-1], "--election-type unclean")
+	require.Contains(t, plan.String(), "lack partitions of these brokers: 2, 4.")
+
+	writePartition(t, d, "n2/a-0", "a")
+	writePartition(t, d, "n4/b-0", "b")
+	plan, err = NewPlan(configOf(d, 1), Options{Voters: voters(1), From: []string{"n2", "n4"}})
+	require.NoError(t, err)
+	require.NotContains(t, plan.String(), "last step")
 }
 
 func TestRunningQuorum(t *testing.T) {

@@ -169,8 +169,8 @@ func (c *comparison) lostPartitions(h *history) (losses []Loss) {
 	return losses
 }
 
-// missingPartitions returns the partitions that h assigns to a node as an in-sync replica, and that none of the given
-// directories of that node has.
+// missingPartitions returns the partitions that h assigns to a node, and that none of the given directories of that
+// node has. A replica outside the ISR counts too: it can be elected from the ELR, as the last leader, or uncleanly.
 func (c *comparison) missingPartitions(h *history, node int32) (names []string) {
 	result := c.state(h)
 	if result == nil {
@@ -181,7 +181,7 @@ func (c *comparison) missingPartitions(h *history, node int32) (names []string) 
 		have[partition{node: p.node, topicID: p.topicID, number: p.number}] = true
 	}
 	for p := range result.image.Partitions() {
-		if slices.Contains(p.Isr, node) && !have[partition{node: node, topicID: p.TopicID, number: p.PartitionID}] {
+		if slices.Contains(p.Replicas, node) && !have[partition{node: node, topicID: p.TopicID, number: p.PartitionID}] {
 			names = append(names, fmt.Sprint(result.image.TopicOf(p.TopicID).Name, "-", p.PartitionID))
 		}
 	}

@@ -97,6 +97,8 @@ type planner struct {
 	own      *replica
 	chosen   *replica
 	contents contents
+	// unverified are the brokers with partitions that are not in the given directories.
+	unverified []int32
 }
 
 // NewPlan compares the directory of a stopped node with other copies, and returns the plan that [Apply] would
@@ -258,8 +260,9 @@ func (p *planner) adopt() error {
 	p.Action, p.Losses, p.contents.static = Adopt, p.losses(p.chosen.history), p.staticVoters()
 	p.keepVote()
 	p.Changes = append(p.Changes, fmt.Sprintf("copy the recovered log of %s, %s", p.chosen.dir, p.chosen.history))
-	p.savePartitions((*nodeSteps)(&p.Steps), int32(p.node.ID))
+	p.savePartitions((*nodeSteps)(&p.Steps), int32(p.node.ID), delayVoter)
 	p.Steps = append(p.Steps, "Start the node. Follow the other steps that the recovery of the first voter printed.")
+	p.electSurvivors()
 	return nil
 }
 

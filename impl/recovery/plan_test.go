@@ -124,7 +124,7 @@ func TestNewAddresses(t *testing.T) {
 	plan, err := Apply(configOf(d, 1), Options{From: []string{"n2", "n4", "n5"}, Use: "n2", Voters: moved})
 	require.NoError(t, err)
 	for _, want := range []string{
-		"a majority of the old voters (1, 2 of 1, 2, 3)", "Controller 3: it is a voter of the new quorum", "loses nothing that these copies have",
+		"a majority of the old voters (1, 2 of 1, 2, 3)", "Controller 3: it is a voter of the new quorum", "has all the metadata that these copies have",
 		"Broker 4: the result contains its copy n4", "Broker 5: its copy is ahead", "Broker 6: its copy was not compared",
 	} {
 		require.Contains(t, plan.String(), want)

@@ -49,7 +49,7 @@ func (p *planner) listSteps(voters []int32) {
 			s.add("Run kraftd recover -config FILE -from COPY, read its plan, and carry it out.")
 		}
 		if slices.Contains(brokers, id) {
-			p.savePartitions(&s, id)
+			p.savePartitions(&s, id, delayVoter)
 		}
 		s.add("Start it.")
 		p.Steps = append(p.Steps, s.under("%s: it is a voter of the new quorum.", title(id, slices.Contains(brokers, id), true)))
@@ -71,6 +71,7 @@ func (p *planner) listSteps(voters []int32) {
 	if len(brokers) == 0 {
 		p.Steps = append(p.Steps, fmt.Sprintf("If there are observers: on each, move %s away, set the new voters' addresses, and start it.", metadata.LogDir))
 	}
+	p.electSurvivors()
 }
 
 func title(id int32, broker, controller bool) string {
@@ -136,21 +137,49 @@ func (p *planner) formatIfNew(s *nodeSteps) {
 	s.add("If one of its directories is new and empty, run %s", p.formatCommand())
 }
 
-// savePartitions adds the steps that protect a broker's partitions before it starts.
-func (p *planner) savePartitions(s *nodeSteps, id int32) {
+// savePartitions adds the steps that protect a broker's partitions before it starts, and their other replicas.
+func (p *planner) savePartitions(s *nodeSteps, id int32, delay string) {
 	for _, l := range p.Losses {
 		if l.Partitions != nil && l.node == id {
 			s.add("Copy %s from %s to a place outside all log directories. The broker will set aside or delete these partitions.", some(l.Partitions), l.Copy)
 		}
 	}
 	examined := slices.ContainsFunc(p.partitions, func(found partition) bool { return found.node == id })
-	switch missing := p.missingPartitions(p.chosen.history, id); {
-	case !examined && id != int32(p.node.ID):
+	if !examined && id != int32(p.node.ID) {
 		s.add("Back up its partitions: none was given to -from, and the broker will set aside or delete any that the result lacks.")
-	case len(missing) > 0:
-		s.add("Check that it has %s, which are not in the given directories. If not, copy them from another replica first: "+
-			"the result lists this node as in sync, so it may lead them empty, and the other replicas would then truncate theirs.", some(missing))
 	}
+	if missing := p.missingPartitions(p.chosen.history, id); len(missing) > 0 {
+		s.add("Check that it has %s, which the given directories lack. If it has lost any, %s", some(missing), delay)
+		p.unverified = append(p.unverified, id)
+	}
+}
+
+// How to keep a broker that has lost partitions from registering. A voter must run, since the quorum may need it.
+const (
+	delayBroker = "leave it stopped, and postpone its other steps until the last step of this plan."
+	delayVoter  = "set process.roles=controller, and keep only the controller listener in listeners and " +
+		"advertised.listeners, until the last step of this plan."
+)
+
+// electSurvivors adds the last step, if a broker may have lost partitions. After an unclean stop, the brokers that
+// return first leave the ISR, and Kafka waits for the last leader. It elects that one even if its disk is empty.
+func (p *planner) electSurvivors() {
+	if len(p.unverified) == 0 {
+		return
+	}
+	slices.Sort(p.unverified)
+	p.Warnings = append(p.Warnings, fmt.Sprintf("The given directories lack partitions of these brokers: %s. "+
+		"A broker that starts without a partition may become its leader, and the other replicas then erase their "+
+		"messages. Such a broker must wait for the last step.", list(p.unverified)))
+
+	var s nodeSteps
+	s.add("Back up the surviving partitions. The election takes the first running replica, even if another has more.")
+	s.add("Run kafka-leader-election.sh --bootstrap-server HOST:PORT --election-type unclean --all-topic-partitions")
+	s.add("Repeat that until kafka-topics.sh --bootstrap-server HOST:PORT --describe shows a running broker as the " +
+		"leader of every partition that has a replica on one. A stopped broker leads until its session expires.")
+	s.add("Start the waiting broker that has kept the most partitions: follow its postponed steps, or restore its " +
+		"roles and listeners and restart it. If it has kept any, repeat the election before you start the next one.")
+	p.Steps = append(p.Steps, s.under("Only if brokers have lost partitions, and once all other brokers run:"))
 }
 
 // some returns the first names of a list.
@@ -170,7 +199,7 @@ const replaceLog = "move its " + metadata.LogDir + ", if it has one, out of the 
 // replaced, since it is a voter in its old one (combined-node-as-broker in spec/recovery).
 func (p *planner) combinedSteps(id int32) string {
 	var s nodeSteps
-	p.savePartitions(&s, id)
+	p.savePartitions(&s, id, delayBroker)
 	if !p.dynamic() {
 		s.add("Set process.roles=broker, and remove the controller listener from listeners and advertised.listeners. Keep controller.listener.names. " +
 			"Kafka refuses the controller role on a node that is not a static voter; to keep the role, make this node one of the new voters instead.")
@@ -182,14 +211,14 @@ func (p *planner) combinedSteps(id int32) string {
 	if p.dynamic() {
 		s.add("It keeps its process.roles, and follows as an observer. %s", addController)
 	}
-	return s.under("%s: it is no longer a voter, and keeps its partitions.", title(id, true, true))
+	return s.under("%s: it is no longer a voter.", title(id, true, true))
 }
 
 const addController = "To make it a voter again, run kraftd quorum add-controller -bootstrap-controller HOST:PORT -command-config FILE"
 
 func (p *planner) brokerSteps(id int32) string {
 	var s nodeSteps
-	p.savePartitions(&s, id)
+	p.savePartitions(&s, id, delayBroker)
 	s.add("%s", p.setVoters())
 	state, contained := p.brokerCopy(id)
 	if contained {

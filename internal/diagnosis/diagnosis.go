@@ -145,7 +145,8 @@ var clusterCauses = []entry{
 	{LostMajority, "cannot reach a majority of the voters",
 		"Start the missing voters. If they are running, check their addresses and the firewall. If their disks are lost, format nothing: `kraftd recover` prints a plan.",
 		describe, []string{"must take part in an election"}},
-	{NodeDown, "is not running", "Start the node. If its process exists, it is frozen: look for long garbage collections, swapping or a stopped container. " +
+	{NodeDown, "is not running", "Start the node, but not on an empty disk (docs/recovery.md). " +
+		"If its process exists, it is frozen: look for long garbage collections, swapping or a stopped container. " +
 		"If it was killed, the system journal or the pod's last state shows why.", "ss -ltnp", nil},
 	{ElectionStorm, "sees elections time out although the voters are reachable",
 		"Look for slow disks, long garbage collections and CPU limits, or raise controller.quorum.fetch.timeout.ms and controller.quorum.election.timeout.ms on all nodes.",
@@ -167,7 +168,9 @@ var clusterCauses = []entry{
 	{BrokerFenced, "is fenced", "Check that the broker runs and reaches the active controller, and that broker.heartbeat.interval.ms is well below the controllers' broker.session.timeout.ms.",
 		"grep -E 'broker.heartbeat|broker.session|controller.quorum' CONFIG", nil},
 	{BrokenRule, "wrote a record that breaks a rule", "Upgrade Kafka if a known bug is named, or report it with that part of the log (docs/doctor.md).", compare, nil},
-	{Offline, "has partitions without a leader", "Start the brokers that the partitions are waiting for (docs/doctor.md).",
+	{Offline, "has partitions without a leader", "Start the brokers that the partitions are waiting for, " +
+		"but only with their data: an empty one may be elected, and the other replicas then erase their messages. " +
+		"If a disk is lost, first elect a surviving replica with an unclean election (docs/recovery.md).",
 		"kafka-topics.sh --bootstrap-server HOST:PORT --describe --unavailable-partitions", nil},
 	{MinISR, "refuses writes, because too few replicas are in sync", "Bring back the replicas that are out of sync. If the topic has fewer replicas than min.insync.replicas, add replicas or lower that setting.",
 		"kafka-topics.sh --bootstrap-server HOST:PORT --describe --under-min-isr-partitions", []string{"NotEnoughReplicas"}},
