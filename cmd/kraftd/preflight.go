@@ -25,7 +25,8 @@ func newPreflight() *cobra.Command {
 or treat differently. It changes nothing and connects to nothing, so the controller may be running.
 
 Run it on each controller, as the user and with the environment that kraftd will have: KAFKA_OPTS
-may name the JAAS file. Without --config, the settings come from KAFKA_ variables.
+may name the JAAS file. In a container, give --config the properties file that the image writes
+(docs/containers.md). Without --config, the settings come from KAFKA_ variables.
 
 Exit codes: 0 the swap is safe, 1 it is not, or that cannot be established, 2 invalid usage.`,
 		Example: `  kraftd preflight --config /opt/kafka/config/controller.properties

@@ -70,6 +70,8 @@ func expandFiles(environ []string) (expanded []string, err error) {
 // bitnami adds the settings that Bitnami's image derives.
 type bitnami struct {
 	environ  []string
+	settings []setting // as given, before any replaces another
+	file     string    // the mounted file that replaces the settings, or ""
 	entries  []properties.Entry
 	warnings []string
 	errs     []error
@@ -116,22 +118,29 @@ func (b *bitnami) mounted(name string) string {
 	return ""
 }
 
-// derive adds the settings, if the environment is meant for Bitnami's image.
-func (b *bitnami) derive() {
+func (b *bitnami) refuseCommands() {
 	for _, c := range commandVariables {
 		if getenv(b.environ, c[0]) != "" && b.get(c[1]) == "" {
 			b.refuse(c[0], "kraftd runs no shell commands: set KAFKA_CFG_%s to its output", strings.ToUpper(keyToVariable.Replace(c[1])))
 		}
 	}
-	file := filepath.Join(b.mountedDir(), "server.properties")
+}
+
+func (b *bitnami) mountedSettings() string { return filepath.Join(b.mountedDir(), "server.properties") }
+
+// meant reports whether the environment is meant for Bitnami's image.
+func (b *bitnami) meant() bool {
 	named := b.variable("CFG_PROCESS_ROLES") != "" || slices.ContainsFunc(b.environ, func(variable string) bool {
 		full, value, _ := strings.Cut(variable, "=")
 		name, ok := strings.CutPrefix(full, "KAFKA_")
 		return ok && value != "" && bitnamiSetting.MatchString(name)
 	})
-	if !named && (!exists(file) || b.get("process.roles") != "") {
-		return
-	}
+	return named || exists(b.mountedSettings()) && b.get("process.roles") == ""
+}
+
+// derive adds the settings of Bitnami's image.
+func (b *bitnami) derive() {
+	file := b.mountedSettings()
 	earlier := cmp.Or(b.get("log.dirs"), b.get("log.dir"))
 	switch entries, err := readEntries(file); {
 	case err == nil:
@@ -144,16 +153,22 @@ func (b *bitnami) derive() {
 			b.set("log.dirs", b.dataDir(earlier, filepath.Join(bitnamiVolume, "data")))
 		}
 	}
-	if !slices.ContainsFunc(jvmOptions(b.environ), func(o jvmOption) bool { return o.name == jaasProperty }) {
-		b.set(jaasFileKey, b.mounted("kafka_jaas.conf"))
+	switch option, mounted := b.jaasOption(), b.mounted("kafka_jaas.conf"); {
+	case option == "":
+		b.set(jaasFileKey, mounted)
+	case mounted != "" && !sameText(option, mounted):
+		b.refuse(mounted, "differs from %s, which %s names: keep only one of them", option, jaasProperty)
 	}
 	if skip := strings.ToLower(b.variable("SKIP_KRAFT_STORAGE_INIT")); skip == "true" || skip == "yes" || skip == "1" {
 		b.set("quorate.format", FormatNever)
 	}
-	if scripts, _ := filepath.Glob(filepath.Join(initScripts, "*.sh")); scripts != nil && !slices.Contains(splitList(b.get(waiverKey)), initScripts) {
+	if scripts, _ := filepath.Glob(filepath.Join(initScripts, "*.sh")); scripts != nil && !b.waives(initScripts) {
 		b.refuse(initScripts, "kraftd does not run these scripts, which may restrict access: remove them, or add the directory to %s", waiverKey)
 	}
 }
+
+// jaasOption returns the JAAS file that the JVM's options name, or "".
+func (b *bitnami) jaasOption() string { return newReader(Environment, nil, b.environ).jaasFile() }
 
 // useFile replaces the settings of the variables by those of a mounted file, as Bitnami's image does. kraftd's own keys
 // stay. earlier is the directory that the variables name.
@@ -164,7 +179,7 @@ func (b *bitnami) useFile(file string, entries []properties.Entry, earlier strin
 			entries = replace(entries, e.Key, e.Value)
 		}
 	}
-	b.entries = entries
+	b.file, b.entries = file, entries
 	own := cmp.Or(b.get("log.dirs"), b.get("log.dir"), filepath.Join(bitnamiVolume, "data"))
 	if formatted(earlier) {
 		own = b.dataDir(earlier, own)
@@ -261,7 +276,15 @@ var jaasQuote = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`, "\r", `\r`
 func (b *bitnami) login(prefix string) {
 	mechanism := b.get(mechanismKey)
 	b.set(prefix+"sasl.enabled.mechanisms", mechanism)
-	if b.variable("CONTROLLER_PASSWORD") == "" || b.mounted("kafka_jaas.conf") != "" {
+	key := prefix + strings.ToLower(mechanism) + ".sasl.jaas.config"
+	if b.mounted("kafka_jaas.conf") != "" || b.get(key) != "" {
+		return
+	}
+	if b.variable("CONTROLLER_PASSWORD") == "" {
+		if file := b.jaasOption(); file != "" && mechanism == "PLAIN" {
+			b.refuse(file, "Bitnami's image admits only KAFKA_CONTROLLER_USER, and not the users of this file: "+
+				"set KAFKA_CONTROLLER_PASSWORD, or mount the file as %s/kafka_jaas.conf", b.mountedDir())
+		}
 		return
 	}
 	user, password := jaasQuote.Replace(cmp.Or(b.variable("CONTROLLER_USER"), "controller_user")), jaasQuote.Replace(b.variable("CONTROLLER_PASSWORD"))
@@ -269,5 +292,5 @@ func (b *bitnami) login(prefix string) {
 	if mechanism == "PLAIN" {
 		text = fmt.Sprintf(`%s required username="%s" password="%s" "user_%[2]s"="%[3]s";`, plainModule, user, password)
 	}
-	b.set(prefix+strings.ToLower(mechanism)+".sasl.jaas.config", text)
+	b.set(key, text)
 }

@@ -16,7 +16,8 @@ import (
 // controller's variables.
 func bitnamiRoot(t *testing.T) (write func(name, content string) string, load func(...string) (*Config, error)) {
 	root := t.TempDir()
-	for _, path := range []*string{&bitnamiVolume, &bitnamiConfig, &initScripts, &imageLogDir} {
+	for _, path := range []*string{&bitnamiVolume, &bitnamiConfig, &initScripts, &imageLogDir,
+		&mountedFile, &secretsDir, &apacheFinal, &confluentFinal} {
 		old := *path
 		t.Cleanup(func() { *path = old })
 		*path = root + old

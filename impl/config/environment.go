@@ -7,6 +7,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -102,6 +103,7 @@ func Inspect(name string, environ, overrides []string) (*Config, []error) {
 		return c, errs
 	}
 	c.Warnings = append(c.Warnings, image.warnings...)
+	image.checkSources(overrides)
 	for _, variable := range []string{"KAFKA_INITIAL_CONTROLLERS", "STORAGE_FORMAT_ARGS"} {
 		if value := getenv(environ, variable); value != "" {
 			c.Warnings = append(c.Warnings, variable+" has no effect: quorate.format decides how an empty directory is formatted")
@@ -114,21 +116,53 @@ func Inspect(name string, environ, overrides []string) (*Config, []error) {
 }
 
 // readEnvironment returns the settings of the variables, with those that Bitnami's image derives from them.
-func readEnvironment(environ, overrides []string) (b *bitnami, err error) {
-	b = new(bitnami)
-	if b.environ, err = expandFiles(environ); err != nil {
+func readEnvironment(environ, overrides []string) (*bitnami, error) {
+	environ, err := expandFiles(environ)
+	if err != nil {
 		return nil, err
 	}
-	if b.entries, err = environmentEntries(b.environ); err != nil {
+	settings, err := environmentSettings(environ)
+	if err != nil {
 		return nil, err
+	}
+	b := merge(environ, settings, overrides)
+	b.refuseCommands()
+	if b.meant() {
+		b.derive()
+	}
+	return b, nil
+}
+
+// setting is an entry, with the name of the variable or file that it comes from.
+type setting struct {
+	properties.Entry
+	source string
+}
+
+func fileSettings(file string) (settings []setting, err error) {
+	entries, err := readEntries(file)
+	for _, e := range entries {
+		settings = append(settings, setting{e, file})
+	}
+	return settings, err
+}
+
+// merge applies settings in order, and then the overrides.
+func merge(environ []string, settings []setting, overrides []string) *bitnami {
+	b := &bitnami{environ: environ, settings: settings}
+	for _, s := range settings {
+		if s.Line == noLine {
+			b.entries = replace(b.entries, s.Key, s.Value)
+		} else { // the reader warns of keys that a file repeats
+			b.entries = append(b.entries, s.Entry)
+		}
 	}
 	for _, override := range overrides { // the derived settings depend on them
 		if key, value, ok := strings.Cut(override, "="); ok {
 			b.entries = replace(b.entries, strings.TrimSpace(key), value)
 		}
 	}
-	b.derive()
-	return b, nil
+	return b
 }
 
 func replace(entries []properties.Entry, key, value string) []properties.Entry {
@@ -136,16 +170,17 @@ func replace(entries []properties.Entry, key, value string) []properties.Entry {
 	return append(entries, properties.Entry{Key: key, Value: value, Line: noLine})
 }
 
-// environmentEntries returns the settings of the mounted file, if there is one, and of the variables.
-func environmentEntries(environ []string) ([]properties.Entry, error) {
-	entries, err := readEntries(mountedFile)
+// environmentSettings returns the settings of the mounted file, if there is one, and of the variables.
+func environmentSettings(environ []string) ([]setting, error) {
+	settings, err := fileSettings(mountedFile)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, err
 	}
-	var secrets []properties.Entry
+	var secrets []setting
 	for _, variable := range slices.Sorted(slices.Values(environ)) {
 		full, value, _ := strings.Cut(variable, "=")
 		name, ok := strings.CutPrefix(full, "KAFKA_")
+		ok = ok || confluentSetting(full)
 		if !ok || slices.Contains(notSettings, name) || bitnamiVariable(full) {
 			continue
 		}
@@ -153,7 +188,7 @@ func environmentEntries(environ []string) ([]properties.Entry, error) {
 			if value, err = secretOf(key, value); err != nil {
 				return nil, fmt.Errorf("%s: %w", full, err)
 			}
-			secrets = append(secrets, properties.Entry{Key: key, Value: value})
+			secrets = append(secrets, setting{properties.Entry{Key: key, Value: value, Line: noLine}, full})
 			continue
 		}
 		// The image writes each value into a properties file, where a backslash starts an escape.
@@ -169,12 +204,18 @@ func environmentEntries(environ []string) ([]properties.Entry, error) {
 		if ofBitnami {
 			key = bitnamiListeners.Replace(key)
 		}
-		entries = replace(entries, key, value)
+		settings = append(settings, setting{properties.Entry{Key: key, Value: value, Line: noLine}, full})
 	}
-	for _, e := range secrets {
-		entries = replace(entries, e.Key, e.Value)
-	}
-	return entries, nil
+	return append(settings, secrets...), nil
+}
+
+// confluentInstallation matches the variables that only describe Confluent's packages.
+var confluentInstallation = regexp.MustCompile(`^CONFLUENT_((\w+_)?(VERSION|LABEL|REPO)|HOME|CURRENT)$`)
+
+// confluentSetting reports whether Confluent Server's image may turn a variable into a confluent.… key.
+func confluentSetting(variable string) bool {
+	ofKubernetes := harmlessVariable.MatchString(variableToKey.Replace(strings.ToLower(variable)))
+	return strings.HasPrefix(variable, "CONFLUENT_") && !confluentInstallation.MatchString(variable) && !ofKubernetes
 }
 
 func secretOf(key, file string) (string, error) {
