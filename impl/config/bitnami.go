@@ -142,7 +142,7 @@ func (b *bitnami) meant() bool {
 func (b *bitnami) derive() {
 	file := b.mountedSettings()
 	earlier := cmp.Or(b.get("log.dirs"), b.get("log.dir"))
-	switch entries, err := readEntries(file); {
+	switch entries, err := readEntries(nil, file); {
 	case err == nil:
 		b.useFile(file, entries, earlier)
 	case !errors.Is(err, os.ErrNotExist):

@@ -35,7 +35,7 @@ func (c *Config) Client() *Client {
 // LoadClient reads the configuration of a command, and ignores unknown keys. Given a node's file, it
 // returns [Config.Client].
 func LoadClient(name string) (*Client, error) {
-	entries, err := readEntries(name)
+	entries, err := readEntries(nil, name)
 	if err != nil {
 		return nil, err
 	}

@@ -21,12 +21,15 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/properties"
 	"github.com/quorate/quorate/impl/sasl"
+	"github.com/quorate/quorate/internal/host"
 )
 
 // Config is a validated configuration.
 type Config struct {
 	// File is the file that the configuration was read from.
 	File string
+	// Host has the directories and listeners that the settings name. It is nil, except in a simulation.
+	Host *host.Host
 	// NodeID is node.id.
 	NodeID int32
 	// Controller and Broker are the roles in process.roles.
@@ -349,8 +352,8 @@ func parseEntries(name string, entries []properties.Entry, environ []string) (*C
 	return c, r.errs
 }
 
-func readEntries(name string) ([]properties.Entry, error) {
-	b, err := fs.ReadText(name)
+func readEntries(h *host.Host, name string) ([]properties.Entry, error) {
+	b, err := h.OrOS().ReadText(name)
 	if err != nil {
 		return nil, fmt.Errorf("configuration: %w", err)
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/properties"
+	"github.com/quorate/quorate/internal/host"
 )
 
 // Environment is the File of a configuration that was read from environment variables.
@@ -65,21 +66,31 @@ func ClusterID(environ []string) string {
 // LoadWith reads the named file. If name is empty, it reads the KAFKA_ variables in environ, following the rules of
 // the apache/kafka image. Each override, in the form key=value, then replaces a setting.
 func LoadWith(name string, environ, overrides []string) (*Config, error) {
-	c, errs := Inspect(name, environ, overrides)
+	return LoadOn(nil, name, environ, overrides)
+}
+
+// LoadOn is [LoadWith] for a node on a simulated host, or on the real one if h is nil.
+func LoadOn(h *host.Host, name string, environ, overrides []string) (*Config, error) {
+	c, errs := inspect(h, name, environ, overrides)
 	if len(errs) > 0 {
 		return nil, errors.Join(errs...)
 	}
+	c.Host = h
 	return c, nil
 }
 
 // Inspect is like [LoadWith], but returns the settings that it could read along with the errors. The
 // Config is nil only if nothing could be read.
 func Inspect(name string, environ, overrides []string) (*Config, []error) {
+	return inspect(nil, name, environ, overrides)
+}
+
+func inspect(h *host.Host, name string, environ, overrides []string) (*Config, []error) {
 	var entries []properties.Entry
 	var err error
 	image := new(bitnami)
 	if name != "" {
-		entries, err = readEntries(name)
+		entries, err = readEntries(h, name)
 	} else if image, err = readEnvironment(environ, overrides); err == nil {
 		name, entries, environ = Environment, image.entries, image.environ
 	}
@@ -140,7 +151,7 @@ type setting struct {
 }
 
 func fileSettings(file string) (settings []setting, err error) {
-	entries, err := readEntries(file)
+	entries, err := readEntries(nil, file)
 	for _, e := range entries {
 		settings = append(settings, setting{e, file})
 	}

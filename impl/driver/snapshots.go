@@ -6,10 +6,10 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/iolock"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/snapshot"
 	"github.com/quorate/quorate/traces/event"
@@ -22,7 +22,7 @@ var ErrBadSnapshot = errors.New("snapshot is invalid")
 type snapshots struct {
 	fsys fs.FS
 	// mu is held while a snapshot is verified, which may be in another goroutine.
-	mu     sync.Mutex
+	mu     iolock.Mutex
 	part   *snapshot.Partial // the snapshot being received, or nil
 	reader *snapshot.Reader  // the last one served, nil if none was
 	chunk  []byte

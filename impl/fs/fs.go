@@ -161,3 +161,29 @@ func MkdirAll(fsys FS, dir string) error {
 	}
 	return nil
 }
+
+// Exists reports whether a directory lists a name. It needs no permission for the file itself.
+func Exists(fsys FS, name string) bool {
+	name = path.Clean(name)
+	names, _ := fsys.List(path.Dir(name))
+	return slices.Contains(names, path.Base(name))
+}
+
+// RemoveAll removes a file or a directory with its contents, if it exists. It does not flush.
+func RemoveAll(fsys FS, name string) error {
+	err := fsys.Remove(name)
+	if err == nil || errors.Is(err, ErrNotExist) {
+		return nil
+	}
+	if !errors.Is(err, ErrExist) { // which includes ENOTEMPTY, so a symbolic link is never followed
+		return err
+	}
+	children, err := fsys.List(name)
+	for _, child := range children {
+		err = errors.Join(err, RemoveAll(fsys, path.Join(name, child)))
+	}
+	if err != nil {
+		return err
+	}
+	return fsys.Remove(name)
+}

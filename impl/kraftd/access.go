@@ -92,7 +92,7 @@ func (a *accessControl) check(change controller.NodeChange) error {
 // apply puts d into effect as far as it is valid, and logs the outcome.
 func (a *accessControl) apply(d config.Dynamic, log *slog.Logger) {
 	with, err := a.stores(d, true)
-	bans, unresolved := resolveBans(with.Bans)
+	bans, unresolved := resolveBans(a.file.Host.OrOS(), with.Bans)
 	a.bans.Store(bans)
 	changed, failure := !equalDynamic(d, a.current), ""
 	if err = errors.Join(err, unresolved); err != nil {
@@ -112,7 +112,7 @@ func equalDynamic(a, b config.Dynamic) bool {
 // savedAccess returns the dynamic configurations that the node applied last.
 func savedAccess(c *config.Config) (d config.Dynamic, err error) {
 	name := filepath.Join(c.MetadataLogDir, accessFile)
-	b, err := fs.ReadText(name)
+	b, err := c.Host.OrOS().ReadText(name)
 	if errors.Is(err, os.ErrNotExist) {
 		return d, nil
 	} else if err == nil {
@@ -129,7 +129,7 @@ func (a *accessControl) save(d config.Dynamic) error {
 	if err != nil {
 		return err
 	}
-	return fs.WriteFile(fs.OS{}, filepath.Join(a.file.MetadataLogDir, accessFile), b)
+	return fs.WriteFile(a.file.Host.OrOS().FS, filepath.Join(a.file.MetadataLogDir, accessFile), b)
 }
 
 // follow applies the committed configurations until the node stops. It skips those that the node passes while it

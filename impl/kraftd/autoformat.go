@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/config"
+	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/internal/cmdline"
 )
 
@@ -35,7 +36,7 @@ var errInterrupted = errors.New("stopped by a signal")
 // autoFormat formats the node's directories if they are empty and quorate.format allows it.
 func (o *options) autoFormat(log *slog.Logger, signals <-chan os.Signal, stdout io.Writer) error {
 	c := o.file
-	if o.formatMode == config.FormatNever || c.Quorate.UnformattedVoters || !allEmpty(Directories(c)) {
+	if o.formatMode == config.FormatNever || c.Quorate.UnformattedVoters || !allEmpty(o.host().FS, Directories(c)) {
 		return nil
 	}
 	cluster := o.node.ClusterID
@@ -85,11 +86,11 @@ func (o *options) autoFormat(log *slog.Logger, signals <-chan os.Signal, stdout 
 }
 
 // allEmpty reports whether the directories are missing, or hold only the entries of a new volume.
-func allEmpty(dirs []string) bool {
+func allEmpty(fsys fs.FS, dirs []string) bool {
 	for _, dir := range dirs {
-		entries, err := os.ReadDir(dir)
-		if err != nil && !errors.Is(err, os.ErrNotExist) || slices.ContainsFunc(entries, func(e os.DirEntry) bool {
-			return e.Name() != "lost+found" && !strings.HasPrefix(e.Name(), ".")
+		entries, err := fsys.List(dir)
+		if err != nil && !errors.Is(err, os.ErrNotExist) || slices.ContainsFunc(entries, func(name string) bool {
+			return name != "lost+found" && !strings.HasPrefix(name, ".")
 		}) {
 			return false
 		}
@@ -234,5 +235,5 @@ func (f *autoFormatter) dynamic(format func(standalone bool) error) error {
 	if err := format(standalone); err != nil || standalone || !mayCreate || !listed {
 		return err
 	}
-	return expectVoter(f.o.node.Dir)
+	return expectVoter(f.o.host().FS, f.o.node.Dir)
 }

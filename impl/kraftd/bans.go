@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/config"
+	"github.com/quorate/quorate/internal/host"
 )
 
 // banList is [config.Bans] with its hosts resolved.
@@ -19,12 +20,12 @@ type banList struct {
 }
 
 // resolveBans resolves the hosts. The list lacks those that the error names.
-func resolveBans(bans config.Bans) (l *banList, err error) {
+func resolveBans(h *host.Host, bans config.Bans) (l *banList, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
 	l = &banList{Bans: bans, addrs: map[netip.Addr]bool{}}
-	for host, banned := range bans.Hosts {
-		addrs, lookupErr := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
+	for name, banned := range bans.Hosts {
+		addrs, lookupErr := h.Lookup(ctx, name)
 		if lookupErr != nil {
 			err = errors.Join(err, fmt.Errorf("max.connections.per.ip.overrides: %w", lookupErr))
 		}

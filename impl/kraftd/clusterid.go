@@ -14,7 +14,6 @@ import (
 	"github.com/quorate/quorate/impl/brokers"
 	"github.com/quorate/quorate/impl/controller"
 	"github.com/quorate/quorate/impl/core"
-	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
@@ -105,7 +104,7 @@ func (d *discovery) learn(id string) error {
 func (o *options) deleteLegacy(log *slog.Logger) error {
 	dir := o.node.Dir
 	name := filepath.Join(dir, metadata.LegacyFile)
-	if err := os.Remove(name); err != nil {
+	if err := o.host().FS.Remove(name); err != nil {
 		if errors.Is(err, os.ErrNotExist) {
 			return nil
 		}
@@ -113,7 +112,7 @@ func (o *options) deleteLegacy(log *slog.Logger) error {
 	}
 	o.legacyDeleted()
 	log.Info("deleted the obsolete bootstrap.checkpoint", "file", name)
-	return fs.OS{}.SyncDir(dir)
+	return o.host().FS.SyncDir(dir)
 }
 
 // awaitLeader waits until an observer knows its cluster id and the high watermark. At the deadline, it returns an
@@ -171,7 +170,7 @@ var errLate = errors.New("not admitted to the cluster in time (initial.broker.re
 // legacy reads the bootstrap.checkpoint file that Kafka 4.3 and earlier write. An unreadable file is an error only
 // if it is needed.
 func (o *options) legacy() controller.Legacy {
-	b, ok, err := metadata.ReadLegacy(fs.OS{}, o.node.Dir)
+	b, ok, err := metadata.ReadLegacy(o.host().FS, o.node.Dir)
 	if !ok && err == nil {
 		return controller.Legacy{}
 	}

@@ -3,7 +3,6 @@ package kraftd
 import (
 	"cmp"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -12,7 +11,6 @@ import (
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
-	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/snapshot"
@@ -21,7 +19,7 @@ import (
 
 // load reads a configuration file, or the environment if name is empty.
 func (o *options) load(name string, overrides ...string) error {
-	c, err := config.LoadWith(name, os.Environ(), overrides)
+	c, err := config.LoadOn(o.node.Host, name, o.host().Environ(), overrides)
 	if err != nil {
 		return err
 	}
@@ -38,7 +36,7 @@ func (o *options) use(c *config.Config) error {
 	listener := c.ControllerListener()
 	o.node = node.Config{
 		ID: core.ReplicaID(c.NodeID), Dir: c.MetadataLogDir, Listen: listener.Addr, ListenerName: listener.Name,
-		ClientListen: c.Quorate.ClientListener, Trace: c.Quorate.TraceFile,
+		ClientListen: c.Quorate.ClientListener, Trace: c.Quorate.TraceFile, Host: c.Host,
 		Core: core.Config{
 			ElectionTimeout: ticks(c.Quorum.ElectionTimeout), FetchTimeout: ticks(c.Quorum.FetchTimeout),
 			ElectionBackoffMax: ticks(c.Quorum.ElectionBackoffMax), RequestTimeout: ticks(c.Quorum.RequestTimeout),
@@ -50,7 +48,7 @@ func (o *options) use(c *config.Config) error {
 		o.formatMode = config.FormatAuto
 	}
 	if o.formatMode != config.FormatNever || c.File == config.Environment {
-		o.node.ClusterID = config.ClusterID(os.Environ()) // a formatted directory must have this id
+		o.node.ClusterID = config.ClusterID(o.host().Environ()) // a formatted directory must have this id
 	}
 	static := isStatic(c)
 	if !static {
@@ -58,7 +56,7 @@ func (o *options) use(c *config.Config) error {
 	}
 	// If the listener has no host, prefer the node's address in controller.quorum.voters to a guessed host name.
 	if addr := advertised(c, listener.Name); c.Controller && (!c.IsVoter() || !strings.HasPrefix(addr, ":")) {
-		o.node.Advertised = Reached(addr)
+		o.node.Advertised = o.reached(addr)
 	}
 	if c.GrowSnapshotGap {
 		o.node.SpreadSnapshots, o.node.ScaleSnapshots, o.node.MaxSnapshotDelay = true, true, 30*time.Second
@@ -77,7 +75,7 @@ func (o *options) use(c *config.Config) error {
 	}
 	for _, v := range c.Voters {
 		o.node.Voters = append(o.node.Voters, node.Voter{ID: core.ReplicaID(v.ID), Addr: v.Addr})
-		if static && v.ID == c.NodeID && c.Controller && c.IsSet("advertised.listeners") && Reached(advertised(c, listener.Name)) != v.Addr {
+		if static && v.ID == c.NodeID && c.Controller && c.IsSet("advertised.listeners") && o.reached(advertised(c, listener.Name)) != v.Addr {
 			o.warnings = append(o.warnings, fmt.Sprintf("advertised.listeners has %s, but a static quorum uses %s from controller.quorum.voters",
 				advertised(c, listener.Name), v.Addr))
 		}
@@ -111,7 +109,7 @@ func (o *options) useListeners(c *config.Config) (err error) {
 			o.node.TLS, o.node.SASL = keys, security.SASL
 			continue
 		}
-		o.node.Listeners = append(o.node.Listeners, node.Listener{Name: l.Name, Listen: l.Addr, Advertised: Reached(advertised(c, l.Name)), TLS: keys, SASL: security.SASL})
+		o.node.Listeners = append(o.node.Listeners, node.Listener{Name: l.Name, Listen: l.Addr, Advertised: o.reached(advertised(c, l.Name)), TLS: keys, SASL: security.SASL})
 	}
 	return nil
 }
@@ -165,7 +163,7 @@ func isStatic(c *config.Config) bool {
 	if len(c.Voters) == 0 {
 		return false
 	}
-	dynamic, err := driver.IsDynamic(fs.OS{}, filepath.Join(c.MetadataLogDir, metadata.LogDir))
+	dynamic, err := driver.IsDynamic(c.Host.OrOS().FS, filepath.Join(c.MetadataLogDir, metadata.LogDir))
 	return !dynamic || err != nil // the error is reported later, when the node starts
 }
 

@@ -4,14 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"slices"
 
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
-	"github.com/quorate/quorate/impl/lock"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
 )
@@ -27,7 +25,7 @@ func (o *options) claim(log *slog.Logger) (release func(), err error) {
 		return nil, err
 	}
 	for _, dir := range d.Online.Dirs {
-		if err := fs.MkdirAll(fs.OS{}, dir.Path); err != nil {
+		if err := fs.MkdirAll(o.host().FS, dir.Path); err != nil {
 			return nil, err
 		}
 	}
@@ -45,7 +43,7 @@ func (o *options) claim(log *slog.Logger) (release func(), err error) {
 	// The metadata directory is locked last, because it is unlocked again for the node. A second process
 	// fails on the other directories first.
 	for _, dir := range slices.Backward(d.Online.Dirs) {
-		unlock, err := lock.Dir(dir.Path)
+		unlock, err := o.host().Lock(dir.Path)
 		if err != nil {
 			return nil, fmt.Errorf("lock %s: %w", dir.Path, err)
 		}
@@ -81,13 +79,13 @@ func (o *options) adoptFiles(log *slog.Logger) {
 // decide reads the log directories, and changes nothing.
 func (o *options) decide(dirs []string) (metaprops.Decision, error) {
 	c := o.file
-	local, zeroErr := metadata.ReadLocal(fs.OS{}, dirs[0])
+	local, zeroErr := metadata.ReadLocal(o.host().FS, dirs[0])
 	start := metaprops.Start{
 		Node: c.NodeID, Zero: local.ZeroClusterID, Snapshot: local.SnapshotClusterID, HasLog: local.HasLog,
 		Bootstrap: metaprops.IsBootstrap(c.Controller, c.IsVoter(), local.HasZero, c.Quorate.UnformattedVoters),
 		KeepLog:   c.IsVoter() && c.Quorate.UnformattedVoters,
 	}
-	set, _ := metaprops.Load(fs.OS{}, dirs) // the set also records any error
+	set, _ := metaprops.Load(o.host().FS, dirs) // the set also records any error
 	o.found = o.foundOf(local, set)
 	d, err := set.Decide(start, metaprops.NewDirectoryID)
 	if errors.Is(err, metaprops.ErrNotFormatted) && c.File == config.Environment {
@@ -100,7 +98,7 @@ func (o *options) decide(dirs []string) (metaprops.Decision, error) {
 	}
 	for _, dir := range dirs[1:] {
 		// The metadata log must be only in metadata.log.dir.
-		if _, statErr := os.Stat(filepath.Join(dir, metadata.LogDir)); statErr == nil && err == nil {
+		if err == nil && fs.Exists(o.host().FS, filepath.Join(dir, metadata.LogDir)) {
 			err = fmt.Errorf("%s has a %s, but metadata.log.dir is %s", dir, metadata.LogDir, dirs[0])
 		}
 	}
@@ -115,7 +113,7 @@ func (o *options) prepare(d metaprops.Decision, log *slog.Logger) error {
 	}
 	if d.DropLog {
 		log.Warn("deleting the metadata log: it may belong to a different cluster than the discovered one", "dir", filepath.Join(o.file.MetadataLogDir, metadata.LogDir))
-		if err := dropLog(o.file.MetadataLogDir); err != nil {
+		if err := dropLog(o.host().FS, o.file.MetadataLogDir); err != nil {
 			return err
 		}
 	}
@@ -157,11 +155,11 @@ func (o *options) offline(log *slog.Logger) func(metaprops.Dir, error) {
 
 // dropLog removes the log, snapshots and quorum state, which is always safe for an observer. It keeps the
 // incarnation number, so that connection ids stay unique.
-func dropLog(dir string) error {
-	if err := os.RemoveAll(filepath.Join(dir, metadata.LogDir)); err != nil {
+func dropLog(fsys fs.FS, dir string) error {
+	if err := fs.RemoveAll(fsys, filepath.Join(dir, metadata.LogDir)); err != nil {
 		return err
 	}
-	return fs.OS{}.SyncDir(dir)
+	return fsys.SyncDir(dir)
 }
 
 // Directories returns the distinct log directories of a configuration, the metadata log's first.

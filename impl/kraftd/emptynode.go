@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/sasl"
 	"github.com/quorate/quorate/impl/wire"
-	"github.com/quorate/quorate/internal/client"
+	"github.com/quorate/quorate/internal/host"
 )
 
 // stage is a controller's progress through its first start.
@@ -37,18 +37,18 @@ const emptyTimeout = 2 * time.Second
 // notices replicas that have a log. It never votes.
 type emptyNode struct {
 	cfg      node.Config
-	listener *net.TCPListener
+	listener host.Listener
 	done     chan struct{} // closed when accept returns
 	stage    atomic.Int32
 	seen     atomic.Pointer[error]
 }
 
 func (o *options) listenEmpty() (*emptyNode, error) {
-	l, err := net.Listen("tcp", o.node.Listen)
+	l, err := o.host().Listen(o.node.Listen)
 	if err != nil {
 		return nil, err
 	}
-	e := &emptyNode{cfg: o.node, listener: l.(*net.TCPListener), done: make(chan struct{})}
+	e := &emptyNode{cfg: o.node, listener: l, done: make(chan struct{})}
 	e.stage.Store(int32(empty))
 	go e.accept()
 	return e, nil
@@ -143,7 +143,7 @@ type peerState struct {
 
 // survey queries all addresses for their stages.
 func (e *emptyNode) survey(addrs []string) []peerState {
-	dialer := client.Dialer{TLS: e.cfg.TLS, Login: e.cfg.Login}
+	dialer := dialerOf(&e.cfg)
 	peers := make([]peerState, len(addrs))
 	var wg sync.WaitGroup
 	for i, addr := range addrs {

@@ -24,6 +24,7 @@ import (
 	record "github.com/quorate/quorate/impl/setup"
 	"github.com/quorate/quorate/impl/snapshot"
 	"github.com/quorate/quorate/internal/cmdline"
+	"github.com/quorate/quorate/internal/host"
 	event "github.com/quorate/quorate/traces/event/setup"
 )
 
@@ -84,6 +85,7 @@ Exit codes: 0 stopped by a signal, 1 the node failed, 2 invalid usage or configu
   kraftd start --id 1 --dir d1 --voters 1@127.0.0.1:9091,2@127.0.0.1:9092,3@127.0.0.1:9093`,
 		Args: cmdline.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			f.node.Host = host.FromContext(cmd.Context())
 			if err := f.resolve(cmd.Flags()); err != nil {
 				return cmdline.Usagef("%w", err)
 			}

@@ -11,7 +11,6 @@ import (
 	"github.com/quorate/quorate/impl/format"
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/leaderless"
-	"github.com/quorate/quorate/impl/lock"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metaprops"
 	record "github.com/quorate/quorate/impl/setup"
@@ -33,7 +32,7 @@ func FormatOptions(c *config.Config, cluster string, standalone bool) (format.Op
 	if c.Controller {
 		name := c.ControllerListeners[0]
 		var err error
-		if *o.Standalone, err = format.ParseEndpoint(name, Reached(advertised(c, name))); err != nil {
+		if *o.Standalone, err = format.ParseEndpoint(name, reachedOn(c.Host.OrOS(), advertised(c, name))); err != nil {
 			return o, fmt.Errorf("-standalone: the voter set needs this node's address, but %w: set advertised.listeners", err)
 		}
 	}
@@ -43,7 +42,10 @@ func FormatOptions(c *config.Config, cluster string, standalone bool) (format.Op
 // Format formats a node's directories, and prints a line for each. If it refuses, it has changed nothing:
 // it checks the directories before it locks them, and again afterwards.
 func Format(c *config.Config, o format.Options, stdout io.Writer, warn func(string)) error {
-	fs.InheritOwners()
+	h := c.Host.OrOS()
+	if c.Host == nil {
+		fs.InheritOwners()
+	}
 	plan, err := format.New(o)
 	if err != nil {
 		return cmdline.Usagef("%w", err)
@@ -58,7 +60,7 @@ func Format(c *config.Config, o format.Options, stdout io.Writer, warn func(stri
 		}
 		defer trace.Close()
 	}
-	fsys := trace.FS(fs.OS{}, o.Dirs, true)
+	fsys := trace.FS(h.FS, o.Dirs, true)
 	todo, err := plan.Check(fsys)
 	if err != nil {
 		return err
@@ -66,7 +68,7 @@ func Format(c *config.Config, o format.Options, stdout io.Writer, warn func(stri
 	// Missing directories come last, so that none is created if another is in use.
 	var existing, missing []string
 	for _, dir := range o.Dirs {
-		if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
+		if _, err := h.FS.List(dir); errors.Is(err, os.ErrNotExist) {
 			missing = append(missing, dir)
 		} else {
 			existing = append(existing, dir)
@@ -74,11 +76,11 @@ func Format(c *config.Config, o format.Options, stdout io.Writer, warn func(stri
 	}
 	for i, dir := range append(existing, missing...) {
 		if i >= len(existing) {
-			if err := fs.MkdirAll(fs.OS{}, dir); err != nil {
+			if err := fs.MkdirAll(h.FS, dir); err != nil {
 				return err
 			}
 		}
-		unlock, err := lock.Dir(dir)
+		unlock, err := h.Lock(dir)
 		if err != nil {
 			return fmt.Errorf("lock %s: %w", dir, err)
 		}

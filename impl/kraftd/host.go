@@ -1,37 +1,32 @@
 package kraftd
 
 import (
-	"cmp"
-	"context"
 	"net"
-	"os"
-	"strings"
-	"time"
+
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/internal/client"
+	"github.com/quorate/quorate/internal/host"
 )
 
 // Reached returns the host:port at which others reach a listener. An empty host becomes the name of
 // this machine (ListenerInfo.withWildcardHostnamesResolved).
-func Reached(addr string) string {
-	host, port, err := net.SplitHostPort(addr)
-	if err != nil || host != "" {
+func Reached(addr string) string { return reachedOn(host.OS, addr) }
+
+func reachedOn(h *host.Host, addr string) string {
+	name, port, err := net.SplitHostPort(addr)
+	if err != nil || name != "" {
 		return addr
 	}
-	return net.JoinHostPort(hostName(), port)
+	return net.JoinHostPort(h.Name(), port)
 }
 
-// hostName returns the name that this machine's first address resolves to (Java's
-// InetAddress.getCanonicalHostName).
-func hostName() string {
-	name, err := os.Hostname()
-	if err != nil {
-		return "localhost"
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
-	defer cancel()
-	addrs, _ := net.DefaultResolver.LookupHost(ctx, name) // on failure the plain name is used
-	if len(addrs) == 0 {
-		return name
-	}
-	names, _ := net.DefaultResolver.LookupAddr(ctx, addrs[0])
-	return cmp.Or(strings.TrimSuffix(strings.Join(names[:min(1, len(names))], ""), "."), name)
+// host returns the host on which the node runs.
+func (o *options) host() *host.Host { return o.node.Host.OrOS() }
+
+// reached is [Reached] on the node's host.
+func (o *options) reached(addr string) string { return reachedOn(o.host(), addr) }
+
+// dialerOf returns a client with the settings of a node's own connections.
+func dialerOf(cfg *node.Config) client.Dialer {
+	return client.Dialer{TLS: cfg.TLS, Login: cfg.Login, Host: cfg.Host}
 }

@@ -13,7 +13,7 @@ import (
 
 // serveHTTP serves the metrics listener until stop is called.
 func (o *options) serveHTTP(h http.Handler) (addr net.Addr, stop func(), err error) {
-	l, err := net.Listen("tcp", o.metrics)
+	l, err := o.host().Listen(o.metrics)
 	if err != nil {
 		return nil, nil, fmt.Errorf("metrics: %w", err)
 	}

@@ -127,7 +127,7 @@ func (d *discovery) registration(incarnation [16]byte) kmsg.Request {
 
 // endpoint returns the advertised address of a listener.
 func (d *discovery) endpoint(l config.Listener) (host string, port uint16) {
-	host, p, _ := net.SplitHostPort(Reached(l.Addr)) // checked
+	host, p, _ := net.SplitHostPort(d.o.reached(l.Addr)) // checked
 	if e, ok := d.node.Endpoint(d.o.node.ID, l.Name); ok && l.Name != d.o.node.ListenerName {
 		return e.Host, e.Port
 	} else if p == "0" {

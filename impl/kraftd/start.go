@@ -12,7 +12,6 @@ import (
 	"log/slog"
 	"net"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"sync"
 	"syscall"
@@ -47,22 +46,24 @@ func Start(name string, args []string, stdout, stderr io.Writer) int {
 // start sets up logging and signals, and runs the node.
 func (o *options) start(stdout, stderr io.Writer) error {
 	all := slog.New(o.logs(stderr))
-	slog.SetDefault(all)
+	o.node.Logger = all
+	if o.node.Host == nil { // simulated nodes share their process
+		slog.SetDefault(all)
+		fs.InheritOwners()
+		stopped := make(chan struct{})
+		defer close(stopped)
+		go limitGarbage(largeHeap, time.Second, stopped)
+	}
 	log := all.With("node", int(o.node.ID))
 	for _, w := range o.warnings {
 		log.Warn(w)
 	}
 	signals := make(chan os.Signal, 2)
-	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
-	defer signal.Stop(signals)
+	defer o.host().Notify(signals, os.Interrupt, syscall.SIGTERM)()
 	hangups := make(chan os.Signal, 1)
-	signal.Notify(hangups, syscall.SIGHUP)
 	defer close(hangups)
-	defer signal.Stop(hangups)
+	defer o.host().Notify(hangups, syscall.SIGHUP)()
 	go reload(o.keys(), hangups, log)
-	stopped := make(chan struct{})
-	defer close(stopped)
-	go limitGarbage(largeHeap, time.Second, stopped)
 	err := o.run(log, signals, stdout)
 	if err == nil || errors.Is(err, errInterrupted) {
 		return nil
@@ -76,7 +77,6 @@ func (o *options) start(stdout, stderr io.Writer) error {
 
 // run runs the node. It returns nil after a clean stop by a signal.
 func (o *options) run(log *slog.Logger, signals <-chan os.Signal, stdout io.Writer) error {
-	fs.InheritOwners()
 	if o.access != nil {
 		saved, err := savedAccess(o.file)
 		if err != nil {
@@ -133,7 +133,7 @@ func (o *options) run(log *slog.Logger, signals <-chan os.Signal, stdout io.Writ
 			return err
 		}
 		log.Warn("restarting with an empty log", "why", err)
-		if err := dropLog(o.node.Dir); err != nil {
+		if err := dropLog(o.host().FS, o.node.Dir); err != nil {
 			return err
 		}
 		o.recordNewLeader()

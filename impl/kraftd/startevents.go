@@ -1,9 +1,7 @@
 package kraftd
 
 import (
-	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 
@@ -41,7 +39,7 @@ func (o *options) watch(n *node.Node) {
 }
 
 // fsys returns a file system that records its operations.
-func (o *options) fsys() fs.FS { return o.setup.FS(fs.OS{}, Directories(o.file), false) }
+func (o *options) fsys() fs.FS { return o.setup.FS(o.host().FS, Directories(o.file), false) }
 
 func (o *options) record(action string, e event.Event) {
 	e.Concern, e.Action = event.ClusterID, action
@@ -63,16 +61,15 @@ func (o *options) foundOf(local metadata.Local, set metaprops.Set) *event.Found 
 	case o.file.IsVoter():
 		f.Role = event.StaticVoter
 	case local.HasZero:
-		if b, ok, err := metadata.ReadZero(fs.OS{}, o.node.Dir); ok && err == nil && b.IsVoter(int32(o.node.ID)) {
+		if b, ok, err := metadata.ReadZero(o.host().FS, o.node.Dir); ok && err == nil && b.IsVoter(int32(o.node.ID)) {
 			f.Role = event.DynamicVoter
 		}
 	}
 	for _, d := range set.Dirs {
 		f.Dirs = append(f.Dirs, record.MetaOf(d))
 	}
-	_, err := os.Stat(filepath.Join(o.node.Dir, metadata.LegacyFile))
-	f.Legacy = err == nil
-	if id, ok, err := snapshot.Latest(fs.OS{}, filepath.Join(o.node.Dir, metadata.LogDir)); ok && err == nil {
+	f.Legacy = fs.Exists(o.host().FS, filepath.Join(o.node.Dir, metadata.LegacyFile))
+	if id, ok, err := snapshot.Latest(o.host().FS, filepath.Join(o.node.Dir, metadata.LogDir)); ok && err == nil {
 		f.Snapshot = id.End
 	}
 	return f
@@ -145,7 +142,7 @@ func (o *options) zeroDeleted() func() {
 		if gone {
 			return
 		}
-		if _, err := os.Stat(name); errors.Is(err, os.ErrNotExist) {
+		if !fs.Exists(o.host().FS, name) {
 			gone = true
 			o.setup.Record(event.Event{Concern: event.Bootstrap, Action: "DeleteZero"})
 		}

@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -19,6 +18,7 @@ import (
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/iolock"
 	"github.com/quorate/quorate/impl/metrics"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/wire"
@@ -44,18 +44,18 @@ const (
 // become a voter since.
 func LeftOut(c *config.Config) error {
 	marker := filepath.Join(c.MetadataLogDir, expectedVoterFile)
-	if _, err := os.Lstat(marker); err != nil {
+	if !fs.Exists(c.Host.OrOS().FS, marker) {
 		return nil
 	}
 	return fmt.Errorf("is one of the first controllers, but has not become a voter: %s. To keep it as an observer, delete %s", howToJoin, marker)
 }
 
-func expectVoter(dir string) error {
-	f, err := fs.OS{}.Create(filepath.Join(dir, expectedVoterFile))
+func expectVoter(fsys fs.FS, dir string) error {
+	f, err := fsys.Create(filepath.Join(dir, expectedVoterFile))
 	if err != nil {
 		return err
 	}
-	return errors.Join(f.Close(), fs.OS{}.SyncDir(dir))
+	return errors.Join(f.Close(), fsys.SyncDir(dir))
 }
 
 // membership reports whether a running node takes part in its quorum as a voter.
@@ -66,8 +66,8 @@ type membership struct {
 	tracker *metrics.Tracker
 	stuck   time.Duration
 
-	mu      sync.Mutex // held during a probe, so that probes open one connection at a time
-	reached string     // the address at which the node has reached itself; guarded by mu
+	mu      iolock.Mutex // held during a probe, so that probes open one connection at a time
+	reached string       // the address at which the node has reached itself; guarded by mu
 }
 
 // is reports whether a voter with this node's id is this node. A static voter has no directory id.
@@ -165,7 +165,7 @@ func (m *membership) unreachable(ctx context.Context) string {
 		return ""
 	}
 	deadline, _ := ctx.Deadline()
-	conn, err := client.Dialer{TLS: m.cfg.TLS, Login: m.cfg.Login}.Dial(addr, deadline)
+	conn, err := dialerOf(&m.cfg).Dial(addr, deadline)
 	if err != nil {
 		return fmt.Sprintf("is a voter, but its address %s %v", addr, err)
 	}
@@ -204,7 +204,7 @@ func (m *membership) watch(log *slog.Logger) {
 		votes := listed && m.is(v)
 		if !voted && m.outside(s) == "" {
 			voted = true
-			if err := os.Remove(filepath.Join(m.cfg.Dir, expectedVoterFile)); err != nil && !errors.Is(err, os.ErrNotExist) {
+			if err := m.cfg.System().FS.Remove(filepath.Join(m.cfg.Dir, expectedVoterFile)); err != nil && !errors.Is(err, os.ErrNotExist) {
 				log.Warn("kraftd health will report this voter as left out", "error", err)
 			}
 		}

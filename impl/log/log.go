@@ -4,9 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"sort"
-	"sync"
 
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/iolock"
 	"github.com/quorate/quorate/traces/event"
 )
 
@@ -107,16 +107,16 @@ type Log struct {
 
 	// flushing is held by every operation that flushes or removes: Flush, a roll, TruncateTo, Close. It is taken
 	// before mu.
-	flushing sync.Mutex
+	flushing iolock.Mutex
 	// saving is held while the recovery point changes. It is taken after flushing and before mu, so that
 	// SaveRecoveryPoint does not delay a flush.
-	saving sync.Mutex
+	saving iolock.Mutex
 	point  recoveryPoint // guarded by saving; point.written is guarded by flushing
 	// saved mirrors leader-epoch-checkpoint, guarded by flushing: the prefix of epochs that have a
 	// durable record.
 	saved []EpochStart
 
-	mu        sync.RWMutex
+	mu        iolock.Mutex
 	segments  []*segment // guarded by mu; never empty; only the last segment grows
 	old       []*segment // closed segments that lie entirely below start
 	start     logStart

@@ -7,7 +7,6 @@ import (
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
-	"github.com/quorate/quorate/impl/node/internal/loop"
 	"github.com/stretchr/testify/require"
 )
 
@@ -20,7 +19,7 @@ func TestDepartedWritersDoNotBlock(t *testing.T) {
 	end := n.State().LogEnd
 	write := func(writers core.Offset) {
 		for range writers {
-			op, err := loop.NewAppend(0, [][]byte{[]byte("b")}, nil)
+			op, err := n.loop.NewAppend(0, [][]byte{[]byte("b")}, nil)
 			require.Nil(t, err)
 			require.Nil(t, n.loop.Submit(t.Context(), op))
 		}

@@ -43,7 +43,7 @@ func (n *Node) ProposeAll(ctx context.Context, epoch int32, batches iter.Seq[[][
 	sequence := new(loop.Sequence)
 	for records := range batches {
 		var op *loop.Op
-		if op, failure = loop.NewAppend(epoch, records, sequence); failure != nil {
+		if op, failure = n.loop.NewAppend(epoch, records, sequence); failure != nil {
 			break
 		}
 		n.recordPropose(records) // the caller gets no result for a single batch, so none is recorded
@@ -59,7 +59,7 @@ func (n *Node) ProposeAll(ctx context.Context, epoch int32, batches iter.Seq[[][
 }
 
 func (n *Node) propose(ctx context.Context, epoch int32, records [][]byte) (int64, int32, error) {
-	op, err := loop.NewAppend(epoch, records, nil)
+	op, err := n.loop.NewAppend(epoch, records, nil)
 	if err != nil {
 		return 0, 0, opError(err)
 	}

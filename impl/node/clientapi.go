@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/node/internal/server"
+	"github.com/quorate/quorate/internal/host"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
@@ -169,7 +170,7 @@ type Client struct {
 
 // DialClient connects to the client listener of a node.
 func DialClient(ctx context.Context, addr string) (*Client, error) {
-	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", addr)
+	conn, err := host.OS.Dial(ctx, "tcp", addr)
 	if err != nil {
 		return nil, err
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/impl/sasl"
 	"github.com/quorate/quorate/impl/snapshot"
 	"github.com/quorate/quorate/impl/wire"
+	"github.com/quorate/quorate/internal/host"
 )
 
 // Voter is a replica of the static voter set.
@@ -49,6 +50,8 @@ type Config struct {
 	// FS is the file system of Dir. If it is nil, the operating system's is used, and Dir is locked against other
 	// processes.
 	FS fs.FS
+	// Host is nil, except in a simulation, where it replaces the operating system. FS, Listener and Dial override it.
+	Host *host.Host
 	// Locked means that the caller holds the lock of Dir until the node is done.
 	Locked bool
 	// Listen is the host:port of the quorum's listener. The default is a free port on 127.0.0.1. Listener, if not
@@ -170,6 +173,14 @@ type Config struct {
 // logDir is the name of the directory of the log, as in Kafka.
 const logDir = "__cluster_metadata-0"
 
+// System returns the host on which the node runs, with FS in effect.
+func (c *Config) System() *host.Host {
+	if c.FS != nil {
+		return c.Host.OrOS().WithFS(c.FS)
+	}
+	return c.Host.OrOS()
+}
+
 func (c *Config) defaults() {
 	if c.MaxConnections <= 0 {
 		c.MaxConnections = 8192
@@ -284,7 +295,11 @@ func (c *Config) codec() *wire.Codec {
 }
 
 func (c *Config) dialer(codec *wire.Codec) dial.Dialer {
-	return dial.Dialer{TLS: c.TLS, Login: c.Login, Codec: codec, Connect: c.Dial}
+	connect := c.Dial
+	if connect == nil {
+		connect = c.System().Dial
+	}
+	return dial.Dialer{TLS: c.TLS, Login: c.Login, Codec: codec, Connect: connect}
 }
 
 // quorumState returns the settings of the quorum-state file for a static voter set.

@@ -4,40 +4,28 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"os"
 	"path"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/quorate/quorate/impl/fs"
-	"github.com/quorate/quorate/impl/lock"
 	"github.com/quorate/quorate/impl/log"
+	"github.com/quorate/quorate/internal/host"
 )
 
 // incarnationFile holds the number of the last incarnation, in decimal.
 const incarnationFile = "incarnation"
 
-// openDir creates and locks a replica's directory. unlock is never nil.
-func openDir(fsys fs.FS, dir string) (_ fs.FS, unlock func(), err error) {
-	if fsys != nil {
-		if err := fsys.Mkdir(dir); err != nil && !errors.Is(err, fs.ErrExist) {
-			return nil, nil, fmt.Errorf("make %s: %w", dir, err)
-		}
-		return fsys, func() {}, fsys.SyncDir(path.Dir(dir))
+// lockDir creates and locks a replica's directory.
+func lockDir(h *host.Host, dir string) (unlock func(), err error) {
+	if err := fs.MkdirAll(h.FS, dir); err != nil {
+		return nil, err
 	}
-	if err := os.MkdirAll(dir, 0o750); err != nil {
-		return nil, nil, err
+	if unlock, err = h.Lock(dir); err != nil {
+		return nil, fmt.Errorf("lock %s: %w", dir, err)
 	}
-	unlock, err = lock.Dir(dir)
-	if err != nil {
-		return nil, nil, fmt.Errorf("lock %s: %w", dir, err)
-	}
-	if err := (fs.OS{}).SyncDir(path.Dir(dir)); err != nil {
-		unlock()
-		return nil, nil, err
-	}
-	return fs.OS{}, unlock, nil
+	return unlock, nil
 }
 
 // nextIncarnation durably allocates the next incarnation number. The number is above least, which is the

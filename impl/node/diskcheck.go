@@ -42,10 +42,7 @@ func (c *Config) CheckDisk() error {
 }
 
 func (c *Config) checkDisk() error {
-	fsys := c.FS
-	if fsys == nil {
-		fsys = fs.OS{}
-	}
+	fsys := c.System().FS
 	if err := checkNotBackup(fsys, c.Dir); err != nil {
 		return err
 	}

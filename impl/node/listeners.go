@@ -42,7 +42,7 @@ type openListener struct {
 
 func (n *Node) openListeners() error {
 	for _, l := range n.cfg.Listeners {
-		socket, err := net.Listen("tcp", l.Listen)
+		socket, err := n.cfg.System().Listen(l.Listen)
 		if err != nil {
 			return fmt.Errorf("listener %s: %w", l.Name, err)
 		}

@@ -3,10 +3,10 @@ package node
 import (
 	"context"
 
-	"github.com/quorate/quorate/impl/lock"
 	"github.com/quorate/quorate/impl/node/internal/loop"
 	"github.com/quorate/quorate/impl/node/internal/server"
 	"github.com/quorate/quorate/impl/ssl"
+	"github.com/quorate/quorate/internal/host"
 )
 
 // Aliases of types that moved to other packages.
@@ -30,7 +30,7 @@ const (
 func NewTLS(cfg TLSConfig) (*TLS, error) { return ssl.New(cfg) }
 
 // LockDir locks a log directory's .lock file. The lock is released when the process exits.
-func LockDir(dir string) (unlock func(), err error) { return lock.Dir(dir) }
+func LockDir(dir string) (unlock func(), err error) { return host.OS.Lock(dir) }
 
 // Caller identifies the sender of a request: its Principal and Addr, and whether it is Authorised.
 type Caller = server.Caller

@@ -10,7 +10,6 @@ import (
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
-	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/leaderless"
 	"github.com/quorate/quorate/impl/node/internal/lifecycle"
 	"github.com/quorate/quorate/impl/node/internal/loop"
@@ -83,11 +82,12 @@ func (n *Node) open() (err error) {
 	if err := n.cfg.CheckDisk(); err != nil { // before the lock, which creates a file
 		return err
 	}
-	fsys, unlock := n.cfg.FS, func() {}
-	if n.cfg.Locked && fsys == nil {
-		fsys = fs.OS{}
-	} else if fsys, unlock, err = openDir(fsys, n.cfg.Dir); err != nil {
-		return err
+	system := n.cfg.System()
+	fsys, unlock := system.FS, func() {}
+	if !n.cfg.Locked {
+		if unlock, err = lockDir(system, n.cfg.Dir); err != nil {
+			return err
+		}
 	}
 	n.unlock, n.fsys = unlock, fsys
 	if err := n.validateDisk(); err != nil { // again, because another process may have changed the directory
@@ -132,7 +132,7 @@ func (n *Node) open() (err error) {
 		return err
 	}
 	if n.listener == nil {
-		if n.listener, err = net.Listen("tcp", cmp.Or(n.cfg.Listen, "127.0.0.1:0")); err != nil {
+		if n.listener, err = system.Listen(cmp.Or(n.cfg.Listen, "127.0.0.1:0")); err != nil {
 			return err
 		}
 	}
@@ -140,7 +140,7 @@ func (n *Node) open() (err error) {
 		return err
 	}
 	if n.cfg.ClientListen != "" {
-		if n.clients, err = net.Listen("tcp", n.cfg.ClientListen); err != nil {
+		if n.clients, err = system.Listen(n.cfg.ClientListen); err != nil {
 			return err
 		}
 	}

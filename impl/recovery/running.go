@@ -9,8 +9,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-
-	"github.com/quorate/quorate/impl/lock"
 )
 
 // ErrRunning is returned if a plan would start a second quorum beside one that is running.
@@ -70,7 +68,7 @@ func (p *planner) checkRunning() error {
 	var evidence []string
 	running, unnamed, leader := map[int32]bool{}, 0, false
 	for _, r := range p.replicas[1:] {
-		if dir := r.dataDir(); p.node.FS == nil && dir != "" && lock.InUse(dir) {
+		if dir := r.dataDir(); dir != "" && p.node.System().InUse(dir) {
 			running[r.meta.NodeID], evidence = true, append(evidence, "a process has locked "+dir)
 		}
 	}

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/impl/fs"
-	"github.com/quorate/quorate/impl/lock"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
@@ -41,20 +40,15 @@ type directory struct {
 	path string
 }
 
-func fileSystem(cfg node.Config) fs.FS {
-	if cfg.FS == nil {
-		return fs.OS{}
-	}
-	return cfg.FS
-}
+func fileSystem(cfg node.Config) fs.FS { return cfg.System().FS }
 
 func openDirectory(cfg node.Config, write bool) (d directory, unlock func(), err error) {
 	d, unlock = directory{fileSystem(cfg), path.Clean(cfg.Dir)}, func() {}
 	if cfg.Dir == "" {
 		return d, nil, errors.New("the node's configuration names no directory")
 	}
-	if write && cfg.FS == nil {
-		if unlock, err = lock.Dir(d.path); err != nil {
+	if write {
+		if unlock, err = cfg.System().Lock(d.path); err != nil {
 			err = fmt.Errorf("lock %s: %w; the node must be stopped", d.path, err)
 		}
 	}

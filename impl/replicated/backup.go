@@ -116,9 +116,7 @@ func (c *Config) restore(ctx context.Context, cfg node.Config, index int64) erro
 func empty(fsys fs.FS, dir string) error {
 	names, err := list(fsys, dir)
 	for _, name := range names {
-		if name = path.Join(dir, name); fsys.Remove(name) != nil {
-			err = errors.Join(err, empty(fsys, name), fsys.Remove(name))
-		}
+		err = errors.Join(err, fs.RemoveAll(fsys, path.Join(dir, name)))
 	}
 	return err
 }

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/fs"
-	"github.com/quorate/quorate/impl/lock"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
@@ -35,13 +34,13 @@ type directory struct {
 // lockDir locks the directory, and returns what it holds. It checks the directory before it locks it, so that a
 // refusal leaves no file, and again afterwards, because another node may have changed it.
 func (c *Config) lockDir(cfg *node.Config) (d directory, unlock func(), err error) {
-	if d, err = c.inspect(cfg); err != nil || cfg.FS != nil {
-		return d, func() {}, err
-	}
-	if err := fs.MkdirAll(fs.OS{}, c.Dir); err != nil {
+	if d, err = c.inspect(cfg); err != nil {
 		return d, nil, err
 	}
-	if unlock, err = lock.Dir(c.Dir); err != nil {
+	if err := fs.MkdirAll(fileSystem(cfg), c.Dir); err != nil {
+		return d, nil, err
+	}
+	if unlock, err = cfg.System().Lock(c.Dir); err != nil {
 		return d, nil, fmt.Errorf("lock %s: %w", c.Dir, err)
 	}
 	cfg.Locked = true
@@ -106,7 +105,7 @@ func (c *Config) checkSource(cfg *node.Config) error {
 	if _, err := fsys.List(path.Join(c.Restore, metadata.LogDir)); err != nil {
 		return fmt.Errorf("%s is neither a backup nor a node's directory: %w", c.Restore, err)
 	}
-	if cfg.FS == nil && lock.InUse(c.Restore) {
+	if cfg.System().InUse(c.Restore) {
 		return fmt.Errorf("%s belongs to a running node, whose later commands the new cluster would lack: stop the old cluster, or restore a Backup", c.Restore)
 	}
 	return nil
@@ -121,12 +120,7 @@ func list(fsys fs.FS, dir string) ([]string, error) {
 	return names, err
 }
 
-func fileSystem(cfg *node.Config) fs.FS {
-	if cfg.FS == nil {
-		return fs.OS{}
-	}
-	return cfg.FS
-}
+func fileSystem(cfg *node.Config) fs.FS { return cfg.System().FS }
 
 // create fills a new directory, which the caller has locked. index is that of a DiskMachine, or 0.
 func (c *Config) create(ctx context.Context, cfg node.Config, d directory, index int64) error {

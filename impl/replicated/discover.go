@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/internal/host"
 )
 
 // A node with a new directory finds its cluster with an empty call to the addresses in Config.Join. It cannot tell
@@ -165,7 +166,7 @@ func (c *Config) decide(others []string, answers []answer) (cluster string, wait
 // answerEmpty answers empty calls on the listener until stop is called. It runs a node in memory, so that the
 // listener has its encryption and access rules. That node has a cluster id of its own, and refuses all other requests.
 func (c *Config) answerEmpty(cfg *node.Config) (stop func(), err error) {
-	listener, ok := cfg.Listener.(deadlineListener)
+	listener, ok := cfg.Listener.(host.Listener)
 	if !ok {
 		return nil, errors.New("Config.Bootstrap with Config.Join needs a listener that has SetDeadline")
 	}
@@ -191,12 +192,7 @@ func (c *Config) answerEmpty(cfg *node.Config) (stop func(), err error) {
 	}, nil
 }
 
-type deadlineListener interface {
-	net.Listener
-	SetDeadline(time.Time) error
-}
-
 // borrowedListener is a listener whose Close only interrupts Accept.
-type borrowedListener struct{ deadlineListener }
+type borrowedListener struct{ host.Listener }
 
 func (l borrowedListener) Close() error { return l.SetDeadline(time.Unix(1, 0)) }

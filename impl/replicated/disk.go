@@ -220,7 +220,7 @@ func copyStaged(fsys fs.FS, from, to string) error {
 // checkMachine refuses a machine with state for a new directory. It would skip the commands up to its index. A
 // restore may keep the machine of a stopped node: [Config.restore] compares it with the log.
 func (c *Config) checkMachine(cfg *node.Config, index int64) error {
-	source := node.Config{FS: cfg.FS, Dir: c.Restore}
+	source := node.Config{FS: fileSystem(cfg), Dir: c.Restore}
 	if index == 0 || c.Restore != "" && !errors.Is(source.CheckDisk(), node.ErrBackup) {
 		return nil
 	}

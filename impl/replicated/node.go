@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/internal/iolock"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/replicated/internal/flow"
 	"github.com/quorate/quorate/impl/replicated/internal/session"
@@ -58,7 +59,7 @@ type Node struct {
 	replayed atomic.Bool
 
 	checkpoints checkpoints
-	pulling     sync.Mutex // held while another node's state is staged
+	pulling     iolock.Mutex // held while another node's state is staged
 
 	// leadership ends when the leader changes or the node stops.
 	mu            sync.Mutex

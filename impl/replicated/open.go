@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"path"
 	"time"
 
@@ -176,7 +175,7 @@ func (n *Node) listen() error {
 	if n.cfg.Listener != nil {
 		return nil
 	}
-	listener, err := net.Listen("tcp", n.cfg.Listen)
+	listener, err := n.cfg.System().Listen(n.cfg.Listen)
 	if err == nil {
 		n.cfg.Listener, n.cleanups = listener, append(n.cleanups, func() { listener.Close() })
 	}

@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorate/quorate/impl/internal/iolock"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/snapshot"
 )
@@ -44,7 +45,7 @@ type export struct {
 	chunks chan message // closed after the last
 	idle   *time.Timer  // ends the export
 
-	mu   sync.Mutex
+	mu   iolock.Mutex
 	next int     // the number of the next chunk; guarded by mu
 	last message // the chunk before it, in case its response was lost; guarded by mu
 }

@@ -17,12 +17,14 @@ import (
 	"github.com/quorate/quorate/impl/sasl"
 	"github.com/quorate/quorate/impl/ssl"
 	"github.com/quorate/quorate/impl/wire"
+	"github.com/quorate/quorate/internal/host"
 )
 
 // Dialer holds the security settings of connections. The zero value uses PLAINTEXT.
 type Dialer struct {
 	TLS   *ssl.TLS
 	Login sasl.Login
+	Host  *host.Host // nil, except in a simulation
 }
 
 // NewDialer loads the keys that a configuration names.
@@ -68,20 +70,27 @@ func (d Dialer) dial(ctx context.Context, addr string, deadline time.Time) (*Con
 }
 
 func (d Dialer) connect(ctx context.Context, addr string, deadline time.Time) (net.Conn, error) {
-	dialer := &net.Dialer{Deadline: deadline}
+	if !deadline.IsZero() {
+		var cancel func()
+		ctx, cancel = context.WithDeadline(ctx, deadline)
+		defer cancel()
+	}
+	conn, err := d.Host.OrOS().Dial(ctx, "tcp", addr)
 	if d.TLS == nil {
-		conn, err := dialer.DialContext(ctx, "tcp", addr)
 		if err != nil {
 			return nil, fmt.Errorf("cannot be reached: %w", err)
 		}
 		return conn, nil
 	}
-	host, _, _ := net.SplitHostPort(addr) // a bad address is reported when dialing
-	conn, err := (&tls.Dialer{NetDialer: dialer, Config: d.TLS.Client(host)}).DialContext(ctx, "tcp", addr)
-	if err != nil {
-		return nil, fmt.Errorf("cannot be reached by TLS: %w", err)
+	if err == nil {
+		name, _, _ := net.SplitHostPort(addr) // addr is valid, because the dial succeeded
+		secure := tls.Client(conn, d.TLS.Client(name))
+		if err = secure.HandshakeContext(ctx); err == nil {
+			return secure, nil
+		}
+		conn.Close()
 	}
-	return conn, nil
+	return nil, fmt.Errorf("cannot be reached by TLS: %w", err)
 }
 
 func (c *Conn) open(login sasl.Login) error {

@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/impl/sasl"
 	"github.com/quorate/quorate/impl/ssl"
 	"github.com/quorate/quorate/impl/wire"
+	"github.com/quorate/quorate/internal/host"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -54,7 +55,7 @@ func (d *Dialer) Dial(ctx context.Context, addr string, timeout time.Duration, n
 	defer cancel()
 	connect := d.Connect
 	if connect == nil {
-		connect = new(net.Dialer).DialContext
+		connect = host.OS.Dial
 	}
 	raw, err := connect(within, "tcp", addr)
 	if err != nil {

@@ -18,6 +18,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -94,6 +95,8 @@ type Loop struct {
 	appends chan *Op
 	asks    chan func(*stepper)
 	resigns chan struct{}
+	// spare holds finished appends for reuse. It is not global, since their channels must not leave a simulation.
+	spare sync.Pool
 
 	committed    committedOps
 	checkpointer checkpointer

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"sync"
 	"sync/atomic"
 
 	"github.com/quorate/quorate/impl/core"
@@ -32,9 +31,6 @@ type Op struct {
 
 // Sequence links appends of one writer: after one has failed, the later ones fail too.
 type Sequence struct{ broken *Failure }
-
-// ops holds finished appends for reuse.
-var ops = sync.Pool{New: func() any { return &Op{done: make(chan Result, 1)} }}
 
 // Failure describes a failed operation. It has the fields of node.OpError.
 type Failure struct {
@@ -75,7 +71,7 @@ func NewChange(in *core.Input) *Op { return &Op{change: in, done: make(chan Resu
 
 // NewAppend returns an operation that appends records in an epoch, or in any if that is 0. The sequence
 // may be nil.
-func NewAppend(epoch int32, records [][]byte, sequence *Sequence) (*Op, *Failure) {
+func (n *Loop) NewAppend(epoch int32, records [][]byte, sequence *Sequence) (*Op, *Failure) {
 	size := 0
 	for _, r := range records {
 		if len(r) == 0 {
@@ -87,7 +83,10 @@ func NewAppend(epoch int32, records [][]byte, sequence *Sequence) (*Op, *Failure
 	if len(records) == 0 {
 		return nil, &Failure{Code: core.InvalidRequest, Leader: core.NoReplica, Reason: "the write has no records"}
 	}
-	op := ops.Get().(*Op)
+	op, reused := n.spare.Get().(*Op)
+	if !reused {
+		op = &Op{done: make(chan Result, 1)}
+	}
 	op.records, op.size, op.epoch, op.sequence = records, size, epoch, sequence
 	return op, nil
 }
@@ -160,7 +159,7 @@ func (n *Loop) recycle(op *Op, r Result) Result {
 	if op.records != nil {
 		op.records, op.sequence = nil, nil
 		op.taken.Store(false)
-		ops.Put(op)
+		n.spare.Put(op)
 	}
 	return r
 }

@@ -46,7 +46,7 @@ func TestOutcomes(t *testing.T) {
 		return n
 	}
 	do := func(n *Loop, ctx context.Context) (appended, read bool) {
-		op, _ := NewAppend(0, [][]byte{[]byte("a")}, nil)
+		op, _ := new(Loop).NewAppend(0, [][]byte{[]byte("a")}, nil)
 		return outcome(t, n.Do(ctx, op).Err), outcome(t, n.Do(ctx, NewRead()).Err)
 	}
 	check := func(wantAppend bool, n *Loop, ctx context.Context) {
