@@ -81,6 +81,7 @@ var table = []row{
 	{"traces/event", []string{"traces/event/..."}, "the event schema is a leaf, so that the recorder and the validator are independent"},
 	{"traces", []string{"traces/...", "kafka/...", "spec/...", "checker/...", "internal/..."}, "the validator must not depend on the implementations that it validates"},
 	{"internal", nil, "helpers of the commands, which depend on no reader"},
+	{"internal/violations", []string{"spec/kraft", "checker/contract"}, "test runs for the users of the properties"},
 	{"internal/kraftproof", []string{"internal/logic", "spec", "spec/kraft", "spec/kraft/models", "checker/..."}, "it ties the proof to the specification, and knows no implementation"},
 	{"internal/client", []string{"impl/config", "impl/sasl", "impl/ssl", "impl/wire", "internal/host"}, "it is a client, not a node"},
 	{"internal/host", []string{"impl/fs", "impl/lock"}, "it is the operating system, below every part of a node"},

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/checker"
+	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/event"
 	"github.com/quorate/quorate/traces/internal/global"
@@ -205,9 +205,10 @@ func (v *validator) nearest(w *global.State, n int, e *event.Event) []Near {
 }
 
 // violated reports a step of the specification after which a property fails.
-func (v *validator) violated(w *global.State, n int, bad checker.Props) *Rejection {
+func (v *validator) violated(w *global.State, n int, bad contract.PropSet) *Rejection {
 	r := v.newRejection(n)
-	r.Properties = propertyNames(bad)
+	r.Properties = kraft.PropertyNames(bad)
+	slices.Sort(r.Properties)
 	r.Before = ""
 	r.Why = "the event is a step of the specification, but violates a property: " + strings.Join(r.Properties, ", ")
 	for i := range v.members.IDs {
@@ -221,7 +222,7 @@ func (v *validator) rejection(n int, f *global.Failure) *Rejection {
 	switch {
 	case v.quiet:
 		return &Rejection{}
-	case f.Bad != 0:
+	case f.Bad.Any():
 		return v.violated(f.State, n, f.Bad)
 	case f.Ways > 0:
 		return v.tooMany(n, f.Ways)

@@ -110,8 +110,8 @@ func (v *validator) summary() Stats {
 			s.NotTaken = append(s.NotTaken, name)
 		}
 	}
-	for i, p := range kraft.Properties {
-		switch reached := least.Reached>>i&1 == 1; {
+	for i, p := range kraft.AllProperties {
+		switch reached := least.Reached.Has(i); {
 		case p.Kind != checker.Sometimes:
 			if !v.budget.NoInvariants {
 				s.Invariants = append(s.Invariants, p.Name)
@@ -197,18 +197,6 @@ func (s *Stats) TornText() string {
 		return "skipped 1 truncated line, assuming that its process was killed: " + s.TornFiles[0]
 	}
 	return fmt.Sprintf("skipped %d truncated lines, assuming that their processes were killed: %s", s.Torn, strings.Join(s.TornFiles, ", "))
-}
-
-// propertyNames returns the names of the properties in a set.
-func propertyNames(bad checker.Props) []string {
-	var names []string
-	for i, p := range kraft.Properties {
-		if bad>>i&1 == 1 && p.Kind != checker.Sometimes {
-			names = append(names, p.Name)
-		}
-	}
-	slices.Sort(names)
-	return names
 }
 
 // addPartialStats adds the statistics on partial recordings.

@@ -101,7 +101,7 @@ func checkReleased(cmd *cobra.Command, release kraft.Release, bugs bool, only st
 		return fmt.Errorf("-model %q is not a model of the module election that Kafka %v can run", only, release)
 	}
 	fmt.Fprintf(w, "\nproperty\tverdict (models: %d, states: %s)\n", explored, report.Thousands(states))
-	for _, p := range kraft.Properties {
+	for _, p := range kraft.AllProperties {
 		if in := violated[p.Name]; len(in) > 0 {
 			fmt.Fprintf(w, "%s\tviolated in %d, such as %s\n", p.Name, len(in), strings.Join(in[:min(len(in), 2)], " and "))
 		} else if p.Kind != contract.Sometimes && p.Name != "LinearizableRead" {

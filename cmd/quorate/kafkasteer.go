@@ -195,8 +195,8 @@ func allBehaviours(opt checker.Options) (list []behaviour, err error) {
 		list = append(list, b)
 	}
 	var goals []string
-	for _, p := range kraft.Properties {
-		if p.Kind == contract.Sometimes {
+	for _, p := range kraft.AllProperties {
+		if p.Kind == contract.Sometimes && p.Name != "AnswerPipelined" { // Kafka does not pipeline fetches
 			goals = append(goals, p.Name)
 		}
 	}

@@ -294,7 +294,7 @@ func (s *simulation) fail(out string, cfg sim.Config, j *runResult, first bool, 
 func (v *survey) print(w io.Writer, cfg sim.Config, took time.Duration) (never []string) {
 	never = printTotal(w, &v.total, cfg)
 	var met, not []string
-	for _, p := range kraft.Properties {
+	for _, p := range kraft.AllProperties {
 		if p.Kind != checker.Sometimes {
 			continue
 		}

@@ -35,7 +35,7 @@ func (v *survey) writeJSON(w io.Writer, cfg sim.Config) error {
 			out.Sometimes[sim.Sometimes(i).String()] = n
 		}
 	}
-	for _, p := range kraft.Properties {
+	for _, p := range kraft.AllProperties {
 		if p.Kind == checker.Sometimes {
 			out.Reached[p.Name] = v.reached[p.Name]
 		}

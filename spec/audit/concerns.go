@@ -56,7 +56,7 @@ func sizesNow(g *gate.Gate) (map[string]size, map[string]uint64) {
 		m := &models.Models[i]
 		model(string(m.Concern()), m.Name, m.Deep)
 	}
-	for i := range kraft.Properties {
+	for i := range kraft.AllProperties {
 		add(string(kraft.ConcernOfProperty(1<<i)), size{properties: 1})
 	}
 	for i := range models.Mutations {

@@ -50,7 +50,7 @@ func Deletions(models []*kraft.Model, workers int, done func(Deletion)) ([]Delet
 		return cmp.Or(cmp.Compare(a.Action, b.Action), cmp.Compare(a.Guard, b.Guard), cmp.Compare(a.Field, b.Field))
 	})
 	var outcomes []string // properties that do not restate a guard
-	for _, p := range kraft.Properties {
+	for _, p := range kraft.AllProperties {
 		if p.Restates == "" {
 			outcomes = append(outcomes, p.Name)
 		}

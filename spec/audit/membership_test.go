@@ -66,7 +66,7 @@ func TestChangesOfVotersNeedTheirGuards(t *testing.T) {
 			if c.caught != "" {
 				opt.Properties = []string{c.caught}
 			} else {
-				for _, p := range kraft.Properties {
+				for _, p := range kraft.AllProperties {
 					if p.Restates == "" {
 						opt.Properties = append(opt.Properties, p.Name)
 					}

@@ -106,7 +106,7 @@ func (s *System) append(p *Process, a Action, kind kraft.RecordKind, then func(*
 	then(&next)
 	s.add(p, &next, a, 0, out)
 	made := &out.List[len(out.List)-1]
-	made.Violated |= step.Violated & fromSpec
+	made.Violated |= inherit(contract.PropSet{First: step.Violated, More: step.MoreViolated})
 	made.Observe = step.Observe
 }
 

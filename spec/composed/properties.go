@@ -1,17 +1,51 @@
 package composed
 
 import (
+	"slices"
+
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/spec/bootstrap"
 	"github.com/quorate/quorate/spec/clusterid"
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// safety is the number of KRaft state and step properties. They come first and keep their bits in this package.
+// safety is the number of KRaft's safety properties that come first here, and keep their bits.
 const safety = 18
 
-// fromSpec is the set of the inherited KRaft properties.
-const fromSpec contract.Props = 1<<safety - 1
+// appended lists the numbers of KRaft's other safety properties, which come last here. Those of voter changes are
+// left out, because these models have static voters.
+var appended = func() (numbers []int) {
+	omitted := contract.Below(safety).Or(contract.PropSet{First: kraft.MembershipProperties})
+	for i, p := range kraft.AllProperties {
+		if p.Kind != contract.Sometimes && !omitted.Has(i) {
+			numbers = append(numbers, i)
+		}
+	}
+	return numbers
+}()
+
+// withInherited returns the properties of this package between those of KRaft.
+func withInherited(own ...contract.Property) []contract.Property {
+	all := slices.Concat(kraft.AllProperties[:safety], own)
+	for _, i := range appended {
+		all = append(all, kraft.AllProperties[i])
+	}
+	if len(all) > 64 {
+		panic("composed: more than 64 properties need contract.MoreSystem")
+	}
+	return all
+}
+
+// inherit converts a set of KRaft's safety properties to the bits of this package.
+func inherit(set contract.PropSet) contract.Props {
+	bits := set.And(contract.Below(safety)).First
+	for at, i := range appended {
+		if set.Has(i) {
+			bits |= 1 << (len(Properties) - len(appended) + at)
+		}
+	}
+	return bits
+}
 
 // Properties of the interaction between concerns.
 const (
@@ -48,7 +82,7 @@ const (
 )
 
 // Properties lists the properties in the order of their bits.
-var Properties = append(append([]contract.Property(nil), kraft.Properties[:safety]...),
+var Properties = withInherited(
 	contract.Property{Name: "CommittedByMajority", Kind: contract.Always, Doc: "what a high watermark covers is on the disks of a majority of the voters of this cluster"},
 	contract.Property{Name: "OneBootstrap", Doc: "A-I1: at most one set of bootstrap records ever takes effect"},
 	contract.Property{Name: "AllOrNothing", Doc: "A-I2: what is committed and takes effect is all of one bootstrap, or nothing"},
@@ -84,7 +118,7 @@ var Properties = append(append([]contract.Property(nil), kraft.Properties[:safet
 // CheckOne implements contract.System.
 func (s *System) CheckOne(p *Process, g *kraft.Ghost) (bad contract.Props) {
 	if !s.model.Foreign.Has(p.ID) {
-		bad = kraft.CheckOne(&p.Replica, g) & fromSpec
+		bad = inherit(kraft.ViolatedBy(&p.Replica, g))
 	}
 	exposed := Process{Replica: kraft.Replica{Log: g.Exposed}}
 	end := uint8(g.Exposed.End())
@@ -155,7 +189,7 @@ func (s *System) checkNode(p *Process, exposed *kraft.Log) (bad contract.Props) 
 // CheckPair implements contract.System.
 func (s *System) CheckPair(a, b *Process) (bad contract.Props) {
 	if !s.model.Foreign.Has(a.ID) && !s.model.Foreign.Has(b.ID) {
-		bad = kraft.CheckPair(&a.Replica, &b.Replica) & fromSpec
+		bad = inherit(kraft.ViolatedByPair(&a.Replica, &b.Replica))
 	}
 	if s.model.ClusterID && (follows(a, b) || follows(b, a)) && a.Node.Mem != clusterid.NoID && b.Node.Mem != clusterid.NoID && a.Node.Mem != b.Node.Mem {
 		bad |= RightID

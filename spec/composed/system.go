@@ -172,7 +172,7 @@ func (s *System) pass(old, next *Process, from *contract.Step[kraft.Replica, kra
 	s.add(old, next, Action(from.Instance.Action), int(from.Instance.Args), out)
 	step := &out.List[len(out.List)-1]
 	step.Keep, step.Observe, step.SendN = from.Keep, from.Observe || kraft.Concerns(&old.Replica, &next.Replica), from.SendN
-	step.Violated |= from.Violated & fromSpec
+	step.Violated |= inherit(contract.PropSet{First: from.Violated, More: from.MoreViolated})
 	step.Reached |= TransferOvertaken.If(from.Reached&kraft.TransferOvertaken != 0)
 	for i := range from.SendN {
 		m := Msg{Msg: from.Sends[i]}
@@ -351,9 +351,10 @@ func (s *System) Observe(g *kraft.Ghost, v *contract.View[Process]) contract.Pro
 	for i := range v.N {
 		replicas[i] = &v.P[i].Replica
 	}
-	bad := g.Observe(kraft.Quorum{Voters: s.model.ours()}, replicas[:v.N], v.Actor, &v.Old.Replica)
-	bad |= CommittedByMajority.If(bad&kraft.HwSound != 0 && v.P[v.Actor].HighWatermark > 0)
-	return bad & (fromSpec | CommittedByMajority)
+	quorum, old, now := kraft.Quorum{Voters: s.model.ours()}, &v.Old.Replica, replicas[v.Actor]
+	bad := inherit(g.Violated(quorum, replicas[:v.N], old, now))
+	g.Note(quorum, replicas[:v.N], old, now)
+	return bad | CommittedByMajority.If(bad&kraft.HwSound != 0 && now.HighWatermark > 0)
 }
 
 // Outline implements contract.Outliner.

@@ -14,7 +14,7 @@ func (s *System) Because(property int, old, now []*Replica, before, after *Ghost
 	say := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }
 	if property >= len(Properties) {
 		for _, r := range now {
-			if s.CheckOneMore(r, after)>>(property-len(Properties))&1 == 1 {
+			if ViolatedBy(r, after).Has(property) {
 				say("%s violates it, with the log %s and the high watermark %s", r.ID, r.Log.String(), offsetText(r.HighWatermark))
 			}
 		}

@@ -87,13 +87,26 @@ func Concerns(old, now *Replica) bool {
 		!old.Disk.SameAs(&now.Disk)
 }
 
-// Observe updates the history after a step of replica who from old, and returns the state properties that the step
-// violates.
-func (g *Ghost) Observe(q Quorum, replicas []*Replica, who int, old *Replica) contract.Props {
-	now := replicas[who]
-	var bad contract.Props
+// Violated returns the properties that a step from old to now violates, given the history before it. replicas holds
+// now and the others. It is called only for steps that [Concerns] selects.
+func (g *Ghost) Violated(q Quorum, replicas []*Replica, old, now *Replica) (bad contract.PropSet) {
+	leads := now.Role == Leader
+	if leads && old.Role != Leader {
+		rival := func(s EpochStart) bool { return s.Epoch == now.Election.Epoch && s.Leader != now.ID }
+		bad.First |= ElectionSafety.If(slices.ContainsFunc(g.Starts.all(), rival))
+	}
+	bad.First |= HwSound.If(leads && now.HighWatermark > old.HighWatermark && !flushedByMajority(q, replicas, now))
+	if old.Reading && !now.Reading {
+		served := leads && now.Election.Epoch == old.Election.Epoch
+		bad.First |= LinearizableRead.If(served && old.ReadOffset < g.ReadFloor[now.ID.Index()])
+	}
+	return bad
+}
+
+// Note adds a step from old to now to the history.
+func (g *Ghost) Note(q Quorum, replicas []*Replica, old, now *Replica) {
 	if now.Role == Leader && old.Role != Leader {
-		bad |= g.noteLeader(now)
+		g.noteLeader(now)
 	}
 	if q.Dynamic {
 		g.noteChosenBySets(q, replicas, now)
@@ -107,28 +120,20 @@ func (g *Ghost) Observe(q Quorum, replicas []*Replica, who int, old *Replica) co
 		g.Exposed.AppendAll(&news)
 		g.ExposedIn.Append(Run{Count: int64(upTo - from), Epoch: now.Election.Epoch})
 	}
-	bad |= HwSound.If(now.Role == Leader && now.HighWatermark > old.HighWatermark && !flushedByMajority(q, replicas, now))
 	floor := &g.ReadFloor[now.ID.Index()]
 	switch {
 	case now.Reading && (!old.Reading || now.ReadRound != old.ReadRound):
 		*floor = g.Exposed.End()
 	case old.Reading && !now.Reading:
-		served := now.Role == Leader && now.Election.Epoch == old.Election.Epoch
-		bad |= LinearizableRead.If(served && old.ReadOffset < *floor)
 		*floor = 0
 	}
-	return bad
 }
 
 // noteLeader records the leader and start offset of an epoch.
-func (g *Ghost) noteLeader(now *Replica) contract.Props {
-	var bad contract.Props
+func (g *Ghost) noteLeader(now *Replica) {
 	for _, s := range g.Starts.all() {
-		if s.Epoch == now.Election.Epoch {
-			if s.Leader == now.ID {
-				return bad
-			}
-			bad |= ElectionSafety
+		if s.Epoch == now.Election.Epoch && s.Leader == now.ID {
+			return
 		}
 	}
 	me := EpochStart{Offset: now.EpochStart, Epoch: now.Election.Epoch, Leader: now.ID}
@@ -136,7 +141,6 @@ func (g *Ghost) noteLeader(now *Replica) contract.Props {
 		me.Previous = now.Log.At(now.EpochStart - 1).Epoch
 	}
 	g.Starts.add(me)
-	return bad
 }
 
 // follows reports whether each epoch in a log begins at the offset where its leader began it, after a record of the
@@ -283,7 +287,7 @@ func missing(l *Log, epoch Epoch, history, in *Log) bool {
 	return lacks
 }
 
-// outline returns the parts of a replica that the history and invariants read.
+// outline returns the parts of a replica that the history and invariants read. Keep [Move.changesOutline] in step.
 func outline(r *Replica, of contract.Sight) Replica {
 	if of == contract.SightChecked {
 		seen := Replica{Log: r.Log, HighWatermark: r.HighWatermark, LogStart: r.LogStart, Snapshots: r.Snapshots, Voters: r.Voters}

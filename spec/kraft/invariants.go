@@ -2,177 +2,23 @@ package kraft
 
 import "github.com/quorate/quorate/checker/contract"
 
-// The first 64 properties of the specification, named as in the literature. Add new ones in more.go.
-const (
-	ElectionSafety contract.Props = 1 << iota
-	LogMatching
-	UniqueEpochOffset
-	LeaderCompleteness
-	CommittedStable
-	StateMachineSafety
-	LinearizableRead
-	LeaderAppendOnly
-	MonotonicEpoch
-	MonotonicHighWatermark
-	VoteOnce
-	RoleFieldsClear
-	HwSound
-	SnapshotCovers
-	LogContiguity
-	SnapshotWhole
-	SnapshotCommitted
-	MonotonicLogStart
-	VoterSetFromLog
-	OneChange
-	QuorumOverlap
-	HighWatermarkPastLeaderChange
-	ClientRecordCommitted
-	HighWatermarkMovedByFlush
-	FollowerLearnedHighWatermark
-	LogTruncated
-	DivergenceFound
-	UnflushedTailLost
-	VoteRefusedForStaleLog
-	PreVoteRefusedByFollower
-	PreVoteAbandoned
-	StoodWithoutPreVotes
-	LeaderReplaced
-	EpochLearnedFromVote
-	EpochLearnedFromFetch
-	EpochLearnedFromResignation
-	LeaderLearnedFromAnswer
-	LeaderResigned
-	ResignedLeft
-	CandidateRestarted
-	FollowerRestarted
-	ReadServed
-	SnapshotTaken
-	LogStartAdvanced
-	SnapshotInstalled
-	SnapshotInstalledOnEmpty
-	SnapshotInstalledOnBehind
-	SnapshotInstalledOnDiverged
-	SnapshotInstalledOverLaterEpoch
-	LogContinuedSnapshot
-	TransferResumed
-	TransferOvertaken
-	TransferReplaced
-	SnapshotGone
-	LedWithSnapshot
-	VoterAdded
-	ElectedFromOutside
-	AddedVoterElected
-	CommittedFromOutside
-	RemovedLeaderResigned
-	ChangeTakenBack
-	VotersFromSnapshot
-	OutsiderVoted
-	VotedForOutsider
-)
-
-// SnapshotProperties holds the state and step properties that are vacuous without snapshots.
-const SnapshotProperties = SnapshotCovers | LogContiguity | SnapshotWhole | SnapshotCommitted | MonotonicLogStart
-
-// SnapshotBranches holds the Sometimes properties that need a snapshot.
-const SnapshotBranches = SnapshotTaken | LogStartAdvanced | SnapshotInstalled | SnapshotInstalledOnEmpty | SnapshotInstalledOnBehind |
-	SnapshotInstalledOnDiverged | SnapshotInstalledOverLaterEpoch | LogContinuedSnapshot | TransferResumed | TransferOvertaken |
-	TransferReplaced | SnapshotGone | LedWithSnapshot
-
-// MembershipProperties holds the state properties that are vacuous with a static voter set.
-const MembershipProperties = VoterSetFromLog | OneChange | QuorumOverlap
-
-// MembershipBranches holds the Sometimes properties that need a change of the voter set.
-const MembershipBranches = VoterAdded | ElectedFromOutside | AddedVoterElected | CommittedFromOutside | RemovedLeaderResigned |
-	ChangeTakenBack | VotersFromSnapshot | OutsiderVoted | VotedForOutsider
-
-// Properties lists the properties in the order of their bits.
-var Properties = []contract.Property{
-	{Name: "ElectionSafety", Kind: contract.Always, Doc: "an epoch has at most one leader, ever"},
-	{Name: "LogMatching", Kind: contract.Invariant, Doc: "two logs that hold a record of the same epoch at the same offset are equal up to it"},
-	{Name: "UniqueEpochOffset", Kind: contract.Invariant, Doc: "a pair (epoch, offset) names one record for ever, and one past of it: each epoch in a log begins where its leader began it"},
-	{Name: "LeaderCompleteness", Kind: contract.Invariant, Doc: "a leader holds every record chosen in its epoch or before: flushed, in that epoch, by a majority with a record of that epoch behind it"},
-	{Name: "CommittedStable", Kind: contract.Invariant, Doc: "a record below any high watermark ever exposed is never lost: each leader of that epoch or later holds it, and no replica's log ends before its high watermark"},
-	{Name: "StateMachineSafety", Kind: contract.Invariant, Doc: "below their high watermarks two replicas hold the same records"},
-	{Name: "LinearizableRead", Kind: contract.Always, Doc: "a read sees at least everything acknowledged before it began", Subject: "ServeRead"},
-	{Name: "LeaderAppendOnly", Kind: contract.Always, Doc: "a leader never changes or removes a record of its log"},
-	{Name: "MonotonicEpoch", Kind: contract.Always, Doc: "the epoch of a replica never goes back, over restarts too", Restates: "NotStale"},
-	{Name: "MonotonicHighWatermark", Kind: contract.Always, Doc: "the high watermark of a replica does not go back while its process lives, but for a new leader that starts without one", Restates: "MovesForward"},
-	{Name: "VoteOnce", Kind: contract.Always, Doc: "within an epoch a replica never changes or forgets its vote", Restates: "FirstVote"},
-	// This property also covers RoleFitsElection and OnlyCrashStops, which
-	// counterexamples report under their own names (see ViolatedClause). Checkpoints contain a digest of these
-	// texts, and are refused if a text changes.
-	{Name: "RoleFieldsClear", Kind: contract.Always, Doc: "what belongs to one role is zero in every other, so that equal states are equal"},
-	{Name: "HwSound", Kind: contract.Always, Doc: "a high watermark is on the disks of a majority, behind a record of the leader's epoch", Restates: "MayExpose"},
-	{Name: "SnapshotCovers", Kind: contract.Invariant, Doc: "whatever is below the start of a log is in a snapshot that its replica holds, on disk"},
-	{Name: "LogContiguity", Kind: contract.Invariant, Doc: "a log goes on from each snapshot that its replica holds: none ends before the log starts or behind its end, or with another record than the log has there"},
-	{Name: "SnapshotWhole", Kind: contract.Invariant, Doc: "a snapshot holds each record below its end, and no other"},
-	{Name: "SnapshotCommitted", Kind: contract.Invariant, Doc: "a snapshot holds nothing that has not been exposed, as it was exposed"},
-	{Name: "MonotonicLogStart", Kind: contract.Always, Doc: "the start of a log never goes back, over restarts too", Restates: "LogStartIsLater"},
-	{Name: "VoterSetFromLog", Kind: contract.Invariant, Doc: "the voter set in force is that of the last KRaftVoters record in log and snapshot, committed or not", Restates: "VotersFrom"},
-	{Name: "OneChange", Kind: contract.Invariant, Doc: "of the records that change the voter set a log has at most one that was never exposed", Restates: "NoUncommittedChange"},
-	{Name: "QuorumOverlap", Kind: contract.Invariant, Doc: "no voter set in a log is empty, and any majority of one meets any of the next"},
-	{Name: "HighWatermarkPastLeaderChange", Kind: contract.Sometimes, Doc: "a leader commits its LeaderChange record alone, without a client"},
-	{Name: "ClientRecordCommitted", Kind: contract.Sometimes, Doc: "a leader commits a client's record"},
-	{Name: "HighWatermarkMovedByFlush", Kind: contract.Sometimes, Doc: "the flush of the leader is what completes a majority"},
-	{Name: "FollowerLearnedHighWatermark", Kind: contract.Sometimes, Doc: "a follower learns a high watermark"},
-	{Name: "LogTruncated", Kind: contract.Sometimes, Doc: "a follower cuts its log"},
-	{Name: "DivergenceFound", Kind: contract.Sometimes, Doc: "a leader finds that a follower has diverged"},
-	{Name: "UnflushedTailLost", Kind: contract.Sometimes, Doc: "a crash takes records that were not flushed"},
-	{Name: "VoteRefusedForStaleLog", Kind: contract.Sometimes, Doc: "a vote is refused because the log of the candidate is behind"},
-	{Name: "PreVoteRefusedByFollower", Kind: contract.Sometimes, Doc: "a follower that hears its leader refuses a pre-vote"},
-	{Name: "PreVoteAbandoned", Kind: contract.Sometimes, Doc: "a prospective voter goes back to waiting or to its leader"},
-	{Name: "StoodWithoutPreVotes", Kind: contract.Sometimes, Doc: "a prospective voter stands although only itself would vote for it, since a voter knows no pre-votes"},
-	{Name: "LeaderReplaced", Kind: contract.Sometimes, Doc: "a leader learns of a newer epoch"},
-	{Name: "EpochLearnedFromVote", Kind: contract.Sometimes, Doc: "the answer to a vote request brings a newer epoch"},
-	{Name: "EpochLearnedFromFetch", Kind: contract.Sometimes, Doc: "the answer to a fetch brings a newer epoch"},
-	{Name: "EpochLearnedFromResignation", Kind: contract.Sometimes, Doc: "the resignation of a leader brings a newer epoch"},
-	{Name: "LeaderLearnedFromAnswer", Kind: contract.Sometimes, Doc: "an answer names the leader of the epoch to one who did not know"},
-	{Name: "LeaderResigned", Kind: contract.Sometimes, Doc: "a leader gives up"},
-	{Name: "ResignedLeft", Kind: contract.Sometimes, Doc: "a resigned leader goes on to the next epoch"},
-	{Name: "CandidateRestarted", Kind: contract.Sometimes, Doc: "a candidate comes back from a restart with its own vote"},
-	{Name: "FollowerRestarted", Kind: contract.Sometimes, Doc: "a follower comes back from a restart as follower"},
-	{Name: "ReadServed", Kind: contract.Sometimes, Doc: "a linearizable read is served"},
-	{Name: "SnapshotTaken", Kind: contract.Sometimes, Doc: "a replica takes a snapshot"},
-	{Name: "LogStartAdvanced", Kind: contract.Sometimes, Doc: "a log starts later than it did, at a snapshot"},
-	{Name: "SnapshotInstalled", Kind: contract.Sometimes, Doc: "a follower installs the snapshot that it fetched"},
-	{Name: "SnapshotInstalledOnEmpty", Kind: contract.Sometimes, Doc: "a follower that has nothing installs a snapshot"},
-	{Name: "SnapshotInstalledOnBehind", Kind: contract.Sometimes, Doc: "a follower whose log is a part of what the snapshot holds installs it"},
-	{Name: "SnapshotInstalledOnDiverged", Kind: contract.Sometimes, Doc: "a follower with records that the snapshot does not hold installs it"},
-	{Name: "SnapshotInstalledOverLaterEpoch", Kind: contract.Sometimes, Doc: "a follower whose log ends in a later epoch than the snapshot installs it"},
-	{Name: "LogContinuedSnapshot", Kind: contract.Sometimes, Doc: "a follower appends the first records behind a snapshot"},
-	{Name: "TransferResumed", Kind: contract.Sometimes, Doc: "a follower asks for the next part of a snapshot"},
-	{Name: "TransferOvertaken", Kind: contract.Sometimes, Doc: "a newer epoch ends a transfer that has begun"},
-	{Name: "TransferReplaced", Kind: contract.Sometimes, Doc: "a follower that receives a snapshot is sent to another"},
-	{Name: "SnapshotGone", Kind: contract.Sometimes, Doc: "the leader has a snapshot no more that is being received"},
-	{Name: "LedWithSnapshot", Kind: contract.Sometimes, Doc: "a replica leads whose log does not begin at 0"},
-	{Name: "VoterAdded", Kind: contract.Sometimes, Doc: "a leader commits that a replica joins the voter set"},
-	{Name: "ElectedFromOutside", Kind: contract.Sometimes, Doc: "a replica is elected that is no voter in its own set, since its removal may not be committed"},
-	{Name: "AddedVoterElected", Kind: contract.Sometimes, Doc: "a replica leads that was no voter in the beginning"},
-	{Name: "CommittedFromOutside", Kind: contract.Sometimes, Doc: "a leader that is no voter moves its high watermark, by the logs of others alone"},
-	{Name: "RemovedLeaderResigned", Kind: contract.Sometimes, Doc: "a leader that is no voter any more resigns, once that is committed"},
-	{Name: "ChangeTakenBack", Kind: contract.Sometimes, Doc: "a follower cuts a KRaftVoters record off its log, and the set before is in force again"},
-	{Name: "VotersFromSnapshot", Kind: contract.Sometimes, Doc: "a follower learns a change of the voter set from a snapshot"},
-	{Name: "OutsiderVoted", Kind: contract.Sometimes, Doc: "a replica grants its vote though it is no voter in its own set"},
-	{Name: "VotedForOutsider", Kind: contract.Sometimes, Doc: "a replica votes for a candidate that is no voter in its own set"},
-}
-
-// CheckOne returns the invariants that one replica violates.
-func CheckOne(r *Replica, g *Ghost) contract.Props {
-	var bad contract.Props
-	bad |= CommittedStable.If(r.HighWatermark > r.Log.End())
+// ViolatedBy returns the invariants that one replica violates. It may read only the fields that outline keeps.
+func ViolatedBy(r *Replica, g *Ghost) (bad contract.PropSet) {
+	bad.More |= HighWatermarkExposed.If(r.HighWatermark > g.Exposed.End())
+	bad.First |= CommittedStable.If(r.HighWatermark > r.Log.End())
 	if hw := min(r.HighWatermark, r.Log.End(), g.Exposed.End()); hw > 0 && CommonPrefix(&r.Log, &g.Exposed) < hw {
-		bad |= StateMachineSafety
+		bad.First |= StateMachineSafety
 	}
-	bad |= UniqueEpochOffset.If(!g.follows(&r.Log))
+	bad.First |= UniqueEpochOffset.If(!g.follows(&r.Log))
 	if last, at := r.Log.lastVoters(); last != 0 || at != Unknown || r.Voters != 0 {
-		bad |= checkVoters(r, g)
+		bad.First |= checkVoters(r, g)
 	}
 	if r.LogStart > 0 || len(r.Snapshots.All()) > 0 {
-		bad |= checkSnapshots(r, g)
+		bad.First |= checkSnapshots(r, g)
 	}
 	if r.Role == Leader {
-		bad |= CommittedStable.If(missing(&r.Log, r.Election.Epoch, &g.Exposed, &g.ExposedIn))
-		bad |= LeaderCompleteness.If(missing(&r.Log, r.Election.Epoch, &g.Chosen, &g.ChosenIn))
+		bad.First |= CommittedStable.If(missing(&r.Log, r.Election.Epoch, &g.Exposed, &g.ExposedIn))
+		bad.First |= LeaderCompleteness.If(missing(&r.Log, r.Election.Epoch, &g.Chosen, &g.ChosenIn))
 	}
 	return bad
 }
@@ -193,46 +39,55 @@ func checkSnapshots(r *Replica, g *Ghost) contract.Props {
 	return bad
 }
 
-// CheckPair returns the invariants that two replicas violate.
-func CheckPair(a, b *Replica) contract.Props {
-	var bad contract.Props
-	bad |= LogMatching.If(!Matches(&a.Log, &b.Log))
+// ViolatedByPair returns the invariants that two replicas violate.
+func ViolatedByPair(a, b *Replica) (bad contract.PropSet) {
+	bad.First |= LogMatching.If(!Matches(&a.Log, &b.Log))
 	if hw := min(a.HighWatermark, b.HighWatermark, a.Log.End(), b.Log.End()); hw > 0 && CommonPrefix(&a.Log, &b.Log) < hw {
-		bad |= StateMachineSafety
+		bad.First |= StateMachineSafety
 	}
 	return bad
 }
 
-// CheckStep returns the properties of steps that a step of one replica violates.
-func CheckStep(a ActionID, old, now *Replica) contract.Props {
+// Move is one action of one replica, as properties see it.
+type Move struct {
+	Action   ActionID
+	Old, Now *Replica
+	Sent     []Msg
+}
+
+// Violated returns the properties of steps that the move violates.
+func (m *Move) Violated() (bad contract.PropSet) {
+	a, old, now := m.Action, m.Old, m.Now
 	if a == ActionLoseDisk {
-		return 0 // a lost disk is checked by its consequences
+		return bad // a lost disk is checked by its consequences
 	}
-	var bad contract.Props
-	bad |= MonotonicEpoch.If(now.Election.Epoch < old.Election.Epoch)
-	bad |= VoteOnce.If(now.Election.Epoch == old.Election.Epoch && old.Election.Voted != Nobody && now.Election.Voted != old.Election.Voted)
-	bad |= RoleFieldsClear.If(!roleFits(now) || !roleFieldsClear(now))
-	bad |= RoleFieldsClear.If(now.Role == Down && old.Role != Down && a != ActionCrash) // only a crash may stop a process; nothing would restart it otherwise
-	bad |= MonotonicLogStart.If(now.LogStart < old.LogStart)
+	bad.First |= MonotonicEpoch.If(now.Election.Epoch < old.Election.Epoch)
+	bad.First |= VoteOnce.If(now.Election.Epoch == old.Election.Epoch && old.Election.Voted != Nobody && now.Election.Voted != old.Election.Voted)
+	bad.First |= VoteOnce.If(grantsWrongly(old, now, m.Sent))
+	bad.First |= RoleFieldsClear.If(!roleFits(now) || !roleFieldsClear(now))
+	bad.First |= RoleFieldsClear.If(now.Role == Down && old.Role != Down && a != ActionCrash) // only a crash may stop a process; nothing would restart it otherwise
+	bad.First |= MonotonicLogStart.If(now.LogStart < old.LogStart)
 	if old.Role == Down || now.Role == Down {
 		return bad
 	}
-	bad |= MonotonicHighWatermark.If(now.HighWatermark < old.HighWatermark && a != ActionBecomeLeader)
-	bad |= LeaderAppendOnly.If(old.Role == Leader && now.Role == Leader && CommonPrefix(&old.Log, &now.Log) < old.Log.End())
+	bad.First |= MonotonicHighWatermark.If(now.HighWatermark < old.HighWatermark && a != ActionBecomeLeader)
+	bad.First |= LeaderAppendOnly.If(old.Role == Leader && now.Role == Leader && CommonPrefix(&old.Log, &now.Log) < old.Log.End())
 	return bad
 }
 
-// CheckSent returns the properties that the messages of a step violate. A vote that is granted must
-// be the replica's only one in that epoch, and on disk. Since [CheckStep] lets no stored vote change, two
-// grants to different candidates always violate VoteOnce, whatever the replica has recorded.
-func CheckSent(old, now *Replica, sent []Msg) (bad contract.Props) {
+// grantsWrongly reports whether a step grants a vote that is not the replica's only one in that epoch, or not on
+// disk. Since no stored vote may change, two grants to different candidates always violate VoteOnce, whatever the
+// replica has recorded.
+func grantsWrongly(old, now *Replica, sent []Msg) bool {
 	for i := range sent {
 		if m := &sent[i]; m.Kind == Vote && m.Response && m.Granted && !m.PreVote {
 			second := old.Election.Epoch == m.Epoch && old.Election.Voted != Nobody && old.Election.Voted != m.Dst
-			bad |= VoteOnce.If(second || now.Stored.Epoch != m.Epoch || now.Stored.Voted != m.Dst)
+			if second || now.Stored.Epoch != m.Epoch || now.Stored.Voted != m.Dst {
+				return true
+			}
 		}
 	}
-	return bad
+	return false
 }
 
 // roleFits reports whether r's role is consistent with its election state. A follower of itself, or of
@@ -270,64 +125,70 @@ func roleFieldsClear(r *Replica) bool {
 	return r.Role == Follower || !r.HasFetched
 }
 
-// ReachStep returns the sometimes properties that a step of one replica reaches. It examines the step's effect, not
-// its intent.
-func ReachStep(a ActionID, old, now *Replica) contract.Props {
-	var reached contract.Props
+// ReachedByAction returns the sometimes properties that the action just taken has reached through its branches or
+// parameters. m is the received message, or nil.
+func (c *Ctx) ReachedByAction(a ActionID, m *Msg, args Args) contract.PropSet {
+	pipelined := a == ActionHandleFetchRequest && args.From > m.Offset
+	return contract.PropSet{First: c.Reached, More: AnswerPipelined.If(pipelined)}
+}
+
+// Reached returns the sometimes properties that the move reaches. It examines the move's effect, not its intent.
+func (m *Move) Reached() (reached contract.PropSet) {
+	a, old, now := m.Action, m.Old, m.Now
 	if now.Role == Leader && old.Role == Leader && now.HighWatermark > old.HighWatermark {
-		reached |= HighWatermarkPastLeaderChange.If(now.HighWatermark == now.EpochStart+1)
-		reached |= ClientRecordCommitted.If(now.HighWatermark > now.EpochStart+1 && (now.Voters == 0 || now.commitsData(old.HighWatermark)))
-		reached |= HighWatermarkMovedByFlush.If(a == ActionFlush)
+		reached.First |= HighWatermarkPastLeaderChange.If(now.HighWatermark == now.EpochStart+1)
+		reached.First |= ClientRecordCommitted.If(now.HighWatermark > now.EpochStart+1 && (now.Voters == 0 || now.commitsData(old.HighWatermark)))
+		reached.First |= HighWatermarkMovedByFlush.If(a == ActionFlush)
 	}
 	newer := now.Election.Epoch > old.Election.Epoch && now.Stored.Epoch > old.Stored.Epoch && now.Role != old.Role
-	reached |= LeaderReplaced.If(old.Role == Leader && newer)
-	reached |= TransferOvertaken.If(old.Fetching.Position > 0 && now.Election.Epoch > old.Election.Epoch && now.Fetching.Snapshot.End == 0)
+	reached.First |= LeaderReplaced.If(old.Role == Leader && newer)
+	reached.First |= TransferOvertaken.If(old.Fetching.Position > 0 && now.Election.Epoch > old.Election.Epoch && now.Fetching.Snapshot.End == 0)
 	if old.Voters|now.Voters != 0 {
-		reached |= reachMembership(a, old, now)
+		reached.First |= reachMembership(a, old, now)
 	}
 	learned := old.Election.Leader == Nobody && now.Election.Leader != Nobody && now.Election.Epoch == old.Election.Epoch
 	switch a {
 	case ActionHandleFetchResponse:
-		reached |= FollowerLearnedHighWatermark.If(now.HighWatermark > old.HighWatermark)
-		reached |= LogTruncated.If(now.Log.End() < old.Log.End())
-		reached |= EpochLearnedFromFetch.If(newer)
-		reached |= LeaderLearnedFromAnswer.If(learned)
-		reached |= LogContinuedSnapshot.If(now.Log.End() > old.Log.End() && old.LogStart > 0 && old.Log.End() == old.LogStart)
+		reached.First |= FollowerLearnedHighWatermark.If(now.HighWatermark > old.HighWatermark)
+		reached.First |= LogTruncated.If(now.Log.End() < old.Log.End())
+		reached.First |= EpochLearnedFromFetch.If(newer)
+		reached.First |= LeaderLearnedFromAnswer.If(learned)
+		reached.First |= LogContinuedSnapshot.If(now.Log.End() > old.Log.End() && old.LogStart > 0 && old.Log.End() == old.LogStart)
 		if was := old.Fetching.Snapshot; was.End > 0 && now.Fetching.Snapshot.End > 0 && !was.names(now.Fetching.Snapshot) {
-			reached |= TransferReplaced
+			reached.First |= TransferReplaced
 		}
 	case ActionHandleVoteResponse:
-		reached |= EpochLearnedFromVote.If(newer)
-		reached |= LeaderLearnedFromAnswer.If(learned)
+		reached.First |= EpochLearnedFromVote.If(newer)
+		reached.First |= LeaderLearnedFromAnswer.If(learned)
 	case ActionBecomeCandidate:
-		reached |= StoodWithoutPreVotes.If(old.Role == Prospective && now.Role == Candidate && old.Granted == SetOf(old.ID))
+		reached.First |= StoodWithoutPreVotes.If(old.Role == Prospective && now.Role == Candidate && old.Granted == SetOf(old.ID))
 	case ActionHandleEndQuorumEpochRequest:
-		reached |= EpochLearnedFromResignation.If(newer)
+		reached.First |= EpochLearnedFromResignation.If(newer)
 	case ActionAbandonPreVote:
-		reached |= PreVoteAbandoned.If(now.Role != old.Role)
+		reached.First |= PreVoteAbandoned.If(now.Role != old.Role)
 	case ActionResign, ActionCheckQuorumResign:
-		reached |= LeaderResigned.If(now.Role == Resigned)
+		reached.First |= LeaderResigned.If(now.Role == Resigned)
 	case ActionLeaveResigned:
-		reached |= ResignedLeft.If(now.Role == Unattached && newer)
+		reached.First |= ResignedLeft.If(now.Role == Unattached && newer)
 	case ActionCrash:
-		reached |= UnflushedTailLost.If(now.Log.End() < old.Log.End() && now.Disk.End() == now.Log.End())
+		reached.First |= UnflushedTailLost.If(now.Log.End() < old.Log.End() && now.Disk.End() == now.Log.End())
 	case ActionRestart:
-		reached |= CandidateRestarted.If(now.Role == Candidate && now.Granted.Has(now.ID))
-		reached |= FollowerRestarted.If(now.Role == Follower)
+		reached.First |= CandidateRestarted.If(now.Role == Candidate && now.Granted.Has(now.ID))
+		reached.First |= FollowerRestarted.If(now.Role == Follower)
 	case ActionBecomeLeader:
-		reached |= LedWithSnapshot.If(now.LogStart > 0)
+		reached.First |= LedWithSnapshot.If(now.LogStart > 0)
 	case ActionTakeSnapshot:
-		reached |= SnapshotTaken.If(now.Snapshots.Latest().End > old.Snapshots.Latest().End)
+		reached.First |= SnapshotTaken.If(now.Snapshots.Latest().End > old.Snapshots.Latest().End)
 	case ActionAdvanceLogStart:
-		reached |= LogStartAdvanced.If(now.LogStart > old.LogStart && now.Snapshots.endsAt(now.LogStart))
+		reached.First |= LogStartAdvanced.If(now.LogStart > old.LogStart && now.Snapshots.endsAt(now.LogStart))
 	case ActionSendFetchSnapshot:
-		reached |= TransferResumed.If(now.Fetching.Position > 0)
+		reached.First |= TransferResumed.If(now.Fetching.Position > 0)
 	case ActionHandleFetchSnapshotResponse:
-		reached |= SnapshotGone.If(old.Fetching.Snapshot.End > 0 && now.Fetching.Snapshot.End == 0 && now.Election.Epoch == old.Election.Epoch)
+		reached.First |= SnapshotGone.If(old.Fetching.Snapshot.End > 0 && now.Fetching.Snapshot.End == 0 && now.Election.Epoch == old.Election.Epoch)
 	case ActionInstallSnapshot:
-		reached |= reachInstall(old, now)
+		reached.First |= reachInstall(old, now)
 	case ActionServeRead:
-		reached |= ReadServed.If(!now.Reading)
+		reached.First |= ReadServed.If(!now.Reading)
 	}
 	return reached
 }

@@ -161,21 +161,21 @@ func (s *System) Try(r *Replica, m *Msg, a ActionID, args Args, out *Steps) bool
 	}
 	var sends [1]Msg
 	sent := copy(sends[:], s.Scratch.Messages())
-	reached := s.Ctx.Reached
-	violated := CheckStep(a, r, next) | CheckSent(r, next, sends[:sent])
-	reached |= ReachStep(a, r, next)
-	moreViolated, moreReached := checkStepMore(a, args, m, r, next)
+	var violated, reached contract.PropSet
+	check := func(move Move) {
+		violated = violated.Or(move.Violated())
+		reached = reached.Or(move.Reached()).Or(s.Ctx.ReachedByAction(move.Action, m, args))
+	}
+	check(Move{Action: a, Old: r, Now: next, Sent: sends[:sent]})
 	if a == ActionCrash && !s.model.StaysDown || a == ActionLoseDisk && !s.model.StaysDown {
 		down := *next
 		s.Take(ActionRestart, next, nil, Args{})
-		reached |= s.Ctx.Reached | ReachStep(ActionRestart, &down, next)
-		violated |= CheckStep(ActionRestart, &down, next)
+		check(Move{Action: ActionRestart, Old: &down, Now: next})
 	}
 	if s.model.MergeFlush && next.Role != Down && !next.Flushed() {
 		dirty := *next
 		s.Take(ActionFlush, next, nil, Args{Count: int64(next.Log.End())})
-		reached |= s.Ctx.Reached | ReachStep(ActionFlush, &dirty, next)
-		violated |= CheckStep(ActionFlush, &dirty, next)
+		check(Move{Action: ActionFlush, Old: &dirty, Now: next})
 	}
 	step := out.Add()
 	step.Instance = contract.Instance{Action: contract.ActionID(a), Args: Pack(args)}
@@ -188,8 +188,8 @@ func (s *System) Try(r *Replica, m *Msg, a ActionID, args Args, out *Steps) bool
 		step.SendN++
 	}
 	step.Keep = args.Park && m != nil
-	step.Violated, step.Reached = violated, reached
-	step.MoreViolated, step.MoreReached = moreViolated, moreReached
+	step.Violated, step.Reached = violated.First, reached.First
+	step.MoreViolated, step.MoreReached = violated.More, reached.More
 	step.Observe = Concerns(r, next)
 	return true
 }
@@ -506,6 +506,11 @@ func (s *System) Observe(g *Ghost, v *contract.View[Replica]) contract.Props {
 	return g.Observe(s.Ctx.Quorum(), v.P[:v.N], v.Actor, v.Old)
 }
 
+// ObserveMore implements contract.MoreSystem.
+func (s *System) ObserveMore(g *Ghost, v *contract.View[Replica]) contract.MoreProps {
+	return g.Violated(s.Ctx.Quorum(), v.P[:v.N], v.Old, v.P[v.Actor]).More
+}
+
 // Outline implements contract.Outliner.
 func (s *System) Outline(r *Replica, of contract.Sight) Replica {
 	seen := outline(r, of)
@@ -516,10 +521,16 @@ func (s *System) Outline(r *Replica, of contract.Sight) Replica {
 }
 
 // CheckOne implements contract.System.
-func (s *System) CheckOne(r *Replica, g *Ghost) contract.Props { return CheckOne(r, g) }
+func (s *System) CheckOne(r *Replica, g *Ghost) contract.Props { return ViolatedBy(r, g).First }
+
+// CheckOneMore implements contract.MoreSystem.
+func (s *System) CheckOneMore(r *Replica, g *Ghost) contract.MoreProps { return ViolatedBy(r, g).More }
 
 // CheckPair implements contract.System.
-func (s *System) CheckPair(a, b *Replica) contract.Props { return CheckPair(a, b) }
+func (s *System) CheckPair(a, b *Replica) contract.Props { return ViolatedByPair(a, b).First }
+
+// CheckPairMore implements contract.MoreSystem.
+func (s *System) CheckPairMore(a, b *Replica) contract.MoreProps { return ViolatedByPair(a, b).More }
 
 // Refusal returns the guard that keeps r from taking an action instance, or NoGuard if there is none.
 func (s *System) Refusal(r *Replica, m *Msg, i contract.Instance) Guard {

@@ -182,6 +182,6 @@ func (ws *Engine) startCutChecks() {
 	}
 	c.checking, c.First = true, ws.Queue.Stats.Events
 	for _, w := range ws.List {
-		w.ghost.Resume(w.ptrs[:len(ws.Members.IDs)])
+		w.monitor.Resume(w.ptrs[:len(ws.Members.IDs)])
 	}
 }

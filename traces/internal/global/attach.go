@@ -90,7 +90,7 @@ func (ws *Engine) Begin() (n int, wrong []step.Difference) {
 		}
 		e := ws.Step.Begins[n]
 		w.Replicas[n] = c.starts[n]
-		w.ghost.NoteStarts(&w.Replicas[n])
+		w.monitor.NoteStarts(&w.Replicas[n])
 		w.Digestless[n] = e.State.Has&event.HasDigest == 0
 		if l := e.Attach.Leading; l != nil {
 			w.Reading[n] = l.Read

@@ -173,7 +173,7 @@ func (ws *Engine) produce(list []*State, w *State, s, n int) []*State {
 			return false
 		}
 		to := w.Clone()
-		if ws.Walk(to, s, append(slices.Clone(steps), last)) != 0 {
+		if ws.Walk(to, s, append(slices.Clone(steps), last)).Any() {
 			return false
 		}
 		to.Bag[id] = sent

@@ -1,7 +1,7 @@
 package global
 
 import (
-	"github.com/quorate/quorate/checker"
+	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/internal/step"
 )
@@ -10,17 +10,17 @@ import (
 type State struct {
 	step.View
 	ptrs    [kraft.MaxReplicas]*kraft.Replica
-	ghost   kraft.Ghost
+	monitor kraft.Monitor
 	Hidden  [kraft.NumReplicaActions]int32
-	Reached checker.Props // the "sometimes" properties reached so far
-	clones  int32         // counts the calls of Clone on this state and its ancestors
-	key     uint64        // see keyOf
+	Reached contract.PropSet // the "sometimes" properties reached so far
+	clones  int32            // counts the calls of Clone on this state and its ancestors
+	key     uint64           // see keyOf
 }
 
 func newState(m *step.Members) *State {
 	w := &State{
-		ghost: kraft.NewLargeGhost(),
-		View:  step.View{Shared: step.Shared{Bag: map[step.MessageID]*step.SentMessage{}, Digests: map[step.DigestKey]step.NotedDigest{{}: {}}, Sizes: map[step.SizeOf]int64{}}},
+		monitor: kraft.NewMonitor(),
+		View:    step.View{Shared: step.Shared{Bag: map[step.MessageID]*step.SentMessage{}, Digests: map[step.DigestKey]step.NotedDigest{{}: {}}, Sizes: map[step.SizeOf]int64{}}},
 	}
 	for i := range m.IDs {
 		w.Replicas[i] = m.Fresh(i)
@@ -57,50 +57,42 @@ func (ws *Engine) keyOf(w *State) uint64 {
 	return h
 }
 
-// Move takes replica n to its next state and returns the properties that the new
-// cut violates.
-func (ws *Engine) Move(w *State, n int, a kraft.ActionID, next *kraft.Replica) checker.Props {
+// Move takes replica n to its next state and returns the properties that the step or the new cut violates.
+func (ws *Engine) Move(w *State, n int, a kraft.ActionID, next *kraft.Replica, sent ...kraft.Msg) contract.PropSet {
+	move := kraft.Move{Action: a, Old: &w.Replicas[n], Now: next, Sent: sent}
+	w.Reached = w.Reached.Or(move.Reached())
+	var bad contract.PropSet
+	if SendsOnly(a) { // the cut stays the same
+		if !ws.Budget.NoInvariants {
+			bad = move.Violated()
+		}
+		return bad
+	}
 	w.ptrs[n] = next // A replica is large, so it is copied only once.
-	bad := ws.checkMove(w, n, a, &w.Replicas[n], next)
+	if !ws.Budget.NoInvariants {
+		ws.Queue.Stats.Checked++
+		bad = w.monitor.Step(&move, &kraft.Cut{
+			Quorum:       ws.Step.Ctx.Quorum(),
+			Replicas:     w.ptrs[:len(ws.Members.IDs)],
+			Inconsistent: !ws.Cut.checkingCuts(),
+			GuessedLogs:  ws.Cut.placeholderCopied,
+		})
+		bad.First &^= ws.Step.Kafka.Exempt(a, next)
+	}
 	w.Replicas[n], w.ptrs[n] = *next, &w.Replicas[n]
 	return bad
 }
 
-func (ws *Engine) checkMove(w *State, n int, a kraft.ActionID, old, now *kraft.Replica) checker.Props {
-	w.Reached |= kraft.ReachStep(a, old, now)
-	if ws.Budget.NoInvariants {
-		return 0
+// MoveTo is Move for the action of an outcome.
+func (ws *Engine) MoveTo(w *State, n int, o *step.Outcome) contract.PropSet {
+	w.Reached = w.Reached.Or(o.Reached)
+	switch {
+	case o.Stutter:
+		return contract.PropSet{}
+	case o.HasSent:
+		return ws.Move(w, n, o.Action, &o.Replica, o.Sent)
 	}
-	bad := kraft.CheckStep(a, old, now) &^ ws.Step.Kafka.Exempt(a, now)
-	ws.Queue.Stats.Checked++
-	others := w.ptrs[:len(ws.Members.IDs)]
-	all := ws.Cut.checkingCuts()
-	if !all {
-		w.ghost.NoteStarts(now)
-	} else if kraft.Concerns(old, now) {
-		exposed, chosen := w.ghost.Exposed.End(), w.ghost.Chosen.End()
-		bad |= w.ghost.Observe(ws.Step.Ctx.Quorum(), others, n, old)
-		if w.ghost.Exposed.End() != exposed || w.ghost.Chosen.End() != chosen {
-			for i, r := range others {
-				if i != n {
-					bad |= kraft.CheckOne(r, &w.ghost)
-				}
-			}
-		}
-	}
-	logs := old.Log.End() != now.Log.End() || a == kraft.ActionCrash || a == kraft.ActionHandleFetchResponse || a == kraft.ActionInstallSnapshot
-	snapshots := old.LogStart != now.LogStart || !old.Snapshots.Same(&now.Snapshots)
-	if all && (logs || snapshots || old.HighWatermark != now.HighWatermark || old.Role != now.Role || old.Election != now.Election) {
-		bad |= kraft.CheckOne(now, &w.ghost)
-	}
-	if !ws.Cut.placeholderCopied && (logs || old.HighWatermark != now.HighWatermark) {
-		for i, r := range others {
-			if i != n {
-				bad |= kraft.CheckPair(now, r)
-			}
-		}
-	}
-	return bad
+	return ws.Move(w, n, o.Action, &o.Replica)
 }
 
 // A duplicate of a request may arrive up to this many events after the request was handled, counting the events of

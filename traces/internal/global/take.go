@@ -1,7 +1,7 @@
 package global
 
 import (
-	"github.com/quorate/quorate/checker"
+	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/event"
 	"github.com/quorate/quorate/traces/internal/order"
@@ -31,7 +31,7 @@ func New(members *step.Members, step *step.Verifier, q *order.Queue, b *Budget) 
 // every global state.
 type Failure struct {
 	State *State
-	Bad   checker.Props
+	Bad   contract.PropSet
 	Ways  int
 }
 
@@ -57,7 +57,7 @@ func (ws *Engine) Take(n int) *Failure {
 		var c step.Comparison
 		ws.Step.Apply(&w.View, n, &w.Replicas[n], ws.Queue.NewInc(n), e, &c)
 		if len(ws.Step.Outcomes) == 1 {
-			if bad := ws.commit(w, n, &ws.Step.Outcomes[0], e); bad != 0 {
+			if bad := ws.commit(w, n, &ws.Step.Outcomes[0], e); bad.Any() {
 				return &Failure{State: w, Bad: bad}
 			}
 			return nil
@@ -82,7 +82,7 @@ func (ws *Engine) Take(n int) *Failure {
 			}
 			for i := range ws.Step.Outcomes {
 				to := w.Clone()
-				if bad := ws.commit(to, n, &ws.Step.Outcomes[i], e); bad != 0 {
+				if bad := ws.commit(to, n, &ws.Step.Outcomes[i], e); bad.Any() {
 					dead = &Failure{State: to, Bad: bad}
 					continue
 				}
@@ -156,40 +156,36 @@ func (ws *Engine) sameState(a, b *State) bool {
 			return false
 		}
 	}
-	if a.ghost.ReadFloor != b.ghost.ReadFloor || !a.ghost.Exposed.SameAs(&b.ghost.Exposed) || !a.ghost.ExposedIn.SameAs(&b.ghost.ExposedIn) ||
-		!a.ghost.Chosen.SameAs(&b.ghost.Chosen) || !a.ghost.ChosenIn.SameAs(&b.ghost.ChosenIn) || a.ghost.Starts != b.ghost.Starts {
+	if a.monitor.ReadFloor != b.monitor.ReadFloor || !a.monitor.Exposed.SameAs(&b.monitor.Exposed) || !a.monitor.ExposedIn.SameAs(&b.monitor.ExposedIn) ||
+		!a.monitor.Chosen.SameAs(&b.monitor.Chosen) || !a.monitor.ChosenIn.SameAs(&b.monitor.ChosenIn) || a.monitor.Starts != b.monitor.Starts {
 		return false
 	}
 	return a.Same(&b.Shared)
 }
 
 // commit applies an event's outcome to its global state.
-func (ws *Engine) commit(w *State, n int, o *step.Outcome, e *event.Event) checker.Props {
-	if bad := ws.Walk(w, n, o.Hidden); bad != 0 {
+func (ws *Engine) commit(w *State, n int, o *step.Outcome, e *event.Event) contract.PropSet {
+	if bad := ws.Walk(w, n, o.Hidden); bad.Any() {
 		return bad
 	}
 	if o.Crashed != nil {
-		if bad := ws.Move(w, n, kraft.ActionCrash, o.Crashed); bad != 0 {
+		if bad := ws.Move(w, n, kraft.ActionCrash, o.Crashed); bad.Any() {
 			return bad
 		}
 	}
 	w.OmittedSend[n], w.Reading[n] = o.OmittedSend, o.Read
-	w.Reached |= o.Reached
 	if o.OmittedSend {
 		ws.Step.Tolerate(step.DiedBeforeSending)
 	}
-	var bad checker.Props
 	ws.newInPast = 0
 	var received *step.SentMessage
 	if step.Receives(e) {
 		received = w.Bag[step.IDOf(e.Recv)]
 		if ws.newInPast = received.Past; received.Assumed {
-			w.ghost.NoteStarts(&o.Replica)
+			w.monitor.NoteStarts(&o.Replica)
 		}
 	}
-	if !o.Stutter && !SendsOnly(o.Action) {
-		bad = ws.Move(w, n, o.Action, &o.Replica)
-	}
+	bad := ws.MoveTo(w, n, o)
 	if o.Forgets {
 		ws.Step.Tolerate(step.ResignedForgets)
 		w.Replicas[n].HighWatermark = kraft.Unknown
@@ -242,11 +238,11 @@ func SendsOnly(a kraft.ActionID) bool {
 }
 
 // Walk applies hidden steps of node n to w, and returns the violated properties.
-func (ws *Engine) Walk(w *State, n int, steps []step.Hidden) checker.Props {
+func (ws *Engine) Walk(w *State, n int, steps []step.Hidden) contract.PropSet {
 	for i := range steps {
 		w.Hidden[steps[i].Action]++
-		w.Reached |= steps[i].Reached
-		if bad := ws.Move(w, n, steps[i].Action, &steps[i].After); bad != 0 {
+		w.Reached.First |= steps[i].Reached
+		if bad := ws.Move(w, n, steps[i].Action, &steps[i].After); bad.Any() {
 			return bad
 		}
 		if steps[i].Action == kraft.ActionInstallSnapshot {
@@ -256,7 +252,7 @@ func (ws *Engine) Walk(w *State, n int, steps []step.Hidden) checker.Props {
 			delete(w.Bag, *steps[i].Recv)
 		}
 	}
-	return 0
+	return contract.PropSet{}
 }
 
 // Settle drops data that is no longer needed.
@@ -276,6 +272,6 @@ func (ws *Engine) Condense() {
 		return
 	}
 	for _, w := range ws.List {
-		kraft.Condense(&w.ghost, w.ptrs[:len(ws.Members.IDs)])
+		kraft.Condense(&w.monitor.Ghost, w.ptrs[:len(ws.Members.IDs)])
 	}
 }

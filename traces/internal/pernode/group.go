@@ -3,7 +3,7 @@ package pernode
 import (
 	"slices"
 
-	"github.com/quorate/quorate/checker"
+	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/event"
 	"github.com/quorate/quorate/traces/internal/global"
@@ -402,7 +402,7 @@ func (ss *Engine) ChooseRepresentative() {
 	}
 	if ss.Untraced >= 0 && ss.untracedNode.path == nil {
 		ss.show(ss.global.List[0], s, choice) // the untraced node's steps are not known yet
-	} else if ss.replay(ss.global.List[0], choice) != 0 {
+	} else if ss.replay(ss.global.List[0], choice).Any() {
 		ss.Violates = true
 	} else {
 		ss.show(ss.global.List[0], s, choice)
@@ -410,23 +410,19 @@ func (ss *Engine) ChooseRepresentative() {
 }
 
 // applyMove applies one event, or some hidden steps, to a global state.
-func (ss *Engine) applyMove(w *global.State, n int, hidden []step.Hidden, o *step.Outcome) checker.Props {
-	if bad := ss.global.Walk(w, n, hidden); bad != 0 {
+func (ss *Engine) applyMove(w *global.State, n int, hidden []step.Hidden, o *step.Outcome) contract.PropSet {
+	if bad := ss.global.Walk(w, n, hidden); bad.Any() {
 		return bad
 	}
 	if o == nil {
-		return 0
+		return contract.PropSet{}
 	}
 	if o.Crashed != nil {
-		if bad := ss.global.Move(w, n, kraft.ActionCrash, o.Crashed); bad != 0 {
+		if bad := ss.global.Move(w, n, kraft.ActionCrash, o.Crashed); bad.Any() {
 			return bad
 		}
 	}
-	w.Reached |= o.Reached
-	if o.Stutter || global.SendsOnly(o.Action) {
-		return 0
-	}
-	return ss.global.Move(w, n, o.Action, &o.Replica)
+	return ss.global.MoveTo(w, n, o)
 }
 
 // Sent reports whether some group has the message that node n receives next.

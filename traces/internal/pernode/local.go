@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/quorate/quorate/checker"
+	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/event"
 	"github.com/quorate/quorate/traces/internal/global"
@@ -457,7 +457,7 @@ func (s *reach) maySend(id step.MessageID, q *order.Queue, n int) bool {
 }
 
 // replay applies the moves that led to one state of each node to a global state, and checks the properties.
-func (ss *Engine) replay(w *global.State, choice [kraft.MaxReplicas]*local) checker.Props {
+func (ss *Engine) replay(w *global.State, choice [kraft.MaxReplicas]*local) contract.PropSet {
 	var chains [kraft.MaxReplicas][]*move
 	for n := range ss.members.IDs {
 		for at := choice[n]; at.by != nil; at = at.from {
@@ -485,7 +485,7 @@ func (ss *Engine) show(w *global.State, sc *group, choice [kraft.MaxReplicas]*lo
 }
 
 // applyInOrder applies moves in the order in which they were found.
-func (ss *Engine) applyInOrder(w *global.State, chains [kraft.MaxReplicas][]*move) checker.Props {
+func (ss *Engine) applyInOrder(w *global.State, chains [kraft.MaxReplicas][]*move) contract.PropSet {
 	for {
 		n := -1
 		for i := range chains {
@@ -494,9 +494,9 @@ func (ss *Engine) applyInOrder(w *global.State, chains [kraft.MaxReplicas][]*mov
 			}
 		}
 		if n < 0 {
-			return 0
+			return contract.PropSet{}
 		}
-		if bad := ss.applyMove(w, n, chains[n][0].hidden, chains[n][0].outcome); bad != 0 {
+		if bad := ss.applyMove(w, n, chains[n][0].hidden, chains[n][0].outcome); bad.Any() {
 			return bad
 		}
 		chains[n] = chains[n][1:]

@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/quorate/quorate/checker"
+	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/event"
 	"github.com/quorate/quorate/traces/internal/global"
@@ -288,7 +288,7 @@ func (ss *Engine) CheckUntraced() (first int64) {
 }
 
 // interleave applies the moves of the traced nodes and of the untraced node in a possible order.
-func (ss *Engine) interleave(w *global.State, chains [kraft.MaxReplicas][]*move) checker.Props {
+func (ss *Engine) interleave(w *global.State, chains [kraft.MaxReplicas][]*move) contract.PropSet {
 	s := ss.untracedNode
 	var steps []*reach
 	for at := s.path; at != nil && at.up != nil; at = at.up {
@@ -303,7 +303,7 @@ func (ss *Engine) interleave(w *global.State, chains [kraft.MaxReplicas][]*move)
 			if id := at.step.Recv; id != nil && !sent[*id] {
 				break
 			}
-			if bad := ss.applyMove(w, ss.Untraced, []step.Hidden{at.step}, nil); bad != 0 {
+			if bad := ss.applyMove(w, ss.Untraced, []step.Hidden{at.step}, nil); bad.Any() {
 				return bad
 			}
 			if at.sentEntry != nil {
@@ -317,7 +317,7 @@ func (ss *Engine) interleave(w *global.State, chains [kraft.MaxReplicas][]*move)
 				if m.recv != nil && !sent[*m.recv] {
 					break
 				}
-				if bad := ss.applyMove(w, n, m.hidden, m.outcome); bad != 0 {
+				if bad := ss.applyMove(w, n, m.hidden, m.outcome); bad.Any() {
 					return bad
 				}
 				for _, id := range m.sent {
@@ -332,5 +332,5 @@ func (ss *Engine) interleave(w *global.State, chains [kraft.MaxReplicas][]*move)
 			ss.Unordered = true // the nodes wait for each other
 		}
 	}
-	return 0
+	return contract.PropSet{}
 }

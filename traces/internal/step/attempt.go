@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/quorate/quorate/checker"
+	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/event"
 )
@@ -48,9 +48,9 @@ type Outcome struct {
 	// SentRead is the number of the read that the sent message confirms, and Read that of the read in progress.
 	SentRead, Read int64
 	OmittedSend    bool
-	Forgets        bool          // see ResignedForgets
-	Reached        checker.Props // the properties that the action itself reached
-	Hidden         []Hidden      // before it
+	Forgets        bool             // see ResignedForgets
+	Reached        contract.PropSet // the properties that the action itself reached
+	Hidden         []Hidden         // before it
 }
 
 // Apply adds to v.Outcomes each way in which event e of node n is a step from base. If there is none, c holds the
@@ -299,7 +299,7 @@ func (v *Verifier) attemptWith(w *View, n int, base *kraft.Replica, a kraft.Acti
 		return
 	}
 	c.Taken = true
-	o.Reached = v.Ctx.Reached
+	o.Reached = v.Ctx.ReachedByAction(a, m, args)
 	o.Read = w.Reading[n]
 	if a == kraft.ActionStartRead {
 		o.Read = e.Args.Read

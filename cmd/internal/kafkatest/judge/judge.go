@@ -69,7 +69,7 @@ type Judge struct {
 
 	config   Config
 	quorum   kraft.Quorum
-	ghost    kraft.Ghost
+	monitor  kraft.Monitor
 	replicas []*replica // a node with a new disk is a new replica
 	states   []*kraft.Replica
 	current  []*replica // by node, from 1
@@ -113,7 +113,7 @@ type replica struct {
 // New returns a judge for a cluster in which no node has started.
 func New(c Config) *Judge {
 	j := &Judge{
-		config: c, ghost: kraft.NewLargeGhost(), hashes: map[int64]uint64{}, current: make([]*replica, len(c.Nodes)+1),
+		config: c, monitor: kraft.NewMonitor(), hashes: map[int64]uint64{}, current: make([]*replica, len(c.Nodes)+1),
 		quorum: kraft.Quorum{Voters: kraft.All(c.Voters), Dynamic: true},
 	}
 	for i := range c.Nodes {
@@ -300,44 +300,28 @@ func (j *Judge) take(r *replica, a kraft.ActionID, in *Message, args kraft.Args,
 	if j.config.Record {
 		j.record(r, a, &j.before, in, out)
 	}
-	if bad := j.violated(r, a, &j.before) | kraft.CheckSent(&j.before, &r.Replica, sent); bad != 0 {
-		j.blame(r, a, bad)
-	}
+	j.checkProperties(r, &kraft.Move{Action: a, Old: &j.before, Now: &r.Replica, Sent: sent})
 	return out
 }
 
-// violated returns the properties that a step of r violates.
-func (j *Judge) violated(r *replica, a kraft.ActionID, old *kraft.Replica) contract.Props {
-	now := &r.Replica
-	bad := kraft.CheckStep(a, old, now)
-	if now.Role == kraft.Resigned && r.has(kraft.ResignedForgetsHighWatermark) {
-		bad &^= kraft.MonotonicHighWatermark
+// checkProperties reports the properties that a move of r violates.
+func (j *Judge) checkProperties(r *replica, move *kraft.Move) {
+	bad := j.monitor.Step(move, &kraft.Cut{Quorum: j.quorum, Replicas: j.states})
+	bad.First &^= kraft.VoterSetFromLog // compareVoters checks that one
+	if r.Role == kraft.Resigned && r.has(kraft.ResignedForgetsHighWatermark) {
+		bad.First &^= kraft.MonotonicHighWatermark
 	}
-	if old.Role == now.Role && old.HighWatermark == now.HighWatermark && old.Log.End() == now.Log.End() && old.LogStart == now.LogStart &&
-		a != kraft.ActionFlush && a != kraft.ActionTakeSnapshot {
-		return bad // nothing that the invariants read has changed
+	if bad.Any() {
+		j.blame(r, move.Action, bad)
 	}
-	if kraft.Concerns(old, now) {
-		bad |= j.ghost.Observe(j.quorum, j.states, r.ID.Index(), old)
-	}
-	for _, other := range j.replicas {
-		if other == r || other.Role == kraft.Leader {
-			bad |= kraft.CheckOne(&other.Replica, &j.ghost) &^ kraft.VoterSetFromLog // compareVoters checks that one
-		}
-		if other != r {
-			bad |= kraft.CheckPair(now, &other.Replica)
-		}
-	}
-	return bad
 }
 
 // blame reports violated properties. They are expected once a replica with a wrong voter set has led.
-func (j *Judge) blame(r *replica, a kraft.ActionID, bad contract.Props) {
+func (j *Judge) blame(r *replica, a kraft.ActionID, bad contract.PropSet) {
 	var names, texts []string
-	for i, p := range kraft.Properties {
-		if bad&(1<<i) != 0 {
-			names, texts = append(names, p.Name), append(texts, p.Name+" ("+p.Doc+")")
-		}
+	for i := range bad.All() {
+		p := kraft.AllProperties[i]
+		names, texts = append(names, p.Name), append(texts, p.Name+" ("+p.Doc+")")
 	}
 	i := slices.IndexFunc(j.replicas, func(r *replica) bool { return r.voterBugs.led })
 	if i < 0 {
@@ -346,10 +330,10 @@ func (j *Judge) blame(r *replica, a kraft.ActionID, bad contract.Props) {
 	j.damage = j.replicas[i].voterBugs.hit
 	cause := fmt.Sprintf("node %v led with a wrong voter set", j.replicas[i].key)
 	switch {
-	case bad&kraft.StateMachineSafety != 0:
+	case bad.First&kraft.StateMachineSafety != 0:
 		j.known(r, SplitBrain, "node %v commits records that differ from another node's at the same offsets, because %s", r.key, cause)
 		panic(rejection{})
-	case bad&kraft.CommittedStable != 0:
+	case bad.First&kraft.CommittedStable != 0:
 		j.known(r, LostCommit, "a leader lacks a committed record, because %s", cause)
 	}
 }

@@ -1,0 +1,32 @@
+package composed
+
+import (
+	"testing"
+
+	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/internal/violations"
+	"github.com/quorate/quorate/spec/kraft"
+)
+
+// The properties of voter changes are exempt, because these models have static voters.
+func TestReportsEveryProperty(t *testing.T) {
+	violations.Test(t, func() violations.Checker {
+		s := &System{model: &Model{Model: kraft.Model{Voters: violations.Voters}}}
+		ghost := kraft.NewLargeGhost()
+		return func(move *kraft.Move, replicas []*kraft.Replica) (names []string) {
+			view := contract.View[Process]{N: len(replicas), Actor: move.Now.ID.Index()}
+			view.Old = &Process{Replica: *move.Old}
+			for i, r := range replicas {
+				view.P[i] = &Process{Replica: *r}
+			}
+			bad := inherit(move.Violated()) | s.Observe(&ghost, &view)
+			for _, p := range view.P[:view.N] {
+				bad |= s.CheckOne(p, &ghost) | s.CheckPair(view.P[view.Actor], p)
+			}
+			for i := range (contract.PropSet{First: bad}).All() {
+				names = append(names, Properties[i].Name)
+			}
+			return names
+		}
+	}, "VoterSetFromLog", "OneChange", "QuorumOverlap")
+}

@@ -1,0 +1,88 @@
+package kraft
+
+import "github.com/quorate/quorate/checker/contract"
+
+// Monitor checks every safety property along one run, such as a recorded one. It calls the same four checks as the
+// models do: of a move, of the history, of one replica and of a pair. A copy continues independently.
+type Monitor struct {
+	Ghost
+	// resumedIn is the latest epoch at the time of Resume, until a leader of at least that epoch has a high
+	// watermark. Before that, a message may still carry a high watermark that was exposed before the history began.
+	resumedIn Epoch
+}
+
+// NewMonitor returns a monitor for a run of any length, in which no replica has started.
+func NewMonitor() Monitor { return Monitor{Ghost: NewLargeGhost()} }
+
+// Resume starts the history in the middle of a run, as [Ghost.Resume] does.
+func (m *Monitor) Resume(replicas []*Replica) {
+	m.Ghost.Resume(replicas)
+	for _, r := range replicas {
+		m.resumedIn = max(m.resumedIn, r.Election.Epoch)
+	}
+}
+
+// Cut holds the state of all replicas after a move.
+type Cut struct {
+	Quorum   Quorum
+	Replicas []*Replica
+	// Inconsistent is set if these states may never have existed together. Properties that need the history are
+	// then not checked.
+	Inconsistent bool
+	// GuessedLogs is set if logs hold placeholders for unknown records. Pairs are then not compared.
+	GuessedLogs bool
+}
+
+// Step adds a move to the history, and returns the properties that it or the resulting cut violates.
+func (m *Monitor) Step(move *Move, cut *Cut) contract.PropSet {
+	bad := move.Violated()
+	changed := move.changesOutline()
+	if cut.Inconsistent {
+		m.NoteStarts(move.Now)
+	} else {
+		bad = bad.Or(m.checkHistory(move, cut, changed))
+	}
+	if changed && !cut.GuessedLogs {
+		for _, other := range cut.Replicas {
+			if other != move.Now {
+				bad = bad.Or(ViolatedByPair(move.Now, other))
+			}
+		}
+	}
+	return bad
+}
+
+// checkHistory updates the history, and checks each replica whose verdict may have changed.
+func (m *Monitor) checkHistory(move *Move, cut *Cut, changed bool) (bad contract.PropSet) {
+	now := move.Now
+	grew := false
+	if Concerns(move.Old, now) {
+		exposed, chosen := m.Exposed.End(), m.Chosen.End()
+		bad = m.Violated(cut.Quorum, cut.Replicas, move.Old, now)
+		m.Note(cut.Quorum, cut.Replicas, move.Old, now)
+		grew = m.Exposed.End() != exposed || m.Chosen.End() != chosen
+	}
+	for _, r := range cut.Replicas {
+		if grew || changed && r == now {
+			bad = bad.Or(ViolatedBy(r, &m.Ghost))
+		}
+	}
+	if now.Role == Leader && now.HighWatermark > 0 && now.Election.Epoch >= m.resumedIn {
+		m.resumedIn = 0
+	}
+	bad.More &^= HighWatermarkExposed.If(m.resumedIn > 0)
+	return bad
+}
+
+// changesOutline reports whether the move may have changed a field that invariants read (see outline).
+func (m *Move) changesOutline() bool {
+	switch m.Action {
+	case ActionCrash, ActionHandleFetchResponse, ActionInstallSnapshot:
+		return true // they can replace records without moving the log's end
+	}
+	old, now := m.Old, m.Now
+	log := old.Log.End() != now.Log.End() || old.HighWatermark != now.HighWatermark || old.Voters != now.Voters
+	snapshots := old.LogStart != now.LogStart || !old.Snapshots.Same(&now.Snapshots)
+	election := old.Role != now.Role || old.Election != now.Election
+	return log || snapshots || election
+}
