@@ -16,6 +16,8 @@
 // [LogModel] and [RegisterModel] are the same specifications as porcupine models. They are used for small
 // histories, for pictures, and as the oracle for Check in the tests.
 //
+// [CheckRegister] ignores offsets, and has porcupine check a history of any length in pieces.
+//
 // [CheckObject] decides histories of other objects by search, key by key: [KeyValue],
 // [ClusterID], and [Registry], part by part.
 //

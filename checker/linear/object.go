@@ -139,7 +139,9 @@ func CheckObject(ops []ObjectOp, o Object, l Limits) (res Result, err error) {
 	}
 	slices.Sort(ends)
 	ends = slices.Compact(ends)
-	end := firstReturn(ends, model, o.hints(), l, func(end int64) []porcupine.Operation { return objectOperations(ops, end) })
+	end := firstReturn(ends, func(end int64) (Verdict, string) {
+		return findOrder(model, o.hints(), objectOperations(ops, end), l)
+	})
 	v := &Violation{Earlier: -1, Later: -1}
 	for i := range ops {
 		if ops[i].Outcome == Known && ops[i].Return == end {

@@ -95,6 +95,8 @@ func RegisterOperations(ops []RegisterOp, until int64) []porcupine.Operation {
 
 // CheckRegister decides by search whether a history of registers is linearizable. If the history exceeds the limit,
 // it checks a prefix and sets Reason. A violation in the prefix is reported; otherwise the verdict is Undecided.
+//
+// If no value is written twice, porcupine checks the history in pieces, and the limit may be as high as the length.
 func CheckRegister(ops []RegisterOp, l Limits, name func(uint64) string) Result {
 	var res Result
 	model := RegisterModel(name)
@@ -124,7 +126,7 @@ func CheckRegister(ops []RegisterOp, l Limits, name func(uint64) string) Result 
 	}
 	part := RegisterOperations(ops, end)
 	res.Searched = len(part)
-	res.Verdict, res.Reason = findOrder(model, registerHints, part, l)
+	res.Verdict, res.Reason = searchRegisters(model, part, l)
 	switch {
 	case res.Verdict == Linearizable && more:
 		res.Verdict = Undecided
@@ -149,7 +151,9 @@ var registerHints = hints{
 // registerViolation finds the first return with which the history stops being
 // linearizable.
 func registerViolation(ops []RegisterOp, model porcupine.Model, ends []int64, l Limits) *Violation {
-	end := firstReturn(ends, model, registerHints, l, func(end int64) []porcupine.Operation { return RegisterOperations(ops, end) })
+	end := firstReturn(ends, func(end int64) (Verdict, string) {
+		return searchRegisters(model, RegisterOperations(ops, end), l)
+	})
 	v := &Violation{Earlier: -1, Later: -1}
 	for i := range ops {
 		if ops[i].Outcome == Known && ops[i].Return == end {
@@ -168,10 +172,10 @@ func registerViolation(ops []RegisterOp, model porcupine.Model, ends []int64, l 
 }
 
 // firstReturn returns the earliest of the ascending return times at which a history stops being linearizable. upTo
-// returns the operations up to a given time.
-func firstReturn(ends []int64, model porcupine.Model, in hints, l Limits, upTo func(end int64) []porcupine.Operation) int64 {
+// decides the history up to a given time.
+func firstReturn(ends []int64, upTo func(end int64) (Verdict, string)) int64 {
 	n := sort.Search(len(ends), func(i int) bool {
-		v, _ := findOrder(model, in, upTo(ends[i]), l)
+		v, _ := upTo(ends[i])
 		return v == NotLinearizable
 	})
 	return ends[min(n, len(ends)-1)]

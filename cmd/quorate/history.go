@@ -48,7 +48,7 @@ and each independent part of a registry is checked separately.
 
 The history of a log is checked twice. The first check orders the operations by their
 offsets; it is exact, and decides the verdict. The second ignores offsets, and treats the
-last record as a register. It is a cross-check, and covers only a prefix of a long history.
+last record as a register. In this cross-check, porcupine judges the whole history, in pieces.
 
 The final committed log is read from committed.ndjson(.zst) next to the history. Without
 that file, a lost acknowledged append is detected only if a client read the log without
@@ -85,10 +85,10 @@ cross-check does not cause 3: the column register then shows how many operations
 	f.BoolVar(&asJSON, "json", false, "print a line of JSON for each run")
 	f.StringVar(&c.pictures, "picture", "", "directory in which to write an HTML timeline of each run that is not linearizable")
 	f.StringVar(&c.initial, "initial", "", "the initial value of each register or key, for histories of a key-value store (default: absent)")
-	f.IntVar(&c.limits.Ops, "register-ops", 500, "maximum number of operations in the register cross-check")
+	f.IntVar(&c.limits.Ops, "register-ops", 0, "maximum number of operations in the register cross-check (default: all)")
 	f.DurationVar(&c.objects.Time, "object-time", 30*time.Second, "time limit for checking a history of objects")
 	f.IntVar(&c.objects.Orders, "object-orders", 500_000, "maximum number of partial orders cached while checking a history of objects, about 150 bytes each")
-	f.DurationVar(&c.limits.Time, "register-time", 0, "time limit for the register cross-check of each run (default 1s)")
+	f.DurationVar(&c.limits.Time, "register-time", 0, "time limit for the register cross-check of each run (default 1m)")
 	return cmd
 }
 

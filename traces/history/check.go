@@ -16,8 +16,7 @@ type Options struct {
 	// Dense is set if every offset beyond the given log belongs to a client in the history. Otherwise an offset
 	// without an append may hold a control record.
 	Dense bool
-	// Register bounds the search for a linearization of the register. The defaults are 500 operations and 1 second.
-	// The search's memory grows with the number of clients and with time.
+	// Register bounds porcupine's check of the register. By default it covers all operations, within a minute.
 	Register linear.Limits
 	// Picture, if not empty, is the path of an HTML page to write if the history is not linearizable.
 	Picture string
@@ -32,8 +31,8 @@ type Report struct {
 	Why string
 	// Log is the result of checking offsets and values against the log.
 	Log linear.Result
-	// Register is the result of searching for a linearization of the register, ignoring offsets. It is an
-	// independent check of a part of the history, and is undecided if it exceeds its limits.
+	// Register is porcupine's verdict on the last record as a register, ignoring offsets. It is independent of Log,
+	// and is undecided if it exceeds its limits.
 	Register linear.Result
 	Stats    Stats
 }
@@ -69,8 +68,8 @@ func Check(h *History, log []Record, opt Options) (*Report, error) {
 		return nil, fmt.Errorf("history %q: %w", h.Run, err)
 	}
 	limits := opt.Register
-	limits.Ops = cmp.Or(limits.Ops, 500)
-	limits.Time = cmp.Or(limits.Time, time.Second)
+	limits.Ops = cmp.Or(limits.Ops, len(registers))
+	limits.Time = cmp.Or(limits.Time, time.Minute)
 	r.Register = linear.CheckRegister(registers, limits, ids.name)
 
 	if err := r.decide(); err != nil {
