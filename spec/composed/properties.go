@@ -15,7 +15,7 @@ const safety = 18
 // appended lists the numbers of KRaft's other safety properties, which come last here. Those of voter changes are
 // left out, because these models have static voters.
 var appended = func() (numbers []int) {
-	omitted := contract.Below(safety).Or(contract.PropSet{First: kraft.MembershipProperties})
+	omitted := contract.PropSet{First: (1<<safety - 1) | kraft.MembershipProperties}
 	for i, p := range kraft.AllProperties {
 		if p.Kind != contract.Sometimes && !omitted.Has(i) {
 			numbers = append(numbers, i)
@@ -38,7 +38,7 @@ func withInherited(own ...contract.Property) []contract.Property {
 
 // inherit converts a set of KRaft's safety properties to the bits of this package.
 func inherit(set contract.PropSet) contract.Props {
-	bits := set.And(contract.Below(safety)).First
+	bits := set.First & (1<<safety - 1)
 	for at, i := range appended {
 		if set.Has(i) {
 			bits |= 1 << (len(Properties) - len(appended) + at)
