@@ -20,7 +20,7 @@ type size struct{ models, deep, properties, mutations int }
 // sizes pins the size of each concern, so that a lost model or property is detected.
 var sizes = map[string]size{
 	"election":   {models: 12, deep: 6, properties: 17, mutations: 7},
-	"commit":     {models: 38, deep: 7, properties: 17, mutations: 20},
+	"commit":     {models: 38, deep: 7, properties: 19, mutations: 20},
 	"bootstrap":  {models: 16, deep: 2, properties: 47, mutations: 37},
 	"snapshot":   {models: 14, deep: 1, properties: 18, mutations: 12},
 	"cluster-id": {models: 16, deep: 1, properties: 51, mutations: 35},
