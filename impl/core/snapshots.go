@@ -36,6 +36,19 @@ func (r *Replica) MayTakeSnapshot(id SnapshotID) error {
 	return nil
 }
 
+// HoldsSnapshot reports whether the replica stores a snapshot.
+func (r *Replica) HoldsSnapshot(id SnapshotID) bool { return r.log.holds(id) }
+
+// ResizeSnapshot sets the size of a stored snapshot whose file was rewritten. No byte of the former file may have
+// been sent in this epoch.
+func (r *Replica) ResizeSnapshot(s Snapshot) {
+	for i, held := range r.log.snapshots {
+		if held.ID == s.ID {
+			r.log.snapshots[i] = s
+		}
+	}
+}
+
 // takeSnapshots registers the snapshots that the state machine has written. A snapshot that was begun before this
 // replica became leader waits until the high watermark is known again.
 func (r *Replica) takeSnapshots() {

@@ -153,6 +153,10 @@ type Config struct {
 	// PrepareSnapshot, if not nil, is called with a verified snapshot from the leader, before the node installs it.
 	// After an error the node fetches a snapshot again. The context ends when the node stops.
 	PrepareSnapshot func(context.Context, SnapshotReader) error
+	// CompleteSnapshot, if not nil, lets a machine with its own storage leave its state out of its snapshots. A leader
+	// calls it before it first sends a snapshot, concurrently with the machine's methods. The records from write
+	// replace those of the snapshot; write is nil if they are complete already. After an error it is called again.
+	CompleteSnapshot func(SnapshotReader) (write func(SnapshotWriter) error, err error)
 	// RetrySnapshots makes the node retry after a failure to take or write a snapshot, instead of stopping.
 	RetrySnapshots bool
 	// ApplyAtStart makes the node apply the records that it knew to be committed, without waiting for a leader.

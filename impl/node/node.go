@@ -48,11 +48,12 @@ type Node struct {
 
 	idleConns      connPool
 	cause          atomic.Pointer[leaderless.Cause] // the result of the last leader probe
-	unprepared     atomic.Pointer[error]            // the last error of Config.PrepareSnapshot, until a call succeeds
-	removed        atomic.Bool                      // this process has seen its removal from the voter set
-	votesAt        *core.Offset                     // offset of the latest voter set, if this node is in it; owned by the loop
-	loggedVoters   string                           // the voters in the last log message; owned by the loop
-	changeLoggedAt atomic.Int64                     // when a rejected voter change was last logged, in Unix nanoseconds
+	completer      *completer
+	unprepared     atomic.Pointer[error] // the last error of Config.PrepareSnapshot, until a call succeeds
+	removed        atomic.Bool           // this process has seen its removal from the voter set
+	votesAt        *core.Offset          // offset of the latest voter set, if this node is in it; owned by the loop
+	loggedVoters   string                // the voters in the last log message; owned by the loop
+	changeLoggedAt atomic.Int64          // when a rejected voter change was last logged, in Unix nanoseconds
 }
 
 // State is the observable state of a node.

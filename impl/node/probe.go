@@ -25,7 +25,7 @@ import (
 // Trouble explains why the node has no leader, why it does not catch up with its leader or, at a
 // leader, that there may be another. It also reports a failed snapshot. It is empty if all is well or the cause is not known yet.
 func (n *Node) Trouble() string {
-	return cmp.Or(n.leaderTrouble(), n.loop.Stalls().Text, n.applier.trouble(), n.prepareTrouble())
+	return cmp.Or(n.leaderTrouble(), n.loop.Stalls().Text, n.applier.trouble(), n.prepareTrouble(), n.completer.trouble())
 }
 
 func (n *Node) leaderTrouble() string {

@@ -185,6 +185,16 @@ func (a *applier) freezeSnapshot(id snapshot.ID, timestamp int64, voters *core.V
 	if err != nil {
 		return 0, err
 	}
+	records, err := a.fill(w, write)
+	if err != nil {
+		return 0, err
+	}
+	a.snapshotRecords.Store(records)
+	return w.Size(), nil
+}
+
+// fill lets the machine write a snapshot, and then makes the file durable or deletes it.
+func (a *applier) fill(w *snapshot.Writer, write func(SnapshotWriter) error) (records int64, err error) {
 	a.wrote.Store(new(time.Now()))
 	counted := &stoppable{w: w, n: a.n}
 	err = a.call(func() error { return write(counted) })
@@ -198,8 +208,7 @@ func (a *applier) freezeSnapshot(id snapshot.ID, timestamp int64, voters *core.V
 	if err := w.Freeze(); err != nil {
 		return 0, errors.Join(err, w.Abort())
 	}
-	a.snapshotRecords.Store(counted.records)
-	return w.Size(), nil
+	return counted.records, nil
 }
 
 // stoppable is a snapshot writer that fails once the node stops, because shutdown waits for the write.

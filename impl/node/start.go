@@ -55,6 +55,7 @@ func Start(cfg Config) (*Node, error) {
 		}
 	}
 	n.applier.goroutines.Go(n.applier.run)
+	n.applier.goroutines.Go(n.completer.run)
 	n.group.Go(n.cleaner)
 	n.group.Go(n.joiner)
 	n.group.Go(n.announce)
@@ -156,10 +157,12 @@ func (n *Node) open() (err error) {
 			n.group.Log().Warn("this node cannot announce its address: set advertised.listeners", "node", int(n.cfg.ID), "error", err)
 		}
 	}
+	n.completer = newCompleter(n)
 	cfg := loop.Config{
 		Core: n.coreCfg, Incarnation: n.incarnation, Start: n.start, Driver: n.storage, Dir: n.cfg.Dir, LogDir: n.logDir(),
 		Codec: n.codec, Dialer: &n.dialer, Addresses: &n.addresses, Recording: recording, Discover: n.cfg.Discover,
 		UseVoters: n.useVoters, CheckVoter: n.probeVoter, PrepareSnapshot: n.prepareSnapshot,
+		Incomplete: n.completer.wanted,
 	}
 	if observer := n.cfg.Observer; observer != nil {
 		cfg.Stepped = func(began, ended time.Time) { observer.Stepped(began, ended, n.State()) }

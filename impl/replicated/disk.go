@@ -2,6 +2,7 @@ package replicated
 
 import (
 	"bufio"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -37,9 +38,9 @@ type DiskMachine interface {
 	Sync(keep int64) error
 }
 
-// The snapshots of such a node are checkpoints, which hold only the sessions. A node that needs another's state, or
-// is restored from a backup, first stages a copy of it in stateDir. It accepts the leader's checkpoint only after
-// that, so a voter never discards log without having the state.
+// The snapshots of such a node are checkpoints, which hold only the sessions. When another node fetches one, the
+// leader completes it with the machine's current state. That state may be ahead of the checkpoint, as after a restart.
+// A backup has the state in a separate file, which a restore stages in stateDir.
 
 // stateDir holds staged states, in a node's directory and in a backup. Each is a file in the format of a snapshot. Its
 // end offset is the machine's index, and its timestamp the offset from which it has all results.
@@ -54,7 +55,7 @@ const (
 	stagedRecordSize   = 256 << 10
 )
 
-// checkpoints suspends checkpoints, so that the log stays complete while the state is copied.
+// checkpoints suspends checkpoints, so that the log stays complete during a backup.
 type checkpoints struct {
 	holds  atomic.Int32
 	behind int64 // bytes applied since the last one, which limit a suspension; only the machine's goroutine uses it
@@ -77,12 +78,14 @@ func (n *Node) checkpoint() (func(emit func([]byte) error) error, error) {
 	return n.machine.Checkpoint(), nil
 }
 
-// resultsFrom returns the offset from which the machine must keep results: a restart replays the log from there.
+// resultsFrom returns the offset from which a backup needs results: a restore replays the log from there.
 func (n *Node) resultsFrom() int64 { return max(0, int64(n.node.State().Snapshot.End)) }
 
 // syncMachine makes the machine durable, and deletes the staged states that it has reached.
 func (n *Node) syncMachine() (index int64, err error) {
-	if index, err = n.machine.Sync(n.resultsFrom()); err != nil {
+	// Another node may fetch any checkpoint in the log, and then needs the results from there on.
+	index, err = n.machine.Sync(int64(n.node.State().LogStart))
+	if err != nil {
 		return 0, err
 	}
 	fsys, dir := fileSystem(&n.cfg), path.Join(n.cfg.Dir, stateDir)
@@ -97,30 +100,65 @@ func (n *Node) syncMachine() (index int64, err error) {
 	return index, err
 }
 
-// loadOnDisk implements Load for a machine on disk. It restores the machine only if that is behind the snapshot.
-func (n *Node) loadOnDisk(r node.SnapshotReader, records func(func([]byte) error) error) error {
-	need, isCheckpoint, err := readCheckpoint(r)
+// completeCheckpoint implements [node.Config].CompleteSnapshot.
+func (n *Node) completeCheckpoint(r node.SnapshotReader) (func(node.SnapshotWriter) error, error) {
+	header, err := readHeader(r)
+	if err != nil || header.HasState {
+		return nil, err
+	}
+	return func(w node.SnapshotWriter) error {
+		return n.machine.Complete(r.Records, func(record []byte) error { return w.Append([][]byte{record}) })
+	}, nil
+}
+
+// prepareSnapshot refuses a snapshot from the leader that this node could not load.
+func (n *Node) prepareSnapshot(ctx context.Context, r node.SnapshotReader) error {
+	<-n.started
+	header, err := readHeader(r)
 	switch {
 	case err != nil:
 		return err
-	case !isCheckpoint && n.machine.Index() < r.ID().End: // written before the machine was on disk
-		return n.machine.Load(records)
-	case isCheckpoint && n.machine.Index() < need:
+	case header.OnDisk && !n.machine.OnDisk():
+		return errors.New("the leader has a DiskMachine, and this node has not")
+	case !header.HasState:
+		return n.stageFromLeader(ctx, r, header.Need)
+	}
+	return nil
+}
+
+// loadOnDisk implements Load for a machine on disk. It restores the machine only if that is behind the snapshot.
+func (n *Node) loadOnDisk(r node.SnapshotReader, records func(func([]byte) error) error) error {
+	header, err := readHeader(r)
+	if err != nil {
+		return err
+	}
+	need := header.Need
+	if !header.OnDisk { // written before the machine was on disk
+		need = r.ID().End
+	}
+	// A backup's own state comes first. If its checkpoint was completed meanwhile, that may be ahead of its log.
+	if header.OnDisk && n.machine.Index() < need {
 		if err := n.restoreStaged(need, r.ID().End); err != nil {
 			return err
 		}
 	}
-	return n.machine.LoadSessions(records)
+	switch {
+	case n.machine.Index() >= need:
+		return n.machine.LoadSessions(records)
+	case header.HasState:
+		return n.machine.Load(records)
+	}
+	return fmt.Errorf("the state machine is at index %d, but the log needs it to have index %d: "+
+		"its storage is lost, out of date, or not durable after Sync. "+
+		"Mount that storage, or Remove this node and Join with an empty directory and an empty machine",
+		n.machine.Index(), need)
 }
 
+// restoreStaged restores the machine from a staged state that suits a checkpoint, if there is one.
 func (n *Node) restoreStaged(need, end int64) error {
 	staged, err := n.openStaged(need, end)
-	if err != nil {
-		return err
-	}
 	if staged == nil {
-		return fmt.Errorf("the state machine is at index %d, but the log needs it to have index %d: its storage is lost, out of date, or not durable after Sync. "+
-			"Mount that storage, or Remove this node and Join with an empty directory and an empty machine", n.machine.Index(), need)
+		return err
 	}
 	defer staged.Close()
 	if err := n.machine.Import(staged.ID().End, n.untilStopped(staged)); err != nil {
@@ -130,16 +168,17 @@ func (n *Node) restoreStaged(need, end int64) error {
 	return err
 }
 
-// readCheckpoint returns the index that a machine needs for a snapshot, if that is a checkpoint.
-func readCheckpoint(r node.SnapshotReader) (need int64, ok bool, err error) {
-	err = r.Records(func(header []byte) error {
-		need, ok = session.ParseCheckpoint(header)
+// readHeader reads the first record of a snapshot.
+func readHeader(r node.SnapshotReader) (header session.SnapshotHeader, err error) {
+	var first []byte
+	err = r.Records(func(record []byte) error {
+		first = slices.Clone(record)
 		return io.EOF
 	})
-	if errors.Is(err, io.EOF) {
-		err = nil
+	if err != nil && !errors.Is(err, io.EOF) {
+		return header, err
 	}
-	return need, ok, err
+	return session.ParseSnapshotHeader(first)
 }
 
 func listStaged(fsys fs.FS, dir string) ([]snapshot.ID, error) {

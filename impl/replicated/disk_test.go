@@ -6,10 +6,12 @@ import (
 	"errors"
 	"io"
 	"maps"
+	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -120,6 +122,10 @@ func TestDiskMachineResumes(t *testing.T) {
 		if i < 3 {
 			require.NoError(t, n.Snapshot(ctx))
 		}
+		if i == 1 { // results are kept until the log is trimmed
+			require.Eventually(t, func() bool { return len(snapshotSizes(n)) == 1 }, time.Minute, time.Millisecond)
+			must(n.Query(ctx, nil))
+		}
 	}
 	require.NoError(t, n.Close())
 	require.Zero(t, d.exports, "the state was copied to trim the log")
@@ -206,6 +212,62 @@ func TestDiskMachineIsCopied(t *testing.T) {
 	refused(t, replicated.Config{Restore: backup, Machine: d[2]}, "already has index")
 	refused(t, replicated.Config{Restore: first.cfg.Dir, Machine: d[2]}, "but the log in")
 	require.Equal(t, "109", string(must(open(t, replicated.Config{Restore: third.cfg.Dir, Machine: d[2]}).Apply(ctx, []byte("1")))))
+}
+
+// snapshotSizes returns the sizes of a node's snapshot files.
+func snapshotSizes(n *member) (sizes []int64) {
+	for _, name := range must(filepath.Glob(filepath.Join(n.cfg.Dir, "*", "0*.checkpoint"))) {
+		if info, err := os.Stat(name); err == nil {
+			sizes = append(sizes, info.Size())
+		}
+	}
+	return sizes
+}
+
+// busyDatabase cannot be copied until it is free.
+type busyDatabase struct {
+	*database
+	free atomic.Bool
+}
+
+func (d *busyDatabase) Snapshot() (func(io.Writer) error, error) {
+	if !d.free.Load() {
+		return nil, errors.New("the database is busy")
+	}
+	return d.database.Snapshot()
+}
+
+// A node waits while the leader cannot complete its checkpoint. By then, that is no longer the latest one.
+func TestCheckpointIsCompletedLate(t *testing.T) {
+	t.Parallel()
+	ctx, d := testContext(t), &busyDatabase{database: newDatabase()}
+	d.now.Padding = strings.Repeat("x", 1<<20)
+	first := open(t, replicated.Config{Bootstrap: true, Machine: d})
+	second := open(t, replicated.Config{ID: 1, Join: []string{first.cfg.Addr}, Observer: true, Machine: newDatabase()})
+	require.NoError(t, second.Close())
+	trim(t, first)
+	must(first.Apply(ctx, []byte("5")))
+
+	second = reopen(t, second.cfg, newDatabase())
+	awaitTrouble(t, first, "the database is busy")
+	for range 3 {
+		must(first.Apply(ctx, []byte("1")))
+		require.NoError(t, first.Snapshot(ctx))
+	}
+	d.free.Store(true)
+	require.Equal(t, "8", string(must(second.Query(ctx, nil))))
+
+	// The snapshot has the state, so a crash may undo Restore.
+	require.NoError(t, second.Close())
+	second = reopen(t, second.cfg, newDatabase())
+	require.Equal(t, "8", string(must(second.Query(ctx, nil))))
+
+	// The leader deletes its copy with the log.
+	trim(t, first)
+	require.Eventually(t, func() bool {
+		sizes := snapshotSizes(first)
+		return len(sizes) == 1 && sizes[0] < 1<<20
+	}, time.Minute, time.Millisecond)
 }
 
 // A cluster whose machine was in memory continues with an empty DiskMachine.

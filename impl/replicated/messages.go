@@ -27,7 +27,7 @@ const (
 	kindCost                     // the response is the cost of a command in nanoseconds, after the others in the call
 	kindTrip                     // kindRead, but never batched with commands
 	kindApplied                  // kindRead that waits for the leader's machine
-	kindExport                   // for any node; an exportRequest in JSON, whose response is a chunk
+	kindExport                   // served only by version 9e644c3d; an exportRequest in JSON, whose response is a chunk
 )
 
 // Response kinds. Except for kindOK, the body is an error text.

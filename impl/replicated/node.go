@@ -65,8 +65,7 @@ type Node struct {
 	mu            sync.Mutex
 	leadership    context.Context // guarded by mu
 	endLeadership context.CancelFunc
-	exports       map[uint64]*export // guarded by mu
-	term          term               // guarded by mu
+	term          term // guarded by mu
 }
 
 func (n *Node) key() core.ReplicaKey {

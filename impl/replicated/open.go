@@ -43,7 +43,7 @@ func open(ctx context.Context, cfg Config) (*Node, error) {
 	n := &Node{cfg: cfg.node(), observer: cfg.Observer, machine: session.New(cfg.Machine), started: make(chan struct{}), done: make(chan struct{})}
 	n.session.opening, n.window = make(chan struct{}, 1), flow.NewWindow()
 	n.leadership, n.endLeadership = context.WithCancel(context.Background())
-	n.cfg.Machine, n.cfg.OnCall, n.cfg.PrepareSnapshot, n.exports = machine{n}, n.onCall, n.prepareSnapshot, map[uint64]*export{}
+	n.cfg.Machine, n.cfg.OnCall, n.cfg.PrepareSnapshot = machine{n}, n.onCall, n.prepareSnapshot
 	if err := n.cfg.Core.CheckTimes(); err != nil {
 		return nil, err
 	}
@@ -102,6 +102,7 @@ func (n *Node) start(ctx context.Context, cfg *Config, d *directory) (err error)
 		if n.machine, err = session.NewOnDisk(disk); err != nil {
 			return err
 		}
+		n.cfg.CompleteSnapshot = n.completeCheckpoint
 	}
 	if d.isNew {
 		if err := cfg.checkMachine(&n.cfg, n.machine.Index()); err != nil {

@@ -57,7 +57,7 @@ func (n *Node) onCall(ctx context.Context, call []byte) []byte {
 	return encode(responses)
 }
 
-// serve makes one attempt at a request. Except for kindProgress and kindExport, it succeeds only at the leader.
+// serve makes one attempt at a request. Except for kindProgress, it succeeds only at the leader.
 func (n *Node) serve(ctx context.Context, q message) message {
 	var offset int64
 	var err error
@@ -79,12 +79,6 @@ func (n *Node) serve(ctx context.Context, q message) message {
 			return failure(kindRefused, "the request is malformed")
 		}
 		return n.serveChange(ctx, q.kind, c)
-	case kindExport:
-		var e exportRequest
-		if json.Unmarshal(q.body, &e) != nil {
-			return failure(kindRefused, "the request is malformed")
-		}
-		return n.serveExport(ctx, e)
 	case kindProgress:
 		body, _ := json.Marshal(n.progress()) // strings and numbers cannot fail
 		return message{kindOK, body}

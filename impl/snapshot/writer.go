@@ -41,8 +41,8 @@ func Create(fsys fs.FS, dir string, id ID, lastTimestamp int64, voters ...log.Co
 	return Replace(fsys, dir, id, lastTimestamp, voters...)
 }
 
-// Replace is like Create, but Freeze replaces any existing snapshot with the same id. It is meant for formatting,
-// which is repeated after a crash. No process may have the old snapshot open.
+// Replace is like Create, but Freeze replaces any existing snapshot with the same id. A reader that has the old
+// snapshot open continues to read that.
 func Replace(fsys fs.FS, dir string, id ID, lastTimestamp int64, voters ...log.ControlRecord) (*Writer, error) {
 	if err := id.check(); err != nil {
 		return nil, err

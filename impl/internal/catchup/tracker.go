@@ -132,6 +132,8 @@ func (t *Tracker) Response(now core.Ticks, to core.ReplicaID, m *core.Message) {
 		if r.needs = core.Offset(r.requested.at); m.Kind == core.FetchSnapshot {
 			r.needs = m.SnapshotID.End
 		}
+	case m.Kind == core.FetchSnapshot: // an empty chunk: the replica waits while the leader completes the snapshot
+		r.needs, r.progress = m.SnapshotID.End, now
 	case m.Window > 0 && int64(m.Offset) < r.requested.at: // the response to an old fetch
 	case m.SnapshotID != core.NoSnapshot:
 		if r.needs != m.SnapshotID.End {

@@ -208,7 +208,7 @@ func (ws *Engine) commit(w *State, n int, o *step.Outcome, e *event.Event) contr
 			l.Unread = received.Unread
 		}
 		w.Bag[id] = l
-		if o.Action == kraft.ActionHandleFetchSnapshotRequest && s[0].Size > 0 {
+		if o.Action == kraft.ActionHandleFetchSnapshotRequest && s[0].Size > 0 && s[0].Bytes > 0 {
 			w.Sizes[step.SizeOf{Node: n, Inc: e.Inc, Name: s[0].Snapshot}] = s[0].Size
 		}
 	}

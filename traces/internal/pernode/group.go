@@ -333,7 +333,7 @@ func (ss *Engine) applyEffect(s *group, n int, e *event.Event, t *sharedEffect) 
 	if t.sent != nil {
 		m := &step.Sends(e)[0]
 		s.Bag[step.IDOf(m)] = t.sent
-		if m.Kind == event.FetchSnapshot && m.Response && m.Size > 0 && m.Error == 0 {
+		if m.Kind == event.FetchSnapshot && m.Response && m.Size > 0 && m.Bytes > 0 && m.Error == 0 {
 			s.Sizes[step.SizeOf{Node: n, Inc: e.Inc, Name: m.Snapshot}] = m.Size
 		}
 	}

@@ -122,7 +122,8 @@ func (v *Verifier) interrupted(base *kraft.Replica, e *event.Event) []Hidden {
 	return slices.Clip(steps)
 }
 
-// sameSize compares the snapshot size in a response with the one that the process reported before.
+// sameSize compares the snapshot size in a response with the one that the process reported before. The size is
+// fixed from the first chunk with bytes. Until then, a leader may still complete the snapshot.
 func sameSize(c *Comparison, w *View, n int, e *event.Event, m *event.Message) {
 	if size, said := w.Sizes[SizeOf{n, e.Inc, m.Snapshot}]; said && size != m.Size {
 		Same(c, "send.size", size, m.Size)

@@ -60,6 +60,8 @@ type Config struct {
 	CheckVoter func(core.Voter) (v core.Voter, refused core.ErrorCode, why string)
 	// PrepareSnapshot is called with a verified snapshot, outside the loop. An error discards the snapshot.
 	PrepareSnapshot func(core.SnapshotID) error
+	// Incomplete, if not nil, receives the snapshots that replicas wait for. Each is sent only after [Loop.Completed].
+	Incomplete chan<- core.SnapshotID
 	// Stepped, if not nil, is called after each step.
 	Stepped func(began, ended time.Time)
 }

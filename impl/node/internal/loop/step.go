@@ -32,6 +32,8 @@ type stepper struct {
 	voterSet *core.VoterSet   // as last passed to UseVoters
 	followed *core.ReplicaID  // the first leader followed while the cluster id is unknown
 
+	complete map[core.SnapshotID]bool // the snapshots that may be sent, with Config.Incomplete
+
 	// Operations of clients.
 	client  core.ClientID
 	waiting map[core.ClientID][]*Op
@@ -159,6 +161,7 @@ func (l *stepper) step(in *input) error {
 			l.cfg.Driver.Locate(m)
 			l.catchUp.Request(now, in.Conn, m)
 			m.MaxBytes = a.on.ResponseLimit(m.MaxBytes)
+			l.withholdIncomplete(m)
 			a.has = position{m.From.ID, m.Offset, m.LastEpoch, m.HighWatermark}
 		}
 	case core.InputDisconnected:

@@ -1,6 +1,7 @@
 package session
 
 import (
+	"errors"
 	"fmt"
 	"io"
 )
@@ -76,18 +77,32 @@ func (m *Machine) MayCheckpoint() bool { return m.last >= 0 }
 
 // Checkpoint is Snapshot without the wrapped machine's state. Sync must have succeeded since the last Apply.
 func (m *Machine) Checkpoint() func(emit func(record []byte) error) error {
-	parts := m.parts(appendNumbers([]byte{headerPart}, checkpointVersion, uint64(m.evicted), uint64(m.last)))
+	parts := m.parts(SnapshotHeader{OnDisk: true, Need: m.last, evicted: m.evicted}.record())
 	return func(emit func([]byte) error) error { return emitAll(parts, emit) }
 }
 
-// ParseCheckpoint returns the index that a machine needs for a checkpoint, given its first record. ok is false for
-// any other snapshot.
-func ParseCheckpoint(header []byte) (index int64, ok bool) {
-	var version, evicted, last uint64
-	if len(header) > 0 && header[0] == headerPart {
-		_, ok = readNumbers(header[1:], &version, &evicted, &last)
+// Complete emits the records of a checkpoint together with the machine's current state, as a snapshot for Load. The
+// machine must still have the results since the checkpoint. It may overlap with any method.
+func (m *Machine) Complete(checkpoint func(yield func(record []byte) error) error, emit func([]byte) error) error {
+	err := checkpoint(func(record []byte) error {
+		header, err := ParseSnapshotHeader(record)
+		if err != nil { // a record of the sessions
+			return emit(record)
+		}
+		if m.Index() < header.Need {
+			return errors.New("the state machine has not reached the checkpoint yet")
+		}
+		header.HasState = true
+		return emit(header.record())
+	})
+	if err != nil {
+		return err
 	}
-	return int64(last), ok && version == checkpointVersion
+	_, write, err := m.Export()
+	if err != nil {
+		return err
+	}
+	return emitData(write, emit)
 }
 
 // Export captures the state of a machine on disk for Import, without the sessions. It may overlap with any method.
@@ -117,12 +132,21 @@ func (m *Machine) Import(index int64, records func(yield func(data []byte) error
 	return err
 }
 
+// errSessionsRead ends the reading of a snapshot before its state, which may be large.
+var errSessionsRead = errors.New("the sessions have been read")
+
 // LoadSessions replaces only the sessions by those of a snapshot or a checkpoint. The wrapped machine must already
 // have every command that it covers.
 func (m *Machine) LoadSessions(records func(yield func(record []byte) error) error) error {
 	t := newTable()
 	t.evicted = -1
-	if err := records(func(record []byte) error { return t.loadPart(record, io.Discard) }); err != nil {
+	err := records(func(record []byte) error {
+		if len(record) > 0 && record[0] == dataPart {
+			return errSessionsRead
+		}
+		return t.loadPart(record, io.Discard)
+	})
+	if err != nil && !errors.Is(err, errSessionsRead) {
 		return err
 	}
 	return m.useTable(t)

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"fmt"
 	"io"
 	"maps"
 	"slices"
@@ -13,7 +14,7 @@ import (
 // Record types, stored in the first byte of a snapshot record. The records appear in this order, with each session
 // followed by its results.
 const (
-	headerPart  = 'H' // the version, and Machine.evicted
+	headerPart  = 'H' // see SnapshotHeader
 	sessionPart = 'S'
 	resultPart  = 'R'
 	dataPart    = 'D' // bytes of the wrapped machine's snapshot
@@ -21,9 +22,51 @@ const (
 
 const (
 	snapshotVersion   = 1
-	checkpointVersion = 2 // the header also has table.last, and there are no data parts
+	checkpointVersion = 2 // there are no data parts
 	dataPartSize      = 256 << 10
 )
+
+// SnapshotHeader is the first record of a snapshot. It holds the version, table.evicted and, from a machine on disk,
+// table.last. A completed checkpoint has snapshotVersion, so older nodes load it and ignore the third number.
+type SnapshotHeader struct {
+	// HasState is false for a checkpoint that has not been completed.
+	HasState bool
+	// OnDisk is set if a machine on disk wrote it. The machine then needs at least the index Need, which is otherwise -1.
+	OnDisk  bool
+	Need    int64
+	evicted int64
+}
+
+func (h SnapshotHeader) record() []byte {
+	version := uint64(checkpointVersion)
+	if h.HasState {
+		version = snapshotVersion
+	}
+	record := appendNumbers([]byte{headerPart}, version, uint64(h.evicted))
+	if h.OnDisk {
+		record = appendNumbers(record, uint64(h.Need))
+	}
+	return record
+}
+
+// ParseSnapshotHeader parses the first record of a snapshot.
+func ParseSnapshotHeader(record []byte) (SnapshotHeader, error) {
+	if len(record) == 0 || record[0] != headerPart {
+		return SnapshotHeader{}, errFormat
+	}
+	var version, evicted, last uint64
+	rest, ok := readNumbers(record[1:], &version, &evicted)
+	_, onDisk := readNumbers(rest, &last)
+	known := version == snapshotVersion || version == checkpointVersion && onDisk
+	if !ok || !known {
+		return SnapshotHeader{}, errFormat
+	}
+	h := SnapshotHeader{HasState: version == snapshotVersion, OnDisk: onDisk, Need: -1, evicted: int64(evicted)}
+	if onDisk {
+		h.Need = int64(last)
+	}
+	return h, nil
+}
 
 // Snapshot captures the state. The returned function passes it to emit, record by record, and may run
 // concurrently with Apply.
@@ -34,17 +77,22 @@ func (m *Machine) Snapshot() (func(emit func(record []byte) error) error, error)
 	if err != nil {
 		return nil, err
 	}
-	parts := m.parts(appendNumbers([]byte{headerPart}, snapshotVersion, uint64(m.evicted)))
+	parts := m.parts(SnapshotHeader{HasState: true, evicted: m.evicted}.record())
 	return func(emit func([]byte) error) error {
 		if err := emitAll(parts, emit); err != nil {
 			return err
 		}
-		w := bufio.NewWriterSize(dataWriter(emit), dataPartSize)
-		if err := write(w); err != nil {
-			return err
-		}
-		return w.Flush()
+		return emitData(write, emit)
 	}, nil
+}
+
+// emitData emits the wrapped machine's snapshot as data parts.
+func emitData(write func(io.Writer) error, emit func([]byte) error) error {
+	w := bufio.NewWriterSize(dataWriter(emit), dataPartSize)
+	if err := write(w); err != nil {
+		return err
+	}
+	return w.Flush()
 }
 
 // parts returns a header and the records of the sessions.
@@ -82,7 +130,7 @@ func (emit dataWriter) Write(b []byte) (int, error) {
 
 var (
 	errFormat     = errors.New("the snapshot was written by a newer version, or not by package replicated")
-	errCheckpoint = errors.New("the snapshot was written for a DiskMachine, and lacks the state")
+	errCheckpoint = errors.New("the snapshot was written for a DiskMachine, and this machine is not one")
 	errBroken     = errors.New("the state machine has failed")
 )
 
@@ -94,12 +142,16 @@ func (m *Machine) Load(records func(yield func(record []byte) error) error) erro
 	m.broken, t.evicted = true, -1
 	err := m.restore(func(w io.Writer) error {
 		return records(func(record []byte) error {
-			if _, is := ParseCheckpoint(record); is {
+			if header, _ := ParseSnapshotHeader(record); header.OnDisk && m.disk == nil {
 				return errCheckpoint
 			}
 			return t.loadPart(record, w)
 		})
 	})
+	if err == nil && m.Index() < t.last {
+		err = fmt.Errorf("the state machine has index %d after Restore, but had at least %d in Snapshot: "+
+			"the snapshot must include the index and the results", m.Index(), t.last)
+	}
 	if err == nil {
 		err = m.useTable(t)
 	}
@@ -143,13 +195,9 @@ func (t *table) loadPart(record []byte, data io.Writer) error {
 	var a, b, c, d uint64
 	switch body := record[1:]; record[0] {
 	case headerPart:
-		last, isCheckpoint := ParseCheckpoint(record)
-		if _, ok := readNumbers(body, &a, &b); ok && (a == snapshotVersion || isCheckpoint) {
-			if t.evicted, t.last = int64(b), last; !isCheckpoint {
-				t.last = -1
-			}
-			return nil
-		}
+		header, err := ParseSnapshotHeader(record)
+		t.evicted, t.last = header.evicted, header.Need
+		return err
 	case sessionPart:
 		if _, ok := readNumbers(body, &a, &b, &c, &d); ok {
 			t.add(&session{id: ID{int64(a), b}, floor: c, lastUsed: int64(d)})

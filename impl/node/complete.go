@@ -1,0 +1,125 @@
+package node
+
+import (
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/driver"
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/snapshot"
+)
+
+// completer calls [Config].CompleteSnapshot for the snapshots that replicas ask for, one at a time.
+//
+// The completed snapshot keeps its id. A new one would need a high watermark, which a leader lacks if the waiting
+// replica is the voter that its majority needs.
+type completer struct {
+	n      *Node
+	wanted chan core.SnapshotID // nil without Config.CompleteSnapshot
+	// failed is the error of the last attempt, while a replica is waiting.
+	failed atomic.Pointer[error]
+}
+
+func newCompleter(n *Node) *completer {
+	c := &completer{n: n}
+	if n.cfg.CompleteSnapshot != nil {
+		c.wanted = make(chan core.SnapshotID, 1)
+	}
+	return c
+}
+
+// run completes snapshots until the node stops.
+func (c *completer) run() {
+	group, delay := c.n.group, minSnapshotRetry
+	for {
+		if len(c.wanted) == 0 {
+			c.failed.Store(nil)
+		}
+		var err error
+		select {
+		case id := <-c.wanted:
+			err = c.complete(id)
+		case <-group.Ctx.Done():
+			return
+		}
+		if err == nil || group.Stopped() {
+			delay = minSnapshotRetry
+			continue
+		}
+		c.failed.Store(&err)
+		group.Log().Warn("cannot complete a snapshot for a replica, and will retry",
+			"node", int(c.n.cfg.ID), "after", delay, "error", err)
+		select {
+		case <-time.After(delay):
+			delay = min(2*delay, maxSnapshotRetry)
+		case <-group.Ctx.Done():
+			return
+		}
+	}
+}
+
+// complete replaces the file of a snapshot by a complete one, if necessary, and lets the leader send it.
+func (c *completer) complete(id core.SnapshotID) error {
+	n := c.n
+	var held bool
+	var voters *core.VoterSet
+	n.loop.Ask(func(r *core.Replica) { held, voters = r.HoldsSnapshot(id), r.VoterSetAt(id.End) })
+	if !held {
+		return nil
+	}
+	size, err := c.rewrite(stored(id), voters)
+	if err != nil {
+		return fmt.Errorf("snapshot %s: %w", stored(id), err)
+	}
+	dropped := n.loop.Completed(core.Snapshot{ID: id, Size: size})
+	if !dropped {
+		return nil
+	}
+	err = snapshot.Delete(n.fsys, n.logDir(), stored(id)) // the rewrite may have brought the file back
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
+}
+
+// rewrite returns the size of the complete file.
+func (c *completer) rewrite(id snapshot.ID, voters *core.VoterSet) (size int64, err error) {
+	n := c.n
+	r, err := snapshot.Open(n.fsys, n.logDir(), id)
+	if err != nil {
+		return 0, err
+	}
+	defer r.Close()
+	var write func(SnapshotWriter) error
+	err = n.applier.call(func() (err error) {
+		write, err = n.cfg.CompleteSnapshot(r)
+		return err
+	})
+	if err != nil || write == nil {
+		return r.Size(), err
+	}
+	if n.group.Stopped() {
+		return 0, ErrStopped // the directory may be unlocked already
+	}
+	w, err := snapshot.Replace(n.fsys, n.logDir(), id, r.LastTimestamp(), driver.SnapshotControls(voters)...)
+	if err != nil {
+		return 0, err
+	}
+	if _, err := n.applier.fill(w, write); err != nil {
+		return 0, err
+	}
+	n.group.Log().Info("completed a snapshot for a replica",
+		"node", int(n.cfg.ID), "snapshot", id.String(), "bytes", w.Size())
+	return w.Size(), nil
+}
+
+// trouble explains why a replica does not get its snapshot, or is empty.
+func (c *completer) trouble() string {
+	if err := c.failed.Load(); err != nil {
+		return fmt.Sprintf("a replica cannot catch up until this node has completed a snapshot: %v", *err)
+	}
+	return ""
+}
