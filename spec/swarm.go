@@ -35,11 +35,13 @@ var swarm = module.Swarm{
 		{"park=false", "park=false", "park=true"},
 		{"pipeline=false", "pipeline=false", "pipeline=false", "pipeline=true"},
 		{"settles=false", "settles=true"},
+		{"omits-leader=false skips-epochs=false", "omits-leader=true skips-epochs=true"},
 	},
 	Small: []module.Derived{
-		settling("pre-vote=all epochs=1 stand=A records=1 snapshots=1 merge-flush=true"), // a timer fires during a transfer
-		settling("voters=2 observers=1 stand=A/C adds=1 crashes=1"),                      // a new voter loses the record of its addition
-		settling("stand=A/C removes=1 changing=A crashes=1"),                             // a leader crashes while it leaves
+		settling("pre-vote=all epochs=1 stand=A records=1 snapshots=1 merge-flush=true"),   // a timer fires during a transfer
+		settling("voters=2 observers=1 stand=A/C adds=1 crashes=1 omits-leader=true"),      // a new voter loses the record of its addition
+		settling("stand=A/C removes=1 changing=A crashes=1"),                               // a leader crashes while it leaves
+		settling("epochs=3 stand=A/A/A resignations=1 skips-epochs=true merge-flush=true"), // a leader skips epochs
 	},
 }
 

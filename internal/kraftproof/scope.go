@@ -14,7 +14,7 @@ var covered = []string{
 	"voters", "observers", "pre-vote", "epochs", "stand", "records", "crashes", "reads", "resignations", "late",
 	"adds", "removes", "updates", "changing", "begins-static", "snapshots", "snapshot-parts",
 	"in-flight", "immediate", "silent", "formed", "merge-flush", "slow-flush", "queue", "stays-down",
-	"bootstrap", "check-quorum", "park", "pipeline", "rejoins", "settles",
+	"bootstrap", "check-quorum", "park", "pipeline", "rejoins", "settles", "omits-leader", "skips-epochs",
 }
 
 // OutOfScope returns the settings of a model that the proof does not cover, such as "old-disks=true".

@@ -123,7 +123,7 @@ var ActionTable = [NumActions]actionInfo{
 	ActionFlush:                          local("Flush", Flush, IsUp, SomethingToFlush, FlushInRange).inOrder(),
 	ActionSendFetch:                      local("SendFetch", SendFetch, IsFetcher, ToOther, ToLeader, LogFlushed).inOrder(),
 	ActionCheckQuorumResign:              local("CheckQuorumResign", CheckQuorumResign, IsLeader, OthersVote).costs(budgetResigns).onlyIf(checksQuorum),
-	ActionResign:                         local("Resign", Resign, IsLeader).costs(budgetResigns),
+	ActionResign:                         local("Resign", Resign, IsLeader).costs(budgetResigns).with(resignations),
 	ActionSendEndQuorumEpoch:             local("SendEndQuorumEpoch", SendEndQuorumEpoch, IsResigned, ToOtherVoter).inOrder(),
 	ActionLeaveResigned:                  local("LeaveResigned", LeaveResigned, SupportsPreVote, IsResigned).inOrder(),
 	ActionStartRead:                      local("StartRead", StartRead, IsLeader, NotReading, EpochCommitted).costs(budgetReads),
@@ -221,7 +221,11 @@ func (c *Ctx) Take(a ActionID, r *Replica, m *Msg, args Args, out *Outbox) bool 
 	c.action = a
 	c.Reached, c.Timer = 0, TimerRuns
 	if t := &ActionTable[a]; t.handler != nil {
-		return t.handler(c, r, m, args, out)
+		enabled := t.handler(c, r, m, args, out)
+		if args.OmitLeader && c.MayOmitLeader(r) {
+			out.msgs[0].Leader = Nobody
+		}
+		return enabled
 	}
 	return ActionTable[a].local(c, r, args, out)
 }

@@ -54,6 +54,8 @@ var Constants = []Constant{
 	choice("check-quorum", func(m *Model) *bool { return &m.CheckQuorum }),
 	choice("park", func(m *Model) *bool { return &m.Park }),
 	choice("pipeline", func(m *Model) *bool { return &m.Pipeline }),
+	choice("omits-leader", func(m *Model) *bool { return &m.OmitsLeader }),
+	choice("skips-epochs", func(m *Model) *bool { return &m.SkipsEpochs }),
 	choice("settles", func(m *Model) *bool { return &m.Settles }),
 }
 

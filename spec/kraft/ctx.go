@@ -7,7 +7,8 @@ type Args struct {
 	// Dst is the recipient of a message.
 	Dst ID
 	// Count depends on the action. It is the number of records to append or return, the number of snapshot bytes to
-	// return, the offset up to which Flush flushes, the end of a new snapshot, or the new log start.
+	// return, the offset up to which Flush flushes, the end of a new snapshot, the new log start, or the number of
+	// epochs that Resign skips.
 	Count int64
 	// Size is the total size of the snapshot from which a chunk is returned.
 	Size int64
@@ -25,6 +26,8 @@ type Args struct {
 	WithVoters bool
 	// From is the offset at which a pipelined response begins, or 0 if the response is not pipelined.
 	From Offset
+	// OmitLeader makes a response name no leader, if [Ctx.MayOmitLeader].
+	OmitLeader bool
 }
 
 // Action is a step that one replica takes on its own. If a guard fails, it returns false and leaves the replica

@@ -13,11 +13,23 @@ func Pack(a Args) uint32 {
 	if a.Park {
 		p |= 1 << 31
 	}
+	if a.OmitLeader {
+		p |= omitLeaderBit
+	}
 	return p
 }
 
+// omitLeaderBit lies in the byte of the replica's id, above all ids.
+const omitLeaderBit = 1 << 7
+
 // UnpackArgs decodes the parameters of a model's step.
 func UnpackArgs(i contract.Instance) Args {
+	if i.Args&omitLeaderBit != 0 {
+		i.Args &^= omitLeaderBit
+		args := UnpackArgs(i)
+		args.OmitLeader = true
+		return args
+	}
 	if ActionID(i.Action).AboutMembership() {
 		return Args{Voter: ID(i.Args & 0xff)}
 	}
@@ -71,8 +83,15 @@ func FormatStep(m *Model, who int, i contract.Instance) string {
 		}
 	case ActionCrash:
 		with = fmt.Sprintf("survivor %d", args.Keep)
+	case ActionResign:
+		if args.Count > 0 {
+			with = fmt.Sprintf("epoch +%d", args.Count)
+		}
 	}
 	name := a.String()
+	if args.OmitLeader {
+		name += " without naming the leader"
+	}
 	if (a == ActionCrash || a == ActionLoseDisk) && !m.StaysDown {
 		name += " and Restart"
 	}

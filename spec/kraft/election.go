@@ -217,9 +217,16 @@ func CheckQuorumResign(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 
 // Resign makes the leader step down on shutdown or on request. The replica stays in its epoch, which it can never
 // lead again. See KIP-595 "EndQuorumEpoch".
-func Resign(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
+//
+// With a Count, it instead becomes unattached that many epochs later, so that a replica in that epoch can follow the
+// next leader. That is safe at any time; [Rules.SkipsFor] decides when it is due.
+func Resign(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 	if !c.Require(IsLeader, r.Role == Leader) {
 		return false
+	}
+	if a.Count > 0 {
+		c.becomeUnattached(r, r.Election.Epoch+Epoch(a.Count))
+		return true
 	}
 	leaveRole(r)
 	r.Role = Resigned

@@ -64,6 +64,9 @@ type Model struct {
 	Park bool
 	// Pipeline lets a follower have several fetches in flight, with pipelined responses.
 	Pipeline bool
+	// OmitsLeader lets responses omit a leader whose address may be unknown. SkipsEpochs lets a leader resign into a
+	// later epoch. See stranded.go.
+	OmitsLeader, SkipsEpochs bool
 	// Settles also checks, in every state, that the quorum recovers if the faults stop there (package live).
 	Settles bool
 	// Deep marks a model that only make check-deep explores.
@@ -217,6 +220,12 @@ func (m *Model) Constants() string {
 	}
 	if m.Pipeline {
 		s += ", fetches pipelined"
+	}
+	if m.OmitsLeader {
+		s += ", leaders omitted"
+	}
+	if m.SkipsEpochs {
+		s += ", epochs skipped"
 	}
 	if m.Settles {
 		s += ", progress after the faults"

@@ -142,6 +142,9 @@ var sentences = [NumActions]func(t *narration) string{
 		return fmt.Sprintf("hears from no majority and resigns as leader of epoch %d", t.now.Election.Epoch)
 	},
 	ActionResign: func(t *narration) string {
+		if t.Count > 0 {
+			return fmt.Sprintf("resigns, and skips to epoch %d", t.now.Election.Epoch)
+		}
 		return fmt.Sprintf("resigns as leader of epoch %d", t.now.Election.Epoch)
 	},
 	ActionSendEndQuorumEpoch: func(t *narration) string { return fmt.Sprintf("tells %s that it has resigned", t.Dst) },

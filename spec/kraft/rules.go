@@ -33,6 +33,9 @@ type Rules struct {
 	Resigned func(r *Replica)
 	// MayResign lets a leader without fetches resign. MayLeave lets a resigned leader move to the next epoch.
 	MayResign, MayLeave func(r *Replica) bool
+	// SkipsFor reports whether a leader moves to the later epoch of the fetch m, after it has refused such fetches for
+	// the given number of fetch timeouts. Only the check of progress uses it.
+	SkipsFor func(r *Replica, m *Msg, waited int) bool
 	// WritesLeaderChange reports whether a leader still has to write its LeaderChange record.
 	WritesLeaderChange func(r *Replica) bool
 	// Persist returns the contents of the quorum-state file after r's election state changed from old to
@@ -128,6 +131,7 @@ func CleanRules() *Rules {
 		MayStand: func(r *Replica) bool {
 			return r.Role == Follower || r.Role == Unattached || r.Role == Candidate
 		},
+		SkipsFor:           skipsFor,
 		Electable:          electable,
 		Hears:              func(e Error, _ Offset) bool { return e == NoErrorCode },
 		KeepsQuorum:        keepsQuorum,

@@ -454,6 +454,9 @@ func (s *System) Deliver(r *Replica, m *Msg, out *Steps) {
 		if s.Try(r, m, a, args, out) && args.Park && out.List[n].Next == *r {
 			out.List = out.List[:n] // parking the fetch again has no effect
 		}
+		if s.model.OmitsLeader && len(out.List) > n {
+			s.omitLeader(r, m, args, out)
+		}
 	})
 }
 

@@ -51,7 +51,7 @@ type Node struct {
 // Args are the parameters of an action that are not in a message. Zero values
 // are not written.
 type Args struct {
-	// Count is the number of records that a client appends (Append).
+	// Count is the number of records that a client appends (Append), or of epochs that a leader skips (Resign).
 	Count int64
 	// Park is set if the leader records the follower's progress and delays its response (HandleFetchRequest).
 	Park bool

@@ -32,8 +32,15 @@ type Settling struct {
 	ctx      []kraft.Ctx
 	timer    [kraft.MaxReplicas]int
 	fetchers [kraft.MaxReplicas]kraft.Set
-	round    int
-	random   uint32
+	// refusing has, for each leader, its epoch and the round in which it first refused a fetch from a later one.
+	refusing [kraft.MaxReplicas]struct {
+		epoch kraft.Epoch
+		since int
+	}
+	// disrupted adds an observer that fetches from every leader in a later epoch, for ever.
+	disrupted bool
+	round     int
+	random    uint32
 	// outboxes serve a local action, the handler of its request, and the handler of the response.
 	outboxes [3]kraft.Outbox
 }
@@ -67,6 +74,10 @@ func Settle(sys *kraft.System, replicas []*kraft.Replica, stopped kraft.Set) *Se
 		s.resetTimer(&s.Replicas[i])
 	}
 	s.run()
+	if s.Problem == "" && sys.Model().SkipsEpochs {
+		s.disrupted = true
+		s.run()
+	}
 	return s
 }
 
@@ -120,6 +131,7 @@ func (s *Settling) aheadOfVoters(absent kraft.Set) (ahead kraft.Set) {
 // run plays rounds until a working quorum has lasted, and has committed one more record.
 func (s *Settling) run() {
 	calm, wrote := 0, false
+	clear(s.refusing[:])
 	for s.round = 0; s.round < maxRounds; s.round++ {
 		for i := range s.Replicas {
 			if r := &s.Replicas[i]; r.Role != kraft.Down {
@@ -161,13 +173,10 @@ func (s *Settling) judge() (leader *kraft.Replica, problem string, who kraft.ID)
 	case leader.Reading:
 		return nil, "the leader %s does not serve its read", leader.ID
 	}
-	voters := s.ctx[leader.ID.Index()].VoterSet(leader)
 	for i := range s.Replicas {
 		r := &s.Replicas[i]
 		switch {
 		case r == leader || r.Role == kraft.Down:
-		case r.Election.Epoch > leader.Election.Epoch && !voters.Has(r.ID):
-			// A leader does not address a replica outside its voter set, so it never learns of that one's epoch.
 		case r.Election.Epoch != leader.Election.Epoch || r.Role != kraft.Follower || r.Election.Leader != leader.ID:
 			return nil, "%s does not follow the leader", r.ID
 		case !r.Log.SameAs(&leader.Log):
@@ -214,6 +223,9 @@ func (s *Settling) act(r *kraft.Replica) {
 		}
 		if s.sys.Leaves(r) {
 			s.take(r, kraft.ActionResign, nil, kraft.Args{})
+		}
+		if s.disrupted {
+			s.refused(r, &kraft.Msg{Kind: kraft.Fetch, Epoch: r.Election.Epoch + 1})
 		}
 	case kraft.Resigned:
 		s.sendToAll(r, kraft.ActionSendEndQuorumEpoch)
@@ -284,7 +296,7 @@ func (s *Settling) take(r *kraft.Replica, a kraft.ActionID, m *kraft.Msg, args k
 // deliver lets the receiver handle a message. A fetch returns all records, and a snapshot comes in parts.
 func (s *Settling) deliver(m *kraft.Msg) {
 	to, a := &s.Replicas[m.Dst.Index()], kraft.HandlerOf(m)
-	var args kraft.Args
+	args := kraft.Args{OmitLeader: true} // the worst case for progress
 	switch a {
 	case kraft.ActionHandleFetchRequest:
 		args.Count = int64(max(to.Log.End()-m.Offset, 0))
@@ -294,6 +306,23 @@ func (s *Settling) deliver(m *kraft.Msg) {
 	if !s.take(to, a, m, args) && args.Count > 0 {
 		args.Count = 0 // the response is an error, a divergence or a snapshot id
 		s.take(to, a, m, args)
+	}
+	if a == kraft.ActionHandleFetchRequest {
+		s.refused(to, m)
+	}
+}
+
+// refused lets a leader skip to the later epoch of a fetch, once that is due.
+func (s *Settling) refused(r *kraft.Replica, m *kraft.Msg) {
+	if r.Role != kraft.Leader || m.Epoch <= r.Election.Epoch {
+		return
+	}
+	first := &s.refusing[r.ID.Index()]
+	if first.epoch != r.Election.Epoch {
+		first.epoch, first.since = r.Election.Epoch, s.round
+	}
+	if s.ctx[r.ID.Index()].Rules.SkipsFor(r, m, (s.round-first.since)/fetchTimeout) {
+		s.take(r, kraft.ActionResign, nil, kraft.Args{Count: int64(m.Epoch - r.Election.Epoch)})
 	}
 }
 
@@ -315,6 +344,9 @@ func (s *Settling) resetTimer(r *kraft.Replica) {
 // Explain describes the problem, and the state of each replica at the end.
 func (s *Settling) Explain() []string {
 	lines := []string{fmt.Sprintf("%d rounds after the faults stop, %s", s.round, s.Problem)}
+	if s.disrupted {
+		lines[0] += ", while an observer keeps fetching from later epochs"
+	}
 	for i := range s.Replicas {
 		r := &s.Replicas[i]
 		line := r.ID.String() + " ends with"

@@ -2,6 +2,7 @@ package step
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/quorate/quorate/checker/contract"
@@ -352,6 +353,10 @@ func (v *Verifier) args(a kraft.ActionID, base *kraft.Replica, e *event.Event, c
 		if len(sends) > 0 {
 			args.Count, args.From = Count(sends[0].Records), PipelinedFrom(&sends[0])
 		}
+	case kraft.ActionResign:
+		if e.Args.Count > 0 && e.Args.Count <= math.MaxInt32-int64(base.Election.Epoch) {
+			args.Count, want.Count = e.Args.Count, e.Args.Count
+		}
 	case kraft.ActionStartRead, kraft.ActionServeRead:
 		want.Read = e.Args.Read
 	case kraft.ActionAppendLeaderChange:
@@ -372,6 +377,7 @@ func (v *Verifier) args(a kraft.ActionID, base *kraft.Replica, e *event.Event, c
 	default:
 		args, want.Snapshot = snapshotArgs(a, base, e, sends)
 	}
+	args.OmitLeader = len(sends) > 0 && sends[0].Response && sends[0].Leader == -1
 	Same(c, "args.snapshot", want.Snapshot, e.Args.Snapshot)
 	Same(c, "args.count", want.Count, e.Args.Count)
 	Same(c, "args.park", want.Park, e.Args.Park)

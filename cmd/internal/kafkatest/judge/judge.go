@@ -108,6 +108,8 @@ type replica struct {
 	late      peer.SnapshotID
 	waiting   map[int32]*Message
 	voterBugs voterBugs
+	// refusedEpoch is the epoch of the last fetch that was refused for being ahead. Our leader may skip to it.
+	refusedEpoch kraft.Epoch
 }
 
 // New returns a judge for a cluster in which no node has started.

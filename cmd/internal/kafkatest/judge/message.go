@@ -223,7 +223,7 @@ func (j *Judge) respond(r *replica, request *Message, e *peer.Effect, late bool)
 	case w.errorCode == invalidRequest && m.Kind == kraft.Vote && !m.PreVote && m.LastEpoch >= m.Epoch:
 		return j.nameLeader(r, w) // only lost-candidate-restarts sends such a request
 	}
-	args := kraft.Args{Count: w.bytes, Size: w.size}
+	args := kraft.Args{Count: w.bytes, Size: w.size, OmitLeader: w.leader == -1}
 	for _, b := range w.batches {
 		args.Count += b.count
 	}
@@ -236,6 +236,9 @@ func (j *Judge) respond(r *replica, request *Message, e *peer.Effect, late bool)
 		j.reject(r, "unexpected response", "it answers a %v request that needs no response", m.Kind)
 	}
 	j.compareResponse(r, request, response, w, late)
+	if response.spec.Error == kraft.UnknownLeaderEpoch && !r.isKafka() {
+		r.refusedEpoch = m.Epoch
+	}
 	if m.Kind == kraft.FetchSnapshot {
 		response.snapshotVoters = r.voterBugs.inSnapshot(m.Snapshot.End)
 	}

@@ -135,6 +135,7 @@ func (j *Judge) changeRole(r *replica, cause peer.Cause) {
 		later := r.Election.Epoch < epoch
 		stands := want == kraft.Prospective || later && (want == kraft.Candidate || want == kraft.Leader)
 		var action kraft.ActionID
+		var args kraft.Args
 		var waived []kraft.Guard
 		switch {
 		case r.Role == kraft.Candidate && want == kraft.Leader && !later:
@@ -143,6 +144,8 @@ func (j *Judge) changeRole(r *replica, cause peer.Cause) {
 			action = kraft.ActionBecomeCandidate
 		case r.Role == kraft.Prospective && !later:
 			action = kraft.ActionAbandonPreVote
+		case r.Role == kraft.Leader && want == kraft.Unattached && epoch == r.refusedEpoch:
+			action, args.Count = kraft.ActionResign, int64(epoch-r.Election.Epoch)
 		case !timer:
 			return
 		case r.Role == kraft.Leader:
@@ -161,7 +164,7 @@ func (j *Judge) changeRole(r *replica, cause peer.Cause) {
 		default:
 			return
 		}
-		j.take(r, action, nil, kraft.Args{}, waived...)
+		j.take(r, action, nil, args, waived...)
 	}
 }
 

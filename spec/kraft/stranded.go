@@ -1,0 +1,42 @@
+package kraft
+
+// Two rules that Kafka lacks. They keep a replica from being stuck beside a working quorum, and use only Kafka's
+// messages (docs/findings.md, leader-without-address and observer-ahead).
+
+// MayOmitLeader reports whether r's responses may name no leader although r knows one. A response that names a leader
+// must have its address. Addresses are not modelled, but r is sure to have it if both are in r's voter set, or if it
+// has fetched from that leader.
+func (c *Ctx) MayOmitLeader(r *Replica) bool {
+	leader := r.Election.Leader
+	hasAddress := r.HasFetched || c.IsVoter(r) && c.VoterSet(r).Has(leader)
+	return leader != Nobody && leader != r.ID && !hasAddress
+}
+
+// omitLeader emits a copy of a step whose response names no leader, if that is allowed.
+func (s *System) omitLeader(r *Replica, m *Msg, args Args, out *Steps) {
+	last := &out.List[len(out.List)-1]
+	if last.SendN > 0 && s.Ctx.MayOmitLeader(&last.Next) {
+		args.OmitLeader = true
+		s.Try(r, m, HandlerOf(m), args, out)
+	}
+}
+
+// skipPatience is the number of fetch timeouts for which a leader refuses fetches from later epochs before it skips
+// to one. Every leader thus works for that long, whatever observers send.
+const skipPatience = 5
+
+// skipsFor implements [Rules.SkipsFor]. A sender with records of a later epoch, or more of this one, shows that the
+// leader is deposed or that the voters have lost records. It must not be made to truncate those.
+func skipsFor(r *Replica, m *Msg, waited int) bool {
+	epoch := r.Election.Epoch
+	hasMore := m.LastEpoch > epoch || m.LastEpoch == epoch && m.Offset > r.Log.End()
+	return waited >= skipPatience && !hasMore
+}
+
+// resignations yields the parameters of Resign. Two lengths of a skip cover one that passes over an epoch.
+func resignations(m *Model, r *Replica, yield func(Args)) {
+	yield(Args{})
+	for n := Epoch(1); m.SkipsEpochs && n <= min(2, m.Epochs-r.Election.Epoch); n++ {
+		yield(Args{Count: int64(n)})
+	}
+}
