@@ -24,7 +24,7 @@ func TestStartUpRules(t *testing.T) {
 		{"follower", file(4, 2, -1), true, State{Role: Follower, Epoch: 4, Leader: 2, Voted: NoKey}},
 		{"follower that voted", file(4, 2, 3), true, State{Role: Follower, Epoch: 4, Leader: 2, Voted: ReplicaKey{ID: 3}}},
 		{"voted, before 4.0", file(4, 2, 3), false, State{Role: Unattached, Epoch: 4, Leader: -1, Voted: ReplicaKey{ID: 3}}},
-		{"leader unknown", file(4, 8, -1), true, State{Role: Unattached, Epoch: 4, Leader: 8, Voted: NoKey}},
+		{"leader unknown", file(4, 8, -1), true, State{Role: Follower, Epoch: 4, Leader: 8, Voted: NoKey}},
 	} {
 		g := newRig(t, c.disk, func(cfg *Config) { cfg.PreVote = c.preVote })
 		s := g.state()

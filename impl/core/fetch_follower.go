@@ -55,10 +55,11 @@ func (r *Replica) fetchTarget() *peer {
 }
 
 // mayAsk reports whether a peer may be contacted to find the leader. Bootstrap servers qualify. Voters qualify if
-// no bootstrap servers are configured or if the voter set is dynamic.
+// no bootstrap servers are configured or if the voter set is dynamic. So does a leader outside that set.
 func (r *Replica) mayAsk(p *peer) bool {
 	known := p.voter >= 0 && (len(r.cfg.Bootstrap) == 0 || r.voterSet.Dynamic())
-	return (known || slices.Contains(r.cfg.Bootstrap, p.id)) && r.ready(p)
+	outside := p.voter < 0 && p.id == r.leader
+	return (known || outside || slices.Contains(r.cfg.Bootstrap, p.id)) && r.ready(p)
 }
 
 func (r *Replica) sendFetch(p *peer) {
@@ -84,6 +85,7 @@ func (r *Replica) handleFetchResponse(in *Input, p *peer, changed bool) {
 			r.done(actHandleFetchResponse, in)
 		} else {
 			r.backOff(r.peer(p.id))
+			r.rediscovered(m) // the leader itself, as a Kafka bootstrap server with a negative id (KAFKA-19354)
 		}
 		return
 	}

@@ -228,7 +228,9 @@ func (r *Replica) restart(disk DiskState) {
 		r.nominee.retries = 1
 	case r.voted.ID != NoReplica && !r.cfg.PreVote:
 		r.role, r.leader = Unattached, NoReplica
-	case r.leader != NoReplica && r.knows(r.leader):
+	case r.leader != NoReplica:
+		// The leader's address may be unknown until a response names it. Forgetting the leader instead would allow a
+		// second vote in this epoch, since a follower without Pre-Vote has dropped its first.
 		r.role = Follower
 		r.follow = followerState{deadline: r.now + r.cfg.FetchTimeout}
 	default:

@@ -42,16 +42,6 @@ func (r *Replica) peer(id ReplicaID) *peer {
 	return &r.peers[len(r.peers)-1]
 }
 
-// knows reports whether the configuration gives the driver an address for a replica.
-func (r *Replica) knows(id ReplicaID) bool {
-	for i := range r.peers {
-		if r.peers[i].id == id {
-			return true
-		}
-	}
-	return false
-}
-
 // addBootstrap adds a replica that may be asked for the leader.
 func (r *Replica) addBootstrap(id ReplicaID) {
 	if id == r.cfg.ID || slices.Contains(r.cfg.Bootstrap, id) {

@@ -112,7 +112,7 @@ func (r *Replica) becomeProspective() {
 // abandonPreVote ends a pre-vote, and returns to the known leader if there is one.
 func (r *Replica) abandonPreVote() {
 	r.assert(r.role == Prospective, "abandoned a pre-vote without being Prospective")
-	if r.leader != NoReplica && r.knows(r.leader) {
+	if r.leader != NoReplica {
 		r.toFollower(r.epoch, r.leader)
 	} else {
 		if tally(r.nominee.votes) == lost {

@@ -119,7 +119,7 @@ func (c *cluster) build() error {
 	for i := range n {
 		c.nodes = append(c.nodes, newNode(c, i, voters))
 		if c.cfg.Members {
-			if err := c.nodes[i].memberOf(c.knobs.voters, n); err != nil {
+			if err := c.nodes[i].memberOf(c.knobs.voters); err != nil {
 				return err
 			}
 		}

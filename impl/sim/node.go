@@ -155,7 +155,10 @@ func (n *node) start() error {
 	if n.inc > 1 {
 		n.c.stats.Restarts++
 	}
-	return n.apply(nil, driver.Link{})
+	if err := n.apply(nil, driver.Link{}); err != nil {
+		return err
+	}
+	return n.findBootstrapServers()
 }
 
 func (n *node) driverConfig() driver.Config {

@@ -35,14 +35,11 @@ func (n *node) voterChecked(it *item) error {
 
 // memberOf prepares the disk of a replica in a dynamic quorum: the initial voters get a zero checkpoint,
 // the others nothing (Config.Members).
-func (n *node) memberOf(voters, all int) error {
+func (n *node) memberOf(voters int) error {
 	if !n.c.cfg.BeginsStatic {
 		n.cfg.Voters = nil
 	}
 	n.cfg.Info = driver.Info(n.c.voter(n.id, 0))
-	for i := range all {
-		n.cfg.Bootstrap = append(n.cfg.Bootstrap, core.ReplicaID(i+1))
-	}
 	if n.index >= voters || n.c.cfg.BeginsStatic {
 		return nil
 	}
@@ -58,6 +55,20 @@ func (n *node) memberOf(voters, all int) error {
 		return err
 	}
 	return errors.Join(w.Freeze(), n.disk.SyncDir("."))
+}
+
+// findBootstrapServers names the other replicas of a dynamic quorum to a core that has started. A real node also
+// starts without their ids, which it learns by connecting to them.
+func (n *node) findBootstrapServers() error {
+	for _, other := range n.c.nodes {
+		if !n.c.cfg.Members || !n.up {
+			break
+		}
+		if err := n.input(&core.Input{Kind: core.InputBootstrap, Peer: other.id}, driver.Link{}); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // voter returns a replica's entry in a voter set. Entries of one replica may differ in their port.
