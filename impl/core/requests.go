@@ -25,6 +25,8 @@ type peer struct {
 	backoff Ticks
 	// failed is set if the last request got no response, or none from a working replica.
 	failed bool
+	// reached is set once the peer has responded, which shows that the driver has its address.
+	reached bool
 }
 
 // idle forgets the requests in flight.
@@ -110,8 +112,20 @@ func (r *Replica) request(action string, p *peer, m *Message) {
 // respond ends the action that handled a request.
 func (r *Replica) respond(action string, in *Input, m *Message) {
 	m.Kind, m.Response = in.Message.Kind, true
-	m.Epoch, m.Leader = r.epoch, r.leader
+	m.Epoch, m.Leader = r.epoch, r.namedLeader()
 	r.finish(action, noArgs, in, &Op{Kind: OpSendResponse, Conn: in.Conn, Correlation: in.Correlation, Message: *m})
+}
+
+// namedLeader returns the leader that responses name. It omits one whose address the driver may lack, because a Kafka
+// replica exits on such a response (leader-without-address in docs/findings.md).
+func (r *Replica) namedLeader() ReplicaID {
+	if r.leader == r.cfg.ID || r.leader == NoReplica {
+		return r.leader
+	}
+	if p := r.peer(r.leader); p.voter < 0 && !p.reached {
+		return NoReplica
+	}
+	return r.leader
 }
 
 // awaited returns the peer whose in-flight request the input completes, or nil if the request was abandoned.
@@ -176,7 +190,7 @@ func (r *Replica) handleResponse(in *Input) {
 	}
 	answered := *p // a transition resets p
 	p.idle()
-	p.failed = false
+	p.failed, p.reached = false, true
 	if m := in.Message; m.Kind == Fetch && m.Error == None && !r.acceptPosition(&answered, m) {
 		return
 	}

@@ -28,3 +28,14 @@ func TestRestartBeforeFirstRecords(t *testing.T) {
 		require.True(t, g.r.follow.fetched, "bootstrap server %d", server)
 	}
 }
+
+func TestLeaderWithoutAddressIsNotNamed(t *testing.T) {
+	g := restartedJoiner(t)
+	fetch := g.request(7, Fetch)
+	for _, kind := range []MessageKind{Vote, BeginQuorumEpoch, EndQuorumEpoch, Fetch, FetchSnapshot} {
+		require.Equal(t, NoReplica, g.ask(9, Message{Kind: kind, Epoch: 2}).Leader, kind)
+	}
+	require.False(t, g.ask(9, Message{Kind: Vote, Epoch: 3}).Granted, "it may have voted for the leader")
+	g.answer(fetch, Message{Epoch: 3, Leader: 7})
+	require.EqualValues(t, 7, g.ask(9, Message{Kind: Fetch}).Leader)
+}

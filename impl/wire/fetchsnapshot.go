@@ -1,6 +1,8 @@
 package wire
 
 import (
+	"strings"
+
 	"github.com/quorate/quorate/impl/core"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -95,6 +97,9 @@ func (c *Codec) readFetchSnapshotResponse(body []byte, e Expect, m *core.Message
 		return 0, errPartitions
 	}
 	p := &r.Topics[0].Partitions[0]
+	for _, at := range r.NodeEndpoints {
+		c.learnEndpoint(at.NodeID, strings.Clone(at.Host), int32(at.Port)) // the host points into the frame
+	}
 	answer(m, p.ErrorCode, p.CurrentLeader.LeaderID, p.CurrentLeader.LeaderEpoch)
 	m.SnapshotID = snapshotID(p.SnapshotID.EndOffset, p.SnapshotID.Epoch)
 	m.Position, m.Size = p.Position, p.Size

@@ -237,6 +237,11 @@ func (c *Codec) readEndRequest(body []byte, version int16, req *Request, m *core
 	p := &r.Topics[0].Partitions[0]
 	m.From = replicaKey(p.LeaderID, [16]byte{})
 	m.Epoch = core.Epoch(p.LeaderEpoch)
+	for _, e := range r.LeaderEndpoints {
+		if e.Name == c.listener() {
+			c.learnEndpoint(p.LeaderID, e.Host, int32(e.Port))
+		}
+	}
 	for _, k := range p.PreferredCandidates {
 		m.Preferred = append(m.Preferred, replicaKey(k.CandidateID, k.CandidateDirectoryID))
 	}

@@ -37,7 +37,10 @@ func (c *Codec) AppendUpdatedVoter(dst []byte, req *Request, s core.State, code 
 	r.ErrorCode = int16(code)
 	if r.ErrorCode != int16(InconsistentClusterID) {
 		r.CurrentLeader.LeaderID, r.CurrentLeader.LeaderEpoch = int32(s.Leader), int32(s.Epoch)
-		e, _ := c.leaderEndpoint(s.Leader)
+		e, known := c.leaderEndpoint(s.Leader)
+		if !known && s.Role != core.Leader { // Kafka exits if it is to follow a leader without an address
+			r.CurrentLeader.LeaderID = int32(core.NoReplica)
+		}
 		r.CurrentLeader.Host, r.CurrentLeader.Port = e.Host, int32(e.Port)
 	}
 	return c.AppendBody(dst, req.Header, r)
