@@ -58,8 +58,8 @@ func (r *Replica) fetchTarget() *peer {
 // no bootstrap servers are configured or if the voter set is dynamic. So does a leader outside that set.
 func (r *Replica) mayAsk(p *peer) bool {
 	known := p.voter >= 0 && (len(r.cfg.Bootstrap) == 0 || r.voterSet.Dynamic())
-	outside := p.voter < 0 && p.id == r.leader
-	return (known || outside || slices.Contains(r.cfg.Bootstrap, p.id)) && r.ready(p)
+	leads := p.voter < 0 && p.id == r.leader || p.id == r.earlierLeader
+	return (known || leads || slices.Contains(r.cfg.Bootstrap, p.id)) && r.ready(p)
 }
 
 func (r *Replica) sendFetch(p *peer) {

@@ -42,6 +42,9 @@ func (r *Replica) handleFetchRequest(in *Input) {
 		return
 	}
 	r.answerFetch(in, &answer, readTo)
+	if answer.Error == UnknownLeaderEpoch && r.role == Leader {
+		r.refusedAhead(m)
+	}
 }
 
 // fetchRequest validates a fetch, records the sender's progress, and returns the response. The response is to carry
@@ -101,7 +104,7 @@ func (r *Replica) checkFetchRequest(m *Message) ErrorCode {
 }
 
 // checkLeaderRequest performs the checks common to Fetch and FetchSnapshot. It does not adopt a higher epoch,
-// because the sender may only have learned that epoch from another replica.
+// because the sender may only have learned that epoch from another replica. See refusedAhead.
 func (r *Replica) checkLeaderRequest(m *Message) ErrorCode {
 	switch {
 	case m.Epoch < r.epoch:

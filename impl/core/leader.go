@@ -17,6 +17,7 @@ type leaderState struct {
 	batchAt       Ticks      // when the last client batch was written
 	latency       minLatency // of commits
 	returns       returningWriters
+	ahead         refusals
 }
 
 type voterState struct {

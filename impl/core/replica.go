@@ -55,6 +55,8 @@ type Replica struct {
 	peers       []peer // the voters come first, in voter set order
 	correlation int32
 	rng         uint64
+	// earlierLeader is also asked for the leader, until one is found. See noteEarlierLeader.
+	earlierLeader ReplicaID
 
 	// completed is the response being handled, with the fields taken from its request.
 	completed        Input
@@ -79,7 +81,7 @@ func New(cfg Config, disk DiskState, now Ticks, out *Effects) (*Replica, error) 
 	out.reset()
 	r := &Replica{
 		cfg: cfg, now: now, out: out, rng: cfg.Seed,
-		leader: NoReplica, voted: NoKey, hw: UnknownOffset, hwFloor: UnknownOffset,
+		leader: NoReplica, earlierLeader: NoReplica, voted: NoKey, hw: UnknownOffset, hwFloor: UnknownOffset,
 		kept: min(disk.Committed, disk.LogEnd), recording: noRecording, directory: cfg.Directory.String(),
 		log: logState{
 			start: disk.LogStart, end: disk.LogEnd, flushed: disk.LogEnd,

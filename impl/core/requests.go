@@ -213,6 +213,7 @@ func (r *Replica) handleResponse(in *Input) {
 	switch {
 	case m.Epoch < r.epoch, m.Error == UnknownLeaderEpoch:
 		r.backOff(p) // the peer must catch up before a retry can succeed
+		r.noteEarlierLeader(m)
 		return
 	case m.Epoch > r.epoch, m.Error == FencedLeaderEpoch, m.Error == NotLeaderOrFollower:
 		epoch, role := r.epoch, r.role

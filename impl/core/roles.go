@@ -67,6 +67,7 @@ func (r *Replica) toFollower(epoch Epoch, leader ReplicaID) {
 	}
 	r.role, r.epoch, r.leader = Follower, epoch, leader
 	r.follow = followerState{deadline: r.now + r.cfg.FetchTimeout}
+	r.earlierLeader = NoReplica
 	r.peer(leader)
 	r.resetConnections()
 }

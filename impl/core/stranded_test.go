@@ -39,3 +39,47 @@ func TestLeaderWithoutAddressIsNotNamed(t *testing.T) {
 	g.answer(fetch, Message{Epoch: 3, Leader: 7})
 	require.EqualValues(t, 7, g.ask(9, Message{Kind: Fetch}).Leader)
 }
+
+func TestLeaderSkipsToAnObserversEpoch(t *testing.T) {
+	for name, c := range map[string]struct {
+		fetch        Message
+		every, after Ticks // after is 0 if the leader stays
+	}{
+		"the next epoch":           {Message{Epoch: 2}, 100, 10_000},
+		"many epochs":              {Message{Epoch: 1001}, 100, 10_000},
+		"too many epochs":          {Message{Epoch: 1_000_000}, 100, 0},
+		"single fetches":           {Message{Epoch: 2}, 20_000, 0},
+		"records of a later epoch": {Message{Epoch: 2, LastEpoch: 2, Offset: 1}, 100, 0},
+		"more records of this one": {Message{Epoch: 2, LastEpoch: 1, Offset: 50}, 100, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			g := newRig(t, DiskState{}, func(c *Config) { c.Voters = voters(1) })
+			c.fetch.Kind = Fetch
+			for range 2 { // the next leader waits as long
+				began := g.now
+				for g.now < began+60_000 {
+					require.Equal(t, UnknownLeaderEpoch, g.ask(9, c.fetch).Error)
+					if g.state().Role != Leader {
+						break
+					}
+					g.tick(g.now + c.every)
+				}
+				if c.after == 0 {
+					require.EqualValues(t, 1, g.state().Epoch)
+					return
+				}
+				require.Equal(t, c.after, g.now-began)
+				g.tick(g.now + 1)
+				require.Equal(t, Leader, g.state().Role)
+				require.Equal(t, c.fetch.Epoch+1, g.state().Epoch)
+				c.fetch.Epoch += 2
+			}
+		})
+	}
+}
+
+func TestObserverAheadFindsTheLeader(t *testing.T) {
+	g := newRig(t, file(5, NoReplica, NoReplica), func(c *Config) { c.Voters, c.Bootstrap = nil, []ReplicaID{2} })
+	g.answer(g.request(2, Fetch), Message{Error: UnknownLeaderEpoch, Epoch: 4, Leader: 3})
+	require.NotNil(t, g.request(3, Fetch))
+}

@@ -150,7 +150,8 @@ func (v *View) observerCause(found []finding) Cause {
 	for _, p := range v.healthyPeers() {
 		if p.Says.Leader == p.Says.Key.ID && p.Says.Epoch < v.Self.Epoch {
 			return newCause("", "observer ahead", fmt.Sprintf("this node has heard of epoch %d, so it cannot follow %s, which leads epoch %d. "+
-				"Start any voter that is down, or restart the leader until its epoch has caught up", v.Self.Epoch, name(p), p.Says.Epoch))
+				"A Quorate leader soon skips to that epoch, within the limits in docs/divergence.md. "+
+				"Otherwise, start any voter that is down, or restart the leader until its epoch has caught up", v.Self.Epoch, name(p), p.Says.Epoch))
 		}
 	}
 	head := "this node is not a voter, so it depends on the voters to elect a leader"

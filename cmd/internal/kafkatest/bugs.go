@@ -18,8 +18,6 @@ type Bug struct {
 	From, Fixed string
 	// Also names a later release that still has the bug, because it was branched before the fix.
 	Also string
-	// Ours is set if our replica has the bug too.
-	Ours bool
 	// These functions recognize the bug in an exception, a busy loop, a lack of progress, a removed leader that stays,
 	// or a snapshot inside a batch. The judge recognizes the bugs that have none of them.
 	exits, spins, stalls, stays, splitsBatch func(*symptom) bool
@@ -114,7 +112,7 @@ var Bugs = []Bug{
 		},
 	},
 	{
-		Name: "observer-ahead", Title: "an observer that has heard of a later epoch than the leader's is stuck until the next election", Ours: true,
+		Name: "observer-ahead", Title: "an observer that has heard of a later epoch than the leader's is stuck until the next election",
 		stalls: func(s *symptom) bool {
 			l, epoch := s.leader(), s.node.state.Epoch
 			return l != nil && s.node.standing() == "unattached observer" && epoch > l.state.Epoch &&
@@ -173,7 +171,7 @@ var Bugs = []Bug{
 // In reports whether a release has the bug.
 func (b *Bug) In(release string) bool {
 	if release == peer.Quorate {
-		return b.Ours
+		return false
 	}
 	atLeast := func(other string) bool { return slices.Compare(versionNumbers(release), versionNumbers(other)) >= 0 }
 	return atLeast(b.From) && (b.Fixed == "" || !atLeast(b.Fixed) || release == b.Also)

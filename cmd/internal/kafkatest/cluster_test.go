@@ -38,9 +38,7 @@ func TestBugsOnOwnReplica(t *testing.T) {
 	for _, bug := range Bugs {
 		o, err := lab.Play(mustParse(t, bug.Script()))
 		require.NoError(t, err)
-		if assert.Len(t, o.Findings, count(bug.Ours), bug.Name) && bug.Ours {
-			assert.NotNil(t, o.Shows(bug.Name))
-		}
+		assert.Empty(t, o.Findings, bug.Name)
 		assert.Positive(t, o.Actions, bug.Name)
 	}
 }
