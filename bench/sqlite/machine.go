@@ -15,16 +15,22 @@ import (
 	_ "modernc.org/sqlite"
 )
 
-// store is a replicated.DiskMachine. A command is a key, a space and a value. Its result, and that of a query for the
+// store is a replicated.BatchMachine. A command is a key, a space and a value. Its result, and that of a query for the
 // key, is the number of writes to the key, so a lost or repeated write shows.
-type store struct{ db *sql.DB }
+type store struct {
+	db          *sql.DB
+	synchronous string
+	// The statements for each command.
+	write, keepResult *sql.Stmt
+}
 
 // digestQuery asks for a hash of all keys, counts and values.
 const digestQuery = "#"
 
-func openStore(file string) (*store, error) {
-	// With these settings, a commit is atomic but not flushed.
-	name := url.URL{Scheme: "file", Path: file, RawQuery: "_pragma=journal_mode(WAL)&_pragma=synchronous(NORMAL)&_pragma=busy_timeout(10000)"}
+// openStore opens a database. If synchronous is NORMAL, a commit is atomic but not flushed; FULL flushes it.
+func openStore(file, synchronous string) (*store, error) {
+	settings := "_pragma=journal_mode(WAL)&_pragma=synchronous(" + synchronous + ")&_pragma=busy_timeout(10000)"
+	name := url.URL{Scheme: "file", Path: file, RawQuery: settings}
 	db, err := sql.Open("sqlite", name.String())
 	if err != nil {
 		return nil, err
@@ -33,30 +39,49 @@ func openStore(file string) (*store, error) {
 		create table if not exists results(position integer primary key, result blob);
 		create table if not exists applied(id integer primary key, position int);
 		insert or ignore into applied values(0, 0)`)
-	return &store{db}, err
+	if err != nil {
+		return nil, err
+	}
+	write, err := db.Prepare(`insert into items values(?, 1, ?)
+		on conflict(key) do update set writes = writes + 1, value = excluded.value returning writes`)
+	if err != nil {
+		return nil, err
+	}
+	keepResult, err := db.Prepare(`insert into results values(?, ?)`)
+	return &store{db, synchronous, write, keepResult}, err
 }
 
 func (s *store) Apply([]byte) []byte { panic("Apply of a DiskMachine") }
 
 func (s *store) ApplyAt(index int64, command []byte) ([]byte, error) {
-	key, value, _ := bytes.Cut(command, []byte(" "))
+	results, err := s.ApplyBatch([]int64{index}, [][]byte{command})
+	if err != nil {
+		return nil, err
+	}
+	return results[0], nil
+}
+
+func (s *store) ApplyBatch(indexes []int64, commands [][]byte) ([][]byte, error) {
 	tx, err := s.db.Begin()
 	if err != nil {
 		return nil, err
 	}
 	defer tx.Rollback()
-	var writes string
-	if err := tx.QueryRow(`insert into items values(?, 1, ?) on conflict(key) do update set writes = writes + 1, value = excluded.value
-		returning writes`, string(key), value).Scan(&writes); err != nil {
+	write, keepResult := tx.Stmt(s.write), tx.Stmt(s.keepResult)
+	results := make([][]byte, len(commands))
+	for i, command := range commands {
+		key, value, _ := bytes.Cut(command, []byte(" "))
+		if err := write.QueryRow(string(key), value).Scan(&results[i]); err != nil {
+			return nil, err
+		}
+		if _, err := keepResult.Exec(indexes[i], results[i]); err != nil {
+			return nil, err
+		}
+	}
+	if _, err := tx.Exec(`update applied set position = ?`, indexes[len(indexes)-1]); err != nil {
 		return nil, err
 	}
-	if _, err := tx.Exec(`insert into results values(?, ?)`, index, []byte(writes)); err != nil {
-		return nil, err
-	}
-	if _, err := tx.Exec(`update applied set position = ?`, index); err != nil {
-		return nil, err
-	}
-	return []byte(writes), tx.Commit()
+	return results, tx.Commit()
 }
 
 func (s *store) Query(key []byte) []byte {
@@ -112,7 +137,7 @@ func (s *store) Sync(keep int64) error {
 	_, err = conn.ExecContext(context.Background(), fmt.Sprintf(`pragma synchronous = FULL; begin;
 		delete from results where position < %d;
 		insert or replace into applied values(0, (select position from applied));
-		commit; pragma synchronous = NORMAL`, keep))
+		commit; pragma synchronous = %s`, keep, s.synchronous))
 	return err
 }
 

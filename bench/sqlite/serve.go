@@ -33,7 +33,7 @@ func serve(id int, dir, web string, addrs []string) (err error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	if s.store, err = openStore(filepath.Join(dir, "db")); err != nil {
+	if s.store, err = openStore(filepath.Join(dir, "db"), "NORMAL"); err != nil {
 		return err
 	}
 	cfg := replicated.Config{ID: id, Dir: filepath.Join(dir, "node"), Addr: addrs[id], Machine: s, Bootstrap: true, Join: addrs, Dial: s.dial}
@@ -54,11 +54,11 @@ func serve(id int, dir, web string, addrs []string) (err error) {
 	}
 }
 
-func (s *service) ApplyAt(index int64, command []byte) ([]byte, error) {
+func (s *service) ApplyBatch(indexes []int64, commands [][]byte) ([][]byte, error) {
 	for s.stalled.Load() {
 		time.Sleep(10 * time.Millisecond)
 	}
-	return s.store.ApplyAt(index, command)
+	return s.store.ApplyBatch(indexes, commands)
 }
 
 func (s *service) dial(ctx context.Context, network, addr string) (net.Conn, error) {

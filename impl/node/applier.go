@@ -175,6 +175,10 @@ func (a *applier) catchUpTo(s *loop.State) error {
 
 // apply applies the batches in a.span.
 func (a *applier) apply() error {
+	grouped, err := a.applyGroup()
+	if err != nil {
+		return err
+	}
 	it := log.NewBatches(a.span.Bytes)
 	for it.Next() {
 		b := it.Batch()
@@ -184,7 +188,10 @@ func (a *applier) apply() error {
 			if a.records = batch.Records; err != nil {
 				return err
 			}
-			if err := a.call(func() error { return a.machine.Apply(batch) }); err != nil {
+			if !grouped {
+				err = a.call(func() error { return a.machine.Apply(batch) })
+			}
+			if err != nil {
 				return fmt.Errorf("apply the batch at offset %d: %w", b.Base, err)
 			}
 			applied.Records = digests(a.n, batch.Records, func(r Record) []byte { return r.Value })

@@ -11,20 +11,28 @@ type machine struct{ n *Node }
 
 func (m machine) Apply(b node.Batch) error {
 	<-m.n.started
+	began, before := time.Now(), m.n.machine.Executed()
+	if err := m.each(b, m.n.machine.Apply); err != nil {
+		return err
+	}
+	m.n.meter.Add(m.n.machine.Executed()-before, time.Since(began))
+	return nil
+}
+
+// each passes the records of a batch to apply.
+func (m machine) each(b node.Batch, apply func(offset int64, record []byte) error) error {
 	if err := m.n.checkOwnBatch(b); err != nil {
 		return err
 	}
-	began, before := time.Now(), m.n.machine.Executed()
 	for _, r := range b.Records {
 		if m.n.node.Stopping() {
 			return ErrStopped
 		}
 		m.n.checkpoints.behind += int64(len(r.Value))
-		if err := m.n.machine.Apply(r.Offset, r.Value); err != nil {
+		if err := apply(r.Offset, r.Value); err != nil {
 			return err
 		}
 	}
-	m.n.meter.Add(m.n.machine.Executed()-before, time.Since(began))
 	return nil
 }
 

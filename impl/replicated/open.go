@@ -104,6 +104,9 @@ func (n *Node) start(ctx context.Context, cfg *Config, d *directory) (err error)
 		}
 		n.cfg.CompleteSnapshot = n.completeCheckpoint
 	}
+	if user, ok := cfg.Machine.(BatchMachine); ok {
+		n.cfg.Machine = groupMachine{machine{n}, user}
+	}
 	if d.isNew {
 		if err := cfg.checkMachine(&n.cfg, n.machine.Index()); err != nil {
 			return err

@@ -49,15 +49,23 @@ func (m *Machine) applyOnDisk(offset int64, command []byte) (result []byte, err 
 		}
 		return result, err
 	}
-	if index := m.Index(); m.last >= 0 && m.last < index {
-		return nil, fmt.Errorf("the state machine has index %d, but the log has no command there: "+
-			"the machine's storage does not belong to this node's directory", index)
+	if err := m.checkReplayed(); err != nil {
+		return nil, err
 	}
 	if result, err = m.disk.ApplyAt(offset, command); err == nil {
 		m.index.Store(offset)
 		m.executed++
 	}
 	return result, err
+}
+
+// checkReplayed verifies, before a new command, that the log had a command at the machine's index.
+func (m *Machine) checkReplayed() error {
+	if index := m.Index(); m.last >= 0 && m.last < index {
+		return fmt.Errorf("the state machine has index %d, but the log has no command there: "+
+			"the machine's storage does not belong to this node's directory", index)
+	}
+	return nil
 }
 
 // Sync makes a machine on disk durable, and returns its index. It needs no results below keep. It may overlap with

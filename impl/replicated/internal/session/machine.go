@@ -173,10 +173,15 @@ func (m *Machine) execute(offset int64, command []byte) (result []byte, err erro
 		return nil, err
 	}
 	m.broken = false
+	return withOutcome(result), nil
+}
+
+// withOutcome returns a result as sessions keep it.
+func withOutcome(result []byte) []byte {
 	if len(result) > MaxResult {
-		return []byte{byte(Oversized)}, nil
+		return []byte{byte(Oversized)}
 	}
-	return append([]byte{byte(Executed)}, result...), nil
+	return append([]byte{byte(Executed)}, result...)
 }
 
 // admit applies a record to the sessions. If it has a command to execute, admit returns that with its session.
