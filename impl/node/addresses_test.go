@@ -2,8 +2,12 @@ package node
 
 import (
 	"context"
+	"net"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/impl/node/loopback"
 )
@@ -18,21 +22,21 @@ func (c *dynamicCluster) lead(i int) {
 	})
 }
 
-// replace removes a voter, and adds one with the same id, another disk and another address. It returns the old node.
-func (c *dynamicCluster) replace(i int) *Node {
+// replace removes a voter, and adds one with the same id, another disk and another address. The old node runs on.
+func (c *dynamicCluster) replace(i int) {
 	old := c.nodes[i]
 	c.t.Cleanup(old.Kill)
 	c.remove(c.key(i))
 	c.disks[i], c.addrs[i] = c.disks[i]+1, loopback.Addr(c.t)
 	c.start(i)
 	c.add(i)
-	return old
 }
 
 // A node's log may list the leader's id at an old address. The node reaches the leader anyway, and so gets the rest of
 // the log.
 func TestLeaderHasOldAddressInLog(t *testing.T) {
-	for name, oldNodeRuns := range map[string]bool{"nothing is at the old address": false, "the removed node still runs": true} {
+	const refuses, silent, runs = "nothing is at the old address", "it is silent", "the removed node still runs"
+	for _, name := range []string{refuses, silent, runs} {
 		t.Run(name, func(t *testing.T) {
 			c := newDynamicCluster(t, 4)
 			c.calm, c.trace = true, false
@@ -45,8 +49,13 @@ func TestLeaderHasOldAddressInLog(t *testing.T) {
 			c.agree(c.key(0), c.key(1), c.key(2), c.key(3))
 			c.lead(0)
 			c.kill(2)
-			if old := c.replace(1); !oldNodeRuns {
+			oldAddr, old := c.addrs[1], c.nodes[1]
+			c.replace(1)
+			if name != runs {
 				old.Kill()
+			}
+			if name == silent {
+				c.tune = func(cfg *Config) { cfg.Dial = silentAt(oldAddr) }
 			}
 			c.lead(1)
 			c.start(2)
@@ -69,4 +78,42 @@ func TestJoinAfterLeaderMoved(t *testing.T) {
 	c.start(1)
 	c.add(1)
 	c.agree(c.key(0), c.key(1))
+}
+
+// silentAt returns a dialer for which an address never responds.
+func silentAt(silent string) func(context.Context, string, string) (net.Conn, error) {
+	return func(ctx context.Context, network, addr string) (net.Conn, error) {
+		if addr == silent {
+			<-ctx.Done()
+			return nil, ctx.Err()
+		}
+		return new(net.Dialer).DialContext(ctx, network, addr)
+	}
+}
+
+// Only the voter that stays can be elected, and its configuration lacks the other's new address.
+func TestOneOfTwoVotersMoves(t *testing.T) {
+	c := newDynamicCluster(t, 2)
+	old := slices.Clone(c.addrs)
+	c.start(0)
+	c.start(1)
+	c.add(1)
+	c.agree(c.key(0), c.key(1))
+	for {
+		c.lead(0)
+		moving := c.nodes[1]
+		c.kill(1)
+		_, _, err := c.nodes[0].Propose(t.Context(), [][]byte{[]byte("makes the log longer")})
+		require.Error(t, err)
+		if c.nodes[0].State().LogEnd > moving.State().LogEnd {
+			break
+		}
+		c.start(1) // the leader resigned too early
+	}
+	c.kill(0)
+	c.addrs[1] = loopback.Addr(t)
+	c.tune = func(cfg *Config) { cfg.Bootstrap, cfg.Dial = old, silentAt(old[1]) }
+	c.start(0)
+	c.start(1)
+	c.propose("a")
 }

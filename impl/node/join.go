@@ -3,14 +3,16 @@ package node
 import (
 	"context"
 	"fmt"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
-	"github.com/quorate/quorate/impl/leaderless"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/node/internal/dial"
 	"github.com/quorate/quorate/impl/node/internal/peers"
+	"github.com/quorate/quorate/impl/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -18,46 +20,81 @@ import (
 // (KIP-853), and joins as a voter if configured to (KIP-1186). These requests use their own connections,
 // so that they do not delay fetches.
 
-// bootstrap requests a server's id until the server responds, and then adds the server to the core's bootstrap
-// replicas. A Kafka server reports no id, so it is assigned a negative id.
+// bootstrap identifies a bootstrap server. It does so again whenever the node has lost its leader, since another
+// replica may have taken over that address.
 func (n *Node) bootstrap(addr string, index int) {
-	wait, longest := peers.Backoff(n.coreCfg)
-	for {
-		conn, err := n.dial(n.group.Ctx, addr, n.requestTimeout())
-		if err == nil {
-			conn.Close()
-			in := core.Input{Kind: core.InputBootstrap, Peer: conn.Peer.Node}
-			switch {
-			case in.Peer == n.cfg.ID:
-				return
-			case in.Peer == core.NoReplica:
-				in.Peer = core.ReplicaID(-2 - index) // as Kafka numbers them
-				fallthrough
-			default:
-				n.addresses.Learn(in.Peer, addr)
-			}
-			n.loop.Give(in)
-			n.identifyBootstrap(addr)
-			return
-		}
+	for wait, longest := peers.Backoff(n.coreCfg); !n.identify(addr, index); wait = min(2*wait, longest) {
 		select {
 		case <-n.group.Ctx.Done():
 			return
 		case <-time.After(wait):
 		}
-		wait = min(2*wait, longest)
+	}
+	for range n.group.Every(n.probeDelay() / 2) {
+		if n.lostLeader() {
+			n.identify(addr, index)
+		}
 	}
 }
 
-// identifyBootstrap checks whether a bootstrap server is a voter, by id and directory id. If so, this
-// address is an alternative to the one in the log.
-func (n *Node) identifyBootstrap(addr string) {
-	p := leaderless.Peer{Voter: leaderless.Voter{Key: core.NoKey, Addr: addr}}
-	if n.probePeer(n.group.Ctx, &p) != nil || p.Says.ClusterID != n.ClusterID() {
-		return
+// identify requests a server's id, and adds it to the core's bootstrap replicas. It reports whether the server
+// responded. A Kafka server reports no id, so it is assigned a negative one.
+func (n *Node) identify(addr string, index int) bool {
+	conn, err := n.dial(n.group.Ctx, addr, n.requestTimeout())
+	if err != nil {
+		return false
 	}
-	if v, ok := n.State().VoterSet.Find(p.Says.Key.ID); ok && v.Key == p.Says.Key {
-		n.addresses.SetAlternate(v.Key.ID, addr)
+	conn.Close()
+	id := conn.Peer.Node
+	if id == core.NoReplica {
+		id = core.ReplicaID(-2 - index) // as Kafka numbers them
+	}
+	if id != n.cfg.ID {
+		n.addresses.AddBootstrap(id, addr)
+		n.loop.Give(core.Input{Kind: core.InputBootstrap, Peer: id})
+	}
+	return true
+}
+
+// lostLeader reports whether the node has neither led nor heard from a leader for longer than an election takes.
+func (n *Node) lostLeader() bool {
+	return n.State().Role != core.Leader && time.Since(n.start)-n.loop.LastContact() >= n.probeDelay()
+}
+
+// introduce sends this node's address to its peers while it has no leader. If it has moved, the only voter that can
+// win an election may need its vote, and no leader exists to put the address into the log. No replica leads epoch 0,
+// so all refuse the request; see noteAddress.
+func (n *Node) introduce() {
+	for range n.group.Every(n.probeDelay() / 2) {
+		set := n.State().VoterSet
+		if !n.lostLeader() || !set.Dynamic() || n.ClusterID() == "" {
+			continue
+		}
+		own, err := n.ownVoter()
+		if err != nil {
+			continue
+		}
+		addrs := slices.Clone(n.cfg.Bootstrap)
+		for _, v := range set.Voters {
+			if addr := n.addresses.Addr(v.Key.ID); addr != "" && v.Key.ID != n.cfg.ID {
+				addrs = append(addrs, addr)
+			}
+		}
+		slices.Sort(addrs)
+		var asking sync.WaitGroup
+		for _, addr := range slices.Compact(addrs) {
+			asking.Go(func() { n.Ask(n.group.Ctx, addr, n.updateRequest(own, 0)) }) // probeLoop reports failures
+		}
+		asking.Wait()
+	}
+}
+
+// noteAddress makes the address in a voter's UpdateRaftVoter request a candidate, even if the request is refused.
+func (n *Node) noteAddress(v log.Voter) {
+	known, isVoter := n.State().VoterSet.Find(core.ReplicaID(v.ID))
+	e, hasEndpoint := n.endpointOf(v)
+	if isVoter && hasEndpoint && known.Key.Directory == v.Directory {
+		n.addresses.Announce(known.Key.ID, wire.Endpoint{Host: e.Host, Port: e.Port})
 	}
 }
 

@@ -90,7 +90,8 @@ var changeNames = map[core.InputKind]string{
 // a new voter has not caught up yet, are logged at debug level, and others at most once per second.
 func (n *Node) logRefusedChange(in *core.Input, err *OpError) {
 	level := slog.LevelDebug
-	if err.Unknown || err.Code != core.RequestTimedOut && err.Code != core.NotLeaderOrFollower {
+	routine := err.Code == core.RequestTimedOut || err.Code == core.NotLeaderOrFollower || err.Code == core.FencedLeaderEpoch
+	if err.Unknown || !routine {
 		now, last := time.Now().UnixNano(), n.changeLoggedAt.Load()
 		if now-last < int64(time.Second) || !n.changeLoggedAt.CompareAndSwap(last, now) {
 			return
@@ -158,6 +159,7 @@ func (n *Node) updateVoter(ctx context.Context, dst []byte, req *wire.Request, q
 	for _, l := range q.Listeners {
 		v.Endpoints = append(v.Endpoints, endpoint(l.Name, l.Host, l.Port))
 	}
+	n.noteAddress(v)
 	in := &core.Input{Kind: core.InputUpdateVoter, Voter: n.coreVoter(v), Epoch: core.Epoch(q.CurrentLeaderEpoch)}
 	switch level := n.codec.KRaftVersion(); {
 	case v.MinVersion < 0 || v.MaxVersion < v.MinVersion:

@@ -36,6 +36,7 @@ type dynamicCluster struct {
 	beganStatic int     // how many voters the quorum had before its upgrade, 0 if it began dynamic
 
 	started []bool
+	tune    func(*Config) // if not nil, changes the configuration of each start
 }
 
 func newDynamicCluster(t testing.TB, size int) *dynamicCluster {
@@ -125,6 +126,9 @@ func (c *dynamicCluster) start(i int) *Node {
 	cfg := Config{
 		ID: c.key(i).ID, Directory: c.key(i).Directory, Dir: c.path(i), Listen: c.addrs[i], Bootstrap: slices.Clone(c.addrs), ClusterID: "test", AutoJoin: c.join,
 		Core: core.Config{ElectionTimeout: 150, FetchTimeout: 300, ElectionBackoffMax: 100, RequestTimeout: 1000},
+	}
+	if c.tune != nil {
+		c.tune(&cfg)
 	}
 	if c.static != nil {
 		cfg.Voters, cfg.Bootstrap = c.static, nil

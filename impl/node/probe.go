@@ -118,7 +118,7 @@ func (n *Node) view(s State, silence time.Duration) *leaderless.View {
 	}
 	known := []string{v.Addr}
 	for _, w := range s.VoterSet.Voters {
-		voter := leaderless.Voter{Key: w.Key, Addr: n.addresses.Addr(w.Key.ID)}
+		voter := leaderless.Voter{Key: w.Key, Addr: n.addresses.Likeliest(w.Key.ID)}
 		v.Self.Voters = append(v.Self.Voters, voter)
 		if w.Key.ID != n.cfg.ID && (s.Role != core.Leader || !v.Dynamic) {
 			v.Peers = append(v.Peers, leaderless.Peer{Voter: voter})

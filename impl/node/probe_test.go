@@ -112,7 +112,7 @@ func TestOtherDisk(t *testing.T) {
 	n := c.start(0)
 	c.start(1)
 	requireTrouble(t, n, "its directory id is "+c.key(1).Directory.String()+", but the voter set has "+was.Directory.String()+": the disk was replaced")
-	require.Zero(t, n.addresses.Alternates())
+	require.Equal(t, core.NoReplica, n.Leader())
 }
 
 // Two nodes were each formatted as the only voter of the same cluster.

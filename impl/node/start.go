@@ -30,7 +30,7 @@ func Start(cfg Config) (*Node, error) {
 		group: lifecycle.New(cfg.Logger), done: make(chan struct{}), unlock: func() {},
 	}
 	n.dialer = cfg.dialer(n.codec)
-	n.codec.Told = n.addresses.LearnLeader
+	n.codec.Told = n.addresses.Announce
 	n.codec.Known = n.nonVoterEndpoint
 	if cfg.Machine == nil {
 		n.values = new(Values)
@@ -58,6 +58,7 @@ func Start(cfg Config) (*Node, error) {
 	n.applier.goroutines.Go(n.completer.run)
 	n.group.Go(n.cleaner)
 	n.group.Go(n.joiner)
+	n.group.Go(n.introduce)
 	n.group.Go(n.announce)
 	n.group.Go(n.probeLoop)
 	for i, addr := range n.cfg.Bootstrap {

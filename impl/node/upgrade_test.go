@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"errors"
 	"os"
 	"testing"
@@ -73,26 +74,41 @@ func TestUpgradeNeedsDirectories(t *testing.T) {
 	require.ErrorContains(t, n.UpgradeKRaftVersion(t.Context()), "voter 1 has no directory id")
 }
 
+// upgradeAlone stops the followers, and returns a leader that has then written the upgrade.
+func upgradeAlone(t *testing.T, c *dynamicCluster) *Node {
+	for attempt := 1; ; attempt++ {
+		for i, n := range c.nodes {
+			if n == nil {
+				c.start(i)
+			}
+		}
+		var leader *Node
+		var voters []core.Voter
+		c.until(func(n *Node) (err error) {
+			leader = n
+			voters, err = n.describeStaticVoters()
+			return cmp.Or(err, n.CheckKRaftUpgrade(t.Context()))
+		})
+		for i, n := range c.nodes {
+			if n != leader {
+				c.kill(i)
+			}
+		}
+		err := leader.change(t.Context(), &core.Input{Kind: core.InputUpgradeKRaftVersion, VoterSet: voters})
+		if errors.Is(err, ErrUnknown) {
+			return leader
+		}
+		// On a busy machine, the leader may resign first.
+		require.ErrorIs(t, err, ErrNotLeader)
+		require.Less(t, attempt, 20)
+	}
+}
+
 // A node whose upgrade was never committed truncates it, and reports kraft.version 0 again.
 func TestTruncatedUpgrade(t *testing.T) {
 	c := newStaticCluster(t, 3, 3)
-	for i := range c.nodes {
-		c.start(i)
-	}
-	c.until(func(n *Node) error { return n.CheckKRaftUpgrade(t.Context()) })
-	old := c.leader()
-	voters, err := old.describeStaticVoters()
-	require.NoError(t, err)
+	old := upgradeAlone(t, c)
 	at := int(old.cfg.ID) - 1
-	for i := range c.nodes {
-		if i != at {
-			c.kill(i)
-		}
-	}
-	err = old.change(t.Context(), &core.Input{Kind: core.InputUpgradeKRaftVersion, VoterSet: voters})
-	if !errors.Is(err, ErrUnknown) {
-		t.Skipf("the leader resigned before it wrote the upgrade: %v", err)
-	}
 	require.EqualValues(t, 1, old.codec.KRaftVersion())
 	require.NoError(t, old.Close())
 	c.nodes[at] = nil

@@ -14,7 +14,7 @@ import (
 // nonVoterEndpoint returns the endpoint of a non-voter, for responses that name it as the leader. That may be
 // this node, after it has removed itself.
 func (n *Node) nonVoterEndpoint(id core.ReplicaID) (wire.Endpoint, bool) {
-	addr := n.addresses.Addr(id)
+	addr := n.addresses.Likeliest(id)
 	if id == n.cfg.ID {
 		own, err := n.ownVoter()
 		if err != nil {
@@ -37,7 +37,9 @@ func (n *Node) useVoters(set *core.VoterSet) {
 	addrs, endpoints := map[core.ReplicaID]string{}, map[core.ReplicaID]wire.Endpoint{}
 	var ids []core.ReplicaID
 	var voters []string
+	identified := true
 	for _, v := range set.Voters {
+		identified = identified && v.Key.Directory != core.DirectoryID{}
 		id, text := v.Key.ID, voterText(v.Key)
 		if e, ok := n.endpointOf(driver.Voter(v)); ok {
 			endpoints[id] = wire.Endpoint{Host: e.Host, Port: e.Port}
@@ -46,7 +48,7 @@ func (n *Node) useVoters(set *core.VoterSet) {
 		}
 		ids, voters = append(ids, id), append(voters, text)
 	}
-	n.addresses.SetVoters(addrs, true)
+	n.addresses.SetVoters(addrs, identified)
 	n.codec.UseVoters(endpoints)
 	n.server.SetVoters(ids)
 	level, list := slog.LevelInfo, strings.Join(voters, ",")

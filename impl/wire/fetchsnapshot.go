@@ -1,8 +1,6 @@
 package wire
 
 import (
-	"strings"
-
 	"github.com/quorate/quorate/impl/core"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -98,7 +96,7 @@ func (c *Codec) readFetchSnapshotResponse(body []byte, e Expect, m *core.Message
 	}
 	p := &r.Topics[0].Partitions[0]
 	for _, at := range r.NodeEndpoints {
-		c.learnEndpoint(at.NodeID, strings.Clone(at.Host), int32(at.Port)) // the host points into the frame
+		c.learnEndpoint(at.NodeID, at.Host, int32(at.Port))
 	}
 	answer(m, p.ErrorCode, p.CurrentLeader.LeaderID, p.CurrentLeader.LeaderEpoch)
 	m.SnapshotID = snapshotID(p.SnapshotID.EndOffset, p.SnapshotID.Epoch)

@@ -87,11 +87,6 @@ func (l *stepper) PipelineLink(peer core.ReplicaID) driver.Link {
 	return driver.Link{Conn: l.pool.Conn(peer, true).Name}
 }
 
-func (l *stepper) OnlyFetches() bool {
-	role := l.replica.State().Role
-	return role == core.Follower || role == core.Unattached
-}
-
 func (l *stepper) ResponseLink(conn core.ConnID) driver.Link {
 	if a := l.inbound[conn]; a != nil {
 		return a.link

@@ -1,120 +1,207 @@
 package peers
 
 import (
-	"cmp"
+	"maps"
 	"net"
+	"slices"
 	"strconv"
+	"strings"
 	"sync"
+	"time"
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/wire"
 )
 
-// AddressBook holds the addresses of replicas: of voters from the voter set, and of others from the
-// responses of leaders and bootstrap servers.
+// AddressBook has one list of candidate addresses for each replica. Every request goes to the candidate in use, and
+// the next one takes over when that fails.
+//
+// The voter set alone is not enough: a replica may have moved or been replaced, and its new address may be in a part
+// of the log that this node has yet to fetch from there. A wrong candidate is harmless, because the requests whose
+// responses count towards a majority name the voter's directory id, which the receiver checks. A static voter has no
+// directory id, so its configured address is its only candidate.
 type AddressBook struct {
-	mu     sync.Mutex
-	voters map[core.ReplicaID]string // guarded by mu
-	others addressMap                // guarded by mu
-	// last is the endpoint in the latest response, if others still has it; guarded by mu.
-	last struct {
-		id core.ReplicaID
-		at wire.Endpoint
-	}
-	// alternates holds each voter's bootstrap address. moved records whether that address is in use because the
-	// voter was not found at its address in the voter set. Guarded by mu.
-	alternates map[core.ReplicaID]string
-	moved      map[core.ReplicaID]bool
-	// fallbacks is guarded by mu.
-	fallbacks fallbacks
+	mu       sync.Mutex
+	replicas map[core.ReplicaID]*candidates // guarded by mu
 }
 
-// Addr returns a replica's host:port, or "".
+// source is the origin of a candidate. The list is sorted by it.
+type source uint8
+
+const (
+	configured source = iota // controller.quorum.voters
+	logged                   // the voter set of the log
+	announced                // a message
+	bootstrap                // a bootstrap server that reported the replica's id
+)
+
+// kept limits the candidates from each source. Two announcements are kept, since peers may relay an outdated one.
+var kept = [...]int{configured: 1, logged: 1, announced: 2, bootstrap: 4}
+
+// maxReplicas bounds the book, because a peer can invent ids.
+const maxReplicas = 1000
+
+type candidate struct {
+	addr   string
+	source source
+}
+
+type candidates struct {
+	list  []candidate // never empty; the newest of each source comes first
+	inUse string
+	// works is set if the replica has served a request at inUse. failingSince is the time of the first failure since.
+	works        bool
+	failingSince time.Time
+	// announcement is the latest one, which every response repeats.
+	announcement wire.Endpoint
+}
+
+// add adds a candidate, and uses it if it is new and the most authoritative.
+func (c *candidates) add(next candidate) {
+	if slices.Contains(c.list, next) {
+		return
+	}
+	at, _ := slices.BinarySearchFunc(c.list, next, func(a, b candidate) int { return int(a.source) - int(b.source) })
+	c.list = slices.Insert(c.list, at, next)
+	if oldest := at + kept[next.source]; oldest < len(c.list) && c.list[oldest].source == next.source {
+		c.list = slices.Delete(c.list, oldest, oldest+1)
+	}
+	if at == 0 {
+		c.use(next.addr)
+	}
+}
+
+func (c *candidates) use(addr string) {
+	if addr != c.inUse {
+		c.inUse, c.works, c.failingSince = addr, false, time.Time{}
+	}
+}
+
+// useNext moves on to the next distinct address, and from the last to the first.
+func (c *candidates) useNext() {
+	if c.list[0].source == configured {
+		return
+	}
+	var addrs []string
+	for _, one := range c.list {
+		if !slices.Contains(addrs, one.addr) {
+			addrs = append(addrs, one.addr)
+		}
+	}
+	c.use(addrs[(slices.Index(addrs, c.inUse)+1)%len(addrs)])
+}
+
+// of returns the entry of a replica, to which the caller must add a candidate if it is new. The caller holds mu.
+func (b *AddressBook) of(id core.ReplicaID) *candidates {
+	if c := b.replicas[id]; c != nil {
+		return c
+	}
+	if b.replicas == nil {
+		b.replicas = map[core.ReplicaID]*candidates{}
+	}
+	if len(b.replicas) >= maxReplicas {
+		maps.DeleteFunc(b.replicas, func(_ core.ReplicaID, c *candidates) bool {
+			return !c.works && !slices.ContainsFunc(c.list, func(one candidate) bool { return one.source != announced })
+		})
+	}
+	b.replicas[id] = new(candidates)
+	return b.replicas[id]
+}
+
+// Addr returns the host:port for the next request to a replica, or "".
 func (b *AddressBook) Addr(id core.ReplicaID) string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.moved[id] {
-		return b.alternates[id]
+	if c := b.replicas[id]; c != nil {
+		return c.inUse
 	}
-	if addr := b.voters[id]; addr != "" {
-		return addr
-	}
-	return b.others[id]
+	return ""
 }
 
-// SetVoters replaces the addresses of the voters. logged means that they come from the log, and may be outdated.
-func (b *AddressBook) SetVoters(voters map[core.ReplicaID]string, logged bool) {
+// Likeliest returns the address to report for a replica, or "". Unlike Addr, it stays the same while all fail.
+func (b *AddressBook) Likeliest(id core.ReplicaID) string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.fallbacks.enabled = logged
-	for id, addr := range voters {
-		if addr != b.voters[id] {
-			delete(b.fallbacks.inUse, id)
+	switch c := b.replicas[id]; {
+	case c == nil:
+		return ""
+	case c.works:
+		return c.inUse
+	default:
+		return c.list[0].addr
+	}
+}
+
+// SetVoters replaces the addresses of the voters. identified means that all have directory ids.
+func (b *AddressBook) SetVoters(voters map[core.ReplicaID]string, identified bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	from := configured
+	if identified {
+		from = logged
+	}
+	for id, c := range b.replicas {
+		old := c.list[0]
+		if old.source > logged || old == (candidate{voters[id], from}) {
+			continue
+		}
+		c.list = c.list[1:]
+		if _, stays := voters[id]; !stays { // a removed voter may still be the leader
+			c.add(candidate{old.addr, announced})
+			c.announcement = wire.Endpoint{} // it may have been displaced
 		}
 	}
-	for id, addr := range b.voters { // a removed voter may still be the leader
-		b.note(id, addr)
-	}
-	b.voters = voters
-}
-
-// maxLearned bounds the addresses learned from responses, because a peer can invent ids.
-const maxLearned = 1000
-
-// Learn records the address of a bootstrap server.
-func (b *AddressBook) Learn(id core.ReplicaID, addr string) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.note(id, addr)
-	b.fallbacks.servers.set(id, addr)
-}
-
-// note records the address of a replica, for use while it is not a voter. The caller holds mu.
-func (b *AddressBook) note(id core.ReplicaID, addr string) {
-	b.others.set(id, addr)
-	b.last.at = wire.Endpoint{}
-}
-
-// LearnLeader records the leader's endpoint, which every response repeats.
-func (b *AddressBook) LearnLeader(id core.ReplicaID, e wire.Endpoint) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.last.id != id || b.last.at != e {
-		b.note(id, HostPort(e.Host, e.Port))
-		b.last.id, b.last.at = id, e
-		b.fallbacks.leaders.set(id, b.others[id])
+	for id, addr := range voters {
+		b.of(id).add(candidate{addr, from})
 	}
 }
 
-// SetAlternate records a bootstrap server's address as an alternate address of a voter.
-func (b *AddressBook) SetAlternate(id core.ReplicaID, addr string) {
+// AddBootstrap records the address of a bootstrap server.
+func (b *AddressBook) AddBootstrap(id core.ReplicaID, addr string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.alternates == nil {
-		b.alternates, b.moved = map[core.ReplicaID]string{}, map[core.ReplicaID]bool{}
-	}
-	b.alternates[id] = addr
+	b.of(id).add(candidate{addr, bootstrap})
 }
 
-// markUnreachable records that a replica was not found at an address. This lets voters find each other
-// after all addresses have changed: the log has the old ones until a leader updates them.
-func (b *AddressBook) markUnreachable(id core.ReplicaID, addr string) {
+// Announce records an endpoint that a message gives for a replica.
+func (b *AddressBook) Announce(id core.ReplicaID, e wire.Endpoint) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if alternate := b.alternates[id]; alternate != "" {
-		b.moved[id] = addr != alternate
+	c := b.of(id)
+	if len(c.list) > 0 && c.announcement == e {
+		return
 	}
-	b.fallbacks.next(id, cmp.Or(b.voters[id], b.others[id]), addr)
+	c.announcement = wire.Endpoint{Host: strings.Clone(e.Host), Port: e.Port} // the host may point into a frame
+	c.add(candidate{HostPort(e.Host, e.Port), announced})
+}
+
+// served records that the replica has served a request at an address.
+func (b *AddressBook) served(id core.ReplicaID, addr string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if c := b.replicas[id]; c != nil && c.inUse == addr {
+		c.works, c.failingSince = true, time.Time{}
+	}
+}
+
+// failed records that a request to an address was not served. The next candidate takes over once requests have
+// failed for the given time.
+func (b *AddressBook) failed(id core.ReplicaID, addr string, patience time.Duration) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	c := b.replicas[id]
+	if c == nil || c.inUse != addr {
+		return
+	}
+	if c.failingSince.IsZero() {
+		c.failingSince = time.Now()
+	}
+	if time.Since(c.failingSince) >= patience {
+		c.useNext()
+	}
 }
 
 // HostPort joins a host and a port.
 func HostPort(host string, port uint16) string {
 	return net.JoinHostPort(host, strconv.Itoa(int(port)))
-}
-
-// Alternates returns how many voters are known to be bootstrap servers.
-func (b *AddressBook) Alternates() int {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return len(b.alternates)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -17,7 +18,7 @@ type dialState struct {
 	failures int          // consecutive failures; guarded by mu
 	since    time.Time    // time of the first failure; guarded by mu
 	next     time.Time    // earliest time of the next attempt; guarded by mu
-	logged   string       // the failure that was logged; guarded by mu
+	logged   []string     // the latest failures that were logged; guarded by mu
 	refusal  atomic.Int32 // the error code with which the peer rejects all requests, or 0
 }
 
@@ -48,18 +49,17 @@ func (d *dialState) wait(ctx context.Context) error {
 	}
 }
 
-// dialed records the outcome of an attempt, and logs it if it differs from the previous one.
+// dialed records the outcome of an attempt, and logs it if it differs from the previous ones.
 func (p *Pool) dialed(d *dialState, peer core.ReplicaID, addr string, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if err == nil {
-		if d.logged != "" {
+		if d.logged != nil {
 			p.group.Log().Info("connected again", "node", int(p.cfg.Core.ID), "peer", int(peer), "addr", addr, "attempts", d.failures)
 		}
-		d.failures, d.since, d.next, d.logged = 0, time.Time{}, time.Time{}, ""
+		d.failures, d.since, d.next, d.logged = 0, time.Time{}, time.Time{}, nil
 		return
 	}
-	p.cfg.Addresses.markUnreachable(peer, addr)
 	least, wait := Backoff(p.cfg.Core)
 	if d.failures < 16 {
 		wait = min(wait, least<<d.failures)
@@ -75,8 +75,9 @@ func (p *Pool) dialed(d *dialState, peer core.ReplicaID, addr string, err error)
 		p.group.Log().Debug("waiting for a peer's address", "node", int(p.cfg.Core.ID), "peer", int(peer))
 		return
 	}
-	if !p.group.Stopped() && d.logged != err.Error() {
-		d.logged = err.Error()
+	if !p.group.Stopped() && !slices.Contains(d.logged, err.Error()) {
+		const remembered = 8 // enough for all candidate addresses, which fail in turn
+		d.logged = append(d.logged[max(0, len(d.logged)-remembered):], err.Error())
 		p.group.Log().Warn("cannot connect", "node", int(p.cfg.Core.ID), "peer", int(peer), "addr", addr, "error", err)
 	}
 }

@@ -25,6 +25,7 @@ type Conn struct {
 	pool      *Pool
 	client    string // the client id
 	dialState *dialState
+	created   time.Time
 	ctx       context.Context
 	drop      context.CancelFunc
 	requests  chan Request // that the loop cannot write itself
@@ -188,9 +189,6 @@ func (c *Conn) response(expect wire.Expect) (m *core.Message, code core.ErrorCod
 		return nil, code, err
 	}
 	c.dialState.refusal.Store(0)
-	if expect.API == wire.Fetch && m.Error != core.None && m.Leader != c.Peer {
-		c.pool.cfg.Addresses.markNotLeader(c.Peer, c.Addr)
-	}
 	if m.Batches = batches; m.Window > 1 {
 		c.conn.ReadAhead()
 	}

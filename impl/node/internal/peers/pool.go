@@ -33,8 +33,6 @@ type Replica interface {
 	// Lost reports that a connection ended while a request awaited its response. It is called from the
 	// Pool's methods.
 	Lost(c *Conn, cause error)
-	// OnlyFetches reports whether the replica's role sends no requests but fetches.
-	OnlyFetches() bool
 }
 
 // Pool has one connection to each peer. Only the loop may call its methods, except Inconsistent.
@@ -52,6 +50,8 @@ type peer struct {
 	open      int   // the number of unanswered requests
 	last      int32 // the correlation of the latest request
 	dialState *dialState
+	// reserved is set from Conn to Prepare. A trace has named the connection then, so a new address must wait.
+	reserved bool
 }
 
 // NewPool returns a pool without connections.
@@ -62,20 +62,26 @@ func NewPool(cfg Config, group *lifecycle.Group, replica Replica) *Pool {
 // Conn returns the connection for the next request to a replica. A request that is not pipelined abandons the
 // unanswered requests.
 func (p *Pool) Conn(id core.ReplicaID, pipelined bool) *Conn {
-	to, addr := p.peers[id], p.cfg.Addresses.Addr(id)
-	if fallback := p.cfg.Addresses.fallback(id); fallback != "" && p.replica.OnlyFetches() {
-		addr = fallback
-	}
+	to := p.peers[id]
 	if to == nil {
 		to = &peer{dialState: new(dialState)}
 		p.peers[id] = to
 	}
-	if to.conn != nil && (to.open == 0 && to.conn.Addr == addr || to.open > 0 && pipelined) {
+	reserved := to.reserved
+	to.reserved = true
+	if to.conn != nil && (reserved || to.open > 0 && pipelined) {
 		return to.conn
 	}
+	if to.open > 0 {
+		p.replica.Lost(to.conn, errAbandoned)
+		// A change of role also abandons requests, so only a handshake that was given time counts as silence.
+		silent := !to.conn.established.Load() && time.Since(to.conn.created) >= duration(p.cfg.Core.RequestTimeout)/2
+		p.failed(to.conn, silent)
+	}
+	addr := p.cfg.Addresses.Addr(id)
 	if to.conn != nil {
-		if to.open > 0 {
-			p.replica.Lost(to.conn, errAbandoned)
+		if to.open == 0 && to.conn.Addr == addr {
+			return to.conn
 		}
 		to.conn.drop() // the previous request was abandoned, or the peer's address changed
 	}
@@ -85,7 +91,7 @@ func (p *Pool) Conn(id core.ReplicaID, pipelined bool) *Conn {
 		// A Kafka bootstrap server has a negative id that this node assigned.
 		Name: event.Conn{From: int32(p.cfg.Core.ID), To: max(-1, int32(id)), Inc: p.cfg.Incarnation, N: p.opened},
 	}
-	c.client = dial.ClientID(c.Name)
+	c.client, c.created = dial.ClientID(c.Name), time.Now()
 	c.ctx, c.drop = context.WithCancel(p.group.Ctx)
 	to.conn, to.open = c, 0
 	p.group.Go(c.run)
@@ -96,7 +102,7 @@ func (p *Pool) Conn(id core.ReplicaID, pipelined bool) *Conn {
 func (p *Pool) Prepare(id core.ReplicaID, correlation int32, m *core.Message) (*Conn, Request) {
 	c := p.Conn(id, m.Pipelined)
 	to := p.peers[id]
-	to.open, to.last = to.open+1, correlation
+	to.open, to.last, to.reserved = to.open+1, correlation, false
 	c.fetching = m.Kind == core.Fetch || m.Kind == core.FetchSnapshot
 	q := Request{correlation: correlation, message: *m}
 	q.message.Preferred = slices.Clone(m.Preferred)
@@ -110,6 +116,9 @@ func (p *Pool) Finish(c *Conn, in *core.Input, broken error) bool {
 	if to.conn != c {
 		return false
 	}
+	if to.open > 0 {
+		p.rateAddress(c, in)
+	}
 	if broken != nil {
 		if to.open > 0 {
 			p.replica.Lost(c, broken)
@@ -120,6 +129,35 @@ func (p *Pool) Finish(c *Conn, in *core.Input, broken error) bool {
 	c.direct = c.direct || in.Kind == core.InputResponse && c.now.OK()
 	return true
 }
+
+// rateAddress reports the outcome of a request to the address book.
+func (p *Pool) rateAddress(c *Conn, in *core.Input) {
+	code := in.Error
+	if in.Kind == core.InputResponse {
+		code = in.Message.Error
+	}
+	switch code {
+	case core.None, core.FencedLeaderEpoch: // a newer epoch is progress too
+		p.cfg.Addresses.served(c.Peer, c.Addr)
+	case core.InvalidVoterKey, wire.InconsistentClusterID:
+		p.failed(c, true)
+	default:
+		p.failed(c, !c.established.Load())
+	}
+}
+
+// failed gives up an address at once if the peer is absent from it. Other failures also occur at the right address
+// during an election, so they must last longer than one. They then show a replaced node with the same id, or a path
+// that passes only the handshake.
+func (p *Pool) failed(c *Conn, absent bool) {
+	var patience time.Duration
+	if !absent {
+		patience = duration(p.cfg.Core.RequestTimeout + 2*p.cfg.Core.ElectionTimeout)
+	}
+	p.cfg.Addresses.failed(c.Peer, c.Addr, patience)
+}
+
+func duration(t core.Ticks) time.Duration { return time.Duration(t) * time.Millisecond }
 
 // Busy reports whether any request is unanswered.
 func (p *Pool) Busy() bool {
