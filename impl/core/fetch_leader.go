@@ -123,7 +123,7 @@ func (r *Replica) checkLeaderRequest(m *Message) ErrorCode {
 func (r *Replica) answerFetch(in *Input, answer *Message, readTo Offset) {
 	m := in.Message
 	answer.Kind, answer.Response = Fetch, true
-	answer.Epoch, answer.Leader = r.epoch, r.namedLeader()
+	answer.Epoch, answer.Leader = r.epoch, r.namedLeader(in.Message.From.ID)
 	send := Op{
 		Kind: OpSendResponse, Conn: in.Conn, Correlation: in.Correlation, Message: *answer,
 		ReadTo: readTo, MaxBytes: m.MaxBytes,

@@ -112,14 +112,14 @@ func (r *Replica) request(action string, p *peer, m *Message) {
 // respond ends the action that handled a request.
 func (r *Replica) respond(action string, in *Input, m *Message) {
 	m.Kind, m.Response = in.Message.Kind, true
-	m.Epoch, m.Leader = r.epoch, r.namedLeader()
+	m.Epoch, m.Leader = r.epoch, r.namedLeader(in.Message.From.ID)
 	r.finish(action, noArgs, in, &Op{Kind: OpSendResponse, Conn: in.Conn, Correlation: in.Correlation, Message: *m})
 }
 
 // namedLeader returns the leader that responses name. It omits one whose address the driver may lack, because a Kafka
 // replica exits on such a response (leader-without-address in docs/findings.md).
-func (r *Replica) namedLeader() ReplicaID {
-	if r.leader == r.cfg.ID || r.leader == NoReplica {
+func (r *Replica) namedLeader(to ReplicaID) ReplicaID {
+	if r.leader == r.cfg.ID || r.leader == to || r.leader == NoReplica {
 		return r.leader
 	}
 	if p := r.peer(r.leader); p.voter < 0 && !p.reached {

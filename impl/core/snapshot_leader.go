@@ -17,7 +17,7 @@ func (r *Replica) handleFetchSnapshotRequest(in *Input) {
 			r.noteQuorum(i)
 		}
 	}
-	answer.Epoch, answer.Leader = r.epoch, r.namedLeader()
+	answer.Epoch, answer.Leader = r.epoch, r.namedLeader(in.Message.From.ID)
 	send := Op{
 		Kind: OpSendResponse, Conn: in.Conn, Correlation: in.Correlation, Message: answer,
 		MaxBytes: length,
