@@ -186,6 +186,8 @@ type Quorate struct {
 	// MetricsListener is the host:port that serves metrics and health over HTTP (quorate.metrics.listener). It is
 	// empty if disabled.
 	MetricsListener string
+	// Profiles makes that listener serve Go's profiles to local clients (quorate.profiles.enable).
+	Profiles bool
 	// CatchUpBytes is how much log a leader keeps for a replica that is catching up (quorate.catchup.max.bytes).
 	// Zero derives the limit from the snapshot's size, and -1 keeps nothing beyond normal retention.
 	CatchUpBytes int64
@@ -523,6 +525,7 @@ func (r *reader) quorate(c *Config) {
 	}
 	c.Quorate.BeforeKIP1170 = r.boolean("quorate.internal.before.kip1170")
 	c.Quorate.DeleteLegacy = r.boolean("quorate.bootstrap.checkpoint.delete")
+	c.Quorate.Profiles = r.boolean("quorate.profiles.enable")
 	for _, l := range []struct {
 		key string
 		to  *string
@@ -538,5 +541,8 @@ func (r *reader) quorate(c *Config) {
 		case !loopback(host):
 			r.warn("%s=%s is reachable from other machines, but has no authentication", r.where(l.key), *l.to)
 		}
+	}
+	if c.Quorate.Profiles && c.Quorate.MetricsListener == "" {
+		r.warn("%s has no effect without quorate.metrics.listener or -metrics", r.where("quorate.profiles.enable"))
 	}
 }

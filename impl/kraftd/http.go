@@ -29,6 +29,7 @@ func (o *options) serveHTTP(h http.Handler) (addr net.Addr, stop func(), err err
 func (o *options) runningHandler(tracker *metrics.Tracker, voter *atomic.Pointer[membership]) http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("/", metrics.Handler(tracker, o.stuck()))
+	mux.HandleFunc("GET /debug/pprof/{name...}", o.serveProfile)
 	mux.HandleFunc("GET "+VoterPath, func(w http.ResponseWriter, q *http.Request) {
 		if m := voter.Load(); m != nil {
 			m.ServeHTTP(w, q)
