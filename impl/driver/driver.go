@@ -300,9 +300,10 @@ func (d *Driver) append(op *core.Op) error {
 	}
 	if !d.changed {
 		d.changed = true
-		d.change = event.LogChange{Truncated: -1, Base: done.Base}
+		d.change = event.LogChange{Truncated: -1, Base: done.Base, Appended: done.Runs}
+	} else {
+		d.change.Appended = append(d.change.Appended, done.Runs...)
 	}
-	d.change.Appended = append(d.change.Appended, done.Runs...)
 	d.change.Digest = done.Digest
 	return nil
 }

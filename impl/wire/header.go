@@ -42,8 +42,8 @@ func appendRequestHeader(dst []byte, h Header) []byte {
 	return dst
 }
 
-// readRequestHeader returns the header of a request and its body.
-func readRequestHeader(frame []byte) (h Header, body []byte, err error) {
+// readRequestHeader returns the header of a request and its body. It allocates no client id that equals likelyID.
+func readRequestHeader(frame []byte, likelyID string) (h Header, body []byte, err error) {
 	if len(frame) < 10 {
 		return h, nil, malformed("request of %d bytes is too short for a header", len(frame))
 	}
@@ -56,7 +56,11 @@ func readRequestHeader(frame []byte) (h Header, body []byte, err error) {
 		return h, nil, malformed("client id of %d bytes", n)
 	}
 	if n > 0 {
-		h.ClientID, body = string(body[:n]), body[n:]
+		h.ClientID = likelyID
+		if string(body[:n]) != likelyID {
+			h.ClientID = string(body[:n])
+		}
+		body = body[n:]
 	}
 	if h.flexible() {
 		if body, err = skipTags(body); err != nil {

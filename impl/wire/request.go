@@ -119,7 +119,7 @@ func (c *Codec) appendFetchRequest(dst []byte, version int16, m *core.Message) [
 // ReadRequest reads the frame of a request into req, which keeps no part of it. After an error the
 // connection must be closed, but a [*LimitError] may be answered first.
 func (c *Codec) ReadRequest(frame []byte, req *Request) error {
-	h, body, err := readRequestHeader(frame)
+	h, body, err := readRequestHeader(frame, req.ClientID)
 	*req = Request{Header: h}
 	if err != nil {
 		return err
@@ -249,9 +249,20 @@ func (c *Codec) readEndRequest(body []byte, version int16, req *Request, m *core
 }
 
 func (c *Codec) readFetchRequest(body []byte, version int16, req *Request, m *core.Message) (core.ErrorCode, error) {
+	cluster := c.Cluster()
+	if version != 18 || !readUsualFetchRequest(body, cluster, m) {
+		return c.readAnyFetchRequest(body, version, req, m)
+	}
+	if c.foreignCluster(req, &cluster) { // the node may have learned its id meanwhile
+		return InconsistentClusterID, nil
+	}
+	return core.None, nil
+}
+
+func (c *Codec) readAnyFetchRequest(b []byte, version int16, req *Request, m *core.Message) (core.ErrorCode, error) {
 	r := kmsg.NewFetchRequest()
 	r.Version = version
-	if err := r.ReadFrom(body); err != nil {
+	if err := r.ReadFrom(b); err != nil {
 		return 0, err
 	}
 	if c.foreignCluster(req, r.ClusterID) {

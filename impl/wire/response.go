@@ -206,6 +206,13 @@ func (c *Codec) readEndResponse(body []byte, version int16, m *core.Message) (co
 }
 
 func (c *Codec) readFetchResponse(body []byte, e Expect, m *core.Message) (core.ErrorCode, error) {
+	if c.readUsualFetchResponse(body, e, m) {
+		return core.None, nil
+	}
+	return c.readAnyFetchResponse(body, e, m)
+}
+
+func (c *Codec) readAnyFetchResponse(body []byte, e Expect, m *core.Message) (core.ErrorCode, error) {
 	r := kmsg.NewFetchResponse()
 	r.Version = e.Version
 	if err := r.UnsafeReadFrom(body); err != nil {

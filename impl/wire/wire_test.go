@@ -113,7 +113,7 @@ func TestHeaders(t *testing.T) {
 	}
 
 	// A null client id and an unknown tagged field are fine.
-	got, body, err := readRequestHeader(unhex(t, "0034 0002 00000007 ffff 01 05 02 0102 77"))
+	got, body, err := readRequestHeader(unhex(t, "0034 0002 00000007 ffff 01 05 02 0102 77"), "")
 	require.NoError(t, err)
 	require.Equal(t, Header{API: Vote, Version: 2, Correlation: 7}, got)
 	require.Equal(t, []byte{0x77}, body)

@@ -100,16 +100,16 @@ func (l *stepper) Flush(id core.FlushID, end core.Offset) error {
 	if l.replica.State().Role == core.Leader {
 		l.flusher.ask(id, end)
 	} else {
-		l.flush = &core.Input{Kind: core.InputFlushed, Flush: id, End: end}
+		l.flush = core.Input{Kind: core.InputFlushed, Flush: id, End: end}
 	}
 	return nil
 }
 
 // flushed performs the flush that the step has requested, unless it can share that of the next response.
 func (l *stepper) flushed() error {
-	for l.flush != nil && !l.more {
-		in := input{Input: *l.flush}
-		l.flush = nil
+	for l.flush.Kind == core.InputFlushed && !l.more {
+		in := input{Input: l.flush}
+		l.flush = core.Input{}
 		if err := l.flushLog(); err != nil {
 			return err
 		}

@@ -85,7 +85,7 @@ type Loop struct {
 	id    core.ReplicaID
 	group *lifecycle.Group
 	pool  *peers.Pool
-	state atomic.Pointer[State]
+	state publishedState
 
 	idle  chan *stepper // holds the stepper between turns
 	wake  chan struct{} // wakes a worker

@@ -46,8 +46,8 @@ type stepper struct {
 	fires   time.Duration // when the timer fires; 0: it has fired
 	settled int64         // the step after which due was set
 
-	flush *core.Input // the input to deliver after the pending flush, or nil
-	more  bool        // input.more of the last input
+	flush core.Input // the input to deliver after the pending flush, if its kind is InputFlushed
+	more  bool       // input.more of the last input
 
 	// The recording.
 	trace    *event.Writer // nil: none
@@ -274,8 +274,7 @@ func (l *stepper) publish() bool {
 	if !l.oneLeader(now.Leader) || *was == now {
 		return false
 	}
-	s := new(State)
-	*s = now
+	s := &now
 	l.state.Store(s)
 	l.logTruncation(was, s)
 	l.noteChange(was, s)

@@ -164,6 +164,7 @@ func (c *Conn) request(r *bufio.Reader, buf []byte) (req *wire.Request, kept []b
 		defer c.takeTurn(wire.API(binary.BigEndian.Uint16(buf)))()
 	}
 	req = new(wire.Request)
+	req.ClientID = c.named.client // saves an allocation if it is the same again
 	codec := c.s.cfg.Codec
 	if !c.caller.Authorised {
 		codec = c.s.untrustedCodec
