@@ -25,7 +25,8 @@ func inputsByNode(byNode map[int32][]event.Event) (inputs []traces.Input) {
 // accepted although their run.json has kraftVersion 0. Some recordings begin late.
 func TestSimulatedUpgrades(t *testing.T) {
 	upgraded, repeated := 0, 0
-	for seed := range uint64(number("SEEDS", 24)) {
+	// Few runs lose an upgrade, and any change of the replica changes which, so go on until one has.
+	for seed := uint64(0); seed < uint64(number("SEEDS", 24)) || repeated == 0 && seed < 200; seed++ {
 		cfg := sim.Config{Seed: seed + 1, Members: true, BeginsStatic: true, Snapshots: seed%2 == 0, Duration: 8_000_000}
 		if seed%3 == 0 {
 			cfg.Attach = 700_000
