@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/quorate/quorate/cmd/internal/programs"
 	"github.com/quorate/quorate/cmd/internal/version"
 )
 
@@ -25,7 +26,10 @@ const (
 	exitInterrupted = 3
 )
 
-func main() { os.Exit(run(os.Args[1:], os.Stdout, os.Stderr)) }
+func main() {
+	programs.ServeChild()
+	os.Exit(run(os.Args[1:], os.Stdout, os.Stderr))
+}
 
 // run runs the command with the given arguments and returns the exit code.
 func run(args []string, stdout, stderr io.Writer) int {
@@ -58,9 +62,15 @@ func (p *program) command() *cobra.Command {
 The same seed gives the same run, byte for byte. Each run goes to DIR/seed-N.
 
 With -check, validate each run against the specification in this process, and write only
-the runs that fail, with the command that repeats them. The first failure is also reduced.`,
+the runs that fail, with the command that repeats them. The first failure is also reduced.
+
+With -programs, simulate whole programs instead of the replica core: kraftd from its
+configuration file on, and embedded nodes with a machine in memory or on disk. An operator
+changes the cluster during the faults. Every run is validated, and goes to DIR/PROGRAM-N.
+A seed repeats its faults, and with -exact the whole run.`,
 		Example: `  tracegen sim -seeds 1-20 -out out/sim
-  tracegen sim -check -seeds 1-2000 -parallel 2 -twice 50 -out out/failed`,
+  tracegen sim -check -seeds 1-2000 -parallel 2 -twice 50 -out out/failed
+  tracegen sim -programs all -check -seeds 1-300 -parallel 2 -out out/programs`,
 		RunE: p.recordSim,
 	}
 	real := &cobra.Command{
@@ -81,7 +91,7 @@ skipped and reported.`,
 		Long: `Record runs of the implementation, for quorate trace check and quorate history check.
 
 Exit codes: 0 all runs passed, 1 a run violated a property, 2 usage or I/O error,
-3 interrupted (only sim -check -json).`,
+3 interrupted (only sim -programs and sim -check -json).`,
 		Example:       "  tracegen sim -seeds 1-20 -out out/sim\n  tracegen run -nodes 3 -seconds 10 -out out/run",
 		SilenceErrors: true,
 		SilenceUsage:  true,

@@ -25,6 +25,8 @@ type simulation struct {
 	noSnapshots, noPauses  bool
 	without, only, skip    string
 	script                 bool
+	programs               string
+	exact, keepGoing       bool
 	plain, noEvents, quiet bool
 	checking               checking
 	flags                  *pflag.FlagSet // as parsed
@@ -35,6 +37,11 @@ func (s *simulation) register(cmd *cobra.Command) {
 		flags.StringVar(&s.seeds, "seeds", "1", "seeds to run, such as 7, 1-20 or 1-5,9")
 		flags.Int64Var(&s.ticks, "ticks", 0, "virtual milliseconds during which faults and clients are active (default: by seed)")
 		flags.Int64Var(&s.base.Steps, "steps", 0, "maximum replica steps while faults and clients are active (default: no limit)")
+	})
+	addGroup(cmd, "Whole programs", func(flags *pflag.FlagSet) {
+		flags.StringVar(&s.programs, "programs", "", "simulate these `programs` in turn: kraftd, memory, disk, or all")
+		flags.BoolVar(&s.exact, "exact", false, "build them with a deterministic copy of Go's runtime (needs Go and the source)")
+		flags.BoolVar(&s.keepGoing, "keep-going", false, "do not stop after five failed runs")
 	})
 	addGroup(cmd, "Cluster", func(flags *pflag.FlagSet) {
 		flags.IntVar(&s.base.Voters, "voters", 0, "number of voters, 1 to 9 (default: by seed)")
@@ -118,6 +125,12 @@ func (s *simulation) run(out string, stdout, stderr io.Writer) (int, error) {
 	seeds, err := campaign.ParseSeeds(s.seeds)
 	if err != nil {
 		return exitUsage, err
+	}
+	if s.programs != "" {
+		return s.runPrograms(out, base, seeds, stdout, stderr)
+	}
+	if s.exact || s.keepGoing {
+		return exitUsage, errors.New("-exact and -keep-going need -programs")
 	}
 	if s.checking.on {
 		return s.check(out, base, seeds, stdout, stderr)

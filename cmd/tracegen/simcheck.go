@@ -50,6 +50,23 @@ func (c *checking) register(flags *pflag.FlagSet) {
 	flags.BoolVar(&c.allMet, "all-met", false, "with -check: fail if a possible rare event never happened")
 }
 
+// forEachSeed calls run for the seeds as -parallel and -for say, until the context ends or enough returns true.
+func (c *checking) forEachSeed(ctx context.Context, ranges [][2]uint64, enough func() bool, run func(seed uint64)) {
+	var wg sync.WaitGroup
+	began, running := time.Now(), make(chan struct{}, c.workers)
+	for seed := range campaign.SeedsOf(ranges, func() bool { return time.Since(began) < c.period }) {
+		running <- struct{}{}
+		if enough() || ctx.Err() != nil {
+			break
+		}
+		wg.Go(func() {
+			defer func() { <-running }()
+			run(seed)
+		})
+	}
+	wg.Wait()
+}
+
 // gcPercent is the value passed to debug.SetGCPercent while runs are checked.
 const gcPercent = 500
 
@@ -202,22 +219,12 @@ func (s *simulation) check(out string, base sim.Config, ranges [][2]uint64, stdo
 		defer stop()
 		text = io.Discard
 	}
-	var wg sync.WaitGroup
-	running := make(chan struct{}, s.checking.workers)
-	for seed := range campaign.SeedsOf(ranges, func() bool { return time.Since(began) < s.checking.period }) {
-		running <- struct{}{}
-		if v.enough() || ctx.Err() != nil {
-			break
-		}
-		wg.Go(func() {
-			defer func() { <-running }()
-			cfg := base
-			cfg.Seed = seed
-			j, err := s.checkRun(cfg)
-			v.take(&j, err, failure{Seed: seed, Repeat: s.line(&cfg)}, func(first bool) error { return s.fail(out, cfg, &j, first, text, stderr) })
-		})
-	}
-	wg.Wait()
+	s.checking.forEachSeed(ctx, ranges, v.enough, func(seed uint64) {
+		cfg := base
+		cfg.Seed = seed
+		j, err := s.checkRun(cfg)
+		v.take(&j, err, failure{Seed: seed, Repeat: s.line(&cfg)}, func(first bool) error { return s.fail(out, cfg, &j, first, text, stderr) })
+	})
 	if v.err != nil {
 		return exitUsage, v.err
 	}

@@ -1,12 +1,14 @@
-// Package simtest tests a [replicated.StateMachine] on a simulated cluster, in memory and on a virtual
-// clock. Nodes crash, pause, lose unflushed writes and install snapshots, and the network loses, delays and
-// partitions. Everything follows from a seed.
+// Package simtest tests a [replicated.StateMachine] on a simulated cluster. The nodes are the production code, from
+// [replicated.Open] on. The clock, the network and the disks are simulated, so no socket or file is opened. Nodes
+// crash, pause and lose unflushed writes, disks fail and fill up, and the network is slow and partitioned.
 //
-// The replica core, the log and the sessions are the production code. Clients send their operations to
-// random nodes and retry them; simulated messages replace the forwarding over TCP. [Run] checks that all
-// replicas return the same results and have the same states, and that the history is linearizable.
+// [Run] checks that all replicas execute each command once, return the same results and have the same states, that
+// the history is linearizable, and that every node recovers after the faults. [Operate] adds an operator's actions
+// and a failing machine.
 //
-// [Operate] makes the same checks on real nodes, under an operator's actions and a failing machine.
+// A seed determines the faults and the clients' choices. Go schedules the nodes' goroutines, so two runs of a seed
+// can differ, and an error lists what happened. All functions of a [Config], and the machines, are called one at a
+// time on the caller's goroutine, where they see the real clock.
 package simtest
 
 import (
@@ -14,12 +16,13 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"time"
 
 	"github.com/anishathalye/porcupine"
 	"github.com/quorate/quorate/impl/replicated"
-	"github.com/quorate/quorate/impl/replicated/internal/session"
-	"github.com/quorate/quorate/impl/sim"
+	"github.com/quorate/quorate/internal/simcluster"
+	"github.com/quorate/quorate/internal/simcluster/embedded"
 )
 
 // Op is an operation of a client: a command or a query.
@@ -31,8 +34,9 @@ type Op struct {
 // Config configures a run. New, Next and Model are required.
 type Config struct {
 	Seed uint64
-	// New returns an empty machine. It is called for each start of a node. A [replicated.DiskMachine] is
-	// tested through ApplyAt, Snapshot and Restore, but does not resume from its storage.
+	// New returns an empty machine. A [replicated.DiskMachine] needs new storage for each call. It outlives a
+	// crash of its node, and resumes from its index. After a power failure, a new one repeats its calls up to the last
+	// Sync and some after that. Any other machine is new at each start of a node.
 	New func() replicated.StateMachine
 	// Next returns a client's next operation. It must take all randomness from r.
 	Next func(r *rand.Rand) Op
@@ -45,13 +49,13 @@ type Config struct {
 	Nodes int
 	// Clients is the number of concurrent clients. The default is 4.
 	Clients int
-	// Duration is the time during which faults are injected. The default is 5 seconds.
+	// Duration is the virtual time during which faults are injected. The default is 5 seconds.
 	Duration time.Duration
 }
 
 // Report describes a run.
 type Report struct {
-	// History has the completed operations, with times in virtual microseconds.
+	// History has the operations that took effect, with times in virtual microseconds.
 	History []porcupine.Operation
 	// Retries counts repeated attempts, and Restores the snapshots that machines loaded.
 	Retries, Restores   int
@@ -77,29 +81,85 @@ func (cfg *Config) complete() error {
 	if cfg.Nodes < 0 || cfg.Nodes > 9 {
 		return fmt.Errorf("simtest: Config.Nodes is %d: want 1 to 9", cfg.Nodes)
 	}
-	cfg.New, cfg.State = withApply(cfg.New), unwrapping(cfg.State)
 	cfg.Nodes, cfg.Clients, cfg.Duration = cmp.Or(cfg.Nodes, 3), cmp.Or(cfg.Clients, 4), cmp.Or(cfg.Duration, 5*time.Second)
 	return nil
 }
 
-// Run runs one simulation. The error names the seed and the failure.
-func Run(cfg Config) (Report, error) {
+// Run runs one simulation. The error names the seed and the failure. It must not be called inside synctest.Test.
+func Run(cfg Config) (Report, error) { return simulate(cfg, false) }
+
+// Operate is [Run] with an operator, who restarts, adds, removes, replaces and moves nodes, moves the leadership, and
+// restores the cluster from a backup or a survivor. Machines also stall, and snapshots fail. The history leaves out
+// what a restore may lose.
+func Operate(cfg Config) (Report, error) { return simulate(cfg, true) }
+
+const (
+	// fetchTimeout is short, so that a few seconds have several elections.
+	fetchTimeout = 200 * time.Millisecond
+	// clientPause is the longest time between two operations of a client.
+	clientPause = 40 * time.Millisecond
+)
+
+func simulate(cfg Config, operator bool) (Report, error) {
 	if err := cfg.complete(); err != nil {
 		return Report{}, err
 	}
-	a := &application{
-		cfg: cfg, random: rand.New(rand.NewPCG(cfg.Seed, 0)), states: states{encode: cfg.State},
-		machines: map[int]*session.Machine{}, users: map[int]replicated.StateMachine{}, results: map[int64][]byte{},
+	program := &embedded.Program{Workload: embedded.Workload{
+		New: cfg.New, State: cfg.State, Clients: cfg.Clients, Pause: clientPause,
+		Next: func(r *rand.Rand) embedded.Op { return embedded.Op(cfg.Next(r)) },
+	}}
+	run := runBeside(program, simcluster.Config{
+		Seed: cfg.Seed, Voters: cfg.Nodes, Unit: fetchTimeout, Duration: cfg.Duration, Operator: operator,
+	})
+	report := Report{
+		History: program.History(), Retries: program.Retries, Restores: program.Restores,
+		StatesCompared: program.StatesCompared(), SnapshotErrors: program.SnapshotErrors,
 	}
-	stats, err := sim.Run(sim.Config{
-		Seed: cfg.Seed, Voters: cfg.Nodes, Observers: -1, Clients: 1, PreVote: sim.On, Duration: sim.Time(cfg.Duration.Microseconds()),
-		Snapshots: true, Pauses: true, Pipeline: true, Application: a,
-	}, sim.Sinks{})
-	a.Crashes, a.Partitions, a.StatesCompared = int(stats.Crashes), int(stats.Partitions), a.states.compared
-	if err != nil {
-		return a.Report, err
+	for i, op := range report.History {
+		report.History[i].Input = Op(op.Input.(embedded.Op))
 	}
-	return a.Report, checkHistory(cfg, a.History)
+	var events []string
+	for _, e := range run.Performed {
+		events = append(events, e.String())
+		switch e.Name {
+		case "kill", "power", "power-all", "crash-soon", "crash-next-starts":
+			report.Crashes++
+		case "one-way", "isolate", "partition":
+			report.Partitions++
+		}
+	}
+	if operator {
+		report.Actions = events
+	}
+	var err error
+	if run.Failure != nil {
+		err = fmt.Errorf("simtest: seed %d: %s", cfg.Seed, run.Failure.Message)
+	} else {
+		err = checkHistory(cfg, report.History)
+	}
+	if err != nil && len(events) > 0 {
+		err = fmt.Errorf("%w. The actions were: %s", err, strings.Join(events, "; "))
+	}
+	return report, err
+}
+
+// runBeside simulates in another goroutine, and makes the workload's calls in this one. A machine may then use real
+// sockets and start goroutines, which would stop the virtual clock. That clock stands still during a call.
+func runBeside(program *embedded.Program, cfg simcluster.Config) (run *simcluster.Cluster) {
+	calls, returned := make(chan func()), make(chan struct{})
+	program.Invoke = func(call func()) {
+		calls <- call
+		<-returned
+	}
+	go func() {
+		defer close(calls)
+		run = simcluster.Run(cfg, program)
+	}()
+	for call := range calls {
+		call()
+		returned <- struct{}{}
+	}
+	return run
 }
 
 func checkHistory(cfg Config, history []porcupine.Operation) error {
@@ -110,10 +170,6 @@ func checkHistory(cfg Config, history []porcupine.Operation) error {
 		return fmt.Errorf("simtest: seed %d: no verdict on %d operations within %v: use fewer clients, or give the model a Partition", cfg.Seed, len(history), checkTimeout)
 	}
 	return nil
-}
-
-func differentResults(command, first, again []byte) error {
-	return fmt.Errorf("the command %.200q returned %.200q and, when applied again, %.200q: Apply is not deterministic, or Snapshot and Restore lose state", command, first, again)
 }
 
 // firstIllegal describes the earliest-returning operation that is not part of any longest linearizable prefix.

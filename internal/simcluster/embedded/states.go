@@ -1,9 +1,8 @@
-package simtest
+package embedded
 
 import (
 	"bytes"
 	"fmt"
-	"sync"
 
 	"github.com/quorate/quorate/impl/replicated"
 )
@@ -15,11 +14,10 @@ const (
 	stabilityTries = 32
 )
 
-// states compares the states of the replicas at equal positions of the log. It is safe for concurrent use.
+// states compares the states of the replicas at equal positions of the log.
 type states struct {
-	encode func(replicated.StateMachine) []byte // Config.State
+	encode func(replicated.StateMachine) []byte // Workload.State
 
-	mu       sync.Mutex
 	first    map[int64][]byte
 	compared int
 	unstable bool // one state has several snapshots, so they cannot be compared
@@ -52,8 +50,6 @@ func (s *states) equal(a, b []byte) bool {
 
 // check compares a machine with the first that reached the same position.
 func (s *states) check(position int64, m replicated.StateMachine) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	if s.unstable {
 		return nil
 	}

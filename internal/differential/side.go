@@ -131,19 +131,28 @@ type call struct {
 	intended string
 }
 
+// frame encodes a request with the call's client id.
+func (c call) frame(q kmsg.Request) []byte {
+	return kmsg.NewRequestFormatter(kmsg.FormatterClientID(c.clientID)).AppendRequest(nil, q, 1)
+}
+
+// request returns the request, in an Envelope if it has a user.
+func (c call) request() kmsg.Request {
+	if c.user == "" {
+		return c.q
+	}
+	const length = 4
+	return &kmsg.EnvelopeRequest{
+		RequestData:       c.frame(c.q)[length:],
+		RequestPrincipal:  (&kmsg.DefaultPrincipalData{Type: "User", Name: c.user, TokenAuthenticated: c.byToken}).AppendTo(nil),
+		ClientHostAddress: netip.MustParseAddr(c.host).AsSlice(),
+	}
+}
+
 // exchange sends a request. The response is that of the Envelope if the Envelope has an error.
 func (s *Side) exchange(c call) (kmsg.Response, error) {
-	const length = 4
-	format := kmsg.NewRequestFormatter(kmsg.FormatterClientID(c.clientID))
-	q := c.q
-	if c.user != "" {
-		q = &kmsg.EnvelopeRequest{
-			RequestData:       format.AppendRequest(nil, c.q, 1)[length:],
-			RequestPrincipal:  (&kmsg.DefaultPrincipalData{Type: "User", Name: c.user, TokenAuthenticated: c.byToken}).AppendTo(nil),
-			ClientHostAddress: netip.MustParseAddr(c.host).AsSlice(),
-		}
-	}
-	frame, err := s.roundTrip(format.AppendRequest(nil, q, 1))
+	q := c.request()
+	frame, err := s.roundTrip(c.frame(q))
 	if err != nil {
 		s.hangUp()
 		return nil, err

@@ -110,7 +110,7 @@ func TestShrink(t *testing.T) {
 
 // Every intended difference must be documented for users.
 func TestReasonsAreDocumented(t *testing.T) {
-	doc, err := os.ReadFile("../../../docs/divergence.md")
+	doc, err := os.ReadFile("../../docs/divergence.md")
 	require.NoError(t, err)
 	source, err := os.ReadFile("reasons.go")
 	require.NoError(t, err)

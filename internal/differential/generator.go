@@ -49,8 +49,9 @@ var subjects = [][]string{
 type generator struct {
 	*rand.Rand
 	*Side
-	outcomes []Outcome
-	intended string // reason for an intended difference in the next request
+	outcomes  []Outcome
+	collected *[]kmsg.Request // if not nil, requests are added here and not sent
+	intended  string          // reason for an intended difference in the next request
 }
 
 func oneOf[T any](g *generator, of ...T) T { return of[g.IntN(len(of))] }
@@ -92,6 +93,10 @@ func (g *generator) diverges(reason string, condition bool) {
 // send sends a request. It skips most requests with an intended difference, because such a difference often ends
 // the comparison.
 func (g *generator) send(c call) {
+	if g.collected != nil {
+		*g.collected = append(*g.collected, c.request())
+		return
+	}
 	if c.intended, g.intended = g.intended, ""; c.intended != "" && (!g.rarely(5) || g.profile.Upgrades) {
 		return
 	}

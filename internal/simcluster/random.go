@@ -1,0 +1,26 @@
+package simcluster
+
+import (
+	"math/rand/v2"
+	"time"
+)
+
+// Random is a source of choices.
+type Random struct{ *rand.Rand }
+
+// NewRandom returns the source of a seed.
+func NewRandom(seed uint64) Random { return Random{rand.New(rand.NewPCG(seed, 1))} }
+
+// Fork returns an independent source, so that the choices of one client or event do not shift those of another.
+func (r Random) Fork() Random { return NewRandom(r.Uint64()) }
+
+// OneIn returns true once in n times.
+func (r Random) OneIn(n int) bool { return r.IntN(n) == 0 }
+
+// UpTo returns a positive duration of at most d, or a nanosecond.
+func (r Random) UpTo(d time.Duration) time.Duration {
+	return 1 + time.Duration(r.Int64N(max(1, int64(d))))
+}
+
+// Pick returns one of some values.
+func Pick[T any](r Random, of ...T) T { return of[r.IntN(len(of))] }

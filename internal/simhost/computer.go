@@ -1,0 +1,162 @@
+package simhost
+
+import (
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/impl/fs"
+)
+
+// Fault is a condition of one computer that lasts for some time.
+type Fault int
+
+// These are the kinds of Fault.
+const (
+	// Paused blocks every use of the disk and the network. The timers of its processes still fire.
+	Paused Fault = iota
+	// SlowDisk multiplies the duration of flushes.
+	SlowDisk
+	// FullDisk fails every operation that needs more space.
+	FullDisk
+	// FailingDisk fails some writes and flushes. A failed flush loses its data, as on Linux.
+	FailingDisk
+	// Delayed multiplies the latency of the computer's links.
+	Delayed
+	// Throttled limits the bandwidth of its links to throttledBandwidth.
+	Throttled
+	// NoNames fails its lookups of names.
+	NoNames
+	// off makes its address silent.
+	off
+	faultKinds
+)
+
+const (
+	slowFactor         = 200
+	delayFactor        = 30
+	throttledBandwidth = 12_500
+)
+
+// Computer has a name, an address and a disk.
+type Computer struct {
+	w         *World
+	name      string
+	ip        netip.Addr
+	disk      *fs.Double
+	until     [faultKinds]time.Time
+	cutUntil  map[*Computer]time.Time // by receiver
+	processes []*Process
+	listeners map[uint16]*listener
+	locks     map[string]*Process
+	lastPort  uint16
+	outages   int
+}
+
+// NewComputer adds a computer with an empty disk. It takes the name over if another computer has it.
+func (w *World) NewComputer(name string) *Computer {
+	c := &Computer{
+		w: w, disk: fs.NewDouble(),
+		cutUntil: map[*Computer]time.Time{}, listeners: map[uint16]*listener{}, locks: map[string]*Process{},
+	}
+	c.Move(name, 0)
+	return c
+}
+
+// Move gives the computer a new IP address, and a name that may be its old one. The old address becomes silent. The
+// name resolves to the new address only after a delay, as with a cache.
+func (c *Computer) Move(name string, delay time.Duration) {
+	w := c.w
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	delete(w.computers, c.ip)
+	w.lastIP = w.lastIP.Next()
+	c.name, c.ip = name, w.lastIP
+	w.computers[c.ip] = c
+	if delay == 0 {
+		w.names[name] = c.ip
+		return
+	}
+	ip := c.ip
+	time.AfterFunc(delay, func() {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		if w.names[name].Less(ip) { // no later move has overtaken this one
+			w.names[name] = ip
+		}
+	})
+}
+
+// Disk returns the disk, without faults or delays. A power failure replaces it.
+func (c *Computer) Disk() fs.FS {
+	c.w.mu.Lock()
+	defer c.w.mu.Unlock()
+	return c.disk
+}
+
+// Inject starts a fault that lasts for d.
+func (c *Computer) Inject(t Fault, d time.Duration) {
+	c.w.mu.Lock()
+	defer c.w.mu.Unlock()
+	c.until[t] = later(c.until[t], time.Now().Add(d))
+}
+
+func (c *Computer) has(t Fault) bool { return pending(c.until[t]) }
+
+// Cut holds back the packets from c to another computer for d. The other direction still works.
+func (c *Computer) Cut(to *Computer, d time.Duration) {
+	c.w.mu.Lock()
+	defer c.w.mu.Unlock()
+	if to != c {
+		c.cutUntil[to] = later(c.cutUntil[to], time.Now().Add(d))
+	}
+}
+
+// ResetConnections aborts the computer's connections at both ends.
+func (c *Computer) ResetConnections() {
+	c.w.mu.Lock()
+	defer c.w.mu.Unlock()
+	for _, p := range c.processes {
+		for _, conn := range p.conns {
+			conn.resetBy(time.Now())
+			conn.peer.resetBy(time.Now())
+		}
+	}
+}
+
+// PowerOff ends the processes, loses a random part of the unflushed data, and keeps the address silent for d.
+func (c *Computer) PowerOff(d time.Duration) {
+	c.w.mu.Lock()
+	defer c.w.mu.Unlock()
+	c.powerOff(d)
+}
+
+func (c *Computer) powerOff(d time.Duration) {
+	c.until[off] = later(c.until[off], time.Now().Add(d))
+	c.outages++
+	for _, p := range slices.Clone(c.processes) {
+		for _, conn := range p.conns {
+			conn.vanish()
+		}
+		p.kill()
+	}
+	keep := fs.KeepRandom(c.w.random.Uint64())
+	if c.w.random.IntN(2) == 0 {
+		keep = fs.KeepNone
+	}
+	c.disk = c.disk.Crash(keep)
+}
+
+// Outages returns the number of power failures so far.
+func (c *Computer) Outages() int {
+	c.w.mu.Lock()
+	defer c.w.mu.Unlock()
+	return c.outages
+}
+
+// IsOff reports whether the computer has no power.
+func (c *Computer) IsOff() bool {
+	c.w.mu.Lock()
+	defer c.w.mu.Unlock()
+	return c.has(off)
+}

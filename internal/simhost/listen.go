@@ -1,0 +1,162 @@
+package simhost
+
+import (
+	"context"
+	"net"
+	"net/netip"
+	"os"
+	"strconv"
+	"syscall"
+	"time"
+
+	"github.com/quorate/quorate/internal/host"
+)
+
+const (
+	// synRetry is the interval at which an unanswered attempt to connect is repeated.
+	synRetry = time.Second
+	// firstEphemeral is the lowest port that a computer chooses by itself.
+	firstEphemeral = 1 << 15
+)
+
+type listener struct {
+	owner     *Process
+	addr      netip.AddrPort
+	accepting waiter
+	backlog   []*conn
+	closed    bool
+}
+
+func splitAddr(addr string) (name string, port uint16, err error) {
+	name, digits, err := net.SplitHostPort(addr)
+	if err != nil {
+		return "", 0, err
+	}
+	number, err := strconv.ParseUint(digits, 10, 16)
+	return name, uint16(number), err
+}
+
+func (c *Computer) ephemeralPort() uint16 {
+	c.lastPort++
+	return firstEphemeral | c.lastPort
+}
+
+func (p *Process) lookup(name string) ([]netip.Addr, error) {
+	if ip, err := netip.ParseAddr(name); err == nil {
+		return []netip.Addr{ip}, nil
+	}
+	ip, known := p.w.names[name]
+	if !known || p.computer.has(NoNames) {
+		return nil, &net.DNSError{Err: "no such host", Name: name, IsNotFound: true}
+	}
+	return []netip.Addr{ip}, nil
+}
+
+// listen binds a port of the computer's only address, whichever host addr names.
+func (p *Process) listen(addr string) (host.Listener, error) {
+	_, port, err := splitAddr(addr)
+	if err != nil {
+		return nil, err
+	}
+	p.w.mu.Lock()
+	defer p.w.mu.Unlock()
+	c := p.computer
+	if port == 0 {
+		port = c.ephemeralPort()
+	}
+	if p.dead || c.listeners[port] != nil {
+		return nil, socketError("listen", syscall.EADDRINUSE)
+	}
+	l := &listener{owner: p, addr: netip.AddrPortFrom(c.ip, port), accepting: newWaiter(p.w)}
+	c.listeners[port] = l
+	return l, nil
+}
+
+func (l *listener) Addr() net.Addr { return net.TCPAddrFromAddrPort(l.addr) }
+
+func (l *listener) SetDeadline(t time.Time) error { return l.accepting.setDeadline(t) }
+
+func (l *listener) Accept() (net.Conn, error) {
+	l.owner.w.mu.Lock()
+	defer l.owner.w.mu.Unlock()
+	for {
+		l.owner.awaitResume()
+		switch {
+		case l.closed:
+			return nil, socketError("accept", net.ErrClosed)
+		case l.accepting.expired():
+			return nil, socketError("accept", os.ErrDeadlineExceeded)
+		case len(l.backlog) > 0:
+			c := l.backlog[0]
+			l.backlog = l.backlog[1:]
+			return c, nil
+		}
+		l.accepting.wait(never)
+	}
+}
+
+func (l *listener) Close() error {
+	l.owner.w.mu.Lock()
+	defer l.owner.w.mu.Unlock()
+	if bound := l.owner.computer.listeners; bound[l.addr.Port()] == l {
+		delete(bound, l.addr.Port())
+	}
+	for _, c := range l.backlog {
+		c.close()
+	}
+	l.closed = true
+	l.accepting.wake()
+	return nil
+}
+
+func (p *Process) dial(ctx context.Context, _, addr string) (net.Conn, error) {
+	name, port, err := splitAddr(addr)
+	if err != nil {
+		return nil, err
+	}
+	p.w.mu.Lock()
+	ips, unknown := p.lookup(name)
+	wait := 2 * p.w.about(p.w.hardware.Latency)
+	p.w.mu.Unlock()
+	for ; ; wait = synRetry {
+		select {
+		case <-time.After(wait):
+		case <-ctx.Done():
+			return nil, socketError("dial", ctx.Err())
+		}
+		if unknown != nil {
+			return nil, socketError("dial", unknown)
+		}
+		if conn, err := p.connect(netip.AddrPortFrom(ips[0], port)); conn != nil || err != nil {
+			return conn, err
+		}
+	}
+}
+
+// connect makes one attempt at a connection. It returns nil and no error if the address is silent.
+func (p *Process) connect(addr netip.AddrPort) (net.Conn, error) {
+	p.w.mu.Lock()
+	defer p.w.mu.Unlock()
+	p.awaitResume()
+	if p.dead {
+		return nil, errKilled
+	}
+	from, to := p.computer, p.w.computers[addr.Addr()]
+	if to == nil || to.has(off) {
+		return nil, nil
+	}
+	if pending(from.cutUntil[to]) || pending(to.cutUntil[from]) {
+		return nil, nil
+	}
+	l := to.listeners[addr.Port()]
+	if l == nil {
+		return nil, socketError("dial", syscall.ECONNREFUSED)
+	}
+	client, server := p.newConn(netip.AddrPortFrom(from.ip, from.ephemeralPort())), l.owner.newConn(addr)
+	client.peer, server.peer = server, client
+	l.backlog = append(l.backlog, server)
+	l.accepting.wake()
+	return client, nil
+}
+
+func socketError(op string, err error) error { return &net.OpError{Op: op, Net: "tcp", Err: err} }

@@ -1,0 +1,189 @@
+package simhost
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"net/netip"
+	"os"
+	"path"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/internal/host"
+)
+
+var errKilled = errors.New("the process was killed")
+
+// Process is one run of a program. Goroutines cannot be killed, so those of a killed process continue without any
+// effect: its files and sockets fail, its context ends, and it gets SIGINT.
+type Process struct {
+	// Host is the operating system of the process.
+	Host *host.Host
+	// Context ends when the process is killed.
+	Context context.Context
+
+	w        *World
+	computer *Computer
+	cancel   func()
+	dead     bool
+	conns    []*conn
+	handlers map[os.Signal]chan<- os.Signal
+	crash    Crash
+	diskErrs int
+}
+
+// Crash ends a process in the middle of its work.
+type Crash struct {
+	// After is the number of changes of the disk and writes to sockets, of which the last is not made.
+	After int
+	// Power selects a power failure instead of a kill.
+	Power bool
+	// Before is the time at which the crash is cancelled.
+	Before time.Time
+}
+
+// Start returns a new process with some variables. The caller runs the program, and then calls [Process.Kill].
+func (c *Computer) Start(environ ...string) *Process {
+	c.w.mu.Lock()
+	defer c.w.mu.Unlock()
+	p := &Process{w: c.w, computer: c, handlers: map[os.Signal]chan<- os.Signal{}}
+	p.Context, p.cancel = context.WithCancel(context.Background())
+	name := c.name
+	p.Host = &host.Host{
+		FS: files{p}, Lock: p.lock, InUse: p.inUse, Listen: p.listen, Dial: p.dial, Notify: p.notify,
+		ReadText: func(name string) ([]byte, error) { return fs.ReadFile(files{p}, name) },
+		Name:     func() string { return name },
+		Environ:  func() []string { return environ },
+		Lookup: func(_ context.Context, name string) ([]netip.Addr, error) {
+			p.w.mu.Lock()
+			defer p.w.mu.Unlock()
+			return p.lookup(name)
+		},
+	}
+	c.processes = append(c.processes, p)
+	return p
+}
+
+// Kill ends the process as SIGKILL does. Its unflushed data stays visible.
+func (p *Process) Kill() {
+	p.w.mu.Lock()
+	defer p.w.mu.Unlock()
+	p.kill()
+}
+
+func (p *Process) kill() {
+	if p.dead {
+		return
+	}
+	p.dead = true
+	c := p.computer
+	for _, conn := range slices.Clone(p.conns) {
+		conn.close()
+	}
+	maps.DeleteFunc(c.listeners, func(_ uint16, l *listener) bool { return l.owner == p })
+	maps.DeleteFunc(c.locks, func(_ string, owner *Process) bool { return owner == p })
+	c.processes = slices.DeleteFunc(c.processes, func(other *Process) bool { return other == p })
+	p.cancel()
+	p.deliver(os.Interrupt)
+}
+
+// Dead reports whether the process has ended.
+func (p *Process) Dead() bool { return p.Context.Err() != nil }
+
+// Schedule arranges a crash, in place of an earlier one.
+func (p *Process) Schedule(crash Crash) {
+	p.w.mu.Lock()
+	defer p.w.mu.Unlock()
+	p.crash = crash
+}
+
+// countEffect precedes each change of the disk and each write to a socket, and may crash the process.
+func (p *Process) countEffect() {
+	p.crash.After--
+	switch {
+	case p.dead || p.crash.After != 0 || !pending(p.crash.Before):
+	case p.crash.Power:
+		p.computer.powerOff(0)
+	default:
+		p.kill()
+	}
+}
+
+// Signal sends a signal. One without a handler kills the process.
+func (p *Process) Signal(s os.Signal) {
+	p.w.mu.Lock()
+	defer p.w.mu.Unlock()
+	if p.handlers[s] == nil {
+		p.kill()
+	}
+	p.deliver(s)
+}
+
+func (p *Process) deliver(s os.Signal) {
+	select {
+	case p.handlers[s] <- s:
+	default:
+	}
+}
+
+func (p *Process) notify(to chan<- os.Signal, signals ...os.Signal) (stop func()) {
+	p.w.mu.Lock()
+	defer p.w.mu.Unlock()
+	for _, s := range signals {
+		p.handlers[s] = to
+	}
+	if p.dead {
+		p.deliver(os.Interrupt)
+	}
+	return func() {
+		p.w.mu.Lock()
+		defer p.w.mu.Unlock()
+		for _, s := range signals {
+			delete(p.handlers, s)
+		}
+	}
+}
+
+func (p *Process) lock(dir string) (unlock func(), err error) {
+	f, err := p.Host.FS.Create(path.Join(dir, ".lock"))
+	if err != nil {
+		return nil, err
+	}
+	f.Close()
+	p.w.mu.Lock()
+	defer p.w.mu.Unlock()
+	locks, dir := p.computer.locks, path.Clean(dir)
+	if p.dead || locks[dir] != nil {
+		return nil, errors.New("another process is using it")
+	}
+	locks[dir] = p
+	return func() {
+		p.w.mu.Lock()
+		defer p.w.mu.Unlock()
+		if locks[dir] == p {
+			delete(locks, dir)
+		}
+	}, nil
+}
+
+func (p *Process) inUse(dir string) bool {
+	p.w.mu.Lock()
+	defer p.w.mu.Unlock()
+	return p.computer.locks[path.Clean(dir)] != nil
+}
+
+// sleep releases the world's lock for d.
+func (p *Process) sleep(d time.Duration) {
+	p.w.mu.Unlock()
+	defer p.w.mu.Lock()
+	time.Sleep(d)
+}
+
+// awaitResume blocks while the computer is paused. The caller holds the world's lock.
+func (p *Process) awaitResume() {
+	for !p.dead && p.computer.has(Paused) {
+		p.sleep(time.Until(p.computer.until[Paused]) + p.w.about(time.Millisecond))
+	}
+}
