@@ -350,3 +350,19 @@ func TestFiles(t *testing.T) {
 	assert.Equal(t, Unknown{"unknown record type 77, version 0", 9, 2}, r.Unknown[0])
 	assert.NoError(t, r.WriteText(io.Discard))
 }
+
+func TestReorderedISR(t *testing.T) {
+	assert.Empty(t, checked(t, three().op(change(noChange, 2, 1, 3))).Violations)
+	assert.Len(t, checked(t, three().op(change(noChange, 1, 2, 3))).Violations, 1)
+}
+
+// A voter change between pipelined decisions lowers a broker's epoch by one, and no more.
+func TestBrokerEpochAfterControlRecord(t *testing.T) {
+	for epoch, violations := range map[int64]int{10: 0, 9: 0, 8: 1} {
+		m := three()
+		m.bytes = records.AppendBatch(m.bytes, records.Batch{Base: m.end, Epoch: 1, Control: true}, []byte{0})
+		m.end++
+		m.op(&records.NoOpRecord{}).op(&records.RegisterBrokerRecord{BrokerID: 4, BrokerEpoch: epoch, Fenced: true})
+		assert.Len(t, checked(t, m).Violations, violations, "epoch %d", epoch)
+	}
+}

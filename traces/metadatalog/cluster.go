@@ -64,6 +64,16 @@ type partition struct {
 	foreign bool // the partition was assigned to a ForeignDirectory
 	on      *placement
 	leadership.Partition
+	isrOrder uint32 // the result of orderOf for the ISR, which Partition holds as a set
+}
+
+// orderOf returns a hash that distinguishes the orders of a list of brokers.
+func orderOf(brokers []int32) (hash uint32) {
+	const prime = 16777619
+	for _, id := range brokers {
+		hash = (hash + uint32(id)) * prime
+	}
+	return hash
 }
 
 // placement numbers the brokers that a partition refers to: its replicas in order, then

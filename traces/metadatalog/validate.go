@@ -26,6 +26,9 @@ type validator struct {
 	// changes that directly precede the current record, or -1. A broker's epoch is dataEnd at the start of its
 	// registration, because controllers do not count control records that were just written.
 	dataEnd, runStart int64
+	// controls counts the control records after the last data record of an earlier epoch, and recentControls those
+	// after any. kraftd predicts offsets while decisions are uncommitted, so an epoch may be lower by that many.
+	controls, recentControls int64
 	// unled holds the partitions that could have a leader but have none. That is allowed until the batch ends.
 	unled map[*partition]place
 	// transaction holds the records of the open transaction.
@@ -71,7 +74,9 @@ func (j *validator) batch(b *records.Batch) error {
 		if b.Control {
 			if id, ok := e.Elected(); ok && !j.snapshot {
 				r.elected(id, j.now)
+				j.controls = j.recentControls
 			}
+			j.controls, j.recentControls = j.controls+1, j.recentControls+1
 			return true
 		}
 		record, _, err := records.Decode(e.Value)
@@ -133,7 +138,7 @@ func (j *validator) replay(r records.Record) {
 		first = j.dataEnd
 	}
 	if j.runStart = -1; !j.snapshot {
-		j.dataEnd = j.now.Offset + 1
+		j.dataEnd, j.recentControls = j.now.Offset+1, 0
 	}
 	switch r := r.(type) {
 	case *records.PartitionChangeRecord:
@@ -225,8 +230,10 @@ func (j *validator) register(r *records.RegisterBrokerRecord, first int64) {
 		switch {
 		case same && r.BrokerEpoch != b.epoch:
 			j.violate(nil, "BrokerEpoch", "broker %d has epoch %d, and the same incarnation registers again with epoch %d", b.id, b.epoch, r.BrokerEpoch)
-		case !same && (r.BrokerEpoch < first || r.BrokerEpoch > j.now.Offset):
-			j.violate(nil, "BrokerEpoch", "broker %d registers with epoch %d; it must be the offset at which its registration begins, from %d to %d", b.id, r.BrokerEpoch, first, j.now.Offset)
+		case !same && (r.BrokerEpoch < first-j.controls || r.BrokerEpoch > j.now.Offset):
+			j.violate(nil, "BrokerEpoch", "broker %d registers with epoch %d; it must be the offset at which its registration begins, from %d to %d", b.id, r.BrokerEpoch, first-j.controls, j.now.Offset)
+		case !same && b.registered && r.BrokerEpoch <= b.epoch:
+			j.violate(nil, "BrokerEpoch", "broker %d has epoch %d, and a new incarnation registers with epoch %d", b.id, b.epoch, r.BrokerEpoch)
 		case !same && !r.Fenced:
 			j.violate(nil, "FencedFirst", "broker %d is not fenced when it registers", b.id)
 		}
@@ -312,7 +319,7 @@ func (j *validator) addPartition(r *records.PartitionRecord) {
 		j.report.unknown(fmt.Errorf("partition %s-%d is not checked: it has more than %d brokers, or an index above one million", t.name, r.PartitionID, maxPlacement), j.now.Offset)
 		return
 	}
-	p := &partition{topic: t, index: r.PartitionID, on: on}
+	p := &partition{topic: t, index: r.PartitionID, on: on, isrOrder: orderOf(r.Isr)}
 	for int(p.index) >= len(t.parts) {
 		t.parts = append(t.parts, nil)
 	}
@@ -397,6 +404,12 @@ func (j *validator) changePartition(r *records.PartitionChangeRecord) {
 	why := j.explain(p, &old, r)
 	if same(&old, n) && r.Replicas == nil && r.Directories == nil && r.LastKnownElr == nil {
 		why = reason{} // the record changes nothing
+		if r.Isr != nil && orderOf(r.Isr) != p.isrOrder && old.Leader != leadership.None {
+			why = reason{cause: alterISR, broker: old.Leader} // controllers compare ISRs as lists
+		}
+	}
+	if r.Isr != nil {
+		p.isrOrder = orderOf(r.Isr)
 	}
 	if same(&old, n) && r.Replicas == nil && r.Directories != nil && why.cause == unexplained {
 		why = reason{cause: assigned} // if the directory is offline, the next record moves the leader
