@@ -196,8 +196,6 @@ var Flushes = []Flush{
 	{Site: "impl/driver/committed.go: fs.WriteFile(d.snap.fsys, name, text)", What: "the committed offset", Tests: "TestNoteCommitted", NoSeeds: true},
 	{Site: "impl/driver/committed.go: f.Sync()", What: "the committed offset, when the file is overwritten in place", Tests: "TestNoteCommitted", NoSeeds: true},
 
-	{Site: "impl/node/dir.go: fsys.SyncDir(path.Dir(dir))", What: "the name of the directory of a node", NoSeeds: true, Machine: "TestNodePowerLoss"},
-	{Site: "impl/node/dir.go: (fs.OS{}).SyncDir(path.Dir(dir))", What: "the name of the directory of a node, in the kernel", NoSeeds: true, Machine: "TestNodeDirectory"},
 	{Site: "impl/node/dir.go: fs.WriteFile(fsys, name, []byte(strconv.FormatInt(next, 10)+\"\\n\"))", What: "the incarnation number", NoSeeds: true, Machine: "TestNodePowerLoss"},
 	{Site: "impl/node/internal/loop/storage.go: n.cfg.Driver.Flush()", What: "the log, in the flush goroutine", NoSeeds: true, Machine: "TestNodePowerLoss"},
 
@@ -205,12 +203,12 @@ var Flushes = []Flush{
 
 	{Site: "impl/metaprops/adopt.go: fsys.SyncDir(d.Path)", What: "a meta.properties rename by a previous process that died before flushing", Tests: "OfAdoption", NoSeeds: true},
 	{Site: "impl/format/run.go: fsys.SyncDir(dir)", What: "the name of meta.properties in an already formatted directory", Tests: "TestEveryCrash|TestEveryFlush", NoSeeds: true},
-	{Site: "impl/kraftd/directories.go: fs.OS{}.SyncDir(dir)", What: "the deletion of an unformatted observer's log, before it learns a cluster id", Tests: "TestDropLog", NoSeeds: true},
+	{Site: "impl/kraftd/directories.go: fsys.SyncDir(dir)", What: "the deletion of an unformatted observer's log, before it learns a cluster id", Tests: "TestDropLog", NoSeeds: true},
 
-	{Site: "impl/kraftd/clusterid.go: fs.OS{}.SyncDir(dir)", Reason: "if the file reappears, the next process deletes it again"},
-	{Site: "impl/kraftd/access.go: fs.WriteFile(fs.OS{}, filepath.Join(a.file.MetadataLogDir, accessFile), b)", Reason: "a copy of settings in the log, which the node applies again once it has replayed the log"},
+	{Site: "impl/kraftd/clusterid.go: o.host().FS.SyncDir(dir)", Reason: "if the file reappears, the next process deletes it again"},
+	{Site: "impl/kraftd/access.go: fs.WriteFile(a.file.Host.OrOS().FS, filepath.Join(a.file.MetadataLogDir, accessFile), b)", Reason: "a copy of settings in the log, which the node applies again once it has replayed the log"},
 	{Site: "impl/kraftd/access.go: a.save(d)", Reason: "writes that copy of the settings"},
-	{Site: "impl/kraftd/voting.go: fs.OS{}.SyncDir(dir)", Reason: "if the marker file is lost, the node is not reported as left out of the voters; it is not replica state"},
+	{Site: "impl/kraftd/voting.go: fsys.SyncDir(dir)", Reason: "if the marker file is lost, the node is not reported as left out of the voters; it is not replica state"},
 	{Site: "impl/setup/files.go: w.File.Sync()", Reason: "forwards a flush whose caller is listed in this table"},
 	{Site: "impl/setup/files.go: f.FS.SyncDir(dir)", Reason: "forwards a flush whose caller is listed in this table"},
 	{Site: "impl/snapshot/receive.go: p.file.Sync()", Reason: "Freeze also flushes; this background flush only makes Freeze faster"},
@@ -218,10 +216,9 @@ var Flushes = []Flush{
 	{Site: "impl/replicated/dir.go: fs.WriteFile(fsys, path.Join(c.Dir, joiningFile), nil)", Reason: "if the marker file is lost, the node stays an observer"},
 	{Site: "impl/replicated/members.go: fsys.SyncDir(n.cfg.Dir)", Reason: "if the marker file reappears, the node joins again, which is safe"},
 	{Site: "impl/replicated/internal/session/snapshot.go: w.Flush()", Reason: "empties a buffer into a snapshot, which the node flushes"},
-	{Site: "impl/replicated/disk.go: n.machine.Sync(n.resultsFrom())", Reason: "flushes the user's storage, which is not a file of the node; TestDiskMachineResumes crashes it"},
+	{Site: "impl/replicated/disk.go: n.machine.Sync(int64(n.node.State().LogStart))", Reason: "flushes the user's storage, which is not a file of the node; TestDiskMachineResumes crashes it"},
 	{Site: "impl/replicated/internal/session/disk.go: m.disk.Sync(keep)", Reason: "forwards that call to the user's machine"},
 	{Site: "impl/replicated/disk.go: buffered.Flush()", Reason: "empties a buffer into a staged state, which Freeze flushes"},
-	{Site: "impl/replicated/transfer.go: w.Flush()", Reason: "empties a buffer into a response"},
 	{Site: "impl/node/deprecated.go: l.Flush(id, end)", Reason: "forwards a deprecated method that the node itself does not call"},
 	{Site: "impl/recovery/backup.go: fsys.SyncDir(out)", What: "the name of a finished backup", Tests: "TestBackupIsDurable", NoSeeds: true},
 	{Site: "impl/recovery/backup.go: fs.WriteFile(fsys, path.Join(out, staged, backupFile), []byte(backupNote))", What: "the marker file of a backup", Tests: "TestBackupIsDurable", NoSeeds: true},
