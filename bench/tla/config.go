@@ -27,7 +27,7 @@ func config(model string, properties []string, override string) string {
 	b.WriteString("SPECIFICATION Spec\nCHECK_DEADLOCK FALSE\n")
 	for _, name := range properties {
 		kind := "PROPERTY"
-		for _, p := range kraft.Properties {
+		for _, p := range kraft.AllProperties {
 			if p.Name == name && (p.Kind == checker.Invariant || contains(stateful, name)) {
 				kind = "INVARIANT"
 			}

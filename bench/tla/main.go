@@ -222,7 +222,7 @@ func tlcInput(name, property, override string) (module, text string, err error) 
 		return "KRaft", config(name, []string{property}, override), nil
 	}
 	var names []string
-	for _, p := range kraft.Properties {
+	for _, p := range kraft.AllProperties {
 		if inTLA(p) && m.Unsafe == "" {
 			names = append(names, p.Name)
 		}

@@ -125,7 +125,7 @@ func TestActionsAndGuards(t *testing.T) {
 // that it overrides.
 func TestPropertiesAndMutations(t *testing.T) {
 	properties, ours, mutated := definitions(module(t, "Properties")), definitions(module(t, "Rules")), definitions(module(t, "Mutations"))
-	for _, p := range kraft.Properties {
+	for _, p := range kraft.AllProperties {
 		if inTLA(p) {
 			assert.True(t, has(properties, p.Name), "the TLA+ version has no property %s", p.Name)
 		}

@@ -36,6 +36,9 @@ StateMachineSafety ==
                        Min(Len(replica[i].log), Len(replica[j].log)))
          IN hw > 0 => CommonPrefix(replica[i].log, replica[j].log) >= hw
 
+\* No replica takes a record for committed that no leader has exposed.
+HighWatermarkExposed == \A i \in Replicas : replica[i].highWatermark <= Len(ghost.exposed)
+
 \* A replica's role matches its election state, and the fields of other roles are zero.
 RoleFieldsClear ==
     \A i \in Replicas : LET r == replica[i]
