@@ -73,7 +73,7 @@ var table = []row{
 	{"spec/audit", []string{"spec/...", "checker/..."}, "it checks the specification, so it belongs to the specification's side"},
 	{"spec/quorate", []string{"spec/audit", "checker/command"}, "the program for the edit loop, which is quick to build because it imports no more"},
 	{"spec/quorate/kraft", []string{"spec", "checker/command", "checker/module"}, "the program for the first counterexample, which compiles no other specification"},
-	{"impl", []string{"impl/...", "internal/host", "kafka/...", "traces/event", "traces/event/setup", "traces/event/mapped", "traces/event/calls"}, "spec and impl are independent versions of the protocol, and a replica does not validate itself"},
+	{"impl", []string{"impl/...", "internal/host", "kafka/...", "traces/event", "traces/event/setup", "traces/event/calls"}, "spec and impl are independent versions of the protocol, and a replica does not validate itself"},
 	{"impl/kraftd", []string{"impl/...", "kafka/...", "traces/event", "traces/event/setup", "internal/cmdline", "internal/client", "internal/host"}, "same as impl, with a command line"},
 	{"impl/node/loopback", []string{"internal/proxy"}, "helpers for tests and demos"},
 	{"impl/core", []string{"traces/event"}, "the core is a pure function, and does not depend on the code that performs its effects"},

@@ -116,5 +116,5 @@ for i in 1 2 3; do end TERM $i; done
 
 say "the traces are validated against the specification"
 # No node records the loss of a disk, so that is the only hidden step.
-$quorate trace check -hidden 1 "$dir/traces"/node-*.ndjson
+$quorate trace check "$dir/traces"
 echo accepted

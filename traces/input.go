@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/traces/event"
 	"github.com/quorate/quorate/traces/internal/order"
+	"github.com/quorate/quorate/traces/internal/segments"
 )
 
 // Source returns the events of one node in order, and then io.EOF. It must not later modify the values that an
@@ -33,6 +34,8 @@ type Input struct {
 	// Where maps a line of the source to a file and a line in that file. It is used for a trace built from several
 	// files.
 	Where func(line int64) (file string, at int64)
+
+	isFile bool // Open reads the file Name
 }
 
 // ReadAll reads the whole trace.
@@ -52,7 +55,7 @@ func queued(inputs []Input) []order.Input {
 
 // File returns an input that reads a file.
 func File(path string) Input {
-	return Input{Name: path, Open: func() (Source, error) {
+	return Input{Name: path, isFile: true, Open: func() (Source, error) {
 		r, err := event.Open(path)
 		if err != nil {
 			return nil, err
@@ -100,12 +103,8 @@ func (m *Memory[E]) Line() int64 { return int64(m.at) }
 type Recording struct {
 	Name   string
 	Inputs []Input
-	Run    *Run // nil if there is no run.json
-}
-
-func isTraceFile(name string) bool {
-	plain := strings.TrimSuffix(name, ".zst")
-	return strings.HasPrefix(name, "node-") && (strings.HasSuffix(plain, ".ndjson") || strings.HasSuffix(plain, event.BinaryExt))
+	Run    *Run   // nil if there is no run.json
+	Dir    string // set if Inputs are all the traces in this directory
 }
 
 // runOf reads a directory's run.json, or returns nil if there is none.
@@ -152,14 +151,14 @@ func Recordings(path string) ([]Recording, error) {
 		}
 		dir := filepath.Dir(p)
 		switch {
-		case !isTraceFile(d.Name()):
+		case !segments.IsName(d.Name()):
 			return nil
 		case d.IsDir():
 			return fmt.Errorf("%s: is a directory, but is named like a trace file", filepath.Clean(p))
 		}
 		rec := byDir[dir]
 		if rec == nil {
-			rec = &Recording{Name: dir}
+			rec = &Recording{Name: dir, Dir: dir}
 			byDir[dir] = rec
 			if rec.Run, err = runOf(dir); err != nil {
 				return err

@@ -62,6 +62,8 @@ type Stats struct {
 	JudgedFrom int64 `json:"judged_from,omitempty"`
 	// Tolerated counts known differences, see Differences.
 	Tolerated map[Tolerated]int `json:"tolerated,omitempty"`
+	// Stream is set if the run is a [Stream].
+	Stream *StreamStats `json:"stream,omitempty"`
 }
 
 func (v *validator) summary() Stats {
@@ -162,7 +164,7 @@ func counted(of map[string]int) string {
 // PartialText describes the recordings that begin or end while their nodes run, and the checks that were therefore
 // skipped. It returns "" if there are none.
 func (s *Stats) PartialText() string {
-	if len(s.Attached)+len(s.Detached)+len(s.Unlogged) == 0 {
+	if len(s.Attached)+len(s.Detached)+len(s.Unlogged) == 0 && s.Stream == nil {
 		return ""
 	}
 	var list []string
@@ -177,6 +179,8 @@ func (s *Stats) PartialText() string {
 	}
 	list = append(list, "messages assumed: "+byKind(s.Assumed))
 	switch {
+	case s.Stream != nil:
+		return strings.Join(append(list, s.streamText()...), "; ")
 	case s.JudgedFrom > 0:
 		list = append(list, fmt.Sprintf("properties of several replicas checked from event %s on", thousands(s.JudgedFrom)))
 	case s.JudgedFrom < 0:

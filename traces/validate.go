@@ -2,6 +2,7 @@ package traces
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -44,7 +45,8 @@ type Verdict int
 
 // Verdicts. Accepted means that the run, with the reported hidden steps, is a behaviour of the specification and
 // satisfies its properties. OutOfBudget means that a limit was reached first. Undecided means that every event is a
-// step of the specification, but the run's description names a fault that the events may not show.
+// step of the specification, but the run's description names a fault that the events may not show, or its recording
+// has a gap.
 const (
 	Accepted Verdict = iota
 	Rejected
@@ -83,7 +85,12 @@ type Result struct {
 // opt.Hidden allows steps of every kind, it validates again with all choices of hidden steps, so that a rejection
 // is a proof within the budget. The verdict is out of budget if there are too many choices, or if the events alone
 // have too many explanations.
+//
+// Files that nodes have recorded are validated as a [Stream].
 func Validate(inputs []Input, opt Options) (*Result, error) {
+	if s, ok := StreamOf(inputs); ok {
+		return s.Validate(context.Background(), opt)
+	}
 	res, err := validateEvents(inputs, opt)
 	if err == nil {
 		opt.Run.withhold(res)

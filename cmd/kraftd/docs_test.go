@@ -28,7 +28,7 @@ func TestManualCommands(t *testing.T) {
 	require.NoError(t, err, "%s", out)
 	for page, shows := range map[string][]string{
 		"kraftd.md":      {"Status  \t", "kafka_server_raft_metrics_current_leader", "\nClusterId:", "\norders retention.ms=86400000\n"},
-		"check-a-run.md": {`tuesday/node-1.events","events":`, `{"file":"",`, "node-1.events\nrun.json\n"},
+		"check-a-run.md": {`tuesday/node-1.events","events":`, `{"file":"",`, "\nnode-1.events\n"},
 		"voters.md":      {"Added controller 2 ", "Added controller 3 ", "Removed KRaft controller 2 ", `CurrentObservers:       [{"id": 2, `},
 	} {
 		t.Run(page, func(t *testing.T) {

@@ -8,6 +8,8 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -43,25 +45,30 @@ func newTraceCheck() *cobra.Command {
 	var opt traces.Options
 	var asJSON, invariants bool
 	var runFile string
-	var kafkaLog, stats bool
+	var kafkaLog, stats, follow bool
 	var out command.Output
 	cmd := &cobra.Command{
 		Use:   "check DIR|FILE...",
 		Short: "Check that the specification allows the recorded runs",
 		Long: `Check that recorded runs are behaviours of the specification.
 
-A run is a directory with one file node-*.ndjson or node-*.events (optionally .zst) for
-each node, and run.json, which lists the nodes. A directory may also contain several runs.
-Files named as arguments form one run; if they share a directory, its run.json is used.
-Without run.json every node is a voter, with Pre-Vote.
+A run is a directory with files node-*.ndjson or node-*.events (optionally .zst). A directory
+may also contain several runs. Files named as arguments form one run.
 
-Files concerns-*.ndjson (bootstrap and cluster ids) and calls-*.ndjson (state machines
-and the results of appends) in the same directory are checked too.
+What kraftd or an embedded node has recorded describes itself, and any stretch of its files
+can be checked: protocol, bootstrap, cluster ids, applied batches and states. With --follow,
+the directories form one run, which is checked as it grows, until the first violation or an
+interrupt.
+
+Other traces need run.json beside them, which lists the nodes. Without it every node is a
+voter, with Pre-Vote. Files concerns-*.ndjson and calls-*.ndjson are checked too.
 
 Exit codes: 0 all accepted, 1 one rejected, 2 malformed input or a file that cannot be
-read or written, 3 no verdict: a search budget was used up, or Kafka's logs do not show enough.`,
+read or written, 3 no verdict: a recording has a gap, a search budget was used up, or Kafka's
+logs do not show enough.`,
 		Example: `  quorate trace check traces/recorded
   quorate trace check -hidden 0 out/run
+  quorate trace check -follow /var/lib/kraftd/traces
   quorate trace check -kafka-log raft-1.log raft-2.log raft-3.log`,
 		Args: some("trace check: no runs given: name directories with node-*.ndjson files, or the files themselves"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -71,6 +78,13 @@ read or written, 3 no verdict: a search budget was used up, or Kafka's logs do n
 				return err
 			}
 			asJSON = asJSON || out.Format == "json"
+			if follow {
+				if kafkaLog || runFile != "" {
+					return errors.New("trace check: --follow reads what nodes record, and takes neither --kafka-log nor --run")
+				}
+				run := []traces.Recording{{Name: nameOf(args)}}
+				return checkTraces(cmd, run, following(cmd, args), opt, asJSON, stats, &out)
+			}
 			find := recordings
 			if kafkaLog {
 				w := cmd.OutOrStdout()
@@ -94,7 +108,7 @@ read or written, 3 no verdict: a search budget was used up, or Kafka's logs do n
 					opt.Run.Kafka = recordings[0].Run.Kafka
 				}
 			}
-			return checkTraces(cmd, recordings, opt, asJSON, stats, &out)
+			return checkTraces(cmd, recordings, judgeRecording, opt, asJSON, stats, &out)
 		},
 	}
 	command.Profiled(cmd)
@@ -104,6 +118,7 @@ read or written, 3 no verdict: a search budget was used up, or Kafka's logs do n
 	f.Lookup("output").Usage = "write the picture of a rejected run to this file; an accepted run has no picture"
 	hiddenFlags(cmd, &opt)
 	f.BoolVar(&asJSON, "json", false, "print a line of JSON for each run")
+	f.BoolVar(&follow, "follow", false, "keep checking the files of a running cluster, until a violation or an interrupt")
 	f.BoolVar(&stats, "stats", false, "print the cost: events per second, memory, hidden steps")
 	f.BoolVar(&invariants, "invariants", true, "check the properties of the specification too")
 	f.BoolVar(&kafkaLog, "kafka-log", false, "read the files as the logs of one Apache Kafka cluster (docs/check-a-run.md)")
@@ -196,7 +211,46 @@ func setupText(r *setup.Result) string {
 	return r.Verdict.String() + ": " + r.Text()
 }
 
-func checkTraces(cmd *cobra.Command, list []traces.Recording, opt traces.Options, asJSON, stats bool, out *command.Output) error {
+// judging checks one run.
+type judging func(*traces.Recording, traces.Options) (*judge.Report, error)
+
+// judgeRecording checks a run, with the files beside its traces.
+func judgeRecording(rec *traces.Recording, opt traces.Options) (*judge.Report, error) {
+	inputs, err := setup.Find(rec.Inputs)
+	if err != nil {
+		return nil, err
+	}
+	run := judge.Run{Traces: rec.Inputs, Setup: inputs, Dir: rec.Dir}
+	if info, err := os.Stat(rec.Name); err == nil && info.IsDir() {
+		if run.Calls, err = calls.Find(rec.Name); err != nil {
+			return nil, err
+		}
+		// A node's own recording is checked only if it is among the traces.
+		run.Calls = slices.DeleteFunc(run.Calls, func(p string) bool { return strings.HasPrefix(filepath.Base(p), "node-") })
+	}
+	return judge.Judge(run, judge.Options{Traces: opt})
+}
+
+// following checks the recordings in some directories as they grow, until a signal arrives.
+func following(cmd *cobra.Command, dirs []string) judging {
+	return func(_ *traces.Recording, opt traces.Options) (*judge.Report, error) {
+		for _, dir := range dirs {
+			if info, err := os.Stat(dir); err == nil && !info.IsDir() {
+				return nil, fmt.Errorf("trace check: --follow: %s is a file, which its node may rename: name its directory", dir)
+			}
+		}
+		ctx := command.Context(cmd)
+		s := traces.Stream{Paths: dirs, Follow: true, OnGap: func(g traces.Gap) {
+			fmt.Fprintf(cmd.ErrOrStderr(), "quorate: %s:%d: the recording of node %d has a gap: %s\n",
+				g.File, g.Line, g.Node, g.Why)
+		}}
+		fmt.Fprintf(cmd.ErrOrStderr(), "quorate: following %s: interrupt for the verdict\n", strings.Join(dirs, " "))
+		return judge.Stream(ctx, s, opt)
+	}
+}
+
+func checkTraces(cmd *cobra.Command, list []traces.Recording, check judging, opt traces.Options,
+	asJSON, stats bool, out *command.Output) error {
 	w := cmd.OutOrStdout()
 	if out.Draws() && out.File == "" {
 		w = io.Discard // standard output carries the picture
@@ -222,17 +276,7 @@ func checkTraces(cmd *cobra.Command, list []traces.Recording, opt traces.Options
 		if stats {
 			cost.watch(&o)
 		}
-		inputs, err := setup.Find(rec.Inputs)
-		if err != nil {
-			return errors.Join(show(), err)
-		}
-		run := judge.Run{Traces: rec.Inputs, Setup: inputs}
-		if info, err := os.Stat(rec.Name); err == nil && info.IsDir() {
-			if run.Calls, err = calls.Find(rec.Name); err != nil {
-				return errors.Join(show(), err)
-			}
-		}
-		report, err := judge.Judge(run, judge.Options{Traces: o})
+		report, err := check(rec, o)
 		if err != nil {
 			return errors.Join(show(), err)
 		}

@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"errors"
+	"io"
 
 	"github.com/spf13/cobra"
 
@@ -30,11 +31,12 @@ Exit codes: 0 all printed, 2 malformed input.`,
 			defer r.Close()
 			out := bufio.NewWriterSize(cmd.OutOrStdout(), 1<<16)
 			var line []byte
-			for e, err := range r.All() {
+			var e event.Entry
+			for err := r.ReadEntry(&e); err != io.EOF; err = r.ReadEntry(&e) {
 				if err != nil {
 					return errors.Join(err, out.Flush())
 				}
-				line = append(event.AppendJSON(line[:0], e), '\n')
+				line = event.AppendEntry(line[:0], &e)
 				if _, err := out.Write(line); err != nil {
 					return err
 				}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/quorate/quorate/impl/node/loopback"
 	"github.com/quorate/quorate/internal/launch"
+	"github.com/quorate/quorate/traces/event"
 )
 
 // processes manages the nodes of a run. Each node is a child process.
@@ -121,9 +122,15 @@ func (c *processes) start(i int) error {
 		return nil
 	}
 	c.recordDeath(p)
+	trace := filepath.Join(c.dir, fmt.Sprintf("node-%d.events", p.id))
+	if other := p.started%len(c.programs) < len(c.programs)-1; other && p.started > 0 {
+		if err := setAside(trace); err != nil {
+			return err
+		}
+	}
 	cmd := exec.Command(c.programs[p.started%len(c.programs)],
 		"-id", fmt.Sprint(p.id), "-dir", p.dir, "-voters", p.voters,
-		"-listen", p.listen, "-client", p.client, "-trace", filepath.Join(c.dir, fmt.Sprintf("node-%d.events", p.id)),
+		"-listen", p.listen, "-client", p.client, "-trace", trace,
 		"-election-timeout", "300ms", "-fetch-timeout", "800ms", "-request-timeout", "1s", "-cluster-id", "tracegen",
 		// Make the log start at the latest snapshot.
 		"-snapshot-bytes", fmt.Sprint(c.snapshots), "-retention-bytes", "1")
@@ -146,6 +153,22 @@ func (c *processes) start(i int) error {
 	p.run, p.wanted, p.filled = run, false, false
 	c.mu.Unlock()
 	return nil
+}
+
+// setAside rotates a recording, which an earlier release cannot continue.
+func setAside(path string) error {
+	r, err := event.Open(path)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	defer r.Close()
+	if _, first := r.Content(); first != nil {
+		return os.Rename(path, event.RotatedName(path, first.File))
+	}
+	// This version was killed before it recorded, so the trace lacks a process.
+	return os.Rename(path, event.RotatedName(path, time.Now().UnixMilli()))
 }
 
 // recordDeath records a node's exit, if it was unexpected.

@@ -139,13 +139,17 @@ func (r *realRun) run(out string, stdout, stderr io.Writer) (int, error) {
 		return exitUsage, err
 	}
 	about := ""
+	recorded, err := recordedFiles(dir)
+	if err != nil {
+		return exitUsage, err
+	}
 	if r.snapshots > 0 {
-		if about, err = snapshotCounts(dir, r.nodes); err != nil {
+		if about, err = snapshotCounts(recorded); err != nil {
 			return exitUsage, err
 		}
 	}
-	for id := 1; id <= r.nodes && broken == nil; id++ {
-		if err := compressFile(filepath.Join(dir, fmt.Sprintf("node-%d.events", id))); err != nil {
+	for i := 0; i < len(recorded) && broken == nil; i++ {
+		if err := compressFile(recorded[i]); err != nil {
 			return exitUsage, err
 		}
 	}
@@ -189,21 +193,31 @@ func (r *realRun) programs() (list []string, err error) {
 	return append(list, self), err
 }
 
+// recordedFiles returns the files that the nodes have written in a run's directory.
+func recordedFiles(dir string) (paths []string, err error) {
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		if filepath.Ext(e.Name()) == event.BinaryExt {
+			paths = append(paths, filepath.Join(dir, e.Name()))
+		}
+	}
+	return paths, err
+}
+
 // snapshotCounts counts the snapshot events in the traces of a run.
-func snapshotCounts(dir string, nodes int) (string, error) {
+func snapshotCounts(paths []string) (string, error) {
 	counts := map[string]int{}
 	events := 0
-	for id := 1; id <= nodes; id++ {
-		r, err := event.Open(filepath.Join(dir, fmt.Sprintf("node-%d.events", id)))
+	for _, path := range paths {
+		r, err := event.Open(path)
 		if err != nil {
 			return "", err
 		}
-		for e, err := range r.All() {
-			if err != nil {
-				break // the validator handles a line that a kill truncated
+		for e := new(event.Entry); r.ReadEntry(e) == nil; { // the validator reports any error
+			if e.Event != nil {
+				counts[e.Event.Action]++
+				events++
 			}
-			counts[e.Action]++
-			events++
 		}
 		if err := r.Close(); err != nil {
 			return "", err

@@ -19,6 +19,7 @@ import (
 
 	"github.com/quorate/quorate/impl/configdef"
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/recording"
 	"github.com/quorate/quorate/impl/properties"
 	"github.com/quorate/quorate/impl/sasl"
 	"github.com/quorate/quorate/internal/host"
@@ -196,6 +197,10 @@ type Quorate struct {
 	// TraceDir is the directory for traces that are started on a running node (quorate.trace.dir). If it is empty,
 	// such traces are disabled.
 	TraceDir string
+	// TraceMaxBytes bounds the size of a recording (quorate.trace.max.bytes). 0 means no limit.
+	TraceMaxBytes int64
+	// TraceCalls also records each append and its result (quorate.trace.calls).
+	TraceCalls bool
 	// UnformattedVoters lets the voters of a static quorum start unformatted; the first leader then generates the
 	// cluster id (quorate.unformatted.voters). This is the second revision of KIP-1262, and is unsafe if disks can
 	// be lost.
@@ -516,6 +521,11 @@ func (r *reader) quorate(c *Config) {
 	c.Quorate.CatchUpBytes = r.integer("quorate.catchup.max.bytes", 0, -1, math.MaxInt64)
 	c.Quorate.TraceFile = r.text("quorate.trace.file", "")
 	c.Quorate.TraceDir = r.text("quorate.trace.dir", "")
+	c.Quorate.TraceMaxBytes = r.integer("quorate.trace.max.bytes", 0, 0, math.MaxInt64)
+	if n := c.Quorate.TraceMaxBytes; n > 0 && n < recording.MinLimit {
+		r.refuse("quorate.trace.max.bytes", "want at least %d, or 0 for no limit", recording.MinLimit)
+	}
+	c.Quorate.TraceCalls = r.boolean("quorate.trace.calls")
 	c.Quorate.UnformattedVoters = r.boolean("quorate.unformatted.voters")
 	c.Quorate.FormatRelease = r.text("quorate.format.release.version", "")
 	c.Quorate.JoinOnce = r.boolean("quorate.auto.join.once")

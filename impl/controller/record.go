@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/cespare/xxhash/v2"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/setup"
 	"github.com/quorate/quorate/impl/snapshot"
@@ -100,7 +101,8 @@ func (c *Controller) loaded(id snapshot.ID, failed error) {
 // replayed records a batch, unless the specifications model none of its records. The argument failed is the error
 // that stops the node, if any.
 func (c *Controller) replayed(b node.Batch, failed error) {
-	if c.cfg.Trace == nil {
+	modelled := func(r node.Record) bool { return setup.RecordOf(r.Value).Kind != event.Data }
+	if c.cfg.Trace == nil || !slices.ContainsFunc(b.Records, modelled) {
 		return
 	}
 	var values [][]byte
@@ -108,9 +110,6 @@ func (c *Controller) replayed(b node.Batch, failed error) {
 		values = append(values, r.Value)
 	}
 	records := setup.RecordsOf(values)
-	if !slices.ContainsFunc(records, func(r event.Record) bool { return r.Kind != event.Data }) {
-		return
-	}
 	e := event.Event{Concern: event.Bootstrap, Action: "Replay", Epoch: b.Epoch, Base: b.Base, End: b.End, Records: records}
 	if failed != nil {
 		e.Fatal = failed.Error()
@@ -206,4 +205,12 @@ func (c *Controller) Snapshot() (func(node.SnapshotWriter) error, error) {
 		c.record(event.Event{Concern: event.Bootstrap, Action: "TakeSnapshot", End: c.last + 1})
 	}
 	return write, err
+}
+
+// StateDigest implements [node.Digester]. An open transaction is not part of the state yet.
+func (c *Controller) StateDigest() (hash uint64, size int64) {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	hash, size = c.image.Digest()
+	return hash + xxhash.Sum64String(c.state.log.Cluster), size
 }

@@ -2,6 +2,7 @@ package driver
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/log"
@@ -56,6 +57,74 @@ func (d *Driver) Attach(r *core.Replica, known Records, h Hooks) (err error) {
 		return err
 	}
 	return d.recordMarker(e, h)
+}
+
+// Checkpoint returns the next event, which holds the replica's whole state, and makes the replica emit events. Call it
+// between two steps, if the replica is attachable.
+func (d *Driver) Checkpoint(r *core.Replica) (*event.Event, error) {
+	e := r.Attach()
+	d.changed, d.hasSaved, d.recordedEnd = false, false, e.State.LogEnd
+	var voterSets []int64
+	for set := r.VoterSet(); set.Offset >= core.Offset(e.State.LogStart); set = r.VoterSetAt(set.Offset) {
+		voterSets = append(voterSets, int64(set.Offset))
+	}
+	if err := d.outline(e, voterSets); err != nil {
+		return nil, err
+	}
+	if set := r.VoterSet(); set.Dynamic() {
+		e.State.Has |= event.HasVoters
+		for _, v := range set.Voters {
+			e.State.Voters = append(e.State.Voters, event.Node{ID: int32(v.Key.ID), Dir: v.Key.Directory.String()})
+		}
+	}
+	if l := e.Attach.Leading; l != nil { // an id cannot tell an observer from the voter whose disk it replaces
+		l.Ends = nil
+		voters, _, _ := r.Describe(0)
+		for _, v := range voters {
+			if id := int32(v.Key.ID); id != d.node.ID && v.End != core.UnknownOffset {
+				l.Ends = append(l.Ends, event.ReplicaEnd{ID: id, Offset: int64(v.End)})
+			}
+		}
+	}
+	err := d.complete(e, Link{})
+	d.seq++
+	return e, err
+}
+
+// outline is attachRecords for a caller that knows the offsets of the log's voter sets. Control records occur only
+// there and at the start of an epoch, so it reads just a few batches.
+func (d *Driver) outline(e *event.Event, voterSets []int64) error {
+	at, end := d.log.StartOffset(), d.log.EndOffset()
+	stops := []int64{end}
+	for _, epoch := range d.log.Epochs() {
+		stops = append(stops, min(epoch.StartOffset, end))
+	}
+	for _, offset := range voterSets {
+		stops = append(stops, d.log.BatchStart(offset))
+	}
+	slices.Sort(stops)
+	var span log.Span
+	var runs []event.Run
+	for _, stop := range stops {
+		for at < stop {
+			if err := d.log.Read(&span, at, 1, end); err != nil {
+				return fmt.Errorf("records from offset %d: %w", at, err)
+			}
+			if span.End <= at {
+				return fmt.Errorf("read records up to offset %d: the log ends at %d", end, at)
+			}
+			for _, run := range span.Runs {
+				runs = event.AppendRun(runs, run)
+			}
+			at = span.End
+			if last := &runs[len(runs)-1]; last.Kind == event.Data && at < stop {
+				last.Count += stop - at
+				at = stop
+			}
+		}
+	}
+	e.Attach.Log = runs
+	return nil
 }
 
 // Detach stops recording between two steps. If it fails, the final event may be missing.

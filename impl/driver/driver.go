@@ -46,7 +46,7 @@ type Hooks interface {
 	// connection with the given id. The driver calls them to complete an event before its message is sent.
 	RequestLink(peer core.ReplicaID) Link
 	ResponseLink(conn core.ConnID) Link
-	// Record stores an event. When it returns, the event survives the end of the process.
+	// Record stores an event.
 	Record(e *event.Event) error
 	// Flush must call [Driver.Flush], possibly later or in another goroutine, and then deliver InputFlushed with id
 	// and end to the core.
@@ -390,7 +390,11 @@ func (d *Driver) record(ops []core.Op, i int, link Link, h Hooks) error {
 		return err
 	}
 	if e.Attach != nil {
-		if err := d.attachRecords(e, Records{}); err != nil {
+		var voterSets []int64
+		for _, set := range d.log.VoterSets() { // the event is a Restart, so the log is as Open found it
+			voterSets = append(voterSets, min(set.Offset, e.State.LogEnd))
+		}
+		if err := d.outline(e, voterSets); err != nil {
 			return err
 		}
 	}

@@ -37,6 +37,7 @@ func (o *options) use(c *config.Config) error {
 	o.node = node.Config{
 		ID: core.ReplicaID(c.NodeID), Dir: c.MetadataLogDir, Listen: listener.Addr, ListenerName: listener.Name,
 		ClientListen: c.Quorate.ClientListener, Trace: c.Quorate.TraceFile, Host: c.Host,
+		TraceMaxBytes: c.Quorate.TraceMaxBytes, TraceCalls: c.Quorate.TraceCalls,
 		Core: core.Config{
 			ElectionTimeout: ticks(c.Quorum.ElectionTimeout), FetchTimeout: ticks(c.Quorum.FetchTimeout),
 			ElectionBackoffMax: ticks(c.Quorum.ElectionBackoffMax), RequestTimeout: ticks(c.Quorum.RequestTimeout),

@@ -121,7 +121,8 @@ func (f *startFlags) defineNode(s *pflag.FlagSet) {
 	s.StringVar(&cfg.ClusterID, "cluster-id", "", "the cluster `ID` to send and check (default: none)")
 	s.StringVar(&f.directory, "directory-id", "", "the directory `ID`: 22 characters of base64url")
 	s.StringVar(&cfg.Trace, "trace", "", "append trace events to this `FILE`")
-	s.BoolVar(&cfg.TraceCalls, "trace-calls", false, "with --trace, also record state machine calls and append results")
+	s.BoolVar(&cfg.TraceCalls, "trace-calls", false, "with --trace, also record each append and its result")
+	s.Int64Var(&cfg.TraceMaxBytes, "trace-max-bytes", 0, "with --trace, keep at most this many `BYTES` (default all)")
 	s.StringVar(&cfg.ClientListen, "client", "", "serve the provisional client protocol at `HOST:PORT`")
 	s.BoolVar(&cfg.DisablePreVote, "no-pre-vote", false, "disable pre-vote (KIP-996), as before Kafka 4.0")
 	s.IntVar(&f.fetch, "fetch-version", 18, "the highest `VERSION` of Fetch: 17 or 18")
@@ -165,6 +166,9 @@ func (f *startFlags) resolve(flags *pflag.FlagSet) error {
 		if err := f.load(f.config, f.overrides...); !errors.Is(err, config.ErrNoEnvironment) {
 			return err
 		}
+	case f.config != "" && strings.HasPrefix(other, "trace-"):
+		key := "quorate." + strings.ReplaceAll(other, "-", ".")
+		return fmt.Errorf("-%s cannot be combined with -config: set %s in the file", other, key)
 	case f.config != "":
 		return fmt.Errorf("-%s cannot be combined with -config: set it in the file", other)
 	case f.overrides != nil:

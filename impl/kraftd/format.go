@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/format"
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/recording"
 	"github.com/quorate/quorate/impl/leaderless"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metaprops"
@@ -55,10 +56,12 @@ func Format(c *config.Config, o format.Options, stdout io.Writer, warn func(stri
 	}
 	var trace *record.Recorder
 	if name := c.Quorate.TraceFile; name != "" {
-		if trace, err = record.Open(name, c.NodeID); err != nil {
+		recorder := recording.New(recording.Config{FS: h.FS, Node: c.NodeID, Limit: c.Quorate.TraceMaxBytes})
+		if err := recorder.Start(name, false); err != nil {
 			return fmt.Errorf("quorate.trace.file=%s: %w", name, err)
 		}
-		defer trace.Close()
+		defer recorder.Stop()
+		trace = record.New(recorder.Setup)
 	}
 	fsys := trace.FS(h.FS, o.Dirs, true)
 	todo, err := plan.Check(fsys)

@@ -101,10 +101,10 @@ func (o *options) run(log *slog.Logger, signals <-chan os.Signal, stdout io.Writ
 		return err
 	}
 	if o.file != nil {
-		if err := o.recordConcerns(); err != nil {
+		if err := o.openRecorder(); err != nil {
 			return err
 		}
-		defer o.setup.Close()
+		defer o.node.Recorder.Stop()
 		release, err := o.claim(log)
 		if err != nil {
 			return err
@@ -167,7 +167,6 @@ func (o *options) serve(log *slog.Logger, tracker *metrics.Tracker, record *reco
 		return err
 	}
 	d.node = n
-	o.watch(n)
 	close(d.begun)
 	if configs != nil {
 		configs.Use(n)

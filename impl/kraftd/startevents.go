@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/recording"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
@@ -14,28 +15,20 @@ import (
 	event "github.com/quorate/quorate/traces/event/setup"
 )
 
-// This file records startup and cluster id events, next to the replica's trace. See package impl/setup.
+// This file records startup and cluster id events, in the node's recording. See package impl/setup.
 
-// recordConcerns opens the recorder if the replica is traced from its start.
-func (o *options) recordConcerns() (err error) {
-	if o.node.Trace != "" {
-		if o.setup, err = record.Open(o.node.Trace, int32(o.node.ID)); err != nil {
-			key := "quorate.trace.file"
-			if o.file.Quorate.TraceFile == "" { // a recording is being resumed
-				key = "quorate.trace.dir"
-			}
-			return fmt.Errorf("%s: %s: %w", key, o.node.Trace, err)
-		}
+// openRecorder creates the recorder that the setup events share with the node, and starts it if the node records
+// from its start.
+func (o *options) openRecorder() error {
+	c := &o.node
+	c.Recorder = recording.New(recording.Config{FS: o.host().FS, Node: int32(c.ID), Limit: c.TraceMaxBytes, Log: c.Logger})
+	if c.Trace != "" || o.file.Quorate.TraceDir != "" {
+		o.setup = record.New(c.Recorder.Setup)
+	}
+	if err := c.Recorder.Start(c.Trace, c.TraceOptional); err != nil {
+		return fmt.Errorf("quorate.trace.file: %s: %w", c.Trace, err)
 	}
 	return nil
-}
-
-// watch links the recorded events to the replica's.
-func (o *options) watch(n *node.Node) {
-	o.setup.Watch(func() (int32, int64) {
-		_, events := n.Tracing()
-		return n.State().Incarnation, events
-	})
 }
 
 // fsys returns a file system that records its operations.

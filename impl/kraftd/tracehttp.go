@@ -10,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -50,7 +49,7 @@ func (r *recorder) resume() error {
 	if r.dir == "" || r.cfg.Trace != "" {
 		return nil
 	}
-	b, err := fs.ReadText(r.on())
+	b, err := fs.ReadFile(r.fsys(), r.on())
 	if errors.Is(err, os.ErrNotExist) {
 		return nil
 	} else if err != nil {
@@ -89,7 +88,7 @@ func (r *recorder) serve(w http.ResponseWriter, q *http.Request) {
 		err = r.begin(q.Context(), n, q.FormValue("run"))
 	case http.MethodDelete:
 		if err = n.StopTrace(); !errors.Is(err, node.ErrStopped) && r.dir != "" {
-			if gone := os.Remove(r.on()); gone != nil && !errors.Is(gone, os.ErrNotExist) {
+			if gone := r.fsys().Remove(r.on()); gone != nil && !errors.Is(gone, os.ErrNotExist) {
 				err = errors.Join(err, gone)
 			}
 		}
@@ -122,7 +121,7 @@ func (r *recorder) begin(ctx context.Context, n *node.Node, run string) error {
 		return fmt.Errorf("%w: %s", node.ErrTracing, file)
 	}
 	file := r.file(run)
-	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+	if err := fs.MkdirAll(r.fsys(), filepath.Dir(file)); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, switchTimeout)
@@ -130,41 +129,7 @@ func (r *recorder) begin(ctx context.Context, n *node.Node, run string) error {
 	if err := n.StartTrace(ctx, file); err != nil {
 		return err
 	}
-	return errors.Join(r.describe(n, filepath.Dir(file)), os.WriteFile(r.on(), []byte(run+"\n"), 0o644))
+	return fs.WriteFile(r.fsys(), r.on(), []byte(run+"\n"))
 }
 
-// describe writes the run's members to run.json, unless another node has done so.
-func (r *recorder) describe(n *node.Node, dir string) error {
-	run := struct {
-		Kind      string  `json:"kind"`
-		Voters    []int32 `json:"voters"`
-		Observers []int32 `json:"observers,omitempty"`
-		PreVote   bool    `json:"preVote"`
-		// KRaftVersion is 1 if the voters are stored in the log.
-		KRaftVersion int16 `json:"kraftVersion,omitempty"`
-	}{Kind: "real", PreVote: !r.cfg.DisablePreVote}
-	for _, v := range r.cfg.Voters {
-		run.Voters = append(run.Voters, int32(v.ID))
-	}
-	if voters, dynamic := n.Voters(); dynamic {
-		run.KRaftVersion, run.Voters = 1, nil
-		for _, v := range voters {
-			run.Voters = append(run.Voters, v.ID)
-		}
-	}
-	if !slices.Contains(run.Voters, int32(r.cfg.ID)) {
-		run.Observers = []int32{int32(r.cfg.ID)}
-	}
-	b, err := json.Marshal(run)
-	if err != nil {
-		return err
-	}
-	f, err := os.OpenFile(filepath.Join(dir, "run.json"), os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
-	if errors.Is(err, os.ErrExist) {
-		return nil
-	} else if err != nil {
-		return err
-	}
-	_, err = f.Write(append(b, '\n'))
-	return errors.Join(err, f.Close())
-}
+func (r *recorder) fsys() fs.FS { return r.cfg.Host.OrOS().FS }

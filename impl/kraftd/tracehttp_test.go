@@ -69,9 +69,6 @@ func TestTraceSwitch(t *testing.T) {
 	file := filepath.Join(r.dir, "a", "node-1.events")
 	require.Equal(t, file, status(ask("POST", "/trace?run=a")))
 	refused(409, "already recording", "POST", "/trace?run=b")
-	b, err := os.ReadFile(filepath.Join(r.dir, "a", "run.json"))
-	require.NoError(t, err)
-	require.JSONEq(t, `{"kind":"real","voters":[1],"preVote":true}`, string(b))
 	n.Kill()
 	n = start()
 	require.Equal(t, file, status(ask("GET", "/trace")))
@@ -83,7 +80,7 @@ func TestTraceSwitch(t *testing.T) {
 	// The node starts even if the trace file cannot be continued.
 	n.Kill()
 	cfg.Trace = ""
-	require.NoError(t, os.WriteFile(r.on(), []byte("a\n"), 0o600))
+	require.NoError(t, os.WriteFile(r.on(), []byte("deleted\n"), 0o600))
 	start()
 	require.Empty(t, status(ask("GET", "/trace")))
 	require.NoError(t, os.WriteFile(r.on(), []byte("../../a\n"), 0o600))

@@ -94,6 +94,7 @@ var (
 	connections      = quorateDesc("connections", "Open inbound connections.")
 	voterConnections = quorateDesc("voter_connections", "Open inbound connections from voters.")
 	requests         = quorateDesc("requests_in_progress", "Inbound requests awaiting a response, mostly parked fetches.")
+	traceGaps        = quorateDesc("trace_gaps_total", "Gaps in the recording, because its disk was full or slow.")
 	unsentBytes      = quorateDesc("unsent_bytes", "Bytes of responses that have not been sent yet.")
 	refusedTotal     = prometheus.NewDesc("quorate_refused_total", "Connections and requests that were refused since the start.", []string{"reason"}, nil)
 	stalled          = prometheus.NewDesc("quorate_catch_up_stalled", "1 while this follower cannot catch up for the labeled reason.", []string{"reason"}, nil)
@@ -114,7 +115,7 @@ func (t *Tracker) Describe(c chan<- *prometheus.Desc) {
 		fencedBrokers, activeBrokers, topicCount, partitionCount, offlinePartitions, imbalanced, currentVersion, currentController, finalizedLevel, snapshotsLoaded, snapshotBytes, snapshotAge,
 		stoppingBrokers, brokerState, brokerSilence, operationsStarted, uncleanElections, electionsFromELR, t.waited.Desc(), t.took.Desc(),
 		appendTotal, fetchTotal, electionTotal, flushedOffset, startOffset, appliedOffset, incarnation, notVoting,
-		connections, voterConnections, requests, unsentBytes, refusedTotal, stalled, setbacksTotal,
+		connections, voterConnections, requests, unsentBytes, traceGaps, refusedTotal, stalled, setbacksTotal,
 	} {
 		c <- d
 	}
@@ -215,6 +216,7 @@ func (t *Tracker) Collect(c chan<- prometheus.Metric) {
 	gauge(voterConnections, float64(w.VoterConnections))
 	gauge(requests, float64(w.Requests))
 	gauge(unsentBytes, float64(w.Unsent))
+	c <- prometheus.MustNewConstMetric(traceGaps, prometheus.CounterValue, float64(w.TraceGaps))
 	for r, n := range w.Refused {
 		c <- prometheus.MustNewConstMetric(refusedTotal, prometheus.CounterValue, float64(n), node.Refusal(r).String())
 	}

@@ -300,7 +300,7 @@ func TestNetwork(t *testing.T) {
 	s.Stalls = node.Stalls{Text: "the snapshot is gone", Reason: node.StallSnapshotDeleted}
 	s.Stalls.Total[node.StallSnapshotDeleted] = 2
 	tr.Watch(func() node.Network { return s })
-	assert.Equal(t, without+9+len(s.Refused)+2*len(s.Stalls.Total), testutil.CollectAndCount(tr))
+	assert.Equal(t, without+10+len(s.Refused)+2*len(s.Stalls.Total), testutil.CollectAndCount(tr))
 	assert.EqualValues(t, 7, value(t, tr, "quorate_connections"))
 	assert.EqualValues(t, 2, value(t, tr, "quorate_voter_connections"))
 	assert.EqualValues(t, 3, value(t, tr, "quorate_requests_in_progress"))

@@ -63,6 +63,9 @@ type applier struct {
 	since      time.Time // time of the last snapshot
 	spread     float64   // scales the distance to the next snapshot
 	committed  int64     // the offset up to which records are applied without a leader
+	// The size of the state at its last digest, and the time of that digest.
+	digestedBytes int64
+	digestedAt    time.Time
 }
 
 // Applied describes the state machine's progress, for metrics.
@@ -100,7 +103,7 @@ const followerApplyDelay = 5 * time.Millisecond
 // run applies until the node stops.
 func (a *applier) run() {
 	a.resetSnapshotDistance()
-	if a.n.cfg.ApplyAtStart && a.n.calls == nil { // recorded calls must follow the high watermark of the trace
+	if a.n.cfg.ApplyAtStart {
 		a.committed = int64(a.n.storage.Disk().Committed)
 	}
 	timer := time.NewTimer(0)
@@ -182,7 +185,7 @@ func (a *applier) apply() error {
 	it := log.NewBatches(a.span.Bytes)
 	for it.Next() {
 		b := it.Batch()
-		applied := calls.Event{Action: calls.Apply, Base: b.Base, End: b.End, Epoch: b.Epoch}
+		applied := Batch{Base: b.Base, End: b.End, Epoch: b.Epoch, Timestamp: b.Timestamp}
 		if !b.Control {
 			batch, err := batchOf(b, a.records[:0])
 			if a.records = batch.Records; err != nil {
@@ -194,9 +197,9 @@ func (a *applier) apply() error {
 			if err != nil {
 				return fmt.Errorf("apply the batch at offset %d: %w", b.Base, err)
 			}
-			applied.Records = digests(a.n, batch.Records, func(r Record) []byte { return r.Value })
+			applied = batch
 		}
-		a.n.recordCall(applied)
+		a.recordApplied(applied)
 		a.epoch, a.timestamp = b.Epoch, b.Timestamp
 		a.note(func(f *Applied) { f.Timestamp = b.Timestamp })
 		a.bytes, a.count = a.bytes+int64(len(b.Bytes)), a.count+b.End-b.Base
@@ -231,7 +234,7 @@ func (a *applier) load(id core.SnapshotID) error {
 	if err := a.call(func() error { return a.machine.Load(reader) }); err != nil {
 		return fmt.Errorf("load snapshot %s: %w", r.ID(), err)
 	}
-	a.n.recordCall(calls.Event{Action: calls.Load, End: int64(id.End), Epoch: int32(id.Epoch)})
+	a.n.recordCall(calls.Event{Action: calls.Load, End: int64(id.End), Epoch: int32(id.Epoch), State: a.stateDigest()})
 	a.epoch, a.timestamp = int32(id.Epoch), r.LastTimestamp()
 	a.note(func(f *Applied) {
 		f.Timestamp, f.Loaded = a.timestamp, f.Loaded+1

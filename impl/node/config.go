@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/recording"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/node/internal/dial"
 	"github.com/quorate/quorate/impl/node/internal/server"
@@ -90,13 +91,18 @@ type Config struct {
 	// LoadsZeroAsSnapshot makes the machine load the zero checkpoint as committed state, as Kafka did
 	// before KIP-1170. It is for tests of upgrades.
 	LoadsZeroAsSnapshot bool
-	// Trace is the file to which events are appended. If empty, no events are recorded.
+	// Trace is the file in which the node records what it does, for quorate trace check. If empty, nothing is
+	// recorded. A full or slow disk leaves a gap in the recording, and does not stop the node.
 	Trace string
-	// TraceOptional lets the node start and keep running even if Trace cannot be written.
+	// TraceMaxBytes bounds the total size of the recording, which then consists of several files. It is at least
+	// 64 KiB, or 0 for no limit.
+	TraceMaxBytes int64
+	// TraceOptional lets the node start even if Trace is in a missing directory, or may not be written.
 	TraceOptional bool
-	// TraceCalls also records the calls of the machine and the results of appends, in calls-ID.ndjson next to
-	// Trace. Each costs a write, and an error stops the node.
+	// TraceCalls also records each append and its result.
 	TraceCalls bool
+	// Recorder replaces Trace in kraftd, whose recording begins before its node.
+	Recorder *recording.Recorder
 	// DisablePreVote selects the behaviour before Kafka 4.0, with Vote versions up to 1.
 	DisablePreVote bool
 	// DisablePipelining keeps to one fetch in flight, as Kafka does. Otherwise voters use several while
@@ -259,7 +265,6 @@ func (c *Config) core(incarnation int32) core.Config {
 		k.Voters = append(k.Voters, core.ReplicaKey{ID: v.ID, Directory: v.Directory})
 	}
 	k.PreVote = !c.DisablePreVote
-	k.Trace = c.Trace != ""
 	if k.FetchWindow = core.MaxFetchWindow; c.DisablePipelining {
 		k.FetchWindow = 0
 	}

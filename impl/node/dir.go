@@ -28,12 +28,10 @@ func lockDir(h *host.Host, dir string) (unlock func(), err error) {
 	return unlock, nil
 }
 
-// nextIncarnation durably allocates the next incarnation number. The number is above least, which is the
-// incarnation of the trace's last event, or 0. It must be called before anything is sent, because connection names
-// include the number. The number is durable before this program creates a log, so a directory with such a log but
-// neither a number nor a trace has lost the file, and would reuse connection names. A log that only Kafka has used
-// has no number, and starts at 1.
-func nextIncarnation(fsys fs.FS, dir string, least int32) (int32, error) {
+// nextIncarnation durably allocates the next incarnation number. It must be called before anything is sent, because
+// connection names include the number. The number is durable before this program creates a log, so a directory with
+// such a log but no number is incomplete. A log that only Kafka has used has no number, and starts at 1.
+func nextIncarnation(fsys fs.FS, dir string) (int32, error) {
 	name := path.Join(dir, incarnationFile)
 	b, err := fs.ReadFile(fsys, name)
 	last := int64(0)
@@ -45,7 +43,7 @@ func nextIncarnation(fsys fs.FS, dir string, least int32) (int32, error) {
 		}
 	case !errors.Is(err, fs.ErrNotExist):
 		return 0, fmt.Errorf("read %s: %w", name, err)
-	case least <= 0:
+	default:
 		files, err := fsys.List(path.Join(dir, logDir))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return 0, fmt.Errorf("list %s: %w", dir, err)
@@ -55,7 +53,7 @@ func nextIncarnation(fsys fs.FS, dir string, least int32) (int32, error) {
 				"use the node's original directory, or replace it like a lost disk (docs/recovery.md)", name)
 		}
 	}
-	next := max(last, int64(least)) + 1
+	next := last + 1
 	if next > math.MaxInt32 {
 		return 0, fmt.Errorf("%s: no incarnation numbers are left", name)
 	}

@@ -33,6 +33,14 @@ type Bootstrapper interface {
 	LoadBootstrap(r SnapshotReader) error
 }
 
+// Digester is a [Machine] whose state is validated in recordings.
+type Digester interface {
+	// StateDigest returns a hash of the current state, and about its size in bytes. Equal states must have equal
+	// hashes on every node. Compute it from the state itself, without the code that writes snapshots. A recording
+	// node calls it for each snapshot that it takes or loads, and at intervals that grow with the size.
+	StateDigest() (hash uint64, size int64)
+}
+
 // Batch is a batch of committed records. The machine must not retain or modify any part of it.
 type Batch struct {
 	// Base is the offset of the first record, and End is the offset after the last record.

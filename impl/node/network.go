@@ -26,6 +26,8 @@ type Network struct {
 	Observers int
 	// Refused counts the refusals since the start, by Refusal.
 	Refused [server.Refusals]uint64
+	// TraceGaps counts how often the recording began to lose entries.
+	TraceGaps uint64
 }
 
 // Network returns the current figures.
@@ -33,7 +35,7 @@ func (n *Node) Network() Network {
 	stats := n.server.Stats()
 	s := Network{
 		Connections: stats.Connections, VoterConnections: stats.VoterConnections, Requests: stats.Requests, Unsent: stats.Unsent,
-		Refused: stats.Refused, Stalls: n.loop.Stalls(), Observers: -1,
+		Refused: stats.Refused, Stalls: n.loop.Stalls(), Observers: -1, TraceGaps: n.recorder.Status().Gaps,
 	}
 	if n.State().Role != core.Leader {
 		s.Trouble = n.leaderTrouble()

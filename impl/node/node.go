@@ -8,6 +8,7 @@ import (
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/recording"
 	"github.com/quorate/quorate/impl/leaderless"
 	"github.com/quorate/quorate/impl/node/internal/dial"
 	"github.com/quorate/quorate/impl/node/internal/lifecycle"
@@ -15,8 +16,6 @@ import (
 	"github.com/quorate/quorate/impl/node/internal/peers"
 	"github.com/quorate/quorate/impl/node/internal/server"
 	"github.com/quorate/quorate/impl/wire"
-	"github.com/quorate/quorate/traces/event"
-	"github.com/quorate/quorate/traces/event/calls"
 )
 
 // Node is a running replica. Its methods are safe for concurrent use.
@@ -40,7 +39,7 @@ type Node struct {
 	loop      *loop.Loop
 	server    *server.Server
 	applier   *applier
-	calls     *calls.Writer // nil unless calls are recorded
+	recorder  *recording.Recorder
 	addresses peers.AddressBook
 
 	done     chan struct{}         // closed after the last goroutine
@@ -65,11 +64,6 @@ type State struct {
 	Applied int64
 	// VoterSet is the current voter set, committed or not. The caller must not modify it.
 	VoterSet *core.VoterSet
-}
-
-// self names the node in its trace.
-func (n *Node) self() event.Node {
-	return event.Node{ID: int32(n.cfg.ID), Dir: n.cfg.Directory.String()}
 }
 
 // Addr is the address of the quorum's listener.
@@ -135,7 +129,10 @@ func (n *Node) Kill() {
 
 // LearnClusterID sets the cluster id of a node that was started without one. All later requests carry
 // it. The caller must have made it durable (KIP-1262).
-func (n *Node) LearnClusterID(id string) { n.codec.LearnClusterID(id) }
+func (n *Node) LearnClusterID(id string) {
+	n.codec.LearnClusterID(id)
+	n.recordCluster(id)
+}
 
 // ClusterID returns the node's cluster id, or "" if it is unknown.
 func (n *Node) ClusterID() string { return n.codec.Cluster() }

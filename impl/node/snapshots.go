@@ -148,7 +148,7 @@ func (a *applier) takeSnapshot() (next time.Duration, err error) {
 		return time.Hour, nil // the directory may be unlocked already
 	}
 	a.resetSnapshotDistance()
-	a.n.recordCall(calls.Event{Action: calls.Snapshot, End: int64(id.End), Epoch: int32(id.Epoch)})
+	a.n.recordCall(calls.Event{Action: calls.Snapshot, End: int64(id.End), Epoch: a.epoch, State: a.stateDigest()})
 	a.writing.Store(true)
 	timestamp := a.timestamp
 	a.goroutines.Go(func() { a.writeSnapshot(id, timestamp, voters, write) })

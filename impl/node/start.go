@@ -3,7 +3,6 @@ package node
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"net"
 	"time"
 
@@ -13,9 +12,8 @@ import (
 	"github.com/quorate/quorate/impl/leaderless"
 	"github.com/quorate/quorate/impl/node/internal/lifecycle"
 	"github.com/quorate/quorate/impl/node/internal/loop"
-	"github.com/quorate/quorate/impl/node/internal/pending"
 	"github.com/quorate/quorate/impl/node/internal/server"
-	"github.com/quorate/quorate/traces/event"
+	"github.com/quorate/quorate/traces/event/calls"
 )
 
 // Start starts a replica. It returns when the replica serves, which does not mean
@@ -54,6 +52,7 @@ func Start(cfg Config) (*Node, error) {
 			n.group.Log().Warn(even, "node", int(cfg.ID))
 		}
 	}
+	n.recordCall(calls.Event{Action: calls.Start})
 	n.applier.goroutines.Go(n.applier.run)
 	n.applier.goroutines.Go(n.completer.run)
 	n.group.Go(n.cleaner)
@@ -74,11 +73,9 @@ func Start(cfg Config) (*Node, error) {
 
 // open opens the files and the listeners, and creates the loop.
 func (n *Node) open() (err error) {
-	var recording loop.Recording
 	defer func() {
 		if err != nil && n.storage != nil {
 			n.storage.Abandon()
-			recording.Close(true)
 		}
 	}()
 	if err := n.cfg.CheckDisk(); err != nil { // before the lock, which creates a file
@@ -95,43 +92,21 @@ func (n *Node) open() (err error) {
 	if err := n.validateDisk(); err != nil { // again, because another process may have changed the directory
 		return err
 	}
-	var last event.Event
-	var found bool
-	if n.cfg.Trace != "" {
-		last, found, err = event.Last(n.cfg.Trace)
-		if err = n.withoutTrace(&recording, err); err != nil {
-			return err
-		}
+	if err := n.openRecorder(); err != nil {
+		return err
 	}
-	if n.incarnation, err = nextIncarnation(fsys, n.cfg.Dir, last.Inc); err != nil {
+	if n.incarnation, err = nextIncarnation(fsys, n.cfg.Dir); err != nil {
 		return err
 	}
 	n.coreCfg = n.cfg.core(n.incarnation)
 	n.storage, err = driver.Open(fsys, n.logDir(), driver.Config{
 		Core: n.coreCfg, Log: n.cfg.Log, QuorumState: n.cfg.quorumState(), Incarnation: n.incarnation,
-		Unwanted: func(id core.SnapshotID) bool {
-			return found && last.Inc == n.incarnation-1 && pending.Unrecorded(id, &last)
-		},
 	})
 	if err != nil {
 		return err
 	}
 	if cut := n.storage.Recovered(); cut.CutBytes > 0 {
 		n.group.Log().Warn("cut a torn tail off the log", "node", n.cfg.ID, "file", cut.File, "byte", cut.Pos, "bytes", cut.CutBytes, "end", cut.End, "reason", cut.Reason)
-	}
-	if n.cfg.Trace != "" {
-		if found {
-			err = pending.Complete(n.cfg.Trace, n.cfg.Dir, &last, n.storage)
-		}
-		if err == nil {
-			err = n.openTrace(&recording)
-		}
-		if err = n.withoutTrace(&recording, err); err != nil {
-			return err
-		}
-	}
-	if err := n.openCalls(); err != nil {
-		return err
 	}
 	if n.listener == nil {
 		if n.listener, err = system.Listen(cmp.Or(n.cfg.Listen, "127.0.0.1:0")); err != nil {
@@ -161,7 +136,7 @@ func (n *Node) open() (err error) {
 	n.completer = newCompleter(n)
 	cfg := loop.Config{
 		Core: n.coreCfg, Incarnation: n.incarnation, Start: n.start, Driver: n.storage, Dir: n.cfg.Dir, LogDir: n.logDir(),
-		Codec: n.codec, Dialer: &n.dialer, Addresses: &n.addresses, Recording: recording, Discover: n.cfg.Discover,
+		Codec: n.codec, Dialer: &n.dialer, Addresses: &n.addresses, Recorder: n.recorder, Discover: n.cfg.Discover,
 		UseVoters: n.useVoters, CheckVoter: n.probeVoter, PrepareSnapshot: n.prepareSnapshot,
 		Incomplete: n.completer.wanted,
 	}
@@ -170,36 +145,6 @@ func (n *Node) open() (err error) {
 	}
 	n.loop, err = loop.New(cfg, n.group)
 	return err
-}
-
-func (n *Node) openTrace(r *loop.Recording) (err error) {
-	if r.Writer, err = event.OpenAppend(n.cfg.Trace, n.self()); err != nil {
-		return err
-	}
-	if have := r.Writer.LastIncarnation(); have >= n.incarnation {
-		return fmt.Errorf("%s: the trace is at incarnation %d, but this process is incarnation %d: move the trace away", n.cfg.Trace, have, n.incarnation)
-	}
-	if n.cfg.FS == nil { // with a custom FS, a crash is simulated and does not kill this process
-		if r.Pending, err = pending.Open(n.cfg.Dir, n.self(), n.incarnation); err != nil {
-			return err
-		}
-	}
-	disk := n.storage.Disk()
-	n.coreCfg.Attach = !r.Writer.Begun() && (n.incarnation > 1 || disk.HasElection || disk.LogEnd > 0)
-	r.Optional = n.cfg.TraceOptional
-	return nil
-}
-
-// withoutTrace turns recording off after an error of the trace, if it is optional.
-func (n *Node) withoutTrace(r *loop.Recording, err error) error {
-	if err == nil || !n.cfg.TraceOptional {
-		return err
-	}
-	n.group.Log().Error("running without a trace: the file cannot be continued", "node", n.cfg.ID, "file", n.cfg.Trace, "error", err)
-	r.Close(true)
-	*r = loop.Recording{}
-	n.cfg.Trace, n.coreCfg.Trace = "", false
-	return nil
 }
 
 // run runs the loop, and frees everything after the node has stopped.
@@ -212,6 +157,9 @@ func (n *Node) run() {
 			err = errors.Join(cause, err)
 		}
 		n.closeErr.Store(&err)
+	}
+	if stuck == nil {
+		n.recordCall(calls.Event{Action: calls.Close})
 	}
 	n.release()
 	close(n.done)
@@ -227,8 +175,8 @@ func (n *Node) release() {
 	for _, l := range n.listeners {
 		l.socket.Close()
 	}
-	if n.calls != nil {
-		n.calls.Close() // an error loses only the last event
+	if n.recorder != nil && n.cfg.Recorder == nil {
+		n.recorder.Stop() // it has logged any error
 	}
 	n.unlock()
 }

@@ -2,32 +2,43 @@ package node
 
 import (
 	"context"
-	"errors"
 
-	"github.com/quorate/quorate/impl/node/internal/loop"
+	"github.com/quorate/quorate/impl/internal/recording"
 )
 
 // Errors of StartTrace and StopTrace.
 var (
-	ErrTracing    = loop.ErrTracing
-	ErrNotTracing = loop.ErrNotTracing
+	ErrTracing    = recording.ErrOn
+	ErrNotTracing = recording.ErrOff
 )
 
 // Tracing returns the file to which events are appended, or "", and the number of events since the
 // start of the process or of the recording.
-func (n *Node) Tracing() (path string, events int64) { return n.loop.Tracing() }
+func (n *Node) Tracing() (path string, events int64) {
+	s := n.recorder.Status()
+	return s.Path, s.Events
+}
 
-// StartTrace starts recording to a new file. The first event holds the replica's whole state, so
-// StartTrace waits while a truncation is being flushed or a received snapshot is being verified. If a
-// later write fails, the recording ends without a final event and the node keeps running, unlike with
-// Config.Trace. Errors: ErrTracing, ErrStopped, and those of the file and the context.
+// StartTrace starts recording to a new file, as [Config].Trace does. The first event holds the replica's whole state,
+// so StartTrace waits while a truncation is being flushed or a received snapshot is being verified. Errors: ErrTracing,
+// ErrStopped, and those of the file and the context.
 func (n *Node) StartTrace(ctx context.Context, path string) error {
-	if n.cfg.FS != nil {
-		return errors.New("cannot start a trace on a node with Config.FS set")
-	}
 	return n.loop.StartTrace(ctx, path)
 }
 
 // StopTrace ends the recording with a final event, and closes the file. Errors: ErrNotTracing,
 // ErrStopped, and those of the file.
 func (n *Node) StopTrace() error { return n.loop.StopTrace() }
+
+// openRecorder creates the recorder and starts it, unless the caller has supplied one.
+func (n *Node) openRecorder() error {
+	c := &n.cfg
+	if c.Recorder != nil {
+		n.recorder = c.Recorder
+		return nil
+	}
+	n.recorder = recording.New(recording.Config{
+		FS: c.Host.OrOS().FS, Node: int32(c.ID), Limit: c.TraceMaxBytes, Log: n.group.Log(),
+	})
+	return n.recorder.Start(c.Trace, c.TraceOptional)
+}

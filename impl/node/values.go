@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sort"
 	"sync"
+
+	"github.com/cespare/xxhash/v2"
 )
 
 // Value is a committed record.
@@ -39,6 +41,18 @@ func (v *Values) Apply(b Batch) error {
 		v.all = append(v.all, Value{Offset: r.Offset, Value: arena[at:len(arena):len(arena)]})
 	}
 	return nil
+}
+
+// StateDigest implements [Digester].
+func (v *Values) StateDigest() (hash uint64, size int64) {
+	v.mu.Lock()
+	all := v.all
+	v.mu.Unlock()
+	for _, value := range all {
+		hash += xxhash.Sum64(value.Value) * uint64(2*value.Offset+1)
+		size += 8 + int64(len(value.Value))
+	}
+	return hash, size
 }
 
 // Snapshot implements [Machine]. It writes one record per value, prefixed with the value's offset.

@@ -10,6 +10,7 @@ import (
 	"encoding/hex"
 	"log/slog"
 	"path/filepath"
+	"slices"
 	"sync"
 
 	"github.com/quorate/quorate/impl/metadata"
@@ -30,7 +31,7 @@ func New(sink func(*setup.Event) error) *Recorder {
 	return &Recorder{sink: sink, end: func() error { return nil }}
 }
 
-// Open returns a recorder that appends to a file beside the node's trace.
+// Open returns a recorder that appends to a file beside the node's trace, as earlier releases of kraftd did.
 func Open(trace string, node int32) (*Recorder, error) {
 	w, err := setup.Append(filepath.Join(filepath.Dir(trace), setup.FileName(node)), node)
 	if err != nil {
@@ -135,8 +136,18 @@ func RecordsOf(records [][]byte) (list []setup.Record) {
 	return list
 }
 
+// modelled lists the types of the records that the specifications have.
+var modelled = []byte{
+	metadata.TypeFeatureLevel, metadata.TypeClusterID,
+	metadata.TypeBeginTransaction, metadata.TypeEndTransaction, metadata.TypeAbortTransaction,
+}
+
 // RecordOf converts one record for an event.
 func RecordOf(b []byte) setup.Record {
+	// Every applied record passes here, so the others are not decoded. A type below 128 is the frame's second byte.
+	if len(b) < 2 || !slices.Contains(modelled, b[1]) {
+		return setup.Record{Kind: setup.Data, Count: 1}
+	}
 	r, err := metadata.Decode(b)
 	if err != nil {
 		return setup.Record{Kind: setup.Data, Count: 1}

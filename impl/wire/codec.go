@@ -235,6 +235,9 @@ func (c *Codec) inconsistent(id *string) bool {
 
 // foreignCluster reports whether a request comes from another cluster, and stores that cluster's id in req.
 func (c *Codec) foreignCluster(req *Request, id *string) bool {
+	if id != nil {
+		req.StatedClusterID = *id
+	}
 	if !c.inconsistent(id) {
 		return false
 	}

@@ -15,6 +15,8 @@ type Request struct {
 	Refused core.ErrorCode
 	// ClusterID is the sender's cluster id, if the request is refused because of that id.
 	ClusterID string
+	// StatedClusterID is the cluster id in a request for the core, if it has one.
+	StatedClusterID string
 	// Message is the message for the core; its Kind is 0 for other requests. If Invalid is set, no correct replica
 	// would send the message: it does not go to the core, and Answer returns the response.
 	Message core.Message

@@ -1,8 +1,8 @@
 // Package calls validates the state machine calls and append results that nodes recorded, against the properties of
 // spec/users.
 //
-// The committed log is assumed to consist of the batches that any node has applied. The contents of snapshots are
-// opaque, so only their positions are checked.
+// The committed log is assumed to consist of the batches that any node has applied. [Stream] validates the calls in a
+// node's recording, which include digests of the state. This file reads the calls-N.ndjson of earlier releases.
 package calls
 
 import (
@@ -17,6 +17,7 @@ import (
 	"slices"
 
 	event "github.com/quorate/quorate/traces/event/calls"
+	"github.com/quorate/quorate/traces/internal/segments"
 )
 
 // Result is the verdict on the files of one run.
@@ -24,6 +25,8 @@ type Result struct {
 	Events int `json:"events"`
 	// Violation is the first violation found, or nil.
 	Violation *Violation `json:"violation,omitempty"`
+	// State is nil for the files of earlier releases, which have no digests of the state.
+	State *StateStats `json:"state,omitempty"`
 }
 
 // Violation is an event that violates a property of spec/users.
@@ -39,15 +42,22 @@ func (r *Result) Text() string {
 	if v := r.Violation; v != nil {
 		return fmt.Sprintf("rejected: %s:%d violates %s: %s", v.File, v.Line, v.Property, v.Reason)
 	}
-	return fmt.Sprintf("accepted: %d calls of state machines and clients", r.Events)
+	text := fmt.Sprintf("accepted: %d calls of state machines and clients", r.Events)
+	if s := r.State; s != nil {
+		text += fmt.Sprintf("; compared between processes: %d batches, %d states, %d of %d loaded snapshots",
+			s.Batches, s.States, s.LoadsCompared, s.Loads)
+	}
+	return text
 }
 
 // Find returns the paths of the call recordings in a directory.
 func Find(dir string) (paths []string, err error) {
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {
-		if ok, _ := filepath.Match("calls-*.ndjson", e.Name()); ok {
-			paths = append(paths, filepath.Join(dir, e.Name()))
+		path := filepath.Join(dir, e.Name())
+		separate, _ := filepath.Match("calls-*.ndjson", e.Name())
+		if separate || segments.IsName(e.Name()) && segments.IsRecording(path) {
+			paths = append(paths, path)
 		}
 	}
 	return paths, err
@@ -80,6 +90,18 @@ func (v *validator) reject(at position, property, format string, args ...any) {
 
 // Validate checks the files of one run. An error means that a file is unreadable or malformed.
 func Validate(paths []string) (*Result, error) {
+	separate := slices.DeleteFunc(slices.Clone(paths), segments.IsRecording)
+	res, err := validateSeparate(separate)
+	if err != nil || res.Violation != nil || len(separate) == len(paths) {
+		return res, err
+	}
+	s := Stream{v: validator{Result: *res}}
+	recordings := slices.DeleteFunc(slices.Clone(paths), func(p string) bool { return slices.Contains(separate, p) })
+	err = segments.Each(recordings, s.Take)
+	return s.Result(), err
+}
+
+func validateSeparate(paths []string) (*Result, error) {
 	v := &validator{log: map[int64]record{}}
 	for _, check := range []func(string) error{v.checkMachine, v.checkClaims} { // the first pass collects the log
 		for _, path := range paths {
@@ -93,40 +115,51 @@ func Validate(paths []string) (*Result, error) {
 
 // checkMachine checks the order of one node's state machine calls, and adds the applied records to the log.
 func (v *validator) checkMachine(path string) error {
-	var applied int64
-	var epoch int32 // epoch of the last applied record
-	closed := false
+	var m machine
 	return read(path, func(e *event.Event, at position) {
-		v.Events++
-		if closed && slices.Contains([]event.Action{event.Load, event.Apply, event.Snapshot, event.Lead}, e.Action) {
-			v.reject(at, "QuietAfterShutdown", "%s follows Close", e.Action)
-		}
-		switch e.Action {
-		case event.Start:
-			applied, epoch, closed = 0, 0, false
-		case event.Close:
-			closed = true
-		case event.Load:
-			if e.End < applied {
-				v.reject(at, "StateIsReplay", "the snapshot ends at %d, but the state machine has applied up to %d", e.End, applied)
-			}
-			applied, epoch = e.End, e.Epoch
-		case event.Apply:
-			if e.Base != applied {
-				v.reject(at, "StateIsReplay", "the batch starts at %d, but the state machine has applied up to %d", e.Base, applied)
-			}
-			applied, epoch = e.End, e.Epoch
+		v.checkOrder(&m, e, at)
+		if e.Action == event.Apply {
 			v.addBatch(e, at)
-		case event.Snapshot:
-			if e.End != applied || e.Epoch != epoch {
-				v.reject(at, "StateIsReplay", "the snapshot is named (%d, epoch %d), but holds the state at (%d, epoch %d)", e.End, e.Epoch, applied, epoch)
-			}
-		case event.Lead:
-			if e.Epoch != epoch {
-				v.reject(at, "LeaderCaughtUp", "the state machine became the leader of epoch %d, but its last record has epoch %d", e.Epoch, epoch)
-			}
 		}
 	})
+}
+
+// machine is the position of a state machine.
+type machine struct {
+	applied int64
+	epoch   int32 // of the last applied record
+	closed  bool
+	unknown bool // the recording began late, and has not shown the position yet
+}
+
+// checkOrder checks that a call may follow the earlier ones.
+func (v *validator) checkOrder(m *machine, e *event.Event, at position) {
+	v.Events++
+	if m.closed && slices.Contains([]event.Action{event.Load, event.Apply, event.Snapshot, event.Lead}, e.Action) {
+		v.reject(at, "QuietAfterShutdown", "%s follows Close", e.Action)
+	}
+	const reached = "but the state machine has applied up to %d"
+	switch {
+	case m.unknown:
+	case e.Action == event.Load && e.End < m.applied:
+		v.reject(at, "StateIsReplay", "the snapshot ends at %d, "+reached, e.End, m.applied)
+	case e.Action == event.Apply && e.Base != m.applied:
+		v.reject(at, "StateIsReplay", "the batch starts at %d, "+reached, e.Base, m.applied)
+	case e.Action == event.Snapshot && (e.End != m.applied || e.Epoch != m.epoch):
+		v.reject(at, "StateIsReplay", "the snapshot is named (%d, epoch %d), but holds the state at (%d, epoch %d)",
+			e.End, e.Epoch, m.applied, m.epoch)
+	case e.Action == event.Lead && e.Epoch != m.epoch:
+		v.reject(at, "LeaderCaughtUp",
+			"the state machine became the leader of epoch %d, but its last record has epoch %d", e.Epoch, m.epoch)
+	}
+	switch e.Action {
+	case event.Start:
+		*m = machine{}
+	case event.Close:
+		m.closed = true
+	case event.Load, event.Apply:
+		m.applied, m.epoch, m.unknown = e.End, e.Epoch, false
+	}
 }
 
 func (v *validator) addBatch(e *event.Event, at position) {
@@ -183,10 +216,13 @@ func (v *validator) checkClaims(path string) error {
 		}
 	}
 	if first.line > 0 {
-		v.reject(first, "FailedIsTrue", "the append was reported as failed, but one of its records was committed in an epoch that this node led")
+		v.reject(first, "FailedIsTrue", failedButCommitted)
 	}
 	return err
 }
+
+const failedButCommitted = "the append was reported as failed, " +
+	"but one of its records was committed in an epoch that this node led"
 
 // maxControlRecords bounds the length of a batch without Records.
 const maxControlRecords = 1000

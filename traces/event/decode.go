@@ -26,6 +26,7 @@ type recent struct {
 	node  ndjson.Recent[Node]
 	conn  ndjson.Recent[Conn]
 	state ndjson.Recent[State]
+	entry *Entry // receives the fields that only a recording has
 }
 
 func decode(s *scanner, line []byte, e *Event) error {

@@ -10,7 +10,7 @@ import (
 )
 
 // Reader reads the trace file of one node, as JSON lines or in the binary form, in constant memory. It decompresses
-// a file whose name ends in .zst.
+// a file whose name ends in .zst. Of a recording, Read returns the replica's events, and ReadEntry everything.
 //
 // Events must be in sequence: one node, increasing incarnations, Seq from 1 without gaps in each incarnation, and
 // Step never decreasing. A truncated line at the end of an incarnation is a crash, and is counted and skipped.
@@ -23,6 +23,10 @@ type Reader struct {
 	torn  int
 	tear  error // the error of a torn line, returned unless it ends an incarnation
 	err   error
+
+	content Content
+	entries *entryState // nil unless the file is a recording
+	event   Event       // the event of the last entry
 }
 
 // Open reads the trace file at path.
@@ -36,6 +40,15 @@ func Open(path string) (*Reader, error) {
 
 func newReader(lines *ndjson.Lines, name string) *Reader {
 	r := &Reader{lines: lines}
+	head, err := lines.Peek(HeadBytes)
+	content, first := Identify(head)
+	if first != nil || err == nil || err == io.EOF { // Read reports any other error
+		r.content = content
+	}
+	if first != nil {
+		r.entries = &entryState{first: first}
+		return r
+	}
 	if head, err := lines.Peek(len(binaryMagic)); err == nil && begunBinary(head) {
 		r.bin = &binaryReader{in: lines, name: name}
 	} else if err == nil && damagedMagic(head, name) {
@@ -63,6 +76,9 @@ func (r *Reader) Read(e *Event) error {
 }
 
 func (r *Reader) read(e *Event) error {
+	if r.entries != nil {
+		return r.readRecorded(e)
+	}
 	if r.bin != nil {
 		if err := r.bin.read(e); err != nil {
 			return err
@@ -126,8 +142,12 @@ func (r *Reader) All() iter.Seq2[*Event, error] {
 	}
 }
 
-// Line returns the line number of the last event, from 1. In the binary form it is the event's number.
+// Line returns the line number of the last event, from 1. In the binary form it is the event's number, and in
+// a recording the entry's number.
 func (r *Reader) Line() int64 {
+	if r.entries != nil {
+		return r.entries.number
+	}
 	if r.bin != nil {
 		return r.bin.n
 	}

@@ -4,7 +4,9 @@
 package judge
 
 import (
+	"context"
 	"fmt"
+	"slices"
 
 	"github.com/quorate/quorate/checker/linear"
 	"github.com/quorate/quorate/traces"
@@ -20,6 +22,8 @@ type Run struct {
 	Calls   []string // paths
 	Clients *history.History
 	Log     []history.Record // the committed log, if Options.Clients.Whole is set
+	// Dir, if not empty, is the directory of Traces. It is listed again, because running nodes rename their files.
+	Dir string
 }
 
 // Options configures Judge. The hidden steps that Traces allows also apply to the setup events.
@@ -39,22 +43,9 @@ type Report struct {
 // Judge checks a run. It returns an error if a recording is unreadable or malformed. The client history is checked
 // only if the rest is accepted, because a cluster that breaks the protocol may produce a malformed history.
 func Judge(run Run, opt Options) (*Report, error) {
-	r := &Report{}
-	var err error
-	if len(run.Traces) > 0 {
-		if r.Traces, err = traces.Validate(run.Traces, opt.Traces); err != nil {
-			return nil, err
-		}
-	}
-	if len(run.Setup) > 0 {
-		if r.Setup, err = setup.Validate(run.Setup, setup.Options{Hidden: opt.Traces.Hidden}); err != nil {
-			return r, err
-		}
-	}
-	if len(run.Calls) > 0 {
-		if r.Calls, err = calls.Validate(run.Calls); err != nil {
-			return r, err
-		}
+	r, err := judgeNodes(run, opt)
+	if err != nil {
+		return r, err
 	}
 	if run.Clients != nil && r.Verdict() == traces.Accepted {
 		if r.Clients, err = history.Check(run.Clients, run.Log, opt.Clients); err != nil {
@@ -62,6 +53,66 @@ func Judge(run Run, opt Options) (*Report, error) {
 		}
 	}
 	return r, nil
+}
+
+// judgeNodes checks what the nodes have recorded.
+func judgeNodes(run Run, opt Options) (r *Report, err error) {
+	r = &Report{}
+	if s, ok := traces.StreamOf(run.Traces); ok {
+		// What remains are the separate files of an earlier release.
+		streamed := func(name string) bool { return slices.Contains(s.Paths, name) }
+		run.Calls = slices.DeleteFunc(slices.Clone(run.Calls), streamed)
+		run.Setup = slices.DeleteFunc(slices.Clone(run.Setup), func(in setup.Input) bool { return streamed(in.Name) })
+		if run.Dir != "" {
+			s.Paths = []string{run.Dir}
+		}
+		r, err = Stream(context.Background(), s, opt.Traces)
+	} else if len(run.Traces) > 0 {
+		r.Traces, err = traces.Validate(run.Traces, opt.Traces)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if len(run.Setup) > 0 {
+		res, err := setup.Validate(run.Setup, setup.Options{Hidden: opt.Traces.Hidden})
+		if err != nil {
+			return r, err
+		}
+		if r.Setup == nil || res.Verdict == traces.Rejected {
+			r.Setup = res
+		}
+	}
+	if len(run.Calls) > 0 {
+		res, err := calls.Validate(run.Calls)
+		if err != nil {
+			return r, err
+		}
+		if r.Calls == nil || res.Violation != nil {
+			r.Calls = res
+		}
+	}
+	return r, nil
+}
+
+// Stream checks everything in a cluster's recording, in one pass that ends at the first violation: the protocol, the
+// bootstrap, cluster ids, applied batches and states.
+func Stream(ctx context.Context, s traces.Stream, opt traces.Options) (*Report, error) {
+	var machines calls.Stream
+	setups := setup.NewStream(setup.Options{Hidden: opt.Hidden})
+	observe := s.Observe
+	s.Observe = func(it *traces.Item) bool {
+		return machines.Take(it) && setups.Take(it) && (observe == nil || observe(it))
+	}
+	res, err := s.Validate(ctx, opt)
+	if err != nil {
+		return nil, err
+	}
+	return &Report{Traces: res, Setup: setups.Result(), Calls: machines.Result()}, nil
+}
+
+// Recording is [Stream] for the files in some directories as they are now, with the default options.
+func Recording(paths ...string) (*Report, error) {
+	return Stream(context.Background(), traces.Stream{Paths: paths}, traces.Options{})
 }
 
 // Verdict returns the overall verdict: rejected if any part is rejected, otherwise out of budget if any part is,

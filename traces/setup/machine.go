@@ -104,8 +104,9 @@ func (v *validator) replay(n *node, s *state, e *event.Event) {
 	}
 	leads := s.claimed > 0 && e.Epoch == s.claimed
 	for _, one := range v.batch(s, e) {
-		if leads {
-			need(s.submitted < len(s.log) && one.same(s.log[s.submitted]), "the leader applied a record of its own epoch that it never submitted: %s", one.text)
+		submitted := s.submitted < len(s.log) && one.same(s.log[s.submitted])
+		if leads && (submitted || e.Epoch != s.inherited) {
+			need(submitted, "the leader applied a record of its own epoch that it never submitted: %s", one.text)
 			one.record = s.log[s.submitted]
 		} else {
 			s.log = slices.Insert(s.log, s.submitted, one.record)
@@ -215,8 +216,12 @@ func (v *validator) installSnapshot(_ *node, s *state, e *event.Event) {
 // deleteZero validates the deletion of the zero checkpoint. The log must start at the snapshot that replaced it.
 func (v *validator) deleteZero(n *node, s *state, e *event.Event) {
 	w := s.controller()
-	if n.replica.tied(e.Inc, e.After) && n.replica.logStart == 0 {
+	switch tied := n.replica.tied(e.Inc, e.After); {
+	case tied && n.replica.logStart == 0:
 		w.LogStart = 0
+	case tied && w.Snap == 0 && n.replica.installed: // the state machine has yet to load that snapshot
+		w.others(earlier)
+		w.Snap, w.LogStart, w.SnapVersion, w.SnapRest = w.at, w.at, bootstrap.Default, bootstrap.Default
 	}
 	v.enabled(e, v.boot.DeleteZero(&w.Controller))
 	s.take(w.Controller)

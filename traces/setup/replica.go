@@ -16,6 +16,7 @@ type replica struct {
 	inc       int32
 	seq       int64
 	committed int64           // the highest high watermark that this incarnation knew
+	installed bool            // it has installed a snapshot
 	logStart  int64           // the log start offset
 	led       map[int32]int64 // start offsets of the epochs in which it led and committed a record
 	leading   int32           // the epoch that the replica leads, or -1
@@ -93,7 +94,7 @@ func (r *replica) take(e *event.Event) {
 	if c := e.Log; c != nil {
 		switch {
 		case c.Reset > 0:
-			r.runs = nil
+			r.runs, r.installed = nil, true
 		case c.Truncated >= 0:
 			r.cut(c.Truncated)
 		}
@@ -136,7 +137,11 @@ func (r *replica) cut(end int64) {
 
 func (r *replica) append(base int64, runs []event.Run) {
 	for _, run := range runs {
-		r.runs = append(r.runs, placed{base, run})
+		if last := len(r.runs) - 1; last >= 0 && r.runs[last].Epoch == run.Epoch { // only epochs are compared
+			r.runs[last].Count = base + run.Count - r.runs[last].base
+		} else {
+			r.runs = append(r.runs, placed{base, run})
+		}
 		base += run.Count
 	}
 }

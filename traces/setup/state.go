@@ -50,6 +50,8 @@ type state struct {
 	// process.
 	claimed int32
 	once    []int32
+	// inherited is the epoch that it led when its recording began, and in which it may have submitted more.
+	inherited int32
 	// rest is the number of bootstrap records that remain to be submitted after the metadata.version record.
 	// resting is set from the submission of that record until the rest is complete.
 	rest    int

@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/spec/composed"
 	"github.com/quorate/quorate/traces"
 	event "github.com/quorate/quorate/traces/event/setup"
+	"github.com/quorate/quorate/traces/internal/segments"
 )
 
 // Source returns the events of one node in order, and then io.EOF. [event.Reader] is a Source.
@@ -33,6 +34,8 @@ type Input struct {
 	Open func() (Source, error)
 	// Replica is the trace of the node's replica, or nil.
 	Replica *traces.Input
+
+	recording bool // the file is a recording, with the events of the replica
 }
 
 // Events returns an input that reads events from memory.
@@ -40,10 +43,15 @@ func Events(name string, events []event.Event) Input {
 	return Input{Name: name, Open: func() (Source, error) { return &traces.Memory[event.Event]{Events: events}, nil }}
 }
 
-// Find returns the setup recordings next to the trace files in inputs. Nodes without such a file are omitted.
+// Find returns the setup recordings next to the trace files in inputs. Nodes without such a file are omitted. A
+// node's recording is its own setup recording.
 func Find(inputs []traces.Input) (list []Input, err error) {
 	var dirs []string
-	for _, in := range inputs {
+	for i, in := range inputs {
+		if own := File(in.Name); own.recording {
+			own.Replica = &inputs[i]
+			list = append(list, own)
+		}
 		if dir := filepath.Dir(in.Name); !slices.Contains(dirs, dir) {
 			dirs = append(dirs, dir)
 		}
@@ -61,7 +69,7 @@ func Find(inputs []traces.Input) (list []Input, err error) {
 			in := File(name)
 			for i := range inputs {
 				of := filepath.Join(dir, fmt.Sprintf("node-%d.", node)) // match any file extension
-				if strings.HasPrefix(filepath.Clean(inputs[i].Name), of) {
+				if strings.HasPrefix(filepath.Clean(inputs[i].Name), of) && !segments.IsRecording(inputs[i].Name) {
 					in.Replica = &inputs[i]
 				}
 			}
@@ -73,7 +81,7 @@ func Find(inputs []traces.Input) (list []Input, err error) {
 
 // File returns an input that reads a file.
 func File(name string) Input {
-	return Input{Name: name, Open: func() (Source, error) {
+	return Input{Name: name, recording: segments.IsRecording(name), Open: func() (Source, error) {
 		r, err := event.Open(name)
 		if err != nil {
 			return nil, err
@@ -103,7 +111,9 @@ type Result struct {
 	// Hidden is the number of hidden steps that were needed. Idle is the number of events that left the
 	// specification's state unchanged.
 	Hidden, Idle int
-	Rejection    *Rejection `json:"rejection,omitempty"`
+	// Unchecked counts the events that depend on what happened before a recording began.
+	Unchecked int        `json:"unchecked,omitempty"`
+	Rejection *Rejection `json:"rejection,omitempty"`
 }
 
 // Of returns the number of events of a concern.
@@ -119,6 +129,9 @@ func (r *Result) Text() string {
 	hidden := ""
 	if r.Hidden > 0 {
 		hidden = fmt.Sprintf(", %d hidden steps", r.Hidden)
+	}
+	if r.Unchecked > 0 {
+		hidden += fmt.Sprintf(", %d more events not checked because their recording begins late", r.Unchecked)
 	}
 	return fmt.Sprintf("%d events of bootstrap and %d of cluster ids (%d also checked against the replica's log), %d processes%s",
 		r.Of(event.Bootstrap), r.Of(event.ClusterID), r.Tied, r.Processes, hidden)
@@ -136,6 +149,7 @@ type node struct {
 	id      int32
 	lines   []line
 	replica *replica
+	states  []*state // those that explain the events so far
 }
 
 type validator struct {
@@ -154,6 +168,25 @@ type validator struct {
 // Validate validates the recorded events against the specification. It returns an error only for bad input: a
 // [*traces.MalformedError] or a read error.
 func Validate(inputs []Input, opt Options) (*Result, error) {
+	var separate []Input
+	var recordings []string
+	for _, in := range inputs {
+		if in.recording {
+			recordings = append(recordings, in.Name)
+		} else {
+			separate = append(separate, in)
+		}
+	}
+	res, err := newValidator(opt).validate(separate)
+	if err != nil || res.Verdict != traces.Accepted || recordings == nil {
+		return res, err
+	}
+	s := NewStream(opt)
+	s.v.res = *res
+	return &s.v.res, segments.Each(recordings, s.Take)
+}
+
+func newValidator(opt Options) *validator {
 	v := &validator{opt: opt, rules: opt.Rules}
 	v.records = records{at: map[int64]reported{}, submitted: map[int32][]reported{}, claimed: map[int32]bool{}, mentioned: map[int64]bool{}}
 	if v.rules == nil {
@@ -162,6 +195,11 @@ func Validate(inputs []Input, opt Options) (*Result, error) {
 	v.boot = bootstrap.Ctx{Rules: v.rules.Bootstrap, Drop: module.Drop{Refused: &v.refused}}
 	v.ids = clusterid.Ctx{Rules: v.rules.ClusterID, Drop: module.Drop{Refused: &v.refused}}
 	v.res.Events = map[string]map[string]int{event.Bootstrap: {}, event.ClusterID: {}}
+	return v
+}
+
+// validate validates files that have only setup events.
+func (v *validator) validate(inputs []Input) (*Result, error) {
 	for _, in := range inputs {
 		n, err := load(in)
 		if err != nil {
@@ -175,15 +213,10 @@ func Validate(inputs []Input, opt Options) (*Result, error) {
 	}
 	v.records.settle()
 	for _, n := range v.nodes {
-		err := v.run(n)
-		switch {
-		case errors.Is(err, errBounds):
-			v.res.Verdict = traces.OutOfBudget
-			return &v.res, nil
-		case err != nil:
+		if err := v.run(n); err != nil {
 			return nil, err
-		case v.res.Rejection != nil:
-			v.res.Verdict = traces.Rejected
+		}
+		if v.res.Rejection != nil {
 			return &v.res, nil
 		}
 	}
@@ -222,66 +255,84 @@ func load(in Input) (*node, error) {
 }
 
 // run validates the events of a node.
-func (v *validator) run(n *node) (err error) {
+func (v *validator) run(n *node) error {
 	defer n.replica.close()
-	at := 0
+	n.states = []*state{{}}
+	process := int32(0)
+	for i := range n.lines {
+		e := &n.lines[i]
+		if err := n.replica.advance(e.Inc, e.After); err != nil {
+			return err
+		}
+		v.bounded(n, i, func() *Rejection {
+			if e.Process != process {
+				if process > 0 {
+					n.states = v.end(n.states)
+					v.res.Ends++
+				}
+				process = e.Process
+				v.res.Processes++
+			}
+			return v.take(n, i)
+		})
+		if v.res.Rejection != nil {
+			return nil
+		}
+	}
+	v.res.Hidden += n.states[0].hidden
+	return nil
+}
+
+// bounded runs the check of a node's event i, which may panic with errBounds, and sets the verdict if it fails.
+func (v *validator) bounded(n *node, i int, check func() *Rejection) {
 	defer func() {
 		if p := recover(); p == error(errBounds) {
-			r := because("%v", errBounds)
-			v.res.Rejection, err = v.reject(n, at, r), errBounds
+			v.res.Verdict, v.res.Rejection = traces.OutOfBudget, v.reject(n, i, because("%v", errBounds))
 		} else if p != nil {
 			panic(p)
 		}
 	}()
-	states := []*state{{}}
-	process := int32(0)
-	for i := range n.lines {
-		e := &n.lines[i]
-		at = i
-		if e.Process != process {
-			if process > 0 {
-				states = v.end(states)
-				v.res.Ends++
-			}
-			process = e.Process
-			v.res.Processes++
-		}
-		if err := n.replica.advance(e.Inc, e.After); err != nil {
-			return err
-		}
-		var next []*state
-		var why *refusal
-		for _, s := range states {
-			now := s.clone()
-			now.idle = false
-			v.refused = module.Refusal{}
-			r := v.step(n, now, &e.Event)
-			if r == nil {
-				next = append(next, now)
-			} else if why == nil || len(r.differences) < len(why.differences) {
-				r.before = v.describe(s)
-				why = r
-			}
-		}
-		if len(next) == 0 {
-			v.res.Rejection = v.reject(n, i, why)
-			return nil
-		}
-		states = fewest(next)
-		if states[0].idle {
-			v.res.Idle++
-		}
-		v.res.Events[e.Concern][e.Action]++
-		if n.replica.tied(e.Inc, e.After) {
-			v.res.Tied++
+	if r := check(); r != nil {
+		v.res.Verdict, v.res.Rejection = traces.Rejected, r
+	}
+}
+
+// take applies a node's event i to its states, or returns why none of them allows it.
+func (v *validator) take(n *node, i int) *Rejection {
+	e := &n.lines[i]
+	var next []*state
+	var why *refusal
+	for _, s := range n.states {
+		now := s.clone()
+		now.idle = false
+		v.refused = module.Refusal{}
+		r := v.step(n, now, &e.Event)
+		if r == nil {
+			next = append(next, now)
+		} else if why == nil || len(r.differences) < len(why.differences) {
+			r.before = v.describe(s)
+			why = r
 		}
 	}
-	v.res.Hidden += states[0].hidden
+	if len(next) == 0 {
+		return v.reject(n, i, why)
+	}
+	n.states = fewest(next)
+	if n.states[0].idle {
+		v.res.Idle++
+	}
+	v.res.Events[e.Concern][e.Action]++
+	if n.replica.tied(e.Inc, e.After) {
+		v.res.Tied++
+	}
 	return nil
 }
 
 // fewest removes duplicate states. Among equal states, it keeps the one with the fewest hidden steps.
 func fewest(list []*state) (kept []*state) {
+	if len(list) == 1 {
+		return list
+	}
 	slices.SortStableFunc(list, func(a, b *state) int { return cmp.Compare(a.hidden, b.hidden) })
 	seen := map[string]bool{}
 	for _, s := range list {

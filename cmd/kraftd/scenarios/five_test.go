@@ -11,10 +11,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/metadata"
-	"github.com/quorate/quorate/traces"
 	recorded "github.com/quorate/quorate/traces/event/setup"
 	"github.com/quorate/quorate/traces/judge"
-	"github.com/quorate/quorate/traces/setup"
 	"github.com/stretchr/testify/require"
 )
 
@@ -68,7 +66,9 @@ func TestFiveConcerns(t *testing.T) {
 	}
 	bySnapshot := watch(5)
 	bySnapshot.knows("A", nodes[4])
-	require.Contains(t, bySnapshot.read(traceFile), `"action":"InstallSnapshot"`)
+	require.Eventually(t, func() bool {
+		return strings.Contains(bySnapshot.read(traceFile), `"action":"InstallSnapshot"`)
+	}, time.Minute, 10*time.Millisecond)
 	for range kills {
 		i := random.IntN(len(nodes))
 		time.Sleep(time.Duration(random.IntN(150)) * time.Millisecond)
@@ -107,27 +107,15 @@ func TestFiveConcerns(t *testing.T) {
 	t.Logf("%d kills, %d records", kills, value)
 
 	dir := t.TempDir()
-	var files []string
 	for i, p := range places {
-		name := filepath.Join(dir, fmt.Sprintf("node-%d.ndjson", i+1))
-		require.NoError(t, os.Rename(p.path(traceFile), name))
-		files = append(files, name)
-		name = filepath.Join(dir, recorded.FileName(int32(i+1)))
-		require.NoError(t, os.Rename(p.path(recorded.FileName(int32(i+1))), name))
+		require.NoError(t, os.Rename(p.path(traceFile), filepath.Join(dir, fmt.Sprintf("node-%d.ndjson", i+1))))
 	}
-	rec, err := traces.Files(files...)
-	require.NoError(t, err)
-	inputs, err := setup.Find(rec.Inputs)
-	require.NoError(t, err)
-	report, err := judge.Judge(judge.Run{Traces: rec.Inputs, Setup: inputs}, judge.Options{Traces: traces.Options{Hidden: 1, Run: &traces.Run{
-		Voters: []int32{1, 2, 3}, Observers: []int32{4, 5}, PreVote: traces.PreVote{All: true},
-	}}})
+	report, err := judge.Recording(dir)
 	require.NoError(t, err)
 	require.NoError(t, report.Broken())
 	res, beside := report.Traces, report.Setup
-	for _, in := range inputs {
-		require.NotNil(t, in.Replica, "%s is held against the log of its replica", in.Name)
-	}
+	require.Positive(t, beside.Tied)
+	require.Positive(t, report.Calls.State.LoadsCompared)
 	adopted := beside.Events[recorded.ClusterID]["Adopt"]
 	require.GreaterOrEqual(t, adopted, 2, "once by Fetch, once by FetchSnapshot")
 	require.Positive(t, beside.Events[recorded.Bootstrap]["InstallSnapshot"])

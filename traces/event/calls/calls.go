@@ -1,5 +1,5 @@
-// Package calls defines the format of calls-N.ndjson, in which a node records the calls of its state machine and
-// the results of appends. Package traces/calls validates these files.
+// Package calls defines the events in which a node records the calls of its state machine and the results of appends.
+// They are entries of its recording. Earlier releases wrote them to calls-N.ndjson. Package traces/calls validates them.
 package calls
 
 import (
@@ -40,7 +40,14 @@ type Event struct {
 	Epoch   int32  `json:"epoch,omitempty"`
 	// Records has the [Digest] of each record.
 	Records []uint64 `json:"records,omitempty"`
+	// Batch is a digest of all that an Apply gave to the machine, or 0 for a control batch. Records is then optional.
+	Batch uint64 `json:"batch,omitempty"`
+	// State is the digest of the machine's state after a Load, a Snapshot or an Apply, or 0 if none was taken.
+	State uint64 `json:"state,omitempty"`
 }
+
+// Shorten converts a hash to a digest that is not 0, and that any JSON reader keeps exactly.
+func Shorten(hash uint64) uint64 { return 1 + (hash^hash>>52)&(1<<52-1) }
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 

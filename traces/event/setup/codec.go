@@ -41,7 +41,7 @@ func Decode(line []byte, e *Event) error {
 	if _, err := d.Token(); err != io.EOF {
 		return errors.New("unexpected data after the object")
 	}
-	if err := check(reflect.ValueOf(e).Elem()); err != nil {
+	if err := e.Check(); err != nil {
 		return err
 	}
 	// encoding/json would accept names in any case, duplicate and missing fields, and null.
@@ -58,6 +58,9 @@ func Decode(line []byte, e *Event) error {
 	}
 	return nil
 }
+
+// Check returns an error for a value that the schema does not allow.
+func (e *Event) Check() error { return check(reflect.ValueOf(e).Elem()) }
 
 // flatten lists the fields of a line as path=value.
 func flatten(line []byte) (list []string, err error) {

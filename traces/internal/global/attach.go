@@ -102,6 +102,15 @@ func (ws *Engine) Begin() (n int, wrong []step.Difference) {
 	return 0, nil
 }
 
+// Stated returns the replica that an Attach event of node n describes by itself, or why it is invalid.
+func (ws *Engine) Stated(n int, e *event.Event) (kraft.Replica, []step.Difference) {
+	defer func(first *event.Event) { ws.Step.Begins[n] = first }(ws.Step.Begins[n])
+	ws.Step.Begins[n] = e
+	c := step.Comparison{Verbose: true}
+	ws.attached(n, nil, &c)
+	return ws.Cut.starts[n], c.List
+}
+
 // needed lists the fields of State that an Attach event must have.
 const needed = event.HasRole | event.HasEpoch | event.HasLeader | event.HasVoted | event.HasHighWatermark |
 	event.HasLogStart | event.HasLogEnd | event.HasLastEpoch | event.HasFlushed

@@ -25,6 +25,8 @@ type Verifier struct {
 	AnyDisk   bool                            // try a lost disk even if it is not needed
 	Tolerated map[Tolerated]int
 	Quiet     bool // do not count tolerated differences
+	// Misaddressed is set if the request being handled names another replica, which the response must say.
+	Misaddressed bool
 }
 
 // Act takes an action of a replica, and reports whether it was enabled.
@@ -449,6 +451,7 @@ func (v *Verifier) compare(c *Comparison, w *View, n int, base *kraft.Replica, o
 	default:
 		o.Sent, o.HasSent = out[0], true
 		m, s := &o.Sent, &sends[0]
+		m.ToNewDirectory = m.ToNewDirectory || v.Misaddressed // see invalidVoterKey
 		if l != nil && (l.Parked || v.Begins[n] != nil && e.Inc == v.Begins[n].Inc) && m.Error == kraft.FencedLeaderEpoch && s.Error == ErrorCodes[kraft.NotLeaderOrFollower] {
 			v.Tolerate(ParkedFetchRefused)
 			m.Error = kraft.NotLeaderOrFollower

@@ -173,7 +173,7 @@ func (m *Members) checkNodes(nodes []event.Node) error {
 		if m.Index(n.ID) < 0 {
 			return fmt.Errorf("node %d is not in the run (replicas %v)", n.ID, m.IDs)
 		}
-		if n.Dir == "" {
+		if n.Dir == "" || m.ManyDirs {
 			continue
 		}
 		if had, ok := m.Dirs[n.ID]; ok && had != n.Dir {

@@ -19,6 +19,8 @@ type Members struct {
 	// Dynamic is set if the voters may change. dirs holds the nodes' directory ids, where known.
 	Dynamic bool
 	Dirs    map[int32]string
+	// ManyDirs is set if the engine itself tells the directories of a node apart. IDs then has no order.
+	ManyDirs bool
 }
 
 // Index returns a node's index, or -1 if it is not in the run.

@@ -69,6 +69,8 @@ type SentMessage struct {
 	Clones int32
 	// By is the event that sent the message.
 	By Origin
+	// Sender is what the engine wants to know of the sender when the message arrives.
+	Sender any
 	// Past holds the late-starting recordings in the sender's causal past. Assumed is set if no event sends the
 	// message, and Unread if the read's number is unknown.
 	Past            NodeSet

@@ -9,32 +9,10 @@ import (
 	"github.com/quorate/quorate/impl/driver"
 	"github.com/quorate/quorate/impl/node/internal/server"
 	"github.com/quorate/quorate/impl/snapshot"
-	"github.com/quorate/quorate/traces/event"
 )
 
 // The loop implements the driver's hooks.
 var _ driver.Hooks = (*stepper)(nil)
-
-func (l *stepper) Record(e *event.Event) error {
-	if l.trace == nil {
-		return nil // the recording ended during this step
-	}
-	err := l.trace.Write(e)
-	if err == nil {
-		err = l.trace.Flush()
-	}
-	if err == nil {
-		l.tracing.events.Add(1)
-		return nil
-	}
-	if !l.optional {
-		return err
-	}
-	l.group.Log().Error("stopped recording: the trace cannot be written", "node", l.id, "error", err)
-	l.replica.Trace(false)
-	l.endTrace() // its error was just logged
-	return nil
-}
 
 // CheckVoter asks a prospective voter, in the background, which levels of kraft.version it supports.
 func (l *stepper) CheckVoter(client core.ClientID, v core.Voter) error {
@@ -88,7 +66,9 @@ func (l *stepper) PipelineLink(peer core.ReplicaID) driver.Link {
 }
 
 func (l *stepper) ResponseLink(conn core.ConnID) driver.Link {
-	if a := l.inbound[conn]; a != nil {
+	a := l.inbound[conn]
+	l.tracing.answered = a
+	if a != nil {
 		return a.link
 	}
 	return driver.Link{External: true}

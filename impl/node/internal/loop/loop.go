@@ -8,9 +8,6 @@
 //	flusher ──────────────┼──────► loop ──────┼─► trace, event by event
 //	clients ──────────────┤                   │
 //	timer ────────────────┘                   └─► then requests, responses, results
-//
-// A step's messages are held back until its events have been handed to the operating system, so that no
-// peer receives a message that the trace lacks.
 package loop
 
 import (
@@ -18,6 +15,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -25,11 +23,13 @@ import (
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
 	"github.com/quorate/quorate/impl/internal/catchup"
+	"github.com/quorate/quorate/impl/internal/recording"
 	"github.com/quorate/quorate/impl/node/internal/dial"
 	"github.com/quorate/quorate/impl/node/internal/lifecycle"
 	"github.com/quorate/quorate/impl/node/internal/peers"
 	"github.com/quorate/quorate/impl/node/internal/server"
 	"github.com/quorate/quorate/impl/wire"
+	"github.com/quorate/quorate/traces/event"
 )
 
 const (
@@ -50,7 +50,7 @@ type Config struct {
 	Codec       *wire.Codec
 	Dialer      *dial.Dialer
 	Addresses   *peers.AddressBook
-	Recording   Recording
+	Recorder    *recording.Recorder
 	// Discover stops a node without a cluster id that would follow a second leader.
 	Discover bool
 
@@ -104,7 +104,6 @@ type Loop struct {
 	checkpointer checkpointer
 	flusher      flusher
 	stalls       stallMonitor
-	tracing      tracing
 	verifying    atomic.Int32 // received snapshots that are being verified
 	lastContact  atomic.Int64 // when the leader answered last, in nanoseconds after the start
 
@@ -113,7 +112,10 @@ type Loop struct {
 
 // New creates the replica. Nothing is written or sent before [Loop.Run].
 func New(cfg Config, group *lifecycle.Group) (*Loop, error) {
+	cfg.Core.Trace = cfg.Recorder.On()
+	cfg.Core.Attach = cfg.Core.Trace
 	l := newStepper(cfg, group)
+	l.known = cfg.Driver.Disk().Committed
 	l.checkpointer.committed = cfg.Driver.Disk().Committed
 	err := l.guarded(func() (err error) {
 		if l.replica, err = core.New(cfg.Core, cfg.Driver.Disk(), l.Now(), &l.effects); err != nil {
@@ -124,8 +126,8 @@ func New(cfg Config, group *lifecycle.Group) (*Loop, error) {
 	if err != nil {
 		return nil, err
 	}
-	if l.trace != nil {
-		l.tracing.begin(l.trace.Name())
+	if l.tracing.on {
+		cfg.Recorder.Record(&event.Entry{Replica: l.description()})
 	}
 	l.state.Store(&State{State: l.replica.State(), VoterSet: l.replica.VoterSet()})
 	return l.Loop, nil
@@ -143,10 +145,13 @@ func newStepper(cfg Config, group *lifecycle.Group) *stepper {
 			asks: make(chan func(*stepper)), resigns: signal(),
 		},
 		inbound: map[core.ConnID]*inboundRequest{}, waiting: map[core.ClientID][]*Op{}, catchUp: catchup.NewTracker(cfg.Core),
-		trace: cfg.Recording.Writer, pending: cfg.Recording.Pending, optional: cfg.Recording.Optional,
+		tracing: tracing{on: cfg.Core.Trace, conns: (1 + rand.Int64N(1<<20)) * event.ConnsPerProcess},
 	}
 	l.stepper = l
-	l.pool = peers.NewPool(peers.Config{Core: cfg.Core, Incarnation: cfg.Incarnation, Dialer: cfg.Dialer, Addresses: cfg.Addresses}, group, l)
+	l.pool = peers.NewPool(peers.Config{
+		Core: cfg.Core, Incarnation: cfg.Incarnation, Conns: l.tracing.conns,
+		Dialer: cfg.Dialer, Addresses: cfg.Addresses,
+	}, group, l)
 	l.effects.Reuse = true // an event is encoded within its step
 	return l
 }
@@ -172,7 +177,7 @@ func (n *Loop) Run() {
 // Resign begins a clean stop. A leader first notifies the other voters.
 func (n *Loop) Resign() { lifecycle.Signal(n.resigns) }
 
-// Close closes the log and the trace, after Run and all other goroutines have returned. It flushes
+// Close closes the log, after Run and all other goroutines have returned. It flushes
 // only after a clean stop.
 func (n *Loop) Close() (err error) {
 	l := n.stepper
@@ -181,7 +186,9 @@ func (n *Loop) Close() (err error) {
 	} else if err = errors.Join(n.checkpointer.saveCommitted(n), n.cfg.Driver.Close()); err != nil {
 		err = fmt.Errorf("close the log: %w", err)
 	}
-	Recording{Writer: l.trace, Pending: l.pending}.Close(err == nil && n.group.Err() == nil)
+	if err == nil && n.group.Err() == nil && !n.cfg.Driver.Interrupted() {
+		n.cfg.Recorder.Record(&event.Entry{End: event.EndOfReplica})
+	}
 	return err
 }
 
@@ -196,7 +203,7 @@ func (n *Loop) Give(in core.Input) bool { return n.give(input{Input: in}) }
 
 // Request implements [server.Replica].
 func (n *Loop) Request(c *server.Conn, req *wire.Request, link driver.Link) bool {
-	in := input{accepted: c, header: req.Header, link: link}
+	in := input{accepted: c, header: req.Header, cluster: req.StatedClusterID, link: link}
 	in.Kind, in.Conn, in.Correlation, in.Message = core.InputRequest, c.ID(), req.Correlation, &req.Message
 	return n.give(in)
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/quorate/quorate/impl/internal/catchup"
 	"github.com/quorate/quorate/impl/node/internal/lifecycle"
 	"github.com/quorate/quorate/impl/node/internal/peers"
-	"github.com/quorate/quorate/impl/node/internal/pending"
 	"github.com/quorate/quorate/impl/node/internal/server"
 	"github.com/quorate/quorate/impl/wire"
 	"github.com/quorate/quorate/traces/event"
@@ -49,10 +48,8 @@ type stepper struct {
 	flush core.Input // the input to deliver after the pending flush, if its kind is InputFlushed
 	more  bool       // input.more of the last input
 
-	// The recording.
-	trace    *event.Writer // nil: none
-	pending  *pending.File // nil: no trace
-	optional bool          // keep running if the trace cannot be written
+	tracing tracing
+	known   core.Offset // the highest offset that was ever known to be committed
 
 	// The state of a clean stop in progress.
 	resigned bool
@@ -67,10 +64,11 @@ type input struct {
 	broken   error        // the error that closed the connection, if any
 	accepted *server.Conn // InputRequest
 	header   wire.Header
-	more     bool // the next response has already arrived
+	cluster  string // the id in the request
+	more     bool   // the next response has already arrived
 }
 
-// send is a message that is held back until the events of its step are written.
+// send is a message that is held back until the end of its step.
 type send struct {
 	to      *peers.Conn
 	request peers.Request
@@ -80,10 +78,12 @@ type send struct {
 
 // inboundRequest is the last request on an accepted connection.
 type inboundRequest struct {
-	on     *server.Conn
-	header wire.Header
-	link   driver.Link // the connection's name in the trace
-	has    position    // the end of the sender's log
+	on       *server.Conn
+	header   wire.Header
+	link     driver.Link // the connection's name in the trace
+	has      position    // the end of the sender's log
+	stated   stated
+	recorded *event.Request // stated as a recording has it, or nil if not converted yet
 }
 
 // do runs a step, unless the node has stopped.
@@ -98,6 +98,9 @@ func (l *stepper) do(step func() error) {
 func (l *stepper) settle(err error) {
 	if err == nil {
 		err = l.flushed()
+	}
+	if err == nil {
+		err = l.checkpoint()
 	}
 	if err != nil {
 		l.group.Fail(err)
@@ -148,7 +151,7 @@ func (l *stepper) untilWake() time.Duration {
 func (l *stepper) step(in *input) error {
 	l.begin()
 	now := l.Now()
-	l.more = in.more
+	l.more, l.tracing.now = in.more, now
 	switch in.Kind {
 	case core.InputRequest:
 		a := l.inbound[in.Conn]
@@ -156,8 +159,11 @@ func (l *stepper) step(in *input) error {
 			a = &inboundRequest{on: in.accepted}
 			l.inbound[in.Conn] = a
 		}
-		a.header, a.link = in.header, in.link
+		a.header, a.link, l.tracing.received = in.header, in.link, a
 		if m := in.Message; m != nil {
+			if s := (stated{in.cluster, m.From, m.To}); s != a.stated {
+				a.stated, a.recorded = s, nil
+			}
 			l.cfg.Driver.Locate(m)
 			l.catchUp.Request(now, in.Conn, m)
 			m.MaxBytes = a.on.ResponseLimit(m.MaxBytes)
@@ -226,11 +232,6 @@ func (l *stepper) execute(in *input) error {
 			return err
 		}
 	} else {
-		if l.pending != nil {
-			if err := l.pending.Write(l.effects.Ops, l.steps, l.cfg.Driver.Events(), in.link); err != nil {
-				return err
-			}
-		}
 		if err := l.cfg.Driver.Apply(&in.Input, in.link, l.effects.Ops, l); err != nil {
 			return err
 		}
@@ -276,6 +277,7 @@ func (l *stepper) publish() bool {
 	}
 	s := &now
 	l.state.Store(s)
+	l.known = max(l.known, s.HighWatermark)
 	l.logTruncation(was, s)
 	l.noteChange(was, s)
 	return s.HighWatermark > was.HighWatermark || s.LogStart > was.LogStart ||

@@ -2,152 +2,139 @@ package loop
 
 import (
 	"context"
-	"errors"
-	"os"
-	"sync/atomic"
 	"time"
 
-	"github.com/quorate/quorate/impl/driver"
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/internal/recording"
 	"github.com/quorate/quorate/impl/node/internal/lifecycle"
-	"github.com/quorate/quorate/impl/node/internal/pending"
 	"github.com/quorate/quorate/traces/event"
 )
 
-// Errors of StartTrace and StopTrace.
-var (
-	ErrTracing    = errors.New("the node is already recording")
-	ErrNotTracing = errors.New("the node is not recording")
-)
-
-// tracing is the observable state of the recording.
+// tracing is the loop's part of a recording.
 type tracing struct {
-	path   atomic.Pointer[string] // nil: nothing is recorded
-	events atomic.Int64
+	on    bool       // the replica emits events
+	now   core.Ticks // the time of the current step
+	conns int64      // see event.Replica.Conns
+	// received is the connection of the step's request, and answered that of the latest response.
+	received, answered *inboundRequest
+	entry              event.Entry // reused
 }
 
-func (t *tracing) begin(path string) {
-	t.events.Store(0)
-	t.path.Store(&path)
+// stated is the cluster id and the keys in a request.
+type stated struct {
+	cluster  string
+	from, to core.ReplicaKey
 }
 
-// Tracing returns the trace file, or "" if the node is not recording, and the number of events since the start of
-// the process or of the recording.
-func (n *Loop) Tracing() (path string, events int64) {
-	if p := n.tracing.path.Load(); p != nil {
-		path = *p
+// maxStatedCluster bounds the recorded part of a request's cluster id, which any client may choose.
+const maxStatedCluster = 1 << 10
+
+// request returns the recorded form of the last request. Most requests on a connection have the same.
+func (a *inboundRequest) request() *event.Request {
+	key := func(k core.ReplicaKey) event.Node {
+		return event.Node{ID: max(-1, int32(k.ID)), Dir: k.Directory.String()}
 	}
-	return path, n.tracing.events.Load()
+	if s := &a.stated; a.recorded == nil {
+		cluster := s.cluster[:min(len(s.cluster), maxStatedCluster)]
+		a.recorded = &event.Request{Cluster: cluster, From: key(s.from), To: key(s.to)}
+	}
+	return a.recorded
+}
+
+// Record implements driver.Hooks.
+func (l *stepper) Record(e *event.Event) error {
+	t := &l.tracing
+	t.entry = event.Entry{Event: e, Millis: int64(t.now)}
+	if e.Recv != nil && !e.Recv.Response {
+		on := t.received
+		if len(e.Send) > 0 { // the request may have been parked in an earlier step
+			on = t.answered
+		}
+		if on != nil {
+			t.entry.Request = on.request()
+		}
+	}
+	l.cfg.Recorder.Record(&t.entry)
+	return nil
+}
+
+// description returns the replica's configuration for the recording.
+func (l *stepper) description() *event.Replica {
+	c := &l.cfg.Core
+	d := &event.Replica{
+		Dir: c.Directory.String(), Inc: l.cfg.Incarnation, Conns: l.tracing.conns, Cluster: l.cfg.Codec.Cluster(),
+		PreVote: c.PreVote, FetchTimeout: int64(c.FetchTimeout), Committed: int64(l.known),
+	}
+	d.Discovers = l.cfg.Discover && d.Cluster == ""
+	for _, v := range c.Voters {
+		d.Voters = append(d.Voters, int32(v.ID))
+	}
+	_, observers, _ := l.replica.Describe(l.tracing.now)
+	for _, o := range observers {
+		observer := event.Observer{ID: int32(o.Key.ID), Dir: o.Key.Directory.String(), End: int64(o.End)}
+		d.Observers = append(d.Observers, observer)
+	}
+	return d
+}
+
+// checkpoint begins a segment of the recording between two steps, if one is due and the replica's state allows it.
+// An error is one of the log.
+func (l *stepper) checkpoint() error {
+	if !l.cfg.Recorder.Due() || !l.replica.Attachable() {
+		return nil
+	}
+	e, err := l.cfg.Driver.Checkpoint(l.replica)
+	if err != nil {
+		return err
+	}
+	l.tracing.on = true
+	l.cfg.Recorder.Checkpoint(l.description(), &event.Entry{Event: e, Millis: int64(l.tracing.now)})
+	return nil
 }
 
 // StartTrace starts recording to a new file. See node.Node.StartTrace.
 func (n *Loop) StartTrace(ctx context.Context, path string) (err error) {
-	w, err := event.Create(path, n.Self())
-	if err != nil {
+	if n.group.Stopped() {
+		return lifecycle.ErrStopped
+	}
+	if err := n.cfg.Recorder.StartNew(path); err != nil {
 		return err
 	}
-	defer func() {
-		if err != nil {
-			w.Close()
-			os.Remove(path)
+	for err == nil {
+		on := false
+		if !n.ask(func(l *stepper) { err = l.checkpoint(); on = l.tracing.on }) {
+			err = lifecycle.ErrStopped
 		}
-	}()
-	// Most of the log is read here, so that the loop need not stop for it.
-	known, err := n.cfg.Driver.Records(int64(max(0, n.state.Load().HighWatermark)))
-	if err != nil {
-		return err
-	}
-	for {
-		done := false
-		if !n.ask(func(l *stepper) { done, err = l.attach(w, known) }) {
-			return lifecycle.ErrStopped
-		}
-		if done || err != nil {
-			return err
+		if on {
+			n.group.Log().Info("recording a trace", "node", n.id, "file", path)
+			return nil
 		}
 		select {
 		case <-ctx.Done():
-			return ctx.Err()
+			err = ctx.Err()
 		case <-time.After(time.Millisecond):
 		}
 	}
+	n.StopTrace() // the first error is the one to report
+	return err
 }
 
-// attach begins to record. done is false if the replica's state does not allow that yet.
-func (l *stepper) attach(w *event.Writer, known driver.Records) (done bool, err error) {
-	if l.trace != nil {
-		return false, ErrTracing
-	}
-	if !l.replica.Attachable() {
-		return false, nil
-	}
-	if l.pending, err = pending.Open(l.cfg.Dir, l.Self(), l.cfg.Incarnation); err != nil {
-		return false, err
-	}
-	l.trace = w
-	l.tracing.begin(w.Name())
-	if err := l.cfg.Driver.Attach(l.replica, known, l); err != nil {
-		l.endTrace()
-		return false, err
-	}
-	l.optional = true
-	l.group.Log().Info("recording a trace", "node", l.id, "file", w.Name(), "logEnd", int64(l.replica.State().LogEnd))
-	return true, nil
-}
-
-// StopTrace ends the recording with a final event, and closes the file. Errors: ErrNotTracing,
-// lifecycle.ErrStopped, and those of the file.
-func (n *Loop) StopTrace() (err error) {
-	if !n.ask(func(l *stepper) { err = l.detach() }) {
+// StopTrace ends the recording. See node.Node.StopTrace.
+func (n *Loop) StopTrace() error {
+	status := n.cfg.Recorder.Status()
+	running := n.ask(func(l *stepper) {
+		if l.tracing.on {
+			l.cfg.Driver.Detach(l.replica, l) // without this event, the recording ends like that of a killed process
+		}
+		l.tracing.on = false
+		l.cfg.Recorder.Seal()
+	})
+	err := n.cfg.Recorder.Stop()
+	if !running {
 		return lifecycle.ErrStopped
 	}
+	if err != recording.ErrOff {
+		n.group.Log().Info("stopped recording a trace", "node", n.id, "file", status.Path, "events", status.Events)
+	}
 	return err
-}
-
-// detach ends the recording, in the loop.
-func (l *stepper) detach() error {
-	if l.trace == nil {
-		return ErrNotTracing
-	}
-	name := l.trace.Name()
-	err := l.cfg.Driver.Detach(l.replica, l)
-	if l.trace != nil {
-		err = errors.Join(err, l.endTrace())
-	}
-	l.group.Log().Info("stopped recording a trace", "node", l.id, "file", name, "events", l.tracing.events.Load())
-	return err
-}
-
-// endTrace closes the file of the recording and forgets it.
-func (l *stepper) endTrace() error {
-	err := l.trace.Close()
-	l.trace, l.optional = nil, false
-	if l.pending != nil {
-		l.pending.Close(true)
-		l.pending = nil
-	}
-	l.tracing.path.Store(nil)
-	return err
-}
-
-// Self returns the node's name in its trace.
-func (n *Loop) Self() event.Node {
-	return event.Node{ID: int32(n.id), Dir: n.cfg.Core.Directory.String()}
-}
-
-// Recording is the trace with which a loop starts. The zero value records nothing.
-type Recording struct {
-	Writer  *event.Writer
-	Pending *pending.File // may be nil
-	// Optional keeps the node running if the trace cannot be written.
-	Optional bool
-}
-
-// Close closes the files. clean means that no action was interrupted.
-func (r Recording) Close(clean bool) {
-	if r.Writer != nil {
-		r.Writer.Close()
-	}
-	if r.Pending != nil {
-		r.Pending.Close(clean)
-	}
 }

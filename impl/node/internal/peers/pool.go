@@ -20,6 +20,7 @@ import (
 type Config struct {
 	Core        core.Config // with all timeouts set
 	Incarnation int32
+	Conns       int64 // connections are numbered from Conns+1
 	Dialer      *dial.Dialer
 	Addresses   *AddressBook
 }
@@ -89,7 +90,7 @@ func (p *Pool) Conn(id core.ReplicaID, pipelined bool) *Conn {
 	c := &Conn{
 		pool: p, Peer: id, Addr: addr, requests: make(chan Request, core.MaxFetchWindow), sent: make(chan wire.Expect, core.MaxFetchWindow), dialState: to.dialState,
 		// A Kafka bootstrap server has a negative id that this node assigned.
-		Name: event.Conn{From: int32(p.cfg.Core.ID), To: max(-1, int32(id)), Inc: p.cfg.Incarnation, N: p.opened},
+		Name: event.Conn{From: int32(p.cfg.Core.ID), To: max(-1, int32(id)), Inc: p.cfg.Incarnation, N: p.cfg.Conns + p.opened},
 	}
 	c.client, c.created = dial.ClientID(c.Name), time.Now()
 	c.ctx, c.drop = context.WithCancel(p.group.Ctx)

@@ -1,0 +1,247 @@
+package calls
+
+import (
+	event "github.com/quorate/quorate/traces/event/calls"
+	"github.com/quorate/quorate/traces/internal/segments"
+)
+
+// Stream validates the calls in a cluster's recording, in one pass and in bounded memory. The zero value is ready.
+type Stream struct {
+	v         validator
+	nodes     []*node
+	groups    map[string]*agreed
+	processes int // so far
+}
+
+// StateStats counts the comparisons in a recording.
+type StateStats struct {
+	// Batches is the number of applied batches that were compared with another application of the same offsets.
+	Batches int `json:"batches"`
+	// States is the number of state digests that were compared with that of another process at the same offset.
+	States int `json:"states"`
+	// Loads is the number of loaded snapshots, and LoadsCompared that of those whose saved state is known.
+	Loads         int `json:"loads"`
+	LoadsCompared int `json:"loadsCompared"`
+}
+
+// node is the state of one node's current process.
+type node struct {
+	id      int32
+	process int
+	saved   *event.Event // the last snapshot before the recording, until it is noted
+	machine
+	whole     bool  // the process is recorded from its start
+	committed int64 // the highest offset that its replica has known to be committed
+	leads     int32 // the last epoch that it has led
+	// These fields are used only if the results of appends are recorded.
+	records recent[int64, record]
+	appends recent[uint64, proposals]
+}
+
+// proposals counts the records with one value that a process has proposed, and that have neither failed nor committed.
+type proposals struct {
+	open   int
+	failed position
+}
+
+// agreed holds what the nodes of one cluster have reported, by offset. Snapshots are kept apart from other states,
+// because they are few and may be loaded much later.
+type agreed struct {
+	batches           recent[int64, report]
+	states, snapshots recent[int64, report]
+}
+
+// report is a digest, and the event that had it first.
+type report struct {
+	digest  uint64
+	process int
+	at      position
+}
+
+// Result returns the result so far.
+func (s *Stream) Result() *Result { return new(s.v.Result) }
+
+// Take validates the next entry of a node. It returns false after a violation.
+func (s *Stream) Take(it *segments.Item) bool {
+	n := s.node(it)
+	at := position{it.File, int(it.Line)}
+	switch {
+	case it.Event != nil:
+		n.committed = max(n.committed, it.Event.State.HighWatermark)
+	case it.Replica != nil:
+		n.committed = it.Replica.Committed
+		if n.saved != nil { // only now is the node's cluster known
+			s.compareState(it, n, n.saved, at)
+		}
+		n.saved = nil
+	case it.Break && it.Segment != nil:
+		n.saved = it.Segment.Snapshot
+	case it.Call != nil:
+		s.call(it, n, at)
+	}
+	return s.v.Violation == nil
+}
+
+// node returns the state of an entry's process.
+func (s *Stream) node(it *segments.Item) *node {
+	i := 0
+	for i < len(s.nodes) && s.nodes[i].id != it.Node {
+		i++
+	}
+	if i == len(s.nodes) {
+		s.nodes = append(s.nodes, nil)
+	}
+	if s.v.State == nil {
+		s.v.State, s.groups = new(StateStats), map[string]*agreed{}
+	}
+	if s.nodes[i] == nil || it.Break {
+		s.processes++
+		s.nodes[i] = &node{id: it.Node, process: s.processes, machine: machine{unknown: true}}
+	}
+	return s.nodes[i]
+}
+
+func (s *Stream) group(it *segments.Item) *agreed {
+	if s.groups[it.Group] == nil {
+		s.groups[it.Group] = new(agreed)
+	}
+	return s.groups[it.Group]
+}
+
+func (s *Stream) call(it *segments.Item, n *node, at position) {
+	v, e := &s.v, it.Call
+	v.checkOrder(&n.machine, e, at)
+	switch e.Action {
+	case event.Start:
+		n.whole = true
+	case event.Lead:
+		n.leads = e.Epoch
+	case event.Apply:
+		s.apply(it, n, at)
+	case event.Propose:
+		for _, digest := range e.Records {
+			s.count(n, digest, 1, position{})
+		}
+	case event.Failed:
+		for _, digest := range e.Records {
+			s.count(n, digest, -1, at)
+		}
+	case event.Committed:
+		s.checkCommitted(n, e, at)
+	}
+	compared := s.compareState(it, n, e, at)
+	switch {
+	case e.Action == event.Load:
+		v.State.Loads++
+		if compared {
+			v.State.LoadsCompared++
+		}
+	case compared:
+		v.State.States++
+	}
+}
+
+func (s *Stream) apply(it *segments.Item, n *node, at position) {
+	v, e := &s.v, it.Call
+	if e.End > n.committed {
+		v.reject(at, "NoUncommittedReplay",
+			"the state machine has applied the log up to %d, but its replica's high watermark is %d", e.End, n.committed)
+	}
+	batches := &s.group(it).batches
+	digest := e.Batch + uint64(e.Epoch)<<32 + uint64(e.End)
+	if first, ok := batches.get(e.Base); ok {
+		v.State.Batches++
+		if first.digest != digest {
+			v.reject(at, "StateIsReplay", "a different batch was applied at offset %d in %s:%d",
+				e.Base, first.at.file, first.at.line)
+		}
+	} else {
+		batches.put(e.Base, report{digest, n.process, at})
+	}
+	for i, digest := range e.Records {
+		n.records.put(e.Base+int64(i), record{epoch: e.Epoch, digest: digest})
+		if e.Epoch == n.leads {
+			s.count(n, digest, -1, position{})
+		}
+	}
+}
+
+// compareState compares the digest of a state with the others at its offset. It reports whether another process had one.
+func (s *Stream) compareState(it *segments.Item, n *node, e *event.Event, at position) (compared bool) {
+	if e.State == 0 {
+		return false
+	}
+	g := s.group(it)
+	first, ok := g.snapshots.get(e.End)
+	if !ok {
+		first, ok = g.states.get(e.End)
+	}
+	if !ok {
+		first = report{e.State, n.process, at}
+	}
+	what, table := "the state", &g.snapshots
+	switch e.Action {
+	case event.Load:
+		what = "the state loaded from the snapshot"
+	case event.Apply:
+		table = &g.states
+	}
+	table.put(e.End, first)
+	if first.digest != e.State {
+		s.v.reject(at, "StateIsReplay", "%s at offset %d differs from the state at that offset in %s:%d",
+			what, e.End, first.at.file, first.at.line)
+	}
+	return first.process != n.process
+}
+
+// count changes the number of open proposals of a value. Equal values are indistinguishable, so a reported failure is
+// wrong only if more copies were committed than are still open.
+func (s *Stream) count(n *node, digest uint64, change int, failed position) {
+	p, known := n.appends.get(digest)
+	if !n.whole || !known && change < 0 {
+		return
+	}
+	p.open += change
+	if failed.line > 0 {
+		p.failed = failed
+	}
+	n.appends.put(digest, p)
+	if p.open < 0 && p.failed.line > 0 {
+		s.v.reject(p.failed, "FailedIsTrue", failedButCommitted)
+	}
+}
+
+// checkCommitted compares the result of an append with the records that its node has applied before it.
+func (s *Stream) checkCommitted(n *node, e *event.Event, at position) {
+	for i, digest := range e.Records {
+		offset := e.Base + int64(i)
+		r, ok := n.records.get(offset)
+		if ok && r != (record{epoch: e.Epoch, digest: digest}) || !n.unknown && offset >= n.applied {
+			s.v.reject(at, "CommittedIsTrue", "the node has not applied this record of epoch %d at offset %d", e.Epoch, offset)
+		}
+	}
+}
+
+// recent is a map that keeps at least its last kept keys, and at most twice as many.
+type recent[K comparable, V any] struct{ newer, older map[K]V }
+
+const kept = 28_000 // nearly fills a map of 2^15 slots
+
+func (r *recent[K, V]) get(key K) (V, bool) {
+	if value, ok := r.newer[key]; ok {
+		return value, true
+	}
+	value, ok := r.older[key]
+	return value, ok
+}
+
+func (r *recent[K, V]) put(key K, value V) {
+	if len(r.newer) == kept {
+		clear(r.older)
+		r.newer, r.older = r.older, r.newer
+	}
+	if r.newer == nil {
+		r.newer = map[K]V{}
+	}
+	r.newer[key] = value
+}

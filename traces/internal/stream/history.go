@@ -1,0 +1,140 @@
+package stream
+
+import (
+	"github.com/quorate/quorate/spec/kraft"
+	"github.com/quorate/quorate/traces/internal/global"
+	"github.com/quorate/quorate/traces/internal/step"
+)
+
+// history is a behaviour of the specification that some of the replicas, its members, have among themselves. The
+// first one starts from empty disks. It ends when a member is affected by anything that the engine has not seen another
+// member do. The next starts from a leader and its followers.
+type history struct {
+	era     int // counts the histories that have ended
+	members step.NodeSet
+	monitor kraft.Monitor
+	move    kraft.Move // reused, as is cut
+	cut     kraft.Cut
+	// A history starts at most once in pause events, which grows while histories are short.
+	began, pause int64
+}
+
+const (
+	minPause, maxPause = 8, 1 << 10
+	condenseEvery      = 1 << 9 // events
+)
+
+// disturb ends the history if replica n is a member.
+func (s *Engine) disturb(n int) {
+	if h := &s.history; h.members.Has(n) {
+		h.members, h.era = 0, h.era+1
+		h.pause = min(2*h.pause, maxPause)
+		if s.Queue.Stats.Events-h.began > maxPause {
+			h.pause = minPause
+		}
+	}
+}
+
+// joinAtStart adds a replica with an empty disk to the first history, unless it belongs to another cluster.
+func (s *Engine) joinAtStart(n int) {
+	if d, h := &s.nodes[n], &s.history; h.era == 0 && (d.group.name == "" || d.config.Discovers) {
+		h.members = h.members.With(n)
+	}
+}
+
+// replicas returns the members' replicas, with next in place of replica n.
+func (s *Engine) replicas(n int, next *kraft.Replica) []*kraft.Replica {
+	list := s.history.cut.Replicas[:0]
+	for i := range s.Members.IDs {
+		switch {
+		case i == n:
+			list = append(list, next)
+		case s.history.members.Has(i):
+			list = append(list, &s.w.Replicas[i])
+		}
+	}
+	return list
+}
+
+// move takes replica n to its next state, and checks the properties.
+func (s *Engine) move(n int, a kraft.ActionID, next *kraft.Replica, sent []kraft.Msg) *Failure {
+	h, r := &s.history, &s.w.Replicas[n]
+	h.move = kraft.Move{Action: a, Old: r, Now: next, Sent: sent}
+	s.w.Reached = s.w.Reached.Or(h.move.Reached())
+	f := Failure{Node: n}
+	switch {
+	case s.Budget.NoInvariants:
+	case h.members.Has(n) && !global.SendsOnly(a):
+		s.Queue.Stats.Checked++
+		h.cut = kraft.Cut{Quorum: s.Step.Ctx.Quorum(), Replicas: s.replicas(n, next)}
+		f.Bad = h.monitor.Step(&h.move, &h.cut)
+	default:
+		f.Bad = h.move.Violated()
+	}
+	if !global.SendsOnly(a) {
+		*r = *next
+	}
+	if f.Bad.Any() {
+		return new(f)
+	}
+	return nil
+}
+
+// keepHistory counts an event of replica n, and starts a history if that replica leads outside one.
+func (s *Engine) keepHistory(n int) {
+	h, r, events := &s.history, &s.w.Replicas[n], s.Queue.Stats.Events
+	switch {
+	case s.Budget.NoInvariants:
+	case h.members.Has(n):
+		if s.Counts.WithHistory == 0 {
+			s.Counts.HistoryFrom = events
+		}
+		s.Counts.WithHistory++
+		if s.Counts.WithHistory%condenseEvery == 0 {
+			kraft.Condense(&h.monitor.Ghost, s.replicas(n, r))
+		}
+	case r.Role == kraft.Leader && r.HighWatermark > r.EpochStart && events >= h.began+h.pause:
+		h.began, h.pause = events, max(h.pause, minPause)
+		s.resume(n)
+	}
+}
+
+// resume starts a history from a leader and the followers whose states it explains.
+func (s *Engine) resume(leader int) {
+	l := &s.w.Replicas[leader]
+	members, log, known := step.NodeSet(0).With(leader), l.Log, s.nodes[leader].known
+	for n := range s.Members.IDs {
+		d, r := &s.nodes[n], &s.w.Replicas[n]
+		switch {
+		case n == leader:
+		case s.follows(n, leader) && agree(&r.Log, &log, max(d.known, known), r.Log.End()):
+			members = members.With(n)
+			if d.known < known { // it has records where the others have placeholders
+				log, known = plain(r.Log.Slice(0, known), log.Slice(known, log.End())), d.known
+			}
+		case s.Step.Ctx.VoterSet(l).Has(r.ID) && l.End[n] > l.HighWatermark:
+			return // the next commit could rest on a disk outside the history
+		}
+	}
+	for n := range s.Members.IDs {
+		if r := &s.w.Replicas[n]; members.Has(n) {
+			r.Log, r.Disk, s.nodes[n].known = log.Slice(0, r.Log.End()), log.Slice(0, r.Disk.End()), known
+		}
+	}
+	h := &s.history
+	h.members, h.era, h.monitor = members, h.era+1, kraft.NewMonitor()
+	h.monitor.Resume(s.replicas(leader, l))
+}
+
+// follows reports whether replica n follows a leader, and neither of them knows the other's future.
+func (s *Engine) follows(n, leader int) bool {
+	r, l := &s.w.Replicas[n], &s.w.Replicas[leader]
+	if r.Role != kraft.Follower || r.Election.Epoch != l.Election.Epoch || r.Election.Leader != l.ID {
+		return false
+	}
+	if s.nodes[n].group != s.nodes[leader].group || r.TruncationPending() {
+		return false
+	}
+	committed := max(r.HighWatermark, r.Snapshots.Latest().End)
+	return committed <= l.HighWatermark && l.End[n] <= max(r.FlushedEnd(), l.HighWatermark)
+}

@@ -1,0 +1,191 @@
+package traces
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/spec/kraft"
+	"github.com/quorate/quorate/traces/internal/global"
+	"github.com/quorate/quorate/traces/internal/order"
+	"github.com/quorate/quorate/traces/internal/segments"
+	"github.com/quorate/quorate/traces/internal/step"
+	"github.com/quorate/quorate/traces/internal/stream"
+)
+
+// Item is an entry of a node's recording, with its context.
+type Item = segments.Item
+
+// Gap is a place where a running node's entries are missing.
+type Gap = segments.Gap
+
+// Stream is the recording of a cluster, as its nodes write it. It describes itself, so it needs no [Run].
+type Stream struct {
+	// Paths are files, and directories with files named node-*.
+	Paths []string
+	// Follow keeps reading the files as they grow, until the context ends.
+	Follow bool
+	// Observe, if not nil, gets each accepted entry. It returns false to end the validation.
+	Observe func(*Item) bool
+	// OnGap, if not nil, is called soon after a gap is found.
+	OnGap func(Gap)
+}
+
+const (
+	// followEvery is the interval at which growing files are read.
+	followEvery = 250 * time.Millisecond
+	// followPatience is how long a sender may take to write its event, before its message is assumed.
+	followPatience = 2 * time.Second
+)
+
+// StreamOf returns the inputs as a Stream, if nodes recorded them in that form.
+func StreamOf(inputs []Input) (s Stream, ok bool) {
+	for _, in := range inputs {
+		if !in.isFile {
+			return Stream{}, false
+		}
+		s.Paths = append(s.Paths, in.Name)
+	}
+	return s, slices.ContainsFunc(s.Paths, segments.IsRecording)
+}
+
+// Validate validates the events of the replicas, in one pass and in bounded memory. Package judge adds the other
+// entries. The verdict is Undecided if nothing is wrong but the recording has a gap. Hidden steps only allow a voter
+// to lose its disk and keep its directory id.
+func (s Stream) Validate(ctx context.Context, opt Options) (*Result, error) {
+	if opt.At != nil && opt.Every < 1 {
+		return nil, fmt.Errorf("invalid Options.Every %d: it must be positive if Options.At is set", opt.Every)
+	}
+	v := &validator{
+		members: &step.Members{Dynamic: true, ManyDirs: true},
+		budget:  &global.Budget{NoInvariants: opt.NoInvariants},
+	}
+	rules := cmp.Or(opt.Rules, kraft.CleanRules())
+	v.step = &step.Verifier{Members: v.members, Ctx: kraft.Ctx{Rules: rules, Dynamic: true, Trial: opt.Trial}}
+	v.queue = &order.Queue{Members: v.members}
+	v.global = global.New(v.members, v.step, v.queue, v.budget)
+	engine := stream.New(v.global, &segments.Files{Paths: s.Paths, Growing: s.Follow})
+	defer engine.Files.Close()
+	engine.MayLoseDisk = func(id int32) bool {
+		return opt.Hidden > 0 && (opt.HiddenAt == nil || slices.Contains(opt.HiddenAt, id))
+	}
+	engine.Observe = func(it *Item) bool {
+		if events := v.queue.Stats.Events; opt.At != nil && it.Event != nil && events%opt.Every == 0 {
+			opt.At(events)
+		}
+		return s.Observe == nil || s.Observe(it)
+	}
+	failure := s.run(ctx, engine)
+	switch {
+	case failure != nil && failure.Err != nil:
+		return nil, failure.Err
+	case len(engine.Files.Nodes) == 0:
+		return nil, &MalformedError{Name: strings.Join(s.Paths, " "), Err: errors.New("no events")}
+	}
+	return v.streamResult(engine, failure), nil
+}
+
+func (s Stream) run(ctx context.Context, engine *stream.Engine) *stream.Failure {
+	reported := map[int32]int{}
+	for {
+		last := !s.Follow || ctx.Err() != nil
+		if err := engine.Scan(); err != nil {
+			return &stream.Failure{Err: err}
+		}
+		failure := engine.Run(!last)
+		if failure == nil && engine.Overdue(followPatience) {
+			failure = engine.Run(false)
+		}
+		if failure != nil || last {
+			return failure
+		}
+		for _, n := range engine.Files.Nodes {
+			for ; s.OnGap != nil && reported[n.ID] < len(n.Gaps); reported[n.ID]++ {
+				s.OnGap(n.Gaps[reported[n.ID]])
+			}
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(followEvery):
+		}
+	}
+}
+
+// StreamStats describes how much of a [Stream] was checked.
+type StreamStats struct {
+	// Gaps lists the first gaps of each node.
+	Gaps []Gap `json:"gaps,omitempty"`
+	// Unclosed counts the processes that were killed or still run, and whose last events may be missing.
+	Unclosed int `json:"unclosed"`
+	// NewDisks counts the nodes that returned with another or an empty disk.
+	NewDisks int `json:"newDisks"`
+	// Requests is the number of requests whose cluster id and directory ids were checked.
+	Requests int64 `json:"requests"`
+	// WithHistory is the number of events at which properties of several replicas were checked.
+	WithHistory int64 `json:"withHistory"`
+}
+
+func (v *validator) streamResult(engine *stream.Engine, f *stream.Failure) *Result {
+	var rejection *Rejection
+	switch {
+	case f == nil || f.Stopped:
+	case f.Why == "":
+		rejection = v.rejection(f.Node, &global.Failure{State: v.global.List[0], Bad: f.Bad})
+	default:
+		rejection = v.newRejection(f.Node)
+		rejection.Why, rejection.Differences = f.Why, f.Differences
+		rejection = v.withPast(f.Node, rejection)
+	}
+	res := v.result(rejection)
+	c, s := &engine.Counts, &res.Stats
+	s.Assumed, s.Stream = c.Assumed, &StreamStats{NewDisks: c.NewDisks, Requests: c.Requests, WithHistory: c.WithHistory}
+	s.JudgedFrom = c.HistoryFrom
+	if c.WithHistory == 0 {
+		s.JudgedFrom = -1
+	}
+	ids := func(has func(n int) bool) (list []int32) {
+		for n, id := range v.members.IDs {
+			if has(n) && id != stream.UnknownPeer {
+				list = append(list, id)
+			}
+		}
+		slices.Sort(list)
+		return list
+	}
+	s.Nodes, s.Unlogged = ids(func(int) bool { return true }), ids(v.queue.Lost)
+	s.Attached, s.Detached = ids(c.Attached.Has), ids(c.Detached.Has)
+	for _, n := range engine.Files.Nodes {
+		if f == nil {
+			n.Finish()
+		}
+		s.Stream.Gaps = append(s.Stream.Gaps, n.Gaps...)
+		s.Stream.Unclosed += n.Unclosed
+	}
+	switch gaps := s.Stream.Gaps; {
+	case f != nil:
+	case len(gaps) > 0:
+		why := fmt.Sprintf("the recording has a gap here (1 of %d): %s. All recorded events are valid", len(gaps), gaps[0].Why)
+		res.Verdict, res.Rejection = Undecided, &Rejection{File: gaps[0].File, Line: gaps[0].Line, Node: gaps[0].Node, Why: why}
+	case s.Events == 0:
+		it := &engine.Files.Nodes[0].Item
+		res.Verdict, res.Rejection = Undecided, &Rejection{File: it.File, Line: it.Line, Node: it.Node, Why: "no replica has run"}
+	}
+	return res
+}
+
+// streamText lists what was checked of a Stream, beyond its steps.
+func (s *Stats) streamText() (list []string) {
+	if n := s.Stream.Unclosed; n > 0 {
+		list = append(list, fmt.Sprintf("processes that were killed or still run, and may lack their last events: %d", n))
+	}
+	if n := s.Stream.NewDisks; n > 0 {
+		list = append(list, fmt.Sprintf("new disks: %d", n))
+	}
+	return append(list,
+		fmt.Sprintf("properties of several replicas checked at %s events", thousands(s.Stream.WithHistory)),
+		fmt.Sprintf("cluster and directory ids checked in %s requests", thousands(s.Stream.Requests)))
+}
