@@ -26,8 +26,8 @@ type validator struct {
 	// changes that directly precede the current record, or -1. A broker's epoch is dataEnd at the start of its
 	// registration, because controllers do not count control records that were just written.
 	dataEnd, runStart int64
-	// controls counts the control records after the last data record of an earlier epoch, and recentControls those
-	// after any. kraftd predicts offsets while decisions are uncommitted, so an epoch may be lower by that many.
+	// controls counts this leader's control records before dataEnd, and recentControls all after it. kraftd predicts
+	// offsets while decisions are uncommitted, so a broker's epoch may lack the former too.
 	controls, recentControls int64
 	// unled holds the partitions that could have a leader but have none. That is allowed until the batch ends.
 	unled map[*partition]place
@@ -74,9 +74,9 @@ func (j *validator) batch(b *records.Batch) error {
 		if b.Control {
 			if id, ok := e.Elected(); ok && !j.snapshot {
 				r.elected(id, j.now)
-				j.controls = j.recentControls
+				j.controls = 0
 			}
-			j.controls, j.recentControls = j.controls+1, j.recentControls+1
+			j.recentControls++
 			return true
 		}
 		record, _, err := records.Decode(e.Value)
@@ -135,10 +135,10 @@ func (j *validator) take(r records.Record) {
 func (j *validator) replay(r records.Record) {
 	first := j.runStart
 	if first < 0 {
-		first = j.dataEnd
+		first = j.dataEnd - j.controls
 	}
 	if j.runStart = -1; !j.snapshot {
-		j.dataEnd, j.recentControls = j.now.Offset+1, 0
+		j.dataEnd, j.controls, j.recentControls = j.now.Offset+1, j.controls+j.recentControls, 0
 	}
 	switch r := r.(type) {
 	case *records.PartitionChangeRecord:
@@ -230,8 +230,8 @@ func (j *validator) register(r *records.RegisterBrokerRecord, first int64) {
 		switch {
 		case same && r.BrokerEpoch != b.epoch:
 			j.violate(nil, "BrokerEpoch", "broker %d has epoch %d, and the same incarnation registers again with epoch %d", b.id, b.epoch, r.BrokerEpoch)
-		case !same && (r.BrokerEpoch < first-j.controls || r.BrokerEpoch > j.now.Offset):
-			j.violate(nil, "BrokerEpoch", "broker %d registers with epoch %d; it must be the offset at which its registration begins, from %d to %d", b.id, r.BrokerEpoch, first-j.controls, j.now.Offset)
+		case !same && (r.BrokerEpoch < first || r.BrokerEpoch > j.now.Offset):
+			j.violate(nil, "BrokerEpoch", "broker %d registers with epoch %d; it must be the offset at which its registration begins, from %d to %d", b.id, r.BrokerEpoch, first, j.now.Offset)
 		case !same && b.registered && r.BrokerEpoch <= b.epoch:
 			j.violate(nil, "BrokerEpoch", "broker %d has epoch %d, and a new incarnation registers with epoch %d", b.id, b.epoch, r.BrokerEpoch)
 		case !same && !r.Fenced:
