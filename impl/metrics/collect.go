@@ -126,6 +126,7 @@ func (t *Tracker) Collect(c chan<- prometheus.Metric) {
 	t.collectController(c)
 	t.requests.durations.Collect(c)
 	t.requests.errors.Collect(c)
+	w, watched := t.askNetwork()
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.stepped || t.notVoting {
@@ -191,10 +192,9 @@ func (t *Tracker) Collect(c chan<- prometheus.Metric) {
 	gauge(startOffset, float64(s.LogStart))
 	gauge(appliedOffset, float64(s.Applied))
 	gauge(incarnation, float64(s.Incarnation))
-	if t.network == nil {
+	if !watched {
 		return
 	}
-	w := t.network()
 	taken, timestamp, lag := w.Applied.Taken, float64(w.Applied.Timestamp), 0.0
 	if taken.IsZero() {
 		taken = t.began

@@ -314,3 +314,17 @@ func TestNetwork(t *testing.T) {
 	assert.Contains(t, w.Body.String(), `quorate_catch_up_setbacks_total{reason="snapshot-deleted"} 2`)
 	assert.Equal(t, "does not catch up: the snapshot is gone", tr.Ready())
 }
+
+// A probe or a scrape that waits for the node's loop must not keep that loop from finishing its step.
+func TestProbesDoNotBlockSteps(t *testing.T) {
+	tr, calls := NewTracker(core.ReplicaKey{ID: 1}, nil), 0
+	tr.Watch(func() node.Network {
+		require.True(t, tr.mu.TryLock())
+		tr.mu.Unlock()
+		calls++
+		return node.Network{}
+	})
+	tr.Ready()
+	tr.Collect(make(chan prometheus.Metric, 1000))
+	require.Equal(t, 2, calls)
+}

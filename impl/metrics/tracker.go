@@ -162,12 +162,9 @@ func (t *Tracker) grow(began, ended time.Time, s node.State) {
 // Ready returns "" if the node is part of a working quorum, which means that it knows the leader of its epoch and
 // the high watermark. Otherwise it returns the reason.
 func (t *Tracker) Ready() (reason string) {
+	w, _ := t.askNetwork()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	var w node.Network
-	if t.network != nil {
-		w = t.network()
-	}
 	switch {
 	case !t.stepped:
 		return "starts"
@@ -234,4 +231,16 @@ func (t *Tracker) vote() core.ReplicaKey {
 		return t.state.Voted
 	}
 	return core.NoKey
+}
+
+// askNetwork returns the node's figures, if it is watched. The caller must not hold t.mu: the call waits for the node's
+// loop, which needs that lock to finish a step.
+func (t *Tracker) askNetwork() (w node.Network, watched bool) {
+	t.mu.Lock()
+	network := t.network
+	t.mu.Unlock()
+	if network == nil {
+		return w, false
+	}
+	return network(), true
 }
