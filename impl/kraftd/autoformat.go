@@ -7,6 +7,7 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -14,6 +15,8 @@ import (
 
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/internal/cmdline"
 )
 
@@ -36,7 +39,12 @@ var errInterrupted = errors.New("stopped by a signal")
 // autoFormat formats the node's directories if they are empty and quorate.format allows it.
 func (o *options) autoFormat(log *slog.Logger, signals <-chan os.Signal, stdout io.Writer) error {
 	c := o.file
-	if o.formatMode == config.FormatNever || c.Quorate.UnformattedVoters || !allEmpty(o.host().FS, Directories(c)) {
+	if o.formatMode == config.FormatNever || c.Quorate.UnformattedVoters {
+		return nil
+	}
+	fsys := o.host().FS
+	resumes := formatInterrupted(fsys, c.MetadataLogDir)
+	if !resumes && !allEmpty(fsys, Directories(c)) {
 		return nil
 	}
 	cluster := o.node.ClusterID
@@ -52,7 +60,10 @@ func (o *options) autoFormat(log *slog.Logger, signals <-chan os.Signal, stdout 
 			return cmdline.Usagef("%w", err)
 		}
 		options.NoInitial = c.Controller && len(c.Voters) == 0 && !standalone
-		return Format(c, options, stdout, func(string) {}) // the node repeats the warning
+		options.IgnoreFormatted = resumes
+		return whileFormatting(fsys, c.MetadataLogDir, func() error {
+			return Format(c, options, stdout, func(string) {}) // the node repeats the warning
+		})
 	}
 	if !c.Controller || c.IsVoter() && o.formatMode == config.FormatAlways {
 		return format(false)
@@ -83,6 +94,32 @@ func (o *options) autoFormat(log *slog.Logger, signals <-chan os.Signal, stdout 
 		return f.static(format)
 	}
 	return f.dynamic(format)
+}
+
+// formattingFile exists in the metadata log's directory while kraftd start formats. Without it, directories that a crash
+// has left half formatted would not count as empty, and the first voter would start as an observer of no quorum.
+const formattingFile = ".formatting"
+
+func whileFormatting(fsys fs.FS, dir string, format func() error) error {
+	if err := createMarker(fsys, dir, formattingFile); err != nil {
+		return err
+	}
+	if err := format(); err != nil {
+		return err
+	}
+	return fsys.Remove(filepath.Join(dir, formattingFile))
+}
+
+// formatInterrupted reports whether kraftd start began to format a node, and nothing has finished that or written a log.
+func formatInterrupted(fsys fs.FS, dir string) bool {
+	if !fs.Exists(fsys, filepath.Join(dir, formattingFile)) || fs.Exists(fsys, filepath.Join(dir, metaprops.FileName)) {
+		return false
+	}
+	files, err := fsys.List(filepath.Join(dir, metadata.LogDir))
+	if err != nil {
+		return errors.Is(err, fs.ErrNotExist)
+	}
+	return !slices.ContainsFunc(files, func(name string) bool { return !metadata.ZeroID.Owns(name) })
 }
 
 // allEmpty reports whether the directories are missing, or hold only the entries of a new volume.
@@ -235,5 +272,5 @@ func (f *autoFormatter) dynamic(format func(standalone bool) error) error {
 	if err := format(standalone); err != nil || standalone || !mayCreate || !listed {
 		return err
 	}
-	return expectVoter(f.o.host().FS, f.o.node.Dir)
+	return createMarker(f.o.host().FS, f.o.node.Dir, expectedVoterFile)
 }

@@ -207,7 +207,7 @@ func (p *planner) decide() (err error) {
 		p.Steps = []string{"This node is already recovered."}
 	}
 	if err == nil && p.Action != None && p.node.Trace != "" {
-		if f, missing := fs.OpenRead(fs.OS{}, p.node.Trace); missing == nil {
+		if f, missing := fs.OpenRead(p.node.Host.OrOS().FS, p.node.Trace); missing == nil {
 			f.Close()
 			err = fmt.Errorf("%s: a trace cannot continue across a recovery: move it away", p.node.Trace)
 		}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"path"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/quorate/quorate/impl/fs"
@@ -71,8 +70,8 @@ func (c *Config) inspect(cfg *node.Config) (d directory, err error) {
 	}
 	d.meta, err = metaprops.Read(fsys, c.Dir)
 	d.isNew, d.joining = errors.Is(err, fs.ErrNotExist), slices.Contains(names, joiningFile)
-	// An interrupted bootstrap leaves only the zero checkpoint.
-	used := slices.ContainsFunc(logFiles, func(name string) bool { return !c.Bootstrap || !strings.HasPrefix(name, snapshot.ID{}.FileName()) })
+	// An interrupted bootstrap leaves only the zero checkpoint, or a part of it.
+	used := slices.ContainsFunc(logFiles, func(name string) bool { return !c.Bootstrap || !snapshot.ID{}.Owns(name) })
 	switch {
 	case err != nil && !d.isNew:
 		return d, err

@@ -55,6 +55,12 @@ func fromPart(source int32) string { return fmt.Sprintf("-from-%d", source) }
 
 func (id ID) partName(who string) string { return id.stem() + who + partSuffix }
 
+// Owns reports whether a file holds this snapshot, or a part of it.
+func (id ID) Owns(name string) bool {
+	parsed, _, k := parse(name)
+	return k != other && parsed == id
+}
+
 type kind int
 
 const (

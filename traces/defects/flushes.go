@@ -208,7 +208,7 @@ var Flushes = []Flush{
 	{Site: "impl/kraftd/clusterid.go: o.host().FS.SyncDir(dir)", Reason: "if the file reappears, the next process deletes it again"},
 	{Site: "impl/kraftd/access.go: fs.WriteFile(a.file.Host.OrOS().FS, filepath.Join(a.file.MetadataLogDir, accessFile), b)", Reason: "a copy of settings in the log, which the node applies again once it has replayed the log"},
 	{Site: "impl/kraftd/access.go: a.save(d)", Reason: "writes that copy of the settings"},
-	{Site: "impl/kraftd/voting.go: fsys.SyncDir(dir)", Reason: "if the marker file is lost, the node is not reported as left out of the voters; it is not replica state"},
+	{Site: "impl/kraftd/voting.go: fsys.SyncDir(dir)", Reason: "a marker file is not replica state; TestFirstStartInterrupted needs the one for formatting"},
 	{Site: "impl/setup/files.go: w.File.Sync()", Reason: "forwards a flush whose caller is listed in this table"},
 	{Site: "impl/setup/files.go: f.FS.SyncDir(dir)", Reason: "forwards a flush whose caller is listed in this table"},
 	{Site: "impl/snapshot/receive.go: p.file.Sync()", Reason: "Freeze also flushes; this background flush only makes Freeze faster"},

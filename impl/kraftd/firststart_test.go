@@ -1,0 +1,52 @@
+package kraftd
+
+import (
+	"context"
+	"io"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/internal/cmdline"
+	"github.com/quorate/quorate/internal/host"
+	"github.com/quorate/quorate/internal/simhost"
+)
+
+// A node that creates a quorum becomes its leader, wherever a crash has interrupted its first start.
+func TestFirstStartInterrupted(t *testing.T) {
+	const settings = `node.id=1
+process.roles=controller
+controller.listener.names=CONTROLLER
+listeners=CONTROLLER://a.test:9093
+controller.quorum.bootstrap.servers=a.test:9093
+log.dirs=/data,/more
+quorate.format=bootstrap`
+	// start returns the log of a process that runs for some seconds.
+	start := func(c *simhost.Computer, crash simhost.Crash) string {
+		p := c.Start("CLUSTER_ID=" + imageClusterID)
+		p.Schedule(crash)
+		defer p.Kill()
+		defer time.AfterFunc(3*time.Second, p.Kill).Stop()
+		cmd := StartCommand()
+		cmd.SetContext(host.NewContext(context.Background(), p.Host))
+		var log strings.Builder
+		cmdline.Run(cmd, []string{"--config", "/settings"}, io.Discard, &log)
+		time.Sleep(time.Minute) // for its other goroutines
+		synctest.Wait()
+		return log.String()
+	}
+	for _, power := range []bool{false, true} {
+		for after, led := 1, false; !led; after++ {
+			synctest.Test(t, func(t *testing.T) {
+				c := simhost.NewWorld(uint64(after), simhost.Hardware{Window: 1 << 20}).NewComputer("a.test")
+				require.NoError(t, fs.WriteFile(c.Disk(), "/settings", []byte(settings)))
+				led = strings.Contains(start(c, simhost.Crash{After: after, Power: power, Before: time.Now().Add(time.Hour)}), "is Leader")
+				require.Contains(t, start(c, simhost.Crash{}), "is Leader", "after operation %d, power failure: %t", after, power)
+			})
+		}
+	}
+}
