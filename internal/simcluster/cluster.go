@@ -14,11 +14,13 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"path"
 	"runtime"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/internal/simhost"
 )
 
@@ -156,8 +158,18 @@ func (c *Cluster) untilCalm() time.Duration { return max(0, c.Duration-c.Now()) 
 // Calm reports whether the faults have ended.
 func (c *Cluster) Calm() bool { return c.untilCalm() == 0 }
 
-// TraceDir returns the directory of an era's recording, on the shared disk.
-func TraceDir(era int) string { return fmt.Sprintf("%s/traces-%d", simhost.SharedDir, era) }
+// TraceDir returns the directory of an era's recording, below [simhost.SharedDir].
+func TraceDir(era int) string { return fmt.Sprint("traces-", era) }
+
+// TraceFile returns the file to which a node records, or "".
+func (c *Cluster) TraceFile(n *Node) string {
+	if !c.Record {
+		return ""
+	}
+	dir := path.Join(simhost.SharedDir, TraceDir(c.Era))
+	c.Must(fs.MkdirAll(c.World.Shared, dir))
+	return fmt.Sprintf("%s/node-%d.events", dir, n.ID)
+}
 
 // Go runs f in a new goroutine, with the lock.
 func (c *Cluster) Go(f func()) { go c.Locked(f) }

@@ -55,7 +55,7 @@ const (
 const jobVariable = "QUORATE_SIMULATED_JOB"
 
 // hangTimeout is the real time after which a run counts as hung. A usual one takes less than a second.
-const hangTimeout = 2 * time.Minute
+const hangTimeout = time.Minute
 
 // Runner starts an executable whose main function begins with [ServeChild].
 type Runner struct{ Executable string }
@@ -67,7 +67,7 @@ func (r Runner) Run(job Job) (result Result, err error) {
 		return result, err
 	}
 	defer log.Close()
-	ctx, cancel := context.WithTimeout(context.Background(), hangTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), hangTimeout+job.Duration/20)
 	defer cancel()
 	encoded, _ := json.Marshal(job) // strings and numbers cannot fail
 	child := exec.CommandContext(ctx, r.Executable)

@@ -111,7 +111,7 @@ func (k *Program) mistake(r simcluster.Random, n *simcluster.Node) {
 	disk, p := spare.Disk(), c.Start(spare)
 	defer p.Kill()
 	c.Must(simhost.Copy(disk, "/", n.Computer.Disk(), "/"))
-	flags := []string{"--format=never", "--override=quorate.trace.file="}
+	flags := []string{"--format=never", "--override=quorate.trace.file=/spare.events"}
 	var what string
 	switch choice := r.IntN(4); {
 	case choice == 0:

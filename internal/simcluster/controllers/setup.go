@@ -66,6 +66,8 @@ func (k *Program) drawSetup() {
 		"delegation.token.expiry.check.interval.ms":       10_000,
 		"unstable.feature.versions.enable":                true,
 		"quorate.bootstrap.checkpoint.delete":             r.OneIn(2),
+		"quorate.trace.calls":                             r.OneIn(3),
+		"quorate.trace.max.bytes":                         simcluster.Pick(r, 1<<20, 64<<20), // the first rotates, but deletes nothing in a minute
 		"quorate.format.release.version":                  k.release,
 	}
 	k.c.Logf("%+v", k.setup)
@@ -87,6 +89,7 @@ func (k *Program) properties(n *simcluster.Node) []byte {
 	} else if k.twoListeners {
 		s["controller.listener.names"], s["listeners"] = listenerName+",ADMIN", listenerName+"://"+n.Addr()+",ADMIN://"+adminPort
 	}
+	s["quorate.trace.file"] = k.c.TraceFile(n)
 	voters := k.c.VoterNodes()
 	if k.dynamic {
 		s["controller.quorum.bootstrap.servers"] = strings.Join(simcluster.Addrs(voters), ",")

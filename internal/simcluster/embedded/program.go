@@ -61,10 +61,11 @@ type Program struct {
 	backup   *source // the latest of this era
 	busy     int     // clients that have not finished
 
-	logBytes int64         // between snapshots
-	copyTime time.Duration // the longest Snapshot or Restore
-	padding  int           // bytes added to each snapshot
-	tuning   core.Config
+	logBytes   int64         // between snapshots
+	copyTime   time.Duration // the longest Snapshot or Restore
+	padding    int           // bytes added to each snapshot
+	tuning     core.Config
+	traceCalls bool
 }
 
 // replica is one run of a node.
@@ -87,6 +88,7 @@ func (e *Program) Begin(c *simcluster.Cluster) []simcluster.Action {
 	if c.Hardware.Bandwidth > 0 && r.OneIn(2) { // a transfer outlasts every timeout
 		e.padding = int(3 * c.Unit.Seconds() * float64(c.Hardware.Bandwidth))
 	}
+	e.traceCalls = r.OneIn(3)
 	unit := core.Ticks(c.Unit.Milliseconds())
 	e.tuning = core.Config{FetchTimeout: unit, RequestTimeout: unit, ElectionTimeout: unit / 2, ElectionBackoffMax: unit / 2}
 	if e.padding == 0 && r.OneIn(3) {
@@ -111,7 +113,7 @@ func (e *Program) config(n *simcluster.Node, m *machine) replicated.Config {
 		Tune: func(cfg *node.Config) {
 			cfg.Host, cfg.Core = m.process.Host, e.tuning
 			cfg.Log.SegmentBytes, cfg.Retention = e.logBytes, snapshot.Retention{MaxBytes: 2 * e.logBytes, MaxMs: -1}
-			cfg.Trace = m.trace
+			cfg.Trace, cfg.TraceCalls = m.trace, e.traceCalls
 		},
 	}
 }
@@ -119,7 +121,7 @@ func (e *Program) config(n *simcluster.Node, m *machine) replicated.Config {
 // Serve implements [simcluster.Program].
 func (e *Program) Serve(n *simcluster.Node, p *simhost.Process) error {
 	r := &replica{machine: e.newMachine(p, e.databaseOf(n))}
-	e.replicas[n] = r
+	e.replicas[n], r.machine.trace = r, e.c.TraceFile(n)
 	cfg := e.config(n, r.machine)
 	n.Peers = simcluster.Addrs(e.c.Nodes)
 	cfg.Join, cfg.Bootstrap, cfg.Observer = n.Peers, n.Founder && n.Voter, !n.Voter
