@@ -238,7 +238,7 @@ func (s *Engine) exchange(n int, e *event.Event, o *step.Outcome, received *step
 		By: step.Origin{Node: e.Node.ID, Index: s.Queue.Nodes[n].Taken, Line: d.source.Line()},
 	}
 	s.w.Bag[id] = m
-	if size := e.Send[0].Size; size > 0 {
+	if size := e.Send[0].Size; size > 0 && e.Send[0].Bytes > 0 { // until then the leader may complete the snapshot
 		s.w.Sizes[step.SizeOf{Node: n, Inc: e.Inc, Name: e.Send[0].Snapshot}] = size
 	}
 	s.forgetMessages()
