@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
 	"github.com/quorate/quorate/impl/log"
+	"github.com/quorate/quorate/impl/node/internal/dial"
 	"github.com/quorate/quorate/impl/node/internal/loop"
 	"github.com/quorate/quorate/impl/node/internal/peers"
 	"github.com/quorate/quorate/impl/wire"
@@ -197,17 +198,29 @@ func (n *Node) probeVoter(c core.Voter) (v core.Voter, refused core.ErrorCode, w
 	if err != nil {
 		return c, core.RequestTimedOut, fmt.Sprintf("the leader cannot reach the voter at %s: %v", addr, err)
 	}
-	conn.Close()
+	defer conn.Close()
 	const level = 1 // the current or upcoming kraft.version
 	switch can := conn.Peer.KRaftVersion; {
 	case conn.Peer.Node != core.NoReplica && conn.Peer.Node != c.Key.ID:
 		return c, core.RequestTimedOut, fmt.Sprintf("node %d responds at %s", conn.Peer.Node, addr)
 	case !can.OK || level < can.Min || level > can.Max:
 		return c, core.InvalidRequest, fmt.Sprintf("the voter does not support kraft.version %d", level)
+	case n.lacksClusterID(conn):
+		return c, core.RequestTimedOut, "the node does not know its cluster id yet, and would drop its log and its vote " +
+			"at the next restart: wait for it, or format it if the metadata.version has no cluster id"
 	default:
 		described.MinVersion, described.MaxVersion = can.Min, can.Max
 	}
 	return driver.CoreVoter(described), core.None, ""
+}
+
+// lacksClusterID reports whether a peer of a controller says that it has yet to learn its cluster id (KIP-1262).
+func (n *Node) lacksClusterID(conn *dial.Conn) bool {
+	if n.cfg.Service == nil || n.ClusterID() == "" || !conn.Peer.DescribesCluster {
+		return false
+	}
+	id, err := n.askCluster(conn, conn.Peer.Node, n.requestTimeout())
+	return err == nil && id == ""
 }
 
 func (n *Node) requestTimeout() time.Duration {

@@ -191,3 +191,19 @@ var _ = add(36, "a node that joined becomes leader: its requests carry the id, a
 	nodes[1].Kill() // one voter of three is not a majority
 	nodes[2].Kill()
 })
+
+// A node without a cluster id drops its log and its vote when it restarts, so it must not become a voter.
+func TestNoVoterWithoutClusterID(t *testing.T) {
+	t.Parallel()
+	addrs := ports(t, 2)
+	first := newNodeDirs(t, dynamic(1, addrs[0], addrs[0])...)
+	first.formatted("-t", "A", "-standalone") // at a metadata.version whose log has no cluster id
+	first.launch()
+	second := newNodeDirs(t, dynamic(2, addrs[1], addrs[0])...)
+	second.launch().awaitLog("is Follower")
+	eventually(t, "the leader refuses the voter", func() bool {
+		r := run(t, "quorum", "add-controller", "-bootstrap-controller", addrs[0], "-command-config", second.config())
+		require.NotZero(t, r.code, r)
+		return strings.Contains(r.stderr, "does not know its cluster id")
+	})
+}
