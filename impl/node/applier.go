@@ -199,7 +199,7 @@ func (a *applier) apply() error {
 			}
 			applied = batch
 		}
-		a.recordApplied(applied)
+		a.recordApplied(applied, grouped && b.End < a.span.End)
 		a.epoch, a.timestamp = b.Epoch, b.Timestamp
 		a.note(func(f *Applied) { f.Timestamp = b.Timestamp })
 		a.bytes, a.count = a.bytes+int64(len(b.Bytes)), a.count+b.End-b.Base

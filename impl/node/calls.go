@@ -23,8 +23,9 @@ func (n *Node) recordCall(e calls.Event) {
 // recordCluster records that the node has learned its cluster id.
 func (n *Node) recordCluster(id string) { n.recorder.Record(&event.Entry{Cluster: id}) }
 
-// recordApplied records a batch that the machine has applied. A control batch has no records.
-func (a *applier) recordApplied(b Batch) {
+// recordApplied records a batch that the machine has applied. A control batch has no records. ahead is set if the
+// machine has applied later batches with it.
+func (a *applier) recordApplied(b Batch, ahead bool) {
 	if !a.n.recorder.On() {
 		return
 	}
@@ -37,7 +38,7 @@ func (a *applier) recordApplied(b Batch) {
 		e.Batch = calls.Shorten(h)
 		e.Records = digests(a.n, b.Records, func(r Record) []byte { return r.Value })
 	}
-	if a.digestDue(b.Timestamp) {
+	if !ahead && a.digestDue(b.Timestamp) {
 		e.State = a.stateDigest()
 	}
 	a.n.recorder.Call(e)
@@ -54,7 +55,7 @@ const (
 
 // digestDue reports whether the state needs a digest after a batch with the given timestamp.
 func (a *applier) digestDue(timestamp int64) bool {
-	period := int64(minDigestPeriod) << bits.Len64(uint64(a.digestedBytes/digestRate/minDigestPeriod))
+	period := int64(minDigestPeriod) << bits.Len64(uint64(max(0, a.digestedBytes)/digestRate/minDigestPeriod))
 	if timestamp/period == a.timestamp/period {
 		return false
 	}
@@ -76,6 +77,8 @@ func (a *applier) stateDigest() (digest uint64) {
 	a.digestedAt = time.Now()
 	if err != nil {
 		a.n.group.Fail(err)
+	}
+	if err != nil || a.digestedBytes < 0 {
 		return 0
 	}
 	return calls.Shorten(digest)

@@ -22,6 +22,8 @@ import (
 
 // StateMachine is the replicated state. It needs no lock: only calls of Query overlap, with each other. A
 // panic in Apply, or an error from Restore, stops the node. A failed snapshot is retried.
+//
+// If a machine in memory also implements [node.Digester], recordings of the nodes show whether their states agree.
 type StateMachine interface {
 	// Apply executes a committed command, on every node in the same order. It must be deterministic, and
 	// report an invalid command in its result. It may keep the slice.

@@ -47,6 +47,8 @@ func (m machine) Snapshot() (func(node.SnapshotWriter) error, error) {
 	}, err
 }
 
+func (m machine) StateDigest() (hash uint64, size int64) { return m.n.machine.StateDigest() }
+
 func (m machine) Load(r node.SnapshotReader) error {
 	<-m.n.started
 	if m.n.machine.OnDisk() {

@@ -188,6 +188,11 @@ func (v *validator) flushMeta(_ *node, s *state, e *event.Event) {
 // failMeta treats a failed flush as a failed write. The next start may find the old file or the new one.
 func (v *validator) failMeta(_ *node, s *state, e *event.Event) {
 	d := s.dir(e.Dir)
+	written := d.now == d.disk && d.now.Dir != 0 && d.now.ID == s.n.Target
+	if written && e.Dir > 0 && s.n.Stage == clusterid.Writing {
+		d.offline = true // a start also flushes the directories that need no write, which the specification leaves out
+		return
+	}
 	was := d.now
 	d.now = d.disk
 	v.enabled(e, s.nodes(e.Dir, func(n *clusterid.Node) bool { return v.ids.FailMeta(n, min(e.Dir, 1)) }))

@@ -32,6 +32,8 @@ func (c *checksum) Apply(command []byte) []byte {
 
 func (c *checksum) Query([]byte) []byte { return text(c.Sum) }
 
+func (c *checksum) StateDigest() (hash uint64, size int64) { return uint64(c.Sum), 4 }
+
 func (c *checksum) Snapshot() (func(io.Writer) error, error) {
 	state := checksum{c.Sum, c.Last, maps.Clone(c.Results)}
 	return func(w io.Writer) error { return json.NewEncoder(w).Encode(state) }, nil

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/internal/simcluster"
 	"github.com/quorate/quorate/internal/simhost"
+	"github.com/quorate/quorate/traces/judge"
 	"github.com/quorate/quorate/traces/metadatalog"
 )
 
@@ -33,6 +34,9 @@ func (job Job) validate(run *simcluster.Cluster, model porcupine.Model, history 
 	}
 	if err != nil {
 		return err
+	}
+	for era := 0; era <= run.Era && run.Failure == nil; era++ {
+		run.Failure = checkRecording(filepath.Join(job.Dir, simcluster.TraceDir(era)), run.Counts)
 	}
 	if run.Failure == nil {
 		run.Failure = job.checkHistory(model, history, run.Counts)
@@ -59,6 +63,20 @@ func export(target string, from fs.FS, source string) error {
 
 func rejected(format string, args ...any) *simcluster.Failure {
 	return &simcluster.Failure{Kind: "rejected", Message: fmt.Sprintf(format, args...)}
+}
+
+// checkRecording does what quorate trace check does.
+func checkRecording(dir string, counts map[string]int) *simcluster.Failure {
+	report, err := judge.Recording(dir)
+	if err == nil {
+		err = report.Broken()
+	}
+	if err != nil {
+		return rejected("trace check of %s: %v", filepath.Base(dir), err)
+	}
+	counts[ValidatedEvents] += int(report.Traces.Stats.Events)
+	counts["checked: equal states"] += report.Calls.State.States + report.Calls.State.LoadsCompared
+	return nil
 }
 
 func (job Job) checkHistory(model porcupine.Model, history []porcupine.Operation, counts map[string]int) *simcluster.Failure {

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/replicated"
 	"github.com/quorate/quorate/internal/simhost"
 )
@@ -181,6 +182,20 @@ func (m *machine) Query(numbered []byte) (result []byte) {
 		return nil
 	})
 	return result
+}
+
+// StateDigest covers the position, and the workload's state if that has a digest. A dead process has none.
+func (m *machine) StateDigest() (hash uint64, size int64) {
+	size = -1
+	m.user(func() error {
+		size = 0
+		if user, ok := m.db.user.(node.Digester); ok {
+			hash, size = user.StateDigest()
+		}
+		hash += uint64(m.db.position) << 32
+		return nil
+	})
+	return hash, size
 }
 
 // inject returns an error if a failure is due.

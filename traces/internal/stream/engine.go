@@ -290,7 +290,7 @@ func (s *Engine) enqueue(n int, it *segments.Item) error {
 	if !ok {
 		return errTooMany
 	}
-	d.waiting = true
+	d.waiting, s.Queue.Nodes[n].Ready = true, true
 	return s.Members.Check(e)
 }
 

@@ -1,6 +1,8 @@
 package stream
 
 import (
+	"slices"
+
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/internal/global"
 	"github.com/quorate/quorate/traces/internal/step"
@@ -10,11 +12,12 @@ import (
 // first one starts from empty disks. It ends when a member is affected by anything that the engine has not seen another
 // member do. The next starts from a leader and its followers.
 type history struct {
-	era     int // counts the histories that have ended
-	members step.NodeSet
-	monitor kraft.Monitor
-	move    kraft.Move // reused, as is cut
-	cut     kraft.Cut
+	era       int // counts the histories that have ended
+	members   step.NodeSet
+	monitor   kraft.Monitor
+	inherited kraft.Offset // the records below this offset were committed before it began
+	move      kraft.Move   // reused, as is cut
+	cut       kraft.Cut
 	// A history starts at most once in pause events, which grows while histories are short.
 	began, pause int64
 }
@@ -68,6 +71,9 @@ func (s *Engine) move(n int, a kraft.ActionID, next *kraft.Replica, sent []kraft
 		s.Queue.Stats.Checked++
 		h.cut = kraft.Cut{Quorum: s.Step.Ctx.Quorum(), Replicas: s.replicas(n, next)}
 		f.Bad = h.monitor.Step(&h.move, &h.cut)
+		if f.Bad.First&kraft.QuorumOverlap != 0 && !slices.ContainsFunc(h.cut.Replicas, h.breaksOverlap) {
+			f.Bad.First &^= kraft.QuorumOverlap
+		}
 	default:
 		f.Bad = h.move.Violated()
 	}
@@ -78,6 +84,19 @@ func (s *Engine) move(n int, a kraft.ActionID, next *kraft.Replica, sent []kraft
 		return new(f)
 	}
 	return nil
+}
+
+// breaksOverlap is the property QuorumOverlap for the voter sets that the history has not inherited. An earlier one may
+// come from a recovery, which replaces all voters at once and is no step of the protocol.
+func (h *history) breaksOverlap(r *kraft.Replica) bool {
+	for now, at := r.Log.VotersBelow(r.Log.End()); at >= h.inherited; {
+		was, before := r.Log.VotersBelow(at)
+		if now == 0 || was != 0 && !kraft.Overlap(was, now) {
+			return true
+		}
+		now, at = was, before
+	}
+	return false
 }
 
 // keepHistory counts an event of replica n, and starts a history if that replica leads outside one.
@@ -122,7 +141,7 @@ func (s *Engine) resume(leader int) {
 		}
 	}
 	h := &s.history
-	h.members, h.era, h.monitor = members, h.era+1, kraft.NewMonitor()
+	h.members, h.era, h.monitor, h.inherited = members, h.era+1, kraft.NewMonitor(), l.HighWatermark
 	h.monitor.Resume(s.replicas(leader, l))
 }
 

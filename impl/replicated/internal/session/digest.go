@@ -1,0 +1,30 @@
+package session
+
+import "github.com/cespare/xxhash/v2"
+
+// StateDigest implements node.Digester, for the sessions and the wrapped machine. There is no digest if that has none,
+// or is on disk, where it may be ahead of the applied records.
+func (m *Machine) StateDigest() (hash uint64, size int64) {
+	user, ok := m.user.(interface{ StateDigest() (uint64, int64) })
+	if !ok || m.disk != nil {
+		return 0, -1
+	}
+	m.guard.lock(inSnapshot)
+	defer m.guard.unlock()
+	hash, size = user.StateDigest()
+	if size < 0 {
+		return 0, -1
+	}
+	hash += uint64(m.evicted)
+	var b []byte
+	for e := m.byUse.Front(); e != nil; e = e.Next() {
+		s := e.Value.(*session)
+		b = appendNumbers(b[:0], uint64(s.id.Offset), s.id.Nonce, s.floor, uint64(s.lastUsed))
+		hash, size = hash+xxhash.Sum64(b), size+int64(len(b))
+		for seq, result := range s.results {
+			b = append(appendNumbers(b[:0], uint64(s.id.Offset), seq), result...)
+			hash, size = hash+xxhash.Sum64(b), size+int64(len(b))
+		}
+	}
+	return hash, size
+}
