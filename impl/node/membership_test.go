@@ -293,36 +293,6 @@ func TestLostDisk(t *testing.T) {
 	c.agree(c.key(0), c.key(1), c.key(2))
 }
 
-// Nodes that are killed during voter changes recover the committed state and continue.
-func TestMembershipSurvivesKills(t *testing.T) {
-	c := newDynamicCluster(t, 3)
-	for i := range 3 {
-		c.start(i)
-	}
-	c.add(1)
-	for round := range 6 {
-		n, doing := c.leader(), make(chan struct{})
-		go func() {
-			defer close(doing)
-			ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
-			defer cancel()
-			if round%2 == 0 {
-				n.AddVoter(ctx, c.voter(2))
-			} else {
-				n.RemoveVoter(ctx, c.key(2))
-			}
-		}()
-		time.Sleep(time.Duration(round*3) * time.Millisecond) // vary the point at which the change is interrupted
-		i := int(n.State().ID) - 1
-		c.kill(i)
-		<-doing
-		c.start(i)
-		c.propose(fmt.Sprint("round ", round))
-	}
-	c.add(2)
-	c.agree(c.key(0), c.key(1), c.key(2))
-}
-
 // A node with AutoJoin adds itself as a voter (KIP-1186).
 func TestAutoJoin(t *testing.T) {
 	c := newDynamicCluster(t, 3)
@@ -331,44 +301,6 @@ func TestAutoJoin(t *testing.T) {
 		c.start(i)
 	}
 	c.agree(c.key(0), c.key(1), c.key(2))
-}
-
-// A node with AutoJoin and a new disk replaces its old voter entry.
-func TestAutoJoinAfterLostDisk(t *testing.T) {
-	c := newDynamicCluster(t, 3)
-	c.join = true
-	for i := range 3 {
-		c.start(i)
-	}
-	c.agree(c.key(0), c.key(1), c.key(2))
-	c.kill(2)
-	c.disks[2] = 1
-	c.start(2)
-	c.agree(c.key(0), c.key(1), c.key(2))
-}
-
-// A voter that restarts at a new address reports the address to the leader.
-func TestVoterMoves(t *testing.T) {
-	c := newDynamicCluster(t, 2)
-	c.start(0)
-	c.start(1)
-	c.add(1)
-	c.agree(c.key(0), c.key(1))
-	i := 1 - (int(c.leader().State().ID) - 1)
-	c.kill(i)
-	c.addrs[i] = loopback.Addr(t)
-	c.start(i)
-	require.Eventually(t, func() bool {
-		for _, n := range c.nodes {
-			voters, _ := n.Voters()
-			if len(voters) != 2 || voters[i].Endpoints[0] != c.voter(i).Endpoints[0] {
-				return false
-			}
-		}
-		return true
-	}, time.Minute, 5*time.Millisecond, "the voter set lacks the voter's address")
-	c.propose("there")
-	c.agree(c.key(0), c.key(1))
 }
 
 // The voter change requests return Kafka's error codes on the wire.

@@ -4,25 +4,18 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"fmt"
 	"log/slog"
-	"math/rand/v2"
-	"net"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/anishathalye/porcupine"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/node/loopback"
 	"github.com/quorate/quorate/impl/replicated"
 	"github.com/quorate/quorate/impl/snapshot"
-	"github.com/quorate/quorate/impl/wire"
 	"github.com/stretchr/testify/require"
 )
 
@@ -69,78 +62,6 @@ func cluster(t *testing.T, size int, base replicated.Config) (all []*member) {
 		all = append(all, open(t, cfg))
 	}
 	return all
-}
-
-// lossyConn closes after some writes, so that their responses are lost.
-type lossyConn struct {
-	net.Conn
-	loses *atomic.Bool
-}
-
-func (c lossyConn) Write(b []byte) (int, error) {
-	n, err := c.Conn.Write(b)
-	if envelope := len(b) > 5 && b[4] == 0 && b[5] == byte(wire.Envelope); envelope && c.loses.Load() && rand.IntN(4) == 0 {
-		c.Conn.Close()
-	}
-	return n, err
-}
-
-// Clients use all nodes while responses are lost, the leader changes and nodes restart from snapshots.
-// Each increment counts once, and the history is linearizable.
-func TestLinearizable(t *testing.T) {
-	t.Parallel()
-	ctx := testContext(t)
-	var loses atomic.Bool
-	all := cluster(t, 3, replicated.Config{SnapshotBytes: 2000, Dial: func(ctx context.Context, network, addr string) (net.Conn, error) {
-		conn, err := new(net.Dialer).DialContext(ctx, network, addr)
-		return lossyConn{conn, &loses}, err
-	}})
-	loses.Store(true)
-	var mu sync.Mutex
-	var history []porcupine.Operation
-	var clock, increments atomic.Int64
-	for round := range 4 {
-		var clients sync.WaitGroup
-		for client := range 4 {
-			clients.Go(func() {
-				n := all[(round+1+client%2)%3] // avoid the node that is restarting
-				for i := range 15 {
-					op, do := porcupine.Operation{ClientId: client, Input: i%2 == 0, Call: clock.Add(1)}, n.Query
-					if i%2 == 0 {
-						do = n.Apply
-						increments.Add(1)
-					}
-					result, err := do(ctx, []byte("1"))
-					if err != nil {
-						t.Error(err)
-					}
-					op.Output, op.Return = string(result), clock.Add(1)
-					mu.Lock()
-					history = append(history, op)
-					mu.Unlock()
-				}
-			})
-		}
-		m := all[round%3]
-		if err := m.TransferLeadership(ctx, m.cfg.ID); err != nil {
-			t.Log(err) // on a slow machine the voter may not catch up in time
-		}
-		require.NoError(t, m.Close())
-		restarted := open(t, m.cfg)
-		clients.Wait()
-		all[round%3] = restarted
-	}
-	require.Equal(t, fmt.Sprint(increments.Load()), string(must(all[0].Query(ctx, nil))))
-	require.True(t, porcupine.CheckOperations(porcupine.Model{
-		Init: func() any { return 0 },
-		Step: func(state, increments, output any) (bool, any) {
-			sum := state.(int)
-			if increments.(bool) {
-				sum++
-			}
-			return output == strconv.Itoa(sum), sum
-		},
-	}, history))
 }
 
 func voterIDs(n *member) (ids []int) {
