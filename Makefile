@@ -7,6 +7,7 @@ SOAK     ?= 600
 CHAOS    ?= 60
 CHAOSSEED ?= 1
 SIMSEEDS ?= 1-2000
+PROGRAMSEEDS ?= 1-300
 SIMTIME  ?= 1h
 RELEASED ?= 2bf5c36
 SINCE    ?= HEAD
@@ -61,7 +62,7 @@ check: build ## Check models, bugs and recorded runs, and smoke-test the benchma
 	@echo 'check: models, bugs, refinement, recorded runs and their histories all pass.'
 	@echo 'check: not covered: larger models (make check-deep), the proof (make prove), fresh runs (make simulate trace), and docs/architecture.md, "What is not here".'
 
-check-deep: build ## Run check plus large models, an hour of simulation (SIMTIME), a soak test and fuzzing
+check-deep: build ## Run check plus large models, an hour of each simulation (SIMTIME), a soak test and fuzzing
 	bin/quorate check -deep -details
 	bin/quorate live -model live-kafkasql-a-lock -set unread=6
 	bin/quorate bugs
@@ -140,8 +141,9 @@ trace: build ## Record and validate simulated (SEEDS=1-20) and real runs
 	bin/quorate history check out/sim
 	bin/quorate history check out/real
 
-simulate: build ## Simulate clusters (SIMSEEDS=1-2000) and validate each run
+simulate: build ## Simulate the programs (PROGRAMSEEDS=1-300, EXACT=1) and the core (SIMSEEDS=1-2000), and validate each run
 	rm -rf out/simulated
+	bin/tracegen sim -check -programs all -seeds $(PROGRAMSEEDS) $(if $(EXACT),-exact -twice 25) -parallel $(PARALLEL) $(SIMFLAGS) -out out/simulated
 	bin/tracegen sim -check -seeds $(SIMSEEDS) -twice 50 -all-met -pairs -parallel $(PARALLEL) $(SIMFLAGS) -out out/simulated
 	bin/tracegen sim -check -members -seeds 1-300 -twice 50 -all-met -pairs -parallel $(PARALLEL) -out out/simulated
 	bin/tracegen sim -check -slow-links -seeds 1-100 -twice 50 -parallel $(PARALLEL) -out out/simulated

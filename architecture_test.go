@@ -8,6 +8,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"io"
 	"io/fs"
 	"os"
@@ -279,6 +280,63 @@ func TestDecisions(t *testing.T) {
 			}
 			return true
 		})
+	}
+}
+
+// reachesOS matches the names by which code could go around package host, and so around the simulation.
+var reachesOS = regexp.MustCompile(`^(` +
+	`os\.(Open|Create|Read|Write|Remove|Rename|Mkdir|Stat|Lstat|Truncate|Link|Symlink|Ch|DirFS|CopyFS|Hostname|Exit|Std).*|` +
+	`os\.(Environ|Getenv|LookupEnv)|filepath\.(Abs|Glob|Walk.*|EvalSymlinks)|signal\..*|exec\..*|` +
+	`net\.(Listen|Listen[A-Z].*|Dial.*|Lookup.*|Resolve.*|DefaultResolver)|tls\.(Listen|Dial.*)|` +
+	`http\.(ListenAndServe.*|Get|Post.*|Head|Client|Default.*)|fs\.(OS|ReadText|Create)|lock\.(Dir|InUse)|host\.OS)$`)
+
+// notShipped lists the folders of impl that are the seam itself, or no part of a node.
+var notShipped = []string{
+	"impl/fs/...", "impl/lock", "impl/registry/...", "impl/configdef/generate", "impl/internal/porttest", "impl/node/loopback",
+}
+
+const noNode = "a released function for tools, which has no node and so no host"
+
+// outsideSeam lists the packages and the uses that may reach the real operating system, each with its reason.
+var outsideSeam = map[string]string{
+	"impl/config": "LoadOn reads a node's file through the seam; secrets and the files of container images are only read, and not simulated",
+	"impl/ssl":    "key stores are only read; the simulation puts its keys into the configuration",
+
+	"impl/kraftd/collector.go os.Getenv":      "it tunes the real process",
+	"impl/kraftd/host.go host.OS":             noNode,
+	"impl/node/clientapi.go host.OS":          noNode,
+	"impl/node/moved.go host.OS":              noNode,
+	"impl/recovery/backup.go fs.OS":           noNode,
+	"impl/recovery/survey.go fs.OS":           noNode,
+	"impl/node/internal/dial/dial.go host.OS": "the default for tests; a node always passes its host's dialer",
+}
+
+// TestSeam checks that the shipped programs reach files, the network, names and signals only through a host.Host.
+func TestSeam(t *testing.T) {
+	used := map[string]bool{}
+	for _, f := range append(sources(t, "impl", parser.SkipObjectResolution), sources(t, "internal/client", parser.SkipObjectResolution)...) {
+		if covers(notShipped, f.pkg) {
+			continue
+		}
+		ast.Inspect(f.file, func(n ast.Node) bool {
+			selector, ok := n.(*ast.SelectorExpr)
+			if !ok || !reachesOS.MatchString(types.ExprString(selector)) {
+				return true
+			}
+			use := f.name + " " + types.ExprString(selector)
+			switch {
+			case outsideSeam[f.pkg] != "":
+				used[f.pkg] = true
+			case outsideSeam[use] != "":
+				used[use] = true
+			default:
+				t.Errorf("%s uses %s, which the simulation cannot replace: use the node's host.Host", f.at(n), types.ExprString(selector))
+			}
+			return true
+		})
+	}
+	for exception := range outsideSeam {
+		assert.True(t, used[exception], "the exception %q is not needed", exception)
 	}
 }
 

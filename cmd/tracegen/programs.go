@@ -23,6 +23,7 @@ import (
 	"github.com/quorate/quorate/cmd/internal/programs"
 	"github.com/quorate/quorate/impl/sim"
 	"github.com/quorate/quorate/internal/simcluster"
+	"github.com/quorate/quorate/internal/simcluster/controllers"
 )
 
 // programFlags lists the flags that apply to -programs. The others configure the simulator of the core.
@@ -160,6 +161,8 @@ func (p *programRuns) compare(job programs.Job) (*simcluster.Failure, error) {
 		return nil, err
 	}
 	_, second, err := p.runner.Repeat(job)
+	first, _, _ = bytes.Cut(first, []byte(controllers.ReadsMetrics))
+	second, _, _ = bytes.Cut(second, []byte(controllers.ReadsMetrics))
 	if err != nil || bytes.Equal(first, second) {
 		return nil, err
 	}

@@ -69,6 +69,9 @@ func (k *Program) Serve(n *simcluster.Node, p *simhost.Process) error {
 			return err
 		}
 	}
+	if !k.brokers[n] {
+		k.c.Go(func() { k.askForLeader(n, p) })
+	}
 	err := k.c.Call(0, func(context.Context) error { return start(p, k.c.Output(p)) })
 	switch {
 	case err == nil || p.Dead():
@@ -115,6 +118,10 @@ func (k *Program) Leader() int { return k.leader }
 // Dynamic implements [simcluster.Program].
 func (k *Program) Dynamic() bool { return k.dynamic }
 
+// ReadsMetrics is logged before the last check. The metrics describe the real process too, so from there on, the
+// timing of two runs can differ even in an exact build.
+const ReadsMetrics = "reading the metrics"
+
 // Finish implements [simcluster.Program].
 func (k *Program) Finish() {
 	for register := range registerCount {
@@ -126,6 +133,7 @@ func (k *Program) Finish() {
 		committed = q.HighWatermark
 		return err
 	})
+	k.c.Logf(ReadsMetrics)
 	for _, n := range k.c.Nodes {
 		k.c.Until(fmt.Sprintf("apply the log on node %d", n.ID), func() error { return k.checkApplied(n, committed) })
 	}
