@@ -124,13 +124,23 @@ func TestSnapshotMatchesImage(t *testing.T) {
 		require.Equal(t, want, encoded(loaded), "seed %d", seed)
 		for range 30 {
 			r := s.record()
+			before, state := digest(m), encoded(m)
+			require.Equal(t, before, digest(loaded), "seed %d", seed)
 			a, b := m.Replay(r, 2), loaded.Replay(r, 2)
 			require.Equal(t, a, b, "seed %d", seed)
+			if before == digest(m) {
+				require.Equal(t, state, encoded(m), "seed %d: the digest ignores %s", seed, records.Name(r))
+			}
 		}
 		require.Equal(t, encoded(m), encoded(loaded), "seed %d", seed)
 		require.Equal(t, want, encoded(cut), "seed %d: the copy", seed)
 	}
 	require.Greater(t, taken, 3*refused, "most records count")
+}
+
+func digest(m *Image) uint64 {
+	hash, _ := m.Digest()
+	return hash
 }
 
 // Lookups of missing entities return nothing, and a record that refers to a missing entity changes nothing.
