@@ -53,6 +53,8 @@ func (n *Node) describeStaticVoters() ([]core.Voter, error) {
 			ID: int32(v.ID), MaxVersion: wire.MaxKRaftVersion, Endpoints: []log.VoterEndpoint{endpoint(n.codec.ListenerName(), e.Host, e.Port)},
 		})
 		if v.ID == n.cfg.ID {
+			// The followers send their listeners afterwards, but a leader writes its own only when it is elected.
+			voters[i].Info = cmp.Or(n.coreCfg.Info, voters[i].Info)
 			continue
 		}
 		asking.Go(func() {

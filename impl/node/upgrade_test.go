@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -125,4 +126,15 @@ func TestTruncatedUpgrade(t *testing.T) {
 
 	c.until(func(n *Node) error { return n.UpgradeKRaftVersion(t.Context()) })
 	c.agree(c.key(0), c.key(1), c.key(2))
+}
+
+// A leader sends itself no UpdateRaftVoter, so the upgrade must write its own endpoints.
+func TestUpgradeWritesTheLeadersEndpoints(t *testing.T) {
+	c := newStaticCluster(t, 1, 1)
+	c.tune = func(cfg *Config) { cfg.Advertised = strings.Replace(cfg.Listen, "127.0.0.1", "localhost", 1) }
+	n := c.start(0)
+	c.until(func(n *Node) error { return n.UpgradeKRaftVersion(t.Context()) })
+	c.agree(c.key(0))
+	voters, _ := n.Voters()
+	require.Equal(t, "localhost", voters[0].Endpoints[0].Host)
 }
