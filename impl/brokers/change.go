@@ -59,7 +59,12 @@ func (d *draft) change(p *records.PartitionRecord, n records.PartitionRecord, c 
 		}
 	}
 	if len(n.Isr) == 0 && !elr {
-		n.Isr = p.Isr // keep the last in-sync replicas
+		// Keep the last in-sync replicas. If a cancelled reassignment has removed them all, the first replica takes
+		// their place (PartitionReassignmentRevert).
+		n.Isr = p.Isr
+		if !subset(p.Isr, n.Replicas) {
+			n.Isr = []int32{n.Replicas[0]}
+		}
 	}
 	switch {
 	case elected && n.Leader != nobody:

@@ -139,11 +139,11 @@ func (d *draft) partition(topic records.UUID, number int32) *records.PartitionRe
 	if d.visited == nil {
 		d.visited = image.PartitionSet{}
 	}
-	if id := (image.PartitionID{Topic: topic, Number: number}); d.visited.Has(id) || d.changed.Replicas != nil { // the replica count caps a topic's min.insync.replicas
+	id := image.PartitionID{Topic: topic, Number: number}
+	if d.visited.Has(id) || d.changed.Replicas != nil { // the replica count caps a topic's min.insync.replicas
 		d.image()
-	} else {
-		d.visited.Add(id)
 	}
+	d.visited.Add(id)
 	p := d.m.Partition(topic, number)
 	if p == nil {
 		return nil

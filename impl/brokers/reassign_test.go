@@ -71,3 +71,32 @@ func TestReassignBack(t *testing.T) {
 		r.is(0, 1, []int32{1, 2}, nil)
 	}
 }
+
+// Cancelling while only a new replica is in sync, and no old one can lead, leaves an ISR of replicas.
+func TestCancelWithoutLeader(t *testing.T) {
+	r := newFixture(t)
+	r.start(1, 2, 3, 4)
+	r.topic([]int32{1, 2})
+	r.commit(&records.ConfigRecord{ResourceType: 2, ResourceName: "orders", Name: "unclean.leader.election.enable", Value: new("true")})
+	assert.Zero(t, r.goes(3, 4))
+	r.advanceTime(3)
+	r.is(0, 3, []int32{3}, nil)
+	assert.Zero(t, r.goes())
+	r.is(0, nobody, []int32{1}, nil)
+}
+
+// A request that ends one partition's reassignment, and then names another twice, changes that one only once.
+func TestPartitionTwiceAfterReassignment(t *testing.T) {
+	r := newFixture(t)
+	r.start(1, 2, 3)
+	r.topic([]int32{1, 2}, []int32{1, 2})
+	assert.Zero(t, r.goes(1, 3))
+	ends := isrRequest{PartitionEpoch: r.partition(0).PartitionEpoch, NewISR: []int32{1, 2, 3}}
+	shrinks := isrRequest{Partition: 1, NewISR: []int32{1}}
+	all, resp := AlterPartition(r.m, &kmsg.AlterPartitionRequest{
+		Version: 2, BrokerID: 1, BrokerEpoch: r.m.Brokers[1].BrokerEpoch,
+		Topics: []kmsg.AlterPartitionRequestTopic{{TopicID: orders, Partitions: []isrRequest{ends, shrinks, shrinks}}},
+	}, r.at())
+	assert.Len(t, all, 2)
+	assert.Equal(t, kerr.InvalidUpdateVersion.Code, resp.Topics[0].Partitions[2].ErrorCode)
+}
