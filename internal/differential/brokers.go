@@ -142,6 +142,11 @@ func (g *generator) heartbeat() {
 		if q.Version >= 1 {
 			q.OfflineLogDirs = some(g, func() [16]byte { return g.directory(id, oneOf[byte](g, 1, 2, 3)) })
 		}
+		if g.collected != nil {
+			// A real broker halts when its last directory fails (LogManager.handleLogDirFailure). No record could
+			// show that failure, so in a log that is to be checked, the first directory survives.
+			q.OfflineLogDirs = slices.DeleteFunc(q.OfflineLogDirs, func(d [16]byte) bool { return d == g.directory(id, 1) })
+		}
 	case 7:
 		if q.Version >= 2 {
 			q.CordonedLogDirs = [][16]byte{g.directory(id, 1), g.directory(id, 2)}[:g.IntN(3)]

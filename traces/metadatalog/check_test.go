@@ -366,3 +366,27 @@ func TestBrokerEpochAfterControlRecord(t *testing.T) {
 		assert.Len(t, checked(t, m).Violations, violations, "epoch %d", epoch)
 	}
 }
+
+// Reverting a reassignment whose only in-sync replica is new puts the first replica into the ISR.
+func TestUncleanCancellation(t *testing.T) {
+	m := three()
+	adding := change(noChange)
+	adding.Replicas, adding.AddingReplicas = []int32{1, 2, 3}, []int32{2, 3}
+	shrunk, cancelled := change(1, 1), change(-1, 1)
+	shrunk.Replicas = []int32{1}
+	cancelled.Replicas, cancelled.AddingReplicas = []int32{1}, []int32{}
+	m.op(shrunk).op(adding).op(change(noChange, 1, 2)).op(change(2, 2), fence(1, 0, 1)).op(cancelled)
+	require.True(t, checked(t, m).Accepted())
+}
+
+// The last leader is elected only while eligible leader replicas are enabled.
+func TestLastLeaderWithoutELR(t *testing.T) {
+	for level := range int16(2) {
+		const feature = "eligible.leader.replicas.version"
+		offline := change(-1)
+		offline.Isr, offline.LastKnownElr = []int32{}, []int32{1}
+		m := three().op(change(noChange, 1)).op(&records.FeatureLevelRecord{Name: feature, FeatureLevel: 1})
+		m.op(offline, fence(1, 0, 1)).op(&records.FeatureLevelRecord{Name: feature, FeatureLevel: level}).op(fence(1, 0, -1))
+		require.Equal(t, level == 0, checked(t, m).Accepted())
+	}
+}

@@ -265,3 +265,5 @@ func (j *validator) minISROf(t *topic) (all []int) {
 	j.limits = all
 	return all
 }
+
+func (c *cluster) hasELR() bool { return c.features["eligible.leader.replicas.version"] > 0 }

@@ -44,12 +44,14 @@ func (j *validator) explain(p *partition, old *leadership.Partition, r *records.
 	_, joining := p.on.joining()
 	limits := j.minISROf(p.topic)
 	base := old.Same()
-	base.Active, base.HasELR = active, j.features["eligible.leader.replicas.version"] > 0
+	base.Active, base.HasELR = active, j.hasELR()
 	if v := j.features["metadata.version"]; v != 0 && v < version36 {
 		base.ShrinkElects = true
 	}
 	var first reason
 	try := func(c cause, b int8, target leadership.Target) bool {
+		// A cancelled reassignment may have removed the last leader. If it is elected anyway, ReplicasOnly reports it.
+		target.Active &= is.Replicas | leadership.Of(is.Leader)
 		for i, rules := range j.rules {
 			if i > 0 && target.Adding|target.Removing|(old.Replicas|old.ELR)&^target.Replicas == 0 {
 				break // the results differ only in the replica set
@@ -146,6 +148,12 @@ func (j *validator) explain(p *partition, old *leadership.Partition, r *records.
 		to = base
 		to.ISR, to.Replicas, to.Adding, to.Removing = old.ISR&^old.Adding, is.Replicas, 0, 0
 		for _, to.Election = range []leadership.Election{leadership.Online, leadership.Unclean} {
+			if try(cancelled, leadership.None, to) {
+				return first
+			}
+		}
+		if to.ISR == 0 && old.Adding|old.Removing != 0 { // the first replica counts as in sync (PartitionReassignmentRevert)
+			to.ISR = leadership.Of(is.Replicas.First())
 			if try(cancelled, leadership.None, to) {
 				return first
 			}

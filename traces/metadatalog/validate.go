@@ -495,7 +495,11 @@ func (j *validator) state(p *partition) {
 func (j *validator) settle() {
 	for p, at := range j.unled {
 		unfenced, active := p.on.states()
-		if f := p.Judge(unfenced, active) & leadership.NoLeader; f != 0 || p.wrong&leadership.NoLeader != 0 {
+		now := p.Partition
+		if !j.hasELR() { // elections ignore what remains from the time when the feature was enabled
+			now.ELR, now.Last = 0, leadership.None
+		}
+		if f := now.Judge(unfenced, active&p.Replicas) & leadership.NoLeader; f != 0 || p.wrong&leadership.NoLeader != 0 {
 			last := j.now
 			j.now = at
 			j.faults(p, f, ^leadership.NoLeader)
