@@ -23,10 +23,11 @@ var scanners = sync.Pool{New: func() any { return new(scanner) }}
 
 // recent holds the objects that most lines repeat.
 type recent struct {
-	node  ndjson.Recent[Node]
-	conn  ndjson.Recent[Conn]
-	state ndjson.Recent[State]
-	entry *Entry // receives the fields that only a recording has
+	node    ndjson.Recent[Node]
+	conn    ndjson.Recent[Conn]
+	state   ndjson.Recent[State]
+	request ndjson.Recent[*Request]
+	entry   *Entry // receives the fields that only a recording has
 }
 
 func decode(s *scanner, line []byte, e *Event) error {
@@ -59,8 +60,20 @@ var eventFields = ndjson.Object[Event]{
 	ndjson.Must("step", func(s *scanner, e *Event) { e.Step = s.Natural() }),
 	ndjson.May("action", func(s *scanner, e *Event) { e.Action = s.Name() }),
 	ndjson.May("args", func(s *scanner, e *Event) { argsFields.Read(s, &e.Args) }),
-	ndjson.May("recv", func(s *scanner, e *Event) { e.Recv = readNew(s, messageFields) }),
-	ndjson.May("send", func(s *scanner, e *Event) { ndjson.Each(s, &e.Send, readMessage) }),
+	ndjson.May("recv", func(s *scanner, e *Event) {
+		if entry := s.Cache.(*recent).entry; entry != nil {
+			e.Recv = &entry.room.recv
+		} else {
+			e.Recv = new(Message)
+		}
+		messageFields.Read(s, e.Recv)
+	}),
+	ndjson.May("send", func(s *scanner, e *Event) {
+		if entry := s.Cache.(*recent).entry; entry != nil {
+			e.Send = entry.room.send[:0]
+		}
+		ndjson.Each(s, &e.Send, readMessage)
+	}),
 	ndjson.May("state", func(s *scanner, e *Event) { s.Cache.(*recent).state.Read(s, &e.State, readState) }),
 	ndjson.May("log", func(s *scanner, e *Event) {
 		e.Log = &LogChange{Truncated: -1, NoDigest: true}

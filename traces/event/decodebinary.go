@@ -21,6 +21,7 @@ type binaryDecoder struct {
 	b     []byte
 	at    int
 	names *ndjson.Scanner // interns repeated texts; may be nil
+	room  *room           // empty memory for the parts of the event, or nil
 	err   error
 }
 
@@ -142,6 +143,14 @@ func (d *binaryDecoder) count(field string, min int, size int) int {
 	return int(n)
 }
 
+// place returns an empty value, in the decoder's room if it has one.
+func place[T any](d *binaryDecoder, in func(*room) *T) *T {
+	if d.room == nil {
+		return new(T)
+	}
+	return in(d.room)
+}
+
 func (d *binaryDecoder) event(e *Event) {
 	flags := d.flags("event", eventFlags)
 	e.Inc = int32(d.positive("inc", 1, math.MaxInt32))
@@ -152,12 +161,16 @@ func (d *binaryDecoder) event(e *Event) {
 		d.args(&e.Args)
 	}
 	if flags&hasRecv != 0 {
-		e.Recv = new(Message)
+		e.Recv = place(d, func(r *room) *Message { return &r.recv })
 		d.message("recv", e.Recv)
 	}
 	if flags&hasSend != 0 {
 		n := d.count("send", 1, 9)
-		e.Send = make([]Message, n)
+		if n == 1 && d.room != nil {
+			e.Send = d.room.send[:]
+		} else {
+			e.Send = make([]Message, n)
+		}
 		for i := range e.Send {
 			d.message("send", &e.Send[i])
 		}
@@ -166,11 +179,12 @@ func (d *binaryDecoder) event(e *Event) {
 		d.state(&e.State)
 	}
 	if flags&hasLog != 0 {
-		e.Log = new(LogChange)
+		e.Log = place(d, func(r *room) *LogChange { return &r.log })
 		d.logChange(e.Log)
 	}
 	if flags&hasDurable != 0 {
-		e.Durable = &Durable{LogEnd: -1}
+		e.Durable = place(d, func(r *room) *Durable { return &r.durable })
+		e.Durable.LogEnd = -1
 		flags := d.flags("durable", durableFlags)
 		e.Durable.Election = flags&durableElection != 0
 		if flags&durableLogEnd != 0 {

@@ -21,7 +21,7 @@ type Entry struct {
 	Event *Event `json:"-"`
 	// Millis is the time of the event on the replica's own clock, which starts with its incarnation.
 	Millis int64 `json:"-"`
-	// Request describes the request that the event handles, if any.
+	// Request describes the request that the event handles, if any. Several entries may share it.
 	Request *Request `json:"-"`
 
 	Segment *Segment     `json:"segment,omitempty"`
@@ -31,6 +31,26 @@ type Entry struct {
 	// Cluster is the cluster id that the node has learned.
 	Cluster string `json:"cluster,omitempty"`
 	End     End    `json:"end,omitempty"`
+
+	room *room
+}
+
+// room is the memory that a reader reuses for an entry's event, and for the parts that most events have.
+type room struct {
+	event   Event
+	recv    Message
+	send    [1]Message
+	log     LogChange
+	durable Durable
+}
+
+// reset empties an entry for an event.
+func (e *Entry) reset() {
+	if e.room == nil {
+		e.room = new(room)
+	}
+	*e.room = room{}
+	*e = Entry{Event: &e.room.event, room: e.room}
 }
 
 // End says what has ended.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/quorate/quorate/traces/event/calls"
 	"github.com/quorate/quorate/traces/event/ndjson"
 )
 
@@ -65,19 +66,23 @@ func decodeNote(line []byte, e *Entry) error {
 	case n.Segment != nil:
 		n.Segment.Cut = n.Cut != nil && *n.Cut != 0
 	}
+	n.room = e.room
 	*e = n.Entry
 	return nil
 }
 
 // decodeEntry parses a line of JSON.
 func decodeEntry(s *scanner, line []byte, e *Entry) error {
+	if decodeCall(s, line, e) {
+		return nil
+	}
 	if bytes.HasPrefix(line, []byte(notePrefix)) {
 		return decodeNote(line, e)
 	}
 	if s.Cache == nil {
 		s.Cache = new(recent)
 	}
-	*e = Entry{Event: new(Event)}
+	e.reset()
 	s.Cache.(*recent).entry = e
 	s.Reset(line)
 	entryFields.Read(s, e.Event)
@@ -90,9 +95,42 @@ func decodeEntry(s *scanner, line []byte, e *Entry) error {
 	return err
 }
 
+// decodeCall is a faster decodeNote for a call as a node writes it.
+func decodeCall(s *scanner, line []byte, e *Entry) bool {
+	object, isCall := bytes.CutPrefix(line, []byte(notePrefix+`"call":`))
+	object, closed := bytes.CutSuffix(object, []byte("}"))
+	if !isCall || !closed {
+		return false
+	}
+	s.Reset(object)
+	defer s.Reset(nil)
+	*e = Entry{Call: readNew(s, callFields), room: e.room}
+	s.End()
+	return !s.Failed()
+}
+
+var callFields = ndjson.Object[calls.Event]{
+	ndjson.Must("v", func(s *scanner, c *calls.Event) { c.Version = int(s.Int32(0)) }),
+	ndjson.Must("action", func(s *scanner, c *calls.Event) { c.Action = calls.Action(s.Name()) }),
+	ndjson.May("base", func(s *scanner, c *calls.Event) { c.Base = s.Natural() }),
+	ndjson.May("end", func(s *scanner, c *calls.Event) { c.End = s.Natural() }),
+	ndjson.May("epoch", func(s *scanner, c *calls.Event) { c.Epoch = s.Int32(0) }),
+	ndjson.May("records", func(s *scanner, c *calls.Event) { ndjson.Each(s, &c.Records, readDigest) }),
+	ndjson.May("batch", func(s *scanner, c *calls.Event) { readDigest(s, &c.Batch) }),
+	ndjson.May("state", func(s *scanner, c *calls.Event) { readDigest(s, &c.State) }),
+}
+
+func readDigest(s *scanner, digest *uint64) { *digest = uint64(s.Natural()) }
+
 var entryFields = append(slices.Clone(eventFields),
 	ndjson.May("ms", func(s *scanner, _ *Event) { s.Cache.(*recent).entry.Millis = s.Natural() }),
-	ndjson.May("request", func(s *scanner, _ *Event) { s.Cache.(*recent).entry.Request = readNew(s, requestFields) }),
+	ndjson.May("request", func(s *scanner, _ *Event) {
+		r := s.Cache.(*recent)
+		r.request.Read(s, &r.entry.Request, func(s *scanner, q **Request) bool {
+			*q = readNew(s, requestFields)
+			return true
+		})
+	}),
 )
 
 var requestFields = ndjson.Object[Request]{

@@ -32,15 +32,15 @@ func (r *Reader) Content() (Content, *Segment) {
 // SegmentOffset returns the byte offset of the line that began the current segment of a recording.
 func (r *Reader) SegmentOffset() int64 { return r.entries.segment }
 
-// ReadEntry reads the next entry of a recording, or the next event of a trace. e.Event is valid until the next call.
+// ReadEntry reads the next entry of a recording, or the next event of a trace. It reuses the memory of e's event.
 // After io.EOF, a recording that has grown by whole lines can be read further.
 //
 // A single unreadable line at the end of a segment is a torn write, which is counted and skipped. If more follows,
 // ReadEntry returns [EndOfReadable] and continues at the next segment.
 func (r *Reader) ReadEntry(e *Entry) error {
 	if r.entries == nil {
-		*e = Entry{Event: &r.event}
-		return r.Read(&r.event)
+		e.reset()
+		return r.Read(e.Event)
 	}
 	if err := r.readEntry(e); err != nil {
 		return err
@@ -94,7 +94,7 @@ func (r *Reader) readEntry(e *Entry) error {
 			return nil
 		}
 	}
-	if err := s.packed.next(s.node, e, &r.event); err != nil {
+	if err := s.packed.next(s.node, e); err != nil {
 		return r.lines.Wrap(err)
 	}
 	return nil

@@ -22,44 +22,54 @@ import (
 // (5 bits) and to replace (3 bits), followed by the new bytes.
 const (
 	packedMark           = '='
-	callSlot             = 0 // all other slots hold events
-	slots                = 256
+	callSlot             = 0     // all other slots hold events
+	lineSlot             = slots // marks a line of JSON for the Packer
+	slots                = 255
 	maxKept, maxReplaced = 31, 7
 	packedLineBytes      = 32 << 10 // a line ends after the frame that exceeds this
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// Encoder encodes the entries of one segment, after its first line. It is not safe for concurrent use.
-type Encoder struct {
-	Packed bool
-
-	lines, frames, scratch []byte
-	previous               [slots][]byte
-}
-
-// Add encodes an entry.
-func (c *Encoder) Add(e *Entry) {
+// AppendUnpacked appends an entry for [Packer.Pack], as its slot, its length and its bytes. Packing many entries at
+// once takes much less time than packing each, because the previous ones are then in the processor's cache.
+func AppendUnpacked(dst []byte, e *Entry) []byte {
+	at := len(dst)
 	switch {
-	case c.Packed && e.Event != nil:
-		c.pack(slotOf(e.Event), putEventEntry(c.scratch[:0], e))
-	case c.Packed && e.Call != nil:
-		c.pack(callSlot, putCall(c.scratch[:0], e.Call))
+	case e.Event != nil:
+		dst = putEventEntry(append(dst, slotOf(e.Event), 0, 0, 0, 0), e)
+	case e.Call != nil:
+		dst = putCall(append(dst, callSlot, 0, 0, 0, 0), e.Call)
 	default:
-		c.endLine()
-		c.lines = AppendEntry(c.lines, e)
+		dst = AppendEntry(append(dst, lineSlot, 0, 0, 0, 0), e)
 	}
+	binary.LittleEndian.PutUint32(dst[at+1:], uint32(len(dst)-at-unpackedHead))
+	return dst
 }
 
-// Len returns about the number of bytes that Take would return.
-func (c *Encoder) Len() int { return len(c.lines) + len(c.frames) }
+const unpackedHead = 5
 
-// Take returns the lines since its last call. The encoder continues in the memory of spare, which may be nil.
-func (c *Encoder) Take(spare []byte) []byte {
+// Packer packs the entries of one segment, after its first line. The zero value is ready.
+type Packer struct {
+	lines, frames []byte
+	previous      [slots][]byte
+}
+
+// Pack converts results of [AppendUnpacked] to lines, which are valid until its next call.
+func (c *Packer) Pack(entries []byte) []byte {
+	c.lines = c.lines[:0]
+	for len(entries) > 0 {
+		slot, end := entries[0], unpackedHead+binary.LittleEndian.Uint32(entries[1:])
+		if slot == lineSlot {
+			c.endLine()
+			c.lines = append(c.lines, entries[unpackedHead:end]...)
+		} else {
+			c.pack(slot, entries[unpackedHead:end])
+		}
+		entries = entries[end:]
+	}
 	c.endLine()
-	lines := c.lines
-	c.lines = spare[:0]
-	return lines
+	return c.lines
 }
 
 // slotOf puts events with the same action, peer and parts into one slot. Any choice would be correct.
@@ -74,7 +84,7 @@ func slotOf(e *Event) byte {
 	return byte(1 + h%(slots-1))
 }
 
-func (c *Encoder) pack(slot byte, now []byte) {
+func (c *Packer) pack(slot byte, now []byte) {
 	old := c.previous[slot]
 	out := binary.AppendUvarint(append(c.frames, slot), uint64(len(now)))
 	shared := min(len(old), len(now))
@@ -94,7 +104,7 @@ func (c *Encoder) pack(slot byte, now []byte) {
 			out[edit]++
 		}
 	}
-	c.frames, c.previous[slot], c.scratch = out, now, old
+	c.frames, c.previous[slot] = out, append(old[:0], now...)
 	if len(out) > packedLineBytes {
 		c.endLine()
 	}
@@ -113,7 +123,7 @@ func commonPrefix(a, b []byte) (n int) {
 	return n
 }
 
-func (c *Encoder) endLine() {
+func (c *Packer) endLine() {
 	if len(c.frames) == 0 {
 		return
 	}
@@ -171,6 +181,9 @@ func (u *unpacker) begin(line []byte) (err error) {
 // frame applies the next frame to its slot.
 func (u *unpacker) frame() (slot byte, err error) {
 	slot = u.rest[0]
+	if slot >= slots {
+		return 0, errFrame
+	}
 	old := u.previous[slot]
 	size, n := binary.Uvarint(u.rest[1:])
 	if n <= 0 || size > uint64(len(old)+len(u.rest)) {
@@ -194,20 +207,20 @@ func (u *unpacker) frame() (slot byte, err error) {
 	return slot, nil
 }
 
-// next decodes the next entry of the current line. An event is stored in room.
-func (u *unpacker) next(node Node, e *Entry, room *Event) error {
+// next decodes the next entry of the current line.
+func (u *unpacker) next(node Node, e *Entry) error {
 	slot, err := u.frame()
 	if err != nil {
 		return err
 	}
 	d := binaryDecoder{b: u.previous[slot], names: &u.names}
 	if slot == callSlot {
-		*e = Entry{Call: d.call()}
+		*e = Entry{Call: d.call(), room: e.room}
 		return d.err
 	}
-	*room = Event{Node: node}
-	*e = Entry{Event: room, Millis: d.offset("ms")}
-	d.event(room)
+	e.reset()
+	d.room, e.Event.Node, e.Millis = e.room, node, d.offset("ms")
+	d.event(e.Event)
 	if rest, last := d.b[d.at:], &u.requests[slot]; len(rest) > 0 {
 		if string(rest) != last.encoded {
 			last.encoded = string(rest)

@@ -26,7 +26,6 @@ type Reader struct {
 
 	content Content
 	entries *entryState // nil unless the file is a recording
-	event   Event       // the event of the last entry
 }
 
 // Open reads the trace file at path.

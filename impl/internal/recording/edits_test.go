@@ -29,10 +29,7 @@ func (c *cluster) edited(t *testing.T, edit func([]event.Entry) []event.Entry) (
 		var e event.Entry
 		for err := r.ReadEntry(&e); err != io.EOF; err = r.ReadEntry(&e) {
 			require.NoError(t, err)
-			if e.Event != nil {
-				e.Event = new(*e.Event)
-			}
-			entries = append(entries, e)
+			entries, e = append(entries, e), event.Entry{}
 		}
 		var text []byte
 		for _, e := range edit(entries) {

@@ -28,7 +28,7 @@ const (
 	// MinLimit is the smallest limit on the size of a recording.
 	MinLimit = 64 << 10
 	// writeDelay is how long entries wait for further ones, to share a write. Elections and setup do not wait.
-	writeDelay = 20 * time.Millisecond
+	writeDelay = 50 * time.Millisecond
 	// retryDelay is the pause after a failed write.
 	retryDelay = time.Second
 	// patience bounds the wait for the disk when a recording starts or stops.
@@ -97,8 +97,8 @@ type session struct {
 
 // part is the unwritten part of a segment.
 type part struct {
-	header *event.Segment // nil once it is written
-	event.Encoder
+	header  *event.Segment // nil once it is written
+	entries []byte
 }
 
 // New returns a recorder that is not started.
@@ -283,7 +283,7 @@ func (r *Recorder) beginSegment() {
 		Node: r.cfg.Node, Process: s.process, Index: s.index, Lost: s.lost != nil,
 		Controller: r.controller, Snapshot: r.snapshot,
 	}
-	s.queue = append(s.queue, &part{header: header, Encoder: event.Encoder{Packed: s.packed}})
+	s.queue = append(s.queue, &part{header: header})
 	s.lost = nil
 }
 
@@ -294,15 +294,19 @@ func (r *Recorder) add(e *event.Entry) {
 		return
 	}
 	last := s.queue[len(s.queue)-1]
-	if last.Len() > maxQueued {
+	if len(last.entries) > maxQueued {
 		r.lose(s, errSlow)
 		return
 	}
-	last.Add(e)
+	if s.packed {
+		last.entries = event.AppendUnpacked(last.entries, e)
+	} else {
+		last.entries = event.AppendEntry(last.entries, e)
+	}
 	if e.Event != nil {
 		r.status.Events++
 	}
-	switch large := r.cfg.Limit > 0 && int64(last.Len()) > r.cfg.Limit/filesPerLimit; {
+	switch large := r.cfg.Limit > 0 && int64(len(last.entries)) > r.cfg.Limit/filesPerLimit; {
 	case large || urgent(e):
 		s.wake.Reset(0)
 	case !s.waiting:

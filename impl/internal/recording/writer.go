@@ -6,27 +6,29 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// piece is some lines of one segment, with its header if they are the first.
-type piece struct {
-	header *event.Segment
-	lines  []byte
-}
-
 // write writes the entries of a session until it has stopped.
 func (r *Recorder) write(s *session, f *files) {
 	defer close(s.done)
 	defer f.close()
 	var spare []byte
+	var packer event.Packer
 	warned := false
 	for range s.wake.C {
-		pieces, stopped := r.take(s, spare)
+		parts, stopped := r.take(s, spare)
 		spare = nil
 		var err error
-		for i := 0; i < len(pieces) && err == nil; i++ {
-			err = f.write(pieces[i].header, pieces[i].lines)
-			spare = pieces[i].lines
+		for i := 0; i < len(parts) && err == nil; i++ {
+			header, lines := parts[i].header, parts[i].entries
+			spare = lines[:0]
+			if header != nil {
+				packer = event.Packer{}
+			}
+			if s.packed {
+				lines = packer.Pack(lines)
+			}
+			err = f.write(header, lines)
 		}
-		lost := r.settle(s, len(pieces) > 0, f.full(), err)
+		lost := r.settle(s, len(parts) > 0, f.full(), err)
 		switch {
 		case lost != nil && !warned:
 			r.cfg.Log.Error("the recording has a gap: entries cannot be written", "file", f.path, "error", lost)
@@ -43,18 +45,18 @@ func (r *Recorder) write(s *session, f *files) {
 	}
 }
 
-// take removes the queued entries.
-func (r *Recorder) take(s *session, spare []byte) (pieces []piece, stopped bool) {
+// take removes the queued entries. The next ones use the memory of spare.
+func (r *Recorder) take(s *session, spare []byte) (parts []part, stopped bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, p := range s.queue {
-		if p.Len() > 0 {
-			pieces = append(pieces, piece{p.header, p.Take(spare)})
-			p.header, spare = nil, nil
+		if len(p.entries) > 0 {
+			parts = append(parts, *p)
+			*p, spare = part{entries: spare}, nil
 		}
 	}
 	s.queue, s.waiting = s.queue[max(0, len(s.queue)-1):], false
-	return pieces, s.stopped
+	return parts, s.stopped
 }
 
 // settle notes the result of a round of writes, and asks for a segment if one is needed. It returns why entries are

@@ -53,7 +53,9 @@ type Scanner struct {
 	err     *Error
 	scratch []byte
 	names   map[string]string
-	common  [256]string // names without escapes, by a hash
+	// recentNames is a faster cache of names.
+	recentNames [64]string
+	common      [256]string // names without escapes, by a hash
 }
 
 // Reset starts parsing a line, given without its newline.
@@ -436,7 +438,15 @@ const maxNames, maxNameLen = 256, 64
 
 // Keep returns text as an interned string.
 func (s *Scanner) Keep(text []byte) string {
+	if len(text) == 0 {
+		return ""
+	}
+	recent := &s.recentNames[(len(text)*7+int(text[len(text)-1]))%len(s.recentNames)]
+	if *recent == string(text) {
+		return *recent
+	}
 	if kept, ok := s.names[string(text)]; ok {
+		*recent = kept
 		return kept
 	}
 	name := string(text)

@@ -61,6 +61,9 @@ func IsName(name string) bool {
 
 // Scan looks for new files, and for new entries in the known ones.
 func (s *Files) Scan() error {
+	for _, n := range s.Nodes {
+		n.reader.wait()
+	}
 	// A file that is renamed during a round can be missed, and then shows in the next listing.
 	for listed := []string(nil); ; {
 		names, err := s.list()
@@ -159,7 +162,7 @@ func (s *Files) add(name string) (known bool, err error) {
 		if old := n.files[i]; f.plain && f.info.Size() >= old.limit {
 			unused, old.handle, old.info, *old.name = old.handle, handle, f.info, name
 		}
-	case i > 0 || n.reader == nil: // otherwise it precedes what was already read
+	case i > 0 || n.reader.file == nil: // otherwise it precedes what was already read
 		n.files, unused = slices.Insert(n.files, i, f), nil
 	}
 	return true, nil
@@ -229,7 +232,7 @@ func (s *Files) node(id int32) *Node {
 			return n
 		}
 	}
-	n := &Node{ID: id, all: s}
+	n := &Node{ID: id, all: s, reader: reader{current: new(batch), next: new(batch)}}
 	s.Nodes = append(s.Nodes, n)
 	return n
 }
@@ -264,8 +267,8 @@ func (f *file) firstReplica() *event.Replica {
 // Close closes all files.
 func (s *Files) Close() {
 	for _, n := range s.Nodes {
-		if n.reader != nil {
-			n.reader.Close()
+		if file := n.reader.wait(); file != nil {
+			file.Close()
 		}
 		for _, f := range n.files {
 			f.handle.Close()

@@ -49,8 +49,8 @@ type Node struct {
 	Unclosed int
 
 	all    *Files
-	files  []*file // the current file, and the later ones
-	reader *event.Reader
+	files  []*file   // the current file, and the later ones
+	reader reader    // of the current file, if that is open
 	names  []*string // of the files so far
 	torn   int       // lines in earlier files
 
@@ -66,24 +66,24 @@ func (n *Node) Next() error {
 	it := &n.Item
 	it.Node, it.Break, it.AfterClose = n.ID, false, false
 	for {
-		if n.reader == nil {
+		if n.reader.file == nil {
 			if err := n.open(); err != nil {
 				return err
 			}
 		}
-		err := n.reader.ReadEntry(&it.Entry)
+		err := n.reader.read(it)
 		if err == nil {
 			break
 		}
 		if err != io.EOF || len(n.files) == 1 {
 			return err
 		}
-		n.torn += n.reader.Torn()
-		n.reader.Close()
+		n.torn += n.reader.wait().Torn()
+		n.reader.wait().Close()
 		n.files[0].handle.Close()
-		n.reader, n.files = nil, n.files[1:]
+		n.reader.file, n.files = nil, n.files[1:]
 	}
-	it.File, it.Line = *n.files[0].name, n.reader.Line()
+	it.File = *n.files[0].name
 	n.index++
 	switch {
 	case it.Event != nil, it.Call != nil:
@@ -115,7 +115,7 @@ func (n *Node) open() (err error) {
 		n.Item.Break, n.segment = true, nil
 	}
 	n.names = append(n.names, f.name)
-	n.reader, err = event.NewReader(f, *f.name)
+	n.reader.file, err = event.NewReader(f, *f.name)
 	return err
 }
 
@@ -161,7 +161,7 @@ func (n *Node) Finish() {
 	// The node may have set the mark after the line was read.
 	var mark [1]byte
 	if f := n.files[0]; f.plain {
-		f.handle.ReadAt(mark[:], n.reader.SegmentOffset()+event.CutOffset) // without the byte, the line's value holds
+		f.handle.ReadAt(mark[:], n.reader.wait().SegmentOffset()+event.CutOffset) // without the byte, the line's value holds
 	}
 	if n.segment.Cut || mark[0] == '1' {
 		n.gap(whyLost)
@@ -199,10 +199,10 @@ func (n *Node) Where(position int64) (file string, line int64) {
 
 // Torn returns the number of torn lines so far.
 func (n *Node) Torn() int {
-	if n.reader == nil {
+	if n.reader.file == nil {
 		return n.torn
 	}
-	return n.torn + n.reader.Torn()
+	return n.torn + n.reader.wait().Torn()
 }
 
 // Read reads the next event, and skips other entries.
