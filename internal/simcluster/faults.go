@@ -53,13 +53,13 @@ func (c *Cluster) faults() []Action {
 		lasting("no-names", simhost.NoNames),
 		{Name: "reset", Do: func(_ Random, n *Node) { n.Computer.ResetConnections() }},
 		{Name: "one-way", Do: func(r Random, n *Node) { n.Computer.Cut(Pick(r, c.Nodes...).Computer, c.Outage(r)) }},
-		{Name: "isolate", Do: func(r Random, n *Node) { c.partition([]*Node{n}, c.Outage(r)) }},
-		{Name: "partition", Do: func(r Random, n *Node) { c.partition([]*Node{n, Pick(r, c.Nodes...)}, c.Outage(r)) }},
+		{Name: "isolate", Do: func(r Random, n *Node) { c.Partition([]*Node{n}, c.Outage(r)) }},
+		{Name: "partition", Do: func(r Random, n *Node) { c.Partition([]*Node{n, Pick(r, c.Nodes...)}, c.Outage(r)) }},
 	}
 }
 
-// partition separates some nodes from the others.
-func (c *Cluster) partition(side []*Node, d time.Duration) {
+// Partition separates some nodes from the others.
+func (c *Cluster) Partition(side []*Node, d time.Duration) {
 	for _, other := range c.Nodes {
 		if slices.Contains(side, other) {
 			continue

@@ -21,9 +21,9 @@ func (c *Cluster) steps() []Action {
 		{Name: "add-voter", Step: true, Allowed: both(hasRoom, dynamic), Do: func(Random, *Node) {
 			c.Await(c.Add(&Node{Voter: true}))
 		}},
-		{Name: "demote", Step: true, Allowed: removable, Do: func(_ Random, n *Node) { c.demote(n) }},
+		{Name: "demote", Step: true, Allowed: removable, Do: func(_ Random, n *Node) { c.Demote(n) }},
 		{Name: "remove", Step: true, Allowed: removable, Do: func(r Random, n *Node) {
-			c.demote(n)
+			c.Demote(n)
 			c.Retire(r, n)
 		}},
 		{Name: "replace", Step: true, Allowed: removable, Do: c.replace},
@@ -36,7 +36,8 @@ func (c *Cluster) steps() []Action {
 	}
 }
 
-func (c *Cluster) demote(n *Node) {
+// Demote removes a node from the voters. It keeps running as an observer.
+func (c *Cluster) Demote(n *Node) {
 	if n.Voter {
 		n.Voter = false
 		c.Until(fmt.Sprint("remove node ", n.ID), func() error { return c.program.Demote(n) })
@@ -47,7 +48,7 @@ func (c *Cluster) demote(n *Node) {
 // replace removes a node, and then adds an empty one with its id.
 func (c *Cluster) replace(r Random, n *Node) {
 	successor := &Node{ID: n.ID, Voter: n.Voter, Name: Pick(r, n.Name, "")}
-	c.demote(n)
+	c.Demote(n)
 	c.Retire(r, n)
 	c.Await(c.Add(successor))
 }

@@ -1,11 +1,11 @@
 package controllers
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"path"
+	"sync"
 	"syscall"
 	"time"
 
@@ -13,20 +13,25 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/impl/wire"
 	"github.com/quorate/quorate/internal/differential"
 	"github.com/quorate/quorate/internal/simcluster"
-	"github.com/quorate/quorate/internal/simhost"
 )
 
 // actions returns the steps that only kraftd has.
 func (k *Program) actions() []simcluster.Action {
 	static := func(*simcluster.Node) bool { return !k.dynamic }
 	votes := func(n *simcluster.Node) bool { return n.Voter }
+	needsOthers := func(n *simcluster.Node) bool { return n.Voter && len(k.c.VoterNodes()) > 1 }
+	firstCrowd := func(n *simcluster.Node) bool {
+		return n.ID == k.leader && k.plain() && k.c.Counts["action: crowd"] == 0
+	}
 	return []simcluster.Action{
 		{Name: "upgrade-quorum", Step: true, Allowed: static, Do: k.upgradeQuorum},
-		{Name: "upgrade-metadata", Step: true, Do: func(simcluster.Random, *simcluster.Node) {
-			k.c.Logf("the upgrade returns %v", k.upgrade(metadata.VersionFeature, int16(metadata.ClusterIDVersion)))
-		}},
+		{Name: "upgrade-metadata", Step: true, Do: k.upgradeMetadata},
+		{Name: "misconfigure", Step: true, Do: k.misconfigure},
+		{Name: "ask-isolated", Step: true, Allowed: needsOthers, Do: k.askIsolated},
+		{Name: "crowd", Step: true, Allowed: firstCrowd, Do: k.crowd},
 		{Name: "reload", Step: true, Allowed: (*simcluster.Node).Running, Do: func(_ simcluster.Random, n *simcluster.Node) {
 			n.Process.Signal(syscall.SIGHUP)
 		}},
@@ -42,10 +47,7 @@ func (k *Program) actions() []simcluster.Action {
 func (k *Program) upgrade(feature string, level int16) error {
 	k.quiet = true
 	defer func() { k.quiet = false }()
-	update := &kmsg.UpdateFeaturesRequest{
-		TimeoutMillis:  int32(k.c.Unit.Milliseconds()),
-		FeatureUpdates: []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: feature, MaxVersionLevel: level, UpgradeType: 1}},
-	}
+	update := k.raiseFeature(feature, level)
 	response, err := k.ask(update)
 	if errors.Is(err, kerr.InvalidUpdateVersion) {
 		for _, q := range differential.Departures() {
@@ -101,35 +103,31 @@ func (k *Program) ban(_ simcluster.Random, n *simcluster.Node) {
 	})
 }
 
-// mistake starts a copy of a voter in a way that docs/recovery.md forbids, outside the cluster. It must refuse.
-func (k *Program) mistake(r simcluster.Random, n *simcluster.Node) {
+// crowdSize is the number of connections of a hundred brokers.
+const crowdSize = 300
+
+// crowd connects many clients at once. The node must then serve all of them.
+func (k *Program) crowd(_ simcluster.Random, n *simcluster.Node) {
 	c := k.c
-	c.Await(n)
-	c.Stop(n)
-	spare := c.World.NewComputer("spare.test")
-	spare.Inject(simhost.NoNames, time.Hour) // so that it disturbs no node if it does start
-	disk, p := spare.Disk(), c.Start(spare)
-	defer p.Kill()
-	c.Must(simhost.Copy(disk, "/", n.Computer.Disk(), "/"))
-	flags := []string{"--format=never", "--override=quorate.trace.file=/spare.events"}
-	var what string
-	switch choice := r.IntN(4); {
-	case choice == 0:
-		what = "without its vote"
-		c.Must(disk.Remove(path.Join(simcluster.DataDir, metadata.LogDir, "quorum-state")))
-	case choice == 1:
-		what, flags = "with an empty metadata.log.dir", append(flags, "--override=metadata.log.dir=/empty")
-	case choice == 2 && !k.dynamic:
-		voters := fmt.Sprintf("%d@%s,21@a.test:1,22@b.test:1", n.ID, n.Addr())
-		what, flags = "with other static voters", append(flags, "--override=controller.quorum.voters="+voters)
-	default:
-		what, flags = "with another node's directory", append(flags, fmt.Sprint("--override=node.id=", n.ID+1))
-	}
-	time.AfterFunc(c.Unit, p.Kill)
-	err := c.Call(0, func(context.Context) error { return start(p, io.Discard, flags...) })
-	if err == nil || p.Dead() {
-		c.Failf("lost", "a voter has started %s", what)
-	}
-	c.Logf("a voter %s: %v", what, err)
-	c.Counts["checked: refused mistake"]++
+	c.Until("serve many clients", func() error {
+		if err := c.Probe(n); err != nil {
+			return err
+		}
+		return c.Call(2*requestUnits, func(ctx context.Context) error { // its end closes the connections
+			errs := make([]error, crowdSize)
+			var clients sync.WaitGroup
+			for i := range errs {
+				clients.Go(func() {
+					conn, err := k.dialer.DialContext(ctx, n.Addr())
+					if err == nil {
+						time.Sleep(c.Unit / 4)
+						_, err = conn.Ask(wire.DescribeQuorumRequest())
+					}
+					errs[i] = err
+				})
+			}
+			clients.Wait()
+			return cmp.Or(errs...)
+		})
+	})
 }

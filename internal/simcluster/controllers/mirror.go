@@ -3,6 +3,7 @@ package controllers
 import (
 	"bytes"
 	"context"
+	"errors"
 	"log/slog"
 	"slices"
 
@@ -108,7 +109,12 @@ func replay(m *image.Image, value []byte, offset int64) error {
 func (m *mirror) Apply(b node.Batch) error {
 	m.c.Locked(func() {
 		for _, r := range b.Records {
-			if err := replay(m.image, r.Value, r.Offset); err != nil {
+			harmless := !hasTooManyThreads(m.image) && len(m.image.Brokers) > 0
+			err := replay(m.image, r.Value, r.Offset)
+			if harmless && hasTooManyThreads(m.image) {
+				err = errors.New("it sets too many threads")
+			}
+			if err != nil {
 				m.c.Failf("diverged", "a broker cannot replay offset %d: %v", r.Offset, err)
 			}
 			m.latest = node.Record{Offset: r.Offset, Value: bytes.Clone(r.Value)}

@@ -102,6 +102,11 @@ func (k *Program) Probe(n *simcluster.Node) error {
 	if n.Voter && before.addrs[n.ID] != n.Addr() {
 		return fmt.Errorf("it is at %s, but the voters have %q", n.Addr(), before.addrs[n.ID])
 	}
+	if !n.Voter {
+		if _, err := k.get(n, kraftd.VoterPath); err == nil {
+			return errors.New("it reports that it votes")
+		}
+	}
 	return nil
 }
 

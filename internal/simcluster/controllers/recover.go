@@ -43,6 +43,10 @@ func (k *Program) backUp(_ simcluster.Random, n *simcluster.Node) {
 func (k *Program) recover(r simcluster.Random, survivor *simcluster.Node) {
 	c, old := k.c, k.c.VoterNodes()
 	options := recovery.Options{Voters: []node.Voter{{ID: core.ReplicaID(survivor.ID), Addr: survivor.Addr()}}, AcceptLoss: true}
+	stays := map[*simcluster.Node]bool{}
+	for _, n := range c.Nodes {
+		stays[n] = !n.Voter && c.Probe(n) == nil
+	}
 	survivor.Held = true
 	survivor.Computer.PowerOff(0)
 	if p := k.mirror.process; p != nil {
@@ -52,8 +56,14 @@ func (k *Program) recover(r simcluster.Random, survivor *simcluster.Node) {
 		if n == survivor {
 			continue
 		}
-		c.Retire(r, n)
-		if n.Voter {
+		// An observer keeps its log and follows the recovered one, which includes what it knows to be committed.
+		if stays[n] {
+			n.Held = true
+			n.Computer.PowerOff(0)
+		} else {
+			c.Retire(r, n)
+		}
+		if n.Voter || stays[n] {
 			dir := fmt.Sprintf("/era%d-node%d", c.Era, n.ID)
 			c.Must(simhost.Copy(survivor.Computer.Disk(), dir, n.Computer.Disk(), simcluster.DataDir))
 			options.From = append(options.From, dir)
@@ -69,7 +79,9 @@ func (k *Program) recover(r simcluster.Random, survivor *simcluster.Node) {
 		})
 	})
 	c.Counts["checked: recovery"]++
-	survivor.Held = false
+	for _, n := range c.Nodes {
+		n.Held = false
+	}
 	for _, n := range old {
 		if n != survivor && k.dynamic {
 			c.Add(&simcluster.Node{ID: n.ID, Name: n.Name, Voter: true})

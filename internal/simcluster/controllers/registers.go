@@ -67,11 +67,15 @@ func (k *Program) write(client, register int) error {
 	return err
 }
 
+func describeRegister(register int) kmsg.Request {
+	return &kmsg.DescribeConfigsRequest{Resources: []kmsg.DescribeConfigsRequestResource{{
+		ResourceType: kmsg.ConfigResourceTypeClientMetrics, ResourceName: registerName(register), ConfigNames: []string{registerKey},
+	}}}
+}
+
 func (k *Program) read(client, register int) error {
 	called := k.c.Now()
-	response, err := k.ask(&kmsg.DescribeConfigsRequest{Resources: []kmsg.DescribeConfigsRequestResource{{
-		ResourceType: kmsg.ConfigResourceTypeClientMetrics, ResourceName: registerName(register), ConfigNames: []string{registerKey},
-	}}})
+	response, err := k.ask(describeRegister(register))
 	if err != nil {
 		return err
 	}

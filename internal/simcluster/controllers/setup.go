@@ -36,12 +36,12 @@ const (
 
 // setup is how the operator configures the cluster.
 type setup struct {
-	creation          creation
-	dynamic, autoJoin bool
-	release           string
-	twoListeners      bool
-	initialVoters     string         // for -initial-controllers
-	settings          map[string]any // of all nodes
+	creation               creation
+	dynamic, autoJoin      bool
+	release                string
+	twoListeners, unstable bool
+	initialVoters          string         // for -initial-controllers
+	settings               map[string]any // of all nodes
 }
 
 func (k *Program) drawSetup() {
@@ -49,6 +49,7 @@ func (k *Program) drawSetup() {
 	k.creation, k.autoJoin, k.twoListeners = simcluster.Pick(r, byFormat, byStandalone, byBootstrap), r.OneIn(2), r.OneIn(4)
 	k.dynamic = k.creation == byStandalone || r.OneIn(2)
 	k.release = simcluster.Pick(r, "3.9", "4.1", "4.4", metadata.ClusterIDVersion.String())
+	k.unstable = !r.OneIn(3) || k.release == metadata.ClusterIDVersion.String()
 	logBytes, unit := simcluster.Pick(r, 2<<10, 8<<10, 1<<20), k.c.Unit.Milliseconds()
 	k.settings = map[string]any{
 		"log.dirs":                           simcluster.Pick(r, simcluster.DataDir, simcluster.DataDir+",/more"),
@@ -64,7 +65,7 @@ func (k *Program) drawSetup() {
 		"unclean.leader.election.enable":                  r.OneIn(4),
 		"delegation.token.secret.key":                     differential.TokenSecret,
 		"delegation.token.expiry.check.interval.ms":       10_000,
-		"unstable.feature.versions.enable":                true,
+		"unstable.feature.versions.enable":                k.unstable,
 		"quorate.bootstrap.checkpoint.delete":             r.OneIn(2),
 		"quorate.trace.calls":                             r.OneIn(3),
 		"quorate.trace.max.bytes":                         simcluster.Pick(r, 1<<20, 64<<20), // the first rotates, but deletes nothing in a minute

@@ -2,7 +2,10 @@ package embedded
 
 import (
 	"context"
+	"errors"
+	"slices"
 
+	"github.com/quorate/quorate/impl/replicated"
 	"github.com/quorate/quorate/internal/simcluster"
 )
 
@@ -13,6 +16,8 @@ const burstSize = 6
 func (e *Program) actions() []simcluster.Action {
 	c := e.c
 	isOpen := func(n *simcluster.Node) bool { return e.open(n) != nil }
+	mayFlood := func(n *simcluster.Node) bool { return e.Flood > 0 && c.Counts["action: flood"] == 0 }
+	oneOfThree := func(n *simcluster.Node) bool { return n.Voter && len(c.VoterNodes()) == 3 }
 	ofMachine := func(name string, do func(simcluster.Random, *machine)) simcluster.Action {
 		return simcluster.Action{Name: name, Step: true, Allowed: isOpen, Do: func(r simcluster.Random, n *simcluster.Node) {
 			do(r, e.replicas[n].machine)
@@ -42,9 +47,63 @@ func (e *Program) actions() []simcluster.Action {
 			_, err := r.Lags(ctx)
 			return err
 		}),
+		{Name: "flood", Step: true, Allowed: mayFlood, Do: e.flood},
+		{Name: "remove-too-early", Step: true, Allowed: oneOfThree, Do: e.removeTooEarly},
 		{Name: "back-up", Step: true, Allowed: isOpen, Do: e.backUp},
 		{Name: "restore-backup", Step: true, Do: e.restoreBackup},
 		{Name: "restore-survivor", Step: true, Do: e.restoreSurvivor},
 		{Name: "mistake", Step: true, Allowed: isOpen, Do: e.mistake},
 	}
+}
+
+// flood slows all machines down, lets a node notice that, and submits far more than they can execute in time. The node
+// must turn some of it away, since a command in the log is executed even if its caller has given up.
+func (e *Program) flood(r simcluster.Random, n *simcluster.Node) {
+	c, extra := e.c, &client{Program: e, id: e.Clients, random: r}
+	submit := func() error {
+		op := Op{Query: true}
+		for op.Query {
+			e.invoke(func() { op = e.Next(r.Rand) })
+		}
+		return extra.applyWithoutRetry(n, e.ledger.begin(extra.id, op), true)
+	}
+	e.allSlow = true
+	defer func() { e.allSlow = false }()
+	measured := e.open(n)
+	if submit() != nil || c.Probe(n) != nil || e.open(n) != measured {
+		return
+	}
+	pending, refused := e.Flood, 0
+	for range e.Flood {
+		c.Go(func() {
+			if err := submit(); err != nil && !errors.Is(err, replicated.ErrUnknown) {
+				refused++
+			}
+			pending--
+		})
+	}
+	for pending > 0 {
+		c.Sleep(c.Unit / 10)
+	}
+	if refused == 0 && e.open(n) == measured {
+		c.Failf("stuck", "node %d has proposed all of %d commands to a machine that cannot keep up", n.ID, e.Flood)
+	}
+}
+
+// removeTooEarly removes one of three voters while another is down. That must have no effect until the other is back.
+func (e *Program) removeTooEarly(_ simcluster.Random, n *simcluster.Node) {
+	c := e.c
+	others := slices.DeleteFunc(c.VoterNodes(), func(other *simcluster.Node) bool { return other == n })
+	down, up := others[0], others[1]
+	down.Held = true
+	down.Computer.ResetConnections() // so that no delayed fetch makes it look alive
+	down.Computer.PowerOff(0)
+	c.Await(n)
+	c.Await(up)
+	if e.Demote(n) == nil {
+		c.Failf("lost", "the removal of node %d has succeeded without a majority", n.ID)
+	}
+	c.Await(up)
+	down.Held = false
+	c.Demote(n)
 }

@@ -50,16 +50,22 @@ func (c *client) operate() bool {
 	case c.id%2 == 0 && c.id < c.Clients:
 		c.applyWithRetries(o, input)
 	default:
-		submit := c.random.OneIn(2)
-		err := c.attempt(n, o, func(ctx context.Context, r *replica) ([]byte, error) {
-			if submit {
-				return r.Submit(ctx, input).Result()
-			}
-			return r.Apply(ctx, input)
-		})
-		o.refused = err != nil && !errors.Is(err, replicated.ErrUnknown)
+		c.applyWithoutRetry(n, o, c.random.OneIn(2)) // the ledger has the outcome
 	}
 	return o.position >= 0
+}
+
+// applyWithoutRetry makes one call of Apply or Submit.
+func (c *client) applyWithoutRetry(n *simcluster.Node, o *operation, submit bool) error {
+	input := withNumber(int64(o.id), o.Input)
+	err := c.attempt(n, o, func(ctx context.Context, r *replica) ([]byte, error) {
+		if submit {
+			return r.Submit(ctx, input).Result()
+		}
+		return r.Apply(ctx, input)
+	})
+	o.refused = err != nil && !errors.Is(err, replicated.ErrUnknown)
+	return err
 }
 
 func (c *client) attempt(n *simcluster.Node, o *operation, apply func(context.Context, *replica) ([]byte, error)) error {

@@ -91,10 +91,10 @@ func (m *machine) user(f func() error) error {
 func (m *machine) spend(d time.Duration) {
 	m.e.c.Locked(func() {
 		now := m.e.c.Now()
-		if now < m.slowUntil {
-			d += m.e.c.Unit / 5
-		}
 		d = max(m.e.random.UpTo(d), m.stalledUntil-now)
+		if now < m.slowUntil || m.e.allSlow {
+			d += m.e.c.Unit / 10
+		}
 	})
 	time.Sleep(d)
 }
@@ -114,7 +114,9 @@ func (m *machine) applyAt(index int64, numbered []byte) ([]byte, error) {
 
 // applyAll executes commands in one call of the workload's machine, and checks the results.
 func (m *machine) applyAll(indexes []int64, numbered [][]byte) (results [][]byte, err error) {
-	m.spend(0)
+	for range numbered {
+		m.spend(0)
+	}
 	e, db, indexes := m.e, m.db, slices.Clone(indexes)
 	ids, commands := make([]int64, len(numbered)), make([][]byte, len(numbered))
 	for i := range numbered {

@@ -42,6 +42,9 @@ type Workload struct {
 	// Clients is the number of clients, and Pause the longest time between two operations of one.
 	Clients int
 	Pause   time.Duration
+	// Flood is the number of commands that an operator may submit at once. It suits only a model for which porcupine
+	// orders that many quickly.
+	Flood int
 	// Invoke, if not nil, makes each call of the above.
 	Invoke func(call func())
 }
@@ -57,6 +60,7 @@ type Program struct {
 	random   simcluster.Random
 	replicas map[*simcluster.Node]*replica // the latest of each node
 	ledger   ledger
+	allSlow  bool // every machine is slow
 	states   states
 	backup   *source // the latest of this era
 	busy     int     // clients that have not finished

@@ -1,0 +1,51 @@
+package controllers
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/quorate/quorate/impl/image"
+	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/internal/simcluster"
+)
+
+func (k *Program) raiseFeature(feature string, level int16) *kmsg.UpdateFeaturesRequest {
+	return &kmsg.UpdateFeaturesRequest{
+		TimeoutMillis:  int32(k.c.Unit.Milliseconds()),
+		FeatureUpdates: []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: feature, MaxVersionLevel: level, UpgradeType: 1}},
+	}
+}
+
+// askIsolated cuts a voter off from the other nodes, and sends it a request that writes nothing. It may believe that it
+// leads, but cannot prove that, so it must not answer from its state.
+func (k *Program) askIsolated(r simcluster.Random, n *simcluster.Node) {
+	validate := k.raiseFeature("group.version", 0)
+	validate.ValidateOnly, validate.FeatureUpdates[0].UpgradeType = true, 2
+	q := simcluster.Pick[kmsg.Request](r, validate, new(kmsg.ListPartitionReassignmentsRequest), describeRegister(0))
+	k.c.Await(n) // so that it knows of the other voters
+	k.c.Partition([]*simcluster.Node{n}, requestUnits*k.c.Unit)
+	if _, err := k.send(n.Addr(), q); err == nil {
+		k.c.Failf("rejected", "node %d has answered %s, although it could reach no other voter", n.ID, kmsg.NameForKey(q.Key()))
+	}
+}
+
+// misconfigure requests a setting that every broker would fail to apply. A cluster without brokers may store it.
+func (k *Program) misconfigure(simcluster.Random, *simcluster.Node) {
+	k.ask(setConfig(kmsg.ConfigResourceTypeBroker, "", threadsKey, tooManyThreads)) // the mirror checks the outcome
+}
+
+// A broker at most doubles its threads in one step.
+const threadsKey, tooManyThreads = "num.io.threads", "1234"
+
+func hasTooManyThreads(m *image.Image) bool {
+	value, _ := m.Config(int8(kmsg.ConfigResourceTypeBroker), "", threadsKey)
+	return value == tooManyThreads
+}
+
+// upgradeMetadata raises metadata.version to a level that is not ready for production, which needs a setting.
+func (k *Program) upgradeMetadata(simcluster.Random, *simcluster.Node) {
+	err := k.upgrade(metadata.VersionFeature, int16(metadata.ClusterIDVersion))
+	k.c.Logf("the upgrade returns %v", err)
+	if err == nil && !k.unstable {
+		k.c.Failf("rejected", "the controllers have accepted an unstable metadata.version")
+	}
+}
