@@ -19,8 +19,13 @@ var runtimeEdits = []struct{ file, old, new string }{
 	{"runtime/rand.go", "c := &mp.chacha8\n", "c := &mp.chacha8\n\tif getg().bubble != nil { c = &simulated }\n"},
 	{"runtime/select.go", "cheaprandn(", "randn("},
 	{"runtime/time.go", "t.rand = cheaprand()", "t.rand = rand32()"},
-	// A context keeps its children in a map of interfaces, whose order would depend on their addresses.
-	{"runtime/alg.go", "tab := a.tab\n\tif tab == nil {", "tab := a.tab\n\tif tab == nil || tab.Type.IsDirectIface() {"},
+	// A context cancels its children in the order of their creation, instead of one that depends on their addresses.
+	{"context/context.go", "import (\n", "import (\n\t\"maps\"\n\t\"slices\"\n"},
+	{"context/context.go", "children map[canceler]struct{}", "created int\n\tchildren map[canceler]int"},
+	{"context/context.go", "make(map[canceler]struct{})", "make(map[canceler]int)"},
+	{"context/context.go", "p.children[child] = struct{}{}", "p.created++; p.children[child] = p.created"},
+	{"context/context.go", "for child := range c.children {",
+		"for _, child := range slices.SortedFunc(maps.Keys(c.children), func(a, b canceler) int { return c.children[a] - c.children[b] }) {"},
 	// A goroutine runs until it blocks, and the runtime's own goroutines do not shift the order of the others.
 	{"runtime/proc.go", "func retake(now int64) uint32 {", "func retake(now int64) uint32 {\n\tif bubbleGen.Load() > 0 { return 0 }"},
 	{"runtime/proc.go", "pp.schedtick%61 == 0", "bubbleGen.Load() == 0 && pp.schedtick%61 == 0"},

@@ -97,9 +97,10 @@ func (v voterCopy) startOnBackup() error {
 		return err
 	}
 	v.cfg.Dir = "/copy"
-	if _, err := recovery.Apply(v.cfg, recovery.Options{}); err == nil {
-		return nil
+	if err := fs.WriteFile(v.disk, path.Join(v.cfg.Dir, metadata.LogDir, "quorum-state"), []byte("damaged")); err != nil {
+		return err
 	}
+	recovery.Apply(v.cfg, recovery.Options{}) // whatever it does, the result must still count as a backup
 	return v.start("log.dirs=/copy")
 }
 
