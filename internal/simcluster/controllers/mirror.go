@@ -109,7 +109,7 @@ func replay(m *image.Image, value []byte, offset int64) error {
 func (m *mirror) Apply(b node.Batch) error {
 	m.c.Locked(func() {
 		for _, r := range b.Records {
-			harmless := !hasTooManyThreads(m.image) && len(m.image.Brokers) > 0
+			harmless := !hasTooManyThreads(m.image) && m.image.Releases() != 0
 			err := replay(m.image, r.Value, r.Offset)
 			if harmless && hasTooManyThreads(m.image) {
 				err = errors.New("it sets too many threads")
