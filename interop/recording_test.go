@@ -113,20 +113,28 @@ func TestRecording(t *testing.T) {
 		fmt.Sprint("quorate.trace.max.bytes=", *recordingLimit))
 	r.pause, r.limit = *recordingFor/recordedPauses, waitTimeout
 	healthy, watching := startTraceCheck(t, "-follow", r.traces), startTraceCheck(t, "-follow", r.traces)
+	archive := t.TempDir()
+	defer keepRecording(t, archive)
+	archived := make(chan int64, 1)
+	go func() {
+		largest := int64(0)
+		for ; healthy.Running(); time.Sleep(time.Second) {
+			largest = max(largest, r.archive(archive))
+		}
+		archived <- largest
+	}()
 	began := time.Now()
 	r.begin()
 	startBrokers(t, recordedCluster, r.brokers, r.nodes)
 	l := newLoad(t, r.brokers, "1")
 	l.ctx = t.Context() // the run outlasts the usual limit
-	archive, largest := t.TempDir(), int64(0)
-	defer keepRecording(t, archive)
 	require.NoError(t, r.operate(func() {
 		l.write("the brokers are in sync", l.inSync(len(r.brokers)))
-		largest = max(largest, r.archive(archive))
 		require.True(t, healthy.Running(), healthy.Output())
 	}))
 	require.NoError(t, healthy.Process.Signal(os.Interrupt))
 	require.NoError(t, healthy.Wait())
+	largest := <-archived
 	usage := healthy.ProcessState.SysUsage().(*syscall.Rusage)
 	t.Logf("%v, %d kills, at most %d bytes for a node; -follow used %d KiB and %v of CPU:\n%s", time.Since(began), r.kills,
 		largest, usage.Maxrss, healthy.ProcessState.UserTime()+healthy.ProcessState.SystemTime(), healthy.Output())
