@@ -4,7 +4,6 @@ package interop
 
 import (
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -22,7 +21,6 @@ func TestReleaseUpgradeOfStaticQuorum(t *testing.T) {
 	controllers, broker := all[:3], all[3]
 	const id = "interop-upgrade-00000A"
 	run := t.TempDir()
-	require.NoError(t, os.WriteFile(filepath.Join(run, "run.json"), []byte(`{"voters":[1,2,3],"preVote":true}`), 0o644))
 	var addrs []string
 	for _, m := range controllers {
 		m.voters, addrs = votersOf(controllers), append(addrs, m.addr)

@@ -23,5 +23,8 @@
 // engine cannot handle every run. If a recording begins late, or the remaining behaviour violates a property, the
 // global engine tries all hidden steps.
 //
+// What Quorate's own nodes record is a [Stream]. It needs no search, but may have gaps and never end, so a third engine
+// validates it with the same steps and properties (internal/stream).
+//
 // The package does not depend on the recorded implementation.
 package traces

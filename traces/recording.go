@@ -115,6 +115,36 @@ func (s Stream) run(ctx context.Context, engine *stream.Engine) *stream.Failure 
 	}
 }
 
+// AsTraces returns the description with which the replicas' events are plain traces, for [Shrink] and [Degrade]. It
+// returns an error if the stream is accepted and those traces are not.
+func (s Stream) AsTraces(inputs []Input) (*Run, error) {
+	run := new(Run)
+	s.Observe = func(it *Item) bool {
+		if r := it.Replica; r != nil && run.Voters == nil {
+			run.Voters, run.PreVote.All = r.Voters, r.PreVote
+		}
+		if e := it.Event; e != nil && run.Voters == nil {
+			for _, v := range e.State.Voters {
+				run.Voters, run.KRaftVersion = append(run.Voters, v.ID), 1
+			}
+		}
+		return true
+	}
+	res, err := s.Validate(context.Background(), Options{})
+	if err != nil {
+		return nil, err
+	}
+	run.Observers = slices.DeleteFunc(res.Stats.Nodes, func(id int32) bool { return slices.Contains(run.Voters, id) })
+	plain, err := validateEvents(inputs, Options{Run: run})
+	if err == nil && plain.Verdict != Accepted && res.Verdict != Rejected {
+		err = errors.New("events are missing, as after a kill")
+	}
+	if err != nil {
+		return nil, fmt.Errorf("the recording cannot be used as plain traces: %w", err)
+	}
+	return run, nil
+}
+
 // StreamStats describes how much of a [Stream] was checked.
 type StreamStats struct {
 	// Gaps lists the first gaps of each node.

@@ -428,7 +428,7 @@ func (v *validator) causes(n int) (list []order.Past) {
 		a := open[0]
 		open = open[1:]
 		d := &v.queue.Nodes[a.n]
-		if a.index < 0 || a.index < d.Taken-order.RingSize || seen[a] {
+		if a.index < max(0, d.Taken-order.RingSize) || a.index >= d.Taken || seen[a] {
 			continue
 		}
 		seen[a] = true

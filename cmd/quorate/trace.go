@@ -332,6 +332,11 @@ func checkTraces(cmd *cobra.Command, list []traces.Recording, check judging, opt
 // oneRecording returns the run in a directory, which must hold exactly one. command is used in errors.
 func oneRecording(command, dir string) (rec traces.Recording, err error) {
 	list, err := traces.Recordings(dir)
+	if len(list) == 1 {
+		if s, ok := traces.StreamOf(list[0].Inputs); ok {
+			list[0].Run, err = s.AsTraces(list[0].Inputs)
+		}
+	}
 	if err == nil && (len(list) != 1 || list[0].Run == nil) {
 		err = fmt.Errorf("trace %s: %s holds %d runs: name a directory with a single run and its run.json", command, dir, len(list))
 	}
