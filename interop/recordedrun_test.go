@@ -174,6 +174,13 @@ func (r *recordedRun) steps() []func(leader *member) error {
 		r.startEmpty(m)
 		return errors.Join(r.add(m), killFollower(leader))
 	}
+	// A follower sleeps until it needs a snapshot, while the leader has several changes in flight.
+	freeze := func(leader *member) error {
+		p := r.follower(leader).process.Process
+		err := p.Signal(syscall.SIGSTOP)
+		burst(leader, 12*time.Second)
+		return errors.Join(err, p.Signal(syscall.SIGCONT))
+	}
 	shrink := func(leader *member) error { return r.remove(leader, leader.directory(r.t)) }
 	misdirect := func(*member) error {
 		r.format(r.stranger, "another-cluster-000000", "-no-initial-controllers")
@@ -193,13 +200,13 @@ func (r *recordedRun) steps() []func(leader *member) error {
 		return errors.Join(r.remove(m, old.Directory.String()), r.add(m))
 	}
 	return []func(*member) error{
-		killFollower, killLeader, outage, misdirect, grow, restart, grow, killLeader, killFollower,
+		killFollower, killLeader, outage, freeze, misdirect, grow, restart, grow, killLeader, killFollower,
 		replaceDisk, outage, killLeader, shrink, killFollower, shrink, killLeader, restart,
 	}
 }
 
 // recordedPauses is the number of pauses in a run.
-const recordedPauses = 24
+const recordedPauses = 25
 
 // begin starts three voters, and a client that writes until the test ends.
 func (r *recordedRun) begin() {
@@ -255,6 +262,18 @@ func (r *recordedRun) write() {
 	}
 }
 
+// burst changes a setting from four clients at once, again and again.
+func burst(leader *member, duration time.Duration) {
+	for end := time.Now().Add(duration); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
+		var clients sync.WaitGroup
+		for range 4 {
+			change := setConfigs(kmsg.ConfigResourceTypeBroker, "", time.Now().UnixNano(), "log.retention.bytes")
+			clients.Go(func() { askWithin(time.Second, leader.addr, change) })
+		}
+		clients.Wait()
+	}
+}
+
 // scriptedBroker is the id of the broker that the client registers, if there are no real ones.
 const scriptedBroker = 100
 
@@ -277,13 +296,18 @@ func (r *recordedRun) change(i int) kmsg.Request {
 	case i%round == 12:
 		return &kmsg.DeleteTopicsRequest{Version: 5, TimeoutMillis: 1000, TopicNames: []string{topic(3)}}
 	}
-	value := fmt.Sprint(1_000_000 + i)
-	return &kmsg.IncrementalAlterConfigsRequest{Version: 1, Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
-		ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic(1),
-		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
-			{Name: "retention.ms", Value: &value}, {Name: "segment.ms", Value: &value},
-		},
-	}}}
+	return setConfigs(kmsg.ConfigResourceTypeTopic, topic(1), 1_000_000+int64(i), "retention.ms", "segment.ms")
+}
+
+func setConfigs(kind kmsg.ConfigResourceType, name string, value int64, keys ...string) kmsg.Request {
+	resource := kmsg.IncrementalAlterConfigsRequestResource{ResourceType: kind, ResourceName: name}
+	for _, key := range keys {
+		config := kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: key, Value: new(fmt.Sprint(value))}
+		resource.Configs = append(resource.Configs, config)
+	}
+	return &kmsg.IncrementalAlterConfigsRequest{
+		Version: 1, Resources: []kmsg.IncrementalAlterConfigsRequestResource{resource},
+	}
 }
 
 func anyFeatureLevel() (list []kmsg.BrokerRegistrationRequestFeature) {

@@ -195,6 +195,7 @@ func (a *applier) apply() error {
 				err = a.call(func() error { return a.machine.Apply(batch) })
 			}
 			if err != nil {
+				a.recordApplied(batch, true) // it may differ from what the other machines got
 				return fmt.Errorf("apply the batch at offset %d: %w", b.Base, err)
 			}
 			applied = batch

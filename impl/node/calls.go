@@ -23,9 +23,9 @@ func (n *Node) recordCall(e calls.Event) {
 // recordCluster records that the node has learned its cluster id.
 func (n *Node) recordCluster(id string) { n.recorder.Record(&event.Entry{Cluster: id}) }
 
-// recordApplied records a batch that the machine has applied. A control batch has no records. ahead is set if the
-// machine has applied later batches with it.
-func (a *applier) recordApplied(b Batch, ahead bool) {
+// recordApplied records a batch that the machine was given. A control batch has no records. elsewhere is set if the
+// machine is not at the end of the batch: it has failed, or applied later batches too.
+func (a *applier) recordApplied(b Batch, elsewhere bool) {
 	if !a.n.recorder.On() {
 		return
 	}
@@ -38,7 +38,7 @@ func (a *applier) recordApplied(b Batch, ahead bool) {
 		e.Batch = calls.Shorten(h)
 		e.Records = digests(a.n, b.Records, func(r Record) []byte { return r.Value })
 	}
-	if !ahead && a.digestDue(b.Timestamp) {
+	if !elsewhere && a.digestDue(b.Timestamp) {
 		e.State = a.stateDigest()
 	}
 	a.n.recorder.Call(e)

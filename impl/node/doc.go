@@ -11,7 +11,7 @@
 // With TLS, a client is identified by its certificate ([TLS], [Caller]) and authorized by super.users. Each
 // client's resource use is limited, and some connections are reserved for voters.
 //
-// A storage or trace error stops the node (see [Node.Done]) and is not retried. A failed assertion in the core also
+// A storage error stops the node (see [Node.Done]) and is not retried. A failed assertion in the core also
 // stops the node, with an error that lists the core's last inputs.
 //
 // The replicated state is a [Machine]. Outside the loop, one goroutine applies committed records, another writes

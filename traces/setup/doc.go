@@ -1,7 +1,7 @@
 // Package setup validates the recorded events of bootstrap (KIP-1170) and cluster-id discovery (KIP-1262) against
 // the specification, as package traces does for elections, commits and snapshots.
 //
-// Start at [Validate], [Result] and [Rejection]. The data flows as follows:
+// Start at [Stream] for a recording, or [Validate] for the separate files of earlier releases. The data flows as follows:
 //
 //	concerns-1.ndjson ─► Controller and Node of spec/composed ─► compare: files, image, written records
 //	      │                    ▲          ▲

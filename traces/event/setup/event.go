@@ -2,8 +2,8 @@
 // one event for each action of spec/bootstrap and spec/clusterid, with the same name. Package event does the same
 // for elections, commits and snapshots.
 //
-// Start at [Event]. Each node has one file, concerns-N.ndjson, beside its trace. Its processes append to it in
-// turn, starting with format. Events are observations: files as found, disk operations that succeeded, and records
+// Start at [Event]. The events are entries of a node's recording, starting with format; earlier releases wrote them to
+// concerns-N.ndjson. Events are observations: files as found, disk operations that succeeded, and records
 // as proposed or applied. The event of a disk operation is written after it, and every other event before its
 // consequences.
 //
