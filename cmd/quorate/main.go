@@ -24,7 +24,7 @@ func main() { program.Main() }
 
 // program has the generic checker commands and the Kafka-specific ones.
 var program = &command.Program{
-	Name: "quorate", Short: "Model-check KRaft, Apache Kafka's Raft; test Kafka's own code, and diagnose its quorums",
+	Name: "quorate", Short: "Model-check Apache Kafka's Raft protocol, test its code, and diagnose broken clusters",
 	Example: `  quorate models
   quorate check -model figure8
   quorate check -mutate KAFKA-12619 -format html -o bug.html

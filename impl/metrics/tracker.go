@@ -62,7 +62,7 @@ type appended struct {
 func NewTracker(self core.ReplicaKey, voters []node.Voter) *Tracker {
 	t := &Tracker{self: self, began: time.Now(), static: len(voters) > 0, voters: len(voters), now: time.Now, requests: newRequestMetrics()}
 	t.waited = eventTimes("EventQueueTimeMs", "Milliseconds that a controller operation waited in the queue.")
-	t.took = eventTimes("EventQueueProcessingTimeMs", "Milliseconds from the start of a controller operation until it was committed and applied.")
+	t.took = eventTimes("EventQueueProcessingTimeMs", "Milliseconds to make a decision, without its commit.")
 	for _, v := range voters {
 		t.voter = t.voter || v.ID == self.ID
 	}
