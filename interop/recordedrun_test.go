@@ -262,12 +262,12 @@ func (r *recordedRun) write() {
 	}
 }
 
-// burst changes a setting from four clients at once, again and again.
+// burst changes four settings at once, again and again.
 func burst(leader *member, duration time.Duration) {
 	for end := time.Now().Add(duration); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 		var clients sync.WaitGroup
-		for range 4 {
-			change := setConfigs(kmsg.ConfigResourceTypeBroker, "", time.Now().UnixNano(), "log.retention.bytes")
+		for _, key := range []string{"log.retention.bytes", "log.retention.ms", "log.roll.ms", "log.flush.interval.ms"} {
+			change := setConfigs(kmsg.ConfigResourceTypeBroker, "", time.Now().UnixMilli(), key)
 			clients.Go(func() { askWithin(time.Second, leader.addr, change) })
 		}
 		clients.Wait()

@@ -91,6 +91,23 @@ func InUse(dir string) bool {
 	return syscall.FcntlFlock(f.Fd(), syscall.F_GETLK, &whole) == nil && whole.Type != syscall.F_UNLCK
 }
 
+// File locks a file that is open for writing. It fails only if the file is locked already: a file system without locks
+// grants every one. Call unlock before closing the file.
+func File(f fs.File) (unlock func(), err error) {
+	set := func(lock syscall.Flock_t) error {
+		if real, ok := f.(interface{ Fd() uintptr }); ok {
+			return syscall.FcntlFlock(real.Fd(), setLock(), &lock)
+		}
+		return nil
+	}
+	err = set(syscall.Flock_t{Type: syscall.F_WRLCK})
+	if errors.Is(err, syscall.EAGAIN) || errors.Is(err, syscall.EACCES) {
+		return nil, errLocked
+	}
+	// Closing is not enough while a child process that is starting shares the descriptor.
+	return func() { set(syscall.Flock_t{Type: syscall.F_UNLCK}) }, nil
+}
+
 // isHeld reports whether a file is in held, whose mutex the caller holds.
 func isHeld(name string) bool {
 	found, err := os.Stat(name)

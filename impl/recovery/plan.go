@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/recording"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
@@ -207,9 +208,8 @@ func (p *planner) decide() (err error) {
 		p.Steps = []string{"This node is already recovered."}
 	}
 	if err == nil && p.Action != None && p.node.Trace != "" {
-		if f, missing := fs.OpenRead(p.node.Host.OrOS().FS, p.node.Trace); missing == nil {
-			f.Close()
-			err = fmt.Errorf("%s: a trace cannot continue across a recovery: move it away", p.node.Trace)
+		if file := recording.Remaining(p.node.Host.OrOS().FS, p.node.Trace); file != "" {
+			err = fmt.Errorf("%s: a trace cannot continue across a recovery: move it away, with all its files", file)
 		}
 	}
 	return err

@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/lock"
 	"github.com/quorate/quorate/traces/event"
 )
 
@@ -28,6 +29,7 @@ type files struct {
 	limit int64
 
 	file             fs.File // nil if it is not open
+	unlock           func()  // nil if it is not locked
 	size             int64
 	number, previous int64 // of the current file and the one before it
 	segment          int64 // the offset of the current segment's line
@@ -51,6 +53,19 @@ func probe(fsys fs.FS, path string, mustBeNew bool) error {
 	defer f.close()
 	_, _, err := f.identify()
 	return err
+}
+
+// Remaining returns a file of the recording at path, or "" if it has none.
+func Remaining(fsys fs.FS, path string) string {
+	if fs.Exists(fsys, path) {
+		return path
+	}
+	f := files{fsys: fsys, path: path}
+	f.findRotated() // a directory that cannot be read cannot be continued either
+	if len(f.rotated) == 0 {
+		return ""
+	}
+	return event.RotatedName(path, f.rotated[0].number)
 }
 
 // identify opens or creates the current file.
@@ -84,6 +99,9 @@ func (f *files) open(node int32) error {
 	}
 	content, first, err := f.identify()
 	if err != nil {
+		return err
+	}
+	if err := f.lock(); err != nil {
 		return err
 	}
 	f.previous, f.segment = 0, 0
@@ -143,8 +161,18 @@ func (f *files) rotate() error {
 	}
 	f.number, f.previous, f.size, f.segment = fileNumber(f.number), f.number, 0, 0
 	file, err := f.fsys.Create(f.path)
-	if err == nil {
-		f.file = file
+	if err != nil {
+		return err
+	}
+	f.file = file
+	return f.lock()
+}
+
+// lock keeps other processes from writing the current file. A start that is refused holds no other lock.
+func (f *files) lock() (err error) {
+	f.unlock, err = lock.File(f.file)
+	if err != nil {
+		f.close()
 	}
 	return err
 }
@@ -242,6 +270,10 @@ func (f *files) markCut() {
 }
 
 func (f *files) close() {
+	if f.unlock != nil {
+		f.unlock()
+		f.unlock = nil
+	}
 	if f.file != nil {
 		f.file.Close() // a reader sees if the last entries are missing
 		f.file = nil

@@ -1,0 +1,33 @@
+package recording
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/traces/event"
+)
+
+func TestOneWriter(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "node-1.events")
+	first, second := files{fsys: fs.OS{}, path: path}, files{fsys: fs.OS{}, path: path}
+	require.NoError(t, first.open(1))
+	require.ErrorContains(t, second.open(1), "another process")
+	require.NoError(t, first.rotate())
+	require.ErrorContains(t, second.open(1), "another process")
+	first.close()
+	require.NoError(t, second.open(1))
+	second.close()
+}
+
+func TestRemaining(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "node-1.events")
+	require.Empty(t, Remaining(fs.OS{}, path))
+	for _, name := range []string{event.RotatedName(path, 7), path} {
+		require.NoError(t, os.WriteFile(name, nil, 0o600))
+		require.Equal(t, name, Remaining(fs.OS{}, path))
+	}
+}
