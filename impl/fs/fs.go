@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"path"
 	"slices"
+	"syscall"
 )
 
 // Every implementation wraps these errors. Test for them with errors.Is.
@@ -175,15 +176,15 @@ func RemoveAll(fsys FS, name string) error {
 	if err == nil || errors.Is(err, ErrNotExist) {
 		return nil
 	}
-	if !errors.Is(err, ErrExist) { // which includes ENOTEMPTY, so a symbolic link is never followed
+	// Any other error of the operating system than "not empty" may concern a symbolic link, which must not be followed.
+	if errors.As(err, new(syscall.Errno)) && !errors.Is(err, ErrExist) {
 		return err
 	}
-	children, err := fsys.List(name)
+	children, _ := fsys.List(name) // if that fails, so does the last step
 	for _, child := range children {
-		err = errors.Join(err, RemoveAll(fsys, path.Join(name, child)))
-	}
-	if err != nil {
-		return err
+		if err := RemoveAll(fsys, path.Join(name, child)); err != nil {
+			return err
+		}
 	}
 	return fsys.Remove(name)
 }

@@ -12,7 +12,7 @@ import (
 
 // Application is a user's state machine and clients, which run on the simulated nodes. Its records share
 // the log with those of the simulator's own clients. Nodes are numbered from 0. An error ends the run.
-// Package simtest in impl/replicated is the interface for users.
+// It remains for released programs. Package simtest in impl/replicated tests a machine in whole nodes.
 type Application interface {
 	// Start is called once, before any other method.
 	Start(w World)
