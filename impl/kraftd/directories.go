@@ -155,11 +155,22 @@ func (o *options) offline(log *slog.Logger) func(metaprops.Dir, error) {
 
 // dropLog removes the log, snapshots and quorum state, which is always safe for an observer. It keeps the
 // incarnation number, so that connection ids stay unique.
+//
+// It first renames the directory, to a name that Kafka ignores too. A crash would otherwise leave a part of the files,
+// which the next start would refuse as damage.
 func dropLog(fsys fs.FS, dir string) error {
-	if err := fs.RemoveAll(fsys, filepath.Join(dir, metadata.LogDir)); err != nil {
+	log := filepath.Join(dir, metadata.LogDir)
+	dropped := log + ".dropped-stray"
+	if err := fs.RemoveAll(fsys, dropped); err != nil {
 		return err
 	}
-	return fsys.SyncDir(dir)
+	if err := fsys.Rename(log, dropped); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if err := fsys.SyncDir(dir); err != nil {
+		return err
+	}
+	return fs.RemoveAll(fsys, dropped)
 }
 
 // Directories returns the distinct log directories of a configuration, the metadata log's first.

@@ -2,6 +2,7 @@ package kraftd
 
 import (
 	"context"
+	"errors"
 	"io"
 	"strings"
 	"testing"
@@ -11,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/internal/cmdline"
 	"github.com/quorate/quorate/internal/host"
 	"github.com/quorate/quorate/internal/simhost"
@@ -49,4 +51,22 @@ quorate.format=bootstrap`
 			})
 		}
 	}
+}
+
+// A crash while an observer drops its log leaves all of the files or none.
+func TestDropLogInterrupted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const log = "/data/" + metadata.LogDir
+		for after, done := 1, false; !done; after++ {
+			c := simhost.NewWorld(1, simhost.Hardware{}).NewComputer("a.test")
+			disk, p := c.Disk(), c.Start()
+			require.NoError(t, errors.Join(fs.MkdirAll(disk, log), fs.WriteFile(disk, log+"/a", nil), fs.WriteFile(disk, log+"/b", nil)))
+			p.Schedule(simhost.Crash{After: after, Before: time.Now().Add(time.Hour)})
+			done = dropLog(p.Host.FS, "/data") == nil
+			require.Equal(t, fs.Exists(disk, log+"/a"), fs.Exists(disk, log+"/b"), "after operation %d", after)
+			require.NoError(t, dropLog(c.Start().Host.FS, "/data"))
+			left, _ := disk.List("/data")
+			require.Empty(t, left)
+		}
+	})
 }
