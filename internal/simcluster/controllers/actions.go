@@ -31,6 +31,7 @@ func (k *Program) actions() []simcluster.Action {
 		{Name: "upgrade-metadata", Step: true, Do: k.upgradeMetadata},
 		{Name: "misconfigure", Step: true, Do: k.misconfigure},
 		{Name: "ask-isolated", Step: true, Allowed: needsOthers, Do: k.askIsolated},
+		{Name: "broker-ahead", Step: true, Do: k.brokerAhead},
 		{Name: "crowd", Step: true, Allowed: firstCrowd, Do: k.crowd},
 		{Name: "reload", Step: true, Allowed: (*simcluster.Node).Running, Do: func(_ simcluster.Random, n *simcluster.Node) {
 			n.Process.Signal(syscall.SIGHUP)

@@ -25,22 +25,7 @@ func (k *Program) follow() {
 		era, addrs := c.Era, simcluster.Addrs(c.VoterNodes())
 		p := c.Start(c.World.NewComputer("brokers.test"))
 		k.mirror = &mirror{c: c, image: image.New(), process: p}
-		cfg := node.Config{
-			ID: mirrorID, Directory: core.DirectoryID(metaprops.NewDirectoryID()), Dir: simcluster.DataDir, Host: p.Host,
-			ClusterID: differential.ClusterID, Bootstrap: addrs, Machine: k.mirror,
-			TLS: k.dialer.TLS, Login: k.dialer.Login, Logger: slog.New(slog.DiscardHandler),
-		}
-		var observer *node.Node
-		err := c.Call(0, func(context.Context) (err error) {
-			observer, err = node.Start(cfg)
-			if err == nil {
-				context.AfterFunc(p.Context, observer.Kill)
-			}
-			return err
-		})
-		if !p.Dead() {
-			c.Must(err)
-		}
+		observer := k.startObserver(p, mirrorID, metaprops.NewDirectoryID(), k.mirror)
 		for !c.Calm() && era == c.Era && slices.Equal(addrs, simcluster.Addrs(c.VoterNodes())) {
 			if observer != nil {
 				k.mirror.trim(observer)
@@ -49,6 +34,26 @@ func (k *Program) follow() {
 		}
 		p.Kill()
 	}
+}
+
+// startObserver starts a broker's replica, which ends with its process. It returns nil if that has already ended.
+func (k *Program) startObserver(p *simhost.Process, id core.ReplicaID, directory [16]byte, m node.Machine) (observer *node.Node) {
+	cfg := node.Config{
+		ID: id, Directory: directory, Dir: simcluster.DataDir, Host: p.Host, Machine: m,
+		ClusterID: differential.ClusterID, Bootstrap: simcluster.Addrs(k.c.VoterNodes()),
+		TLS: k.dialer.TLS, Login: k.dialer.Login, Logger: slog.New(slog.DiscardHandler),
+	}
+	err := k.c.Call(0, func(context.Context) (err error) {
+		observer, err = node.Start(cfg)
+		if err == nil {
+			context.AfterFunc(p.Context, observer.Kill)
+		}
+		return err
+	})
+	if !p.Dead() {
+		k.c.Must(err)
+	}
+	return observer
 }
 
 // mirror is the committed metadata as the scripted brokers know it. It implements [node.Machine].

@@ -1,10 +1,17 @@
 package controllers
 
 import (
+	"errors"
+	"fmt"
+	"path"
+	"regexp"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/internal/simcluster"
 	"github.com/quorate/quorate/internal/simhost"
 )
@@ -36,3 +43,35 @@ func (k *Program) askForLeader(n *simcluster.Node, p *simhost.Process) {
 		return
 	}
 }
+
+// aheadBrokerID is the id of the broker of [Program.brokerAhead].
+const aheadBrokerID = 13
+
+// brokerAhead restarts a broker that has heard of a later epoch, from a candidate that was then lost. With Pre-Vote,
+// faults alone almost never cause that, so the step writes the epoch into the broker's quorum-state.
+func (k *Program) brokerAhead(r simcluster.Random, _ *simcluster.Node) {
+	c, directory := k.c, metaprops.NewDirectoryID()
+	computer := c.World.NewComputer("ahead.test")
+	follow := func() core.Epoch {
+		p := c.Start(computer)
+		defer p.Kill()
+		observer := k.startObserver(p, aheadBrokerID, directory, nil)
+		c.Until("feed a broker", func() error {
+			if s := observer.State(); s.Applied == 0 || s.HighWatermark < 0 {
+				return fmt.Errorf("it gets no records in epoch %d: %s", s.Epoch, observer.Trouble())
+			}
+			return nil
+		})
+		return observer.State().Epoch
+	}
+	epoch := int(follow()) + 1 + r.IntN(20)
+	name := path.Join(logDir, "quorum-state")
+	state, err := fs.ReadFile(computer.Disk(), name)
+	state = storedLeader.ReplaceAll(state, fmt.Appendf(nil, `"leaderId":-1,"leaderEpoch":%d`, epoch))
+	c.Must(errors.Join(err, fs.WriteFile(computer.Disk(), name, state)))
+	if int(follow()) < epoch {
+		c.Must(fmt.Errorf("the broker has not started in epoch %d: %s", epoch, state))
+	}
+}
+
+var storedLeader = regexp.MustCompile(`"leaderId":-?\d+,"leaderEpoch":\d+`)
