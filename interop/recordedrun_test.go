@@ -79,7 +79,8 @@ func (r *recordedRun) command(args ...string) error {
 }
 
 func (r *recordedRun) format(m *member, cluster string, flags ...string) {
-	require.NoError(r.t, r.command(append([]string{"format", "-config", m.config(r.t), "-cluster-id", cluster}, flags...)...))
+	args := []string{"format", "-config", m.config(r.t), "-cluster-id", cluster}
+	require.NoError(r.t, r.command(append(args, flags...)...))
 }
 
 func (r *recordedRun) start(m *member) {

@@ -198,11 +198,14 @@ func (v *validator) streamResult(engine *stream.Engine, f *stream.Failure) *Resu
 	switch gaps := s.Stream.Gaps; {
 	case f != nil:
 	case len(gaps) > 0:
-		why := fmt.Sprintf("the recording has a gap here (1 of %d): %s. All recorded events are valid", len(gaps), gaps[0].Why)
-		res.Verdict, res.Rejection = Undecided, &Rejection{File: gaps[0].File, Line: gaps[0].Line, Node: gaps[0].Node, Why: why}
+		why := fmt.Sprintf("the recording has a gap here (1 of %d): %s. All recorded events are valid",
+			len(gaps), gaps[0].Why)
+		res.Verdict = Undecided
+		res.Rejection = &Rejection{File: gaps[0].File, Line: gaps[0].Line, Node: gaps[0].Node, Why: why}
 	case s.Events == 0:
 		it := &engine.Files.Nodes[0].Item
-		res.Verdict, res.Rejection = Undecided, &Rejection{File: it.File, Line: it.Line, Node: it.Node, Why: "no replica has run"}
+		res.Verdict = Undecided
+		res.Rejection = &Rejection{File: it.File, Line: it.Line, Node: it.Node, Why: "no replica has run"}
 	}
 	return res
 }

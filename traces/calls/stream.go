@@ -166,7 +166,7 @@ func (s *Stream) apply(it *segments.Item, n *node, at position) {
 	}
 }
 
-// compareState compares the digest of a state with the others at its offset. It reports whether another process had one.
+// compareState compares a state's digest with the others at its offset. It reports whether another process had one.
 func (s *Stream) compareState(it *segments.Item, n *node, e *event.Event, at position) (compared bool) {
 	if e.State == 0 {
 		return false

@@ -106,8 +106,10 @@ func TestEdits(t *testing.T) {
 			}
 		}),
 		"differs from the message that was sent": every("HandleVoteRequest", func(e *event.Entry) { e.Event.Recv.Offset++ }),
-		"a majority has fetched":                 every("Resign", func(e *event.Entry) { e.Event.Action = "CheckQuorumResign" }),
-		"cannot result from a crash":             forgetLeader,
+		"a majority has fetched": every("Resign", func(e *event.Entry) {
+			e.Event.Action = "CheckQuorumResign"
+		}),
+		"cannot result from a crash": forgetLeader,
 		"has lost what it had made durable": func(list []event.Entry) []event.Entry {
 			return withoutTails(forgetLeader(list), func() int { return 5 })
 		},

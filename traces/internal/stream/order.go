@@ -24,7 +24,7 @@ type coverage struct {
 	heard       [kraft.MaxReplicas]contact
 }
 
-// contact is the first message from a span of another node. Later requests reach that node within the span, or after it.
+// contact is the first message from a span of another node. Later requests reach that node in the span, or after it.
 type contact struct {
 	span  int
 	after int32      // the correlation id of the receiver's last request at that time
