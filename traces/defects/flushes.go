@@ -212,7 +212,7 @@ var Flushes = []Flush{
 	{Site: "impl/setup/files.go: w.File.Sync()", Reason: "forwards a flush whose caller is listed in this table"},
 	{Site: "impl/setup/files.go: f.FS.SyncDir(dir)", Reason: "forwards a flush whose caller is listed in this table"},
 	{Site: "impl/snapshot/receive.go: p.file.Sync()", Reason: "Freeze also flushes; this background flush only makes Freeze faster"},
-	{Site: "impl/kraftd/tracehttp.go: os.WriteFile(r.on(), []byte(run+\"\\n\"), 0o644)", Reason: "selects the trace that the next process continues; traces are not replica state"},
+	{Site: "impl/kraftd/tracehttp.go: fs.WriteFile(r.fsys(), r.on(), []byte(run+\"\\n\"))", Reason: "selects the trace that the next process continues; traces are not replica state"},
 	{Site: "impl/replicated/dir.go: fs.WriteFile(fsys, path.Join(c.Dir, joiningFile), nil)", Reason: "if the marker file is lost, the node stays an observer"},
 	{Site: "impl/replicated/members.go: fsys.SyncDir(n.cfg.Dir)", Reason: "if the marker file reappears, the node joins again, which is safe"},
 	{Site: "impl/replicated/internal/session/snapshot.go: w.Flush()", Reason: "empties a buffer into a snapshot, which the node flushes"},
@@ -231,7 +231,6 @@ var Flushes = []Flush{
 	{Site: "impl/recovery/write.go: f.Sync()", What: "a copied snapshot", Tests: "TestBackupIsDurable", NoSeeds: true},
 	{Site: "impl/recovery/advice.go: table.Flush()", Reason: "prints a table"},
 	{Site: "impl/driver/committed.go: fs.WriteFile(fsys, path.Join(dir, committedFile), fmt.Appendln(nil, below))", Reason: "the file is optional: without it, a copy only has a lower committed offset"},
-	{Site: "impl/node/internal/loop/hooks.go: l.trace.Flush()", Reason: "passes buffered events to the operating system; traces are not replica state"},
 	{Site: "impl/driver/unrecorded.go: d.log.Flush()", Reason: "runs on a scratch disk of a simulated machine"},
 }
 
