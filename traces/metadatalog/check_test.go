@@ -390,3 +390,15 @@ func TestLastLeaderWithoutELR(t *testing.T) {
 		require.Equal(t, level == 0, checked(t, m).Accepted())
 	}
 }
+
+// A leader from the ELR commits alone if the minimum has dropped to 1, so the other eligible replicas are cleared. The
+// minimum also drops without any record about the ELR, when a topic's first partition loses replicas.
+func TestELRClearedByElection(t *testing.T) {
+	minISR := func(n string) records.Record {
+		return &records.ConfigRecord{ResourceType: 2, ResourceName: "orders", Name: "min.insync.replicas", Value: &n}
+	}
+	shrink, elect := change(noChange, 1), change(2, 2)
+	shrink.EligibleLeaderReplicas, elect.EligibleLeaderReplicas = []int32{2, 3}, []int32{}
+	m := three().op(&records.FeatureLevelRecord{Name: "eligible.leader.replicas.version", FeatureLevel: 1}, minISR("3"))
+	assert.Zero(t, checked(t, m.op(shrink).op(minISR("1")).op(elect, fence(1, 0, 1))).Broken["Change"])
+}

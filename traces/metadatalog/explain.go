@@ -58,7 +58,8 @@ func (j *validator) explain(p *partition, old *leadership.Partition, r *records.
 			}
 			for _, target.MinISR = range limits {
 				want := rules.Change(*old, target)
-				if target.MinISR == 1 && old.Leader == leadership.None && want.Leader != leadership.None && is.ELR == 0 {
+				elected := want.Leader != old.Leader && want.Leader != leadership.None
+				if target.MinISR == 1 && elected && is.ELR == 0 {
 					want.ELR = 0 // kraftd kept the ELR while min.insync.replicas was lowered, and clears it now
 				}
 				ok := same(&want, is)
