@@ -23,6 +23,9 @@ func TestDocumentedSimulations(t *testing.T) {
 		require.NotEmpty(t, found, page)
 		for _, m := range found {
 			line := m[1] + " -seeds 1 -steps 200"
+			if strings.Contains(line, "-programs") {
+				line = m[1] + " -seeds 1 -ticks 1000"
+			}
 			if strings.Contains(line, "-all-met") {
 				line += " -all-met=false -pairs=false"
 			}

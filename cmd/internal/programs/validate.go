@@ -3,6 +3,8 @@ package programs
 import (
 	"errors"
 	"fmt"
+	"io"
+	"math"
 	"os"
 	"path"
 	"path/filepath"
@@ -51,7 +53,12 @@ func (job Job) validate(run *simcluster.Cluster, model porcupine.Model, history 
 func export(target string, from fs.FS, source string) error {
 	children, notDir := from.List(source)
 	if notDir != nil {
-		content, err := fs.ReadFile(from, source)
+		f, err := from.Open(source)
+		if err != nil {
+			return err
+		}
+		defer f.Close()
+		content, err := io.ReadAll(io.NewSectionReader(f, 0, math.MaxInt64))
 		return errors.Join(err, os.WriteFile(target, content, 0o644))
 	}
 	err := os.MkdirAll(target, 0o755)
