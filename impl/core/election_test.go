@@ -485,3 +485,13 @@ func TestNoVoteRequestsDuringBackoff(t *testing.T) {
 	}
 	require.NotZero(t, waited)
 }
+
+// A replica whose voters are all gone may have an outdated voter set. Between its pre-votes, it asks another server.
+func TestUnansweredPreVoteAsksBootstrapServer(t *testing.T) {
+	g := newRig(t, DiskState{}, func(c *Config) { c.Bootstrap = []ReplicaID{4} })
+	g.tick(g.now + 2100)
+	require.Equal(t, Prospective, g.state().Role)
+	for end := g.now + 10_000; g.request(4, Fetch) == nil; g.tick(g.now + 1) {
+		require.Less(t, g.now, end)
+	}
+}

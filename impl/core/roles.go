@@ -1,5 +1,7 @@
 package core
 
+import "slices"
+
 // Role transitions (QuorumState.transitionTo...). They change memory only; finish makes the election
 // durable at the end of the action. Every one of them forgets the requests in flight, so that late
 // responses are ignored.
@@ -116,13 +118,24 @@ func (r *Replica) abandonPreVote() {
 	if r.leader != NoReplica {
 		r.toFollower(r.epoch, r.leader)
 	} else {
-		if tally(r.nominee.votes) == lost {
+		if tally(r.nominee.votes) == lost || r.votersMayBeGone() {
 			r.restartElectionTimer()
 		}
 		r.role = Unattached
 		r.resetConnections()
 	}
 	r.done(actAbandonPreVote, nil)
+}
+
+// votersMayBeGone reports whether no voter has answered the pre-vote, while a bootstrap server is not among them. The
+// voter set may be outdated, so the replica must stay Unattached for long enough to fetch from that server.
+func (r *Replica) votersMayBeGone() bool {
+	for i, vote := range r.nominee.votes {
+		if i != r.self && (vote == granted || vote == rejected) {
+			return false
+		}
+	}
+	return slices.ContainsFunc(r.cfg.Bootstrap, func(id ReplicaID) bool { return id != r.cfg.ID && r.voterSet.index(id) < 0 })
 }
 
 // becomeCandidate starts a new epoch with a vote for itself.
