@@ -179,7 +179,7 @@ func (e *Program) open(n *simcluster.Node) *replica {
 	return nil
 }
 
-var errNotOpen = errors.New("Open has not returned")
+var errNotOpen = errors.New("the node is not open yet")
 
 // call calls a node. Whatever a killed process returns counts as an unknown outcome.
 func (e *Program) call(n *simcluster.Node, units int, f func(context.Context, *replica) error) error {
