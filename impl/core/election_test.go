@@ -488,10 +488,16 @@ func TestNoVoteRequestsDuringBackoff(t *testing.T) {
 
 // A replica whose voters are all gone may have an outdated voter set. Between its pre-votes, it asks another server.
 func TestUnansweredPreVoteAsksBootstrapServer(t *testing.T) {
-	g := newRig(t, DiskState{}, func(c *Config) { c.Bootstrap = []ReplicaID{4} })
-	g.tick(g.now + 2100)
-	require.Equal(t, Prospective, g.state().Role)
-	for end := g.now + 10_000; g.request(4, Fetch) == nil; g.tick(g.now + 1) {
-		require.Less(t, g.now, end)
+	self, leader := Voter{Key: ReplicaKey{ID: 1}}, Voter{Key: ReplicaKey{ID: 2}}
+	removed := logOf(2, EpochStart{Epoch: 1})
+	removed.Election.Leader = 2
+	removed.VoterSets = []VoterSet{{ZeroCheckpoint, []Voter{self, leader}}, {1, []Voter{leader}}}
+	for name, disk := range map[string]DiskState{"without a leader": {}, "removed, with a silent leader": removed} {
+		g := newRig(t, disk, func(c *Config) { c.Bootstrap = []ReplicaID{4} })
+		g.tick(g.now + 2100)
+		require.Equal(t, Prospective, g.state().Role, name)
+		for end := g.now + 30_000; g.request(4, Fetch) == nil; g.tick(g.now + 1) {
+			require.Less(t, g.now, end, name)
+		}
 	}
 }

@@ -115,10 +115,14 @@ func (r *Replica) becomeProspective() {
 // abandonPreVote ends a pre-vote, and returns to the known leader if there is one.
 func (r *Replica) abandonPreVote() {
 	r.assert(r.role == Prospective, "abandoned a pre-vote without being Prospective")
+	gone := r.votersMayBeGone()
 	if r.leader != NoReplica {
 		r.toFollower(r.epoch, r.leader)
+		if gone && r.self < 0 { // a fetch from a silent leader would last until the next pre-vote
+			r.peer(r.leader).failed = true
+		}
 	} else {
-		if tally(r.nominee.votes) == lost || r.votersMayBeGone() {
+		if tally(r.nominee.votes) == lost || gone {
 			r.restartElectionTimer()
 		}
 		r.role = Unattached
@@ -128,7 +132,7 @@ func (r *Replica) abandonPreVote() {
 }
 
 // votersMayBeGone reports whether no voter has answered the pre-vote, while a bootstrap server is not among them. The
-// voter set may be outdated, so the replica must stay Unattached for long enough to fetch from that server.
+// voter set may be outdated, so the replica needs time to fetch from that server before its next pre-vote.
 func (r *Replica) votersMayBeGone() bool {
 	for i, vote := range r.nominee.votes {
 		if i != r.self && (vote == granted || vote == rejected) {
