@@ -47,7 +47,7 @@ func TestCommandsOfTheManual(t *testing.T) {
 		pages = append(pages, found...)
 	}
 	command := regexp.MustCompile("(?m)(?:^ *|`|=1 )(?:go run \\./(?:cmd|spec)/|bin/)?quorate(?:/kraft)? ((?:'[^']*'|[^'`\n])+?)(?:`|  |$)")
-	parsed := regexp.MustCompile(`^[\w-]+( check| -file)?$| out/five.json |^defects |^explore |^kafka (test|play|steer|check)\b`)
+	parsed := regexp.MustCompile(`^[\w-]+( check| -file)?$| out/five.json | -follow |^defects |^explore |^kafka (test|play|steer|check)\b`)
 	const (
 		run      = "traces/recorded/seed-19"
 		kafkaLog = "traces/kafkalog/testdata/initial-election.log.zst"

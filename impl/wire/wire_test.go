@@ -55,7 +55,7 @@ func TestVoteRequestBytes(t *testing.T) {
 
 	var req Request
 	require.NoError(t, testCodec().ReadRequest(body, &req))
-	require.Equal(t, Request{Header: Header{API: Vote, Version: 2, Correlation: 7, ClientID: "ab"}, Message: m}, req)
+	require.Equal(t, Request{Header: Header{API: Vote, Version: 2, Correlation: 7, ClientID: "ab"}, StatedClusterID: "c", Message: m}, req)
 }
 
 func TestFetchRequestBytes(t *testing.T) {
