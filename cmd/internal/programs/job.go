@@ -71,7 +71,8 @@ func (r Runner) Run(job Job) (result Result, err error) {
 	defer cancel()
 	encoded, _ := json.Marshal(job) // strings and numbers cannot fail
 	child := exec.CommandContext(ctx, r.Executable)
-	child.Env = append(os.Environ(), jobVariable+"="+string(encoded), "GOMAXPROCS=1", "GOGC=off", "GOMEMLIMIT=2GiB")
+	child.Env = append(os.Environ(), jobVariable+"="+string(encoded), "GOMAXPROCS=1", "GOGC=off", "GOMEMLIMIT=2GiB",
+		"GODEBUG=gcshrinkstackoff=1") // stacks would grow again after each collection
 	child.Stdout, child.Stderr = log, log
 	child.Cancel = func() error { return child.Process.Signal(syscall.SIGQUIT) } // which prints the goroutines
 	crashed := child.Run()

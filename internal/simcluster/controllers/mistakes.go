@@ -7,9 +7,12 @@ import (
 	"fmt"
 	"io"
 	"path"
+	"slices"
+	"strconv"
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/impl/driver"
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/node"
@@ -54,6 +57,7 @@ var mistakes = []struct {
 	{"let a static voter format a lost disk", "may replace a lost disk", func(v voterCopy) error {
 		return v.start("log.dirs=/empty", "quorate.format=auto", fmt.Sprintf("controller.quorum.voters=%d@%s", v.cfg.ID, v.cfg.Advertised))
 	}},
+	{"start on a log that has lost committed records", "the log ends here", voterCopy.startOnShortLog},
 	{"start on a backup, after an attempt to repair it", "is a backup", voterCopy.startOnBackup},
 	{"roll back below the metadata.version", "run a newer release", voterCopy.startOnNewerSnapshot},
 	{"recover beside the running quorum", recovery.ErrRunning.Error(), voterCopy.recoverBesideLeader},
@@ -102,6 +106,30 @@ func (v voterCopy) startOnBackup() error {
 	}
 	recovery.Apply(v.cfg, recovery.Options{}) // whatever it does, the result must still count as a backup
 	return v.start("log.dirs=/copy")
+}
+
+// startOnShortLog empties the segment with the last record that is known to be committed, and deletes the later ones.
+func (v voterCopy) startOnShortLog() error {
+	committed, err := driver.ReadCommitted(v.disk, logDir)
+	if err != nil {
+		return err
+	}
+	id, _, err := snapshot.Latest(v.disk, logDir)
+	if err != nil || int64(committed) <= id.End {
+		return cmp.Or(err, errNotApplicable)
+	}
+	names, err := v.disk.List(logDir)
+	for _, name := range slices.Backward(slices.Sorted(slices.Values(names))) {
+		base, notSegment := strconv.ParseInt(strings.TrimSuffix(name, ".log"), 10, 64)
+		if notSegment != nil {
+			continue
+		}
+		if base < int64(committed) {
+			return errors.Join(err, fs.WriteFile(v.disk, path.Join(logDir, name), nil), v.start())
+		}
+		err = errors.Join(err, v.disk.Remove(path.Join(logDir, name)))
+	}
+	return cmp.Or(err, errors.New("no segment has the committed records"))
 }
 
 // startOnNewerSnapshot gives the latest snapshot a metadata.version that only a later release could have written.

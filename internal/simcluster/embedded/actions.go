@@ -18,6 +18,7 @@ func (e *Program) actions() []simcluster.Action {
 	isOpen := func(n *simcluster.Node) bool { return e.open(n) != nil }
 	mayFlood := func(n *simcluster.Node) bool { return e.Flood > 0 && c.Counts["action: flood"] == 0 }
 	oneOfThree := func(n *simcluster.Node) bool { return n.Voter && len(c.VoterNodes()) == 3 }
+	mayHang := func(n *simcluster.Node) bool { return e.Flood > 0 && n.Voter && len(c.VoterNodes()) > 1 && isOpen(n) }
 	ofMachine := func(name string, do func(simcluster.Random, *machine)) simcluster.Action {
 		return simcluster.Action{Name: name, Step: true, Allowed: isOpen, Do: func(r simcluster.Random, n *simcluster.Node) {
 			do(r, e.replicas[n].machine)
@@ -47,6 +48,7 @@ func (e *Program) actions() []simcluster.Action {
 			_, err := r.Lags(ctx)
 			return err
 		}),
+		{Name: "hang-machine", Step: true, Allowed: mayHang, Do: e.hangMachine},
 		{Name: "flood", Step: true, Allowed: mayFlood, Do: e.flood},
 		{Name: "remove-too-early", Step: true, Allowed: oneOfThree, Do: e.removeTooEarly},
 		{Name: "back-up", Step: true, Allowed: isOpen, Do: e.backUp},
@@ -56,17 +58,29 @@ func (e *Program) actions() []simcluster.Action {
 	}
 }
 
+// submit submits a command to a node, once, as an extra client.
+func (e *Program) submit(r simcluster.Random, n *simcluster.Node) error {
+	extra := &client{Program: e, id: e.Clients, random: r}
+	op := Op{Query: true}
+	for op.Query {
+		e.invoke(func() { op = e.Next(r.Rand) })
+	}
+	return extra.applyWithoutRetry(n, e.ledger.begin(extra.id, op), true)
+}
+
+// hangMachine blocks a voter's machine until another voter has executed a command. A leader must hand over for that.
+func (e *Program) hangMachine(r simcluster.Random, n *simcluster.Node) {
+	m := e.replicas[n].machine
+	others := slices.DeleteFunc(e.c.VoterNodes(), func(other *simcluster.Node) bool { return other == n })
+	m.hung = true
+	e.c.Until("execute a command while a machine hangs", func() error { return e.submit(r, simcluster.Pick(r, others...)) })
+	m.hung = false
+}
+
 // flood slows all machines down, lets a node notice that, and submits far more than they can execute in time. The node
 // must turn some of it away, since a command in the log is executed even if its caller has given up.
 func (e *Program) flood(r simcluster.Random, n *simcluster.Node) {
-	c, extra := e.c, &client{Program: e, id: e.Clients, random: r}
-	submit := func() error {
-		op := Op{Query: true}
-		for op.Query {
-			e.invoke(func() { op = e.Next(r.Rand) })
-		}
-		return extra.applyWithoutRetry(n, e.ledger.begin(extra.id, op), true)
-	}
+	c, submit := e.c, func() error { return e.submit(r, n) }
 	e.allSlow = true
 	defer func() { e.allSlow = false }()
 	measured := e.open(n)

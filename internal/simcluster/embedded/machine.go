@@ -51,6 +51,8 @@ type machine struct {
 
 	stalledUntil, slowUntil time.Duration
 	failSnapshot, failWrite bool
+	// hung keeps the machine's calls from returning.
+	hung bool
 }
 
 func (e *Program) newMachine(p *simhost.Process, db *database) *machine {
@@ -89,6 +91,9 @@ func (m *machine) user(f func() error) error {
 
 // spend takes up to d, and longer while the machine is slow or stalled.
 func (m *machine) spend(d time.Duration) {
+	for m.isHung() {
+		time.Sleep(m.e.c.Unit / 10)
+	}
 	m.e.c.Locked(func() {
 		now := m.e.c.Now()
 		d = max(m.e.random.UpTo(d), m.stalledUntil-now)
@@ -97,6 +102,11 @@ func (m *machine) spend(d time.Duration) {
 		}
 	})
 	time.Sleep(d)
+}
+
+func (m *machine) isHung() (hung bool) {
+	m.e.c.Locked(func() { hung = m.hung && !m.process.Dead() })
+	return hung
 }
 
 func (m *machine) Apply(command []byte) []byte {

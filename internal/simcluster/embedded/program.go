@@ -43,7 +43,8 @@ type Workload struct {
 	Clients int
 	Pause   time.Duration
 	// Flood is the number of commands that an operator may submit at once. It suits only a model for which porcupine
-	// orders that many quickly.
+	// orders that many quickly. If it is positive, the operator also submits single commands, so Next must keep
+	// returning some.
 	Flood int
 	// Invoke, if not nil, makes each call of the above.
 	Invoke func(call func())

@@ -22,6 +22,8 @@ type source struct {
 	changes []change // of a stopped node's DiskMachine
 	// least is the number of commands that a restore must keep.
 	least int64
+	// observer is set for a node outside the voters, which may have fetched nothing yet.
+	observer bool
 }
 
 func (e *Program) copyOf(n *simcluster.Node, dir string) *source {
@@ -65,7 +67,7 @@ func (e *Program) restoreSurvivor(r simcluster.Random, n *simcluster.Node) {
 			survivor.Computer.PowerOff(0)
 		}
 		s := e.copyOf(survivor, simcluster.DataDir)
-		s.least, s.changes = least, e.databaseOf(survivor).changes
+		s.least, s.changes, s.observer = least, e.databaseOf(survivor).changes, !survivor.Voter
 		sources = append(sources, s)
 	}
 	e.recover(r, sources)
@@ -86,6 +88,9 @@ func (e *Program) recover(r simcluster.Random, sources []*source) {
 		case err == nil || errors.Is(err, simcluster.ErrInterrupted):
 		case len(sources) > 1 && strings.Contains(err.Error(), "the state machine has index"):
 			c.Excuse("survivor-ahead-of-its-log")
+			sources = slices.Delete(sources, 0, 1)
+		case sources[0].observer && sources[0].least == 0 && strings.Contains(err.Error(), "no copy has a record"):
+			c.Excuse("survivor-without-records")
 			sources = slices.Delete(sources, 0, 1)
 		default:
 			c.Failf("lost", "cannot restore: %v", err)
