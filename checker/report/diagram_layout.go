@@ -117,6 +117,9 @@ type drawnField struct {
 	Value   string `json:"value"`
 	Old     string `json:"old,omitempty"`
 	Changed bool   `json:"changed,omitempty"`
+	// For a set, these replace Old.
+	Removed []string `json:"removed,omitempty"`
+	Added   []string `json:"added,omitempty"`
 }
 
 // inFlight is a message that has been sent but not yet received.
@@ -254,7 +257,18 @@ func (a *layout) changes(n int) map[int][]drawnText {
 			continue
 		}
 		process, name := a.owner(c.Path)
-		by[process] = append(by[process], changeText(name, c))
+		removed, added, isSet := c.items()
+		if !isSet {
+			by[process] = append(by[process], changeText(name, c))
+			continue
+		}
+		for i, item := range slices.Concat(removed, added) {
+			class := "new"
+			if i < len(removed) {
+				class = "gone"
+			}
+			by[process] = append(by[process], drawnText{Runs: []drawnRun{{"path", name + " "}, {class, item}}})
+		}
 	}
 	return by
 }
@@ -433,7 +447,7 @@ func (a *layout) placeNotes(row *drawnStep, lines []drawnText, y int) int {
 	return y + c.Height
 }
 
-// wrapLines wraps a field's new value onto a second line if it does not fit, and truncates it if necessary.
+// wrapLines wraps a field's new value onto further lines if it does not fit.
 func wrapLines(lines []drawnText, room int) []drawnText {
 	var out []drawnText
 	for _, t := range lines {
@@ -451,22 +465,38 @@ func wrapLines(lines []drawnText, room int) []drawnText {
 			if i == 1 {
 				runs[0].Text = "  " + strings.TrimLeft(runs[0].Text, " ")
 			}
-			out = append(out, drawnText{Runs: cut(runs, room), Full: full})
+			for len(runs) > 0 {
+				var line []drawnRun
+				line, runs = breakLine(runs, room)
+				out = append(out, drawnText{Runs: line, Full: full})
+			}
 		}
 	}
 	return out
 }
 
-func cut(runs []drawnRun, room int) []drawnRun {
-	for i := range runs {
-		n := utf8.RuneCountInString(runs[i].Text)
-		if n > room {
-			runs[i].Text = string([]rune(runs[i].Text)[:max(0, room-1)]) + "…"
-			return runs[:i+1]
+// breakLine returns the runs that fit in a line, which ends at a space if it can, and the indented rest.
+func breakLine(runs []drawnRun, room int) (line, rest []drawnRun) {
+	const indent = "  "
+	left := max(room, 2*len(indent))
+	for i, run := range runs {
+		text := []rune(run.Text)
+		if len(text) <= left {
+			left -= len(text)
+			continue
 		}
-		room -= n
+		end := left
+		for at := left; at > left/2 && at > len(indent); at-- {
+			if text[at] == ' ' {
+				end = at
+				break
+			}
+		}
+		head, tail := run, run
+		head.Text, tail.Text = string(text[:end]), indent+strings.TrimLeft(string(text[end:]), " ")
+		return append(slices.Clone(runs[:i]), head), append([]drawnRun{tail}, runs[i+1:]...)
 	}
-	return runs
+	return runs, nil
 }
 
 func (a *layout) state(n int) drawnState {
@@ -485,7 +515,11 @@ func (a *layout) state(n int) drawnState {
 	field := func(path, value string) drawnField {
 		part, name, _ := strings.Cut(path, ".")
 		old, differs := changed[path]
-		return drawnField{part, name, value, old, differs}
+		f := drawnField{Part: part, Name: name, Value: value, Old: old, Changed: differs}
+		if removed, added, isSet := (Change{path, old, value}).items(); isSet {
+			f.Old, f.Removed, f.Added = "", removed, added
+		}
+		return f
 	}
 	for _, f := range s.Fields {
 		out.Fields = append(out.Fields, field(f.Path, f.Value))
