@@ -48,10 +48,25 @@ Exit codes: 0 nothing new, 1 a new finding, 2 the script or the build could not 
 	return cmd
 }
 
+const maxScript = 4 << 20
+
+// readScript reads at most one byte more than maxScript.
+func readScript(name string) (string, error) {
+	f, err := os.Open(name)
+	if err != nil {
+		return "", err
+	}
+	defer f.Close()
+	text, err := io.ReadAll(io.LimitReader(f, maxScript+1))
+	return string(text), err
+}
+
 // kafkaSchedule returns a function that runs the schedule that an argument names.
 func kafkaSchedule(name string) (func(*kafkatest.Lab) (*kafkatest.Outcome, error), error) {
-	file, err := os.ReadFile(name)
-	text := string(file)
+	text, err := readScript(name)
+	if len(text) > maxScript {
+		return nil, fmt.Errorf("%s: a script may have at most %d MiB", name, maxScript>>20)
+	}
 	if err != nil {
 		if seed, err := strconv.ParseUint(name, 10, 31); err == nil {
 			return func(l *kafkatest.Lab) (*kafkatest.Outcome, error) { return l.Random(int(seed)) }, nil

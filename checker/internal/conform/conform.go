@@ -79,7 +79,8 @@ type Options struct {
 	MaxCandidates int
 	// AllowEmpty accepts a log without events, and Unordered several logs that their timestamps do not order.
 	AllowEmpty, Unordered bool
-	// Strict gives no verdict if an attribute that Ignore does not list was not compared, or a last line is torn.
+	// Strict gives no verdict if an attribute that Ignore does not list was not compared, if a last line is torn, or if
+	// the times leave the order open.
 	Strict bool
 }
 
@@ -102,6 +103,8 @@ type run struct {
 
 	event  *event          // the event being matched
 	accept func(Step) bool // reports whether a step has the event's argument
+
+	ties ties
 
 	hiddenViolation string // the first hidden step that was excluded by a property
 
@@ -243,6 +246,7 @@ func (r *run) advance(candidates []candidate) (ended bool, err error) {
 		a.Select(r.accept)
 		defer a.Select(nil)
 	}
+	r.noteTies(candidates)
 	for _, c := range candidates {
 		for i, e := range r.due(c) {
 			ended = false

@@ -19,6 +19,7 @@ import (
 const (
 	maxLine  = 16 << 20
 	maxNames = 1000
+	maxDepth = 500 // of the nesting in a line, which the parser follows by recursion
 )
 
 type event struct {
@@ -86,10 +87,15 @@ type stream struct {
 	untimed  int      // the line of the first event without a time
 	// from and to are the earliest and latest time of an event.
 	from, to time.Time
+	// unit is the largest power of ten, up to a second, that divides all times.
+	unit time.Duration
+	// setback is the most by which the time ran backwards, at setbackLine.
+	setback     time.Duration
+	setbackLine int
 }
 
 func newStream(log Log, m *messages, timed bool) *stream {
-	s := &stream{name: log.Name, messages: m, timed: timed, lines: bufio.NewScanner(log)}
+	s := &stream{name: log.Name, messages: m, timed: timed, unit: time.Second, lines: bufio.NewScanner(log)}
 	s.lines.Buffer(make([]byte, 64<<10), maxLine)
 	s.lines.Split(func(data []byte, atEOF bool) (int, []byte, error) {
 		n, line, err := bufio.ScanLines(data, atEOF)
@@ -102,6 +108,24 @@ func newStream(log Log, m *messages, timed bool) *stream {
 // trim removes a byte order mark and spaces.
 func trim(line []byte) []byte { return bytes.TrimSpace(bytes.TrimPrefix(line, []byte("\ufeff"))) }
 
+// tooDeep reports whether the brackets outside the strings of a line exceed maxDepth.
+func tooDeep(line []byte) bool {
+	depth, quoted := 0, false
+	for i := 0; i < len(line) && len(line) > maxDepth && depth <= maxDepth; i++ {
+		switch c := line[i]; {
+		case c == '"':
+			quoted = !quoted
+		case quoted && c == '\\':
+			i++
+		case !quoted && (c == '[' || c == '{'):
+			depth++
+		case !quoted && (c == ']' || c == '}'):
+			depth--
+		}
+	}
+	return depth > maxDepth
+}
+
 // IsTrace reports whether a file is a trace in one JSON value, as opposed to JSON lines. It leaves
 // the file unread.
 func IsTrace(log *Log) bool {
@@ -110,6 +134,9 @@ func IsTrace(log *Log) bool {
 	head, _ := buffered.Peek(buffered.Size())
 	line, _, more := bytes.Cut(trim(head), []byte("\n"))
 	has := func(key string) bool { return gjson.GetBytes(line, key).Type == gjson.String }
+	if tooDeep(line) {
+		return false // parse returns the error.
+	}
 	if len(line) == 0 || more && gjson.ValidBytes(line) || has("msg") || has("message") || has("M") {
 		return false
 	}
@@ -148,6 +175,12 @@ func (s *stream) noteTime(e *event) {
 		s.untimed = cmp.Or(s.untimed, e.line)
 		return
 	}
+	for time.Duration(e.time.Nanosecond())%s.unit != 0 {
+		s.unit /= 10
+	}
+	if back := s.to.Sub(e.time); back > s.setback {
+		s.setback, s.setbackLine = back, e.line
+	}
 	if s.from.IsZero() || e.time.Before(s.from) {
 		s.from = e.time
 	}
@@ -172,6 +205,9 @@ func (s *stream) parse(line []byte) (_ *event, err error) {
 	e := &event{line: s.line, text: string(line), attributes: make([]attribute, 0, 4)}
 	if line[0] >= 0xfe {
 		return nil, errors.New("the log is in UTF-16: save it as UTF-8")
+	}
+	if tooDeep(line) {
+		return nil, fmt.Errorf("the line nests more than %d arrays or objects", maxDepth)
 	}
 	if line[0] != '{' || !gjson.Valid(e.text) {
 		if s.torn = s.unended && line[0] == '{' && json.NewDecoder(bytes.NewReader(line)).Decode(new(any)) == io.ErrUnexpectedEOF; s.torn {

@@ -32,6 +32,15 @@ func (r *run) withdraw(format string, args ...any) {
 	r.result.Explanation += "  " + fmt.Sprintf(format, args...) + "\n"
 }
 
+// doubt warns of something that was not checked, or under Strict withdraws the acceptance.
+func (r *run) doubt(format string, args ...any) {
+	if r.options.Strict {
+		r.withdraw(format, args...)
+	} else {
+		r.result.Warnings = append(r.result.Warnings, fmt.Sprintf(format, args...))
+	}
+}
+
 func (r *run) checkStreams() {
 	var filled []*stream
 	for _, s := range r.streams {
@@ -40,25 +49,11 @@ func (r *run) checkStreams() {
 		} else if !r.options.AllowEmpty {
 			r.withdraw("%s has no events: check that it is the right log, or allow empty logs", s.name)
 		}
-		if text := fmt.Sprintf("%s:%d: the last line is cut off, and was skipped", s.name, s.line); s.torn && r.options.Strict {
-			r.withdraw("%s", text)
-		} else if s.torn {
-			r.result.Warnings = append(r.result.Warnings, text)
+		if s.torn {
+			r.doubt("%s:%d: the last line is cut off, and was skipped", s.name, s.line)
 		}
 	}
-	if len(filled) < 2 || r.options.Unordered {
-		return
-	}
-	constant := r.options.Skew == 0
-	for _, s := range filled {
-		if s.untimed > 0 {
-			r.withdraw(`%s:%d has no "time", "ts" or "timestamp", so the logs were merged in any order that fits: log the time, or allow unordered logs`, s.name, s.untimed)
-		}
-		constant = constant && s.untimed == 0 && s.from.Equal(s.to) && s.from.Equal(filled[0].from)
-	}
-	if constant {
-		r.withdraw("all events have the same time, so the logs were merged in any order that fits: log a finer time, or allow unordered logs")
-	}
+	r.checkOrder(filled)
 }
 
 func (r *run) checkAttributes() {

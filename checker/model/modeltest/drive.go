@@ -2,9 +2,9 @@ package modeltest
 
 import (
 	"cmp"
+	"fmt"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -28,7 +28,8 @@ type Options struct {
 	// error, and the compared values must not change. Such a step is printed as !Take.
 	Refused []string
 	// Chosen lists actions whose argument the implementation chooses. The handler takes no argument and returns its
-	// choice, which the model must allow.
+	// choice, which the model must allow. Each step is planned after the last result, and a choice that varies is tried
+	// until it yields nothing new.
 	Chosen []string
 	// PairSteps limits the steps that are spent on pairs of consecutive edges. 0 means 50,000, and -1 none.
 	PairSteps int
@@ -40,7 +41,7 @@ type Options struct {
 // edges, which show damage that takes another step to appear. For each path it calls
 // setup, which makes a fresh implementation and connects it with [Run.On] and [Compare]. On a difference, panic,
 // hang or t.Fatal it fails the test, and prints the shortest failing path that it finds as a Go test.
-// A model of more than two million edges needs [DriveRandom].
+// It also fails if an action is never taken. A model of more than two million edges needs [DriveRandom].
 //
 // A FIFO network loses only the head of a queue here, so that the handler's argument identifies the message.
 func Drive[S any](t testing.TB, m *model.Model[S], setup func(r *Run[S])) {
@@ -57,73 +58,34 @@ func DriveWith[S any](t testing.TB, m *model.Model[S], setup func(r *Run[S]), o 
 func (v *driver) drive() {
 	t := v.t
 	t.Helper()
+	v.refusalsCount = true
 	var paths, covered, pairs int
-	for known := -1; known < len(v.chosen); { // Start again whenever the implementation's choices have changed the graph.
-		known, v.diverted = len(v.chosen), 0
+	for known, paired := -1, false; known < v.learned; { // Go on for as long as the implementation's choices extend the graph.
+		known = v.learned
 		if !v.explore(-1) {
 			t.Fatalf("model %s has more than %d edges: use smaller constants, or modeltest.DriveRandom", v.d.Name(), maxEdges)
 		}
-		if v.size == 0 {
-			t.Fatalf("model %s has no step, so nothing was checked", v.d.Name())
+		if !slices.ContainsFunc(v.states, func(state string) bool { return len(v.stepsOf(state)) > 0 }) {
+			break
 		}
-		if paths = v.coverEdges(); known == len(v.chosen) {
+		if paths += v.coverEdges(); known == v.learned && !paired {
 			covered, pairs = v.coverPairs()
+			paired = true
 		}
 	}
-	if v.diverted > 0 {
-		t.Logf("%s: the implementation agrees on the steps that it took, but its choices vary and cut %d paths short, so the coverage of the %d edges is unknown", v.d.Name(), v.diverted, v.size)
-		return
-	}
-	t.Logf("%s: the implementation agrees on all %d edges of %d states, in %d paths, and on %d of %d pairs of edges (%d%%)",
-		v.d.Name(), v.size, len(v.states), paths, covered, pairs, percent(covered, pairs))
-}
-
-func percent(part, whole int) int {
-	if whole == 0 {
-		return 100
-	}
-	return 100 * part / whole
-}
-
-func (v *driver) coverEdges() (paths int) {
-	v.t.Helper()
-	covered := map[string]int{} // A state's edges are covered in order.
+	tried, edges := 0, 0
 	for _, state := range v.states {
-		for first := len(v.edges[state]) == 0 && v.depth[state] == 0; first || covered[state] < len(v.edges[state]); first = false {
-			p := v.pathTo(state)
-			for at, n := state, 0; covered[at] < len(v.edges[at]) && n < pathLength; n++ {
-				s := v.edges[at][covered[at]]
-				covered[at]++
-				p.steps, at = append(p.steps, s), s.to
-			}
-			paths++
-			v.try(p)
-		}
+		tried, edges = tried+v.moves[state], edges+len(v.movesOf(state))
 	}
-	return paths
-}
-
-// coverPairs covers pairs of consecutive edges, nearest first, until the budget is spent.
-func (v *driver) coverPairs() (covered, all int) {
-	v.t.Helper()
-	budget, followers := cmp.Or(v.options.PairSteps, 50_000), map[edge]int{} // An edge's followers are covered in order.
-	for _, state := range v.states {
-		for _, s := range v.edges[state] {
-			all += len(v.edges[s.to])
-			for budget > 0 && followers[edge{state, s}] < len(v.edges[s.to]) {
-				p := v.pathTo(state).with(s)
-				for e, n := (edge{state, s}), 0; followers[e] < len(v.edges[e.to]) && n < pathLength; n++ {
-					next := v.edges[e.to][followers[e]]
-					followers[e]++
-					covered++
-					p.steps, e = append(p.steps, next), edge{e.to, next}
-				}
-				budget -= len(p.steps)
-				v.try(p)
-			}
-		}
+	share, states := "all", "states"
+	if tried < edges {
+		share = fmt.Sprint(tried, " of")
 	}
-	return covered, all
+	if len(v.options.Chosen) > 0 {
+		states = "states that its choices led to"
+	}
+	v.conclude(tried, edges, "check the guards and bounds, or define an action only for the constants that enable it",
+		fmt.Sprintf("%s %d edges of %d %s, in %d paths, and on %d of %d pairs of edges (%d%%)", share, edges, len(v.states), states, paths, covered, pairs, percent(covered, pairs)))
 }
 
 // Random configures [DriveRandom]. The defaults are 1,000 paths of up to 100 steps.
@@ -142,36 +104,12 @@ func DriveRandom[S any](t testing.TB, m *model.Model[S], setup func(r *Run[S]), 
 }
 
 func (v *driver) driveRandom(o Random) {
-	t, random, total := v.t, rand.New(rand.NewPCG(o.Seed, 0)), 0
-	t.Helper()
-	untaken := slices.Clone(v.d.Info().Actions)
+	v.t.Helper()
+	random := rand.New(rand.NewPCG(o.Seed, 0))
 	for range cmp.Or(o.Paths, 1000) {
-		p := path{start: v.d.Initial()[random.IntN(len(v.d.Initial()))]}
-		for at := p.start; len(p.steps) < cmp.Or(o.Steps, 100); {
-			steps := v.steps(at)
-			if len(steps) == 0 {
-				break
-			}
-			// An action is drawn first, so that one with many arguments does not crowd out the others.
-			actions := slices.CompactFunc(slices.Clone(steps), func(a, b step) bool { return a.Action == b.Action })
-			action := actions[random.IntN(len(actions))].Action
-			steps = slices.DeleteFunc(steps, func(s step) bool { return s.Action != action })
-			p.steps = append(p.steps, steps[random.IntN(len(steps))])
-			at = p.steps[len(p.steps)-1].to
-		}
-		for _, s := range v.try(p).steps {
-			if total++; !s.refused {
-				untaken[s.Action] = ""
-			}
-		}
+		v.try(v.d.Initial()[random.IntN(len(v.d.Initial()))], v.randomPlanner(random, cmp.Or(o.Steps, 100)))
 	}
-	if total == 0 {
-		t.Fatalf("model %s: no step was taken, so nothing was checked", v.d.Name())
-	}
-	if untaken = slices.DeleteFunc(untaken, func(name string) bool { return name == "" }); len(untaken) > 0 {
-		t.Fatalf("model %s: no path takes %s: check the guards, or raise Paths or Steps", v.d.Name(), strings.Join(untaken, ", "))
-	}
-	t.Logf("%s: the implementation agrees on %d random steps", v.d.Name(), total)
+	v.conclude(0, 0, "check the guards, or raise Paths or Steps", fmt.Sprint(v.total, " random steps"))
 }
 
 // Replay runs an implementation along one path, given by the names of its steps as [Drive] prints
@@ -200,7 +138,7 @@ func (v *driver) replay(steps []string) {
 		}
 		p, at = p.with(enabled[j]), enabled[j].to
 	}
-	if taken, f := v.execute(p); f != nil {
+	if taken, f := v.execute(p.start, p.planner()); f != nil {
 		t.Fatal(v.describe(f))
 	} else if !slices.Equal(taken.steps, p.steps) {
 		t.Fatalf("the implementation chose another path: %q", v.labels(taken.steps))

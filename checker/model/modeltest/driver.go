@@ -3,6 +3,7 @@ package modeltest
 import (
 	"cmp"
 	"fmt"
+	"math/rand/v2"
 	"reflect"
 	"runtime"
 	"slices"
@@ -37,6 +38,20 @@ func (p path) after(n int) string {
 	return p.steps[n-1].to
 }
 
+// planner returns the step to take after the given ones, or false to end the path.
+type planner func(taken path) (step, bool)
+
+// planner follows the path until the implementation chooses another step.
+func (p path) planner() planner {
+	return func(taken path) (step, bool) {
+		n := len(taken.steps)
+		if n == len(p.steps) || n > 0 && taken.steps[n-1] != p.steps[n-1] {
+			return step{}, false
+		}
+		return p.steps[n], true
+	}
+}
+
 // choice is an action in a state, whose argument the implementation chooses.
 type choice struct {
 	state  string
@@ -54,16 +69,20 @@ type driver struct {
 	bubble  *testing.T // the parent of the bubbles, if there are any
 	timeout time.Duration
 	hangs   int
-	// chosen holds the first choices of the implementation that differed from a path. diverted counts such paths.
-	chosen   map[choice]uint32
-	diverted int
+	chosen  []bool // by action
+	random  *rand.Rand
+	coverage
+	// refusalsCount makes an action count as taken if it was only refused.
+	refusalsCount bool
 
 	// The explored part of the state graph: its states in breadth-first order, and a shortest path to each.
 	states []string
-	edges  map[string][]step
 	parent map[string]edge
 	depth  map[string]int
-	size   int
+	// sources holds the predecessors of each state, if the implementation makes choices.
+	sources map[string][]string
+	// modelSteps caches the results of steps.
+	modelSteps map[string][]step
 }
 
 type edge struct {
@@ -80,7 +99,10 @@ func newDriver[S any](t testing.TB, m *model.Model[S], setup func(*Run[S]), o Op
 
 func driverOf(t testing.TB, d *machine.Definition, o Options) *driver {
 	t.Helper()
-	v := &driver{t: t, d: d, worker: d.NewWorker(), options: o, timeout: cmp.Or(o.Timeout, 30*time.Second), chosen: map[choice]uint32{}}
+	v := &driver{t: t, d: d, worker: d.NewWorker(), options: o, timeout: cmp.Or(o.Timeout, 30*time.Second), random: rand.New(rand.NewPCG(1, 1))}
+	actions := len(d.Rules())
+	v.coverage = coverage{actions: make([]bool, actions), moves: map[string]int{}, choices: map[choice]*outcomes{}, history: map[string]path{}}
+	v.chosen, v.modelSteps = make([]bool, actions), map[string][]step{}
 	v.worker.HeadsOnly = true
 	for _, name := range slices.Concat(o.Refused, o.Chosen) {
 		i := slices.Index(d.Info().Actions, name)
@@ -91,6 +113,8 @@ func driverOf(t testing.TB, d *machine.Definition, o Options) *driver {
 			t.Fatalf("Options.Refused: %s has no fixed list of arguments to try", name)
 		case chosen && d.Rules()[i].Type() == nil:
 			t.Fatalf("Options.Chosen: %s has no argument to choose", name)
+		default:
+			v.chosen[i] = chosen
 		}
 	}
 	end, inBubble := deadline(t)
@@ -112,7 +136,7 @@ func (v *driver) steps(state string) (all []step) {
 	var enabled []contract.Instance
 	v.worker.Next([]byte(state), func(s *machine.Step) {
 		enabled = append(enabled, s.Instance)
-		if args, known := v.chosen[choice{state, s.Action}]; s.Bound == 0 && (!known || args == s.Args) {
+		if s.Bound == 0 {
 			all = append(all, step{Instance: s.Instance, to: string(s.State)})
 		}
 	})
@@ -139,19 +163,33 @@ func (v *driver) labels(steps []step) (all []string) {
 	return all
 }
 
+func (v *driver) stepsOf(state string) []step {
+	steps, known := v.modelSteps[state]
+	if !known {
+		steps = v.steps(state)
+		v.modelSteps[state] = steps
+	}
+	return steps
+}
+
 // explore builds the graph up to a depth, or all of it for -1. It returns false at maxEdges.
 func (v *driver) explore(depth int) bool {
-	v.states, v.edges, v.parent, v.depth, v.size = slices.Clone(v.d.Initial()), map[string][]step{}, map[string]edge{}, map[string]int{}, 0
+	v.states, v.parent, v.depth, v.sources = slices.Clone(v.d.Initial()), map[string]edge{}, map[string]int{}, map[string][]string{}
 	for _, state := range v.states {
 		v.depth[state] = 0
 	}
-	for i := 0; i < len(v.states) && v.depth[v.states[i]] != depth; i++ {
+	for i, size := 0, 0; i < len(v.states) && v.depth[v.states[i]] != depth; i++ {
 		state := v.states[i]
-		v.edges[state] = v.steps(state)
-		if v.size += len(v.edges[state]); v.size > maxEdges {
-			return false
-		}
-		for _, s := range v.edges[state] {
+		for _, s := range v.stepsOf(state) {
+			if !v.isEdge(state, s) {
+				continue
+			}
+			if size++; size > maxEdges {
+				return false
+			}
+			if len(v.options.Chosen) > 0 {
+				v.sources[s.to] = append(v.sources[s.to], state)
+			}
 			if _, seen := v.depth[s.to]; !seen {
 				v.states, v.depth[s.to], v.parent[s.to] = append(v.states, s.to), v.depth[state]+1, edge{state, s}
 			}
@@ -170,22 +208,14 @@ func (v *driver) pathTo(state string) (p path) {
 }
 
 // try runs a path and returns the steps that were taken, or fails the test.
-func (v *driver) try(p path) path {
+func (v *driver) try(start string, next planner) path {
 	v.t.Helper()
-	taken, f := v.execute(p)
+	taken, f := v.execute(start, next)
 	if f != nil {
 		f = v.shrink(v.shortest(v.shrink(f)))
 		v.t.Fatal(v.describe(f) + v.asTest(f))
 	}
-	if n := len(taken.steps); !slices.Equal(taken.steps, p.steps) {
-		v.diverted++
-		if n > 0 && taken.steps[n-1] != p.steps[n-1] {
-			c := choice{p.after(n - 1), taken.steps[n-1].Action}
-			if _, known := v.chosen[c]; !known {
-				v.chosen[c] = taken.steps[n-1].Args
-			}
-		}
-	}
+	v.record(taken)
 	return taken
 }
 
@@ -195,19 +225,19 @@ func (v *driver) retry(p path) *failure {
 	if v.hangs >= maxHangs {
 		return nil
 	}
-	_, f := v.execute(p)
+	_, f := v.execute(p.start, p.planner())
 	return f
 }
 
 // shortest tries the edges in breadth-first order, each on a shortest path to it.
 func (v *driver) shortest(f *failure) *failure {
 	const attempts = 20_000
-	if v.edges == nil {
+	if v.states == nil {
 		v.explore(len(f.steps) - 1)
 	}
 	tried := 0
 	for _, state := range v.states {
-		for _, s := range v.edges[state] {
+		for _, s := range v.movesOf(state) {
 			if tried++; v.depth[state]+1 >= len(f.steps) || tried > attempts {
 				return f
 			}
@@ -236,7 +266,7 @@ func (v *driver) shrink(f *failure) *failure {
 func (v *driver) follow(start string, steps []step) (path, bool) {
 	at := start
 	for i, want := range steps {
-		enabled, known := v.edges[at]
+		enabled, known := v.modelSteps[at]
 		if !known {
 			enabled = v.steps(at)
 		}

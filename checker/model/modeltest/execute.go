@@ -24,6 +24,7 @@ type progress struct {
 	steps          []step // including the current one
 	wrong, mistake error
 	finished       bool
+	abandoned      bool // the path has hung, and must no longer use the driver
 }
 
 func (p *progress) update(f func()) {
@@ -33,28 +34,29 @@ func (p *progress) update(f func()) {
 }
 
 // execute runs a fresh implementation along a path, in another goroutine so that it survives a hang or t.Fatal. It
-// returns the steps that were taken, which end early if the implementation chooses another one.
-func (v *driver) execute(p path) (path, *failure) {
+// returns the steps that were taken.
+func (v *driver) execute(start string, next planner) (path, *failure) {
 	v.t.Helper()
 	at, done := new(progress), make(chan struct{})
 	go func() {
 		defer close(done)
 		if v.bubble == nil {
-			v.walk(p, at, func() {})
+			v.walk(start, next, at, func() {})
 		} else {
-			v.walkInBubble(p, at)
+			v.walkInBubble(start, next, at)
 		}
 	}()
 	hung := !v.await(at, done)
 	at.Lock()
 	defer at.Unlock()
+	at.abandoned = true
 	switch {
 	case at.mistake != nil:
 		v.t.Fatal(at.mistake)
 	case v.t.Skipped():
 		v.t.SkipNow()
 	}
-	taken, wrong := path{p.start, slices.Clone(at.steps)}, at.wrong
+	taken, wrong := path{start, slices.Clone(at.steps)}, at.wrong
 	if hung {
 		if v.hangs++; wrong == nil {
 			wrong = fmt.Errorf("hang: the last step, or a cleanup after it, did not return within %s", v.timeout)
@@ -93,7 +95,7 @@ func (v *driver) await(at *progress, done <-chan struct{}) bool {
 	return false
 }
 
-func (v *driver) walkInBubble(p path, at *progress) {
+func (v *driver) walkInBubble(start string, next planner, at *progress) {
 	defer func() {
 		// A bubble panics if goroutines stay blocked. That is normal after a path that ends with waiting callers.
 		panicked := recover()
@@ -110,14 +112,14 @@ func (v *driver) walkInBubble(p path, at *progress) {
 		done := make(chan struct{})
 		go func() {
 			defer close(done)
-			v.walk(p, at, synctest.Wait)
+			v.walk(start, next, at, synctest.Wait)
 		}()
 		<-done
 	})
 }
 
 // walk performs the steps of a path, and calls settle before each comparison.
-func (v *driver) walk(p path, at *progress, settle func()) {
+func (v *driver) walk(start string, next planner, at *progress, settle func()) {
 	r := &run{d: v.d, options: v.options, handlers: map[string]reflect.Value{}, results: map[string]reflect.Value{}}
 	defer at.guard(func() error {
 		for _, cleanup := range slices.Backward(r.cleanups) {
@@ -127,26 +129,41 @@ func (v *driver) walk(p path, at *progress, settle func()) {
 		return nil
 	})
 	at.guard(func() error {
-		v.setup(r, v.d.Decode([]byte(p.start)))
+		v.setup(r, v.d.Decode([]byte(start)))
 		if err := r.checkSetup(); err != nil {
 			at.update(func() { at.mistake = err })
 			return nil
 		}
 		settle()
-		wrong := r.compare(p.start)
-		for i := 0; i < len(p.steps) && wrong == nil; i++ {
-			at.update(func() { at.steps = append(at.steps, p.steps[i]) })
-			taken, within, err := r.perform(p.after(i), p.steps[i])
-			at.update(func() { at.steps[i] = taken })
+		from, within := start, true
+		for {
+			if wrong := r.compare(from); wrong != nil || !within {
+				return wrong
+			}
+			planned, more := step{}, false
+			at.update(func() {
+				if at.abandoned {
+					return
+				}
+				if planned, more = next(path{start, at.steps}); more {
+					at.steps = append(at.steps, planned)
+				}
+			})
+			if !more {
+				return nil
+			}
+			taken, stays, err := r.perform(from, planned)
+			at.update(func() {
+				if at.steps[len(at.steps)-1] = taken; err == nil && !at.abandoned && v.isChosen(taken) {
+					v.observe(from, taken)
+				}
+			})
 			if err != nil {
 				return err
 			}
 			settle()
-			if wrong = r.compare(taken.to); taken != p.steps[i] || !within {
-				break
-			}
+			from, within = taken.to, stays
 		}
-		return wrong
 	})
 }
 

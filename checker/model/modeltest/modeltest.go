@@ -137,7 +137,8 @@ type Logs struct {
 	// AllowEmpty accepts a log without events. Unordered accepts several logs whose events have no time, or all the
 	// same time, if some merge of them fits. Otherwise there is no verdict.
 	AllowEmpty, Unordered bool
-	// Strict gives no verdict if an attribute that Ignore does not list was not compared, or a last line is cut off.
+	// Strict gives no verdict if an attribute that Ignore does not list was not compared, if a last line is cut off,
+	// if the time runs backwards by more than Skew, or if events whose order matters have equal times.
 	Strict bool
 }
 
