@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/gate"
 	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/checker/report"
 )
 
 func (p *Program) check() *cobra.Command {
@@ -215,6 +216,10 @@ func checkOne(cmd *cobra.Command, e *gate.Case, f *runFlags, c *checkFlags, opt 
 	if err != nil {
 		return 0, err
 	}
+	liveFlags := ""
+	if r.Status == checker.Holds {
+		liveFlags, r.LivenessUnchecked = e.LiveFlags(f.variant())
+	}
 	if err := f.write(e, r); err != nil {
 		return 0, err
 	}
@@ -222,8 +227,8 @@ func checkOne(cmd *cobra.Command, e *gate.Case, f *runFlags, c *checkFlags, opt 
 		if len(open) > 0 {
 			fmt.Fprintf(cmd.OutOrStdout(), "  Goals that this model never reaches: %d. check -module %s fails unless some model reaches each.\n", len(open), e.Module().Name)
 		}
-		if slices.ContainsFunc(e.Module().LiveModels(), func(l module.Live) bool { return l.Name == e.Name }) {
-			fmt.Fprintf(cmd.OutOrStdout(), "  Liveness was not checked: %s live -model %s\n", f.program.Name, e.Name)
+		if r.LivenessUnchecked {
+			fmt.Fprintf(cmd.OutOrStdout(), "  Liveness was not checked%s\n", report.Prefixed(": "+f.program.Name+" live", liveFlags))
 		}
 	}
 	judged := *e

@@ -91,6 +91,18 @@ func (c *Case) With(list []module.Setting) (*Case, error) {
 	return changed, nil
 }
 
+// LiveFlags returns the flags with which the command live checks the model under a variant. has reports whether the
+// model has liveness properties; flags is empty if that command cannot select it.
+func (c *Case) LiveFlags(v module.Variant) (flags string, has bool) {
+	v = c.Under(v)
+	name := cmp.Or(c.listed, c.Name)
+	listed := slices.ContainsFunc(c.Module().LiveModels(), func(l module.Live) bool { return l.Name == name })
+	if listed && v.DropGuard == "" {
+		flags = " -model " + name + strings.Join(c.set, "") + report.Prefixed(" -mutate ", v.Mutation)
+	}
+	return flags, listed || c.DeclaresLiveness(v)
+}
+
 // Under returns v, or the model's own variant if v is the zero value.
 func (c *Case) Under(v module.Variant) module.Variant {
 	if v == (module.Variant{}) {

@@ -29,7 +29,7 @@ func Action[S, P any](m *Model[S], name string, args []P, step func(s *S, arg P)
 	return (*Rule[S])(machine.AddRule(m.definition(), name, machine.Arguments[S, P]{List: args, Actor: actorOf(reflect.TypeFor[P]())}, step))
 }
 
-// Choice adds an action that may be taken with any of the arguments that choose returns for a state.
+// Choice adds an action that may be taken with any of the arguments that choose returns for a state, in any order.
 func Choice[S, P any](m *Model[S], name string, choose func(s *S) []P, step func(s *S, arg P) bool) *Rule[S] {
 	return (*Rule[S])(machine.AddRule(m.definition(), name, machine.Arguments[S, P]{Choose: choose, Actor: actorOf(reflect.TypeFor[P]())}, step))
 }
@@ -64,6 +64,13 @@ func (r *Rule[S]) Fair() *Rule[S] {
 // StronglyFair is like Fair, but the action need only be enabled infinitely often, not continuously.
 func (r *Rule[S]) StronglyFair() *Rule[S] {
 	(*machine.Rule)(r).SetFair(true)
+	return r
+}
+
+// PerLink makes the fairness of a [Receive] action hold for each pair of a sender and a receiver, so that the messages
+// of one sender cannot starve those of another. Call it after Fair or StronglyFair.
+func (r *Rule[S]) PerLink() *Rule[S] {
+	(*machine.Rule)(r).SetPerLink()
 	return r
 }
 

@@ -19,6 +19,10 @@ import (
 // actor's state with `model:"by=Actor"`, and counterexamples will show them by actor.
 type Actor int
 
+// Nobody is the value for a field of type Actor that names no process. The zero value names the first one, which makes
+// a symmetry invalid.
+const Nobody Actor = -1
+
 func (a Actor) String() string { return fmt.Sprint("n", int(a)) }
 
 // actorOf returns the function that finds the actor in an argument, or nil if it has none.
@@ -111,6 +115,7 @@ func (n *Network[M]) Send(from, to Actor, body M) {
 }
 
 func (n *Network[M]) requireOrder() {
+	n.c.Order.RequireItems()
 	if n.FIFO && n.Len() > 0 && n.c.Order != value.Queues {
 		panic("a Network became FIFO with messages in flight, whose order is unknown: set FIFO before the first Send")
 	}
@@ -127,20 +132,35 @@ func (n *Network[M]) Broadcast(from Actor, to []Actor, body M) {
 
 // Drop removes the messages for which drop returns true, such as those to an actor that crashes.
 func (n *Network[M]) Drop(drop func(e Envelope[M]) bool) {
+	n.c.Order.RequireItems()
 	n.c.Items = slices.Clip(slices.DeleteFunc(slices.Clone(n.c.Items), drop))
 }
 
 // Len returns the number of messages in flight.
-func (n Network[M]) Len() int { return len(n.c.Items) }
+func (n Network[M]) Len() int {
+	if n.c.Order == value.Hidden {
+		n.c.Order.RequireItems()
+	}
+	return len(n.c.Items)
+}
 
 // All returns the messages in flight.
-func (n Network[M]) All() iter.Seq[Envelope[M]] { return slices.Values(n.c.Items) }
+func (n Network[M]) All() iter.Seq[Envelope[M]] {
+	n.c.Order.RequireItems()
+	return slices.Values(n.c.Items)
+}
 
 // Receive adds an action that delivers a message of a network to handle, which returns false to leave the message
 // in flight. A lossy network also gets the action "Lose", or "Lose"+name if that name is taken. A duplicating FIFO
 // network gets name+"Again", which leaves a copy at the head of the queue, and shares the guards and properties of
 // the result but not its fairness. Call Receive once for each network.
 func Receive[S, M any](m *Model[S], name string, network func(s *S) *Network[M], handle func(s *S, e Envelope[M]) bool) *Rule[S] {
+	receive, _, _ := addReceive(m, name, network, handle)
+	return (*Rule[S])(receive)
+}
+
+// addReceive returns nil for an action that the faults of the network do not need.
+func addReceive[S, M any](m *Model[S], name string, network func(*S) *Network[M], handle func(*S, Envelope[M]) bool) (receive, repeat, loss *machine.Rule) {
 	d, codec := m.definition(), codecOf[M]()
 	var lossy, again bool
 	for _, s := range d.Declared() {
@@ -172,26 +192,28 @@ func Receive[S, M any](m *Model[S], name string, network func(s *S) *Network[M],
 		return all
 	})
 	messages := machine.Arguments[S, Envelope[M]]{
-		Choose: offered, Actor: actorOf(reflect.TypeFor[Envelope[M]]()),
+		Choose: offered, Sorted: true, Actor: actorOf(reflect.TypeFor[Envelope[M]]()),
 		Received: func(e unsafe.Pointer) report.Envelope { return (*Envelope[M])(e).drawn() },
 	}
-	receive := machine.AddRule(d, name, messages, func(s *S, e Envelope[M]) bool {
+	receive = machine.AddRule(d, name, messages, func(s *S, e Envelope[M]) bool {
 		n := network(s)
 		return (n.Duplicating && !n.FIFO || remove(s, e)) && handle(s, e)
 	})
 	if again {
-		receive.SetVariant(machine.AddRule(d, name+"Again", messages, func(s *S, e Envelope[M]) bool {
+		repeat = machine.AddRule(d, name+"Again", messages, func(s *S, e Envelope[M]) bool {
 			n := network(s)
 			return n.Duplicating && n.FIFO && handle(s, e)
-		}))
+		})
+		receive.SetVariant(repeat)
 	}
 	if lossy {
 		lose := "Lose"
 		if slices.ContainsFunc(d.Rules(), func(r *machine.Rule) bool { return strings.HasPrefix(r.Name(), lose) }) {
 			lose += name
 		}
-		machine.AddRule(d, lose, machine.Arguments[S, Envelope[M]]{
+		loss = machine.AddRule(d, lose, machine.Arguments[S, Envelope[M]]{
 			Choose:    offered,
+			Sorted:    true,
 			Positions: func(s *S) []Envelope[M] { return network(s).c.Items },
 			At: func(s *S, i int) bool {
 				n := network(s)
@@ -203,5 +225,5 @@ func Receive[S, M any](m *Model[S], name string, network func(s *S) *Network[M],
 			},
 		}, func(s *S, e Envelope[M]) bool { return network(s).Lossy && remove(s, e) })
 	}
-	return (*Rule[S])(receive)
+	return receive, repeat, loss
 }

@@ -54,7 +54,7 @@ func TestNoFalsePass(t *testing.T) {
 				s.Marks[a] = true
 				return s.N == late && was == [2]bool{}
 			})
-			m.Invariant("NotOnlyFirst", func(s *mixed) bool { return s.Marks != [2]bool{true, false} })
+			m.Invariant("NotOnlyFirst", func(s *mixed) bool { return s.Marks != [2]bool{false, true} })
 			model.Symmetric(m, model.Range[model.Actor](2))
 		},
 		"has in no initial state": func(m *model.Model[mixed]) {

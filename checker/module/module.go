@@ -154,6 +154,12 @@ func (m *Model) New(v Variant) (checker.Runnable, error) {
 	return s.Runnable, err
 }
 
+// DeclaresLiveness reports whether the specification of a variant has liveness properties of its own.
+func (m *Model) DeclaresLiveness(v Variant) bool {
+	s, err := m.made(v)
+	return err == nil && s.ownLiveness
+}
+
 // RefusingGuards explores the model with one worker, and also returns the guards, as Action.Guard,
 // that were passed to [Drop.Takes]. Dropping any other guard cannot change this model.
 func (m *Model) RefusingGuards(opt checker.Options) (*checker.Result, []string, error) {

@@ -64,6 +64,11 @@ type Result struct {
 	Vacuity string `json:"vacuity,omitempty"`
 	// Checkpoint is the checkpoint to resume from, if the run ended early and wrote one.
 	Checkpoint *SavedAt `json:"checkpoint,omitempty"`
+	// OtherBuild reports that the run resumed a checkpoint of another build of the program, whose states it did not
+	// check again.
+	OtherBuild bool `json:"other_build,omitempty"`
+	// LivenessUnchecked is set by the command check if a model holds, and has liveness properties too.
+	LivenessUnchecked bool `json:"liveness_unchecked,omitempty"`
 	// Question is the query passed to Find.
 	Question string `json:"question,omitempty"`
 	// Partial reports that the last level was not fully explored.

@@ -27,6 +27,9 @@ func (r *Result) write(p *Printer) error {
 	if r.Vacuity != "" {
 		p.paragraph("  ", r.Vacuity)
 	}
+	if r.OtherBuild {
+		p.paragraph("  ", "another build of this program checked the states before the checkpoint: if the model was edited since then, run it from the start")
+	}
 	if len(r.Growing) > 0 {
 		p.paragraph("  ", "the search may never end, because these keep growing: "+strings.Join(r.Growing, ", ")+". Limit them with a guard or a bound")
 	}
@@ -184,7 +187,12 @@ func (p *Printer) Whole(fields []contract.Field) {
 				texts = append(texts, name+" "+fields[i].Value)
 			}
 		}
-		p.Line("         %s: %s", part, strings.Join(texts, ", "))
+		const longestSet = 120
+		text := strings.Join(texts, ", ")
+		if items := itemsOf(text); len(text) > longestSet && len(items) > 1 {
+			text = "{\n           " + strings.Join(items, ",\n           ") + "}"
+		}
+		p.Line("         %s: %s", part, text)
 	}
 }
 

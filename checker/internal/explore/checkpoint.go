@@ -30,9 +30,9 @@ import (
 // directory lists the files with their sizes and checksums. The manifest is written last and renamed into place, so
 // it always refers to a complete checkpoint. The previous checkpoint is removed only after that.
 const (
-	// Searches with an encoding or oversized states write format 3. Others write format 2 if they have wide
-	// fingerprints or several ranks, and otherwise format 1.
-	checkpointFormat = 3
+	// Searches that name a canonical form write format 4, and those with an encoding or oversized states format 3.
+	// Others write format 2 if they have wide fingerprints or several ranks, and otherwise format 1.
+	checkpointFormat = 4
 	manifestName     = "MANIFEST"
 	preparedName     = manifestName + ".new"
 	claimFile        = "LOCK"
@@ -68,6 +68,10 @@ type manifest struct {
 	Chunks         int
 	ArchivePages   uint64
 	Oversized      bool `json:",omitempty"`
+	// Build identifies the program that checked all states so far. It is empty if that is unknown, or there were several.
+	Build string `json:",omitempty"`
+	// Behaviour is that of a [Sampled] specification.
+	Behaviour string `json:",omitempty"`
 }
 
 // moreResults holds the results of the properties after the first 64.
@@ -102,6 +106,7 @@ type identity struct {
 	Wide      bool                `json:"wide,omitempty"`
 	Ranks     int                 `json:"ranks,omitempty"`
 	Encoding  string              `json:"encoding,omitempty"`
+	Canonical string              `json:"canonical,omitempty"`
 
 	SelectedMore contract.MoreProps `json:"selected_more,omitempty"`
 }
@@ -113,8 +118,12 @@ func (s *search[S]) identity() identity {
 	if e, ok := s.spec.(Encoded); ok {
 		encoding = e.Encoding()
 	}
+	canonical := ""
+	if m, ok := s.spec.(Sampled[S]); ok && s.opt.Symmetry {
+		canonical = m.CanonicalForm()
+	}
 	return identity{
-		Encoding: encoding, Wide: s.wide, Ranks: len(s.outgoing),
+		Encoding: encoding, Canonical: canonical, Wide: s.wide, Ranks: len(s.outgoing),
 		Spec: info.Name, Variant: s.opt.Variant, Constants: info.Constants,
 		State: fmt.Sprintf("%s, %d bytes", typeName(reflect.TypeFor[S]()), unsafe.Sizeof(state)), Digest: digest(info, s.newer),
 		Exact: s.opt.Exact, Symmetry: s.opt.Symmetry, Projected: s.opt.Projected, KeepGoing: s.opt.KeepGoing, Selected: s.selected.First | s.skipped.First, SelectedMore: s.selected.More,
@@ -342,8 +351,13 @@ func (s *search[S]) manifest() *manifest {
 		m.More = &moreResults{s.known.More, s.reached.More, [64]finding(s.found[64:])}
 	}
 	_, m.Unreduced = s.orbits()
-	if m.Oversized = s.hasOversized(); m.Oversized || m.Model.Encoding != "" {
+	if m.Behaviour = s.behaviour(); !s.otherBuild() {
+		m.Build = thisBuild()
+	}
+	if m.Oversized = s.hasOversized(); m.Model.Canonical != "" {
 		m.Format = checkpointFormat
+	} else if m.Oversized || m.Model.Encoding != "" {
+		m.Format = 3
 	} else if s.wide || s.peers != nil {
 		m.Format = 2
 	}

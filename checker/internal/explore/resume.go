@@ -27,6 +27,11 @@ type Encoded interface {
 
 // resumesPlain reports whether a run resumes a checkpoint in the plain encoding. All ranks must call it together.
 func resumesPlain(opt *Options) bool {
+	return resumes(opt, func(id identity) bool { return id.Encoding == "" })
+}
+
+// resumes reports whether a run resumes a checkpoint of some kind. All ranks must call it together.
+func resumes(opt *Options, kind func(identity) bool) bool {
 	var p *peers
 	dir := opt.Resume
 	if opt.Cluster != nil {
@@ -36,7 +41,7 @@ func resumesPlain(opt *Options) bool {
 		return false
 	}
 	m, err := parseManifest(dir, manifestName)
-	return slices.Contains(gather(p, err == nil && m.Model.Encoding == ""), true)
+	return slices.Contains(gather(p, err == nil && kind(m.Model)), true)
 }
 
 // resume restores a checkpoint. The search is then in the same state as after nextLevel.
@@ -56,6 +61,9 @@ func (s *search[S]) restore(m *manifest) error {
 	dir := filepath.Join(s.opt.Resume, m.dir())
 	s.insertAddedActions(m)
 	s.skipAddedProperties(m.Model.Digest)
+	if m.Behaviour != "" && m.Behaviour != s.behaviour() && s.identity().differsAtMostInEncoding(m.Model) {
+		return fmt.Errorf("%s belongs to a different search: the model has changed since then, in its state, steps or properties: run it from the start", dir)
+	}
 	if why := s.identity().differs(m.Model); why != "" {
 		return fmt.Errorf("%s belongs to a different search: %s", dir, why)
 	}

@@ -24,6 +24,7 @@ func Run[S any](spec Spec[S], opt Options) (*report.Result, error) {
 	if e, ok := spec.(Encoded); ok && e.Encoding() != "" && resumesPlain(&opt) {
 		return e.RunPlain(opt)
 	}
+	spec = adaptSampled(spec, &opt)
 	r, err := runInOrder(spec, opt)
 	a, ok := spec.(Audited)
 	switch {
@@ -121,6 +122,7 @@ type search[S any] struct {
 	wide       bool // fingerprints have tags
 	widens     bool // the search may restart with wide fingerprints
 	resumed    *manifest
+	validated  bool     // validateEarly has run
 	fullLevels []uint64 // the widths of the levels without symmetry, if Unreduced
 
 	peers     *peers
@@ -213,6 +215,11 @@ func searchOnce[S any](spec Spec[S], opt Options, goal func(*S) contract.Props, 
 		if more, err = s.nextLevel(); err != nil {
 			return nil, err
 		}
+		if more {
+			if err := s.validateEarly(); err != nil {
+				return nil, err
+			}
+		}
 		if more && s.outgrown() {
 			*saved = s.number
 			return nil, errOutgrown
@@ -227,6 +234,7 @@ func searchOnce[S any](spec Spec[S], opt Options, goal func(*S) contract.Props, 
 	if result, err = s.result(); err != nil {
 		return nil, err
 	}
+	result.OtherBuild = s.otherBuild()
 	if s.limitedBy == "" && !s.endedByViolation() {
 		if err := s.peers.agree(validateMerging(s.workers[0].spec, &opt, selected, s.distinct())); err != nil {
 			return nil, err

@@ -173,6 +173,9 @@ func reduce[S any](spec Spec[S], opt *Options, selected contract.PropSet, query 
 // representative's step.
 func realEdges[S any](spec Spec[S], canon contract.SymmetricSpec[S], edges []uint32) ([]uint32, error) {
 	missing := func(k int) error {
+		if _, ok := spec.(Audited); ok {
+			return ModelErrorf("%s: invalid symmetry: step %d of a path has no counterpart once values are exchanged. %s", spec.Info().Name, k, SymmetryAdvice)
+		}
 		return ModelErrorf("%s: invalid symmetry: step %d of a path has no counterpart once processes are exchanged: check that all processes follow the same rules, and that every field is permuted", spec.Info().Name, k)
 	}
 	hasher := FingerprintOf(spec)

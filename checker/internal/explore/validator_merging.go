@@ -21,6 +21,17 @@ type merging[S any] struct {
 	list   []Successor[S]
 }
 
+// validateEarly validates the symmetry of a specification of package model as soon as its search turns out to be long.
+func (s *search[S]) validateEarly() error {
+	const long = 100_000
+	_, audited := s.spec.(Audited)
+	if !audited || s.validated || s.peers != nil || s.distinct() < long {
+		return nil
+	}
+	s.validated = true
+	return validateMerging(s.workers[0].spec, &s.opt, s.selected, s.distinct())
+}
+
 // validateMerging runs the validation after a complete search. visited is the number of states in that search.
 func validateMerging[S any](spec Spec[S], opt *Options, selected contract.PropSet, visited uint64) (err error) {
 	m := &merging[S]{spec: spec, hasher: FingerprintOf(spec), props: selected, first: map[uint64]S{}}
@@ -145,6 +156,7 @@ func (m *merging[S]) outcomes(list []Successor[S]) []probedStep {
 
 // SymmetryAdvice lists the causes of an invalid symmetry in a specification of package model.
 const SymmetryAdvice = "Either an action or property treats the values given to model.Symmetric differently, for example in a tie-break, " +
+	"or a field of their type is left unset, which means the first of them (set an Actor to model.Nobody), " +
 	`or an array that they index lacks the tag model:"by=T". The tag covers one dimension: make each row of a matrix a struct with a tagged array`
 
 func (m *merging[S]) modelError(other *S, difference string) *ModelError {

@@ -12,6 +12,8 @@ import (
 type Arguments[S, P any] struct {
 	List   []P
 	Choose func(*S) []P
+	// Sorted promises that the order of the result of Choose depends only on the state.
+	Sorted bool
 	// Actor, if set, returns the actor that takes the step.
 	Actor func(argument unsafe.Pointer) int
 	// Received, if set, returns the message that the step receives.
@@ -38,6 +40,7 @@ func AddRule[S, P any](d *Definition, name string, args Arguments[S, P], step fu
 	}
 	r := d.newRule(name, reflect.TypeFor[P](), unsafe.Pointer(unsafe.SliceData(args.List)), listed, args.Actor)
 	r.typed, r.received = &action[S, P]{Arguments: args, rule: r, step: step}, args.Received
+	r.chosen = args.Choose != nil && !args.Sorted
 	return r
 }
 
@@ -129,6 +132,9 @@ func (a *action[S, P]) bind(w *Worker, id contract.ActionID) func() {
 			choose = a.Positions
 		}
 		list := choose((*S)(w.copyTo(w.source, sourceRole)))
+		if a.rule.unordered {
+			list = inOrder(a.rule.codec, list)
+		}
 		w.scratch.Mark()
 		for i := range list {
 			if w.accept != nil && !w.accept(unsafe.Pointer(&list[i])) {

@@ -3,13 +3,13 @@ package machine
 import (
 	"cmp"
 	"fmt"
-	"hash/maphash"
 	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/explore"
+	"github.com/quorate/quorate/checker/internal/store"
 	"github.com/quorate/quorate/checker/report"
 )
 
@@ -18,6 +18,9 @@ const (
 	smallModel = 20_000
 	// maxAudited limits the second search, which may find more states because it does not use symmetry.
 	maxAudited = 200_000
+	// maxSymmetricWork limits it further if a search with symmetry may represent more than smallModel states, so that
+	// symmetry does not cost more than it saves. It counts the bytes of successors.
+	maxSymmetricWork = 8 << 20
 	// A state is evaluated again up to maxRepeats times, and a model about repeatBudget times in all. Go starts at the
 	// same key of a map of two entries seven times out of eight.
 	maxRepeats   = 128
@@ -33,18 +36,16 @@ type outcome struct {
 	atoms             contract.Atoms
 }
 
-var stepSeed = maphash.MakeSeed()
-
 // observe evaluates everything in a state, and calls visit, if set, with each step that a search would take.
 func (w *Worker) observe(state string, visit func(*Step)) (o outcome) {
 	if len(w.d.atoms) > 0 {
 		o.atoms = w.atoms(stringBytes(state))
 	} else {
-		w.load(stringBytes(state))
+		w.loadLasting(stringBytes(state))
 	}
 	o.violated, o.reached = w.check()
 	w.steps(func(s *Step) {
-		o.steps += maphash.Bytes(stepSeed, s.State) * (uint64(s.Action)<<8 | uint64(s.Bound)<<1 | 1)
+		o.steps += store.HashBytes(s.State, 0) * (uint64(s.Action)<<8 | uint64(s.Bound)<<1 | 1)
 		if s.Bound == 0 || s.Unsafe {
 			if o.violated, o.reached = o.violated.Or(s.Violated), o.reached.Or(s.Reached); visit != nil {
 				visit(s)
@@ -76,7 +77,7 @@ func (d *Definition) audit(drop dropped, first map[string]outcome, r *checker.Re
 	}
 	expected := int(r.Distinct)
 	if symmetry {
-		expected = min(expected*len(d.permutations), maxAudited)
+		expected = min(expected*d.permutations, maxAudited)
 	}
 	var holding, reached contract.PropSet
 	for i, p := range d.properties {
@@ -92,7 +93,9 @@ func (d *Definition) audit(drop dropped, first map[string]outcome, r *checker.Re
 	w.scratch.Strict = true
 	var states []string
 	seen := map[string]bool{}
+	work := 0
 	add := func(s *Step) {
+		work += len(s.State)
 		if !seen[string(s.State)] {
 			states = append(states, string(s.State))
 			seen[states[len(states)-1]] = true
@@ -102,7 +105,7 @@ func (d *Definition) audit(drop dropped, first map[string]outcome, r *checker.Re
 		add(&Step{State: w.scratch.Append(nil, d.codec, d.initial[i])})
 	}
 	for i := 0; i < len(states); i++ {
-		if i == min(4*expected+1000, maxAudited) {
+		if i == min(4*expected+1000, maxAudited) || expected > smallModel && work > maxSymmetricWork {
 			return nil
 		}
 		w.scratch.Shuffled = false
@@ -142,7 +145,7 @@ func (d *Definition) unrepeatable(w *Worker, state string) error {
 	culprit := ""
 	for i := 0; i < maxRepeats && culprit == ""; i++ {
 		sums := make([]uint64, len(d.rules))
-		w.observe(state, func(s *Step) { sums[s.Action] += maphash.Bytes(stepSeed, s.State) })
+		w.observe(state, func(s *Step) { sums[s.Action] += store.HashBytes(s.State, 0) })
 		for a := range before {
 			if sums[a] != before[a] {
 				culprit = "action " + d.rules[a].name

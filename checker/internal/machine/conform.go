@@ -2,6 +2,7 @@ package machine
 
 import (
 	"reflect"
+	"slices"
 	"unsafe"
 
 	"github.com/tidwall/gjson"
@@ -38,6 +39,7 @@ func (d *Definition) LogSubject() conform.Subject { return d.logSubject(dropped{
 func (d *Definition) logSubject(drop dropped) conform.Subject {
 	l := &logSubject{Definition: d, worker: d.NewWorker(), checker: d.NewWorker(), getters: map[*Rule]map[string]func() reflect.Value{}}
 	l.worker.plain, l.worker.unnumbered, l.worker.dropped = true, true, drop
+	l.checker.Unbounded = true
 	l.emit = func(s *Step) {
 		l.step = s
 		d.assign(l.worker.work, l.worker.successor(s))
@@ -104,8 +106,10 @@ func (l *logSubject) Names(action int) (names []string) {
 	if t.PkgPath() != "" {
 		names = append(names, value.Name(t.Name()))
 	}
-	for i := 0; t.Kind() == reflect.Struct && i < t.NumField(); i++ {
-		names = append(names, value.Name(t.Field(i).Name))
+	if t.Kind() == reflect.Struct {
+		for _, f := range reflect.VisibleFields(t) {
+			names = append(names, value.Name(f.Name))
+		}
 	}
 	return names
 }
@@ -198,8 +202,8 @@ func (l *logSubject) ofArgument(rule *Rule, key string) func() reflect.Value {
 	}
 	t, name := rule.typ, value.Fold(key)
 	switch i := value.FieldIndex(t, key); {
-	case i >= 0:
-		return func() reflect.Value { return value.Field(l.argument(), i) }
+	case i != nil:
+		return func() reflect.Value { return value.FieldAt(l.argument(), i) }
 	case name == "arg" || t.PkgPath() != "" && name == value.Fold(t.Name()):
 		return l.argument
 	case name == "actor" && rule.actors:
@@ -223,31 +227,31 @@ func (l *logSubject) ofState(key string) func() reflect.Value {
 		return func() reflect.Value { return state }
 	}
 	named := value.FieldIndex(state.Type(), key)
-	for f, field := range value.Fields(state) {
+	for _, f := range reflect.VisibleFields(state.Type()) {
 		if value.IndexedBy(f) != actorType || l.rule == nil || !l.rule.actors {
 			continue
 		}
-		i := value.FieldIndex(f.Type.Elem(), key)
-		if f.Index[0] != named && i < 0 {
+		field, i, whole := value.FieldAt(state, f.Index), value.FieldIndex(f.Type.Elem(), key), slices.Equal(f.Index, named)
+		if !whole && i == nil {
 			continue
 		}
 		body := l.ofBody(key)
 		return func() reflect.Value {
 			switch has := l.step.Actor < field.Len(); {
-			case has && f.Index[0] == named:
+			case has && whole:
 				return field.Index(l.step.Actor)
 			case has:
-				return value.Field(field.Index(l.step.Actor), i)
+				return value.FieldAt(field.Index(l.step.Actor), i)
 			case body != nil:
 				return body()
 			}
 			return reflect.Value{}
 		}
 	}
-	if named < 0 {
+	if named == nil {
 		return l.ofBody(key)
 	}
-	field := value.Field(state, named)
+	field := value.FieldAt(state, named)
 	return func() reflect.Value { return field }
 }
 
@@ -257,12 +261,12 @@ func (l *logSubject) ofBody(key string) func() reflect.Value {
 		return nil
 	}
 	body := value.FieldIndex(l.rule.typ, "body")
-	if body < 0 {
+	if body == nil {
 		return nil
 	}
-	i := value.FieldIndex(l.rule.typ.Field(body).Type, key)
-	if i < 0 {
+	i := value.FieldIndex(l.rule.typ.FieldByIndex(body).Type, key)
+	if i == nil {
 		return nil
 	}
-	return func() reflect.Value { return value.Field(value.Field(l.argument(), body), i) }
+	return func() reflect.Value { return value.FieldAt(value.FieldAt(l.argument(), body), i) }
 }

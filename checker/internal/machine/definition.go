@@ -45,13 +45,17 @@ type Definition struct {
 	networks   []func(State) []report.Envelope
 	domains    []value.Domain
 	actors     []string
+	group      *Actors // nil without cached steps
 	constants  []contract.Constant
 	errs       []error
 
 	once            sync.Once
 	built           bool
 	codec, permuted *value.Codec
-	permutations    [][][]int
+	permutations    int
+	allPermutations func() [][][]int
+	terminal        contract.PropSet // the invariants that apply only if no action is enabled
+	hasRole         [Loses + 1]bool
 	starts          []string // the encoded initial states
 	isStart         map[string]bool
 	info            *contract.Info
@@ -191,9 +195,6 @@ func (d *Definition) Symmetric() bool { return len(d.domains) > 0 }
 // Live reports whether there are liveness properties.
 func (d *Definition) Live() bool { return len(d.liveness) > 0 }
 
-// maxPermutations limits the number of permutations tried to canonicalize one state.
-const maxPermutations = 40320
-
 // Build validates the definition and freezes it.
 func (d *Definition) Build() error {
 	d.once.Do(d.build)
@@ -242,9 +243,13 @@ func (d *Definition) build() {
 	}
 	for _, r := range d.rules {
 		d.info.Actions = append(d.info.Actions, unique("action", r.name))
+		d.hasRole[r.role] = true
 	}
-	for _, p := range d.properties {
+	for i, p := range d.properties {
 		unique("property", p.Name)
+		if p.Terminal && i < contract.MaxProperties {
+			d.terminal = d.terminal.With(i)
+		}
 		d.info.Properties = append(d.info.Properties, p.Property)
 	}
 	for _, p := range d.liveness {
@@ -266,7 +271,19 @@ func (d *Definition) build() {
 			d.Fail("it has %d %s; the limit is %d", limit.n, limit.what, limit.most)
 		}
 	}
-	d.permute()
+	d.permutations, d.allPermutations = d.countPermutations(), sync.OnceValue(d.listPermutations)
+	if d.permutations > maxPermutations {
+		d.Fail("its symmetric values have more than %d permutations: declare fewer", maxPermutations)
+	}
+	if len(d.errs) > 0 {
+		return
+	}
+	if d.group != nil {
+		d.group.compile(d)
+	}
+	if slices.ContainsFunc(d.rules, func(r *Rule) bool { return r.chosen }) {
+		d.findUnordered()
+	}
 }
 
 // discoverActors names the actors of the steps from the first states, since fairness is assumed for each actor.
@@ -280,38 +297,13 @@ func (d *Definition) discoverActors() {
 			if d.rules[s.Action].fair && s.Actor < 64 {
 				d.NameActors(s.Actor + 1)
 			}
+			if r := d.rules[s.Action]; r.perLink && r.received(s.argument).From < otherSenders {
+				d.NameActors(r.received(s.argument).From + 1)
+			}
 			if s.Bound == 0 && !seen[string(s.State)] {
 				states, seen[string(s.State)] = append(states, string(s.State)), true
 			}
 		})
-	}
-}
-
-// permute lists every combination of a permutation of each domain.
-func (d *Definition) permute() {
-	d.permutations = [][][]int{nil}
-	for _, domain := range d.domains {
-		orders := [][]int{nil}
-		for v := range domain.Values {
-			if len(orders)*(v+1)*len(d.permutations) > maxPermutations {
-				d.Fail("its symmetric values have more than %d permutations: declare fewer", maxPermutations)
-				return
-			}
-			var longer [][]int
-			for _, order := range orders {
-				for at := range v + 1 {
-					longer = append(longer, slices.Insert(slices.Clone(order), at, v))
-				}
-			}
-			orders = longer
-		}
-		var product [][][]int
-		for _, earlier := range d.permutations {
-			for _, order := range orders {
-				product = append(product, append(slices.Clone(earlier), order))
-			}
-		}
-		d.permutations = product
 	}
 }
 

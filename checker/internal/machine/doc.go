@@ -4,4 +4,8 @@
 // evaluates them on encoded states, always on private copies. spec.go presents that to the search engine as a
 // specification with fixed-size states, and conform.go to the log validator. sample.go chooses their size and
 // encoding, and large.go handles those that do not fit. audit.go tests the assumptions behind a pass.
+//
+// The steps of [Actors] are ordinary rules too, but a search takes them from a cache: parts.go splits a state into
+// nodes and messages, cache.go builds successors from them, effects.go calls the handlers, and verdicts.go caches
+// bounds and properties.
 package machine

@@ -3,6 +3,7 @@ package machine
 import (
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"
@@ -10,11 +11,14 @@ import (
 	"github.com/quorate/quorate/checker/module"
 )
 
-// newEvaluator returns a worker for the encoding with the given dictionaries, or for the plain one if they are nil.
-func (d *Definition) newEvaluator(drop dropped, dictionaries *value.Dictionaries) *Worker {
-	w := d.NewWorker()
-	if w.dropped = drop; dictionaries != nil {
-		w.codec = dictionaries.Codec(&w.scratch)
+// newWorker returns a worker for the encoding of the setup.
+func (s *setup) newWorker() *Worker {
+	w := s.d.NewWorker()
+	w.dropped, w.dictionaries = s.drop, s.dictionaries
+	if s.dictionaries != nil {
+		w.codec = s.dictionaries.Codec(&w.scratch)
+	} else if s.parts != nil {
+		w.cache = newCache(w, s.parts, s.cacheBytes)
 	}
 	return w
 }
@@ -68,6 +72,12 @@ func (d *Definition) fairness() *contract.Liveness {
 			for n := range uint32(r.listed) {
 				add(r.Label(n), contract.StepSet{Mask: 1<<32 - 1, Args: n})
 			}
+		case r.perLink:
+			for from, sender := range d.actors {
+				for to, receiver := range d.actors {
+					add(r.name+" from "+sender+" to "+receiver, contract.StepSet{Processes: []int{to}, Mask: otherSenders, Args: uint32(from)})
+				}
+			}
 		case r.actors && len(d.actors) > 0:
 			for actor, name := range d.actors {
 				add(r.name+" by "+name, contract.StepSet{Processes: []int{actor}})
@@ -76,6 +86,9 @@ func (d *Definition) fairness() *contract.Liveness {
 			add(r.name, contract.StepSet{})
 		}
 		assumed = append(assumed, map[bool]string{false: "weak", true: "strong"}[r.strong]+" fairness of "+r.name)
+		if r.perLink {
+			assumed[len(assumed)-1] += " on each link"
+		}
 	}
 	if live.Assumes = strings.Join(assumed, ", "); assumed == nil {
 		live.Assumes = "no action is fair, so a behaviour may stop at any time"
@@ -88,15 +101,20 @@ func (d *Definition) fairness() *contract.Liveness {
 //go:noinline
 func (d *Definition) newSubject(drop dropped) module.Subject {
 	live, s := d.fairness(), newSample(d, drop)
-	plain, plainSize := setup{d: d, drop: drop, first: s.first}, s.size
+	plain, plainSize := setup{d: d, drop: drop, first: s.first, behaviour: s.behaviour()}, s.size
 	numbered := plain
+	numbered.runPlain = func(opt checker.Options) (*checker.Result, error) { return plain.subject(plainSize, nil).Run(opt) }
+	if d.group != nil {
+		parts, size := d.learnParts(drop)
+		numbered.parts, numbered.encoding, numbered.cacheBytes = parts, parts.name(), new(atomic.Int64)
+		return numbered.subject(size+size/8, live)
+	}
 	if numbered.dictionaries = value.NewDictionaries(d.codec); !numbered.dictionaries.Useful() {
 		return plain.subject(plainSize, live)
 	}
 	s.teach(numbered.dictionaries)
 	numbered.encoding = numbered.dictionaries.Freeze()
-	numbered.runPlain = func(opt checker.Options) (*checker.Result, error) { return plain.subject(plainSize, nil).Run(opt) }
-	size, w := 0, d.newEvaluator(drop, numbered.dictionaries)
+	size, w := 0, numbered.newWorker()
 	for state := range s.successors {
 		size = max(size, len(w.fromPlain(stringBytes(state))))
 	}

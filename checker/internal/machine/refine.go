@@ -1,7 +1,10 @@
 package machine
 
 import (
+	"sync"
+
 	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/internal/value"
 )
 
 // AddRefinement adds the properties that every behaviour of d maps to one of abstract, with stuttering.
@@ -12,15 +15,21 @@ func (d *Definition) AddRefinement(abstract *Definition, mapping func(to, from S
 		return
 	}
 	name := "Refines " + abstract.name
+	// A search with symmetry sees a permutation of an initial state, which need not be an initial state.
+	wrong := sync.OnceValue(func() map[string]bool {
+		orbits := map[string]bool{}
+		for _, state := range d.starts {
+			mapped := abstract.newState()
+			if mapping(mapped, d.Decode(stringBytes(state))); !abstract.isStart[string(abstract.Encode(mapped))] {
+				orbits[d.orbitOf(stringBytes(state))] = true
+			}
+		}
+		return orbits
+	})
 	d.AddProperty(Property{
 		Property: contract.Property{Name: name + " initially", Doc: "each initial state maps to an initial state of " + abstract.name},
 		State: func(s State) bool {
-			if !d.isStart[string(d.Encode(s))] {
-				return true
-			}
-			mapped := abstract.newState()
-			mapping(mapped, s)
-			return abstract.isStart[string(abstract.Encode(mapped))]
+			return len(wrong()) == 0 || !wrong()[d.orbitOf(d.Encode(s))]
 		},
 	})
 	d.AddProperty(Property{
@@ -44,4 +53,9 @@ func (d *Definition) AddRefinement(abstract *Definition, mapping func(to, from S
 			return found
 		},
 	})
+}
+
+// orbitOf returns the same text for all permutations of an encoded state.
+func (d *Definition) orbitOf(state []byte) string {
+	return string(value.NewPermuter(d.permuted, nil).Canonical(state))
 }

@@ -20,7 +20,14 @@ type Rule struct {
 	listed       int
 	actors       bool
 	fair, strong bool
-	guards       []string
+	perLink      bool // fairness holds for each pair of a sender and a receiver
+	// chosen is set if a user's function lists the arguments, and unordered if their order varies.
+	chosen, unordered bool
+	guards            []string
+	// If role is set, a search caches the results of handle. firstLocal is an index of part.local.
+	role       Role
+	handle     Handler
+	firstLocal int
 	// A variant of an action shares its guards and properties. main is the action itself, unless it is a variant.
 	main, variant *Rule
 	// received, if set, returns the message that a step receives.
@@ -42,6 +49,8 @@ type typed interface {
 	stepProperty(holds any) func(before, after State, argument unsafe.Pointer) bool
 	// allows evaluates one guard.
 	allows(guard int, s State, argument unsafe.Pointer) bool
+	// arguments returns the encodings of the arguments that depend on the state.
+	arguments(w *Worker) []string
 	// bind returns a function that emits the action's steps from a worker's state.
 	bind(w *Worker, id contract.ActionID) func()
 }
@@ -92,6 +101,9 @@ func (r *Rule) Listed() int { return r.listed }
 func (r *Rule) Argument(number uint32) reflect.Value {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
+	if r.perLink {
+		number >>= senderBits
+	}
 	return r.copyOf(r.values[number]).Elem()
 }
 
@@ -129,6 +141,9 @@ func (r *Rule) number(encoded []byte) uint32 {
 		p := reflect.New(r.typ).UnsafePointer()
 		new(value.Scratch).Decode(encoded, r.codec, p)
 		n, r.values = uint32(len(r.values)), append(r.values, p)
+		if r.perLink {
+			n = n<<senderBits | uint32(min(uint(r.received(p).From), otherSenders))
+		}
 		r.numbers[string(encoded)] = n
 	}
 	return n
@@ -152,6 +167,20 @@ func (r *Rule) label(arg reflect.Value) string {
 func (r *Rule) SetFair(strong bool) {
 	r.owner.change("the fairness of " + r.name)
 	r.fair, r.strong = true, strong
+}
+
+// If fairness is per link, the low bits of an argument's number hold the sender, so that a contract.StepSet can select it.
+const (
+	senderBits   = 6
+	otherSenders = 1<<senderBits - 1
+)
+
+// SetPerLink makes the action's fairness hold for each pair of a sender and a receiver.
+func (r *Rule) SetPerLink() {
+	r.owner.change("the fairness of " + r.name)
+	if r.perLink = r.received != nil && r.fair; !r.perLink {
+		r.owner.Fail("PerLink of %s needs an action of Receive, and must follow Fair or StronglyFair", r.name)
+	}
 }
 
 // AddGuard adds a named precondition.

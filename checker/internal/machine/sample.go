@@ -1,8 +1,12 @@
 package machine
 
 import (
+	"fmt"
 	"math/rand/v2"
+	"reflect"
+	"strings"
 
+	"github.com/quorate/quorate/checker/internal/store"
 	"github.com/quorate/quorate/checker/internal/value"
 )
 
@@ -24,10 +28,9 @@ type sample struct {
 
 func newSample(d *Definition, drop dropped) *sample {
 	s := &sample{
-		d: d, worker: d.newEvaluator(drop, nil), random: rand.New(rand.NewPCG(1, 1)),
+		d: d, worker: d.auditor(drop), random: rand.New(rand.NewPCG(1, 1)),
 		successors: map[string][]string{}, first: map[string]outcome{}, seen: map[string]bool{},
 	}
-	s.worker.unnumbered = true
 	s.walk()
 	return s
 }
@@ -78,4 +81,46 @@ func (s *sample) teach(d *value.Dictionaries) {
 		}
 		s.walk()
 	}
+}
+
+// behaviour returns a hash of the state's type and of the outcomes on the walks so far. Most edits of a model change it.
+func (s *sample) behaviour() string {
+	var shape strings.Builder
+	writeShape(&shape, s.d.typ, map[reflect.Type]bool{})
+	sum := store.HashBytes([]byte(shape.String()), 0)
+	for state, o := range s.first {
+		sum += store.HashBytes(stringBytes(state), store.HashWords([]uint64{
+			o.steps, uint64(o.violated.First), uint64(o.violated.More), uint64(o.reached.First), uint64(o.reached.More),
+		}))
+	}
+	for _, state := range s.d.starts {
+		sum += store.HashBytes(stringBytes(state), 1)
+	}
+	return fmt.Sprintf("%016x", sum)
+}
+
+// writeShape describes what the encoding of a type depends on.
+func writeShape(b *strings.Builder, t reflect.Type, enclosing map[reflect.Type]bool) {
+	if enclosing[t] {
+		return
+	}
+	enclosing[t] = true
+	defer delete(enclosing, t)
+	fmt.Fprint(b, t.Kind(), "(")
+	switch t.Kind() {
+	case reflect.Struct:
+		for f := range t.Fields() {
+			fmt.Fprint(b, f.Name, " ", value.IndexedBy(f), " ")
+			writeShape(b, f.Type, enclosing)
+		}
+	case reflect.Map:
+		writeShape(b, t.Key(), enclosing)
+		writeShape(b, t.Elem(), enclosing)
+	case reflect.Array:
+		fmt.Fprint(b, t.Len())
+		fallthrough
+	case reflect.Slice:
+		writeShape(b, t.Elem(), enclosing)
+	}
+	b.WriteString(")")
 }

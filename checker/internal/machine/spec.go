@@ -3,6 +3,7 @@ package machine
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 	"unsafe"
 
 	"github.com/quorate/quorate/checker"
@@ -14,11 +15,16 @@ import (
 
 // setup is the part of a spec that its forks share.
 type setup struct {
-	d     *Definition
-	drop  dropped
-	first map[string]outcome
+	d         *Definition
+	drop      dropped
+	first     map[string]outcome
+	behaviour string
+	// earlierForm selects the canonical states of checkpoints that were written before symmetric values were sorted.
+	earlierForm bool
 	// These are set unless states have the plain encoding. runPlain resumes a checkpoint that has it.
 	dictionaries *value.Dictionaries
+	parts        *partDictionaries // replaces dictionaries in a model with actors
+	cacheBytes   *atomic.Int64
 	encoding     string
 	runPlain     func(checker.Options) (*checker.Result, error)
 
@@ -31,20 +37,21 @@ func (s *setup) acquire() *Worker {
 	if w, ok := s.workers.Get().(*Worker); ok {
 		return w
 	}
-	return s.d.newEvaluator(s.drop, s.dictionaries)
+	return s.newWorker()
 }
 
 // spec presents a definition to the engine, with states of type W.
 type spec[W any] struct {
 	setup
-	// The other fields belong to a fork. stepper serves Next in a breadth-first search, and checker serves Check.
-	forked           bool
-	stepper, checker *Worker
-	step             *Step
-	emit             func(*Step)
-	out              *checker.Sink[W]
-	slot             *W // of out, in which the stepper encodes the next successor
-	recent           *recentStates
+	// The other fields belong to a fork. stepper serves Next in a breadth-first search, checker serves Check,
+	// and sorter serves Canonical.
+	forked                   bool
+	stepper, checker, sorter *Worker
+	step                     *Step
+	emit                     func(*Step)
+	out                      *checker.Sink[W]
+	slot                     *W // of out, in which the stepper encodes the next successor
+	recent                   *recentStates
 }
 
 // Fork returns a specification for one goroutine.
@@ -73,6 +80,32 @@ func (s *spec[W]) Encoding() string { return s.encoding }
 // RunPlain implements explore.Encoded.
 func (s *spec[W]) RunPlain(opt explore.Options) (*checker.Result, error) { return s.runPlain(opt) }
 
+// Behaviour implements explore.Sampled.
+func (s *spec[W]) Behaviour() string { return s.behaviour }
+
+// CanonicalForm implements explore.Sampled.
+func (s *spec[W]) CanonicalForm() string {
+	if s.earlierForm {
+		return ""
+	}
+	return "sorted"
+}
+
+// WithEarlierForm implements explore.Sampled.
+func (s *spec[W]) WithEarlierForm() checker.Spec[W] {
+	other := &spec[W]{setup: s.setup}
+	other.earlierForm = true
+	return other
+}
+
+// LimitCaches implements explore.Sampled. Each worker of a search has up to four of ours.
+func (s *spec[W]) LimitCaches(bytes uint64) bool {
+	if s.parts != nil {
+		s.cacheBytes.Store(int64(bytes / 4))
+	}
+	return s.parts != nil
+}
+
 func (s *spec[W]) Info() *contract.Info { return s.d.info }
 
 func (s *spec[W]) Init(out *checker.Sink[W]) {
@@ -90,8 +123,8 @@ func (s *spec[W]) Next(from *W, out *checker.Sink[W]) {
 		return
 	}
 	if s.stepper == nil {
-		s.stepper = s.d.newEvaluator(s.drop, s.dictionaries)
-		s.stepper.unnumbered = true
+		s.stepper = s.newWorker()
+		s.stepper.unnumbered, s.stepper.searching = true, true
 		s.step, s.emit = &s.stepper.step, s.committer()
 	}
 	s.out, s.slot = out, out.Slot()
@@ -203,9 +236,20 @@ func (s *spec[W]) Views(state *W) []contract.Field { return s.d.viewsOf(s.plain(
 func (s *spec[W]) Env(state *W) map[string]any { return s.d.env(s.plain(s.unpack(state))) }
 
 func (s *spec[W]) Canonical(state *W) {
-	w := s.acquire()
-	s.pack(state, w.canonical(s.unpack(state)), state == s.slot)
-	s.workers.Put(w)
+	w := s.sorter
+	if w == nil {
+		w = s.acquire()
+	}
+	if s.earlierForm {
+		s.pack(state, w.leastOfAll(s.unpack(state)), state == s.slot)
+	} else {
+		s.pack(state, w.canonical(s.unpack(state)), state == s.slot)
+	}
+	if s.forked {
+		s.sorter = w
+	} else {
+		s.workers.Put(w)
+	}
 }
 
 // LogSubject lets the replay command validate logs on encoded states of any size.

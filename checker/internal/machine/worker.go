@@ -41,13 +41,14 @@ type Worker struct {
 	short        bool // spared is set, and the spare memory is short
 	spent        bool // a bound has had work in place of a copy
 	d            *Definition
-	codec        *value.Codec         // of the states that the worker receives and emits
+	codec        *value.Codec         // of the states that the worker decodes
 	deep, plain  bool                 // plain: steps need no further checks
 	ofSteps      bool                 // there are properties of steps
 	assign       func(to, from State) // this and bounds are those of d, and save a load
 	bounds       []predicate
 	lastUse      int  // the bound after which a successor is no longer needed, or -1
 	unnumbered   bool // steps need no Args
+	searching    bool // steps need no Args, and no State if a bound excludes them and they are safe
 	// HeadsOnly restricts the losses of a FIFO network to the heads of its queues.
 	HeadsOnly bool
 	// Unbounded ignores the bounds.
@@ -59,6 +60,11 @@ type Worker struct {
 	emit            func(*Step)
 	step            Step // the next successor is encoded in the memory of its State, if that fits
 	best, converted []byte
+	// At most one of dictionaries and cache is set. Either determines the encoding of the states that the worker
+	// receives and emits.
+	dictionaries *value.Dictionaries
+	cache        *cache
+	permuter     *value.Permuter
 }
 
 // NewWorker returns a worker for the definition. Build must have succeeded.
@@ -68,6 +74,7 @@ func (d *Definition) NewWorker() *Worker {
 		*s = d.newState()
 	}
 	w.ofSteps = slices.ContainsFunc(d.properties, func(p Property) bool { return p.State == nil })
+	w.scratch.Lasting = w.ofSteps
 	w.plain, w.bounds, w.lastUse = w.plain && !w.ofSteps, d.bounds, -1
 	if !w.ofSteps && !(w.deep && d.codec.Unordered()) {
 		w.lastUse = len(d.bounds) - 1
@@ -88,6 +95,22 @@ const (
 )
 
 func (w *Worker) load(state []byte) {
+	if w.cache != nil {
+		w.cache.enter(state)
+		w.cache.load()
+	} else {
+		w.decode(state)
+	}
+}
+
+// loadLasting is like load, but a function may keep the sets that it finds in the state.
+func (w *Worker) loadLasting(state []byte) {
+	w.scratch.Lasting = true
+	w.load(state)
+	w.scratch.Lasting = w.ofSteps
+}
+
+func (w *Worker) decode(state []byte) {
 	w.scratch.Reset()
 	w.scratch.Role = parentRole
 	w.scratch.Decode(state, w.codec, w.parent)
@@ -99,17 +122,22 @@ func (w *Worker) load(state []byte) {
 
 // begin makes work a copy of the state.
 func (w *Worker) begin() State {
-	if w.assign(w.work, w.fresh); w.deep {
-		w.detachWork()
+	if w.assign(w.work, w.fresh); w.spared {
+		w.spare.Restore()
+	} else if w.deep {
+		w.copyTo(w.work, workRole)
 	}
 	return w.work
 }
 
+// detachWork completes the copy of the state for an action, which must not keep any part of it.
 func (w *Worker) detachWork() {
 	if w.spared {
 		w.spare.Restore()
 	} else {
-		w.copyTo(w.work, workRole)
+		w.assign(w.work, w.parent)
+		w.scratch.Role = workRole
+		w.scratch.DetachAgain(w.codec, w.work)
 	}
 }
 
@@ -132,6 +160,11 @@ func (w *Worker) plainOf(state []byte) []byte {
 
 // fromPlain is the inverse of plainOf. The result is valid until the next call.
 func (w *Worker) fromPlain(state []byte) []byte {
+	if c := w.cache; c != nil {
+		c.split(state, &c.next)
+		w.converted = c.next.appendTo(w.converted[:0])
+		return w.converted
+	}
 	if w.codec == w.d.codec {
 		return state
 	}
@@ -143,7 +176,12 @@ func (w *Worker) fromPlain(state []byte) []byte {
 
 // Next calls emit with each step from an encoded state.
 func (w *Worker) Next(state []byte, emit func(*Step)) {
-	w.load(state)
+	if w.cache != nil {
+		w.emit = emit
+		w.cache.steps(w.cache.enter(state))
+		return
+	}
+	w.decode(state)
 	w.steps(emit)
 }
 
@@ -158,6 +196,10 @@ func (w *Worker) commit(action contract.ActionID, args uint32, actor int, argume
 	s := &w.step
 	s.Action, s.Args, s.Actor, s.argument = action, args, actor, argument
 	w.scratch.Normalized = false
+	if w.cache != nil {
+		w.cache.commit(s)
+		return
+	}
 	s.State = w.scratch.Append(s.State[:0], w.codec, w.work)
 	if !w.plain {
 		w.checkStep(s)
@@ -222,35 +264,75 @@ func (w *Worker) stepProperties(s *Step) (violated, reached contract.PropSet) {
 
 // checkExcluded checks the first step beyond a bound, so that a bound cannot hide a violation by excluding it.
 func (w *Worker) checkExcluded(s *Step) {
-	defer func() { _ = recover() }() // A property may rely on the bound, for example to index an array.
-	s.Violated, _ = w.stepProperties(s)
-	violates := s.Violated.Any()
-	for i := 0; i < len(w.d.properties) && !violates; i++ {
-		p := &w.d.properties[i]
-		violates = p.State != nil && p.Kind == contract.Invariant && !p.Terminal && !p.State(w.successor(s))
+	violates := false
+	for i := range w.d.properties {
+		if p := &w.d.properties[i]; p.Kind != contract.Sometimes && !p.Terminal && w.violatesBeyondBound(p, s) {
+			if violates = true; p.State == nil {
+				s.Violated = s.Violated.With(i)
+			}
+		}
 	}
-	s.Unsafe = violates && !slices.ContainsFunc(w.d.bounds, func(b predicate) bool { return !b.holds(w.before()) })
+	s.Unsafe = violates && w.withinBounds(w.before)
+}
+
+func (w *Worker) violatesBeyondBound(p *Property, s *Step) bool {
+	defer func() { _ = recover() }() // A property may rely on the bound, for example to index an array.
+	switch {
+	case p.State != nil:
+		return !p.State(w.successor(s))
+	case p.Step != nil:
+		return !p.Step(w.before(), w.successor(s))
+	}
+	return p.rule == w.d.rules[s.Action].main && !p.ofRule(w.before(), w.successor(s), s.argument)
+}
+
+func (w *Worker) withinBounds(private func() State) bool {
+	return !slices.ContainsFunc(w.d.bounds, func(b predicate) bool { return !b.holds(private()) })
 }
 
 // Check returns the invariants that a state violates, and the goals that it reaches.
 func (w *Worker) Check(state []byte) (violated, reached contract.PropSet) {
-	w.load(state)
+	if w.cache != nil {
+		return w.cache.check(state)
+	}
+	w.loadLasting(state)
 	return w.check()
 }
 
 func (w *Worker) check() (violated, reached contract.PropSet) {
-	for i := range w.d.properties {
-		switch p := &w.d.properties[i]; {
+	for next := 0; next < len(w.d.properties); next++ {
+		w.checkFrom(&next, &violated, &reached)
+	}
+	return violated, reached
+}
+
+// checkFrom evaluates the properties of states from *next on. Beyond a bound, it returns early at one that panics.
+func (w *Worker) checkFrom(next *int, violated, reached *contract.PropSet) {
+	defer func() {
+		if *next < len(w.d.properties) && w.excluded() {
+			_ = recover()
+		}
+	}()
+	for ; *next < len(w.d.properties); *next++ {
+		switch p := &w.d.properties[*next]; {
 		case p.State == nil:
 		case p.Kind == contract.Sometimes:
 			if p.State(w.begin()) {
-				reached = reached.With(i)
+				*reached = reached.With(*next)
 			}
 		case !p.State(w.begin()) && !(p.Terminal && w.enabled()):
-			violated = violated.With(i)
+			*violated = violated.With(*next)
 		}
 	}
-	return violated, reached
+}
+
+// excluded reports whether the state lies beyond a bound. A search checks such a state only to report a violation,
+// which the panic of another property must not hide.
+func (w *Worker) excluded() bool {
+	if w.Unbounded || w.withinBounds(w.begin) {
+		return false
+	}
+	return !w.d.isStart[string(w.d.Encode(w.parent))]
 }
 
 // enabled reports whether any action changes the worker's state, even beyond a bound.
@@ -264,23 +346,9 @@ func (w *Worker) enabled() (any bool) {
 }
 
 func (w *Worker) atoms(state []byte) (atoms contract.Atoms) {
-	w.load(state)
+	w.loadLasting(state)
 	for i, a := range w.d.atoms {
 		atoms |= contract.Atoms(1 << i).If(a.holds(w.begin()))
 	}
 	return atoms
-}
-
-// canonical returns the least encoding among the permutations of a state.
-func (w *Worker) canonical(state []byte) []byte {
-	w.load(state)
-	for i, p := range w.d.permutations {
-		w.scratch.Permutation = p
-		w.step.State = w.scratch.Append(w.step.State[:0], w.d.permuted, w.parent)
-		if i == 0 || bytes.Compare(w.step.State, w.best) < 0 {
-			w.best, w.step.State = w.step.State, w.best
-		}
-	}
-	w.scratch.Permutation = nil
-	return w.fromPlain(w.best)
 }

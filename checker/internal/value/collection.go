@@ -15,7 +15,18 @@ const (
 	Bag              // repetition counts
 	// Queues keeps the order among items whose first two fields, both ints, are equal.
 	Queues
+	// Counted and Hidden mark a collection whose items are withheld from a function, to find out whether it reads
+	// them. Only the length of a Counted one may be read.
+	Counted
+	Hidden
 )
+
+// RequireItems panics if the items are withheld.
+func (o Order) RequireItems() {
+	if o >= Counted {
+		panic("the messages of a Network were read while they were withheld")
+	}
+}
 
 // Collection is a list whose encoding sorts the items. Copies share their items, so only the methods may change them.
 //

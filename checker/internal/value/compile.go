@@ -51,6 +51,8 @@ type op struct {
 	items  typedItems // for a collection
 	field  *field     // for a numbered value
 	run    *run
+	// numbered is set in the operations of a Permuter, for a value that has a dictionary.
+	numbered *numberedItems
 }
 
 // Codec encodes, decodes and copies values of one type.
@@ -108,6 +110,14 @@ func Compile(t reflect.Type, domains ...Domain) (*Codec, error) {
 	return c.codec(t, t.Name())
 }
 
+// maxFlattened is the length up to which the elements of an array are compiled like fields.
+const maxFlattened = 64
+
+// indexDomain returns the 1-based domain of the integer type with the given name, or 0.
+func indexDomain(domains []domain, name string) int {
+	return 1 + slices.IndexFunc(domains, func(d domain) bool { return d.numbers != nil && d.Type.Name() == name })
+}
+
 type compiler struct {
 	domains []domain
 	done    map[reflect.Type]*Codec
@@ -161,7 +171,7 @@ func (k *compiler) add(ops *[]op, t reflect.Type, offset uintptr, by int, path s
 	case reflect.String:
 		o.kind = opString
 	case reflect.Array:
-		if by == 0 && t.Len() <= 64 {
+		if by == 0 && t.Len() <= maxFlattened {
 			for i := 0; i < t.Len() && err == nil; i++ {
 				err = k.add(ops, t.Elem(), offset+uintptr(i)*t.Elem().Size(), 0, path)
 			}
@@ -202,7 +212,7 @@ func (k *compiler) addFields(ops *[]op, t reflect.Type, offset uintptr, path str
 		if tag := f.Tag.Get("model"); tag != "" && (!strings.HasPrefix(tag, "by=") || f.Type.Kind() != reflect.Array && f.Type.Kind() != reflect.Slice) {
 			return fmt.Errorf(`%s.%s has the tag model:%q: only an array or slice can have one, of the form model:"by=IndexType"`, path, f.Name, tag)
 		}
-		by := 1 + slices.IndexFunc(k.domains, func(d domain) bool { return d.numbers != nil && d.Type.Name() == IndexedBy(f) })
+		by := indexDomain(k.domains, IndexedBy(f))
 		if err := k.add(ops, f.Type, offset+f.Offset, by, path+"."+f.Name); err != nil {
 			return err
 		}

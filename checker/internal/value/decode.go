@@ -1,6 +1,7 @@
 package value
 
 import (
+	"bytes"
 	"encoding/binary"
 	"math/rand/v2"
 	"reflect"
@@ -21,8 +22,8 @@ func (s *Scratch) allocate(o *op, n int) slice {
 	switch words := (n*int(o.elem.size) + 7) / 8; {
 	case n == 0:
 		return slice{}
-	case o.elem.pointers || words == 0:
-		return slice{reflect.MakeSlice(o.typ, n, n).UnsafePointer(), n, n}
+	case o.elem.pointers || words == 0 || s.Lasting && o.kind != opSlice:
+		return s.blockOf(o).allocate(n)
 	default:
 		if s.used+words > len(s.arena) {
 			s.arena, s.used = make([]uint64, max(2*len(s.arena), words, 8)), 0
@@ -30,6 +31,44 @@ func (s *Scratch) allocate(o *op, n int) slice {
 		s.used += words
 		return slice{unsafe.Pointer(&s.arena[s.used-words]), n, n}
 	}
+}
+
+// block hands out the parts of a large slice, since reflect takes as long for a small one. No part is used twice.
+type block struct {
+	elem *Codec
+	typ  reflect.Type
+	all  reflect.Value
+	used int
+	// to and from are variables of the slice type, which copy sets through their headers.
+	to, from reflect.Value
+	headers  [2]*slice
+}
+
+func (s *Scratch) blockOf(o *op) *block {
+	for _, b := range s.blocks {
+		if b.elem == o.elem {
+			return b
+		}
+	}
+	b := &block{elem: o.elem, typ: o.typ, all: reflect.Zero(o.typ), to: reflect.New(o.typ).Elem(), from: reflect.New(o.typ).Elem()}
+	b.headers = [2]*slice{(*slice)(b.to.Addr().UnsafePointer()), (*slice)(b.from.Addr().UnsafePointer())}
+	s.blocks = append(s.blocks, b)
+	return b
+}
+
+func (b *block) allocate(n int) slice {
+	const largest = 16 << 10 // bytes
+	if b.used+n > b.all.Len() {
+		length := max(n, min(2*b.all.Len(), largest/int(max(b.elem.size, 1))))
+		b.all, b.used = reflect.MakeSlice(b.typ, length, length), 0
+	}
+	b.used += n
+	return slice{unsafe.Add(b.all.UnsafePointer(), uintptr(b.used-n)*b.elem.size), n, n}
+}
+
+func (b *block) copy(to, from slice) {
+	*b.headers[0], *b.headers[1] = to, from
+	reflect.Copy(b.to, b.from)
 }
 
 func uvarint(b []byte) (uint64, []byte) {
@@ -159,9 +198,11 @@ func (s *Scratch) decodeMap(b []byte, o *op, m reflect.Value) []byte {
 }
 
 // Detach turns the shallow copy at p into a deep copy. Its slices are valid until Reset.
-func (s *Scratch) Detach(c *Codec, p unsafe.Pointer) {
-	for i := range c.shared {
-		o := &c.shared[i]
+func (s *Scratch) Detach(c *Codec, p unsafe.Pointer) { s.detach(c.shared, p) }
+
+func (s *Scratch) detach(shared []op, p unsafe.Pointer) {
+	for i := range shared {
+		o := &shared[i]
 		q, n := unsafe.Add(p, o.offset), o.n
 		switch {
 		case o.kind == opSlice && !o.elem.pointers && s.copyFlat((*slice)(q), o.elem.size):
@@ -182,7 +223,7 @@ func (s *Scratch) Detach(c *Codec, p unsafe.Pointer) {
 				continue
 			}
 			if size := old.len * int(o.elem.size); o.elem.pointers {
-				reflect.Copy(reflect.NewAt(o.typ, q).Elem(), reflect.SliceAt(o.elem.typ, old.data, old.len))
+				s.blockOf(o).copy(list, old)
 			} else {
 				copy(unsafe.Slice((*byte)(list.data), size), unsafe.Slice((*byte)(old.data), size))
 			}
@@ -239,4 +280,28 @@ func shuffled(m reflect.Value) reflect.Value {
 		other.SetMapIndex(entries[i][0], entries[i][1])
 	}
 	return other
+}
+
+// DetachAgain is like Detach, but reuses the slices of its previous copy, which must no longer be in use. Most steps
+// leave them unchanged, and comparing is much faster than copying pointers.
+func (s *Scratch) DetachAgain(c *Codec, p unsafe.Pointer) {
+	if s.reused == nil {
+		s.reused = make([]slice, len(c.shared))
+	}
+	for i := range c.shared {
+		o := &c.shared[i]
+		list, own := (*slice)(unsafe.Add(p, o.offset)), &s.reused[i]
+		if o.kind != opSlice || !o.elem.pointers || o.elem.deep || list.len == 0 {
+			s.detach(c.shared[i:i+1], p)
+			continue
+		}
+		if own.len < list.len {
+			*own = s.allocate(o, list.len)
+		}
+		part, size := slice{own.data, list.len, list.len}, list.len*int(o.elem.size)
+		if !bytes.Equal(unsafe.Slice((*byte)(own.data), size), unsafe.Slice((*byte)(list.data), size)) {
+			s.blockOf(o).copy(part, *list)
+		}
+		*list = part
+	}
 }

@@ -18,6 +18,9 @@ type dictionary struct {
 	known   map[string]bool // the encodings of the values
 	values  unsafe.Pointer  // an array with an element for each number
 	numbers map[string]byte // by the key of the shape
+	// encoded holds the plain encoding of each number, and byEncoding is its inverse.
+	encoded    [maxNumbers + 1][]byte
+	byEncoding map[string]byte
 	// rank orders the numbers for each Order.
 	rank [Queues + 1][maxNumbers + 1]byte
 }
@@ -40,18 +43,11 @@ type Dictionaries struct {
 func NewDictionaries(c *Codec) *Dictionaries {
 	d := &Dictionaries{codec: c, byField: make([]*dictionary, len(c.ops))}
 	for i, o := range c.ops {
-		var t reflect.Type
-		switch o.kind {
-		case opString:
-			t = reflect.TypeFor[string]()
-		case opCollection:
-			t = o.elem.typ
-		case opMap:
-			t = reflect.StructOf([]reflect.StructField{{Name: "Key", Type: o.key.typ}, {Name: "Value", Type: o.elem.typ}})
-		default:
+		t := numberedType(&o)
+		if t == nil {
 			continue
 		}
-		at := slices.IndexFunc(d.all, func(other *dictionary) bool { return other.codec.typ == t })
+		at := d.index(t)
 		if at < 0 {
 			codec, _ := Compile(t)
 			if codec.shape == nil || hasFloats(t) { // Go's == on floats differs from equality of their bits.
@@ -62,6 +58,23 @@ func NewDictionaries(c *Codec) *Dictionaries {
 		d.byField[i] = d.all[at]
 	}
 	return d
+}
+
+// numberedType returns the type of the values that a dictionary of a field would hold, or nil.
+func numberedType(o *op) reflect.Type {
+	switch o.kind {
+	case opString:
+		return reflect.TypeFor[string]()
+	case opCollection:
+		return o.elem.typ
+	case opMap:
+		return reflect.StructOf([]reflect.StructField{{Name: "Key", Type: o.key.typ}, {Name: "Value", Type: o.elem.typ}})
+	}
+	return nil
+}
+
+func (d *Dictionaries) index(t reflect.Type) int {
+	return slices.IndexFunc(d.all, func(dict *dictionary) bool { return dict.codec.typ == t })
 }
 
 func hasFloats(t reflect.Type) bool {
@@ -108,6 +121,9 @@ func header(b []byte) (uint64, []byte) {
 	return uvarint(b[1:])
 }
 
+// Skip returns what follows the plain encoding of a value.
+func (c *Codec) Skip(b []byte) []byte { return skip(b, c.ops) }
+
 // skip returns what follows the encoding of some operations.
 func skip(b []byte, ops []op) []byte {
 	for i := range ops {
@@ -145,10 +161,12 @@ func (d *Dictionaries) Freeze() string {
 	for _, dict := range d.all {
 		const padding = 8 // for appendKey
 		dict.values = reflect.New(reflect.ArrayOf(maxNumbers+1+padding, dict.codec.typ)).UnsafePointer()
+		dict.byEncoding = map[string]byte{}
 		queue, ops := "", dict.codec.ops
 		for i, encoded := range slices.Sorted(maps.Keys(dict.known)) {
 			n, b := byte(i+1), []byte(encoded)
 			fmt.Fprintf(sum, "%d %q", n, encoded)
+			dict.encoded[n], dict.byEncoding[encoded] = b, n
 			d.scratch.Decode(b, dict.codec, dict.value(n))
 			dict.numbers[string(dict.appendKey(nil, dict.value(n)))] = n
 			dict.rank[Set][n], dict.rank[Bag][n], dict.rank[Queues][n] = n, n, dict.rank[Queues][n-1]
@@ -171,7 +189,7 @@ func (d *Dictionaries) Codec(s *Scratch) *Codec {
 	}
 	for i, dict := range d.byField {
 		if o := &c.ops[i]; dict != nil {
-			o.field = &field{numberer: numberers[dict], item: reflect.New(dict.codec.typ).Elem()}
+			o.field = &field{numberer: numberers[dict]}
 			o.field.prepare(o, s)
 		}
 	}

@@ -5,5 +5,6 @@
 // use no reflection, except for maps. Equal values have equal encodings: a nil slice or map equals
 // an empty one, and the order of a map or a [Collection] does not count.
 //
-// [Dictionaries] make a second, shorter and faster encoding, in which common values are numbers.
+// [Dictionaries] make a second, shorter and faster encoding, in which common values are numbers. A [Permuter] finds
+// the canonical form of either encoding: it sorts the symmetric values by their signatures, and permutes only ties.
 package value

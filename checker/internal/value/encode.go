@@ -22,6 +22,8 @@ type Scratch struct {
 	Role int
 	// Normalized is set when Append encodes a collection that Decode may return in another form.
 	Normalized bool
+	// Lasting makes decoded collections stay valid after Reset.
+	Lasting bool
 
 	items   []item
 	sorted  []byte
@@ -29,6 +31,8 @@ type Scratch struct {
 	used    int
 	arenas  []*numbering
 	strings map[string]string
+	blocks  []*block
+	reused  []slice // by DetachAgain, for each shared operation of its codec
 }
 
 // item locates the encoding of an element. Items are sorted by the bytes from from to key.
@@ -142,7 +146,7 @@ func (s *Scratch) appendElements(b []byte, c *Codec, o *op, p unsafe.Pointer, n 
 			numbers := c.domains[o.domain-1].numbers
 			if to := slices.Index(numbers, i); to >= 0 {
 				if i = numbers[slices.Index(s.Permutation[o.domain-1], to)]; i < 0 || i >= n {
-					panic("a field with the tag by=" + c.domains[o.domain-1].Type.Name() + " lacks an element for some value of that symmetric type")
+					panic(lacksElement(c.domains[o.domain-1]))
 				}
 			}
 		}
@@ -154,6 +158,7 @@ func (s *Scratch) appendElements(b []byte, c *Codec, o *op, p unsafe.Pointer, n 
 // appendCollection writes a 0 for an empty collection, and otherwise its order and its sorted items.
 func (s *Scratch) appendCollection(b []byte, o *op, list *collection) []byte {
 	s.Normalized = true // assumed, since only collections without a dictionary come here
+	list.order.RequireItems()
 	if list.len == 0 {
 		return append(b, 0)
 	}

@@ -17,14 +17,37 @@ func Fold(name string) string {
 
 var separators = strings.NewReplacer("_", "", "-", "", " ", "")
 
-// FieldIndex returns the index of the field of a struct type that a JSON key names, or -1.
-func FieldIndex(t reflect.Type, key string) int {
-	for i := 0; t.Kind() == reflect.Struct && i < t.NumField(); i++ {
-		if tag, _, _ := strings.Cut(t.Field(i).Tag.Get("json"), ","); tag == key || Fold(t.Field(i).Name) == Fold(key) {
-			return i
+// FieldIndex returns the index of the field of a struct type that a JSON key names, as for FieldAt, or nil. The field
+// may be promoted from an embedded struct.
+func FieldIndex(t reflect.Type, key string) (index []int) {
+	if t.Kind() != reflect.Struct {
+		return nil
+	}
+	for _, f := range reflect.VisibleFields(t) {
+		tag, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+		named := tag != "" && tag == key || Fold(f.Name) == Fold(key)
+		if named && !behindPointer(t, f.Index) && (index == nil || len(f.Index) < len(index)) {
+			index = f.Index
 		}
 	}
-	return -1
+	return index
+}
+
+func behindPointer(t reflect.Type, index []int) bool {
+	for _, i := range index[:len(index)-1] {
+		if t = t.Field(i).Type; t.Kind() == reflect.Pointer {
+			return true
+		}
+	}
+	return false
+}
+
+// FieldAt returns a nested field of a struct.
+func FieldAt(v reflect.Value, index []int) reflect.Value {
+	for _, i := range index {
+		v = Field(v, i)
+	}
+	return v
 }
 
 // Matches reports whether a logged value describes v. An object may leave out fields of a struct,
@@ -65,7 +88,7 @@ func Matches(v reflect.Value, logged gjson.Result) bool {
 		return len(entries) == v.Len()
 	}
 	for key, entry := range logged.ForEach {
-		if i := FieldIndex(v.Type(), key.Str); i < 0 || !Matches(Field(v, i), entry) {
+		if i := FieldIndex(v.Type(), key.Str); i == nil || !Matches(FieldAt(v, i), entry) {
 			return false
 		}
 	}

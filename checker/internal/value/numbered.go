@@ -14,7 +14,6 @@ import (
 // field is one goroutine's working memory for a field that has a dictionary.
 type field struct {
 	*numberer
-	item reflect.Value // room for one value
 	// For a collection:
 	items unsafe.Pointer
 	arena *numbering
@@ -137,11 +136,11 @@ func truncate(b []byte, n int) []byte {
 // renumber replaces the items of the plain collection or map at the end of b by their numbers.
 func (s *Scratch) renumber(b []byte, start int, f *field) []byte {
 	count, rest := header(b[start:])
-	first, item := len(b)-len(rest), f.item.Addr().UnsafePointer()
+	first := len(b) - len(rest)
 	s.sorted = s.sorted[:0]
 	for range count {
-		after := s.Decode(rest, f.codec, item)
-		n := f.number(item)
+		after := skip(rest, f.codec.ops)
+		n := f.byEncoding[string(rest[:len(rest)-len(after)])]
 		if s.sorted = append(s.sorted, n); n == 0 {
 			s.sorted = append(s.sorted, rest[:len(rest)-len(after)]...)
 		}
@@ -159,7 +158,7 @@ func (s *Scratch) decodeNumberedCollection(b []byte, o *op, list *collection) []
 	count, b := uvarint(b[1:])
 	f, a, n := o.field, o.field.arena, int(count)
 	var numbers []byte
-	if at := a.used; at+n < arenaItems {
+	if at := a.used; at+n < arenaItems && !s.Lasting {
 		list.slice, numbers = slice{unsafe.Add(f.items, uintptr(at)*o.elem.size), n, arenaItems - at}, a.numbers[at:]
 		numbered := o.items.gather(f.items, f.values, b[:n])
 		if a.used += n; numbered {

@@ -1,0 +1,242 @@
+package machine
+
+import (
+	"reflect"
+	"sync/atomic"
+
+	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/internal/value"
+)
+
+// defaultCacheBytes limits each cache of a search without a memory budget.
+const defaultCacheBytes = 128 << 20
+
+// cache lets a worker take the steps of actors without calling their handlers.
+type cache struct {
+	*Actors
+	w            *Worker
+	dictionaries *partDictionaries
+	budget       *atomic.Int64 // in bytes, or 0 for the default
+
+	frames, messages partTable
+	nodes            []partTable // by actor
+	images           []image
+	made             uint64 // the number of parts so far
+	bytes            int    // of the parts and their effects
+
+	current, next parts
+	numbered      numberedState
+	loaded        bool // the worker has decoded the current state
+	expanded      int
+	// verifying makes the cache compute everything again for the current state, and compare.
+	verifying bool
+	handlers
+	verdicts
+	buffer, joined []byte
+	signatures     []uint64
+}
+
+// verifyEvery is the number of states after which a cache is verified.
+const verifyEvery = 2048
+
+func newCache(w *Worker, dictionaries *partDictionaries, budget *atomic.Int64) *cache {
+	c := &cache{Actors: w.d.group, w: w, dictionaries: dictionaries, budget: budget}
+	c.next.nodes = make([]*part, c.Count)
+	c.forget()
+	c.prepareVerdicts()
+	return c
+}
+
+// limit returns the memory for parts. The verdicts may take half as much for bounds, and again for properties.
+func (c *cache) limit() int {
+	if bytes := c.budget.Load(); bytes > 0 {
+		return int(bytes / 2)
+	}
+	return defaultCacheBytes / 2
+}
+
+// forget empties the cache. Verdicts stay valid, since later parts have other hashes.
+func (c *cache) forget() {
+	c.frames = newPartTable(c.dictionaries.frames, c.prepareFrame)
+	c.messages = newPartTable(c.dictionaries.messages, c.prepareMessage)
+	c.nodes = make([]partTable, c.Count)
+	for i := range c.nodes {
+		c.nodes[i] = newPartTable(c.dictionaries.nodes, c.prepareNode)
+	}
+	c.current, c.images, c.bytes = parts{nodes: make([]*part, c.Count)}, nil, 0
+}
+
+// enter makes an encoded state the current one.
+func (c *cache) enter(state []byte) []byte {
+	c.expanded++
+	c.loaded, c.verifying = false, c.expanded%verifyEvery == 0
+	return c.parse(state, &c.current)
+}
+
+// load decodes the current state for the worker.
+func (c *cache) load() {
+	if !c.loaded {
+		c.joined = c.join(c.joined[:0], &c.current)
+		c.w.decode(c.joined)
+		c.loaded = true
+	}
+}
+
+// steps emits the steps of the current state, in the order of the ordinary rules.
+func (c *cache) steps(state []byte) {
+	c.prepareNumbered(state)
+	f := c.current.frame.frame
+	cacheable := f.regular && c.declares(f)
+	for id, r := range c.w.d.rules {
+		switch {
+		case r.role == uncached || len(r.guards) > 0 || !cacheable: // A guard reads the whole state.
+			c.load()
+			c.w.rules[id]()
+		case r.role == Local:
+			c.localSteps(r, contract.ActionID(id))
+		case r.role == Loses && f.lossy:
+			c.losses(r, contract.ActionID(id))
+		case r.role == Receives || r.role == ReceivesAgain && f.duplicating && f.fifo:
+			c.deliveries(r, contract.ActionID(id))
+		}
+	}
+}
+
+// declares reports whether the model has actions for the faults of a frame. If not, the ordinary rule reports that.
+func (c *cache) declares(f *frame) bool {
+	return (!f.lossy || c.w.d.hasRole[Loses]) && (!f.duplicating || !f.fifo || c.w.d.hasRole[ReceivesAgain])
+}
+
+func (c *cache) localSteps(r *Rule, id contract.ActionID) {
+	each := r.listed / c.Count
+	for actor, node := range c.current.nodes {
+		for j := range each {
+			arg, e := actor*each+j, &node.local[r.firstLocal+j]
+			if *e == nil || c.verifying {
+				*e = c.compute(r, actor, r.values[arg], *e)
+			}
+			if (*e).next != nil {
+				s := &c.w.step
+				s.Action, s.Args, s.Actor, s.argument = id, uint32(arg), actor, r.values[arg]
+				c.apply(*e, actor, -1)
+			}
+		}
+	}
+}
+
+func (c *cache) deliveries(r *Rule, id contract.ActionID) {
+	f, messages := c.current.frame.frame, c.current.messages
+	keeps := r.role == ReceivesAgain || f.duplicating && !f.fifo
+	for i, m := range messages {
+		waits := i > 0 && (m == messages[i-1] || f.fifo && m.link == messages[i-1].link)
+		if waits || uint(m.to) >= uint(c.Count) {
+			continue
+		}
+		e := c.delivery(r, m)
+		if e.next == nil {
+			continue
+		}
+		if c.describe(r, id, m, m.to); keeps {
+			c.apply(e, m.to, -1)
+		} else {
+			c.apply(e, m.to, i)
+		}
+	}
+}
+
+func (c *cache) losses(r *Rule, id contract.ActionID) {
+	for i, m := range c.current.messages {
+		if i == 0 || m != c.current.messages[i-1] {
+			c.describe(r, id, m, -1)
+			c.apply(nil, -1, i)
+		}
+	}
+}
+
+// describe makes a message the argument of the next step.
+func (c *cache) describe(r *Rule, id contract.ActionID, m *part, actor int) {
+	s := &c.w.step
+	if s.Action, s.Args, s.Actor = id, 0, actor; c.numbered.encoded == nil {
+		c.identify(r, m)
+	}
+}
+
+func (c *cache) identify(r *Rule, m *part) {
+	s := &c.w.step
+	if !c.w.unnumbered {
+		if m.args[r.role] == 0 {
+			m.args[r.role] = 1 + r.number(stringBytes(m.plain))
+		}
+		s.Args = m.args[r.role] - 1
+	}
+	if !c.w.unnumbered || c.w.ofSteps {
+		s.argument = c.envelopeOf(m)
+	}
+}
+
+func (c *cache) envelopeOf(m *part) State {
+	if m.envelope == nil {
+		m.envelope = reflect.New(c.Envelope).UnsafePointer()
+		new(value.Scratch).Decode(stringBytes(m.plain), c.plain.message, m.envelope)
+		c.bytes += int(c.Envelope.Size()) + 8*len(m.plain)
+	}
+	return m.envelope
+}
+
+// applyToParts is like apply, for any state.
+func (c *cache) applyToParts(e *effect, actor, removed int) {
+	next, s := &c.next, &c.w.step
+	next.frame = c.current.frame
+	for i, p := range c.current.nodes {
+		next.nodes[i] = p
+	}
+	messages := next.messages[:0]
+	for i, m := range c.current.messages {
+		if i != removed {
+			messages = append(messages, m)
+		}
+	}
+	if e != nil {
+		next.nodes[actor] = e.next
+		for _, m := range e.sent {
+			messages = insert(messages, m, next.frame.frame.order)
+		}
+	}
+	next.messages = messages
+	if !c.w.plain {
+		c.checkStep(s)
+	}
+	s.State = next.appendTo(s.State[:0])
+	c.w.emit(s)
+}
+
+// checkStep checks the step to c.next, which only needs cached verdicts unless a property of steps or a
+// counterexample is involved.
+func (c *cache) checkStep(s *Step) {
+	w := c.w
+	if !w.ofSteps {
+		s.Bound, s.Violated, s.Unsafe = c.bound(&c.next), contract.PropSet{}, false
+		if s.Bound == 0 || c.safeBeyondBound(&c.next) {
+			return
+		}
+	}
+	c.load()
+	room := s.State
+	c.joined = c.join(c.joined[:0], &c.next)
+	w.scratch.Decode(c.joined, w.codec, w.work)
+	s.State, w.scratch.Normalized = c.joined, false
+	w.checkStep(s)
+	s.State = room
+}
+
+// commit emits the step of an ordinary rule.
+func (c *cache) commit(s *Step) {
+	w, room := c.w, s.State
+	c.joined = w.scratch.Append(c.joined[:0], w.codec, w.work)
+	if s.State = c.joined; !w.plain {
+		w.checkStep(s)
+	}
+	c.split(c.joined, &c.next)
+	s.State = c.next.appendTo(room[:0])
+	w.emit(s)
+}

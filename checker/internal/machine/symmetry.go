@@ -1,0 +1,187 @@
+package machine
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/quorate/quorate/checker/internal/store"
+	"github.com/quorate/quorate/checker/internal/value"
+)
+
+// maxPermutations limits the work for a state in which all values tie.
+const maxPermutations = 40320
+
+// countPermutations returns the number of permutations, or any larger number than maxPermutations.
+func (d *Definition) countPermutations() int {
+	n := 1
+	for _, domain := range d.domains {
+		for v := 1; v <= len(domain.Values) && n <= maxPermutations; v++ {
+			n *= v
+		}
+	}
+	return n
+}
+
+// canonical returns the same state for all permutations of a state. It is valid until the next call.
+func (w *Worker) canonical(state []byte) []byte {
+	if w.permuter == nil {
+		w.permuter = value.NewPermuter(w.d.permuted, w.dictionaries)
+	}
+	if w.cache != nil {
+		return w.cache.canonical(state)
+	}
+	return w.permuter.Canonical(state)
+}
+
+// The low tieBits of a signature hold a sum of messageBits for each message. Nothing is carried out of them, unless a
+// state has millions of messages.
+const tieBits, messageBits = 40, 16
+
+func (c *cache) canonical(state []byte) []byte {
+	state = c.enter(state)
+	s := &c.current
+	if s.frame.signatures == nil {
+		c.signFrame(s.frame)
+	}
+	c.signatures = append(c.signatures[:0], s.frame.signatures...)
+	for actor, p := range s.nodes {
+		if p.signatures == nil {
+			c.sign(p, c.permuted.node, c.w.permuter.Find(actorType, actor))
+		}
+		addTo(c.signatures, p.signatures)
+	}
+	for i := range c.signatures {
+		c.signatures[i] &^= 1<<tieBits - 1
+	}
+	// Messages only break ties, so that most steps keep the order of the actors.
+	if c.w.permuter.InOrder(c.signatures) {
+		return state
+	}
+	for _, p := range s.messages {
+		if p.signatures == nil {
+			c.sign(p, c.permuted.message, -1)
+			for i := range p.signatures {
+				p.signatures[i] >>= 64 - messageBits
+			}
+		}
+		addTo(c.signatures, p.signatures)
+	}
+	return c.w.permuter.Least(state, c.signatures, c.appendImage)
+}
+
+func addTo(sums, terms []uint64) {
+	for i, term := range terms {
+		sums[i] += term
+	}
+}
+
+func (c *cache) sign(p *part, codec *value.Codec, owner int) {
+	p.signatures = c.w.permuter.Signatures(stringBytes(p.plain), codec, owner)
+	c.bytes += 8 * len(p.signatures)
+}
+
+func (c *cache) signFrame(p *part) {
+	for i, codec := range c.permuted.others {
+		signatures := c.w.permuter.Signatures(stringBytes(p.frame.others[i]), codec, -1)
+		if p.signatures != nil {
+			addTo(signatures, p.signatures)
+		}
+		p.signatures = signatures
+	}
+	c.bytes += 8 * len(p.signatures)
+}
+
+// image is an entry of a cache of permuted parts.
+type image struct {
+	of, is      *part
+	permutation uint64
+	actor       int // of is, if that is a node
+}
+
+// imageOf returns the entry for a part under the current permutation, and reports whether it is filled in.
+func (c *cache) imageOf(p *part) (*image, bool) {
+	key := c.w.permuter.Key()
+	e := &c.images[(p.hash+key*store.Spread>>32)&uint64(len(c.images)-1)]
+	if e.of == p && e.permutation == key {
+		return e, true
+	}
+	*e = image{of: p, permutation: key}
+	return e, false
+}
+
+// appendImage appends the current state under the current permutation.
+func (c *cache) appendImage(b []byte) []byte {
+	const imageBytes, mostImages = 32, 1 << 17
+	if wanted := min(int(c.made)*c.w.d.permutations*4, mostImages, c.limit()/4/imageBytes); len(c.images) <= wanted/2 {
+		c.images = make([]image, max(1, 2*len(c.images)))
+		c.bytes += imageBytes * len(c.images) / 2
+	}
+	p, s, next := c.w.permuter, &c.current, &c.next
+	e, known := c.imageOf(s.frame)
+	if !known {
+		c.buffer = append(c.buffer[:0], s.frame.plain[:frameHead]...)
+		for i, codec := range c.permuted.others {
+			c.buffer, _ = p.Append(c.buffer, stringBytes(s.frame.frame.others[i]), codec)
+		}
+		e.is = c.intern(&c.frames, c.buffer)
+	}
+	next.frame, next.messages = e.is, next.messages[:0]
+	for actor, node := range s.nodes {
+		if e, known = c.imageOf(node); !known {
+			c.buffer, _ = p.Append(c.buffer[:0], stringBytes(node.plain), c.permuted.node)
+			if e.actor = p.Moves(actorType, actor); uint(e.actor) >= uint(c.Count) {
+				panic("a symmetric Actor has no node")
+			}
+			e.is = c.intern(&c.nodes[e.actor], c.buffer)
+		}
+		next.nodes[e.actor] = e.is
+	}
+	for _, m := range s.messages {
+		if e, known = c.imageOf(m); !known {
+			c.buffer, _ = p.Append(c.buffer[:0], stringBytes(m.plain), c.permuted.message)
+			e.is = c.intern(&c.messages, c.buffer)
+		}
+		next.messages = insert(next.messages, e.is, s.frame.frame.order)
+	}
+	return next.appendTo(b)
+}
+
+// leastOfAll returns the least encoding among all permutations of a state. The checkpoints of earlier versions hold
+// states in this form.
+func (w *Worker) leastOfAll(state []byte) []byte {
+	w.load(state)
+	for i, p := range w.d.allPermutations() {
+		w.scratch.Permutation = p
+		w.step.State = w.scratch.Append(w.step.State[:0], w.d.permuted, w.parent)
+		if i == 0 || bytes.Compare(w.step.State, w.best) < 0 {
+			w.best, w.step.State = w.step.State, w.best
+		}
+	}
+	w.scratch.Permutation = nil
+	return w.fromPlain(w.best)
+}
+
+// listPermutations lists every combination of a permutation of each domain.
+func (d *Definition) listPermutations() [][][]int {
+	all := [][][]int{nil}
+	for _, domain := range d.domains {
+		orders := [][]int{nil}
+		for v := range domain.Values {
+			var longer [][]int
+			for _, order := range orders {
+				for at := range v + 1 {
+					longer = append(longer, slices.Insert(slices.Clone(order), at, v))
+				}
+			}
+			orders = longer
+		}
+		var product [][][]int
+		for _, earlier := range all {
+			for _, order := range orders {
+				product = append(product, append(slices.Clone(earlier), order))
+			}
+		}
+		all = product
+	}
+	return all
+}

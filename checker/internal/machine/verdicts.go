@@ -1,0 +1,231 @@
+package machine
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/internal/explore"
+	"github.com/quorate/quorate/checker/internal/store"
+	"github.com/quorate/quorate/checker/internal/value"
+)
+
+// Bounds and properties see the whole state, but most read no message, and many states differ only in their messages.
+// So these functions first get a state whose messages are withheld. If none of them panics, their verdict holds for
+// every state with the same nodes and frame.
+
+// reading is how much of the network some functions have needed so far.
+type reading uint8
+
+const (
+	readsNothing reading = iota
+	readsLength
+	readsMessages
+)
+
+// verdict is the result of the bounds, or of the properties of states. Terminal invariants count as violated
+// whether or not a step is enabled.
+type verdict struct {
+	bound             int
+	violated, reached contract.PropSet
+	safe              bool // no other invariant is violated
+	panics            bool
+}
+
+// verdictTable is a cache of verdicts, in which a key replaces any other at its position. A key is a hash of 64 bits,
+// so a wrong match is less likely than a collision of two fingerprints.
+type verdictTable struct {
+	evaluate func() verdict
+	reads    reading
+	entries  []verdictEntry
+	distinct []verdict
+	misses   int
+}
+
+type verdictEntry struct {
+	key     uint64
+	verdict uint32 // an index of distinct
+}
+
+type verdicts struct {
+	ofBounds, ofProperties verdictTable
+	evaluator              *Worker
+	encoded                []byte
+	work                   any // a pointer to the evaluator's copy of the state
+	// If mark is not 0, the state that is being evaluated has withheld messages.
+	mark     value.Order
+	withheld int
+}
+
+// bound returns the 1-based index of the first bound that excludes a state, or 0.
+func (c *cache) bound(s *parts) int {
+	v := c.verdictOf(&c.ofBounds, s)
+	if v.panics {
+		return c.evaluate(&c.ofBounds, s, readsMessages).bound
+	}
+	return v.bound
+}
+
+// safeBeyondBound reports whether a state satisfies all invariants without a panic.
+func (c *cache) safeBeyondBound(s *parts) bool {
+	return c.verdictOf(&c.ofProperties, s).isSafe()
+}
+
+func (v *verdict) isSafe() bool { return v != nil && v.safe }
+
+// find returns the verdict for the key of a frame and nodes, and a number of messages, or nil.
+func (t *verdictTable) find(key uint64, messages int) *verdict {
+	if t.reads == readsLength {
+		key += uint64(messages + 1)
+	}
+	if e := &t.entries[key&uint64(len(t.entries)-1)]; e.key == key && t.reads != readsMessages {
+		return &t.distinct[e.verdict]
+	}
+	return nil
+}
+
+// check is like Worker.Check.
+func (c *cache) check(state []byte) (violated, reached contract.PropSet) {
+	state = c.enter(state)
+	v := c.verdictOf(&c.ofProperties, &c.current)
+	if v.panics {
+		c.evaluator.decode(c.join(nil, &c.current))
+		return c.evaluator.check()
+	}
+	violated, reached = v.violated, v.reached
+	if terminal := c.w.d.terminal; violated.And(terminal).Any() && c.changes(state) {
+		violated = violated.Without(terminal)
+	}
+	return violated, reached
+}
+
+// changes reports whether any step changes the current state, which has the given encoding.
+func (c *cache) changes(state []byte) (any bool) {
+	c.w.emit = func(s *Step) { any = any || string(s.State) != string(state) }
+	c.steps(state)
+	return any
+}
+
+func (s *parts) key(reads reading) uint64 {
+	key := s.frame.hash
+	for _, p := range s.nodes {
+		key += p.hash
+	}
+	switch reads {
+	case readsLength:
+		key += uint64(len(s.messages) + 1) // so that the verdicts for the same nodes are adjacent
+	case readsMessages:
+		for _, p := range s.messages {
+			key = store.Mix(key^store.HashK1, p.hash)
+		}
+		key += store.HashK2
+	}
+	return key
+}
+
+func (c *cache) verdictOf(t *verdictTable, s *parts) *verdict {
+	key := s.key(t.reads)
+	e := t.entries[key&uint64(len(t.entries)-1)]
+	if e.key != key {
+		return c.learnVerdict(t, s)
+	}
+	v := &t.distinct[e.verdict]
+	if c.verifying && c.try(t, s, readsMessages) != *v {
+		panic(explore.ModelErrorf("%s: two calls of a bound or property give different results: it must depend only on the state, "+
+			"and read a Network only through its methods", c.w.d.name))
+	}
+	return v
+}
+
+func (c *cache) learnVerdict(t *verdictTable, s *parts) *verdict {
+	// A function could read the network by reflection, so some verdicts are confirmed on the whole state.
+	const firstMisses, laterEvery = 256, 64
+	t.misses++
+	v := c.try(t, s, t.reads)
+	confirm := v.panics || v.violated.Without(c.w.d.terminal).Any() || t.misses <= firstMisses || t.misses%laterEvery == 0
+	if confirm && t.reads < readsMessages {
+		whole := c.try(t, s, readsMessages)
+		if whole.panics { // The panic may depend on the messages, so it is not cached.
+			return &whole
+		}
+		for ; v != whole; v = c.try(t, s, t.reads) {
+			if t.reads++; t.reads == readsMessages {
+				v = whole
+				break
+			}
+		}
+	}
+	const entryBytes = 16
+	if 4*t.misses > len(t.entries) && 4*entryBytes*len(t.entries) <= c.limit() {
+		old := t.entries
+		t.entries = make([]verdictEntry, 2*len(old))
+		for _, e := range old {
+			if e.key != 0 {
+				t.entries[e.key&uint64(len(t.entries)-1)] = e
+			}
+		}
+	}
+	i := slices.Index(t.distinct, v)
+	if i < 0 {
+		const mostDistinct = 256
+		if len(t.distinct) == mostDistinct {
+			t.distinct = nil
+			clear(t.entries)
+		}
+		i, t.distinct = len(t.distinct), append(t.distinct, v)
+	}
+	key := s.key(t.reads)
+	t.entries[key&uint64(len(t.entries)-1)] = verdictEntry{key, uint32(i)}
+	return &t.distinct[i]
+}
+
+// try is like evaluate, but returns a panic as a verdict.
+func (c *cache) try(t *verdictTable, s *parts, reads reading) (v verdict) {
+	defer func() { v.panics = recover() != nil }()
+	return c.evaluate(t, s, reads)
+}
+
+func (c *cache) evaluate(t *verdictTable, s *parts, reads reading) verdict {
+	w, visible, withheld := c.evaluator, *s, len(s.messages)
+	if reads < readsMessages {
+		visible.messages = nil
+	}
+	c.encoded = c.join(c.encoded[:0], &visible)
+	w.decode(c.encoded)
+	c.mark, c.withheld = [...]value.Order{value.Hidden, value.Counted, 0}[reads], withheld
+	return t.evaluate()
+}
+
+// private returns a copy of the state that is being evaluated.
+func (c *cache) private() State {
+	s := c.evaluator.begin()
+	if c.mark != 0 {
+		c.Withhold(c.work, c.withheld, c.mark)
+	}
+	return s
+}
+
+func (c *cache) prepareVerdicts() {
+	const firstEntries = 256
+	d := c.w.d
+	c.evaluator = d.NewWorker()
+	c.evaluator.scratch.Lasting = true
+	c.work = d.value(c.evaluator.work).Addr().Interface()
+	c.ofBounds = verdictTable{entries: make([]verdictEntry, firstEntries), evaluate: func() verdict {
+		return verdict{bound: 1 + slices.IndexFunc(d.bounds, func(b predicate) bool { return !b.holds(c.private()) })}
+	}}
+	c.ofProperties = verdictTable{entries: make([]verdictEntry, firstEntries), evaluate: func() (v verdict) {
+		for i := range d.properties {
+			p := &d.properties[i]
+			if p.State == nil {
+				continue
+			}
+			if holds, goal := p.State(c.private()), p.Kind == contract.Sometimes; goal && holds {
+				v.reached = v.reached.With(i)
+			} else if !goal && !holds {
+				v.violated = v.violated.With(i)
+			}
+		}
+		v.safe = !v.violated.Without(d.terminal).Any()
+		return v
+	}}
+}
