@@ -117,8 +117,9 @@ func (q *quorum) topic(replicas ...int32) [16]byte {
 	return r.(*kmsg.CreateTopicsResponse).Topics[0].TopicID
 }
 
-// startPrometheus starts a Prometheus with the rules, in which one minute is scaled to six seconds. It discovers the
-// pods, and takes the job's name from an annotation. It returns a function that returns the labels of a query's results.
+// startPrometheus starts a Prometheus with the rules, in which one minute is scaled to six seconds. It scrapes at the
+// default interval of one minute. It discovers the pods, and takes the job's name from an annotation.
+// It returns a function that returns the labels of a query's results.
 func startPrometheus(t *testing.T) func(expr string) []map[string]string {
 	dir, addr := t.TempDir(), loopback.Addr(t)
 	rules, err := os.ReadFile("monitoring/alerts.yaml")
@@ -132,7 +133,7 @@ func startPrometheus(t *testing.T) func(expr string) []map[string]string {
 		return object{"source_labels": []string{"__meta_kubernetes_" + source}, "target_label": target}
 	}
 	config, err := json.Marshal(object{
-		"global": object{"scrape_interval": "2s", "evaluation_interval": "2s"}, "rule_files": []string{write(t, dir, "rules.yaml", scaled)},
+		"global": object{"scrape_interval": "6s", "evaluation_interval": "6s"}, "rule_files": []string{write(t, dir, "rules.yaml", scaled)},
 		"scrape_configs": []object{{
 			"job_name":              "pods",
 			"kubernetes_sd_configs": []object{{"role": "pod", "kubeconfig_file": os.Getenv("KUBECONFIG")}},

@@ -55,20 +55,22 @@ func TestChartOnAPIServer(t *testing.T) {
 		t.Log(run(t, "kubectl", "apply", "--dry-run=server", "--validate=strict", "--warnings-as-errors", "-f", manifest))
 	}
 	state := func() string {
-		return run(t, "kubectl", "get", "configmap/q-kraftd", "statefulset/q-kraftd", "-o",
-			"jsonpath={.items[0].data.KAFKA_QUORATE_FORMAT} {.items[1].spec.replicas} {.items[1].spec.template.metadata.annotations.checksum/settings}")
+		return run(t, "kubectl", "get", "configmap/q-kraftd-quorum", "statefulset/q-kraftd", "-o",
+			"jsonpath={.items[0].data.KAFKA_QUORATE_FORMAT} {.items[1].spec.replicas} {.items[1].spec.template}")
 	}
 	run(t, "helm", "install", "q", "chart", "--set", secured)
-	checksum, ok := strings.CutPrefix(state(), "bootstrap 3 ")
+	template, ok := strings.CutPrefix(state(), "bootstrap 3 ")
 	require.True(t, ok)
 	run(t, "helm", "upgrade", "q", "chart", "--reuse-values", "--set", "replicas=5")
-	require.Equal(t, "auto 5 "+checksum, state(), "scaling restarts no pod")
+	require.Equal(t, "auto 5 "+template, state(), "scaling restarts no pod")
 	// The job that removes the voters never runs here, so the pods must stay.
 	require.Error(t, exec.Command("helm", "upgrade", "q", "chart", "--reuse-values", "--set", "replicas=3", "--timeout=2s").Run())
 	require.Contains(t, run(t, "kubectl", "get", "job/q-kraftd-scale-down", "-o", "yaml"), "--controller-ids=100,101,102\n")
-	require.Equal(t, "auto 5 "+checksum, state())
+	require.Equal(t, "auto 5 "+template, state())
 	out, _ := exec.Command("helm", "upgrade", "q", "chart", "--reuse-values", "--set", "firstNodeId=0").CombinedOutput()
 	require.Contains(t, string(out), "firstNodeId cannot change")
+	run(t, "helm", "rollback", "q", "1")
+	require.Equal(t, "auto", run(t, "kubectl", "get", "configmap/q-kraftd-format", "-o", "jsonpath={.data.KAFKA_QUORATE_FORMAT}"))
 
 	// The pods of a second release exist only as objects, whose readiness the test sets.
 	run(t, "kubectl", "create", "serviceaccount", "default")

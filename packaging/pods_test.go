@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -124,14 +125,81 @@ func (r *release) drain() {
 	}
 }
 
+// drainAtOnce evicts all pods concurrently, as drains of all machines do.
+func (r *release) drainAtOnce() {
+	pending := r.list("pods")
+	eventually(r.T, "all evictions are allowed", func() bool {
+		var evictions sync.WaitGroup
+		codes := make([]int, r.replicas)
+		for id := range r.replicas {
+			if _, ok := pending[podName(id)]; ok {
+				evictions.Go(func() { codes[id] = r.evict(id) })
+			}
+		}
+		evictions.Wait()
+		for id, code := range codes {
+			if code == http.StatusCreated {
+				delete(pending, podName(id))
+			}
+		}
+		var down []string
+		for id, pods := 0, r.list("pods"); id < r.replicas; id++ {
+			if !pods[podName(id)].ready() {
+				down = append(down, podName(id))
+			}
+		}
+		require.LessOrEqual(r, len(down), 1, "not Ready: %v", down)
+		return len(pending) == 0
+	})
+}
+
+// signal sends a signal to the container of a pod.
+func (r *release) signal(id int, signal string) {
+	container := strings.TrimPrefix(r.list("pods")[podName(id)].Status.ContainerStatuses[0].ContainerID, "containerd://")
+	run(r.T, "ctr", "--namespace=k8s.io", "tasks", "kill", "--signal", signal, container)
+}
+
+// mistype upgrades with a value that stops the first new pod, and restarts the container of each old pod in turn.
+// The quorum must return each time. The corrected upgrade then replaces all pods.
+func (r *release) mistype() {
+	const key = `config.controller\.quorum\.fetch\.timeout\.ms=`
+	restarts := func(id int) int {
+		for _, c := range r.list("pods")[podName(id)].Status.ContainerStatuses {
+			return c.RestartCount
+		}
+		return 0
+	}
+	r.change("--set", "image.tag=current", "--set-string", key+"5s")
+	eventually(r.T, "the new pod fails", func() bool { return restarts(r.replicas-1) > 0 })
+	for id := range r.replicas - 1 {
+		r.signal(id, "SIGKILL")
+		eventually(r.T, "the old container restarts", func() bool { return restarts(id) > 0 })
+		_, gap := r.writer.gap()
+		r.Logf("writes resume %.1f s after the container of %s was killed", gap.Seconds(), podName(id))
+		eventually(r.T, "the old pod is Ready", func() bool { return r.list("pods")[podName(id)].ready() })
+	}
+	r.change(append(r.newSettings(), "--set-string", key+"2000")...)
+}
+
+// repairOnDelete gives one pod new values, and then the others.
+func (r *release) repairOnDelete() {
+	r.change(append(r.newSettings(), "--set", "image.tag=current,updateStrategy=OnDelete")...)
+	old := r.list("pods")[podName(0)]
+	r.remove("pods", podName(0))
+	eventually(r.T, "the repaired pod is Ready", func() bool {
+		p := r.list("pods")[podName(0)]
+		return p.ready() && p.Metadata.UID != old.Metadata.UID
+	})
+	r.change("--set", "updateStrategy=RollingUpdate")
+}
+
 // freeze stops each pod in turn for longer than the fetch timeout, which causes at least one election. The other
 // pods must stay Ready, or a drain could evict them.
 func (r *release) freeze() {
 	for id := range r.replicas {
 		before := r.list("pods")
-		container := strings.TrimPrefix(before[podName(id)].Status.ContainerStatuses[0].ContainerID, "containerd://")
 		for _, signal := range []string{"SIGSTOP", "SIGCONT"} {
-			run(r.T, "ctr", "--namespace=k8s.io", "tasks", "kill", "--signal", signal, container)
+			r.signal(id, signal)
 			time.Sleep(6 * time.Second)
 		}
 		r.awaitReady()
@@ -231,6 +299,29 @@ func TestPods(t *testing.T) {
 	r.do("replace all volumes", r.replaceVolumes)
 	if !testing.Short() {
 		r.do("freeze each pod", r.freeze)
+	}
+}
+
+// TestPodMistakes begins with the released chart. It repairs a pod, rolls back, and mistypes a value while the old
+// pods are those of either chart. Then it drains all pods at once, twenty times.
+func TestPodMistakes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes half an hour")
+	}
+	if !inNamespaces(t, true) {
+		return
+	}
+	r := &release{kubernetes: startKubernetes(t, shortDNS), replicas: 3}
+	run(t, "helm", "install", "q", "released-chart", "--set", fmt.Sprint(podValues, ",image.tag=released,dnsCacheSeconds=", shortDNS))
+	r.awaitReady()
+	r.writer = startWriter(r.kubernetes, map[string]client.Dialer{":9093": {}})
+	r.do("wait for three voters", func() { time.Sleep(20 * time.Second) }) // the released probe does not wait for them
+	r.do("repair with OnDelete", r.repairOnDelete)
+	r.do("roll back to the released chart", func() { run(t, "helm", "rollback", "q", "1") })
+	r.do("mistype on the released chart", r.mistype)
+	r.do("mistype on this chart", r.mistype)
+	for i := range 20 {
+		r.do(fmt.Sprint(i+1, ": drain all at once"), r.drainAtOnce)
 	}
 }
 

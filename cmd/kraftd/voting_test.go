@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"os"
 	"strings"
@@ -96,6 +97,33 @@ func TestReadyOnlyAsVoter(t *testing.T) {
 	c.await(3, kraftd.VoterPath, "200 ok")
 	c.stop(1)
 	c.awaitVoters(2, "")
+}
+
+func TestReadyWithoutLeader(t *testing.T) {
+	const tolerant = kraftd.VoterPath + "?leaderless=ok"
+	c := newProbed(t, 3, true)
+	for id := 1; id <= 3; id++ {
+		c.start(id)
+	}
+	for id := 1; id <= 3; id++ {
+		c.await(id, tolerant, "200 ok")
+	}
+	c.stop(2, 3)
+	c.await(1, kraftd.VoterPath, "503 node 1 knows no leader")
+	c.await(1, tolerant, "200 ok")
+
+	// The node may be the one that is cut off if the others' addresses are silent.
+	for _, addr := range c.addrs[1:] {
+		silent, err := net.Listen("tcp", addr)
+		require.NoError(t, err)
+		defer silent.Close()
+	}
+	c.await(1, tolerant, "503 node 1 has no leader, and reaches no other voter")
+
+	// After a restart, it has yet to show that it has caught up.
+	c.stop(1)
+	c.start(1)
+	c.await(1, tolerant, "503 node 1 knows no leader")
 }
 
 func TestBootstrapWithoutAutoJoin(t *testing.T) {

@@ -25,7 +25,8 @@ import (
 	"github.com/quorate/quorate/internal/client"
 )
 
-// VoterPath is the HTTP path that answers 200 only if the node votes and has caught up.
+// VoterPath is the HTTP path that answers 200 only if the node votes and has caught up. With the query leaderless=ok,
+// it keeps doing so while the quorum has no leader.
 const VoterPath = "/readyz/voter"
 
 const (
@@ -72,6 +73,7 @@ type membership struct {
 
 	mu      iolock.Mutex // held during a probe, so that probes open one connection at a time
 	reached string       // the address at which the node has reached itself; guarded by mu
+	passed  bool         // the last probe that reached a leader has passed; guarded by mu
 }
 
 // is reports whether a voter with this node's id is this node. A static voter has no directory id.
@@ -96,7 +98,7 @@ func (m *membership) outside(s node.State) string {
 func (m *membership) ServeHTTP(w http.ResponseWriter, q *http.Request) {
 	ctx, cancel := context.WithTimeout(q.Context(), voterProbeTimeout)
 	defer cancel()
-	if reason := m.probe(ctx); reason != "" {
+	if reason := m.probe(ctx, q.URL.Query().Get("leaderless") == "ok"); reason != "" {
 		http.Error(w, fmt.Sprintf("node %d %s", m.cfg.ID, reason), http.StatusServiceUnavailable)
 		return
 	}
@@ -105,19 +107,44 @@ func (m *membership) ServeHTTP(w http.ResponseWriter, q *http.Request) {
 
 // probe returns "" if the node can stand in for another voter: it is in the committed voter set, has all records that
 // the leader had committed when the probe began, and is reachable at its address. Otherwise it returns the reason.
-func (m *membership) probe(ctx context.Context) string {
+func (m *membership) probe(ctx context.Context, leaderlessOK bool) string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if reason := m.tracker.Alive(m.stuck); reason != "" {
 		return reason
 	}
+	excusable := leaderlessOK && m.passed
+	leaderCtx := ctx
+	if excusable { // leave time to ask the others
+		var cancel func()
+		leaderCtx, cancel = context.WithTimeout(ctx, voterProbeTimeout/2)
+		defer cancel()
+	}
+	committed, reason := m.askLeader(leaderCtx)
+	switch {
+	case reason == "":
+		reason = m.checkVoter(ctx, committed)
+		m.passed = reason == ""
+	case excusable && m.outside(m.node.State()) == "":
+		reason = m.ownFault(ctx)
+	}
+	return reason
+}
+
+// askLeader returns the leader's high watermark, or the reason why the node has no working leader.
+func (m *membership) askLeader(ctx context.Context) (committed core.Offset, reason string) {
 	if reason := m.tracker.Ready(); reason != "" {
-		return reason
+		return 0, reason
 	}
 	committed, err := m.committed(ctx)
 	if err != nil {
-		return "cannot query the leader: " + err.Error()
+		return 0, "cannot query the leader: " + err.Error()
 	}
+	return committed, ""
+}
+
+// checkVoter is the part of a probe that needs a leader.
+func (m *membership) checkVoter(ctx context.Context, committed core.Offset) string {
 	s := m.node.State()
 	for ; s.HighWatermark < committed; s = m.node.State() {
 		select {
@@ -158,11 +185,11 @@ func (m *membership) committed(ctx context.Context) (core.Offset, error) {
 func (m *membership) unreachable(ctx context.Context) string {
 	const unlisted = "is a voter, but the voter set does not have its listener "
 	for _, l := range m.cfg.Listeners { // the voters may switch to it next
-		if _, advertised := m.node.Endpoint(m.cfg.ID, l.Name); advertised && m.address(l.Name) == "" {
+		if _, advertised := m.node.Endpoint(m.cfg.ID, l.Name); advertised && m.address(m.cfg.ID, l.Name) == "" {
 			return unlisted + l.Name
 		}
 	}
-	addr := m.address(m.cfg.ListenerName)
+	addr := m.address(m.cfg.ID, m.cfg.ListenerName)
 	if addr == "" {
 		return unlisted + m.cfg.ListenerName
 	} else if addr == m.reached {
@@ -181,17 +208,17 @@ func (m *membership) unreachable(ctx context.Context) string {
 	return ""
 }
 
-// address returns the address at which the other voters look for a listener of this node, or "".
-func (m *membership) address(listener string) string {
+// address returns the address at which the voters look for a listener of one of them, or "".
+func (m *membership) address(id core.ReplicaID, listener string) string {
 	if voters, dynamic := m.node.Voters(); dynamic {
 		for _, v := range voters {
 			for _, e := range v.Endpoints {
-				if core.ReplicaID(v.ID) == m.cfg.ID && (e.Name == listener || listener == "") {
+				if core.ReplicaID(v.ID) == id && (e.Name == listener || listener == "") {
 					return net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port)))
 				}
 			}
 		}
-	} else if i := slices.IndexFunc(m.cfg.Voters, func(v node.Voter) bool { return v.ID == m.cfg.ID }); i >= 0 {
+	} else if i := slices.IndexFunc(m.cfg.Voters, func(v node.Voter) bool { return v.ID == id }); i >= 0 {
 		return m.cfg.Voters[i].Addr
 	}
 	return ""

@@ -84,8 +84,8 @@ groups:
           summary: "{{ $labels.instance }} keeps refusing clients: {{ $labels.reason }}."
           description: "The node's log names the clients. See docs/security.md."
       - alert: KraftdBrokerRefused
-        expr: increase(quorate_request_errors_total{request="BrokerRegistration", error!="NOT_CONTROLLER"}[1m]) > 0
-        for: 2m
+        expr: increase(quorate_request_errors_total{request="BrokerRegistration", error!="NOT_CONTROLLER"}[3m]) > 0
+        for: 4m
         labels: {severity: warning}
         annotations:
           summary: "A broker cannot register: {{ $labels.error }}."

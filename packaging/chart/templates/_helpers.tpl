@@ -45,7 +45,7 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{ (include "kraftd.listeners" . | fromJsonArray | first).port }}
 {{- end }}
 
-{{/* The variables whose change restarts the pods. */}}
+{{/* The variables that are part of each pod, as a map. */}}
 {{- define "kraftd.settings" -}}
 {{- $keys := dict
   "process.roles" "controller"
@@ -55,6 +55,7 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
   "log.dirs" "/var/lib/kraftd/data"
   "controller.quorum.auto.join.enable" true
   "quorate.auto.join.once" true
+  "quorate.format.release.version" .Values.releaseVersion
   "quorate.metrics.listener" (printf ":%d" (int .Values.ports.metrics)) }}
 {{- if .Values.tls.secretName }}
 {{- $_ := set $keys "ssl.keystore.location" (print "/etc/kraftd/tls/" .Values.tls.keystore) }}
@@ -109,16 +110,21 @@ securityContext:
   allowPrivilegeEscalation: false
   readOnlyRootFilesystem: true
   capabilities: {drop: [ALL]}
-envFrom:
-  - configMapRef: {name: {{ include "kraftd.name" . }}}
 {{- end }}
 
+{{/* A name must not occur twice, so the variables from secrets and from .Values.env replace settings. */}}
 {{- define "kraftd.env" -}}
-{{- if and .Values.tls.secretName .Values.tls.passwordKey }}
-{{- range list "KEYSTORE" "TRUSTSTORE" }}
+{{- $settings := include "kraftd.settings" . | fromYaml }}
+{{- $stores := ternary (list "KEYSTORE" "TRUSTSTORE") list (not (empty (and .Values.tls.secretName .Values.tls.passwordKey))) }}
+{{- range $stores }}{{ $_ := unset $settings (printf "KAFKA_SSL_%s_PASSWORD" .) }}{{ end }}
+{{- range .Values.env }}{{ $_ := unset $settings .name }}{{ end }}
+{{- range $name, $value := $settings }}
+{{- /* Kubernetes expands $(NAME), and reduces $$ to $. */}}
+- {name: {{ quote $name }}, value: {{ replace "$" "$$" $value | quote }}}
+{{- end }}
+{{- range $stores }}
 - name: KAFKA_SSL_{{ . }}_PASSWORD
   valueFrom: {secretKeyRef: {name: {{ quote $.Values.tls.secretName }}, key: {{ quote $.Values.tls.passwordKey }}}}
-{{- end }}
 {{- end }}
 {{- range .Values.env }}
 - {{ toJson . }}

@@ -31,10 +31,12 @@ Nothing is checked if the pods are replaced by hand, or if none is ready: there 
 
 {{/* During a rollout, old and new pods must each serve the listener that the others connect to. */}}
 {{- define "kraftd.checkListeners" }}
+{{- /* Earlier charts have their settings in a ConfigMap. */}}
 {{- $before := dig "data" dict (lookup "v1" "ConfigMap" .chart.Release.Namespace (include "kraftd.name" .chart)) }}
+{{- range (first .live.spec.template.spec.containers).env }}{{ $_ := set $before .name (toString .value) }}{{ end }}
 {{- $old := include "kraftd.served" $before | splitList "," }}
 {{- $new := include "kraftd.served" (include "kraftd.settings" .chart | fromYaml) | splitList "," }}
-{{- if and $before (ne (toJson $old) (toJson $new)) }}
+{{- if and (hasKey $before "KAFKA_LISTENERS") (ne (toJson $old) (toJson $new)) }}
 {{- if not (and (has (first $old) $new) (has (first $new) $old)) }}
 {{- fail (printf "the controllers cannot change from listener %s to %s in one step, since old and new pods could not connect. Add a second listener, then put it first, then remove the old one (docs/containers.md)" (first $old) (first $new)) }}
 {{- end }}
@@ -57,4 +59,19 @@ Nothing is checked if the pods are replaced by hand, or if none is ready: there 
 {{- $all = append $all (printf "%s (%s)" $address $protocol) }}
 {{- end }}
 {{- join "," $all }}
+{{- end }}
+
+{{/* Not empty if a pod reads the ConfigMap of an earlier chart, or Kubernetes may still create such a pod. */}}
+{{- define "kraftd.readsEarlierSettings" }}
+{{- $name := include "kraftd.name" . }}
+{{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- $pods := list (dig "spec" "template" dict $live) }}
+{{- range until (int (dig "spec" "replicas" 0 $live)) }}
+{{- $pods = append $pods (lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" $name (add . $.Values.firstNodeId))) }}
+{{- end }}
+{{- range $pods }}
+{{- range dig "spec" "containers" list . }}
+{{- range .envFrom }}{{ if eq (dig "configMapRef" "name" "" .) $name }}true{{ end }}{{ end }}
+{{- end }}
+{{- end }}
 {{- end }}

@@ -1,11 +1,35 @@
+{{- $name := include "kraftd.name" . }}
+{{- $mayCreate := ternary .Values.newCluster .Release.IsInstall (kindIs "bool" .Values.newCluster) }}
+# Pods of every revision read this whenever their container starts, and a change restarts none. So it has only what a
+# voter can run without. All other settings are in the pod template.
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ include "kraftd.name" . }}
+  name: {{ $name }}-quorum
   labels: {{- include "kraftd.selector" . | nindent 4 }}
+  annotations:
+    helm.sh/resource-policy: keep # for the remaining pods, during a rollback to a chart without it
 data:
-  {{- include "kraftd.settings" . | nindent 2 }}
-  # Running controllers do not need these, so changing them restarts no pod.
   KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: {{ include "kraftd.addresses" . | quote }}
-  KAFKA_QUORATE_FORMAT: {{ if ternary .Values.newCluster .Release.IsInstall (kindIs "bool" .Values.newCluster) }}bootstrap{{ else }}auto{{ end }}
-  KAFKA_QUORATE_FORMAT_RELEASE_VERSION: {{ quote .Values.releaseVersion }}
+  KAFKA_QUORATE_FORMAT: {{ ternary "bootstrap" "auto" $mayCreate }}
+---
+# Overrides the format above. It is a hook, so that a rollback to the first revision does not allow a new quorum again.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}-format
+  labels: {{- include "kraftd.selector" . | nindent 4 }}
+  annotations:
+    helm.sh/hook: pre-install,pre-upgrade
+data: {{ ternary dict (dict "KAFKA_QUORATE_FORMAT" "auto") $mayCreate | toJson }}
+{{- $earlier := lookup "v1" "ConfigMap" .Release.Namespace $name }}
+{{- if and $earlier (include "kraftd.readsEarlierSettings" .) }}
+---
+# The pods of earlier charts read all their settings from here. It stays as it is until they are replaced.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}
+  labels: {{- include "kraftd.selector" . | nindent 4 }}
+data: {{ set $earlier.data "KAFKA_QUORATE_FORMAT" (ternary "bootstrap" "auto" $mayCreate) | toJson }}
+{{- end }}

@@ -3,7 +3,6 @@
 metadata:
   labels: {{- include "kraftd.selector" . | nindent 4 }}
   annotations:
-    checksum/settings: {{ include "kraftd.settings" . | sha256sum }}
     prometheus.io/scrape: "true"
     prometheus.io/port: {{ quote .Values.ports.metrics }}
     {{- with .Values.podAnnotations }}{{ toYaml . | nindent 4 }}{{ end }}
@@ -20,6 +19,9 @@ spec:
   containers:
     - {{- include "kraftd.container" . | nindent 6 }}
       args: [start]
+      envFrom:
+        - configMapRef: {name: {{ include "kraftd.name" . }}-quorum}
+        - configMapRef: {name: {{ include "kraftd.name" . }}-format, optional: true}
       env:
         - name: KAFKA_NODE_ID
           valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}
@@ -39,9 +41,9 @@ spec:
       livenessProbe: {httpGet: {path: /healthz, port: metrics}, periodSeconds: 10, timeoutSeconds: 5}
       # Ready means that the controller votes and has caught up, so that another one may stop. The pod cannot
       # check that the others resolve its name to its new address, since its own name is in its /etc/hosts.
-      # It must stay Ready through an election: Kubernetes evicts a pod that has just become unready, even if the
-      # disruption budget still counts on that pod.
-      readinessProbe: {httpGet: {path: /readyz/voter, port: metrics}, initialDelaySeconds: {{ add (dig "dnsCacheSeconds" 30 .Values.AsMap) 5 }}, periodSeconds: 2, timeoutSeconds: 3, failureThreshold: 5}
+      # It must stay Ready while the quorum has no leader: Kubernetes evicts a pod that has just become unready, even
+      # if the disruption budget still counts on that pod.
+      readinessProbe: {httpGet: {path: "/readyz/voter?leaderless=ok", port: metrics}, initialDelaySeconds: {{ add (dig "dnsCacheSeconds" 30 .Values.AsMap) 5 }}, periodSeconds: 2, timeoutSeconds: 3, failureThreshold: 5}
 {{- end }}
 {{- $rollout := print (.Values.updateStrategy | default "RollingUpdate") (include "kraftd.podTemplate" .) | sha256sum }}
 {{- include "kraftd.checkUpgrade" (dict "chart" . "rollout" $rollout) }}
@@ -58,7 +60,12 @@ spec:
   ordinals: {start: {{ int .Values.firstNodeId }}}
   # No controller is ready before a majority runs.
   podManagementPolicy: Parallel
-  updateStrategy: {type: {{ .Values.updateStrategy | default "RollingUpdate" }}}
+  {{- if eq (toString .Values.updateStrategy) "OnDelete" }}
+  # Kubernetes has filled in rollingUpdate if an earlier chart named no strategy, and refuses it beside OnDelete.
+  updateStrategy: {type: OnDelete, rollingUpdate: null}
+  {{- else }}
+  updateStrategy: {type: RollingUpdate}
+  {{- end }}
   minReadySeconds: 10
   selector:
     matchLabels: {{- include "kraftd.selector" . | nindent 6 }}
