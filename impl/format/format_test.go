@@ -161,6 +161,7 @@ func TestDirectories(t *testing.T) {
 		{"other node", meta(1, "X", 2, 91), nil, nil, "is of node 2", 0},
 		{"unreadable", "version=3", nil, nil, `version "3" is not`, 0},
 		{"V2 without id", meta(2, "", 1, 91), meta(2, "X", 1, 92), nil, "", 1},
+		{"started without formatting", meta(2, "", 1, 91), meta(2, "", 1, 92), func(o *Options) { o.IgnoreFormatted = false }, "", 2},
 		{"directory of the voter is taken", nil, metaprops.Properties{Version: 1, ClusterID: "X", NodeID: 1, Directory: voters[0].Directory},
 			func(o *Options) { o.StaticVoters, o.Initial = false, voters }, "have the same directory.id", 0},
 		{"an id that is not said", meta(1, "X", 1, 91), nil,
@@ -196,7 +197,10 @@ func TestDirectories(t *testing.T) {
 		require.NoError(t, err, c.name)
 		require.Equal(t, c.todo, todo, c.name)
 		var done []string
-		require.NoError(t, p.Run(d, func(f Formatted) { done = append(done, f.Path) }))
+		require.NoError(t, p.Run(d, func(f Formatted) {
+			require.Equal(t, 1, f.Version, c.name)
+			done = append(done, f.Path)
+		}))
 		require.Len(t, done, todo, c.name)
 		set, err := metaprops.Load(d, dirs)
 		require.NoError(t, err)

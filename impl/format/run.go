@@ -34,7 +34,9 @@ func (p *Plan) todo(fsys fs.FS) ([]metaprops.Dir, error) {
 		return nil, err
 	}
 	for _, d := range set.Dirs {
-		if d.Formatted && !p.o.IgnoreFormatted {
+		// A start without formatting leaves a file that lacks only the id. It cannot become an initial voter's.
+		getsID := d.ClusterID == "" && d.Version == 2 && p.o.ClusterID != "" && p.voter() < 0
+		if d.Formatted && !getsID && !p.o.IgnoreFormatted {
 			return nil, fmt.Errorf("%s is already formatted, for node %d of cluster %q; use -ignore-formatted to skip it and format the other directories",
 				d.Path, d.NodeID, d.ClusterID)
 		}
@@ -51,7 +53,7 @@ func (p *Plan) todo(fsys fs.FS) ([]metaprops.Dir, error) {
 		case !d.Formatted:
 			d.Properties = metaprops.Properties{Version: p.metaVersion(), ClusterID: p.o.ClusterID, NodeID: p.o.Node, Directory: p.directory(i)}
 		case d.Version == 2 && d.ClusterID != p.o.ClusterID:
-			d.ClusterID = p.o.ClusterID
+			d.Version, d.ClusterID = p.metaVersion(), p.o.ClusterID
 		default:
 			continue
 		}

@@ -46,12 +46,12 @@ func Settle(fsys fs.FS, dirs []Dir, metadata string, offline func(Dir, error)) e
 }
 
 // Adopting returns the directories to write after a node has learned its cluster id, in the order that [Persist]
-// requires. In dirs, the metadata log's directory comes first. All other properties are preserved, and directories
-// that already have the id are omitted.
+// requires. In dirs, the metadata log's directory comes first. The files get version 1 and keep their other
+// properties. Directories that already have the id are omitted.
 func Adopting(dirs []Dir, id string) (write []Dir) {
 	for _, d := range slices.Backward(dirs) {
 		if d.ClusterID == "" {
-			d.ClusterID = id
+			d.Version, d.ClusterID = versionFor(id), id
 			write = append(write, d)
 		}
 	}

@@ -167,21 +167,30 @@ func row(id string, missing, bare, all int) string {
 	return "2, 3, 11"
 }
 
-// completed returns the content that must be written to a file, or false if the file needs no change. A missing
-// file is written in version 2; an existing file keeps its version and its ids.
+// completed returns the content that must be written to a file, or false if the file needs no change. An existing
+// file keeps its ids.
 func completed(d Dir, node int32, id string, newID func() DirectoryID) (Properties, bool) {
 	p := d.Properties
 	switch {
 	case !d.Formatted:
-		return Properties{Version: 2, ClusterID: id, NodeID: node, Directory: newID()}, true
+		return Properties{Version: versionFor(id), ClusterID: id, NodeID: node, Directory: newID()}, true
 	case p.Version == 0 || p.ClusterID != "" && p.Directory != DirectoryID{}:
 		return p, false
 	case p.ClusterID == id && p.Directory != DirectoryID{}:
 		return p, false
 	}
-	p.ClusterID = id
+	p.Version, p.ClusterID = versionFor(id), id
 	if p.Directory == (DirectoryID{}) {
 		p.Directory = newID()
 	}
 	return p, true
+}
+
+// versionFor returns the version in which to write a file with a cluster id, which may be empty. No release of Kafka
+// reads version 2, so it is used only while the id is unknown.
+func versionFor(id string) int {
+	if id == "" {
+		return 2
+	}
+	return 1
 }

@@ -3,6 +3,7 @@ package metaprops
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/quorate/quorate/impl/fs"
@@ -132,10 +133,14 @@ func TestTable(t *testing.T) {
 			assert.Equal(t, again.readable().Dirs, have.Online.Dirs, what)
 			assert.Equal(t, again.Dirs[0].Directory, have.Directory, what)
 			for i, dir := range set.Dirs {
-				if dir.Formatted {
-					assert.Equal(t, dir.Version, again.Dirs[i].Version, "a file keeps its version")
-				} else if dir.Err == nil {
-					assert.Equal(t, 2, again.Dirs[i].Version)
+				written := slices.ContainsFunc(have.Write, func(w Dir) bool { return w.Path == dir.Path })
+				switch version := again.Dirs[i].Version; {
+				case !written:
+					assert.Equal(t, dir.Version, version, what)
+				case have.ClusterID == "":
+					assert.Equal(t, 2, version, what)
+				default:
+					assert.Equal(t, 1, version, "%s: Kafka cannot read version 2", what)
 				}
 			}
 		}

@@ -78,7 +78,7 @@ func TestAdoption(t *testing.T) {
 	require.NoError(t, metaprops.Persist(fsys, metaprops.Adopting(dirs, "A"), "/d0", none))
 	require.Equal(t, recorded{
 		"cluster-id FlushMeta 0", "cluster-id FlushMeta 1",
-		`cluster-id WriteMeta 1 V2 "A"`, "cluster-id FlushMeta 1", `cluster-id WriteMeta 0 V2 "A"`, "cluster-id FlushMeta 0",
+		`cluster-id WriteMeta 1 V1 "A"`, "cluster-id FlushMeta 1", `cluster-id WriteMeta 0 V1 "A"`, "cluster-id FlushMeta 0",
 	}, got)
 }
 
@@ -94,7 +94,7 @@ func TestOnlySuccessfulOperationsAreRecorded(t *testing.T) {
 		return fs.None
 	})
 	require.Error(t, metaprops.Persist(fsys, metaprops.Adopting(dirs, "A"), "/d0", func(metaprops.Dir, error) {}))
-	require.Equal(t, recorded{`cluster-id WriteMeta 1 V2 "A"`, `cluster-id WriteMeta 0 V2 "A"`}, got)
+	require.Equal(t, recorded{`cluster-id WriteMeta 1 V1 "A"`, `cluster-id WriteMeta 0 V1 "A"`}, got)
 
 	disk, dirs = unformatted(t)
 	got = nil

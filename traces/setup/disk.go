@@ -165,6 +165,9 @@ func (v *validator) writeMeta(_ *node, s *state, e *event.Event) {
 	}
 	v.enabled(e, s.nodes(e.Dir, func(n *clusterid.Node) bool { return v.ids.WriteMeta(n, min(e.Dir, 1)) }))
 	s.drawn()
+	if e.Meta.Form == event.V1 && d.now.Form == clusterid.V2 && d.now.ID != clusterid.NoID {
+		d.now.Form = clusterid.V1 // with an id, the versions are equivalent, and Kafka reads only this one
+	}
 	was := v.metaText(s, d.now)
 	meta := v.meta(s, *e.Meta)
 	if meta == d.now {
