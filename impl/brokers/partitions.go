@@ -49,10 +49,10 @@ func CreatePartitions(m *image.Image, q *kmsg.CreatePartitionsRequest, e *Env) (
 	return d.records, resp
 }
 
-// shape returns a topic's partition count, and the replica count of its first partition.
+// shape returns a topic's partition count, and the replica count that its first partition has after any reassignment.
 func (d *draft) shape(t *records.TopicRecord) (partitions, replicas int) {
 	if p := d.m.Partition(t.TopicID, 0); p != nil {
-		replicas = len(p.Replicas)
+		replicas = len(p.Replicas) - len(p.RemovingReplicas)
 	}
 	return d.m.PartitionCount(t.TopicID), replicas
 }
@@ -79,7 +79,11 @@ func (d *draft) extend(q *kmsg.CreatePartitionsRequestTopic, quota *mutationQuot
 	}
 	var assigned [][]int32
 	for _, a := range q.Assignment {
-		if wrong := d.refuseReplicas(a.Replicas, replicas); wrong != nil {
+		want := replicas
+		if p := d.m.Partition(t.TopicID, 0); p != nil && len(a.Replicas) == len(p.Replicas) {
+			want = len(p.Replicas) // during a reassignment, Kafka requires this count
+		}
+		if wrong := d.refuseReplicas(a.Replicas, want); wrong != nil {
 			return wrong
 		}
 		assigned = append(assigned, a.Replicas)

@@ -100,3 +100,16 @@ func TestPartitionTwiceAfterReassignment(t *testing.T) {
 	assert.Len(t, all, 2)
 	assert.Equal(t, kerr.InvalidUpdateVersion.Code, resp.Topics[0].Partitions[2].ErrorCode)
 }
+
+func TestPartitionsAddedDuringReassignment(t *testing.T) {
+	r := newFixture(t)
+	r.start(1, 2, 3, 4)
+	r.topic([]int32{1, 2})
+	require.Zero(t, r.goes(3, 4))
+	q := &kmsg.CreatePartitionsRequest{Version: 3, Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: "orders", Count: 2}}}
+	all, _ := CreatePartitions(r.m, q, r.at())
+	r.write(all)
+	id := r.m.Topic("orders").TopicID
+	require.Len(t, r.m.Partition(id, 0).Replicas, 4)
+	assert.Len(t, r.m.Partition(id, 1).Replicas, 2)
+}

@@ -65,6 +65,7 @@ func (c *Controller) Authorize(who node.Caller, q kmsg.Request) (code int16, why
 		why = c.rights(who).LacksOfCluster(op)
 	}
 	if why != "" {
+		c.logDenial(who, q, nil, why)
 		return kerr.ClusterAuthorizationFailed.Code, why
 	}
 	return 0, ""

@@ -99,6 +99,7 @@ type Controller struct {
 	decisions atomic.Int64
 	// refusalLogged is the second in which a refused registration was last logged.
 	refusalLogged atomic.Int64
+	audits        auditLog
 
 	chunk     int // records in one batch of an activation; 0 means maxBatchRecords
 	describes int // bytes of configurations in one response; 0 means maxDescribed
@@ -193,8 +194,12 @@ func (c *Controller) knownID() string {
 // Apply implements [node.Machine].
 func (c *Controller) Apply(b node.Batch) error {
 	c.begins(start{})
+	unclean := c.uncleanElections()
 	if err := c.state.Apply(b); err != nil {
 		return err
+	}
+	if t := c.term.Load(); t != nil && t.epoch == b.Epoch && c.uncleanElections() > unclean {
+		c.logUncleanElections(b)
 	}
 	c.publish(c.term.Load(), b.Epoch)
 	if c.knownID() == "" { // applying the record makes the node adopt the id
@@ -286,6 +291,21 @@ func (c *Controller) APIs() map[wire.API]wire.Versions {
 
 // Handle implements [node.Service].
 func (c *Controller) Handle(ctx context.Context, q kmsg.Request) kmsg.Response {
+	return c.handleFor(ctx, node.CallerOf(ctx), q)
+}
+
+func (c *Controller) handleFor(ctx context.Context, who node.Caller, q kmsg.Request) kmsg.Response {
+	resp := c.dispatch(ctx, q)
+	c.audit(who, q, resp)
+	if who.Forwarded && resp != nil && wire.FirstError(resp) == requestTimedOut {
+		// This node was deposed, and the outcome is unknown. A broker passes a timeout on to its client, but repeats
+		// a request that gets this code, as from Kafka's controller.
+		return wire.Failed(q, notController, "")
+	}
+	return resp
+}
+
+func (c *Controller) dispatch(ctx context.Context, q kmsg.Request) kmsg.Response {
 	switch q := q.(type) {
 	case *kmsg.IncrementalAlterConfigsRequest:
 		return c.alter(ctx, q, node.CallerOf(ctx), false)

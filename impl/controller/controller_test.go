@@ -402,6 +402,27 @@ func TestRefusals(t *testing.T) {
 	require.Equal(t, reads+1, q.reads)
 }
 
+// A broker repeats a forwarded request only after NOT_CONTROLLER.
+func TestUnknownOutcomeOfForwardedRequest(t *testing.T) {
+	c, q := newController()
+	q.err = &node.OpError{Code: core.NotLeaderOrFollower, Unknown: true}
+	request := &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{operation("topic foo segment.ms = 5")}}
+	resp := c.handleFor(t.Context(), node.Caller{Forwarded: true}, request)
+	require.EqualValues(t, notController, resp.(*kmsg.IncrementalAlterConfigsResponse).Resources[0].ErrorCode)
+}
+
+func TestStandbyDescribesItself(t *testing.T) {
+	c, _ := newController()
+	codes, _ := alter(c, false, "broker 0 max.connections.per.ip = 4321")
+	require.Equal(t, []int16{0}, codes)
+	c.LeaderChange(node.Leadership{Epoch: 4, Leader: 1})
+	all, code := described(c, kmsg.ConfigResourceTypeBroker, "0", nil)
+	require.Zero(t, code)
+	require.Contains(t, all[0], "max.connections.per.ip=4321")
+	_, code = described(c, kmsg.ConfigResourceTypeBroker, "1", nil)
+	require.EqualValues(t, notController, code)
+}
+
 func TestMetadata(t *testing.T) {
 	c, _ := newController()
 	q := kmsg.NewPtrMetadataRequest()

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 
 	"github.com/quorate/quorate/impl/brokers"
 	"github.com/quorate/quorate/impl/configdef"
@@ -24,6 +25,8 @@ func (c *Controller) describe(ctx context.Context, q *kmsg.DescribeConfigsReques
 	err := node.ErrNotLeader
 	if quorum := c.quorum.Load(); quorum != nil && c.activeEpoch() > 0 {
 		_, err = (*quorum).Read(ctx)
+	} else if c.describesItself(q) {
+		err = nil
 	}
 	refused := refusalOf(err)
 	for _, r := range q.Resources {
@@ -63,6 +66,18 @@ func (c *Controller) describe(ctx context.Context, q *kmsg.DescribeConfigsReques
 		resp.Resources = append(resp.Resources, out)
 	}
 	return resp
+}
+
+// describesItself reports whether a request is only about this controller's own configuration. Kafka's client sends
+// that to the node itself, so a standby answers from what it has applied.
+func (c *Controller) describesItself(q *kmsg.DescribeConfigsRequest) bool {
+	own := resource{brokerResource, strconv.Itoa(int(c.cfg.Node))}
+	for _, r := range q.Resources {
+		if (resource{int8(r.ResourceType), r.ResourceName}) != own {
+			return false
+		}
+	}
+	return len(q.Resources) > 0 && c.version() != 0
 }
 
 // refuseMissing refuses a topic that neither exists nor has settings, once the cluster has brokers.

@@ -157,6 +157,9 @@ func (c *Controller) checkUpdate(version int16, u kmsg.UpdateFeaturesRequestFeat
 	default:
 		why = c.unsupported(u.Feature, to)
 	}
+	if why == "" && to > was && u.Feature != metadata.KRaftVersionFeature { // the replica checks the voters for that one
+		why = c.unregisteredVoter()
+	}
 	switch {
 	case why != "":
 	case to < was && u.UpgradeType == upgrade:
@@ -253,6 +256,22 @@ func (c *Controller) unsupported(feature string, to int16) string {
 	for _, id := range slices.Sorted(maps.Keys(c.image.Controllers)) {
 		if has := supportOf(c.image.Controllers[id].Features, feature); to < has.MinSupportedVersion || to > has.MaxSupportedVersion {
 			return fmt.Sprintf("Controller %d supports levels %d to %d.", id, has.MinSupportedVersion, has.MaxSupportedVersion)
+		}
+	}
+	return ""
+}
+
+// unregisteredVoter names another voter whose levels are unknown because it has never registered, or returns "".
+func (c *Controller) unregisteredVoter() string {
+	voters := c.voters()
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	if c.image.Version() < metadata.RegistersControllers {
+		return ""
+	}
+	for _, v := range voters {
+		if id := int32(v.ID); id != c.cfg.Node && c.image.Controllers[id] == nil {
+			return fmt.Sprintf("Controller %d has not registered, so it may not support this level: start it, or remove it from the voters.", id)
 		}
 	}
 	return ""

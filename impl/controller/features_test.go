@@ -270,3 +270,18 @@ func TestUpdateAllFeatures(t *testing.T) {
 	require.Zero(t, c.Handle(context.Background(), r).(*kmsg.UpdateFeaturesResponse).ErrorCode)
 	require.Equal(t, want, c.levels())
 }
+
+func TestUpgradeNeedsRegisteredVoters(t *testing.T) {
+	c := New(Config{ClusterID: "A", Node: 1, Nodes: []node.Voter{{ID: 1}, {ID: 3}}})
+	require.NoError(t, c.LoadBootstrap(memory{mv(21)}))
+	lead(t, c)
+	code, message := update(c, metadata.VersionFeature, 25, upgrade)
+	require.EqualValues(t, invalidUpdateVersion, code)
+	require.Contains(t, message, "Controller 3 has not registered")
+
+	c.Handle(t.Context(), &kmsg.ControllerRegistrationRequest{ControllerID: 3, Features: []kmsg.ControllerRegistrationRequestFeature{
+		{Name: metadata.VersionFeature, MinSupportedVersion: 7, MaxSupportedVersion: 25},
+	}})
+	code, message = update(c, metadata.VersionFeature, 25, upgrade)
+	require.Zero(t, code, message)
+}

@@ -33,6 +33,13 @@ func (s *state) version() metadata.Version {
 	return s.image.Version()
 }
 
+// uncleanElections returns the number of unclean elections since the last snapshot was loaded.
+func (s *state) uncleanElections() int {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.image.Elections.Unclean
+}
+
 // view returns a copy of the metadata without the partitions. Long reads use a copy, so that they do not hold s.mu.
 func (s *state) view() *image.Image {
 	s.mu.Lock()

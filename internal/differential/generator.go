@@ -1,6 +1,7 @@
 package differential
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -52,6 +53,7 @@ type generator struct {
 	outcomes  []Outcome
 	collected *[]kmsg.Request // if not nil, requests are added here and not sent
 	intended  string          // reason for an intended difference in the next request
+	tolerated string          // the same, for a request that is never skipped
 }
 
 func oneOf[T any](g *generator, of ...T) T { return of[g.IntN(len(of))] }
@@ -98,8 +100,10 @@ func (g *generator) send(c call) {
 		return
 	}
 	if c.intended, g.intended = g.intended, ""; c.intended != "" && (!g.rarely(5) || g.profile.Upgrades) {
+		g.tolerated = ""
 		return
 	}
+	c.intended, g.tolerated = cmp.Or(c.intended, g.tolerated), ""
 	g.outcomes = append(g.outcomes, g.observe(c))
 }
 

@@ -109,6 +109,9 @@ func (g *generator) createPartitions() {
 				factor = len(p.Replicas)
 			}
 			g.diverges(firstPartition, len(p.Replicas) != factor)
+			if p.PartitionID == 0 && len(p.RemovingReplicas) > 0 {
+				g.tolerated = firstPartition
+			}
 		}
 		t.Count += mostly(g, more, 0, -1, -5, 3, 10_001)
 		if g.rarely(3) {
