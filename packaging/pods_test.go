@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -183,7 +184,13 @@ func (r *release) mistype() {
 
 // repairOnDelete gives one pod new values, and then the others.
 func (r *release) repairOnDelete() {
-	r.change(append(r.newSettings(), "--set", "image.tag=current,updateStrategy=OnDelete")...)
+	values := append(r.newSettings(), "--set", "image.tag=current,updateStrategy=OnDelete")
+	if out, err := r.helmUpgrade(values...).CombinedOutput(); err != nil {
+		remedy := regexp.MustCompile(`(?m)^Error: .*(kubectl patch .*')`).FindSubmatch(out)
+		require.NotNil(r, remedy, "%s", out)
+		run(r.T, "sh", "-c", string(remedy[1]))
+		r.change(values...)
+	}
 	old := r.list("pods")[podName(0)]
 	r.remove("pods", podName(0))
 	eventually(r.T, "the repaired pod is Ready", func() bool {

@@ -7,6 +7,10 @@ Nothing is checked if the pods are replaced by hand, or if none is ready: there 
 {{- with .chart }}
 {{- $name := include "kraftd.name" . }}
 {{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- $defaulted := dig "spec" "updateStrategy" "rollingUpdate" nil $live }}
+{{- if and $defaulted (eq (toString .Values.updateStrategy) "OnDelete") (semverCompare ">=4.0.0-0" .Capabilities.HelmVersion.Version) }}
+{{- fail (printf "Kubernetes has added a field that excludes OnDelete, and Helm 4 cannot remove it. This command does, and restarts no pod: kubectl patch statefulset %s -n %s -p '{\"spec\":{\"updateStrategy\":{\"rollingUpdate\":null}}}'" $name .Release.Namespace) }}
+{{- end }}
 {{- if and $live (ne (toString .Values.updateStrategy) "OnDelete") (ne (dig "metadata" "annotations" "checksum/rollout" "" $live) $rollout) }}
 {{- /* The rollout goes from the highest id down. It waits for the pods above the one that it restarts, but not for those below. */}}
 {{- $ready := false }}
