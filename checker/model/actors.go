@@ -55,11 +55,16 @@ type Outbox[M any] struct {
 }
 
 // Send sends a copy of a message to a node.
-func (o *Outbox[M]) Send(to Actor, body M) {
+func (o *Outbox[M]) Send(to Actor, body M) { o.send(o.Self, to, body) }
+
+// SendAnonymously is like Send, but the sender is [Nobody], so that states do not differ in who sent the message.
+func (o *Outbox[M]) SendAnonymously(to Actor, body M) { o.send(Nobody, to, body) }
+
+func (o *Outbox[M]) send(from, to Actor, body M) {
 	if to < 0 || int(to) >= len(o.all) {
 		panic(fmt.Sprintf("%s sends a message to %s, but there are %d nodes", o.Self, to, len(o.all)))
 	}
-	o.network.Send(o.Self, to, body)
+	o.network.Send(from, to, body)
 }
 
 // Broadcast sends a message to all other nodes.

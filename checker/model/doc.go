@@ -20,6 +20,8 @@
 // action changes its copy and returns true, or returns false if it is not enabled. An action must be deterministic:
 // it must not depend on anything outside the state, including map iteration order, and must not retain the copy.
 //
+// Write a protocol of nodes and messages with [NewActors], whose steps are cached.
+//
 // [Model.Check] explores a model, package modeltest connects it to tests, code and logs, and
 // command.Main("jobs", m.Module()) makes a program with every command of quorate. docs/checker.md
 // is the guide.

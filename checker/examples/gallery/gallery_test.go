@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/model"
+	"github.com/quorate/quorate/checker/model/modeltest"
 )
 
 var large = flag.Bool("large", false, "also check the models of more than 25,000 states")
@@ -40,6 +41,66 @@ var protocols = []protocol{
 	{"readerswriters", "actors", map[int]int{3: 21_527}, "ignore-readers", "Exclusive", checkOf(ReadersWriters)},
 	{"tokenring", "nodes", map[int]int{4: 256, 6: 46_656}, "two-values", "OneToken", checkOf(TokenRing)},
 	{"twophase", "participants", map[int]int{3: 288, 7: 296_448, 8: 1_745_408, 9: 10_340_352}, "skip-vote", "Consistent", checkOf(TwoPhase)},
+}
+
+func TestRaft(t *testing.T) {
+	modeltest.Check(t, Raft(model.Configure(map[string]int{"messages": 2}, "")))
+	_, err := Raft(model.Configure(nil, "vote-twice")).Check(checker.Options{})
+	require.ErrorContains(t, err, "violates OneLeader")
+}
+
+// BenchmarkRaft checks some sizes without and with symmetry.
+func BenchmarkRaft(b *testing.B) {
+	for _, size := range []struct{ servers, terms, messages int }{{3, 2, 7}, {4, 1, 7}, {5, 1, 4}} {
+		for symmetric := range 2 {
+			constants := map[string]int{"servers": size.servers, "terms": size.terms, "messages": size.messages, "symmetric": symmetric}
+			b.Run(fmt.Sprint("servers=", size.servers, "/symmetric=", symmetric), func(b *testing.B) {
+				for b.Loop() {
+					r, err := Raft(model.Configure(constants, "")).Check(checker.Options{Workers: 1})
+					require.NoError(b, err)
+					b.ReportMetric(float64(r.Safety.Distinct), "states")
+				}
+			})
+		}
+	}
+}
+
+// BenchmarkSymmetry checks nodes that count and may greet one other node, with as many phases as keep the size similar.
+func BenchmarkSymmetry(b *testing.B) {
+	type node struct {
+		Phase   int
+		Greeted model.Set[model.Actor]
+	}
+	type state struct {
+		Nodes   []node `model:"by=Actor"`
+		Network model.Network[bool]
+	}
+	for _, size := range [][2]int{{3, 36}, {4, 12}, {5, 7}, {6, 4}, {7, 3}, {8, 3}} {
+		for symmetric := range 2 {
+			b.Run(fmt.Sprint("nodes=", size[0], "/symmetric=", symmetric), func(b *testing.B) {
+				for b.Loop() {
+					m, all := model.New("greetings", state{Nodes: make([]node, size[0])}), model.Range[model.Actor](size[0])
+					nodes := model.NewActors(m, func(s *state) []node { return s.Nodes }, func(s *state) *model.Network[bool] { return &s.Network })
+					nodes.Action("Count", func(n *node, _ *model.Outbox[bool]) bool { n.Phase++; return n.Phase < size[1] })
+					model.ActorAction(nodes, "Greet", all, func(n *node, to model.Actor, out *model.Outbox[bool]) bool {
+						out.Send(to, true)
+						return n.Phase == 0 && to != out.Self
+					})
+					nodes.Receive("Receive", func(n *node, e model.Envelope[bool], _ *model.Outbox[bool]) bool { return n.Greeted.Add(e.From) })
+					m.Bound("OneGreeting", func(s *state) bool {
+						return s.Network.Len()+model.Count(s.Nodes, func(n node) bool { return n.Greeted.Len() > 0 }) <= 1
+					})
+					m.Invariant("Counts", func(s *state) bool { return model.Count(s.Nodes, func(n node) bool { return n.Phase >= size[1] }) == 0 })
+					if symmetric > 0 {
+						model.Symmetric(m, all)
+					}
+					r, err := m.Check(checker.Options{Workers: 1})
+					require.NoError(b, err)
+					b.ReportMetric(float64(r.Safety.Distinct), "states")
+				}
+			})
+		}
+	}
 }
 
 func (p protocol) configure(n int, bug string) *model.Config {

@@ -66,7 +66,7 @@ func (c *cache) delivery(r *Rule, m *part) *effect {
 // one, which may be nil.
 func (c *cache) compute(r *Rule, actor int, argument State, earlier *effect) *effect {
 	// The first steps are repeated more often, to notice a dependence on chance early.
-	const firstSteps, firstCalls, laterCalls, mapCalls = 256, 8, 2, 16
+	const firstSteps, firstCalls, laterCalls, mapCalls = 256, 4, 2, 16
 	calls := laterCalls
 	if c.computed++; c.computed <= firstSteps {
 		calls = firstCalls

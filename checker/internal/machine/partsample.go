@@ -55,7 +55,7 @@ func (d *Definition) learnParts(drop dropped) (*partDictionaries, int) {
 		s.walk()
 	}
 	slices.Sort(s.sizes)
-	return learned, s.sizes[len(s.sizes)*9/10]
+	return learned, s.sizes[len(s.sizes)*99/100]
 }
 
 func plainOf(tables ...partTable) []string {

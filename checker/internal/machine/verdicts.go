@@ -48,6 +48,7 @@ type verdictEntry struct {
 
 type verdicts struct {
 	ofBounds, ofProperties verdictTable
+	uncached               verdict
 	evaluator              *Worker
 	encoded                []byte
 	work                   any // a pointer to the evaluator's copy of the state
@@ -123,6 +124,10 @@ func (s *parts) key(reads reading) uint64 {
 }
 
 func (c *cache) verdictOf(t *verdictTable, s *parts) *verdict {
+	if t == &c.ofProperties && t.reads == readsMessages { // A search checks each state only once.
+		c.uncached = c.try(t, s, readsMessages)
+		return &c.uncached
+	}
 	key := s.key(t.reads)
 	e := t.entries[key&uint64(len(t.entries)-1)]
 	if e.key != key {
