@@ -9,7 +9,7 @@ CHAOSSEED ?= 1
 SIMSEEDS ?= 1-2000
 PROGRAMSEEDS ?= 1-300
 SIMTIME  ?= 1h
-RELEASED ?= 2bf5c36
+RELEASED ?= 9e644c3d
 SINCE    ?= HEAD
 PARALLEL ?= 2
 MPICC    ?= mpicc
@@ -62,7 +62,7 @@ check: build ## Check models, bugs and recorded runs, and smoke-test the benchma
 	@echo 'check: models, bugs, refinement, recorded runs and their histories all pass.'
 	@echo 'check: not covered: larger models (make check-deep), the proof (make prove), fresh runs (make simulate trace), and docs/architecture.md, "What is not here".'
 
-check-deep: build ## Run check plus large models, an hour of each simulation (SIMTIME), a soak test and fuzzing
+check-deep: build ## Run check plus large models, an hour of each simulation (SIMTIME), fuzzing, and the tests that CI skips
 	bin/quorate check -deep -details
 	bin/quorate live -model live-kafkasql-a-lock -set unread=6
 	bin/quorate bugs
@@ -73,12 +73,17 @@ check-deep: build ## Run check plus large models, an hour of each simulation (SI
 	go test -count=1 -timeout 2h -run 'TestCover|TestEachPropertyIsNeeded' ./spec/audit -deep-cover -deep-needed
 	cd impl/registry && CI=true go test -count=1 -v -run TestKilledProcesses .
 	$(MAKE) simulate SIMFLAGS='-for $(SIMTIME)'
+	go test -count=1 -v -timeout 2h -run TestUndoneFixes ./cmd/tracegen -undone 300
 	$(MAKE) walk
 	$(MAKE) crash
 	go test -count=1 -v -run TestDamageSweep ./impl/node -every-byte
 	$(MAKE) soak
 	$(MAKE) chaos CHAOS=300
+	$(MAKE) upgrade
+	$(MAKE) upgrade RELEASED=2bf5c36
 	cd bench/sqlite && go run . -for 10m
+	CI= go test -tags interop -count=1 -timeout 3h -v ./interop -recording.faults -recording.for 30m
+	OPERATIONS=30 $(MAKE) deploy
 	$(MAKE) kafka KAFKA=3.9.0,4.0.0,4.1.0,4.2.0,latest KAFKATIME=5m
 	$(MAKE) fuzz
 
@@ -187,7 +192,7 @@ kafka: ## Test Kafka's own Raft code (KAFKA=4.1.0,latest and KAFKATIME; needs a 
 # It needs helm, kubectl, kube-apiserver, etcd and prometheus in PATH; conda-forge has them. Real pods also need
 # root, kubelet, kube-controller-manager, kube-scheduler, coredns, containerd, runc and the CNI plug-ins.
 deploy: ## Test the Helm chart and the alert rules (needs Kubernetes's tools and Prometheus)
-	go test -tags deploy -count=1 -timeout 30m -v ./packaging
+	go test -tags deploy -count=1 -timeout 3h -v ./packaging
 
 # pip, npm and Maven download packages into a cache (docs/registry.md). Missing dependencies are reported.
 clients: ## Test the registry against Python and JavaScript clients and reference schema checkers
