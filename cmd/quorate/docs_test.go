@@ -15,7 +15,7 @@ import (
 // number of lines.
 func TestCommandsOfTheDocuments(t *testing.T) {
 	t.Chdir("../..")
-	for _, file := range []string{"README.md", "docs/change-the-protocol.md", "docs/low-level-api.md", "docs/doctor.md", "docs/check-a-run.md"} {
+	for _, file := range []string{"README.md", "docs/tutorial.md", "docs/change-the-protocol.md", "docs/low-level-api.md", "docs/doctor.md", "docs/check-a-run.md"} {
 		text, err := os.ReadFile(file)
 		require.NoError(t, err)
 		blocks := strings.Split(string(text), "```console\n")[1:]
@@ -54,7 +54,7 @@ func TestCommandsOfTheManual(t *testing.T) {
 	)
 	samples := strings.NewReplacer("-o DIR RUN", "-o out/shrunk "+run, "-o DIR FILE...", "-o out/imported "+kafkaLog,
 		"FILE…", kafkaLog, "lines FILE", "lines "+run+"/node-1.ndjson.zst", "FILE", run+"/history.ndjson.zst",
-		"DIR", run, "out/run", run, "out/million", run, " ID", " KAFKA-10533", "NAME", "commit")
+		"DIR", run, "out/run", run, "out/lost", run, "out/million", run, " ID", " KAFKA-10533", "NAME", "commit")
 	metadata, err := os.ReadFile("traces/metadatalog/testdata/KAFKA-13173.log")
 	require.NoError(t, err)
 	for _, node := range []string{"controller-1", "controller-2", "controller-3"} {

@@ -67,3 +67,27 @@ func TestDocumentedRejection(t *testing.T) {
 	shown, _, _ := strings.Cut(want, "         …\n")
 	require.True(t, strings.HasPrefix(res.Rejection.Text(), shown), "the page has\n%s\nand this is\n%s", shown, res.Rejection.Text())
 }
+
+// The tutorial's faulty run is linearizable, and is rejected with the lines shown there.
+func TestTutorialRejection(t *testing.T) {
+	text, err := os.ReadFile("../../docs/tutorial.md")
+	require.NoError(t, err)
+	_, page, _ := strings.Cut(string(text), "## See a faulty run rejected")
+	blocks := strings.Split(page, "```\n")
+	command, _, _ := strings.Cut(blocks[1], "\n")
+	args, dir := strings.Fields(command)[1:], t.TempDir()
+	args[len(args)-1] = dir
+	code, stdout, stderr := tracegen(args...)
+	require.Equal(t, exitOK, code, stderr)
+	require.Contains(t, stdout, " linearizable")
+
+	recordings, err := traces.Recordings(dir)
+	require.NoError(t, err)
+	require.Len(t, recordings, 1)
+	run, err := traces.ReadRun(filepath.Join(dir, "seed-2", "run.json"))
+	require.NoError(t, err)
+	res, err := traces.Validate(recordings[0].Inputs, traces.Options{Run: run})
+	require.NoError(t, err)
+	require.Equal(t, traces.Rejected, res.Verdict)
+	require.Contains(t, res.Rejection.Text(), blocks[3])
+}
