@@ -19,8 +19,9 @@ const (
 	// maxAudited limits the second search, which may find more states because it does not use symmetry.
 	maxAudited = 200_000
 	// maxSymmetricWork limits it further if a search with symmetry may represent more than smallModel states, so that
-	// symmetry does not cost more than it saves. It counts the bytes of successors.
+	// symmetry does not cost more than it saves. It counts the bytes of successors, and stepOverhead for each.
 	maxSymmetricWork = 8 << 20
+	stepOverhead     = 48
 	// A state is evaluated again up to maxRepeats times, and a model about repeatBudget times in all. Go starts at the
 	// same key of a map of two entries seven times out of eight.
 	maxRepeats   = 128
@@ -45,6 +46,7 @@ func (w *Worker) observe(state string, visit func(*Step)) (o outcome) {
 	}
 	o.violated, o.reached = w.check()
 	w.steps(func(s *Step) {
+		w.effort += stepOverhead + len(s.State)
 		o.steps += store.HashBytes(s.State, 0) * (uint64(s.Action)<<8 | uint64(s.Bound)<<1 | 1)
 		if s.Bound == 0 || s.Unsafe {
 			if o.violated, o.reached = o.violated.Or(s.Violated), o.reached.Or(s.Reached); visit != nil {
@@ -93,9 +95,8 @@ func (d *Definition) audit(drop dropped, first map[string]outcome, r *checker.Re
 	w.scratch.Strict = true
 	var states []string
 	seen := map[string]bool{}
-	work := 0
+	w.effort = 0
 	add := func(s *Step) {
-		work += len(s.State)
 		if !seen[string(s.State)] {
 			states = append(states, string(s.State))
 			seen[states[len(states)-1]] = true
@@ -105,7 +106,7 @@ func (d *Definition) audit(drop dropped, first map[string]outcome, r *checker.Re
 		add(&Step{State: w.scratch.Append(nil, d.codec, d.initial[i])})
 	}
 	for i := 0; i < len(states); i++ {
-		if i == min(4*expected+1000, maxAudited) || expected > smallModel && work > maxSymmetricWork {
+		if i == min(4*expected+1000, maxAudited) || expected > smallModel && w.effort > maxSymmetricWork {
 			return nil
 		}
 		w.scratch.Shuffled = false

@@ -60,6 +60,7 @@ type Worker struct {
 	emit            func(*Step)
 	step            Step // the next successor is encoded in the memory of its State, if that fits
 	best, converted []byte
+	effort          int // of the steps that observe has seen
 	// At most one of dictionaries and cache is set. Either determines the encoding of the states that the worker
 	// receives and emits.
 	dictionaries *value.Dictionaries
