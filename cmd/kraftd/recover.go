@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/quorate/quorate/impl/brokers"
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
@@ -103,6 +104,7 @@ func (f *recoverFlags) run(args []string, stdout io.Writer) error {
 	if err := checkTarget(c, o.From, f.dryRun); err != nil {
 		return err
 	}
+	o.Rehearse = brokers.Rehearse
 	o.LogDirs, o.Addresses, o.Ask = c.LogDirs, slices.Concat(o.Addresses, c.Bootstrap), askVoters(f.file, f.ignored)
 	var plan *recovery.Plan
 	switch {

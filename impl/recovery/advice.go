@@ -27,6 +27,7 @@ func (p *planner) advise(voters []int32) {
 	}
 	p.Warnings = append(p.Warnings, gone+" must stay down until its steps below start it. A majority that returns with its old metadata logs forms a second quorum.")
 	p.listSteps(voters)
+	p.predictLeaders()
 }
 
 // presentVoters returns the old voters whose own, complete directory is among the copies.
@@ -119,6 +120,11 @@ func (p *Plan) String() string {
 	if p.Action == Rebuild && len(p.Losses) == 0 {
 		b.WriteString("\nThe recovered log has all the metadata that these copies have.\n")
 	}
+	var leaders []string
+	for _, l := range p.Leaders {
+		leaders = append(leaders, l.String())
+	}
+	section("Messages after these steps", "-", leaders)
 	section("Before you proceed", "-", p.Warnings)
 	section("Next", "", p.Steps)
 	return strings.TrimPrefix(b.String(), "\n")

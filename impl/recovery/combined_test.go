@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/impl/brokers"
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/lock"
 	"github.com/quorate/quorate/impl/metadata"
@@ -216,4 +217,38 @@ func TestSurveyComparesDisks(t *testing.T) {
 	require.Equal(t, 3, s.Partitions)
 	require.Equal(t, []Misplaced{{"n1", 1, []string{"late-0"}}}, s.Stray, "node 3 has only not applied a deletion yet")
 	require.Empty(t, s.Missing)
+}
+
+func TestLeadersAfterTheSteps(t *testing.T) {
+	// The replicas of a-0 are 2, 1 and 3. Broker 2 leads, and broker 3 is out of sync.
+	const script = "E1 v21 B1 B2 B3 +a r"
+	for name, c := range map[string]struct {
+		disks []string
+		clean bool
+		want  Leadership
+	}{
+		"a follower stopped uncleanly": {disks: []string{"n1"}, want: Leadership{Leader: 1, Messages: FlushedMessages}},
+		"a follower stopped cleanly":   {disks: []string{"n1"}, clean: true, want: Leadership{Leader: 1, Messages: AllMessages}},
+		"a replica that lagged":        {disks: []string{"n3"}, clean: true, want: Leadership{Leader: 3, Messages: SomeMessages}},
+		"the in-sync one of two":       {disks: []string{"n3", "n2"}, clean: true, want: Leadership{Leader: 2, Messages: AllMessages}},
+		"no replica":                   {want: Leadership{Messages: UnseenMessages}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := cluster(t, script, script, script)
+			for _, dir := range c.disks {
+				writePartition(t, d, dir+"/a-0", "a")
+				if c.clean {
+					require.NoError(t, fs.WriteFile(d, dir+"/"+cleanShutdownFile, []byte(`{"version":0,"brokerEpoch":0}`)))
+				}
+			}
+			plan, err := NewPlan(configOf(d, 1), Options{Voters: voters(1), From: []string{"n2", "n3"}, Rehearse: brokers.Rehearse})
+			require.NoError(t, err)
+			require.Len(t, plan.Leaders, 1)
+			require.Equal(t, c.want.Messages, plan.Leaders[0].Messages)
+			if c.disks != nil {
+				require.Equal(t, c.want.Leader, plan.Leaders[0].Leader)
+			}
+			require.Contains(t, plan.String(), "leads a-0")
+		})
+	}
 }

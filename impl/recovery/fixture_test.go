@@ -51,6 +51,8 @@ func recordOf(word string) []byte {
 	case 'p': // "pa2" is partition 0 of topic a, on broker 2
 		replicas := []int32{int32(word[len(word)-1] - '0')}
 		return encode(&records.PartitionRecord{TopicID: topicID(word[1 : len(word)-1]), Replicas: replicas, Isr: replicas, Leader: replicas[0]})
+	case 'r': // a replicated partition 0 of topic a
+		return encode(&records.PartitionRecord{TopicID: topicID("a"), Replicas: []int32{2, 1, 3}, Isr: []int32{2, 1}, Leader: 2})
 	case 'b', 'B': // B is not fenced
 		return encode(&records.RegisterBrokerRecord{BrokerID: n, Fenced: word[0] == 'b'})
 	case '(':

@@ -176,15 +176,21 @@ func (c *comparison) missingPartitions(h *history, node int32) (names []string) 
 	if result == nil {
 		return nil
 	}
-	have := map[partition]bool{}
-	for _, p := range c.partitions {
-		have[partition{node: p.node, topicID: p.topicID, number: p.number}] = true
-	}
+	have := c.partitionSet()
 	for p := range result.image.Partitions() {
 		if slices.Contains(p.Replicas, node) && !have[partition{node: node, topicID: p.TopicID, number: p.PartitionID}] {
-			names = append(names, fmt.Sprint(result.image.TopicOf(p.TopicID).Name, "-", p.PartitionID))
+			names = append(names, partitionNameOf(result.image, p))
 		}
 	}
 	slices.Sort(names)
 	return names
+}
+
+// partitionSet returns the partitions in the given directories, identified by node, topic id and number alone.
+func (c *comparison) partitionSet() map[partition]bool {
+	have := map[partition]bool{}
+	for _, p := range c.partitions {
+		have[partition{node: p.node, topicID: p.topicID, number: p.number}] = true
+	}
+	return have
 }

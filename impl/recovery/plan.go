@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/image"
 	"github.com/quorate/quorate/impl/internal/recording"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metaprops"
@@ -26,6 +27,9 @@ type Options struct {
 	// Ask queries the node at an address, and is called concurrently. If it is nil, only the locks on the directories
 	// in From show whether the old quorum is running.
 	Ask func(addr string) Answer
+	// Rehearse applies the controller's rules to a restart of the brokers: it is Rehearse of package impl/brokers, which
+	// embedded nodes do not ship. If it is nil, the plan has no Leaders.
+	Rehearse func(m *image.Image, groups [][]int32, previous map[int32]int64) *image.Image
 	// Addresses are asked in addition to those that the copies and the node's configuration have.
 	Addresses []string
 	// Use is the copy to recover from. The default is the copy that loses the least data.
@@ -79,6 +83,8 @@ type Plan struct {
 	Epoch int32 `json:"epoch,omitempty"`
 	// Losses are the records and partitions that some copy has and the result lacks.
 	Losses []Loss `json:"losses,omitempty"`
+	// Leaders lists who leads each partition after the steps of a rebuild, with the worst outcomes first.
+	Leaders []Leadership `json:"leaders,omitempty"`
 	// QuorumRuns is set if the old quorum is running. [Apply] then returns [ErrRunning].
 	QuorumRuns bool `json:"quorumRuns,omitempty"`
 	// Changes lists the changes to the directory, Warnings lists the risks that cannot be ruled out, and Steps

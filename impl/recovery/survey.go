@@ -1,7 +1,6 @@
 package recovery
 
 import (
-	"fmt"
 	"path"
 	"slices"
 	"strings"
@@ -84,10 +83,7 @@ func (s *Survey) compareDisks(c *comparison, best *replica, owners map[string]me
 	for _, l := range c.lostPartitions(best.history) {
 		s.Stray = append(s.Stray, Misplaced{l.Copy, l.node, l.Partitions})
 	}
-	have := map[partition]bool{}
-	for _, p := range c.partitions {
-		have[partition{node: p.node, topicID: p.topicID, number: p.number}] = true
-	}
+	have := c.partitionSet()
 	for dir, meta := range owners {
 		m := s.Metadata
 		for _, r := range c.replicas {
@@ -100,7 +96,7 @@ func (s *Survey) compareDisks(c *comparison, best *replica, owners map[string]me
 			i := slices.Index(p.Replicas, meta.NodeID)
 			here := i >= 0 && i < len(p.Directories) && p.Directories[i] == records.UUID(meta.Directory)
 			if here && slices.Contains(p.Isr, meta.NodeID) && !have[partition{node: meta.NodeID, topicID: p.TopicID, number: p.PartitionID}] {
-				names = append(names, fmt.Sprint(m.TopicOf(p.TopicID).Name, "-", p.PartitionID))
+				names = append(names, partitionNameOf(m, p))
 			}
 		}
 		if slices.Sort(names); len(names) > 0 {

@@ -6,6 +6,7 @@
 // the new voters (operator.go). That log is installed on each new voter in several steps, and a
 // node may be started between any two. Then the new quorum runs. Some models let old voters return.
 // In others, old voters are still running at the time of the plan, or are brokers too (combined.go).
+// One model follows the messages of a partition through its ISR, clean and unclean stops, and lost disks (messages.go).
 //
 // Read [Properties] first. No committed record is lost if the copies include a majority of the old
 // voters. Otherwise the result keeps every record that a copy knows to be committed, and the plan

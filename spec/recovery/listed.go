@@ -25,6 +25,7 @@ var listing = module.Listing[Model, Rules]{
 		module.Number("returns", 0, 2, func(m *Model) *uint8 { return &m.Returns }),
 		module.Switch("broker", func(m *Model) *bool { return &m.Broker }),
 		module.Switch("combined", func(m *Model) *bool { return &m.Combined }),
+		module.Switch("messages", func(m *Model) *bool { return &m.Messages }),
 		module.Switch("running", func(m *Model) *bool { return &m.Running }),
 		module.Switch("snapshot", func(m *Model) *bool { return &m.Snapshot }),
 	},
@@ -47,6 +48,7 @@ var models = []Model{
 	{Name: "recovery-majority-returns", Why: "two old voters return and form a second quorum", Elections: 1, ElectionsAfter: 1, Margin: 3, Returns: 2, Unsafe: "OneHistory"},
 	{Name: "recovery-combined", Why: "the voters are brokers too, and their partitions outlive their logs", Elections: 1, Appends: 1, ElectionsAfter: 1, Margin: 1, Combined: true},
 	{Name: "recovery-running", Why: "the operator plans while old voters still run", Elections: 1, Appends: 1, ElectionsAfter: 2, Margin: 3, Running: true},
+	{Name: "recovery-messages", Why: "brokers stop cleanly or not, and one or two lose their partitions", Margin: 1, Messages: true},
 	{Name: "recovery-deep", Why: "three epochs and a client's record, then the new quorum", Elections: 3, Appends: 1, ElectionsAfter: 1, Margin: 1, Broker: true, Deep: true},
 	{Name: "recovery-returns-deep", Why: "one old voter returns, and two elections follow", Elections: 2, ElectionsAfter: 2, Margin: 3, Returns: 1, Broker: true, Deep: true},
 }

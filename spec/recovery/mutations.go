@@ -45,4 +45,13 @@ var mutations = []module.Mutated[Rules]{
 	module.Bug("combined-node-as-broker", "a combined node keeps its log if the result contains it", "",
 		"Two such nodes are still voters in their own logs. They start to serve their partitions, and form a second quorum.",
 		"recovery-combined", "OneHistory", 9, func(r *Rules) { r.CombinedAsBroker = true }),
+	module.Bug("empty-broker-starts", "a broker that lost its disk starts with the others", "",
+		"The survivor has left the ISR because of its unclean stop. The empty broker is the last leader, and is elected.",
+		"recovery-messages", "SurvivorLeads", 5, func(r *Rules) { r.StartEmptyBrokers = true }),
+	module.Bug("stale-replica-trusted", "the plan promises the messages of any surviving replica", "",
+		"The survivor was shut down first. The other two acknowledged a message, and lost their disks.",
+		"recovery-messages", "MessageLossAnnounced", 7, func(r *Rules) { r.TrustStaleReplica = true }),
+	module.Bug("unclean-stop-trusted", "the plan promises the messages of any in-sync replica", "",
+		"The survivor was in sync, but had not flushed the message when the power failed.",
+		"recovery-messages", "MessageLossAnnounced", 6, func(r *Rules) { r.TrustUncleanStop = true }),
 }

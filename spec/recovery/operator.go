@@ -32,6 +32,12 @@ type Rules struct {
 	WipeDirectory bool
 	// CombinedAsBroker lets such a node keep a log that the result contains, as a broker may.
 	CombinedAsBroker bool
+	// StartEmptyBrokers starts a broker that lost its disk before the survivors lead.
+	StartEmptyBrokers bool
+	// TrustStaleReplica promises all messages even if the leader was not in sync.
+	TrustStaleReplica bool
+	// TrustUncleanStop promises all messages even if the leader stopped uncleanly.
+	TrustUncleanStop bool
 }
 
 // refuses reports whether the tool refuses to go ahead, after it has asked the old voters that are running.

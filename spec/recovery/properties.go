@@ -23,6 +23,11 @@ const (
 	OnlyPartitionsShowLoss
 	DemotedNodeServes
 	RunningVoterTolerated
+
+	SurvivorLeads
+	MessageLossAnnounced
+	MessagesPromised
+	AnnouncedMessageLoss
 )
 
 // Properties lists the safety and reachability properties.
@@ -46,6 +51,11 @@ var Properties = []contract.Property{
 	{Name: "OnlyPartitionsShowLoss", Kind: contract.Sometimes, Doc: "a topic is lost that no copy of the log has, and its partitions show it"},
 	{Name: "DemotedNodeServes", Kind: contract.Sometimes, Doc: "a combined node that is no longer a voter follows the new quorum, with its partitions"},
 	{Name: "RunningVoterTolerated", Kind: contract.Sometimes, Doc: "the plan goes ahead while one old voter runs without leading"},
+
+	{Name: "SurvivorLeads", Kind: contract.Always, Subject: "Restart", Doc: "a broker that lost its disk does not lead a partition that has a surviving replica"},
+	{Name: "MessageLossAnnounced", Kind: contract.Always, Subject: "Restart", Doc: "if the leader lacks an acknowledged message, the plan has announced a loss"},
+	{Name: "MessagesPromised", Kind: contract.Sometimes, Doc: "disks are lost, and the plan announces no loss of messages"},
+	{Name: "AnnouncedMessageLoss", Kind: contract.Sometimes, Doc: "an acknowledged message is lost, as the plan has announced"},
 }
 
 // Check implements module.Spec.

@@ -167,6 +167,8 @@ type State struct {
 	// Partitions holds the combined nodes that have a partition of a topic in Result.
 	Partitions Set
 	_          [2]uint8
+	// Partition is used only by a model with Messages.
+	Partition Partition
 }
 
 func (s *State) planned() bool { return s.Result.End > 0 }

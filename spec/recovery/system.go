@@ -17,9 +17,17 @@ const (
 	actionStart
 	actionReturn
 	actionDemote
+	actionProduce
+	actionShutDown
+	actionLoseDisks
+	actionRestart
+	actionElectUncleanly
 )
 
-var actionNames = []string{"Elect", "Append", "Fetch", "Commit", "Plan", "Install", "Start", "Return", "Demote"}
+var actionNames = []string{
+	"Elect", "Append", "Fetch", "Commit", "Plan", "Install", "Start", "Return", "Demote",
+	"Produce", "ShutDown", "LoseDisks", "Restart", "ElectUncleanly",
+}
 
 const (
 	boundElections contract.Bound = iota
@@ -44,12 +52,17 @@ type Model struct {
 	Combined bool
 	// Running lets the operator plan while B and C still run. The tool reaches every running voter.
 	Running bool
-	Deep    bool
+	// Messages follows a partition instead of the metadata log (messages.go).
+	Messages bool
+	Deep     bool
 	// Unsafe names the property that the model is expected to violate, to show that an assumption is necessary.
 	Unsafe string
 }
 
 func (m *Model) constants() string {
+	if m.Messages {
+		return "messages true"
+	}
 	return fmt.Sprintf("elections %d, appends %d, elections after %d, margin %d, returns %d, snapshot %t, broker %t, combined %t, running %t",
 		m.Elections, m.Appends, m.ElectionsAfter, m.Margin, m.Returns, m.Snapshot, m.Broker, m.Combined, m.Running)
 }
@@ -84,11 +97,18 @@ func (m *machine) Init(yield func(*State)) {
 	if !m.model.Broker {
 		s.Nodes[broker].Phase = Gone
 	}
+	if m.model.Messages {
+		s.Partition = Partition{Leader: onlyA, ISR: allVoters, Unfenced: allVoters}
+	}
 	yield(&s)
 }
 
 // Next implements module.Spec.
 func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(contract.Bound)) {
+	if m.model.Messages {
+		m.nextMessages(s, yield)
+		return
+	}
 	t := *s
 	var violated, reached contract.Props
 	step := func(process int, action contract.ActionID, args Set, enabled bool) {
@@ -184,6 +204,11 @@ func formatStep(_ int, i contract.Instance) string {
 		return fmt.Sprintf("%s(from %s)", action, args)
 	case actionInstall, actionDemote:
 		return fmt.Sprintf("%s(on %s)", action, args)
+	case actionLoseDisks:
+		if args&forgotten != 0 {
+			return fmt.Sprintf("%s(%s, and unflushed messages)", action, args&allNodes)
+		}
+		return fmt.Sprintf("%s(%s)", action, args)
 	case actionPlan:
 		if running := runningVoters(args); running != 0 {
 			return fmt.Sprintf("%s(copies %s, new voters %s, while %s run)", action, args&allNodes, newVoters(args), running)
@@ -198,6 +223,9 @@ func formatStep(_ int, i contract.Instance) string {
 
 // Describe implements module.Spec.
 func (m *machine) Describe(s *State) []contract.Field {
+	if m.model.Messages {
+		return s.Partition.describe()
+	}
 	var fields contract.Fields
 	for i, n := range s.Nodes {
 		at := name(i) + "."
