@@ -82,6 +82,8 @@ var table = []row{
 	{"traces/event", []string{"traces/event/..."}, "the event schema is a leaf, so that the recorder and the validator are independent"},
 	{"traces", []string{"traces/...", "kafka/...", "spec/...", "checker/...", "internal/..."}, "the validator must not depend on the implementations that it validates"},
 	{"internal", nil, "helpers of the commands, which depend on no reader"},
+	{"internal/logline", []string{"internal/bundle", "traces/event/..."}, "it reads lines, and draws no conclusions"},
+	{"internal/timeline", []string{"internal/logline", "internal/bundle", "internal/diagnosis", "impl/leaderless"}, "it needs no specification; a test reads kraftd's own texts"},
 	{"internal/violations", []string{"spec/kraft", "checker/contract"}, "test runs for the users of the properties"},
 	{"internal/kraftproof", []string{"internal/logic", "spec", "spec/kraft", "spec/kraft/models", "checker/..."}, "it ties the proof to the specification, and knows no implementation"},
 	{"internal/client", []string{"impl/config", "impl/sasl", "impl/ssl", "impl/wire", "internal/host"}, "it is a client, not a node"},

@@ -17,7 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/quorate/quorate/impl/recovery"
+	plans "github.com/quorate/quorate/impl/recovery"
 )
 
 // TestRecoverWithEmptyBrokers follows the printed steps after three combined nodes were killed, and two of them lost
@@ -77,7 +77,7 @@ func TestRecoverMessages(t *testing.T) {
 				for _, m := range survivors[1:] {
 					rebuild = append(rebuild, "-from", m.dir)
 				}
-				var plan recovery.Plan
+				var plan plans.Plan
 				require.NoError(t, json.Unmarshal([]byte(kraftdRun(t, rebuild...)), &plan))
 				t.Log(plan.Leaders)
 
@@ -114,7 +114,7 @@ func (r *combined) stopAll(clean bool) {
 }
 
 // requireMessages reads each partition of "books" to its end, and compares it with the plan's prediction.
-func (r *combined) requireMessages(plan *recovery.Plan, written int) {
+func (r *combined) requireMessages(plan *plans.Plan, written int) {
 	client, ctx := r.connect(kgo.ConsumeTopics("books"))
 	defer client.Close()
 	ends, err := kadm.NewClient(client).ListEndOffsets(ctx, "books")
@@ -128,11 +128,11 @@ func (r *combined) requireMessages(plan *recovery.Plan, written int) {
 	}
 	for p := range int32(len(r.nodes)) {
 		name := fmt.Sprint("books-", p)
-		i := slices.IndexFunc(plan.Leaders, func(l recovery.Leadership) bool { return slices.Contains(l.Partitions, name) })
+		i := slices.IndexFunc(plan.Leaders, func(l plans.Leadership) bool { return slices.Contains(l.Partitions, name) })
 		require.GreaterOrEqual(r, i, 0, name)
 		predicted := plan.Leaders[i]
 		r.Logf("%s: read %d of %d messages; the plan says %q on broker %d", name, read[p], written, predicted.Messages, predicted.Leader)
-		if predicted.Messages == recovery.SomeMessages {
+		if predicted.Messages == plans.SomeMessages {
 			require.GreaterOrEqual(r, read[p], messagesPerTopic, "every replica had these")
 		} else { // no machine has failed, so unflushed messages survive
 			require.Equal(r, written, read[p], name)

@@ -14,6 +14,7 @@ var pins = map[string]module.Pin{
 	"recovery-majority-returns": {Distinct: 5532, Depth: 23},
 	"recovery-combined":         {Distinct: 9260, Depth: 30},
 	"recovery-running":          {Distinct: 13236, Depth: 27},
+	"recovery-messages":         {Distinct: 1202, Depth: 10},
 	"recovery-deep":             {Distinct: 3135086, Depth: 40},
 	"recovery-returns-deep":     {Distinct: 2414875, Depth: 36},
 }

@@ -1,12 +1,7 @@
-// Package kafkalog reads the logs of Apache Kafka's controllers and brokers, and those of kraftd. Logs
-// at any level give a timeline with the causes of an outage. Kafka's logs at TRACE also give a trace.
+// Package kafkalog converts the logs of Apache Kafka's controllers, at TRACE, to a trace.
 //
-// Start at [ReadTimeline] and [Read]. files.go puts files in order, entry.go and object.go extract
-// entries from any layout, and assemble.go attaches their exceptions.
-//
-// For a timeline, builder.go, symptom.go and kraftd.go turn entries into facts, sweep.go follows the
-// leader through the facts of all nodes, and findings.go decides which causes hold at the end. nodestate.go and
-// conditions.go record the final state of nodes and brokers.
+// Start at [Read]. Package internal/logline extracts the entries from any layout, and internal/timeline builds the
+// timeline that [ReadTimeline] returns.
 //
 // A trace is built from these lines:
 //

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/internal/logline"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/event"
 	"github.com/quorate/quorate/traces/internal/step"
@@ -47,7 +48,7 @@ type resumedFetch struct {
 	event *recorded
 }
 
-func (n *node) inbound(l *line, rest string) error {
+func (n *node) inbound(l *logline.Entry, rest string) error {
 	env, err := payload(rest)
 	if errors.Is(err, errNotRaft) {
 		n.requestedChange(&env, rest)
@@ -55,11 +56,11 @@ func (n *node) inbound(l *line, rest string) error {
 		return nil
 	}
 	if err != nil {
-		return l.fail("invalid request: %w", err)
+		return l.Fail("invalid request: %w", err)
 	}
 	m := env.msg
 	if m.Response {
-		return l.fail("unexpected %s in a request", env.class)
+		return l.Fail("unexpected %s in a request", env.class)
 	}
 	if env.peer < 0 || env.peer == n.id { // a consumer, or the node itself
 		n.end()
@@ -70,7 +71,7 @@ func (n *node) inbound(l *line, rest string) error {
 		return err
 	}
 	e.Recv = &m
-	n.handling = &request{env: env, inc: n.inc, when: l.when, events: []*recorded{e}}
+	n.handling = &request{env: env, inc: n.inc, when: l.When, events: []*recorded{e}}
 	n.received = append(n.received, n.handling)
 	return nil
 }
@@ -87,10 +88,10 @@ func actionOf(m *event.Message) kraft.ActionID {
 	return kraft.HandlerOf(&kraft.Msg{Kind: kinds[m.Kind], Response: m.Response})
 }
 
-func (n *node) respond(l *line, rest string) error {
+func (n *node) respond(l *logline.Entry, rest string) error {
 	out, in, found := strings.Cut(rest, " to inbound request ")
 	if !found {
-		return l.fail("the line has a response but no request")
+		return l.Fail("the line has a response but no request")
 	}
 	to, wrong := payload(in)
 	env, err := payload(out)
@@ -99,13 +100,13 @@ func (n *node) respond(l *line, rest string) error {
 		return nil
 	}
 	if err != nil {
-		return l.fail("invalid response: %w", err)
+		return l.Fail("invalid response: %w", err)
 	}
 	switch {
 	case wrong != nil:
-		return l.fail("cannot parse the request of a response: %w", wrong)
+		return l.Fail("cannot parse the request of a response: %w", wrong)
 	case !env.msg.Response || to.msg.Response || env.msg.Kind != to.msg.Kind:
-		return l.fail("unexpected %s in response to %s", env.class, to.class)
+		return l.Fail("unexpected %s in response to %s", env.class, to.class)
 	case to.peer < 0:
 		return nil
 	}
@@ -121,7 +122,7 @@ func (n *node) respond(l *line, rest string) error {
 		}
 	}
 	if r == nil {
-		return l.fail("the response matches no pending request: correlation %d of %d; was %s at TRACE from the process's start?", to.corr, to.peer, raft)
+		return l.Fail("the response matches no pending request: correlation %d of %d; was %s at TRACE from the process's start?", to.corr, to.peer, raft)
 	}
 	e := r.events[0] // also for a fetch that has expired: Kafka sends the response that it built at first
 	i := slices.IndexFunc(n.resumed, func(f resumedFetch) bool { return f.peer == to.peer })
@@ -136,28 +137,28 @@ func (n *node) respond(l *line, rest string) error {
 		n.timedOut(e, &env.msg)
 	}
 	r.done, r.answers = true, append(r.answers, e)
-	e.Args.Park, e.Send, e.at.sent = false, []event.Message{env.msg}, l.row
+	e.Args.Park, e.Send, e.at.sent = false, []event.Message{env.msg}, l.Row
 	n.showSnapshots(e, &env)
 	return nil
 }
 
 // resume begins the event that answers a parked fetch. The line with the response identifies the request.
-func (n *node) resume(l *line, rest string) error {
+func (n *node) resume(l *logline.Entry, rest string) error {
 	n.end()
 	return n.answerLater(l, rest)
 }
 
 // answerLater adds the event that answers a parked fetch, after the event in progress if there is one.
-func (n *node) answerLater(l *line, rest string) error {
-	f := fields{text: strings.TrimPrefix(rest, "ReplicaKey(id=")}
-	peer := f.int32("")
-	if f.err != nil {
-		return l.fail("the sender of a fetch: %w", f.err)
+func (n *node) answerLater(l *logline.Entry, rest string) error {
+	f := logline.Fields{Text: strings.TrimPrefix(rest, "ReplicaKey(id=")}
+	peer := f.Int32("")
+	if f.Err != nil {
+		return l.Fail("the sender of a fetch: %w", f.Err)
 	}
 	if peer < 0 || peer == n.id {
 		return nil
 	}
-	e := &recorded{at: where{first: l.row}, void: true, parked: true}
+	e := &recorded{at: where{first: l.Row}, void: true, parked: true}
 	e.Action, e.Inc = kraft.ActionHandleFetchRequest.String(), n.inc
 	if n.resumed = slices.Insert(n.resumed, 0, resumedFetch{peer, e}); n.cur == nil {
 		n.cur = e
@@ -169,7 +170,7 @@ func (n *node) answerLater(l *line, rest string) error {
 
 // refuse is resume for a fetch that is refused. A leader does that just before it logs its resignation, and a
 // follower while it handles the message that made it one.
-func (n *node) refuse(l *line, rest string) error {
+func (n *node) refuse(l *logline.Entry, rest string) error {
 	if n.known.Role == "Leader" {
 		e, err := n.begin(l, n.resignAction())
 		if err != nil {
@@ -217,7 +218,7 @@ func complete(m *event.Message, to *envelope) {
 	}
 }
 
-func (n *node) send(l *line, rest string) error {
+func (n *node) send(l *logline.Entry, rest string) error {
 	env, err := payload(rest)
 	if errors.Is(err, errNotRaft) {
 		if env.class == "UpdateRaftVoterRequestData" {
@@ -226,17 +227,17 @@ func (n *node) send(l *line, rest string) error {
 		return nil
 	}
 	if err != nil {
-		return l.fail("invalid request: %w", err)
+		return l.Fail("invalid request: %w", err)
 	}
 	if env.msg.Response {
-		return l.fail("unexpected %s in a request", env.class)
+		return l.Fail("unexpected %s in a request", env.class)
 	}
 	e, err := n.begin(l, step.SendActions[env.msg.Kind])
 	if err != nil {
 		return err
 	}
 	m := env.msg
-	e.Send, e.at.sent = []event.Message{m}, l.row
+	e.Send, e.at.sent = []event.Message{m}, l.Row
 	if m.Kind == event.Fetch || m.Kind == event.Vote {
 		n.showLog(m.Offset, m.LastEpoch)
 	}
@@ -253,17 +254,17 @@ func (n *node) send(l *line, rest string) error {
 // maxOpen is the maximum number of sent requests that are searched to match a response.
 const maxOpen = 10_000
 
-func (n *node) answer(l *line, rest string) error {
+func (n *node) answer(l *logline.Entry, rest string) error {
 	env, err := payload(rest)
 	if n.end(); errors.Is(err, errNotRaft) {
 		n.requestedChange(&env, rest)
 		return nil
 	}
 	if err != nil {
-		return l.fail("invalid response: %w", err)
+		return l.Fail("invalid response: %w", err)
 	}
 	if !env.msg.Response {
-		return l.fail("unexpected %s in a response", env.class)
+		return l.Fail("unexpected %s in a response", env.class)
 	}
 	if m := env.msg; m.Kind == updateRaftVoter || m.Error == brokerNotAvailable {
 		if m.Epoch < 0 || m.Epoch == 0 && m.Error != 0 { // a local error
@@ -290,7 +291,7 @@ func (n *node) answer(l *line, rest string) error {
 	}
 	m := env.msg
 	complete(&m, &to.env)
-	to.answered, to.answer, to.answeredAt = true, m, l.when
+	to.answered, to.answer, to.answeredAt = true, m, l.When
 	e, err := n.begin(l, actionOf(&m))
 	if err != nil {
 		return err
@@ -300,7 +301,7 @@ func (n *node) answer(l *line, rest string) error {
 }
 
 // ignore drops the event of a response that Kafka ignored, as if it had been lost.
-func (n *node) ignore(l *line, _ string) error {
+func (n *node) ignore(l *logline.Entry, _ string) error {
 	if n.cur == nil || n.cur.Recv == nil || !n.cur.Recv.Response {
 		return nil
 	}

@@ -2,14 +2,15 @@ package kafkalog
 
 import (
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/internal/bundle"
+	"github.com/quorate/quorate/internal/logline"
 	"github.com/quorate/quorate/traces"
-	"github.com/quorate/quorate/traces/event/ndjson"
 )
 
 // corpus is a log with one line of each kind, in a valid order.
@@ -27,11 +28,11 @@ func FuzzRead(f *testing.F) {
 	}
 	f.Add("[2025-01-01 12:00:00,000] INFO [RaftManager id=1] Completed transition to Voted(epoch=3, votedId=2, highWatermark=Optional.empty) from null (org.apache.kafka.raft.QuorumState)")
 	f.Fuzz(func(t *testing.T, text string) {
-		lines, err := ndjson.NewLines(strings.NewReader(text), "raft.log")
-		require.NoError(t, err)
-		r, log := newLogReader(), file{File: bundle.File{Name: "raft.log", Named: true}}
-		err = log.read(openLog{Lines: lines}, r.line, r.end)
-		r.builder.timeline().Text()
+		log := bundle.File{Path: filepath.Join(t.TempDir(), "raft.log"), Name: "raft.log", Named: true}
+		require.NoError(t, os.WriteFile(log.Path, []byte(text), 0o600))
+		r := newLogReader()
+		err := logline.Each(&bundle.Bundle{Files: []bundle.File{log}}, r.line, r.end)
+		r.builder.Timeline().Text()
 		if err = r.finish(err); err == nil {
 			_, err = traces.Validate(r.log.Inputs(), traces.Options{Run: &r.log.Run})
 		}

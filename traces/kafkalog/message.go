@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/quorate/quorate/internal/logline"
 	"github.com/quorate/quorate/traces/event"
 )
 
@@ -46,117 +47,117 @@ const updateRaftVoter = "UpdateRaftVoter"
 // payload parses the message in a line.
 func payload(text string) (envelope, error) {
 	var e envelope
-	head := fields{text: text}
-	e.corr = head.int32("correlationId=")
+	head := logline.Fields{Text: text}
+	e.corr = head.Int32("correlationId=")
 	_, data, found := strings.Cut(text, "data=")
 	class, body, open := strings.Cut(data, "(")
-	if head.err != nil || !found || !open {
+	if head.Err != nil || !found || !open {
 		return e, errors.New("the message has no correlationId or no data")
 	}
 	e.class = strings.Clone(class)
 	if at := strings.LastIndex(text, "createdTimeMs="); at >= 0 {
-		e.created = (&fields{text: text[at:]}).int64("createdTimeMs=")
+		e.created = (&logline.Fields{Text: text[at:]}).Int64("createdTimeMs=")
 	}
-	f := &fields{text: body}
+	f := &logline.Fields{Text: body}
 	m := &e.msg
 	m.Correlation = e.corr
 	switch class {
 	case "FetchRequestData":
 		m.Kind = event.Fetch
-		e.peer = f.int32("ReplicaState(replicaId=")
-		m.Epoch, m.Offset, m.LastEpoch = f.int32("currentLeaderEpoch="), f.int64("fetchOffset="), f.int32("lastFetchedEpoch=")
-		e.disks[0] = directory(body, "replicaDirectoryId=")
+		e.peer = f.Int32("ReplicaState(replicaId=")
+		m.Epoch, m.Offset, m.LastEpoch = f.Int32("currentLeaderEpoch="), f.Int64("fetchOffset="), f.Int32("lastFetchedEpoch=")
+		e.disks[0] = logline.Directory(body, "replicaDirectoryId=")
 	case "VoteRequestData":
 		m.Kind = event.Vote
-		if f.has("candidateEpoch=") { // before Pre-Vote
-			e.peer, m.Epoch = f.int32("candidateId="), f.int32("candidateEpoch=")
-			e.disks[0] = directory(body, "candidateDirectoryId=")
+		if f.Has("candidateEpoch=") { // before Pre-Vote
+			e.peer, m.Epoch = f.Int32("candidateId="), f.Int32("candidateEpoch=")
+			e.disks[0] = logline.Directory(body, "candidateDirectoryId=")
 		} else {
-			e.peer, m.Epoch = f.int32("replicaId="), f.int32("replicaEpoch=")
-			e.disks[0] = directory(body, "replicaDirectoryId=")
+			e.peer, m.Epoch = f.Int32("replicaId="), f.Int32("replicaEpoch=")
+			e.disks[0] = logline.Directory(body, "replicaDirectoryId=")
 		}
-		m.Offset, m.LastEpoch = f.int64("lastOffset="), f.int32("lastOffsetEpoch=")
-		m.PreVote = f.has("preVote=") && f.bool("preVote=")
+		m.Offset, m.LastEpoch = f.Int64("lastOffset="), f.Int32("lastOffsetEpoch=")
+		m.PreVote = f.Has("preVote=") && f.Bool("preVote=")
 	case "BeginQuorumEpochRequestData", "EndQuorumEpochRequestData":
 		m.Kind = strings.TrimSuffix(class, "RequestData")
-		e.peer, m.Epoch = f.int32("leaderId="), f.int32("leaderEpoch=")
+		e.peer, m.Epoch = f.Int32("leaderId="), f.Int32("leaderEpoch=")
 	case "FetchResponseData", "FetchSnapshotResponseData", "VoteResponseData", "BeginQuorumEpochResponseData", "EndQuorumEpochResponseData":
 		m.Kind, m.Response = strings.TrimSuffix(class, "ResponseData"), true
 		return e, e.response(f)
 	case "FetchSnapshotRequestData":
 		m.Kind = event.FetchSnapshot
-		e.peer, e.disks[0], e.maxBytes = f.int32("replicaId="), directory(body, "replicaDirectoryId="), f.int64("maxBytes=")
-		m.Epoch, m.Position, m.Snapshot = f.int32("currentLeaderEpoch="), f.int64("position="), snapshotID(f)
+		e.peer, e.disks[0], e.maxBytes = f.Int32("replicaId="), logline.Directory(body, "replicaDirectoryId="), f.Int64("maxBytes=")
+		m.Epoch, m.Position, m.Snapshot = f.Int32("currentLeaderEpoch="), f.Int64("position="), snapshotID(f)
 	case "UpdateRaftVoterResponseData":
-		m.Kind, m.Response, m.Error = updateRaftVoter, true, f.int16("errorCode=")
-		m.Leader, m.Epoch = f.int32("leaderId="), f.int32("leaderEpoch=")
-		return e, f.err
+		m.Kind, m.Response, m.Error = updateRaftVoter, true, f.Int16("errorCode=")
+		m.Leader, m.Epoch = f.Int32("leaderId="), f.Int32("leaderEpoch=")
+		return e, f.Err
 	default:
 		if strings.HasSuffix(class, "RequestData") || strings.HasSuffix(class, "ResponseData") {
 			return e, errNotRaft // DescribeQuorum, ApiVersions, voter changes
 		}
 		return e, fmt.Errorf("%s is not a known message", class)
 	}
-	e.disks[1] = directory(body, "voterDirectoryId=")
+	e.disks[1] = logline.Directory(body, "voterDirectoryId=")
 	if strings.Contains(text, "destinationId=") { // before 3.9
-		to := fields{text: text}
-		e.peer = to.int32("destinationId=")
+		to := logline.Fields{Text: text}
+		e.peer = to.Int32("destinationId=")
 	}
 	if strings.Contains(text, "destination=") {
-		to := fields{text: text}
-		e.peer = to.from("destination=").int32("(id: ")
-		address, _, _ := strings.Cut(to.text, " ")
-		e.address, f.err = strings.Clone(address), errors.Join(f.err, to.err)
+		to := logline.Fields{Text: text}
+		e.peer = to.From("destination=").Int32("(id: ")
+		address, _, _ := strings.Cut(to.Text, " ")
+		e.address, f.Err = strings.Clone(address), errors.Join(f.Err, to.Err)
 	}
-	return e, f.err
+	return e, f.Err
 }
 
-func (e *envelope) response(f *fields) error {
+func (e *envelope) response(f *logline.Fields) error {
 	m := &e.msg
-	if e.failed = f.int16("errorCode=") != 0; e.failed {
-		return f.err
+	if e.failed = f.Int16("errorCode=") != 0; e.failed {
+		return f.Err
 	}
 	if m.Kind == event.FetchSnapshot {
-		f.from("PartitionSnapshot(")
-	} else if m.Kind != event.Fetch || f.has("PartitionData(") {
-		f.from("PartitionData(")
+		f.From("PartitionSnapshot(")
+	} else if m.Kind != event.Fetch || f.Has("PartitionData(") {
+		f.From("PartitionData(")
 	}
-	m.Error = f.int16("errorCode=")
+	m.Error = f.Int16("errorCode=")
 	if m.Kind != event.Fetch {
-		m.Leader, m.Epoch = f.int32("leaderId="), f.int32("leaderEpoch=")
-		m.Granted = m.Kind == event.Vote && f.bool("voteGranted=")
+		m.Leader, m.Epoch = f.Int32("leaderId="), f.Int32("leaderEpoch=")
+		m.Granted = m.Kind == event.Vote && f.Bool("voteGranted=")
 		if m.Kind == event.FetchSnapshot && m.Error == 0 {
-			m.Snapshot, m.Size, m.Position = snapshotID(f), f.int64("size="), f.int64("position=")
-			if m.Bytes = -1; f.has("Records(size=") {
-				m.Bytes = f.int64("Records(size=")
+			m.Snapshot, m.Size, m.Position = snapshotID(f), f.Int64("size="), f.Int64("position=")
+			if m.Bytes = -1; f.Has("Records(size=") {
+				m.Bytes = f.Int64("Records(size=")
 			}
 		}
-		return f.err
+		return f.Err
 	}
-	m.HighWatermark, e.logStart = f.int64("highWatermark="), f.int64("logStartOffset=")
+	m.HighWatermark, e.logStart = f.Int64("highWatermark="), f.Int64("logStartOffset=")
 	current := *f
-	current.from("currentLeader=")
-	m.Leader, m.Epoch = current.int32("leaderId="), current.int32("leaderEpoch=")
+	current.From("currentLeader=")
+	m.Leader, m.Epoch = current.Int32("leaderId="), current.Int32("leaderEpoch=")
 	diverging := *f
-	diverging.from("divergingEpoch=EpochEndOffset(")
-	if end := diverging.int64("endOffset="); end >= 0 {
-		m.Diverging = &event.EpochEnd{Epoch: diverging.int32("epoch="), EndOffset: end}
+	diverging.From("divergingEpoch=EpochEndOffset(")
+	if end := diverging.Int64("endOffset="); end >= 0 {
+		m.Diverging = &event.EpochEnd{Epoch: diverging.Int32("epoch="), EndOffset: end}
 	}
 	m.Snapshot = snapshotID(f)
-	if f.has("Records(size=") {
-		m.Bytes = f.int64("Records(size=")
-	} else if !f.has("records=null") && f.err == nil {
-		f.err = errors.New("the size of the records is missing")
+	if f.Has("Records(size=") {
+		m.Bytes = f.Int64("Records(size=")
+	} else if !f.Has("records=null") && f.Err == nil {
+		f.Err = errors.New("the size of the records is missing")
 	}
-	return errors.Join(f.err, current.err, diverging.err)
+	return errors.Join(f.Err, current.Err, diverging.Err)
 }
 
 // snapshotID parses the snapshot that a message names, if any.
-func snapshotID(f *fields) event.SnapshotID {
+func snapshotID(f *logline.Fields) event.SnapshotID {
 	at := *f
-	at.from("snapshotId=SnapshotId(")
-	id := event.SnapshotID{End: at.int64("endOffset="), Epoch: at.int32("epoch=")}
-	if f.err = at.err; id.End < 0 {
+	at.From("snapshotId=SnapshotId(")
+	id := event.SnapshotID{End: at.Int64("endOffset="), Epoch: at.Int32("epoch=")}
+	if f.Err = at.Err; id.End < 0 {
 		return event.SnapshotID{}
 	}
 	return id

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/internal/logline"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/event"
 )
@@ -122,15 +123,15 @@ func newNode(id int32) *node {
 // since many layouts omit it.
 type handler struct {
 	prefix string
-	take   func(n *node, l *line, rest string) error
+	take   func(n *node, l *logline.Entry, rest string) error
 	trace  bool // written at TRACE only
 }
 
 var handlers = []handler{
 	{"Received inbound message InboundRequest", (*node).inbound, true},
 	{"Received inbound message InboundResponse", (*node).answer, true},
-	{"Received inbound message ", func(_ *node, l *line, _ string) error {
-		return l.fail("neither a request nor a response: %.80q", l.text)
+	{"Received inbound message ", func(_ *node, l *logline.Entry, _ string) error {
+		return l.Fail("neither a request nor a response: %.80q", l.Text)
 	}, true},
 	{"Sent response OutboundResponse", (*node).respond, true},
 	{"Sent outbound request: OutboundRequest", (*node).send, true},
@@ -149,19 +150,19 @@ var handlers = []handler{
 	{"Loading snapshot (", (*node).loading, false},
 	{"Fully truncated the log", (*node).installed, false},
 	{"The leader in election state ", (*node).storedLeader, false},
-	{"Appended kraft.version ", func(n *node, _ *line, _ string) error { n.upgrades = true; return nil }, false},
-	{"Beginning graceful shutdown", func(n *node, _ *line, _ string) error { n.stopping = true; return nil }, false},
-	{"Graceful shutdown ", func(n *node, _ *line, _ string) error { n.process().shutDown = true; return nil }, false},
+	{"Appended kraft.version ", func(n *node, _ *logline.Entry, _ string) error { n.upgrades = true; return nil }, false},
+	{"Beginning graceful shutdown", func(n *node, _ *logline.Entry, _ string) error { n.stopping = true; return nil }, false},
+	{"Graceful shutdown ", func(n *node, _ *logline.Entry, _ string) error { n.process().shutDown = true; return nil }, false},
 	{"Leader appended records at base offset ", (*node).appended, true},
 	{"Follower end offset updated to ", (*node).extended, true},
 	{"Failed to append the records with ", (*node).discarded, false},
 	{"Truncated to offset ", (*node).truncated, false},
 	{"Follower high watermark updated to ", (*node).highWatermark, false},
-	{completed, (*node).transition, false},
+	{logline.Completed, (*node).transition, false},
 	{"High watermark set to LogOffsetMetadata(offset=", (*node).highWatermark, false},
 	{"High watermark set to Optional[LogOffsetMetadata(offset=", (*node).highWatermark, false},
-	{"High watermark set to ", func(_ *node, l *line, _ string) error { return l.fail("no high watermark in %.80q", l.text) }, false},
-	{"Did not receive fetch request from the majority", func(n *node, _ *line, _ string) error { n.silent = true; return nil }, false},
+	{"High watermark set to ", func(_ *node, l *logline.Entry, _ string) error { return l.Fail("no high watermark in %.80q", l.Text) }, false},
+	{"Did not receive fetch request from the majority", func(n *node, _ *logline.Entry, _ string) error { n.silent = true; return nil }, false},
 }
 
 // handlerOf returns the handler of a line, or nil.
@@ -173,14 +174,6 @@ func handlerOf(text string) *handler {
 	}
 	return nil
 }
-
-// protocol lists the classes that log a replica's actions, as opposed to those of logs, listeners and threads.
-var protocol = []string{
-	"KafkaRaftClient", "QuorumState", "UnattachedState", "FollowerState", "CandidateState", "ProspectiveState", "LeaderState", "ResignedState",
-	"KRaftControlRecordStateMachine",
-}
-
-func ofProtocol(class string) bool { return slices.Contains(protocol, class) }
 
 // redundant lists the prefixes of the lines from those classes that add no information.
 var redundant = []string{
@@ -195,7 +188,7 @@ var redundant = []string{
 	"Had an error during log cleaning",
 }
 
-func (n *node) timer(*line, string) error {
+func (n *node) timer(*logline.Entry, string) error {
 	n.end()
 	return nil
 }
@@ -214,10 +207,10 @@ func (n *node) untraced() error {
 
 // next processes the node's next line, and reports whether its kind is known. An error before the first TRACE line
 // is deferred until such a line or the end of the log, since untraced gives a better message.
-func (n *node) next(l *line) (known bool, err error) {
-	h := handlerOf(l.text)
+func (n *node) next(l *logline.Entry) (known bool, err error) {
+	h := handlerOf(l.Text)
 	if h == nil {
-		return !ofProtocol(l.logger) || slices.ContainsFunc(redundant, func(prefix string) bool { return strings.HasPrefix(l.text, prefix) }), nil
+		return !logline.OfProtocol(l.Logger) || slices.ContainsFunc(redundant, func(prefix string) bool { return strings.HasPrefix(l.Text, prefix) }), nil
 	}
 	if n.traced = n.traced || h.trace; n.failed != nil {
 		if !n.traced || n.observed(n.id) {
@@ -225,9 +218,9 @@ func (n *node) next(l *line) (known bool, err error) {
 		}
 		return true, n.failed
 	}
-	err = h.take(n, l, l.text[len(h.prefix):])
-	n.active = l.when
-	if e := (*Error)(nil); errors.As(err, &e) && e.Line == l.at && strings.Count(l.text, "(") > strings.Count(l.text, ")") {
+	err = h.take(n, l, l.Text[len(h.prefix):])
+	n.active = l.When
+	if e := (*Error)(nil); errors.As(err, &e) && e.Line == l.Line && strings.Count(l.Text, "(") > strings.Count(l.Text, ")") {
 		e.Err = fmt.Errorf("%w: the line is truncated, for example by syslog's length limit or by a kill", e.Err)
 	}
 	if err != nil && (!n.traced && n.moved != nil || n.observed(n.id)) {
@@ -244,27 +237,27 @@ type stampedText struct {
 
 // repeats reports whether another file already had this line or a later one, as when the console duplicates
 // server.log.
-func (n *node) repeats(l *line) bool {
+func (n *node) repeats(l *logline.Entry) bool {
 	if n.fresh {
-		n.fresh, n.again = false, l.when != 0 && l.when < n.last.when
+		n.fresh, n.again = false, l.When != 0 && l.When < n.last.when
 	}
 	if n.again {
-		same := l.when == n.last.when && l.text == n.last.text
-		if n.again = !same && l.when <= n.last.when; same || n.again {
+		same := l.When == n.last.when && l.Text == n.last.text
+		if n.again = !same && l.When <= n.last.when; same || n.again {
 			return true
 		}
 	}
-	n.previous, n.last = n.last.when, stampedText{l.when, l.text}
+	n.previous, n.last = n.last.when, stampedText{l.When, l.Text}
 	return false
 }
 
 // count numbers a line across the node's files.
-func (n *node) count(l *line) {
-	if len(n.parts) == 0 || n.parts[len(n.parts)-1].file != l.file {
-		n.parts = append(n.parts, part{l.file, n.rows})
+func (n *node) count(l *logline.Entry) {
+	if len(n.parts) == 0 || n.parts[len(n.parts)-1].file != l.File {
+		n.parts = append(n.parts, part{l.File, n.rows})
 	}
-	l.row = n.parts[len(n.parts)-1].before + l.at
-	n.rows = l.row
+	l.Row = n.parts[len(n.parts)-1].before + l.Line
+	n.rows = l.Row
 }
 
 // place converts a line number across the node's files to a file and a line in it.
@@ -298,12 +291,12 @@ func (n *node) dropVoid() {
 }
 
 // begin ends the event in progress, and begins another.
-func (n *node) begin(l *line, action kraft.ActionID) (*recorded, error) {
+func (n *node) begin(l *logline.Entry, action kraft.ActionID) (*recorded, error) {
 	if n.inc == 0 {
-		return nil, l.fail("the log of node %d does not begin with the start of its process: is an older file missing?", n.id)
+		return nil, l.Fail("the log of node %d does not begin with the start of its process: is an older file missing?", n.id)
 	}
 	n.end()
-	n.cur = &recorded{at: where{first: l.row}}
+	n.cur = &recorded{at: where{first: l.Row}}
 	n.cur.Action, n.cur.Inc = action.String(), n.inc
 	return n.cur, nil
 }

@@ -3,6 +3,7 @@ package kafkalog
 import (
 	"slices"
 
+	"github.com/quorate/quorate/internal/logline"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/event"
 )
@@ -33,8 +34,8 @@ func (n *node) process() *process {
 	return n.processes[n.inc-1]
 }
 
-func (n *node) start(l *line, _ string) error {
-	n.stop(l.when)
+func (n *node) start(l *logline.Entry, _ string) error {
+	n.stop(l.When)
 	n.inc++
 	n.running = running{}
 	e, err := n.begin(l, kraft.ActionRestart)

@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/diagnosis"
+	"github.com/quorate/quorate/internal/logline"
+	"github.com/quorate/quorate/internal/timeline"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces"
 	"github.com/quorate/quorate/traces/event"
@@ -62,9 +62,9 @@ func Read(paths ...string) (*Log, error) {
 	b, err := bundle.Open(paths, nil)
 	if err == nil {
 		defer b.Close()
-		err = each(b, r.line, r.end)
+		err = logline.Each(b, r.line, r.end)
 	}
-	r.log.Account = r.builder.timeline()
+	r.log.Account = r.builder.Timeline()
 	return r.log, r.finish(err)
 }
 
@@ -72,88 +72,34 @@ func Read(paths ...string) (*Log, error) {
 type logReader struct {
 	log     *Log
 	nodes   map[int32]*node
-	builder *builder
+	builder *timeline.Builder
 	failed  error  // the error for the first line that cannot be parsed
 	file    string // the current file
 	lines   int64  // Raft entries read so far from the current file
 }
 
-// ReadTimeline builds a timeline from any part of the logs of controllers, brokers or kraftd, at any log level. If
-// it returns an error, the timeline covers the input that could be read.
-func ReadTimeline(paths ...string) (*Timeline, error) {
-	b, err := bundle.Open(paths, nil)
-	if err != nil {
-		return newBuilder().timeline(), err
-	}
-	defer b.Close()
-	a, lines, err := readTimeline(b)
-	switch names := strings.Join(paths, ", "); {
-	case err != nil:
-	case lines == 0:
-		err = fmt.Errorf("%s: the input is empty", names)
-	case a.Empty():
-		err = fmt.Errorf("%s: no quorum message or error in %d lines: pass a controller's server.log, which has lines with [RaftManager id=1]", names, lines)
-	}
-	return a, err
-}
-
-// Tell is the old name of ReadTimeline.
-//
-// Deprecated: Use [ReadTimeline].
-func Tell(paths ...string) (*Timeline, error) { return ReadTimeline(paths...) }
-
-// ReadFiles is like [ReadTimeline], for files that are already listed in a bundle. An empty timeline is not an
-// error.
-func ReadFiles(b *bundle.Bundle) (*Timeline, error) {
-	a, _, err := readTimeline(b)
-	return a, err
-}
-
-// logName matches the names of log files. otherLog matches the names of logs that other programs write.
-var (
-	logName  = regexp.MustCompile(`(?i)\.(log|out)\b`)
-	otherLog = regexp.MustCompile(`(?i)\bgc\b`)
-)
-
-func readTimeline(b *bundle.Bundle) (a *Timeline, lines int64, err error) {
-	t := newBuilder()
-	var logs, unread []string
-	err = each(b, t.line, func(f *file, n int64) {
-		switch base := filepath.Base(f.Name); {
-		case f.entries > 0:
-			logs = append(logs, f.Name)
-		case f.Named, f.unknown > 0 && logName.MatchString(base) && !otherLog.MatchString(base):
-			unread = append(unread, f.Name)
-		}
-		lines += n
-	})
-	a = t.timeline()
-	a.Logs, a.Unread = logs, unread
-	return a, lines, err
-}
-
 func newLogReader() *logReader {
 	return &logReader{
 		log:   &Log{Events: map[int32][]event.Event{}, Unknown: map[string]Unknown{}, where: map[int32][]where{}},
-		nodes: map[int32]*node{}, builder: newBuilder(),
+		nodes: map[int32]*node{}, builder: timeline.NewBuilder(),
 	}
 }
 
 // line adds an entry to the timeline. It also adds the entry to the trace, unless an earlier entry failed to parse.
-func (r *logReader) line(l *line) {
-	if l.file != r.file {
-		r.file, r.lines = l.file, 0
+func (r *logReader) line(l *logline.Entry) {
+	if l.File != r.file {
+		r.file, r.lines = l.File, 0
 		for _, n := range r.nodes {
 			n.fresh = true
 		}
 	}
 	entry := *l // copy the line, since the builder may change it
-	r.builder.line(&entry)
-	if l.undated {
-		l.when = 0
+	r.builder.Take(&entry)
+	if l.Undated {
+		l.When = 0
 	}
-	if !l.ofRaft() {
-		if n := r.nodes[l.node]; n != nil {
+	if !ofRaft(l) {
+		if n := r.nodes[l.Node]; n != nil {
 			n.noteStateMachine(l)
 		}
 		return
@@ -165,17 +111,17 @@ func (r *logReader) line(l *line) {
 }
 
 // take adds an entry of the raft layer to the trace.
-func (r *logReader) take(l *line) error {
+func (r *logReader) take(l *logline.Entry) error {
 	if r.log.Entries++; r.log.Entries > MaxEntries {
-		return l.fail("more than %d lines of the raft layer: use logs of a shorter period", MaxEntries)
+		return l.Fail("more than %d lines of the raft layer: use logs of a shorter period", MaxEntries)
 	}
-	if l.node < 0 {
-		return l.fail("the line has no node id: it begins with neither [Node 1] nor [RaftManager id=1]: %.80q", l.text)
+	if l.Node < 0 {
+		return l.Fail("the line has no node id: it begins with neither [Node 1] nor [RaftManager id=1]: %.80q", l.Text)
 	}
-	n := r.nodes[l.node]
+	n := r.nodes[l.Node]
 	if n == nil {
-		n = newNode(l.node)
-		r.nodes[l.node] = n
+		n = newNode(l.Node)
+		r.nodes[l.Node] = n
 	}
 	if n.repeats(l) {
 		return nil
@@ -185,11 +131,11 @@ func (r *logReader) take(l *line) error {
 	if err != nil || known {
 		return err
 	}
-	words := strings.Fields(l.text)
-	kind := l.logger + ": " + strings.Join(words[:min(3, len(words))], " ")
+	words := strings.Fields(l.Text)
+	kind := l.Logger + ": " + strings.Join(words[:min(3, len(words))], " ")
 	u, seen := r.log.Unknown[kind]
 	if !seen {
-		u = Unknown{File: l.file, Line: l.at}
+		u = Unknown{File: l.File, Line: l.Line}
 	}
 	u.Count++
 	r.log.Unknown[kind] = u
@@ -205,7 +151,7 @@ func (r *logReader) finish(err error) error {
 }
 
 // end is called at the end of a file.
-func (r *logReader) end(f *file, lines int64) {
+func (r *logReader) end(f *logline.File, lines int64) {
 	r.log.Lines += lines
 	switch {
 	case !f.Named || r.failed != nil:
@@ -214,7 +160,7 @@ func (r *logReader) end(f *file, lines int64) {
 	case r.file != f.Name || r.lines == 0:
 		r.failed = fmt.Errorf("%s: no line of a controller's raft layer in %d lines: such lines contain [RaftManager id=1], and are in server.log unless the logger %s has its own file", f.Name, lines, raft)
 	}
-	if f.backward && r.lines > 0 {
+	if f.Backward && r.lines > 0 {
 		r.failed = fmt.Errorf("%s: the newest line comes first: reverse the file with `tac`", f.Name)
 	}
 }
@@ -307,4 +253,12 @@ func (s *source) LineOf(field string) int64 {
 		return w.log
 	}
 	return 0
+}
+
+// raft is the logger of Kafka's replicas.
+const raft = "org.apache.kafka.raft"
+
+// ofRaft reports whether an entry is from a replica's Raft layer.
+func ofRaft(l *logline.Entry) bool {
+	return logline.OfProtocol(l.Logger) || (l.Context == "RaftManager" || l.Context == "Node") && handlerOf(l.Text) != nil
 }

@@ -1,11 +1,13 @@
 package kafkalog
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
 
+	"github.com/quorate/quorate/internal/logline"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces"
 	"github.com/quorate/quorate/traces/event"
@@ -29,7 +31,7 @@ func (log *Log) finish(nodes map[int32]*node) error {
 		pending = errors.Join(pending, n.unanswered())
 	}
 	q, err := quorumOf(nodes)
-	if err = errorsOr(err, pending); err != nil {
+	if err = cmp.Or(err, pending); err != nil {
 		return err
 	}
 	names := newReplicas(nodes, q)
@@ -142,7 +144,7 @@ func (log *Log) doubt(n *node, replica int32, row int64, why string) {
 // describe records which replicas took part, and what their logs omit.
 func (log *Log) describe(nodes map[int32]*node, q *quorum, names *replicas) {
 	run := &log.Run
-	run.Voters, run.Kafka.NewDisks = idsOf(q.initial), names.newDisks
+	run.Voters, run.Kafka.NewDisks = logline.IdsOf(q.initial), names.newDisks
 	for _, id := range slices.Sorted(maps.Keys(names.taken)) {
 		if slices.Contains(run.Voters, id) {
 			continue

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/internal/logline"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/event"
 )
@@ -36,12 +37,12 @@ func (n *node) showSnapshots(e *recorded, response *envelope) {
 }
 
 // loading handles a snapshot that replaces the process's voter records, at its start or after a transfer.
-func (n *node) loading(l *line, rest string) error {
-	f := fields{text: rest}
-	end, epoch := f.offsetAndEpoch()
-	start := f.int64("log start offset (")
-	if f.err != nil {
-		return l.fail("a snapshot: %w", f.err)
+func (n *node) loading(l *logline.Entry, rest string) error {
+	f := logline.Fields{Text: rest}
+	end, epoch := f.OffsetAndEpoch()
+	start := f.Int64("log start offset (")
+	if f.Err != nil {
+		return l.Fail("a snapshot: %w", f.Err)
 	}
 	if n.history, n.doubted = nil, nil; n.cur != nil && n.cur.is(kraft.ActionRestart) {
 		n.process().snapshot, n.process().logStart = event.SnapshotID{End: end, Epoch: epoch}, start
@@ -51,11 +52,11 @@ func (n *node) loading(l *line, rest string) error {
 	return nil
 }
 
-func (n *node) installed(l *line, rest string) error {
-	f := fields{text: rest}
-	end, epoch := f.from("after downloading snapshot").offsetAndEpoch()
-	if f.err != nil {
-		return l.fail("a snapshot: %w", f.err)
+func (n *node) installed(l *logline.Entry, rest string) error {
+	f := logline.Fields{Text: rest}
+	end, epoch := f.From("after downloading snapshot").OffsetAndEpoch()
+	if f.Err != nil {
+		return l.Fail("a snapshot: %w", f.Err)
 	}
 	e, err := n.begin(l, kraft.ActionInstallSnapshot)
 	if err != nil {
@@ -73,19 +74,19 @@ type loggedSnapshot struct{ begunRow, finishedRow, finishedAt int64 }
 
 // noteStateMachine reads a line of the logger org.apache.kafka.image, which announces each snapshot before it is
 // written. Only a line between those of the Raft layer shows which process wrote it.
-func (n *node) noteStateMachine(l *line) {
+func (n *node) noteStateMachine(l *logline.Entry) {
 	switch {
-	case strings.HasPrefix(l.text, "Creating new KRaft snapshot file "):
-		end := numberAfter(l.text, "file snapshot ") // -1 if the name has another form
+	case strings.HasPrefix(l.Text, "Creating new KRaft snapshot file "):
+		end := logline.NumberAfter(l.Text, "file snapshot ") // -1 if the name has another form
 		if n.snapshots[end].finishedRow == 0 {
 			n.snapshots[end] = loggedSnapshot{begunRow: n.rows + 1}
 		}
-	case strings.HasPrefix(l.text, "Successfully wrote snapshot "):
-		end := numberAfter(l.text, "snapshot ")
+	case strings.HasPrefix(l.Text, "Successfully wrote snapshot "):
+		end := logline.NumberAfter(l.Text, "snapshot ")
 		if s := n.snapshots[end]; s.finishedRow == 0 {
-			n.snapshots[end] = loggedSnapshot{s.begunRow, n.rows + 1, l.when}
+			n.snapshots[end] = loggedSnapshot{s.begunRow, n.rows + 1, l.When}
 		}
-	case strings.HasPrefix(l.text, "InitializeNewPublishers: initializing SnapshotGenerator ") && !n.fresh && !n.again:
+	case strings.HasPrefix(l.Text, "InitializeNewPublishers: initializing SnapshotGenerator ") && !n.fresh && !n.again:
 		n.process().logsSnapshots = true
 	}
 }

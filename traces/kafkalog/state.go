@@ -4,35 +4,36 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/quorate/quorate/internal/logline"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/event"
 )
 
 // startUnlogged handles the start of a process before Kafka 3.9, which is visible only in the first transition.
 // That line also lists the voters.
-func (n *node) startUnlogged(l *line) error {
-	_, list, found := strings.Cut(l.text, "voters=[")
+func (n *node) startUnlogged(l *logline.Entry) error {
+	_, list, found := strings.Cut(l.Text, "voters=[")
 	if !found {
-		return l.fail("the initial transition lists no voters")
+		return l.Fail("the initial transition lists no voters")
 	}
-	n.startOmitted, n.voters, n.votersAt = true, nil, Error{File: l.file, Line: l.at}
-	for _, id := range ids(list) {
+	n.startOmitted, n.voters, n.votersAt = true, nil, Error{File: l.File, Line: l.Line}
+	for _, id := range logline.IDs(list) {
 		n.voters, n.everVoters[id] = append(n.voters, event.Node{ID: id}), true
 	}
 	return n.start(l, "")
 }
 
 // storedLeader handles a start without the leader's address. Kafka 3.9 omits that leader from its transition.
-func (n *node) storedLeader(l *line, rest string) error {
-	f := fields{text: rest}
-	if n.unreachable = new(f.int32("leaderId=OptionalInt[")); f.err != nil {
-		return l.fail("the stored leader: %w", f.err)
+func (n *node) storedLeader(l *logline.Entry, rest string) error {
+	f := logline.Fields{Text: rest}
+	if n.unreachable = new(f.Int32("leaderId=OptionalInt[")); f.Err != nil {
+		return l.Fail("the stored leader: %w", f.Err)
 	}
 	return nil
 }
 
-func (n *node) transition(l *line, rest string) error {
-	s, from, err := transition(l.text, n.id)
+func (n *node) transition(l *logline.Entry, rest string) error {
+	s, from, err := transition(l.Text, n.id)
 	started := n.cur != nil && n.cur.is(kraft.ActionRestart)
 	if s.Role != "" && err == nil && from == "" && !started && (n.startOmitted || n.inc == 0 && len(n.everVoters) == 0) {
 		if err := n.startUnlogged(l); err != nil {
@@ -41,10 +42,10 @@ func (n *node) transition(l *line, rest string) error {
 		started = true
 	}
 	if (from != "" || errors.Is(err, errFrom) || !started) && s.Role != "" && n.moved == nil {
-		n.moved = &Error{File: l.file, Line: l.at}
+		n.moved = &Error{File: l.File, Line: l.Line}
 	}
 	if err != nil {
-		return l.fail("%w", err)
+		return l.Fail("%w", err)
 	}
 	n.preVote = n.preVote || s.Role == "Prospective" || strings.HasPrefix(rest, "UnattachedState(")
 	if n.unreachable != nil && s.Role == "Unattached" && (from == "" || from == "Unattached" && s.Epoch == n.known.Epoch) {
@@ -59,7 +60,7 @@ func (n *node) transition(l *line, rest string) error {
 	switch action, own := n.actionTo(&s, from); {
 	case from == "": // a start
 		if !started {
-			return l.fail("the initial transition does not follow a process start")
+			return l.Fail("the initial transition does not follow a process start")
 		}
 	case s.Role == "Resigned" && n.resignation != nil:
 		e = n.resignation
@@ -70,18 +71,18 @@ func (n *node) transition(l *line, rest string) error {
 	case e == nil && len(n.events) > 0 && s.Role == n.known.Role && s.Epoch == n.known.Epoch && s.Leader == n.known.Leader:
 		e = n.events[len(n.events)-1] // nothing changes
 	case e == nil || started:
-		return l.fail("no message or timer explains the transition to %s: was %s at TRACE from the process's start?", s.Role, raft)
+		return l.Fail("no message or timer explains the transition to %s: was %s at TRACE from the process's start?", s.Role, raft)
 	}
-	e.at.role, n.resignation = l.row, nil
+	e.at.role, n.resignation = l.Row, nil
 	n.enter(s)
 	state, _, _ := strings.Cut(rest, " from ")
 	n.listedVoters(e, state)
-	if f := (fields{text: state}); s.Role == "Leader" {
+	if f := (logline.Fields{Text: state}); s.Role == "Leader" {
 		n.wrote, n.silent, n.changes, n.upgrades = false, false, nil, false
-		if start := f.int64("epochStartOffset="); f.err == nil {
+		if start := f.Int64("epochStartOffset="); f.Err == nil {
 			n.showLog(start, -1)
 		}
-	} else if dir := directory(state, "localDirectoryId="); dir != "" {
+	} else if dir := logline.Directory(state, "localDirectoryId="); dir != "" {
 		n.process().dir = dir
 	}
 	return nil
@@ -122,14 +123,14 @@ func (n *node) enter(s event.State) {
 	n.known = s
 }
 
-func (n *node) highWatermark(l *line, rest string) error {
-	f := fields{text: rest}
-	hw := f.int64("")
-	if f.err != nil {
-		return l.fail("cannot parse the high watermark: %w", f.err)
+func (n *node) highWatermark(l *logline.Entry, rest string) error {
+	f := logline.Fields{Text: rest}
+	hw := f.Int64("")
+	if f.Err != nil {
+		return l.Fail("cannot parse the high watermark: %w", f.Err)
 	}
 	if n.cur == nil {
-		return l.fail("no event explains the change of the high watermark")
+		return l.Fail("no event explains the change of the high watermark")
 	}
 	if n.cur.records > 0 {
 		// A leader computes its high watermark just before it flushes (docs/divergence.md).
@@ -137,28 +138,28 @@ func (n *node) highWatermark(l *line, rest string) error {
 			return err
 		}
 	}
-	n.cur.at.hw, n.committed = l.row, max(n.committed, hw)
+	n.cur.at.hw, n.committed = l.Row, max(n.committed, hw)
 	n.known.HighWatermark, n.known.Has = hw, n.known.Has|event.HasHighWatermark
 	return nil
 }
 
 // logEnd records the log's end offset and last epoch.
-func (n *node) logEnd(l *line, end int64, last int32) {
+func (n *node) logEnd(l *logline.Entry, end int64, last int32) {
 	n.stale = n.stale || n.known.LogEnd < min(end, n.readEnd)
 	n.known.LogEnd, n.known.LastEpoch, n.readEnd = end, last, max(n.readEnd, end)
 	n.known.Has |= event.HasLogEnd | event.HasLastEpoch
-	n.cur.at.log = l.row
+	n.cur.at.log = l.Row
 }
 
-func (n *node) appended(l *line, rest string) error {
-	f := fields{text: rest}
-	base := f.int64("")
-	end, last := f.offsetAndEpoch()
-	if f.err != nil {
-		return l.fail("an append: %w", f.err)
+func (n *node) appended(l *logline.Entry, rest string) error {
+	f := logline.Fields{Text: rest}
+	base := f.Int64("")
+	end, last := f.OffsetAndEpoch()
+	if f.Err != nil {
+		return l.Fail("an append: %w", f.Err)
 	}
 	if end <= base {
-		return l.fail("invalid append of %d records", end-base)
+		return l.Fail("invalid append of %d records", end-base)
 	}
 	if n.known.Role == "Leader" && n.wrote && end == n.known.LogEnd { // readVoters has added the event
 		return nil
@@ -167,7 +168,7 @@ func (n *node) appended(l *line, rest string) error {
 }
 
 // leaderWrites adds the event in which a leader writes the records from base to end.
-func (n *node) leaderWrites(l *line, base, end int64, last int32) error {
+func (n *node) leaderWrites(l *logline.Entry, base, end int64, last int32) error {
 	action, args := n.appendAction(base, end)
 	e, err := n.begin(l, action)
 	if err != nil {
@@ -179,14 +180,14 @@ func (n *node) leaderWrites(l *line, base, end int64, last int32) error {
 	return nil
 }
 
-func (n *node) extended(l *line, rest string) error {
-	f := fields{text: rest}
-	end, last := f.offsetAndEpoch()
-	if f.err != nil {
-		return l.fail("an append: %w", f.err)
+func (n *node) extended(l *logline.Entry, rest string) error {
+	f := logline.Fields{Text: rest}
+	end, last := f.OffsetAndEpoch()
+	if f.Err != nil {
+		return l.Fail("an append: %w", f.Err)
 	}
 	if n.cur == nil {
-		return l.fail("the append does not follow a received message")
+		return l.Fail("the append does not follow a received message")
 	}
 	if end > n.known.LogEnd {
 		n.cur.Args.Count = 0 // a prefix of the records was intact
@@ -197,22 +198,22 @@ func (n *node) extended(l *line, rest string) error {
 }
 
 // discarded handles a Fetch response whose records are corrupt.
-func (n *node) discarded(l *line, _ string) error {
+func (n *node) discarded(l *logline.Entry, _ string) error {
 	if n.cur == nil || !n.cur.is(kraft.ActionHandleFetchResponse) {
-		return l.fail("the failed append does not follow a received message")
+		return l.Fail("the failed append does not follow a received message")
 	}
 	n.cur.Args.Count = n.cur.Recv.Bytes
 	return nil
 }
 
-func (n *node) truncated(l *line, rest string) error {
-	f := fields{text: rest}
-	end := f.int64("")
-	if f.err != nil {
-		return l.fail("a truncation: %w", f.err)
+func (n *node) truncated(l *logline.Entry, rest string) error {
+	f := logline.Fields{Text: rest}
+	end := f.Int64("")
+	if f.Err != nil {
+		return l.Fail("a truncation: %w", f.Err)
 	}
 	if n.cur == nil {
-		return l.fail("the truncation does not follow a received message")
+		return l.Fail("the truncation does not follow a received message")
 	}
 	n.logEnd(l, end, 0)
 	n.known.Has &^= event.HasLastEpoch

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/internal/logline"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/event"
 )
@@ -53,66 +54,16 @@ func (v *voterState) current() []event.Node {
 	return v.history[len(v.history)-1].voters
 }
 
-// directory returns the directory id that follows a key, or "" if it is undefined.
-func directory(text, key string) string {
-	_, rest, _ := strings.Cut(text, key)
-	rest = strings.TrimPrefix(rest, "Optional[")
-	const length, zero = 22, "AAAAAAAAAAAAAAAAAAAAAA"
-	if len(rest) < length || strings.ContainsAny(rest[:length], "<.,() ") || rest[:length] == zero {
-		return ""
-	}
-	return strings.Clone(rest[:length])
-}
-
-// votersIn parses a VoterSet, and returns its ids and addresses.
-func votersIn(text string) (ids []int32, addresses map[string]int32, err error) {
-	keys, addresses, err := voterKeysIn(text)
-	return idsOf(keys), addresses, err
-}
-
-// voterKeysIn is like votersIn, with directories. The keys are sorted by id.
-func voterKeysIn(text string) (keys []event.Node, addresses map[string]int32, err error) {
-	addresses = map[string]int32{}
-	for f := (fields{text: text}); f.has("=VoterNode("); {
-		f.from("VoterNode(")
-		id := f.int32("ReplicaKey(id=")
-		if f.err != nil {
-			return nil, nil, f.err
-		}
-		voter, _, _ := strings.Cut(f.text, "=VoterNode(")
-		keys = append(keys, event.Node{ID: id, Dir: directory(voter, "directoryId=")})
-		for endpoint := range strings.SplitSeq(voter, "ListenerName(") { // CONTROLLER)=host/address:port
-			_, address, _ := strings.Cut(endpoint, ")=")
-			if end := strings.IndexAny(address, ",}"); end >= 0 {
-				address = address[:end]
-			}
-			host, rest, _ := strings.Cut(address, "/")
-			if port := strings.LastIndexByte(rest, ':'); port >= 0 {
-				addresses[host+rest[port:]] = id
-			}
-		}
-	}
-	slices.SortFunc(keys, func(a, b event.Node) int { return cmp.Compare(a.ID, b.ID) })
-	return keys, addresses, nil
-}
-
-func idsOf(keys []event.Node) (ids []int32) {
-	for _, k := range keys {
-		ids = append(ids, k.ID)
-	}
-	return ids
-}
-
 // without returns the keys of a that are not in b.
 func without(a, b []event.Node) []event.Node {
 	return slices.DeleteFunc(slices.Clone(a), func(k event.Node) bool { return slices.Contains(b, k) })
 }
 
 // noteVoters parses a voter set, and records its members and their addresses.
-func (n *node) noteVoters(l *line, text string) ([]event.Node, error) {
-	keys, addresses, err := voterKeysIn(text)
+func (n *node) noteVoters(l *logline.Entry, text string) ([]event.Node, error) {
+	keys, addresses, err := logline.VoterKeysIn(text)
 	if err != nil {
-		return nil, l.fail("the voters: %w", err)
+		return nil, l.Fail("the voters: %w", err)
 	}
 	for address, id := range addresses {
 		n.addresses[address] = id
@@ -124,30 +75,30 @@ func (n *node) noteVoters(l *line, text string) ([]event.Node, error) {
 }
 
 // initialVoters records the static voters, or those that the node was formatted with.
-func (n *node) initialVoters(l *line, keys []event.Node) error {
-	if n.voters != nil && !slices.Equal(idsOf(n.voters), idsOf(keys)) {
-		return l.fail("node %d starts with voters %v, but started with %v earlier", n.id, idsOf(keys), idsOf(n.voters))
+func (n *node) initialVoters(l *logline.Entry, keys []event.Node) error {
+	if n.voters != nil && !slices.Equal(logline.IdsOf(n.voters), logline.IdsOf(keys)) {
+		return l.Fail("node %d starts with voters %v, but started with %v earlier", n.id, logline.IdsOf(keys), logline.IdsOf(n.voters))
 	}
-	n.voters, n.votersAt = keys, Error{File: l.file, Line: l.at}
+	n.voters, n.votersAt = keys, Error{File: l.File, Line: l.Line}
 	return nil
 }
 
-func (n *node) starting(l *line, rest string) error {
+func (n *node) starting(l *logline.Entry, rest string) error {
 	keys, err := n.noteVoters(l, rest)
 	if err != nil || len(keys) == 0 || len(n.history) > 0 {
 		return err
 	}
-	n.process().static = slices.Contains(idsOf(keys), n.id)
+	n.process().static = slices.Contains(logline.IdsOf(keys), n.id)
 	return n.initialVoters(l, keys)
 }
 
 // readVoters handles a voter record that the process has read from its log or from a snapshot.
-func (n *node) readVoters(l *line, rest string) error {
+func (n *node) readVoters(l *logline.Entry, rest string) error {
 	keys, err := n.noteVoters(l, rest)
-	f := fields{text: rest}
-	offset := f.int64(" at offset ")
-	if err != nil || f.err != nil || len(keys) == 0 {
-		return errorsOr(err, l.fail("the line has no voters or no offset"))
+	f := logline.Fields{Text: rest}
+	offset := f.Int64(" at offset ")
+	if err != nil || f.Err != nil || len(keys) == 0 {
+		return cmp.Or(err, l.Fail("the line has no voters or no offset"))
 	}
 	was := n.current()
 	if e := n.cur; e != nil && e.Recv != nil && e.Recv.Bytes > 0 && e.Recv.Kind == event.Fetch && n.known.LogEnd < min(offset, n.readEnd) &&
@@ -157,9 +108,9 @@ func (n *node) readVoters(l *line, rest string) error {
 		n.known.Has &^= event.HasLastEpoch
 		n.showVoters()
 	}
-	n.history, n.doubted = append(n.history, voterRecord{offset, keys, l.row}), nil
+	n.history, n.doubted = append(n.history, voterRecord{offset, keys, l.Row}), nil
 	if !slices.ContainsFunc(n.records, func(r voterRecord) bool { return r.offset == offset && slices.Equal(r.voters, keys) }) {
-		n.records = append(n.records, voterRecord{offset, keys, l.row})
+		n.records = append(n.records, voterRecord{offset, keys, l.Row})
 	}
 	if n.known.Role == "Leader" && n.wrote && offset == n.known.LogEnd && len(without(was, keys))+len(without(keys, was)) > 1 {
 		return n.leaderWrites(l, offset, offset+1, n.known.Epoch) // 3.9.0 may now exit without logging the append
@@ -167,7 +118,7 @@ func (n *node) readVoters(l *line, rest string) error {
 	if offset >= 0 {
 		return nil
 	}
-	if i := slices.Index(idsOf(keys), n.id); i >= 0 {
+	if i := slices.Index(logline.IdsOf(keys), n.id); i >= 0 {
 		n.process().dir = keys[i].Dir
 	}
 	return n.initialVoters(l, keys)
@@ -184,11 +135,11 @@ func (n *node) showVoters() {
 // listedVoters makes an event state the voter ids that a transition lists, if it lists them.
 func (n *node) listedVoters(e *recorded, state string) {
 	_, list, found := strings.Cut(state, "voters=[")
-	listed := ids(list)
+	listed := logline.IDs(list)
 	switch {
 	case !found && n.known.Role == "Resigned":
 		return
-	case !found, slices.Equal(listed, idsOf(n.current())): // only voters stand
+	case !found, slices.Equal(listed, logline.IdsOf(n.current())): // only voters stand
 		n.usesVoters()
 		if e.voters, e.hasVoters = n.current(), found; n.stale {
 			e.at.bug = knownBug{kraft.StaleVoterSet.ID, "state.voters"}
@@ -241,13 +192,13 @@ func (n *node) suspectEmptySet(r *voterRecord) {
 
 // requestedChange follows the messages of a voter change, which the specification does not have.
 func (n *node) requestedChange(env *envelope, text string) {
-	c, f := voterChange{corr: env.corr, created: env.created, action: kraft.ActionAddVoter}, fields{text: text}
+	c, f := voterChange{corr: env.corr, created: env.created, action: kraft.ActionAddVoter}, logline.Fields{Text: text}
 	switch env.class {
 	case "RemoveRaftVoterRequestData":
 		c.action, c.due = kraft.ActionRemoveVoter, true
 		fallthrough
 	case "AddRaftVoterRequestData":
-		c.voter = event.Node{ID: f.int32("voterId="), Dir: directory(text, "voterDirectoryId=")}
+		c.voter = event.Node{ID: f.Int32("voterId="), Dir: logline.Directory(text, "voterDirectoryId=")}
 		n.changes = append(n.changes, c)
 	case "ApiVersionsResponseData":
 		for i := range n.changes {
@@ -258,7 +209,7 @@ func (n *node) requestedChange(env *envelope, text string) {
 
 // refusedChange forgets a voter change if the response has an error.
 func (n *node) refusedChange(request *envelope, response string) {
-	if f := (fields{text: response}); strings.HasSuffix(request.class, "VoterRequestData") && f.int16("errorCode=") != 0 {
+	if f := (logline.Fields{Text: response}); strings.HasSuffix(request.class, "VoterRequestData") && f.Int16("errorCode=") != 0 {
 		n.changes = slices.DeleteFunc(n.changes, func(c voterChange) bool { return c.corr == request.corr && c.created == request.created })
 	}
 }
@@ -310,9 +261,9 @@ func quorumOf(nodes map[int32]*node) (*quorum, error) {
 	var records []voterRecord
 	for _, id := range sorted(nodes) {
 		n := nodes[id]
-		if n.voters != nil && q.initial != nil && !slices.Equal(idsOf(n.voters), idsOf(q.initial)) {
+		if n.voters != nil && q.initial != nil && !slices.Equal(logline.IdsOf(n.voters), logline.IdsOf(q.initial)) {
 			at := n.votersAt
-			at.Err = fmt.Errorf("node %d starts with voters %v, but other nodes start with %v", id, idsOf(n.voters), idsOf(q.initial))
+			at.Err = fmt.Errorf("node %d starts with voters %v, but other nodes start with %v", id, logline.IdsOf(n.voters), logline.IdsOf(q.initial))
 			return nil, &at
 		}
 		if n.voters != nil {

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/diagnosis"
-	"github.com/quorate/quorate/traces/kafkalog"
+	"github.com/quorate/quorate/internal/timeline"
 )
 
 func registrationText(n *node) string {
@@ -23,7 +23,7 @@ func registrationText(n *node) string {
 }
 
 // continues reports whether a condition was set at least a number of times, and is due again after the logs end.
-func (c *checker) continues(k kafkalog.Condition, times int) bool {
+func (c *checker) continues(k timeline.Condition, times int) bool {
 	return k.Set && k.Count >= times && c.sinceEnd(k.Last) <= 2*time.Second+2*k.Last.Sub(k.Evidence.At)/time.Duration(max(1, k.Count-1))
 }
 
@@ -195,9 +195,9 @@ func (c *checker) disksMatch() {
 }
 
 // errorBefore returns the last exception that a node logged as an error shortly before a line of its log, or nil.
-func (c *cluster) errorBefore(id int32, e evidence) *kafkalog.Symptom {
+func (c *cluster) errorBefore(id int32, e evidence) *timeline.Symptom {
 	for i, s := range slices.Backward(c.logs.Signs) {
-		if s.Kind == kafkalog.Fault && (s.Node == id || s.Node < 0) && s.File == e.File && s.Line < e.Line && e.At.Sub(s.Last) < patience && s.Exception != "" {
+		if s.Kind == timeline.Fault && (s.Node == id || s.Node < 0) && s.File == e.File && s.Line < e.Line && e.At.Sub(s.Last) < patience && s.Exception != "" {
 			return &c.logs.Signs[i]
 		}
 	}
@@ -254,13 +254,13 @@ const offsetsTopic = "__consumer_offsets"
 // hasTopic reports whether the metadata or the logs show that an internal topic exists.
 func (c *cluster) hasTopic(name string) bool {
 	return c.partitions != nil && c.partitions.topics[name] ||
-		slices.ContainsFunc(c.logs.Conditions, func(k kafkalog.Condition) bool { return k.Kind == kafkalog.TopicMissing && k.Name == name && !k.Set })
+		slices.ContainsFunc(c.logs.Conditions, func(k timeline.Condition) bool { return k.Kind == timeline.TopicMissing && k.Name == name && !k.Set })
 }
 
 // internalTopics checks that the topics which brokers create on demand are not refused.
 func (c *checker) internalTopics() {
 	for _, k := range c.logs.Conditions {
-		refused, requested := k.Kind == kafkalog.TopicMissing && k.Set, k.Kind == kafkalog.TopicRequested && k.Count >= 3
+		refused, requested := k.Kind == timeline.TopicMissing && k.Set, k.Kind == timeline.TopicRequested && k.Count >= 3
 		lasts := k.Count >= 3 && k.Last.Sub(k.Evidence.At) >= patience/2 && c.sinceEnd(k.Last) < 10*time.Minute
 		// Kafka 3 logs no error on the broker. Without a leader, or with a node down, the requests fail for that reason.
 		if (refused || requested && !c.leaderless && len(c.down) == 0) && !c.hasTopic(k.Name) && (c.excerpt() || lasts) {
@@ -310,7 +310,7 @@ func (c *checker) internalTopics() {
 func (c *checker) migration() {
 	for _, k := range c.logs.Conditions {
 		switch {
-		case k.Kind != kafkalog.MigrationWaits:
+		case k.Kind != timeline.MigrationWaits:
 		case !k.Set:
 			c.holds("it waits for no node")
 		case c.sinceEnd(k.Last) < 3*time.Minute:

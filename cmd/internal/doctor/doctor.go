@@ -16,7 +16,7 @@ import (
 
 	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/diagnosis"
-	"github.com/quorate/quorate/traces/kafkalog"
+	"github.com/quorate/quorate/internal/timeline"
 	"github.com/quorate/quorate/traces/metadatalog"
 )
 
@@ -54,7 +54,7 @@ type Report struct {
 	// Live holds the responses of the queried nodes.
 	Live []Response `json:"live,omitempty"`
 	// Timeline holds the events in the logs, limited to the last maxEvents.
-	Timeline []kafkalog.Event `json:"timeline,omitempty"`
+	Timeline []timeline.Event `json:"timeline,omitempty"`
 
 	cluster *cluster
 }

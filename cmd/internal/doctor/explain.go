@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/diagnosis"
-	"github.com/quorate/quorate/traces/kafkalog"
+	"github.com/quorate/quorate/internal/timeline"
 )
 
 // maxExcerpt is the most entries in an input that counts as an excerpt, which someone chose for its errors.
@@ -32,7 +32,7 @@ func (c *checker) explain() {
 // knownCauses adds the causes that the log reader and live kraftd nodes name.
 func (c *checker) knownCauses() {
 	for _, f := range c.logs.Findings {
-		symptoms := c.symptoms(func(s *kafkalog.Symptom) bool {
+		symptoms := c.symptoms(func(s *timeline.Symptom) bool {
 			return s.Cause == f.Cause || s.Fatal && f.Cause == diagnosis.FatalFault
 		})
 		switch {
@@ -63,7 +63,7 @@ func (c *checker) knownCauses() {
 }
 
 // blameLeader blames the loss of records on the leader that asked a node to truncate them after they were committed.
-func (c *checker) blameLeader(f *diagnosis.Finding, symptoms []*kafkalog.Symptom) {
+func (c *checker) blameLeader(f *diagnosis.Finding, symptoms []*timeline.Symptom) {
 	for _, s := range symptoms {
 		if n := c.nodes[s.Node]; f.Cause == diagnosis.LostRecords && strings.Contains(s.Stated(), "high watermark") && n != nil && n.log != nil && n.log.Leader >= 0 && n.log.Leader != n.id {
 			f.Blame(n.log.Leader).Summary = fmt.Sprintf("the leader, node %d, has lost committed records that node %d still has", n.log.Leader, n.id)
@@ -73,10 +73,10 @@ func (c *checker) blameLeader(f *diagnosis.Finding, symptoms []*kafkalog.Symptom
 }
 
 // concerns reports whether a symptom with a known cause is more than a failed request on a working node.
-func (c *checker) concerns(s *kafkalog.Symptom) bool {
+func (c *checker) concerns(s *timeline.Symptom) bool {
 	switch s.Cause {
 	case diagnosis.Permissions, diagnosis.Configuration, diagnosis.Authentication, diagnosis.Authorization, diagnosis.InUse, diagnosis.MinISR, diagnosis.UnknownHost:
-		if s.Kind == kafkalog.Refused || s.Kind == kafkalog.Unreachable || s.Fatal {
+		if s.Kind == timeline.Refused || s.Kind == timeline.Unreachable || s.Fatal {
 			return true
 		}
 		if s.Cause == diagnosis.MinISR { // the metadata knows better, and a replica may have caught up
@@ -90,13 +90,13 @@ func (c *checker) concerns(s *kafkalog.Symptom) bool {
 }
 
 // repeats reports whether a symptom is logged again and again until the logs end.
-func (c *checker) repeats(s *kafkalog.Symptom) bool {
+func (c *checker) repeats(s *timeline.Symptom) bool {
 	span := s.Last.Sub(s.At)
 	return s.Count >= 4 && span >= patience && c.sinceEnd(s.Last) <= 2*time.Second+3*span/time.Duration(s.Count-1)
 }
 
 // overtaken reports whether the live nodes show that a cause in the logs is over.
-func (c *checker) overtaken(f diagnosis.Finding, symptoms []*kafkalog.Symptom) bool {
+func (c *checker) overtaken(f diagnosis.Finding, symptoms []*timeline.Symptom) bool {
 	live := func(id int32) bool { return c.well(id) && c.nodes[id].fetches }
 	// A voter that listens at the wrong address still follows a leader, but cannot take part in the next election.
 	if f.Cause == diagnosis.AddressMoved && slices.ContainsFunc(f.Nodes, func(id int32) bool { return c.node(id).controllerSilent.File != "" }) {
@@ -106,14 +106,14 @@ func (c *checker) overtaken(f diagnosis.Finding, symptoms []*kafkalog.Symptom) b
 	case diagnosis.LostMajority, diagnosis.NoVoters, diagnosis.DirectoryID, diagnosis.Unreachable, diagnosis.AddressMoved, diagnosis.UnknownHost:
 		return c.asked && !slices.ContainsFunc(slices.Concat(c.voters, f.Nodes), func(id int32) bool { return !live(id) })
 	}
-	return slices.ContainsFunc(symptoms, func(s *kafkalog.Symptom) bool { return s.Fatal }) && !slices.ContainsFunc(symptoms, func(s *kafkalog.Symptom) bool { return !live(s.Node) })
+	return slices.ContainsFunc(symptoms, func(s *timeline.Symptom) bool { return s.Fatal }) && !slices.ContainsFunc(symptoms, func(s *timeline.Symptom) bool { return !live(s.Node) })
 }
 
 // brokenLinks reports connections to controllers that keep failing, although nothing shows that the peer is down. The
 // peer is at fault if several nodes miss it, or if nothing shows that it runs.
 func (c *checker) brokenLinks() {
-	byPeer := map[int32][]*kafkalog.Symptom{}
-	for _, s := range c.symptoms(func(s *kafkalog.Symptom) bool { return s.Kind == kafkalog.Unreachable }) {
+	byPeer := map[int32][]*timeline.Symptom{}
+	for _, s := range c.symptoms(func(s *timeline.Symptom) bool { return s.Kind == timeline.Unreachable }) {
 		host, _ := s.Address()
 		needed := c.failing[s.Node] && (host != "" || s.Count > 1) && (c.down[s.Node] || c.excerpt() || c.lasts(s))
 		// A request that times out is harmless as long as both nodes keep their roles.
@@ -171,8 +171,8 @@ func (c *checker) stopped(id int32) bool {
 }
 
 // errors returns the errors at any level that may still matter, the most severe first.
-func (c *checker) errors() []*kafkalog.Symptom {
-	all := c.symptoms(func(s *kafkalog.Symptom) bool { return s.Kind != kafkalog.Unreachable && s.Kind != kafkalog.Waiting })
+func (c *checker) errors() []*timeline.Symptom {
+	all := c.symptoms(func(s *timeline.Symptom) bool { return s.Kind != timeline.Unreachable && s.Kind != timeline.Waiting })
 	for i := range c.logs.Warnings {
 		if s := &c.logs.Warnings[i]; s.Ongoing || c.excerpt() || c.down[s.Node] && c.nodes[s.Node].log != nil && c.nodes[s.Node].log.Last.At.Sub(s.Last) < time.Minute {
 			all = append(all, s)
@@ -192,9 +192,9 @@ func (c *checker) statedCause() {
 	if slices.ContainsFunc(c.report.Findings, func(f diagnosis.Finding) bool { return !vague(f) }) {
 		return
 	}
-	var best *kafkalog.Symptom
+	var best *timeline.Symptom
 	for _, s := range c.errors() {
-		var log kafkalog.NodeState
+		var log timeline.NodeState
 		if n := c.nodes[s.Node]; n != nil && n.log != nil {
 			log = *n.log
 		}
@@ -202,7 +202,7 @@ func (c *checker) statedCause() {
 		if passed || s.Cause == diagnosis.MinISR || diagnosis.IsConsequence(s.Stated()) || !c.failing[s.Node] && (!c.excerpt() || c.well(s.Node) || c.leader >= 0 && !c.repeats(s)) {
 			continue
 		}
-		if telling := s.Cause != "" || s.Kind == kafkalog.Refused || diagnosis.StatesCause(s.Stated()); telling && (best == nil || best.Cause == "" && s.Cause != "") {
+		if telling := s.Cause != "" || s.Kind == timeline.Refused || diagnosis.StatesCause(s.Stated()); telling && (best == nil || best.Cause == "" && s.Cause != "") {
 			best = s
 		}
 	}
@@ -210,7 +210,7 @@ func (c *checker) statedCause() {
 		return
 	}
 	cause, summary := diagnosis.StatedError, diagnosis.Nodes(best.Node)+" reports: "+best.Stated()
-	if best.Kind == kafkalog.Refused {
+	if best.Kind == timeline.Refused {
 		summary = diagnosis.Nodes(best.Node) + " is refused by another node: " + best.Stated()
 	}
 	if best.Cause != "" {
@@ -232,8 +232,8 @@ func (c *checker) changedSettings() {
 			hangs := f.Cause == diagnosis.NodeDown && slices.Equal(f.Nodes, one(n.id)) && !n.log.Ready && !n.log.Stopped
 			return !hangs && !mayFollowFromSettings(f)
 		}
-		errs := c.symptoms(func(s *kafkalog.Symptom) bool {
-			telling := s.Kind == kafkalog.Fault && s.Exception != "" && !diagnosis.IsConsequence(s.Stated()) // unlike slowness
+		errs := c.symptoms(func(s *timeline.Symptom) bool {
+			telling := s.Kind == timeline.Fault && s.Exception != "" && !diagnosis.IsConsequence(s.Stated()) // unlike slowness
 			return telling && s.Node == n.id && s.At.After(n.log.Start.At) && c.repeats(s)
 		})
 		if i := slices.IndexFunc(findings, func(f diagnosis.Finding) bool { return slices.Contains(f.Nodes, n.id) && independent(f) }); i >= 0 {
@@ -296,24 +296,24 @@ func (c *checker) lastingErrors() {
 	past := 0
 	all := c.errors()
 	if len(r.Findings) == 0 {
-		all = append(all, c.symptoms(func(s *kafkalog.Symptom) bool {
-			return s.Kind == kafkalog.Waiting && !c.well(s.Node) || s.Kind == kafkalog.Unreachable && !c.well(s.Node) && (s.Peer >= 0 || c.leader < 0)
+		all = append(all, c.symptoms(func(s *timeline.Symptom) bool {
+			return s.Kind == timeline.Waiting && !c.well(s.Node) || s.Kind == timeline.Unreachable && !c.well(s.Node) && (s.Peer >= 0 || c.leader < 0)
 		})...)
 	}
 	for _, s := range all {
 		quoted := func(e evidence) bool { return e.File == s.File && e.Line == s.Line }
-		lasts := c.repeats(s) && (s.Cause != diagnosis.MinISR || c.partitions == nil) || s.Kind == kafkalog.Fault && slices.ContainsFunc(permanent, func(part string) bool { return strings.Contains(s.Text, part) })
+		lasts := c.repeats(s) && (s.Cause != diagnosis.MinISR || c.partitions == nil) || s.Kind == timeline.Fault && slices.ContainsFunc(permanent, func(part string) bool { return strings.Contains(s.Text, part) })
 		switch {
 		case slices.ContainsFunc(r.Unexplained, quoted), slices.ContainsFunc(r.Findings, func(f diagnosis.Finding) bool { return f.Cause == s.Cause || slices.ContainsFunc(f.Evidence, quoted) }):
-		case len(r.Findings) > 0 && (s.Kind != kafkalog.Fault || s.Fatal || diagnosis.IsConsequence(s.Stated())):
+		case len(r.Findings) > 0 && (s.Kind != timeline.Fault || s.Fatal || diagnosis.IsConsequence(s.Stated())):
 		case lasts || !c.well(s.Node) && s.Ongoing:
 			r.Unexplained = append(r.Unexplained, s.Evidence())
-		case s.Kind != kafkalog.Reported:
+		case s.Kind != timeline.Reported:
 			past += s.Count
 		}
 	}
 	for i := range c.logs.Signs {
-		if s := &c.logs.Signs[i]; !s.Ongoing && s.Cause != diagnosis.Transient && (s.Kind == kafkalog.Fault || s.Kind == kafkalog.Refused) {
+		if s := &c.logs.Signs[i]; !s.Ongoing && s.Cause != diagnosis.Transient && (s.Kind == timeline.Fault || s.Kind == timeline.Refused) {
 			past += s.Count
 		}
 	}

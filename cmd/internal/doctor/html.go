@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/traces/kafkalog"
+	"github.com/quorate/quorate/internal/timeline"
 )
 
 //go:embed page.html.tmpl
@@ -48,13 +48,13 @@ func clock(t time.Time) string {
 }
 
 // class returns the CSS class of a kind of event.
-func class(kind kafkalog.Kind) string {
+func class(kind timeline.Kind) string {
 	switch kind {
 	case "":
 		return "leader"
-	case kafkalog.Started, kafkalog.Stopped, kafkalog.Resigned:
+	case timeline.Started, timeline.Stopped, timeline.Resigned:
 		return "process"
-	case kafkalog.Fault, kafkalog.Refused, kafkalog.Reported, kafkalog.Killed:
+	case timeline.Fault, timeline.Refused, timeline.Reported, timeline.Killed:
 		return "error"
 	}
 	return "warning"
@@ -113,17 +113,17 @@ func draw(c *cluster) *picture {
 
 // row is an event, and the later ones that differ from it only in numbers.
 type row struct {
-	kafkalog.Event
+	timeline.Event
 	More  int
 	Until time.Time
 }
 
 // fold joins each node's repeated errors and warnings.
-func fold(events []kafkalog.Event) (rows []row) {
-	first := map[kafkalog.Event]int{}
+func fold(events []timeline.Event) (rows []row) {
+	first := map[timeline.Event]int{}
 	for _, e := range events {
-		key := kafkalog.Event{Kind: e.Kind, Node: e.Node, Text: repeatCount.ReplaceAllString(e.Text, "")}
-		if e.Kind == kafkalog.Fault || e.Kind == kafkalog.Reported {
+		key := timeline.Event{Kind: e.Kind, Node: e.Node, Text: repeatCount.ReplaceAllString(e.Text, "")}
+		if e.Kind == timeline.Fault || e.Kind == timeline.Reported {
 			key.Text = number.ReplaceAllString(key.Text, "")
 		}
 		if i, seen := first[key]; seen && (class(e.Kind) == "error" || class(e.Kind) == "warning") {

@@ -6,12 +6,12 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/bundle"
-	"github.com/quorate/quorate/traces/kafkalog"
+	"github.com/quorate/quorate/internal/timeline"
 )
 
 // readLogs fills the model from the logs.
 func (r *Report) readLogs(b *bundle.Bundle) {
-	logs, err := kafkalog.ReadFiles(b)
+	logs, err := timeline.ReadFiles(b)
 	if err != nil {
 		r.Unread = append(r.Unread, strings.Split(err.Error(), "\n")...)
 	}
@@ -39,8 +39,8 @@ func (r *Report) readLogs(b *bundle.Bundle) {
 		c.epoch = s.Epoch
 	}
 	c.addDisconnections()
-	c.failures = map[[2]int32]kafkalog.Symptom{}
-	for _, s := range c.symptoms(func(s *kafkalog.Symptom) bool { return s.Kind == kafkalog.Unreachable }) {
+	c.failures = map[[2]int32]timeline.Symptom{}
+	for _, s := range c.symptoms(func(s *timeline.Symptom) bool { return s.Kind == timeline.Unreachable }) {
 		key := [2]int32{s.Node, s.Peer}
 		all, known := c.failures[key]
 		if !known {
@@ -52,25 +52,25 @@ func (r *Report) readLogs(b *bundle.Bundle) {
 		c.failures[key] = all
 	}
 	for _, k := range logs.Conditions {
-		if k.Kind == kafkalog.Disconnected || k.Kind == kafkalog.TopicMissing || k.Kind == kafkalog.TopicRequested || k.Kind == kafkalog.MigrationWaits {
+		if k.Kind == timeline.Disconnected || k.Kind == timeline.TopicMissing || k.Kind == timeline.TopicRequested || k.Kind == timeline.MigrationWaits {
 			continue
 		}
 		n := c.node(k.Node)
 		switch n.broker = true; k.Kind {
-		case kafkalog.Fenced:
+		case timeline.Fenced:
 			n.registration, n.fenced = k.Evidence, k.Set
 			n.registration.Text = registrationText(n)
-		case kafkalog.Unregistered:
+		case timeline.Unregistered:
 			n.unregistered = k.Set
-		case kafkalog.SessionExpired:
+		case timeline.SessionExpired:
 			n.expired = k
-		case kafkalog.FetchFails:
+		case timeline.FetchFails:
 			n.fetchFailures = append(n.fetchFailures, k)
-		case kafkalog.FailedDirectory:
+		case timeline.FailedDirectory:
 			n.failedDirs = append(n.failedDirs, located{k.Name, k.Evidence})
-		case kafkalog.Stray, kafkalog.Unnamed:
+		case timeline.Stray, timeline.Unnamed:
 			n.strays = append(n.strays, located{k.Name, k.Evidence})
-		case kafkalog.Emptied:
+		case timeline.Emptied:
 			n.lost = append(n.lost, located{k.Name, k.Evidence})
 		}
 	}
@@ -81,17 +81,17 @@ func (r *Report) readLogs(b *bundle.Bundle) {
 func (c *cluster) addDisconnections() {
 	for _, k := range c.logs.Conditions {
 		n := c.nodes[k.Node]
-		if k.Kind != kafkalog.Disconnected || k.Count < 5 || k.Last.Sub(k.Evidence.At) < patience || n == nil || n.log == nil || n.log.Last.At.Sub(k.Last) > patience/2 && !n.log.Failed {
+		if k.Kind != timeline.Disconnected || k.Count < 5 || k.Last.Sub(k.Evidence.At) < patience || n == nil || n.log == nil || n.log.Last.At.Sub(k.Last) > patience/2 && !n.log.Failed {
 			continue
 		}
 		id, _ := strconv.ParseInt(k.Name, 10, 32)
 		peer := int32(max(id, -1)) // bootstrap servers have lower ids
-		known := func(s kafkalog.Symptom) bool {
+		known := func(s timeline.Symptom) bool {
 			return s.Node == k.Node && s.Peer == peer && s.Last.After(k.Last.Add(-patience/2))
 		}
 		if peer != k.Node && (peer >= 0 || n.log.Adrift.File != "") && !slices.ContainsFunc(c.logs.Signs, known) {
-			c.logs.Signs = append(c.logs.Signs, kafkalog.Symptom{
-				At: k.Evidence.At, Last: k.Last, Node: k.Node, Peer: peer, Kind: kafkalog.Unreachable, Ongoing: true, Count: k.Count, File: k.Evidence.File, Line: k.Evidence.Line,
+			c.logs.Signs = append(c.logs.Signs, timeline.Symptom{
+				At: k.Evidence.At, Last: k.Last, Node: k.Node, Peer: peer, Kind: timeline.Unreachable, Ongoing: true, Count: k.Count, File: k.Evidence.File, Line: k.Evidence.Line,
 				Text: "each connection is closed, as by a proxy or by a listener with another security protocol",
 			})
 		}
@@ -99,9 +99,9 @@ func (c *cluster) addDisconnections() {
 }
 
 // inTimeOrder sorts events, if all have a time. An election is otherwise listed where its epoch began.
-func inTimeOrder(events []kafkalog.Event) []kafkalog.Event {
-	if !slices.ContainsFunc(events, func(e kafkalog.Event) bool { return e.At.IsZero() }) {
-		slices.SortStableFunc(events, func(a, b kafkalog.Event) int { return a.At.Compare(b.At) })
+func inTimeOrder(events []timeline.Event) []timeline.Event {
+	if !slices.ContainsFunc(events, func(e timeline.Event) bool { return e.At.IsZero() }) {
+		slices.SortStableFunc(events, func(a, b timeline.Event) int { return a.At.Compare(b.At) })
 	}
 	return events
 }

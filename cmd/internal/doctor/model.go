@@ -7,7 +7,7 @@ import (
 
 	"github.com/quorate/quorate/impl/recovery"
 	"github.com/quorate/quorate/internal/diagnosis"
-	"github.com/quorate/quorate/traces/kafkalog"
+	"github.com/quorate/quorate/internal/timeline"
 	"github.com/quorate/quorate/traces/metadatalog"
 )
 
@@ -30,9 +30,9 @@ type cluster struct {
 	asked, askedBrokers bool
 
 	// failures sums up the ongoing failures to connect, by node and peer.
-	failures map[[2]int32]kafkalog.Symptom
+	failures map[[2]int32]timeline.Symptom
 
-	logs   *kafkalog.Timeline
+	logs   *timeline.Timeline
 	copies *metadatalog.Report // nil without a metadata log
 	survey *recovery.Survey    // nil if the copies could not be compared
 	// unreadSegments counts the segments of partitions that were not validated.
@@ -49,7 +49,7 @@ type cluster struct {
 type node struct {
 	id     int32
 	broker bool
-	log    *kafkalog.NodeState // nil without a log
+	log    *timeline.NodeState // nil without a log
 	config *configuration      // nil without a configuration
 	// settings are those that the running node reports.
 	settings map[string]string
@@ -60,8 +60,8 @@ type node struct {
 	registration         evidence
 	fenced, unregistered bool
 	// expired describes the latest run of expired sessions, and fetchFailures its failures to fetch from other brokers.
-	expired       kafkalog.Condition
-	fetchFailures []kafkalog.Condition
+	expired       timeline.Condition
+	fetchFailures []timeline.Condition
 	// failedDirs, strays and lost describe its log directories and their partitions.
 	failedDirs, strays, lost []located
 	// damaged are the invalid segments of partitions that it leads or that have no leader, and damagedFollowers the others.
@@ -149,7 +149,7 @@ func (c *cluster) sinceEnd(t time.Time) time.Duration {
 }
 
 // symptoms returns the symptoms that hold at the end of the logs and satisfy a condition.
-func (c *cluster) symptoms(is func(*kafkalog.Symptom) bool) (list []*kafkalog.Symptom) {
+func (c *cluster) symptoms(is func(*timeline.Symptom) bool) (list []*timeline.Symptom) {
 	for i := range c.logs.Signs {
 		if s := &c.logs.Signs[i]; s.Ongoing && s.Cause != diagnosis.Transient && is(s) {
 			list = append(list, s)

@@ -7,7 +7,7 @@ import (
 
 	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/diagnosis"
-	"github.com/quorate/quorate/traces/kafkalog"
+	"github.com/quorate/quorate/internal/timeline"
 )
 
 // sharedSymptoms are the findings that many causes lead to. The logs of several nodes show at least which node is at
@@ -74,7 +74,7 @@ func (c *checker) searchPaste(files []bundle.File) (best statement, errors []*pa
 		all := pastedErrors(f.Name, lines)
 		read = read || len(lines) > 0
 		// The log reader also understands JSON layouts, and knows which node a completed start belongs to.
-		for _, s := range c.symptoms(func(s *kafkalog.Symptom) bool { return s.File == f.Name && (s.Kind == kafkalog.Fault || s.Cause != "") }) {
+		for _, s := range c.symptoms(func(s *timeline.Symptom) bool { return s.File == f.Name && (s.Kind == timeline.Fault || s.Cause != "") }) {
 			if slices.ContainsFunc(all, func(e *pastedError) bool { return e.from == s.Line && e.source > trace }) {
 				continue
 			}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/diagnosis"
-	"github.com/quorate/quorate/traces/kafkalog"
+	"github.com/quorate/quorate/internal/timeline"
 )
 
 // patience is how long a state must last if it also occurs while nodes start or elect a leader.
@@ -101,7 +101,7 @@ func (c *checker) missed(n *node) (all []evidence, since time.Time) {
 	if n.fenced && n.expired.Set {
 		all, since = append(all, n.expired.Evidence), n.expired.Last.Add(-slack)
 	}
-	for _, s := range c.symptoms(func(s *kafkalog.Symptom) bool { return s.Kind == kafkalog.Unreachable && s.Peer == n.id && c.lasts(s) }) {
+	for _, s := range c.symptoms(func(s *timeline.Symptom) bool { return s.Kind == timeline.Unreachable && s.Peer == n.id && c.lasts(s) }) {
 		if all = append(all, s.Evidence()); since.IsZero() {
 			since = s.At.Add(slack)
 		}
@@ -119,7 +119,7 @@ func (c *checker) missed(n *node) (all []evidence, since time.Time) {
 
 // lasts reports whether a node's attempts to reach a peer have failed for longer than a start or an election takes, and
 // fail until its log ends.
-func (c *checker) lasts(s *kafkalog.Symptom) bool {
+func (c *checker) lasts(s *timeline.Symptom) bool {
 	end := c.logs.To
 	if n := c.nodes[s.Node]; n != nil && n.log != nil {
 		if end = n.log.Last.At; n.log.Kraftd { // it logs the failure once
@@ -134,7 +134,7 @@ func (c *checker) lasts(s *kafkalog.Symptom) bool {
 // stormPassed reports whether the last leader has stayed much longer than the ones before it.
 func (c *checker) stormPassed() bool {
 	const changes = 3
-	won := last(slices.DeleteFunc(slices.Clone(c.logs.Elections), func(e kafkalog.Election) bool { return e.Leader < 0 }), changes+1)
+	won := last(slices.DeleteFunc(slices.Clone(c.logs.Elections), func(e timeline.Election) bool { return e.Leader < 0 }), changes+1)
 	if len(won) <= changes || c.leader < 0 {
 		return false
 	}
@@ -153,7 +153,7 @@ func (c *checker) checkKills(n *node) {
 	const most, within = 3, 15 * time.Minute
 	var kills []evidence
 	for i := range c.logs.Signs {
-		if s := &c.logs.Signs[i]; s.Kind == kafkalog.Killed && s.Node == n.id && c.sinceEnd(s.At) < within {
+		if s := &c.logs.Signs[i]; s.Kind == timeline.Killed && s.Node == n.id && c.sinceEnd(s.At) < within {
 			kills = append(kills, s.Evidence())
 		}
 	}
@@ -239,7 +239,7 @@ func (c *checker) votersFollow() {
 
 // adrift reports whether a voter has been without a leader for long. One that returns to its leader after a pre-vote
 // logs no fetch, but would time out again if it could not fetch.
-func (c *checker) adrift(s *kafkalog.NodeState) bool {
+func (c *checker) adrift(s *timeline.NodeState) bool {
 	settled := s.Role == "Follower" && c.sinceEnd(s.Transition.At) >= patience
 	return s.Adrift.File != "" && s.Last.At.Sub(s.Adrift.At) >= patience && !settled
 }

@@ -1,4 +1,4 @@
-package kafkalog_test
+package timeline_test
 
 import (
 	"fmt"
@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/quorate/quorate/traces/kafkalog"
+	"github.com/quorate/quorate/internal/timeline"
 )
 
 // raftLog writes the lines of Kafka's Raft layer, without the fields that no rule reads.
@@ -87,7 +87,7 @@ func requireCauses(t *testing.T, want, summary string, logs ...[]string) {
 	for i, lines := range logs {
 		files = append(files, write(t, fmt.Sprintf("%d.log", i), lines))
 	}
-	a, err := kafkalog.ReadTimeline(files...)
+	a, err := timeline.ReadTimeline(files...)
 	require.NoError(t, err)
 	var got []string
 	for _, f := range a.Findings {

@@ -1,4 +1,4 @@
-package kafkalog
+package timeline
 
 import (
 	"fmt"

@@ -1,4 +1,4 @@
-package kafkalog
+package logline
 
 import (
 	"strings"
@@ -7,10 +7,10 @@ import (
 // assembler turns lines into entries. An entry may span lines: a stack trace follows its message,
 // and a JSON object may be indented.
 type assembler struct {
-	file *file
-	see  func(l *line)
+	file *File
+	see  func(l *Entry)
 	// pending is the last entry, which a stack trace may still follow.
-	pending    line
+	pending    Entry
 	hasPending bool
 	// last is the last date. turns is the number of times that dates decreased, minus the number of times that they
 	// increased.
@@ -81,53 +81,53 @@ func (a *assembler) entry(n numbered) {
 	if a.hasPending && strings.HasPrefix(n.text, "\t") && a.pending.addSetting(n.text) {
 		return
 	}
-	l, ok := find(n.text)
+	l, ok := Find(n.text)
 	if ok {
 		a.begin(&l, n.line)
 		return
 	}
-	thrown, uncaught := exceptionIn(l.text), strings.Contains(l.text, "Exception in thread ")
-	continued := a.hasPending && !uncaught && (a.pending.exception != "" || n.line <= a.pending.at+maxMessageLines)
+	thrown, uncaught := ExceptionIn(l.Text), strings.Contains(l.Text, "Exception in thread ")
+	continued := a.hasPending && !uncaught && (a.pending.Exception != "" || n.line <= a.pending.Line+maxMessageLines)
 	switch {
-	case a.hasPending && a.pending.addSetting(l.text):
+	case a.hasPending && a.pending.addSetting(l.Text):
 	case continued:
-		a.pending.continues(l.text)
+		a.pending.continues(l.Text)
 	case thrown != "": // an exception from standard error, or pasted without its message
-		e := line{node: -1, level: "ERROR", when: l.when}
-		if strings.Contains(l.text, `Exception in thread "main"`) {
-			e.level = "FATAL"
+		e := Entry{Node: -1, Level: "ERROR", When: l.When}
+		if strings.Contains(l.Text, `Exception in thread "main"`) {
+			e.Level = "FATAL"
 		}
-		e.continues(l.text)
+		e.continues(l.Text)
 		a.begin(&e, n.line)
-	case strings.Contains(l.text, "Encountered fatal fault: "), strings.Contains(l.text, "Exiting Kafka due to"): // a layout without levels
-		a.begin(&line{node: -1, level: "ERROR", when: l.when, text: l.text}, n.line)
-	case l.text != "" && !strings.HasPrefix(l.text, "Picked up "): // the JVM echoes its options
-		a.file.unknown++
+	case strings.Contains(l.Text, "Encountered fatal fault: "), strings.Contains(l.Text, "Exiting Kafka due to"): // a layout without levels
+		a.begin(&Entry{Node: -1, Level: "ERROR", When: l.When, Text: l.Text}, n.line)
+	case l.Text != "" && !strings.HasPrefix(l.Text, "Picked up "): // the JVM echoes its options
+		a.file.Unknown++
 	}
 }
 
 // maxMessageLines bounds the lines between an entry and its exception.
 const maxMessageLines = 20
 
-func (a *assembler) begin(l *line, at int64) {
+func (a *assembler) begin(l *Entry, at int64) {
 	a.flush()
-	l.file, l.at = a.file.Name, at
+	l.File, l.Line = a.file.Name, at
 	switch {
-	case l.when == 0:
-		l.when, l.undated = a.last, true
-	case a.last == 0 || l.when == a.last:
-	case l.when < a.last:
+	case l.When == 0:
+		l.When, l.Undated = a.last, true
+	case a.last == 0 || l.When == a.last:
+	case l.When < a.last:
 		a.turns++
 	default:
 		a.turns--
 	}
-	a.pending, a.hasPending, a.last = *l, true, l.when
+	a.pending, a.hasPending, a.last = *l, true, l.When
 }
 
 func (a *assembler) flush() {
 	if a.hasPending {
 		a.hasPending = false
-		a.file.entries++
+		a.file.Entries++
 		a.see(&a.pending)
 	}
 }

@@ -1,4 +1,4 @@
-package kafkalog
+package logline
 
 import (
 	"bytes"
@@ -16,7 +16,7 @@ import (
 const maxQuoteDepth = 4
 
 // inObject is like find, for a JSON object as collectors and Log4j's layouts write it.
-func inObject(s string, depth int) (l line, ok bool) {
+func inObject(s string, depth int) (l Entry, ok bool) {
 	if depth > maxQuoteDepth || !strings.HasPrefix(s, "{") {
 		return l, false
 	}
@@ -37,11 +37,11 @@ var syslogLevels = map[string]string{"0": "FATAL", "1": "FATAL", "2": "FATAL", "
 
 // fromObject returns the entry in an object. One field is the line or the message, and others may
 // give the level, the class, the date and the exception.
-func fromObject(object map[string]any, depth int) (l line, ok bool) {
-	var around line
+func fromObject(object map[string]any, depth int) (l Entry, ok bool) {
+	var around Entry
 	var nanos int64
 	best := len(messageKeys) + 1
-	l.node = -1
+	l.Node = -1
 	for _, key := range slices.Sorted(maps.Keys(object)) {
 		if isExceptionKey(key) {
 			around.continues(exceptionText(object[key], object, key))
@@ -53,18 +53,18 @@ func fromObject(object map[string]any, depth int) (l line, ok bool) {
 		if rank < 0 && strings.Contains(value, "[") { // a log line in a field with an unknown name
 			rank = len(messageKeys)
 		}
-		if rank >= 0 && l.node < 0 {
+		if rank >= 0 && l.Node < 0 {
 			inner, found := inObject(value, depth+1)
-			if !found && inner.text == "" {
+			if !found && inner.Text == "" {
 				first, rest, _ := strings.Cut(strings.TrimLeft(value, "\r\n"), "\n")
 				inner, found = inText(strings.TrimSpace(plain(first)))
-				if !found || inner.node < 0 && inner.when == 0 && inner.context == "" { // a bare message
-					inner.text, inner.level = strings.TrimSpace(plain(first)), ""
+				if !found || inner.Node < 0 && inner.When == 0 && inner.Context == "" { // a bare message
+					inner.Text, inner.Level = strings.TrimSpace(plain(first)), ""
 					found = false
 				}
 				inner.continues(rest)
 			}
-			if found && inner.node >= 0 || rank < best && (found || rank < len(messageKeys)) {
+			if found && inner.Node >= 0 || rank < best && (found || rank < len(messageKeys)) {
 				l, ok, best = inner, found, rank
 				return
 			}
@@ -73,31 +73,31 @@ func fromObject(object map[string]any, depth int) (l line, ok bool) {
 		case lower == "nanoofsecond" || lower == "timestampnanos":
 			nanos, _ = strconv.ParseInt(value, 10, 32)
 		case lower == "level" && syslogLevels[value] != "":
-			around.level = syslogLevels[value]
+			around.Level = syslogLevels[value]
 		case levelOf(value) != "":
-			around.level = levelOf(value)
-		case classOf(value) != "" && (around.logger == "" || strings.Contains(lower, "logger") && !strings.Contains(lower, "fqcn")):
-			around.logger = classOf(value)
-		case around.when == 0:
-			around.when = dateOf(lower, value)
+			around.Level = levelOf(value)
+		case classOf(value) != "" && (around.Logger == "" || strings.Contains(lower, "logger") && !strings.Contains(lower, "fqcn")):
+			around.Logger = classOf(value)
+		case around.When == 0:
+			around.When = dateOf(lower, value)
 		}
 	})
-	if around.when != 0 && around.when%1e9 == 0 {
-		around.when += nanos
+	if around.When != 0 && around.When%1e9 == 0 {
+		around.When += nanos
 	}
-	if node, err := strconv.ParseInt(fmt.Sprint(object["node"]), 10, 32); err == nil && node >= 0 && l.node < 0 && object["msg"] != nil {
-		l = line{node: int32(node), context: kraftd, text: fmt.Sprint(object["msg"]), attributes: map[string]string{}}
+	if node, err := strconv.ParseInt(fmt.Sprint(object["node"]), 10, 32); err == nil && node >= 0 && l.Node < 0 && object["msg"] != nil {
+		l = Entry{Node: int32(node), Context: Kraftd, Text: fmt.Sprint(object["msg"]), Attributes: map[string]string{}}
 		for key, value := range object {
-			l.attributes[key] = fmt.Sprint(value)
+			l.Attributes[key] = fmt.Sprint(value)
 		}
 	}
-	l.level = cmp.Or(l.level, around.level)
-	l.logger = cmp.Or(l.logger, around.logger)
-	l.when = cmp.Or(l.when, around.when) // a collector's date is later than the entry's
-	if around.exception != "" {
-		l.exception, l.rootCause, l.inSnapshot = around.exception, around.rootCause, around.inSnapshot
+	l.Level = cmp.Or(l.Level, around.Level)
+	l.Logger = cmp.Or(l.Logger, around.Logger)
+	l.When = cmp.Or(l.When, around.When) // a collector's date is later than the entry's
+	if around.Exception != "" {
+		l.Exception, l.RootCause, l.InSnapshot = around.Exception, around.RootCause, around.InSnapshot
 	}
-	return l, ok || l.text != "" && l.level != "" && !isFrame(l.text) && (exceptionIn(l.text) != l.text || l.logger != "")
+	return l, ok || l.Text != "" && l.Level != "" && !isFrame(l.Text) && (ExceptionIn(l.Text) != l.Text || l.Logger != "")
 }
 
 // isExceptionKey reports whether a field holds a part of an exception, in any of Log4j's JSON layouts.

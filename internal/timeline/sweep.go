@@ -1,4 +1,4 @@
-package kafkalog
+package timeline
 
 import (
 	"cmp"
@@ -7,13 +7,14 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/diagnosis"
+	"github.com/quorate/quorate/internal/logline"
 )
 
-// timeline combines the facts of all nodes.
-func (t *builder) timeline() *Timeline {
+// Timeline combines the facts of all nodes.
+func (t *Builder) Timeline() *Timeline {
 	t.from = max(t.from, t.cutoff)
 	a := &Timeline{
-		From: moment(t.from), To: moment(t.to), Voters: t.latestVoters(), Nodes: slices.Sorted(maps.Keys(t.nodes)), Truncated: t.truncated,
+		From: logline.Moment(t.from), To: logline.Moment(t.to), Voters: t.latestVoters(), Nodes: slices.Sorted(maps.Keys(t.nodes)), Truncated: t.truncated,
 		Elections: []Election{}, Leaderless: []Leaderless{}, Signs: []Symptom{},
 	}
 	for _, f := range t.facts {
@@ -88,13 +89,6 @@ func (t *builder) timeline() *Timeline {
 	return a
 }
 
-func moment(when int64) time.Time {
-	if when == 0 {
-		return time.Time{}
-	}
-	return time.Unix(0, when).UTC()
-}
-
 // sweep processes the facts of all nodes in time order.
 type sweep struct {
 	timeline *Timeline
@@ -154,7 +148,7 @@ func (s *sweep) take(f *fact) {
 		if f.kind == Waiting && !f.ongoing { // every start logs this
 			return
 		}
-		at, last := moment(f.when), moment(f.last)
+		at, last := logline.Moment(f.when), logline.Moment(f.last)
 		if f.undated {
 			at, last = time.Time{}, time.Time{}
 		}
@@ -174,7 +168,7 @@ func add(list *[]int32, id int32) {
 func (s *sweep) election(epoch int32, when int64) *Election {
 	e := s.epochs[epoch]
 	if e == nil {
-		e = &Election{Epoch: epoch, At: moment(when), Candidates: []int32{}, Leader: -1, order: s.order}
+		e = &Election{Epoch: epoch, At: logline.Moment(when), Candidates: []int32{}, Leader: -1, order: s.order}
 		s.epochs[epoch] = e
 	}
 	return e
@@ -207,7 +201,7 @@ func (s *sweep) open(f *fact, old view) {
 		add(&e.Granted, f.node)
 	case led && now.leader >= 0 && e.Leader < 0:
 		add(&e.Candidates, now.leader)
-		e.Leader, e.Led, e.order = now.leader, moment(f.when), s.order
+		e.Leader, e.Led, e.order = now.leader, logline.Moment(f.when), s.order
 	}
 }
 
@@ -248,11 +242,11 @@ func (s *sweep) isGone(node int32, when int64) bool {
 func (s *sweep) lose(when int64) {
 	s.leader = -1
 	clear(s.follow)
-	s.gap = &Leaderless{From: moment(when), from: s.order}
+	s.gap = &Leaderless{From: logline.Moment(when), from: s.order}
 }
 
 func (s *sweep) close(when int64) {
-	s.gap.To, s.gap.to = moment(when), s.order
+	s.gap.To, s.gap.to = logline.Moment(when), s.order
 	s.timeline.Leaderless = append(s.timeline.Leaderless, *s.gap)
 	s.gap = nil
 }
@@ -262,7 +256,7 @@ const quick = time.Minute
 
 // firstSymptom returns the earliest symptom that led to the first period without a leader. If there is no such
 // period, it returns the first error. Connection failures during startup are ignored.
-func (t *builder) firstSymptom(a *Timeline) *Symptom {
+func (t *Builder) firstSymptom(a *Timeline) *Symptom {
 	led := 0 // when the previous leader was found
 	for i := range a.Leaderless {
 		gap := &a.Leaderless[i]
@@ -293,7 +287,7 @@ func (t *builder) firstSymptom(a *Timeline) *Symptom {
 }
 
 // stood returns an election as a symptom.
-func (t *builder) stood(e *Election) *Symptom {
+func (t *Builder) stood(e *Election) *Symptom {
 	node := int32(-1)
 	if len(e.Candidates) > 0 {
 		node = e.Candidates[0]

@@ -1,4 +1,4 @@
-package kafkalog
+package logline
 
 import (
 	"encoding/json"
@@ -113,7 +113,7 @@ var layouts = map[string]func(e *entry) string{
 
 // An entry is parsed the same in every layout.
 func TestLayouts(t *testing.T) {
-	packed, err := os.ReadFile("testdata/kafka-4.4.0-1.log.zst")
+	packed, err := os.ReadFile("../../traces/kafkalog/testdata/kafka-4.4.0-1.log.zst")
 	require.NoError(t, err)
 	z, err := zstd.NewReader(nil)
 	require.NoError(t, err)
@@ -122,48 +122,36 @@ func TestLayouts(t *testing.T) {
 	require.NoError(t, err)
 	seen := 0
 	for text := range strings.Lines(string(text)) {
-		want, ok := find(text)
+		want, ok := Find(text)
 		require.True(t, ok, text)
-		if want.node < 0 {
+		if want.Node < 0 {
 			continue
 		}
 		seen++
-		e := entry{at: moment(want.when), level: want.level, thread: "kafka-1-raft-io-thread", message: fmt.Sprintf("[RaftManager id=%d] %s", want.node, want.text)}
+		e := entry{at: Moment(want.When), level: want.Level, thread: "kafka-1-raft-io-thread", message: fmt.Sprintf("[RaftManager id=%d] %s", want.Node, want.Text)}
 		_, rest, _ := strings.Cut(text, " (org.apache.kafka.")
 		for strings.Contains(rest, " (org.apache.kafka.") {
 			_, rest, _ = strings.Cut(rest, " (org.apache.kafka.")
 		}
 		e.class = "org.apache.kafka." + strings.TrimSuffix(strings.TrimSpace(rest), ")")
 		for name, lay := range layouts {
-			got, ok := find(lay(&e))
+			got, ok := Find(lay(&e))
 			require.True(t, ok, "%s: %s", name, lay(&e))
-			require.Equal(t, want.node, got.node, name)
-			require.True(t, strings.HasPrefix(got.text, want.text), "%s: %s", name, got.text)
-			require.True(t, got.ofRaft() || handlerOf(want.text) == nil, "%s: %s", name, lay(&e))
+			require.Equal(t, want.Node, got.Node, name)
+			require.True(t, strings.HasPrefix(got.Text, want.Text), "%s: %s", name, got.Text)
+			require.True(t, OfProtocol(got.Logger) || got.Context == "RaftManager", "%s: %s", name, lay(&e))
 			switch name {
 			case "message only":
-				require.Zero(t, got.when)
+				require.Zero(t, got.When)
 			case "Strimzi":
-				require.Equal(t, e.at.Truncate(time.Second), moment(got.when))
+				require.Equal(t, e.at.Truncate(time.Second), Moment(got.When))
 			default:
-				require.Equal(t, e.at, moment(got.when), "%s: %s", name, lay(&e))
+				require.Equal(t, e.at, Moment(got.When), "%s: %s", name, lay(&e))
 			}
-			if got.level != "" {
-				require.Equal(t, want.level, got.level, name)
+			if got.Level != "" {
+				require.Equal(t, want.Level, got.Level, name)
 			}
 		}
 	}
 	require.Greater(t, seen, 100)
-}
-
-// Long lines that are not log entries are parsed in linear time. With quadratic time, this test would time out.
-func TestLongLines(t *testing.T) {
-	const size = 512 << 10
-	for _, part := range []string{"[", "[RaftManager id=", "] (", " (a", "12:34:56 ", `{"`, `{"a":`, "ERROR ", "\x1b[", "voters=[", "=VoterNode("} {
-		for _, start := range []string{"", "[RaftManager id=1] ", "[RaftManager id=1] Completed transition to Leader(", "[RaftManager id=1] Starting voters are "} {
-			l, _ := find(start + strings.Repeat(part, size/len(part)))
-			l.text += ")"
-			newBuilder().line(&l)
-		}
-	}
 }

@@ -1,4 +1,4 @@
-package kafkalog
+package timeline
 
 import (
 	"fmt"
@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/diagnosis"
+	"github.com/quorate/quorate/internal/logline"
 )
 
 // voterBugs adds findings for Kafka's bugs around voter changes and snapshots that log no error.
@@ -107,7 +108,7 @@ func (d *diagnoser) reportBug(cause diagnosis.Cause, node int32, details string,
 
 // shows returns a fact as a symptom with the given text.
 func (f *fact) shows(format string, args ...any) *Symptom {
-	return &Symptom{At: moment(f.when), Last: moment(f.last), Node: f.node, Kind: Reported, Peer: -1, Count: f.count, File: f.file, Line: f.line, Text: fmt.Sprintf(format, args...)}
+	return &Symptom{At: logline.Moment(f.when), Last: logline.Moment(f.last), Node: f.node, Kind: Reported, Peer: -1, Count: f.count, File: f.file, Line: f.line, Text: fmt.Sprintf(format, args...)}
 }
 
 func (f *fact) showsVoters() *Symptom {
@@ -210,7 +211,7 @@ func (d *diagnoser) deadlock(id int32, r *replica) {
 	_, leaderless := gone[d.a.Leader]
 	leaderless = leaderless || d.a.Leader < 0
 	for _, f := range slices.Backward(r.rejects) {
-		if f.last-f.when < int64(patience) || d.a.To.Sub(moment(f.last)) > patience {
+		if f.last-f.when < int64(patience) || d.a.To.Sub(logline.Moment(f.last)) > patience {
 			continue
 		}
 		if peer := d.nodes[f.peer]; peer != nil && len(peer.voters) > 0 && !slices.Contains(peer.voters, id) {

@@ -1,4 +1,4 @@
-package kafkalog_test
+package timeline_test
 
 import (
 	"bytes"
@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/quorate/quorate/traces/kafkalog"
+	"github.com/quorate/quorate/internal/timeline"
 )
 
 // TestFaultInEveryLayout checks that a fatal fault without a node id keeps its exception.
@@ -39,7 +39,7 @@ func TestFaultInEveryLayout(t *testing.T) {
 		"GELF":       `{"timestamp":1767323045.0,"level":3,"short_message":"` + message + `","full_message":"` + trace + `"}`,
 		"GCP":        `{"timestamp":"2026-01-02T03:04:05Z","severity":"ERROR","message":"` + message + `\n` + trace + `"}`,
 	} {
-		a, err := kafkalog.ReadTimeline(write(t, "server.log", strings.Split(text, "\n")))
+		a, err := timeline.ReadTimeline(write(t, "server.log", strings.Split(text, "\n")))
 		require.NoError(t, err, name)
 		require.Len(t, a.Signs, 1, name)
 		assert.Equal(t, message, a.First.Text, name)
@@ -90,7 +90,7 @@ func TestCauseAtTheEnd(t *testing.T) {
 		{"", []string{kraftd, `time=2026-01-02T03:00:09Z level=INFO msg="is Leader" node=1 epoch=1 leader=1`}},
 		{"damaged-quorum-state", []string{"kraftd start: node 1: /d/quorum-state: not JSON: EOF"}},
 	} {
-		a, err := kafkalog.ReadTimeline(write(t, "server.log", c.lines))
+		a, err := timeline.ReadTimeline(write(t, "server.log", c.lines))
 		require.NoError(t, err)
 		got := ""
 		for _, f := range a.Findings {
@@ -102,7 +102,7 @@ func TestCauseAtTheEnd(t *testing.T) {
 
 // TestEpochsBeginAgain checks logs that continue after all disks were reformatted.
 func TestEpochsBeginAgain(t *testing.T) {
-	a, err := kafkalog.ReadTimeline(write(t, "server.log", []string{
+	a, err := timeline.ReadTimeline(write(t, "server.log", []string{
 		"[2026-01-02 03:00:00,000] INFO [RaftManager id=1] Completed transition to Leader(localId=1, epoch=9)",
 		"[2026-01-02 03:10:00,000] INFO [RaftManager id=1] Beginning graceful shutdown",
 		"[2026-01-02 03:20:00,000] INFO [RaftManager id=1] Completed transition to Unattached(epoch=0, voters=[1]) from null",
@@ -115,7 +115,7 @@ func TestEpochsBeginAgain(t *testing.T) {
 // TestWholeSeconds checks timestamps in whole seconds, with which a follower's line may sort before its leader's
 // candidacy.
 func TestWholeSeconds(t *testing.T) {
-	a, err := kafkalog.ReadTimeline(write(t, "server.log", []string{
+	a, err := timeline.ReadTimeline(write(t, "server.log", []string{
 		"2026-01-02 03:00:00 INFO [RaftManager id=1] Completed transition to FollowerState(epoch=1, leader=2)",
 		"2026-01-02 03:00:00 INFO [RaftManager id=2] Completed transition to CandidateState(localId=2, epoch=1)",
 		"2026-01-02 03:00:00 INFO [RaftManager id=2] Completed transition to Leader(localId=2, epoch=1)",

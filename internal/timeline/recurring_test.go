@@ -1,4 +1,4 @@
-package kafkalog_test
+package timeline_test
 
 import (
 	"fmt"
@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/quorate/quorate/traces/kafkalog"
+	"github.com/quorate/quorate/internal/timeline"
 )
 
 func TestRecurring(t *testing.T) {
@@ -29,7 +29,7 @@ func TestRecurring(t *testing.T) {
 		for second := c.from; second <= c.to; second += 2 {
 			lines = append(lines, fmt.Sprintf("[2026-01-02 03:00:%02d,001] "+c.message, second, second))
 		}
-		a, err := kafkalog.ReadTimeline(write(t, "server.log", append(lines, "[2026-01-02 03:00:59,000] INFO [RaftManager id=1] Nothing")))
+		a, err := timeline.ReadTimeline(write(t, "server.log", append(lines, "[2026-01-02 03:00:59,000] INFO [RaftManager id=1] Nothing")))
 		require.NoError(t, err)
 		assert.Len(t, a.Recurring, c.want, "%+v", c)
 	}
@@ -38,7 +38,7 @@ func TestRecurring(t *testing.T) {
 // TestTimesWithoutDates checks that the lines of a start script, which have no date, do not extend the logs to 1970.
 func TestTimesWithoutDates(t *testing.T) {
 	const script = "kafka 03:00:00.12 ERROR ==> Starting Kafka"
-	a, err := kafkalog.ReadTimeline(write(t, "server.log", []string{
+	a, err := timeline.ReadTimeline(write(t, "server.log", []string{
 		script,
 		"[2026-01-02 03:00:01,000] INFO [RaftManager id=1] Completed transition to Unattached(epoch=0, voters=[1]) from null",
 		"[2026-01-02 03:00:09,000] INFO [RaftManager id=1] Completed transition to Leader(localId=1, epoch=1)",

@@ -1,7 +1,8 @@
-package kafkalog_test
+package timeline_test
 
 import (
 	"encoding/json"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -9,7 +10,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 	"github.com/stretchr/testify/require"
 
-	"github.com/quorate/quorate/traces/kafkalog"
+	"github.com/quorate/quorate/internal/timeline"
 )
 
 // TestTimeline compares the timelines of INFO logs from several releases with golden files. The flag -rewrite
@@ -17,7 +18,7 @@ import (
 func TestTimeline(t *testing.T) {
 	datadriven.Walk(t, "testdata/timeline", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
-			file := "testdata/"
+			file := "../../traces/kafkalog/testdata/"
 			var files []string
 			for _, arg := range d.CmdArgs {
 				files = append(files, file+arg.Key)
@@ -26,7 +27,7 @@ func TestTimeline(t *testing.T) {
 				file = write(t, "server.log", strings.Split(d.Input, "\n"))
 				files = []string{file}
 			}
-			account, err := kafkalog.ReadTimeline(files...)
+			account, err := timeline.ReadTimeline(files...)
 			require.NoError(t, err)
 			text, err := json.Marshal(account)
 			require.NoError(t, err)
@@ -34,6 +35,12 @@ func TestTimeline(t *testing.T) {
 			return strings.ReplaceAll(account.Text(), filepath.Dir(file)+"/", "")
 		})
 	})
-	_, err := kafkalog.ReadTimeline(write(t, "server.log", []string{"INFO nothing of Kafka", ""}))
+	_, err := timeline.ReadTimeline(write(t, "server.log", []string{"INFO nothing of Kafka", ""}))
 	require.ErrorContains(t, err, "no quorum message or error in 2 lines")
+}
+
+func write(t testing.TB, name string, lines []string) string {
+	path := filepath.Join(t.TempDir(), name)
+	require.NoError(t, os.WriteFile(path, []byte(strings.Join(lines, "\n")+"\n"), 0o600))
+	return path
 }

@@ -1,21 +1,22 @@
-package kafkalog
+package timeline
 
 import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/diagnosis"
+	"github.com/quorate/quorate/internal/logline"
 )
 
 // bugOf returns the known bug of Kafka that an error shows, or "". n is the state of the node that logged it, or nil.
-func bugOf(l *line, n *nodeLog, fatal bool) diagnosis.Cause {
-	thrown := l.exception + " " + l.rootCause
-	if l.exception == "" { // some layouts put it on the message's line
-		thrown = l.text
+func bugOf(l *logline.Entry, n *nodeLog, fatal bool) diagnosis.Cause {
+	thrown := l.Exception + " " + l.RootCause
+	if l.Exception == "" { // some layouts put it on the message's line
+		thrown = l.Text
 	}
 	threw := func(part string) bool { return strings.Contains(thrown, part) }
 	// handling accepts a stack trace without frames.
-	handling := func(message string) bool { return l.handler == "" || l.handler == message }
-	number := func(mark string) int64 { return numberAfter(thrown, mark) }
+	handling := func(message string) bool { return l.Handler == "" || l.Handler == message }
+	number := func(mark string) int64 { return logline.NumberAfter(thrown, mark) }
 	switch {
 	case !fatal:
 	case threw("doesn't have an overlapping majority with the new voter set"): // only 3.9 throws this
@@ -26,7 +27,7 @@ func bugOf(l *line, n *nodeLog, fatal bool) diagnosis.Cause {
 		return diagnosis.RemovedLoser
 	case threw("Unknown leader endpoints") && handling("EndQuorumEpochRequest"):
 		return diagnosis.UnknownLeaderResign
-	case threw("Unknown leader endpoints") && strings.HasSuffix(l.handler, "Response"):
+	case threw("Unknown leader endpoints") && strings.HasSuffix(l.Handler, "Response"):
 		return diagnosis.LeaderNoAddress
 	case threw("Expected to be Follower") && threw("state is Unattached") && handling("FetchResponse"):
 		return diagnosis.LeaderOutsideVoters
@@ -36,15 +37,15 @@ func bugOf(l *line, n *nodeLog, fatal bool) diagnosis.Cause {
 		return diagnosis.NoLastEpoch
 	case threw("Unexpected type for requestData: UpdateRaftVoterRequestData"):
 		return diagnosis.UpdateVoterExit
-	case threw("Record is corrupt") && threw(") in topic partition ") && strings.Contains(l.text, "raft IO thread"): // the wording of an append
+	case threw("Record is corrupt") && threw(") in topic partition ") && strings.Contains(l.Text, "raft IO thread"): // the wording of an append
 		return diagnosis.DamagedFetch
 	case n == nil:
 	case threw("Received unexpected invalid request error") && handling("VoteResponse") && n.role == "Candidate" && n.restored:
 		return diagnosis.LostCandidate
-	case threw("which is inconsistent with current leader") && number("with leader OptionalInt[") == int64(l.node):
+	case threw("which is inconsistent with current leader") && number("with leader OptionalInt[") == int64(l.Node):
 		// The node is named as the leader of an epoch that it does not remember.
 		_, own, _ := strings.Cut(thrown, "with current leader")
-		if named := number(" and epoch "); numberAfter(own, " and epoch ") < named || n.began && int64(n.headed) < named {
+		if named := number(" and epoch "); logline.NumberAfter(own, " and epoch ") < named || n.began && int64(n.headed) < named {
 			return diagnosis.LeaderWithNewDisk
 		}
 	}

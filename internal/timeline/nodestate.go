@@ -1,4 +1,4 @@
-package kafkalog
+package timeline
 
 import (
 	"maps"
@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/diagnosis"
+	"github.com/quorate/quorate/internal/logline"
 )
 
 // NodeState is the state of a node at the end of its log. Evidence without a file means that there is no such line.
@@ -47,106 +48,84 @@ type NodeState struct {
 type nodeState struct {
 	broker, controller, kraftd, signalled      bool
 	ready                                      int64 // the line on which the process finished starting, or 0
-	start, last, role, adrift, emptied, listed line
+	start, last, role, adrift, emptied, listed logline.Entry
 	// first is the node's first line, and launch the first line of a process that has not yet logged its start.
-	first, launch    line
+	first, launch    logline.Entry
 	settings, worked map[string]string
 	// early holds settings that were listed after a process ended, and so belong to the next one.
 	early map[string]string
 }
 
 // observe records what any entry shows about its node.
-func (n *nodeLog) observe(l *line) {
+func (n *nodeLog) observe(l *logline.Entry) {
 	s := &n.state
-	switch l.context {
+	switch l.Context {
 	case "BrokerServer", "BrokerLifecycleManager", "Broker":
 		s.broker = true
-	case "QuorumController", kraftd:
+	case "QuorumController", logline.Kraftd:
 		s.controller = true
-		s.kraftd = l.context == kraftd
+		s.kraftd = l.Context == logline.Kraftd
 	}
-	if strings.HasPrefix(l.text, "Terminating process due to signal") && l.when >= n.started {
+	if strings.HasPrefix(l.Text, "Terminating process due to signal") && l.When >= n.started {
 		s.signalled = true // a broker's replica stops much later
 	}
 	// This is the first line of a process, which may take long to log its id.
-	if (n.stopped || s.signalled) && l.when >= s.last.when && strings.HasPrefix(l.text, "Registered ") && strings.Contains(l.text, "kafka.Log4jController") {
-		s.launch = l.place()
+	if (n.stopped || s.signalled) && l.When >= s.last.When && strings.HasPrefix(l.Text, "Registered ") && strings.Contains(l.Text, "kafka.Log4jController") {
+		s.launch = l.Place()
 	}
-	if s.first.file == "" || l.when < s.first.when {
-		s.first = l.place()
+	if s.first.File == "" || l.When < s.first.When {
+		s.first = l.Place()
 	}
-	if l.when >= s.last.when {
-		s.last = l.place()
+	if l.When >= s.last.When {
+		s.last = l.Place()
 	}
-	if l.attributes != nil && l.context != kraftd && l.when >= s.listed.when && l.when >= n.started {
-		if s.listed = l.place(); n.stopped || n.failed {
-			s.early = l.attributes
+	if l.Attributes != nil && l.Context != logline.Kraftd && l.When >= s.listed.When && l.When >= n.started {
+		if s.listed = l.Place(); n.stopped || n.failed {
+			s.early = l.Attributes
 		} else if s.ready == 0 || s.settings == nil { // later lists include dynamic changes
-			s.settings = l.attributes
+			s.settings = l.Attributes
 		}
 	}
 }
 
 // restart records that a process begins.
-func (n *nodeLog) restart(l *line) {
+func (n *nodeLog) restart(l *logline.Entry) {
 	s := &n.state
 	if s.ready > 0 && s.settings != nil {
 		s.worked = s.settings
 	}
-	s.signalled, s.launch = false, line{}
-	s.start, s.ready, s.adrift, s.settings, s.early = l.place(), 0, line{}, s.early, nil
+	s.signalled, s.launch = false, logline.Entry{}
+	s.start, s.ready, s.adrift, s.settings, s.early = l.Place(), 0, logline.Entry{}, s.early, nil
 }
 
-// maxSettings bounds the settings that are kept of one list.
-const maxSettings = 2000
-
-// addSetting reports whether s is a line of Kafka's list of settings, which l begins, and if so adds the setting.
-func (l *line) addSetting(s string) bool {
-	if !strings.HasPrefix(l.text, "KafkaConfig values:") {
-		return false
-	}
-	before, value, found := strings.Cut(strings.TrimRight(s, " \r\n")+" ", " = ")
-	key := before[strings.LastIndexAny(before, " \t")+1:]
-	if !found || key == "" || key[0] < 'a' || key[0] > 'z' || len(before) > longestMark+len(key) || hasLevel(before) {
-		return false
-	}
-	if l.attributes == nil {
-		l.attributes = make(map[string]string, 400)
-	}
-	if len(l.attributes) < maxSettings {
-		l.attributes[key] = strings.TrimSpace(value[:min(len(value), 4*longest)])
-	}
-	return true
-}
-
-// evidence returns the place of a line, with a text.
-func (l *line) evidence(text string) diagnosis.Evidence {
-	e := diagnosis.Evidence{File: l.file, Line: l.at, Text: text}
-	if !l.undated {
-		e.At = moment(l.when)
+// evidenceOf returns the place of a line, with a text.
+func evidenceOf(l *logline.Entry, text string) diagnosis.Evidence {
+	e := diagnosis.Evidence{File: l.File, Line: l.Line, Text: text}
+	if !l.Undated {
+		e.At = logline.Moment(l.When)
 	}
 	return e
 }
 
 // states returns the state of each node, given its last role.
-func (t *builder) states(views map[int32]view) map[int32]*NodeState {
+func (t *Builder) states(views map[int32]view) map[int32]*NodeState {
 	all := map[int32]*NodeState{}
 	for _, id := range slices.Sorted(maps.Keys(t.nodes)) {
 		n, who := t.nodes[id], diagnosis.Nodes(id)
 		s, v := &n.state, views[id]
 		all[id] = &NodeState{
 			Broker: s.broker, Controller: s.controller, Kraftd: s.kraftd, Ready: s.ready > 0, ReadyLine: s.ready, Stopped: n.stopped || s.signalled, Failed: n.failed,
-			Start: s.start.evidence(who + " starts"), Last: s.last.evidence("the last line of " + who),
-			Role: v.role, Epoch: v.epoch, Leader: v.leader, Transition: s.role.evidence(who + " becomes " + v.role + " in epoch " + strconv.Itoa(int(v.epoch))),
-			Adrift:  s.adrift.evidence(who + " has had no leader since this line"),
-			Emptied: s.emptied.evidence(who + " starts in epoch 0, although it has known a leader"),
-			Listens: n.listens, Settings: s.settings, Worked: s.worked, Listed: s.listed.evidence("the settings of " + who),
+			Start: evidenceOf(&s.start, who+" starts"), Last: evidenceOf(&s.last, "the last line of "+who),
+			Role: v.role, Epoch: v.epoch, Leader: v.leader, Transition: evidenceOf(&s.role, who+" becomes "+v.role+" in epoch "+strconv.Itoa(int(v.epoch))),
+			Adrift:  evidenceOf(&s.adrift, who+" has had no leader since this line"),
+			Emptied: evidenceOf(&s.emptied, who+" starts in epoch 0, although it has known a leader"),
+			Listens: n.listens, Settings: s.settings, Worked: s.worked, Listed: evidenceOf(&s.listed, "the settings of "+who),
 		}
-		if state := all[id]; s.launch.file != "" {
-			state.Start, state.Ready, state.ReadyLine, state.Stopped, state.Role = s.launch.evidence(who+" starts"), false, 0, false, ""
+		if state := all[id]; s.launch.File != "" {
+			state.Start, state.Ready, state.ReadyLine, state.Stopped, state.Role = evidenceOf(&s.launch, who+" starts"), false, 0, false, ""
 		}
-		all[id].Span = time.Duration(s.last.when - s.first.when)
-		if n.began && !n.ran && s.role.file != "" { // the role is that of an earlier process
+		all[id].Span = time.Duration(s.last.When - s.first.When)
+		if n.began && !n.ran && s.role.File != "" { // the role is that of an earlier process
 			all[id].Role = ""
 		}
 	}

@@ -1,4 +1,4 @@
-package kafkalog
+package logline
 
 import (
 	"bytes"
@@ -19,22 +19,22 @@ import (
 // MaxFiles is the maximum number of log files that are read.
 const MaxFiles = 10_000
 
-// file is one log file.
-type file struct {
+// File is one log file.
+type File struct {
 	bundle.File
 	// when is the first date in the file, or 0.
 	when int64
-	// backward reports whether the newest entry comes first.
-	backward bool
-	// entries counts the file's entries, and unknown counts the lines that belong to no entry.
-	entries, unknown int64
+	// Backward reports whether the newest entry comes first.
+	Backward bool
+	// Entries counts the file's entries, and unknown counts the lines that belong to no entry.
+	Entries, Unknown int64
 	// progress, if not nil, is called with the number of bytes read since the last call.
 	progress func(doing string, bytes int64)
 }
 
-// each calls see for every entry, and done at the end of each file. If all files have dates, it reads the oldest
+// Each calls see for every entry, and done at the end of each file. If all files have dates, it reads the oldest
 // first. It continues after a file that cannot be read, and returns all errors.
-func each(b *bundle.Bundle, see func(l *line), done func(f *file, lines int64)) error {
+func Each(b *bundle.Bundle, see func(l *Entry), done func(f *File, lines int64)) error {
 	files, unread := inOrder(b)
 	if len(files) > MaxFiles {
 		return fmt.Errorf("%s: more than %d log files: pass only the logs of controllers", files[MaxFiles].Arg, MaxFiles)
@@ -62,7 +62,7 @@ func (s openLog) Close() error { return errors.Join(s.Lines.Close(), s.file.Clos
 
 // open opens a log and skips its leading zeros. After logrotate's copytruncate, a writer that does
 // not append continues at its old position.
-func (f *file) open() (openLog, error) {
+func (f *File) open() (openLog, error) {
 	in, err := os.Open(f.Path)
 	if err != nil {
 		return openLog{}, err
@@ -79,7 +79,7 @@ func (f *file) open() (openLog, error) {
 }
 
 // read calls see for each entry, including those before an error.
-func (f *file) read(lines openLog, see func(l *line), done func(f *file, lines int64)) error {
+func (f *File) read(lines openLog, see func(l *Entry), done func(f *File, lines int64)) error {
 	a := assembler{file: f, see: see, last: f.when}
 	begun := pieces{}
 	for reported := int64(0); ; {
@@ -105,7 +105,7 @@ func (f *file) read(lines openLog, see func(l *line), done func(f *file, lines i
 		}
 		a.add(numbered{text, lines.Line()})
 	}
-	f.backward = a.turns > 0
+	f.Backward = a.turns > 0
 	done(f, lines.Line())
 	return nil
 }
@@ -142,11 +142,11 @@ var dataFile = regexp.MustCompile(`^\d{20}[.-]`)
 
 // inOrder returns the text files of a bundle in the order in which they were written, and an error for
 // those that cannot be read.
-func inOrder(b *bundle.Bundle) (files []file, unread error) {
+func inOrder(b *bundle.Bundle) (files []File, unread error) {
 	unread = errors.Join(b.Unread...)
 	dated := true
 	for _, found := range b.Files {
-		f := file{File: found, progress: b.Progress}
+		f := File{File: found, progress: b.Progress}
 		if !f.Named && dataFile.MatchString(filepath.Base(f.Name)) || strings.HasSuffix(f.Name, ".jar") {
 			continue
 		}
@@ -156,13 +156,13 @@ func inOrder(b *bundle.Bundle) (files []file, unread error) {
 		}
 	}
 	if dated {
-		slices.SortStableFunc(files, func(a, b file) int { return cmp.Compare(a.when, b.when) })
+		slices.SortStableFunc(files, func(a, b File) int { return cmp.Compare(a.when, b.when) })
 	}
 	return files, unread
 }
 
 // begin finds the first date of a file, and reports whether the file is text.
-func (f *file) begin() (text bool, err error) {
+func (f *File) begin() (text bool, err error) {
 	lines, err := f.open()
 	if err != nil {
 		return false, err
@@ -172,7 +172,7 @@ func (f *file) begin() (text bool, err error) {
 	if len(head) == 0 && err != io.EOF {
 		return false, fmt.Errorf("%s: %w", f.Name, err)
 	}
-	a := assembler{file: &file{}, see: func(l *line) { f.when = cmp.Or(f.when, l.when) }}
+	a := assembler{file: &File{}, see: func(l *Entry) { f.when = cmp.Or(f.when, l.When) }}
 	begun := pieces{}
 	for piece := range bytes.Lines(head) {
 		if text, whole := begun.join(piece); whole && f.when == 0 {

@@ -1,4 +1,4 @@
-package kafkalog_test
+package timeline_test
 
 import (
 	"fmt"
@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/leaderless"
 	"github.com/quorate/quorate/internal/diagnosis"
-	"github.com/quorate/quorate/traces/kafkalog"
+	"github.com/quorate/quorate/internal/timeline"
 )
 
 // TestLeaderlessTexts checks that the causes of package leaderless are read from a log's fields whatever the text,
@@ -44,10 +44,10 @@ func TestLeaderlessTexts(t *testing.T) {
 			view := leaderless.View{Self: replica(voters[0]), Peers: []leaderless.Peer{{Voter: voters[1], Says: replica(voters[1])}}}
 			c.change(&view.Self, &view.Peers[0])
 			cause := view.Cause()
-			read := func(fields string) *kafkalog.Timeline {
-				timeline, err := kafkalog.ReadTimeline(write(t, "kraftd.log", []string{`time=2026-01-02T03:00:05Z level=WARN msg="there is no leader" node=1 ` + fields}))
+			read := func(fields string) *timeline.Timeline {
+				a, err := timeline.ReadTimeline(write(t, "kraftd.log", []string{`time=2026-01-02T03:00:05Z level=WARN msg="there is no leader" node=1 ` + fields}))
 				require.NoError(t, err)
-				require.Len(t, timeline.Signs, 1, fields)
+				require.Len(t, a.Signs, 1, fields)
 				return timeline
 			}
 			typed := read(fmt.Sprintf(`why="no such host" cause=%q peer=%d`, cause.Name, cause.Peer)).Signs[0]

@@ -1,4 +1,4 @@
-package kafkalog
+package timeline
 
 import (
 	"cmp"
@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/diagnosis"
+	"github.com/quorate/quorate/internal/logline"
 )
 
 // Kafka logs many lasting failures as WARN or INFO, and no list of messages covers them. Such lines are grouped by
@@ -48,19 +49,19 @@ type recurring map[template]*repetition
 var errorName = regexp.MustCompile(`\b[A-Z]\w+Exception\b|(?:[Ee]rror|ailed|ailure)[\w ]{0,20}?[ :='"(\[{]+([A-Z]{3,}(?:_[A-Z]+)+)\b`)
 
 // errorOf returns the error that an entry carries, or "".
-func errorOf(l *line) string {
-	if l.exception != "" {
-		class, _, _ := strings.Cut(l.exception, ":")
+func errorOf(l *logline.Entry) string {
+	if l.Exception != "" {
+		class, _, _ := strings.Cut(l.Exception, ":")
 		return class
 	}
-	mentions := strings.Contains(l.text, "rror") || strings.Contains(l.text, "ail")
-	if strings.Contains(l.text, "Exception") || mentions && strings.Contains(l.text, "_") {
-		if m := errorName.FindStringSubmatch(l.text[:min(len(l.text), 1000)]); m != nil {
+	mentions := strings.Contains(l.Text, "rror") || strings.Contains(l.Text, "ail")
+	if strings.Contains(l.Text, "Exception") || mentions && strings.Contains(l.Text, "_") {
+		if m := errorName.FindStringSubmatch(l.Text[:min(len(l.Text), 1000)]); m != nil {
 			return cmp.Or(m[1], m[0])
 		}
 	}
-	if l.level == "WARN" && (mentions || strings.Contains(l.text, "could not") || strings.Contains(l.text, "nable to")) {
-		return l.level
+	if l.Level == "WARN" && (mentions || strings.Contains(l.Text, "could not") || strings.Contains(l.Text, "nable to")) {
+		return l.Level
 	}
 	return ""
 }
@@ -80,34 +81,34 @@ func firstWords(text string) string {
 }
 
 // add processes an entry. Errors are symptoms already, and kraftd logs a lasting problem only once.
-func (r *recurring) add(l *line) {
-	if l.level == "ERROR" || l.level == "FATAL" || l.level == "DEBUG" || l.level == "TRACE" || l.context == kraftd {
+func (r *recurring) add(l *logline.Entry) {
+	if l.Level == "ERROR" || l.Level == "FATAL" || l.Level == "DEBUG" || l.Level == "TRACE" || l.Context == logline.Kraftd {
 		return
 	}
 	name := errorOf(l)
 	if name == "" {
 		return
 	}
-	key := template{l.node, firstWords(l.text), name}
+	key := template{l.Node, firstWords(l.Text), name}
 	switch g := (*r)[key]; {
-	case g != nil && l.when <= g.last: // the same instant, or a copy of the line in another file
-	case g != nil && l.when-g.last < maxPause:
-		g.count, g.longestPause, g.last = g.count+1, max(g.longestPause, l.when-g.last), l.when
+	case g != nil && l.When <= g.last: // the same instant, or a copy of the line in another file
+	case g != nil && l.When-g.last < maxPause:
+		g.count, g.longestPause, g.last = g.count+1, max(g.longestPause, l.When-g.last), l.When
 	default:
 		if *r == nil {
 			*r = recurring{}
 		} else if len(*r) >= maxTemplates {
-			maps.DeleteFunc(*r, func(_ template, g *repetition) bool { return g.count < minRepeats || l.when-g.last >= maxPause })
+			maps.DeleteFunc(*r, func(_ template, g *repetition) bool { return g.count < minRepeats || l.When-g.last >= maxPause })
 		}
 		if key.error = strings.Clone(name); len(*r) < maxTemplates {
-			(*r)[key] = &repetition{first: l.when, last: l.when, count: 1, file: l.file, line: l.at, text: shorten(l.text), exception: l.thrown()}
+			(*r)[key] = &repetition{first: l.When, last: l.When, count: 1, file: l.File, line: l.Line, text: logline.Shorten(l.Text), exception: l.Thrown()}
 		}
 	}
 }
 
 // recurringErrors returns the groups that continue to the end, or all groups of an excerpt, and then all groups. It
 // omits those that are symptoms of the timeline, or precede their node's last start.
-func (t *builder) recurringErrors(a *Timeline) (list, all []Symptom) {
+func (t *Builder) recurringErrors(a *Timeline) (list, all []Symptom) {
 	excerpt := t.entries <= maxExcerpt && !a.roles
 	for key, g := range t.recurring {
 		end := t.to
@@ -123,7 +124,7 @@ func (t *builder) recurringErrors(a *Timeline) (list, all []Symptom) {
 			continue
 		}
 		all = append(all, Symptom{
-			At: moment(g.first), Last: moment(g.last), Node: key.node, Kind: Reported, Peer: -1, Text: g.text, Exception: g.exception,
+			At: logline.Moment(g.first), Last: logline.Moment(g.last), Node: key.node, Kind: Reported, Peer: -1, Text: g.text, Exception: g.exception,
 			Cause: cause, Ongoing: excerpt || g.count >= minRepeats && g.last-g.first >= minSpan && continues, Count: g.count, File: g.file, Line: g.line,
 		})
 	}

@@ -1,10 +1,11 @@
-package kafkalog
+package timeline
 
 import (
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
+
+	"github.com/quorate/quorate/internal/logline"
 )
 
 // logFact is what a line at INFO shows of a node's log and voter set.
@@ -30,16 +31,6 @@ const (
 	snapshotInstalled
 )
 
-// numberAfter returns the number after the first mark in text, or -1.
-func numberAfter(text, mark string) int64 {
-	_, rest, _ := strings.Cut(text, mark)
-	n, err := strconv.ParseInt(digits(rest), 10, 64)
-	if err != nil {
-		return -1
-	}
-	return n
-}
-
 var directoryID = regexp.MustCompile(`id=\d+, directoryId=[^)]*`)
 
 // directoriesIn returns the keys of a voter set in a form that can be compared.
@@ -51,13 +42,13 @@ func directoriesIn(text string) string {
 func logOfTransition(to, from string) *logFact {
 	const mark = "highWatermark=Optional[LogOffsetMetadata(offset="
 	return &logFact{
-		offset: numberAfter(to, "epochStartOffset="), highWatermark: max(numberAfter(to, mark), numberAfter(from, mark)),
+		offset: logline.NumberAfter(to, "epochStartOffset="), highWatermark: max(logline.NumberAfter(to, mark), logline.NumberAfter(from, mark)),
 		noVoters: strings.Contains(to, "voters=[]"),
 	}
 }
 
-func (t *builder) addLog(l *line, f logFact) {
-	t.add(l, &fact{node: l.node, peer: -1, kind: logs, log: &f})
+func (t *Builder) addLog(l *logline.Entry, f logFact) {
+	t.add(l, &fact{node: l.Node, peer: -1, kind: logs, log: &f})
 }
 
 func (f *logFact) sameVoters(other *logFact) bool {

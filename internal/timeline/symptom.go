@@ -1,4 +1,4 @@
-package kafkalog
+package timeline
 
 import (
 	"regexp"
@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/diagnosis"
+	"github.com/quorate/quorate/internal/logline"
 )
 
 const (
@@ -51,15 +52,15 @@ var (
 )
 
 // symptom processes a Kafka entry that is not about roles or votes.
-func (t *builder) symptom(n *nodeLog, l *line, f *fact) {
+func (t *Builder) symptom(n *nodeLog, l *logline.Entry, f *fact) {
 	for i := range patterns {
 		p := &patterns[i]
-		if !strings.HasPrefix(l.text, p.start) {
+		if !strings.HasPrefix(l.Text, p.start) {
 			continue
 		}
 		f.kind, f.text, f.cause = p.kind, p.text, p.cause
 		if p.rest != nil {
-			groups := p.rest.FindStringSubmatch(l.text[len(p.start):])
+			groups := p.rest.FindStringSubmatch(l.Text[len(p.start):])
 			if groups == nil {
 				continue
 			}
@@ -79,106 +80,106 @@ func (t *builder) symptom(n *nodeLog, l *line, f *fact) {
 			f.text += " to " + f.address
 		}
 		for _, mark := range []string{" source=", "replica key: "} { // since 3.9
-			if at := strings.LastIndex(l.text, mark); at >= 0 && f.kind == Refused {
-				if m := responseSource.FindStringSubmatch(l.text[at+len(mark):]); m != nil {
+			if at := strings.LastIndex(l.Text, mark); at >= 0 && f.kind == Refused {
+				if m := responseSource.FindStringSubmatch(l.Text[at+len(mark):]); m != nil {
 					id, _ := strconv.ParseInt(m[1], 10, 32)
 					f.peer = int32(id)
 				}
 			}
 		}
-		if f.exception = l.thrown(); f.cause == "" && (f.kind == Refused || f.exception != "") {
+		if f.exception = l.Thrown(); f.cause == "" && (f.kind == Refused || f.exception != "") {
 			f.cause = diagnosis.Classify("returned error " + f.text + " " + f.exception)
 		}
-		switch quorum := l.context == "RaftManager" || l.context == "Node" || strings.Contains(l.context, "ControllerChannelManager"); {
-		case f.kind == Unreachable && (f.peer == l.node || !quorum): // the node is not listening yet, or the peer is a broker
+		switch quorum := l.Context == "RaftManager" || l.Context == "Node" || strings.Contains(l.Context, "ControllerChannelManager"); {
+		case f.kind == Unreachable && (f.peer == l.Node || !quorum): // the node is not listening yet, or the peer is a broker
 		case f.kind != Stopped:
 			t.add(l, f)
-		case !n.stopped && !n.failed && (quorum || l.context == "ControllerServer"):
+		case !n.stopped && !n.failed && (quorum || l.Context == "ControllerServer"):
 			n.stopped = true
 			t.add(l, f)
 		}
 		return
 	}
-	t.problem(l, &fact{node: l.node, peer: -1})
+	t.problem(l, &fact{node: l.Node, peer: -1})
 }
 
 // problem processes any other entry. It keeps every error, and keeps entries at lower levels if they show a known
 // cause.
-func (t *builder) problem(l *line, f *fact) {
+func (t *Builder) problem(l *logline.Entry, f *fact) {
 	has := func(parts ...string) bool {
-		return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(l.text, part) })
+		return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(l.Text, part) })
 	}
-	f.kind, f.text = Reported, l.text
+	f.kind, f.text = Reported, l.Text
 	switch {
-	case l.level == "ERROR" || l.level == "FATAL":
+	case l.Level == "ERROR" || l.Level == "FATAL":
 		f.kind, f.cause = Fault, classify(l)
-		f.fatal = l.level == "FATAL" || has("Encountered fatal fault", "Exiting Kafka due to", "Fatal error during", "Shutdown broker because",
+		f.fatal = l.Level == "FATAL" || has("Encountered fatal fault", "Exiting Kafka due to", "Fatal error during", "Shutdown broker because",
 			"Shutting down because", "Got exception while starting SharedServer")
 		if bug := bugOf(l, t.nodes[f.node], f.fatal); bug != "" {
 			f.cause = bug
 		}
 		if n := t.nodes[f.node]; n != nil && f.fatal {
-			if n.failed = true; n.loading && f.cause == diagnosis.DamagedFile && strings.Contains(l.exception, "Record") {
+			if n.failed = true; n.loading && f.cause == diagnosis.DamagedFile && strings.Contains(l.Exception, "Record") {
 				f.cause = diagnosis.DamagedSnapshot
 			}
 		}
-	case l.level == "DEBUG" || l.level == "TRACE":
+	case l.Level == "DEBUG" || l.Level == "TRACE":
 		return
-	case l.context == "MetadataLoader" && has("know the high water mark"):
+	case l.Context == "MetadataLoader" && has("know the high water mark"):
 		f.kind, f.text = Waiting, ""
-	case l.context == "RaftManager" && has("in the FETCH response which is already stored"):
+	case l.Context == "RaftManager" && has("in the FETCH response which is already stored"):
 		f.cause = diagnosis.SnapshotNotAhead
-	case l.context == "RaftManager" && has("doesn't match the local key"):
-		m := voterKey.FindStringSubmatch(l.text)
+	case l.Context == "RaftManager" && has("doesn't match the local key"):
+		m := voterKey.FindStringSubmatch(l.Text)
 		if m == nil {
 			return
 		}
 		f.cause, f.text = diagnosis.DirectoryID, "its directory id is "+m[3]+", and that of the voter "+m[2]
-		if m[1] != strconv.Itoa(int(l.node)) {
+		if m[1] != strconv.Itoa(int(l.Node)) {
 			f.cause, f.text = diagnosis.Configuration, "it receives the requests for voter "+m[1]+", whose address therefore leads to the wrong node"
 		}
-	case strings.HasPrefix(l.text, "Invalid update version"), strings.HasPrefix(l.text, "updateFeatures: "):
-		m := blocksUpgrade.FindStringSubmatch(l.text)
+	case strings.HasPrefix(l.Text, "Invalid update version"), strings.HasPrefix(l.Text, "updateFeatures: "):
+		m := blocksUpgrade.FindStringSubmatch(l.Text)
 		if m == nil {
 			return
 		}
 		id, _ := strconv.ParseInt(m[1], 10, 32)
 		f.cause, f.peer, f.open = diagnosis.DepartedNode, int32(id), true
-	case l.level == "WARN" && has("Found invalid messages in log segment", "Corruption found in segment") && has("__cluster_metadata"):
+	case l.Level == "WARN" && has("Found invalid messages in log segment", "Corruption found in segment") && has("__cluster_metadata"):
 		f.cause = diagnosis.DamagedSegment
-	case l.level == "WARN" && (l.exception != "" || l.context == kraftd), strings.HasPrefix(l.text, "registerBroker: "), l.context == kraftd && has("REGISTRATION"):
+	case l.Level == "WARN" && (l.Exception != "" || l.Context == logline.Kraftd), strings.HasPrefix(l.Text, "registerBroker: "), l.Context == logline.Kraftd && has("REGISTRATION"):
 		if f.cause = classify(l); f.cause == "" || f.cause == diagnosis.Transient || f.cause == diagnosis.UnknownHost {
 			return
 		}
 	default:
 		return
 	}
-	f.exception = l.thrown()
+	f.exception = l.Thrown()
 	t.add(l, f)
 }
 
 // classify returns the cause that an entry and its exception show, or "".
-func classify(l *line) diagnosis.Cause {
-	message := l.text
+func classify(l *logline.Entry) diagnosis.Cause {
+	message := l.Text
 	if len(message) > 600 { // skip the request that is printed in the middle
 		message = message[:400] + message[len(message)-200:]
 	}
-	all := message + " " + shorten(l.exception) + " " + shorten(l.rootCause)
+	all := message + " " + logline.Shorten(l.Exception) + " " + logline.Shorten(l.RootCause)
 	cause := diagnosis.Classify(all)
 	corrupt := strings.Contains(all, "CorruptRecordException") || strings.Contains(all, "InvalidRecordException")
 	switch {
 	case cause == diagnosis.Authorization && strings.Contains(all, "AuthorizerNotReady") && !strings.Contains(all, "clientId=raft-client"):
 		return diagnosis.Transient // clients are refused until the ACLs are loaded
-	case cause == diagnosis.Authentication && strings.Contains(l.context, "SocketServer"):
+	case cause == diagnosis.Authentication && strings.Contains(l.Context, "SocketServer"):
 		return "" // of any client
 	case cause != "":
-	case l.inSnapshot, strings.Contains(all, "handleLoadSnapshot") && (corrupt || strings.Contains(all, "NoSuchElementException")):
+	case l.InSnapshot, strings.Contains(all, "handleLoadSnapshot") && (corrupt || strings.Contains(all, "NoSuchElementException")):
 		return diagnosis.DamagedSnapshot
 	case corrupt && (strings.Contains(all, "Got exception while starting") || strings.Contains(all, "fatal fault") || strings.Contains(all, "__cluster_metadata")):
 		return diagnosis.DamagedFile // a segment or a snapshot
-	case l.inSettings && !diagnosis.IsOpaque(all), strings.HasPrefix(l.text, "Exiting Kafka") && invalidSetting.MatchString(all):
+	case l.InSettings && !diagnosis.IsOpaque(all), strings.HasPrefix(l.Text, "Exiting Kafka") && invalidSetting.MatchString(all):
 		return diagnosis.Configuration
-	case l.inFile && l.level != "WARN":
+	case l.InFile && l.Level != "WARN":
 		return diagnosis.DamagedFile
 	}
 	return cause

@@ -1,4 +1,4 @@
-package kafkalog
+package logline
 
 import (
 	"regexp"
@@ -6,10 +6,7 @@ import (
 	"strings"
 )
 
-// raft is the logger of Kafka's replicas.
-const raft = "org.apache.kafka.raft"
-
-// find extracts an entry from a line, whatever a log pattern or a collector has put around it:
+// Find extracts an entry from a line, whatever a log pattern or a collector has put around it:
 // dates, levels, classes and threads in any order, colours, container names, or a JSON object.
 // Every layout keeps the message, which often begins with a mark that names the node:
 //
@@ -18,10 +15,10 @@ const raft = "org.apache.kafka.raft"
 //	{"log":"[2024-03-11 09:12:01,386] INFO [RaftManager id=1] text\n","stream":"stdout"}
 //
 // If the line does not begin an entry, ok is false and l.text is the line without its JSON wrapper.
-func find(s string) (l line, ok bool) {
+func Find(s string) (l Entry, ok bool) {
 	s = strings.TrimSpace(plain(s))
 	if at := strings.Index(s, `{"`); at >= 0 {
-		if l, ok := inObject(s[at:], 0); ok || l.text != "" && (at == 0 || !hasLevel(s[:at])) {
+		if l, ok := inObject(s[at:], 0); ok || l.Text != "" && (at == 0 || !hasLevel(s[:at])) {
 			return l, ok
 		}
 	}
@@ -35,7 +32,7 @@ func hasLevel(s string) bool {
 
 // firstLevel returns the first level in capitals in s, and where it ends.
 func firstLevel(s string) (level string, end int) {
-	s = s[:min(len(s), longest)]
+	s = s[:min(len(s), Longest)]
 	for begin := 0; begin < len(s); begin = end + 1 {
 		for end = begin; end < len(s) && !separator[s[end]]; {
 			end++
@@ -51,8 +48,8 @@ func firstLevel(s string) (level string, end int) {
 var threadAndClass = regexp.MustCompile(`^(?:\[[^\]]*\] +)?([\w.$]+)(?::\d+)? +[-:] `)
 
 // inText is like find, for a line that is not JSON.
-func inText(s string) (l line, ok bool) {
-	l.node, l.text = -1, s
+func inText(s string) (l Entry, ok bool) {
+	l.Node, l.Text = -1, s
 	if isFrame(s) {
 		return l, false
 	}
@@ -61,64 +58,64 @@ func inText(s string) (l line, ok bool) {
 	}
 	var head string
 	level, afterLevel := firstLevel(s)
-	thrown := exceptionIn(s)
+	thrown := ExceptionIn(s)
 	if level != "" && thrown != "" && strings.Index(s, thrown) < afterLevel { // the level is a word in the exception's message
 		level = ""
 	}
-	if begin, end := l.findMark(s); l.node >= 0 && (level != "" || thrown == "" || begin < strings.Index(s, thrown)) {
-		head, l.text = s[max(0, begin-longest):begin], s[end:]
-	} else if l.node = -1; level != "" {
-		head, l.text = s[:afterLevel], strings.TrimLeft(s[afterLevel:], " \t]:|")
-		if m := threadAndClass.FindStringSubmatch(l.text[:min(len(l.text), 200)]); m != nil {
-			l.logger, l.text = m[1][strings.LastIndexByte(m[1], '.')+1:], l.text[len(m[0]):]
+	if begin, end := l.findMark(s); l.Node >= 0 && (level != "" || thrown == "" || begin < strings.Index(s, thrown)) {
+		head, l.Text = s[max(0, begin-Longest):begin], s[end:]
+	} else if l.Node = -1; level != "" {
+		head, l.Text = s[:afterLevel], strings.TrimLeft(s[afterLevel:], " \t]:|")
+		if m := threadAndClass.FindStringSubmatch(l.Text[:min(len(l.Text), 200)]); m != nil {
+			l.Logger, l.Text = m[1][strings.LastIndexByte(m[1], '.')+1:], l.Text[len(m[0]):]
 		}
 	} else if exit, ok := inExit(s); ok {
 		return exit, ok
 	} else if thrown != "" {
 		return l, false
 	} else {
-		head = s[:min(len(s), longest)]
+		head = s[:min(len(s), Longest)]
 	}
 	for word := range strings.FieldsFuncSeq(head, between) {
 		if level := levelOf(word); level != "" {
-			l.level = level
-		} else if class := classOf(word); class != "" && !ofProtocol(l.logger) {
-			l.logger = class
+			l.Level = level
+		} else if class := classOf(word); class != "" && !OfProtocol(l.Logger) {
+			l.Logger = class
 		}
 	}
-	if l.node < 0 {
-		l.level = level
+	if l.Node < 0 {
+		l.Level = level
 	}
-	l.when = lastDate(head)
-	l.text = strings.TrimSpace(l.text)
+	l.When = lastDate(head)
+	l.Text = strings.TrimSpace(l.Text)
 	// Remove a class name that follows the message, and anything after it.
-	for at, most := len(l.text), len(l.text)-longest; !ofProtocol(l.logger); {
-		if at = strings.LastIndex(l.text[:at], " ("); at < max(0, most) {
+	for at, most := len(l.Text), len(l.Text)-Longest; !OfProtocol(l.Logger); {
+		if at = strings.LastIndex(l.Text[:at], " ("); at < max(0, most) {
 			break
 		}
-		name, _, closed := strings.Cut(l.text[at+2:], ")")
+		name, _, closed := strings.Cut(l.Text[at+2:], ")")
 		if name, _, _ = strings.Cut(name, ":"); closed && classOf(name) != "" {
-			rest := l.text[at:]
-			l.logger, l.text = classOf(name), l.text[:at]
+			rest := l.Text[at:]
+			l.Logger, l.Text = classOf(name), l.Text[:at]
 			if thrown != "" { // a paste may have lost the line breaks of its stack trace
 				l.continues(strings.ReplaceAll(rest, "Caused by: ", "\n"))
 			}
 		}
 	}
-	return l, l.node >= 0 || ofProtocol(l.logger) || l.level != "" && (l.when != 0 || l.logger != "" || afterLevel < 10)
+	return l, l.Node >= 0 || OfProtocol(l.Logger) || l.Level != "" && (l.When != 0 || l.Logger != "" || afterLevel < 10)
 }
 
-// longest bounds the bytes before and after a message that are searched for its level, class and
+// Longest bounds the bytes before and after a message that are searched for its level, class and
 // date. longestMark bounds the mark that begins a message.
 const (
-	longest     = 1000
+	Longest     = 1000
 	longestMark = 100
 )
 
 // findMark finds the mark that begins a message, such as [RaftManager id=1] or, in Kafka's
 // simulation, [Node 1].
-func (l *line) findMark(s string) (begin, end int) {
-	l.node = -1
+func (l *Entry) findMark(s string) (begin, end int) {
+	l.Node = -1
 	for at := 0; ; at++ {
 		next := strings.IndexByte(s[at:], '[')
 		if next < 0 {
@@ -135,8 +132,8 @@ func (l *line) findMark(s string) (begin, end int) {
 			if !found || strings.ContainsAny(name, "=([{") {
 				continue
 			}
-			if n, err := strconv.ParseInt(digits(id), 10, 32); err == nil && n >= 0 {
-				l.node, l.context = int32(n), strings.TrimSpace(name)
+			if n, err := strconv.ParseInt(Digits(id), 10, 32); err == nil && n >= 0 {
+				l.Node, l.Context = int32(n), strings.TrimSpace(name)
 				return at, at + length + 1
 			}
 		}
@@ -178,15 +175,10 @@ func classOf(word string) string {
 	if name == "" || strings.ContainsAny(word, " =,/") {
 		return ""
 	}
-	if ofProtocol(name) || at > 0 && name[0] >= 'A' && name[0] <= 'Z' && word[0] >= 'a' && word[0] <= 'z' {
+	if OfProtocol(name) || at > 0 && name[0] >= 'A' && name[0] <= 'Z' && word[0] >= 'a' && word[0] <= 'z' {
 		return name
 	}
 	return ""
-}
-
-// ofRaft reports whether an entry is from a replica's Raft layer.
-func (l *line) ofRaft() bool {
-	return ofProtocol(l.logger) || (l.context == "RaftManager" || l.context == "Node") && handlerOf(l.text) != nil
 }
 
 // plain removes terminal colours and replaces no-break spaces.

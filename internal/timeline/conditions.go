@@ -1,4 +1,4 @@
-package kafkalog
+package timeline
 
 import (
 	"cmp"
@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/diagnosis"
+	"github.com/quorate/quorate/internal/logline"
 )
 
 // ConditionKind is the kind of a [Condition].
@@ -70,7 +71,7 @@ type conditionKey struct {
 
 type condition struct {
 	set   bool
-	first line
+	first logline.Entry
 	last  int64
 	count int
 }
@@ -134,18 +135,18 @@ var conditionLines = []struct {
 }
 
 // condition records the conditions that an entry sets or clears.
-func (t *builder) condition(l *line) {
+func (t *Builder) condition(l *logline.Entry) {
 	for i := range conditionLines {
 		p := &conditionLines[i]
-		if !strings.HasPrefix(l.text, p.start) || p.kind == Disconnected && l.context != "RaftManager" && !strings.Contains(l.context, "ControllerChannelManager") {
+		if !strings.HasPrefix(l.Text, p.start) || p.kind == Disconnected && l.Context != "RaftManager" && !strings.Contains(l.Context, "ControllerChannelManager") {
 			continue
 		}
-		key := conditionKey{kind: p.kind, node: l.node}
+		key := conditionKey{kind: p.kind, node: l.Node}
 		if p.kind == TopicMissing || p.kind == TopicRequested || p.kind == MigrationWaits {
 			key.node = -1
 		}
 		if p.rest != nil {
-			groups := p.rest.FindStringSubmatch(l.text[len(p.start):min(len(l.text), 4*longest)])
+			groups := p.rest.FindStringSubmatch(l.Text[len(p.start):min(len(l.Text), 4*logline.Longest)])
 			if groups == nil {
 				continue
 			}
@@ -154,7 +155,7 @@ func (t *builder) condition(l *line) {
 				key.node = int32(id)
 			}
 			if at := p.rest.SubexpIndex("name"); at > 0 {
-				key.name = shorten(groups[at])
+				key.name = logline.Shorten(groups[at])
 			}
 		}
 		if n := t.nodes[key.node]; p.kind == created && p.set && n != nil && n.state.ready > 0 {
@@ -167,7 +168,7 @@ func (t *builder) condition(l *line) {
 }
 
 // endLoading clears the conditions with which a broker loaded a partition, and reports whether there was one.
-func (t *builder) endLoading(key conditionKey, l *line) (found bool) {
+func (t *Builder) endLoading(key conditionKey, l *logline.Entry) (found bool) {
 	for key.kind = created; key.kind <= orphaned; key.kind++ {
 		found = found || t.conditions[key] != nil
 		t.setCondition(key, false, l)
@@ -176,40 +177,40 @@ func (t *builder) endLoading(key conditionKey, l *line) (found bool) {
 }
 
 // setCondition records a line, unless a later one is already known.
-func (t *builder) setCondition(key conditionKey, set bool, l *line) {
+func (t *Builder) setCondition(key conditionKey, set bool, l *logline.Entry) {
 	c, pause := t.conditions[key], maxPause
 	if key.kind == Disconnected || key.kind == FetchFails { // these are retried at once
 		pause = int64(repeatGap)
 	}
 	switch {
-	case c != nil && l.when < c.last:
+	case c != nil && l.When < c.last:
 	case !set && key.kind >= Unnamed:
 		delete(t.conditions, key)
-	case c != nil && c.set == set && (l.when-c.last < pause && !t.restarted(key.node, c.last) || key.kind == Fenced):
-		if l.when > c.last || l.file == c.first.file { // otherwise another file has the same line
-			c.count, c.last = c.count+1, l.when
+	case c != nil && c.set == set && (l.When-c.last < pause && !t.restarted(key.node, c.last) || key.kind == Fenced):
+		if l.When > c.last || l.File == c.first.File { // otherwise another file has the same line
+			c.count, c.last = c.count+1, l.When
 		}
 	case c != nil || len(t.conditions) < maxConditions:
-		c = &condition{set: set, first: l.place(), last: l.when, count: 1}
-		if c.first.text = l.text; key.kind == TopicMissing && strings.HasPrefix(l.text, "CreateTopics") { // the error is at the end
-			c.first.text = key.name + l.text[strings.Index(l.text, "): INVALID_")+1:]
+		c = &condition{set: set, first: l.Place(), last: l.When, count: 1}
+		if c.first.Text = l.Text; key.kind == TopicMissing && strings.HasPrefix(l.Text, "CreateTopics") { // the error is at the end
+			c.first.Text = key.name + l.Text[strings.Index(l.Text, "): INVALID_")+1:]
 		}
-		if c.first.text = shorten(c.first.text); key.kind == created {
-			c.first.text = ""
+		if c.first.Text = logline.Shorten(c.first.Text); key.kind == created {
+			c.first.Text = ""
 		}
 		t.conditions[key] = c
 	}
 }
 
 // conditionsAtEnd returns the conditions in a fixed order. It omits those that a restart of their broker has ended.
-func (t *builder) conditionsAtEnd() (all []Condition) {
+func (t *Builder) conditionsAtEnd() (all []Condition) {
 	for key, c := range t.conditions {
 		n := t.nodes[key.node]
 		ofProcess := key.kind == FailedDirectory || key.kind == FetchFails || key.kind == Disconnected || key.kind == SessionExpired || key.kind == Stray || key.kind == Unnamed || key.kind == Emptied
 		if key.kind >= created || ofProcess && n != nil && n.started > c.last {
 			continue
 		}
-		all = append(all, Condition{Kind: key.kind, Node: key.node, Name: key.name, Set: c.set, Evidence: c.first.evidence(c.first.text), Count: c.count, Last: moment(c.last)})
+		all = append(all, Condition{Kind: key.kind, Node: key.node, Name: key.name, Set: c.set, Evidence: evidenceOf(&c.first, c.first.Text), Count: c.count, Last: logline.Moment(c.last)})
 	}
 	slices.SortFunc(all, func(a, b Condition) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Node, b.Node), cmp.Compare(a.Name, b.Name))

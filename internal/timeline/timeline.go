@@ -1,4 +1,4 @@
-package kafkalog
+package timeline
 
 import (
 	"time"
@@ -52,16 +52,6 @@ type Timeline struct {
 
 // Finding is a cause with its evidence and the next step.
 type Finding = diagnosis.Finding
-
-// Account is the old name of Timeline.
-//
-// Deprecated: Use [Timeline].
-type Account = Timeline
-
-// Sign is the old name of Symptom.
-//
-// Deprecated: Use [Symptom].
-type Sign = Symptom
 
 // Empty reports whether the logs have no line about a quorum and no error.
 func (a *Timeline) Empty() bool { return len(a.Voters)+len(a.Elections)+len(a.Signs) == 0 && !a.roles }

@@ -1,4 +1,4 @@
-package kafkalog
+package timeline
 
 import (
 	"cmp"
@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/diagnosis"
+	"github.com/quorate/quorate/internal/logline"
 )
 
 const (
@@ -24,7 +25,7 @@ const (
 )
 
 // markOngoing decides which facts still hold at the end of the logs. Facts must be in order.
-func (t *builder) markOngoing() {
+func (t *Builder) markOngoing() {
 	exit := map[string]*fact{} // the next fatal fault of each file
 	for _, f := range slices.Backward(t.facts) {
 		if f.fatal {
@@ -39,14 +40,14 @@ func (t *builder) markOngoing() {
 }
 
 // restarted reports whether a node began starting after the given time, and then ran.
-func (t *builder) restarted(node int32, after int64) bool {
+func (t *Builder) restarted(node int32, after int64) bool {
 	n := t.nodes[node]
 	return n != nil && n.started > after && (n.ready >= n.started || n.end-n.started > int64(time.Minute) && !n.failed)
 }
 
 // holds reports whether a symptom still holds at the end of the logs. exited is set if the process failed after the
 // symptom.
-func (t *builder) holds(f *fact, exited bool) bool {
+func (t *Builder) holds(f *fact, exited bool) bool {
 	n, peer := t.nodes[f.node], t.nodes[f.peer]
 	if n == nil {
 		n = &nodeLog{end: t.to}
@@ -85,7 +86,7 @@ func (t *builder) holds(f *fact, exited bool) bool {
 }
 
 // gone returns the nodes that are unreachable at the end of the logs, with the time of each node's last line.
-func (t *builder) gone() map[int32]int64 {
+func (t *Builder) gone() map[int32]int64 {
 	gone := map[int32]int64{}
 	for _, f := range t.facts {
 		if n := t.nodes[f.peer]; f.kind == Unreachable && f.ongoing && t.to > 0 && (n == nil || n.end < f.when+int64(2*time.Second)) {
@@ -114,14 +115,14 @@ var inlineFrames = regexp.MustCompile(`\s+at [\w$./]+\.[\w$<>]+\(\w+\.(?:java|sc
 
 // Stated returns the most specific message of the symptom: the innermost exception that has one, or else its text.
 func (s *Symptom) Stated() string {
-	outer, root, _ := strings.Cut(s.Exception, causedBy)
+	outer, root, _ := strings.Cut(s.Exception, logline.CausedBy)
 	if _, message, _ := strings.Cut(outer, ": "); diagnosis.IsOpaque(root) && !diagnosis.IsConsequence(message) || diagnosis.IsConsequence(root) && diagnosis.StatesCause(message) {
 		root = ""
 	}
 	for _, thrown := range []string{root, outer} {
 		thrown = inlineFrames.ReplaceAllString(thrown, "")
 		if class, message, found := strings.Cut(thrown, ": "); found && message != "null" {
-			if inner := exceptionIn(message); inner == message { // a wrapper repeats its cause
+			if inner := logline.ExceptionIn(message); inner == message { // a wrapper repeats its cause
 				class, message, found = strings.Cut(inner, ": ")
 			}
 			if found {
@@ -138,15 +139,15 @@ func (s *Symptom) Stated() string {
 
 // diagnoser derives findings from a timeline.
 type diagnoser struct {
-	*builder
+	*Builder
 	a     *Timeline
 	all   []Finding
 	first map[diagnosis.Cause]*Symptom
 }
 
 // diagnose sets a.Findings and a.First.
-func (t *builder) diagnose(a *Timeline) {
-	d := &diagnoser{builder: t, a: a, first: map[diagnosis.Cause]*Symptom{}}
+func (t *Builder) diagnose(a *Timeline) {
+	d := &diagnoser{Builder: t, a: a, first: map[diagnosis.Cause]*Symptom{}}
 	d.namedCauses()
 	d.voterBugs()
 	d.differingVoters()
@@ -334,7 +335,7 @@ func (d *diagnoser) differingVoters() {
 // votersOf returns the line with a node's voter set as a symptom.
 func (d *diagnoser) votersOf(id int32) *Symptom {
 	n := d.nodes[id]
-	return &Symptom{At: moment(n.votersLine.when), Node: id, Kind: Reported, Peer: -1, Count: 1, File: n.votersLine.file, Line: n.votersLine.at,
+	return &Symptom{At: logline.Moment(n.votersLine.When), Node: id, Kind: Reported, Peer: -1, Count: 1, File: n.votersLine.File, Line: n.votersLine.Line,
 		Text: "the voters are " + diagnosis.Nodes(n.voters...)}
 }
 

@@ -1,4 +1,4 @@
-package kafkalog
+package timeline
 
 import (
 	"cmp"
@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/diagnosis"
+	"github.com/quorate/quorate/internal/logline"
 )
 
 // fact is the information about the quorum in one log line, or in several lines that repeat the same message.
@@ -53,8 +54,8 @@ const (
 	rejects Kind = "rejects" // a vote or pre-vote for peer, while the node is not in its own voter set
 )
 
-// builder collects facts while logs are read.
-type builder struct {
+// Builder collects facts while logs are read.
+type Builder struct {
 	facts    []*fact
 	nodes    map[int32]*nodeLog
 	voters   []int32
@@ -86,8 +87,8 @@ const MaxFacts = 100_000
 
 // nodeLog is the state of a node according to the lines read so far.
 type nodeLog struct {
-	last line  // the latest entry that names the node
-	end  int64 // the latest time of any entry
+	last logline.Entry // the latest entry that names the node
+	end  int64         // the latest time of any entry
 	// These flags record that a process began, that its replica ran, that it was stopped, and that it had a fatal
 	// fault.
 	began, ran, stopped, failed bool
@@ -108,7 +109,7 @@ type nodeLog struct {
 	listening int64
 	// voters is the node's latest voter set, and votersLine is the line that logged it.
 	voters     []int32
-	votersLine line
+	votersLine logline.Entry
 	// votersOffset is the offset of the record that holds voters, or 0 if it is unknown.
 	votersOffset int64
 	addresses    map[int32]string
@@ -125,56 +126,56 @@ type nodeLog struct {
 // repeatGap is the longest pause between lines that count as one symptom.
 const repeatGap = 10 * time.Second
 
-func newBuilder() *builder {
-	return &builder{nodes: map[int32]*nodeLog{}, seen: map[uint64]string{}, repeated: map[uint64][]*fact{}, seed: maphash.MakeSeed(), node: -1,
+func NewBuilder() *Builder {
+	return &Builder{nodes: map[int32]*nodeLog{}, seen: map[uint64]string{}, repeated: map[uint64][]*fact{}, seed: maphash.MakeSeed(), node: -1,
 		conditions: map[conditionKey]*condition{}}
 }
 
-// line processes an entry. An entry without a node id is attributed to the node of the surrounding entries.
-func (t *builder) line(l *line) {
-	if l.file != t.file {
-		t.file, t.node, t.unowned = l.file, -1, len(t.facts)
+// Take processes an entry. An entry without a node id is attributed to the node of the surrounding entries.
+func (t *Builder) Take(l *logline.Entry) {
+	if l.File != t.file {
+		t.file, t.node, t.unowned = l.File, -1, len(t.facts)
 	}
-	if hasDate(t.to) && l.when != 0 && !hasDate(l.when) {
-		l.when, l.undated = t.to, true
+	if hasDate(t.to) && l.When != 0 && !hasDate(l.When) {
+		l.When, l.Undated = t.to, true
 	}
-	if hasDate(l.when) && !hasDate(t.from) {
-		t.from = l.when
+	if hasDate(l.When) && !hasDate(t.from) {
+		t.from = l.When
 	}
-	if l.when != 0 && (t.from == 0 || l.when < t.from) {
-		t.from = l.when
+	if l.When != 0 && (t.from == 0 || l.When < t.from) {
+		t.from = l.When
 	}
-	t.to = max(t.to, l.when)
-	if l.node >= 0 && t.node < 0 {
+	t.to = max(t.to, l.When)
+	if l.Node >= 0 && t.node < 0 {
 		for _, f := range t.facts[t.unowned:] {
-			f.node = l.node
+			f.node = l.Node
 		}
 	}
-	marked := l.node >= 0
+	marked := l.Node >= 0
 	if !marked {
-		l.node = t.node
+		l.Node = t.node
 	}
 	t.entries++
 	t.recurring.add(l)
-	if t.node = l.node; l.node < 0 {
+	if t.node = l.Node; l.Node < 0 {
 		t.condition(l)
 		t.problem(l, &fact{node: -1, peer: -1})
 		return
 	}
-	n := t.nodes[l.node]
+	n := t.nodes[l.Node]
 	if n == nil {
 		n = &nodeLog{connected: map[int32]int64{}, refused: map[int32]int64{}, served: map[int32]int64{}}
-		t.nodes[l.node] = n
+		t.nodes[l.Node] = n
 	}
-	if l.context == kraftd {
+	if l.Context == logline.Kraftd {
 		t.kraftdLine(n, l)
 	} else {
 		t.kafkaLine(n, l)
 	}
 	t.condition(l)
 	n.observe(l)
-	if n.end = max(n.end, l.when); marked { // unmarked entries may come from the next process, before it logs its start
-		n.last = l.place()
+	if n.end = max(n.end, l.When); marked { // unmarked entries may come from the next process, before it logs its start
+		n.last = l.Place()
 	}
 }
 
@@ -182,39 +183,39 @@ func (t *builder) line(l *line) {
 func hasDate(when int64) bool { return when > int64(365*24*time.Hour) }
 
 // kafkaLine processes an entry logged by Kafka.
-func (t *builder) kafkaLine(n *nodeLog, l *line) {
-	f := fact{node: l.node, peer: -1}
-	says := func(start string) bool { return strings.HasPrefix(l.text, start) }
+func (t *Builder) kafkaLine(n *nodeLog, l *logline.Entry) {
+	f := fact{node: l.Node, peer: -1}
+	says := func(start string) bool { return strings.HasPrefix(l.Text, start) }
 	switch {
 	case says("Starting SharedServer"), says("Starting controller"), says("Starting request manager"), says("Reading KRaft snapshot and log"):
 		t.begin(n, l)
-	case says(completed):
-		to, from, _ := strings.Cut(l.text[len(completed):], " from ")
-		if f.now = viewOf(to, l.node); f.now.role == "" {
+	case says(logline.Completed):
+		to, from, _ := strings.Cut(l.Text[len(logline.Completed):], " from ")
+		if f.now = viewOf(to, l.Node); f.now.role == "" {
 			return
 		}
-		if f.before, f.stored = viewOf(from, l.node), strings.HasPrefix(from, "null"); f.stored {
+		if f.before, f.stored = viewOf(from, l.Node), strings.HasPrefix(from, "null"); f.stored {
 			t.begin(n, l)
 		}
 		if _, list, found := strings.Cut(to, "voters=["); found {
-			t.setVoters(n, l, ids(list))
+			t.setVoters(n, l, logline.IDs(list))
 		}
 		f.kind, f.log = becomes, logOfTransition(to, from)
 		t.transition(n, l, &f)
-	case says("Truncated to offset ") && l.context == "RaftManager":
-		t.addLog(l, logFact{kind: truncation, offset: numberAfter(l.text, "offset ")})
+	case says("Truncated to offset ") && l.Context == "RaftManager":
+		t.addLog(l, logFact{kind: truncation, offset: logline.NumberAfter(l.Text, "offset ")})
 	case says("Fully truncated the log at "):
-		t.addLog(l, logFact{kind: snapshotInstalled, offset: numberAfter(l.text, "offset=")})
+		t.addLog(l, logFact{kind: snapshotInstalled, offset: logline.NumberAfter(l.Text, "offset=")})
 	case says("Successfully wrote snapshot "):
-		t.addLog(l, logFact{kind: snapshotWritten, offset: numberAfter(l.text, "snapshot ")})
+		t.addLog(l, logFact{kind: snapshotWritten, offset: logline.NumberAfter(l.Text, "snapshot ")})
 	case says("High watermark set to LogOffsetMetadata"):
-		t.addLog(l, logFact{highWatermark: numberAfter(l.text, "offset=")})
+		t.addLog(l, logFact{highWatermark: logline.NumberAfter(l.Text, "offset=")})
 	case says("Loading snapshot ("):
-		t.addLog(l, logFact{kind: snapshotLoaded, offset: numberAfter(l.text, "offset=")})
-		n.loading = !strings.Contains(l.text, "offset=0,")
+		t.addLog(l, logFact{kind: snapshotLoaded, offset: logline.NumberAfter(l.Text, "offset=")})
+		n.loading = !strings.Contains(l.Text, "offset=0,")
 	case says("Starting voters are "), says("Latest set of voters is "):
 		n.loading = false
-		list, addresses, _ := votersIn(l.text)
+		list, addresses, _ := logline.VotersIn(l.Text)
 		n.dynamic = n.dynamic || says("Latest") || len(list) == 0
 		n.addresses = map[int32]string{}
 		for _, address := range slices.Sorted(maps.Keys(addresses)) {
@@ -222,90 +223,90 @@ func (t *builder) kafkaLine(n *nodeLog, l *line) {
 		}
 		slices.Sort(list)
 		if t.setVoters(n, l, list); says("Latest") {
-			n.votersOffset = numberAfter(l.text, " at offset ")
-			t.addLog(l, logFact{kind: voterSet, offset: numberAfter(l.text, " at offset "), voters: list, directories: directoriesIn(l.text)})
+			n.votersOffset = logline.NumberAfter(l.Text, " at offset ")
+			t.addLog(l, logFact{kind: voterSet, offset: logline.NumberAfter(l.Text, " at offset "), voters: list, directories: directoriesIn(l.Text)})
 		}
 	case says("High watermark set to Optional["):
-		n.served[n.leader] = max(n.served[n.leader], l.when)
+		n.served[n.leader] = max(n.served[n.leader], l.When)
 		if f.kind = fetches; !n.fetched {
-			n.state.adrift = line{}
-			n.fetched, f.log = true, &logFact{highWatermark: numberAfter(l.text, "offset=")}
+			n.state.adrift = logline.Entry{}
+			n.fetched, f.log = true, &logFact{highWatermark: logline.NumberAfter(l.Text, "offset=")}
 			t.add(l, &f)
 		}
 	case says("Vote request "):
-		s := fields{text: l.text}
+		s := logline.Fields{Text: l.Text}
 		for _, key := range []string{"candidateId=", "replicaId="} {
-			if s.has(key) {
-				f.peer = s.int32(key)
+			if s.Has(key) {
+				f.peer = s.Int32(key)
 			}
 		}
 		for _, key := range []string{"candidateEpoch=", "replicaEpoch="} {
-			if s.has(key) {
-				f.epoch = s.int32(key)
+			if s.Has(key) {
+				f.epoch = s.Int32(key)
 			}
 		}
-		if f.kind, f.yes = votes, strings.Contains(l.text, " is granted"); s.err == nil && !s.has("preVote=true") {
+		if f.kind, f.yes = votes, strings.Contains(l.Text, " is granted"); s.Err == nil && !s.Has("preVote=true") {
 			t.add(l, &f)
 		}
-		if s.err == nil && !f.yes && n.dynamic && !slices.Contains(n.voters, l.node) {
-			t.add(l, &fact{node: l.node, peer: f.peer, epoch: f.epoch, kind: rejects, yes: s.has("preVote=true"), log: &logFact{offset: numberAfter(l.text, "lastOffset=")}})
+		if s.Err == nil && !f.yes && n.dynamic && !slices.Contains(n.voters, l.Node) {
+			t.add(l, &fact{node: l.Node, peer: f.peer, epoch: f.epoch, kind: rejects, yes: s.Has("preVote=true"), log: &logFact{offset: logline.NumberAfter(l.Text, "lastOffset=")}})
 		}
 	case says("Becoming the active controller at epoch "), says("In the new epoch "), says("Renouncing the leadership"):
 		t.controller(l, &f)
 	case says("Awaiting socket connections on "):
-		if address := strings.TrimSuffix(l.text[len("Awaiting socket connections on "):], "."); l.when >= n.started && len(n.listens) < 10 {
-			n.listens, n.listening = append(n.listens, shorten(address)), l.when
+		if address := strings.TrimSuffix(l.Text[len("Awaiting socket connections on "):], "."); l.When >= n.started && len(n.listens) < 10 {
+			n.listens, n.listening = append(n.listens, logline.Shorten(address)), l.When
 		}
 	case says("Kafka Server started"), says("Transition from STARTING to STARTED"):
-		if n.ready = max(n.ready, l.when); l.when >= n.started && says("Kafka Server") { // a failed start logs the transition too
-			n.state.ready = l.at
+		if n.ready = max(n.ready, l.When); l.When >= n.started && says("Kafka Server") { // a failed start logs the transition too
+			n.state.ready = l.Line
 		}
 	case says("Successfully registered broker"):
-		n.registered = max(n.registered, l.when)
-	case l.context == "QuorumController" && says("Replayed ") && strings.Contains(l.text, "RegisterBrokerRecord"), says("Registered new broker"):
-		t.registered = max(t.registered, l.when)
-	case l.context == "MetadataLoader" && strings.Contains(l.text, "finished catching up"):
-		n.caughtUp = max(n.caughtUp, l.when)
+		n.registered = max(n.registered, l.When)
+	case l.Context == "QuorumController" && says("Replayed ") && strings.Contains(l.Text, "RegisterBrokerRecord"), says("Registered new broker"):
+		t.registered = max(t.registered, l.When)
+	case l.Context == "MetadataLoader" && strings.Contains(l.Text, "finished catching up"):
+		n.caughtUp = max(n.caughtUp, l.When)
 	default:
 		t.symptom(n, l, &f)
 	}
 }
 
 // transition processes a change of a node's role.
-func (t *builder) transition(n *nodeLog, l *line, f *fact) {
+func (t *Builder) transition(n *nodeLog, l *logline.Entry, f *fact) {
 	again := f.stored || n.role == "Prospective" && n.epoch == f.now.epoch // see sweep.take
 	n.ran, n.fetched, n.role, n.epoch, n.leader, n.restored = true, false, f.now.role, f.now.epoch, f.now.leader, f.stored
-	if n.state.role = l.place(); f.stored && f.now.epoch == 0 && n.led > 0 && n.led < l.when {
-		n.state.emptied = l.place()
+	if n.state.role = l.Place(); f.stored && f.now.epoch == 0 && n.led > 0 && n.led < l.When {
+		n.state.emptied = l.Place()
 	}
 	if f.now.role == "Leader" || f.now.role == "Resigned" {
 		n.headed = f.now.epoch
 	}
 	if f.now.role == "Leader" || f.now.role == "Follower" && !again {
-		n.led, n.connected[f.now.leader] = max(n.led, l.when), max(n.connected[f.now.leader], l.when)
-		n.state.adrift, n.state.emptied = line{}, line{}
-	} else if n.state.adrift.file == "" {
-		n.state.adrift = l.place()
+		n.led, n.connected[f.now.leader] = max(n.led, l.When), max(n.connected[f.now.leader], l.When)
+		n.state.adrift, n.state.emptied = logline.Entry{}, logline.Entry{}
+	} else if n.state.adrift.File == "" {
+		n.state.adrift = l.Place()
 	}
 	t.add(l, f)
 }
 
-func (t *builder) setVoters(n *nodeLog, l *line, voters []int32) {
-	if len(voters) == 0 || l.when < n.votersLine.when {
+func (t *Builder) setVoters(n *nodeLog, l *logline.Entry, voters []int32) {
+	if len(voters) == 0 || l.When < n.votersLine.When {
 		return
 	}
 	if !slices.Equal(n.voters, voters) {
 		n.votersOffset = 0
 	}
-	n.voters, n.votersLine = voters, l.place()
-	if l.when >= t.votersAt {
-		t.voters, t.votersAt = voters, l.when
+	n.voters, n.votersLine = voters, l.Place()
+	if l.When >= t.votersAt {
+		t.voters, t.votersAt = voters, l.When
 	}
 }
 
 // latestVoters returns the voter set with the highest offset among those of the nodes that still log. A node that has
 // missed a voter change may be the last to log a set.
-func (t *builder) latestVoters() []int32 {
+func (t *Builder) latestVoters() []int32 {
 	voters, offset := t.voters, int64(0)
 	for _, id := range slices.Sorted(maps.Keys(t.nodes)) {
 		if n := t.nodes[id]; n.votersOffset > offset && t.to-n.end < recent {
@@ -316,36 +317,36 @@ func (t *builder) latestVoters() []int32 {
 }
 
 // controller processes a leader change logged by the controller layer.
-func (t *builder) controller(l *line, f *fact) {
-	s := fields{text: l.text}
+func (t *Builder) controller(l *logline.Entry, f *fact) {
+	s := logline.Fields{Text: l.Text}
 	f.kind, f.second, f.now = becomes, true, view{role: "Unattached", leader: -1, voted: -1}
-	if strings.HasPrefix(l.text, "Becoming") {
-		f.now.role, f.now.leader, f.now.epoch = "Leader", l.node, s.int32("at epoch ")
-	} else if f.now.epoch = s.int32("new epoch "); s.has("the leader is ") && !s.has("the leader is (none)") {
-		f.now.role, f.now.leader = "Follower", s.int32("the leader is ")
+	if strings.HasPrefix(l.Text, "Becoming") {
+		f.now.role, f.now.leader, f.now.epoch = "Leader", l.Node, s.Int32("at epoch ")
+	} else if f.now.epoch = s.Int32("new epoch "); s.Has("the leader is ") && !s.Has("the leader is (none)") {
+		f.now.role, f.now.leader = "Follower", s.Int32("the leader is ")
 	}
-	if s.err == nil {
+	if s.Err == nil {
 		t.add(l, f)
 	}
 }
 
 // begin records the start of a process, which several lines show.
-func (t *builder) begin(n *nodeLog, l *line) {
-	if starting := n.began && !n.ran && !n.stopped && !n.failed; !t.copied(l, l.node, Started) && !starting {
-		if n.ran && !n.stopped && !n.failed && n.last.when <= l.when {
-			t.add(&n.last, &fact{node: l.node, peer: -1, kind: Killed})
+func (t *Builder) begin(n *nodeLog, l *logline.Entry) {
+	if starting := n.began && !n.ran && !n.stopped && !n.failed; !t.copied(l, l.Node, Started) && !starting {
+		if n.ran && !n.stopped && !n.failed && n.last.When <= l.When {
+			t.add(&n.last, &fact{node: l.Node, peer: -1, kind: Killed})
 		}
-		t.add(l, &fact{node: l.node, peer: -1, kind: Started})
-		if l.when >= n.started {
+		t.add(l, &fact{node: l.Node, peer: -1, kind: Started})
+		if l.When >= n.started {
 			n.restart(l)
-			n.started, n.listens = l.when, nil
+			n.started, n.listens = l.When, nil
 		}
 	}
 	n.began, n.ran, n.stopped, n.failed, n.role, n.headed = true, false, false, false, "", 0
 }
 
 // hash returns a digest of a message.
-func (t *builder) hash(when int64, node, peer int32, kind Kind, text string) uint64 {
+func (t *Builder) hash(when int64, node, peer int32, kind Kind, text string) uint64 {
 	type message struct {
 		when       int64
 		node, peer int32
@@ -356,25 +357,25 @@ func (t *builder) hash(when int64, node, peer int32, kind Kind, text string) uin
 }
 
 // copied reports whether another file had the same line. If not, it records the line for the current file.
-func (t *builder) copied(l *line, node int32, kind Kind) bool {
-	if l.when == 0 {
+func (t *Builder) copied(l *logline.Entry, node int32, kind Kind) bool {
+	if l.When == 0 {
 		return false
 	}
-	key := t.hash(l.when, node, -1, kind, l.text)
+	key := t.hash(l.When, node, -1, kind, l.Text)
 	first, seen := t.seen[key]
 	if !seen {
-		t.seen[key] = l.file
+		t.seen[key] = l.File
 	}
-	return seen && first != l.file
+	return seen && first != l.File
 }
 
 // add keeps a fact, unless another file had the same line or the fact repeats an earlier one.
-func (t *builder) add(l *line, f *fact) {
-	if l.when != 0 && l.when < t.cutoff {
+func (t *Builder) add(l *logline.Entry, f *fact) {
+	if l.When != 0 && l.When < t.cutoff {
 		return
 	}
-	f.when, f.last, f.count, f.file, f.line, f.undated = l.when, l.when, 1, l.file, l.at, l.undated
-	f.text, f.address = shorten(f.text), shorten(f.address)
+	f.when, f.last, f.count, f.file, f.line, f.undated = l.When, l.When, 1, l.File, l.Line, l.Undated
+	f.text, f.address = logline.Shorten(f.text), logline.Shorten(f.address)
 	if n := t.nodes[f.node]; n != nil && f.kind == Refused {
 		n.refused[f.peer] = max(n.refused[f.peer], f.when)
 	}
@@ -398,7 +399,7 @@ func (t *builder) add(l *line, f *fact) {
 }
 
 // key identifies the message of a fact, apart from numbers such as correlation ids.
-func (t *builder) key(f *fact) uint64 {
+func (t *Builder) key(f *fact) uint64 {
 	text := f.text
 	if f.kind == Fault {
 		class, _, _ := strings.Cut(f.exception, ":")
@@ -414,7 +415,7 @@ func (t *builder) key(f *fact) uint64 {
 
 func byTime(f *fact, when int64) int { return cmp.Compare(f.when, when) }
 
-func (t *builder) index(f *fact) {
+func (t *Builder) index(f *fact) {
 	key := t.key(f)
 	at, _ := slices.BinarySearchFunc(t.repeated[key], f.when+1, byTime)
 	t.repeated[key] = slices.Insert(t.repeated[key], at, f)
@@ -422,7 +423,7 @@ func (t *builder) index(f *fact) {
 
 // repeats reports whether f repeats an earlier fact. If so, it increments the earlier fact's count, unless f is a
 // copy from another file.
-func (t *builder) repeats(f *fact) bool {
+func (t *Builder) repeats(f *fact) bool {
 	all := t.repeated[t.key(f)]
 	at, _ := slices.BinarySearchFunc(all, f.when+1, byTime)
 	if at == 0 {
@@ -441,7 +442,7 @@ func (t *builder) repeats(f *fact) bool {
 }
 
 // truncate drops the older half of the facts.
-func (t *builder) truncate() {
+func (t *Builder) truncate() {
 	slices.SortStableFunc(t.facts, func(a, b *fact) int { return cmp.Compare(a.last, b.last) })
 	t.facts = slices.Delete(t.facts, 0, len(t.facts)/2)
 	t.cutoff, t.truncated, t.unowned = t.facts[0].last, true, len(t.facts)
@@ -456,27 +457,14 @@ func (t *builder) truncate() {
 
 // viewOf parses a state as QuorumState prints it. The role is empty if text is not a state.
 func viewOf(text string, node int32) view {
-	s, err := stateOf(text, node)
+	s, err := logline.StateOf(text, node)
 	if err != nil {
 		return view{}
 	}
 	v := view{role: s.Role, epoch: s.Epoch, leader: s.Leader, voted: s.Voted}
 	if _, ms, found := strings.Cut(text, "fetchTimeoutMs="); found {
-		n, _ := strconv.ParseInt(digits(ms), 10, 32)
+		n, _ := strconv.ParseInt(logline.Digits(ms), 10, 32)
 		v.patience = n * int64(time.Millisecond)
 	}
 	return v
-}
-
-// ids parses a list of numbers up to its closing bracket.
-func ids(list string) []int32 {
-	list, _, _ = strings.Cut(list, "]")
-	var all []int32
-	for word := range strings.SplitSeq(list, ",") {
-		if id, err := strconv.ParseInt(strings.TrimSpace(word), 10, 32); err == nil {
-			all = append(all, int32(id))
-		}
-	}
-	slices.Sort(all)
-	return all
 }
