@@ -54,6 +54,8 @@ const (
 	InternalTopic   Cause = "internal-topic"
 	Migration       Cause = "migration"
 	MinISR          Cause = "min-isr"
+	StatesDiffer    Cause = "metadata-differs"
+	Unregistered    Cause = "broker-unregistered"
 	// StatedError is an error that no rule knows. The finding quotes it.
 	StatedError Cause = "stated-error"
 	// Transient marks errors that healthy nodes log during elections and restarts. It is never the cause of a
@@ -79,7 +81,7 @@ type entry struct {
 }
 
 // table lists the causes in order: each cause comes before the causes that it can lead to.
-var table = slices.Concat(localCauses, kafkaBugs, clusterCauses)
+var table = slices.Concat(localCauses, bugEntries(false), clusterCauses, bugEntries(true), lastCauses)
 
 // localCauses lie in one node's machine, files or configuration.
 var localCauses = []entry{
@@ -130,6 +132,9 @@ var clusterCauses = []entry{
 		"grep controller.quorum CONFIG", []string{"INCONSISTENT_VOTER_SET", "Configured voter set: "}},
 	{LostRecords, "has records that the other voters have lost", "Stop the controllers and keep every copy. `kraftd recover` prints a plan and the data that each choice loses.",
 		compare, []string{"most voters have lost their disks", "which is inconsistent with current leader", "below the current high watermark", "below the high watermark"}},
+	{StatesDiffer, "has other metadata than its peers at the same offset", "Copy the metadata directories of all nodes, and keep that node from leading. " +
+		"If most voters agree, stop it and replace its metadata log with a copy of the leader's (docs/recovery.md). Kafka's bug misjudged-fetch can cause this (docs/findings.md).",
+		compare, nil},
 	{NoVoters, "knows no voters", "If the cluster is new, format one controller with --standalone and add the others to it, or format all with the same --initial-controllers. " +
 		"If it has ever held data, format nothing: check the volumes, or let `kraftd recover` print a plan from the brokers' copies.",
 		"kafka-storage.sh info -c CONFIG", nil},
@@ -145,6 +150,9 @@ var clusterCauses = []entry{
 	{LostMajority, "cannot reach a majority of the voters",
 		"Start the missing voters. If they are running, check their addresses and the firewall. If their disks are lost, format nothing: `kraftd recover` prints a plan.",
 		describe, []string{"must take part in an election"}},
+	{Unregistered, "was unregistered while the cluster needs it", "Restart the broker with its data, so that it registers again. " +
+		"To remove a broker, first reassign its partitions, then stop it, and then unregister it.",
+		"kafka-topics.sh --bootstrap-server HOST:PORT --describe --under-replicated-partitions", nil},
 	{NodeDown, "is not running", "Start the node, but not on an empty disk (docs/recovery.md). " +
 		"If its process exists, it is frozen: look for long garbage collections, swapping or a stopped container. " +
 		"If it was killed, the system journal or the pod's last state shows why.", "ss -ltnp", nil},
@@ -167,6 +175,10 @@ var clusterCauses = []entry{
 	{StatedError, "reports an error", "No rule knows this error: act on the quoted message. The complete logs of all nodes would show whether it is the root cause.", timeline, nil},
 	{BrokerFenced, "is fenced", "Check that the broker runs and reaches the active controller, and that broker.heartbeat.interval.ms is well below the controllers' broker.session.timeout.ms.",
 		"grep -E 'broker.heartbeat|broker.session|controller.quorum' CONFIG", nil},
+}
+
+// lastCauses describe a state that most other causes can lead to.
+var lastCauses = []entry{
 	{BrokenRule, "wrote a record that breaks a rule", "Upgrade Kafka if a known bug is named, or report it with that part of the log (docs/doctor.md).", compare, nil},
 	{Offline, "has partitions without a leader", "Start the brokers that the partitions are waiting for, " +
 		"but only with their data: an empty one may be elected, and the other replicas then erase their messages. " +

@@ -7,8 +7,9 @@ import (
 // assembler turns lines into entries. An entry may span lines: a stack trace follows its message,
 // and a JSON object may be indented.
 type assembler struct {
-	file *File
-	see  func(l *Entry)
+	file   *File
+	see    func(l *Entry)
+	source string
 	// pending is the last entry, which a stack trace may still follow.
 	pending    Entry
 	hasPending bool
@@ -111,7 +112,7 @@ const maxMessageLines = 20
 
 func (a *assembler) begin(l *Entry, at int64) {
 	a.flush()
-	l.File, l.Line = a.file.Name, at
+	l.File, l.Source, l.Line = a.file.Name, a.source, at
 	switch {
 	case l.When == 0:
 		l.When, l.Undated = a.last, true

@@ -10,9 +10,11 @@ import (
 // Entry is one entry of a log.
 type Entry struct {
 	File string
-	Line int64 // from 1
-	Row  int64 // the line number, counted across the node's files
-	Node int32 // the node that wrote the entry, or -1
+	// Source is the container, pod or service that wrote the entry, if the file names one.
+	Source string
+	Line   int64 // from 1
+	Row    int64 // the line number, counted across the node's files
+	Node   int32 // the node that wrote the entry, or -1
 	// Context is the word before the node's id, such as RaftManager.
 	Context string
 	// Level is TRACE, DEBUG, INFO, WARN, ERROR or FATAL, and Logger the name of the class. They are empty if the

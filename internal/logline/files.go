@@ -80,7 +80,8 @@ func (f *File) open() (openLog, error) {
 
 // read calls see for each entry, including those before an error.
 func (f *File) read(lines openLog, see func(l *Entry), done func(f *File, lines int64)) error {
-	a := assembler{file: f, see: see, last: f.when}
+	all := &streams{file: f, see: see, bySource: map[string]*assembler{}}
+	var export *table
 	begun := pieces{}
 	for reported := int64(0); ; {
 		piece, err := lines.Next()
@@ -89,7 +90,10 @@ func (f *File) read(lines openLog, see func(l *Entry), done func(f *File, lines 
 			reported += n
 		}
 		if err != nil {
-			a.end()
+			if export != nil {
+				export.flush(all)
+			}
+			f.Backward = all.end()
 			if err != io.EOF {
 				return err
 			}
@@ -100,12 +104,21 @@ func (f *File) read(lines openLog, see func(l *Entry), done func(f *File, lines 
 			continue
 		}
 		if several(text) {
-			a.end()
+			all.end()
 			return &Error{f.Name, lines.Line(), errors.New("this line of JSON has several entries: split them with `jq .`")}
 		}
-		a.add(numbered{text, lines.Line()})
+		if export != nil {
+			export.add(numbered{text, lines.Line()}, all)
+			continue
+		}
+		if lines.Line() <= maxHeaderLine {
+			if export = newTable(text); export != nil {
+				continue
+			}
+		}
+		source, text := cutSource(text)
+		all.add(source, numbered{text, lines.Line()})
 	}
-	f.Backward = a.turns > 0
 	done(f, lines.Line())
 	return nil
 }

@@ -66,11 +66,9 @@ type Builder struct {
 	seen     map[uint64]string
 	repeated map[uint64][]*fact
 	seed     maphash.Seed
-	// file is the current file. node is the node id in the file's last entry that had one. The facts from index
-	// unowned on precede the first entry with a node id.
+	// file is the current file, and writers holds its processes by source.
 	file    string
-	node    int32
-	unowned int
+	writers map[string]*writer
 	// cutoff is the time before which facts were dropped, if truncated.
 	cutoff    int64
 	truncated bool
@@ -127,14 +125,15 @@ type nodeLog struct {
 const repeatGap = 10 * time.Second
 
 func NewBuilder() *Builder {
-	return &Builder{nodes: map[int32]*nodeLog{}, seen: map[uint64]string{}, repeated: map[uint64][]*fact{}, seed: maphash.MakeSeed(), node: -1,
+	return &Builder{nodes: map[int32]*nodeLog{}, seen: map[uint64]string{}, repeated: map[uint64][]*fact{}, seed: maphash.MakeSeed(), writers: map[string]*writer{},
 		conditions: map[conditionKey]*condition{}}
 }
 
 // Take processes an entry. An entry without a node id is attributed to the node of the surrounding entries.
 func (t *Builder) Take(l *logline.Entry) {
 	if l.File != t.file {
-		t.file, t.node, t.unowned = l.File, -1, len(t.facts)
+		t.file = l.File
+		clear(t.writers)
 	}
 	if hasDate(t.to) && l.When != 0 && !hasDate(l.When) {
 		l.When, l.Undated = t.to, true
@@ -146,20 +145,16 @@ func (t *Builder) Take(l *logline.Entry) {
 		t.from = l.When
 	}
 	t.to = max(t.to, l.When)
-	if l.Node >= 0 && t.node < 0 {
-		for _, f := range t.facts[t.unowned:] {
-			f.node = l.Node
-		}
-	}
 	marked := l.Node >= 0
-	if !marked {
-		l.Node = t.node
-	}
+	w := t.attribute(l)
 	t.entries++
 	t.recurring.add(l)
-	if t.node = l.Node; l.Node < 0 {
+	if l.Node < 0 {
+		known := len(t.facts)
 		t.condition(l)
-		t.problem(l, &fact{node: -1, peer: -1})
+		if t.problem(l, &fact{node: -1, peer: -1}); len(t.facts) > known && len(w.unowned) < MaxFacts {
+			w.unowned = append(w.unowned, t.facts[known])
+		}
 		return
 	}
 	n := t.nodes[l.Node]
@@ -177,6 +172,31 @@ func (t *Builder) Take(l *logline.Entry) {
 	if n.end = max(n.end, l.When); marked { // unmarked entries may come from the next process, before it logs its start
 		n.last = l.Place()
 	}
+}
+
+// writer is a process that wrote to the current file.
+type writer struct {
+	// node is the id in its last entry that had one, or -1. unowned are the facts before the first such entry.
+	node    int32
+	unowned []*fact
+}
+
+// attribute gives an entry without a node id the id of its writer, and returns that writer.
+func (t *Builder) attribute(l *logline.Entry) *writer {
+	w := t.writers[l.Source]
+	if w == nil {
+		w = &writer{node: -1}
+		t.writers[l.Source] = w
+	}
+	if l.Node < 0 {
+		l.Node = w.node
+		return w
+	}
+	for _, f := range w.unowned {
+		f.node = l.Node
+	}
+	w.node, w.unowned = l.Node, nil
+	return w
 }
 
 // hasDate reports whether a time has a date. A time of day alone, as in a container's start script, is in 1970.
@@ -333,7 +353,8 @@ func (t *Builder) controller(l *logline.Entry, f *fact) {
 // begin records the start of a process, which several lines show.
 func (t *Builder) begin(n *nodeLog, l *logline.Entry) {
 	if starting := n.began && !n.ran && !n.stopped && !n.failed; !t.copied(l, l.Node, Started) && !starting {
-		if n.ran && !n.stopped && !n.failed && n.last.When <= l.When {
+		// After SIGTERM, a broker may exit or be killed before its replica logs a shutdown.
+		if n.ran && !n.stopped && !n.failed && !n.state.signalled && n.last.When <= l.When {
 			t.add(&n.last, &fact{node: l.Node, peer: -1, kind: Killed})
 		}
 		t.add(l, &fact{node: l.Node, peer: -1, kind: Started})
@@ -445,7 +466,7 @@ func (t *Builder) repeats(f *fact) bool {
 func (t *Builder) truncate() {
 	slices.SortStableFunc(t.facts, func(a, b *fact) int { return cmp.Compare(a.last, b.last) })
 	t.facts = slices.Delete(t.facts, 0, len(t.facts)/2)
-	t.cutoff, t.truncated, t.unowned = t.facts[0].last, true, len(t.facts)
+	t.cutoff, t.truncated = t.facts[0].last, true
 	clear(t.seen)
 	clear(t.repeated)
 	for _, f := range t.facts {

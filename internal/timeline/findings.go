@@ -148,8 +148,10 @@ type diagnoser struct {
 // diagnose sets a.Findings and a.First.
 func (t *Builder) diagnose(a *Timeline) {
 	d := &diagnoser{Builder: t, a: a, first: map[diagnosis.Cause]*Symptom{}}
+	p := replayFacts(t.facts)
+	d.overlapExits(p)
 	d.namedCauses()
-	d.voterBugs()
+	d.voterBugs(p)
 	d.differingVoters()
 	d.connections()
 	d.storm()

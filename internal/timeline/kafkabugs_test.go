@@ -126,7 +126,7 @@ func TestKafkaExits(t *testing.T) {
 		{"fatal-fault", "", fmt.Sprintf(lastEpoch, 2), "FetchResponse"},
 		{"lost-candidate-restarts", candidate, "Received unexpected invalid request error", "VoteResponse"},
 		{"fatal-fault", "", "Received unexpected invalid request error", "VoteResponse"},
-		{"stale-voter-set", "", "Last voter set VoterSet(voters={}) doesn't have an overlapping majority with the new voter set VoterSet(voters={})", "FetchResponse"},
+		{"fatal-fault", "", "Last voter set VoterSet(voters={}) doesn't have an overlapping majority with the new voter set VoterSet(voters={})", "FetchResponse"},
 		{"KAFKA-18001", "", "Unexpected type for requestData: UpdateRaftVoterRequestData(clusterId='a')", ""},
 		{"KAFKA-18723", "", "Record is corrupt (stored crc = 1) in topic partition __cluster_metadata-0.", "FetchResponse"},
 	} {

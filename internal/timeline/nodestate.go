@@ -42,6 +42,11 @@ type NodeState struct {
 	// process that finished starting. Kafka hides the values of secrets.
 	Settings, Worked map[string]string
 	Listed           diagnosis.Evidence
+	// Release is the version of Kafka that the node logged last, or "". Dynamic is set if its log defines the voters.
+	Release string
+	Dynamic bool
+	// Replayed is the metadata that the node logged as a controller.
+	Replayed *Replayed
 }
 
 // nodeState holds the parts of a NodeState that no other code needs.
@@ -53,7 +58,9 @@ type nodeState struct {
 	first, launch    logline.Entry
 	settings, worked map[string]string
 	// early holds settings that were listed after a process ended, and so belong to the next one.
-	early map[string]string
+	early    map[string]string
+	release  string
+	replayed Replayed
 }
 
 // observe records what any entry shows about its node.
@@ -65,6 +72,13 @@ func (n *nodeLog) observe(l *logline.Entry) {
 	case "QuorumController", logline.Kraftd:
 		s.controller = true
 		s.kraftd = l.Context == logline.Kraftd
+	}
+	if release, found := strings.CutPrefix(l.Text, "Kafka version: "); found && l.When >= n.started {
+		s.release = logline.Shorten(release)
+	}
+	// Another file may hold older lines, or the same again.
+	if l.Context == "QuorumController" && strings.HasPrefix(l.Text, "Replayed ") && l.When >= s.replayed.when {
+		s.replayed.replay(l)
 	}
 	if strings.HasPrefix(l.Text, "Terminating process due to signal") && l.When >= n.started {
 		s.signalled = true // a broker's replica stops much later
@@ -119,6 +133,7 @@ func (t *Builder) states(views map[int32]view) map[int32]*NodeState {
 			Role: v.role, Epoch: v.epoch, Leader: v.leader, Transition: evidenceOf(&s.role, who+" becomes "+v.role+" in epoch "+strconv.Itoa(int(v.epoch))),
 			Adrift:  evidenceOf(&s.adrift, who+" has had no leader since this line"),
 			Emptied: evidenceOf(&s.emptied, who+" starts in epoch 0, although it has known a leader"),
+			Release: s.release, Dynamic: n.dynamic, Replayed: &s.replayed,
 			Listens: n.listens, Settings: s.settings, Worked: s.worked, Listed: evidenceOf(&s.listed, "the settings of "+who),
 		}
 		if state := all[id]; s.launch.File != "" {

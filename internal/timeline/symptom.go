@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strconv"
@@ -115,8 +116,8 @@ func (t *Builder) problem(l *logline.Entry, f *fact) {
 		f.kind, f.cause = Fault, classify(l)
 		f.fatal = l.Level == "FATAL" || has("Encountered fatal fault", "Exiting Kafka due to", "Fatal error during", "Shutdown broker because",
 			"Shutting down because", "Got exception while starting SharedServer")
-		if bug := bugOf(l, t.nodes[f.node], f.fatal); bug != "" {
-			f.cause = bug
+		if f.fatal {
+			f.cause = cmp.Or(bugOf(l, t.nodes[f.node]), f.cause)
 		}
 		if n := t.nodes[f.node]; n != nil && f.fatal {
 			if n.failed = true; n.loading && f.cause == diagnosis.DamagedFile && strings.Contains(l.Exception, "Record") {

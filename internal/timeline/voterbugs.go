@@ -11,8 +11,7 @@ import (
 )
 
 // voterBugs adds findings for Kafka's bugs around voter changes and snapshots that log no error.
-func (d *diagnoser) voterBugs() {
-	p := replayFacts(d.facts)
+func (d *diagnoser) voterBugs(p *replay) {
 	for _, g := range p.gaps {
 		d.electedWhileStale(p, g)
 	}
@@ -35,8 +34,9 @@ func (d *diagnoser) voterBugs() {
 		d.deadlock(id, r)
 		d.removedLeader(id, r)
 		d.observerAhead(p, id, r)
-		if len(p.gaps) == 0 && d.first[diagnosis.ChangesOverlap] == nil { // a leader with a stale set can write the same
-			d.changesOverlap(id, r)
+		if len(p.gaps) == 0 && d.first[diagnosis.ChangesOverlap] == nil && r.undoesChange() { // a leader with a stale set can write the same
+			sets := r.history[len(r.history)-2:]
+			d.reportBug(diagnosis.ChangesOverlap, id, "", sets[0].showsVoters(), sets[1].showsVoters())
 		}
 	}
 }
@@ -76,20 +76,6 @@ func (d *diagnoser) observerAhead(p *replay, id int32, r *replica) {
 			d.reportBug(diagnosis.ObserverAhead, id, "", r.state.shows("it has no leader in epoch %d", r.state.now.epoch), l.state.shows("it leads epoch %d", l.state.now.epoch))
 			return
 		}
-	}
-}
-
-// changesOverlap reports a node whose last two voter records are adjacent, and differ by more than one voter.
-func (d *diagnoser) changesOverlap(id int32, r *replica) {
-	if len(r.history) < 2 {
-		return
-	}
-	first, second := r.history[len(r.history)-2], r.history[len(r.history)-1]
-	missing := func(of, in *fact) int {
-		return len(slices.DeleteFunc(slices.Clone(of.log.voters), func(v int32) bool { return slices.Contains(in.log.voters, v) }))
-	}
-	if first.log.offset >= 0 && second.log.offset == first.log.offset+1 && missing(first, second)+missing(second, first) == 2 {
-		d.reportBug(diagnosis.ChangesOverlap, id, "", first.showsVoters(), second.showsVoters())
 	}
 }
 
@@ -236,4 +222,16 @@ func (d *diagnoser) deadlock(id int32, r *replica) {
 			return
 		}
 	}
+}
+
+// undoesChange reports whether a node's last two voter records are adjacent, and differ by two voters.
+func (r *replica) undoesChange() bool {
+	if len(r.history) < 2 {
+		return false
+	}
+	first, second := r.history[len(r.history)-2].log, r.history[len(r.history)-1].log
+	missing := func(of, in *logFact) int {
+		return len(slices.DeleteFunc(slices.Clone(of.voters), func(v int32) bool { return slices.Contains(in.voters, v) }))
+	}
+	return first.offset >= 0 && second.offset == first.offset+1 && missing(first, second)+missing(second, first) == 2
 }

@@ -44,6 +44,7 @@ func best(all []*replica, r *Report) *replica {
 
 // compare reports how each copy differs from ref.
 func (r *Report) compare(ref *replica, all []*replica) error {
+	var agreeing []*replica
 	for _, l := range all {
 		if l == ref {
 			continue
@@ -66,6 +67,9 @@ func (r *Report) compare(ref *replica, all []*replica) error {
 			r.diverges(l, ref, &mine, &theirs)
 			continue
 		}
+		if !l.Damaged && l.End > 0 {
+			agreeing = append(agreeing, l)
+		}
 		note := fmt.Sprintf("%s agrees with %s up to its end, offset %d", l.Name, ref.Name, l.End)
 		switch {
 		case l.End == 0:
@@ -82,6 +86,9 @@ func (r *Report) compare(ref *replica, all []*replica) error {
 			note += fmt.Sprintf("; keep it, since it also has offsets %d to %d%s", ref.End, l.End-1, with(l.contents.without(ref.contents)))
 		}
 		r.Notes = append(r.Notes, note)
+	}
+	if !ref.Damaged && len(ref.unread) == 0 {
+		r.compareStates(ref, agreeing)
 	}
 	if len(all) > 1 && len(r.Divergences)+len(r.Unread) == 0 && !slices.ContainsFunc(all, func(l *replica) bool { return l.End > ref.End }) {
 		r.Notes = append(r.Notes, fmt.Sprintf("no copy goes further than %s", ref.Name))

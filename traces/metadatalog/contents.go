@@ -10,7 +10,13 @@ import (
 )
 
 // contents are the objects that users created, as of the end of a copy.
-type contents map[object]item
+type contents struct {
+	items map[object]item
+	// topicKeys holds the names of all settings that a topic has had.
+	topicKeys map[string]bool
+}
+
+func newContents() *contents { return &contents{map[object]item{}, map[string]bool{}} }
 
 type object struct{ kind, id string }
 
@@ -21,18 +27,27 @@ type item struct {
 }
 
 // Kinds of objects, in the order of reports.
-var kinds = []string{"topic", "ACL", "setting", "credential", "quota"}
+var kinds = []string{"topic", "ACL", "setting", "credential", "quota", "partition", "broker", "feature"}
+
+// set stores an object, or removes it if value is nil.
+func (c *contents) set(kind, id, name string, value []byte) {
+	if value == nil {
+		delete(c.items, object{kind, id})
+	} else {
+		c.items[object{kind, id}] = item{name: name, digest: sha256.Sum256(value)}
+	}
+}
 
 // apply applies an encoded record.
-func (c contents) apply(value []byte) {
+func (c *contents) apply(value []byte) {
 	if len(value) < 2 || uint64(value[1]) == new(records.PartitionChangeRecord).Type() { // skip the most frequent record type
 		return
 	}
 	set := func(kind, id, name string, present bool) {
 		if present {
-			c[object{kind, id}] = item{name, sha256.Sum256(value)}
+			c.set(kind, id, name, value)
 		} else {
-			delete(c, object{kind, id})
+			c.set(kind, id, name, nil)
 		}
 	}
 	record, _, _ := records.Decode(value) // validation reports unknown records
@@ -40,35 +55,44 @@ func (c contents) apply(value []byte) {
 	case *records.TopicRecord:
 		set("topic", r.TopicID.String(), r.Name, true)
 	case *records.RemoveTopicRecord:
-		set("topic", r.TopicID.String(), "", false)
+		c.removeTopic(r.TopicID)
 	case *records.AccessControlEntryRecord:
 		set("ACL", r.ID.String(), r.Principal+" on "+r.ResourceName, true)
 	case *records.RemoveAccessControlEntryRecord:
 		set("ACL", r.ID.String(), "", false)
 	case *records.ConfigRecord:
-		set("setting", fmt.Sprint(r.ResourceType, r.ResourceName, "/", r.Name), strings.TrimSuffix(r.Name+" of "+r.ResourceName, " of "), r.Value != nil)
+		id := settingID(r.ResourceType, r.ResourceName, r.Name)
+		set("setting", id, strings.TrimSuffix(r.Name+" of "+r.ResourceName, " of "), r.Value != nil)
+		if r.ResourceType == topicResource {
+			c.topicKeys[r.Name] = true
+		}
 	case *records.UserScramCredentialRecord:
 		set("credential", fmt.Sprint(r.Mechanism, r.Name), r.Name, true)
 	case *records.RemoveUserScramCredentialRecord:
 		set("credential", fmt.Sprint(r.Mechanism, r.Name), "", false)
 	case *records.ClientQuotaRecord:
-		id := r.Key
+		// A snapshot may list the parts of an entity in another order.
+		slices.SortFunc(r.Entity, func(a, b records.EntityData) int { return strings.Compare(a.EntityType, b.EntityType) })
+		id, value := r.Key, fmt.Append(nil, r.Value)
 		for _, e := range r.Entity {
 			if id += " " + e.EntityType; e.EntityName != nil {
 				id += "=" + *e.EntityName
 			}
 		}
-		set("quota", id, id, !r.Remove)
+		if r.Remove {
+			value = nil
+		}
+		c.set("quota", id, id, value)
 	}
 }
 
 // without describes the objects that other lacks or has with another value, such as
 // "the topics a and b; 12 ACLs (…)". It returns "" if there are none.
-func (c contents) without(other contents) string {
+func (c *contents) without(other *contents) string {
 	const maxNames = 10
 	names := map[string][]string{}
-	for o, is := range c {
-		if other[o] != is {
+	for o, is := range c.items {
+		if other.items[o] != is {
 			names[o.kind] = append(names[o.kind], is.name)
 		}
 	}
@@ -86,4 +110,17 @@ func (c contents) without(other contents) string {
 		}
 	}
 	return strings.Join(parts, "; ")
+}
+
+const topicResource = 2
+
+func settingID(kind int8, resource, name string) string { return fmt.Sprint(kind, resource, "/", name) }
+
+// removeTopic removes a topic and its settings, for which Kafka writes no records.
+func (c *contents) removeTopic(id records.UUID) {
+	name := c.items[object{"topic", id.String()}].name
+	c.set("topic", id.String(), "", nil)
+	for key := range c.topicKeys {
+		c.set("setting", settingID(topicResource, name, key), "", nil)
+	}
 }

@@ -36,7 +36,7 @@ type replica struct {
 	unread []string
 
 	epochs   []epochStart
-	contents contents
+	contents *contents
 }
 
 const packed = `(\.zst|\.gz|\.bz2)?$`

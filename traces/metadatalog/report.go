@@ -20,6 +20,9 @@ type Report struct {
 	Checked     string       `json:"checked,omitempty"`
 	Damage      []Damage     `json:"damage,omitempty"`
 	Divergences []Divergence `json:"divergences,omitempty"`
+	// Compared counts the copies that were replayed to a common offset, and Differences describes their states.
+	Compared    int          `json:"compared,omitempty"`
+	Differences []Difference `json:"differences,omitempty"`
 	// Unread lists input that could not be read or compared, and Unchecked the parts of the log whose
 	// rules could not be checked.
 	Unread    []string `json:"unread,omitempty"`

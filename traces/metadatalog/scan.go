@@ -84,7 +84,7 @@ func (l *replica) scan(r *Report, withContents bool) {
 		return err != nil
 	})
 	if withContents {
-		l.contents = contents{}
+		l.contents = newContents()
 	}
 	var base int64 // end offset of the newest snapshot
 	if n := len(l.snapshots); n > 0 {

@@ -150,6 +150,9 @@ func (p *printer) files(r *Report) {
 	for _, d := range r.Divergences {
 		p.line("%s: %s", map[bool]string{true: "DATA LOSS", false: "WARNING"}[d.Lost], d.Text)
 	}
+	for _, d := range r.Differences {
+		p.line("DIFFERENT METADATA: at offset %d, %s. Keep every copy (docs/recovery.md)", d.Offset, d.Text)
+	}
 	for i, d := range r.Damage {
 		p.line("DAMAGED: %s: %s", d.File, d.Problem)
 		if i+1 == len(r.Damage) || r.Damage[i+1].Remedy != d.Remedy {
@@ -189,9 +192,9 @@ func (p *printer) warnings(r *Report) {
 // Accepted reports whether all input is intact, no rule is broken and no committed record is lost.
 func (r *Report) Accepted() bool { return r.Intact() && !r.Rejected() }
 
-// Rejected reports whether a rule is broken or the copies prove a loss of data.
+// Rejected reports whether a rule is broken, or the copies differ or prove a loss of data.
 func (r *Report) Rejected() bool {
-	return len(r.Violations) > 0 || slices.ContainsFunc(r.Divergences, func(d Divergence) bool { return d.Lost })
+	return len(r.Violations)+len(r.Differences) > 0 || slices.ContainsFunc(r.Divergences, func(d Divergence) bool { return d.Lost })
 }
 
 // Intact reports whether all input was read and no file is damaged.

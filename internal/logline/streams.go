@@ -1,0 +1,99 @@
+package logline
+
+import "strings"
+
+// streams separates the processes whose lines one file interleaves, as docker compose logs does. Each has its own
+// assembler, so that a stack trace stays with its message.
+type streams struct {
+	file     *File
+	see      func(*Entry)
+	bySource map[string]*assembler
+	all      []*assembler
+	// current took the previous line. It also takes a line that names no source.
+	current *assembler
+}
+
+// maxSources bounds the processes of a file. Later ones share a stream.
+const maxSources = 1000
+
+func (s *streams) add(source string, n numbered) {
+	if s.current == nil || source != "" && source != s.current.source {
+		s.current = s.stream(source)
+	}
+	s.current.add(n)
+}
+
+func (s *streams) stream(source string) *assembler {
+	if s.bySource[source] == nil && len(s.all) >= maxSources {
+		source = ""
+	}
+	if s.bySource[source] == nil {
+		a := &assembler{file: s.file, see: s.see, last: s.file.when, source: strings.Clone(source)}
+		s.bySource[a.source], s.all = a, append(s.all, a)
+	}
+	return s.bySource[source]
+}
+
+// end flushes all streams, and reports whether the newest entries came first.
+func (s *streams) end() (backward bool) {
+	turns := 0
+	for _, a := range s.all {
+		a.end()
+		turns += a.turns
+	}
+	return turns > 0
+}
+
+// sourceFields are the names under which collectors and exports give the origin of a line.
+var sourceFields = []string{"pod", "pod_name", "container", "container_name", "CONTAINER_NAME", "host", "hostname", "_HOSTNAME", "service"}
+
+// cutSource returns the container, pod or service that a collector has named in a line, or "". rest is the line without
+// that name, if it is a prefix.
+func cutSource(line string) (source, rest string) {
+	if strings.HasPrefix(line, "\x1b") {
+		line = plain(line)
+	}
+	head := line[:min(len(line), 2*longestMark)]
+	switch {
+	case strings.HasPrefix(line, "[pod/"): // kubectl logs --prefix
+		if source, rest, found := strings.Cut(line, "] "); found {
+			return source, rest
+		}
+	case strings.HasPrefix(line, `{"`):
+		for _, field := range sourceFields {
+			if _, value, found := strings.Cut(line, `"`+field+`":"`); found {
+				value, _, _ = strings.Cut(value, `"`)
+				source += value + "/"
+			}
+		}
+	case line == "", line[0] == '[', line[0] == '\t': // the usual lines of a plain log
+	default:
+		name, _, found := strings.Cut(head, "|")
+		if trimmed := strings.TrimRight(name, " "); found && trimmed != name && isContainerName(trimmed) {
+			return trimmed, strings.TrimPrefix(line[len(name)+1:], " ")
+		}
+		return journalSource(head), line
+	}
+	return source, line
+}
+
+func isContainerName(name string) bool {
+	other := func(r rune) bool {
+		return !strings.ContainsRune("abcdefghijklmnopqrstuvwxyz0123456789_.-@", r|0x20) && r != '_' && r != '@'
+	}
+	return name != "" && name[0] > '9' && !strings.ContainsFunc(name, other) && levelOf(name) == ""
+}
+
+// journalSource returns the host and the unit in "Jan 02 03:04:05 host unit[812]: text", or "".
+func journalSource(head string) string {
+	before, _, found := strings.Cut(head, "]: ")
+	before, pid, bracket := strings.Cut(before, "[")
+	if !found || !bracket || pid == "" || Digits(pid) != pid {
+		return ""
+	}
+	words := strings.Fields(before)
+	if len(words) < 3 || hasLevel(before) {
+		return ""
+	}
+	return strings.Join(words[len(words)-2:], " ")
+}
