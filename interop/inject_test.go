@@ -28,10 +28,13 @@ import (
 type injection struct {
 	Cluster string
 	Node    int
-	// Kind is "process", "link", "setting" or "file", and Change describes the change.
+	// Kind is "process", "link", "setting", "file" or "request", and Change describes the change.
 	Kind, Change string
 	// Broken is what the injector or else the client found wrong at the end, or empty.
 	Broken string
+	// Causes count as naming a request. InProgress is set if the doctor is asked in the middle of routine work.
+	Causes     []string
+	InProgress bool
 }
 
 // causesOf lists the causes that count as naming each kind of change.
@@ -64,18 +67,14 @@ func TestInject(t *testing.T) {
 			c := newTarget(t, dir, seed, "-XX:SharedArchiveFile="+classes)
 			c.start()
 			client := newWorkload(c)
-			truth := c.inject()
-			time.Sleep(12 * time.Second)
-			err := client.check()
-			for _, m := range c.members {
-				if !m.process.Running() {
-					truth.Broken = fmt.Sprintf("node %d is not running", m.id)
-				}
+			var truth injection
+			if c.IntN(5) < 2 {
+				truth = client.administer()
+			} else {
+				truth = c.inject()
 			}
-			if err != nil && truth.Broken == "" { // a busy machine can delay one check
-				if err := client.check(); err != nil {
-					truth.Broken = err.Error()
-				}
+			if !truth.InProgress {
+				client.judge(&truth)
 			}
 			live := []string{"doctor", "-json", "-timeout", "5s", "-bootstrap-controller", strings.Join(c.controllers, ","), "-bootstrap-server", strings.Join(c.brokers, ",")}
 			for name, args := range map[string][]string{"live": live, "all": append(live, filepath.Join(dir, "files"), filepath.Join(dir, "console"))} {
@@ -88,6 +87,28 @@ func TestInject(t *testing.T) {
 			require.NoError(t, os.WriteFile(filepath.Join(dir, "truth.json"), text, 0o644))
 		})
 	}
+}
+
+// judge waits for a change to take effect, and records whether the cluster is broken.
+func (w *workload) judge(truth *injection) {
+	time.Sleep(12 * time.Second)
+	err := w.check()
+	for _, m := range w.members {
+		if !m.process.Running() {
+			truth.Broken = fmt.Sprintf("node %d is not running", m.id)
+		}
+	}
+	if err != nil && truth.Broken == "" { // a busy machine can delay one check
+		if err := w.check(); err != nil {
+			truth.Broken = err.Error()
+		}
+	}
+}
+
+// namedBy reports whether a finding has the right node and kind. A request for the whole cluster has no node.
+func (truth *injection) namedBy(cause string, nodes []int) bool {
+	rightNode := truth.Node == 0 || slices.Equal(nodes, []int{truth.Node})
+	return rightNode && (slices.Contains(causesOf[truth.Kind], cause) || slices.Contains(truth.Causes, cause))
 }
 
 // TestInjectScore prints the doctor's score on the recorded seeds, for each kind of input.
@@ -124,7 +145,7 @@ func TestInjectScore(t *testing.T) {
 			result := map[string]string{"healthy": "nothing is wrong", "broken": "a cause", "inconclusive": "unknown"}[report.Verdict]
 			if truth.Broken == "" {
 				result = "healthy: " + result
-			} else if f := report.Findings; len(f) > 0 && slices.Equal(f[0].Nodes, []int{truth.Node}) && slices.Contains(causesOf[truth.Kind], f[0].Cause) {
+			} else if f := report.Findings; len(f) > 0 && truth.namedBy(f[0].Cause, f[0].Nodes) {
 				result = "broken: right node and kind"
 			} else {
 				result = "broken: " + strings.Replace(result, "a cause", "another node or kind", 1)

@@ -61,6 +61,9 @@ Exit codes: 0 nothing is wrong, 1 a cause was found, 2 usage, 3 not enough evide
 			defer files.Close()
 			r := doctor.Examine(cmd.Context(), files, probe)
 			progress.end()
+			if out.file == "" {
+				r.Width = terminalWidth(cmd.OutOrStdout())
+			}
 			if err := out.write(cmd, r); err != nil {
 				return err
 			}
@@ -71,7 +74,7 @@ Exit codes: 0 nothing is wrong, 1 a cause was found, 2 usage, 3 not enough evide
 	f.StringVar(&controllers, "bootstrap-controller", "", "also query the controllers at these `HOST:PORT`s, separated by commas")
 	f.StringVar(&brokers, "bootstrap-server", "", "also query the brokers at these `HOST:PORT`s, separated by commas, and those that they advertise")
 	f.StringVar(&clientFile, "command-config", "", "properties `FILE` with security.protocol, ssl.* and sasl.* keys, or a node's configuration file")
-	f.DurationVar(&timeout, "timeout", 10*time.Second, "how long to wait for the controllers")
+	f.DurationVar(&timeout, "timeout", 10*time.Second, "how long to wait for a leader, and for each response")
 	out.register(cmd)
 	return cmd
 }

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -29,14 +30,18 @@ type fakeBrokers struct {
 	leader    int32
 	isr       []int32
 	// These hold a broker's id, or 0.
-	closed, fenced, failedDir int32
+	closed, fenced, failedDir, ghost int32
+	// filters is set if ACLs refuse the login any topic by name.
+	filters          bool
+	adding, removing []int32
+	limit            string
 }
 
 func (f *fakeBrokers) answer(id int32, request kmsg.Request) kmsg.Response {
 	switch q := request.(type) {
 	case *kmsg.ApiVersionsRequest:
 		r := &kmsg.ApiVersionsResponse{}
-		for key, version := range map[kmsg.Key]int16{kmsg.ApiVersions: 3, kmsg.Metadata: 12, kmsg.DescribeCluster: 2, kmsg.DescribeConfigs: 4, kmsg.DescribeLogDirs: 4, kmsg.DescribeQuorum: 2} {
+		for key, version := range map[kmsg.Key]int16{kmsg.ApiVersions: 3, kmsg.Metadata: 12, kmsg.DescribeCluster: 2, kmsg.DescribeConfigs: 4, kmsg.DescribeLogDirs: 4, kmsg.DescribeQuorum: 2, kmsg.DescribeACLs: 3, kmsg.ListPartitionReassignments: 0} {
 			r.ApiKeys = append(r.ApiKeys, kmsg.ApiVersionsResponseApiKey{ApiKey: int16(key), MaxVersion: version})
 		}
 		return r
@@ -47,6 +52,12 @@ func (f *fakeBrokers) answer(id int32, request kmsg.Request) kmsg.Response {
 			if id != f.fenced {
 				r.Brokers = append(r.Brokers, kmsg.MetadataResponseBroker{NodeID: id, Host: "127.0.0.1", Port: int32(netip.MustParseAddrPort(address).Port())})
 			}
+		}
+		if f.filters && len(q.Topics) > 0 {
+			r.Topics = append(r.Topics, kmsg.MetadataResponseTopic{Topic: q.Topics[0].Topic, ErrorCode: kerr.TopicAuthorizationFailed.Code})
+		}
+		if id == f.ghost {
+			r.Topics = append(r.Topics, kmsg.MetadataResponseTopic{Topic: new("ghost"), Partitions: make([]kmsg.MetadataResponseTopicPartition, 1)})
 		}
 		for _, topic := range f.topics {
 			r.Topics = append(r.Topics, kmsg.MetadataResponseTopic{Topic: &topic, Partitions: []kmsg.MetadataResponseTopicPartition{{Leader: f.leader, Replicas: []int32{4, 5}, ISR: f.isr}}})
@@ -62,7 +73,19 @@ func (f *fakeBrokers) answer(id int32, request kmsg.Request) kmsg.Response {
 		r := &kmsg.DescribeConfigsResponse{}
 		for _, resource := range q.Resources {
 			config := kmsg.DescribeConfigsResponseResourceConfig{Name: resource.ConfigNames[0], Value: new("3")}
+			if f.limit != "" {
+				config = kmsg.DescribeConfigsResponseResourceConfig{Name: "max.message.bytes", Value: &f.limit}
+			}
 			r.Resources = append(r.Resources, kmsg.DescribeConfigsResponseResource{ResourceName: resource.ResourceName, Configs: []kmsg.DescribeConfigsResponseResourceConfig{config}})
+		}
+		return r
+	case *kmsg.DescribeACLsRequest:
+		return &kmsg.DescribeACLsResponse{}
+	case *kmsg.ListPartitionReassignmentsRequest:
+		move := kmsg.ListPartitionReassignmentsResponseTopicPartition{Replicas: []int32{4, 5}, AddingReplicas: f.adding, RemovingReplicas: f.removing}
+		r := &kmsg.ListPartitionReassignmentsResponse{}
+		for _, topic := range f.topics {
+			r.Topics = append(r.Topics, kmsg.ListPartitionReassignmentsResponseTopic{Topic: topic, Partitions: []kmsg.ListPartitionReassignmentsResponseTopicPartition{move}})
 		}
 		return r
 	case *kmsg.DescribeLogDirsRequest:
@@ -117,9 +140,15 @@ func TestLiveBrokers(t *testing.T) {
 		"failed-directory [5]":     func(f *fakeBrokers) { f.failedDir, f.leader = 5, -1 },
 		"offline-partitions [4 5]": func(f *fakeBrokers) { f.leader = -1 },
 		"min-isr [5]":              func(f *fakeBrokers) { f.isr = []int32{4} },
+		"healthy/reassigning":      func(f *fakeBrokers) { f.isr, f.adding = []int32{4}, []int32{5} },
+		"healthy/hidden topics":    func(f *fakeBrokers) { f.topics, f.filters = []string{"orders"}, true },
+		"moved-back [5]":           func(f *fakeBrokers) { f.adding, f.removing = []int32{5}, []int32{5} },
+		"configuration []":         func(f *fakeBrokers) { f.limit = "10" },
+		"metadata-differs [4 5]":   func(f *fakeBrokers) { f.ghost = 5 },
 		"internal-topic [4]":       func(f *fakeBrokers) { f.topics = []string{"orders"} },
 	} {
 		t.Run(want, func(t *testing.T) {
+			t.Parallel()
 			f := &fakeBrokers{t: t, addresses: map[int32]string{4: loopback.Addr(t), 5: loopback.Addr(t)}, topics: []string{"orders", offsetsTopic}, leader: 4, isr: []int32{4, 5}}
 			change(f)
 			var wg sync.WaitGroup
@@ -138,9 +167,11 @@ func TestLiveBrokers(t *testing.T) {
 				})
 			}
 			r := Examine(t.Context(), &bundle.Bundle{}, &Probe{Brokers: []string{f.addresses[4]}, Timeout: time.Minute})
+			want, _, _ = strings.Cut(want, "/")
 			expect(t, r, want, "")
 			_, text := outcome(t, r)
 			assert.NotContains(t, text, "Start the brokers", "they are running")
+			assert.NotContains(t, text, "--bootstrap-server HOST:PORT")
 		})
 	}
 }

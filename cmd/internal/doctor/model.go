@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -26,8 +27,13 @@ type cluster struct {
 	leaderless    bool
 	// partitions is nil if no input has the metadata.
 	partitions *partitions
+	// loggedPartitions are the assignments that the leader has logged, without leaders and ISRs, or nil.
+	loggedPartitions *partitions
 	// asked is set if a leader has described the quorum, and askedBrokers if a broker has described the cluster.
 	asked, askedBrokers bool
+
+	// limits are the settings that bound the size of messages.
+	limits []limit
 
 	// failures sums up the ongoing failures to connect, by node and peer.
 	failures map[[2]int32]timeline.Symptom
@@ -43,6 +49,8 @@ type cluster struct {
 	names   map[string]string
 	configs []*configuration
 	live    []Response
+	// probed is the time at which the probe began.
+	probed time.Time
 }
 
 // node is what is known about one node id.
@@ -56,9 +64,14 @@ type node struct {
 	// controllerAt and brokerAt are the addresses of its listeners. plainAt are those that it registered as PLAINTEXT.
 	controllerAt, brokerAt, plainAt []string
 
+	// advertised are the broker addresses in its latest registration, which advertisedBy shows.
+	advertised   []string
+	advertisedBy evidence
 	// registration shows whether the broker is fenced. unregistered is set if it was removed.
 	registration         evidence
 	fenced, unregistered bool
+	// removal shows that it was unregistered.
+	removal evidence
 	// expired describes the latest run of expired sessions, and fetchFailures its failures to fetch from other brokers.
 	expired       timeline.Condition
 	fetchFailures []timeline.Condition
@@ -67,14 +80,26 @@ type node struct {
 	// damaged are the invalid segments of partitions that it leads or that have no leader, and damagedFollowers the others.
 	damaged, damagedFollowers []located
 
-	// answers is set if the node responded to the probe. The evidence is for a listener that did not.
-	answers                        bool
+	// topics are those that the running broker lists, without the ones that changed while it was asked.
+	topics topicDigests
+	// answers is set if the node responded to the probe, and brokerAnswers if it did so at its advertised address.
+	// The evidence is for a listener that did not.
+	answers, brokerAnswers         bool
 	controllerSilent, brokerSilent evidence
 	// fetches is set if the leader reports that the node leads or fetches. Otherwise behind is what the leader reports.
 	fetches bool
 	behind  evidence
 	// replaced is set if the node fetches with a directory id that differs from the voter's.
 	replaced bool
+}
+
+// limit is a value of max.message.bytes, or of its default.
+type limit struct {
+	// topic is empty for a default. broker is -1, unless the default is that of one broker.
+	topic  string
+	broker int32
+	value  string
+	source evidence
 }
 
 // owner is evidence about a file of a node.
@@ -114,7 +139,7 @@ func (c *cluster) votes(n *node) bool { return slices.Contains(c.voters, n.id) }
 
 // serves reports whether a node is a broker that the cluster needs. A fenced broker without replicas is not.
 func (c *cluster) serves(n *node) bool {
-	idle := n.fenced && c.partitions != nil && c.partitions.total > 0 && c.partitions.replicas[n.id] == 0 && (n.log == nil || n.log.Stopped)
+	idle := n.fenced && c.partitions != nil && c.partitions.hidden == "" && c.partitions.total > 0 && c.partitions.replicas[n.id] == 0 && (n.log == nil || n.log.Stopped)
 	return n.broker && !n.unregistered && !idle
 }
 
@@ -158,49 +183,73 @@ func (c *cluster) symptoms(is func(*timeline.Symptom) bool) (list []*timeline.Sy
 	return list
 }
 
-// partitions summarizes the partitions in the metadata.
-type partitions struct {
-	source string
-	total  int
-	topics map[string]bool
-	// replicas counts the replicas on each broker, and outOfSync those that are not in sync.
-	replicas, outOfSync map[int32]int
-	// offline have no leader, and belowMin fewer in-sync replicas than min.insync.replicas.
-	offline, belowMin affected
+// patience is how long a state must last if it also occurs while nodes start or elect a leader.
+const patience = 8 * time.Second
+
+func ids(nodes []*node) (all []int32) {
+	for _, n := range nodes {
+		all = append(all, n.id)
+	}
+	return all
 }
 
-// affected counts partitions by topic, and lists the brokers that they lack.
-type affected struct {
-	total  int
-	topics map[string]int
-	lack   map[int32]bool
+// seenRunning reports whether a node's log shows that it started and took a role, or covers more than a moment.
+func (n *node) seenRunning() bool {
+	return n.log.Ready || n.log.Start.File != "" && n.log.Role != "" && n.log.Start.Line != n.log.Last.Line || n.log.Span >= patience
 }
 
-func newPartitions(source string) *partitions {
-	return &partitions{source: source, topics: map[string]bool{}, replicas: map[int32]int{}, outOfSync: map[int32]int{}}
+func registrationText(n *node) string {
+	if n.fenced {
+		return fmt.Sprintf("broker %d is fenced", n.id)
+	}
+	return fmt.Sprintf("broker %d is unfenced", n.id)
 }
 
-// add counts a partition. Replicas that a reassignment is still adding must be left out.
-func (p *partitions) add(topic string, leader int32, replicas, isr []int32, minISR int) {
-	p.total, p.topics[topic] = p.total+1, true
-	var to *affected
-	if leader < 0 {
-		to = &p.offline
-	} else if len(isr) < min(minISR, len(replicas)) {
-		to = &p.belowMin
+// continues reports whether a condition was set at least a number of times, and is due again after the logs end.
+func (c *cluster) continues(k timeline.Condition, times int) bool {
+	if !k.Set || k.Count < times {
+		return false
 	}
-	if to != nil {
-		if to.total++; to.topics == nil {
-			to.topics, to.lack = map[string]int{}, map[int32]bool{}
-		}
-		to.topics[topic]++
-	}
-	for _, id := range replicas {
-		if p.replicas[id]++; leader >= 0 && slices.Contains(isr, id) {
-			continue
-		}
-		if p.outOfSync[id]++; to != nil {
-			to.lack[id] = true
+	// A repeating line has stopped once it misses two of its usual intervals.
+	interval := k.Last.Sub(k.Evidence.At) / time.Duration(max(1, k.Count-1))
+	return c.sinceEnd(k.Last) <= 2*interval+2*time.Second
+}
+
+// lasts reports whether a node's attempts to reach a peer have failed for longer than a start or an election takes, and
+// fail until its log ends.
+func (c *cluster) lasts(s *timeline.Symptom) bool {
+	end := c.logs.To
+	if n := c.nodes[s.Node]; n != nil && n.log != nil {
+		if end = n.log.Last.At; n.log.Kraftd { // it logs the failure once
+			return c.sinceEnd(s.At) >= patience
 		}
 	}
+	all := c.failures[[2]int32{s.Node, s.Peer}]
+	span := all.Last.Sub(all.At)
+	return all.Count > 1 && span >= patience && end.Sub(all.Last) <= 3*time.Second+span*3/2/time.Duration(all.Count-1)
+}
+
+// repeats reports whether a symptom is logged again and again until the logs end.
+func (c *cluster) repeats(s *timeline.Symptom) bool {
+	span := s.Last.Sub(s.At)
+	return s.Count >= 4 && span >= patience && c.sinceEnd(s.Last) <= 2*time.Second+3*span/time.Duration(s.Count-1)
+}
+
+// maxExcerpt is the most entries in an input that counts as an excerpt, which someone chose for its errors.
+const maxExcerpt = 300
+
+func (c *cluster) excerpt() bool { return c.logs.Entries <= maxExcerpt }
+
+// lastEvent returns the latest change of a broker's registration in the metadata log, and how long before the log's end
+// it happened.
+func (c *cluster) lastEvent(id int32) (what string, age time.Duration) {
+	if c.copies == nil {
+		return "", 0
+	}
+	for _, e := range slices.Backward(c.copies.Events) {
+		if e.Broker == id {
+			return e.What, time.Duration(c.copies.Ended-e.Time) * time.Millisecond
+		}
+	}
+	return "", 0
 }

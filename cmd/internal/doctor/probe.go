@@ -26,7 +26,7 @@ import (
 
 // Probe selects the live nodes to query. It contacts the given addresses and those that their responses list. Besides
 // ApiVersions and the SASL exchange, it sends DescribeQuorum and, to brokers, Metadata without topic creation,
-// DescribeCluster, DescribeConfigs and DescribeLogDirs.
+// DescribeCluster, DescribeTopicPartitions, ListPartitionReassignments, DescribeConfigs, DescribeAcls and DescribeLogDirs.
 type Probe struct {
 	// Addresses are those of controller listeners, and Brokers those of broker listeners.
 	Addresses, Brokers []string
@@ -34,7 +34,7 @@ type Probe struct {
 	TLS *ssl.TLS
 	// Login is zero without SASL.
 	Login sasl.Login
-	// Timeout bounds the wait for a leader, or for a node to report why there is no leader.
+	// Timeout bounds the wait for a leader, or for a node to report why there is no leader, and for each response.
 	Timeout time.Duration
 }
 
@@ -64,7 +64,6 @@ func (r *Response) evidence() evidence { return evidence{File: r.Address, Text: 
 const (
 	maxNodes       = 1000
 	maxConnections = 64
-	requestTimeout = 5 * time.Second
 )
 
 // session is a connection to one address.
@@ -79,8 +78,8 @@ type session struct {
 // query calls ask with a session for an address, and records its error in the response.
 func (p *Probe) query(ctx context.Context, address string, ask func(*session, *Response) error) Response {
 	r := Response{Address: address}
-	s := &session{ctx: ctx, timeout: min(p.Timeout, requestTimeout)}
-	options := []kgo.Opt{kgo.SeedBrokers(address), kgo.ClientID("quorate-doctor"), kgo.DisableClientMetrics(),
+	s := &session{ctx: ctx, timeout: p.Timeout}
+	options := []kgo.Opt{kgo.SeedBrokers(address), kgo.ClientID("quorate-doctor"), kgo.DisableClientMetrics(), kgo.RequestTimeoutOverhead(min(max(p.Timeout, time.Second), 15*time.Minute)),
 		kgo.Dialer(func(ctx context.Context, network, address string) (net.Conn, error) {
 			conn, err := p.dial(ctx, network, address)
 			s.connected.CompareAndSwap(false, err == nil)

@@ -18,6 +18,7 @@ import (
 type brokerView struct {
 	// unfenced and fenced hold the advertised addresses by broker id. Kafka lists fenced brokers from 4.0 on.
 	unfenced, fenced map[int32]string
+	listsFenced      bool
 	// failedDirs holds the error of each log directory that is offline.
 	failedDirs map[string]string
 	// forwards is false if a request that the broker must forward to the leader timed out.
@@ -26,13 +27,12 @@ type brokerView struct {
 	// settings holds a few of the broker's own settings.
 	settings map[string]string
 
-	// These are read from one broker only. minISR holds min.insync.replicas of the topics that lack replicas.
-	topics []kmsg.MetadataResponseTopic
-	listed bool
-	minISR map[string]int
+	// topics is nil if the broker did not list them. listing is read from one broker only.
+	topics  topicDigests
+	listing *listing
 }
 
-// askBrokers queries the given brokers and those that they advertise, and then reads the partitions from one.
+// askBrokers queries the given brokers and those that they advertise, and reads their partitions.
 func (p *Probe) askBrokers(ctx context.Context) []Response {
 	all := p.each(ctx, nil, p.Brokers, func(s *session, r *Response) error {
 		err := describeBroker(s, r)
@@ -55,10 +55,12 @@ func (p *Probe) askBrokers(ctx context.Context) []Response {
 	}
 	view, address := best.broker, best.Address
 	advertised := slices.Concat(slices.Sorted(maps.Values(view.unfenced)), slices.Sorted(maps.Values(view.fenced)))
-	if failed := p.query(ctx, address, func(s *session, _ *Response) error { return view.listPartitions(s) }); failed.Text != "" {
+	if failed := p.query(ctx, address, view.readListing); failed.Text != "" {
 		best.Text += "; the partitions were not listed: " + failed.Text
 	}
-	return p.each(ctx, all, advertised, describeBroker)
+	all = p.each(ctx, all, advertised, describeBroker)
+	p.compareTopics(ctx, all)
+	return all
 }
 
 func (r *Response) mentions(err error) bool { return strings.Contains(r.Text, err.Error()) }
@@ -89,6 +91,7 @@ func describeBroker(s *session, r *Response) error {
 	const brokerEndpoints = 1
 	all, err := request[*kmsg.DescribeClusterResponse](s, &kmsg.DescribeClusterRequest{EndpointType: brokerEndpoints, IncludeFencedBrokers: true})
 	if err == nil {
+		v.listsFenced = all.ErrorCode == 0 && all.Version >= 2
 		for _, b := range all.Brokers {
 			if b.IsFenced {
 				v.fenced[b.NodeID] = net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port)))
@@ -107,34 +110,6 @@ func describeBroker(s *session, r *Response) error {
 			if d.ErrorCode != 0 {
 				v.failedDirs[d.Dir] = kerr.TypedErrorForCode(d.ErrorCode).Message
 			}
-		}
-	}
-	return nil
-}
-
-// listPartitions reads all partitions, and the settings that decide whether they are writable.
-func (v *brokerView) listPartitions(s *session) error {
-	m, err := request[*kmsg.MetadataResponse](s, &kmsg.MetadataRequest{})
-	if err != nil {
-		return err
-	}
-	v.topics, v.listed, v.minISR = m.Topics, true, map[string]int{}
-	q := &kmsg.DescribeConfigsRequest{}
-	for _, t := range m.Topics {
-		if t.Topic != nil && slices.ContainsFunc(t.Partitions, func(p kmsg.MetadataResponseTopicPartition) bool { return len(p.ISR) < len(p.Replicas) }) {
-			q.Resources = append(q.Resources, kmsg.DescribeConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: *t.Topic, ConfigNames: []string{"min.insync.replicas"}})
-		}
-	}
-	if len(q.Resources) == 0 {
-		return nil
-	}
-	configs, err := request[*kmsg.DescribeConfigsResponse](s, q)
-	if err != nil {
-		return nil // the partitions are reported as out of sync
-	}
-	for _, r := range configs.Resources {
-		if len(r.Configs) == 1 && r.Configs[0].Value != nil {
-			v.minISR[r.ResourceName], _ = strconv.Atoi(*r.Configs[0].Value)
 		}
 	}
 	return nil

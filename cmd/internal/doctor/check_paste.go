@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/diagnosis"
+	"github.com/quorate/quorate/internal/logline"
 	"github.com/quorate/quorate/internal/timeline"
 )
 
@@ -67,10 +68,10 @@ func (c *checker) judgePaste(files []bundle.File) {
 // small files that the user named, and reports whether there was one.
 func (c *checker) searchPaste(files []bundle.File) (best statement, errors []*pastedError, read bool) {
 	for _, f := range files {
-		if !f.Named || f.Size > maxPaste {
+		if !f.Named || f.Size > logline.MaxPaste {
 			continue
 		}
-		lines := pastedLines(f)
+		lines := logline.PastedLines(f)
 		all := pastedErrors(f.Name, lines)
 		read = read || len(lines) > 0
 		// The log reader also understands JSON layouts, and knows which node a completed start belongs to.
@@ -86,8 +87,8 @@ func (c *checker) searchPaste(files []bundle.File) (best statement, errors []*pa
 			all = append(all, e)
 		}
 		// A start script formats the storage, so what matters is why it did not. It continues if that was done before.
-		formats := slices.ContainsFunc(lines, func(l pastedLine) bool {
-			return strings.Contains(l.text, "==> ")
+		formats := slices.ContainsFunc(lines, func(l logline.PastedLine) bool {
+			return strings.Contains(l.Text, "==> ")
 		})
 		for _, e := range all {
 			if s := e.statement(); s.weight > best.weight && !(formats && (s.cause == diagnosis.NotFormatted || strings.Contains(s.quote, "already formatted"))) {

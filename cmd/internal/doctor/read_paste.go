@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/diagnosis"
+	"github.com/quorate/quorate/internal/logline"
 )
 
 // source is the kind of line that begins an error in a paste.
@@ -36,11 +37,9 @@ type pastedError struct {
 const fatalFault = "Encountered fatal fault"
 
 var (
-	logLevel = regexp.MustCompile(`(?:^|[\s\[|])(TRACE|DEBUG|INFO|WARN|WARNING|ERROR|FATAL)[\s\]:|]+`)
 	// layout matches the thread, class and node around the message of an entry.
-	layout        = regexp.MustCompile(`^(?:\[[^\]]*\]:? +|[\w.$]+(?::\d+)? +- +|==> )+|\s*` + javaLogger + `$| \(channelId=[^)]*\)`)
-	ofEntry       = regexp.MustCompile(javaLogger + `$|^\[\w+ [^\]]*[iI]d=\d+\]`)
-	javaException = regexp.MustCompile(`\b(?:[a-z]\w*\.)*([A-Z][\w$]*(?:Exception|Error|TerseFailure))(?:\$\w+)?(?:: *(.*)|$)`)
+	layout  = regexp.MustCompile(`^(?:\[[^\]]*\]:? +|[\w.$]+(?::\d+)? +- +|==> )+|\s*` + logline.JavaLogger + `$| \(channelId=[^)]*\)`)
+	ofEntry = regexp.MustCompile(logline.JavaLogger + `$|^\[\w+ [^\]]*[iI]d=\d+\]`)
 	// endsStart matches the entries that end Kafka's start, startFrame the frames of a start, and runFrame those of a
 	// running quorum.
 	endsStart  = regexp.MustCompile(`Exiting Kafka due|^Exception in thread "main"|Fatal error during \w+ start|Got exception while starting|fatal fault: (?:caught exception|Error starting)`)
@@ -64,16 +63,16 @@ var (
 )
 
 // pastedErrors groups the lines after the last completed start into errors.
-func pastedErrors(file string, lines []pastedLine) (all []*pastedError) {
+func pastedErrors(file string, lines []logline.PastedLine) (all []*pastedError) {
 	var open *pastedError // the error that exceptions may follow
 	for i, l := range lines {
 		begin := func(s source, messages ...string) *pastedError {
-			all = append(all, &pastedError{source: s, file: file, from: l.number, to: l.number, messages: messages})
+			all = append(all, &pastedError{source: s, file: file, from: l.Number, to: l.Number, messages: messages})
 			return all[len(all)-1]
 		}
-		text, level := l.text, ""
-		thrown := javaException.FindStringIndex(text)
-		if m := logLevel.FindStringSubmatchIndex(text); m != nil && (thrown == nil || m[0] < thrown[0]) {
+		text, level := l.Text, ""
+		thrown := logline.AnyException.FindStringIndex(text)
+		if m := logline.LevelWord.FindStringSubmatchIndex(text); m != nil && (thrown == nil || m[0] < thrown[0]) {
 			text, level = text[m[1]:], text[m[2]:m[3]]
 		}
 		starting := endsStart.MatchString(text)
@@ -98,14 +97,14 @@ func pastedErrors(file string, lines []pastedLine) (all []*pastedError) {
 				open.receiving = open.receiving || strings.Contains(text, "NetworkReceive.readFrom")
 			}
 		case secret.MatchString(text), strings.HasPrefix(text, "Suppressed: "):
-		case endsScript.MatchString(l.text), i > 0 && strings.HasSuffix(lines[i-1].text, "during initialization of VM") && !markedError.MatchString(text):
+		case endsScript.MatchString(l.Text), i > 0 && strings.HasSuffix(lines[i-1].Text, "during initialization of VM") && !markedError.MatchString(text):
 			begin(script, strings.TrimLeft(message, "# ")).starting, open = true, nil
 		case noMainClass.MatchString(text):
 			open = begin(script, text)
 			open.starting = true
-		case demands.MatchString(l.text):
+		case demands.MatchString(l.Text):
 			open = begin(logged, message)
-		case strings.HasPrefix(level, "WARN") && !strings.HasPrefix(text, "==> "), strings.HasPrefix(l.text, "main ERROR"): // the latter is Log4j's own
+		case strings.HasPrefix(level, "WARN") && !strings.HasPrefix(text, "==> "), strings.HasPrefix(l.Text, "main ERROR"): // the latter is Log4j's own
 			open = begin(warning)
 			open.add(message)
 		case fatal, level == "ERROR", level == "" && ofEntry.MatchString(text):
@@ -115,11 +114,11 @@ func pastedErrors(file string, lines []pastedLine) (all []*pastedError) {
 		case level != "", strings.HasPrefix(text, "===> "):
 			open = nil
 		case thrown != nil:
-			if open == nil || !strings.HasPrefix(text, "Caused by") && slices.ContainsFunc(open.messages, javaException.MatchString) {
+			if open == nil || !strings.HasPrefix(text, "Caused by") && slices.ContainsFunc(open.messages, logline.AnyException.MatchString) {
 				open = begin(trace)
 			}
 			open.add(text[thrown[0]:])
-			open.to = l.number
+			open.to = l.Number
 		case !notAMessage.MatchString(text) && !remark.MatchString(text):
 			begin(script, text)
 		}
@@ -129,7 +128,7 @@ func pastedErrors(file string, lines []pastedLine) (all []*pastedError) {
 
 // add adds a message and the exception in it, without its package and without the wrappers that only repeat it.
 func (e *pastedError) add(text string) {
-	m := javaException.FindStringSubmatchIndex(text)
+	m := logline.AnyException.FindStringSubmatchIndex(text)
 	if m == nil {
 		e.messages = append(e.messages, text)
 		return
@@ -141,7 +140,7 @@ func (e *pastedError) add(text string) {
 	if m[4] >= 0 {
 		message = text[m[4]:m[5]]
 	}
-	if inner := javaException.FindStringIndex(message); inner != nil && inner[0] == 0 {
+	if inner := logline.AnyException.FindStringIndex(message); inner != nil && inner[0] == 0 {
 		e.add(message)
 	} else if message == "" || message == "null" {
 		e.messages = append(e.messages, class)
@@ -216,7 +215,7 @@ func (e *pastedError) statement() statement {
 // invariant like a requirement, so its message must also name something that an operator controls.
 func (e *pastedError) states(message string) bool {
 	switch {
-	case e.source == warning && !javaException.MatchString(message), diagnosis.IsAmbiguous(message):
+	case e.source == warning && !logline.AnyException.MatchString(message), diagnosis.IsAmbiguous(message):
 		return false
 	case knownCause(message) != "":
 		return true

@@ -1,12 +1,14 @@
 package doctor
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/timeline"
+	"github.com/quorate/quorate/kafka/records"
 )
 
 // readLogs fills the model from the logs.
@@ -38,6 +40,7 @@ func (r *Report) readLogs(b *bundle.Bundle) {
 	if s := logs.States[c.leader]; s != nil && s.Role == "Leader" {
 		c.epoch = s.Epoch
 	}
+	c.addReplayed()
 	c.addDisconnections()
 	c.failures = map[[2]int32]timeline.Symptom{}
 	for _, s := range c.symptoms(func(s *timeline.Symptom) bool { return s.Kind == timeline.Unreachable }) {
@@ -61,7 +64,7 @@ func (r *Report) readLogs(b *bundle.Bundle) {
 			n.registration, n.fenced = k.Evidence, k.Set
 			n.registration.Text = registrationText(n)
 		case timeline.Unregistered:
-			n.unregistered = k.Set
+			n.unregistered, n.removal = k.Set, k.Evidence
 		case timeline.SessionExpired:
 			n.expired = k
 		case timeline.FetchFails:
@@ -73,6 +76,43 @@ func (r *Report) readLogs(b *bundle.Bundle) {
 		case timeline.Emptied:
 			n.lost = append(n.lost, located{k.Name, k.Evidence})
 		}
+	}
+}
+
+// addReplayed fills the model from the metadata that the leader has logged.
+func (c *cluster) addReplayed() {
+	leader := c.logs.States[c.leader]
+	if leader == nil || leader.Replayed.Assignments == nil {
+		return
+	}
+	m := leader.Replayed
+	for id, a := range m.Advertised {
+		c.node(id).advertised, c.node(id).advertisedBy = a.Addresses, a.Evidence
+	}
+	for s, e := range m.Settings {
+		c.addLimit(s.Kind == "TOPIC", s.Resource, s.Key, e.Text, e)
+	}
+	slices.SortFunc(c.limits, func(a, b limit) int { return cmp.Compare(a.source.Line, b.source.Line) })
+	c.loggedPartitions = newPartitions(leader.Last.File)
+	for _, topic := range m.Assignments {
+		for number, a := range topic {
+			c.loggedPartitions.add(a.Topic, &records.PartitionRecord{
+				PartitionID: number, Replicas: a.Replicas, Isr: a.Replicas, AddingReplicas: a.Adding, RemovingReplicas: a.Removing,
+			}, 0)
+		}
+	}
+}
+
+// addLimit records a setting of a topic or a broker, if it limits the size of messages.
+func (c *cluster) addLimit(ofTopic bool, resource, key, value string, source evidence) {
+	l := limit{broker: -1, value: value, source: source}
+	if id, err := strconv.ParseInt(resource, 10, 32); ofTopic {
+		l.topic = resource
+	} else if err == nil {
+		l.broker = int32(id)
+	}
+	if key == timeline.TopicMessageLimit || key == timeline.BrokerMessageLimit {
+		c.limits = append(c.limits, l)
 	}
 }
 

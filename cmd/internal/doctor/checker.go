@@ -29,31 +29,25 @@ type Property struct {
 	Required bool `json:"required,omitempty"`
 }
 
-// checks lists the properties in order. A later check may rely on the nodes that an earlier one has found at fault. A
-// check that sets no status does not apply to the cluster.
-var checks = []struct {
+// check is one question about the model. Each has a file named check_*.go, which registers it.
+type check struct {
+	// order is its place among the checks. A later one may rely on the nodes that an earlier one has found at fault.
+	order int
+	run   func(*checker)
+	// name and statement are those of its property. Checks without one follow all others, and look for the causes of the
+	// properties that do not hold. A check that sets no status does not apply to the cluster.
 	name, statement string
 	required        bool
-	check           func(*checker)
-	// causes are the findings of the readers that show that the property fails. Others belong to nodes-up.
+	// causes are the findings of other checks that show that the property fails. The rest belong to nodes-up.
 	causes []diagnosis.Cause
-}{
-	{"nodes-up", "every node starts and stays up", true, (*checker).nodesUp, nil},
-	{"leader", "the quorum has one leader, and keeps it", true, (*checker).oneLeader,
-		[]diagnosis.Cause{diagnosis.LostMajority, diagnosis.ElectionStorm, diagnosis.NoVoters, diagnosis.SplitBrain, diagnosis.RemovalDeadlock, diagnosis.AddedVoterRefuses}},
-	{"voters-follow", "every voter follows the leader", true, (*checker).votersFollow,
-		[]diagnosis.Cause{diagnosis.Authentication, diagnosis.Authorization, diagnosis.AddressMoved, diagnosis.UnknownHost, diagnosis.Unreachable, diagnosis.SnapshotErrorLost, diagnosis.SnapshotNotAhead, diagnosis.ObserverAhead}},
-	{"membership", "the nodes agree on the cluster id and the voters", true, (*checker).membership,
-		[]diagnosis.Cause{diagnosis.ClusterID, diagnosis.DirectoryID, diagnosis.VotersDiffer, diagnosis.StaleVoterSet, diagnosis.EmptyVoterSet, diagnosis.ChangesOverlap, diagnosis.RemovedLeaderStays}},
-	{"copies", "the copies of the metadata log are intact and agree", false, (*checker).copiesAgree,
-		[]diagnosis.Cause{diagnosis.DamagedState, diagnosis.DamagedSnapshot, diagnosis.DamagedSegment, diagnosis.DamagedFile, diagnosis.LostRecords, diagnosis.LostCommit, diagnosis.LateSnapshot}},
-	{"versions", "every registered node supports the metadata.version of the others", false, (*checker).versions, []diagnosis.Cause{diagnosis.OldRelease, diagnosis.DepartedNode}},
-	{"brokers-unfenced", "every broker is registered and unfenced", true, (*checker).brokersUnfenced, []diagnosis.Cause{diagnosis.DuplicateBroker}},
-	{"brokers-reachable", "every broker can be reached", true, (*checker).brokersReachable, nil},
-	{"disks", "the brokers' disks match the metadata", false, (*checker).disksMatch, nil},
-	{"partitions", "every partition is writable and in sync", false, (*checker).partitionsWritable, []diagnosis.Cause{diagnosis.MinISR}},
-	{"internal-topics", "the internal topics exist or can be created", false, (*checker).internalTopics, nil},
-	{"migration", "the migration from ZooKeeper makes progress", false, (*checker).migration, nil},
+}
+
+var checks []check
+
+func register(c check) bool {
+	checks = append(checks, c)
+	slices.SortStableFunc(checks, func(a, b check) int { return a.order - b.order })
+	return true
 }
 
 // checker checks the properties of a cluster, and adds the results to a report.
@@ -64,14 +58,14 @@ type checker struct {
 	current *Property
 	// failing holds the nodes for which a property fails, and unsure those for which a required one is unknown.
 	failing, unsure map[int32]bool
-	// down holds the nodes that do not run.
-	down map[int32]bool
+	// down holds the nodes that do not run, and restarting those that have just stopped on request or are starting.
+	down, restarting map[int32]bool
 }
 
-func (c *checker) checkProperties() {
+func (c *checker) runChecks() {
 	for _, p := range checks {
 		c.current = &Property{Name: p.name, Statement: p.statement, Required: p.required}
-		if p.check(c); c.current.Status != "" {
+		if p.run(c); p.name != "" && c.current.Status != "" {
 			c.report.Properties = append(c.report.Properties, *c.current)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 )
 
 // Headline returns the verdict and the summary as a sentence.
@@ -67,7 +68,9 @@ func (r *Report) WriteText(w io.Writer) error {
 				return c
 			}, fmt.Sprint(arg))
 		}
-		fmt.Fprintf(&b, format+"\n", args...)
+		for text := range strings.Lines(fmt.Sprintf(format+"\n", args...)) {
+			b.WriteString(wrapLine(text, r.Width))
+		}
 	}
 	line("%s", r.Headline())
 	for i, f := range r.Findings {
@@ -109,4 +112,44 @@ func (r *Report) WriteText(w io.Writer) error {
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
+}
+
+// some lists the first few names after a colon.
+func some(names []string) (text string) {
+	const most = 4
+	for i, name := range names[:min(len(names), most)] {
+		text += map[bool]string{true: ": ", false: ", "}[i == 0] + name
+	}
+	if len(names) > most {
+		text += fmt.Sprintf(" and %d more", len(names)-most)
+	}
+	return text
+}
+
+// wrapLine breaks a line between words, and indents its continuations. It keeps a command on one line, so that it can be
+// copied.
+func wrapLine(line string, width int) string {
+	text := strings.TrimLeft(line, " ")
+	if width <= 0 || strings.HasPrefix(text, "$ ") {
+		return line
+	}
+	var b strings.Builder
+	indent := line[:len(line)-len(text)]
+	b.WriteString(indent)
+	column := len(indent)
+	for i, word := range strings.Split(strings.TrimSuffix(text, "\n"), " ") {
+		length := utf8.RuneCountInString(word)
+		switch {
+		case i == 0:
+		case column+1+length > width && word != "$": // only a command begins a line with that sign
+			b.WriteString("\n  " + indent)
+			column = len(indent) + 2
+		default:
+			b.WriteString(" ")
+			column++
+		}
+		b.WriteString(word)
+		column += length
+	}
+	return b.String() + "\n"
 }

@@ -2,17 +2,19 @@ package doctor
 
 import (
 	"fmt"
-	"maps"
-	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
-	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/recovery"
 	"github.com/quorate/quorate/internal/diagnosis"
 	"github.com/quorate/quorate/traces/metadatalog"
 )
+
+var _ = register(check{
+	order: 50, name: "copies", statement: "the copies of the metadata log are intact and agree",
+	run:    (*checker).copiesAgree,
+	causes: []diagnosis.Cause{diagnosis.DamagedState, diagnosis.DamagedSnapshot, diagnosis.DamagedSegment, diagnosis.DamagedFile, diagnosis.LostRecords, diagnosis.LostCommit, diagnosis.LateSnapshot},
+})
 
 const bootstrapSnapshot = "00000000000000000000-0000000000.checkpoint"
 
@@ -65,10 +67,7 @@ func (c *checker) copiesAgree() {
 			c.note("%s", d.Text)
 		}
 	}
-	if i := slices.IndexFunc(m.Violations, func(v metadatalog.Violation) bool { return v.Rule != "LogMatching" }); i >= 0 && len(m.ForeignDirectories) == 0 {
-		v := m.Violations[i]
-		c.failsBecause(diagnosis.BrokenRule, nil, "a controller broke the rule "+v.Rule, c.inMetadata("offset %d: %s", v.Offset, v.Says))
-	}
+	c.checkRules()
 	if n := m.Elections.Unclean; n > 0 {
 		c.note("%s may have lost messages. `quorate metadata check` lists the partitions", count(n, "unclean election"))
 	}
@@ -109,73 +108,54 @@ func (c *checker) reportRewind(rewind *recovery.Rewind) {
 		diagnosis.Nodes(lacking.Node), most.From, most.To-1, c.copyAt(most.Copy).Name), evidence...)
 }
 
-// compareIDs adds a finding for each copy with the wrong cluster id or directory id.
-func (c *checker) compareIDs() {
+// checkEpochs reports a leader that was elected in an epoch which another running node had already passed, and
+// voters that have begun again in epoch 0 if there is no leader.
+func (c *checker) checkEpochs() {
+	for _, n := range c.members() {
+		if c.leaderless && c.votes(n) && n.log != nil && n.log.Emptied.File != "" && c.sinceEnd(n.log.Emptied.At) >= patience {
+			c.failsBecause(diagnosis.LostRecords, one(n.id), fmt.Sprintf("the metadata log of node %d was emptied, and there has been no leader since", n.id), n.log.Emptied)
+		}
+	}
+	leader := c.nodes[c.logs.Leader]
+	if leader == nil || leader.log == nil || leader.log.Role != "Leader" {
+		return
+	}
+	led := leader.log.Transition
+	for _, n := range c.members() {
+		if n.log != nil && n.log.Role == "Follower" && n.log.Epoch > leader.log.Epoch && led.At.Sub(n.log.Transition.At) > patience && n.log.Last.At.Sub(led.At) > patience && n.log.Leader == leader.id {
+			c.failsBecause(diagnosis.LostRecords, one(leader.id), fmt.Sprintf("the metadata log of node %d was emptied or restored: it leads epoch %d, but node %d has followed it in epoch %d",
+				leader.id, leader.log.Epoch, n.id, n.log.Epoch), n.log.Transition, led)
+			return
+		}
+	}
+}
+
+// checkRules reports the records that break a rule, and notes those that could not be checked or that show a known bug.
+func (c *checker) checkRules() {
 	m := c.copies
-	if m == nil {
-		return
-	}
-	properties := func(own metadatalog.Copy) string { return filepath.Join(filepath.Dir(own.Name), "meta.properties") }
-	clusters := map[string][]int32{}
-	var ids, disks []diagnosis.Evidence
-	var replaced []int32
-	for _, own := range m.Copies {
-		if own.Cluster != "" {
-			clusters[own.Cluster] = append(clusters[own.Cluster], own.Node)
-			ids = append(ids, diagnosis.Evidence{File: properties(own), Text: fmt.Sprintf("node.id=%d, cluster.id=%s", own.Node, own.Cluster)})
+	describe := func(v metadatalog.Violation) string {
+		text := fmt.Sprintf("offset %d: %s", v.Offset, v.Says)
+		if v.Topic != "" {
+			text = fmt.Sprintf("%s-%d, %s", v.Topic, v.Partition, text)
 		}
-		for _, v := range c.voterSet {
-			if v.ID == own.Node && v.Directory != "" && own.Directory != "" && !slices.ContainsFunc(m.Copies, func(own metadatalog.Copy) bool { return own.Directory == v.Directory }) {
-				replaced = append(replaced, own.Node)
-				disks = append(disks, diagnosis.Evidence{File: properties(own), Text: fmt.Sprintf("directory.id=%s, but the voter set has %s", own.Directory, v.Directory)})
-			}
+		if v.Known != "" {
+			text += "; this is what " + v.Known
+		}
+		return text
+	}
+	for _, v := range m.Violations {
+		if v.Rule != "LogMatching" && len(m.ForeignDirectories) == 0 { // these have findings of their own
+			c.failsBecause(diagnosis.BrokenRule, nil, "a controller broke the rule "+v.Rule, c.inMetadata("%s", describe(v)))
 		}
 	}
-	if len(replaced) > 0 {
-		c.failsBecause(diagnosis.DirectoryID, replaced, "the voter set has a different directory id for "+diagnosis.Nodes(replaced...)+": disks were replaced or reformatted", disks...)
-	}
-	if len(clusters) < 2 {
-		return
-	}
-	sorted := slices.Sorted(maps.Keys(clusters))
-	slices.SortStableFunc(sorted, func(a, b string) int { return len(clusters[a]) - len(clusters[b]) })
-	odd, most := sorted[0], sorted[len(sorted)-1]
-	c.failsBecause(diagnosis.ClusterID, clusters[odd], fmt.Sprintf("the cluster id is %s on %s, but %s on %s", odd, diagnosis.Nodes(clusters[odd]...), most, diagnosis.Nodes(clusters[most]...)), ids...)
-}
-
-// versions checks that no registered node keeps the cluster from the metadata.version that the others support.
-func (c *checker) versions() {
-	if c.copies == nil || len(c.copies.Registrations) == 0 {
-		return
-	}
-	level := c.copies.Features[metadata.VersionFeature]
-	for _, n := range c.copies.Registrations {
-		supports := c.inMetadata("offset %d: %s %d (%s) registered with metadata.version %d to %d, and the cluster has %d", n.Offset, n.Role, n.ID, n.State, n.Min, n.Max, level)
-		switch {
-		case n.BlocksUpgrade:
-			f := c.failsBecause(diagnosis.DepartedNode, one(n.ID),
-				fmt.Sprintf("%s %d is %s but still registered, and holds metadata.version at %s or below", n.Role, n.ID, n.State, metadata.Version(n.Max)), supports)
-			if n.Role == "controller" {
-				f.Command = "kraftd recover -config CONFIG -drop-controller ID"
-			}
-			f.Fill("ID", fmt.Sprint(n.ID))
-		case n.Max > 0 && n.Max < level && (n.State == "voter" || n.State == "unfenced"):
-			c.failsBecause(diagnosis.OldRelease, one(n.ID), diagnosis.Nodes(n.ID)+" "+diagnosis.OldRelease.Problem(), supports)
+	noted := map[string]bool{}
+	for _, v := range m.Weaknesses { // partitionsLed reports the harm that lasts
+		if !noted[v.Known] {
+			noted[v.Known] = true
+			c.note("The metadata log shows a known bug (docs/findings.md): %s", describe(v))
 		}
 	}
-	c.holds("%s", count(len(c.copies.Registrations), "registration"))
-}
-
-// checkDuplicates reports assignments that show a second process with a broker's id.
-func (c *checker) checkDuplicates() {
-	if c.copies == nil {
-		return
-	}
-	for _, f := range c.copies.ForeignDirectories {
-		if c.copies.LeaderlessNow > 0 || c.copies.Ended-f.LastTime < (10*time.Minute).Milliseconds() {
-			c.failsBecause(diagnosis.DuplicateBroker, one(f.Broker), fmt.Sprintf("two processes use the broker id %d", f.Broker), c.inMetadata("%s", f.Text()))
-		} else {
-			c.note("Earlier, %s", f.Text())
-		}
+	for _, u := range m.Unknown {
+		c.note("Not checked, from offset %d of the metadata log: %s", u.First, u.What)
 	}
 }

@@ -5,10 +5,12 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/quorate/quorate/internal/timeline"
 	"github.com/quorate/quorate/kafka/records"
 )
 
@@ -118,29 +120,53 @@ func (c *cluster) addQuorum(leader *Response) {
 func (c *cluster) addBrokers(source *Response) {
 	v := source.broker
 	c.askedBrokers = true
-	if v.listed {
-		c.partitions = newPartitions(source.Address)
-	}
-	for _, t := range v.topics {
-		for _, p := range t.Partitions {
-			if t.Topic != nil {
-				c.partitions.add(*t.Topic, p.Leader, p.Replicas, p.ISR, v.minISR[*t.Topic])
-			}
-			for _, id := range p.Replicas {
-				c.node(id).broker = true
-			}
-		}
+	if l := v.listing; l != nil {
+		c.addListing(l, source.Address)
 	}
 	for _, brokers := range []map[int32]string{v.unfenced, v.fenced} {
 		for id, address := range brokers {
 			n := c.node(id)
 			n.broker, n.unregistered, n.brokerAt = true, false, append(n.brokerAt, address)
+			if !slices.Contains(n.advertised, address) {
+				n.advertised, n.advertisedBy = []string{address}, evidence{File: source.Address}
+			}
 		}
 	}
 	for _, n := range c.nodes {
 		if n.broker {
 			n.fenced = v.unfenced[n.id] == ""
 			n.registration = evidence{File: source.Address, Text: registrationText(n)}
+			n.unregistered = n.unregistered || v.listsFenced && n.fenced && v.fenced[n.id] == "" && c.hasReplicas(n.id)
+		}
+	}
+}
+
+func (c *cluster) hasReplicas(id int32) bool {
+	return c.partitions != nil && c.partitions.replicas[id] > 0
+}
+
+// addListing fills the model from the partitions that a broker lists. It keeps those of the files if some may be hidden.
+func (c *cluster) addListing(l *listing, address string) {
+	if l.hidden != "" && c.partitions != nil {
+		return
+	}
+	c.partitions = newPartitions(address)
+	c.partitions.hidden = l.hidden
+	for _, topic := range slices.Sorted(maps.Keys(l.topics)) {
+		minISR, _ := strconv.Atoi(l.settings[topic][minISRKey])
+		for _, p := range l.topics[topic] {
+			c.partitions.add(topic, p, minISR)
+			for _, id := range p.Replicas {
+				c.node(id).broker = true
+			}
+		}
+	}
+	if len(l.settings) > 0 { // these include the defaults
+		c.limits = nil
+	}
+	for _, topic := range slices.Sorted(maps.Keys(l.settings)) {
+		if value, found := l.settings[topic][timeline.TopicMessageLimit]; found {
+			c.addLimit(true, topic, timeline.TopicMessageLimit, value, evidence{File: address})
 		}
 	}
 }
@@ -159,6 +185,9 @@ func (c *cluster) addListener(r *Response) {
 			}
 		case r.broker == nil || !slices.Contains(n.brokerAt, r.Address):
 		case r.answered:
+			if view.unfenced[n.id] == r.Address {
+				n.brokerAnswers, n.topics = true, r.broker.topics
+			}
 			if n.answers, n.settings = true, r.broker.settings; n.fenced && !r.broker.forwards {
 				n.behind = r.evidence()
 			}

@@ -62,8 +62,8 @@ func (r *Report) readMetadata(files []bundle.File) {
 	if c.partitions == nil && m.LeaderlessNow > 0 { // the survey cannot read compressed segments
 		c.partitions = newPartitions(m.Checked)
 		for topic, numbers := range m.Offline {
-			for range numbers {
-				c.partitions.add(topic, -1, nil, nil, 0)
+			for _, number := range numbers {
+				c.partitions.add(topic, &records.PartitionRecord{PartitionID: number, Leader: -1}, 0)
 			}
 		}
 	}
@@ -122,6 +122,12 @@ func (c *cluster) surveyDirectories(files []bundle.File) error {
 		return err
 	}
 	c.addImage(s.Metadata, c.names[s.Source])
+	c.addLimits(s.Metadata, c.names[s.Source])
+	for id := range c.partitions.replicas {
+		if s.Metadata.Brokers[id] == nil {
+			c.node(id).unregistered = true
+		}
+	}
 	c.readSegments(files, s.Metadata)
 	for _, d := range s.Stray {
 		for _, name := range d.Partitions {
@@ -155,9 +161,11 @@ func (c *cluster) addImage(m *image.Image, source string) {
 	logged := leader != nil && leader.log != nil && leader.log.Controller // a copy may be older than the leader's log
 	for id, b := range m.Brokers {
 		n := c.node(id)
+		n.advertised, n.advertisedBy = nil, evidence{File: source}
 		for _, e := range b.EndPoints {
 			const plaintext = 0
 			address := net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port)))
+			n.advertised = append(n.advertised, address)
 			if n.brokerAt = append(n.brokerAt, address); e.SecurityProtocol == plaintext {
 				n.plainAt = append(n.plainAt, address)
 			}
@@ -178,11 +186,7 @@ func (c *cluster) addImage(m *image.Image, source string) {
 			if len(p.Isr) < len(p.Replicas) && p.Leader >= 0 {
 				minISR, _ = strconv.Atoi(cmp.Or(own, shared, c.node(p.Leader).setting(key)))
 			}
-			replicas := p.Replicas
-			if len(p.AddingReplicas) > 0 {
-				replicas = slices.DeleteFunc(slices.Clone(replicas), func(id int32) bool { return slices.Contains(p.AddingReplicas, id) })
-			}
-			c.partitions.add(t.Name, p.Leader, replicas, p.Isr, minISR)
+			c.partitions.add(t.Name, p, minISR)
 			for i, dir := range p.Directories[:min(len(p.Directories), len(p.Replicas))] {
 				id := p.Replicas[i]
 				if b := m.Brokers[id]; b != nil && !b.Fenced && !failed[id] && (p.Leader < 0 || !slices.Contains(p.Isr, id)) && isOffline(dir, b.LogDirs) {
@@ -191,6 +195,16 @@ func (c *cluster) addImage(m *image.Image, source string) {
 						Text: fmt.Sprintf("%s-%d is in the directory %s, which broker %d does not serve", t.Name, p.PartitionID, dir, id)}})
 				}
 			}
+		}
+	}
+}
+
+// addLimits replaces the logged limits on the size of messages by those in the metadata.
+func (c *cluster) addLimits(m *image.Image, source string) {
+	c.limits = nil
+	for r := range m.AllConfigs() {
+		if r.Value != nil {
+			c.addLimit(r.ResourceType == configdef.Topic, r.ResourceName, r.Name, *r.Value, evidence{File: source})
 		}
 	}
 }
