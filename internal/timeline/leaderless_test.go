@@ -48,7 +48,7 @@ func TestLeaderlessTexts(t *testing.T) {
 				a, err := timeline.ReadTimeline(write(t, "kraftd.log", []string{`time=2026-01-02T03:00:05Z level=WARN msg="there is no leader" node=1 ` + fields}))
 				require.NoError(t, err)
 				require.Len(t, a.Signs, 1, fields)
-				return timeline
+				return a
 			}
 			typed := read(fmt.Sprintf(`why="no such host" cause=%q peer=%d`, cause.Name, cause.Peer)).Signs[0]
 			assert.Equal(t, c.cause, typed.Cause)

@@ -40,7 +40,7 @@ func (c *checker) nodesUp() {
 			c.isDown(n, "was killed or is frozen: it no longer responds, and its log ends without a shutdown or an error", append([]evidence{n.log.Last}, missed...)...)
 		case n.log == nil && (n.controllerSilent.File != "" || n.brokerSilent.File != "") && (n.fenced || n.behind.File != "" || c.leaderless && c.votes(n)):
 			c.isDown(n, "is not running, or is cut off: neither the other nodes nor the probe reach it", missed...)
-		case n.log == nil && (!n.broker || n.registration.File == "" || n.fenced):
+		case n.log == nil && (!n.broker || n.registration.File == "" || n.fenced || len(c.live)+c.logs.Entries == 0):
 			unseen = append(unseen, n.id)
 		case n.log != nil && !n.seenRunning():
 			brief = append(brief, n.id)

@@ -28,7 +28,11 @@ func (c *checker) partitionsLed() {
 	c.reportAffected(diagnosis.Offline, p.offline, "without a leader")
 	c.reportAffected(diagnosis.MinISR, p.belowMin, "with fewer in-sync replicas than min.insync.replicas")
 	for _, id := range slices.Sorted(maps.Keys(p.outOfSync)) {
-		c.fails(fmt.Sprintf("broker %d is out of sync for %s", id, count(p.outOfSync[id], "partition")), id)
+		if lags := fmt.Sprintf("broker %d is out of sync for %s", id, count(p.outOfSync[id], "partition")); c.restarting[id] {
+			c.unknown(lags+" while it restarts", later, id)
+		} else {
+			c.fails(lags, id)
+		}
 	}
 	if p.hidden != "" {
 		c.unknown(fmt.Sprintf("this holds for the %s that the login sees, but %s", count(p.total, "partition"), p.hidden), seesAll)
@@ -69,7 +73,8 @@ func (c *checker) reportAffected(cause diagnosis.Cause, a affected, state string
 	// A replica that has just started needs a moment to join the ISR.
 	expected := func(id int32) bool { return c.restarting[id] || cause == diagnosis.MinISR && c.justStarted(id) }
 	if len(lack) > 0 && !slices.ContainsFunc(lack, func(id int32) bool { return !expected(id) }) {
-		c.fails(summary+" during the restart of "+diagnosis.Nodes(lack...), lack...)
+		c.unknown(summary+" during the restart of "+diagnosis.Nodes(lack...), later, lack...)
+		c.current.Required = true
 		return
 	}
 	var all []evidence

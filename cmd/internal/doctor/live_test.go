@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -96,6 +97,7 @@ func (f *fakeBrokers) answer(id int32, request kmsg.Request) kmsg.Response {
 		return r
 	case *kmsg.DescribeQuorumRequest:
 		p := kmsg.DescribeQuorumResponseTopicPartition{LeaderID: 1, LeaderEpoch: 1, CurrentVoters: []replicaState{{ReplicaID: 1}}, Observers: []replicaState{{ReplicaID: 4}, {ReplicaID: 5}}}
+		p.Observers = slices.DeleteFunc(p.Observers, func(o replicaState) bool { return o.ReplicaID == f.closed && f.closed == f.fenced })
 		return &kmsg.DescribeQuorumResponse{Topics: []kmsg.DescribeQuorumResponseTopic{{Partitions: []kmsg.DescribeQuorumResponseTopicPartition{p}}}}
 	}
 	f.t.Errorf("the doctor sent %s", kmsg.NameForKey(request.Key()))

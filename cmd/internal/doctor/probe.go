@@ -113,6 +113,12 @@ func request[R kmsg.Response](s *session, q kmsg.Request) (response R, err error
 	return r.(R), nil
 }
 
+// supports reports whether the node accepts a kind of request. Kafka logs an error for one that it does not know.
+func (s *session) supports(key kmsg.Key) bool {
+	versions, err := request[*kmsg.ApiVersionsResponse](s, &kmsg.ApiVersionsRequest{ClientSoftwareName: "quorate-doctor", ClientSoftwareVersion: "1"})
+	return err == nil && slices.ContainsFunc(versions.ApiKeys, func(k kmsg.ApiVersionsResponseApiKey) bool { return k.ApiKey == int16(key) })
+}
+
 func (p *Probe) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	if p.TLS == nil {
 		return new(net.Dialer).DialContext(ctx, network, address)

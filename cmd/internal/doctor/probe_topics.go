@@ -47,11 +47,12 @@ func (v *brokerView) readListing(s *session, _ *Response) error {
 
 // eachPartition lists the partitions page by page or, before Kafka 3.8, in one request.
 func eachPartition(s *session, see func(topic string, p *records.PartitionRecord)) error {
+	if !s.supports(kmsg.DescribeTopicPartitions) {
+		return eachInMetadata(s, see)
+	}
 	for q := (&kmsg.DescribeTopicPartitionsRequest{ResponsePartitionLimit: pageSize}); ; {
 		page, err := request[*kmsg.DescribeTopicPartitionsResponse](s, q)
-		if err != nil && q.Cursor == nil && !errors.Is(err, context.DeadlineExceeded) {
-			return eachInMetadata(s, see)
-		} else if err != nil {
+		if err != nil {
 			return err
 		}
 		for _, t := range page.Topics {
@@ -92,6 +93,9 @@ func eachInMetadata(s *session, see func(topic string, p *records.PartitionRecor
 
 // readReassignments marks the replicas that are being added or removed. If it fails, they count as out of sync.
 func (l *listing) readReassignments(s *session) {
+	if !s.supports(kmsg.ListPartitionReassignments) {
+		return
+	}
 	moves, err := request[*kmsg.ListPartitionReassignmentsResponse](s, &kmsg.ListPartitionReassignmentsRequest{TimeoutMillis: int32(s.timeout.Milliseconds())})
 	if err != nil {
 		return
@@ -140,6 +144,9 @@ func (l *listing) readSettings(s *session) {
 // refuses them by name. So it asks for a name that each ACL covers, and for one that none does.
 func whyHidden(s *session) string {
 	const unused = "quorate-doctor-asks-for-no-such-topic"
+	if !s.supports(kmsg.DescribeACLs) {
+		return ""
+	}
 	acls, err := request[*kmsg.DescribeACLsResponse](s, &kmsg.DescribeACLsRequest{
 		ResourceType: kmsg.ACLResourceTypeTopic, ResourcePatternType: kmsg.ACLResourcePatternTypeAny,
 		Operation: kmsg.ACLOperationAny, PermissionType: kmsg.ACLPermissionTypeAny,
