@@ -45,16 +45,22 @@ func LoadClient(name string) (*Client, error) {
 	if has("controller.listener.names") && !has("security.protocol") {
 		return nodeClient(name, entries, os.Environ())
 	}
-	r := newReader(name, entries, os.Environ())
+	r := newReader(name, fromLibrdkafka(entries), os.Environ())
 	c := &Client{Protocol: Protocol(strings.ToUpper(r.text("security.protocol", string(Plaintext)))), SSL: r.ssl("")}
+	r.truststoreOfJVM(&c.SSL)
 	if !c.Protocol.valid() {
 		r.refuse("security.protocol", wantProtocol)
 	}
 	if c.SSL.PrincipalRules != "" {
 		r.refuse("ssl.principal.mapping.rules", "applies only to the listener of a controller: remove it from this file")
 	}
+	if has("ssl.key.location") && c.Protocol.UsesTLS() {
+		r.refuse("ssl.key.location", "is a setting of librdkafka: put the key and its certificate into one PEM file, and set ssl.keystore.location")
+	}
 	if c.Protocol.UsesSASL() {
-		if mechanism := r.text("sasl.mechanism", defaultMechanism); sasl.Supported(mechanism) {
+		if mechanism := r.text("sasl.mechanism", defaultMechanism); sasl.Supported(mechanism) && has("sasl.username") {
+			c.Login = sasl.Login{Mechanism: mechanism, Username: r.text("sasl.username", ""), Password: r.text("sasl.password", "")}
+		} else if sasl.Supported(mechanism) {
 			c.Login = r.login(mechanism, r.modules("sasl.jaas.config", "KafkaClient"), "sasl.jaas.config")
 		} else {
 			r.refuse("sasl.mechanism", "%s: want PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512", unsupported(mechanism))
@@ -64,6 +70,33 @@ func LoadClient(name string) (*Client, error) {
 		return nil, err
 	}
 	return c, nil
+}
+
+// fromLibrdkafka renames the settings that librdkafka's clients, such as kcat, know under other names.
+func fromLibrdkafka(entries []properties.Entry) []properties.Entry {
+	names := map[string]string{"sasl.mechanisms": "sasl.mechanism", "ssl.ca.location": "ssl.truststore.location"}
+	entries = slices.Clone(entries)
+	for i, e := range entries {
+		if name, renamed := names[e.Key]; renamed {
+			entries[i].Key = name
+		}
+	}
+	return entries
+}
+
+// truststoreOfJVM uses the truststore that KAFKA_OPTS names, as Kafka's tools do if their file has none.
+func (r *reader) truststoreOfJVM(s *SSL) {
+	if s.Truststore+s.Authorities != "" {
+		return
+	}
+	for _, o := range jvmOptions(r.environ) {
+		switch o.name {
+		case "javax.net.ssl.trustStore":
+			s.Truststore = o.value
+		case "javax.net.ssl.trustStorePassword":
+			s.TruststorePassword = o.value
+		}
+	}
 }
 
 // nodeClient reads only the client side of a node's settings, so that it also works for a node that

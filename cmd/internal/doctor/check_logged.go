@@ -20,7 +20,7 @@ func (c *checker) knownCauses() {
 		switch {
 		case c.overtaken(f, symptoms), f.Cause == diagnosis.ElectionStorm && c.stormPassed():
 			c.note("This has passed: %s", f.Summary)
-		case c.waitsForRestart(f):
+		case c.waitsForRestart(f), f.Cause == diagnosis.DuplicateBroker && c.waitsForOwnSession(symptoms):
 		case f.Cause == diagnosis.Unreachable && len(symptoms) == 0: // see brokenLinks
 		case f.Cause == diagnosis.FatalFault && diagnosis.IsConsequence(strings.TrimPrefix(f.Summary[strings.Index(f.Summary, ": "):], ": ")):
 			c.enter(f.Cause, nil)
@@ -100,6 +100,18 @@ func (c *checker) stormPassed() bool {
 func (c *checker) waitsForRestart(f diagnosis.Finding) bool {
 	absence := f.Cause == diagnosis.LostMajority || f.Cause == diagnosis.Unreachable
 	return absence && len(f.Nodes) > 0 && !slices.ContainsFunc(f.Nodes, func(id int32) bool { return !c.restarting[id] })
+}
+
+// waitsForOwnSession reports whether a refused registration is that of a broker which was just killed and started again.
+// The controller refuses it until the session of the previous process has expired.
+func (c *checker) waitsForOwnSession(refusals []*timeline.Symptom) bool {
+	const longestSession = 2 * patience
+	if slices.ContainsFunc(refusals, func(s *timeline.Symptom) bool { return s.Last.Sub(s.At) > longestSession }) {
+		return false
+	}
+	return slices.ContainsFunc(c.logs.Signs, func(s timeline.Symptom) bool {
+		return s.Kind == timeline.Killed && c.restarting[s.Node] && c.sinceEnd(s.At) < startTime
+	})
 }
 
 // nameAt names the controller at an address.

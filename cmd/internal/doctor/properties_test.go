@@ -56,6 +56,16 @@ func (s scene) orphanedIndex(logStart int) {
 	s.at(10, 4, "INFO [Broker id=#] Leader t-0 with topic id Some(a) starts at leader epoch 2 from offset %d with partition epoch 3", logStart)
 }
 
+const replayed = "INFO [QuorumController id=#] Replayed "
+
+// moves creates a partition on broker 4, and changes its assignment.
+func (s scene) moves(changes ...string) {
+	s.at(10, 1, replayed+"PartitionRecord for new partition t-0 with topic ID abc and PartitionRegistration(replicas=[4], removingReplicas=[], addingReplicas=[]).")
+	for i, change := range changes {
+		s.at(20+i, 1, replayed+"partition assignment change PartitionChangeRecord(partitionId=0, topicId=abc, replicas=[5, 4], %s) for topic t", change)
+	}
+}
+
 func newScene(voters string) scene {
 	s := scene{}
 	for node := range strings.Count(voters, ",") + 1 {
@@ -143,7 +153,7 @@ func TestProperties(t *testing.T) {
 		"a changed listener": {func(s scene) {
 			s.startBroker(40, 4, "1, 2, 3", "advertised.listeners = PLAINTEXT://localhost:9092")
 			s.repeat(50, 100, 5, missesBroker)
-		}, "configuration [4]", "brokers-reachable"},
+		}, "unknown", "brokers-reachable"},
 		"errors since a changed setting": {func(s scene) {
 			s.startBroker(40, 4, "1, 2, 3", "advertised.listeners = PLAINTEXT://localhost:9092")
 			s.repeat(50, 100, 4, newError)
@@ -198,10 +208,10 @@ func TestProperties(t *testing.T) {
 			s.repeat(50, 100, 4, newError)
 			s.at(60, 1, fenceBroker4)
 		}, "broker-fenced [4]", "brokers-unfenced"},
-		"a fenced broker states why": {func(s scene) {
+		"the words of an error prove nothing": {func(s scene) {
 			s.repeat(50, 100, 4, "ERROR [BrokerServer id=#] Something new\njava.io.IOException: Too many open files")
 			s.at(60, 1, fenceBroker4)
-		}, "stated-error [4]", "brokers-unfenced"},
+		}, "broker-fenced [4]", "brokers-unfenced"},
 		"one line of a voter": {func(s scene) { s[3] = s[3][1:2] }, "unknown", "nodes-up"},
 		"a slow start after a shutdown": {func(s scene) {
 			s.at(60, 4, "INFO Terminating process due to signal SIGTERM")
@@ -211,15 +221,46 @@ func TestProperties(t *testing.T) {
 		"a setting that Kafka rejects in its own words": {func(s scene) {
 			s.at(60, 2, "ERROR Exiting Kafka due to fatal exception\njava.lang.IllegalArgumentException: Too low\n\tat kafka.server.KafkaConfig.<init>(KafkaConfig.scala:1)")
 		}, "configuration [2]", "nodes-up"},
-		"a setting that needs too much memory": {func(s scene) {
+		"a fatal line that names no changed setting": {func(s scene) {
 			s.startBroker(40, 4, "1, 2, 3", "broker.session.timeout.ms = 9001")
 			s.at(60, 4, "ERROR Encountered fatal fault: caught exception\njava.lang.OutOfMemoryError: Java heap space")
-		}, "configuration [4]", "nodes-up"},
+		}, "out-of-memory [4]", "nodes-up"},
 		"a start with another setting hangs": {func(s scene) {
 			s.start(40, 4, "1, 2, 3")
 			s.at(40, 4, "INFO KafkaConfig values: \n\tbroker.session.timeout.ms = 1\n")
 			s.at(60, 1, fenceBroker4)
+		}, "node-down [4]", "nodes-up"},
+		"a fatal line that names a changed setting": {func(s scene) {
+			s.startBroker(40, 4, "1, 2, 3", "broker.session.timeout.ms = 9001")
+			s.at(60, 4, "ERROR Encountered fatal fault: caught exception\njava.lang.IllegalStateException: broker.session.timeout.ms is odd")
 		}, "configuration [4]", "nodes-up"},
+		"two brokers at one address": {func(s scene) {
+			for id := 4; id <= 5; id++ {
+				s.at(2, 1, replayed+"initial RegisterBrokerRecord for broker %d: RegisterBrokerRecord(brokerId=%[1]d, endPoints=[BrokerEndpoint(name='P', host='b', port=9092)], fenced=false)", id)
+			}
+		}, "configuration [4 5]", "broker-addresses"},
+		"no message fits": {func(s scene) {
+			s.at(50, 1, replayed+"ConfigRecord for ConfigResource(type=BROKER, name='') which set configuration message.max.bytes to 10")
+		}, "configuration []", "message-size"},
+		"a limit that was removed": {func(s scene) {
+			s.at(50, 1, replayed+"ConfigRecord for ConfigResource(type=TOPIC, name='t') which set configuration max.message.bytes to 10")
+			s.at(51, 1, replayed+"ConfigRecord for ConfigResource(type=TOPIC, name='t') which removed configuration max.message.bytes")
+		}, "healthy", ""},
+		"a reassignment": {func(s scene) { s.moves("addingReplicas=[5], removingReplicas=[4]") }, "healthy", ""},
+		"a reassignment that is taken back": {func(s scene) {
+			s.moves("addingReplicas=[5], removingReplicas=[4]", "addingReplicas=null, removingReplicas=[5]")
+		}, "moved-back [5]", "partitions"},
+		"a broker with a replica is unregistered": {func(s scene) {
+			s.moves()
+			s.at(60, 1, replayed+"UnregisterBrokerRecord(brokerId=4, brokerEpoch=7)")
+		}, "broker-unregistered [4]", "brokers-unfenced"},
+		"one kill and two signals": {func(s scene) {
+			s.startBroker(40, 4, "1, 2, 3", "")
+			for _, second := range []int{50, 60} {
+				s.at(second, 4, "INFO Terminating process due to signal SIGTERM")
+				s.startBroker(second+1, 4, "1, 2, 3", "")
+			}
+		}, "healthy", ""},
 		"a short session on the leader": {func(s scene) {
 			s.at(0, 1, "INFO KafkaConfig values: \n\tbroker.session.timeout.ms = 90\n")
 			s.startBroker(10, 4, "1, 2, 3", "broker.heartbeat.interval.ms = 2000")

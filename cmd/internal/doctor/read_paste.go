@@ -32,6 +32,8 @@ type pastedError struct {
 	fatal, starting, passed bool
 	// receiving is set if it was thrown while a message was read from a connection.
 	receiving bool
+	// refusal is set if the line is known to refuse a setting or a request.
+	refusal bool
 }
 
 const fatalFault = "Encountered fatal fault"
@@ -104,6 +106,7 @@ func pastedErrors(file string, lines []logline.PastedLine) (all []*pastedError) 
 			open.starting = true
 		case demands.MatchString(l.Text):
 			open = begin(logged, message)
+			open.refusal = true
 		case strings.HasPrefix(level, "WARN") && !strings.HasPrefix(text, "==> "), strings.HasPrefix(l.Text, "main ERROR"): // the latter is Log4j's own
 			open = begin(warning)
 			open.add(message)
@@ -223,6 +226,9 @@ func (e *pastedError) states(message string) bool {
 		return diagnosis.StatesCause(message) || diagnosis.NamesFile(message) && message == e.messages[len(e.messages)-1]
 	case e.source == script:
 		return (!e.passed || markedError.MatchString(message)) && (diagnosis.StatesCause(message) || diagnosis.NamesFile(message) || shellError.MatchString(message) && !diagnosis.IsConsequence(message))
+	}
+	if e.passed && !e.fatal && !e.refusal { // the node has gone on, so the wording proves nothing
+		return diagnosis.NamesFault(message)
 	}
 	return diagnosis.StatesCause(message) && (diagnosis.NamesInput(message) || e.source == trace && !strings.HasPrefix(message, "IllegalState"))
 }

@@ -17,10 +17,13 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/cmd/internal/doctor"
 	"github.com/quorate/quorate/cmd/internal/kafkatest"
 	"github.com/quorate/quorate/cmd/internal/kafkatest/judge"
+	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/kafkajars"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces"
@@ -159,4 +162,36 @@ func findingsOf(lab *kafkatest.Lab, seed int) (findings []kafkatest.Finding, err
 		return nil, err
 	}
 	return outcome.Findings, os.WriteFile(file, text, 0o644)
+}
+
+// From the logs of each bug's script, the doctor names only bugs that the run has shown.
+func TestDoctorOnScripts(t *testing.T) {
+	for build := range strings.SplitSeq(*importerBuilds, ",") {
+		software, err := kafkatest.Prepare(t.Context(), build, t.Output())
+		if _, missing := errors.AsType[*kafkajars.MissingError](err); missing {
+			t.Skip(err)
+		}
+		require.NoError(t, err)
+		env := kafkatest.Environment{Software: []*kafkatest.Software{software}, JavaOptions: []string{"-XX:TieredStopAtLevel=1"}}
+		lab, end, err := env.Open(t.Context())
+		require.NoError(t, err)
+		defer end()
+		for _, bug := range kafkatest.Bugs {
+			script, err := kafkatest.Parse(bug.Name, bug.Script())
+			require.NoError(t, err)
+			lab.Logs = t.TempDir()
+			outcome, err := lab.Play(script)
+			require.NoError(t, err)
+			files, err := bundle.Open([]string{lab.Logs}, nil)
+			require.NoError(t, err)
+			var named []string
+			for _, f := range doctor.Examine(t.Context(), files, nil).Findings {
+				if f.Cause.IsKafkaBug() {
+					named = append(named, string(f.Cause))
+					assert.NotNil(t, outcome.Shows(string(f.Cause)), "%s on %s: %s", bug.Name, build, f.Summary)
+				}
+			}
+			t.Logf("%s %s (shown: %t): the doctor names %v", build, bug.Name, outcome.Shows(bug.Name) != nil, named)
+		}
+	}
 }
