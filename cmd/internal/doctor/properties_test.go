@@ -153,11 +153,11 @@ func TestProperties(t *testing.T) {
 		"a changed listener": {func(s scene) {
 			s.startBroker(40, 4, "1, 2, 3", "advertised.listeners = PLAINTEXT://localhost:9092")
 			s.repeat(50, 100, 5, missesBroker)
-		}, "unknown", "brokers-reachable"},
+		}, "configuration [4]", "brokers-reachable"},
 		"errors since a changed setting": {func(s scene) {
 			s.startBroker(40, 4, "1, 2, 3", "advertised.listeners = PLAINTEXT://localhost:9092")
 			s.repeat(50, 100, 4, newError)
-		}, "configuration [4]", "brokers-reachable"},
+		}, "unknown", "brokers-reachable"},
 		"slow heartbeats": {func(s scene) {
 			s.startBroker(10, 4, "1, 2, 3", "broker.heartbeat.interval.ms = 20000")
 			for second := 20; second < 90; second += 20 {

@@ -177,7 +177,7 @@ func TestDoctorOnScripts(t *testing.T) {
 		require.NoError(t, err)
 		defer end()
 		for _, bug := range kafkatest.Bugs {
-			script, err := kafkatest.Parse(bug.Name, bug.Script())
+			script, err := kafkatest.ParseScript(bug.Script())
 			require.NoError(t, err)
 			lab.Logs = t.TempDir()
 			outcome, err := lab.Play(script)
