@@ -90,6 +90,9 @@ func (v *validator) crash(s *state) (list []*state) {
 		if !v.boot.Crash(&now.c, way) {
 			continue
 		}
+		if way == keepsFiles && !formats {
+			now.keepDeletions(s.c)
+		}
 		var unflushed []int
 		for i, d := range now.dirs {
 			if d.now != d.disk {
@@ -98,6 +101,15 @@ func (v *validator) crash(s *state) (list []*state) {
 		}
 		if len(unflushed) > maxUnflushed {
 			panic(errBounds)
+		}
+		if way == keepsFiles && !formats && len(unflushed) > 0 { // only the process has ended
+			killed := now.clone()
+			killed.lost(formats)
+			for _, i := range unflushed {
+				killed.dirs[i].disk = now.dirs[i].disk
+			}
+			killed.stop()
+			list = append(list, killed)
 		}
 		for keep := range 1 << len(unflushed) {
 			s := now.clone()
@@ -113,6 +125,16 @@ func (v *validator) crash(s *state) (list []*state) {
 		}
 	}
 	return list
+}
+
+// keepsFiles is the outcome of [bootstrap.Ctx.Crash] that changes no file.
+const keepsFiles = 0
+
+// keepDeletions leaves the deletions of an ended process unflushed. The end of a process flushes nothing, so a later
+// power loss may still undo them.
+func (s *state) keepDeletions(before bootstrap.Controller) {
+	s.c.ZeroPending, s.c.ZeroOld, s.c.ZeroRunOld = before.ZeroPending, before.ZeroOld, before.ZeroRunOld
+	s.c.LegacyPending, s.c.LegacyOld = before.LegacyPending, before.LegacyOld
 }
 
 // maxUnflushed is the maximum number of unflushed directories for which both outcomes of a crash are tried.
