@@ -113,10 +113,15 @@ func request[R kmsg.Response](s *session, q kmsg.Request) (response R, err error
 	return r.(R), nil
 }
 
-// supports reports whether the node accepts a kind of request. Kafka logs an error for one that it does not know.
-func (s *session) supports(key kmsg.Key) bool {
-	versions, err := request[*kmsg.ApiVersionsResponse](s, &kmsg.ApiVersionsRequest{ClientSoftwareName: "quorate-doctor", ClientSoftwareVersion: "1"})
-	return err == nil && slices.ContainsFunc(versions.ApiKeys, func(k kmsg.ApiVersionsResponseApiKey) bool { return k.ApiKey == int16(key) })
+// lacks reports whether the node is known not to accept a kind of request. Kafka logs an error for one that it does not know.
+func (s *session) lacks(key kmsg.Key) bool {
+	q := kmsg.NewPtrApiVersionsRequest() // Kafka refuses a node id of 0 without a cluster id
+	q.ClientSoftwareName, q.ClientSoftwareVersion = "quorate-doctor", "1"
+	versions, err := request[*kmsg.ApiVersionsResponse](s, q)
+	if err != nil || versions.ErrorCode != 0 {
+		return false
+	}
+	return !slices.ContainsFunc(versions.ApiKeys, func(k kmsg.ApiVersionsResponseApiKey) bool { return k.ApiKey == int16(key) })
 }
 
 func (p *Probe) dial(ctx context.Context, network, address string) (net.Conn, error) {

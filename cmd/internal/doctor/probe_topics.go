@@ -47,7 +47,7 @@ func (v *brokerView) readListing(s *session, _ *Response) error {
 
 // eachPartition lists the partitions page by page or, before Kafka 3.8, in one request.
 func eachPartition(s *session, see func(topic string, p *records.PartitionRecord)) error {
-	if !s.supports(kmsg.DescribeTopicPartitions) {
+	if s.lacks(kmsg.DescribeTopicPartitions) {
 		return eachInMetadata(s, see)
 	}
 	for q := (&kmsg.DescribeTopicPartitionsRequest{ResponsePartitionLimit: pageSize}); ; {
@@ -93,7 +93,7 @@ func eachInMetadata(s *session, see func(topic string, p *records.PartitionRecor
 
 // readReassignments marks the replicas that are being added or removed. If it fails, they count as out of sync.
 func (l *listing) readReassignments(s *session) {
-	if !s.supports(kmsg.ListPartitionReassignments) {
+	if s.lacks(kmsg.ListPartitionReassignments) {
 		return
 	}
 	moves, err := request[*kmsg.ListPartitionReassignmentsResponse](s, &kmsg.ListPartitionReassignmentsRequest{TimeoutMillis: int32(s.timeout.Milliseconds())})
@@ -144,7 +144,7 @@ func (l *listing) readSettings(s *session) {
 // refuses them by name. So it asks for a name that each ACL covers, and for one that none does.
 func whyHidden(s *session) string {
 	const unused = "quorate-doctor-asks-for-no-such-topic"
-	if !s.supports(kmsg.DescribeACLs) {
+	if s.lacks(kmsg.DescribeACLs) {
 		return ""
 	}
 	acls, err := request[*kmsg.DescribeACLsResponse](s, &kmsg.DescribeACLsRequest{
