@@ -23,7 +23,7 @@ type undoneFix struct {
 	// Programs is the value of -programs.
 	Programs string
 	Edits    []struct{ File, Old, New string }
-	// Missed is the reason why the simulation cannot find the bug, or empty.
+	// Missed is the reason why the simulation does not find the bug, or empty.
 	Missed string
 }
 
