@@ -160,7 +160,7 @@ func trimEnds(nodes map[int32]*node, unlogged []*recorded) (leftOut []error) {
 		n := nodes[id]
 		if i := slices.IndexFunc(n.events, func(e *recorded) bool { return e.dropped }); i >= 0 {
 			file, line := n.place(n.events[i].at.first)
-			leftOut = append(leftOut, &Error{file, line, fmt.Errorf("the last %d events of node %d are not validated: %w", len(n.events)-i, id, why)})
+			leftOut = append(leftOut, &Error{File: file, Line: line, Err: fmt.Errorf("the last %d events of node %d are not validated: %w", len(n.events)-i, id, why)})
 			n.events = n.events[:i]
 		}
 	}

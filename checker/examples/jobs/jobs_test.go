@@ -59,8 +59,10 @@ func TestGuideShowsThisPackage(t *testing.T) {
 	}
 	blocks := strings.Split(read("../../../docs/checker.md"), "```go\n")[1:]
 	require.NotEmpty(t, blocks)
+	// The guide shows the actors of the gallery's Raft without their function's indentation.
+	actors := strings.ReplaceAll(read("../gallery/raft.go"), "\n\t", "\n")
 	for _, block := range blocks {
 		code, _, _ := strings.Cut(block, "```")
-		require.Contains(t, read("../lock/main.go")+read("jobs.go")+read("jobs_test.go"), code)
+		require.Contains(t, read("../lock/main.go")+read("jobs.go")+read("jobs_test.go")+actors, code)
 	}
 }

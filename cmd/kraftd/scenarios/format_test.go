@@ -212,5 +212,5 @@ var _ = add(49, "(R2) -standalone without -cluster-id below the metadata.version
 	p.requireZero(voters1(d), append([]string{version(int16(metadata.ClusterIDVersion))}, latest...)...)
 	// A later format with a cluster id adds the id to the directories that lack it.
 	p.formatted("-t", "X", "-g", "-f", withID, "--standalone")
-	require.Equal(t, "cluster.id=X\ndirectory.id="+d.String()+"\nnode.id=1\nversion=2\n", p.read("d0/meta.properties"))
+	require.Equal(t, "cluster.id=X\ndirectory.id="+d.String()+"\nnode.id=1\nversion=1\n", p.read("d0/meta.properties"))
 })

@@ -24,7 +24,7 @@ var _ = add(41, "a cluster with an id that is no UUID: an upgrade writes it, and
 	require.Equal(t, text(mv(idVersion), idRecord(id)), b[len(b)-1])
 	p.knows(id, s)
 	for i := range 2 {
-		require.Equal(t, fmt.Sprintf("cluster.id=%s\ndirectory.id=%s\nnode.id=4\nversion=2\n", id, p.meta(i).Directory), p.read(fmt.Sprintf("d%d/meta.properties", i)))
+		require.Equal(t, fmt.Sprintf("cluster.id=%s\ndirectory.id=%s\nnode.id=4\nversion=1\n", id, p.meta(i).Directory), p.read(fmt.Sprintf("d%d/meta.properties", i)))
 	}
 })
 

@@ -81,14 +81,14 @@ var _ = add(46, "meta.properties of one cluster and a zero checkpoint of another
 	require.Len(t, p.names(), 3, "no log, no vote")
 })
 
-var _ = add(32, "a broker with one directory of a cluster and an empty one: that becomes V2, and the other stays", func(t *testing.T) {
+var _ = add(32, "a broker with one directory of a cluster and an empty one: that gets the id, and the other stays", func(t *testing.T) {
 	p := newNodeDirs(t, broker...)
 	d0 := p.put(0, 1, "A", 4)
 	before := p.read("d0/meta.properties")
 	n := p.starts()
 	n.stop()
 	d1 := p.meta(1).Directory
-	require.Equal(t, fmt.Sprintf("cluster.id=A\ndirectory.id=%s\nnode.id=4\nversion=2\n", d1), p.read("d1/meta.properties"))
+	require.Equal(t, fmt.Sprintf("cluster.id=A\ndirectory.id=%s\nnode.id=4\nversion=1\n", d1), p.read("d1/meta.properties"))
 	require.NotEqual(t, d0, d1)
 	require.Equal(t, before, p.read("d0/meta.properties"))
 })
