@@ -21,8 +21,8 @@ MODULES  := $(dir $(shell find . -name go.mod -not -path './tools/*' -not -path 
 
 # The compiler, the linters and the tests allocate mostly short-lived memory, so collecting garbage
 # less often saves a quarter of the time.
-lint gofmt vet staticcheck govulncheck systems test race: export GOGC ?= 800
-lint gofmt vet staticcheck govulncheck systems test race: export GOMEMLIMIT ?= 3GiB
+build dist installed lint gofmt vet staticcheck govulncheck systems test race: export GOGC ?= 800
+build dist installed lint gofmt vet staticcheck govulncheck systems test race: export GOMEMLIMIT ?= 3GiB
 
 .DEFAULT_GOAL := help
 .PHONY: help api build check check-deep mpi distributed prove covered chaos upgrade crash test race bench trace simulate demo five soak walk defects edits nearby interop kafka deploy clients tla peers quorums figures pictures systems dist installed lint gofmt vet staticcheck govulncheck fuzz clean
@@ -72,7 +72,7 @@ check-deep: build ## Run check plus large models, an hour of each simulation (SI
 	go test -count=1 -run 'TestCounts|TestGallery' ./checker/examples/twophase ./checker/examples/elect ./checker/examples/gallery -large
 	go test -count=1 -timeout 2h -run 'TestCover|TestEachPropertyIsNeeded' ./spec/audit -deep-cover -deep-needed
 	cd impl/registry && CI=true go test -count=1 -v -run TestKilledProcesses .
-	$(MAKE) simulate SIMFLAGS='-for $(SIMTIME)'
+	$(MAKE) simulate EXACT=1 SIMFLAGS='-for $(SIMTIME)'
 	go test -count=1 -v -timeout 2h -run TestUndoneFixes ./cmd/tracegen -undone 300
 	$(MAKE) walk
 	$(MAKE) crash

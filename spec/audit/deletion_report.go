@@ -19,7 +19,7 @@ var (
 // The pinned numbers of deletions that a property detects. Without them, a weakened property would go unnoticed
 // wherever a listed reason covers the deletion.
 const (
-	deletionsCaught     = 132
+	deletionsCaught     = 133
 	deepDeletionsCaught = 157
 )
 

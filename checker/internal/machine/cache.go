@@ -187,9 +187,7 @@ func (c *cache) envelopeOf(m *part) State {
 func (c *cache) applyToParts(e *effect, actor, removed int) {
 	next, s := &c.next, &c.w.step
 	next.frame = c.current.frame
-	for i, p := range c.current.nodes {
-		next.nodes[i] = p
-	}
+	copy(next.nodes, c.current.nodes)
 	messages := next.messages[:0]
 	for i, m := range c.current.messages {
 		if i != removed {
