@@ -17,6 +17,13 @@ type (
 	Finding    = timeline.Finding
 )
 
+// The last state of each node and of its partitions, in a [Timeline].
+type (
+	NodeState     = timeline.NodeState
+	Condition     = timeline.Condition
+	ConditionKind = timeline.ConditionKind
+)
+
 // Error is an error in a line of a log.
 type Error = logline.Error
 
@@ -34,6 +41,22 @@ const (
 	Fault       = timeline.Fault
 	Reported    = timeline.Reported
 	Waiting     = timeline.Waiting
+)
+
+// Kinds of conditions.
+const (
+	Fenced          = timeline.Fenced
+	Unregistered    = timeline.Unregistered
+	SessionExpired  = timeline.SessionExpired
+	FailedDirectory = timeline.FailedDirectory
+	Stray           = timeline.Stray
+	Emptied         = timeline.Emptied
+	FetchFails      = timeline.FetchFails
+	Disconnected    = timeline.Disconnected
+	TopicMissing    = timeline.TopicMissing
+	TopicRequested  = timeline.TopicRequested
+	MigrationWaits  = timeline.MigrationWaits
+	Unnamed         = timeline.Unnamed
 )
 
 // Limits of the input.
