@@ -40,11 +40,20 @@ func BuildExact(dir string) (Runner, error) {
 		return Runner{}, fmt.Errorf("-exact needs Go: %w", err)
 	}
 	version, root, _ := strings.Cut(strings.TrimSpace(string(out)), "\n")
-	file, err := writeOverlay(version, filepath.Join(root, "src"), dir)
+	// dir may lie in the project's source, where go vet and go test would take the edited files for a package.
+	edited, err := os.MkdirTemp("", "exact")
 	if err != nil {
 		return Runner{}, err
 	}
-	executable := filepath.Join(filepath.Dir(file), "tracegen")
+	defer os.RemoveAll(edited)
+	file, err := writeOverlay(version, filepath.Join(root, "src"), edited)
+	if err != nil {
+		return Runner{}, err
+	}
+	executable, err := filepath.Abs(filepath.Join(dir, "tracegen"))
+	if err != nil {
+		return Runner{}, err
+	}
 	build := exec.Command("go", "build", "-overlay", file, "-o", executable, "github.com/quorate/quorate/cmd/tracegen")
 	if out, err := build.CombinedOutput(); err != nil {
 		return Runner{}, fmt.Errorf("-exact must run in Quorate's source, with an installed Go 1.26 (this is %s): %w\n%s", version, err, out)
@@ -59,9 +68,6 @@ func writeOverlay(version, source, dir string) (string, error) {
 			return "", fmt.Errorf("-exact is written for the runtime of Go 1.26, and does not fit %s: "+
 				"use that version, or omit -exact: %w", version, err)
 		}
-	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return "", err
 	}
 	return files.Write(source, dir)
 }
