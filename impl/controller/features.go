@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/quorate/quorate/impl/image"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/wire"
@@ -168,6 +169,8 @@ func (c *Controller) checkUpdate(version int16, u kmsg.UpdateFeaturesRequestFeat
 		why = "Can't downgrade to a newer version."
 	case u.Feature == metadata.VersionFeature:
 		return c.checkVersion(metadata.Version(was), metadata.Version(to), u.UpgradeType == unsafeDowngrade)
+	case u.Feature == metadata.ELRFeature && to < was:
+		why = c.partitionThatNeedsELR()
 	case u.Feature != metadata.KRaftVersionFeature:
 		f, _ := metadata.FeatureOf(u.Feature)
 		if needs := f.Needs(to); metadata.Version(levels[metadata.VersionFeature]) < needs {
@@ -178,6 +181,20 @@ func (c *Controller) checkUpdate(version int16, u kmsg.UpdateFeaturesRequestFeat
 		return nil
 	}
 	return &refusal{invalidUpdateVersion, fmt.Sprintf("Invalid update version %d for feature %s. %s", to, u.Feature, why)}
+}
+
+// partitionThatNeedsELR describes an offline partition with an empty ISR, or returns "". Without eligible leader
+// replicas, only an unclean election could give it a leader.
+func (c *Controller) partitionThatNeedsELR() string {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	for p := range c.image.PartitionsIn(image.Offline) {
+		if len(p.Isr) == 0 {
+			return fmt.Sprintf("Partition %s-%d is offline, and needs this feature to get a leader without losing messages: "+
+				"start its brokers first, or delete the topic.", c.image.TopicOf(p.TopicID).Name, p.PartitionID)
+		}
+	}
+	return ""
 }
 
 // checkVersion refuses a metadata.version that would lose existing metadata.

@@ -180,18 +180,36 @@ func TestUpdateEligibleReplicas(t *testing.T) {
 	require.Equal(t, &records.ClearElrRecord{}, cleared)
 }
 
+// newClusterWithELR returns a cluster with eligible leader replicas, and the active brokers 1 to 3.
+func newClusterWithELR(t *testing.T) *cluster {
+	k := newCluster(t)
+	code, _ := update(k.c, metadata.ELRFeature, 1, upgrade)
+	require.Zero(t, code)
+	for id := int32(1); id <= 3; id++ {
+		q := asBroker(id)
+		q.Features = append(q.Features, kmsg.BrokerRegistrationRequestFeature{Name: metadata.ELRFeature, MaxSupportedVersion: 1})
+		k.epochs[id] = k.c.Handle(t.Context(), q).(*kmsg.BrokerRegistrationResponse).BrokerEpoch
+		k.beat(id)
+	}
+	return k
+}
+
+func TestDisableELRWhileOffline(t *testing.T) {
+	k := newClusterWithELR(t)
+	require.Zero(t, k.create("t", 1, 1))
+	require.True(t, k.send(kmsg.BrokerHeartbeatRequest{BrokerID: 1, WantFence: true}).IsFenced)
+	code, message := update(k.c, metadata.ELRFeature, 0, unsafeDowngrade)
+	require.EqualValues(t, invalidUpdateVersion, code)
+	require.Contains(t, message, "Partition t-0 is offline")
+	k.beat(1)
+	code, _ = update(k.c, metadata.ELRFeature, 0, unsafeDowngrade)
+	require.Zero(t, code)
+}
+
 // A change of min.insync.replicas clears the ELR of partitions with a leader, and leaves the others electable.
 func TestMinISRWhileOffline(t *testing.T) {
 	for _, of := range []string{"topic t", "broker _"} {
-		k := newCluster(t)
-		code, _ := update(k.c, metadata.ELRFeature, 1, upgrade)
-		require.Zero(t, code)
-		for id := int32(1); id <= 3; id++ {
-			q := asBroker(id)
-			q.Features = append(q.Features, kmsg.BrokerRegistrationRequestFeature{Name: metadata.ELRFeature, MaxSupportedVersion: 1})
-			k.epochs[id] = k.c.Handle(t.Context(), q).(*kmsg.BrokerRegistrationResponse).BrokerEpoch
-			k.beat(id)
-		}
+		k := newClusterWithELR(t)
 		require.Zero(t, k.create("t", 1, 1, 2))
 		k.c.Handle(t.Context(), &kmsg.CreatePartitionsRequest{Topics: []kmsg.CreatePartitionsRequestTopic{
 			{Topic: "t", Count: 2, Assignment: []kmsg.CreatePartitionsRequestTopicAssignment{{Replicas: []int32{3, 1}}}},

@@ -1,6 +1,7 @@
 package differential
 
 import (
+	"github.com/quorate/quorate/impl/image"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -37,11 +38,24 @@ func (g *generator) updateFeatures() {
 			q.Version, q.ValidateOnly = max(q.Version, 1), true
 		case metadata.KRaftVersionFeature:
 			u.MaxVersionLevel = oneOf[int16](g, 0, 0, -1, 2)
+		case metadata.ELRFeature:
+			if u.MaxVersionLevel == 0 && g.hasEmptyISR() {
+				g.tolerated = needsELR
+			}
 		}
 		g.diverges(oldDowngrade, q.Version == 0 && u.AllowDowngrade && u.MaxVersionLevel < g.m.Features[u.Feature])
 		return u
 	})
 	g.ask(q)
+}
+
+func (g *generator) hasEmptyISR() bool {
+	for p := range g.m.PartitionsIn(image.Offline) {
+		if len(p.Isr) == 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // otherController is the id of a scripted controller that is not a voter.

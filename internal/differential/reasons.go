@@ -23,6 +23,7 @@ const (
 	cancelUnclean    = "Cancelling a reassignment while only new replicas are in sync"
 	stoppedBroker    = "A broker that began a controlled shutdown completes it"
 	keepsOffline     = "A partition without a leader keeps its eligible leader replicas"
+	needsELR         = "Eligible leader replicas cannot be disabled while a partition has an empty ISR"
 	repeatedEntity   = "Quotas of an entity that a request names twice are not changed"
 	oldDowngrade     = "Version 0 of UpdateFeatures can downgrade"
 	oneChange        = "A replica that is assigned to a failed directory goes offline in one record"

@@ -391,6 +391,19 @@ func TestLastLeaderWithoutELR(t *testing.T) {
 	}
 }
 
+// Kafka still elects an eligible leader replica after the feature was disabled (PartitionChangeBuilder.isValidNewLeader).
+func TestELROutlivesFeature(t *testing.T) {
+	const feature = "eligible.leader.replicas.version"
+	for leader, valid := range map[int32]bool{1: true, 2: false} {
+		offline, elect := change(-1), change(leader, leader)
+		offline.Isr, offline.EligibleLeaderReplicas, offline.LastKnownElr = []int32{}, []int32{1}, []int32{1}
+		elect.EligibleLeaderReplicas = []int32{}
+		m := three().op(change(noChange, 1)).op(&records.FeatureLevelRecord{Name: feature, FeatureLevel: 1})
+		m.op(offline, fence(1, 0, 1)).op(&records.FeatureLevelRecord{Name: feature}).op(fence(1, 0, -1), elect)
+		require.Equal(t, valid, checked(t, m).Accepted(), "leader %d", leader)
+	}
+}
+
 // A leader from the ELR commits alone if the minimum has dropped to 1, so the other eligible replicas are cleared. The
 // minimum also drops without any record about the ELR, when a topic's first partition loses replicas.
 func TestELRClearedByElection(t *testing.T) {

@@ -125,6 +125,13 @@ func (j *validator) explain(p *partition, old *leadership.Partition, r *records.
 	if (old.Leader == leadership.None || same(old, is)) && try(joins, leadership.None, base) {
 		return first
 	}
+	if !base.HasELR && old.ISR == 0 && old.ELR.Has(is.Leader) { // Kafka elects from an ELR that outlives its feature
+		to = base
+		to.ISR = leadership.Of((old.ELR & active).First())
+		if try(joins, leadership.None, to) {
+			return first
+		}
+	}
 	if r.Directories != nil && !moves { // before 4.3 a broker that named its directories cleared the ELR
 		to = base
 		if to.HasELR = false; try(joins, leadership.None, to) {
