@@ -24,7 +24,8 @@ func (k *Program) actions() []simcluster.Action {
 	votes := func(n *simcluster.Node) bool { return n.Voter }
 	needsOthers := func(n *simcluster.Node) bool { return n.Voter && len(k.c.VoterNodes()) > 1 }
 	firstCrowd := func(n *simcluster.Node) bool {
-		return n.ID == k.leader && k.plain() && k.c.Counts["action: crowd"] == 0
+		leads := n.Voter && n.ID == k.leader // a broker, which has no listener, may have got a former leader's id
+		return leads && k.plain() && k.c.Counts["action: crowd"] == 0
 	}
 	return []simcluster.Action{
 		{Name: "upgrade-quorum", Step: true, Allowed: static, Do: k.upgradeQuorum},

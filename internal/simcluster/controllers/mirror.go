@@ -114,10 +114,10 @@ func replay(m *image.Image, value []byte, offset int64) error {
 func (m *mirror) Apply(b node.Batch) error {
 	m.c.Locked(func() {
 		for _, r := range b.Records {
-			harmless := !hasTooManyThreads(m.image) && m.image.Releases() != 0
+			harmless := badSetting(m.image) == "" && m.image.Releases() != 0
 			err := replay(m.image, r.Value, r.Offset)
-			if harmless && hasTooManyThreads(m.image) {
-				err = errors.New("it sets too many threads")
+			if name := badSetting(m.image); harmless && name != "" {
+				err = errors.New("it has an invalid " + name)
 			}
 			if err != nil {
 				m.c.Failf("diverged", "a broker cannot replay offset %d: %v", r.Offset, err)

@@ -36,11 +36,13 @@ type voterCopy struct {
 // errNotApplicable means that a mistake cannot be made with this voter.
 var errNotApplicable = errors.New("not applicable")
 
-// mistakes lists what the manual forbids. Each must end with an error that has the given text.
-var mistakes = []struct {
+// mistake is something that the manual forbids. It must end with an error that contains refusal.
+type mistake struct {
 	name, refusal string
 	try           func(voterCopy) error
-}{
+}
+
+var mistakes = []mistake{
 	{"start without the vote", "quorum-state", func(v voterCopy) error {
 		return errors.Join(v.disk.Remove(path.Join(logDir, "quorum-state")), v.start())
 	}},
@@ -63,11 +65,19 @@ var mistakes = []struct {
 	{"recover beside the running quorum", recovery.ErrRunning.Error(), voterCopy.recoverBesideLeader},
 }
 
-// mistake makes one of the mistakes with a copy of a voter.
-func (k *Program) mistake(r simcluster.Random, n *simcluster.Node) {
-	c, m := k.c, simcluster.Pick(r, mistakes...)
-	c.Await(n)
-	c.Stop(n)
+// mistake makes each of the mistakes with a copy of a voter.
+func (k *Program) mistake(_ simcluster.Random, n *simcluster.Node) {
+	k.c.Await(n)
+	k.c.Stop(n)
+	stopped := fs.NewDouble()
+	k.c.Must(simhost.Copy(stopped, "/", n.Computer.Disk(), "/"))
+	for _, m := range mistakes {
+		k.expectRefusal(m, n, stopped)
+	}
+}
+
+func (k *Program) expectRefusal(m mistake, n *simcluster.Node, files fs.FS) {
+	c := k.c
 	spare := c.World.NewComputer("spare.test")
 	spare.Inject(simhost.NoNames, time.Hour) // so that it disturbs no node if it does start
 	v := voterCopy{process: c.Start(spare), disk: spare.Disk(), cfg: k.storageOf(n)}
@@ -76,7 +86,7 @@ func (k *Program) mistake(r simcluster.Random, n *simcluster.Node) {
 	if leader := c.Node(k.leader); leader != nil && leader != n {
 		v.leader = leader.Addr()
 	}
-	c.Must(simhost.Copy(v.disk, "/", n.Computer.Disk(), "/"))
+	c.Must(simhost.Copy(v.disk, "/", files, "/"))
 	time.AfterFunc(2*c.Unit, v.process.Kill)
 	err := c.Call(0, func(context.Context) error { return m.try(v) })
 	switch {

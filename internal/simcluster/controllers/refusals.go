@@ -28,17 +28,28 @@ func (k *Program) askIsolated(r simcluster.Random, n *simcluster.Node) {
 	}
 }
 
-// misconfigure requests a setting that every broker would fail to apply. A cluster without brokers may store it.
-func (k *Program) misconfigure(simcluster.Random, *simcluster.Node) {
-	k.ask(setConfig(kmsg.ConfigResourceTypeBroker, "", threadsKey, tooManyThreads)) // the mirror checks the outcome
+// badSettings are those that every broker would fail to apply. A cluster without brokers may store them.
+var badSettings = []struct{ name, value string }{
+	{"num.io.threads", "1234"}, // a broker at most doubles its threads in one step
+	{"log.cleanup.policy", "delete,compact,delete"},
+	{"log.retention.ms", "0"},
+	{"log.segment.bytes", "1 GB"},
 }
 
-// A broker at most doubles its threads in one step.
-const threadsKey, tooManyThreads = "num.io.threads", "1234"
+// misconfigure requests one of the bad settings. The mirror checks the outcome.
+func (k *Program) misconfigure(r simcluster.Random, _ *simcluster.Node) {
+	s := simcluster.Pick(r, badSettings...)
+	k.ask(setConfig(kmsg.ConfigResourceTypeBroker, "", s.name, s.value))
+}
 
-func hasTooManyThreads(m *image.Image) bool {
-	value, _ := m.Config(int8(kmsg.ConfigResourceTypeBroker), "", threadsKey)
-	return value == tooManyThreads
+// badSetting returns the name of a bad setting in the metadata, or "".
+func badSetting(m *image.Image) string {
+	for _, s := range badSettings {
+		if value, _ := m.Config(int8(kmsg.ConfigResourceTypeBroker), "", s.name); value == s.value {
+			return s.name
+		}
+	}
+	return ""
 }
 
 // upgradeMetadata raises metadata.version to a level that is not ready for production, which needs a setting.
