@@ -3,6 +3,8 @@ package replicated
 import (
 	"testing"
 
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/node"
 	"github.com/stretchr/testify/require"
 )
 
@@ -14,4 +16,11 @@ func FuzzDecode(f *testing.F) {
 		messages := decode(b)
 		require.Equal(t, messages, decode(encode(messages)))
 	})
+}
+
+// A delayed request may overtake its own retry, which must then look at the voters again.
+func TestOvertakenVoterChangeIsRetried(t *testing.T) {
+	for _, code := range []core.ErrorCode{core.DuplicateVoter, core.VoterNotFound} {
+		require.Equal(t, kindRetry, response(nil, &node.OpError{Code: code}).kind)
+	}
 }

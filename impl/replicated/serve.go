@@ -129,6 +129,9 @@ func response(body []byte, err error) message {
 		return failure(kindNoMajority, "%s", strings.TrimPrefix(op.Reason, ErrNoMajority.Error()+": "))
 	case op.Code == core.NotLeaderOrFollower:
 		return failure(kindRetry, "there is no leader")
+	case op.Code == core.DuplicateVoter, op.Code == core.VoterNotFound:
+		// The voters have changed since serveChange read them, perhaps by an earlier attempt at the same change.
+		return failure(kindRetry, "%v", err)
 	case op.Code == core.None, op.Code == core.RequestTimedOut, op.Code == core.ThrottlingQuotaExceeded:
 		return failure(kindRetry, "%v", err)
 	}
