@@ -26,6 +26,17 @@ func netOf(s *mixed) *model.Network[[]int] { return &s.Net }
 func TestNoFalsePass(t *testing.T) {
 	// Each model counts to 3,000, beyond the states that the search itself evaluates twice.
 	const late = 3000
+	forbid := func(marks [2]bool) func(*model.Model[mixed]) {
+		return func(m *model.Model[mixed]) {
+			model.Action(m, "Mark", model.Range[model.Actor](2), func(s *mixed, a model.Actor) bool {
+				was := s.Marks
+				s.Marks[a] = true
+				return s.N == late && was == [2]bool{}
+			})
+			m.Invariant("NotAlone", func(s *mixed) bool { return s.Marks != marks })
+			model.Symmetric(m, model.Range[model.Actor](2))
+		}
+	}
 	for want, change := range map[string]func(*model.Model[mixed]){
 		"distinguishes a nil slice": func(m *model.Model[mixed]) {
 			m.Action("Reply", func(s *mixed) bool { s.Reply = []int{}; return true })
@@ -48,15 +59,9 @@ func TestNoFalsePass(t *testing.T) {
 			seen := map[int]bool{}
 			m.Action("Look", func(s *mixed) bool { s.Marks[0] = seen[s.N]; seen[s.N] = true; return s.N == 2 })
 		},
-		"invalid symmetry": func(m *model.Model[mixed]) {
-			model.Action(m, "Mark", model.Range[model.Actor](2), func(s *mixed, a model.Actor) bool {
-				was := s.Marks
-				s.Marks[a] = true
-				return s.N == late && was == [2]bool{}
-			})
-			m.Invariant("NotOnlyFirst", func(s *mixed) bool { return s.Marks != [2]bool{false, true} })
-			model.Symmetric(m, model.Range[model.Actor](2))
-		},
+		// Either the search meets the forbidden state, or it keeps the mirror image and the audit must find it.
+		"violates NotAlone": forbid([2]bool{true, false}),
+		"invalid symmetry":  forbid([2]bool{false, true}),
 		"has in no initial state": func(m *model.Model[mixed]) {
 			m.Action("Break", func(s *mixed) bool { s.Net.Lossy = true; return true })
 			model.Receive(m, "Get", netOf, func(*mixed, model.Envelope[[]int]) bool { return true })
@@ -207,4 +212,20 @@ func TestEachCallGetsItsOwnSlices(t *testing.T) {
 	r, err := m.Check(checker.Options{Workers: 1})
 	require.ErrorContains(t, err, "never takes Spoil")
 	require.EqualValues(t, 2+2+3, r.Safety.Distinct)
+}
+
+// Slices whose elements hold pointers are restored in other memory, also inside arrays and structs.
+func TestEachCallGetsItsOwnStrings(t *testing.T) {
+	type state struct{ nodes [2]struct{ log []string } }
+	m := model.New("strings", state{})
+	model.Action(m, "Spoil", []int{0, 1}, func(s *state, i int) bool { clear(s.nodes[i].log); return len(s.nodes[i].log) == 0 })
+	m.Action("Fork", func(s *state) bool {
+		log := s.nodes[0].log
+		s.nodes[0].log, s.nodes[1].log = append(log, "a"), append(log, "b")
+		return len(log) < 5
+	})
+	m.Invariant("Unspoiled", func(s *state) bool { return model.Count(s.nodes[0].log, func(e string) bool { return e != "a" }) == 0 })
+	r, err := m.Check(checker.Options{Workers: 1})
+	require.NoError(t, err)
+	require.EqualValues(t, 6, r.Safety.Distinct)
 }

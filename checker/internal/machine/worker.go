@@ -37,6 +37,7 @@ type Worker struct {
 	// fresh is the parent, with its slices in the spare memory if spared is set. work is copied from it.
 	fresh        State
 	spare        value.Spare
+	buffers      value.Buffers // replace the spare memory if the state is not flat; may be nil
 	flat, spared bool
 	short        bool // spared is set, and the spare memory is short
 	spent        bool // a bound has had work in place of a copy
@@ -73,6 +74,9 @@ func (d *Definition) NewWorker() *Worker {
 	w := &Worker{d: d, assign: d.assign, codec: d.codec, deep: d.codec.Deep(), flat: d.codec.Flat(), plain: len(d.bounds) == 0}
 	for _, s := range []*State{&w.parent, &w.work, &w.source, &w.other, &w.after, &w.fresh} {
 		*s = d.newState()
+	}
+	if !w.flat {
+		w.buffers = value.NewBuffers(d.value(w.fresh), d.value(w.parent))
 	}
 	w.ofSteps = slices.ContainsFunc(d.properties, func(p Property) bool { return p.State == nil })
 	w.scratch.Lasting = w.ofSteps
@@ -119,6 +123,7 @@ func (w *Worker) decode(state []byte) {
 	w.assign(w.fresh, w.parent)
 	w.spared = w.flat && w.spare.Attach(&w.scratch, w.codec, w.fresh)
 	w.short = w.spared && w.spare.Short
+	w.buffers.Attach()
 }
 
 // begin makes work a copy of the state.
@@ -133,12 +138,13 @@ func (w *Worker) begin() State {
 
 // detachWork completes the copy of the state for an action, which must not keep any part of it.
 func (w *Worker) detachWork() {
-	if w.spared {
+	switch {
+	case w.spared:
 		w.spare.Restore()
-	} else {
-		w.assign(w.work, w.parent)
-		w.scratch.Role = workRole
-		w.scratch.DetachAgain(w.codec, w.work)
+	case w.buffers != nil:
+		w.buffers.Restore()
+	default:
+		w.copyTo(w.work, workRole)
 	}
 }
 

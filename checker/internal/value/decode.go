@@ -1,7 +1,6 @@
 package value
 
 import (
-	"bytes"
 	"encoding/binary"
 	"math/rand/v2"
 	"reflect"
@@ -39,9 +38,6 @@ type block struct {
 	typ  reflect.Type
 	all  reflect.Value
 	used int
-	// to and from are variables of the slice type, which copy sets through their headers.
-	to, from reflect.Value
-	headers  [2]*slice
 }
 
 func (s *Scratch) blockOf(o *op) *block {
@@ -50,8 +46,7 @@ func (s *Scratch) blockOf(o *op) *block {
 			return b
 		}
 	}
-	b := &block{elem: o.elem, typ: o.typ, all: reflect.Zero(o.typ), to: reflect.New(o.typ).Elem(), from: reflect.New(o.typ).Elem()}
-	b.headers = [2]*slice{(*slice)(b.to.Addr().UnsafePointer()), (*slice)(b.from.Addr().UnsafePointer())}
+	b := &block{elem: o.elem, typ: o.typ, all: reflect.Zero(o.typ)}
 	s.blocks = append(s.blocks, b)
 	return b
 }
@@ -63,12 +58,7 @@ func (b *block) allocate(n int) slice {
 		b.all, b.used = reflect.MakeSlice(b.typ, length, length), 0
 	}
 	b.used += n
-	return slice{unsafe.Add(b.all.UnsafePointer(), uintptr(b.used-n)*b.elem.size), n, n}
-}
-
-func (b *block) copy(to, from slice) {
-	*b.headers[0], *b.headers[1] = to, from
-	reflect.Copy(b.to, b.from)
+	return slice{b.all.Index(b.used - n).Addr().UnsafePointer(), n, n}
 }
 
 func uvarint(b []byte) (uint64, []byte) {
@@ -198,11 +188,9 @@ func (s *Scratch) decodeMap(b []byte, o *op, m reflect.Value) []byte {
 }
 
 // Detach turns the shallow copy at p into a deep copy. Its slices are valid until Reset.
-func (s *Scratch) Detach(c *Codec, p unsafe.Pointer) { s.detach(c.shared, p) }
-
-func (s *Scratch) detach(shared []op, p unsafe.Pointer) {
-	for i := range shared {
-		o := &shared[i]
+func (s *Scratch) Detach(c *Codec, p unsafe.Pointer) {
+	for i := range c.shared {
+		o := &c.shared[i]
 		q, n := unsafe.Add(p, o.offset), o.n
 		switch {
 		case o.kind == opSlice && !o.elem.pointers && s.copyFlat((*slice)(q), o.elem.size):
@@ -223,7 +211,7 @@ func (s *Scratch) detach(shared []op, p unsafe.Pointer) {
 				continue
 			}
 			if size := old.len * int(o.elem.size); o.elem.pointers {
-				s.blockOf(o).copy(list, old)
+				reflect.Copy(reflect.NewAt(o.typ, q).Elem(), reflect.SliceAt(o.elem.typ, old.data, old.len))
 			} else {
 				copy(unsafe.Slice((*byte)(list.data), size), unsafe.Slice((*byte)(old.data), size))
 			}
@@ -280,28 +268,4 @@ func shuffled(m reflect.Value) reflect.Value {
 		other.SetMapIndex(entries[i][0], entries[i][1])
 	}
 	return other
-}
-
-// DetachAgain is like Detach, but reuses the slices of its previous copy, which must no longer be in use. Most steps
-// leave them unchanged, and comparing is much faster than copying pointers.
-func (s *Scratch) DetachAgain(c *Codec, p unsafe.Pointer) {
-	if s.reused == nil {
-		s.reused = make([]slice, len(c.shared))
-	}
-	for i := range c.shared {
-		o := &c.shared[i]
-		list, own := (*slice)(unsafe.Add(p, o.offset)), &s.reused[i]
-		if o.kind != opSlice || !o.elem.pointers || o.elem.deep || list.len == 0 {
-			s.detach(c.shared[i:i+1], p)
-			continue
-		}
-		if own.len < list.len {
-			*own = s.allocate(o, list.len)
-		}
-		part, size := slice{own.data, list.len, list.len}, list.len*int(o.elem.size)
-		if !bytes.Equal(unsafe.Slice((*byte)(own.data), size), unsafe.Slice((*byte)(list.data), size)) {
-			s.blockOf(o).copy(part, *list)
-		}
-		*list = part
-	}
 }

@@ -32,7 +32,6 @@ type Scratch struct {
 	arenas  []*numbering
 	strings map[string]string
 	blocks  []*block
-	reused  []slice // by DetachAgain, for each shared operation of its codec
 }
 
 // item locates the encoding of an element. Items are sorted by the bytes from from to key.
