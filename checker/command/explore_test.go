@@ -83,3 +83,21 @@ func TestExplorerDrawsANetwork(t *testing.T) {
 		require.Equal(t, 1, strings.Count(page.String(), label), label)
 	}
 }
+
+func TestExplorerStepsActors(t *testing.T) {
+	type state struct {
+		Heard [2]string `model:"by=Actor"`
+		Net   model.Network[string]
+	}
+	m := model.New("ping", state{})
+	a := model.NewActors(m, func(s *state) []string { return s.Heard[:] }, func(s *state) *model.Network[string] { return &s.Net })
+	a.Action("Greet", func(_ *string, out *model.Outbox[string]) bool { out.Broadcast("hello"); return true })
+	a.Receive("Get", func(n *string, e model.Envelope[string], _ *model.Outbox[string]) bool { *n = e.Body; return true })
+	runnable, err := m.Module().Models[0].New(module.Variant{})
+	require.NoError(t, err)
+	path := url.Values{"step": {"start", "n0: Greet(n0)", "n1: Get(n0 to n1: hello)", "n1: Greet(n1)"}}
+	var page bytes.Buffer
+	require.NoError(t, (&explorer{model: runnable}).render(&page, path, true))
+	require.Contains(t, page.String(), ">hello<")
+	require.Equal(t, 1, strings.Count(page.String(), ">in flight: hello<"))
+}

@@ -146,8 +146,15 @@ func (n Network[M]) Len() int {
 
 // All returns the messages in flight.
 func (n Network[M]) All() iter.Seq[Envelope[M]] {
-	n.c.Order.RequireItems()
-	return slices.Values(n.c.Items)
+	// With the check inside the iterator, the compiler inlines both, and a loop allocates nothing.
+	return func(yield func(Envelope[M]) bool) {
+		n.c.Order.RequireItems()
+		for _, e := range n.c.Items {
+			if !yield(e) {
+				return
+			}
+		}
+	}
 }
 
 // Receive adds an action that delivers a message of a network to handle, which returns false to leave the message

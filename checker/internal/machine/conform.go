@@ -99,7 +99,7 @@ func (l *logSubject) Names(action int) (names []string) {
 	if action == conform.Stutter || l.rules[action].Type() == nil {
 		return names
 	}
-	t := l.rules[action].typ
+	t, _ := l.loggedArgument(l.rules[action])
 	if l.rules[action].actors {
 		names = append(names, "actor")
 	}
@@ -147,6 +147,14 @@ func (l *logSubject) Violated(state string) string {
 
 func (l *logSubject) argument() reflect.Value {
 	return reflect.NewAt(l.rule.typ, l.step.argument).Elem()
+}
+
+// loggedArgument returns the argument as a handler gets it: model.ActorAction pairs it with the actor.
+func (l *logSubject) loggedArgument(rule *Rule) (reflect.Type, func() reflect.Value) {
+	if rule.role == Local && rule.typ.Kind() == reflect.Struct {
+		return rule.typ.Field(1).Type, func() reflect.Value { return l.argument().Field(1) }
+	}
+	return rule.typ, l.argument
 }
 
 func (l *logSubject) Label() string {
@@ -200,12 +208,14 @@ func (l *logSubject) ofArgument(rule *Rule, key string) func() reflect.Value {
 	if rule == nil || rule.Type() == nil {
 		return nil
 	}
-	t, name := rule.typ, value.Fold(key)
-	switch i := value.FieldIndex(t, key); {
+	t, argument := l.loggedArgument(rule)
+	switch i, name := value.FieldIndex(t, key), value.Fold(key); {
+	case name == "actor" && t != rule.typ: // even if the argument is another actor
+		return func() reflect.Value { return l.argument().Field(0) }
 	case i != nil:
-		return func() reflect.Value { return value.FieldAt(l.argument(), i) }
+		return func() reflect.Value { return value.FieldAt(argument(), i) }
 	case name == "arg" || t.PkgPath() != "" && name == value.Fold(t.Name()):
-		return l.argument
+		return argument
 	case name == "actor" && rule.actors:
 		return func() reflect.Value { return reflect.ValueOf(l.step.Actor) }
 	}
