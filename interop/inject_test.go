@@ -183,13 +183,16 @@ type target struct {
 	links map[int]map[string]*link
 }
 
+// cheapJVM are flags that save CPU time while a node starts.
+var cheapJVM = []string{"-Xlog:disable", "-Xss512k", "-Xms256m", "-XX:-UsePerfData", "-XX:MetaspaceSize=128m"}
+
 func newTarget(t *testing.T, dir string, seed int, javaFlag string) *target {
 	require.NoError(t, os.RemoveAll(dir))
 	for _, sub := range []string{"files", "console"} {
 		require.NoError(t, os.MkdirAll(filepath.Join(dir, sub), 0o755))
 	}
 	return &target{
-		incident: &incident{T: t, Rand: rand.New(rand.NewPCG(uint64(seed), 45)), dir: dir, java: true, console: []string{javaFlag, "-Xlog:disable", "-Xss512k"}},
+		incident: &incident{T: t, Rand: rand.New(rand.NewPCG(uint64(seed), 45)), dir: dir, java: true, console: append([]string{javaFlag}, cheapJVM...)},
 		links:    map[int]map[string]*link{},
 	}
 }

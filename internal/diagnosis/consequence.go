@@ -31,7 +31,7 @@ var (
 		`missing|not found|(?:can ?not|could not|couldn't|unable to) (?:find|be found|locate|parse)|no (?:\S+ ){1,5}(?:matching|defined|configured|found|specified)|failed to (?:bind|parse|decode)|use --\w|` +
 		`invalid |malformed|(?:is|was) (?:incorrect|invalid)|has expired|(?:writable|exists|ensure \w+)\] FAILED|Config\.\w+\(\)" is null)`)
 	ofSystem = regexp.MustCompile(`(?i:no such file|command not found|(?:is|not) a directory|resource busy|input/output error|exec format error|stale file handle|cannot allocate memory|operation not permitted|` +
-		`unbound variable|bad substitution|syntax error|cannot access the file)|\bSIG(?:SEGV|ILL|BUS) \(|` +
+		`too many open files|unbound variable|bad substitution|syntax error|cannot access the file)|\bSIG(?:SEGV|ILL|BUS) \(|` +
 		`\b(?:(?:ClassNotFound|FileNotFound|NoSuchFile|Bind|SSLHandshake|FileSystem|FileAlreadyExists|InvalidPath|NoSuchAlgorithm|UnrecoverableKey|KeyStore|Login|Krb|Cert\w+|Validator|InvalidKey\w*)Exception|` +
 		`(?:NoClassDefFound|NoSuchMethod|NoSuchField|AbstractMethod|UnsatisfiedLink|UnsupportedClassVersion)Error): \S`)
 	// ofRequest matches the errors for one request or connection. Their cause is in the peer or in an earlier event, which

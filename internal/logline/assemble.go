@@ -13,6 +13,8 @@ type assembler struct {
 	// pending is the last entry, which a stack trace may still follow.
 	pending    Entry
 	hasPending bool
+	// unlogged holds the other lines since that entry. They follow it, once it is complete.
+	unlogged []Entry
 	// last is the last date. turns is the number of times that dates decreased, minus the number of times that they
 	// increased.
 	last  int64
@@ -87,28 +89,54 @@ func (a *assembler) entry(n numbered) {
 		a.begin(&l, n.line)
 		return
 	}
-	thrown, uncaught := ExceptionIn(l.Text), strings.Contains(l.Text, "Exception in thread ")
-	continued := a.hasPending && !uncaught && (a.pending.Exception != "" || n.line <= a.pending.Line+maxMessageLines)
+	if a.hasPending && a.pending.addSetting(l.Text) {
+		return
+	}
+	// In a file that has no entries, only exceptions matter, unless the user has named it.
+	keep := (a.hasPending || a.file.Named) && len(a.unlogged) < maxUnlogged
+	if keep && !isFrame(l.Text) && !strings.HasPrefix(n.text, "\t") {
+		l.Text = trimPrefix(l.Text)
+	}
+	follows := a.hasPending && (a.pending.Exception != "" || n.line <= a.pending.Line+maxMessageLines)
 	switch {
-	case a.hasPending && a.pending.addSetting(l.Text):
-	case continued:
-		a.pending.continues(l.Text)
-	case thrown != "": // an exception from standard error, or pasted without its message
-		e := Entry{Node: -1, Level: "ERROR", When: l.When}
-		if strings.Contains(l.Text, `Exception in thread "main"`) {
-			e.Level = "FATAL"
-		}
-		e.continues(l.Text)
-		a.begin(&e, n.line)
-	case strings.Contains(l.Text, "Encountered fatal fault: "), strings.Contains(l.Text, "Exiting Kafka due to"): // a layout without levels
+	case l.Text == "", strings.HasPrefix(l.Text, "Picked up "): // the JVM echoes its options
+	case follows && isFrame(l.Text):
+		a.pending.addFrame(l.Text)
+	case ExceptionIn(l.Text) != "":
+		a.exception(&l, n.line, follows)
+	case containsAny(l.Text, "Encountered fatal fault: ", "Exiting Kafka due to"): // a layout without levels
 		a.begin(&Entry{Node: -1, Level: "ERROR", When: l.When, Text: l.Text}, n.line)
-	case l.Text != "" && !strings.HasPrefix(l.Text, "Picked up "): // the JVM echoes its options
+	default:
 		a.file.Unknown++
+		isSetting := strings.HasPrefix(n.text, "\t") && strings.Contains(l.Text, " =")
+		if keep && !isSetting && !isFrame(l.Text) {
+			l.File, l.Source, l.Line, l.Unlogged = a.file.Name, a.source, n.line, true
+			a.unlogged = append(a.unlogged, l.Clip())
+		}
 	}
 }
 
-// maxMessageLines bounds the lines between an entry and its exception.
-const maxMessageLines = 20
+// exception adds an exception to the pending entry, if it follows that closely. Otherwise it comes from standard error,
+// or was copied without its message, and begins an entry without a text.
+func (a *assembler) exception(l *Entry, line int64, follows bool) {
+	e := Entry{Node: -1, Level: "ERROR", When: l.When}
+	switch {
+	case strings.Contains(l.Text, `Exception in thread "main"`):
+		e.Level = "FATAL"
+	case !follows, strings.Contains(l.Text, "Exception in thread "):
+	case a.pending.Exception == "", containsAny(l.Text, "Caused by", "Suppressed: "):
+		a.pending.continues(l.Text)
+		a.pending.LastLine = line
+		return
+	case a.pending.Level != "FATAL": // a second stack trace is no worse than the first
+		e.Level = a.pending.Level
+	}
+	e.continues(l.Text)
+	a.begin(&e, line)
+}
+
+// maxMessageLines bounds the lines between an entry and its exception, and maxUnlogged those kept between two entries.
+const maxMessageLines, maxUnlogged = 20, 1000
 
 func (a *assembler) begin(l *Entry, at int64) {
 	a.flush()
@@ -131,6 +159,10 @@ func (a *assembler) flush() {
 		a.file.Entries++
 		a.see(&a.pending)
 	}
+	for i := range a.unlogged {
+		a.see(&a.unlogged[i])
+	}
+	a.unlogged = nil
 }
 
 // end is called at the end of the file.

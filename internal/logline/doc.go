@@ -2,8 +2,9 @@
 // doctor and the trace importer all use it.
 //
 // Start at [Each] and [Entry]. files.go puts files in order, streams.go separates the processes of a merged log, find.go,
-// object.go and slog.go extract an entry from any layout, and assemble.go attaches its exceptions. paste.go restores lines
-// that a terminal or a web page has changed. raft.go parses the values that Kafka's Raft layer prints.
+// object.go and slog.go extract an entry from any layout, and assemble.go attaches its exceptions. Before that,
+// repair.go restores lines that a terminal or a web page has changed.
+// raft.go parses the values that Kafka's Raft layer prints.
 //
 // It draws no conclusions from an entry.
 package logline

@@ -25,13 +25,11 @@ type Entry struct {
 	When int64
 	// Undated is set if the field When was copied from a neighbouring entry, and serves only for ordering.
 	Undated bool
-	// Exception is the exception logged with the entry, and RootCause the last of its causes.
-	// InSnapshot reports whether it was thrown while a snapshot was read, and InFile while another file of a log
-	// directory was parsed, and InSettings while the settings were validated.
-	Exception, RootCause           string
-	InSnapshot, InFile, InSettings bool
-	// Handler is the message that KafkaRaftClient was handling, such as FetchResponse, if the stack trace shows one.
-	Handler string
+	// Unlogged is set for a line that no logger wrote, but a start script, a tool or the JVM.
+	Unlogged bool
+	StackTrace
+	// LastLine is the line of the last exception, if that has a line of its own.
+	LastLine int64
 	// Attributes holds the key=value pairs of an entry logged by kraftd, or the settings that Kafka lists.
 	Attributes map[string]string
 }

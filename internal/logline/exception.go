@@ -6,12 +6,33 @@ import (
 	"strings"
 )
 
-// javaException matches the line that begins a stack trace or one of its causes.
-var javaException = regexp.MustCompile(`(?:^|[\s|"])(?:(?:[a-z]\w*\.)+[A-Z][\w$]*(?:Exception|Error|Throwable)(?:\$\w+)?(?:: .*|[\s│]*$))`)
+// StackTrace describes the exceptions that were logged with an entry.
+type StackTrace struct {
+	// Exception is the outermost one, and RootCause the last of its causes. Chain holds up to maxChain, in that order.
+	Exception, RootCause string
+	Chain                []string
+	// These report what the frames show: that a snapshot was read, that another file of a log directory was parsed, or
+	// that the settings were validated.
+	InSnapshot, InFile, InSettings bool
+	// These report that Kafka or a tool was starting, that the quorum's code ran, or that a connection was read.
+	InStart, InQuorum, InReceive bool
+	// Handler is the message that KafkaRaftClient was handling, such as FetchResponse, if a frame shows one.
+	Handler string
+}
+
+const maxChain = 8
+
+// javaException matches the line that begins a stack trace or one of its causes. People leave out the package.
+var javaException = regexp.MustCompile(`(?:^|[\s|"])(?:[a-z]\w*\.)+(?:[A-Z][\w$]*(?:Exception|Error|Throwable)|TerseFailure)` +
+	`(?:\$\w+)?(?:: .*|[\s│]*$)|^[A-Z]\w+Exception: .*`)
+
+func containsAny(s string, parts ...string) bool {
+	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(s, part) })
+}
 
 // ExceptionIn returns the exception that a line names, or "".
 func ExceptionIn(s string) string {
-	if !strings.Contains(s, "Exception") && !strings.Contains(s, "Error") {
+	if !containsAny(s, "Exception", "Error", "TerseFailure") {
 		return ""
 	}
 	return strings.TrimLeft(javaException.FindString(s[:min(len(s), 4*Longest)]), " \t|\"")
@@ -28,25 +49,41 @@ var fileParsers = []string{"ReadBuffer.read(", "MetaProperties$Builder.", "Boots
 // continues adds lines that follow the entry's message: exceptions and their frames, or a list of settings.
 func (l *Entry) continues(text string) {
 	for s := range strings.Lines(text) {
-		if s = strings.TrimSpace(s); l.addSetting(s) {
-			continue
-		} else if isFrame(s) {
-			l.InSnapshot = l.InSnapshot || strings.Contains(s, "SnapshotReader")
-			l.InFile = l.InFile || slices.ContainsFunc(fileParsers, func(frame string) bool { return strings.Contains(s, frame) })
-			l.InSettings = l.InSettings || strings.Contains(s, "KafkaConfig.<init>(") || strings.Contains(s, "KafkaConfig.validateValues(")
-			if _, method, found := strings.Cut(s, "KafkaRaftClient.handle"); found && l.Handler == "" {
-				l.Handler, _, _ = strings.Cut(method, "(")
-			}
-		} else if e := strings.TrimSpace(ExceptionIn(s)); e != "" && !strings.Contains(s, "Suppressed: ") {
-			if l.Exception == "" {
-				l.Exception = e
-			} else if !strings.HasSuffix(l.Exception, e) {
-				l.RootCause = e
-			}
+		switch s := strings.TrimSpace(s); {
+		case l.addSetting(s):
+		case isFrame(s):
+			l.addFrame(s)
+		case !strings.Contains(s, "Suppressed: "):
+			l.addException(strings.TrimSpace(ExceptionIn(s)))
 		}
 	}
 }
 
+func (t *StackTrace) addFrame(s string) {
+	t.InSnapshot = t.InSnapshot || strings.Contains(s, "SnapshotReader")
+	t.InFile = t.InFile || containsAny(s, fileParsers...)
+	t.InSettings = t.InSettings || containsAny(s, "KafkaConfig.<init>(", "KafkaConfig.validateValues(")
+	t.InStart = t.InStart || containsAny(s, "Kafka.main(", "Kafka$.main(", "Server.startup(", "StorageTool", "KafkaDockerWrapper")
+	t.InQuorum = t.InQuorum || containsAny(s, "raft.KafkaRaftClient.", "kafka.controller.", "kafka.image.")
+	t.InReceive = t.InReceive || strings.Contains(s, "NetworkReceive.readFrom")
+	if _, method, found := strings.Cut(s, "KafkaRaftClient.handle"); found && t.Handler == "" {
+		t.Handler, _, _ = strings.Cut(method, "(")
+	}
+}
+
+func (t *StackTrace) addException(e string) {
+	switch {
+	case strings.HasSuffix(t.Exception, e): // there is none, or the outermost one has quoted it
+		return
+	case t.Exception == "":
+		t.Exception = e
+	default:
+		t.RootCause = e
+	}
+	t.Chain = append(t.Chain[:min(len(t.Chain), maxChain-1)], clip(e))
+}
+
+// CausedBy separates an exception from its root cause.
 const CausedBy = "; caused by "
 
 // Thrown returns the entry's exception and its root cause, shortened.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -32,8 +33,8 @@ type File struct {
 	progress func(doing string, bytes int64)
 }
 
-// Each calls see for every entry, and done at the end of each file. If all files have dates, it reads the oldest
-// first. It continues after a file that cannot be read, and returns all errors.
+// Each calls see for every entry and unlogged line, and done at the end of each file. If all files have dates, it reads
+// the oldest first. It continues after a file that cannot be read, and returns all errors.
 func Each(b *bundle.Bundle, see func(l *Entry), done func(f *File, lines int64)) error {
 	files, unread := inOrder(b)
 	if len(files) > MaxFiles {
@@ -82,45 +83,71 @@ func (f *File) open() (openLog, error) {
 func (f *File) read(lines openLog, see func(l *Entry), done func(f *File, lines int64)) error {
 	all := &streams{file: f, see: see, bySource: map[string]*assembler{}}
 	var export *table
-	begun := pieces{}
-	for reported := int64(0); ; {
-		piece, err := lines.Next()
-		if n := lines.Offset() - reported; f.progress != nil && (n > 1<<20 || err != nil) {
-			f.progress("reading logs", n)
-			reported += n
+	var failure error
+	for n, err := range f.lines(lines) {
+		if err == nil && several(n.text) {
+			err = &Error{f.Name, n.line, errors.New("this line of JSON has several entries: split them with `jq .`")}
 		}
 		if err != nil {
-			if export != nil {
-				export.flush(all)
-			}
-			f.Backward = all.end()
-			if err != io.EOF {
-				return err
-			}
+			failure = err
 			break
 		}
-		text, whole := begun.join(piece)
-		if !whole {
-			continue
-		}
-		if several(text) {
-			all.end()
-			return &Error{f.Name, lines.Line(), errors.New("this line of JSON has several entries: split them with `jq .`")}
-		}
 		if export != nil {
-			export.add(numbered{text, lines.Line()}, all)
+			export.add(n, all)
 			continue
 		}
-		if lines.Line() <= maxHeaderLine {
-			if export = newTable(text); export != nil {
-				continue
+		if n.line <= maxHeaderLine {
+			export = newTable(n.text)
+		}
+		if export == nil {
+			source, text := cutSource(n.text)
+			all.add(source, numbered{text, n.line})
+		}
+	}
+	if export != nil {
+		export.flush(all)
+	}
+	f.Backward = all.end()
+	if failure == nil {
+		done(f, lines.Line())
+	}
+	return failure
+}
+
+// lines yields the lines of a file, and then any error. It repairs those of a small file that the user has named.
+func (f *File) lines(in openLog) iter.Seq2[numbered, error] {
+	begun, reported := pieces{}, int64(0)
+	next := func() (numbered, error) {
+		for {
+			piece, err := in.Next()
+			if n := in.Offset() - reported; f.progress != nil && (n > 1<<20 || err != nil) {
+				f.progress("reading logs", n)
+				reported += n
+			}
+			if text, whole := begun.join(piece); whole || err != nil {
+				return numbered{text, in.Line()}, err
 			}
 		}
-		source, text := cutSource(text)
-		all.add(source, numbered{text, lines.Line()})
 	}
-	done(f, lines.Line())
-	return nil
+	return func(yield func(numbered, error) bool) {
+		var head []numbered
+		n, err := next()
+		for size := len(n.text); f.Named && err == nil && size <= maxRepaired; size += len(n.text) + 1 {
+			head = append(head, n)
+			n, err = next()
+		}
+		if err == io.EOF {
+			head = repair(head)
+		}
+		for _, n := range head {
+			if !yield(n, nil) {
+				return
+			}
+		}
+		for err != io.EOF && yield(n, err) && err == nil {
+			n, err = next()
+		}
+	}
 }
 
 // pieces holds the incomplete line of each stream in a CRI log. There, "TIME stdout P text" is part of a line, and

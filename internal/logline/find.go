@@ -44,6 +44,9 @@ func firstLevel(s string) (level string, end int) {
 	return "", 0
 }
 
+// StatusLogger is the logger of Log4j's errors about itself.
+const StatusLogger = "StatusLogger"
+
 // threadAndClass matches what Strimzi's and similar layouts put between the level and the message.
 var threadAndClass = regexp.MustCompile(`^(?:\[[^\]]*\] +)?([\w.$]+)(?::\d+)? +[-:] `)
 
@@ -85,6 +88,9 @@ func inText(s string) (l Entry, ok bool) {
 	}
 	if l.Node < 0 {
 		l.Level = level
+	}
+	if strings.HasSuffix(head, " main ERROR") || head == "main ERROR" {
+		l.Logger = StatusLogger
 	}
 	l.When = lastDate(head)
 	l.Text = strings.TrimSpace(l.Text)

@@ -95,7 +95,7 @@ func fromObject(object map[string]any, depth int) (l Entry, ok bool) {
 	l.Logger = cmp.Or(l.Logger, around.Logger)
 	l.When = cmp.Or(l.When, around.When) // a collector's date is later than the entry's
 	if around.Exception != "" {
-		l.Exception, l.RootCause, l.InSnapshot = around.Exception, around.RootCause, around.InSnapshot
+		l.StackTrace = around.StackTrace
 	}
 	return l, ok || l.Text != "" && l.Level != "" && !isFrame(l.Text) && (ExceptionIn(l.Text) != l.Text || l.Logger != "")
 }

@@ -77,6 +77,9 @@ type Builder struct {
 	recurring  recurring
 	conditions map[conditionKey]*condition
 	entries    int
+	suspects   []suspect
+	// namesKafka is set once a container or service of a merged log is known to run Kafka.
+	namesKafka bool
 }
 
 // MaxFacts is the maximum number of events in a timeline: elections, connections and errors, counting repeated
@@ -135,6 +138,12 @@ func (t *Builder) Take(l *logline.Entry) {
 		t.file = l.File
 		clear(t.writers)
 	}
+	marked := l.Node >= 0
+	w := t.attribute(l)
+	t.watch(w, l)
+	if l.Unlogged {
+		return
+	}
 	if hasDate(t.to) && l.When != 0 && !hasDate(l.When) {
 		l.When, l.Undated = t.to, true
 	}
@@ -145,8 +154,6 @@ func (t *Builder) Take(l *logline.Entry) {
 		t.from = l.When
 	}
 	t.to = max(t.to, l.When)
-	marked := l.Node >= 0
-	w := t.attribute(l)
 	t.entries++
 	t.recurring.add(l)
 	if l.Node < 0 {
@@ -179,15 +186,21 @@ type writer struct {
 	// node is the id in its last entry that had one, or -1. unowned are the facts before the first such entry.
 	node    int32
 	unowned []*fact
+	// progress is the last line that shows that it went on.
+	progress int64
+	// kafka is set if its name or its entries are those of a node, and scripted if an image's start script runs it.
+	kafka, scripted bool
 }
 
 // attribute gives an entry without a node id the id of its writer, and returns that writer.
 func (t *Builder) attribute(l *logline.Entry) *writer {
 	w := t.writers[l.Source]
 	if w == nil {
-		w = &writer{node: -1}
+		w = &writer{node: -1, kafka: containsAny(l.Source, "kafka", "broker", "controller", "kraft")}
 		t.writers[l.Source] = w
 	}
+	w.kafka = w.kafka || l.Node >= 0 || l.Logger == "Kafka$"
+	t.namesKafka = t.namesKafka || w.kafka && l.Source != ""
 	if l.Node < 0 {
 		l.Node = w.node
 		return w

@@ -391,7 +391,7 @@ func (d *diagnoser) connections() {
 			add(&down, id)
 		}
 	}
-	voters := len(d.a.Voters)
+	noMajority, majorityLost := diagnosis.MajorityLost(d.a.Voters, down)
 	own := d.nodes[s.Node]
 	duration := func(s *Symptom) time.Duration {
 		if d.facts[s.order].open {
@@ -415,9 +415,8 @@ func (d *diagnoser) connections() {
 	case leaderless && own != nil && own.listensElsewhere(own.addresses[s.Node]):
 		f = d.report(diagnosis.AddressMoved, fmt.Sprintf("node %d listens on %s, but its address in the voter set is %s",
 			s.Node, strings.Join(own.listens, " and "), own.addresses[s.Node]), append([]*Symptom{d.votersOf(s.Node)}, lasting...)...)
-	case leaderless && voters > 0 && voters-len(down) <= voters/2:
-		f = d.report(diagnosis.LostMajority, fmt.Sprintf("there is no leader because %s cannot be reached, which leaves no majority of the %d voters",
-			diagnosis.Nodes(down...), voters), lasting...).Blame(down...)
+	case leaderless && majorityLost:
+		f = d.report(diagnosis.LostMajority, noMajority, lasting...).Blame(down...)
 	case duration(longest) >= 3*patience, !d.a.roles && s.Count > 1:
 		s = longest
 		summary := fmt.Sprintf("%s cannot reach %s", diagnosis.Nodes(s.Node), strings.TrimPrefix(cmp.Or(s.address, "another node"), "/"))

@@ -3,7 +3,6 @@ package timeline
 import (
 	"cmp"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -107,9 +106,7 @@ func (t *Builder) symptom(n *nodeLog, l *logline.Entry, f *fact) {
 // problem processes any other entry. It keeps every error, and keeps entries at lower levels if they show a known
 // cause.
 func (t *Builder) problem(l *logline.Entry, f *fact) {
-	has := func(parts ...string) bool {
-		return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(l.Text, part) })
-	}
+	has := func(parts ...string) bool { return containsAny(l.Text, parts...) }
 	f.kind, f.text = Reported, l.Text
 	switch {
 	case l.Level == "ERROR" || l.Level == "FATAL":

@@ -46,6 +46,8 @@ type Timeline struct {
 	// Warnings are the messages below ERROR that carry an error, since their node's last start, whether or not they
 	// repeat.
 	Warnings []Symptom `json:"-"`
+	// Complaints are the latest errors of Kafka, its start scripts and the JVM, with all their exceptions.
+	Complaints []Complaint `json:"-"`
 
 	roles bool // some line shows a role
 }

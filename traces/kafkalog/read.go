@@ -98,7 +98,7 @@ func (r *logReader) line(l *logline.Entry) {
 	if l.Undated {
 		l.When = 0
 	}
-	if !ofRaft(l) {
+	if l.Unlogged || !ofRaft(l) {
 		if n := r.nodes[l.Node]; n != nil {
 			n.noteStateMachine(l)
 		}

@@ -38,7 +38,12 @@ func (c *checker) disksMatch() {
 				f.Fill("DIR", list[0].name)
 			}
 		}
-		report(diagnosis.FailedDirectory, n.failedDirs, "%s has taken a log directory offline%s")
+		if c.pasted && len(n.failedDirs) > 0 && !c.explainsFailure(n) {
+			c.fails(diagnosis.Nodes(n.id)+" has taken a log directory offline: "+n.failedDirs[0].name, n.id)
+			c.unproven = append(c.unproven, n.failedDirs[0].evidence)
+		} else {
+			report(diagnosis.FailedDirectory, n.failedDirs, "%s has taken a log directory offline%s")
+		}
 		report(diagnosis.StrayPartition, n.strays, "%s has partitions that the metadata does not know, and sets them aside as stray%s")
 		report(diagnosis.LostPartition, n.lost, "%s has lost messages of partitions for which it counts as in sync%s")
 		report(diagnosis.LostPartition, n.damaged, "%s has damaged segments, whose messages consumers cannot read%s")
@@ -55,6 +60,15 @@ func (c *checker) disksMatch() {
 	default:
 		c.unknown("no input reports a failed directory, but the partitions on disk were not compared", "the brokers' log directories")
 	}
+}
+
+// explainsFailure reports whether the error before the failure of a log directory gives its reason in plain words.
+func (c *cluster) explainsFailure(n *node) bool {
+	before := c.errorBefore(n.id, n.failedDirs[0].evidence)
+	return before != nil && slices.ContainsFunc(c.logs.Complaints, func(e timeline.Complaint) bool {
+		s := e.Statement()
+		return e.Line == before.Line && s.Weight > timeline.NoCause && s.Meaning == ""
+	})
 }
 
 // errorBefore returns the last exception that a node logged as an error shortly before a line of its log, or nil.

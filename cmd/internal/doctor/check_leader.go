@@ -28,13 +28,13 @@ func (c *checker) oneLeader() {
 			return
 		}
 	}
+	noMajority, majorityLost := diagnosis.MajorityLost(c.voters, down)
 	switch {
-	case !c.asked && len(down) > 0 && 2*(len(c.voters)-len(down)) <= len(c.voters):
+	case majorityLost && !c.asked:
 		c.leader, c.leaderless = -1, true
 		c.fails("there is no leader")
 		if i := slices.IndexFunc(c.report.Findings, func(f diagnosis.Finding) bool { return f.Cause == diagnosis.NodeDown }); i >= 0 {
-			c.add(diagnosis.LostMajority, down, fmt.Sprintf("there is no leader, because the quorum of %s has no majority without %s", count(len(c.voters), "voter"), diagnosis.Nodes(down...)),
-				c.report.Findings[i].Evidence...)
+			c.add(diagnosis.LostMajority, down, noMajority, c.report.Findings[i].Evidence...)
 		}
 	case c.leader >= 0 && c.down[c.leader]:
 		c.unknown(fmt.Sprintf("the last leader, node %d, does not run", c.leader), controllerLogs+orControllers)

@@ -11,7 +11,7 @@ import (
 
 var _ = register(check{order: 200, run: (*checker).knownCauses})
 
-// knownCauses adds the causes that the log reader and live kraftd nodes name.
+// knownCauses adds the causes that the logs prove by themselves.
 func (c *checker) knownCauses() {
 	for _, f := range c.logs.Findings {
 		symptoms := c.symptoms(func(s *timeline.Symptom) bool {
@@ -32,15 +32,7 @@ func (c *checker) knownCauses() {
 			c.blameLeader(&f, symptoms)
 			c.enter(f.Cause, f.Nodes)
 			c.fails(f.Summary, f.Nodes...)
-			c.report.Findings = append(c.report.Findings, f)
-		}
-	}
-	for _, l := range c.live {
-		if l.cause != "" {
-			c.enter(l.cause, nil)
-			c.failsBecause(l.cause, nil, c.nameAt(l.Address)+" "+l.cause.Problem(), l.evidence()).Fill("HOST:PORT", l.Address)
-			all := c.report.Findings // the node's own diagnosis goes first among those of its cause
-			c.report.Findings = slices.Concat(last(all, 1), all[:len(all)-1])
+			c.admit(f)
 		}
 	}
 }
@@ -114,12 +106,3 @@ func (c *checker) waitsForOwnSession(refusals []*timeline.Symptom) bool {
 	})
 }
 
-// nameAt names the controller at an address.
-func (c *cluster) nameAt(address string) string {
-	for _, n := range c.members() {
-		if slices.Contains(n.controllerAt, address) {
-			return fmt.Sprintf("node %d, at %s,", n.id, address)
-		}
-	}
-	return "the node at " + address
-}

@@ -8,40 +8,64 @@ import (
 	"github.com/quorate/quorate/internal/timeline"
 )
 
-var _ = register(check{order: 230, run: (*checker).statedCause})
+var _ = register(check{order: 230, run: (*checker).refusals})
 
-// statedCause explains a property that fails for a node by a refusal of its requests, or by a message that a rule knows.
-// Any other error stays unexplained, whatever its words.
-func (c *checker) statedCause() {
+// refusals explains a property that fails for a node by a refusal of its requests, by a message that a rule knows, or by
+// an error of the operating system that keeps recurring. Any other error stays unexplained, whatever its words.
+func (c *checker) refusals() {
 	if slices.ContainsFunc(c.report.Findings, func(f diagnosis.Finding) bool { return !vague(f) }) {
 		return
 	}
-	var best *timeline.Symptom
-	for _, s := range c.errors() {
-		var log timeline.NodeState
-		if n := c.nodes[s.Node]; n != nil && n.log != nil {
-			log = *n.log
+	current := slices.DeleteFunc(c.errors(), func(s *timeline.Symptom) bool { return !c.mayCauseFailure(s) })
+	report := func(s *timeline.Symptom, cause diagnosis.Cause, problem string) {
+		c.add(cause, one(s.Node), diagnosis.Nodes(s.Node)+" "+problem+": "+s.Stated(), s.Evidence())
+	}
+	for _, s := range current {
+		if s.Cause != "" {
+			report(s, s.Cause, s.Cause.Problem())
+			return
 		}
-		passed := !c.repeats(s) && !log.Failed && (log.Ready && s.Line < log.ReadyLine || c.sinceEnd(s.Last) > time.Minute && !c.excerpt())
-		if passed || c.restarting[s.Node] && c.sinceEnd(s.At) < patience || s.Cause == diagnosis.MinISR || diagnosis.IsConsequence(s.Stated()) || !c.failing[s.Node] && (!c.excerpt() || c.well(s.Node) || c.leader >= 0 && !c.repeats(s)) {
+	}
+	for _, s := range current {
+		switch {
+		case s.Kind == timeline.Refused && s.Peer >= 0:
+			report(s, diagnosis.StatedError, "is refused by "+diagnosis.Nodes(s.Peer))
+		case s.Kind == timeline.Refused:
+			report(s, diagnosis.StatedError, "is refused by another node")
+		case s.Kind == timeline.Fault && c.repeats(s) && diagnosis.NamesFault(s.Stated()):
+			report(s, diagnosis.StatedError, diagnosis.StatedError.Problem())
+		default:
 			continue
 		}
-		if telling := s.Cause != "" || s.Kind == timeline.Refused; telling && (best == nil || best.Cause == "" && s.Cause != "") {
-			best = s
-		}
-	}
-	if best == nil {
 		return
 	}
-	refuser := "another node"
-	if best.Peer >= 0 {
-		refuser = diagnosis.Nodes(best.Peer)
+}
+
+// mayCauseFailure reports whether an error is current, says why it occurs, and belongs to a node that does not work.
+func (c *checker) mayCauseFailure(s *timeline.Symptom) bool {
+	switch {
+	case s.Cause == diagnosis.MinISR, diagnosis.IsConsequence(s.Stated()), c.outlasted(s):
+		return false
+	case c.restarting[s.Node] && c.sinceEnd(s.At) < patience:
+		return false
+	case c.failing[s.Node]:
+		return true
 	}
-	cause, summary := diagnosis.StatedError, diagnosis.Nodes(best.Node)+" is refused by "+refuser+": "+best.Stated()
-	if best.Cause != "" {
-		cause, summary = best.Cause, diagnosis.Nodes(best.Node)+" "+best.Cause.Problem()+": "+best.Stated()
+	undecided := c.excerpt() && !c.well(s.Node)
+	return undecided && (c.leader < 0 || c.repeats(s))
+}
+
+// outlasted reports whether a node has gone on after an error.
+func (c *checker) outlasted(s *timeline.Symptom) bool {
+	var log timeline.NodeState
+	if n := c.nodes[s.Node]; n != nil && n.log != nil {
+		log = *n.log
 	}
-	c.add(cause, one(best.Node), summary, best.Evidence())
+	if c.repeats(s) || log.Failed {
+		return false
+	}
+	old := c.sinceEnd(s.Last) > time.Minute && !c.excerpt()
+	return old || s.Line < log.ReadyLine
 }
 
 // vague reports whether a cause only describes a state, so that a message or a setting may explain it.

@@ -16,7 +16,7 @@ import (
 var _ = register(check{order: 240, run: (*checker).changedSettings})
 
 // changedSettings compares each node's settings with those of its last successful start. A change is a cause only if the
-// evidence of the node's failure names it. Otherwise it is added to that evidence, or is a note.
+// evidence of the node's failure names it. Otherwise it is a note.
 func (c *checker) changedSettings() {
 	for _, n := range c.members() {
 		changes, source := n.changes()
@@ -28,14 +28,8 @@ func (c *checker) changedSettings() {
 			texts = append(texts, change.String())
 		}
 		source.Text = "changed since the last start that succeeded: " + strings.Join(texts, "; ")
-		findings := c.report.Findings
-		i := slices.IndexFunc(findings, func(f diagnosis.Finding) bool { return slices.Contains(f.Nodes, n.id) })
-		if i < 0 {
-			c.note("Node %d has %s", n.id, source.Text)
-		} else {
-			findings[i].Evidence = append(findings[i].Evidence, source)
-		}
-		if !slices.ContainsFunc(findings, isPrecise) {
+		c.note("Node %d has %s", n.id, source.Text)
+		if !slices.ContainsFunc(c.report.Findings, isPrecise) {
 			c.blameChange(n, changes, source)
 		}
 	}

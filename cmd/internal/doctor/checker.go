@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/internal/diagnosis"
+	"github.com/quorate/quorate/internal/timeline"
 )
 
 // Status is the result of checking a property.
@@ -34,7 +35,7 @@ type check struct {
 	// order is its place among the checks. A later one may rely on the nodes that an earlier one has found at fault.
 	order int
 	run   func(*checker)
-	// name and statement are those of its property. Checks without one follow all others, and look for the causes of the
+	// name and statement are those of its property. Checks without one look for the causes of the
 	// properties that do not hold. A check that sets no status does not apply to the cluster.
 	name, statement string
 	required        bool
@@ -60,6 +61,18 @@ type checker struct {
 	failing, unsure map[int32]bool
 	// down holds the nodes that do not run, and restarting those that have just stopped on request or are starting.
 	down, restarting map[int32]bool
+	// stated is the error that a finding quotes as its cause, or nil. root is the cause that ended a start, or "".
+	stated *timeline.Statement
+	root   diagnosis.Cause
+	// unproven is the evidence of symptoms that are no findings.
+	unproven []evidence
+}
+
+func newChecker(r *Report) *checker {
+	return &checker{
+		cluster: r.cluster, report: r,
+		failing: map[int32]bool{}, unsure: map[int32]bool{}, down: map[int32]bool{}, restarting: map[int32]bool{},
+	}
 }
 
 func (c *checker) runChecks() {
@@ -107,8 +120,33 @@ func (c *checker) failsBecause(cause diagnosis.Cause, nodes []int32, summary str
 // add adds a finding. It drops empty evidence.
 func (c *checker) add(cause diagnosis.Cause, nodes []int32, summary string, all ...evidence) *diagnosis.Finding {
 	all = slices.DeleteFunc(slices.Clone(all), func(e evidence) bool { return e.File == "" })
-	c.report.Findings = append(c.report.Findings, diagnosis.New(cause, summary, all...))
-	return c.report.Findings[len(c.report.Findings)-1].Blame(nodes...)
+	return c.admit(diagnosis.New(cause, summary, all...)).Blame(nodes...)
+}
+
+// admit adds a finding to the report, unless the input cannot prove it or it is there already. The caller may complete
+// the result. No other check changes it.
+func (c *checker) admit(f diagnosis.Finding) *diagnosis.Finding {
+	switch {
+	case c.restates(f):
+	case c.pasted && isSymptom(f.Cause):
+		c.unproven = append(c.unproven, f.Evidence...)
+	default:
+		c.report.Findings = append(c.report.Findings, f)
+		return &c.report.Findings[len(c.report.Findings)-1]
+	}
+	return &f
+}
+
+// isSymptom reports whether many faults lead to a cause. The logs of several nodes then show at least which node is at
+// fault, but one excerpt does not.
+func isSymptom(cause diagnosis.Cause) bool {
+	switch cause {
+	case diagnosis.Unreachable, diagnosis.LostMajority, diagnosis.NodeDown, diagnosis.BrokerFenced, diagnosis.ElectionStorm,
+		diagnosis.MinISR, diagnosis.Authentication, diagnosis.NotFormatted, diagnosis.UnknownHost, diagnosis.FatalFault,
+		diagnosis.StatedError:
+		return true
+	}
+	return false
 }
 
 func (c *checker) note(format string, args ...any) {
@@ -117,7 +155,7 @@ func (c *checker) note(format string, args ...any) {
 
 // enter makes the property of a cause the current one, after all have been checked.
 func (c *checker) enter(cause diagnosis.Cause, nodes []int32) {
-	at := 0
+	at := slices.IndexFunc(checks, func(p check) bool { return p.name == "nodes-up" })
 	for i, p := range checks {
 		if slices.Contains(p.causes, cause) {
 			at = i
@@ -138,6 +176,12 @@ func (c *checker) enter(cause diagnosis.Cause, nodes []int32) {
 // well reports whether every property holds for a node.
 func (c *checker) well(id int32) bool {
 	return id >= 0 && c.nodes[id] != nil && c.leader >= 0 && len(c.voters) > 0 && !c.failing[id] && !c.unsure[id]
+}
+
+// allWell reports whether the input shows nodes, and every property holds for all of them.
+func (c *checker) allWell() bool {
+	members := c.members()
+	return len(members) > 0 && !slices.ContainsFunc(members, func(n *node) bool { return !c.well(n.id) })
 }
 
 func one(id int32) []int32 { return []int32{id} }

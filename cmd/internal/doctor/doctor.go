@@ -76,12 +76,12 @@ func Examine(ctx context.Context, b *bundle.Bundle, probe *Probe) *Report {
 		r.Live = probe.ask(ctx)
 		r.addResponses()
 	}
-	c := &checker{cluster: r.cluster, report: r, failing: map[int32]bool{}, unsure: map[int32]bool{}, down: map[int32]bool{}, restarting: map[int32]bool{}}
+	oneFile := len(b.Files) == 1 && len(text.Files) == 1 && text.Files[0].Named
+	r.cluster.pasted = oneFile && probe == nil && r.cluster.kafkaExcerpt()
+
+	c := newChecker(r)
 	c.runChecks()
-	r.orderFindings()
-	if c.excerpt() {
-		c.judgePaste(text.Files)
-	}
+	r.orderFindings(c.root)
 	r.fillCommands(probe)
 	r.conclude()
 	return r

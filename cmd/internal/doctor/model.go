@@ -49,6 +49,8 @@ type cluster struct {
 	names   map[string]string
 	configs []*configuration
 	live    []Response
+	// pasted is set if the only input is one excerpt of the output of Kafka.
+	pasted bool
 	// probed is the time at which the probe began.
 	probed time.Time
 }
@@ -239,6 +241,11 @@ func (c *cluster) repeats(s *timeline.Symptom) bool {
 const maxExcerpt = 300
 
 func (c *cluster) excerpt() bool { return c.logs.Entries <= maxExcerpt }
+
+// kafkaExcerpt reports whether the logs are an excerpt of Kafka's. The whole log of a kraftd is as short.
+func (c *cluster) kafkaExcerpt() bool {
+	return c.excerpt() && !slices.ContainsFunc(c.members(), func(n *node) bool { return n.log != nil && n.log.Kraftd })
+}
 
 // lastEvent returns the latest change of a broker's registration in the metadata log, and how long before the log's end
 // it happened.

@@ -208,10 +208,19 @@ func TestProperties(t *testing.T) {
 			s.repeat(50, 100, 4, newError)
 			s.at(60, 1, fenceBroker4)
 		}, "broker-fenced [4]", "brokers-unfenced"},
-		"the words of an error prove nothing": {func(s scene) {
+		"a fenced broker states why": {func(s scene) {
 			s.repeat(50, 100, 4, "ERROR [BrokerServer id=#] Something new\njava.io.IOException: Too many open files")
 			s.at(60, 1, fenceBroker4)
+		}, "stated-error [4]", "brokers-unfenced"},
+		"the words of an error prove nothing": {func(s scene) {
+			s.repeat(50, 100, 4, "ERROR [BrokerServer id=#] Something new\njava.io.IOException: The listener must have a tag")
+			s.at(60, 1, fenceBroker4)
 		}, "broker-fenced [4]", "brokers-unfenced"},
+		"the JVM refuses the next start": {func(s scene) {
+			s.at(60, 4, "INFO Terminating process due to signal SIGTERM\n"+
+				"Error occurred during initialization of VM\nCould not reserve enough space for object heap")
+			s.at(61, 1, fenceBroker4)
+		}, "stated-error [4]", "nodes-up"},
 		"one line of a voter": {func(s scene) { s[3] = s[3][1:2] }, "unknown", "nodes-up"},
 		"a slow start after a shutdown": {func(s scene) {
 			s.at(60, 4, "INFO Terminating process due to signal SIGTERM")

@@ -17,10 +17,17 @@ func (r *Report) readLogs(b *bundle.Bundle) {
 	if err != nil {
 		r.Unread = append(r.Unread, strings.Split(err.Error(), "\n")...)
 	}
-	for _, name := range logs.Unread {
-		r.Unread = append(r.Unread, name+": contains no recognizable log entry, configuration or metadata")
-	}
 	r.Logs, r.Timeline = logs.Logs, last(inTimeOrder(logs.Events()), maxEvents)
+	for _, name := range logs.Unread {
+		hasError := func(e timeline.Complaint) bool {
+			return e.File == name && (e.IsError() || e.Statement().Weight > timeline.NoCause)
+		}
+		if slices.ContainsFunc(logs.Complaints, hasError) { // the output of a start script
+			r.Logs = append(r.Logs, name)
+		} else {
+			r.Unread = append(r.Unread, name+": contains no recognizable log entry, configuration or metadata")
+		}
+	}
 	r.Ignored = max(0, len(b.Files)-len(r.Logs)-len(r.Unread))
 
 	c := r.cluster

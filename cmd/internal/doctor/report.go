@@ -8,8 +8,9 @@ import (
 	"github.com/quorate/quorate/internal/diagnosis"
 )
 
-// orderFindings puts the likely root cause first, and drops findings that add nothing to an earlier one.
-func (r *Report) orderFindings() {
+// orderFindings puts the likely root cause first, and drops findings that add nothing to an earlier one. root is
+// the cause that is known to be the root, or "".
+func (r *Report) orderFindings(root diagnosis.Cause) {
 	// Prefer damage found in the files to damage reported in a log, which is less precise.
 	if slices.ContainsFunc(r.Findings, func(f diagnosis.Finding) bool {
 		return f.Cause == diagnosis.DamagedSnapshot || f.Cause == diagnosis.DamagedSegment
@@ -24,6 +25,9 @@ func (r *Report) orderFindings() {
 		}
 		return known && (f.Cause == diagnosis.Unreachable || f.Cause == diagnosis.BrokerFenced)
 	})
+	if i := slices.IndexFunc(r.Findings, func(f diagnosis.Finding) bool { return f.Cause == root }); i > 0 {
+		r.Findings = slices.Concat(r.Findings[i:i+1], r.Findings[:i], r.Findings[i+1:])
+	}
 }
 
 // fillCommands puts the directories and addresses that the user gave into the suggested commands.

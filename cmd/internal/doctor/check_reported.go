@@ -1,0 +1,41 @@
+package doctor
+
+import (
+	"fmt"
+	"slices"
+)
+
+// A node's own diagnosis is added first, so that it gives the summary of its cause. Its property fails after all others
+// have been checked.
+var (
+	_ = register(check{order: 1, run: (*checker).reportedCauses})
+	_ = register(check{order: 205, run: (*checker).reportedFailures})
+)
+
+// reportedCauses adds the causes that live kraftd nodes name.
+func (c *checker) reportedCauses() {
+	for _, l := range c.live {
+		if l.cause != "" {
+			c.add(l.cause, nil, c.reportedBy(&l), l.evidence()).Fill("HOST:PORT", l.Address)
+		}
+	}
+}
+
+func (c *checker) reportedFailures() {
+	for _, l := range c.live {
+		if l.cause != "" {
+			c.enter(l.cause, nil)
+			c.fails(c.reportedBy(&l))
+		}
+	}
+}
+
+// reportedBy states the diagnosis of a controller, and names it.
+func (c *cluster) reportedBy(l *Response) string {
+	for _, n := range c.members() {
+		if slices.Contains(n.controllerAt, l.Address) {
+			return fmt.Sprintf("node %d, at %s, %s", n.id, l.Address, l.cause.Problem())
+		}
+	}
+	return "the node at " + l.Address + " " + l.cause.Problem()
+}
