@@ -76,8 +76,8 @@ func TestInject(t *testing.T) {
 			if !truth.InProgress {
 				client.judge(&truth)
 			}
-			live := []string{"doctor", "-json", "-timeout", "5s", "-bootstrap-controller", strings.Join(c.controllers, ","), "-bootstrap-server", strings.Join(c.brokers, ",")}
-			for name, args := range map[string][]string{"live": live, "all": append(live, filepath.Join(dir, "files"), filepath.Join(dir, "console"))} {
+			live := append([]string{"doctor", "-json"}, c.liveInput()...)
+			for name, args := range map[string][]string{"live": live, "all": slices.Concat(live, c.savedInput())} {
 				out, _ := exec.Command(program, args...).Output() // the exit code repeats the verdict
 				require.NoError(t, os.WriteFile(filepath.Join(dir, name+".json"), out, 0o644))
 			}
@@ -195,6 +195,17 @@ func newTarget(t *testing.T, dir string, seed int, javaFlag string) *target {
 		incident: &incident{T: t, Rand: rand.New(rand.NewPCG(uint64(seed), 45)), dir: dir, java: true, console: append([]string{javaFlag}, cheapJVM...)},
 		links:    map[int]map[string]*link{},
 	}
+}
+
+// liveInput and savedInput return the doctor's arguments for the running nodes, and for their files and logs.
+func (c *target) liveInput() []string {
+	return []string{
+		"-timeout", "5s", "-bootstrap-controller", strings.Join(c.controllers, ","), "-bootstrap-server", strings.Join(c.brokers, ","),
+	}
+}
+
+func (c *target) savedInput() []string {
+	return []string{filepath.Join(c.dir, "files"), filepath.Join(c.dir, "console")}
 }
 
 // start starts a cluster of a random shape.

@@ -100,7 +100,7 @@ func (f *File) read(lines openLog, see func(l *Entry), done func(f *File, lines 
 			export = newTable(n.text)
 		}
 		if export == nil {
-			source, text := cutSource(n.text)
+			source, text := all.cutSource(n.text)
 			all.add(source, numbered{text, n.line})
 		}
 	}

@@ -98,6 +98,9 @@ func splitJoined(text string) (lines []string) {
 	if name, _, found := strings.Cut(prefix, "|"); found { // Compose's prefix has begun each line
 		body = strings.ReplaceAll(body, " "+name+"|", "\n")
 	}
+	if at := lineStart.FindStringIndex(body); at != nil && isPrefix(body[:at[0]]) {
+		prefix, body = prefix+body[:at[0]], body[at[0]:]
+	}
 	body = lineStart.ReplaceAllStringFunc(body, func(start string) string {
 		if isFrame(start) {
 			return "\n" + start + "\n"
@@ -105,6 +108,12 @@ func splitJoined(text string) (lines []string) {
 		return "\n" + start
 	})
 	return strings.FieldsFunc(prefix+strings.TrimPrefix(body, "\n"), func(r rune) bool { return r == '\n' })
+}
+
+// isPrefix reports whether text is no more than the name of a source.
+func isPrefix(text string) bool {
+	name := namePrefix.FindString(text) + syslogPrefix.FindString(text)
+	return strings.TrimSpace(name) == strings.TrimSpace(text)
 }
 
 // The widths at which terminals and web pages wrap lines.
@@ -123,8 +132,14 @@ func unwrap(rows []numbered) (lines []numbered) {
 			m.lines++
 		}
 	}
+	sources := map[string]bool{}
 	for i, row := range rows {
-		if i == 0 || beginsLine(row.text) || len(lines[len(lines)-1].text) > maxMessage {
+		name := namePrefix.FindStringSubmatch(row.text)
+		if name != nil && name[2] != "" {
+			sources[name[1]] = true
+		}
+		begins := name != nil && sources[name[1]] || beginsLine(row.text)
+		if i == 0 || begins || len(lines[len(lines)-1].text) > maxMessage {
 			lines = append(lines, row)
 			continue
 		}
@@ -153,6 +168,7 @@ func beginsLine(row string) bool {
 		return true
 	}
 	stamped := strings.ContainsAny(linePrefix.FindString(border.ReplaceAllString(row, "")), "|0123456789")
+	stamped = stamped || syslogPrefix.MatchString(row)
 	markBegin, markEnd := new(Entry).findMark(text)
 	marked := markBegin == 0 && markEnd > 0
 	return stamped || marked || hasLevel(text[:min(len(text), narrowest)])

@@ -1,6 +1,9 @@
 package logline
 
-import "strings"
+import (
+	"regexp"
+	"strings"
+)
 
 // streams separates the processes whose lines one file interleaves, as docker compose logs does. Each has its own
 // assembler, so that a stack trace stays with its message.
@@ -49,7 +52,7 @@ var sourceFields = []string{"pod", "pod_name", "container", "container_name", "C
 
 // cutSource returns the container, pod or service that a collector has named in a line, or "". rest is the line without
 // that name, if it is a prefix.
-func cutSource(line string) (source, rest string) {
+func (s *streams) cutSource(line string) (source, rest string) {
 	if strings.HasPrefix(line, "\x1b") {
 		line = plain(line)
 	}
@@ -61,9 +64,8 @@ func cutSource(line string) (source, rest string) {
 		}
 	case strings.HasPrefix(line, `{"`):
 		for _, field := range sourceFields {
-			if _, value, found := strings.Cut(line, `"`+field+`":"`); found {
-				value, _, _ = strings.Cut(value, `"`)
-				source += value + "/"
+			if _, value, found := strings.Cut(line, `"`+field+`":`); found {
+				source += firstString(value)
 			}
 		}
 	case line == "", line[0] == '[', line[0] == '\t': // the usual lines of a plain log
@@ -72,9 +74,33 @@ func cutSource(line string) (source, rest string) {
 		if trimmed := strings.TrimRight(name, " "); found && trimmed != name && isContainerName(trimmed) {
 			return trimmed, strings.TrimPrefix(line[len(name)+1:], " ")
 		}
+		// Such words are a prefix only if a date has followed them once.
+		if m := namePrefix.FindStringSubmatch(head); m != nil && (m[2] != "" || s.bySource[m[1]] != nil) {
+			return m[1], line[len(m[1]):]
+		}
+		if m := syslogPrefix.FindStringSubmatch(head); m != nil && !hasLevel(m[0]) {
+			return m[1], line
+		}
 		return journalSource(head), line
 	}
 	return source, line
+}
+
+var (
+	// namePrefix matches the pod and the container that stern prints, or the file that grep does, and any date after them.
+	namePrefix = regexp.MustCompile(`^([a-z][\w.-]* [a-z][\w-]* |[^\s:]+\.(?:log|out)[^\s:]*:)(\[?\d{4}-\d\d-\d\d)?`)
+	// syslogPrefix matches the date, the host and a program without a process id.
+	syslogPrefix = regexp.MustCompile(`^[A-Z][a-z]{2} [ \d]\d ` + timeOfDay + ` (\S+ [\w.-]+): `)
+)
+
+// firstString returns the JSON string with which a text begins, or "".
+func firstString(text string) string {
+	text, quoted := strings.CutPrefix(strings.TrimLeft(text, " "), `"`)
+	if !quoted {
+		return ""
+	}
+	text, _, _ = strings.Cut(text, `"`)
+	return text
 }
 
 func isContainerName(name string) bool {

@@ -138,6 +138,7 @@ func (t *Builder) states(views map[int32]view) map[int32]*NodeState {
 		}
 		if state := all[id]; s.launch.File != "" {
 			state.Start, state.Ready, state.ReadyLine, state.Stopped, state.Role = evidenceOf(&s.launch, who+" starts"), false, 0, false, ""
+			state.Listens = nil
 		}
 		all[id].Span = time.Duration(s.last.When - s.first.When)
 		if n.began && !n.ran && s.role.File != "" { // the role is that of an earlier process

@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -10,7 +11,7 @@ import (
 )
 
 var _ = register(check{
-	order: 105, name: "message-size", statement: "the settings allow messages to be written",
+	order: 105, name: "message-size", statement: "no limit on their size refuses all messages",
 	run: (*checker).messagesFit,
 })
 
@@ -19,7 +20,8 @@ const smallestBatch = 68
 
 // messagesFit checks that no limit on the size of messages refuses every write.
 func (c *checker) messagesFit() {
-	for _, l := range c.limits {
+	limits := slices.Concat(c.limits, c.brokerLimits())
+	for _, l := range limits {
 		size, err := strconv.Atoi(strings.TrimSpace(l.value))
 		if err != nil || size >= smallestBatch {
 			continue
@@ -40,7 +42,24 @@ func (c *checker) messagesFit() {
 			f.Fill("TOPIC", l.topic)
 		}
 	}
-	if len(c.limits) > 0 {
-		c.holds("%s of the limit on their size", count(len(c.limits), "value"))
+	if len(limits) > 0 {
+		c.holds("%s", count(len(limits), "setting"))
 	}
+}
+
+// brokerLimits returns the limit that each broker reports, or listed at its start if no dynamic one overrides that. A file
+// proves nothing, since its broker may not have been restarted with it.
+func (c *cluster) brokerLimits() (all []limit) {
+	for _, n := range c.brokers() {
+		overrides := func(l limit) bool { return l.topic == "" && (l.broker < 0 || l.broker == n.id) }
+		value := n.settings[timeline.BrokerMessageLimit] // a live broker reports the value in effect
+		switch {
+		case value != "":
+			all = append(all, limit{broker: n.id, value: value, source: n.registration})
+		case n.log == nil, slices.ContainsFunc(c.limits, overrides):
+		case n.log.Settings[timeline.BrokerMessageLimit] != "":
+			all = append(all, limit{broker: n.id, value: n.log.Settings[timeline.BrokerMessageLimit], source: n.log.Listed})
+		}
+	}
+	return all
 }

@@ -94,15 +94,12 @@ func (c *checker) waitsForRestart(f diagnosis.Finding) bool {
 	return absence && len(f.Nodes) > 0 && !slices.ContainsFunc(f.Nodes, func(id int32) bool { return !c.restarting[id] })
 }
 
-// waitsForOwnSession reports whether a refused registration is that of a broker which was just killed and started again.
+// waitsForOwnSession reports whether a refused registration is that of a broker which was just restarted.
 // The controller refuses it until the session of the previous process has expired.
 func (c *checker) waitsForOwnSession(refusals []*timeline.Symptom) bool {
 	const longestSession = 2 * patience
 	if slices.ContainsFunc(refusals, func(s *timeline.Symptom) bool { return s.Last.Sub(s.At) > longestSession }) {
 		return false
 	}
-	return slices.ContainsFunc(c.logs.Signs, func(s timeline.Symptom) bool {
-		return s.Kind == timeline.Killed && c.restarting[s.Node] && c.sinceEnd(s.At) < startTime
-	})
+	return slices.ContainsFunc(c.members(), func(n *node) bool { return c.restarting[n.id] && c.endedBeforeStart(n) })
 }
-

@@ -20,8 +20,10 @@ func (c *checker) nodesUp() {
 	var unseen, stopped, brief []int32
 	members := c.members()
 	for _, n := range members {
-		c.restarting[n.id] = c.opening(n.id) || c.starting(n) || c.justStopped(n)
-		switch missed, since := c.missed(n); {
+		c.restarting[n.id] = c.inRestart(n)
+		missed, since := c.missed(n)
+		onlyProbeMisses := len(missed) > 0 && since.IsZero()
+		switch {
 		case n.answers || n.fetches && !n.fenced:
 		case c.justStopped(n):
 			c.unknown(fmt.Sprintf("node %d has just been shut down, as in a rolling restart", n.id), later, n.id)
@@ -34,13 +36,13 @@ func (c *checker) nodesUp() {
 			c.isDown(n, "was shut down, and has not started again", append([]evidence{n.log.Last}, missed...)...)
 		case n.log != nil && n.log.Stopped:
 			stopped = append(stopped, n.id)
-		case c.opening(n.id), len(missed) > 0 && since.IsZero() && n.log != nil && n.log.Start.File != "" && !n.log.Ready && !n.log.Kraftd:
+		case c.opening(n), onlyProbeMisses && n.midStart() && !n.log.Kraftd:
 			c.unknown(fmt.Sprintf("node %d does not respond, but may still be starting", n.id), later, n.id)
-		case len(missed) > 0 && n.log != nil && (since.IsZero() || n.log.Last.At.Before(since)) && (c.live != nil || !n.log.Last.At.IsZero()):
+		case len(missed) > 0 && c.quietSince(n, since):
 			c.isDown(n, "was killed or is frozen: it no longer responds, and its log ends without a shutdown or an error", append([]evidence{n.log.Last}, missed...)...)
-		case n.log == nil && (n.controllerSilent.File != "" || n.brokerSilent.File != "") && (n.fenced || n.behind.File != "" || c.leaderless && c.votes(n)):
+		case n.log == nil && c.missedByAll(n):
 			c.isDown(n, "is not running, or is cut off: neither the other nodes nor the probe reach it", missed...)
-		case n.log == nil && (!n.broker || n.registration.File == "" || n.fenced || len(c.live)+c.logs.Entries == 0):
+		case n.log == nil && !c.hasSession(n):
 			unseen = append(unseen, n.id)
 		case n.log != nil && !n.seenRunning():
 			brief = append(brief, n.id)
@@ -62,50 +64,27 @@ func (c *checker) nodesUp() {
 	c.holds("%s", diagnosis.Nodes(ids(members)...))
 }
 
-// startTime is how long a node may take to start before its absence counts.
-const startTime = time.Minute
-
-// starting reports whether a broker has begun to start, and has not had the time to finish.
-func (c *checker) starting(n *node) bool {
-	if n.log != nil {
-		inProgress := n.log.Start.File != "" && !n.log.Ready && !n.log.Failed && !n.log.Stopped
-		// A start that cannot finish logs its attempts, and one that was killed logs nothing more.
-		return n.broker && inProgress && c.sinceEnd(n.log.Start.At) < startTime && c.sinceEnd(n.log.Last.At) < patience
-	}
-	if c.asked { // it reads the metadata, but serves no requests yet
-		return n.fenced && n.fetches && !n.answers && !n.unregistered && n.brokerSilent.File != ""
-	}
-	what, age := c.lastEvent(n.id)
-	return n.fenced && what == "registers" && age < startTime
-}
-
-// justStopped reports whether a node was shut down on request a moment ago. Idle nodes log nothing, so the end of the logs
-// shows the current time only while others keep trying to reach the node.
-func (c *checker) justStopped(n *node) bool {
-	if n.log == nil || !n.log.Stopped || n.log.Failed || n.log.Last.At.IsZero() {
+// quietSince reports whether a node has a log, which ends before the others began to miss it.
+func (c *cluster) quietSince(n *node, missed time.Time) bool {
+	if n.log == nil {
 		return false
 	}
-	var now time.Time
-	switch {
-	case c.live != nil:
-		now = c.probed
-	case c.copies != nil:
-		now = time.UnixMilli(c.copies.Ended)
-	case len(c.symptoms(func(s *timeline.Symptom) bool { return s.Kind == timeline.Unreachable && s.Peer == n.id })) > 0:
-		now = c.logs.To
-	}
-	// The logs may be in another time zone, so a larger difference in either direction proves nothing.
-	return now.Sub(n.log.Last.At).Abs() < patience && c.sinceEnd(n.log.Last.At) < patience
+	comparable := c.live != nil || !n.log.Last.At.IsZero()
+	return comparable && (missed.IsZero() || n.log.Last.At.Before(missed))
 }
 
-// opening reports whether a voter is missed only because it is starting: it has not opened its listener, and still logs.
-func (c *checker) opening(id int32) bool {
-	n := c.nodes[id]
-	if n == nil || n.log == nil || !c.votes(n) || n.log.Start.At.IsZero() || n.log.Ready || n.log.Failed || n.log.Stopped || len(n.log.Listens) > 0 {
-		return false
-	}
-	missed, _ := c.missed(n)
-	return len(missed) > 0 && c.sinceEnd(n.log.Last.At) < patience && c.sinceEnd(n.log.Start.At) < 5*time.Minute
+// missedByAll reports whether neither the probe nor the quorum hears from a node.
+func (c *cluster) missedByAll(n *node) bool {
+	silent := n.controllerSilent.File != "" || n.brokerSilent.File != ""
+	leaderMisses := n.fenced || n.behind.File != ""
+	noQuorum := c.leaderless && c.votes(n)
+	return silent && (leaderMisses || noQuorum)
+}
+
+// hasSession reports whether a broker is known to be unfenced. Files alone may be of any age.
+func (c *cluster) hasSession(n *node) bool {
+	unfenced := n.broker && n.registration.File != "" && !n.fenced
+	return unfenced && len(c.live)+c.logs.Entries > 0
 }
 
 // checkSoleNode checks the only node of a cluster, which no other node would miss. While it runs, it extends its metadata

@@ -28,7 +28,7 @@ func (c *checker) votersFollow() {
 			c.failsBecause(diagnosis.DirectoryID, one(id), diagnosis.Nodes(id)+" "+diagnosis.DirectoryID.Problem(), n.behind)
 		case c.down[id]:
 			c.fails(fmt.Sprintf("voter %d does not run", id), id)
-		case c.opening(id):
+		case c.opening(n), c.restarting[id] && n.behind.File != "":
 			unsettled = append(unsettled, id)
 		case n.behind.File != "":
 			c.failsBecause(diagnosis.Unreachable, one(id), fmt.Sprintf("voter %d does not fetch from the leader, node %d", id, c.leader), n.behind, n.controllerSilent)

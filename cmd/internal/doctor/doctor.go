@@ -65,14 +65,13 @@ const maxEvents = 1000
 
 // Examine diagnoses the files of a bundle and, if probe is not nil, the live nodes.
 func Examine(ctx context.Context, b *bundle.Bundle, probe *Probe) *Report {
-	r := &Report{cluster: &cluster{nodes: map[int32]*node{}, names: map[string]string{}}}
+	r := &Report{cluster: &cluster{nodes: map[int32]*node{}, names: map[string]string{}, examined: time.Now()}}
 	text := *b
 	text.Files = slices.DeleteFunc(slices.Clone(b.Files), func(f bundle.File) bool { return metadatalog.IsDataFile(f.Name) || r.readConfiguration(f) })
 	r.readLogs(&text)
 	r.cluster.addConfigurations()
 	r.readMetadata(b.Files)
 	if probe != nil {
-		r.cluster.probed = time.Now()
 		r.Live = probe.ask(ctx)
 		r.addResponses()
 	}

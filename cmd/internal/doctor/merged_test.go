@@ -39,6 +39,10 @@ func TestMergedLogs(t *testing.T) {
 		}
 		return file
 	}
+	var objects string
+	for _, e := range all {
+		objects += fmt.Sprintf(`{"kubernetes": {"pod_name": "kafka-%d"}, "log": %q}`+"\n", e.node, e.text)
+	}
 	export := func(comma rune, rows iter.Seq2[int, entry]) string {
 		var b strings.Builder
 		w := csv.NewWriter(&b)
@@ -55,11 +59,16 @@ func TestMergedLogs(t *testing.T) {
 		"colours":      prefixed("\x1b[36mkafka_%d_1 |\x1b[0m "),
 		"kubectl":      prefixed("[pod/kafka-%d/kafka] "),
 		"journal":      prefixed("Jan 02 03:04:05 host%d kafka[812]: "),
+		"syslog":       prefixed("Jan  2 03:04:05 host%d kafka: "),
+		"stern":        prefixed("kafka-%d kafka "),
+		"grep":         prefixed("node%d/server.log:"),
+		"JSON":         objects,
 		"CSV":          export(',', slices.All(all)),
 		"newest first": "\ufeff" + export(';', slices.Backward(all)),
 	} {
 		t.Run(name, func(t *testing.T) {
 			expect(t, examine(t, map[string]string{"all/merged.log": file}), "disk-full [4]", "nodes-up")
+			expect(t, examine(t, map[string]string{"pasted": file}), "disk-full [4]", "nodes-up")
 		})
 	}
 }

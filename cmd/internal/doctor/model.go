@@ -51,8 +51,8 @@ type cluster struct {
 	live    []Response
 	// pasted is set if the only input is one excerpt of the output of Kafka.
 	pasted bool
-	// probed is the time at which the probe began.
-	probed time.Time
+	// examined is the time at which the logs were read.
+	examined time.Time
 }
 
 // node is what is known about one node id.

@@ -12,6 +12,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/quorate/quorate/internal/timeline"
 )
 
 // brokerView is what one broker listener reports.
@@ -119,7 +121,10 @@ func describeBroker(s *session, r *Response) error {
 func (v *brokerView) readSettings(s *session, id int32) {
 	configs, err := request[*kmsg.DescribeConfigsResponse](s, &kmsg.DescribeConfigsRequest{Resources: []kmsg.DescribeConfigsRequestResource{{
 		ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: fmt.Sprint(id),
-		ConfigNames: []string{"offsets.topic.replication.factor", "broker.heartbeat.interval.ms", "broker.session.timeout.ms", "controller.quorum.voters"},
+		ConfigNames: []string{
+			"offsets.topic.replication.factor", "broker.heartbeat.interval.ms", "broker.session.timeout.ms", votersKey,
+			timeline.BrokerMessageLimit,
+		},
 	}}})
 	if err != nil || len(configs.Resources) != 1 {
 		return

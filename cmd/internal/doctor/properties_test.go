@@ -251,6 +251,19 @@ func TestProperties(t *testing.T) {
 		"no message fits": {func(s scene) {
 			s.at(50, 1, replayed+"ConfigRecord for ConfigResource(type=BROKER, name='') which set configuration message.max.bytes to 10")
 		}, "configuration []", "message-size"},
+		"no message fits on one broker": {func(s scene) {
+			s.startBroker(40, 4, "1, 2, 3", "message.max.bytes = 1")
+		}, "configuration [4]", "message-size"},
+		"a static limit that is overridden": {func(s scene) {
+			s.startBroker(40, 4, "1, 2, 3", "message.max.bytes = 1")
+			s.at(50, 1, replayed+"ConfigRecord for ConfigResource(type=BROKER, name='') which set configuration message.max.bytes to 1000")
+		}, "healthy", ""},
+		"a restart within the old session": {func(s scene) {
+			s.at(95, 4, "INFO [RaftManager id=#] Beginning graceful shutdown")
+			s.at(95, 1, replayed+"FenceBrokerRecord modifying the registration for broker 4")
+			s.start(97, 4, "1, 2, 3")
+			s.repeat(98, 100, 4, "INFO [BrokerLifecycleManager id=#] Unable to register broker 4 because the controller returned error DUPLICATE_BROKER_REGISTRATION")
+		}, "unknown", "brokers-unfenced"},
 		"a limit that was removed": {func(s scene) {
 			s.at(50, 1, replayed+"ConfigRecord for ConfigResource(type=TOPIC, name='t') which set configuration max.message.bytes to 10")
 			s.at(51, 1, replayed+"ConfigRecord for ConfigResource(type=TOPIC, name='t') which removed configuration max.message.bytes")
