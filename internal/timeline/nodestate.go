@@ -19,6 +19,8 @@ type NodeState struct {
 	Kraftd bool
 	// Start is the first line of the latest process, and Last the node's last line.
 	Start, Last diagnosis.Evidence
+	// Previous is the time of the last line of the process before the latest, or zero.
+	Previous time.Time
 	// Span is the time from the node's first line to its last.
 	Span time.Duration
 	// Ready reports whether the latest process finished starting, Stopped whether it was shut down on request, and
@@ -59,6 +61,7 @@ type nodeState struct {
 	settings, worked map[string]string
 	// early holds settings that were listed after a process ended, and so belong to the next one.
 	early    map[string]string
+	previous int64
 	release  string
 	replayed Replayed
 }
@@ -108,6 +111,9 @@ func (n *nodeLog) restart(l *logline.Entry) {
 	if s.ready > 0 && s.settings != nil {
 		s.worked = s.settings
 	}
+	if n.ran {
+		s.previous = n.last.When
+	}
 	s.signalled, s.launch = false, logline.Entry{}
 	s.start, s.ready, s.adrift, s.settings, s.early = l.Place(), 0, logline.Entry{}, s.early, nil
 }
@@ -133,12 +139,12 @@ func (t *Builder) states(views map[int32]view) map[int32]*NodeState {
 			Role: v.role, Epoch: v.epoch, Leader: v.leader, Transition: evidenceOf(&s.role, who+" becomes "+v.role+" in epoch "+strconv.Itoa(int(v.epoch))),
 			Adrift:  evidenceOf(&s.adrift, who+" has had no leader since this line"),
 			Emptied: evidenceOf(&s.emptied, who+" starts in epoch 0, although it has known a leader"),
-			Release: s.release, Dynamic: n.dynamic, Replayed: &s.replayed,
+			Release: s.release, Dynamic: n.dynamic, Replayed: &s.replayed, Previous: logline.Moment(s.previous),
 			Listens: n.listens, Settings: s.settings, Worked: s.worked, Listed: evidenceOf(&s.listed, "the settings of "+who),
 		}
 		if state := all[id]; s.launch.File != "" {
 			state.Start, state.Ready, state.ReadyLine, state.Stopped, state.Role = evidenceOf(&s.launch, who+" starts"), false, 0, false, ""
-			state.Listens = nil
+			state.Listens, state.Previous = nil, logline.Moment(n.last.When)
 		}
 		all[id].Span = time.Duration(s.last.When - s.first.When)
 		if n.began && !n.ran && s.role.File != "" { // the role is that of an earlier process

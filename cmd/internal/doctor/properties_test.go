@@ -259,7 +259,8 @@ func TestProperties(t *testing.T) {
 			s.at(50, 1, replayed+"ConfigRecord for ConfigResource(type=BROKER, name='') which set configuration message.max.bytes to 1000")
 		}, "healthy", ""},
 		"a restart within the old session": {func(s scene) {
-			s.at(95, 4, "INFO [RaftManager id=#] Beginning graceful shutdown")
+			s.at(95, 4, "INFO Terminating process due to signal SIGTERM")
+			s.at(95, 4, "INFO [BrokerServer id=#] Transition from STARTED to SHUTTING_DOWN")
 			s.at(95, 1, replayed+"FenceBrokerRecord modifying the registration for broker 4")
 			s.start(97, 4, "1, 2, 3")
 			s.repeat(98, 100, 4, "INFO [BrokerLifecycleManager id=#] Unable to register broker 4 because the controller returned error DUPLICATE_BROKER_REGISTRATION")

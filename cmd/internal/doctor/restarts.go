@@ -44,13 +44,7 @@ func (c *cluster) starting(n *node) bool {
 
 // endedBeforeStart reports whether an earlier process of a node was stopped or killed shortly before the logs end.
 func (c *cluster) endedBeforeStart(n *node) bool {
-	for _, s := range c.logs.Signs {
-		ended := s.Kind == timeline.Stopped || s.Kind == timeline.Killed
-		if ended && s.Node == n.id && c.sinceEnd(s.At) < startTime {
-			return true
-		}
-	}
-	return false
+	return n.log != nil && !n.log.Previous.IsZero() && c.sinceEnd(n.log.Previous) < startTime
 }
 
 // justStopped reports whether a node was shut down on request a moment ago. Idle nodes log nothing, so the end of the logs

@@ -164,7 +164,7 @@ func findingsOf(lab *kafkatest.Lab, seed int) (findings []kafkatest.Finding, err
 	return outcome.Findings, os.WriteFile(file, text, 0o644)
 }
 
-// From the logs of each bug's script, the doctor names only bugs that the run has shown.
+// From the logs of each bug's script, the doctor names that bug or none.
 func TestDoctorOnScripts(t *testing.T) {
 	for build := range strings.SplitSeq(*importerBuilds, ",") {
 		software, err := kafkatest.Prepare(t.Context(), build, t.Output())
@@ -188,6 +188,7 @@ func TestDoctorOnScripts(t *testing.T) {
 			for _, f := range doctor.Examine(t.Context(), files, nil).Findings {
 				if f.Cause.IsKafkaBug() {
 					named = append(named, string(f.Cause))
+					assert.Equal(t, bug.Name, string(f.Cause), build)
 					assert.NotNil(t, outcome.Shows(string(f.Cause)), "%s on %s: %s", bug.Name, build, f.Summary)
 				}
 			}
