@@ -93,7 +93,7 @@ func (a *assembler) entry(n numbered) {
 		return
 	}
 	// In a file that has no entries, only exceptions matter, unless the user has named it.
-	keep := (a.hasPending || a.file.Named) && len(a.unlogged) < maxUnlogged
+	keep := (a.hasPending || a.file.Named) && a.file.held < maxUnlogged
 	if keep && !isFrame(l.Text) && !strings.HasPrefix(n.text, "\t") {
 		l.Text = trimPrefix(l.Text)
 	}
@@ -112,6 +112,7 @@ func (a *assembler) entry(n numbered) {
 		if keep && !isSetting && !isFrame(l.Text) {
 			l.File, l.Source, l.Line, l.Unlogged = a.file.Name, a.source, n.line, true
 			a.unlogged = append(a.unlogged, l.Clip())
+			a.file.held++
 		}
 	}
 }
@@ -162,6 +163,7 @@ func (a *assembler) flush() {
 	for i := range a.unlogged {
 		a.see(&a.unlogged[i])
 	}
+	a.file.held -= len(a.unlogged)
 	a.unlogged = nil
 }
 

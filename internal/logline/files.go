@@ -29,6 +29,8 @@ type File struct {
 	Backward bool
 	// Entries counts the file's entries, and unknown counts the lines that belong to no entry.
 	Entries, Unknown int64
+	// held counts the unlogged lines that wait for the end of an entry, in all streams.
+	held int
 	// progress, if not nil, is called with the number of bytes read since the last call.
 	progress func(doing string, bytes int64)
 }

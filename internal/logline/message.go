@@ -50,14 +50,18 @@ func appendMessage(all []string, text string) []string {
 	if before := strings.TrimRight(strings.TrimSuffix(text, m[0]), ": "); before != "" {
 		all = append(all, before)
 	}
-	switch class, message := m[1], m[2]; {
-	case message == "" || message == "null":
-		return append(all, class)
-	case anyException.FindString(message) == message:
-		return appendMessage(all, message)
-	default:
-		return append(all, class+": "+message)
+	for range maxChain {
+		inner := anyException.FindStringSubmatch(m[2])
+		if inner == nil || inner[0] != m[2] {
+			break
+		}
+		m = inner
 	}
+	class, message := m[1], m[2]
+	if message == "" || message == "null" {
+		return append(all, class)
+	}
+	return append(all, class+": "+message)
 }
 
 // Clip returns a copy of the entry that holds on to a bounded amount of memory.
