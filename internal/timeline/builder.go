@@ -118,6 +118,8 @@ type nodeLog struct {
 	// headed is the last epoch that the latest process led, or whose leadership it read from its disk.
 	headed   int32
 	restored bool // the role was read from the disk
+	// active is the epoch in which its controller believes to be the active one, or 0.
+	active int32
 	// served holds the last time that the node fetched from each leader.
 	served map[int32]int64
 	leader int32
@@ -358,6 +360,10 @@ func (t *Builder) controller(l *logline.Entry, f *fact) {
 	} else if f.now.epoch = s.Int32("new epoch "); s.Has("the leader is ") && !s.Has("the leader is (none)") {
 		f.now.role, f.now.leader = "Follower", s.Int32("the leader is ")
 	}
+	t.nodes[l.Node].active = 0
+	if f.now.role == "Leader" {
+		t.nodes[l.Node].active = f.now.epoch
+	}
 	if s.Err == nil {
 		t.add(l, f)
 	}
@@ -376,7 +382,8 @@ func (t *Builder) begin(n *nodeLog, l *logline.Entry) {
 			n.started, n.listens = l.When, nil
 		}
 	}
-	n.began, n.ran, n.stopped, n.failed, n.role, n.headed = true, false, false, false, "", 0
+	n.began, n.ran, n.stopped, n.failed, n.role = true, false, false, false, ""
+	n.headed, n.active = 0, 0
 }
 
 // hash returns a digest of a message.

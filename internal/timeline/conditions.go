@@ -74,6 +74,8 @@ type condition struct {
 	first logline.Entry
 	last  int64
 	count int
+	// epoch is that of the active controller that logged the last line, or 0 if another node did.
+	epoch int32
 }
 
 // maxConditions bounds the memory for partitions.
@@ -182,16 +184,20 @@ func (t *Builder) setCondition(key conditionKey, set bool, l *logline.Entry) {
 	if key.kind == Disconnected || key.kind == FetchFails { // these are retried at once
 		pause = int64(repeatGap)
 	}
+	var epoch int32
+	if n := t.nodes[l.Node]; n != nil && l.Context == "QuorumController" {
+		epoch = n.active
+	}
 	switch {
 	case c != nil && l.When < c.last:
 	case !set && key.kind >= Unnamed:
 		delete(t.conditions, key)
 	case c != nil && c.set == set && (l.When-c.last < pause && !t.restarted(key.node, c.last) || key.kind == Fenced):
 		if l.When > c.last || l.File == c.first.File { // otherwise another file has the same line
-			c.count, c.last = c.count+1, l.When
+			c.count, c.last, c.epoch = c.count+1, l.When, epoch
 		}
 	case c != nil || len(t.conditions) < maxConditions:
-		c = &condition{set: set, first: l.Place(), last: l.When, count: 1}
+		c = &condition{set: set, first: l.Place(), last: l.When, count: 1, epoch: epoch}
 		if c.first.Text = l.Text; key.kind == TopicMissing && strings.HasPrefix(l.Text, "CreateTopics") { // the error is at the end
 			c.first.Text = key.name + l.Text[strings.Index(l.Text, "): INVALID_")+1:]
 		}
@@ -202,9 +208,20 @@ func (t *Builder) setCondition(key conditionKey, set bool, l *logline.Entry) {
 	}
 }
 
+// neverCommitted reports whether a controller logged the condition after another was elected. A leader that wakes from a
+// pause finds all sessions expired, and logs its records before it learns that it cannot commit them.
+func (c *condition) neverCommitted(elections []Election) bool {
+	return c.epoch > 0 && slices.ContainsFunc(elections, func(e Election) bool {
+		return e.Leader >= 0 && e.Epoch > c.epoch && e.Led.Before(logline.Moment(c.first.When))
+	})
+}
+
 // conditionsAtEnd returns the conditions in a fixed order. It omits those that a restart of their broker has ended.
-func (t *Builder) conditionsAtEnd() (all []Condition) {
+func (t *Builder) conditionsAtEnd(elections []Election) (all []Condition) {
 	for key, c := range t.conditions {
+		if key.kind == Fenced && c.set && c.neverCommitted(elections) {
+			continue
+		}
 		n := t.nodes[key.node]
 		ofProcess := key.kind == FailedDirectory || key.kind == FetchFails || key.kind == Disconnected || key.kind == SessionExpired || key.kind == Stray || key.kind == Unnamed || key.kind == Emptied
 		if key.kind >= created || ofProcess && n != nil && n.started > c.last {

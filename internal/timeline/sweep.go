@@ -84,7 +84,7 @@ func (t *Builder) Timeline() *Timeline {
 	}
 	a.Leader = s.leader
 	a.Recurring, a.Warnings = t.recurringErrors(a)
-	a.Entries, a.States, a.Conditions = t.entries, t.states(s.nodes), t.conditionsAtEnd()
+	a.Entries, a.States, a.Conditions = t.entries, t.states(s.nodes), t.conditionsAtEnd(a.Elections)
 	a.Complaints = t.complaints()
 	t.diagnose(a)
 	return a

@@ -265,6 +265,11 @@ func TestProperties(t *testing.T) {
 			s.start(97, 4, "1, 2, 3")
 			s.repeat(98, 100, 4, "INFO [BrokerLifecycleManager id=#] Unable to register broker 4 because the controller returned error DUPLICATE_BROKER_REGISTRATION")
 		}, "unknown", "brokers-unfenced"},
+		"a deposed leader fences a broker": {func(s scene) {
+			s.at(0, 1, "INFO [QuorumController id=#] Becoming the active controller at epoch 1, next write offset 1.")
+			s.leads(50, 2, 2)
+			s.at(52, 1, fenceBroker4)
+		}, "unknown", "brokers-unfenced"},
 		"a limit that was removed": {func(s scene) {
 			s.at(50, 1, replayed+"ConfigRecord for ConfigResource(type=TOPIC, name='t') which set configuration max.message.bytes to 10")
 			s.at(51, 1, replayed+"ConfigRecord for ConfigResource(type=TOPIC, name='t') which removed configuration max.message.bytes")
