@@ -2,6 +2,7 @@ package logline
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -63,11 +64,7 @@ func (s *streams) cutSource(line string) (source, rest string) {
 			return source, rest
 		}
 	case strings.HasPrefix(line, `{"`):
-		for _, field := range sourceFields {
-			if _, value, found := strings.Cut(line, `"`+field+`":`); found {
-				source += firstString(value)
-			}
-		}
+		return objectSource(line), line
 	case line == "", line[0] == '[', line[0] == '\t': // the usual lines of a plain log
 	default:
 		name, _, found := strings.Cut(head, "|")
@@ -92,6 +89,22 @@ var (
 	// syslogPrefix matches the date, the host and a program without a process id.
 	syslogPrefix = regexp.MustCompile(`^[A-Z][a-z]{2} [ \d]\d ` + timeOfDay + ` (\S+ [\w.-]+): `)
 )
+
+// objectSource returns the values of the source fields in a line of JSON, at any depth.
+func objectSource(line string) string {
+	var values []string
+	for {
+		before, rest, found := strings.Cut(line, `":`)
+		if !found {
+			slices.Sort(values) // the order of fields may vary
+			return strings.Join(values, "/")
+		}
+		if key := before[strings.LastIndexByte(before, '"')+1:]; slices.Contains(sourceFields, key) && firstString(rest) != "" {
+			values = append(values, firstString(rest))
+		}
+		line = rest
+	}
+}
 
 // firstString returns the JSON string with which a text begins, or "".
 func firstString(text string) string {

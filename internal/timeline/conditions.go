@@ -81,25 +81,54 @@ type condition struct {
 // maxConditions bounds the memory for partitions.
 const maxConditions = 100_000
 
-var kraftdBroker = regexp.MustCompile(`\bbroker=(?P<node>\d+)`)
+// linePattern matches the lines that have one of its parts, if it lists any. Searching a long line for a part is much
+// faster than a regular expression that spans it.
+type linePattern struct {
+	*regexp.Regexp
+	parts []string
+}
+
+func like(pattern string, parts ...string) *linePattern {
+	return &linePattern{regexp.MustCompile(pattern), parts}
+}
+
+// find returns the groups of a match, or nil.
+func (p *linePattern) find(text string) []string {
+	if len(p.parts) > 0 && !containsAny(text, p.parts...) {
+		return nil
+	}
+	return p.FindStringSubmatch(text)
+}
+
+// beforeDigits returns a text followed by each of some digits.
+func beforeDigits(text, digits string) (all []string) {
+	for _, digit := range digits {
+		all = append(all, text+string(digit))
+	}
+	return all
+}
+
+var withLeader = beforeDigits("Current leader is ", "0123456789")
+
+var kraftdBroker = like(`\bbroker=(?P<node>\d+)`)
 
 // conditionLines recognize lines by their first words. A group named node or name gives that field of the condition.
 // Without the first, the node is the one that logged the line.
 var conditionLines = []struct {
 	start string
-	rest  *regexp.Regexp
+	rest  *linePattern
 	kind  ConditionKind
 	set   bool
 }{
-	{"Fencing broker ", regexp.MustCompile(`^(?P<node>\d+) `), SessionExpired, true},
-	{"Fencing broker ", regexp.MustCompile(`^(?P<node>\d+) `), Fenced, true},
-	{"Replayed ", regexp.MustCompile(`^(?:initial )?(?:RegisterBroker|BrokerRegistrationChange)Record.*?brokerId=(?P<node>\d+).*\bfenced=(?:true|1)\b`), Fenced, true},
-	{"Replayed ", regexp.MustCompile(`^(?:initial )?(?:RegisterBroker|BrokerRegistrationChange)Record.*?brokerId=(?P<node>\d+).*\bfenced=(?:false|-1)\b`), Fenced, false},
-	{"Replayed FenceBrokerRecord", regexp.MustCompile(`^ modifying the registration for broker (?P<node>\d+)`), Fenced, true},
-	{"Replayed UnfenceBrokerRecord", regexp.MustCompile(`^ modifying the registration for broker (?P<node>\d+)`), Fenced, false},
-	{"Replayed UnregisterBrokerRecord", regexp.MustCompile(`^\(brokerId=(?P<node>\d+)`), Unregistered, true},
-	{"Replayed initial RegisterBrokerRecord for broker ", regexp.MustCompile(`^(?P<node>\d+)`), Unregistered, false},
-	{"The request from broker ", regexp.MustCompile(`^(?P<node>\d+) to unfence has been granted`), Fenced, false},
+	{"Fencing broker ", like(`^(?P<node>\d+) `), SessionExpired, true},
+	{"Fencing broker ", like(`^(?P<node>\d+) `), Fenced, true},
+	{"Replayed ", like(`^(?:initial )?(?:RegisterBroker|BrokerRegistrationChange)Record.*?(?:brokerId=|for broker )(?P<node>\d+)`, "fenced=true", "fenced=1"), Fenced, true},
+	{"Replayed ", like(`^(?:initial )?(?:RegisterBroker|BrokerRegistrationChange)Record.*?(?:brokerId=|for broker )(?P<node>\d+)`, "fenced=false", "fenced=-1"), Fenced, false},
+	{"Replayed FenceBrokerRecord", like(`^ modifying the registration for broker (?P<node>\d+)`), Fenced, true},
+	{"Replayed UnfenceBrokerRecord", like(`^ modifying the registration for broker (?P<node>\d+)`), Fenced, false},
+	{"Replayed UnregisterBrokerRecord", like(`^\(brokerId=(?P<node>\d+)`), Unregistered, true},
+	{"Replayed initial RegisterBrokerRecord for broker ", like(`^(?P<node>\d+)`), Unregistered, false},
+	{"The request from broker ", like(`^(?P<node>\d+) to unfence has been granted`), Fenced, false},
 	{"The broker has been unfenced", nil, Fenced, false},
 	{"fencing a broker ", kraftdBroker, SessionExpired, true},
 	{"fencing a broker ", kraftdBroker, Fenced, true},
@@ -107,29 +136,29 @@ var conditionLines = []struct {
 	{"registered a broker ", kraftdBroker, Fenced, true},
 	{"unfenced a broker ", kraftdBroker, Fenced, false},
 
-	{"Stopping serving logs in dir ", regexp.MustCompile(`^(?P<name>.+)`), FailedDirectory, true},
-	{"[ReplicaManager broker=", regexp.MustCompile(`^(?P<node>\d+)\] Stopping serving replicas in dir (?P<name>.+?)(?: with uuid .*)?$`), FailedDirectory, true},
-	{"Found stray log dir ", regexp.MustCompile(`^.*?dir=.*?(?P<name>[^/\\,]+),.*does not exist in the metadata image`), Stray, true},
-	{"The topicId does not exist in ", regexp.MustCompile(`^.*?dir=.*?(?P<name>[^/\\,]+),`), Unnamed, true},
-	{"Follower ", regexp.MustCompile(`^(?P<name>\S+) starts at .*Current leader is \d`), Unnamed, false},
-	{"Created log for partition ", regexp.MustCompile(`^(?P<name>\S+) in `), created, true},
-	{"[LogLoader partition=", regexp.MustCompile(`^(?P<name>[^,]+),[^\]]*\] Corruption found in segment`), cut, true},
-	{"[LogLoader partition=", regexp.MustCompile(`^(?P<name>[^,]+),[^\]]*\] Found an orphaned index file`), orphaned, true},
-	{"Completed load of Log(", regexp.MustCompile(`^dir=.*?(?P<name>[^/\\,]+),.* logStartOffset=[1-9]`), orphaned, false},
-	{"Leader ", regexp.MustCompile(`^(?P<name>\S+) with topic id \S+ starts at leader epoch (?:[2-9]|\d\d)`), Emptied, true},
-	{"Leader ", regexp.MustCompile(`^(?P<name>\S+) with topic id `), created, false},
-	{"Follower ", regexp.MustCompile(`^(?P<name>\S+) starts at .*Current leader is \d`), Emptied, false},
-	{"[ReplicaFetcher ", regexp.MustCompile(`^replicaId=(?P<node>\d+), leaderId=(?P<name>\d+),[^\]]*\] (?:Connection to node|Error connecting to|Error in response for fetch)`), FetchFails, true},
-	{"Node ", regexp.MustCompile(`^(?P<name>-?\d+) disconnected`), Disconnected, true},
+	{"Stopping serving logs in dir ", like(`^(?P<name>.+)`), FailedDirectory, true},
+	{"[ReplicaManager broker=", like(`^(?P<node>\d+)\] Stopping serving replicas in dir (?P<name>.+?)(?: with uuid .*)?$`), FailedDirectory, true},
+	{"Found stray log dir ", like(`^.*?dir=.*?(?P<name>[^/\\,]+),.*does not exist in the metadata image`), Stray, true},
+	{"The topicId does not exist in ", like(`^.*?dir=.*?(?P<name>[^/\\,]+),`), Unnamed, true},
+	{"Follower ", like(`^(?P<name>\S+) starts at `, withLeader...), Unnamed, false},
+	{"Created log for partition ", like(`^(?P<name>\S+) in `), created, true},
+	{"[LogLoader partition=", like(`^(?P<name>[^,]+),`, "] Corruption found in segment"), cut, true},
+	{"[LogLoader partition=", like(`^(?P<name>[^,]+),`, "] Found an orphaned index file"), orphaned, true},
+	{"Completed load of Log(", like(`^dir=.*?(?P<name>[^/\\,]+),`, beforeDigits(" logStartOffset=", "123456789")...), orphaned, false},
+	{"Leader ", like(`^(?P<name>\S+) with topic id \S+ starts at leader epoch (?:[2-9]|\d\d)`), Emptied, true},
+	{"Leader ", like(`^(?P<name>\S+) with topic id `), created, false},
+	{"Follower ", like(`^(?P<name>\S+) starts at `, withLeader...), Emptied, false},
+	{"[ReplicaFetcher ", like(`^replicaId=(?P<node>\d+), leaderId=(?P<name>\d+),[^\]]*\] (?:Connection to node|Error connecting to|Error in response for fetch)`), FetchFails, true},
+	{"Node ", like(`^(?P<name>-?\d+) disconnected`), Disconnected, true},
 
-	{"Auto topic creation failed for ", regexp.MustCompile(`^(?P<name>__\w+) with error '?INVALID_`), TopicMissing, true},
-	{"Sent auto-creation request for ", regexp.MustCompile(`^\w*[(\[](?P<name>__\w+)`), TopicRequested, true},
-	{"CreateTopics result(s): ", regexp.MustCompile(`^CreatableTopic\(name='(?P<name>__\w+)'.*\): INVALID_`), TopicMissing, true},
-	{"Replayed TopicRecord for topic ", regexp.MustCompile(`^(?P<name>__\w+) `), TopicMissing, false},
-	{"Created log for partition ", regexp.MustCompile(`^(?P<name>__\w+)-\d`), TopicMissing, false},
+	{"Auto topic creation failed for ", like(`^(?P<name>__\w+) with error '?INVALID_`), TopicMissing, true},
+	{"Sent auto-creation request for ", like(`^\w*[(\[](?P<name>__\w+)`), TopicRequested, true},
+	{"CreateTopics result(s): ", like(`^CreatableTopic\(name='(?P<name>__\w+)'`, "): INVALID_"), TopicMissing, true},
+	{"Replayed TopicRecord for topic ", like(`^(?P<name>__\w+) `), TopicMissing, false},
+	{"Created log for partition ", like(`^(?P<name>__\w+)-\d`), TopicMissing, false},
 
-	{"No brokers are ", regexp.MustCompile(`waiting for brokers to register`), MigrationWaits, true},
-	{"Still waiting for ", regexp.MustCompile(`^(?:ZK brokers|all controller nodes)`), MigrationWaits, true},
+	{"No brokers are ", like(`waiting for brokers to register`), MigrationWaits, true},
+	{"Still waiting for ", like(`^(?:ZK brokers|all controller nodes)`), MigrationWaits, true},
 	{"Zk brokers are registered and ready for migration", nil, MigrationWaits, false},
 	{"Starting ZK migration", nil, MigrationWaits, false},
 	{"Completed migration of metadata", nil, MigrationWaits, false},
@@ -148,7 +177,7 @@ func (t *Builder) condition(l *logline.Entry) {
 			key.node = -1
 		}
 		if p.rest != nil {
-			groups := p.rest.FindStringSubmatch(l.Text[len(p.start):min(len(l.Text), 4*logline.Longest)])
+			groups := p.rest.find(l.Text[len(p.start):min(len(l.Text), 4*logline.Longest)])
 			if groups == nil {
 				continue
 			}
