@@ -254,3 +254,14 @@ func TestStuckSnapshotTransfer(t *testing.T) {
 		requireCauses(t, "", "", []string{n.follows(0, 3, 1), text})
 	}
 }
+
+// A broker has no voter set below the first one in the log.
+func TestMissedFirstVoters(t *testing.T) {
+	const leader, broker = raftLog(2), raftLog(4)
+	leads := []string{leader.leads(5, 2, 0), leader.voters(5, 2, 1, 2, 3)}
+	truncates := []string{broker.follows(1, 1, 1), broker.voters(1, 2, 1, 2, 3), broker.follows(6, 2, 2), broker.truncates(6, 0)}
+	passes := broker.says(8, "High watermark set to Optional[LogOffsetMetadata(offset=3)] for the first time for epoch 2")
+	requireCauses(t, "stale-voter-set", "node 4", leads, append(truncates, passes))
+	requireCauses(t, "", "", leads, truncates)
+	requireCauses(t, "", "", leads, append(truncates, broker.voters(7, 2, 1, 2, 3), passes))
+}

@@ -73,6 +73,8 @@ type replica struct {
 	history []*fact
 	lost    *fact
 	trimmed bool // a snapshot has discarded an earlier set
+	// emptied is the truncation that removed its only sets, if it has read none since. passed is its high watermark after that.
+	emptied, passed *fact
 	// loaded is the snapshot that the node is reading, until its voter set is logged.
 	loaded  *fact
 	gap     *gap
@@ -121,6 +123,7 @@ func replayFacts(facts []*fact) *replay {
 		switch {
 		case f.kind == Started:
 			r.state, r.rejects, r.installed, r.late = nil, nil, nil, nil
+			r.emptied, r.passed = nil, nil
 		case f.kind == rejects:
 			r.rejects = append(r.rejects, f)
 		case f.kind == becomes && !f.second:
@@ -183,6 +186,9 @@ func (p *replay) commit(r *replica, f *fact, epoch int32, offset int64) {
 	if offset <= 0 {
 		return
 	}
+	if r.emptied != nil && f.kind == fetches {
+		r.passed = f
+	}
 	c := commit{f, epoch, offset}
 	if p.commits = append(p.commits, c); r.gap != nil && (len(r.gap.commits) == 0 || offset > r.gap.commits[len(r.gap.commits)-1].offset) {
 		r.gap.commits = append(r.gap.commits, c)
@@ -215,6 +221,9 @@ func (p *replay) take(r *replica, f *fact) {
 			r.gap.snapshot = f
 		}
 	case truncation:
+		if len(r.history) > 0 && r.history[0].log.offset >= at && !r.trimmed {
+			r.emptied, r.passed = f, nil
+		}
 		if r.history = slices.DeleteFunc(r.history, from(at)); r.removal != nil && r.removal.log.offset >= at {
 			r.removal = nil
 		}
@@ -251,6 +260,7 @@ func (p *replay) readVoters(r *replica, f *fact) {
 		r.removal = f
 	}
 	r.history, r.lost, r.loaded = appendSet(r.history, f), nil, nil
+	r.emptied, r.passed = nil, nil
 	if s := r.state; s != nil && (s.now.role == "Leader" || s.now.role == "Follower" && !f.log.reference) {
 		p.written[s.now.epoch] = appendSet(p.written[s.now.epoch], f)
 	}

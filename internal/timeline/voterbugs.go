@@ -30,6 +30,7 @@ func (d *diagnoser) voterBugs(p *replay) {
 			}
 			d.reportBug(diagnosis.EmptyVoterSet, id, "", r.lost.shows("%s", text))
 		}
+		d.missedFirstVoters(p, id, r)
 		d.lateSnapshot(p, id, r)
 		d.deadlock(id, r)
 		d.removedLeader(id, r)
@@ -37,6 +38,22 @@ func (d *diagnoser) voterBugs(p *replay) {
 		if len(p.gaps) == 0 && d.first[diagnosis.ChangesOverlap] == nil && r.undoesChange() { // a leader with a stale set can write the same
 			sets := r.history[len(r.history)-2:]
 			d.reportBug(diagnosis.ChangesOverlap, id, "", sets[0].showsVoters(), sets[1].showsVoters())
+		}
+	}
+}
+
+// missedFirstVoters reports a node that truncated its only voter set, and skipped the one that replaced it. That happens
+// to a broker when the first leader of a cluster is deposed before it commits.
+func (d *diagnoser) missedFirstVoters(p *replay, id int32, r *replica) {
+	if r.passed == nil || r.state == nil || !d.running(id) {
+		return
+	}
+	for _, set := range p.written[r.state.now.epoch] {
+		if at := set.log.offset; at >= r.emptied.log.offset && at < r.passed.log.highWatermark {
+			d.reportBug(diagnosis.StaleVoterSet, id, ": it has read no voter set since",
+				r.emptied.shows("it truncates its log to offset %d", r.emptied.log.offset), set.showsVoters(),
+				r.passed.shows("its high watermark is %d", r.passed.log.highWatermark))
+			return
 		}
 	}
 }
