@@ -93,7 +93,7 @@ var table = []row{
 	{"internal/differential", []string{"impl/...", "kafka/..."}, "Kafka is compared with the implementation, not with a model"},
 	{"impl/replicated/simtest", []string{"impl/replicated", "internal/simcluster/..."}, "users' machines run in the project's own simulation"},
 	{"cmd", []string{"..."}, "commands put everything together"},
-	{"cmd/internal/kafkatest/judge", []string{"cmd/internal/kafkatest/peer", "spec/kraft", "checker/contract", "kafka/records"}, "the judge must not depend on the replicas that it validates"},
+	{"cmd/internal/kafkatest/judge", []string{"cmd/internal/kafkatest/peer", "spec/kraft", "spec/bootstrap", "checker/contract", "kafka/records"}, "the judge must not depend on the replicas that it validates"},
 	{"cmd/kraftd", []string{"cmd/kraftd/internal/...", "cmd/internal/version", "internal/cmdline", "internal/client", "kafka/...", "impl/...", "traces/event", "traces/event/setup"}, "the node ships without the specification, the checker and the validator"},
 	{"packaging", nil, "files"},
 	{"examples", []string{"impl/...", "traces/event"}, "an example imports only what a user of the node can"},

@@ -13,7 +13,7 @@ func newKafka() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "kafka",
 		Short: "Test Apache Kafka's own Raft code against the specification",
-		Long: `Run Kafka's KafkaRaftClient, unmodified, with its real log and wire format, on a virtual clock
+		Long: `Run Kafka's KafkaRaftClient and controller, with their real log and wire format, on a virtual clock
 and network, and validate every step against the specification. No socket is opened.
 
 A BUILD is a release such as 4.1.0, or latest, which Maven downloads; or a directory with a Kafka
@@ -61,6 +61,3 @@ func (f *kafkaFlags) environments(cmd *cobra.Command, builds []string) (list []k
 	}
 	return list, nil
 }
-
-// fails reports whether a finding makes the command exit with 1.
-func (f *kafkaFlags) fails(finding *kafkatest.Finding) bool { return !finding.Known || f.failOnKnown }

@@ -25,9 +25,9 @@ func newKafkaBugs() *cobra.Command {
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			w := report.NewColumns(cmd.OutOrStdout())
-			fmt.Fprintln(w, "bug\treleases\teffect")
+			fmt.Fprintln(w, "bug\treleases\teffect\tkind")
 			for _, b := range kafkatest.Bugs {
-				fmt.Fprintf(w, "%s\t%s\t%s\n", b.Name, b.Releases(), b.Title)
+				fmt.Fprintf(w, "%s\t%s\t%s\t%s\n", b.Name, b.Releases(), b.Title, b.Kind())
 			}
 			return w.Flush()
 		},

@@ -18,7 +18,7 @@ import (
 
 // kafkaPlay holds the flags of kafka play.
 type kafkaPlay struct {
-	kafkaFlags
+	kafkaJob
 	output command.Output
 	logs   string
 }
@@ -31,9 +31,9 @@ func newKafkaPlay() *cobra.Command {
 		Long: `Run one schedule on each BUILD (default: latest), and print what happened. The schedule is that of
 a known bug (quorate kafka bugs), a script file (docs/test-kafka.md), or a seed of kafka test.
 
-Exit codes: 0 nothing new, 1 a new finding, 2 the script or the build could not be run.`,
+Exit codes: 0 nothing new, 1 a new or unexpected finding, 2 the script or the build could not be run.`,
 		Example: `  quorate kafka play split-brain 4.4.0
-  quorate kafka play split-brain out/patched-classes:4.4.0 -fail-on-known
+  quorate kafka play split-brain out/patched-classes:4.4.0 -fail-on split-brain
   quorate kafka play script.txt 4.1.0 -format html -o run.html
   quorate kafka play 17 4.0.0 -logs out/logs`,
 		Args: some("kafka play: name a known bug, a script or a seed"),
@@ -89,7 +89,7 @@ func (p *kafkaPlay) run(cmd *cobra.Command, args []string) error {
 		return errors.New("-logs needs a single build")
 	}
 	schedule, err := kafkaSchedule(args[0])
-	if err = errors.Join(err, p.output.Check()); err != nil {
+	if err = errors.Join(err, p.output.Check(), p.prepare()); err != nil {
 		return err
 	}
 	environments, err := p.environments(cmd, args[1:])
@@ -114,15 +114,25 @@ func (p *kafkaPlay) run(cmd *cobra.Command, args []string) error {
 		if end(); err != nil {
 			return err
 		}
-		printKafkaRun(text, lab.Releases(), o, p.output.Details)
+		summary := &kafkatest.Summary{Releases: lab.Releases()}
+		summary.AddScript(args[0], o)
+		if summary.Origins, err = e.Origins(); err != nil {
+			return err
+		}
+		printKafkaRun(text, summary, o, p.output.Details)
+		if err := p.conclude(text, summary); err != nil {
+			return err
+		}
 		for i := range o.Findings {
-			if p.fails(&o.Findings[i]) {
+			if p.policy.Fails(&o.Findings[i]) {
 				verdict = command.Violated
 			}
 			p.output.Behaviours = slices.Insert(p.output.Behaviours, 0, o.Story.Diagram(&o.Findings[i]))
 		}
 		if lines != nil {
 			run := map[string]any{"releases": lab.Releases(), "script": o.Script.String(), "steps": o.Steps, "progress": o.Progress, "findings": append([]kafkatest.Finding{}, o.Findings...)}
+			v := p.policy.Verdict(summary)
+			run["deviations"], run["origins"], run["failed"], run["fixed"] = o.Deviations, summary.Origins, v.Failed, v.Fixed
 			if err := lines.Encode(run); err != nil {
 				return err
 			}
@@ -131,9 +141,14 @@ func (p *kafkaPlay) run(cmd *cobra.Command, args []string) error {
 	return p.output.End(verdict)
 }
 
-func printKafkaRun(w io.Writer, releases string, o *kafkatest.Outcome, details bool) {
+func printKafkaRun(w io.Writer, s *kafkatest.Summary, o *kafkatest.Outcome, details bool) {
+	releases := s.Releases
 	init, _, _ := strings.Cut(o.Script.String(), "\n")
 	fmt.Fprintf(w, "Kafka %s\n seconds  > %s\n%s\n", releases, init, o.Story.Text(details))
+	fmt.Fprint(w, s.Origins)
+	if len(o.Deviations) > 0 {
+		fmt.Fprintf(w, "Allowed deviations: %s\n", strings.Join(o.Deviations, ", "))
+	}
 	for _, f := range o.Findings {
 		status := "new finding"
 		if f.Known {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -84,6 +85,7 @@ func (s *kafkaSteer) run(cmd *cobra.Command, builds []string) error {
 	if err != nil {
 		return err
 	}
+	end = sync.OnceValue(end)
 	defer end()
 	text, lines := report.TextOrJSON(cmd.OutOrStdout(), s.json)
 	verdict, answers := command.Holds, map[string]int{}
@@ -104,7 +106,7 @@ func (s *kafkaSteer) run(cmd *cobra.Command, builds []string) error {
 			verdict = command.Limit
 		}
 		for _, f := range steered.Findings {
-			if fmt.Fprintf(text, "  %s: %s\n", f.Kind, f.Text); s.fails(&f) {
+			if fmt.Fprintf(text, "  %s: %s\n", f.Kind, f.Text); !f.Known || s.failOnKnown {
 				verdict = command.Violated
 			}
 		}
@@ -117,6 +119,10 @@ func (s *kafkaSteer) run(cmd *cobra.Command, builds []string) error {
 	if s.all {
 		fmt.Fprintf(text, "\nOf %d behaviours, Kafka %s does %d and refuses %d; %d cannot be steered.\n",
 			len(behaviours), lab.Releases(), answers[kafkatest.Does], answers[kafkatest.Refuses], answers[kafkatest.Unsteered])
+	}
+	end()
+	if _, err := environments[0].Origins(); err != nil && verdict != command.Limit {
+		return err
 	}
 	return verdict.Err()
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"runtime"
 	"runtime/debug"
 	"slices"
@@ -21,7 +22,8 @@ import (
 
 // kafkaTest holds the flags of kafka test.
 type kafkaTest struct {
-	kafkaFlags
+	kafkaJob
+	writeExpected     string
 	seeds, out, until string
 	period            time.Duration
 	workers           int
@@ -39,10 +41,13 @@ does not allow, every exception, busy loop and stuck replica. A seed always give
 Known bugs are reported by name (quorate kafka bugs). For each new finding, a shrunk script, its
 story, a diagram and the nodes' logs are written below -out.
 
-Exit codes: 0 nothing new, 1 a new finding, 2 the build could not be run, 3 interrupted.`,
+For CI, -write-expected lists the known bugs that a build has, and -expect fails on any other finding.
+These two and -fail-on also play the script of each known bug.
+
+Exit codes: 0 nothing new, 1 a new or unexpected finding, 2 the build could not be run, 3 interrupted.`,
 		Example: `  quorate kafka test 4.1.0
   quorate kafka test ~/src/kafka -for 10m
-  quorate kafka test out/patched-classes:4.4.0 -seeds 1-1000 -fail-on-known
+  quorate kafka test out/patched-classes:4.4.0 -seeds 1-1000 -expect known-bugs.txt -junit out/kafka.xml
   quorate kafka test 4.4.0 -with 3.9.0 -with quorate`,
 		RunE: t.run,
 	}
@@ -54,6 +59,7 @@ Exit codes: 0 nothing new, 1 a new finding, 2 the build could not be run, 3 inte
 	f.StringVar(&t.until, "until", "", `stop at the first run with this known bug, and write its report; or "new" for any new finding`)
 	f.IntVar(&t.workers, "workers", runtime.GOMAXPROCS(0), "the number of JVMs for each build, of about 300 MB each")
 	f.StringVar(&t.out, "out", "kafka-findings", "directory for the reports")
+	f.StringVar(&t.writeExpected, "write-expected", "", "write the known bugs that the builds show to this file, for -expect")
 	f.BoolVar(&t.noReports, "no-reports", false, "only count the findings")
 	f.BoolVar(&t.json, "json", false, "print a line of JSON for each build")
 	return cmd
@@ -61,6 +67,10 @@ Exit codes: 0 nothing new, 1 a new finding, 2 the build could not be run, 3 inte
 
 func (t *kafkaTest) run(cmd *cobra.Command, builds []string) error {
 	ranges, err := campaign.ParseSeeds(t.seeds)
+	err = errors.Join(err, t.prepare())
+	if bug := kafkatest.BugNamed(t.until); bug != nil {
+		t.until = bug.Name
+	}
 	switch {
 	case err != nil:
 		return err
@@ -83,18 +93,19 @@ func (t *kafkaTest) run(cmd *cobra.Command, builds []string) error {
 		began := time.Now()
 		c := kafkatest.Campaign{
 			Environment: e, Workers: t.workers, Until: t.until, Each: kafkaProgress(cmd.ErrOrStderr(), e.Software[0].Name),
-			Seeds: campaign.SeedsOf(ranges, func() bool { return time.Since(began) < t.period }),
+			Scripts: t.namesBugs() || t.writeExpected != "",
+			Seeds:   campaign.SeedsOf(ranges, func() bool { return time.Since(began) < t.period }),
 		}
 		summary, err := c.Run(ctx)
 		if err != nil && ctx.Err() == nil {
 			return err
 		}
 		for _, tally := range summary.Findings {
-			if t.fails(&tally.Finding) {
+			if t.policy.Fails(&tally.Finding) {
 				verdict = command.Violated
 			}
-			if !t.noReports && ctx.Err() == nil && (t.fails(&tally.Finding) || tally.Kind == t.until) {
-				fmt.Fprintf(cmd.ErrOrStderr(), "shrinking seed %d: %s\n", tally.Seed, tally.Kind)
+			if !t.noReports && ctx.Err() == nil && (t.policy.Fails(&tally.Finding) || tally.Kind == t.until) {
+				fmt.Fprintf(cmd.ErrOrStderr(), "shrinking %s: %s\n", tally.Source(), tally.Kind)
 				others := slices.Delete(slices.Clone(environments), i, i+1)
 				if err := kafkatest.WriteReport(ctx, tally, e, others, t.out); err != nil && ctx.Err() == nil {
 					return err
@@ -108,6 +119,11 @@ func (t *kafkaTest) run(cmd *cobra.Command, builds []string) error {
 			return command.Limit
 		} else if ctx.Err() != nil {
 			break
+		}
+	}
+	if t.writeExpected != "" && ctx.Err() == nil {
+		if err := writeKafkaResult(t.writeExpected, []byte(kafkatest.FormatExpected(t.summaries))); err != nil {
+			return err
 		}
 	}
 	return verdict.Err()
@@ -127,20 +143,40 @@ func kafkaProgress(w io.Writer, build string) func(int, *kafkatest.Outcome, *kaf
 
 func (t *kafkaTest) print(out io.Writer, s *kafkatest.Summary) error {
 	if t.json {
-		return json.NewEncoder(out).Encode(s)
+		line := struct {
+			*kafkatest.Summary
+			kafkatest.Verdict
+		}{s, t.policy.Verdict(s)}
+		return errors.Join(json.NewEncoder(out).Encode(line), t.conclude(io.Discard, s))
 	}
 	w := report.NewColumns(out)
 	fmt.Fprintf(w, "Kafka %s: %d runs: %d accepted, %d with known bugs only, %d with new findings\n", s.Releases, s.Runs, s.Accepted, s.Known, s.New)
 	fmt.Fprintf(w, "Validated %s steps as %s actions of the specification, %s steps per CPU second. The quorum worked after the faults in %d runs.\n",
 		report.Thousands(uint64(s.Steps)), report.Thousands(uint64(s.Actions)), report.Thousands(uint64(float64(s.Steps)/max(s.CPUSeconds, 1e-3))), s.Progress)
+	if s.NoController == "" {
+		fmt.Fprintf(w, "Kafka's loader and controller ran in %d runs.\n", s.Controllers)
+	} else if t.environment.ControllerPercent > 0 {
+		fmt.Fprintf(w, "Only Raft was tested: %s\n", s.NoController)
+	}
+	fmt.Fprint(w, s.Origins)
+	if len(s.Deviations) > 0 {
+		fmt.Fprintln(w, "\nruns\tallowed deviation")
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.Deviations)) {
+		fmt.Fprintf(w, "%d\t%s\n", s.Deviations[name], name)
+	}
 	if len(s.Findings) > 0 {
 		fmt.Fprintln(w, "\nruns\tfirst seed\tfinding")
 	}
 	for _, f := range s.Findings {
+		seed := fmt.Sprint(f.Seed)
+		if f.ScriptOf != "" {
+			seed = "script"
+		}
 		if f.Known {
-			fmt.Fprintf(w, "%d\t%d\t%s: %s\n", f.Runs, f.Seed, f.Kind, kafkatest.BugNamed(f.Kind).Title)
+			fmt.Fprintf(w, "%d\t%s\t%s: %s\n", f.Runs, seed, f.Kind, kafkatest.BugNamed(f.Kind).Title)
 		} else {
-			fmt.Fprintf(w, "%d\t%d\tNEW: %s\n", f.Runs, f.Seed, f.Kind)
+			fmt.Fprintf(w, "%d\t%s\tNEW: %s\n", f.Runs, seed, f.Kind)
 		}
 	}
 	if s.Known > 0 {
@@ -148,12 +184,12 @@ func (t *kafkaTest) print(out io.Writer, s *kafkatest.Summary) error {
 	}
 	for _, f := range s.Findings {
 		if !f.Known || f.Report != "" {
-			fmt.Fprintf(w, "\n%s, seed %d:\n  %s\n", f.Kind, f.Seed, strings.ReplaceAll(f.Text, "\n", "\n    "))
+			fmt.Fprintf(w, "\n%s, %s:\n  %s\n", f.Kind, f.Source(), strings.ReplaceAll(f.Text, "\n", "\n    "))
 		}
 		if f.Report != "" {
 			fmt.Fprintf(w, "  Report: %s\n", f.Report)
 		}
 	}
 	fmt.Fprintln(w)
-	return w.Flush()
+	return errors.Join(w.Flush(), t.conclude(out, s))
 }

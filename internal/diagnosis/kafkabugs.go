@@ -39,7 +39,7 @@ const (
 )
 
 // Bugs is the catalogue of Kafka's known bugs, the most harmful first. The doctor, quorate kafka and the table in
-// docs/findings.md all use it. A bug of the Raft code also has a script in cmd/internal/kafkatest/scripts.
+// docs/findings.md all use it. Unless it is InController, a bug also has a script in cmd/internal/kafkatest/scripts.
 var Bugs = []Bug{
 	{
 		Name: SplitBrain, Title: "two leaders commit different records at the same offsets",
@@ -229,6 +229,26 @@ var Bugs = []Bug{
 		Seen: "the error code", Section: "every-fetchsnapshot-error-becomes-unknown_server_error",
 		problem: "cannot finish a snapshot transfer, because the leader turns every FetchSnapshot error into UNKNOWN_SERVER_ERROR",
 		advice:  "A voter starts over after its fetch timeout. If the error keeps repeating, restart the node that fetches the snapshot.",
+	},
+	{
+		Name: "stale-leader-address", Title: "a replica that restarts with its leader's former address keeps it for the whole epoch",
+		From: "4.0.0", Needs: "a new address", Section: "a-follower-keeps-its-leaders-former-address",
+	},
+	{
+		Name: "interrupted-bootstrap", Title: "after a failover during the bootstrap, the cluster has no metadata.version",
+		From: "4.3.0", Needs: "a bootstrap of several batches", Section: "an-interrupted-bootstrap-is-not-rewritten",
+	},
+	{
+		Name: "aborted-records-loaded", Title: "the loader publishes the records of an aborted transaction",
+		From: "4.3.0", Needs: "a bootstrap of several batches", Section: "the-loader-publishes-aborted-records",
+	},
+	{
+		Name: "transaction-forgotten", Title: "a controller that steps down inside a transaction exits at its end",
+		From: "4.3.0", Needs: "a bootstrap of several batches", Section: "a-deposed-controller-forgets-its-open-transaction",
+	},
+	{
+		Name: "empty-last-batch", Title: "a controller resigns if a write fills its last batch exactly",
+		From: "4.3.0", Needs: "a multiple of 10,000 records", Section: "a-write-that-fills-its-last-batch-fails",
 	},
 	{
 		Name: StaleELR, Title: "after a reassignment, a partition waits for a broker that is no longer its replica",

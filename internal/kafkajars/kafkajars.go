@@ -22,6 +22,8 @@ type Release struct {
 	Version string
 	Dir     string
 	Jars    []string
+	// Note is a line for the user if the newest release was taken from the cache, and not from the repository.
+	Note string
 }
 
 // MissingError names a prerequisite that this machine lacks.
@@ -50,11 +52,13 @@ func Tool(name string) (string, error) {
 // ToolVersion is like Tool, and also returns the version.
 func ToolVersion(name string) (path, version string, err error) {
 	path = name
+	missing := name + " was not found: install a JDK, 17 or later, or set JAVA_HOME"
 	if home := os.Getenv("JAVA_HOME"); home != "" {
 		path = filepath.Join(home, "bin", name)
+		missing = fmt.Sprintf("JAVA_HOME is %q, which has no bin/%s: point it to a JDK, 17 or later, or unset it", home, name)
 	}
 	if path, err = exec.LookPath(path); err != nil {
-		return "", "", &MissingError{name + " was not found: install a JDK, 17 or later, or set JAVA_HOME"}
+		return "", "", &MissingError{missing}
 	}
 	out, err := exec.Command(path, "-version").CombinedOutput()
 	m := regexp.MustCompile(`(?:version "|javac )((\d+)[^"\s]*)`).FindStringSubmatch(string(out))
@@ -72,8 +76,11 @@ var versionPattern = regexp.MustCompile(`^\d+\.\d+\.\d+$`)
 // IsVersion reports whether s has the form of a release's version, such as 4.1.0.
 func IsVersion(s string) bool { return versionPattern.MatchString(s) }
 
-// Get returns a release from the cache, or downloads it. The empty version means the newest 4.x in the cache or, if
-// there is none, in the repository. downloading is called with the reason before a download.
+// newestTested is the newest release that this project was tested with.
+const newestTested = "4.4.0"
+
+// Get returns a release from the cache, or downloads it. The empty version means the newest 4.x in the repository,
+// unless the cache has newestTested or a later one. downloading is called with the reason before a download.
 func Get(ctx context.Context, version string, downloading func(reason error)) (*Release, error) {
 	if version != "" && !IsVersion(version) {
 		return nil, fmt.Errorf("%q is not a Kafka version, such as 4.1.0", version)
@@ -82,11 +89,23 @@ func Get(ctx context.Context, version string, downloading func(reason error)) (*
 	if err != nil {
 		return nil, err
 	}
-	r := &Release{Version: version}
-	if version == "" {
-		r.Version = newestIn(cache)
+	cached := newestIn(cache)
+	if version != "" || cached == "" {
+		return get(ctx, cache, &Release{Version: version}, downloading)
 	}
-	err = os.ErrNotExist
+	note := fmt.Sprintf("latest is Kafka %s, the newest in the cache; name a later release to download it", cached)
+	if compareVersions(cached, newestTested) < 0 {
+		r, err := get(ctx, cache, &Release{}, downloading)
+		if err == nil || ctx.Err() != nil {
+			return r, err
+		}
+		note = fmt.Sprintf("using Kafka %s from the cache, although %s exists: %v", cached, newestTested, err)
+	}
+	return get(ctx, cache, &Release{Version: cached, Note: note}, downloading)
+}
+
+func get(ctx context.Context, cache string, r *Release, downloading func(reason error)) (*Release, error) {
+	err := os.ErrNotExist
 	if r.Version != "" {
 		if err = r.load(cache); err == nil {
 			return r, nil
@@ -119,8 +138,7 @@ const all = `<dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.
 
 var versionDir = regexp.MustCompile(`^4\.\d+\.\d+$`)
 
-// newestIn returns the newest version in the cache, or "" if there is none. Remove the cache to look for a newer
-// version.
+// newestIn returns the newest version in the cache, or "" if there is none.
 func newestIn(cache string) string {
 	entries, _ := os.ReadDir(cache) // a missing cache has no entries
 	var found []string
@@ -132,16 +150,18 @@ func newestIn(cache string) string {
 	if len(found) == 0 {
 		return ""
 	}
-	return slices.MaxFunc(found, func(a, b string) int {
-		number := func(v string) (n []int) {
-			for part := range strings.SplitSeq(v, ".") {
-				i, _ := strconv.Atoi(part)
-				n = append(n, i)
-			}
-			return n
+	return slices.MaxFunc(found, compareVersions)
+}
+
+func compareVersions(a, b string) int {
+	number := func(v string) (n []int) {
+		for part := range strings.SplitSeq(v, ".") {
+			i, _ := strconv.Atoi(part)
+			n = append(n, i)
 		}
-		return slices.Compare(number(a), number(b))
-	})
+		return n
+	}
+	return slices.Compare(number(a), number(b))
 }
 
 // sums names the file with each jar's checksum, in sha256sum format.
@@ -203,8 +223,7 @@ func (r *Release) fetch(ctx context.Context, cache string) error {
 			return &MissingError{fmt.Sprintf("Maven did not fetch Kafka's jars: %v", ctx.Err())}
 		}
 		if err != nil {
-			first, _, _ := strings.Cut(string(out), "\n")
-			return &MissingError{fmt.Sprintf("Maven cannot resolve Kafka's jars: %v: %s", err, first)}
+			return &MissingError{fmt.Sprintf("Maven cannot resolve Kafka's jars: %v: %s", err, mavenReason(string(out)))}
 		}
 		return nil
 	}
@@ -237,9 +256,24 @@ func (r *Release) fetch(ctx context.Context, cache string) error {
 	if err := os.WriteFile(filepath.Join(dir, sums), list, 0o644); err != nil {
 		return err
 	}
+	return r.install(dir, cache)
+}
+
+// install renames a complete download into place. It keeps an intact copy, which another process may be using.
+func (r *Release) install(dir, cache string) error {
 	to := filepath.Join(cache, r.Version)
+	if os.Rename(dir, to) == nil || r.load(cache) == nil {
+		return nil
+	}
 	if err := os.RemoveAll(to); err != nil {
 		return err
 	}
 	return os.Rename(dir, to)
+}
+
+// mavenReason returns the errors in Maven's output, without the JVM's notices before them and the advice after them.
+func mavenReason(out string) string {
+	out = out[max(strings.Index(out, "[ERROR]"), 0):]
+	out, _, _ = strings.Cut(out, "-> [Help")
+	return strings.TrimSpace(out)
 }

@@ -4,12 +4,14 @@ import (
 	"embed"
 	"fmt"
 	"slices"
+	"strings"
 
+	"github.com/quorate/quorate/cmd/internal/kafkatest/judge"
 	"github.com/quorate/quorate/cmd/internal/kafkatest/peer"
 	"github.com/quorate/quorate/internal/diagnosis"
 )
 
-// Bug is a known bug of Kafka's Raft code, from the catalogue [diagnosis.Bugs]. In a release that should not have it,
+// Bug is a known bug of Kafka's Raft code or its listeners, from the catalogue [diagnosis.Bugs]. In a release that has fixed it,
 // its symptom is a new finding.
 type Bug struct {
 	diagnosis.Bug
@@ -38,11 +40,40 @@ var Bugs = func() (all []Bug) {
 	return all
 }()
 
+const emptyLastBatch = "empty-last-batch"
+
 // conditions holds the state that a bug needs, beyond the exception in the catalogue. The judge recognizes the bugs that
 // have neither.
 var conditions = map[diagnosis.Cause]recognizers{
 	"stale-voter-set": {exits: func(s *symptom) bool {
 		return s.threw("VoterSetHistory.addAt") && s.judge.SkippedVoters(s.node.Node)
+	}, stalls: func(s *symptom) bool {
+		// A node does not send an address that its own voter set has. A leader may have skipped its own record.
+		wasStored := !s.node.hasFormerAddress(s.node) || s.node == s.leader()
+		return s.owesAddress(s.node) && wasStored && s.judge.MissedVoterRecord()
+	}},
+	"stale-leader-address": {stalls: func(s *symptom) bool {
+		l, state := s.leader(), &s.node.state
+		if l == nil || l.moves == 0 || s.node.lost {
+			return false
+		}
+		return state.Epoch == l.state.Epoch && state.LeaderPort != 0 && int(state.LeaderPort) != l.port()
+	}},
+	judge.InterruptedBootstrap: {exits: func(s *symptom) bool {
+		return s.threw("metadataVersionOrThrow") && s.outcome.Shows(judge.InterruptedBootstrap) != nil
+	}, stalls: func(s *symptom) bool {
+		return s.node.state.Level == 0 && s.outcome.Shows(judge.InterruptedBootstrap) != nil
+	}},
+	judge.AbortedRecordsLoaded: {exits: func(s *symptom) bool { // aborted records count as the first ones
+		return s.threw("metadataVersionOrThrow", "MetadataLoader") && s.judge.AbortedBootstrap()
+	}},
+	judge.TransactionForgotten: {exits: func(s *symptom) bool {
+		return s.threw("there is no open transaction") && s.judge.ForgotTransaction(s.node.Node)
+	}, stalls: func(s *symptom) bool {
+		return s.node == s.leader() && s.node.state.Level == 0 && s.judge.ForgotTransaction(s.node.Node)
+	}},
+	emptyLastBatch: {exits: func(s *symptom) bool {
+		return s.threw("there are no records", "QuorumController.appendRecords") && s.script.Setup.get("batch") < settings["batch"].fallback
 	}},
 	"removed-voter-answers": {exits: func(s *symptom) bool {
 		return s.threw("handleBeginQuorumEpochResponse")
@@ -51,7 +82,9 @@ var conditions = map[diagnosis.Cause]recognizers{
 		return s.threw("CandidateState.<init>", "QuorumState.initialize")
 	}},
 	"unknown-leader-resigns": {exits: func(s *symptom) bool { return s.threw("handleEndQuorumEpochRequest") }},
-	"leader-without-address": {exits: func(s *symptom) bool { return s.threw("maybeHandleCommonResponse") }},
+	"leader-without-address": {exits: func(s *symptom) bool {
+		return s.threw("maybeHandleCommonResponse") && s.message.LacksAddress()
+	}},
 	"leader-with-new-disk": {exits: func(s *symptom) bool {
 		return s.node.Disk > 1 && s.threw(fmt.Sprintf("with leader OptionalInt[%d]", s.node.Node))
 	}},
@@ -92,8 +125,8 @@ var conditions = map[diagnosis.Cause]recognizers{
 		w := &s.node.watch
 		return w.askedToLeave > 0 && w.removedAt-w.askedToLeave >= requestTimeout
 	}},
-	"observer-spins":            {spins: func(s *symptom) bool { return s.node.standing() == "follower observer" }},
-	"unattached-observer-spins": {spins: func(s *symptom) bool { return s.node.standing() == "unattached observer" }},
+	"observer-spins":            {spins: func(s *symptom) bool { return s.overdue && s.node.standing() == "follower observer" }},
+	"unattached-observer-spins": {spins: func(s *symptom) bool { return s.overdue && s.node.standing() == "unattached observer" }},
 	"KAFKA-19605":               {spins: func(s *symptom) bool { return s.node.standing() == "follower" }},
 	"KAFKA-19354": {stalls: func(s *symptom) bool {
 		l := s.leader()
@@ -103,18 +136,45 @@ var conditions = map[diagnosis.Cause]recognizers{
 		return s.call.Op == peer.Response && s.call.API == peer.Fetch
 	}},
 	"KAFKA-14619": {splitsBatch: func(*symptom) bool { return true }},
-	"snapshot-error-lost": {stalls: func(s *symptom) bool { // it keeps asking for a snapshot that the leader has deleted
+	"snapshot-error-lost": {stalls: func(s *symptom) bool {
 		l, wanted := s.leader(), s.node.state.Fetching.End
-		return s.node.standing() == "follower observer" && l != nil && wanted > 0 && wanted < l.state.LogStart
+		if l == nil || wanted == 0 || s.outcome.Shows(judge.SnapshotErrorLost) == nil {
+			return false
+		}
+		// It is never told that the snapshot was deleted, or that its epoch is over.
+		return s.node.standing() == "follower observer" && (wanted < l.state.LogStart || s.node.state.Epoch < l.state.Epoch)
 	}},
 }
 
 // In reports whether a release has the bug.
 func (b *Bug) In(release string) bool { return release != peer.Quorate && b.Bug.In(release) }
 
-// BugNamed returns the bug with a name, or nil.
+// mayBeIn reports whether a release is not known to have fixed the bug. An older one may have got it by a backport.
+func (b *Bug) mayBeIn(release string) bool {
+	unbounded := *b
+	unbounded.From = ""
+	return unbounded.In(release)
+}
+
+// Kind returns "defect" for a mistake in Kafka's code, "effect of" a defect whose fix also cures this bug, or "limit"
+// if only a change of the protocol does.
+func (b *Bug) Kind() string {
+	switch b.Name {
+	case judge.SplitBrain, judge.LostCommit:
+		return "effect of stale-voter-set"
+	case judge.MisjudgedFetch:
+		return "effect of late-snapshot"
+	case "removed-loser":
+		return "effect of lost-candidate-restarts"
+	case "observer-ahead", "outdated-voter-raises-epoch":
+		return "limit"
+	}
+	return "defect"
+}
+
+// BugNamed returns the bug with a name in any case, or nil.
 func BugNamed(name string) *Bug {
-	if i := slices.IndexFunc(Bugs, func(b Bug) bool { return b.Name == name }); i >= 0 {
+	if i := slices.IndexFunc(Bugs, func(b Bug) bool { return strings.EqualFold(b.Name, name) }); i >= 0 {
 		return &Bugs[i]
 	}
 	return nil

@@ -18,6 +18,8 @@ type Campaign struct {
 	Environment
 	Seeds   iter.Seq[uint64]
 	Workers int
+	// Scripts also plays the script of each known bug.
+	Scripts bool
 	// Until, if not empty, ends the campaign at the first finding of that kind, or at [AnyNew] one.
 	Until string
 	// Each, if not nil, is called after each run, by one goroutine at a time.
@@ -44,6 +46,14 @@ type Summary struct {
 	// Digest combines the digests of all runs, whatever their order.
 	Digest   string   `json:"digest"`
 	Findings []*Tally `json:"findings"`
+	// Controllers counts the runs with Kafka's loader and controller. NoController is the reason if there can be none.
+	Controllers  int    `json:"controllers"`
+	NoController string `json:"noController,omitempty"`
+	// Deviations counts the runs that showed each allowed difference from the protocol.
+	Deviations map[string]int `json:"deviations"`
+	Origins    Origins        `json:"origins"`
+	// Played names the bugs whose scripts were played. Those do not count as runs.
+	Played []string `json:"played,omitempty"`
 
 	digest uint64
 }
@@ -53,9 +63,19 @@ type Tally struct {
 	Finding
 	Runs int `json:"runs"`
 	Seed int `json:"seed"`
+	// ScriptOf names the bug whose script is the example, if no seed has the finding.
+	ScriptOf string `json:"scriptOf,omitempty"`
 	// Report is the directory with the shrunk script and its story, if one was written.
 	Report string  `json:"report,omitempty"`
 	Script *Script `json:"-"`
+}
+
+// Source names the schedule of the example.
+func (t *Tally) Source() string {
+	if t.ScriptOf != "" {
+		return "the script of " + t.ScriptOf
+	}
+	return fmt.Sprint("seed ", t.Seed)
 }
 
 // runsPerWorker is the number of runs that share a worker's JVMs, so that their calls form batches.
@@ -66,7 +86,7 @@ const MaxSeed = 1<<31 - 1
 
 // Run runs the campaign. If the context ends, it returns the summary so far and the context's error.
 func (c *Campaign) Run(ctx context.Context) (*Summary, error) {
-	summary := &Summary{Findings: []*Tally{}}
+	summary := &Summary{Findings: []*Tally{}, Deviations: map[string]int{}}
 	began := cputime.Used()
 	next, stop := iter.Pull(c.Seeds)
 	defer stop()
@@ -92,7 +112,8 @@ func (c *Campaign) Run(ctx context.Context) (*Summary, error) {
 		return int(following), ok && failure == nil
 	}
 	var workers sync.WaitGroup
-	for range c.Workers {
+	var played []playedScript
+	for worker := range c.Workers {
 		seed, ok := report(0, nil, nil)
 		if !ok {
 			break
@@ -105,7 +126,7 @@ func (c *Campaign) Run(ctx context.Context) (*Summary, error) {
 			}
 			var runs sync.WaitGroup
 			for i := 0; ok; i++ {
-				own, first := Lab{Builds: lab.Builds, Dir: fmt.Sprint(lab.Dir, i)}, seed
+				own, first := Lab{Builds: lab.Builds, Dir: fmt.Sprint(lab.Dir, i), ControllerPercent: lab.ControllerPercent}, seed
 				runs.Go(func() {
 					for seed, ok := first, true; ok; {
 						o, err := own.Random(seed)
@@ -116,14 +137,24 @@ func (c *Campaign) Run(ctx context.Context) (*Summary, error) {
 					seed, ok = report(0, nil, nil)
 				}
 			}
+			if c.Scripts && worker == 0 {
+				played, err = lab.playBugs()
+			}
 			runs.Wait()
 			cpu := end()
 			mu.Lock()
 			defer mu.Unlock()
 			used, summary.Releases = used+cpu, lab.Releases()
+			failure = cmp.Or(failure, ctx.Err(), err)
+			if reason := lab.checkController(); reason != nil {
+				summary.NoController = reason.Error()
+			}
 		})
 	}
 	workers.Wait()
+	for _, p := range played {
+		summary.AddScript(p.bug, p.outcome)
+	}
 	summary.CPUSeconds, summary.Digest = (used + cputime.Used() - began).Seconds(), fmt.Sprintf("%016x", summary.digest)
 	slices.SortFunc(summary.Findings, func(a, b *Tally) int {
 		return cmp.Or(count(a.Known)-count(b.Known), b.Runs-a.Runs, cmp.Compare(a.Kind, b.Kind))
@@ -131,11 +162,65 @@ func (c *Campaign) Run(ctx context.Context) (*Summary, error) {
 	if failure == nil && summary.Runs == 0 {
 		failure = errors.New("no schedule was run")
 	}
+	if failure == nil {
+		summary.Origins, failure = c.Origins()
+	}
 	return summary, failure
+}
+
+type playedScript struct {
+	bug     string
+	outcome *Outcome
+}
+
+// playBugs plays the script of each known bug that the builds can run.
+func (l *Lab) playBugs() (played []playedScript, err error) {
+	for _, bug := range Bugs {
+		script, err := ParseScript(bug.Script())
+		if err != nil {
+			return nil, err
+		}
+		if !l.CanPlay(script) {
+			continue
+		}
+		o, err := l.Play(script)
+		if err != nil {
+			return nil, err
+		}
+		played = append(played, playedScript{bug.Name, o})
+	}
+	return played, nil
+}
+
+// AddScript adds those findings of a named script that the summary lacks.
+func (s *Summary) AddScript(name string, o *Outcome) {
+	if !o.HasNew() { // otherwise it ended early, and does not show that its bug is fixed
+		s.Played = append(s.Played, name)
+	}
+	for _, f := range o.Findings {
+		example := Tally{Finding: f, ScriptOf: name, Script: o.Script}
+		if t := s.tally(f.Kind); t == nil {
+			s.Findings = append(s.Findings, &example)
+		} else if t.Runs == 0 && f.Kind == name {
+			*t = example
+		}
+	}
+}
+
+// tally returns the tally of a kind, or nil.
+func (s *Summary) tally(kind string) *Tally {
+	if i := slices.IndexFunc(s.Findings, func(t *Tally) bool { return t.Kind == kind }); i >= 0 {
+		return s.Findings[i]
+	}
+	return nil
 }
 
 func (s *Summary) add(seed int, o *Outcome) {
 	s.Runs++
+	s.Controllers += count(o.Script.Setup.hasController())
+	for _, name := range o.Deviations {
+		s.Deviations[name]++
+	}
 	s.Progress += count(o.Progress)
 	s.Steps, s.Actions, s.digest = s.Steps+o.Steps, s.Actions+o.Actions, s.digest+o.Digest
 	switch {
@@ -147,11 +232,11 @@ func (s *Summary) add(seed int, o *Outcome) {
 		s.Known++
 	}
 	for _, f := range o.Findings {
-		i := slices.IndexFunc(s.Findings, func(t *Tally) bool { return t.Kind == f.Kind })
-		if i < 0 {
-			i, s.Findings = len(s.Findings), append(s.Findings, &Tally{Seed: MaxSeed})
+		t := s.tally(f.Kind)
+		if t == nil {
+			t = &Tally{Seed: MaxSeed}
+			s.Findings = append(s.Findings, t)
 		}
-		t := s.Findings[i]
 		if t.Runs++; seed <= t.Seed {
 			t.Finding, t.Seed, t.Script = f, seed, o.Script
 		}

@@ -27,6 +27,8 @@ type Lab struct {
 	// Record keeps each run's story. If Logs is not empty, the nodes' logs are written to that directory.
 	Record bool
 	Logs   string
+	// ControllerPercent is the share of the seeds that run Kafka's loader and controller, if the builds can.
+	ControllerPercent int
 }
 
 // Outcome is the result of a run.
@@ -34,6 +36,8 @@ type Outcome struct {
 	// Script has the commands that were executed.
 	Script   *Script
 	Findings []Finding
+	// Deviations names the allowed differences from the protocol that replicas showed.
+	Deviations []string
 	// Steps counts the messages, timers and commands that replicas handled. Actions counts the actions of the
 	// specification that they were validated as.
 	Steps, Actions int64
@@ -63,6 +67,8 @@ func (l *Lab) run(setup Setup, commands func(*cluster)) (*Outcome, error) {
 	commands(c)
 	c.close()
 	c.outcome.Script, c.outcome.Actions, c.outcome.Digest = &c.script, c.judge.Actions, c.digest.Sum64()
+	c.outcome.Deviations = append([]string{}, c.judge.Deviations...)
+	slices.Sort(c.outcome.Deviations)
 	if l.Record {
 		c.outcome.Story = &Story{nodes: len(c.nodes), entries: c.judge.Story, notes: c.notes}
 	}
@@ -104,7 +110,7 @@ type node struct {
 	log     *os.File
 	// wipedEpoch is the highest epoch on the disks that the node has lost.
 	wipedEpoch int32
-	// exitedWith is the known bug that last ended a process, if any, and exitedAt is when.
+	// exitedWith is the known bug that last ended a process or caused a fault, if any, and exitedAt is when.
 	exitedWith string
 	exitedAt   int64
 
@@ -127,6 +133,8 @@ type running struct {
 
 func (n *node) up() bool { return n.process != nil }
 
+func (n *node) isKafka() bool { return n.release != 0 }
+
 func (n *node) port() int { return peer.Port(n.Node, n.moves) }
 
 func (n *node) role() kraft.Role { return kraft.Role(n.state.Role) }
@@ -140,6 +148,9 @@ func (n *node) in(voters []peer.Key) bool {
 func (l *Lab) newCluster(setup Setup) (*cluster, error) {
 	if err := os.RemoveAll(l.Dir); err != nil {
 		return nil, err
+	}
+	if err := l.checkController(); err != nil && setup.hasController() {
+		return nil, fmt.Errorf("controller=1: %w", err)
 	}
 	c := &cluster{lab: l, script: Script{Setup: setup}, digest: fnv.New64a(), network: newNetwork(setup)}
 	config := judge.Config{Voters: setup.get("voters"), Dynamic: setup.get("dynamic") == 1, Record: l.Record}
@@ -159,7 +170,12 @@ func (l *Lab) newCluster(setup Setup) (*cluster, error) {
 				return nil, err
 			}
 		}
-		c.nodes, config.Nodes = append(c.nodes, n), append(config.Nodes, judge.Node{Release: n.release, Broker: n.broker, RefusesPreVotes: c.seemsOld(n.Node)})
+		const firstWithPreVote = 2 // a version of the Vote request
+		c.nodes = append(c.nodes, n)
+		config.Nodes = append(config.Nodes, judge.Node{
+			Kafka: n.isKafka(), PreVote: n.build.MaxVersion(peer.Vote) >= firstWithPreVote, RefusesPreVotes: c.seemsOld(n.Node),
+			Broker: n.broker, Controller: c.controllerOf(n),
+		})
 	}
 	c.judge = judge.New(config)
 	return c, nil
@@ -214,7 +230,9 @@ func (c *cluster) config(n *node) peer.Config {
 			}
 			return min(n.build.MaxVersion(api), c.nodes[to-1].build.MaxVersion(api), kmsg.RequestForKey(api).MaxVersion())
 		},
-		ZeroCheckpoint: n.release >= 404 && !n.broker, // KIP-1170
+		ZeroCheckpoint: n.release >= firstZeroBootstrap && !n.broker,
+		PortOf:         func(id int32) int { return c.nodes[id-1].port() },
+		Controller:     c.controllerOf(n),
 	}
 	dynamic, voters, from := setup.get("dynamic") == 1, int32(setup.get("voters")), int32(setup.get("bootstrap"))
 	for _, o := range c.nodes {
@@ -301,15 +319,18 @@ func (c *cluster) call(n *node, call *peer.Call, in *judge.Message) {
 		}
 	}
 	c.collectReports()
+	if b := result.Breach; b != nil && c.judge.Damage() == "" { // the promises assume that the logs agree
+		c.found(Finding{Kind: b.Kind, Node: n.Node, Text: fmt.Sprintf("node %v %s", n.Key, b.Text)})
+	}
 	if result.Exception != "" {
-		c.found(c.explainException(n, call, result.Exception))
+		c.found(c.explainException(n, call, in, result))
 	}
 	if result.Stopped {
 		c.stopped(n, interrupted && result.Exception == "" || n.failsFlush && call.Op == peer.Kill)
 		return
 	}
 	n.wake = c.now + max(result.Wait, 1)
-	c.watch(n, call, result.Busy)
+	c.watch(n, call, result)
 }
 
 // stopped cleans up after a process has ended.

@@ -32,14 +32,15 @@ func runSeeds(t *testing.T, c Campaign, last uint64) *Summary {
 	return summary
 }
 
-// The scripts that show Kafka's bugs have no finding on our replica, unless it is listed as having the bug.
+// The scripts that show Kafka's bugs have no finding on our replica.
 func TestBugsOnOwnReplica(t *testing.T) {
 	lab := openLab(t, ownReplica())
-	for _, bug := range Bugs {
-		o, err := lab.Play(mustParse(t, bug.Script()))
-		require.NoError(t, err)
-		assert.Empty(t, o.Findings, bug.Name)
-		assert.Positive(t, o.Actions, bug.Name)
+	played, err := lab.playBugs()
+	require.NoError(t, err)
+	require.Greater(t, len(played), 30)
+	for _, p := range played {
+		assert.Empty(t, p.outcome.Findings, p.bug)
+		assert.Positive(t, p.outcome.Actions, p.bug)
 	}
 }
 
@@ -110,6 +111,7 @@ func TestFaultsAreNewFindings(t *testing.T) {
 		"BecomeCandidate without HasPreVotes": changeState(func(s *peer.State) { s.Epoch *= 2 }),
 		"applies uncommitted records":         changeState(func(s *peer.State) { s.Applied = s.LogEnd }),
 		"busy loop as unattached":             func(r *peer.Result, _ *peer.Step) { r.Busy = true },
+		"missing leader notice":               func(r *peer.Result, _ *peer.Step) { r.Breach = &peer.Breach{Kind: "missing leader notice"} },
 		"IllegalStateException": func(r *peer.Result, s *peer.Step) {
 			if s.Cause == peer.ByResponse {
 				r.Exception = "java.lang.IllegalStateException: planted"
@@ -123,6 +125,47 @@ func TestFaultsAreNewFindings(t *testing.T) {
 			assert.False(t, o.Findings[0].Known, kind)
 		}
 	}
+}
+
+// mislabelled is our replica under the name of a Kafka release.
+type mislabelled struct{ peer.Build }
+
+func (mislabelled) Release() string { return "4.4.0" }
+
+// A Kafka that follows the protocol where releases deviate has no finding.
+func TestDeviationsAreOptional(t *testing.T) {
+	withPorts := changeState(func(s *peer.State) {
+		for _, voter := range s.Voters {
+			s.Ports = append(s.Ports, int32(peer.Port(voter.Node, 0)))
+		}
+	})
+	lab := openLab(t, Environment{Software: []*Software{{local: mislabelled{faultyBuild{native.Build{}, withPorts}}}}})
+	for _, name := range []string{"added-voter-refuses", "leader-removal-deadlock", "removed-leader-stays"} {
+		o, err := lab.Play(mustParse(t, BugNamed(name).Script()))
+		require.NoError(t, err)
+		assert.Empty(t, o.Findings, name)
+		assert.True(t, o.Progress, name)
+		assert.NotContains(t, o.Deviations, "observer-refuses-pre-votes", name)
+	}
+}
+
+func TestKnownHarmExcusesOnlyItsOwnExceptions(t *testing.T) {
+	c, err := openLab(t, ownReplica()).newCluster(Setup{})
+	require.NoError(t, err)
+	c.judge.Stop("stale-voter-set")
+	for exception, known := range map[string]bool{"Error: leader 2 lacks the committed records": true, "java.lang.ArithmeticException": false} {
+		f := c.explainException(c.nodes[0], &peer.Call{}, nil, &peer.Result{Exception: exception})
+		assert.Equal(t, known, f.Known, exception)
+	}
+	assert.False(t, c.explainBusyLoop(c.nodes[0], true).Known)
+}
+
+func TestReportKeepsTextAsText(t *testing.T) {
+	assert.Equal(t, `State.\<init\> \[a\](b) \# c`, plain("State.<init> [a](b)\n# c"))
+	assert.Equal(t, "````\n```\n````", fenced("```\n"))
+	e := ownReplica()
+	e.JavaOptions = []string{"-Da=b c"}
+	assert.Equal(t, "quorate -java-option '-Da=b c'", e.Arguments())
 }
 
 // A campaign finds a fault from random seeds. Its report has a short script, and the builds that have the fault.

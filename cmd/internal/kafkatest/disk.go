@@ -39,7 +39,7 @@ func (c *cluster) powerOff(n *node) {
 func (c *cluster) loseUnflushed(n *node) int64 {
 	end := n.state.LogEnd
 	flushed := max(c.judge.Flushed(n.Node), n.state.LogStart)
-	if flushed >= end || c.judge.Stopped() && c.judge.Damage(n.Node) == "" {
+	if flushed >= end || c.judge.Stopped() && c.judge.Damage() == "" {
 		return end
 	}
 	random := random(c.script.Setup, 2<<40|uint64(n.starts)<<8|uint64(n.Node))

@@ -7,6 +7,9 @@
 //	                         judge ─► findings.go ─► story.go, campaign.go
 //
 // A [Script] has one command on each line (commands.go). The cluster owns the clock (cluster.go), the network
-// (network.go) and the disks (disk.go), so a script gives the same run every time. progress.go has the checks that
+// (network.go, addresses.go) and the disks (disk.go), so a script gives the same run every time. progress.go has the checks that
 // need time, which the specification does not model.
+//
+// A finding is attributed to a known bug by its cause (bugs.go), or as the detection of that bug's harm (aftermath.go).
+// A [Policy] decides which findings fail a command.
 package kafkatest

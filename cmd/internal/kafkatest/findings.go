@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/cmd/internal/kafkatest/judge"
 	"github.com/quorate/quorate/cmd/internal/kafkatest/peer"
 	"github.com/quorate/quorate/spec/kraft"
 )
@@ -20,6 +21,14 @@ type Finding struct {
 	Time      int64  `json:"time"`
 	Text      string `json:"text"`
 	Exception string `json:"exception,omitempty"`
+}
+
+// or attributes a new finding to a known bug, unless the name is empty.
+func (f Finding) or(bug string) Finding {
+	if !f.Known && bug != "" {
+		f.Kind, f.Known = bug, true
+	}
+	return f
 }
 
 // found adds a finding, unless the run has one of that kind. A new finding ends the run.
@@ -44,9 +53,12 @@ func (c *cluster) collectReports() {
 type symptom struct {
 	*cluster
 	node *node
-	// call and exception are set if the node threw one.
+	// call and exception are set if the node threw one. message is the one that the call delivered, or nil.
 	call      *peer.Call
+	message   *judge.Message
 	exception string
+	// overdue is as in [peer.Result].
+	overdue bool
 }
 
 // threw reports whether the stack trace has all of the given texts.
@@ -58,13 +70,10 @@ func (s *symptom) threw(texts ...string) bool {
 func (s *symptom) explain(f Finding, matches func(*Bug) func(*symptom) bool) Finding {
 	f.Node = s.node.Node
 	for i := range Bugs {
-		if b := &Bugs[i]; matches(b) != nil && b.In(s.node.build.Release()) && matches(b)(s) {
+		if b := &Bugs[i]; matches(b) != nil && b.mayBeIn(s.node.build.Release()) && matches(b)(s) {
 			f.Kind, f.Known = b.Name, true
 			return f
 		}
-	}
-	if damage := s.judge.Damage(s.node.Node); damage != "" {
-		f.Kind, f.Known = damage, true
 	}
 	return f
 }
@@ -74,16 +83,24 @@ var (
 	hostFrame  = regexp.MustCompile(`(?m)^\t(at (quorate|java\.base)\b|\.\.\. ).*\n`)
 )
 
-func (c *cluster) explainException(n *node, call *peer.Call, trace string) Finding {
+func (c *cluster) explainException(n *node, call *peer.Call, in *judge.Message, result *peer.Result) Finding {
+	trace, verb := result.Exception, "exits with"
+	if !result.Stopped {
+		verb = "reports the fault"
+	}
 	first, _, _ := strings.Cut(trace, "\n")
 	class, _, _ := strings.Cut(first, ":")
-	f := Finding{Kind: class[strings.LastIndexByte(class, '.')+1:], Text: fmt.Sprintf("node %v exits with %s", n.Key, first), Exception: hostFrame.ReplaceAllString(trace, "")}
+	f := Finding{Kind: class[strings.LastIndexByte(class, '.')+1:], Text: fmt.Sprintf("node %v %s %s", n.Key, verb, first), Exception: hostFrame.ReplaceAllString(trace, "")}
 	for i, frame := range kafkaFrame.FindAllStringSubmatch(trace, 2) {
 		f.Kind += []string{" in ", " from "}[i] + frame[1]
 	}
-	s := symptom{cluster: c, node: n, call: call, exception: trace}
+	s := symptom{cluster: c, node: n, call: call, message: in, exception: trace}
 	f = s.explain(f, func(b *Bug) func(*symptom) bool { return b.exits })
-	if f.Kind == kraft.SnapshotNotAhead.ID {
+	f = f.or(s.aftermath())
+	switch f.Kind {
+	case emptyLastBatch:
+		c.judge.Stop(f.Kind) // every leader will resign in the same way
+	case kraft.SnapshotNotAhead.ID:
 		c.judge.Stop(f.Kind) // the node now holds a snapshot that its log does not continue
 	}
 	if f.Known {
@@ -92,13 +109,13 @@ func (c *cluster) explainException(n *node, call *peer.Call, trace string) Findi
 	return f
 }
 
-func (c *cluster) explainBusyLoop(n *node) Finding {
+func (c *cluster) explainBusyLoop(n *node, overdue bool) Finding {
 	state := n.standing()
 	if n.stopping {
 		state += " that is shutting down"
 	}
 	f := Finding{Kind: "busy loop as " + state, Text: fmt.Sprintf("node %v (%s) has polled without waiting for %d ms", n.Key, state, busyLimit)}
-	return (&symptom{cluster: c, node: n}).explain(f, func(b *Bug) func(*symptom) bool { return b.spins })
+	return (&symptom{cluster: c, node: n, overdue: overdue}).explain(f, func(b *Bug) func(*symptom) bool { return b.spins })
 }
 
 // explainStall explains why some nodes have not applied the records below an offset. If there are none, the quorum
@@ -118,6 +135,9 @@ func (c *cluster) explainStall(behind []*node, goal int64) Finding {
 	}
 	for _, n := range behind { // each needs an explanation
 		f = Finding{Kind: "replica is stuck as " + n.standing(), Text: fmt.Sprintf("node %v has not caught up %d s after the faults ended:\n%s", n.Key, settleLimit/1000, c.describe())}
+		if n.state.Applied >= goal && c.owesAddress(n) {
+			f.Kind, f.Text = "voter's new address is not stored", fmt.Sprintf("the leader has the former address of node %v %d s after the faults ended:\n%s", n.Key, settleLimit/1000, c.describe())
+		}
 		if f = c.explainStuck(n, f); !f.Known {
 			break
 		}
@@ -133,5 +153,6 @@ func (c *cluster) explainStuck(n *node, f Finding) Finding {
 		f.Kind, f.Known, f.Node = n.exitedWith, true, n.Node
 		return f
 	}
-	return (&symptom{cluster: c, node: n}).explain(f, func(b *Bug) func(*symptom) bool { return b.stalls })
+	f = (&symptom{cluster: c, node: n}).explain(f, func(b *Bug) func(*symptom) bool { return b.stalls })
+	return f.or(c.judge.WrongVoters(n.Node)).or(c.judge.Damage())
 }

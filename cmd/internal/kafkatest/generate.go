@@ -15,7 +15,11 @@ func (l *Lab) Random(seed int) (*Outcome, error) {
 	if slow := random(Setup{"seed": seed}, 4<<40); slow.IntN(4) == 0 {
 		g.slow = slow
 	}
-	return l.run(g.setup(seed, len(l.Builds)), func(c *cluster) {
+	setup := g.setup(seed, len(l.Builds))
+	if random(setup, 5<<40).IntN(100) < l.ControllerPercent && l.checkController() == nil {
+		g.addController(setup)
+	}
+	return l.run(setup, func(c *cluster) {
 		g.cluster = c
 		g.schedule()
 	})
@@ -89,10 +93,16 @@ func subset(g *generator, percent int, choices ...func()) []func() {
 func (g *generator) schedule() {
 	faults, operations := g.faults(), g.operations()
 	g.do("tick", 1+g.IntN(g.cluster.script.Setup.get("voters")), 2000)
+	if g.cluster.script.Setup.hasController() {
+		g.interruptBootstrap()
+	}
 	if g.chance(90) {
 		g.do("catchup")
 	}
 	for range 3 + g.IntN(8) {
+		if g.cluster.judge.Stopped() {
+			break // further faults would not be validated
+		}
 		g.victim = g.target()
 		if g.slow != nil && g.slow.IntN(2) == 0 {
 			g.do("slowsnapshot", g.victim)
@@ -141,7 +151,7 @@ func (g *generator) faults() []func() {
 		}
 	}
 	return append(subset(g, 30,
-		on("crash"), on("restart"), on("shutdown"), on("pause"), on("poweroff"), on("failflush"), on("move"), on("resign"), on("corrupt"), on("stall"),
+		on("crash"), on("restart"), on("shutdown"), on("pause"), on("poweroff"), on("failflush"), g.move, on("resign"), on("corrupt"), on("stall"),
 		link("cut"), link("hold"), link("reset"), link("drop"), link("dup"), g.wipe,
 		func() { g.do("tick", g.victim, pick(g, 500, 2000, 3000)) },
 		func() { g.do("latency", pick(g, 3, 30, 300), pick(g, 0, 5, 20)) },
@@ -201,6 +211,15 @@ func (g *generator) pursue() {
 	g.do("append", Leader, 1)
 	g.do("run", 6000)
 	g.do("heal")
+}
+
+// move gives the victim a new address. A static quorum could not learn it, so there the victim only restarts.
+func (g *generator) move() {
+	if g.cluster.script.Setup.get("dynamic") == 1 {
+		g.do("move", g.victim)
+	} else {
+		g.do("restart", g.victim)
+	}
 }
 
 // wipe replaces a disk, unless that would leave a voter set without a majority.

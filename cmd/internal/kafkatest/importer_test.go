@@ -179,6 +179,9 @@ func TestDoctorOnScripts(t *testing.T) {
 		for _, bug := range kafkatest.Bugs {
 			script, err := kafkatest.ParseScript(bug.Script())
 			require.NoError(t, err)
+			if !lab.CanPlay(script) {
+				continue
+			}
 			lab.Logs = t.TempDir()
 			outcome, err := lab.Play(script)
 			require.NoError(t, err)

@@ -7,8 +7,10 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+	"testing/fstest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -31,7 +33,8 @@ var (
 func eachBuild(t *testing.T, test func(*testing.T, Environment), with ...string) {
 	for name := range strings.SplitSeq(*kafkaBuilds, ",") {
 		t.Run(name[strings.LastIndexAny(name, `/\`)+1:], func(t *testing.T) {
-			var e Environment
+			// Most tests end before the optimizing compiler would pay off.
+			e := Environment{ControllerPercent: 20, JavaOptions: []string{"-XX:TieredStopAtLevel=1"}}
 			for _, name := range append([]string{name}, with...) {
 				software, err := Prepare(t.Context(), name, os.Stderr)
 				if _, missing := errors.AsType[*kafkajars.MissingError](err); missing {
@@ -50,12 +53,24 @@ func eachBuild(t *testing.T, test func(*testing.T, Environment), with ...string)
 func TestBugsOnKafka(t *testing.T) {
 	eachBuild(t, func(t *testing.T, e Environment) {
 		lab := openLab(t, e)
-		for _, bug := range Bugs {
-			o, err := lab.Play(mustParse(t, bug.Script()))
-			require.NoError(t, err)
+		played, err := lab.playBugs()
+		require.NoError(t, err)
+		if BugNamed(emptyLastBatch).In(lab.Releases()) {
+			require.NoError(t, lab.checkController())
+		}
+		for _, p := range played {
+			bug, o := BugNamed(p.bug), p.outcome
 			assert.Equal(t, bug.In(lab.Releases()), o.Shows(bug.Name) != nil, "%s in %s", bug.Name, lab.Releases())
 			assert.False(t, o.HasNew(), "%s in %s: %v", bug.Name, lab.Releases(), o.Findings)
 		}
+		t.Run("former addresses", func(t *testing.T) {
+			for moves, works := range map[string]bool{"move 1": true, "move 1\nmove 2\nmove 3": false} {
+				o, err := lab.Play(mustParse(t, "init dynamic=1\n"+moves+"\nsettle"))
+				require.NoError(t, err)
+				assert.Equal(t, works, o.Progress, moves)
+				assert.False(t, o.HasNew(), "%v", o.Findings)
+			}
+		})
 	})
 }
 
@@ -75,13 +90,19 @@ func TestSameRunInTwoJVMs(t *testing.T) {
 			require.NoError(t, err)
 			assert.Equal(t, want, o.Digest, "the script of seed %d", seed)
 		}
+		lab.Builds, lab.ControllerPercent = lab.Builds[:1], 100
+		first, err := lab.Random(5)
+		require.NoError(t, err)
+		again, err := lab.Play(first.Script)
+		require.NoError(t, err)
+		assert.Equal(t, first.Digest, again.Digest, "with the controller")
 	}, "quorate")
 }
 
 // Random schedules, alone and mixed with our replica, have no new finding.
 func TestCampaignOnKafka(t *testing.T) {
 	eachBuild(t, func(t *testing.T, mixed Environment) {
-		for i, e := range []Environment{{Software: mixed.Software[:1]}, mixed} {
+		for i, e := range []Environment{{Software: mixed.Software[:1], ControllerPercent: mixed.ControllerPercent}, mixed} {
 			end := time.Now().Add(*kafkaTime * time.Duration(3-2*i) / 4)
 			c := Campaign{Environment: e, Workers: 1, Seeds: campaign.SeedsOf([][2]uint64{{1, 20}}, func() bool { return time.Now().Before(end) })}
 			s, err := c.Run(t.Context())
@@ -99,6 +120,7 @@ func TestCampaignOnKafka(t *testing.T) {
 func TestRareRunsOnKafka(t *testing.T) {
 	eachBuild(t, func(t *testing.T, e Environment) {
 		lab := openLab(t, e)
+		const firstWithController = 1_300_000
 		for _, seed := range []int{
 			401583,         // only observers have the latest voter set, so no progress is possible
 			401909,         // a node exits between its election and its first record
@@ -107,12 +129,36 @@ func TestRareRunsOnKafka(t *testing.T) {
 			741738,         // a node keeps exiting, but runs when the time is up
 			602079,         // 3.9.0: a wiped voter leaves an observer ahead
 			710157, 711230, // 4.2.0: a woken fetch commits records after another's response
+			1300435, 1301610, // a leader skips its own voter record
+			1301178, // an observer is not told that the epoch of its FetchSnapshot is over
 		} {
+			lab.ControllerPercent = 100 * count(seed >= firstWithController)
 			o, err := lab.Random(seed)
 			require.NoError(t, err)
 			assert.False(t, o.HasNew(), "seed %d: %v", seed, o.Findings)
 		}
 	})
+}
+
+// Of two directories with the same file, only the first supplies it, whatever the locale.
+func TestOrigins(t *testing.T) {
+	t.Setenv("LC_ALL", "C")
+	dirs := []string{filepath.Join(t.TempDir(), "café"), t.TempDir()}
+	for _, dir := range dirs {
+		require.NoError(t, os.CopyFS(dir, fstest.MapFS{"kafka/kafka-version.properties": {Data: []byte("version=4.4.77")}}))
+	}
+	software, err := Prepare(t.Context(), strings.Join(append(dirs, "latest"), string(os.PathListSeparator)), t.Output())
+	if _, missing := errors.AsType[*kafkajars.MissingError](err); missing {
+		t.Skip(err)
+	}
+	require.NoError(t, err)
+	e := Environment{Software: []*Software{software}}
+	lab, end, err := e.Open(t.Context())
+	require.NoError(t, err)
+	end()
+	assert.Equal(t, "4.4.77", lab.Releases())
+	_, err = e.Origins()
+	assert.ErrorContains(t, err, dirs[1]+" supplied no class")
 }
 
 // Node 5 is our replica. It installs a snapshot into which node 1 has written a stale voter set.

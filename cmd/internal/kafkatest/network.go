@@ -63,11 +63,11 @@ type link struct {
 
 // exchange is a request, from its sending until the requester has a response or a failure.
 type exchange struct {
-	from, to                *node
-	correlation, connection int32
-	api, version            int16
-	body                    []byte
-	message                 *judge.Message
+	from, to                      *node
+	correlation, connection, port int32
+	api, version                  int16
+	body                          []byte
+	message                       *judge.Message
 	// deadline is math.MaxInt64 while the request waits for its connection.
 	deadline int64
 	finished bool
@@ -123,10 +123,10 @@ func (c *cluster) heal() {
 
 func (c *cluster) send(n *node, e *peer.Effect, m *judge.Message) {
 	x := &exchange{
-		from: n, to: c.nodes[e.To-1], correlation: e.ID, connection: e.Connection,
+		from: n, to: c.nodes[e.To-1], correlation: e.ID, connection: e.Connection, port: e.Port,
 		api: e.API, version: e.Version, body: e.Body, message: m, deadline: math.MaxInt64,
 	}
-	if n.release == 0 { // our replica closes the connection of a request that it has abandoned
+	if !n.isKafka() { // our replica closes the connection of a request that it has abandoned
 		c.exchanges = slices.DeleteFunc(c.exchanges, func(o *exchange) bool {
 			o.finished = o.from == n && o.connection == x.connection
 			return o.finished
@@ -219,7 +219,7 @@ func (c *cluster) deliver(p *packet) {
 			p.to.corruptNext = !c.corrupt(p)
 		}
 		c.finish(p.exchange, &peer.Call{Op: peer.Response, Body: p.response}, p.answer)
-	case !p.to.up() || p.to.starts != p.starts:
+	case !p.to.up() || p.to.starts != p.starts || int(p.port) != p.to.port():
 		c.refuse(p.exchange, brokerNotAvailable)
 	case p.body == nil:
 		c.refuse(p.exchange, unsupportedVersion)

@@ -46,8 +46,8 @@ type busyState struct {
 }
 
 // watch checks a node after a call.
-func (c *cluster) watch(n *node, call *peer.Call, busy bool) {
-	w := &n.watch
+func (c *cluster) watch(n *node, call *peer.Call, result *peer.Result) {
+	w, busy := &n.watch, result.Busy
 	if busy {
 		n.wake = c.now + busyInterval
 	}
@@ -55,7 +55,7 @@ func (c *cluster) watch(n *node, call *peer.Call, busy bool) {
 		w.busySince, w.explained = c.now*int64(count(busy)), busyState{}
 	} else if s := (busyState{true, n.role(), n.isVoter(), n.stopping, n.state.Election}); c.now-w.busySince > busyLimit && s != w.explained {
 		w.explained = s
-		c.found(c.explainBusyLoop(n))
+		c.found(c.explainBusyLoop(n, result.Overdue))
 	}
 	if n.role() != kraft.Leader || w.epoch != n.state.Epoch || !slices.Equal(w.voters, n.state.Voters) {
 		w.leadsSince, w.epoch, w.voters = c.now, n.state.Epoch*int32(count(n.role() == kraft.Leader)), n.state.Voters
@@ -111,7 +111,9 @@ func (c *cluster) settle(lost []*node) {
 			c.kill(n)
 		}
 	}
-	if !c.mayProgress() || c.judge.Stopped() && c.judge.Damage(1) != kraft.SnapshotNotAhead.ID {
+	remains := func(id int32) bool { return !c.nodes[id-1].lost }
+	anyAddress := func(_, _ int32) bool { return true } // a leader may yet learn the new ones
+	if !c.judge.MayProgress(remains, anyAddress) || c.judge.Stopped() && c.judge.Damage() != kraft.SnapshotNotAhead.ID {
 		return
 	}
 	var goal int64
@@ -119,7 +121,9 @@ func (c *cluster) settle(lost []*node) {
 		goal = max(goal, n.state.Applied+1)
 	}
 	behind := func(n *node) bool {
-		return !n.lost && (!n.up() || n.stopping || n.state.Applied < goal && c.canFindLeader(n))
+		lacksBootstrap := c.script.Setup.hasController() && n.state.Level == 0
+		lags := n.state.Applied < goal || lacksBootstrap || c.owesAddress(n)
+		return !n.lost && (!n.up() || n.stopping || lags && c.canFindLeader(n))
 	}
 	astray := func(n *node) bool {
 		return !n.lost && n.role() != kraft.Follower && n != c.leader() && c.canFindLeader(n)
@@ -143,25 +147,9 @@ func (c *cluster) settle(lost []*node) {
 		}
 		c.runUntil(500, nil)
 	}
-	if !c.ended() && c.mayProgress() {
+	if !c.ended() && c.judge.MayProgress(remains, c.reaches) {
 		c.found(c.explainStall(slices.DeleteFunc(slices.Clone(c.nodes), func(n *node) bool { return !behind(n) }), goal))
 	}
-}
-
-func (c *cluster) mayProgress() bool {
-	return c.judge.MayProgress(func(id int32) bool { return !c.nodes[id-1].lost })
-}
-
-// canFindLeader reports whether a node or one of its bootstrap servers is a voter. If all of those were removed, the
-// configuration is at fault.
-func (c *cluster) canFindLeader(n *node) bool {
-	l := c.leader()
-	return l == nil || slices.ContainsFunc(c.nodes, func(o *node) bool { return !o.lost && o.in(l.state.Voters) && (o == n || c.bootstrapsFrom(n, o)) })
-}
-
-func (c *cluster) bootstrapsFrom(n, server *node) bool {
-	config := c.config(n)
-	return slices.Contains(config.Bootstrap, server.Node) || slices.Contains(config.StaticVoters, server.Node)
 }
 
 func (c *cluster) show() {

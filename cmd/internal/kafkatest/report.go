@@ -41,9 +41,9 @@ func WriteReport(ctx context.Context, t *Tally, in Environment, others []Environ
 	}
 	f := o.Shows(t.Kind)
 	if f == nil {
-		return fmt.Errorf("seed %d: the finding %q does not repeat: the build is not deterministic", t.Seed, t.Kind)
+		return fmt.Errorf("%s: the finding %q does not repeat: the build is not deterministic", t.Source(), t.Kind)
 	}
-	releases := fmt.Sprintf("- %s: yes\n", lab.Releases())
+	releases := fmt.Sprintf("- %s: yes\n", plain(lab.Releases()))
 	for _, other := range others {
 		line, err := other.tryScript(ctx, script, t.Kind)
 		if err != nil {
@@ -54,11 +54,11 @@ func WriteReport(ctx context.Context, t *Tally, in Environment, others []Environ
 	var text, page bytes.Buffer
 	block := func(title, body string) {
 		if body != "" {
-			fmt.Fprintf(&text, "\n## %s\n\n```\n%s\n```\n", title, strings.TrimRight(body, "\n"))
+			fmt.Fprintf(&text, "\n## %s\n\n%s\n", title, fenced(body))
 		}
 	}
 	summary, details, _ := strings.Cut(f.Text, "\n")
-	fmt.Fprintf(&text, "# %s\n\nFound with seed %d: %s\n\n## Releases in which the script shows it\n\n%s", f.Kind, t.Seed, summary, releases)
+	fmt.Fprintf(&text, "# %s\n\nFound with %s: %s\n\n## Releases in which the script shows it\n\n%s", plain(f.Kind), t.Source(), plain(summary), releases)
 	block("Nodes", details)
 	block("Exception", f.Exception)
 	block("Repeat it", "quorate kafka play script.txt "+in.Arguments())
@@ -73,6 +73,22 @@ func WriteReport(ctx context.Context, t *Tally, in Environment, others []Environ
 		os.WriteFile(filepath.Join(dir, "diagram.html"), page.Bytes(), 0o644))
 }
 
+var markup = regexp.MustCompile("[\\\\`*_\\[\\]<>&#|~$]")
+
+// plain escapes a line for Markdown.
+func plain(text string) string {
+	return markup.ReplaceAllString(strings.Join(strings.Fields(text), " "), `\$0`)
+}
+
+// fenced returns a code block that its text cannot end.
+func fenced(text string) string {
+	fence := "```"
+	for strings.Contains(text, fence) {
+		fence += "`"
+	}
+	return fence + "\n" + strings.TrimRight(text, "\n") + "\n" + fence
+}
+
 // tryScript returns a line that states whether a script has a finding.
 func (e *Environment) tryScript(ctx context.Context, s *Script, kind string) (string, error) {
 	lab, end, err := e.Open(ctx)
@@ -80,12 +96,15 @@ func (e *Environment) tryScript(ctx context.Context, s *Script, kind string) (st
 		return "", err
 	}
 	defer end()
+	if !lab.CanPlay(s) {
+		return fmt.Sprintf("- %s: its controller is not hosted\n", plain(lab.Releases())), nil
+	}
 	o, err := lab.Play(s)
 	if err != nil {
 		return "", err
 	}
 	if o.Shows(kind) == nil {
-		return fmt.Sprintf("- %s: no; it may be fixed, or need other timing\n", lab.Releases()), nil
+		return fmt.Sprintf("- %s: no; it may be fixed, or need other timing\n", plain(lab.Releases())), nil
 	}
-	return fmt.Sprintf("- %s: yes\n", lab.Releases()), nil
+	return fmt.Sprintf("- %s: yes\n", plain(lab.Releases())), nil
 }

@@ -35,6 +35,11 @@ var settings = map[string]setting{
 	"chunk":     {1 << 20, 1e7},       // bytes in a response
 	"old":       {0, 1<<maxNodes - 1}, // bit i-1 makes node i seem too old for pre-votes
 	"builds":    {0, 99_999_999},      // digit i from the right is the build of node i
+
+	"controller": {0, 1},           // Kafka's loader and controller are the state machine
+	"legacy":     {0, 1},           // only bootstrap.checkpoint has bootstrap records
+	"batch":      {10_000, 10_000}, // records that the controller appends at once
+	"snapshots":  {0, 1e7},         // metadata.log.max.record.bytes.between.snapshots
 }
 
 func (s Setup) get(key string) int {
@@ -52,6 +57,8 @@ func (s Setup) check() error {
 		return errors.New("voters, segment and chunk must be positive")
 	case s.get("brokers") > s.nodes()-s.get("voters"):
 		return errors.New("there are more brokers than nodes that are not voters")
+	case s.get("batch") < 2:
+		return errors.New("batch must be at least 2")
 	case s.get("bootstrap") > s.get("voters"):
 		return errors.New("bootstrap must name a voter")
 	}
@@ -93,15 +100,26 @@ func (s *Script) String() string {
 	return b.String() + "\n"
 }
 
+// linesOf returns the lines of a file in lower case, without comments.
+func linesOf(text string) ([]string, error) {
+	if strings.ContainsRune(text, 0) {
+		return nil, errors.New("the file is UTF-16 or binary; save it as UTF-8")
+	}
+	lines := strings.Split(strings.NewReplacer("\r\n", "\n", "\r", "\n", "\ufeff", "").Replace(text), "\n")
+	for i, line := range lines {
+		lines[i], _, _ = strings.Cut(strings.ToLower(line), "#")
+	}
+	return lines, nil
+}
+
 // ParseScript parses a script. Case, blank lines and comments after # do not matter.
 func ParseScript(text string) (*Script, error) {
-	if strings.ContainsRune(text, 0) {
-		return nil, errors.New("the script is UTF-16 or binary; save it as UTF-8")
+	lines, err := linesOf(text)
+	if err != nil {
+		return nil, err
 	}
 	var s *Script
-	lines := strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(strings.TrimPrefix(text, "\ufeff"))
-	for i, line := range strings.Split(lines, "\n") {
-		line, _, _ = strings.Cut(strings.ToLower(line), "#")
+	for i, line := range lines {
 		words := strings.Fields(line)
 		var err error
 		switch {

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/cmd/internal/kafkatest/judge"
 	"github.com/quorate/quorate/spec/kraft"
 )
 
@@ -78,6 +79,9 @@ func TestDocsListEverything(t *testing.T) {
 	}
 	for _, s := range kraft.Switches {
 		names["divergence.md"] = append(names["divergence.md"], s.ID)
+	}
+	for _, s := range judge.Switches {
+		names["test-kafka.md"] = append(names["test-kafka.md"], s.ID)
 	}
 	for page, list := range names {
 		text, err := os.ReadFile("../../../docs/" + page)

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -24,6 +25,8 @@ type Software struct {
 	// One of these is set: a program that each lab starts, or a build that runs in this process.
 	program *jvm.Program
 	local   peer.Build
+	// given has the directories and jars in Name, as opposed to releases.
+	given []string
 }
 
 // Prepare downloads and compiles what a build needs, and reports that to progress. The name is "quorate" for our
@@ -36,9 +39,11 @@ func Prepare(ctx context.Context, name string, progress io.Writer) (*Software, e
 		return nil, err
 	}
 	roots := filepath.SplitList(name)
+	var given []string
 	for i, root := range roots {
 		_, err := os.Stat(root)
 		if err == nil {
+			given = append(given, root)
 			continue
 		}
 		if root != "latest" && !kafkajars.IsVersion(root) {
@@ -50,6 +55,9 @@ func Prepare(ctx context.Context, name string, progress io.Writer) (*Software, e
 		if err != nil {
 			return nil, err
 		}
+		if release.Note != "" {
+			fmt.Fprintln(progress, release.Note)
+		}
 		roots[i] = release.Dir
 	}
 	cache, err := kafkajars.Cache()
@@ -57,7 +65,7 @@ func Prepare(ctx context.Context, name string, progress io.Writer) (*Software, e
 		return nil, err
 	}
 	program, err := jvm.Compile(ctx, cache, roots...)
-	return &Software{Name: name, program: program}, err
+	return &Software{Name: name, program: program, given: given}, err
 }
 
 // Environment configures the labs of a command.
@@ -66,6 +74,8 @@ type Environment struct {
 	// Dir is where temporary directories are made. The default is a tmpfs if there is one.
 	Dir         string
 	JavaOptions []string
+	// ControllerPercent is as in [Lab].
+	ControllerPercent int
 }
 
 // Open starts the builds. The returned function ends them, removes the files, and returns the CPU time of the JVMs.
@@ -79,7 +89,7 @@ func (e *Environment) Open(ctx context.Context) (*Lab, func() time.Duration, err
 			return nil, nil, err
 		}
 	}
-	lab := &Lab{Dir: filepath.Join(dir, "nodes")}
+	lab := &Lab{Dir: filepath.Join(dir, "nodes"), ControllerPercent: e.ControllerPercent}
 	var jvms []*jvm.JVM
 	end := func() (used time.Duration) {
 		for _, j := range jvms {
@@ -103,6 +113,35 @@ func (e *Environment) Open(ctx context.Context) (*Lab, func() time.Duration, err
 	return lab, end, nil
 }
 
+// Origins lists the places from which classes were loaded.
+type Origins []jvm.Origin
+
+func (o Origins) String() string {
+	var b strings.Builder
+	for _, origin := range o {
+		fmt.Fprintf(&b, "Classes loaded from %s: %d\n", origin.Path, origin.Classes)
+	}
+	return b.String()
+}
+
+// Origins returns where the labs that have ended loaded their classes from. It fails if a directory or jar that the user
+// named has supplied none, since the runs then say nothing about it.
+func (e *Environment) Origins() (Origins, error) {
+	all := Origins{}
+	for _, s := range e.Software {
+		if s.program == nil {
+			continue
+		}
+		for _, origin := range s.program.Origins() {
+			if origin.Classes == 0 && slices.Contains(s.given, origin.Path) {
+				return nil, fmt.Errorf("%s supplied no class, so it was not tested: an earlier part of %s has the same classes, or the runs use none of them", origin.Path, s.Name)
+			}
+			all = append(all, origin)
+		}
+	}
+	return all, nil
+}
+
 // Releases names the lab's builds, such as "4.1.0" or "4.1.0 + quorate".
 func (l *Lab) Releases() string {
 	var names []string
@@ -112,7 +151,7 @@ func (l *Lab) Releases() string {
 	return strings.Join(names, " + ")
 }
 
-// Arguments returns the arguments of a command line that name the builds.
+// Arguments returns the arguments of a command line that name the builds and the options of their JVMs.
 func (e *Environment) Arguments() string {
 	var words []string
 	for i, s := range e.Software {
@@ -120,6 +159,9 @@ func (e *Environment) Arguments() string {
 			words = append(words, "-with")
 		}
 		words = append(words, s.Name)
+	}
+	for _, option := range e.JavaOptions {
+		words = append(words, "-java-option", option)
 	}
 	return campaign.Shell(words)
 }

@@ -129,7 +129,7 @@ var mistakes = []func(r *strayRequests) kmsg.Request{
 // stray sends a Kafka node every mistaken request, and two that only read. The judge checks that they change nothing.
 // Our replica is skipped, because it has some of these checks in impl/node.
 func (c *cluster) stray(n *node) {
-	if n.release == 0 {
+	if !n.isKafka() {
 		return
 	}
 	send := func(request kmsg.Request) []byte {

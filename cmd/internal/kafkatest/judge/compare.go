@@ -33,9 +33,17 @@ func snapshotID(s kraft.Snapshot) peer.SnapshotID {
 func (j *Judge) compare(r *replica) {
 	c, seen := comparison{}, &r.seen
 	compare(&c, "role", r.Role, r.role())
+	if r.role() != kraft.Role(seen.Role) {
+		j.deviates(r, unattachedWithLeader)
+	}
 	j.compareElection(r, &c, r.Election, seen.Election)
 	compare(&c, "log end", int64(r.Log.End()), seen.LogEnd)
-	if seen.LastEpoch >= 0 && (r.unwritten == 0 || seen.LastEpoch != int32(r.unwritten)) {
+	// A new leader's log reports its epoch at once. That matters only if it stops leading before its first record.
+	countsUnwritten := r.Kafka && r.unwritten > 0 && seen.LastEpoch == int32(r.unwritten)
+	if countsUnwritten && r.Role != kraft.Leader {
+		j.deviates(r, kraft.UnwrittenEpochCounts)
+	}
+	if seen.LastEpoch >= 0 && !countsUnwritten {
 		compare(&c, "last epoch", int32(r.Log.LastEpoch()), seen.LastEpoch)
 	}
 	compare(&c, "high watermark", int64(r.HighWatermark), seen.HighWatermark)
@@ -45,26 +53,31 @@ func (j *Judge) compare(r *replica) {
 	j.conclude(r, &c, "state")
 	j.checkPersisted(r)
 	j.compareVoters(r)
+	j.checkImage(r)
 	j.checkMachine(r)
 }
 
 func (j *Judge) compareElection(r *replica, c *comparison, want kraft.Election, seen peer.Election) {
 	compare(c, "epoch", int32(want.Epoch), seen.Epoch)
 	compare(c, "leader", j.keyOf(want.Leader).Node, seen.Leader)
-	forgets := want.Leader == r.ID || want.Leader != kraft.Nobody && r.has(kraft.FollowerForgetsVote) // our leader drops it too
-	if !forgets || seen.Voted != -1 {
+	forgets := want.Leader != kraft.Nobody && want.Voted != kraft.Nobody && seen.Voted == -1
+	switch {
+	case forgets && want.Leader == r.ID:
+		j.deviates(r, kraft.LeaderForgetsVote) // our leader drops it too
+	case forgets && j.deviates(r, kraft.FollowerForgetsVote):
+	default:
 		compare(c, "vote", j.keyOf(want.Voted).Node, seen.Voted)
 	}
 }
 
-// checkPersisted compares the last write of the quorum-state file with the specification's.
+// checkPersisted compares the last durable write of the quorum-state file with the specification's.
 func (j *Judge) checkPersisted(r *replica) {
 	if r.Stored.Epoch == 0 && r.persisted.Epoch == 0 {
 		return // the file need not exist yet
 	}
 	c := comparison{}
 	j.compareElection(r, &c, r.Stored, r.persisted)
-	j.conclude(r, &c, "quorum-state file")
+	j.conclude(r, &c, "forced quorum-state file")
 }
 
 // checkMachine checks what the replica has told its state machine.
@@ -78,9 +91,6 @@ func (j *Judge) checkMachine(r *replica) {
 			j.reject(r, "state machines differ", "its state machine differs from another node's after the records below offset %d", m.Applied)
 		}
 		j.hashes[m.Applied], r.compared = m.Hash, m
-	}
-	if m.LedEpoch == int32(r.Election.Epoch) && r.Role == kraft.Leader && m.Applied <= int64(r.EpochStart) {
-		j.reject(r, "leads before catching up", "it tells its state machine that it leads epoch %d before the epoch's first record is applied", m.LedEpoch)
 	}
 }
 

@@ -5,8 +5,9 @@
 // compares the messages (message.go) and the resulting state (compare.go). Each action is followed by a check of the
 // properties. Messages in flight are those that the specification sent.
 //
-// Kafka's replicas are judged by [kraft.ReleasedRules]. A step that a known bug explains is reported under the bug's
-// name, and the specification then follows the replica, so that later steps are still judged.
+// Kafka's replicas may also take named deviations (deviations.go). A step that a known bug explains is reported under
+// the bug's name, and the specification then follows the replica, so that later steps are still judged. If Kafka's
+// controller is the state machine, its records and images are validated against spec/bootstrap (bootstrap.go).
 package judge
 
 import (
@@ -44,9 +45,10 @@ type Config struct {
 
 // Node describes a node's software.
 type Node struct {
-	// Release is 0 for this project's replica.
-	Release kraft.Release
-	Broker  bool
+	// Kafka is false for this project's replica. PreVote is set if the software's Vote request can ask for one.
+	Kafka, PreVote, Broker bool
+	// Controller is as in [peer.Config].
+	Controller *peer.Controller
 	// RefusesPreVotes is set if pre-votes fail as unsupported, although the software has them.
 	RefusesPreVotes bool
 }
@@ -64,6 +66,8 @@ type Judge struct {
 	// Reports lists the reports so far, one of each kind. Actions counts the actions that were taken.
 	Reports []Report
 	Actions int64
+	// Deviations has the names of the deviations that replicas have shown.
+	Deviations []string
 	// Story has every action, if Config.Record is set.
 	Story []Entry
 
@@ -79,6 +83,10 @@ type Judge struct {
 	before   kraft.Replica
 	sent     []*Message
 	now      int64
+	// response is the observed response to the request that is being handled, or nil.
+	response *wireResponse
+	// markers has the records of bootstraps that leaders have written.
+	markers []marker
 
 	// damage is the known bug that has broken a property. stopped is set once steps can no longer be judged.
 	damage  string
@@ -89,10 +97,9 @@ type Judge struct {
 type replica struct {
 	kraft.Replica
 	Node
-	key peer.Key
-	ctx kraft.Ctx
-	// rules has the rules without and with a zero checkpoint.
-	rules [2]*kraft.Rules
+	key   peer.Key
+	ctx   kraft.Ctx
+	rules *kraft.Rules
 	// base is the voter set while the log has none.
 	base kraft.Set
 
@@ -105,10 +112,14 @@ type replica struct {
 	// acceptedEarly has the voters whose changes were pending when the last voter record was held back.
 	acceptedEarly kraft.Set
 	// late is the snapshot that was finished after a later one was installed.
-	late      peer.SnapshotID
-	waiting   map[int32]*Message
-	voterBugs voterBugs
-	// refusedEpoch is the epoch of the last fetch that was refused for being ahead. Our leader may skip to it.
+	late       peer.SnapshotID
+	waiting    map[int32]*Message
+	voterBugs  voterBugs
+	latent     latent
+	activation activation
+	// redirect is the response that has sent the replica to a snapshot, until a chunk arrives.
+	redirect *Message
+	// refusedEpoch is the epoch of the last fetch that was refused for being ahead. A leader may skip to it.
 	refusedEpoch kraft.Epoch
 }
 
@@ -127,9 +138,9 @@ func New(c Config) *Judge {
 func (j *Judge) add(key peer.Key) {
 	node := j.config.Nodes[key.Node-1]
 	r := &replica{Node: node, key: key}
-	version := kraft.PreVote
-	if r.isKafka() {
-		version = node.Release.Version()
+	var version kraft.Version
+	if node.PreVote {
+		version = kraft.PreVote
 	}
 	r.Replica = kraft.NewLargeReplica(kraft.ID(len(j.replicas)+1), version)
 	r.Role = kraft.Down
@@ -137,7 +148,8 @@ func (j *Judge) add(key peer.Key) {
 		r.base = j.quorum.Voters
 	}
 	r.ctx = kraft.Ctx{Voters: r.base, Dynamic: true, BeginsStatic: !j.config.Dynamic, Trial: &j.trial}
-	r.useRules()
+	r.rules = j.rulesOf(r)
+	r.ctx.Rules = r.rules
 	j.replicas, j.states, j.current[key.Node] = append(j.replicas, r), append(j.states, &r.Replica), r
 	var old kraft.Set
 	for _, r := range j.replicas {
@@ -150,48 +162,14 @@ func (j *Judge) add(key peer.Key) {
 	}
 }
 
-func (r *replica) isKafka() bool { return r.Release != 0 }
-
-// has reports whether the replica's software has a difference from the protocol.
-func (r *replica) has(s *kraft.Switch) bool { return r.isKafka() && s.In(r.Release) }
-
-func (r *replica) newRules(also ...*kraft.Switch) *kraft.Rules {
-	if !r.isKafka() {
-		return kraft.CleanRules()
-	}
-	if r.Broker {
-		also = append(also, kraft.BrokerDoesNotFlush)
-	}
-	if r.seen.ZeroCheckpoint {
-		also = append(also, kraft.ZeroCheckpointKeepsLog)
-	}
-	return kraft.ReleasedRules(r.Release, also...)
-}
-
-func (r *replica) useRules() {
-	rules := &r.rules[0]
-	if r.seen.ZeroCheckpoint {
-		rules = &r.rules[1]
-	}
-	if *rules == nil {
-		*rules = r.newRules()
-	}
-	r.ctx.Rules = *rules
-}
-
 // Stopped reports whether the judge no longer follows the run, because of an earlier report.
 func (j *Judge) Stopped() bool { return j.stopped }
 
 // Stop ends the judging of a run that a known bug has taken outside the specification.
 func (j *Judge) Stop(bug string) { j.stopped, j.damage = true, bug }
 
-// Damage returns the known bug that has corrupted the node's state or the whole quorum, or "".
-func (j *Judge) Damage(node int32) string {
-	if j.damage != "" {
-		return j.damage
-	}
-	return j.current[node].voterBugs.hit
-}
+// Damage returns the known bug that has taken the quorum outside the specification, or "".
+func (j *Judge) Damage() string { return j.damage }
 
 // Flushed returns the offset below which the node's log is durable.
 func (j *Judge) Flushed(node int32) int64 { return int64(j.current[node].FlushedEnd()) }
@@ -219,7 +197,8 @@ func (j *Judge) ReplaceDisk(key peer.Key) { j.add(key) }
 
 // MayProgress reports whether the nodes that remain can elect a leader. The most recent log among them must have a
 // majority of its voter set there, and so must a replica that may stand for election.
-func (j *Judge) MayProgress(remains func(node int32) bool) bool {
+// reaches reports whether a node has another's address.
+func (j *Judge) MayProgress(remains func(node int32) bool, reaches func(from, to int32) bool) bool {
 	remaining := slices.DeleteFunc(slices.Clone(j.current[1:]), func(r *replica) bool { return !remains(r.key.Node) })
 	byLog := func(a, b *replica) int {
 		return cmp.Or(cmp.Compare(a.Log.LastEpoch(), b.Log.LastEpoch()), cmp.Compare(a.Log.End(), b.Log.End()))
@@ -227,7 +206,7 @@ func (j *Judge) MayProgress(remains func(node int32) bool) bool {
 	wins := func(r *replica) bool {
 		voters, votes := cmp.Or(r.votersInLog(), j.quorum.Voters), 0
 		for _, o := range remaining {
-			if voters.Has(o.ID) && byLog(o, r) <= 0 {
+			if voters.Has(o.ID) && byLog(o, r) <= 0 && reaches(r.key.Node, o.key.Node) {
 				votes++
 			}
 		}
@@ -293,7 +272,10 @@ func (j *Judge) take(r *replica, a kraft.ActionID, in *Message, args kraft.Args,
 		out = &Message{spec: sent[0], from: r}
 	}
 	r.committed = max(r.committed, r.HighWatermark)
-	if a == kraft.ActionBecomeLeader && r.has(kraft.UnwrittenEpochCounts) {
+	if r.Role != j.before.Role || r.Election.Epoch != j.before.Election.Epoch {
+		r.latent = latent{}
+	}
+	if a == kraft.ActionBecomeLeader {
 		r.unwritten = r.Election.Epoch
 	} else if a == kraft.ActionCrash || r.Log.End() != j.before.Log.End() {
 		r.unwritten = 0
@@ -309,8 +291,8 @@ func (j *Judge) take(r *replica, a kraft.ActionID, in *Message, args kraft.Args,
 // checkProperties reports the properties that a move of r violates.
 func (j *Judge) checkProperties(r *replica, move *kraft.Move) {
 	bad := j.monitor.Step(move, &kraft.Cut{Quorum: j.quorum, Replicas: j.states})
-	bad.First &^= kraft.VoterSetFromLog // compareVoters checks that one
-	if r.Role == kraft.Resigned && r.has(kraft.ResignedForgetsHighWatermark) {
+	bad.First &^= kraft.VoterSetFromLog               // compareVoters checks that one
+	if r.Kafka && move.Action == kraft.ActionResign { // see kraft.ResignedForgetsHighWatermark
 		bad.First &^= kraft.MonotonicHighWatermark
 	}
 	if bad.Any() {

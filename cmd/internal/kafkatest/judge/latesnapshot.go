@@ -10,7 +10,7 @@ import (
 func (j *Judge) checkLateSnapshot(r *replica, call *peer.Call) {
 	seen := r.seen.Outdated
 	if seen != r.late && seen.End > 0 {
-		if !r.isKafka() || call.Op != peer.Snapshot && call.Op != peer.TrySnapshot {
+		if !r.Kafka || call.Op != peer.Snapshot && call.Op != peer.TrySnapshot {
 			j.reject(r, "snapshot below the log start", "it keeps a snapshot that ends at offset %d. In the specification: %s", seen.End, j.describe(r))
 		}
 		j.known(r, LateSnapshot, "node %v finishes a snapshot that ends at offset %d, after it has installed one that ends at %d", r.key, seen.End, r.LogStart)
@@ -26,7 +26,7 @@ func (j *Judge) checkLateSnapshotInFetch(r *replica, m *kraft.Msg) {
 	}
 	epoch := kraft.Epoch(r.late.Epoch)
 	below := m.Offset < r.LogStart || m.Offset == r.LogStart && m.LastEpoch != epoch || m.LastEpoch < epoch
-	if below != kraft.BelowLog(&r.Replica, m) {
+	if below != kraft.BelowLog(&r.Replica, m) && below == j.redirects() {
 		j.known(r, MisjudgedFetch, "node %v answers a fetch at offset %d after epoch %d as if its record %d had epoch %d instead of %d",
 			r.key, m.Offset, m.LastEpoch, r.LogStart-1, epoch, r.Snapshots.First().Epoch)
 		j.damage = MisjudgedFetch

@@ -20,6 +20,10 @@ type Message struct {
 	voter *replica
 	// changes is like voter, but is also set if the response does not wait for the commit.
 	changes *replica
+	// heededBy is set in a response that the specification lacks. It is the deviation by which a receiver acts on it.
+	heededBy *kraft.Switch
+	// lacksAddress is set if the sender names a leader whose address it does not have, or does not send.
+	lacksAddress bool
 	// countsAsFetch is set in a successful response to UpdateRaftVoter.
 	countsAsFetch bool
 	// snapshotVoters has the voter sets that a snapshot may hold: see voterBugs.
@@ -30,6 +34,9 @@ type Message struct {
 
 // Spec returns the message in the specification's terms.
 func (m *Message) Spec() *kraft.Msg { return &m.spec }
+
+// LacksAddress reports whether the message may name a leader without its address. That is unknown for nil.
+func (m *Message) LacksAddress() bool { return m == nil || m.lacksAddress }
 
 // WithoutRecords returns a Fetch response whose records the receiver must discard.
 func (m *Message) WithoutRecords() *Message {
@@ -77,15 +84,23 @@ func (j *Judge) sendRequest(r *replica, e *peer.Effect) *Message {
 		}
 	}
 	var waived []kraft.Guard
-	if to == r && e.API == peer.Fetch && r.has(kraft.FetchesFromItself) {
+	if to == r && e.API == peer.Fetch && j.deviates(r, kraft.FetchesFromItself) {
 		waived = []kraft.Guard{kraft.ToOther}
 	}
-	if e.API == peer.Fetch && kraft.Role(r.seen.Role) == kraft.Unattached {
-		waived = append(waived, kraft.ToLeader) // see replica.role
+	if e.API == peer.Fetch && r.role() != kraft.Role(r.seen.Role) && j.deviates(r, unattachedWithLeader) {
+		waived = append(waived, kraft.ToLeader)
+	}
+	if e.API == peer.Vote && r.latent.preVotes.Has(to.ID) && j.deviates(r, kraft.VoteRestartsPreVote) {
+		r.Granted, r.latent.preVotes = r.Granted&^r.latent.preVotes, 0
+	}
+	if e.API == peer.FetchSnapshot && r.redirect != nil && w.position < r.Fetching.Position {
+		j.take(r, kraft.ActionAbandonSnapshot, nil, kraft.Args{}) // it has begun the transfer again
+		j.take(r, kraft.ActionHandleFetchResponse, r.redirect, kraft.Args{})
 	}
 	j.checkPersisted(r)
 	m := j.take(r, action, nil, kraft.Args{Dst: to.ID}, waived...)
 	m.api, m.version, m.addressee = e.API, e.Version, addressee
+	m.lacksAddress = e.API == peer.EndQuorumEpoch
 	c := comparison{}
 	compare(&c, "sender", r.key.Node, w.sender.Node)
 	if w.sender.Disk != 0 {
@@ -111,9 +126,6 @@ func (j *Judge) handleRequest(r *replica, s *peer.Step, call *peer.Call, in *Mes
 		*request = *in
 		request.spec.Dst = r.ID
 		request.spec.ToNewDirectory = in.addressee != nil && in.addressee != r
-		if in.spec.Kind == kraft.Vote && in.spec.LastEpoch < r.unwritten {
-			request.spec.LastEpoch, request.spec.Offset = 0, kraft.Unknown // behind any log
-		}
 	} else if w, err := readRequest(call.API, call.Version, call.Body); err == nil && (w.awaitsCommit || call.API == peer.AddVoter) {
 		if request.changes = j.replicaOf(w.addressee); w.awaitsCommit {
 			request.voter = request.changes
@@ -128,7 +140,7 @@ func (j *Judge) handleRequest(r *replica, s *peer.Step, call *peer.Call, in *Mes
 	case in == nil:
 	case call.API != peer.Fetch && !s.Interrupted:
 		j.reject(r, "no response", "it does not answer a %v request", in.spec.Kind)
-	case call.API == peer.Fetch && (!r.isKafka() || i >= 0):
+	case call.API == peer.Fetch && (!r.Kafka || i >= 0):
 		j.take(r, kraft.ActionHandleFetchRequest, request, kraft.Args{Park: true})
 	default: // Kafka builds the response at once, and sends it if nothing happens
 		request.expired = j.take(r, kraft.HandlerOf(&request.spec), request, kraft.Args{})
@@ -151,13 +163,13 @@ func (j *Judge) lateResponse(r *replica, s *peer.Step, i int) *Message {
 	// Kafka answers parked fetches just before it resigns, and between a write and its flush. No input intervenes,
 	// so the specification may take those steps first.
 	j.changeRole(r, s.Cause)
-	if r.isKafka() && slices.ContainsFunc(s.Effects[i:], func(e peer.Effect) bool { return e.Kind == peer.Flushed }) {
+	if r.Kafka && slices.ContainsFunc(s.Effects[i:], func(e peer.Effect) bool { return e.Kind == peer.Flushed }) {
 		j.flush(r)
 	} else if s.Interrupted {
 		if j.checkUnflushedCommit(r); j.stopped {
 			panic(rejection{})
 		}
-		if r.Role == kraft.Leader {
+		if r.Role == kraft.Leader && r.seen.HighWatermark > int64(r.HighWatermark) && j.deviates(r, countsBeforeFlush) {
 			r.ctx.AdvanceHighWatermark(&r.Replica) // a new voter set may need fewer copies
 		}
 	}
@@ -200,7 +212,7 @@ func (j *Judge) readResponse(r *replica, request *Message, e *peer.Effect) *wire
 
 // respond takes the handler that sends a response, and compares the two.
 func (j *Judge) respond(r *replica, request *Message, e *peer.Effect, late bool) *Message {
-	if e.Body == nil && request.api == peer.FetchSnapshot && r.isKafka() {
+	if e.Body == nil && request.api == peer.FetchSnapshot && r.Kafka {
 		size := request.spec.Position + 1 // any size with which the position is valid
 		if m := j.take(r, kraft.ActionHandleFetchSnapshotRequest, request, kraft.Args{Size: size}); m.spec.Error != kraft.NoErrorCode {
 			j.known(r, SnapshotErrorLost, "node %v cannot serialize its FetchSnapshot response with the error %v", r.key, m.spec.Error)
@@ -217,26 +229,35 @@ func (j *Judge) respond(r *replica, request *Message, e *peer.Effect, late bool)
 		}
 		return nil
 	case request.api == peer.UpdateVoter && w.epoch >= 0:
-		return j.nameLeader(r, w)
+		return j.nameLeader(r, w, kraft.UpdateVoterNamesLeader)
 	case request.from == nil:
 		return nil
 	case w.errorCode == invalidRequest && m.Kind == kraft.Vote && !m.PreVote && m.LastEpoch >= m.Epoch:
-		return j.nameLeader(r, w) // only lost-candidate-restarts sends such a request
+		return j.nameLeader(r, w, invalidVoteNamesLeader) // only lost-candidate-restarts sends such a request
+	case m.Kind == kraft.EndQuorumEpoch && j.ignoresLeader(r, request, m.Src):
+		j.learnEpoch(r, request)
+		return j.nameLeader(r, w, ignoresUnusableLeader)
 	}
 	args := kraft.Args{Count: w.bytes, Size: w.size, OmitLeader: w.leader == -1}
 	for _, b := range w.batches {
 		args.Count += b.count
 	}
 	was := r.Election
+	j.response = w
 	response := j.take(r, kraft.HandlerOf(m), request, args)
-	if r.Role == kraft.Prospective && r.Election != was && r.has(kraft.VoteRestartsPreVote) {
-		r.Granted = kraft.SetOf(r.ID)
+	j.response = nil
+	if r.Role == kraft.Prospective && r.Election != was {
+		r.latent.preVotes = r.Granted &^ kraft.SetOf(r.ID)
+	}
+	if m.Kind == kraft.EndQuorumEpoch && m.Epoch == r.Election.Epoch {
+		r.latent.leaderResigned = true
 	}
 	if response == nil {
 		j.reject(r, "unexpected response", "it answers a %v request that needs no response", m.Kind)
 	}
 	j.compareResponse(r, request, response, w, late)
-	if response.spec.Error == kraft.UnknownLeaderEpoch && !r.isKafka() {
+	response.lacksAddress = r.lacksAddress()
+	if response.spec.Error == kraft.UnknownLeaderEpoch {
 		r.refusedEpoch = m.Epoch
 	}
 	if m.Kind == kraft.FetchSnapshot {
@@ -247,28 +268,37 @@ func (j *Judge) respond(r *replica, request *Message, e *peer.Effect, late bool)
 
 // nameLeader returns a message that only tells its receiver the sender's epoch and leader. It stands for a response
 // that the specification does not have.
-func (j *Judge) nameLeader(r *replica, w *wireResponse) *Message {
+func (j *Judge) nameLeader(r *replica, w *wireResponse, heededBy *kraft.Switch) *Message {
 	c := comparison{}
 	compare(&c, "epoch", int32(r.Election.Epoch), w.epoch)
-	compare(&c, "leader", j.keyOf(r.Election.Leader).Node, w.leader)
+	leader := r.Election.Leader
+	if w.leader == -1 && r.ctx.MayOmitLeader(&r.Replica) {
+		leader = kraft.Nobody
+	}
+	compare(&c, "leader", j.keyOf(leader).Node, w.leader)
 	j.conclude(r, &c, "response")
-	m := kraft.Msg{Kind: kraft.EndQuorumEpoch, Response: true, Src: r.ID, Epoch: r.Election.Epoch, Leader: r.Election.Leader}
+	m := kraft.Msg{Kind: kraft.EndQuorumEpoch, Response: true, Src: r.ID, Epoch: r.Election.Epoch, Leader: leader}
 	if i := slices.Index(errorCodes[:], w.errorCode); i >= 0 {
 		m.Error = kraft.Error(i)
 	}
-	return &Message{spec: m, from: r, countsAsFetch: w.errorCode == 0, entry: -1}
+	return &Message{spec: m, from: r, heededBy: heededBy, lacksAddress: r.lacksAddress(), countsAsFetch: w.errorCode == 0, entry: -1}
 }
+
+func (r *replica) lacksAddress() bool { return r.Kafka && r.seen.LeaderPort == 0 }
 
 func (j *Judge) compareResponse(r *replica, request, response *Message, w *wireResponse, late bool) {
 	m := &response.spec
 	code := errorCodes[m.Error]
+	deposed := late && m.Error == kraft.FencedLeaderEpoch
 	switch {
 	case code == 0 && request.spec.ToNewDirectory:
 		code = invalidVoterKey
-	case late && m.Error == kraft.FencedLeaderEpoch && w.errorCode == notLeaderOrFollower:
+	case deposed && w.errorCode == notLeaderOrFollower:
+		j.deviates(r, parkedFetchNotLeader)                            // our leader does so too
 		code, m.Error = notLeaderOrFollower, kraft.NotLeaderOrFollower // the receiver treats both alike
 	}
-	if m.Diverging && m.DivergingEnd == 0 && r.seen.ZeroCheckpoint && r.has(kraft.ZeroCheckpointKeepsLog) {
+	atCheckpoint := m.Diverging && m.DivergingEnd == 0 && r.seen.ZeroCheckpoint
+	if atCheckpoint && w.divergingEpoch != int32(m.DivergingEpoch) && j.deviates(r, kraft.ZeroCheckpointKeepsLog) {
 		m.DivergingEpoch = 0 // the checkpoint's epoch; the follower truncates to 0 either way
 	}
 	c := comparison{}
@@ -297,18 +327,31 @@ func (j *Judge) handleResponse(r *replica, in *Message) {
 	}
 	m := &in.spec
 	m.Dst = r.ID
+	if j.ignoresLeader(r, in, m.Leader) {
+		j.learnEpoch(r, in)
+		return
+	}
+	if in.heededBy != nil && r.missed(m.Epoch, m.Leader) {
+		return // the protocol has no such response
+	}
 	current := m.Epoch == r.Election.Epoch && r.Role == kraft.Follower
-	if current && m.Kind == kraft.Fetch && m.Snapshot.End > 0 && r.Fetching.Snapshot.End > 0 && r.isKafka() {
-		j.take(r, kraft.ActionAbandonSnapshot, nil, kraft.Args{}) // Kafka begins the transfer again
+	if current && m.Kind == kraft.Fetch && m.Snapshot.End > 0 {
+		r.redirect = in
 	}
 	if m.Kind == kraft.FetchSnapshot {
+		if m.Error == kraft.NoErrorCode {
+			r.redirect = nil
+		}
 		r.voterBugs.received = in.snapshotVoters
 	}
 	j.take(r, kraft.HandlerOf(m), in, kraft.Args{})
 	if m.Kind == kraft.Fetch {
 		j.checkInheritedVoters(r, &j.before)
 	}
-	if current && in.countsAsFetch && r.has(kraft.UpdateVoterNamesLeader) {
-		r.HasFetched = true
+	if in.heededBy != nil && r.Election != j.before.Election {
+		j.deviates(r, in.heededBy)
+	}
+	if current && in.countsAsFetch {
+		r.latent.updated = true
 	}
 }

@@ -39,7 +39,7 @@ func (j *Judge) step(r *replica, s *peer.Step, call *peer.Call, in *Message, thr
 	if threw && (s.Cause == peer.ByStart || len(s.Effects) == 0 && r.seen.LogEnd == int64(r.Log.End())) {
 		return // nothing durable has changed
 	}
-	r.useRules()
+	r.ctx.Rules = r.rules
 	r.stepBegins = r.Log.End()
 	var answer *Message // the response to this step's request
 	switch s.Cause {
@@ -84,16 +84,19 @@ func (j *Judge) step(r *replica, s *peer.Step, call *peer.Call, in *Message, thr
 
 func (j *Judge) restart(r *replica, s *peer.Step) {
 	r.waiting, r.committed = map[int32]*Message{}, r.Snapshots.Latest().End
-	if r.has(kraft.LogStartFallsBack) {
-		r.LogStart = min(r.LogStart, kraft.Offset(r.seen.LogStart))
+	j.startController(r)
+	if r.seen.LogStart < int64(r.LogStart) && j.deviates(r, kraft.LogStartFallsBack) {
+		r.LogStart = kraft.Offset(r.seen.LogStart)
 	}
 	e := r.Stored
-	if r.has(kraft.LostCandidateRestarts) && e.Voted == r.ID && e.Leader != r.ID && e.Leader != kraft.Nobody && r.seen.Epoch >= int32(e.Epoch) &&
-		slices.ContainsFunc(s.Effects, func(p peer.Effect) bool {
-			return p.Election == peer.Election{Epoch: int32(e.Epoch), Leader: -1, Voted: r.key.Node}
-		}) {
+	lost := e.Voted == r.ID && e.Leader != r.ID && e.Leader != kraft.Nobody
+	standsAgain := slices.ContainsFunc(s.Effects, func(p peer.Effect) bool {
+		return p.Election == peer.Election{Epoch: int32(e.Epoch), Leader: -1, Voted: r.key.Node}
+	})
+	if r.Kafka && lost && standsAgain {
 		j.known(r, kraft.LostCandidateRestarts.ID, "node %v restarts as a candidate of epoch %d, although it followed node %v in that epoch", r.key, e.Epoch, j.keyOf(e.Leader))
-		r.ctx.Rules = r.newRules(kraft.LostCandidateRestarts)
+		r.ctx.Rules = j.rulesOf(r)
+		kraft.LostCandidateRestarts.Override(r.ctx.Rules)
 	}
 	j.take(r, kraft.ActionRestart, nil, kraft.Args{})
 	j.compareVoters(r) // a sole voter stands at once
@@ -110,7 +113,7 @@ func (j *Judge) checkUnflushedCommit(r *replica) {
 	if r.Role != kraft.Leader || r.seen.HighWatermark <= int64(r.FlushedEnd()) {
 		return
 	}
-	if !r.isKafka() || r.ctx.VoterSet(&r.Replica) != kraft.SetOf(r.ID) {
+	if !r.Kafka || r.ctx.VoterSet(&r.Replica) != kraft.SetOf(r.ID) {
 		j.reject(r, "commit of unflushed records", "it commits offset %d, but has flushed only %d", r.seen.HighWatermark, r.FlushedEnd())
 	}
 	j.known(r, CommitBeforeFlush, "node %v, the sole voter, has committed the records below offset %d but flushed only those below %d when it loses power",
@@ -128,12 +131,14 @@ func (r *replica) role() kraft.Role {
 }
 
 // changeRole takes the actions that lead to the observed role and epoch. After a message, only the end of a round of
-// votes may follow; the other actions need a timer.
+// votes or a resignation may follow; the other actions need a timer.
 func (j *Judge) changeRole(r *replica, cause peer.Cause) {
 	timer := cause == peer.ByTimer || cause == peer.ByStart
 	for want, epoch := r.role(), kraft.Epoch(r.seen.Epoch); r.Election.Epoch < epoch || r.Election.Epoch == epoch && r.Role != want; {
 		later := r.Election.Epoch < epoch
 		stands := want == kraft.Prospective || later && (want == kraft.Candidate || want == kraft.Leader)
+		soleVoterStarts := cause == peer.ByStart && r.Role == kraft.Resigned && r.ctx.VoterSet(&r.Replica).Len() == 1
+		skipsNoEpoch := epoch <= r.Election.Epoch+1
 		var action kraft.ActionID
 		var args kraft.Args
 		var waived []kraft.Guard
@@ -146,17 +151,17 @@ func (j *Judge) changeRole(r *replica, cause peer.Cause) {
 			action = kraft.ActionAbandonPreVote
 		case r.Role == kraft.Leader && want == kraft.Unattached && epoch == r.refusedEpoch:
 			action, args.Count = kraft.ActionResign, int64(epoch-r.Election.Epoch)
+		case r.Role == kraft.Leader && (timer || want == kraft.Resigned):
+			action = kraft.ActionResign
 		case !timer:
 			return
-		case r.Role == kraft.Leader:
-			action = kraft.ActionResign
 		case stands && r.Version&kraft.PreVote == 0:
 			action = kraft.ActionBecomeCandidate
-		case stands && r.Role == kraft.Resigned && cause == peer.ByStart && r.has(kraft.SoleVoterStandsAtOnce) && r.ctx.VoterSet(&r.Replica).Len() == 1:
+		case stands && soleVoterStarts && skipsNoEpoch && j.deviates(r, kraft.SoleVoterStandsAtOnce):
 			action, waived = kraft.ActionBecomeProspective, []kraft.Guard{kraft.MayStand}
 		case r.Role == kraft.Resigned && later:
 			action = kraft.ActionLeaveResigned
-			if r.has(kraft.RemovedLeaderLeavesEpoch) && !r.ctx.IsVoter(&r.Replica) {
+			if !r.PreVote && !r.ctx.IsVoter(&r.Replica) && j.deviates(r, kraft.RemovedLeaderLeavesEpoch) {
 				waived = []kraft.Guard{kraft.SupportsPreVote}
 			}
 		case stands:
@@ -173,10 +178,11 @@ func (j *Judge) changeSnapshots(r *replica, cause peer.Cause) {
 	if end := r.seen.Snapshot.End; end > int64(r.Snapshots.Latest().End) {
 		if cause == peer.ByCommand {
 			var waived []kraft.Guard
-			if r.has(kraft.SnapshotOfFormerCommit) && end <= int64(r.committed) {
+			if end > int64(r.HighWatermark) && end <= int64(r.committed) && j.deviates(r, kraft.SnapshotOfFormerCommit) {
 				waived = []kraft.Guard{kraft.BelowHighWatermark}
 			}
 			j.take(r, kraft.ActionTakeSnapshot, nil, kraft.Args{Count: end}, waived...)
+			j.checkSnapshotOfImage(r, end)
 		} else {
 			j.take(r, kraft.ActionInstallSnapshot, nil, kraft.Args{})
 		}
@@ -205,7 +211,8 @@ func (j *Judge) appended(r *replica, raw []byte) {
 			j.checkOverlap(r, voters^was)
 		}
 		var waived []kraft.Guard
-		if at, missed := r.missedLastVoters(); missed && voters != 0 && at >= r.HighWatermark {
+		_, at := r.Log.VotersBelow(from)
+		if r.voterBugs.missed && b.kinds[0] == kraft.KRaftVoters && at >= r.HighWatermark {
 			j.known(r, kraft.StaleVoterSet.ID, "node %v changes the voters, because it has missed its uncommitted change at offset %d", r.key, at)
 			waived = []kraft.Guard{kraft.NoUncommittedChange}
 		}
@@ -224,6 +231,12 @@ func (j *Judge) appended(r *replica, raw []byte) {
 			j.take(r, kraft.ActionUpdateVoter, nil, kraft.Args{Voter: first(voters)}, waived...)
 		}
 		j.compareBatches(r, "written", r.Log.Slice(from, r.Log.End()), from, []batch{b})
+		if voters != 0 {
+			j.checkOwnVoters(r)
+		}
+		if r.Controller != nil && b.kinds[0] == kraft.Data {
+			j.checkControllerBatch(r, &b.raw)
+		}
 	}
 }
 

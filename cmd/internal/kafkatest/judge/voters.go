@@ -13,7 +13,8 @@ func (j *Judge) compareVoters(r *replica) {
 	if !j.config.Dynamic && seen == r.base && r.seen.Voters[0].Disk == 0 {
 		seen = 0 // the static voters
 	}
-	want := r.votersInLog()
+	want, at := r.Log.VotersBelow(r.Log.End())
+	r.voterBugs.observe(r, at)
 	if seen == want || want == 0 && seen == r.base && j.config.Dynamic {
 		r.Voters, r.ctx.Voters, r.voterBugs.wrong = want, r.base, false
 		return
@@ -31,14 +32,30 @@ func (j *Judge) compareVoters(r *replica) {
 	r.voterBugs.hit, r.voterBugs.wrong = bug.ID, true
 }
 
+// checkOwnVoters keeps the former set of a leader that skips the voter record that it has just written, since that set
+// decides what its flush commits.
+func (j *Judge) checkOwnVoters(r *replica) {
+	r.voterBugs.observe(r, r.Log.End()-1)
+	if r.voterBugs.missed {
+		j.compareVoters(r)
+	}
+}
+
 // SkippedVoters reports whether stale-voter-set has made a node's process miss a voter record.
 func (j *Judge) SkippedVoters(node int32) bool { return j.current[node].voterBugs.skipped }
 
-// missedLastVoters returns the offset of the log's last voter record, and whether stale-voter-set has made the replica
-// miss it. If that record only changes an address, the voter set does not show this.
-func (r *replica) missedLastVoters() (kraft.Offset, bool) {
-	_, at := r.Log.VotersBelow(r.Log.End())
-	return at, r.voterBugs.skipped && at >= 0 && !slices.ContainsFunc(r.voterBugs.variants[onlyStale].entries, func(e voterEntry) bool { return e.offset >= at })
+// WrongVoters returns the known bug by which a node uses a wrong voter set now, or "".
+func (j *Judge) WrongVoters(node int32) string {
+	if b := &j.current[node].voterBugs; b.wrong {
+		return b.hit
+	}
+	return ""
+}
+
+// MissedVoterRecord reports whether stale-voter-set has ever made a replica miss its last voter record. A former address
+// may then live on in snapshots.
+func (j *Judge) MissedVoterRecord() bool {
+	return slices.ContainsFunc(j.replicas, func(r *replica) bool { return r.voterBugs.everMissed })
 }
 
 // checkOverlap ends the judging if a Kafka leader is about to write a voter record that it accepted while a batch of its
@@ -47,7 +64,7 @@ func (r *replica) missedLastVoters() (kraft.Offset, bool) {
 func (j *Judge) checkOverlap(r *replica, changed kraft.Set) {
 	_, at := r.Log.VotersBelow(r.Log.End())
 	held := r.Log.End() > r.stepBegins && r.Log.At(r.stepBegins).Kind == kraft.Data
-	if r.isKafka() && (held && at > r.stepBegins || at >= r.HighWatermark && changed&r.acceptedEarly != 0) {
+	if r.Kafka && (held && at > r.stepBegins || at >= r.HighWatermark && changed&r.acceptedEarly != 0) {
 		j.known(r, ChangesOverlap, "node %v writes a voter record that ignores its uncommitted one at offset %d", r.key, at)
 		j.damage = ChangesOverlap
 		panic(rejection{})
@@ -63,7 +80,7 @@ func (j *Judge) checkOverlap(r *replica, changed kraft.Set) {
 // checkInheritedVoters ends the judging if our replica has a wrong voter set from Kafka's snapshot, and the first voter
 // record that it has fetched cannot follow that set. It refuses such a record.
 func (j *Judge) checkInheritedVoters(r *replica, before *kraft.Replica) {
-	if r.isKafka() || !r.voterBugs.wrong {
+	if r.Kafka || !r.voterBugs.wrong {
 		return
 	}
 	next := before.Voters
@@ -82,7 +99,7 @@ func (r *replica) votersInLog() kraft.Set {
 	return voters
 }
 
-// voterBugs predicts the voter set of a Kafka replica that has stale-voter-set, empty-voter-set, or both. A wrong set
+// voterBugs predicts the voter set of a Kafka replica with any combination of the mistakes below. A wrong set
 // is attributed to these bugs only if it is exactly the predicted one, so that they cannot hide another bug.
 type voterBugs struct {
 	variants [bugVariants]voterHistory
@@ -94,13 +111,18 @@ type voterBugs struct {
 	wrong, led bool
 	// skipped is set if stale-voter-set has made the process miss a voter set, even one that is no longer in force.
 	skipped bool
+	// missed is set while the replica is seen to have skipped its last voter record, which may only change an address.
+	missed, everMissed bool
 }
 
+// A variant is a set of these mistakes, since a build may have fixed only some. The last two are stale-voter-set.
 const (
-	onlyStale = iota
-	onlyEmpty
-	bothBugs
+	discardsAtSnapshot = 1 << iota // empty-voter-set
+	staleAfterTruncation
+	staleAfterInstall
 	bugVariants
+
+	onlyStale = staleAfterTruncation | staleAfterInstall
 )
 
 // voterHistory has the state of Kafka's KRaftControlRecordStateMachine.
@@ -118,12 +140,23 @@ type voterEntry struct {
 }
 
 func (b *voterBugs) explain(seen kraft.Set) *kraft.Switch {
-	for variant, bug := range [bugVariants]*kraft.Switch{kraft.StaleVoterSet, kraft.EmptyVoterSet, kraft.StaleVoterSet} {
-		if h := &b.variants[variant]; h.below(h.next) == seen {
-			return bug
+	for variant := discardsAtSnapshot; variant < bugVariants; variant++ {
+		switch h := &b.variants[variant]; {
+		case h.below(h.next) != seen:
+		case variant == discardsAtSnapshot:
+			return kraft.EmptyVoterSet
+		default:
+			return kraft.StaleVoterSet
 		}
 	}
 	return nil
+}
+
+// observe notes whether r has missed its last voter record, which is at an offset, as stale-voter-set would make it.
+func (b *voterBugs) observe(r *replica, at kraft.Offset) {
+	isLast := func(e voterEntry) bool { return e.offset >= at }
+	b.missed = r.Kafka && r.seen.VotersAt < int64(at) && !slices.ContainsFunc(b.variants[onlyStale].entries, isLast)
+	b.everMissed = b.everMissed || b.missed
 }
 
 func (b *voterBugs) inSnapshot(end kraft.Offset) (sets [bugVariants]kraft.Set) {
@@ -142,7 +175,7 @@ func (b *voterBugs) follow(r *replica, a kraft.ActionID, old *kraft.Replica) {
 	snapshot := r.Snapshots.Latest().End
 	for variant := range b.variants {
 		h := &b.variants[variant]
-		stale, empty := r.isKafka() && variant != onlyEmpty, r.isKafka() && variant != onlyStale
+		has := func(mistake int) bool { return r.Kafka && variant&mistake != 0 }
 		switch {
 		case a == kraft.ActionCrash:
 			continue
@@ -155,17 +188,17 @@ func (b *voterBugs) follow(r *replica, a kraft.ActionID, old *kraft.Replica) {
 			}
 			h.load(snapshot)
 		case a == kraft.ActionInstallSnapshot:
-			if h.snapshots[snapshot] = b.received[variant]; !stale || h.next < snapshot {
+			if h.snapshots[snapshot] = b.received[variant]; !has(staleAfterInstall) || h.next < snapshot {
 				h.load(snapshot)
 			}
 		case a == kraft.ActionTakeSnapshot:
 			h.snapshots[snapshot] = h.below(snapshot)
-			for empty && len(h.entries) > 1 && h.entries[1].offset <= snapshot {
+			for has(discardsAtSnapshot) && len(h.entries) > 1 && h.entries[1].offset <= snapshot {
 				h.entries = h.entries[1:]
 			}
 		case r.Log.End() < old.Log.End():
 			h.entries = slices.DeleteFunc(h.entries, func(e voterEntry) bool { return e.offset >= r.Log.End() })
-			if !stale {
+			if !has(staleAfterTruncation) {
 				h.next = r.Log.End()
 			}
 		}

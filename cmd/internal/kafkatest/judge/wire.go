@@ -130,6 +130,7 @@ func readResponse(api, version int16, body []byte) (w *wireResponse, err error) 
 
 // batch describes a record batch.
 type batch struct {
+	raw         records.Batch
 	base, count int64
 	epoch       int32
 	// kinds has the kind of each control record, or only Data.
@@ -152,7 +153,7 @@ func readBatches(raw []byte) (list []batch, err error) {
 		} else if err != nil {
 			return nil, err
 		}
-		b := batch{base: header.Base, count: int64(header.Count), epoch: header.Epoch, kinds: onlyData}
+		b := batch{raw: header, base: header.Base, count: int64(header.Count), epoch: header.Epoch, kinds: onlyData}
 		if header.Control {
 			if err := b.readControls(&header); err != nil {
 				return nil, err

@@ -2,19 +2,23 @@ package jvm
 
 import (
 	"archive/zip"
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"embed"
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"path"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/quorate/quorate/internal/kafkajars"
 )
@@ -26,16 +30,41 @@ var sources embed.FS
 type Program struct {
 	java      string
 	classPath []string
+	// noController is the reason why controllerSource was left out, or nil.
+	noController error
+
+	mu      sync.Mutex
+	origins []Origin
+}
+
+// Files in the directory of a compiled host.
+const (
+	agentJar = "agent.jar"
+	// controllerSource fits only recent builds. If it does not compile, controllerErrors has the reason.
+	controllerSource = "Controller.java"
+	controllerErrors = "Controller.errors"
+)
+
+// javaCommand returns a command for java or javac. In the C locale, they could not open a path that is not ASCII.
+func javaCommand(ctx context.Context, tool string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, tool, args...)
+	if runtime.GOOS == "linux" {
+		cmd.Env = append(os.Environ(), "LC_ALL=C.UTF-8")
+	}
+	return cmd
 }
 
 // Compile compiles the host against the jars and classes in the given files and directories. Earlier ones take
 // precedence, and classes take precedence over the jars beside them. The result is kept in the cache directory.
 func Compile(ctx context.Context, cache string, roots ...string) (*Program, error) {
 	var b build
+	var origins []Origin
 	for _, root := range roots {
+		before := len(b.classPath)
 		if err := b.add(root); err != nil {
 			return nil, err
 		}
+		origins = append(origins, Origin{Path: root, entries: len(b.classPath) - before})
 	}
 	if !b.classes["org.apache.kafka.raft.KafkaRaftClient"] {
 		return nil, fmt.Errorf("%s: no jar or class directory has org.apache.kafka.raft.KafkaRaftClient: name a Kafka distribution, a built source tree, or a release such as 4.1.0",
@@ -56,7 +85,11 @@ func Compile(ctx context.Context, cache string, roots ...string) (*Program, erro
 			return nil, err
 		}
 	}
-	return &Program{java: java, classPath: append([]string{classes}, b.classPath...)}, nil
+	p := &Program{java: java, classPath: append([]string{classes}, b.classPath...), origins: origins}
+	if out, err := os.ReadFile(filepath.Join(classes, controllerErrors)); err == nil {
+		p.noController = fmt.Errorf("the host of the controller does not compile against this build:\n%s", out)
+	}
+	return p, nil
 }
 
 // build is the class path of a Kafka build.
@@ -167,6 +200,9 @@ func (b *build) adaptedSources() (map[string]string, error) {
 		text := string(source)
 		for _, m := range kafkaImport.FindAllStringSubmatch(text, -1) {
 			found, err := b.locate(m[1])
+			if err != nil && path.Base(name) == controllerSource {
+				continue // javac reports it
+			}
 			if err != nil {
 				return nil, err
 			}
@@ -224,14 +260,27 @@ func (b *build) javac(ctx context.Context, files map[string]string, classes stri
 		if err := os.WriteFile(filepath.Join(tmp, name), []byte(text), 0o644); err != nil {
 			return err
 		}
-		args = append(args, name)
 	}
-	cmd := exec.CommandContext(ctx, javac, args...)
-	cmd.Dir = tmp
-	if out, err := cmd.CombinedOutput(); ctx.Err() != nil {
+	compile := func(names []string) ([]byte, error) {
+		cmd := javaCommand(ctx, javac, slices.Concat(args, names)...)
+		cmd.Dir = tmp
+		return cmd.CombinedOutput()
+	}
+	names := slices.Sorted(maps.Keys(files))
+	out, err := compile(names)
+	if err != nil && bytes.Contains(out, []byte(controllerSource)) {
+		if err := os.WriteFile(filepath.Join(tmp, controllerErrors), out, 0o644); err != nil {
+			return err
+		}
+		out, err = compile(slices.DeleteFunc(names, func(name string) bool { return name == controllerSource }))
+	}
+	if ctx.Err() != nil {
 		return ctx.Err()
 	} else if err != nil {
 		return fmt.Errorf("%w: the host does not compile against it:\n%s", ErrUnknownBuild, out)
+	}
+	if err := writeAgentJar(filepath.Join(tmp, agentJar)); err != nil {
+		return err
 	}
 	if err := os.Rename(tmp, classes); err != nil {
 		if _, missing := os.Stat(classes); missing != nil { // otherwise another process was faster
@@ -239,4 +288,16 @@ func (b *build) javac(ctx context.Context, files map[string]string, classes stri
 		}
 	}
 	return nil
+}
+
+// writeAgentJar writes a jar that only names the agent, whose class is on the class path.
+func writeAgentJar(name string) error {
+	var content bytes.Buffer
+	jar := zip.NewWriter(&content)
+	manifest, err := jar.Create("META-INF/MANIFEST.MF")
+	if err != nil {
+		return err
+	}
+	_, err = fmt.Fprint(manifest, "Manifest-Version: 1.0\nPremain-Class: quorate.Agent\n")
+	return errors.Join(err, jar.Close(), os.WriteFile(name, content.Bytes(), 0o644))
 }

@@ -14,6 +14,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"runtime"
 	"slices"
@@ -32,6 +33,7 @@ const batchLimit = time.Minute
 // JVM is a running host. Different processes may be called concurrently. Their calls travel in batches, because a
 // round trip through the pipe costs as much as a step of a replica.
 type JVM struct {
+	program  *Program
 	cmd      *exec.Cmd
 	in       io.WriteCloser
 	out      *bufio.Reader
@@ -54,8 +56,11 @@ func (p *Program) Start(ctx context.Context, options ...string) (*JVM, error) {
 	}
 	// The host fixes the iteration order of immutable sets. Code that was compiled earlier would keep the random one.
 	args = append(args, "-XX:CompileCommand=quiet", "-XX:CompileCommand=CompileThresholdScaling,java.util.ImmutableCollections*::*,200.0")
-	args = append(append(args, options...), "-cp", strings.Join(p.classPath, string(os.PathListSeparator)), "quorate.Host")
-	j := &JVM{cmd: exec.CommandContext(ctx, p.java, args...), versions: map[int16]int16{}, calls: make(chan *process, 256)}
+	// Disk.java reads the paths of open files. The host's agent comes last, so that it sees the changes of the others.
+	args = append(args, "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED", "--add-opens=java.base/java.io=ALL-UNNAMED")
+	args = append(append(args, options...), "-javaagent:"+filepath.Join(p.classPath[0], agentJar))
+	args = append(args, "-cp", strings.Join(p.classPath, string(os.PathListSeparator)), "quorate.Host")
+	j := &JVM{program: p, cmd: javaCommand(ctx, p.java, args...), versions: map[int16]int16{}, calls: make(chan *process, 256)}
 	j.cmd.Stderr = &j.stderr
 	out, err := j.cmd.StdoutPipe()
 	if err != nil {
@@ -91,6 +96,9 @@ func (j *JVM) Release() string { return j.release }
 // MaxVersion implements [peer.Build].
 func (j *JVM) MaxVersion(api int16) int16 { return j.versions[api] }
 
+// CheckController implements [peer.Build].
+func (j *JVM) CheckController() error { return j.program.noController }
+
 // Open implements [peer.Build].
 func (j *JVM) Open(c peer.Config) peer.Process {
 	return &process{jvm: j, slot: j.slots.Add(1), config: c, done: make(chan error, 1)}
@@ -99,6 +107,13 @@ func (j *JVM) Open(c peer.Config) peer.Process {
 // Close ends the JVM, and returns the CPU time that it used. No call may be in progress.
 func (j *JVM) Close() time.Duration {
 	close(j.calls)
+	if j.cmd.ProcessState == nil {
+		j.watchdog.Reset(batchLimit)
+		_ = j.in.Close() // a failure shows in the read
+		if counts, err := j.read(); err == nil {
+			j.program.noteSupplied(counts)
+		}
+	}
 	j.wait()
 	return j.cmd.ProcessState.UserTime() + j.cmd.ProcessState.SystemTime()
 }

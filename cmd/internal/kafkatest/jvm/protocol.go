@@ -1,6 +1,7 @@
 package jvm
 
 import (
+	"cmp"
 	"encoding/base64"
 	"encoding/binary"
 	"fmt"
@@ -15,12 +16,14 @@ import (
 // for null. A batch is a count and that many calls. A call is its kind, a slot that identifies the process, the time,
 // and its arguments as a byte string. The answer to a batch is a byte string that holds a byte string for each call.
 // That consists of items, each of which begins with its kind. The first five kinds are effects.
+// At the end of its input, the host sends the number of classes that each entry of its class path has supplied.
 const (
 	itemStep = iota + int8(peer.Persisted) + 1
 	itemIdle
 	itemStopped
 	itemException
 	itemLogLine
+	itemBreach
 )
 
 func appendCall(b []byte, slot int32, c *peer.Call, config *peer.Config) []byte {
@@ -77,6 +80,13 @@ func appendSettings(b []byte, c *peer.Config) []byte {
 	set("chunk.bytes", c.ChunkBytes)
 	set("seed", c.Seed)
 	set("logs", c.Logs)
+	if k := c.Controller; k != nil {
+		set("controller", true)
+		set("legacy.content", k.Legacy)
+		set("zero.content", k.Zero)
+		set("batch.records", k.BatchRecords)
+		set("snapshot.bytes", k.SnapshotBytes)
+	}
 	for node := int32(1); node <= c.Nodes; node++ {
 		for _, api := range peer.APIs {
 			b = fmt.Appendf(b, "version.%d.%d=%d\n", node, api, c.Version(node, api))
@@ -106,11 +116,13 @@ func (d *decoder) decode(answer []byte) (*peer.Result, error) {
 			}
 			res.Steps, first = append(res.Steps, step), len(d.effects)
 		case itemIdle:
-			res.Wait, res.Busy = in.Int64(), in.Bool()
+			res.Wait, res.Busy, res.Overdue = in.Int64(), in.Bool(), in.Bool()
 		case itemStopped:
 			res.Stopped = true
 		case itemException:
 			res.Exception = string(in.Bytes())
+		case itemBreach:
+			res.Breach = cmp.Or(res.Breach, &peer.Breach{Kind: string(in.Bytes()), Text: string(in.Bytes())})
 		case itemLogLine:
 			res.Log = append(res.Log, in.Bytes()...)
 		default:
@@ -124,7 +136,8 @@ func readEffect(in *kbin.Reader, kind peer.EffectKind) peer.Effect {
 	e := peer.Effect{Kind: kind}
 	switch kind {
 	case peer.Sent:
-		e.ID, e.Connection, e.To, e.API, e.Version, e.Body = in.Int32(), in.Int32(), in.Int32(), in.Int16(), in.Int16(), in.NullableBytes()
+		e.ID, e.Connection, e.To, e.Port = in.Int32(), in.Int32(), in.Int32(), in.Int32()
+		e.API, e.Version, e.Body = in.Int16(), in.Int16(), in.NullableBytes()
 	case peer.Replied:
 		e.ID, e.Body = in.Int32(), in.NullableBytes()
 	case peer.Appended:
@@ -145,14 +158,17 @@ func readState(b []byte) *peer.State {
 		Role: uint8(in.Int8()), Election: readElection(in),
 		HighWatermark: in.Int64(), LogStart: in.Int64(), LogEnd: in.Int64(), LastEpoch: in.Int32(),
 		Snapshot: peer.SnapshotID{End: in.Int64(), Epoch: in.Int32()}, ZeroCheckpoint: in.Bool(),
-		Outdated: peer.SnapshotID{End: in.Int64(), Epoch: in.Int32()},
-		Fetching: peer.SnapshotID{End: in.Int64(), Epoch: in.Int32()},
-		Machine:  peer.Machine{Applied: in.Int64(), Hash: uint64(in.Int64()), LedEpoch: in.Int32()},
+		Outdated:   peer.SnapshotID{End: in.Int64(), Epoch: in.Int32()},
+		Fetching:   peer.SnapshotID{End: in.Int64(), Epoch: in.Int32()},
+		Machine:    peer.Machine{Applied: in.Int64(), Hash: uint64(in.Int64()), LedEpoch: in.Int32(), Level: in.Int16(), Rests: in.Int16()},
+		LeaderPort: in.Int32(), VotersAt: in.Int64(),
 	}
-	const keySize = 20
-	s.Voters = make([]peer.Key, 0, len(in.Src)/keySize)
+	const voterSize = 24
+	voters := len(in.Src) / voterSize
+	s.Voters, s.Ports = make([]peer.Key, 0, voters), make([]int32, 0, voters)
 	for len(in.Src) > 0 {
 		s.Voters = append(s.Voters, peer.KeyOf(in.Int32(), in.Uuid()))
+		s.Ports = append(s.Ports, in.Int32())
 	}
 	return s
 }

@@ -98,7 +98,7 @@ var apis = map[core.MessageKind]int16{
 // SendRequest implements [driver.Hooks].
 func (p *process) SendRequest(to core.ReplicaID, correlation int32, m *core.Message) error {
 	e := peer.Effect{Kind: peer.Sent, ID: correlation, Connection: int32(to), To: int32(to), API: apis[m.Kind]}
-	e.Version = p.config.Version(e.To, e.API)
+	e.Port, e.Version = int32(p.config.PortOf(e.To)), p.config.Version(e.To, e.API)
 	header := wire.Header{API: wire.API(e.API), Version: e.Version, Correlation: correlation}
 	if frame, code := p.codec.AppendRequest(nil, header, m); code == core.None {
 		e.Body = frame[requestHeader:]

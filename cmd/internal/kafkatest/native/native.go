@@ -32,10 +32,18 @@ func (Build) MaxVersion(api int16) int16 {
 	return (&wire.Codec{PreVote: true}).Supported(wire.API(api)).Max
 }
 
+// CheckController implements [peer.Build].
+func (Build) CheckController() error {
+	return errors.New("quorate's replica does not run Kafka's controller")
+}
+
 // Open implements [peer.Build].
 func (Build) Open(c peer.Config) peer.Process {
 	known := func(id core.ReplicaID) (wire.Endpoint, bool) {
-		return wire.Endpoint{Host: peer.Host, Port: uint16(peer.Port(int32(id), 0))}, true
+		if id < 1 || int32(id) > c.Nodes {
+			return wire.Endpoint{}, false
+		}
+		return wire.Endpoint{Host: peer.Host, Port: uint16(c.PortOf(int32(id)))}, true
 	}
 	codec := &wire.Codec{ClusterID: peer.ClusterID, PreVote: true, Known: known, Endpoints: map[core.ReplicaID]wire.Endpoint{}}
 	for _, id := range c.StaticVoters {
@@ -118,7 +126,7 @@ func (p *process) run(c *peer.Call) (err error) {
 	case peer.Upgrade:
 		in := core.Input{Kind: core.InputUpgradeKRaftVersion, Client: operator}
 		for _, id := range p.config.StaticVoters {
-			in.VoterSet = append(in.VoterSet, driver.CoreVoter(voter(peer.Key{Node: id}, peer.Port(id, 0))))
+			in.VoterSet = append(in.VoterSet, driver.CoreVoter(voter(peer.Key{Node: id}, p.config.PortOf(id))))
 		}
 		err = p.input(in)
 	case peer.FailFlush:

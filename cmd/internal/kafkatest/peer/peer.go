@@ -13,6 +13,8 @@ type Build interface {
 	Release() string
 	// MaxVersion returns the highest version of an API that the replicas support.
 	MaxVersion(api int16) int16
+	// CheckController returns the reason why [Config.Controller] cannot be used, or nil.
+	CheckController() error
 	// Open returns a replica that has not started. Its first call must be Start.
 	Open(Config) Process
 }
@@ -80,7 +82,28 @@ type Config struct {
 	Version func(node int32, api int16) int16
 	// Logs enables [Result.Log].
 	Logs bool
+	// PortOf returns a node's present port. Only our replica uses it, in place of impl/node's address book.
+	PortOf func(node int32) int
+	// Controller, if not nil, makes Kafka's loader and controller the state machine.
+	Controller *Controller
 }
+
+// Controller configures Kafka's MetadataLoader, SnapshotGenerator and QuorumController.
+type Controller struct {
+	// Legacy and Zero number the contents of bootstrap.checkpoint and the zero checkpoint as spec/bootstrap does.
+	// Content N has two records: metadata.version BaseLevel+N, and a quota of N for a user that begins with BootstrapUser.
+	Legacy, Zero uint8
+	// BatchRecords is the most records that the controller appends at once.
+	BatchRecords int
+	// SnapshotBytes is the amount of log between snapshots. With 0, the generator's thread runs only in a Snapshot call.
+	SnapshotBytes int
+}
+
+// BaseLevel and BootstrapUser identify bootstrap records: see [Controller].
+const (
+	BaseLevel     = 19
+	BootstrapUser = "bootstrap-"
+)
 
 // APIs lists the keys of the requests that replicas send.
 var APIs = []int16{Fetch, APIVersions, Vote, BeginQuorumEpoch, EndQuorumEpoch, FetchSnapshot, AddVoter, RemoveVoter, UpdateVoter}
@@ -143,12 +166,20 @@ type Result struct {
 	// Wait is the time in milliseconds until the replica needs a Poll. Busy is set if it polls without waiting.
 	Wait int64
 	Busy bool
-	// Stopped is set if the process has ended. Exception is the stack trace that ended it, if any.
+	// Overdue is set if a busy replica's fetch timer or election timer has expired.
+	Overdue bool
+	// Stopped is set if the process has ended. Exception is the stack trace that ended it, or that of a fault which
+	// it has survived.
 	Stopped   bool
 	Exception string
 	// Log holds the replica's log lines.
 	Log []byte
+	// Breach is the first promise to its state machine or its disk that the replica has broken, or nil.
+	Breach *Breach
 }
+
+// Breach describes a broken promise. Text continues "node N".
+type Breach struct{ Kind, Text string }
 
 // Cause is the reason for a step.
 type Cause uint8
@@ -161,7 +192,7 @@ const (
 	ByResponse
 	ByIgnoredResponse // the replica has abandoned the request
 	ByExpiry          // a task of another thread, such as the end of a parked fetch
-	ByCommand         // a snapshot or cleaning
+	ByCommand         // a snapshot, cleaning, or events of a controller
 )
 
 // Step is a replica's reaction to one message or timer.
@@ -181,19 +212,19 @@ type EffectKind uint8
 
 // Kinds of effects, with the fields of Effect that they use.
 const (
-	Sent      EffectKind = iota // ID, Connection, To, API, Version, Body
+	Sent      EffectKind = iota // ID, Connection, To, Port, API, Version, Body
 	Replied                     // ID, Body
 	Appended                    // Body: the batches that a leader wrote
-	Flushed                     // the whole log
-	Persisted                   // Election
+	Flushed                     // the whole log was forced
+	Persisted                   // Election: the file and its name were forced
 )
 
 // Effect is a message or a write, in the order in which it happened.
 type Effect struct {
 	Kind EffectKind
 	// Connection distinguishes the sender's connections, each of which carries one request at a time.
-	ID, Connection, To int32
-	API, Version       int16
+	ID, Connection, To, Port int32
+	API, Version             int16
 	// Body is nil for a message that could not be serialized.
 	Body     []byte
 	Election Election
@@ -225,6 +256,11 @@ type State struct {
 	Machine
 	// Voters is the voter set that the replica uses, sorted by node.
 	Voters []Key
+	// Only Kafka reports the rest. Ports has each voter's port, and LeaderPort the leader's or 0. VotersAt is the offset
+	// of the last voter record that the replica has read, or the last offset in a snapshot, or -1.
+	Ports      []int32
+	LeaderPort int32
+	VotersAt   int64
 }
 
 // Machine is the state of the state machine, which hashes the committed records.
@@ -234,4 +270,7 @@ type Machine struct {
 	Hash    uint64
 	// LedEpoch is the epoch in which the machine was told that it leads, or -1.
 	LedEpoch int32
+	// Level is the metadata.version in a loader's image, or 0. Bit N of Rests is set if the image has the quota of
+	// content N: see [Controller].
+	Level, Rests int16
 }

@@ -44,7 +44,7 @@ public final class Host {
 
   private static final Call[] CALLS = Call.values();
 
-  private final Map<Integer, Replica> replicas = new HashMap<>();
+  private final Map<Integer, Replica<?>> replicas = new HashMap<>();
   private final Report report = new Report();
 
   private Host() {}
@@ -60,6 +60,7 @@ public final class Host {
   }
 
   private void serve(DataInputStream in, OutputStream out) throws IOException {
+    var classPath = new ClassPath();
     out.write(0); // ends the text that the JVM or an agent may have printed
     report.greet(AppInfoParser.getVersion(), ApiKeys.values());
     report.writeTo(out);
@@ -68,6 +69,8 @@ public final class Host {
       try {
         calls = in.readInt();
       } catch (EOFException end) {
+        report.farewell(classPath.supplied());
+        report.writeTo(out);
         return;
       }
       for (int i = 0; i < calls; i++) {
@@ -88,9 +91,9 @@ public final class Host {
     if (call == Call.START) {
       var settings = new Properties();
       settings.load(new StringReader(new String(arguments.array(), StandardCharsets.UTF_8)));
-      replicas.put(slot, new Replica(new Settings(settings), report));
+      replicas.put(slot, Replica.of(new Settings(settings), report));
     }
-    Replica replica = replicas.get(slot);
+    Replica<?> replica = replicas.get(slot);
     boolean running = false;
     try {
       replica.advanceTo(now);
@@ -113,17 +116,17 @@ public final class Host {
     }
   }
 
-  private static void apply(Call call, Replica replica, ByteBuffer in) throws IOException {
+  private static void apply(Call call, Replica<?> replica, ByteBuffer in) throws IOException {
     switch (call) {
       case START -> replica.start();
       case REQUEST -> replica.network().request(in.getInt(), in.getShort(), in.getShort(), in);
       case RESPONSE -> replica.network().response(in.getInt(), in);
       case FAILURE -> replica.network().failure(in.getInt(), in.getShort());
-      case APPEND -> replica.append(in.getLong(), in.getInt());
+      case APPEND -> replica.machine().append(in.getLong(), in.getInt());
       case RESIGN -> replica.resign();
       case SHUTDOWN -> replica.shutdown();
       case SNAPSHOT -> replica.snapshot(in.getInt());
-      case BEGIN_SNAPSHOT -> replica.beginSnapshot(in.getInt());
+      case BEGIN_SNAPSHOT -> replica.machine().beginSnapshot(in.getInt());
       case TRY_SNAPSHOT -> replica.trySnapshot(in.getLong(), in.getInt());
       case CLEAN -> replica.clean();
       case UPGRADE -> replica.upgrade();

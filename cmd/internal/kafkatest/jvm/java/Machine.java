@@ -1,56 +1,158 @@
 package quorate;
 
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NoSuchElementException;
 import java.util.Queue;
+import java.util.function.Supplier;
+import java.util.stream.LongStream;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
 import org.apache.kafka.common.protocol.Readable;
 import org.apache.kafka.common.protocol.Writable;
 import org.apache.kafka.raft.Batch;
 import org.apache.kafka.raft.BatchReader;
+import org.apache.kafka.raft.EpochState;
+import org.apache.kafka.raft.KafkaRaftClient;
 import org.apache.kafka.raft.LeaderAndEpoch;
+import org.apache.kafka.raft.LeaderState;
 import org.apache.kafka.raft.RaftClient;
+import org.apache.kafka.server.common.OffsetAndEpoch;
 import org.apache.kafka.server.common.serialization.RecordSerde;
 import org.apache.kafka.snapshot.SnapshotReader;
+import org.apache.kafka.snapshot.SnapshotWriter;
 
 /** A state machine whose state is a hash of the committed records. See peer.Machine. */
-final class Machine implements RaftClient.Listener<Long>, RecordSerde<Long> {
+final class Machine implements StateMachine<Long>, RaftClient.Listener<Long>, RecordSerde<Long> {
   /** The state after the records below an offset, the last of which has the given epoch. */
-  record State(long offset, int epoch, long hash) {}
+  private record State(long offset, int epoch, long hash) {}
 
   private final int nodeId;
+  private final Clock clock;
+  private final Logs logs;
+  private final Report report;
   private final List<State> history = new ArrayList<>();
   private State state = new State(0, 0, 0);
   private int ledEpoch = -1;
   private final Queue<Runnable> postponed = new ArrayDeque<>();
   private boolean stalled;
+  private boolean prepared;
+  private SnapshotWriter<Long> snapshot;
+  private KafkaRaftClient<Long> client;
+  private Supplier<EpochState> role;
+  private Contract contract;
 
-  Machine(int nodeId) {
-    this.nodeId = nodeId;
+  Machine(Settings settings, Clock clock, Report report) {
+    this.nodeId = settings.number("id");
+    this.clock = clock;
+    this.logs = new Logs(settings, clock, report);
+    this.report = report;
   }
 
-  State state() {
-    return state;
+  @Override
+  public RecordSerde<Long> serde() {
+    return this;
   }
 
-  /** Returns the state of some batches ago, or null. Kafka's snapshots lag in the same way. */
-  State stateBefore(int batches) {
-    return batches < history.size() ? history.get(history.size() - 1 - batches) : null;
+  @Override
+  public void attach(KafkaRaftClient<Long> raftClient, Supplier<EpochState> currentRole) {
+    client = raftClient;
+    role = currentRole;
+    contract = new Contract(client, role, clock, report);
+    client.register(this);
+    logs.machineStarts();
   }
 
-  /** Returns the hash of the records below an offset, or 0 if no applied batch ends there. */
-  long hashAt(long offset) {
-    return history.stream().filter(past -> past.offset() == offset).mapToLong(State::hash).sum();
+  @Override
+  public void putState(ByteBuffer out) {
+    out.putLong(state.offset()).putLong(state.hash()).putInt(ledEpoch);
+    out.putShort((short) 0).putShort((short) 0); // it has no bootstrap
   }
 
-  /** Returns the epoch in which the machine was told that it leads, or -1. */
-  int ledEpoch() {
+  @Override
+  public int ledEpoch() {
     return ledEpoch;
   }
 
-  /** Postpones the client's calls, or runs them. A real controller runs them in another thread. */
-  void stall(boolean stall) {
+  /** A controller applies its records between the two calls, so a stalled machine stops there. */
+  @Override
+  public void append(long firstValue, int count) {
+    if (prepared) {
+      return;
+    }
+    contract.tryOtherEpochs();
+    if (role.get() instanceof LeaderState<?> leader) {
+      List<Long> values = LongStream.range(firstValue, firstValue + count).boxed().toList();
+      contract.prepared(leader.epoch(), client.prepareAppend(leader.epoch(), values), values);
+      prepared = true;
+      enqueue(this::schedulePreparedAppend);
+    }
+  }
+
+  private void schedulePreparedAppend() {
+    prepared = false;
+    contract.scheduled();
+    if (role.get() instanceof LeaderState<?>) {
+      client.schedulePreparedAppend();
+    }
+  }
+
+  /** A controller writes one snapshot at a time, in another thread, so its state may be old. */
+  @Override
+  public void beginSnapshot(int batchesAgo) {
+    if (snapshot != null || batchesAgo >= history.size()) {
+      return;
+    }
+    State past = history.get(history.size() - 1 - batchesAgo);
+    if (past.offset() > client.latestSnapshotId().map(OffsetAndEpoch::offset).orElse(0L)) {
+      createSnapshot(past);
+    }
+  }
+
+  @Override
+  public void trySnapshot(long offset, int epoch) {
+    long hash = history.stream().filter(s -> s.offset() == offset).mapToLong(State::hash).sum();
+    try {
+      createSnapshot(new State(offset, epoch, hash));
+    } catch (IllegalArgumentException | NoSuchElementException refused) {
+      return;
+    }
+  }
+
+  private void createSnapshot(State past) {
+    var id = new OffsetAndEpoch(past.offset(), past.epoch());
+    logs.machineTakesSnapshot(id);
+    snapshot = client.createSnapshot(id, clock.milliseconds()).orElseThrow();
+    snapshot.append(List.of(past.hash()));
+  }
+
+  @Override
+  public void finishSnapshot() {
+    if (snapshot == null) {
+      return;
+    }
+    try (var writer = snapshot) {
+      snapshot = null;
+      writer.freeze();
+      logs.machineWroteSnapshot(writer.snapshotId());
+    }
+  }
+
+  @Override
+  public void checkIdle() {
+    contract.checkIdle(state.offset(), stalled);
+  }
+
+  @Override
+  public void close() {
+    if (snapshot != null) {
+      snapshot.close();
+    }
+  }
+
+  @Override
+  public void stall(boolean stall) {
     stalled = stall;
     while (!stalled && !postponed.isEmpty()) {
       postponed.remove().run();
@@ -58,7 +160,7 @@ final class Machine implements RaftClient.Listener<Long>, RecordSerde<Long> {
   }
 
   /** Runs a call in the machine's thread: at once, or when the stall ends. */
-  void enqueue(Runnable call) {
+  private void enqueue(Runnable call) {
     postponed.add(call);
     stall(stalled);
   }
@@ -72,6 +174,7 @@ final class Machine implements RaftClient.Listener<Long>, RecordSerde<Long> {
     try (reader) {
       while (reader.hasNext()) {
         Batch<Long> batch = reader.next();
+        contract.committed(batch, state.offset());
         long hash = (state.hash() * 31 + batch.baseOffset()) * 31 + batch.epoch() + 1;
         for (long value : batch.records()) {
           hash = hash * 31 + value;
@@ -107,6 +210,7 @@ final class Machine implements RaftClient.Listener<Long>, RecordSerde<Long> {
 
   @Override
   public void handleLeaderChange(LeaderAndEpoch leader) {
+    contract.leaderChanged(leader, state.offset());
     enqueue(() -> ledEpoch = leader.isLeader(nodeId) ? leader.epoch() : -1);
   }
 

@@ -38,7 +38,7 @@ final class Network {
   private final Map<Integer, Pending> pending = new HashMap<>();
   private final Map<Integer, Short> versions = new HashMap<>();
   private final Encoder encoder = new Encoder();
-  private KafkaRaftClient<Long> client;
+  private KafkaRaftClient<?> client;
   private int nextCorrelationId;
 
   Network(Settings settings, Clock clock, Report report) {
@@ -47,7 +47,7 @@ final class Network {
     this.report = report;
   }
 
-  void serve(KafkaRaftClient<Long> raftClient) {
+  void serve(KafkaRaftClient<?> raftClient) {
     client = raftClient;
   }
 
@@ -80,7 +80,7 @@ final class Network {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    report.send(request.correlationId(), request.destination().id(), node, api, version, body);
+    report.send(request.correlationId(), request.destination(), api, version, body);
     var call = new Pending(request, version, Releases.completionOf(request));
     pending.put(request.correlationId(), call);
     return call.completion();

@@ -1,6 +1,7 @@
 package quorate;
 
 import java.lang.reflect.Field;
+import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.Comparator;
 import java.util.List;
@@ -8,6 +9,7 @@ import java.util.Optional;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.raft.ElectionState;
+import org.apache.kafka.raft.Endpoints;
 import org.apache.kafka.raft.EpochState;
 import org.apache.kafka.raft.FollowerState;
 import org.apache.kafka.raft.KafkaRaftClient;
@@ -16,6 +18,7 @@ import org.apache.kafka.raft.RaftLog;
 import org.apache.kafka.raft.RaftResponse;
 import org.apache.kafka.raft.ReplicaKey;
 import org.apache.kafka.raft.RequestManager;
+import org.apache.kafka.raft.UnattachedState;
 import org.apache.kafka.raft.VoterSet;
 import org.apache.kafka.raft.internals.KRaftControlRecordStateMachine;
 import org.apache.kafka.server.common.OffsetAndEpoch;
@@ -25,18 +28,18 @@ import org.apache.kafka.snapshot.RawSnapshotWriter;
 final class Observer {
   private static final List<String> ROLES =
       List.of("Unattached", "Prospective", "Candidate", "Leader", "Follower", "Resigned");
-  private static final int KEY_BYTES = 20;
+  private static final int VOTER_BYTES = 24;
   private static final Field QUORUM = Releases.field(KafkaRaftClient.class, "quorum");
   private static final Field CONTROLS = Releases.field(KafkaRaftClient.class, "partitionState");
   private static final Field REQUESTS = Releases.field(KafkaRaftClient.class, "requestManager");
   private static final Field STATE = Releases.field(QuorumState.class, "state");
 
-  private final KafkaRaftClient<Long> client;
+  private final KafkaRaftClient<?> client;
   private final QuorumState quorum;
   private final KRaftControlRecordStateMachine controls;
   private final RequestManager requests;
   private final RaftLog log;
-  private final Machine machine;
+  private final StateMachine<?> machine;
 
   private ByteBuffer previous = ByteBuffer.allocate(1024);
   private ByteBuffer current = ByteBuffer.allocate(1024);
@@ -47,7 +50,7 @@ final class Observer {
   private VoterSet voterSet;
   private byte[] encodedVoters;
 
-  Observer(KafkaRaftClient<Long> client, RaftLog log, Machine machine) {
+  Observer(KafkaRaftClient<?> client, RaftLog log, StateMachine<?> machine) {
     this.client = client;
     this.quorum = (QuorumState) Releases.read(QUORUM, client);
     this.controls = (KRaftControlRecordStateMachine) Releases.read(CONTROLS, client);
@@ -62,6 +65,14 @@ final class Observer {
 
   boolean expects(RaftResponse.Inbound response) {
     return requests.isResponseExpected(response.source(), response.correlationId());
+  }
+
+  /** Returns whether a follower's fetch timer or an unattached replica's election timer is over. */
+  boolean timerHasExpired(long now) {
+    if (epochState() instanceof FollowerState follower) {
+      return follower.hasFetchTimeoutExpired(now);
+    }
+    return epochState() instanceof UnattachedState state && state.hasElectionTimeoutExpired(now);
   }
 
   /** Returns the encoded state, or null if it has not changed since the last call. */
@@ -82,8 +93,8 @@ final class Observer {
     Optional<RawSnapshotWriter> fetching =
         state instanceof FollowerState follower ? follower.fetchingSnapshot() : Optional.empty();
     putSnapshot(out, fetching.map(RawSnapshotWriter::snapshotId));
-    out.putLong(machine.state().offset()).putLong(machine.state().hash());
-    out.putInt(machine.ledEpoch());
+    machine.putState(out);
+    out.putInt(port(state.leaderEndpoints())).putLong(controls.lastVoterSetOffset().orElse(-1));
     out.put(voters());
     return out.flip().equals(previous) ? null : out;
   }
@@ -110,10 +121,10 @@ final class Observer {
   private byte[] voters() {
     VoterSet last = controls.lastVoterSet();
     if (last != voterSet) {
-      var keys = ByteBuffer.allocate(KEY_BYTES * last.voterKeys().size());
+      var keys = ByteBuffer.allocate(VOTER_BYTES * last.voterKeys().size());
       last.voterKeys().stream()
           .sorted(Comparator.comparingInt(ReplicaKey::id))
-          .forEach(voter -> putKey(keys, voter));
+          .forEach(voter -> putKey(keys, voter).putInt(port(last.listeners(voter.id()))));
       voterSet = last;
       encodedVoters = keys.array();
     }
@@ -125,10 +136,15 @@ final class Observer {
     out.putInt(election.hasVoted() ? election.votedKey().id() : -1);
   }
 
-  private static void putKey(ByteBuffer out, ReplicaKey key) {
+  private static ByteBuffer putKey(ByteBuffer out, ReplicaKey key) {
     Uuid directory = key.directoryId().orElse(Uuid.ZERO_UUID);
     out.putInt(key.id());
     out.putLong(directory.getMostSignificantBits()).putLong(directory.getLeastSignificantBits());
+    return out;
+  }
+
+  private static int port(Endpoints endpoints) {
+    return endpoints.address(Settings.LISTENER).map(InetSocketAddress::getPort).orElse(0);
   }
 
   private static void putSnapshot(ByteBuffer out, Optional<OffsetAndEpoch> id) {

@@ -109,7 +109,7 @@ final class Releases {
   }
 
   /** Initializes the client. Since 4.0 it also takes a receiver for metrics. */
-  static void initialize(KafkaRaftClient<Long> client, Object... arguments) {
+  static void initialize(KafkaRaftClient<?> client, Object... arguments) {
     Method initialize = method(KafkaRaftClient.class, "initialize");
     Class<?>[] types = initialize.getParameterTypes();
     Object[] all = Arrays.copyOf(arguments, types.length);
@@ -120,7 +120,7 @@ final class Releases {
   }
 
   /** Passes a request to the client, and returns its future response. */
-  static CompletionStage<?> handle(KafkaRaftClient<Long> client, RaftRequest.Inbound request) {
+  static CompletionStage<?> handle(KafkaRaftClient<?> client, RaftRequest.Inbound request) {
     Object stage = call(HANDLE, client, request);
     return (CompletionStage<?>) (RETURNS_STAGES ? stage : read(INBOUND, request));
   }
@@ -181,6 +181,10 @@ final class Releases {
 
   private static Unsupported missing(String kind, Class<?> type, String name) {
     return new Unsupported("the " + kind + " " + type.getName() + "." + name + " is missing");
+  }
+
+  static Object valueOf(Object target, String name) {
+    return read(field(target.getClass(), name), target);
   }
 
   static Object read(Field field, Object target) {

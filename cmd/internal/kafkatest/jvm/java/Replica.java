@@ -1,17 +1,15 @@
 package quorate;
 
+import java.io.File;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
-import java.util.List;
 import java.util.Map;
-import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Random;
 import java.util.TreeMap;
-import java.util.stream.LongStream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.errors.InvalidUpdateVersionException;
@@ -27,12 +25,10 @@ import org.apache.kafka.raft.RaftMessageQueue;
 import org.apache.kafka.raft.RaftResponse;
 import org.apache.kafka.raft.internals.BlockingMessageQueue;
 import org.apache.kafka.server.common.KRaftVersion;
-import org.apache.kafka.server.common.OffsetAndEpoch;
-import org.apache.kafka.snapshot.SnapshotWriter;
 import quorate.Report.Cause;
 
-/** One process: an unmodified KafkaRaftClient, polled in the caller's thread. */
-final class Replica {
+/** One process: a KafkaRaftClient, polled in the caller's thread. */
+final class Replica<T> {
   /** Stops the process just before it flushes its log. */
   static final class PowerFailure extends Error {
     private static final long serialVersionUID = 1;
@@ -52,26 +48,35 @@ final class Replica {
 
   private final Settings settings;
   private final Report report;
-  private final Clock clock = new Clock();
-  private final Machine machine;
+  private final Clock clock;
+  private final Disk disk;
+  private final StateMachine<T> machine;
   private final Network network;
   private final Logs logs;
   private final BlockingMessageQueue queue = new BlockingMessageQueue();
   private Storage storage;
-  private KafkaRaftClient<Long> client;
+  private KafkaRaftClient<T> client;
   private Observer observer;
 
   private Cause cause = Cause.START;
   private int messageId;
   private long requestedWaitMs;
   private boolean woken;
-  private boolean prepared;
-  private SnapshotWriter<Long> snapshot;
 
-  Replica(Settings settings, Report report) {
+  static Replica<?> of(Settings settings, Report report) {
+    var clock = new Clock();
+    // Controller is compiled only for the builds that it fits.
+    Class<?> type = settings.flag("controller") ? Releases.type("quorate.Controller") : Machine.class;
+    var machine = (StateMachine<?>) Releases.construct(type, settings, clock, report);
+    return new Replica<>(settings, clock, machine, report);
+  }
+
+  private Replica(Settings settings, Clock clock, StateMachine<T> machine, Report report) {
     this.settings = settings;
     this.report = report;
-    this.machine = new Machine(settings.number("id"));
+    this.clock = clock;
+    this.disk = new Disk(new File(settings.text("directory")));
+    this.machine = machine;
     this.network = new Network(settings, clock, report);
     this.logs = new Logs(settings, clock, report);
   }
@@ -80,11 +85,12 @@ final class Replica {
     return network;
   }
 
-  Machine machine() {
+  StateMachine<T> machine() {
     return machine;
   }
 
   void advanceTo(long now) {
+    disk.mount();
     if (clock.advanceTo(now)) {
       cause = Cause.EXPIRY;
       endStep();
@@ -93,7 +99,7 @@ final class Replica {
 
   @SuppressWarnings("unchecked")
   void start() {
-    storage = new Storage(settings, clock, machine, report);
+    storage = new Storage(settings, clock, disk, machine, report);
     var address = Settings.address(settings.number("port"));
     var quorumSettings =
         Map.of(
@@ -104,7 +110,7 @@ final class Replica {
             KafkaRaftClient.class,
             OptionalInt.of(settings.number("id")),
             Uuid.fromString(settings.text("directory.id")),
-            machine,
+            machine.serde(),
             network.channel(),
             Releases.proxy(
                 RaftMessageQueue.class, (proxy, method, values) -> callQueue(method, values)),
@@ -127,9 +133,8 @@ final class Replica {
       staticVoters.put(Settings.nodeAt(voter.getPort()), voter);
     }
     Releases.initialize(client, staticVoters, storage.reportingStore(), new Metrics(clock));
-    client.register(machine);
-    logs.machineStarts();
     observer = new Observer(client, storage.log(), machine);
+    machine.attach(client, observer::epochState);
     endStep();
   }
 
@@ -173,6 +178,9 @@ final class Replica {
 
   private void endStep() {
     ByteBuffer state = observer.changedState();
+    if (state != null) {
+      storage.checkSnapshot();
+    }
     if (state != null || cause != Cause.TIMER || report.hasEffects()) {
       report.step(cause, messageId, false, state);
     }
@@ -190,10 +198,17 @@ final class Replica {
       woken = false;
       client.poll();
       endStep();
+      if (client.isRunning() && machine.untilNextEvent() <= 0) {
+        command(machine::runEvents);
+        woken = true;
+      }
       idle = woken ? 0 : idle + 1;
       boolean busy = idle >= BUSY_POLLS || polls >= MAX_POLLS;
       if (client.isRunning() && (busy || !woken && requestedWaitMs > 0)) {
-        report.idle(Math.min(requestedWaitMs, clock.untilNextTask()), busy);
+        machine.checkIdle();
+        long untilTask = Math.min(clock.untilNextTask(), machine.untilNextEvent());
+        boolean overdue = busy && observer.timerHasExpired(clock.milliseconds());
+        report.idle(Math.min(requestedWaitMs, untilTask), busy, overdue);
         return true;
       }
     }
@@ -202,21 +217,11 @@ final class Replica {
     return false;
   }
 
-  /** A controller applies its records between the two calls, so a stalled machine stops there. */
-  void append(long firstValue, int count) {
-    if (!prepared && observer.epochState() instanceof LeaderState<?> leader) {
-      List<Long> values = LongStream.range(firstValue, firstValue + count).boxed().toList();
-      client.prepareAppend(leader.epoch(), values);
-      prepared = true;
-      machine.enqueue(this::schedulePreparedAppend);
-    }
-  }
-
-  private void schedulePreparedAppend() {
-    prepared = false;
-    if (observer.epochState() instanceof LeaderState<?>) {
-      client.schedulePreparedAppend();
-    }
+  /** Runs the work of another thread as a step of its own. */
+  private void command(Runnable work) {
+    cause = Cause.COMMAND;
+    work.run();
+    endStep();
   }
 
   void resign() {
@@ -234,48 +239,14 @@ final class Replica {
   }
 
   void snapshot(int batchesAgo) {
-    beginSnapshot(batchesAgo);
-    finishSnapshot();
+    machine.beginSnapshot(batchesAgo);
+    command(machine::finishSnapshot);
   }
 
-  /** A controller writes one snapshot at a time, in another thread. */
-  void beginSnapshot(int batchesAgo) {
-    Machine.State state = machine.stateBefore(batchesAgo);
-    long latest = storage.log().latestSnapshotId().map(OffsetAndEpoch::offset).orElse(0L);
-    if (snapshot == null && state != null && state.offset() > latest) {
-      createSnapshot(state);
-    }
-  }
-
-  /** Asks for a snapshot that Kafka may refuse. */
   void trySnapshot(long offset, int epoch) {
-    finishSnapshot();
-    try {
-      createSnapshot(new Machine.State(offset, epoch, machine.hashAt(offset)));
-    } catch (IllegalArgumentException | NoSuchElementException refused) {
-      return;
-    }
-    finishSnapshot();
-  }
-
-  private void createSnapshot(Machine.State state) {
-    var id = new OffsetAndEpoch(state.offset(), state.epoch());
-    logs.machineTakesSnapshot(id);
-    snapshot = client.createSnapshot(id, clock.milliseconds()).orElseThrow();
-    snapshot.append(List.of(state.hash()));
-  }
-
-  private void finishSnapshot() {
-    if (snapshot == null) {
-      return;
-    }
-    cause = Cause.COMMAND;
-    try (var writer = snapshot) {
-      snapshot = null;
-      writer.freeze();
-      logs.machineWroteSnapshot(writer.snapshotId());
-    }
-    endStep();
+    command(machine::finishSnapshot);
+    machine.trySnapshot(offset, epoch);
+    command(machine::finishSnapshot);
   }
 
   void clean() {
@@ -310,9 +281,7 @@ final class Replica {
     if (observer != null) {
       observer.epochState().close();
     }
-    if (snapshot != null) {
-      snapshot.close();
-    }
+    machine.close();
     if (storage != null) {
       storage.close();
     }

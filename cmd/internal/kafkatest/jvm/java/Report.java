@@ -6,6 +6,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.raft.ElectionState;
 
@@ -32,7 +33,8 @@ final class Report {
     IDLE,
     STOPPED,
     EXCEPTION,
-    LOG_LINE
+    LOG_LINE,
+    BREACH
   }
 
   /** Exceeds the fixed-size fields of any item. */
@@ -58,10 +60,9 @@ final class Report {
   }
 
   /** Reports a request. Its body is null if the receiver's version cannot express it. */
-  void send(
-      int correlationId, int connection, int node, short api, short version, ByteBuffer body) {
-    effect(Item.SEND).putInt(correlationId).putInt(connection).putInt(node);
-    out.putShort(api).putShort(version);
+  void send(int correlationId, Node to, short api, short version, ByteBuffer body) {
+    effect(Item.SEND).putInt(correlationId).putInt(to.id()).putInt(Settings.nodeAt(to.port()));
+    out.putInt(to.port()).putShort(api).putShort(version);
     bytes(body);
   }
 
@@ -96,8 +97,8 @@ final class Report {
     hasEffects = false;
   }
 
-  void idle(long waitMs, boolean busy) {
-    item(Item.IDLE).putLong(waitMs).put((byte) (busy ? 1 : 0));
+  void idle(long waitMs, boolean busy, boolean overdue) {
+    item(Item.IDLE).putLong(waitMs).put((byte) (busy ? 1 : 0)).put((byte) (overdue ? 1 : 0));
   }
 
   void stopped() {
@@ -109,6 +110,19 @@ final class Report {
     e.printStackTrace(new PrintWriter(trace));
     item(Item.EXCEPTION);
     text(trace.toString());
+  }
+
+  /** Reports a broken promise. The text continues "node N". */
+  void breach(String kind, String text) {
+    item(Item.BREACH);
+    text(kind);
+    text(text);
+  }
+
+  void farewell(int[] supplied) {
+    for (int classes : supplied) {
+      reserve(Integer.BYTES).putInt(classes);
+    }
   }
 
   void logLine(String line) {

@@ -12,11 +12,12 @@ import org.apache.kafka.raft.FileQuorumStateStore;
 import org.apache.kafka.raft.QuorumStateStore;
 import org.apache.kafka.raft.RaftLog;
 import org.apache.kafka.server.common.KRaftVersion;
+import org.apache.kafka.server.common.OffsetAndEpoch;
 import org.apache.kafka.snapshot.FileRawSnapshotWriter;
 import org.apache.kafka.snapshot.RecordsSnapshotWriter;
 import org.apache.kafka.snapshot.Snapshots;
 
-/** Kafka's own log and quorum-state file, with wrappers that report the writes. */
+/** Kafka's own log and quorum-state file, with wrappers that report the durable writes. */
 final class Storage {
   /** Returns small buffers, which grow on demand. Kafka's pool allocates 8 MiB for each batch. */
   static final MemoryPool POOL =
@@ -25,23 +26,28 @@ final class Storage {
           (proxy, method, arguments) ->
               method.getName().equals("tryAllocate") ? ByteBuffer.allocate(1024) : null);
 
+  static final String STATE_FILE = "quorum-state";
+
   private final File directory;
+  private final Disk disk;
   private final Report report;
   private final RaftLog log;
   private boolean failNextFlush;
-  private Runnable pendingWrite;
+  private Optional<OffsetAndEpoch> checkedSnapshot = Optional.empty();
 
-  Storage(Settings settings, Clock clock, Machine machine, Report report) {
+  Storage(Settings settings, Clock clock, Disk disk, StateMachine<?> machine, Report report) {
+    this.disk = disk;
     this.directory = new File(settings.text("directory"));
     this.report = report;
     if (directory.mkdirs() && settings.flag("zero.checkpoint")) {
       writeZeroCheckpoint(settings.text("initial.voters"), clock, machine);
     }
     log = Releases.openLog(directory, clock, settings.number("id"), settings.number("segment.ms"));
+    disk.adoptFiles();
   }
 
   /** Writes the snapshot at offset 0, as kafka-storage format does. */
-  private void writeZeroCheckpoint(String voters, Clock clock, Machine machine) {
+  private <T> void writeZeroCheckpoint(String voters, Clock clock, StateMachine<T> machine) {
     var builder =
         new RecordsSnapshotWriter.Builder()
             .setTime(clock)
@@ -54,7 +60,10 @@ final class Storage {
       var set = DynamicVoters.parse(voters).toVoterSet(Settings.LISTENER.value());
       builder.setKraftVersion(KRaftVersion.KRAFT_VERSION_1).setVoterSet(Optional.of(set));
     }
-    try (var writer = builder.build(machine)) {
+    try (var writer = builder.build(machine.serde())) {
+      if (!machine.zeroRecords().isEmpty()) {
+        writer.append(machine.zeroRecords());
+      }
       writer.freeze();
     }
   }
@@ -72,54 +81,52 @@ final class Storage {
   }
 
   private Object callLog(Method method, Object[] arguments) {
-    switch (method.getName()) {
-      case "appendAsLeader" -> {
-        Object result = Releases.call(method, log, arguments);
-        report.append(((MemoryRecords) arguments[0]).buffer());
-        return result;
-      }
-      case "flush" -> {
-        if (failNextFlush) {
-          throw new Replica.PowerFailure();
-        }
-        Releases.call(method, log, arguments);
-        report.flush();
-        return null;
-      }
-      default -> {
-        return Releases.call(method, log, arguments);
-      }
+    String name = method.getName();
+    if (failNextFlush && name.equals("flush")) {
+      throw new Replica.PowerFailure();
     }
+    Object result = Releases.call(method, log, arguments);
+    if (name.equals("appendAsLeader")) {
+      report.append(((MemoryRecords) arguments[0]).buffer());
+    } else if (name.startsWith("truncate")) {
+      disk.truncated();
+    }
+    if (disk.logBecameDurable()) {
+      report.flush();
+    }
+    return result;
   }
 
-  /**
-   * Returns Kafka's store. Each write replaces the file atomically and only the next process reads
-   * it, so all writes but the last are skipped.
-   */
   QuorumStateStore reportingStore() {
-    var store = new FileQuorumStateStore(new File(directory, "quorum-state"));
+    var file = new File(directory, STATE_FILE);
+    var store = new FileQuorumStateStore(file);
     return Releases.proxy(
         QuorumStateStore.class,
         (proxy, method, arguments) -> {
-          if (method.getName().equals("writeElectionState")) {
-            pendingWrite = () -> Releases.call(method, store, arguments);
+          Object result = Releases.call(method, store, arguments);
+          if (method.getName().equals("writeElectionState") && disk.becameDurable(file)) {
             report.persist((ElectionState) arguments[0]);
-            return null;
           }
-          finishWrite();
-          return Releases.call(method, store, arguments);
+          return result;
         });
   }
 
-  private void finishWrite() {
-    if (pendingWrite != null) {
-      pendingWrite.run();
-      pendingWrite = null;
+  /** Checks that a new snapshot is durable, since the log below it may now be deleted. */
+  void checkSnapshot() {
+    Optional<OffsetAndEpoch> latest = log.latestSnapshotId();
+    if (latest.isEmpty() || latest.equals(checkedSnapshot)) {
+      return;
+    }
+    checkedSnapshot = latest;
+    File file = Snapshots.snapshotPath(directory.toPath(), latest.get()).toFile();
+    if (!disk.becameDurable(file)) {
+      report.breach(
+          "snapshot is not durable",
+          "relies on " + file.getName() + " without having forced both it and its directory");
     }
   }
 
   void close() {
-    finishWrite();
     log.close();
   }
 }
