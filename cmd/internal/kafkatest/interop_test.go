@@ -31,6 +31,7 @@ var (
 
 // eachBuild runs a test with each build, mixed with the named others.
 func eachBuild(t *testing.T, test func(*testing.T, Environment), with ...string) {
+	t.Parallel() // a JVM runs its replicas in one thread
 	for name := range strings.SplitSeq(*kafkaBuilds, ",") {
 		t.Run(name[strings.LastIndexAny(name, `/\`)+1:], func(t *testing.T) {
 			// Most tests end before the optimizing compiler would pay off.
