@@ -128,8 +128,11 @@ func (o *options) prepare(d metaprops.Decision, log *slog.Logger) error {
 	return nil
 }
 
-// persist writes the meta.properties files of the given directories.
+// persist writes the meta.properties files of the given directories, except those that have gone offline.
 func (o *options) persist(write []metaprops.Dir, log *slog.Logger) error {
+	write = slices.DeleteFunc(slices.Clone(write), func(w metaprops.Dir) bool {
+		return !slices.ContainsFunc(o.dirs, func(online metaprops.Dir) bool { return online.Path == w.Path })
+	})
 	if err := metaprops.Persist(o.fsys(), write, o.file.MetadataLogDir, o.offline(log)); err != nil {
 		return err
 	}
