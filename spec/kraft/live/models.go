@@ -66,6 +66,15 @@ var LiveModels = []LiveModel{
 	},
 	{
 		Model: kraft.Model{
+			Name: "live-cut-off-observer", Why: "two of three voters are down for good, while an observer keeps fetching",
+			Voters: 3, Observers: 1, Epochs: 2, PreVote: kraft.All(4), Stand: kraft.Stand(kraft.JustA), Crashes: 2, StaysDown: true,
+			Formed: true, InFlight: 1, Immediate: allKinds, MergeFlush: true,
+		},
+		Prefix: 1, First: kraft.ReplicaA, CutOff: true, Claims: []string{"CutOffLeaderGivesUp"},
+		Pin: LivePin{Distinct: 12210, Suffix: 31, Fair: 3},
+	},
+	{
+		Model: kraft.Model{
 			Name: "live-observer", Why: "an observer beside three voters, one of which may be down",
 			Voters: 3, Observers: 1, Epochs: 5, Crashes: 1, StaysDown: true, InFlight: 1, Immediate: allKinds, MergeFlush: true,
 		},
