@@ -93,6 +93,7 @@ func (e *Program) recover(r simcluster.Random, sources []*source) {
 			c.Excuse("survivor-without-records")
 			sources = slices.Delete(sources, 0, 1)
 		default:
+			c.Must(simhost.Copy(c.World.Shared, simhost.SharedDir+sourceDir, sources[0].files, sourceDir)) // for the run's directory
 			c.Failf("lost", "cannot restore: %v", err)
 		}
 		return err
