@@ -57,7 +57,7 @@ var Bugs = []Bug{
 	},
 	{
 		Name: StaleVoterSet, Title: "after a truncation, a replica misses voter changes",
-		Needs: "a voter change", Seen: "yes", Section: "a-replica-misses-voter-changes-after-a-truncation",
+		Needs: "a voter change, or a truncation to offset 0", Seen: "yes", Section: "a-replica-misses-voter-changes-after-a-truncation",
 		Throws:  "doesn't have an overlapping majority",
 		Exposes: DynamicQuorum, Avoid: "Change one voter at a time, and then restart each controller that has logged \"Truncated to offset\"",
 		problem: "missed a voter change after it truncated its log",
