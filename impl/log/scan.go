@@ -127,6 +127,13 @@ func findBatch(b []byte, end int64, epoch int32) int {
 	return 0
 }
 
+// IsLostWrite reports whether a crash explains the bad bytes of a segment between two file positions, provided that
+// they were not flushed. The batch before them ends at the offset end, and a valid batch follows them.
+func IsLostWrite(segment fs.File, from, to, end int64) bool {
+	b := make([]byte, to-from+HeaderSize)
+	return readFull(segment, b, from) == nil && lostSector(b, int(to-from), from, end)
+}
+
 // lostSector reports whether an unwritten sector explains the n bad bytes between the end of the log and a later
 // valid batch. The log ends at file position pos and offset end, and b holds the file from pos on. Sectors are
 // written atomically, so a sector that was never written reads as all zeros or all padding where the log must have

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/log"
 )
 
 // TestRepair damages each file of a node in many ways. With another copy, the repair must restore
@@ -85,4 +86,38 @@ func TestTwoDamagedCopies(t *testing.T) {
 	require.NoError(t, err)
 	require.Empty(t, plan.Losses)
 	require.Equal(t, "abcd", mustStart(t, cfg).topics)
+}
+
+// A power failure may lose one unflushed sector and keep a later one. A recovery must keep what the node itself would
+// keep, and report no loss. The same hole in flushed records is damage.
+func TestUnflushedTail(t *testing.T) {
+	const logDir = "n1/__cluster_metadata-0"
+	d := cluster(t, "e1 v21 +a !")
+	l, _, err := log.Open(d, logDir, log.Config{})
+	require.NoError(t, err)
+	for range 40 {
+		_, err := l.AppendData(1, [][]byte{recordOf("noop")}, 0)
+		require.NoError(t, err)
+	}
+	for seed := range uint64(50) {
+		crashed := d.Clone().Crash(fs.KeepRandom(seed))
+		want := mustStart(t, configOf(crashed.Clone(), 1, 1, 2, 3))
+		plan, err := Apply(configOf(crashed, 1, 1), Options{Voters: voters(1)})
+		require.NoError(t, err, "seed %d\n%s", seed, plan)
+		require.Empty(t, plan.Copies[0].Damage)
+		require.EqualValues(t, want.disk.LogEnd, plan.Copies[0].End)
+	}
+
+	require.NoError(t, l.Close())
+	segment, err := d.Open(logDir + "/00000000000000000000.log")
+	require.NoError(t, err)
+	_, err = segment.WriteAt(make([]byte, fs.SectorSize), fs.SectorSize)
+	require.NoError(t, err)
+	_, err = Apply(configOf(d, 1, 1), Options{Voters: voters(1)})
+	require.ErrorIs(t, err, ErrLoss)
+
+	// Kafka's logs have no recovery point, so any of their records may have been flushed.
+	require.NoError(t, d.Remove(path.Join(logDir, log.PointFile)))
+	_, err = Apply(configOf(d, 1, 1), Options{Voters: voters(1)})
+	require.ErrorIs(t, err, ErrLoss)
 }

@@ -35,10 +35,12 @@ type replica struct {
 	// The copy's log once reached the position claimed, and was known to be committed below the offset committed.
 	claimed   position
 	committed int64
-	damage    []string
-	notes     []string
-	files     []io.Closer
-	history   *history
+	// lastSegment may end with unflushed writes. It is empty if the copy does not record how far it was flushed.
+	lastSegment string
+	damage      []string
+	notes       []string
+	files       []io.Closer
+	history     *history
 }
 
 type segment struct {
@@ -99,7 +101,7 @@ func readReplica(fsys fs.FS, dir string) (*replica, error) {
 	r.backup = slices.Contains(names, backupFile)
 	// On a running node, this read order ensures that the offsets are no newer than the log, and the epoch no
 	// older.
-	r.readOffsets(fsys)
+	r.readOffsets(fsys, names)
 	for _, name := range names {
 		var err error
 		if id, ok := snapshot.ParseFileName(name); ok {
@@ -145,10 +147,16 @@ func (r *replica) claim(p position) {
 	r.claimed.end, r.claimed.epoch = max(r.claimed.end, p.end), max(r.claimed.epoch, p.epoch)
 }
 
-func (r *replica) readOffsets(fsys fs.FS) {
+func (r *replica) readOffsets(fsys fs.FS, names []string) {
 	flushed, err := log.ReadFlushed(fsys, r.logDir)
 	if err != nil {
 		r.damaged("%v", err)
+	}
+	hasRecoveryPoint := err == nil && flushed > 0 && slices.Contains(names, log.PointFile)
+	for _, name := range names {
+		if _, ok := segmentBase(name); ok && hasRecoveryPoint {
+			r.lastSegment = path.Join(r.logDir, name)
+		}
 	}
 	committed, err := driver.ReadCommitted(fsys, r.logDir)
 	if err != nil {
@@ -214,6 +222,10 @@ func (r *replica) readSegment(fsys fs.FS, name string, next int64) error {
 		step := max(1, int(b.size))
 		if b.size > 0 {
 			if at > good {
+				mayBeUnflushed := name == r.lastSegment && next >= r.claimed.end && len(r.damage) == 0
+				if mayBeUnflushed && log.IsLostWrite(f, good, at, next) {
+					break // the node would cut its log here too
+				}
 				r.damaged("%s: bytes %d to %d, which held offsets %d to %d, are damaged", name, good, at, next, b.base)
 			}
 			b.segment, b.at = seg, at
