@@ -24,6 +24,8 @@ type Release struct {
 	Jars    []string
 	// Note is a line for the user if the newest release was taken from the cache, and not from the repository.
 	Note string
+	// tests is set if the jars are those of the release's tests.
+	tests bool
 }
 
 // MissingError names a prerequisite that this machine lacks.
@@ -169,7 +171,7 @@ const sums = "SHA256SUMS"
 
 // load verifies the jars in the cache.
 func (r *Release) load(cache string) error {
-	r.Dir = filepath.Join(cache, r.Version)
+	r.Dir = r.dirIn(cache)
 	text, err := os.ReadFile(filepath.Join(r.Dir, sums))
 	if err != nil {
 		return err
@@ -237,7 +239,7 @@ func (r *Release) fetch(ctx context.Context, cache string) error {
 		}
 		r.Version = strings.TrimSuffix(strings.TrimPrefix(filepath.Base(found[0]), "kafka_2.13-"), ".jar")
 	}
-	if err := copyJars(fmt.Sprintf(all, r.Version), "all"); err != nil {
+	if err := copyJars(r.dependencies(), "all"); err != nil {
 		return err
 	}
 	dir := filepath.Join(tmp, "all")
@@ -261,7 +263,7 @@ func (r *Release) fetch(ctx context.Context, cache string) error {
 
 // install renames a complete download into place. It keeps an intact copy, which another process may be using.
 func (r *Release) install(dir, cache string) error {
-	to := filepath.Join(cache, r.Version)
+	to := r.dirIn(cache)
 	if os.Rename(dir, to) == nil || r.load(cache) == nil {
 		return nil
 	}

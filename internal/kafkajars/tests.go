@@ -1,0 +1,61 @@
+package kafkajars
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"strings"
+)
+
+// GetTests is like [Get], but returns the jars of a release's own tests, and the libraries that run them.
+func GetTests(ctx context.Context, version string, downloading func(reason error)) (*Release, error) {
+	cache, err := Cache()
+	if err != nil {
+		return nil, err
+	}
+	return get(ctx, cache, &Release{Version: version, tests: true}, downloading)
+}
+
+// testJars lists Kafka's artifacts as name:classifier.
+var testJars = []string{
+	"kafka_2.13:test", "kafka-clients:test", "kafka-metadata:test", "kafka-raft:test", "kafka-server:test",
+	"kafka-server-common:test", "kafka-storage:test", "kafka-tools:test",
+	"kafka-clients:test-fixtures", "kafka-metadata:test-fixtures", "kafka-server-common:test-fixtures",
+	"kafka-storage:test-fixtures", "kafka-test-common-internal-api:", "kafka-test-common-runtime:",
+}
+
+// testLibraries lists what the tests need. Kafka's published projects do not declare it.
+var testLibraries = []struct{ group, name, version string }{
+	{"org.junit.jupiter", "junit-jupiter", "5.13.1"},
+	{"org.junit.platform", "junit-platform-launcher", "1.13.1"},
+	{"org.mockito", "mockito-junit-jupiter", "5.14.2"},
+	{"org.bouncycastle", "bcpkix-jdk18on", "1.80"},
+	{"org.javassist", "javassist", "3.30.2-GA"},
+}
+
+func (r *Release) dirIn(cache string) string {
+	if r.tests {
+		return filepath.Join(cache, r.Version+"-tests")
+	}
+	return filepath.Join(cache, r.Version)
+}
+
+// dependencies returns the part of a Maven project that requests the jars.
+func (r *Release) dependencies() string {
+	if !r.tests {
+		return fmt.Sprintf(all, r.Version)
+	}
+	const (
+		dependency = "<dependency><groupId>%s</groupId><artifactId>%s</artifactId><version>%s</version>%s</dependency>\n"
+		alone      = "<exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>"
+	)
+	var b strings.Builder
+	for _, jar := range testJars {
+		name, classifier, _ := strings.Cut(jar, ":")
+		fmt.Fprintf(&b, dependency, "org.apache.kafka", name, r.Version, "<classifier>"+classifier+"</classifier>"+alone)
+	}
+	for _, l := range testLibraries {
+		fmt.Fprintf(&b, dependency, l.group, l.name, l.version, "")
+	}
+	return b.String()
+}
