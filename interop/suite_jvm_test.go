@@ -65,6 +65,7 @@ func (j *suiteJVM) start() error {
 	cmd := exec.Command(kafka.java, slices.Concat(javaFlags, []string{
 		"-Xmx1500m", "-Xms600m", "-XX:ReservedCodeCacheSize=128m", "-XX:MetaspaceSize=256m",
 		"-Djava.io.tmpdir=" + j.dir, "-Dsuite.kraftd=" + kraftd, "-Dlog4j2.configurationFile=log4j2.properties",
+		"--add-opens=java.security.jgss/sun.security.krb5=ALL-UNNAMED",
 		"-cp", j.classPath, "suite.Runner",
 	})...)
 	cmd.Dir = j.dir

@@ -21,7 +21,8 @@ var testJars = []string{
 	"kafka_2.13:test", "kafka-clients:test", "kafka-metadata:test", "kafka-raft:test", "kafka-server:test",
 	"kafka-server-common:test", "kafka-storage:test", "kafka-tools:test",
 	"kafka-clients:test-fixtures", "kafka-metadata:test-fixtures", "kafka-server-common:test-fixtures",
-	"kafka-storage:test-fixtures", "kafka-test-common-internal-api:", "kafka-test-common-runtime:",
+	"kafka-server:test-fixtures", "kafka-storage:test-fixtures",
+	"kafka-streams:", "kafka-test-common-internal-api:", "kafka-test-common-runtime:",
 }
 
 // testLibraries lists what the tests need. Kafka's published projects do not declare it.
@@ -31,6 +32,11 @@ var testLibraries = []struct{ group, name, version string }{
 	{"org.mockito", "mockito-junit-jupiter", "5.14.2"},
 	{"org.bouncycastle", "bcpkix-jdk18on", "1.80"},
 	{"org.javassist", "javassist", "3.30.2-GA"},
+}
+
+// kerberosJars lists the parts of ApacheDS that the tests' Kerberos server needs.
+var kerberosJars = []string{
+	"core-api", "interceptor-kerberos", "jdbm-partition", "ldif-partition", "protocol-kerberos", "protocol-ldap",
 }
 
 func (r *Release) dirIn(cache string) string {
@@ -47,15 +53,20 @@ func (r *Release) dependencies() string {
 	}
 	const (
 		dependency = "<dependency><groupId>%s</groupId><artifactId>%s</artifactId><version>%s</version>%s</dependency>\n"
-		alone      = "<exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>"
+		without    = "<exclusions><exclusion><groupId>%s</groupId><artifactId>*</artifactId></exclusion></exclusions>"
 	)
 	var b strings.Builder
 	for _, jar := range testJars {
 		name, classifier, _ := strings.Cut(jar, ":")
-		fmt.Fprintf(&b, dependency, "org.apache.kafka", name, r.Version, "<classifier>"+classifier+"</classifier>"+alone)
+		fmt.Fprintf(&b, dependency, "org.apache.kafka", name, r.Version, "<classifier>"+classifier+"</classifier>"+fmt.Sprintf(without, "*"))
 	}
 	for _, l := range testLibraries {
 		fmt.Fprintf(&b, dependency, l.group, l.name, l.version, "")
+	}
+	for _, name := range kerberosJars {
+		// Its old Bouncy Castle would hide the one above.
+		exclusion := fmt.Sprintf(without, "org.bouncycastle")
+		fmt.Fprintf(&b, dependency, "org.apache.directory.server", "apacheds-"+name, "2.0.0-M24", exclusion)
 	}
 	return b.String()
 }

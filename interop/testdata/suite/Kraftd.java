@@ -111,14 +111,14 @@ public final class Kraftd {
         }
     }
 
-    public void stop() {
+    public void stop() throws InterruptedException {
         Process running = process;
         if (running == null) {
             return;
         }
         running.destroy();
-        running.onExit().completeOnTimeout(running, 30, TimeUnit.SECONDS).join();
-        crashed |= running.destroyForcibly().onExit().join().exitValue() != 0;
+        running.waitFor(30, TimeUnit.SECONDS);
+        crashed |= running.destroyForcibly().waitFor() != 0;
         process = null;
     }
 
