@@ -41,7 +41,7 @@ func leadershipConfig(m *leadership.Model, property, override string) string {
 			}
 			fmt.Fprintf(&b, "  %s = {%s}\n", name, strings.Join(ids, ", "))
 		default:
-			if !contains(words, name) && !contains([]string{"Followers", "Delays", "TruncatesOnFetch", "Resizes", "KeepsOffline", "Spare"}, name) {
+			if !contains(words, name) && !contains([]string{"Followers", "Delays", "TruncatesOnFetch", "Resizes", "KeepsOffline", "Resumes", "Spare"}, name) {
 				fmt.Fprintf(&b, "  %s = %s\n", name, value(f))
 			}
 		}

@@ -70,10 +70,8 @@ func (m *machine) unfence(s *State, b int, half bool) bool {
 		return false
 	}
 	c.Fenced &^= 1 << b
-	if !half && c.P.Leader == None {
-		t := c.P.Same()
-		t.Active = c.active()
-		m.change(s, t)
+	if !half {
+		m.electIfOffline(s)
 	}
 	return true
 }
@@ -223,6 +221,31 @@ func (m *machine) setMinISR(s *State, to uint8) bool {
 		s.become(p)
 	}
 	return true
+}
+
+// interrupt follows the first half of an operation. With Resumes, the next controller derives the missing changes
+// from the metadata, before it decides anything else. A fencing or registration leaves no mark until it is complete,
+// so its cause has to repeat it.
+func (m *machine) interrupt(s *State) {
+	c := &s.C
+	if !m.model.Resumes {
+		c.Owes = 1
+		return
+	}
+	for b := range m.model.Brokers {
+		if Set(c.Stopping).Has(int8(b)) {
+			m.change(s, c.without(b))
+		}
+	}
+	m.electIfOffline(s)
+}
+
+func (m *machine) electIfOffline(s *State) {
+	if s.C.P.Leader == None {
+		t := s.C.P.Same()
+		t.Active = s.C.active()
+		m.change(s, t)
+	}
 }
 
 // depose fails over to another active controller, which starts a session for each unfenced broker.

@@ -35,6 +35,8 @@ type Model struct {
 	// KeepsOffline selects kraftd's rule for a change of min.insync.replicas: a partition without a leader commits
 	// nothing, so it keeps its ELR and its last known leader until the next election. Kafka clears them.
 	KeepsOffline bool
+	// Resumes selects kraftd's rule for a failover: the next controller first finishes an interrupted operation.
+	Resumes bool
 	// Settles also checks, in every state, that the partition recovers if the faults stop there (settle.go).
 	Settles bool
 	Deep    bool
@@ -104,6 +106,11 @@ var Models = []Model{
 		Brokers: 2, MinISR: 1, Epochs: 3, Crashes: 1, Stops: 1, Moves: 1, Deposed: 1, Resizes: true, Prefers: true, Unsafe: "ReplicasOnly",
 	},
 	{
+		Name: "leadership-resumed", Why: "the next controller finishes an interrupted operation, so no timer is needed",
+		Brokers: 2, MinISR: 1, Messages: 1, Epochs: 4, Crashes: 1, Expired: 1, Stops: 1, Moves: 1, Deposed: 2,
+		Resizes: true, Resumes: true,
+	},
+	{
 		Name: "leadership-deep", Why: "all of it at once",
 		Brokers: 3, MinISR: 2, Messages: 1, Epochs: 3, Crashes: 2, Cuts: 1, Expired: 1, Alters: 2, Prefers: true, Deep: true,
 	},
@@ -152,6 +159,9 @@ func (m *Model) constants() string {
 	}
 	if m.KeepsOffline {
 		text += ", a partition without a leader keeps its ELR"
+	}
+	if m.Resumes {
+		text += ", interrupted operations are finished"
 	}
 	if m.Settles {
 		text += ", progress after the faults"

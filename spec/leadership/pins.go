@@ -20,6 +20,7 @@ var pins = map[string]module.Pin{
 	"leadership-without-elr":      {Distinct: 382, Depth: 13},
 	"leadership-no-rebalance":     {Distinct: 1496, Depth: 11},
 	"leadership-last-removed":     {Distinct: 2189, Depth: 11},
+	"leadership-resumed":          {Distinct: 42578, Depth: 15},
 	"leadership-deep":             {Distinct: 1602167, Depth: 24},
 	"leadership-late":             {Distinct: 28986, Depth: 20},
 	"leadership-followers":        {Distinct: 30340, Depth: 21},

@@ -152,7 +152,7 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 			budget(controller, a, b, used, limit, bound, ok)
 		}
 		if m.model.Deposed > 0 && do(true) && t != *s {
-			t.C.Owes = 1
+			m.interrupt(&t)
 			if used != nil && *used == limit {
 				t = *s
 				return
