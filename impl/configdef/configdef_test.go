@@ -36,3 +36,13 @@ func TestSensitive(t *testing.T) {
 		}
 	}
 }
+
+func TestStoredThrottledReplicas(t *testing.T) {
+	const name = "leader.replication.throttled.replicas"
+	for value, want := range map[string]string{
+		"": "", "*": "*", "*,": "*", "0:1,1:2": "0:1,1:2", ",0:1 ,, 1:2": "0:1,1:2", "0:99999999999,1:2": "1:2",
+	} {
+		require.Empty(t, Wrong(Topic, name, value))
+		require.Equal(t, want, Stored(Topic, name, value))
+	}
+}

@@ -139,13 +139,36 @@ func (r Rules) checkValue(resource int8, name, value string) *Error {
 
 // Stored returns the text to store for a valid value. It trims surrounding spaces where Kafka accepts them but
 // later fails on them: on brokers for replication rates and for the integer settings of groups and (in 3.9) client
-// metrics, and on controllers for min.insync.replicas. Other values are returned unchanged.
+// metrics, and on controllers for min.insync.replicas. It also normalizes lists of throttled replicas. Other values
+// are returned unchanged.
 func Stored(resource int8, name, value string) string {
+	if resource == Topic && strings.HasSuffix(name, ".throttled.replicas") {
+		return normalizeThrottled(value)
+	}
 	if (resource == Group || resource == Metrics) && TypeOf(resource, name) == Int || name == "min.insync.replicas" ||
 		resource == Broker && (strings.HasSuffix(name, ".throttled.rate") || name == "replica.alter.log.dirs.io.max.bytes.per.second") {
 		return trim(value)
 	}
 	return value
+}
+
+// normalizeThrottled removes what Kafka's validator accepts but a broker cannot parse: spaces, empty elements, and
+// numbers too large for any partition or broker (TopicConfigHandler.parseThrottledPartitions).
+func normalizeThrottled(value string) string {
+	var kept []string
+	for element := range strings.SplitSeq(value, ",") {
+		element = trim(element)
+		if element == "*" {
+			return element
+		}
+		partition, broker, _ := strings.Cut(element, ":")
+		_, validPartition := ParseInt(partition, 32)
+		_, validBroker := ParseInt(broker, 32)
+		if validPartition && validBroker {
+			kept = append(kept, element)
+		}
+	}
+	return strings.Join(kept, ",")
 }
 
 // ListDefault returns the default of a key, and whether the key is a list.

@@ -56,7 +56,11 @@ func (g *generator) settings(resource int8) []setting {
 		}
 		g.diverges(brokerValues, resource == configdef.Broker && configdef.Wrong(resource, name, value) != "")
 		g.diverges(brokerValues, resource == configdef.Broker && name == "log.cleaner.threads")
-		g.diverges(storesTrimmed, configdef.Stored(resource, name, value) != value)
+		if changed := configdef.Stored(resource, name, value) != value; isThrottledList(name) {
+			g.diverges(storesThrottled, changed && configdef.Wrong(resource, name, value) == "")
+		} else {
+			g.diverges(storesTrimmed, changed)
+		}
 		g.diverges(rarePatterns, name == "match" && containsAny(value, "&&", `\Q`, "(?<!", "-[", "{2}"))
 		return mostly(g, setting{name, &value}, setting{name, nil}, setting{oneOf(g, "", "other", " "+name, strings.ToUpper(name), "message.format.version"), &value})
 	})
@@ -73,6 +77,8 @@ func (g *generator) hasTieredDefaults() bool {
 	}
 	return false
 }
+
+func isThrottledList(name string) bool { return strings.HasSuffix(name, ".throttled.replicas") }
 
 func containsAny(s string, parts ...string) bool {
 	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(s, part) })
@@ -118,6 +124,7 @@ func (g *generator) alterConfigs() {
 			if configdef.TypeOf(kind, s.name) == configdef.List && s.value != nil {
 				op = oneOf[kmsg.IncrementalAlterConfigOp](g, set, set, remove, add, subtract)
 				g.diverges(brokerValues, op == add && kind == configdef.Broker && configdef.Wrong(kind, s.name, "delete,"+*s.value) != "")
+				g.diverges(storesThrottled, op == add && isThrottledList(s.name) && *s.value == "")
 				g.diverges(appendsToLists, op >= add && (kind == configdef.Group || kind == configdef.Metrics))
 			}
 			r.Configs = append(r.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: s.name, Op: op, Value: s.value})

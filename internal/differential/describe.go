@@ -158,7 +158,7 @@ func (s *Side) describeResponse(resp kmsg.Response) string {
 	case *kmsg.FetchSnapshotResponse: // kraftd echoes the request when it refuses it
 		p.raft, p.skip = true, append(p.skip, "Port", "SnapshotID", "Position")
 	case *kmsg.DescribeClusterResponse:
-		// kraftd lists the voters, and Kafka the registered controllers.
+		// kraftd also lists voters that have not registered.
 		r.Brokers = slices.DeleteFunc(r.Brokers, func(b kmsg.DescribeClusterResponseBroker) bool { return b.NodeID == otherController })
 		p.skip = append(p.skip, "Port")
 	case *kmsg.ApiVersionsResponse:

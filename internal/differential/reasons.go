@@ -7,6 +7,7 @@ const (
 	describesNodes   = "DescribeConfigs returns only what is set for a broker"
 	brokerValues     = "A broker's configuration must have valid values"
 	missingResources = "Settings of missing resources"
+	storesThrottled  = "Lists of throttled replicas are normalized"
 	storesTrimmed    = "Spaces around `min.insync.replicas` and the integers of groups and client metrics are not stored"
 	noLoggers        = "There are no log4j loggers"
 	rarePatterns     = "A few rare constructs of Java's regular expressions"
