@@ -76,6 +76,7 @@ func TestPreflight(t *testing.T) {
 	check("vendor.cache.size=1", "SAFE")
 	check("vendor.acl.file=rules", "vendor.acl.file: the effect on Kafka's controller is unknown")
 	check("vendor.acl.file=rules\nquorate.unenforced.keys=vendor.acl.file", "SAFE")
+	check(tls, "a change that a failover interrupts")
 	check(tls, "signed with SHA-1 or have a negative serial number")
 	check("zookeeper.metadata.migration.enable=true", "finish that migration")
 	check(tls, "ACLs admit User:broker as a node")

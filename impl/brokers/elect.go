@@ -77,22 +77,48 @@ func (d *draft) elected(topic string, partition int32, how election) kmsg.ElectL
 // maxElections is the maximum number of leader changes in one call of Balance (MAX_ELECTIONS_PER_IMBALANCE).
 const maxElections = 1000
 
-// Balance moves leadership to preferred replicas, and elects leaders for leaderless partitions, uncleanly where
-// that is configured (maybeBalancePartitionLeaders, maybeElectUncleanLeaders). Call it periodically, and again at
-// once if more is true.
+// Balance combines [ElectPreferred] and [ElectOffline].
 func Balance(m *image.Image, e *Env) (all [][]byte, more bool) {
 	d := &draft{Env: e, m: m}
-	if !e.Defaults.KeepLeaders {
-		for p := range m.PartitionsIn(image.Rebalanceable) {
-			if d.change(p, *p, cause{gone: nobody, election: preferred}); len(d.records) == maxElections {
-				return d.records, true
-			}
+	more = d.electPreferred() || d.electOffline()
+	return d.records, more
+}
+
+// ElectPreferred moves leadership to preferred replicas (maybeBalancePartitionLeaders). Call it periodically, and again
+// at once if more is true.
+func ElectPreferred(m *image.Image, e *Env) (all [][]byte, more bool) {
+	d := &draft{Env: e, m: m}
+	more = d.electPreferred()
+	return d.records, more
+}
+
+// ElectOffline is like [ElectPreferred], but elects leaders for partitions without one, uncleanly where that is
+// configured (maybeElectUncleanLeaders).
+func ElectOffline(m *image.Image, e *Env) (all [][]byte, more bool) {
+	d := &draft{Env: e, m: m}
+	more = d.electOffline()
+	return d.records, more
+}
+
+func (d *draft) electPreferred() (more bool) {
+	if d.Defaults.KeepLeaders {
+		return false
+	}
+	for p := range d.m.PartitionsIn(image.Rebalanceable) {
+		d.change(p, *p, cause{gone: nobody, election: preferred})
+		if len(d.records) == maxElections {
+			return true
 		}
 	}
-	for p := range m.PartitionsIn(image.Offline) {
-		if d.change(p, *p, cause{gone: nobody, election: d.allowed(p)}); len(d.records) == maxElections {
-			return d.records, true
+	return false
+}
+
+func (d *draft) electOffline() (more bool) {
+	for p := range d.m.PartitionsIn(image.Offline) {
+		d.change(p, *p, cause{gone: nobody, election: d.allowed(p)})
+		if len(d.records) == maxElections {
+			return true
 		}
 	}
-	return d.records, false
+	return false
 }

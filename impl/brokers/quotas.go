@@ -14,16 +14,18 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
+const connectionRate = "connection_creation_rate"
+
 // quotas are the keys of client quotas (QuotaConfig).
 var quotas = map[string]struct {
 	ofAddress, whole bool
 	most             float64
 }{
-	"producer_byte_rate":       {whole: true, most: math.MaxInt64},
-	"consumer_byte_rate":       {whole: true, most: math.MaxInt64},
-	"request_percentage":       {most: math.MaxFloat64},
-	mutationRate:               {most: math.MaxFloat64},
-	"connection_creation_rate": {ofAddress: true, whole: true, most: math.MaxInt32},
+	"producer_byte_rate": {whole: true, most: math.MaxInt64},
+	"consumer_byte_rate": {whole: true, most: math.MaxInt64},
+	"request_percentage": {most: math.MaxFloat64},
+	mutationRate:         {most: math.MaxFloat64},
+	connectionRate:       {ofAddress: true, whole: true, most: math.MaxInt32},
 }
 
 // entity is the user, client id or address that a quota applies to.
@@ -54,7 +56,7 @@ func AlterQuotas(m *image.Image, q *kmsg.AlterClientQuotasRequest, e *Env) ([][]
 		for _, p := range parts {
 			out.Entity = append(out.Entity, kmsg.AlterClientQuotasResponseEntryEntity{Type: p.EntityType, Name: p.EntityName})
 		}
-		who, invalid := entityOf(parts)
+		who, invalid := d.entityOf(parts)
 		if wrong = cmp.Or(wrong, invalid); wrong == nil {
 			wrong = d.limit(parts, who.ip.given, entry.Ops)
 		}
@@ -99,7 +101,7 @@ func nameOf(parts []records.EntityData) string {
 }
 
 // entityOf validates the parts of an entity.
-func entityOf(parts []records.EntityData) (entity, *refusal) {
+func (d *draft) entityOf(parts []records.EntityData) (entity, *refusal) {
 	var who entity
 	places := map[string]*entityPart{"user": &who.user, "client-id": &who.client, "ip": &who.ip}
 	for _, p := range parts {
@@ -120,7 +122,10 @@ func entityOf(parts []records.EntityData) (entity, *refusal) {
 	if who.ip.given == (who.user.given || who.client.given) {
 		return entity{}, refused(kerr.InvalidRequest, "a quota entity must be a user, a client-id, a user with a client-id, or an ip")
 	}
-	if addr, ok := parseAddress(who.ip.name); who.ip.name != "" && (!ok || addr.Zone() != "") {
+	addr, ok := parseAddress(who.ip.name)
+	isHostName := who.ip.name != "" && (!ok || addr.Zone() != "")
+	// Kafka's controller accepts a name that it can resolve. Such a quota can still be changed and removed.
+	if isHostName && d.m.Replaced(&records.ClientQuotaRecord{Entity: parts, Key: connectionRate}) == nil {
 		return entity{}, refused(kerr.InvalidRequest, "%q is not an IP address, and the controllers do not look up host names", who.ip.name)
 	}
 	return who, nil

@@ -72,3 +72,17 @@ func TestMutationQuota(t *testing.T) {
 		require.Equal(t, c.code == 0, len(all) > 0, i)
 	}
 }
+
+// Kafka's controller may have stored a quota for a host name.
+func TestRemovesQuotaOfHostName(t *testing.T) {
+	r := newFixture(t)
+	host := new("localhost")
+	r.commit(&records.ClientQuotaRecord{Entity: []records.EntityData{{EntityType: "ip", EntityName: host}}, Key: connectionRate, Value: 2})
+	all, resp := AlterQuotas(r.m, &kmsg.AlterClientQuotasRequest{Entries: []kmsg.AlterClientQuotasRequestEntry{{
+		Entity: []kmsg.AlterClientQuotasRequestEntryEntity{{Type: "ip", Name: host}},
+		Ops:    []kmsg.AlterClientQuotasRequestEntryOp{{Key: connectionRate, Remove: true}},
+	}}}, r.at())
+	r.write(all)
+	require.Zero(t, resp.Entries[0].ErrorCode)
+	require.False(t, r.m.Has(new(records.ClientQuotaRecord)))
+}

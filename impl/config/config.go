@@ -82,6 +82,8 @@ type Config struct {
 	Tokens    Tokens
 	// QuotaWindow is controller.quota.window.num times controller.quota.window.size.seconds.
 	QuotaWindow time.Duration
+	// UncleanInterval is unclean.leader.election.interval.ms, or 0 if that is not set.
+	UncleanInterval time.Duration
 
 	// Warnings describe settings that are valid but probably unintended. Each warning is one line.
 	Warnings []string
@@ -486,6 +488,9 @@ func (r *reader) brokers(c *Config) {
 		Unclean:           r.boolean("unclean.leader.election.enable"),
 		KeepTopics:        !r.booleanOr("delete.topic.enable", "true"),
 		KeepLeaders:       !r.booleanOr("auto.leader.rebalance.enable", "true"),
+	}
+	if key := "unclean.leader.election.interval.ms"; c.IsSet(key) {
+		c.UncleanInterval = time.Duration(min(maxMillis, r.integer(key, 300_000, 1, math.MaxInt64))) * time.Millisecond
 	}
 	windows, seconds := r.integer("controller.quota.window.num", 11, 1, math.MaxInt32), r.integer("controller.quota.window.size.seconds", 1, 1, math.MaxInt32)
 	c.QuotaWindow = time.Duration(min(windows*seconds, math.MaxInt32)) * time.Second

@@ -328,3 +328,11 @@ func TestLoadClient(t *testing.T) {
 	_, err = LoadClient(file + "-missing")
 	require.ErrorIs(t, err, os.ErrNotExist)
 }
+
+func TestSuperUserTypes(t *testing.T) {
+	c, err := Parse("f", []byte(with("super.users=User:ANONYMOUS;Group:admins")))
+	require.NoError(t, err)
+	require.Equal(t, []string{"User:ANONYMOUS", "Group:admins"}, c.SuperUsers)
+	_, err = Parse("f", []byte(with("super.users=User:ANONYMOUS;user:admin")))
+	require.ErrorContains(t, err, "is not User:name")
+}

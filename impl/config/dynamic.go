@@ -111,3 +111,23 @@ func (c *Config) With(d Dynamic) (*Config, error) {
 
 // source holds the settings as they were written.
 type source struct{ entries []properties.Entry }
+
+// Static returns the value of a key as it was configured, which may be a secret. It also has the keys whose defaults
+// differ from Kafka's.
+func (c *Config) Static(key string) (value string, ok bool) {
+	switch key {
+	case "controller.quorum.append.linger.ms":
+		return fmt.Sprint(c.Quorum.AppendLinger.Milliseconds()), true
+	case "max.connections":
+		return fmt.Sprint(c.MaxConnections), true
+	}
+	if c.source == nil {
+		return "", false
+	}
+	for _, e := range c.source.entries {
+		if e.Key == key {
+			value, ok = e.Value, true
+		}
+	}
+	return value, ok
+}

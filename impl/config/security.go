@@ -90,9 +90,11 @@ func (r *reader) authorization(c *Config) {
 	for user := range strings.SplitSeq(r.text("super.users", ""), ";") {
 		user = strings.TrimSpace(user)
 		kind, name, ok := strings.Cut(user, ":")
+		// A broker's principal builder may forward other types, such as Group.
+		misspelled := kind != "User" && strings.EqualFold(kind, "User")
 		switch {
 		case user == "":
-		case !ok || kind != "User" || name == "":
+		case !ok || misspelled || name == "":
 			r.refuse("super.users", "%q is not User:name (separated by semicolons)", user)
 		default:
 			c.SuperUsers = append(c.SuperUsers, user)

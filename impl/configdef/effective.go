@@ -119,6 +119,15 @@ func (r Rules) Describe(resource int8, name string, own Values) (effective Setti
 	return effective, synonyms
 }
 
+// DescribeNode is like [Rules.Describe], for a broker key of the controller itself.
+func (r Rules) DescribeNode(name string) (effective Setting, synonyms []Setting) {
+	synonyms = r.inherited(&definition{inherits: []synonym{{name: name}}})
+	if synonyms == nil {
+		return Setting{name, nil, FromDefault}, nil
+	}
+	return synonyms[0], synonyms
+}
+
 // value returns the parsed value that is in effect for a key. An invalid value counts as the default.
 func (r Rules) value(resource int8, name string, own Values) string {
 	d := r.lookup(resource, name)

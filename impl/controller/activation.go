@@ -29,8 +29,10 @@ type term struct {
 	// superseded is set when the term has ended, when a commit has found that it has, or when records of a later epoch
 	// are applied.
 	superseded atomic.Bool
-	pipeline   pipeline
-	sessions   *brokers.Sessions
+	// interrupted is set while the log may have only the first batches of a decision.
+	interrupted atomic.Bool
+	pipeline    pipeline
+	sessions    *brokers.Sessions
 	// committed is a read-only copy of the applied metadata without the partitions. It needs no lock.
 	committed atomic.Pointer[image.Image]
 }
@@ -112,6 +114,7 @@ func (c *Controller) LeaderChange(l node.Leadership) {
 	t.sessions = brokers.NewSharedSessions(cmp.Or(c.cfg.SessionTimeout, defaultSessions), new(sync.Mutex))
 	t.pipeline.c, t.pipeline.t = c, t
 	c.publish(t, t.epoch)
+	t.interrupted.Store(brokers.MayResume(c.image))
 	c.term.Store(t)
 	c.startTasks(t)
 	records, err := c.activation()
@@ -191,14 +194,14 @@ func (c *Controller) bootstrapRecords() (bootstrap, error) {
 	}
 	own := c.knownID()
 	switch {
-	case b.version < metadata.ClusterIDVersion && b.cluster != "":
+	case !b.version.StoresClusterID() && b.cluster != "":
 		return bootstrap{}, fmt.Errorf("%s has a cluster id, which metadata.version %s does not support", b.source, b.version)
-	case b.version < metadata.ClusterIDVersion:
+	case !b.version.StoresClusterID():
 	case b.cluster == "" && own == "" && c.cfg.DrawsClusterID:
 		// The id must not be used before it is committed. If it is never committed, this node discards it.
 		b.cluster = metaprops.NewDirectoryID().String()
 		at := len(b.features)
-		b.records = slices.Insert(slices.Clone(b.records), at, metadata.AppendClusterID(nil, b.cluster))
+		b.records = slices.Insert(slices.Clone(b.records), at, b.version.AppendClusterID(nil, b.cluster))
 		slog.Warn("generating the cluster id", "node", c.cfg.Node, "cluster", b.cluster)
 	case b.cluster == "":
 		return bootstrap{}, fmt.Errorf("%s has metadata.version %s and no cluster id: this controller was not formatted properly", b.source, b.version)

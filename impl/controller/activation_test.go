@@ -36,7 +36,7 @@ var (
 	abort = metadata.AppendAbortTransaction(nil, failover)
 )
 
-const v10, v12, v13, v35 = metadata.Version(10), metadata.Version(12), metadata.TransactionVersion, metadata.ClusterIDVersion
+const v10, v12, v13, vID = metadata.Version(10), metadata.Version(12), metadata.TransactionVersion, metadata.ClusterIDVersion
 
 // at is a snapshot with an id.
 type at struct {
@@ -76,10 +76,10 @@ func TestActivation(t *testing.T) {
 	}{
 		"1: legacy alone":         {cfg: Config{Legacy: legacy}, want: memory{begin, mv(v13), setting("from", "legacy"), end}},
 		"2: zero without records": {cfg: Config{Legacy: legacy}, zero: memory{}, want: memory{begin, mv(v13), setting("from", "legacy"), end}},
-		"3: zero alone":           {zero: withID(v35), want: memory{begin, mv(v35), metadata.AppendClusterID(nil, "X"), credential("a"), end}},
+		"3: zero alone":           {zero: withID(vID), want: memory{begin, mv(vID), metadata.AppendClusterID(nil, "X"), credential("a"), end}},
 		"4: both":                 {cfg: Config{Legacy: legacy}, zero: memory{mv(v10)}, want: memory{mv(v10)}},
 		"5: neither":              {want: memory{begin, mv(metadata.LatestProduction), end}},
-		"5: neither, and a default that needs an id": {cfg: Config{DefaultVersion: v35}, fails: "the default has metadata.version 4.5-IV1 and no cluster id: this controller was not formatted properly"},
+		"5: neither, and a default that needs an id": {cfg: Config{DefaultVersion: vID}, fails: "the default has metadata.version 4.5-IV0-quorate and no cluster id: this controller was not formatted properly"},
 		"6: zero without records alone":              {zero: memory{}, want: memory{begin, mv(metadata.LatestProduction), end}},
 		"no transactions":                            {zero: memory{mv(v12), credential("a")}, want: memory{mv(v12), credential("a")}},
 		"elr": {zero: memory{mv(v13), level("eligible.leader.replicas.version", 1)},
@@ -92,22 +92,22 @@ func TestActivation(t *testing.T) {
 		"broken, needed":      {cfg: Config{Legacy: Legacy{Name: "old", Err: errors.New("torn")}}, fails: "torn"},
 		"broken, not needed":  {cfg: Config{Legacy: Legacy{Name: "old", Err: errors.New("torn")}}, before: memory{mv(v12)}},
 
-		"written":                     {zero: withID(v35), before: memory{mv(v13)}},
-		"written, open":               {zero: withID(v35), before: memory{mv(v13), begin, setting("a", "1")}, want: memory{abort}},
-		"written, open, no way":       {zero: withID(v35), before: memory{mv(v12), begin}, fails: "a transaction is open, but metadata.version 3.6-IV0 does not support ending it"},
+		"written":                     {zero: withID(vID), before: memory{mv(v13)}},
+		"written, open":               {zero: withID(vID), before: memory{mv(v13), begin, setting("a", "1")}, want: memory{abort}},
+		"written, open, no way":       {zero: withID(vID), before: memory{mv(v12), begin}, fails: "a transaction is open, but metadata.version 3.6-IV0 does not support ending it"},
 		"begun":                       {zero: memory{mv(v13)}, before: memory{begin}, want: memory{abort, begin, mv(v13), end}},                           // H2
 		"begun, version inside":       {zero: memory{mv(v13)}, before: memory{begin, mv(v13), credential("a")}, want: memory{abort, begin, mv(v13), end}}, // H1
 		"begun, no way":               {zero: memory{mv(v12)}, before: memory{begin, mv(v13)}, fails: "a transaction is open, but metadata.version 3.6-IV0 of"},
 		"aborted":                     {zero: memory{mv(v13)}, before: memory{begin, mv(v13), abort}, want: memory{begin, mv(v13), end}},
 		"ended":                       {zero: memory{mv(v13)}, before: memory{begin, mv(v13), end}},
-		"of another cluster":          {cfg: Config{ClusterID: "Y", Legacy: Legacy{Name: "old", Records: withID(v35)}}, fails: `old has cluster id "X", but meta.properties has "Y"`},
-		"no id":                       {cfg: Config{ClusterID: "Y"}, zero: memory{mv(v35)}, fails: "was not formatted properly"},
+		"of another cluster":          {cfg: Config{ClusterID: "Y", Legacy: Legacy{Name: "old", Records: withID(vID)}}, fails: `old has cluster id "X", but meta.properties has "Y"`},
+		"no id":                       {cfg: Config{ClusterID: "Y"}, zero: memory{mv(vID)}, fails: "was not formatted properly"},
 		"an id too early":             {zero: memory{mv(v13), metadata.AppendClusterID(nil, "X")}, fails: "is not supported at metadata.version"},
-		"an id twice":                 {zero: memory{mv(v35), metadata.AppendClusterID(nil, "X"), metadata.AppendClusterID(nil, "Y")}, fails: `the cluster id is "X"`},
+		"an id twice":                 {zero: memory{mv(vID), metadata.AppendClusterID(nil, "X"), metadata.AppendClusterID(nil, "Y")}, fails: `the cluster id is "X"`},
 		"no version":                  {zero: memory{credential("a")}, fails: "does not set a metadata.version"},
 		"a transaction in it":         {zero: memory{begin, mv(v13), end}, fails: "in bootstrap metadata"},
-		"zero of another cluster":     {cfg: Config{ClusterID: "Y"}, zero: withID(v35), fails: `the bootstrap metadata has cluster id "X", but meta.properties has "Y"`},
-		"zero of the same cluster":    {cfg: Config{ClusterID: "X"}, zero: withID(v35), want: slices.Concat(memory{begin}, withID(v35), memory{end})},
+		"zero of another cluster":     {cfg: Config{ClusterID: "Y"}, zero: withID(vID), fails: `the bootstrap metadata has cluster id "X", but meta.properties has "Y"`},
+		"zero of the same cluster":    {cfg: Config{ClusterID: "X"}, zero: withID(vID), want: slices.Concat(memory{begin}, withID(vID), memory{end})},
 		"atomic, 10 000 and a record": {zero: append(memory{mv(v12)}, slices.Repeat(memory{credential("a")}, 10_000)...), fails: "do not fit in one batch"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -169,7 +169,7 @@ func TestChunks(t *testing.T) {
 // there must be exactly one complete bootstrap (OneBootstrap and AllOrNothing in spec/bootstrap).
 func TestActivationFailover(t *testing.T) {
 	points := 0
-	for _, version := range []metadata.Version{v12, v13, v35} {
+	for _, version := range []metadata.Version{v12, v13, vID} {
 		zero := memory{mv(version)}
 		if version >= metadata.ClusterIDVersion {
 			zero = append(zero, metadata.AppendClusterID(nil, "X"))
@@ -250,9 +250,9 @@ func TestTransaction(t *testing.T) {
 	apply := func(records ...[]byte) error {
 		return c.Apply(node.Batch{Base: 10, End: 11, Records: []node.Record{{Offset: 10, Value: records[0]}}})
 	}
-	require.NoError(t, apply(mv(v35)))
+	require.NoError(t, apply(mv(vID)))
 	levels, offset := c.Finalized()
-	require.Equal(t, []wire.Feature{{Name: "metadata.version", Finalized: 35}}, levels)
+	require.Equal(t, []wire.Feature{{Name: "metadata.version", Finalized: 10034}}, levels)
 	require.EqualValues(t, 10, offset)
 	require.ErrorContains(t, apply(end), "without a transaction")
 	require.ErrorContains(t, apply(abort), "without a transaction")
@@ -290,39 +290,39 @@ func TestLearn(t *testing.T) {
 	fails := refuse
 	c := New(Config{Learn: func(id string) error { told = append(told, id); return fails }})
 	id := metadata.AppendClusterID(nil, "my cluster")
-	require.NoError(t, c.Apply(node.Batch{End: 1, Records: []node.Record{{Value: mv(v35)}}}))
+	require.NoError(t, c.Apply(node.Batch{End: 1, Records: []node.Record{{Value: mv(vID)}}}))
 	require.Empty(t, told)
 	require.ErrorIs(t, c.Apply(node.Batch{End: 2, Records: []node.Record{{Offset: 1, Value: id}}}), refuse)
 	require.Empty(t, c.knownID(), "it was not persisted")
 	fails = nil
 	require.NoError(t, c.Apply(node.Batch{End: 3, Records: []node.Record{{Offset: 2, Value: id}}}))
 	require.Equal(t, "my cluster", c.knownID())
-	require.NoError(t, c.Load(at{memory{mv(v35), id}, snapshot.ID{End: 3, Epoch: 1}}))
+	require.NoError(t, c.Load(at{memory{mv(vID), id}, snapshot.ID{End: 3, Epoch: 1}}))
 	require.Len(t, told, 2)
 	other := metadata.AppendClusterID(nil, "other")
-	require.ErrorContains(t, c.Load(at{memory{mv(v35), other}, snapshot.ID{End: 9, Epoch: 1}}), `the log has cluster id "other", but meta.properties has "my cluster"`)
-	require.Error(t, New(Config{ClusterID: "Y"}).Load(memory{mv(v35), id}))
+	require.ErrorContains(t, c.Load(at{memory{mv(vID), other}, snapshot.ID{End: 9, Epoch: 1}}), `the log has cluster id "other", but meta.properties has "my cluster"`)
+	require.Error(t, New(Config{ClusterID: "Y"}).Load(memory{mv(vID), id}))
 
 	loads := 0
 	c = New(Config{Loaded: func() error { loads++; return nil }})
-	require.NoError(t, c.Load(at{memory{mv(v35), id}, snapshot.ID{}}))
+	require.NoError(t, c.Load(at{memory{mv(vID), id}, snapshot.ID{}}))
 	require.NoError(t, c.Load(at{nil, snapshot.ID{End: 2}}))
 	require.Zero(t, loads, "nothing that says that the bootstrap is committed")
-	require.NoError(t, c.Load(at{memory{mv(v35), id}, snapshot.ID{End: 9, Epoch: 1}}))
+	require.NoError(t, c.Load(at{memory{mv(vID), id}, snapshot.ID{End: 9, Epoch: 1}}))
 	require.Equal(t, 1, loads)
 }
 
 // If the voters were not formatted, the first leader generates the cluster id, and does not use it before it is
 // committed (R2 of KIP-1262).
 func TestGeneratesClusterID(t *testing.T) {
-	cfg := Config{DefaultVersion: v35, DrawsClusterID: true}
+	cfg := Config{DefaultVersion: vID, DrawsClusterID: true}
 	c := New(cfg)
 	q := lead(t, c)
 	require.NoError(t, q.failed)
 	id := c.ClusterID()
 	require.NotEmpty(t, id)
 	require.Equal(t, id, c.knownID())
-	require.Equal(t, texts(memory{begin, mv(v35), metadata.AppendClusterID(nil, id), end}), texts(q.records))
+	require.Equal(t, texts(memory{begin, mv(vID), metadata.AppendClusterID(nil, id), end}), texts(q.records))
 	other := New(cfg)
 	q = lead(t, other, q.records[:3:3]...) // a leader that failed began the transaction
 	require.NoError(t, q.failed)

@@ -154,8 +154,6 @@ func (c *Controller) commit(group []*change) {
 		switch before, all := c.configRecords(m, group); {
 		case len(all) > brokers.MaxRecords:
 			tooLarge = errTooManyRecords
-		case sizeOf(all) > maxBatchBytes: // the node would refuse it, which fails the later decisions too
-			tooLarge = errTooManyBytes
 		case len(all) > 0:
 			return append(c.batches(before), all)
 		}

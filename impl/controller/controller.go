@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/brokers"
+	"github.com/quorate/quorate/impl/configdef"
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/node"
@@ -142,6 +143,11 @@ type Config struct {
 	SessionTimeout time.Duration
 	// Balance is the interval at which leadership moves back to preferred replicas. 0 means 5 minutes.
 	Balance time.Duration
+	// UncleanInterval is the interval at which partitions without a leader get an unclean election, where that is
+	// enabled. 0 means Balance.
+	UncleanInterval time.Duration
+	// Static returns the settings of this node's file, for DescribeConfigs. It may be nil.
+	Static configdef.Values
 	// MaxIdle is how long a leader's log may be idle before it writes a NoOpRecord (metadata.max.idle.interval.ms).
 	// 0 means no limit.
 	MaxIdle time.Duration

@@ -134,7 +134,7 @@ func (q *diskQuorum) found(want [][]byte) (outcome, error) {
 }
 
 func activationCases() (all []crashtest.Case[outcome]) {
-	for _, version := range []metadata.Version{v12, v13, v35} {
+	for _, version := range []metadata.Version{v12, v13, vID} {
 		want := [][]byte{mv(version)}
 		if version >= metadata.ClusterIDVersion {
 			want = append(want, metadata.AppendClusterID(nil, "X"))

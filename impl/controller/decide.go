@@ -5,6 +5,7 @@ import (
 	"context"
 	"iter"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/impl/brokers"
@@ -24,9 +25,13 @@ type decision[Q kmsg.Request, R kmsg.Response] = func(*image.Image, Q, *brokers.
 // decided runs a decision for a request, and returns its response.
 func decided[Q kmsg.Request, R kmsg.Response](ctx context.Context, c *Controller, q Q, by decision[Q, R]) kmsg.Response {
 	var resp R
-	err := c.decide(ctx, priorityOf(q), func(m *image.Image, e *brokers.Env) (all [][]byte) {
+	err := <-c.begin(ctx, priorityOf(q), time.Now(), func(m *image.Image, e *brokers.Env) [][][]byte {
+		var all [][]byte
 		all, resp = by(m, q, e)
-		return all
+		if wire.API(q.Key()) == createTopics && oversized(all) {
+			return [][][]byte{all} // neither a retry nor the next leader could complete half a topic
+		}
+		return c.batches(all)
 	})
 	if refused := refusalOf(err); refused != nil {
 		return wire.Failed(q, refused.code, refused.message)
@@ -73,15 +78,25 @@ func (c *Controller) beginOn(ctx context.Context, p priority, asked time.Time, i
 		return failed(err)
 	}
 	defer end()
+	c.resume(t)
 	r, changed := t.pipeline.stateFor(isrs)
 	if t.superseded.Load() {
 		return failed(node.ErrNotLeader)
 	}
 	batches := by(r.image, c.env(t, r.next+int64(r.records)))
+	if slices.ContainsFunc(batches, oversized) { // the node would refuse it, which fails the later decisions too
+		t.sessions.DiscardDecisions()
+		return failed(errTooManyBytes)
+	}
 	if len(batches) > 0 {
 		c.writes(t.epoch)
 	}
 	return t.pipeline.submit(r, batches, changed)
+}
+
+// oversized reports whether records may exceed the bytes of one batch.
+func oversized(batch [][]byte) bool {
+	return batchOverhead+len(batch)*recordOverhead+sizeOf(batch) > maxBatchBytes
 }
 
 // takeTurn waits until all earlier decisions are made. The argument asked is the time when this decision was

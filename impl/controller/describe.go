@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/impl/brokers"
 	"github.com/quorate/quorate/impl/configdef"
 	"github.com/quorate/quorate/impl/node"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -96,9 +97,9 @@ func (c *Controller) refuseMissing(of resource) *refusal {
 // configs returns the named keys of a resource, or all keys if names is nil. It subtracts their size from left, and
 // returns nil if left becomes negative.
 //
-// In a cluster with brokers, a topic, group or subscription is described with its defaults, as in Kafka. In all
-// other cases, only the keys that are set are returned. That includes brokers, whose configuration files the
-// controller does not have.
+// In a cluster with brokers, this node, a topic, a group or a subscription is described with its defaults, as in
+// Kafka. In all other cases, only the keys that are set are returned. That includes other nodes, whose configuration
+// files the controller does not have.
 func (c *Controller) configs(of resource, q *kmsg.DescribeConfigsRequest, names []string, left *int) (out []kmsg.DescribeConfigsResponseResourceConfig) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
@@ -107,7 +108,15 @@ func (c *Controller) configs(of resource, q *kmsg.DescribeConfigsRequest, names 
 	}
 	rules, own := brokers.RulesOf(c.image, c.cfg.Settings), stored(c.image, of)
 	var defined []string
-	if rules.Releases != 0 && of.kind != brokerResource && (of.kind != topicResource || c.image.Topic(of.name) != nil) {
+	hasDefaults := true
+	switch of.kind {
+	case brokerResource:
+		hasDefaults = of.name == strconv.Itoa(int(c.cfg.Node))
+		rules.Node, rules.Static = own, c.cfg.Static
+	case topicResource:
+		hasDefaults = c.image.Topic(of.name) != nil
+	}
+	if rules.Releases != 0 && hasDefaults {
 		if defined = rules.Keys(of.kind, own); len(names) == 0 {
 			names = nil
 		}
@@ -127,7 +136,9 @@ func (c *Controller) configs(of resource, q *kmsg.DescribeConfigsRequest, names 
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
 		var effective configdef.Setting
 		var synonyms []configdef.Setting
-		if slices.Contains(defined, name) {
+		if isDefined := slices.Contains(defined, name); isDefined && of.kind == brokerResource {
+			effective, synonyms = rules.DescribeNode(name)
+		} else if isDefined {
 			effective, synonyms = rules.Describe(of.kind, name, own)
 		} else if synonyms = c.settings(layers, name); synonyms != nil {
 			effective = synonyms[0]
@@ -169,7 +180,8 @@ func (c *Controller) settings(in []resource, name string) (all []configdef.Setti
 	return all
 }
 
-// metadata returns the quorum's nodes and its leader. It lists no topics.
+// metadata returns the quorum's nodes and its leader. Topics have only their names and an error, since clients must
+// ask a broker for the partitions.
 func (c *Controller) metadata(q *kmsg.MetadataRequest, listener string) kmsg.Response {
 	resp := kmsg.NewPtrMetadataResponse()
 	resp.ClusterID, resp.ControllerID = c.id.Load(), -1
@@ -189,9 +201,19 @@ func (c *Controller) metadata(q *kmsg.MetadataRequest, listener string) kmsg.Res
 		}
 		resp.Brokers = append(resp.Brokers, b)
 	}
-	for _, t := range q.Topics {
+	m, topics := c.view(), q.Topics
+	if topics == nil {
+		for t := range m.Topics() {
+			topics = append(topics, kmsg.MetadataRequestTopic{Topic: new(t.Name), TopicID: t.TopicID})
+		}
+	}
+	for _, t := range topics {
 		out := kmsg.NewMetadataResponseTopic()
 		out.Topic, out.TopicID, out.ErrorCode = t.Topic, t.TopicID, unknownTopicOrPartition
+		existsByName := t.Topic != nil && m.Topic(*t.Topic) != nil
+		if existsByName || m.TopicOf(t.TopicID) != nil {
+			out.ErrorCode = kerr.MismatchedEndpointType.Code
+		}
 		resp.Topics = append(resp.Topics, out)
 	}
 	return resp

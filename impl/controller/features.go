@@ -29,14 +29,23 @@ func (c *Controller) Supported() []wire.Feature {
 	all := Readable()
 	if c.cfg.StableFeatures {
 		all[0].Max = int16(metadata.LatestProduction)
+	} else {
+		all[0].Max = max(all[0].Max, int16(c.version()))
 	}
 	return all
 }
 
-// Readable returns the levels at which a controller can follow a log, whatever its configuration. metadata.version
+// Registered returns the features that this node lists in its registration.
+func (c *Controller) Registered() []wire.Feature {
+	all := Readable()
+	all[0].Max = max(all[0].Max, int16(c.version()))
+	return append(all, wire.Feature{Name: metadata.ClusterIDSupport, Max: 1})
+}
+
+// Readable returns Kafka's levels at which a controller can follow a log, whatever its configuration. metadata.version
 // comes first.
 func Readable() []wire.Feature {
-	all := []wire.Feature{{Name: metadata.VersionFeature, Min: int16(metadata.MinVersion), Max: int16(metadata.MaxVersion)}}
+	all := []wire.Feature{{Name: metadata.VersionFeature, Min: int16(metadata.MinVersion), Max: int16(metadata.LatestTesting)}}
 	for _, name := range metadata.FeatureNames() {
 		f, _ := metadata.FeatureOf(name)
 		all = append(all, wire.Feature{Name: name, Max: f.Max()})
@@ -78,6 +87,7 @@ func (c *Controller) updateFeatures(ctx context.Context, q *kmsg.UpdateFeaturesR
 		resp.ErrorCode, resp.ErrorMessage = refusalOf(err).fields()
 		return resp
 	}
+	q = c.replaceLegacyVersion(q)
 	levels := c.levels()
 	for _, u := range q.FeatureUpdates {
 		levels[u.Feature] = u.MaxVersionLevel
@@ -115,6 +125,19 @@ func (c *Controller) updateFeatures(ctx context.Context, q *kmsg.UpdateFeaturesR
 		resp.ErrorCode, resp.ErrorMessage = refusalOf(<-t.pipeline.submit(t.pipeline.state(), [][][]byte{records}, nil)).fields()
 	}
 	return resp
+}
+
+// replaceLegacyVersion returns a request that asks for the replacement of a metadata.version, unless the cluster has
+// that version already.
+func (c *Controller) replaceLegacyVersion(q *kmsg.UpdateFeaturesRequest) *kmsg.UpdateFeaturesRequest {
+	q = new(*q)
+	q.FeatureUpdates = slices.Clone(q.FeatureUpdates)
+	for i, u := range q.FeatureUpdates {
+		if to := metadata.Version(u.MaxVersionLevel); u.Feature == metadata.VersionFeature && to != c.version() {
+			q.FeatureUpdates[i].MaxVersionLevel = int16(to.Replacement())
+		}
+	}
+	return q
 }
 
 // levels returns the levels of all features, including kraft.version.
@@ -202,11 +225,11 @@ func (c *Controller) checkVersion(was, to metadata.Version, unsafe bool) *refusa
 	switch {
 	case to > was && to > metadata.LatestProduction && c.cfg.StableFeatures:
 		return &refusal{invalidUpdateVersion, fmt.Sprintf("%s %s is not production-ready: set unstable.feature.versions.enable=true on the controllers to allow it.", metadata.VersionFeature, to)}
-	case to > was && to >= metadata.ClusterIDVersion && c.knownID() == "":
+	case to > was && to.StoresClusterID() && c.knownID() == "":
 		return &refusal{featureUpdateFailed, "this controller does not know its cluster id, which metadata.version " + to.String() + " stores in the log"}
-	case to < was && min(was, metadata.ClusterIDVersion-1).Loses(to):
+	case to < was && min(was, metadata.LatestTesting).Loses(to):
 		return &refusal{invalidUpdateVersion, fmt.Sprintf("Unsupported metadata.version downgrade from %d to %d. It might delete metadata, so it is refused even as an unsafe downgrade.", was, to)}
-	case to < metadata.ClusterIDVersion && was >= metadata.ClusterIDVersion && !unsafe:
+	case !to.StoresClusterID() && was.StoresClusterID() && !unsafe:
 		return &refusal{invalidUpdateVersion, fmt.Sprintf("metadata.version %s has no cluster id: the downgrade from %s would lose the id, so it must be requested as unsafe", to, was)}
 	}
 	return nil
@@ -260,7 +283,8 @@ func (c *Controller) unsupported(feature string, to int16) string {
 	if i < 0 {
 		return "This controller does not know this feature."
 	}
-	if own := supported[i]; to < own.Min || to > own.Max {
+	private := feature == metadata.VersionFeature && metadata.Version(to).StoresClusterID()
+	if own := supported[i]; !private && (to < own.Min || to > own.Max) {
 		return fmt.Sprintf("This controller supports levels %d to %d.", own.Min, own.Max)
 	}
 	c.mu.RLock()
@@ -297,10 +321,18 @@ func (c *Controller) unregisteredVoter() string {
 // supportOf returns the range of levels that a node supports. A node supports only level 0 of a feature that it
 // does not list.
 func supportOf[F records.BrokerFeature | records.ControllerFeature](all []F, feature string) records.BrokerFeature {
+	var found records.BrokerFeature
+	private := false
 	for _, f := range all {
-		if f := records.BrokerFeature(f); f.Name == feature {
-			return f
+		switch f := records.BrokerFeature(f); f.Name {
+		case feature:
+			found = f
+		case metadata.ClusterIDSupport:
+			private = true
 		}
 	}
-	return records.BrokerFeature{}
+	if private && feature == metadata.VersionFeature {
+		found.MaxSupportedVersion = int16(metadata.ClusterIDVersion)
+	}
+	return found
 }

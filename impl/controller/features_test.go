@@ -44,7 +44,7 @@ func TestUpdateFeatures(t *testing.T) {
 		want    memory
 	}{
 		{"x.version", 1, upgrade, 95, "Invalid update version 1 for feature x.version. This controller does not know this feature.", nil},
-		{"metadata.version", 6, upgrade, 95, "This controller supports levels 7 to 35.", nil},
+		{"metadata.version", 6, upgrade, 95, "This controller supports levels 7 to 34.", nil},
 		{"metadata.version", -1, upgrade, 95, "cannot be less than 0", nil},
 		{"metadata.version", 33, 0, 95, "Upgrade type 0 is not supported", nil},
 		{"metadata.version", 33, 2, 95, "Can't downgrade to a newer version.", nil},
@@ -59,11 +59,11 @@ func TestUpdateFeatures(t *testing.T) {
 		{"group.version", 1, upgrade, 0, "", memory{level("group.version", 1)}},
 		{"group.version", 0, 2, 0, "", memory{level("group.version", 0)}},
 		{"group.version", 2, upgrade, 95, "This controller supports levels 0 to 1.", nil},
-		{"metadata.version", v35, upgrade, 0, "", memory{mv(v35), id}},
+		{"metadata.version", vID, upgrade, 0, "", memory{mv(vID), id}},
 		{"metadata.version", 33, 2, 95, "would lose the id", nil},
 		{"metadata.version", 32, unsafeDowngrade, 95, "It might delete metadata", nil},
 		{"metadata.version", 33, unsafeDowngrade, 0, "", memory{mv(33)}},
-		{"metadata.version", v35, upgrade, 0, "", memory{mv(v35), id}}, // repeat the same update
+		{"metadata.version", vID, upgrade, 0, "", memory{mv(vID), id}}, // repeat the same update
 	} {
 		before, batches := len(q.records), q.batches
 		code, message := update(c, step.feature, step.to, step.kind)
@@ -73,7 +73,7 @@ func TestUpdateFeatures(t *testing.T) {
 		if step.want != nil {
 			require.Equal(t, batches+1, q.batches, "one batch")
 		}
-		if c.version() >= v35 {
+		if c.version() >= vID {
 			require.Equal(t, "my cluster", c.ClusterID())
 		} else {
 			require.Empty(t, c.ClusterID())
@@ -83,7 +83,7 @@ func TestUpdateFeatures(t *testing.T) {
 	require.NoError(t, err)
 	var m memory
 	require.NoError(t, write(&m))
-	require.Equal(t, texts(memory{mv(v35), id}), texts(m), "the image has one")
+	require.Equal(t, texts(memory{mv(vID), id}), texts(m), "the image has one")
 
 	q.err = &node.OpError{Code: 6, Unknown: true}
 	code, _ = update(c, "metadata.version", 33, unsafeDowngrade)
@@ -99,17 +99,17 @@ func TestUpdateFeaturesSupport(t *testing.T) {
 	code, _ := update(c, "metadata.version", metadata.RegistersControllers, upgrade)
 	require.Zero(t, code)
 	require.Zero(t, register(t, c, asRegistered()))
-	code, message := update(c, "metadata.version", v35, upgrade)
+	code, message := update(c, "metadata.version", vID, upgrade)
 	require.EqualValues(t, 95, code)
-	require.Contains(t, message, "Invalid update version 35 for feature metadata.version. Controller 3 supports levels 7 to 33.")
+	require.Contains(t, message, "Invalid update version 10034 for feature metadata.version. Controller 3 supports levels 7 to 33.")
 	code, _ = update(c, "metadata.version", 33, upgrade)
 	require.Zero(t, code)
 	newer := asRegistered()
-	newer.Features[2].MaxSupportedVersion = 35
+	newer.Features = append(newer.Features, kmsg.ControllerRegistrationRequestFeature{Name: metadata.ClusterIDSupport, MaxSupportedVersion: 1})
 	require.Zero(t, register(t, c, newer))
 	b := &records.RegisterBrokerRecord{BrokerID: 4, Features: []records.BrokerFeature{{Name: metadata.VersionFeature, MinSupportedVersion: 7, MaxSupportedVersion: 33}}}
 	require.NoError(t, c.Apply(node.Batch{End: 99, Records: []node.Record{{Value: records.Append(nil, b, 3)}}}))
-	code, message = update(c, "metadata.version", v35, upgrade)
+	code, message = update(c, "metadata.version", vID, upgrade)
 	require.EqualValues(t, 95, code)
 	require.Contains(t, message, "Broker 4 supports levels 7 to 33.")
 	require.Len(t, q.records, 7)
@@ -117,7 +117,7 @@ func TestUpdateFeaturesSupport(t *testing.T) {
 	unknown := New(Config{})
 	require.NoError(t, unknown.LoadBootstrap(memory{mv(v13)}))
 	lead(t, unknown)
-	code, message = update(unknown, "metadata.version", v35, upgrade)
+	code, message = update(unknown, "metadata.version", vID, upgrade)
 	require.EqualValues(t, 96, code)
 	require.Contains(t, message, "does not know its cluster id")
 

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/sasl"
 	"github.com/quorate/quorate/impl/wire"
@@ -11,16 +12,23 @@ var _ node.Located = (*Controller)(nil)
 
 // Endpoint implements [node.Located], from the controllers' registrations.
 func (c *Controller) Endpoint(id int32, listener string) (wire.Endpoint, bool) {
+	e, ok := c.Endpoints(listener)[core.ReplicaID(id)]
+	return e, ok
+}
+
+// Endpoints returns the addresses of the registered controllers on a listener, whether they vote or not.
+func (c *Controller) Endpoints(listener string) map[core.ReplicaID]wire.Endpoint {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
-	if r := c.image.Controllers[id]; r != nil {
+	all := map[core.ReplicaID]wire.Endpoint{}
+	for id, r := range c.image.Controllers {
 		for _, e := range r.EndPoints {
 			if e.Name == listener {
-				return wire.Endpoint{Host: e.Host, Port: e.Port}, true
+				all[core.ReplicaID(id)] = wire.Endpoint{Host: e.Host, Port: e.Port}
 			}
 		}
 	}
-	return wire.Endpoint{}, false
+	return all
 }
 
 var scramMechanisms = map[string]int8{sasl.Scram256: 1, sasl.Scram512: 2}

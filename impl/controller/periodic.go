@@ -32,7 +32,10 @@ func (c *Controller) startTasks(t *term) {
 		return nil
 	})
 	go c.every(t, check, func() error { return c.fenceExpired(t) })
-	go c.every(t, cmp.Or(c.cfg.Balance, defaultBalance), c.balance)
+	go c.every(t, check, func() error { return c.resumeIfIdle(t) })
+	balance := cmp.Or(c.cfg.Balance, defaultBalance)
+	go c.every(t, balance, func() error { return c.elect(brokers.ElectPreferred) })
+	go c.every(t, cmp.Or(c.cfg.UncleanInterval, balance), func() error { return c.elect(brokers.ElectOffline) })
 	if s := c.cfg.Settings; s != nil && s.Tokens.Secret != "" && s.Tokens.Check > 0 {
 		go c.every(t, s.Tokens.Check, func() error { return c.decide(context.Background(), ordinary, brokers.SweepTokens) })
 	}
@@ -103,11 +106,11 @@ func (c *Controller) fenceExpired(t *term) (err error) {
 	return err
 }
 
-// balance moves leadership to preferred replicas.
-func (c *Controller) balance() (err error) {
+// elect repeats a round of elections until none remain.
+func (c *Controller) elect(round func(*image.Image, *brokers.Env) ([][]byte, bool)) (err error) {
 	for more := true; more && err == nil; {
 		err = c.decide(context.Background(), ordinary, func(m *image.Image, e *brokers.Env) (all [][]byte) {
-			all, more = brokers.Balance(m, e)
+			all, more = round(m, e)
 			return all
 		})
 	}

@@ -183,6 +183,7 @@ func (p *pipeline) write(r *run) {
 		if err != nil {
 			r.failed = notWritten(err)
 			p.discarded.Store(true)
+			p.t.interrupted.Store(true)
 			for _, x := range r.waiting {
 				x.done <- r.failed
 			}

@@ -126,7 +126,7 @@ func (k *largeCluster) nodeRequests() {
 	for level, how := range []int8{unsafeDowngrade, upgrade} {
 		k.must(&kmsg.UpdateFeaturesRequest{Version: 1, FeatureUpdates: []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: "group.version", MaxVersionLevel: int16(level), UpgradeType: how}}})
 	}
-	k.must(new(kmsg.MetadataRequest))
+	k.must(&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}})
 	k.timed("ApiVersions", func() { k.c.Finalized() })
 	k.timed("metrics", func() { k.c.Figures() })
 }

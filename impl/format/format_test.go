@@ -80,7 +80,7 @@ func TestRules(t *testing.T) {
 		{"credential too early", func(o *Options) { o.Credentials, o.Release = scram, "3.5-IV1" }, "-add-scram requires metadata.version 3.5-IV2"},
 		{"credential twice", func(o *Options) { o.Credentials = append(scram, scram...) }, `SCRAM-SHA-256 of "a" is given twice`},
 		{"no id", func(o *Options) { o.ClusterID = "" }, "-cluster-id is required"},
-		{"no id, too early", func(o *Options) { o.ClusterID, o.MayLackID = "", true }, "is optional only with metadata.version 4.5-IV1 or later"},
+		{"no id, too early", func(o *Options) { o.ClusterID, o.MayLackID = "", true }, "is optional only with metadata.version 4.5-IV0-quorate or later"},
 		{"no id, R2", func(o *Options) { o.ClusterID, o.MayLackID, o.Unstable, o.Release = "", true, true, "4.5-IV1" }, ""},
 		{"many without transactions", func(o *Options) {
 			o.Release = "3.5"
@@ -110,7 +110,7 @@ func TestDefaults(t *testing.T) {
 		"4.4-IV0": "31 eligible.leader.replicas.version=1 group.version=1 share.version=2 streams.version=1 transaction.version=2",
 		"":        "33 eligible.leader.replicas.version=1 group.version=1 share.version=2 streams.version=1 transaction.version=2",
 		"4.5-IV0": "34 eligible.leader.replicas.version=1 group.version=1 share.version=2 streams.version=1 transaction.version=2",
-		"4.5-IV1": "35 eligible.leader.replicas.version=1 group.version=1 share.version=2 streams.version=1 transaction.version=2 id X",
+		"4.5-IV1": "10034 eligible.leader.replicas.version=1 group.version=1 share.version=2 streams.version=1 transaction.version=2 id X",
 	} {
 		p, err := New(valid(t, func(o *Options) { o.Release, o.Unstable = release, release != "" }))
 		require.NoError(t, err)

@@ -147,6 +147,7 @@ func (p *Plan) versions() error {
 			return fmt.Errorf("-release-version %w", err)
 		}
 	}
+	p.version = p.version.Replacement()
 	if p.version > metadata.LatestProduction && !o.Unstable {
 		return fmt.Errorf("%s %s is not production-ready: set unstable.feature.versions.enable=true to allow it", metadata.VersionFeature, p.version)
 	}

@@ -81,11 +81,23 @@ func (m *Image) countRelease(b *Broker, n int32) {
 	if b == nil {
 		return
 	}
+	if isObserver(b) {
+		return
+	}
 	for _, f := range b.Features {
-		// A kraftd with the role broker loads no configurations. It stays fenced, and supports a metadata.version
-		// that no Kafka release has.
-		if observer := b.Fenced && f.MaxSupportedVersion == int16(metadata.MaxVersion); f.Name == metadata.VersionFeature && !observer {
+		if f.Name == metadata.VersionFeature {
 			m.releases[bits.TrailingZeros8(uint8(configdef.ReleaseOf(f.MaxSupportedVersion)))] += n
 		}
 	}
+}
+
+// isObserver reports whether a broker is a kraftd, which stays fenced and loads no configurations.
+func isObserver(b *Broker) bool {
+	for _, f := range b.Features {
+		earlierRelease := f.Name == metadata.VersionFeature && f.MaxSupportedVersion == int16(metadata.LegacyClusterIDVersion)
+		if earlierRelease || f.Name == metadata.ClusterIDSupport {
+			return b.Fenced
+		}
+	}
+	return false
 }

@@ -47,6 +47,7 @@ func (d *discovery) controller(decided func(waited, took time.Duration)) *contro
 	}
 	b := o.file.Brokers
 	cfg.MaxIdle, cfg.SessionTimeout, cfg.Balance = o.file.Log.MaxIdle, b.SessionTimeout, b.Balance
+	cfg.UncleanInterval, cfg.Static = o.file.UncleanInterval, o.file.Static
 	cfg.Authorizer, cfg.AllowWithoutACL = o.file.Authorizer, o.file.AllowWithoutACL
 	cfg.Defaults = brokers.Defaults{
 		NumPartitions: b.Partitions, ReplicationFactor: b.ReplicationFactor, MinInsyncReplicas: o.file.MinInsyncReplicas,
@@ -156,8 +157,7 @@ func (d *discovery) late() error {
 	case id == "" && d.node.State().HighWatermark < 0:
 		return fmt.Errorf("%w: timed out after %v: none of %s responded as the leader of a quorum", errLate, timeout, from)
 	case id == "":
-		return fmt.Errorf("%w: the log of %s has no cluster id after %v. The log stores the id only with metadata.version %s (level %d) or later: "+
-			"upgrade the cluster to that version, or format this node with -cluster-id", errLate, from, timeout, metadata.ClusterIDVersion, metadata.ClusterIDVersion)
+		return fmt.Errorf("%w: the log of %s has no cluster id after %v: format this node with -cluster-id", errLate, from, timeout)
 	case d.node.Inconsistent():
 		return fmt.Errorf("%w: this node is of cluster %q, and %s answers INCONSISTENT_CLUSTER_ID", errLate, id, from)
 	}

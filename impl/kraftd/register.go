@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/config"
-	"github.com/quorate/quorate/impl/controller"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/wire"
@@ -94,7 +93,7 @@ func (d *discovery) registers(q kmsg.Request) (int16, error) {
 func (d *discovery) registration(incarnation [16]byte) kmsg.Request {
 	c := d.o.file
 	features := map[string][2]int16{}
-	for _, f := range controller.Readable() {
+	for _, f := range d.controllers.Registered() {
 		features[f.Name] = [2]int16{f.Min, f.Max}
 	}
 	features[metadata.KRaftVersionFeature] = [2]int16{0, wire.MaxKRaftVersion}

@@ -82,9 +82,10 @@ func read(fsys fs.FS, name string) (Bootstrap, error) {
 		switch {
 		case record.Feature == VersionFeature:
 			b.Version = Version(record.Level)
-		case record.ClusterID != "" && b.ClusterID != "" && record.ClusterID != b.ClusterID:
+		case record.ClusterIDAt(b.Version) == "":
+		case b.ClusterID != "" && record.ClusterID != b.ClusterID:
 			return fmt.Errorf("record %d: cluster id %q differs from the earlier %q", len(b.Records), record.ClusterID, b.ClusterID)
-		case record.ClusterID != "":
+		default:
 			b.ClusterID = record.ClusterID
 		}
 		b.Records = append(b.Records, slices.Clone(value))

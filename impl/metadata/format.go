@@ -36,6 +36,9 @@ func Format(b []byte) (string, error) {
 
 // head returns the keys "type" and "version".
 func (r Record) head() string {
+	if r.ClusterID != "" {
+		r.Type = TypeClusterID // the legacy type has no name
+	}
 	var name strings.Builder
 	for i, c := range records.TypeName(r.Type) {
 		if i > 0 && unicode.IsUpper(c) {

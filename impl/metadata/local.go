@@ -66,8 +66,13 @@ func clusterIDOf(fsys fs.FS, dir string, of snapshot.ID) (id string, err error) 
 		return "", err
 	}
 	defer r.Close()
+	var version Version
 	err = r.Records(func(value []byte) error {
-		if record, err := Decode(value); err == nil && record.ClusterID != "" {
+		switch record, err := Decode(value); {
+		case err != nil:
+		case record.Feature == VersionFeature:
+			version = Version(record.Level)
+		case record.ClusterIDAt(version) != "":
 			id = record.ClusterID
 		}
 		return nil

@@ -20,9 +20,10 @@ const (
 	TypeRemoveScramCredential = 22
 	TypeRegisterController    = 27
 	TypeUnregisterController  = 29
-	// TypeClusterID is the type of KIP-1262's ClusterIdRecord, which no released Kafka has. The proposal used 29,
-	// but KIP-1312 has taken that number, so this is the next free one.
-	TypeClusterID = 30
+	// TypeClusterID is the type of KIP-1262's ClusterIdRecord. Kafka has assigned none, so it is a private number.
+	TypeClusterID = 10030
+	// TypeLegacyClusterID is its type at [LegacyClusterIDVersion]. Kafka uses the number for another record.
+	TypeLegacyClusterID = 30
 )
 
 // ErrRecord is wrapped by every error for bytes that are not a metadata record.
@@ -79,6 +80,8 @@ func Decode(b []byte) (Record, error) {
 			err = fmt.Errorf("%w: an empty cluster id", ErrRecord)
 		}
 		r.ClusterID, texts = x.ClusterID, []*string{&x.ClusterID}
+	case TypeLegacyClusterID:
+		r.ClusterID = legacyClusterID(b, body)
 	case TypeBeginTransaction:
 		var x records.BeginTransactionRecord
 		err = records.DecodeBody(body, &x, 0)
@@ -118,7 +121,7 @@ func (r Record) String() string {
 	case r.Scram != nil:
 		full = r.Scram.record()
 	case r.Version > 0:
-	case r.Type == TypeClusterID:
+	case r.ClusterID != "":
 		full = &records.ClusterIDRecord{ClusterID: r.ClusterID}
 	case r.Type == TypeFeatureLevel:
 		full = &records.FeatureLevelRecord{Name: r.Feature, FeatureLevel: r.Level}

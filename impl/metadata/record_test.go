@@ -131,7 +131,7 @@ func TestBootstrapRecords(t *testing.T) {
 		{string(AppendAbortTransaction(nil, "x")), "0119000100020278", `{"type":"ABORT_TRANSACTION_RECORD","version":0,"data":{"reason":"x"}}`},
 		{string(AppendFeatureLevel(nil, "group.version", 1)), "010c000e67726f75702e76657273696f6e000100",
 			`{"type":"FEATURE_LEVEL_RECORD","version":0,"data":{"name":"group.version","featureLevel":1}}`},
-		{string(AppendClusterID(nil, "my cluster")), "011e000b6d7920636c757374657200", `{"type":"CLUSTER_ID_RECORD","version":0,"data":{"clusterId":"my cluster"}}`},
+		{string(AppendClusterID(nil, "my cluster")), "01ae4e000b6d7920636c757374657200", `{"type":"CLUSTER_ID_RECORD","version":0,"data":{"clusterId":"my cluster"}}`},
 		{string(alice.Append(nil)), "010b0006616c696365011a316c763470646e773466777137" + "6e6f7463786d307963766532" +
 			"215d322aa071e8decb1c758c7270bd3bba1f2eb661e7f5f5ed8eac8317aec28d25" +
 			"2165ae77476c8434848dedf1cbed6531ae216457b71f6eb3b7f82b44a6d31b4cf1" + "0000200000",
@@ -154,7 +154,7 @@ func TestBootstrapRecords(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, alice, ScramSHA256.Credential("alice", alice.Salt, salted, 8192))
 	for bad, says := range map[string]string{
-		"\x01\x1e\x00\x01\x00":                  "empty cluster id",
+		"\x01\xae\x4e\x00\x01\x00":              "empty cluster id",
 		"\x01\x17\x00\x01\x00\x02\x09a":         "7 bytes are missing",
 		"\x01\x17\x00\x01\x00\x09\x02":          "8 bytes are missing",
 		"\x01\x0b\x00\x02a\x01\x00":             "is null",

@@ -31,11 +31,14 @@ const (
 	LatestProduction Version = 33 // 4.4-IV2
 	// LatestTesting is the default level for formatting if unstable versions are enabled.
 	LatestTesting Version = 34 // 4.5-IV0
-	// ClusterIDVersion is the first level that allows a ClusterIdRecord (KIP-1262). No released Kafka has it. The
-	// level that the proposal used has since been taken, and this is the next free one. It is the only level here
-	// that Kafka 4.4 does not know.
-	ClusterIDVersion Version = 35
-	MaxVersion               = ClusterIDVersion
+	// ClusterIDVersion is 4.5-IV0 with a ClusterIdRecord (KIP-1262). Kafka has assigned no level, so it is a private
+	// number.
+	ClusterIDVersion Version = 10034
+	// LegacyClusterIDVersion meant the same in earlier releases. Kafka uses the level for something else, so only
+	// existing clusters have it.
+	LegacyClusterIDVersion Version = 35 // 4.5-IV1
+	// MaxVersion is the last of the consecutive levels.
+	MaxVersion = LegacyClusterIDVersion
 )
 
 // release is the series of versions of one Kafka release: 4.0-IV0, 4.0-IV1, …
@@ -54,6 +57,9 @@ var releases = []release{
 
 // String returns the name of a version, such as 4.4-IV2.
 func (v Version) String() string {
+	if v == ClusterIDVersion {
+		return "4.5-IV0-quorate"
+	}
 	for i, r := range releases {
 		last := MaxVersion
 		if i+1 < len(releases) {
@@ -72,11 +78,11 @@ func (v Version) String() string {
 }
 
 // Known reports whether the version exists.
-func (v Version) Known() bool { return v >= MinVersion && v <= MaxVersion }
+func (v Version) Known() bool { return v >= MinVersion && v <= MaxVersion || v == ClusterIDVersion }
 
 // changed lists the versions that introduced records which earlier versions cannot read
 // (MetadataVersion.didMetadataChange).
-var changed = []Version{7, 8, 11, 13, 14, 15, 17, 23, 30, 32, 33, ClusterIDVersion}
+var changed = []Version{7, 8, 11, 13, 14, 15, 17, 23, 30, 32, 33, LegacyClusterIDVersion}
 
 // Loses reports whether a downgrade may lose metadata.
 func (v Version) Loses(to Version) bool {
@@ -86,6 +92,9 @@ func (v Version) Loses(to Version) bool {
 // ParseVersion parses a name such as 4.4-IV2. A release such as 4.4 or 4.4.1 means its production version
 // (MetadataVersion.fromVersionString).
 func ParseVersion(name string) (Version, error) {
+	if name == ClusterIDVersion.String() {
+		return ClusterIDVersion, nil
+	}
 	for v := MinVersion; v <= MaxVersion; v++ {
 		if v.String() == name {
 			return v, nil
@@ -99,7 +108,7 @@ func ParseVersion(name string) (Version, error) {
 	}
 	var known []string
 	for v := MinVersion; v <= MaxVersion; v++ {
-		known = append(known, v.String())
+		known = append(known, v.Replacement().String())
 	}
 	return 0, fmt.Errorf("%q is not a %s: want one of %s", name, VersionFeature, strings.Join(known, ", "))
 }

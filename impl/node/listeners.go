@@ -97,6 +97,17 @@ func (n *Node) Endpoint(id core.ReplicaID, listener string) (wire.Endpoint, bool
 	return wire.Endpoint{}, false
 }
 
+// controllers returns the addresses on the caller's listener of the nodes that have registered with the service.
+func (n *Node) controllers(who Caller) map[core.ReplicaID]wire.Endpoint {
+	s, ok := n.cfg.Service.(interface {
+		Endpoints(listener string) map[core.ReplicaID]wire.Endpoint
+	})
+	if !ok {
+		return nil
+	}
+	return s.Endpoints(n.codecOf(who).ListenerName())
+}
+
 // codecOf returns a codec that describes the voters by their addresses on the caller's listener.
 func (n *Node) codecOf(who Caller) *wire.Codec {
 	if who.Listener == "" {

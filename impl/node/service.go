@@ -80,7 +80,7 @@ func (n *Node) respond(ctx context.Context, dst []byte, req *wire.Request) ([]by
 	case wire.DescribeQuorum:
 		return n.codecOf(who).AppendDescribeQuorum(dst, req, n.describe()), nil
 	case wire.DescribeCluster:
-		return n.codecOf(who).AppendDescribeCluster(dst, req, n.State().Leader), nil
+		return n.codecOf(who).AppendDescribeControllers(dst, req, n.State().Leader, n.controllers(who)), nil
 	case wire.AddRaftVoter, wire.RemoveRaftVoter, wire.UpdateRaftVoter:
 		return n.changeVoters(ctx, dst, req), nil
 	case wire.Envelope:

@@ -136,16 +136,16 @@ func RecordsOf(records [][]byte) (list []setup.Record) {
 	return list
 }
 
-// modelled lists the types of the records that the specifications have.
+// modelled lists the types below 128 of the records that the specifications have.
 var modelled = []byte{
-	metadata.TypeFeatureLevel, metadata.TypeClusterID,
+	metadata.TypeFeatureLevel, metadata.TypeLegacyClusterID,
 	metadata.TypeBeginTransaction, metadata.TypeEndTransaction, metadata.TypeAbortTransaction,
 }
 
 // RecordOf converts one record for an event.
 func RecordOf(b []byte) setup.Record {
 	// Every applied record passes here, so the others are not decoded. A type below 128 is the frame's second byte.
-	if len(b) < 2 || !slices.Contains(modelled, b[1]) {
+	if len(b) < 2 || b[1] < 128 && !slices.Contains(modelled, b[1]) {
 		return setup.Record{Kind: setup.Data, Count: 1}
 	}
 	r, err := metadata.Decode(b)

@@ -51,7 +51,7 @@ func TestFormat(t *testing.T) {
 	require.Equal(t, recorded{
 		`cluster-id Format 1 V1 "A"`, `cluster-id FlushMeta 1`,
 		"bootstrap BeginFormat", "bootstrap WriteZeroPart", "bootstrap FlushZeroPart",
-		`bootstrap RenameZero 7 records, level 35, cluster "A"`, "bootstrap FlushZeroDirectory",
+		`bootstrap RenameZero 7 records, level 10034, cluster "A"`, "bootstrap FlushZeroDirectory",
 		"bootstrap WriteMetaTemp", "bootstrap FlushMetaTemp", `bootstrap RenameMeta 0 V1 "A"`, "bootstrap FlushMetaDirectory",
 	}, got)
 }

@@ -72,7 +72,8 @@ func (c *Codec) AppendDescribeQuorum(dst []byte, req *Request, q *Quorum) []byte
 	} else {
 		p := kmsg.NewDescribeQuorumResponseTopicPartition()
 		p.ErrorCode, p.LeaderID, p.LeaderEpoch, p.HighWatermark = int16(q.Error), int32(q.Leader), int32(q.Epoch), int64(q.HighWatermark)
-		if q.Message != "" {
+		r.ErrorMessage = new("") // as in Kafka, success has empty messages
+		if q.Message != "" || q.Error == 0 {
 			p.ErrorMessage = &q.Message
 		}
 		if q.Cause != "" {
@@ -105,6 +106,11 @@ func quorumReplicas(all []QuorumReplica) (out []kmsg.DescribeQuorumResponseTopic
 // AppendDescribeCluster appends the frame of a DescribeCluster response, with the quorum's nodes and its leader.
 // The request must ask for controllers (ControllerApis.handleDescribeCluster); version 0 can only ask for brokers.
 func (c *Codec) AppendDescribeCluster(dst []byte, req *Request, leader core.ReplicaID) []byte {
+	return c.AppendDescribeControllers(dst, req, leader, nil)
+}
+
+// AppendDescribeControllers is like [Codec.AppendDescribeCluster], and also lists other controllers.
+func (c *Codec) AppendDescribeControllers(dst []byte, req *Request, leader core.ReplicaID, others map[core.ReplicaID]Endpoint) []byte {
 	const controllers = 2
 	r := kmsg.NewDescribeClusterResponse()
 	r.Version, r.ControllerID = req.Version, -1
@@ -115,8 +121,11 @@ func (c *Codec) AppendDescribeCluster(dst []byte, req *Request, leader core.Repl
 			r.ClusterAuthorizedOperations = 1<<kmsg.ACLOperationCreate | 1<<kmsg.ACLOperationAlter | 1<<kmsg.ACLOperationDescribe | 1<<kmsg.ACLOperationClusterAction |
 				1<<kmsg.ACLOperationDescribeConfigs | 1<<kmsg.ACLOperationAlterConfigs | 1<<kmsg.ACLOperationIdempotentWrite
 		}
-		for _, id := range c.nodes() {
-			e := c.endpointsByID()[id]
+		all := map[core.ReplicaID]Endpoint{}
+		maps.Copy(all, others)
+		maps.Copy(all, c.endpointsByID())
+		for _, id := range slices.Sorted(maps.Keys(all)) {
+			e := all[id]
 			r.Brokers = append(r.Brokers, kmsg.DescribeClusterResponseBroker{NodeID: int32(id), Host: e.Host, Port: int32(e.Port)})
 		}
 	case 1:

@@ -51,7 +51,7 @@ func TestDescribeQuorumBytes(t *testing.T) {
 	for version, want := range []string{
 		head + "\x02" + name + partition + state + "\x02" + "\x00\x00\x00\x01" + end + "\x00" + "\x01" + "\x00" + "\x00" + "\x00",
 		head + "\x02" + name + partition + state + "\x02" + "\x00\x00\x00\x01" + end + times + "\x00" + "\x01" + "\x00" + "\x00" + "\x00",
-		head + "\x00" + "\x02" + name + partition + "\x00" + state + "\x02" + "\x00\x00\x00\x01" + directory + end + times + "\x00" + "\x01" + "\x00" + "\x00" + nodes + "\x00",
+		head + "\x01" + "\x02" + name + partition + "\x01" + state + "\x02" + "\x00\x00\x00\x01" + directory + end + times + "\x00" + "\x01" + "\x00" + "\x00" + nodes + "\x00",
 	} {
 		req := decodeRequest(t, quorumRequest(int16(version), topic(topicName, 0)))
 		frame := describing.AppendDescribeQuorum(nil, req, q)

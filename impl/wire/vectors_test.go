@@ -657,7 +657,7 @@ func TestDescribeVectors(t *testing.T) {
 		r := responseLayout(true)
 		r.i16(0) // ErrorCode
 		if version >= 2 {
-			r.raw(0) // ErrorMessage: null
+			r.str("") // ErrorMessage
 		}
 		r.items(1) // Topics
 		r.str(metadata)
@@ -665,7 +665,7 @@ func TestDescribeVectors(t *testing.T) {
 		r.i32(0)   // PartitionIndex
 		r.i16(0)   // ErrorCode
 		if version >= 2 {
-			r.raw(0) // ErrorMessage
+			r.str("") // ErrorMessage
 		}
 		r.i32(2) // LeaderId
 		r.i32(vectorEpoch)

@@ -1,6 +1,7 @@
 package records
 
-const clusterIDType = 30
+// clusterIDType is far above the types of Kafka, which counts from 0.
+const clusterIDType = 10030
 
 // ClusterIDRecord is the record that KIP-1262 proposes. No Kafka release has a schema for it, so
 // [Decode] reports it as unknown; read it with [DecodeBody].

@@ -36,7 +36,7 @@ var _ = add(10, "case 3, static, three nodes: one transaction, published when it
 		require.Equal(t, inTransaction(append(bootstrapOf("A"), credentials(1)...)...), b[len(b)-1])
 		require.Equal(t, "LeaderChange", b[0][0])
 		eventually(t, "it is told of", func() bool { epoch, levels, _ = features(t, q.addrs[i]); return epoch >= 0 })
-		require.Equal(t, map[string]int16{"metadata.version": 35}, levels)
+		require.Equal(t, map[string]int16{"metadata.version": 10034}, levels)
 		require.FileExists(t, p.path(zeroName))
 	}
 })

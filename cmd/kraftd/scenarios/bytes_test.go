@@ -39,7 +39,7 @@ func version(level int16) string {
 
 // clusterID returns a ClusterIdRecord.
 func clusterID(id string) string {
-	return "011e00" + fmt.Sprintf("%02x", len(id)+1) + hex.EncodeToString([]byte(id)) + "00"
+	return "01ae4e00" + fmt.Sprintf("%02x", len(id)+1) + hex.EncodeToString([]byte(id)) + "00"
 }
 
 // latest holds the default feature records of the latest metadata.versions.

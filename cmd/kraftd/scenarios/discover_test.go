@@ -180,7 +180,7 @@ var _ = add(37, "a cluster below the version that has ids: an unformatted broker
 	q := newQuorum(t, 1, "A", [][]byte{mv(20)})
 	q.start()
 	p := observer(t, q.voters, late)
-	p.launch().fails("has no cluster id after 6s. The log stores the id only with metadata.version 4.5-IV1 (level 35) or later", q.addrs[0])
+	p.launch().fails("has no cluster id after 6s: format this node with -cluster-id", q.addrs[0])
 	for i := range 2 {
 		require.Equal(t, 2, p.meta(i).Version)
 		require.Empty(t, p.meta(i).ClusterID)

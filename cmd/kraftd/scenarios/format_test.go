@@ -204,7 +204,7 @@ var _ = add(49, "(R2) -standalone without -cluster-id below the metadata.version
 	p := newNodeDirs(t, lines...)
 	p.refused("-cluster-id is required", func() result { return p.format("--standalone") })
 	p.configure(append(lines, "quorate.unformatted.voters=true")...)
-	p.refused("-cluster-id is optional only with metadata.version 4.5-IV1 or later; the selected version, 4.5-IV0", func() result { return p.format("--standalone") })
+	p.refused("-cluster-id is optional only with metadata.version 4.5-IV0-quorate or later; the selected version, 4.5-IV0", func() result { return p.format("--standalone") })
 	require.NoDirExists(t, p.dir(0))
 	p.formatted("--standalone", "-f", withID)
 	d := p.meta(0).Directory

@@ -34,6 +34,15 @@ func (s *State) Batch(m *image.Image, b node.Batch) error {
 			return fmt.Errorf("record %d: %w", r.Offset, err)
 		}
 	}
+	return s.checkLegacyVersion(m)
+}
+
+// checkLegacyVersion refuses Kafka's own 4.5-IV1. kraftd always wrote that level together with the cluster id.
+func (s *State) checkLegacyVersion(m *image.Image) error {
+	if v := m.Version(); v == metadata.LegacyClusterIDVersion && s.Cluster == "" {
+		return fmt.Errorf("the log has Kafka's %s %s, and this release supports up to %s: run a newer release",
+			metadata.VersionFeature, v, metadata.LatestTesting)
+	}
 	return nil
 }
 
@@ -78,10 +87,10 @@ func (s *State) Record(m *image.Image, b []byte, offset int64) error {
 	if err := m.Replay(r, offset); err != nil {
 		return err
 	}
-	if v := m.Version(); v > metadata.MaxVersion {
-		return fmt.Errorf("the log has %s %s, and this release supports up to %s: run a newer release", metadata.VersionFeature, v, metadata.MaxVersion)
+	if v := m.Version(); !v.Known() && v > metadata.MaxVersion {
+		return fmt.Errorf("the log has %s %s, and this release supports up to %s: run a newer release", metadata.VersionFeature, v, metadata.LatestTesting)
 	}
-	if m.Version() < metadata.ClusterIDVersion {
+	if !m.Version().StoresClusterID() {
 		s.Cluster = "" // that is what such a downgrade loses
 	}
 	return nil
@@ -94,10 +103,10 @@ func (s *State) takeUnknown(m *image.Image, b []byte) error {
 	switch {
 	case err != nil:
 		return err
-	case r.ClusterID == "":
+	case r.ClusterIDAt(m.Version()) == "":
 		m.Keep(slices.Clone(b))
 		return nil
-	case m.Version() < metadata.ClusterIDVersion:
+	case !m.Version().StoresClusterID():
 		return fmt.Errorf("%s is not supported at metadata.version %s", r, m.Version())
 	case s.Cluster != "" && s.Cluster != r.ClusterID:
 		return fmt.Errorf("%s, but the cluster id is %q", r, s.Cluster)

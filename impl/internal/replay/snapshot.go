@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"github.com/quorate/quorate/impl/image"
-	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/kafka/records"
 )
@@ -37,7 +36,7 @@ func write(w node.SnapshotWriter, m *image.Image, cluster string) error {
 	encoder := image.Encoder{Version: m.Version()}
 	for r := range m.All() {
 		if _, feature := r.(*records.FeatureLevelRecord); !feature && cluster != "" {
-			if err := add(metadata.AppendClusterID(nil, cluster)); err != nil {
+			if err := add(m.Version().AppendClusterID(nil, cluster)); err != nil {
 				return err
 			}
 			cluster = ""
@@ -47,7 +46,7 @@ func write(w node.SnapshotWriter, m *image.Image, cluster string) error {
 		}
 	}
 	if cluster != "" {
-		part = append(part, metadata.AppendClusterID(nil, cluster))
+		part = append(part, m.Version().AppendClusterID(nil, cluster))
 	}
 	for _, b := range m.Unknown() {
 		if err := add(b); err != nil {
@@ -69,6 +68,9 @@ func Load(r node.SnapshotReader) (*image.Image, State, error) {
 	})
 	if err == nil && s.Transaction != nil {
 		err = errors.New("a snapshot must not contain the start of a transaction")
+	}
+	if err == nil && r.ID().End > 0 { // bootstrap records may leave the id to the first leader
+		err = s.checkLegacyVersion(m)
 	}
 	return m, s, err
 }

@@ -51,7 +51,7 @@ func (k *Program) sendAll(requests []kmsg.Request) {
 			}
 			for i, f := range registration.Features {
 				if f.Name == metadata.VersionFeature { // Kafka's brokers lack the level for cluster ids
-					registration.Features[i].MaxSupportedVersion = int16(metadata.MaxVersion)
+					registration.Features[i].MaxSupportedVersion = int16(metadata.ClusterIDVersion)
 				}
 			}
 		}

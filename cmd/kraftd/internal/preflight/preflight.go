@@ -61,6 +61,7 @@ func Check(cfg *config.Config, errs []error, principals []string) *Report {
 		c.start()
 		c.metadata()
 		c.access(principals)
+		c.behaviour()
 	} else if cfg.Controller || !cfg.Broker {
 		c.block("the keys, the directories and the metadata log were not checked: correct the node's id, roles, listeners and directories first")
 	}
