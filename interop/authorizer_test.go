@@ -9,9 +9,7 @@ import (
 	"math/rand/v2"
 	"net/netip"
 	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -121,48 +119,4 @@ func sameAnswers(t *testing.T, open bool) {
 	}
 	t.Logf("%d requests were answered alike, in %d ways", n, len(answers))
 	validateMetadataLog(t, ours)
-}
-
-// TestSecuredBroker uses Kafka's tools to secure a broker whose controller is kraftd. A user gets a password, a
-// quota, and access to their own topics.
-func TestSecuredBroker(t *testing.T) {
-	if os.Getenv("CI") != "" {
-		t.Skip("it starts Java ten times; TestAuthorizer has the same requests")
-	}
-	const name, aclTool = "interop-secured", "org.apache.kafka.tools.AclCommand"
-	const login = "org.apache.kafka.common.security.scram.ScramLoginModule required"
-	all := cluster(t, 3, authorizer)
-	controller, broker, outside := all[0], all[1], all[2].addr
-	controller.voters, broker.voters = votersOf(all[:1]), votersOf(all[:1])
-	broker.settings = map[string]string{
-		"process.roles": "broker", "listeners": "PLAINTEXT://" + broker.addr + ",CLIENTS://" + outside,
-		"listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,CLIENTS:SASL_PLAINTEXT",
-		"sasl.enabled.mechanisms":        "SCRAM-SHA-512", "listener.name.clients.scram-sha-512.sasl.jaas.config": login + ";",
-	}
-	maps.Copy(broker.settings, authorizer)
-	controller.formatKraftd(t, name)
-	controller.startKraftd(t)
-	broker.formatKafka(t, name)
-	broker.startKafka(t)
-	admin := func(class, args string) string {
-		return tool(t, class, strings.Fields("--bootstrap-server "+broker.addr+" "+args)...)
-	}
-	admin(configTool, "--alter --user alice --add-config SCRAM-SHA-512=[password=wonderland]")
-	admin(configTool, "--alter --user alice --add-config producer_byte_rate=1024")
-	admin(aclTool, "--add --allow-principal User:alice --operation All --topic alice- --resource-pattern-type prefixed")
-	require.Contains(t, admin(configTool, "--describe --user alice"), "producer_byte_rate=1024")
-
-	controller.process.Kill()
-	controller.startKraftd(t)
-	file := filepath.Join(t.TempDir(), "alice.properties")
-	require.NoError(t, os.WriteFile(file, []byte("security.protocol=SASL_PLAINTEXT\nsasl.mechanism=SCRAM-SHA-512\nsasl.jaas.config="+login+` username="alice" password="wonderland";`), 0o600))
-	creates := func(topic string) string {
-		out, _ := javaCommand(t.Context(), t, file+".log", topicTool, "--bootstrap-server", outside, "--command-config", file, "--create", "--topic", topic).CombinedOutput()
-		return string(out)
-	}
-	require.Contains(t, creates("alice-1"), "Created topic alice-1.")
-	require.Contains(t, creates("bob-1"), "The ACLs do not allow User:alice the operation CREATE")
-	admin(aclTool, "--remove --force --topic alice- --resource-pattern-type prefixed")
-	require.Contains(t, creates("alice-2"), "The ACLs do not allow User:alice the operation CREATE")
-	validateMetadataLog(t, controller)
 }

@@ -26,6 +26,7 @@ const (
 	dumpTool       = "org.apache.kafka.tools.DumpLogSegments"
 	quorumTool     = "org.apache.kafka.tools.MetadataQuorumCommand"
 	configTool     = "org.apache.kafka.tools.ConfigCommand"
+	featureTool    = "org.apache.kafka.tools.FeatureCommand"
 	offsetTool     = "org.apache.kafka.tools.GetOffsetShell"
 	metadataLogDir = "__cluster_metadata-0"
 )

@@ -18,27 +18,32 @@ type finding struct {
 	topicID [16]byte
 }
 
-// onBothControllers reproduces a finding from docs/findings.md on kraftd and on Kafka's controller.
-func onBothControllers(t *testing.T, run func(*testing.T, finding)) {
+// forBothControllers runs a subtest with a function that starts kraftd, and one that starts Kafka's controller.
+func forBothControllers(t *testing.T, run func(t *testing.T, begin func(*member, *testing.T))) {
 	if os.Getenv("CI") != "" {
 		t.Skip("this test demonstrates Kafka's behaviour; unit tests cover kraftd")
 	}
 	for name, begin := range map[string]func(*member, *testing.T){"kraftd": (*member).startKraftd, "kafka": (*member).startBusy} {
-		t.Run(name, func(t *testing.T) {
-			m := cluster(t, 1, map[string]string{"broker.session.timeout.ms": "3600000"})[0]
-			m.formatKraftd(t, stubCluster)
-			begin(m, t)
-			f := finding{member: m, brokers: []*stub{{id: 4, addr: m.addr}, {id: 5, addr: m.addr}}}
-			for _, b := range f.brokers {
-				eventually(t, "a broker is unfenced", func() bool { return b.register() == nil && b.beat(false) == nil })
-			}
-			f.topicID = f.admin(t, &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: 60_000, Topics: []kmsg.CreateTopicsRequestTopic{{
-				Topic: "t", NumPartitions: -1, ReplicationFactor: -1, ReplicaAssignment: []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: []int32{4, 5}}},
-				Configs: []kmsg.CreateTopicsRequestTopicConfig{{Name: "min.insync.replicas", Value: new("2")}},
-			}}}).(*kmsg.CreateTopicsResponse).Topics[0].TopicID
-			run(t, f)
-		})
+		t.Run(name, func(t *testing.T) { run(t, begin) })
 	}
+}
+
+// onBothControllers reproduces a finding from docs/findings.md on kraftd and on Kafka's controller.
+func onBothControllers(t *testing.T, run func(*testing.T, finding)) {
+	forBothControllers(t, func(t *testing.T, begin func(*member, *testing.T)) {
+		m := cluster(t, 1, map[string]string{"broker.session.timeout.ms": "3600000"})[0]
+		m.formatKraftd(t, stubCluster)
+		begin(m, t)
+		f := finding{member: m, brokers: []*stub{{id: 4, addr: m.addr}, {id: 5, addr: m.addr}}}
+		for _, b := range f.brokers {
+			eventually(t, "a broker is unfenced", func() bool { return b.register() == nil && b.beat(false) == nil })
+		}
+		f.topicID = f.admin(t, &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: 60_000, Topics: []kmsg.CreateTopicsRequestTopic{{
+			Topic: "t", NumPartitions: -1, ReplicationFactor: -1, ReplicaAssignment: []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: []int32{4, 5}}},
+			Configs: []kmsg.CreateTopicsRequestTopicConfig{{Name: "min.insync.replicas", Value: new("2")}},
+		}}}).(*kmsg.CreateTopicsResponse).Topics[0].TopicID
+		run(t, f)
+	})
 }
 
 func (f finding) admin(t *testing.T, q kmsg.Request) kmsg.Response {

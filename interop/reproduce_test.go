@@ -117,10 +117,9 @@ func TestRemovedLeaderStays(t *testing.T) {
 
 // TestFailoverWhileUnfencing unfences a broker with 12,000 leaderless partitions. It then removes the last batch
 // from the controller's log, to imitate a successor that had fetched every batch but the last.
-func TestFailoverWhileUnfencing(t *testing.T) {
-	if os.Getenv("CI") != "" {
-		t.Skip("this test only demonstrates Kafka's behaviour")
-	}
+func TestFailoverWhileUnfencing(t *testing.T) { forBothControllers(t, failoverWhileUnfencing) }
+
+func failoverWhileUnfencing(t *testing.T, beginSuccessor func(*member, *testing.T)) {
 	m := cluster(t, 1, map[string]string{
 		"broker.session.timeout.ms": "3600000", "auto.leader.rebalance.enable": "false", "metadata.max.idle.interval.ms": "0",
 	})[0]
@@ -149,7 +148,7 @@ func TestFailoverWhileUnfencing(t *testing.T) {
 	require.Less(t, lost, topics*each, "the elections are in one batch")
 	require.NoError(t, os.Truncate(segment, int64(last)))
 
-	m.startBusy(t)
+	beginSuccessor(m, t)
 	eventually(t, "the broker's heartbeat succeeds", func() bool { return broker.beat(false) == nil })
 	leaderless := 0
 	for i := range topics {
@@ -164,5 +163,9 @@ func TestFailoverWhileUnfencing(t *testing.T) {
 		}
 	}
 	t.Logf("%d partitions had no leader", leaderless)
-	require.Equal(t, lost, leaderless)
+	if m.java {
+		require.Equal(t, lost, leaderless)
+	} else {
+		require.Zero(t, leaderless)
+	}
 }

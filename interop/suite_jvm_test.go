@@ -56,6 +56,7 @@ func buildShim(t *testing.T, controller string, classes []string) string {
 type suiteJVM struct {
 	classPath, dir, log string
 
+	group    *processGroup
 	process  *launch.Process
 	requests io.Writer
 	answers  *json.Decoder
@@ -69,7 +70,12 @@ func (j *suiteJVM) start() error {
 		"-cp", j.classPath, "suite.Runner",
 	})...)
 	cmd.Dir = j.dir
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // so that stop also ends its kraftd processes
+	group, err := newProcessGroup()
+	if err != nil {
+		return err
+	}
+	j.group = group
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pgid: group.leader.Process.Pid}
 	answers, err := cmd.StdoutPipe()
 	if err != nil {
 		return err
@@ -118,8 +124,29 @@ func (j *suiteJVM) stop() {
 	if j.process == nil {
 		return
 	}
-	syscall.Kill(-j.process.Process.Pid, syscall.SIGKILL)
+	j.group.kill()
 	j.process.Kill()
 	j.process = nil
 	os.RemoveAll(j.dir)
+}
+
+// processGroup ends a JVM's kraftd processes even if this program is killed: its leader waits for the end of a pipe.
+type processGroup struct {
+	leader *exec.Cmd
+	pipe   io.Closer
+}
+
+func newProcessGroup() (*processGroup, error) {
+	leader := exec.Command("sh", "-c", "read line; kill -s KILL -- -$$")
+	leader.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	pipe, err := leader.StdinPipe()
+	if err != nil {
+		return nil, err
+	}
+	return &processGroup{leader, pipe}, leader.Start()
+}
+
+func (g *processGroup) kill() {
+	g.pipe.Close()
+	g.leader.Wait()
 }

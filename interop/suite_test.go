@@ -77,7 +77,6 @@ func TestSuite(t *testing.T) {
 	if kafka.version != suiteRelease {
 		t.Skipf("the suite needs %s=%s", versionVar, suiteRelease)
 	}
-	t.Parallel()
 	s := &suite{t: t, dir: *suiteDir, controller: "kraftd", reasons: suiteExceptions(t)}
 	if *suiteOnKafka {
 		s.controller = "kafka"
@@ -168,6 +167,7 @@ func (s *suite) run(methods []string, workers int) map[string]int {
 			}
 		})
 	}
+	s.t.Parallel() // the JVMs mostly wait, so let the remaining tests run meanwhile
 	running.Wait()
 	return s.report(methods, build)
 }

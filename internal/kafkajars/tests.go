@@ -21,7 +21,7 @@ var testJars = []string{
 	"kafka_2.13:test", "kafka-clients:test", "kafka-metadata:test", "kafka-raft:test", "kafka-server:test",
 	"kafka-server-common:test", "kafka-storage:test", "kafka-tools:test",
 	"kafka-clients:test-fixtures", "kafka-metadata:test-fixtures", "kafka-server-common:test-fixtures",
-	"kafka-server:test-fixtures", "kafka-storage:test-fixtures",
+	"kafka-server:test-fixtures", "kafka-storage:test-fixtures", "kafka-storage-api:test-fixtures",
 	"kafka-streams:", "kafka-test-common-internal-api:", "kafka-test-common-runtime:",
 }
 
@@ -31,6 +31,7 @@ var testLibraries = []struct{ group, name, version string }{
 	{"org.junit.platform", "junit-platform-launcher", "1.13.1"},
 	{"org.mockito", "mockito-junit-jupiter", "5.14.2"},
 	{"org.bouncycastle", "bcpkix-jdk18on", "1.80"},
+	{"org.apache.directory.api", "api-ldap-codec-standalone", "1.0.0"},
 	{"org.javassist", "javassist", "3.30.2-GA"},
 }
 

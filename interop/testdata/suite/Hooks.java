@@ -24,6 +24,8 @@ public final class Hooks {
 
     public static void main(String[] args) throws Exception {
         listenOnLoopback();
+        replaceCall(method("org.apache.kafka.test.TestSslUtils", "generateKeyPair"), "KeyPairGenerator.genKeyPair",
+            "$_ = suite.Keys.next($0);");
         if (args[1].equals("kraftd")) {
             startKraftd();
             makeControllerPassive();
@@ -46,7 +48,7 @@ public final class Hooks {
         String kraftd = "suite.Kraftd.of(config())";
         CtMethod startup = method("kafka.server.ControllerServer", "startup");
         replaceCall(startup, "SharedServer.socketFactory", "$_ = " + kraftd + ".reserving($proceed());");
-        replaceCall(startup, "SharedServer.startForController", kraftd + ".start(config(), $1); $proceed($$);");
+        replaceCall(startup, "SharedServer.startForController", kraftd + ".start($0, $1); $proceed($$);");
         method("kafka.server.ControllerServer", "shutdown").insertAfter(kraftd + ".stop();");
         // In a combined node, the broker may open the directory first.
         method("kafka.server.SharedServer", "startForBroker").insertBefore(

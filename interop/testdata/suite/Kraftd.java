@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import kafka.server.KafkaConfig;
+import kafka.server.SharedServer;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.metadata.ListenerInfo;
 import org.apache.kafka.server.ProcessRole;
@@ -90,7 +91,13 @@ public final class Kraftd {
         };
     }
 
-    public void start(KafkaConfig config, ListenerInfo listeners) throws Exception {
+    public void start(SharedServer server, ListenerInfo listeners) throws Exception {
+        KafkaConfig config = server.controllerConfig();
+        // Tests give a server its ids in memory, and those need not be the ones that they have formatted.
+        var ids = server.metaPropsEnsemble();
+        try (var out = Files.newBufferedWriter(data.resolve("meta.properties"))) {
+            ids.logDirProps().get(ids.metadataLogDir().orElseThrow()).toProperties().store(out, null);
+        }
         Path settings = home.resolve("controller.properties");
         try (var out = Files.newBufferedWriter(settings)) {
             Settings.of(config, listeners, data).store(out, null);

@@ -54,6 +54,7 @@ public final class Runner implements ExecutionCondition {
                 cause.printStackTrace();
                 fail(cause.toString());
             }
+            Keys.finish();
             Wording.finish(this);
             try {
                 Kraftd.finish(this);

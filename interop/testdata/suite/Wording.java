@@ -1,5 +1,6 @@
 package suite;
 
+import java.util.Comparator;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
@@ -28,23 +29,16 @@ public final class Wording {
         }
     }
 
-    /** Reports whether two texts differ, but agree before and after an error message. */
+    /** Reports whether two texts differ, but only within error messages. */
     public static boolean onlyDifference(Object expected, Object actual) {
         if (!(expected instanceof String want) || !(actual instanceof String got) || want.equals(got)) {
             return false;
         }
-        for (String message : MESSAGES) {
-            int first = got.indexOf(message);
-            if (first < 0) {
-                continue;
-            }
-            String before = got.substring(0, first);
-            String after = got.substring(got.lastIndexOf(message) + message.length());
-            if (want.startsWith(before) && want.endsWith(after)) {
-                return tolerate(got, want);
-            }
+        String pattern = Pattern.quote(got);
+        for (String message : MESSAGES.stream().sorted(Comparator.comparing(String::length).reversed()).toList()) {
+            pattern = pattern.replace(message, "\\E.*\\Q");
         }
-        return false;
+        return Pattern.compile(pattern, Pattern.DOTALL).matcher(want).matches() && tolerate(got, want);
     }
 
     public static boolean contains(String text, CharSequence part) {
