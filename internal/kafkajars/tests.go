@@ -22,13 +22,14 @@ var testJars = []string{
 	"kafka-server-common:test", "kafka-storage:test", "kafka-tools:test",
 	"kafka-clients:test-fixtures", "kafka-metadata:test-fixtures", "kafka-server-common:test-fixtures",
 	"kafka-server:test-fixtures", "kafka-storage:test-fixtures", "kafka-storage-api:test-fixtures",
-	"kafka-streams:", "kafka-test-common-internal-api:", "kafka-test-common-runtime:",
+	"kafka-group-coordinator:test-fixtures", "kafka-streams:", "kafka-test-common-internal-api:", "kafka-test-common-runtime:",
 }
 
 // testLibraries lists what the tests need. Kafka's published projects do not declare it.
 var testLibraries = []struct{ group, name, version string }{
 	{"org.junit.jupiter", "junit-jupiter", "5.13.1"},
 	{"org.junit.platform", "junit-platform-launcher", "1.13.1"},
+	{"junit", "junit", "4.13.2"},
 	{"org.mockito", "mockito-junit-jupiter", "5.14.2"},
 	{"org.bouncycastle", "bcpkix-jdk18on", "1.80"},
 	{"org.apache.directory.api", "api-ldap-codec-standalone", "1.0.0"},
