@@ -131,6 +131,7 @@ func TestOversizedTopic(t *testing.T) {
 		k := newCluster(t, ids...)
 		defer k.resign()
 		k.hold()
+		k.c.chunk = 1000 // the test quorum accepts no more
 		large := k.start(func() int16 { return k.create("large", 9000, ids...) })
 		small := k.startCreate("small", 1)
 		close(k.q.wait)
