@@ -22,7 +22,7 @@ func (p *Program) bugs() *cobra.Command {
 	var known []string
 	for _, m := range p.Modules {
 		if len(m.Mutations) > 0 {
-			known = append(known, m.Name)
+			known = append(append(known, m.Name), m.Topics()...)
 		}
 	}
 	cmd := &cobra.Command{
@@ -72,7 +72,15 @@ func (p *Program) modulesNamed(only, known []string) ([]*module.Module, error) {
 			return nil, report.Unknown("module", name, known)
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(p.Modules), func(m *module.Module) bool { return len(only) > 0 && !slices.Contains(only, m.Name) }), nil
+	var selected []*module.Module
+	for _, m := range p.Modules {
+		if len(only) == 0 || slices.Contains(only, m.Name) {
+			selected = append(selected, m)
+		} else if part := m.OfTopics(only); part != nil {
+			selected = append(selected, part)
+		}
+	}
+	return selected, nil
 }
 
 // withBugs returns copies of modules that list only the bugs with these ids. If ids is empty, it returns modules

@@ -21,7 +21,7 @@ func (p *Program) check() *cobra.Command {
 	var c checkFlags
 	var only, known []string
 	for _, m := range p.Modules {
-		known = append(known, m.Name)
+		known = append(append(known, m.Name), m.Topics()...)
 	}
 	cmd := &cobra.Command{
 		Use:   "check [-module NAME]... [-model NAME]... [-file FILE]... [-mutate ID] [-drop-guard Action.Guard]",
@@ -29,7 +29,8 @@ func (p *Program) check() *cobra.Command {
 		Long: `Explore all reachable states of the named models and check their properties.
 Without -model and -file, check the models that catch the mutation. Without a mutation,
 check all models against their pinned counts` + p.about("check", ".") + `
-With -module, check only the models of those modules, and their liveness.
+With -module, check only the models of those modules, and their liveness. A topic
+within a module selects only its own models.
 A check of whole modules ends with a swarm: random walks through larger models with
 random features, for the modules that define one.
 A run that checks nothing, or a goal that no model reaches, is vacuous (exit code 1).

@@ -234,7 +234,7 @@ func (p *Program) liveAll(cmd *cobra.Command, f *runFlags, properties []string) 
 	if properties != nil || f.output.Format != formatText {
 		return fmt.Errorf("-property, -format and -json require -model or -mutate")
 	}
-	g := &gate.Gate{Out: cmd.OutOrStdout(), Options: checker.Options{Context: Context(cmd), Workers: f.workers, WithinBounds: f.withinBounds, SkipValidation: f.skipValidation}}
+	g := &gate.Gate{Out: cmd.OutOrStdout(), Deep: true, Options: checker.Options{Context: Context(cmd), Workers: f.workers, WithinBounds: f.withinBounds, SkipValidation: f.skipValidation}}
 	if err := g.InTheEnd(p.Modules, true); err != nil {
 		return explainLimit(cmd.ErrOrStderr(), err)
 	}

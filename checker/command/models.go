@@ -142,7 +142,7 @@ func (p *Program) modelsAsJSON(w io.Writer, m *modelFlags) (err error) {
 	list, families := gate.Cases(p.Modules)
 	for _, l := range p.lives() {
 		if !m.named() || len(m.files) == 0 && l.Name == m.names[0] && l.Model != l.Name {
-			all = append(all, listedModel{Name: l.Name, Module: l.module.Name, Why: l.Why, Live: true, Distinct: l.Pin.Distinct})
+			all = append(all, listedModel{Name: l.Name, Module: l.module.Name, Why: l.Why, Live: true, Deep: l.Deep, Distinct: l.Pin.Distinct})
 		}
 	}
 	if m.named() {

@@ -92,6 +92,9 @@ type Info struct {
 	// FormatStep formats a step in the protocol's terms, without the process. If nil, the action's name and packed
 	// parameters are printed.
 	FormatStep func(process int, i Instance) string
+	// InitialSteps, if not nil, describes the steps by which the only initial state was reached. Every printed behaviour
+	// begins with them.
+	InitialSteps func() []string
 	// Legend explains, in a sentence, notation that descriptions use.
 	Legend string
 	// Words maps each enumerated field of predicates to its allowed values. A query that compares the field with

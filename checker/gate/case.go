@@ -71,6 +71,10 @@ func Of(m *module.Model) *Case {
 			Verdict: "violates", // the run stops at the first violated property, which need not be m.Unsafe
 			Why:     "the model demonstrates an assumption without which " + m.Unsafe + " does not hold",
 		}
+		restatesGuard := func(p checker.Property) bool { return p.Name == m.Unsafe && p.Restates != "" }
+		if slices.ContainsFunc(m.Module().Properties, restatesGuard) {
+			c.Expect.Property = m.Unsafe // otherwise only an outcome would count
+		}
 	}
 	return c
 }

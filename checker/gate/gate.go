@@ -258,6 +258,9 @@ func (g *Gate) Models(m *module.Module, title, note string) error {
 	if rows == 0 {
 		return fmt.Errorf("module %s has no model to check (large models need -deep)", m.Name)
 	}
+	if m.Partial {
+		return nil
+	}
 	missing := slices.DeleteFunc(goals, func(goal string) bool { return reached[goal] })
 	for _, a := range m.Actions {
 		if !fired[a] && !slices.Contains(m.Mutants, a) {

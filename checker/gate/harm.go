@@ -77,8 +77,8 @@ func FindHarm(cases []*Case, v module.Variant, opt checker.Options) (*Harm, erro
 	return r.Failure, nil
 }
 
-// outcomes returns the names of a model's outcome properties.
-func outcomes(m *module.Module, info *checker.Info) (names []string) {
+// Outcomes returns the names of a model's outcome properties.
+func Outcomes(m *module.Module, info *checker.Info) (names []string) {
 	for _, p := range info.Properties {
 		if isOutcome(m, &p) {
 			names = append(names, p.Name)
@@ -108,7 +108,7 @@ func findHarmNearby(cases []*Case, v module.Variant, opt checker.Options) (*Harm
 			return nil, err
 		}
 		search := checker.Options{Context: opt.Context, Workers: opt.Workers, SkipValidation: true, MaxDistinct: maxHarmStatesPerModel}
-		if search.Properties = outcomes(c.Module(), run.Info()); search.Properties == nil {
+		if search.Properties = Outcomes(c.Module(), run.Info()); search.Properties == nil {
 			continue
 		}
 		res, err := run.Run(search)

@@ -27,7 +27,9 @@ func (g *Gate) runLives(m *module.Module, bugs bool) (all []liveRun, err error) 
 	for i := range lives {
 		l := &lives[i]
 		if !bugs {
-			all = append(all, liveRun{Live: l})
+			if g.Deep || !l.Deep {
+				all = append(all, liveRun{Live: l})
+			}
 			continue
 		}
 		for j := range l.Mutations {

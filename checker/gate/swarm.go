@@ -115,7 +115,7 @@ func (s *swarmRun) exploreSmall(result *SwarmResult) error {
 		}
 		search := checker.Options{Context: s.opt.Context, Workers: 1, SkipValidation: true, MaxDistinct: maxShortestStates}
 		if s.Outcomes {
-			search.Properties = outcomes(model.Module(), run.Info())
+			search.Properties = Outcomes(model.Module(), run.Info())
 		}
 		res, err := run.Run(search)
 		if _, ok := errors.AsType[*checker.ModelError](err); ok && s.Outcomes {
@@ -179,7 +179,7 @@ func (s *swarmRun) sample(choice module.Choice, model *Case, walks simulate.Opti
 	walks.Weights = maps.Clone(s.Weights)
 	maps.DeleteFunc(walks.Weights, func(action string, _ float64) bool { return !slices.Contains(run.Info().Actions, action) })
 	if walks.Properties == nil && s.Outcomes {
-		walks.Properties = outcomes(model.Module(), run.Info())
+		walks.Properties = Outcomes(model.Module(), run.Info())
 	}
 	x := &sampled{choice: choice, model: model, walks: walks, Result: new(simulate.Result)}
 	if len(walks.Properties) == 1 && !slices.ContainsFunc(run.Info().Properties, func(p checker.Property) bool { return p.Name == walks.Properties[0] }) {

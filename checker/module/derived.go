@@ -12,6 +12,8 @@ type Derived struct {
 	// Base names the listed model. Set has the constants, as NAME=VALUE separated by spaces.
 	Base, Set string
 	Pin       Pin
+	// Deep is as in [Model].
+	Deep bool
 }
 
 // Settings parses constants that are given as NAME=VALUE, separated by spaces.
@@ -38,6 +40,6 @@ func (b *builder[M, R]) derive(d *Derived) *Model {
 	}
 	about := b.model(&m)
 	about.Name, about.Why, about.Pin, about.Base = d.Name, d.Why, d.Pin, d.Base
-	about.Generated = true
+	about.Generated, about.Deep = true, about.Deep || d.Deep
 	return about
 }

@@ -18,6 +18,8 @@ type Live struct {
 	// Mutations lists the module's mutations that this model catches with a lasso.
 	Mutations []LiveMutation
 	Pin       LivePin
+	// Deep marks a large model, which the command check runs only with -deep.
+	Deep bool
 	// New is set for a live model that is a separate system. It builds the model with the given constants and,
 	// unless it is empty, the mutation.
 	New func(set []Setting, mutation string) (Subject, error)

@@ -42,6 +42,8 @@ type Module struct {
 	Structural []string
 	// Swarm, if not nil, describes the random models that a check samples after the exhaustive ones.
 	Swarm *Swarm
+	// Partial is set if the module has only some of its models, which need not reach every action and goal.
+	Partial bool
 
 	blank    func(name string) *Model
 	guardsIn func(*refusalSet) []string
@@ -54,6 +56,8 @@ type Model struct {
 	Deep bool
 	// Unsafe, if set, marks a model that is expected to violate a property, to show that an assumption is needed.
 	Unsafe string
+	// Topic, if set, is the main subject of the model. As a value of -module, it selects all models that have it.
+	Topic string
 	// Of lists the topics that the model combines, if there are several. The constant no-TOPIC disables a topic.
 	Of []string
 	// Meets names the Sometimes property that shows that the topics interact.

@@ -502,6 +502,9 @@ func breakLine(runs []drawnRun, room int) (line, rest []drawnRun) {
 func (a *layout) state(n int) drawnState {
 	s := &a.d.Trace[n]
 	out := drawnState{Step: cmp.Or(s.Sentence, Taken(s.Actor, s.Step, ""))}
+	if len(s.ReachedBy) > 0 {
+		out.Step += ". Before that, " + strings.Join(s.ReachedBy, "; ")
+	}
 	changed := map[string]string{}
 	var gone []Change
 	if n > 0 {

@@ -210,6 +210,8 @@ type TraceStep struct {
 	OneShort []OneShort `json:"one_short,omitempty"`
 	// Sentence describes the step and its actor in plain words, if the specification provides that.
 	Sentence string `json:"-"`
+	// ReachedBy, in the first state, describes the steps that led there. See [contract.Info.InitialSteps].
+	ReachedBy []string `json:"reached_by,omitempty"`
 	// State is the value of type S; Fields describe it.
 	State  any              `json:"-"`
 	Fields []contract.Field `json:"fields"`

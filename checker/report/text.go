@@ -132,6 +132,9 @@ func (p *Printer) Behaviour(trace []TraceStep, loop *int) {
 		if loop != nil && n == *loop+1 {
 			p.Line("       for ever:")
 		}
+		for _, step := range s.ReachedBy {
+			p.Line("    -  %s", step)
+		}
 		switch {
 		case p.Brief:
 			if n > 0 || s.Sentence != "" {

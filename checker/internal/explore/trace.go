@@ -92,6 +92,9 @@ func retrace[S any](spec Spec[S], info *contract.Info, edges []uint32) (steps []
 		next := report.TraceStep{Process: -1, Step: "initial state"}
 		if state == nil {
 			next.Sentence = Narrate(spec, c.State, c.State, &next, nil)
+			if info.InitialSteps != nil {
+				next.ReachedBy = info.InitialSteps()
+			}
 		} else {
 			next = report.TraceStep{Process: c.Process, Instance: c.Instance, Message: c.Detail.Message, Kept: c.Detail.Kept, Sends: c.Detail.Sends, Inner: c.Detail.Inner, Traffic: c.Detail.Traffic}
 			next.Sentence = Narrate(spec, state, c.State, &next, c.Detail.traffic)
