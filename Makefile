@@ -70,7 +70,7 @@ check-deep: build ## Run check plus large models, an hour of each simulation (SI
 	bin/quorate prove -refine -deep
 	go test -count=1 -v -timeout 2h -run TestTriples ./spec/kraft/models -triples
 	go test -count=1 -run 'TestCounts|TestGallery' ./checker/examples/twophase ./checker/examples/elect ./checker/examples/gallery -large
-	go test -count=1 -timeout 2h -run 'TestCover|TestEachPropertyIsNeeded' ./spec/audit -deep-cover -deep-needed
+	go test -count=1 -timeout 2h -run 'TestCover|TestEachPropertyIsNeeded|TestDefaultModelsCatch' ./spec/audit -deep-cover -deep-needed -catches
 	cd impl/registry && CI=true go test -count=1 -v -run TestKilledProcesses .
 	$(MAKE) simulate EXACT=1 SIMFLAGS='-for $(SIMTIME)'
 	go test -count=1 -v -timeout 2h -run TestUndoneFixes ./cmd/tracegen -undone 300

@@ -22,12 +22,13 @@ var listing = module.Listing[kraft.Model, kraft.Variant]{
 	Models: models.Models, Blank: &kraft.Model{Voters: 3, Epochs: 1, InFlight: 1},
 	About: func(m *kraft.Model) module.Model {
 		orbits, _ := m.Orbits()
-		return module.Model{Name: m.Name, Why: m.Why, Constants: m.Constants(), Deep: m.Deep, Unsafe: m.Unsafe, Orbits: orbits, Generated: models.Generated(m)}
+		return module.Model{Name: m.Name, Why: m.Why, Constants: m.Constants(), Deep: m.Deep, Unsafe: m.Unsafe,
+			Topic: string(m.Concern()), Orbits: orbits, Generated: models.Generated(m)}
 	},
 	Assumed: []string{"lost-disks"}, Swarm: &swarm,
 	Along: map[string]module.Setting{"epochs": {Name: "stand", Value: "any"}, "crashes": {Name: "merge-flush", Value: "false"}},
 	Wider: module.Settings("stand=any immediate=none silent=none formed=false pre-vote=all pre-vote=none"), Structural: []string{"RoleFieldsClear"},
-	Derived: models.Pairs, Retitle: func(m *kraft.Model, name string) { m.Name = name },
+	Derived: pairs(), Retitle: func(m *kraft.Model, name string) { m.Name = name },
 	Constants: kraft.Constants, Check: (*kraft.Model).Check, Rename: func(m *kraft.Model, name string) { m.Name = name },
 	Mutations: listedMutations(), Lives: listedLives(), Pins: models.Pins, Pinned: "spec/kraft/models/pins.go", LivePinned: "spec/kraft/live/models.go",
 	On: func(m *kraft.Model, v *kraft.Variant, replicas string) (err error) {
@@ -43,6 +44,18 @@ var listing = module.Listing[kraft.Model, kraft.Variant]{
 		}
 		return Subject(kraft.NewSystem(m, *v))
 	},
+}
+
+// largePair is the number of states above which a model for a pair of conditions is deep. No known bug needs such a
+// model (docs/specification.md).
+const largePair = 75_000
+
+func pairs() []module.Derived {
+	list := slices.Clone(models.Pairs)
+	for i := range list {
+		list[i].Deep = list[i].Pin.Distinct > largePair
+	}
+	return list
 }
 
 // Subject is module.Interned for the types of KRaft. It is not inlined, so that an edit of the
@@ -86,7 +99,7 @@ func listedMutations() (list []module.Mutated[kraft.Variant]) {
 func listedLives() (list []module.Live) {
 	for i := range live.LiveModels {
 		m := &live.LiveModels[i]
-		l := module.Live{Name: m.Name, Why: m.Why, Pin: m.Pin, New: func(set []module.Setting, mutation string) (module.Subject, error) {
+		l := module.Live{Name: m.Name, Why: m.Why, Pin: m.Pin, Deep: m.Deep, New: func(set []module.Setting, mutation string) (module.Subject, error) {
 			changed := *m
 			for _, s := range set {
 				i := slices.IndexFunc(kraft.Constants, func(c kraft.Constant) bool { return c.Name == s.Name })

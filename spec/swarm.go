@@ -8,7 +8,7 @@ import (
 // swarm combines every constant of KRaft. It leaves out what is unsafe by design: old copies of disks, and lost
 // disks of static voters.
 var swarm = module.Swarm{
-	Base: "single", Models: 160, Behaviours: 8, Depth: 120,
+	Base: "single", Models: 240, Behaviours: 8, Depth: 120,
 	Weights: map[string]float64{live.FaultsStop: 0, "Drop": 0.3},
 	Features: [][]string{
 		{"voters=1", "voters=2", "voters=3", "voters=3", "voters=3", "voters=3", "voters=4", "voters=4", "voters=5", "voters=5"},
@@ -31,11 +31,19 @@ var swarm = module.Swarm{
 		{"", "", "", "", "removes=1", "adds=1", "adds=2", "removes=2", "adds=1 removes=1", "adds=1 updates=1", "removes=1 updates=1"},
 		{"", "", "", "", "begins-static=true", "updates=1 adds=0 removes=1 lost-disks=1", "observers=0 updates=0 adds=1 removes=1 lost-disks=1 rejoins=true"},
 		{"queue=false", "queue=false", "queue=true"},
-		{"bootstrap=false", "bootstrap=true"},
+		{"bootstrap=false", "bootstrap=true asks-others=true"},
 		{"park=false", "park=false", "park=true"},
 		{"pipeline=false", "pipeline=false", "pipeline=false", "pipeline=true"},
 		{"settles=false", "settles=true"},
 		{"omits-leader=false skips-epochs=false", "omits-leader=true skips-epochs=true"},
+		{"slow-snapshots=false", "slow-snapshots=true"},
+		{
+			"", "", "", "", "", "", "", "",
+			"start=diverged records=2", "start=diverged-twice records=2 epochs=4",
+			"start=uncommitted-add observers=1 adds=1", "start=uncommitted-remove removes=1",
+			"start=trimmed records=2 snapshots=3", "start=transfer records=2 snapshots=2 snapshot-parts=2",
+			"start=new-disk records=2 removes=1 lost-disks=1", "start=stale-responses records=2 reads=3 late=3 in-flight=4",
+		},
 	},
 	Small: []module.Derived{
 		settling("pre-vote=all epochs=1 stand=A records=1 snapshots=1 merge-flush=true"),   // a timer fires during a transfer

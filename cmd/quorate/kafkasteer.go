@@ -215,6 +215,9 @@ func witnesses(goals []string, opt checker.Options) (list []behaviour, err error
 	const smallModel = 20_000 // states
 	found := func(goal string) int { return slices.IndexFunc(list, func(b behaviour) bool { return b.name == goal }) }
 	for _, m := range standingModels() {
+		if m.Start != "" {
+			continue // steering cannot begin there
+		}
 		if models.Pins[m.Name].Distinct > smallModel {
 			if goals = slices.DeleteFunc(goals, func(goal string) bool { return found(goal) >= 0 }); len(goals) == 0 {
 				return list, nil

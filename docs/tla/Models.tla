@@ -501,6 +501,15 @@ Model_voters_crash ==
      parts |-> 0, adds |-> 0, removes |-> 2, updates |-> 0, changing |-> {2, 3},
      formed |-> TRUE, beginsStatic |-> FALSE]
 
+\* the same without a client's record.
+Model_remove_two_crash ==
+    [voters |-> 3, observers |-> 0, preVote |-> {}, epochs |-> 2, stand |-> <<{1}, {2}>>,
+     records |-> 0, crashes |-> 1, disks |-> 0, reads |-> 0, resigns |-> 0,
+     late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "EndQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> FALSE,
+     staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
+     parts |-> 0, adds |-> 0, removes |-> 2, updates |-> 0, changing |-> {2, 3},
+     formed |-> TRUE, beginsStatic |-> FALSE]
+
 \* a deposed leader truncates a flushed change of the voter set, and then fetches another.
 Model_voters_truncated ==
     [voters |-> 3, observers |-> 0, preVote |-> {}, epochs |-> 2, stand |-> <<{1}, {2}>>,
@@ -1067,6 +1076,58 @@ Model_pre_vote_all_with_epochs_3 ==
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
      formed |-> TRUE, beginsStatic |-> FALSE]
 
+\* from-diverged is omitted: the TLA+ version does not support Start.
+
+\* from-diverged-crash is omitted: the TLA+ version does not support Start.
+
+\* from-diverged-twice is omitted: the TLA+ version does not support Start.
+
+\* from-uncommitted-add is omitted: the TLA+ version does not support Start.
+
+\* from-uncommitted-remove is omitted: the TLA+ version does not support Start.
+
+\* from-uncommitted-remove-four is omitted: the TLA+ version does not support Start.
+
+\* from-uncommitted-remove-crash is omitted: the TLA+ version does not support Start.
+
+\* from-trimmed is omitted: the TLA+ version does not support Start.
+
+\* from-transfer is omitted: the TLA+ version does not support Start.
+
+\* from-stale-responses is omitted: the TLA+ version does not support Start.
+
+\* slow-snapshot is omitted: the TLA+ version does not support Start.
+
+\* settle-diverged is omitted: the TLA+ version does not support Start.
+
+\* settle-diverged-twice is omitted: the TLA+ version does not support Start.
+
+\* settle-uncommitted-add is omitted: the TLA+ version does not support Start.
+
+\* settle-uncommitted-remove is omitted: the TLA+ version does not support Start.
+
+\* settle-transfer is omitted: the TLA+ version does not support Start.
+
+\* settle-new-disk is omitted: the TLA+ version does not support Rejoins.
+
+\* settle-missed-removal is omitted: the TLA+ version does not support Start.
+
+\* settle-stale-responses is omitted: the TLA+ version does not support Start.
+
+\* exempt-minority is omitted: the TLA+ version does not support Settles.
+
+\* exempt-uncommitted-voters is omitted: the TLA+ version does not support Settles.
+
+\* exempt-former-voters is omitted: the TLA+ version does not support Start.
+
+\* exempt-lost-disk is omitted: the TLA+ version does not support Settles.
+
+\* exempt-newer-non-voter is omitted: the TLA+ version does not support Start.
+
+\* exempt-unknown-high-watermark is omitted: the TLA+ version does not support Unexcused.
+
+\* exempt-lost-acknowledgement is omitted: the TLA+ version does not support Start.
+
 M == CASE Model = "single" -> Model_single
        [] Model = "pair" -> Model_pair
        [] Model = "election" -> Model_election
@@ -1121,6 +1182,7 @@ M == CASE Model = "single" -> Model_single
        [] Model = "voters-late" -> Model_voters_late
        [] Model = "voters-snapshot" -> Model_voters_snapshot
        [] Model = "voters-crash" -> Model_voters_crash
+       [] Model = "remove-two-crash" -> Model_remove_two_crash
        [] Model = "voters-truncated" -> Model_voters_truncated
        [] Model = "voters-reads" -> Model_voters_reads
        [] Model = "removed-leader-reads" -> Model_removed_leader_reads

@@ -52,7 +52,7 @@ func Refine(ctx context.Context, t *logic.Theory, m *kraft.Model, v kraft.Varian
 
 	// A formed model starts after some steps from this state.
 	unformed := *m
-	unformed.Formed = false
+	unformed.Formed, unformed.Start = false, ""
 	kraft.NewSystem(&unformed, v).Init(w.checkInitial)
 
 	// A faulty variant may exceed the model's limits after a failure was found. That is not an error.

@@ -15,6 +15,7 @@ var covered = []string{
 	"adds", "removes", "updates", "changing", "begins-static", "snapshots", "snapshot-parts",
 	"in-flight", "immediate", "silent", "formed", "merge-flush", "slow-flush", "queue", "stays-down",
 	"bootstrap", "check-quorum", "park", "pipeline", "rejoins", "settles", "omits-leader", "skips-epochs",
+	"asks-others", "slow-snapshots", "start",
 }
 
 // OutOfScope returns the settings of a model that the proof does not cover, such as "old-disks=true".
@@ -71,8 +72,8 @@ var Generated = &kraft.Model{Name: "generated"}
 // LargeModels combine all features in scope. They are too large to explore, so Refine samples
 // their behaviours.
 var LargeModels = []*kraft.Model{
-	large(kraft.Model{Name: "large-static", Voters: 3, Observers: 1, PreVote: kraft.All(4), Epochs: 5, Records: 4}),
-	large(kraft.Model{Name: "large-dynamic", Voters: 3, Observers: 2, Epochs: 4, Records: 1, Adds: 1, Removes: 2, Pipeline: true}),
+	large(kraft.Model{Name: "large-static", Voters: 3, Observers: 1, PreVote: kraft.All(4), Epochs: 5, Records: 4, SlowSnapshots: true}),
+	large(kraft.Model{Name: "large-dynamic", Voters: 3, Observers: 2, Epochs: 4, Records: 1, Adds: 1, Removes: 2, Pipeline: true, AsksOthers: true}),
 }
 
 func large(m kraft.Model) *kraft.Model {

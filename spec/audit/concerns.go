@@ -19,12 +19,12 @@ type size struct{ models, deep, properties, mutations int }
 
 // sizes pins the size of each concern, so that a lost model or property is detected.
 var sizes = map[string]size{
-	"election":   {models: 12, deep: 6, properties: 17, mutations: 7},
-	"commit":     {models: 38, deep: 7, properties: 19, mutations: 20},
-	"bootstrap":  {models: 16, deep: 2, properties: 47, mutations: 37},
-	"snapshot":   {models: 14, deep: 1, properties: 18, mutations: 12},
-	"cluster-id": {models: 16, deep: 1, properties: 51, mutations: 35},
-	"membership": {models: 45, deep: 2, properties: 12, mutations: 24},
+	"election":   {models: 17, deep: 6, properties: 17, mutations: 7},
+	"commit":     {models: 121, deep: 42, properties: 19, mutations: 20},
+	"bootstrap":  {models: 17, deep: 3, properties: 47, mutations: 37},
+	"snapshot":   {models: 46, deep: 12, properties: 18, mutations: 12},
+	"cluster-id": {models: 25, deep: 3, properties: 51, mutations: 35},
+	"membership": {models: 102, deep: 46, properties: 12, mutations: 24},
 	"sessions":   {models: 3, properties: 7, mutations: 9},
 }
 
@@ -52,9 +52,8 @@ func sizesNow(g *gate.Gate) (map[string]size, map[string]uint64) {
 			states[of] += r.Distinct
 		}
 	}
-	for i := range models.Models {
-		m := &models.Models[i]
-		model(string(m.Concern()), m.Name, m.Deep)
+	for _, m := range replication().Models {
+		model(m.Topic, m.Name, m.Deep)
 	}
 	for i := range kraft.AllProperties {
 		add(string(kraft.ConcernOfProperty(1<<i)), size{properties: 1})
@@ -65,9 +64,7 @@ func sizesNow(g *gate.Gate) (map[string]size, map[string]uint64) {
 	for _, m := range Modules {
 		if of := moduleConcern[m.Name]; of != "" {
 			for _, x := range m.Models {
-				if x.Base == "" { // TestCover accounts for the generated models
-					model(of, x.Name, x.Deep)
-				}
+				model(of, x.Name, x.Deep)
 			}
 			add(of, size{properties: len(m.Properties), mutations: len(m.Mutations)})
 		}
@@ -78,7 +75,7 @@ func sizesNow(g *gate.Gate) (map[string]size, map[string]uint64) {
 // byConcern prints a row for each concern.
 func byConcern(g *gate.Gate) error {
 	now, states := sizesNow(g)
-	fmt.Fprintf(g.Out, "\nThe concerns\n\n")
+	fmt.Fprintf(g.Out, "\n")
 	tw := report.NewColumns(g.Out)
 	fmt.Fprintln(tw, "concern\tmodels\tstates\tproperties\tmutations")
 	for _, name := range append(slices.Clone(paired), "membership", "sessions") {
@@ -87,12 +84,14 @@ func byConcern(g *gate.Gate) error {
 			g.Wrong++
 			note = fmt.Sprintf("* pinned: %+v", sizes[name])
 		}
+		title := strings.Replace(name, "cluster-id", "cluster-id discovery", 1)
 		models := fmt.Sprint(n.models)
 		if n.deep > 0 {
 			models += fmt.Sprintf(" and %d deep", n.deep)
 		}
-		fmt.Fprintf(tw, "%s\t%s\t%s\t%d\t%d\t%s\n", name, models, gate.Count(states[name]), n.properties, n.mutations, note)
+		fmt.Fprintf(tw, "%s\t%s\t%s\t%d\t%d\t%s\n", title, models, gate.Count(states[name]), n.properties, n.mutations, note)
 	}
+	fmt.Fprintln(tw)
 	return tw.Flush()
 }
 

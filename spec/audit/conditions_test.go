@@ -23,9 +23,12 @@ var arrays = []*array{
 		outside: map[string]string{
 			"stand": "removes behaviours", "changing": "removes behaviours", "silent": "removes behaviours", "merge-flush": "removes behaviours",
 			"immediate": "the conditions of late messages clear it", "old-disks": "unsafe by design: see the model old-disk",
-			"settles":      "adds a property, and no behaviour",
-			"omits-leader": "the receiver only learns less; the swarm combines it with the rest",
-			"skips-epochs": "has the effect of a vote request from a later epoch; the swarm combines it with the rest",
+			"settles": "adds a property, and no behaviour",
+			"start":   "removes behaviours", "unexcused": "fails by design",
+			"slow-snapshots": "matters only together with an installed snapshot: see the model slow-snapshot, and the swarm",
+			"asks-others":    "has the effect of a fetch without a leader; the swarm combines it with the rest",
+			"omits-leader":   "the receiver only learns less; the swarm combines it with the rest",
+			"skips-epochs":   "has the effect of a vote request from a later epoch; the swarm combines it with the rest",
 		},
 	},
 	{

@@ -323,13 +323,14 @@ func TestConstantsAreCovered(t *testing.T) {
 	}
 }
 
-// TestCover searches the default models for a witness of each pair, and compares the result with spec/audit/pairs.md.
+// TestCover searches the models for a witness of each pair. Of the deep ones it takes those that were generated or
+// catch a mutation. It compares the result with spec/audit/pairs.md.
 func TestCover(t *testing.T) {
 	for _, a := range arrays {
 		t.Run(a.module, func(t *testing.T) {
 			left := a.allPairs()
 			for i := range a.listed().Models {
-				if m := &a.listed().Models[i]; !m.Deep && m.Unsafe == "" {
+				if m := &a.listed().Models[i]; (!m.Deep || m.Generated || m.Catches() != nil) && m.Unsafe == "" {
 					left = without(left, a.witnessed(t, m, left))
 				}
 			}

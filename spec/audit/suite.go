@@ -23,7 +23,7 @@ func Suite(g *gate.Gate) error {
 		sections = append(sections, section{"models of " + m.Name, func(g *gate.Gate) error { return exploreModule(g, m) }})
 	}
 	sections = append(sections,
-		section{"pairs of concerns", pairs}, section{"coverage by concern", byConcern}, section{"counts known from other checkers", examples},
+		section{"pairs of concerns", pairs}, section{"counts known from other checkers", examples},
 		section{"symmetry", symmetry}, section{"dropped guards and effects", deletions}, section{"liveness", checkLiveness},
 		section{"swarms of larger models", func(g *gate.Gate) error { return g.Swarms(Specifications) }})
 	for _, s := range sections {
@@ -31,7 +31,7 @@ func Suite(g *gate.Gate) error {
 			return err
 		}
 	}
-	return nil
+	return byConcern(g)
 }
 
 // replication returns the KRaft module, which is the first in Modules.
@@ -110,7 +110,11 @@ func examples(g *gate.Gate) error {
 	fmt.Fprintf(g.Out, "\nExamples with counts known from TLC, rumur and Spin\n\n")
 	tw := report.NewColumns(g.Out)
 	fmt.Fprintln(tw, "example\tdistinct\tgenerated\tdepth\tseconds\t")
-	for _, k := range []counts{{"2pc3", 288, 1_145}, {"2pc7", 296_448, 2_744_705}, {"elect3_2", 6_140, 18_867}, {"elect3_3", 194_179, 639_858}, {"elect3_4", 5_881_161, 19_725_699}} {
+	known := []counts{{"2pc3", 288, 1_145}, {"2pc7", 296_448, 2_744_705}, {"elect3_2", 6_140, 18_867}, {"elect3_3", 194_179, 639_858}}
+	if g.Deep {
+		known = append(known, counts{"elect3_4", 5_881_161, 19_725_699})
+	}
+	for _, k := range known {
 		res, note, err := g.Known(Modules, k.name, g.Options, k.distinct, k.generated)
 		if err != nil {
 			return err

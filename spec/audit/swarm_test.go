@@ -24,6 +24,7 @@ func moduleNamed(t *testing.T, name string) *module.Module {
 var notInSwarm = map[string]string{
 	"election changing":  "removes behaviours",
 	"election old-disks": "unsafe by design",
+	"election unexcused": "fails by design",
 	"users changing":     "removes behaviours",
 	"leadership prefers": "is on in the base model, and unsafe if off",
 	"leadership no-elr":  "unsafe by design",

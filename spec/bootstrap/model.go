@@ -167,7 +167,7 @@ var Models = []Model{
 		Unsafe: "CommittedStable",
 	},
 	{
-		Name: "bootstrap-failover-any", Why: "failover at each point of a bootstrap transaction: anybody leads",
+		Name: "bootstrap-failover-any", Why: "failover at each point of a bootstrap transaction: anybody leads", Deep: true,
 		Controllers: 3, Epochs: 3, Transactions: true, Dynamic: true, LazyStandbys: true, Files: [][]Files{{fresh}},
 	},
 	{

@@ -15,7 +15,7 @@ var listing = module.Listing[Model, Rules]{
 	Models: Models, Mutations: Mutations, Pins: pins, Pinned: "spec/clusterid/pins.go", Clean: CleanRules, Lives: Lives, LivePinned: "spec/clusterid/live.go",
 	Derived: pairs, Retitle: func(m *Model, name string) { m.Name = name },
 	About: func(m *Model) module.Model {
-		return module.Model{Name: m.Name, Why: m.Why, Constants: m.constants(), Deep: m.Deep, Unsafe: m.Unsafe}
+		return module.Model{Name: m.Name, Why: m.Why, Constants: m.constants(), Deep: m.Deep, Unsafe: m.Unsafe, Topic: "cluster-id"}
 	},
 	Assumed: []string{"lost-disks"},
 	Constants: []module.Constant[Model]{

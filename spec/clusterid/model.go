@@ -199,7 +199,7 @@ var Models = []Model{
 		Crashes: 2, Timeouts: true,
 	},
 	{
-		Name: "cluster-id-epochs", Why: "the same over four epochs, without crashes",
+		Name: "cluster-id-epochs", Why: "the same over four epochs, without crashes", Deep: true,
 		Nodes: 1, Clusters: [2]Mode{Booting}, Epochs: 4, Endpoints: []uint8{atA}, Init: unformatted(Broker),
 	},
 	{
@@ -219,7 +219,7 @@ var Models = []Model{
 		Crashes: 1, Moves: 1,
 	},
 	{
-		Name: "cluster-id-bounds", Why: "two nodes, two clusters, two directories each, crashes, a change of endpoints and a lost disk",
+		Name: "cluster-id-bounds", Why: "two nodes, two clusters, two directories each, crashes, a change of endpoints and a lost disk", Deep: true,
 		Nodes: 2, Clusters: [2]Mode{Ready, Ready}, Epochs: 1, Endpoints: []uint8{atA, atB}, Init: unformatted(Broker, Observer),
 		Crashes: 2, Moves: 1, Losses: 1,
 	},

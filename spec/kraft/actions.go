@@ -128,7 +128,7 @@ var ActionTable = [NumActions]actionInfo{
 	ActionLeaveResigned:                  local("LeaveResigned", LeaveResigned, SupportsPreVote, IsResigned).inOrder(),
 	ActionStartRead:                      local("StartRead", StartRead, IsLeader, NotReading, EpochCommitted).costs(budgetReads),
 	ActionServeRead:                      local("ServeRead", ServeRead, IsLeader, IsReading, ReadConfirmed).inOrder(),
-	ActionTakeSnapshot:                   local("TakeSnapshot", TakeSnapshot, IsUp, SnapshotIsLater, SnapshotInLog, BelowHighWatermark, BelowFlushed).costs(budgetSnapshots).with(batchEnds),
+	ActionTakeSnapshot:                   local("TakeSnapshot", TakeSnapshot, IsUp, SnapshotIsLater, SnapshotInLog, BelowHighWatermark, BelowFlushed).costs(budgetSnapshots).with(newSnapshots),
 	ActionAdvanceLogStart:                local("AdvanceLogStart", AdvanceLogStart, IsUp, LogStartIsLater, SnapshotHeld).inOrder().with(batchEnds),
 	ActionSendFetchSnapshot:              local("SendFetchSnapshot", SendFetchSnapshot, IsFollower, ToLeader, IsReceiving, LogFlushed).inOrder(),
 	ActionInstallSnapshot:                local("InstallSnapshot", InstallSnapshot, IsFollower, SnapshotReceived, SnapshotWanted, LogFlushed).inOrder(),

@@ -1,6 +1,7 @@
 package kraft
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -57,6 +58,27 @@ var Constants = []Constant{
 	choice("omits-leader", func(m *Model) *bool { return &m.OmitsLeader }),
 	choice("skips-epochs", func(m *Model) *bool { return &m.SkipsEpochs }),
 	choice("settles", func(m *Model) *bool { return &m.Settles }),
+	choice("asks-others", func(m *Model) *bool { return &m.AsksOthers }),
+	choice("slow-snapshots", func(m *Model) *bool { return &m.SlowSnapshots }),
+	oneOf("start", startNames(), func(m *Model) *Start { return &m.Start }),
+	oneOf("unexcused", Exemptions, func(m *Model) *Exemption { return &m.Unexcused }),
+}
+
+// oneOf returns a constant whose value is one of some words, or "none" for the empty one.
+func oneOf[W ~string](name string, words []W, of func(*Model) *W) Constant {
+	values := "none"
+	for _, w := range words {
+		values += ", " + string(w)
+	}
+	return module.Text(name, values, func(m *Model) string { return cmp.Or(string(*of(m)), "none") }, func(m *Model, v string) error {
+		if v == "none" {
+			v = ""
+		} else if !slices.Contains(words, W(v)) {
+			return fmt.Errorf("want one of %s", values)
+		}
+		*of(m) = W(v)
+		return nil
+	})
 }
 
 func count(name string, of func(*Model) *uint8) Constant { return module.Number(name, 0, 255, of) }
@@ -147,7 +169,7 @@ func (m *Model) Check() error {
 			return fmt.Errorf("%s may stand in epoch %d, but the voters are %s", who, i+1, m.standing())
 		}
 	}
-	return nil
+	return m.checkStart()
 }
 
 // parseSet parses a subset of the first n replicas, written as "A,B", "all" or "none".

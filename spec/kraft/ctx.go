@@ -14,7 +14,8 @@ type Args struct {
 	Size int64
 	// Kind is the kind of the appended records. 0 means Data.
 	Kind RecordKind
-	// Park makes the leader hold a fetch to answer later, or queue an append to write later.
+	// Park makes the leader hold a fetch to answer later, or queue an append to write later. It makes
+	// TakeSnapshot only begin a snapshot.
 	Park bool
 	// Accepted is the epoch in which the append that is now being written was queued.
 	Accepted Epoch

@@ -37,7 +37,7 @@ func HandleFetchRequest(c *Ctx, r *Replica, m *Msg, a Args, out *Outbox) bool {
 	case !c.Require(ServesFetch, r.Role == Leader):
 		e = NotLeaderOrFollower
 	}
-	endEpoch, end := r.EndOffsetForEpoch(m.LastEpoch)
+	endEpoch, end := c.Rules.EpochEnd(r, m.LastEpoch)
 	valid := m.Offset >= r.LogStart && (m.Offset == 0 || endEpoch == m.LastEpoch && m.Offset <= end)
 	below := e == NoErrorCode && !c.Require(NotBelowLog, !c.Rules.BelowLog(r, m))
 	valid = valid && !below

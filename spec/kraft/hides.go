@@ -67,7 +67,12 @@ func (m *Model) Hides() []string {
 			add("Rejoins is off. A voter that has lost its disk never votes again: its new directory does not join the voter set (KIP-853).")
 		}
 	}
-	if m.Formed {
+	if m.Snapshots > 0 && !m.SlowSnapshots {
+		add("SlowSnapshots is off: writing a snapshot takes no time. The model omits what happens meanwhile, such as the installation of a later one.")
+	}
+	if m.Start != "" {
+		add("Start: every behaviour begins with the steps to the state %q, which use up part of the budgets. The model omits other beginnings.", m.Start)
+	} else if m.Formed {
 		add("Formed: initially A leads epoch 1, and every replica has A's first records. The model omits failures before that point.")
 	}
 	switch old := m.old(); {

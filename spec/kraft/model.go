@@ -40,6 +40,8 @@ type Model struct {
 	Changing Set
 	// Formed starts the model with A as leader of epoch 1, and with A's first records on every replica.
 	Formed bool
+	// Start, if set, names a later state in which the model begins.
+	Start Start
 	// InFlight is the maximum number of messages in flight.
 	InFlight int
 	// Immediate holds the message kinds that are sent, handled and answered in one step.
@@ -51,6 +53,8 @@ type Model struct {
 	MergeFlush bool
 	// SlowFlush makes a flush take time, so records may be written while it is in progress.
 	SlowFlush bool
+	// SlowSnapshots makes a replica begin a snapshot in one step, and finish it in another.
+	SlowSnapshots bool
 	// Queue makes a client's record wait at the leader before it is written. A queued record counts as a message in
 	// flight.
 	Queue bool
@@ -58,6 +62,8 @@ type Model struct {
 	StaysDown bool
 	// Bootstrap makes voters without a leader fetch to find one, as observers do.
 	Bootstrap bool
+	// AsksOthers lets followers do so too, where [Rules.MayAsk] allows it.
+	AsksOthers bool
 	// CheckQuorum makes leaders resign through check-quorum instead of on request.
 	CheckQuorum bool
 	// Park lets the leader hold a fetch and answer it later.
@@ -69,6 +75,8 @@ type Model struct {
 	OmitsLeader, SkipsEpochs bool
 	// Settles also checks, in every state, that the quorum recovers if the faults stop there (package live).
 	Settles bool
+	// Unexcused, if set, names an exemption that does not apply.
+	Unexcused Exemption
 	// Deep marks a model that only make check-deep explores.
 	Deep bool
 	// Unsafe names the property that the model is expected to violate, to show that an assumption is necessary.
@@ -205,6 +213,9 @@ func (m *Model) Constants() string {
 	if m.Formed {
 		s += ", formed"
 	}
+	if m.Start != "" {
+		s += ", start " + string(m.Start)
+	}
 	s += fmt.Sprintf(", in flight %d", m.InFlight)
 	if m.Immediate != 0 {
 		s += ", exchanges at once: " + m.Immediate.join(" ")
@@ -215,11 +226,17 @@ func (m *Model) Constants() string {
 	if m.SlowFlush {
 		s += ", slow flushes"
 	}
+	if m.SlowSnapshots {
+		s += ", slow snapshots"
+	}
 	if m.Queue {
 		s += ", appends queued"
 	}
 	if m.Pipeline {
 		s += ", fetches pipelined"
+	}
+	if m.AsksOthers {
+		s += ", followers ask others"
 	}
 	if m.OmitsLeader {
 		s += ", leaders omitted"
@@ -229,6 +246,9 @@ func (m *Model) Constants() string {
 	}
 	if m.Settles {
 		s += ", progress after the faults"
+	}
+	if m.Unexcused != "" {
+		s += ", no exemption for " + string(m.Unexcused)
 	}
 	return s
 }

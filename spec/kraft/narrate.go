@@ -53,14 +53,15 @@ func (s *System) sentence(p *contract.Part[Msg], t *narration) string {
 	return cmp.Or(ActionTable[a].sentence, "takes the step "+FormatStep(s.model, p.Process, p.Instance))
 }
 
-// beginning names the leader in the initial state of a behaviour.
+// beginning names the leaders in the initial state of a behaviour.
 func beginning(now []*Replica) string {
+	var leaders []string
 	for _, r := range now {
 		if r.Role == Leader {
-			return fmt.Sprintf("%s leads epoch %d, and its log is %s", r.ID, r.Election.Epoch, r.Log.String())
+			leaders = append(leaders, fmt.Sprintf("%s leads epoch %d, and its log is %s", r.ID, r.Election.Epoch, r.Log.String()))
 		}
 	}
-	return ""
+	return strings.Join(leaders, "; ")
 }
 
 // names formats a set in words, such as "A, B and C".
@@ -158,7 +159,16 @@ var sentences = [NumActions]func(t *narration) string{
 		return fmt.Sprintf("answers the read with the records below offset %d", t.old.ReadOffset)
 	},
 	ActionTakeSnapshot: func(t *narration) string {
-		return fmt.Sprintf("takes a snapshot of the records below offset %d", t.Count)
+		verb := "takes a"
+		switch {
+		case t.Park:
+			verb = "begins a"
+		case t.old.Writing > 0 && t.now.Snapshots.Same(&t.old.Snapshots):
+			verb = "finishes and deletes its"
+		case t.old.Writing > 0:
+			verb = "finishes its"
+		}
+		return fmt.Sprintf("%s snapshot of the records below offset %d", verb, t.Count)
 	},
 	ActionAdvanceLogStart:   func(t *narration) string { return fmt.Sprintf("deletes its log below offset %d", t.Count) },
 	ActionSendFetchSnapshot: func(t *narration) string { return fmt.Sprintf("asks %s for a part of its snapshot", t.Dst) },

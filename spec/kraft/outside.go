@@ -18,3 +18,8 @@ func (r *Replica) Enlarge() { r.Log.large, r.Disk.large = 1, 1 }
 
 // Rejoined returns the voters that a log names by their new directories.
 func (q Quorum) Rejoined(l *Log) Set { return q.rejoined(l, l.End()) }
+
+// Counts reports whether r is, by id and directory, one of the given voters of the log below end.
+func (q Quorum) Counts(r *Replica, voters Set, l *Log, end Offset) bool {
+	return q.counts(r, voters, l, end)
+}

@@ -176,6 +176,20 @@ var (
 			}
 		},
 	}
+	// LateSnapshot needs a model with SlowSnapshots. KafkaRaftLog.endOffsetForEpoch learns the epoch before the log
+	// start from the earliest snapshot. If that ends elsewhere, it reports that any older epoch ends at the log start.
+	LateSnapshot = &Switch{
+		ID: "late-snapshot", Title: "a replica keeps a snapshot that it finishes after installing a later one, and validates fetches against it", Bug: true,
+		Override: func(r *Rules) {
+			r.KeepsWritten = func(r *Replica) bool { return !r.Snapshots.endsAt(r.Writing) }
+			r.EpochEnd = func(r *Replica, e Epoch) (Epoch, Offset) {
+				if e < r.epochBefore(r.LogStart) && r.Snapshots.First().End < r.LogStart {
+					return e, r.LogStart
+				}
+				return r.EndOffsetForEpoch(e)
+			}
+		},
+	}
 )
 
 // Switches lists all differences.
@@ -183,7 +197,7 @@ var Switches = []*Switch{
 	AsksBootstrapServers, FetchesFromItself, ProspectiveIgnoresLeader, ResignedForgetsHighWatermark, LeaderForgetsVote, FollowerForgetsVote,
 	SoleVoterStandsAtOnce, RemovedLeaderLeavesEpoch, UpdateVoterNamesLeader, ObserverRefusesPreVotes, OnlyVotersStand, TruncationNotFlushed,
 	VoteRestartsPreVote, SnapshotOfFormerCommit, UnwrittenEpochCounts, BrokerDoesNotFlush, ZeroCheckpointKeepsLog, LogStartFallsBack,
-	LostCandidateRestarts, SnapshotNotAhead, StaleVoterSet, EmptyVoterSet,
+	LostCandidateRestarts, SnapshotNotAhead, StaleVoterSet, EmptyVoterSet, LateSnapshot,
 }
 
 // AsReleased returns the variant of the protocol that a release runs. With bugs, it includes those that the rules can

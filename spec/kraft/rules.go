@@ -106,6 +106,10 @@ type Rules struct {
 	MaySnapshotUnflushed func(r *Replica) bool
 	// Snapshot returns the snapshot of the records below end.
 	Snapshot func(r *Replica, end Offset) Snapshot
+	// KeepsWritten reports whether r keeps the snapshot that it has just finished.
+	KeepsWritten func(r *Replica) bool
+	// EpochEnd returns the latest epoch up to e in a leader's log, and its end. The leader validates fetches with it.
+	EpochEnd func(r *Replica, e Epoch) (Epoch, Offset)
 	// MayStartAt reports whether the log start may move to offset to.
 	MayStartAt func(r *Replica, to Offset) bool
 	// BelowLog reports whether only a snapshot can serve the fetch m.
@@ -145,7 +149,7 @@ func CleanRules() *Rules {
 		MayLeave:           func(r *Replica) bool { return r.Role == Resigned },
 		WritesLeaderChange: func(r *Replica) bool { return !r.LeaderChangeWritten },
 		MayAsk: func(c *Ctx, r *Replica, dst ID) bool {
-			return r.Role == Unattached || !c.IsVoter(r) || dst == r.Election.Leader
+			return r.Role == Unattached || !c.IsVoter(r) || dst == r.Election.Leader || c.mayBeRemoved(r)
 		},
 		Tells:     func(r *Replica, _ *Msg) Offset { return r.HighWatermark },
 		Tally:     func(c *Ctx, r *Replica, src ID) { r.Granted = r.Granted.With(src) },
@@ -199,6 +203,8 @@ func CleanRules() *Rules {
 		MaySnapshot:          func(r *Replica, end Offset) bool { return end <= r.HighWatermark },
 		MaySnapshotUnflushed: func(*Replica) bool { return false },
 		Snapshot:             func(r *Replica, end Offset) Snapshot { return Snapshot{End: end, Epoch: r.epochBefore(end)} },
+		KeepsWritten:         keepsWritten,
+		EpochEnd:             (*Replica).EndOffsetForEpoch,
 		MayStartAt:           func(r *Replica, to Offset) bool { return r.Snapshots.endsAt(to) },
 		BelowLog:             BelowLog,
 		Wants:                wants,

@@ -10,7 +10,13 @@ package kraft
 // TakeSnapshot adds a durable snapshot of all records below an offset. It ends at or below the high watermark, so
 // that its contents are never reverted, and at or below the flushed offset, so that the log continues from its end
 // (docs/divergence.md). Any role may take one. KIP-630 "Snapshot"; KafkaMetadataLog.createNewSnapshot.
+//
+// With Park, it only begins the snapshot, and the replica's next TakeSnapshot finishes it.
 func TakeSnapshot(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
+	if r.Writing > 0 {
+		c.finishSnapshot(r)
+		return true
+	}
 	end := Offset(a.Count)
 	if !c.Require(IsUp, r.Role != Down) ||
 		!c.Require(SnapshotIsLater, end > max(r.LogStart, r.Snapshots.Latest().End)) ||
@@ -19,8 +25,26 @@ func TakeSnapshot(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 		!c.Require(BelowFlushed, c.Rules.MaySnapshotUnflushed(r) || end <= r.FlushedEnd()) {
 		return false
 	}
+	if a.Park {
+		r.Writing = end
+		return true
+	}
 	r.Snapshots.add(c.Rules.Snapshot(r, end))
 	return true
+}
+
+// finishSnapshot adds the snapshot that r has written, or deletes it if r could not take it any more: r may have
+// installed a later one meanwhile. KafkaMetadataLog.onSnapshotFrozen always adds it (docs/findings.md).
+func (c *Ctx) finishSnapshot(r *Replica) {
+	if c.Rules.KeepsWritten(r) {
+		r.Snapshots.add(c.Rules.Snapshot(r, r.Writing))
+	}
+	r.Writing = 0
+}
+
+// keepsWritten implements [Rules.KeepsWritten].
+func keepsWritten(r *Replica) bool {
+	return r.Writing > r.Snapshots.Latest().End && r.Writing <= r.HighWatermark
 }
 
 // AdvanceLogStart deletes the records below the end of an existing snapshot, and older snapshots. KIP-630 "When to

@@ -1,7 +1,11 @@
 package kraft
 
-// Two rules that Kafka lacks. They keep a replica from being stuck beside a working quorum, and use only Kafka's
-// messages (docs/findings.md, leader-without-address and observer-ahead).
+// Rules that keep a replica from being stuck beside a working quorum. They use only Kafka's messages, but Kafka
+// lacks all except the first (docs/findings.md, leader-without-address and observer-ahead).
+
+// mayBeRemoved reports whether a follower may ask others for the leader, although it is a voter in its own set. It may
+// have missed its removal, so that no leader contacts it, and all voters that it knows may be gone.
+func (c *Ctx) mayBeRemoved(r *Replica) bool { return c.Dynamic && !r.HasFetched }
 
 // MayOmitLeader reports whether r's responses may name no leader although r knows one. A response that names a leader
 // must have its address. Addresses are not modelled, but r is sure to have it if both are in r's voter set, or if it

@@ -69,6 +69,7 @@ func NewSystem(m *Model, v Variant) *System {
 	}
 	s.Ctx = contextOf(m)
 	s.Ctx.Rules, s.Ctx.Trial = s.changed, &s.trial
+	left := m.afterStart()
 	s.About = &contract.Info{
 		Name:         m.Name,
 		Constants:    []contract.Constant{{Name: "model", Value: m.Constants()}},
@@ -78,13 +79,14 @@ func NewSystem(m *Model, v Variant) *System {
 		Bounds:       []string{"epochs", "who may stand"},
 		MaxInFlight:  m.InFlight,
 		Hides:        m.Hides(),
+		InitialSteps: s.stepsToStart,
 		Legend:       "[L1A 2Cx3] is a log: the LeaderChange record of A's epoch 1, three client records of C's epoch 2; V2C{BC} is a voter set that C wrote; exposed lists the records that any leader's high watermark ever covered, and chosen lists those that every later leader must have",
 		FormatStep:   func(who int, i contract.Instance) string { return FormatStep(m, who, i) },
 		Budgets: []contract.BudgetInfo{
-			{}, {Name: "client records", Limit: m.Records}, {Name: "crashes", Limit: m.Crashes}, {Name: "lost disks", Limit: m.Disks},
-			{Name: "reads", Limit: m.Reads}, {Name: "resignations", Limit: m.Resigns}, {Name: "late messages", Limit: m.Late},
-			{Name: "snapshots", Limit: m.Snapshots}, {Name: "voters added", Limit: m.Adds}, {Name: "voters removed", Limit: m.Removes},
-			{Name: "voters updated", Limit: m.Updates},
+			{}, {Name: "client records", Limit: left.Records}, {Name: "crashes", Limit: left.Crashes}, {Name: "lost disks", Limit: left.Disks},
+			{Name: "reads", Limit: left.Reads}, {Name: "resignations", Limit: left.Resigns}, {Name: "late messages", Limit: left.Late},
+			{Name: "snapshots", Limit: left.Snapshots}, {Name: "voters added", Limit: left.Adds}, {Name: "voters removed", Limit: left.Removes},
+			{Name: "voters updated", Limit: left.Updates},
 		},
 	}
 	for i := 0; i < m.Size(); i++ {
@@ -132,22 +134,10 @@ func (s *System) GuardCounts() []contract.GuardCount {
 	return list
 }
 
-// Init implements contract.System. Either all replicas are up with empty disks, or they have formed a quorum.
+// Init implements contract.System. The replicas have empty disks, have formed a quorum, or are at a [Start].
 func (s *System) Init(yield func([]Replica, []Msg, Ghost)) {
-	var all []Replica
-	for i := 0; i < s.model.Size(); i++ {
-		id := ID(i + 1)
-		v := Version(0)
-		if s.model.PreVote.Has(id) {
-			v = PreVote
-		}
-		all = append(all, NewReplica(id, v))
-	}
-	if s.model.Formed {
-		yield(all, nil, s.formed(all))
-		return
-	}
-	yield(all, nil, Ghost{})
+	start := s.begin(nil)
+	yield(start.all, start.network, start.ghost)
 }
 
 type Steps = contract.Steps[Replica, Msg]
@@ -164,6 +154,7 @@ func (s *System) Try(r *Replica, m *Msg, a ActionID, args Args, out *Steps) bool
 	var violated, reached contract.PropSet
 	check := func(move Move) {
 		violated = violated.Or(move.Violated())
+		violated.First |= s.unexcusedMove(&move)
 		reached = reached.Or(move.Reached()).Or(s.Ctx.ReachedByAction(move.Action, m, args))
 	}
 	check(Move{Action: a, Old: r, Now: next, Sent: sends[:sent]})
@@ -267,6 +258,13 @@ func checksQuorum(m *Model) bool { return m.CheckQuorum }
 
 // batchEnds yields each offset at which a batch of r's log ends.
 func batchEnds(_ *Model, r *Replica, yield func(Args)) { batchEndsIn(&r.Log, 1, r.Log.End(), yield) }
+
+// newSnapshots yields the parameters with which r may take a snapshot, or begin one. It writes one at a time.
+func newSnapshots(m *Model, r *Replica, yield func(Args)) {
+	if r.Writing == 0 {
+		batchEnds(m, r, func(a Args) { yield(Args{Count: a.Count, Park: m.SlowSnapshots}) })
+	}
+}
 
 // batchEndsIn yields the offsets in a range at which a batch of the log ends.
 func batchEndsIn(l *Log, from, to Offset, yield func(Args)) {
@@ -401,6 +399,9 @@ func (s *System) free(r *Replica, out *Steps) {
 // snapshots emits the remaining snapshot actions.
 func (s *System) snapshots(r *Replica, out *Steps) {
 	s.tryAll(r, ActionAdvanceLogStart, out)
+	if r.Writing > 0 {
+		s.Try(r, nil, ActionTakeSnapshot, Args{Count: int64(r.Writing)}, out)
+	}
 	if r.Fetching.Snapshot.End > 0 {
 		s.tryAll(r, ActionSendFetchSnapshot, out)
 		s.Try(r, nil, ActionInstallSnapshot, Args{}, out)
@@ -415,8 +416,11 @@ func (s *System) announces(r *Replica, dst ID) bool {
 
 // asks limits the replicas that a leaderless replica fetches from.
 func (s *System) asks(r *Replica, dst ID) bool {
+	if r.Role == Follower && dst != r.Election.Leader {
+		return s.model.AsksOthers
+	}
 	if r.Role == Follower {
-		return dst == r.Election.Leader && r.Fetching.Snapshot.End == 0 // else SendFetchSnapshot
+		return r.Fetching.Snapshot.End == 0 // else SendFetchSnapshot
 	}
 	return s.model.Bootstrap || !s.Ctx.IsVoter(r)
 }
@@ -506,7 +510,7 @@ func (s *System) Route(m *Msg) contract.Route {
 
 // Observe implements contract.System.
 func (s *System) Observe(g *Ghost, v *contract.View[Replica]) contract.Props {
-	return g.Observe(s.Ctx.Quorum(), v.P[:v.N], v.Actor, v.Old)
+	return g.Observe(s.Ctx.Quorum(), v.P[:v.N], v.Actor, v.Old) | s.unexcusedCommit(v)
 }
 
 // ObserveMore implements contract.MoreSystem.

@@ -61,6 +61,10 @@ func (l *Lab) Steer(m *kraft.Model, v kraft.Variant, trace []report.TraceStep) (
 		result.Answer, result.Step, result.Text, result.Reason = Unsteered, 1, steps[0].Text, "the model has Pre-Vote, and this release does not"
 		return result, nil
 	}
+	if m.Start != "" || m.SlowSnapshots {
+		result.Answer, result.Step, result.Reason = Unsteered, 1, "steering needs a model with start=none and slow-snapshots=false"
+		return result, nil
+	}
 	setup := Setup{"voters": m.Voters, "nodes": m.Size(), "dynamic": count(m.Dynamic() && !m.BeginsStatic), "old": int(kraft.All(m.Size()) &^ m.PreVote)}
 	lab := Lab{Builds: l.Builds, Dir: l.Dir, Logs: l.Logs, Record: true}
 	o, err := lab.run(setup, func(c *cluster) {

@@ -134,7 +134,7 @@ func (s *LiveSystem) first(replicas []*LiveReplica, network []*kraft.Msg) contra
 	busy := s.hears(replicas, first)
 	nominee := first.Role == kraft.Candidate || first.Role == kraft.Prospective
 	for _, r := range replicas {
-		if !voters.Has(r.ID) || r.Role == kraft.Down {
+		if !r.In(voters) || r.Role == kraft.Down {
 			continue
 		}
 		last, ours := r.Log.LastEpoch(), first.Log.LastEpoch()
@@ -150,7 +150,7 @@ func (s *LiveSystem) first(replicas []*LiveReplica, network []*kraft.Msg) contra
 		busy = true
 	}
 	for _, m := range network {
-		if m.Kind == kraft.Vote && nominee && (m.Src == first.ID || m.Dst == first.ID) {
+		if m.Kind == kraft.Vote && !m.Late && nominee && (m.Src == first.ID || m.Dst == first.ID) {
 			busy = true
 		}
 	}

@@ -199,6 +199,9 @@ func (s *LiveSystem) free(r *LiveReplica, out *liveSteps) {
 		s.try(r, nil, kraft.ActionInstallSnapshot, kraft.Args{}, out)
 		s.try(r, nil, kraft.ActionAbandonSnapshot, kraft.Args{}, out)
 	}
+	if r.Writing > 0 {
+		s.try(r, nil, kraft.ActionTakeSnapshot, kraft.Args{Count: int64(r.Writing)}, out)
+	}
 	s.timeOut(r, out)
 	s.requests(r, out)
 }
@@ -212,14 +215,24 @@ func (s *LiveSystem) requests(r *LiveReplica, out *liveSteps) {
 			s.try(r, nil, kraft.ActionSendEndQuorumEpoch, kraft.Args{Dst: dst}, out)
 		}
 		s.try(r, nil, kraft.ActionSendBeginQuorumEpoch, kraft.Args{Dst: dst}, out)
-		// A following voter fetches from its leader, and any other voter waits to be notified. An observer fetches
-		// from any known replica.
 		if r.Fetching.Snapshot.End > 0 && dst == r.Election.Leader {
 			s.try(r, nil, kraft.ActionSendFetchSnapshot, kraft.Args{Dst: dst}, out)
-		} else if r.Role == kraft.Follower || s.live.Bootstrap || !s.inner.Ctx.IsVoter(&r.Replica) {
+		} else if s.asks(r, dst) {
 			s.try(r, nil, kraft.ActionSendFetch, kraft.Args{Dst: dst}, out)
 		}
 	}
+}
+
+// asks reports whether r fetches from dst. An observer asks any replica. By default a following voter asks only its
+// leader, and any other voter waits to be notified.
+func (s *LiveSystem) asks(r *LiveReplica, dst kraft.ID) bool {
+	switch {
+	case !s.inner.Ctx.IsVoter(&r.Replica):
+		return true
+	case r.Role == kraft.Follower:
+		return dst == r.Election.Leader || s.live.AsksOthers
+	}
+	return s.live.Bootstrap
 }
 
 // raiseEpoch emits an action that raises the epoch, if the model's bounds allow it.

@@ -26,7 +26,7 @@ var LiveModels = []LiveModel{
 	},
 	{
 		Model: kraft.Model{
-			Name: "live-old", Why: "three voters without Pre-Vote, two epochs before the faults stop",
+			Name: "live-old", Why: "three voters without Pre-Vote, two epochs before the faults stop", Deep: true,
 			Voters: 3, Epochs: 5, InFlight: 1, Immediate: allKinds, MergeFlush: true,
 		},
 		Prefix: 2, First: kraft.ReplicaA, Claims: claims,
@@ -50,7 +50,7 @@ var LiveModels = []LiveModel{
 	},
 	{
 		Model: kraft.Model{
-			Name: "live-crash", Why: "a voter that crashes, and may stay down",
+			Name: "live-crash", Why: "a voter that crashes, and may stay down", Deep: true,
 			Voters: 3, Epochs: 4, PreVote: kraft.All(3), Stand: kraft.Stand(kraft.AOrB), Crashes: 1, StaysDown: true, InFlight: 1, Immediate: allKinds, MergeFlush: true,
 		},
 		Prefix: 1, First: kraft.ReplicaA, Claims: preVoteClaims,
@@ -58,7 +58,7 @@ var LiveModels = []LiveModel{
 	},
 	{
 		Model: kraft.Model{
-			Name: "live-cut-off", Why: "two of three voters are down for good",
+			Name: "live-cut-off", Why: "two of three voters are down for good", Deep: true,
 			Voters: 3, Epochs: 4, PreVote: kraft.All(3), Stand: kraft.Stand(kraft.JustA), Crashes: 2, StaysDown: true, InFlight: 1, Immediate: allKinds, MergeFlush: true,
 		},
 		Prefix: 1, First: kraft.ReplicaA, CutOff: true, Claims: []string{"CutOffLeaderGivesUp"},
@@ -75,7 +75,7 @@ var LiveModels = []LiveModel{
 	},
 	{
 		Model: kraft.Model{
-			Name: "live-observer", Why: "an observer beside three voters, one of which may be down",
+			Name: "live-observer", Why: "an observer beside three voters, one of which may be down", Deep: true,
 			Voters: 3, Observers: 1, Epochs: 5, Crashes: 1, StaysDown: true, InFlight: 1, Immediate: allKinds, MergeFlush: true,
 		},
 		Prefix: 1, First: kraft.ReplicaA, Claims: claims,
@@ -152,6 +152,57 @@ var LiveModels = []LiveModel{
 		},
 		Prefix: 1, First: kraft.ReplicaB, Claims: progress,
 		Pin: LivePin{Distinct: 1383, Suffix: 1368, Fair: 7},
+	},
+	{
+		Model: kraft.Model{
+			Name: "live-diverged", Why: "the shorter log has the later epoch, and the third voter may be down",
+			Voters: 3, Epochs: 5, Start: kraft.StartDiverged, Records: 2, Crashes: 1, StaysDown: true, InFlight: 1, Immediate: allKinds, MergeFlush: true,
+		},
+		Prefix: 2, First: kraft.ReplicaC, Claims: claims,
+		Pin: LivePin{Distinct: 9126, Suffix: 9054, Fair: 45},
+	},
+	{
+		Model: kraft.Model{
+			Name: "live-failover", Why: "with Pre-Vote, the first leader or another voter may stay down",
+			Voters: 3, Epochs: 4, PreVote: kraft.All(3), Formed: true, Crashes: 1, StaysDown: true, InFlight: 1, Immediate: allKinds, MergeFlush: true,
+		},
+		Prefix: 1, First: kraft.ReplicaB, Claims: slices.Concat(claims, []string{"PreVoteEnds"}),
+		Pin: LivePin{Distinct: 4078, Suffix: 4026, Fair: 11},
+	},
+	{
+		Model: kraft.Model{
+			Name: "live-uncommitted-add", Why: "a deposed leader has added an observer to the voters",
+			Voters: 3, Observers: 1, Epochs: 5, Stand: kraft.Stand(kraft.JustA, kraft.JustC), Start: kraft.StartUncommittedAdd,
+			Adds: 1, Bootstrap: true, InFlight: 1, Immediate: allKinds, MergeFlush: true,
+		},
+		Prefix: 2, First: kraft.ReplicaC, Claims: progress,
+		Pin: LivePin{Distinct: 37011, Suffix: 37011, Fair: 4},
+	},
+	{
+		Model: kraft.Model{
+			Name: "live-transfer", Why: "a voter and an observer with diverged tails need a snapshot",
+			Voters: 3, Observers: 1, Epochs: 5, Start: kraft.StartTransfer, Records: 2, Snapshots: 1, Parts: 2, InFlight: 1,
+			Immediate: allKinds | kraft.Kinds(kraft.FetchSnapshot), MergeFlush: true,
+		},
+		Prefix: 2, First: kraft.ReplicaB, Claims: progress,
+		Pin: LivePin{Distinct: 7184, Suffix: 7184, Fair: 13},
+	},
+	{
+		Model: kraft.Model{
+			Name: "live-new-disk", Why: "a voter that has lost its disk catches up as an observer",
+			Voters: 3, Epochs: 4, Start: kraft.StartNewDisk, Records: 1, Disks: 1, Removes: 1, Changing: kraft.JustB, InFlight: 1, Immediate: allKinds, MergeFlush: true,
+		},
+		Prefix: 1, First: kraft.ReplicaA, Claims: progress,
+		Pin: LivePin{Distinct: 1466, Suffix: 1466, Fair: 4},
+	},
+	{
+		Model: kraft.Model{
+			Name: "live-stale-responses", Why: "responses of earlier rounds arrive at any time",
+			Voters: 3, Epochs: 5, Stand: kraft.Stand(kraft.JustA, kraft.JustC), Start: kraft.StartStaleResponses,
+			Records: 1, Reads: 1, Late: 3, InFlight: 4, Immediate: allKinds, MergeFlush: true,
+		},
+		Prefix: 2, First: kraft.ReplicaC, Claims: progress,
+		Pin: LivePin{Distinct: 17812, Suffix: 17812, Fair: 56},
 	},
 }
 

@@ -1,6 +1,7 @@
 package live
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/quorate/quorate/spec/kraft"
@@ -17,6 +18,8 @@ const (
 	// calmRounds is how long a working quorum must last: longer than any timer.
 	calmRounds = checkQuorumTimeout + 2
 	maxRounds  = 150
+	// snapshotParts makes a transfer, with one part in each round, outlast every timer.
+	snapshotParts = calmRounds
 )
 
 // Settling is a run of replicas after the faults have stopped.
@@ -71,6 +74,9 @@ func Settle(sys *kraft.System, replicas []*kraft.Replica, stopped kraft.Set) *Se
 		case !down.Has(r.ID):
 			s.take(r, kraft.ActionRestart, nil, kraft.Args{})
 		}
+		if r := &s.Replicas[i]; r.Writing > 0 {
+			s.take(r, kraft.ActionTakeSnapshot, nil, kraft.Args{})
+		}
 		s.resetTimer(&s.Replicas[i])
 	}
 	s.run()
@@ -79,53 +85,6 @@ func Settle(sys *kraft.System, replicas []*kraft.Replica, stopped kraft.Set) *Se
 		s.run()
 	}
 	return s
-}
-
-// hasMajority reports whether every voter set that may come into force has a majority without the absent replicas.
-// A voter that has lost its disk counts as absent. So does a replica that is no voter in its own log, if that log ends
-// in a later epoch than all running voters': it votes for none of them, and does not stand (docs/liveness.md).
-func (s *Settling) hasMajority(absent kraft.Set) bool {
-	absent |= s.aheadOfVoters(absent)
-	committed := kraft.Offset(0)
-	for i := range s.Replicas {
-		if r := &s.Replicas[i]; r.NewDirectory {
-			absent = absent.With(r.ID)
-		} else if s.ctx[i].Rejoins {
-			absent |= s.ctx[i].Quorum().Rejoined(&r.Log)
-		}
-		committed = max(committed, s.Replicas[i].HighWatermark)
-	}
-	suffices := func(voters kraft.Set) bool { return (voters &^ absent).Len() > voters.Len()/2 }
-	for i := range s.Replicas {
-		for end := s.Replicas[i].Log.End(); ; {
-			voters, at := s.Replicas[i].Log.VotersBelow(end)
-			if at < 0 {
-				voters = s.ctx[i].Voters
-			}
-			if !suffices(voters) {
-				return false
-			}
-			if end = at; at < committed {
-				break
-			}
-		}
-	}
-	return true
-}
-
-func (s *Settling) aheadOfVoters(absent kraft.Set) (ahead kraft.Set) {
-	var latest kraft.Epoch
-	for i := range s.Replicas {
-		if r := &s.Replicas[i]; !absent.Has(r.ID) && s.ctx[i].IsVoter(r) {
-			latest = max(latest, r.Log.LastEpoch())
-		}
-	}
-	for i := range s.Replicas {
-		if r := &s.Replicas[i]; r.Log.LastEpoch() > latest && !s.ctx[i].IsVoter(r) {
-			ahead = ahead.With(r.ID)
-		}
-	}
-	return ahead
 }
 
 // run plays rounds until a working quorum has lasted, and has committed one more record.
@@ -236,13 +195,24 @@ func (s *Settling) act(r *kraft.Replica) {
 		} else {
 			s.take(r, kraft.ActionSendFetch, nil, kraft.Args{Dst: r.Election.Leader})
 		}
-		if s.timer[r.ID.Index()] <= 0 { // an observer whose leader does not answer
+		if s.timer[r.ID.Index()] <= 0 || s.knowsOnlyAbsent(r) { // its leader does not answer
 			s.sendToAll(r, kraft.ActionSendFetch)
 		}
 	case kraft.Unattached:
 		s.sendToAll(r, kraft.ActionSendFetch)
 	}
 	s.flush(r)
+}
+
+// knowsOnlyAbsent reports whether all other voters of r's set are down, so that nobody answers its pre-votes.
+func (s *Settling) knowsOnlyAbsent(r *kraft.Replica) bool {
+	voters := s.ctx[r.ID.Index()].VoterSet(r)
+	for i := range s.Replicas {
+		if other := &s.Replicas[i]; other != r && voters.Has(other.ID) && other.Role != kraft.Down {
+			return false
+		}
+	}
+	return true
 }
 
 // allFollow reports whether a leader has nobody to announce itself to.
@@ -301,7 +271,7 @@ func (s *Settling) deliver(m *kraft.Msg) {
 	case kraft.ActionHandleFetchRequest:
 		args.Count = int64(max(to.Log.End()-m.Offset, 0))
 	case kraft.ActionHandleFetchSnapshotRequest:
-		args.Count, args.Size = 1, max(s.Replicas[m.Src.Index()].Fetching.Size, 2)
+		args.Count, args.Size = 1, cmp.Or(s.Replicas[m.Src.Index()].Fetching.Size, snapshotParts)
 	}
 	if !s.take(to, a, m, args) && args.Count > 0 {
 		args.Count = 0 // the response is an error, a divergence or a snapshot id

@@ -82,3 +82,11 @@ func (s *settlingSystem) Because(property int, old, now []*kraft.Replica, before
 	}
 	return s.inner.Because(property, old, now, before, after)
 }
+
+// Narrate implements contract.Narrator.
+func (s *settlingSystem) Narrate(old, now []*kraft.Replica, parts []contract.Part[kraft.Msg]) string {
+	if len(parts) > 0 && parts[0].Instance.Action == actionFaultsStop {
+		return "the faults stop"
+	}
+	return s.inner.Narrate(old, now, parts)
+}

@@ -12,11 +12,11 @@ var membershipModels = []kraft.Model{
 		Voters: 2, Observers: 1, Epochs: 3, Adds: 1, InFlight: 1, Immediate: atOnce, Silent: kraft.Kinds(kraft.BeginQuorumEpoch), Stand: kraft.Stand(kraft.AOrB, kraft.AOrC, kraft.AOrC), MergeFlush: true,
 	},
 	{
-		Name: "add-fourth", Why: "a fourth voter joins three: the majority grows with the set",
+		Name: "add-fourth", Why: "a fourth voter joins three: the majority grows with the set", Deep: true,
 		Voters: 3, Observers: 1, Epochs: 2, Adds: 1, Records: 1, InFlight: 1, Immediate: atOnce, Silent: kraft.Kinds(kraft.BeginQuorumEpoch), Stand: kraft.Stand(kraft.JustA, kraft.SetOf(kraft.ReplicaB, kraft.ReplicaD)), MergeFlush: true, Formed: true,
 	},
 	{
-		Name: "remove-leader", Why: "a leader takes itself out of four voters, and commits that and a client's record without counting itself, or loses both to another",
+		Name: "remove-leader", Why: "a leader takes itself out of four voters, and commits that and a client's record without counting itself, or loses both to another", Deep: true,
 		Voters: 4, Epochs: 2, Removes: 1, Changing: kraft.JustA, Records: 1, InFlight: 1, Immediate: atOnce, Silent: kraft.Kinds(kraft.BeginQuorumEpoch), Stand: kraft.Stand(kraft.JustA, kraft.JustC), MergeFlush: true, Formed: true,
 	},
 	{
@@ -32,7 +32,7 @@ var membershipModels = []kraft.Model{
 		Voters: 3, Epochs: 2, Removes: 2, Records: 1, InFlight: 1, Immediate: atOnce, Silent: kraft.Kinds(kraft.BeginQuorumEpoch), Stand: kraft.Stand(kraft.JustA, kraft.AOrB), MergeFlush: true, Formed: true,
 	},
 	{
-		Name: "two-changes", Why: "changes of two leaders, of which one knows nothing of the other's (raft-dev 2015)",
+		Name: "two-changes", Why: "changes of two leaders, of which one knows nothing of the other's (raft-dev 2015)", Deep: true,
 		Voters: 4, Epochs: 3, Removes: 2, Changing: kraft.SetOf(kraft.ReplicaA, kraft.ReplicaD), InFlight: 1, Immediate: atOnce, Silent: kraft.Kinds(kraft.BeginQuorumEpoch), Stand: kraft.Stand(kraft.JustA, kraft.JustB, kraft.JustA), MergeFlush: true, Formed: true,
 	},
 	{
@@ -64,9 +64,10 @@ var membershipModels = []kraft.Model{
 		Voters: 2, Observers: 1, Epochs: 2, Adds: 1, Removes: 1, Snapshots: 1, InFlight: 1, Immediate: atOnce | kraft.Kinds(kraft.FetchSnapshot), Silent: kraft.Kinds(kraft.BeginQuorumEpoch), Stand: kraft.Stand(kraft.JustA, kraft.All(3)), MergeFlush: true, Formed: true,
 	},
 	{
-		Name: "voters-crash", Why: "a crash takes a change of the voter set that was not flushed, and a restart reads the set that is left",
+		Name: "voters-crash", Why: "a crash takes a change of the voter set that was not flushed, and a restart reads the set that is left", Deep: true,
 		Voters: 3, Epochs: 2, Removes: 2, Records: 1, Crashes: 1, Changing: kraft.SetOf(kraft.ReplicaB, kraft.ReplicaC), InFlight: 1, Immediate: atOnce, Silent: kraft.Kinds(kraft.BeginQuorumEpoch), Stand: kraft.Stand(kraft.JustA, kraft.JustB), Formed: true,
 	},
+	from("remove-two-crash", "the same without a client's record", "stand=A/B removes=2 changing=B,C crashes=1 silent=BeginQuorumEpoch"),
 	{
 		Name: "voters-truncated", Why: "a deposed leader truncates a flushed change of the voter set, and then fetches another",
 		Voters: 3, Epochs: 2, Removes: 2, Records: 1, Changing: kraft.JustC, InFlight: 1, Immediate: atOnce, Silent: kraft.Kinds(kraft.BeginQuorumEpoch), Stand: kraft.Stand(kraft.JustA, kraft.JustB), Formed: true,

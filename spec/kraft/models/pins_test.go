@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/spec/kraft"
+	"github.com/quorate/quorate/spec/kraft/live"
 )
 
 var update = flag.Bool("update", false, "rewrite pins.go, keeping the pins of deep models")
@@ -38,7 +39,12 @@ func TestPins(t *testing.T) {
 			}
 			continue
 		}
-		res, err := checker.Run(checker.Interned(kraft.NewSystem(m, kraft.Variant{})), checker.Options{Projected: true, KeepGoing: true})
+		plain := kraft.NewSystem(m, kraft.Variant{})
+		system := checker.Interned(plain)
+		if m.Unsafe == live.SettlesProperty.Name { // the property adds no state, so the other models leave it to quorate check
+			system = checker.Interned(live.WithSettling(plain))
+		}
+		res, err := checker.Run(system, checker.Options{Projected: true, KeepGoing: true})
 		require.NoError(t, err, m.Name)
 		got := kraft.Pin{Distinct: res.Distinct, Projected: res.Projected, Depth: res.Depth}
 		lines = append(lines, line(m.Name, got))

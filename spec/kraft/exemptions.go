@@ -1,0 +1,51 @@
+package kraft
+
+import "github.com/quorate/quorate/checker/contract"
+
+// Exemption names states that a property excuses. Each has a model that withdraws it ([Model.Unexcused]) and is expected
+// to fail, so its counterexample shows what the protocol does not promise. docs/specification.md lists them.
+type Exemption string
+
+// The exemptions.
+const (
+	// ExemptMinority: Settles needs a running majority.
+	ExemptMinority Exemption = "minority"
+	// ExemptUncommittedVoters: it needs one of each uncommitted voter set too.
+	ExemptUncommittedVoters Exemption = "uncommitted-voters"
+	// ExemptFormerVoters: and of a former set that some replica still uses.
+	ExemptFormerVoters Exemption = "former-voters"
+	// ExemptLostDisk: a voter that has lost its disk does not count towards those majorities.
+	ExemptLostDisk Exemption = "lost-disk"
+	// ExemptNewerNonVoter: nor does a replica that is no voter in its own log, if that log ends in a later epoch than
+	// those of all running voters. It votes for none of them, and does not stand.
+	ExemptNewerNonVoter Exemption = "newer-non-voter"
+	// ExemptUnknownHighWatermark: MonotonicHighWatermark lets a new leader, and a restarted replica, begin without one.
+	ExemptUnknownHighWatermark Exemption = "unknown-high-watermark"
+	// ExemptLostAcknowledgement: HwSound counts a voter that acknowledged the records and then lost its disk.
+	ExemptLostAcknowledgement Exemption = "lost-acknowledgement"
+)
+
+// Exemptions lists all exemptions.
+var Exemptions = []Exemption{
+	ExemptMinority, ExemptUncommittedVoters, ExemptFormerVoters, ExemptLostDisk, ExemptNewerNonVoter, ExemptUnknownHighWatermark, ExemptLostAcknowledgement,
+}
+
+// Excuses reports whether an exemption applies in the model.
+func (m *Model) Excuses(e Exemption) bool { return m.Unexcused != e }
+
+// unexcusedMove returns the properties that a move violates only because the model withdraws an exemption.
+func (s *System) unexcusedMove(m *Move) contract.Props {
+	forgets := m.Now.HighWatermark < m.Old.HighWatermark
+	return MonotonicHighWatermark.If(forgets && !s.model.Excuses(ExemptUnknownHighWatermark))
+}
+
+// unexcusedCommit is like unexcusedMove, for a step that the history observes.
+func (s *System) unexcusedCommit(v *contract.View[Replica]) contract.Props {
+	if s.model.Excuses(ExemptLostAcknowledgement) {
+		return 0
+	}
+	leader := *v.P[v.Actor]
+	commits := leader.Role == Leader && leader.HighWatermark > v.Old.HighWatermark
+	clear(leader.End[:]) // so that only disks count
+	return HwSound.If(commits && !flushedByMajority(s.Ctx.Quorum(), v.P[:v.N], &leader))
+}

@@ -1,0 +1,196 @@
+package kraft
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Start names the state in which a model begins. Many bugs need a long history, which a search from empty disks cannot
+// afford. A start is reached by a script of the protocol's own steps, and those count against the model's budgets. It
+// is therefore a reachable state of the same model with empty disks.
+type Start string
+
+// The starts. Each begins with a formed quorum.
+const (
+	// StartDiverged: A still leads epoch 1 and has a longer log than C, which leads epoch 2. Observers have A's log.
+	StartDiverged Start = "diverged"
+	// StartDivergedTwice: after that, A leads epoch 3, and a majority has its records of epoch 1, as in figure 8 of the
+	// Raft paper.
+	StartDivergedTwice Start = "diverged-twice"
+	// StartUncommittedAdd and StartUncommittedRemove: only A has its change of the voters, and C leads epoch 2.
+	StartUncommittedAdd    Start = "uncommitted-add"
+	StartUncommittedRemove Start = "uncommitted-remove"
+	// StartMissedRemoval: A has removed B, added an observer and removed itself. B knows nothing of that.
+	StartMissedRemoval Start = "missed-removal"
+	// StartTrimmed: as StartDiverged, but C has replaced its whole log by a snapshot.
+	StartTrimmed Start = "trimmed"
+	// StartTransfer: after that, A has received one part of the snapshot. With Pre-Vote, its timer has fired.
+	StartTransfer Start = "transfer"
+	// StartNewDisk: B has acknowledged a record that C lacks, and has then lost its disk.
+	StartNewDisk Start = "new-disk"
+	// StartStaleResponses: records for B, B's confirmation of a finished read, and B's vote for C are still in flight.
+	StartStaleResponses Start = "stale-responses"
+)
+
+// startScript leads from a formed quorum to a start.
+type startScript struct {
+	name Start
+	// needs has the least value of each constant, and by default three voters. The script uses up that much of a budget.
+	needs Model
+	run   func(*script)
+}
+
+var startScripts = []startScript{
+	{StartDiverged, Model{Epochs: 2, Records: 2}, diverge},
+	{StartDivergedTwice, Model{Epochs: 3, Records: 2}, divergeTwice},
+	{StartUncommittedAdd, Model{Epochs: 2, Observers: 1, Adds: 1}, func(s *script) {
+		s.write(ReplicaA, ActionAddVoter, Args{Voter: ID(s.model.Voters + 1)})
+		s.elect(ReplicaC, s.bystanders())
+	}},
+	{StartUncommittedRemove, Model{Epochs: 2, Removes: 1}, func(s *script) {
+		s.write(ReplicaA, ActionRemoveVoter, Args{Voter: ReplicaB})
+		s.elect(ReplicaC, s.bystanders())
+	}},
+	{StartMissedRemoval, Model{Voters: 2, Observers: 1, Adds: 1, Removes: 2}, replaceVoters},
+	{StartTrimmed, Model{Epochs: 2, Records: 2, Snapshots: 1}, trim},
+	{StartTransfer, Model{Epochs: 2, Records: 2, Snapshots: 1, Parts: 2}, beginTransfer},
+	{StartNewDisk, Model{Records: 1, Disks: 1}, replaceDisk},
+	{StartStaleResponses, Model{Epochs: 2, Records: 1, Reads: 1, Late: 3, InFlight: 4}, delayResponses},
+}
+
+// bystanders returns the voters other than the rivals A and C. With either of those, they are a majority.
+func (s *script) bystanders() Set { return s.model.VoterSet() &^ AOrC }
+
+func diverge(s *script) {
+	s.write(ReplicaA, ActionAppend, Args{Count: 1})
+	s.write(ReplicaA, ActionAppend, Args{Count: 1})
+	s.fetch(All(s.model.Size())&^s.model.VoterSet(), ReplicaA)
+	s.elect(ReplicaC, s.bystanders())
+}
+
+func divergeTwice(s *script) {
+	diverge(s)
+	s.announce(ReplicaC, JustA)
+	s.elect(ReplicaA, s.bystanders())
+	s.announce(ReplicaA, s.bystanders())
+	s.fetchLimit = 2
+	s.fetch(s.bystanders(), ReplicaA)
+}
+
+func replaceVoters(s *script) {
+	change := func(a ActionID, voter ID) {
+		s.write(ReplicaA, a, Args{Voter: voter})
+		for range 2 { // to copy, and to acknowledge
+			s.fetch(All(s.model.Size())&^AOrB, ReplicaA)
+		}
+	}
+	change(ActionRemoveVoter, ReplicaB)
+	change(ActionAddVoter, ID(s.model.Voters+1))
+	change(ActionRemoveVoter, ReplicaA)
+}
+
+func trim(s *script) {
+	diverge(s)
+	s.announce(ReplicaC, s.bystanders())
+	s.fetch(s.bystanders(), ReplicaC)
+	s.fetch(s.bystanders(), ReplicaC) // acknowledges the first
+	end := int64(s.replica(ReplicaC).Log.End())
+	s.do(ReplicaC, ActionTakeSnapshot, Args{Count: end})
+	s.do(ReplicaC, ActionAdvanceLogStart, Args{Count: end})
+}
+
+func beginTransfer(s *script) {
+	trim(s)
+	s.announce(ReplicaC, JustA)
+	s.fetch(JustA, ReplicaC)
+	s.do(ReplicaA, ActionSendFetchSnapshot, Args{Dst: ReplicaC})
+	s.timeOut(JustA)
+}
+
+func replaceDisk(s *script) {
+	s.write(ReplicaA, ActionAppend, Args{Count: 1})
+	s.fetch(JustB, ReplicaA)
+	s.fetch(JustB, ReplicaA) // acknowledges the first
+	s.do(ReplicaB, ActionLoseDisk, Args{})
+	s.do(ReplicaB, ActionRestart, Args{})
+}
+
+func delayResponses(s *script) {
+	s.write(ReplicaA, ActionAppend, Args{Count: 1})
+	s.delay(ReplicaB, ActionSendFetch, ReplicaA)
+	s.do(ReplicaA, ActionStartRead, Args{})
+	s.delay(ReplicaA, ActionSendBeginQuorumEpoch, ReplicaB)
+	s.announce(ReplicaA, s.model.VoterSet()&^AOrB)
+	s.do(ReplicaA, ActionServeRead, Args{})
+	s.stand(ReplicaC, s.bystanders())
+	s.delay(ReplicaC, ActionSendVoteRequest, ReplicaB)
+}
+
+// script returns the script of a start, or an empty one if there is none.
+func (s Start) script() *startScript {
+	if i := slices.IndexFunc(startScripts, func(x startScript) bool { return x.name == s }); i >= 0 {
+		return &startScripts[i]
+	}
+	return new(startScript)
+}
+
+// startNames lists the names of all starts.
+func startNames() (names []Start) {
+	for _, s := range startScripts {
+		names = append(names, s.name)
+	}
+	return names
+}
+
+// checkStart returns an error that names the constants which the model's start needs.
+func (m *Model) checkStart() error {
+	if m.Start == "" {
+		return nil
+	}
+	needs := &m.Start.script().needs
+	var missing []string
+	for _, c := range []struct {
+		name      string
+		has, want int
+	}{
+		{"voters", m.Voters, cmp.Or(needs.Voters, 3)},
+		{"observers", m.Observers, needs.Observers},
+		{"epochs", int(m.Epochs), int(needs.Epochs)},
+		{"adds", int(m.Adds), int(needs.Adds)},
+		{"removes", int(m.Removes), int(needs.Removes)},
+		{"records", int(m.Records), int(needs.Records)},
+		{"lost-disks", int(m.Disks), int(needs.Disks)},
+		{"reads", int(m.Reads), int(needs.Reads)},
+		{"late", int(m.Late), int(needs.Late)},
+		{"snapshots", int(m.Snapshots), int(needs.Snapshots)},
+		{"snapshot-parts", int(m.Parts), int(needs.Parts)},
+		{"in-flight", m.InFlight, needs.InFlight},
+	} {
+		if c.has < c.want {
+			missing = append(missing, fmt.Sprintf("%s=%d", c.name, c.want))
+		}
+	}
+	switch {
+	case missing != nil:
+		return fmt.Errorf("start=%s needs at least %s", m.Start, strings.Join(missing, ", "))
+	case m.BeginsStatic && needs.Adds+needs.Removes+needs.Disks > 0:
+		return fmt.Errorf("start=%s needs a quorum that begins dynamic: set begins-static=false", m.Start)
+	}
+	return nil
+}
+
+// afterStart returns the model with the budgets that its start leaves.
+func (m *Model) afterStart() Model {
+	left, used := *m, &m.Start.script().needs
+	spend := func(budget *uint8, n uint8) { *budget -= min(*budget, n) }
+	spend(&left.Adds, used.Adds)
+	spend(&left.Removes, used.Removes)
+	spend(&left.Records, used.Records)
+	spend(&left.Disks, used.Disks)
+	spend(&left.Reads, used.Reads)
+	spend(&left.Late, used.Late)
+	spend(&left.Snapshots, used.Snapshots)
+	return left
+}
