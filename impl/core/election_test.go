@@ -492,7 +492,9 @@ func TestUnansweredPreVoteAsksBootstrapServer(t *testing.T) {
 	removed := logOf(2, EpochStart{Epoch: 1})
 	removed.Election.Leader = 2
 	removed.VoterSets = []VoterSet{{ZeroCheckpoint, []Voter{self, leader}}, {1, []Voter{leader}}}
-	for name, disk := range map[string]DiskState{"without a leader": {}, "removed, with a silent leader": removed} {
+	unaware := removed
+	unaware.VoterSets = removed.VoterSets[:1]
+	for name, disk := range map[string]DiskState{"without a leader": {}, "removed, with a silent leader": removed, "removed unawares": unaware} {
 		g := newRig(t, disk, func(c *Config) { c.Bootstrap = []ReplicaID{4} })
 		g.tick(g.now + 2100)
 		require.Equal(t, Prospective, g.state().Role, name)

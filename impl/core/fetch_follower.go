@@ -22,9 +22,11 @@ func (r *Replica) sendFetches() {
 
 // fetchTarget returns the peer to fetch from. A follower uses its leader. A replica without one uses a
 // bootstrap server, and so does an observer whose leader is unreachable or silent, since observers get
-// no BeginQuorumEpoch.
+// no BeginQuorumEpoch. A voter that may be an observer by now does so once.
 func (r *Replica) fetchTarget() *peer {
-	if r.role == Follower {
+	if r.follow.mayBeRemoved {
+		r.follow.mayBeRemoved = false
+	} else if r.role == Follower {
 		leader := r.peer(r.leader)
 		if r.self >= 0 || !leader.failed && r.now < r.follow.deadline {
 			if r.ready(leader) {

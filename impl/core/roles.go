@@ -32,6 +32,8 @@ type followerState struct {
 	refused bool
 	// ended is set once the leader has sent EndQuorumEpoch.
 	ended bool
+	// mayBeRemoved makes a voter send its next fetch to a bootstrap server, because it may have missed its removal.
+	mayBeRemoved bool
 }
 
 type resignedState struct {
@@ -121,6 +123,7 @@ func (r *Replica) abandonPreVote() {
 		if gone && r.self < 0 { // a fetch from a silent leader would last until the next pre-vote
 			r.peer(r.leader).failed = true
 		}
+		r.follow.mayBeRemoved = gone && r.self >= 0 && r.voterSet.Dynamic()
 	} else {
 		if tally(r.nominee.votes) == lost || gone {
 			r.restartElectionTimer()
