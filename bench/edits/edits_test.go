@@ -114,7 +114,7 @@ func TestChangedLines(t *testing.T) {
 // Edits listed as unsettled are retried, unless the sample has changed.
 func TestList(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "p.tsv")
-	edits := sample(slices.Repeat([]edit{{Where: "p.go:1", Old: "a\n\tb"}}, 4), number)
+	edits := sample(slices.Repeat([]edit{{Where: "p.go:1", Old: "a\n\tb"}}, 4), number, seed)
 	require.NoError(t, writeList(file, edits, []verdict{{By: byWitness}, {By: byCounts}, {By: byWalks}, {By: byNothing}}))
 	again, err := listed(file, edits)
 	require.NoError(t, err)

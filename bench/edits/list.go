@@ -22,9 +22,13 @@ func (e edit) row() string {
 
 // writeList writes the unsettled edits to file.
 func writeList(file string, edits []edit, verdicts []verdict) error {
+	return writeRows(file, edits, verdicts, verdict.unsettled)
+}
+
+func writeRows(file string, edits []edit, verdicts []verdict, wanted func(verdict) bool) error {
 	text := []byte(heading)
 	for i, v := range verdicts {
-		if v.unsettled() {
+		if wanted(v) {
 			text = fmt.Appendf(text, "%s\t%s\t%s\n", edits[i].row(), v.By, v.Model)
 		}
 	}

@@ -34,7 +34,9 @@ import (
 // These budgets are fixed, so that scores are comparable.
 const (
 	seed   = 1
-	number = 300 // sample size for each module
+	number = 300 // sample size for each module but KRaft
+	// KRaft's sample is drawn with a seed of its own. Take a new one after improving the models with this sample in view.
+	kraftSeed, kraftNumber = 2, 200
 	// enough is the number of states explored for an edit, unless a property fails first.
 	enough  = 1_000_000
 	longest = time.Minute
@@ -49,8 +51,10 @@ type subject struct {
 }
 
 var subjects = []subject{
-	{"election", "spec/kraft", []string{"rules.go", "election.go", "fetch.go", "commit.go", "snapshot.go", "membership.go", "transition.go", "environment.go", "message.go", "reads.go"},
-		[]string{"Crash", "Survivors", "LoseDisk", "lastVoters", "VotersBelow", "cutsBatch"}},
+	{"election", "spec/kraft", []string{"rules.go", "election.go", "fetch.go", "commit.go", "snapshot.go", "membership.go", "transition.go", "environment.go", "message.go", "reads.go",
+		"timers.go", "stranded.go", "queue.go", "pipeline.go", "upgrade.go", "directories.go"},
+		[]string{"Crash", "Survivors", "LoseDisk", "lastVoters", "VotersBelow", "cutsBatch",
+			"String", "omitLeader", "resignations", "pipelinedAnswers", "beginsStatic", "twicePerLog", "counts"}},
 	{"bootstrap", "spec/bootstrap", []string{"rules.go", "disk.go", "activation.go"}, nil},
 	{"clusterid", "spec/clusterid", []string{"rules.go", "node.go"}, nil},
 	{"kafkasql", "spec/kafkasql", []string{"rules.go", "instance.go", "checkpoint.go", "journal.go", "lock.go"}, nil},
@@ -110,7 +114,7 @@ func main() {
 		}
 	}
 	if !*list {
-		fmt.Printf("\nThe unsettled edits are listed in %s.\n", lists)
+		fmt.Printf("\nThe unsettled edits are listed in %s. %s has all, with the model that caught each.\n", lists, filepath.Join(*out, "MODULE", "verdicts.tsv"))
 	}
 }
 
@@ -140,7 +144,10 @@ func (r *run) all(subject subject, list, again bool) error {
 	if err != nil {
 		return err
 	}
-	r.edits = sample(all, number)
+	r.edits = sample(all, number, seed)
+	if subject.module == "election" {
+		r.edits = sample(all, kraftNumber, kraftSeed)
+	}
 	if again {
 		if r.edits, err = listed(listOf(subject), r.edits); err != nil {
 			return err
@@ -163,6 +170,10 @@ func (r *run) all(subject subject, list, again bool) error {
 		return err
 	}
 	printRow(subject.module, verdicts, ways)
+	table := filepath.Join(filepath.Dir(r.dir), "verdicts.tsv")
+	if err := writeRows(table, r.edits, verdicts, func(verdict) bool { return true }); err != nil {
+		return err
+	}
 	return writeList(listOf(subject), r.edits, verdicts)
 }
 
@@ -176,13 +187,20 @@ func (r *run) verdicts(subject subject, s *source) ([]verdict, error) {
 	if err != nil {
 		return nil, err
 	}
+	unedited, err := do[verdict](r, "edit-0", job{Module: r.module.Name, Models: sorted(clean)[:1], Clean: clean})
+	if err != nil {
+		return nil, err
+	}
+	if unedited.By != byNothing { // every edit would appear to be detected
+		return nil, fmt.Errorf("without any edit, %s: %s in %s", unedited.By, unedited.What, unedited.Model)
+	}
 	return r.checkEdits(clean)
 }
 
 func oneLine(s string) string { return strings.Join(strings.Fields(s), " ") }
 
 // sample picks the same number of edits from each operator, or all of an operator's edits if it has fewer.
-func sample(all []edit, number int) []edit {
+func sample(all []edit, number int, seed uint64) []edit {
 	by := map[string][]int{}
 	for i, e := range all {
 		by[e.Operator] = append(by[e.Operator], i)
@@ -336,7 +354,7 @@ func (r *run) clean() (map[string]*reach, error) {
 }
 
 // checkEdits checks each edit in the models in which it changes a step, smallest first. If there are none, it uses
-// the models that call the edited function.
+// the models that call the edited function, or for KRaft those of progress and time.
 func (r *run) checkEdits(clean map[string]*reach) ([]verdict, error) {
 	verdicts, standing := make([]verdict, len(r.edits)), sorted(clean)
 	slices.SortStableFunc(standing, func(a, b string) int { return cmp.Compare(clean[a].Distinct, clean[b].Distinct) })
@@ -350,14 +368,11 @@ func (r *run) checkEdits(clean map[string]*reach) ([]verdict, error) {
 			}
 		}
 		j := job{Module: r.module.Name, Edit: i + 1, Models: differ, Clean: clean}
-		if len(differ) == 0 {
+		if len(differ) == 0 && r.module.Name != "election" {
 			j.Models = call
 		}
-		v, asked := verdict{By: byNothing}, r.module.Name == "election" || len(call) > 0
-		if len(j.Models) > 0 || !asked {
-			v, err = do[verdict](r, fmt.Sprint("edit-", i+1), j)
-		}
-		if v.By == byNothing && asked && len(differ) == 0 {
+		v, err := do[verdict](r, fmt.Sprint("edit-", i+1), j)
+		if v.By == byNothing && len(call) > 0 && len(differ) == 0 {
 			v.By = byWalks
 		}
 		verdicts[i] = v

@@ -41,7 +41,7 @@ func (r *run) refineUnsafe() error {
 	if err != nil {
 		return err
 	}
-	r.edits = sample(all, candidates)
+	r.edits = sample(all, candidates, seed)
 	if err := r.build(s); err != nil {
 		return err
 	}

@@ -2,23 +2,19 @@ package main
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
-	"fmt"
+	"maps"
 	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/quorate/quorate/bench/edits/on"
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"
-	"github.com/quorate/quorate/checker/gate"
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/checker/simulate"
 	"github.com/quorate/quorate/spec/audit"
 	"github.com/quorate/quorate/spec/kraft"
-	"github.com/quorate/quorate/spec/kraft/models"
 )
 
 // stepComparer repeats the steps of a model with each edit enabled, and records the edits that change a step.
@@ -26,21 +22,22 @@ type stepComparer struct {
 	*kraft.System
 	same    []int                 // edits that have not changed a step yet
 	made    map[int]*kraft.System // the model built with each edit of its rules
+	called  map[int]bool          // edits whose functions were called
 	asked   int
 	scratch contract.Steps[kraft.Replica, kraft.Msg]
 }
 
 func (b *stepComparer) Local(r *kraft.Replica, of contract.Budget, out *kraft.Steps) {
-	b.compare(out, func(s *kraft.System, out *kraft.Steps) { s.Local(r, of, out) })
+	b.compare(r, nil, out, func(s *kraft.System, out *kraft.Steps) { s.Local(r, of, out) })
 }
 
 func (b *stepComparer) Deliver(r *kraft.Replica, m *kraft.Msg, out *kraft.Steps) {
-	b.compare(out, func(s *kraft.System, out *kraft.Steps) { s.Deliver(r, m, out) })
+	b.compare(r, m, out, func(s *kraft.System, out *kraft.Steps) { s.Deliver(r, m, out) })
 }
 
 // compare repeats a step with each edit enabled. It does so for all of the first replica states in the search, and
 // for a decreasing fraction of the later ones.
-func (b *stepComparer) compare(out *kraft.Steps, take func(*kraft.System, *kraft.Steps)) {
+func (b *stepComparer) compare(r *kraft.Replica, m *kraft.Msg, out *kraft.Steps, take func(*kraft.System, *kraft.Steps)) {
 	from := len(out.List)
 	if b.asked++; b.asked%(b.asked/often+1) != 0 {
 		take(b.System, out)
@@ -50,6 +47,8 @@ func (b *stepComparer) compare(out *kraft.Steps, take func(*kraft.System, *kraft
 	on.Met = met
 	take(b.System, out)
 	on.Met = nil
+	maps.Copy(b.called, met)
+	effects := timerEffects(b.System, r, m, out.List[from:])
 	b.same = slices.DeleteFunc(b.same, func(edit int) (differs bool) {
 		system := b.made[edit]
 		if system == nil && !met[edit] {
@@ -61,9 +60,22 @@ func (b *stepComparer) compare(out *kraft.Steps, take func(*kraft.System, *kraft
 			differs = differs || recover() != nil
 		}()
 		b.scratch.List, b.scratch.Bounded = b.scratch.List[:0], 0
-		take(cmp.Or(system, b.System), &b.scratch)
-		return !slices.Equal(b.scratch.List, out.List[from:]) || b.scratch.Bounded&^out.Bounded != 0
+		system = cmp.Or(system, b.System)
+		take(system, &b.scratch)
+		return !slices.Equal(b.scratch.List, out.List[from:]) || b.scratch.Bounded&^out.Bounded != 0 ||
+			!slices.Equal(effects, timerEffects(system, r, m, b.scratch.List))
 	})
+}
+
+// timerEffects returns the effect of each step on r's timer, which is not part of a state.
+func timerEffects(s *kraft.System, r *kraft.Replica, m *kraft.Msg, steps []contract.Step[kraft.Replica, kraft.Msg]) (effects []kraft.TimerEffect) {
+	var next kraft.Replica
+	for i := range steps {
+		next = *r
+		s.Take(kraft.ActionID(steps[i].Instance.Action), &next, m, kraft.UnpackArgs(steps[i].Instance))
+		effects = append(effects, s.Ctx.Timer)
+	}
+	return effects
 }
 
 // often is the number of replica states that are compared before sampling begins.
@@ -73,7 +85,7 @@ const often = 500
 type reach struct {
 	Model    string
 	Differ   []int
-	Called   []int // edits in functions that the model calls; unused for KRaft
+	Called   []int // edits in functions that the model calls
 	Distinct uint64
 	Depth    int
 	Reached  []string
@@ -91,22 +103,26 @@ func reachOf(m *module.Model, differ []int, res *checker.Result) *reach {
 
 // exploreWithEdits explores a KRaft model exhaustively and compares its steps under all edits.
 func exploreWithEdits(model *module.Model, edits int) (*reach, error) {
-	m, ok := models.ModelNamed(model.Name)
-	if !ok {
-		return nil, fmt.Errorf("no model %q", model.Name)
+	m := &kraft.Model{Name: model.Name}
+	for _, c := range model.Values() {
+		if err := m.Set(c.Name, c.Value); err != nil {
+			return nil, err
+		}
 	}
 	b := newStepComparer(m, edits)
-	res, err := checker.Run(checker.Interned(b), checker.Options{Workers: 1, KeepGoing: model.Unsafe != ""})
+	res, err := checker.Run(checker.Interned(b), checker.Options{Workers: 1, SkipValidation: true, KeepGoing: model.Unsafe != ""})
 	if err != nil {
 		return nil, err
 	}
-	return reachOf(model, b.differ(edits), res), nil
+	found := reachOf(model, b.differ(edits), res)
+	found.Called = slices.Sorted(maps.Keys(b.called))
+	return found, nil
 }
 
 func newStepComparer(m *kraft.Model, edits int) *stepComparer {
 	met := map[int]bool{}
 	on.Met = met
-	b := &stepComparer{System: kraft.NewSystem(m, kraft.Variant{}), made: map[int]*kraft.System{}}
+	b := &stepComparer{System: kraft.NewSystem(m, kraft.Variant{}), made: map[int]*kraft.System{}, called: met}
 	on.Met = nil
 	for i := range edits {
 		b.same = append(b.same, i+1)
@@ -164,6 +180,7 @@ type verdict struct {
 const (
 	byProperty = "a property fails"
 	byEnd      = "never comes about"
+	byGuard    = "only a guard fails"
 	byError    = "a model fails"
 	byNever    = "never reached"
 	byWitness  = "a witness objects"
@@ -172,113 +189,16 @@ const (
 	byWalks    = "equivalent" // nor does any step, in models that are walked at random
 )
 
-var ways = []string{byProperty, byEnd, byError, byNever, byWitness, byWalks, byCounts, byNothing}
+var ways = []string{byProperty, byEnd, byGuard, byError, byNever, byWitness, byWalks, byCounts, byNothing}
+
+// violatesOutcome reports whether the edit violates a property that a user would notice.
+func (v verdict) violatesOutcome() bool { return v.By == byProperty || v.By == byEnd }
 
 // unsettled reports whether the edit is known neither to be a bug nor to be harmless.
 func (v verdict) unsettled() bool { return v.By == byCounts || v.By == byNothing || v.By == bySteps }
 
 func (v verdict) noticed() bool {
 	return !v.unsettled() && v.By != "" && v.By != byWalks && v.By != byNoRun
-}
-
-// checkEdit explores a module's models with an edit enabled until one of them detects it.
-func checkEdit(m *module.Module, edit int, names []string, clean map[string]*reach) (v verdict) {
-	on.Edit = edit
-	v.By = byNothing
-	left := map[string]int{} // reachability properties, with the number of models that may still reach each
-	for _, c := range clean {
-		for _, p := range c.Reached {
-			left[p]++
-		}
-	}
-	for _, name := range names {
-		if v.States >= enough {
-			break
-		}
-		model, _ := m.ModelNamed(name)
-		res, err := explore(model, min(enough-v.States, 2*clean[name].Distinct+1000))
-		if err != nil {
-			v.By, v.Model = byError, name
-			v.What, _, _ = strings.Cut(err.Error(), "\n")
-			return v
-		}
-		v.States += res.Distinct
-		if len(res.Violations) > 0 && model.Unsafe == "" {
-			v.By, v.What, v.Model = byProperty, res.Violations[0].Property, name
-			return v
-		}
-		complete := res.Status != checker.Limit && v.States < enough && res.Distinct < 2*clean[name].Distinct+1000
-		if v.By == byNothing && (complete || res.Distinct > clean[name].Distinct) && (res.Distinct != clean[name].Distinct || res.Depth != clean[name].Depth) {
-			v.By, v.Model = byCounts, name
-		}
-		for _, p := range reached(res) {
-			delete(left, p)
-		}
-		for _, p := range clean[name].Reached {
-			if complete && left[p] > 0 {
-				if left[p]--; left[p] == 0 {
-					v.By, v.What, v.Model = byNever, p, ""
-					return v
-				}
-			}
-		}
-	}
-	if len(names) == 0 {
-		knownBugs(m, &v)
-	}
-	checkLiveness(m, &v)
-	return v
-}
-
-// knownBugs checks the module's mutations with an edit enabled. It is used when no model calls the edited function,
-// which may exist only for a mutation.
-func knownBugs(m *module.Module, v *verdict) {
-	for i := range m.Mutations {
-		mu := &m.Mutations[i]
-		if m.OnlyInTheEnd(mu) {
-			continue
-		}
-		a, err := gate.Try(m, mu, checker.Options{Workers: 1, MaxDistinct: largest / 10})
-		if err != nil || a.Result.Status != checker.Limit && !a.AsPinned() {
-			v.By, v.Model = byCounts, mu.ID
-			return
-		}
-	}
-}
-
-// largest is the state count of the largest liveness model that is checked.
-const largest = 100_000
-
-// checkLiveness checks the liveness models, smallest first, for an edit that no other check detects.
-func checkLiveness(m *module.Module, v *verdict) {
-	lives := slices.SortedFunc(slices.Values(m.Lives), func(a, b module.Live) int { return cmp.Compare(a.Pin.Distinct, b.Pin.Distinct) })
-	for i := range lives {
-		if lives[i].Pin.Distinct > largest {
-			return
-		}
-		ctx, cancel := context.WithTimeout(context.Background(), longest)
-		res, err := m.RunLive(&lives[i], "", checker.Options{Workers: 1, Context: ctx})
-		cancel()
-		switch {
-		case err != nil:
-			v.By, v.Model = byError, lives[i].Name
-			v.What, _, _ = strings.Cut(err.Error(), "\n")
-			return
-		case len(res.Violations) > 0:
-			v.By, v.What, v.Model = byEnd, res.Violations[0].Property, lives[i].Name
-			return
-		}
-	}
-}
-
-func explore(model *module.Model, most uint64) (*checker.Result, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), longest)
-	defer cancel()
-	run, err := model.New(module.Variant{})
-	if err != nil {
-		return nil, err
-	}
-	return run.Run(checker.Options{Workers: 1, MaxDistinct: most, Context: ctx, KeepGoing: model.Unsafe != ""})
 }
 
 // job is a unit of work for a child process that contains the edits.
