@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"reflect"
 	"slices"
+	"sync"
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -56,18 +57,43 @@ func FirstError(r kmsg.Response) (code int16) {
 }
 
 func anyError(of reflect.Value, match func(int16) bool) bool {
-	if field := of.FieldByName("ErrorCode"); field.IsValid() && match(int16(field.Int())) {
+	fields := errorFieldsOf(of.Type())
+	if fields.code != nil && match(int16(of.FieldByIndex(fields.code).Int())) {
 		return true
 	}
-	for _, list := range []string{"Topics", "Partitions", "Resources", "Results", "Entries", "Directories"} {
-		all := of.FieldByName(list)
-		for i := 0; all.Kind() == reflect.Slice && all.Type().Elem().Kind() == reflect.Struct && i < all.Len(); i++ {
+	for _, list := range fields.lists {
+		all := of.FieldByIndex(list)
+		for i := range all.Len() {
 			if anyError(all.Index(i), match) {
 				return true
 			}
 		}
 	}
 	return false
+}
+
+// errorFields has the indexes of a struct's error code, and of its lists of results.
+type errorFields struct {
+	code  []int
+	lists [][]int
+}
+
+// errorFieldsByType caches errorFieldsOf, since a response may have thousands of results.
+var errorFieldsByType sync.Map
+
+func errorFieldsOf(t reflect.Type) *errorFields {
+	if known, ok := errorFieldsByType.Load(t); ok {
+		return known.(*errorFields)
+	}
+	code, _ := t.FieldByName("ErrorCode")
+	fields := &errorFields{code: code.Index}
+	for _, name := range []string{"Topics", "Partitions", "Resources", "Results", "Entries", "Directories"} {
+		if f, ok := t.FieldByName(name); ok && f.Type.Kind() == reflect.Slice && f.Type.Elem().Kind() == reflect.Struct {
+			fields.lists = append(fields.lists, f.Index)
+		}
+	}
+	errorFieldsByType.Store(t, fields)
+	return fields
 }
 
 // Failed returns a response that has only an error, either at the top level or for each requested item, depending
