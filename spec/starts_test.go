@@ -38,6 +38,9 @@ func TestStartsShowLackOfProgress(t *testing.T) {
 				return clean.MayGrant(c, r, m) && m.Offset >= r.Log.End()
 			}
 		},
+		"settle-observer-ahead": func(r *kraft.Rules) { // a leader never skips to an observer's epoch
+			r.SkipsFor = func(*kraft.Replica, *kraft.Msg, int) bool { return false }
+		},
 		"settle-missed-removal": func(r *kraft.Rules) { // a voter that follows a leader asks nobody else
 			r.MayAsk = func(c *kraft.Ctx, r *kraft.Replica, dst kraft.ID) bool {
 				return r.Role == kraft.Unattached || !c.IsVoter(r) || dst == r.Election.Leader

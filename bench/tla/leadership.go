@@ -12,7 +12,7 @@ import (
 // leadershipModel returns the named partition leadership model, or nil if the TLA+ version does not have it.
 func leadershipModel(name string) *leadership.Model {
 	for i := range leadership.Models {
-		if m := &leadership.Models[i]; m.Name == name && !m.Followers && !m.Resizes && !m.KeepsOffline && m.Spare == 0 {
+		if m := &leadership.Models[i]; m.Name == name && !m.Followers && !m.Resizes && !m.KeepsOffline && !m.Strict && m.Spare == 0 {
 			return m
 		}
 	}
@@ -41,7 +41,7 @@ func leadershipConfig(m *leadership.Model, property, override string) string {
 			}
 			fmt.Fprintf(&b, "  %s = {%s}\n", name, strings.Join(ids, ", "))
 		default:
-			if !contains(words, name) && !contains([]string{"Followers", "Delays", "TruncatesOnFetch", "Resizes", "KeepsOffline", "Resumes", "Spare"}, name) {
+			if !contains(words, name) && !contains([]string{"Followers", "Delays", "TruncatesOnFetch", "Resizes", "KeepsOffline", "Resumes", "Strict", "Spare"}, name) {
 				fmt.Fprintf(&b, "  %s = %s\n", name, value(f))
 			}
 		}

@@ -1108,9 +1108,13 @@ Model_pre_vote_all_with_epochs_3 ==
 
 \* settle-transfer is omitted: the TLA+ version does not support Start.
 
+\* settle-snapshot-gone is omitted: the TLA+ version does not support Start.
+
 \* settle-new-disk is omitted: the TLA+ version does not support Rejoins.
 
 \* settle-missed-removal is omitted: the TLA+ version does not support Start.
+
+\* settle-observer-ahead is omitted: the TLA+ version does not support AsksOthers.
 
 \* settle-stale-responses is omitted: the TLA+ version does not support Start.
 

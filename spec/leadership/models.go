@@ -39,8 +39,11 @@ type Model struct {
 	Resumes bool
 	// Settles also checks, in every state, that the partition recovers if the faults stop there (settle.go).
 	Settles bool
-	Deep    bool
-	Unsafe  string
+	// Strict withdraws the exemptions of the properties: for an unclean election, and in Settles for a partition that
+	// no replica may lead or that has too few replicas. Such a model is expected to fail.
+	Strict bool
+	Deep   bool
+	Unsafe string
 }
 
 // Models lists the models of this module.
@@ -111,6 +114,19 @@ var Models = []Model{
 		Resizes: true, Resumes: true,
 	},
 	{
+		Name: "leadership-unclean", Why: "every replica crashes, and the last leader is elected without a message that it acknowledged",
+		Brokers: 2, MinISR: 2, Messages: 1, Epochs: 6, Crashes: 2, Cuts: 1, Alters: 1, Prefers: true, Strict: true, Unsafe: "AckedSurvives",
+	},
+	{
+		Name: "leadership-unelectable", Why: "a change of min.insync.replicas makes Kafka forget which replicas may lead an offline partition",
+		Brokers: 2, MinISR: 2, Epochs: 4, Expired: 2, MinISRs: 1, Prefers: true, Settles: true, Strict: true, Unsafe: "Settles",
+	},
+	{
+		Name: "leadership-too-few", Why: "a reassignment ends with fewer replicas than min.insync.replicas, so the last message is never committed",
+		Brokers: 2, Spare: 1, MinISR: 1, Messages: 1, Epochs: 3, Moves: 1, MinISRs: 1, Resizes: true, Prefers: true,
+		Settles: true, Strict: true, Unsafe: "Settles",
+	},
+	{
 		Name: "leadership-deep", Why: "all of it at once",
 		Brokers: 3, MinISR: 2, Messages: 1, Epochs: 3, Crashes: 2, Cuts: 1, Expired: 1, Alters: 2, Prefers: true, Deep: true,
 	},
@@ -165,6 +181,9 @@ func (m *Model) constants() string {
 	}
 	if m.Settles {
 		text += ", progress after the faults"
+	}
+	if m.Strict {
+		text += ", no exemptions"
 	}
 	if m.Resizes {
 		text += ", replication factor changes"

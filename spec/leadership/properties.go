@@ -194,6 +194,9 @@ func (m *machine) checkStep(a Action, s, t *State) (bad, reached contract.Props)
 // giveUp forgets the acknowledged messages that the ISR lacks after an unclean election. It returns the properties
 // that this loss violates.
 func (m *machine) giveUp(s, t *State) contract.Props {
+	if m.model.Strict {
+		return 0
+	}
 	lost := t.Acked &^ t.held(t.C.P.ISR)
 	t.Acked &^= lost
 	if m.model.Followers {

@@ -26,13 +26,13 @@ func (m *machine) settles(s State) bool {
 	}
 	p := &s.C.P
 	if p.Leader == None {
-		return p.CouldLead() == 0 // only an unclean election would help
+		return p.CouldLead() == 0 && !m.model.Strict // only an unclean election would help
 	}
 	leader := &s.B[p.Leader]
 	if !leader.leads(int(p.Leader)) || p.ISR != p.Replicas || p.Adding|p.Removing != 0 {
 		return false
 	}
-	commits := p.ISR.Len() >= int(s.C.MinISR)
+	commits := p.ISR.Len() >= int(s.C.MinISR) || m.model.Strict
 	for b := range m.model.Brokers {
 		n := &s.B[b]
 		knows := n == leader || m.model.Followers

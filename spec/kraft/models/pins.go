@@ -156,4 +156,6 @@ var Pins = map[string]kraft.Pin{
 	"remove-two-crash":                  {Distinct: 65910, Projected: 45679, Depth: 29},
 	"settle-missed-removal":             {Distinct: 20767, Projected: 17445, Depth: 20},
 	"exempt-former-voters":              {Distinct: 152, Projected: 126, Depth: 7},
+	"settle-observer-ahead":             {Distinct: 23475, Projected: 20678, Depth: 20},
+	"settle-snapshot-gone":              {Distinct: 430, Projected: 404, Depth: 12},
 }
