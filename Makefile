@@ -83,6 +83,9 @@ check-deep: build ## Run check plus large models, an hour of each simulation (SI
 	$(MAKE) upgrade RELEASED=2bf5c36
 	cd bench/sqlite && go run . -for 10m
 	CI= go test -tags interop -count=1 -timeout 3h -v ./interop -recording.faults -recording.for 30m
+	rm -rf out/suite out/restarts
+	go test -tags interop -count=1 -timeout 3h -v ./interop -run TestSuite -suite "$(CURDIR)/out/suite"
+	go test -tags interop -count=1 -timeout 1h -v ./interop -run TestDoctorDuringRestarts -doctor.dir "$(CURDIR)/out/restarts"
 	OPERATIONS=30 $(MAKE) deploy
 	$(MAKE) kafka KAFKA=3.9.0,4.0.0,4.1.0,4.2.0,latest KAFKATIME=5m
 	$(MAKE) fuzz
@@ -182,7 +185,7 @@ nearby: ## Mutation-test the specification lines you changed (SINCE=HEAD)
 # Maven downloads Kafka's jars into a cache (docs/interop.md). Missing dependencies are reported.
 interop: ## Test files and nodes against Apache Kafka (needs Java and Maven)
 	go vet -tags interop ./interop
-	go test -tags interop -count=1 -timeout 15m -v ./interop
+	go test -tags interop -count=1 -timeout 25m -v ./interop
 
 KAFKA ?= latest
 KAFKATIME ?= 1m
