@@ -46,14 +46,16 @@ var listing = module.Listing[kraft.Model, kraft.Variant]{
 	},
 }
 
-// largePair is the number of states above which a model for a pair of conditions is deep. No known bug needs such a
-// model (docs/specification.md).
-const largePair = 75_000
+// A model for a pair of conditions is deep if it has more than largePair states, unless a known bug needs it.
+const (
+	largePair  = 75_000
+	neededPair = "both-four-voters-with-disk-replaced" // for camunda-5356 in bench/published
+)
 
 func pairs() []module.Derived {
 	list := slices.Clone(models.Pairs)
 	for i := range list {
-		list[i].Deep = list[i].Pin.Distinct > largePair
+		list[i].Deep = list[i].Pin.Distinct > largePair && list[i].Name != neededPair
 	}
 	return list
 }

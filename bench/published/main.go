@@ -107,6 +107,9 @@ func report(id string) error {
 // default models, smallest first. For a bug that only affects progress, it leaves out KRaft's safety models.
 func score(m *module.Module, progress bool) (string, error) {
 	for i := 0; progress && i < len(m.Lives); i++ {
+		if m.Lives[i].Deep {
+			continue
+		}
 		res, err := m.RunLive(&m.Lives[i], "", checker.Options{Workers: 1})
 		if _, ok := errors.AsType[*liveness.LimitError](err); ok {
 			continue
@@ -128,15 +131,13 @@ func score(m *module.Module, progress bool) (string, error) {
 			return "outcome: " + r.Failure.Result.Violations[0].Name() + " in the swarm", nil
 		}
 	}
-	if progress && m.Name == "election" {
-		return "missed", nil
-	}
 	cases, _ := gate.Cases([]*module.Module{m})
 	slices.SortStableFunc(cases, func(a, b *gate.Case) int { return cmp.Compare(a.Distinct, b.Distinct) })
 	var guardOnly []*gate.Case
 	verdict := "missed"
 	for _, c := range cases {
-		if c.Deep || c.Unsafe != "" {
+		onlySafety := m.Name == "election" && !strings.HasPrefix(c.Name, "settle-")
+		if c.Deep || c.Unsafe != "" || progress && onlySafety {
 			continue
 		}
 		res, err := c.Explore(checker.Options{Workers: 1, MaxDistinct: 2*c.Distinct + 100_000})

@@ -24,7 +24,7 @@ var sizes = map[string]size{
 	"bootstrap":  {models: 17, deep: 3, properties: 47, mutations: 37},
 	"snapshot":   {models: 47, deep: 12, properties: 18, mutations: 12},
 	"cluster-id": {models: 25, deep: 3, properties: 51, mutations: 35},
-	"membership": {models: 102, deep: 46, properties: 12, mutations: 24},
+	"membership": {models: 103, deep: 45, properties: 12, mutations: 24},
 	"sessions":   {models: 3, properties: 7, mutations: 9},
 }
 

@@ -122,7 +122,7 @@ var Models = []Model{
 		Brokers: 2, MinISR: 2, Epochs: 4, Expired: 2, MinISRs: 1, Prefers: true, Settles: true, Strict: true, Unsafe: "Settles",
 	},
 	{
-		Name: "leadership-too-few", Why: "a reassignment ends with fewer replicas than min.insync.replicas, so the last message is never committed",
+		Name: "leadership-too-few", Why: "a partition has fewer replicas than min.insync.replicas, so the last message is never committed",
 		Brokers: 2, Spare: 1, MinISR: 1, Messages: 1, Epochs: 3, Moves: 1, MinISRs: 1, Resizes: true, Prefers: true,
 		Settles: true, Strict: true, Unsafe: "Settles",
 	},

@@ -282,9 +282,10 @@ func (s *Settling) deliver(m *kraft.Msg) {
 	}
 }
 
-// refused lets a leader skip to the later epoch of a fetch, once that is due.
+// refused lets a leader skip to the later epoch of a fetch, once that is due. The schedule does not rely on that
+// for a voter, whose response to BeginQuorumEpoch must depose the leader much sooner.
 func (s *Settling) refused(r *kraft.Replica, m *kraft.Msg) {
-	if r.Role != kraft.Leader || m.Epoch <= r.Election.Epoch {
+	if r.Role != kraft.Leader || m.Epoch <= r.Election.Epoch || s.ctx[r.ID.Index()].VoterSet(r).Has(m.Src) {
 		return
 	}
 	first := &s.refusing[r.ID.Index()]
