@@ -39,6 +39,11 @@ func (d Deletion) Name() string {
 // Deletions removes, in turn, each guard that ever failed and each effect that ever occurred in the given models,
 // and explores them until one detects it. Pass small models, smallest first. done is called with each result.
 func Deletions(models []*kraft.Model, workers int, done func(Deletion)) ([]Deletion, error) {
+	return deletionsExcept(nil, models, workers, done)
+}
+
+// deletionsExcept is like Deletions, but reports the named ones as undetected without a search.
+func deletionsExcept(skipped []string, models []*kraft.Model, workers int, done func(Deletion)) ([]Deletion, error) {
 	used, clean, err := exercised(models, workers)
 	if err != nil {
 		return nil, err
@@ -58,7 +63,7 @@ func Deletions(models []*kraft.Model, workers int, done func(Deletion)) ([]Delet
 	all, err := gate.AtOnce(workers, len(list), func(i int) (Deletion, error) {
 		d := list[i]
 		for _, m := range used[d] {
-			if clean[m].unchangedBy(m, d) {
+			if slices.Contains(skipped, d.Name()) || clean[m].unchangedBy(m, d) {
 				continue
 			}
 			opt := checker.Options{Workers: 1, Properties: outcomes, MaxDistinct: 5 * clean[m].Distinct, ExpectedStates: clean[m].Distinct}

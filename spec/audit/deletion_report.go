@@ -44,9 +44,9 @@ func deletions(g *gate.Gate) error {
 		t.report(g, guardsCaught[m.Name], fmt.Sprintf("Guards of %s removed one at a time, in %s: %d of %d make a difference; ",
 			m.Name, strings.Join(models, ", "), len(all), len(m.Guards)), "")
 	}
-	names, pinned := deletionModels, deletionsCaught
+	names, pinned, skipped := deletionModels, deletionsCaught, undetected
 	if g.Deep {
-		names, pinned = deepDeletionModels, deepDeletionsCaught
+		names, pinned, skipped = deepDeletionModels, deepDeletionsCaught, nil
 	}
 	var list []*kraft.Model
 	for _, n := range names {
@@ -56,7 +56,7 @@ func deletions(g *gate.Gate) error {
 		}
 		list = append(list, m)
 	}
-	all, err := Deletions(list, g.Options.Workers, nil)
+	all, err := deletionsExcept(skipped, list, g.Options.Workers, nil)
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,41 @@
+package audit
+
+// undetected lists the deletions that no property detects in deletionModels. Showing that takes a complete search of
+// each model, and cannot reveal a weakened property, so only `quorate check -deep` repeats it. Each needs a reason in
+// redundant.
+var undetected = []string{
+	"AbandonSnapshot.Fetching",
+	"AdvanceLogStart.LogStartIsLater",
+	"Append.IsLeader", "Append.LeaderChangePresent",
+	"AppendLeaderChange.LeaderChangeMissing", "AppendLeaderChange.LeaderChangeWritten",
+	"BecomeCandidate.Fetching", "BecomeCandidate.HasPreVotes", "BecomeCandidate.IsProspective",
+	"BecomeCandidate.IsVoter", "BecomeCandidate.MayStand",
+	"BecomeLeader.HighWatermark",
+	"BecomeProspective.IsVoter", "BecomeProspective.SupportsPreVote",
+	"Crash.Disk", "Crash.IsUp",
+	"Flush.IsUp", "Flush.SomethingToFlush",
+	"HandleBeginQuorumEpochRequest.HasFetched", "HandleBeginQuorumEpochRequest.IsUp", "HandleBeginQuorumEpochRequest.NewerEpoch",
+	"HandleBeginQuorumEpochRequest.Stored",
+	"HandleEndQuorumEpochRequest.HasFetched", "HandleEndQuorumEpochRequest.NewerEpoch", "HandleEndQuorumEpochRequest.NotStale",
+	"HandleEndQuorumEpochRequest.send",
+	"HandleEndQuorumEpochResponse.NamesLeader", "HandleEndQuorumEpochResponse.NewerEpoch", "HandleEndQuorumEpochResponse.NotStale",
+	"HandleEndQuorumEpochResponse.Stored",
+	"HandleFetchRequest.IsUp", "HandleFetchRequest.OfVoter", "HandleFetchRequest.PrefixInRange",
+	"HandleFetchResponse.IsUp", "HandleFetchResponse.MovesForward", "HandleFetchResponse.NamesLeader",
+	"HandleFetchResponse.NewerEpoch", "HandleFetchResponse.NotStale",
+	"HandleFetchSnapshotRequest.PartInRange", "HandleFetchSnapshotRequest.SnapshotHeld",
+	"HandleFetchSnapshotResponse.IsReceiving", "HandleFetchSnapshotResponse.NamesLeader", "HandleFetchSnapshotResponse.NewerEpoch",
+	"HandleFetchSnapshotResponse.NoError", "HandleFetchSnapshotResponse.NotStale", "HandleFetchSnapshotResponse.Stored",
+	"HandleVoteRequest.FirstVote", "HandleVoteRequest.IsUp", "HandleVoteRequest.NotStale",
+	"HandleVoteResponse.IsUp", "HandleVoteResponse.NamesLeader", "HandleVoteResponse.NewerEpoch",
+	"HandleVoteResponse.NotStale",
+	"InstallSnapshot.Fetching",
+	"LeaveResigned.IsResigned", "LeaveResigned.SupportsPreVote",
+	"SendBeginQuorumEpoch.ToOtherVoter",
+	"SendEndQuorumEpoch.ToOtherVoter",
+	"SendFetch.ToOther",
+	"SendFetchSnapshot.IsReceiving",
+	"SendVoteRequest.IsNominee", "SendVoteRequest.NotGranted", "SendVoteRequest.ToOtherVoter",
+	"ServeRead.IsLeader", "ServeRead.IsReading",
+	"StartRead.ReadRound",
+}
