@@ -3,6 +3,7 @@ package node
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"sync/atomic"
 	"time"
 
@@ -19,12 +20,14 @@ import (
 type completer struct {
 	n      *Node
 	wanted chan core.SnapshotID // nil without Config.CompleteSnapshot
+	// sizes has the snapshots that this process has completed. They must not change again, since they are being sent.
+	sizes map[core.SnapshotID]int64
 	// failed is the error of the last attempt, while a replica is waiting.
 	failed atomic.Pointer[error]
 }
 
 func newCompleter(n *Node) *completer {
-	c := &completer{n: n}
+	c := &completer{n: n, sizes: map[core.SnapshotID]int64{}}
 	if n.cfg.CompleteSnapshot != nil {
 		c.wanted = make(chan core.SnapshotID, 1)
 	}
@@ -66,19 +69,25 @@ func (c *completer) complete(id core.SnapshotID) error {
 	n := c.n
 	var held bool
 	var voters *core.VoterSet
-	n.loop.Ask(func(r *core.Replica) { held, voters = r.HoldsSnapshot(id), r.VoterSetAt(id.End) })
+	n.loop.Ask(func(r *core.Replica) {
+		held, voters = r.HoldsSnapshot(id), r.VoterSetAt(id.End)
+		maps.DeleteFunc(c.sizes, func(id core.SnapshotID, _ int64) bool { return !r.HoldsSnapshot(id) })
+	})
 	if !held {
 		return nil
 	}
-	size, err := c.rewrite(stored(id), voters)
-	if err != nil {
-		return fmt.Errorf("snapshot %s: %w", stored(id), err)
+	if _, done := c.sizes[id]; !done {
+		size, err := c.rewrite(stored(id), voters)
+		if err != nil {
+			return fmt.Errorf("snapshot %s: %w", stored(id), err)
+		}
+		c.sizes[id] = size
 	}
-	dropped := n.loop.Completed(core.Snapshot{ID: id, Size: size})
+	dropped := n.loop.Completed(core.Snapshot{ID: id, Size: c.sizes[id]})
 	if !dropped {
 		return nil
 	}
-	err = snapshot.Delete(n.fsys, n.logDir(), stored(id)) // the rewrite may have brought the file back
+	err := snapshot.Delete(n.fsys, n.logDir(), stored(id)) // the rewrite may have brought the file back
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

@@ -100,10 +100,11 @@ func (n *Node) syncMachine() (index int64, err error) {
 	return index, err
 }
 
-// completeCheckpoint implements [node.Config].CompleteSnapshot.
+// completeCheckpoint implements [node.Config].CompleteSnapshot. It also replaces a state that the checkpoint has from
+// another process, since that may include commands which a restore has discarded.
 func (n *Node) completeCheckpoint(r node.SnapshotReader) (func(node.SnapshotWriter) error, error) {
 	header, err := readHeader(r)
-	if err != nil || header.HasState {
+	if err != nil || !header.OnDisk {
 		return nil, err
 	}
 	return func(w node.SnapshotWriter) error {

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -377,4 +378,29 @@ func TestDiskMachineAheadOfLogIsRefused(t *testing.T) {
 	require.Error(t, err)
 	<-first.Done()
 	require.ErrorContains(t, first.Err(), "the log has no command there")
+}
+
+// The state in a completed checkpoint may have commands that a restore discards. New nodes must not get those.
+func TestRestoredLeaderSendsItsOwnState(t *testing.T) {
+	t.Parallel()
+	ctx, backup := testContext(t), t.TempDir()
+	join := func(leader *member) *member {
+		return open(t, replicated.Config{ID: 1, Join: []string{leader.cfg.Addr}, Observer: true, Machine: newDatabase()})
+	}
+	first := open(t, replicated.Config{Bootstrap: true, Machine: newDatabase()})
+	must(first.Apply(ctx, []byte("5")))
+	trim(t, first)
+	require.NoError(t, first.Backup(ctx, backup))
+	must(first.Apply(ctx, []byte("100")))
+	require.NoError(t, join(first).Close())
+	require.NoError(t, first.Close())
+
+	// As if the checkpoint had been completed during the backup.
+	completed := slices.Max(must(filepath.Glob(filepath.Join(first.cfg.Dir, "__*", "*.checkpoint"))))
+	inBackup := filepath.Join(backup, must(filepath.Rel(first.cfg.Dir, completed)))
+	require.FileExists(t, inBackup)
+	require.NoError(t, os.WriteFile(inBackup, must(os.ReadFile(completed)), 0o600))
+
+	restored := open(t, replicated.Config{Restore: backup, Machine: newDatabase()})
+	require.Equal(t, "5", string(must(join(restored).Query(ctx, nil))))
 }

@@ -93,6 +93,9 @@ func (m *Machine) Checkpoint() func(emit func(record []byte) error) error {
 // machine must still have the results since the checkpoint. It may overlap with any method.
 func (m *Machine) Complete(checkpoint func(yield func(record []byte) error) error, emit func([]byte) error) error {
 	err := checkpoint(func(record []byte) error {
+		if len(record) > 0 && record[0] == dataPart {
+			return errSessionsRead // it was completed before
+		}
 		header, err := ParseSnapshotHeader(record)
 		if err != nil { // a record of the sessions
 			return emit(record)
@@ -103,7 +106,7 @@ func (m *Machine) Complete(checkpoint func(yield func(record []byte) error) erro
 		header.HasState = true
 		return emit(header.record())
 	})
-	if err != nil {
+	if err != nil && !errors.Is(err, errSessionsRead) {
 		return err
 	}
 	_, write, err := m.Export()
