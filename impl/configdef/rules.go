@@ -142,7 +142,7 @@ func (r Rules) checkValue(resource int8, name, value string) *Error {
 // metrics, and on controllers for min.insync.replicas. It also normalizes lists of throttled replicas. Other values
 // are returned unchanged.
 func Stored(resource int8, name, value string) string {
-	if resource == Topic && strings.HasSuffix(name, ".throttled.replicas") {
+	if resource == Topic && strings.HasSuffix(name, ".throttled.replicas") && Wrong(resource, name, value) == "" {
 		return normalizeThrottled(value)
 	}
 	if (resource == Group || resource == Metrics) && TypeOf(resource, name) == Int || name == "min.insync.replicas" ||
