@@ -157,7 +157,7 @@ func Describe(r *Replica) []contract.Field {
 	fields.Add("hasFetched", "yes", r.HasFetched)
 	fields.Add("logStart", offsetText(r.LogStart), r.LogStart > 0)
 	fields.Add("snapshots", r.Snapshots.String(), len(r.Snapshots.All()) > 0)
-	fields.Add("writing", offsetText(r.Writing), r.Writing > 0)
+	fields.Add("writing", offsetText(r.Writing()), r.Writing() > 0)
 	fields.Add("fetching", r.Fetching.String(), r.Fetching.Snapshot.End > 0)
 	if r.Role == Leader {
 		var ends []string

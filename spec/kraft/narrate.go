@@ -163,9 +163,9 @@ var sentences = [NumActions]func(t *narration) string{
 		switch {
 		case t.Park:
 			verb = "begins a"
-		case t.old.Writing > 0 && t.now.Snapshots.Same(&t.old.Snapshots):
+		case t.old.Writing() > 0 && t.now.Snapshots.Same(&t.old.Snapshots):
 			verb = "finishes and deletes its"
-		case t.old.Writing > 0:
+		case t.old.Writing() > 0:
 			verb = "finishes its"
 		}
 		return fmt.Sprintf("%s snapshot of the records below offset %d", verb, t.Count)

@@ -13,7 +13,7 @@ package kraft
 //
 // With Park, it only begins the snapshot, and the replica's next TakeSnapshot finishes it.
 func TakeSnapshot(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
-	if r.Writing > 0 {
+	if r.Writing() > 0 {
 		c.finishSnapshot(r)
 		return true
 	}
@@ -26,7 +26,7 @@ func TakeSnapshot(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 		return false
 	}
 	if a.Park {
-		r.Writing = end
+		r.Snapshots.writing = uint16(end)
 		return true
 	}
 	r.Snapshots.add(c.Rules.Snapshot(r, end))
@@ -37,14 +37,14 @@ func TakeSnapshot(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 // installed a later one meanwhile. KafkaMetadataLog.onSnapshotFrozen always adds it (docs/findings.md).
 func (c *Ctx) finishSnapshot(r *Replica) {
 	if c.Rules.KeepsWritten(r) {
-		r.Snapshots.add(c.Rules.Snapshot(r, r.Writing))
+		r.Snapshots.add(c.Rules.Snapshot(r, r.Writing()))
 	}
-	r.Writing = 0
+	r.Snapshots.writing = 0
 }
 
 // keepsWritten implements [Rules.KeepsWritten].
 func keepsWritten(r *Replica) bool {
-	return r.Writing > r.Snapshots.Latest().End && r.Writing <= r.HighWatermark
+	return r.Writing() > r.Snapshots.Latest().End && r.Writing() <= r.HighWatermark
 }
 
 // AdvanceLogStart deletes the records below the end of an existing snapshot, and older snapshots. KIP-630 "When to

@@ -47,9 +47,15 @@ const maxSnapshots = 3
 type Snapshots struct {
 	list  [maxSnapshots]Snapshot
 	n     uint32
-	large uint32
-	more  *[]Snapshot // all snapshots, once they outgrow the array; immutable
+	large uint16
+	// writing is [Replica.Writing]. Only models set it. It takes unused bytes, because the fingerprints in released
+	// checkpoints depend on the layout of a replica.
+	writing uint16
+	more    *[]Snapshot // all snapshots, once they outgrow the array; immutable
 }
+
+// Writing returns the end of a snapshot that the replica has begun and not finished, or 0. A crash discards it.
+func (r *Replica) Writing() Offset { return Offset(r.Snapshots.writing) }
 
 // All returns the snapshots in order of end offset. The caller must not modify the result.
 func (s *Snapshots) All() []Snapshot {
@@ -92,7 +98,7 @@ func (s *Snapshots) endsAt(o Offset) bool {
 
 func (s *Snapshots) set(all []Snapshot) {
 	large := s.large
-	*s = Snapshots{large: large}
+	*s = Snapshots{large: large, writing: s.writing}
 	if len(all) > maxSnapshots {
 		if large == 0 {
 			panic(modelError("a replica holds more than %d snapshots", maxSnapshots))
@@ -124,7 +130,7 @@ func (s *Snapshots) dropBelow(end Offset) {
 	}
 }
 
-func (s *Snapshots) clear() { *s = Snapshots{large: s.large} }
+func (s *Snapshots) clear() { *s = Snapshots{large: s.large, writing: s.writing} }
 
 // losePower loses the unflushed contents of snapshots, although their names remain.
 func (s *Snapshots) losePower() {

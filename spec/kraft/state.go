@@ -122,8 +122,6 @@ type Replica struct {
 	Snapshots Snapshots
 	// Fetching is the snapshot that is being received. It is kept only in memory.
 	Fetching Fetching
-	// Writing is the end of a snapshot that the replica has begun and not finished, or 0. A crash discards it.
-	Writing Offset
 
 	// ReadRound is the number of a leader's current or last read in this epoch.
 	ReadRound uint32

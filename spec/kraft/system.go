@@ -261,7 +261,7 @@ func batchEnds(_ *Model, r *Replica, yield func(Args)) { batchEndsIn(&r.Log, 1, 
 
 // newSnapshots yields the parameters with which r may take a snapshot, or begin one. It writes one at a time.
 func newSnapshots(m *Model, r *Replica, yield func(Args)) {
-	if r.Writing == 0 {
+	if r.Writing() == 0 {
 		batchEnds(m, r, func(a Args) { yield(Args{Count: a.Count, Park: m.SlowSnapshots}) })
 	}
 }
@@ -399,8 +399,8 @@ func (s *System) free(r *Replica, out *Steps) {
 // snapshots emits the remaining snapshot actions.
 func (s *System) snapshots(r *Replica, out *Steps) {
 	s.tryAll(r, ActionAdvanceLogStart, out)
-	if r.Writing > 0 {
-		s.Try(r, nil, ActionTakeSnapshot, Args{Count: int64(r.Writing)}, out)
+	if r.Writing() > 0 {
+		s.Try(r, nil, ActionTakeSnapshot, Args{Count: int64(r.Writing())}, out)
 	}
 	if r.Fetching.Snapshot.End > 0 {
 		s.tryAll(r, ActionSendFetchSnapshot, out)

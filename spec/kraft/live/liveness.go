@@ -199,8 +199,8 @@ func (s *LiveSystem) free(r *LiveReplica, out *liveSteps) {
 		s.try(r, nil, kraft.ActionInstallSnapshot, kraft.Args{}, out)
 		s.try(r, nil, kraft.ActionAbandonSnapshot, kraft.Args{}, out)
 	}
-	if r.Writing > 0 {
-		s.try(r, nil, kraft.ActionTakeSnapshot, kraft.Args{Count: int64(r.Writing)}, out)
+	if r.Writing() > 0 {
+		s.try(r, nil, kraft.ActionTakeSnapshot, kraft.Args{Count: int64(r.Writing())}, out)
 	}
 	s.timeOut(r, out)
 	s.requests(r, out)

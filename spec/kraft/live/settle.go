@@ -74,7 +74,7 @@ func Settle(sys *kraft.System, replicas []*kraft.Replica, stopped kraft.Set) *Se
 		case !down.Has(r.ID):
 			s.take(r, kraft.ActionRestart, nil, kraft.Args{})
 		}
-		if r := &s.Replicas[i]; r.Writing > 0 {
+		if r := &s.Replicas[i]; r.Writing() > 0 {
 			s.take(r, kraft.ActionTakeSnapshot, nil, kraft.Args{})
 		}
 		s.resetTimer(&s.Replicas[i])

@@ -114,7 +114,7 @@ var snapshotMutations = []kraft.Mutation{
 		Override: func(r *kraft.Rules) {
 			r.ForgetFetching = func(*kraft.Replica) {}
 		},
-		Model: "snapshot-transfer", Property: "SnapshotWhole", Steps: 22, Action: kraft.ActionHandleVoteRequest,
+		Model: "snapshot-transfer", Property: "SnapshotWhole", Steps: 22, Action: kraft.ActionHandleBeginQuorumEpochRequest,
 	},
 	{
 		ID: "no-snapshot-for-the-empty", Title: "a leader serves a fetch from offset 0 out of its log, wherever that begins",
