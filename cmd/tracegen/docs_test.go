@@ -74,7 +74,8 @@ func TestTutorialRejection(t *testing.T) {
 	require.NoError(t, err)
 	_, page, _ := strings.Cut(string(text), "## See a faulty run rejected")
 	blocks := strings.Split(page, "```\n")
-	command, _, _ := strings.Cut(blocks[1], "\n")
+	command := regexp.MustCompile(`(?m)^bin/tracegen .*`).FindString(blocks[1])
+	require.NotEmpty(t, command)
 	args, dir := strings.Fields(command)[1:], t.TempDir()
 	args[len(args)-1] = dir
 	code, stdout, stderr := tracegen(args...)
