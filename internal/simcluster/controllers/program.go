@@ -124,6 +124,9 @@ const ReadsMetrics = "reading the metrics"
 
 // Finish implements [simcluster.Program].
 func (k *Program) Finish() {
+	if k.c.Seed%4 == 0 { // it adds a third to the length of a run
+		k.checkSession()
+	}
 	for register := range registerCount {
 		k.c.Until("read a register", func() error { return k.read(registerClients, register) })
 	}
