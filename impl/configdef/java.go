@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
+
+	"github.com/quorate/quorate/kafka/records"
 )
 
 // Brokers parse values with Java's library, which differs from Go's in both directions.
@@ -37,20 +39,7 @@ func Split(value, separator string) []string {
 }
 
 // ParseInt implements Java's Long.parseLong for a number of the given size. Java accepts the digits of any script.
-func ParseInt(s string, bits int) (int64, bool) {
-	n, err := strconv.ParseInt(strings.Map(func(r rune) rune {
-		for _, digits := range unicode.Nd.R16 {
-			if r <= unicode.MaxASCII {
-				break
-			}
-			if rune(digits.Lo) <= r && r <= rune(digits.Hi) {
-				return '0' + (r-rune(digits.Lo))%10
-			}
-		}
-		return r
-	}, s), 10, bits)
-	return n, err == nil
-}
+func ParseInt(s string, bits int) (int64, bool) { return records.ParseInt(s, bits) }
 
 var javaDouble = regexp.MustCompile(`^(?:[+-]?(NaN)|([+-]?Infinity)|` +
 	`([+-]?(?:(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?|0[xX](?:[[:xdigit:]]+\.?[[:xdigit:]]*|\.[[:xdigit:]]+)[pP][+-]?\d+))[fFdD]?)$`)

@@ -415,3 +415,20 @@ func TestELRClearedByElection(t *testing.T) {
 	m := three().op(&records.FeatureLevelRecord{Name: "eligible.leader.replicas.version", FeatureLevel: 1}, minISR("3"))
 	assert.Zero(t, checked(t, m.op(shrink).op(minISR("1")).op(elect, fence(1, 0, 1))).Broken["Change"])
 }
+
+// Kafka stores a setting as the administrator wrote it, and reads it with Java's rules.
+func TestSpellingsOfMinISR(t *testing.T) {
+	for _, value := range []string{"3", " 3\t", "+3", "003", "09", "٣"} {
+		shrink := change(noChange, 1)
+		shrink.EligibleLeaderReplicas = []int32{2, 3}
+		assert.Zero(t, checked(t, withMinISR(value).op(shrink)).Broken["Change"], "%q", value)
+		assert.NotZero(t, checked(t, withMinISR(value).op(change(noChange, 1))).Broken["Change"], "%q, without an ELR", value)
+	}
+}
+
+// withMinISR returns a log with ELR enabled, whose topic overrides a min.insync.replicas of 1.
+func withMinISR(value string) *testLog {
+	return three().op(&records.FeatureLevelRecord{Name: "eligible.leader.replicas.version", FeatureLevel: 1},
+		&records.ConfigRecord{ResourceType: 4, Name: "min.insync.replicas", Value: new("1")},
+		&records.ConfigRecord{ResourceType: 2, ResourceName: "orders", Name: "min.insync.replicas", Value: &value})
+}

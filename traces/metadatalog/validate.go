@@ -213,7 +213,7 @@ func (j *validator) config(r *records.ConfigRecord) {
 	}
 	n := 0
 	if r.Value != nil {
-		fmt.Sscan(*r.Value, &n)
+		n, _ = records.ConfigInt(*r.Value)
 	}
 	if n == 0 {
 		delete(j.minISR, r.ResourceName)

@@ -3,11 +3,10 @@ package doctor
 import (
 	"fmt"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/quorate/quorate/internal/diagnosis"
 	"github.com/quorate/quorate/internal/timeline"
+	"github.com/quorate/quorate/kafka/records"
 )
 
 var _ = register(check{
@@ -22,8 +21,8 @@ const smallestBatch = 68
 func (c *checker) messagesFit() {
 	limits := slices.Concat(c.limits, c.brokerLimits())
 	for _, l := range limits {
-		size, err := strconv.Atoi(strings.TrimSpace(l.value))
-		if err != nil || size >= smallestBatch {
+		size, isNumber := records.ConfigInt(l.value)
+		if !isNumber || size >= smallestBatch {
 			continue
 		}
 		key, whose := timeline.BrokerMessageLimit, "topics without their own limit"

@@ -184,7 +184,7 @@ func (c *cluster) addImage(m *image.Image, source string) {
 		for p := range m.PartitionsOf(t.TopicID) {
 			minISR := 1
 			if len(p.Isr) < len(p.Replicas) && p.Leader >= 0 {
-				minISR, _ = strconv.Atoi(cmp.Or(own, shared, c.node(p.Leader).setting(key)))
+				minISR, _ = records.ConfigInt(cmp.Or(own, shared, c.node(p.Leader).setting(key)))
 			}
 			c.partitions.add(t.Name, p, minISR)
 			for i, dir := range p.Directories[:min(len(p.Directories), len(p.Replicas))] {
