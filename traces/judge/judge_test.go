@@ -100,3 +100,12 @@ func TestVerdict(t *testing.T) {
 		require.Equal(t, c.want, r.Verdict(), "%+v", c)
 	}
 }
+
+// In this simulated run, node 1 receives a snapshot from a leader whose early records are unknown, and loses power
+// before it records the installation. The placeholders for those records must not be compared with other nodes' logs.
+func TestInstallThatOnlyARestartShows(t *testing.T) {
+	report, err := judge.Recording("testdata/install-at-restart")
+	require.NoError(t, err)
+	require.NoError(t, report.Broken())
+	require.Equal(t, 1, report.Traces.Stats.Hidden["InstallSnapshot"])
+}

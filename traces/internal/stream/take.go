@@ -158,19 +158,27 @@ func (s *Engine) prepare(n int, e *event.Event) {
 	if e.Log == nil || e.Log.Reset == 0 {
 		return
 	}
-	if d.snapshot == nil || d.snapshot.era != s.history.era {
-		s.disturb(n) // the snapshot's placeholders may differ from those of the other logs
-	}
-	if d.snapshot != nil {
-		d.known = d.snapshot.known
-	} else {
+	s.noteInstall(n)
+	if d.snapshot == nil {
 		voters := r.Voters
 		if e.State.Has&event.HasVoters != 0 {
 			voters = s.Members.VoterSet(e.State.Voters)
 		}
-		r.Fetching.Contents, d.known = placeholder(r.Fetching.Snapshot, voters), r.Fetching.Snapshot.End
+		r.Fetching.Contents = placeholder(r.Fetching.Snapshot, voters)
 	}
-	s.w.Digestless[n], d.sender = e.Log.NoDigest, nil
+	s.w.Digestless[n] = e.Log.NoDigest
+}
+
+// noteInstall notes which records replica n knows once it has installed the snapshot that it has received.
+func (s *Engine) noteInstall(n int) {
+	d := &s.nodes[n]
+	if d.snapshot == nil || d.snapshot.era != s.history.era {
+		s.disturb(n) // the snapshot's placeholders may differ from those of the other logs
+	}
+	d.known, d.sender = s.w.Replicas[n].Fetching.Snapshot.End, nil
+	if d.snapshot != nil {
+		d.known = d.snapshot.known
+	}
 }
 
 // commit moves replica n through the steps of an outcome, and checks the properties.
@@ -178,6 +186,9 @@ func (s *Engine) commit(n int, o *step.Outcome) *Failure {
 	w := s.w
 	for i := range o.Hidden {
 		w.Hidden[o.Hidden[i].Action]++
+		if o.Hidden[i].Action == kraft.ActionInstallSnapshot { // a restart shows it
+			s.noteInstall(n)
+		}
 		if f := s.move(n, o.Hidden[i].Action, &o.Hidden[i].After, nil); f != nil {
 			return f
 		}
