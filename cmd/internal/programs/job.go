@@ -79,6 +79,9 @@ func (r Runner) Run(job Job) (result Result, err error) {
 	if child.ProcessState == nil {
 		return result, crashed
 	}
+	if interrupted(child.ProcessState) {
+		return r.Run(job)
+	}
 	if crashed != nil {
 		result.Failure = &simcluster.Failure{Kind: "crashed", Message: cmp.Or(crashReason(log.Name()), crashed.Error())}
 	} else if encoded, err = os.ReadFile(filepath.Join(job.Dir, resultFile)); err == nil {
@@ -86,6 +89,12 @@ func (r Runner) Run(job Job) (result Result, err error) {
 	}
 	result.CPU = child.ProcessState.UserTime() + child.ProcessState.SystemTime()
 	return result, err
+}
+
+// interrupted reports whether an interrupt ended a child. That is only possible before it has begun its job.
+func interrupted(child *os.ProcessState) bool {
+	status := child.Sys().(syscall.WaitStatus)
+	return status.Signaled() && (status.Signal() == syscall.SIGINT || status.Signal() == syscall.SIGTERM)
 }
 
 var crashLine = regexp.MustCompile(`(?m)^(panic|fatal error|SIGQUIT): .*`)
