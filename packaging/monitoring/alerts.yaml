@@ -39,8 +39,13 @@ groups:
         annotations:
           summary: "The quorum has no leader."
           description: "/readyz of each controller names the cause. See docs/doctor.md."
+      # Prometheus keeps the last sample of a deleted pod for two scrapes, so a new leader counts only after that time.
       - alert: KraftdSeveralLeaders
-        expr: sum by (namespace, job) (kafka_controller_kafkacontroller_activecontrollercount) > 1
+        expr: |
+          sum by (namespace, job) (
+            kafka_controller_kafkacontroller_activecontrollercount
+            and kafka_controller_kafkacontroller_activecontrollercount offset 2m == 1
+          ) > 1
         for: 1m
         labels: {severity: critical}
         annotations:
