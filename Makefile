@@ -14,9 +14,6 @@ SINCE    ?= HEAD
 PARALLEL ?= 2
 MPICC    ?= mpicc
 MPIEXEC  ?= mpiexec
-# The packages that start goroutines.
-RACED    := ./checker/gate ./checker/internal/... ./checker/proof ./checker/simulate ./checker/examples/elect \
-            ./impl/controller ./impl/kraftd ./impl/node/... ./impl/replicated
 MODULES  := $(dir $(shell find . -name go.mod -not -path './tools/*' -not -path './out/*'))
 
 # The compiler, the linters and the tests allocate mostly short-lived memory, so collecting garbage
@@ -74,6 +71,7 @@ check-deep: build ## Run check plus large models, an hour of each simulation (SI
 	cd impl/registry && CI=true go test -count=1 -v -run TestKilledProcesses .
 	$(MAKE) simulate EXACT=1 SIMFLAGS='-for $(SIMTIME)'
 	go test -count=1 -v -timeout 2h -run TestUndoneFixes ./cmd/tracegen -undone 300
+	$(MAKE) race RACESKIP= TESTFLAGS='-timeout 1h'
 	$(MAKE) walk
 	$(MAKE) crash
 	go test -count=1 -v -run TestDamageSweep ./impl/node -every-byte
@@ -133,9 +131,19 @@ test: ## Run the tests of every module (for example, TESTFLAGS=-v)
 	(rc=0; for m in $(filter-out ./,$(MODULES)); do (cd $$m && $(TEST) -tags with_tla ./...) || rc=1; done; exit $$rc) >out/test-others 2>&1 & \
 	rc=0; $(TEST) ./... || rc=1; wait $$! || rc=1; cat out/test-others; exit $$rc
 
-race: ## Test the concurrent packages with the race detector
-	@if [ "$$(go env CGO_ENABLED)" = 1 ]; then go test -race -short $(TESTFLAGS) $(RACED) && go test -race -short $(TESTFLAGS) -run TestStrength ./traces; \
-	else echo 'race: SKIPPED: the race detector needs cgo and a C compiler'; fi
+# make race tests each package that starts goroutines, and those that the checker's workers and the node's loop call.
+CONCURRENT = grep -rlE --include='*.go' --exclude='*_test.go' --exclude-dir=out '^[[:space:]]*go [a-z]|\.Go\(|AfterFunc\(' . | sed 's|/[^/]*$$||'; \
+	echo ./checker/internal/... ./checker/examples/elect ./impl/node/...
+# These tests take minutes with the race detector, so only check-deep runs them with it.
+RACESKIP ?= Outside Pastes ManualCommands OperatorMistakes SimCheckFails SimViolated Edits PlansOfTheModel Recorded .*Refine \
+	DirectoriesAreNodes DifferencesOfKafka Attached.* Simulated.* Shrink EveryChangeIsDetected ObserverRefuses \
+	KilledProcesses Mutation Scenario Commands CommandsOfTheManual
+race: ## Test the concurrent packages of every module with the race detector
+	@if [ "$$(go env CGO_ENABLED)" != 1 ]; then echo 'race: SKIPPED: the race detector needs cgo and a C compiler'; exit 0; fi; \
+	skip="^Test($$(echo $(foreach name,$(RACESKIP),'$(name)') | tr ' ' '|'))\$$"; rc=0; \
+	for m in $(MODULES); do (cd $$m; \
+		packages=$$(go list -e -f '{{if not .Error}}{{.ImportPath}}{{end}}' $$($(CONCURRENT)) 2>/dev/null); \
+		[ -z "$$packages" ] || $(TEST) -race -short -skip "$$skip" $$packages) || rc=1; done; exit $$rc
 
 bench: ## Run all benchmarks
 	go test -run '^$$' -bench . -benchmem ./bench/...

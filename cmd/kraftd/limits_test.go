@@ -1,3 +1,7 @@
+//go:build !race
+
+// The race detector multiplies the memory and the CPU time that these tests bound.
+
 package main
 
 import (
