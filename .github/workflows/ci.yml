@@ -27,3 +27,15 @@ jobs:
         with:
           install-only: true
       - run: .ci/run ${{ matrix.step }}
+  pods:
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: go.mod
+      - uses: mamba-org/setup-micromamba@v2
+      - run: sudo env "PATH=$PATH" .ci/run pods
