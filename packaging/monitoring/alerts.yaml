@@ -3,13 +3,14 @@
 groups:
   - name: kraftd
     rules:
-      # A target is a controller if a label says so, or if it has served a controller's metrics.
+      # A target is a controller if a label says so, or if it has served a controller's metrics. Prometheus keeps the
+      # last sample of a deleted pod for two scrapes, so a shorter wait would report an ordinary restart.
       - alert: KraftdDown
         expr: |
           up == 0 and (up{job=~".*kraftd.*"} or up{app_kubernetes_io_name="kraftd"} or up{container="kraftd"})
           or up == 0 and on (job, instance) last_over_time(quorate_incarnation[24h])
           or up == 0 and on (namespace, job, pod) last_over_time(quorate_incarnation{pod!=""}[24h])
-        for: 2m
+        for: 4m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} does not serve its metrics."
@@ -39,7 +40,7 @@ groups:
         annotations:
           summary: "The quorum has no leader."
           description: "/readyz of each controller names the cause. See docs/doctor.md."
-      # Prometheus keeps the last sample of a deleted pod for two scrapes, so a new leader counts only after that time.
+      # A new leader counts only after two minutes, when the last sample of a deleted leader's pod has expired.
       - alert: KraftdSeveralLeaders
         expr: |
           sum by (namespace, job) (
