@@ -134,14 +134,16 @@ test: ## Run the tests of every module (for example, TESTFLAGS=-v)
 # make race tests each package that starts goroutines, and those that the checker's workers and the node's loop call.
 CONCURRENT = grep -rlE --include='*.go' --exclude='*_test.go' --exclude-dir=out '^[[:space:]]*go [a-z]|\.Go\(|AfterFunc\(' . | sed 's|/[^/]*$$||'; \
 	echo ./checker/internal/... ./checker/examples/elect ./impl/node/...
-# These tests take minutes with the race detector, so only check-deep runs them with it.
-RACESKIP ?= Outside Pastes ManualCommands OperatorMistakes SimCheckFails SimViolated Edits PlansOfTheModel Recorded .*Refine \
-	DirectoriesAreNodes DifferencesOfKafka Attached.* Simulated.* Shrink EveryChangeIsDetected ObserverRefuses \
-	KilledProcesses Mutation Scenario Commands CommandsOfTheManual
+# bench/sqlite has only benchmarks.
+RACED = $(filter-out ./bench/sqlite/,$(MODULES))
+# These tests are slow with the race detector, so only check-deep runs them with it.
+RACESKIP ?= Outside Pastes Properties ManualCommands OperatorMistakes Programs DocumentedSimulations SimCheck.* SimViolated \
+	Edits PlansOfTheModel Recorded .*Refine DirectoriesAreNodes DifferencesOfKafka Attached.* Simulated.* Generated.* Hard.* \
+	Shrink EveryChangeIsDetected ObserverRefuses ReportCorrelation KilledProcesses Mutation Scenario Commands CommandsOfTheManual
 race: ## Test the concurrent packages of every module with the race detector
 	@if [ "$$(go env CGO_ENABLED)" != 1 ]; then echo 'race: SKIPPED: the race detector needs cgo and a C compiler'; exit 0; fi; \
 	skip="^Test($$(echo $(foreach name,$(RACESKIP),'$(name)') | tr ' ' '|'))\$$"; rc=0; \
-	for m in $(MODULES); do (cd $$m; \
+	for m in $(RACED); do (cd $$m; \
 		packages=$$(go list -e -f '{{if not .Error}}{{.ImportPath}}{{end}}' $$($(CONCURRENT)) 2>/dev/null); \
 		[ -z "$$packages" ] || $(TEST) -race -short -skip "$$skip" $$packages) || rc=1; done; exit $$rc
 
