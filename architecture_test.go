@@ -74,30 +74,31 @@ var table = []row{
 	{"spec/audit", []string{"spec/...", "checker/..."}, "it checks the specification, so it belongs to the specification's side"},
 	{"spec/quorate", []string{"spec/audit", "checker/command"}, "the program for the edit loop, which is quick to build because it imports no more"},
 	{"spec/quorate/kraft", []string{"spec", "checker/command", "checker/module"}, "the program for the first counterexample, which compiles no other specification"},
-	{"impl", []string{"impl/...", "internal/host", "kafka/...", "traces/event", "traces/event/setup", "traces/event/calls"}, "spec and impl are independent versions of the protocol, and a replica does not validate itself"},
-	{"impl/kraftd", []string{"impl/...", "kafka/...", "traces/event", "traces/event/setup", "internal/cmdline", "internal/client", "internal/host"}, "same as impl, with a command line"},
-	{"impl/node/loopback", []string{"internal/proxy"}, "helpers for tests and demos"},
+	{"impl", []string{"impl/...", "internal/shared/host", "kafka/...", "traces/event", "traces/event/setup", "traces/event/calls"}, "spec and impl are independent versions of the protocol, and a replica does not validate itself"},
+	{"impl/kraftd", []string{"impl/...", "kafka/...", "traces/event", "traces/event/setup", "internal/shared/cmdline", "internal/shared/client", "internal/shared/host"}, "same as impl, with a command line"},
+	{"impl/node/loopback", []string{"internal/shared/proxy"}, "helpers for tests and demos"},
 	{"impl/core", []string{"traces/event"}, "the core is a pure function, and does not depend on the code that performs its effects"},
 	{"kafka", nil, "Kafka's own formats, generated from its schemas, shared by the replica and the validator"},
 	{"traces/event", []string{"traces/event/..."}, "the event schema is a leaf, so that the recorder and the validator are independent"},
 	{"traces", []string{"traces/...", "kafka/...", "spec/...", "checker/...", "internal/..."}, "the validator must not depend on the implementations that it validates"},
 	{"internal", nil, "helpers of the commands, which depend on no reader"},
-	{"internal/logline", []string{"internal/bundle", "traces/event/..."}, "it reads lines, and draws no conclusions"},
-	{"internal/timeline", []string{"internal/logline", "internal/bundle", "internal/diagnosis", "impl/leaderless"}, "it needs no specification; a test reads kraftd's own texts"},
-	{"internal/violations", []string{"spec/kraft", "checker/contract"}, "test runs for the users of the properties"},
+	{"internal/logline", []string{"internal/shared/bundle", "traces/event/..."}, "it reads lines, and draws no conclusions"},
+	{"internal/timeline", []string{"internal/logline", "internal/shared/bundle", "internal/diagnosis", "impl/leaderless"}, "it needs no specification; a test reads kraftd's own texts"},
+	{"internal/shared/violations", []string{"spec/kraft", "checker/contract"}, "test runs for the users of the properties"},
 	{"internal/kraftproof", []string{"internal/logic", "spec", "spec/kraft", "spec/kraft/models", "checker/..."}, "it ties the proof to the specification, and knows no implementation"},
-	{"internal/client", []string{"impl/config", "impl/sasl", "impl/ssl", "impl/wire", "internal/host"}, "it is a client, not a node"},
-	{"internal/host", []string{"impl/fs", "impl/lock"}, "it is the operating system, below every part of a node"},
-	{"internal/simhost", []string{"impl/fs", "internal/host"}, "it simulates computers, and knows no program"},
+	{"internal/shared/client", []string{"impl/config", "impl/sasl", "impl/ssl", "impl/wire", "internal/shared/host"}, "it is a client, not a node"},
+	{"internal/shared/host", []string{"impl/fs", "impl/lock"}, "it is the operating system, below every part of a node"},
+	{"internal/simhost", []string{"impl/fs", "internal/shared/host"}, "it simulates computers, and knows no program"},
 	{"internal/simcluster", []string{"impl/...", "kafka/...", "internal/..."}, "it runs the shipped programs, and leaves the specification's checks to its caller"},
-	{"internal/differential", []string{"impl/...", "kafka/..."}, "Kafka is compared with the implementation, not with a model"},
+	{"internal/shared/differential", []string{"impl/...", "kafka/..."}, "Kafka is compared with the implementation, not with a model"},
 	{"impl/replicated/simtest", []string{"impl/replicated", "internal/simcluster/..."}, "users' machines run in the project's own simulation"},
+	{"internal/shared/campaign", []string{"..."}, "a part of a command"},
 	{"cmd", []string{"..."}, "commands put everything together"},
 	{"cmd/internal/kafkatest/judge", []string{"cmd/internal/kafkatest/peer", "spec/kraft", "spec/bootstrap", "checker/contract", "kafka/records"}, "the judge must not depend on the replicas that it validates"},
-	{"cmd/kraftd", []string{"cmd/kraftd/internal/...", "cmd/internal/version", "internal/cmdline", "internal/client", "kafka/...", "impl/...", "traces/event", "traces/event/setup"}, "the node ships without the specification, the checker and the validator"},
+	{"cmd/kraftd", []string{"cmd/kraftd/internal/...", "cmd/internal/version", "internal/shared/cmdline", "internal/shared/client", "kafka/...", "impl/...", "traces/event", "traces/event/setup"}, "the node ships without the specification, the checker and the validator"},
 	{"packaging", nil, "files"},
 	{"examples", []string{"impl/...", "traces/event"}, "an example imports only what a user of the node can"},
-	{"examples/brokers", []string{"impl/...", "internal/launch"}, "a demo that runs kraftd and Kafka as processes"},
+	{"examples/brokers", []string{"impl/...", "internal/shared/launch"}, "a demo that runs kraftd and Kafka as processes"},
 	{"docs/models", nil, "files"},
 	{"traces/recorded", nil, "files"},
 	{"bench", []string{"..."}, "benchmarks measure everything"},
@@ -316,7 +317,7 @@ var outsideSeam = map[string]string{
 // TestSeam checks that the shipped programs reach files, the network, names and signals only through a host.Host.
 func TestSeam(t *testing.T) {
 	used := map[string]bool{}
-	for _, f := range append(sources(t, "impl", parser.SkipObjectResolution), sources(t, "internal/client", parser.SkipObjectResolution)...) {
+	for _, f := range append(sources(t, "impl", parser.SkipObjectResolution), sources(t, "internal/shared/client", parser.SkipObjectResolution)...) {
 		if covers(notShipped, f.pkg) {
 			continue
 		}

@@ -23,7 +23,7 @@ import (
 	"github.com/quorate/quorate/impl/kraftd"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/snapshot"
-	"github.com/quorate/quorate/internal/launch"
+	"github.com/quorate/quorate/internal/shared/launch"
 )
 
 // nodeVariable is the environment variable that makes the test binary run as one node. The node exits when its

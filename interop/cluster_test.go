@@ -15,7 +15,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/impl/node/loopback"
-	"github.com/quorate/quorate/internal/launch"
+	"github.com/quorate/quorate/internal/shared/launch"
 	"github.com/stretchr/testify/require"
 )
 

@@ -23,7 +23,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/impl/node/loopback"
-	"github.com/quorate/quorate/internal/launch"
+	"github.com/quorate/quorate/internal/shared/launch"
 )
 
 var (

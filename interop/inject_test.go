@@ -21,7 +21,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/impl/node/loopback"
-	"github.com/quorate/quorate/internal/proxy"
+	"github.com/quorate/quorate/internal/shared/proxy"
 )
 
 // injection is the truth about one seed.

@@ -22,7 +22,7 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
-	"github.com/quorate/quorate/internal/launch"
+	"github.com/quorate/quorate/internal/shared/launch"
 )
 
 // recordedRun operates five controllers that record. It judges nothing: a step that does not finish only ends the run.

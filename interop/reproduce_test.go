@@ -22,7 +22,7 @@ import (
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/metaprops"
-	"github.com/quorate/quorate/internal/proxy"
+	"github.com/quorate/quorate/internal/shared/proxy"
 )
 
 // In TestAddedVoterRefusesPreVotes, leader A adds C to the voters A and B, and stops permanently before C has

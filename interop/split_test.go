@@ -23,8 +23,8 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metaprops"
-	"github.com/quorate/quorate/internal/launch"
-	"github.com/quorate/quorate/internal/proxy"
+	"github.com/quorate/quorate/internal/shared/launch"
+	"github.com/quorate/quorate/internal/shared/proxy"
 )
 
 // network forwards the requests between Kafka's controllers. It loses messages, and never changes one.

@@ -19,7 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/internal/kafkajars"
-	"github.com/quorate/quorate/internal/launch"
+	"github.com/quorate/quorate/internal/shared/launch"
 )
 
 // methodTimeout ends a test method that ignores JUnit's timeout.

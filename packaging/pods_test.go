@@ -26,7 +26,7 @@ import (
 	"github.com/quorate/quorate/impl/node/tlstest"
 	"github.com/quorate/quorate/impl/sasl"
 	"github.com/quorate/quorate/impl/ssl"
-	"github.com/quorate/quorate/internal/client"
+	"github.com/quorate/quorate/internal/shared/client"
 )
 
 const (

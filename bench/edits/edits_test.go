@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/checker/module"
-	"github.com/quorate/quorate/internal/overlay"
+	"github.com/quorate/quorate/internal/shared/overlay"
 )
 
 const small = `package p

@@ -26,7 +26,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/checker/module"
-	"github.com/quorate/quorate/internal/overlay"
+	"github.com/quorate/quorate/internal/shared/overlay"
 	"github.com/quorate/quorate/spec/audit"
 	"github.com/quorate/quorate/spec/kraft"
 )

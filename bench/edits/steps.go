@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/bench/edits/on"
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/module"
-	"github.com/quorate/quorate/internal/overlay"
+	"github.com/quorate/quorate/internal/shared/overlay"
 )
 
 // stepsFile is the file through which all modules except KRaft emit their steps. The edited program patches it to

@@ -20,7 +20,7 @@ import (
 	"github.com/quorate/quorate/checker/gate"
 	"github.com/quorate/quorate/checker/liveness"
 	"github.com/quorate/quorate/checker/module"
-	"github.com/quorate/quorate/internal/overlay"
+	"github.com/quorate/quorate/internal/shared/overlay"
 	"github.com/quorate/quorate/spec/audit"
 )
 

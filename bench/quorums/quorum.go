@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/node/loopback"
-	"github.com/quorate/quorate/internal/launch"
-	"github.com/quorate/quorate/internal/proxy"
+	"github.com/quorate/quorate/internal/shared/launch"
+	"github.com/quorate/quorate/internal/shared/proxy"
 )
 
 // quorum is a set of child processes, each running one node. Requests and responses are single lines of JSON.

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/node/loopback"
-	"github.com/quorate/quorate/internal/launch"
+	"github.com/quorate/quorate/internal/shared/launch"
 )
 
 // cluster runs the nodes as processes of this program. Its context ends at the first failure, after which all calls

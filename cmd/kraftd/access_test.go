@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/impl/node/loopback"
 	"github.com/quorate/quorate/impl/node/tlstest"
 	"github.com/quorate/quorate/impl/ssl"
-	"github.com/quorate/quorate/internal/client"
+	"github.com/quorate/quorate/internal/shared/client"
 )
 
 // alter sets a broker configuration, or deletes it if the value is empty. It returns the leader's error message.

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/node/loopback"
-	"github.com/quorate/quorate/internal/launch"
+	"github.com/quorate/quorate/internal/shared/launch"
 	"github.com/stretchr/testify/require"
 )
 

@@ -20,7 +20,7 @@ import (
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
-	"github.com/quorate/quorate/internal/cmdline"
+	"github.com/quorate/quorate/internal/shared/cmdline"
 )
 
 // voterChanger applies and prints changes to the voter set.

@@ -15,8 +15,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/quorate/quorate/impl/wire"
-	"github.com/quorate/quorate/internal/client"
-	"github.com/quorate/quorate/internal/cmdline"
+	"github.com/quorate/quorate/internal/shared/client"
+	"github.com/quorate/quorate/internal/shared/cmdline"
 )
 
 func newDescribe() *cobra.Command {

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/format"
 	"github.com/quorate/quorate/impl/kraftd"
-	"github.com/quorate/quorate/internal/cmdline"
+	"github.com/quorate/quorate/internal/shared/cmdline"
 )
 
 // formatFlags are the flags of kraftd format.

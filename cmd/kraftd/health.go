@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/kraftd"
 	"github.com/quorate/quorate/impl/wire"
-	"github.com/quorate/quorate/internal/client"
-	"github.com/quorate/quorate/internal/cmdline"
+	"github.com/quorate/quorate/internal/shared/client"
+	"github.com/quorate/quorate/internal/shared/cmdline"
 )
 
 func newHealth() *cobra.Command {

@@ -21,7 +21,7 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/kraftd"
 	"github.com/quorate/quorate/impl/metaprops"
-	"github.com/quorate/quorate/internal/cmdline"
+	"github.com/quorate/quorate/internal/shared/cmdline"
 )
 
 func main() { os.Exit(run(os.Args[1:], os.Stdout, os.Stderr)) }

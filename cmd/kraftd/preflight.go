@@ -12,7 +12,7 @@ import (
 
 	"github.com/quorate/quorate/cmd/kraftd/internal/preflight"
 	"github.com/quorate/quorate/impl/config"
-	"github.com/quorate/quorate/internal/cmdline"
+	"github.com/quorate/quorate/internal/shared/cmdline"
 )
 
 func newPreflight() *cobra.Command {

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/impl/node/loopback"
 	"github.com/quorate/quorate/impl/node/tlstest"
 	"github.com/quorate/quorate/impl/wire"
-	"github.com/quorate/quorate/internal/client"
+	"github.com/quorate/quorate/internal/shared/client"
 )
 
 func contents(t *testing.T, dir string) map[string]string {

@@ -16,8 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/quorate/quorate/impl/config"
-	"github.com/quorate/quorate/internal/client"
-	"github.com/quorate/quorate/internal/cmdline"
+	"github.com/quorate/quorate/internal/shared/client"
+	"github.com/quorate/quorate/internal/shared/cmdline"
 )
 
 func newQuorum() *cobra.Command {

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/recovery"
 	"github.com/quorate/quorate/impl/wire"
-	"github.com/quorate/quorate/internal/client"
+	"github.com/quorate/quorate/internal/shared/client"
 )
 
 // askTimeout limits the connection to an old voter, and again its response.

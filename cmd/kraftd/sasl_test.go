@@ -25,7 +25,7 @@ import (
 	"github.com/quorate/quorate/impl/node/tlstest"
 	"github.com/quorate/quorate/impl/sasl"
 	"github.com/quorate/quorate/impl/wire"
-	"github.com/quorate/quorate/internal/client"
+	"github.com/quorate/quorate/internal/shared/client"
 )
 
 // stores writes PKCS12 files for CN=name at 127.0.0.1, and returns their settings.

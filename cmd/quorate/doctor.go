@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/checker/command"
 	"github.com/quorate/quorate/cmd/internal/doctor"
 	"github.com/quorate/quorate/impl/config"
-	"github.com/quorate/quorate/internal/bundle"
+	"github.com/quorate/quorate/internal/shared/bundle"
 )
 
 func newDoctor() *cobra.Command {

@@ -16,7 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/checker/command"
-	"github.com/quorate/quorate/internal/bundle"
+	"github.com/quorate/quorate/internal/shared/bundle"
 	"github.com/quorate/quorate/spec/audit"
 )
 

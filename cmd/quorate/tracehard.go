@@ -11,8 +11,8 @@ import (
 
 	"github.com/quorate/quorate/checker/command"
 	"github.com/quorate/quorate/checker/report"
-	"github.com/quorate/quorate/cmd/internal/cputime"
 	"github.com/quorate/quorate/impl/sim"
+	"github.com/quorate/quorate/internal/shared/cputime"
 	"github.com/quorate/quorate/traces"
 	"github.com/quorate/quorate/traces/event"
 )

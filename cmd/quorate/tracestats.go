@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/cmd/internal/cputime"
+	"github.com/quorate/quorate/internal/shared/cputime"
 	"github.com/quorate/quorate/traces"
 )
 

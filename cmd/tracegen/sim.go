@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/quorate/quorate/checker/linear"
-	"github.com/quorate/quorate/cmd/internal/campaign"
 	"github.com/quorate/quorate/impl/sim"
+	"github.com/quorate/quorate/internal/shared/campaign"
 )
 
 // simulation is the mode that records simulated runs.

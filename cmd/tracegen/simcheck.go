@@ -20,9 +20,9 @@ import (
 
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/linear"
-	"github.com/quorate/quorate/cmd/internal/campaign"
-	"github.com/quorate/quorate/cmd/internal/cputime"
 	"github.com/quorate/quorate/impl/sim"
+	"github.com/quorate/quorate/internal/shared/campaign"
+	"github.com/quorate/quorate/internal/shared/cputime"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces"
 	"github.com/quorate/quorate/traces/event"

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/quorate/quorate/cmd/internal/campaign"
+	"github.com/quorate/quorate/internal/shared/campaign"
 )
 
 // TestSimCheck checks that runs are validated in memory, and that no files are written for runs that pass.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/quorate/quorate/internal/overlay"
+	"github.com/quorate/quorate/internal/shared/overlay"
 )
 
 var undoneSeeds = flag.Int("undone", 0, "run TestUndoneFixes with up to this many `seeds` for each fix")

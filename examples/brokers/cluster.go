@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/impl/node/loopback"
-	"github.com/quorate/quorate/internal/launch"
+	"github.com/quorate/quorate/internal/shared/launch"
 )
 
 // java runs Kafka.

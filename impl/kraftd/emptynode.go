@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/sasl"
 	"github.com/quorate/quorate/impl/wire"
-	"github.com/quorate/quorate/internal/host"
+	"github.com/quorate/quorate/internal/shared/host"
 )
 
 // stage is a controller's progress through its first start.

@@ -13,8 +13,8 @@ import (
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/metadata"
-	"github.com/quorate/quorate/internal/cmdline"
-	"github.com/quorate/quorate/internal/host"
+	"github.com/quorate/quorate/internal/shared/cmdline"
+	"github.com/quorate/quorate/internal/shared/host"
 	"github.com/quorate/quorate/internal/simhost"
 )
 

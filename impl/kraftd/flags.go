@@ -23,8 +23,8 @@ import (
 	"github.com/quorate/quorate/impl/node"
 	record "github.com/quorate/quorate/impl/setup"
 	"github.com/quorate/quorate/impl/snapshot"
-	"github.com/quorate/quorate/internal/cmdline"
-	"github.com/quorate/quorate/internal/host"
+	"github.com/quorate/quorate/internal/shared/cmdline"
+	"github.com/quorate/quorate/internal/shared/host"
 	event "github.com/quorate/quorate/traces/event/setup"
 )
 

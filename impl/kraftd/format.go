@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metaprops"
 	record "github.com/quorate/quorate/impl/setup"
-	"github.com/quorate/quorate/internal/cmdline"
+	"github.com/quorate/quorate/internal/shared/cmdline"
 )
 
 // FormatOptions returns the options for formatting a node. With standalone, the node becomes the only voter

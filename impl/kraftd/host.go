@@ -4,8 +4,8 @@ import (
 	"net"
 
 	"github.com/quorate/quorate/impl/node"
-	"github.com/quorate/quorate/internal/client"
-	"github.com/quorate/quorate/internal/host"
+	"github.com/quorate/quorate/internal/shared/client"
+	"github.com/quorate/quorate/internal/shared/host"
 )
 
 // Reached returns the host:port at which others reach a listener. An empty host becomes the name of

@@ -26,7 +26,7 @@ import (
 	"github.com/quorate/quorate/impl/metrics"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/sasl"
-	"github.com/quorate/quorate/internal/cmdline"
+	"github.com/quorate/quorate/internal/shared/cmdline"
 )
 
 // stopTimeout bounds a clean stop. A leader waits one second for the other voters to notice its resignation. The

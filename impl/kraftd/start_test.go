@@ -9,7 +9,7 @@ import (
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/node"
-	"github.com/quorate/quorate/internal/cmdline"
+	"github.com/quorate/quorate/internal/shared/cmdline"
 	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/require"
 )

@@ -18,7 +18,7 @@ import (
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/node/loopback"
 	"github.com/quorate/quorate/impl/snapshot"
-	"github.com/quorate/quorate/internal/proxy"
+	"github.com/quorate/quorate/internal/shared/proxy"
 )
 
 // slowLink forwards connections to an address, and limits the combined rate of all responses.

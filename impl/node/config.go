@@ -21,7 +21,7 @@ import (
 	"github.com/quorate/quorate/impl/sasl"
 	"github.com/quorate/quorate/impl/snapshot"
 	"github.com/quorate/quorate/impl/wire"
-	"github.com/quorate/quorate/internal/host"
+	"github.com/quorate/quorate/internal/shared/host"
 )
 
 // Voter is a replica of the static voter set.

@@ -6,7 +6,7 @@ import (
 	"github.com/quorate/quorate/impl/node/internal/loop"
 	"github.com/quorate/quorate/impl/node/internal/server"
 	"github.com/quorate/quorate/impl/ssl"
-	"github.com/quorate/quorate/internal/host"
+	"github.com/quorate/quorate/internal/shared/host"
 )
 
 // Aliases of types that moved to other packages.

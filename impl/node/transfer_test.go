@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/snapshot"
-	"github.com/quorate/quorate/internal/proxy"
+	"github.com/quorate/quorate/internal/shared/proxy"
 	"github.com/quorate/quorate/traces/event"
 	"github.com/stretchr/testify/require"
 )

@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
-	"github.com/quorate/quorate/internal/host"
+	"github.com/quorate/quorate/internal/shared/host"
 )
 
 // A node with a new directory finds its cluster with an empty call to the addresses in Config.Join. It cannot tell

@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/internal/bundle"
+	"github.com/quorate/quorate/internal/shared/bundle"
 	"github.com/quorate/quorate/traces/event/ndjson"
 )
 

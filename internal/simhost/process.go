@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/fs"
-	"github.com/quorate/quorate/internal/host"
+	"github.com/quorate/quorate/internal/shared/host"
 )
 
 var errKilled = errors.New("the process was killed")

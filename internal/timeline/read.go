@@ -6,8 +6,8 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/logline"
+	"github.com/quorate/quorate/internal/shared/bundle"
 )
 
 // ReadTimeline builds a timeline from any part of the logs of controllers, brokers or kraftd, at any log level. If

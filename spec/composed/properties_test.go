@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/checker/contract"
-	"github.com/quorate/quorate/internal/violations"
+	"github.com/quorate/quorate/internal/shared/violations"
 	"github.com/quorate/quorate/spec/kraft"
 )
 

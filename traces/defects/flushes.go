@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/internal/overlay"
+	"github.com/quorate/quorate/internal/shared/overlay"
 )
 
 // Site is a call that flushes data or requests a flush.

@@ -1,6 +1,6 @@
 package defects
 
-import "github.com/quorate/quorate/internal/overlay"
+import "github.com/quorate/quorate/internal/shared/overlay"
 
 // Edit replaces a piece of text in a source file. The text must occur exactly once.
 type Edit struct {

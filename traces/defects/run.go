@@ -16,7 +16,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/quorate/quorate/internal/overlay"
+	"github.com/quorate/quorate/internal/shared/overlay"
 )
 
 // Options configures a run of the defects.

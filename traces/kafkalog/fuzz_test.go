@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/logline"
+	"github.com/quorate/quorate/internal/shared/bundle"
 	"github.com/quorate/quorate/traces"
 )
 

@@ -1,8 +1,8 @@
 package kafkalog
 
 import (
-	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/logline"
+	"github.com/quorate/quorate/internal/shared/bundle"
 	"github.com/quorate/quorate/internal/timeline"
 )
 

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/diagnosis"
 	"github.com/quorate/quorate/internal/logline"
+	"github.com/quorate/quorate/internal/shared/bundle"
 	"github.com/quorate/quorate/internal/timeline"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces"

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/quorate/quorate/internal/bundle"
+	"github.com/quorate/quorate/internal/shared/bundle"
 )
 
 // Check reads the metadata log of a cluster and validates it. Each name is the log's directory, a directory above

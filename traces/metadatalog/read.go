@@ -9,7 +9,7 @@ import (
 	"iter"
 	"strings"
 
-	"github.com/quorate/quorate/internal/bundle"
+	"github.com/quorate/quorate/internal/shared/bundle"
 	"github.com/quorate/quorate/kafka/records"
 )
 

@@ -13,8 +13,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/diagnosis"
+	"github.com/quorate/quorate/internal/shared/bundle"
 	"github.com/quorate/quorate/internal/timeline"
 	"github.com/quorate/quorate/traces/metadatalog"
 )

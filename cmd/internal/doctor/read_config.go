@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/impl/properties"
-	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/diagnosis"
+	"github.com/quorate/quorate/internal/shared/bundle"
 )
 
 // configuration is a node's properties file. It is not validated with kraftd's rules, because Kafka accepts more

@@ -18,7 +18,7 @@ import (
 	"github.com/quorate/quorate/impl/image"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/recovery"
-	"github.com/quorate/quorate/internal/bundle"
+	"github.com/quorate/quorate/internal/shared/bundle"
 	"github.com/quorate/quorate/kafka/records"
 	"github.com/quorate/quorate/traces/metadatalog"
 )

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/quorate/quorate/internal/bundle"
+	"github.com/quorate/quorate/internal/shared/bundle"
 	"github.com/quorate/quorate/internal/timeline"
 	"github.com/quorate/quorate/kafka/records"
 )

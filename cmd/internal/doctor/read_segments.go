@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/image"
 	"github.com/quorate/quorate/impl/metaprops"
-	"github.com/quorate/quorate/internal/bundle"
+	"github.com/quorate/quorate/internal/shared/bundle"
 )
 
 // maxSegmentBytes bounds the bytes of partitions that are read, since a broker may have terabytes.

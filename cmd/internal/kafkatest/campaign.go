@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/quorate/quorate/cmd/internal/cputime"
+	"github.com/quorate/quorate/internal/shared/cputime"
 )
 
 // Campaign runs the schedules of many seeds.

@@ -8,9 +8,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/quorate/quorate/cmd/internal/campaign"
 	"github.com/quorate/quorate/cmd/internal/kafkatest/native"
 	"github.com/quorate/quorate/cmd/internal/kafkatest/peer"
+	"github.com/quorate/quorate/internal/shared/campaign"
 )
 
 // ownReplica returns an environment with only our replica, which needs no Java.

@@ -17,8 +17,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/checker"
-	"github.com/quorate/quorate/cmd/internal/campaign"
 	"github.com/quorate/quorate/internal/kafkajars"
+	"github.com/quorate/quorate/internal/shared/campaign"
 	"github.com/quorate/quorate/spec"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/spec/kraft/models"

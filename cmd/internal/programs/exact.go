@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/quorate/quorate/internal/overlay"
+	"github.com/quorate/quorate/internal/shared/overlay"
 )
 
 // runtimeEdits remove real time and entropy from Go's scheduling. They apply to a copy of the runtime, for one build,

@@ -4,7 +4,7 @@ import (
 	"net"
 	"time"
 
-	"github.com/quorate/quorate/internal/proxy"
+	"github.com/quorate/quorate/internal/shared/proxy"
 )
 
 // Delay forwards the connections of a listener to an address, and delays their bytes by oneWay in each

@@ -15,10 +15,10 @@ import (
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/kraftd"
-	"github.com/quorate/quorate/internal/client"
-	"github.com/quorate/quorate/internal/cmdline"
-	"github.com/quorate/quorate/internal/differential"
-	"github.com/quorate/quorate/internal/host"
+	"github.com/quorate/quorate/internal/shared/client"
+	"github.com/quorate/quorate/internal/shared/cmdline"
+	"github.com/quorate/quorate/internal/shared/differential"
+	"github.com/quorate/quorate/internal/shared/host"
 	"github.com/quorate/quorate/internal/simcluster"
 	"github.com/quorate/quorate/internal/simhost"
 )

@@ -5,8 +5,8 @@ import (
 
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/node/tlstest"
-	"github.com/quorate/quorate/internal/client"
-	"github.com/quorate/quorate/internal/host"
+	"github.com/quorate/quorate/internal/shared/client"
+	"github.com/quorate/quorate/internal/shared/host"
 	"github.com/quorate/quorate/internal/simcluster"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/quorate/quorate/impl/metadata"
-	"github.com/quorate/quorate/internal/differential"
+	"github.com/quorate/quorate/internal/shared/differential"
 	"github.com/quorate/quorate/internal/simcluster"
 )
 

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/impl/kraftd"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
-	"github.com/quorate/quorate/internal/differential"
+	"github.com/quorate/quorate/internal/shared/differential"
 	"github.com/quorate/quorate/internal/simcluster"
 	"github.com/quorate/quorate/internal/simhost"
 )

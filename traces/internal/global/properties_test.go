@@ -3,7 +3,7 @@ package global
 import (
 	"testing"
 
-	"github.com/quorate/quorate/internal/violations"
+	"github.com/quorate/quorate/internal/shared/violations"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/internal/order"
 	"github.com/quorate/quorate/traces/internal/step"

@@ -3,7 +3,7 @@ package stream
 import (
 	"testing"
 
-	"github.com/quorate/quorate/internal/violations"
+	"github.com/quorate/quorate/internal/shared/violations"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/internal/global"
 	"github.com/quorate/quorate/traces/internal/order"

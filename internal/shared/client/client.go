@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/impl/sasl"
 	"github.com/quorate/quorate/impl/ssl"
 	"github.com/quorate/quorate/impl/wire"
-	"github.com/quorate/quorate/internal/host"
+	"github.com/quorate/quorate/internal/shared/host"
 )
 
 // Dialer holds the security settings of connections. The zero value uses PLAINTEXT.

@@ -26,7 +26,7 @@ func Test(t *testing.T, newChecker func() Checker, exempt ...string) {
 		}
 		t.Run(p.Name, func(t *testing.T) {
 			if endings[p.Name] == nil {
-				t.Fatal("add a run that violates this property to internal/violations")
+				t.Fatal("add a run that violates this property to internal/shared/violations")
 			}
 			reported := play(t, newChecker(), slices.Concat(beginning, endings[p.Name]))
 			isExempt := slices.Contains(exempt, p.Name)

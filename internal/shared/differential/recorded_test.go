@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node/loopback"
-	"github.com/quorate/quorate/internal/launch"
+	"github.com/quorate/quorate/internal/shared/launch"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
@@ -110,7 +110,7 @@ func TestShrink(t *testing.T) {
 
 // Every intended difference must be documented for users.
 func TestReasonsAreDocumented(t *testing.T) {
-	doc, err := os.ReadFile("../../docs/divergence.md")
+	doc, err := os.ReadFile("../../../docs/divergence.md")
 	require.NoError(t, err)
 	source, err := os.ReadFile("reasons.go")
 	require.NoError(t, err)
