@@ -16,7 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/quorate/quorate/internal/diagnosis"
+	"github.com/quorate/quorate/internal/doctor/diagnosis"
 	"github.com/quorate/quorate/traces/kafkalog"
 )
 

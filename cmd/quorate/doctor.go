@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/checker/command"
-	"github.com/quorate/quorate/cmd/internal/doctor"
 	"github.com/quorate/quorate/impl/config"
+	"github.com/quorate/quorate/internal/doctor"
 	"github.com/quorate/quorate/internal/shared/bundle"
 )
 

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/quorate/quorate/cmd/internal/doctor"
+	"github.com/quorate/quorate/internal/doctor"
 )
 
 func TestDoctor(t *testing.T) {

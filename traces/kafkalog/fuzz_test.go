@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/quorate/quorate/internal/logline"
+	"github.com/quorate/quorate/internal/doctor/logline"
 	"github.com/quorate/quorate/internal/shared/bundle"
 	"github.com/quorate/quorate/traces"
 )

@@ -1,9 +1,9 @@
 package kafkalog
 
 import (
-	"github.com/quorate/quorate/internal/logline"
+	"github.com/quorate/quorate/internal/doctor/logline"
+	"github.com/quorate/quorate/internal/doctor/timeline"
 	"github.com/quorate/quorate/internal/shared/bundle"
-	"github.com/quorate/quorate/internal/timeline"
 )
 
 // The types of a timeline, which [ReadTimeline] and [Read] return.

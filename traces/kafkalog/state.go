@@ -4,7 +4,7 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/quorate/quorate/internal/logline"
+	"github.com/quorate/quorate/internal/doctor/logline"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/event"
 )

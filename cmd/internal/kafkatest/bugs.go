@@ -8,7 +8,7 @@ import (
 
 	"github.com/quorate/quorate/cmd/internal/kafkatest/judge"
 	"github.com/quorate/quorate/cmd/internal/kafkatest/peer"
-	"github.com/quorate/quorate/internal/diagnosis"
+	"github.com/quorate/quorate/internal/doctor/diagnosis"
 )
 
 // Bug is a known bug of Kafka's Raft code or its listeners, from the catalogue [diagnosis.Bugs]. In a release that has fixed it,

@@ -20,9 +20,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/quorate/quorate/cmd/internal/doctor"
 	"github.com/quorate/quorate/cmd/internal/kafkatest"
 	"github.com/quorate/quorate/cmd/internal/kafkatest/judge"
+	"github.com/quorate/quorate/internal/doctor"
 	"github.com/quorate/quorate/internal/kafkajars"
 	"github.com/quorate/quorate/internal/shared/bundle"
 	"github.com/quorate/quorate/spec/kraft"

@@ -1,0 +1,82 @@
+package doctor
+
+import (
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+
+	"github.com/quorate/quorate/internal/doctor/diagnosis"
+	"github.com/quorate/quorate/internal/doctor/timeline"
+)
+
+var _ = register(check{
+	order: 90, name: "disks", statement: "the brokers' disks match the metadata",
+	run: (*checker).disksMatch,
+})
+
+// disksMatch checks that no log directory has failed, and that the brokers have the partitions of the metadata.
+func (c *checker) disksMatch() {
+	brokers := c.brokers()
+	for _, n := range append(brokers, c.node(-1)) {
+		report := func(cause diagnosis.Cause, list []located, format string) {
+			if len(list) == 0 {
+				return
+			}
+			var all []evidence
+			names := map[string]bool{}
+			for _, l := range list {
+				if all = append(all, l.evidence); l.name != "" {
+					names[l.name] = true
+				}
+			}
+			f := c.failsBecause(cause, one(n.id), fmt.Sprintf(format, diagnosis.Nodes(n.id), some(slices.Sorted(maps.Keys(names)))), all...)
+			if s := c.errorBefore(n.id, list[0].evidence); s != nil && cause == diagnosis.FailedDirectory {
+				f.Summary, f.Evidence = f.Summary+", after "+abridge(s.Stated()), append(f.Evidence, s.Evidence())
+			}
+			if filepath.IsAbs(list[0].name) {
+				f.Fill("DIR", list[0].name)
+			}
+		}
+		if c.pasted && len(n.failedDirs) > 0 && !c.explainsFailure(n) {
+			c.fails(diagnosis.Nodes(n.id)+" has taken a log directory offline: "+n.failedDirs[0].name, n.id)
+			c.unproven = append(c.unproven, n.failedDirs[0].evidence)
+		} else {
+			report(diagnosis.FailedDirectory, n.failedDirs, "%s has taken a log directory offline%s")
+		}
+		report(diagnosis.StrayPartition, n.strays, "%s has partitions that the metadata does not know, and sets them aside as stray%s")
+		report(diagnosis.LostPartition, n.lost, "%s has lost messages of partitions for which it counts as in sync%s")
+		report(diagnosis.LostPartition, n.damaged, "%s has damaged segments, whose messages consumers cannot read%s")
+		for _, l := range n.damagedFollowers {
+			c.note("A follower's copy of %s is damaged, and must not become the leader: %s", l.name, l.evidence)
+		}
+	}
+	switch {
+	case len(brokers) == 0:
+	case c.survey != nil && c.survey.Partitions > 0 && c.unreadSegments == 0:
+		c.holds("%s on disk", count(c.survey.Partitions, "partition"))
+	case c.survey != nil && c.survey.Partitions > 0:
+		c.holds("%s on disk, with %s whose checksums were not read", count(c.survey.Partitions, "partition"), count(c.unreadSegments, "segment"))
+	default:
+		c.unknown("no input reports a failed directory, but the partitions on disk were not compared", "the brokers' log directories")
+	}
+}
+
+// explainsFailure reports whether the error before the failure of a log directory gives its reason in plain words.
+func (c *cluster) explainsFailure(n *node) bool {
+	before := c.errorBefore(n.id, n.failedDirs[0].evidence)
+	return before != nil && slices.ContainsFunc(c.logs.Complaints, func(e timeline.Complaint) bool {
+		s := e.Statement()
+		return e.Line == before.Line && s.Weight > timeline.NoCause && s.Meaning == ""
+	})
+}
+
+// errorBefore returns the last exception that a node logged as an error shortly before a line of its log, or nil.
+func (c *cluster) errorBefore(id int32, e evidence) *timeline.Symptom {
+	for i, s := range slices.Backward(c.logs.Signs) {
+		if s.Kind == timeline.Fault && (s.Node == id || s.Node < 0) && s.File == e.File && s.Line < e.Line && e.At.Sub(s.Last) < patience && s.Exception != "" {
+			return &c.logs.Signs[i]
+		}
+	}
+	return nil
+}

@@ -1,0 +1,54 @@
+package doctor
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/quorate/quorate/internal/doctor/diagnosis"
+)
+
+var _ = register(check{
+	order: 20, name: "leader", statement: "the quorum has one leader, and keeps it", required: true,
+	run:    (*checker).oneLeader,
+	causes: []diagnosis.Cause{diagnosis.LostMajority, diagnosis.ElectionStorm, diagnosis.NoVoters, diagnosis.SplitBrain, diagnosis.RemovalDeadlock, diagnosis.AddedVoterRefuses},
+})
+
+// oneLeader checks that there is exactly one leader.
+func (c *checker) oneLeader() {
+	down := slices.DeleteFunc(slices.Clone(c.voters), func(id int32) bool { return !c.down[id] })
+	var leaders []*Response
+	for i := range c.live {
+		if l := &c.live[i]; l.quorum != nil {
+			leaders = append(leaders, l)
+		}
+	}
+	for _, l := range leaders {
+		if first := leaders[0]; !slices.ContainsFunc(l.quorum.CurrentVoters, func(v replicaState) bool { return v.ReplicaID == first.quorum.LeaderID }) {
+			c.failsBecause(diagnosis.VotersDiffer, []int32{first.quorum.LeaderID, l.quorum.LeaderID}, "two nodes lead separate quorums", first.evidence(), l.evidence())
+			return
+		}
+	}
+	noMajority, majorityLost := diagnosis.MajorityLost(c.voters, down)
+	switch {
+	case majorityLost && !c.asked:
+		c.leader, c.leaderless = -1, true
+		c.fails("there is no leader")
+		if i := slices.IndexFunc(c.report.Findings, func(f diagnosis.Finding) bool { return f.Cause == diagnosis.NodeDown }); i >= 0 {
+			c.add(diagnosis.LostMajority, down, noMajority, c.report.Findings[i].Evidence...)
+		}
+	case c.leader >= 0 && c.down[c.leader]:
+		c.unknown(fmt.Sprintf("the last leader, node %d, does not run", c.leader), controllerLogs+orControllers)
+	case c.leader >= 0:
+		c.holds("node %d, in epoch %d", c.leader, c.epoch)
+	case len(c.live) > 0 && !slices.ContainsFunc(c.live, func(l Response) bool { return l.answered }):
+		c.unknown("none of the queried nodes describes the cluster", controllerLogs)
+	case !c.leaderless:
+		c.unknown("the input does not show whether the quorum has a leader", controllerLogs+orControllers)
+	case slices.ContainsFunc(c.live, func(l Response) bool { return l.answered }):
+		c.fails("none of the queried nodes is the leader")
+	case len(c.logs.Leaderless) > 0 && last(c.logs.Leaderless, 1)[0].Long() >= patience:
+		c.fails("there is no leader at the end of the logs")
+	default:
+		c.unknown("there is no leader at the end of the logs, but the nodes were shut down or an election is in progress", controllerLogs+orControllers)
+	}
+}

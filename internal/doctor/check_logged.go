@@ -1,0 +1,105 @@
+package doctor
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/doctor/diagnosis"
+	"github.com/quorate/quorate/internal/doctor/timeline"
+)
+
+var _ = register(check{order: 200, run: (*checker).knownCauses})
+
+// knownCauses adds the causes that the logs prove by themselves.
+func (c *checker) knownCauses() {
+	for _, f := range c.logs.Findings {
+		symptoms := c.symptoms(func(s *timeline.Symptom) bool {
+			return s.Cause == f.Cause || s.Fatal && f.Cause == diagnosis.FatalFault
+		})
+		switch {
+		case c.overtaken(f, symptoms), f.Cause == diagnosis.ElectionStorm && c.stormPassed():
+			c.note("This has passed: %s", f.Summary)
+		case c.waitsForRestart(f), f.Cause == diagnosis.DuplicateBroker && c.waitsForOwnSession(symptoms):
+		case f.Cause == diagnosis.Unreachable && len(symptoms) == 0: // see brokenLinks
+		case f.Cause == diagnosis.FatalFault && diagnosis.IsConsequence(strings.TrimPrefix(f.Summary[strings.Index(f.Summary, ": "):], ": ")):
+			c.enter(f.Cause, nil)
+			c.fails("", f.Nodes...)
+			c.current.Detail = f.Summary
+			c.report.Unexplained = append(c.report.Unexplained, last(f.Evidence, 2)...)
+		case len(symptoms) > 0 && !slices.ContainsFunc(symptoms, c.concerns): // see lastingErrors
+		default:
+			c.blameLeader(&f, symptoms)
+			c.enter(f.Cause, f.Nodes)
+			c.fails(f.Summary, f.Nodes...)
+			c.admit(f)
+		}
+	}
+}
+
+// blameLeader blames the loss of records on the leader that asked a node to truncate them after they were committed.
+func (c *checker) blameLeader(f *diagnosis.Finding, symptoms []*timeline.Symptom) {
+	for _, s := range symptoms {
+		if n := c.nodes[s.Node]; f.Cause == diagnosis.LostRecords && strings.Contains(s.Stated(), "high watermark") && n != nil && n.log != nil && n.log.Leader >= 0 && n.log.Leader != n.id {
+			f.Blame(n.log.Leader).Summary = fmt.Sprintf("the leader, node %d, has lost committed records that node %d still has", n.log.Leader, n.id)
+			return
+		}
+	}
+}
+
+// concerns reports whether a symptom with a known cause is more than a failed request on a working node.
+func (c *checker) concerns(s *timeline.Symptom) bool {
+	switch s.Cause {
+	case diagnosis.Permissions, diagnosis.Configuration, diagnosis.Authentication, diagnosis.Authorization, diagnosis.InUse, diagnosis.MinISR, diagnosis.UnknownHost:
+		if s.Kind == timeline.Refused || s.Kind == timeline.Unreachable || s.Fatal {
+			return true
+		}
+		if s.Cause == diagnosis.MinISR { // the metadata knows better, and a replica may have caught up
+			return c.partitions == nil && (c.repeats(s) || c.excerpt() && !c.well(s.Node))
+		}
+		return c.failing[s.Node] || !c.well(s.Node) && (c.excerpt() || c.repeats(s))
+	case diagnosis.DamagedSegment: // a node that cut its log has fetched the records again, if another has them
+		return !c.well(s.Node) || len(c.voters) == 1 && c.voters[0] == s.Node
+	}
+	return true
+}
+
+// overtaken reports whether the live nodes show that a cause in the logs is over.
+func (c *checker) overtaken(f diagnosis.Finding, symptoms []*timeline.Symptom) bool {
+	live := func(id int32) bool { return c.well(id) && c.nodes[id].fetches }
+	// A voter that listens at the wrong address still follows a leader, but cannot take part in the next election.
+	if f.Cause == diagnosis.AddressMoved && slices.ContainsFunc(f.Nodes, func(id int32) bool { return c.node(id).controllerSilent.File != "" }) {
+		return false
+	}
+	switch f.Cause {
+	case diagnosis.LostMajority, diagnosis.NoVoters, diagnosis.DirectoryID, diagnosis.Unreachable, diagnosis.AddressMoved, diagnosis.UnknownHost:
+		return c.asked && !slices.ContainsFunc(slices.Concat(c.voters, f.Nodes), func(id int32) bool { return !live(id) })
+	}
+	return slices.ContainsFunc(symptoms, func(s *timeline.Symptom) bool { return s.Fatal }) && !slices.ContainsFunc(symptoms, func(s *timeline.Symptom) bool { return !live(s.Node) })
+}
+
+// stormPassed reports whether the last leader has stayed much longer than the ones before it.
+func (c *checker) stormPassed() bool {
+	const changes = 3
+	won := last(slices.DeleteFunc(slices.Clone(c.logs.Elections), func(e timeline.Election) bool { return e.Leader < 0 }), changes+1)
+	if len(won) <= changes || c.leader < 0 {
+		return false
+	}
+	return c.sinceEnd(won[changes].Led) > patience+won[changes].Led.Sub(won[0].Led)*2/changes
+}
+
+// waitsForRestart reports whether a finding only says that nodes are absent which are restarting.
+func (c *checker) waitsForRestart(f diagnosis.Finding) bool {
+	absence := f.Cause == diagnosis.LostMajority || f.Cause == diagnosis.Unreachable
+	return absence && len(f.Nodes) > 0 && !slices.ContainsFunc(f.Nodes, func(id int32) bool { return !c.restarting[id] })
+}
+
+// waitsForOwnSession reports whether a refused registration is that of a broker which was just restarted.
+// The controller refuses it until the session of the previous process has expired.
+func (c *checker) waitsForOwnSession(refusals []*timeline.Symptom) bool {
+	const longestSession = 2 * patience
+	if slices.ContainsFunc(refusals, func(s *timeline.Symptom) bool { return s.Last.Sub(s.At) > longestSession }) {
+		return false
+	}
+	return slices.ContainsFunc(c.members(), func(n *node) bool { return c.restarting[n.id] && c.endedBeforeStart(n) })
+}

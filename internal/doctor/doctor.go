@@ -1,0 +1,87 @@
+// Package doctor diagnoses a KRaft cluster from any mix of logs, configurations, data directories and live nodes.
+//
+// [Examine] has four stages. The readers (read_*.go, and probe*.go for live nodes) fill one model of the cluster
+// (model.go, partitions.go), which holds facts only. The checks (check_*.go, run by checker.go) read that model, and add
+// properties, findings and notes to the report. report.go orders the findings and sets the verdict, and report_*.go
+// print it.
+//
+// A finding needs a state or a fatal line that proves it. Other errors are listed as unexplained.
+package doctor
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/internal/doctor/diagnosis"
+	"github.com/quorate/quorate/internal/doctor/timeline"
+	"github.com/quorate/quorate/internal/shared/bundle"
+	"github.com/quorate/quorate/traces/metadatalog"
+)
+
+// Verdict is the overall result of a diagnosis.
+type Verdict string
+
+// Verdicts.
+const (
+	Healthy      Verdict = "healthy"
+	Broken       Verdict = "broken"
+	Inconclusive Verdict = "inconclusive"
+)
+
+// Report is the result of an examination.
+type Report struct {
+	Verdict Verdict `json:"verdict"`
+	// Summary states the result in one sentence, without the final period.
+	Summary string `json:"summary"`
+	// Findings are the problems that are still present at the end of the input, with the likely root cause first.
+	Findings []diagnosis.Finding `json:"findings"`
+	// Properties are the statements about the cluster that were checked.
+	Properties []Property `json:"properties"`
+	// Unexplained are current errors without a known cause. Bring lists the evidence that is missing.
+	Unexplained []diagnosis.Evidence `json:"unexplained,omitempty"`
+	Bring       []string             `json:"bring,omitempty"`
+	// Notes are facts that do not change the verdict.
+	Notes []string `json:"notes,omitempty"`
+	// Logs, Configurations and Copies name the input that was read. Unread is input that could not be
+	// read, and Ignored counts files of other kinds.
+	Logs           []string           `json:"logs,omitempty"`
+	Configurations []string           `json:"configurations,omitempty"`
+	Copies         []metadatalog.Copy `json:"copies,omitempty"`
+	Unread         []string           `json:"unread,omitempty"`
+	Ignored        int                `json:"ignored,omitempty"`
+	// Live holds the responses of the queried nodes.
+	Live []Response `json:"live,omitempty"`
+	// Timeline holds the events in the logs, limited to the last maxEvents.
+	Timeline []timeline.Event `json:"timeline,omitempty"`
+
+	// Width is the number of columns at which WriteText wraps, or 0.
+	Width int `json:"-"`
+
+	cluster *cluster
+}
+
+const maxEvents = 1000
+
+// Examine diagnoses the files of a bundle and, if probe is not nil, the live nodes.
+func Examine(ctx context.Context, b *bundle.Bundle, probe *Probe) *Report {
+	r := &Report{cluster: &cluster{nodes: map[int32]*node{}, names: map[string]string{}, examined: time.Now()}}
+	text := *b
+	text.Files = slices.DeleteFunc(slices.Clone(b.Files), func(f bundle.File) bool { return metadatalog.IsDataFile(f.Name) || r.readConfiguration(f) })
+	r.readLogs(&text)
+	r.cluster.addConfigurations()
+	r.readMetadata(b.Files)
+	if probe != nil {
+		r.Live = probe.ask(ctx)
+		r.addResponses()
+	}
+	oneFile := len(b.Files) == 1 && len(text.Files) == 1 && text.Files[0].Named
+	r.cluster.pasted = oneFile && probe == nil && r.cluster.kafkaExcerpt()
+
+	c := newChecker(r)
+	c.runChecks()
+	r.orderFindings(c.root)
+	r.fillCommands(probe)
+	r.conclude()
+	return r
+}

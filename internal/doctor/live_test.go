@@ -1,0 +1,199 @@
+package doctor
+
+import (
+	"encoding/binary"
+	"io"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kbin"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/quorate/quorate/impl/node/loopback"
+	"github.com/quorate/quorate/impl/properties"
+	"github.com/quorate/quorate/internal/doctor/diagnosis"
+	"github.com/quorate/quorate/internal/shared/bundle"
+)
+
+// fakeBrokers answers for the brokers 4 and 5 of a quorum that node 1 leads. They have one partition of each topic.
+type fakeBrokers struct {
+	t         *testing.T
+	addresses map[int32]string
+	topics    []string
+	leader    int32
+	isr       []int32
+	// These hold a broker's id, or 0.
+	closed, fenced, failedDir, ghost int32
+	// filters is set if ACLs refuse the login any topic by name.
+	filters          bool
+	adding, removing []int32
+	limit            string
+}
+
+func (f *fakeBrokers) answer(id int32, request kmsg.Request) kmsg.Response {
+	switch q := request.(type) {
+	case *kmsg.ApiVersionsRequest:
+		r := &kmsg.ApiVersionsResponse{}
+		for key, version := range map[kmsg.Key]int16{kmsg.ApiVersions: 3, kmsg.Metadata: 12, kmsg.DescribeCluster: 2, kmsg.DescribeConfigs: 4, kmsg.DescribeLogDirs: 4, kmsg.DescribeQuorum: 2, kmsg.DescribeACLs: 3, kmsg.ListPartitionReassignments: 0} {
+			r.ApiKeys = append(r.ApiKeys, kmsg.ApiVersionsResponseApiKey{ApiKey: int16(key), MaxVersion: version})
+		}
+		return r
+	case *kmsg.MetadataRequest:
+		assert.False(f.t, q.AllowAutoTopicCreation)
+		r := &kmsg.MetadataResponse{}
+		for id, address := range f.addresses {
+			if id != f.fenced {
+				r.Brokers = append(r.Brokers, kmsg.MetadataResponseBroker{NodeID: id, Host: "127.0.0.1", Port: int32(netip.MustParseAddrPort(address).Port())})
+			}
+		}
+		if f.filters && len(q.Topics) > 0 {
+			r.Topics = append(r.Topics, kmsg.MetadataResponseTopic{Topic: q.Topics[0].Topic, ErrorCode: kerr.TopicAuthorizationFailed.Code})
+		}
+		if id == f.ghost {
+			r.Topics = append(r.Topics, kmsg.MetadataResponseTopic{Topic: new("ghost"), Partitions: make([]kmsg.MetadataResponseTopicPartition, 1)})
+		}
+		for _, topic := range f.topics {
+			r.Topics = append(r.Topics, kmsg.MetadataResponseTopic{Topic: &topic, Partitions: []kmsg.MetadataResponseTopicPartition{{Leader: f.leader, Replicas: []int32{4, 5}, ISR: f.isr}}})
+		}
+		return r
+	case *kmsg.DescribeClusterRequest:
+		r := &kmsg.DescribeClusterResponse{}
+		for id, address := range f.addresses {
+			r.Brokers = append(r.Brokers, kmsg.DescribeClusterResponseBroker{NodeID: id, Host: "127.0.0.1", Port: int32(netip.MustParseAddrPort(address).Port()), IsFenced: id == f.fenced})
+		}
+		return r
+	case *kmsg.DescribeConfigsRequest:
+		r := &kmsg.DescribeConfigsResponse{}
+		for _, resource := range q.Resources {
+			config := kmsg.DescribeConfigsResponseResourceConfig{Name: resource.ConfigNames[0], Value: new("3")}
+			if f.limit != "" {
+				config = kmsg.DescribeConfigsResponseResourceConfig{Name: "max.message.bytes", Value: &f.limit}
+			}
+			r.Resources = append(r.Resources, kmsg.DescribeConfigsResponseResource{ResourceName: resource.ResourceName, Configs: []kmsg.DescribeConfigsResponseResourceConfig{config}})
+		}
+		return r
+	case *kmsg.DescribeACLsRequest:
+		return &kmsg.DescribeACLsResponse{}
+	case *kmsg.ListPartitionReassignmentsRequest:
+		move := kmsg.ListPartitionReassignmentsResponseTopicPartition{Replicas: []int32{4, 5}, AddingReplicas: f.adding, RemovingReplicas: f.removing}
+		r := &kmsg.ListPartitionReassignmentsResponse{}
+		for _, topic := range f.topics {
+			r.Topics = append(r.Topics, kmsg.ListPartitionReassignmentsResponseTopic{Topic: topic, Partitions: []kmsg.ListPartitionReassignmentsResponseTopicPartition{move}})
+		}
+		return r
+	case *kmsg.DescribeLogDirsRequest:
+		r := &kmsg.DescribeLogDirsResponse{Dirs: []kmsg.DescribeLogDirsResponseDir{{Dir: "/data"}}}
+		if id == f.failedDir {
+			r.Dirs[0].ErrorCode = kerr.KafkaStorageError.Code
+		}
+		return r
+	case *kmsg.DescribeQuorumRequest:
+		p := kmsg.DescribeQuorumResponseTopicPartition{LeaderID: 1, LeaderEpoch: 1, CurrentVoters: []replicaState{{ReplicaID: 1}}, Observers: []replicaState{{ReplicaID: 4}, {ReplicaID: 5}}}
+		p.Observers = slices.DeleteFunc(p.Observers, func(o replicaState) bool { return o.ReplicaID == f.closed && f.closed == f.fenced })
+		return &kmsg.DescribeQuorumResponse{Topics: []kmsg.DescribeQuorumResponseTopic{{Partitions: []kmsg.DescribeQuorumResponseTopicPartition{p}}}}
+	}
+	f.t.Errorf("the doctor sent %s", kmsg.NameForKey(request.Key()))
+	return request.ResponseKind()
+}
+
+// serve answers the requests of a connection, which all have flexible versions.
+func (f *fakeBrokers) serve(id int32, conn net.Conn) {
+	defer conn.Close()
+	for size := make([]byte, 4); ; {
+		if _, err := io.ReadFull(conn, size); err != nil {
+			return
+		}
+		in := kbin.Reader{Src: make([]byte, binary.BigEndian.Uint32(size))}
+		if _, err := io.ReadFull(conn, in.Src); err != nil {
+			return
+		}
+		q := kmsg.RequestForKey(in.Int16())
+		q.SetVersion(in.Int16())
+		out := kbin.AppendInt32(nil, in.Int32())
+		in.NullableString()
+		kmsg.SkipTags(&in)
+		assert.NoError(f.t, q.ReadFrom(in.Src))
+		if q.Key() != int16(kmsg.ApiVersions) {
+			out = append(out, 0)
+		}
+		r := f.answer(id, q)
+		r.SetVersion(q.GetVersion())
+		if _, err := conn.Write(kbin.AppendBytes(nil, r.AppendTo(out))); err != nil {
+			return
+		}
+	}
+}
+
+func TestLiveBrokers(t *testing.T) {
+	for want, change := range map[string]func(f *fakeBrokers){
+		"healthy":                  func(*fakeBrokers) {},
+		"unknown":                  func(f *fakeBrokers) { f.closed = 4 },
+		"unreachable [5]":          func(f *fakeBrokers) { f.closed = 5 },
+		"node-down [5]":            func(f *fakeBrokers) { f.closed, f.fenced = 5, 5 },
+		"broker-fenced [5]":        func(f *fakeBrokers) { f.fenced = 5 },
+		"failed-directory [5]":     func(f *fakeBrokers) { f.failedDir, f.leader = 5, -1 },
+		"offline-partitions [4 5]": func(f *fakeBrokers) { f.leader = -1 },
+		"min-isr [5]":              func(f *fakeBrokers) { f.isr = []int32{4} },
+		"healthy/reassigning":      func(f *fakeBrokers) { f.isr, f.adding = []int32{4}, []int32{5} },
+		"healthy/hidden topics":    func(f *fakeBrokers) { f.topics, f.filters = []string{"orders"}, true },
+		"moved-back [5]":           func(f *fakeBrokers) { f.adding, f.removing = []int32{5}, []int32{5} },
+		"configuration []":         func(f *fakeBrokers) { f.limit = "10" },
+		"metadata-differs [4 5]":   func(f *fakeBrokers) { f.ghost = 5 },
+		"internal-topic [4]":       func(f *fakeBrokers) { f.topics = []string{"orders"} },
+	} {
+		t.Run(want, func(t *testing.T) {
+			t.Parallel()
+			f := &fakeBrokers{t: t, addresses: map[int32]string{4: loopback.Addr(t), 5: loopback.Addr(t)}, topics: []string{"orders", offsetsTopic}, leader: 4, isr: []int32{4, 5}}
+			change(f)
+			var wg sync.WaitGroup
+			defer wg.Wait()
+			for id, address := range f.addresses {
+				if id == f.closed {
+					continue
+				}
+				l, err := net.Listen("tcp", address)
+				require.NoError(t, err)
+				defer l.Close()
+				wg.Go(func() {
+					for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
+						wg.Go(func() { f.serve(id, conn) })
+					}
+				})
+			}
+			r := Examine(t.Context(), &bundle.Bundle{}, &Probe{Brokers: []string{f.addresses[4]}, Timeout: time.Minute})
+			want, _, _ = strings.Cut(want, "/")
+			expect(t, r, want, "")
+			_, text := outcome(t, r)
+			assert.NotContains(t, text, "Start the brokers", "they are running")
+			assert.NotContains(t, text, "--bootstrap-server HOST:PORT")
+		})
+	}
+}
+
+func TestMovedVoterThatStillFollows(t *testing.T) {
+	config := &configuration{file: "2.properties", node: 2, entries: map[string]properties.Entry{
+		"process.roles": {Value: "controller"}, "controller.listener.names": {Value: "C"}, "listeners": {Value: "C://:9094"}, votersKey: {Value: "1@a:9093,2@b:9093"},
+	}}
+	moved := &node{id: 2, fetches: true, config: config}
+	c := &checker{report: &Report{}, cluster: &cluster{
+		asked: true, leader: 1, voters: []int32{1, 2}, nodes: map[int32]*node{1: {id: 1, fetches: true}, 2: moved}, configs: []*configuration{config},
+	}}
+	logged := diagnosis.Finding{Cause: diagnosis.AddressMoved, Nodes: one(2)}
+	c.compareConfigurations()
+	assert.Empty(t, c.report.Findings, "the port may be forwarded")
+	assert.True(t, c.overtaken(logged, nil))
+
+	moved.controllerSilent = evidence{File: "b:9093", Text: "no answer"}
+	c.compareConfigurations()
+	require.Len(t, c.report.Findings, 1)
+	assert.Equal(t, diagnosis.AddressMoved, c.report.Findings[0].Cause)
+	assert.False(t, c.overtaken(logged, nil))
+}

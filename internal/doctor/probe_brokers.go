@@ -1,0 +1,138 @@
+package doctor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/quorate/quorate/internal/doctor/timeline"
+)
+
+// brokerView is what one broker listener reports.
+type brokerView struct {
+	// unfenced and fenced hold the advertised addresses by broker id. Kafka lists fenced brokers from 4.0 on.
+	unfenced, fenced map[int32]string
+	listsFenced      bool
+	// failedDirs holds the error of each log directory that is offline.
+	failedDirs map[string]string
+	// forwards is false if a request that the broker must forward to the leader timed out.
+	forwards bool
+
+	// settings holds a few of the broker's own settings.
+	settings map[string]string
+
+	// topics is nil if the broker did not list them. listing is read from one broker only.
+	topics  topicDigests
+	listing *listing
+}
+
+// askBrokers queries the given brokers and those that they advertise, and reads their partitions.
+func (p *Probe) askBrokers(ctx context.Context) []Response {
+	all := p.each(ctx, nil, p.Brokers, func(s *session, r *Response) error {
+		err := describeBroker(s, r)
+		if err == nil {
+			text := r.Text
+			err := describeQuorum(s, r)
+			r.broker.forwards = r.quorum != nil || err == nil && !slices.ContainsFunc([]error{kerr.RequestTimedOut, kerr.NotLeaderForPartition}, r.mentions)
+			if errors.Is(err, context.DeadlineExceeded) {
+				r.Text = "the request to describe the quorum timed out"
+			} else if err != nil {
+				r.Text, r.broker.forwards = err.Error(), true
+			}
+			r.Text, r.cause = text+"; "+r.Text, ""
+		}
+		return err
+	})
+	best := sourceOf(all)
+	if best == nil {
+		return all
+	}
+	view, address := best.broker, best.Address
+	advertised := slices.Concat(slices.Sorted(maps.Values(view.unfenced)), slices.Sorted(maps.Values(view.fenced)))
+	if failed := p.query(ctx, address, view.readListing); failed.Text != "" {
+		best.Text += "; the partitions were not listed: " + failed.Text
+	}
+	all = p.each(ctx, all, advertised, describeBroker)
+	p.compareTopics(ctx, all)
+	return all
+}
+
+func (r *Response) mentions(err error) bool { return strings.Contains(r.Text, err.Error()) }
+
+// sourceOf returns the broker whose metadata is used. One that reaches the leader is up to date.
+func sourceOf(all []Response) (best *Response) {
+	for i := range all {
+		if r := &all[i]; r.broker != nil && r.answered && (best == nil || best.quorum == nil && r.quorum != nil) {
+			best = r
+		}
+	}
+	return best
+}
+
+// describeBroker asks a broker for the other brokers and for its own log directories. Only the first request must
+// succeed, since the others need permissions or a recent release.
+func describeBroker(s *session, r *Response) error {
+	v := &brokerView{unfenced: map[int32]string{}, fenced: map[int32]string{}, failedDirs: map[string]string{}, forwards: true}
+	r.broker = v
+	m, err := request[*kmsg.MetadataResponse](s, &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}})
+	if err != nil {
+		return err
+	}
+	for _, b := range m.Brokers {
+		v.unfenced[b.NodeID] = net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port)))
+	}
+	r.answered, r.Text = true, "the broker lists "+count(len(m.Brokers), "unfenced broker")
+	const brokerEndpoints = 1
+	all, err := request[*kmsg.DescribeClusterResponse](s, &kmsg.DescribeClusterRequest{EndpointType: brokerEndpoints, IncludeFencedBrokers: true})
+	if err == nil {
+		v.listsFenced = all.ErrorCode == 0 && all.Version >= 2
+		for _, b := range all.Brokers {
+			if b.IsFenced {
+				v.fenced[b.NodeID] = net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port)))
+			}
+		}
+	}
+	for _, brokers := range []map[int32]string{v.unfenced, v.fenced} {
+		for id, address := range brokers {
+			if address == r.Address {
+				v.readSettings(s, id)
+			}
+		}
+	}
+	if dirs, err := request[*kmsg.DescribeLogDirsResponse](s, &kmsg.DescribeLogDirsRequest{Topics: []kmsg.DescribeLogDirsRequestTopic{}}); err == nil {
+		for _, d := range dirs.Dirs {
+			if d.ErrorCode != 0 {
+				v.failedDirs[d.Dir] = kerr.TypedErrorForCode(d.ErrorCode).Message
+			}
+		}
+	}
+	return nil
+}
+
+// readSettings reads the settings of the broker with an id, which only that broker can report.
+func (v *brokerView) readSettings(s *session, id int32) {
+	configs, err := request[*kmsg.DescribeConfigsResponse](s, &kmsg.DescribeConfigsRequest{Resources: []kmsg.DescribeConfigsRequestResource{{
+		ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: fmt.Sprint(id),
+		ConfigNames: []string{
+			"offsets.topic.replication.factor", "broker.heartbeat.interval.ms", "broker.session.timeout.ms", votersKey,
+			timeline.BrokerMessageLimit,
+		},
+	}}})
+	if err != nil || len(configs.Resources) != 1 {
+		return
+	}
+	v.settings = map[string]string{}
+	for _, c := range configs.Resources[0].Configs {
+		if c.Value != nil {
+			v.settings[c.Name] = *c.Value
+		}
+	}
+}

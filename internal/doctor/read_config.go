@@ -1,0 +1,124 @@
+package doctor
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/quorate/quorate/impl/properties"
+	"github.com/quorate/quorate/internal/doctor/diagnosis"
+	"github.com/quorate/quorate/internal/shared/bundle"
+)
+
+// configuration is a node's properties file. It is not validated with kraftd's rules, because Kafka accepts more
+// settings.
+type configuration struct {
+	file    string
+	node    int32
+	entries map[string]properties.Entry
+}
+
+const (
+	maxConfiguration = 1 << 20
+	votersKey        = "controller.quorum.voters"
+	protocolsKey     = "listener.security.protocol.map"
+)
+
+// rolesLine matches the setting that every KRaft node has. In Kafka's logs, settings follow a tab.
+var rolesLine = regexp.MustCompile(`(?m)^ *process\.roles *[=:]`)
+
+// readConfiguration reports whether f is a configuration file, and if so adds it to the report.
+func (r *Report) readConfiguration(f bundle.File) bool {
+	if f.Size > maxConfiguration {
+		return false
+	}
+	text, err := os.ReadFile(f.Path)
+	text = bytes.TrimPrefix(text, []byte("\ufeff"))
+	if err != nil || !rolesLine.Match(text) || loggedLine.Match(text) { // the log reader reports the error
+		return false
+	}
+	entries, err := properties.Parse(text)
+	if err != nil {
+		r.Unread = append(r.Unread, fmt.Sprintf("%s: %v", f.Name, err))
+		return true
+	}
+	c := &configuration{file: f.Name, node: -1, entries: map[string]properties.Entry{}}
+	for _, e := range entries {
+		c.entries[e.Key] = e
+	}
+	if id, err := strconv.ParseInt(c.value("node.id"), 10, 32); err == nil {
+		c.node = int32(id)
+	}
+	r.cluster.configs, r.Configurations = append(r.cluster.configs, c), append(r.Configurations, f.Name)
+	return true
+}
+
+// loggedLine matches a log entry. Containers print their configuration at the top of their log.
+var loggedLine = regexp.MustCompile(`(?m)^[^#=\n]*\d:\d\d:\d\d.*\b(INFO|WARN|ERROR)\b|^Exception in thread|^[^#\n]*\w\.[A-Z]\w+Exception: `)
+
+func (c *configuration) value(key string) string { return strings.TrimSpace(c.entries[key].Value) }
+
+func (c *configuration) has(role string) bool {
+	return strings.Contains(strings.ToLower(c.value("process.roles")), role)
+}
+
+// evidence returns the line that defines a setting. The setting must not be a secret.
+func (c *configuration) evidence(key string) diagnosis.Evidence {
+	return diagnosis.Evidence{File: c.file, Line: int64(c.entries[key].Line), Text: key + "=" + c.value(key)}
+}
+
+func (c *configuration) voters() map[int32]string { return parseVoters(c.value(votersKey)) }
+
+// parseVoters returns the addresses of static voters by id.
+func parseVoters(list string) map[int32]string {
+	voters := map[int32]string{}
+	for voter := range strings.SplitSeq(strings.Trim(list, "[]"), ",") {
+		name, address, _ := strings.Cut(strings.TrimSpace(voter), "@")
+		if id, err := strconv.ParseInt(name, 10, 32); err == nil {
+			voters[int32(id)] = address
+		}
+	}
+	return voters
+}
+
+// controllerAddress returns the address of the controller listener in a list of listeners, or "".
+func (c *configuration) controllerAddress(key string) string {
+	name, _, _ := strings.Cut(c.value("controller.listener.names"), ",")
+	for listener := range strings.SplitSeq(c.value(key), ",") {
+		if is, address, _ := strings.Cut(strings.TrimSpace(listener), "://"); strings.EqualFold(is, strings.TrimSpace(name)) {
+			return address
+		}
+	}
+	return ""
+}
+
+// addConfigurations gives each node its configuration, unless several files have its id.
+func (c *cluster) addConfigurations() {
+	files := map[int32]int{}
+	for _, config := range c.configs {
+		files[config.node]++
+	}
+	for _, config := range c.configs {
+		if config.node >= 0 && files[config.node] == 1 {
+			n := c.node(config.node)
+			n.config = config
+			n.addAddresses(config.value)
+		}
+	}
+}
+
+// addAddresses records the addresses of the listeners in a node's settings.
+func (n *node) addAddresses(value func(key string) string) {
+	controllers := strings.Split(strings.ToUpper(strings.ReplaceAll(value("controller.listener.names"), " ", "")), ",")
+	for listener := range strings.SplitSeq(value("listeners")+","+value("advertised.listeners"), ",") {
+		if name, address, found := strings.Cut(strings.TrimSpace(listener), "://"); found && slices.Contains(controllers, strings.ToUpper(name)) {
+			n.controllerAt = append(n.controllerAt, address)
+		} else if found {
+			n.brokerAt = append(n.brokerAt, address)
+		}
+	}
+}

@@ -1,0 +1,202 @@
+package doctor
+
+import (
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/quorate/quorate/internal/doctor/timeline"
+	"github.com/quorate/quorate/kafka/records"
+)
+
+type replicaState = kmsg.DescribeQuorumResponseTopicPartitionReplicaState
+
+// silence returns how long ago a replica last fetched, by the leader's clock.
+func silence(q *kmsg.DescribeQuorumResponseTopicPartition, v replicaState) time.Duration {
+	var now int64
+	for _, w := range q.CurrentVoters {
+		now = max(now, w.LastFetchTimestamp)
+	}
+	return time.Duration(now-v.LastFetchTimestamp) * time.Millisecond
+}
+
+// fetches reports whether a replica leads, or has fetched recently.
+func fetches(q *kmsg.DescribeQuorumResponseTopicPartition, v replicaState) bool {
+	return v.ReplicaID == q.LeaderID || v.LogEndOffset >= 0 && silence(q, v) < patience
+}
+
+// rejected matches the errors that the probe's own credentials cause.
+var rejected = regexp.MustCompile(`SASL|CLUSTER_AUTHORIZATION_FAILED|tls: `)
+
+// addResponses fills the model from the live nodes. They take precedence over logs and files, which may be old.
+func (r *Report) addResponses() {
+	c := r.cluster
+	c.live = r.Live
+	if source := sourceOf(c.live); source != nil {
+		c.addBrokers(source)
+	}
+	leader := leaderOf(c.live)
+	if leader != nil {
+		c.addQuorum(leader)
+	}
+	for i := range c.live {
+		for id, address := range c.live[i].voters {
+			c.node(id).controllerAt = append(c.node(id).controllerAt, address)
+		}
+		if len(c.voters) == 0 {
+			c.voters = slices.Sorted(maps.Keys(c.live[i].voters))
+		}
+	}
+	for i := range c.live {
+		c.addListener(&c.live[i])
+	}
+	if len(c.voters) == 0 { // the brokers of a static quorum know its voters
+		for _, n := range c.members() {
+			for id, address := range parseVoters(n.setting(votersKey)) {
+				c.voters, c.node(id).controllerAt = append(c.voters, id), append(c.node(id).controllerAt, address)
+			}
+		}
+		c.voters = slices.Compact(slices.Sorted(slices.Values(c.voters)))
+		for i := range c.live {
+			if c.live[i].broker == nil {
+				c.addListener(&c.live[i])
+			}
+		}
+	}
+	if leader != nil {
+		return
+	}
+	c.leader = -1
+	c.leaderless = slices.ContainsFunc(c.live, func(l Response) bool { return l.answered && (l.broker == nil || !l.broker.forwards) })
+	need := "the controller listeners' addresses of all voters, and -command-config if they use TLS or SASL"
+	if slices.ContainsFunc(c.live, func(l Response) bool { return rejected.MatchString(l.Text) }) {
+		need = "a -command-config with certificates and a login that the controllers accept, for a principal in their super.users"
+	} else if !slices.ContainsFunc(c.live, func(l Response) bool { return l.answered || l.broker == nil }) {
+		need = "the address of a running broker's listener, and -command-config if it uses TLS or SASL"
+	}
+	r.Bring = append(r.Bring, need)
+}
+
+// addQuorum fills the model from a leader's description of the quorum.
+func (c *cluster) addQuorum(leader *Response) {
+	q := leader.quorum
+	c.asked, c.leader, c.epoch, c.leaderless, c.voters = true, q.LeaderID, q.LeaderEpoch, false, nil
+	describe := func(role string, v replicaState) {
+		n := c.node(v.ReplicaID)
+		if n.fetches = n.fetches || fetches(q, v); n.fetches {
+			n.behind = evidence{}
+			return
+		}
+		n.behind = evidence{File: leader.Address, Text: fmt.Sprintf("%s %d has not fetched in epoch %d", role, n.id, q.LeaderEpoch)}
+		if v.LastFetchTimestamp > 0 {
+			n.behind.Text = fmt.Sprintf("%s %d last fetched %s ago", role, n.id, silence(q, v).Round(time.Second))
+		}
+	}
+	for _, v := range q.CurrentVoters {
+		c.voters = append(c.voters, v.ReplicaID)
+		describe("voter", v)
+	}
+	slices.Sort(c.voters)
+	for _, o := range q.Observers {
+		n := c.node(o.ReplicaID)
+		if i := slices.IndexFunc(q.CurrentVoters, func(v replicaState) bool { return v.ReplicaID == n.id }); i < 0 {
+			describe("observer", o)
+			// Without a broker's answer, an observer may be a broker or a controller that does not vote.
+			n.broker = n.broker || !c.askedBrokers && n.fetches && n.log == nil && n.config == nil && c.partitions == nil
+		} else if !n.fetches && fetches(q, o) {
+			n.replaced = true
+			n.behind.Text += fmt.Sprintf("; its directory id is %s, but an observer with the same node id has %s",
+				records.UUID(q.CurrentVoters[i].ReplicaDirectoryID), records.UUID(o.ReplicaDirectoryID))
+		}
+	}
+}
+
+// addBrokers fills the model from a broker's metadata.
+func (c *cluster) addBrokers(source *Response) {
+	v := source.broker
+	c.askedBrokers = true
+	if l := v.listing; l != nil {
+		c.addListing(l, source.Address)
+	}
+	for _, brokers := range []map[int32]string{v.unfenced, v.fenced} {
+		for id, address := range brokers {
+			n := c.node(id)
+			n.broker, n.unregistered, n.brokerAt = true, false, append(n.brokerAt, address)
+			if !slices.Contains(n.advertised, address) {
+				n.advertised, n.advertisedBy = []string{address}, evidence{File: source.Address}
+			}
+		}
+	}
+	for _, n := range c.nodes {
+		if n.broker {
+			n.fenced = v.unfenced[n.id] == ""
+			n.registration = evidence{File: source.Address, Text: registrationText(n)}
+			n.unregistered = n.unregistered || v.listsFenced && n.fenced && v.fenced[n.id] == "" && c.hasReplicas(n.id)
+		}
+	}
+}
+
+func (c *cluster) hasReplicas(id int32) bool {
+	return c.partitions != nil && c.partitions.replicas[id] > 0
+}
+
+// addListing fills the model from the partitions that a broker lists. It keeps those of the files if some may be hidden.
+func (c *cluster) addListing(l *listing, address string) {
+	if l.hidden != "" && c.partitions != nil {
+		return
+	}
+	c.partitions = newPartitions(address)
+	c.partitions.hidden = l.hidden
+	for _, topic := range slices.Sorted(maps.Keys(l.topics)) {
+		minISR, _ := strconv.Atoi(l.settings[topic][minISRKey])
+		for _, p := range l.topics[topic] {
+			c.partitions.add(topic, p, minISR)
+			for _, id := range p.Replicas {
+				c.node(id).broker = true
+			}
+		}
+	}
+	if len(l.settings) > 0 { // these include the defaults
+		c.limits = nil
+	}
+	for _, topic := range slices.Sorted(maps.Keys(l.settings)) {
+		if value, found := l.settings[topic][timeline.TopicMessageLimit]; found {
+			c.addLimit(true, topic, timeline.TopicMessageLimit, value, evidence{File: address})
+		}
+	}
+}
+
+// addListener records whether the node at an address responds.
+func (c *cluster) addListener(r *Response) {
+	view := &brokerView{}
+	if source := sourceOf(c.live); source != nil {
+		view = source.broker
+	}
+	for _, n := range c.nodes {
+		switch {
+		case r.broker == nil && slices.Contains(n.controllerAt, r.Address):
+			if n.answers = n.answers || r.answered; r.silent {
+				n.controllerSilent = r.evidence()
+			}
+		case r.broker == nil || !slices.Contains(n.brokerAt, r.Address):
+		case r.answered:
+			if view.unfenced[n.id] == r.Address {
+				n.brokerAnswers, n.topics = true, r.broker.topics
+			}
+			if n.answers, n.settings = true, r.broker.settings; n.fenced && !r.broker.forwards {
+				n.behind = r.evidence()
+			}
+			for _, dir := range slices.Sorted(maps.Keys(r.broker.failedDirs)) {
+				n.failedDirs = append(n.failedDirs, located{dir, evidence{File: r.Address, Text: dir + ": " + r.broker.failedDirs[dir]}})
+			}
+		// Any failure counts at an advertised address, since another broker has accepted the same protocol and login.
+		case view.unfenced[n.id] == r.Address, view.fenced[n.id] == r.Address, view.unfenced[n.id] == "" && (r.silent || r.dropped && slices.Contains(n.plainAt, r.Address)):
+			n.brokerSilent = r.evidence()
+		}
+	}
+}

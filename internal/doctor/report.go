@@ -1,0 +1,129 @@
+package doctor
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/doctor/diagnosis"
+)
+
+// orderFindings puts the likely root cause first, and drops findings that add nothing to an earlier one. root is
+// the cause that is known to be the root, or "".
+func (r *Report) orderFindings(root diagnosis.Cause) {
+	// Prefer damage found in the files to damage reported in a log, which is less precise.
+	if slices.ContainsFunc(r.Findings, func(f diagnosis.Finding) bool {
+		return f.Cause == diagnosis.DamagedSnapshot || f.Cause == diagnosis.DamagedSegment
+	}) {
+		r.Findings = slices.DeleteFunc(r.Findings, func(f diagnosis.Finding) bool { return f.Cause == diagnosis.DamagedFile && f.Evidence[0].Line > 0 })
+	}
+	blamed := map[int32]bool{}
+	r.Findings = slices.DeleteFunc(diagnosis.Merge(r.Findings), func(f diagnosis.Finding) bool {
+		known := len(f.Nodes) > 0
+		for _, id := range f.Nodes {
+			known, blamed[id] = known && blamed[id], true
+		}
+		return known && (f.Cause == diagnosis.Unreachable || f.Cause == diagnosis.BrokerFenced)
+	})
+	if i := slices.IndexFunc(r.Findings, func(f diagnosis.Finding) bool { return f.Cause == root }); i > 0 {
+		r.Findings = slices.Concat(r.Findings[i:i+1], r.Findings[:i], r.Findings[i+1:])
+	}
+}
+
+// fillCommands puts the directories and addresses that the user gave into the suggested commands.
+func (r *Report) fillCommands(probe *Probe) {
+	var copies []string
+	for _, c := range r.Copies {
+		copies = append(copies, c.Name)
+	}
+	for i := range r.Findings {
+		f := &r.Findings[i]
+		if !slices.ContainsFunc(copies, inArchive) {
+			f.Fill("DATA-DIRECTORIES-OF-ALL-NODES", copies...)
+		}
+		switch {
+		case probe == nil:
+		case strings.Contains(f.Command, "-bootstrap-server "):
+			f.Fill("HOST:PORT", strings.Join(probe.Brokers, ","))
+		case strings.Contains(f.Command, "-bootstrap-controller "):
+			f.Fill("HOST:PORT", strings.Join(probe.Addresses, ","))
+		}
+	}
+}
+
+// conclude sets the verdict. It is healthy only if no property fails and all required ones hold.
+func (r *Report) conclude() {
+	const maxUnexplained = 8
+	r.Unexplained = last(r.Unexplained, maxUnexplained)
+	if len(r.Findings) > 0 {
+		r.Verdict, r.Summary, r.Bring = Broken, r.Findings[0].Summary, nil
+		return
+	}
+	r.Verdict = Inconclusive
+	var failed, open *Property
+	for i := range r.Properties {
+		p := &r.Properties[i]
+		if p.Status == Fails && failed == nil {
+			failed = p
+		}
+		if p.Status == Unknown && p.Required {
+			if open == nil || p.Name == "leader" {
+				open = p
+			}
+			if !slices.Contains(r.Bring, p.Bring) {
+				r.Bring = append(r.Bring, p.Bring)
+			}
+		}
+	}
+	leader := r.cluster.leader
+	switch {
+	case failed != nil:
+		if r.Summary = failed.Detail; failed.Name != "errors" {
+			r.Summary += ", but the input does not show why"
+		}
+		if len(r.Bring) == 0 {
+			r.Bring = append(r.Bring, "the complete logs and configurations of all nodes a minute later, to see whether this persists")
+		}
+	case len(r.Unexplained) > 0:
+		r.Summary = unexplainedErrors
+	case len(r.Unread) > 0:
+		r.Summary = "no cause was found, but some input could not be read"
+		r.Bring = append(r.Bring, "readable copies of the unreadable input")
+	case open != nil && leader >= 0 && open.Name != "leader":
+		r.Summary = fmt.Sprintf("node %d leads the quorum, but %s", leader, open.Detail)
+	case open != nil && len(r.Copies) > 0 && len(r.Logs)+len(r.Live) == 0:
+		r.Summary = "the metadata files are intact, but they do not show whether the nodes are running"
+	case open != nil:
+		r.Summary = open.Detail
+	default:
+		r.Verdict, r.Summary, r.Bring = Healthy, fmt.Sprintf("node %d leads the quorum", leader), nil
+		if len(r.Live) == 0 {
+			r.Summary += " at the end of the logs"
+		}
+		if len(r.Copies) > 0 {
+			r.Summary += ", and the metadata files are intact"
+		}
+	}
+	if r.Summary == unexplainedErrors {
+		r.Summary += ": " + abridge(r.Unexplained[0].Text)
+	}
+	if r.Verdict == Inconclusive && len(r.Copies) == 0 && leader < 0 {
+		r.Bring = append(r.Bring, metadataFiles)
+	}
+}
+
+// abridge returns the beginning and the end of a long message, without its final period.
+func abridge(text string) string {
+	const third = 120
+	if text = strings.TrimRight(text, ". "); len(text) > 3*third {
+		return strings.ToValidUTF8(text[:third]+" … "+text[len(text)-2*third:], "")
+	}
+	return text
+}
+
+func count(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}

@@ -1,0 +1,84 @@
+package timeline
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/doctor/diagnosis"
+	"github.com/quorate/quorate/internal/doctor/logline"
+)
+
+// kraftdLine processes an entry logged by kraftd. It uses attributes where possible, since they change less often
+// than messages.
+func (t *Builder) kraftdLine(n *nodeLog, l *logline.Entry) {
+	f := fact{node: l.Node, peer: -1}
+	number := func(key string) int32 {
+		id, err := strconv.ParseInt(l.Attributes[key], 10, 32)
+		if err != nil {
+			return -1
+		}
+		return int32(id)
+	}
+	has := func(key string) bool { return l.Attributes[key] != "" }
+	switch role := l.Text[strings.LastIndexByte(l.Text, ' ')+1:]; {
+	case has("incarnation") && has("listen"):
+		t.begin(n, l)
+		n.ready, n.state.ready, n.listens = max(n.ready, l.When), l.Line, []string{l.Attributes["listen"]}
+	case has("signal"):
+		n.stopped, f.kind = true, Stopped
+		t.add(l, &f)
+	case has("epoch") && has("leader") && logline.Roles[role] != "":
+		f.kind, f.now = becomes, view{role: logline.Roles[role], epoch: number("epoch"), leader: number("leader"), voted: -1, patience: int64(4 * time.Second)}
+		if f.stored = n.began && !n.ran; n.role == "Follower" && f.now.role == "Prospective" {
+			t.add(l, &fact{node: l.Node, peer: -1, kind: Unheard})
+		}
+		t.transition(n, l, &f)
+	case has("voters") && has("offset"):
+		n.voters, n.addresses, n.dynamic = nil, map[int32]string{}, true
+		for voter := range strings.SplitSeq(l.Attributes["voters"], ",") {
+			if id, err := strconv.ParseInt(logline.Digits(voter), 10, 32); err == nil {
+				add(&n.voters, int32(id))
+			}
+		}
+		t.setVoters(n, l, n.voters)
+		n.votersOffset = logline.NumberAfter(l.Attributes["offset"], "")
+		t.addLog(l, logFact{kind: voterSet, offset: logline.NumberAfter(l.Attributes["offset"], ""), voters: n.voters, reference: true})
+	case has("peer") && has("attempts"):
+		n.connected[number("peer")] = l.When
+	case has("peer") && has("error"):
+		f.kind, f.peer, f.open = Refused, max(number("peer"), -1), true
+		f.text, f.address, f.cause = l.Attributes["error"], l.Attributes["addr"], diagnosis.Classify(l.Attributes["error"])
+		if l.Level != "ERROR" && f.cause != diagnosis.Authentication {
+			f.kind, f.text = Unreachable, noConnection+" to "+f.address
+		}
+		t.add(l, &f)
+	case has("why") && l.Level == "WARN":
+		f.kind, f.open, f.text = Reported, true, l.Text+": "+l.Attributes["why"]
+		if name, typed := l.Attributes["cause"]; typed {
+			f.cause, f.peer = diagnosis.Named(name), number("peer")
+		} else if observer := strings.Contains(f.text, "this node is no voter") || strings.Contains(f.text, "this node is not a voter"); !observer { // only the voters know an observer's cause
+			// Earlier releases log only the text, which the finding quotes.
+			if f.cause = diagnosis.Classify(f.text); f.cause == "" && strings.HasSuffix(l.Text, " leader") {
+				f.cause = diagnosis.StatedError
+			}
+		}
+		t.add(l, &f)
+	default:
+		var details []string
+		for key, value := range l.Attributes {
+			if key != "node" && key != "level" && key != "time" && key != "msg" {
+				details = append(details, key+"="+value)
+			}
+		}
+		slices.Sort(details)
+		l.Text = strings.Join(append([]string{l.Text}, details...), " ")
+		if l.Level == "ERROR" && strings.HasPrefix(l.Text, "stopped") {
+			l.Level = "FATAL"
+		}
+		if l.Level != "WARN" || !has("from") { // any outside client can cause these warnings
+			t.problem(l, &f)
+		}
+	}
+}
