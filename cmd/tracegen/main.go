@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/quorate/quorate/cmd/internal/programs"
 	"github.com/quorate/quorate/cmd/internal/version"
+	"github.com/quorate/quorate/internal/simulation/programs"
 )
 
 // Exit codes.

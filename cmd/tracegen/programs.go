@@ -20,10 +20,10 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/quorate/quorate/cmd/internal/programs"
 	"github.com/quorate/quorate/impl/sim"
-	"github.com/quorate/quorate/internal/simcluster"
-	"github.com/quorate/quorate/internal/simcluster/controllers"
+	"github.com/quorate/quorate/internal/simulation/programs"
+	"github.com/quorate/quorate/internal/simulation/simcluster"
+	"github.com/quorate/quorate/internal/simulation/simcluster/controllers"
 )
 
 // programFlags lists the flags that apply to -programs. The others configure the simulator of the core.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/quorate/quorate/cmd/internal/programs"
+	"github.com/quorate/quorate/internal/simulation/programs"
 )
 
 func TestMain(m *testing.M) {

@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/internal/shared/cmdline"
 	"github.com/quorate/quorate/internal/shared/host"
-	"github.com/quorate/quorate/internal/simhost"
+	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
 // A node that creates a quorum becomes its leader, wherever a crash has interrupted its first start.

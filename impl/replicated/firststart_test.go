@@ -10,7 +10,7 @@ import (
 
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/replicated"
-	"github.com/quorate/quorate/internal/simhost"
+	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
 // A node that creates a cluster commits, wherever a crash has interrupted its first start.

@@ -21,8 +21,8 @@ import (
 
 	"github.com/anishathalye/porcupine"
 	"github.com/quorate/quorate/impl/replicated"
-	"github.com/quorate/quorate/internal/simcluster"
-	"github.com/quorate/quorate/internal/simcluster/embedded"
+	"github.com/quorate/quorate/internal/simulation/simcluster"
+	"github.com/quorate/quorate/internal/simulation/simcluster/embedded"
 )
 
 // Op is an operation of a client: a command or a query.

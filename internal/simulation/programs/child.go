@@ -1,0 +1,112 @@
+package programs
+
+import (
+	"context"
+	crand "crypto/rand"
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"runtime"
+	"runtime/debug"
+	"slices"
+	"sync"
+	"syscall"
+	"testing/synctest"
+	"time"
+
+	"github.com/anishathalye/porcupine"
+
+	"github.com/quorate/quorate/impl/sim"
+	"github.com/quorate/quorate/internal/simulation/simcluster"
+	"github.com/quorate/quorate/internal/simulation/simcluster/controllers"
+)
+
+// fetchTimeout is the default of a node.
+const fetchTimeout = 2 * time.Second
+
+// ServeChild performs a job and exits, if a [Runner] has started this process. Otherwise it returns at once.
+func ServeChild() {
+	encoded := os.Getenv(jobVariable)
+	if encoded == "" {
+		return
+	}
+	signal.Ignore(os.Interrupt, syscall.SIGTERM) // the parent gets them too, and waits for its runs
+	var job Job
+	err := json.Unmarshal([]byte(encoded), &job)
+	if err == nil {
+		err = job.perform()
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "fatal error:", err)
+		os.Exit(1)
+	}
+	os.Exit(0)
+}
+
+// program is a simulated program whose clients leave a history.
+type program interface {
+	simcluster.Program
+	History() []porcupine.Operation
+}
+
+func (job Job) perform() error {
+	var key [32]byte
+	binary.BigEndian.PutUint64(key[:], job.Seed)
+	crand.Reader = &seededReader{source: rand.NewChaCha8(key)}
+	var p program = new(controllers.Program)
+	model := controllers.Model
+	if job.Program != "kraftd" {
+		p, model = checksumProgram(job), checksumModel
+	}
+	run := simcluster.Run(simcluster.Config{
+		Seed: job.Seed, Voters: job.Voters, Unit: fetchTimeout, Duration: job.Duration, Operator: true, Record: true, Log: os.Stdout,
+		Omit: func(e simcluster.Event) bool {
+			return slices.ContainsFunc(job.Skip, func(r sim.Range) bool { return r.First <= int64(e.Number) && int64(e.Number) <= r.Last })
+		},
+	}, soleProgram{p})
+	debug.SetGCPercent(400)
+	if err := job.validate(run, model, p.History()); err != nil {
+		return err
+	}
+	result, _ := json.Marshal(Result{Failure: run.Failure, Events: run.Performed, Counts: run.Counts, Simulated: run.Elapsed})
+	return os.WriteFile(filepath.Join(job.Dir, resultFile), result, 0o644)
+}
+
+// seededReader replaces the system's randomness, so that a seed determines the ids of directories and topics.
+type seededReader struct {
+	mu     sync.Mutex
+	source *rand.ChaCha8
+}
+
+func (r *seededReader) Read(b []byte) (int, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.source.Read(b)
+}
+
+// soleProgram is a program that has its process to itself, with the default logger and the garbage collector.
+type soleProgram struct{ simcluster.Program }
+
+// collectEvery is the simulated time between collections. The collector would otherwise run at moments that depend on
+// real time, and reorder the goroutines.
+const collectEvery = 15 * time.Second
+
+func (p soleProgram) Begin(c *simcluster.Cluster) []simcluster.Action {
+	slog.SetDefault(slog.New(slog.NewTextHandler(c.Output(nil), nil)))
+	c.Go(func() {
+		for {
+			c.Sleep(collectEvery)
+			c.Call(0, func(context.Context) error {
+				synctest.Wait()
+				runtime.GC()
+				return nil
+			})
+		}
+	})
+	return p.Program.Begin(c)
+}

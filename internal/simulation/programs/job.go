@@ -1,0 +1,148 @@
+// Package programs simulates kraftd and embedded nodes for tracegen sim -programs, and validates each run.
+//
+// [Runner.Run] performs a [Job] in a child process. A panic or a deadlock in a node then fails only that run, and
+// every run begins with the same state of Go's runtime, which an exact build ([BuildExact]) needs to repeat it.
+package programs
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/quorate/quorate/impl/sim"
+	"github.com/quorate/quorate/internal/simulation/simcluster"
+)
+
+// Names lists the programs: kraftd, and package replicated with a machine in memory and with one on disk.
+var Names = []string{"kraftd", "memory", "disk"}
+
+// Job selects a run.
+type Job struct {
+	Program  string
+	Seed     uint64
+	Voters   int // 0: by seed
+	Duration time.Duration
+	// Skip lists the numbers of the events to leave out.
+	Skip sim.Ranges
+	// Dir receives the log, the recordings, and the nodes' directories.
+	Dir string
+}
+
+// Result describes a run.
+type Result struct {
+	Failure *simcluster.Failure // nil if it has passed
+	Events  []simcluster.Event
+	// Counts has the actions, excuses and checks by name.
+	Counts         map[string]int
+	Simulated, CPU time.Duration
+}
+
+// These are the files in a run's directory, beside its recordings.
+const (
+	LogFile    = "log.txt"
+	resultFile = "result.json"
+)
+
+// jobVariable holds the job of a child, in JSON.
+const jobVariable = "QUORATE_SIMULATED_JOB"
+
+// hangTimeout is the real time after which a run counts as hung. A usual one takes less than a second.
+const hangTimeout = time.Minute
+
+// Runner starts an executable whose main function begins with [ServeChild].
+type Runner struct{ Executable string }
+
+// Run performs a job. An error means that it could not, not that the run has failed.
+func (r Runner) Run(job Job) (result Result, err error) {
+	log, err := os.Create(filepath.Join(job.Dir, LogFile))
+	if err != nil {
+		return result, err
+	}
+	defer log.Close()
+	ctx, cancel := context.WithTimeout(context.Background(), hangTimeout+job.Duration/20)
+	defer cancel()
+	encoded, _ := json.Marshal(job) // strings and numbers cannot fail
+	child := exec.CommandContext(ctx, r.Executable)
+	child.Env = append(os.Environ(), jobVariable+"="+string(encoded), "GOMAXPROCS=1", "GOGC=off", "GOMEMLIMIT=2GiB",
+		"GODEBUG=gcshrinkstackoff=1") // stacks would grow again after each collection
+	child.Stdout, child.Stderr = log, log
+	child.Cancel = func() error { return child.Process.Signal(syscall.SIGQUIT) } // which prints the goroutines
+	crashed := child.Run()
+	if child.ProcessState == nil {
+		return result, crashed
+	}
+	if interrupted(child.ProcessState) {
+		return r.Run(job)
+	}
+	if crashed != nil {
+		result.Failure = &simcluster.Failure{Kind: "crashed", Message: cmp.Or(crashReason(log.Name()), crashed.Error())}
+	} else if encoded, err = os.ReadFile(filepath.Join(job.Dir, resultFile)); err == nil {
+		err = json.Unmarshal(encoded, &result)
+	}
+	result.CPU = child.ProcessState.UserTime() + child.ProcessState.SystemTime()
+	return result, err
+}
+
+// interrupted reports whether an interrupt ended a child. That is only possible before it has begun its job.
+func interrupted(child *os.ProcessState) bool {
+	status := child.Sys().(syscall.WaitStatus)
+	return status.Signaled() && (status.Signal() == syscall.SIGINT || status.Signal() == syscall.SIGTERM)
+}
+
+var crashLine = regexp.MustCompile(`(?m)^(panic|fatal error|SIGQUIT): .*`)
+
+func crashReason(log string) string {
+	text, _ := os.ReadFile(log) // without it, the exit status is the reason
+	line := string(crashLine.Find(text))
+	if strings.HasPrefix(line, "SIGQUIT") {
+		return "the virtual clock has stopped: a goroutine spins, or waits for a sync.Mutex whose holder is blocked"
+	}
+	return line
+}
+
+// Shrink leaves out events as long as the run fails in the same way, within a number of runs. It returns the smallest
+// job that it has seen fail, and that result.
+func (r Runner) Shrink(job Job, result Result, runs int) (Job, Result, error) {
+	for size := max(1, len(result.Events)); size > 0; size /= 2 {
+		for _, chunk := range slices.Backward(slices.Collect(slices.Chunk(result.Events, size))) {
+			if runs == 0 {
+				break
+			}
+			runs--
+			smaller := job
+			for _, e := range chunk {
+				smaller.Skip = slices.Clone(smaller.Skip).With(int64(e.Number), int64(e.Number))
+			}
+			outcome, _, err := r.Repeat(smaller)
+			if err != nil {
+				return job, result, err
+			}
+			failsAlike := outcome.Failure != nil && outcome.Failure.Kind == result.Failure.Kind
+			if failsAlike && len(outcome.Events) <= len(result.Events) {
+				job, result = smaller, outcome
+			}
+		}
+	}
+	return job, result, nil
+}
+
+// Repeat is Run without leaving files. It also returns the log.
+func (r Runner) Repeat(job Job) (result Result, log []byte, err error) {
+	if job.Dir, err = os.MkdirTemp(job.Dir, "again"); err != nil {
+		return result, nil, err
+	}
+	defer os.RemoveAll(job.Dir)
+	if result, err = r.Run(job); err != nil {
+		return result, nil, err
+	}
+	log, err = os.ReadFile(filepath.Join(job.Dir, LogFile))
+	return result, log, err
+}

@@ -1,0 +1,119 @@
+package programs
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/anishathalye/porcupine"
+
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/internal/simulation/simcluster"
+	"github.com/quorate/quorate/internal/simulation/simhost"
+	"github.com/quorate/quorate/traces/judge"
+	"github.com/quorate/quorate/traces/metadatalog"
+)
+
+// ValidatedEvents is the key of [Result].Counts for the events that the trace validator has accepted.
+const ValidatedEvents = "checked: trace event"
+
+// validate writes a run's files, and applies the checks that need the whole run. It sets the run's failure.
+func (job Job) validate(run *simcluster.Cluster, model porcupine.Model, history []porcupine.Operation) error {
+	err := export(job.Dir, run.World.Shared, simhost.SharedDir)
+	var dirs []string
+	for _, n := range run.Nodes {
+		dir := filepath.Join(job.Dir, fmt.Sprint("data-", n.ID))
+		needed := job.Program == "kraftd" || run.Failure != nil
+		if needed && fs.Exists(n.Computer.Disk(), simcluster.DataDir) {
+			dirs, err = append(dirs, dir), errors.Join(err, export(dir, n.Computer.Disk(), simcluster.DataDir))
+		}
+	}
+	if err != nil {
+		return err
+	}
+	for era := 0; era <= run.Era && run.Failure == nil; era++ {
+		run.Failure = checkRecording(filepath.Join(job.Dir, simcluster.TraceDir(era)), run.Counts)
+	}
+	if run.Failure == nil {
+		run.Failure = job.checkHistory(model, history, run.Counts)
+	}
+	if run.Failure == nil && job.Program == "kraftd" {
+		run.Failure = checkMetadata(dirs, run.Counts)
+	}
+	return nil
+}
+
+// export copies a simulated file or directory to the real disk, without flushing.
+func export(target string, from fs.FS, source string) error {
+	children, notDir := from.List(source)
+	if notDir != nil {
+		f, err := from.Open(source)
+		if err != nil {
+			return err
+		}
+		defer f.Close()
+		content, err := io.ReadAll(io.NewSectionReader(f, 0, math.MaxInt64))
+		return errors.Join(err, os.WriteFile(target, content, 0o644))
+	}
+	err := os.MkdirAll(target, 0o755)
+	for _, child := range children {
+		err = errors.Join(err, export(filepath.Join(target, child), from, path.Join(source, child)))
+	}
+	return err
+}
+
+func rejected(format string, args ...any) *simcluster.Failure {
+	return &simcluster.Failure{Kind: "rejected", Message: fmt.Sprintf(format, args...)}
+}
+
+// checkRecording does what quorate trace check does.
+func checkRecording(dir string, counts map[string]int) *simcluster.Failure {
+	report, err := judge.Recording(dir)
+	if err == nil {
+		err = report.Broken()
+	}
+	if err != nil {
+		return rejected("trace check of %s: %v", filepath.Base(dir), err)
+	}
+	counts[ValidatedEvents] += int(report.Traces.Stats.Events)
+	counts["checked: equal states"] += report.Calls.State.States + report.Calls.State.LoadsCompared
+	return nil
+}
+
+func (job Job) checkHistory(model porcupine.Model, history []porcupine.Operation, counts map[string]int) *simcluster.Failure {
+	if len(history) == 0 {
+		return rejected("no client has completed an operation")
+	}
+	verdict := porcupine.CheckOperationsTimeout(model, history, hangTimeout/4)
+	if verdict == porcupine.Ok {
+		counts["checked: operation, by porcupine"] += len(history)
+		return nil
+	}
+	_, info := porcupine.CheckOperationsVerbose(model, history, time.Second)
+	if err := porcupine.VisualizePath(model, info, filepath.Join(job.Dir, "history.html")); err != nil {
+		return rejected("porcupine's verdict is %s, and its page cannot be written: %v", verdict, err)
+	}
+	return rejected("porcupine's verdict is %s: see history.html", verdict)
+}
+
+// checkMetadata does what quorate metadata check does with the nodes' directories.
+func checkMetadata(dirs []string, counts map[string]int) *simcluster.Failure {
+	report, err := metadatalog.Check(dirs...)
+	if err != nil {
+		return rejected("metadata check: %v", err)
+	}
+	if !report.Accepted() {
+		var text strings.Builder
+		report.WriteText(&text)                                                     // cannot fail
+		verdict := text.String()[max(0, strings.Index(text.String(), "REJECTED")):] // without the log's summary
+		return rejected("metadata check: %s", verdict)
+	}
+	counts["checked: metadata record"] += int(report.Records)
+	return nil
+}

@@ -1,0 +1,274 @@
+// Package simcluster runs a cluster of whole programs on simulated computers, under faults and an operator.
+//
+// [Run] draws the hardware and a schedule of [Event]s from a seed. It supervises the nodes of a [Program], performs the
+// schedule, and then requires progress of every node. Package embedded is the program for package replicated.
+//
+// The programs under test run in parallel, but the code that drives them does not: its goroutines start with
+// [Cluster.Go], and hold one lock except in [Cluster.Sleep] and [Cluster.Call]. So it needs no locks of its own, and
+// must put every call that may block into Call. Both end their goroutine once the run is over.
+package simcluster
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"path"
+	"runtime"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/internal/simulation/simhost"
+)
+
+// Config selects a run.
+type Config struct {
+	Seed uint64
+	// Voters is the initial number of voters. 0 lets the seed choose.
+	Voters int
+	// Unit is the nodes' fetch timeout. All other times of a run are proportional to it.
+	Unit time.Duration
+	// Duration is the time during which there are faults and clients.
+	Duration time.Duration
+	// Operator adds an operator's steps to the faults.
+	Operator bool
+	// Omit, if not nil, reports whether to leave out an event of the schedule.
+	Omit func(Event) bool
+	// Record makes the nodes record their runs, in [TraceDir].
+	Record bool
+	// Log receives the logs of the nodes and the events, or is nil.
+	Log io.Writer
+}
+
+// Program is what the nodes of a cluster run, with its clients.
+type Program interface {
+	// Begin is called before the nodes start. It starts the clients, and returns the program's own actions.
+	Begin(c *Cluster) []Action
+	// Serve runs a node in a process until it exits. It stops cleanly on SIGTERM or SIGINT.
+	Serve(n *Node, p *simhost.Process) error
+	// Probe returns nil if a node has caught up with a new commit, and votes at its address exactly if it should.
+	Probe(n *Node) error
+	// Leader returns the id of a node that has led recently, or -1.
+	Leader() int
+	// Dynamic reports whether the voters can change.
+	Dynamic() bool
+	// Promote and Demote make one attempt to add a node to the voters, or to remove it.
+	Promote(n *Node) error
+	Demote(n *Node) error
+	// Finish is called after every node has made progress, for the last checks.
+	Finish()
+}
+
+// Failure is a violated property.
+type Failure struct {
+	// Kind is one word, such as lost, repeated, diverged, rejected or stuck.
+	Kind    string `json:"kind"`
+	Message string `json:"message"`
+}
+
+func (f *Failure) Error() string { return f.Kind + ": " + f.Message }
+
+// Cluster is a run, and afterwards its result.
+type Cluster struct {
+	Config
+	Random   Random
+	Hardware simhost.Hardware
+	World    *simhost.World
+	// Environ holds the variables of each process.
+	Environ []string
+	// Nodes are the current members.
+	Nodes []*Node
+	// Era counts the recoveries. Each begins a new cluster, with a recording of its own.
+	Era int
+
+	// Performed lists the events that have begun.
+	Performed []Event
+	// Counts has the number of actions, excuses and checks by name.
+	Counts map[string]int
+	// Elapsed is the simulated time.
+	Elapsed time.Duration
+	// Failure is nil if the run has passed.
+	Failure *Failure
+
+	mu      sync.Mutex
+	logMu   sync.Mutex
+	ctx     context.Context // ends with the run
+	end     func()
+	program Program
+	began   time.Time
+	names   int
+	crashes []simhost.Crash // for the next processes that start
+}
+
+// patience is the number of units after the last fault within which each wait for the cluster must end.
+const patience = 90
+
+// Run performs one run.
+func Run(cfg Config, program Program) *Cluster {
+	c := &Cluster{Config: cfg, Random: NewRandom(cfg.Seed), Counts: map[string]int{}, program: program}
+	leak := simhost.Run(func() {
+		c.began = time.Now()
+		c.ctx, c.end = context.WithCancel(context.Background())
+		c.Go(c.run)
+		<-c.ctx.Done()
+		c.Elapsed = time.Since(c.began)
+		time.Sleep(10 * time.Minute) // for the killed processes to return
+	})
+	if leak != nil && c.Failure == nil {
+		c.Failure = &Failure{"leak", "goroutines outlive their nodes: " + leak.Error()}
+	}
+	return c
+}
+
+func (c *Cluster) run() {
+	r := c.Random
+	c.Hardware = simhost.Hardware{
+		Latency: c.Unit / Pick[time.Duration](r, 10_000, 1000, 100), Flush: c.Unit / Pick[time.Duration](r, 4000, 400),
+		Window: Pick(r, 16<<10, 1<<20),
+	}
+	if r.OneIn(6) {
+		c.Hardware.Bandwidth = int(80_000 / c.Unit.Seconds())
+	}
+	c.World = simhost.NewWorld(c.Seed, c.Hardware)
+	c.Voters = cmp.Or(c.Voters, Pick(r, 1, 2, 3, 3, 3, 3, 3, 5))
+	c.Logf("%d voters on %+v", c.Voters, c.Hardware)
+	for range c.Voters {
+		c.Add(&Node{Voter: true, Founder: true})
+	}
+	faults, steps := c.schedule(slices.Concat(c.faults(), c.steps(), c.program.Begin(c)))
+	c.Go(func() { c.perform(faults) })
+	c.Settle()
+	c.perform(steps)
+	c.Sleep(c.untilCalm())
+	c.Logf("the faults have ended")
+	c.Settle()
+	c.Counts["checked: progress of a node"] += len(c.Nodes)
+	c.program.Finish()
+	c.end()
+}
+
+// Now returns the time since the start.
+func (c *Cluster) Now() time.Duration { return time.Since(c.began) }
+
+func (c *Cluster) untilCalm() time.Duration { return max(0, c.Duration-c.Now()) }
+
+// Calm reports whether the faults have ended.
+func (c *Cluster) Calm() bool { return c.untilCalm() == 0 }
+
+// TraceDir returns the directory of an era's recording, below [simhost.SharedDir].
+func TraceDir(era int) string { return fmt.Sprint("traces-", era) }
+
+// TraceFile returns the file to which a node records, or "".
+func (c *Cluster) TraceFile(n *Node) string {
+	if !c.Record {
+		return ""
+	}
+	dir := path.Join(simhost.SharedDir, TraceDir(c.Era))
+	c.Must(fs.MkdirAll(c.World.Shared, dir))
+	return fmt.Sprintf("%s/node-%d.events", dir, n.ID)
+}
+
+// Go runs f in a new goroutine, with the lock.
+func (c *Cluster) Go(f func()) { go c.Locked(f) }
+
+// Locked runs f with the lock, for a goroutine of the program under test.
+func (c *Cluster) Locked(f func()) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	f()
+}
+
+// Call runs f without the lock. Its context ends after some units, or with the run if units is 0.
+func (c *Cluster) Call(units int, f func(context.Context) error) error {
+	ctx := c.ctx
+	if units > 0 {
+		var cancel func()
+		ctx, cancel = context.WithTimeout(ctx, time.Duration(units)*c.Unit)
+		defer cancel()
+	}
+	err := func() error {
+		c.mu.Unlock()
+		defer c.mu.Lock()
+		return f(ctx)
+	}()
+	if c.ctx.Err() != nil {
+		runtime.Goexit()
+	}
+	return err
+}
+
+// Sleep releases the lock for d.
+func (c *Cluster) Sleep(d time.Duration) {
+	c.Call(0, func(ctx context.Context) error {
+		select {
+		case <-time.After(d):
+		case <-ctx.Done():
+		}
+		return nil
+	})
+}
+
+// Until repeats an attempt until it succeeds. The run fails if that takes too long after the faults have ended.
+func (c *Cluster) Until(goal string, attempt func() error) {
+	deadline := max(c.Now(), c.Duration) + patience*c.Unit
+	for err := attempt(); err != nil; err = attempt() {
+		if c.Now() > deadline {
+			c.Failf("stuck", "cannot %s: %v", goal, err)
+		}
+		c.Sleep(c.Random.UpTo(c.Unit))
+	}
+}
+
+// Failf ends the run with a failure, unless it has ended.
+func (c *Cluster) Failf(kind, format string, args ...any) {
+	if c.ctx.Err() == nil {
+		c.Failure = &Failure{kind, fmt.Sprintf(format, args...)}
+		c.Logf("%v", c.Failure)
+		c.end()
+	}
+}
+
+// Must fails the run after an error of the simulation's own work, such as copying files.
+func (c *Cluster) Must(err error) {
+	if err != nil {
+		c.Failf("simulator", "%v", err)
+	}
+}
+
+// Excuse counts a documented reason for which a node has stopped or made no progress.
+func (c *Cluster) Excuse(name string) {
+	c.Counts["excuse: "+name]++
+	c.Logf("excuse: %s", name)
+}
+
+// Logf adds a line to the log.
+func (c *Cluster) Logf(format string, args ...any) {
+	fmt.Fprintf(logWriter{c: c}, "== "+format+"\n", args...)
+}
+
+// Output returns the standard error of a process, or of the simulation itself if p is nil. It needs no lock.
+func (c *Cluster) Output(p *simhost.Process) io.Writer { return logWriter{c, p} }
+
+// logWriter writes lines with the time since the start, until its process or the run has ended.
+type logWriter struct {
+	c *Cluster
+	p *simhost.Process
+}
+
+func (w logWriter) Write(line []byte) (int, error) {
+	ended := w.c.ctx.Err() != nil || w.p != nil && w.p.Dead()
+	if w.c.Log == nil || ended {
+		return len(line), nil
+	}
+	text := line
+	if bytes.HasPrefix(text, []byte("time=")) {
+		_, text, _ = bytes.Cut(text, []byte(" "))
+	}
+	w.c.logMu.Lock()
+	defer w.c.logMu.Unlock()
+	_, err := fmt.Fprintf(w.c.Log, "%8.3f %s", w.c.Now().Seconds(), text)
+	return len(line), err
+}

@@ -1,0 +1,143 @@
+// Package controllers runs kraftd in a simulated cluster, from its configuration file on.
+//
+// The simulation sees a node as an operator does: through its exit code, Kafka's protocol and its HTTP probes. Clients
+// use configurations as registers (registers.go). Scripted brokers and administrators send every other kind of
+// request (scripts.go).
+package controllers
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/kraftd"
+	"github.com/quorate/quorate/internal/shared/client"
+	"github.com/quorate/quorate/internal/shared/cmdline"
+	"github.com/quorate/quorate/internal/shared/differential"
+	"github.com/quorate/quorate/internal/shared/host"
+	"github.com/quorate/quorate/internal/simulation/simcluster"
+	"github.com/quorate/quorate/internal/simulation/simhost"
+)
+
+// Program implements [simcluster.Program]. The zero value is ready for a run.
+type Program struct {
+	setup
+	c      *simcluster.Cluster
+	random simcluster.Random
+	// dialer connects from the computer of the clients, which has no faults.
+	dialer client.Dialer
+	idle   map[string][]*client.Conn // by address
+	leader int
+
+	formatted  map[*simcluster.Node]bool // by kraftd format
+	mustFormat map[*simcluster.Node]bool // start has refused to do it
+	brokers    map[*simcluster.Node]bool
+	registers  registers
+	mirror     *mirror
+	// quiet suspends the scripts during a step that they could undo.
+	quiet bool
+}
+
+// Begin implements [simcluster.Program].
+func (k *Program) Begin(c *simcluster.Cluster) []simcluster.Action {
+	k.c, k.random, k.leader, k.idle = c, c.Random.Fork(), -1, map[string][]*client.Conn{}
+	k.formatted, k.mustFormat, k.brokers = map[*simcluster.Node]bool{}, map[*simcluster.Node]bool{}, map[*simcluster.Node]bool{}
+	c.Environ = []string{"CLUSTER_ID=" + differential.ClusterID}
+	k.drawSetup()
+	k.dialer = k.newDialer(c.Start(c.World.NewComputer("clients.test")).Host)
+	for id := range registerClients {
+		r := k.random.Fork()
+		c.Go(func() { k.useRegisters(r, id) })
+	}
+	k.startScripts(k.random.Fork())
+	return k.actions()
+}
+
+// Serve implements [simcluster.Program]. Like an entry point of a container, it formats the node first if needed.
+func (k *Program) Serve(n *simcluster.Node, p *simhost.Process) error {
+	if _, known := k.brokers[n]; !known {
+		k.brokers[n] = !n.Voter && (!k.dynamic || k.random.OneIn(2))
+	}
+	n.Peers = simcluster.Addrs(k.c.VoterNodes())
+	k.c.Must(fs.WriteFile(n.Computer.Disk(), configFile, k.properties(n)))
+	if k.needsFormat(n) {
+		if err := k.format(n, p); err != nil {
+			return err
+		}
+	}
+	if !k.brokers[n] {
+		k.c.Go(func() { k.askForLeader(n, p) })
+	}
+	err := k.c.Call(0, func(context.Context) error { return start(p, k.c.Output(p)) })
+	switch {
+	case err == nil || p.Dead():
+		return nil
+	case strings.Contains(err.Error(), "not admitted to the cluster in time"):
+		return simcluster.Excused{Name: "registration-timed-out", Err: err}
+	case strings.Contains(err.Error(), "after the signal"):
+		return simcluster.Excused{Name: "stop-timed-out", Err: err}
+	case !k.dynamic && strings.Contains(err.Error(), "as it may replace a lost disk"):
+		k.mustFormat[n] = true // as the error advises for a new quorum
+		return simcluster.Excused{Name: "static-voter-needs-format", Err: err}
+	}
+	return err
+}
+
+// start runs kraftd start, and returns its last message if it fails.
+func start(p *simhost.Process, log io.Writer, flags ...string) error {
+	cmd := kraftd.StartCommand()
+	cmd.SetContext(host.NewContext(context.Background(), p.Host))
+	stderr := &errorWriter{log: log}
+	if code := cmdline.Run(cmd, append([]string{"--config", configFile}, flags...), io.Discard, stderr); code != 0 {
+		return fmt.Errorf("exit code %d: %w", code, stderr.err)
+	}
+	return nil
+}
+
+// errorWriter separates the error with which a command exits from its log.
+type errorWriter struct {
+	log io.Writer
+	err error
+}
+
+func (w *errorWriter) Write(line []byte) (int, error) {
+	if text, isError := bytes.CutPrefix(line, []byte("start: ")); isError {
+		w.err = errors.New(strings.TrimSpace(string(text)))
+		return len(line), nil
+	}
+	return w.log.Write(line)
+}
+
+// Leader implements [simcluster.Program].
+func (k *Program) Leader() int { return k.leader }
+
+// Dynamic implements [simcluster.Program].
+func (k *Program) Dynamic() bool { return k.dynamic }
+
+// ReadsMetrics is logged before the last check. The metrics describe the real process too, so from there on, the
+// timing of two runs can differ even in an exact build.
+const ReadsMetrics = "reading the metrics"
+
+// Finish implements [simcluster.Program].
+func (k *Program) Finish() {
+	if k.c.Seed%4 == 0 { // it adds a third to the length of a run
+		k.checkSession()
+	}
+	for register := range registerCount {
+		k.c.Until("read a register", func() error { return k.read(registerClients, register) })
+	}
+	var committed int64
+	k.c.Until("describe the quorum", func() error {
+		q, err := k.describe()
+		committed = q.HighWatermark
+		return err
+	})
+	k.c.Logf(ReadsMetrics)
+	for _, n := range k.c.Nodes {
+		k.c.Until(fmt.Sprintf("apply the log on node %d", n.ID), func() error { return k.checkApplied(n, committed) })
+	}
+}

@@ -1,0 +1,105 @@
+package controllers
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/internal/shared/differential"
+	"github.com/quorate/quorate/internal/simulation/simcluster"
+)
+
+const (
+	// steadyBrokerID is the id of the broker of [Program.checkSession]. No script uses it.
+	steadyBrokerID = 16
+	// sessionTimeout is the default of broker.session.timeout.ms.
+	sessionTimeout = 9 * time.Second
+)
+
+// checkSession checks "Broker failure" and "A busy controller" of docs/brokers.md. Other faults may rightly get any broker
+// fenced, so it runs after they have ended.
+func (k *Program) checkSession() {
+	c := k.c
+	c.Until("keep a broker's session", func() error {
+		beat, err := k.startSteadyBroker()
+		if err != nil {
+			return err
+		}
+		leader := c.Node(k.leader)
+		if len(c.VoterNodes()) > 1 {
+			if err := k.beatWhileWriteWaits(leader, beat); err != nil {
+				return err
+			}
+		}
+		beat.CurrentMetadataOffset = -1 // otherwise a heartbeat would undo a fencing, and hide it
+		for end := c.Now() + sessionTimeout + c.Unit; c.Now() < end; c.Sleep(c.Unit) {
+			fenced, err := k.isFenced(leader, beat)
+			if err != nil {
+				return err
+			}
+			if fenced {
+				c.Failf("rejected", "node %d has fenced a broker although it has answered each of its heartbeats", leader.ID)
+			}
+		}
+		c.Sleep(sessionTimeout + c.Unit)
+		fenced, err := k.isFenced(leader, beat)
+		if err == nil && !fenced {
+			return fmt.Errorf("node %d has not fenced the broker after its heartbeats stopped", leader.ID)
+		}
+		return err
+	})
+	c.Counts["checked: session of a broker"]++
+}
+
+// startSteadyBroker registers and unfences a broker, and returns its heartbeat.
+func (k *Program) startSteadyBroker() (*kmsg.BrokerHeartbeatRequest, error) {
+	id := [16]byte{steadyBrokerID, 1}
+	registration := &kmsg.BrokerRegistrationRequest{
+		BrokerID: steadyBrokerID, ClusterID: differential.ClusterID, IncarnationID: id, LogDirs: [][16]byte{id}, PreviousBrokerEpoch: -1,
+		Listeners: []kmsg.BrokerRegistrationRequestListener{{Name: "PLAINTEXT", Host: "steady.test", Port: 9092}},
+	}
+	for _, name := range append(metadata.FeatureNames(), metadata.VersionFeature, metadata.KRaftVersionFeature) {
+		feature := kmsg.BrokerRegistrationRequestFeature{Name: name, MaxSupportedVersion: int16(metadata.ClusterIDVersion)}
+		registration.Features = append(registration.Features, feature)
+	}
+	response, err := k.ask(registration)
+	if err != nil {
+		return nil, err
+	}
+	epoch := response.(*kmsg.BrokerRegistrationResponse).BrokerEpoch
+	beat := &kmsg.BrokerHeartbeatRequest{BrokerID: steadyBrokerID, BrokerEpoch: epoch, CurrentMetadataOffset: math.MaxInt32}
+	response, err = k.ask(beat)
+	if err == nil && response.(*kmsg.BrokerHeartbeatResponse).IsFenced {
+		err = errors.New("the broker has caught up, but stays fenced")
+	}
+	return beat, err
+}
+
+// beatWhileWriteWaits cuts the leader off for less than a fetch timeout, and sends it a write and then a heartbeat. The
+// heartbeat changes nothing, so its response must not wait for the write's commit.
+func (k *Program) beatWhileWriteWaits(leader *simcluster.Node, beat *kmsg.BrokerHeartbeatRequest) error {
+	c := k.c
+	outage := c.Unit / 2
+	healed := c.Now() + outage
+	c.Partition([]*simcluster.Node{leader}, outage)
+	c.Go(func() { k.write(registerClients, 0) }) // the history has the outcome
+	c.Sleep(outage / 2)
+	_, err := k.isFenced(leader, beat)
+	if err == nil && c.Now() >= healed {
+		return fmt.Errorf("node %d answers a heartbeat only after an earlier write has committed", leader.ID)
+	}
+	return err
+}
+
+// isFenced sends a heartbeat, and reports whether the broker is fenced.
+func (k *Program) isFenced(leader *simcluster.Node, beat *kmsg.BrokerHeartbeatRequest) (bool, error) {
+	response, err := k.send(leader.Addr(), beat)
+	if err != nil {
+		return false, err
+	}
+	return response.(*kmsg.BrokerHeartbeatResponse).IsFenced, nil
+}

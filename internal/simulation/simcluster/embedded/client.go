@@ -1,0 +1,149 @@
+package embedded
+
+import (
+	"context"
+	"errors"
+
+	"github.com/quorate/quorate/impl/replicated"
+	"github.com/quorate/quorate/internal/simulation/simcluster"
+)
+
+// client runs one operation at a time, each attempt at a random node.
+type client struct {
+	*Program
+	id      int
+	random  simcluster.Random
+	session replicated.Session
+	era     int // of the session
+	seq     uint64
+}
+
+func (c *client) run() {
+	for done := 0; !c.c.Calm() || done == 0; { // even the shortest run has a history
+		c.c.Sleep(c.random.UpTo(c.Pause))
+		if c.operate() {
+			done++
+		}
+	}
+	c.busy--
+}
+
+func (c *client) node() *simcluster.Node { return simcluster.Pick(c.random, c.c.Nodes...) }
+
+// operate runs the next operation, and reports whether it has taken effect.
+func (c *client) operate() bool {
+	n := c.node()
+	if c.open(n) == nil {
+		return false
+	}
+	var op Op
+	c.invoke(func() { op = c.Next(c.random.Rand) })
+	o := c.ledger.begin(c.id, op)
+	input := withNumber(int64(o.id), op.Input)
+	switch {
+	case op.Query:
+		position, result, err := c.query(n, input)
+		if err == nil {
+			o.position, o.result, o.returned = position, result, c.c.Now()
+		}
+		c.queryStale(c.node())
+	case c.id%2 == 0 && c.id < c.Clients:
+		c.applyWithRetries(o, input)
+	default:
+		c.applyWithoutRetry(n, o, c.random.OneIn(2)) // the ledger has the outcome
+	}
+	return o.position >= 0
+}
+
+// applyWithoutRetry makes one call of Apply or Submit.
+func (c *client) applyWithoutRetry(n *simcluster.Node, o *operation, submit bool) error {
+	input := withNumber(int64(o.id), o.Input)
+	err := c.attempt(n, o, func(ctx context.Context, r *replica) ([]byte, error) {
+		if submit {
+			return r.Submit(ctx, input).Result()
+		}
+		return r.Apply(ctx, input)
+	})
+	o.refused = err != nil && !errors.Is(err, replicated.ErrUnknown)
+	return err
+}
+
+func (c *client) attempt(n *simcluster.Node, o *operation, apply func(context.Context, *replica) ([]byte, error)) error {
+	var result []byte
+	err := c.call(n, simcluster.Pick(c.random, 1, attemptUnits), func(ctx context.Context, r *replica) (err error) {
+		result, err = apply(ctx, r)
+		return err
+	})
+	switch {
+	case err == nil:
+		c.ledger.acknowledged(o, result)
+	case errors.Is(err, replicated.ErrTooLarge):
+		c.c.Failf("stuck", "the command %.200q has no result: %v", o.Input, err)
+	}
+	return err
+}
+
+// applyWithRetries repeats a command in the client's session, until it succeeds or a recovery may have lost the session.
+func (c *client) applyWithRetries(o *operation, input []byte) {
+	if c.era != c.c.Era {
+		c.era, c.session = c.c.Era, ""
+	}
+	c.seq++
+	c.c.Until("complete a command", func() error {
+		if c.era != c.c.Era {
+			return nil
+		}
+		err := c.attempt(c.node(), o, func(ctx context.Context, r *replica) ([]byte, error) {
+			if c.session == "" {
+				session, err := r.NewSession(ctx)
+				if err != nil {
+					return nil, err
+				}
+				c.session = session
+			}
+			return r.ApplyOnce(ctx, c.session, c.seq, input)
+		})
+		if err != nil {
+			c.Retries++
+		}
+		return err
+	})
+}
+
+// query makes a linearizable read, which must include every command that a client has observed.
+func (e *Program) query(n *simcluster.Node, input []byte) (position int64, result []byte, err error) {
+	seen := e.ledger.seen
+	err = e.call(n, attemptUnits, func(ctx context.Context, r *replica) error {
+		result, err = r.Query(ctx, input)
+		return err
+	})
+	if err != nil {
+		return 0, nil, err
+	}
+	position, result = splitNumber(result)
+	if position < seen {
+		e.c.Failf("lost", "node %d has answered a query with %d commands, after a client had observed %d", n.ID, position, seen)
+	}
+	e.ledger.seen, e.replicas[n].seen = max(e.ledger.seen, position), max(e.replicas[n].seen, position)
+	return position, result, nil
+}
+
+// queryStale makes a local read, which must not go back within one process.
+func (e *Program) queryStale(n *simcluster.Node) {
+	r := e.open(n)
+	if r == nil {
+		return
+	}
+	seen := r.seen
+	var result []byte
+	err := e.call(n, 0, func(context.Context, *replica) (err error) {
+		result, err = r.QueryStale(positionOnly)
+		return err
+	})
+	if err != nil {
+		return
+	}
+	if position, _ := splitNumber(result); position < seen {
+		e.c.Failf("lost", "node %d has answered QueryStale with %d commands, after a query with %d", n.ID, position, seen)
+	}
+}

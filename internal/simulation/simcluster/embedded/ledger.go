@@ -1,0 +1,107 @@
+package embedded
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/anishathalye/porcupine"
+
+	"github.com/quorate/quorate/internal/simulation/simcluster"
+)
+
+// operation is a client's command or query, over all its attempts.
+type operation struct {
+	Op
+	id, client int
+	// position is the number of commands in the state after it. It is -1 if the operation has not taken effect.
+	position int64
+	result   []byte
+	// returned is when the client got the result. Until then, it is when a machine first executed the command.
+	called, returned time.Duration
+	// refused is set if every attempt has failed without ErrUnknown.
+	refused bool
+}
+
+// ledger is the one order of commands that all machines must follow.
+type ledger struct {
+	c          *simcluster.Cluster
+	operations []*operation // by id
+	order      []*operation // the commands, by position
+	// seen is the highest position that a client has observed.
+	seen int64
+	// recovering is set while a restored node may replace the end of the order.
+	recovering bool
+}
+
+func (l *ledger) begin(client int, op Op) *operation {
+	o := &operation{Op: op, id: len(l.operations), client: client, position: -1, called: l.c.Now()}
+	l.operations = append(l.operations, o)
+	return o
+}
+
+// executed checks a command that a machine has executed at a position.
+func (l *ledger) executed(position int64, id int, result []byte) {
+	o := l.operations[id]
+	if l.recovering && o.position != position {
+		l.truncate(position - 1)
+	}
+	switch {
+	case o.position == position:
+		if !bytes.Equal(o.result, result) {
+			l.c.Failf("diverged", "the command %.200q returned %.200q and, when applied again, %.200q: "+
+				"Apply is not deterministic, or Snapshot and Restore lose state", o.Input, o.result, result)
+		}
+	case position != int64(len(l.order))+1:
+		l.c.Failf("diverged", "a machine has executed command %d at position %d, where the others have not", id, position)
+	case o.position >= 0:
+		l.c.Failf("repeated", "command %d was executed at positions %d and %d", id, o.position, position)
+	default:
+		o.position, o.result, o.returned = position, bytes.Clone(result), l.c.Now()
+		l.order = append(l.order, o)
+	}
+}
+
+// acknowledged checks the result that a client got for a command.
+func (l *ledger) acknowledged(o *operation, result []byte) {
+	if o.position < 0 {
+		l.c.Failf("lost", "command %d was acknowledged, but no machine has executed it", o.id)
+	} else if !bytes.Equal(o.result, result) {
+		l.c.Failf("diverged", "the command %.200q returned %.200q, but its client got %.200q", o.Input, o.result, result)
+	}
+	o.returned, l.seen = l.c.Now(), max(l.seen, o.position)
+	l.c.Counts["checked: acknowledged write"]++
+}
+
+// truncate forgets what a recovery has lost: the commands after a position, and the queries that observed them.
+func (l *ledger) truncate(position int64) {
+	for _, o := range l.operations {
+		if o.position > position {
+			o.position = -1
+		}
+	}
+	l.order, l.seen = l.order[:min(position, int64(len(l.order)))], min(l.seen, position)
+}
+
+func (l *ledger) checkRefused() {
+	for _, o := range l.order {
+		if o.refused {
+			l.c.Failf("repeated", "command %d was executed, although its error ruled that out", o.id)
+		}
+	}
+}
+
+// History returns the operations that took effect, in the order in which they returned. Inputs are of type [Op],
+// outputs are bytes, and times are in microseconds.
+func (e *Program) History() (history []porcupine.Operation) {
+	for _, o := range e.ledger.operations {
+		if o.position >= 0 {
+			history = append(history, porcupine.Operation{
+				ClientId: o.client, Input: o.Op, Output: o.result, Call: o.called.Microseconds(), Return: o.returned.Microseconds(),
+			})
+		}
+	}
+	slices.SortStableFunc(history, func(a, b porcupine.Operation) int { return cmp.Compare(a.Return, b.Return) })
+	return history
+}

@@ -1,0 +1,302 @@
+package embedded
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/impl/replicated"
+	"github.com/quorate/quorate/internal/simulation/simhost"
+)
+
+// Commands and queries begin with the id of their operation. Snapshots and the results of queries begin with the
+// machine's position.
+
+const numberBytes = 8
+
+func withNumber(n int64, b []byte) []byte {
+	return append(binary.BigEndian.AppendUint64(nil, uint64(n)), b...)
+}
+
+func splitNumber(b []byte) (int64, []byte) {
+	return int64(binary.BigEndian.Uint64(b)), b[numberBytes:]
+}
+
+// positionOnly is a query that the workload's machine does not see.
+var positionOnly = withNumber(-1, nil)
+
+// probeEvery is the number of commands between checks that a snapshot is a copy.
+const probeEvery = 20
+
+var (
+	errKilled   = errors.New("the process was killed")
+	errInjected = errors.New("simtest: injected failure of a snapshot")
+)
+
+// machine is what one process gives to its node in place of the workload's machine. It takes time, fails on demand, and
+// reports to the ledger.
+type machine struct {
+	e       *Program
+	process *simhost.Process
+	db      *database
+	trace   string // where its node records, or ""
+	// detached is set for a node outside the cluster, whose commands the ledger ignores.
+	detached bool
+
+	stalledUntil, slowUntil time.Duration
+	failSnapshot, failWrite bool
+	// hung keeps the machine's calls from returning.
+	hung bool
+}
+
+func (e *Program) newMachine(p *simhost.Process, db *database) *machine {
+	return &machine{e: e, process: p, db: db}
+}
+
+// forNode returns m with the methods that the workload's machine has.
+func (m *machine) forNode() replicated.StateMachine {
+	if _, batches := m.db.user.(replicated.BatchMachine); batches {
+		return batchMachine{diskMachine{m}}
+	}
+	if m.db.disk != nil {
+		return diskMachine{m}
+	}
+	return m
+}
+
+// locked runs f with the cluster's lock, unless the process is dead and so no longer owns the database.
+func (m *machine) locked(f func() error) (err error) {
+	m.e.c.Locked(func() {
+		err = errKilled
+		if !m.process.Dead() {
+			err = f()
+		}
+	})
+	return err
+}
+
+// user is locked for a function that only calls the workload's machine.
+func (m *machine) user(f func() error) error {
+	return m.locked(func() (err error) {
+		m.e.invoke(func() { err = f() })
+		return err
+	})
+}
+
+// spend takes up to d, and longer while the machine is slow or stalled.
+func (m *machine) spend(d time.Duration) {
+	for m.isHung() {
+		time.Sleep(m.e.c.Unit / 10)
+	}
+	m.e.c.Locked(func() {
+		now := m.e.c.Now()
+		d = max(m.e.random.UpTo(d), m.stalledUntil-now)
+		if now < m.slowUntil || m.e.allSlow {
+			d += m.e.c.Unit / 10
+		}
+	})
+	time.Sleep(d)
+}
+
+func (m *machine) isHung() (hung bool) {
+	m.e.c.Locked(func() { hung = m.hung && !m.process.Dead() })
+	return hung
+}
+
+func (m *machine) Apply(command []byte) []byte {
+	result, _ := m.applyAt(0, command) // it fails only in a dead process
+	return result
+}
+
+func (m *machine) applyAt(index int64, numbered []byte) ([]byte, error) {
+	results, err := m.applyAll([]int64{index}, [][]byte{numbered})
+	if err != nil {
+		return nil, err
+	}
+	return results[0], nil
+}
+
+// applyAll executes commands in one call of the workload's machine, and checks the results.
+func (m *machine) applyAll(indexes []int64, numbered [][]byte) (results [][]byte, err error) {
+	for range numbered {
+		m.spend(0)
+	}
+	e, db, indexes := m.e, m.db, slices.Clone(indexes)
+	ids, commands := make([]int64, len(numbered)), make([][]byte, len(numbered))
+	for i := range numbered {
+		ids[i], commands[i] = splitNumber(bytes.Clone(numbered[i]))
+	}
+	err = m.locked(func() error {
+		var write func(io.Writer) error
+		before := db.position
+		e.invoke(func() {
+			if before == int64(len(e.ledger.order)) && before%probeEvery == probeEvery-1 {
+				write, _ = db.user.Snapshot() // a node would retry it
+			}
+			results, err = db.execute(indexes, commands)
+		})
+		if len(results) != len(commands) {
+			return cmp.Or(err, fmt.Errorf("the machine has returned %d results for %d commands", len(results), len(commands)))
+		}
+		if err != nil || m.detached {
+			return err
+		}
+		db.record(func(db *database) error {
+			_, err := db.execute(indexes, commands)
+			return err
+		})
+		for i, id := range ids {
+			results[i] = bytes.Clone(results[i])
+			e.ledger.executed(before+1+int64(i), int(id), results[i])
+		}
+		if write != nil {
+			e.checkSnapshot(write, indexes[0], commands[0], results[0])
+		}
+		if db.position%compareEvery == 0 && !e.ledger.recovering {
+			e.compare(db)
+		}
+		return nil
+	})
+	return results, err
+}
+
+// checkSnapshot writes a snapshot that was captured before a command. A machine that is restored from it must
+// return the same result.
+func (e *Program) checkSnapshot(write func(io.Writer) error, index int64, command, want []byte) {
+	var state bytes.Buffer
+	var err error
+	e.invoke(func() { err = write(&state) })
+	if err != nil {
+		return // a node would retry it
+	}
+	restored := e.newDatabase(restoring(0, state.Bytes()))
+	var results [][]byte
+	e.invoke(func() { results, err = restored.execute([]int64{index}, [][]byte{command}) })
+	if got := bytes.Join(results, nil); err != nil || !bytes.Equal(got, want) {
+		e.c.Failf("diverged", "the command %.200q returned %.200q, but %.200q after a snapshot (error: %v): "+
+			"Snapshot must copy the state, or Snapshot and Restore lose state, or Apply is not deterministic", command, want, got, err)
+	}
+}
+
+func (m *machine) Query(numbered []byte) (result []byte) {
+	result = withNumber(0, nil)
+	m.user(func() error { // the result of a dead process is ignored
+		result = withNumber(m.db.position, nil)
+		if id, query := splitNumber(numbered); id >= 0 {
+			result = append(result, m.db.user.Query(query)...)
+		}
+		return nil
+	})
+	return result
+}
+
+// StateDigest covers the position, and the workload's state if that has a digest. A dead process has none.
+func (m *machine) StateDigest() (hash uint64, size int64) {
+	size = -1
+	m.user(func() error {
+		size = 0
+		if user, ok := m.db.user.(node.Digester); ok {
+			hash, size = user.StateDigest()
+		}
+		hash += uint64(m.db.position) << 32
+		return nil
+	})
+	return hash, size
+}
+
+// inject returns an error if a failure is due.
+func (m *machine) inject(due *bool) error {
+	if !*due {
+		return nil
+	}
+	*due = false
+	m.e.SnapshotErrors++
+	return errInjected
+}
+
+func (m *machine) Snapshot() (func(io.Writer) error, error) {
+	var write func(io.Writer) error
+	var position int64
+	err := m.user(func() (err error) {
+		if err := m.inject(&m.failSnapshot); err != nil {
+			return err
+		}
+		position = m.db.position
+		write, err = m.db.user.Snapshot()
+		return err
+	})
+	return func(w io.Writer) (err error) {
+		m.spend(m.e.copyTime)
+		state := bytes.NewBuffer(withNumber(position, make([]byte, m.e.padding)))
+		m.e.c.Locked(func() { // also in a dead process, so that a machine which lives on releases its view
+			m.e.invoke(func() { err = errors.Join(write(state), m.inject(&m.failWrite)) })
+		})
+		_, unwritten := state.WriteTo(w)
+		return errors.Join(err, unwritten)
+	}, err
+}
+
+func (m *machine) Restore(r io.Reader) error {
+	numbered, err := io.ReadAll(r)
+	if err != nil {
+		return err
+	}
+	position, padded := splitNumber(numbered)
+	restore := restoring(position, padded[m.e.padding:])
+	m.locked(func() error { // a dead process restores nothing
+		m.db.restoring = true
+		return nil
+	})
+	m.spend(m.e.copyTime)
+	return m.user(func() error {
+		m.e.Restores++
+		m.db.restoring = false
+		m.db.record(restore)
+		return restore(m.db)
+	})
+}
+
+type diskMachine struct{ *machine }
+
+func (m diskMachine) ApplyAt(index int64, command []byte) ([]byte, error) {
+	return m.applyAt(index, command)
+}
+
+func (m diskMachine) Index() (index int64, err error) {
+	err = m.user(func() error {
+		index, err = m.db.disk.Index()
+		return err
+	})
+	return index, err
+}
+
+func (m diskMachine) Result(index int64) (result []byte, err error) {
+	err = m.user(func() error {
+		result, err = m.db.disk.Result(index)
+		result = slices.Clone(result)
+		return err
+	})
+	return result, err
+}
+
+func (m diskMachine) Sync(keep int64) error {
+	m.spend(2 * m.e.c.Hardware.Flush)
+	sync := func(db *database) error { return db.disk.Sync(keep) }
+	return m.user(func() error {
+		m.db.record(sync)
+		m.db.durable = len(m.db.changes)
+		return sync(m.db)
+	})
+}
+
+type batchMachine struct{ diskMachine }
+
+func (m batchMachine) ApplyBatch(indexes []int64, commands [][]byte) ([][]byte, error) {
+	return m.applyAll(indexes, commands)
+}

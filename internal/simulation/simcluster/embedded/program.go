@@ -1,0 +1,272 @@
+// Package embedded runs package replicated in a simulated cluster, with any state machine in memory or on disk.
+//
+// A wrapper around each machine (machine.go) numbers the commands that it executes, and reports them to one ledger
+// (ledger.go). The ledger detects commands that are lost, repeated or reordered, and yields the history for porcupine.
+package embedded
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/impl/replicated"
+	"github.com/quorate/quorate/impl/snapshot"
+	"github.com/quorate/quorate/internal/simulation/simcluster"
+	"github.com/quorate/quorate/internal/simulation/simhost"
+)
+
+// Op is a command or a query.
+type Op struct {
+	Query bool
+	Input []byte
+}
+
+// Workload is a state machine with its clients. Its functions and machines are called one at a time.
+type Workload struct {
+	// New returns an empty machine, which may be a replicated.DiskMachine.
+	New  func() replicated.StateMachine
+	Next func(*rand.Rand) Op
+	// State, if not nil, returns a machine's state in a canonical form.
+	State func(replicated.StateMachine) []byte
+	// Clients is the number of clients, and Pause the longest time between two operations of one.
+	Clients int
+	Pause   time.Duration
+	// Flood is the number of commands that an operator may submit at once. It suits only a model for which porcupine
+	// orders that many quickly. If it is positive, the operator also submits single commands, so Next must keep
+	// returning some.
+	Flood int
+	// Invoke, if not nil, makes each call of the above.
+	Invoke func(call func())
+}
+
+// Program implements [simcluster.Program].
+type Program struct {
+	Workload
+	// Retries counts repeated attempts, Restores the snapshots that machines loaded, and SnapshotErrors those that
+	// were made to fail.
+	Retries, Restores, SnapshotErrors int
+
+	c        *simcluster.Cluster
+	random   simcluster.Random
+	replicas map[*simcluster.Node]*replica // the latest of each node
+	ledger   ledger
+	allSlow  bool // every machine is slow
+	states   states
+	backup   *source // the latest of this era
+	busy     int     // clients that have not finished
+
+	logBytes   int64         // between snapshots
+	copyTime   time.Duration // the longest Snapshot or Restore
+	padding    int           // bytes added to each snapshot
+	tuning     core.Config
+	traceCalls bool
+}
+
+// replica is one run of a node.
+type replica struct {
+	*replicated.Node // nil until Open has returned
+	machine          *machine
+	seen             int64 // the highest position that a query has returned
+}
+
+// attemptUnits limits a call of a node, and openUnits its start.
+const attemptUnits, openUnits = 3, 60
+
+// Begin implements [simcluster.Program].
+func (e *Program) Begin(c *simcluster.Cluster) []simcluster.Action {
+	r := c.Random.Fork()
+	e.c, e.random, e.replicas = c, r, map[*simcluster.Node]*replica{}
+	e.ledger.c, e.states.encode = c, e.State
+	e.logBytes = simcluster.Pick[int64](r, 1<<10, 4<<10, 1<<20)
+	e.copyTime = simcluster.Pick(r, c.Unit/200, c.Unit/10, c.Unit/2, 3*c.Unit)
+	if c.Hardware.Bandwidth > 0 && r.OneIn(2) { // a transfer outlasts every timeout
+		e.padding = int(3 * c.Unit.Seconds() * float64(c.Hardware.Bandwidth))
+	}
+	e.traceCalls = r.OneIn(3)
+	unit := core.Ticks(c.Unit.Milliseconds())
+	e.tuning = core.Config{FetchTimeout: unit, RequestTimeout: unit, ElectionTimeout: unit / 2, ElectionBackoffMax: unit / 2}
+	if e.padding == 0 && r.OneIn(3) {
+		e.tuning.MaxFetchBytes, e.tuning.MaxSnapshotBytes = 512, 256
+	}
+	c.Logf("a snapshot every %d bytes, with %d of padding, takes up to %v", e.logBytes, e.padding, e.copyTime)
+	e.busy = e.Clients
+	for id := range e.Clients {
+		c.Go((&client{Program: e, id: id, random: r.Fork()}).run)
+	}
+	return e.actions()
+}
+
+// StatesCompared returns how often the states of two replicas were compared.
+func (e *Program) StatesCompared() int { return e.states.compared }
+
+// config returns the configuration of a node, without a way to find its cluster.
+func (e *Program) config(n *simcluster.Node, m *machine) replicated.Config {
+	return replicated.Config{
+		ID: n.ID, Dir: simcluster.DataDir, Addr: n.Addr(), Machine: m.forNode(), SnapshotBytes: e.logBytes,
+		Logger: slog.New(slog.NewTextHandler(e.c.Output(m.process), nil)),
+		Tune: func(cfg *node.Config) {
+			cfg.Host, cfg.Core = m.process.Host, e.tuning
+			cfg.Log.SegmentBytes, cfg.Retention = e.logBytes, snapshot.Retention{MaxBytes: 2 * e.logBytes, MaxMs: -1}
+			cfg.Trace, cfg.TraceCalls = m.trace, e.traceCalls
+		},
+	}
+}
+
+// Serve implements [simcluster.Program].
+func (e *Program) Serve(n *simcluster.Node, p *simhost.Process) error {
+	r := &replica{machine: e.newMachine(p, e.databaseOf(n))}
+	e.replicas[n], r.machine.trace = r, e.c.TraceFile(n)
+	cfg := e.config(n, r.machine)
+	n.Peers = simcluster.Addrs(e.c.Nodes)
+	cfg.Join, cfg.Bootstrap, cfg.Observer = n.Peers, n.Founder && n.Voter, !n.Voter
+	if e.random.OneIn(10) {
+		cfg.Metrics = prometheus.NewRegistry()
+	}
+	err := e.c.Call(0, func(context.Context) error { return e.main(p, cfg, r) })
+	switch {
+	case err == nil || errors.Is(err, context.Canceled):
+		return nil
+	case errors.Is(err, context.DeadlineExceeded):
+		return simcluster.Excused{Name: "open-timed-out", Err: err}
+	case strings.Contains(err.Error(), "has not returned within"):
+		return simcluster.Excused{Name: "machine-busy-at-close", Err: err}
+	case strings.Contains(err.Error(), "belongs to the voter at"):
+		return simcluster.Excused{Name: "lost-disk-not-yet-removed", Err: err}
+	}
+	return err
+}
+
+// main is the program of an application that embeds a node.
+func (e *Program) main(p *simhost.Process, cfg replicated.Config, r *replica) error {
+	running, stop := context.WithCancel(p.Context)
+	defer stop()
+	signals := make(chan os.Signal, 1)
+	defer p.Host.Notify(signals, syscall.SIGTERM)()
+	go func() {
+		select {
+		case <-signals:
+			stop()
+		case <-running.Done():
+		}
+	}()
+	opening, cancel := context.WithTimeout(running, openUnits*e.c.Unit)
+	defer cancel()
+	opened, err := replicated.Open(opening, cfg)
+	if err != nil {
+		return err
+	}
+	e.c.Locked(func() { r.Node = opened })
+	for range opened.Leaders(running) { // until a signal, or until the node stops
+	}
+	return opened.Close()
+}
+
+// open returns the replica of a node if it serves, or nil.
+func (e *Program) open(n *simcluster.Node) *replica {
+	if r := e.replicas[n]; r != nil && r.Node != nil && !r.machine.process.Dead() {
+		return r
+	}
+	return nil
+}
+
+var errNotOpen = errors.New("the node is not open yet")
+
+// call calls a node. Whatever a killed process returns counts as an unknown outcome.
+func (e *Program) call(n *simcluster.Node, units int, f func(context.Context, *replica) error) error {
+	r := e.open(n)
+	if r == nil {
+		return errNotOpen
+	}
+	err := e.c.Call(units, func(ctx context.Context) error { return f(ctx, r) })
+	if r.machine.process.Dead() {
+		return replicated.ErrUnknown
+	}
+	return err
+}
+
+// Probe implements [simcluster.Program]. It opens a session, which leaves the machine unchanged.
+func (e *Program) Probe(n *simcluster.Node) error {
+	var s replicated.Status
+	err := e.call(n, attemptUnits, func(ctx context.Context, r *replica) error {
+		_, err := r.NewSession(ctx)
+		s = r.Status()
+		return err
+	})
+	if err == nil {
+		_, _, err = e.query(n, positionOnly)
+	}
+	if err != nil {
+		return err
+	}
+	if slices.Contains(s.Voters, replicated.Member{ID: n.ID, Addr: n.Addr(), Directory: s.Directory}) != n.Voter {
+		return fmt.Errorf("it is at %s, and the voters are %v", n.Addr(), s.Voters)
+	}
+	return nil
+}
+
+// Leader implements [simcluster.Program].
+func (e *Program) Leader() int {
+	for _, n := range e.c.Nodes {
+		if r := e.open(n); r != nil && r.Status().Leader == n.ID {
+			return n.ID
+		}
+	}
+	return -1
+}
+
+// Dynamic implements [simcluster.Program].
+func (*Program) Dynamic() bool { return true }
+
+// Promote implements [simcluster.Program]. A node joins by itself, once the voter with its lost disk is removed.
+func (e *Program) Promote(n *simcluster.Node) error {
+	if !n.Replaces {
+		return nil
+	}
+	// Remove takes only an id, so a retry must not meet the new node.
+	n.Held = true
+	e.c.Stop(n)
+	err := e.Demote(n)
+	if err == nil {
+		n.Replaces, n.Held = false, false
+	}
+	return err
+}
+
+// Demote implements [simcluster.Program].
+func (e *Program) Demote(n *simcluster.Node) error {
+	at := simcluster.Pick(e.random, e.c.Nodes...)
+	leave := at == n && e.random.OneIn(2)
+	return e.call(at, attemptUnits, func(ctx context.Context, r *replica) error {
+		if leave {
+			return r.Leave(ctx)
+		}
+		return r.Remove(ctx, n.ID)
+	})
+}
+
+// Finish implements [simcluster.Program].
+func (e *Program) Finish() {
+	e.c.Until("finish the clients' operations", func() error {
+		if e.busy > 0 {
+			return fmt.Errorf("%d are pending", e.busy)
+		}
+		return nil
+	})
+	e.c.Settle()
+	for _, n := range e.c.Nodes {
+		e.compare(e.replicas[n].machine.db)
+	}
+	e.ledger.checkRefused()
+	e.c.Counts["checked: equal states"] += e.states.compared
+}

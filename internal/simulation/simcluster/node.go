@@ -1,0 +1,243 @@
+package simcluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/quorate/quorate/internal/simulation/simhost"
+)
+
+// DataDir is the directory of each node on its computer.
+const DataDir = "/data"
+
+// Port is that of the quorum's listener on each computer.
+const Port = 9093
+
+// Node is a member of the cluster, as its operator intends it. A replaced disk makes a new Node.
+type Node struct {
+	ID int
+	// Name is the host name.
+	Name  string
+	Voter bool
+	// Founder is set for the nodes that create the cluster.
+	Founder bool
+	// Replaces is set while the voters may still list the lost disk of a predecessor.
+	Replaces bool
+	Computer *simhost.Computer
+	// Process is the latest run of the program, or nil.
+	Process *simhost.Process
+	// Peers are the addresses at which that process was told to look for its cluster.
+	Peers []string
+	// Held keeps the supervisor from starting the node.
+	Held bool
+
+	downUntil time.Duration
+	lastExit  error
+}
+
+// Addr returns the address of the quorum's listener.
+func (n *Node) Addr() string { return fmt.Sprint(n.Name, ":", Port) }
+
+// Running reports whether the node has a process.
+func (n *Node) Running() bool { return n.Process != nil && !n.Process.Dead() }
+
+// Node returns the member with an id, or nil.
+func (c *Cluster) Node(id int) *Node {
+	if i := slices.IndexFunc(c.Nodes, func(n *Node) bool { return n.ID == id }); i >= 0 {
+		return c.Nodes[i]
+	}
+	return nil
+}
+
+// VoterNodes returns the members that should vote.
+func (c *Cluster) VoterNodes() []*Node {
+	return slices.DeleteFunc(slices.Clone(c.Nodes), func(n *Node) bool { return !n.Voter })
+}
+
+// Addrs returns the addresses of some nodes.
+func Addrs(nodes []*Node) (addrs []string) {
+	for _, n := range nodes {
+		addrs = append(addrs, n.Addr())
+	}
+	return addrs
+}
+
+func (c *Cluster) newName() string {
+	c.names++
+	return fmt.Sprintf("host%d.test", c.names)
+}
+
+// Add makes a node a member, on a new computer, and starts it soon. By default it gets the lowest free id and a new name.
+func (c *Cluster) Add(n *Node) *Node {
+	for n.ID == 0 || c.Node(n.ID) != nil {
+		n.ID++
+	}
+	if n.Name == "" {
+		n.Name = c.newName()
+	}
+	n.Computer = c.World.NewComputer(n.Name)
+	c.Nodes = append(c.Nodes, n)
+	r := c.Random.Fork()
+	c.Go(func() { c.supervise(r, n) })
+	return n
+}
+
+// Retire ends a node's membership. Its address then either refuses connections or is silent.
+func (c *Cluster) Retire(r Random, n *Node) {
+	c.Nodes = slices.DeleteFunc(slices.Clone(c.Nodes), func(other *Node) bool { return other == n })
+	n.Computer.PowerOff(Pick(r, 0, 24*time.Hour))
+}
+
+// supervise starts a node whenever it has no process, as a service manager does.
+func (c *Cluster) supervise(r Random, n *Node) {
+	for {
+		c.Sleep(c.Unit/20 + r.UpTo(c.Unit/2))
+		if !slices.Contains(c.Nodes, n) {
+			return
+		}
+		if n.Held || n.Computer.IsOff() || c.Now() < n.downUntil {
+			continue
+		}
+		p := c.start(n.Computer)
+		n.Process = p
+		c.Logf("node %d starts on %s", n.ID, n.Name)
+		c.Go(func() {
+			c.exited(n, p, c.program.Serve(n, p))
+			p.Kill()
+		})
+		c.awaitExit(p)
+		c.Logf("node %d is down", n.ID)
+	}
+}
+
+// Start starts a process that ends with the run at the latest.
+func (c *Cluster) Start(computer *simhost.Computer) *simhost.Process {
+	p := computer.Start(c.Environ...)
+	context.AfterFunc(c.ctx, p.Kill)
+	return p
+}
+
+// start is Start for a process that the schedule may interrupt.
+func (c *Cluster) start(computer *simhost.Computer) *simhost.Process {
+	p := c.Start(computer)
+	if len(c.crashes) > 0 {
+		p.Schedule(c.crashes[0])
+		c.crashes = c.crashes[1:]
+	}
+	return p
+}
+
+func (c *Cluster) awaitExit(p *simhost.Process) {
+	c.Call(0, func(context.Context) error {
+		<-p.Context.Done()
+		return nil
+	})
+}
+
+// Excused is the error of a node that has exited for a documented reason.
+type Excused struct {
+	Name string
+	Err  error
+}
+
+func (e Excused) Error() string { return e.Err.Error() }
+
+// exited fails the run if a node has stopped without a cause.
+func (c *Cluster) exited(n *Node, p *simhost.Process, err error) {
+	if err == nil || p.Dead() {
+		return
+	}
+	n.lastExit = err
+	c.Logf("node %d exits: %v", n.ID, err)
+	var excused Excused
+	switch {
+	case errors.As(err, &excused):
+		c.Excuse(excused.Name)
+	case p.HadDiskError():
+		c.Excuse("exit-after-disk-error")
+	default:
+		c.Failf("stopped", "node %d has stopped by itself: %v", n.ID, err)
+	}
+}
+
+// Stop stops a node cleanly. It starts again unless it is held.
+func (c *Cluster) Stop(n *Node) {
+	p := n.Process
+	if p == nil {
+		return
+	}
+	p.Signal(syscall.SIGTERM)
+	limit := time.AfterFunc(c.untilCalm()+patience*c.Unit, func() {
+		c.Locked(func() { c.Failf("stuck", "node %d does not stop", n.ID) })
+	})
+	defer limit.Stop()
+	c.awaitExit(p)
+}
+
+// ErrInterrupted means that a fault has ended a tool, or failed its disk.
+var ErrInterrupted = errors.New("a fault has interrupted the tool")
+
+// Tool runs an operator's program on a node's computer, without the lock.
+func (c *Cluster) Tool(n *Node, run func(*simhost.Process) error) error {
+	if n.Computer.IsOff() {
+		return ErrInterrupted
+	}
+	p := c.start(n.Computer)
+	defer p.Kill()
+	err := c.Call(0, func(context.Context) error { return run(p) })
+	if p.Dead() || err != nil && p.HadDiskError() {
+		return ErrInterrupted
+	}
+	return err
+}
+
+// Probe returns nil if a node runs and makes progress.
+func (c *Cluster) Probe(n *Node) error {
+	err := errors.New("it is down")
+	if n.Running() {
+		err = c.program.Probe(n)
+	}
+	if err == nil {
+		n.lastExit = nil
+		return nil
+	}
+	if n.lastExit != nil {
+		err = fmt.Errorf("%w; its last error was: %w", err, n.lastExit)
+	}
+	return fmt.Errorf("node %d: %w", n.ID, err)
+}
+
+// Settle waits until each node has made progress. It adds those to the voters that should be there.
+func (c *Cluster) Settle() {
+	for _, n := range c.Nodes {
+		c.Await(n)
+	}
+}
+
+// Await is Settle for one node.
+func (c *Cluster) Await(n *Node) {
+	overdue := max(c.Now(), c.Duration) + patience/4*c.Unit
+	c.Until("make progress", func() error {
+		if c.Now() > overdue && c.knowsNoVoter(n) {
+			c.Excuse("observer-knows-no-voter")
+			c.Stop(n)
+		}
+		if n.Voter {
+			if err := c.program.Promote(n); err != nil {
+				return errors.Join(fmt.Errorf("add node %d: %w", n.ID, err), n.lastExit)
+			}
+		}
+		return c.Probe(n)
+	})
+}
+
+// knowsNoVoter reports whether every voter has moved or joined since an observer was configured. No leader contacts
+// an observer, so the operator must restart it with the new addresses.
+func (c *Cluster) knowsNoVoter(n *Node) bool {
+	known := func(voter *Node) bool { return slices.Contains(n.Peers, voter.Addr()) }
+	return n.Running() && !n.Voter && !slices.ContainsFunc(c.VoterNodes(), known)
+}
