@@ -92,7 +92,7 @@ prove: build ## Prove safety for any size with z3 or cvc5 (SOLVERS=z3,cvc5 for b
 	bin/quorate prove -smt $(if $(SOLVERS),-solver $(SOLVERS))
 
 covered: ## Check that prove -refine runs every branch of spec/kraft, or that a reason is listed
-	go test -count=1 -v -run TestCoverage ./internal/kraftproof -coverage
+	go test -count=1 -v -run TestCoverage ./internal/proof/kraftproof -coverage
 
 # Crashes at every operation of every case, with any subset of the unflushed data surviving.
 crash: ## Crash-test storage at every operation, including the removal of two segments at once

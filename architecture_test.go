@@ -85,7 +85,7 @@ var table = []row{
 	{"internal/doctor/logline", []string{"internal/shared/bundle", "traces/event/..."}, "it reads lines, and draws no conclusions"},
 	{"internal/doctor/timeline", []string{"internal/doctor/logline", "internal/shared/bundle", "internal/doctor/diagnosis", "impl/leaderless"}, "it needs no specification; a test reads kraftd's own texts"},
 	{"internal/shared/violations", []string{"spec/kraft", "checker/contract"}, "test runs for the users of the properties"},
-	{"internal/kraftproof", []string{"internal/logic", "spec", "spec/kraft", "spec/kraft/models", "checker/..."}, "it ties the proof to the specification, and knows no implementation"},
+	{"internal/proof/kraftproof", []string{"internal/proof/logic", "spec", "spec/kraft", "spec/kraft/models", "checker/..."}, "it ties the proof to the specification, and knows no implementation"},
 	{"internal/shared/client", []string{"impl/config", "impl/sasl", "impl/ssl", "impl/wire", "internal/shared/host"}, "it is a client, not a node"},
 	{"internal/shared/host", []string{"impl/fs", "impl/lock"}, "it is the operating system, below every part of a node"},
 	{"internal/simulation/simhost", []string{"impl/fs", "internal/shared/host"}, "it simulates computers, and knows no program"},

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/bench/edits/on"
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/gate"
-	"github.com/quorate/quorate/internal/kraftproof"
+	"github.com/quorate/quorate/internal/proof/kraftproof"
 	"github.com/quorate/quorate/spec"
 	"github.com/quorate/quorate/spec/kraft"
 )

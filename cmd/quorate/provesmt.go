@@ -16,8 +16,8 @@ import (
 
 	"github.com/quorate/quorate/checker/command"
 	"github.com/quorate/quorate/checker/report"
-	"github.com/quorate/quorate/internal/kraftproof"
-	"github.com/quorate/quorate/internal/logic"
+	"github.com/quorate/quorate/internal/proof/kraftproof"
+	"github.com/quorate/quorate/internal/proof/logic"
 )
 
 // deepSeeds is the number of solver seeds that -deep uses.

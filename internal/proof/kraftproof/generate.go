@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/checker/contract"
-	"github.com/quorate/quorate/internal/logic"
+	"github.com/quorate/quorate/internal/proof/logic"
 	"github.com/quorate/quorate/spec/kraft"
 )
 

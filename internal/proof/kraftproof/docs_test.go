@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/quorate/quorate/internal/logic"
+	"github.com/quorate/quorate/internal/proof/logic"
 )
 
 var update = flag.Bool("update", false, "regenerate the tables and the picture in docs/proofs")
@@ -26,7 +26,7 @@ func TestGuide(t *testing.T) {
 			tables["theorems"] += fmt.Sprintf("| `%s` | %s |\n", f.Name, f.Doc)
 		}
 	}
-	const guide, svg = "../../docs/proofs/README.md", "../../docs/proofs/dependencies.svg"
+	const guide, svg = "../../../docs/proofs/README.md", "../../../docs/proofs/dependencies.svg"
 	text, err := os.ReadFile(guide)
 	require.NoError(t, err)
 	for name, table := range tables {
@@ -40,7 +40,7 @@ func TestGuide(t *testing.T) {
 		}
 		have, err := os.ReadFile(path)
 		require.NoError(t, err)
-		assert.True(t, string(have) == want, "%s is out of date: run go test ./internal/kraftproof -update", path)
+		assert.True(t, string(have) == want, "%s is out of date: run go test ./internal/proof/kraftproof -update", path)
 	}
 }
 

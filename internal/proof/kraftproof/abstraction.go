@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/quorate/quorate/internal/logic"
+	"github.com/quorate/quorate/internal/proof/logic"
 	"github.com/quorate/quorate/spec/kraft"
 )
 

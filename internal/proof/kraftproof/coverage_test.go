@@ -22,7 +22,7 @@ import (
 
 var coverage = flag.Bool("coverage", false, "measure the coverage of spec/kraft under the refinement check")
 
-const specDir = "../../spec/kraft"
+const specDir = "../../../spec/kraft"
 
 // TestCoverage runs the refinement check in a build with coverage counters. A branch that never ran is not tied to
 // the proof, so uncovered.txt must say why it need not be.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/checker/report"
-	"github.com/quorate/quorate/internal/logic"
+	"github.com/quorate/quorate/internal/proof/logic"
 	"github.com/quorate/quorate/spec/kraft"
 )
 

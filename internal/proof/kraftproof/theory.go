@@ -10,7 +10,7 @@ import (
 	_ "embed"
 	"math/bits"
 
-	"github.com/quorate/quorate/internal/logic"
+	"github.com/quorate/quorate/internal/proof/logic"
 )
 
 var (

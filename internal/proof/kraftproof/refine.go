@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/report"
 	"github.com/quorate/quorate/checker/simulate"
-	"github.com/quorate/quorate/internal/logic"
+	"github.com/quorate/quorate/internal/proof/logic"
 	"github.com/quorate/quorate/spec"
 	"github.com/quorate/quorate/spec/kraft"
 )
