@@ -200,7 +200,7 @@ interop: ## Test files and nodes against Apache Kafka (needs Java and Maven)
 KAFKA ?= latest
 KAFKATIME ?= 1m
 kafka: ## Test Kafka's own Raft code (KAFKA=4.1.0,latest and KAFKATIME; needs a JDK and Maven)
-	go test -tags interop -count=1 -timeout 2h -v ./cmd/internal/kafkatest -kafka $(KAFKA) -kafka.time $(KAFKATIME)
+	go test -tags interop -count=1 -timeout 2h -v ./internal/kafkatest -kafka $(KAFKA) -kafka.time $(KAFKATIME)
 
 # It needs helm, kubectl, kube-apiserver, etcd and prometheus in PATH; conda-forge has them. Real pods also need
 # root, kubelet, kube-controller-manager, kube-scheduler, coredns, containerd, runc and the CNI plug-ins.
@@ -261,7 +261,7 @@ vet:
 
 staticcheck: bin/tools/staticcheck
 	@for m in $(MODULES); do (cd $$m && $(CURDIR)/bin/tools/staticcheck ./...) || exit 1; done
-	@bin/tools/staticcheck -tags interop,deploy ./interop ./packaging ./cmd/internal/kafkatest
+	@bin/tools/staticcheck -tags interop,deploy ./interop ./packaging ./internal/kafkatest
 	@cd impl/registry && $(CURDIR)/bin/tools/staticcheck -tags interop ./interop
 
 # A scan of a small package tests whether the vulnerability database is reachable. If it is not, the same

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/internal/kafkajars"
+	"github.com/quorate/quorate/internal/kafkatest/kafkajars"
 )
 
 // versionVar is the environment variable that selects the release; see docs/interop.md.

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/quorate/quorate/internal/kafkajars"
+	"github.com/quorate/quorate/internal/kafkatest/kafkajars"
 )
 
 // kafka and kraftd are the two implementations under test.

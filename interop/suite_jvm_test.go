@@ -18,7 +18,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/quorate/quorate/internal/kafkajars"
+	"github.com/quorate/quorate/internal/kafkatest/kafkajars"
 	"github.com/quorate/quorate/internal/shared/launch"
 )
 

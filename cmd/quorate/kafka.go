@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/checker/command"
-	"github.com/quorate/quorate/cmd/internal/kafkatest"
+	"github.com/quorate/quorate/internal/kafkatest"
 )
 
 func newKafka() *cobra.Command {

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/checker/command"
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/report"
-	"github.com/quorate/quorate/cmd/internal/kafkatest"
+	"github.com/quorate/quorate/internal/kafkatest"
 	"github.com/quorate/quorate/spec"
 	"github.com/quorate/quorate/spec/kraft"
 )

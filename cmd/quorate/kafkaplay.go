@@ -13,7 +13,7 @@ import (
 
 	"github.com/quorate/quorate/checker/command"
 	"github.com/quorate/quorate/checker/report"
-	"github.com/quorate/quorate/cmd/internal/kafkatest"
+	"github.com/quorate/quorate/internal/kafkatest"
 )
 
 // kafkaPlay holds the flags of kafka play.

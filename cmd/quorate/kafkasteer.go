@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/checker/command"
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/report"
-	"github.com/quorate/quorate/cmd/internal/kafkatest"
+	"github.com/quorate/quorate/internal/kafkatest"
 	"github.com/quorate/quorate/spec"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/spec/kraft/models"

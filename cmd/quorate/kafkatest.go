@@ -16,7 +16,7 @@ import (
 
 	"github.com/quorate/quorate/checker/command"
 	"github.com/quorate/quorate/checker/report"
-	"github.com/quorate/quorate/cmd/internal/kafkatest"
+	"github.com/quorate/quorate/internal/kafkatest"
 	"github.com/quorate/quorate/internal/shared/campaign"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/checker/report"
-	"github.com/quorate/quorate/cmd/internal/kafkatest"
+	"github.com/quorate/quorate/internal/kafkatest"
 )
 
 // kafkaJob holds the flags that kafka test and kafka play share, and the results of their builds.

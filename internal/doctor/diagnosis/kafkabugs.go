@@ -39,7 +39,7 @@ const (
 )
 
 // Bugs is the catalogue of Kafka's known bugs, the most harmful first. The doctor, quorate kafka and the table in
-// docs/findings.md all use it. Unless it is InController, a bug also has a script in cmd/internal/kafkatest/scripts.
+// docs/findings.md all use it. Unless it is InController, a bug also has a script in internal/kafkatest/scripts.
 var Bugs = []Bug{
 	{
 		Name: SplitBrain, Title: "two leaders commit different records at the same offsets",
