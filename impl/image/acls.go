@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/kafka/records"
-	"github.com/tidwall/btree"
 )
 
 type acl = records.AccessControlEntryRecord
@@ -66,16 +65,16 @@ func compareACLs(fields []aclField, a, b *acl) int {
 }
 
 // aclIndexes holds every ACL in each of aclOrders.
-type aclIndexes [len(aclOrders)]*btree.BTreeG[*acl]
+type aclIndexes [len(aclOrders)]sortedSet[*acl]
 
 func newACLIndexes() (all aclIndexes) {
 	for i, fields := range aclOrders {
-		all[i] = btree.NewBTreeGOptions(func(a, b *acl) bool {
+		all[i] = newSortedSet(smallDegree, func(a, b *acl) bool {
 			if c := compareACLs(fields, a, b); c != 0 {
 				return c < 0
 			}
 			return bytes.Compare(a.ID[:], b.ID[:]) < 0
-		}, btree.Options{NoLocks: true, Degree: smallDegree})
+		})
 	}
 	return all
 }

@@ -7,10 +7,10 @@ import (
 	"iter"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/kafka/records"
-	"github.com/tidwall/btree"
 )
 
 // Image is the metadata of a cluster. The zero value is not usable: call [New].
@@ -23,12 +23,12 @@ type Image struct {
 	// Elections counts the elections that this image replayed. Copies and snapshots do not include it.
 	Elections Elections
 
-	names   *btree.Map[string, *records.TopicRecord]
-	topics  *btree.BTreeG[*records.TopicRecord]
+	names   sortedMap[string, *records.TopicRecord]
+	topics  sortedSet[*records.TopicRecord]
 	pages   pageTable // of partitions
-	configs *btree.BTreeG[*records.ConfigRecord]
+	configs sortedSet[*records.ConfigRecord]
 	// others holds the latest record for each name, of the types that this package does not interpret.
-	others *btree.Map[string, records.Record]
+	others sortedMap[string, records.Record]
 	// unknown holds the encoded records of a newer Kafka. They are never modified.
 	unknown [][]byte
 	owner   *int   // marks the pages that no copy shares
@@ -38,9 +38,9 @@ type Image struct {
 	ownsBrokers bool
 
 	// The remaining fields are derived from the metadata, so that a request costs only what it touches.
-	similar                      *btree.BTreeG[*records.TopicRecord] // the topics whose names may collide
+	similar                      sortedSet[*records.TopicRecord] // the topics whose names may collide
 	byBroker, byCondition        pageSets
-	inSync                       *btree.Map[int32, int] // see [Image.InSyncCount]
+	inSync                       sortedMap[int32, int] // see [Image.InSyncCount]
 	acls                         aclIndexes
 	counts                       Counts
 	releases                     [8]int32 // the number of brokers for each bit of configdef.Releases
@@ -55,27 +55,24 @@ type Broker struct {
 	Offset int64
 }
 
-// smallDegree suits trees that single requests change: after each copy of the image, a change copies a path of nodes.
-const smallDegree = 8
-
 // New returns an empty image.
 func New() *Image {
-	o := btree.Options{NoLocks: true}
 	return &Image{
 		Features: map[string]int16{}, Brokers: map[int32]*Broker{}, Controllers: map[int32]*records.RegisterControllerRecord{},
-		names: new(btree.Map[string, *records.TopicRecord]), others: btree.NewMap[string, records.Record](smallDegree),
-		topics: btree.NewBTreeGOptions(func(a, b *records.TopicRecord) bool {
+		names: newSortedMap[string, *records.TopicRecord](defaultDegree), others: newSortedMap[string, records.Record](smallDegree),
+		topics: newSortedSet(defaultDegree, func(a, b *records.TopicRecord) bool {
 			return bytes.Compare(a.TopicID[:], b.TopicID[:]) < 0
-		}, o),
+		}),
 		pages: newPageTable(), owner: new(int),
-		similar: btree.NewBTreeGOptions(func(a, b *records.TopicRecord) bool {
+		similar: newSortedSet(defaultDegree, func(a, b *records.TopicRecord) bool {
 			return cmp.Or(compareUnified(a.Name, b.Name), bytes.Compare(a.TopicID[:], b.TopicID[:])) < 0
-		}, o),
-		byBroker: newPageSets(), byCondition: newPageSets(), inSync: new(btree.Map[int32, int]), acls: newACLIndexes(),
+		}),
+		byBroker: newPageSets(), byCondition: newPageSets(),
+		inSync: newSortedMap[int32, int](defaultDegree), acls: newACLIndexes(),
 		brokers: newRevision(), elections: newRevision(), defaults: newRevision(),
-		configs: btree.NewBTreeGOptions(func(a, b *records.ConfigRecord) bool {
+		configs: newSortedSet(defaultDegree, func(a, b *records.ConfigRecord) bool {
 			return cmp.Or(cmp.Compare(a.ResourceType, b.ResourceType), cmp.Compare(a.ResourceName, b.ResourceName), cmp.Compare(a.Name, b.Name)) < 0
-		}, o),
+		}),
 	}
 }
 
@@ -266,13 +263,9 @@ func othersOf[R records.Record](m *Image, kind R) iter.Seq[R] {
 }
 
 // Has reports whether the image has a record of an uninterpreted type, such as an ACL.
-func (m *Image) Has(kind records.Record) (found bool) {
+func (m *Image) Has(kind records.Record) bool {
 	prefix := kindOf(kind)
-	m.others.Ascend(prefix, func(name string, _ records.Record) bool {
-		found = len(name) >= len(prefix) && name[:len(prefix)] == prefix
-		return false
-	})
-	return found
+	return strings.HasPrefix(m.others.Ceiling(prefix), prefix)
 }
 
 // All returns the records that rebuild this image, in the record versions of its metadata.version. metadata.version

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/kafka/records"
-	"github.com/tidwall/btree"
 )
 
 // Condition is a state of a partition by which an image indexes it.
@@ -62,12 +61,12 @@ func (m *Image) Counts() Counts {
 // bit mask. Indexing pages rather than partitions keeps the index small, and most changes do not touch it.
 type pageSets struct {
 	// New partitions go to the last block. Its entries have a small tree of their own, which is faster to update.
-	earlier, last *btree.Map[uint64, uint64]
+	earlier, last sortedMap[uint64, uint64]
 	lastBlock     uint64
 }
 
 func newPageSets() pageSets {
-	return pageSets{earlier: new(btree.Map[uint64, uint64]), last: new(btree.Map[uint64, uint64])}
+	return pageSets{earlier: newSortedMap[uint64, uint64](defaultDegree), last: newSortedMap[uint64, uint64](defaultDegree)}
 }
 
 func (s *pageSets) copy() pageSets { return pageSets{s.earlier.Copy(), s.last.Copy(), s.lastBlock} }

@@ -7,7 +7,6 @@ import (
 	"math"
 
 	"github.com/quorate/quorate/kafka/records"
-	"github.com/tidwall/btree"
 )
 
 // Fencing a broker changes a few partitions of every topic, and the controller copies its image after every batch. So
@@ -74,8 +73,8 @@ func (e extent) has(at extent) bool {
 
 // pageTable finds pages by topic and by number.
 type pageTable struct {
-	extents *btree.BTreeG[extent]
-	volumes *btree.Map[uint64, *pageVolume]
+	extents sortedSet[extent]
+	volumes sortedMap[uint64, *pageVolume]
 	next    uint64 // the number of the next new page
 }
 
@@ -86,7 +85,7 @@ func newPageTable() pageTable {
 		}
 		return cmp.Or(cmp.Compare(a.topic[1], b.topic[1]), cmp.Compare(a.first, b.first)) < 0
 	}
-	return pageTable{extents: btree.NewBTreeGOptions(before, btree.Options{NoLocks: true, Degree: 16}), volumes: new(btree.Map[uint64, *pageVolume])}
+	return pageTable{extents: newSortedSet(16, before), volumes: newSortedMap[uint64, *pageVolume](defaultDegree)}
 }
 
 func (t *pageTable) copy() pageTable { return pageTable{t.extents.Copy(), t.volumes.Copy(), t.next} }
@@ -100,18 +99,12 @@ func (t *pageTable) group(number uint64) *pageGroup {
 // numbered returns a page that exists.
 func (t *pageTable) numbered(number uint64) *page { return t.group(number).pages[number%groupSize] }
 
-// floor returns the last extent that begins at or before at, or an empty one.
-func (t *pageTable) floor(at extent) (found extent) {
-	t.extents.Descend(at, func(e extent) bool { found = e; return false })
-	return found
-}
-
 // numberOf returns the number of the page for a partition, or false if there is none. recent caches an extent between
 // calls. It is valid until a topic is removed.
 func (t *pageTable) numberOf(id PartitionID, recent *extent) (uint64, bool) {
 	at := extentAt(id.Topic, id.Number)
 	if !recent.has(at) {
-		*recent = t.floor(at)
+		*recent = t.extents.Floor(at)
 	}
 	return recent.number + uint64(recent.index(at)), recent.has(at)
 }
@@ -127,7 +120,7 @@ func (t *pageTable) find(id PartitionID, recent *extent) *page {
 // last returns the last page of a topic, or nil.
 func (t *pageTable) last(topic records.UUID) *page {
 	at := extentAt(topic, math.MaxInt32)
-	if e := t.floor(at); e.topic == at.topic && e.pages > 0 {
+	if e := t.extents.Floor(at); e.topic == at.topic && e.pages > 0 {
 		return t.numbered(e.number + uint64(e.pages-1))
 	}
 	return nil
@@ -136,7 +129,7 @@ func (t *pageTable) last(topic records.UUID) *page {
 // add numbers and stores a new page.
 func (t *pageTable) add(g *page) {
 	at := extentAt(g.topic, g.first)
-	e := t.floor(at)
+	e := t.extents.Floor(at)
 	if e.pages == 0 || e.index(at) != int64(e.pages) || e.number+uint64(e.pages) != t.next {
 		e, e.number = at, t.next
 	}
@@ -178,7 +171,7 @@ func clone[T any](p *T) *T {
 // remove removes the pages of a topic, and returns them.
 func (t *pageTable) remove(topic records.UUID, owner *int) (gone []*page) {
 	for at := extentAt(topic, math.MaxInt32); ; {
-		e := t.floor(at)
+		e := t.extents.Floor(at)
 		if e.topic != at.topic || e.pages == 0 {
 			return gone
 		}
