@@ -1,5 +1,5 @@
 #!/bin/sh
-# Starts three nodes, forces a failover and a snapshot, and validates their traces.
+# Starts three nodes, forces a failover and a snapshot, replaces a disk, and validates their traces.
 # `make demo` builds the programs and runs this script. It takes about half a minute,
 # writes its files to out/demo, and leaves no process running.
 set -eu
@@ -24,7 +24,8 @@ rm -rf "$dir"
 mkdir -p "$dir/traces"
 set -- $($configs free 3)
 port1=$1 port2=$2 port3=$3
-voters="1@127.0.0.1:$1,2@127.0.0.1:$2,3@127.0.0.1:$3"
+# The first voters of a dynamic quorum, each with the id of its directory.
+voters="1@127.0.0.1:$1:$($kraftd random-uuid),2@127.0.0.1:$2:$($kraftd random-uuid),3@127.0.0.1:$3:$($kraftd random-uuid)"
 all="127.0.0.1:$1,127.0.0.1:$2,127.0.0.1:$3"
 
 say "three nodes are formatted"
@@ -37,14 +38,14 @@ node.id=$i
 process.roles=controller
 controller.listener.names=CONTROLLER
 listeners=CONTROLLER://127.0.0.1:$port
-controller.quorum.voters=$voters
+controller.quorum.bootstrap.servers=$all
 log.dirs=$dir/data$i
 controller.quorum.append.linger.ms=0
 metadata.log.max.record.bytes.between.snapshots=8000
 metadata.max.retention.bytes=8000
 quorate.trace.file=$dir/traces/node-$i.ndjson
 END
-	$kraftd format -config "$dir/node$i.properties" -cluster-id "$id"
+	$kraftd format -config "$dir/node$i.properties" -cluster-id "$id" -initial-controllers "$voters"
 done
 
 start() {
@@ -101,20 +102,24 @@ await "snapshot of node $leads" snapshot_there "$leads"
 $kraftd dump -print-data-log -skip-record-metadata "$dir/data$leads/__cluster_metadata-0/$(latest "$leads")" | grep CONFIG_RECORD
 
 lost=$((leads % 3 + 1))
-say "node $lost is killed, and its log, snapshots and vote are wiped"
+say "node $lost loses its disk, and is removed from the voters"
 end 9 "$lost"
-rm -rf "$dir/data$lost/__cluster_metadata-0"
+rm -rf "$dir/data$lost"
+# These are the steps of docs/voters.md, "Replace a lost disk".
+old_directory=$(describe -replication | awk -v id="$lost" '$1 == id { print $2 }')
+$kraftd quorum remove-controller -bootstrap-controller "$all" -controller-id "$lost" -controller-directory-id "$old_directory"
+
+say "with a new disk, it fetches a snapshot as an observer, and is added to the voters"
+$kraftd format -config "$dir/node$lost.properties" -cluster-id "$id" -no-initial-controllers
 start "$lost"
 await "snapshot of node $lost" snapshot_there "$lost"
-grep -o '"action":"InstallSnapshot"' "$dir/traces/node-$lost.ndjson" | head -1
-caught_up() { describe -replication | awk -v id="$1" '$1 == id && $4 == 0 { found = 1 } END { exit !found }'; }
-await "node $lost" caught_up "$lost"
+latest "$lost"
+await "node $lost as a voter" $kraftd quorum add-controller -bootstrap-controller "$all" -command-config "$dir/node$lost.properties"
 describe -replication -human-readable
 
 say "all stop"
 for i in 1 2 3; do end TERM $i; done
 
 say "the traces are validated against the specification"
-# No node records the loss of a disk, so that is the only hidden step.
 $quorate trace check "$dir/traces"
 echo accepted
