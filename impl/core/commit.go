@@ -238,7 +238,7 @@ func (r *Replica) completeAppends() {
 		c.head++
 	}
 	if c.head > first {
-		r.lead.latency.add(r.now - c.waiting[c.head-1].at)
+		r.noteLatency(r.now - c.waiting[c.head-1].at)
 	}
 	switch {
 	case c.head == len(c.waiting):

@@ -16,6 +16,8 @@ type leaderState struct {
 	committed     Ticks      // the last time the high watermark rose or the log was fully committed
 	batchAt       Ticks      // when the last client batch was written
 	latency       minLatency // of commits
+	distant       bool       // see Replica.Distant
+	nextProbe     Ticks      // when the round trips may be measured again
 	returns       returningWriters
 	ahead         refusals
 }
@@ -25,6 +27,8 @@ type voterState struct {
 	directory DirectoryID // directory id in the last valid fetch
 	lastFetch Ticks
 	response  lastResponse
+	trip      Ticks // how long the last BeginQuorumEpoch took, if hasTrip is set
+	hasTrip   bool
 	hasFetch  bool
 	fetched   bool // the voter has fetched since the check-quorum timer was set
 	beginDue  bool // a BeginQuorumEpoch is to be sent
@@ -129,6 +133,7 @@ func (r *Replica) handleBeginQuorumEpochResponse(in *Input, p *peer, changed boo
 	r.noteReceiving(p.voter, in.Size)
 	if p.voter >= 0 {
 		r.lead.voters[p.voter].answered = true
+		r.noteTrip(p.voter, r.now-p.sent)
 	}
 	r.done(actHandleBeginQuorumEpochResponse, in)
 }

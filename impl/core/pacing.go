@@ -1,47 +1,19 @@
 package core
 
-// These constants determine when a leader starts the next batch. If commits are fast, one batch is in flight at a
-// time, which minimizes flushes and messages. If commits are slow, waiting would cost a round trip, so batches
+// These constants determine when a leader starts the next batch. If the voters are near, one batch is in flight at a
+// time, which minimizes flushes and messages. If they are distant, waiting would cost a round trip, so batches
 // start at short intervals.
 
 const (
-	// distantFrom is the commit latency at or above which batches overlap.
-	distantFrom Ticks = 2
 	// batchesPerTrip is the number of batches per round trip. It leaves part of [MaxFetchWindow] free for jitter
 	// and high watermark updates.
 	batchesPerTrip = 24
 	// maxUncommitted bounds the appends in flight when commits lag or stop.
 	maxUncommitted = 64
-	// latencySamples is the number of commits in each window of the minimum latency.
-	latencySamples = 8
 )
 
 // Patience is how long a leader may commit nothing before it counts as stuck.
 const Patience Ticks = 100
-
-// minLatency is the least latency of the recent commits. Load raises the mean, but seldom the minimum.
-type minLatency struct {
-	current, previous Ticks
-	samples           int
-}
-
-func (m *minLatency) add(latency Ticks) {
-	switch {
-	case m.samples == 0:
-		m.current, m.previous = latency, latency
-	case m.samples%latencySamples == 0:
-		m.current, m.previous = latency, m.current
-	default:
-		m.current = min(m.current, latency)
-	}
-	m.samples++
-}
-
-func (m *minLatency) get() Ticks { return min(m.current, m.previous) }
-
-// Distant reports whether this is a leader whose recent commits all took at least two milliseconds.
-// It then overlaps batches, and pipelines fetches if [Config].FetchWindow allows.
-func (r *Replica) Distant() bool { return r.role == Leader && r.lead.latency.get() >= distantFrom }
 
 // Busy reports whether a caller should hold new records back, to add them to a larger batch.
 //

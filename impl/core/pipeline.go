@@ -7,7 +7,7 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// Pipelined fetches (docs/pipelining.md). While commits are slow, the leader grants voters a window
+// Pipelined fetches (docs/pipelining.md). While it is distant, the leader grants voters a window
 // of fetches in flight on one connection. It parks each, which counts its offset as progress, and
 // answers them in order, each from where the previous response ended.
 

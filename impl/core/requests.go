@@ -14,6 +14,7 @@ type peer struct {
 	busy        bool
 	kind        MessageKind
 	correlation int32
+	sent        Ticks
 	deadline    Ticks
 	preVote     bool
 	read        int64
@@ -97,7 +98,7 @@ func (r *Replica) request(action string, p *peer, m *Message) {
 		p.queued++
 	} else {
 		p.busy, p.kind, p.correlation = true, m.Kind, r.correlation
-		p.deadline = r.now + r.cfg.RequestTimeout
+		p.sent, p.deadline = r.now, r.now+r.cfg.RequestTimeout
 		if p.preVote, p.read, p.offset = m.PreVote, m.Read, m.Offset; m.Pipelined {
 			p.offset = UnknownOffset
 		} else {

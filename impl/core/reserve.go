@@ -15,7 +15,9 @@ const (
 	steadyAppends = 24
 )
 
-func (r *Replica) mayReserve() bool { return r.lead.latency.get() >= reserveFrom && !r.transfer.active }
+func (r *Replica) mayReserve() bool {
+	return r.Distant() && r.lead.latency.get() >= reserveFrom && !r.transfer.active
+}
 
 // lastResponse is the last response with records that a voter got without pipelining.
 type lastResponse struct {

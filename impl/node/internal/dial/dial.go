@@ -5,7 +5,6 @@ import (
 	"bufio"
 	"context"
 	"crypto/tls"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"net"
@@ -134,18 +133,6 @@ func (c *Conn) Ask(q kmsg.Request, timeout time.Duration) (kmsg.Response, error)
 
 // Reader returns the buffered reader of responses.
 func (c *Conn) Reader() *bufio.Reader { return c.r }
-
-// ReadAhead enlarges the read buffer, so that it can hold several pipelined responses.
-func (c *Conn) ReadAhead() { c.r = bufio.NewReaderSize(c.r, 512<<10) }
-
-// HasFrame reports whether a whole response can be read without blocking.
-func (c *Conn) HasFrame() bool {
-	if c.r.Buffered() < 4 {
-		return false
-	}
-	size, _ := c.r.Peek(4)
-	return int64(c.r.Buffered()) >= 4+int64(binary.BigEndian.Uint32(size))
-}
 
 // Await waits until a response begins.
 func (c *Conn) Await() error {

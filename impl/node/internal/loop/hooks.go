@@ -74,32 +74,6 @@ func (l *stepper) ResponseLink(conn core.ConnID) driver.Link {
 	return driver.Link{External: true}
 }
 
-// Flush flushes a leader's log outside the loop, so that followers can fetch meanwhile. Other roles can
-// do nothing before they have flushed, so the loop flushes after the step.
-func (l *stepper) Flush(id core.FlushID, end core.Offset) error {
-	if l.replica.State().Role == core.Leader {
-		l.flusher.ask(id, end)
-	} else {
-		l.flush = core.Input{Kind: core.InputFlushed, Flush: id, End: end}
-	}
-	return nil
-}
-
-// flushed performs the flush that the step has requested, unless it can share that of the next response.
-func (l *stepper) flushed() error {
-	for l.flush.Kind == core.InputFlushed && !l.more {
-		in := input{Input: l.flush}
-		l.flush = core.Input{}
-		if err := l.flushLog(); err != nil {
-			return err
-		}
-		if err := l.step(&in); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 func (l *stepper) SendRequest(peer core.ReplicaID, correlation int32, m *core.Message) error {
 	to, q := l.pool.Prepare(peer, correlation, m)
 	l.sends = append(l.sends, send{to: to, request: q})

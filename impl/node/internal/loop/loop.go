@@ -167,7 +167,7 @@ func (n *Loop) Run() {
 	l.begin()
 	l.settle(l.execute(nil))
 	n.release(l)
-	n.flusher.run(n)
+	n.flushAll()
 	n.worker()
 	<-n.idle // take the stepper, so that no further turn starts
 	close(n.Ended)
@@ -214,12 +214,18 @@ func (n *Loop) Disconnected(id core.ConnID) {
 }
 
 // Response implements [peers.Replica].
-func (n *Loop) Response(from *peers.Conn, in core.Input, broken error, more bool) (queued, ok bool) {
-	response := input{Input: in, from: from, link: driver.Link{Conn: from.Name}, broken: broken, more: more}
-	if n.turn(&response) {
-		return false, true
+func (n *Loop) Response(from *peers.Conn, in core.Input, broken error) (queued, ok bool) {
+	response := input{Input: in, from: from, link: driver.Link{Conn: from.Name}, broken: broken}
+	// Nothing follows a plain Fetch response before its flush, so its reader can flush without waking a worker.
+	readerIsFree := in.Kind == core.InputResponse && in.Message.Kind == core.Fetch && in.Message.Window == 0
+	if !n.turn(&response) {
+		return true, n.give(response)
 	}
-	return true, n.give(response)
+	if readerIsFree {
+		n.flushOnce()
+	}
+	n.delegateFlush()
+	return response.held, true
 }
 
 // Ask calls f between two steps. It returns false if the node stops instead.

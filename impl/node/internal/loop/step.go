@@ -45,8 +45,7 @@ type stepper struct {
 	fires   time.Duration // when the timer fires; 0: it has fired
 	settled int64         // the step after which due was set
 
-	flush core.Input // the input to deliver after the pending flush, if its kind is InputFlushed
-	more  bool       // input.more of the last input
+	flushes flushState
 
 	tracing tracing
 	known   core.Offset // the highest offset that was ever known to be committed
@@ -65,7 +64,7 @@ type input struct {
 	accepted *server.Conn // InputRequest
 	header   wire.Header
 	cluster  string // the id in the request
-	more     bool   // the next response has already arrived
+	held     bool   // the loop has kept a copy until the end of a flush
 }
 
 // send is a message that is held back until the end of its step.
@@ -93,14 +92,14 @@ func (l *stepper) do(step func() error) {
 	}
 }
 
-// settle performs the flush that a step has requested, and stops the node if either fails. Then it
+// settle passes on the flush that a step has requested, or stops the node if the step has failed. Then it
 // sets the timer for the next step.
 func (l *stepper) settle(err error) {
 	if err == nil {
-		err = l.flushed()
+		err = l.checkpoint()
 	}
 	if err == nil {
-		err = l.checkpoint()
+		err = l.requestFlush()
 	}
 	if err != nil {
 		l.group.Fail(err)
@@ -151,7 +150,7 @@ func (l *stepper) untilWake() time.Duration {
 func (l *stepper) step(in *input) error {
 	l.begin()
 	now := l.Now()
-	l.more, l.tracing.now = in.more, now
+	l.tracing.now = now
 	switch in.Kind {
 	case core.InputRequest:
 		a := l.inbound[in.Conn]
@@ -170,6 +169,8 @@ func (l *stepper) step(in *input) error {
 			l.withholdIncomplete(m)
 			a.has = position{m.From.ID, m.Offset, m.LastEpoch, m.HighWatermark}
 		}
+	case core.InputFlushed:
+		l.flushes.completed = in.Flush
 	case core.InputDisconnected:
 		if a := l.inbound[in.Conn]; a != nil {
 			l.catchUp.Disconnected(a.has.of, in.Conn)

@@ -13,12 +13,15 @@ import (
 
 // give hands an input to the loop. It returns false if the node is stopping.
 func (n *Loop) give(in input) bool {
-	if n.turn(&in) {
+	done := n.turn(&in)
+	n.delegateFlush()
+	if done {
 		return true
 	}
 	select {
 	case n.inputs <- in:
 		n.turn(nil) // the previous holder may have missed this input
+		n.delegateFlush()
 		return true
 	case <-n.group.Ctx.Done():
 		return false
@@ -26,18 +29,15 @@ func (n *Loop) give(in input) bool {
 }
 
 // turn runs the queued steps if the loop is idle. It starts with the input in, unless other inputs are already
-// queued.
+// queued. The caller must then perform or delegate any requested flush.
 func (n *Loop) turn(in *input) (done bool) {
 	select {
 	case l := <-n.idle:
 		if done = in != nil && len(n.inputs) == 0; done {
-			l.do(func() error { return l.step(in) })
+			l.do(func() error { return l.stepOrHold(in) })
 		}
 		l.work()
 		n.release(l)
-		if n.flusher.waits() {
-			n.wakeWorker()
-		}
 	default:
 	}
 	return done
@@ -79,7 +79,7 @@ func (n *Loop) worker() {
 		case <-n.Ended:
 			return
 		}
-		n.flusher.run(n)
+		n.flushAll()
 	}
 }
 
@@ -98,7 +98,7 @@ func (l *stepper) work() {
 		}
 		select {
 		case in := <-l.inputs:
-			l.do(func() error { return l.step(&in) })
+			l.do(func() error { return l.stepOrHold(&in) })
 		case op := <-appends:
 			l.settle(l.append(op)) // even after a stop: a dequeued operation must be completed
 		default:

@@ -123,7 +123,7 @@ func (c *Conn) deliver(correlation int32, m *core.Message, code core.ErrorCode, 
 	default:
 		in.Kind, in.Message = core.InputResponse, m
 	}
-	queued, ok := c.pool.replica.Response(c, in, err, m != nil && m.Window > 0 && c.conn.HasFrame())
+	queued, ok := c.pool.replica.Response(c, in, err)
 	if queued && m != nil {
 		c.in, c.answer = nil, nil // the loop still uses these buffers
 	}
@@ -189,9 +189,7 @@ func (c *Conn) response(expect wire.Expect) (m *core.Message, code core.ErrorCod
 		return nil, code, err
 	}
 	c.dialState.refusal.Store(0)
-	if m.Batches = batches; m.Window > 1 {
-		c.conn.ReadAhead()
-	}
+	m.Batches = batches
 	if err := driver.TakeBatches(m); err != nil && len(m.Batches) == 0 {
 		return nil, 0, err
 	}
@@ -212,7 +210,7 @@ func (c *progressReader) Read(p []byte) (int, error) {
 		if !c.reading {
 			c.conn.SetDeadline(now.Add(2 * time.Duration(cfg.RequestTimeout) * time.Millisecond))
 		}
-		c.pool.replica.Response((*Conn)(c), core.Input{Kind: core.InputResponseArriving, Peer: c.Peer, Correlation: c.awaited}, nil, false)
+		c.pool.replica.Response((*Conn)(c), core.Input{Kind: core.InputResponseArriving, Peer: c.Peer, Correlation: c.awaited}, nil)
 	}
 	return n, nil
 }

@@ -28,9 +28,9 @@ type Config struct {
 // Replica receives the outcomes of requests.
 type Replica interface {
 	// Response passes an InputResponse, InputResponseArriving or InputRequestFailed. broken is the error
-	// that ended the connection, if any. more is set if the next response has already arrived. queued
-	// means that the input is still in use after the call; ok is false if the node is stopping.
-	Response(from *Conn, in core.Input, broken error, more bool) (queued, ok bool)
+	// that ended the connection, if any. queued means that the input is still in use after the call;
+	// ok is false if the node is stopping.
+	Response(from *Conn, in core.Input, broken error) (queued, ok bool)
 	// Lost reports that a connection ended while a request awaited its response. It is called from the
 	// Pool's methods.
 	Lost(c *Conn, cause error)

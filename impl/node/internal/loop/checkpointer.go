@@ -1,0 +1,45 @@
+package loop
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/quorate/quorate/impl/core"
+)
+
+// checkpointEvery is how often the flushed and committed offsets are saved. It leaves half a second
+// for the write, so that the next start can tell damage from a torn write in all but the last second.
+const checkpointEvery = 500 * time.Millisecond
+
+// checkpointer saves the flushed and committed offsets for the next start. No commit waits for it.
+type checkpointer struct {
+	committed core.Offset // as saved
+}
+
+// run saves until the node stops.
+func (c *checkpointer) run(n *Loop) {
+	for range n.group.Every(checkpointEvery) {
+		// A follower acknowledges what it has flushed, and may never learn that it is committed.
+		err := n.cfg.Driver.Log().SaveRecoveryPoint()
+		if err == nil {
+			err = c.saveCommitted(n)
+		}
+		if err != nil {
+			n.group.Fail(err)
+			return
+		}
+	}
+}
+
+func (c *checkpointer) saveCommitted(n *Loop) error {
+	s := n.state.Load()
+	below := min(s.HighWatermark, s.Flushed)
+	if below <= c.committed {
+		return nil
+	}
+	if err := n.cfg.Driver.NoteCommitted(below); err != nil {
+		return fmt.Errorf("save the committed offset: %w", err)
+	}
+	c.committed = below
+	return nil
+}
