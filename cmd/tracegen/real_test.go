@@ -2,8 +2,11 @@ package main
 
 import (
 	"bytes"
+	"io"
 	"os"
 	"path/filepath"
+	"regexp"
+	"strconv"
 	"testing"
 
 	"github.com/quorate/quorate/checker/linear"
@@ -15,12 +18,24 @@ import (
 // TestRealRun checks that a real run with crashes is accepted without hidden steps: every action that a process
 // took before kill -9 is in its trace.
 func TestRealRun(t *testing.T) {
+	// A busy machine needs a longer run for the same work.
 	out := t.TempDir()
+	for seconds := 3; !checkRealRun(t, out, seconds); seconds *= 2 {
+		require.Less(t, seconds, 60, "no run had enough appends, a snapshot and a moved log start")
+		out = t.TempDir()
+	}
+
+	// A run is not overwritten.
+	require.Equal(t, exitUsage, run([]string{"-nodes", "3", "-out", out}, io.Discard, io.Discard))
+}
+
+// checkRealRun records and validates a run, and reports whether it did enough.
+func checkRealRun(t *testing.T, out string, seconds int) bool {
 	var stdout, stderr bytes.Buffer
-	code := run([]string{"-nodes", "3", "-crashes", "2", "-seconds", "3", "-snapshot-bytes", "3000", "-out", out}, &stdout, &stderr)
+	code := run([]string{"-nodes", "3", "-crashes", "2", "-seconds", strconv.Itoa(seconds), "-snapshot-bytes", "3000", "-out", out}, &stdout, &stderr)
 	require.Equal(t, exitOK, code, "%s%s", stdout.String(), stderr.String())
 	require.Contains(t, stdout.String(), "linearizable")
-	require.Regexp(t, `snapshots taken [1-9]\d* installed \d+, log starts moved [1-9]`, stdout.String())
+	trimmed := regexp.MustCompile(`snapshots taken [1-9]\d* installed \d+, log starts moved [1-9]`).MatchString(stdout.String())
 
 	dir := filepath.Join(out, "real-1")
 	h, err := history.Open(filepath.Join(dir, "history.ndjson.zst"))
@@ -31,7 +46,6 @@ func TestRealRun(t *testing.T) {
 			acked++
 		}
 	}
-	require.Greater(t, acked, 20)
 
 	who, err := traces.ReadRun(filepath.Join(dir, traces.RunFile))
 	require.NoError(t, err)
@@ -42,9 +56,7 @@ func TestRealRun(t *testing.T) {
 	result, err := traces.Validate(inputs, traces.Options{Run: who, Hidden: 0})
 	require.NoError(t, err)
 	require.Equal(t, traces.Accepted, result.Verdict)
-
-	// A run is not overwritten.
-	require.Equal(t, exitUsage, run([]string{"-nodes", "3", "-out", out}, &stdout, &stderr))
+	return trimmed && acked > 20
 }
 
 func TestRealUsage(t *testing.T) {
