@@ -53,25 +53,37 @@ both = { $(1) & first=$$!; $(2); second=$$?; wait $$first && [ $$second = 0 ]; }
 
 check: build ## Check models, bugs and recorded runs, and smoke-test the benchmarks: 2 to 5 minutes
 	bin/quorate check $(if $(DETAILS),-details)
-	$(call brief,known bugs; refinement; benchmark smoke test,$(call both,bin/quorate bugs,go test -run '^$$' -bench '$(SMOKE)' -benchtime 0.5s ./bench && bin/quorate prove -refine))
+	$(call brief,known bugs; refinement; benchmark smoke test,$(call both,bin/quorate bugs,go test -vet=off -run '^$$' -bench '$(SMOKE)' -benchtime 0.5s ./bench && bin/quorate prove -refine))
 	$(call brief,recorded runs,bin/quorate trace check -hidden 0 traces/recorded)
 	$(call brief,recorded histories,bin/quorate history check traces/recorded)
 	@echo 'check: models, bugs, refinement, recorded runs and their histories all pass.'
 	@echo 'check: not covered: larger models (make check-deep), the proof (make prove), fresh runs (make simulate trace), and docs/architecture.md, "What is not here".'
 
-check-deep: build ## Run check plus large models, an hour of each simulation (SIMTIME), fuzzing, and the tests that CI skips
+# The nightly workflow runs each part as a job of its own.
+DEEP := deep-models deep-coverage deep-simulation deep-nodes deep-interop deep-suite deep-kafka deep-pods fuzz
+.PHONY: $(DEEP)
+check-deep: ## Run check plus large models, an hour of each simulation (SIMTIME), fuzzing, and the tests that CI skips
+	$(MAKE) -j1 $(DEEP)
+
+deep-models: build
 	bin/quorate check -deep -details
 	bin/quorate live -model live-kafkasql-a-lock -set unread=6
 	bin/quorate bugs
 	bin/quorate prove -deep
 	bin/quorate prove -refine -deep
+
+deep-coverage:
 	go test -count=1 -v -timeout 2h -run TestTriples ./spec/kraft/models -triples
 	go test -count=1 -run 'TestCounts|TestGallery' ./checker/examples/twophase ./checker/examples/elect ./checker/examples/gallery -large
 	go test -count=1 -timeout 2h -run 'TestCover|TestEachPropertyIsNeeded|TestDefaultModelsCatch' ./spec/audit -deep-cover -deep-needed -catches
-	cd impl/registry && CI=true go test -count=1 -v -run TestKilledProcesses .
+
+deep-simulation:
 	$(MAKE) simulate EXACT=1 SIMFLAGS='-for $(SIMTIME)'
 	go test -count=1 -v -timeout 2h -run TestUndoneFixes ./cmd/tracegen -undone 300
-	$(MAKE) race RACESKIP= TESTFLAGS='-timeout 1h'
+
+deep-nodes:
+	cd impl/registry && CI=true go test -count=1 -v -run TestKilledProcesses .
+	CI=true $(MAKE) race TESTFLAGS='-short=false -timeout 2h'
 	$(MAKE) walk
 	$(MAKE) crash
 	go test -count=1 -v -run TestDamageSweep ./impl/node -every-byte
@@ -80,13 +92,20 @@ check-deep: build ## Run check plus large models, an hour of each simulation (SI
 	$(MAKE) upgrade
 	$(MAKE) upgrade RELEASED=2bf5c36
 	cd bench/sqlite && go run . -for 10m
+
+deep-interop:
 	CI= go test -tags interop -count=1 -timeout 3h -v ./interop -recording.faults -recording.for 30m
+
+deep-suite:
 	rm -rf out/suite out/restarts
 	go test -tags interop -count=1 -timeout 3h -v ./interop -run TestSuite -suite "$(CURDIR)/out/suite"
 	go test -tags interop -count=1 -timeout 1h -v ./interop -run TestDoctorDuringRestarts -doctor.dir "$(CURDIR)/out/restarts"
+
+deep-pods:
 	OPERATIONS=30 $(MAKE) deploy
+
+deep-kafka:
 	$(MAKE) kafka KAFKA=3.9.0,4.0.0,4.1.0,4.2.0,latest KAFKATIME=5m
-	$(MAKE) fuzz
 
 prove: build ## Prove safety for any size with z3 or cvc5 (SOLVERS=z3,cvc5 for both)
 	bin/quorate prove -smt $(if $(SOLVERS),-solver $(SOLVERS))
@@ -125,27 +144,25 @@ upgrade: build ## Switch three nodes under load between the release (RELEASED) a
 # Many tests wait for processes and disks, so two packages per CPU are tested at once. The other modules
 # run in the background, and their output is printed last. with_tla compiles the tracing hooks of etcd's raft.
 # make lint runs go vet. The packages are compiled first, or else the modules would compile the same ones at once.
-TEST = go test -vet=off -p=$(shell expr 2 \* $$(getconf _NPROCESSORS_ONLN)) $(TESTFLAGS)
+TEST = go test -vet=off -p=$(shell expr 2 \* $$(getconf _NPROCESSORS_ONLN))
 test: ## Run the tests of every module (for example, TESTFLAGS=-v)
 	@mkdir -p out; go list -e -export ./... github.com/stretchr/testify/require >/dev/null; \
-	(rc=0; for m in $(filter-out ./,$(MODULES)); do (cd $$m && $(TEST) -tags with_tla ./...) || rc=1; done; exit $$rc) >out/test-others 2>&1 & \
-	rc=0; $(TEST) ./... || rc=1; wait $$! || rc=1; cat out/test-others; exit $$rc
+	(rc=0; for m in $(filter-out ./,$(MODULES)); do (cd $$m && $(TEST) $(TESTFLAGS) -tags with_tla ./...) || rc=1; done; exit $$rc) >out/test-others 2>&1 & \
+	rc=0; $(TEST) $(TESTFLAGS) ./... || rc=1; wait $$! || rc=1; cat out/test-others; exit $$rc
 
 # make race tests each package that starts goroutines, and those that the checker's workers and the node's loop call.
-CONCURRENT = grep -rlE --include='*.go' --exclude='*_test.go' --exclude-dir=out '^[[:space:]]*go [a-z]|\.Go\(|AfterFunc\(' . | sed 's|/[^/]*$$||'; \
-	echo ./checker/internal/... ./checker/examples/elect ./impl/node/...
+# It selects from the packages of a module, so one that cannot be loaded fails the target. Slow tests honour -short;
+# check-deep runs them too.
+CONCURRENT = case $$package in ./checker/internal/* | ./checker/examples/elect | ./impl/node/*) ;; \
+	*) grep -qE --exclude='*_test.go' '^[[:space:]]*go [a-z]|\.Go\(|AfterFunc\(' $$package/*.go ;; esac
 # bench/sqlite has only benchmarks.
 RACED = $(filter-out ./bench/sqlite/,$(MODULES))
-# These tests are slow with the race detector, so only check-deep runs them with it.
-RACESKIP ?= Outside Pastes Properties ManualCommands OperatorMistakes Programs DocumentedSimulations SimCheck.* SimViolated \
-	Edits PlansOfTheModel Recorded .*Refine DirectoriesAreNodes DifferencesOfKafka Attached.* Simulated.* Generated.* Hard.* \
-	Shrink EveryChangeIsDetected ObserverRefuses ReportCorrelation KilledProcesses Mutation Scenario Commands CommandsOfTheManual
 race: ## Test the concurrent packages of every module with the race detector
 	@if [ "$$(go env CGO_ENABLED)" != 1 ]; then echo 'race: SKIPPED: the race detector needs cgo and a C compiler'; exit 0; fi; \
-	skip="^Test($$(echo $(foreach name,$(RACESKIP),'$(name)') | tr ' ' '|'))\$$"; rc=0; \
-	for m in $(RACED); do (cd $$m; \
-		packages=$$(go list -e -f '{{if not .Error}}{{.ImportPath}}{{end}}' $$($(CONCURRENT)) 2>/dev/null); \
-		[ -z "$$packages" ] || $(TEST) -race -short -skip "$$skip" $$packages) || rc=1; done; exit $$rc
+	rc=0; for m in $(RACED); do (cd $$m; packages=; \
+		all=$$(go list -f '.{{slice .ImportPath (len .Module.Path)}}' ./...) || exit 1; \
+		for package in $$all; do if $(CONCURRENT); then packages="$$packages $$package"; fi; done; \
+		[ -z "$$packages" ] || $(TEST) -race -short $(TESTFLAGS) $$packages) || rc=1; done; exit $$rc
 
 bench: ## Run all benchmarks
 	go test -run '^$$' -bench . -benchmem ./bench/...
@@ -241,14 +258,16 @@ systems: bin/tools/vet ## Run go vet for the other supported operating systems
 	@for s in freebsd openbsd netbsd; do echo $$s; GOOS=$$s GOARCH=amd64 bin/tools/vet ./cmd/... ./impl/kraftd ./impl/lock ./impl/node/... || exit 1; done
 	GOOS=windows GOARCH=amd64 bin/tools/vet ./cmd/quorate
 
-# Needs goreleaser and help2man. The image needs docker: packaging/Dockerfile.
+# Needs goreleaser and help2man. The image needs docker: packaging/Dockerfile. The programs contain Go's standard
+# library, so they are built with the newest patch of the release in go.mod, which Go downloads if necessary.
+DISTGO ?= $(or $(shell go list -m -f 'go{{.Version}}' go@patch),$(error cannot look up the newest patch of Go: set DISTGO=local to use the installed one))
 dist: ## Build archives, packages and checksums into out/dist (SYSTEMS=linux builds only for Linux)
 	@mkdir -p out
 	sed '$(if $(SYSTEMS),s/goos: \[.*\]/goos: [$(SYSTEMS)]/; s/goarch: \[.*\]/goarch: [$(shell go env GOARCH)]/)' .goreleaser.yaml > out/goreleaser.yaml
-	goreleaser release --snapshot --clean --skip=docker -f out/goreleaser.yaml
+	GOTOOLCHAIN=$(DISTGO) goreleaser release --snapshot --clean --skip=docker -f out/goreleaser.yaml
 
 installed: ## Test installation from archives, packages and this clone's git URL
-	$(MAKE) dist SYSTEMS=linux
+	$(MAKE) dist SYSTEMS=linux DISTGO=local
 	packaging/try.sh
 
 lint: gofmt vet staticcheck govulncheck ## Run gofmt, go vet, staticcheck and govulncheck

@@ -8,20 +8,26 @@ permissions:
   contents: read
 jobs:
   step:
-    name: ${{ matrix.step }}
-    runs-on: ubuntu-latest
+    name: ${{ matrix.step }}, Go ${{ matrix.go }}
+    # MPICH's package in Ubuntu 24.04 is reported to be broken.
+    runs-on: ${{ matrix.step == 'distributed' && 'ubuntu-22.04' || 'ubuntu-latest' }}
     timeout-minutes: 45
     strategy:
       fail-fast: false
       matrix:
-        step: [lint, api, systems, check, test, prove, covered, race, distributed, trace, chaos, simulate, defects, kafka, interop, clients, installed]
+        step: [lint, api, systems, check, test, prove, covered, race, distributed, trace, chaos, simulate, defects, kafka, printed, interop, clients, installed]
+        go: ["1.26"]
+        include:
+          - {step: check, go: "1.27"}
+          - {step: test, go: "1.27"}
     steps:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # some tests build earlier releases
       - uses: actions/setup-go@v5
         with:
-          go-version-file: go.mod
+          go-version: ${{ matrix.go }}
+          check-latest: true
       - if: matrix.step == 'installed'
         uses: goreleaser/goreleaser-action@v6
         with:
@@ -36,6 +42,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-go@v5
         with:
-          go-version-file: go.mod
+          go-version: "1.26"
+          check-latest: true
       - uses: mamba-org/setup-micromamba@v2
       - run: sudo env "PATH=$PATH" .ci/run pods

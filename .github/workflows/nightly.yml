@@ -7,18 +7,24 @@ on:
 permissions:
   contents: read
 jobs:
-  long:
+  deep:
+    name: ${{ matrix.part }}
     runs-on: ubuntu-latest
     timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      matrix: # the parts of make check-deep
+        part: [deep-models, deep-coverage, deep-simulation, deep-nodes, deep-interop, deep-suite, deep-kafka, fuzz]
     steps:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # the upgrade builds the latest release
       - uses: actions/setup-go@v5
         with:
-          go-version-file: go.mod
-      - run: env -u CI make check-deep # with CI set, the long tests skip themselves
-  pods: # make check-deep skips these without root and Kubernetes's programs
+          go-version: "1.26"
+          check-latest: true
+      - run: env -u CI make ${{ matrix.part }} # with CI set, the long tests skip themselves
+  pods: # this part needs root and Kubernetes's programs
     runs-on: ubuntu-latest
     timeout-minutes: 200
     steps:
@@ -27,6 +33,7 @@ jobs:
           fetch-depth: 0 # the tests begin with a released chart
       - uses: actions/setup-go@v5
         with:
-          go-version-file: go.mod
+          go-version: "1.26"
+          check-latest: true
       - uses: mamba-org/setup-micromamba@v2
-      - run: sudo env "PATH=$PATH" OPERATIONS=30 .ci/kubernetes make deploy
+      - run: sudo env "PATH=$PATH" .ci/kubernetes make deep-pods
