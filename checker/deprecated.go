@@ -355,5 +355,5 @@ func WhyStep[S any](spec Spec[S], action string, step int, opt Options) (*WhyRes
 //
 // Deprecated: use [ask.Witnesses].
 func Witnesses[S any](spec Spec[S], names []string, opt Options) (*Result, error) {
-	return explore.Witnesses(spec, names, opt)
+	return ask.Witnesses(spec, names, opt)
 }

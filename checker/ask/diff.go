@@ -125,7 +125,7 @@ type comparer interface {
 	side(opt *explore.Options) observable
 }
 
-func (e erased[S]) diff(other Runnable, opt DiffOptions) (c *Comparison, err error) {
+func (e erased) diff(other Runnable, opt DiffOptions) (c *Comparison, err error) {
 	defer explore.Recover(&err)
 	for _, info := range []*contract.Info{e.Info(), other.Info()} {
 		if err := explore.CheckInfo(info); err != nil {
@@ -133,7 +133,8 @@ func (e erased[S]) diff(other Runnable, opt DiffOptions) (c *Comparison, err err
 		}
 	}
 	c = &Comparison{A: opt.A, B: opt.B, Legend: e.Info().Legend}
-	o, sameType := other.(erased[S])
+	o, ok := other.(erased)
+	sameType := ok && o.spec.Type.Reflect == e.spec.Type.Reflect
 	if len(opt.On) == 0 && len(opt.Actions) == 0 && sameType {
 		d := newDiffer(e.spec, o.spec, &opt.Options)
 		if d.shareInitialState() {
@@ -161,7 +162,7 @@ func (e erased[S]) diff(other Runnable, opt DiffOptions) (c *Comparison, err err
 
 // pair is a state of the comparison: a state that both sides reach, or a successor that only one side has.
 type pair struct {
-	A, B explore.Parcel
+	A, B parcel
 	Side uint64
 }
 
@@ -174,118 +175,123 @@ const (
 
 // differ combines two specifications into one whose states are those reached by common behaviours. A step that only
 // one side can take is reported as a property violation.
-type differ[S any] struct {
-	a, b   explore.Spec[S]
-	fa, fb func(*S) uint64
+type differ struct {
+	a, b   *explore.Erased
+	fa, fb func(explore.State) uint64
 	info   *contract.Info
 	opt    *explore.Options
 }
 
-func newDiffer[S any](a, b explore.Spec[S], opt *explore.Options) *differ[S] {
+func newDiffer(a, b *explore.Erased, opt *explore.Options) *differ {
 	info := *a.Info()
 	info.Properties = []contract.Property{
 		{Name: "only A", Kind: contract.Always}, {Name: "only B", Kind: contract.Always},
 	}
-	return &differ[S]{a: a, b: b, fa: explore.FingerprintOf(a), fb: explore.FingerprintOf(b), info: &info, opt: opt}
+	return &differ{a: a, b: b, fa: explore.FingerprintOf(a), fb: explore.FingerprintOf(b), info: &info, opt: opt}
 }
 
 // shareInitialState reports whether the sides have an initial state in common.
-func (d *differ[S]) shareInitialState() bool {
+func (d *differ) shareInitialState() bool {
 	known := map[uint64]bool{}
-	d.a.Init(explore.NewCollector(func(c explore.Successor[S]) { known[d.fa(c.State)] = true }))
-	return slices.ContainsFunc(explore.Successors(d.b, nil), func(c explore.Successor[S]) bool { return known[d.fb(c.State)] })
+	d.a.Init(d.a.NewSink(func(c explore.Successor) { known[d.fa(c.State)] = true }))
+	return slices.ContainsFunc(explore.Successors(d.b, nil), func(c explore.Successor) bool { return known[d.fb(c.State)] })
 }
 
-func (d *differ[S]) Info() *contract.Info { return d.info }
+func (d *differ) Info() *contract.Info { return d.info }
 
-func (d *differ[S]) Check(*pair) (violated, reached contract.Props) { return 0, 0 }
+func (d *differ) Check(*pair) (violated, reached contract.Props) { return 0, 0 }
 
 // Fingerprint returns the fingerprint of the underlying state, which is the same on both sides.
-func (d *differ[S]) Fingerprint(p *pair) uint64 {
+func (d *differ) Fingerprint(p *pair) uint64 {
 	if p.Side == onlyB {
-		return store.Mix(d.fb(explore.FromParcel[S](&p.B)), store.HashK2)
+		return store.Mix(d.fb(p.B.state()), store.HashK2)
 	}
-	return store.Mix(d.fa(explore.FromParcel[S](&p.A)), store.HashK1+p.Side)
+	return store.Mix(d.fa(p.A.state()), store.HashK1+p.Side)
 }
 
-func (d *differ[S]) Describe(p *pair) []contract.Field {
+func (d *differ) Describe(p *pair) []contract.Field {
 	if p.Side == onlyB {
-		return d.b.Describe(explore.FromParcel[S](&p.B))
+		return d.b.Describe(p.B.state())
 	}
-	return d.a.Describe(explore.FromParcel[S](&p.A))
+	return d.a.Describe(p.A.state())
 }
 
-func (d *differ[S]) Fork() explore.Spec[pair] {
-	w := &differWorker[S]{differ: d, a: explore.NewValidator(explore.Fork(d.a), d.opt), b: explore.NewValidator(explore.Fork(d.b), d.opt)}
+func (d *differ) Fork() explore.Spec[pair] {
+	w := &differWorker{differ: d, a: explore.NewValidator(explore.Fork(d.a), d.opt), b: explore.NewValidator(explore.Fork(d.b), d.opt)}
+	const pageBits = 6
+	w.typ, w.states = d.a.Type, store.NewList(d.a.Type, pageBits)
 	w.a.Bits, w.b.Bits = explore.PropertyBits{}, explore.PropertyBits{}
-	w.sinkA = explore.NewCollector(func(c explore.Successor[S]) { w.ofA = append(w.ofA, w.step(c, w.fa)) })
-	w.sinkB = explore.NewCollector(func(c explore.Successor[S]) { w.ofB = append(w.ofB, w.step(c, w.fb)) })
+	w.sinkA = d.a.NewSink(func(c explore.Successor) { w.ofA = append(w.ofA, w.step(c, w.fa)) })
+	w.sinkB = d.b.NewSink(func(c explore.Successor) { w.ofB = append(w.ofB, w.step(c, w.fb)) })
 	return w
 }
 
 // differWorker is one worker's copy of a differ.
-type differWorker[S any] struct {
-	*differ[S]
-	a, b         *explore.Validator[S]
-	sinkA, sinkB *explore.Sink[S]
-	ofA, ofB     []sideStep[S]
+type differWorker struct {
+	*differ
+	a, b         *explore.Validator
+	sinkA, sinkB *explore.RawSink
+	typ          *store.Type
+	states       store.List // of ofA and ofB
+	ofA, ofB     []sideStep
 }
 
 // Inspect and Finish implement explore.SelfValidating.
-func (w *differWorker[S]) Inspect(*pair) {}
-func (w *differWorker[S]) Finish() {
+func (w *differWorker) Inspect(explore.State) {}
+func (w *differWorker) Finish() {
 	w.a.Finish()
 	w.b.Finish()
 }
 
 // sideStep is a step and the state that it leads to.
-type sideStep[S any] struct {
+type sideStep struct {
 	fp       uint64
 	process  int
 	instance contract.Instance
 	shared   bool
-	state    S
+	state    explore.State
 	detail   explore.Detail
 }
 
-func (l *sideStep[S]) same(m *sideStep[S]) bool {
+func (l *sideStep) same(m *sideStep) bool {
 	return l.fp == m.fp && l.process == m.process && l.instance == m.instance
 }
 
-func (w *differWorker[S]) step(c explore.Successor[S], finger func(*S) uint64) sideStep[S] {
-	return sideStep[S]{fp: finger(c.State), process: c.Process, instance: c.Instance, state: *c.State, detail: c.Detail}
+func (w *differWorker) step(c explore.Successor, finger func(explore.State) uint64) sideStep {
+	return sideStep{fp: finger(c.State), process: c.Process, instance: c.Instance, state: w.states.Append(c.State), detail: c.Detail}
 }
 
-func (w *differWorker[S]) Init(out *explore.Sink[pair]) {
+func (w *differWorker) Init(out *explore.Sink[pair]) {
 	w.begin(out)
 	w.a.Init(w.sinkA)
 	w.b.Init(w.sinkB)
 	w.match(out)
 }
 
-func (w *differWorker[S]) Next(p *pair, out *explore.Sink[pair]) {
+func (w *differWorker) Next(p *pair, out *explore.Sink[pair]) {
 	if p.Side != both {
 		return
 	}
 	w.begin(out)
-	w.a.Next(explore.FromParcel[S](&p.A), w.sinkA)
-	w.b.Next(explore.FromParcel[S](&p.B), w.sinkB)
+	w.a.Next(p.A.state(), w.sinkA)
+	w.b.Next(p.B.state(), w.sinkB)
 	w.match(out)
 	out.Met |= w.sinkA.Met | w.sinkB.Met
 }
 
-func (w *differWorker[S]) begin(out *explore.Sink[pair]) {
+func (w *differWorker) begin(out *explore.Sink[pair]) {
 	w.ofA, w.ofB = w.ofA[:0], w.ofB[:0]
-	for _, k := range []*explore.Sink[S]{w.sinkA, w.sinkB} {
+	w.states.Truncate(0)
+	for _, k := range []*explore.RawSink{w.sinkA, w.sinkB} {
 		k.Plain, k.Edge, k.Met = !out.Explains(), 0, 0
 	}
 }
 
 // match emits the steps that both sides take. A step that only one side takes is emitted as a violation.
-func (w *differWorker[S]) match(out *explore.Sink[pair]) {
+func (w *differWorker) match(out *explore.Sink[pair]) {
 	for i := range w.ofA {
 		a := &w.ofA[i]
-		var found *sideStep[S]
+		var found *sideStep
 		for j := range w.ofB {
 			if b := &w.ofB[j]; a.same(b) {
 				b.shared = true
@@ -293,9 +299,10 @@ func (w *differWorker[S]) match(out *explore.Sink[pair]) {
 			}
 		}
 		p := out.Slot()
-		*p = pair{A: explore.ParcelOf(&a.state)}
+		*p = pair{}
+		w.typ.Copy(p.A.state(), a.state)
 		if found != nil {
-			p.B = explore.ParcelOf(&found.state)
+			w.typ.Copy(p.B.state(), found.state)
 			w.emit(out, a, 0)
 		} else {
 			p.Side = onlyA
@@ -304,13 +311,15 @@ func (w *differWorker[S]) match(out *explore.Sink[pair]) {
 	}
 	for j := range w.ofB {
 		if b := &w.ofB[j]; !b.shared {
-			*out.Slot() = pair{B: explore.ParcelOf(&b.state), Side: onlyB}
+			p := out.Slot()
+			*p = pair{Side: onlyB}
+			w.typ.Copy(p.B.state(), b.state)
 			w.emit(out, b, 1<<1)
 		}
 	}
 }
 
-func (w *differWorker[S]) emit(out *explore.Sink[pair], l *sideStep[S], violated contract.Props) {
+func (w *differWorker) emit(out *explore.Sink[pair], l *sideStep, violated contract.Props) {
 	if out.Explains() {
 		out.Detail = l.detail
 	}
@@ -318,8 +327,8 @@ func (w *differWorker[S]) emit(out *explore.Sink[pair], l *sideStep[S], violated
 }
 
 // compare looks for a behaviour of each side that the other lacks.
-func (d *differ[S]) compare(c *Comparison, opt *DiffOptions) error {
-	if err := explore.CheckParcel[S](); err != nil {
+func (d *differ) compare(c *Comparison, opt *DiffOptions) error {
+	if err := checkParcel(d.a.Type); err != nil {
 		return err
 	}
 	search := opt.Options
@@ -327,7 +336,7 @@ func (d *differ[S]) compare(c *Comparison, opt *DiffOptions) error {
 	want := map[string]bool{"only A": true, "only B": true}
 	for len(want) > 0 {
 		search.Properties = slices.Collect(maps.Keys(want))
-		r, err := runPairs(d.Fork(), search)
+		r, err := explore.Run(d.Fork(), search)
 		if err != nil {
 			return err
 		}
@@ -359,28 +368,23 @@ func (d *differ[S]) compare(c *Comparison, opt *DiffOptions) error {
 	return nil
 }
 
-// runPairs is a separate function so that the generic search is instantiated only once, in this package.
-func runPairs(spec explore.Spec[pair], opt explore.Options) (*report.Result, error) {
-	return explore.Run(spec, opt)
-}
-
 // divergence explains why the other side cannot take the last step of a behaviour.
-func (d *differ[S]) divergence(trace []report.TraceStep, side uint64) *Divergence {
+func (d *differ) divergence(trace []report.TraceStep, side uint64) *Divergence {
 	v := &Divergence{Trace: trace}
 	mine, other := d.a, d.b
 	if side == onlyB {
 		mine, other = d.b, d.a
 	}
-	var parted *S // the state of the other side before the last step
+	var parted explore.State // the state of the other side before the last step
 	for i := range trace {
 		p := trace[i].State.(pair)
-		declare, others := *explore.FromParcel[S](&p.A), *explore.FromParcel[S](&p.B)
+		declare, others := p.A.state(), p.B.state()
 		if side == onlyB {
 			declare, others = others, declare
 		}
-		trace[i].State = declare
+		trace[i].State = mine.Type.Box(declare)
 		if i == len(trace)-2 {
-			parted = &others
+			parted = others
 		}
 		if i > 0 {
 			trace[i].Reword(mine.Info()) // the sides may word the same step differently
@@ -395,12 +399,12 @@ func (d *differ[S]) divergence(trace []report.TraceStep, side uint64) *Divergenc
 // blame records in v the guards that disable its last step on one side, or else that step's effect there. Among the
 // possible states and step instances, it picks the one with the fewest unmet conditions. If l is nil, all fields
 // are compared, including the step's message.
-func blame[S any](v *Divergence, spec explore.Spec[S], l *projection, states ...*S) {
+func blame(v *Divergence, spec *explore.Erased, l *projection, states ...explore.State) {
 	last := &v.Trace[len(v.Trace)-1]
 	same := func(process int, i contract.Instance, message string) bool {
 		return process == last.Process && i == last.Instance && (l != nil || message == last.Message)
 	}
-	if e, ok := spec.(explore.Attempter[S]); ok && e.CanExplain() && last.Process >= 0 {
+	if e, ok := spec.Original.(explore.Attempter); ok && e.CanExplain() && last.Process >= 0 {
 		if v.Unoffered = e.Unoffered(last.Instance.Action); v.Unoffered != "" {
 			return
 		}
@@ -431,10 +435,10 @@ func blame[S any](v *Divergence, spec explore.Spec[S], l *projection, states ...
 }
 
 // countSides fully explores both sides, and looks up B's fingerprints among those of A.
-func countSides[S any](d *differ[S], c *Comparison, opt explore.Options) error {
+func countSides(d *differ, c *Comparison, opt explore.Options) error {
 	opt.Exact, opt.Projected, opt.Properties = false, false, nil
-	visitAll := func(spec explore.Spec[S], visit func(*S)) (distinct uint64, ended bool, err error) {
-		r, err := explore.Search(spec, opt, func(s *S) contract.Props {
+	visitAll := func(spec *explore.Erased, visit func(explore.State)) (distinct uint64, ended bool, err error) {
+		r, err := explore.Search(spec, opt, func(s explore.State) contract.Props {
 			visit(s)
 			return 0
 		})
@@ -451,7 +455,7 @@ func countSides[S any](d *differ[S], c *Comparison, opt explore.Options) error {
 		sync.Mutex
 		list []uint64
 	}
-	a, ended, err := visitAll(d.a, func(s *S) {
+	a, ended, err := visitAll(d.a, func(s explore.State) {
 		fp := d.fa(s)
 		part := &ofA[fp>>56]
 		part.Lock()
@@ -465,7 +469,7 @@ func countSides[S any](d *differ[S], c *Comparison, opt explore.Options) error {
 		slices.Sort(ofA[i].list)
 	}
 	var common atomic.Uint64
-	b, ended, err := visitAll(d.b, func(s *S) {
+	b, ended, err := visitAll(d.b, func(s explore.State) {
 		fp := d.fb(s)
 		if _, ok := slices.BinarySearch(ofA[fp>>56].list, fp); ok {
 			common.Add(1)

@@ -26,28 +26,28 @@ func (q Events) Search(r Runnable) error {
 	return r.(interface{ searchEvents(Events) error }).searchEvents(q)
 }
 
-func (e erased[S]) searchEvents(q Events) (err error) {
+func (e erased) searchEvents(q Events) (err error) {
 	defer explore.Recover(&err)
 	w, err := explore.NewWalker(e.spec, &explore.Options{SkipValidation: true})
 	if err != nil {
 		return err
 	}
 	type item struct {
-		state  S
+		state  explore.State
 		events uint64
 	}
 	var stacks [65][]item // by number of events
 	seen, visited := map[uint64]uint64{}, map[uint64]bool{}
-	push := func(state *S, fingerprint, events uint64) {
+	push := func(state explore.State, fingerprint, events uint64) {
 		if old, ok := seen[fingerprint]; !ok || events&^old != 0 {
 			seen[fingerprint] = old | events
 			n := bits.OnesCount64(events)
-			stacks[n] = append(stacks[n], item{*state, events})
+			stacks[n] = append(stacks[n], item{e.spec.Type.Clone(state), events})
 		}
 	}
 	w.Begin()
 	for i := range w.Children {
-		push(&w.Children[i].State, w.Children[i].Fp, 0)
+		push(w.Children[i].State, w.Children[i].Fp, 0)
 	}
 	for range q.Limit {
 		n := len(stacks) - 1
@@ -59,7 +59,7 @@ func (e erased[S]) searchEvents(q Events) (err error) {
 		}
 		at := stacks[n][len(stacks[n])-1]
 		stacks[n] = stacks[n][:len(stacks[n])-1]
-		w.Enumerate(&at.state)
+		w.Enumerate(at.state)
 		for i := range w.Children {
 			k := &w.Children[i]
 			events := q.After(at.events, k.Instance.Action, k.Reached.First)
@@ -68,7 +68,7 @@ func (e erased[S]) searchEvents(q Events) (err error) {
 					return nil
 				}
 			}
-			push(&k.State, k.Fp, events)
+			push(k.State, k.Fp, events)
 		}
 	}
 	return nil

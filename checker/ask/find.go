@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/explore"
 	"github.com/quorate/quorate/checker/internal/formula"
+	"github.com/quorate/quorate/checker/internal/store"
 	"github.com/quorate/quorate/checker/report"
 )
 
@@ -32,13 +33,16 @@ import (
 // and, or, not and parentheses combine them. then has the lowest precedence, followed by until, before and since. A
 // query applies to the whole behaviour from its first state, except that a bare predicate may hold anywhere. The
 // behaviour is finite: "always P" does not constrain the states after its last one.
-func Find[S any](spec explore.Spec[S], text string, opt explore.Options) (_ *report.Result, err error) {
+func Find[S any](spec explore.Spec[S], text string, opt explore.Options) (*report.Result, error) {
+	return find(explore.Erase(spec), text, opt)
+}
+
+func find(spec *explore.Erased, text string, opt explore.Options) (_ *report.Result, err error) {
 	defer explore.Recover(&err)
-	env, ok := spec.(contract.Environment[S])
-	if !ok {
+	if spec.Env == nil {
 		return nil, fmt.Errorf("%s defines no names for predicates: add the method Env to its specification", spec.Info().Name)
 	}
-	q, only, err := compileQuery(spec, env, text)
+	q, only, err := compileQuery(spec, text)
 	if err != nil {
 		return nil, err
 	}
@@ -47,10 +51,10 @@ func Find[S any](spec explore.Spec[S], text string, opt explore.Options) (_ *rep
 		return q.find(opt)
 	}
 	machines := sync.Pool{New: func() any { return new(vm.VM) }}
-	matches := func(s *S) contract.Props {
+	matches := func(s explore.State) contract.Props {
 		machine := machines.Get().(*vm.VM)
 		defer machines.Put(machine)
-		out, err := machine.Run(only.program, env.Env(s))
+		out, err := machine.Run(only.program, spec.Env(s))
 		if err != nil {
 			panic(&formula.PredicateError{Cause: err})
 		}
@@ -63,7 +67,7 @@ func Find[S any](spec explore.Spec[S], text string, opt explore.Options) (_ *rep
 	if err != nil {
 		return nil, err
 	}
-	if n := len(r.Witness); n > 0 && matches(new(r.Witness[n-1].State.(S))) == 0 {
+	if n := len(r.Witness); n > 0 && matches(spec.Type.Unbox(r.Witness[n-1].State)) == 0 {
 		return nil, explore.ModelErrorf("%s: Env returned different values for the same state: it must depend only on the state", r.Spec)
 	}
 	r.Question = text
@@ -71,15 +75,15 @@ func Find[S any](spec explore.Spec[S], text string, opt explore.Options) (_ *rep
 }
 
 // find searches the behaviours that can still match the query.
-func (q *query[S]) find(opt explore.Options) (*report.Result, error) {
+func (q *query) find(opt explore.Options) (*report.Result, error) {
 	if opt.Projected {
 		return nil, fmt.Errorf("counting states without budgets is not supported for a temporal query")
 	}
-	if err := explore.CheckParcel[S](); err != nil {
+	if err := checkParcel(q.spec.Type); err != nil {
 		return nil, err
 	}
-	r, err := exploreQuery(newQuerySpec(q, opt.SkipValidation).Fork(), opt, func(s *queryState) contract.Props {
-		if q.automaton.Accepts(uint32(s.Q)) {
+	r, err := explore.Search(explore.Erase(newQuerySpec(q, opt.SkipValidation).Fork()), opt, func(s explore.State) contract.Props {
+		if q.automaton.Accepts(uint32(store.As[queryState](s).Q)) {
 			return 1
 		}
 		return 0
@@ -92,14 +96,9 @@ func (q *query[S]) find(opt explore.Options) (*report.Result, error) {
 	r.Stuck, r.Stopped = 0, 0
 	for i := range r.Witness {
 		s := r.Witness[i].State.(queryState)
-		r.Witness[i].State = *explore.FromParcel[S](&s.S)
+		r.Witness[i].State = q.spec.Type.Box(s.S.state())
 	}
 	return r, nil
-}
-
-// exploreQuery is a separate function so that the generic search is instantiated only once, in this package.
-func exploreQuery(spec explore.Spec[queryState], opt explore.Options, goal func(*queryState) contract.Props) (*report.Result, error) {
-	return explore.Search(spec, opt, goal)
 }
 
 // typesOf makes unknown names an error at every depth, not only at the top.
@@ -121,5 +120,5 @@ func typesOf(env map[string]any) types.Map {
 // Witnesses finds a shortest behaviour that reaches each named Sometimes property. If names is empty, it covers all
 // Sometimes properties.
 func Witnesses[S any](spec explore.Spec[S], names []string, opt explore.Options) (*report.Result, error) {
-	return explore.Witnesses(spec, names, opt)
+	return explore.Witnesses(explore.Erase(spec), names, opt)
 }

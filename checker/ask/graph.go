@@ -107,28 +107,32 @@ func quote(s string) string {
 var ErrTooManyStates = errors.New("too many states for a graph")
 
 // Graph builds the graph of the reachable states of spec. It fails if there are more than limit states.
-func Graph[S any](spec explore.Spec[S], limit int) (_ *StateGraph, err error) {
+func Graph[S any](spec explore.Spec[S], limit int) (*StateGraph, error) {
+	return buildGraph(explore.Erase(spec), limit)
+}
+
+func buildGraph(spec *explore.Erased, limit int) (_ *StateGraph, err error) {
 	defer explore.Recover(&err)
 	info := spec.Info()
 	if err := explore.CheckInfo(info); err != nil {
 		return nil, err
 	}
 	g := &StateGraph{DirectedGraph: multi.NewDirectedGraph(), Name: info.Name}
-	finger := func(s *S) uint64 { return store.HashBytes(store.BytesOf(s), 0) }
-	if f, ok := spec.(contract.Fingerprinter[S]); ok {
-		finger = f.Fingerprint
+	finger := func(s explore.State) uint64 { return store.HashBytes(spec.Type.Bytes(s), 0) }
+	if spec.Fingerprint != nil {
+		finger = spec.Fingerprint
 	}
 	known := map[uint64]*StateNode{}
-	var states []*S      // of g.Nodes
-	var paths [][]uint32 // the path to each state, as successor numbers
-	var steps []explore.Successor[S]
+	var states []explore.State // of g.Nodes
+	var paths [][]uint32       // the path to each state, as successor numbers
+	var steps []explore.Successor
 	valid := explore.NewValidator(spec, &explore.Options{})
-	sink := explore.NewCollector(func(c explore.Successor[S]) {
-		c.State = new(*c.State)
+	sink := spec.NewSink(func(c explore.Successor) {
+		c.State = spec.Type.Clone(c.State)
 		steps = append(steps, c)
 	})
 	// expand adds a state's steps and successors. If from is nil, it adds the initial states.
-	expand := func(from *StateNode, state *S) error {
+	expand := func(from *StateNode, state explore.State) error {
 		var path []uint32
 		if steps, sink.Edge = nil, 0; from == nil {
 			valid.Init(sink)
@@ -144,7 +148,7 @@ func Graph[S any](spec explore.Spec[S], limit int) (_ *StateGraph, err error) {
 				}
 				var violated contract.PropSet
 				way := append(slices.Clip(path), c.Edge)
-				explore.Expand(spec, c.State, func() []uint32 { return way }, func() { violated, _ = explore.CheckAll(spec, new(*c.State)) })
+				explore.Expand(spec, c.State, func() []uint32 { return way }, func() { violated, _ = explore.CheckAll(spec, spec.Type.Clone(c.State)) })
 				known[fp] = g.addState(from, spec.Describe(c.State), namesIn(info, violated))
 				states, paths = append(states, c.State), append(paths, way)
 			}

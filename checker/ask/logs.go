@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"strings"
-	"unsafe"
 
 	"github.com/tidwall/gjson"
 
@@ -27,22 +26,22 @@ func ValidateLogs(ctx context.Context, model Runnable, logs []conform.Log, o con
 	return conform.Run(ctx, m.LogSubject(), logs, o)
 }
 
-func (e erased[S]) LogSubject() conform.Subject {
-	if declare, ok := e.spec.(hasLogSubject); ok {
+func (e erased) LogSubject() conform.Subject {
+	if declare, ok := e.spec.Original.(hasLogSubject); ok {
 		return declare.LogSubject()
 	}
 	if err := explore.CheckSpec(e.spec); err != nil {
 		panic(err)
 	}
-	return &describedSubject[S]{spec: e.spec, info: e.spec.Info()}
+	return &describedSubject{spec: e.spec, info: e.spec.Info()}
 }
 
 // describedSubject compares a log with the fields that a specification's Describe returns. It also implements
 // conform.Step for the current step.
-type describedSubject[S any] struct {
-	spec   explore.Spec[S]
+type describedSubject struct {
+	spec   *explore.Erased
 	info   *contract.Info
-	state  *S
+	state  explore.State
 	label  string
 	fields []contract.Field
 	// violated holds the properties that the current step violates.
@@ -50,46 +49,44 @@ type describedSubject[S any] struct {
 }
 
 // bytesOf and stateOf convert a state, which holds no pointers, to a string and back.
-func bytesOf[S any](s *S) string {
-	return string(unsafe.Slice((*byte)(unsafe.Pointer(s)), unsafe.Sizeof(*s)))
-}
+func (d *describedSubject) bytesOf(s explore.State) string { return string(d.spec.Type.Bytes(s)) }
 
-func stateOf[S any](bytes string) *S {
-	s := new(S)
-	copy(unsafe.Slice((*byte)(unsafe.Pointer(s)), unsafe.Sizeof(*s)), bytes)
+func (d *describedSubject) stateOf(bytes string) explore.State {
+	s := d.spec.Type.New()
+	copy(d.spec.Type.Bytes(s), bytes)
 	return s
 }
 
-func (d *describedSubject[S]) Actions() []string { return d.info.Actions }
+func (d *describedSubject) Actions() []string { return d.info.Actions }
 
-func (d *describedSubject[S]) Initial() (all []string) {
+func (d *describedSubject) Initial() (all []string) {
 	for _, s := range explore.Successors(d.spec, nil) {
-		all = append(all, bytesOf(s.State))
+		all = append(all, d.bytesOf(s.State))
 	}
 	return all
 }
 
-func (d *describedSubject[S]) Describe(state string) []contract.Field {
-	return d.spec.Describe(stateOf[S](state))
+func (d *describedSubject) Describe(state string) []contract.Field {
+	return d.spec.Describe(d.stateOf(state))
 }
 
-func (d *describedSubject[S]) Violated(state string) string {
-	if violated, _ := explore.CheckAll(d.spec, stateOf[S](state)); violated.Any() {
+func (d *describedSubject) Violated(state string) string {
+	if violated, _ := explore.CheckAll(d.spec, d.stateOf(state)); violated.Any() {
 		return d.info.Properties[violated.Lowest()].Name
 	}
 	return ""
 }
 
 // ViolatedByStep returns the name of a property that the current step violates, or "".
-func (d *describedSubject[S]) ViolatedByStep() string {
+func (d *describedSubject) ViolatedByStep() string {
 	if !d.violated.Any() {
 		return ""
 	}
 	return d.info.Properties[d.violated.Lowest()].Name
 }
 
-func (d *describedSubject[S]) Steps(state string, action int, yield func(conform.Step)) {
-	from := stateOf[S](state)
+func (d *describedSubject) Steps(state string, action int, yield func(conform.Step)) {
+	from := d.stateOf(state)
 	if action == conform.Stutter {
 		d.state, d.label, d.fields, d.violated = from, "The unchanged state", nil, contract.PropSet{}
 		yield(d)
@@ -103,10 +100,10 @@ func (d *describedSubject[S]) Steps(state string, action int, yield func(conform
 	}
 }
 
-func (d *describedSubject[S]) Label() string { return d.label }
-func (d *describedSubject[S]) State() string { return bytesOf(d.state) }
+func (d *describedSubject) Label() string { return d.label }
+func (d *describedSubject) State() string { return d.bytesOf(d.state) }
 
-func (d *describedSubject[S]) lookUp(key string) (string, bool) {
+func (d *describedSubject) lookUp(key string) (string, bool) {
 	if _, arg, ok := strings.Cut(d.label, "("); ok && key == "arg" {
 		return strings.TrimSuffix(arg, ")"), true
 	}
@@ -121,7 +118,7 @@ func (d *describedSubject[S]) lookUp(key string) (string, bool) {
 	return "", false
 }
 
-func (d *describedSubject[S]) Value(key string) string {
+func (d *describedSubject) Value(key string) string {
 	text, _ := d.lookUp(key)
 	return text
 }
@@ -129,7 +126,7 @@ func (d *describedSubject[S]) Value(key string) string {
 // separators normalizes [1 2], [1, 2] and [1,2] to the same string.
 var separators = strings.NewReplacer(", ", " ", ",", " ", `"`, "", ": ", ":")
 
-func (d *describedSubject[S]) Compare(key string, logged gjson.Result) (known, equal bool) {
+func (d *describedSubject) Compare(key string, logged gjson.Result) (known, equal bool) {
 	text, known := d.lookUp(key)
 	if logged.Type == gjson.JSON {
 		return known, separators.Replace(text) == separators.Replace(logged.Raw)

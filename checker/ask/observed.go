@@ -38,8 +38,8 @@ func (l *projection) of(fields []contract.Field) uint64 {
 
 // partitioned is implemented by specifications whose states consist of recurring parts. The fields of a part depend
 // only on its key.
-type partitioned[S any] interface {
-	EachPart(s *S, part func(key uint64, fields func() []contract.Field))
+type partitioned interface {
+	EachPart(s explore.State, part func(key uint64, fields func() []contract.Field))
 }
 
 func (l *projection) observes(path string) bool {
@@ -105,18 +105,19 @@ type observable interface {
 	blame(v *Divergence, l *projection, among []int32)
 }
 
-func (e erased[S]) side(opt *explore.Options) observable { return newSide(e.spec, opt) }
+func (e erased) side(opt *explore.Options) observable { return newSide(e.spec, opt) }
 
-func newSide[S any](spec explore.Spec[S], opt *explore.Options) *observedSide[S] {
-	o := &observedSide[S]{Spec: spec, valid: explore.NewValidator(spec, opt)}
+func newSide(spec *explore.Erased, opt *explore.Options) *observedSide {
+	const pageBits = 8
+	o := &observedSide{Erased: spec, states: store.NewList(spec.Type, pageBits), valid: explore.NewValidator(spec, opt)}
 	o.valid.Bits = explore.PropertyBits{}
 	return o
 }
 
-func (o *observedSide[S]) finish() { o.valid.Finish() }
+func (o *observedSide) finish() { o.valid.Finish() }
 
 // pathTo returns the successor numbers of a path to a state, using only moves that were already computed.
-func (o *observedSide[S]) pathTo(id int32) []uint32 {
+func (o *observedSide) pathTo(id int32) []uint32 {
 	if edge, ok := o.startEdges[id]; ok {
 		return []uint32{edge}
 	}
@@ -128,13 +129,13 @@ func (o *observedSide[S]) pathTo(id int32) []uint32 {
 	return nil
 }
 
-type observedSide[S any] struct {
-	explore.Spec[S]
-	valid  *explore.Validator[S]
+type observedSide struct {
+	*explore.Erased
+	valid  *explore.Validator
 	look   *projection
-	finger func(*S) uint64
+	finger func(explore.State) uint64
 	number map[uint64]int32
-	states []S
+	states store.List
 	views  []uint64
 	parts  map[uint64]uint64 // cached hashes of the parts
 	steps  [][]move
@@ -142,17 +143,17 @@ type observedSide[S any] struct {
 	// startEdges maps each initial state to its index in the order that Init emits them.
 	startEdges map[int32]uint32
 	actions    []bool
-	take       *explore.Sink[S] // passes each successor to taken
-	taken      func(explore.Successor[S])
+	take       *explore.RawSink // passes each successor to taken
+	taken      func(explore.Successor)
 }
 
-func (o *observedSide[S]) Observe(l *projection) error {
-	o.look, o.finger, o.number, o.startEdges = l, explore.FingerprintOf(o.Spec), map[uint64]int32{}, map[int32]uint32{}
-	if err := explore.CheckSpec(o.Spec); err != nil {
+func (o *observedSide) Observe(l *projection) error {
+	o.look, o.finger, o.number, o.startEdges = l, explore.FingerprintOf(o.Erased), map[uint64]int32{}, map[int32]uint32{}
+	if err := explore.CheckSpec(o.Erased); err != nil {
 		return err
 	}
 	o.parts = map[uint64]uint64{}
-	o.take = explore.NewCollector(func(c explore.Successor[S]) { o.taken(c) })
+	o.take = o.NewSink(func(c explore.Successor) { o.taken(c) })
 	o.take.Plain = true
 	info := o.Info()
 	o.actions = make([]bool, len(info.Actions))
@@ -163,7 +164,7 @@ func (o *observedSide[S]) Observe(l *projection) error {
 		}
 		o.actions[i] = true
 	}
-	o.valid.Init(explore.NewCollector(func(c explore.Successor[S]) {
+	o.valid.Init(o.NewSink(func(c explore.Successor) {
 		id := o.add(c.State)
 		if _, ok := o.startEdges[id]; !ok {
 			o.starts = append(o.starts, id)
@@ -171,8 +172,8 @@ func (o *observedSide[S]) Observe(l *projection) error {
 		}
 	}))
 	// Some fields appear only in some states, so sample enough states to see all fields.
-	for id := 0; id < len(o.states) && id < sampleStates; id++ {
-		for _, f := range o.Describe(&o.states[id]) {
+	for id := 0; id < o.states.Len() && id < sampleStates; id++ {
+		for _, f := range o.Describe(o.states.At(id)) {
 			if n := lastPart(f.Path); n != "" {
 				l.known[n] = true
 			}
@@ -185,21 +186,21 @@ func (o *observedSide[S]) Observe(l *projection) error {
 // sampleStates is the number of states that are scanned for field names.
 const sampleStates = 5000
 
-func (o *observedSide[S]) add(s *S) int32 {
+func (o *observedSide) add(s explore.State) int32 {
 	fp := o.finger(s)
 	id, ok := o.number[fp]
 	if !ok {
-		id = int32(len(o.states))
+		id = int32(o.states.Len())
 		o.number[fp] = id
-		o.states = append(o.states, *s)
+		o.states.Append(s)
 		o.views = append(o.views, o.viewOf(s))
 		o.steps = append(o.steps, nil)
 	}
 	return id
 }
 
-func (o *observedSide[S]) viewOf(s *S) uint64 {
-	p, ok := o.Spec.(partitioned[S])
+func (o *observedSide) viewOf(s explore.State) uint64 {
+	p, ok := o.Original.(partitioned)
 	if !ok {
 		return o.look.of(o.Describe(s))
 	}
@@ -215,17 +216,17 @@ func (o *observedSide[S]) viewOf(s *S) uint64 {
 	return sum
 }
 
-func (o *observedSide[S]) Initial() []int32     { return o.starts }
-func (o *observedSide[S]) view(id int32) uint64 { return o.views[id] }
-func (o *observedSide[S]) Size() int            { return len(o.states) }
+func (o *observedSide) Initial() []int32     { return o.starts }
+func (o *observedSide) view(id int32) uint64 { return o.views[id] }
+func (o *observedSide) Size() int            { return o.states.Len() }
 
-func (o *observedSide[S]) moves(id int32) []move {
+func (o *observedSide) moves(id int32) []move {
 	if o.steps[id] != nil {
 		return o.steps[id]
 	}
 	list := []move{}
-	state, from := o.states[id], o.views[id]
-	o.taken = func(c explore.Successor[S]) {
+	state, from := o.Type.Clone(o.states.At(int(id))), o.views[id]
+	o.taken = func(c explore.Successor) {
 		m := move{to: o.add(c.State), edge: c.Edge}
 		to := o.views[m.to]
 		if o.actions[c.Instance.Action] {
@@ -238,22 +239,22 @@ func (o *observedSide[S]) moves(id int32) []move {
 		}
 	}
 	o.take.Edge = 0
-	explore.Expand(o.Spec, &state, func() []uint32 { return o.pathTo(id) }, func() { o.valid.Next(&state, o.take) })
+	explore.Expand(o.Erased, state, func() []uint32 { return o.pathTo(id) }, func() { o.valid.Next(state, o.take) })
 	o.steps[id] = slices.Clip(list)
 	return o.steps[id]
 }
 
-func (o *observedSide[S]) Trace(start int32, moves []move) ([]report.TraceStep, error) {
+func (o *observedSide) Trace(start int32, moves []move) ([]report.TraceStep, error) {
 	edges := []uint32{o.startEdges[start]}
 	for _, m := range moves {
 		edges = append(edges, m.edge)
 	}
-	trace, err := explore.Retrace(o.Spec, o.Info(), edges)
+	trace, err := explore.Retrace(o.Erased, o.Info(), edges)
 	if err != nil {
 		return nil, err
 	}
 	for i, m := range slices.Insert(slices.Clone(moves), 0, move{to: start}) {
-		if o.finger(new(trace[i].State.(S))) != o.finger(&o.states[m.to]) {
+		if o.finger(o.Type.Unbox(trace[i].State)) != o.finger(o.states.At(int(m.to))) {
 			return nil, explore.NotRepeatable(o.Info(), "replaying a path led to a different state")
 		}
 	}
@@ -264,13 +265,13 @@ func (o *observedSide[S]) Trace(start int32, moves []move) ([]report.TraceStep, 
 const maxBlamed = 2000
 
 // blame reports the state with the fewest unmet conditions.
-func (o *observedSide[S]) blame(v *Divergence, l *projection, among []int32) {
+func (o *observedSide) blame(v *Divergence, l *projection, among []int32) {
 	v.Among = len(among)
-	var states []*S
+	var states []explore.State
 	for _, id := range among[:min(len(among), maxBlamed)] {
-		states = append(states, &o.states[id])
+		states = append(states, o.states.At(int(id)))
 	}
-	blame(v, o.Spec, l, states...)
+	blame(v, o.Erased, l, states...)
 }
 
 // fields returns the observed fields, or all fields if l is nil.

@@ -84,31 +84,35 @@ const nearest = 3
 // value. A step that f labels with an action of spec must be that action; any other step may also be a stuttering
 // step. Replay returns an error for unknown variables, for a trace with nothing to compare, and if more than limit
 // states match one state of f.
-func Replay[S any](ctx context.Context, spec explore.Spec[S], f *report.ITF, limit int) (_ *Replayed, err error) {
+func Replay[S any](ctx context.Context, spec explore.Spec[S], f *report.ITF, limit int) (*Replayed, error) {
+	return replayTrace(ctx, explore.Erase(spec), f, limit)
+}
+
+func replayTrace(ctx context.Context, spec *explore.Erased, f *report.ITF, limit int) (_ *Replayed, err error) {
 	defer explore.Recover(&err)
 	if err := explore.CheckSpec(spec); err != nil {
 		return nil, err
 	}
-	r := &replay[S]{ctx: ctx, spec: spec, finger: explore.FingerprintOf(spec), info: spec.Info(), f: f, limit: limit}
+	r := &replay{ctx: ctx, spec: spec, finger: explore.FingerprintOf(spec), info: spec.Info(), f: f, limit: limit}
 	r.valid = explore.NewValidator(spec, &explore.Options{})
 	return r.run()
 }
 
-type replay[S any] struct {
+type replay struct {
 	ctx       context.Context
-	spec      explore.Spec[S]
-	finger    func(*S) uint64
+	spec      *explore.Erased
+	finger    func(explore.State) uint64
 	info      *contract.Info
 	f         *report.ITF
 	limit     int
-	valid     *explore.Validator[S]
-	variables map[string]bool   // see describesLater
-	steps     []namedStep       // steps[i] leads to state i
-	layers    [][]replayNode[S] // layers[i] holds the specification's states that match recorded state i
+	valid     *explore.Validator
+	variables map[string]bool // see describesLater
+	steps     []namedStep     // steps[i] leads to state i
+	layers    [][]replayNode  // layers[i] holds the specification's states that match recorded state i
 }
 
-type replayNode[S any] struct {
-	state   S
+type replayNode struct {
+	state   explore.State
 	fp      uint64
 	parents []replayParent
 }
@@ -123,7 +127,7 @@ type replayParent struct {
 const stutterEdge = ^uint32(0)
 
 // resolveSteps looks up the names of the trace's steps, and fails if nothing can be compared.
-func (r *replay[S]) resolveSteps(out *Replayed) error {
+func (r *replay) resolveSteps(out *Replayed) error {
 	checkComparison := false
 	for i := range r.f.States {
 		step := namedStep{action: -1}
@@ -143,7 +147,7 @@ func (r *replay[S]) resolveSteps(out *Replayed) error {
 }
 
 // retrace is explore.Retrace for a path that may stutter. It verifies the path against the trace.
-func (r *replay[S]) retrace(edges []uint32) (trace []report.TraceStep, err error) {
+func (r *replay) retrace(edges []uint32) (trace []report.TraceStep, err error) {
 	real, err := explore.Retrace(r.spec, r.info, withoutStuttering(edges))
 	if err != nil {
 		return nil, err
@@ -165,7 +169,7 @@ func withoutStuttering(edges []uint32) []uint32 {
 	return slices.DeleteFunc(slices.Clone(edges), func(e uint32) bool { return e == stutterEdge })
 }
 
-func (r *replay[S]) run() (*Replayed, error) {
+func (r *replay) run() (*Replayed, error) {
 	out := &Replayed{Spec: r.info.Name, Processes: r.info.Processes, Legend: r.info.Legend}
 	if err := r.resolveSteps(out); err != nil {
 		return nil, err
@@ -206,11 +210,11 @@ func (r *replay[S]) run() (*Replayed, error) {
 }
 
 // layer computes the states that match recorded state i. If there are none, it returns the nearest steps.
-func (r *replay[S]) layer(i int) (near []NearStep, err error) {
-	var layer []replayNode[S]
+func (r *replay) layer(i int) (near []NearStep, err error) {
+	var layer []replayNode
 	index := map[uint64]int{} // -1 for states that do not fit
 	parent := 0
-	take := func(c explore.Successor[S]) {
+	take := func(c explore.Successor) {
 		if differs := r.steps[i].mismatches(r.info, c.Process, c.Instance); len(differs) > 0 {
 			if len(layer) == 0 {
 				near = keepNearest(near, r.nearStep(i, &c, append(differs, r.mismatches(i, r.spec.Describe(c.State))...)))
@@ -231,7 +235,7 @@ func (r *replay[S]) layer(i int) (near []NearStep, err error) {
 					near = keepNearest(near, r.nearStep(i, &c, differs))
 				}
 			} else if len(layer) < r.limit {
-				layer = append(layer, replayNode[S]{state: *c.State, fp: fp})
+				layer = append(layer, replayNode{state: r.spec.Type.Clone(c.State), fp: fp})
 			} else if err == nil {
 				err = fmt.Errorf("more than %d states of %s match state %d of the trace: %w", r.limit, r.info.Name, i, ErrTooManyStates)
 			}
@@ -242,19 +246,19 @@ func (r *replay[S]) layer(i int) (near []NearStep, err error) {
 		}
 	}
 	if i == 0 {
-		r.valid.Init(explore.NewCollector(take))
+		r.valid.Init(r.spec.NewSink(take))
 	} else {
 		for parent = range r.layers[i-1] {
-			state := r.layers[i-1][parent].state
+			state := r.spec.Type.Clone(r.layers[i-1][parent].state)
 			path := func() []uint32 { return withoutStuttering(r.edges(i-1, parent)) }
-			explore.Expand(r.spec, &state, path, func() { r.valid.Next(&state, explore.NewCollector(take)) })
+			explore.Expand(r.spec, state, path, func() { r.valid.Next(state, r.spec.NewSink(take)) })
 			if err != nil || r.ctx.Err() != nil {
 				break
 			}
 		}
 		if r.steps[i].action < 0 && r.steps[i].process == nil {
 			for parent = range r.layers[i-1] {
-				take(explore.Successor[S]{State: &r.layers[i-1][parent].state, Process: -1, Edge: stutterEdge})
+				take(explore.Successor{State: r.layers[i-1][parent].state, Process: -1, Edge: stutterEdge})
 			}
 		}
 		err = cmp.Or(r.ctx.Err(), err)
@@ -263,7 +267,7 @@ func (r *replay[S]) layer(i int) (near []NearStep, err error) {
 	return near, err
 }
 
-func (r *replay[S]) nearStep(i int, c *explore.Successor[S], differs []Mismatch) NearStep {
+func (r *replay) nearStep(i int, c *explore.Successor, differs []Mismatch) NearStep {
 	step := NearStep{Step: "initial state", Message: c.Detail.Message, Differs: differs}
 	if i > 0 {
 		step.Actor, step.Step = r.info.ProcessName(c.Process), r.info.StepText(c.Process, c.Instance)
@@ -280,7 +284,7 @@ func keepNearest(list []NearStep, s NearStep) []NearStep {
 
 // unknown returns an error if the trace uses a variable that the specification lacks. fields describes one of the
 // specification's states.
-func (r *replay[S]) unknown(fields []contract.Field) error {
+func (r *replay) unknown(fields []contract.Field) error {
 	var known []string
 	add := func(path string) {
 		if part := variableOf(path); !slices.Contains(known, part) {
@@ -307,13 +311,13 @@ func variableOf(path string) string { return path[:strings.IndexAny(path+".", ".
 
 // describesLater reports whether one of the first states of the model has a variable. A list that
 // is described element by element has no field while it is empty.
-func (r *replay[S]) describesLater(variable string) bool {
+func (r *replay) describesLater(variable string) bool {
 	if r.variables == nil {
 		r.variables = map[string]bool{}
 		side := newSide(r.spec, &explore.Options{SkipValidation: true})
 		if side.Observe(newProjection(nil, nil)) == nil {
-			for i := range min(len(side.states), sampleStates) {
-				for _, f := range r.spec.Describe(&side.states[i]) {
+			for i := range min(side.states.Len(), sampleStates) {
+				for _, f := range r.spec.Describe(side.states.At(i)) {
 					r.variables[variableOf(f.Path)] = true
 				}
 			}
@@ -323,7 +327,7 @@ func (r *replay[S]) describesLater(variable string) bool {
 }
 
 // mismatches returns the values of recorded state i that differ from fields.
-func (r *replay[S]) mismatches(i int, fields []contract.Field) []Mismatch {
+func (r *replay) mismatches(i int, fields []contract.Field) []Mismatch {
 	var list []Mismatch
 	for _, c := range r.f.Differences(i, fields) {
 		list = append(list, Mismatch{c.Path, c.Old, c.New})
@@ -366,7 +370,7 @@ func bagMismatches(want, fields []contract.Field) []Mismatch {
 }
 
 // edges returns a path to a state of a layer: the index of an initial state, followed by successor indexes.
-func (r *replay[S]) edges(layer, at int) []uint32 {
+func (r *replay) edges(layer, at int) []uint32 {
 	var list []uint32
 	for i := layer; i >= 0; i-- {
 		p := r.layers[i][at].parents[0]
@@ -378,7 +382,7 @@ func (r *replay[S]) edges(layer, at int) []uint32 {
 }
 
 // close finds a matching behaviour whose last state has a step back to state l of the same behaviour.
-func (r *replay[S]) close(l int) ([]uint32, bool) {
+func (r *replay) close(l int) ([]uint32, bool) {
 	last := len(r.layers) - 1
 	for start := range r.layers[l] {
 		// from[i][n] is a parent of state n of layer i through which start reaches it.
@@ -399,7 +403,7 @@ func (r *replay[S]) close(l int) ([]uint32, bool) {
 			if _, ok := from[last][n]; !ok {
 				continue
 			}
-			edge := slices.IndexFunc(explore.Successors(r.spec, &r.layers[last][n].state), func(c explore.Successor[S]) bool {
+			edge := slices.IndexFunc(explore.Successors(r.spec, r.layers[last][n].state), func(c explore.Successor) bool {
 				return r.finger(c.State) == r.layers[l][start].fp
 			})
 			tail := []uint32{uint32(edge)}
@@ -422,10 +426,10 @@ func (r *replay[S]) close(l int) ([]uint32, bool) {
 }
 
 // violated lists the properties that the behaviour along these edges violates.
-func (r *replay[S]) violated(edges []uint32) []ReplayViolation {
+func (r *replay) violated(edges []uint32) []ReplayViolation {
 	var list []ReplayViolation
 	var all contract.PropSet
-	var state *S
+	var state explore.State
 	for i, edge := range edges {
 		if edge == stutterEdge {
 			continue

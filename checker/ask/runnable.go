@@ -23,33 +23,35 @@ type Runnable interface {
 }
 
 // Erase returns spec as a Runnable.
-func Erase[S any](spec explore.Spec[S]) Runnable { return erased[S]{spec: spec} }
+func Erase[S any](spec explore.Spec[S]) Runnable { return erased{spec: explore.Erase(spec)} }
 
-type erased[S any] struct {
-	spec    explore.Spec[S]
+type erased struct {
+	spec    *explore.Erased
 	without *func(contract.ActionID) map[string]Runnable // see WithDroppedGuards
 }
 
-func (e erased[S]) Info() *contract.Info                            { return e.spec.Info() }
-func (e erased[S]) Run(opt explore.Options) (*report.Result, error) { return explore.Run(e.spec, opt) }
-func (e erased[S]) Find(predicate string, opt explore.Options) (*report.Result, error) {
-	return Find(e.spec, predicate, opt)
+func (e erased) Info() *contract.Info { return e.spec.Info() }
+func (e erased) Run(opt explore.Options) (*report.Result, error) {
+	return explore.RunErased(e.spec, opt)
 }
-func (e erased[S]) Why(action, at string, opt explore.Options) (*WhyResult, error) {
+func (e erased) Find(predicate string, opt explore.Options) (*report.Result, error) {
+	return find(e.spec, predicate, opt)
+}
+func (e erased) Why(action, at string, opt explore.Options) (*WhyResult, error) {
 	return e.why(action, at, opt)
 }
-func (e erased[S]) WhyStep(action string, step int, opt explore.Options) (*WhyResult, error) {
+func (e erased) WhyStep(action string, step int, opt explore.Options) (*WhyResult, error) {
 	return e.whyStep(action, step, opt)
 }
-func (e erased[S]) Graph(limit int) (*StateGraph, error) { return Graph(e.spec, limit) }
+func (e erased) Graph(limit int) (*StateGraph, error) { return buildGraph(e.spec, limit) }
 
-func (e erased[S]) Replay(ctx context.Context, f *report.ITF, limit int) (*Replayed, error) {
-	return Replay(ctx, e.spec, f, limit)
+func (e erased) Replay(ctx context.Context, f *report.ITF, limit int) (*Replayed, error) {
+	return replayTrace(ctx, e.spec, f, limit)
 }
-func (e erased[S]) Simulate(opt simulate.Options) (*simulate.Result, error) {
-	return simulate.Run(e.spec, opt)
+func (e erased) Simulate(opt simulate.Options) (*simulate.Result, error) {
+	return simulate.Run(explore.Opaque(e.spec), opt)
 }
 
-func (e erased[S]) Witnesses(names []string, opt explore.Options) (*report.Result, error) {
+func (e erased) Witnesses(names []string, opt explore.Options) (*report.Result, error) {
 	return explore.Witnesses(e.spec, names, opt)
 }

@@ -32,12 +32,11 @@ const (
 	nameChanged = "changed" // changed("A.role"), changed("role"): a field differs
 )
 
-// query is a compiled query of Find over states of type S.
-type query[S any] struct {
+// query is a compiled query of Find.
+type query struct {
 	words     map[string][]string // the allowed values of each enumerated field
 	text      string
-	spec      explore.Spec[S]
-	env       contract.Environment[S]
+	spec      *explore.Erased
 	names     types.Map
 	atoms     []*predicate
 	automaton *formula.Automaton
@@ -55,11 +54,11 @@ type predicate struct {
 
 // compileQuery parses a query and compiles its predicates. If the query has no temporal operator, it also returns
 // the single predicate.
-func compileQuery[S any](spec explore.Spec[S], env contract.Environment[S], text string) (*query[S], *predicate, error) {
-	q := &query[S]{text: text, spec: spec, env: env, automaton: formula.NewAutomaton()}
+func compileQuery(spec *explore.Erased, text string) (*query, *predicate, error) {
+	q := &query{text: text, spec: spec, automaton: formula.NewAutomaton()}
 	var first map[string]any
 	if initial := explore.Successors(spec, nil); len(initial) > 0 {
-		first = env.Env(initial[0].State)
+		first = spec.Env(initial[0].State)
 	}
 	state := typesOf(first)
 	q.names = maps.Clone(state)
@@ -96,7 +95,7 @@ func compileQuery[S any](spec explore.Spec[S], env contract.Environment[S], text
 }
 
 // declare adds a name that describes the step, unless the state already defines that name.
-func (q *query[S]) declare(name string, t types.Type) bool {
+func (q *query) declare(name string, t types.Type) bool {
 	_, taken := q.names[name]
 	if !taken {
 		q.names[name] = t
@@ -104,7 +103,7 @@ func (q *query[S]) declare(name string, t types.Type) bool {
 	return !taken
 }
 
-func (q *query[S]) build(p *formula.Phrase) (err error) {
+func (q *query) build(p *formula.Phrase) (err error) {
 	defer func() {
 		switch cause := recover().(type) {
 		case nil:
@@ -135,7 +134,7 @@ func (q *query[S]) build(p *formula.Phrase) (err error) {
 }
 
 // positionError converts an expr-lang error in a predicate to an error with a position in the whole query.
-func (q *query[S]) positionError(p *formula.Phrase, err error) *formula.QuestionError {
+func (q *query) positionError(p *formula.Phrase, err error) *formula.QuestionError {
 	e, ok := errors.AsType[*file.Error](err)
 	if !ok {
 		return &formula.QuestionError{Text: q.text, At: p.At, Cause: err.Error()}
@@ -149,7 +148,7 @@ func (q *query[S]) positionError(p *formula.Phrase, err error) *formula.Question
 }
 
 // compile compiles a predicate and records which of the step's names it uses.
-func (q *query[S]) compile(p *formula.Phrase) (*predicate, error) {
+func (q *query) compile(p *formula.Phrase) (*predicate, error) {
 	a := &predicate{text: p.Text}
 	uses := &stepNames{predicate: a, words: q.words}
 	var err error
@@ -162,7 +161,7 @@ func (q *query[S]) compile(p *formula.Phrase) (*predicate, error) {
 }
 
 // checkFields returns an error for a field name that no state has.
-func (q *query[S]) checkFields(fields []string) error {
+func (q *query) checkFields(fields []string) error {
 	l := newProjection(fields, nil)
 	side := newSide(q.spec, &explore.Options{SkipValidation: true})
 	if err := side.Observe(l); err != nil {
@@ -241,62 +240,63 @@ func (u *stepNames) Visit(node *ast.Node) {
 
 // queryState is a state together with the query's obligations that remain for the behaviour that led to it.
 type queryState struct {
-	S explore.Parcel
+	S parcel
 	Q uint64
 }
 
 // querySpec restricts a specification to the behaviours that can still match a query.
-type querySpec[S any] struct {
-	*query[S]
+type querySpec struct {
+	*query
 	info           *contract.Info
-	finger         func(*S) uint64
+	finger         func(explore.State) uint64
 	skipValidation bool
 }
 
-func newQuerySpec[S any](q *query[S], skipValidation bool) *querySpec[S] {
+func newQuerySpec(q *query, skipValidation bool) *querySpec {
 	info := *q.spec.Info()
 	info.Properties = nil
-	return &querySpec[S]{query: q, info: &info, finger: explore.FingerprintOf(q.spec), skipValidation: skipValidation}
+	return &querySpec{query: q, info: &info, finger: explore.FingerprintOf(q.spec), skipValidation: skipValidation}
 }
 
-func (a *querySpec[S]) Info() *contract.Info { return a.info }
+func (a *querySpec) Info() *contract.Info { return a.info }
 
-func (a *querySpec[S]) Check(*queryState) (violated, reached contract.Props) { return 0, 0 }
+func (a *querySpec) Check(*queryState) (violated, reached contract.Props) { return 0, 0 }
 
-func (a *querySpec[S]) Fingerprint(s *queryState) uint64 {
-	return store.Mix(a.finger(explore.FromParcel[S](&s.S))^s.Q*store.Spread, store.HashK1)
+func (a *querySpec) Fingerprint(s *queryState) uint64 {
+	return store.Mix(a.finger(s.S.state())^s.Q*store.Spread, store.HashK1)
 }
 
-func (a *querySpec[S]) Describe(s *queryState) []contract.Field {
-	fields := a.spec.Describe(explore.FromParcel[S](&s.S))
+func (a *querySpec) Describe(s *queryState) []contract.Field {
+	fields := a.spec.Describe(s.S.state())
 	for i, text := range a.automaton.Waits(uint32(s.Q)) {
 		fields = append(fields, contract.Field{Path: fmt.Sprintf("question.waits for %d", i+1), Value: text})
 	}
 	return fields
 }
 
-func (a *querySpec[S]) Fork() explore.Spec[queryState] {
-	w := &queryWorker[S]{querySpec: a, spec: explore.Fork(a.spec)}
-	w.sink, w.valid = explore.NewCollector(w.onSuccessor), explore.NewValidator(w.spec, &explore.Options{SkipValidation: a.skipValidation})
+func (a *querySpec) Fork() explore.Spec[queryState] {
+	w := &queryWorker{querySpec: a, spec: explore.Fork(a.spec)}
+	w.sink, w.valid = w.spec.NewSink(w.onSuccessor), explore.NewValidator(w.spec, &explore.Options{SkipValidation: a.skipValidation})
 	w.valid.Bits = explore.PropertyBits{}
 	return w
 }
 
 // Inspect and Finish implement explore.SelfValidating.
-func (w *queryWorker[S]) Inspect(*queryState) {}
-func (w *queryWorker[S]) Finish()             { w.valid.Finish() }
+func (w *queryWorker) Inspect(explore.State) {}
+func (w *queryWorker) Finish()               { w.valid.Finish() }
 
 // Narrate forwards to the underlying specification.
-func (a *querySpec[S]) Narrate(before, after *queryState, step *report.TraceStep, messages []explore.Traffic) string {
-	return explore.Narrate(a.query.spec, explore.FromParcel[S](&before.S), explore.FromParcel[S](&after.S), step, messages)
+func (a *querySpec) Narrate(before, after explore.State, step *report.TraceStep, messages []explore.Traffic) string {
+	from, to := store.As[queryState](before), store.As[queryState](after)
+	return explore.Narrate(a.query.spec, from.S.state(), to.S.state(), step, messages)
 }
 
 // queryWorker is one worker's copy of a querySpec.
-type queryWorker[S any] struct {
-	*querySpec[S]
-	spec    explore.Spec[S]
-	valid   *explore.Validator[S]
-	sink    *explore.Sink[S]
+type queryWorker struct {
+	*querySpec
+	spec    *explore.Erased
+	valid   *explore.Validator
+	sink    *explore.RawSink
 	out     *explore.Sink[queryState]
 	from    *queryState // nil while initial states are generated
 	machine vm.VM
@@ -309,24 +309,24 @@ type queryWorker[S any] struct {
 
 type cachedState struct{ fp, atoms uint64 }
 
-func (w *queryWorker[S]) Init(out *explore.Sink[queryState]) {
+func (w *queryWorker) Init(out *explore.Sink[queryState]) {
 	w.begin(nil, out)
 	w.valid.Init(w.sink)
 }
 
-func (w *queryWorker[S]) Next(s *queryState, out *explore.Sink[queryState]) {
+func (w *queryWorker) Next(s *queryState, out *explore.Sink[queryState]) {
 	w.begin(s, out)
-	w.valid.Next(explore.FromParcel[S](&s.S), w.sink)
+	w.valid.Next(s.S.state(), w.sink)
 	out.Met |= w.sink.Met
 }
 
-func (w *queryWorker[S]) begin(from *queryState, out *explore.Sink[queryState]) {
+func (w *queryWorker) begin(from *queryState, out *explore.Sink[queryState]) {
 	w.from, w.out, w.before, w.fields = from, out, nil, nil
 	w.sink.Plain, w.sink.Edge, w.sink.Met = !out.Explains(), 0, 0
 }
 
 // onSuccessor forwards a successor if a behaviour through it can still match the query.
-func (w *queryWorker[S]) onSuccessor(c explore.Successor[S]) {
+func (w *queryWorker) onSuccessor(c explore.Successor) {
 	atoms := w.evalPredicates(&c)
 	var q uint32
 	if w.from == nil {
@@ -340,18 +340,20 @@ func (w *queryWorker[S]) onSuccessor(c explore.Successor[S]) {
 	if w.out.Explains() {
 		w.out.Detail = c.Detail
 	}
-	*w.out.Slot() = queryState{explore.ParcelOf(c.State), uint64(q)}
+	next := w.out.Slot()
+	*next = queryState{Q: uint64(q)}
+	w.spec.Type.Copy(next.S.state(), c.State)
 	w.out.Commit(c.Process, c.Instance, 0, 0)
 }
 
 // evalPredicates evaluates the predicates for a successor and returns the results as a bit mask.
-func (w *queryWorker[S]) evalPredicates(c *explore.Successor[S]) uint64 {
+func (w *queryWorker) evalPredicates(c *explore.Successor) uint64 {
 	fp := w.finger(c.State)
 	known := &w.recent[fp*store.Spread>>52]
 	var env map[string]any
 	eval := func(a *predicate) bool {
 		if env == nil {
-			env = w.env.Env(c.State)
+			env = w.query.spec.Env(c.State)
 		}
 		if a.step {
 			w.addStep(env, c, a)
@@ -380,10 +382,10 @@ func (w *queryWorker[S]) evalPredicates(c *explore.Successor[S]) uint64 {
 }
 
 // addStep adds the names that describe the step to the successor's environment.
-func (w *queryWorker[S]) addStep(env map[string]any, c *explore.Successor[S], a *predicate) {
+func (w *queryWorker) addStep(env map[string]any, c *explore.Successor, a *predicate) {
 	from, action, process := c.State, "", ""
 	if w.from != nil {
-		from, action, process = explore.FromParcel[S](&w.from.S), w.info.Actions[c.Instance.Action], w.info.ProcessName(c.Process)
+		from, action, process = w.from.S.state(), w.info.Actions[c.Instance.Action], w.info.ProcessName(c.Process)
 	} else {
 		w.before, w.fields = nil, nil // an initial state is its own previous state
 	}
@@ -399,7 +401,7 @@ func (w *queryWorker[S]) addStep(env map[string]any, c *explore.Successor[S], a 
 	}
 	if a.before && free(nameBefore) {
 		if w.before == nil {
-			w.before = w.env.Env(from)
+			w.before = w.query.spec.Env(from)
 		}
 		env[nameBefore] = w.before
 	}

@@ -70,7 +70,7 @@ func visit(model Runnable, length int, pick picker) (_ *Position, err error) {
 }
 
 // offer sets the steps of a position and their names. An initial state is named by a checksum of its fields.
-func (e erased[S]) offer(p *Position, next []explore.Successor[S]) {
+func (e erased) offer(p *Position, next []explore.Successor) {
 	info, uses := e.spec.Info(), map[string]int{}
 	p.Steps, p.Names = nil, nil
 	for _, s := range next {
@@ -93,7 +93,7 @@ func (e erased[S]) offer(p *Position, next []explore.Successor[S]) {
 	}
 }
 
-func (e erased[S]) visit(length int, pick picker) (p *Position, err error) {
+func (e erased) visit(length int, pick picker) (p *Position, err error) {
 	if err := explore.CheckSpec(e.spec); err != nil {
 		return nil, err
 	}
@@ -101,7 +101,7 @@ func (e erased[S]) visit(length int, pick picker) (p *Position, err error) {
 	next := explore.Successors(e.spec, nil)
 	e.offer(p, next)
 	var path []uint32
-	var last explore.Successor[S]
+	var last explore.Successor
 	for i := range length {
 		n, err := pick(i, p.Names)
 		if err != nil {
@@ -116,7 +116,9 @@ func (e erased[S]) visit(length int, pick picker) (p *Position, err error) {
 	}
 	violated, _ := explore.CheckAll(e.spec, last.State)
 	violated = violated.Or(last.Violated)
-	if v, ok := e.spec.(interface{ Views(*S) []contract.Field }); ok {
+	if v, ok := e.spec.Original.(interface {
+		Views(explore.State) []contract.Field
+	}); ok {
 		p.Views = v.Views(last.State)
 	}
 	if p.Trace, err = explore.Retrace(e.spec, info, path); err != nil {
@@ -128,7 +130,7 @@ func (e erased[S]) visit(length int, pick picker) (p *Position, err error) {
 		}
 	}
 	for a, name := range info.Actions {
-		if !slices.ContainsFunc(next, func(s explore.Successor[S]) bool { return int(s.Instance.Action) == a }) {
+		if !slices.ContainsFunc(next, func(s explore.Successor) bool { return int(s.Instance.Action) == a }) {
 			p.Disabled = append(p.Disabled, Disabled{name, e.refusals(name, p.Trace)})
 		}
 	}
@@ -136,7 +138,7 @@ func (e erased[S]) visit(length int, pick picker) (p *Position, err error) {
 }
 
 // refusals returns why an action is disabled at the end of a trace, nearest instances first.
-func (e erased[S]) refusals(action string, trace []report.TraceStep) (reasons []string) {
+func (e erased) refusals(action string, trace []report.TraceStep) (reasons []string) {
 	w, attempter, a, err := e.askWhy(action)
 	if err != nil { // The specification does not name its guards.
 		return nil

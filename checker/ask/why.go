@@ -75,10 +75,10 @@ func (at *WhyAttempt) text() string {
 // Why explores a specification and reports the guards that disable an action. If at is a query, as for Find,
 // only the nearest state that answers it is examined.
 func Why[S any](spec explore.Spec[S], action, at string, opt explore.Options) (*WhyResult, error) {
-	return erased[S]{spec: spec}.why(action, at, opt)
+	return erased{spec: explore.Erase(spec)}.why(action, at, opt)
 }
 
-func (x erased[S]) why(action, at string, opt explore.Options) (*WhyResult, error) {
+func (x erased) why(action, at string, opt explore.Options) (*WhyResult, error) {
 	spec := x.spec
 	w, e, a, err := x.askWhy(action)
 	switch {
@@ -95,10 +95,10 @@ func (x erased[S]) why(action, at string, opt explore.Options) (*WhyResult, erro
 // WhyStep reports the guards that disable an action in one state of the counterexample that Run finds with these
 // options. States are numbered from 0. It returns an error if no property is violated.
 func WhyStep[S any](spec explore.Spec[S], action string, step int, opt explore.Options) (*WhyResult, error) {
-	return erased[S]{spec: spec}.whyStep(action, step, opt)
+	return erased{spec: explore.Erase(spec)}.whyStep(action, step, opt)
 }
 
-func (x erased[S]) whyStep(action string, step int, opt explore.Options) (*WhyResult, error) {
+func (x erased) whyStep(action string, step int, opt explore.Options) (*WhyResult, error) {
 	spec := x.spec
 	w, e, a, err := x.askWhy(action)
 	if err != nil {
@@ -107,7 +107,7 @@ func (x erased[S]) whyStep(action string, step int, opt explore.Options) (*WhyRe
 	if opt.Symmetry {
 		return nil, fmt.Errorf("%s: symmetry cannot be used with a query, because a query may distinguish processes", w.Spec)
 	}
-	r, err := explore.Run(spec, opt)
+	r, err := explore.RunErased(spec, opt)
 	switch {
 	case err != nil:
 		return nil, err
@@ -131,14 +131,14 @@ func actionNamed(info *contract.Info, name string) (contract.ActionID, error) {
 	return contract.ActionID(i), nil
 }
 
-func (x erased[S]) askWhy(action string) (*WhyResult, attempter[S], contract.ActionID, error) {
+func (x erased) askWhy(action string) (*WhyResult, attempter, contract.ActionID, error) {
 	spec := x.spec
 	info := spec.Info()
 	a, err := actionNamed(info, action)
 	if err != nil {
 		return nil, nil, 0, err
 	}
-	e, ok := spec.(explore.Attempter[S])
+	e, ok := spec.Original.(explore.Attempter)
 	if !ok || !e.CanExplain() {
 		if x.without == nil {
 			return nil, nil, 0, fmt.Errorf("%s cannot report why steps are disabled: its actions have no named guards; name them in module.Listing, or implement contract.Explainer", info.Name)
@@ -153,8 +153,8 @@ func (x erased[S]) askWhy(action string) (*WhyResult, attempter[S], contract.Act
 }
 
 // examineMatch examines the nearest state that matches a query.
-func examineMatch[S any](w *WhyResult, spec explore.Spec[S], e attempter[S], a contract.ActionID, at string, opt explore.Options) error {
-	r, err := Find(spec, at, opt)
+func examineMatch(w *WhyResult, spec *explore.Erased, e attempter, a contract.ActionID, at string, opt explore.Options) error {
+	r, err := find(spec, at, opt)
 	if err != nil {
 		return err
 	}
@@ -170,12 +170,12 @@ func examineMatch[S any](w *WhyResult, spec explore.Spec[S], e attempter[S], a c
 }
 
 // examineLast examines the last state of w.Trace.
-func examineLast[S any](w *WhyResult, spec explore.Spec[S], e attempter[S], a contract.ActionID) {
+func examineLast(w *WhyResult, spec *explore.Erased, e attempter, a contract.ActionID) {
 	if w.Unoffered != "" {
 		return
 	}
-	state := w.Trace[len(w.Trace)-1].State.(S)
-	e.Attempts(&state, a, func(process int, message string, at *contract.Attempt) {
+	state := spec.Type.Unbox(w.Trace[len(w.Trace)-1].State)
+	e.Attempts(state, a, func(process int, message string, at *contract.Attempt) {
 		w.At = append(w.At, WhyAttempt{
 			Actor: spec.Info().ProcessName(process), Step: spec.Info().StepText(process, at.Instance), Message: message, Refused: at.Refused,
 		})
@@ -187,10 +187,10 @@ func examineLast[S any](w *WhyResult, spec explore.Spec[S], e attempter[S], a co
 }
 
 // examineAll counts the disabling conditions over all states.
-func examineAll[S any](w *WhyResult, spec explore.Spec[S], e attempter[S], a contract.ActionID, opt explore.Options) error {
+func examineAll(w *WhyResult, spec *explore.Erased, e attempter, a contract.ActionID, opt explore.Options) error {
 	opt.KeepGoing, opt.Properties = true, nil
 	t := &tally{names: map[string]int{}}
-	r, err := explore.Search(spec, opt, func(s *S) contract.Props {
+	r, err := explore.Search(spec, opt, func(s explore.State) contract.Props {
 		var list []*contract.Attempt
 		e.Attempts(s, a, func(_ int, _ string, at *contract.Attempt) { list = append(list, at) })
 		return t.add(list)

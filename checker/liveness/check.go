@@ -45,7 +45,7 @@ const (
 
 // searchLayers searches all layers. With a goal, it records parents, stops at the first state in layerChecked that
 // satisfies the goal, and returns that node.
-func (l *liveRun[S]) searchLayers(q question, goal func(s uint32) bool) (*layers, uint32) {
+func (l *liveRun) searchLayers(q question, goal func(s uint32) bool) (*layers, uint32) {
 	y := &layers{seen: make([]uint8, l.n), queue: make([]uint32, 0, l.n)}
 	if goal != nil {
 		y.parent, y.edge = make([]uint32, 4*l.n), make([]uint32, 4*l.n)
@@ -119,7 +119,7 @@ func (y *layers) back(node uint32) []uint32 {
 }
 
 // checkAll checks the selected properties.
-func (l *liveRun[S]) checkAll(r *Result, selected []string) error {
+func (l *liveRun) checkAll(r *Result, selected []string) error {
 	region, _ := l.searchLayers(anything, nil)
 	suffix := region.states()
 	r.Suffix = uint64(len(suffix))
@@ -143,7 +143,7 @@ func (l *liveRun[S]) checkAll(r *Result, selected []string) error {
 }
 
 // refuteBound converts err to a violation if it concerns a bound that the model claims to be sufficient.
-func (l *liveRun[S]) refuteBound(r *Result, err error) error {
+func (l *liveRun) refuteBound(r *Result, err error) error {
 	limit, ok := err.(*LimitError)
 	for _, claim := range l.live.Suffices {
 		if ok && limit.Bound == claim.Bound {
@@ -172,7 +172,7 @@ func (y *layers) states() []uint32 {
 
 // idle returns the fairness conditions that are never enabled in the suffix. They have no effect, which may
 // indicate a mistake.
-func (l *liveRun[S]) idle(suffix []uint32) []string {
+func (l *liveRun) idle(suffix []uint32) []string {
 	var ever uint64
 	for _, s := range suffix {
 		ever |= l.enabled[s]
@@ -186,7 +186,7 @@ func (l *liveRun[S]) idle(suffix []uint32) []string {
 	return names
 }
 
-func (l *liveRun[S]) checkProperty(r *Result, p *contract.LivenessProperty, all *fairComponents) error {
+func (l *liveRun) checkProperty(r *Result, p *contract.LivenessProperty, all *fairComponents) error {
 	q := question{p, p.Form == contract.Eventually || p.Form == contract.LeadsTo}
 	verdict := PropertyResult{Name: p.Name, Form: p.Form.String(), Doc: p.Doc, Verdict: "holds"}
 	defer func() { r.Properties = append(r.Properties, verdict) }()
@@ -214,7 +214,7 @@ func (l *liveRun[S]) checkProperty(r *Result, p *contract.LivenessProperty, all 
 	stem := way.back(hit)
 	cycle := l.cycle(fair.scc, entry, !avoids, q)
 	edges := slices.Concat(stem, cycle)
-	trace, err := explore.Retrace[S](l.spec, l.info, edges)
+	trace, err := explore.Retrace(l.spec, l.info, edges)
 	if err != nil {
 		return err
 	}
@@ -245,7 +245,7 @@ func (l *liveRun[S]) checkProperty(r *Result, p *contract.LivenessProperty, all 
 
 // violating returns the fair components of some states, and the parts of those in which a behaviour can violate a
 // property forever. Unless the form is EventuallyAlways, none of the states may satisfy the goal.
-func (l *liveRun[S]) violating(q question, states []uint32) (*fairComponents, map[uint32]bool) {
+func (l *liveRun) violating(q question, states []uint32) (*fairComponents, map[uint32]bool) {
 	avoids := q.Form != contract.EventuallyAlways
 	var cut func(s, e uint32) bool
 	if avoids && len(q.Steps) > 0 {
@@ -261,7 +261,7 @@ func (l *liveRun[S]) violating(q question, states []uint32) (*fairComponents, ma
 }
 
 // vacuous reports that no behaviour satisfies the assumptions, or that the premise holds in none that does.
-func (l *liveRun[S]) vacuous(q question, all *fairComponents) bool {
+func (l *liveRun) vacuous(q question, all *fairComponents) bool {
 	if len(all.list) == 0 || q.Form != contract.LeadsTo {
 		return len(all.list) == 0
 	}
@@ -277,7 +277,7 @@ func (l *liveRun[S]) vacuous(q question, all *fairComponents) bool {
 
 // checkBounds returns an error for a bound that is hit in the suffix, unless it disables only steps that the
 // assumptions exclude, and for a budget that a step of the suffix spends.
-func (l *liveRun[S]) checkBounds(r *Result, suffix []uint32) error {
+func (l *liveRun) checkBounds(r *Result, suffix []uint32) error {
 	var met [explore.BoundBits]uint64
 	for _, s := range suffix {
 		for m := l.masks[l.bounded[s]]; m != 0; m &= m - 1 {
@@ -299,7 +299,7 @@ func (l *liveRun[S]) checkBounds(r *Result, suffix []uint32) error {
 			}
 			return &LimitError{Spec: l.info.Name, Bound: l.boundName(bit), States: states, Trace: trace}
 		}
-		if spec, ok := l.spec.(budgeted[S]); ok && bit >= explore.BudgetBit && bit < explore.InFlightBit {
+		if spec, ok := l.spec.Original.(budgeted); ok && bit >= explore.BudgetBit && bit < explore.InFlightBit {
 			if err := l.checkSpending(spec, suffix, contract.Budget(bit-explore.BudgetBit)); err != nil {
 				return err
 			}
@@ -308,10 +308,10 @@ func (l *liveRun[S]) checkBounds(r *Result, suffix []uint32) error {
 	return nil
 }
 
-func (l *liveRun[S]) checkSpending(spec budgeted[S], suffix []uint32, b contract.Budget) error {
+func (l *liveRun) checkSpending(spec budgeted, suffix []uint32, b contract.Budget) error {
 	for _, s := range suffix {
 		for e := l.first[s]; e < l.first[s+1]; e++ {
-			if l.never(e) || spec.SpentOf(l.states.at(s), b) == spec.SpentOf(l.states.at(l.to[e]), b) {
+			if l.never(e) || spec.SpentOf(l.states.At(int(s)), b) == spec.SpentOf(l.states.At(int(l.to[e])), b) {
 				continue
 			}
 			trace, err := l.pathTo(func(t uint32) bool { return t == s }, e-l.first[s])
@@ -328,7 +328,7 @@ func (l *liveRun[S]) checkSpending(spec budgeted[S], suffix []uint32, b contract
 }
 
 // pathTo returns a shortest path to a suffix state that satisfies goal, extended by the steps in more.
-func (l *liveRun[S]) pathTo(goal func(s uint32) bool, more ...uint32) ([]report.TraceStep, error) {
+func (l *liveRun) pathTo(goal func(s uint32) bool, more ...uint32) ([]report.TraceStep, error) {
 	way, hit := l.searchLayers(anything, goal)
-	return explore.Retrace[S](l.spec, l.info, append(way.back(hit), more...))
+	return explore.Retrace(l.spec, l.info, append(way.back(hit), more...))
 }

@@ -76,7 +76,7 @@ func passes(s *contract.StepSet, e liveStep) bool {
 func begins(s *contract.StepSet, a contract.Atoms) bool { return a&s.When == s.When && a&s.Unless == 0 }
 
 // compile records which parameter bits the step sets test.
-func (l *liveRun[S]) compile() {
+func (l *liveRun) compile() {
 	note := func(sets []contract.StepSet) {
 		for _, s := range sets {
 			l.args |= s.Mask
@@ -98,7 +98,7 @@ func (l *liveRun[S]) compile() {
 }
 
 // labelOf returns the number of a step's label.
-func (l *liveRun[S]) labelOf(process int, i contract.Instance, lost bool) uint16 {
+func (l *liveRun) labelOf(process int, i contract.Instance, lost bool) uint16 {
 	e := liveStep{process, i.Action, lost, i.Args & l.args}
 	hash := uint64(e.process+1)<<48 ^ uint64(e.action)<<32 ^ uint64(e.args)
 	if lost {
@@ -171,28 +171,14 @@ func (g *liveGraph) stepIn(s, e uint32, sets []contract.StepSet) bool {
 
 func (g *liveGraph) never(e uint32) bool { return g.label[e]&neverBit != 0 }
 
-// pagedStates keeps values in pages that do not move.
-type pagedStates[S any] struct{ page [][]S }
-
-const livePage = 1 << 12
-
-func (p *pagedStates[S]) at(i uint32) *S { return &p.page[i/livePage][i%livePage] }
-
-func (p *pagedStates[S]) add(i uint32, s *S) {
-	if i%livePage == 0 {
-		p.page = append(p.page, make([]S, livePage))
-	}
-	*p.at(i) = *s
-}
-
 // budgeted is implemented by specifications whose states have budget counters.
-type budgeted[S any] interface {
-	SpentOf(s *S, b contract.Budget) uint8
+type budgeted interface {
+	SpentOf(s explore.State, b contract.Budget) uint8
 }
 
 // liveTable looks up states by fingerprint. It also compares the states if their bytes fully represent them.
-type liveTable[S any] struct {
-	run *liveRun[S]
+type liveTable struct {
+	run *liveRun
 	// index has the number of a state plus 1 in its low half, and the high half of the fingerprint, so that a lookup
 	// reads only the state that it finds.
 	index []uint64
@@ -200,7 +186,7 @@ type liveTable[S any] struct {
 }
 
 // find returns the number of a state, or noNode and the slot in which to insert it.
-func (t *liveTable[S]) find(fp uint64, s *S) (place uint64, id uint32) {
+func (t *liveTable) find(fp uint64, s explore.State) (place uint64, id uint32) {
 	if 2*t.run.n >= len(t.index) {
 		t.grow()
 	}
@@ -216,32 +202,33 @@ func (t *liveTable[S]) find(fp uint64, s *S) (place uint64, id uint32) {
 
 func slotOf(fp uint64, id uint32) uint64 { return fp&^math.MaxUint32 | uint64(id+1) }
 
-func (t *liveTable[S]) isState(id uint32, fp uint64, s *S) bool {
+func (t *liveTable) isState(id uint32, fp uint64, s explore.State) bool {
 	if t.run.exact {
-		return bytes.Equal(store.BytesOf(t.run.states.at(id)), store.BytesOf(s))
+		typ := t.run.spec.Type
+		return bytes.Equal(typ.Bytes(t.run.states.At(int(id))), typ.Bytes(s))
 	}
 	return t.fps[id] == fp
 }
 
 // add assigns a number to a state that find did not find.
-func (t *liveTable[S]) add(place, fp uint64, s *S) uint32 {
+func (t *liveTable) add(place, fp uint64, s explore.State) uint32 {
 	if t.run.n >= maxLive {
 		panic(fmt.Errorf("checker: liveness: more than %d states", maxLive))
 	}
 	id := uint32(t.run.n)
 	t.index[place] = slotOf(fp, id)
 	t.fps = append(t.fps, fp)
-	t.run.states.add(id, s)
+	t.run.states.Append(s)
 	t.run.n++
 	return id
 }
 
 // past reports that no suffix can begin in or after a state with these atoms.
-func (l *liveRun[S]) past(a contract.Atoms) bool {
+func (l *liveRun) past(a contract.Atoms) bool {
 	return l.live.Finally.FromEnds && a&l.live.Finally.From != l.live.Finally.From
 }
 
-func (t *liveTable[S]) grow() {
+func (t *liveTable) grow() {
 	t.index = make([]uint64, max(1<<12, 2*len(t.index)))
 	mask := uint64(len(t.index) - 1)
 	for id, fp := range t.fps {
@@ -254,21 +241,24 @@ func (t *liveTable[S]) grow() {
 }
 
 // build explores the state graph.
-func (l *liveRun[S]) build(opt *explore.Options) (err error) {
-	if err := explore.CheckSpec[S](l.spec); err != nil {
+func (l *liveRun) build(opt *explore.Options) (err error) {
+	if err := explore.CheckSpec(l.spec); err != nil {
 		return err
 	}
-	finger, plain := explore.FingerprintOf[S](l.spec), explore.CheckPlain[S]()
+	const pageBits = 12
+	typ := l.spec.Type
+	l.states = store.NewList(typ, pageBits)
+	finger, plain := explore.FingerprintOf(l.spec), explore.CheckPlain(typ)
 	l.exact = plain == nil
 	if opt.Exact && !l.exact {
 		return plain
 	}
-	valid := explore.NewValidator[S](l.spec, opt)
+	valid := explore.NewValidator(l.spec, opt)
 	valid.Bits = explore.PropertyBits{} // invariants are not checked
 	var from uint32
-	var expanding *S
-	var state S
-	var evaluating *explore.Successor[S] // the successor whose atoms are being computed
+	var expanding explore.State
+	state := typ.New()
+	var evaluating *explore.Successor // the successor whose atoms are being computed
 	defer func() {
 		p := recover()
 		if p == nil {
@@ -288,20 +278,21 @@ func (l *liveRun[S]) build(opt *explore.Options) (err error) {
 			return edges
 		})
 	}()
-	var current explore.Successor[S]
-	var scratch S
-	table := &liveTable[S]{run: l}
+	var current explore.Successor
+	scratch := typ.New()
+	table := &liveTable{run: l}
 	final := l.live.Finally
-	number := func(c *explore.Successor[S], wanted func(a contract.Atoms) bool) uint32 {
+	number := func(c *explore.Successor, wanted func(a contract.Atoms) bool) uint32 {
 		fp := c.Fp
 		if fp == 0 {
 			fp = finger(c.State)
 		}
 		place, id := table.find(fp, c.State)
 		if id == noNode {
-			current, scratch = *c, *c.State // Atoms gets a copy
+			current = *c
+			typ.Copy(scratch, c.State) // Atoms gets a copy
 			evaluating = &current
-			a := l.spec.Atoms(&scratch)
+			a := l.spec.Atoms(scratch)
 			evaluating = nil
 			if !wanted(a) {
 				return noNode
@@ -311,7 +302,7 @@ func (l *liveRun[S]) build(opt *explore.Options) (err error) {
 		}
 		return id
 	}
-	valid.Init(explore.NewCollector(func(c explore.Successor[S]) {
+	valid.Init(l.spec.NewSink(func(c explore.Successor) {
 		l.initials = append(l.initials, number(&c, func(contract.Atoms) bool { return true }))
 	}))
 	if len(l.initials) == 0 {
@@ -320,7 +311,7 @@ func (l *liveRun[S]) build(opt *explore.Options) (err error) {
 	masks := map[uint64]uint16{}
 	var atoms contract.Atoms
 	var enabled uint64
-	sink := explore.NewCollector(func(c explore.Successor[S]) {
+	sink := l.spec.NewSink(func(c explore.Successor) {
 		label := l.labelOf(c.Process, c.Instance, c.Lost)
 		for i := range l.labels[label].never {
 			if begins(&l.labels[label].never[i], atoms) {
@@ -362,8 +353,9 @@ func (l *liveRun[S]) build(opt *explore.Options) (err error) {
 		l.first = append(l.first, uint32(len(l.to)))
 		atoms, enabled = l.atoms[from], 0
 		sink.Edge, sink.Met = 0, 0
-		state, expanding = *l.states.at(from), &state
-		valid.Next(&state, sink)
+		typ.Copy(state, l.states.At(int(from)))
+		expanding = state
+		valid.Next(state, sink)
 		l.enabled = append(l.enabled, enabled)
 		mask, ok := masks[sink.Met]
 		if !ok {
@@ -383,7 +375,7 @@ func (l *liveRun[S]) build(opt *explore.Options) (err error) {
 }
 
 // firstPath returns the successor numbers of the path by which build first reached a state.
-func (l *liveRun[S]) firstPath(s uint32) []uint32 {
+func (l *liveRun) firstPath(s uint32) []uint32 {
 	if i := slices.Index(l.initials, s); i >= 0 {
 		return []uint32{uint32(i)}
 	}
@@ -393,7 +385,7 @@ func (l *liveRun[S]) firstPath(s uint32) []uint32 {
 }
 
 // bytes returns the memory size of the graph.
-func (l *liveRun[S]) bytes() uint64 {
-	size := uint64(len(l.states.page)) * livePage * uint64(len(store.BytesOf(new(S))))
+func (l *liveRun) bytes() uint64 {
+	size := uint64(l.states.Cap()) * uint64(l.spec.Type.Size)
 	return size + uint64(l.n)*(8+8+2+4+8+16) + uint64(len(l.to))*6
 }

@@ -8,7 +8,7 @@ import "slices"
 //
 // The cycle is not always the shortest, which is hard to find. It repeatedly goes to the nearest fairness
 // obligation that is still unmet, and then returns to its start.
-func (l *liveRun[S]) cycle(scc *sccFinder, entry uint32, unsatisfied bool, q question) []uint32 {
+func (l *liveRun) cycle(scc *sccFinder, entry uint32, unsatisfied bool, q question) []uint32 {
 	c := &cycleFinder{g: &l.liveGraph, scc: scc, mark: make([]uint32, l.n), parent: make([]uint32, l.n), edge: make([]uint32, l.n)}
 	var path []cycleStep
 	for {

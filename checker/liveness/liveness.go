@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/explore"
+	"github.com/quorate/quorate/checker/internal/store"
 	"github.com/quorate/quorate/checker/report"
 )
 
@@ -45,11 +46,15 @@ func RunWith[S any](spec explore.LiveSpec[S], live *contract.Liveness, opt explo
 	if live == nil {
 		live = spec.Liveness()
 	}
+	return runErased(explore.Erase(spec), live, opt)
+}
+
+func runErased(spec *explore.Erased, live *contract.Liveness, opt explore.Options) (*Result, error) {
 	if live == nil {
 		return nil, fmt.Errorf("%s: liveness: no property", spec.Info().Name)
 	}
 	began := time.Now()
-	l := &liveRun[S]{spec: spec, info: spec.Info(), live: live, within: opt.WithinBounds || live.WithinBounds}
+	l := &liveRun{spec: spec, info: spec.Info(), live: live, within: opt.WithinBounds || live.WithinBounds}
 	if err := l.refuse(&opt); err != nil {
 		return nil, err
 	}
@@ -97,20 +102,20 @@ func (e *LimitError) Error() string {
 const withinAdvice = "get a verdict within the bounds with -within-bounds or Liveness.WithinBounds"
 
 // liveRun holds the state of one liveness check.
-type liveRun[S any] struct {
+type liveRun struct {
 	liveGraph
-	spec explore.LiveSpec[S]
+	spec *explore.Erased
 	info *contract.Info
 	live *contract.Liveness
 
-	states   pagedStates[S]
+	states   store.List
 	exact    bool
 	canceled bool
 	within   bool // whether bounds are treated as guards
 }
 
 // refuse returns an error for options that would make the result unsound.
-func (l *liveRun[S]) refuse(opt *explore.Options) error {
+func (l *liveRun) refuse(opt *explore.Options) error {
 	if err := explore.CheckInfo(l.info); err != nil {
 		return err
 	}
@@ -190,7 +195,7 @@ func (l *liveRun[S]) refuse(opt *explore.Options) error {
 }
 
 // boundBit finds a bound or budget by name; "messages" is MaxInFlight.
-func (l *liveRun[S]) boundBit(name string) (int, bool) {
+func (l *liveRun) boundBit(name string) (int, bool) {
 	for _, limit := range explore.Limits(l.info) {
 		if limit.Name == name {
 			return limit.Bit, true
@@ -199,7 +204,7 @@ func (l *liveRun[S]) boundBit(name string) (int, bool) {
 	return 0, false
 }
 
-func (l *liveRun[S]) boundName(bit int) string {
+func (l *liveRun) boundName(bit int) string {
 	switch {
 	case bit == explore.InFlightBit:
 		return "messages"
@@ -212,7 +217,7 @@ func (l *liveRun[S]) boundName(bit int) string {
 }
 
 // excused reports that a bound disables only steps that the assumptions exclude.
-func (l *liveRun[S]) excused(bit int) bool {
+func (l *liveRun) excused(bit int) bool {
 	declared := false
 	for _, limit := range l.live.Limits {
 		if at, _ := l.boundBit(limit.Bound); at != bit {
@@ -227,7 +232,7 @@ func (l *liveRun[S]) excused(bit int) bool {
 }
 
 // ruledOut reports that every step of a set is in Finally.Never, from any state.
-func (l *liveRun[S]) ruledOut(s contract.StepSet) bool {
+func (l *liveRun) ruledOut(s contract.StepSet) bool {
 	actions, processes := s.Actions, s.Processes
 	if actions == nil {
 		for a := range l.info.Actions {

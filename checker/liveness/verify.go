@@ -26,13 +26,13 @@ func (v *visit) in(step liveStep, sets []contract.StepSet) bool {
 }
 
 // revisit replays the steps of a trace on the specification, without using the state graph.
-func (l *liveRun[S]) revisit(trace []report.TraceStep, edges []uint32) (visits []visit, ok bool) {
-	finger := explore.FingerprintOf[S](l.spec)
+func (l *liveRun) revisit(trace []report.TraceStep, edges []uint32) (visits []visit, ok bool) {
+	finger := explore.FingerprintOf(l.spec)
 	for i := range trace {
-		state := trace[i].State.(S)
-		v := visit{fp: finger(&state), atoms: l.spec.Atoms(&state)}
+		state := l.spec.Type.Unbox(trace[i].State)
+		v := visit{fp: finger(state), atoms: l.spec.Atoms(state)}
 		found := i+1 == len(trace)
-		sink := explore.NewCollector(func(c explore.Successor[S]) {
+		sink := l.spec.NewSink(func(c explore.Successor) {
 			step, fair := liveStep{c.Process, c.Instance.Action, c.Lost, c.Instance.Args}, uint64(0)
 			for k, f := range l.live.Fair {
 				if v.in(step, f.Steps) && !v.in(step, l.live.Finally.Never) {
@@ -47,10 +47,10 @@ func (l *liveRun[S]) revisit(trace []report.TraceStep, edges []uint32) (visits [
 			}
 			v.enabled |= fair
 			if i+1 < len(trace) && c.Edge == edges[i+1] {
-				v.step, v.taken, found = step, fair, finger(c.State) == finger(new(trace[i+1].State.(S)))
+				v.step, v.taken, found = step, fair, finger(c.State) == finger(l.spec.Type.Unbox(trace[i+1].State))
 			}
 		})
-		if l.spec.Next(&state, sink); !found {
+		if l.spec.Next(state, sink); !found {
 			return nil, false
 		}
 		v.bounds = sink.Met
@@ -61,7 +61,7 @@ func (l *liveRun[S]) revisit(trace []report.TraceStep, edges []uint32) (visits [
 
 // refutes reports whether a lasso that repeats from visit loop is closed, fair, satisfies the
 // assumptions, and violates the property.
-func (l *liveRun[S]) refutes(q question, visits []visit, loop int) bool {
+func (l *liveRun) refutes(q question, visits []visit, loop int) bool {
 	last, final := len(visits)-1, &l.live.Finally
 	always, ever, taken, unsatisfied := ^uint64(0), uint64(0), uint64(0), false
 	for i := loop; i <= last; i++ {

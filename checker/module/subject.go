@@ -37,7 +37,7 @@ func Plain[S any](s checker.Spec[S]) Subject {
 	return subject
 }
 
-// tupleSubject and runTuples are not generic and not inlined, so that the engine is compiled for
+// tupleSubject and runTuples are not generic and not inlined, so that the typed wrappers are compiled for
 // tuples once, here, and not again in each package that lists a System.
 //
 //go:noinline

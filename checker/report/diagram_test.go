@@ -19,6 +19,7 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/explore"
 	"github.com/quorate/quorate/checker/internal/sample"
+	"github.com/quorate/quorate/checker/internal/store"
 	"github.com/quorate/quorate/checker/report"
 )
 
@@ -46,8 +47,8 @@ func walk[S any](spec explore.Spec[S], steps int, seed uint64) []report.TraceSte
 	pick := func(give func(*explore.Sink[S])) (next report.TraceStep, ok bool) {
 		var list []report.TraceStep
 		states := map[string]S{}
-		give(explore.NewCollector(func(c explore.Successor[S]) {
-			after := *c.State
+		give(explore.NewSink[S](func(c explore.Successor) {
+			after := *store.As[S](c.State)
 			s := report.TraceStep{
 				Process: c.Process, Actor: info.ProcessName(c.Process), Instance: c.Instance, Step: info.StepText(c.Process, c.Instance),
 				Message: c.Detail.Message, Kept: c.Detail.Kept, Sends: c.Detail.Sends, Inner: c.Detail.Inner,

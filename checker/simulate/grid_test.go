@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/checker/internal/explore"
 	"github.com/quorate/quorate/checker/internal/sample"
+	"github.com/quorate/quorate/checker/internal/store"
 	"github.com/quorate/quorate/checker/report"
 )
 
@@ -24,8 +25,8 @@ func checkTrace[S comparable](t *testing.T, spec explore.Spec[S], trace []report
 	for n := 1; n < len(trace); n++ {
 		from, to := trace[n-1].State.(S), trace[n].State.(S)
 		found := false
-		spec.Next(&from, explore.NewCollector(func(c explore.Successor[S]) {
-			found = found || *c.State == to && c.Instance == trace[n].Instance && c.Process == trace[n].Process
+		spec.Next(&from, explore.NewSink[S](func(c explore.Successor) {
+			found = found || *store.As[S](c.State) == to && c.Instance == trace[n].Instance && c.Process == trace[n].Process
 		}))
 		require.True(t, found, "step %d is not one of the specification", n)
 	}

@@ -132,8 +132,8 @@ type outcome struct {
 }
 
 // simulation holds the shared state of one run.
-type simulation[S any] struct {
-	spec    explore.Spec[S]
+type simulation struct {
+	spec    *explore.Erased
 	opt     Options
 	info    *contract.Info
 	weights []float64
@@ -154,14 +154,15 @@ type simulation[S any] struct {
 }
 
 // simulator is one worker of a simulation.
-type simulator[S any] struct {
-	*explore.Walker[S]
-	run *simulation[S]
+type simulator struct {
+	*explore.Walker
+	run *simulation
 	// seeds the action weights of the current behaviour
 	weightSeed uint64
 	off        [math.MaxUint8 + 1]bool
-	path       []uint32 // the edges of the current walk
-	swarm      *swarm[S]
+	path       []uint32      // the edges of the current walk
+	state      explore.State // the last state of the current walk
+	swarm      *swarm
 }
 
 // Run generates random behaviours of a specification and checks their states and steps.
@@ -170,6 +171,10 @@ type simulator[S any] struct {
 // order, which for an interned System depends on earlier states. Behaviour k of a seed is therefore always the
 // same.
 func Run[S any](spec explore.Spec[S], opt Options) (*Result, error) {
+	return runErased(explore.Erase(spec), opt)
+}
+
+func runErased(spec *explore.Erased, opt Options) (*Result, error) {
 	run, err := newSimulation(spec, opt)
 	if err != nil {
 		return nil, err
@@ -187,16 +192,16 @@ func Run[S any](spec explore.Spec[S], opt Options) (*Result, error) {
 		defer cancel()
 		run.ctx = ctx
 	}
-	walks := make([]*simulator[S], n)
+	walks := make([]*simulator, n)
 	for i := range walks {
 		w, err := explore.NewWalker(spec, &explore.Options{Properties: opt.Properties, SkipValidation: opt.SkipValidation})
 		if err != nil {
 			return nil, err
 		}
-		walks[i] = &simulator[S]{Walker: w, run: run}
+		walks[i] = &simulator{Walker: w, run: run, state: spec.Type.Scratch()}
 		w.Path = func() []uint32 { return walks[i].path }
 		if opt.Swarm > 0 {
-			walks[i].swarm = &swarm[S]{memory: newBounded(opt.Swarm)}
+			walks[i].swarm = &swarm{memory: newBounded(opt.Swarm), stack: explore.NewStack(spec.Type)}
 			w.Path = walks[i].swarm.stack.Path
 			defer store.FreeWords(walks[i].swarm.memory.slots)
 		}
@@ -219,7 +224,7 @@ func Run[S any](spec explore.Spec[S], opt Options) (*Result, error) {
 	return run.finish(walks)
 }
 
-func newSimulation[S any](spec explore.Spec[S], opt Options) (*simulation[S], error) {
+func newSimulation(spec *explore.Erased, opt Options) (*simulation, error) {
 	info := spec.Info()
 	opt.Context = cmp.Or(opt.Context, context.Background())
 	opt.Depth = cmp.Or(opt.Depth, 100)
@@ -239,7 +244,7 @@ func newSimulation[S any](spec explore.Spec[S], opt Options) (*simulation[S], er
 	if err != nil {
 		return nil, err
 	}
-	run := &simulation[S]{
+	run := &simulation{
 		spec: spec, opt: opt, info: info, began: time.Now(), ctx: opt.Context, weights: weights,
 		merged: opt.First, early: map[uint64]*outcome{}, edges: map[int][]uint32{},
 		result: &Result{
@@ -267,7 +272,7 @@ func newSimulation[S any](spec explore.Spec[S], opt Options) (*simulation[S], er
 	return run, nil
 }
 
-func (run *simulation[S]) newOutcome() *outcome {
+func (run *simulation) newOutcome() *outcome {
 	return &outcome{fired: make([]uint32, len(run.info.Actions)), edges: map[int][]uint32{}, sketch: run.sketches.Get().(*sketch)}
 }
 
@@ -288,7 +293,7 @@ func actionWeights(info *contract.Info, named map[string]float64) ([]float64, er
 }
 
 // work runs behaviours until none is left.
-func (w *simulator[S]) work() (err error) {
+func (w *simulator) work() (err error) {
 	defer w.Recover(&err)
 	run := w.run
 	for {
@@ -310,7 +315,7 @@ func (w *simulator[S]) work() (err error) {
 }
 
 // take merges the outcome of a behaviour into the result, in the order of behaviour numbers.
-func (run *simulation[S]) take(k uint64, o *outcome) {
+func (run *simulation) take(k uint64, o *outcome) {
 	run.behaviours.Add(1)
 	run.steps.Add(o.steps)
 	run.checked.Add(o.checked)
@@ -329,7 +334,7 @@ func (run *simulation[S]) take(k uint64, o *outcome) {
 }
 
 // add counts behaviour k. All earlier behaviours must have been counted.
-func (run *simulation[S]) add(k uint64, o *outcome) {
+func (run *simulation) add(k uint64, o *outcome) {
 	r := run.result
 	r.Behaviours++
 	r.Steps += o.steps
@@ -375,7 +380,7 @@ func (run *simulation[S]) add(k uint64, o *outcome) {
 }
 
 // finish derives the verdicts from the counts.
-func (run *simulation[S]) finish(walks []*simulator[S]) (_ *Result, err error) {
+func (run *simulation) finish(walks []*simulator) (_ *Result, err error) {
 	defer explore.Recover(&err)
 	r := run.result
 	// After an interrupt, some outcomes still wait for an earlier behaviour that never finished.
@@ -442,7 +447,7 @@ func (run *simulation[S]) finish(walks []*simulator[S]) (_ *Result, err error) {
 }
 
 // walk runs behaviour k, and stops after a step that violates a property. It returns nil if it was interrupted.
-func (w *simulator[S]) walk(k uint64) *outcome {
+func (w *simulator) walk(k uint64) *outcome {
 	o := w.run.newOutcome()
 	random := hashPair(w.run.opt.Seed, k)
 	w.weightSeed, w.path = random, w.path[:0]
@@ -451,7 +456,7 @@ func (w *simulator[S]) walk(k uint64) *outcome {
 	if len(w.Children) == 0 {
 		panic(fmt.Errorf("%s has no initial state", w.Info.Name))
 	}
-	choice := w.anyOf(random, func(*explore.Child[S]) bool { return true })
+	choice := w.anyOf(random, func(*explore.Child) bool { return true })
 	for n := 0; ; n++ {
 		if n%64 == 0 && w.run.ctx.Err() != nil {
 			return nil
@@ -468,8 +473,8 @@ func (w *simulator[S]) walk(k uint64) *outcome {
 		if n == w.run.opt.Depth {
 			return o
 		}
-		state := choice.State
-		w.Enumerate(&state)
+		w.run.spec.Type.Copy(w.state, choice.State)
+		w.Enumerate(w.state)
 		random = hashPair(random, uint64(n))
 		if len(w.Children) == 0 {
 			o.stuck, o.stopped = w.Sink.Met == 0, w.Sink.Met != 0
@@ -484,8 +489,8 @@ func (w *simulator[S]) walk(k uint64) *outcome {
 
 // checkSuccessors checks every successor and reports whether one violates a property. It builds the path so far
 // only if needed.
-func (w *simulator[S]) checkSuccessors(o *outcome, soFar func() []uint32) (end bool) {
-	var by map[int]*explore.Child[S]
+func (w *simulator) checkSuccessors(o *outcome, soFar func() []uint32) (end bool) {
+	var by map[int]*explore.Child
 	for i := range w.Children {
 		k := &w.Children[i]
 		violated, reached := w.Check(k)
@@ -494,7 +499,7 @@ func (w *simulator[S]) checkSuccessors(o *outcome, soFar func() []uint32) (end b
 		o.checked++
 		o.sketch.add(k.Fp)
 		if violated.Any() && by == nil {
-			by = map[int]*explore.Child[S]{}
+			by = map[int]*explore.Child{}
 		}
 		for p := range violated.All() {
 			if by[p] == nil || k.Fp < by[p].Fp {
@@ -511,7 +516,7 @@ func (w *simulator[S]) checkSuccessors(o *outcome, soFar func() []uint32) (end b
 
 // randomWeight returns the current behaviour's weight for an action. Varying the weights keeps the behaviours from
 // all missing the same states.
-func (w *simulator[S]) randomWeight(a contract.ActionID) float64 {
+func (w *simulator) randomWeight(a contract.ActionID) float64 {
 	if w.off[a] {
 		return 0
 	}
@@ -527,7 +532,7 @@ var randomWeights = [...]float64{0.1, 0.5, 1, 1, 2, 5}
 
 // draw picks an enabled action by weight, and then one of that action's successors. It returns nil if all weights
 // are 0.
-func (w *simulator[S]) draw(random uint64) *explore.Child[S] {
+func (w *simulator) draw(random uint64) *explore.Child {
 	best, action, before := math.Inf(1), -1, -1
 	for i := range w.Children {
 		a := int(w.Children[i].Instance.Action)
@@ -545,11 +550,11 @@ func (w *simulator[S]) draw(random uint64) *explore.Child[S] {
 			best, action = key, a
 		}
 	}
-	return w.anyOf(random, func(k *explore.Child[S]) bool { return int(k.Instance.Action) == action })
+	return w.anyOf(random, func(k *explore.Child) bool { return int(k.Instance.Action) == action })
 }
 
 // anyOf picks a random successor for which wanted is true. It returns nil if there is none.
-func (w *simulator[S]) anyOf(random uint64, wanted func(*explore.Child[S]) bool) (chosen *explore.Child[S]) {
+func (w *simulator) anyOf(random uint64, wanted func(*explore.Child) bool) (chosen *explore.Child) {
 	var least uint64
 	for i := range w.Children {
 		k := &w.Children[i]
@@ -570,13 +575,13 @@ func hashPair(a, b uint64) uint64 {
 }
 
 // stepHash returns a step's random number, derived from its contents instead of its position.
-func (w *simulator[S]) stepHash(k *explore.Child[S], random uint64) uint64 {
+func (w *simulator) stepHash(k *explore.Child, random uint64) uint64 {
 	step := uint64(k.Instance.Args)<<16 ^ uint64(k.Instance.Action)<<8 ^ uint64(uint8(k.Process))
 	return hashPair(k.Fp^random, step)
 }
 
 // report starts periodic progress reports, and returns a function that stops them.
-func (run *simulation[S]) report() (stop func()) {
+func (run *simulation) report() (stop func()) {
 	o := explore.Options{
 		Progress: run.opt.Progress, ProgressEvery: run.opt.ProgressEvery,
 		ProgressAfter: run.opt.ProgressAfter, ProgressInPlace: run.opt.ProgressInPlace,

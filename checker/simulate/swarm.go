@@ -39,20 +39,26 @@ func (c *SwarmCounts) add(o *SwarmCounts) {
 }
 
 // swarm holds the memory that a worker reuses for its searches.
-type swarm[S any] struct {
+type swarm struct {
 	memory bounded
-	stack  explore.Stack[S]
-	list   []explore.Entry[S] // scratch
+	stack  explore.Stack
+	list   []sibling // scratch
+}
+
+// sibling is a successor that is about to be pushed.
+type sibling struct {
+	explore.Entry
+	state explore.State
 }
 
 // search runs the bounded depth-first search number k. Its depth limit, action order and disabled actions are
 // derived from k. It returns nil if it was interrupted. Many different narrow searches reach more states than one
 // wide search that never ends.
-func (w *simulator[S]) search(k uint64) *outcome {
+func (w *simulator) search(k uint64) *outcome {
 	o := w.run.newOutcome()
 	s := w.swarm
 	clear(s.memory.slots)
-	s.stack.N = 0
+	s.stack.Clear()
 	o.swarm.Bytes = uint64(len(s.memory.slots)) * 8
 	random := hashPair(w.run.opt.Seed^store.HashK2, k)
 	w.weightSeed = random
@@ -64,8 +70,8 @@ func (w *simulator[S]) search(k uint64) *outcome {
 		return o
 	}
 	w.pushSuccessors(&o.swarm, 1, random)
-	for s.stack.N > 0 {
-		top := s.stack.Top()
+	for s.stack.Len() > 0 {
+		state, top := s.stack.Top()
 		if top.Expanded || int(top.Depth) > depth {
 			s.stack.Pop()
 			continue
@@ -79,7 +85,7 @@ func (w *simulator[S]) search(k uint64) *outcome {
 		top.Expanded = true
 		o.swarm.Expanded++
 		o.length = max(o.length, int(top.Depth)-1)
-		w.Enumerate(&top.State)
+		w.Enumerate(state)
 		if len(w.Children) == 0 {
 			continue
 		}
@@ -99,7 +105,7 @@ func (w *simulator[S]) search(k uint64) *outcome {
 }
 
 // switchOff draws the actions to disable in a search and returns their number.
-func (w *simulator[S]) switchOff(random uint64) (n uint64) {
+func (w *simulator) switchOff(random uint64) (n uint64) {
 	share := random >> 8 % 4 // of 10
 	for a := range w.Info.Actions {
 		if w.off[a] = hashPair(random^store.HashK3, uint64(a))%10 < share; w.off[a] {
@@ -109,14 +115,14 @@ func (w *simulator[S]) switchOff(random uint64) (n uint64) {
 	return n
 }
 
-func (w *simulator[S]) searchDepth(random uint64) int {
+func (w *simulator) searchDepth(random uint64) int {
 	quarter := max(1, w.run.opt.Depth/4)
 	return min(w.run.opt.Depth, quarter*int(1+random>>16%4))
 }
 
 // pushSuccessors pushes the unvisited successors in a random order that favours actions with higher weights. It
 // fixes the order before querying the visited table, whose evictions depend on the order of queries.
-func (w *simulator[S]) pushSuccessors(c *SwarmCounts, depth uint32, random uint64) {
+func (w *simulator) pushSuccessors(c *SwarmCounts, depth uint32, random uint64) {
 	s := w.swarm
 	s.list = s.list[:0]
 	for i := range w.Children {
@@ -124,9 +130,10 @@ func (w *simulator[S]) pushSuccessors(c *SwarmCounts, depth uint32, random uint6
 		if depth > 1 && w.randomWeight(k.Instance.Action) == 0 {
 			continue
 		}
-		s.list = append(s.list, explore.Entry[S]{State: k.State, Fp: k.Fp, Edge: k.Edge, Depth: depth, SortKey: w.shuffle(k, random, depth)})
+		entry := explore.Entry{Fp: k.Fp, Edge: k.Edge, Depth: depth, SortKey: w.shuffle(k, random, depth)}
+		s.list = append(s.list, sibling{entry, k.State})
 	}
-	slices.SortFunc(s.list, func(a, b explore.Entry[S]) int {
+	slices.SortFunc(s.list, func(a, b sibling) int {
 		if a.SortKey != b.SortKey {
 			return cmp.Compare(a.SortKey, b.SortKey)
 		}
@@ -138,13 +145,13 @@ func (w *simulator[S]) pushSuccessors(c *SwarmCounts, depth uint32, random uint6
 			c.Forgotten++
 		}
 		if fresh {
-			s.stack.Push(s.list[i])
+			s.stack.Push(s.list[i].state, s.list[i].Entry)
 		}
 	}
 }
 
 // shuffle returns the sort key of a successor among its siblings. The greatest key ends up on top of the stack.
-func (w *simulator[S]) shuffle(k *explore.Child[S], random uint64, depth uint32) float32 {
+func (w *simulator) shuffle(k *explore.Child, random uint64, depth uint32) float32 {
 	h := w.stepHash(k, hashPair(random, uint64(depth)))
 	if depth == 1 {
 		return float32(h >> 40)

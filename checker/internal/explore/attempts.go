@@ -4,21 +4,22 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/internal/store"
 )
 
 // Attempter is implemented by specifications that can report why an action is disabled in a state. An interned
 // System supports this if it is an Explainer.
-type Attempter[S any] interface {
+type Attempter interface {
 	// CanExplain reports whether Attempts is supported.
 	CanExplain() bool
 	// Unoffered calls Explainer.Unoffered.
 	Unoffered(a contract.ActionID) string
 	// Attempts calls yield for each instance of an action in s, with the text of the message that the instance
 	// would receive.
-	Attempts(s *S, a contract.ActionID, yield func(process int, message string, at *contract.Attempt))
+	Attempts(s State, a contract.ActionID, yield func(process int, message string, at *contract.Attempt))
 	// blocked calls yield for each step of s that is disabled only by a limit of the model, with the bit of that
 	// limit. It may yield the same pair several times.
-	blocked(s *S, yield func(limit int, a contract.ActionID))
+	blocked(s State, yield func(limit int, a contract.ActionID))
 }
 
 // Names of the conditions that disable a step and are neither guards nor bounds.
@@ -37,7 +38,8 @@ func (s *interned) Unoffered(a contract.ActionID) string {
 	}).Unoffered(a)
 }
 
-func (s *interned) Attempts(t *Tuple, a contract.ActionID, yield func(process int, message string, at *contract.Attempt)) {
+func (s *interned) Attempts(state State, a contract.ActionID, yield func(process int, message string, at *contract.Attempt)) {
+	t := store.As[Tuple](state)
 	s.eachInput(t, func(process int, message uint32) {
 		list, text := s.attemptsOf(a, t[process], message), ""
 		if message != 0 && len(list) > 0 {

@@ -10,7 +10,7 @@ import (
 // faults, the audits compare counts that are computed in two independent ways, wherever that is cheap.
 
 // auditLevel compares the number of expanded states with the size of the level.
-func (s *search[S]) auditLevel() error {
+func (s *search) auditLevel() error {
 	had, expanded := s.width, uint64(0)
 	for _, w := range s.workers {
 		expanded += w.expanded
@@ -25,7 +25,7 @@ func (s *search[S]) auditLevel() error {
 
 // auditTable compares the table's size with the state count. It skips searches with states on disk, since the files
 // have their own checksums and counts.
-func (s *search[S]) auditTable() error {
+func (s *search) auditTable() error {
 	distinct := s.distinct()
 	if s.disk != nil && (s.disk.old != nil || s.disk.flushed) {
 		return nil

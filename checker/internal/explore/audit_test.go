@@ -10,8 +10,8 @@ import (
 
 // A search fails with an error if a state is lost from its frontier or from its table.
 func TestAuditDetectsLostStates(t *testing.T) {
-	begun := func() *search[sample.GridState] {
-		s, err := newSearch[sample.GridState](NewGrid(sample.Grid{Side: 40}), Options{Workers: 2}, nil)
+	begun := func() *search {
+		s, err := newSearch(Erase(NewGrid(sample.Grid{Side: 40})), Options{Workers: 2}, nil)
 		require.NoError(t, err)
 		t.Cleanup(s.free)
 		more, err := s.begin()

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/internal/store"
 )
 
 // blockedAction is an action and the limit that blocks it.
@@ -13,21 +14,21 @@ type blockedAction struct {
 }
 
 // blockedTally counts the states in which each limit blocks each action. Each worker has its own tally.
-type blockedTally[S any] struct {
-	of     Attempter[S]
+type blockedTally struct {
+	of     Attempter
 	states map[blockedAction]uint64
 	now    []blockedAction // the blocked actions of the current state
 }
 
-func newBlockedTally[S any](spec Spec[S]) *blockedTally[S] {
-	of, ok := spec.(Attempter[S])
+func newBlockedTally(spec *Erased) *blockedTally {
+	of, ok := spec.Original.(Attempter)
 	if !ok || !of.CanExplain() {
 		return nil
 	}
-	return &blockedTally[S]{of: of, states: map[blockedAction]uint64{}}
+	return &blockedTally{of: of, states: map[blockedAction]uint64{}}
 }
 
-func (t *blockedTally[S]) add(s *S) {
+func (t *blockedTally) add(s State) {
 	t.now = t.now[:0]
 	t.of.blocked(s, func(limit int, a contract.ActionID) {
 		if c := (blockedAction{uint8(limit), a}); !slices.Contains(t.now, c) {
@@ -49,7 +50,8 @@ type blockable struct {
 // blockableKey is the cache key for blockable steps: a process and a message, or only a message for network steps.
 type blockableKey struct{ process, message uint32 }
 
-func (s *interned) blocked(t *Tuple, yield func(limit int, a contract.ActionID)) {
+func (s *interned) blocked(state State, yield func(limit int, a contract.ActionID)) {
+	t := store.As[Tuple](state)
 	s.eachInput(t, func(process int, message uint32) {
 		s.reportBlocked(t, s.blockableSteps(t[process], message), message, yield)
 		if message != 0 {

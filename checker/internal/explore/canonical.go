@@ -240,7 +240,7 @@ func (y *symmetry) sorts(p contract.Perm, marks *[maxMoved]uint64) bool {
 	return true
 }
 
-// commit wraps Sink.commit. Under symmetry it passes the representative's fingerprint to the sink, but does not
+// commit wraps RawSink.commit. Under symmetry it passes the representative's fingerprint to the sink, but does not
 // permute the state: most successors are duplicates, and only new states need canonicalize.
 func (w *tupleWorker) commit(out *Sink[Tuple], sum uint64, hint uint32, process int, i contract.Instance, violated, reached contract.PropSet) {
 	if w.sym != nil && out.collect == nil {
@@ -248,12 +248,12 @@ func (w *tupleWorker) commit(out *Sink[Tuple], sum uint64, hint uint32, process 
 		sum, hint = r.fp, hint|uint32(r.fixed)<<fixedShift|uint32(r.perm)<<permShift
 	}
 	if out.slowPath || violated.Any() {
-		out.commit(sum, hint, process, i, violated, reached)
+		out.raw().commit(sum, hint, process, i, violated, reached)
 		return
 	}
 	out.reached = out.reached.Or(reached)
 	out.fps[out.n%ringSize], out.hints[out.n%ringSize] = max(sum, 1), hint
-	if out.advance(i.Action) {
+	if out.raw().advance(i.Action) {
 		out.w.drain()
 	}
 }

@@ -111,21 +111,20 @@ type identity struct {
 	SelectedMore contract.MoreProps `json:"selected_more,omitempty"`
 }
 
-func (s *search[S]) identity() identity {
+func (s *search) identity() identity {
 	info := s.info
-	var state S
 	encoding := ""
-	if e, ok := s.spec.(Encoded); ok {
+	if e, ok := s.spec.Original.(Encoded); ok {
 		encoding = e.Encoding()
 	}
 	canonical := ""
-	if m, ok := s.spec.(Sampled[S]); ok && s.opt.Symmetry {
+	if m, ok := s.spec.Original.(Sampled); ok && s.opt.Symmetry {
 		canonical = m.CanonicalForm()
 	}
 	return identity{
 		Encoding: encoding, Canonical: canonical, Wide: s.wide, Ranks: len(s.outgoing),
 		Spec: info.Name, Variant: s.opt.Variant, Constants: info.Constants,
-		State: fmt.Sprintf("%s, %d bytes", typeName(reflect.TypeFor[S]()), unsafe.Sizeof(state)), Digest: digest(info, s.newer),
+		State: fmt.Sprintf("%s, %d bytes", typeName(s.spec.Type.Reflect), s.spec.Type.Size), Digest: digest(info, s.newer),
 		Exact: s.opt.Exact, Symmetry: s.opt.Symmetry, Projected: s.opt.Projected, KeepGoing: s.opt.KeepGoing, Selected: s.selected.First | s.skipped.First, SelectedMore: s.selected.More,
 		Machine: fmt.Sprintf("%d bits, %v", 8*unsafe.Sizeof(uintptr(0)), binary.NativeEndian),
 	}
@@ -172,7 +171,7 @@ func (id identity) differs(of identity) string {
 
 // openCheckpoints locks the checkpoint directory, reads the manifest of the checkpoint to resume, and then chooses
 // the fingerprint width, which depends on that manifest.
-func (s *search[S]) openCheckpoints() (err error) {
+func (s *search) openCheckpoints() (err error) {
 	if err := s.peers.agree(s.claimCheckpoints()); err != nil {
 		return err
 	}
@@ -195,7 +194,7 @@ func (s *search[S]) openCheckpoints() (err error) {
 }
 
 // claimCheckpoints creates the checkpoint directory and locks it against other runs.
-func (s *search[S]) claimCheckpoints() error {
+func (s *search) claimCheckpoints() error {
 	root := s.opt.Checkpoint
 	if s.goal != nil && (root != "" || s.opt.Resume != "") { // the goal is a function, which a checkpoint cannot identify
 		return fmt.Errorf("checkpoints are not supported for queries")
@@ -237,7 +236,7 @@ func CheckpointHasSymmetry(dir string, cluster Cluster) bool {
 
 // checkpoint writes a checkpoint if one is due, or if a limit ends the search after a complete level. If writing
 // fails, for example on a full disk, the search continues and keeps the previous checkpoint.
-func (s *search[S]) checkpoint(more bool) error {
+func (s *search) checkpoint(more bool) error {
 	if s.opt.Checkpoint == "" || s.partial || !more && s.limitedBy == "" || more && !s.due {
 		return nil
 	}
@@ -257,7 +256,7 @@ func (s *search[S]) checkpoint(more bool) error {
 
 // withoutCheckpoint handles a failed checkpoint. It removes the partly written files, unless the manifest already
 // refers to them, and reports which checkpoint remains.
-func (s *search[S]) withoutCheckpoint(err error) {
+func (s *search) withoutCheckpoint(err error) {
 	if m, e := readManifest(s.opt.Checkpoint); e == nil && m.Number == s.number+1 {
 		s.number, s.last = m.Number, s.savedAt(s.opt.Checkpoint, m)
 	} else {
@@ -274,7 +273,7 @@ func (s *search[S]) withoutCheckpoint(err error) {
 }
 
 // prepareCheckpoint writes all files, and the manifest under a temporary name.
-func (s *search[S]) prepareCheckpoint(m *manifest) error {
+func (s *search) prepareCheckpoint(m *manifest) error {
 	root := s.opt.Checkpoint
 	dir := filepath.Join(root, m.dir())
 	if err := os.RemoveAll(dir); err != nil { // a killed process may have left it behind
@@ -312,7 +311,7 @@ func (s *search[S]) prepareCheckpoint(m *manifest) error {
 }
 
 // savedAt returns the report entry for this rank's checkpoint in dir.
-func (s *search[S]) savedAt(dir string, m *manifest) *report.SavedAt {
+func (s *search) savedAt(dir string, m *manifest) *report.SavedAt {
 	if s.peers != nil {
 		dir = filepath.Dir(dir)
 	}
@@ -320,7 +319,7 @@ func (s *search[S]) savedAt(dir string, m *manifest) *report.SavedAt {
 }
 
 // commitCheckpoint puts the manifest in place, and removes older checkpoints.
-func (s *search[S]) commitCheckpoint(m *manifest) error {
+func (s *search) commitCheckpoint(m *manifest) error {
 	root := s.opt.Checkpoint
 	if err := commitManifest(root); err != nil {
 		return err
@@ -340,7 +339,7 @@ func (s *search[S]) commitCheckpoint(m *manifest) error {
 func (m *manifest) dir() string { return fmt.Sprintf("checkpoint-%06d", m.Number) }
 
 // manifest returns a manifest with the current counts of the search.
-func (s *search[S]) manifest() *manifest {
+func (s *search) manifest() *manifest {
 	m := &manifest{
 		Format: 1, Model: s.identity(), Number: s.number + 1, Workers: len(s.workers) + len(s.others),
 		Elapsed: time.Since(s.began), Initial: s.levels[0], Widest: slices.Max(s.levels), Depth: s.depth, Levels: s.levels,
@@ -367,7 +366,7 @@ func (s *search[S]) manifest() *manifest {
 	return m
 }
 
-func (s *search[S]) log(worker int) *store.ParentLog {
+func (s *search) log(worker int) *store.ParentLog {
 	if worker < len(s.workers) {
 		return &s.workers[worker].log
 	}
@@ -383,8 +382,8 @@ type content struct {
 }
 
 // contents returns the files of a checkpoint, in the order in which they must be read.
-func (s *search[S]) contents(m *manifest) (list []content) {
-	if p, ok := s.spec.(persistent); ok {
+func (s *search) contents(m *manifest) (list []content) {
+	if p, ok := s.spec.Original.(persistent); ok {
 		list = append(list, content{"components", p.Save, p.Restore})
 	}
 	if m.Oversized {
@@ -453,7 +452,7 @@ func merged(a, b iter.Seq[uint64]) iter.Seq[uint64] {
 }
 
 // saveLevel writes the chunks of the next level to be expanded.
-func (s *search[S]) saveLevel(w *bufio.Writer) error {
+func (s *search) saveLevel(w *bufio.Writer) error {
 	buffer := make([]byte, s.chunks.room)
 	for _, c := range s.level {
 		var data []byte // nil in an exact search, where c.place points into the archive

@@ -177,23 +177,23 @@ func (p *peers) sameSearch(id identity, o *Options) error {
 // localEdges converts a path whose steps were taken by several ranks into this rank's successor numbers. Ranks
 // number messages differently, and therefore order successors differently. The rank that took a step describes it,
 // and every rank looks for the step among its own successors.
-func (s *search[S]) localEdges(path []store.Ref) (edges []uint32, err error) {
+func (s *search) localEdges(path []store.Ref) (edges []uint32, err error) {
 	w := s.workers[0]
-	describe := func(c Successor[S]) [5]uint64 {
+	describe := func(c Successor) [5]uint64 {
 		return [5]uint64{w.fingerprint(c.State), uint64(c.Process), uint64(c.Instance.Action), uint64(c.Instance.Args), uint64(c.Violated.First) ^ uint64(c.Violated.More)}
 	}
-	var state *S
+	var state State
 	for _, r := range path {
 		list := successors(w.spec, state, true)
 		for i := 0; i < len(list) && w.canon != nil; i++ {
-			w.canon.Canonical(list[i].State)
+			w.canon(list[i].State)
 		}
 		var step [5]uint64
 		if r.Parent().Rank() == s.peers.rank() && int(r.Edge()) < len(list) {
 			step = describe(list[r.Edge()])
 		}
 		step = gather(s.peers, step)[r.Parent().Rank()]
-		at := slices.IndexFunc(list, func(c Successor[S]) bool { return describe(c) == step })
+		at := slices.IndexFunc(list, func(c Successor) bool { return describe(c) == step })
 		if at < 0 {
 			err = NotRepeatable(s.info, "a step of a path is missing")
 		}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/sample"
+	"github.com/quorate/quorate/checker/internal/store"
 	"github.com/quorate/quorate/checker/report"
 )
 
@@ -160,7 +161,7 @@ func TestEveryRankReportsPanicWithItsPath(t *testing.T) {
 	grid := NewGrid(sample.Grid{Side: 10})
 	var at *sample.GridState
 	for range 4 {
-		at = Successors[sample.GridState](grid, at)[0].State
+		at = store.As[sample.GridState](Successors(Erase(grid), store.StateOf(at))[0].State)
 	}
 	for _, inCheck := range []bool{false, true} {
 		_, errs := RunRanks(3, -1, func(opt Options) (*report.Result, error) { return Run(faulty{grid, *at, inCheck}, opt) }, Options{})

@@ -31,7 +31,7 @@ func TestPackRoundTrip(t *testing.T) {
 
 func roundTrip[S comparable](t *testing.T) {
 	r := rand.New(rand.NewPCG(5, 6))
-	var c store.Codec[S]
+	c := store.TypeOf[S]().Codec()
 	var states []S
 	var before, got S
 	data := make([]byte, 0, 300*c.MaxSize())
@@ -40,13 +40,13 @@ func roundTrip[S comparable](t *testing.T) {
 		sparse(r, &s)
 		states = append(states, s)
 		at := len(data)
-		data = c.Pack(data, &before, &s)
+		data = c.Pack(data, store.StateOf(&before), store.StateOf(&s))
 		require.Equal(t, s, before)
 		require.LessOrEqual(t, len(data)-at, c.MaxSize())
 	}
 	rest := data
 	for i, s := range states {
-		rest = c.Unpack(rest, &got)
+		rest = c.Unpack(rest, store.StateOf(&got))
 		require.NotNil(t, rest)
 		require.Equal(t, s, got, "state %d", i)
 	}
@@ -55,7 +55,7 @@ func roundTrip[S comparable](t *testing.T) {
 		got = *new(S)
 		rest := data[:n:n]
 		for i := 0; len(rest) > 0; i++ {
-			if rest = c.Unpack(rest, &got); rest != nil {
+			if rest = c.Unpack(rest, store.StateOf(&got)); rest != nil {
 				require.Equal(t, states[i], got, "state %d of the first %d bytes", i, n)
 			}
 		}
@@ -65,12 +65,12 @@ func roundTrip[S comparable](t *testing.T) {
 // Exact searches compare packed states by prefix, so the encoding must be prefix-free.
 func TestEncodingIsPrefixFree(t *testing.T) {
 	r := rand.New(rand.NewPCG(7, 8))
-	var c store.Codec[[3]uint64]
+	c := store.TypeOf[[3]uint64]().Codec()
 	packed := map[[3]uint64][]byte{}
 	for range 500 {
 		var s, zero [3]uint64
 		sparse(r, &s)
-		packed[s] = c.Pack(make([]byte, 0, c.MaxSize()), &zero, &s)
+		packed[s] = c.Pack(make([]byte, 0, c.MaxSize()), store.StateOf(&zero), store.StateOf(&s))
 	}
 	for a, p := range packed {
 		for b, q := range packed {
@@ -80,15 +80,15 @@ func TestEncodingIsPrefixFree(t *testing.T) {
 }
 
 func TestWidestStateFits(t *testing.T) {
-	var c store.Codec[[20]uint64]
+	c := store.TypeOf[[20]uint64]().Codec()
 	var zero, all [20]uint64
 	for i := range all {
 		all[i] = ^uint64(0)
 	}
-	assert.Len(t, c.Pack(make([]byte, 0, c.MaxSize()), &zero, &all), c.MaxSize())
-	assert.NoError(t, checkPackable[[20]uint64]())
-	assert.ErrorContains(t, checkPackable[[1 << 20]uint8](), "the limit is")
-	assert.ErrorContains(t, checkPackable[struct{ A []int }](), "field A")
+	assert.Len(t, c.Pack(make([]byte, 0, c.MaxSize()), store.StateOf(&zero), store.StateOf(&all)), c.MaxSize())
+	assert.NoError(t, checkPackable(store.TypeOf[[20]uint64]()))
+	assert.ErrorContains(t, checkPackable(store.TypeOf[[1 << 20]uint8]()), "the limit is")
+	assert.ErrorContains(t, checkPackable(store.TypeOf[struct{ A []int }]()), "field A")
 }
 
 func FuzzUnpack(f *testing.F) {

@@ -103,7 +103,7 @@ func (t *actionMeter) endDrain() {
 }
 
 // coverage merges the workers' counts.
-func (s *search[S]) coverage(r *report.Result) *report.Coverage {
+func (s *search) coverage(r *report.Result) *report.Coverage {
 	c := &report.Coverage{}
 	var spent [math.MaxUint8 + 1]float64
 	var idle, table, steps float64
@@ -141,7 +141,7 @@ func (s *search[S]) coverage(r *report.Result) *report.Coverage {
 		}
 		c.TableShare, c.IdleShare = table/total, idle/total
 	}
-	if g, ok := s.workers[0].spec.(contract.GuardCounter); ok {
+	if g, ok := s.workers[0].spec.Original.(contract.GuardCounter); ok {
 		c.Guards = g.GuardCounts()
 	}
 	return c

@@ -5,65 +5,66 @@ import (
 	"runtime"
 	"slices"
 	"sync"
-	"unsafe"
 
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
 // deferredStates holds one worker's states that are not in the tables but, according to the filter, may be on disk.
 // They are looked up in batches.
-type deferredStates[S any] struct {
+type deferredStates struct {
 	keys  []uint64
 	refs  []store.Ref
 	hints []uint32
 	known []bool // whether each state was found on disk
 	data  []byte // the states, each packed relative to the previous state
-	codec store.Codec[S]
-	last  S
+	codec store.Codec
+	typ   *store.Type
+	last  State
 	limit int // the maximum number of keys
 }
 
 // deferredBytes is the size of a deferred entry, excluding its packed state.
 const deferredBytes = 8 + 16 + 4 + 1
 
-func (p *deferredStates[S]) init(bytes, maxPackedSize int) {
+func (p *deferredStates) init(bytes int, t *store.Type) {
+	p.typ, p.codec, p.last = t, t.Codec(), t.Scratch()
 	// Packed states typically take about 20 bytes, so the key limit and the data limit are reached at about the
 	// same time.
 	p.limit = max(bytes/(deferredBytes+20+16), 2*ringSize) // 16 is the size of a deferredKey
 	p.keys, p.refs = make([]uint64, 0, p.limit), make([]store.Ref, 0, p.limit)
 	p.hints, p.known = make([]uint32, 0, p.limit), make([]bool, 0, p.limit)
-	p.data = make([]byte, 0, max(p.limit*20, 2*ringSize*maxPackedSize))
+	p.data = make([]byte, 0, max(p.limit*20, 2*ringSize*p.codec.MaxSize()))
 }
 
 // full reports whether another batch might not fit.
-func (p *deferredStates[S]) full() bool {
+func (p *deferredStates) full() bool {
 	return len(p.keys)+ringSize > p.limit || cap(p.data)-len(p.data) < ringSize*p.codec.MaxSize()
 }
 
-func (p *deferredStates[S]) add(key uint64, s *S, r store.Ref, hint uint32) {
+func (p *deferredStates) add(key uint64, s State, r store.Ref, hint uint32) {
 	p.keys = append(p.keys, key)
 	p.refs = append(p.refs, r)
 	p.hints = append(p.hints, hint)
-	p.data = p.codec.Pack(p.data, &p.last, s)
+	p.data = p.codec.Pack(p.data, p.last, s)
 }
 
-func (p *deferredStates[S]) bytes() uint64 {
+func (p *deferredStates) bytes() uint64 {
 	return uint64(cap(p.keys)*deferredBytes + cap(p.data))
 }
 
-func (p *deferredStates[S]) clear() {
+func (p *deferredStates) clear() {
 	p.keys, p.refs, p.hints, p.data = p.keys[:0], p.refs[:0], p.hints[:0], p.data[:0]
-	clear(store.BytesOf(&p.last))
+	clear(p.typ.Bytes(p.last))
 }
 
 // each calls yield for the states that were not found on disk.
-func (p *deferredStates[S]) each(yield func(s *S, key uint64, r store.Ref, hint uint32)) {
-	var s S
+func (p *deferredStates) each(yield func(s State, key uint64, r store.Ref, hint uint32)) {
+	s := p.typ.Scratch()
 	data := p.data
 	for i, key := range p.keys {
-		data = p.codec.Unpack(data, &s)
+		data = p.codec.Unpack(data, s)
 		if !p.known[i] {
-			yield(&s, key, p.refs[i], p.hints[i])
+			yield(s, key, p.refs[i], p.hints[i])
 		}
 	}
 }
@@ -76,7 +77,7 @@ type deferredKey struct {
 }
 
 // lookUp determines which deferred states are on disk. The caller has exclusive use of the tables.
-func (s *search[S]) lookUp() error {
+func (s *search) lookUp() error {
 	total := 0
 	for _, w := range s.workers {
 		p := &w.deferred
@@ -98,7 +99,7 @@ func (s *search[S]) lookUp() error {
 	return cmp.Or(errs...)
 }
 
-func (s *search[S]) lookUpRange(part, parts, about int) error {
+func (s *search) lookUpRange(part, parts, about int) error {
 	list := make([]deferredKey, 0, about+about/8)
 	for id, w := range s.workers {
 		for i, key := range w.deferred.keys {
@@ -107,7 +108,7 @@ func (s *search[S]) lookUpRange(part, parts, about int) error {
 			}
 		}
 	}
-	sortByKey(list)
+	slices.SortFunc(list, func(a, b deferredKey) int { return cmp.Compare(a.key, b.key) })
 	const batch = 1 << 14
 	keys, found := make([]uint64, 0, batch), make([]bool, batch)
 	for some := range slices.Chunk(list, batch) {
@@ -128,7 +129,7 @@ func (s *search[S]) lookUpRange(part, parts, about int) error {
 
 // resolveDeferred resolves all deferred states during a level. The worker by admits the new states, and must hold
 // the handles of all workers.
-func (s *search[S]) resolveDeferred(by *worker[S]) {
+func (s *search) resolveDeferred(by *worker) {
 	if err := s.lookUp(); err != nil {
 		panic(&store.Fault{Cause: err})
 	}
@@ -139,7 +140,7 @@ func (s *search[S]) resolveDeferred(by *worker[S]) {
 }
 
 // resolveLevel is like resolveDeferred at the end of a level, where each worker admits its own states.
-func (s *search[S]) resolveLevel() error {
+func (s *search) resolveLevel() error {
 	if s.disk == nil {
 		return nil
 	}
@@ -161,16 +162,11 @@ func (s *search[S]) resolveLevel() error {
 }
 
 // admit adds a deferred state that turned out to be new.
-func (w *worker[S]) admit(s *S, key uint64, r store.Ref, hint uint32) {
-	w.keep(unsafe.Slice(s, 1), []store.Ref{r}, 1)
-	if w.oversized != nil && IsOversized(s) {
-		s = new(*s) // The next deferred state is unpacked relative to s.
+func (w *worker) admit(s State, key uint64, r store.Ref, hint uint32) {
+	w.keep(w.typ.Single(s), []store.Ref{r}, 1)
+	if w.isOversized(s) {
+		s = w.typ.Clone(s) // The next deferred state is unpacked relative to s.
 		w.lend(s, w.run.attachments.next, 1)
 	}
 	w.check(s, unscramble(key), r, hint)
-}
-
-//go:noinline
-func sortByKey(list []deferredKey) { // compiled once, unlike its caller
-	slices.SortFunc(list, func(a, b deferredKey) int { return cmp.Compare(a.key, b.key) })
 }

@@ -17,7 +17,7 @@ import (
 // A depth bound is sound: a state that is reached again by a shorter path is expanded again, since more of its
 // successors may now be within the bound. The counts therefore equal those of a breadth-first run with the same
 // bound.
-func depthFirst[S any](spec Spec[S], opt Options) (result *report.Result, err error) {
+func depthFirst(spec *Erased, opt Options) (result *report.Result, err error) {
 	switch {
 	case opt.Exact:
 		return nil, fmt.Errorf("a depth-first search does not support exact comparison")
@@ -34,7 +34,7 @@ func depthFirst[S any](spec Spec[S], opt Options) (result *report.Result, err er
 	if err != nil {
 		return nil, err
 	}
-	d := &depthSearch[S]{Walker: w, opt: opt, seen: store.NewSeen(16, opt.MaxDepth > 0), began: time.Now()}
+	d := &depthSearch{Walker: w, opt: opt, stack: NewStack(spec.Type), seen: store.NewSeen(16, opt.MaxDepth > 0), began: time.Now()}
 	defer d.seen.Free()
 	w.Path = d.stack.Path
 	defer w.Recover(&err)
@@ -56,11 +56,11 @@ func depthFirst[S any](spec Spec[S], opt Options) (result *report.Result, err er
 }
 
 // depthSearch is a depth-first search.
-type depthSearch[S any] struct {
-	*Walker[S]
+type depthSearch struct {
+	*Walker
 	opt       Options
 	seen      *store.Seen
-	stack     Stack[S]
+	stack     Stack
 	began     time.Time
 	known     contract.PropSet
 	found     [contract.MaxProperties][]uint32 // the edges of a counterexample, by property
@@ -81,15 +81,15 @@ const (
 	maxDepth = depthOf // the largest supported depth bound
 )
 
-func (d *depthSearch[S]) explore() {
+func (d *depthSearch) explore() {
 	context := ContextOf(&d.opt)
 	bounded := d.opt.MaxDepth > 0
-	for n := uint64(0); d.stack.N > 0 && !d.done; n++ {
+	for n := uint64(0); d.stack.Len() > 0 && !d.done; n++ {
 		if n%1024 == 0 {
 			d.shown.distinct.Store(uint64(d.seen.N))
 			d.shown.generated.Store(d.Generated)
 			d.shown.level.Store(uint64(d.deepest))
-			d.shown.queue.Store(uint64(d.stack.N))
+			d.shown.queue.Store(uint64(d.stack.Len()))
 			if context.Err() != nil {
 				d.limitedBy = "canceled"
 				return
@@ -99,7 +99,7 @@ func (d *depthSearch[S]) explore() {
 			d.limitedBy = "states"
 			return
 		}
-		top := d.stack.Top()
+		state, top := d.stack.Top()
 		if top.Expanded {
 			d.stack.Pop()
 			continue
@@ -130,16 +130,16 @@ func (d *depthSearch[S]) explore() {
 		top.Expanded = true
 		d.deepest = max(d.deepest, top.Depth)
 		if first {
-			d.expand(&top.State)
+			d.expand(state)
 		} else {
-			d.Enumerate(&top.State)
+			d.Enumerate(state)
 		}
 		d.push(top.Depth + 1)
 	}
 }
 
 // push checks the children and pushes the new ones, so that the first child is on top.
-func (d *depthSearch[S]) push(depth uint32) (fresh int) {
+func (d *depthSearch) push(depth uint32) (fresh int) {
 	var touched uint64
 	for i := range d.Children {
 		touched ^= d.seen.Touch(d.Children[i].Fp)
@@ -165,13 +165,13 @@ func (d *depthSearch[S]) push(depth uint32) (fresh int) {
 			}
 		}
 		if wanted {
-			d.stack.Push(Entry[S]{State: k.State, Fp: k.Fp, Edge: k.Edge, Depth: depth})
+			d.stack.Push(k.State, Entry{Fp: k.Fp, Edge: k.Edge, Depth: depth})
 		}
 	}
 	return fresh
 }
 
-func (d *depthSearch[S]) recordViolation(violated contract.PropSet, edge uint32) {
+func (d *depthSearch) recordViolation(violated contract.PropSet, edge uint32) {
 	edges := append(d.stack.Path(), edge)
 	for i := range each(violated) {
 		d.found[i] = edges
@@ -180,7 +180,7 @@ func (d *depthSearch[S]) recordViolation(violated contract.PropSet, edge uint32)
 	d.done = violated.Without(d.Restating).Any() && !d.opt.KeepGoing
 }
 
-func (d *depthSearch[S]) result(initial int) (*report.Result, error) {
+func (d *depthSearch) result(initial int) (*report.Result, error) {
 	if d.cut > 0 && !d.done && d.limitedBy == "" {
 		d.limitedBy = "depth"
 	}
@@ -202,9 +202,8 @@ func (d *depthSearch[S]) result(initial int) (*report.Result, error) {
 	return r, nil
 }
 
-// Entry is a state on the stack.
-type Entry[S any] struct {
-	State       S
+// Entry describes a state on the stack.
+type Entry struct {
 	Fp          uint64
 	Edge, Depth uint32
 	// Expanded marks an entry of the current behaviour. The entries above it are its successors.
@@ -212,46 +211,63 @@ type Entry[S any] struct {
 	SortKey  float32 // in a swarm search, the random key that orders siblings
 }
 
-const segmentLen = 1 << 10
+const (
+	segmentBits = 10
+	segmentLen  = 1 << segmentBits
+)
 
-// Stack is a stack of entries. It is stored in segments, so that it can grow without copying and can shrink.
-type Stack[S any] struct {
-	segments     []*[segmentLen]Entry[S]
-	N            int
+// Stack is a stack of states and their entries. It is stored in segments, so that it can grow without copying and can
+// shrink.
+type Stack struct {
+	states       store.List
+	segments     []*[segmentLen]Entry
+	stateSize    int
 	peakSegments int
 }
 
-// peak returns the stack's peak size in bytes.
-func (s *Stack[S]) peak() uint64 {
-	var e Entry[S]
-	return uint64(s.peakSegments) * segmentLen * uint64(unsafe.Sizeof(e))
+// NewStack returns an empty stack for states of type t.
+func NewStack(t *store.Type) Stack {
+	return Stack{states: store.NewList(t, segmentBits), stateSize: t.Size}
 }
 
-func (s *Stack[S]) Push(e Entry[S]) {
-	if s.N == len(s.segments)*segmentLen {
-		s.segments = append(s.segments, new([segmentLen]Entry[S]))
+// peak returns the stack's peak size in bytes.
+func (s *Stack) peak() uint64 {
+	return uint64(s.peakSegments) * segmentLen * (uint64(s.stateSize) + uint64(unsafe.Sizeof(Entry{})))
+}
+
+func (s *Stack) Len() int { return s.states.Len() }
+
+func (s *Stack) Clear() { s.states.Truncate(0) }
+
+// Push adds a copy of a state.
+func (s *Stack) Push(state State, e Entry) {
+	n := s.Len()
+	if n == len(s.segments)*segmentLen {
+		s.segments = append(s.segments, new([segmentLen]Entry))
 		s.peakSegments = max(s.peakSegments, len(s.segments))
 	}
-	s.segments[s.N/segmentLen][s.N%segmentLen] = e
-	s.N++
+	s.segments[n/segmentLen][n%segmentLen] = e
+	s.states.Append(state)
 }
 
-func (s *Stack[S]) Top() *Entry[S] {
-	return &s.segments[(s.N-1)/segmentLen][(s.N-1)%segmentLen]
+func (s *Stack) Top() (State, *Entry) {
+	i := s.Len() - 1
+	return s.states.At(i), &s.segments[i/segmentLen][i%segmentLen]
 }
 
-func (s *Stack[S]) Pop() {
-	s.N--
-	if keep := s.N/segmentLen + 2; len(s.segments) > keep {
+func (s *Stack) Pop() {
+	s.states.Truncate(s.Len() - 1)
+	if keep := s.Len()/segmentLen + 2; len(s.segments) > keep {
 		s.segments[len(s.segments)-1] = nil
 		s.segments = s.segments[:keep]
+		s.states.Shrink()
 	}
 }
 
 // Path returns the edges of the current behaviour.
-func (s *Stack[S]) Path() []uint32 {
+func (s *Stack) Path() []uint32 {
 	var edges []uint32
-	for i := range s.N {
+	for i := range s.Len() {
 		if e := &s.segments[i/segmentLen][i%segmentLen]; e.Expanded {
 			edges = append(edges, e.Edge)
 		}

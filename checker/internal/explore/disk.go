@@ -34,7 +34,7 @@ func unscramble(key uint64) uint64 {
 }
 
 // insertSpilling is like Table.Insert, for a table that spills to disk. It defers the states that may be on disk.
-func (w *worker[S]) insertSpilling(n int) (fresh uint64) {
+func (w *worker) insertSpilling(n int) (fresh uint64) {
 	k, t, d := w.sink, w.run.seen, w.run.disk
 	for t.Acquire(w.seen, k.fps[:n]); w.deferred.full(); t.Acquire(w.seen, k.fps[:n]) {
 		t.Release(w.seen, 0) // resolving takes all handles, including this one
@@ -66,9 +66,9 @@ func (w *worker[S]) insertSpilling(n int) (fresh uint64) {
 		i := bits.TrailingZeros64(rest)
 		if key := store.Scramble(k.fps[i]); d.runs.MayContain(key) {
 			if w.oversized != nil {
-				w.logOversized(k.ring[:], 1<<uint(i))
+				w.logOversized(k.states, 1<<uint(i))
 			}
-			w.deferred.add(key, &k.ring[i], k.refs[i], k.hints[i])
+			w.deferred.add(key, k.states.At(i), k.refs[i], k.hints[i])
 		} else {
 			fresh |= 1 << uint(i)
 		}
@@ -90,7 +90,7 @@ func containsKey(slots []uint64, key uint64) bool {
 }
 
 // resolveNow resolves the deferred states because the worker's buffer is full.
-func (w *worker[S]) resolveNow() {
+func (w *worker) resolveNow() {
 	w.run.seen.Exclusive(func() {
 		if w.deferred.full() { // another worker may have resolved them in the meantime
 			w.run.resolveDeferred(w)
@@ -99,7 +99,7 @@ func (w *worker[S]) resolveNow() {
 }
 
 // rotate makes room in the new table, which is full. The caller holds the handles of all workers.
-func (s *search[S]) rotate(by *worker[S]) {
+func (s *search) rotate(by *worker) {
 	d, t := s.disk, s.seen
 	if len(t.Slots) < d.budget.Slots {
 		t.GrowTo(min(t.NextSize(), d.budget.Slots))

@@ -68,7 +68,7 @@ func stableResult(r *report.Result) report.Result {
 
 // minBudget returns the smallest memory budget that a search accepts.
 func minBudget[S any](t *testing.T, workers int) uint64 {
-	var c store.Codec[S]
+	c := store.TypeOf[S]().Codec()
 	low, high := uint64(0), uint64(1<<30)
 	for low+1 < high {
 		mid := (low + high) / 2

@@ -11,6 +11,8 @@
 // budget, disk.go, deferred.go and package runset keep visited states on disk. checkpoint.go, resume.go and
 // persist.go save and resume a search.
 //
+// The searches are not generic. erase.go hides the type of a specification's states from them.
+//
 // A System is explored by interned.go (the entry point), tuples.go and immediate.go (steps on numbered components),
 // components.go (the numbered values), memo.go (cached steps), checkcache.go (cached checks), and canonical.go and
 // orbits.go (symmetry). flat.go runs the same System on plain structs.

@@ -12,7 +12,7 @@ import (
 
 // explain describes the scope of a result, and annotates its counterexamples with the actions that one condition
 // disables. The tallies come from the workers, and may be nil.
-func explain[S any](spec Spec[S], opt *Options, selected contract.PropSet, r *report.Result, tallies []*blockedTally[S]) *report.Explanation {
+func explain(spec *Erased, opt *Options, selected contract.PropSet, r *report.Result, tallies []*blockedTally) *report.Explanation {
 	info := spec.Info()
 	x := &report.Explanation{Hides: info.Hides, Counted: len(tallies) > 0}
 	x.Complete = r.LimitedBy == "" && (r.Status == report.Holds || opt.KeepGoing)
@@ -32,7 +32,7 @@ func explain[S any](spec Spec[S], opt *Options, selected contract.PropSet, r *re
 		SortStable(line.Actions, func(a, b report.ActionCut) int { return cmp.Compare(b.States, a.States) })
 		x.Cuts = append(x.Cuts, line)
 	}
-	e, _ := spec.(Attempter[S])
+	e, _ := spec.Original.(Attempter)
 	for i, a := range r.Actions {
 		if a.Fired+a.Within > 0 {
 			continue
@@ -105,20 +105,17 @@ func notes(info *contract.Info, opt *Options, selected contract.PropSet, r *repo
 const lastSteps = 3
 
 // annotateOneShort annotates the last states of a behaviour with the actions that only one guard disables.
-func annotateOneShort[S any](spec Spec[S], trace []report.TraceStep) {
-	e, ok := spec.(Attempter[S])
+func annotateOneShort(spec *Erased, trace []report.TraceStep) {
+	e, ok := spec.Original.(Attempter)
 	if !ok || !e.CanExplain() {
 		return
 	}
 	info := spec.Info()
 	for n := max(0, len(trace)-lastSteps); n < len(trace); n++ {
-		state, ok := trace[n].State.(S)
-		if !ok {
-			return
-		}
+		state := spec.Type.Unbox(trace[n].State)
 		var list []report.OneShort
 		for a := range info.Actions {
-			e.Attempts(&state, contract.ActionID(a), func(process int, message string, at *contract.Attempt) {
+			e.Attempts(state, contract.ActionID(a), func(process int, message string, at *contract.Attempt) {
 				if len(at.Refused) != 1 || at.Refused[0].Bound || at.Refused[0].Lesser {
 					return
 				}

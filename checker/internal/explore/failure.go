@@ -8,7 +8,7 @@ import (
 )
 
 // recoverFailure recovers from a panic and records it as the failure of the run.
-func (s *search[S]) recoverFailure() {
+func (s *search) recoverFailure() {
 	if p := recover(); p != nil {
 		s.failed.Do(func() { s.failure = AsError(p) })
 		s.halt.Store(true)
@@ -16,7 +16,7 @@ func (s *search[S]) recoverFailure() {
 }
 
 // recoverWorker is like recoverFailure, but also records the worker, so that the error can name the current state.
-func (s *search[S]) recoverWorker(w *worker[S]) {
+func (s *search) recoverWorker(w *worker) {
 	if p := recover(); p != nil {
 		s.failed.Do(func() { s.failure, s.failedWorker = AsError(p), w })
 		s.halt.Store(true)
@@ -31,12 +31,12 @@ type failureSite struct {
 
 // locatedFailure returns the failure of any rank, with the path to the failing state. All workers must have
 // stopped.
-func (s *search[S]) locatedFailure() error {
-	var state *S
+func (s *search) locatedFailure() error {
+	var state State
 	mine, w := failureSite{Failed: s.failure != nil}, s.failedWorker
 	if _, ofModel := s.failure.(*ModelError); ofModel && w != nil {
 		if i := w.checking - 1; i >= 0 {
-			state, mine.Ref = &w.sink.ring[i], &w.sink.refs[i]
+			state, mine.Ref = w.sink.states.At(i), &w.sink.refs[i]
 		} else if state = w.sink.current; state != nil {
 			if ref, err := s.log(w.sink.parent.Worker()).At(w.sink.parent.Index()); err == nil {
 				mine.Ref = &ref

@@ -13,12 +13,12 @@ type flatReduced[R, M, G comparable] struct {
 }
 
 // reduced implements reducible.
-func (f *flat[R, M, G]) reduced() (Spec[FlatState[R, M, G]], error) {
+func (f *flat[R, M, G]) reduced() (*Erased, error) {
 	y, err := symmetryOf(f.erased)
 	if err != nil {
 		return nil, err
 	}
-	return &flatReduced[R, M, G]{f, f.sys.(contract.Symmetric[R, M, G]), y}, nil
+	return Erase(&flatReduced[R, M, G]{f, f.sys.(contract.Symmetric[R, M, G]), y}), nil
 }
 
 // Canonical implements SymmetricSpec.

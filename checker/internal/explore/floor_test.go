@@ -52,22 +52,22 @@ func compareWithFloor[S any](b *testing.B, newSpec func() explore.Spec[S]) {
 }
 
 // fingerprints returns those of all generated states in breadth-first order, and the number of distinct ones.
-func fingerprints[S any](spec explore.Spec[S]) (fps []uint64, distinct uint64) {
-	spec = explore.Fork(spec)
+func fingerprints[S any](typed explore.Spec[S]) (fps []uint64, distinct uint64) {
+	spec := explore.Fork(explore.Erase(typed))
 	table, fingerprint := store.NewTable(1<<18), explore.FingerprintOf(spec)
 	defer table.Free()
 	h := table.Handle()
 	var level, next []S
-	sink := explore.NewCollector(func(c explore.Successor[S]) {
+	sink := spec.NewSink(func(c explore.Successor) {
 		if fps = append(fps, max(fingerprint(c.State), 1)); table.Insert(h, fps[len(fps)-1:]) != 0 {
-			next, distinct = append(next, *c.State), distinct+1
+			next, distinct = append(next, *store.As[S](c.State)), distinct+1
 		}
 	})
 	sink.Plain = true
 	for spec.Init(sink); len(next) > 0; {
 		level, next = next, level[:0]
 		for i := range level {
-			spec.Next(&level[i], sink)
+			spec.Next(store.StateOf(&level[i]), sink)
 		}
 	}
 	return fps, distinct

@@ -2,7 +2,6 @@ package explore
 
 import (
 	"fmt"
-	"reflect"
 	"sync"
 	"sync/atomic"
 
@@ -112,7 +111,7 @@ func (p *chunkPool) release() {
 const spillBytes = 256 << 10
 
 // spillChunks writes the oldest in-memory chunks of the next level to disk.
-func (w *worker[S]) spillChunks() {
+func (w *worker) spillChunks() {
 	from := w.spilled
 	n := from
 	w.spilling = w.spilling[:0]
@@ -135,7 +134,7 @@ func (w *worker[S]) spillChunks() {
 
 // queueChunks merges the workers' chunks into one queue. Chunks in memory come first, since the next level will
 // soon need their space.
-func (s *search[S]) queueChunks() error {
+func (s *search) queueChunks() error {
 	for _, onDisk := range []bool{false, true} {
 		for _, w := range s.workers {
 			for _, c := range w.next {
@@ -168,7 +167,7 @@ type share struct {
 
 // share divides the level among the workers. Each starts mostly with the states that it found, which are still in
 // its caches.
-func (s *search[S]) share() {
+func (s *search) share() {
 	inMemory := 0
 	for inMemory < len(s.level) && s.level[inMemory].file == nil {
 		inMemory++
@@ -186,7 +185,7 @@ func (s *search[S]) share() {
 }
 
 // take claims the next chunk for a worker and returns its index, or -1 if none is left.
-func (s *search[S]) take(worker int) int {
+func (s *search) take(worker int) int {
 	for _, shares := range s.shares {
 		for k := range shares {
 			h := &shares[(worker+k)%len(shares)]
@@ -201,12 +200,12 @@ func (s *search[S]) take(worker int) int {
 }
 
 // checkPackable rejects state types that cannot be restored from their bytes, or that are too large.
-func checkPackable[S any]() error {
-	t := reflect.TypeFor[S]()
+func checkPackable(typ *store.Type) error {
+	t := typ.Reflect
 	if err := store.PackableType(t); err != nil {
 		return fmt.Errorf("state type %s: %w", t, err)
 	}
-	if limit := (store.Codec[S]{}).MaxSize(); limit > maxPacked {
+	if limit := typ.Codec().MaxSize(); limit > maxPacked {
 		return fmt.Errorf("state type %s: a state of %d bytes may need %d bytes packed, the limit is %d", t, t.Size(), limit, maxPacked)
 	}
 	return nil

@@ -34,7 +34,7 @@ func (w *tupleWorker) request(out *Sink[Tuple], f *frame, i int, e *transition, 
 		w.recordReached(out, e)
 		w.countInner(out, a)
 		if a.next == known {
-			out.countOnly(e.action)
+			out.raw().countOnly(e.action)
 		} else {
 			w.emitPair(out, f, i, e, e.next, a.next, sum, hint)
 		}
@@ -57,7 +57,7 @@ func (w *tupleWorker) request(out *Sink[Tuple], f *frame, i int, e *transition, 
 			}
 			out.Within[a.action] += out.weight
 			if w.countInner(out, b); b.next == e.next {
-				out.countOnly(e.action)
+				out.raw().countOnly(e.action)
 			} else {
 				w.emitPair(out, f, i, e, b.next, a.next, sum+b.delta, hint|b.hint(i))
 			}
@@ -87,7 +87,7 @@ func (w *tupleWorker) emitPair(out *Sink[Tuple], f *frame, i int, e *transition,
 		return
 	}
 	out.fps[out.n%ringSize], out.hints[out.n%ringSize] = max(sum, 1), hint
-	if out.advance(e.action) {
+	if out.raw().advance(e.action) {
 		out.w.drain()
 	}
 }

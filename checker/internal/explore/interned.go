@@ -157,7 +157,8 @@ func (s *interned) CheckMore(t *Tuple) (violated, reached contract.MoreProps) {
 func (s *interned) Fingerprint(t *Tuple) uint64 { return s.sum(t) }
 
 // tag implements tagger. Like the fingerprint, a tag is a sum over the parts.
-func (s *interned) tag(states []Tuple, tags []uint32) {
+func (s *interned) tag(array store.Array, tags []uint32) {
+	states := store.AsSlice[Tuple](array)
 	for i := range states {
 		t := &states[i]
 		tag := *s.ghosts.tags.At(t.ghost())
@@ -217,7 +218,8 @@ func (s *internedWorker) CheckMore(t *Tuple) (violated, reached contract.MorePro
 	return s.w.check(t, allChanged).More, 0
 }
 
-func (s *internedWorker) checkChanged(t *Tuple, hint uint32) (violated, reached contract.PropSet) {
+func (s *internedWorker) checkChanged(state State, hint uint32) (violated, reached contract.PropSet) {
+	t := store.As[Tuple](state)
 	if s.sym != nil {
 		s.represented += uint64(s.w.orbitSize(t, hint))
 	}
@@ -228,7 +230,8 @@ func (s *internedWorker) checkChanged(t *Tuple, hint uint32) (violated, reached 
 }
 
 // EachPart calls part for each process, the ghost and each budget. It skips messages, which have no names.
-func (s *interned) EachPart(t *Tuple, part func(key uint64, fields func() []contract.Field)) {
+func (s *interned) EachPart(state State, part func(key uint64, fields func() []contract.Field)) {
+	t := store.As[Tuple](state)
 	for i := range s.size {
 		part(uint64(i+1)<<32|uint64(t[i]), func() []contract.Field {
 			return prefixedFields(s.info.ProcessName(i), s.sys.describeProcess(s.procs.At(t[i])))

@@ -9,21 +9,21 @@ import (
 )
 
 // reduced implements reducible. It interns the same System again, with a separate numbering.
-func (s *interned) reduced() (Spec[Tuple], error) {
+func (s *interned) reduced() (*Erased, error) {
 	y, err := symmetryOf(s.sys)
 	if err != nil {
 		return nil, err
 	}
 	to := intern(s.sys)
 	if len(y.perms) == 1 {
-		return to, nil // every orbit is one state, so the search does no extra work
+		return Erase(to), nil // every orbit is one state, so the search does no extra work
 	}
 	to.sym = y
 	for _, c := range to.kinds() {
 		c.orbits = new(store.Pages[orbit])
 	}
 	*to.messages.orbits.Grow(0) = orbit{images: &make([]image, len(y.perms))[0], row: &y.row(0)[0]} // number 0 means no message
-	return to, nil
+	return Erase(to), nil
 }
 
 // symmetryOf returns the permutations that a System declares.
@@ -80,16 +80,16 @@ func (s *internedWorker) permutations() (order int, represented uint64) {
 }
 
 // canonicalize implements reducer.
-func (s *internedWorker) canonicalize(states []Tuple, hints []uint32, mask uint64) {
-	s.w.canonicalize(states, hints, mask)
+func (s *internedWorker) canonicalize(states store.Array, hints []uint32, mask uint64) {
+	s.w.canonicalize(store.AsSlice[Tuple](states), hints, mask)
 }
 
 // weighSteps implements reducer.
 func (s *internedWorker) weighSteps() { s.w.weighted = true }
 
 // orbitWithoutBudgets implements reducer.
-func (s *internedWorker) orbitWithoutBudgets(t *Tuple) (fp, size uint64) {
-	u := *t
+func (s *internedWorker) orbitWithoutBudgets(t State) (fp, size uint64) {
+	u := *store.As[Tuple](t)
 	clear(u[tupleBudgets:])
 	r := s.w.locate(&u)
 	return r.fp, uint64(len(s.sym.perms) / r.fixed)

@@ -1,6 +1,9 @@
 package explore
 
-import "github.com/quorate/quorate/checker/contract"
+import (
+	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/internal/store"
+)
 
 // InternedLive is Interned for a System with liveness properties.
 func InternedLive[R, M, G comparable](sys contract.LiveSystem[R, M, G]) LiveSpec[Tuple] {
@@ -28,7 +31,7 @@ func (s *internedLive) Atoms(t *Tuple) contract.Atoms {
 }
 
 // SpentOf implements budgeted.
-func (s *internedLive) SpentOf(t *Tuple, b contract.Budget) uint8 { return t.budget(b) }
+func (s *internedLive) SpentOf(t State, b contract.Budget) uint8 { return store.As[Tuple](t).budget(b) }
 
 // FlatLive is Flat for a System with liveness properties.
 func FlatLive[R, M, G comparable](sys contract.LiveSystem[R, M, G]) LiveSpec[FlatState[R, M, G]] {
@@ -49,8 +52,8 @@ func (s *flatLive[R, M, G]) Atoms(t *FlatState[R, M, G]) contract.Atoms {
 }
 
 // SpentOf implements budgeted.
-func (s *flatLive[R, M, G]) SpentOf(t *FlatState[R, M, G], b contract.Budget) uint8 {
-	return t.Spent[b]
+func (s *flatLive[R, M, G]) SpentOf(t State, b contract.Budget) uint8 {
+	return store.As[FlatState[R, M, G]](t).Spent[b]
 }
 
 // LiveSpec is a specification with liveness properties.

@@ -158,7 +158,7 @@ func panicContext(info *contract.Info, frames []runtime.Frame) string {
 
 // Locate adds the failing state to a ModelError. It also adds the path that findPath returns, if that path ends in
 // the failing state. Other errors are returned unchanged.
-func Locate[S any](err error, spec Spec[S], state *S, findPath func() ([]report.TraceStep, error)) (same error) {
+func Locate(err error, spec *Erased, state State, findPath func() ([]report.TraceStep, error)) (same error) {
 	same = err
 	e, ok := err.(*ModelError)
 	if !ok || e.site == nil || e.site.fields != nil {
@@ -169,23 +169,23 @@ func Locate[S any](err error, spec Spec[S], state *S, findPath func() ([]report.
 		return err
 	}
 	defer func() { _ = recover() }() // the specification may panic again: report the first error
-	e.site.fields = spec.Describe(new(*state))
+	e.site.fields = spec.Describe(spec.Type.Clone(state))
 	trace, failed := findPath()
 	if failed != nil {
 		return err
 	}
-	last, hasher := trace[len(trace)-1].State.(S), FingerprintOf(spec)
-	if canon, ok := spec.(contract.SymmetricSpec[S]); ok && hasher(&last) != hasher(state) {
-		canon.Canonical(&last)
+	last, hasher := spec.Type.Unbox(trace[len(trace)-1].State), FingerprintOf(spec)
+	if spec.canonical != nil && hasher(last) != hasher(state) {
+		spec.canonical(last)
 	}
-	if hasher(&last) == hasher(state) {
+	if hasher(last) == hasher(state) {
 		e.site.trace = trace
 	}
 	return err
 }
 
 // Expand calls f, which processes state. If f panics, Expand adds the state and its path to the panic.
-func Expand[S any](spec Spec[S], state *S, edges func() []uint32, f func()) {
+func Expand(spec *Erased, state State, edges func() []uint32, f func()) {
 	defer func() {
 		if p := recover(); p != nil {
 			panic(LocateByEdges(AsError(p), spec, state, edges))
@@ -195,6 +195,6 @@ func Expand[S any](spec Spec[S], state *S, edges func() []uint32, f func()) {
 }
 
 // LocateByEdges is Locate for a path that is given by successor numbers.
-func LocateByEdges[S any](err error, spec Spec[S], state *S, edges func() []uint32) error {
+func LocateByEdges(err error, spec *Erased, state State, edges func() []uint32) error {
 	return Locate(err, spec, state, func() ([]report.TraceStep, error) { return Retrace(spec, spec.Info(), edges()) })
 }

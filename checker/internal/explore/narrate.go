@@ -2,18 +2,19 @@ package explore
 
 import (
 	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/internal/store"
 	"github.com/quorate/quorate/checker/report"
 )
 
 // narrator is implemented by specifications that can describe a step in plain words: an interned System that is a
 // Narrator, and its wrappers.
-type narrator[S any] interface {
-	Narrate(before, after *S, step *report.TraceStep, messages []Traffic) string
+type narrator interface {
+	Narrate(before, after State, step *report.TraceStep, messages []Traffic) string
 }
 
 // Narrate describes a step in plain words, or returns "" if the specification cannot.
-func Narrate[S any](spec Spec[S], before, after *S, step *report.TraceStep, messages []Traffic) string {
-	if n, ok := spec.(narrator[S]); ok {
+func Narrate(spec *Erased, before, after State, step *report.TraceStep, messages []Traffic) string {
+	if n, ok := spec.Original.(narrator); ok {
 		return n.Narrate(before, after, step, messages)
 	}
 	return ""
@@ -27,7 +28,7 @@ type Traffic struct {
 }
 
 // Narrate returns the System's description of a step, or "" if the System is not a Narrator.
-func (s *interned) Narrate(before, after *Tuple, step *report.TraceStep, messages []Traffic) string {
+func (s *interned) Narrate(before, after State, step *report.TraceStep, messages []Traffic) string {
 	if s.sys.narrate == nil {
 		return ""
 	}
@@ -48,7 +49,7 @@ func (s *interned) Narrate(before, after *Tuple, step *report.TraceStep, message
 			}
 		}
 	}
-	old, _, _ := s.parts(before)
-	now, _, _ := s.parts(after)
+	old, _, _ := s.parts(store.As[Tuple](before))
+	now, _, _ := s.parts(store.As[Tuple](after))
 	return s.sys.narrate(old, now, parts)
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math"
 	"time"
-	"unsafe"
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/store"
@@ -12,7 +11,7 @@ import (
 )
 
 // startSurvey prepares a single-threaded survey of a specification.
-func startSurvey[S any](spec Spec[S], opt Options, what string) (*survey[S], func(), error) {
+func startSurvey(spec *Erased, opt Options, what string) (*survey, func(), error) {
 	switch {
 	case opt.Exact:
 		return nil, nil, fmt.Errorf("a search for %s does not support exact comparison", what)
@@ -45,7 +44,7 @@ func startSurvey[S any](spec Spec[S], opt Options, what string) (*survey[S], fun
 }
 
 // result returns the counts of a survey.
-func (s *survey[S]) result(began time.Time) *report.Result {
+func (s *survey) result(began time.Time) *report.Result {
 	s.Finish()
 	r := &report.Result{
 		LimitedBy: s.limitedBy, Distinct: s.Size(), Initial: s.initials,
@@ -55,9 +54,8 @@ func (s *survey[S]) result(began time.Time) *report.Result {
 	for _, n := range s.levels {
 		r.Widest = max(r.Widest, n)
 	}
-	var one S
 	r.Memory = report.Memory{
-		Tables: s.seen.Peak, Frontier: 2 * r.Widest * uint64(unsafe.Sizeof(one)), Parents: 8*uint64(cap(s.log)) + uint64(cap(s.actions)),
+		Tables: s.seen.Peak, Frontier: 2 * r.Widest * uint64(s.spec.Type.Size), Parents: 8*uint64(cap(s.log)) + uint64(cap(s.actions)),
 	}
 	s.fillResult(r, began)
 	return r
@@ -66,7 +64,7 @@ func (s *survey[S]) result(began time.Time) *report.Result {
 // Witnesses looks for a shortest behaviour that reaches each of the named Sometimes properties, or each Sometimes
 // property if names is nil. The status is Found if all are reached, Absent if some are unreachable, and Limit if
 // the search ended too early to decide.
-func Witnesses[S any](spec Spec[S], names []string, opt Options) (result *report.Result, err error) {
+func Witnesses(spec *Erased, names []string, opt Options) (result *report.Result, err error) {
 	began := time.Now()
 	opt.Properties = nil
 	s, stop, err := startSurvey(spec, opt, "witnesses")
@@ -96,7 +94,7 @@ func Witnesses[S any](spec Spec[S], names []string, opt Options) (result *report
 	var refs [contract.MaxProperties]store.Ref
 	var order []int
 	missing := wanted
-	s.run(func(k *Child[S], ref store.Ref, _, reached contract.PropSet) (follow, more bool) {
+	s.run(func(k *Child, ref store.Ref, _, reached contract.PropSet) (follow, more bool) {
 		for i := range each(reached.Or(k.Reached).And(missing)) {
 			refs[i], order, missing = ref, append(order, i), missing.Without(contract.PropSet{}.With(i))
 		}
@@ -139,7 +137,7 @@ func (d *actionCounts) within(c *actionCounts) bool {
 // counterexamples are distinct if they differ in the property or the last action, or if neither contains all
 // actions of the other. Violating states are not expanded. Properties that restate a guard are ignored, unless they
 // are selected or nothing else is violated.
-func severalCounterexamples[S any](spec Spec[S], opt Options) (result *report.Result, err error) {
+func severalCounterexamples(spec *Erased, opt Options) (result *report.Result, err error) {
 	began := time.Now()
 	s, stop, err := startSurvey(spec, opt, "several counterexamples")
 	if err != nil {
@@ -156,7 +154,7 @@ func severalCounterexamples[S any](spec Spec[S], opt Options) (result *report.Re
 	var list, restated []example
 	var known contract.PropSet
 	s.actions = []contract.ActionID{}
-	s.run(func(k *Child[S], ref store.Ref, violated, _ contract.PropSet) (follow, more bool) {
+	s.run(func(k *Child, ref store.Ref, violated, _ contract.PropSet) (follow, more bool) {
 		violated = violated.Or(k.Violated)
 		if opt.Properties == nil {
 			for i := range each(violated.And(s.Restating).Without(known)) {
@@ -202,7 +200,7 @@ func severalCounterexamples[S any](spec Spec[S], opt Options) (result *report.Re
 }
 
 // count returns the action counts of the behaviour that ends with the given step.
-func (s *survey[S]) count(last contract.ActionID, ref store.Ref) (c actionCounts) {
+func (s *survey) count(last contract.ActionID, ref store.Ref) (c actionCounts) {
 	if ref.Parent() == store.Initial {
 		return c
 	}

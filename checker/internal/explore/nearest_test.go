@@ -12,7 +12,7 @@ import (
 
 func TestWitnesses(t *testing.T) {
 	g := NewGrid(sample.Grid{Side: 6})
-	r, err := Witnesses(g, nil, Options{})
+	r, err := Witnesses(Erase(g), nil, Options{})
 	require.NoError(t, err)
 	assert.Equal(t, report.Found, r.Status)
 	require.Len(t, r.Witnesses, 1)
@@ -20,23 +20,23 @@ func TestWitnesses(t *testing.T) {
 	require.Len(t, r.Witnesses[0].Trace, 13)
 	CheckTrace(t, g, r.Witnesses[0].Trace)
 
-	r, err = Witnesses(NewGrid(sample.Grid{Side: 6, Bound: 5}), []string{"Corner"}, Options{})
+	r, err = Witnesses(Erase(NewGrid(sample.Grid{Side: 6, Bound: 5})), []string{"Corner"}, Options{})
 	require.NoError(t, err)
 	assert.Equal(t, report.Absent, r.Status)
 	assert.Equal(t, []string{"Corner"}, r.Never())
 	assert.EqualValues(t, 36, r.Distinct)
 
-	r, err = Witnesses(g, nil, Options{MaxDepth: 5})
+	r, err = Witnesses(Erase(g), nil, Options{MaxDepth: 5})
 	require.NoError(t, err)
 	assert.Equal(t, report.Limit, r.Status)
 	assert.Equal(t, "depth", r.LimitedBy)
 	assert.Equal(t, "open", r.Properties[0].Verdict)
 
 	for want, names := range map[string][]string{"in every state": {"NotOnWall"}, "in every step": {"Straight"}, `"None"`: {"None"}} {
-		_, err = Witnesses(g, names, Options{})
+		_, err = Witnesses(Erase(g), names, Options{})
 		assert.ErrorContains(t, err, want)
 	}
-	_, err = Witnesses(g, nil, Options{Exact: true})
+	_, err = Witnesses(Erase(g), nil, Options{Exact: true})
 	assert.Error(t, err)
 }
 
@@ -45,7 +45,7 @@ func TestSurveyMatchesRun(t *testing.T) {
 	spec := Interned(&sample.Relay{Processes: 3, InFlight: 2, MaxSeq: 1, Budgets: [4]uint8{0, 0, 0, 1}})
 	want, err := Run(spec, Options{KeepGoing: true})
 	require.NoError(t, err)
-	got, err := Witnesses(spec, []string{"Impossible"}, Options{})
+	got, err := Witnesses(Erase(spec), []string{"Impossible"}, Options{})
 	require.NoError(t, err)
 	assert.Equal(t, report.Absent, got.Status)
 	assert.Equal(t, want.Levels, got.Levels)

@@ -5,20 +5,22 @@ import (
 	"bytes"
 	"encoding/binary"
 	"math/bits"
+
+	"github.com/quorate/quorate/checker/internal/store"
 )
 
 // translator converts states between this rank's component numbers and the numbers that all ranks share.
-type translator[S any] interface {
+type translator interface {
 	persistent
 	// export converts the states that mask selects to shared numbers, for sending. Workers call it concurrently.
-	export(states []S, mask uint64)
+	export(states store.Array, mask uint64)
 	// announce returns the components that were numbered since the last round.
 	announce() []byte
 	// learn processes one rank's announcement. It is called for every rank, including this one, in rank order.
 	learn(from int, components []byte)
 	// adopt converts states that a rank has exported in this round, and computes their fingerprints and tags.
 	// Workers call it concurrently.
-	adopt(from int, states []S, fps []uint64, tags []uint32)
+	adopt(from int, states store.Array, fps []uint64, tags []uint32)
 }
 
 // numbering is the translator of an interned System. All ranks learn the same announcements in the
@@ -40,7 +42,7 @@ type localValue struct {
 // announcedBit marks an index into an announcement. It is larger than every component number.
 const announcedBit = 1 << 24
 
-func (s *interned) translator(ranks int) translator[Tuple] {
+func (s *interned) translator(ranks int) translator {
 	n := &numbering{dictionary: s.dictionary, announced: make([][numKinds][]localValue, ranks)}
 	for kind := range numKinds {
 		n.shared[kind], n.local[kind] = []uint32{0}, []localValue{{}}
@@ -48,7 +50,8 @@ func (s *interned) translator(ranks int) translator[Tuple] {
 	return n
 }
 
-func (n *numbering) export(states []Tuple, mask uint64) {
+func (n *numbering) export(array store.Array, mask uint64) {
+	states := store.AsSlice[Tuple](array)
 	convert := func(ids []uint32, shared []uint32) {
 		for i, id := range ids {
 			if int(id) < len(shared) {
@@ -66,7 +69,8 @@ func (n *numbering) export(states []Tuple, mask uint64) {
 	}
 }
 
-func (n *numbering) adopt(from int, states []Tuple, fps []uint64, tags []uint32) {
+func (n *numbering) adopt(from int, array store.Array, fps []uint64, tags []uint32) {
+	states := store.AsSlice[Tuple](array)
 	for i := range states {
 		t := &states[i]
 		sum, tag := n.sumOfBudgets(t), n.tagOfBudgets(t)

@@ -171,7 +171,7 @@ func (o *Options) selected(info *contract.Info) (contract.PropSet, error) {
 
 // selectedOf is like Options.selected. A wrapper that is older than a specification's further invariants cannot report
 // them, so they are omitted from its results, and an error if they are selected by name.
-func selectedOf[S any](spec Spec[S], o *Options) (contract.PropSet, error) {
+func selectedOf(spec *Erased, o *Options) (contract.PropSet, error) {
 	info := spec.Info()
 	set, err := o.selected(info)
 	if err != nil || moreCheckerOf(spec) != nil {

@@ -17,23 +17,23 @@ import (
 // two levels in logs, and a queued state has the position of its attachment in its third word.
 
 // Oversized is implemented by specifications with such states.
-type Oversized[S any] interface {
-	detached[S]
+type Oversized interface {
+	detached
 	// Forget lets a fork keep only the attachments of the last few rings of states that it commits to a search.
 	Forget()
 	// Lend provides the attachment of a state until the next call with the same slot, which is 0 or 1.
-	Lend(s *S, attachment []byte, slot int)
+	Lend(s State, attachment []byte, slot int)
 	// Kept returns the attachments that the specification keeps for good, and their size in memory.
 	Kept() (iter.Seq[string], uint64)
 }
 
-// IsOversized reports whether a state of an [Oversized] specification is oversized.
-func IsOversized[S any](s *S) bool {
-	b := store.BytesOf(s)
-	return b[len(b)-1] != 0
-}
+// IsOversized reports whether these bytes of a state of an [Oversized] specification are those of an oversized one.
+func IsOversized(state []byte) bool { return state[len(state)-1] != 0 }
 
-func position[S any](s *S) *uint64 { return &store.WordsOf(s)[2] }
+// isOversized reports whether the search keeps an attachment for s.
+func (w *worker) isOversized(s State) bool { return w.oversized != nil && IsOversized(w.typ.Bytes(s)) }
+
+func (w *worker) position(s State) *uint64 { return &w.typ.Words(s)[2] }
 
 const (
 	oversizedFile = "oversized"
@@ -124,8 +124,8 @@ func (l *attachmentLog) read(b []byte, position uint64) []byte {
 type attachments struct{ current, next *attachmentLog }
 
 // logAttachments moves the attachments from the specification to logs, if the search allows that.
-func (s *search[S]) logAttachments() (err error) {
-	if _, ok := s.spec.(Oversized[S]); !ok || s.goal != nil || s.archive != nil {
+func (s *search) logAttachments() (err error) {
+	if _, ok := s.spec.Original.(Oversized); !ok || s.goal != nil || s.archive != nil {
 		return nil
 	}
 	s.attachments = attachments{new(attachmentLog), new(attachmentLog)}
@@ -135,7 +135,7 @@ func (s *search[S]) logAttachments() (err error) {
 		}
 	}
 	for _, w := range s.workers {
-		w.oversized = w.spec.(Oversized[S])
+		w.oversized = w.spec.Original.(Oversized)
 		w.oversized.Forget()
 	}
 	return err
@@ -167,25 +167,25 @@ func (a *attachments) usage() (memory, disk uint64) {
 }
 
 // logOversized logs the attachments of the states that mask selects, before those are queued or deferred.
-func (w *worker[S]) logOversized(states []S, mask uint64) {
+func (w *worker) logOversized(states store.Array, mask uint64) {
 	for ; mask != 0; mask &= mask - 1 {
-		if s := &states[bits.TrailingZeros64(mask)]; IsOversized(s) && *position(s) == 0 {
-			*position(s) = w.run.attachments.next.add(w.oversized.Attachment(s))
+		if s := states.At(bits.TrailingZeros64(mask)); w.isOversized(s) && *w.position(s) == 0 {
+			*w.position(s) = w.run.attachments.next.add(w.oversized.Attachment(s))
 		}
 	}
 }
 
 // lend passes the attachment of a queued state to the specification, and restores the state's fingerprint.
-func (w *worker[S]) lend(s *S, l *attachmentLog, slot int) {
-	if at := position(s); *at != 0 {
+func (w *worker) lend(s State, l *attachmentLog, slot int) {
+	if at := w.position(s); *at != 0 {
 		w.lent[slot], *at = l.read(w.lent[slot], *at), 0
 		w.oversized.Lend(s, w.lent[slot], slot)
 	}
 }
 
 // hasOversized reports whether a checkpoint needs the file of attachments.
-func (s *search[S]) hasOversized() bool {
-	if o, ok := s.spec.(Oversized[S]); ok && s.archive != nil {
+func (s *search) hasOversized() bool {
+	if o, ok := s.spec.Original.(Oversized); ok && s.archive != nil {
 		_, size := o.Kept()
 		return size > 0
 	}
@@ -193,12 +193,12 @@ func (s *search[S]) hasOversized() bool {
 }
 
 // saveOversized writes the attachments of the current level, or in an exact search those of all states.
-func (s *search[S]) saveOversized(w *bufio.Writer) error {
+func (s *search) saveOversized(w *bufio.Writer) error {
 	if l := s.attachments.current; l != nil {
 		_, err := io.Copy(w, io.NewSectionReader(l, 0, l.size))
 		return err
 	}
-	all, _ := s.spec.(Oversized[S]).Kept()
+	all, _ := s.spec.Original.(Oversized).Kept()
 	for attachment := range all {
 		w.Write(binary.AppendUvarint(nil, uint64(len(attachment))))
 		w.WriteString(attachment)
@@ -206,7 +206,7 @@ func (s *search[S]) saveOversized(w *bufio.Writer) error {
 	return w.Flush() // Flush returns the first error of any write
 }
 
-func (s *search[S]) restoreOversized(r *bufio.Reader) error {
+func (s *search) restoreOversized(r *bufio.Reader) error {
 	if l := s.attachments.next; l != nil {
 		_, err := io.Copy(l, r)
 		return err
@@ -223,6 +223,6 @@ func (s *search[S]) restoreOversized(r *bufio.Reader) error {
 		if err != nil {
 			return err
 		}
-		s.spec.(Oversized[S]).Attach(new(S), attachment)
+		s.spec.Original.(Oversized).Attach(s.spec.Type.New(), attachment)
 	}
 }

@@ -125,7 +125,7 @@ func Round(n float64) string {
 }
 
 // reportProgress starts the progress report of a breadth-first run.
-func (s *search[S]) reportProgress() (stop func()) {
+func (s *search) reportProgress() (stop func()) {
 	var rate, fresh Meter
 	rate.At, fresh.At = s.began, s.began
 	return StartProgress(&s.opt, s.began, func(now time.Time) string {
@@ -147,7 +147,7 @@ func (s *search[S]) reportProgress() (stop func()) {
 }
 
 // report starts the progress report of a depth-first run.
-func (d *depthSearch[S]) report() (stop func()) {
+func (d *depthSearch) report() (stop func()) {
 	rate := Meter{At: d.began}
 	return StartProgress(&d.opt, d.began, func(now time.Time) string {
 		generated := d.shown.generated.Load()

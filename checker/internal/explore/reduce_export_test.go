@@ -35,18 +35,19 @@ func ReachOf[R, M, G comparable](sys contract.System[R, M, G], mode int) (r Reac
 	defer seen.Free()
 	var queue, next []Tuple
 	a := &partialExpander{tupleWorker: w.w, mode: mode, local: map[uint32]reachable{}, handled: map[uint64]bool{}}
-	sink := NewCollector(func(c Successor[Tuple]) {
+	sink := NewSink[Tuple](func(c Successor) {
+		t := store.As[Tuple](c.State)
 		r.Violated |= c.Violated.First
 		r.Reached |= c.reached.First
-		if _, fresh := seen.Add(max(a.sum(c.State), 1)); !fresh {
+		if _, fresh := seen.Add(max(a.sum(t), 1)); !fresh {
 			return
 		}
-		r.Violated |= a.check(c.State, allChanged).First
+		r.Violated |= a.check(t, allChanged).First
 		r.States++
-		if len(a.network(c.State)) < a.maxFlight {
+		if len(a.network(t)) < a.maxFlight {
 			r.WithFreeSlot++
 		}
-		next = append(next, *c.State)
+		next = append(next, *t)
 	})
 	sink.Plain = true
 	w.Init(sink)

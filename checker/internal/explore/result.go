@@ -18,7 +18,7 @@ type totals struct {
 }
 
 // totals returns the sum of all workers' counts.
-func (s *search[S]) totals() (c totals) {
+func (s *search) totals() (c totals) {
 	for _, w := range s.workers {
 		c.add(&totals{w.generated, w.projected, w.stuck, w.stopped, w.sink.fired, w.sink.Within, w.bits})
 	}
@@ -78,7 +78,7 @@ func (c *totals) fill(r *report.Result, info *contract.Info, began time.Time) {
 }
 
 // result merges the workers' counts and rebuilds counterexamples.
-func (s *search[S]) result() (*report.Result, error) {
+func (s *search) result() (*report.Result, error) {
 	r := &report.Result{LimitedBy: s.limitedBy, Partial: s.partial, Exact: s.opt.Exact, Depth: s.depth, Levels: s.levels}
 	mine := rankSummary{totals: s.totals(), Distinct: s.distinct(), Workers: len(s.active(len(s.workers))), Memory: s.memory, DeadEnd: s.deadEnd()}
 	r.Symmetry, mine.Unreduced = s.orbits()
@@ -128,7 +128,7 @@ func (s *search[S]) result() (*report.Result, error) {
 	if !s.opt.Explain {
 		return r, nil
 	}
-	var tallies []*blockedTally[S]
+	var tallies []*blockedTally
 	for _, w := range s.workers {
 		if w.blocked != nil {
 			tallies = append(tallies, w.blocked)
@@ -138,7 +138,7 @@ func (s *search[S]) result() (*report.Result, error) {
 	return r, nil
 }
 
-func (s *search[S]) addVerdicts(r *report.Result) error {
+func (s *search) addVerdicts(r *report.Result) error {
 	known := s.known.And(s.selected)
 	r.Properties = verdicts(s.info, s.selected, known, s.reached, s.limitedBy != "" || s.endedByViolation())
 	for i := range each(known.Without(s.restating), known.And(s.restating)) {
@@ -181,7 +181,7 @@ func verdicts(info *contract.Info, selected, known, reached contract.PropSet, ea
 	return list
 }
 
-func (s *search[S]) addGoalResult(r *report.Result) error {
+func (s *search) addGoalResult(r *report.Result) error {
 	if r.Status != report.Limit {
 		r.Status = report.Absent
 	}

@@ -45,7 +45,7 @@ func resumes(opt *Options, kind func(identity) bool) bool {
 }
 
 // resume restores a checkpoint. The search is then in the same state as after nextLevel.
-func (s *search[S]) resume() (more bool, err error) {
+func (s *search) resume() (more bool, err error) {
 	if err := s.peers.agree(s.restore(s.resumed)); err != nil {
 		return false, fmt.Errorf("resume: %w", err)
 	}
@@ -57,7 +57,7 @@ func (s *search[S]) resume() (more bool, err error) {
 	return s.limitedBy == "", nil
 }
 
-func (s *search[S]) restore(m *manifest) error {
+func (s *search) restore(m *manifest) error {
 	dir := filepath.Join(s.opt.Resume, m.dir())
 	s.insertAddedActions(m)
 	s.skipAddedProperties(m.Model.Digest)
@@ -84,7 +84,7 @@ func (s *search[S]) restore(m *manifest) error {
 
 // insertAddedActions updates the digest and the per-action counts in the manifest of a checkpoint that was written
 // before the actions in [contract.Info.AddedActions] existed.
-func (s *search[S]) insertAddedActions(m *manifest) {
+func (s *search) insertAddedActions(m *manifest) {
 	added := func(name string) bool { return slices.Contains(s.info.AddedActions, name) }
 	old := *s.info
 	old.Actions = slices.DeleteFunc(slices.Clone(old.Actions), added)
@@ -106,7 +106,7 @@ func (s *search[S]) insertAddedActions(m *manifest) {
 
 // skipAddedProperties disables the properties that were added after the checkpoint with the given digest was
 // written, since the checkpoint's states were not checked for them.
-func (s *search[S]) skipAddedProperties(of uint32) {
+func (s *search) skipAddedProperties(of uint32) {
 	all := s.info.Properties
 	var added contract.PropSet
 	for i := len(all) - 1; i >= 0 && all[i].Added; i-- {
@@ -119,7 +119,7 @@ func (s *search[S]) skipAddedProperties(of uint32) {
 }
 
 // count restores the counts, assigning all of them to worker 0.
-func (s *search[S]) count(m *manifest) {
+func (s *search) count(m *manifest) {
 	w := s.workers[0]
 	s.number, s.depth, s.levels = m.Number, m.Depth, m.Levels
 	s.known.First, s.reached.First, s.began = m.Known, m.Reached, time.Now().Add(-m.Elapsed)
@@ -135,7 +135,7 @@ func (s *search[S]) count(m *manifest) {
 	s.levelsNow.Store(&m.Levels)
 }
 
-func (s *search[S]) readParts(m *manifest, dir string) error {
+func (s *search) readParts(m *manifest, dir string) error {
 	for id := len(s.workers); id < m.Workers; id++ {
 		l := &store.ParentLog{}
 		if s.dir != nil {
@@ -183,7 +183,7 @@ func readPart(path string, restore func(*bufio.Reader) error) error {
 }
 
 // restoreStates fills the archive and the table of an exact search.
-func (s *search[S]) restoreStates(r *bufio.Reader, m *manifest) error {
+func (s *search) restoreStates(r *bufio.Reader, m *manifest) error {
 	if err := s.archive.Restore(r, m.ArchivePages); err != nil {
 		return err
 	}
@@ -193,7 +193,7 @@ func (s *search[S]) restoreStates(r *bufio.Reader, m *manifest) error {
 }
 
 // restoreRuns links or copies the checkpoint's sorted runs into the work directory, and opens them.
-func (s *search[S]) restoreRuns(m *manifest, dir string) error {
+func (s *search) restoreRuns(m *manifest, dir string) error {
 	for _, r := range m.Runs {
 		if filepath.Base(r.File) != r.File {
 			return fmt.Errorf("%s: invalid file name %q in the manifest", dir, r.File)
@@ -224,7 +224,7 @@ func (d *disk) Restore(r *bufio.Reader) error {
 
 // restoreLevel reads the frontier into the chunks of worker 0. It checks that the first state of each chunk is in
 // the visited set, which detects a change in how states are packed or numbered.
-func (s *search[S]) restoreLevel(r *bufio.Reader, chunks int) error {
+func (s *search) restoreLevel(r *bufio.Reader, chunks int) error {
 	w := s.workers[0]
 	head := make([]uint64, 4)
 	for range chunks {
@@ -245,14 +245,14 @@ func (s *search[S]) restoreLevel(r *bufio.Reader, chunks int) error {
 				return err
 			}
 		}
-		var first S
-		if rest := w.codec.Unpack(c.data, &first); rest == nil {
+		first := w.typ.New()
+		if rest := w.codec.Unpack(c.data, first); rest == nil {
 			return fmt.Errorf("a frontier chunk does not begin with a valid state")
 		}
-		if w.oversized != nil && IsOversized(&first) {
-			*position(&first) = 0
+		if w.isOversized(first) {
+			*w.position(first) = 0
 		}
-		if key := store.Scramble(fingerprint(s.hasher, &first)); s.archive == nil && s.disk == nil && !containsKey(s.seen.Slots, key) {
+		if key := store.Scramble(s.spec.fingerprint(first)); s.archive == nil && s.disk == nil && !containsKey(s.seen.Slots, key) {
 			return fmt.Errorf("a frontier state is missing from the visited set: the model has changed")
 		}
 	}

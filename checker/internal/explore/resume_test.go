@@ -116,7 +116,7 @@ func TestKeysGoToDiskOnResume(t *testing.T) {
 	spec := &loops{size: 60_000}
 	_, err := Run(spec, Options{Checkpoint: dir, MaxDepth: 10})
 	require.NoError(t, err)
-	s, err := newSearch[loopState](spec, Options{Resume: dir, Mem: minBudget[loopState](t, 1), Workers: 1}, nil)
+	s, err := newSearch(Erase(spec), Options{Resume: dir, Mem: minBudget[loopState](t, 1), Workers: 1}, nil)
 	require.NoError(t, err)
 	defer s.free()
 	require.NoError(t, s.useDisk())
@@ -267,7 +267,7 @@ func TestCheckpointDirectoryIsLocked(t *testing.T) {
 		return
 	}
 	dir := t.TempDir()
-	claimed := &search[sample.GridState]{opt: Options{Checkpoint: dir}}
+	claimed := &search{opt: Options{Checkpoint: dir}}
 	require.NoError(t, claimed.claimCheckpoints())
 	opt := Options{Checkpoint: dir, CheckpointEvery: 1}
 	_, err := Run(Spec[sample.GridState](NewGrid(sample.Grid{Side: 40})), opt)

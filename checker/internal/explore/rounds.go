@@ -29,28 +29,38 @@ const (
 )
 
 // detached is implemented by specifications that store a part of some states in a process-local table.
-type detached[S any] interface {
+type detached interface {
 	// Attachment returns the part of a state that is in the table, or nil.
-	Attachment(s *S) []byte
+	Attachment(s State) []byte
 	// Attach adds an attachment from another process to the local table.
-	Attach(s *S, attachment []byte)
+	Attach(s State, attachment []byte)
 }
 
 // outbox holds the successors that a worker has found in this round, by destination rank.
-type outbox[S any] struct {
-	to       []batch[S]
+type outbox struct {
+	to       []batch
 	bytes    int
-	detached detached[S]
+	detached detached
 	// sent filters out most duplicates. It holds recent fingerprints, mixed with a second hash.
 	sent [1 << sentBits]uint64
 }
 
-type batch[S any] struct {
+type batch struct {
 	n            uint64
 	states, refs []byte
 	parent       store.Ordinal // the parent of the last state
 	mask         uint64        // the states of the ring that route is about to add
-	last         S
+	last         State
+}
+
+func newOutbox(spec *Erased, ranks int) *outbox {
+	o := &outbox{to: make([]batch, ranks)}
+	o.detached, _ = spec.Original.(detached)
+	last := spec.Type.ScratchArray(ranks)
+	for i := range o.to {
+		o.to[i].last = last.At(i)
+	}
+	return o
 }
 
 // ownerOf returns the rank that owns a state. The rank must not correlate with the state's slot in the table.
@@ -60,12 +70,13 @@ func ownerOf(fp uint64, ranks int) int {
 
 // route moves the first n states of the ring to the outbox, and returns the number of states that stay in the ring.
 // Only initial states stay: every rank generates all of them, so it keeps its own and sends none.
-func (w *worker[S]) route(n int) (kept int) {
+func (w *worker) route(n int) (kept int) {
 	k, o := w.sink, w.outbox
 	if k.parent == store.Initial {
 		for i, fp := range k.fps[:n] {
 			if ownerOf(fp, len(o.to)) == w.run.peers.rank() {
-				k.ring[kept], k.fps[kept], k.refs[kept], k.hints[kept] = k.ring[i], fp, k.refs[i], k.hints[i]
+				w.typ.Copy(k.states.At(kept), k.states.At(i))
+				k.fps[kept], k.refs[kept], k.hints[kept] = fp, k.refs[i], k.hints[i]
 				kept++
 			}
 		}
@@ -75,7 +86,7 @@ func (w *worker[S]) route(n int) (kept int) {
 	var unsent uint64
 	var hashes [ringSize]uint64 // independent of the fingerprints, which may collide in a large search
 	if w.tagger != nil {
-		store.HashStates(hashes[:n], store.WordsOf(&k.ring), len(store.WordsOf(&w.blank))) // cheaper than tags
+		k.states.Hash(hashes[:n]) // cheaper than tags
 	} else if w.run.wide {
 		w.tagRing(n)
 		for i, tag := range k.tags[:n] {
@@ -92,7 +103,7 @@ func (w *worker[S]) route(n int) (kept int) {
 		o.to[to].mask |= bit
 	}
 	if w.run.numbers != nil {
-		w.run.numbers.export(k.ring[:], unsent)
+		w.run.numbers.export(k.states, unsent)
 	}
 	for unsent != 0 {
 		b := &o.to[owners[bits.TrailingZeros64(unsent)]]
@@ -102,12 +113,12 @@ func (w *worker[S]) route(n int) (kept int) {
 	return 0
 }
 
-func (w *worker[S]) addToBatch(b *batch[S]) {
+func (w *worker) addToBatch(b *batch) {
 	k, before := w.sink, len(b.states)+len(b.refs)
 	if need := ringSize * w.codec.MaxSize(); cap(b.states)-len(b.states) < need {
 		b.states = append(make([]byte, 0, 2*cap(b.states)+need), b.states...)
 	}
-	b.states = w.codec.PackSome(b.states, &b.last, k.ring[:], b.mask)
+	b.states = w.codec.PackSome(b.states, b.last, k.states, b.mask)
 	refs, parent := b.refs, b.parent
 	for mask := b.mask; mask != 0; mask &= mask - 1 {
 		i := bits.TrailingZeros64(mask)
@@ -117,7 +128,7 @@ func (w *worker[S]) addToBatch(b *batch[S]) {
 			refs = binary.AppendUvarint(refs, uint64(k.hints[i]))
 		}
 		if d := w.outbox.detached; d != nil {
-			refs = appendField(refs, d.Attachment(&k.ring[i]))
+			refs = appendField(refs, d.Attachment(k.states.At(i)))
 		}
 	}
 	b.refs, b.parent, b.n = refs, parent, b.n+uint64(bits.OnesCount64(b.mask))
@@ -160,15 +171,15 @@ func (m *message) field() (field []byte) {
 }
 
 // arrival is a batch that has been received.
-type arrival[S any] struct {
+type arrival struct {
 	from, n, read int
 	states, refs  message
 	parent        store.Ordinal // the parent of the last state that was read
-	last          S
+	last          State
 }
 
 // exchangeRound ends a round, and reports whether the level needs another.
-func (s *search[S]) exchangeRound() (more bool) {
+func (s *search) exchangeRound() (more bool) {
 	var flags byte
 	var components []byte
 	if s.taken.Load() < s.sizeNow.Load() {
@@ -185,11 +196,12 @@ func (s *search[S]) exchangeRound() (more bool) {
 		for _, w := range s.workers {
 			b := &w.outbox.to[to]
 			m = appendField(appendField(binary.AppendUvarint(m, b.n), b.states), b.refs)
-			*b, w.outbox.bytes = batch[S]{states: b.states[:0], refs: b.refs[:0]}, 0
+			*b, w.outbox.bytes = batch{states: b.states[:0], refs: b.refs[:0], last: b.last}, 0
+			clear(w.typ.Bytes(b.last))
 		}
 		s.outgoing[to] = m
 	}
-	var arrivals [][]arrival[S] // indexed by the sending worker
+	var arrivals [][]arrival // indexed by the sending worker
 	for from, b := range s.peers.exchange(s.outgoing) {
 		m := message(b)
 		flags |= byte(m.number())
@@ -200,7 +212,7 @@ func (s *search[S]) exchangeRound() (more bool) {
 			if worker == len(arrivals) {
 				arrivals = append(arrivals, nil)
 			}
-			arrivals[worker] = append(arrivals[worker], arrival[S]{from: from, n: int(m.number()), states: m.field(), refs: m.field()})
+			arrivals[worker] = append(arrivals[worker], arrival{from: from, n: int(m.number()), states: m.field(), refs: m.field()})
 		}
 	}
 	if s.failure == nil { // after a failure, keep the rings intact to locate the failing state
@@ -213,7 +225,7 @@ func (s *search[S]) exchangeRound() (more bool) {
 }
 
 // receive inserts the received batches, using all workers.
-func (s *search[S]) receive(arrivals [][]arrival[S]) {
+func (s *search) receive(arrivals [][]arrival) {
 	var next atomic.Int64
 	var wg sync.WaitGroup
 	for _, w := range s.active(len(arrivals)) {
@@ -229,9 +241,10 @@ func (s *search[S]) receive(arrivals [][]arrival[S]) {
 }
 
 // merge inserts the batches interleaved. Each turn takes the same fraction of every batch.
-func (w *worker[S]) merge(batches []arrival[S]) {
-	turns := 0
+func (w *worker) merge(batches []arrival) {
+	turns, last := 0, w.typ.ScratchArray(len(batches))
 	for i := range batches {
+		batches[i].last = last.At(i)
 		turns = max(turns, (batches[i].n+ringSize-1)/ringSize)
 	}
 	for turn := 1; turn <= turns; turn++ {
@@ -244,9 +257,9 @@ func (w *worker[S]) merge(batches []arrival[S]) {
 }
 
 // receive inserts the next n states of a batch.
-func (w *worker[S]) receive(a *arrival[S], n int) {
+func (w *worker) receive(a *arrival, n int) {
 	k := w.sink
-	if a.states = w.codec.UnpackAll(a.states, &a.last, k.ring[:n]); a.states == nil {
+	if a.states = w.codec.UnpackAll(a.states, a.last, k.states.Prefix(n)); a.states == nil {
 		panic(errMessage)
 	}
 	a.read += n
@@ -256,11 +269,11 @@ func (w *worker[S]) receive(a *arrival[S], n int) {
 			k.hints[i] = uint32(a.refs.number())
 		}
 		if d := w.outbox.detached; d != nil {
-			d.Attach(&k.ring[i], a.refs.field())
+			d.Attach(k.states.At(i), a.refs.field())
 		}
 	}
 	if w.run.numbers != nil {
-		w.run.numbers.adopt(a.from, k.ring[:n], k.fps[:n], k.tags[:n])
+		w.run.numbers.adopt(a.from, k.states.Prefix(n), k.fps[:n], k.tags[:n])
 	} else if w.hashRing(n); w.run.wide {
 		w.tagRing(n)
 	}

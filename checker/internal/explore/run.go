@@ -21,12 +21,17 @@ import (
 // violation is explored to its end, and the violating state with the smallest fingerprint is reported. If several
 // equally short paths lead to that state, the path that is shown may vary.
 func Run[S any](spec Spec[S], opt Options) (*report.Result, error) {
-	if e, ok := spec.(Encoded); ok && e.Encoding() != "" && resumesPlain(&opt) {
+	return RunErased(Erase(spec), opt)
+}
+
+// RunErased is Run for an erased specification.
+func RunErased(spec *Erased, opt Options) (*report.Result, error) {
+	if e, ok := spec.Original.(Encoded); ok && e.Encoding() != "" && resumesPlain(&opt) {
 		return e.RunPlain(opt)
 	}
 	spec = adaptSampled(spec, &opt)
 	r, err := runInOrder(spec, opt)
-	a, ok := spec.(Audited)
+	a, ok := spec.Original.(Audited)
 	switch {
 	case !ok || err != nil || opt.SkipValidation:
 	case r.Status == report.Limit:
@@ -46,7 +51,7 @@ type Audited interface {
 	Growing() []string
 }
 
-func runInOrder[S any](spec Spec[S], opt Options) (*report.Result, error) {
+func runInOrder(spec *Erased, opt Options) (*report.Result, error) {
 	if opt.Counterexamples < 0 {
 		return nil, fmt.Errorf("invalid number of counterexamples %d: want at least 1", opt.Counterexamples)
 	}
@@ -59,10 +64,10 @@ func runInOrder[S any](spec Spec[S], opt Options) (*report.Result, error) {
 	if opt.FingerprintBits > 64 && (opt.Order != report.BreadthFirst || opt.Counterexamples > 1) {
 		return nil, fmt.Errorf("fingerprints of %d bits need a breadth-first search for one counterexample", opt.FingerprintBits)
 	}
-	run := depthFirst[S]
+	run := depthFirst
 	switch {
 	case opt.Counterexamples > 1:
-		run = severalCounterexamples[S]
+		run = severalCounterexamples
 	case opt.Order == report.BreadthFirst:
 		return Search(spec, opt, nil)
 	case opt.Order != report.DepthFirst:
@@ -75,23 +80,22 @@ func runInOrder[S any](spec Spec[S], opt Options) (*report.Result, error) {
 		return r, err
 	}
 	selected, err := opt.selected(spec.Info())
-	r.Explanation = explain[S](spec, &opt, selected, r, nil)
+	r.Explanation = explain(spec, &opt, selected, r, nil)
 	return r, err
 }
 
 // search holds the state of one breadth-first run.
-type search[S any] struct {
+type search struct {
 	info          *contract.Info
 	opt           Options
-	goal          func(*S) contract.Props // for queries, returns the goals that a state satisfies; nil when checking properties
+	goal          func(State) contract.Props // for queries, returns the goals that a state satisfies; nil when checking properties
 	seen          *store.Table
-	seenProjected *store.Table // fingerprints that ignore budgets
-	hasher        contract.Fingerprinter[S]
+	seenProjected *store.Table   // fingerprints that ignore budgets
 	archive       *store.Archive // nil unless the search is exact
 	chunks        *chunkPool
 	ballast       []byte
 	attachments   attachments
-	spec          Spec[S]
+	spec          *Erased
 	others        []*store.ParentLog // logs of the resumed run's surplus workers
 	before        uint64             // the number of states in others
 	represented   uint64             // the number of states in the orbits that the resumed run found
@@ -103,7 +107,7 @@ type search[S any] struct {
 	dir           *workDir
 	memory        report.Memory
 	maxPackedSize int
-	workers       []*worker[S]
+	workers       []*worker
 	selected      contract.PropSet
 	skipped       contract.PropSet // selected, but newer than the resumed checkpoint
 	newer         int              // the number of properties that are newer than the resumed checkpoint
@@ -126,7 +130,7 @@ type search[S any] struct {
 	fullLevels []uint64 // the widths of the levels without symmetry, if Unreduced
 
 	peers     *peers
-	numbers   translator[S] // nil if states have the same encoding on every rank
+	numbers   translator    // nil if states have the same encoding on every rank
 	outgoing  [][]byte      // message buffers, by rank
 	elsewhere atomic.Uint64 // the number of states on other ranks after the last level
 	width     uint64        // the number of this rank's states in the current level
@@ -142,13 +146,13 @@ type search[S any] struct {
 
 	ended        context.Context
 	failure      error
-	failedWorker *worker[S] // the worker that failed
+	failedWorker *worker // the worker that failed
 	failed       sync.Once
 }
 
 // Search runs a breadth-first search. If goal is not nil, it looks for states that satisfy a query instead of
 // checking properties.
-func Search[S any](spec Spec[S], opt Options, goal func(*S) contract.Props) (*report.Result, error) {
+func Search(spec *Erased, opt Options, goal func(State) contract.Props) (*report.Result, error) {
 	began := time.Now()
 	r, err := searchOnce(spec, opt, goal, &opt.replaces)
 	if err != errOutgrown {
@@ -167,7 +171,7 @@ func Search[S any](spec Spec[S], opt Options, goal func(*S) contract.Props) (*re
 
 // searchOnce runs Search with one fingerprint width. If it returns errOutgrown, it sets *saved to the number of its
 // last checkpoint.
-func searchOnce[S any](spec Spec[S], opt Options, goal func(*S) contract.Props, saved *int) (result *report.Result, err error) {
+func searchOnce(spec *Erased, opt Options, goal func(State) contract.Props, saved *int) (result *report.Result, err error) {
 	if err := opt.checkCluster(); err != nil {
 		return nil, err
 	}
@@ -244,7 +248,7 @@ func searchOnce[S any](spec Spec[S], opt Options, goal func(*S) contract.Props, 
 }
 
 // finish audits the table and completes the validation of the specification, after the last level.
-func (s *search[S]) finish() (err error) {
+func (s *search) finish() (err error) {
 	defer Recover(&err)
 	if err := s.auditTable(); err != nil {
 		return err
@@ -256,7 +260,7 @@ func (s *search[S]) finish() (err error) {
 }
 
 // begin makes the initial states the first level, and reports whether to expand it.
-func (s *search[S]) begin() (more bool, err error) {
+func (s *search) begin() (more bool, err error) {
 	w := s.workers[0]
 	w.begin()
 	clear(w.sink.fired[:])
@@ -269,33 +273,31 @@ func (s *search[S]) begin() (more bool, err error) {
 	return more, err
 }
 
-func newSearch[S any](spec Spec[S], opt Options, goal func(*S) contract.Props) (_ *search[S], err error) {
+func newSearch(spec *Erased, opt Options, goal func(State) contract.Props) (_ *search, err error) {
 	info := spec.Info()
 	if err := CheckSpec(spec); err != nil {
 		return nil, err
 	}
-	s := &search[S]{info: info, opt: opt, goal: goal, began: time.Now(), ended: ContextOf(&opt), spec: spec}
+	s := &search{info: info, opt: opt, goal: goal, began: time.Now(), ended: ContextOf(&opt), spec: spec}
 	if s.selected, err = selectedOf(spec, &opt); err != nil {
 		return nil, err
 	}
 	s.restating = restating(info)
-	s.hasher, _ = spec.(contract.Fingerprinter[S])
-	if err := checkPackable[S](); err != nil {
+	if err := checkPackable(spec.Type); err != nil {
 		return nil, err
 	}
 	if err := opt.checkDisk(); err != nil {
 		return nil, err
 	}
 	s.saved = s.began
-	projector, _ := spec.(contract.Projector[S])
-	if opt.Projected && projector == nil {
+	if opt.Projected && spec.fingerprintWithoutBudgets == nil {
 		return nil, fmt.Errorf("%s cannot count states without budgets: it does not implement Projector", info.Name)
 	}
 	first := 1 << 18
 	if opt.tableBits != 0 {
 		first = 1 << opt.tableBits
 	}
-	s.maxPackedSize = store.Codec[S]{}.MaxSize()
+	s.maxPackedSize = spec.Type.Codec().MaxSize()
 	s.chunks = &chunkPool{room: chunkRoom(s.maxPackedSize), slab: slabBytes}
 	if opt.Mem > 0 {
 		budget, err := store.NewBudget(opt.Mem, opt.workers(), s.chunks.room)
@@ -304,17 +306,17 @@ func newSearch[S any](spec Spec[S], opt Options, goal func(*S) contract.Props) (
 		}
 		first = min(first, budget.Slots)
 	}
-	if err := CheckPlain[S](); opt.Exact && err != nil {
+	if err := CheckPlain(spec.Type); opt.Exact && err != nil {
 		return nil, err
 	}
-	if _, ok := any(spec).(*interned); opt.Unreduced && (!ok || !opt.Symmetry || opt.Checkpoint != "" || opt.Resume != "") {
+	if _, ok := spec.Original.(*interned); opt.Unreduced && (!ok || !opt.Symmetry || opt.Checkpoint != "" || opt.Resume != "") {
 		return nil, fmt.Errorf("%s: unreduced counts need an interned System, symmetry, and no checkpoints", info.Name)
 	}
 	expected := opt.expected()
 	if opt.Cluster != nil {
 		s.peers, s.outgoing = &peers{Cluster: opt.Cluster}, make([][]byte, opt.Cluster.Size())
 		s.opt.Checkpoint, s.opt.Resume = rankDir(opt.Checkpoint, s.peers.Rank()), rankDir(opt.Resume, s.peers.Rank())
-		if t, ok := spec.(interface{ translator(int) translator[S] }); ok {
+		if t, ok := spec.Original.(interface{ translator(int) translator }); ok {
 			s.numbers = t.translator(s.peers.Size())
 		}
 		expected /= uint64(s.peers.Size())
@@ -342,12 +344,11 @@ func newSearch[S any](spec Spec[S], opt Options, goal func(*S) contract.Props) (
 		s.seenProjected.Expected = expected
 	}
 	for id := range opt.workers() {
-		w := &worker[S]{run: s, id: id, spec: Fork(spec), sink: &Sink[S]{weight: 1}}
-		w.hasher, _ = w.spec.(contract.Fingerprinter[S])
+		w := newWorker(s, id)
 		if opt.Symmetry {
-			w.canon, _ = w.spec.(contract.SymmetricSpec[S])
+			w.canon = w.spec.canonical
 		}
-		if r, ok := w.spec.(reducer[S]); ok && opt.Symmetry {
+		if r, ok := w.spec.Original.(reducer); ok && opt.Symmetry {
 			if order, _ := r.permutations(); order == 1 {
 				w.canon = nil
 			} else if w.reducer = r; opt.Unreduced {
@@ -355,16 +356,15 @@ func newSearch[S any](spec Spec[S], opt Options, goal func(*S) contract.Props) (
 			}
 		}
 		if s.peers != nil {
-			w.outbox = &outbox[S]{to: make([]batch[S], s.peers.Size())}
-			w.outbox.detached, _ = w.spec.(detached[S])
+			w.outbox = newOutbox(w.spec, s.peers.Size())
 		}
-		w.tagger, _ = w.spec.(tagger[S])
-		w.hinted, _ = w.spec.(hinted[S])
+		w.tagger, _ = w.spec.Original.(tagger)
+		w.hinted, _ = w.spec.Original.(hinted)
 		w.more = moreCheckerOf(w.spec)
 		if opt.Explain && goal == nil && opt.Resume == "" {
 			w.blocked = newBlockedTally(w.spec)
 		}
-		w.sink.canon, w.sink.hasher = w.canon, w.hasher
+		w.sink.canon, w.sink.hasher = w.canon, FingerprintOf(w.spec)
 		w.sink.w, w.valid = w, NewValidator(w.spec, &opt)
 		if goal != nil { // a query ignores properties
 			w.valid.Bits = PropertyBits{}
@@ -374,9 +374,9 @@ func newSearch[S any](spec Spec[S], opt Options, goal func(*S) contract.Props) (
 			w.sink.tally, w.sink.slowPath = w.tally, true
 		}
 		w.seen = s.seen.Handle()
-		w.sink.lazy = w.hasher == nil && w.canon == nil && !w.sink.slowPath
+		w.sink.lazy = w.spec.Fingerprint == nil && w.canon == nil && !w.sink.slowPath
 		if opt.Projected {
-			w.projector, _ = w.spec.(contract.Projector[S])
+			w.projector = w.spec.fingerprintWithoutBudgets
 			w.seenProjected = s.seenProjected.Handle()
 		}
 		w.buffer.packed = make([]byte, s.maxPackedSize)
@@ -385,7 +385,7 @@ func newSearch[S any](spec Spec[S], opt Options, goal func(*S) contract.Props) (
 	return s, nil
 }
 
-func (s *search[S]) free() {
+func (s *search) free() {
 	if s.claim != nil {
 		s.claim.Close()
 	}
@@ -415,7 +415,7 @@ type levelSummary struct {
 }
 
 // summarize combines the summaries of all ranks, so that all ranks make the same decisions.
-func (s *search[S]) summarize() (all levelSummary) {
+func (s *search) summarize() (all levelSummary) {
 	mine := levelSummary{
 		Width: s.width, Distinct: s.distinct(), Findings: map[int]finding{}, Overfull: s.overfull.Load(), Canceled: s.ended.Err() != nil,
 		Partial: s.halt.Load() && s.taken.Load() < s.sizeNow.Load(), Due: time.Since(s.saved) >= s.opt.CheckpointEvery,
@@ -447,7 +447,7 @@ func (l *levelSummary) recordViolation(property int, f finding) {
 }
 
 // promoteLevel makes the workers' new states the current level.
-func (s *search[S]) promoteLevel() error {
+func (s *search) promoteLevel() error {
 	s.level, s.width = s.level[:0], 0
 	for _, w := range s.workers {
 		w.closeChunk()
@@ -459,7 +459,7 @@ func (s *search[S]) promoteLevel() error {
 }
 
 // nextLevel collects the workers' new states, and reports whether to expand them.
-func (s *search[S]) nextLevel() (bool, error) {
+func (s *search) nextLevel() (bool, error) {
 	if err := s.promoteLevel(); err != nil {
 		return false, err
 	}
@@ -494,12 +494,12 @@ func (s *search[S]) nextLevel() (bool, error) {
 }
 
 // endedByViolation reports whether a violation ends the search, which leaves the other properties undecided.
-func (s *search[S]) endedByViolation() bool {
+func (s *search) endedByViolation() bool {
 	return s.known.Without(s.restating).Any() && !s.opt.KeepGoing
 }
 
 // limit returns the name of the limit that ends the search between two levels, or "".
-func (s *search[S]) limit(all levelSummary) string {
+func (s *search) limit(all levelSummary) string {
 	switch {
 	case all.Canceled:
 		return "canceled"
@@ -513,7 +513,7 @@ func (s *search[S]) limit(all levelSummary) string {
 
 // stop is called when the context is canceled. It halts the search immediately, unless checkpoints are enabled and
 // the level will end soon. In that case the level is finished, so that a checkpoint can be written.
-func (s *search[S]) stop() {
+func (s *search) stop() {
 	if s.opt.Checkpoint != "" {
 		taken, size := s.taken.Load(), s.sizeNow.Load()
 		spent := time.Since(time.Unix(0, s.levelBegan.Load()))
@@ -524,7 +524,7 @@ func (s *search[S]) stop() {
 	s.halt.Store(true)
 }
 
-func (s *search[S]) expandLevel() error {
+func (s *search) expandLevel() error {
 	s.levelBegan.Store(time.Now().UnixNano())
 	s.sizeNow.Store(int64(len(s.level)))
 	s.taken.Store(0)
@@ -551,7 +551,7 @@ func (s *search[S]) expandLevel() error {
 }
 
 // active returns one worker for each piece of work, but at least one and at most all workers.
-func (s *search[S]) active(pieces int) []*worker[S] {
+func (s *search) active(pieces int) []*worker {
 	if s.serial {
 		pieces = 1
 	}
@@ -559,14 +559,14 @@ func (s *search[S]) active(pieces int) []*worker[S] {
 }
 
 // endLevel resolves the states that may be on disk, and returns the failure of any rank.
-func (s *search[S]) endLevel() error {
+func (s *search) endLevel() error {
 	if s.failure == nil {
 		s.failure = s.resolveLevel()
 	}
 	return s.locatedFailure()
 }
 
-func (s *search[S]) expandSome(w *worker[S]) {
+func (s *search) expandSome(w *worker) {
 	defer s.recoverWorker(w)
 	yields := s.yields()
 	for !s.halt.Load() && (w.outbox == nil || w.outbox.bytes < cmp.Or(s.opt.roundBytes, outboxBytes)) {
@@ -589,7 +589,7 @@ func (s *search[S]) expandSome(w *worker[S]) {
 
 // distinct returns the number of this rank's states. It may be called only between two levels, whereas distinctNow
 // estimates the total of all ranks at any time.
-func (s *search[S]) distinct() uint64 {
+func (s *search) distinct() uint64 {
 	n := s.before
 	for _, w := range s.workers {
 		n += w.log.Used
@@ -597,7 +597,7 @@ func (s *search[S]) distinct() uint64 {
 	return n
 }
 
-func (s *search[S]) distinctNow() uint64 {
+func (s *search) distinctNow() uint64 {
 	n := s.before + s.elsewhere.Load()
 	for _, w := range s.workers {
 		n += w.distinctNow.Load()
@@ -606,7 +606,7 @@ func (s *search[S]) distinctNow() uint64 {
 }
 
 // refOf returns the step by which a state was reached. All ranks must call it together.
-func (s *search[S]) refOf(o store.Ordinal) (r store.Ref, err error) {
+func (s *search) refOf(o store.Ordinal) (r store.Ref, err error) {
 	if o.Rank() == s.peers.rank() {
 		r, err = s.log(o.Worker()).At(o.Index())
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/sample"
+	"github.com/quorate/quorate/checker/internal/store"
 	"github.com/quorate/quorate/checker/report"
 )
 
@@ -99,8 +100,8 @@ func TestLeastViolatingStateIsReported(t *testing.T) {
 // CheckTrace verifies that each step of a counterexample is a step of the specification.
 func CheckTrace[S comparable](t *testing.T, spec Spec[S], trace []report.TraceStep) {
 	t.Helper()
-	spec.Init(NewCollector(func(c Successor[S]) {
-		if *c.State == trace[0].State.(S) {
+	spec.Init(NewSink[S](func(c Successor) {
+		if *store.As[S](c.State) == trace[0].State.(S) {
 			trace[0].Step = "found"
 		}
 	}))
@@ -108,8 +109,8 @@ func CheckTrace[S comparable](t *testing.T, spec Spec[S], trace []report.TraceSt
 	for n := 1; n < len(trace); n++ {
 		from, to := trace[n-1].State.(S), trace[n].State.(S)
 		found := false
-		spec.Next(&from, NewCollector(func(c Successor[S]) {
-			found = found || *c.State == to && c.Instance == trace[n].Instance && c.Process == trace[n].Process
+		spec.Next(&from, NewSink[S](func(c Successor) {
+			found = found || *store.As[S](c.State) == to && c.Instance == trace[n].Instance && c.Process == trace[n].Process
 		}))
 		require.True(t, found, "step %d is not one of the specification", n)
 	}
@@ -176,27 +177,27 @@ func TestModelErrors(t *testing.T) {
 }
 
 func TestCheckPlain(t *testing.T) {
-	assert.ErrorContains(t, CheckPlain[struct {
+	assert.ErrorContains(t, CheckPlain(store.TypeOf[struct {
 		A uint8
 		B uint64
-	}](), "padding before field B")
-	assert.ErrorContains(t, CheckPlain[struct {
+	}]()), "padding before field B")
+	assert.ErrorContains(t, CheckPlain(store.TypeOf[struct {
 		A uint64
 		B uint8
-	}](), "padding at the end")
-	assert.ErrorContains(t, CheckPlain[struct {
+	}]()), "padding at the end")
+	assert.ErrorContains(t, CheckPlain(store.TypeOf[struct {
 		A [7]uint8
 		_ struct{}
-	}](), "padding at the end")
-	assert.ErrorContains(t, CheckPlain[[3]uint8](), "size 3 is not a multiple of 8: add the field _ [5]uint8")
-	assert.ErrorContains(t, CheckPlain[struct {
+	}]()), "padding at the end")
+	assert.ErrorContains(t, CheckPlain(store.TypeOf[[3]uint8]()), "size 3 is not a multiple of 8: add the field _ [5]uint8")
+	assert.ErrorContains(t, CheckPlain(store.TypeOf[struct {
 		A uint8
 		B []int
-	}](), "field B: type []int")
-	assert.ErrorContains(t, CheckPlain[struct{ P *int }](), "cannot be compared by its bytes: use integers, bool, and arrays and structs of them")
-	assert.ErrorContains(t, CheckPlain[struct{ S string }](), "cannot be compared by its bytes: use integers, bool, and arrays and structs of them")
-	assert.NoError(t, CheckPlain[Tuple]())
-	assert.NoError(t, CheckPlain[sample.GridState]())
+	}]()), "field B: type []int")
+	assert.ErrorContains(t, CheckPlain(store.TypeOf[struct{ P *int }]()), "cannot be compared by its bytes: use integers, bool, and arrays and structs of them")
+	assert.ErrorContains(t, CheckPlain(store.TypeOf[struct{ S string }]()), "cannot be compared by its bytes: use integers, bool, and arrays and structs of them")
+	assert.NoError(t, CheckPlain(store.TypeOf[Tuple]()))
+	assert.NoError(t, CheckPlain(store.TypeOf[sample.GridState]()))
 }
 
 func TestProgress(t *testing.T) {

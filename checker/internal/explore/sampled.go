@@ -9,13 +9,13 @@ import (
 )
 
 // Sampled is implemented by the specifications of package model, whose type tells nothing about the user's.
-type Sampled[S any] interface {
+type Sampled interface {
 	// Behaviour returns a hash of the model's results on a sample of states.
 	Behaviour() string
 	// CanonicalForm names the way in which representatives are chosen. It is "" in checkpoints up to format 3, which
 	// the result of WithEarlierForm resumes.
 	CanonicalForm() string
-	WithEarlierForm() Spec[S]
+	WithEarlierForm() *Erased
 	// LimitCaches sets the memory for the caches of each worker, or lifts the limit for 0. It reports whether there
 	// are any caches.
 	LimitCaches(bytes uint64) bool
@@ -23,8 +23,8 @@ type Sampled[S any] interface {
 
 // adaptSampled gives the caches of a specification their share of the memory budget, and returns the specification in
 // the form that the resumed checkpoint needs.
-func adaptSampled[S any](spec Spec[S], opt *Options) Spec[S] {
-	m, ok := spec.(Sampled[S])
+func adaptSampled(spec *Erased, opt *Options) *Erased {
+	m, ok := spec.Original.(Sampled)
 	if !ok {
 		return spec
 	}
@@ -37,8 +37,8 @@ func adaptSampled[S any](spec Spec[S], opt *Options) Spec[S] {
 	return spec
 }
 
-func (s *search[S]) behaviour() string {
-	if m, ok := s.spec.(Sampled[S]); ok {
+func (s *search) behaviour() string {
+	if m, ok := s.spec.Original.(Sampled); ok {
 		return m.Behaviour()
 	}
 	return ""
@@ -51,7 +51,7 @@ func (id identity) differsAtMostInEncoding(of identity) bool {
 }
 
 // otherBuild reports whether another program may have checked some of the states.
-func (s *search[S]) otherBuild() bool {
+func (s *search) otherBuild() bool {
 	return s.resumed != nil && (s.resumed.Build == "" || s.resumed.Build != thisBuild())
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/quorate/quorate/checker/internal/sample"
+	"github.com/quorate/quorate/checker/internal/store"
 )
 
 // explained describes every step between reachable states, including the messages that it receives and sends.
@@ -21,14 +22,14 @@ func explained[S comparable](spec Spec[S]) []string {
 			queue = append(queue, *s)
 		}
 	}
-	spec.Init(NewCollector(func(c Successor[S]) { visit(c.State) }))
+	spec.Init(NewSink[S](func(c Successor) { visit(store.As[S](c.State)) }))
 	for n := 0; n < len(queue); n++ {
 		state := queue[n]
 		from := fmt.Sprint(spec.Describe(&state))
-		spec.Next(&state, NewCollector(func(c Successor[S]) {
+		spec.Next(&state, NewSink[S](func(c Successor) {
 			c.Detail.traffic = nil // only an interned System has message numbers
 			list = append(list, fmt.Sprintf("%s: %d %v %+v", from, c.Process, c.Instance, c.Detail))
-			visit(c.State)
+			visit(store.As[S](c.State))
 		}))
 	}
 	slices.Sort(list)

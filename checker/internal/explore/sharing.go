@@ -44,16 +44,16 @@ func memoryHash(v reflect.Value, depth int) (h uint64) {
 
 // watchSharing is called before a level that one worker expands. The function that it returns
 // is called afterwards, and limits the search to one worker if the specification has changed.
-func (s *search[S]) watchSharing() func() {
+func (s *search) watchSharing() func() {
 	const levels, depth = 16, 4
-	_, forks := s.spec.(forker[S])
-	_, locks := s.spec.(interface{ locks() })
+	forks := s.spec.fork != nil
+	_, locks := s.spec.Original.(interface{ locks() })
 	if forks || locks || s.opt.SkipValidation || s.serial || len(s.workers) == 1 || s.depth > levels {
 		return func() {}
 	}
-	before := memoryHash(reflect.ValueOf(s.spec), depth)
+	before := memoryHash(reflect.ValueOf(s.spec.Original), depth)
 	return func() {
-		if s.serial = memoryHash(reflect.ValueOf(s.spec), depth) != before; s.serial && s.opt.Notes != nil {
+		if s.serial = memoryHash(reflect.ValueOf(s.spec.Original), depth) != before; s.serial && s.opt.Notes != nil {
 			fmt.Fprintf(s.opt.Notes, "%s: using one worker, since Next or Check writes to the specification's own fields; use local variables instead\n", s.info.Name)
 		}
 	}

@@ -11,8 +11,8 @@ import (
 
 // shrinker shortens a counterexample from a random or depth-first search. It looks for a behaviour that violates
 // the same property in fewer steps.
-type shrinker[S any] struct {
-	w        *Walker[S]
+type shrinker struct {
+	w        *Walker
 	property int
 	// near limits the number of states that are searched for a shorter path. steps limits the number of steps that
 	// are replayed to find removable steps.
@@ -27,13 +27,13 @@ const (
 
 // Shrink returns the edges of a behaviour that violates the property and is no longer than the given behaviour. It
 // validates every step by replaying it. The result is deterministic.
-func Shrink[S any](spec Spec[S], property int, edges []uint32) (_ []uint32, err error) {
+func Shrink(spec *Erased, property int, edges []uint32) (_ []uint32, err error) {
 	defer Recover(&err)
 	w, err := NewWalker(spec, &Options{SkipValidation: true})
 	if err != nil {
 		return nil, err
 	}
-	z := &shrinker[S]{w: w, property: property, near: maxNearbyStates, steps: maxReplayedSteps}
+	z := &shrinker{w: w, property: property, near: maxNearbyStates, steps: maxReplayedSteps}
 	edges, err = z.shortcut(edges)
 	if err != nil {
 		return nil, err
@@ -51,7 +51,7 @@ func Shrink[S any](spec Spec[S], property int, edges []uint32) (_ []uint32, err 
 }
 
 // violates reports whether a child's state, or the step to it, violates the property.
-func (z *shrinker[S]) violates(k *Child[S]) bool {
+func (z *shrinker) violates(k *Child) bool {
 	if k.Violated.Has(z.property) {
 		return true
 	}
@@ -62,17 +62,18 @@ func (z *shrinker[S]) violates(k *Child[S]) bool {
 }
 
 // followEdges replays a behaviour and returns its states.
-func (z *shrinker[S]) followEdges(edges []uint32) ([]Child[S], error) {
-	var path []Child[S]
+func (z *shrinker) followEdges(edges []uint32) ([]Child, error) {
+	var path []Child
 	z.w.Begin()
 	for i, e := range edges {
 		if int(e) >= len(z.w.Children) {
 			return nil, NotRepeatable(z.w.Info, "a step of a path is missing")
 		}
 		k := z.w.Children[e]
+		k.State = z.w.spec.Type.Clone(k.State)
 		path = append(path, k)
 		if i+1 < len(edges) {
-			z.w.Enumerate(&k.State)
+			z.w.Enumerate(k.State)
 		}
 	}
 	return path, nil
@@ -80,7 +81,7 @@ func (z *shrinker[S]) followEdges(edges []uint32) ([]Child[S], error) {
 
 // shortcut ends the behaviour at its first violation, and skips from each state to the latest state of the path
 // that is reachable in one step.
-func (z *shrinker[S]) shortcut(edges []uint32) ([]uint32, error) {
+func (z *shrinker) shortcut(edges []uint32) ([]uint32, error) {
 	path, err := z.followEdges(edges)
 	if err != nil {
 		return nil, err
@@ -94,7 +95,7 @@ func (z *shrinker[S]) shortcut(edges []uint32) ([]uint32, error) {
 		return out, nil
 	}
 	for i := at[path[0].Fp]; ; {
-		z.w.Enumerate(&path[i].State)
+		z.w.Enumerate(path[i].State)
 		best, far := -1, i
 		for j := range z.w.Children {
 			c := &z.w.Children[j]
@@ -115,7 +116,7 @@ func (z *shrinker[S]) shortcut(edges []uint32) ([]uint32, error) {
 
 // searchNearby looks for a shortest counterexample that uses only the steps of the given behaviour, with the same
 // processes and parameters. It returns nil if the search exceeds z.near states.
-func (z *shrinker[S]) searchNearby(edges []uint32) []uint32 {
+func (z *shrinker) searchNearby(edges []uint32) []uint32 {
 	path, err := z.followEdges(edges)
 	if err != nil {
 		return nil
@@ -131,7 +132,7 @@ func (z *shrinker[S]) searchNearby(edges []uint32) []uint32 {
 	s := newSurvey(z.w, context.Background(), uint64(z.near))
 	defer s.free()
 	var found []uint32
-	s.run(func(k *Child[S], ref store.Ref, violated, _ contract.PropSet) (follow, more bool) {
+	s.run(func(k *Child, ref store.Ref, violated, _ contract.PropSet) (follow, more bool) {
 		if ref.Parent() != store.Initial && !allowed[step{k.Process, k.Instance}] {
 			return false, true
 		}
@@ -152,7 +153,7 @@ type stepLabel struct {
 	inner    string
 }
 
-func labelOf[S any](c *Successor[S]) stepLabel {
+func labelOf(c *Successor) stepLabel {
 	l := stepLabel{process: c.Process, instance: c.Instance, message: c.Detail.Message}
 	for _, in := range c.Detail.Inner {
 		l.inner += fmt.Sprint(in.Process, in.Instance, in.Message, in.Lost, ";")
@@ -162,14 +163,14 @@ func labelOf[S any](c *Successor[S]) stepLabel {
 
 // drop removes single steps and ranges of steps, as long as the remaining behaviour still violates the property.
 // Steps that become disabled are removed too.
-func (z *shrinker[S]) drop(edges []uint32) ([]uint32, error) {
+func (z *shrinker) drop(edges []uint32) ([]uint32, error) {
 	path, err := z.followEdges(edges)
 	if err != nil {
 		return nil, err
 	}
 	var labels []stepLabel
 	for i, e := range edges[1:] {
-		labels = append(labels, labelOf(&Successors(z.w.spec, &path[i].State)[e]))
+		labels = append(labels, labelOf(&Successors(z.w.spec, path[i].State)[e]))
 	}
 	for size := len(labels) / 2; size > 0 && z.steps > 0; {
 		shorter := false
@@ -191,16 +192,16 @@ func (z *shrinker[S]) drop(edges []uint32) ([]uint32, error) {
 
 // replay takes the labelled steps up to the first violation, and skips those that are disabled. It returns the
 // steps taken and their edges, or nil if there is no violation.
-func (z *shrinker[S]) replay(at Child[S], labels []stepLabel) (taken []stepLabel, edges []uint32) {
+func (z *shrinker) replay(at Child, labels []stepLabel) (taken []stepLabel, edges []uint32) {
 	edges = []uint32{at.Edge}
 	for _, want := range labels {
 		z.steps--
-		list := Successors(z.w.spec, &at.State)
-		i := slices.IndexFunc(list, func(c Successor[S]) bool { return labelOf(&c) == want })
+		list := Successors(z.w.spec, at.State)
+		i := slices.IndexFunc(list, func(c Successor) bool { return labelOf(&c) == want })
 		if i < 0 {
 			continue
 		}
-		at = Child[S]{State: *list[i].State, Violated: list[i].Violated}
+		at = Child{State: list[i].State, Violated: list[i].Violated}
 		edges, taken = append(edges, list[i].Edge), append(taken, want)
 		if z.violates(&at) {
 			return taken, edges

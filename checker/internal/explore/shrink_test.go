@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/checker/internal/sample"
+	"github.com/quorate/quorate/checker/internal/store"
 	"github.com/quorate/quorate/checker/report"
 )
 
@@ -25,17 +26,17 @@ func TestShrinkByDropping(t *testing.T) {
 			property = i
 		}
 	}
-	w, err := NewWalker(spec, &Options{})
+	w, err := NewWalker(Erase(spec), &Options{})
 	require.NoError(t, err)
 	edges := edgesOf(t, w, trace)
-	z := &shrinker[Tuple]{w: w, property: property, near: 1, steps: maxReplayedSteps}
+	z := &shrinker{w: w, property: property, near: 1, steps: maxReplayedSteps}
 	after, err := z.shortcut(edges)
 	require.NoError(t, err)
 	after, err = z.drop(after)
 	require.NoError(t, err)
 	assert.Nil(t, z.searchNearby(after), "one state is not enough")
 	assert.Less(t, len(after), len(edges))
-	short, err := Retrace(spec, spec.Info(), after)
+	short, err := Retrace(Erase(spec), spec.Info(), after)
 	require.NoError(t, err)
 	CheckTrace(t, spec, short)
 	end := last(short).State.(Tuple)
@@ -44,16 +45,16 @@ func TestShrinkByDropping(t *testing.T) {
 }
 
 // edgesOf returns the successor numbers of the steps of a trace.
-func edgesOf(t *testing.T, w *Walker[Tuple], trace []report.TraceStep) []uint32 {
+func edgesOf(t *testing.T, w *Walker, trace []report.TraceStep) []uint32 {
 	var edges []uint32
 	w.Begin()
 	for i, s := range trace {
 		if i > 0 {
 			from := trace[i-1].State.(Tuple)
-			w.Enumerate(&from)
+			w.Enumerate(store.StateOf(&from))
 		}
 		for j := range w.Children {
-			if k := &w.Children[j]; k.State == s.State.(Tuple) && (i == 0 || k.Instance == s.Instance) {
+			if k := &w.Children[j]; *store.As[Tuple](k.State) == s.State.(Tuple) && (i == 0 || k.Instance == s.Instance) {
 				edges = append(edges, k.Edge)
 				break
 			}

@@ -25,13 +25,15 @@ type Sink[S any] struct {
 	lazy      bool   // the worker computes the fingerprints of a whole ring at once
 	Edge      uint32 // the number of successors of the current state so far
 	parent    store.Ordinal
-	current   *S
+	current   State
 	Met       uint64
 	reached   contract.PropSet
-	w         sinkOwner                 // nil when collect is set
-	canon     contract.SymmetricSpec[S] // nil without symmetry
-	hasher    contract.Fingerprinter[S]
-	collect   func(Successor[S])
+	w         sinkOwner          // nil when collect is set
+	canon     func(State)        // nil without symmetry
+	hasher    func(State) uint64 // nil outside a search
+	zero      func(State)
+	states    store.Array // ring, for a RawSink
+	collect   func(Successor)
 	tally     *actionMeter // nil unless coverage is counted
 	slowPath  bool         // collect or tally is set
 	Plain     bool         // collect does not need details
@@ -48,19 +50,19 @@ type Sink[S any] struct {
 	tags      [ringSize]uint32 // the extra bits of wide fingerprints
 	refs      [ringSize]store.Ref
 	hints     [ringSize]uint32
-	ring      [ringSize]S
+	ring      [ringSize]S // must be the last field: see RawSink
 }
 
 // sinkOwner is the worker that owns a sink. It is an interface so that a package that only mentions Sink does not
-// compile the whole search for its state type.
+// load the types of the whole search.
 type sinkOwner interface {
 	drain()
 	stepViolates(violated contract.PropSet, fp uint64, process int, i contract.Instance)
 }
 
 // Successor is the output of a collecting sink.
-type Successor[S any] struct {
-	State             *S
+type Successor struct {
+	State             State
 	Fp                uint64 // 0 if the specification did not compute a fingerprint
 	hint              uint32
 	Process           int
@@ -87,12 +89,14 @@ const allChanged = math.MaxUint32
 // Slot returns the value in which to build the next successor. The value still holds data of an earlier successor.
 func (k *Sink[S]) Slot() *S { return &k.ring[k.n%ringSize] }
 
+func (k *RawSink) slot() State { return k.states.At(int(k.n % ringSize)) }
+
 // Commit adds the successor in the slot. The step is action instance i of the given process, or of the environment
 // if process is -1. violated holds the Always properties that the step violates, and reached holds the Sometimes
 // properties that it reaches.
 func (k *Sink[S]) Commit(process int, i contract.Instance, violated, reached contract.Props) {
 	if !k.lazy || k.uses[i.Action] < inspectUses || violated|reached != 0 {
-		k.CommitSets(process, i, contract.PropSet{First: violated}, contract.PropSet{First: reached})
+		k.raw().commitSets(process, i, contract.PropSet{First: violated}, contract.PropSet{First: reached})
 		return
 	}
 	// The following is a copy of advance, which the compiler does not inline here.
@@ -106,7 +110,7 @@ func (k *Sink[S]) Commit(process int, i contract.Instance, violated, reached con
 }
 
 // advance counts the step whose successor is in the slot, and reports whether the ring is full.
-func (k *Sink[S]) advance(a contract.ActionID) (full bool) {
+func (k *RawSink) advance(a contract.ActionID) (full bool) {
 	k.refs[k.n%ringSize] = store.MakeRef(k.parent, k.Edge)
 	k.fired[a] += k.weight
 	k.Edge++
@@ -115,13 +119,17 @@ func (k *Sink[S]) advance(a contract.ActionID) (full bool) {
 }
 
 // countOnly counts a step whose successor is already known.
-func (k *Sink[S]) countOnly(a contract.ActionID) {
+func (k *RawSink) countOnly(a contract.ActionID) {
 	k.fired[a] += k.weight
 	k.Edge++
 }
 
 // CommitSets is like Commit, for a step that violates or reaches properties after the first 64.
 func (k *Sink[S]) CommitSets(process int, i contract.Instance, violated, reached contract.PropSet) {
+	k.raw().commitSets(process, i, violated, reached)
+}
+
+func (k *RawSink) commitSets(process int, i contract.Instance, violated, reached contract.PropSet) {
 	if k.uses[i.Action] < inspectUses || violated.Or(reached).Any() {
 		k.inspectStep(i.Action, violated, reached)
 	}
@@ -130,13 +138,17 @@ func (k *Sink[S]) CommitSets(process int, i contract.Instance, violated, reached
 		return
 	}
 	if k.canon != nil {
-		k.canon.Canonical(&k.ring[k.n])
+		k.canon(k.slot())
 	}
-	k.commit(fingerprint(k.hasher, &k.ring[k.n]), allChanged, process, i, violated, reached)
+	var fp uint64
+	if k.hasher != nil {
+		fp = k.hasher(k.slot())
+	}
+	k.commit(fp, allChanged, process, i, violated, reached)
 }
 
 // inspectStep validates the property bits of a step, and counts the first steps of its action.
-func (k *Sink[S]) inspectStep(a contract.ActionID, violated, reached contract.PropSet) {
+func (k *RawSink) inspectStep(a contract.ActionID, violated, reached contract.PropSet) {
 	if k.bits.misplaced(violated, reached) {
 		panic(k.bits.modelError(actionName(k.bits.info, a), violated, reached))
 	}
@@ -148,7 +160,7 @@ func (k *Sink[S]) inspectStep(a contract.ActionID, violated, reached contract.Pr
 
 // commit is like Commit, for this package's specifications, which supply the fingerprint and a hint of the changed
 // parts. The fingerprint may be 0.
-func (k *Sink[S]) commit(fp uint64, hint uint32, process int, i contract.Instance, violated, reached contract.PropSet) {
+func (k *RawSink) commit(fp uint64, hint uint32, process int, i contract.Instance, violated, reached contract.PropSet) {
 	if k.slowPath {
 		if k.collect != nil {
 			k.passToCollector(fp, hint, process, i, violated, reached)
@@ -167,16 +179,15 @@ func (k *Sink[S]) commit(fp uint64, hint uint32, process int, i contract.Instanc
 	}
 }
 
-func (k *Sink[S]) passToCollector(fp uint64, hint uint32, process int, i contract.Instance, violated, reached contract.PropSet) {
-	k.collect(Successor[S]{
-		State: &k.ring[k.n], Fp: fp, hint: hint, Process: process, Instance: i,
+func (k *RawSink) passToCollector(fp uint64, hint uint32, process int, i contract.Instance, violated, reached contract.PropSet) {
+	k.collect(Successor{
+		State: k.slot(), Fp: fp, hint: hint, Process: process, Instance: i,
 		Violated: violated, reached: reached, Edge: k.Edge, Lost: k.lost, Detail: k.Detail,
 	})
 	k.Edge++
 	k.lost, k.Detail = false, Detail{}
 	if !k.keep {
-		var zero S
-		k.ring[k.n] = zero
+		k.zero(k.slot())
 	}
 }
 
@@ -196,7 +207,15 @@ func (k *Sink[S]) Collects() bool { return k.collect != nil }
 // Explains reports whether the sink needs step details, which are expensive to compute.
 func (k *Sink[S]) Explains() bool { return k.collect != nil && !k.Plain }
 
-// NewCollector returns a sink that passes each successor to collect instead of to a search.
-func NewCollector[S any](collect func(Successor[S])) *Sink[S] {
-	return &Sink[S]{collect: collect, slowPath: true, weight: 1}
+// NewSink returns a sink that passes each successor to collect. If collect is nil, a worker must own the sink.
+//
+//go:noinline
+func NewSink[S any](collect func(Successor)) *Sink[S] {
+	k := &Sink[S]{collect: collect, slowPath: collect != nil, weight: 1}
+	k.states = store.ArrayOf(k.ring[:])
+	k.zero = func(s State) {
+		var zero S
+		*store.As[S](s) = zero
+	}
+	return k
 }

@@ -2,8 +2,8 @@ package explore
 
 import "sort"
 
-// SortStable is slices.SortStableFunc for the rarely used parts of generic code. The compiler makes a copy of that
-// function, of about 10 KB, for every specification, whereas package sort is compiled once.
+// SortStable is slices.SortStableFunc for rarely used code. The compiler makes a copy of that function, of about
+// 10 KB, for every element type, whereas package sort is compiled once.
 func SortStable[T any](list []T, compare func(a, b T) int) {
 	sort.SliceStable(list, func(i, j int) bool { return compare(list[i], list[j]) < 0 })
 }

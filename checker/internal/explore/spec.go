@@ -23,25 +23,28 @@ type Spec[S any] interface {
 }
 
 // CheckAll returns the invariants that s violates and the goals that it reaches, including those after the first 64.
-func CheckAll[S any](spec Spec[S], s *S) (violated, reached contract.PropSet) {
+func CheckAll(spec *Erased, s State) (violated, reached contract.PropSet) {
 	return checkWith(spec, moreCheckerOf(spec), s)
 }
 
+// moreChecker is the method of contract.MoreChecker.
+type moreChecker func(s State) (violated, reached contract.MoreProps)
+
 // moreCheckerOf returns nil unless spec has more than 64 properties and checks them in states.
-func moreCheckerOf[S any](spec Spec[S]) contract.MoreChecker[S] {
-	if adapter, ok := spec.(interface{ ChecksMore() bool }); ok && !adapter.ChecksMore() {
+func moreCheckerOf(spec *Erased) moreChecker {
+	if adapter, ok := spec.Original.(interface{ ChecksMore() bool }); ok && !adapter.ChecksMore() {
 		return nil
 	}
-	if more, ok := spec.(contract.MoreChecker[S]); ok && len(spec.Info().Properties) > 64 {
-		return more
+	if spec.checkMore != nil && len(spec.Info().Properties) > 64 {
+		return spec.checkMore
 	}
 	return nil
 }
 
-func checkWith[S any](spec Spec[S], more contract.MoreChecker[S], s *S) (violated, reached contract.PropSet) {
+func checkWith(spec *Erased, more moreChecker, s State) (violated, reached contract.PropSet) {
 	violated.First, reached.First = spec.Check(s)
 	if more != nil {
-		violated.More, reached.More = more.CheckMore(s)
+		violated.More, reached.More = more(s)
 	}
 	return violated, reached
 }
@@ -50,36 +53,36 @@ func checkWith[S any](spec Spec[S], more contract.MoreChecker[S], s *S) (violate
 type forker[S any] interface{ Fork() Spec[S] }
 
 // Fork returns a specification for use by one worker.
-func Fork[S any](spec Spec[S]) Spec[S] {
-	if f, ok := spec.(forker[S]); ok {
-		return f.Fork()
+func Fork(spec *Erased) *Erased {
+	if spec.fork != nil {
+		return spec.fork()
 	}
 	return spec
 }
 
 // FingerprintOf returns the fingerprint function of a specification.
-func FingerprintOf[S any](spec Spec[S]) func(*S) uint64 {
-	if f, ok := spec.(contract.Fingerprinter[S]); ok {
-		return f.Fingerprint
+func FingerprintOf(spec *Erased) func(State) uint64 {
+	if spec.Fingerprint != nil {
+		return spec.Fingerprint
 	}
-	return func(s *S) uint64 { return store.HashWords(store.WordsOf(s)) }
+	return func(s State) uint64 { return store.HashWords(spec.Type.Words(s)) }
 }
 
 // Successors returns the successors of a state, indexed by edge number. If from is nil, it returns the initial
 // states.
-func Successors[S any](spec Spec[S], from *S) []Successor[S] { return successors(spec, from, false) }
+func Successors(spec *Erased, from State) []Successor { return successors(spec, from, false) }
 
 // successors is like Successors, but omits the step details if plain is set.
-func successors[S any](spec Spec[S], from *S, plain bool) (list []Successor[S]) {
-	sink := NewCollector(func(c Successor[S]) {
-		c.State = new(*c.State)
+func successors(spec *Erased, from State, plain bool) (list []Successor) {
+	sink := spec.NewSink(func(c Successor) {
+		c.State = spec.Type.Clone(c.State)
 		list = append(list, c)
 	})
 	sink.Plain = plain
 	if from == nil {
 		spec.Init(sink)
 	} else {
-		spec.Next(new(*from), sink)
+		spec.Next(spec.Type.Clone(from), sink)
 	}
 	return list
 }

@@ -21,14 +21,14 @@ func (d *deadEnd) take(e deadEnd) {
 }
 
 // recordStuck records that the state being expanded is stuck.
-func (w *worker[S]) recordStuck() {
+func (w *worker) recordStuck() {
 	w.stuck += w.sink.weight
 	if w.deadEnd.Depth == 0 || w.run.depth <= w.deadEnd.Depth {
 		w.deadEnd.take(deadEnd{w.run.depth, w.fingerprint(w.sink.current), w.sink.parent})
 	}
 }
 
-func (s *search[S]) deadEnd() (first deadEnd) {
+func (s *search) deadEnd() (first deadEnd) {
 	for _, w := range s.workers {
 		first.take(w.deadEnd)
 	}
@@ -36,7 +36,7 @@ func (s *search[S]) deadEnd() (first deadEnd) {
 }
 
 // stuckTrace returns a shortest behaviour that ends in a stuck state, or nil if there is none.
-func (s *search[S]) stuckTrace(d deadEnd) ([]report.TraceStep, error) {
+func (s *search) stuckTrace(d deadEnd) ([]report.TraceStep, error) {
 	if d.Depth == 0 {
 		return nil, nil
 	}

@@ -10,8 +10,8 @@ import (
 
 // survey is a single-threaded breadth-first search that passes every step to a callback, which selects the steps to
 // follow. Unlike Run, it can find several nearest states at once, or the nearest state within a part of the model.
-type survey[S any] struct {
-	*Walker[S]
+type survey struct {
+	*Walker
 	seen *store.Seen
 	log  []store.Ref // how each state was first reached
 	// limit is the maximum number of states, or 0 for no limit.
@@ -30,36 +30,38 @@ type survey[S any] struct {
 // visit is called for each step, with the child and the ref that leads to it. If the child is a new state, violated
 // and reached hold its properties. The results select whether to expand the child, and whether to continue the
 // search.
-type visit[S any] func(k *Child[S], ref store.Ref, violated, reached contract.PropSet) (follow, more bool)
+type visit func(k *Child, ref store.Ref, violated, reached contract.PropSet) (follow, more bool)
 
-func newSurvey[S any](w *Walker[S], ctx context.Context, limit uint64) *survey[S] {
-	return &survey[S]{Walker: w, seen: store.NewSeen(12, false), limit: limit, context: ctx}
+func newSurvey(w *Walker, ctx context.Context, limit uint64) *survey {
+	return &survey{Walker: w, seen: store.NewSeen(12, false), limit: limit, context: ctx}
 }
 
-func (s *survey[S]) free() { s.seen.Free() }
+func (s *survey) free() { s.seen.Free() }
 
-func (s *survey[S]) Size() uint64 { return uint64(len(s.log)) }
+func (s *survey) Size() uint64 { return uint64(len(s.log)) }
 
-func (s *survey[S]) run(see visit[S]) {
-	var level, next []S
+func (s *survey) run(see visit) {
+	const pageBits = 8
+	level, next := store.NewList(s.spec.Type, pageBits), store.NewList(s.spec.Type, pageBits)
 	var at store.Ordinal
 	s.Path = func() []uint32 { return s.edges(s.log[at]) }
 	s.Begin()
-	next, more := s.take(store.Initial, next, see)
+	more := s.take(store.Initial, &next, see)
 	s.initials = s.Size()
 	first := uint64(0) // the ordinal of the first state of the level
-	for more && len(next) > 0 {
-		s.levels = append(s.levels, uint64(len(next)))
+	for more && next.Len() > 0 {
+		s.levels = append(s.levels, uint64(next.Len()))
 		if s.depthLimit > 0 && len(s.levels) >= s.depthLimit {
 			s.limitedBy = "depth"
 			return
 		}
-		level, next = next, level[:0]
+		level, next = next, level
+		next.Truncate(0)
 		s.shown.level.Store(uint64(len(s.levels)))
-		s.shown.queue.Store(uint64(len(level)))
+		s.shown.queue.Store(uint64(level.Len()))
 		base := first
 		first = s.Size()
-		for i := range level {
+		for i := range level.Len() {
 			if i%256 == 0 {
 				s.shown.distinct.Store(s.Size())
 				s.shown.generated.Store(s.Generated)
@@ -73,8 +75,8 @@ func (s *survey[S]) run(see visit[S]) {
 				return
 			}
 			at = store.Ordinal(base) + store.Ordinal(i)
-			s.expand(&level[i])
-			if next, more = s.take(at, next, see); !more {
+			s.expand(level.At(i))
+			if !s.take(at, &next, see) {
 				return
 			}
 		}
@@ -82,7 +84,7 @@ func (s *survey[S]) run(see visit[S]) {
 }
 
 // take passes the children of a state to see, and appends the selected new children to the next level.
-func (s *survey[S]) take(parent store.Ordinal, next []S, see visit[S]) ([]S, bool) {
+func (s *survey) take(parent store.Ordinal, next *store.List, see visit) (more bool) {
 	for i := range s.Children {
 		k := &s.Children[i]
 		_, fresh := s.seen.Add(k.Fp)
@@ -100,17 +102,17 @@ func (s *survey[S]) take(parent store.Ordinal, next []S, see visit[S]) ([]S, boo
 			if s.actions != nil {
 				s.actions = append(s.actions, k.Instance.Action)
 			}
-			next = append(next, k.State)
+			next.Append(k.State)
 		}
 		if !more {
-			return next, false
+			return false
 		}
 	}
-	return next, true
+	return true
 }
 
 // edges returns the successor numbers of the behaviour that ends with the given step.
-func (s *survey[S]) edges(ref store.Ref) []uint32 {
+func (s *survey) edges(ref store.Ref) []uint32 {
 	edges := []uint32{ref.Edge()}
 	for ref.Parent() != store.Initial {
 		ref = s.log[ref.Parent()]

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/internal/store"
 )
 
 // These constants limit the size of a symmetry group, since each component value stores one image per permutation.
@@ -138,12 +139,12 @@ func (y *symmetry) index(p contract.Perm) int {
 }
 
 // reducible is implemented by this package's specifications that support symmetry if their underlying System does.
-type reducible[S any] interface {
-	reduced() (Spec[S], error)
+type reducible interface {
+	reduced() (*Erased, error)
 }
 
 // reduce returns a specification whose states represent orbits if opt.Symmetry is set, and otherwise returns spec.
-func reduce[S any](spec Spec[S], opt *Options, selected contract.PropSet, query bool) (Spec[S], error) {
+func reduce(spec *Erased, opt *Options, selected contract.PropSet, query bool) (*Erased, error) {
 	if !opt.Symmetry {
 		return spec, nil
 	}
@@ -156,10 +157,10 @@ func reduce[S any](spec Spec[S], opt *Options, selected contract.PropSet, query 
 			return nil, fmt.Errorf("%s: property %s distinguishes processes, so it cannot be checked with symmetry: select the other properties", info.Name, p.Name)
 		}
 	}
-	if r, ok := spec.(reducible[S]); ok {
+	if r, ok := spec.Original.(reducible); ok {
 		return r.reduced()
 	}
-	if _, ok := spec.(contract.SymmetricSpec[S]); !ok {
+	if spec.canonical == nil {
 		return nil, fmt.Errorf("%s declares no symmetry", info.Name)
 	}
 	if opt.Projected {
@@ -171,15 +172,15 @@ func reduce[S any](spec Spec[S], opt *Options, selected contract.PropSet, query 
 // realEdges converts a path through representatives into a behaviour of the specification. Each state of the
 // behaviour is an image of the corresponding representative, and each step is the same image of the
 // representative's step.
-func realEdges[S any](spec Spec[S], canon contract.SymmetricSpec[S], edges []uint32) ([]uint32, error) {
+func realEdges(spec *Erased, canon func(State), edges []uint32) ([]uint32, error) {
 	missing := func(k int) error {
-		if _, ok := spec.(Audited); ok {
+		if _, ok := spec.Original.(Audited); ok {
 			return ModelErrorf("%s: invalid symmetry: step %d of a path has no counterpart once values are exchanged. %s", spec.Info().Name, k, SymmetryAdvice)
 		}
 		return ModelErrorf("%s: invalid symmetry: step %d of a path has no counterpart once processes are exchanged: check that all processes follow the same rules, and that every field is permuted", spec.Info().Name, k)
 	}
 	hasher := FingerprintOf(spec)
-	var representative, real *S
+	var representative, real State
 	var out []uint32
 	for k, edge := range edges {
 		list := successors(spec, representative, true)
@@ -187,16 +188,16 @@ func realEdges[S any](spec Spec[S], canon contract.SymmetricSpec[S], edges []uin
 			return nil, missing(k)
 		}
 		want := list[edge]
-		canon.Canonical(want.State)
+		canon(want.State)
 		list = successors(spec, real, true)
 		at := int(edge) // the initial state needs no conversion
 		if k > 0 {
-			same := func(c Successor[S]) bool {
-				image := *c.State
-				canon.Canonical(&image)
-				return c.Violated == want.Violated && hasher(&image) == hasher(want.State)
+			same := func(c Successor) bool {
+				image := spec.Type.Clone(c.State)
+				canon(image)
+				return c.Violated == want.Violated && hasher(image) == hasher(want.State)
 			}
-			if at = slices.IndexFunc(list, func(c Successor[S]) bool { return c.Instance.Action == want.Instance.Action && same(c) }); at < 0 {
+			if at = slices.IndexFunc(list, func(c Successor) bool { return c.Instance.Action == want.Instance.Action && same(c) }); at < 0 {
 				at = slices.IndexFunc(list, same) // the same step may be a different action in another process
 			}
 		}
@@ -215,22 +216,22 @@ type orbitCounter interface {
 }
 
 // reducer is implemented by the workers of an interned System. It is used only in a search with symmetry.
-type reducer[S any] interface {
+type reducer interface {
 	orbitCounter
 	// canonicalize replaces the committed states that mask selects with their representatives.
-	canonicalize(states []S, hints []uint32, mask uint64)
+	canonicalize(states store.Array, hints []uint32, mask uint64)
 	// weighSteps makes Next set the sink's weight to the size of the state's orbit.
 	weighSteps()
 	// orbitWithoutBudgets returns the fingerprint and size of the orbit of s without its budgets.
-	orbitWithoutBudgets(s *S) (fp, size uint64)
+	orbitWithoutBudgets(s State) (fp, size uint64)
 }
 
 // orbits returns the number of permutations, and the total size of the orbits that this rank has found. Both are 0
 // without symmetry, or if the specification does not count them.
-func (s *search[S]) orbits() (order int, unreduced uint64) {
+func (s *search) orbits() (order int, unreduced uint64) {
 	unreduced = s.represented
 	for _, w := range s.workers {
-		if t, ok := w.spec.(orbitCounter); ok && s.opt.Symmetry {
+		if t, ok := w.spec.Original.(orbitCounter); ok && s.opt.Symmetry {
 			n, represented := t.permutations()
 			order, unreduced = n, unreduced+represented
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/sample"
+	"github.com/quorate/quorate/checker/internal/store"
 	"github.com/quorate/quorate/checker/report"
 )
 
@@ -61,7 +62,7 @@ func TestSymmetryIsRefused(t *testing.T) {
 	refused("Lagging distinguishes processes", err)
 	_, err = Run(Interned(relays["pinged"]), Options{Symmetry: true, Properties: []string{"SeqSeen"}})
 	assert.NoError(t, err)
-	_, err = Search(Interned(relays["two"]), sym, func(*Tuple) contract.Props { return 0 })
+	_, err = Search(Erase(Interned(relays["two"])), sym, func(State) contract.Props { return 0 })
 	refused("symmetry cannot be used with a query, which may distinguish processes", err)
 	_, err = Run(Interned(relays["two"]), Options{Symmetry: true, Order: report.DepthFirst})
 	refused("symmetry needs a breadth-first search", err)
@@ -114,14 +115,15 @@ func TestTracesUpToSymmetry(t *testing.T) {
 func asFlat(t *testing.T, sys contract.System[sample.RelayR, sample.RelayM, sample.RelayG], trace []report.TraceStep) []report.TraceStep {
 	spec := Flat(sys)
 	var out []report.TraceStep
-	var now FlatState[sample.RelayR, sample.RelayM, sample.RelayG]
+	type flatState = FlatState[sample.RelayR, sample.RelayM, sample.RelayG]
+	var now flatState
 	for k, step := range trace {
 		found := false
-		sink := NewCollector(func(c Successor[FlatState[sample.RelayR, sample.RelayM, sample.RelayG]]) {
+		sink := NewSink[flatState](func(c Successor) {
 			same := k == 0 || c.Process == step.Process && c.Instance == step.Instance
-			if same && !found && fmt.Sprint(spec.Describe(c.State)) == fmt.Sprint(step.Fields) {
+			if same && !found && fmt.Sprint(spec.Describe(store.As[flatState](c.State))) == fmt.Sprint(step.Fields) {
 				found = true
-				step.State = *c.State
+				step.State = *store.As[flatState](c.State)
 			}
 		})
 		if k == 0 {
@@ -130,7 +132,7 @@ func asFlat(t *testing.T, sys contract.System[sample.RelayR, sample.RelayM, samp
 			spec.Next(&now, sink)
 		}
 		require.True(t, found, "step %d of a counterexample is not a step of the specification: %s", k, step.Step)
-		now = step.State.(FlatState[sample.RelayR, sample.RelayM, sample.RelayG])
+		now = step.State.(flatState)
 		out = append(out, step)
 	}
 	return out
@@ -140,7 +142,7 @@ func TestContentOrder(t *testing.T) {
 	sys := &symmetricRelay{groups: [][]uint8{{0, 1}}, Relay: sample.Relay{Processes: 2, InFlight: 2, MaxSeq: 2}}
 	reduced, err := Interned(contract.System[sample.RelayR, sample.RelayM, sample.RelayG](sys)).(*interned).reduced()
 	require.NoError(t, err)
-	s := reduced.(*interned)
+	s := reduced.Original.(*interned)
 	tuple := func(a, b uint8, network ...sample.RelayM) *Tuple {
 		var u Tuple
 		u[0], u[1] = s.intern(s.procs, 0, value(&sample.RelayR{ID: 0, Seq: a})), s.intern(s.procs, 1, value(&sample.RelayR{ID: 1, Seq: b}))

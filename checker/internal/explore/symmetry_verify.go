@@ -20,9 +20,17 @@ func VerifySymmetry[R, M, G comparable](sys contract.System[R, M, G], limit int)
 		return 0, err
 	}
 	plain := &flatReduced[R, M, G]{f, sys.(contract.Symmetric[R, M, G]), y}
-	v := verification[FlatState[R, M, G]]{spec: f, canon: plain, limit: limit, key: plain.key}
+	type flatState = FlatState[R, M, G]
+	v := verification{spec: Erase(plain), limit: limit}
+	v.key = func(s State) string { return plain.key(store.As[flatState](s)) }
 	for _, p := range y.perms {
-		v.images = append(v.images, func(s *FlatState[R, M, G]) FlatState[R, M, G] { return plain.image(p, s) })
+		v.images = append(v.images, func(s State) State { return store.StateOf(new(plain.image(p, store.As[flatState](s)))) })
+	}
+	return v.verifySystem(y, f.erased)
+}
+
+func (v *verification) verifySystem(y *symmetry, sys *system) (orbits int, err error) {
+	for _, p := range y.perms {
 		v.names = append(v.names, fmt.Sprint("permutation ", p))
 	}
 	if err := v.run(); err != nil {
@@ -33,14 +41,14 @@ func VerifySymmetry[R, M, G comparable](sys contract.System[R, M, G], limit int)
 			both := y.index(q.After(p))
 			for _, s := range v.states {
 				t := v.images[k](s)
-				twice, once := plain.image(q, &t), v.images[both](s)
-				if v.key(&twice) != v.key(&once) {
-					return 0, fmt.Errorf("%s: invalid symmetry: applying %v and then %v differs from applying %v", f.info.Name, p, q, y.perms[both])
+				twice, once := v.images[y.index(q)](t), v.images[both](s)
+				if v.key(twice) != v.key(once) {
+					return 0, fmt.Errorf("%s: invalid symmetry: applying %v and then %v differs from applying %v", sys.info.Name, p, q, y.perms[both])
 				}
 			}
 		}
 	}
-	return v.orbits, compareWithSearch(&v, Interned(sys), true)
+	return v.orbits, compareWithSearch(v, Erase(intern(sys)), true)
 }
 
 // generators returns permutations that generate the whole group.
@@ -57,53 +65,56 @@ func (y *symmetry) generators() []contract.Perm {
 // VerifySymmetricSpec is like VerifySymmetry, for a plain specification. images has one function for each
 // permutation.
 func VerifySymmetricSpec[S any](spec Spec[S], images []func(*S) S, limit int) (orbits int, err error) {
-	canon, ok := spec.(contract.SymmetricSpec[S])
-	if !ok {
-		return 0, fmt.Errorf("%s declares no symmetry", spec.Info().Name)
+	v := verification{spec: Erase(spec), limit: limit}
+	for _, image := range images {
+		v.images = append(v.images, func(s State) State { return store.StateOf(new(image(store.As[S](s)))) })
 	}
-	v := verification[S]{
-		spec: spec, canon: canon, images: images, limit: limit,
-		key: func(s *S) string { return string(store.BytesOf(s)) },
+	return v.verifySpec()
+}
+
+func (v *verification) verifySpec() (orbits int, err error) {
+	if v.spec.canonical == nil {
+		return 0, fmt.Errorf("%s declares no symmetry", v.spec.Info().Name)
 	}
-	for k := range images {
+	v.key = func(s State) string { return string(v.spec.Type.Bytes(s)) }
+	for k := range v.images {
 		v.names = append(v.names, fmt.Sprint("image ", k))
 	}
 	if err := v.run(); err != nil {
 		return 0, err
 	}
-	return v.orbits, compareWithSearch(&v, spec, false)
+	return v.orbits, compareWithSearch(v, v.spec, false)
 }
 
 // verification is one brute-force comparison.
-type verification[S any] struct {
-	spec   Spec[S]
-	canon  contract.SymmetricSpec[S]
-	images []func(*S) S
+type verification struct {
+	spec   *Erased
+	images []func(State) State
 	names  []string
-	key    func(*S) string
+	key    func(State) string
 	limit  int
 
-	states  map[string]*S
-	after   map[string][]verifiedStep[S]
+	states  map[string]State
+	after   map[string][]verifiedStep
 	initial map[string]bool
 	orbits  int
 	steps   uint64 // the total number of steps from one state of each orbit
 }
 
-type verifiedStep[S any] struct {
-	state             *S
+type verifiedStep struct {
+	state             State
 	key               string
 	action            contract.ActionID
 	violated, reached contract.PropSet
 }
 
-func (v *verification[S]) run() error {
+func (v *verification) run() error {
 	if err := v.explore(); err != nil {
 		return err
 	}
 	for k := range v.initial {
 		for p, image := range v.images {
-			if t := image(v.states[k]); !v.initial[v.key(&t)] {
+			if t := image(v.states[k]); !v.initial[v.key(t)] {
 				return fmt.Errorf("%s: %s of an initial state is not an initial state", v.spec.Info().Name, v.names[p])
 			}
 		}
@@ -113,9 +124,9 @@ func (v *verification[S]) run() error {
 		if err := v.state(key, s); err != nil {
 			return err
 		}
-		t := *s
-		v.canon.Canonical(&t)
-		if k := v.key(&t); !canonical[k] {
+		t := v.spec.Type.Clone(s)
+		v.spec.canonical(t)
+		if k := v.key(t); !canonical[k] {
 			canonical[k] = true
 			v.steps += uint64(len(v.after[key]))
 		}
@@ -125,12 +136,12 @@ func (v *verification[S]) run() error {
 }
 
 // explore finds all states.
-func (v *verification[S]) explore() error {
-	v.states, v.after, v.initial = map[string]*S{}, map[string][]verifiedStep[S]{}, map[string]bool{}
+func (v *verification) explore() error {
+	v.states, v.after, v.initial = map[string]State{}, map[string][]verifiedStep{}, map[string]bool{}
 	var todo []string
-	visit := func(of *S) (list []verifiedStep[S]) {
+	visit := func(of State) (list []verifiedStep) {
 		for _, c := range successors(v.spec, of, true) {
-			n := verifiedStep[S]{c.State, v.key(c.State), c.Instance.Action, c.Violated, c.reached}
+			n := verifiedStep{c.State, v.key(c.State), c.Instance.Action, c.Violated, c.reached}
 			list = append(list, n)
 			if v.states[n.key] == nil {
 				v.states[n.key] = n.state
@@ -154,7 +165,7 @@ func (v *verification[S]) explore() error {
 }
 
 // state checks the permutations of one state.
-func (v *verification[S]) state(key string, s *S) error {
+func (v *verification) state(key string, s State) error {
 	info := v.spec.Info()
 	var symmetric contract.PropSet
 	for i, p := range info.Properties {
@@ -162,33 +173,33 @@ func (v *verification[S]) state(key string, s *S) error {
 			symmetric = symmetric.With(i)
 		}
 	}
-	canonical := *s
-	v.canon.Canonical(&canonical)
+	canonical := v.spec.Type.Clone(s)
+	v.spec.canonical(canonical)
 	inOrbit := false
 	for p, image := range v.images {
 		fail := func(what string) error {
 			return fmt.Errorf("%s: %s of a state %s (state %v)", info.Name, v.names[p], what, v.spec.Describe(s))
 		}
 		t := image(s)
-		k := v.key(&t)
+		k := v.key(t)
 		if v.states[k] == nil {
 			return fail("is not reachable")
 		}
-		inOrbit = inOrbit || k == v.key(&canonical)
+		inOrbit = inOrbit || k == v.key(canonical)
 		violated, reached := CheckAll(v.spec, s)
-		violatedThere, reachedThere := CheckAll(v.spec, &t)
+		violatedThere, reachedThere := CheckAll(v.spec, t)
 		if violated.Xor(violatedThere).Or(reached.Xor(reachedThere)).And(symmetric).Any() {
 			return fail("has a different verdict; is a property asymmetric?")
 		}
-		other := t
-		v.canon.Canonical(&other)
-		if v.key(&other) != v.key(&canonical) {
+		other := v.spec.Type.Clone(t)
+		v.spec.canonical(other)
+		if v.key(other) != v.key(canonical) {
 			return fail("has a different representative")
 		}
-		var want []verifiedStep[S]
+		var want []verifiedStep
 		for _, n := range v.after[key] {
 			u := image(n.state)
-			n.key = v.key(&u)
+			n.key = v.key(u)
 			want = append(want, n)
 		}
 		if !sameSteps(want, v.after[k], symmetric) {
@@ -201,29 +212,29 @@ func (v *verification[S]) state(key string, s *S) error {
 	return nil
 }
 
-func sameSteps[S any](a, b []verifiedStep[S], symmetric contract.PropSet) bool {
+func sameSteps(a, b []verifiedStep, symmetric contract.PropSet) bool {
 	compare := func(p, q contract.PropSet) int {
 		p, q = p.And(symmetric), q.And(symmetric)
 		return cmp.Or(cmp.Compare(p.First, q.First), cmp.Compare(p.More, q.More))
 	}
-	order := func(x, y verifiedStep[S]) int {
+	order := func(x, y verifiedStep) int {
 		return cmp.Or(cmp.Compare(x.key, y.key), cmp.Compare(x.action, y.action),
 			compare(x.violated, y.violated), compare(x.reached, y.reached))
 	}
 	slices.SortFunc(a, order)
 	b = slices.SortedFunc(slices.Values(b), order)
-	return slices.EqualFunc(a, b, func(x, y verifiedStep[S]) bool { return order(x, y) == 0 })
+	return slices.EqualFunc(a, b, func(x, y verifiedStep) bool { return order(x, y) == 0 })
 }
 
 // compareWithSearch compares a search with symmetry against the brute-force counts.
-func compareWithSearch[S, T any](v *verification[S], spec Spec[T], counts bool) error {
+func compareWithSearch(v *verification, spec *Erased, counts bool) error {
 	opt := Options{Symmetry: true, KeepGoing: true, Exact: true}
 	for _, p := range spec.Info().Properties {
 		if !p.Asymmetric {
 			opt.Properties = append(opt.Properties, p.Name)
 		}
 	}
-	r, err := Run(spec, opt)
+	r, err := RunErased(spec, opt)
 	switch {
 	case err != nil:
 		return err

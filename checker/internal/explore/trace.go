@@ -9,7 +9,7 @@ import (
 )
 
 // Trace rebuilds the behaviour that ends with the step r, by replaying the steps in the parent log.
-func (s *search[S]) Trace(r store.Ref) ([]report.TraceStep, error) {
+func (s *search) Trace(r store.Ref) ([]report.TraceStep, error) {
 	edges, err := s.edges(r)
 	if err != nil {
 		return nil, err
@@ -18,7 +18,7 @@ func (s *search[S]) Trace(r store.Ref) ([]report.TraceStep, error) {
 }
 
 // edges returns the successor numbers of the behaviour that ends with the step r.
-func (s *search[S]) edges(r store.Ref) (edges []uint32, err error) {
+func (s *search) edges(r store.Ref) (edges []uint32, err error) {
 	path := []store.Ref{r}
 	for r.Parent() != store.Initial {
 		if r, err = s.refOf(r.Parent()); err != nil {
@@ -41,16 +41,16 @@ func (s *search[S]) edges(r store.Ref) (edges []uint32, err error) {
 }
 
 // traceTo is like Trace, but verifies that the path ends in the state with fingerprint fp.
-func (s *search[S]) traceTo(r store.Ref, fp uint64) ([]report.TraceStep, error) {
+func (s *search) traceTo(r store.Ref, fp uint64) ([]report.TraceStep, error) {
 	trace, err := s.Trace(r)
 	if err != nil {
 		return nil, err
 	}
-	w, last := s.workers[0], trace[len(trace)-1].State.(S)
+	w, last := s.workers[0], s.spec.Type.Unbox(trace[len(trace)-1].State)
 	if w.canon != nil {
-		w.canon.Canonical(&last)
+		w.canon(last)
 	}
-	if w.fingerprint(&last) != fp {
+	if w.fingerprint(last) != fp {
 		return nil, NotRepeatable(s.info, "a path ends in a different state")
 	}
 	return trace, nil
@@ -58,7 +58,7 @@ func (s *search[S]) traceTo(r store.Ref, fp uint64) ([]report.TraceStep, error) 
 
 // retraceShowing is like Retrace, but verifies that the last state or step violates the property, or reaches it if
 // it is a Sometimes property.
-func retraceShowing[S any](spec Spec[S], property int, edges []uint32) ([]report.TraceStep, error) {
+func retraceShowing(spec *Erased, property int, edges []uint32) ([]report.TraceStep, error) {
 	info := spec.Info()
 	trace, last, err := retrace(spec, info, edges)
 	if err != nil {
@@ -76,13 +76,13 @@ func retraceShowing[S any](spec Spec[S], property int, edges []uint32) ([]report
 
 // Retrace replays a path and returns its behaviour. The first edge selects an initial state, and each further edge
 // selects a successor of the previous state.
-func Retrace[S any](spec Spec[S], info *contract.Info, edges []uint32) ([]report.TraceStep, error) {
+func Retrace(spec *Erased, info *contract.Info, edges []uint32) ([]report.TraceStep, error) {
 	steps, _, err := retrace(spec, info, edges)
 	return steps, err
 }
 
-func retrace[S any](spec Spec[S], info *contract.Info, edges []uint32) (steps []report.TraceStep, c *Successor[S], err error) {
-	var state *S
+func retrace(spec *Erased, info *contract.Info, edges []uint32) (steps []report.TraceStep, c *Successor, err error) {
+	var state State
 	for _, edge := range edges {
 		list := Successors(spec, state)
 		if int(edge) >= len(list) {
@@ -105,7 +105,7 @@ func retrace[S any](spec Spec[S], info *contract.Info, edges []uint32) (steps []
 			next.Inner[j].Actor = info.ProcessName(next.Inner[j].Process)
 		}
 		state = c.State
-		next.State, next.Fields = *state, spec.Describe(new(*state))
+		next.State, next.Fields = spec.Type.Box(state), spec.Describe(spec.Type.Clone(state))
 		steps = append(steps, next)
 	}
 	return steps, c, nil

@@ -313,7 +313,7 @@ func (w *tupleWorker) take(out *Sink[Tuple], from, kept *frame, i int, l listing
 		}
 		out.reached = out.reached.Or(p.reached)
 		out.fps[out.n%ringSize], out.hints[out.n%ringSize] = max(sum, 1), hint
-		if out.advance(e.action) {
+		if out.raw().advance(e.action) {
 			out.w.drain()
 		}
 	}
@@ -335,7 +335,7 @@ func (w *tupleWorker) takeNetworkSteps(out *Sink[Tuple], id uint32, m *messageEn
 				continue
 			}
 			out.fps[out.n%ringSize], out.hints[out.n%ringSize] = max(w.dropped.sum, 1), 0
-			if out.advance(a.instance.Action) {
+			if out.raw().advance(a.instance.Action) {
 				out.w.drain()
 			}
 			continue

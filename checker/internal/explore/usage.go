@@ -13,7 +13,7 @@ const (
 	ballastBytes = 32 << 20
 )
 
-func (s *search[S]) recordMemory() {
+func (s *search) recordMemory() {
 	now := report.Memory{Tables: s.seen.Bytes(), Frontier: uint64(s.chunks.held)}
 	if s.seenProjected != nil {
 		now.Tables += s.seenProjected.Bytes()
@@ -23,7 +23,7 @@ func (s *search[S]) recordMemory() {
 	}
 	attached, onDisk := s.attachments.usage()
 	now.Frontier, now.Disk = now.Frontier+attached, onDisk
-	if o, ok := s.spec.(Oversized[S]); ok {
+	if o, ok := s.spec.Original.(Oversized); ok {
 		_, kept := o.Kept()
 		now.States += kept
 	}
@@ -42,7 +42,7 @@ func (s *search[S]) recordMemory() {
 		now.Tables += uint64(len(d.old)) * 8
 		now.Disk += d.runs.Bytes()
 	}
-	if _, ok := s.spec.(Oversized[S]); ok && s.opt.Mem == 0 && s.distinct() >= manyStates {
+	if _, ok := s.spec.Original.(Oversized); ok && s.opt.Mem == 0 && s.distinct() >= manyStates {
 		if s.ballast == nil {
 			s.ballast = make([]byte, ballastBytes)
 		}
@@ -58,7 +58,7 @@ func (s *search[S]) recordMemory() {
 // yields reports whether workers should let the garbage collector run after each chunk. If all processors are searching,
 // a collection otherwise waits for the scheduler, and meanwhile every copy of a state has write barriers. If one is
 // idle, yielding would only wake it.
-func (s *search[S]) yields() bool {
-	_, allocates := s.spec.(Oversized[S])
+func (s *search) yields() bool {
+	_, allocates := s.spec.Original.(Oversized)
 	return allocates && len(s.workers) >= runtime.GOMAXPROCS(0)
 }

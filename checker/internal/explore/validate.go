@@ -5,6 +5,7 @@ import (
 	"reflect"
 
 	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/internal/store"
 )
 
 // CheckInfo validates an Info against the engine's limits.
@@ -41,7 +42,7 @@ func needsNoMoreChecker(info *contract.Info, omitted func(*contract.Property) bo
 }
 
 // CheckSpec calls CheckInfo, and rejects state types that cannot be compared.
-func CheckSpec[S any](spec Spec[S]) error {
+func CheckSpec(spec *Erased) error {
 	if err := CheckInfo(spec.Info()); err != nil {
 		return err
 	}
@@ -50,15 +51,15 @@ func CheckSpec[S any](spec Spec[S]) error {
 			return err
 		}
 	}
-	if _, ok := spec.(contract.Fingerprinter[S]); ok {
+	if spec.Fingerprint != nil {
 		return nil
 	}
-	return CheckPlain[S]()
+	return CheckPlain(spec.Type)
 }
 
 // CheckPlain rejects state types whose values cannot be compared by their bytes.
-func CheckPlain[S any]() error {
-	t := reflect.TypeFor[S]()
+func CheckPlain(typ *store.Type) error {
+	t := typ.Reflect
 	if err := plainType(t, false); err != nil {
 		return fmt.Errorf("state type %s: %w", t, err)
 	}

@@ -3,7 +3,6 @@ package explore
 import (
 	"bytes"
 	"fmt"
-	"reflect"
 	"slices"
 
 	"github.com/quorate/quorate/checker/contract"
@@ -25,67 +24,70 @@ const (
 
 // Validator calls Next for one goroutine, and panics with a ModelError if the specification
 // breaks a rule that would make the verdict wrong.
-type Validator[S any] struct {
-	spec    Spec[S]
+type Validator struct {
+	spec    *Erased
 	info    *contract.Info
-	hasher  func(*S) uint64
-	layout  layout[S]
-	checked SelfValidating[S] // nil for a user's own specification
+	hasher  func(State) uint64
+	typ     *store.Type
+	layout  byteLayout
+	checked SelfValidating // nil for a user's own specification
 	off     bool
 	// repeat is false if guard evaluations are counted, because Next must then be called only once per state.
 	repeat bool
 	Bits   PropertyBits
 
 	inspected, wait int
-	input           S
+	zero, input     State
 	// leftover imitates the stale data that Slot returns in a search. Each byte is nonzero if it was nonzero in any
 	// inspected state.
-	leftover S
-	plain    bool // S is packable, so its bytes can be mixed
-	probe    *probe[S]
-	samples  []inspectedState[S]
+	leftover State
+	plain    bool // states are packable, so their bytes can be mixed
+	probe    *probe
+	samples  []inspectedState
 }
 
 // SelfValidating is implemented by the checker's own specifications, which validate
 // the user's code that they wrap.
-type SelfValidating[S any] interface {
+type SelfValidating interface {
 	// Inspect is called for a sample of the states, before they are expanded.
-	Inspect(s *S)
+	Inspect(s State)
 	// Finish is called at the end of a search.
 	Finish()
 }
 
 // inspectedState is a state and the steps that it had when it was inspected.
-type inspectedState[S any] struct {
-	state S
+type inspectedState struct {
+	state State
 	steps []probedStep
 }
 
 // NewValidator returns a validator for use by one goroutine.
-func NewValidator[S any](spec Spec[S], opt *Options) *Validator[S] {
-	v := &Validator[S]{spec: spec, info: spec.Info(), hasher: FingerprintOf(spec), layout: layoutOf[S](), off: opt.SkipValidation}
-	v.plain = store.PackableType(reflect.TypeFor[S]()) == nil
-	v.checked, _ = spec.(SelfValidating[S])
-	_, counts := spec.(contract.GuardCounter)
+func NewValidator(spec *Erased, opt *Options) *Validator {
+	v := &Validator{spec: spec, info: spec.Info(), hasher: FingerprintOf(spec), typ: spec.Type, off: opt.SkipValidation}
+	v.zero, v.input, v.leftover = v.typ.New(), v.typ.Scratch(), v.typ.New()
+	v.layout = byteLayoutOf(v.typ.Reflect)
+	v.plain = store.PackableType(v.typ.Reflect) == nil
+	v.checked, _ = spec.Original.(SelfValidating)
+	_, counts := spec.Original.(contract.GuardCounter)
 	v.repeat, v.Bits = !counts || !opt.Coverage, propertyBits(v.info)
 	return v
 }
 
 // Init emits the initial states.
-func (v *Validator[S]) Init(out *Sink[S]) {
+func (v *Validator) Init(out *RawSink) {
 	if !v.off && v.checked == nil && v.probe == nil {
-		first := slices.Clone(v.steps(nil, new(S)))
-		if action, differ := firstDifference(first, v.steps(nil, new(S))); differ {
+		first := slices.Clone(v.steps(nil, v.zero))
+		if action, differ := firstDifference(first, v.steps(nil, v.zero)); differ {
 			panic(v.unrepeatable("Init", action))
 		}
 	}
 	out.bits = v.Bits
-	*out.Slot() = *new(S)
+	out.zero(out.slot())
 	v.spec.Init(out)
 }
 
 // Next emits the successors of s.
-func (v *Validator[S]) Next(s *S, out *Sink[S]) {
+func (v *Validator) Next(s State, out *RawSink) {
 	if v.wait--; v.wait < 0 {
 		if v.inspected++; v.inspected >= inspectFirst {
 			v.wait = inspectEvery
@@ -97,10 +99,10 @@ func (v *Validator[S]) Next(s *S, out *Sink[S]) {
 		v.spec.Next(s, out)
 		return
 	}
-	v.input = *s // pass a copy, so that s is intact for the report
-	v.spec.Next(&v.input, out)
-	if out.newAction || !bytes.Equal(store.BytesOf(s), store.BytesOf(&v.input)) {
-		modified := !v.equal(s, &v.input)
+	v.typ.Copy(v.input, s) // pass a copy, so that s is intact for the report
+	v.spec.Next(v.input, out)
+	if out.newAction || !bytes.Equal(v.typ.Bytes(s), v.typ.Bytes(v.input)) {
+		modified := !v.equal(s, v.input)
 		out.newAction = false
 		if modified || v.inspected >= inspectFirst {
 			v.inspect(s)
@@ -114,19 +116,21 @@ func (v *Validator[S]) Next(s *S, out *Sink[S]) {
 // takeWait returns the number of states that the caller may expand without the validator, and counts them as
 // expanded. It returns 0 at the start of a search. Later calls are only sampled, since comparing the input of every
 // call would cost several percent.
-func (v *Validator[S]) takeWait() (states int) {
+func (v *Validator) takeWait() (states int) {
 	if v.inspected > inspectFirst+comparedStates/inspectEvery {
 		states, v.wait = v.wait, 0
 	}
 	return states
 }
 
-func (v *Validator[S]) equal(a, b *S) bool {
-	return bytes.Equal(store.BytesOf(a), store.BytesOf(b)) || bytes.Equal(v.layout.bytes(new(*a)), v.layout.bytes(new(*b)))
+func (v *Validator) equal(a, b State) bool {
+	return bytes.Equal(v.typ.Bytes(a), v.typ.Bytes(b)) || bytes.Equal(v.withoutPadding(a), v.withoutPadding(b))
 }
 
+func (v *Validator) withoutPadding(s State) []byte { return v.layout.cleared(value(v.typ.Clone(s))) }
+
 // inspect expands s twice, with different contents in the slot, and compares the results.
-func (v *Validator[S]) inspect(s *S) {
+func (v *Validator) inspect(s State) {
 	if v.off || !v.repeat {
 		return
 	}
@@ -135,11 +139,11 @@ func (v *Validator[S]) inspect(s *S) {
 		return
 	}
 	v.inspectCheck(s)
-	first := slices.Clone(v.steps(s, new(S)))
+	first := slices.Clone(v.steps(s, v.zero))
 	v.addLeftover(s)
-	if action, differ := firstDifference(first, v.steps(s, &v.leftover)); differ {
+	if action, differ := firstDifference(first, v.steps(s, v.leftover)); differ {
 		for range 16 { // a small map often iterates in the same order by chance
-			if action, differ := firstDifference(first, v.steps(s, new(S))); differ {
+			if action, differ := firstDifference(first, v.steps(s, v.zero)); differ {
 				panic(v.unrepeatable("Next", action))
 			}
 		}
@@ -147,54 +151,54 @@ func (v *Validator[S]) inspect(s *S) {
 			"call out.Slot() once for each step, and assign the whole value (*t = *s) before changing it", v.info.Name, actionName(v.info, action)))
 	}
 	if len(v.samples) < maxSamples && (len(v.samples) < maxSamples/8 || v.inspected%8 == 0) {
-		v.samples = append(v.samples, inspectedState[S]{*s, first})
+		v.samples = append(v.samples, inspectedState{v.typ.Clone(s), first})
 	}
 }
 
-func (v *Validator[S]) addLeftover(s *S) {
+func (v *Validator) addLeftover(s State) {
 	if !v.plain {
-		v.leftover = *s
+		v.typ.Copy(v.leftover, s)
 		return
 	}
-	leftover := store.BytesOf(&v.leftover)
-	for i, b := range store.BytesOf(s) {
+	leftover := v.typ.Bytes(v.leftover)
+	for i, b := range v.typ.Bytes(s) {
 		if b != 0 {
 			leftover[i] = b
 		}
 	}
 }
 
-func (v *Validator[S]) inspectCheck(s *S) {
-	v.input = *s
-	violated, reached := CheckAll(v.spec, &v.input)
-	if !v.equal(s, &v.input) {
+func (v *Validator) inspectCheck(s State) {
+	v.typ.Copy(v.input, s)
+	violated, reached := CheckAll(v.spec, v.input)
+	if !v.equal(s, v.input) {
 		panic(v.modified("Check"))
 	}
-	if v2, r2 := CheckAll(v.spec, &v.input); v2 != violated || r2 != reached {
+	if v2, r2 := CheckAll(v.spec, v.input); v2 != violated || r2 != reached {
 		panic(ModelErrorf("%s: Check gives different results for the same state: it must depend on nothing but the state", v.info.Name))
 	}
 }
 
 // Finish expands some of the inspected states again. This detects data that the specification keeps outside the
 // state and that changed during the search.
-func (v *Validator[S]) Finish() {
+func (v *Validator) Finish() {
 	if v.checked != nil && !v.off {
 		v.checked.Finish()
 	}
 	for _, old := range v.samples {
-		if action, differ := firstDifference(old.steps, v.steps(&old.state, new(S))); differ {
+		if action, differ := firstDifference(old.steps, v.steps(old.state, v.zero)); differ {
 			err := v.unrepeatable("Next", action)
-			err.site.fields = v.spec.Describe(&old.state)
+			err.site.fields = v.spec.Describe(old.state)
 			panic(err)
 		}
 	}
 }
 
-func (v *Validator[S]) modified(caller string) *ModelError {
+func (v *Validator) modified(caller string) *ModelError {
 	return ModelErrorf("%s: %s modifies the state that it was given: change a copy instead (t := *s, not t := s)", v.info.Name, caller)
 }
 
-func (v *Validator[S]) unrepeatable(method string, a contract.ActionID) *ModelError {
+func (v *Validator) unrepeatable(method string, a contract.ActionID) *ModelError {
 	what := "different initial states"
 	if method != "Init" {
 		what = "different steps for the same state, first at " + actionName(v.info, a)
@@ -235,55 +239,56 @@ func firstDifference(a, b []probedStep) (action contract.ActionID, differ bool) 
 
 // probe is a sink that watches one call of Next or Init. Like the sink of a search, it moves
 // to another slot after each step.
-type probe[S any] struct {
-	sink           *Sink[S]
-	from           *S // nil for Init
+type probe struct {
+	sink           *RawSink
+	from           State // nil for Init
 	fromFP         uint64
-	fill, previous S
+	fill, previous State
 	steps          []probedStep
 }
 
 // steps calls Next, or Init if s is nil, with fill in each new slot. The result is valid
 // until the next call.
-func (v *Validator[S]) steps(s, fill *S) []probedStep {
+func (v *Validator) steps(s, fill State) []probedStep {
 	if v.probe == nil {
-		v.probe = &probe[S]{sink: NewCollector(v.probed)}
+		v.probe = &probe{sink: v.spec.NewSink(v.probed), previous: v.typ.New()}
 		v.probe.sink.Plain, v.probe.sink.keep, v.probe.sink.bits = true, true, v.Bits
 	}
 	p := v.probe
-	p.from, p.fill, p.steps = s, *fill, p.steps[:0]
-	*p.sink.Slot() = p.fill
+	p.from, p.fill, p.steps = s, fill, p.steps[:0]
+	v.typ.Copy(p.sink.slot(), p.fill)
 	if s == nil {
 		v.spec.Init(p.sink)
 		return p.steps
 	}
-	v.input, p.fromFP = *s, v.hasher(s)
-	v.spec.Next(&v.input, p.sink)
+	v.typ.Copy(v.input, s)
+	p.fromFP = v.hasher(s)
+	v.spec.Next(v.input, p.sink)
 	v.requireCommittedIntact()
-	if !v.equal(s, &v.input) {
+	if !v.equal(s, v.input) {
 		panic(v.modified("Next"))
 	}
 	return p.steps
 }
 
-func (v *Validator[S]) probed(c Successor[S]) {
+func (v *Validator) probed(c Successor) {
 	p := v.probe
 	if p.from != nil {
-		if !v.equal(p.from, &v.input) || v.hasher(&v.input) != p.fromFP {
+		if !v.equal(p.from, v.input) || v.hasher(v.input) != p.fromFP {
 			panic(v.modified(actionName(v.info, c.Instance.Action)))
 		}
 		v.requireCommittedIntact()
 		requireNamedAction(v.info, c.Instance.Action)
-		p.previous = *c.State
+		v.typ.Copy(p.previous, c.State)
 		p.sink.n = 1 - p.sink.n
 	}
 	p.steps = append(p.steps, probedStep{v.hasher(c.State), c.Process, c.Instance, stepProps{c.Violated, c.reached}})
-	*p.sink.Slot() = p.fill
+	v.typ.Copy(p.sink.slot(), p.fill)
 }
 
-func (v *Validator[S]) requireCommittedIntact() {
+func (v *Validator) requireCommittedIntact() {
 	p := v.probe
-	if n := len(p.steps); n > 0 && !v.equal(&p.previous, &p.sink.ring[1-p.sink.n]) {
+	if n := len(p.steps); n > 0 && !v.equal(p.previous, p.sink.states.At(1-int(p.sink.n))) {
 		panic(ModelErrorf("%s: the successor by %s is modified after out.Commit: make all changes before Commit, and call out.Slot() again for the next step",
 			v.info.Name, actionName(v.info, p.steps[n-1].instance.Action)))
 	}

@@ -130,7 +130,8 @@ func (s *dictionary) requireStoredIntact() {
 
 // Inspect implements SelfValidating. It checks that the invariants give the same results for outlines as for whole
 // processes.
-func (s *dictionary) Inspect(t *Tuple) {
+func (s *dictionary) Inspect(state State) {
+	t := store.As[Tuple](state)
 	if s.sys.outline == nil {
 		return
 	}

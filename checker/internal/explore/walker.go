@@ -10,34 +10,35 @@ import (
 
 // Walker expands one state at a time, for searches with their own order. It keeps the same counts as Run, and
 // belongs to one goroutine.
-type Walker[S any] struct {
+type Walker struct {
 	Info     *contract.Info
-	spec     Spec[S]
-	hasher   contract.Fingerprinter[S]
-	hinted   hinted[S]
-	more     contract.MoreChecker[S]
-	Sink     *Sink[S]
+	spec     *Erased
+	hinted   hinted
+	more     moreChecker
+	Sink     *RawSink
 	Selected contract.PropSet
 	// Restating holds the properties that restate a guard. Violating them does not end a search.
 	Restating contract.PropSet
-	// Children are the successors of the state that was expanded last.
-	Children []Child[S]
+	// Children are the successors of the state that was expanded last. The next expansion overwrites their states,
+	// so copy a state before expanding it.
+	Children []Child
+	states   store.List // of Children
 
 	// Path returns the successor numbers that lead to the state that was expanded last.
 	Path func() []uint32
 
-	valid     *Validator[S]
-	checked   S
-	expanding *S        // nil before the first state
-	checking  *Child[S] // nil outside Check
+	valid     *Validator
+	checked   State
+	expanding State  // nil before the first state
+	checking  *Child // nil outside Check
 
 	totals
 	reached contract.PropSet
 }
 
 // Child is a successor: the state, and the step that leads to it.
-type Child[S any] struct {
-	State             S
+type Child struct {
+	State             State
 	Fp                uint64
 	Violated, Reached contract.PropSet
 	Instance          contract.Instance
@@ -46,7 +47,7 @@ type Child[S any] struct {
 }
 
 // NewWalker returns a walker that checks the properties of opt.
-func NewWalker[S any](spec Spec[S], opt *Options) (*Walker[S], error) {
+func NewWalker(spec *Erased, opt *Options) (*Walker, error) {
 	info := spec.Info()
 	if err := CheckSpec(spec); err != nil {
 		return nil, err
@@ -55,30 +56,32 @@ func NewWalker[S any](spec Spec[S], opt *Options) (*Walker[S], error) {
 	if err != nil {
 		return nil, err
 	}
-	w := &Walker[S]{Info: info, spec: Fork(spec), Selected: selected, Restating: restating(info)}
+	w := &Walker{Info: info, spec: Fork(spec), Selected: selected, Restating: restating(info)}
 	w.valid = NewValidator(w.spec, opt)
-	w.hasher, _ = w.spec.(contract.Fingerprinter[S])
-	w.hinted, _ = w.spec.(hinted[S])
+	const pageBits = 6
+	w.states, w.checked = store.NewList(spec.Type, pageBits), spec.Type.Scratch()
+	w.hinted, _ = w.spec.Original.(hinted)
 	w.more = moreCheckerOf(w.spec)
-	w.Sink = NewCollector(w.add)
+	w.Sink = spec.NewSink(w.add)
 	w.Sink.Plain = true
 	return w, nil
 }
 
-func (w *Walker[S]) add(c Successor[S]) {
+func (w *Walker) add(c Successor) {
 	fp := c.Fp
 	if fp == 0 {
-		fp = fingerprint(w.hasher, c.State)
+		fp = w.spec.fingerprint(c.State)
 	}
-	w.Children = append(w.Children, Child[S]{
-		State: *c.State, Fp: fp, Violated: c.Violated.And(w.Selected), Reached: c.reached,
+	w.Children = append(w.Children, Child{
+		State: w.states.Append(c.State), Fp: fp, Violated: c.Violated.And(w.Selected), Reached: c.reached,
 		Instance: c.Instance, Process: int32(c.Process), Edge: c.Edge, hint: c.hint,
 	})
 }
 
 // Begin sets Children to the initial states.
-func (w *Walker[S]) Begin() {
+func (w *Walker) Begin() {
 	w.Children, w.Sink.Edge = w.Children[:0], 0
+	w.states.Truncate(0)
 	w.expanding = nil
 	w.valid.Init(w.Sink)
 	for i := range w.Children {
@@ -87,7 +90,7 @@ func (w *Walker[S]) Begin() {
 }
 
 // expand sets Children to the successors of s, and counts them.
-func (w *Walker[S]) expand(s *S) {
+func (w *Walker) expand(s State) {
 	w.Enumerate(s)
 	k := w.Sink
 	w.Generated += uint64(len(w.Children))
@@ -108,9 +111,10 @@ func (w *Walker[S]) expand(s *S) {
 }
 
 // Enumerate is like expand, but does not update the counts.
-func (w *Walker[S]) Enumerate(s *S) {
+func (w *Walker) Enumerate(s State) {
 	k := w.Sink
 	w.Children, k.Edge, k.Met = w.Children[:0], 0, 0
+	w.states.Truncate(0)
 	w.expanding = s
 	w.valid.Next(s, k)
 	if k.Edge > store.MaxEdge {
@@ -119,13 +123,13 @@ func (w *Walker[S]) Enumerate(s *S) {
 }
 
 // Check evaluates the properties in a child's state. The child's parent must have been checked before.
-func (w *Walker[S]) Check(c *Child[S]) (violated, reached contract.PropSet) {
+func (w *Walker) Check(c *Child) (violated, reached contract.PropSet) {
 	w.checking = c
 	if w.hinted != nil {
-		violated, reached = w.hinted.checkChanged(&c.State, c.hint)
+		violated, reached = w.hinted.checkChanged(c.State, c.hint)
 	} else {
-		w.checked = c.State // a copy, in case Check writes to it
-		violated, reached = checkWith(w.spec, w.more, &w.checked)
+		w.spec.Type.Copy(w.checked, c.State) // a copy, in case Check writes to it
+		violated, reached = checkWith(w.spec, w.more, w.checked)
 	}
 	w.valid.Bits.require("Check", violated, reached)
 	w.reached, w.checking = w.reached.Or(reached), nil
@@ -133,20 +137,20 @@ func (w *Walker[S]) Check(c *Child[S]) (violated, reached contract.PropSet) {
 }
 
 // Finish ends the validation of the specification.
-func (w *Walker[S]) Finish() {
+func (w *Walker) Finish() {
 	w.expanding = nil
 	w.valid.Finish()
 }
 
 // Recover is deferred to turn a panic into an error with the path to its state.
-func (w *Walker[S]) Recover(err *error) {
+func (w *Walker) Recover(err *error) {
 	p := recover()
 	if p == nil {
 		return
 	}
 	state := w.expanding
 	if w.checking != nil {
-		state = &w.checking.State
+		state = w.checking.State
 	}
 	*err = LocateByEdges(AsError(p), w.spec, state, func() (edges []uint32) {
 		if w.expanding != nil {
@@ -160,12 +164,12 @@ func (w *Walker[S]) Recover(err *error) {
 }
 
 // fillResult copies the walker's counts into a result.
-func (w *Walker[S]) fillResult(r *report.Result, began time.Time) {
+func (w *Walker) fillResult(r *report.Result, began time.Time) {
 	r.Workers, w.Within = 1, w.Sink.Within
 	w.fill(r, w.Info, began)
 }
 
 // Violation returns the report of a violated property, with the behaviour that edges describes.
-func (w *Walker[S]) Violation(property int, edges []uint32) (report.Violation, error) {
+func (w *Walker) Violation(property int, edges []uint32) (report.Violation, error) {
 	return violation(w.spec, property, edges)
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
@@ -18,15 +17,15 @@ const largeSearch = 1 << 29
 var errOutgrown = errors.New("too many states for 64-bit fingerprints")
 
 // tagger is implemented by specifications whose own fingerprints can have 32 more bits.
-type tagger[S any] interface {
-	tag(states []S, tags []uint32)
+type tagger interface {
+	tag(states store.Array, tags []uint32)
 }
 
 // chooseWidth sets s.wide. It also sets s.widens if the search may restart with wide fingerprints.
-func (s *search[S]) chooseWidth(resumed *manifest) error {
+func (s *search) chooseWidth(resumed *manifest) error {
 	o, obstacle := &s.opt, ""
-	_, tags := s.spec.(tagger[S])
-	switch _, own := s.spec.(contract.Fingerprinter[S]); {
+	_, tags := s.spec.Original.(tagger)
+	switch own := s.spec.Fingerprint != nil; {
 	case o.Exact:
 		obstacle = "an exact search compares whole states"
 	case o.Mem > 0:
@@ -54,19 +53,19 @@ func (s *search[S]) chooseWidth(resumed *manifest) error {
 
 // outgrown reports whether the search must restart with wide fingerprints, because it is large, or has exceeded its
 // expected size and will soon be large.
-func (s *search[S]) outgrown() bool {
+func (s *search) outgrown() bool {
 	n, growing := s.distinct(), s.levels[len(s.levels)-1] == slices.Max(s.levels)
 	return s.widens && (n >= s.opt.large() || n >= s.opt.large()/4 && n > s.opt.ExpectedStates && growing)
 }
 
 // tagRing computes the tags of the first n states of the ring.
-func (w *worker[S]) tagRing(n int) {
+func (w *worker) tagRing(n int) {
 	k := w.sink
 	if w.tagger != nil {
-		w.tagger.tag(k.ring[:n], k.tags[:n])
+		w.tagger.tag(k.states.Prefix(n), k.tags[:n])
 		return
 	}
 	for i := range n {
-		k.tags[i] = max(store.TagOf(store.BytesOf(&k.ring[i])), 1)
+		k.tags[i] = max(store.TagOf(w.typ.Bytes(k.states.At(i))), 1)
 	}
 }

@@ -18,10 +18,11 @@ import (
 type colliding struct{ Spec[sample.GridState] }
 
 func (colliding) Fingerprint(s *sample.GridState) uint64 {
-	return store.HashWords(store.WordsOf(s))%16 + 1
+	return store.HashBytes(store.BytesOf(s), 0)%16 + 1
 }
 
-func (colliding) tag(states []sample.GridState, tags []uint32) {
+func (colliding) tag(array store.Array, tags []uint32) {
+	states := store.AsSlice[sample.GridState](array)
 	for i := range states {
 		tags[i] = store.TagOf(store.BytesOf(&states[i]))
 	}
@@ -82,7 +83,7 @@ func TestWorkerNumbersMoreThan32Bits(t *testing.T) {
 		t.Skip("the index of the log takes 128 MB")
 	}
 	const used = 1<<32 - 256
-	s, err := newSearch[sample.GridState](NewGrid(sample.Grid{Side: 40}), Options{Workers: 1, KeepGoing: true}, nil)
+	s, err := newSearch(Erase(NewGrid(sample.Grid{Side: 40})), Options{Workers: 1, KeepGoing: true}, nil)
 	require.NoError(t, err)
 	defer s.free()
 	head, _ := binary.Append(nil, binary.LittleEndian, []uint64{used, 0, 0, used / 256, 0})

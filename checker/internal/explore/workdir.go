@@ -129,7 +129,7 @@ func (d *workDir) remove() {
 }
 
 // useDisk prepares a search that may have to use the disk.
-func (s *search[S]) useDisk() (err error) {
+func (s *search) useDisk() (err error) {
 	o := &s.opt
 	if s.dir, err = o.newWorkDir(); err != nil {
 		return err
@@ -155,7 +155,7 @@ func (s *search[S]) useDisk() (err error) {
 	s.chunks.slab = min(slabBytes, max(1, d.budget.Chunks/8/s.chunks.room)*s.chunks.room)
 	s.seen.Spill = func(h *store.Handle) { s.rotate(s.workers[h.Worker]) }
 	for _, w := range s.workers {
-		w.deferred.init(d.budget.Deferred, s.maxPackedSize)
+		w.deferred.init(d.budget.Deferred, w.typ)
 		w.reading = make([]byte, s.chunks.room)
 		if w.in, err = s.dir.file("frontier-%d-a", w.id); err != nil {
 			return err
@@ -167,7 +167,7 @@ func (s *search[S]) useDisk() (err error) {
 	return nil
 }
 
-func (s *search[S]) closeDisk() {
+func (s *search) closeDisk() {
 	if s.disk != nil {
 		if s.disk.runs != nil {
 			s.disk.runs.Close()

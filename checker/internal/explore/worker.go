@@ -10,9 +10,9 @@ import (
 )
 
 // hinted is implemented by specifications that can check a state faster if they know which parts changed. The hint
-// is the value that was passed to Sink.commit.
-type hinted[S any] interface {
-	checkChanged(s *S, hint uint32) (violated, reached contract.PropSet)
+// is the value that was passed to RawSink.commit.
+type hinted interface {
+	checkChanged(s State, hint uint32) (violated, reached contract.PropSet)
 }
 
 // batchSize is the number of states that are unpacked at once.
@@ -20,48 +20,48 @@ const batchSize = 16
 
 // worker expands states: it owns a sink, the log of the states that it found,
 // and the chunks of the next level that hold them.
-type worker[S any] struct {
-	run       *search[S]
+type worker struct {
+	run       *search
 	id        int
-	spec      Spec[S]
-	valid     *Validator[S]
+	spec      *Erased
+	typ       *store.Type
+	valid     *Validator
 	unchecked int // the number of states to expand before the validator is used again
 	checking  int // 1 + the ring index of the state that is being checked, or 0
-	hinted    hinted[S]
-	more      contract.MoreChecker[S] // nil with at most 64 properties
-	hasher    contract.Fingerprinter[S]
-	canon     contract.SymmetricSpec[S] // nil without symmetry
-	reducer   reducer[S]                // nil unless successors are committed before they are canonical
-	tagger    tagger[S]                 // if nil, tags are hashes of a state's bytes
-	outbox    *outbox[S]                // nil unless the search is distributed
-	oversized Oversized[S]              // nil unless the search keeps attachments
-	lent      [2][]byte                 // the attachments of the state that is being expanded, and of a deferred one
-	sink      *Sink[S]
+	hinted    hinted
+	more      moreChecker // nil with at most 64 properties
+	canon     func(State) // nil without symmetry
+	reducer   reducer     // nil unless successors are committed before they are canonical
+	tagger    tagger      // if nil, tags are hashes of a state's bytes
+	outbox    *outbox     // nil unless the search is distributed
+	oversized Oversized   // nil unless the search keeps attachments
+	lent      [2][]byte   // the attachments of the state that is being expanded, and of a deferred one
+	sink      *RawSink
 	tally     *actionMeter // nil unless coverage is counted
 	seen      *store.Handle
 	log       store.ParentLog
-	codec     store.Codec[S]
-	batch     [batchSize]S // the states that are being expanded
-	unpacked  S            // the last state that was unpacked
-	before    S            // the last state that was packed into cur
-	blank     S            // a zero state, for the codec
-	cur       *chunk       // the chunk that receives new states, or nil
+	codec     store.Codec
+	batch     store.Array // the states that are being expanded
+	unpacked  State       // the last state that was unpacked
+	before    State       // the last state that was packed into cur
+	blank     State       // a zero state, for the codec
+	cur       *chunk      // the chunk that receives new states, or nil
 	next      []*chunk
 	spare     []*chunk // expanded chunks, whose memory is still in this worker's CPU caches
 	spilled   int      // the number of leading chunks of next that are on disk
 	spilling  []byte
-	reading   []byte            // a buffer for reading chunks from disk
-	in, out   *store.SpillFile  // spilled chunks of this level and of the next; nil without a memory budget
-	deferred  deferredStates[S] // used only with a memory budget
-	buffer    exactBuffer       // used only in an exact search
+	reading   []byte           // a buffer for reading chunks from disk
+	in, out   *store.SpillFile // spilled chunks of this level and of the next; nil without a memory budget
+	deferred  deferredStates   // used only with a memory budget
+	buffer    exactBuffer      // used only in an exact search
 
-	projector     contract.Projector[S]
+	projector     func(State) uint64
 	projectedFPs  [ringSize]uint64
 	seenProjected *store.Handle
 	projected     uint64
 
 	bits           [BoundBits]uint64
-	blocked        *blockedTally[S] // nil unless blocked steps are counted
+	blocked        *blockedTally // nil unless blocked steps are counted
 	stuck, stopped uint64
 	deadEnd        deadEnd
 	generated      uint64
@@ -71,6 +71,14 @@ type worker[S any] struct {
 
 	// These counts are published for the progress report and for limits.
 	distinctNow, generatedNow atomic.Uint64
+}
+
+func newWorker(s *search, id int) *worker {
+	t := s.spec.Type
+	return &worker{
+		run: s, id: id, spec: Fork(s.spec), typ: t, sink: s.spec.NewSink(nil), codec: t.Codec(),
+		batch: t.ScratchArray(batchSize), unpacked: t.Scratch(), before: t.Scratch(), blank: t.Scratch(),
+	}
 }
 
 // finding records a violation: the state's fingerprint, a tie-breaker for step properties, and the step to the
@@ -83,47 +91,47 @@ type finding struct {
 
 func (f finding) less(g finding) bool { return f.FP < g.FP || f.FP == g.FP && f.Tie < g.Tie }
 
-func (w *worker[S]) fingerprint(s *S) uint64 { return fingerprint(w.hasher, s) }
+func (w *worker) fingerprint(s State) uint64 { return w.spec.fingerprint(s) }
 
 // fingerprint returns the fingerprint of s. It never returns 0, which marks an empty slot.
-func fingerprint[S any](f contract.Fingerprinter[S], s *S) uint64 {
+func (e *Erased) fingerprint(s State) uint64 {
 	fp := uint64(0)
-	if f != nil {
-		fp = f.Fingerprint(s)
+	if e.Fingerprint != nil {
+		fp = e.Fingerprint(s)
 	} else {
-		fp = store.HashWords(store.WordsOf(s))
+		fp = store.HashWords(e.Type.Words(s))
 	}
 	return max(fp, 1)
 }
 
 // begin emits the initial states. Every slot that Init receives is zeroed.
-func (w *worker[S]) begin() {
+func (w *worker) begin() {
 	defer w.run.recoverWorker(w)
 	w.sink.parent = store.Initial
-	w.valid.Init(NewCollector(func(c Successor[S]) {
-		*w.sink.Slot() = *c.State
-		w.sink.CommitSets(c.Process, c.Instance, c.Violated, c.reached)
+	w.valid.Init(w.spec.NewSink(func(c Successor) {
+		w.typ.Copy(w.sink.slot(), c.State)
+		w.sink.commitSets(c.Process, c.Instance, c.Violated, c.reached)
 	}))
 	w.drain()
 }
 
 // expand takes the steps of every state of c.
-func (w *worker[S]) expand(c *chunk) {
+func (w *worker) expand(c *chunk) {
 	data, err := c.load(w.reading)
 	if err != nil {
 		panic(&store.Fault{Cause: err})
 	}
 	k, start := w.sink, data
-	clear(store.BytesOf(&w.unpacked))
+	clear(w.typ.Bytes(w.unpacked))
 	for i := range c.n {
 		if i%batchSize == 0 {
-			if data = w.unpack(data, w.batch[:min(batchSize, c.n-i)]); data == nil {
+			if data = w.unpack(data, w.batch.Prefix(min(batchSize, c.n-i))); data == nil {
 				panic(&store.Fault{Cause: fmt.Errorf("a chunk of the frontier is damaged at or after state %d", i)})
 			}
 		}
-		state := &w.batch[uint(i)%batchSize]
+		state := w.batch.At(i % batchSize)
 		k.parent, k.Edge, k.Met, k.current = c.base+store.Ordinal(i), 0, 0, state
-		if w.oversized != nil && IsOversized(state) {
+		if w.isOversized(state) {
 			w.lend(state, w.run.attachments.current, 0)
 		}
 		if w.unchecked > 0 {
@@ -170,32 +178,32 @@ func (w *worker[S]) expand(c *chunk) {
 }
 
 // unpack fills states from the bytes of a chunk, and returns the rest, or nil if they are damaged.
-func (w *worker[S]) unpack(data []byte, states []S) []byte {
+func (w *worker) unpack(data []byte, states store.Array) []byte {
 	if w.run.archive == nil {
-		return w.codec.UnpackAll(data, &w.unpacked, states)
+		return w.codec.UnpackAll(data, w.unpacked, states)
 	}
-	for i := 0; i < len(states) && data != nil; i++ {
-		clear(store.BytesOf(&states[i]))
-		data = w.codec.Unpack(data, &states[i])
+	for i := 0; i < states.Len() && data != nil; i++ {
+		clear(w.typ.Bytes(states.At(i)))
+		data = w.codec.Unpack(data, states.At(i))
 	}
 	return data
 }
 
 // reload unpacks state i of a chunk again, in case Next has modified it.
-func (w *worker[S]) reload(data []byte, i int, state *S) {
+func (w *worker) reload(data []byte, i int, state State) {
 	for n := range i + 1 {
 		if n == 0 || w.run.archive != nil {
-			clear(store.BytesOf(state))
+			clear(w.typ.Bytes(state))
 		}
 		data = w.codec.Unpack(data, state)
 	}
-	if w.oversized != nil && IsOversized(state) {
-		*position(state) = 0
+	if w.isOversized(state) {
+		*w.position(state) = 0
 	}
 }
 
 // drain empties the ring of the sink. New states go to the next level, or to the rank that owns them.
-func (w *worker[S]) drain() {
+func (w *worker) drain() {
 	k := w.sink
 	n := int(k.n)
 	k.n = 0
@@ -212,7 +220,7 @@ func (w *worker[S]) drain() {
 	// If insertion uses more than the fingerprints, all states must be made canonical first.
 	s, pending := w.run, w.reducer != nil
 	if pending && (s.wide || s.archive != nil || s.disk != nil || w.outbox != nil) {
-		w.reducer.canonicalize(k.ring[:], k.hints[:], 1<<n-1)
+		w.reducer.canonicalize(k.states, k.hints[:], 1<<n-1)
 		pending = false
 	}
 	if w.outbox != nil {
@@ -227,20 +235,20 @@ func (w *worker[S]) drain() {
 }
 
 // hashRing computes the fingerprints of the first n states of the ring.
-func (w *worker[S]) hashRing(n int) {
+func (w *worker) hashRing(n int) {
 	k := w.sink
-	if w.hasher == nil {
-		store.HashStates(k.fps[:n], store.WordsOf(&k.ring), len(store.WordsOf(&w.blank)))
+	if w.spec.Fingerprint == nil {
+		k.states.Hash(k.fps[:n])
 		return
 	}
 	for i := range n {
-		k.fps[i] = max(w.hasher.Fingerprint(&k.ring[i]), 1)
+		k.fps[i] = max(w.spec.Fingerprint(k.states.At(i)), 1)
 	}
 }
 
 // insert adds the first n states of the ring to the visited set, and keeps and checks the new states. If pending is
 // set, the states are not canonical yet.
-func (w *worker[S]) insert(n int, pending bool) {
+func (w *worker) insert(n int, pending bool) {
 	k := w.sink
 	var fresh uint64
 	switch s := w.run; {
@@ -254,7 +262,7 @@ func (w *worker[S]) insert(n int, pending bool) {
 		fresh = s.seen.Insert(w.seen, k.fps[:n])
 	}
 	if pending {
-		w.reducer.canonicalize(k.ring[:], k.hints[:], fresh)
+		w.reducer.canonicalize(k.states, k.hints[:], fresh)
 	}
 	if w.projector != nil {
 		w.project(fresh)
@@ -262,11 +270,11 @@ func (w *worker[S]) insert(n int, pending bool) {
 	if w.tally != nil {
 		w.tally.inserted(n, fresh)
 	}
-	w.keep(k.ring[:], k.refs[:], fresh)
+	w.keep(k.states, k.refs[:], fresh)
 	for ; fresh != 0; fresh &= fresh - 1 {
 		i := bits.TrailingZeros64(fresh) % ringSize
 		w.checking = i + 1
-		w.check(&k.ring[i], k.fps[i], k.refs[i], k.hints[i])
+		w.check(k.states.At(i), k.fps[i], k.refs[i], k.hints[i])
 	}
 	w.checking = 0
 }
@@ -274,7 +282,7 @@ func (w *worker[S]) insert(n int, pending bool) {
 const maxSpare = 64
 
 // keep adds the states that mask selects to the next level, and their refs to the log.
-func (w *worker[S]) keep(states []S, refs []store.Ref, mask uint64) {
+func (w *worker) keep(states store.Array, refs []store.Ref, mask uint64) {
 	if w.log.Used >= store.MaxIndex-ringSize {
 		panic(&store.Fault{Cause: fmt.Errorf("a worker has exceeded its limit of %d states: use more workers", uint64(store.MaxIndex))})
 	}
@@ -288,13 +296,13 @@ func (w *worker[S]) keep(states []S, refs []store.Ref, mask uint64) {
 		} else {
 			if w.room() == 0 {
 				w.openChunk()
-				clear(store.BytesOf(&w.before))
+				clear(w.typ.Bytes(w.before))
 			}
 			some = mask
 			for extra := bits.OnesCount64(some) - w.room(); extra > 0; extra-- {
 				some &^= 1 << (bits.Len64(some) - 1)
 			}
-			w.cur.data = w.codec.PackSome(w.cur.data, &w.before, states, some)
+			w.cur.data = w.codec.PackSome(w.cur.data, w.before, states, some)
 			w.cur.n += bits.OnesCount64(some)
 		}
 		w.log.AddSome(refs, some)
@@ -304,7 +312,7 @@ func (w *worker[S]) keep(states []S, refs []store.Ref, mask uint64) {
 
 // room returns the number of further states that are guaranteed to fit in the current chunk with consecutive
 // ordinals.
-func (w *worker[S]) room() int {
+func (w *worker) room() int {
 	c := w.cur
 	if c == nil {
 		return 0
@@ -317,7 +325,7 @@ func (w *worker[S]) room() int {
 }
 
 // keepArchived adds a state from the archive to the next level. A chunk never spans archive pages.
-func (w *worker[S]) keepArchived(place uint64) {
+func (w *worker) keepArchived(place uint64) {
 	if w.room() == 0 || w.cur.place>>store.PageShift != place>>store.PageShift {
 		w.openChunk()
 		w.cur.place = place
@@ -326,7 +334,7 @@ func (w *worker[S]) keepArchived(place uint64) {
 	w.cur.n++
 }
 
-func (w *worker[S]) openChunk() {
+func (w *worker) openChunk() {
 	w.closeChunk()
 	if n := len(w.spare); n > 0 {
 		w.cur, w.spare = w.spare[n-1], w.spare[:n-1]
@@ -338,14 +346,14 @@ func (w *worker[S]) openChunk() {
 	w.cur.base = store.MakeOrdinal(w.run.peers.rank(), w.id, w.log.Used)
 }
 
-func (w *worker[S]) closeChunk() {
+func (w *worker) closeChunk() {
 	if w.cur != nil {
 		w.next = append(w.next, w.cur)
 		w.cur = nil
 	}
 }
 
-func (w *worker[S]) check(s *S, fp uint64, r store.Ref, hint uint32) {
+func (w *worker) check(s State, fp uint64, r store.Ref, hint uint32) {
 	if w.run.goal != nil {
 		if answers := w.run.goal(s); answers != 0 {
 			w.recordViolation(contract.PropSet{First: answers}, finding{FP: fp, Ref: r})
@@ -355,6 +363,8 @@ func (w *worker[S]) check(s *S, fp uint64, r store.Ref, hint uint32) {
 	var violated, reached contract.PropSet
 	if w.hinted != nil {
 		violated, reached = w.hinted.checkChanged(s, hint)
+	} else if w.more == nil { // saves a call for each state
+		violated.First, reached.First = w.spec.Check(s)
 	} else {
 		violated, reached = checkWith(w.spec, w.more, s)
 	}
@@ -366,7 +376,7 @@ func (w *worker[S]) check(s *S, fp uint64, r store.Ref, hint uint32) {
 }
 
 // stepViolates records properties violated by the step that is being committed.
-func (w *worker[S]) stepViolates(violated contract.PropSet, fp uint64, process int, i contract.Instance) {
+func (w *worker) stepViolates(violated contract.PropSet, fp uint64, process int, i contract.Instance) {
 	if w.run.goal != nil {
 		return // a query checks no properties
 	}
@@ -378,7 +388,7 @@ func (w *worker[S]) stepViolates(violated contract.PropSet, fp uint64, process i
 	w.recordViolation(violated, finding{FP: fp, Tie: tie, Ref: store.MakeRef(k.parent, k.Edge)})
 }
 
-func (w *worker[S]) recordViolation(violated contract.PropSet, f finding) {
+func (w *worker) recordViolation(violated contract.PropSet, f finding) {
 	if !violated.Any() {
 		return
 	}
@@ -391,15 +401,15 @@ func (w *worker[S]) recordViolation(violated contract.PropSet, f finding) {
 }
 
 // project counts the new states that are also new when budgets are ignored.
-func (w *worker[S]) project(fresh uint64) {
+func (w *worker) project(fresh uint64) {
 	var sizes [ringSize]uint16
 	fps := w.projectedFPs[:0]
 	for ; fresh != 0; fresh &= fresh - 1 {
-		s, fp, size := &w.sink.ring[bits.TrailingZeros64(fresh)], uint64(0), uint64(1)
+		s, fp, size := w.sink.states.At(bits.TrailingZeros64(fresh)), uint64(0), uint64(1)
 		if w.run.opt.Unreduced && w.reducer != nil {
 			fp, size = w.reducer.orbitWithoutBudgets(s)
 		} else {
-			fp = w.projector.FingerprintWithoutBudgets(s)
+			fp = w.projector(s)
 		}
 		sizes[len(fps)], fps = uint16(size), append(fps, max(fp, 1))
 	}

@@ -11,6 +11,7 @@ import (
 	"unsafe"
 
 	"github.com/quorate/quorate/checker/internal/explore"
+	"github.com/quorate/quorate/checker/internal/store"
 )
 
 // A state W holds an encoding and zeros. If the encoding does not fit, W holds its hash, as explore.Oversized
@@ -88,12 +89,14 @@ func (s *spec[W]) unpack(w *W) []byte {
 	if b := bytesOf(w); b[len(b)-1] == 0 {
 		return b
 	}
-	return s.Attachment(w)
+	return s.attachment(w)
 }
 
 // Attachment returns the encoding of a state that does not fit W, and otherwise nil.
-func (s *spec[W]) Attachment(w *W) []byte {
-	if !explore.IsOversized(w) {
+func (s *spec[W]) Attachment(w explore.State) []byte { return s.attachment(store.As[W](w)) }
+
+func (s *spec[W]) attachment(w *W) []byte {
+	if !explore.IsOversized(bytesOf(w)) {
 		return nil
 	}
 	key := digest(bytesOf(w))
@@ -106,9 +109,9 @@ func (s *spec[W]) Attachment(w *W) []byte {
 }
 
 // Attach is the inverse of Attachment.
-func (s *spec[W]) Attach(w *W, state []byte) {
+func (s *spec[W]) Attach(w explore.State, state []byte) {
 	if len(state) > 0 {
-		s.pack(w, state, true)
+		s.pack(store.As[W](w), state, true)
 	}
 }
 
@@ -116,8 +119,8 @@ func (s *spec[W]) Attach(w *W, state []byte) {
 func (s *spec[W]) Forget() { s.recent = new(recentStates) }
 
 // Lend implements explore.Oversized.
-func (s *spec[W]) Lend(w *W, state []byte, slot int) {
-	s.recent.keys[slot], s.recent.states[slot] = digest(bytesOf(w)), state
+func (s *spec[W]) Lend(w explore.State, state []byte, slot int) {
+	s.recent.keys[slot], s.recent.states[slot] = digest(bytesOf(store.As[W](w))), state
 }
 
 // Kept implements explore.Oversized.

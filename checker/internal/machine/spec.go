@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/conform"
 	"github.com/quorate/quorate/checker/internal/explore"
+	"github.com/quorate/quorate/checker/internal/store"
 	"github.com/quorate/quorate/checker/internal/value"
 )
 
@@ -54,16 +55,24 @@ type spec[W any] struct {
 	recent                   *recentStates
 }
 
+// The engine finds these interfaces by type assertions, which would hide a wrong signature.
+var _ interface {
+	explore.Audited
+	explore.Encoded
+	explore.Oversized
+	explore.Sampled
+} = (*spec[[4]uint64])(nil)
+
 // Fork returns a specification for one goroutine.
 func (s *spec[W]) Fork() checker.Spec[W] { return s.fork() }
 
 func (s *spec[W]) fork() *spec[W] { return &spec[W]{setup: s.setup, forked: true} }
 
 // WithoutGuard returns the specification without one guard. It has the same states and argument numbers.
-func (s *spec[W]) WithoutGuard(action contract.ActionID, name string) checker.Spec[W] {
+func (s *spec[W]) WithoutGuard(action contract.ActionID, name string) *explore.Erased {
 	other := &spec[W]{setup: s.setup}
 	other.drop, other.workers = dropped{action, slices.Index(s.d.Guards()[action], name) + 1}, new(sync.Pool)
-	return other
+	return explore.Erase(other)
 }
 
 // Audit implements explore.Audited.
@@ -92,10 +101,10 @@ func (s *spec[W]) CanonicalForm() string {
 }
 
 // WithEarlierForm implements explore.Sampled.
-func (s *spec[W]) WithEarlierForm() checker.Spec[W] {
+func (s *spec[W]) WithEarlierForm() *explore.Erased {
 	other := &spec[W]{setup: s.setup}
 	other.earlierForm = true
-	return other
+	return explore.Erase(other)
 }
 
 // LimitCaches implements explore.Sampled. Each worker of a search has up to four of ours.
@@ -176,7 +185,7 @@ func (s *spec[W]) cut(step *Step, out *checker.Sink[W]) bool {
 // collect is Next for a sink whose owner may keep the states, and look at the details of the steps.
 func (s *spec[W]) collect(from *W, out *checker.Sink[W]) {
 	w, state := s.acquire(), s.unpack(from)
-	if explore.IsOversized(from) {
+	if explore.IsOversized(bytesOf(from)) {
 		s.large.add(digest(bytesOf(from)), state)
 	}
 	var before []byte
@@ -231,7 +240,9 @@ func (s *spec[W]) Describe(state *W) []contract.Field {
 }
 
 // Views returns the derived variables of a state.
-func (s *spec[W]) Views(state *W) []contract.Field { return s.d.viewsOf(s.plain(s.unpack(state))) }
+func (s *spec[W]) Views(state explore.State) []contract.Field {
+	return s.d.viewsOf(s.plain(s.unpack(store.As[W](state))))
+}
 
 func (s *spec[W]) Env(state *W) map[string]any { return s.d.env(s.plain(s.unpack(state))) }
 

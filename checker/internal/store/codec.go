@@ -13,80 +13,87 @@ import (
 // For each eight words of a state, one byte marks the words that differ. Each such word then has one byte that
 // marks its differing bytes, followed by their exclusive or. The encoding is prefix-free, so packed states can be
 // compared and read without their lengths.
-type Codec[S any] struct{}
+type Codec struct{ size, maxSize int }
 
-// MaxSize returns the maximum size of a packed state.
-func (Codec[S]) MaxSize() int {
-	var s S
-	words := (int(unsafe.Sizeof(s)) + 7) / 8
-	return words*9 + (words+7)/8
+// Codec returns the codec for states of type t.
+func (t *Type) Codec() Codec {
+	words := (t.Size + 7) / 8
+	return Codec{t.Size, words*9 + (words+7)/8}
 }
 
-// Pack appends the encoding of s relative to *before to dst, and sets *before to *s. dst must have enough capacity.
-func (c Codec[S]) Pack(dst []byte, before, s *S) []byte {
-	if unsafe.Sizeof(*s)%8 == 0 {
-		return PackWords(dst, WordsOf(before), WordsOf(s))
+// MaxSize returns the maximum size of a packed state.
+func (c Codec) MaxSize() int { return c.maxSize }
+
+// Pack appends the encoding of s relative to before to dst, and copies s to before. dst must have enough capacity.
+func (c Codec) Pack(dst []byte, before, s State) []byte {
+	if c.size%8 == 0 {
+		return PackWords(dst, wordsAt(before, c.size), wordsAt(s, c.size))
 	}
 	return c.packOdd(dst, before, s)
 }
 
 // packOdd packs states whose size is not a multiple of 8. Only the states of Flat need this, so speed does not
 // matter.
-func (c Codec[S]) packOdd(dst []byte, before, s *S) []byte {
-	n := (int(unsafe.Sizeof(*s)) + 7) / 8
+func (c Codec) packOdd(dst []byte, before, s State) []byte {
+	n := (c.size + 7) / 8
 	both := make([]uint64, 2*n)
-	copy(BytesOfWords(both[:n]), BytesOf(before))
-	copy(BytesOfWords(both[n:]), BytesOf(s))
+	copy(BytesOfWords(both[:n]), bytesAt(before, c.size))
+	copy(BytesOfWords(both[n:]), bytesAt(s, c.size))
 	dst = PackWords(dst, both[:n], both[n:])
-	*before = *s
+	c.copy(before, s)
 	return dst
 }
+
+func (c Codec) copy(dst, src State) { copy(bytesAt(dst, c.size), bytesAt(src, c.size)) }
 
 // Unpack decodes one state from src into s, which must hold the base state. It returns the rest of src, or nil if
 // src is malformed.
-func (c Codec[S]) Unpack(src []byte, s *S) []byte {
-	if unsafe.Sizeof(*s)%8 == 0 {
-		return UnpackWords(src, WordsOf(s))
+func (c Codec) Unpack(src []byte, s State) []byte {
+	if c.size%8 == 0 {
+		return UnpackWords(src, wordsAt(s, c.size))
 	}
-	words := make([]uint64, (int(unsafe.Sizeof(*s))+7)/8)
-	copy(BytesOfWords(words), BytesOf(s))
+	words := make([]uint64, (c.size+7)/8)
+	copy(BytesOfWords(words), bytesAt(s, c.size))
 	rest := UnpackWords(src, words)
-	copy(BytesOf(s), BytesOfWords(words))
+	copy(bytesAt(s, c.size), BytesOfWords(words))
 	return rest
 }
 
+func (c Codec) usesSIMD() bool { return useSIMD && c.size%8 == 0 && c.size > 0 }
+
 // PackSome appends the encodings of the states that mask selects. dst must have enough capacity for all of them.
-func (c Codec[S]) PackSome(dst []byte, before *S, states []S, mask uint64) []byte {
-	if size := unsafe.Sizeof(*before); useSIMD && size%8 == 0 && size > 0 && mask != 0 {
-		_ = states[bits.Len64(mask)-1]
-		room := dst[len(dst) : len(dst)+bits.OnesCount64(mask)*c.MaxSize()]
-		return dst[:len(dst)+packSIMD(&room[0], WordsOf(before), (*uint64)(unsafe.Pointer(&states[0])), mask)]
+func (c Codec) PackSome(dst []byte, before State, states Array, mask uint64) []byte {
+	if c.usesSIMD() && mask != 0 {
+		states = states.Prefix(bits.Len64(mask)) // the assembly checks no bounds
+		room := dst[len(dst) : len(dst)+bits.OnesCount64(mask)*c.maxSize]
+		return dst[:len(dst)+packSIMD(&room[0], wordsAt(before, c.size), As[uint64](states.first), mask)]
 	}
 	for ; mask != 0; mask &= mask - 1 {
-		dst = c.Pack(dst, before, &states[bits.TrailingZeros64(mask)])
+		dst = c.Pack(dst, before, states.At(bits.TrailingZeros64(mask)))
 	}
 	return dst
 }
 
-// UnpackAll fills states from src, sets *before to the last state, and returns the rest of src. It returns nil if
+// UnpackAll fills states from src, copies the last state to before, and returns the rest of src. It returns nil if
 // src holds too few states.
-func (c Codec[S]) UnpackAll(src []byte, before *S, states []S) []byte {
+func (c Codec) UnpackAll(src []byte, before State, states Array) []byte {
+	done := 0
 	// The assembly reads past the end of a packed state, so src needs spare capacity for the largest state.
-	if size, limit := unsafe.Sizeof(*before), min(len(src), cap(src)-c.MaxSize()+1); useSIMD && size%8 == 0 && size > 0 && limit > 0 && len(states) > 0 {
-		n, read := unpackSIMD(&src[0], limit, WordsOf(before), (*uint64)(unsafe.Pointer(&states[0])), len(states))
+	if limit := min(len(src), cap(src)-c.maxSize+1); c.usesSIMD() && limit > 0 && states.n > 0 {
+		n, read := unpackSIMD(&src[0], limit, wordsAt(before, c.size), As[uint64](states.first), states.n)
 		if read > len(src) {
 			return nil
 		}
 		if n > 0 {
-			*before = states[n-1]
+			c.copy(before, states.At(n-1))
 		}
-		src, states = src[read:], states[n:]
+		src, done = src[read:], n
 	}
-	for i := range states {
+	for i := done; i < states.n; i++ {
 		if src = c.Unpack(src, before); src == nil {
 			return nil
 		}
-		states[i] = *before
+		c.copy(states.At(i), before)
 	}
 	return src
 }

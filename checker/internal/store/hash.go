@@ -110,8 +110,3 @@ func HashBytes(b []byte, seed uint64) uint64 {
 func BytesOf[T any](x *T) []byte {
 	return unsafe.Slice((*byte)(unsafe.Pointer(x)), unsafe.Sizeof(*x))
 }
-
-// WordsOf returns the memory of *x as words. The size of *x must be a multiple of 8.
-func WordsOf[T any](x *T) []uint64 {
-	return unsafe.Slice((*uint64)(unsafe.Pointer(x)), unsafe.Sizeof(*x)/8)
-}

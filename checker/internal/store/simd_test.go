@@ -34,7 +34,7 @@ func TestBatchesPackAsSingleStates(t *testing.T) {
 
 func packsAsSingleStates[S comparable](t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	var c Codec[S]
+	c := TypeOf[S]().Codec()
 	for range 100 {
 		var s, one, batch S
 		var states, kept []S
@@ -44,18 +44,18 @@ func packsAsSingleStates[S comparable](t *testing.T) {
 				b[r.IntN(len(b))] = byte(r.Uint32())
 			}
 			if states = append(states, s); mask>>i&1 == 1 {
-				kept, want = append(kept, s), c.Pack(want, &one, &s)
+				kept, want = append(kept, s), c.Pack(want, StateOf(&one), StateOf(&s))
 			}
 		}
-		packed := c.PackSome(make([]byte, 0, bits.OnesCount64(mask)*c.MaxSize()), &batch, states, mask)
+		packed := c.PackSome(make([]byte, 0, bits.OnesCount64(mask)*c.MaxSize()), StateOf(&batch), ArrayOf(states), mask)
 		require.Equal(t, want, packed)
 		require.Equal(t, one, batch)
 		for _, src := range [][]byte{packed, slices.Clip(packed)} {
 			got, last := make([]S, len(kept)), new(S)
-			require.Equal(t, []byte{}, c.UnpackAll(src, last, got))
+			require.Equal(t, []byte{}, c.UnpackAll(src, StateOf(last), ArrayOf(got)))
 			require.Equal(t, kept, got)
 			require.Equal(t, one, *last)
-			require.Nil(t, c.UnpackAll(src[:len(src)-1], new(S), got), "cut short")
+			require.Nil(t, c.UnpackAll(src[:len(src)-1], StateOf(new(S)), ArrayOf(got)), "cut short")
 		}
 	}
 }
@@ -64,7 +64,7 @@ func TestWordBeyondTheStateIsRefused(t *testing.T) {
 	withAndWithoutSIMD(func() {
 		states := make([][3]uint64, 2)
 		src := append(make([]byte, 0, 100), 1<<3, 1, 7)
-		require.Nil(t, Codec[[3]uint64]{}.UnpackAll(src, new([3]uint64), states[:1]))
+		require.Nil(t, TypeOf[[3]uint64]().Codec().UnpackAll(src, StateOf(new([3]uint64)), ArrayOf(states[:1])))
 		require.Zero(t, states[1])
 	})
 }
