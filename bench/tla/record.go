@@ -51,7 +51,8 @@ func (r *record) write(dir string) (err error) {
 }
 
 var (
-	lineComment = regexp.MustCompile(`\\\*.*`)
+	// lineComment matches a comment of either kind that ends with its line.
+	lineComment = regexp.MustCompile(`(?m)\\\*.*|^\(\*[^*\n]*\*\)$`)
 	// modelDefinition matches a model in Models.tla: its definition, or its line in the CASE.
 	modelDefinition = regexp.MustCompile(`(?m)^(Model_\w+) ==\n[^\]]*\]|^.* Model = ".*" -> (Model_\w+)$`)
 )

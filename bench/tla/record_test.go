@@ -64,6 +64,7 @@ func TestHash(t *testing.T) {
 		{"Models", "Model_single ==\n    [voters |-> 1", "Model_single ==\n    [voters |-> 2", false},
 		{"Models", "Model_pair ==\n    [voters |-> 2", "Model_pair ==\n    [voters |-> 3", true},
 		{"Election", `\* `, `\* Reworded. `, true},
+		{"Election", "(* ", "(* Reworded. ", true},
 		{"Models", "\n", "\r\n", true},
 	} {
 		dir := t.TempDir()
