@@ -193,7 +193,7 @@ var harmless = []string{
 
 // excepted lists the imports outside harmless that individual files may use, each with its reason.
 var excepted = map[string]string{
-	"spec/kraft/system.go reflect": "takes an effect back by the name of a field; it wraps the actions from outside",
+	"spec/kraft/model_system.go reflect": "takes an effect back by the name of a field; it wraps the actions from outside",
 }
 
 // TestOneVersion checks that the other modules require the same library versions as the root module. Otherwise the

@@ -51,8 +51,8 @@ type subject struct {
 }
 
 var subjects = []subject{
-	{"election", "spec/kraft", []string{"rules.go", "election.go", "fetch.go", "commit.go", "snapshot.go", "membership.go", "transition.go", "environment.go", "message.go", "reads.go",
-		"timers.go", "stranded.go", "queue.go", "pipeline.go", "upgrade.go", "directories.go"},
+	{"election", "spec/kraft", []string{"rules.go", "election.go", "fetch.go", "commit.go", "snapshot.go", "membership.go", "transition.go", "environment.go", "message.go", "ext_reads.go",
+		"timers.go", "ext_stranded.go", "queue.go", "ext_pipeline.go", "upgrade.go", "directories.go"},
 		[]string{"Crash", "Survivors", "LoseDisk", "lastVoters", "VotersBelow", "cutsBatch",
 			"String", "omitLeader", "resignations", "pipelinedAnswers", "beginsStatic", "twicePerLog", "counts"}},
 	{"bootstrap", "spec/bootstrap", []string{"rules.go", "disk.go", "activation.go"}, nil},

@@ -1,5 +1,5 @@
 -------------------------------- MODULE Reads --------------------------------
-(* Linearizable reads with a read index. See spec/kraft/reads.go.                     *)
+(* Linearizable reads with a read index. See spec/kraft/ext_reads.go.                 *)
 EXTENDS Transition
 
 \* The leader records its high watermark, which must be in its own epoch.

@@ -88,7 +88,7 @@ func (a actionInfo) onlyIf(condition func(m *Model) bool) actionInfo {
 }
 
 // reads sets the words that follow the replica's name in a counterexample. A sentence that
-// depends on the state goes into narrate.go.
+// depends on the state goes into text_narrate.go.
 func (a actionInfo) reads(sentence string) actionInfo { a.sentence = sentence; return a }
 
 // inOrder marks an action that System.free offers itself. Checkpoints record steps by their

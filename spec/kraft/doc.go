@@ -9,7 +9,7 @@
 //	network ──► handler(replica, message) ──► replica', message'
 //
 // Like a real replica, an action cannot read other replicas, the network or the ghosts. The bounds of a model, the
-// environment (environment.go) and the history for properties (history.go) wrap the actions from outside. A
+// environment (environment.go) and the history for properties (prop_history.go) wrap the actions from outside. A
 // mutation overrides one named rule (rules.go); actions do not know about mutations.
 //
 // The specification follows Apache Kafka 4.x with Pre-Vote (KIP-996); replicas of an older version run without it.

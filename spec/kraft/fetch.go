@@ -19,7 +19,7 @@ func SendFetch(c *Ctx, r *Replica, a Args, out *Outbox) bool {
 // HandleFetchRequest makes a leader respond with any non-empty prefix of the following records, with the point
 // where the logs diverge, or with the snapshot to fetch instead. A valid fetch acknowledges all earlier records,
 // and may move the high watermark. A fetch that finds no new records may be parked: its progress counts
-// immediately, and its response comes later and may be pipelined (pipeline.go). See KIP-595,
+// immediately, and its response comes later and may be pipelined (ext_pipeline.go). See KIP-595,
 // KafkaRaftClient.handleFetchRequest and tryCompleteFetchRequest.
 func HandleFetchRequest(c *Ctx, r *Replica, m *Msg, a Args, out *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {

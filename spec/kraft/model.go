@@ -71,7 +71,7 @@ type Model struct {
 	// Pipeline lets a follower have several fetches in flight, with pipelined responses.
 	Pipeline bool
 	// OmitsLeader lets responses omit a leader whose address may be unknown. SkipsEpochs lets a leader resign into a
-	// later epoch. See stranded.go.
+	// later epoch. See ext_stranded.go.
 	OmitsLeader, SkipsEpochs bool
 	// Settles also checks, in every state, that the quorum recovers if the faults stop there (package live).
 	Settles bool

@@ -52,7 +52,7 @@ type Log struct {
 	end   Offset
 	n     uint32
 	large uint32
-	more  *longLog // all runs, once they outgrow the array; immutable (longlog.go)
+	more  *longLog // all runs, once they outgrow the array; immutable (data_longlog.go)
 }
 
 // NewLargeLog returns an empty log without a size limit.
