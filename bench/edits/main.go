@@ -53,8 +53,7 @@ type subject struct {
 var subjects = []subject{
 	{"election", "spec/kraft", []string{"rules.go", "election.go", "fetch.go", "commit.go", "snapshot.go", "membership.go", "transition.go", "environment.go", "message.go", "ext_reads.go",
 		"timers.go", "ext_stranded.go", "queue.go", "ext_pipeline.go", "upgrade.go", "directories.go"},
-		[]string{"Crash", "Survivors", "LoseDisk", "lastVoters", "VotersBelow", "cutsBatch",
-			"String", "omitLeader", "resignations", "pipelinedAnswers", "beginsStatic", "twicePerLog", "counts"}},
+		[]string{"Crash", "Survivors", "LoseDisk", "String", "counts"}},
 	{"bootstrap", "spec/bootstrap", []string{"rules.go", "disk.go", "activation.go"}, nil},
 	{"clusterid", "spec/clusterid", []string{"rules.go", "node.go"}, nil},
 	{"kafkasql", "spec/kafkasql", []string{"rules.go", "instance.go", "checkpoint.go", "journal.go", "lock.go"}, nil},

@@ -25,12 +25,3 @@ func (c *Ctx) answerPipelined(r *Replica, m *Msg, a Args, out *Outbox) bool {
 	out.send(answer)
 	return true
 }
-
-// pipelinedAnswers yields the ranges of r's log with which a fetch may be answered.
-func pipelinedAnswers(r *Replica, m *Msg, yield func(Args)) {
-	batchEndsIn(&r.Log, max(1, m.Offset), r.Log.End(), func(from Args) {
-		batchEndsIn(&r.Log, Offset(from.Count), r.Log.End(), func(to Args) {
-			yield(Args{From: Offset(from.Count), Count: to.Count - from.Count})
-		})
-	})
-}

@@ -16,15 +16,6 @@ func (c *Ctx) MayOmitLeader(r *Replica) bool {
 	return leader != Nobody && leader != r.ID && !hasAddress
 }
 
-// omitLeader emits a copy of a step whose response names no leader, if that is allowed.
-func (s *System) omitLeader(r *Replica, m *Msg, args Args, out *Steps) {
-	last := &out.List[len(out.List)-1]
-	if last.SendN > 0 && s.Ctx.MayOmitLeader(&last.Next) {
-		args.OmitLeader = true
-		s.Try(r, m, HandlerOf(m), args, out)
-	}
-}
-
 // skipPatience is the number of fetch timeouts for which a leader refuses fetches from later epochs before it skips
 // to one. Every leader thus works for that long, whatever observers send.
 const skipPatience = 5
@@ -35,12 +26,4 @@ func skipsFor(r *Replica, m *Msg, waited int) bool {
 	epoch := r.Election.Epoch
 	hasMore := m.LastEpoch > epoch || m.LastEpoch == epoch && m.Offset > r.Log.End()
 	return waited >= skipPatience && !hasMore
-}
-
-// resignations yields the parameters of Resign. Two lengths of a skip cover one that passes over an epoch.
-func resignations(m *Model, r *Replica, yield func(Args)) {
-	yield(Args{})
-	for n := Epoch(1); m.SkipsEpochs && n <= min(2, m.Epochs-r.Election.Epoch); n++ {
-		yield(Args{Count: int64(n)})
-	}
 }

@@ -1,80 +1,5 @@
 package kraft
 
-import "github.com/quorate/quorate/checker/contract"
-
-// ViolatedBy returns the invariants that one replica violates. It may read only the fields that outline keeps.
-func ViolatedBy(r *Replica, g *Ghost) (bad contract.PropSet) {
-	bad.More |= HighWatermarkExposed.If(r.HighWatermark > g.Exposed.End())
-	bad.First |= CommittedStable.If(r.HighWatermark > r.Log.End())
-	if hw := min(r.HighWatermark, r.Log.End(), g.Exposed.End()); hw > 0 && CommonPrefix(&r.Log, &g.Exposed) < hw {
-		bad.First |= StateMachineSafety
-	}
-	bad.First |= UniqueEpochOffset.If(!g.follows(&r.Log))
-	if last, at := r.Log.lastVoters(); last != 0 || at != Unknown || r.Voters != 0 {
-		bad.First |= checkVoters(r, g)
-	}
-	if r.LogStart > 0 || len(r.Snapshots.All()) > 0 {
-		bad.First |= checkSnapshots(r, g)
-	}
-	if r.Role == Leader {
-		bad.First |= CommittedStable.If(missing(&r.Log, r.Election.Epoch, &g.Exposed, &g.ExposedIn))
-		bad.First |= LeaderCompleteness.If(missing(&r.Log, r.Election.Epoch, &g.Chosen, &g.ChosenIn))
-	}
-	return bad
-}
-
-// checkSnapshots returns the invariants of snapshots that one replica violates.
-func checkSnapshots(r *Replica, g *Ghost) contract.Props {
-	var bad contract.Props
-	covered := r.LogStart == 0
-	for _, s := range r.Snapshots.All() {
-		if s.End >= r.LogStart && s.Lacks <= 0 {
-			covered = true
-		}
-		bad |= SnapshotWhole.If(s.Lacks != 0)
-		bad |= LogContiguity.If(!r.contains(s))
-		bad |= SnapshotCommitted.If(s.End > g.Exposed.End() || g.Exposed.At(s.End-1).Epoch != s.Epoch)
-	}
-	bad |= SnapshotCovers.If(!covered)
-	return bad
-}
-
-// ViolatedByPair returns the invariants that two replicas violate.
-func ViolatedByPair(a, b *Replica) (bad contract.PropSet) {
-	bad.First |= LogMatching.If(!Matches(&a.Log, &b.Log))
-	if hw := min(a.HighWatermark, b.HighWatermark, a.Log.End(), b.Log.End()); hw > 0 && CommonPrefix(&a.Log, &b.Log) < hw {
-		bad.First |= StateMachineSafety
-	}
-	return bad
-}
-
-// Move is one action of one replica, as properties see it.
-type Move struct {
-	Action   ActionID
-	Old, Now *Replica
-	Sent     []Msg
-}
-
-// Violated returns the properties of steps that the move violates.
-func (m *Move) Violated() (bad contract.PropSet) {
-	a, old, now := m.Action, m.Old, m.Now
-	if a == ActionLoseDisk {
-		return bad // a lost disk is checked by its consequences
-	}
-	bad.First |= MonotonicEpoch.If(now.Election.Epoch < old.Election.Epoch)
-	bad.First |= VoteOnce.If(now.Election.Epoch == old.Election.Epoch && old.Election.Voted != Nobody && now.Election.Voted != old.Election.Voted)
-	bad.First |= VoteOnce.If(grantsWrongly(old, now, m.Sent))
-	bad.First |= RoleFieldsClear.If(!roleFits(now) || !roleFieldsClear(now))
-	bad.First |= RoleFieldsClear.If(now.Role == Down && old.Role != Down && a != ActionCrash) // only a crash may stop a process; nothing would restart it otherwise
-	bad.First |= MonotonicLogStart.If(now.LogStart < old.LogStart)
-	if old.Role == Down || now.Role == Down {
-		return bad
-	}
-	bad.First |= MonotonicHighWatermark.If(now.HighWatermark < old.HighWatermark && a != ActionBecomeLeader)
-	bad.First |= LeaderAppendOnly.If(old.Role == Leader && now.Role == Leader && CommonPrefix(&old.Log, &now.Log) < old.Log.End())
-	return bad
-}
-
 // grantsWrongly reports whether a step grants a vote that is not the replica's only one in that epoch, or not on
 // disk. Since no stored vote may change, two grants to different candidates always violate VoteOnce, whatever the
 // replica has recorded.
@@ -125,89 +50,33 @@ func roleFieldsClear(r *Replica) bool {
 	return r.Role == Follower || !r.HasFetched
 }
 
-// ReachedByAction returns the sometimes properties that the action just taken has reached through its branches or
-// parameters. m is the received message, or nil.
-func (c *Ctx) ReachedByAction(a ActionID, m *Msg, args Args) contract.PropSet {
-	pipelined := a == ActionHandleFetchRequest && args.From > m.Offset
-	return contract.PropSet{First: c.Reached, More: AnswerPipelined.If(pipelined)}
+// Overlap reports whether every majority of voter set a intersects every majority of b.
+func Overlap(a, b Set) bool {
+	return a.Len()/2+1+b.Len()/2+1 > (a | b).Len()
 }
 
-// Reached returns the sometimes properties that the move reaches. It examines the move's effect, not its intent.
-func (m *Move) Reached() (reached contract.PropSet) {
-	a, old, now := m.Action, m.Old, m.Now
-	if now.Role == Leader && old.Role == Leader && now.HighWatermark > old.HighWatermark {
-		reached.First |= HighWatermarkPastLeaderChange.If(now.HighWatermark == now.EpochStart+1)
-		reached.First |= ClientRecordCommitted.If(now.HighWatermark > now.EpochStart+1 && (now.Voters == 0 || now.commitsData(old.HighWatermark)))
-		reached.First |= HighWatermarkMovedByFlush.If(a == ActionFlush)
-	}
-	newer := now.Election.Epoch > old.Election.Epoch && now.Stored.Epoch > old.Stored.Epoch && now.Role != old.Role
-	reached.First |= LeaderReplaced.If(old.Role == Leader && newer)
-	reached.First |= TransferOvertaken.If(old.Fetching.Position > 0 && now.Election.Epoch > old.Election.Epoch && now.Fetching.Snapshot.End == 0)
-	if old.Voters|now.Voters != 0 {
-		reached.First |= reachMembership(a, old, now)
-	}
-	learned := old.Election.Leader == Nobody && now.Election.Leader != Nobody && now.Election.Epoch == old.Election.Epoch
-	switch a {
-	case ActionHandleFetchResponse:
-		reached.First |= FollowerLearnedHighWatermark.If(now.HighWatermark > old.HighWatermark)
-		reached.First |= LogTruncated.If(now.Log.End() < old.Log.End())
-		reached.First |= EpochLearnedFromFetch.If(newer)
-		reached.First |= LeaderLearnedFromAnswer.If(learned)
-		reached.First |= LogContinuedSnapshot.If(now.Log.End() > old.Log.End() && old.LogStart > 0 && old.Log.End() == old.LogStart)
-		if was := old.Fetching.Snapshot; was.End > 0 && now.Fetching.Snapshot.End > 0 && !was.names(now.Fetching.Snapshot) {
-			reached.First |= TransferReplaced
+// flushedByMajority reports whether a majority of the current voters have flushed every record below a leader's
+// high watermark, and the last of those records is of the leader's epoch.
+func flushedByMajority(q Quorum, replicas []*Replica, leader *Replica) bool {
+	voters := q.Voters
+	if q.Dynamic {
+		if last, _ := leader.Log.lastVoters(); last != 0 {
+			voters = last
 		}
-	case ActionHandleVoteResponse:
-		reached.First |= EpochLearnedFromVote.If(newer)
-		reached.First |= LeaderLearnedFromAnswer.If(learned)
-	case ActionBecomeCandidate:
-		reached.First |= StoodWithoutPreVotes.If(old.Role == Prospective && now.Role == Candidate && old.Granted == SetOf(old.ID))
-	case ActionHandleEndQuorumEpochRequest:
-		reached.First |= EpochLearnedFromResignation.If(newer)
-	case ActionAbandonPreVote:
-		reached.First |= PreVoteAbandoned.If(now.Role != old.Role)
-	case ActionResign, ActionCheckQuorumResign:
-		reached.First |= LeaderResigned.If(now.Role == Resigned)
-	case ActionLeaveResigned:
-		reached.First |= ResignedLeft.If(now.Role == Unattached && newer)
-	case ActionCrash:
-		reached.First |= UnflushedTailLost.If(now.Log.End() < old.Log.End() && now.Disk.End() == now.Log.End())
-	case ActionRestart:
-		reached.First |= CandidateRestarted.If(now.Role == Candidate && now.Granted.Has(now.ID))
-		reached.First |= FollowerRestarted.If(now.Role == Follower)
-	case ActionBecomeLeader:
-		reached.First |= LedWithSnapshot.If(now.LogStart > 0)
-	case ActionTakeSnapshot:
-		reached.First |= SnapshotTaken.If(now.Snapshots.Latest().End > old.Snapshots.Latest().End)
-	case ActionAdvanceLogStart:
-		reached.First |= LogStartAdvanced.If(now.LogStart > old.LogStart && now.Snapshots.endsAt(now.LogStart))
-	case ActionSendFetchSnapshot:
-		reached.First |= TransferResumed.If(now.Fetching.Position > 0)
-	case ActionHandleFetchSnapshotResponse:
-		reached.First |= SnapshotGone.If(old.Fetching.Snapshot.End > 0 && now.Fetching.Snapshot.End == 0 && now.Election.Epoch == old.Election.Epoch)
-	case ActionInstallSnapshot:
-		reached.First |= reachInstall(old, now)
-	case ActionServeRead:
-		reached.First |= ReadServed.If(!now.Reading)
 	}
-	return reached
-}
-
-// reachInstall classifies the log onto which a snapshot was installed.
-func reachInstall(old, now *Replica) contract.Props {
-	s := now.Snapshots.Latest()
-	if now.LogStart <= old.LogStart || now.Log.End() != s.End {
-		return 0
+	hw := leader.HighWatermark
+	if hw == 0 || hw > leader.Log.End() || leader.Log.At(hw-1).Epoch != leader.Election.Epoch {
+		return false
 	}
-	reached := SnapshotInstalled
-	switch common := CommonPrefix(&old.Log, &now.Log); {
-	case old.Log.End() == 0:
-		reached |= SnapshotInstalledOnEmpty
-	case common == old.Log.End():
-		reached |= SnapshotInstalledOnBehind
-	default:
-		reached |= SnapshotInstalledOnDiverged
+	n := 0
+	for _, r := range replicas {
+		if q.counts(r, voters, &leader.Log, leader.Log.End()) {
+			if CommonPrefix(&r.Disk, &leader.Log) >= hw {
+				n++
+			}
+		} else if r.NewDirectory && voters.Has(r.ID) && leader.End[r.ID.Index()] >= hw {
+			n++ // it acknowledged before its disk was lost, and that directory never votes again
+		}
 	}
-	reached |= SnapshotInstalledOverLaterEpoch.If(old.Log.LastEpoch() > s.Epoch)
-	return reached
+	return n >= voters.Len()/2+1
 }

@@ -254,27 +254,6 @@ func offeredActions(m *Model) (offered [contract.MaxBudgets][]ActionID) {
 	return offered
 }
 
-func checksQuorum(m *Model) bool { return m.CheckQuorum }
-
-// batchEnds yields each offset at which a batch of r's log ends.
-func batchEnds(_ *Model, r *Replica, yield func(Args)) { batchEndsIn(&r.Log, 1, r.Log.End(), yield) }
-
-// newSnapshots yields the parameters with which r may take a snapshot, or begin one. It writes one at a time.
-func newSnapshots(m *Model, r *Replica, yield func(Args)) {
-	if r.Writing() == 0 {
-		batchEnds(m, r, func(a Args) { yield(Args{Count: a.Count, Park: m.SlowSnapshots}) })
-	}
-}
-
-// batchEndsIn yields the offsets in a range at which a batch of the log ends.
-func batchEndsIn(l *Log, from, to Offset, yield func(Args)) {
-	for end := from; end <= to; end++ {
-		if !l.cutsBatch(end) {
-			yield(Args{Count: int64(end)})
-		}
-	}
-}
-
 // tryAll emits a step for each instance of a local action of r.
 func (s *System) tryAll(r *Replica, a ActionID, out *Steps) {
 	s.instances(a, r, nil, func(args Args) { s.Try(r, nil, a, args, out) })

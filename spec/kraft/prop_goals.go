@@ -6,55 +6,93 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 )
 
-// Overlap reports whether every majority of voter set a intersects every majority of b.
-func Overlap(a, b Set) bool {
-	return a.Len()/2+1+b.Len()/2+1 > (a | b).Len()
+// This file detects the Sometimes properties: goals that show that a model reaches a case.
+
+// ReachedByAction returns the sometimes properties that the action just taken has reached through its branches or
+// parameters. m is the received message, or nil.
+func (c *Ctx) ReachedByAction(a ActionID, m *Msg, args Args) contract.PropSet {
+	pipelined := a == ActionHandleFetchRequest && args.From > m.Offset
+	return contract.PropSet{First: c.Reached, More: AnswerPipelined.If(pipelined)}
 }
 
-// checkVoters returns the invariants of voter sets that one replica violates.
-func checkVoters(r *Replica, g *Ghost) contract.Props {
-	var bad contract.Props
-	if last, _ := r.Log.lastVoters(); last != r.Voters {
-		bad |= VoterSetFromLog
+// Reached returns the sometimes properties that the move reaches. It examines the move's effect, not its intent.
+func (m *Move) Reached() (reached contract.PropSet) {
+	a, old, now := m.Action, m.Old, m.Now
+	if now.Role == Leader && old.Role == Leader && now.HighWatermark > old.HighWatermark {
+		reached.First |= HighWatermarkPastLeaderChange.If(now.HighWatermark == now.EpochStart+1)
+		reached.First |= ClientRecordCommitted.If(now.HighWatermark > now.EpochStart+1 && (now.Voters == 0 || now.commitsData(old.HighWatermark)))
+		reached.First |= HighWatermarkMovedByFlush.If(a == ActionFlush)
 	}
-	exposed := CommonPrefix(&r.Log, &g.Exposed)
-	changes := 0
-	r.Log.eachVoters(func(was, now Set, at Offset) bool {
-		if at >= exposed && was != 0 && was != now {
-			changes++
-		}
-		bad |= QuorumOverlap.If(now == 0 || was != 0 && !Overlap(was, now))
-		return at >= exposed // exposed records were already checked
-	})
-	bad |= OneChange.If(changes > 1)
-	return bad
-}
-
-// eachVoters calls show for each KRaftVoters record, from last to first, until show returns false. It also passes
-// the previous voter set, which is empty for the first record.
-func (l *Log) eachVoters(show func(was, now Set, at Offset) bool) {
-	for now, at := l.lastVoters(); at >= 0; {
-		was, before := l.VotersBelow(at)
-		if !show(was, now, at) {
-			return
-		}
-		now, at = was, before
+	newer := now.Election.Epoch > old.Election.Epoch && now.Stored.Epoch > old.Stored.Epoch && now.Role != old.Role
+	reached.First |= LeaderReplaced.If(old.Role == Leader && newer)
+	reached.First |= TransferOvertaken.If(old.Fetching.Position > 0 && now.Election.Epoch > old.Election.Epoch && now.Fetching.Snapshot.End == 0)
+	if old.Voters|now.Voters != 0 {
+		reached.First |= reachMembership(a, old, now)
 	}
+	learned := old.Election.Leader == Nobody && now.Election.Leader != Nobody && now.Election.Epoch == old.Election.Epoch
+	switch a {
+	case ActionHandleFetchResponse:
+		reached.First |= FollowerLearnedHighWatermark.If(now.HighWatermark > old.HighWatermark)
+		reached.First |= LogTruncated.If(now.Log.End() < old.Log.End())
+		reached.First |= EpochLearnedFromFetch.If(newer)
+		reached.First |= LeaderLearnedFromAnswer.If(learned)
+		reached.First |= LogContinuedSnapshot.If(now.Log.End() > old.Log.End() && old.LogStart > 0 && old.Log.End() == old.LogStart)
+		if was := old.Fetching.Snapshot; was.End > 0 && now.Fetching.Snapshot.End > 0 && !was.names(now.Fetching.Snapshot) {
+			reached.First |= TransferReplaced
+		}
+	case ActionHandleVoteResponse:
+		reached.First |= EpochLearnedFromVote.If(newer)
+		reached.First |= LeaderLearnedFromAnswer.If(learned)
+	case ActionBecomeCandidate:
+		reached.First |= StoodWithoutPreVotes.If(old.Role == Prospective && now.Role == Candidate && old.Granted == SetOf(old.ID))
+	case ActionHandleEndQuorumEpochRequest:
+		reached.First |= EpochLearnedFromResignation.If(newer)
+	case ActionAbandonPreVote:
+		reached.First |= PreVoteAbandoned.If(now.Role != old.Role)
+	case ActionResign, ActionCheckQuorumResign:
+		reached.First |= LeaderResigned.If(now.Role == Resigned)
+	case ActionLeaveResigned:
+		reached.First |= ResignedLeft.If(now.Role == Unattached && newer)
+	case ActionCrash:
+		reached.First |= UnflushedTailLost.If(now.Log.End() < old.Log.End() && now.Disk.End() == now.Log.End())
+	case ActionRestart:
+		reached.First |= CandidateRestarted.If(now.Role == Candidate && now.Granted.Has(now.ID))
+		reached.First |= FollowerRestarted.If(now.Role == Follower)
+	case ActionBecomeLeader:
+		reached.First |= LedWithSnapshot.If(now.LogStart > 0)
+	case ActionTakeSnapshot:
+		reached.First |= SnapshotTaken.If(now.Snapshots.Latest().End > old.Snapshots.Latest().End)
+	case ActionAdvanceLogStart:
+		reached.First |= LogStartAdvanced.If(now.LogStart > old.LogStart && now.Snapshots.endsAt(now.LogStart))
+	case ActionSendFetchSnapshot:
+		reached.First |= TransferResumed.If(now.Fetching.Position > 0)
+	case ActionHandleFetchSnapshotResponse:
+		reached.First |= SnapshotGone.If(old.Fetching.Snapshot.End > 0 && now.Fetching.Snapshot.End == 0 && now.Election.Epoch == old.Election.Epoch)
+	case ActionInstallSnapshot:
+		reached.First |= reachInstall(old, now)
+	case ActionServeRead:
+		reached.First |= ReadServed.If(!now.Reading)
+	}
+	return reached
 }
 
-// firstVoters returns the set of the first KRaftVoters record, or the empty set if there is none.
-func (l *Log) firstVoters() (first Set) {
-	l.eachVoters(func(_, now Set, _ Offset) bool {
-		first = now
-		return true
-	})
-	return first
-}
-
-// commitsData reports whether the committed records at or after from include a client's record.
-func (r *Replica) commitsData(from Offset) bool {
-	news := r.Log.Slice(max(from, r.EpochStart), r.HighWatermark)
-	return slices.ContainsFunc(news.Runs(), func(run Run) bool { return run.Kind == Data })
+// reachInstall classifies the log onto which a snapshot was installed.
+func reachInstall(old, now *Replica) contract.Props {
+	s := now.Snapshots.Latest()
+	if now.LogStart <= old.LogStart || now.Log.End() != s.End {
+		return 0
+	}
+	reached := SnapshotInstalled
+	switch common := CommonPrefix(&old.Log, &now.Log); {
+	case old.Log.End() == 0:
+		reached |= SnapshotInstalledOnEmpty
+	case common == old.Log.End():
+		reached |= SnapshotInstalledOnBehind
+	default:
+		reached |= SnapshotInstalledOnDiverged
+	}
+	reached |= SnapshotInstalledOverLaterEpoch.If(old.Log.LastEpoch() > s.Epoch)
+	return reached
 }
 
 // reachMembership returns the sometimes properties of voter sets that a step reaches.
@@ -83,4 +121,10 @@ func reachMembership(a ActionID, old, now *Replica) contract.Props {
 		reached |= VotersFromSnapshot.If(now.Voters != old.Voters && now.Voters != now.Log.firstVoters())
 	}
 	return reached
+}
+
+// commitsData reports whether the committed records at or after from include a client's record.
+func (r *Replica) commitsData(from Offset) bool {
+	news := r.Log.Slice(max(from, r.EpochStart), r.HighWatermark)
+	return slices.ContainsFunc(news.Runs(), func(run Run) bool { return run.Kind == Data })
 }

@@ -87,22 +87,6 @@ func Concerns(old, now *Replica) bool {
 		!old.Disk.SameAs(&now.Disk)
 }
 
-// Violated returns the properties that a step from old to now violates, given the history before it. replicas holds
-// now and the others. It is called only for steps that [Concerns] selects.
-func (g *Ghost) Violated(q Quorum, replicas []*Replica, old, now *Replica) (bad contract.PropSet) {
-	leads := now.Role == Leader
-	if leads && old.Role != Leader {
-		rival := func(s EpochStart) bool { return s.Epoch == now.Election.Epoch && s.Leader != now.ID }
-		bad.First |= ElectionSafety.If(slices.ContainsFunc(g.Starts.all(), rival))
-	}
-	bad.First |= HwSound.If(leads && now.HighWatermark > old.HighWatermark && !flushedByMajority(q, replicas, now))
-	if old.Reading && !now.Reading {
-		served := leads && now.Election.Epoch == old.Election.Epoch
-		bad.First |= LinearizableRead.If(served && old.ReadOffset < g.ReadFloor[now.ID.Index()])
-	}
-	return bad
-}
-
 // Note adds a step from old to now to the history.
 func (g *Ghost) Note(q Quorum, replicas []*Replica, old, now *Replica) {
 	if now.Role == Leader && old.Role != Leader {
@@ -244,32 +228,6 @@ func (g *Ghost) noteChosenBySets(q Quorum, replicas []*Replica, now *Replica) {
 			end = at
 		}
 	}
-}
-
-// flushedByMajority reports whether a majority of the current voters have flushed every record below a leader's
-// high watermark, and the last of those records is of the leader's epoch.
-func flushedByMajority(q Quorum, replicas []*Replica, leader *Replica) bool {
-	voters := q.Voters
-	if q.Dynamic {
-		if last, _ := leader.Log.lastVoters(); last != 0 {
-			voters = last
-		}
-	}
-	hw := leader.HighWatermark
-	if hw == 0 || hw > leader.Log.End() || leader.Log.At(hw-1).Epoch != leader.Election.Epoch {
-		return false
-	}
-	n := 0
-	for _, r := range replicas {
-		if q.counts(r, voters, &leader.Log, leader.Log.End()) {
-			if CommonPrefix(&r.Disk, &leader.Log) >= hw {
-				n++
-			}
-		} else if r.NewDirectory && voters.Has(r.ID) && leader.End[r.ID.Index()] >= hw {
-			n++ // it acknowledged before its disk was lost, and that directory never votes again
-		}
-	}
-	return n >= voters.Len()/2+1
 }
 
 // missing reports whether a leader of the given epoch lacks a record of history that

@@ -31,19 +31,3 @@ func (c *Ctx) MarkUpgrade(run Run) Run {
 	}
 	return run
 }
-
-func beginsStatic(m *Model) bool { return m.BeginsStatic }
-
-// twicePerLog offers the upgrade until a log has two upgrades. This bounds the variants that drop the IsStatic
-// guard.
-func twicePerLog(_ *Model, r *Replica, yield func(Args)) {
-	n := 0
-	for _, run := range r.Log.Runs() {
-		if run.Kind == KRaftVersion {
-			n++
-		}
-	}
-	if n < 2 {
-		yield(Args{})
-	}
-}

@@ -1,0 +1,72 @@
+package kraft
+
+// This file finds the voter sets in a log.
+
+// lastVoters returns the voter set and the offset of the last KRaftVoters record, or the empty set and Unknown if
+// there is none.
+func (l *Log) lastVoters() (Set, Offset) { return l.VotersBelow(l.end) }
+
+// VotersBelow is like lastVoters for the records below offset o.
+func (l *Log) VotersBelow(o Offset) (Set, Offset) {
+	end, runs := l.end, l.tail()
+	var p *sharedPrefix
+	if l.more != nil {
+		p = l.more.sharedPrefix
+	}
+	for {
+		for i := len(runs) - 1; i >= 0; i-- {
+			at := end - Offset(runs[i].Count)
+			if runs[i].Kind == KRaftVoters && at < o {
+				return runs[i].Voters, min(end, o) - 1
+			}
+			end = at
+		}
+		if p == nil {
+			return 0, Unknown
+		}
+		if p.end <= o {
+			return p.voters, p.votersAt
+		}
+		runs, p = p.runs, p.below
+	}
+}
+
+// eachVoters calls show for each KRaftVoters record, from last to first, until show returns false. It also passes
+// the previous voter set, which is empty for the first record.
+func (l *Log) eachVoters(show func(was, now Set, at Offset) bool) {
+	for now, at := l.lastVoters(); at >= 0; {
+		was, before := l.VotersBelow(at)
+		if !show(was, now, at) {
+			return
+		}
+		now, at = was, before
+	}
+}
+
+// firstVoters returns the set of the first KRaftVoters record, or the empty set if there is none.
+func (l *Log) firstVoters() (first Set) {
+	l.eachVoters(func(_, now Set, _ Offset) bool {
+		first = now
+		return true
+	})
+	return first
+}
+
+// cutsBatch reports whether an offset lies inside the batch in which a leader writes the voter set, after its
+// LeaderChange or in an upgrade. No replica ever holds part of a batch.
+func (l *Log) cutsBatch(o Offset) bool {
+	if l.more != nil || o <= 0 || o >= l.end {
+		return false
+	}
+	at := Offset(0)
+	for i, r := range l.runs[:l.n] {
+		switch {
+		case at == o:
+			return r.Kind == KRaftVersion && r.Voters == 0 || r.Kind == KRaftVoters && i > 0 && l.runs[i-1].Kind == KRaftVersion
+		case at > o:
+			return false
+		}
+		at += Offset(r.Count)
+	}
+	return false
+}
