@@ -48,28 +48,18 @@ func ownRun(r *Replica, kind RecordKind, count int64) Run {
 // LeaderState.maybeUpdateHighWatermark.
 func (c *Ctx) AdvanceHighWatermark(r *Replica) {
 	counted := c.Rules.Counts(c, r)
-	var ends [MaxReplicas]Offset // descending
-	n := 0
-	for id := ID(1); id <= MaxReplicas; id++ {
-		if !counted.Has(id) {
-			continue
-		}
-		end := r.End[id.Index()]
-		if id == r.ID {
-			end = c.Rules.OwnEnd(r)
-		}
-		at := n
-		for ; at > 0 && ends[at-1] < end; at-- {
-			ends[at] = ends[at-1]
-		}
-		ends[at] = end
-		n++
-	}
 	majority := c.Rules.Majority(c.VoterSet(r).Len())
-	if majority < 1 {
-		majority = 1
+	end := r.End
+	end[r.ID.Index()] = c.Rules.OwnEnd(r)
+
+	// hw = max {end[v]: v ∈ counted, |{w ∈ counted: end[w] ≥ end[v]}| ≥ majority}
+	hw := Unknown
+	for _, v := range counted.members() {
+		holders := counted.count(func(w ID) bool { return end[w.Index()] >= end[v.Index()] })
+		if holders >= majority {
+			hw = max(hw, end[v.Index()])
+		}
 	}
-	hw := ends[majority-1]
 	if hw <= r.HighWatermark || !c.Rules.MayExpose(r, hw) {
 		return
 	}

@@ -43,6 +43,17 @@ func (l *Log) eachVoters(show func(was, now Set, at Offset) bool) {
 	}
 }
 
+// voterChangesFrom counts the records at or after an offset that replace a voter set with another.
+func (l *Log) voterChangesFrom(from Offset) (changes int) {
+	l.eachVoters(func(was, now Set, at Offset) bool {
+		if at >= from && was != 0 && was != now {
+			changes++
+		}
+		return at > from
+	})
+	return changes
+}
+
 // firstVoters returns the set of the first KRaftVoters record, or the empty set if there is none.
 func (l *Log) firstVoters() (first Set) {
 	l.eachVoters(func(_, now Set, _ Offset) bool {

@@ -1,6 +1,8 @@
 package kraft
 
 import (
+	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -138,5 +140,92 @@ func TestPropertiesCanBeViolated(t *testing.T) {
 		odd := replica(ReplicaA, role, 1, a, 1)
 		odd.Election = e
 		require.Equal(t, RoleFieldsClear, CheckStep(ActionRestart, leader, odd), "%s", role)
+	}
+}
+
+// randomBranch returns a prefix of a log, followed by random records of the same or later epochs.
+func randomBranch(rnd *rand.Rand, of Log) Log {
+	l := of.Slice(0, Offset(rnd.Int64N(int64(of.End())+1)))
+	for range rnd.IntN(5) {
+		run := wrote(ReplicaA, max(1, l.LastEpoch()+Epoch(rnd.IntN(2))), Data, 1+rnd.Int64N(2))
+		if rnd.IntN(2) == 0 {
+			run.Kind, run.Voters, run.Count = KRaftVoters, Set(1+rnd.IntN(3)), 1
+		}
+		l.Append(run)
+	}
+	return l
+}
+
+// forAll reports whether a condition holds for each offset below end.
+func forAll(end Offset, holds func(Offset) bool) bool {
+	return end == 0 || holds(end-1) && forAll(end-1, holds)
+}
+
+// equalThrough reports whether a[0..o] = b[0..o].
+func equalThrough(a, b *Log, o Offset) bool {
+	return o < min(a.End(), b.End()) && forAll(o+1, func(k Offset) bool { return a.At(k) == b.At(k) })
+}
+
+// The invariants that work on runs are equal to the formulas in their comments, which compare single records.
+func TestFormulas(t *testing.T) {
+	outcomes := map[string]map[bool]bool{}
+	for seed := range uint64(3000) {
+		equal := func(name string, code, formula bool) {
+			require.Equal(t, formula, code, "%s, seed %d", name, seed)
+			if outcomes[name] == nil {
+				outcomes[name] = map[bool]bool{}
+			}
+			outcomes[name][code] = true
+		}
+		rnd := rand.New(rand.NewPCG(seed, 0))
+		other := &Replica{Log: randomBranch(rnd, Log{})}
+		r := &Replica{Role: Leader, Election: Election{Epoch: Epoch(rnd.IntN(5))}, Log: randomBranch(rnd, other.Log)}
+		g := &Ghost{Chosen: other.Log, Exposed: other.Log.Slice(0, other.Log.End()/2)}
+		g.NoteStarts(other)
+		for o := range g.Chosen.End() {
+			g.ChosenIn.Append(Run{Count: 1, Epoch: g.Chosen.At(o).Epoch + Epoch(rnd.IntN(2))})
+		}
+		g.ExposedIn = g.ChosenIn.Slice(0, g.Exposed.End())
+
+		equal("logMatching", logMatching(r, other), forAll(min(r.Log.End(), other.Log.End()), func(o Offset) bool {
+			return r.Log.At(o).Epoch != other.Log.At(o).Epoch || equalThrough(&r.Log, &other.Log, o)
+		}))
+		equal("uniqueEpochOffset", uniqueEpochOffset(r, g), forAll(r.Log.End(), func(o Offset) bool {
+			e, p := r.Log.At(o).Epoch, r.epochBefore(o)
+			return e == p || e > p && slices.Contains(g.Starts.all(), EpochStart{Epoch: e, Offset: o, Previous: p, Leader: ReplicaA})
+		}))
+		equal("leaderCompleteness", leaderCompleteness(r, g), forAll(g.Chosen.End(), func(o Offset) bool {
+			return g.ChosenIn.At(o).Epoch > r.Election.Epoch || equalThrough(&r.Log, &g.Chosen, o)
+		}))
+		equal("committedStable", committedStable(r, g), forAll(g.Exposed.End(), func(o Offset) bool {
+			return g.ExposedIn.At(o).Epoch > r.Election.Epoch || equalThrough(&r.Log, &g.Exposed, o)
+		}))
+		changes, voters := 0, Set(0)
+		for o := range r.Log.End() {
+			if record := r.Log.At(o); record.Kind == KRaftVoters {
+				if voters != 0 && voters != record.Voters && !equalThrough(&r.Log, &g.Exposed, o) {
+					changes++
+				}
+				voters = record.Voters
+			}
+		}
+		equal("oneChange", oneChange(r, g), changes <= 1)
+	}
+	for name, seen := range outcomes {
+		assert.Len(t, seen, 2, "%s must both hold and fail", name)
+	}
+}
+
+// Overlap only counts voters. That is equal to searching for two disjoint majorities.
+func TestOverlap(t *testing.T) {
+	isMajority := func(part, of Set) bool { return 2*(part&of).Len() > of.Len() }
+	for a := Set(1); a <= All(5); a++ {
+		for b := Set(1); b <= All(5); b++ {
+			disjoint := false
+			for part := range All(5) {
+				disjoint = disjoint || isMajority(part, a) && isMajority(^part, b)
+			}
+			require.Equal(t, !disjoint, Overlap(a, b), "%s and %s", a, b)
+		}
 	}
 }

@@ -45,6 +45,25 @@ func (s Set) Has(i ID) bool { return i != Nobody && s>>i.Index()&1 == 1 }
 // Len returns the number of replicas in the set.
 func (s Set) Len() int { return bits.OnesCount8(uint8(s)) }
 
+// members returns the replicas in the set, in order.
+func (s Set) members() []ID {
+	ids := make([]ID, 0, MaxReplicas)
+	for ; s != 0; s &= s - 1 {
+		ids = append(ids, ID(bits.TrailingZeros8(uint8(s))+1))
+	}
+	return ids
+}
+
+// count returns the number of members that satisfy a condition.
+func (s Set) count(condition func(ID) bool) (n int) {
+	for _, id := range s.members() {
+		if condition(id) {
+			n++
+		}
+	}
+	return n
+}
+
 // String lists the set as letters.
 func (s Set) String() string {
 	out := "{"
