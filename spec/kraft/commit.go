@@ -4,6 +4,11 @@ package kraft
 // The first leader of a dynamic quorum writes its voter set in the same batch; a later leader does so if its own
 // entry must change. KIP-595 "LeaderChangeMessage"; KIP-853; KAFKA-12619;
 // LeaderState.appendStartOfEpochControlRecords.
+//
+// Rules:
+//
+//	WritesLeaderChange(r) = !r.LeaderChangeWritten
+//	MayAppend(r) = !r.TruncationPending()
 func AppendLeaderChange(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 	if !c.Require(IsLeader, r.Role == Leader) ||
 		!c.Require(LeaderChangeMissing, c.Rules.WritesLeaderChange(r)) ||
@@ -46,6 +51,13 @@ func ownRun(r *Replica, kind RecordKind, count int64) Run {
 // flushed, provided that this commits a record of the leader's epoch. The high watermark never decreases. The
 // current voter set applies, and a leader that is not in it does not count. See KIP-595, KIP-853 and
 // LeaderState.maybeUpdateHighWatermark.
+//
+// Rules:
+//
+//	Counts(c, r) = c.VoterSet(r)
+//	Majority(n) = n/2 + 1
+//	OwnEnd(r) = r.FlushedEnd()
+//	MayExpose(r, hw) = hw > r.EpochStart
 func (c *Ctx) AdvanceHighWatermark(r *Replica) {
 	counted := c.Rules.Counts(c, r)
 	majority := c.Rules.Majority(c.VoterSet(r).Len())

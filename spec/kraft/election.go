@@ -3,6 +3,11 @@ package kraft
 // BecomeProspective runs when the fetch timer of a follower, or the election timer of an unattached voter or a
 // candidate, fires. The replica then requests pre-votes before it raises the epoch. Its epoch, leader and vote are
 // unchanged, in memory and on disk. See KIP-996 and QuorumState.transitionToProspective.
+//
+// Rules:
+//
+//	Electable = electable, in membership.go
+//	MayStand(r) = r.Role == Follower || r.Role == Unattached || r.Role == Candidate
 func BecomeProspective(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsVoter, c.Rules.Electable(c, r)) ||
 		!c.Require(SupportsPreVote, r.Version&PreVote != 0) ||
@@ -19,6 +24,16 @@ func BecomeProspective(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 // BecomeCandidate makes a voter raise its epoch and durably vote for itself before it requests votes. With
 // Pre-Vote, the voter first needs a majority of pre-votes, or a voter that is too old to support them. Without
 // Pre-Vote, its timer is enough. See KIP-595, KIP-996 and QuorumState.transitionToCandidate.
+//
+// Rules:
+//
+//	Electable = electable, in membership.go
+//	VotesSuffice(c, r) {
+//		voters := c.VoterSet(r)
+//		return (r.Granted & voters).Len() >= Majority(voters.Len())
+//	}
+//	Majority(n) = n/2 + 1
+//	MayStand(r) = r.Role == Follower || r.Role == Unattached || r.Role == Candidate
 func BecomeCandidate(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsVoter, c.Rules.Electable(c, r)) {
 		return false
@@ -42,6 +57,10 @@ func BecomeCandidate(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 // AbandonPreVote runs when a prospective voter's election timer fires, or a majority of pre-votes becomes
 // impossible. The voter follows its known leader again, or becomes unattached. See KIP-996 and
 // KafkaRaftClient.pollProspective.
+//
+// Rules:
+//
+//	MayAbandon(r) = r.Role == Prospective
 func AbandonPreVote(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsProspective, c.Rules.MayAbandon(r)) {
 		return false
@@ -58,6 +77,10 @@ func AbandonPreVote(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 // SendVoteRequest asks a voter that has not granted its vote yet. A prospective replica asks for a pre-vote. The
 // log that the request claims must be durable: a vote is granted for that claim, and after a crash the same
 // candidate may be granted it again without a new check of its log (docs/findings.md). KIP-595 "Vote"; KIP-996.
+//
+// Rules:
+//
+//	MayClaim(r) = r.Flushed()
 func SendVoteRequest(c *Ctx, r *Replica, a Args, out *Outbox) bool {
 	if !c.Require(IsNominee, r.Role == Candidate || r.Role == Prospective) ||
 		!c.Require(ToOtherVoter, a.Dst != r.ID && c.VoterSet(r).Has(a.Dst)) ||
@@ -77,6 +100,11 @@ func SendVoteRequest(c *Ctx, r *Replica, a Args, out *Outbox) bool {
 // HandleVoteRequest makes a replica adopt a newer epoch, and grant its vote or pre-vote according to its role. A
 // vote is durable before the response is sent. The handler does not check that the candidate or the receiver is a
 // voter, because voter sets may be stale (KIP-853). See KIP-595, KIP-996 and KafkaRaftClient.handleVoteRequest.
+//
+// Rules:
+//
+//	AnswersStale = true
+//	MayGrant = mayGrant, in rules.go
 func HandleVoteRequest(c *Ctx, r *Replica, m *Msg, _ Args, out *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
@@ -121,6 +149,10 @@ func HandleVoteRequest(c *Ctx, r *Replica, m *Msg, _ Args, out *Outbox) bool {
 
 // HandleVoteResponse makes a nominee count a voter's grant, at most once. See KIP-595 and
 // KafkaRaftClient.handleVoteResponse.
+//
+// Rules:
+//
+//	Tally(c, r, src) { r.Granted = r.Granted.With(src) }
 func HandleVoteResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
@@ -138,6 +170,14 @@ func HandleVoteResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbox) bool {
 // BecomeLeader makes a candidate with a majority of its voter set the leader of its epoch. The new leader has no
 // high watermark, and exposes nothing until its own first record is committed. See KIP-595 "Leader election" and
 // QuorumState.transitionToLeader.
+//
+// Rules:
+//
+//	VotesSuffice(c, r) {
+//		voters := c.VoterSet(r)
+//		return (r.Granted & voters).Len() >= Majority(voters.Len())
+//	}
+//	Majority(n) = n/2 + 1
 func BecomeLeader(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsCandidate, r.Role == Candidate) ||
 		!c.Require(HasMajority, c.Rules.VotesSuffice(c, r)) {
@@ -188,6 +228,10 @@ func HandleBeginQuorumEpochRequest(c *Ctx, r *Replica, m *Msg, _ Args, out *Outb
 
 // HandleBeginQuorumEpochResponse makes a leader learn of a newer epoch, or that a voter still followed it when the
 // read began. See KafkaRaftClient.handleBeginQuorumEpochResponse.
+//
+// Rules:
+//
+//	KnowsDirectory(c, r, m) = m.NewDirectory == c.knowsNewDirectory(r, m.Src) || c.awaitsUpgrade(r)
 func HandleBeginQuorumEpochResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
@@ -203,6 +247,11 @@ func HandleBeginQuorumEpochResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbo
 
 // CheckQuorumResign makes a leader resign when a majority has not fetched from it for some time. The specification
 // does not model time, so this may happen at any point. See KAFKA-15489 and KafkaRaftClient.pollLeader.
+//
+// Rules:
+//
+//	MayResign(r) = r.Role == Leader
+//	Resigned does nothing
 func CheckQuorumResign(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsLeader, c.Rules.MayResign(r)) ||
 		!c.Require(OthersVote, c.VoterSet(r)&^SetOf(r.ID) != 0) {
@@ -220,6 +269,10 @@ func CheckQuorumResign(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 //
 // With a Count, it instead becomes unattached that many epochs later, so that a replica in that epoch can follow the
 // next leader. That is safe at any time; [Rules.SkipsFor] decides when it is due.
+//
+// Rules:
+//
+//	Resigned does nothing
 func Resign(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 	if !c.Require(IsLeader, r.Role == Leader) {
 		return false
@@ -274,6 +327,10 @@ func HandleEndQuorumEpochResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbox)
 // LeaveResigned runs when a resigned leader's election timer fires. The replica becomes unattached in the next
 // epoch, because it cannot follow another replica in its own epoch. Software without Pre-Vote stands again
 // immediately (BecomeCandidate). See KIP-996.
+//
+// Rules:
+//
+//	MayLeave(r) = r.Role == Resigned
 func LeaveResigned(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsResigned, c.Rules.MayLeave(r)) ||
 		!c.Require(SupportsPreVote, r.Version&PreVote != 0) {

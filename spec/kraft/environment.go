@@ -3,6 +3,10 @@ package kraft
 // Crash stops the process, possibly with a power loss. The file system may keep any part of the unflushed data, so
 // the log becomes one of Survivors. The quorum-state file is replaced atomically, so it keeps its last stored
 // value. A snapshot and the log start are durable once they exist.
+//
+// Rules:
+//
+//	Survivors = Survivors, in environment.go
 func Crash(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
@@ -96,6 +100,21 @@ func LoseDisk(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 // candidate that knows no leader restarts as a candidate of the same epoch, and a vote is never forgotten. See
 // KAFKA-10527, KAFKA-10661 and QuorumState.initialize, which differs for a candidate that found a leader
 // (docs/divergence.md).
+//
+// Rules:
+//
+//	RoleAtStart(c, r) {
+//		switch {
+//		case r.Election.Leader == r.ID:
+//			return Resigned
+//		case r.Election.Voted == r.ID && r.Election.Leader == Nobody && Electable(c, r):
+//			return Candidate
+//		case r.Election.Leader != Nobody:
+//			return Follower
+//		}
+//		return Unattached
+//	}
+//	Electable = electable, in membership.go
 func Restart(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsDown, r.Role == Down) {
 		return false

@@ -9,6 +9,12 @@ package kraft
 
 // answerPipelined answers a valid fetch with records from a.From on. The fetch offset counted as
 // progress when the fetch was parked. Sending records never counts.
+//
+// Rules:
+//
+//	BelowLog = BelowLog, in snapshot.go
+//	Pipelined does nothing
+//	Tells(r, _) = r.HighWatermark
 func (c *Ctx) answerPipelined(r *Replica, m *Msg, a Args, out *Outbox) bool {
 	endEpoch, end := r.EndOffsetForEpoch(m.LastEpoch)
 	valid := m.Offset >= r.LogStart && endEpoch == m.LastEpoch && m.Offset <= end && !c.Rules.BelowLog(r, m)

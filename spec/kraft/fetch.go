@@ -3,6 +3,12 @@ package kraft
 // SendFetch asks the leader for the records after the follower's log. That acknowledges the whole log, so all of it
 // must be durable (KAFKA-10533). A replica without a leader, and an observer whose leader does not respond, fetch
 // from any known replica to find the leader. KIP-595 "Fetch"; KafkaRaftClient.buildFetchRequest.
+//
+// Rules:
+//
+//	MayAsk(c, r, dst) = r.Role == Unattached || !c.IsVoter(r) || dst == r.Election.Leader || c.mayBeRemoved(r)
+//	MayAcknowledge(r) = r.Flushed()
+//	FetchFrom(r) = r.Log.End(), r.Log.LastEpoch()
 func SendFetch(c *Ctx, r *Replica, a Args, out *Outbox) bool {
 	if !c.Require(IsFetcher, r.Role == Follower || r.Role == Unattached) ||
 		!c.Require(ToOther, a.Dst != r.ID && a.Dst != Nobody) ||
@@ -21,6 +27,14 @@ func SendFetch(c *Ctx, r *Replica, a Args, out *Outbox) bool {
 // and may move the high watermark. A fetch that finds no new records may be parked: its progress counts
 // immediately, and its response comes later and may be pipelined (ext_pipeline.go). See KIP-595,
 // KafkaRaftClient.handleFetchRequest and tryCompleteFetchRequest.
+//
+// Rules:
+//
+//	EpochEnd = (*Replica).EndOffsetForEpoch
+//	BelowLog = BelowLog, in snapshot.go
+//	CountsAsProgress(_, _, valid) = valid
+//	KnowsDirectory(c, r, m) = m.NewDirectory == c.knowsNewDirectory(r, m.Src) || c.awaitsUpgrade(r)
+//	Tells(r, _) = r.HighWatermark
 func HandleFetchRequest(c *Ctx, r *Replica, m *Msg, a Args, out *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
@@ -84,6 +98,14 @@ func HandleFetchRequest(c *Ctx, r *Replica, m *Msg, a Args, out *Outbox) bool {
 // HandleFetchResponse makes a follower truncate its log at the divergence, start fetching the named snapshot, or
 // append the records. It adopts the high watermark up to its own log end. The response must match its request in
 // this epoch. KIP-595; KafkaRaftClient.handleFetchResponse.
+//
+// Rules:
+//
+//	TakesLate = false
+//	ContinuesLog(r, m) = m.Offset == r.Log.End() && m.LastEpoch == r.Log.LastEpoch()
+//	Wants = wants, in snapshot.go
+//	TruncationPoint = truncationPoint, in rules.go
+//	MayAppend(r) = !r.TruncationPending()
 func HandleFetchResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
@@ -136,6 +158,10 @@ func HandleFetchResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbox) bool {
 // Flush makes the log durable up to an offset, including a truncation. A leader's flushed records count as
 // replicated on itself. A slow flush covers the log as it was when the flush began; later writes lie after that
 // offset. KIP-595 "Log durability".
+//
+// Rules:
+//
+//	FlushEnded does nothing
 func Flush(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) ||
 		!c.Require(SomethingToFlush, !r.Flushed()) ||

@@ -2,54 +2,36 @@ package kraft
 
 import (
 	"go/ast"
-	"go/parser"
-	"go/token"
-	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 )
 
 // The table of guards matches the source of the actions and of the Ctx methods that they share. Every guard is used
 // somewhere.
 func TestGuardsOf(t *testing.T) {
-	names, err := filepath.Glob("*.go")
-	require.NoError(t, err)
 	asked, calls := map[string][]string{}, map[string][]string{}
-	for _, name := range names {
-		if strings.HasSuffix(name, "_test.go") {
-			continue
-		}
-		f, err := parser.ParseFile(token.NewFileSet(), name, nil, 0)
-		require.NoError(t, err)
-		for _, d := range f.Decls {
-			fn, ok := d.(*ast.FuncDecl)
+	for _, fn := range readSource(t).functions {
+		ast.Inspect(fn, func(n ast.Node) bool {
+			call, ok := n.(*ast.CallExpr)
 			if !ok {
-				continue
-			}
-			ast.Inspect(fn, func(n ast.Node) bool {
-				call, ok := n.(*ast.CallExpr)
-				if !ok {
-					return true
-				}
-				sel, ok := call.Fun.(*ast.SelectorExpr)
-				if !ok {
-					return true
-				}
-				if id, ok := sel.X.(*ast.Ident); !ok || id.Name != "c" {
-					return true
-				}
-				if sel.Sel.Name == "Require" {
-					asked[fn.Name.Name] = append(asked[fn.Name.Name], call.Args[0].(*ast.Ident).Name)
-				} else {
-					calls[fn.Name.Name] = append(calls[fn.Name.Name], sel.Sel.Name)
-				}
 				return true
-			})
-		}
+			}
+			sel, ok := call.Fun.(*ast.SelectorExpr)
+			if !ok {
+				return true
+			}
+			if id, ok := sel.X.(*ast.Ident); !ok || id.Name != "c" {
+				return true
+			}
+			if sel.Sel.Name == "Require" {
+				asked[fn.Name.Name] = append(asked[fn.Name.Name], call.Args[0].(*ast.Ident).Name)
+			} else {
+				calls[fn.Name.Name] = append(calls[fn.Name.Name], sel.Sel.Name)
+			}
+			return true
+		})
 	}
 	var of func(name string, seen map[string]bool) []string
 	of = func(name string, seen map[string]bool) []string {

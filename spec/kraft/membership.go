@@ -12,6 +12,11 @@ package kraft
 // commit of this record. The leader must first commit a record of its own epoch. Otherwise another leader may have
 // begun a change that this leader does not know of, and the majorities of the two changes need not overlap
 // (raft-dev 2015). See KIP-853 "AddRaftVoter" and AddVoterHandler.
+//
+// Rules:
+//
+//	With(_, voters, id) = voters.With(id)
+//	Base(c, r) = c.VoterSet(r)
 func AddVoter(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 	if !c.mayChange(r) ||
 		!c.Require(NotInVoterSet, a.Voter != Nobody && !c.VoterSet(r).Has(a.Voter)) {
@@ -25,6 +30,11 @@ func AddVoter(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 // RemoveVoter removes a replica, possibly the leader itself, from the voter set. A removed leader keeps leading,
 // without counting towards majorities, until the record is committed, since no other replica is sure to have it.
 // KIP-853 "RemoveRaftVoter"; RemoveVoterHandler.
+//
+// Rules:
+//
+//	Without(_, voters, id) = voters &^ SetOf(id)
+//	Base(c, r) = c.VoterSet(r)
 func RemoveVoter(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 	if !c.mayChange(r) ||
 		!c.Require(InVoterSet, c.VoterSet(r).Has(a.Voter)) ||
@@ -48,6 +58,14 @@ func UpdateVoter(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 }
 
 // mayChange evaluates the guards that all voter changes share.
+//
+// Rules:
+//
+//	MayChange(r) = r.HighWatermark > r.EpochStart
+//	ChangeCommitted(r) {
+//		_, at := r.Log.lastVoters()
+//		return at < r.HighWatermark || r.HighWatermark == Unknown // MayChange refuses if the high watermark is Unknown
+//	}
 func (c *Ctx) mayChange(r *Replica) bool {
 	return c.Require(IsLeader, r.Role == Leader) &&
 		c.Require(EpochCommitted, c.Rules.MayChange(r)) &&
@@ -77,6 +95,10 @@ const (
 
 // takeVoters updates the voter set in effect at r. A static quorum keeps its initial set, even across restarts. See
 // KRaftControlRecordStateMachine.
+//
+// Rules:
+//
+//	VotersFrom = VotersFrom, in membership.go
 func (c *Ctx) takeVoters(r *Replica, after Happened) {
 	if c.Dynamic || after == Started {
 		r.Voters = c.Rules.VotersFrom(r, after)

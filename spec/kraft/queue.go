@@ -11,6 +11,10 @@ func enqueue(r *Replica, out *Outbox) { out.send(request(r, queued, r.ID)) }
 
 // drain writes the queued append, or drops it if its leadership has ended: Kafka closes the accumulator with the
 // role. KafkaRaftClient.maybeAppendBatches; LeaderState.close.
+//
+// Rules:
+//
+//	MayDrain(r, accepted) = r.Role == Leader && r.Election.Epoch == accepted
 func (c *Ctx) drain(r *Replica, a Args) {
 	if c.Rules.MayDrain(r, a.Accepted) {
 		r.Log.Append(ownRun(r, Data, a.Count))

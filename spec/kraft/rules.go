@@ -2,6 +2,10 @@ package kraft
 
 // Rules holds the named decisions of the protocol. A mutation overrides one of them and leaves the actions
 // unchanged.
+//
+// The comment of each action quotes the rules that it calls. After changing one, run
+//
+//	go test ./spec/kraft -run TestRulesAreQuoted -update
 type Rules struct {
 	// Majority returns the size of a majority of n voters.
 	Majority func(n int) int

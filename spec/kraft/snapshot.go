@@ -12,6 +12,12 @@ package kraft
 // (docs/divergence.md). Any role may take one. KIP-630 "Snapshot"; KafkaMetadataLog.createNewSnapshot.
 //
 // With Park, it only begins the snapshot, and the replica's next TakeSnapshot finishes it.
+//
+// Rules:
+//
+//	MaySnapshot(r, end) = end <= r.HighWatermark
+//	MaySnapshotUnflushed = false
+//	Snapshot(r, end) = Snapshot{End: end, Epoch: r.epochBefore(end)}
 func TakeSnapshot(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 	if r.Writing() > 0 {
 		c.finishSnapshot(r)
@@ -35,6 +41,11 @@ func TakeSnapshot(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 
 // finishSnapshot adds the snapshot that r has written, or deletes it if r could not take it any more: r may have
 // installed a later one meanwhile. KafkaMetadataLog.onSnapshotFrozen always adds it (docs/findings.md).
+//
+// Rules:
+//
+//	KeepsWritten = keepsWritten, in snapshot.go
+//	Snapshot(r, end) = Snapshot{End: end, Epoch: r.epochBefore(end)}
 func (c *Ctx) finishSnapshot(r *Replica) {
 	if c.Rules.KeepsWritten(r) {
 		r.Snapshots.add(c.Rules.Snapshot(r, r.Writing()))
@@ -49,6 +60,10 @@ func keepsWritten(r *Replica) bool {
 
 // AdvanceLogStart deletes the records below the end of an existing snapshot, and older snapshots. KIP-630 "When to
 // Increase the LogStartOffset"; KafkaMetadataLog.deleteBeforeSnapshot.
+//
+// Rules:
+//
+//	MayStartAt(r, to) = r.Snapshots.endsAt(to)
 func AdvanceLogStart(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 	to := Offset(a.Count)
 	if !c.Require(IsUp, r.Role != Down) ||
@@ -63,6 +78,10 @@ func AdvanceLogStart(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 
 // SendFetchSnapshot makes a follower that was redirected to a snapshot request the next chunk from its leader,
 // instead of fetching records. See KIP-630 "Fetching Snapshots" and KafkaRaftClient.buildFetchSnapshotRequest.
+//
+// Rules:
+//
+//	MayAcknowledge(r) = r.Flushed()
 func SendFetchSnapshot(c *Ctx, r *Replica, a Args, out *Outbox) bool {
 	if !c.Require(IsFollower, r.Role == Follower) ||
 		!c.Require(ToLeader, a.Dst == r.Election.Leader) ||
@@ -160,6 +179,18 @@ func HandleFetchSnapshotResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbox) 
 // InstallSnapshot installs a fully received and verified snapshot. The follower replaces its whole log with an
 // empty one that starts at the snapshot's end, atomically with respect to crashes. KIP-630 "Fetching Snapshots";
 // KafkaMetadataLog.truncateToLatestSnapshot.
+//
+// Rules:
+//
+//	Wants = wants, in snapshot.go
+//	MayAcknowledge(r) = r.Flushed()
+//	LogAfterInstall(r) {
+//		log := r.Fetching.Contents
+//		log.large = r.Log.large
+//		return log
+//	}
+//	FlushesInstall = true
+//	KeepsOldSnapshots = false
 func InstallSnapshot(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	f := &r.Fetching
 	if !c.Require(IsFollower, r.Role == Follower) ||

@@ -22,6 +22,10 @@ const (
 func (c *Ctx) resetTimer() { c.Timer = TimerReset }
 
 // heard resets a follower's timer on a fetch response from its leader. FollowerState.resetFetchTimeout.
+//
+// Rules:
+//
+//	Hears(e, _) = e == NoErrorCode
 func (c *Ctx) heard(r *Replica, m *Msg) {
 	if r.Role == Follower && m.Src == r.Election.Leader && m.Epoch == r.Election.Epoch && c.Rules.Hears(m.Error, m.Records.End()) {
 		c.resetTimer()

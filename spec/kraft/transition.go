@@ -9,6 +9,11 @@ func leaveRole(r *Replica) {
 
 // elect changes the replica's election state, durably before anything is sent (KIP-595;
 // QuorumState.durableTransitionTo).
+//
+// Rules:
+//
+//	ForgetFetching(r) { r.Fetching = Fetching{} }
+//	Persist(r, _) = r.Election
 func (c *Ctx) elect(r *Replica, e Election) {
 	if e.Epoch != r.Election.Epoch {
 		r.Life = 0
@@ -45,6 +50,10 @@ func (c *Ctx) becomeFollower(r *Replica, e Epoch, leader ID) {
 
 // transition adopts a message's epoch, which is not older than ours, and its leader if it names one.
 // KafkaRaftClient.maybeTransition.
+//
+// Rules:
+//
+//	Follows(r) = r.Role == Unattached || r.Role == Prospective || r.Role == Candidate
 func (c *Ctx) transition(r *Replica, e Epoch, leader ID) {
 	switch {
 	case c.Require(NewerEpoch, e > r.Election.Epoch):
@@ -60,6 +69,10 @@ func (c *Ctx) transition(r *Replica, e Epoch, leader ID) {
 
 // learn applies the checks common to all responses, in Kafka's order. It reports whether to handle the response
 // further: it has our epoch and no error. KafkaRaftClient.maybeHandleCommonResponse.
+//
+// Rules:
+//
+//	Heeds = true
 func (c *Ctx) learn(r *Replica, m *Msg) bool {
 	if !c.Require(NotStale, m.Epoch >= r.Election.Epoch) || m.Error == UnknownLeaderEpoch {
 		return false

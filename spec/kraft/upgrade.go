@@ -9,6 +9,11 @@ package kraft
 // their directories, in one batch. Replicas with and without the batch have the same majorities, so the leader need
 // not have committed a record of its epoch. See KIP-853 "Upgrading kraft.version" and
 // LeaderState.maybeAppendUpgradedKRaftVersion.
+//
+// Rules:
+//
+//	MayUpgrade(r) = r.Voters == 0
+//	UpgradedVoters(c, _) = c.Voters
 func UpgradeKRaftVersion(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsLeader, r.Role == Leader) ||
 		!c.Require(LeaderChangePresent, r.LeaderChangeWritten) ||
