@@ -60,16 +60,16 @@ func ownRun(r *Replica, kind RecordKind, count int64) Run {
 //	MayExpose(r, hw) = hw > r.EpochStart
 func (c *Ctx) AdvanceHighWatermark(r *Replica) {
 	counted := c.Rules.Counts(c, r)
-	majority := c.Rules.Majority(c.VoterSet(r).Len())
+	majority := max(c.Rules.Majority(c.VoterSet(r).Len()), 1)
 	end := r.End
 	end[r.ID.Index()] = c.Rules.OwnEnd(r)
 
-	// hw = max {end[v]: v ∈ counted, |{w ∈ counted: end[w] ≥ end[v]}| ≥ majority}
-	hw := Unknown
-	for _, v := range counted.members() {
-		holders := counted.count(func(w ID) bool { return end[w.Index()] >= end[v.Index()] })
-		if holders >= majority {
-			hw = max(hw, end[v.Index()])
+	// hw = max {o: |{v ∈ counted: end[v] ≥ o}| ≥ majority}, if that is above the high watermark
+	hw := r.HighWatermark
+	for _, o := range end {
+		flushed := func(v ID) bool { return end[v.Index()] >= o }
+		if o > hw && counted.count(flushed) >= majority {
+			hw = o
 		}
 	}
 	if hw <= r.HighWatermark || !c.Rules.MayExpose(r, hw) {

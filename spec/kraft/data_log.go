@@ -189,15 +189,19 @@ func (l *Log) EndOffsetForEpoch(e Epoch) (Epoch, Offset) {
 
 // CommonPrefix returns the offset up to which two logs hold the same records.
 func CommonPrefix(a, b *Log) Offset {
-	at, ra, rb := afterSharedPrefix(a, b)
+	at, ra, rb := Offset(0), a.runs[:a.n], b.runs[:b.n]
+	if a.more != nil || b.more != nil {
+		at, ra, rb = afterSharedPrefix(a, b)
+	}
 	for i := 0; i < len(ra) && i < len(rb); i++ {
-		if !ra[i].sameRecords(rb[i]) {
-			return at
+		x, y := &ra[i], &rb[i]
+		if *x != *y {
+			if x.sameRecords(*y) {
+				at += Offset(min(x.Count, y.Count))
+			}
+			break
 		}
-		at += Offset(min(ra[i].Count, rb[i].Count))
-		if ra[i].Count != rb[i].Count {
-			return at
-		}
+		at += Offset(x.Count)
 	}
 	return at
 }

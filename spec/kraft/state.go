@@ -45,19 +45,10 @@ func (s Set) Has(i ID) bool { return i != Nobody && s>>i.Index()&1 == 1 }
 // Len returns the number of replicas in the set.
 func (s Set) Len() int { return bits.OnesCount8(uint8(s)) }
 
-// members returns the replicas in the set, in order.
-func (s Set) members() []ID {
-	ids := make([]ID, 0, MaxReplicas)
-	for ; s != 0; s &= s - 1 {
-		ids = append(ids, ID(bits.TrailingZeros8(uint8(s))+1))
-	}
-	return ids
-}
-
 // count returns the number of members that satisfy a condition.
 func (s Set) count(condition func(ID) bool) (n int) {
-	for _, id := range s.members() {
-		if condition(id) {
+	for ; s != 0; s &= s - 1 {
+		if lowest := ID(bits.TrailingZeros8(uint8(s)) + 1); condition(lowest) {
 			n++
 		}
 	}
