@@ -197,7 +197,7 @@ var Flushes = []Flush{
 	{Site: "impl/driver/committed.go: f.Sync()", What: "the committed offset, when the file is overwritten in place", Tests: "TestNoteCommitted", NoSeeds: true},
 
 	{Site: "impl/node/dir.go: fs.WriteFile(fsys, name, []byte(strconv.FormatInt(next, 10)+\"\\n\"))", What: "the incarnation number", NoSeeds: true, Machine: "TestNodePowerLoss"},
-	{Site: "impl/node/internal/loop/storage.go: n.cfg.Driver.Flush()", What: "the log, in the flush goroutine", NoSeeds: true, Machine: "TestNodePowerLoss"},
+	{Site: "impl/node/internal/loop/flush.go: n.cfg.Driver.Flush()", What: "the log, outside the loop", NoSeeds: true, Machine: "TestNodePowerLoss"},
 
 	{Site: "impl/metaprops/metaprops.go: fs.WriteFile(fsys, path.Join(dir, FileName), content)", What: "meta.properties", Tests: "TestSweep|TestEveryCrash", NoSeeds: true},
 
