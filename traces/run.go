@@ -229,7 +229,10 @@ func inJSON(err error) error {
 	case reflect.Bool:
 		want = "true or false"
 	}
-	field := strings.TrimPrefix(wrong.Field, "Run.")
+	// Go 1.26 names the embedded struct in the path, and Go 1.27 the index of each element.
+	path := strings.Split(strings.TrimPrefix(wrong.Field, "Run."), ".")
+	isIndex := func(name string) bool { return strings.Trim(name, "0123456789") == "" }
+	field := strings.Join(slices.DeleteFunc(path, isIndex), ".")
 	if field == "" {
 		return fmt.Errorf("byte %d: want %s, found %s", wrong.Offset, want, wrong.Value)
 	}
