@@ -105,7 +105,7 @@ func (n *node) changes() (changes []change, source evidence) {
 	plain := strings.NewReplacer("[", "", "]", "", " ", "", "class ", "", "null", "")
 	for _, key := range slices.Sorted(maps.Keys(now)) {
 		old, known := n.log.Worked[key]
-		if known && old != "[hidden]" && !strings.Contains(now[key], "${") && !strings.EqualFold(plain.Replace(old), plain.Replace(now[key])) && key != "broker.id" {
+		if known && !strings.Contains(now[key], "${") && !strings.EqualFold(plain.Replace(old), plain.Replace(now[key])) && key != "broker.id" {
 			changes = append(changes, change{key, old, now[key]})
 		}
 	}

@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"os"
 	"regexp"
@@ -9,13 +10,15 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/quorate/quorate/impl/configdef"
 	"github.com/quorate/quorate/impl/properties"
 	"github.com/quorate/quorate/internal/doctor/diagnosis"
+	"github.com/quorate/quorate/internal/doctor/logline"
 	"github.com/quorate/quorate/internal/shared/bundle"
 )
 
-// configuration is a node's properties file. It is not validated with kraftd's rules, because Kafka accepts more
-// settings.
+// configuration is a node's properties file, without its secrets. It is not validated with kraftd's rules, because
+// Kafka accepts more settings.
 type configuration struct {
 	file    string
 	node    int32
@@ -42,12 +45,16 @@ func (r *Report) readConfiguration(f bundle.File) bool {
 		return false
 	}
 	entries, err := properties.Parse(text)
+	if bad, ok := errors.AsType[*properties.Error](err); ok && bad.Key != "" && isSecret(bad.Key) {
+		bad.Reason = `invalid \u escape: want four hexadecimal digits` // the original quotes a part of the value
+	}
 	if err != nil {
 		r.Unread = append(r.Unread, fmt.Sprintf("%s: %v", f.Name, err))
 		return true
 	}
 	c := &configuration{file: f.Name, node: -1, entries: map[string]properties.Entry{}}
 	for _, e := range entries {
+		e.Value = publicValue(e.Key, e.Value)
 		c.entries[e.Key] = e
 	}
 	if id, err := strconv.ParseInt(c.value("node.id"), 10, 32); err == nil {
@@ -55,6 +62,19 @@ func (r *Report) readConfiguration(f bundle.File) bool {
 	}
 	r.cluster.configs, r.Configurations = append(r.cluster.configs, c), append(r.Configurations, f.Name)
 	return true
+}
+
+// isSecret reports whether a setting is a password or unknown. The authorizer defines two settings of its own.
+func isSecret(key string) bool {
+	return configdef.Sensitive(configdef.Broker, key) && key != "super.users" && key != "allow.everyone.if.no.acl.found"
+}
+
+// publicValue returns the value of a setting as the model holds it. Of a secret, that is only whether it is set.
+func publicValue(key, value string) string {
+	if unset := value == "" || value == "null" || value == "[]"; !unset && isSecret(key) {
+		return logline.Hidden
+	}
+	return logline.HideSecrets(value) // a URL may have a password
 }
 
 // loggedLine matches a log entry. Containers print their configuration at the top of their log.
@@ -66,7 +86,7 @@ func (c *configuration) has(role string) bool {
 	return strings.Contains(strings.ToLower(c.value("process.roles")), role)
 }
 
-// evidence returns the line that defines a setting. The setting must not be a secret.
+// evidence returns the line that defines a setting.
 func (c *configuration) evidence(key string) diagnosis.Evidence {
 	return diagnosis.Evidence{File: c.file, Line: int64(c.entries[key].Line), Text: key + "=" + c.value(key)}
 }

@@ -34,6 +34,11 @@ func (r *Report) readLogs(b *bundle.Bundle) {
 	c.logs, c.leader, c.voters = logs, logs.Leader, logs.Voters
 	c.leaderless = logs.Leader < 0 && len(logs.Leaderless) > 0
 	for id, s := range logs.States {
+		for _, settings := range []map[string]string{s.Settings, s.Worked} { // Kafka hides only what it knows as a password
+			for key, value := range settings {
+				settings[key] = publicValue(key, value)
+			}
+		}
 		n := c.node(id)
 		n.log, n.broker = s, s.Broker
 		n.addAddresses(func(key string) string { return strings.Trim(s.Settings[key], "[]") })

@@ -209,8 +209,21 @@ func Named(name string) Cause {
 // Problem returns the predicate of a sentence whose subject is the affected node.
 func (c Cause) Problem() string { return table[c.rank()].problem }
 
+// topicName matches a partition, or a name after the words by which Kafka introduces topics.
+var topicName = regexp.MustCompile(`[\w.-]+-\d+\b|\b[Tt]opic(?:Name)?[ =]'?[\w.-]+|creation (?:request|failed) for (?:\w*[(\[][\w., -]+|[\w.-]+)`)
+
+// WithoutTopics removes the names of topics from a message. A valid one may be spelled like an exception or an error code.
+func WithoutTopics(message string) string { return topicName.ReplaceAllString(message, "…") }
+
 // Classify returns the cause that a Kafka or kraftd message indicates, or "".
 func Classify(message string) Cause {
+	if causeIn(message) == "" { // this is much faster than the search for topics
+		return ""
+	}
+	return causeIn(WithoutTopics(message))
+}
+
+func causeIn(message string) Cause {
 	_, requirement, _ := strings.Cut(message, "requirement failed: ") // Kafka also checks its invariants in this way
 	for _, e := range table {
 		if slices.ContainsFunc(e.messages, func(part string) bool { return strings.Contains(message, part) }) || e.cause == Configuration && setting.MatchString(requirement) {

@@ -15,6 +15,10 @@ type assembler struct {
 	hasPending bool
 	// unlogged holds the other lines since that entry. They follow it, once it is complete.
 	unlogged []Entry
+	// unclosed is set while the pending entry ends in a client's text, without a logger. undecided holds the lines since
+	// then, which belong to that text if the logger still follows.
+	unclosed  bool
+	undecided []numbered
 	// last is the last date. turns is the number of times that dates decreased, minus the number of times that they
 	// increased.
 	last  int64
@@ -40,6 +44,8 @@ func indentOf(s string) int { return len(s) - len(strings.TrimLeft(s, " \t")) }
 
 func (a *assembler) add(n numbered) {
 	switch rest := strings.TrimSpace(n.text); {
+	case a.unclosed:
+		a.awaitLogger(n)
 	case a.object == nil && a.depth <= maxQuoteDepth && opensObject(rest):
 		a.object, a.size, a.indent = []numbered{n}, 0, indentOf(n.text)
 	case a.object == nil:
@@ -54,6 +60,30 @@ func (a *assembler) add(n numbered) {
 		if a.size += len(n.text); a.size > maxObject {
 			a.endObject()
 		}
+	}
+}
+
+// maxClientLines bounds the line breaks in the text of a client.
+const maxClientLines = 50
+
+// awaitLogger takes a line that may continue the text of a client.
+func (a *assembler) awaitLogger(n numbered) {
+	a.undecided = append(a.undecided, n)
+	begin := clientTextBegin(n.text)
+	switch another := begin >= 0 && hasLevel(n.text[:begin]); {
+	case another, len(a.undecided) > maxClientLines:
+		a.release()
+	case clientLogger.MatchString(n.text):
+		a.unclosed, a.undecided = false, nil
+	}
+}
+
+// release processes the undecided lines as usual: the layout has no logger there, or the line was cut short.
+func (a *assembler) release() {
+	lines := a.undecided
+	a.unclosed, a.undecided = false, nil
+	for _, n := range lines {
+		a.add(n)
 	}
 }
 
@@ -84,9 +114,11 @@ func (a *assembler) entry(n numbered) {
 	if a.hasPending && strings.HasPrefix(n.text, "\t") && a.pending.addSetting(n.text) {
 		return
 	}
+	n.text, _ = withoutRefusedText(n.text, a.pending.QuotesClient)
 	l, ok := Find(n.text)
 	if ok {
 		a.begin(&l, n.line)
+		a.unclosed = l.QuotesClient && l.Logger == "" && !anyLogger.MatchString(n.text)
 		return
 	}
 	if a.hasPending && a.pending.addSetting(l.Text) {
@@ -97,6 +129,7 @@ func (a *assembler) entry(n numbered) {
 	if keep && !isFrame(l.Text) && !strings.HasPrefix(n.text, "\t") {
 		l.Text = trimPrefix(l.Text)
 	}
+	l.Text, _ = withoutRefusedText(l.Text, a.pending.QuotesClient) // the line may have had a JSON wrapper
 	follows := a.hasPending && (a.pending.Exception != "" || n.line <= a.pending.Line+maxMessageLines)
 	switch {
 	case l.Text == "", strings.HasPrefix(l.Text, "Picked up "): // the JVM echoes its options
@@ -111,6 +144,7 @@ func (a *assembler) entry(n numbered) {
 		isSetting := strings.HasPrefix(n.text, "\t") && strings.Contains(l.Text, " =")
 		if keep && !isSetting && !isFrame(l.Text) {
 			l.File, l.Source, l.Line, l.Unlogged = a.file.Name, a.source, n.line, true
+			l.Text = hideUnlogged(l.Text)
 			a.unlogged = append(a.unlogged, l.Clip())
 			a.file.held++
 		}
@@ -142,6 +176,9 @@ const maxMessageLines, maxUnlogged = 20, 1000
 func (a *assembler) begin(l *Entry, at int64) {
 	a.flush()
 	l.File, l.Source, l.Line = a.file.Name, a.source, at
+	if !OfProtocol(l.Logger) { // those lines are many and long, and have no settings
+		l.Text = HideSecrets(l.Text)
+	}
 	switch {
 	case l.When == 0:
 		l.When, l.Undated = a.last, true
@@ -169,8 +206,12 @@ func (a *assembler) flush() {
 
 // end is called at the end of the file.
 func (a *assembler) end() {
-	for a.object != nil {
-		a.endObject()
+	for a.unclosed || a.object != nil {
+		if a.unclosed {
+			a.release()
+		} else {
+			a.endObject()
+		}
 	}
 	a.flush()
 }

@@ -27,6 +27,8 @@ type Entry struct {
 	Undated bool
 	// Unlogged is set for a line that no logger wrote, but a start script, a tool or the JVM.
 	Unlogged bool
+	// QuotesClient is set if the end of Text was omitted, because a client may have chosen it.
+	QuotesClient bool
 	StackTrace
 	// LastLine is the line of the last exception, if that has a line of its own.
 	LastLine int64

@@ -54,7 +54,11 @@ func (l *Entry) continues(text string) {
 		case isFrame(s):
 			l.addFrame(s)
 		case !strings.Contains(s, "Suppressed: "):
-			l.addException(strings.TrimSpace(ExceptionIn(s)))
+			s, refused := withoutRefusedText(s, l.QuotesClient)
+			l.addException(HideSecrets(strings.TrimSpace(ExceptionIn(s))))
+			if refused { // the client's text may have more lines
+				return
+			}
 		}
 	}
 }

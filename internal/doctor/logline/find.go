@@ -17,12 +17,44 @@ import (
 // If the line does not begin an entry, ok is false and l.text is the line without its JSON wrapper.
 func Find(s string) (l Entry, ok bool) {
 	s = strings.TrimSpace(plain(s))
-	if at := strings.Index(s, `{"`); at >= 0 {
+	if at := objectBegin(s); at >= 0 {
 		if l, ok := inObject(s[at:], 0); ok || l.Text != "" && (at == 0 || !hasLevel(s[:at])) {
 			return l, ok
 		}
 	}
 	return inText(s)
+}
+
+// objectBegin returns where a JSON object begins that may hold the entry of a line, or -1.
+func objectBegin(s string) int {
+	at := strings.Index(s, `{"`)
+	if at > 0 && endsInMessage(s[:at]) {
+		return -1
+	}
+	return at
+}
+
+var (
+	// bracketed matches a thread or a label, and prose two words of a sentence, which no layout puts before a message.
+	bracketed = regexp.MustCompile(`\[[^\]]*\]|\([^)]*\)`)
+	prose     = regexp.MustCompile(`(?:^| )[A-Za-z][a-z]+ [a-z]+[ :]`)
+)
+
+// endsInMessage reports whether the message has begun within the first part of a line. What follows is then part of
+// that message, even if it looks like an entry.
+func endsInMessage(head string) bool {
+	head = head[:min(len(head), Longest)]
+	_, afterLevel := firstLevel(head)
+	_, afterMark := new(Entry).findMark(head)
+	if afterMark > 0 || afterLevel > 0 && hasProse(head[afterLevel:]) {
+		return true
+	}
+	return containsAny(head, " msg=", "Exception: ") || clientTextBegin(head) >= 0
+}
+
+func hasProse(s string) bool {
+	const shortest = len("An a ")
+	return len(s) >= shortest && prose.MatchString(s) && prose.MatchString(bracketed.ReplaceAllString(s, "-"))
 }
 
 func hasLevel(s string) bool {
@@ -59,20 +91,26 @@ func inText(s string) (l Entry, ok bool) {
 	if l, ok := inAttributes(s); ok {
 		return l, ok
 	}
+	s, l.QuotesClient = withoutClientText(s)
+	l.Text = s
 	var head string
 	level, afterLevel := firstLevel(s)
 	thrown := ExceptionIn(s)
 	if level != "" && thrown != "" && strings.Index(s, thrown) < afterLevel { // the level is a word in the exception's message
 		level = ""
 	}
-	if begin, end := l.findMark(s); l.Node >= 0 && (level != "" || thrown == "" || begin < strings.Index(s, thrown)) {
+	begin, end := l.findMark(s)
+	if level != "" && begin > afterLevel && hasProse(s[afterLevel:begin]) { // the message only quotes a mark
+		l.Node, l.Context = -1, ""
+	}
+	if l.Node >= 0 && (level != "" || thrown == "" || begin < strings.Index(s, thrown)) {
 		head, l.Text = s[max(0, begin-Longest):begin], s[end:]
 	} else if l.Node = -1; level != "" {
 		head, l.Text = s[:afterLevel], strings.TrimLeft(s[afterLevel:], " \t]:|")
 		if m := threadAndClass.FindStringSubmatch(l.Text[:min(len(l.Text), 200)]); m != nil {
 			l.Logger, l.Text = m[1][strings.LastIndexByte(m[1], '.')+1:], l.Text[len(m[0]):]
 		}
-	} else if exit, ok := inExit(s); ok {
+	} else if exit, ok := inExit(s); ok && (thrown == "" || strings.Contains(exit.Text, thrown)) {
 		return exit, ok
 	} else if thrown != "" {
 		return l, false

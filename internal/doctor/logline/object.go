@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -38,31 +37,30 @@ var syslogLevels = map[string]string{"0": "FATAL", "1": "FATAL", "2": "FATAL", "
 // fromObject returns the entry in an object. One field is the line or the message, and others may
 // give the level, the class, the date and the exception.
 func fromObject(object map[string]any, depth int) (l Entry, ok bool) {
+	if l, ok := fromKraftd(object); ok {
+		return l, true
+	}
 	var around Entry
 	var nanos int64
 	best := len(messageKeys) + 1
 	l.Node = -1
-	for _, key := range slices.Sorted(maps.Keys(object)) {
-		if isExceptionKey(key) {
-			around.continues(exceptionText(object[key], object, key))
-		}
-	}
+	// The contents of a field decide what it is only if no field has one of the usual names.
+	var namesMessage, namesLevel bool
+	values(object, func(key, value string) {
+		key = strings.ToLower(key)
+		namesMessage = namesMessage || value != "" && slices.Contains(messageKeys, key)
+		namesLevel = namesLevel || strings.HasSuffix(key, "level") && levelOf(value) != ""
+	})
 	values(object, func(key, value string) {
 		lower := strings.ToLower(key)
 		rank := slices.Index(messageKeys, lower)
-		if rank < 0 && strings.Contains(value, "[") { // a log line in a field with an unknown name
+		if rank < 0 && !namesMessage && strings.Contains(value, "[") {
 			rank = len(messageKeys)
 		}
 		if rank >= 0 && l.Node < 0 {
 			inner, found := inObject(value, depth+1)
 			if !found && inner.Text == "" {
-				first, rest, _ := strings.Cut(strings.TrimLeft(value, "\r\n"), "\n")
-				inner, found = inText(strings.TrimSpace(plain(first)))
-				if !found || inner.Node < 0 && inner.When == 0 && inner.Context == "" { // a bare message
-					inner.Text, inner.Level = strings.TrimSpace(plain(first)), ""
-					found = false
-				}
-				inner.continues(rest)
+				inner, found = inField(value)
 			}
 			if found && inner.Node >= 0 || rank < best && (found || rank < len(messageKeys)) {
 				l, ok, best = inner, found, rank
@@ -74,7 +72,7 @@ func fromObject(object map[string]any, depth int) (l Entry, ok bool) {
 			nanos, _ = strconv.ParseInt(value, 10, 32)
 		case lower == "level" && syslogLevels[value] != "":
 			around.Level = syslogLevels[value]
-		case levelOf(value) != "":
+		case levelOf(value) != "" && (!namesLevel || strings.HasSuffix(lower, "level")):
 			around.Level = levelOf(value)
 		case classOf(value) != "" && (around.Logger == "" || strings.Contains(lower, "logger") && !strings.Contains(lower, "fqcn")):
 			around.Logger = classOf(value)
@@ -85,10 +83,12 @@ func fromObject(object map[string]any, depth int) (l Entry, ok bool) {
 	if around.When != 0 && around.When%1e9 == 0 {
 		around.When += nanos
 	}
-	if node, err := strconv.ParseInt(fmt.Sprint(object["node"]), 10, 32); err == nil && node >= 0 && l.Node < 0 && object["msg"] != nil {
-		l = Entry{Node: int32(node), Context: Kraftd, Text: fmt.Sprint(object["msg"]), Attributes: map[string]string{}}
-		for key, value := range object {
-			l.Attributes[key] = fmt.Sprint(value)
+	around.QuotesClient = l.QuotesClient
+	for _, key := range slices.Sorted(maps.Keys(object)) {
+		_, isText := object[key].(string)
+		ofGo := key == "error" && isText && object["msg"] != nil
+		if isExceptionKey(key) && !ofGo {
+			around.continues(exceptionText(object[key], object, key))
 		}
 	}
 	l.Level = cmp.Or(l.Level, around.Level)
@@ -98,6 +98,27 @@ func fromObject(object map[string]any, depth int) (l Entry, ok bool) {
 		l.StackTrace = around.StackTrace
 	}
 	return l, ok || l.Text != "" && l.Level != "" && !isFrame(l.Text) && (ExceptionIn(l.Text) != l.Text || l.Logger != "")
+}
+
+// inField is like find, for a field that holds a bare message or a whole line, and perhaps a stack trace.
+func inField(value string) (l Entry, ok bool) {
+	value = strings.TrimSpace(plain(value))
+	// A client's text may have line breaks.
+	if before, text, after, _ := cutClientText(value); text+after != "" && attributesBegin(value) < 0 {
+		if lastDate(before) == 0 { // without a layout, no logger ends the message
+			value = before + omitted
+		} else if text != "" {
+			value = before + omitted + after
+		}
+	}
+	first, rest, _ := strings.Cut(value, "\n")
+	first = strings.TrimSpace(first)
+	l, ok = inText(first)
+	if bare := !ok || l.Node < 0 && l.When == 0 && l.Context == ""; bare {
+		l.Text, l.Level, ok = first, "", false
+	}
+	l.continues(rest)
+	return l, ok
 }
 
 // isExceptionKey reports whether a field holds a part of an exception, in any of Log4j's JSON layouts.
@@ -188,6 +209,9 @@ func several(s string) bool {
 				return v
 			}
 		case map[string]any:
+			if message, ok := v["msg"].(string); ok && v["level"] != nil { // its lists are attributes
+				return entry(message)
+			}
 			for _, field := range v {
 				one = max(one, entry(field))
 			}

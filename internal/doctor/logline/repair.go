@@ -22,9 +22,15 @@ func repair(lines []numbered) (repaired []numbered) {
 	if slices.ContainsFunc(lines, spansLines) { // indented JSON and CSV have their own quoting
 		return lines
 	}
+	alone := len(lines) == 1
 	var decoded []numbered
+	quotesClient := false
 	for _, n := range lines {
-		for text := range strings.SplitSeq(decode(n.text), "\n") {
+		line, refused := withoutRefusedText(withoutDocker(n.text), quotesClient)
+		if !refused && hasLevel(line) {
+			quotesClient = clientTextBegin(line) >= 0
+		}
+		for text := range strings.SplitSeq(decode(line, alone), "\n") {
 			if strings.TrimSpace(text) != "" {
 				decoded = append(decoded, numbered{strings.TrimRight(text, "\r"), n.line})
 			}
@@ -35,16 +41,33 @@ func repair(lines []numbered) (repaired []numbered) {
 			repaired = append(repaired, n)
 			continue
 		}
-		for _, text := range splitJoined(border.ReplaceAllString(n.text, "")) {
+		for _, text := range splitJoined(trimBorder(n.text), alone) {
 			repaired = append(repaired, numbered{text, n.line})
 		}
 	}
 	return repaired
 }
 
+// entryStart matches the start of a routine entry in Kafka's own layout.
+var entryStart = regexp.MustCompile(`^\[\d{4}-\d\d-\d\d ` + timeOfDay + `,\d+\] (?:TRACE|DEBUG|INFO|WARN) `)
+
+// restoreBreaks applies restore to the parts of a line that may have lost line breaks. Those are neither a client's text
+// nor a complete entry. alone is set for the only line of a file, which has probably lost some.
+func restoreBreaks(line string, alone bool, restore func(string) string) string {
+	if before, text, after, _ := cutClientText(line); text != "" && (after != "" || !alone) {
+		return restore(before) + text + restore(after)
+	}
+	if !alone && entryStart.MatchString(line) {
+		if at := anyLogger.FindStringIndex(line); at != nil && strings.TrimSpace(line[at[1]:]) == "" {
+			return line
+		}
+	}
+	return restore(line)
+}
+
 // isStructured reports whether a line is JSON or key=value pairs, whose escapes its parser needs.
 func isStructured(line string) bool {
-	if at := strings.Index(line, `{"`); at >= 0 {
+	if at := objectBegin(line); at >= 0 {
 		return json.NewDecoder(strings.NewReader(line[at:])).Decode(new(json.RawMessage)) == nil
 	}
 	return strings.Contains(line, " msg=")
@@ -54,25 +77,41 @@ var (
 	// markup matches colours, whose escape character may be lost or spelled out, and the tags of web pages.
 	markup = regexp.MustCompile(`(?:\x1b|\^\[|␛|\x{fffd}|\\u001[bB]|\\x1[bB]|[\\#]033)?\[\d\d?(?:;\d+)*m|` +
 		`\x1b\[[\d;]*[A-Za-z]|</?(?:pre|code|p)>`)
-	// border matches the quotation marks of forums, the frames of terminal programs, and the rest of a JSON wrapper.
-	border = regexp.MustCompile(`^(?: *[>│*\x60])+ ?|^\{"log": ?"|(?:\s*[│\x60]|\*\*|", ?"\w+": ?.*|"\}+,?)+\s*$`)
+	// These match the quotation marks of forums, the frames of terminal programs, and the rest of a JSON wrapper.
+	leftBorder  = regexp.MustCompile(`^(?:(?: *[>│*\x60])+ ?|\{"log": ?")`)
+	rightBorder = regexp.MustCompile(`(?:\s*[│\x60]|\*\*|", ?"\w+": ?.*|"\}+,?)+\s*$`)
 	// escapes undoes the quoting of JSON, test frameworks and syslog. It would damage a line with a windowsPath.
 	escapes = strings.NewReplacer(`\r`, "", `\n`, "\n", `\t`, "\t", `\"`, `"`, `\u003d`, "=", `\u003c`, "<",
 		`\u003e`, ">", `\u0027`, "'", "#012", "\n", "#011", "\t", "<br>", "\n")
 	windowsPath = regexp.MustCompile(`\b[A-Za-z]:\\[\w\\]|\\tmp\\`)
 )
 
+func trimBorder(line string) string {
+	line = line[len(leftBorder.FindString(line)):]
+	if !containsAny(line, "│", "`", "**", `",`, `"}`) || endsInLogger(line) {
+		return line
+	}
+	return rightBorder.ReplaceAllString(line, "")
+}
+
+func endsInLogger(line string) bool {
+	last := line[max(0, strings.LastIndex(line, " (")):]
+	return last != "" && anyLogger.FindString(last) == last
+}
+
 // decode removes the markup and the escapes of a line. The result may have several lines.
-func decode(line string) string {
-	line = withoutDocker(line)
+func decode(line string, alone bool) string {
 	if isStructured(line) {
 		return line
 	}
-	line = plain(html.UnescapeString(markup.ReplaceAllString(strings.ToValidUTF8(line, ""), "")))
-	if windowsPath.MatchString(line) {
-		return line
-	}
-	return escapes.Replace(line)
+	line = plain(markup.ReplaceAllString(strings.ToValidUTF8(line, ""), ""))
+	return restoreBreaks(line, alone, func(part string) string {
+		part = plain(html.UnescapeString(part))
+		if strings.Contains(line, `\`) && windowsPath.MatchString(line) {
+			return part
+		}
+		return escapes.Replace(part)
+	})
 }
 
 // withoutDocker returns the time and the text in a line of Docker's JSON log, or else the line itself.
@@ -92,22 +131,30 @@ var lineStart = regexp.MustCompile(`\bat (?:[\w$./@-]+\.[\w$<>]+\([^()]*\)?|[a-z
 	`\[\d{4}-\d\d-\d\d ` + timeOfDay + `|\bkafka ` + timeOfDay + `\.\d`)
 
 // splitJoined splits text that has lost its line breaks.
-func splitJoined(text string) (lines []string) {
+func splitJoined(text string, alone bool) (lines []string) {
 	body := trimPrefix(text)
 	prefix := text[:len(text)-len(body)]
-	if name, _, found := strings.Cut(prefix, "|"); found { // Compose's prefix has begun each line
-		body = strings.ReplaceAll(body, " "+name+"|", "\n")
-	}
+	name, _, ofCompose := strings.Cut(prefix, "|")
 	if at := lineStart.FindStringIndex(body); at != nil && isPrefix(body[:at[0]]) {
-		prefix, body = prefix+body[:at[0]], body[at[0]:]
+		prefix += body[:at[0]]
 	}
-	body = lineStart.ReplaceAllStringFunc(body, func(start string) string {
-		if isFrame(start) {
-			return "\n" + start + "\n"
+	text = restoreBreaks(text, alone, func(part string) string {
+		body, first := strings.CutPrefix(part, prefix)
+		if ofCompose { // its prefix has begun each line
+			body = strings.ReplaceAll(body, " "+name+"|", "\n")
 		}
-		return "\n" + start
+		body = lineStart.ReplaceAllStringFunc(body, func(start string) string {
+			if isFrame(start) {
+				return "\n" + start + "\n"
+			}
+			return "\n" + start
+		})
+		if first {
+			return prefix + strings.TrimPrefix(body, "\n")
+		}
+		return body
 	})
-	return strings.FieldsFunc(prefix+strings.TrimPrefix(body, "\n"), func(r rune) bool { return r == '\n' })
+	return strings.FieldsFunc(text, func(r rune) bool { return r == '\n' })
 }
 
 // isPrefix reports whether text is no more than the name of a source.
@@ -144,8 +191,11 @@ func unwrap(rows []numbered) (lines []numbered) {
 			continue
 		}
 		open, previous := &lines[len(lines)-1], rows[i-1].text
-		switch text := bare(row.text); {
-		case m.cutsOff(previous) && !strings.HasPrefix(text, "=="):
+		text := bare(row.text)
+		// In a log that repeats an error, several whole lines have the greatest width.
+		beginsTrace := strings.HasPrefix(text, "org.apache.") && ExceptionIn(text) == text
+		switch {
+		case m.cutsOff(previous) && !strings.HasPrefix(text, "==") && !beginsTrace:
 			open.text += row.text
 		case m.breaksSentence(bare(open.text), previous, text):
 			open.text = strings.TrimRight(open.text, " │") + " " + text
@@ -156,7 +206,7 @@ func unwrap(rows []numbered) (lines []numbered) {
 	return lines
 }
 
-func bare(row string) string { return strings.TrimSpace(trimPrefix(border.ReplaceAllString(row, ""))) }
+func bare(row string) string { return strings.TrimSpace(trimPrefix(trimBorder(row))) }
 
 // beginsLine reports whether a row is certainly not the rest of a wrapped line.
 func beginsLine(row string) bool {
@@ -167,7 +217,7 @@ func beginsLine(row string) bool {
 	if isFrame(text) || strings.HasPrefix(text, "Caused by") {
 		return true
 	}
-	stamped := strings.ContainsAny(linePrefix.FindString(border.ReplaceAllString(row, "")), "|0123456789")
+	stamped := strings.ContainsAny(linePrefix.FindString(trimBorder(row)), "|0123456789")
 	stamped = stamped || syslogPrefix.MatchString(row)
 	markBegin, markEnd := new(Entry).findMark(text)
 	marked := markBegin == 0 && markEnd > 0

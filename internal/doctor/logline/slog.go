@@ -2,6 +2,7 @@ package logline
 
 import (
 	"cmp"
+	"fmt"
 	"regexp"
 	"strconv"
 	"strings"
@@ -10,36 +11,81 @@ import (
 // Kraftd is the value of line.context for entries logged by kraftd.
 const Kraftd = "kraftd"
 
-var (
-	// kraftdExit matches the error that kraftd prints when it ends.
-	kraftdExit = regexp.MustCompile(`(?:^|\s)kraftd (?:start|format): (?:node (\d+): )?(.*)`)
-	// attribute matches key=value and key="value".
-	attribute = regexp.MustCompile(`^\s*([\w.]+)=("(?:[^"\\]|\\.)*"|\S*)`)
-)
+// kraftdExit matches the error that kraftd prints when it ends.
+var kraftdExit = regexp.MustCompile(`(?:^|\s)kraftd (?:start|format): (?:node (\d+): )?(.*)`)
 
-// inAttributes is like find, for a line of key=value pairs with a level and a message, as log/slog writes them.
-func inAttributes(s string) (l Entry, ok bool) {
+// attributesBegin returns where the level is in a line of key=value pairs, as log/slog writes them, or -1.
+func attributesBegin(s string) int {
 	at := strings.Index(s[:min(len(s), Longest)], "level=")
-	if at < 0 || !strings.Contains(s, " msg=") {
+	if at < 0 || !strings.Contains(s[at:], " msg=") || endsInMessage(s[:at]) {
+		return -1
+	}
+	return at
+}
+
+// inAttributes is like find, for a line of key=value pairs with a level and a message.
+func inAttributes(s string) (l Entry, ok bool) {
+	at := attributesBegin(s)
+	if at < 0 {
 		return l, false
 	}
-	object := map[string]any{}
-	for rest := s[at:]; ; {
-		m := attribute.FindStringSubmatch(rest[:min(len(rest), 4*Longest)])
-		if m == nil {
-			break
-		}
-		if object[m[1]], rest = m[2], rest[len(m[0]):]; strings.HasPrefix(m[2], `"`) {
-			text, err := strconv.Unquote(m[2])
-			if err != nil || len(rest) > 0 && rest[0] != ' ' {
-				return l, false
-			}
-			object[m[1]] = text
-		}
-	}
-	l, ok = fromObject(object, maxQuoteDepth)
+	l, ok = fromObject(parseAttributes(s[at:]), maxQuoteDepth)
 	l.When = cmp.Or(l.When, lastDate(s[:at]))
 	return l, ok
+}
+
+// parseAttributes returns the key=value pairs with which s begins. A value that was cut short takes the rest of s.
+func parseAttributes(s string) map[string]any {
+	object := map[string]any{}
+	for {
+		key, rest, found := strings.Cut(strings.TrimLeft(s, " \t"), "=")
+		if !found || strings.ContainsAny(key, ` "`) {
+			return object
+		}
+		if !strings.HasPrefix(rest, `"`) {
+			object[key], s, _ = strings.Cut(rest, " ")
+			continue
+		}
+		quoted, err := strconv.QuotedPrefix(rest)
+		if err != nil {
+			object[key] = rest[1:]
+			return object
+		}
+		object[key], _ = strconv.Unquote(quoted) // it is valid
+		s = rest[len(quoted):]
+	}
+}
+
+// fromKraftd returns the entry in an object that kraftd has logged. Only its name gives a field a meaning.
+func fromKraftd(object map[string]any) (l Entry, ok bool) {
+	message, _ := object["msg"].(string)
+	if message == "" || message[0] == '[' { // a collector may have these fields around a line of Kafka
+		return l, false
+	}
+	node, err := strconv.ParseInt(fmt.Sprint(object["node"]), 10, 32)
+	level := levelOf(fmt.Sprint(cmp.Or(object["level"], object["severity"])))
+	if err != nil || node < 0 || level == "" {
+		return l, false
+	}
+	l = Entry{Node: int32(node), Context: Kraftd, Level: level, Text: message, Attributes: map[string]string{}}
+	ofRequest := object["from"] != nil || object["request"] != nil
+	for key, value := range object {
+		text := fmt.Sprint(value)
+		if when := dateOf(key, text); when != 0 && (l.When == 0 || when < l.When) { // a collector's date is later
+			l.When = when
+		}
+		switch key {
+		case "subjects", "principal", "client", "itsCluster", "topic", "keys": // a client has chosen these
+		case "log", "message": // a collector's copy of the whole line
+		case "error", "reason":
+			if !ofRequest {
+				l.Attributes[key] = HideSecrets(text)
+			}
+		default:
+			l.Attributes[key] = text
+		}
+	}
+	return l, true
 }
 
 // inExit is like find, for the error that kraftd prints when it exits, and for a panic.

@@ -101,7 +101,6 @@ var (
 	// noMainClass is such an error of the JVM, in each of its languages.
 	endsScript  = regexp.MustCompile(`Reason:\s+OOMKilled|^[\w.-]+: error: |^# +(?:There is insufficient memory|SIG[A-Z]+ \()`)
 	noMainClass = regexp.MustCompile(`^(?:Erro(?:r|re)?|Erreur|Fehler|Fel|错误|錯誤|エラー|오류) ?[:：].*\bkafka\.(?:Kafka|tools\.\w+)\b`)
-	secret      = regexp.MustCompile(`(?i:password|secret|token)\w*"?\s*[=:]\s*\S`)
 	// notAMessage matches settings, commands, comments, JSON, the remarks of loggers, and a person's own words.
 	notAMessage = regexp.MustCompile(`^(?:[$+]+ |#|- |[{"]|[\w.-]+\s*=(?:[^=]|$)|[A-Z_]+_\w+:|[a-z][\w.-]*: \S*$|SLF4J|log4j:)|` +
 		`\b(?:I|[Mm]y|[Ww]e)\s|^\S*\bKAFKA_\w+=|\?$`)
@@ -128,7 +127,7 @@ func (t *Builder) complaints() (all []Complaint) {
 func (s *suspect) complaint(previous string) (Complaint, bool) {
 	c := Complaint{
 		Node: s.writer.node, File: s.File, Line: s.Line, LastLine: max(s.Line, s.LastLine),
-		Messages: slices.DeleteFunc(s.Messages(), secret.MatchString),
+		Messages: s.Messages(),
 		Fatal:    endsKafka(&s.Entry), EndsStart: endsStart(&s.Entry) || s.InStart, Passed: s.writer.progress > s.Line,
 		Receiving: s.InReceive, Scripted: s.writer.scripted,
 	}

@@ -110,6 +110,9 @@ func beforeDigits(text, digits string) (all []string) {
 
 var withLeader = beforeDigits("Current leader is ", "0123456789")
 
+// internalTopic matches the topics that brokers create for themselves. Any client may ask for other names with "__".
+const internalTopic = `(?P<name>__(?:consumer_offsets|transaction_state|share_group_state|remote_log_metadata))\b`
+
 var kraftdBroker = like(`\bbroker=(?P<node>\d+)`)
 
 // conditionLines recognize lines by their first words. A group named node or name gives that field of the condition.
@@ -151,11 +154,11 @@ var conditionLines = []struct {
 	{"[ReplicaFetcher ", like(`^replicaId=(?P<node>\d+), leaderId=(?P<name>\d+),[^\]]*\] (?:Connection to node|Error connecting to|Error in response for fetch)`), FetchFails, true},
 	{"Node ", like(`^(?P<name>-?\d+) disconnected`), Disconnected, true},
 
-	{"Auto topic creation failed for ", like(`^(?P<name>__\w+) with error '?INVALID_`), TopicMissing, true},
-	{"Sent auto-creation request for ", like(`^\w*[(\[](?P<name>__\w+)`), TopicRequested, true},
-	{"CreateTopics result(s): ", like(`^CreatableTopic\(name='(?P<name>__\w+)'`, "): INVALID_"), TopicMissing, true},
-	{"Replayed TopicRecord for topic ", like(`^(?P<name>__\w+) `), TopicMissing, false},
-	{"Created log for partition ", like(`^(?P<name>__\w+)-\d`), TopicMissing, false},
+	{"Auto topic creation failed for ", like(`^` + internalTopic + ` with error '?INVALID_`), TopicMissing, true},
+	{"Sent auto-creation request for ", like(`^\w*[(\[]` + internalTopic), TopicRequested, true},
+	{"CreateTopics result(s): ", like(`^CreatableTopic\(name='`+internalTopic+`'`, "): INVALID_"), TopicMissing, true},
+	{"Replayed TopicRecord for topic ", like(`^` + internalTopic + ` `), TopicMissing, false},
+	{"Created log for partition ", like(`^` + internalTopic + `-\d`), TopicMissing, false},
 
 	{"No brokers are ", like(`waiting for brokers to register`), MigrationWaits, true},
 	{"Still waiting for ", like(`^(?:ZK brokers|all controller nodes)`), MigrationWaits, true},

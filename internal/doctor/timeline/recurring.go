@@ -56,11 +56,15 @@ func errorOf(l *logline.Entry) string {
 	}
 	mentions := strings.Contains(l.Text, "rror") || strings.Contains(l.Text, "ail")
 	if strings.Contains(l.Text, "Exception") || mentions && strings.Contains(l.Text, "_") {
-		if m := errorName.FindStringSubmatch(l.Text[:min(len(l.Text), 1000)]); m != nil {
+		if m := errorName.FindStringSubmatch(diagnosis.WithoutTopics(l.Text[:min(len(l.Text), 1000)])); m != nil {
 			return cmp.Or(m[1], m[0])
 		}
 	}
-	if l.Level == "WARN" && (mentions || strings.Contains(l.Text, "could not") || strings.Contains(l.Text, "nable to")) {
+	if l.Level != "WARN" {
+		return ""
+	}
+	// The words that tell a failure may have followed a client's text.
+	if l.QuotesClient || containsAny(diagnosis.WithoutTopics(l.Text), "rror", "ail", "could not", "nable to") {
 		return l.Level
 	}
 	return ""
