@@ -61,22 +61,41 @@ var (
 	topicResult = regexp.MustCompile(`\): ([A-Z_]+)`)
 )
 
+// messagesByInitial holds the indexes of clientMessages by their first byte, so that one pass over a line finds all.
+var messagesByInitial = func() (index [256][]int) {
+	for i, m := range clientMessages {
+		index[m.words[0]] = append(index[m.words[0]], i)
+	}
+	return index
+}()
+
 // clientTextBegin returns where the text of a client begins in the first line of s, or -1.
 func clientTextBegin(s string) int {
 	head, _, _ := strings.Cut(s[:min(len(s), Longest)], "\n")
 	begin := -1
-	for _, m := range clientMessages {
-		at := strings.Index(head, m.words)
-		if at < 0 || m.words == createdTopics && onlyPlacementFailed(s[at+len(m.words):]) {
+	for at := 0; at < len(head) && (begin < 0 || at < begin); at++ {
+		candidates := messagesByInitial[head[at]]
+		if candidates == nil || isLower(head[at]) && at > 0 && isLower(head[at-1]) {
 			continue
 		}
-		at += len(m.words)
-		if match := m.before.FindStringIndex(head[at:]); match != nil && (begin < 0 || at+match[1] < begin) {
-			begin = at + match[1]
+		if strings.HasPrefix(head[at:], "[RaftManager ") { // it serves no clients, and logs the longest lines
+			break
+		}
+		for _, i := range candidates {
+			m := &clientMessages[i]
+			end := at + len(m.words)
+			if !strings.HasPrefix(head[at:], m.words) || m.words == createdTopics && onlyPlacementFailed(s[end:]) {
+				continue
+			}
+			if match := m.before.FindStringIndex(head[end:]); match != nil && (begin < 0 || end+match[1] < begin) {
+				begin = end + match[1]
+			}
 		}
 	}
 	return begin
 }
+
+func isLower(c byte) bool { return c >= 'a' && c <= 'z' }
 
 // onlyPlacementFailed reports whether topics were refused, but only after Kafka had validated their names and settings.
 func onlyPlacementFailed(results string) (failed bool) {

@@ -53,8 +53,12 @@ func endsInMessage(head string) bool {
 }
 
 func hasProse(s string) bool {
-	const shortest = len("An a ")
-	return len(s) >= shortest && prose.MatchString(s) && prose.MatchString(bracketed.ReplaceAllString(s, "-"))
+	for i := 1; i+1 < len(s); i++ {
+		if s[i] == ' ' && isLower(s[i-1]) && isLower(s[i+1]) { // most layouts never get here
+			return prose.MatchString(bracketed.ReplaceAllString(s, "-"))
+		}
+	}
+	return false
 }
 
 func hasLevel(s string) bool {

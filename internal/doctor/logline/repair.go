@@ -77,6 +77,8 @@ var (
 	// markup matches colours, whose escape character may be lost or spelled out, and the tags of web pages.
 	markup = regexp.MustCompile(`(?:\x1b|\^\[|␛|\x{fffd}|\\u001[bB]|\\x1[bB]|[\\#]033)?\[\d\d?(?:;\d+)*m|` +
 		`\x1b\[[\d;]*[A-Za-z]|</?(?:pre|code|p)>`)
+	// colourCode is a part of markup that is fast to search for.
+	colourCode = regexp.MustCompile(`\[\d\d?[;m]`)
 	// These match the quotation marks of forums, the frames of terminal programs, and the rest of a JSON wrapper.
 	leftBorder  = regexp.MustCompile(`^(?:(?: *[>│*\x60])+ ?|\{"log": ?")`)
 	rightBorder = regexp.MustCompile(`(?:\s*[│\x60]|\*\*|", ?"\w+": ?.*|"\}+,?)+\s*$`)
@@ -104,7 +106,14 @@ func decode(line string, alone bool) string {
 	if isStructured(line) {
 		return line
 	}
-	line = plain(markup.ReplaceAllString(strings.ToValidUTF8(line, ""), ""))
+	line = strings.ToValidUTF8(line, "")
+	if containsAny(line, "\x1b", "p>", "e>") || colourCode.MatchString(line) {
+		line = markup.ReplaceAllString(line, "")
+	}
+	line = plain(line)
+	if !strings.ContainsAny(line, `&\#<`) { // one of these begins each escape
+		return line
+	}
 	return restoreBreaks(line, alone, func(part string) string {
 		part = plain(html.UnescapeString(part))
 		if strings.Contains(line, `\`) && windowsPath.MatchString(line) {
@@ -130,8 +139,23 @@ var lineStart = regexp.MustCompile(`\bat (?:[\w$./@-]+\.[\w$<>]+\([^()]*\)?|[a-z
 	`Caused by: |Suppressed: |Exception in thread |===> |Command \[|` +
 	`\[\d{4}-\d\d-\d\d ` + timeOfDay + `|\bkafka ` + timeOfDay + `\.\d`)
 
+// These are parts of lineStart that are fast to search for.
+var (
+	frameStart = regexp.MustCompile(`at [\w$/@-]*\.`)
+	dateStart  = regexp.MustCompile(`\[\d{4}-`)
+)
+
+// mayBeJoined reports false for most lines that splitJoined would not change.
+func mayBeJoined(text string) bool {
+	return text == "" || dateStart.MatchString(text[1:]) || frameStart.MatchString(text) ||
+		containsAny(text, "|", "... ", "Caused by: ", "Suppressed: ", "Exception in thread ", "===> ", "Command [", "kafka ")
+}
+
 // splitJoined splits text that has lost its line breaks.
 func splitJoined(text string, alone bool) (lines []string) {
+	if !mayBeJoined(text) {
+		return []string{text}
+	}
 	body := trimPrefix(text)
 	prefix := text[:len(text)-len(body)]
 	name, _, ofCompose := strings.Cut(prefix, "|")
