@@ -86,8 +86,8 @@ func TestCondense(t *testing.T) {
 			for i := range n {
 				shared[i].Disk, plain[i].Disk = shared[i].Log.Slice(0, shared[i].Log.End()/2), plain[i].Log.Slice(0, plain[i].Log.End()/2)
 				a, b := &shared[i].Log, &plain[i].Log
-				require.Equal(t, b.Runs(), a.Runs(), "seed %d", seed)
-				require.Equal(t, plain[i].Disk.Runs(), shared[i].Disk.Runs())
+				sameRuns(t, seed, b.Runs(), a.Runs())
+				sameRuns(t, seed, plain[i].Disk.Runs(), shared[i].Disk.Runs())
 				require.Equal(t, b.End(), a.End())
 				require.Equal(t, b.LastRun(), a.LastRun())
 				require.Equal(t, gp.follows(b), gs.follows(a))
@@ -101,9 +101,9 @@ func TestCondense(t *testing.T) {
 					require.Equal(t, b.At(o), a.At(o))
 					to := o + Offset(rng.Int64N(int64(b.End()-o)+1))
 					x, y := b.Slice(o, to), a.Slice(o, to)
-					require.Equal(t, x.Runs(), y.Runs())
+					sameRuns(t, seed, x.Runs(), y.Runs())
 					x, y = b.Slice(0, to), a.Slice(0, to)
-					require.Equal(t, x.Runs(), y.Runs())
+					sameRuns(t, seed, x.Runs(), y.Runs())
 					require.Equal(t, x.End(), y.End())
 				}
 				for k := range n {
@@ -118,4 +118,12 @@ func TestCondense(t *testing.T) {
 	t.Logf("condensed %d times, up to %d pasts behind each other", condensed, deepest)
 	require.Greater(t, condensed, 50)
 	require.Greater(t, deepest, 3)
+}
+
+// sameRuns is require.Equal without its slow reflection.
+func sameRuns(t *testing.T, seed uint64, want, got []Run) {
+	if !slices.Equal(want, got) {
+		t.Helper()
+		require.Equal(t, want, got, "seed %d", seed)
+	}
 }

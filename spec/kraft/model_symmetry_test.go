@@ -67,7 +67,7 @@ func TestSymmetry(t *testing.T) {
 			assert.Less(t, orbits, int(r.Distinct)*2/3)
 			checkertest.CompareEngines(t, func() contract.System[kraft.Replica, kraft.Msg, kraft.Ghost] {
 				return kraft.NewSystem(m, kraft.Variant{})
-			}, checker.Options{Symmetry: true})
+			}, checker.Options{Symmetry: true, SkipValidation: true}) // validated above
 		})
 	}
 }

@@ -23,12 +23,12 @@ func modelOf(t *testing.T, name string) *Model {
 }
 
 // Interning and memoization must not change the result. The flat engine recomputes the steps of every state and
-// must produce the same counts.
+// must produce the same counts. TestPins validates these models.
 func TestEnginesAgree(t *testing.T) {
 	for _, name := range []string{"single", "truncation", "commit", "observer"} {
 		t.Run(name, func(t *testing.T) {
 			m := modelOf(t, name)
-			checkertest.CompareEngines(t, func() contract.System[Replica, Msg, Ghost] { return NewSystem(m, Variant{}) }, checker.Options{})
+			checkertest.CompareEngines(t, func() contract.System[Replica, Msg, Ghost] { return NewSystem(m, Variant{}) }, checker.Options{SkipValidation: true})
 		})
 	}
 }
@@ -43,13 +43,14 @@ type localState struct {
 func sampleStates(m *Model, seed uint64, walks, steps int) []localState {
 	s := NewSystem(m, Variant{})
 	rnd := rand.New(rand.NewPCG(seed, 0))
-	var seen []localState
+	seen := make([]localState, 0, walks*steps)
+	var all contract.Steps[Replica, Msg]
 	for range walks {
 		var replicas []Replica
 		var network []Msg
 		s.Init(func(r []Replica, n []Msg, _ Ghost) { replicas, network = append(replicas, r...), append(network, n...) })
 		for range steps {
-			var all contract.Steps[Replica, Msg]
+			all.List = all.List[:0]
 			at, from := rnd.IntN(len(replicas)), -1
 			if len(network) > 0 && rnd.IntN(3) > 0 {
 				from = rnd.IntN(len(network))
@@ -125,16 +126,19 @@ func TestActionsAreLocal(t *testing.T) {
 func TestRefusedActionsChangeNothing(t *testing.T) {
 	refused := 0
 	for _, name := range []string{"pair", "resign", "late", "reads", "snapshot-late", "queue"} {
-		m := modelOf(t, name)
-		c := Ctx{Rules: CleanRules(), Voters: m.VoterSet()}
+		model := modelOf(t, name)
+		c := Ctx{Rules: CleanRules(), Voters: model.VoterSet()}
+		// These escape to the heap, so they are allocated once.
 		var out Outbox
-		for _, p := range sampleStates(m, 3, 40, 60) {
+		var r Replica
+		var m Msg
+		for _, p := range sampleStates(model, 3, 40, 60) {
 			for a := ActionID(0); a < NumReplicaActions; a++ {
 				if a.Handles() && (p.m == nil || HandlerOf(p.m) != a) {
 					continue
 				}
 				for _, args := range []Args{{}, {Dst: ReplicaB}, {Dst: ReplicaA, Count: 1}, {Count: 99, Keep: 9}, {Count: 2, Size: 2}, {Park: true}} {
-					r, m := p.r, Msg{}
+					r, m = p.r, Msg{}
 					if p.m != nil {
 						m = *p.m
 					}

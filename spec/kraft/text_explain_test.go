@@ -35,6 +35,10 @@ func (w *watched) compare(r *kraft.Replica, m *kraft.Msg, b contract.Budget, out
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for a := contract.ActionID(0); a < contract.ActionID(kraft.NumReplicaActions); a++ {
+		// Other budgets have queries of their own. A resignation is free for a removed leader.
+		if action := kraft.ActionID(a); m == nil && action.Budget() != b && action != kraft.ActionResign {
+			continue
+		}
 		w.Attempts(a, r, m, func(at contract.Attempt) {
 			if at.Budget != b {
 				return
@@ -74,7 +78,7 @@ func TestAttemptsAreTheStepsOfTheModel(t *testing.T) {
 			m, ok := models.ModelNamed(name)
 			require.True(t, ok)
 			w := &watched{System: kraft.NewSystem(m, kraft.Variant{}), t: t, refused: map[refusal]int{}}
-			_, err := checker.Run(checker.Interned(w), checker.Options{Workers: 1, MaxDistinct: 100_000})
+			_, err := checker.Run(checker.Interned(w), checker.Options{Workers: 1, MaxDistinct: 100_000, SkipValidation: true})
 			require.NoError(t, err)
 			assert.NotZero(t, w.refused[refusal{kraft.ActionBecomeLeader, "HasMajority"}])
 			assert.NotZero(t, w.refused[refusal{kraft.ActionBecomeLeader, "IsCandidate"}])

@@ -63,19 +63,23 @@ func TestCounterexampleNarration(t *testing.T) {
 
 // Every action has a sentence that describes all of its steps, in all models.
 func TestEveryActionHasASentence(t *testing.T) {
-	told := map[string]bool{}
+	told, checked := map[string]bool{}, map[string]bool{}
 	sentence, odd := regexp.MustCompile(`^([A-F]|the network) [a-z]+`), regexp.MustCompile(`%!|\[\]|-1|: NONE| - `)
 	for i := range models.Models {
 		m := &models.Models[i]
 		run := model(t, m.Name, kraft.Variant{})
 		for first := range uint64(4) {
-			r, err := run.Simulate(simulate.Options{Seed: 3, First: first, Behaviours: 1, Show: true, Workers: 1})
+			r, err := run.Simulate(simulate.Options{Seed: 3, First: first, Behaviours: 1, Show: true, Workers: 1, SkipValidation: true})
 			require.NoError(t, err)
 			for _, s := range r.Behaviour[1:] {
 				action := kraft.ActionID(s.Instance.Action).String()
 				if len(s.Inner) == 0 {
 					told[action] = true
 				}
+				if checked[s.Sentence] {
+					continue
+				}
+				checked[s.Sentence] = true
 				assert.Regexp(t, sentence, s.Sentence, "%s: %s", m.Name, s.Step)
 				assert.NotRegexp(t, odd, s.Sentence, "%s: %s  <- %s", m.Name, s.Step, s.Message)
 			}

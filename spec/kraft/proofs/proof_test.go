@@ -26,12 +26,24 @@ func proofNamed(t *testing.T, name string, v kraft.Variant) *contract.Proof[Proo
 	return nil
 }
 
+// results caches proved, by the name of the proof.
+var results = map[string]*proof.Result{}
+
+// proved tests a proof of the unchanged protocol, once for all tests.
+func proved(t *testing.T, p *contract.Proof[ProofState]) *proof.Result {
+	if results[p.Name] == nil {
+		r, err := proof.Prove(p, proof.Options{Samples: 50_000})
+		require.NoError(t, err)
+		results[p.Name] = r
+	}
+	return results[p.Name]
+}
+
 // Every step of every proof holds, every action and branch is taken, and every conjunct is necessary.
 func TestProofsHold(t *testing.T) {
 	for _, p := range Proofs(kraft.Variant{}) {
 		t.Run(p.Name, func(t *testing.T) {
-			r, err := proof.Prove(&p, proof.Options{Samples: 50_000})
-			require.NoError(t, err)
+			r := proved(t, &p)
 			for i := range r.Steps {
 				s := &r.Steps[i]
 				assert.Nil(t, s.Failure, "%s: %+v", s.Name, s.Failure)
@@ -80,18 +92,12 @@ func TestProofsBreak(t *testing.T) {
 // A theorem follows from the invariant by logic alone, and fails without the conjunct that is listed for it.
 func TestTheoremsNeedTheInvariant(t *testing.T) {
 	for _, p := range Proofs(kraft.Variant{}) {
-		var r *proof.Result
 		for i := range ProofBreaks {
 			b := &ProofBreaks[i]
 			if b.Proof != p.Name || b.Without == "" {
 				continue
 			}
-			if r == nil {
-				var err error
-				r, err = proof.Prove(&p, proof.Options{Samples: 20_000})
-				require.NoError(t, err)
-			}
-			assert.Contains(t, r.Step(b.Step).Without, b.Without, b.Step)
+			assert.Contains(t, proved(t, &p).Step(b.Step).Without, b.Without, b.Step)
 		}
 	}
 }
