@@ -80,6 +80,16 @@ func (m *Matcher) differences(s *Structure, mask uint64) (differ uint64) {
 	return differ
 }
 
+// agrees reports whether no symbol in mask differs. It stops at the first difference.
+func (m *Matcher) agrees(s *Structure, mask uint64) bool {
+	for ; mask != 0; mask &= mask - 1 {
+		if m.differences(s, mask&-mask) != 0 {
+			return false
+		}
+	}
+	return true
+}
+
 // IsInitial reports whether the process and the network are in the initial state in the target.
 func (m *Matcher) IsInitial(process int) bool {
 	m.process = process
@@ -110,18 +120,38 @@ func (m *Matcher) search(s *Structure, differ uint64, actions []plan, depth int)
 		if differ&^p.later != 0 {
 			break
 		}
-		if differ&p.writes == 0 || depth == 1 && differ&^p.writes != 0 {
+		if differ&p.writes == 0 || !mayWrite(actions[i+1:], differ&^p.writes, depth-1) {
 			continue
+		}
+		final := p.writes // the symbols that no further action can correct
+		if depth > 1 && i+1 < len(actions) {
+			final &^= actions[i+1].later
 		}
 		var next *Structure
 		found := m.instances(s, p, 0, func() bool {
 			if next == nil {
 				next = s.after(p.effects)
 			}
-			return m.search(next, differ&^p.writes|m.differences(next, p.writes), actions[i+1:], depth-1)
+			return m.agrees(next, final) &&
+				m.search(next, differ&^p.writes|m.differences(next, p.writes&^final), actions[i+1:], depth-1)
 		})
 		if found {
 			m.path = append(m.path, p.Action)
+			return true
+		}
+	}
+	return false
+}
+
+// mayWrite reports whether at most n of the actions can together write all symbols in mask. It evaluates no guard,
+// so it rules out most sequences cheaply.
+func mayWrite(actions []plan, mask uint64, n int) bool {
+	if mask == 0 || n == 0 {
+		return mask == 0
+	}
+	lowest := mask & -mask
+	for i := range actions {
+		if writes := actions[i].writes; writes&lowest != 0 && mayWrite(actions, mask&^writes, n-1) {
 			return true
 		}
 	}

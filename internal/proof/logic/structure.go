@@ -90,7 +90,11 @@ func (s *Structure) eval(e *expr) int {
 	case opApply:
 		var args Args
 		for i, a := range e.args {
-			args[i] = s.eval(a)
+			if a.op == opVar { // the usual case, which needs no call
+				args[i] = s.env[a.v.index]
+			} else {
+				args[i] = s.eval(a)
+			}
 		}
 		return s.functions[e.symbol.index](args)
 	case opNot:
