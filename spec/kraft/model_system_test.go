@@ -23,7 +23,7 @@ func modelOf(t *testing.T, name string) *Model {
 }
 
 // Interning and memoization must not change the result. The flat engine recomputes the steps of every state and
-// must produce the same counts. TestPins validates these models.
+// must produce the same counts. `quorate check` validates these models.
 func TestEnginesAgree(t *testing.T) {
 	for _, name := range []string{"single", "truncation", "commit", "observer"} {
 		t.Run(name, func(t *testing.T) {

@@ -18,8 +18,17 @@ import (
 
 var update = flag.Bool("update", false, "rewrite pins.go, keeping the pins of deep models")
 
-// smallModel is the state count of the largest model that every test run explores.
-const smallModel = 400_000
+// The state counts of the largest models that every test run explores. `quorate check` runs the same searches, except
+// that it reduces symmetric models.
+const (
+	smallModel          = 15_000
+	smallSymmetricModel = 400_000
+)
+
+func isSmall(m *kraft.Model, pin kraft.Pin) bool {
+	_, symmetric := m.Orbits()
+	return pin.Distinct <= smallModel || symmetric && pin.Distinct <= smallSymmetricModel
+}
 
 // Small models match their pins. `quorate check` verifies the pins of all models.
 func TestPins(t *testing.T) {
@@ -30,7 +39,7 @@ func TestPins(t *testing.T) {
 	for i := range Models {
 		m := &Models[i]
 		pin, pinned := m.Pin()
-		if !*update && (m.Deep || pin.Distinct > smallModel) {
+		if !*update && (m.Deep || !isSmall(m, pin)) {
 			continue
 		}
 		if m.Deep && *update {
