@@ -326,6 +326,9 @@ func TestConstantsAreCovered(t *testing.T) {
 // TestCover searches the models for a witness of each pair. Of the deep ones it takes those that were generated or
 // catch a mutation. It compares the result with spec/audit/pairs.md.
 func TestCover(t *testing.T) {
+	if os.Getenv("CI") == "" && !*updateCover && !*deepCover {
+		t.Skip("slow: set CI=true to run it")
+	}
 	for _, a := range arrays {
 		t.Run(a.module, func(t *testing.T) {
 			left := a.allPairs()

@@ -1,6 +1,7 @@
 package kraft_test
 
 import (
+	"os"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -55,6 +56,9 @@ var symmetricModels = []kraft.Model{
 
 // TestSymmetry checks the renaming of replicas on every state of small models.
 func TestSymmetry(t *testing.T) {
+	if os.Getenv("CI") == "" {
+		t.Skip("slow: set CI=true to run it")
+	}
 	for i := range symmetricModels {
 		m := &symmetricModels[i]
 		t.Run(m.Name, func(t *testing.T) {

@@ -2,6 +2,7 @@ package kraft_test
 
 import (
 	"math/bits"
+	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -63,6 +64,9 @@ func TestCounterexampleNarration(t *testing.T) {
 
 // Every action has a sentence that describes all of its steps, in all models.
 func TestEveryActionHasASentence(t *testing.T) {
+	if os.Getenv("CI") == "" {
+		t.Skip("slow: set CI=true to run it")
+	}
 	told, checked := map[string]bool{}, map[string]bool{}
 	sentence, odd := regexp.MustCompile(`^([A-F]|the network) [a-z]+`), regexp.MustCompile(`%!|\[\]|-1|: NONE| - `)
 	for i := range models.Models {

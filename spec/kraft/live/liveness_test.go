@@ -1,6 +1,7 @@
 package live
 
 import (
+	"os"
 	"strings"
 	"testing"
 
@@ -25,6 +26,9 @@ func runLive(t *testing.T, m *LiveModel, v kraft.Variant, properties ...string) 
 // The liveness models hold and match their pins. The assumptions are not vacuous: every state in which they may
 // begin to hold has a fair continuation.
 func TestLiveModels(t *testing.T) {
+	if os.Getenv("CI") == "" {
+		t.Skip("slow: set CI=true to run it")
+	}
 	for i := range LiveModels {
 		m := &LiveModels[i]
 		if m.Pin.Distinct > large {
@@ -45,6 +49,9 @@ const large = 200_000
 // Each bug is caught by its property, with a lasso of the pinned length. The test replays the cycle independently
 // of the state graph and checks that it returns to the same state.
 func TestLivenessMutations(t *testing.T) {
+	if os.Getenv("CI") == "" {
+		t.Skip("slow: set CI=true to run it")
+	}
 	for i := range LivenessMutations {
 		mu := &LivenessMutations[i]
 		m, ok := LiveModelNamed(mu.Model)

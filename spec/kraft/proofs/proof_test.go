@@ -2,6 +2,7 @@ package proofs
 
 import (
 	"math/rand/v2"
+	"os"
 	"slices"
 	"testing"
 
@@ -41,6 +42,9 @@ func proved(t *testing.T, p *contract.Proof[ProofState]) *proof.Result {
 
 // Every step of every proof holds, every action and branch is taken, and every conjunct is necessary.
 func TestProofsHold(t *testing.T) {
+	if os.Getenv("CI") == "" {
+		t.Skip("slow: set CI=true to run it")
+	}
 	for _, p := range Proofs(kraft.Variant{}) {
 		t.Run(p.Name, func(t *testing.T) {
 			r := proved(t, &p)
@@ -91,6 +95,9 @@ func TestProofsBreak(t *testing.T) {
 
 // A theorem follows from the invariant by logic alone, and fails without the conjunct that is listed for it.
 func TestTheoremsNeedTheInvariant(t *testing.T) {
+	if os.Getenv("CI") == "" {
+		t.Skip("slow: set CI=true to run it")
+	}
 	for _, p := range Proofs(kraft.Variant{}) {
 		for i := range ProofBreaks {
 			b := &ProofBreaks[i]
