@@ -1,6 +1,10 @@
 package core
 
-import "github.com/quorate/quorate/traces/event"
+import (
+	"slices"
+
+	"github.com/quorate/quorate/traces/event"
+)
 
 // fetchRequest is a parked fetch, which waits for new data.
 type fetchRequest struct {
@@ -8,6 +12,7 @@ type fetchRequest struct {
 	correlation int32
 	message     Message
 	deadline    Ticks
+	expires     Ticks // the deadline before it was hastened
 }
 
 // hasten shortens a fetch's wait if there is something to send. A higher high watermark waits for at least one
@@ -25,19 +30,26 @@ func (f *fetchRequest) hasten(r *Replica) {
 // handleFetchRequest answers or parks a fetch.
 func (r *Replica) handleFetchRequest(in *Input) {
 	m := in.Message
+	observer := voterIndex(r.voters, m.From) < 0
+	awaitsTurn := observer && r.awaitsTurn(m) // before the fetch is recorded
 	answer, readTo := r.fetchRequest(m)
 	if r.parkPipelined(in, &answer) {
 		return
 	}
-	if answer.continuesLog() && m.MaxWait > 0 && (readTo == 0 || r.waitsForWriters(m) || r.reserve(m) > 0) {
+	mayWait := answer.continuesLog() && m.MaxWait > 0
+	if mayWait && (readTo == 0 || awaitsTurn || r.waitsForWriters(m) || r.reserve(m) > 0) {
 		wait := m.MaxWait
 		if m.From.ID >= 0 {
 			// A Kafka replica requests a 500 ms wait even if its fetch timeout is shorter.
 			wait = min(wait, r.cfg.MaxFetchWait)
 		}
-		f := fetchRequest{conn: in.Conn, correlation: in.Correlation, message: *m, deadline: r.now + wait}
+		f := fetchRequest{conn: in.Conn, correlation: in.Correlation, message: *m, deadline: r.now + wait, expires: r.now + wait}
 		f.hasten(r)
-		r.parked = append(r.parked, f)
+		if observer {
+			r.observers.park(&f)
+		} else {
+			r.parked = append(r.parked, f)
+		}
 		r.finish(actHandleFetchRequest, event.Args{Park: true}, in, nil)
 		return
 	}
@@ -135,8 +147,8 @@ func (r *Replica) answerFetch(in *Input, answer *Message, readTo Offset) {
 	r.finish(actHandleFetchRequest, noArgs, in, &send)
 }
 
-// wakeParked completes the parked fetches that have new data or have timed out. Completing a fetch validates it
-// again and records its progress.
+// wakeParked completes the voters' parked fetches that have new data or have timed out. Completing a fetch
+// validates it again and records its progress.
 func (r *Replica) wakeParked() {
 	kept := 0
 	for i := range r.parked {
@@ -162,13 +174,9 @@ func (r *Replica) completeFetch(f *fetchRequest) {
 // unpark forgets the fetches of a connection that was closed.
 func (r *Replica) unpark(conn ConnID) {
 	r.dropPipeline(conn)
-	kept := r.parked[:0]
-	for _, f := range r.parked {
-		if f.conn != conn {
-			kept = append(kept, f)
-		}
-	}
-	r.parked = kept
+	closed := func(f fetchRequest) bool { return f.conn == conn }
+	r.parked = slices.DeleteFunc(r.parked, closed)
+	r.observers.parked = slices.DeleteFunc(r.observers.parked, closed)
 }
 
 // failWaiting fails the fetches and client operations that wait on a replica that is no longer the
@@ -177,7 +185,8 @@ func (r *Replica) failWaiting() {
 	for _, p := range r.pipelines {
 		r.parked = append(r.parked, p.fetches...)
 	}
-	r.pipelines = nil
+	r.parked = append(r.parked, r.observers.parked...)
+	r.pipelines, r.observers.parked = nil, nil
 	for i := range r.parked {
 		f := &r.parked[i]
 		answer := Message{Error: NotLeaderOrFollower, HighWatermark: UnknownOffset, Diverging: NoEpochEnd}

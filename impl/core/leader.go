@@ -68,6 +68,7 @@ func (r *Replica) leaderWork() {
 	}
 	r.wakeParked()
 	r.wakePipelines()
+	r.wakeObservers()
 	r.completeAppends()
 	r.serveReads()
 	r.completeVoterChange()
@@ -262,6 +263,9 @@ func (r *Replica) leaderWake() Ticks {
 	}
 	if r.change.active {
 		wake = min(wake, r.change.deadline)
+	}
+	if len(r.observers.parked) > 0 {
+		wake = min(wake, r.observers.due)
 	}
 	for i := range r.parked {
 		wake = min(wake, r.parked[i].deadline)

@@ -40,7 +40,8 @@ type Replica struct {
 	follow           followerState
 	resigned         resignedState
 
-	parked    []fetchRequest // fetches waiting for new data
+	parked    []fetchRequest // voters' fetches waiting for new data
+	observers observerQueue
 	pipelines []*pipeline
 	transfer  transfer
 	clients   clientState

@@ -184,7 +184,8 @@ func injectFaults(c *cluster, more ...func(*cluster)) *cluster {
 func TestClusterSurvivesChaos(t *testing.T) {
 	both(t, func(t *testing.T, change func(*Config)) {
 		seen := map[string]int{}
-		for seed := range uint64(12) {
+		// CheckQuorumResign is rare, and which seeds have it depends on the order of all messages.
+		for seed := uint64(0); seed < 12 || seed < 40 && seen[actCheckQuorumResign] == 0; seed++ {
 			c := chaos(t, seed, 1+int(seed)%5, change)
 			for a, n := range c.actions {
 				seen[a] += n

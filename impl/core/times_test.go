@@ -62,8 +62,9 @@ func TestLeaderBoundsWaits(t *testing.T) {
 			g.flush()
 		}
 		require.Nil(t, g.ask(of.from, Message{Kind: Fetch, Epoch: g.r.epoch, Offset: g.r.log.end, LastEpoch: g.r.log.lastEpoch(), HighWatermark: g.r.hw, MaxWait: 500}))
-		require.Len(t, g.r.parked, 1)
-		require.Equal(t, g.now+of.wait, g.r.parked[0].deadline)
+		parked := append(g.r.parked, g.r.observers.parked...)
+		require.Len(t, parked, 1)
+		require.Equal(t, g.now+of.wait, parked[0].deadline)
 		g.r.unpark(g.conn)
 	}
 }
