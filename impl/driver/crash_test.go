@@ -114,26 +114,53 @@ func retention(name string, files []core.SnapshotID, held ...core.SnapshotID) cr
 		})
 }
 
+// installed returns the disk state after installReceived.
+func installed(t testing.TB) core.DiskState {
+	s := led(t, received)
+	s.LogStart, s.LogEnd, s.Epochs = 9, 9, nil
+	return s
+}
+
+func installReceived(t testing.TB, d *Driver) error {
+	chunks, ops := install(bytesOf(t, received))
+	if err := d.Apply(nil, Link{}, chunks, &hooks{}); err != nil {
+		return err
+	}
+	if err := d.VerifySnapshot(received); err != nil {
+		return err
+	}
+	return d.Apply(nil, Link{}, ops, &hooks{})
+}
+
+// withSavedStart changes a case so that it begins after SaveStart, and ends with DeleteOld.
+func withSavedStart(id core.SnapshotID, c crashtest.Case[disks]) crashtest.Case[disks] {
+	before, do := c.Before, c.Do
+	c.Before = func(t testing.TB, disk *fs.Double) (disks, error) {
+		s, err := before(t, disk)
+		require.NoError(t, s.d.SaveStart(id))
+		return s, err
+	}
+	c.Do = func(t testing.TB, disk *fs.Double, s disks) (disks, error) {
+		after, err := do(t, disk, s)
+		if err != nil {
+			return after, err
+		}
+		return after, s.d.DeleteOld()
+	}
+	return c
+}
+
 func crashCases() []crashtest.Case[disks] {
 	first, last := core.SnapshotID{End: 1, Epoch: 4}, core.SnapshotID{End: 3, Epoch: 4}
+	trimmed := func(t testing.TB) core.DiskState {
+		s := led(t, last)
+		s.LogStart, s.Epochs = last.End, nil
+		return s
+	}
 	return []crashtest.Case[disks]{
-		crashCase("install", []core.SnapshotID{last},
-			func(t testing.TB) core.DiskState { return led(t, last) },
-			func(t testing.TB) core.DiskState {
-				s := led(t, received)
-				s.LogStart, s.LogEnd, s.Epochs = 9, 9, nil
-				return s
-			},
-			func(t testing.TB, d *Driver) error {
-				chunks, ops := install(bytesOf(t, received))
-				if err := d.Apply(nil, Link{}, chunks, &hooks{}); err != nil {
-					return err
-				}
-				if err := d.VerifySnapshot(received); err != nil {
-					return err
-				}
-				return d.Apply(nil, Link{}, ops, &hooks{})
-			}),
+		crashCase("install", []core.SnapshotID{last}, func(t testing.TB) core.DiskState { return led(t, last) }, installed, installReceived),
+		withSavedStart(last, crashCase("install during retention", []core.SnapshotID{last}, trimmed, installed, installReceived)),
+		withSavedStart(last, retention("retention in the background", []core.SnapshotID{first, last}, first, last)),
 		retention("retention", []core.SnapshotID{first, last}, first, last),
 		retention("retention, and with it the zero checkpoint", []core.SnapshotID{{}, last}, last),
 		crashCase("a vote", nil,

@@ -80,8 +80,8 @@ type Sharer interface {
 	SharedRecords(conn core.ConnID, from int64, maxBytes int, upTo int64) (*log.Span, error)
 }
 
-// Driver is the storage of one replica for one incarnation. Only Flush and VerifySnapshot may be called
-// concurrently with other methods.
+// Driver is the storage of one replica for one incarnation. Only Flush, VerifySnapshot, SaveStart, DeleteOld and
+// ReadChunkAhead may be called concurrently with other methods.
 type Driver struct {
 	cfg       Config
 	dir       string

@@ -3,9 +3,9 @@ package driver
 import (
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
@@ -26,6 +26,7 @@ type snapshots struct {
 	part   *snapshot.Partial // the snapshot being received, or nil
 	reader *snapshot.Reader  // the last one served, nil if none was
 	chunk  []byte
+	ahead  atomic.Pointer[chunk] // see Driver.ReadChunkAhead
 }
 
 func stored(id core.SnapshotID) snapshot.ID {
@@ -203,37 +204,17 @@ func (d *Driver) install(op *core.Op) error {
 	}
 	d.changed = true
 	d.change = event.LogChange{Truncated: -1, Reset: id.End, Base: id.End, Digest: d.log.Digest()}
-	return d.deleteBefore(id)
+	return errors.Join(s.stopServingBefore(id.End), d.deleteBefore(id.End))
 }
 
-// advance moves the log start to the end of a snapshot.
-func (d *Driver) advance(op *core.Op) error {
-	id := stored(op.SnapshotID)
-	if err := d.log.AdvanceStart(id.End, id.Epoch); err != nil {
-		return err
+// stopServingBefore closes the snapshot that was served last, if it ends before an offset.
+func (s *snapshots) stopServingBefore(start int64) error {
+	r := s.reader
+	if r == nil || r.ID().End >= start {
+		return nil
 	}
-	if err := d.deleteBefore(id); err != nil {
-		return err
-	}
-	_, _, err := d.log.DeleteOld()
-	return err
-}
-
-// deleteBefore deletes the snapshots older than id. That includes the zero checkpoint: the log starts after it, so
-// the bootstrap records are committed (KIP-1170).
-func (d *Driver) deleteBefore(id snapshot.ID) error {
-	ids, err := snapshot.List(d.snap.fsys, d.dir)
-	if err != nil {
-		return err
-	}
-	for _, old := range ids {
-		if old.End < id.End {
-			if err := d.deleteSnapshot(old); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
+	s.reader = nil
+	return r.Close()
 }
 
 // deleteSnapshot deletes a snapshot if it exists.
@@ -246,38 +227,6 @@ func (d *Driver) deleteSnapshot(id snapshot.ID) error {
 	}
 	if err := snapshot.Delete(d.snap.fsys, d.dir, id); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
-	}
-	return nil
-}
-
-// fillChunk reads the chunk of a FetchSnapshot response.
-func (d *Driver) fillChunk(op *core.Op) error {
-	m, s := &op.Message, &d.snap
-	if op.MaxBytes <= 0 || m.Kind != core.FetchSnapshot {
-		return nil
-	}
-	id := stored(m.SnapshotID)
-	if s.reader == nil || s.reader.ID() != id {
-		r, err := snapshot.Open(s.fsys, d.dir, id)
-		if err != nil {
-			return err
-		}
-		if s.reader != nil {
-			if err := s.reader.Close(); err != nil {
-				return errors.Join(err, r.Close())
-			}
-		}
-		s.reader = r
-	}
-	if cap(s.chunk) < int(op.MaxBytes) {
-		s.chunk = make([]byte, op.MaxBytes)
-	}
-	m.Chunk = s.chunk[:op.MaxBytes]
-	if n, err := s.reader.ReadAt(m.Chunk, m.Position); n < len(m.Chunk) {
-		if err == nil || errors.Is(err, io.EOF) {
-			err = io.ErrUnexpectedEOF
-		}
-		return fmt.Errorf("read snapshot %s at %d: %w", id, m.Position, err)
 	}
 	return nil
 }

@@ -185,7 +185,7 @@ func (l *Log) roll(n int64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.segments = append(l.segments, next)
-	l.newName = true
+	l.newName, next.fresh = true, true
 	return nil
 }
 

@@ -25,6 +25,7 @@
 // The records below the start of the log are in a snapshot, which this package does not read:
 //
 //	AdvanceStart ──► log-start ──DeleteOld──► segments below the start are deleted
+//	  or, to keep the writer from waiting: SaveStart, UseSavedStart, DeleteOld
 //	ResetTo: log-start is marked ──► segments are deleted ──► an empty log at the snapshot's end
 //
 // The index files exist only for Kafka, and are identical to the ones that Kafka would build. They are written when

@@ -1,6 +1,7 @@
 package log
 
 import (
+	"cmp"
 	"path"
 	"slices"
 
@@ -34,22 +35,17 @@ func (l *Log) flush() error {
 	if err != nil || !changed {
 		return err
 	}
-	if err := seg.file.Sync(); err != nil {
-		return l.fail("flush "+seg.name, err)
-	}
-	if newName {
-		if err := l.fsys.SyncDir(l.dir); err != nil {
-			return l.fail("flush "+l.dir, err)
-		}
+	if err := l.syncSegment(seg, newName); err != nil {
+		return err
 	}
 	if newEpochs {
-		if err := fs.WriteFile(l.fsys, path.Join(l.dir, epochFile), renderEpochs(epochs)); err != nil {
-			return l.fail("write checkpoint", err)
+		if err := l.writeEpochs(epochs); err != nil {
+			return err
 		}
-		l.saved = epochs
 	}
 	// Also save the recovery point for a new segment, or the loss of its file would go unnoticed.
-	if newName || written-l.point.written >= l.cfg.RecoveryPointBytes {
+	pointDue := newName || written-l.point.written >= l.cfg.RecoveryPointBytes
+	if pointDue && !l.cfg.DeferRecoveryPoint {
 		l.saving.Lock()
 		defer l.saving.Unlock() // unlock after l.flushed is raised, or SaveRecoveryPoint would save a lower offset
 		if err := l.point.save(end, written); err != nil {
@@ -59,10 +55,51 @@ func (l *Log) flush() error {
 
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.flushed = end
+	l.flushed, seg.fresh = end, false
 	if truncated {
 		l.truncated = false
 	}
+	return nil
+}
+
+// syncSegment flushes a segment, and its name if that is new. Either may become durable first.
+func (l *Log) syncSegment(seg *segment, newName bool) error {
+	if !newName {
+		return l.syncContent(seg)
+	}
+	if !l.cfg.DeferRecoveryPoint {
+		if err := l.syncContent(seg); err != nil {
+			return err
+		}
+		return l.syncNames()
+	}
+	named := make(chan error, 1)
+	go func() { named <- l.syncNames() }()
+	err := l.syncContent(seg)
+	return cmp.Or(err, <-named)
+}
+
+func (l *Log) syncContent(seg *segment) error {
+	if err := seg.file.Sync(); err != nil {
+		return l.fail("flush "+seg.name, err)
+	}
+	return nil
+}
+
+func (l *Log) syncNames() error {
+	if err := l.fsys.SyncDir(l.dir); err != nil {
+		return l.fail("flush "+l.dir, err)
+	}
+	return nil
+}
+
+func (l *Log) writeEpochs(epochs []EpochStart) error {
+	l.listing.Lock()
+	defer l.listing.Unlock()
+	if err := fs.WriteFile(l.fsys, path.Join(l.dir, epochFile), renderEpochs(epochs)); err != nil {
+		return l.fail("write checkpoint", err)
+	}
+	l.saved = epochs
 	return nil
 }
 

@@ -23,6 +23,9 @@ type Config struct {
 	// cost of a second flush. Damage below that point is never mistaken for a torn tail. Zero means 1 MiB; 1 saves
 	// the recovery point at every Flush.
 	RecoveryPointBytes int64
+	// DeferRecoveryPoint is for a caller that calls [Log.SaveRecoveryPoint] regularly. Flush then never saves the
+	// recovery point, and flushes a new segment and its name at the same time, so that it takes as long as one flush.
+	DeferRecoveryPoint bool
 	// SegmentMs also rolls a segment when the timestamps of its first batch and the next batch are more than this
 	// many milliseconds apart. Zero means 7 days (metadata.log.segment.ms).
 	SegmentMs int64
@@ -105,21 +108,29 @@ type Log struct {
 	dir  string
 	cfg  Config
 
-	// flushing is held by every operation that flushes or removes: Flush, a roll, TruncateTo, Close. It is taken
-	// before mu.
+	// The locks are taken in the order in which they are declared. Each file that is written in the background has its
+	// own, so that appends and flushes do not wait for it.
+
+	// trimming is held while log-start is written, or old segments are removed.
+	trimming iolock.Mutex
+	// flushing is held by every operation that flushes or replaces the last segment: Flush, a roll, TruncateTo, Close.
 	flushing iolock.Mutex
-	// saving is held while the recovery point changes. It is taken after flushing and before mu, so that
-	// SaveRecoveryPoint does not delay a flush.
-	saving iolock.Mutex
-	point  recoveryPoint // guarded by saving; point.written is guarded by flushing
-	// saved mirrors leader-epoch-checkpoint, guarded by flushing: the prefix of epochs that have a
+	// listing is held while leader-epoch-checkpoint is written.
+	listing iolock.Mutex
+	// saved mirrors leader-epoch-checkpoint, guarded by listing: the prefix of epochs that have a
 	// durable record.
 	saved []EpochStart
+	// saving is held while the recovery point changes.
+	saving iolock.Mutex
+	point  recoveryPoint // guarded by saving; point.written is guarded by flushing
+	// reading is shared while a segment is read, and exclusive while segments are cut or leave the log.
+	reading iolock.Mutex
 
 	mu        iolock.Mutex
 	segments  []*segment // guarded by mu; never empty; only the last segment grows
 	old       []*segment // closed segments that lie entirely below start
 	start     logStart
+	pending   pendingStart
 	adopted   bool // start was derived from a log that only Kafka has used
 	foreign   bool // Kafka has used the log since it was last opened
 	startGone bool // the file log-start is outdated
@@ -156,6 +167,8 @@ type segment struct {
 	index []entry
 	// padded is the position where the padding ends. The segment has padding only if padded exceeds size.
 	padded int64
+	// fresh is set until the name of a new segment is durable.
+	fresh bool
 
 	sparse sparse // the contents of Kafka's index files
 }
@@ -353,17 +366,27 @@ func (l *Log) Close() error {
 
 // Abandon closes the files without flushing, as a killed process would.
 func (l *Log) Abandon() error {
-	l.flushing.Lock()
-	defer l.flushing.Unlock()
-	l.saving.Lock()
-	defer l.saving.Unlock()
-	l.mu.Lock()
-	defer l.mu.Unlock()
+	l.trimming.Lock()
+	defer l.trimming.Unlock()
+	defer l.lockContents()()
 	if errors.Is(l.err, ErrClosed) {
 		return nil
 	}
 	l.err = ErrClosed
 	return l.closeFiles()
+}
+
+// lockContents takes all locks after trimming, for an operation that removes records.
+func (l *Log) lockContents() (unlock func()) {
+	locks := []*iolock.Mutex{&l.flushing, &l.listing, &l.saving, &l.reading, &l.mu}
+	for _, lock := range locks {
+		lock.Lock()
+	}
+	return func() {
+		for _, lock := range locks {
+			lock.Unlock()
+		}
+	}
 }
 
 func (l *Log) closeFiles() error {

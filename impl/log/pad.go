@@ -10,6 +10,9 @@ import "bytes"
 // of the log (FileLogInputStream.nextBatch). Zeros would make Kafka throw an exception.
 const padByte = 0x7f
 
+// unpaddedTail is the number of bytes at the end of a full segment in which no padding begins.
+const unpaddedTail = 256 << 10
+
 // IsPadding reports whether rest, the bytes after a segment's last batch, is only padding.
 func IsPadding(rest []byte) bool { return filledWith(rest, padByte) }
 
@@ -20,6 +23,10 @@ func filledWith(b []byte, c byte) bool { return bytes.Count(b, []byte{c}) == len
 func (l *Log) pad(seg *segment, n int64) error {
 	end, block := seg.size+n, l.cfg.PadBytes
 	if 2*n > block || end <= seg.padded || end%block == 0 {
+		return nil
+	}
+	// Removing the padding would cost the roll a flush of its own.
+	if rollsSoon := l.cfg.SegmentBytes-end < min(l.cfg.SegmentBytes/8, unpaddedTail); rollsSoon {
 		return nil
 	}
 	padding := bytes.Repeat([]byte{padByte}, int(block-end%block))

@@ -25,49 +25,68 @@ type Span struct {
 // of the log. The batches are validated; a bad checksum makes the log fail. Errors: ErrOffset (from is not in the
 // log), ErrFailed.
 func (l *Log) Read(span *Span, from int64, maxBytes int, upTo int64) error {
-	corrupt, err := l.read(span, from, maxBytes, upTo)
-	if corrupt != nil {
-		span.Bytes, span.Runs = span.Bytes[:0], span.Runs[:0] // never served
-		return l.fail("read", corrupt)
+	l.reading.RLock()
+	defer l.reading.RUnlock()
+	at, err := l.locate(span, from, maxBytes, upTo)
+	if err != nil || at.size == 0 {
+		return err
 	}
-	return err
+	if err := at.read(span); err != nil { // without l.mu, so that appends do not wait for the disk
+		span.Bytes, span.Runs = span.Bytes[:0], span.Runs[:0] // never served
+		return l.fail("read", err)
+	}
+	return nil
 }
 
-func (l *Log) read(span *Span, from int64, maxBytes int, upTo int64) (corrupt, err error) {
+// extent is the place of some batches in a segment.
+type extent struct {
+	seg    *segment
+	pos    int64
+	size   int
+	epochs []EpochStart
+}
+
+// locate sets the offsets of a span, and returns what must be read from a file for it, if anything.
+func (l *Log) locate(span *Span, from int64, maxBytes int, upTo int64) (extent, error) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	span.Bytes, span.Runs = span.Bytes[:0], span.Runs[:0]
 	span.Base, span.End = from, from
 	if l.err != nil {
-		return nil, l.err
+		return extent{}, l.err
 	}
 	if from < l.start.offset || from > l.end {
-		return nil, fmt.Errorf("read at %d, but the log holds %d to %d: %w", from, l.start.offset, l.end, ErrOffset)
+		return extent{}, fmt.Errorf("read at %d, but the log holds %d to %d: %w", from, l.start.offset, l.end, ErrOffset)
 	}
 	if from == l.end {
-		return nil, nil
+		return extent{}, nil
 	}
 	s := l.segmentOf(from)
 	seg := l.segments[s]
 	first := seg.find(from)
 	last := l.lastToRead(s, first, maxBytes, upTo)
 	if last < first {
-		return nil, nil
+		return extent{}, nil
 	}
 	span.Base = seg.base + int64(seg.index[first].rel)
 	span.End = l.batchEnd(s, last)
 	if span.Base == l.tail.base && span.End == l.tail.end {
 		span.Bytes, span.Runs = append(span.Bytes, l.tail.bytes...), append(span.Runs, l.tail.runs...)
-		return nil, nil
+		return extent{}, nil
 	}
 	pos := int64(seg.index[first].pos)
-	n := int(seg.endPos(last) - pos)
+	// Appends only add epochs after those that have records, so the list need not be copied.
+	return extent{seg, pos, int(seg.endPos(last) - pos), l.epochsFrom(span.Base)}, nil
+}
+
+// read reads the batches into a span that has their offsets, and validates them.
+func (e extent) read(span *Span) error {
+	seg, pos, n, epochs := e.seg, e.pos, e.size, e.epochs
 	span.Bytes = slices.Grow(span.Bytes, n)[:n]
 	if got, err := seg.file.ReadAt(span.Bytes, pos); got < n {
-		return fmt.Errorf("read %s at %d: %w", seg.name, pos, err), nil
+		return fmt.Errorf("read %s at %d: %w", seg.name, pos, err)
 	}
 	it := NewBatchesAt(span.Bytes, span.Base, 0)
-	epochs := l.epochsFrom(span.Base)
 	for it.Next() {
 		b := it.Batch()
 		for len(epochs) > 1 && epochs[1].StartOffset <= b.Base {
@@ -76,7 +95,7 @@ func (l *Log) read(span *Span, from int64, maxBytes int, upTo int64) (corrupt, e
 		// The checksum does not cover a batch's epoch, so a follower could not detect damage to it.
 		if len(epochs) == 0 || b.Epoch != epochs[0].Epoch {
 			reason := fmt.Sprintf("the batch now has epoch %d, but was written with a different epoch", b.Epoch)
-			return &CorruptError{File: seg.name, Pos: pos + int64(it.pos-len(b.Bytes)), Offset: b.Base, Reason: reason}, nil
+			return &CorruptError{File: seg.name, Pos: pos + int64(it.pos-len(b.Bytes)), Offset: b.Base, Reason: reason}
 		}
 		span.Runs = b.AppendRuns(span.Runs)
 	}
@@ -85,9 +104,9 @@ func (l *Log) read(span *Span, from int64, maxBytes int, upTo int64) (corrupt, e
 		if it.err != nil {
 			reason = it.err.Reason
 		}
-		return &CorruptError{File: seg.name, Pos: pos + int64(it.pos), Offset: it.next, Reason: reason}, nil
+		return &CorruptError{File: seg.name, Pos: pos + int64(it.pos), Offset: it.next, Reason: reason}
 	}
-	return nil, nil
+	return nil
 }
 
 // epochsFrom returns the epoch cache, starting at the epoch that contains an offset.

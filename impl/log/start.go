@@ -117,25 +117,87 @@ func (l *Log) epochOf(offset int64) (int32, bool) {
 // but nothing is deleted yet (see DeleteOld). An offset at or below the current start has no effect. Errors:
 // ErrOffset (no batch of that epoch ends at the offset), ErrFailed.
 func (l *Log) AdvanceStart(offset int64, epoch int32) error {
-	l.flushing.Lock()
-	defer l.flushing.Unlock()
+	l.mu.RLock()
 	next, err := l.nextStart(offset, epoch)
-	if err != nil || next == l.start {
+	unchanged := next == l.start
+	l.mu.RUnlock()
+	if err != nil || unchanged {
 		return err
 	}
-	// Flush the record before the new start first, or a crash could leave a log that ends before it starts.
-	if err := l.flush(); err != nil {
+	if err := l.Flush(); err != nil {
+		return err
+	}
+	if err := l.SaveStart(offset, epoch); err != nil {
+		return err
+	}
+	l.UseSavedStart(offset)
+	return l.trimEpochs()
+}
+
+// SaveStart is the durable part of AdvanceStart, for an offset up to which the log is flushed. It delays no append,
+// flush or read. The log keeps its old start until [Log.UseSavedStart] or the next Open, but can no longer be truncated
+// below the new one. Errors: ErrOffset, ErrFailed.
+func (l *Log) SaveStart(offset int64, epoch int32) error {
+	l.trimming.Lock()
+	defer l.trimming.Unlock()
+	next, err := l.reserveStart(offset, epoch)
+	if err != nil || next.offset == 0 {
 		return err
 	}
 	if err := l.writeStart(next); err != nil {
 		return l.fail("write "+startFile, err)
 	}
 	l.mu.Lock()
-	l.start = next
+	defer l.mu.Unlock()
+	l.pending.durable = true
+	return nil
+}
+
+// pendingStart is a log start that SaveStart has written, or is writing.
+type pendingStart struct {
+	logStart
+	durable bool
+}
+
+// reserveStart keeps truncations above a new log start. It returns the zero value if there is nothing to write.
+func (l *Log) reserveStart(offset int64, epoch int32) (logStart, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	next, err := l.nextStart(offset, epoch)
+	if err != nil || offset <= max(l.start.offset, l.pending.offset) {
+		return logStart{}, err
+	}
+	if offset > l.flushed { // a crash could leave a log that ends before it starts
+		return logStart{}, fmt.Errorf("set the log start to %d, but the log is flushed only up to %d: %w", offset, l.flushed, ErrOffset)
+	}
+	l.pending = pendingStart{logStart: next}
+	return next, nil
+}
+
+// UseSavedStart moves the log to the start that SaveStart has saved, without touching the disk. It does nothing, and
+// returns false, if no start at or above offset is saved.
+func (l *Log) UseSavedStart(offset int64) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !l.pending.durable || l.pending.offset < offset {
+		return false
+	}
+	l.start = l.pending.logStart
 	l.epochs = l.collapse(l.epochs)
-	saved := l.collapse(l.saved)
-	l.newEpochs = !slices.Equal(l.epochs, saved)
-	l.mu.Unlock()
+	return true
+}
+
+// trimEpochs removes the epochs below the log start from leader-epoch-checkpoint, as Kafka does. Open does not
+// depend on that.
+func (l *Log) trimEpochs() error {
+	l.listing.Lock()
+	defer l.listing.Unlock()
+	l.mu.RLock()
+	saved, err := l.collapse(l.saved), l.err
+	l.mu.RUnlock()
+	if err != nil || slices.Equal(saved, l.saved) {
+		return err
+	}
 	if err := fs.WriteFile(l.fsys, path.Join(l.dir, epochFile), renderEpochs(saved)); err != nil {
 		return l.fail("write checkpoint", err)
 	}
@@ -143,10 +205,9 @@ func (l *Log) AdvanceStart(offset int64, epoch int32) error {
 	return nil
 }
 
-// nextStart returns the log start for an offset, or the current start if the offset is not above it.
+// nextStart returns the log start for an offset, or the current start if the offset is not above it. The caller must
+// hold l.mu.
 func (l *Log) nextStart(offset int64, epoch int32) (logStart, error) {
-	l.mu.RLock()
-	defer l.mu.RUnlock()
 	if l.err != nil || offset <= l.start.offset {
 		return l.start, l.err
 	}
@@ -186,22 +247,19 @@ func (l *Log) below(epochs []EpochStart, end int64) []EpochStart {
 
 // DeleteOld removes the segments that lie entirely below the log start, renaming them first as Kafka does. It
 // returns their number and total size. A crash may restore some of them; the next DeleteOld then removes them.
-// Error: ErrFailed.
+// It delays no append or flush. Error: ErrFailed.
 func (l *Log) DeleteOld() (n int, bytes int64, err error) {
-	l.flushing.Lock()
-	defer l.flushing.Unlock()
-	l.mu.Lock()
-	if l.err != nil {
-		l.mu.Unlock()
-		return 0, 0, l.err
+	l.trimming.Lock()
+	defer l.trimming.Unlock()
+	if err := l.trimEpochs(); err != nil {
+		return 0, 0, err
 	}
-	kept := 0
-	for kept+1 < len(l.segments) && l.segments[kept+1].base <= l.start.offset {
-		kept++
+	old, nextIsFresh := l.detachOld()
+	if len(old) > 0 && nextIsFresh { // or a crash could leave no segment at all
+		if err := l.syncNames(); err != nil {
+			return 0, 0, err
+		}
 	}
-	old := append(l.old, l.segments[:kept]...)
-	l.old, l.segments = nil, l.segments[kept:]
-	l.mu.Unlock()
 	for _, seg := range old {
 		n, bytes = n+1, bytes+seg.size
 		if err := l.remove(seg); err != nil {
@@ -209,6 +267,20 @@ func (l *Log) DeleteOld() (n int, bytes int64, err error) {
 		}
 	}
 	return n, bytes, nil
+}
+
+// detachOld takes the segments below the start out of the log, and reports whether the first remaining one is fresh.
+func (l *Log) detachOld() (old []*segment, nextIsFresh bool) {
+	l.reading.Lock()
+	defer l.reading.Unlock()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	old = l.old
+	for len(l.segments) > 1 && l.segments[1].base <= l.start.offset {
+		old, l.segments = append(old, l.segments[0]), l.segments[1:]
+	}
+	l.old = nil
+	return old, l.segments[0].fresh
 }
 
 // deletedSuffix marks a file that is being removed.
@@ -233,82 +305,4 @@ func (l *Log) remove(seg *segment) error {
 		}
 	}
 	return nil
-}
-
-// ResetTo empties the log, so that it restarts at the end of an installed snapshot. The arguments are the
-// snapshot's end offset, the epoch of its last record, and the digest of the log up to there, or StartDigest if
-// that is unknown. A crash leaves either the old or the new log. Errors: ErrOffset (end is not above 0, epoch is
-// negative), ErrFailed.
-func (l *Log) ResetTo(end int64, epoch int32, digest uint64) error {
-	l.flushing.Lock()
-	defer l.flushing.Unlock()
-	l.saving.Lock()
-	defer l.saving.Unlock()
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.err != nil {
-		return l.err
-	}
-	if end <= 0 || epoch < 0 {
-		return fmt.Errorf("reset to %d, after a record of epoch %d: %w", end, epoch, ErrOffset)
-	}
-	begin := logStart{offset: end, epoch: epoch, digest: digest, reset: true}
-	if err := l.writeStart(begin); err != nil {
-		return l.failLocked("write "+startFile, err)
-	}
-	doomed := append(l.old, l.segments...)
-	l.emptyAt(begin)
-	l.old = doomed
-	if err := l.finishReset(); err != nil {
-		if len(l.segments) == 0 {
-			l.segments = doomed // these segments are never used again
-		}
-		return l.failLocked("reset", err)
-	}
-	return nil
-}
-
-// resumeReset finishes a reset that an earlier process began. That process may have died between renaming log-start
-// and flushing the directory, so nothing is removed until the rename is durable.
-func (l *Log) resumeReset(names []string) error {
-	if err := l.fsys.SyncDir(l.dir); err != nil {
-		return fmt.Errorf("flush directory: %w", err)
-	}
-	if err := l.leftovers(names); err != nil {
-		return err
-	}
-	return l.finishReset()
-}
-
-// emptyAt sets the in-memory state to an empty log with the given start.
-func (l *Log) emptyAt(start logStart) {
-	l.start, l.end, l.digest, l.flushed = start, start.offset, start.digest, start.offset
-	l.segments, l.epochs = nil, l.collapse(nil)
-	l.truncated, l.newName, l.newEpochs = false, false, true
-}
-
-// finishReset removes the old segments, l.old, and creates the new one. It clears the reset mark in
-// log-start last, so that a crash until then repeats the reset. Nothing is appended before that.
-func (l *Log) finishReset() error {
-	for _, seg := range l.old {
-		if err := l.remove(seg); err != nil {
-			return err
-		}
-	}
-	l.old = nil
-	seg, err := l.create(l.end, l.digest)
-	if err != nil {
-		return err
-	}
-	l.segments = []*segment{seg}
-	if l.point.file != nil {
-		l.point.file.Close()
-		l.point.file = nil
-	}
-	// This also flushes the directory, making the removal of the old segments and the new segment durable.
-	if err := l.writeDerived(); err != nil {
-		return err
-	}
-	l.start.reset = false
-	return l.writeStart(l.start)
 }

@@ -17,17 +17,12 @@ import (
 // durably lowers the recovery point and then updates leader-epoch-checkpoint, so neither file ever covers records
 // that a crash may lose.
 func (l *Log) TruncateTo(offset int64) (int64, error) {
-	l.flushing.Lock()
-	defer l.flushing.Unlock()
-	l.saving.Lock()
-	defer l.saving.Unlock()
-	l.mu.Lock()
-	defer l.mu.Unlock()
+	defer l.lockContents()()
 	if l.err != nil {
 		return l.end, l.err
 	}
-	if offset < l.start.offset {
-		return l.end, fmt.Errorf("truncate to %d, but the log starts at %d: %w", offset, l.start.offset, ErrOffset)
+	if start := max(l.start.offset, l.pending.offset); offset < start {
+		return l.end, fmt.Errorf("truncate to %d, but the log starts at %d: %w", offset, start, ErrOffset)
 	}
 	if offset >= l.end {
 		return l.end, nil

@@ -199,6 +199,9 @@ func (c *Config) defaults() {
 		c.Retention = snapshot.Retention{MaxBytes: 100 << 20, MaxMs: 7 * 24 * 3600 * 1000}
 	}
 	c.Log.SegmentBytes = c.segmentBytes()
+	if c.Log.RecoveryPointBytes <= 0 {
+		c.Log.DeferRecoveryPoint = true // the loop saves it twice a second
+	}
 	if c.Log.PadBytes == 0 {
 		c.Log.PadBytes = 4096
 	}

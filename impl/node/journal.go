@@ -77,7 +77,7 @@ func (n *Node) TrimTo(ctx context.Context, offset int64, write func(SnapshotWrit
 	if err := n.snapshotAt(ctx, id, write); err != nil {
 		return int64(n.State().LogStart), fmt.Errorf("trim to %d: %w", offset, err)
 	}
-	if !n.loop.Give(core.Input{Kind: core.InputAdvanceLogStart, SnapshotID: id}) {
+	if n.loop.AdvanceLogStart(id) != nil {
 		return int64(n.State().LogStart), ErrStopped
 	}
 	for int64(n.State().LogStart) < offset && err == nil {

@@ -71,7 +71,9 @@ func (n *Node) cleaner() {
 		}
 		if d.Start.End > 0 {
 			id := core.SnapshotID{End: core.Offset(d.Start.End), Epoch: core.Epoch(d.Start.Epoch)}
-			n.loop.Give(core.Input{Kind: core.InputAdvanceLogStart, SnapshotID: id})
+			if n.loop.AdvanceLogStart(id) != nil {
+				return // the node has stopped
+			}
 		}
 		if n.applier.postponed.Swap(d.HeldFor != core.NoReplica) {
 			n.applier.awake()

@@ -23,6 +23,7 @@ import (
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
 	"github.com/quorate/quorate/impl/internal/catchup"
+	"github.com/quorate/quorate/impl/internal/iolock"
 	"github.com/quorate/quorate/impl/internal/recording"
 	"github.com/quorate/quorate/impl/node/internal/dial"
 	"github.com/quorate/quorate/impl/node/internal/lifecycle"
@@ -99,6 +100,10 @@ type Loop struct {
 	resigns chan struct{}
 	// spare holds finished appends for reuse. It is not global, since their channels must not leave a simulation.
 	spare sync.Pool
+
+	trimming iolock.Mutex // held while the log start moves
+	reading  iolock.Mutex // held while a response is read ahead, which bounds the memory for that
+	spans    spanCache
 
 	committed    committedOps
 	checkpointer checkpointer
@@ -180,6 +185,8 @@ func (n *Loop) Resign() { lifecycle.Signal(n.resigns) }
 // Close closes the log, after Run and all other goroutines have returned. It flushes
 // only after a clean stop.
 func (n *Loop) Close() (err error) {
+	n.trimming.Lock() // a user's goroutine may still be deleting files
+	defer n.trimming.Unlock()
 	l := n.stepper
 	if !l.resigned || n.group.Err() != nil {
 		n.cfg.Driver.Abandon()
@@ -203,6 +210,7 @@ func (n *Loop) Give(in core.Input) bool { return n.give(input{Input: in}) }
 
 // Request implements [server.Replica].
 func (n *Loop) Request(c *server.Conn, req *wire.Request, link driver.Link) bool {
+	n.readAhead(c, &req.Message)
 	in := input{accepted: c, header: req.Header, cluster: req.StatedClusterID, link: link}
 	in.Kind, in.Conn, in.Correlation, in.Message = core.InputRequest, c.ID(), req.Correlation, &req.Message
 	return n.give(in)

@@ -2,6 +2,7 @@ package loop
 
 import (
 	"slices"
+	"sync"
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
@@ -9,16 +10,19 @@ import (
 	"github.com/quorate/quorate/impl/node/internal/server"
 )
 
-// cachedBytes bounds a spanCache, except for its latest span.
-const cachedBytes = 16 << 20
+const (
+	// cachedBytes bounds a spanCache, except for its latest span.
+	cachedBytes = 16 << 20
+	// recentBytes is how much of the committed log counts as recently written, and so as in the kernel's cache.
+	recentBytes = 8 << 20
+)
 
-// spanCache holds the large spans that were last sent to observers, which mostly fetch from the same offsets. It is
-// valid for one epoch, in which a leader never truncates its log.
+// spanCache holds the large spans that were last sent to observers, which mostly fetch from the same offsets, and those
+// that were read ahead. It is valid for one epoch, in which a leader never truncates its log. It is safe for concurrent use.
 type spanCache struct {
+	mu     sync.Mutex
 	recent []*cachedSpan // oldest first
 	bytes  int
-	buffer log.Span
-	next   *server.Shared // the records of the next response, if they are cached
 }
 
 type cachedSpan struct {
@@ -27,28 +31,88 @@ type cachedSpan struct {
 	oneBatch bool // it answers a fetch with any size limit
 }
 
-var _ driver.Sharer = (*stepper)(nil)
-
-// SharedRecords reads the records for an observer. A cached span may end before the log does, so observers that lag
-// keep fetching the same spans.
-func (l *stepper) SharedRecords(conn core.ConnID, from int64, maxBytes int, upTo int64) (*log.Span, error) {
-	if a := l.inbound[conn]; a == nil || a.on.IsVoter() {
-		return nil, nil
-	}
-	c, stored := &l.spans, l.cfg.Driver.Log()
+// find returns a span for the arguments of [log.Log.Read], or nil.
+func (c *spanCache) find(from int64, maxBytes int, upTo int64) *cachedSpan {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	for _, s := range slices.Backward(c.recent) {
 		if s.Base == from && s.End <= upTo && (s.oneBatch || len(s.Bytes) <= maxBytes) {
-			c.next = s.shared
-			return &s.Span, nil
+			return s
 		}
 	}
-	if err := stored.Read(&c.buffer, from, maxBytes, upTo); err != nil || len(c.buffer.Bytes) < server.MinShared {
-		return &c.buffer, err
-	}
-	s := &cachedSpan{c.buffer, &server.Shared{B: c.buffer.Bytes}, stored.BatchStart(c.buffer.End-1) == from}
+	return nil
+}
+
+// add takes over a span that was read from a log.
+func (c *spanCache) add(span log.Span, stored *log.Log) *cachedSpan {
+	s := &cachedSpan{span, &server.Shared{B: span.Bytes}, stored.BatchStart(span.End-1) == span.Base}
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	for c.bytes += len(s.Bytes); c.bytes > cachedBytes && len(c.recent) > 0; c.recent = slices.Delete(c.recent, 0, 1) {
 		c.bytes -= len(c.recent[0].Bytes)
 	}
-	c.recent, c.buffer, c.next = append(c.recent, s), log.Span{}, s.shared
+	c.recent = append(c.recent, s)
+	return s
+}
+
+func (c *spanCache) clear() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.recent, c.bytes = nil, 0
+}
+
+var _ driver.Sharer = (*stepper)(nil)
+
+// SharedRecords reads the records for an observer, or for a voter that lags. A cached span may end before the log does,
+// so observers that lag keep fetching the same spans.
+func (l *stepper) SharedRecords(conn core.ConnID, from int64, maxBytes int, upTo int64) (*log.Span, error) {
+	if a := l.inbound[conn]; a == nil || a.on.IsVoter() && !l.isOld(from) {
+		return nil, nil
+	}
+	s := l.spans.find(from, maxBytes, upTo)
+	if s == nil {
+		stored := l.cfg.Driver.Log()
+		if err := stored.Read(&l.buffer, from, maxBytes, upTo); err != nil || len(l.buffer.Bytes) < server.MinShared {
+			return &l.buffer, err
+		}
+		s, l.buffer = l.spans.add(l.buffer, stored), log.Span{}
+	}
+	l.shared = s.shared
 	return &s.Span, nil
+}
+
+// isOld reports whether reading the log at an offset may have to wait for the disk.
+func (n *Loop) isOld(offset int64) bool {
+	committed, stored := int64(n.State().HighWatermark), n.cfg.Driver.Log()
+	return offset < committed && stored.BytesFrom(offset)-stored.BytesFrom(committed) > recentBytes
+}
+
+// readAhead reads old records or a snapshot's chunk in the goroutine of their request, so that a replica that catches up
+// does not make the loop wait for the disk. Errors are left to the request's step.
+func (n *Loop) readAhead(c *server.Conn, m *core.Message) {
+	from := int64(m.Offset)
+	oldRecords := m.Kind == core.Fetch && !m.Pipelined && n.isOld(from)
+	if !oldRecords && m.Kind != core.FetchSnapshot {
+		return
+	}
+	n.reading.Lock()
+	defer n.reading.Unlock()
+	s := n.State()
+	if s.Role != core.Leader || s.Epoch != m.Epoch {
+		return
+	}
+	maxBytes := c.ResponseLimit(m.MaxBytes)
+	if !oldRecords {
+		n.cfg.Driver.ReadChunkAhead(m.SnapshotID, m.Position, maxBytes)
+		return
+	}
+	// Committed records are valid in every later epoch, so it does not matter if this one ends meanwhile.
+	committed, stored := int64(s.HighWatermark), n.cfg.Driver.Log()
+	if n.spans.find(from, int(maxBytes), committed) != nil {
+		return
+	}
+	var span log.Span
+	if stored.Read(&span, from, int(maxBytes), committed) == nil && len(span.Bytes) >= server.MinShared {
+		n.spans.add(span, stored)
+	}
 }

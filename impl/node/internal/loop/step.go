@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
 	"github.com/quorate/quorate/impl/internal/catchup"
+	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/node/internal/lifecycle"
 	"github.com/quorate/quorate/impl/node/internal/peers"
 	"github.com/quorate/quorate/impl/node/internal/server"
@@ -26,7 +27,8 @@ type stepper struct {
 	began    time.Time // start of the current step, if there is an Observer
 	inbound  map[core.ConnID]*inboundRequest
 	sends    []send
-	spans    spanCache
+	buffer   log.Span         // for the records of a response to an observer
+	shared   *server.Shared   // the records of the next response, if they are cached
 	catchUp  *catchup.Tracker // tracks the replicas that fetch from this node
 	voterSet *core.VoterSet   // as last passed to UseVoters
 	followed *core.ReplicaID  // the first leader followed while the cluster id is unknown
@@ -292,7 +294,8 @@ func (l *stepper) noteChange(was, is *State) {
 		lifecycle.Signal(l.Snapshotted)
 	}
 	if is.Epoch != was.Epoch {
-		l.spans, l.stalls.lost = spanCache{}, 0
+		l.spans.clear()
+		l.stalls.lost = 0
 		l.endStall(false)
 	}
 }

@@ -1,0 +1,83 @@
+package driver
+
+import (
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/snapshot"
+)
+
+// chunk is a part of a snapshot that was read ahead of its request's step.
+type chunk struct {
+	id       core.SnapshotID
+	position int64
+	fileSize int64 // it changes if the leader completes the snapshot
+	bytes    []byte
+}
+
+// answers reports whether the chunk has the bytes of a response.
+func (c *chunk) answers(op *core.Op) bool {
+	m := &op.Message
+	sameFile := c.id == m.SnapshotID && c.fileSize == m.Size
+	return sameFile && c.position == m.Position && len(c.bytes) >= int(op.MaxBytes)
+}
+
+// ReadChunkAhead reads what a FetchSnapshot request asks for, so that its step need not wait for the disk. It keeps
+// only the latest chunk. It ignores errors: the step refuses an invalid request, and repeats a failed read.
+func (d *Driver) ReadChunkAhead(id core.SnapshotID, position int64, maxBytes int32) {
+	r, err := snapshot.Open(d.snap.fsys, d.dir, stored(id))
+	if err != nil {
+		return
+	}
+	defer r.Close()
+	if limit := int32(d.cfg.Core.MaxSnapshotBytes); limit > 0 {
+		maxBytes = min(maxBytes, limit)
+	}
+	size := min(int64(maxBytes), r.Size()-position)
+	if position < 0 || size <= 0 {
+		return
+	}
+	c := &chunk{id: id, position: position, fileSize: r.Size(), bytes: make([]byte, size)}
+	if n, _ := r.ReadAt(c.bytes, position); n == len(c.bytes) {
+		d.snap.ahead.Store(c)
+	}
+}
+
+// fillChunk reads the chunk of a FetchSnapshot response.
+func (d *Driver) fillChunk(op *core.Op) error {
+	m, s := &op.Message, &d.snap
+	if op.MaxBytes <= 0 || m.Kind != core.FetchSnapshot {
+		return nil
+	}
+	if c := s.ahead.Load(); c != nil && c.answers(op) {
+		m.Chunk = c.bytes[:op.MaxBytes]
+		s.ahead.CompareAndSwap(c, nil)
+		return nil
+	}
+	id := stored(m.SnapshotID)
+	if s.reader == nil || s.reader.ID() != id {
+		r, err := snapshot.Open(s.fsys, d.dir, id)
+		if err != nil {
+			return err
+		}
+		if s.reader != nil {
+			if err := s.reader.Close(); err != nil {
+				return errors.Join(err, r.Close())
+			}
+		}
+		s.reader = r
+	}
+	if cap(s.chunk) < int(op.MaxBytes) {
+		s.chunk = make([]byte, op.MaxBytes)
+	}
+	m.Chunk = s.chunk[:op.MaxBytes]
+	if n, err := s.reader.ReadAt(m.Chunk, m.Position); n < len(m.Chunk) {
+		if err == nil || errors.Is(err, io.EOF) {
+			err = io.ErrUnexpectedEOF
+		}
+		return fmt.Errorf("read snapshot %s at %d: %w", id, m.Position, err)
+	}
+	return nil
+}
