@@ -6,7 +6,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
@@ -16,10 +15,6 @@ import (
 const (
 	minBackoff = 2 * time.Millisecond
 	maxBackoff = 100 * time.Millisecond
-	// A follower has up to maxCalls calls in flight to its leader. Further requests are batched into the next call.
-	maxCalls        = 16
-	maxCallRequests = 1000
-	maxCallBytes    = 512 << 10
 )
 
 // do sends a request to the leader, and retries until it gets a final response.
@@ -82,76 +77,27 @@ func (n *Node) doForOffset(ctx context.Context, q message) (int64, error) {
 	return offset, nil
 }
 
-// forwarder batches a follower's requests. A request only joins a call that has not been sent, which
-// linearizable reads depend on.
-type forwarder struct {
-	mu    sync.Mutex
-	queue []forwarded // guarded by mu
-	calls int         // guarded by mu
-}
-
-type forwarded struct {
-	ctx      context.Context
-	request  message
-	response chan message
-}
-
+// forward sends a request to the leader, together with others. Reads have their own calls, since a response waits for
+// all requests of its call.
 func (n *Node) forward(ctx context.Context, q message) message {
 	if s := n.node.State(); s.Leader == core.NoReplica || s.Role == core.Resigned {
 		return failure(kindRetry, "there is no leader")
 	}
-	f, response := &n.forwarder, make(chan message, 1)
-	f.mu.Lock()
-	if f.queue = append(f.queue, forwarded{ctx, q, response}); f.calls < maxCalls {
-		f.calls++
-		go n.sendQueued()
+	if q.kind == kindRead {
+		return n.reads.do(ctx, q)
 	}
-	f.mu.Unlock()
-	select {
-	case r := <-response:
-		return r
-	case <-ctx.Done():
-		return message{kind: kindUnknown}
-	}
+	return n.writes.do(ctx, q)
 }
 
-// sendQueued makes calls until the queue is empty.
-func (n *Node) sendQueued() {
-	for batch := n.forwarder.take(); batch != nil; batch = n.forwarder.take() {
-		requests := make([]message, len(batch), len(batch)+1)
-		for i, f := range batch {
-			requests[i] = f.request
-		}
-		leadership := n.currentLeadership()
-		responses := n.call(leadership, append(requests, message{kind: kindCost}))
-		if r := responses[len(batch)]; r.kind == kindOK && leadership.Err() == nil { // an older version refuses it
-			cost, _ := binary.Varint(r.body)
-			n.leaderCost.Store(max(0, cost))
-		}
-		for i, f := range batch {
-			f.response <- responses[i]
-		}
+// callWithCost is call for a forwarder. It also asks for the cost of a command.
+func (n *Node) callWithCost(requests []message) []message {
+	leadership := n.currentLeadership()
+	responses := n.call(leadership, append(requests, message{kind: kindCost}))
+	if r := responses[len(requests)]; r.kind == kindOK && leadership.Err() == nil { // an older version refuses it
+		cost, _ := binary.Varint(r.body)
+		n.leaderCost.Store(max(0, cost))
 	}
-}
-
-// take returns the requests for the next call. It leaves room for kindCost. If there are none, the caller must stop
-// sending.
-func (f *forwarder) take() (batch []forwarded) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	for size := 0; len(f.queue) > 0 && len(batch) < maxCallRequests-1; f.queue = f.queue[1:] {
-		next := f.queue[0]
-		if size += len(next.request.body); size > maxCallBytes && batch != nil {
-			break
-		}
-		if f.queue[0] = (forwarded{}); next.ctx.Err() == nil {
-			batch = append(batch, next)
-		}
-	}
-	if batch == nil {
-		f.calls--
-	}
-	return batch
+	return responses[:len(requests)]
 }
 
 // call sends requests to the leader, and returns a response for each.

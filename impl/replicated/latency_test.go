@@ -6,7 +6,9 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -14,8 +16,10 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/replicated"
+	"github.com/quorate/quorate/impl/snapshot"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
@@ -122,5 +126,90 @@ func TestWritersShareOneFlush(t *testing.T) {
 		writers.Wait()
 		t.Log("flushes for each write:", float64(time.Since(began))/float64(rounds*flush))
 		assert.Less(t, time.Since(began), rounds*flush*3/2)
+	})
+}
+
+// A follower's call neither waits for earlier ones, nor a read for the writes beside it.
+func TestForwardingLatency(t *testing.T) {
+	t.Parallel()
+	const trip = 100 * time.Millisecond
+	synctest.Test(t, func(t *testing.T) {
+		follower := simulatedVoters(t, time.Millisecond, trip, nil)[1]
+		took := atRandomTimes(t, 600, trip/40, follower.Apply, nil)
+		t.Log("median:", took[len(took)/2])
+		assert.Less(t, took[len(took)/2], trip*5/2)
+	})
+	synctest.Test(t, func(t *testing.T) {
+		const flush = 100 * time.Millisecond
+		follower := simulatedVoters(t, flush, time.Millisecond/5, nil)[1]
+		var writes sync.WaitGroup
+		writes.Go(func() { atRandomTimes(t, 400, flush/40, follower.Apply, nil) })
+		took := atRandomTimes(t, 400, flush/40, follower.Query, nil)
+		writes.Wait()
+		t.Log("median read:", took[len(took)/2])
+		assert.Less(t, took[len(took)/2], flush/4)
+	})
+}
+
+// slowChores is a disk on which deletions, and flushes of everything but segments and directories, take long once that is
+// switched on.
+type slowChores struct {
+	fs.FS
+	on      *atomic.Bool
+	deleted *atomic.Int32 // segments
+}
+
+func (d slowChores) wait() {
+	if d.on.Load() {
+		time.Sleep(100 * time.Millisecond)
+	}
+}
+
+func (d slowChores) Remove(name string) error {
+	d.wait()
+	if strings.Contains(name, ".log") {
+		d.deleted.Add(1)
+	}
+	return d.FS.Remove(name)
+}
+
+func (d slowChores) Create(name string) (fs.File, error) { return d.open(name, d.FS.Create) }
+func (d slowChores) Open(name string) (fs.File, error)   { return d.open(name, d.FS.Open) }
+
+func (d slowChores) open(name string, open func(string) (fs.File, error)) (fs.File, error) {
+	f, err := open(name)
+	if err != nil || strings.HasSuffix(name, ".log") {
+		return f, err
+	}
+	return choreFile{f, d}, nil
+}
+
+type choreFile struct {
+	fs.File
+	disk slowChores
+}
+
+func (f choreFile) Sync() error {
+	f.disk.wait()
+	return f.File.Sync()
+}
+
+// No commit waits for a snapshot, the log start, a deletion or the recovery point.
+func TestChoresDelayNoCommit(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const flush = 3 * time.Millisecond
+		on, deleted := new(atomic.Bool), new(atomic.Int32)
+		nodes := simulatedVoters(t, flush, 200*time.Microsecond, func(cfg *node.Config) {
+			cfg.FS = slowChores{cfg.Host.FS, on, deleted}
+			cfg.Log.SegmentBytes, cfg.Snapshots.MaxBytes = 64<<10, 64<<10
+			cfg.Retention = snapshot.Retention{MaxBytes: 128 << 10, MaxMs: -1}
+		})
+		on.Store(true)
+		took := atRandomTimes(t, 600, 5*time.Millisecond, nodes[0].Apply, make([]byte, 1000))
+		on.Store(false)
+		require.Positive(t, deleted.Load())
+		t.Log("longest:", took[len(took)-1])
+		assert.Less(t, took[len(took)-1], 5*flush)
 	})
 }

@@ -38,15 +38,16 @@ var (
 // Node is a running member of a cluster. Its methods are safe for concurrent use. They wait for a leader
 // and retry until their context ends, so give it a deadline.
 type Node struct {
-	cfg       node.Config
-	observer  bool     // Config.Observer
-	cleanups  []func() // run when the node has stopped
-	node      *node.Node
-	started   chan struct{} // closed when node is set
-	machine   *session.Machine
-	session   ownSession
-	forwarder forwarder
-	done      chan struct{}
+	cfg      node.Config
+	observer bool     // Config.Observer
+	cleanups []func() // run when the node has stopped
+	node     *node.Node
+	started  chan struct{} // closed when node is set
+	machine  *session.Machine
+	session  ownSession
+	reads    forwarder
+	writes   forwarder
+	done     chan struct{}
 
 	window                    *flow.Window
 	meter                     flow.Meter   // of this node's machine

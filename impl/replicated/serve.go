@@ -38,14 +38,7 @@ func (n *Node) onCall(ctx context.Context, call []byte) []byte {
 	}
 	ctx, cancel := context.WithTimeout(ctx, serveTimeout)
 	defer cancel()
-	responses := make([]message, len(requests))
-	var serving sync.WaitGroup
-	for i, q := range requests {
-		if q.kind != kindCost {
-			serving.Go(func() { responses[i] = n.serve(ctx, q) })
-		}
-	}
-	serving.Wait()
+	responses := n.serveAll(ctx, requests)
 	size := 0
 	for i, r := range responses {
 		if requests[i].kind == kindCost {
@@ -55,6 +48,68 @@ func (n *Node) onCall(ctx context.Context, call []byte) []byte {
 		}
 	}
 	return encode(responses)
+}
+
+// serveAll serves the requests of a call at the same time, except for kindCost. Its reads share one round, and its commands
+// one batch.
+func (n *Node) serveAll(ctx context.Context, requests []message) []message {
+	responses := make([]message, len(requests))
+	var reads, commands []int
+	var serving sync.WaitGroup
+	for i, q := range requests {
+		switch {
+		case q.kind == kindCost:
+		case q.kind == kindRead:
+			reads = append(reads, i)
+		case q.kind == kindCommand && isCommand(q.body):
+			commands = append(commands, i)
+		default:
+			serving.Go(func() { responses[i] = n.serve(ctx, q) })
+		}
+	}
+	if len(commands) > 0 && !n.serveTogether(ctx, requests, commands, responses) {
+		for _, i := range commands {
+			serving.Go(func() { responses[i] = n.serve(ctx, requests[i]) })
+		}
+	}
+	if len(reads) > 0 { // only an older follower sends them with commands
+		index := n.serve(ctx, message{kind: kindRead})
+		for _, i := range reads {
+			responses[i] = index
+		}
+	}
+	serving.Wait()
+	return responses
+}
+
+// serveTogether proposes the commands at some indexes in one batch, and sets their responses. It returns false if it has
+// proposed nothing, because they exceed a batch or the machine is behind.
+func (n *Node) serveTogether(ctx context.Context, requests []message, indexes []int, responses []message) bool {
+	if n.overloaded() {
+		return false
+	}
+	records := make([][]byte, len(indexes))
+	for k, i := range indexes {
+		records[k] = requests[i].body
+	}
+	base, _, err := n.node.Propose(ctx, records)
+	if errors.Is(err, node.ErrTooLarge) {
+		return false
+	}
+	for k, i := range indexes {
+		if err != nil {
+			responses[i] = response(nil, err)
+			continue
+		}
+		h, _, _ := session.ParseCommand(records[k])
+		responses[i] = n.resultOf(h, base+int64(k))
+	}
+	return true
+}
+
+func isCommand(record []byte) bool {
+	_, _, ok := session.ParseCommand(record)
+	return ok
 }
 
 // serve makes one attempt at a request. Except for kindProgress, it succeeds only at the leader.
@@ -100,6 +155,11 @@ func (n *Node) serveCommand(ctx context.Context, record []byte) message {
 	if err != nil {
 		return response(nil, err)
 	}
+	return n.resultOf(h, offset)
+}
+
+// resultOf returns the response to a command whose record, at an offset, has been applied.
+func (n *Node) resultOf(h session.Header, offset int64) message {
 	switch result, outcome := n.machine.Result(h, offset); outcome {
 	case session.Executed:
 		return message{kindOK, result}
