@@ -35,6 +35,8 @@ type Config struct {
 	Duration time.Duration
 	// Operator adds an operator's steps to the faults.
 	Operator bool
+	// BoundLatency fails a run whose commits are slow without a fault. It suits only small records.
+	BoundLatency bool
 	// Omit, if not nil, reports whether to leave out an event of the schedule.
 	Omit func(Event) bool
 	// Record makes the nodes record their runs, in [TraceDir].
@@ -101,6 +103,8 @@ type Cluster struct {
 	began   time.Time
 	names   int
 	crashes []simhost.Crash // for the next processes that start
+
+	latencies latencies
 }
 
 // patience is the number of units after the last fault within which each wait for the cluster must end.

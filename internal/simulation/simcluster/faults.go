@@ -9,7 +9,9 @@ import (
 
 // Outage returns the duration of a fault. Some are shorter than every timeout, and some longer.
 func (c *Cluster) Outage(r Random) time.Duration {
-	return min(r.UpTo(Pick(r, c.Unit/2, 3*c.Unit, 10*c.Unit)), c.untilCalm())
+	d := min(r.UpTo(Pick(r, c.Unit/2, 3*c.Unit, 10*c.Unit)), c.untilCalm())
+	c.disturb(d)
+	return d
 }
 
 // crash returns a crash within a number of operations.

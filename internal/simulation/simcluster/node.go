@@ -104,6 +104,7 @@ func (c *Cluster) supervise(r Random, n *Node) {
 		}
 		p := c.start(n.Computer)
 		n.Process = p
+		c.disturb(0)
 		c.Logf("node %d starts on %s", n.ID, n.Name)
 		c.Go(func() {
 			c.exited(n, p, c.program.Serve(n, p))

@@ -78,6 +78,9 @@ func (c *Cluster) perform(events []Event) {
 		c.Performed = append(c.Performed, e)
 		c.Counts["action: "+e.Name]++
 		c.Logf("%v", e)
+		c.latencies.actions++
 		e.action.Do(e.random, n)
+		c.latencies.actions--
+		c.disturb(0)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"strconv"
+	"time"
 
 	"github.com/anishathalye/porcupine"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -61,10 +62,18 @@ func (k *Program) write(client, register int) error {
 	case err == nil:
 		op.Return = int64(k.c.Now())
 		k.c.Counts["checked: acknowledged write"]++
+		k.c.Committed(time.Duration(op.Return-op.Call), k.writeBound())
 	case notLeader(err) || errors.Is(err, errNotSent):
 		op.Return = refused
 	}
 	return err
+}
+
+// writeBound allows for the client's round trip, the commit in progress and the write's own, and for delays of 1.5 times
+// their average.
+func (k *Program) writeBound() simcluster.Bound {
+	linger := time.Duration(k.settings[lingerKey].(int)) * time.Millisecond
+	return simcluster.Bound{Flushes: 4, Trips: 4, Linger: linger}
 }
 
 func describeRegister(register int) kmsg.Request {

@@ -18,6 +18,8 @@ import (
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
+const lingerKey = "controller.quorum.append.linger.ms"
+
 const (
 	configFile   = "/node.properties"
 	listenerName = "CONTROLLER"
@@ -55,7 +57,7 @@ func (k *Program) drawSetup() {
 		"log.dirs":                           simcluster.Pick(r, simcluster.DataDir, simcluster.DataDir+",/more"),
 		"controller.quorum.fetch.timeout.ms": unit, "controller.quorum.request.timeout.ms": unit,
 		"controller.quorum.election.timeout.ms":           unit / 2,
-		"controller.quorum.append.linger.ms":              simcluster.Pick(r, 0, 0, 25),
+		lingerKey:                                         simcluster.Pick(r, 0, 0, 25),
 		"controller.quorum.fetch.snapshot.max.bytes":      simcluster.Pick(r, 1<<10, 1<<20),
 		"metadata.max.idle.interval.ms":                   simcluster.Pick(r, 0, 500),
 		"metadata.log.max.record.bytes.between.snapshots": logBytes,

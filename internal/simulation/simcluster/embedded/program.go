@@ -119,6 +119,7 @@ func (e *Program) config(n *simcluster.Node, m *machine) replicated.Config {
 			cfg.Host, cfg.Core = m.process.Host, e.tuning
 			cfg.Log.SegmentBytes, cfg.Retention = e.logBytes, snapshot.Retention{MaxBytes: 2 * e.logBytes, MaxMs: -1}
 			cfg.Trace, cfg.TraceCalls = m.trace, e.traceCalls
+			cfg.Observer = &commitTimer{c: e.c} // Config.Metrics replaces it
 		},
 	}
 }
@@ -264,6 +265,7 @@ func (e *Program) Finish() {
 		return nil
 	})
 	e.c.Settle()
+	e.c.Burst(e.openSession)
 	for _, n := range e.c.Nodes {
 		e.compare(e.replicas[n].machine.db)
 	}
