@@ -83,6 +83,9 @@ type moreResults struct {
 // maxManifest is an upper bound on the size of a manifest, which has a few numbers for each level, file and action.
 const maxManifest = 64 << 20
 
+// partBuffer is the buffer size for the files of a checkpoint, most of which are small.
+const partBuffer = 128 << 10
+
 // part is a file of a checkpoint.
 type part struct {
 	File string `json:"file"`
@@ -480,7 +483,7 @@ func writePart(path string, fill func(w *bufio.Writer) error) (part, error) {
 	}
 	defer f.Close()
 	sum := crc32.New(store.Castagnoli)
-	w := bufio.NewWriterSize(io.MultiWriter(f, sum), 1<<20)
+	w := bufio.NewWriterSize(io.MultiWriter(f, sum), partBuffer)
 	if err := cmp.Or(fill(w), w.Flush()); err != nil {
 		return part{}, err
 	}

@@ -110,7 +110,8 @@ func (s *search) lookUpRange(part, parts, about int) error {
 	}
 	slices.SortFunc(list, func(a, b deferredKey) int { return cmp.Compare(a.key, b.key) })
 	const batch = 1 << 14
-	keys, found := make([]uint64, 0, batch), make([]bool, batch)
+	room := min(batch, len(list))
+	keys, found := make([]uint64, 0, room), make([]bool, room)
 	for some := range slices.Chunk(list, batch) {
 		keys = keys[:0]
 		for _, a := range some {

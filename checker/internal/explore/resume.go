@@ -172,7 +172,7 @@ func readPart(path string, restore func(*bufio.Reader) error) error {
 		return err
 	}
 	defer f.Close()
-	r := bufio.NewReaderSize(f, 1<<20)
+	r := bufio.NewReaderSize(f, partBuffer)
 	if err := restore(r); err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}

@@ -205,7 +205,7 @@ type span struct {
 func (s *span) read(from, pages int) error {
 	s.from, s.pages = from, pages
 	if s.buf == nil {
-		s.buf = make([]byte, spanPages*pageSize)
+		s.buf = make([]byte, min(spanPages, len(s.r.first))*pageSize)
 	}
 	_, err := s.r.f.ReadAt(s.buf[:pages*pageSize], int64(from)*pageSize)
 	if errors.Is(err, io.EOF) {

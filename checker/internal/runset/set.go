@@ -142,7 +142,7 @@ func (s *Set) write(fill func(*runWriter) error) (*run, error) {
 		return nil, err
 	}
 	s.next++
-	w := &runWriter{path: path, f: f, out: bufio.NewWriterSize(f, 1<<20)}
+	w := &runWriter{path: path, f: f, out: bufio.NewWriterSize(f, 128<<10)}
 	err = fill(w)
 	var r *run
 	if err == nil {
