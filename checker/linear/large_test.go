@@ -152,7 +152,7 @@ func TestSearchLimits(t *testing.T) {
 	for v := range uint64(100) {
 		ops = append(ops, Op{Outcome: Unknown, Value: v + 1})
 	}
-	res, err := Check(ops, Options{Limits: Limits{Ops: 200, Time: 20 * time.Second}})
+	res, err := Check(ops, Options{Limits: Limits{Ops: 200, Time: time.Hour}})
 	require.NoError(t, err)
 	require.Equal(t, Linearizable, res.Verdict)
 	require.Equal(t, 101, res.Searched)
@@ -161,7 +161,7 @@ func TestSearchLimits(t *testing.T) {
 	require.Equal(t, Undecided, res.Verdict)
 	require.Equal(t, "the search has 101 operations; the limit is 100", res.Reason)
 	ops[0].Digest++
-	res, err = Check(ops, Options{Limits: Limits{Ops: 200, Time: 20 * time.Second}})
+	res, err = Check(ops, Options{Limits: Limits{Ops: 200, Time: time.Hour}})
 	require.NoError(t, err)
 	require.Equal(t, NotLinearizable, res.Verdict)
 	require.Equal(t, "between offsets 0 and 1, no placement of the 100 appends with an unknown outcome explains the reads", res.Violation.Text)

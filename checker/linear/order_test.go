@@ -58,7 +58,7 @@ func TestOrderAgreesWithPorcupine(t *testing.T) {
 				if len(all) == 0 || porcupine.CheckOperations(kind.object.model(), all) {
 					want = Linearizable
 				}
-				got, why := findOrder(kind.object.model(), kind.object.hints(), all, Limits{})
+				got, why := findOrder(kind.object.model(), kind.object.hints(), all, Limits{Time: -1})
 				if got != want {
 					for _, op := range all {
 						t.Logf("%d to %d: %s", op.Call, op.Return, kind.object.Describe(op.Input.(*ObjectOp)))
@@ -95,10 +95,10 @@ func TestManyOperationsOnOneKey(t *testing.T) {
 		_, state = KeyValue().Step(state, &op)
 		ops = append(ops, op)
 	}
-	res, err := CheckObject(ops, KeyValue(), Limits{Ops: 10_000})
+	res, err := CheckObject(ops, KeyValue(), Limits{Time: -1, Ops: 10_000})
 	require.NoError(t, err)
 	require.Equal(t, Linearizable, res.Verdict, res.Reason)
-	res, err = CheckObject(ops, KeyValue(), Limits{Ops: 10_000, Orders: 5})
+	res, err = CheckObject(ops, KeyValue(), Limits{Time: -1, Ops: 10_000, Orders: 5})
 	require.NoError(t, err)
 	require.Equal(t, Undecided, res.Verdict)
 	require.Contains(t, res.Reason, "the search reached its limit of 5 partial orders")

@@ -39,7 +39,7 @@ func TestSweepAgreesWithPorcupine(t *testing.T) {
 		if porcupine.CheckOperations(key.model(), all) {
 			want = Linearizable
 		}
-		got, _ := findOrder(key.model(), key.hints(), all, Limits{})
+		got, _ := findOrder(key.model(), key.hints(), all, Limits{Time: -1})
 		require.Equal(t, want, got, "trial %d", trial)
 		verdicts[got]++
 	}

@@ -45,8 +45,8 @@ func walk[S any](spec explore.Spec[S], steps int, seed uint64) []report.TraceSte
 	info := spec.Info()
 	var state S
 	pick := func(give func(*explore.Sink[S])) (next report.TraceStep, ok bool) {
-		var list []report.TraceStep
-		states := map[string]S{}
+		var list []string
+		byText := map[string]report.TraceStep{}
 		give(explore.NewSink[S](func(c explore.Successor) {
 			after := *store.As[S](c.State)
 			s := report.TraceStep{
@@ -60,19 +60,17 @@ func walk[S any](spec explore.Spec[S], steps int, seed uint64) []report.TraceSte
 					s.Inner[i].Step = info.StepText(s.Inner[i].Process, s.Inner[i].Instance)
 				}
 			}
-			list = append(list, s)
-			states[fmt.Sprintf("%+v", s)] = after
+			text := fmt.Sprintf("%+v", s)
+			s.State = after
+			list, byText[text] = append(list, text), s
 		}))
 		if len(list) == 0 {
 			return next, false
 		}
 		// Sort the steps, since the engine's order may change.
-		slices.SortFunc(list, func(a, b report.TraceStep) int {
-			return strings.Compare(fmt.Sprintf("%+v", a), fmt.Sprintf("%+v", b))
-		})
-		next = list[rnd.IntN(len(list))]
-		state = states[fmt.Sprintf("%+v", next)]
-		next.State = state
+		slices.Sort(list)
+		next = byText[list[rnd.IntN(len(list))]]
+		state = next.State.(S)
 		return next, true
 	}
 	first, _ := pick(spec.Init)

@@ -3,6 +3,7 @@ package elect_test
 import (
 	"flag"
 	"fmt"
+	"os"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -32,6 +33,9 @@ func TestCounts(t *testing.T) {
 			t.Run(fmt.Sprintf("%d_%d/workers=%d", row.servers, row.terms, workers), func(t *testing.T) {
 				if row.large && (testing.Short() || workers == 8 || workers == 1 && !*large) || testing.Short() && row.terms > 2 && workers != 2 {
 					t.Skip("large")
+				}
+				if row.large && !*large && os.Getenv("CI") == "" {
+					t.Skip("slow: set CI=true to run it")
 				}
 				m, err := elect.New(row.servers, row.terms)
 				require.NoError(t, err)

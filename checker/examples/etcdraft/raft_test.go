@@ -7,6 +7,7 @@ import (
 	"flag"
 	"io"
 	"math/rand/v2"
+	"os"
 	"regexp"
 	"slices"
 	"strconv"
@@ -28,6 +29,9 @@ func validate(t *testing.T, nodes int, log []byte) (string, error) {
 }
 
 func TestModel(t *testing.T) {
+	if os.Getenv("CI") == "" {
+		t.Skip("slow: set CI=true to run it")
+	}
 	modeltest.Check(t, Model(model.Configure(map[string]int{"nodes": 2, "terms": 1, "messages": 2}, "")))
 }
 

@@ -138,6 +138,7 @@ func TestResumeSkipsAddedProperties(t *testing.T) {
 	first := contract.Property{Name: "First"}
 	second, third := contract.Property{Name: "Second", Added: true}, contract.Property{Name: "Third", Added: true}
 	run := func(opt Options, properties ...contract.Property) (checked []string, err error) {
+		opt.CheckpointEvery = time.Hour // only at the limit
 		res, err := Run(NewGrid(sample.Grid{Side: 100, Properties: properties}), opt)
 		if err != nil {
 			return nil, err
@@ -245,7 +246,7 @@ func TestKilledRuns(t *testing.T) {
 	want, err := Run(spec(), opt)
 	require.NoError(t, err)
 	text := fmt.Sprintf("RESULT %+v\n", stableResult(want))
-	r := rand.New(rand.NewPCG(uint64(time.Now().UnixNano()), 1))
+	r := rand.New(rand.NewPCG(1, 1))
 	dir := filepath.Join(t.TempDir(), "checkpoint")
 	resumed := 0
 	for kills := 0; ; kills++ {
@@ -253,12 +254,19 @@ func TestKilledRuns(t *testing.T) {
 		cmd.Env = append(os.Environ(), childDir+"="+dir)
 		var printed bytes.Buffer
 		cmd.Stdout, cmd.Stderr = &printed, &printed
+		before := lastCheckpoint(dir)
 		require.NoError(t, cmd.Start())
+		ended := make(chan error, 1)
+		go func() { ended <- cmd.Wait() }()
 		if kills < 12 {
-			timer := time.AfterFunc(time.Duration(20+r.IntN(60*(kills+1)))*time.Millisecond, func() { cmd.Process.Kill() })
-			defer timer.Stop()
+			// Every second run first gets to write a checkpoint, however slow the machine is.
+			for kills%2 == 1 && len(ended) == 0 && lastCheckpoint(dir) == before {
+				time.Sleep(2 * time.Millisecond)
+			}
+			time.Sleep(time.Duration(r.IntN(40)) * time.Millisecond)
+			_ = cmd.Process.Kill() // it may have ended
 		}
-		err := cmd.Wait()
+		err := <-ended
 		out := printed.Bytes()
 		if err == nil {
 			require.Contains(t, string(out), text)
@@ -272,6 +280,15 @@ func TestKilledRuns(t *testing.T) {
 		}
 	}
 	t.Logf("killed runs that left a checkpoint: %d", resumed)
+}
+
+// lastCheckpoint returns the number of the checkpoint in dir, or 0.
+func lastCheckpoint(dir string) int {
+	m, err := parseManifest(dir, manifestName)
+	if err != nil {
+		return 0
+	}
+	return m.Number
 }
 
 // TestCanceledRunReportsCheckpoint cancels a run in the middle of a level. The run either finishes the level

@@ -266,6 +266,7 @@ func TestCheckpointDirectoryIsLocked(t *testing.T) {
 	if !store.Locks {
 		return
 	}
+	skipSync(t)
 	dir := t.TempDir()
 	claimed := &search{opt: Options{Checkpoint: dir}}
 	require.NoError(t, claimed.claimCheckpoints())

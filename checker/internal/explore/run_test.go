@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -200,10 +201,20 @@ func TestCheckPlain(t *testing.T) {
 	assert.NoError(t, CheckPlain(store.TypeOf[sample.GridState]()))
 }
 
+// slowGrid takes a millisecond for each state.
+type slowGrid struct{ Spec[sample.GridState] }
+
+func (g slowGrid) Next(s *sample.GridState, out *Sink[sample.GridState]) {
+	time.Sleep(time.Millisecond)
+	g.Spec.Next(s, out)
+}
+
 func TestProgress(t *testing.T) {
 	var b bytes.Buffer
-	_, err := Run(NewGrid(sample.Grid{Side: 500}), Options{Progress: &b, ProgressEvery: time.Millisecond, Workers: 1})
-	require.NoError(t, err)
+	synctest.Test(t, func(t *testing.T) {
+		_, err := Run(slowGrid{NewGrid(sample.Grid{Side: 50})}, Options{Progress: &b, Workers: 1, ProgressEvery: 500 * time.Millisecond})
+		require.NoError(t, err)
+	})
 	line, _, _ := strings.Cut(b.String(), "\n")
 	assert.Regexp(t, `^grid: level \d+ of [\d.]+( k)? states, [\d.]+( k| M)? distinct, [\d.]+( k| M)? generated, [\d.]+( k| M)?/s(, [\d.]+ [MG]iB of memory)?, \d+ s(, about .* left)?$`, line)
 }

@@ -2,6 +2,7 @@ package explore
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"testing"
 
@@ -11,29 +12,51 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// explained describes every step between reachable states, including the messages that it receives and sends.
-func explained[S comparable](spec Spec[S]) []string {
-	var list []string
+// stepTexts describes steps. Most steps recur in many states, and comparing them is much cheaper than formatting.
+type stepTexts map[stepLabel][]describedStep
+
+type describedStep struct {
+	detail Detail
+	text   string
+}
+
+func (known stepTexts) of(c Successor) string {
+	c.Detail.traffic = nil // only an interned System has message numbers
+	label := labelOf(&c)
+	for i := range known[label] {
+		if step := &known[label][i]; reflect.DeepEqual(&step.detail, &c.Detail) {
+			return step.text
+		}
+	}
+	text := fmt.Sprintf("%d %v %+v", c.Process, c.Instance, c.Detail)
+	known[label] = append(known[label], describedStep{c.Detail, text})
+	return text
+}
+
+// explained describes the steps of every reachable state, including the messages that they receive and send.
+func explained[S comparable](spec Spec[S]) map[string][]string {
 	var queue []S
-	known := map[S]bool{}
-	visit := func(s *S) {
-		if !known[*s] {
+	var steps []string
+	known, texts := map[S]bool{}, stepTexts{}
+	sink := NewSink[S](func(c Successor) {
+		steps = append(steps, texts.of(c))
+		if s := store.As[S](c.State); !known[*s] {
 			known[*s] = true
 			queue = append(queue, *s)
 		}
-	}
-	spec.Init(NewSink[S](func(c Successor) { visit(store.As[S](c.State)) }))
+	})
+	spec.Init(sink)
+	all := map[string][]string{}
 	for n := 0; n < len(queue); n++ {
 		state := queue[n]
 		from := fmt.Sprint(spec.Describe(&state))
-		spec.Next(&state, NewSink[S](func(c Successor) {
-			c.Detail.traffic = nil // only an interned System has message numbers
-			list = append(list, fmt.Sprintf("%s: %d %v %+v", from, c.Process, c.Instance, c.Detail))
-			visit(store.As[S](c.State))
-		}))
+		steps = all[from]
+		spec.Next(&state, sink)
+		if slices.Sort(steps); len(steps) > 0 {
+			all[from] = steps
+		}
 	}
-	slices.Sort(list)
-	return list
+	return all
 }
 
 // Interned and Flat report the same received, kept and sent messages for each step.

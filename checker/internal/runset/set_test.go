@@ -67,8 +67,12 @@ func TestSetContainsAddedKeys(t *testing.T) {
 			keys := sorted(ask)
 			found := lookup(t, s, keys)
 			for i, key := range keys {
-				require.Equal(t, all[key], found[i], "seed %d key %#x", seed, key)
-				require.True(t, !all[key] || s.MayContain(key), "the filter forgot %#x", key)
+				if found[i] != all[key] {
+					t.Fatalf("seed %d key %#x: found is %v", seed, key, found[i])
+				}
+				if all[key] && !s.MayContain(key) {
+					t.Fatalf("the filter forgot %#x", key)
+				}
 			}
 		}
 		runs, err := s.Sync()
@@ -79,7 +83,9 @@ func TestSetContainsAddedKeys(t *testing.T) {
 		require.NoError(t, err)
 		keys := sorted(all)
 		for i, ok := range lookup(t, again, keys) {
-			require.True(t, ok && again.MayContain(keys[i]), "seed %d: %#x is gone after opening", seed, keys[i])
+			if !ok || !again.MayContain(keys[i]) {
+				t.Fatalf("seed %d: %#x is gone after opening", seed, keys[i])
+			}
 		}
 		require.NoError(t, again.Close())
 	}

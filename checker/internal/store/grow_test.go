@@ -50,7 +50,9 @@ func TestTableGrowsInPlace(t *testing.T) {
 					table.GrowTo(n * percent / 100)
 					require.Equal(t, want, keysOf(table))
 					for _, k := range want {
-						require.False(t, table.Add(k), "%x is not found by a lookup", k)
+						if table.Add(k) {
+							t.Fatalf("%x is not found by a lookup", k)
+						}
 					}
 					assert.Len(t, keysOf(table), len(want))
 				})
