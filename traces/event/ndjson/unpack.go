@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"sync"
 	"unicode/utf16"
 
 	"github.com/klauspost/compress/zstd"
@@ -35,6 +36,9 @@ type expanding struct {
 
 // Read reads the decompressed output.
 func (e *expanding) Read(b []byte) (int, error) {
+	if e.unpacked == nil {
+		return 0, zstd.ErrDecoderClosed
+	}
 	n, err := e.unpacked.Read(b)
 	if e.out += int64(n); e.out > MostUnpacked && e.out/MostRatio > e.in {
 		return 0, errTooDense
@@ -76,11 +80,7 @@ func (l *Lines) text(r io.Reader) (io.Reader, error) {
 	case is("BZh"):
 		x.unpacked = bzip2.NewReader(countingInput{x})
 	case is("\x28\xb5\x2f\xfd"), strings.HasSuffix(l.name, ".zst"):
-		var z *zstd.Decoder
-		if z, err = zstd.NewReader(countingInput{x}, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxWindow(maxWindow)); err == nil {
-			x.unpacked = z
-			l.close = append(l.close, func() error { z.Close(); return nil })
-		}
+		err = l.unpackZstd(x)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("cannot decompress the file: %w", err)
@@ -106,6 +106,27 @@ func (l *Lines) text(r io.Reader) (io.Reader, error) {
 		in.Discard(3)
 	}
 	return ended(in), nil
+}
+
+// idleDecoders holds the zstd decoders of closed files. Allocating a window takes longer than reading a short trace.
+var idleDecoders sync.Pool
+
+// unpackZstd gives x a decoder until the file is closed.
+func (l *Lines) unpackZstd(x *expanding) (err error) {
+	z, idle := idleDecoders.Get().(*zstd.Decoder)
+	if !idle {
+		z, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxWindow(maxWindow))
+		if err != nil {
+			return err
+		}
+	}
+	x.unpacked = z
+	l.close = append(l.close, func() error {
+		x.unpacked = nil
+		defer idleDecoders.Put(z)
+		return z.Reset(nil)
+	})
+	return z.Reset(countingInput{x})
 }
 
 // ended converts lines that end in carriage returns to lines that end in newlines.
