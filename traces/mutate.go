@@ -91,7 +91,7 @@ func MutateFields(inputs []Input, opt Options) (*MutationReport, error) {
 	if err != nil {
 		return nil, err
 	}
-	v.quiet = true
+	v.quiet, v.queue.NoPast = true, true
 	if err := v.queue.Load(); err != nil {
 		return nil, err
 	}
@@ -140,7 +140,7 @@ func (m *mutator) createJobs(v *validator, jobs chan<- job) error {
 	return nil
 }
 
-// clone returns a copy of the validator at its current position. Its sources must be in memory.
+// clone returns a copy of a quiet validator at its current position. Its sources must be in memory.
 func (v *validator) clone() *validator {
 	step, q, b, ws := *v.step, *v.queue, *v.budget, *v.global
 	step.Outcomes, step.Tolerated = nil, maps.Clone(v.step.Tolerated)

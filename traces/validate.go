@@ -198,7 +198,7 @@ type validator struct {
 	global  *global.Engine
 	perNode *pernode.Engine // nil if the global engine is in use
 	stopAt  int64           // the number of the event known to be impossible, or 0
-	quiet   bool            // do not explain rejections
+	quiet   bool            // report only the verdict
 }
 
 func newValidator(inputs []Input, opt Options) (*validator, error) {
@@ -333,7 +333,10 @@ func (v *validator) take(n int) *Rejection {
 }
 
 func (v *validator) result(rejection *Rejection) *Result {
-	res := &Result{Stats: v.summary(), Rejection: rejection}
+	res := &Result{Rejection: rejection}
+	if !v.quiet {
+		res.Stats = v.summary()
+	}
 	switch {
 	case rejection == nil:
 	case v.budget.Exhausted:

@@ -107,7 +107,7 @@ func TestReasons(t *testing.T) {
 	events := read(t, generate(1, single, 200, false))[0]
 	v, err := newValidator([]Input{Events("node", events)}, Options{Run: single})
 	require.NoError(t, err)
-	v.quiet = true
+	v.quiet, v.queue.NoPast = true, true
 	require.NoError(t, v.queue.Load())
 	m := &mutator{}
 	m.events[0] = events

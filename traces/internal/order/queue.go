@@ -31,6 +31,7 @@ type Queue struct {
 	Ends     [kraft.MaxReplicas]*event.Event // each node's Detach event, once it is taken
 	LastFrom int64                           // the trace position of the event that sent the last received message
 	Every    int64                           // the number of events between two prunings
+	NoPast   bool                            // keep no events for reports, which makes a copy of the queue independent
 	Stats    counters
 }
 
@@ -88,8 +89,8 @@ type Node struct {
 	Inc       int32
 	seq, step int64
 	ID        event.Node
-	// Ring holds the last events taken, for reports.
-	Ring  [RingSize]Past
+	// Ring holds the last events taken, for reports. It is nil before the first, and with NoPast.
+	Ring  *[RingSize]Past
 	Taken int64
 	Incs  int
 }
@@ -280,7 +281,12 @@ func (q *Queue) NewInc(n int) bool { return q.Nodes[n].Event.Inc != q.Nodes[n].I
 func (q *Queue) Done(n int) {
 	d := &q.Nodes[n]
 	e := &d.Event
-	d.Ring[d.Taken%RingSize] = q.PastOf(n, e)
+	if !q.NoPast {
+		if d.Ring == nil {
+			d.Ring = new([RingSize]Past)
+		}
+		d.Ring[d.Taken%RingSize] = q.PastOf(n, e)
+	}
 	d.Taken++
 	if e.Inc != d.Inc {
 		if d.Inc != 0 {

@@ -127,8 +127,19 @@ func (id MessageID) Hash() uint64 {
 }
 
 func CompareID(a, b MessageID) int {
-	return cmp.Or(cmp.Compare(a.Conn.From, b.Conn.From), cmp.Compare(a.Conn.To, b.Conn.To), cmp.Compare(a.Conn.Inc, b.Conn.Inc),
-		cmp.Compare(a.Conn.N, b.Conn.N), cmp.Compare(a.Corr, b.Corr), cmp.Compare(Direction(a.Response), Direction(b.Response)))
+	switch {
+	case a.Conn.From != b.Conn.From:
+		return cmp.Compare(a.Conn.From, b.Conn.From)
+	case a.Conn.To != b.Conn.To:
+		return cmp.Compare(a.Conn.To, b.Conn.To)
+	case a.Conn.Inc != b.Conn.Inc:
+		return cmp.Compare(a.Conn.Inc, b.Conn.Inc)
+	case a.Conn.N != b.Conn.N:
+		return cmp.Compare(a.Conn.N, b.Conn.N)
+	case a.Corr != b.Corr:
+		return cmp.Compare(a.Corr, b.Corr)
+	}
+	return cmp.Compare(Direction(a.Response), Direction(b.Response))
 }
 
 // View is the state outside an event's own replica that is needed to validate the event.
