@@ -156,6 +156,9 @@ func TestSample(t *testing.T) {
 	if testing.Short() {
 		t.Skip("compiles a good part of the module")
 	}
+	if os.Getenv("CI") == "" {
+		t.Skip("slow: set CI=true to run it")
+	}
 	root, o := root(t), Options{Seeds: 20, More: 6, FlushSeeds: 3}
 	list := []Defect{harmless}
 	for _, d := range Core {

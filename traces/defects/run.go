@@ -126,7 +126,7 @@ func NewBuild(ctx context.Context, root string, flushes []FlushResult, list []De
 	if err != nil {
 		return nil, err
 	}
-	args := []string{"test", "-c", "-vet=off", "-overlay", overlayFile, "-o", b.dir + string(filepath.Separator)}
+	args := []string{"test", "-c", "-vet=off", "-ldflags=-w", "-overlay", overlayFile, "-o", b.dir + string(filepath.Separator)}
 	for pkg, wanted := range packages {
 		if wanted {
 			b.packages = append(b.packages, pkg)
@@ -219,8 +219,8 @@ func (m *mutant) seeds(ctx context.Context, test string, seeds, more int) (*Repo
 var failure = regexp.MustCompile(`--- FAIL: (\w+)`)
 
 // test runs tests until one fails, and records the failed test in r.
-func (m *mutant) test(ctx context.Context, r *Report, pkg, pattern string) error {
-	out, passed, ended, err := m.run(ctx, pkg, "-test.failfast", "-test.short", "-test.run", pattern)
+func (m *mutant) test(ctx context.Context, r *Report, pkg, pattern string, flags ...string) error {
+	out, passed, ended, err := m.run(ctx, pkg, append([]string{"-test.failfast", "-test.short", "-test.run", pattern}, flags...)...)
 	switch f := failure.FindStringSubmatch(out); {
 	case err != nil || passed:
 		return err
@@ -310,7 +310,12 @@ func (r *CoreResult) run(ctx context.Context, m *mutant, o Options) error {
 		}
 		r.Report = *report
 	}
-	err := m.test(ctx, &r.Report, r.pkg(), ".")
+	// The tests of whole clusters take most of the time, so they run only if no other test fails.
+	const clusters = "^TestCluster"
+	err := m.test(ctx, &r.Report, r.pkg(), ".", "-test.skip", clusters)
+	if err == nil && r.By(Tests) == nil {
+		err = m.test(ctx, &r.Report, r.pkg(), clusters)
+	}
 	if err != nil || !o.Walk || r.pkg() != "impl/core" {
 		return err
 	}

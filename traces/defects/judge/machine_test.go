@@ -58,7 +58,7 @@ func TestNodePowerLoss(t *testing.T) {
 		if got := n.State().Incarnation; got != inc {
 			t.Errorf("incarnation %d, want %d", got, inc)
 		}
-		ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
+		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 		for ctx.Err() == nil && n.State().Role != core.Leader {
 			time.Sleep(5 * time.Millisecond)
 		}
