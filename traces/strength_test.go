@@ -1,6 +1,7 @@
 package traces
 
 import (
+	"os"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -11,6 +12,9 @@ import (
 // A recorded run with crashes rules out some bugs, and lists the parts that it did not exercise. With fewer
 // recorded fields, it rules out fewer.
 func TestStrength(t *testing.T) {
+	if os.Getenv("CI") == "" {
+		t.Skip("slow: set CI=true to run it")
+	}
 	list, err := Recordings("recorded/seed-19")
 	require.NoError(t, err)
 	s, err := Measure(list[0].Inputs, Options{Run: list[0].Run})

@@ -88,6 +88,9 @@ func TestGeneratedLong(t *testing.T) {
 
 // TestEveryChangeIsDetected changes each field of each event of a run.
 func TestEveryChangeIsDetected(t *testing.T) {
+	if os.Getenv("CI") == "" {
+		t.Skip("slow: set CI=true to run it")
+	}
 	const events = 400
 	for name, run := range map[string]*Run{"three": three} {
 		began := time.Now()
