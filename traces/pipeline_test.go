@@ -73,9 +73,14 @@ func TestWrongPipelines(t *testing.T) {
 
 // The followers' traces alone are enough to accept a leader's pipelined responses.
 func TestPipelinesOfUntracedLeader(t *testing.T) {
-	byNode, run := recordEvents(t, sim.Config{Seed: 7, Pipeline: true, NoFaults: true, Voters: 3, Observers: -1, Clients: 4, Steps: 200})
-	leader := byNode[1][len(byNode[1])-1].State.Leader
-	require.True(t, slices.ContainsFunc(byNode[leader], pipelined))
+	var byNode map[int32][]event.Event
+	var run *traces.Run
+	var leader int32
+	for seed := uint64(1); !slices.ContainsFunc(byNode[leader], pipelined); seed++ {
+		require.Less(t, seed, uint64(200), "no run has a pipelined response")
+		byNode, run = recordEvents(t, sim.Config{Seed: seed, Pipeline: true, NoFaults: true, Voters: 3, Observers: -1, Clients: 4, Steps: 200})
+		leader = byNode[1][len(byNode[1])-1].State.Leader
+	}
 	run, left, err := traces.Degrade(run, byNode, nil, []int32{leader})
 	require.NoError(t, err)
 	delete(left, leader)
