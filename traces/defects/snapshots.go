@@ -18,8 +18,8 @@ var further = []Defect{
 			"\tif id.End <= l.start {\n\t\treturn\n\t}\n\tif id.End+1 <= l.flushed {\n\t\tid.End++\n\t}\n"),
 	}},
 	{Name: "start-deletes-first", Wrong: "snapshots before the new log start are deleted before it is stored", Edits: []Edit{
-		driver("\tif err := d.log.AdvanceStart(id.End, id.Epoch); err != nil {\n\t\treturn err\n\t}\n\tif err := d.deleteBefore(id); err != nil {\n\t\treturn err\n\t}\n",
-			"\tif err := d.deleteBefore(id); err != nil {\n\t\treturn err\n\t}\n\tif err := d.log.AdvanceStart(id.End, id.Epoch); err != nil {\n\t\treturn err\n\t}\n"),
+		{"impl/driver/start.go", "\tif err := d.log.AdvanceStart(id.End, id.Epoch); err != nil {\n",
+			"\tif err := d.deleteBefore(id.End); err != nil {\n\t\treturn err\n\t}\n\tif err := d.log.AdvanceStart(id.End, id.Epoch); err != nil {\n"},
 	}},
 
 	// Transfer.
