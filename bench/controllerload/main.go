@@ -7,6 +7,7 @@
 //	go run ./bench/controllerload -kraftd bin/kraftd -kafka KAFKA/libs -brokers 200 -topics 1000 -partitions 1000
 //	go run ./bench/controllerload -kraftd bin/kraftd -controllers 3 -rtt 30ms -phases create,isr
 //	go run ./bench/controllerload -kraftd bin/kraftd -controllers 3 -failover
+//	go run ./bench/controllerload -kraftd bin/kraftd -controllers 3 -flush 3ms -brokers 500 -follow -topics 5 -phases create,serial,isr
 //
 // It starts and stops the controllers itself, on loopback, and reads their CPU time and memory from Linux's /proc.
 // phases.go has the workloads. The exit code is 1 if a phase fails or a healthy broker is fenced, and 2 for wrong
@@ -37,6 +38,7 @@ type options struct {
 	topics, partitions            int
 	acls, requests                int
 	rtt, session, limit           time.Duration
+	flush                         time.Duration
 	failover, follow              bool
 }
 
@@ -55,6 +57,7 @@ func parse(args []string, stderr io.Writer) (*options, error) {
 	f.IntVar(&o.acls, "acls", 100_000, "number of ACLs")
 	f.IntVar(&o.requests, "requests", 20, "small requests from each broker in the phases isr, topics and acls")
 	f.DurationVar(&o.rtt, "rtt", 0, "round-trip time between the controllers")
+	f.DurationVar(&o.flush, "flush", 0, "time added to each fsync and fdatasync of the controllers; needs strace 5.3 or later")
 	f.DurationVar(&o.session, "session", 9*time.Second, "broker.session.timeout.ms; the brokers' timers scale with it")
 	f.DurationVar(&o.limit, "limit", 5*time.Minute, "time limit of each step; one that reaches it ends that controller's run")
 	f.BoolVar(&o.failover, "failover", false, "kill and restart the active controller in each step, after its first commit")
@@ -73,6 +76,8 @@ func parse(args []string, stderr io.Writer) (*options, error) {
 		return nil, fmt.Errorf("unexpected argument %q", f.Arg(0))
 	case o.kraftd == "" && o.kafka == "":
 		return nil, errors.New("nothing to measure: give -kraftd, -kafka or both")
+	case o.flush < 0:
+		return nil, errors.New("-flush must not be negative")
 	case o.brokers < racks || o.controllers < 1 || o.partitions < 1 || o.partitions >= maxRecords || o.session <= 0:
 		return nil, fmt.Errorf("want at least %d brokers, 1 controller, 1 to %d partitions and a positive session", racks, maxRecords-1)
 	}
@@ -97,8 +102,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (code int
 	}
 	for _, p := range o.programs() {
 		load, _ := os.ReadFile("/proc/loadavg") // only for the heading
-		fmt.Fprintf(stdout, "\n%s: %d controllers %v apart, %d brokers, %d topics of %d partitions, load average %.5s\n\n%s",
-			p.name, o.controllers, o.rtt, o.brokers, o.topics, o.partitions, load, tableHeading)
+		fmt.Fprintf(stdout, "\n%s: %d controllers %v apart, %v added to flushes, %d brokers, %d topics of %d partitions, load average %.5s\n\n%s",
+			p.name, o.controllers, o.rtt, o.flush, o.brokers, o.topics, o.partitions, load, tableHeading)
 		if err := runPhases(ctx, o, p, stdout); err != nil {
 			fmt.Fprintf(stderr, "controllerload: %s: %v\n", p.name, err)
 			code = 1

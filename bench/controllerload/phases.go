@@ -21,6 +21,7 @@ var phases = map[string]func(*cluster) error{
 	"topics": func(c *cluster) error {
 		return c.measure("create small topics", c.createSmallTopics("small.", "ANONYMOUS"))
 	},
+	"serial":  func(c *cluster) error { return c.measure("write one record at a time", c.serialWrites) },
 	"isr":     (*cluster).isrBurst,
 	"acls":    (*cluster).aclLoad,
 	"rolling": func(c *cluster) error { return c.measure("restart 3 brokers in turn", c.rollingRestart) },
@@ -96,6 +97,22 @@ func (c *cluster) createSmallTopics(prefix, user string) step {
 		})
 		return rate(c.brokers*c.requests, began), err
 	}
+}
+
+// serialWrites measures the latency of a commit. The first half of its requests warms up.
+func (c *cluster) serialWrites(ctx context.Context) (string, error) {
+	const measured = 100
+	var took []time.Duration
+	for range 2 * measured {
+		began := time.Now()
+		if err := c.writeRecord(ctx); err != nil {
+			return "", err
+		}
+		took = append(took, time.Since(began).Round(10*time.Microsecond))
+	}
+	took = took[measured:]
+	slices.Sort(took)
+	return fmt.Sprintf("median %v, p90 %v", took[measured/2], took[measured*9/10]), nil
 }
 
 // aclLoad creates the ACLs of many users, uses those of one, and deletes some users.
@@ -260,7 +277,12 @@ func (c *cluster) restartController(ctx context.Context) (string, error) {
 	if err := c.restartActive(); err != nil {
 		return "", err
 	}
+	return "", c.writeRecord(ctx)
+}
+
+// writeRecord returns when the controller has committed one small record.
+func (c *cluster) writeRecord(ctx context.Context) error {
 	b := c.members[0]
 	_, err := b.forwarding.call(ctx, &kmsg.AllocateProducerIDsRequest{BrokerID: b.id, BrokerEpoch: b.epoch.Load()}, requestTimeout)
-	return "", err
+	return err
 }

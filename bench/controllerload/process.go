@@ -37,7 +37,21 @@ func (o *options) programs() (all []program) {
 			"-Dlog4j2.level=WARN", "-cp", filepath.Join(o.kafka, "*"), "kafka.Kafka",
 		}})
 	}
+	if o.flush > 0 {
+		for i := range all {
+			all[i].command = append(delayFlushes(o.flush), all[i].command...)
+		}
+	}
 	return all
+}
+
+// delayFlushes returns the prefix of a command whose flushes take longer. With -D the command remains our child, so that
+// it is the one to be measured and killed. With --seccomp-bpf, its other system calls do not stop.
+func delayFlushes(d time.Duration) []string {
+	return []string{
+		"strace", "-D", "-f", "--seccomp-bpf", "-qq", "-o", os.DevNull, "-e", "signal=none", "-e", "trace=fsync,fdatasync",
+		"-e", fmt.Sprint("inject=fsync,fdatasync:delay_exit=", d.Microseconds()),
+	}
 }
 
 // controller is one controller, across restarts.
