@@ -1,6 +1,6 @@
 # `make help` lists the targets. `build`, `test` and `check` need only Go.
 
-SMOKE    ?= Fetch|Commit
+SMOKE    ?= Fetch|Commit/memory|Commit/disk|Commit/replicated/flush=3ms/writers
 SEEDS    ?= 1-20
 FUZZTIME ?= 60s
 SOAK     ?= 600
@@ -235,8 +235,9 @@ tla: build ## Cross-check the specification against its TLA+ version with TLC (T
 peers: build ## Compare with Spin, rumur and TLC on small protocols (PEERFLAGS=-quick; -install runs apt-get)
 	go run ./bench/peers -jar "$(TLA2TOOLS)" $(PEERFLAGS)
 
-quorums: ## Compare commits with etcd's raft, hashicorp's and a bare log (QUORUMFLAGS=-kill)
-	cd bench/quorums && go run . $(QUORUMFLAGS)
+QUORUMFLAGS ?= -workloads table -n 6 -for 400ms
+quorums: ## Compare commits and reads with dragonboat and etcd's raft (QUORUMFLAGS=-h lists more)
+	cd bench/quorums && go run -tags dragonboat . $(QUORUMFLAGS)
 
 # Each figure is measured together with a peer or a baseline, so that machines can be compared.
 figures: build ## Rerun the measurements of docs/benchmarks.md, in half an hour (TLA2TOOLS=jar adds TLC)

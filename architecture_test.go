@@ -199,7 +199,7 @@ var excepted = map[string]string{
 // TestOneVersion checks that the other modules require the same library versions as the root module. Otherwise the
 // libraries, and every package that imports them, are compiled, linted and tested twice.
 func TestOneVersion(t *testing.T) {
-	required := regexp.MustCompile(`(?m)^\t(\S+\.\S+) (v\S+)`)
+	required := regexp.MustCompile(`(?m)^\t(\S+\.\S+) (?:=> \S+ )?(v\S+)`) // replacements come last, and override
 	versions := func(file string) map[string]string {
 		text, err := os.ReadFile(file)
 		require.NoError(t, err)

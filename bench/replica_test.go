@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/bench/internal/workload"
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/node"
 )
@@ -27,9 +28,12 @@ func values(n int) [][]byte {
 	return list
 }
 
-// BenchmarkCommit appends single records to a leader with two followers, in one goroutine. Each sub-benchmark keeps
-// a fixed number of appends outstanding.
+// BenchmarkCommit runs the workloads on real nodes. It then measures the core and the log alone: a leader and two
+// followers in one goroutine, with a fixed number of single-record appends outstanding.
 func BenchmarkCommit(b *testing.B) {
+	for _, w := range workload.All {
+		b.Run("replicated/"+w.Name, func(b *testing.B) { benchmarkWorkload(b, w) })
+	}
 	for _, store := range stores {
 		for _, window := range []int{1, 64} {
 			b.Run(fmt.Sprintf("%s/appends=%d", store.name, window), func(b *testing.B) {

@@ -3,19 +3,22 @@ package main
 import (
 	"os"
 	"path/filepath"
+
+	"github.com/quorate/quorate/bench/internal/workload"
 )
 
 // disk is the log file of the floor and of the etcd/raft node. It is preallocated with zeros and wraps around when
 // full, so a flush never has to write file metadata.
 type disk struct {
-	file *os.File
-	at   int64
+	file   *os.File
+	at     int64
+	device workload.Disk
 }
 
 const diskBytes = 16 << 20
 
-func newDisk(dir string) (*disk, error) {
-	f, err := os.Create(filepath.Join(dir, "log"))
+func newDisk(c config) (*disk, error) {
+	f, err := os.Create(filepath.Join(c.Dir, "log"))
 	if err != nil {
 		return nil, err
 	}
@@ -25,7 +28,7 @@ func newDisk(dir string) (*disk, error) {
 			return nil, err
 		}
 	}
-	return &disk{file: f}, f.Sync()
+	return &disk{file: f, device: c.Disk}, f.Sync()
 }
 
 // append writes and flushes.
@@ -37,5 +40,5 @@ func (d *disk) append(b []byte) error {
 		return err
 	}
 	d.at += int64(len(b))
-	return flushData(d.file)
+	return d.device.Flush(func() error { return flushData(d.file) })
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"context"
 	"encoding/binary"
 	"errors"
 	"io"
@@ -13,6 +14,7 @@ import (
 
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
+	"go.etcd.io/raft/v3/tracker"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -41,7 +43,7 @@ type raftWrite struct {
 var errNotLeader = errors.New("this node is not the leader")
 
 func startEtcd(c config) (node, error) {
-	d, err := newDisk(c.Dir)
+	d, err := newDisk(c)
 	if err != nil {
 		return nil, err
 	}
@@ -90,10 +92,10 @@ func startEtcd(c config) (node, error) {
 	return n, nil
 }
 
-func (n *raftNode) leads() bool { return n.leading.Load() }
+func (n *raftNode) Leads() bool { return n.leading.Load() }
 
-func (n *raftNode) propose(value []byte) error {
-	if !n.leads() {
+func (n *raftNode) Write(_ context.Context, value []byte) error {
+	if !n.Leads() {
 		return errNotLeader
 	}
 	w := raftWrite{append([]byte(nil), value...), make(chan error, 1)} // the library retains the value, so copy it
@@ -152,21 +154,21 @@ func (n *raftNode) refuse() {
 func (n *raftNode) ready(r raft.Ready) error {
 	if r.SoftState != nil {
 		n.leading.Store(r.SoftState.RaftState == raft.StateLeader)
-		if !n.leads() {
+		if !n.Leads() {
 			n.refuse()
 		}
 	}
-	if n.leads() {
+	if n.Leads() {
 		n.send(r.Messages)
 	}
 	if err := n.save(r); err != nil {
 		return err
 	}
-	if !n.leads() {
+	if !n.Leads() {
 		n.send(r.Messages)
 	}
 	for _, e := range r.CommittedEntries {
-		if data := e.GetData(); len(data) >= 8 && n.leads() {
+		if data := e.GetData(); len(data) >= 8 && n.Leads() {
 			number := binary.BigEndian.Uint64(data)
 			if done := n.waiting[number]; done != nil {
 				done <- nil
@@ -175,15 +177,25 @@ func (n *raftNode) ready(r raft.Ready) error {
 		}
 	}
 	if k := len(r.CommittedEntries); k > 0 {
-		const kept = 10_000
-		if end, first := r.CommittedEntries[k-1].GetIndex(), must(n.memory.FirstIndex()); end > first+2*kept {
-			if err := n.memory.Compact(end - kept); err != nil {
-				return err
-			}
+		if err := n.compact(r.CommittedEntries[k-1]); err != nil {
+			return err
 		}
 	}
 	n.raw.Advance(r)
 	return nil
+}
+
+// compact drops old entries from memory. There are no snapshots, so a leader keeps those that a follower lacks.
+func (n *raftNode) compact(applied *pb.Entry) error {
+	kept := uint64(min(10_000, 1+diskBytes/(1+len(applied.GetData()))))
+	end, threshold := applied.GetIndex(), must(n.memory.FirstIndex())+2*kept
+	if end > threshold && n.Leads() {
+		n.raw.WithProgress(func(_ uint64, _ raft.ProgressType, p tracker.Progress) { end = min(end, p.Match) })
+	}
+	if end <= threshold {
+		return nil
+	}
+	return n.memory.Compact(end - kept)
 }
 
 func must(v uint64, err error) uint64 {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"context"
 	"encoding/binary"
 	"errors"
 	"io"
@@ -35,7 +36,7 @@ const floorKept = 8 << 20
 var floorDone = sync.Pool{New: func() any { return make(chan struct{}, 1) }}
 
 func startFloor(c config) (node, error) {
-	d, err := newDisk(c.Dir)
+	d, err := newDisk(c)
 	if err != nil {
 		return nil, err
 	}
@@ -76,13 +77,13 @@ func exit(err error) {
 	os.Exit(1)
 }
 
-func (n *floor) leads() bool {
+func (n *floor) Leads() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return slices.Min(n.flushed) >= 0
 }
 
-func (n *floor) propose(value []byte) error {
+func (n *floor) Write(_ context.Context, value []byte) error {
 	w := floorWriter{done: floorDone.Get().(chan struct{})}
 	n.mu.Lock()
 	n.log = append(n.log, value...)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"io"
 	"net"
 	"os"
@@ -50,9 +51,9 @@ func startHashicorp(c config) (node, error) {
 	return hashicorpNode{r}, err
 }
 
-func (t hashicorpNode) leads() bool { return t.State() == raft.Leader }
+func (t hashicorpNode) Leads() bool { return t.State() == raft.Leader }
 
-func (t hashicorpNode) propose(value []byte) error { return t.Apply(value, 0).Error() }
+func (t hashicorpNode) Write(_ context.Context, value []byte) error { return t.Apply(value, 0).Error() }
 
 // machine is a state machine that does nothing.
 type machine struct{}

@@ -3,11 +3,14 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/bench/internal/workload"
 )
 
 func TestMain(m *testing.M) {
@@ -19,18 +22,23 @@ func TestMain(m *testing.M) {
 func TestQuorums(t *testing.T) {
 	for _, q := range quorums {
 		t.Run(q.name, func(t *testing.T) {
-			if q.name == plain {
-				t.Skip("TestDelay runs it")
+			if q.name == plain || q.name == embedded {
+				t.Skip("TestDelay or TestObservers runs it")
 			}
 			t.Parallel()
 			o := options{dir: t.TempDir(), quick: true}
-			started, err := o.start(q.name)
+			w := workload.Workload{Load: workload.Load{Clients: 4, Size: 100}}
+			if q.has&slowDisk != 0 {
+				w.Flush = time.Millisecond
+			}
+			started, err := o.start(q.name, w)
 			require.NoError(t, err)
 			defer started.end()
-			r, err := started.measure(request{Clients: 4, Size: 100, Lasts: 30 * time.Millisecond})
+			r, err := started.measure(w, 30*time.Millisecond)
 			require.NoError(t, err)
 			require.Positive(t, r.Commits)
 			require.Positive(t, r.CPU)
+			require.GreaterOrEqual(t, r.P50, float64(w.Flush.Microseconds()), "a commit waits for a flush")
 			if q.name == "floor" {
 				return
 			}
@@ -47,21 +55,52 @@ func TestQuorums(t *testing.T) {
 // No commit can be quicker than a round trip through the proxies.
 func TestDelay(t *testing.T) {
 	t.Parallel()
-	o := options{dir: t.TempDir(), delay: 5 * time.Millisecond, voters: 5}
-	started, err := o.start(plain)
+	o := options{dir: t.TempDir(), voters: 5}
+	w := workload.Workload{Load: workload.Load{Clients: 4, Size: 100, Pause: 20 * time.Millisecond}, Delay: 5 * time.Millisecond}
+	started, err := o.start(plain, w)
 	require.NoError(t, err)
 	defer started.end()
-	r, err := started.measure(request{Clients: 4, Size: 100, Lasts: 100 * time.Millisecond, Pause: 20 * time.Millisecond})
+	r, err := started.measure(w, 100*time.Millisecond)
 	require.NoError(t, err)
-	require.GreaterOrEqual(t, r.P50, float64(2*o.delay.Microseconds()))
+	require.GreaterOrEqual(t, r.P50, float64(2*w.Delay.Microseconds()))
+}
+
+// A quorum that cannot run a workload has no figure.
+func TestObservers(t *testing.T) {
+	t.Parallel()
+	o := options{dir: t.TempDir(), pattern: "observers", times: 1, lasts: 30 * time.Millisecond}
+	require.NoError(t, o.choose("replicated,etcd", ""))
+	o.workloads[0].Observers = 3
+	var out strings.Builder
+	require.NoError(t, o.commits(&out))
+	require.Regexp(t, `without observers \| \d[^|]+\|  \|`, out.String())
+}
+
+func TestFigures(t *testing.T) {
+	turn := func(scale float64) result {
+		return result{workload.Result{Rate: 10 * scale, P50: 6000 * scale, P99: 9000 / scale}, workload.Cost{FlushTime: 4000}}
+	}
+	ours := series{turns: []result{turn(1), turn(4), turn(2)}, alone: []result{turn(10), turn(10), turn(10)}}
+	peers := []result{turn(1), turn(1), turn(1)}
+	for kind, want := range map[workload.Figure]string{
+		workload.InFlushes:    "3.00 (1.50 to 6.00)",
+		workload.InRoundTrips: "6.00 (3.00 to 12.00)",
+		workload.RateToPeer:   "2.00 (1.00 to 4.00)",
+		workload.P99ToPeer:    "0.50 (0.25 to 1.00)",
+		workload.RateToAlone:  "0.20 (0.10 to 0.40)",
+	} {
+		require.Equal(t, want, figure(workload.Workload{Figure: kind, Delay: time.Millisecond}, ours, peers), kind)
+	}
 }
 
 func TestChoose(t *testing.T) {
 	var o options
 	require.NoError(t, o.choose("", "1,16"))
-	require.Equal(t, []int{1, 16}, o.clients)
-	require.Len(t, o.names, len(quorums)-1)
-	require.EqualError(t, o.choose("zookeeper", "1"), `unknown quorum "zookeeper"; known: quorate, quorate-plain, etcd, hashicorp, floor`)
+	require.Len(t, o.workloads, 2)
+	require.Equal(t, 16, o.workloads[1].Clients)
+	require.Equal(t, []string{"quorate", "etcd", "hashicorp", "floor"}, o.names)
+	require.ErrorContains(t, o.choose("zookeeper", "1"), `unknown quorum "zookeeper"; known: quorate, quorate-plain, etcd, hashicorp, floor`)
+	require.ErrorContains(t, (&options{pattern: "writer=1"}).choose("", ""), `no workload matches "writer=1"`)
 	require.ErrorContains(t, o.choose("", "0"), `number of writers "0"`)
 	require.Equal(t, 2.5, median([]float64{4, 1, 3, 2}, func(v float64) float64 { return v }))
 }

@@ -2,14 +2,14 @@ package main
 
 import (
 	"context"
-	"fmt"
-	"os"
-	"path/filepath"
 	"time"
 
+	"github.com/quorate/quorate/bench/internal/workload"
 	"github.com/quorate/quorate/impl/core"
 	replica "github.com/quorate/quorate/impl/node"
 )
+
+func startReplicated(c config) (node, error) { return workload.OpenReplicated(c, nil) }
 
 // quorateNode is a Quorate node with a no-op state machine and Kafka's timeouts.
 type quorateNode struct {
@@ -21,28 +21,20 @@ func startPlain(c config) (node, error)   { return startQuorateNode(c, true) }
 
 func startQuorateNode(c config, plain bool) (node, error) {
 	cfg := replica.Config{ID: core.ReplicaID(c.ID), Dir: c.Dir, ClusterID: "quorums", Listen: c.Listen, Machine: idle{}, DisablePipelining: plain}
-	if c.Quick {
-		cfg.Core = core.Config{ElectionTimeout: 100, FetchTimeout: 100}
-	}
+	c.Tune(&cfg)
 	for i, addr := range c.Addrs {
 		cfg.Voters = append(cfg.Voters, replica.Voter{ID: core.ReplicaID(i + 1), Addr: addr})
-	}
-	if c.Trace != "" {
-		if err := os.MkdirAll(c.Trace, 0o755); err != nil {
-			return nil, err
-		}
-		cfg.Trace = filepath.Join(c.Trace, fmt.Sprintf("node-%d.ndjson", c.ID))
 	}
 	n, err := replica.Start(cfg)
 	return quorateNode{n}, err
 }
 
-func (o quorateNode) propose(value []byte) error {
+func (o quorateNode) Write(_ context.Context, value []byte) error {
 	_, _, err := o.Propose(context.Background(), [][]byte{value})
 	return err
 }
 
-func (o quorateNode) leads() bool {
+func (o quorateNode) Leads() bool {
 	ctx, cancel := context.WithTimeout(context.Background(), 500*time.Millisecond)
 	defer cancel()
 	_, err := o.Read(ctx)

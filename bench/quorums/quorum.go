@@ -8,31 +8,30 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"syscall"
 	"time"
 
-	"github.com/quorate/quorate/impl/node/loopback"
+	"github.com/quorate/quorate/bench/internal/workload"
 	"github.com/quorate/quorate/internal/shared/launch"
-	"github.com/quorate/quorate/internal/shared/proxy"
 )
 
 // quorum is a set of child processes, each running one node. Requests and responses are single lines of JSON.
 type quorum struct {
-	dir   string
-	nodes []*process
-	ports []func() // release them
+	dir     string
+	nodes   []*process
+	release func() // frees the ports
 }
 
 type process struct {
-	cmd *launch.Process
-	ask *json.Encoder
-	out *json.Decoder
+	addr string
+	cmd  *launch.Process
+	ask  *json.Encoder
+	out  *json.Decoder
 }
 
 // start starts the processes of a quorum.
-func (o *options) start(name string) (*quorum, error) {
+func (o *options) start(name string, w workload.Workload) (*quorum, error) {
 	dir, err := os.MkdirTemp(o.dir, "quorums-"+name+"-")
 	if err != nil {
 		return nil, err
@@ -41,28 +40,18 @@ func (o *options) start(name string) (*quorum, error) {
 	if strings.HasSuffix(name, other) {
 		program = o.against
 	}
-	var addrs, listens []string
-	size := cmp.Or(o.voters, 3)
-	for range size {
-		addr, release, err := loopback.Hold()
-		if err != nil {
-			return nil, errors.Join(err, q.end())
-		}
-		listens, q.ports = append(listens, addr), append(q.ports, release)
-		if o.delay > 0 {
-			link, err := proxy.Start(addr, proxy.Delay(o.delay))
-			if err != nil {
-				return nil, errors.Join(err, q.end())
-			}
-			addr, q.ports = link.Addr, append(q.ports, link.Close)
-		}
-		addrs = append(addrs, addr)
+	configs, release, err := w.Prepare(dir, cmp.Or(o.voters, 3))
+	q.release = release
+	trace := ""
+	if ours := systemOf(name).has&observers != 0; err == nil && ours && o.trace != "" {
+		trace = filepath.Join(o.trace, filepath.Base(dir))
+		err = os.MkdirAll(trace, 0o755)
 	}
-	for i := range size {
-		c := config{ID: i + 1, Addrs: addrs, Listen: listens[i], Dir: filepath.Join(dir, strconv.Itoa(i+1)), Quick: o.quick}
-		if o.trace != "" {
-			c.Trace = filepath.Join(o.trace, filepath.Base(dir))
-		}
+	if err != nil {
+		return nil, errors.Join(err, q.end())
+	}
+	for _, c := range configs {
+		c.Quick, c.Trace = o.quick, trace
 		if err := q.add(program, strings.TrimSuffix(name, other), c); err != nil {
 			return nil, errors.Join(fmt.Errorf("%s: %w", name, err), q.end())
 		}
@@ -85,7 +74,7 @@ func (q *quorum) add(program, name string, c config) error {
 	if err != nil {
 		return err
 	}
-	p := &process{ask: json.NewEncoder(in), out: json.NewDecoder(out)}
+	p := &process{addr: c.Listen, ask: json.NewEncoder(in), out: json.NewDecoder(out)}
 	if p.cmd, err = launch.StartLogged(cmd, c.Dir+".err"); err != nil {
 		return err
 	}
@@ -98,9 +87,7 @@ func (q *quorum) end() error {
 	for _, p := range q.nodes {
 		p.cmd.Kill()
 	}
-	for _, release := range q.ports {
-		release()
-	}
+	q.release()
 	return os.RemoveAll(q.dir)
 }
 
@@ -119,7 +106,7 @@ func (p *process) do(r request) (a answer, err error) {
 
 // leader waits for a node that leads.
 func (q *quorum) leader() (int, error) {
-	for end := time.Now().Add(20 * time.Second); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
+	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
 		for i, p := range q.nodes {
 			a, err := p.do(request{Do: "leads"})
 			if err != nil {
@@ -130,49 +117,84 @@ func (q *quorum) leader() (int, error) {
 			}
 		}
 	}
-	return 0, errors.New("no leader within 20 s")
+	return 0, errors.New("no leader within a minute")
 }
 
-// measure runs the writers for a while and counts the resource use of all nodes.
-func (q *quorum) measure(load request) (r result, err error) {
+// result describes one turn.
+type result struct {
+	workload.Result
+	workload.Cost
+}
+
+// measure runs a workload for a while and counts the resource use of all nodes.
+func (q *quorum) measure(w workload.Workload, lasts time.Duration) (r result, err error) {
 	leader, err := q.leader()
 	if err != nil {
 		return r, err
 	}
-	before, err := q.used()
-	if err != nil {
-		return r, err
+	err = w.Observed(q.nodes[leader].addr, func() error {
+		before, err := q.used()
+		if err != nil {
+			return err
+		}
+		a, err := q.nodes[w.Caller(leader, len(q.nodes))].do(request{Do: "load", Load: w.Load, Lasts: lasts})
+		if err != nil {
+			return err
+		}
+		after, err := q.used()
+		r = result{a.Result, after.CostSince(before, a.Result.Commits)}
+		return err
+	})
+	if err == nil && w.Flush > 0 && r.Flushes == 0 {
+		err = errors.New("no flush was delayed: build the program for -against with build-at")
 	}
-	load.Do = "load"
-	a, err := q.nodes[leader].do(load)
-	if err != nil {
-		return r, err
-	}
-	after, err := q.used()
-	if err != nil {
-		return r, err
-	}
-	r = a.Result
-	r.CPU = float64((after.CPU - before.CPU).Nanoseconds()) / 1e3 / float64(r.Commits)
-	r.Allocs = float64(after.Allocs-before.Allocs) / float64(r.Commits)
-	return r, nil
+	return r, err
 }
 
-func (q *quorum) used() (sum usage, err error) {
+// startProfiles makes each node write a CPU profile into dir.
+func (q *quorum) startProfiles(dir string, round int) error {
+	leader, err := q.leader()
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return err
+	}
+	for i, p := range q.nodes {
+		role := fmt.Sprint("follower", i+1)
+		if i == leader {
+			role = "leader"
+		}
+		if _, err := p.do(request{Do: "profile", File: filepath.Join(dir, fmt.Sprintf("%s-%d.pprof", role, round))}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (q *quorum) stopProfiles() error {
+	for _, p := range q.nodes {
+		if _, err := p.do(request{Do: "end-profile"}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (q *quorum) used() (sum workload.Usage, err error) {
 	for _, p := range q.nodes {
 		a, err := p.do(request{Do: "usage"})
 		if err != nil {
 			return sum, err
 		}
-		sum.CPU += a.Usage.CPU
-		sum.Allocs += a.Usage.Allocs
+		sum = sum.Plus(a.Usage)
 	}
 	return sum, nil
 }
 
 // failover sends a signal to the leader and returns the time until a new leader commits.
 func (q *quorum) failover(signal syscall.Signal) (time.Duration, error) {
-	if _, err := q.measure(request{Clients: 1, Size: 100, Lasts: 300 * time.Millisecond}); err != nil {
+	if _, err := q.measure(workload.Workload{Load: workload.Load{Clients: 1, Size: 100}}, 300*time.Millisecond); err != nil {
 		return 0, err
 	}
 	leader, err := q.leader()

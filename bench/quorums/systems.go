@@ -1,0 +1,68 @@
+package main
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/bench/internal/workload"
+)
+
+type (
+	config = workload.Config
+	node   = workload.Node
+)
+
+// system is an implementation to measure.
+type system struct {
+	name  string
+	start func(config) (node, error)
+	has   features
+}
+
+// features are the parts of a workload that only some systems support here.
+type features int
+
+const (
+	slowDisk features = 1 << iota
+	observers
+	service // reads, calls at a follower, snapshots and TLS
+)
+
+const (
+	embedded = "replicated"    // impl/replicated
+	logOnly  = "quorate"       // impl/node
+	plain    = "quorate-plain" // impl/node with one fetch in flight, as in Kafka
+	peer     = "dragonboat"    // present only with the build tag of that name
+
+	// other ends the names of the quorums that the program in -against runs.
+	other = "-other"
+)
+
+var quorums = []system{
+	{logOnly, startQuorate, slowDisk | observers},
+	{plain, startPlain, slowDisk | observers},
+	{"etcd", startEtcd, slowDisk},
+	{"hashicorp", startHashicorp, 0},
+	{"floor", startFloor, slowDisk},
+	{embedded, startReplicated, slowDisk | observers | service},
+}
+
+// systemOf returns the system of a quorum with a known name.
+func systemOf(name string) system {
+	name = strings.TrimSuffix(name, other)
+	return quorums[slices.IndexFunc(quorums, func(s system) bool { return s.name == name })]
+}
+
+func (s system) supports(w workload.Workload) bool {
+	var needs features
+	if w.Flush > 0 {
+		needs |= slowDisk
+	}
+	if w.Observers > 0 {
+		needs |= observers
+	}
+	if w.Read || w.Follower || w.State > 0 || w.TLS {
+		needs |= service
+	}
+	return s.has&needs == needs
+}
