@@ -141,8 +141,13 @@ func TestDamageIsNoticed(t *testing.T) {
 	good, err := os.ReadFile(path)
 	require.NoError(t, err)
 
+	f, err := os.OpenFile(path, os.O_RDWR, 0)
+	require.NoError(t, err)
+	defer f.Close()
 	opened := func(bytes []byte) error {
-		require.NoError(t, os.WriteFile(path, bytes, 0o644))
+		_, err := f.WriteAt(bytes, 0) // in place, since some file systems flush a file that is replaced
+		require.NoError(t, err)
+		require.NoError(t, f.Truncate(int64(len(bytes))))
 		s, err := Open(dir, runs, options())
 		if err == nil {
 			s.Close()
@@ -164,8 +169,6 @@ func TestDamageIsNoticed(t *testing.T) {
 	// Damage that occurs after Open is detected when the page is read.
 	require.NoError(t, opened(good))
 	s, err = Open(dir, runs, options())
-	require.NoError(t, err)
-	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	require.NoError(t, err)
 	_, err = f.WriteAt([]byte{^good[100]}, 100)
 	require.NoError(t, err)
