@@ -24,7 +24,8 @@ type Arguments[S, P any] struct {
 	At        func(*S, int) bool
 }
 
-// action is the part of a Rule that depends on the types of the state and of the argument.
+// action is the part of a Rule that depends on the types of the state and of the argument. It is compiled for
+// each pair of types. Functions that return closures are not inlined, since each call would copy the closures too.
 type action[S, P any] struct {
 	Arguments[S, P]
 	rule   *Rule
@@ -60,6 +61,7 @@ func (a *action[S, P]) allows(guard int, s State, argument unsafe.Pointer) bool 
 	return a.guards[guard]((*S)(s), *(*P)(a.rule.copyOf(argument).UnsafePointer()))
 }
 
+//go:noinline
 func (a *action[S, P]) stepProperty(holds any) func(before, after State, argument unsafe.Pointer) bool {
 	switch f := holds.(type) {
 	case func(*S, *S) bool:
@@ -73,6 +75,8 @@ func (a *action[S, P]) stepProperty(holds any) func(before, after State, argumen
 }
 
 // guarded returns the step with its guards. Each gets a private copy of the state, in w.work, and of the argument.
+//
+//go:noinline
 func (a *action[S, P]) guarded(w *Worker) func(*S, P) bool {
 	deep := a.rule.codec.Deep()
 	if len(a.guards) == 0 && !deep {

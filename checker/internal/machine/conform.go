@@ -74,7 +74,7 @@ func (l *logSubject) Select(accept func(conform.Step) bool) {
 
 func (l *logSubject) Disabled(conform.Step) string {
 	for i, name := range l.rule.guards {
-		if !l.rule.allows(i, l.worker.before(), l.step.argument) {
+		if !l.rule.typed.allows(i, l.worker.before(), l.step.argument) {
 			return name
 		}
 	}

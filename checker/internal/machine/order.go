@@ -23,12 +23,12 @@ func (d *Definition) findUnordered() {
 				if !r.chosen || r.unordered {
 					continue
 				}
-				first, n := r.arguments(w), repeats
+				first, n := r.typed.arguments(w), repeats
 				if w.scratch.Shuffled || state == d.starts[0] {
 					n = maxRepeats / 2
 				}
 				for i := 0; i < n && len(first) > 1 && !r.unordered; i++ {
-					r.unordered = !slices.Equal(first, r.arguments(w))
+					r.unordered = !slices.Equal(first, r.typed.arguments(w))
 				}
 			}
 			var successors []string

@@ -33,8 +33,8 @@ type Rule struct {
 	// received, if set, returns the message that a step receives.
 	received func(argument unsafe.Pointer) report.Envelope
 	actor    func(argument unsafe.Pointer) int // if actors is set
-	typed
-	codec *value.Codec // of the argument
+	typed    typed                             // not embedded, since each model.Rule[S] would get copies of its methods
+	codec    *value.Codec                      // of the argument
 
 	// Arguments that depend on the state are numbered as they appear.
 	mu      sync.RWMutex
@@ -116,6 +116,8 @@ func (r *Rule) copyOf(argument unsafe.Pointer) reflect.Value {
 }
 
 // committer returns the function that emits a worker's step with an argument that depends on the state.
+//
+//go:noinline
 func (r *Rule) committer(w *Worker, id contract.ActionID) func(argument unsafe.Pointer) {
 	known := map[string]uint32{}
 	var encoded []byte
@@ -186,11 +188,11 @@ func (r *Rule) SetPerLink() {
 // AddGuard adds a named precondition.
 func (r *Rule) AddGuard(name string, guard any) {
 	r.owner.change(name)
-	if !r.addGuard(guard) {
+	if !r.typed.addGuard(guard) {
 		r.owner.Fail("guard %s of %s has type %T: want func(*%s) bool or func(*%[4]s, %s) bool", name, r.name, guard, r.owner.typ, r.typ)
 	}
 	if r.guards = append(r.guards, name); r.variant != nil {
-		r.variant.addGuard(guard)
+		r.variant.typed.addGuard(guard)
 		r.variant.guards = r.guards
 	}
 }
@@ -200,7 +202,7 @@ func (r *Rule) SetVariant(variant *Rule) { r.variant, variant.main = variant, r 
 
 // AddStepProperty adds a property of the action's steps, of the kind Always or Sometimes.
 func (r *Rule) AddStepProperty(name string, kind contract.PropertyKind, holds any) {
-	f := r.stepProperty(holds)
+	f := r.typed.stepProperty(holds)
 	if f == nil {
 		r.owner.Fail("property %s of %s has type %T: want func(before, after *%s) bool, which may also take a %s", name, r.name, holds, r.owner.typ, r.typ)
 	}

@@ -85,7 +85,7 @@ func (d *Definition) NewWorker() *Worker {
 		w.lastUse = len(d.bounds) - 1
 	}
 	for id, r := range d.rules {
-		w.rules = append(w.rules, r.bind(w, contract.ActionID(id)))
+		w.rules = append(w.rules, r.typed.bind(w, contract.ActionID(id)))
 	}
 	return w
 }
