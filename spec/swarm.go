@@ -21,7 +21,7 @@ var swarm = module.Swarm{
 		{"in-flight=1", "in-flight=2", "in-flight=3", "in-flight=4"},
 		{"late=0", "late=1", "late=3"},
 		{"records=0", "records=1", "records=2", "records=2"},
-		{"reads=0", "reads=0", "reads=1", "reads=3"},
+		{"reads=0", "reads=0", "reads=1", "reads=3 overlap-reads=true"},
 		{"resignations=0", "resignations=0", "resignations=1", "resignations=2"},
 		{"check-quorum=false", "check-quorum=true"},
 		{"crashes=0 merge-flush=true", "crashes=0 merge-flush=false", "crashes=1 merge-flush=false", "crashes=3 merge-flush=false"},

@@ -34,7 +34,7 @@ var bugs = []bug{
 			"func HandleBeginQuorumEpochRequest(c *Ctx, r *Replica, m *Msg, _ Args, out *Outbox) bool {\nif BUG && r.Role == Unattached && m.Epoch < r.Election.Epoch {\nc.becomeFollower(r, m.Epoch, m.Src)\n}\n"},
 	}},
 	{"etcd-raft-397", "election", []edit{
-		{"kraft/election.go", "m.Read == r.ReadRound", "(m.Read == r.ReadRound || BUG && m.Read != 0)"},
+		{"kraft/election.go", "isPending(r, m.Read)", "(isPending(r, m.Read) || BUG && m.Read != 0)"},
 	}},
 	{"redpanda-3003", "users", []edit{
 		{"users/rules.go", "\tcase q.End == 0:\n", "case BUG && q.in(&n.Log):\nreturn Committed\n\tcase q.End == 0:\n"},
@@ -122,7 +122,7 @@ var bugs = []bug{
 		{"kraft/fetch.go", "\tif c.Require(FetchDiverges, m.Diverging) {\n", "if BUG && m.Diverging && min(m.HighWatermark, r.Log.End()) > r.HighWatermark {\nr.HighWatermark = min(m.HighWatermark, r.Log.End())\nreturn true\n}\n\tif c.Require(FetchDiverges, m.Diverging) {\n"},
 	}},
 	{"scylladb-10578", "election", []edit{
-		{"kraft/election.go", "\t\tm.Read = r.ReadRound\n", "\t\tm.Read = r.ReadRound\nif BUG {\nm.HighWatermark = r.HighWatermark\n}\n"},
+		{"kraft/election.go", "\t\tm.Read = r.LastRead()\n", "\t\tm.Read = r.LastRead()\nif BUG {\nm.HighWatermark = r.HighWatermark\n}\n"},
 		{"kraft/election.go", "\tout.send(respond(r, m, NoErrorCode))\n\treturn true\n}\n\n// HandleBeginQuorumEpochResponse",
 			"if BUG && m.Read > 0 && r.Role == Follower && r.Log.End() > 0 {\nr.HighWatermark = max(r.HighWatermark, min(m.HighWatermark, r.Log.End()))\n}\n\tout.send(respond(r, m, NoErrorCode))\n\treturn true\n}\n\n// HandleBeginQuorumEpochResponse"},
 	}},

@@ -243,7 +243,7 @@ func standingModels() (list []*kraft.Model) {
 	for i := range models.Models {
 		m := &models.Models[i]
 		catches := slices.ContainsFunc(models.Mutations, func(mu kraft.Mutation) bool { return mu.Model == m.Name })
-		if (!m.Deep || catches) && m.Unsafe == "" && !m.Pipeline {
+		if (!m.Deep || catches) && m.Unsafe == "" && !m.Pipeline && !m.OverlapReads {
 			list = append(list, m)
 		}
 	}

@@ -1132,6 +1132,10 @@ Model_pre_vote_all_with_epochs_3 ==
 
 \* exempt-lost-acknowledgement is omitted: the TLA+ version does not support Start.
 
+\* reads-overlap is omitted: the TLA+ version does not support OverlapReads.
+
+\* reads-overlap-commit is omitted: the TLA+ version does not support OverlapReads.
+
 M == CASE Model = "single" -> Model_single
        [] Model = "pair" -> Model_pair
        [] Model = "election" -> Model_election

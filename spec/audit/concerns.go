@@ -20,7 +20,7 @@ type size struct{ models, deep, properties, mutations int }
 // sizes pins the size of each concern, so that a lost model or property is detected.
 var sizes = map[string]size{
 	"election":   {models: 17, deep: 6, properties: 17, mutations: 7},
-	"commit":     {models: 122, deep: 42, properties: 19, mutations: 20},
+	"commit":     {models: 124, deep: 42, properties: 19, mutations: 22},
 	"bootstrap":  {models: 17, deep: 3, properties: 47, mutations: 37},
 	"snapshot":   {models: 47, deep: 12, properties: 18, mutations: 12},
 	"cluster-id": {models: 25, deep: 3, properties: 51, mutations: 35},

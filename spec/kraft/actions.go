@@ -56,7 +56,7 @@ var ActionTable = [NumActions]actionInfo{
 	ActionUpgradeKRaftVersion: local("UpgradeKRaftVersion", UpgradeKRaftVersion, IsLeader, LeaderChangePresent, IsStatic).onlyIf(beginsStatic).with(twicePerLog),
 
 	// Linearizable reads, which Kafka lacks: ext_reads.go.
-	ActionStartRead: local("StartRead", StartRead, IsLeader, NotReading, EpochCommitted).costs(budgetReads),
+	ActionStartRead: local("StartRead", StartRead, IsLeader, NotReading, EpochCommitted).costs(budgetReads).with(newReads),
 	ActionServeRead: local("ServeRead", ServeRead, IsLeader, IsReading, ReadConfirmed).inOrder(),
 
 	// Faults: environment.go.

@@ -15,7 +15,7 @@ type Args struct {
 	// Kind is the kind of the appended records. 0 means Data.
 	Kind RecordKind
 	// Park makes the leader hold a fetch to answer later, or queue an append to write later. It makes
-	// TakeSnapshot only begin a snapshot.
+	// TakeSnapshot only begin a snapshot, and lets StartRead overlap earlier reads.
 	Park bool
 	// Accepted is the epoch in which the append that is now being written was queued.
 	Accepted Epoch

@@ -41,7 +41,10 @@ func (c *Ctx) knowsOwnDirectory(r *Replica) bool {
 // forgetDirectory drops the leader's knowledge of the old directory when it adds a new one.
 func (c *Ctx) forgetDirectory(r *Replica, id ID) {
 	if c.Rejoins && r.Role == Leader {
-		r.End[id.Index()] = Unknown
+		if id != r.ID {
+			r.End[id.Index()] = Unknown
+			r.SetLaterConfirmed(id, 0)
+		}
 		r.Confirmed &^= SetOf(id)
 	}
 }

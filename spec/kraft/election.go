@@ -206,7 +206,7 @@ func SendBeginQuorumEpoch(c *Ctx, r *Replica, a Args, out *Outbox) bool {
 	}
 	m := request(r, BeginQuorumEpoch, a.Dst)
 	if r.Reading {
-		m.Read = r.ReadRound
+		m.Read = r.LastRead()
 	}
 	out.send(m)
 	return true
@@ -239,8 +239,8 @@ func HandleBeginQuorumEpochResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbo
 	if !c.learn(r, m) {
 		return true
 	}
-	if c.Require(FromReader, r.Role == Leader && r.Reading && m.Read == r.ReadRound && c.Rules.KnowsDirectory(c, r, m)) {
-		r.Confirmed = r.Confirmed.With(m.Src)
+	if c.Require(FromReader, r.Role == Leader && r.Reading && isPending(r, m.Read) && c.Rules.KnowsDirectory(c, r, m)) {
+		c.confirmReads(r, m)
 	}
 	return true
 }

@@ -4,14 +4,21 @@ package kraft
 // epoch, and then needs a majority to confirm its leadership. Kafka does not serve such reads. This is the read
 // index of the Raft dissertation, section 6.4, implemented with BeginQuorumEpoch.
 //
+// With a.Park, the read may begin while earlier ones are pending (data_reads.go). They are served in order.
+//
 // Rules:
 //
 //	MayRead(r) = r.HighWatermark != Unknown
-func StartRead(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
+func StartRead(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
+	overlaps := a.Park && r.Reading && r.LaterReads() < MaxLaterReads
 	if !c.Require(IsLeader, r.Role == Leader) ||
-		!c.Require(NotReading, !r.Reading) ||
+		!c.Require(NotReading, !r.Reading || overlaps) ||
 		!c.Require(EpochCommitted, c.Rules.MayRead(r)) {
 		return false
+	}
+	if overlaps {
+		r.SetLaterConfirmed(r.ID, r.LaterReads()+1)
+		return true
 	}
 	r.Reading = true
 	r.ReadRound++
@@ -20,7 +27,21 @@ func StartRead(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	return true
 }
 
-// ServeRead completes a read once a majority has confirmed the leader since the read began, so no other leader had
+// isPending reports whether a leader that is reading has begun a read, and not served it.
+func isPending(r *Replica, read uint32) bool { return r.ReadRound <= read && read <= r.LastRead() }
+
+// confirmReads counts a response for each pending read that began before its request was sent.
+//
+// Rules:
+//
+//	ConfirmsUpTo(_, m) = m.Read
+func (c *Ctx) confirmReads(r *Replica, m *Msg) {
+	r.Confirmed = r.Confirmed.With(m.Src)
+	later := min(int(c.Rules.ConfirmsUpTo(r, m))-int(r.ReadRound), r.LaterReads())
+	r.SetLaterConfirmed(m.Src, max(later, r.LaterConfirmed(m.Src)))
+}
+
+// ServeRead completes the first read once a majority has confirmed the leader since the read began, so no other leader had
 // committed anything by then. The read sees all records up to the noted offset.
 //
 // Rules:
@@ -36,6 +57,27 @@ func ServeRead(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 		!c.Require(ReadConfirmed, c.Rules.IsConfirmed(c, r)) {
 		return false
 	}
+	if r.LaterReads() > 0 {
+		c.nextRead(r)
+		return true
+	}
 	r.Reading, r.Confirmed, r.ReadOffset = false, 0, 0
 	return true
+}
+
+// nextRead makes the second pending read the first. Its offset is noted only now, which is safe because the high
+// watermark has not fallen since it began.
+//
+// Rules:
+//
+//	NextReadOffset(r) = max(r.HighWatermark, 0)
+func (c *Ctx) nextRead(r *Replica) {
+	r.ReadRound++
+	r.ReadOffset, r.Confirmed = c.Rules.NextReadOffset(r), 0
+	for id := ID(1); id <= MaxReplicas; id++ {
+		if n := r.LaterConfirmed(id); n > 0 {
+			r.Confirmed = r.Confirmed.With(id)
+			r.SetLaterConfirmed(id, n-1)
+		}
+	}
 }

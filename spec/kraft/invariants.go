@@ -177,7 +177,8 @@ func Overlap(a, b Set) bool {
 
 // Reads (ext_reads.go).
 
-// linearizableRead holds if a read sees every record that was exposed before it began.
+// linearizableRead holds if a read sees every record that was exposed before it began. Of overlapping reads it checks
+// the last. That suffices in a model, which also has the behaviour in which no later read begins.
 func linearizableRead(old, now *Replica, g *Ghost) bool {
 	served := old.Reading && !now.Reading && now.Role == Leader && now.Election.Epoch == old.Election.Epoch
 	return !served || old.ReadOffset >= g.ReadFloor[now.ID.Index()]

@@ -70,6 +70,8 @@ type Model struct {
 	Park bool
 	// Pipeline lets a follower have several fetches in flight, with pipelined responses.
 	Pipeline bool
+	// OverlapReads lets a leader have several reads pending, and several BeginQuorumEpoch requests in flight to a voter.
+	OverlapReads bool
 	// OmitsLeader lets responses omit a leader whose address may be unknown. SkipsEpochs lets a leader resign into a
 	// later epoch. See ext_stranded.go.
 	OmitsLeader, SkipsEpochs bool
@@ -234,6 +236,9 @@ func (m *Model) Constants() string {
 	}
 	if m.Pipeline {
 		s += ", fetches pipelined"
+	}
+	if m.OverlapReads {
+		s += ", reads overlap"
 	}
 	if m.AsksOthers {
 		s += ", followers ask others"

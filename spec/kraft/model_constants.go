@@ -60,6 +60,7 @@ var Constants = []Constant{
 	choice("settles", func(m *Model) *bool { return &m.Settles }),
 	choice("asks-others", func(m *Model) *bool { return &m.AsksOthers }),
 	choice("slow-snapshots", func(m *Model) *bool { return &m.SlowSnapshots }),
+	choice("overlap-reads", func(m *Model) *bool { return &m.OverlapReads }),
 	oneOf("start", startNames(), func(m *Model) *Start { return &m.Start }),
 	oneOf("unexcused", Exemptions, func(m *Model) *Exemption { return &m.Unexcused }),
 }

@@ -64,3 +64,6 @@ func (s *System) omitLeader(r *Replica, m *Msg, args Args, out *Steps) {
 		s.Try(r, m, HandlerOf(m), args, out)
 	}
 }
+
+// newReads lets a read overlap the pending ones, if the model does.
+func newReads(m *Model, r *Replica, yield func(Args)) { yield(Args{Park: m.OverlapReads && r.Reading}) }

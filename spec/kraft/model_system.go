@@ -388,9 +388,10 @@ func (s *System) snapshots(r *Replica, out *Steps) {
 	}
 }
 
-// announces limits BeginQuorumEpoch to voters that have not fetched yet, or have not confirmed the pending read.
+// announces limits BeginQuorumEpoch to voters that have not fetched yet, or have not confirmed a pending read.
 func (s *System) announces(r *Replica, dst ID) bool {
-	return r.End[dst.Index()] == Unknown || r.Reading && !r.Confirmed.Has(dst)
+	confirmed := r.Confirmed.Has(dst) && r.LaterConfirmed(dst) == r.LaterReads()
+	return r.End[dst.Index()] == Unknown || r.Reading && !confirmed
 }
 
 // asks limits the replicas that a leaderless replica fetches from.
@@ -480,7 +481,8 @@ func (s *System) Route(m *Msg) contract.Route {
 		from, to = to, from
 	}
 	r := contract.Route{Dst: uint8(m.Dst.Index()), Conn: uint16(from)<<4 | uint16(to)}
-	if m.Late || s.model.Pipeline && m.Kind == Fetch {
+	pipelined := s.model.Pipeline && m.Kind == Fetch || s.model.OverlapReads && m.Kind == BeginQuorumEpoch
+	if m.Late || pipelined {
 		r.Conn = 0
 	}
 	r.Immediate = s.model.Immediate.has(m.Kind) && !m.Late

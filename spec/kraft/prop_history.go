@@ -19,7 +19,7 @@ type Ghost struct {
 	Chosen, ChosenIn Log
 	// Starts records where each epoch started, ordered by epoch.
 	Starts Starts
-	// ReadFloor holds, for each leader with a pending read, the end of the exposed records when the read began.
+	// ReadFloor holds, for each leader with a pending read, the end of the exposed records when its last read began.
 	ReadFloor [MaxReplicas]Offset
 }
 
@@ -83,7 +83,7 @@ func (s *Starts) add(e EpochStart) {
 // history.
 func Concerns(old, now *Replica) bool {
 	return now.Role == Leader && (old.Role != Leader || now.HighWatermark != old.HighWatermark) ||
-		old.Reading != now.Reading ||
+		old.Reading != now.Reading || now.LaterReads() > old.LaterReads() ||
 		!old.Disk.SameAs(&now.Disk)
 }
 
@@ -106,7 +106,7 @@ func (g *Ghost) Note(q Quorum, replicas []*Replica, old, now *Replica) {
 	}
 	floor := &g.ReadFloor[now.ID.Index()]
 	switch {
-	case now.Reading && (!old.Reading || now.ReadRound != old.ReadRound):
+	case now.Reading && (!old.Reading || now.LastRead() != old.LastRead()):
 		*floor = g.Exposed.End()
 	case old.Reading && !now.Reading:
 		*floor = 0
@@ -258,6 +258,9 @@ func outline(r *Replica, of contract.Sight) Replica {
 	if of == contract.SightActing {
 		seen.Role, seen.Log, seen.HighWatermark, seen.EpochStart = r.Role, r.Log, r.HighWatermark, r.EpochStart
 		seen.Reading, seen.ReadRound, seen.ReadOffset = r.Reading, r.ReadRound, r.ReadOffset
+		if r.LaterReads() > 0 {
+			seen.End[r.ID.Index()] = r.End[r.ID.Index()]
+		}
 	}
 	return seen
 }

@@ -85,6 +85,10 @@ type Rules struct {
 	TakesLate func(r *Replica, m *Msg) bool
 	// MayRead reports whether a leader may begin a linearizable read.
 	MayRead func(r *Replica) bool
+	// ConfirmsUpTo returns the last read that a response confirms.
+	ConfirmsUpTo func(r *Replica, m *Msg) uint32
+	// NextReadOffset returns the offset of a read that has become the first pending one.
+	NextReadOffset func(r *Replica) Offset
 	// IsConfirmed reports whether the leader has been confirmed since the read began.
 	IsConfirmed func(c *Ctx, r *Replica) bool
 
@@ -188,6 +192,8 @@ func CleanRules() *Rules {
 		MayDrain:        func(r *Replica, accepted Epoch) bool { return r.Role == Leader && r.Election.Epoch == accepted },
 		TakesLate:       func(*Replica, *Msg) bool { return false },
 		MayRead:         func(r *Replica) bool { return r.HighWatermark != Unknown },
+		ConfirmsUpTo:    func(_ *Replica, m *Msg) uint32 { return m.Read },
+		NextReadOffset:  func(r *Replica) Offset { return max(r.HighWatermark, 0) },
 		IsConfirmed: func(c *Ctx, r *Replica) bool {
 			voters := c.VoterSet(r)
 			return (r.Confirmed & voters).Len() >= c.Rules.Majority(voters.Len())

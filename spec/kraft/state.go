@@ -118,7 +118,7 @@ type Replica struct {
 	HighWatermark Offset
 
 	// For a leader: the start of its epoch, the others' log end offsets (Unknown before the first fetch), and the
-	// high watermark at the start of the current read.
+	// high watermark at the start of the current read. Its own entry of End holds later reads (data_reads.go).
 	EpochStart Offset
 	End        [MaxReplicas]Offset
 	ReadOffset Offset

@@ -162,13 +162,14 @@ func Describe(r *Replica) []contract.Field {
 	if r.Role == Leader {
 		var ends []string
 		for i, e := range r.End {
-			if e != Unknown {
+			if e > Unknown {
 				ends = append(ends, fmt.Sprintf("%s:%d", ID(i+1), e))
 			}
 		}
 		fields.Add("endOffsets", strings.Join(ends, " "), true)
 		fields.Add("epochStartOffset", offsetText(r.EpochStart), true)
 		fields.Add("reading", fmt.Sprintf("round %d at %d, confirmed by %s", r.ReadRound, r.ReadOffset, r.Confirmed), r.Reading)
+		fields.Add("laterReads", laterReadsText(r), r.LaterReads() > 0)
 	}
 	return fields
 }
@@ -305,4 +306,15 @@ func name(i ID) string {
 		return ""
 	}
 	return i.String()
+}
+
+// laterReadsText lists the last of the later reads that each replica has confirmed.
+func laterReadsText(r *Replica) string {
+	var list []string
+	for id := ID(1); id <= MaxReplicas; id++ {
+		if n := r.LaterConfirmed(id); n > 0 {
+			list = append(list, fmt.Sprintf("%s confirmed round %d", id, int(r.ReadRound)+n))
+		}
+	}
+	return strings.Join(list, ", ")
 }

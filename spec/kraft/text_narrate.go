@@ -153,6 +153,9 @@ var sentences = [NumActions]func(t *narration) string{
 		return fmt.Sprintf("waits for another leader, in epoch %d", t.now.Election.Epoch)
 	},
 	ActionStartRead: func(t *narration) string {
+		if t.Park {
+			return "begins another read"
+		}
 		return fmt.Sprintf("begins a read of the records below offset %d", t.now.ReadOffset)
 	},
 	ActionServeRead: func(t *narration) string {

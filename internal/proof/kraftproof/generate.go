@@ -91,7 +91,7 @@ func randomModel(random *rand.Rand, voters int) *kraft.Model {
 		Name: Generated.Name, Voters: voters, Observers: min(random.IntN(3), kraft.MaxReplicas-voters), Epochs: 1 << 20,
 		Records: 1, Crashes: 1, Reads: 1, Resigns: 1, Parts: uint8(random.IntN(3)),
 		SlowFlush: oneIn(2), Queue: oneIn(4), StaysDown: oneIn(2), Bootstrap: oneIn(2), CheckQuorum: oneIn(2), Park: oneIn(3), Pipeline: oneIn(4),
-		OmitsLeader: true, SkipsEpochs: true,
+		OmitsLeader: true, SkipsEpochs: true, OverlapReads: true,
 	}
 	if m.Size() == 1 {
 		m.Observers = 1

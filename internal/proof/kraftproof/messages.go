@@ -105,7 +105,7 @@ func (w *walk) fillResponse(m *kraft.Msg) {
 	case kraft.Vote:
 		m.PreVote, m.Granted = (r.Role == kraft.Prospective) != w.oneIn(8), !w.oneIn(6)
 	case kraft.BeginQuorumEpoch:
-		m.Read = r.ReadRound - min(r.ReadRound, uint32(w.random.IntN(4)/3))
+		m.Read = r.LastRead() - min(r.LastRead(), uint32(w.random.IntN(4)/3))
 	case kraft.Fetch:
 		w.fillFetchResponse(m)
 	case kraft.FetchSnapshot:

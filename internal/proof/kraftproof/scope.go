@@ -15,7 +15,7 @@ var covered = []string{
 	"adds", "removes", "updates", "changing", "begins-static", "snapshots", "snapshot-parts",
 	"in-flight", "immediate", "silent", "formed", "merge-flush", "slow-flush", "queue", "stays-down",
 	"bootstrap", "check-quorum", "park", "pipeline", "rejoins", "settles", "omits-leader", "skips-epochs",
-	"asks-others", "slow-snapshots", "start",
+	"asks-others", "slow-snapshots", "overlap-reads", "start",
 }
 
 // OutOfScope returns the settings of a model that the proof does not cover, such as "old-disks=true".

@@ -8,7 +8,7 @@ import (
 )
 
 // Models lists the models of this module.
-var Models = slices.Concat(fixedModels, membershipModels, upgradeModels, pipelineModels, pairModels(), startModels, exemptModels)
+var Models = slices.Concat(fixedModels, membershipModels, upgradeModels, pipelineModels, pairModels(), startModels, exemptModels, overlapModels)
 
 // fixedModels lists the models with a static voter set.
 var fixedModels = []kraft.Model{

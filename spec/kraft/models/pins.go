@@ -158,4 +158,6 @@ var Pins = map[string]kraft.Pin{
 	"exempt-former-voters":              {Distinct: 152, Projected: 126, Depth: 7},
 	"settle-observer-ahead":             {Distinct: 23475, Projected: 20678, Depth: 20},
 	"settle-snapshot-gone":              {Distinct: 430, Projected: 404, Depth: 12},
+	"reads-overlap":                     {Distinct: 159735, Projected: 133662, Depth: 28},
+	"reads-overlap-commit":              {Distinct: 111218, Projected: 111218, Depth: 21},
 }
