@@ -266,8 +266,8 @@ type Leading struct {
 	LeaderChange bool
 	// Ends are the other voters' log end offsets, according to their fetches.
 	Ends []ReplicaEnd
-	// Read is the number of the linearizable read in progress, or 0. ReadOffset was the high watermark when it
-	// began. Confirmed lists the nodes that have confirmed it, including the leader.
+	// Read is the number of the last linearizable read in progress, or 0. ReadOffset is the offset of the first.
+	// Confirmed lists each node, including the leader, once for each of these reads that it has confirmed.
 	Read, ReadOffset int64
 	Confirmed        []int32
 }

@@ -406,8 +406,26 @@ func (ws *Engine) attachRole(r *kraft.Replica, id int32, a *event.Attach, c *ste
 	r.Reading, r.ReadRound, r.ReadOffset = true, 1, kraft.Offset(l.ReadOffset)
 	if r.Confirmed, ok = ws.Members.SetOf(l.Confirmed); !ok || !r.Confirmed.Has(r.ID) || r.Confirmed&^ws.Members.MayVoters() != 0 {
 		c.Differ("attach.leading.confirmed", "a set of voters that includes the leader", fmt.Sprint(l.Confirmed))
+	} else if !ws.setLaterReads(r, l.Confirmed) {
+		c.Differ("attach.leading.confirmed", fmt.Sprintf("the leader at most %d times, and no voter more often", 1+kraft.MaxLaterReads), fmt.Sprint(l.Confirmed))
 	}
 	if r.ReadOffset > r.HighWatermark || r.ReadOffset <= r.EpochStart {
 		c.Differ("attach.leading.readOffset", fmt.Sprintf("above the epoch start %d and up to the high watermark %d", r.EpochStart, r.HighWatermark), fmt.Sprint(l.ReadOffset))
 	}
+}
+
+// setLaterReads restores the reads after the first, and reports whether that is possible. confirmed names a replica once for
+// each pending read that it has confirmed.
+func (ws *Engine) setLaterReads(r *kraft.Replica, confirmed []int32) bool {
+	var counts [kraft.MaxReplicas]int
+	for _, id := range confirmed {
+		counts[ws.Members.Index(id)]++
+	}
+	for i, n := range counts {
+		if n > min(counts[r.ID.Index()], 1+kraft.MaxLaterReads) {
+			return false
+		}
+		r.SetLaterConfirmed(kraft.ID(i+1), max(n-1, 0))
+	}
+	return true
 }

@@ -48,7 +48,7 @@ type Outcome struct {
 	Stutter bool // nothing happened
 	HasSent bool
 	Sent    kraft.Msg
-	// SentRead is the number of the read that the sent message confirms, and Read that of the read in progress.
+	// SentRead is the number of the read that the sent message confirms, and Read that of the last read to begin.
 	SentRead, Read int64
 	OmittedSend    bool
 	Forgets        bool             // see ResignedForgets
@@ -308,6 +308,8 @@ func (v *Verifier) attemptWith(w *View, n int, base *kraft.Replica, a kraft.Acti
 		o.Read = e.Args.Read
 		if e.Args.Read <= 0 {
 			c.Differ("args.read", "a number from 1", "0")
+		} else if base.Reading {
+			Same(c, "args.read", w.Reading[n]+1, e.Args.Read)
 		}
 	}
 	v.compare(c, w, n, base, o, l, e)
@@ -361,6 +363,7 @@ func (v *Verifier) args(a kraft.ActionID, base *kraft.Replica, e *event.Event, c
 		}
 	case kraft.ActionStartRead, kraft.ActionServeRead:
 		want.Read = e.Args.Read
+		args.Park = a == kraft.ActionStartRead && base.Reading
 	case kraft.ActionAppendLeaderChange:
 		args.WithVoters = base.Voters != 0 && e.Log != nil && HasVoters(e.Log.Appended)
 	case kraft.ActionAddVoter, kraft.ActionRemoveVoter, kraft.ActionUpdateVoter:
@@ -418,7 +421,7 @@ func (v *Verifier) readNumber(c *Comparison, field string, want int64, m *event.
 // compare compares all fields of an event with the step that was taken.
 func (v *Verifier) compare(c *Comparison, w *View, n int, base *kraft.Replica, o *Outcome, l *SentMessage, e *event.Event) {
 	if o.Action == kraft.ActionServeRead {
-		Same(c, "args.read", w.Reading[n], e.Args.Read)
+		Same(c, "args.read", w.Reading[n]-int64(base.LaterReads()), e.Args.Read)
 	}
 	if e.State.Has&event.HasHighWatermark != 0 && e.State.HighWatermark == -1 && o.Replica.HighWatermark != kraft.Unknown &&
 		(base.Role == kraft.Resigned || o.Replica.Role == kraft.Resigned) {

@@ -374,15 +374,17 @@ func (v *Verifier) votersState(c *Comparison, r *kraft.Replica, s *event.State) 
 }
 
 // Round converts the leader's number for the read that a message confirms to the specification's number, which
-// identifies either the read in progress or an earlier read.
+// identifies either a pending read or an earlier read.
 func (v *Verifier) Round(w *View, l *SentMessage, e *event.Message) uint32 {
 	if e.Kind != event.BeginQuorumEpoch {
 		return 0
 	}
 	leader := v.Members.Index(e.Conn.From)
 	r := &w.Replicas[leader]
-	if e.Response && e.Read != 0 && r.Reading && e.Read == w.Reading[leader] {
-		return r.ReadRound
+	newer := w.Reading[leader] - e.Read
+	pending := r.Reading && 0 <= newer && newer <= int64(r.LaterReads())
+	if e.Response && e.Read != 0 && pending {
+		return r.LastRead() - uint32(newer)
 	}
 	if !e.Response {
 		l.Unread = true // the number is not on the wire, so the receiver may omit it

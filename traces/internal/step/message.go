@@ -145,7 +145,7 @@ func CompareID(a, b MessageID) int {
 // View is the state outside an event's own replica that is needed to validate the event.
 type View struct {
 	Replicas [kraft.MaxReplicas]kraft.Replica
-	// Reading is the number of the read that a leader has in progress.
+	// Reading is the number of the last read that a leader has begun.
 	Reading [kraft.MaxReplicas]int64
 	// OmittedSend is set if a node's last event omitted a message that the action sends. That event must be the
 	// last of its incarnation.

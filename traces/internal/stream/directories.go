@@ -152,6 +152,9 @@ func (s *Engine) relateDirectories(n int, e *event.Event, m *kraft.Msg) {
 func (s *Engine) moveProgress(n int, e *event.Event) {
 	d, key := &s.nodes[n], *e.Args.Voter
 	v := s.Members.Index(key.ID)
+	if v == n {
+		return // the leader's own entry is no offset
+	}
 	end := &s.w.Replicas[n].End[v]
 	if e.Action != kraft.ActionAddVoter.String() {
 		d.observers[key] = *end

@@ -18,7 +18,7 @@ func (s *Engine) stated(n int, e *event.Event) (kraft.Replica, *Failure) {
 	if e.State.Role == kraft.Candidate.String() || e.State.Role == kraft.Prospective.String() {
 		a.Granted = append(a.Granted, e.Node.ID)
 	}
-	if l := a.Leading; l != nil && l.Read != 0 {
+	if l := a.Leading; l != nil && l.Read != 0 && !slices.Contains(l.Confirmed, e.Node.ID) {
 		l.Confirmed = append(l.Confirmed, e.Node.ID)
 	}
 	r, wrong := s.convert.Stated(n, e)
