@@ -156,7 +156,7 @@ type Config struct {
 	Attach bool
 
 	// FetchWindow is how many fetches a voter may have in flight to this leader, up to [MaxFetchWindow].
-	// Below 2, the replica neither offers nor requests pipelining. A caller that sets it must support
+	// Below 2, the replica neither offers nor requests pipelining, and its reads do not overlap. A caller that sets it must support
 	// [Message].Pipelined and InputFetchServed.
 	FetchWindow int
 }
@@ -327,7 +327,7 @@ type Message struct {
 	// fetches the follower may have in flight. If it is not 0, Offset and LastEpoch are the position to
 	// which the response refers.
 	Window int
-	// Pipelined marks a Fetch request that follows possibly unanswered fetches on the same connection.
+	// Pipelined marks a Fetch or BeginQuorumEpoch request that follows possibly unanswered ones of its kind on the same connection.
 	Pipelined bool
 }
 

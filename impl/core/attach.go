@@ -52,12 +52,17 @@ func (r *Replica) leading() *event.Leading {
 			}
 		}
 	}
-	if r.reads.active {
+	if r.reads.active() {
 		l.Read, l.ReadOffset = r.reads.round, int64(r.reads.offset)
+	}
+	for round := r.reads.oldest(); round <= r.reads.round; round++ {
 		for i, v := range r.lead.voters {
-			if v.confirmed {
+			if i == r.self || v.confirmed >= round {
 				l.Confirmed = append(l.Confirmed, int32(r.voters[i].ID))
 			}
+		}
+		if r.self < 0 { // the leader's entries show how many rounds are pending
+			l.Confirmed = append(l.Confirmed, int32(r.cfg.ID))
 		}
 	}
 	return l

@@ -15,7 +15,7 @@ const (
 	latencySamples = 8
 )
 
-// minLatency is the least latency of the recent commits. Load raises the mean, but seldom the minimum.
+// minLatency is the least latency of the recent commits or read rounds. Load raises the mean, but seldom the minimum.
 type minLatency struct {
 	current, previous Ticks
 	samples           int

@@ -16,6 +16,7 @@ type leaderState struct {
 	committed     Ticks      // the last time the high watermark rose or the log was fully committed
 	batchAt       Ticks      // when the last client batch was written
 	latency       minLatency // of commits
+	readLatency   minLatency // of read rounds
 	distant       bool       // see Replica.Distant
 	nextProbe     Ticks      // when the round trips may be measured again
 	returns       returningWriters
@@ -28,11 +29,11 @@ type voterState struct {
 	lastFetch Ticks
 	response  lastResponse
 	trip      Ticks // how long the last BeginQuorumEpoch took, if hasTrip is set
+	confirmed int64 // the last read round that the voter has confirmed
 	hasTrip   bool
 	hasFetch  bool
 	fetched   bool // the voter has fetched since the check-quorum timer was set
 	beginDue  bool // a BeginQuorumEpoch is to be sent
-	confirmed bool // the voter has confirmed the current read round
 	answered  bool // the voter has answered a BeginQuorumEpoch since the transfer began
 }
 
@@ -90,8 +91,10 @@ func (r *Replica) heartbeatPeriod() Ticks { return max(1, r.cfg.FetchTimeout/2) 
 func (r *Replica) sendBeginQuorumEpochs() {
 	for i := range r.lead.voters {
 		v := &r.lead.voters[i]
-		confirm := r.reads.active && !v.confirmed
-		if p := &r.peers[i]; (v.beginDue || confirm) && r.ready(p) {
+		confirm := r.reads.active() && v.confirmed < r.reads.round
+		p := &r.peers[i]
+		first := (v.beginDue || confirm) && r.ready(p)
+		if first || confirm && r.mayAskAgain(p) {
 			v.beginDue = false
 			r.sendBeginQuorumEpoch(p)
 		}
@@ -99,8 +102,8 @@ func (r *Replica) sendBeginQuorumEpochs() {
 }
 
 func (r *Replica) sendBeginQuorumEpoch(p *peer) {
-	m := Message{Kind: BeginQuorumEpoch, To: r.voters[p.voter]}
-	if r.reads.active {
+	m := Message{Kind: BeginQuorumEpoch, To: r.voters[p.voter], Pipelined: p.busy}
+	if r.reads.active() {
 		m.Read = r.reads.round
 	}
 	r.request(actSendBeginQuorumEpoch, p, &m)
@@ -131,6 +134,7 @@ func (r *Replica) handleBeginQuorumEpochResponse(in *Input, p *peer, changed boo
 		return
 	}
 	r.confirmRead(p)
+	r.awaitLater(p)
 	r.noteReceiving(p.voter, in.Size)
 	if p.voter >= 0 {
 		r.lead.voters[p.voter].answered = true
@@ -254,6 +258,9 @@ func (r *Replica) leaderWake() Ticks {
 	}
 	if r.awaitsWriters() && len(r.parked) > 0 {
 		wake = min(wake, r.lead.returns.awaited)
+	}
+	if due := r.nextRound(); due > r.now {
+		wake = min(wake, due)
 	}
 	if r.transfer.active {
 		wake = min(wake, r.transfer.deadline)

@@ -6,7 +6,7 @@ import (
 )
 
 // peer is a replica that requests are sent to, one at a time (RequestManager), except for pipelined
-// fetches.
+// fetches and overlapping reads.
 type peer struct {
 	id    ReplicaID
 	voter int // index in the voter set, or -1
@@ -22,6 +22,8 @@ type peer struct {
 	// queued is how many pipelined fetches follow that request, with consecutive correlations. window is
 	// how many fetches the peer allows in flight.
 	queued, window int
+	// later lists the BeginQuorumEpoch requests that follow that request.
+	later []laterRequest
 	// backoff is the earliest time for the next request.
 	backoff Ticks
 	// failed is set if the last request got no response, or none from a working replica.
@@ -30,8 +32,32 @@ type peer struct {
 	reached bool
 }
 
+type laterRequest struct {
+	correlation int32
+	sent        Ticks
+	read        int64
+}
+
 // idle forgets the requests in flight.
-func (p *peer) idle() { p.busy, p.queued, p.window = false, 0, 0 }
+func (p *peer) idle() { p.busy, p.queued, p.window, p.later = false, 0, 0, nil }
+
+// follows reports whether a request is in flight behind the first.
+func (p *peer) follows(correlation int32) bool {
+	behind := int((correlation - p.correlation) & math.MaxInt32)
+	return behind <= p.queued || slices.ContainsFunc(p.later, func(q laterRequest) bool { return q.correlation == correlation })
+}
+
+// awaitLater keeps waiting for the remaining BeginQuorumEpoch requests after a successful response. Any other outcome
+// abandons them and their connection. answered is the peer as it was before the response.
+func (r *Replica) awaitLater(answered *peer) {
+	if len(answered.later) == 0 {
+		return
+	}
+	p, next := r.peer(answered.id), answered.later[0]
+	p.busy, p.later = true, answered.later[1:]
+	p.correlation, p.read = next.correlation, next.read
+	p.sent, p.deadline = next.sent, next.sent+r.cfg.RequestTimeout
+}
 
 // peer returns the peer with the given id, and adds it if it is new. The pointer is valid until another peer is
 // added.
@@ -94,9 +120,12 @@ func (r *Replica) expireRequests() {
 func (r *Replica) request(action string, p *peer, m *Message) {
 	r.assert(!p.busy || m.Pipelined, "two requests in flight to one peer")
 	r.correlation = (r.correlation + 1) & math.MaxInt32
-	if p.busy {
+	switch {
+	case p.busy && m.Kind == BeginQuorumEpoch:
+		p.later = append(p.later, laterRequest{r.correlation, r.now, m.Read})
+	case p.busy:
 		p.queued++
-	} else {
+	default:
 		p.busy, p.kind, p.correlation = true, m.Kind, r.correlation
 		p.sent, p.deadline = r.now, r.now+r.cfg.RequestTimeout
 		if p.preVote, p.read, p.offset = m.PreVote, m.Read, m.Offset; m.Pipelined {
@@ -133,8 +162,7 @@ func (r *Replica) namedLeader(to ReplicaID) ReplicaID {
 func (r *Replica) awaited(in *Input) *peer {
 	for i := range r.peers {
 		p := &r.peers[i]
-		behind := int((in.Correlation - p.correlation) & math.MaxInt32)
-		if p.id == in.Peer && p.busy && (p.correlation == in.Correlation || in.Kind == InputRequestFailed && behind <= p.queued) {
+		if p.id == in.Peer && p.busy && (p.correlation == in.Correlation || in.Kind == InputRequestFailed && p.follows(in.Correlation)) {
 			return p
 		}
 	}

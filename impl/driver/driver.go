@@ -69,7 +69,7 @@ type Hooks interface {
 
 // Pipeliner is implemented by the Hooks of a replica with a FetchWindow.
 type Pipeliner interface {
-	// PipelineLink is RequestLink for a Pipelined fetch, which stays on the connection of the previous one.
+	// PipelineLink is RequestLink for a Pipelined request, which stays on the connection of the previous one.
 	PipelineLink(peer core.ReplicaID) Link
 }
 

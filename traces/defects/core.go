@@ -153,7 +153,7 @@ var core = []Defect{
 
 	// Reads.
 	{Name: "read-unconfirmed", Wrong: "a leader serves reads without confirming its leadership", Edits: []Edit{
-		in("reads.go", "case rs.active && r.confirmations() >= majority(len(r.voters)):", "case rs.active:"),
+		in("reads.go", "case rs.active() && r.confirmations() >= majority(len(r.voters)):", "case rs.active():"),
 	}},
 	{Name: "read-old-hw", Wrong: "a new leader serves reads at the high watermark that it had as a follower", Edits: []Edit{
 		in("roles.go", "\tr.hw = UnknownOffset // unknown until a record of this epoch is committed\n", ""),
@@ -161,10 +161,10 @@ var core = []Defect{
 	}},
 	{Name: "read-late-join", Wrong: "a read joins a confirmation round that is already in progress", Edits: []Edit{
 		in("reads.go", "\tr.reads.waiting = append(r.reads.waiting, in.Client)\n",
-			"\tif r.reads.active {\n\t\tr.reads.serving = append(r.reads.serving, in.Client)\n\t\treturn\n\t}\n\tr.reads.waiting = append(r.reads.waiting, in.Client)\n"),
+			"\tif r.reads.active() {\n\t\tr.reads.pending[len(r.reads.pending)-1].clients++\n\t\tr.reads.serving = append(r.reads.serving, in.Client)\n\t\treturn\n\t}\n\tr.reads.waiting = append(r.reads.waiting, in.Client)\n"),
 	}},
 	{Name: "read-any-answer", Wrong: "a response to an earlier request confirms a read", Edits: []Edit{
-		in("reads.go", "if r.reads.active && p.read == r.reads.round && !v.confirmed {", "if r.reads.active && !v.confirmed {"),
+		in("reads.go", "max(v.confirmed, p.read)", "r.reads.round"),
 	}},
 
 	// Connections.

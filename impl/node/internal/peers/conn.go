@@ -65,10 +65,7 @@ func (c *Conn) run() {
 		m, code, err := c.exchange(&q)
 		if c.reading = m != nil; c.reading {
 			c.conn.SetDeadline(time.Time{}) // the core times requests out
-			// Requests that are already queued must leave before any that the loop would write.
-			if !q.message.Pipelined {
-				c.now.Init(c.conn.Conn)
-			}
+			c.now.Init(c.conn.Conn)
 			if !c.now.OK() {
 				c.pool.group.Go(c.write)
 			}
@@ -247,6 +244,15 @@ func (c *Conn) Send(q Request) {
 	}
 	if c.expect(&q) && c.now.Write(c.out) < len(c.out) {
 		c.conn.Close() // the peer has stopped reading
+	}
+}
+
+// writeDirectly makes the loop the connection's writer. It first writes the requests that were pipelined before the
+// first response.
+func (c *Conn) writeDirectly() {
+	c.direct = true
+	for len(c.requests) > 0 {
+		c.Send(<-c.requests)
 	}
 }
 

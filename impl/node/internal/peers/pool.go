@@ -127,7 +127,9 @@ func (p *Pool) Finish(c *Conn, in *core.Input, broken error) bool {
 		to.conn, to.open, in.Correlation = nil, 0, to.last
 	}
 	to.open = max(0, to.open-1)
-	c.direct = c.direct || in.Kind == core.InputResponse && c.now.OK()
+	if !c.direct && in.Kind == core.InputResponse && c.now.OK() {
+		c.writeDirectly()
+	}
 	return true
 }
 
