@@ -46,10 +46,11 @@ func (o *options) programs() (all []program) {
 }
 
 // delayFlushes returns the prefix of a command whose flushes take longer. With -D the command remains our child, so that
-// it is the one to be measured and killed. With --seccomp-bpf, its other system calls do not stop.
+// it is the one to be measured and killed. With --seccomp-bpf, the other system calls of a thread do not stop, but only
+// after its first traced one. So a call with which every thread begins is traced too: one of glibc, and one of Go.
 func delayFlushes(d time.Duration) []string {
 	return []string{
-		"strace", "-D", "-f", "--seccomp-bpf", "-qq", "-o", os.DevNull, "-e", "signal=none", "-e", "trace=fsync,fdatasync",
+		"strace", "-D", "-f", "--seccomp-bpf", "-qq", "-o", os.DevNull, "-e", "signal=none", "-e", "trace=fsync,fdatasync,set_robust_list,sigaltstack",
 		"-e", fmt.Sprint("inject=fsync,fdatasync:delay_exit=", d.Microseconds()),
 	}
 }
