@@ -15,6 +15,8 @@ PARALLEL ?= 2
 MPICC    ?= mpicc
 MPIEXEC  ?= mpiexec
 MODULES  := $(dir $(shell find . -name go.mod -not -path './tools/*' -not -path './out/*'))
+# bench/sqlite has no tests, and takes long to compile. make lint compiles it.
+TESTED   := $(filter-out ./bench/sqlite/,$(MODULES))
 
 # The compiler, the linters and the tests allocate mostly short-lived memory, so collecting garbage
 # less often saves a quarter of the time.
@@ -147,7 +149,7 @@ upgrade: build ## Switch three nodes under load between the release (RELEASED) a
 TEST = go test -vet=off -p=$(shell expr 2 \* $$(getconf _NPROCESSORS_ONLN))
 test: ## Run the tests of every module (for example, TESTFLAGS=-v)
 	@mkdir -p out; go list -e -export ./... github.com/stretchr/testify/require >/dev/null; \
-	(rc=0; for m in $(filter-out ./,$(MODULES)); do (cd $$m && $(TEST) $(TESTFLAGS) -tags with_tla ./...) || rc=1; done; exit $$rc) >out/test-others 2>&1 & \
+	(rc=0; for m in $(filter-out ./,$(TESTED)); do (cd $$m && $(TEST) $(TESTFLAGS) -tags with_tla ./...) || rc=1; done; exit $$rc) >out/test-others 2>&1 & \
 	rc=0; $(TEST) $(TESTFLAGS) ./... || rc=1; wait $$! || rc=1; cat out/test-others; exit $$rc
 
 # make race tests each package that starts goroutines, and those that the checker's workers and the node's loop call.
@@ -155,11 +157,9 @@ test: ## Run the tests of every module (for example, TESTFLAGS=-v)
 # check-deep runs them too.
 CONCURRENT = case $$package in ./checker/internal/* | ./checker/examples/elect | ./impl/node/*) ;; \
 	*) grep -qE --exclude='*_test.go' '^[[:space:]]*go [a-z]|\.Go\(|AfterFunc\(' $$package/*.go ;; esac
-# bench/sqlite has only benchmarks.
-RACED = $(filter-out ./bench/sqlite/,$(MODULES))
 race: ## Test the concurrent packages of every module with the race detector
 	@if [ "$$(go env CGO_ENABLED)" != 1 ]; then echo 'race: SKIPPED: the race detector needs cgo and a C compiler'; exit 0; fi; \
-	rc=0; for m in $(RACED); do (cd $$m; packages=; \
+	rc=0; for m in $(TESTED); do (cd $$m; packages=; \
 		all=$$(go list -f '.{{slice .ImportPath (len .Module.Path)}}' ./...) || exit 1; \
 		for package in $$all; do if $(CONCURRENT); then packages="$$packages $$package"; fi; done; \
 		[ -z "$$packages" ] || $(TEST) -race -short $(TESTFLAGS) $$packages) || rc=1; done; exit $$rc
