@@ -15,6 +15,9 @@ import (
 // TestAttached checks that recordings that begin and end while replicas run, crash and restart are accepted without
 // hidden steps.
 func TestAttached(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	from, seeds := number("FROM", 1), number("SEEDS", 30)
 	attached, assumed, judged, events := 0, map[string]int{}, 0, int64(0)
 	for seed := from; seed < from+seeds; seed++ {
@@ -50,6 +53,9 @@ func TestAttached(t *testing.T) {
 // TestAttachedDamaged checks that the state in an Attach event is compared with later events. A wrong value must be
 // rejected in every run, or in some runs if the value may go unused.
 func TestAttachedDamaged(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	type damage struct {
 		name   string
 		always bool

@@ -79,6 +79,9 @@ func maxHiddenSteps(t testing.TB, seed uint64, inputs []Input) int {
 
 // Unlogged steps are inferred, and an impossible run is rejected or gets no verdict.
 func TestHardCases(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	verdicts := map[string]map[Verdict]int{}
 	note := func(what string, v Verdict) {
 		if verdicts[what] == nil {

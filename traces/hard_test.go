@@ -30,6 +30,9 @@ func hardCase(t testing.TB, seed uint64, change bool) (*traces.HardCase, traces.
 
 // A valid run is accepted regardless of the omitted data, and a changed run gets a verdict.
 func TestHard(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	seeds := uint64(60)
 	if testing.Short() {
 		seeds = 15
@@ -60,6 +63,9 @@ func TestHard(t *testing.T) {
 
 // TestHardOutOfBudget checks that a search that exceeds its budget gives no verdict.
 func TestHardOutOfBudget(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	verdicts := map[traces.Verdict]int{}
 	for seed := uint64(1); seed <= 15; seed++ {
 		for _, change := range []bool{false, true} {

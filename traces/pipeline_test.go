@@ -26,6 +26,9 @@ func inputsOf(byNode map[int32][]event.Event) (inputs []traces.Input) {
 
 // Runs with pipelined fetches and leadership transfers are accepted, even if recording begins late.
 func TestSimulatedPipelines(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	from, seeds, ahead := number("FROM", 1), number("SEEDS", 16), 0
 	for seed := from; seed < from+seeds; seed++ {
 		cfg := sim.Config{Seed: uint64(seed), Pipeline: true, Snapshots: seed%2 == 0, Pauses: seed%3 == 0}

@@ -111,6 +111,9 @@ func recorded(t *testing.T, name string) ([][]event.Event, *Run) {
 // The report names the event with a wrong correlation id, not the nodes that wait for it, and shows the message
 // that was sent.
 func TestReportCorrelation(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	blamed, changed := 0, 0
 	for _, by := range []int32{1, -1, 9000} {
 		for at := 100; at < 500; at += 40 {

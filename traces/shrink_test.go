@@ -22,6 +22,9 @@ func shrunkInputs(s *Shrunk) (inputs []Input) {
 // TestShrink checks that a recorded run with one changed event shrinks to a few events, which are rejected for the
 // same reason. Without the change, these events are accepted.
 func TestShrink(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	list, err := Recordings("recorded/seed-19")
 	require.NoError(t, err)
 	rec := list[0]

@@ -58,6 +58,9 @@ func recordEvents(t testing.TB, cfg sim.Config) (map[int32][]event.Event, *trace
 // TestSimulated checks that simulated runs are accepted without hidden steps. SEEDS sets the number of seeds, and
 // FROM sets the first seed.
 func TestSimulated(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	from, seeds := number("FROM", 1), number("SEEDS", 30)
 	events, rejected, took := int64(0), 0, time.Duration(0)
 	tolerated := map[traces.Tolerated]int{}
@@ -83,6 +86,9 @@ func TestSimulated(t *testing.T) {
 // TestSimulatedSnapshots validates runs in which replicas take, transfer and install
 // snapshots.
 func TestSimulatedSnapshots(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	from, seeds := number("FROM", 1), number("SEEDS", 20)
 	reached := map[string]int{}
 	events := int64(0)
@@ -107,6 +113,9 @@ func TestSimulatedSnapshots(t *testing.T) {
 // A process is killed after renaming a snapshot but before recording the event. The simulator knows about the step,
 // but a real process could not record it. The next incarnation's events must be enough to infer the step.
 func TestSimulatedInterruptedInstall(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	dropped := 0
 	for seed := uint64(50); dropped < 2; seed++ {
 		require.Less(t, seed, uint64(2000), "no process is killed in an install any more")
@@ -144,6 +153,9 @@ func TestSimulatedInterruptedInstall(t *testing.T) {
 
 // TestSimulatedChanges changes every field of simulated runs.
 func TestSimulatedChanges(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	if testing.Short() {
 		t.Skip("long")
 	}

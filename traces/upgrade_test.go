@@ -24,6 +24,9 @@ func inputsByNode(byNode map[int32][]event.Event) (inputs []traces.Input) {
 // Simulated quorums that begin static, with crashes and leader changes during the upgrade, are
 // accepted although their run.json has kraftVersion 0. Some recordings begin late.
 func TestSimulatedUpgrades(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	upgraded, repeated := 0, 0
 	// Few runs lose an upgrade, and any change of the replica changes which, so go on until one has.
 	for seed := uint64(0); seed < uint64(number("SEEDS", 24)) || repeated == 0 && seed < 200; seed++ {

@@ -30,6 +30,9 @@ var (
 
 // TestGenerated checks that random walks through the specification are accepted without hidden steps.
 func TestGenerated(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	taken, reached, abandoned := map[string]int{}, map[string]bool{}, 0
 	for name, run := range map[string]*Run{"three": three, "old": old, "mixed": mixed, "single": single, "observed": observed, "changing": changing, "upgrading": upgrading} {
 		for seed := range uint64(20) {
@@ -76,6 +79,9 @@ func TestGenerated(t *testing.T) {
 }
 
 func TestGeneratedLong(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	inputs := generate(5, three, 100_000, true)
 	began := time.Now()
 	res, err := Validate(inputs, Options{Run: three})
@@ -88,6 +94,9 @@ func TestGeneratedLong(t *testing.T) {
 
 // TestEveryChangeIsDetected changes each field of each event of a run.
 func TestEveryChangeIsDetected(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	if os.Getenv("CI") == "" {
 		t.Skip("slow: set CI=true to run it")
 	}
@@ -265,6 +274,9 @@ func TestOutOfBudget(t *testing.T) {
 
 // A run that follows broken rules is rejected for the property that it violates.
 func TestProperties(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	broken := kraft.CleanRules()
 	broken.MayExpose = func(*kraft.Replica, kraft.Offset) bool { return true }
 	broken.OwnEnd = func(r *kraft.Replica) kraft.Offset { return r.Log.End() }

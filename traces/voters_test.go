@@ -116,6 +116,9 @@ func TestCopyEvent(t *testing.T) {
 // Kafka's observers refuse pre-votes once they have fetched. That refusal is tolerated, but a refusal by a follower
 // that has not fetched is not.
 func TestObserverRefuses(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	refusing := func(refuses func(*kraft.Replica) bool) (tolerated, rejected int) {
 		for seed := uint64(80); seed < 120; seed++ { // an observer receives a pre-vote request in only a few of these runs
 			g := newGenerator(seed, changing)

@@ -15,6 +15,9 @@ import (
 // TestOutside builds the program of docs/low-level-api.md as a separate Go module, with a main function that has all
 // commands, and runs those commands.
 func TestOutside(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	root, err := filepath.Abs("../..")
 	require.NoError(t, err)
 	source, err := os.ReadFile(filepath.Join(root, "checker/examples/jugs/main.go"))

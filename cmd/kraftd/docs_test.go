@@ -17,6 +17,9 @@ import (
 
 // TestManualCommands runs the first shell script of each page, on other ports.
 func TestManualCommands(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	for _, program := range []string{"bash", "curl"} {
 		if _, err := exec.LookPath(program); err != nil {
 			t.Skip(err)

@@ -100,6 +100,9 @@ var mistakes = map[string]func(*owner){
 }
 
 func TestOperatorMistakes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	page, err := os.ReadFile("../../docs/recovery.md")
 	require.NoError(t, err)
 	_, section, _ := strings.Cut(string(page), "## Avoid data loss\n")

@@ -15,6 +15,9 @@ import (
 // TestDocumentedSimulations runs each simulation command in the manual with one short seed, which is too little to
 // hit all rare events.
 func TestDocumentedSimulations(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	command := regexp.MustCompile("bin/tracegen (-?sim [^`\n]+)")
 	for _, page := range []string{"docs/benchmarks.md", "docs/check-a-run.md", "docs/simulation.md", "traces/README.md"} {
 		text, err := os.ReadFile("../../" + page)

@@ -18,6 +18,9 @@ func TestMain(m *testing.M) {
 
 // A few seeds of each program pass on an unmodified Go, and every check has seen some of their output.
 func TestPrograms(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	t.Parallel()
 	var stdout, stderr bytes.Buffer
 	code := run([]string{"sim", "-programs", "all", "-check", "-json", "-shrink", "0", "-seeds", "1-6", "-out", t.TempDir()}, &stdout, &stderr)

@@ -83,6 +83,9 @@ func TestSimPlain(t *testing.T) {
 // TestSimViolated checks the exit code for a violated property. A voter that restarts without its disk eventually
 // causes a violation.
 func TestSimViolated(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	code, _, stderr := tracegen("-sim", "-seeds", "1-60", "-lose-disks", "-no-events", "-quiet", "-out", t.TempDir())
 	require.Equal(t, exitViolated, code)
 	require.Regexp(t, `sim: seed \d+ .* step \d+`, stderr)

@@ -17,6 +17,9 @@ import (
 
 // TestSimCheck checks that runs are validated in memory, and that no files are written for runs that pass.
 func TestSimCheck(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	dir := t.TempDir()
 	code, stdout, stderr := tracegen("-sim", "-check", "-seeds", "1-6", "-twice", "3", "-parallel", "2", "-ticks", "2000", "-out", dir)
 	require.Equal(t, exitOK, code, stderr)
@@ -34,6 +37,9 @@ func TestSimCheck(t *testing.T) {
 
 // TestSimCheckFails checks that a failed run is written to files, and that the printed command reproduces it.
 func TestSimCheckFails(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	dir := t.TempDir()
 	code, stdout, stderr := tracegen("-sim", "-check", "-seeds", "36-100", "-lose-disks", "-quiet", "-out", dir)
 	require.Equal(t, exitViolated, code, stdout)
@@ -76,6 +82,9 @@ func shape(text string) string {
 
 // TestSimCheckArgs checks that an invalid flag is named in the error, and that -only none injects no faults.
 func TestSimCheckArgs(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	for _, args := range [][]string{{"-without", "bug"}, {"-only", "bug"}, {"-skip", "x"}, {"-heals", "-1"}, {"-check", "-shrink", "-1"}} {
 		code, _, stderr := tracegen(append(append([]string{"-sim"}, args...), "-out", t.TempDir())...)
 		require.Equal(t, exitUsage, code)

@@ -105,6 +105,9 @@ func TestService(t *testing.T) {
 
 // The store is linearizable under simulated faults.
 func TestSimulated(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	for seed := range uint64(5) {
 		_, err := simtest.Run(simtest.Config{
 			Seed: seed,

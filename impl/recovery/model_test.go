@@ -94,6 +94,9 @@ func disagreement(t *testing.T, copies []spec.Node, rules ...*spec.Rules) (diffe
 // The tool chooses the copy and the epoch, and announces losses, as spec/recovery does. The same comparison
 // rejects each mistaken rule of the specification that concerns these.
 func TestPlansOfTheModel(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	rules := []*spec.Rules{{}, {Longest: true}, {IgnoreCommitted: true}, {TrustNewerEpoch: true}, {ReuseEpoch: true}}
 	rejected := make([]bool, len(rules))
 	all := slices.Concat(survivors(&spec.Model{Elections: 3, Broker: true}, 2), survivors(&spec.Model{Elections: 2, Appends: 1}, 3))

@@ -164,6 +164,9 @@ func TestLinearizable(t *testing.T) {
 
 // Processes that are repeatedly killed and paused take only steps that the specification allows.
 func TestKilledProcesses(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	records, faults := int64(1_000), 6
 	long := os.Getenv("CI") != "" && !testing.Short() // also true in make check-deep
 	if long {

@@ -21,6 +21,9 @@ var scenarios = map[int]func(*world){}
 
 // TestScenario runs each scenario, and validates the recorded events.
 func TestScenario(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	for _, n := range sorted() {
 		t.Run(fmt.Sprintf("%02d", n), func(t *testing.T) {
 			w := newWorld(t, mutation{})
@@ -113,6 +116,9 @@ var mutations = []struct {
 
 // Each mutation is detected by its scenarios. A scenario that passes without its rule would prove nothing.
 func TestMutation(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	for _, m := range mutations {
 		for _, n := range m.requireDetected {
 			t.Run(fmt.Sprintf("%02d %s", n, m.name), func(t *testing.T) {

@@ -88,6 +88,9 @@ func wrap(row string) func(string) string {
 }
 
 func TestPastes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	all, err := os.ReadFile("testdata/pastes.txt")
 	require.NoError(t, err)
 	for _, paste := range strings.Split(string(all), "\n== ")[1:] {

@@ -127,6 +127,9 @@ const (
 )
 
 func TestProperties(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	for name, c := range map[string]struct {
 		change func(s scene)
 		// want is the outcome and the nodes at fault, and property is one that must not hold.

@@ -179,6 +179,9 @@ func TestAttributesOfAMessage(t *testing.T) {
 }
 
 func TestScenario(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	require.Equal(t, []jobs.Job{"b"}, modeltest.Scenario(t, jobs.Model(), "!Take", "Put(a)", "!Put(a)", "Put(b)", "Take").Queue)
 	for want, steps := range map[string][]string{
 		"violate Exclusive":  {"Acquire(n0)", "Acquire(n1)"},

@@ -68,6 +68,9 @@ func withoutTails(list []event.Entry, count func() int) (kept []event.Entry) {
 
 // Each check rejects an edit of a healthy recording, and no loss of its last entries is rejected.
 func TestEdits(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	c := newCluster(t, 3, ".events", 0)
 	for range 3 {
 		leader := c.write(40)

@@ -74,6 +74,9 @@ func serve(t *testing.T, args ...string) (*exec.Cmd, string) {
 
 // TestCommands runs the commands against a registry that is killed and restarted.
 func TestCommands(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
 	dir := t.TempDir()

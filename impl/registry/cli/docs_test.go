@@ -20,6 +20,9 @@ import (
 
 // TestCommandsOfTheManual runs the shell scripts of docs/registry.md.
 func TestCommandsOfTheManual(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	text, err := os.ReadFile("../../../docs/registry.md")
 	require.NoError(t, err)
 	scripts := regexp.MustCompile("(?s)```sh\n(.*?)\n```").FindAllStringSubmatch(string(text), -1)

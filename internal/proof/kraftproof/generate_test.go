@@ -120,6 +120,9 @@ var unsafeRules = []struct {
 }
 
 func TestRareUnsafeRulesDoNotRefine(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	th := theory(t)
 	for i, rule := range unsafeRules {
 		for k, when := range conditions {
@@ -136,6 +139,9 @@ func TestRareUnsafeRulesDoNotRefine(t *testing.T) {
 
 // A leader of each size that commits with one voter too few does not refine.
 func TestSmallMajoritiesDoNotRefine(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	th := theory(t)
 	for voters := 2; voters <= kraft.MaxReplicas; voters++ {
 		r, err := Refine(t.Context(), th, Generated, overriding(func(r *kraft.Rules) {
@@ -148,6 +154,9 @@ func TestSmallMajoritiesDoNotRefine(t *testing.T) {
 
 // A leader that counts a new directory for the voter that it replaced does not refine.
 func TestDirectoriesAreNodes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	th := theory(t)
 	assert.Empty(t, refine(t, th, "new-directory", kraft.Variant{}).Failure)
 	r := refine(t, th, "new-directory", overriding(func(r *kraft.Rules) {
@@ -177,6 +186,9 @@ var harmlessRules = map[string]func(*kraft.Rules){
 }
 
 func TestHarmlessRulesRefine(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	th, seed := theory(t), uint64(0)
 	for _, name := range slices.Sorted(maps.Keys(harmlessRules)) {
 		v := overriding(harmlessRules[name])

@@ -63,6 +63,9 @@ func TestAxioms(t *testing.T) {
 
 // Every known bug in scope fails the refinement check if it violates a property that is proved.
 func TestUnsafeMutationsDoNotRefine(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	th, caught := theory(t), 0
 	for i := range models.Mutations {
 		mu := &models.Mutations[i]

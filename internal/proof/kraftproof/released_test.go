@@ -22,6 +22,9 @@ var outsideTheProof = map[*kraft.Switch]string{
 }
 
 func TestDifferencesOfKafka(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	th := theory(t)
 	for _, s := range kraft.Switches {
 		if s.Override == nil || s == kraft.ZeroCheckpointKeepsLog { // that rule is right only while the log starts at 0

@@ -70,6 +70,9 @@ func start(t *testing.T, id int, addrs []string, p Profile, settings map[string]
 // TestRecorded compares kraftd with the recorded outcomes of Kafka 4.4.0 in the same episodes. After changing the
 // generator, record the episodes again as docs/interop.md describes.
 func TestRecorded(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	table := Table{}
 	for _, p := range Profiles {
 		t.Run(p.Name, func(t *testing.T) {
@@ -101,6 +104,9 @@ func TestRecorded(t *testing.T) {
 }
 
 func TestShrink(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	e := NewEpisode(Profiles[0], 1)
 	needed := Episode{e[3], e[40], e[41], e[79]}
 	require.Equal(t, needed, Shrink(e, func(shorter Episode) bool {
