@@ -45,7 +45,8 @@ func (r *Replica) noteLatency(took Ticks) {
 	l.latency.add(took)
 	r.updateDistance()
 	latency := l.latency.get()
-	if latency < distantFrom || r.now < l.nextProbe {
+	slow := latency >= distantFrom && l.latency.samples >= latencySamples // a few commits may be slow by chance
+	if !slow || r.now < l.nextProbe {
 		return
 	}
 	l.nextProbe = r.now + min(commitsPerProbe*latency, r.heartbeatPeriod())
