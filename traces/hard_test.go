@@ -34,9 +34,6 @@ func TestHard(t *testing.T) {
 		t.Skip("slow with the race detector")
 	}
 	seeds := uint64(60)
-	if testing.Short() {
-		seeds = 15
-	}
 	verdicts, hidden := map[traces.Verdict]int{}, uint64(0)
 	for seed := uint64(1); seed <= seeds; seed++ {
 		c, opt, err := hardCase(t, seed, false)

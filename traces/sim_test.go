@@ -156,9 +156,6 @@ func TestSimulatedChanges(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow with the race detector")
 	}
-	if testing.Short() {
-		t.Skip("long")
-	}
 	for _, seed := range []uint64{7} {
 		inputs, run := record(t, sim.Config{Seed: seed, Voters: 3, Observers: -1, Steps: 100})
 		report, err := traces.MutateFields(inputs, traces.Options{Run: run})

@@ -168,7 +168,7 @@ func TestKilledProcesses(t *testing.T) {
 		t.Skip("slow with the race detector")
 	}
 	records, faults := int64(1_000), 6
-	long := os.Getenv("CI") != "" && !testing.Short() // also true in make check-deep
+	long := os.Getenv("CI") != "" // also true in make check-deep
 	if long {
 		records, faults = 10_000, 30
 	}

@@ -50,6 +50,7 @@ func TestSeeds(t *testing.T) {
 
 // All checks also pass with snapshots.
 func TestSeedsWithSnapshots(t *testing.T) {
+	onlyInCI(t)
 	first, last := uint64(1), seeds(250)
 	if *seedFlag > 0 {
 		first, last = *seedFlag, *seedFlag
@@ -75,6 +76,7 @@ func TestSeedsWithSnapshots(t *testing.T) {
 
 // All checks also pass with voter changes.
 func TestSeedsWithMembers(t *testing.T) {
+	onlyInCI(t)
 	first, last := uint64(1), seeds(60)
 	if *seedFlag > 0 {
 		first, last = *seedFlag, *seedFlag
@@ -101,6 +103,7 @@ func TestSeedsWithMembers(t *testing.T) {
 
 // All checks also pass with paused processes.
 func TestSeedsWithPauses(t *testing.T) {
+	onlyInCI(t)
 	first, last := uint64(1), seeds(60)
 	if *seedFlag > 0 {
 		first, last = *seedFlag, *seedFlag
@@ -279,4 +282,10 @@ func BenchmarkRunTraced(b *testing.B) {
 		steps += s.Steps
 	}
 	b.ReportMetric(float64(steps)/b.Elapsed().Seconds(), "steps/s")
+}
+
+func onlyInCI(t *testing.T) {
+	if os.Getenv("CI") == "" {
+		t.Skip("slow: set CI=true to run it")
+	}
 }
