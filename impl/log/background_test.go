@@ -81,6 +81,9 @@ func tSavePoint(testing.TB) step {
 
 // No crash may lose flushed data while the start and the recovery point are saved apart from the writer's operations.
 func TestEveryCrashInBackground(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	cfg := Config{SegmentBytes: 2000, IndexIntervalBytes: 300, DeferRecoveryPoint: true}
 	epochs := list(tChange(1), tData(1, 100), tChange(2), tFlush, tSavePoint)
 	full := list(tChange(1), tData(1, 1750), tFlush)

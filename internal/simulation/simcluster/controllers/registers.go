@@ -73,7 +73,7 @@ func (k *Program) write(client, register int) error {
 // their average.
 func (k *Program) writeBound() simcluster.Bound {
 	linger := time.Duration(k.settings[lingerKey].(int)) * time.Millisecond
-	return simcluster.Bound{Flushes: 4, Trips: 4, Linger: linger}
+	return simcluster.Bound{Flushes: 4, Trips: 4, Linger: 2 * linger} // both commits linger
 }
 
 func describeRegister(register int) kmsg.Request {
