@@ -153,7 +153,7 @@ func (l *Log) add(seg *segment, b Batch) {
 // roll starts a new segment if the active one has no room for n more bytes, or is too old. It flushes the old
 // segment first, so only the last segment can have a torn tail.
 func (l *Log) roll(n int64) error {
-	seg := l.active()
+	seg := l.lockedActive()
 	last, age := l.end-seg.base, int64(0)
 	if n := len(l.batches); n > 0 {
 		last = l.batches[n-1].End - seg.base

@@ -227,6 +227,13 @@ func (l *Log) batchEnd(s, i int) int64 {
 
 func (l *Log) active() *segment { return l.segments[len(l.segments)-1] }
 
+// lockedActive is active for a caller without l.mu. Even the writer needs the lock, because DeleteOld shortens the list.
+func (l *Log) lockedActive() *segment {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	return l.active()
+}
+
 // EndOffset returns the offset that the next record will get.
 func (l *Log) EndOffset() int64 {
 	l.mu.RLock()
@@ -353,7 +360,7 @@ func (l *Log) Close() error {
 	}
 	l.saving.Unlock()
 	if err == nil {
-		if err = l.writeIndex(l.active()); err != nil {
+		if err = l.writeIndex(l.lockedActive()); err != nil {
 			err = l.fail("write index", err)
 		}
 	}
