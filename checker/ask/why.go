@@ -78,18 +78,18 @@ func Why[S any](spec explore.Spec[S], action, at string, opt explore.Options) (*
 	return erased{spec: explore.Erase(spec)}.why(action, at, opt)
 }
 
-func (x erased) why(action, at string, opt explore.Options) (*WhyResult, error) {
-	spec := x.spec
-	w, e, a, err := x.askWhy(action)
+func (e erased) why(action, at string, opt explore.Options) (*WhyResult, error) {
+	spec := e.spec
+	w, tries, a, err := e.askWhy(action)
 	switch {
 	case err != nil:
 		return nil, err
 	case at != "":
-		return w, examineMatch(w, spec, e, a, at, opt)
+		return w, examineMatch(w, spec, tries, a, at, opt)
 	case w.Unoffered != "":
 		return w, nil
 	}
-	return w, examineAll(w, spec, e, a, opt)
+	return w, examineAll(w, spec, tries, a, opt)
 }
 
 // WhyStep reports the guards that disable an action in one state of the counterexample that Run finds with these
@@ -98,9 +98,9 @@ func WhyStep[S any](spec explore.Spec[S], action string, step int, opt explore.O
 	return erased{spec: explore.Erase(spec)}.whyStep(action, step, opt)
 }
 
-func (x erased) whyStep(action string, step int, opt explore.Options) (*WhyResult, error) {
-	spec := x.spec
-	w, e, a, err := x.askWhy(action)
+func (e erased) whyStep(action string, step int, opt explore.Options) (*WhyResult, error) {
+	spec := e.spec
+	w, tries, a, err := e.askWhy(action)
 	if err != nil {
 		return nil, err
 	}
@@ -119,7 +119,7 @@ func (x erased) whyStep(action string, step int, opt explore.Options) (*WhyResul
 		return nil, fmt.Errorf("the counterexample to %s has states 0 to %d, and no state %d", v.Property, len(v.Trace)-1, step)
 	}
 	w.Distinct, w.Property, w.Trace = r.Distinct, v.Property, v.Trace[:step+1]
-	examineLast(w, spec, e, a)
+	examineLast(w, spec, tries, a)
 	return w, nil
 }
 
@@ -131,25 +131,25 @@ func actionNamed(info *contract.Info, name string) (contract.ActionID, error) {
 	return contract.ActionID(i), nil
 }
 
-func (x erased) askWhy(action string) (*WhyResult, attempter, contract.ActionID, error) {
-	spec := x.spec
+func (e erased) askWhy(action string) (*WhyResult, attempter, contract.ActionID, error) {
+	spec := e.spec
 	info := spec.Info()
 	a, err := actionNamed(info, action)
 	if err != nil {
 		return nil, nil, 0, err
 	}
-	e, ok := spec.Original.(explore.Attempter)
-	if !ok || !e.CanExplain() {
-		if x.without == nil {
+	tries, ok := spec.Original.(explore.Attempter)
+	if !ok || !tries.CanExplain() {
+		if e.without == nil {
 			return nil, nil, 0, fmt.Errorf("%s cannot report why steps are disabled: its actions have no named guards; name them in module.Listing, or implement contract.Explainer", info.Name)
 		}
-		without := (*x.without)(a)
+		without := (*e.without)(a)
 		if without == nil {
 			return nil, nil, 0, fmt.Errorf("%s is explained by dropping each guard in turn, so the why command cannot be combined with -drop-guard", info.Name)
 		}
 		return &WhyResult{Spec: info.Name, Action: action, Status: report.Absent, SingleGuards: true}, newGuardDropper(spec, a, without), a, nil
 	}
-	return &WhyResult{Spec: info.Name, Action: action, Status: report.Absent, Unoffered: e.Unoffered(a)}, e, a, nil
+	return &WhyResult{Spec: info.Name, Action: action, Status: report.Absent, Unoffered: tries.Unoffered(a)}, tries, a, nil
 }
 
 // examineMatch examines the nearest state that matches a query.
