@@ -65,12 +65,12 @@ func (c *Cluster) Committed(took time.Duration, bound Bound) {
 
 // Burst makes overlapping writes after the faults have ended, about three in the time of a commit. The clients write too
 // seldom to show whether commits share their flushes.
-func (c *Cluster) Burst(write func()) {
+func (c *Cluster) Burst(bound Bound, write func()) {
 	if !c.boundsLatency() {
 		return
 	}
 	c.Sleep(c.latencies.disturbedUntil - c.Now())
-	commit := c.Hardware.Flush + 2*c.Hardware.Latency
+	commit := c.Hardware.Flush + 2*c.Hardware.Latency + bound.Linger // or one commit would decide the median
 	var writes sync.WaitGroup
 	for range burstWrites {
 		c.Sleep(c.Random.UpTo(2 * commit / 3))

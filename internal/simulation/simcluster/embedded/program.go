@@ -265,7 +265,7 @@ func (e *Program) Finish() {
 		return nil
 	})
 	e.c.Settle()
-	e.c.Burst(e.openSession)
+	e.c.Burst(commitBound, e.openSession)
 	for _, n := range e.c.Nodes {
 		e.compare(e.replicas[n].machine.db)
 	}
