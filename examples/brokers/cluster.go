@@ -22,7 +22,7 @@ func findJava() (*java, error) {
 	}
 	places := []string{filepath.Join(os.Getenv("KAFKA_HOME"), "libs", "kafka_*.jar")}
 	if cache, err := os.UserCacheDir(); err == nil {
-		places = append(places, filepath.Join(cache, "quorate", "interop", "*", "kafka_*.jar"))
+		places = append(places, filepath.Join(cache, "quorate", "interop", "*", "kafka_*[0-9].jar")) // not the jar of tests
 	}
 	for _, place := range places {
 		if jars, _ := filepath.Glob(place); len(jars) > 0 {
