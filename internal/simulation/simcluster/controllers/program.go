@@ -125,7 +125,8 @@ const ReadsMetrics = "reading the metrics"
 // Finish implements [simcluster.Program].
 func (k *Program) Finish() {
 	k.c.Burst(k.writeBound(), func() { k.write(registerClients, k.registers.writes%registerCount) }) // the history has the outcome
-	if k.c.Seed%4 == 0 {                                                             // it adds a third to the length of a run
+
+	if k.c.Seed%4 == 0 { // it adds a third to the length of a run
 		k.checkSession()
 	}
 	for register := range registerCount {
