@@ -30,6 +30,8 @@ all="127.0.0.1:$1,127.0.0.1:$2,127.0.0.1:$3"
 
 say "three nodes are formatted"
 id=$($kraftd random-uuid)
+# With a shared key, the digests in the nodes' recordings can be compared.
+(umask 077; echo "$($kraftd random-uuid)$($kraftd random-uuid)" > "$dir/trace.key")
 for i in 1 2 3; do
 	eval "port=\$port$i"
 	# Snapshots after a few kilobytes, so that the demo reaches one.
@@ -44,6 +46,7 @@ controller.quorum.append.linger.ms=0
 metadata.log.max.record.bytes.between.snapshots=8000
 metadata.max.retention.bytes=8000
 quorate.trace.file=$dir/traces/node-$i.ndjson
+quorate.trace.key.file=$dir/trace.key
 END
 	$kraftd format -config "$dir/node$i.properties" -cluster-id "$id" -initial-controllers "$voters"
 done

@@ -54,11 +54,20 @@ func newRecordedRun(t *testing.T, program string, brokers int, settings ...strin
 			m.settings[key] = value
 		}
 	}
+	key := traceKeyFile(t)
 	for i, m := range r.nodes {
 		name := fmt.Sprintf("node-%d.%s", m.id, []string{"ndjson", "events"}[i%2])
 		m.settings["quorate.trace.file"] = filepath.Join(r.traces, name)
+		m.settings["quorate.trace.key.file"] = key
 	}
 	return r
+}
+
+// traceKeyFile returns a file for quorate.trace.key.file.
+func traceKeyFile(t *testing.T) string {
+	path := filepath.Join(t.TempDir(), "trace.key")
+	require.NoError(t, os.WriteFile(path, []byte("the key that the nodes of all tests share"), 0o600))
+	return path
 }
 
 func addrsOf(members []*member) string {

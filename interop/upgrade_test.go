@@ -25,6 +25,7 @@ func TestReleaseUpgradeOfStaticQuorum(t *testing.T) {
 	for _, m := range controllers {
 		m.voters, addrs = votersOf(controllers), append(addrs, m.addr)
 		m.settings["quorate.trace.file"] = filepath.Join(run, fmt.Sprintf("node-%d.ndjson", m.id))
+		m.settings["quorate.trace.key.file"] = traceKeyFile(t)
 		kraftdRun(t, "format", "-config", m.config(t), "-cluster-id", id, "-release-version", "3.9")
 		m.startKraftd(t)
 	}

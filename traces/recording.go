@@ -157,6 +157,8 @@ type StreamStats struct {
 	Requests int64 `json:"requests"`
 	// WithHistory is the number of events at which properties of several replicas were checked.
 	WithHistory int64 `json:"withHistory"`
+	// Keys lists the keys of the digests. Logs, batches and states are compared only if their key is the same.
+	Keys []Key `json:"keys,omitempty"`
 }
 
 func (v *validator) streamResult(engine *stream.Engine, f *stream.Failure) *Result {
@@ -173,6 +175,7 @@ func (v *validator) streamResult(engine *stream.Engine, f *stream.Failure) *Resu
 	res := v.result(rejection)
 	c, s := &engine.Counts, &res.Stats
 	s.Assumed, s.Stream = c.Assumed, &StreamStats{NewDisks: c.NewDisks, Requests: c.Requests, WithHistory: c.WithHistory}
+	s.Stream.Keys = c.Keys
 	s.JudgedFrom = c.HistoryFrom
 	if c.WithHistory == 0 {
 		s.JudgedFrom = -1
@@ -217,6 +220,9 @@ func (s *Stats) streamText() (list []string) {
 	}
 	if n := s.Stream.NewDisks; n > 0 {
 		list = append(list, fmt.Sprintf("new disks: %d", n))
+	}
+	if len(s.Stream.Keys) > 1 {
+		list = append(list, keysText(s.Stream.Keys))
 	}
 	return append(list,
 		fmt.Sprintf("properties of several replicas checked at %s events", thousands(s.Stream.WithHistory)),

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
@@ -59,6 +60,9 @@ func newProcesses(n int, dir, work string, snapshots int64, proxies bool) (*proc
 		addrs = append(addrs, addr)
 	}
 	c := &processes{dir: dir, work: work, snapshots: snapshots}
+	if err := os.WriteFile(c.keyFile(), []byte(rand.Text()+rand.Text()), 0o600); err != nil {
+		return nil, err
+	}
 	listen := addrs[:n]
 	for i := range n {
 		c.all = append(c.all, &process{id: i + 1, listen: listen[i], client: addrs[n+i], dir: filepath.Join(work, fmt.Sprint(i+1))})
@@ -79,6 +83,9 @@ func newProcesses(n int, dir, work string, snapshots int64, proxies bool) (*proc
 	}
 	return c, nil
 }
+
+// keyFile returns the file with the key of the nodes' digests.
+func (c *processes) keyFile() string { return filepath.Join(c.work, "trace.key") }
 
 // newDisks mounts a dedicated disk for each node.
 func (c *processes) newDisks() error {
@@ -136,6 +143,9 @@ func (c *processes) start(i int) error {
 		"-snapshot-bytes", fmt.Sprint(c.snapshots), "-retention-bytes", "1")
 	if c.calls {
 		cmd.Args = append(cmd.Args, "-trace-calls")
+	}
+	if c.programs[p.started%len(c.programs)] == c.programs[len(c.programs)-1] { // another version may lack the flag
+		cmd.Args = append(cmd.Args, "-trace-key-file", c.keyFile())
 	}
 	cmd.Env = append(os.Environ(), nodeVariable+"=1")
 	p.stderr.Reset()

@@ -203,6 +203,8 @@ type Quorate struct {
 	TraceMaxBytes int64
 	// TraceCalls also records each append and its result (quorate.trace.calls).
 	TraceCalls bool
+	// TraceKeyFile holds the key of a recording's digests (quorate.trace.key.file). It is empty if there is none.
+	TraceKeyFile string
 	// UnformattedVoters lets the voters of a static quorum start unformatted; the first leader then generates the
 	// cluster id (quorate.unformatted.voters). This is the second revision of KIP-1262, and is unsafe if disks can
 	// be lost.
@@ -531,6 +533,7 @@ func (r *reader) quorate(c *Config) {
 		r.refuse("quorate.trace.max.bytes", "want at least %d, or 0 for no limit", recording.MinLimit)
 	}
 	c.Quorate.TraceCalls = r.boolean("quorate.trace.calls")
+	c.Quorate.TraceKeyFile = r.text("quorate.trace.key.file", "")
 	c.Quorate.UnformattedVoters = r.boolean("quorate.unformatted.voters")
 	c.Quorate.FormatRelease = r.text("quorate.format.release.version", "")
 	c.Quorate.JoinOnce = r.boolean("quorate.auto.join.once")

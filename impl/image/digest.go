@@ -13,7 +13,8 @@ import (
 // have the same digest, whether they replayed a log or loaded a snapshot.
 //
 // It does not use [Image.All], so that it can show what a snapshot omits. Recordings hold digests: a change to what is
-// hashed needs a new version of their format.
+// hashed needs a new version of their format. The result can confirm a guess at a secret, so it must not leave the node
+// without a key (impl/internal/digest).
 func (m *Image) Digest() (digest uint64, size int64) {
 	version := m.Version()
 	var encoded []byte

@@ -45,6 +45,9 @@ func (o *options) use(c *config.Config) error {
 			MaxFetchBytes: c.Quorum.FetchBytes, MaxSnapshotBytes: c.Quorum.SnapshotBytes,
 		},
 	}
+	if err := o.readTraceKey("quorate.trace.key.file", c.Quorate.TraceKeyFile); err != nil {
+		return err
+	}
 	if o.formatMode = cmp.Or(c.Quorate.Format, config.FormatNever); c.Quorate.Format == "" && c.File == config.Environment {
 		o.formatMode = config.FormatAuto
 	}

@@ -174,6 +174,8 @@ func TestFileRefused(t *testing.T) {
 			t.Cleanup(unlock)
 		}, 1, "/a: this process is already using it"},
 		"no directory of the trace": {"quorate.trace.file=/nowhere/x.events\n", nil, 1, "quorate.trace.file: /nowhere/x.events: open /nowhere/"},
+		"no key of the trace":       {"quorate.trace.key.file=/nowhere/key\n", nil, 2, "quorate.trace.key.file: /nowhere/key: open"},
+		"an empty key":              {"quorate.trace.key.file=/dev/null\n", nil, 2, "the key has 0 bytes"},
 		"port in use": {"", func(t *testing.T, dir string) {
 			l, err := net.Listen("tcp", "127.0.0.1:0")
 			require.NoError(t, err)

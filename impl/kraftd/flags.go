@@ -56,6 +56,7 @@ func (o *options) logs(w io.Writer) slog.Handler {
 // startFlags are the flags of kraftd start that are not stored in options directly.
 type startFlags struct {
 	options
+	traceKeyFile                            string
 	config, format, logFormat, logLevel     string
 	overrides                               []string
 	id, fetch                               int
@@ -123,6 +124,7 @@ func (f *startFlags) defineNode(s *pflag.FlagSet) {
 	s.StringVar(&cfg.Trace, "trace", "", "append trace events to this `FILE`")
 	s.BoolVar(&cfg.TraceCalls, "trace-calls", false, "with --trace, also record each append and its result")
 	s.Int64Var(&cfg.TraceMaxBytes, "trace-max-bytes", 0, "with --trace, keep at most this many `BYTES` (default all)")
+	s.StringVar(&f.traceKeyFile, "trace-key-file", "", "with --trace, the `FILE` with the key that all nodes use for digests")
 	s.StringVar(&cfg.ClientListen, "client", "", "serve the provisional client protocol at `HOST:PORT`")
 	s.BoolVar(&cfg.DisablePreVote, "no-pre-vote", false, "disable pre-vote (KIP-996), as before Kafka 4.0")
 	s.IntVar(&f.fetch, "fetch-version", 18, "the highest `VERSION` of Fetch: 17 or 18")
@@ -234,7 +236,7 @@ func (f *startFlags) resolveNode() (err error) {
 			}
 		}
 	}
-	return nil
+	return f.readTraceKey("-trace-key-file", f.traceKeyFile)
 }
 
 func parseVoters(text string) (voters []node.Voter, err error) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/digest"
 	"github.com/quorate/quorate/impl/internal/recording"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
@@ -17,11 +18,32 @@ import (
 
 // This file records startup and cluster id events, in the node's recording. See package impl/setup.
 
+// readTraceKey reads the key of the recording's digests. setting is the name under which the file is configured.
+func (o *options) readTraceKey(setting, path string) error {
+	if path == "" {
+		if records := o.node.Trace != "" || o.file != nil && o.file.Quorate.TraceDir != ""; records {
+			o.warnings = append(o.warnings, setting+" is not set, so quorate trace check cannot compare "+
+				"the recorded logs, batches and states with those of other nodes")
+		}
+		return nil
+	}
+	content, err := o.host().ReadText(path)
+	if err == nil {
+		o.node.TraceKey, err = digest.KeyIn(content)
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %s: %w", setting, path, err)
+	}
+	return nil
+}
+
 // openRecorder creates the recorder that the setup events share with the node, and starts it if the node records
 // from its start.
 func (o *options) openRecorder() error {
 	c := &o.node
-	c.Recorder = recording.New(recording.Config{FS: o.host().FS, Node: int32(c.ID), Limit: c.TraceMaxBytes, Log: c.Logger})
+	c.Recorder = recording.New(recording.Config{
+		FS: o.host().FS, Node: int32(c.ID), Limit: c.TraceMaxBytes, Key: c.TraceKey, Log: c.Logger,
+	})
 	if c.Trace != "" || o.file.Quorate.TraceDir != "" {
 		o.setup = record.New(c.Recorder.Setup)
 	}

@@ -101,6 +101,9 @@ type Config struct {
 	TraceOptional bool
 	// TraceCalls also records each append and its result.
 	TraceCalls bool
+	// TraceKey is the secret key of the recording's digests: at least 32 random bytes, the same on all nodes. Without
+	// it, each process draws its own, and quorate trace check cannot compare their logs, batches and states.
+	TraceKey []byte
 	// Recorder replaces Trace in kraftd, whose recording begins before its node.
 	Recorder *recording.Recorder
 	// DisablePreVote selects the behaviour before Kafka 4.0, with Vote versions up to 1.

@@ -38,7 +38,7 @@ type Digester interface {
 	// StateDigest returns a hash of the current state, and about its size in bytes. Equal states must have equal
 	// hashes on every node. Compute it from the state itself, without the code that writes snapshots. A recording
 	// node calls it for each snapshot that it takes or loads, and at intervals that grow with the size. A
-	// negative size means that there is no hash.
+	// negative size means that there is no hash. The hash need not be cryptographic: it is recorded only with a key.
 	StateDigest() (hash uint64, size int64)
 }
 

@@ -38,7 +38,7 @@ func (n *Node) openRecorder() error {
 		return nil
 	}
 	n.recorder = recording.New(recording.Config{
-		FS: c.Host.OrOS().FS, Node: int32(c.ID), Limit: c.TraceMaxBytes, Log: n.group.Log(),
+		FS: c.Host.OrOS().FS, Node: int32(c.ID), Limit: c.TraceMaxBytes, Key: c.TraceKey, Log: n.group.Log(),
 	})
 	return n.recorder.Start(c.Trace, c.TraceOptional)
 }

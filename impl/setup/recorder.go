@@ -108,10 +108,17 @@ func FileOf(records [][]byte, err error) setup.File {
 			f.Cluster = r.Cluster
 		}
 	}
-	if len(records) > 0 {
+	if len(records) > 0 && !slices.ContainsFunc(records, mayBeSecret) {
 		f.Digest = Digest(records)
 	}
 	return f
+}
+
+// mayBeSecret reports whether a record is neither a feature level nor a cluster id. A bootstrap's digest has no key,
+// because format and start must agree on it without one. So it must not cover a credential.
+func mayBeSecret(record []byte) bool {
+	r, err := metadata.Decode(record)
+	return err != nil || r.Feature == "" && r.ClusterID == ""
 }
 
 // Digest returns a hash of the records' values, which identifies a bootstrap.

@@ -127,7 +127,9 @@ func TestFileOf(t *testing.T) {
 		metadata.AppendFeatureLevel(nil, metadata.VersionFeature, 35), metadata.AppendFeatureLevel(nil, "group.version", 1),
 		{1, 99, 0}, metadata.AppendClusterID(nil, "A"), metadata.AppendEndTransaction(nil), {7},
 	}
-	require.Equal(t, event.File{Records: 6, Level: 35, Cluster: "A", Digest: setup.Digest(records)}, setup.FileOf(records, nil))
+	require.Equal(t, event.File{Records: 6, Level: 35, Cluster: "A"}, setup.FileOf(records, nil), "a record may be secret")
+	public := [][]byte{records[0], records[1], records[3]}
+	require.Equal(t, setup.Digest(public), setup.FileOf(public, nil).Digest)
 	require.Equal(t, []event.Record{
 		{Kind: event.MetaVersion, Level: 35}, {Kind: event.Data, Count: 2}, {Kind: event.ClusterIDRec, Cluster: "A"}, {Kind: event.EndOfTx}, {Kind: event.Data, Count: 1},
 	}, setup.RecordsOf(records))

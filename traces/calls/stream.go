@@ -22,12 +22,22 @@ type StateStats struct {
 	// Loads is the number of loaded snapshots, and LoadsCompared that of those whose saved state is known.
 	Loads         int `json:"loads"`
 	LoadsCompared int `json:"loadsCompared"`
+	// OtherKey counts what other processes have reported too, but only with digests of another key.
+	OtherKey Uncompared `json:"notCompared,omitzero"`
+}
+
+// Uncompared counts batches, states and loaded snapshots that could not be compared.
+type Uncompared struct {
+	Batches int `json:"batches"`
+	States  int `json:"states"`
+	Loads   int `json:"loads"`
 }
 
 // node is the state of one node's current process.
 type node struct {
 	id      int32
 	process int
+	key     string       // of its digests
 	saved   *event.Event // the last snapshot before the recording, until it is noted
 	machine
 	whole     bool  // the process is recorded from its start
@@ -47,15 +57,7 @@ type proposals struct {
 // agreed holds what the nodes of one cluster have reported, by offset. Snapshots are kept apart from other states,
 // because they are few and may be loaded much later.
 type agreed struct {
-	batches           recent[int64, report]
-	states, snapshots recent[int64, report]
-}
-
-// report is a digest, and the event that had it first.
-type report struct {
-	digest  uint64
-	process int
-	at      position
+	batches, states, snapshots reports
 }
 
 // Result returns the result so far.
@@ -98,6 +100,9 @@ func (s *Stream) node(it *segments.Item) *node {
 		s.processes++
 		s.nodes[i] = &node{id: it.Node, process: s.processes, machine: machine{unknown: true}}
 	}
+	if it.Segment != nil {
+		s.nodes[i].key = it.Segment.Key
+	}
 	return s.nodes[i]
 }
 
@@ -129,15 +134,16 @@ func (s *Stream) call(it *segments.Item, n *node, at position) {
 	case event.Committed:
 		s.checkCommitted(n, e, at)
 	}
-	compared := s.compareState(it, n, e, at)
-	switch {
-	case e.Action == event.Load:
+	compared, otherKey := &v.State.States, &v.State.OtherKey.States
+	if e.Action == event.Load {
 		v.State.Loads++
-		if compared {
-			v.State.LoadsCompared++
-		}
-	case compared:
-		v.State.States++
+		compared, otherKey = &v.State.LoadsCompared, &v.State.OtherKey.Loads
+	}
+	switch s.compareState(it, n, e, at) {
+	case withSameKey:
+		*compared++
+	case withOtherKey:
+		*otherKey++
 	}
 }
 
@@ -149,14 +155,19 @@ func (s *Stream) apply(it *segments.Item, n *node, at position) {
 	}
 	batches := &s.group(it).batches
 	digest := e.Batch + uint64(e.Epoch)<<32 + uint64(e.End)
-	if first, ok := batches.get(e.Base); ok {
+	first, found := batches.get(e.Base, n.key)
+	switch found {
+	case withSameKey:
 		v.State.Batches++
 		if first.digest != digest {
 			v.reject(at, "StateIsReplay", "a different batch was applied at offset %d in %s:%d",
 				e.Base, first.at.file, first.at.line)
 		}
-	} else {
-		batches.put(e.Base, report{digest, n.process, at})
+	case withOtherKey:
+		v.State.OtherKey.Batches++
+		fallthrough
+	default:
+		batches.put(e.Base, report{digest, n.key, n.process, at})
 	}
 	for i, digest := range e.Records {
 		n.records.put(e.Base+int64(i), record{epoch: e.Epoch, digest: digest})
@@ -166,18 +177,20 @@ func (s *Stream) apply(it *segments.Item, n *node, at position) {
 	}
 }
 
-// compareState compares a state's digest with the others at its offset. It reports whether another process had one.
-func (s *Stream) compareState(it *segments.Item, n *node, e *event.Event, at position) (compared bool) {
+// compareState compares a state's digest with the others at its offset. It returns how another process reported one.
+func (s *Stream) compareState(it *segments.Item, n *node, e *event.Event, at position) reported {
 	if e.State == 0 {
-		return false
+		return never
 	}
 	g := s.group(it)
-	first, ok := g.snapshots.get(e.End)
-	if !ok {
-		first, ok = g.states.get(e.End)
+	first, found := g.snapshots.get(e.End, n.key)
+	if state, better := g.states.get(e.End, n.key); better > found {
+		first, found = state, better
 	}
-	if !ok {
-		first = report{e.State, n.process, at}
+	if found != withSameKey {
+		first = report{e.State, n.key, n.process, at}
+	} else if first.process == n.process {
+		found = never
 	}
 	what, table := "the state", &g.snapshots
 	switch e.Action {
@@ -191,7 +204,7 @@ func (s *Stream) compareState(it *segments.Item, n *node, e *event.Event, at pos
 		s.v.reject(at, "StateIsReplay", "%s at offset %d differs from the state at that offset in %s:%d",
 			what, e.End, first.at.file, first.at.line)
 	}
-	return first.process != n.process
+	return found
 }
 
 // count changes the number of open proposals of a value. Equal values are indistinguishable, so a reported failure is

@@ -83,6 +83,9 @@ type Segment struct {
 	Process int64 `json:"process"`
 	Index   int64 `json:"index"`
 	Lost    bool  `json:"lost,omitempty"`
+	// Key identifies the key of the process's digests. Only digests with the same key can be compared. It is empty in
+	// earlier versions, whose digests have no key.
+	Key string `json:"key,omitempty"`
 	// Controller summarizes the earlier setup events of a running controller: its Image, its cluster id in Memory,
 	// and the Epoch that it leads. Snapshot is the last call that took or loaded a snapshot.
 	Controller *setup.Event `json:"controller,omitempty"`

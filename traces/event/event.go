@@ -217,7 +217,8 @@ type LogChange struct {
 	// Appended are the records appended, as runs.
 	Appended []Run
 	// Digest is the chained digest of the log at its new end. Each batch's bytes are hashed with the digest before
-	// it, starting from 0 at offset 0. Logs that agree up to an offset have the same digest there.
+	// it, starting from 0 at offset 0. Logs that agree up to an offset have the same digest there. In a recording,
+	// the result is hashed again with the key that the [Segment] names.
 	Digest uint64
 	// NoDigest is set if the digest is unknown, because the log began with another replica's snapshot.
 	NoDigest bool

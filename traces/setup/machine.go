@@ -63,7 +63,7 @@ func (v *validator) files(s *state, e *event.Event) {
 		s.c.Zero = v.zero(&event.File{Records: 1, Level: e.Image.Level})
 	case e.Zero != nil && s.c.Zero == bootstrap.NoZero && s.zeroKnown:
 		agree(e.Action, "zero checkpoint", "none", "loaded")
-	case e.Zero != nil && s.zeroKnown && s.c.Zero != bootstrap.Torn:
+	case e.Zero != nil && s.zeroKnown && s.c.Zero != bootstrap.Torn && !v.hidesDigest(s.c.Zero, *e.Zero):
 		agree(e.Action, "zero checkpoint", v.fileText(v.file(s.c.Zero.Content())), v.fileText(*e.Zero))
 	case e.Zero != nil:
 		s.c.Zero, s.zeroKnown, s.c.HadZero = v.zero(e.Zero), true, 1
@@ -81,6 +81,15 @@ func (v *validator) files(s *state, e *event.Event) {
 		s.c.Legacy = bootstrap.NoContent
 	}
 	s.legacyKnown = e.Legacy == nil || s.c.Legacy != bootstrap.NoContent
+}
+
+// hidesDigest reports whether a file is the known zero checkpoint, except that only one of the two has a digest.
+// Earlier versions recorded one even for a bootstrap with credentials.
+func (v *validator) hidesDigest(zero bootstrap.ZeroFile, f event.File) bool {
+	known := v.file(zero.Content())
+	onlyOne := (known.Digest == "") != (f.Digest == "")
+	known.Digest = f.Digest
+	return onlyOne && known == f
 }
 
 func (v *validator) fileText(f event.File) string {

@@ -171,6 +171,25 @@ func TestRecorded(t *testing.T) {
 	}
 }
 
+// An earlier version has formatted a node with credentials, and this one starts it without recording their digest.
+func TestUpgradeHidesDigest(t *testing.T) {
+	r := open(t)
+	for node, events := range r.events {
+		for i := r.find(node, "Start", 0); i < len(events); i++ {
+			e := &events[i]
+			for _, f := range []*event.File{e.Zero, e.Writes} {
+				if f != nil {
+					f.Digest = ""
+				}
+			}
+			if e.Source != nil {
+				e.Source.File.Digest = ""
+			}
+		}
+	}
+	require.Nil(t, r.validate(Options{}).Rejection)
+}
+
 // An edited run is rejected, and the rejection names the event, the action and the problem.
 func TestEdited(t *testing.T) {
 	for name, c := range map[string]struct {

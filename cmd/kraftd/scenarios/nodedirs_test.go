@@ -29,6 +29,7 @@ type nodeDirs struct {
 func newNodeDirs(t *testing.T, lines ...string) *nodeDirs {
 	p := &nodeDirs{t: t, root: t.TempDir()}
 	t.Cleanup(p.checkTraces)
+	p.write("trace.key", "the key that the nodes of all tests share")
 	p.configure(lines...)
 	return p
 }
@@ -38,7 +39,8 @@ func (p *nodeDirs) configure(lines ...string) {
 	all := []string{
 		"node.id=1", "process.roles=controller", "controller.listener.names=CONTROLLER", "listeners=CONTROLLER://127.0.0.1:0",
 		"controller.quorum.voters=1@127.0.0.1:9091", "log.dirs=" + p.dir(0) + "," + p.dir(1),
-		"quorate.trace.file=" + p.path(traceFile), "metadata.max.idle.interval.ms=0",
+		"quorate.trace.file=" + p.path(traceFile), "quorate.trace.key.file=" + p.path("trace.key"),
+		"metadata.max.idle.interval.ms=0",
 	}
 	for _, line := range lines {
 		key, value, _ := strings.Cut(line, "=")

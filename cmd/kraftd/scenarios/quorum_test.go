@@ -147,6 +147,9 @@ func (p *nodeDirs) legacy(records ...[]byte) {
 	p.write("d0/"+metadata.LegacyFile, string(b))
 }
 
+// historyTime is the timestamp of the batches that history writes, so that equal batches have equal bytes.
+var historyTime = time.Now().UnixMilli()
+
 // history writes a log in which voter 1 led epoch 1 and wrote the given batches. An empty batch stands for the
 // LeaderChange record of epoch 1.
 func (p *nodeDirs) history(voters int, batches ...[][]byte) {
@@ -159,12 +162,11 @@ func (p *nodeDirs) history(voters int, batches ...[][]byte) {
 	for i := range voters {
 		ids = append(ids, int32(i+1))
 	}
-	now := time.Now().UnixMilli()
 	for _, b := range batches {
 		if len(b) == 0 {
-			_, err = l.AppendLeaderChange(1, 1, ids, ids, now)
+			_, err = l.AppendLeaderChange(1, 1, ids, ids, historyTime)
 		} else {
-			_, err = l.AppendData(1, b, now)
+			_, err = l.AppendData(1, b, historyTime)
 		}
 		require.NoError(p.t, err)
 	}

@@ -37,14 +37,18 @@ type member struct {
 	disk     faultyDisk
 	recorder *recording.Recorder
 	skips    atomic.Bool
+	key      []byte // of the next process
 }
 
-func newCluster(t *testing.T, size int, ext string, limit int64) *cluster {
+func newCluster(t *testing.T, size int, ext string, limit int64, keys ...string) *cluster {
 	t.Parallel()
 	c := &cluster{T: t, dir: t.TempDir(), ext: ext, limit: limit}
 	for i := range size {
 		c.voters = append(c.voters, node.Voter{ID: core.ReplicaID(i + 1), Addr: loopback.Addr(t)})
 		c.members = append(c.members, &member{data: fs.NewDouble()})
+	}
+	for i, key := range keys {
+		c.members[i].key = []byte(key)
 	}
 	for i := range size {
 		c.start(i)
@@ -64,7 +68,7 @@ func (c *cluster) files(i int) []string {
 
 func (c *cluster) start(i int) {
 	m, log := c.members[i], slog.New(slog.DiscardHandler)
-	m.recorder = recording.New(recording.Config{FS: &m.disk, Node: int32(i + 1), Limit: c.limit, Log: log})
+	m.recorder = recording.New(recording.Config{FS: &m.disk, Node: int32(i + 1), Limit: c.limit, Key: m.key, Log: log})
 	require.NoError(c, m.recorder.Start(c.file(i), false))
 	var err error
 	m.Node, err = node.Start(node.Config{

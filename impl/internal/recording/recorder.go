@@ -5,6 +5,8 @@
 //
 // No caller waits for the disk. If the disk is full or too slow, entries are dropped until the loop begins a new
 // segment with the replica's whole state. A killed process loses the entries of its last writeDelay.
+//
+// Callers pass fast hashes of logs, batches and states. Only keyed digests of those are written (digests.go).
 package recording
 
 import (
@@ -19,6 +21,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/digest"
 	"github.com/quorate/quorate/traces/event"
 	"github.com/quorate/quorate/traces/event/calls"
 	"github.com/quorate/quorate/traces/event/setup"
@@ -51,7 +54,9 @@ type Config struct {
 	Node int32
 	// Limit bounds the total size of a recording's files. 0 means no limit.
 	Limit int64
-	Log   *slog.Logger
+	// Key is the key of the digests. If it is empty, a random one is used for as long as the process runs.
+	Key []byte
+	Log *slog.Logger
 }
 
 // Recorder records the entries of one process while it is started. It is safe for concurrent use.
@@ -82,6 +87,7 @@ type Status struct {
 type session struct {
 	process int64
 	packed  bool
+	keyer   keyer
 	index   int64 // the number of entries so far, including lost ones
 	setups  int64 // the number of setup events so far
 	// queue holds the parts that are not written yet. New entries go to the last, and are dropped if there is none.
@@ -131,6 +137,9 @@ func (r *Recorder) start(path string, running bool) error {
 	if limit := r.cfg.Limit; limit != 0 && limit < MinLimit {
 		return fmt.Errorf("the limit on the recording is %d bytes: want 0 for none, or at least %d", limit, MinLimit)
 	}
+	if err := digest.CheckKey(r.cfg.Key); err != nil && len(r.cfg.Key) > 0 {
+		return err
+	}
 	probed := make(chan error, 1)
 	go func() { probed <- probe(r.cfg.FS, path, running) }()
 	err := errSlow
@@ -148,7 +157,7 @@ func (r *Recorder) start(path string, running bool) error {
 	}
 	r.s = &session{
 		process: 1 + rand.Int64N(1<<52), packed: strings.HasSuffix(path, event.BinaryExt),
-		wake: time.NewTimer(time.Hour), done: make(chan struct{}),
+		wake: time.NewTimer(time.Hour), done: make(chan struct{}), keyer: keyer{Hasher: digest.New(r.cfg.Key)},
 	}
 	r.status.Path, r.status.Events, r.snapshot = path, 0, nil
 	if !running {
@@ -281,7 +290,10 @@ func (r *Recorder) beginSegment() {
 	s := r.s
 	header := &event.Segment{
 		Node: r.cfg.Node, Process: s.process, Index: s.index, Lost: s.lost != nil,
-		Controller: r.controller, Snapshot: r.snapshot,
+		Key: s.keyer.KeyID(), Controller: r.controller,
+	}
+	if r.snapshot != nil {
+		header.Snapshot = new(*s.keyer.keyedCall(r.snapshot))
 	}
 	s.queue = append(s.queue, &part{header: header})
 	s.lost = nil
@@ -298,6 +310,7 @@ func (r *Recorder) add(e *event.Entry) {
 		r.lose(s, errSlow)
 		return
 	}
+	e = s.keyer.keyed(e)
 	if s.packed {
 		last.entries = event.AppendUnpacked(last.entries, e)
 	} else {

@@ -165,6 +165,9 @@ func (c *Cluster) Calm() bool { return c.untilCalm() == 0 }
 // TraceDir returns the directory of an era's recording, below [simhost.SharedDir].
 func TraceDir(era int) string { return fmt.Sprint("traces-", era) }
 
+// TraceKey is the key of the digests in the recordings, which hold no secrets.
+const TraceKey = "the key of all nodes in a simulated cluster"
+
 // TraceFile returns the file to which a node records, or "".
 func (c *Cluster) TraceFile(n *Node) string {
 	if !c.Record {

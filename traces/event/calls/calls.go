@@ -31,7 +31,8 @@ const (
 	Failed    Action = "Failed"    // it is told that they were not written
 )
 
-// Event is one line. An append with an unknown outcome has a Propose event only.
+// Event is one line. An append with an unknown outcome has a Propose event only. In a recording, each digest is hashed
+// again with the key that its segment names.
 type Event struct {
 	Version int    `json:"v"`
 	Action  Action `json:"action"`

@@ -100,7 +100,7 @@ type File struct {
 	Records  int    `json:"records,omitempty" min:"0" doc:"The number of records. 0 if the file has only Raft control records."`
 	Level    int16  `json:"level,omitempty" min:"0" doc:"Level of metadata.version."`
 	Cluster  string `json:"cluster,omitempty" doc:"The cluster id in the records."`
-	Digest   string `json:"digest,omitempty" pattern:"^([0-9a-f]{16})?$" doc:"64 bits of the SHA-256 of the values of its records, one after the other."`
+	Digest   string `json:"digest,omitempty" pattern:"^([0-9a-f]{16})?$" doc:"64 bits of the SHA-256 of the values of its records, one after the other. Empty if one of them may be secret."`
 }
 
 // Snap names a snapshot.

@@ -86,11 +86,11 @@ type Origin struct {
 // DigestKey identifies a record by its leader, epoch and offset. Logs that contain the record are equal up to that
 // offset, so they have the same digest there.
 type DigestKey struct {
-	End     kraft.Offset
-	epoch   kraft.Epoch
-	origin  kraft.ID
-	life    uint8
-	Padding [2]byte // see MessageID
+	End    kraft.Offset
+	epoch  kraft.Epoch
+	origin kraft.ID
+	life   uint8
+	key    uint16 // see Shared.Keys
 }
 
 // NotedDigest is a digest and the first event that reported it. Node is 0 if the digest did not come from an event.
@@ -160,6 +160,8 @@ type Shared struct {
 	Bag     map[MessageID]*SentMessage
 	Digests map[DigestKey]NotedDigest
 	Sizes   map[SizeOf]int64 // the sizes that processes reported for their snapshots
+	// Keys numbers the key with which each node computes its digests. Those of different keys are noted apart.
+	Keys [kraft.MaxReplicas]uint16
 	// last holds the entry of Digests that each node found last. Most events leave the end of the log unchanged.
 	last [kraft.MaxReplicas]struct {
 		key   DigestKey
@@ -167,9 +169,18 @@ type Shared struct {
 	}
 }
 
+// DigestKey returns the entry of Digests for the end of node n's log. An empty log has the same digest with any key.
+func (s *Shared) DigestKey(n int, l *kraft.Log) DigestKey {
+	at := DigestKeyOf(l)
+	if at.End > 0 {
+		at.key = s.Keys[n]
+	}
+	return at
+}
+
 // Digest returns the digest that is noted for the end of node n's log.
 func (s *Shared) Digest(n int, l *kraft.Log) (noted NotedDigest, known bool) {
-	key, last := DigestKeyOf(l), &s.last[n]
+	key, last := s.DigestKey(n, l), &s.last[n]
 	if key == last.key && key.End > 0 {
 		return last.noted, true
 	}
@@ -187,7 +198,7 @@ func (s *Shared) DropDigests(before kraft.Offset) {
 
 // Copy returns an independent copy.
 func (s *Shared) Copy() Shared {
-	return Shared{Bag: maps.Clone(s.Bag), Digests: maps.Clone(s.Digests), Sizes: maps.Clone(s.Sizes)}
+	return Shared{Bag: maps.Clone(s.Bag), Digests: maps.Clone(s.Digests), Sizes: maps.Clone(s.Sizes), Keys: s.Keys}
 }
 
 // Same reports whether the messages and digests are equal, ignoring which events recorded them.

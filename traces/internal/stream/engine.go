@@ -48,6 +48,8 @@ type Counts struct {
 	Attached, Detached step.NodeSet
 	// NewDisks counts the nodes that returned with another or an empty disk.
 	NewDisks int
+	// Keys lists the keys of the replicas' digests, in the order of their first use.
+	Keys []Key
 }
 
 // Failure is the reason why validation ends early. If only Node is set, its event is not a step.
@@ -82,6 +84,8 @@ type node struct {
 	life    int          // counts how often the state was replaced
 	known   kraft.Offset // the records below this offset are placeholders
 	group   *group
+	key     string // of the current process's digests
+	keyUsed bool   // it is among Counts.Keys
 
 	sender   *sender // describes the node in its messages; nil if it is out of date
 	snapshot *sender // the sender of the last part of a snapshot, or nil if that was assumed
@@ -228,6 +232,7 @@ func (s *Engine) read(n int) *Failure {
 		d.running, d.stopped, d.next = false, d.stopped && it.AfterClose, nil
 		d.interrupt()
 	}
+	s.noteKey(n, it)
 	if d.group == nil || d.group.name != it.Group {
 		s.regroup(d, it.Group)
 	}

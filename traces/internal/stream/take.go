@@ -340,6 +340,6 @@ func (s *Engine) noteFacts(n int, e *event.Event) *Failure {
 	if len(g.digests) == maxDigests/2 {
 		g.pruned = r.Log.End()
 	}
-	g.digests[step.DigestKeyOf(&r.Log)] = step.NotedDigest{Digest: digest, Node: e.Node.ID, Line: d.source.Line()}
+	g.digests[s.w.DigestKey(n, &r.Log)] = step.NotedDigest{Digest: digest, Node: e.Node.ID, Line: d.source.Line()}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/format"
+	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/kraftd"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
@@ -22,6 +23,7 @@ const lingerKey = "controller.quorum.append.linger.ms"
 
 const (
 	configFile   = "/node.properties"
+	keyFile      = simhost.SharedDir + "/trace.key"
 	listenerName = "CONTROLLER"
 	// These are the ports of a second listener, and of the metrics.
 	adminPort, httpPort = ":9094", ":9404"
@@ -75,6 +77,7 @@ func (k *Program) drawSetup() {
 	}
 	k.c.Logf("%+v", k.setup)
 	k.drawSecurity()
+	k.c.Must(fs.WriteFile(k.c.World.Shared, keyFile, []byte(simcluster.TraceKey)))
 	var voters []string
 	for _, n := range k.c.Nodes {
 		voters = append(voters, fmt.Sprintf("%d@%s:%s", n.ID, n.Addr(), metaprops.NewDirectoryID()))
@@ -92,7 +95,7 @@ func (k *Program) properties(n *simcluster.Node) []byte {
 	} else if k.twoListeners {
 		s["controller.listener.names"], s["listeners"] = listenerName+",ADMIN", listenerName+"://"+n.Addr()+",ADMIN://"+adminPort
 	}
-	s["quorate.trace.file"] = k.c.TraceFile(n)
+	s["quorate.trace.file"], s["quorate.trace.key.file"] = k.c.TraceFile(n), keyFile
 	voters := k.c.VoterNodes()
 	if k.dynamic {
 		s["controller.quorum.bootstrap.servers"] = strings.Join(simcluster.Addrs(voters), ",")

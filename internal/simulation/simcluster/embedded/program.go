@@ -118,7 +118,7 @@ func (e *Program) config(n *simcluster.Node, m *machine) replicated.Config {
 		Tune: func(cfg *node.Config) {
 			cfg.Host, cfg.Core = m.process.Host, e.tuning
 			cfg.Log.SegmentBytes, cfg.Retention = e.logBytes, snapshot.Retention{MaxBytes: 2 * e.logBytes, MaxMs: -1}
-			cfg.Trace, cfg.TraceCalls = m.trace, e.traceCalls
+			cfg.Trace, cfg.TraceCalls, cfg.TraceKey = m.trace, e.traceCalls, []byte(simcluster.TraceKey)
 			cfg.Observer = &commitTimer{c: e.c} // Config.Metrics replaces it
 		},
 	}
