@@ -3,6 +3,7 @@ package linear
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/anishathalye/porcupine"
 )
@@ -139,8 +140,9 @@ func CheckObject(ops []ObjectOp, o Object, l Limits) (res Result, err error) {
 	}
 	slices.Sort(ends)
 	ends = slices.Compact(ends)
+	suspects := withoutLinearizableParts(ops, o, l)
 	end := firstReturn(ends, func(end int64) (Verdict, string) {
-		return findOrder(model, o.hints(), objectOperations(ops, end), l)
+		return findOrder(model, o.hints(), objectOperations(suspects, end), l)
 	})
 	v := &Violation{Earlier: -1, Later: -1}
 	for i := range ops {
@@ -153,6 +155,21 @@ func CheckObject(ops []ObjectOp, o Object, l Limits) (res Result, err error) {
 		op.Return, op.Client, op.Call, model.DescribeOperation(op, nil))
 	res.Violation = v
 	return res, nil
+}
+
+// withoutLinearizableParts removes the parts that are found to be linearizable within the time limit, so that locating
+// a violation does not search them again for each prefix.
+func withoutLinearizableParts(ops []ObjectOp, o Object, l Limits) []ObjectOp {
+	model, began, clean := o.model(), time.Now(), map[string]bool{}
+	parts := model.Partition(objectOperations(ops, never))
+	for _, part := range parts {
+		if len(parts) == 1 || l.time() > 0 && time.Since(began) > l.time() {
+			break
+		}
+		verdict, _ := findOrder(model, o.hints(), part, l)
+		clean[part[0].Input.(*ObjectOp).Key] = verdict == Linearizable
+	}
+	return slices.DeleteFunc(slices.Clone(ops), func(op ObjectOp) bool { return clean[op.Key] })
 }
 
 // WriteObjectHTML draws the operations around a violation that CheckObject found, next to the system events of that

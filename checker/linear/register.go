@@ -152,7 +152,7 @@ var registerHints = hints{
 // linearizable.
 func registerViolation(ops []RegisterOp, model porcupine.Model, ends []int64, l Limits) *Violation {
 	end := firstReturn(ends, func(end int64) (Verdict, string) {
-		return searchRegisters(model, RegisterOperations(ops, end), l)
+		return decideRegisters(model, RegisterOperations(ops, end), l)
 	})
 	v := &Violation{Earlier: -1, Later: -1}
 	for i := range ops {

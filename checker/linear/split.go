@@ -61,6 +61,29 @@ func searchRegisters(model porcupine.Model, ops []porcupine.Operation, l Limits)
 	return Linearizable, ""
 }
 
+// decideRegisters is searchRegisters without porcupine, for locating a violation that porcupine has found. That takes
+// many prefixes of the history. If the groups can be ordered, it remains to check each by itself.
+func decideRegisters(model porcupine.Model, ops []porcupine.Operation, l Limits) (Verdict, string) {
+	for _, register := range model.Partition(ops) {
+		groups, unique := groupByValue(register)
+		if !unique {
+			return findOrder(model, registerHints, ops, l)
+		}
+		if slices.ContainsFunc(groups, (*group).readsUnwritten) || sortGroups(groups) != nil {
+			return NotLinearizable, ""
+		}
+	}
+	return Linearizable, ""
+}
+
+// readsUnwritten reports whether a read returned the group's value before any write of it was called.
+func (g *group) readsUnwritten() bool {
+	if g.write == nil {
+		return g.first.Input.(*RegisterOp).Value != 0
+	}
+	return g.first.Return < g.write[0].Call
+}
+
 // groupByValue returns the groups of one register, and reports whether each value is written at most once.
 func groupByValue(ops []porcupine.Operation) (groups []*group, unique bool) {
 	byValue := map[uint64]*group{}

@@ -4,6 +4,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"testing"
+	"time"
 
 	"github.com/anishathalye/porcupine"
 	"github.com/stretchr/testify/require"
@@ -42,8 +43,30 @@ func TestSplitAgreesWithPorcupine(t *testing.T) {
 		}
 		require.Equal(t, want, CheckRegister(ops, Limits{Time: -1}, nil).Verdict, "%+v", ops)
 		verdicts[want]++
+
+		prefix := RegisterOperations(ops, 10+r.Int64N(20))
+		located, _ := decideRegisters(RegisterModel(nil), prefix, Limits{Time: -1})
+		require.Equal(t, porcupine.CheckOperations(RegisterModel(nil), prefix), located == Linearizable, "%+v", ops)
 	}
 	require.Greater(t, min(verdicts[Linearizable], verdicts[NotLinearizable]), 500)
+}
+
+// BenchmarkReject reports how much longer it takes to reject a long history than to accept it.
+func BenchmarkReject(b *testing.B) {
+	const length = 200_000
+	ops := randomRegister(rand.New(rand.NewPCG(3, 4)), length, 8, 2)
+	stale := append(ops, RegisterOp{Call: 2 * length, Return: 2 * length})
+	timed := func(ops []RegisterOp, want Verdict) float64 {
+		began := time.Now()
+		require.Equal(b, want, CheckRegister(ops, Limits{Ops: math.MaxInt, Time: -1}, nil).Verdict)
+		return time.Since(began).Seconds()
+	}
+	var accepting, rejecting float64
+	for b.Loop() {
+		accepting += timed(ops, Linearizable)
+		rejecting += timed(stale, NotLinearizable)
+	}
+	b.ReportMetric(rejecting/accepting, "reject/accept")
 }
 
 // A long history is decided to its end, even if no moment is free of operations.

@@ -19,6 +19,7 @@ import (
 	"github.com/quorate/quorate/checker/report"
 	"github.com/quorate/quorate/traces/event/ndjson"
 	"github.com/quorate/quorate/traces/history"
+	"github.com/quorate/quorate/traces/judge"
 )
 
 func newHistoryCommand() *cobra.Command {
@@ -54,11 +55,16 @@ The final committed log is read from committed.ndjson(.zst) next to the history.
 that file, a lost acknowledged append is detected only if a client read the log without
 it, or read another record at its offset.
 
+A verdict rests on the answered operations, which the column known counts. Without any, there
+is none. If the directory of a log's history has traces too, the history must belong to them:
+its offsets must fit the log that they commit.
+
 Pictures show the marks of a history next to its operations. They omit trace events, which
 have no timestamps.
 
-Exit codes: 0 all linearizable, 1 one is not, 2 malformed input, 3 undecided. An undecided
-cross-check does not cause 3: the column register then shows how many operations it checked.`,
+Exit codes: 0 all linearizable, 1 one is not or contradicts its traces, 2 malformed input,
+3 undecided. An undecided cross-check does not cause 3: the column register then shows how
+many operations it checked.`,
 		Example: `  quorate history check traces/recorded
   quorate history check -picture out/pictures out/run`,
 		Args: cobra.MinimumNArgs(1),
@@ -156,6 +162,8 @@ type commonReport struct {
 	// Picture is the path of the page. NoPicture is the reason why none was written.
 	Picture   string `json:"picture,omitempty"`
 	NoPicture string `json:"noPicture,omitempty"`
+	// NotMatched is the reason why the history was not compared with the traces beside it.
+	NotMatched string `json:"notMatched,omitempty"`
 }
 
 // setPicture records the page of a violation, or the reason why it was not written. The verdict does not depend on
@@ -188,6 +196,8 @@ type historyReport struct {
 
 	Log      historyPart `json:"log"`
 	Register historyPart `json:"register"`
+	// Traces is the comparison with the traces beside a linearizable history.
+	Traces *judge.Match `json:"traces,omitempty"`
 }
 
 // historyPart is the result of one of the two checks of a log.
@@ -219,7 +229,7 @@ func (c *historyCheck) run(list []historyFile) error {
 	table := report.NewColumns(c.out)
 	headed := false
 	worst := command.Holds
-	var explained []string
+	var bases, explained []string
 	for i, file := range list {
 		object, err := history.ObjectOf(file.path)
 		if err != nil {
@@ -259,12 +269,17 @@ func (c *historyCheck) run(list []historyFile) error {
 		}
 		fmt.Fprintf(table, "%s\t%d\t%d\t%d\t%d\t%d\t%d\t%s\t%d\t%s\t%s\t%s\n", r.Name, r.Operations, r.Appends, r.Reads,
 			r.Known, r.Unknown, r.Failed, failover, r.ConcurrentReads, r.Log.Verdict, r.registerText(), r.Verdict)
-		if v != linear.Linearizable {
+		if v == linear.Linearizable {
+			bases = append(bases, r.basis())
+		} else {
 			explained = append(explained, r.explanation())
 		}
 	}
 	if err := table.Flush(); err != nil {
 		return err
+	}
+	if len(bases) > 0 {
+		fmt.Fprintf(c.out, "\n%s\n", strings.Join(bases, "\n"))
 	}
 	for i, text := range explained {
 		if i > 0 || headed {
@@ -308,6 +323,9 @@ func (c *historyCheck) check(file historyFile, n int) (*historyReport, linear.Ve
 		Log: partOf(&res.Log), Register: partOf(&res.Register),
 	}
 	r.setPicture(opt.Picture, res.Log.Violation, err)
+	if res.Verdict == linear.Linearizable {
+		return r, r.matchTraces(file.path, h, log), nil
+	}
 	return r, res.Verdict, nil
 }
 

@@ -52,7 +52,9 @@ func TestHistoryCheck(t *testing.T) {
 		code  int
 		says  []string
 	}{
-		{"linearizable", aHistory, exitHolds, []string{"6", "linearizable"}},
+		{"linearizable", aHistory, exitHolds, []string{"linearizable", "rests on 5 answered operations"}},
+		{"no answer", []string{aHistory[0], aHistory[3]}, exitLimit, []string{"undecided", "nothing was checked"}},
+		{"only a header", aHistory[:1], exitLimit, []string{"undecided", "nothing was checked"}},
 		{"a stale read", tampered(6, `"offset":5,"value":"1-3"`, `"offset":3,"value":"1-2"`), exitViolated, []string{`not linearizable`, `the append of "1-3" at offset 4`, "the read of end offset 3", "register: "}},
 		{"a lost append", tampered(6, `"offset":5,"value":"1-3"`, `"offset":5,"value":"1-2"`), exitViolated, []string{"not linearizable", `"1-3"`}},
 		{"an append over another", tampered(5, `"offset":4`, `"offset":1`), exitViolated, []string{"not linearizable", "offset 1"}},
@@ -110,6 +112,26 @@ func TestHistoryCheckFiles(t *testing.T) {
 	require.NoError(t, w.Close())
 	code, stdout, stderr = quorate("history", "check", dir)
 	require.Equal(t, exitHolds, code, stdout+stderr)
+}
+
+// A history must belong to the traces beside it.
+func TestHistoryBesideTraces(t *testing.T) {
+	dir := t.TempDir()
+	require.NoError(t, os.CopyFS(dir, os.DirFS("../../traces/recorded/seed-19")))
+	code, stdout, stderr := quorate("history", "check", dir)
+	require.Equal(t, exitHolds, code, stdout+stderr)
+	require.Regexp(t, `the traces confirm the offsets of [1-9]\d* of`, stdout)
+
+	for _, name := range []string{"history.ndjson.zst", "committed.ndjson.zst"} {
+		content, err := os.ReadFile("../../traces/recorded/seed-2/" + name)
+		require.NoError(t, err)
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), content, 0o600))
+	}
+	for _, path := range []string{dir, filepath.Join(dir, "history.ndjson.zst")} {
+		code, stdout, stderr = quorate("history", "check", path)
+		require.Equal(t, exitViolated, code, stdout+stderr)
+		require.Contains(t, stdout, "contradicts the traces")
+	}
 }
 
 // Every command that searches a directory follows a symlink to it.

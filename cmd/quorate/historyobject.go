@@ -52,7 +52,14 @@ func (c *historyCheck) object(file historyFile, n int) (string, linear.Verdict, 
 		r.Why = res.Violation.Text
 	}
 	r.setPicture(page, res.Violation, err)
+	basis := ""
+	if res.Verdict == linear.Linearizable {
+		if run, _ := tracesBeside(file.path); run != nil {
+			r.NotMatched = "only the history of a log has offsets"
+		}
+		basis = "\n  " + restsOn(r.Known) + r.notMatchedText()
+	}
 	text := fmt.Sprintf("%s: %s, %d operations of %d clients (%d reads), %d of unknown outcome, %d failed: %s", r.Name, r.Object,
 		r.Operations, r.Clients, r.Reads, r.Unknown, r.Failed, r.Verdict)
-	return text + report.Prefixed("\n  ", r.Why) + r.pictureText(), res.Verdict, c.lines.Encode(r)
+	return text + basis + report.Prefixed("\n  ", r.Why) + r.pictureText(), res.Verdict, c.lines.Encode(r)
 }

@@ -42,8 +42,7 @@ type Report struct {
 // malformed, if the picture cannot be written, or if the two checks disagree, which indicates a bug in them.
 //
 // The verdict comes from the log check, which subsumes the register: a read must return the last record below its
-// end offset. The verdict is never undecided, because histories hold no digests. The register search only confirms
-// it.
+// end offset. The register search only confirms it. The verdict is undecided only if no operation was answered.
 func Check(h *History, log []Record, opt Options) (*Report, error) {
 	ids := newNames(h)
 	ops := make([]linear.Op, len(h.Ops))
@@ -72,6 +71,10 @@ func Check(h *History, log []Record, opt Options) (*Report, error) {
 	limits.Time = cmp.Or(limits.Time, time.Minute)
 	r.Register = linear.CheckRegister(registers, limits, ids.name)
 
+	if r.Stats.Known == 0 {
+		withhold(&r.Log)
+		withhold(&r.Register)
+	}
 	if err := r.decide(); err != nil {
 		return nil, fmt.Errorf("history %q: %w", h.Run, err)
 	}
@@ -79,6 +82,13 @@ func Check(h *History, log []Record, opt Options) (*Report, error) {
 		err = linear.WriteHTML(opt.Picture, ops, to, r.Log.Violation)
 	}
 	return r, err
+}
+
+// withhold removes the verdict from the result of a history without an answer, which any system could have produced.
+func withhold(r *linear.Result) {
+	if r.Verdict == linear.Linearizable {
+		r.Verdict, r.Reason = linear.Undecided, "no operation succeeded, so nothing was checked"
+	}
 }
 
 // decide derives the verdict from the two checks.

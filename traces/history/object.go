@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/checker/linear"
@@ -195,13 +196,17 @@ func (h *Objects) Model() linear.Object {
 	return linear.ClusterID()
 }
 
-// Check decides whether the history is linearizable. The default limits are 100,000 operations for each independent
+// Check decides whether the history is linearizable, if any operation was answered.
+// The default limits are 100,000 operations for each independent
 // part, and 30 seconds. If the history is not linearizable and picture is not empty, Check writes a page with the
 // operations and marks to that path. If the page cannot be written, Check returns both the result and an error.
 func (h *Objects) Check(l linear.Limits, picture string) (linear.Result, error) {
 	l.Ops = cmp.Or(l.Ops, 100_000)
 	l.Time = cmp.Or(l.Time, 30*time.Second)
 	res, err := linear.CheckObject(h.Ops, h.Model(), l)
+	if !slices.ContainsFunc(h.Ops, func(op linear.ObjectOp) bool { return op.Outcome == linear.Known }) {
+		withhold(&res)
+	}
 	if err == nil && res.Violation != nil && picture != "" {
 		err = linear.WriteObjectHTML(picture, h.Ops, h.Model(), res.Violation, notes(h.Marks))
 	}

@@ -38,6 +38,8 @@ type Report struct {
 	Setup   *setup.Result
 	Calls   *calls.Result
 	Clients *history.Report
+	// Match is the comparison of a linearizable history with the traces.
+	Match *Match
 }
 
 // Judge checks a run. It returns an error if a recording is unreadable or malformed. The client history is checked
@@ -52,7 +54,14 @@ func Judge(run Run, opt Options) (*Report, error) {
 			return r, err
 		}
 	}
-	return r, nil
+	if r.Clients != nil && r.Clients.Verdict == linear.Linearizable && len(run.Traces) > 0 {
+		log := run.Log
+		if !opt.Clients.Whole {
+			log = nil
+		}
+		r.Match, err = MatchHistory(run.Traces, run.Clients, log)
+	}
+	return r, err
 }
 
 // judgeNodes checks what the nodes have recorded.
@@ -136,6 +145,9 @@ func (r *Report) Verdict() traces.Verdict {
 	if r.Clients != nil {
 		add(map[linear.Verdict]traces.Verdict{linear.NotLinearizable: traces.Rejected, linear.Undecided: traces.OutOfBudget}[r.Clients.Verdict])
 	}
+	if r.Match != nil {
+		add(r.Match.Verdict)
+	}
 	return all
 }
 
@@ -151,6 +163,8 @@ func (r *Report) Broken() error {
 		return fmt.Errorf("calls %s", r.Calls.Text())
 	case c != nil && c.Verdict == linear.NotLinearizable:
 		return fmt.Errorf("history is not linearizable: %s", c.Why)
+	case r.Match != nil && r.Match.Verdict != traces.Accepted:
+		return fmt.Errorf("history does not match the traces: %s", r.Match.Why)
 	}
 	return nil
 }

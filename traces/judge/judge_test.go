@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/checker/linear"
@@ -40,6 +41,13 @@ func TestClients(t *testing.T) {
 	require.Equal(t, traces.Accepted, r.Verdict())
 	require.Nil(t, r.Setup)
 
+	other, otherOpt := recorded(t, "../recorded/real-12")
+	other.Clients, other.Log, otherOpt.Clients = run.Clients, run.Log, opt.Clients
+	r, err = judge.Judge(other, otherOpt)
+	require.NoError(t, err)
+	require.ErrorContains(t, r.Broken(), "history does not match the traces: ")
+	require.Equal(t, traces.Rejected, r.Verdict())
+
 	for i := range run.Clients.Ops {
 		if op := &run.Clients.Ops[i]; op.Kind == linear.Append && op.Outcome == linear.Known {
 			op.Offset++
@@ -59,6 +67,47 @@ func TestClients(t *testing.T) {
 	r, err = judge.Judge(run, opt)
 	require.NoError(t, err)
 	require.Nil(t, r.Clients)
+}
+
+// Each stored history matches the traces of its own run, and of no other. Without its committed log, one that has
+// only a few acknowledged appends may fit other traces too.
+func TestMatchHistory(t *testing.T) {
+	runs, err := traces.Recordings("../recorded")
+	require.NoError(t, err)
+	paths, err := filepath.Glob("../recorded/*/history.ndjson.zst")
+	require.NoError(t, err)
+	require.NotEmpty(t, paths)
+	for _, run := range runs {
+		for i := 0; run.Run != nil && i < len(run.Inputs); i++ { // decode each trace only once
+			events, err := run.Inputs[i].ReadAll()
+			require.NoError(t, err)
+			run.Inputs[i] = traces.Events(run.Inputs[i].Name, events)
+		}
+	}
+	for _, path := range paths {
+		h, err := history.Open(path)
+		require.NoError(t, err)
+		whole, err := history.ReadLog(filepath.Join(filepath.Dir(path), "committed.ndjson.zst"))
+		require.NoError(t, err)
+		match := func(log []history.Record, inputs ...traces.Input) *judge.Match {
+			m, err := judge.MatchHistory(inputs, h, log)
+			require.NoError(t, err)
+			return m
+		}
+		for _, run := range runs {
+			own := run.Name == filepath.Dir(path)
+			for _, log := range [][]history.Record{whole, nil} {
+				m := match(log, run.Inputs...)
+				if tooShort := log == nil && m.Acknowledged < 7; own || !tooShort {
+					assert.Equal(t, own, m.Verdict == traces.Accepted, "%s beside %s: %+v", path, run.Name, m)
+				}
+				assert.True(t, !own || m.Acknowledged == m.Confirmed, "%s: %+v", path, m)
+			}
+			for i := 0; own && i < len(run.Inputs); i++ { // the node may have been down at the end
+				assert.Empty(t, match(whole, run.Inputs[i]).Why, run.Inputs[i].Name)
+			}
+		}
+	}
 }
 
 // TestSetup checks that the bootstrap events also decide the result.
