@@ -28,8 +28,8 @@ import (
 
 // programFlags lists the flags that apply to -programs. The others configure the simulator of the core.
 var programFlags = []string{
-	"check", "exact", "for", "json", "keep-going", "no-events", "out", "parallel", "programs", "quiet", "script", "seeds", "shrink", "sim",
-	"skip", "ticks", "twice", "voters",
+	"all-met", "check", "exact", "for", "json", "keep-going", "no-events", "out", "parallel", "programs", "quiet", "script",
+	"seeds", "shrink", "sim", "skip", "ticks", "twice", "voters",
 }
 
 // defaultFaultTime is the default of -ticks with -programs.
@@ -109,6 +109,11 @@ func (s *simulation) runPrograms(out string, base sim.Config, seeds [][2]uint64,
 		return exitViolated, nil
 	case ctx.Err() != nil:
 		return exitInterrupted, nil
+	}
+	never := slices.DeleteFunc(programs.Expected(p.names), func(key string) bool { return p.counts[key] > 0 })
+	if s.checking.allMet && len(never) > 0 {
+		fmt.Fprintf(stderr, "tracegen: never happened in %d runs: %s\n", p.runs, strings.Join(never, "; "))
+		return exitViolated, nil
 	}
 	return exitOK, nil
 }

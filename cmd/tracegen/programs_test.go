@@ -48,3 +48,12 @@ func TestProgramsUsage(t *testing.T) {
 		require.Contains(t, output.String(), want)
 	}
 }
+
+// Runs that pass, but have not reached every subject, fail -all-met.
+func TestProgramsAllMet(t *testing.T) {
+	code, _, stderr := tracegen("sim", "-programs", "kraftd", "-check", "-all-met", "-seeds", "1",
+		"-voters", "1", "-ticks", "1", "-out", t.TempDir())
+	require.Equal(t, exitViolated, code, stderr)
+	require.Contains(t, stderr, "checked: cluster id adopted")
+	require.NotContains(t, stderr, "checked: election won")
+}

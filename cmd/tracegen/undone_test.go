@@ -8,6 +8,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -15,11 +17,16 @@ import (
 	"github.com/quorate/quorate/internal/shared/overlay"
 )
 
-var undoneSeeds = flag.Int("undone", 0, "run TestUndoneFixes with up to this many `seeds` for each fix")
+var (
+	undoneSeeds = flag.Int("undone", 0, "run TestUndoneFixes with up to this many `seeds` for each fix")
+	planted     = flag.Bool("planted", false, "run TestPlantedFaults")
+)
 
-// undoneFix is a bug fix, with the edits that bring its bug back.
-type undoneFix struct {
-	Name, Commit, What string
+// bug is a planted fault or an undone fix, with the edits that put it into the programs.
+type bug struct {
+	Name, What string
+	// Commit is that of the fix.
+	Commit string
 	// Programs is the value of -programs.
 	Programs string
 	Edits    []struct{ File, Old, New string }
@@ -27,8 +34,15 @@ type undoneFix struct {
 	Missed string
 }
 
+func readBugs(t *testing.T, path string) (bugs []bug) {
+	text, err := os.ReadFile(path)
+	require.NoError(t, err)
+	require.NoError(t, json.Unmarshal(text, &bugs))
+	return bugs
+}
+
 // build returns a tracegen with the bug.
-func (f undoneFix) build(t *testing.T) string {
+func (f bug) build(t *testing.T) string {
 	root, err := filepath.Abs("../..")
 	require.NoError(t, err)
 	files, dir := overlay.Files{}, t.TempDir()
@@ -48,11 +62,7 @@ func TestUndoneFixes(t *testing.T) {
 	if *undoneSeeds == 0 {
 		t.Skip("needs -undone")
 	}
-	text, err := os.ReadFile("testdata/undone-fixes.json")
-	require.NoError(t, err)
-	var fixes []undoneFix
-	require.NoError(t, json.Unmarshal(text, &fixes))
-	for _, f := range fixes {
+	for _, f := range readBugs(t, "testdata/undone-fixes.json") {
 		t.Run(f.Name, func(t *testing.T) {
 			if f.Missed != "" {
 				t.Skip("missed: " + f.Missed)
@@ -70,6 +80,31 @@ func TestUndoneFixes(t *testing.T) {
 				return
 			}
 			t.Errorf("no run fails, although %s (%s)", f.What, f.Commit)
+		})
+	}
+}
+
+// TestPlantedFaults plants each fault in turn, and runs the simulation of make check, which must fail.
+func TestPlantedFaults(t *testing.T) {
+	makefile, err := os.ReadFile("../../Makefile")
+	require.NoError(t, err)
+	command := regexp.MustCompile(`bin/tracegen (sim -programs .* -out out/check)\)`).FindSubmatch(makefile)
+	require.NotNil(t, command, "the Makefile has no such step")
+	for _, f := range readBugs(t, "testdata/planted-faults.json") {
+		t.Run(f.Name, func(t *testing.T) {
+			if !*planted {
+				t.Skip("needs -planted")
+			}
+			if f.Missed != "" {
+				t.Skip("missed: " + f.Missed)
+			}
+			run := exec.Command(f.build(t), strings.Fields(string(command[1]))...)
+			run.Dir = t.TempDir()
+			output, err := run.CombinedOutput()
+			require.Error(t, err, "no run fails, although %s", f.What)
+			require.Equal(t, exitViolated, run.ProcessState.ExitCode(), "%s", output)
+			failure, _, _ := bytes.Cut(output, []byte("\nfiles: "))
+			t.Logf("%s", failure)
 		})
 	}
 }

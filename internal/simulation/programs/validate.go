@@ -8,6 +8,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -16,12 +17,36 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/internal/simulation/simcluster"
 	"github.com/quorate/quorate/internal/simulation/simhost"
+	"github.com/quorate/quorate/traces/event/setup"
 	"github.com/quorate/quorate/traces/judge"
 	"github.com/quorate/quorate/traces/metadatalog"
 )
 
 // ValidatedEvents is the key of [Result].Counts for the events that the trace validator has accepted.
 const ValidatedEvents = "checked: trace event"
+
+// These keys of [Result].Counts show that the checks have seen each of the five subjects, and that they had something
+// to compare.
+const (
+	elections    = "checked: election won"
+	commits      = "checked: equal batches"
+	installs     = "checked: snapshot installed"
+	bootstraps   = "checked: bootstrap written"
+	adoptions    = "checked: cluster id adopted"
+	equalStates  = "checked: equal states"
+	linearizable = "checked: operation, by porcupine"
+)
+
+// Expected returns the keys of [Result].Counts that enough runs of some programs reach.
+func Expected(names []string) []string {
+	keys := []string{
+		elections, commits, installs, equalStates, linearizable, "action: kill", "action: power", "action: partition",
+	}
+	if slices.Contains(names, "kraftd") {
+		keys = append(keys, bootstraps, adoptions)
+	}
+	return keys
+}
 
 // validate writes a run's files, and applies the checks that need the whole run. It sets the run's failure.
 func (job Job) validate(run *simcluster.Cluster, model porcupine.Model, history []porcupine.Operation) error {
@@ -81,8 +106,19 @@ func checkRecording(dir string, counts map[string]int) *simcluster.Failure {
 	if err != nil {
 		return rejected("trace check of %s: %v", filepath.Base(dir), err)
 	}
-	counts[ValidatedEvents] += int(report.Traces.Stats.Events)
-	counts["checked: equal states"] += report.Calls.State.States + report.Calls.State.LoadsCompared
+	stats, compared := &report.Traces.Stats, report.Calls.State
+	if keys := len(stats.Stream.Keys); keys > 1 {
+		return rejected("the digests in %s have %d keys, although the nodes were given one", filepath.Base(dir), keys)
+	}
+	counts[ValidatedEvents] += int(stats.Events)
+	counts[elections] += stats.Actions["BecomeLeader"]
+	counts[commits] += compared.Batches
+	counts[installs] += stats.Actions["InstallSnapshot"]
+	counts[equalStates] += compared.States + compared.LoadsCompared
+	if s := report.Setup; s != nil {
+		counts[bootstraps] += s.Events[setup.Bootstrap]["AppendChunk"]
+		counts[adoptions] += s.Events[setup.ClusterID]["Adopt"]
+	}
 	return nil
 }
 
@@ -92,7 +128,7 @@ func (job Job) checkHistory(model porcupine.Model, history []porcupine.Operation
 	}
 	verdict := porcupine.CheckOperationsTimeout(model, history, hangTimeout/4)
 	if verdict == porcupine.Ok {
-		counts["checked: operation, by porcupine"] += len(history)
+		counts[linearizable] += len(history)
 		return nil
 	}
 	_, info := porcupine.CheckOperationsVerbose(model, history, time.Second)
