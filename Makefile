@@ -53,15 +53,15 @@ brief = $(if $(DETAILS),$(2),@printf '%-48s' '$(1)'; out=$$($(2) 2>&1) && echo o
 # both runs two commands at once, and fails if either does.
 both = { $(1) & first=$$!; $(2); second=$$?; wait $$first && [ $$second = 0 ]; }
 
-check: build ## Check models, bugs and recorded runs, and smoke-test the benchmarks: 2 to 5 minutes
+check: build ## Check models, bugs, and fresh and stored runs, and smoke-test the benchmarks: 2 to 5 minutes
 	bin/quorate check $(if $(DETAILS),-details)
 	$(call brief,known bugs; refinement; benchmark smoke test,$(call both,bin/quorate bugs,go test -vet=off -run '^$$' -bench '$(SMOKE)' -benchtime 0.5s ./bench && bin/quorate prove -refine))
 	@rm -rf out/check
 	$(call brief,fresh runs of kraftd and embedded nodes,bin/tracegen sim -programs all -check -all-met -seeds 1-24 -parallel 2 -shrink 0 -out out/check)
 	$(call brief,recorded runs,bin/quorate trace check -hidden 0 traces/recorded)
 	$(call brief,recorded histories,bin/quorate history check traces/recorded)
-	@echo 'check: models, bugs, refinement, recorded runs and their histories all pass.'
-	@echo 'check: not covered: larger models (make check-deep), the proof (make prove), fresh runs (make simulate trace), and docs/architecture.md, "What is not here".'
+	@echo 'check: models, bugs, refinement, fresh and stored runs and their histories all pass.'
+	@echo 'check: not covered: larger models (make check-deep), the proof (make prove), more runs (make simulate trace), and docs/architecture.md, "What is not here".'
 
 # The nightly workflow runs each part as a job of its own.
 DEEP := deep-models deep-coverage deep-simulation deep-nodes deep-interop deep-suite deep-kafka deep-pods fuzz

@@ -129,6 +129,9 @@ func (k *Program) Finish() {
 	if k.c.Seed%4 == 0 { // it adds a third to the length of a run
 		k.checkSession()
 	}
+	if k.logHasClusterID() && len(k.c.Nodes) <= k.c.Voters { // the schedule may have added no unformatted node
+		k.c.Await(k.c.Add(&simcluster.Node{}))
+	}
 	for register := range registerCount {
 		k.c.Until("read a register", func() error { return k.read(registerClients, register) })
 	}

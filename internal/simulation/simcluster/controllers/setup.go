@@ -52,8 +52,10 @@ func (k *Program) drawSetup() {
 	r := k.random
 	k.creation, k.autoJoin, k.twoListeners = simcluster.Pick(r, byFormat, byStandalone, byBootstrap), r.OneIn(2), r.OneIn(4)
 	k.dynamic = k.creation == byStandalone || r.OneIn(2)
-	k.release = simcluster.Pick(r, "3.9", "4.1", "4.4", metadata.ClusterIDVersion.String())
-	k.unstable = !r.OneIn(3) || k.release == metadata.ClusterIDVersion.String()
+	// Seeds take the releases in turn, four at a time, so that a few consecutive ones always reach the last.
+	releases := []string{"3.9", "4.1", "4.4", metadata.ClusterIDVersion.String()}
+	k.release = releases[k.c.Seed/4%uint64(len(releases))]
+	k.unstable = !r.OneIn(3) || k.logHasClusterID()
 	logBytes, unit := simcluster.Pick(r, 2<<10, 8<<10, 1<<20), k.c.Unit.Milliseconds()
 	k.settings = map[string]any{
 		"log.dirs":                           simcluster.Pick(r, simcluster.DataDir, simcluster.DataDir+",/more"),
@@ -123,12 +125,15 @@ func render(settings map[string]any) (file []byte) {
 	return file
 }
 
+// logHasClusterID reports whether new nodes learn their cluster id from the log (KIP-1262).
+func (k *Program) logHasClusterID() bool { return k.release == metadata.ClusterIDVersion.String() }
+
 // needsFormat reports whether the operator formats a node before it starts.
 func (k *Program) needsFormat(n *simcluster.Node) bool {
 	if k.formatted[n] {
 		return false
 	}
-	discoversID := !n.Founder && k.release == metadata.ClusterIDVersion.String() // KIP-1262
+	discoversID := !n.Founder && k.logHasClusterID()
 	return k.mustFormat[n] || k.creation != byBootstrap && !discoversID
 }
 
