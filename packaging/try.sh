@@ -14,7 +14,7 @@ job() { # job HOW BIN: smoke-tests the programs in BIN
   "$bin/quorate" check -mutate KAFKA-12619 >bug && return 1
   grep -q 'C votes for' bug || grep -q KAFKA-12619 bug
   "$bin/quorate" examples >/dev/null
-  "$bin/quorate" trace check traces/recorded/seed-3 >/dev/null
+  "$bin/quorate" trace check traces/recorded/real-20 >/dev/null
   port=$((20000 + RANDOM % 10000))
   printf '%s\n' node.id=1 process.roles=controller controller.listener.names=C "listeners=C://127.0.0.1:$port" \
     "controller.quorum.voters=1@127.0.0.1:$port" log.dirs=data >node.properties

@@ -25,9 +25,13 @@ func newExamples() *cobra.Command {
 		Short: "Write the sample files used in the help examples",
 		Long: `Write the sample files that the help examples use: models in docs/models, and recorded
 runs in traces/recorded. They go below DIR, by default the current directory. Existing
-files are not overwritten.`,
+files are not overwritten.
+
+The runs real-20 and five-2 are recordings as nodes write them. The others are traces of the
+core's simulator and of earlier releases.`,
 		Example: `  quorate examples
-  quorate trace check traces/recorded`,
+  quorate trace check traces/recorded/five-2
+  quorate history check traces/recorded/real-20`,
 		Args:    cobra.MaximumNArgs(1),
 		GroupID: command.GroupOther,
 		RunE: func(cmd *cobra.Command, args []string) error {

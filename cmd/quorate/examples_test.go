@@ -20,6 +20,9 @@ func TestExamplesInAnEmptyFolder(t *testing.T) {
 	}{
 		{"examples", exitHolds, "traces/recorded"},
 		{"trace check traces/recorded/seed-3", exitHolds, "accepted"},
+		{"trace check traces/recorded/five-2", exitHolds, "733 batches, 104 states"},
+		{"trace check traces/recorded/real-20", exitHolds, "459 batches, 36 states"},
+		{"history check traces/recorded/real-20", exitHolds, "confirm the offsets of 281 of 281"},
 		{"check -file docs/models/election.toml -max-states 100", exitLimit, "no verdict: states"},
 		{"examples", exitHolds, "is there already"},
 		{"examples elsewhere", exitHolds, "elsewhere/docs/models"},
