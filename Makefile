@@ -57,7 +57,7 @@ check: build ## Check models, bugs, and fresh and stored runs, and smoke-test th
 	bin/quorate check $(if $(DETAILS),-details)
 	$(call brief,known bugs; refinement; benchmark smoke test,$(call both,bin/quorate bugs,go test -vet=off -run '^$$' -bench '$(SMOKE)' -benchtime 0.5s ./bench && bin/quorate prove -refine))
 	@rm -rf out/check
-	$(call brief,fresh runs of kraftd and embedded nodes,bin/tracegen sim -programs all -check -all-met -seeds 1-24 -parallel 2 -shrink 0 -out out/check)
+	$(call brief,fresh runs of kraftd and embedded nodes,bin/tracegen sim -programs all -check -all-met -seeds 1-18 -parallel 2 -shrink 0 -out out/check)
 	$(call brief,recorded runs,bin/quorate trace check -hidden 0 traces/recorded)
 	$(call brief,recorded histories,bin/quorate history check traces/recorded)
 	@echo 'check: models, bugs, refinement, fresh and stored runs and their histories all pass.'

@@ -24,6 +24,7 @@ import (
 // panic in Apply, or an error from Restore, stops the node. A failed snapshot is retried.
 //
 // If a machine in memory also implements [node.Digester], recordings of the nodes show whether their states agree.
+// For that, the nodes need the same [node.Config].TraceKey.
 type StateMachine interface {
 	// Apply executes a committed command, on every node in the same order. It must be deterministic, and
 	// report an invalid command in its result. It may keep the slice.
