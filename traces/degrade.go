@@ -1,6 +1,7 @@
 package traces
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -30,7 +31,7 @@ func Degrade(run *Run, events map[int32][]event.Event, without []string, nodes [
 		has, isState := degradable[name]
 		switch {
 		case !isState:
-			return nil, nil, fmt.Errorf("field %q cannot be omitted: want one of %s", name, strings.Join(Degradable(), ", "))
+			return nil, nil, notDegradable(name)
 		case name == "action":
 			names = true
 		case has == 0:
@@ -91,6 +92,53 @@ func Degrade(run *Run, events map[int32][]event.Event, without []string, nodes [
 		out.Unlogged = &unsaid
 	}
 	return &out, left, nil
+}
+
+// ErrNeedsSearch means that a recording cannot do without some fields.
+var ErrNeedsSearch = errors.New("a recording is checked without a search, and so needs action, log, " +
+	"and either durable or flushed")
+
+// Degrade is like the function [Degrade], but writes a recording to a directory. The events that hold a replica's whole
+// state keep their fields. It returns the number of events of each node, and what was left out of the original.
+func (s Stream) Degrade(dir string, without []string, nodes []int32) (map[int32]int, []Omission, error) {
+	var hidden event.StateFields
+	for _, name := range without {
+		if _, known := degradable[name]; !known {
+			return nil, nil, notDegradable(name)
+		}
+		hidden |= degradable[name]
+	}
+	durable := slices.Contains(without, UnloggedDurable)
+	hidesFlushes := durable && hidden&event.HasFlushed != 0
+	if slices.Contains(without, "action") || slices.Contains(without, UnloggedLog) || hidesFlushes {
+		return nil, nil, ErrNeedsSearch
+	}
+	events := map[int32]int{}
+	omitted, err := s.rewrite(dir, event.BinaryExt, func(it *Item) []event.Entry {
+		entry := it.Entry
+		if r := entry.Replica; r != nil {
+			entry.Replica = new(*r)
+			entry.Replica.Omits = slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.Omits, without))))
+		}
+		if e := entry.Event; e != nil {
+			events[it.Node]++
+			if e.Attach == nil && e.Detach == nil && !it.Trace {
+				e.State.Has &^= hidden
+				if durable {
+					e.Durable = nil
+				}
+			}
+		}
+		if slices.Contains(nodes, it.Node) {
+			return nil
+		}
+		return []event.Entry{entry}
+	})
+	return events, omitted, err
+}
+
+func notDegradable(name string) error {
+	return fmt.Errorf("field %q cannot be omitted: want one of %s", name, strings.Join(Degradable(), ", "))
 }
 
 var degradable = map[string]event.StateFields{

@@ -1,30 +1,35 @@
 // Package traces validates recorded runs against the specification. Every event of every node must be a step of
 // package spec, and its properties must hold at every consistent cut of the run.
 //
-// Start at [Validate], [Result] and [Rejection].
+// Start at [Find], [Stream], [Result] and [Rejection]. Every command takes this path:
 //
-//	node-1.ndjson ─► event ─┐  ready: what it receives    spec action on the     compare: message, state,
-//	node-2.ndjson ─► event ─┼─ has been sent, or it    ─► replica of its node ─► log, digest, disk; then the
-//	node-3.ndjson ─► event ─┘  receives nothing           (global state)         properties of the cut
+//	directories, archives, compressed files, unfinished copies
+//	  │ [Find]             tells the runs apart by their contents
+//	  │ internal/segments  orders each node's entries, and lists gaps and unread files
+//	  ▼
+//	a [Stream] of entries ─► events  internal/stream: each is a step of its replica (internal/step), each
+//	  ▲                 │            message was sent, and the properties hold
+//	  │                 ├──► calls   package calls: batches and states agree
+//	  │                 └──► setup   package setup: bootstrap and cluster ids
+//	  │                              package judge joins the three verdicts
+//	  └ [Stream.Shrink] and [Stream.Degrade] write recordings, which take the same path
+//
+// That is one pass, in bounded memory. Following repeats its last round as the files grow (follow.go). The calls and
+// setup files of earlier releases are converted to entries as they are read.
 //
 // Traces have no clocks. Actions are local, so one order in which each message is sent before it is received
-// represents all such orders (internal/order). Package internal/step decides whether an event is a step of its
-// node. One of two engines tracks the states that explain the events so far:
+// represents all such orders. A message that is never received counts as lost.
 //
-//	internal/global   tracks global states, of which there is nearly always one. Every validation
-//	                  starts with this engine, and needs no other if the run is accepted or no
-//	                  hidden steps are allowed ([Options.Hidden]).
-//	internal/pernode  tracks the states of each node separately. If the global engine rejects a
-//	                  run and hidden steps are allowed, this engine tries all choices of hidden
-//	                  steps, so that a rejection is a proof.
+// # Traces that need a search
 //
-// Hidden steps are actions without an event: the process died before writing it, or the recorder does not log that
-// action. Message loss needs no hidden step, since a message that is never received counts as lost. The per-node
-// engine cannot handle every run. If a recording begins late, or the remaining behaviour violates a property, the
-// global engine tries all hidden steps.
+// Other programs, Kafka's logs and earlier releases give only events, with a [Run] that describes the nodes. Fields and
+// whole events may be missing. [Validate] checks the same steps and properties, and searches for the hidden ones:
 //
-// What Quorate's own nodes record is a [Stream]. It needs no search, but may have gaps and never end, so a third engine
-// validates it with the same steps and properties (internal/stream).
+//	internal/global   tracks global states, of which there is nearly always one. It suffices if the
+//	                  run is accepted, or no hidden steps are allowed ([Options.Hidden]).
+//	internal/pernode  otherwise tries all choices of hidden steps for each node separately, so that
+//	                  a rejection is a proof. If a trace begins late, or what remains violates a
+//	                  property, the global engine tries them instead.
 //
 // The package does not depend on the recorded implementation.
 package traces

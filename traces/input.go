@@ -6,7 +6,6 @@ import (
 	"io"
 	"io/fs"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -35,7 +34,8 @@ type Input struct {
 	// files.
 	Where func(line int64) (file string, at int64)
 
-	isFile bool // Open reads the file Name
+	isFile bool      // Open reads the file Name
+	found  *foundRun // set in the first input of a recording
 }
 
 // ReadAll reads the whole trace.
@@ -105,6 +105,8 @@ type Recording struct {
 	Inputs []Input
 	Run    *Run   // nil if there is no run.json
 	Dir    string // set if Inputs are all the traces in this directory
+	// Nodes lists the nodes that have recorded a [Stream]. It is nil for other traces.
+	Nodes []int32
 }
 
 // runOf reads a directory's run.json, or returns nil if there is none.
@@ -133,49 +135,62 @@ func Files(paths ...string) (Recording, error) {
 	return rec, err
 }
 
-// Recordings finds the runs at a path. That is a file, a directory with files named node-*.ndjson or node-*.events
-// (optionally with .zst), or a directory of such directories.
+// Recordings is [Find] for one path, except that it unpacks no archive.
 func Recordings(path string) ([]Recording, error) {
-	info, err := os.Stat(path)
+	found, err := find([]string{path}, false)
 	if err != nil {
 		return nil, err
 	}
-	if !info.IsDir() {
-		rec, err := Files(path)
-		return []Recording{rec}, err
+	return found.Runs, nil
+}
+
+// Found is the result of Find.
+type Found struct {
+	Runs []Recording
+	// Separate is set if two recordings contradict each other, or have the same node. Otherwise they may be one run of
+	// which more is still to be copied.
+	Separate bool
+
+	files *segments.Found
+}
+
+// Close removes the unpacked archives, whose runs cannot be read afterwards.
+func (f *Found) Close() { f.files.Close() }
+
+// Find finds the runs in files, directories and archives, at any depth. "-" is standard input.
+//
+// What nodes have recorded is found and grouped by its contents, and is a [Stream]. Other traces are named
+// node-*.ndjson or node-*.events, and may be compressed. Those in one directory form a run, as do all that are named
+// as files.
+func Find(paths ...string) (*Found, error) { return find(paths, true) }
+
+// foundRun is a recording that Find has selected. It holds for any list of inputs with exactly these paths.
+type foundRun struct {
+	paths     []string
+	selection *segments.Selection
+}
+
+func find(paths []string, unpack bool) (*Found, error) {
+	files, err := segments.Find(paths, unpack)
+	if err != nil {
+		return nil, err
 	}
-	byDir := map[string]*Recording{}
-	err = filepath.WalkDir(path+string(filepath.Separator), func(p string, d fs.DirEntry, err error) error { // the trailing separator makes WalkDir follow a symbolic link
+	found := &Found{Separate: files.Separate, files: files}
+	for _, run := range files.Runs {
+		var paths []string
+		for _, f := range run.Files {
+			paths = append(paths, f.Path)
+		}
+		rec, err := Files(paths...)
 		if err != nil {
-			return err
+			files.Close()
+			return nil, err
 		}
-		dir := filepath.Dir(p)
-		switch {
-		case !segments.IsName(d.Name()):
-			return nil
-		case d.IsDir():
-			return fmt.Errorf("%s: is a directory, but is named like a trace file", filepath.Clean(p))
+		rec.Name, rec.Dir, rec.Nodes = run.Name, run.Dir, run.Nodes
+		if run.Recording != nil {
+			rec.Inputs[0].found = &foundRun{paths, run.Recording}
 		}
-		rec := byDir[dir]
-		if rec == nil {
-			rec = &Recording{Name: dir, Dir: dir}
-			byDir[dir] = rec
-			if rec.Run, err = runOf(dir); err != nil {
-				return err
-			}
-		}
-		rec.Inputs = append(rec.Inputs, File(p))
-		return nil
-	})
-	if err != nil {
-		return nil, err
+		found.Runs = append(found.Runs, rec)
 	}
-	if len(byDir) == 0 {
-		return nil, fmt.Errorf("%s: no file named node-*.ndjson or node-*.events, with or without .zst", path)
-	}
-	var list []Recording
-	for _, dir := range slices.Sorted(maps.Keys(byDir)) {
-		list = append(list, *byDir[dir])
-	}
-	return list, nil
+	return found, nil
 }

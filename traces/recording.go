@@ -1,19 +1,14 @@
 package traces
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
-	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/internal/global"
-	"github.com/quorate/quorate/traces/internal/order"
 	"github.com/quorate/quorate/traces/internal/segments"
-	"github.com/quorate/quorate/traces/internal/step"
 	"github.com/quorate/quorate/traces/internal/stream"
 )
 
@@ -23,24 +18,27 @@ type Item = segments.Item
 // Gap is a place where a running node's entries are missing.
 type Gap = segments.Gap
 
+// Omission is a file that was left out of a recording, and the reason.
+type Omission = segments.Omission
+
 // Stream is the recording of a cluster, as its nodes write it. It describes itself, so it needs no [Run].
 type Stream struct {
-	// Paths are files, and directories with files named node-*.
+	// Paths are the files, archives and directories of one run. [Find] tells several runs apart.
 	Paths []string
+	// Deep includes the subdirectories.
+	Deep bool
 	// Follow keeps reading the files as they grow, until the context ends.
 	Follow bool
 	// Observe, if not nil, gets each accepted entry. It returns false to end the validation.
 	Observe func(*Item) bool
 	// OnGap, if not nil, is called soon after a gap is found.
 	OnGap func(Gap)
-}
+	// OnRestart, if not nil, is called before following begins again at the oldest files, because some arrived late.
+	// If it is nil and Observe is not, no entry is repeated, and such files count as unread.
+	OnRestart func()
 
-const (
-	// followEvery is the interval at which growing files are read.
-	followEvery = 250 * time.Millisecond
-	// followPatience is how long a sender may take to write its event, before its message is assumed.
-	followPatience = 2 * time.Second
-)
+	found *segments.Selection // from Find; it replaces Paths
+}
 
 // StreamOf returns the inputs as a Stream, if nodes recorded them in that form.
 func StreamOf(inputs []Input) (s Stream, ok bool) {
@@ -50,73 +48,53 @@ func StreamOf(inputs []Input) (s Stream, ok bool) {
 		}
 		s.Paths = append(s.Paths, in.Name)
 	}
+	if len(inputs) > 0 && inputs[0].found != nil && slices.Equal(s.Paths, inputs[0].found.paths) {
+		s.found = inputs[0].found.selection
+		return s, true
+	}
 	return s, slices.ContainsFunc(s.Paths, segments.IsRecording)
 }
 
+func (s Stream) selection() segments.Selection {
+	if s.found != nil {
+		return *s.found
+	}
+	return segments.Selection{Paths: s.Paths, Deep: s.Deep}
+}
+
+// Each calls take with every entry, one node after the other, until it returns false. It validates nothing, and
+// returns what was left out.
+func (s Stream) Each(take func(*Item) bool) ([]Omission, error) {
+	return segments.Each(s.selection(), take)
+}
+
 // Validate validates the events of the replicas, in one pass and in bounded memory. Package judge adds the other
-// entries. The verdict is Undecided if nothing is wrong but the recording has a gap. Hidden steps only allow a voter
-// to lose its disk and keep its directory id.
+// entries. The verdict is Undecided if nothing is wrong but the recording has a gap or an unread file. Hidden steps
+// only allow a voter to lose its disk and keep its directory id.
 func (s Stream) Validate(ctx context.Context, opt Options) (*Result, error) {
 	if opt.At != nil && opt.Every < 1 {
 		return nil, fmt.Errorf("invalid Options.Every %d: it must be positive if Options.At is set", opt.Every)
 	}
-	v := &validator{
-		members: &step.Members{Dynamic: true, ManyDirs: true},
-		budget:  &global.Budget{NoInvariants: opt.NoInvariants},
-	}
-	rules := cmp.Or(opt.Rules, kraft.CleanRules())
-	v.step = &step.Verifier{Members: v.members, Ctx: kraft.Ctx{Rules: rules, Dynamic: true, Trial: opt.Trial}}
-	v.queue = &order.Queue{Members: v.members}
-	v.global = global.New(v.members, v.step, v.queue, v.budget)
-	engine := stream.New(v.global, &segments.Files{Paths: s.Paths, Growing: s.Follow})
-	defer engine.Files.Close()
-	engine.MayLoseDisk = func(id int32) bool {
-		return opt.Hidden > 0 && (opt.HiddenAt == nil || slices.Contains(opt.HiddenAt, id))
-	}
-	engine.Observe = func(it *Item) bool {
-		if events := v.queue.Stats.Events; opt.At != nil && it.Event != nil && events%opt.Every == 0 {
-			opt.At(events)
-		}
-		return s.Observe == nil || s.Observe(it)
-	}
-	failure := s.run(ctx, engine)
-	switch {
-	case failure != nil && failure.Err != nil:
+	files := &segments.Files{Selection: s.selection()}
+	defer files.Close()
+	p := &pass{Stream: s, opt: opt, files: files}
+	p.begin()
+	failure := p.run(ctx)
+	if failure != nil && failure.Err != nil {
 		return nil, failure.Err
-	case len(engine.Files.Nodes) == 0:
+	}
+	omitted := files.Omissions()
+	switch {
+	case len(files.Nodes) == 0 && len(omitted) > 0 && omitted[0].Unread:
+		return nil, &MalformedError{Name: omitted[0].File, Err: errors.New(omitted[0].Why)}
+	case len(files.Nodes) == 0:
 		return nil, &MalformedError{Name: strings.Join(s.Paths, " "), Err: errors.New("no events")}
 	}
-	return v.streamResult(engine, failure), nil
+	return p.v.streamResult(p.engine, failure, omitted), nil
 }
 
-func (s Stream) run(ctx context.Context, engine *stream.Engine) *stream.Failure {
-	reported := map[int32]int{}
-	for {
-		last := !s.Follow || ctx.Err() != nil
-		if err := engine.Scan(); err != nil {
-			return &stream.Failure{Err: err}
-		}
-		failure := engine.Run(!last)
-		if failure == nil && engine.Overdue(followPatience) {
-			failure = engine.Run(false)
-		}
-		if failure != nil || last {
-			return failure
-		}
-		for _, n := range engine.Files.Nodes {
-			for ; s.OnGap != nil && reported[n.ID] < len(n.Gaps); reported[n.ID]++ {
-				s.OnGap(n.Gaps[reported[n.ID]])
-			}
-		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(followEvery):
-		}
-	}
-}
-
-// AsTraces returns the description with which the replicas' events are plain traces, for [Shrink] and [Degrade]. It
-// returns an error if the stream is accepted and those traces are not.
+// AsTraces returns the description with which the replicas' events are plain traces. It returns an error if the stream
+// is accepted and those traces are not, as with a broker, a kill, a new disk or several files of a node.
 func (s Stream) AsTraces(inputs []Input) (*Run, error) {
 	run := new(Run)
 	s.Observe = func(it *Item) bool {
@@ -149,6 +127,8 @@ func (s Stream) AsTraces(inputs []Input) (*Run, error) {
 type StreamStats struct {
 	// Gaps lists the first gaps of each node.
 	Gaps []Gap `json:"gaps,omitempty"`
+	// LeftOut lists the files that were not checked, or not in full.
+	LeftOut []Omission `json:"leftOut,omitempty"`
 	// Unclosed counts the processes that were killed or still run, and whose last events may be missing.
 	Unclosed int `json:"unclosed"`
 	// NewDisks counts the nodes that returned with another or an empty disk.
@@ -161,7 +141,7 @@ type StreamStats struct {
 	Keys []Key `json:"keys,omitempty"`
 }
 
-func (v *validator) streamResult(engine *stream.Engine, f *stream.Failure) *Result {
+func (v *validator) streamResult(engine *stream.Engine, f *stream.Failure, omitted []Omission) *Result {
 	var rejection *Rejection
 	switch {
 	case f == nil || f.Stopped:
@@ -175,7 +155,7 @@ func (v *validator) streamResult(engine *stream.Engine, f *stream.Failure) *Resu
 	res := v.result(rejection)
 	c, s := &engine.Counts, &res.Stats
 	s.Assumed, s.Stream = c.Assumed, &StreamStats{NewDisks: c.NewDisks, Requests: c.Requests, WithHistory: c.WithHistory}
-	s.Stream.Keys = c.Keys
+	s.Stream.Keys, s.Stream.LeftOut = c.Keys, omitted
 	s.JudgedFrom = c.HistoryFrom
 	if c.WithHistory == 0 {
 		s.JudgedFrom = -1
@@ -195,11 +175,14 @@ func (v *validator) streamResult(engine *stream.Engine, f *stream.Failure) *Resu
 		if f == nil {
 			n.Finish()
 		}
-		s.Stream.Gaps = append(s.Stream.Gaps, n.Gaps...)
+		s.Stream.Gaps = append(s.Stream.Gaps, n.Gaps()...)
 		s.Stream.Unclosed += n.Unclosed
 	}
 	switch gaps := s.Stream.Gaps; {
 	case f != nil:
+	case len(omitted) > 0 && omitted[0].Unread:
+		res.Verdict = Undecided
+		res.Rejection = &Rejection{File: omitted[0].File, Node: -1, Why: "not read: " + omitted[0].Why}
 	case len(gaps) > 0:
 		why := fmt.Sprintf("the recording has a gap here (1 of %d): %s. All recorded events are valid",
 			len(gaps), gaps[0].Why)
@@ -227,4 +210,21 @@ func (s *Stats) streamText() (list []string) {
 	return append(list,
 		fmt.Sprintf("properties of several replicas checked at %s events", thousands(s.Stream.WithHistory)),
 		fmt.Sprintf("cluster and directory ids checked in %s requests", thousands(s.Stream.Requests)))
+}
+
+// LeftOutText lists the files that were left out of a [Stream], or returns "". It names all that are unread, and the
+// first few of the others.
+func (s *Stats) LeftOutText() string {
+	const most = 5
+	if s.Stream == nil || len(s.Stream.LeftOut) == 0 {
+		return ""
+	}
+	text := "left out"
+	for i, o := range s.Stream.LeftOut {
+		if i >= most && !o.Unread {
+			return text + fmt.Sprintf("\n  and %d more, which -json lists", len(s.Stream.LeftOut)-i)
+		}
+		text += fmt.Sprintf("\n  %s: %s", o.File, o.Why)
+	}
+	return text
 }

@@ -446,6 +446,9 @@ func (v *validator) causes(n int) (list []order.Past) {
 func (r *Rejection) Text() string {
 	var lines []string
 	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
+	if r.Node < 0 { // about a whole file
+		return r.File + ": " + r.Why
+	}
 	if r.Action == "" && r.Seq == 0 { // not about an event
 		return fmt.Sprintf("%s:%d: node %d: %s", short(r.File), r.Line, r.Node, r.Why)
 	}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,7 +16,6 @@ import (
 	"github.com/quorate/quorate/checker/report"
 	"github.com/quorate/quorate/traces"
 	"github.com/quorate/quorate/traces/calls"
-	recorded "github.com/quorate/quorate/traces/event/setup"
 	"github.com/quorate/quorate/traces/judge"
 	"github.com/quorate/quorate/traces/kafkalog"
 	"github.com/quorate/quorate/traces/setup"
@@ -52,22 +50,22 @@ func newTraceCheck() *cobra.Command {
 		Short: "Check that the specification allows the recorded runs",
 		Long: `Check that recorded runs are behaviours of the specification.
 
-A run is a directory with files node-*.ndjson or node-*.events (optionally .zst). A directory
-may also contain several runs. Files named as arguments form one run.
-
 What kraftd or an embedded node has recorded describes itself, and any stretch of its files
-can be checked: protocol, bootstrap, cluster ids, applied batches and states. With --follow,
-the directories form one run, which is checked as it grows, until the first violation or an
-interrupt.
+can be checked: protocol, bootstrap, cluster ids, applied batches and states. The files are
+found and grouped into runs by their contents. They may lie in a directory for each host or
+in archives, be compressed, or be copies that are still being made. With --follow, one run
+is checked as it grows, until the first violation or an interrupt.
 
-Other traces need run.json beside them, which lists the nodes. Without it every node is a
-voter, with Pre-Vote. Files concerns-*.ndjson and calls-*.ndjson are checked too.
+Other traces are named node-*.ndjson or node-*.events. Each directory is a run, and so are
+all files named as arguments. They need run.json beside them, which lists the nodes. Without
+it every node is a voter, with Pre-Vote. concerns-*.ndjson and calls-*.ndjson are checked too.
 
 Exit codes: 0 all accepted, 1 one rejected, 2 malformed input or a file that cannot be
-read or written, 3 no verdict: a recording has a gap, a search budget was used up, or Kafka's
-logs do not show enough.`,
+read or written, 3 no verdict: a recording has a gap or an unread file, a search budget was
+used up, or Kafka's logs do not show enough.`,
 		Example: `  quorate trace check traces/recorded
   quorate trace check -hidden 0 out/run
+  quorate trace check host1 host2 host3.tar.gz
   quorate trace check -follow /var/lib/kraftd/traces
   quorate trace check -kafka-log raft-1.log raft-2.log raft-3.log`,
 		Args: some("trace check: no runs given: name directories with node-*.ndjson files, or the files themselves"),
@@ -82,20 +80,27 @@ logs do not show enough.`,
 				if kafkaLog || runFile != "" {
 					return errors.New("trace check: --follow reads what nodes record, and takes neither --kafka-log nor --run")
 				}
+				noteRecordingFlags(cmd)
 				run := []traces.Recording{{Name: nameOf(args)}}
 				return checkTraces(cmd, run, following(cmd, args), opt, asJSON, stats, &out)
 			}
-			find := recordings
+			var recordings []traces.Recording
+			var err error
 			if kafkaLog {
 				w := cmd.OutOrStdout()
 				if asJSON {
 					w = cmd.ErrOrStderr()
 				}
-				find = func(args []string) ([]traces.Recording, error) { return kafkaLogs(w, args) }
-			}
-			recordings, err := find(args)
-			if err != nil {
-				return err
+				if recordings, err = kafkaLogs(w, args); err != nil {
+					return err
+				}
+			} else {
+				found, err := findRuns(cmd, args)
+				if err != nil {
+					return err
+				}
+				defer found.Close()
+				recordings = found.Runs
 			}
 			if runFile != "" {
 				if opt.Run, err = traces.ReadRun(runFile); err != nil {
@@ -165,44 +170,6 @@ func nameOf(files []string) string {
 	return dir
 }
 
-// recordings treats each directory separately, and all files together as one run.
-func recordings(args []string) ([]traces.Recording, error) {
-	var list []traces.Recording
-	var files []string
-	at := 0
-	for _, arg := range args {
-		info, err := os.Stat(arg)
-		if err != nil {
-			return nil, err
-		}
-		if !info.IsDir() {
-			if _, ok := recorded.IsFileName(arg); ok {
-				return nil, fmt.Errorf("%s is checked as part of its run: name the directory, or the trace of a replica", arg)
-			}
-			if len(files) == 0 {
-				at = len(list)
-				list = append(list, traces.Recording{})
-			}
-			files = append(files, arg)
-			continue
-		}
-		found, err := traces.Recordings(arg)
-		if err != nil {
-			return nil, err
-		}
-		list = append(list, found...)
-	}
-	if len(files) > 0 {
-		rec, err := traces.Files(files...)
-		if err != nil {
-			return nil, err
-		}
-		rec.Name = nameOf(files)
-		list[at] = rec
-	}
-	return list, nil
-}
-
 // setupText formats the result for the bootstrap and cluster-id events.
 func setupText(r *setup.Result) string {
 	if r.Rejection != nil {
@@ -221,32 +188,23 @@ func judgeRecording(rec *traces.Recording, opt traces.Options) (*judge.Report, e
 		return nil, err
 	}
 	run := judge.Run{Traces: rec.Inputs, Setup: inputs, Dir: rec.Dir}
-	if info, err := os.Stat(rec.Name); err == nil && info.IsDir() {
-		if run.Calls, err = calls.Find(rec.Name); err != nil {
+	// Earlier releases wrote the calls to a file of their own.
+	var dirs []string
+	for _, in := range rec.Inputs {
+		whole := rec.Dir != "" || rec.Nodes != nil || filepath.Dir(in.Name) == rec.Name
+		if dir := filepath.Dir(in.Name); whole && !slices.Contains(dirs, dir) {
+			dirs = append(dirs, dir)
+		}
+	}
+	for _, dir := range dirs {
+		paths, err := calls.Find(dir)
+		if err != nil {
 			return nil, err
 		}
-		// A node's own recording is checked only if it is among the traces.
-		run.Calls = slices.DeleteFunc(run.Calls, func(p string) bool { return strings.HasPrefix(filepath.Base(p), "node-") })
+		isRecording := func(path string) bool { return !strings.HasPrefix(filepath.Base(path), "calls-") }
+		run.Calls = append(run.Calls, slices.DeleteFunc(paths, isRecording)...)
 	}
 	return judge.Judge(run, judge.Options{Traces: opt})
-}
-
-// following checks the recordings in some directories as they grow, until a signal arrives.
-func following(cmd *cobra.Command, dirs []string) judging {
-	return func(_ *traces.Recording, opt traces.Options) (*judge.Report, error) {
-		for _, dir := range dirs {
-			if info, err := os.Stat(dir); err == nil && !info.IsDir() {
-				return nil, fmt.Errorf("trace check: --follow: %s is a file, which its node may rename: name its directory", dir)
-			}
-		}
-		ctx := command.Context(cmd)
-		s := traces.Stream{Paths: dirs, Follow: true, OnGap: func(g traces.Gap) {
-			fmt.Fprintf(cmd.ErrOrStderr(), "quorate: %s:%d: the recording of node %d has a gap: %s\n",
-				g.File, g.Line, g.Node, g.Why)
-		}}
-		fmt.Fprintf(cmd.ErrOrStderr(), "quorate: following %s: interrupt for the verdict\n", strings.Join(dirs, " "))
-		return judge.Stream(ctx, s, opt)
-	}
 }
 
 func checkTraces(cmd *cobra.Command, list []traces.Recording, check judging, opt traces.Options,
@@ -302,6 +260,7 @@ func checkTraces(cmd *cobra.Command, list []traces.Recording, check judging, opt
 		}
 		note(s.PartialText())
 		note(s.TornText())
+		note(s.LeftOutText())
 		if stats || res.Verdict == traces.OutOfBudget {
 			note(s.UndecidedText())
 		}
@@ -320,28 +279,13 @@ func checkTraces(cmd *cobra.Command, list []traces.Recording, check judging, opt
 	}
 	if out.Draws() && len(out.Behaviours) == 0 {
 		why := "accepted"
-		if worst != command.Holds {
+		if worst == command.Violated {
+			why = "only the rejection of a replica's event can be drawn"
+		} else if worst != command.Holds {
 			why = "not rejected"
 		}
 		fmt.Fprintf(cmd.ErrOrStderr(), "quorate: %s: no picture was written\n", why)
 		return cmp.Or(show(), worst.Err())
 	}
 	return cmp.Or(errors.Join(show(), out.Finish()), worst.Err())
-}
-
-// oneRecording returns the run in a directory, which must hold exactly one. command is used in errors.
-func oneRecording(command, dir string) (rec traces.Recording, err error) {
-	list, err := traces.Recordings(dir)
-	if len(list) == 1 {
-		if s, ok := traces.StreamOf(list[0].Inputs); ok {
-			list[0].Run, err = s.AsTraces(list[0].Inputs)
-		}
-	}
-	if err == nil && (len(list) != 1 || list[0].Run == nil) {
-		err = fmt.Errorf("trace %s: %s holds %d runs: name a directory with a single run and its run.json", command, dir, len(list))
-	}
-	if err == nil {
-		rec = list[0]
-	}
-	return rec, err
 }

@@ -1,8 +1,10 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 	"time"
 
@@ -10,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/checker/command"
 	"github.com/quorate/quorate/traces"
+	"github.com/quorate/quorate/traces/judge"
 )
 
 func newTraceShrink() *cobra.Command {
@@ -18,12 +21,15 @@ func newTraceShrink() *cobra.Command {
 	var most, tries int
 	var progress command.Progress
 	cmd := &cobra.Command{
-		Use:   "shrink -o DIR RUN",
+		Use:   "shrink -o DIR RUN...",
 		Short: "Minimize a rejected run",
 		Long: `Reduce a rejected run to the smallest run that is still rejected.
 
-The command first drops the events on which the rejected event does not depend. It then
-removes whole nodes and single events, as long as the same event is rejected for the same
+Of what nodes have recorded, the command keeps a short stretch of as few nodes as possible,
+which is rejected at the same entry for the same reason. The result is a recording in JSON.
+
+Of other traces, it first drops the events on which the rejected event does not depend. It
+then removes whole nodes and single events, as long as the same event is rejected for the same
 reason. The validator may insert up to -most hidden steps in place of the removed events,
 and must reject the run whichever steps it inserts.
 
@@ -33,7 +39,7 @@ stops the search and writes the smallest run found so far.
 Exit codes: 0 written, 1 the run is not rejected, 2 malformed input or a file that cannot
 be read or written, 3 written after an interrupt.`,
 		Example: "  quorate trace shrink -o out/less out/run",
-		Args:    one("trace shrink: name one run, a directory with node-*.ndjson files"),
+		Args:    some("trace shrink: name one run: its directories, archives or files"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case out == "":
@@ -43,29 +49,33 @@ be read or written, 3 written after an interrupt.`,
 			case tries < 1:
 				return fmt.Errorf("trace shrink: --tries %d: must be at least 1", tries)
 			}
-			rec, err := oneRecording("shrink", args[0])
+			found, err := findRun(cmd, args)
 			if err != nil {
 				return err
 			}
-			opt.Run = rec.Run
-			s, err := traces.Shrink(rec.Inputs, opt, most, tries, shrinking(cmd, &progress, tries))
+			defer found.Close()
+			rec, watch := found.Runs[0], shrinking(cmd, &progress, tries)
+			var s *traces.Shrunk
+			if isRecorded(rec) {
+				s, err = shrinkRecording(cmd.OutOrStdout(), rec, opt, out, tries, watch)
+			} else {
+				s, err = shrinkTraces(cmd.OutOrStdout(), rec, opt, out, most, tries, watch)
+			}
 			if errors.Is(err, traces.ErrNotRejected) {
-				fmt.Fprintf(cmd.OutOrStdout(), "%s: %v\n", args[0], err)
+				fmt.Fprintf(cmd.OutOrStdout(), "%s: %v\n", rec.Name, err)
 				return command.Violated
 			}
 			if err != nil {
 				return fmt.Errorf("trace shrink: %w", err)
 			}
-			if err := writeRecording(out, "shrunk", opt.Run, s.Events); err != nil {
-				return err
-			}
-			w := cmd.OutOrStdout()
-			fmt.Fprintf(w, "%d events; the rejected event depends on %d; %d are left, after %d runs\n\n%s\n\n", s.Before, s.Past-1, s.Left, s.Tries, s.Rejection.Text())
 			check := "quorate trace check"
 			if s.Hidden > 0 {
-				check += fmt.Sprintf(" -hidden %d -hidden-at %s", s.Hidden, strings.Trim(strings.ReplaceAll(fmt.Sprint(s.HiddenAt), " ", ","), "[]"))
+				check += fmt.Sprint(" -hidden ", s.Hidden)
 			}
-			fmt.Fprintln(w, check, out)
+			if s.Hidden > 0 && s.HiddenAt != nil {
+				check += " -hidden-at " + strings.Trim(strings.ReplaceAll(fmt.Sprint(s.HiddenAt), " ", ","), "[]")
+			}
+			fmt.Fprintln(cmd.OutOrStdout(), check, out)
 			if s.Stopped {
 				fmt.Fprintln(cmd.ErrOrStderr(), "quorate: interrupted: this is the smallest run that was found so far")
 				return command.Limit
@@ -82,6 +92,39 @@ be read or written, 3 written after an interrupt.`,
 	f.IntVar(&most, "most", 4, "maximum number of consecutive events to remove from a node")
 	f.IntVar(&tries, "tries", 1000, "maximum number of candidate runs to validate")
 	return cmd
+}
+
+// shrinkRecording writes the reduced recording, and prints its rejection.
+func shrinkRecording(w io.Writer, rec traces.Recording, opt traces.Options, out string, tries int,
+	watch func(tries, left int) bool) (*traces.Shrunk, error) {
+	stream, _ := traces.StreamOf(rec.Inputs)
+	s, err := judge.Shrink(stream, out, opt, tries, watch)
+	if err != nil {
+		return nil, err
+	}
+	report, err := judge.Stream(context.Background(), traces.Stream{Paths: []string{out}}, opt)
+	if err != nil {
+		return nil, err
+	}
+	s.Hidden, s.HiddenAt = opt.Hidden, opt.HiddenAt
+	fmt.Fprintf(w, "%d events; %d are left, after %d runs\n\n%v\n\n", s.Before, s.Left, s.Tries, report.Broken())
+	return s, nil
+}
+
+// shrinkTraces writes the reduced traces, and prints their rejection.
+func shrinkTraces(w io.Writer, rec traces.Recording, opt traces.Options, out string, most, tries int,
+	watch func(tries, left int) bool) (*traces.Shrunk, error) {
+	opt.Run = rec.Run
+	s, err := traces.Shrink(rec.Inputs, opt, most, tries, watch)
+	if err == nil {
+		err = writeRecording(out, "shrunk", opt.Run, s.Events)
+	}
+	if err != nil {
+		return nil, err
+	}
+	fmt.Fprintf(w, "%d events; the rejected event depends on %d; %d are left, after %d runs\n\n%s\n\n",
+		s.Before, s.Past-1, s.Left, s.Tries, s.Rejection.Text())
+	return s, nil
 }
 
 // shrinking returns options that report progress and stop on an interrupt.

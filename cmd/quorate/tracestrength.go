@@ -29,10 +29,12 @@ before an answer.`,
 		Example: "  quorate trace strength traces/recorded/seed-3",
 		Args:    some("trace strength: no runs given: name directories with node-*.ndjson files, or the files themselves"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			list, err := recordings(args)
+			found, err := findRuns(cmd, args)
 			if err != nil {
 				return err
 			}
+			defer found.Close()
+			list := found.Runs
 			worst := command.Holds
 			for i := range list {
 				opt.Run = list[i].Run

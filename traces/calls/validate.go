@@ -101,7 +101,7 @@ func Validate(paths []string) (*Result, error) {
 	}
 	s := Stream{v: validator{Result: *res}}
 	recordings := slices.DeleteFunc(slices.Clone(paths), func(p string) bool { return slices.Contains(separate, p) })
-	err = segments.Each(recordings, s.Take)
+	_, err = segments.Each(segments.Selection{Paths: recordings}, s.Take)
 	return s.Result(), err
 }
 

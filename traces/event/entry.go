@@ -112,6 +112,8 @@ type Replica struct {
 	Committed int64 `json:"committed,omitempty"`
 	// Observers are the replicas that fetch from this leader and are not voters.
 	Observers []Observer `json:"observers,omitempty"`
+	// Omits lists the fields that quorate trace degrade has removed from the events without an Attach.
+	Omits []string `json:"omits,omitempty"`
 }
 
 // ConnsPerProcess is the size of the range from which a process numbers its connections.

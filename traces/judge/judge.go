@@ -108,7 +108,15 @@ func judgeNodes(run Run, opt Options) (r *Report, err error) {
 func Stream(ctx context.Context, s traces.Stream, opt traces.Options) (*Report, error) {
 	var machines calls.Stream
 	setups := setup.NewStream(setup.Options{Hidden: opt.Hidden})
-	observe := s.Observe
+	observe, restart := s.Observe, s.OnRestart
+	if observe == nil || restart != nil {
+		s.OnRestart = func() {
+			machines, setups = calls.Stream{}, setup.NewStream(setup.Options{Hidden: opt.Hidden})
+			if restart != nil {
+				restart()
+			}
+		}
+	}
 	s.Observe = func(it *traces.Item) bool {
 		return machines.Take(it) && setups.Take(it) && (observe == nil || observe(it))
 	}

@@ -183,7 +183,8 @@ func Validate(inputs []Input, opt Options) (*Result, error) {
 	}
 	s := NewStream(opt)
 	s.v.res = *res
-	return &s.v.res, segments.Each(recordings, s.Take)
+	_, err = segments.Each(segments.Selection{Paths: recordings}, s.Take)
+	return &s.v.res, err
 }
 
 func newValidator(opt Options) *validator {

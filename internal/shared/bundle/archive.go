@@ -79,6 +79,26 @@ func (r *Reader) Close() error {
 	return r.file.Close()
 }
 
+func (r *Reader) isZip() bool { return r.begins("PK\x03\x04") || r.begins("PK\x05\x06") }
+
+func (r *Reader) isTar() bool {
+	head, _ := r.Peek(262)
+	return len(head) == 262 && string(head[257:]) == "ustar"
+}
+
+// IsArchive reports whether a file is named like an archive, or begins like one. A JAR file does not count.
+func IsArchive(path string) bool {
+	if archiveName.MatchString(path) {
+		return true
+	}
+	r, err := NewReader(path)
+	if err != nil {
+		return false
+	}
+	defer r.Close()
+	return r.isTar() || r.isZip() && filepath.Ext(path) != ".jar"
+}
+
 // unpack unpacks f into a new directory. It returns "" if f is not an archive, and both a directory and an error if
 // only a part could be unpacked.
 func (b *Bundle) unpack(f File, depth int) (dir string, err error) {
@@ -87,9 +107,8 @@ func (b *Bundle) unpack(f File, depth int) (dir string, err error) {
 		return "", err
 	}
 	defer r.Close()
-	head, _ := r.Peek(262)
-	isZip := r.begins("PK\x03\x04") || r.begins("PK\x05\x06")
-	if !isZip && (len(head) < 262 || string(head[257:]) != "ustar") {
+	isZip := r.isZip()
+	if !isZip && !r.isTar() {
 		if archiveName.MatchString(f.Name) {
 			return "", errors.New("the file is named like an archive, but is neither zip nor tar: copy it again, or unpack it")
 		}

@@ -10,7 +10,7 @@ import (
 // A batch is large enough to hide the cost of a goroutine, and all batches fit in a processor's cache.
 const batchEntries = 256
 
-// reader reads a file. While the caller works through a full batch, another goroutine decodes the next one.
+// reader reads a segment. While the caller works through a full batch, another goroutine decodes the next one.
 type reader struct {
 	file          *event.Reader // use it only after wait
 	current, next *batch
@@ -67,3 +67,6 @@ func (r *reader) wait() *event.Reader {
 	r.filling.Wait()
 	return r.file
 }
+
+// reset empties the reader. Call it after wait.
+func (r *reader) reset() { r.file, r.at, r.current.n, r.current.err = nil, 0, 0, nil }

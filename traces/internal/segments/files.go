@@ -1,62 +1,41 @@
-// Package segments reads the files of a cluster's recording as one sequence of entries for each node, and finds
-// where entries are missing. The files may grow, and be renamed or deleted, while they are read.
-//
-// Start at [Files] and [Node].
 package segments
 
 import (
-	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"math"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
+	"github.com/quorate/quorate/internal/shared/bundle"
 	"github.com/quorate/quorate/traces/event"
 )
 
-// Files is the recording in some files and directories.
-type Files struct {
+// Selection names the files of one run.
+type Selection struct {
+	// Paths are files, archives and directories. Deep includes the subdirectories.
 	Paths []string
-	// Growing hides a last line without a newline, which may still be completed.
+	Deep  bool
+
+	// If [Find] made the selection, names has the name in reports for each path. Archives are then unpacked already.
+	names   map[string]string
+	omitted []Omission
+}
+
+// Files is the recording of one run.
+type Files struct {
+	Selection
+	// Growing holds back a last line without a newline, which may still be completed.
 	Growing bool
 	// Nodes has the nodes found so far. Scan appends to it.
 	Nodes []*Node
+	// Deleted is set once a file that was read is gone.
+	Deleted bool
 
-	rotated map[string]bool // the names of the rotated files that the last scan saw
-	cluster string          // the first cluster id of any node
-}
-
-// file is an open file. It stays readable if the node renames or deletes it.
-type file struct {
-	name      *string
-	handle    *os.File
-	info      fs.FileInfo
-	number    int64
-	recording bool  // it is not the trace of an earlier release
-	plain     bool  // it is a recording as the node wrote it, and so may grow
-	at, limit int64 // the bytes that were read, and that may be read
-}
-
-func (f *file) Read(b []byte) (int, error) {
-	if f.at >= f.limit {
-		return 0, io.EOF
-	}
-	n, err := f.handle.ReadAt(b[:min(int64(len(b)), f.limit-f.at)], f.at)
-	f.at += int64(n)
-	return n, err
-}
-
-// IsName reports whether a file in a directory is named like a trace or a recording.
-func IsName(name string) bool {
-	plain := strings.TrimSuffix(name, ".zst")
-	return strings.HasPrefix(name, "node-") &&
-		(strings.HasSuffix(plain, ".ndjson") || strings.HasSuffix(plain, event.BinaryExt))
+	sources []*source
+	unread  []Omission // directories and archives
+	cluster string     // the first cluster id of any node
 }
 
 // Scan looks for new files, and for new entries in the known ones.
@@ -64,23 +43,61 @@ func (s *Files) Scan() error {
 	for _, n := range s.Nodes {
 		n.reader.wait()
 	}
-	// A file that is renamed during a round can be missed, and then shows in the next listing.
-	for listed := []string(nil); ; {
-		names, err := s.list()
-		if err != nil {
+	if err := s.list(); err != nil {
+		return err
+	}
+	// A node completes a file before it creates the next, so all files are opened before any is measured.
+	for _, f := range s.sources {
+		if err := f.refresh(); err != nil {
 			return err
 		}
-		if slices.Equal(names, listed) {
-			break
+		if f.kind == traceKind && len(f.parts) > 0 {
+			f.measure()
 		}
-		listed = names
-		if err := s.addAll(names); err != nil {
-			return err
+	}
+	copies := map[*Node][]*part{}
+	for _, f := range s.sources {
+		for _, p := range f.parts {
+			n := s.node(p.node)
+			copies[n] = append(copies[n], p)
 		}
 	}
 	for _, n := range s.Nodes {
-		for _, f := range n.files {
-			if err := f.measure(s.Growing); err != nil {
+		n.update(copies[n])
+	}
+	s.sources = slices.DeleteFunc(s.sources, func(f *source) bool {
+		gone := !f.listed && !slices.ContainsFunc(f.parts, func(p *part) bool { return s.node(p.node).needs(p) })
+		if gone {
+			f.close()
+		}
+		return gone
+	})
+	return nil
+}
+
+// list opens the files that are there now.
+func (s *Files) list() error {
+	const rounds = 10 // a copying program may never stop making temporary files
+	var before []bundle.File
+	// A file that is renamed during a round can be missed, and then shows in the next listing.
+	for round := range rounds {
+		l := listing{deep: s.Deep}
+		for _, path := range s.Paths {
+			root := bundle.File{Path: path, Name: cmp.Or(s.names[path], path), Arg: path, Named: true}
+			if err := l.add(root, nil); err != nil {
+				return err
+			}
+		}
+		if round > 0 && slices.Equal(l.files, before) {
+			break
+		}
+		before, s.unread = l.files, l.unread
+		known := map[string]*source{}
+		for _, f := range s.sources {
+			known[f.Path], f.listed = f, false
+		}
+		for _, file := range l.files {
+			if err := s.open(file, known); err != nil {
 				return err
 			}
 		}
@@ -88,139 +105,45 @@ func (s *Files) Scan() error {
 	return nil
 }
 
-func (s *Files) list() (names []string, err error) {
-	for _, path := range s.Paths {
-		info, err := os.Stat(path)
-		if err != nil {
-			return nil, err
-		}
-		if !info.IsDir() {
-			names = append(names, path)
-			continue
-		}
-		entries, err := os.ReadDir(path)
-		if err != nil {
-			return nil, err
-		}
-		for _, e := range entries {
-			if IsName(e.Name()) {
-				names = append(names, filepath.Join(path, e.Name()))
-			}
+// open marks a file as listed, and the members of an archive. known has the last source of each path.
+func (s *Files) open(file bundle.File, known map[string]*source) error {
+	info, err := os.Stat(file.Path)
+	if err != nil {
+		return nil // it was renamed
+	}
+	if !info.Mode().IsRegular() {
+		return fmt.Errorf("%s: not a regular file: save the recording first", file.Name)
+	}
+	same := func(f *source) bool { return f != nil && os.SameFile(f.info, info) }
+	f := known[file.Path]
+	if !same(f) {
+		f = &source{name: new(string)}
+		// Only an open file keeps its inode from being used again.
+		if i := slices.IndexFunc(s.sources, func(o *source) bool { return o.handle != nil && same(o) }); i >= 0 {
+			f = s.sources[i]
+		} else {
+			s.sources = append(s.sources, f)
 		}
 	}
-	return names, nil
-}
-
-func (s *Files) addAll(names []string) error {
-	seen := s.rotated
-	s.rotated = map[string]bool{}
-	for _, name := range names {
-		if seen[name] {
-			s.rotated[name] = true
-			continue
-		}
-		known, err := s.add(name)
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if f.kind == traceKind && f.Name != file.Name {
+		f.head = []byte{0} // its name has its place, so it is identified again
+	}
+	f.File, *f.name, f.listed = file, file.Name, true
+	if f.handle == nil {
+		if err := f.refresh(); err != nil {
 			return err
 		}
-		s.rotated[name] = known && event.RotatedNumber(name) > 0
 	}
-	return nil
-}
-
-// add gives a file to its node. known is false if the file has no entries yet.
-func (s *Files) add(name string) (known bool, err error) {
-	handle, err := os.Open(name)
-	if err != nil {
-		return false, err
-	}
-	f := &file{name: &name, handle: handle}
-	unused := handle
-	defer func() { unused.Close() }()
-	if f.info, err = handle.Stat(); err != nil {
-		return false, err
-	}
-	for _, n := range s.Nodes {
-		if i := slices.IndexFunc(n.files, func(o *file) bool { return os.SameFile(o.info, f.info) }); i >= 0 {
-			*n.files[i].name = name
-			if !n.files[i].recording {
-				n.files[i].number = traceNumber(name)
-			}
-			return true, nil
-		}
-	}
-	id, err := f.identify()
-	if id < 0 || err != nil {
-		return false, err
-	}
-	n := s.node(id)
-	i, found := slices.BinarySearchFunc(n.files, f, func(a, b *file) int { return cmp.Compare(a.number, b.number) })
-	switch {
-	case found && !s.Growing:
-		return false, fmt.Errorf("%s: node %d already has this part of its recording, in %s", name, id, *n.files[i].name)
-	case found: // a copying tool has replaced the file with a longer one
-		if old := n.files[i]; f.plain && f.info.Size() >= old.limit {
-			unused, old.handle, old.info, *old.name = old.handle, handle, f.info, name
-		}
-	case i > 0 || n.reader.file == nil: // otherwise it precedes what was already read
-		n.files, unused = slices.Insert(n.files, i, f), nil
-	}
-	return true, nil
-}
-
-// traceNumber orders the trace of an earlier release, which is the node's last file unless it was rotated.
-func traceNumber(name string) int64 { return cmp.Or(event.RotatedNumber(name), math.MaxInt64) }
-
-// identify reads the start of the file. It returns the node's id, or -1 if there are no entries.
-func (f *file) identify() (id int32, err error) {
-	r, err := f.fromStart()
-	if err != nil {
-		return -1, err
-	}
-	defer r.Close()
-	switch content, first := r.Content(); content {
-	case event.NoContent:
-		return -1, nil
-	case event.RecordingContent:
-		var head [1]byte
-		_, err := f.handle.ReadAt(head[:], 0)
-		f.number, f.recording, f.plain = first.File, true, head[0] == '{'
-		return first.Node, err
-	}
-	var e event.Event
-	if err := r.Read(&e); err == io.EOF {
-		return -1, nil
-	} else if err != nil {
-		return -1, err
-	}
-	f.number = traceNumber(*f.name)
-	return e.Node.ID, nil
-}
-
-// fromStart returns a reader with a position of its own.
-func (f *file) fromStart() (*event.Reader, error) {
-	return event.NewReader(io.NewSectionReader(f.handle, 0, f.info.Size()), *f.name)
-}
-
-// measure updates the number of bytes that may be read.
-func (f *file) measure(growing bool) error {
-	info, err := f.handle.Stat()
-	if err != nil {
-		return err
-	}
-	if !growing || !f.plain {
-		f.limit = info.Size()
+	if f.kind != archiveKind || s.names != nil {
 		return nil
 	}
-	var buf [4096]byte
-	for end := info.Size(); end > f.limit; end -= int64(len(buf)) {
-		start := max(f.limit, end-int64(len(buf)))
-		n, err := f.handle.ReadAt(buf[:end-start], start)
-		if err != nil && err != io.EOF {
+	if f.unpacked.bundle == nil && f.unpacked.unread == nil {
+		f.unpacked = unpack(file)
+	}
+	s.unread = append(s.unread, f.unpacked.unread...)
+	for _, member := range f.unpacked.files {
+		if err := s.open(member, known); err != nil {
 			return err
-		}
-		if i := bytes.LastIndexByte(buf[:n], '\n'); i >= 0 {
-			f.limit = start + int64(i) + 1
 		}
 	}
 	return nil
@@ -232,47 +155,104 @@ func (s *Files) node(id int32) *Node {
 			return n
 		}
 	}
-	n := &Node{ID: id, all: s, reader: reader{current: new(batch), next: new(batch)}}
+	n := &Node{ID: id, all: s, known: map[place]*segment{}}
+	n.reader = reader{current: new(batch), next: new(batch)}
 	s.Nodes = append(s.Nodes, n)
 	return n
 }
 
-// AnyReplica returns the first configuration in any unfinished file, or nil.
-func (s *Files) AnyReplica() *event.Replica {
+// Late reports whether the last scan found entries that precede some that were read. Only Rewind reaches them.
+func (s *Files) Late() bool {
+	return slices.ContainsFunc(s.Nodes, func(n *Node) bool { return len(n.late) > 0 })
+}
+
+// Rewind makes the next scan begin at the oldest files.
+func (s *Files) Rewind() {
 	for _, n := range s.Nodes {
-		for _, f := range n.files {
-			if replica := f.firstReplica(); replica != nil {
-				return replica
-			}
+		n.rewind()
+	}
+	s.cluster = ""
+}
+
+// Omissions lists what was left out at the last scan, the unread files first.
+func (s *Files) Omissions() []Omission {
+	list := slices.Concat(s.omitted, s.unread)
+	recorded := map[string]bool{}
+	for _, f := range s.sources {
+		dir := filepath.Dir(f.Name)
+		recorded[dir] = recorded[dir] || len(f.parts) > 0
+	}
+	for _, f := range s.sources {
+		if o, omitted := f.omission(!recorded[filepath.Dir(f.Name)]); f.listed && omitted && !s.replaced(f) {
+			list = append(list, o)
+		} else if o, omitted := s.repeats(f); f.listed && omitted {
+			list = append(list, o)
+		}
+	}
+	for _, n := range s.Nodes {
+		n.reader.wait()
+		list = slices.Concat(list, n.conflicts, n.late)
+	}
+	rank := map[bool]int{true: 0, false: 1}
+	slices.SortStableFunc(list, func(a, b Omission) int {
+		return cmp.Or(rank[a.Unread]-rank[b.Unread], cmp.Compare(a.File, b.File))
+	})
+	return slices.CompactFunc(list, func(a, b Omission) bool { return a.File == b.File })
+}
+
+// replaced reports whether a file is an unfinished compression of one that is there too.
+func (s *Files) replaced(f *source) bool {
+	if f.problem != errCutShort || len(f.parts) == 0 {
+		return false
+	}
+	last := f.parts[len(f.parts)-1]
+	return slices.ContainsFunc(s.node(last.node).known[last.place].copies, func(p *part) bool {
+		return p.source.problem == nil && p.size() >= last.size()
+	})
+}
+
+// repeats describes a file of which nothing is read, because other files have all of it.
+func (s *Files) repeats(f *source) (o Omission, repeats bool) {
+	for _, p := range f.parts {
+		best := s.node(p.node).known[p.place].best
+		if best == nil || best.source == f {
+			return o, false
+		}
+		o, repeats = Omission{File: f.Name, Why: "a copy of entries in " + best.source.Name}, true
+	}
+	return o, repeats
+}
+
+// AnyReplica returns the first configuration in any file, or nil.
+func (s *Files) AnyReplica() *event.Replica {
+	for _, f := range s.sources {
+		if replica := f.firstReplica(); replica != nil {
+			return replica
 		}
 	}
 	return nil
 }
 
-func (f *file) firstReplica() *event.Replica {
-	r, err := f.fromStart()
-	if err != nil {
-		return nil // Next will report it
+func (s *source) firstReplica() (replica *event.Replica) {
+	var c cursor
+	defer c.close()
+	for i := 0; i < len(s.parts) && s.kind == recordingKind && replica == nil; i++ {
+		c.each(s.parts[i], func(e *event.Entry) bool {
+			replica = e.Replica
+			return replica == nil
+		})
 	}
-	defer r.Close()
-	var e event.Entry
-	for f.recording && r.ReadEntry(&e) == nil {
-		if e.Replica != nil {
-			return e.Replica
-		}
-	}
-	return nil
+	return replica
 }
 
 // Close closes all files.
 func (s *Files) Close() {
 	for _, n := range s.Nodes {
-		if file := n.reader.wait(); file != nil {
-			file.Close()
-		}
-		for _, f := range n.files {
-			f.handle.Close()
-		}
+		n.closeSegment()
+		n.cursor.close()
+	}
+	for _, f := range s.sources {
+		f.close()
 	}
 }
 
@@ -290,19 +270,20 @@ func IsRecording(path string) bool {
 	return content == event.RecordingContent
 }
 
-// Each calls take with the entries in some files, one node after the other, until it returns false.
-func Each(paths []string, take func(*Item) bool) error {
-	files := Files{Paths: paths}
+// Each calls take with the entries of a run, one node after the other, until it returns false. It returns what was left
+// out.
+func Each(run Selection, take func(*Item) bool) ([]Omission, error) {
+	files := Files{Selection: run}
 	defer files.Close()
 	if err := files.Scan(); err != nil {
-		return err
+		return nil, err
 	}
 	for _, n := range files.Nodes {
 		for err := n.Next(); err != io.EOF; err = n.Next() {
 			if err != nil || !take(&n.Item) {
-				return err
+				return nil, err
 			}
 		}
 	}
-	return nil
+	return files.Omissions(), nil
 }

@@ -2,10 +2,13 @@ package segments
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/quorate/quorate/traces/event"
+	"github.com/quorate/quorate/traces/event/ndjson"
 )
 
 // Item is an entry of a recording, with its context.
@@ -18,6 +21,8 @@ type Item struct {
 	// Break is set at a segment that does not continue the previous entry's process without a gap. AfterClose is then
 	// set if that process closed its recording, and no file is missing in between.
 	Break, AfterClose bool
+	// Trace is set in the trace of an earlier release, which has only events.
+	Trace bool
 	// ClusterID is the node's cluster id, as far as it knows one.
 	ClusterID string
 	// Group is equal for nodes that must have the same committed log.
@@ -42,20 +47,35 @@ const (
 
 // Node is the recording of one node id, over all of its processes and disks.
 type Node struct {
-	ID   int32
+	ID int32
+
+	all       *Files
+	known     map[place]*segment // all that any scan has found
+	present   []*segment         // those of the last scan, in order
+	gapped    []*segment         // those that have had a gap
+	conflicts []Omission
+	reader    reader // of the current segment
+	cursor    cursor
+	pass
+}
+
+// pass is the part of a Node that a rewind resets.
+type pass struct {
 	Item Item // the result of the last Next
-	Gaps []Gap
 	// Unclosed counts the processes that did not close their recording, and so may have lost their last entries.
 	Unclosed int
 
-	all    *Files
-	files  []*file   // the current file, and the later ones
-	reader reader    // of the current file, if that is open
-	names  []*string // of the files so far
-	torn   int       // lines in earlier files
+	current *segment
+	queue   []*segment // those after it
+	late    []Omission
+	shown   *part     // the copy in which positions are given
+	names   []*string // of the files so far
+	torn    int       // lines in earlier segments
+	entries int64     // so far, in the current segment
 
-	segment   *event.Segment // the current one, or nil
-	index     int64          // of the process's next entry
+	header    *event.Segment // of the last segment, or nil
+	previous  *segment
+	index     int64 // of the process's next entry
 	closed    bool
 	damaged   bool
 	discovers bool
@@ -65,32 +85,29 @@ type Node struct {
 func (n *Node) Next() error {
 	it := &n.Item
 	it.Node, it.Break, it.AfterClose = n.ID, false, false
-	for {
-		if n.reader.file == nil {
-			if err := n.open(); err != nil {
-				return err
-			}
+	for err := io.EOF; ; {
+		if n.reader.file != nil {
+			err = n.reader.read(it)
 		}
-		err := n.reader.read(it)
 		if err == nil {
 			break
 		}
-		if err != io.EOF || len(n.files) == 1 {
+		if err != io.EOF || len(n.queue) == 0 {
+			return n.locate(err)
+		}
+		if err := n.open(); err != nil {
 			return err
 		}
-		n.torn += n.reader.wait().Torn()
-		n.reader.wait().Close()
-		n.files[0].handle.Close()
-		n.reader.file, n.files = nil, n.files[1:]
 	}
-	it.File = *n.files[0].name
+	if best := n.current.best; best != n.shown && best != nil {
+		n.show(best)
+	}
+	n.entries++
+	it.File, it.Line = *n.shown.source.name, n.shown.entries+it.Line
 	n.index++
 	switch {
 	case it.Event != nil, it.Call != nil:
 	case it.Segment != nil:
-		if it.Segment.Node != n.ID {
-			return fmt.Errorf("%s:%d: a segment of node %d in the file of node %d", it.File, it.Line, it.Segment.Node, n.ID)
-		}
 		n.begin(it.Segment)
 	case it.Replica != nil:
 		n.discovers = it.Replica.Discovers
@@ -103,37 +120,87 @@ func (n *Node) Next() error {
 		n.closed = true
 	case it.End == event.EndOfReadable:
 		n.damaged = true
-		n.gap("the file is damaged")
+		n.gap(n.current, "the file is damaged")
 	}
 	return nil
 }
 
+// open moves to the next segment.
 func (n *Node) open() (err error) {
-	f := n.files[0]
-	if !f.recording {
-		n.endProcess()
-		n.Item.Break, n.segment = true, nil
+	n.closeSegment()
+	if last := n.current; last != nil {
+		last.ended = true
+		// Usually the next segment follows in the same file, which then needs no counting.
+		if p, next := last.best, n.queue[0].best; p == n.shown && next.start == p.end && next.source == p.source {
+			if last.read == p.size() {
+				next.entries = p.entries + n.entries
+			}
+		}
 	}
-	n.names = append(n.names, f.name)
-	n.reader.file, err = event.NewReader(f, *f.name)
+	s := n.queue[0]
+	n.previous, n.current, n.queue, n.entries = n.current, s, n.queue[1:], 0
+	s.progress, s.gaps = progress{begun: true, from: s.best}, nil
+	n.show(s.best)
+	if n.Item.Trace = s.best.header == nil; n.Item.Trace {
+		n.endProcess()
+		n.Item.Break, n.header = true, nil
+	}
+	n.reader.file, err = event.NewReader(&currentBytes{n, s.best.line}, "")
+	return err
+}
+
+func (n *Node) closeSegment() {
+	if file := n.reader.wait(); file != nil {
+		n.torn += file.Torn()
+		file.Close()
+	}
+	n.reader.reset()
+}
+
+// show gives the following positions in a part's file.
+func (n *Node) show(p *part) {
+	if n.shown == nil || n.shown.source != p.source {
+		n.names = append(n.names, p.source.name)
+	}
+	n.shown = p
+	if p.entries >= 0 {
+		return
+	}
+	var c cursor
+	defer c.close()
+	count := int64(0)
+	for _, earlier := range p.source.parts {
+		if earlier.entries = count; earlier == p {
+			return
+		}
+		c.each(earlier, func(*event.Entry) bool { count++; return true })
+	}
+}
+
+// locate turns a position within the current segment into one in its file.
+func (n *Node) locate(err error) error {
+	if at, ok := errors.AsType[*ndjson.FileError](err); ok {
+		p := n.shown
+		return &ndjson.FileError{Name: *p.source.name, Line: p.lines + at.Line, Offset: p.start + at.Offset, Err: at.Err}
+	}
 	return err
 }
 
 // begin compares a segment with the entries before it.
 func (n *Node) begin(s *event.Segment) {
-	last, it := n.segment, &n.Item
+	last, it := n.header, &n.Item
 	it.Break = true
 	if last != nil {
 		same := s.Process == last.Process
 		skipsFile := s.File != last.File && s.Previous != 0 && s.Previous != last.File
 		switch {
 		case n.damaged:
-		case s.Lost || last.Cut:
-			n.gap(whyLost)
+		case s.Lost || last.Cut || n.previous.isCut():
+			n.gap(n.previous, whyLost)
 		case skipsFile:
-			n.gap("the previous file is missing")
+			n.gap(n.previous, "the previous file is missing")
 		case same && s.Index != n.index-1, !same && s.Index > 0:
-			n.gap("entries are missing")
+			n.gap(n.previous, "entries are missing")
 		default:
 			it.Break, it.AfterClose = !same, n.closed
 		}
@@ -141,36 +208,52 @@ func (n *Node) begin(s *event.Segment) {
 			n.endProcess()
 		}
 	} else if s.Lost {
-		n.gap(whyLost)
+		n.gap(n.current, whyLost)
 	}
-	n.segment, n.index, n.closed, n.damaged = s, s.Index, false, false
+	n.header, n.index, n.closed, n.damaged = s, s.Index, false, false
 }
 
+func (s *segment) isCut() bool { return slices.ContainsFunc(s.copies, (*part).isCut) }
+
 func (n *Node) endProcess() {
-	if n.segment != nil && !n.closed {
+	if n.header != nil && !n.closed {
 		n.Unclosed++
 	}
 }
 
 // Finish completes Gaps and Unclosed after the last entry.
 func (n *Node) Finish() {
-	if n.segment == nil {
+	if n.header == nil {
 		return
 	}
 	n.endProcess()
-	// The node may have set the mark after the line was read.
-	var mark [1]byte
-	if f := n.files[0]; f.plain {
-		f.handle.ReadAt(mark[:], n.reader.wait().SegmentOffset()+event.CutOffset) // without the byte, the line's value holds
-	}
-	if n.segment.Cut || mark[0] == '1' {
-		n.gap(whyLost)
+	if n.header.Cut || n.current.isCut() {
+		n.gap(n.current, whyLost)
 	}
 }
 
-func (n *Node) gap(why string) {
-	if len(n.Gaps) < maxGaps {
-		n.Gaps = append(n.Gaps, Gap{n.ID, n.Item.File, n.Item.Line, why})
+// gap notes a gap in a segment, or at its end.
+func (n *Node) gap(s *segment, why string) {
+	n.gapped = slices.DeleteFunc(n.gapped, func(o *segment) bool { return o.gaps == nil }) // they were read again
+	if s.gaps == nil && len(n.gapped) < maxGaps {
+		n.gapped = append(n.gapped, s)
+	}
+	s.gaps = append(s.gaps, Gap{n.ID, n.Item.File, n.Item.Line, why})
+}
+
+// Gaps returns the first gaps so far.
+func (n *Node) Gaps() (list []Gap) {
+	for _, s := range n.gapped {
+		list = append(list, s.gaps...)
+	}
+	return list
+}
+
+func (n *Node) rewind() {
+	n.closeSegment()
+	n.pass = pass{}
+	for _, s := range n.known {
+		s.progress = progress{}
 	}
 }
 
@@ -185,9 +268,6 @@ func (n *Node) setCluster(id string) {
 		n.Item.Group = ""
 	}
 }
-
-// IsTrace reports whether the current file is the trace of an earlier release, which has only events.
-func (n *Node) IsTrace() bool { return !n.files[0].recording }
 
 // Line returns the position of the last entry, for Where.
 func (n *Node) Line() int64 { return int64(max(0, len(n.names)-1))<<lineBits | n.Item.Line }

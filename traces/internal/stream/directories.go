@@ -204,7 +204,7 @@ func (s *Engine) checkVoters(n int, e *event.Event) *Failure {
 	d := &s.nodes[n]
 	want, seen := d.voters(), e.State.Voters
 	extra := slices.ContainsFunc(seen, func(v event.Node) bool { return !slices.Contains(want, v) })
-	if (extra || len(seen) != len(want)) && !d.source.IsTrace() {
+	if (extra || len(seen) != len(want)) && !d.source.Item.Trace {
 		return fail(n, "VoterSetFromLog is violated: the replica uses the voters %v, but its log has %v", seen, want)
 	}
 	return nil

@@ -10,5 +10,6 @@
 //	history   Properties of several replicas are checked among those whose states fit together, for as long as they
 //	          hear only from each other (history.go).
 //
-// The specification has one replica for each node id. directories.go tells it which disk an id stands for.
+// The specification has one replica for each node id. directories.go tells it which disk an id stands for. It also
+// has every record of a log, so placeholders.go stands in for those that no entry shows.
 package stream

@@ -24,6 +24,8 @@ type Engine struct {
 	// MayLoseDisk reports whether a voter may return with an empty disk and its old directory id.
 	MayLoseDisk func(id int32) bool
 	Counts      Counts
+	// AssumedTooSoon is set once an event sends a message that was assumed before the last scan.
+	AssumedTooSoon bool
 
 	w       *global.State
 	convert *global.Engine // converts recorded states and messages; it knows no traces
@@ -81,14 +83,15 @@ type node struct {
 	running bool      // and its next event is recorded
 	stopped bool      // it has stopped, and all of its events are recorded
 	seq     int64
-	life    int          // counts how often the state was replaced
-	known   kraft.Offset // the records below this offset are placeholders
+	life    int // see sender
 	group   *group
 	key     string // of the current process's digests
 	keyUsed bool   // it is among Counts.Keys
 
-	sender   *sender // describes the node in its messages; nil if it is out of date
-	snapshot *sender // the sender of the last part of a snapshot, or nil if that was assumed
+	sender       *sender // describes the node in its messages; nil if it is out of date
+	placeholders placeholders
+	// assumed is the last of its messages that was assumed, and overdue the same at the last scan.
+	assumed, overdue step.MessageID
 	coverage
 	directories
 	fetched [kraft.MaxReplicas]int64 // when this leader last served each voter, or 0
@@ -132,7 +135,8 @@ func (s *Engine) admit(id int32) bool {
 
 // admitAll calls admit for every node id in an event.
 func (s *Engine) admitAll(e *event.Event) bool {
-	ok := s.admit(e.State.Leader) && s.admit(e.State.Voted)
+	ok := (e.State.Has&event.HasLeader == 0 || s.admit(e.State.Leader)) &&
+		(e.State.Has&event.HasVoted == 0 || s.admit(e.State.Voted))
 	nodes := func(list []event.Node) {
 		for _, v := range list {
 			ok = ok && s.admit(v.ID)
@@ -158,17 +162,15 @@ func (s *Engine) admitAll(e *event.Event) bool {
 	return ok
 }
 
-// Scan looks for new entries.
-func (s *Engine) Scan() error {
-	if err := s.Files.Scan(); err != nil {
-		return err
-	}
+// Scanned tells the engine that its files were scanned.
+func (s *Engine) Scanned() error {
 	for _, source := range s.Files.Nodes {
 		if !s.admit(source.ID) {
 			return errTooMany
 		}
 		n := s.Members.Index(source.ID)
 		s.nodes[n].source, s.nodes[n].drained = source, false
+		s.nodes[n].overdue = s.nodes[n].assumed
 		s.Queue.Nodes[n].Source = source
 		s.Queue.Nodes[n].Input = order.Input{Name: fmt.Sprint("node ", source.ID), Where: source.Where}
 	}
@@ -272,7 +274,7 @@ func (s *Engine) enqueue(n int, it *segments.Item) error {
 	d, e := &s.nodes[n], &s.Queue.Nodes[n].Event
 	*e = *it.Event
 	restarts := e.Action == kraft.ActionRestart.String()
-	if d.source.IsTrace() && (restarts || e.Attach != nil) {
+	if d.source.Item.Trace && (restarts || e.Attach != nil) {
 		s.describeTrace(d, e)
 	}
 	begins := restarts || e.Attach != nil && !d.running

@@ -62,6 +62,9 @@ func (s *Engine) replicas(n int, next *kraft.Replica) []*kraft.Replica {
 // move takes replica n to its next state, and checks the properties.
 func (s *Engine) move(n int, a kraft.ActionID, next *kraft.Replica, sent []kraft.Msg) *Failure {
 	h, r := &s.history, &s.w.Replicas[n]
+	if a == kraft.ActionInstallSnapshot {
+		s.installSnapshot(n)
+	}
 	h.move = kraft.Move{Action: a, Old: r, Now: next, Sent: sent}
 	s.w.Reached = s.w.Reached.Or(h.move.Reached())
 	f := Failure{Node: n}
@@ -121,23 +124,19 @@ func (s *Engine) keepHistory(n int) {
 // resume starts a history from a leader and the followers whose states it explains.
 func (s *Engine) resume(leader int) {
 	l := &s.w.Replicas[leader]
-	members, log, known := step.NodeSet(0).With(leader), l.Log, s.nodes[leader].known
+	members, log := step.NodeSet(0).With(leader), s.logOf(leader)
 	for n := range s.Members.IDs {
-		d, r := &s.nodes[n], &s.w.Replicas[n]
-		switch {
+		switch r := &s.w.Replicas[n]; {
 		case n == leader:
-		case s.follows(n, leader) && agree(&r.Log, &log, max(d.known, known), r.Log.End()):
+		case s.follows(n, leader) && log.add(s.logOf(n)):
 			members = members.With(n)
-			if d.known < known { // it has records where the others have placeholders
-				log, known = plain(r.Log.Slice(0, known), log.Slice(known, log.End())), d.known
-			}
 		case s.Step.Ctx.VoterSet(l).Has(r.ID) && l.End[n] > l.HighWatermark:
 			return // the next commit could rest on a disk outside the history
 		}
 	}
 	for n := range s.Members.IDs {
-		if r := &s.w.Replicas[n]; members.Has(n) {
-			r.Log, r.Disk, s.nodes[n].known = log.Slice(0, r.Log.End()), log.Slice(0, r.Disk.End()), known
+		if members.Has(n) {
+			s.share(n, &log)
 		}
 	}
 	h := &s.history

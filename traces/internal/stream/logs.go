@@ -15,18 +15,6 @@ func plain(log, records kraft.Log) kraft.Log {
 	return log
 }
 
-// placeholder returns a log that stands for the unknown records of a snapshot.
-func placeholder(s kraft.Snapshot, voters kraft.Set) kraft.Log {
-	log := kraft.NewLargeLog()
-	last := kraft.Run{Count: 1, Epoch: s.Epoch, Kind: kraft.Data}
-	if voters != 0 {
-		last.Kind, last.Voters = kraft.KRaftVoters, voters
-	}
-	log.Append(kraft.Run{Count: max(0, int64(s.End)-1), Epoch: s.Epoch, Kind: kraft.Data})
-	log.Append(last)
-	return log
-}
-
 // agree reports whether two logs have the same records between two offsets, and the same epoch and voters before them.
 func agree(a, b *kraft.Log, from, to kraft.Offset) bool {
 	if from > to || to > min(a.End(), b.End()) {

@@ -246,7 +246,7 @@ func (s *Engine) assume(n int) *step.SentMessage {
 		return nil
 	}
 	m.Parked, m.Msg.Records = true, plain(kraft.NewLargeLog(), m.Msg.Records)
-	s.w.Bag[id] = m
+	s.w.Bag[id], s.nodes[s.Members.Index(id.Sender())].assumed = m, id
 	if !e.Args.Park { // otherwise it is counted with its response
 		s.Counts.Assumed[e.Recv.Kind+" "+step.Direction(e.Recv.Response)]++
 	}

@@ -155,12 +155,11 @@ func (s *Engine) restart(n int, e *event.Event) *Failure {
 // replace continues replica n from a recorded state.
 func (s *Engine) replace(n int, e *event.Event, now *kraft.Replica, empty bool) *Failure {
 	d, r := &s.nodes[n], &s.w.Replicas[n]
-	s.disturb(n)
-	*r = *now
+	s.setState(n, now)
 	if empty && !d.started {
 		s.joinAtStart(n)
 	}
-	d.started, d.life, d.known = true, d.life+1, now.LogStart
+	d.started = true
 	s.w.OmittedSend[n], s.w.Reading[n] = false, 0
 	if e.Attach == nil { // the role must follow from the disk
 		r.Role, r.Granted, r.HighWatermark = kraft.Down, 0, kraft.Unknown

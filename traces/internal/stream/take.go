@@ -1,15 +1,24 @@
 package stream
 
 import (
+	"slices"
+
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/event"
 	"github.com/quorate/quorate/traces/internal/step"
 )
 
 // sender describes a node at the time when it sent a message. It is immutable.
+//
+// The engine has no clock. It tells whether the past still applies by three counters, which it only compares:
+//
+//	span  of a node, grows where its messages may be missing. Within one, a message that no event sends is a fault.
+//	life  of a node, grows where its state is taken from the recording instead of a step. A message from an earlier
+//	      one comes from a state that the current one need not follow from.
+//	era   of the cluster, grows when a history ends or begins. Logs have the same placeholders only within one.
 type sender struct {
 	node, span, life, era int
-	known                 kraft.Offset
+	placeholders          kraft.Offset
 	dir, cluster          string
 	voters                []event.Node
 }
@@ -33,6 +42,8 @@ func (s *Engine) take(n int, received *step.SentMessage) *Failure {
 		f = s.act(n, e, received)
 	}
 	if f == nil {
+		s.complete(&e.State, &s.w.Replicas[n])
+		s.complete(&d.source.Item.Event.State, &s.w.Replicas[n]) // for Observe
 		f = s.noteFacts(n, e)
 	}
 	if f != nil {
@@ -48,6 +59,7 @@ func (s *Engine) take(n int, received *step.SentMessage) *Failure {
 func (s *Engine) use(d *node) {
 	s.Step.Ctx.Voters, s.Step.Ctx.BeginsStatic, s.Step.Misaddressed = d.initial, d.static, false
 	s.w.Digests = d.group.digests
+	s.Step.Omitted.Durable = slices.Contains(d.config.Omits, "durable")
 }
 
 // apply returns the step that an event is, or nil.
@@ -114,7 +126,8 @@ func refusesAsInvalid(e *event.Event) bool {
 // unchanged checks that an event shows the state that its replica already has.
 func (s *Engine) unchanged(n int, e *event.Event) *Failure {
 	r := &s.w.Replicas[n]
-	if e.State.Fetching == (event.Fetching{}) {
+	omitted := e.Attach == nil && slices.Contains(s.nodes[n].config.Omits, "fetching")
+	if e.State.Fetching == (event.Fetching{}) && !omitted {
 		r.Fetching = kraft.Fetching{} // AbandonSnapshot has no event
 	}
 	c := step.Comparison{Verbose: true}
@@ -140,9 +153,7 @@ func (s *Engine) receive(n int, e *event.Event, m *step.SentMessage) {
 			heard.conn = e.Recv.Conn
 		}
 	}
-	if m.Msg.Kind == kraft.FetchSnapshot && m.Msg.Records.End() > 0 {
-		d.snapshot = from
-	}
+	d.placeholders.receiveSnapshot(&m.Msg, from)
 	if b := s.Step.Begins[n]; b != nil && e.Recv.Response && e.Recv.Correlation <= b.Attach.Correlation {
 		m.Unread = true // reads were numbered differently before the gap
 	}
@@ -152,32 +163,12 @@ func (s *Engine) receive(n int, e *event.Event, m *step.SentMessage) {
 // prepare supplies what an action needs from outside the specification's state.
 func (s *Engine) prepare(n int, e *event.Event) {
 	d, r := &s.nodes[n], &s.w.Replicas[n]
-	if e.Args.Voter != nil && r.Role == kraft.Leader && !d.source.IsTrace() {
+	if e.Args.Voter != nil && r.Role == kraft.Leader && !d.source.Item.Trace {
 		s.moveProgress(n, e)
 	}
-	if e.Log == nil || e.Log.Reset == 0 {
-		return
-	}
-	s.noteInstall(n)
-	if d.snapshot == nil {
-		voters := r.Voters
-		if e.State.Has&event.HasVoters != 0 {
-			voters = s.Members.VoterSet(e.State.Voters)
-		}
-		r.Fetching.Contents = placeholder(r.Fetching.Snapshot, voters)
-	}
-	s.w.Digestless[n] = e.Log.NoDigest
-}
-
-// noteInstall notes which records replica n knows once it has installed the snapshot that it has received.
-func (s *Engine) noteInstall(n int) {
-	d := &s.nodes[n]
-	if d.snapshot == nil || d.snapshot.era != s.history.era {
-		s.disturb(n) // the snapshot's placeholders may differ from those of the other logs
-	}
-	d.known, d.sender = s.w.Replicas[n].Fetching.Snapshot.End, nil
-	if d.snapshot != nil {
-		d.known = d.snapshot.known
+	if e.Log != nil && e.Log.Reset > 0 {
+		s.supplySnapshot(n, e)
+		s.w.Digestless[n] = e.Log.NoDigest
 	}
 }
 
@@ -186,9 +177,6 @@ func (s *Engine) commit(n int, o *step.Outcome) *Failure {
 	w := s.w
 	for i := range o.Hidden {
 		w.Hidden[o.Hidden[i].Action]++
-		if o.Hidden[i].Action == kraft.ActionInstallSnapshot { // a restart shows it
-			s.noteInstall(n)
-		}
 		if f := s.move(n, o.Hidden[i].Action, &o.Hidden[i].After, nil); f != nil {
 			return f
 		}
@@ -229,6 +217,9 @@ func (s *Engine) exchange(n int, e *event.Event, o *step.Outcome, received *step
 		return
 	}
 	id := step.IDOf(&e.Send[0])
+	if id == d.overdue {
+		s.AssumedTooSoon = true
+	}
 	if !id.Response {
 		if id.Corr < d.last { // the ids have wrapped around
 			d.first, d.heard = id.Corr, [kraft.MaxReplicas]contact{}
@@ -238,7 +229,7 @@ func (s *Engine) exchange(n int, e *event.Event, o *step.Outcome, received *step
 	cluster := d.source.Item.ClusterID
 	if d.sender == nil || d.sender.era != s.history.era || d.sender.cluster != cluster {
 		d.sender = &sender{
-			node: n, span: d.span, life: d.life, era: s.history.era, known: d.known,
+			node: n, span: d.span, life: d.life, era: s.history.era, placeholders: d.placeholders.below,
 			dir: d.config.Dir, cluster: cluster, voters: d.voters(),
 		}
 	}

@@ -1,0 +1,161 @@
+package main
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorate/quorate/checker/command"
+	"github.com/quorate/quorate/traces"
+	recorded "github.com/quorate/quorate/traces/event/setup"
+	"github.com/quorate/quorate/traces/judge"
+)
+
+// findRuns returns the runs that a trace command's arguments name.
+func findRuns(cmd *cobra.Command, args []string) (*traces.Found, error) {
+	for _, arg := range args {
+		if _, ok := recorded.IsFileName(arg); ok {
+			return nil, fmt.Errorf("%s is checked as part of its run: name the directory, or the trace of a replica", arg)
+		}
+	}
+	found, err := traces.Find(args...)
+	if err == nil && slices.ContainsFunc(found.Runs, isRecorded) {
+		noteRecordingFlags(cmd)
+	}
+	return found, err
+}
+
+// isRecorded reports whether a run is a recording of nodes, and not traces.
+func isRecorded(run traces.Recording) bool { return run.Nodes != nil }
+
+// findRun is findRuns for a command that takes a single run.
+func findRun(cmd *cobra.Command, args []string) (*traces.Found, error) {
+	found, err := findRuns(cmd, args)
+	if err != nil {
+		return nil, err
+	}
+	if run := found.Runs[0]; len(found.Runs) > 1 {
+		err = severalRuns("trace "+cmd.Name(), found.Runs)
+	} else if run.Run == nil && !isRecorded(run) && cmd.Name() != "lines" {
+		err = fmt.Errorf("trace %s: %s has traces, but no run.json", cmd.Name(), run.Name)
+	}
+	if err != nil {
+		found.Close()
+		return nil, err
+	}
+	return found, nil
+}
+
+func severalRuns(who string, runs []traces.Recording) error {
+	return fmt.Errorf("%s takes a single run, but found %d runs, such as %s and %s",
+		who, len(runs), runs[0].Name, runs[1].Name)
+}
+
+// noteRecordingFlags says which of the given flags have no effect on a recording, or less than on traces.
+func noteRecordingFlags(cmd *cobra.Command) {
+	f := cmd.Flags()
+	hidden, _ := f.GetInt("hidden") // 0 if the command has no such flag
+	note := func(given bool, text string) {
+		if given {
+			fmt.Fprintln(cmd.ErrOrStderr(), "quorate:", text)
+		}
+	}
+	note(f.Changed("run"), "--run does not apply to a recording, which describes itself")
+	note(f.Changed("most"), "--most does not apply to a recording, which is shrunk without hidden steps")
+	note(hidden == 0 && f.Changed("hidden-at"), "--hidden-at does not apply without --hidden")
+	note(hidden > 0, "--hidden does not apply to the events of a recording: it only allows unrecorded disk operations "+
+		"at an exit, and a voter that loses its disk")
+}
+
+// noteUnread lists the unread files among some, for a command whose output is incomplete without them.
+func noteUnread(cmd *cobra.Command, omitted []traces.Omission) (verdict error) {
+	for _, o := range omitted {
+		if o.Unread {
+			fmt.Fprintf(cmd.ErrOrStderr(), "quorate: left out: %v\n", o.Err())
+			verdict = command.Limit
+		}
+	}
+	return verdict
+}
+
+// following checks the recording in some directories as it grows, until a signal arrives.
+func following(cmd *cobra.Command, dirs []string) judging {
+	say := func(format string, args ...any) { fmt.Fprintf(cmd.ErrOrStderr(), "quorate: "+format+"\n", args...) }
+	return func(_ *traces.Recording, opt traces.Options) (*judge.Report, error) {
+		for _, dir := range dirs {
+			if info, err := os.Stat(dir); err == nil && !info.IsDir() {
+				return nil, fmt.Errorf("trace check: --follow: %s is a file, which its node may rename: name its directory", dir)
+			}
+		}
+		s := traces.Stream{Paths: dirs, Deep: true, Follow: true}
+		if runs := clashing(dirs); runs != nil {
+			// Recordings on demand may lie below the directory of the running one.
+			if !onlyOneIn(dirs, runs) {
+				return nil, severalRuns("trace check: --follow", runs)
+			}
+			s.Deep = false
+			say("left out: the subdirectories, which have other runs")
+		}
+		s.OnGap = func(g traces.Gap) {
+			say("%s:%d: the recording of node %d has a gap: %s", g.File, g.Line, g.Node, g.Why)
+		}
+		s.OnRestart = func() { say("files have arrived late: checking again from the oldest") }
+		ctx := command.Context(cmd)
+		say("following %s: interrupt for the verdict", strings.Join(dirs, " "))
+		report, err := judge.Stream(ctx, s, opt)
+		if failed := err != nil || report.Verdict() != traces.Accepted; failed && s.Deep {
+			if runs := clashing(dirs); runs != nil { // another run has arrived since
+				return nil, severalRuns("trace check: --follow", runs)
+			}
+		}
+		return report, err
+	}
+}
+
+// onlyOneIn reports whether one run lies directly in some directories, and in no other, while the rest lie below them.
+func onlyOneIn(dirs []string, runs []traces.Recording) bool {
+	named := map[string]bool{}
+	for _, dir := range dirs {
+		named[filepath.Clean(dir)] = true
+	}
+	matches := 0
+	for _, run := range runs {
+		homes, touches := map[string]bool{}, false
+		for _, in := range run.Inputs {
+			homes[filepath.Dir(in.Name)], touches = true, touches || named[filepath.Dir(in.Name)]
+		}
+		if touches && !maps.Equal(homes, named) {
+			return false
+		}
+		if touches {
+			matches++
+		}
+	}
+	return matches == 1
+}
+
+// clashing returns the runs in some directories, if there are several that further copies cannot unite.
+func clashing(dirs []string) []traces.Recording {
+	// A directory may still be empty, and following reports any other error.
+	filled := slices.DeleteFunc(slices.Clone(dirs), func(dir string) bool {
+		found, err := traces.Find(dir)
+		if err == nil {
+			found.Close()
+		}
+		return err != nil
+	})
+	found, err := traces.Find(filled...)
+	if err != nil {
+		return nil
+	}
+	defer found.Close()
+	if !found.Separate {
+		return nil
+	}
+	return found.Runs
+}

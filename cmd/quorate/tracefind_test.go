@@ -1,0 +1,89 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// These recordings of kraftd have the same ids, and several files of each node. In the first, nodes are killed.
+const killed, sameIDs = "../../traces/judge/testdata/rotating", "../../traces/judge/testdata/same-ids"
+
+// hosts copies a recording to a directory for each node, as JSON that edit has changed for node 3.
+func hosts(t *testing.T, run string, edit func(string) string) (parent string) {
+	parent = t.TempDir()
+	for _, id := range []string{"1", "2", "3"} {
+		code, text, errs := quorate("trace", "lines", filepath.Join(run, "node-"+id+".events.zst"))
+		require.Equal(t, exitHolds, code, errs)
+		if id == "3" {
+			text = edit(text)
+		}
+		require.NoError(t, os.Mkdir(filepath.Join(parent, "host"+id), 0o700))
+		require.NoError(t, os.WriteFile(filepath.Join(parent, "host"+id, "trace.gz"), []byte(zipped(t, text)), 0o600))
+	}
+	return parent
+}
+
+func TestTraceCommandsTakeRecordings(t *testing.T) {
+	good := hosts(t, killed, strings.Clone)
+	bad := hosts(t, killed, func(text string) string {
+		return regexp.MustCompile(`"state":\d+`).ReplaceAllString(text, `"state":12345`)
+	})
+	unread := hosts(t, killed, strings.Clone)
+	require.NoError(t, os.WriteFile(filepath.Join(unread, "host4.tar"), []byte("half"), 0o600))
+	out := t.TempDir()
+	paths := strings.NewReplacer("GOOD", good, "BAD", bad, "UNREAD", unread, "OTHER", sameIDs, "OUT", out)
+	for _, c := range []struct {
+		args string
+		code int
+		says string
+	}{
+		{"check GOOD/host3 GOOD/host1 GOOD/host2", exitHolds, "GOOD  3  "},
+		{"check BAD", exitViolated, "differs from the state at that offset"},
+		{"check UNREAD", exitLimit, "UNREAD/host4.tar: not read"},
+		{"check -json UNREAD", exitLimit, `"leftOut":[{"file":"UNREAD/host4.tar"`},
+		{"check -format svg BAD", exitViolated, "only the rejection of a replica's event can be drawn"},
+		{"check -run ../../traces/recorded/seed-3/run.json GOOD", exitHolds, "--run does not apply"},
+		{"check -hidden 2 GOOD", exitHolds, "--hidden does not apply to the events"},
+		{"check -follow GOOD OTHER", exitUsage, "takes a single run, but found 2"},
+		{"lines GOOD", exitHolds, `"segment":{"node":3`},
+		{"lines UNREAD", exitLimit, "left out: UNREAD/host4.tar"},
+		{"shrink -o OUT/none GOOD", exitViolated, "nothing to shrink"},
+		{"shrink -o OUT/two GOOD OTHER", exitUsage, "takes a single run"},
+		{"shrink -o OUT/small -most 2 -tries 9 BAD", exitHolds, "--most does not apply"},
+		{"shrink -o OUT/small BAD", exitUsage, "already holds a run"},
+		{"check OUT/small", exitViolated, "differs from the state at that offset"},
+		{"degrade -o OUT/less -without hw,voted,durable -lose 3 GOOD", exitHolds, "node 3: 0 of "},
+		{"check OUT/less", exitHolds, "there is no trace of [3]"},
+		{"degrade -o OUT/least -without action GOOD", exitUsage, "--without action does not apply"},
+		{"degrade -o OUT/least -lose 9 GOOD", exitUsage, "node 9 is not in the run"},
+		{"strength UNREAD", exitLimit, "no verdict"},
+	} {
+		args := []string{"trace"}
+		for _, arg := range strings.Fields(c.args) {
+			args = append(args, paths.Replace(arg))
+		}
+		code, stdout, stderr := quorate(args...)
+		assert.Equal(t, c.code, code, "%s: %s", c.args, stderr)
+		assert.True(t, strings.Contains(stdout+stderr, paths.Replace(c.says)), "%s: %.999s%s", c.args, stdout, stderr)
+	}
+}
+
+// A running recording can be followed although another one lies below its directory.
+func TestFollowAboveAnotherRun(t *testing.T) {
+	dir := t.TempDir()
+	require.NoError(t, os.CopyFS(dir, os.DirFS(killed)))
+	require.NoError(t, os.CopyFS(filepath.Join(dir, "tuesday"), os.DirFS(sameIDs)))
+	ctx, interrupt := context.WithCancel(t.Context())
+	interrupt()
+	var out bytes.Buffer
+	require.Equal(t, exitHolds, run(ctx, []string{"trace", "check", "-follow", dir}, &out, &out), out.String())
+	assert.Contains(t, out.String(), "left out: the subdirectories")
+}
