@@ -1,6 +1,8 @@
 package calls
 
 import (
+	"slices"
+
 	event "github.com/quorate/quorate/traces/event/calls"
 	"github.com/quorate/quorate/traces/internal/segments"
 )
@@ -40,9 +42,10 @@ type node struct {
 	key     string       // of its digests
 	saved   *event.Event // the last snapshot before the recording, until it is noted
 	machine
-	whole     bool  // the process is recorded from its start
-	committed int64 // the highest offset that its replica has known to be committed
-	leads     int32 // the last epoch that it has led
+	whole     bool    // the process is recorded from its start
+	committed int64   // the highest offset that its replica has known to be committed
+	led       []int32 // the last epochs that it has led
+	counted   int64   // the records below this offset have been matched with appends
 	// These fields are used only if the results of appends are recorded.
 	records recent[int64, record]
 	appends recent[uint64, proposals]
@@ -58,6 +61,7 @@ type proposals struct {
 // because they are few and may be loaded much later.
 type agreed struct {
 	batches, states, snapshots reports
+	epochs                     []epochRange
 }
 
 // Result returns the result so far.
@@ -120,7 +124,10 @@ func (s *Stream) call(it *segments.Item, n *node, at position) {
 	case event.Start:
 		n.whole = true
 	case event.Lead:
-		n.leads = e.Epoch
+		const remembered = 16
+		n.led = append(n.led[max(0, len(n.led)-remembered):], e.Epoch)
+	case event.Load:
+		s.checkLoad(it, at)
 	case event.Apply:
 		s.apply(it, n, at)
 	case event.Propose:
@@ -171,8 +178,38 @@ func (s *Stream) apply(it *segments.Item, n *node, at position) {
 	}
 	for i, digest := range e.Records {
 		n.records.put(e.Base+int64(i), record{epoch: e.Epoch, digest: digest})
-		if e.Epoch == n.leads {
+		if e.Base >= n.counted && slices.Contains(n.led, e.Epoch) {
 			s.count(n, digest, -1, position{})
+		}
+	}
+	n.counted = max(n.counted, e.End)
+	s.group(it).noteEpoch(e)
+}
+
+// epochRange is the offsets at which batches of an epoch were applied.
+type epochRange struct {
+	epoch     int32
+	base, end int64
+}
+
+func (g *agreed) noteEpoch(e *event.Event) {
+	for i := len(g.epochs) - 1; i >= 0; i-- {
+		if r := &g.epochs[i]; r.epoch == e.Epoch {
+			r.base, r.end = min(r.base, e.Base), max(r.end, e.End)
+			return
+		}
+	}
+	const remembered = 1 << 10
+	g.epochs = append(g.epochs[max(0, len(g.epochs)-remembered):], epochRange{e.Epoch, e.Base, e.End})
+}
+
+// checkLoad compares the epoch of a loaded snapshot with that of its last record.
+func (s *Stream) checkLoad(it *segments.Item, at position) {
+	e := it.Call
+	for _, r := range s.group(it).epochs {
+		if r.base < e.End && e.End <= r.end && r.epoch != e.Epoch {
+			s.v.reject(at, "StateIsReplay", "the snapshot ends in epoch %d, but the committed record at %d has epoch %d",
+				e.Epoch, e.End-1, r.epoch)
 		}
 	}
 }
@@ -220,7 +257,8 @@ func (s *Stream) count(n *node, digest uint64, change int, failed position) {
 	}
 	n.appends.put(digest, p)
 	if p.open < 0 && p.failed.line > 0 {
-		s.v.reject(p.failed, "FailedIsTrue", failedButCommitted)
+		s.v.reject(p.failed, "FailedIsTrue", "the append was reported as failed, "+
+			"but one of its records was committed in an epoch that this node led")
 	}
 }
 

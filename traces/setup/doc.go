@@ -1,13 +1,13 @@
 // Package setup validates the recorded events of bootstrap (KIP-1170) and cluster-id discovery (KIP-1262) against
 // the specification, as package traces does for elections, commits and snapshots.
 //
-// Start at [Stream] for a recording, or [Validate] for the separate files of earlier releases. The data flows as follows:
+// Start at [Stream]. [Validate] converts the separate files of earlier releases to its entries (convert.go).
 //
-//	concerns-1.ndjson ─► Controller and Node of spec/composed ─► compare: files, image, written records
-//	      │                    ▲          ▲
-//	      │    epochs, high watermark     relevant records, by offset and epoch
-//	      ▼                    │          │
-//	  one node at a time   node-1.ndjson  all nodes together
+//	setup events ─► Controller and Node of spec/composed ─► compare: files, image, written records
+//	                      ▲          ▲
+//	      epochs, high watermark     relevant records, by offset and epoch
+//	                      │          │
+//	        the replica's events     all nodes together
 //
 // The actions of both specifications are local, so each node is validated separately: an event calls the action of
 // that name in spec/bootstrap or spec/clusterid, with the rules of spec/composed. The facts about the log that

@@ -9,132 +9,29 @@ import (
 	event "github.com/quorate/quorate/traces/event/setup"
 )
 
-// This file merges the committed records that all nodes reported.
+// This file merges the committed records that the nodes report.
 
-// reported is a record that a node applied, with the event that reports it.
+// reported is a record that a node applied or submitted, and a rejection of the event that says so.
 type reported struct {
 	event.Record
 	epoch int32
-	node  *node
-	line  int
+	where *Rejection
 }
 
-// records holds the relevant records by offset. If nodes disagree, it keeps the majority's version, and
-// checkRecords reports the other versions.
+// because returns the rejection of the record's event.
+func (one reported) because(r *refusal) *Rejection {
+	out := *one.where
+	out.Why, out.Properties = r.why, r.properties
+	return &out
+}
+
+// records holds the relevant records of one cluster.
 type records struct {
-	at map[int64]reported
-	// mentioned holds the offsets that any node reported.
-	mentioned map[int64]bool
-	// submitted holds the records that leaders submitted, by epoch and in order.
-	submitted map[int32][]reported
-	// claimed holds the epochs whose leader recorded that it became the leader.
-	claimed map[int32]bool
-	// applied holds the offset ranges that nodes applied.
-	applied []interval
-}
-
-type interval struct {
-	from, to int64
-	node     *node
-	line     int
-}
-
-// collect adds a node's reports. It skips a log that the node discarded because its cluster was unknown.
-func (r *records) collect(n *node) {
-	dropped := 0
-	for i, e := range n.lines {
-		if e.Drops {
-			dropped = i
-		}
-	}
-	applied := int64(0)
-	for i := dropped; i < len(n.lines); i++ {
-		e := &n.lines[i].Event
-		if e.Concern != event.Bootstrap || e.Fatal != "" {
-			continue
-		}
-		switch e.Action {
-		case "Start", "InstallSnapshot":
-			applied = e.End
-		case "Claim":
-			r.claimed[e.Epoch] = true
-		case "AppendChunk", "UpgradeFeatures":
-			for _, one := range e.Records {
-				if one.Kind != event.Data {
-					r.submitted[e.Epoch] = append(r.submitted[e.Epoch], reported{one, e.Epoch, n, i})
-				}
-			}
-		case "Replay":
-			for at := range offsets(e) {
-				r.mentioned[at] = true
-			}
-			r.applied = append(r.applied, interval{applied, e.End, n, i})
-			applied = e.End
-		case "TakeSnapshot":
-			if e.End > applied {
-				r.applied = append(r.applied, interval{applied, e.End, n, i})
-				applied = e.End
-			}
-		}
-	}
-}
-
-// recordVersion is a node's version of the record at an offset. It is empty if the node applied the record without
-// reporting it.
-type recordVersion struct {
-	reported
-	interval
-	none bool
-}
-
-func (o recordVersion) same(other recordVersion) bool {
-	return o.none == other.none && (o.none || o.Record == other.Record && o.epoch == other.epoch)
-}
-
-func (o recordVersion) text() string {
-	if o.none {
-		return "no relevant record"
-	}
-	return fmt.Sprintf("%s of epoch %d", text(o.Record), o.epoch)
-}
-
-// recordVersions returns all versions of the record at an offset, and the most common one.
-func (r *records) recordVersions(at int64) (all []recordVersion, most recordVersion) {
-	for _, i := range r.applied {
-		if at < i.from || at >= i.to {
-			continue
-		}
-		o := recordVersion{interval: i, none: true}
-		e := &i.node.lines[i.line].Event
-		for offset, one := range offsets(e) {
-			if offset == at {
-				o.reported, o.none = reported{one, e.Epoch, i.node, i.line}, false
-			}
-		}
-		all = append(all, o)
-	}
-	best := 0
-	for _, o := range all {
-		votes := 0
-		for _, other := range all {
-			if o.same(other) {
-				votes++
-			}
-		}
-		if votes > best {
-			most, best = o, votes
-		}
-	}
-	return all, most
-}
-
-// settle chooses the most common version of each record.
-func (r *records) settle() {
-	for at := range r.mentioned {
-		if _, most := r.recordVersions(at); !most.none {
-			r.at[at] = most.reported
-		}
-	}
+	// at has them by offset, as the first node applied them. It has all that lie below known.
+	at    map[int64]reported
+	known int64
+	// submitted has what each leader submitted since its Claim, by epoch. It is kept only if no event can be missing.
+	submitted map[int32][]event.Record
 }
 
 // offsets yields the relevant records of a Replay event, with their offsets.
@@ -154,23 +51,9 @@ func offsets(e *event.Event) func(yield func(int64, event.Record) bool) {
 	}
 }
 
-// covered reports whether all records below an offset are known.
-func (r *records) covered(end int64) bool {
-	at := int64(0)
-	for moved := true; moved; {
-		moved = false
-		for _, i := range r.applied {
-			if i.from <= at && i.to > at {
-				at, moved = i.to, true
-			}
-		}
-	}
-	return at >= end
-}
-
 // image returns the effect of the records below an offset, or false if some are unknown.
 func (r *records) image(end int64) (m event.Image, ok bool) {
-	if !r.covered(end) {
+	if end > r.known {
 		return m, false
 	}
 	var stable event.Image
@@ -200,59 +83,86 @@ func (r *records) image(end int64) (m event.Image, ok bool) {
 	return m, true
 }
 
-// checkRecords checks the committed records across nodes: all nodes report the same records, the leaders submitted them in
-// this order, and exactly one complete bootstrap takes effect.
-func (v *validator) checkRecords() *Rejection {
-	for _, at := range slices.Sorted(maps.Keys(v.records.mentioned)) {
-		all, most := v.records.recordVersions(at)
-		for _, o := range all {
-			if o.same(most) {
-				continue
-			}
-			r := violated("LogContent")
-			r.why = fmt.Sprintf("two nodes have applied different records at offset %d: node %d has %s, and node %d %s (%s:%d)",
-				at, o.interval.node.id, o.text(), most.interval.node.id, most.text(), most.interval.node.name, most.interval.node.lines[most.interval.line].number)
-			return v.reject(o.interval.node, o.interval.line, r)
+// noteApplied compares the records that node n has applied in event i with those of the other nodes, and adds them. The
+// node has applied no other relevant record since an offset.
+func (v *validator) noteApplied(n *node, i int, since int64) *Rejection {
+	e, all := &n.lines[i].Event, v.records
+	mine := map[int64]reported{}
+	for at, one := range offsets(e) {
+		mine[at] = reported{one, e.Epoch, v.reject(n, i, new(refusal))}
+	}
+	for _, at := range slices.Sorted(maps.Keys(all.at)) {
+		if _, has := mine[at]; !has && since <= at && at < e.End {
+			return v.reject(n, i, differs(at, n.id, "no relevant record", all.at[at]))
 		}
 	}
-	if r := v.checkSubmitted(); r != nil {
-		return r
+	for _, at := range slices.Sorted(maps.Keys(mine)) {
+		one := mine[at]
+		switch first, has := all.at[at]; {
+		case has && (first.Record != one.Record || first.epoch != one.epoch), !has && at < all.known:
+			return v.reject(n, i, differs(at, n.id, one.text(), first))
+		case !has:
+			all.at[at] = one
+		}
 	}
+	if since > all.known || e.End <= all.known {
+		return nil
+	}
+	all.known = e.End
 	return v.checkEffect()
+}
+
+func (one reported) text() string { return fmt.Sprintf("%s of epoch %d", text(one.Record), one.epoch) }
+
+// differs reports a node's version of the record at an offset. first is zero if no other node found it relevant.
+func differs(at int64, node int32, has string, first reported) *refusal {
+	other := "another node no relevant record"
+	if w := first.where; w != nil {
+		other = fmt.Sprintf("node %d %s (%s:%d)", w.Node, first.text(), w.File, w.Line)
+	}
+	r := violated("LogContent")
+	r.why = fmt.Sprintf("two nodes have applied different records at offset %d: node %d has %s, and %s", at, node, has, other)
+	return r
+}
+
+// noteSubmitted keeps the records that an event submits.
+func (r *records) noteSubmitted(e *event.Event) {
+	switch _, claimed := r.submitted[e.Epoch]; {
+	case e.Action == "Claim" && !claimed:
+		r.submitted[e.Epoch] = nil
+	case claimed && (e.Action == "AppendChunk" || e.Action == "UpgradeFeatures"):
+		r.submitted[e.Epoch] = append(r.submitted[e.Epoch], e.Records...)
+	}
 }
 
 // checkSubmitted checks that each epoch's leader submitted its committed records in this order. Not every submitted
 // record was appended.
-func (v *validator) checkSubmitted() *Rejection {
-	next := map[int32]int{}
-	for _, at := range slices.Sorted(maps.Keys(v.records.at)) {
-		one := v.records.at[at]
-		if !v.records.claimed[one.epoch] {
-			continue // the leader recorded no events
+func (r *records) checkSubmitted() *Rejection {
+	rest := maps.Clone(r.submitted)
+	for _, at := range slices.Sorted(maps.Keys(r.at)) {
+		one := r.at[at]
+		submitted, claimed := rest[one.epoch]
+		if i := slices.Index(submitted, one.Record); i >= 0 {
+			rest[one.epoch] = submitted[i+1:]
+		} else if claimed {
+			bad := violated("LogContent")
+			bad.why = fmt.Sprintf("the leader of epoch %d did not submit this record at this position: %s (offset %d)",
+				one.epoch, text(one.Record), at)
+			return one.because(bad)
 		}
-		submitted, n := v.records.submitted[one.epoch], next[one.epoch]
-		for n < len(submitted) && submitted[n].Record != one.Record {
-			n++
-		}
-		if next[one.epoch] = n + 1; n < len(submitted) {
-			continue
-		}
-		r := violated("LogContent")
-		r.why = fmt.Sprintf("the leader of epoch %d did not submit this record at this position: %s (offset %d)", one.epoch, text(one.Record), at)
-		return v.reject(one.node, one.line, r)
 	}
 	return nil
 }
 
 // checkEffect checks the properties of spec/bootstrap on the committed records.
 func (v *validator) checkEffect() *Rejection {
-	if len(v.records.at) == 0 || !v.records.covered(slices.Max(slices.Collect(maps.Keys(v.records.at)))+1) {
-		return nil // part of the log is unknown
-	}
 	var log bootstrap.Log
 	n := 0
 	level := int16(0)
 	for _, at := range slices.Sorted(maps.Keys(v.records.at)) {
+		if at >= v.records.known {
+			break
+		}
 		one := v.records.at[at]
 		kind := kinds[one.Kind]
 		if kind == bootstrap.NoRecord || kind == bootstrap.Version && level > 0 && n > 0 && log[n-1].Kind() != bootstrap.Begin {
@@ -282,7 +192,7 @@ func (v *validator) checkEffect() *Rejection {
 			bad = append(bad, "TransactionClosed")
 		}
 		if bad != nil {
-			return v.reject(one.node, one.line, violated(bad...))
+			return one.because(violated(bad...))
 		}
 	}
 	return nil

@@ -1,18 +1,9 @@
 package setup
 
-import (
-	"io"
+import "github.com/quorate/quorate/traces/event"
 
-	"github.com/quorate/quorate/traces"
-	"github.com/quorate/quorate/traces/event"
-)
-
-// replica is the state of a replica at the current position in its trace. It is nil if there is no trace.
+// replica is the state of a replica after its events so far. It is nil if there are none.
 type replica struct {
-	source traces.Source
-	next   event.Event
-	ended  bool
-
 	inc       int32
 	seq       int64
 	committed int64           // the highest high watermark that this incarnation knew
@@ -28,49 +19,6 @@ type replica struct {
 type placed struct {
 	base int64
 	event.Run
-}
-
-func openReplica(in *traces.Input) (*replica, error) {
-	if in == nil {
-		return nil, nil
-	}
-	source, err := in.Open()
-	if err != nil {
-		return nil, err
-	}
-	r := &replica{source: source, leading: -1}
-	return r, r.read()
-}
-
-func (r *replica) close() {
-	if r != nil {
-		if c, ok := r.source.(io.Closer); ok {
-			c.Close()
-		}
-	}
-}
-
-func (r *replica) read() error {
-	err := r.source.Read(&r.next)
-	if err == io.EOF {
-		r.ended = true
-		return nil
-	}
-	return err
-}
-
-// advance reads the trace up to the given event.
-func (r *replica) advance(inc int32, seq int64) error {
-	if r == nil || inc == 0 {
-		return nil
-	}
-	for !r.ended && (r.next.Inc < inc || r.next.Inc == inc && r.next.Seq <= seq) {
-		r.take(&r.next)
-		if err := r.read(); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // tied reports whether the trace contains the given event.

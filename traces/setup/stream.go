@@ -14,6 +14,8 @@ type Stream struct {
 	v      *validator
 	nodes  []*streamed
 	groups map[string]*records
+	// complete is set if no event can be missing, except for hidden steps.
+	complete bool
 }
 
 // streamed is a node of a Stream. It has no states while its events cannot be checked.
@@ -26,6 +28,7 @@ type streamed struct {
 	resumed bool
 	horizon int32
 	inc     int32 // of the last replica, or 0 after a format
+	applied int64 // the offset up to which the process has reported its records
 	// discovered is set if the process began without its cluster, so that its first records were noted apart.
 	discovered bool
 	// doubt is why the process cannot have found its files, unless a process before it was not recorded.
@@ -45,6 +48,22 @@ func (s *Stream) Result() *Result {
 		return &res
 	}
 	return nil
+}
+
+// finish makes the checks that need all events of a complete run.
+func (s *Stream) finish() *Result {
+	res := &s.v.res
+	for _, n := range s.nodes {
+		if len(n.states) > 0 {
+			res.Hidden += n.states[0].hidden
+		}
+	}
+	for _, all := range s.groups {
+		if r := all.checkSubmitted(); r != nil && res.Verdict == traces.Accepted {
+			res.Verdict, res.Rejection = traces.Rejected, r
+		}
+	}
+	return res
 }
 
 // Take validates the next entry of a node. It returns false after a rejection.
@@ -85,17 +104,19 @@ func (s *Stream) event(n *streamed, it *traces.Item) {
 		v.res.Processes++
 	}
 	if s.groups[it.Group] == nil {
-		s.groups[it.Group] = &records{at: map[int64]reported{}, applied: make([]interval, 1)}
+		s.groups[it.Group] = &records{at: map[int64]reported{}, submitted: map[int32][]event.Record{}}
 	}
-	v.records = *s.groups[it.Group]
+	v.records = s.groups[it.Group]
 	if n.name != it.File {
 		n.name, n.lines = it.File, nil
 	}
 	n.lines = append(n.lines[max(0, len(n.lines)-past):], line{*it.Setup, it.Line})
 	at := len(n.lines) - 1
 	e := &n.lines[at].Event
-	e.Process = n.process
-	if r := n.replica; r != nil {
+	if !s.complete {
+		e.Process = n.process
+	}
+	if r := n.replica; r != nil && !s.complete {
 		e.Inc, e.After = r.inc, r.seq
 	}
 	v.bounded(&n.node, at, func() *Rejection {
@@ -116,6 +137,10 @@ func (s *Stream) begin(n *streamed, at int) *Rejection {
 	known := len(n.states) > 0 && !n.resumed && found != nil && n.states[0].hasDirectories(found)
 	n.resumed = false
 	switch {
+	case s.complete && n.states != nil:
+		v.res.Ends++
+		n.states = v.end(n.states)
+		return v.take(&n.node, at)
 	case found == nil: // format
 		n.inc = 0
 	case known && n.closed:
@@ -157,7 +182,6 @@ func (s *Stream) step(n *streamed, at int) *Rejection {
 	if n.resumed && e.Action == "Claim" && e.Epoch <= n.horizon {
 		e.After = 0 // the replica may have led that epoch before the recording
 	}
-	from := n.states[0].loaded
 	if r := v.take(&n.node, at); r != nil {
 		return r
 	}
@@ -166,19 +190,24 @@ func (s *Stream) step(n *streamed, at int) *Rejection {
 		now.older = now.older[max(0, len(now.older)-remembered):]
 		now.once = now.once[max(0, len(now.once)-remembered):]
 	}
-	// Extend the prefix of the log whose records are known.
-	prefix := &v.records.applied[0]
-	applies := e.Action == "Replay" || e.Action == "TakeSnapshot"
-	sawAll := !n.resumed && !n.discovered && min(from, n.states[0].snapshot) <= prefix.to
-	extends := e.Fatal == "" && e.End > prefix.to
-	if !applies || !sawAll || !extends {
+	if e.Fatal != "" || e.Concern != event.Bootstrap {
 		return nil
 	}
-	prefix.to = e.End
-	for offset, one := range offsets(e) {
-		v.records.at[offset] = reported{one, e.Epoch, &n.node, at}
+	if s.complete {
+		v.records.noteSubmitted(e)
 	}
-	return v.checkEffect()
+	switch e.Action {
+	case "Start", "InstallSnapshot":
+		n.applied = n.states[0].loaded
+	case "Replay", "TakeSnapshot":
+		since := n.applied
+		n.applied = max(n.applied, e.End)
+		// A node without its cluster may follow the leader of another one.
+		if !n.resumed && !n.discovered {
+			return v.noteApplied(&n.node, at, since)
+		}
+	}
+	return nil
 }
 
 // needsPast reports whether an event can only be checked against events that a summary leaves out.

@@ -2,10 +2,7 @@ package setup
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"io"
-	"io/fs"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -158,38 +155,40 @@ type validator struct {
 	boot     bootstrap.Ctx
 	ids      clusterid.Ctx
 	refused  module.Refusal
-	nodes    []*node
 	clusters []string     // cluster ids, indexed by clusterid.ID minus one
 	contents []event.File // bootstraps, indexed by bootstrap.Content minus firstContent
-	records  records
+	records  *records     // of the current event's cluster
 	res      Result
 }
 
-// Validate validates the recorded events against the specification. It returns an error only for bad input: a
-// [*traces.MalformedError] or a read error.
+// Validate is [Stream] for some inputs, which may be recordings or the separate files of earlier releases. It returns
+// an error only for bad input: a [*traces.MalformedError] or a read error.
 func Validate(inputs []Input, opt Options) (*Result, error) {
-	var separate []Input
+	var old []Input
 	var recordings []string
 	for _, in := range inputs {
 		if in.recording {
 			recordings = append(recordings, in.Name)
 		} else {
-			separate = append(separate, in)
+			old = append(old, in)
 		}
 	}
-	res, err := newValidator(opt).validate(separate)
-	if err != nil || res.Verdict != traces.Accepted || recordings == nil {
-		return res, err
+	converted := &Stream{v: newValidator(opt), groups: map[string]*records{}, complete: true}
+	if err := convert(old, converted.Take); err != nil {
+		return nil, err
+	}
+	res := converted.finish()
+	if res.Verdict != traces.Accepted || recordings == nil {
+		return res, nil
 	}
 	s := NewStream(opt)
 	s.v.res = *res
-	_, err = segments.Each(segments.Selection{Paths: recordings}, s.Take)
+	_, err := segments.Each(segments.Selection{Paths: recordings}, s.Take)
 	return &s.v.res, err
 }
 
 func newValidator(opt Options) *validator {
 	v := &validator{opt: opt, rules: opt.Rules}
-	v.records = records{at: map[int64]reported{}, submitted: map[int32][]reported{}, claimed: map[int32]bool{}, mentioned: map[int64]bool{}}
 	if v.rules == nil {
 		v.rules = composed.CleanRules()
 	}
@@ -197,91 +196,6 @@ func newValidator(opt Options) *validator {
 	v.ids = clusterid.Ctx{Rules: v.rules.ClusterID, Drop: module.Drop{Refused: &v.refused}}
 	v.res.Events = map[string]map[string]int{event.Bootstrap: {}, event.ClusterID: {}}
 	return v
-}
-
-// validate validates files that have only setup events.
-func (v *validator) validate(inputs []Input) (*Result, error) {
-	for _, in := range inputs {
-		n, err := load(in)
-		if err != nil {
-			return nil, err
-		}
-		v.nodes = append(v.nodes, n)
-	}
-	slices.SortFunc(v.nodes, func(a, b *node) int { return cmp.Compare(a.id, b.id) })
-	for _, n := range v.nodes {
-		v.records.collect(n)
-	}
-	v.records.settle()
-	for _, n := range v.nodes {
-		if err := v.run(n); err != nil {
-			return nil, err
-		}
-		if v.res.Rejection != nil {
-			return &v.res, nil
-		}
-	}
-	if v.res.Rejection = v.checkRecords(); v.res.Rejection != nil {
-		v.res.Verdict = traces.Rejected
-	}
-	return &v.res, nil
-}
-
-// load reads the events of a node.
-func load(in Input) (*node, error) {
-	source, err := in.Open()
-	if err != nil {
-		return nil, err
-	}
-	if c, ok := source.(io.Closer); ok {
-		defer c.Close()
-	}
-	n := &node{name: in.Name, id: -1}
-	for {
-		var e event.Event
-		switch err := source.Read(&e); {
-		case err == io.EOF:
-			n.replica, err = openReplica(in.Replica)
-			return n, err
-		case err != nil:
-			var path *fs.PathError
-			if errors.As(err, &path) {
-				return nil, err
-			}
-			return nil, &traces.MalformedError{Name: in.Name, Line: source.Line(), Err: err}
-		}
-		n.id = e.Node
-		n.lines = append(n.lines, line{e, source.Line()})
-	}
-}
-
-// run validates the events of a node.
-func (v *validator) run(n *node) error {
-	defer n.replica.close()
-	n.states = []*state{{}}
-	process := int32(0)
-	for i := range n.lines {
-		e := &n.lines[i]
-		if err := n.replica.advance(e.Inc, e.After); err != nil {
-			return err
-		}
-		v.bounded(n, i, func() *Rejection {
-			if e.Process != process {
-				if process > 0 {
-					n.states = v.end(n.states)
-					v.res.Ends++
-				}
-				process = e.Process
-				v.res.Processes++
-			}
-			return v.take(n, i)
-		})
-		if v.res.Rejection != nil {
-			return nil
-		}
-	}
-	v.res.Hidden += n.states[0].hidden
-	return nil
 }
 
 // bounded runs the check of a node's event i, which may panic with errBounds, and sets the verdict if it fails.
