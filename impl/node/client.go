@@ -21,8 +21,8 @@ import (
 // context ends while they are in flight.
 //
 // If the node is at capacity, Propose blocks until there is room or the context ends. It returns ErrBusy if the
-// leader is not committing and MaxPendingAppends appends are waiting. The caller must not modify the records, even
-// after an error.
+// leader is not committing and MaxPendingAppends appends are waiting. The caller must not modify the records during
+// the call, or after an error.
 func (n *Node) Propose(ctx context.Context, records [][]byte) (offset int64, epoch int32, err error) {
 	return n.propose(ctx, 0, records)
 }

@@ -106,8 +106,18 @@ func (n *Node) ApplyOnce(ctx context.Context, s Session, seq uint64, command []b
 	return result, err
 }
 
+// recordBuffers holds the buffers for the records of commands. Each garbage collection scans the stacks of all callers,
+// so garbage is costly when there are thousands.
+var recordBuffers = sync.Pool{New: func() any { return new([]byte) }}
+
 func (n *Node) execute(ctx context.Context, h session.Header, command []byte) ([]byte, error) {
-	return n.do(ctx, message{kindCommand, session.CommandRecord(h, command)})
+	record := recordBuffers.Get().(*[]byte)
+	*record = session.AppendCommandRecord((*record)[:0], h, command)
+	result, err := n.do(ctx, message{kindCommand, *record})
+	if err == nil { // after an error, the record may still be in a queue
+		recordBuffers.Put(record)
+	}
+	return result, err
 }
 
 func (n *Node) openSession(ctx context.Context) (session.ID, error) {
@@ -121,9 +131,9 @@ type ownSession struct {
 	opening chan struct{} // holds a token while a session is being opened
 
 	mu       sync.Mutex
-	open     bool            // guarded by mu, as are the following fields
-	header   session.Header  // header of the next command
-	finished map[uint64]bool // the commands above the floor that have finished
+	open     bool           // guarded by mu, as are the following fields
+	header   session.Header // header of the next command
+	finished []bool         // for each command from the floor on
 }
 
 // next returns the header for a new command. It opens a session if there is none.
@@ -152,14 +162,17 @@ func (s *ownSession) next(ctx context.Context, n *Node) (session.Header, error) 
 func (s *ownSession) begin(id session.ID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.open, s.header, s.finished = true, session.Header{ID: id}, map[uint64]bool{}
+	s.open, s.header, s.finished = true, session.Header{ID: id}, nil
 }
 
 func (s *ownSession) take() (session.Header, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	h := s.header
-	s.header.Seq++
+	if s.open {
+		s.header.Seq++
+		s.finished = append(s.finished, false)
+	}
 	return h, s.open
 }
 
@@ -171,7 +184,9 @@ func (s *ownSession) finish(h session.Header, expired bool) {
 		return
 	}
 	s.open = s.open && !expired
-	for s.finished[h.Seq] = true; s.finished[s.header.Floor]; s.header.Floor++ {
-		delete(s.finished, s.header.Floor)
+	s.finished[h.Seq-s.header.Floor] = true
+	for len(s.finished) > 0 && s.finished[0] {
+		s.finished = s.finished[1:]
+		s.header.Floor++
 	}
 }

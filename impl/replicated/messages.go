@@ -46,7 +46,12 @@ func failure(k kind, format string, args ...any) message {
 	return message{k, fmt.Appendf(nil, format, args...)}
 }
 
-func encode(messages []message) (b []byte) {
+func encode(messages []message) []byte {
+	size := 0
+	for _, m := range messages {
+		size += 1 + binary.MaxVarintLen32 + len(m.body)
+	}
+	b := make([]byte, 0, size)
 	for _, m := range messages {
 		b = append(binary.AppendUvarint(append(b, byte(m.kind)), uint64(len(m.body))), m.body...)
 	}

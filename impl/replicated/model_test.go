@@ -82,7 +82,7 @@ func (d *driven) header(r spec.Record) session.Header {
 func (d *driven) apply(to drivenReplica, s *spec.State, index uint8) {
 	switch r, offset := s.Log[index], offsetOf(index); {
 	case r.Seq != 0:
-		require.NoError(d.t, to.Apply(offset, session.CommandRecord(d.header(r), []byte{r.Command})))
+		require.NoError(d.t, to.Apply(offset, session.AppendCommandRecord(nil, d.header(r), []byte{r.Command})))
 	case r.Session != 0:
 		d.ids[r.Session] = session.ID{Offset: offset}
 		require.NoError(d.t, to.Apply(offset, session.OpenRecord(0)))
@@ -150,7 +150,7 @@ func (d *driven) take(action string, old, s *spec.State) error {
 func (d *driven) takeRead(action string, old, s *spec.State) error {
 	switch action {
 	case "AskIndex":
-		for _, f := range d.forwarder.take() {
+		for _, f := range d.forwarder.take().requests {
 			d.asked[f.request.body[0]] = true
 		}
 	case "ReceiveIndex":
@@ -158,7 +158,7 @@ func (d *driven) takeRead(action string, old, s *spec.State) error {
 	}
 	for i, r := range s.Reads {
 		if old.Reads[i].Phase == spec.Idle && r.Phase != spec.Idle {
-			d.forwarder.queue = append(d.forwarder.queue, forwarded{ctx: d.t.Context(), request: message{kindRead, []byte{byte(i)}}})
+			d.forwarder.add(d.t.Context(), message{kindRead, []byte{byte(i)}})
 		}
 		if d.asked[i] != (r.Phase == spec.Asked) {
 			return fmt.Errorf("read %d is in the call: %t, and has phase %d in the model", i, d.asked[i], r.Phase)

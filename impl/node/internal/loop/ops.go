@@ -127,8 +127,8 @@ func (n *Loop) Submit(ctx context.Context, op *Op) *Failure {
 	return nil
 }
 
-// Await waits for the result of an operation. An append always gets a result, even if the node stops. Waiting
-// without a select saves 5 % of a commit's cost.
+// Await waits for the result of an operation. An append always gets a result, even if the node stops. So it need
+// not select on [Loop.Ended], whose lock all writers would contend for. Without any select, a commit costs 5 % less.
 func (n *Loop) Await(ctx context.Context, op *Op) Result {
 	if op.records != nil && ctx.Done() == nil {
 		return n.recycle(op, <-op.done)
@@ -136,12 +136,16 @@ func (n *Loop) Await(ctx context.Context, op *Op) Result {
 	failed := func(unknown bool, cause error) Result {
 		return Result{Err: &Failure{Unknown: unknown && op.writes(), Leader: core.NoReplica, Cause: cause}}
 	}
+	ended := n.Ended
+	if op.records != nil {
+		ended = nil
+	}
 	select {
 	case r := <-op.done:
 		return n.recycle(op, r)
 	case <-ctx.Done():
 		return failed(!op.taken.CompareAndSwap(false, true), ctx.Err())
-	case <-n.Ended:
+	case <-ended:
 		select {
 		case r := <-op.done:
 			return r
@@ -168,8 +172,11 @@ func (n *Loop) recycle(op *Op, r Result) Result {
 // flush and one round trip. While a batch is in flight, new appends stay in the queue ([core.Replica.Busy],
 // [batcher]).
 func (l *stepper) append(op *Op) error {
-	waiting := 1 + len(l.appends)
-	group, records, size := make([]*Op, 0, waiting), make([][]byte, 0, waiting), 0
+	newGroup := func() ([]*Op, [][]byte, int) {
+		waiting := min(1+len(l.appends), groupRecords)
+		return make([]*Op, 0, waiting), make([][]byte, 0, waiting), 0
+	}
+	group, records, size := newGroup()
 	cfg := &l.cfg.Core
 	maxBytes, maxRecords := min(groupBytes, cmp.Or(cfg.MaxBatchBytes, groupBytes)), min(groupRecords, cmp.Or(cfg.MaxBatchRecords, groupRecords))
 	for ; op != nil; op = l.next() {
@@ -181,7 +188,7 @@ func (l *stepper) append(op *Op) error {
 				op.stop(false)
 				return err
 			}
-			group, records, size = nil, nil, 0
+			group, records, size = newGroup()
 		}
 		if op.sequence != nil && op.sequence.broken != nil {
 			op.fail(op.sequence.broken)

@@ -41,7 +41,7 @@ func (b *Batch) Add(offset int64, record []byte) error {
 	b.senders = append(b.senders, sender{s, seq})
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	s.results[seq] = awaited
+	s.results.set(seq, awaited)
 	return nil
 }
 
@@ -73,7 +73,7 @@ func (b *Batch) Execute(apply func(indexes []int64, commands [][]byte) ([][]byte
 	m.last = last
 	for i, to := range b.senders {
 		if to.seq >= to.session.floor { // otherwise a later record of the batch has discarded it
-			to.session.results[to.seq] = withOutcome(results[i])
+			to.session.results.set(to.seq, withOutcome(results[i]))
 		}
 	}
 	return nil

@@ -48,7 +48,7 @@ func TestBatchesEqualSingleRecords(t *testing.T) {
 		log := [][]byte{OpenRecord(0), OpenRecord(0)}
 		for i := range uint64(30) {
 			h := Header{ID: ID{Offset: r.Int64N(3)}, Seq: i/4 + r.Uint64N(3), Floor: i/4 + r.Uint64N(2)}
-			log = append(log, CommandRecord(h, []byte{'A' + byte(i)}))
+			log = append(log, AppendCommandRecord(nil, h, []byte{'A' + byte(i)}))
 		}
 		var want, got storedHistory
 		earlier := onDisk(t, &got)
@@ -77,7 +77,7 @@ func TestBatchFailures(t *testing.T) {
 		m := onDisk(t, &storedHistory{index: int64(index)})
 		batch := m.NewBatch()
 		require.NoError(t, batch.Add(0, OpenRecord(0)))
-		require.NoError(t, batch.Add(2, CommandRecord(Header{Seq: 1}, nil)))
+		require.NoError(t, batch.Add(2, AppendCommandRecord(nil, Header{Seq: 1}, nil)))
 		require.ErrorContains(t, batch.Execute(func([]int64, [][]byte) ([][]byte, error) { return nil, nil }), want)
 		_, valid := m.Query(nil)
 		require.False(t, valid)

@@ -21,8 +21,8 @@ func (m *Machine) StateDigest() (hash uint64, size int64) {
 		s := e.Value.(*session)
 		b = appendNumbers(b[:0], uint64(s.id.Offset), s.id.Nonce, s.floor, uint64(s.lastUsed))
 		hash, size = hash+xxhash.Sum64(b), size+int64(len(b))
-		for seq, result := range s.results {
-			b = append(appendNumbers(b[:0], uint64(s.id.Offset), seq), result...)
+		for _, r := range s.results.all() {
+			b = append(appendNumbers(b[:0], uint64(s.id.Offset), r.seq), r.value...)
 			hash, size = hash+xxhash.Sum64(b), size+int64(len(b))
 		}
 	}

@@ -12,7 +12,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
-	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 )
@@ -58,12 +58,13 @@ const (
 // OpenRecord returns the record that opens a session.
 func OpenRecord(nonce uint64) []byte { return binary.BigEndian.AppendUint64([]byte{openRecord}, nonce) }
 
-// CommandRecord returns the record of a command.
-func CommandRecord(h Header, command []byte) []byte {
-	return append(appendNumbers(append(make([]byte, 0, 41+len(command)), commandRecord), uint64(h.Offset), h.Nonce, h.Seq, h.Floor), command...)
+// AppendCommandRecord appends the record of a command.
+func AppendCommandRecord(b []byte, h Header, command []byte) []byte {
+	b = append(slices.Grow(b, 1+4*binary.MaxVarintLen64+len(command)), commandRecord)
+	return append(appendNumbers(b, uint64(h.Offset), h.Nonce, h.Seq, h.Floor), command...)
 }
 
-// ParseCommand is the inverse of CommandRecord.
+// ParseCommand is the inverse of AppendCommandRecord.
 func ParseCommand(record []byte) (h Header, command []byte, ok bool) {
 	if len(record) == 0 || record[0] != commandRecord {
 		return h, nil, false
@@ -113,7 +114,7 @@ type session struct {
 	id       ID
 	floor    uint64
 	lastUsed int64
-	results  map[uint64][]byte // each value is an Outcome byte followed by the result
+	results  results
 }
 
 // table holds the sessions.
@@ -157,7 +158,8 @@ func (m *Machine) Apply(offset int64, record []byte) error {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	s.results[seq], m.last = result, offset
+	s.results.set(seq, result)
+	m.last = offset
 	return nil
 }
 
@@ -176,12 +178,17 @@ func (m *Machine) execute(offset int64, command []byte) (result []byte, err erro
 	return withOutcome(result), nil
 }
 
+var emptyResult = []byte{byte(Executed)}
+
 // withOutcome returns a result as sessions keep it.
 func withOutcome(result []byte) []byte {
-	if len(result) > MaxResult {
+	switch {
+	case len(result) > MaxResult:
 		return []byte{byte(Oversized)}
+	case len(result) == 0:
+		return emptyResult
 	}
-	return append([]byte{byte(Executed)}, result...)
+	return append(append(make([]byte, 0, 1+len(result)), byte(Executed)), result...)
 }
 
 // admit applies a record to the sessions. If it has a command to execute, admit returns that with its session.
@@ -201,7 +208,7 @@ func (m *Machine) admit(offset int64, record []byte) (s *session, seq uint64, co
 	if !ok {
 		return nil, 0, nil, fmt.Errorf("the record at offset %d is not a command: the log was written by a newer version, or not by package replicated", offset)
 	}
-	e := m.sessions[h.ID]
+	e := m.find(h.ID)
 	if e == nil {
 		return nil, 0, nil, nil
 	}
@@ -209,25 +216,27 @@ func (m *Machine) admit(offset int64, record []byte) (s *session, seq uint64, co
 	s = e.Value.(*session)
 	s.lastUsed = offset
 	s.raiseFloor(h.Floor)
-	if h.Seq < s.floor || s.results[h.Seq] != nil {
+	if h.Seq < s.floor || s.results.get(h.Seq) != nil {
 		return nil, 0, nil, nil
 	}
 	return s, h.Seq, command, nil
 }
 
-func (t *table) add(s *session) {
-	s.results = map[uint64][]byte{}
-	t.sessions[s.id] = t.byUse.PushBack(s)
+func (t *table) add(s *session) { t.sessions[s.id] = t.byUse.PushBack(s) }
+
+// find returns the element of a session, or nil. Most commands belong to the session of the previous one.
+func (t *table) find(id ID) *list.Element {
+	if e := t.byUse.Back(); e != nil && e.Value.(*session).id == id {
+		return e
+	}
+	return t.sessions[id]
 }
 
 // raiseFloor discards the results below floor.
 func (s *session) raiseFloor(floor uint64) {
-	if floor > s.floor && floor-s.floor > uint64(len(s.results)) {
-		maps.DeleteFunc(s.results, func(seq uint64, _ []byte) bool { return seq < floor })
+	if floor > s.floor {
 		s.floor = floor
-	}
-	for ; s.floor < floor; s.floor++ {
-		delete(s.results, s.floor)
+		s.results.discardBelow(floor)
 	}
 }
 
@@ -235,14 +244,14 @@ func (s *session) raiseFloor(floor uint64) {
 func (m *Machine) Result(h Header, offset int64) ([]byte, Outcome) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	e := m.sessions[h.ID]
+	e := m.find(h.ID)
 	switch {
 	case e == nil && m.evicted >= offset:
 		return nil, Forgotten
 	case e == nil:
 		return nil, Expired
 	}
-	result := e.Value.(*session).results[h.Seq]
+	result := e.Value.(*session).results.get(h.Seq)
 	if result == nil {
 		return nil, Stale
 	}

@@ -45,7 +45,7 @@ func TestRetries(t *testing.T) {
 		{Header{id, 1 << 60, 1 << 60}, "e", "bace", Executed},
 	} {
 		offset := int64(i + 1)
-		require.NoError(t, m.Apply(offset, CommandRecord(c.Header, []byte(c.command))))
+		require.NoError(t, m.Apply(offset, AppendCommandRecord(nil, c.Header, []byte(c.command))))
 		write, err := m.Snapshot()
 		require.NoError(t, err)
 		m = New(new(history))

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 )
 
@@ -101,8 +100,8 @@ func (t *table) parts(header []byte) [][]byte {
 	for e := t.byUse.Front(); e != nil; e = e.Next() {
 		s := e.Value.(*session)
 		parts = append(parts, appendNumbers([]byte{sessionPart}, uint64(s.id.Offset), s.id.Nonce, s.floor, uint64(s.lastUsed)))
-		for _, seq := range slices.Sorted(maps.Keys(s.results)) {
-			parts = append(parts, append(appendNumbers([]byte{resultPart}, seq), s.results[seq]...))
+		for _, r := range s.results.all() {
+			parts = append(parts, append(appendNumbers([]byte{resultPart}, r.seq), r.value...))
 		}
 	}
 	return parts
@@ -205,7 +204,7 @@ func (t *table) loadPart(record []byte, data io.Writer) error {
 		}
 	case resultPart:
 		if result, ok := readNumbers(body, &a); ok && len(result) > 0 && t.byUse.Len() > 0 {
-			t.byUse.Back().Value.(*session).results[a] = bytes.Clone(result)
+			t.byUse.Back().Value.(*session).results.set(a, bytes.Clone(result))
 			return nil
 		}
 	case dataPart:
