@@ -96,6 +96,9 @@ func TestEveryCrashInBackground(t *testing.T) {
 		crashCase("truncate while saving", cfg, epochs, list(during(tSaveStart(1), whileSaving, cut), tUseStart)),
 		crashCase("truncate while deleting", cfg, two, list(tSaveStart(1), during(tUseStart, whileDeleting, cut))),
 		crashCase("roll before deleting", cfg, full, list(tSaveStart(0), tData(1, 200), tUseStart, tFlush)),
+		// The epochs are already trimmed here, so writing them does not make the new segment's name durable.
+		crashCase("roll between deletions", cfg, list(tChange(1), tData(1, 1750), tFlush, tSaveStart(0), tUseStart),
+			list(tData(1, 200), tDelete, tFlush)),
 		crashCase("reset after saving", cfg, epochs, list(tSaveStart(1), tReset(5), tUseStart)),
 		crashCase("close after saving", cfg, epochs, list(tSaveStart(1), tData(2, 20), tClose)),
 	})
@@ -106,13 +109,16 @@ func TestResetAndCloseAwaitBackground(t *testing.T) {
 	for _, renamed := range []string{whileSaving, whileDeleting} {
 		for name, end := range map[string]func(*Log) error{"close": (*Log).Close, "reset": func(l *Log) error { return l.ResetTo(9, 2, 0) }} {
 			synctest.Test(t, func(t *testing.T) {
-				disk, ended := &interrupting{FS: fs.NewDouble(), name: renamed}, make(chan error, 1)
+				double := fs.NewDouble()
+				disk, ended := &interrupting{FS: double, name: renamed}, make(chan error, 1)
 				l, _, err := Open(disk, testDir, Config{SegmentBytes: 2000})
 				require.NoError(t, err)
 				disk.meanwhile = func() error {
+					before := double.Ops()
 					go func() { ended <- end(l) }()
 					synctest.Wait()
 					assert.Empty(t, ended, "%s did not wait for %s", name, renamed)
+					assert.Equal(t, before, double.Ops(), "%s used the disk during %s", name, renamed)
 					return nil
 				}
 				var m model
@@ -139,4 +145,7 @@ func TestSaveStartKeepsItsRecords(t *testing.T) {
 	require.NoError(t, l.SaveStart(1, 1))
 	_, err = l.TruncateTo(0)
 	require.ErrorIs(t, err, ErrOffset)
+
+	require.NoError(t, l.ResetTo(9, 2, 0))
+	require.False(t, l.UseSavedStart(1), "the reset has replaced the saved start")
 }

@@ -350,6 +350,8 @@ func (l *Log) failLocked(what string, err error) error {
 // Close flushes the log, unless it has failed, and closes its files. It saves the recovery point at the end of the
 // log, so that later damage is never mistaken for a torn write. It returns any error from flushing or closing.
 func (l *Log) Close() error {
+	l.trimming.Lock()
+	defer l.trimming.Unlock()
 	l.flushing.Lock()
 	err := l.flushUnpadded()
 	l.saving.Lock()
@@ -368,13 +370,18 @@ func (l *Log) Close() error {
 	if errors.Is(err, ErrClosed) {
 		return nil
 	}
-	return errors.Join(err, l.Abandon())
+	return errors.Join(err, l.abandon())
 }
 
 // Abandon closes the files without flushing, as a killed process would.
 func (l *Log) Abandon() error {
 	l.trimming.Lock()
 	defer l.trimming.Unlock()
+	return l.abandon()
+}
+
+// abandon implements Abandon. The caller must hold l.trimming.
+func (l *Log) abandon() error {
 	defer l.lockContents()()
 	if errors.Is(l.err, ErrClosed) {
 		return nil
