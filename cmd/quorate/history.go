@@ -100,7 +100,10 @@ many operations it checked.`,
 
 // historyFile is a history on disk. It is named after its directory if the file name looks like tracegen's, and
 // after the file otherwise.
-type historyFile struct{ name, path string }
+type historyFile struct {
+	name, path string
+	searched   bool // it was found in a directory
+}
 
 func isHistoryFile(name string) bool {
 	name = strings.TrimSuffix(name, ".zst")
@@ -117,7 +120,7 @@ func historyFiles(args []string) ([]historyFile, error) {
 			return nil, err
 		}
 		if !info.IsDir() {
-			list = append(list, historyFile{arg, arg})
+			list = append(list, historyFile{arg, arg, false})
 			continue
 		}
 		before := len(list)
@@ -129,7 +132,7 @@ func historyFiles(args []string) ([]historyFile, error) {
 			if stem, _, _ := strings.Cut(d.Name(), "."); stem == "history" {
 				name = filepath.Dir(path)
 			}
-			list = append(list, historyFile{name, path})
+			list = append(list, historyFile{name, path, true})
 			return nil
 		})
 		if err != nil {
@@ -324,7 +327,7 @@ func (c *historyCheck) check(file historyFile, n int) (*historyReport, linear.Ve
 	}
 	r.setPicture(opt.Picture, res.Log.Violation, err)
 	if res.Verdict == linear.Linearizable {
-		return r, r.matchTraces(file.path, h, log), nil
+		return r, r.matchTraces(file, h, log), nil
 	}
 	return r, res.Verdict, nil
 }

@@ -134,6 +134,22 @@ func TestHistoryBesideTraces(t *testing.T) {
 	}
 }
 
+// A recording is found in a directory for each host, or in a single one.
+func TestHistoryAboveTraces(t *testing.T) {
+	for _, dirs := range [][]string{{"a", "b", "c"}, {"traces", "traces", "traces"}} {
+		dir := t.TempDir()
+		require.NoError(t, os.CopyFS(dir, os.DirFS("../../traces/recorded/real-20")))
+		for i, host := range dirs {
+			name := fmt.Sprintf("node-%d.events.zst", i+1)
+			require.NoError(t, os.MkdirAll(filepath.Join(dir, host), 0o700))
+			require.NoError(t, os.Rename(filepath.Join(dir, name), filepath.Join(dir, host, name)))
+		}
+		code, stdout, stderr := quorate("history", "check", dir)
+		require.Equal(t, exitHolds, code, stdout+stderr)
+		require.Contains(t, stdout, "the traces confirm the offsets of 281 of 281")
+	}
+}
+
 // Every command that searches a directory follows a symlink to it.
 func TestLinkToFolder(t *testing.T) {
 	metadata := t.TempDir()

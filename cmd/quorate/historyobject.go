@@ -54,7 +54,7 @@ func (c *historyCheck) object(file historyFile, n int) (string, linear.Verdict, 
 	r.setPicture(page, res.Violation, err)
 	basis := ""
 	if res.Verdict == linear.Linearizable {
-		if run, _ := tracesBeside(file.path); run != nil {
+		if run, _ := file.traces(); run != nil {
 			r.NotMatched = "only the history of a log has offsets"
 		}
 		basis = "\n  " + restsOn(r.Known) + r.notMatchedText()

@@ -16,25 +16,42 @@ import (
 // contradicts is the verdict on a linearizable history that its run's traces rule out.
 const contradicts = "contradicts the traces"
 
-// tracesBeside returns the traces in the directory of a history, or nil.
-func tracesBeside(path string) (*traces.Recording, error) {
-	dir := filepath.Dir(path)
-	entries, err := os.ReadDir(dir)
-	if !slices.ContainsFunc(entries, func(e os.DirEntry) bool { return strings.HasPrefix(e.Name(), "node-") }) {
-		return nil, err
+// traces returns the run that was recorded in or below the directory of a history, or nil. The directory of a file
+// that was named by itself may be any, such as a home directory, so it is searched only if it has a trace.
+func (f historyFile) traces() (*traces.Recording, error) {
+	dir := filepath.Dir(f.path)
+	hasTrace := hasEntry(dir, func(name string) bool { return strings.HasPrefix(name, "node-") })
+	if !hasTrace && !f.searched {
+		return nil, nil
 	}
 	runs, err := traces.Recordings(dir)
-	for _, run := range runs {
-		if filepath.Clean(run.Name) == dir {
-			return &run, nil
-		}
+	if err != nil && hasTrace {
+		return nil, err
 	}
-	return nil, err
+	// A subdirectory with a history of its own is another run.
+	runs = slices.DeleteFunc(runs, func(run traces.Recording) bool {
+		return filepath.Clean(run.Name) != dir && hasEntry(run.Name, isHistoryFile)
+	})
+	if i := slices.IndexFunc(runs, func(run traces.Recording) bool { return filepath.Clean(run.Name) == dir }); i >= 0 {
+		return &runs[i], nil
+	}
+	switch len(runs) {
+	case 0:
+		return nil, nil
+	case 1:
+		return &runs[0], nil
+	}
+	return nil, fmt.Errorf("they are of %d runs", len(runs))
+}
+
+func hasEntry(dir string, named func(string) bool) bool {
+	entries, _ := os.ReadDir(dir) // a directory that cannot be listed shows no traces
+	return slices.ContainsFunc(entries, func(e os.DirEntry) bool { return named(e.Name()) })
 }
 
 // matchTraces compares a linearizable history with the traces beside it, and returns the verdict on both.
-func (r *historyReport) matchTraces(path string, h *history.History, log []history.Record) linear.Verdict {
-	run, err := tracesBeside(path)
+func (r *historyReport) matchTraces(file historyFile, h *history.History, log []history.Record) linear.Verdict {
+	run, err := file.traces()
 	if run != nil {
 		r.Traces, err = judge.MatchHistory(run.Inputs, h, log)
 	}
