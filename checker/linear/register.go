@@ -151,9 +151,7 @@ var registerHints = hints{
 // registerViolation finds the first return with which the history stops being
 // linearizable.
 func registerViolation(ops []RegisterOp, model porcupine.Model, ends []int64, l Limits) *Violation {
-	end := firstReturn(ends, func(end int64) (Verdict, string) {
-		return decideRegisters(model, RegisterOperations(ops, end), l)
-	})
+	end := registerViolationTime(ops, model, ends, l)
 	v := &Violation{Earlier: -1, Later: -1}
 	for i := range ops {
 		if ops[i].Outcome == Known && ops[i].Return == end {
@@ -169,6 +167,27 @@ func registerViolation(ops []RegisterOp, model porcupine.Model, ends []int64, l 
 	v.Text = fmt.Sprintf("the history is linearizable until time %d, but not with the response that client %d then received (called at %d): %s%s",
 		op.Return, op.Client, op.Call, model.DescribeOperation(op, nil), stale)
 	return v
+}
+
+// registerViolationTime is firstReturn for registers. Usually the answer is the last return in a conflict, which two
+// prefixes confirm.
+func registerViolationTime(ops []RegisterOp, model porcupine.Model, ends []int64, l Limits) int64 {
+	upTo := func(end int64) (Verdict, string) { return decideRegisters(model, RegisterOperations(ops, end), l) }
+	violated := func(i int) bool {
+		verdict, _ := upTo(ends[i])
+		return verdict == NotLinearizable
+	}
+	conflict, _ := findConflict(model, RegisterOperations(ops, ends[len(ends)-1]))
+	last := 0
+	for _, op := range conflict {
+		if i, returned := slices.BinarySearch(ends, op.Return); returned {
+			last = max(last, i)
+		}
+	}
+	if last > 0 && violated(last) && !violated(last-1) {
+		return ends[last]
+	}
+	return firstReturn(ends, upTo)
 }
 
 // firstReturn returns the earliest of the ascending return times at which a history stops being linearizable. upTo

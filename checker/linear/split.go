@@ -62,18 +62,34 @@ func searchRegisters(model porcupine.Model, ops []porcupine.Operation, l Limits)
 }
 
 // decideRegisters is searchRegisters without porcupine, for locating a violation that porcupine has found. That takes
-// many prefixes of the history. If the groups can be ordered, it remains to check each by itself.
+// many prefixes of the history.
 func decideRegisters(model porcupine.Model, ops []porcupine.Operation, l Limits) (Verdict, string) {
+	conflict, unique := findConflict(model, ops)
+	switch {
+	case conflict != nil:
+		return NotLinearizable, ""
+	case !unique:
+		return findOrder(model, registerHints, ops, l)
+	}
+	return Linearizable, ""
+}
+
+// findConflict returns a few operations that no order explains, or nil. It gives up at a register that repeats a value.
+// If the groups can be ordered, it only remains to check each by itself.
+func findConflict(model porcupine.Model, ops []porcupine.Operation) (conflict []porcupine.Operation, unique bool) {
 	for _, register := range model.Partition(ops) {
 		groups, unique := groupByValue(register)
 		if !unique {
-			return findOrder(model, registerHints, ops, l)
+			return nil, false
 		}
-		if slices.ContainsFunc(groups, (*group).readsUnwritten) || sortGroups(groups) != nil {
-			return NotLinearizable, ""
+		if i := slices.IndexFunc(groups, (*group).readsUnwritten); i >= 0 {
+			return groups[i].extremes(), true
+		}
+		if conflict = sortGroups(groups); conflict != nil {
+			break
 		}
 	}
-	return Linearizable, ""
+	return conflict, true
 }
 
 // readsUnwritten reports whether a read returned the group's value before any write of it was called.

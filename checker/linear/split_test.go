@@ -41,7 +41,13 @@ func TestSplitAgreesWithPorcupine(t *testing.T) {
 		if porcupine.CheckOperations(RegisterModel(nil), RegisterOperations(ops, never)) {
 			want = Linearizable
 		}
-		require.Equal(t, want, CheckRegister(ops, Limits{Time: -1}, nil).Verdict, "%+v", ops)
+		res := CheckRegister(ops, Limits{Time: -1}, nil)
+		require.Equal(t, want, res.Verdict, "%+v", ops)
+		if v := res.Violation; v != nil { // it is the first one
+			end := ops[v.Later].Return
+			require.False(t, porcupine.CheckOperations(RegisterModel(nil), RegisterOperations(ops, end)), "%+v", ops)
+			require.True(t, porcupine.CheckOperations(RegisterModel(nil), RegisterOperations(ops, end-1)), "%+v", ops)
+		}
 		verdicts[want]++
 
 		prefix := RegisterOperations(ops, 10+r.Int64N(20))
