@@ -68,6 +68,7 @@ var table = []row{
 	{"spec/kafkasqlc", []string{"checker/module", "checker/contract"}, "another protocol than those of spec/kafkasql, with a state of its own"},
 	{"spec/leadership", []string{"checker/module", "checker/contract"}, "same as spec/kafkasql; its metadata log is abstract"},
 	{"spec/recovery", []string{"checker/module", "checker/contract"}, "its elections and fetches are single steps, so it needs none of spec/kraft"},
+	{"spec/repair", []string{"checker/module", "checker/contract"}, "same as spec/recovery"},
 	{"spec/sessions", []string{"checker/module", "checker/contract"}, "its log is abstract"},
 	{"spec/users", []string{"spec/kraft", "spec/kraft/live", "checker/module", "checker/contract"}, "it runs the replica unchanged, with its users around it"},
 	{"spec/timers", []string{"spec/kraft", "checker/module", "checker/contract"}, "it runs the replica unchanged, with clocks around it"},

@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/spec/kraft/models"
 	"github.com/quorate/quorate/spec/leadership"
 	"github.com/quorate/quorate/spec/recovery"
+	"github.com/quorate/quorate/spec/repair"
 	"github.com/quorate/quorate/spec/sessions"
 	"github.com/quorate/quorate/spec/timers"
 	"github.com/quorate/quorate/spec/users"
@@ -33,6 +34,7 @@ var Specifications = []*module.Module{
 	kafkasqlc.Module(),
 	leadership.Module(),
 	recovery.Module(),
+	repair.Module(),
 	sessions.Module(),
 	users.Module(),
 	timers.Module(),
