@@ -136,6 +136,7 @@ func (d *dumper) texts() map[string]func([]byte) error {
 		"log-start":               d.text,
 		"committed":               d.text,
 		"incarnation":             d.text,
+		"replica-state":           d.text,
 	}
 }
 
@@ -143,7 +144,7 @@ func (d *dumper) texts() map[string]func([]byte) error {
 const maxText = 16 << 20
 
 func (d *dumper) text(b []byte) error {
-	_, err := fmt.Fprintf(d.out, "%s\n", strings.TrimRight(string(b), "\r\n"))
+	_, err := fmt.Fprintf(d.out, "%s\n", strings.TrimRight(string(b), " \t\r\n")) // a checksum is white space
 	return err
 }
 

@@ -88,7 +88,14 @@ var mistakes = map[string]func(*owner){
 		o.format()
 		o.runs()
 		require.NoError(o, os.Remove(o.log("quorum-state")))
+		o.set("quorate.repair.enable", "false")
 		o.refused(1, "core: quorum-state is missing, but the log ends at")
+		o.set("quorate.repair.enable", "true")
+		_, epoch := o.state()
+		require.Zero(o, epoch, "the file is still missing")
+		o.runs()
+		_, epoch = o.state()
+		require.Greater(o, epoch, 1, "the node has not forgotten its first epoch")
 	},
 	"delete the log of a voter that has run": func(o *owner) {
 		o.format()
@@ -229,7 +236,7 @@ func (o *owner) warned(says ...string) {
 	p := o.start()
 	require.Eventually(o, func() bool {
 		b, _ := os.ReadFile(o.dir + "/data/incarnation")
-		return string(b) == "2\n"
+		return strings.TrimSpace(string(b)) == "2"
 	}, time.Minute, 5*time.Millisecond)
 	o.stop(p)
 	for _, s := range says {

@@ -194,6 +194,10 @@ type Quorate struct {
 	// CatchUpBytes is how much log a leader keeps for a replica that is catching up (quorate.catchup.max.bytes).
 	// Zero derives the limit from the snapshot's size, and -1 keeps nothing beyond normal retention.
 	CatchUpBytes int64
+	// Repair makes the node repair damaged files (quorate.repair.enable). CheckInterval is the least pause between two
+	// background checks of its files, or 0 for none (quorate.check.interval.ms).
+	Repair        bool
+	CheckInterval time.Duration
 	// TraceFile is the file in which events are recorded (quorate.trace.file). It is empty if tracing is disabled.
 	TraceFile string
 	// TraceDir is the directory for traces that are started on a running node (quorate.trace.dir). If it is empty,
@@ -526,6 +530,8 @@ func (r *reader) inherited(c *Config, entries []properties.Entry) {
 
 func (r *reader) quorate(c *Config) {
 	c.Quorate.CatchUpBytes = r.integer("quorate.catchup.max.bytes", 0, -1, math.MaxInt64)
+	c.Quorate.Repair = r.booleanOr("quorate.repair.enable", "true")
+	c.Quorate.CheckInterval = time.Duration(r.integer("quorate.check.interval.ms", 10_000, 0, math.MaxInt32)) * time.Millisecond
 	c.Quorate.TraceFile = r.text("quorate.trace.file", "")
 	c.Quorate.TraceDir = r.text("quorate.trace.dir", "")
 	c.Quorate.TraceMaxBytes = r.integer("quorate.trace.max.bytes", 0, 0, math.MaxInt64)

@@ -41,7 +41,7 @@ func TestDefaults(t *testing.T) {
 		SnapshotBytes: 20 * 1024 * 1024, SnapshotInterval: time.Hour, MaxIdle: 500 * time.Millisecond,
 	}, c.Log)
 	assert.Equal(t, SSL{ClientAuth: "none"}, c.SSL)
-	assert.Equal(t, Quorate{}, c.Quorate)
+	assert.Equal(t, Quorate{Repair: true, CheckInterval: 10 * time.Second}, c.Quorate)
 	assert.True(t, c.IsSet("node.id"))
 	assert.False(t, c.IsSet("metadata.log.dir"))
 }
@@ -122,7 +122,7 @@ unstable.feature.versions.enable=true
 		SuperUsers: []string{"User:CN=n1,O=x", "User:CN=n2"}, Authorizer: true, AllowWithoutACL: true, MaxConnections: 77,
 		Inherited: map[string]string{"min.insync.replicas": "2", "unclean.leader.election.enable": "true"},
 		Tokens:    Tokens{"", 604_800_000, 86_400_000, time.Hour}, QuotaWindow: 11 * time.Second,
-		Quorate: Quorate{MetricsListener: "127.0.0.1:9990", TraceFile: "/t", UnformattedVoters: true, BeforeKIP1170: true, DeleteLegacy: true, ClientListener: "127.0.0.1:9991"},
+		Quorate: Quorate{Repair: true, CheckInterval: 10 * time.Second, MetricsListener: "127.0.0.1:9990", TraceFile: "/t", UnformattedVoters: true, BeforeKIP1170: true, DeleteLegacy: true, ClientListener: "127.0.0.1:9991"},
 	}, c)
 }
 

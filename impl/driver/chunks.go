@@ -4,8 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path"
 
 	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/snapshot"
 )
 
@@ -59,7 +61,9 @@ func (d *Driver) fillChunk(op *core.Op) error {
 	id := stored(m.SnapshotID)
 	if s.reader == nil || s.reader.ID() != id {
 		r, err := snapshot.Open(s.fsys, d.dir, id)
-		if err != nil {
+		if errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("%w: %w", d.badChunk(m, "the file is missing"), err)
+		} else if err != nil {
 			return err
 		}
 		if s.reader != nil {
@@ -77,7 +81,14 @@ func (d *Driver) fillChunk(op *core.Op) error {
 		if err == nil || errors.Is(err, io.EOF) {
 			err = io.ErrUnexpectedEOF
 		}
+		if errors.Is(err, io.ErrUnexpectedEOF) || fs.IsUnreadable(err) {
+			return fmt.Errorf("%w: %w", d.badChunk(m, "the chunk cannot be read"), err)
+		}
 		return fmt.Errorf("read snapshot %s at %d: %w", id, m.Position, err)
 	}
 	return nil
+}
+
+func (d *Driver) badChunk(m *core.Message, reason string) error {
+	return &snapshot.CorruptError{File: path.Join(d.dir, stored(m.SnapshotID).FileName()), Pos: m.Position, Reason: reason}
 }

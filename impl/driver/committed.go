@@ -4,66 +4,56 @@ import (
 	"errors"
 	"fmt"
 	"path"
-	"strconv"
-	"strings"
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/iolock"
+	"github.com/quorate/quorate/impl/internal/smallfile"
 )
 
-// committedFile holds, in decimal, an offset below which the log is committed and flushed. Kafka
+// CommittedFile holds, in decimal, an offset below which the log is committed and flushed. Kafka
 // has no such file and ignores it. An old value stays true, because commits are final.
-const committedFile = "committed"
+const CommittedFile = "committed"
+
+// committedNote mirrors CommittedFile.
+type committedNote struct {
+	mu    iolock.Mutex // held while the file is read or written
+	below core.Offset
+}
 
 // NoteCommitted durably records that everything below an offset is committed. That part of the log must be flushed.
-// NoteCommitted may run concurrently with other methods, but not with itself.
+// NoteCommitted may run concurrently with other methods.
 func (d *Driver) NoteCommitted(below core.Offset) error {
-	name, text := path.Join(d.dir, committedFile), []byte(strconv.FormatInt(int64(below), 10)+"\n")
-	if len(text) != d.noted {
-		err := fs.WriteFile(d.snap.fsys, name, text)
-		if err == nil {
-			d.noted = len(text)
-		}
-		return err
+	d.noted.mu.Lock()
+	defer d.noted.mu.Unlock()
+	d.noted.below = below
+	return smallfile.Overwrite(d.snap.fsys, path.Join(d.dir, CommittedFile), smallfile.Number(int64(below)))
+}
+
+// restoreCommitted writes CommittedFile again if it is missing or has changed.
+func (d *Driver) restoreCommitted() (restored []string, err error) {
+	d.noted.mu.Lock()
+	defer d.noted.mu.Unlock()
+	below, err := ReadCommitted(d.snap.fsys, d.dir)
+	if err == nil && below == d.noted.below || err != nil && !errors.Is(err, smallfile.ErrDamaged) {
+		return nil, err
 	}
-	// A write within one sector is atomic. Unlike a rename it needs no commit of the file system's
-	// journal, for which flushes of the log would wait.
-	f, err := d.snap.fsys.Open(name)
-	if errors.Is(err, fs.ErrNotExist) {
-		d.noted = 0
-		return d.NoteCommitted(below)
-	}
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	if _, err := f.WriteAt(text, 0); err != nil {
-		return fs.About("write", name, err)
-	}
-	if err := f.Sync(); err != nil {
-		return fs.About("flush", name, err)
-	}
-	return nil
+	return []string{path.Join(d.dir, CommittedFile)}, WriteCommitted(d.snap.fsys, d.dir, int64(d.noted.below))
 }
 
 // WriteCommitted durably records the committed offset of a log that is not open.
 func WriteCommitted(fsys fs.FS, dir string, below int64) error {
-	return fs.WriteFile(fsys, path.Join(dir, committedFile), fmt.Appendln(nil, below))
+	return smallfile.Replace(fsys, path.Join(dir, CommittedFile), smallfile.Number(below))
 }
 
 // ReadCommitted returns the offset below which the log in dir is known to be committed, or 0.
 func ReadCommitted(fsys fs.FS, dir string) (core.Offset, error) {
-	name := path.Join(dir, committedFile)
-	b, err := fs.ReadFile(fsys, name)
-	if errors.Is(err, fs.ErrNotExist) {
+	below, _, err := smallfile.ReadNumber(fsys, path.Join(dir, CommittedFile))
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
 		return 0, nil
+	case errors.Is(err, smallfile.ErrDamaged):
+		return 0, fmt.Errorf("%w: delete the file if the rest of the directory is intact", err)
 	}
-	if err != nil {
-		return 0, err
-	}
-	below, err := strconv.ParseInt(strings.TrimSpace(string(b)), 10, 64)
-	if err != nil || below < 0 {
-		return 0, fmt.Errorf("%s: %q is not an offset: delete the file if the rest of the directory is intact", name, b)
-	}
-	return core.Offset(below), nil
+	return core.Offset(below), err
 }

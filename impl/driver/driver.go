@@ -26,6 +26,8 @@ type Config struct {
 	// Unwanted, if not nil, selects snapshots that Open should delete. Open keeps those whose
 	// records it does not find elsewhere.
 	Unwanted func(id core.SnapshotID) bool
+	// SecondCopy also saves the election state, and the end of the log at a stop, in a file with a checksum.
+	SecondCopy bool
 }
 
 // Link identifies the connection of a message, for the trace.
@@ -80,8 +82,8 @@ type Sharer interface {
 	SharedRecords(conn core.ConnID, from int64, maxBytes int, upTo int64) (*log.Span, error)
 }
 
-// Driver is the storage of one replica for one incarnation. Only Flush, VerifySnapshot, SaveStart, DeleteOld and
-// ReadChunkAhead may be called concurrently with other methods.
+// Driver is the storage of one replica for one incarnation. Only Flush, VerifySnapshot, SaveStart, DeleteOld,
+// ReadChunkAhead, NoteCommitted and RestoreFiles may be called concurrently with other methods.
 type Driver struct {
 	cfg       Config
 	dir       string
@@ -91,7 +93,8 @@ type Driver struct {
 	disk      core.DiskState
 	snap      snapshots
 	rebased   bool // see isRebased
-	noted     int  // length of committedFile after the last NoteCommitted, or 0
+	noted     committedNote
+	second    secondCopy
 
 	node      event.Node
 	seq, step int64
@@ -134,7 +137,7 @@ func Open(fsys fs.FS, dir string, cfg Config) (*Driver, error) {
 		cfg: cfg, dir: dir, log: l, recovered: recovered, store: store,
 		node: event.Node{ID: int32(cfg.Core.ID), Dir: cfg.Core.Directory.String()},
 		disk: core.DiskState{Election: fromStored(election), HasElection: found, Committed: committed},
-		snap: snapshots{fsys: fsys},
+		snap: snapshots{fsys: fsys}, noted: committedNote{below: committed},
 	}
 	if err := d.openSnapshots(); err != nil {
 		return nil, errors.Join(fmt.Errorf("snapshots: %w", err), l.Abandon())
@@ -192,7 +195,12 @@ func (d *Driver) Events() int64 { return d.seq }
 func (d *Driver) Flush() error { return d.log.Flush() }
 
 // Close flushes the log, unless it has failed, and closes the files.
-func (d *Driver) Close() error { return errors.Join(d.snap.close(), d.log.Close()) }
+func (d *Driver) Close() error {
+	if err := errors.Join(d.snap.close(), d.log.Close()); err != nil {
+		return err
+	}
+	return d.NoteStopped()
+}
 
 // Abandon closes the files without flushing, as a process crash would.
 func (d *Driver) Abandon() error { return errors.Join(d.snap.close(), d.log.Abandon()) }
@@ -262,8 +270,7 @@ func (d *Driver) apply(ops []core.Op, i int, link Link, h Hooks) error {
 
 func (d *Driver) persist(op *core.Op) error {
 	e := op.Election
-	d.store.UseVersion(d.dataVersion(op.Dynamic))
-	if err := d.store.Save(toStored(e)); err != nil {
+	if err := d.saveElection(toStored(e), d.dataVersion(op.Dynamic)); err != nil {
 		return err
 	}
 	d.saved, d.hasSaved = e, true

@@ -1,6 +1,7 @@
 package driver
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path"
@@ -16,6 +17,32 @@ import (
 // unwanted snapshots. The directory records what is committed in the file committed, in the log
 // start, and in the names of its snapshots. This file compares the two.
 
+// Check reads a log directory as [Open] does, and all its snapshots, but changes nothing. It returns what Open would cut
+// off, and where the log would then end. It does not read the election state.
+func Check(fsys fs.FS, dir string, cfg log.Config) (tail log.Recovered, err error) {
+	committed, err := ReadCommitted(fsys, dir)
+	if err != nil {
+		return tail, err
+	}
+	_, _, err = log.OpenChecked(fsys, dir, cfg, func(l *log.Log) error {
+		tail = l.Tail()
+		return cmp.Or(checkLog(l), checkRecovery(fsys, dir, l, int64(committed)), checkOlder(fsys, dir), errRead)
+	})
+	if errors.Is(err, errRead) {
+		err = nil
+	}
+	return tail, err
+}
+
+// checkOlder verifies the snapshots before the latest.
+func checkOlder(fsys fs.FS, dir string) error {
+	ids, err := snapshot.List(fsys, dir)
+	for i := 0; err == nil && i < len(ids)-1; i++ {
+		err = verify(fsys, dir, ids[i])
+	}
+	return err
+}
+
 // checkRecovery returns an error if recovery would discard committed records, or rely on a damaged
 // snapshot. It runs before anything is changed. l is the log without its torn tail.
 func checkRecovery(fsys fs.FS, dir string, l *log.Log, committed int64) error {
@@ -30,7 +57,7 @@ func checkRecovery(fsys fs.FS, dir string, l *log.Log, committed int64) error {
 		return &snapshot.CorruptError{File: path.Join(dir, missing.FileName()), Reason: "the file is missing: " + err.Error()}
 	}
 	if committed > max(l.EndOffset(), latest.End) {
-		return l.EndsTooEarly(fmt.Sprintf("%s shows that the log is committed up to offset %d", path.Join(dir, committedFile), committed))
+		return l.EndsTooEarly(fmt.Sprintf("%s shows that the log is committed up to offset %d", path.Join(dir, CommittedFile), committed))
 	}
 	if !found {
 		return nil

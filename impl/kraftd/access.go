@@ -16,7 +16,7 @@ import (
 
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/controller"
-	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/smallfile"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/ssl"
 )
@@ -25,6 +25,8 @@ const (
 	// accessFile holds the dynamic configurations that restrict access. A node reads its log only once it has a
 	// leader, so without this copy a restart would admit the clients that those configurations exclude.
 	accessFile = ".dynamic-access"
+	// accessCopySuffix ends the name of its second copy, which is read only if the file is damaged.
+	accessCopySuffix = ".copy"
 	// accessRetry is the delay before settings that could not be applied are tried again.
 	accessRetry = 2 * time.Second
 )
@@ -112,11 +114,13 @@ func equalDynamic(a, b config.Dynamic) bool {
 // savedAccess returns the dynamic configurations that the node applied last.
 func savedAccess(c *config.Config) (d config.Dynamic, err error) {
 	name := filepath.Join(c.MetadataLogDir, accessFile)
-	b, err := c.Host.OrOS().ReadText(name)
+	d, err = readAccess(c, name)
 	if errors.Is(err, os.ErrNotExist) {
 		return d, nil
-	} else if err == nil {
-		err = json.Unmarshal(b, &d)
+	} else if err != nil && c.Quorate.Repair {
+		if second, failed := readAccess(c, name+accessCopySuffix); failed == nil {
+			d, err = second, saveAccess(c, second)
+		}
 	}
 	if err != nil {
 		return d, fmt.Errorf("%s: %w. It is a copy of settings in the log, and may be deleted", name, err)
@@ -124,12 +128,24 @@ func savedAccess(c *config.Config) (d config.Dynamic, err error) {
 	return c.Applied(d), nil
 }
 
-func (a *accessControl) save(d config.Dynamic) error {
+func readAccess(c *config.Config, name string) (d config.Dynamic, err error) {
+	b, err := c.Host.OrOS().ReadText(name)
+	if err == nil {
+		b, _, err = smallfile.Unseal(b)
+	}
+	if err == nil {
+		err = json.Unmarshal(b, &d)
+	}
+	return d, err
+}
+
+func saveAccess(c *config.Config, d config.Dynamic) error {
 	b, err := json.Marshal(d)
 	if err != nil {
 		return err
 	}
-	return fs.WriteFile(a.file.Host.OrOS().FS, filepath.Join(a.file.MetadataLogDir, accessFile), b)
+	fsys, name, sealed := c.Host.OrOS().FS, filepath.Join(c.MetadataLogDir, accessFile), smallfile.Seal(append(b, '\n'))
+	return errors.Join(smallfile.Replace(fsys, name+accessCopySuffix, sealed), smallfile.Replace(fsys, name, sealed))
 }
 
 // follow applies the committed configurations until the node stops. It skips those that the node passes while it
@@ -161,7 +177,7 @@ func (a *accessControl) follow(n *node.Node, c *controller.Controller, log *slog
 		}
 		changed := !equalDynamic(d, a.current)
 		if changed {
-			if err := a.save(d); err != nil {
+			if err := saveAccess(a.file, d); err != nil {
 				n.Fail(err)
 			}
 		}

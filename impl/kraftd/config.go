@@ -54,10 +54,9 @@ func (o *options) use(c *config.Config) error {
 	if o.formatMode != config.FormatNever || c.File == config.Environment {
 		o.node.ClusterID = config.ClusterID(o.host().Environ()) // a formatted directory must have this id
 	}
-	static := isStatic(c)
-	if !static {
-		o.node.Bootstrap, o.node.AutoJoin, o.node.JoinOnce = c.Bootstrap, c.AutoJoin, c.Quorate.JoinOnce
-	}
+	o.node.Repair, o.node.CheckEvery = c.Quorate.Repair, c.Quorate.CheckInterval
+	o.node.ShortageTimeout = node.DefaultShortageTimeout
+	static := !o.useBootstrap(c)
 	// If the listener has no host, prefer the node's address in controller.quorum.voters to a guessed host name.
 	if addr := advertised(c, listener.Name); c.Controller && (!c.IsVoter() || !strings.HasPrefix(addr, ":")) {
 		o.node.Advertised = o.reached(addr)
@@ -90,6 +89,15 @@ func (o *options) use(c *config.Config) error {
 		}
 	}
 	return nil
+}
+
+// useBootstrap applies the settings of a dynamic quorum, and reports whether the quorum is one.
+func (o *options) useBootstrap(c *config.Config) (dynamic bool) {
+	if isStatic(c) {
+		return false
+	}
+	o.node.Bootstrap, o.node.AutoJoin, o.node.JoinOnce = c.Bootstrap, c.AutoJoin, c.Quorate.JoinOnce
+	return true
 }
 
 // useListeners loads the keys, and sets up the listeners and the connections to the controllers.

@@ -70,7 +70,7 @@ func (o *options) adoptFiles(log *slog.Logger) {
 		dirs = Directories(o.file)
 	}
 	for _, dir := range dirs {
-		if err := fs.AdoptFiles(dir, ".lock", "incarnation", metaprops.FileName, metadata.LegacyFile, metadata.LogDir, accessFile, expectedVoterFile); err != nil {
+		if err := fs.AdoptFiles(dir, ".lock", "incarnation", metaprops.FileName, metaprops.CopyName, metadata.LegacyFile, metadata.LogDir, accessFile, accessFile+accessCopySuffix, expectedVoterFile); err != nil {
 			log.Warn("the directory's owner cannot use the files of this process: run kraftd as that user", "error", err)
 		}
 	}

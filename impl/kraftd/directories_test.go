@@ -74,8 +74,9 @@ func TestFromFile(t *testing.T) {
 	}, o.warnings)
 	require.Equal(t, node.Config{
 		ID: 1, Dir: dir + "/m", Listen: "127.0.0.1:0", ListenerName: "C", Advertised: "n1:7", Voters: []node.Voter{{ID: 1, Addr: "127.0.0.1:9"}},
-		Core:      core.Config{ElectionTimeout: 10, FetchTimeout: 2000, ElectionBackoffMax: 1000, RequestTimeout: 2000, RetryBackoff: 20, AppendLinger: 3, MaxFetchBytes: 1 << 20, MaxSnapshotBytes: 1 << 20},
-		Log:       o.node.Log,
+		Core:   core.Config{ElectionTimeout: 10, FetchTimeout: 2000, ElectionBackoffMax: 1000, RequestTimeout: 2000, RetryBackoff: 20, AppendLinger: 3, MaxFetchBytes: 1 << 20, MaxSnapshotBytes: 1 << 20},
+		Log:    o.node.Log,
+		Repair: true, CheckEvery: node.DefaultCheckEvery, ShortageTimeout: node.DefaultShortageTimeout,
 		Snapshots: snapshot.Policy{MaxBytes: 20 << 20, MaxIntervalMs: 3600 * 1000}, SpreadSnapshots: true, ScaleSnapshots: true, MaxSnapshotDelay: 30 * time.Second,
 		Retention:  snapshot.Retention{MaxBytes: 100 << 20, MaxMs: 7 * 24 * 3600 * 1000},
 		SuperUsers: []string{"User:ANONYMOUS"}, MaxConnections: 9,
@@ -90,7 +91,7 @@ func TestFromFile(t *testing.T) {
 	out, in := io.Pipe()
 	o.json = true
 	ended := make(chan error, 1)
-	go func() { ended <- o.run(slog.New(o.logs(&errs)), signals, in) }()
+	go func() { ended <- o.run(slog.New(o.logs(&errs)), signals, in, nil) }()
 	line := make([]byte, 1000)
 	n, err := out.Read(line)
 	require.NoError(t, err)

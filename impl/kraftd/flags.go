@@ -21,6 +21,7 @@ import (
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/impl/recovery"
 	record "github.com/quorate/quorate/impl/setup"
 	"github.com/quorate/quorate/impl/snapshot"
 	"github.com/quorate/quorate/internal/shared/cmdline"
@@ -42,6 +43,8 @@ type options struct {
 	found      *event.Found               // the state of the directories at startup; nil if tracing is off
 	access     *accessControl             // nil unless a configuration makes the node a controller
 	membership atomic.Pointer[membership] // nil until the node has started
+	restarts   recovery.Restarts
+	repairs    int
 }
 
 // logs returns the log handler.
@@ -63,6 +66,7 @@ type startFlags struct {
 	voters, directory                       string
 	election, fetchTimeout, request, linger time.Duration
 	snapshots, retention                    int64
+	noRepair                                bool
 }
 
 // StartCommand returns the command kraftd start. [Start] runs it on its own.
@@ -127,6 +131,7 @@ func (f *startFlags) defineNode(s *pflag.FlagSet) {
 	s.StringVar(&f.traceKeyFile, "trace-key-file", "", "with --trace, the `FILE` with the key that all nodes use for digests")
 	s.StringVar(&cfg.ClientListen, "client", "", "serve the provisional client protocol at `HOST:PORT`")
 	s.BoolVar(&cfg.DisablePreVote, "no-pre-vote", false, "disable pre-vote (KIP-996), as before Kafka 4.0")
+	s.BoolVar(&f.noRepair, "no-repair", false, "refuse or report damaged files, instead of repairing them")
 	s.IntVar(&f.fetch, "fetch-version", 18, "the highest `VERSION` of Fetch: 17 or 18")
 	s.DurationVar(&f.election, "election-timeout", time.Second, "controller.quorum.election.timeout.ms")
 	s.DurationVar(&f.fetchTimeout, "fetch-timeout", 2*time.Second, "controller.quorum.fetch.timeout.ms")
@@ -194,6 +199,7 @@ func (f *startFlags) resolveNode() (err error) {
 		return errors.New("-snapshot-bytes, -retention-bytes: out of range")
 	}
 	cfg.Snapshots.MaxBytes, cfg.Retention = f.snapshots, snapshot.Retention{MaxBytes: f.retention, MaxMs: -1}
+	cfg.Repair, cfg.CheckEvery, cfg.ShortageTimeout = !f.noRepair, node.DefaultCheckEvery, node.DefaultShortageTimeout
 	cfg.ID, cfg.MaxFetch = core.ReplicaID(f.id), int16(f.fetch)
 	if cfg.Voters, err = parseVoters(f.voters); err != nil {
 		return fmt.Errorf("-voters: %w", err)

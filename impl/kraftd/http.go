@@ -44,12 +44,17 @@ func (o *options) runningHandler(tracker *metrics.Tracker, voter *atomic.Pointer
 func (o *options) waitingHandler(waitsFor *atomic.Pointer[string]) http.Handler {
 	tracker := metrics.NewTracker(core.ReplicaKey{ID: o.node.ID}, nil)
 	tracker.SetNotVoting(true)
+	return o.absentHandler(tracker, func() string { return "has an empty directory, and is waiting for " + *waitsFor.Load() })
+}
+
+// absentHandler serves the metrics and probes of a process whose replica cannot start yet, for the given reason.
+func (o *options) absentHandler(tracker *metrics.Tracker, reason func() string) http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", metrics.Handler(tracker, 0))
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
 	for _, path := range []string{"/readyz", VoterPath} {
 		mux.HandleFunc("GET "+path, func(w http.ResponseWriter, _ *http.Request) {
-			http.Error(w, fmt.Sprintf("node %d has an empty directory, and is waiting for %s", o.node.ID, *waitsFor.Load()), http.StatusServiceUnavailable)
+			http.Error(w, fmt.Sprintf("node %d %s", o.node.ID, reason()), http.StatusServiceUnavailable)
 		})
 	}
 	return mux

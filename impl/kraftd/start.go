@@ -3,6 +3,7 @@
 // Begin with [Start]. flags.go parses the command line, and config.go maps a configuration onto a node.
 // autoformat.go and directories.go prepare the log directories. clusterid.go and register.go join the
 // cluster. voting.go reports whether the node votes, and access.go applies dynamic stores and bans.
+// repair.go repairs a damaged directory, before the node starts and whenever it stops for that.
 package kraftd
 
 import (
@@ -64,7 +65,10 @@ func (o *options) start(stdout, stderr io.Writer) error {
 	defer close(hangups)
 	defer o.host().Notify(hangups, syscall.SIGHUP)()
 	go reload(o.keys(), hangups, log)
-	err := o.run(log, signals, stdout)
+	err := o.run(log, signals, stdout, nil)
+	for errors.Is(err, node.ErrDamaged) {
+		err = o.run(log, signals, stdout, err)
+	}
 	if err == nil || errors.Is(err, errInterrupted) {
 		return nil
 	}
@@ -75,8 +79,9 @@ func (o *options) start(stdout, stderr io.Writer) error {
 	return described
 }
 
-// run runs the node. It returns nil after a clean stop by a signal.
-func (o *options) run(log *slog.Logger, signals <-chan os.Signal, stdout io.Writer) error {
+// run runs the node. It returns nil after a clean stop by a signal. stopped is the damage that ended the previous call, or
+// nil.
+func (o *options) run(log *slog.Logger, signals <-chan os.Signal, stdout io.Writer, stopped error) error {
 	if o.access != nil {
 		saved, err := savedAccess(o.file)
 		if err != nil {
@@ -84,6 +89,9 @@ func (o *options) run(log *slog.Logger, signals <-chan os.Signal, stdout io.Writ
 		}
 		o.access.apply(saved, log)
 		o.node.Admit = o.access.admit
+	}
+	if err := o.heal(log, signals, stopped); err != nil {
+		return err
 	}
 	if o.file != nil {
 		if err := o.autoFormat(log, signals, stdout); err != nil {
@@ -112,7 +120,7 @@ func (o *options) run(log *slog.Logger, signals <-chan os.Signal, stdout io.Writ
 		defer release()
 	}
 	o.adoptFiles(log)
-	tracker := metrics.NewTracker(core.ReplicaKey{ID: o.node.ID, Directory: o.node.Directory}, o.node.Voters)
+	tracker := o.newTracker(core.ReplicaKey{ID: o.node.ID, Directory: o.node.Directory}, o.node.Voters)
 	o.node.Observer = &observer{tracker: tracker, log: log, zero: o.zeroDeleted(), voter: o.becomesVoter()}
 	var endpoint net.Addr
 	if o.metrics != "" {
@@ -219,9 +227,15 @@ func (o *options) serve(log *slog.Logger, tracker *metrics.Tracker, record *reco
 	select {
 	case s := <-signals:
 		log.Info("stops", "signal", s.String(), "role", n.State().Role.String())
-		err = stop(n, signals)
+		if err = stop(n, signals); errors.Is(err, node.ErrDamaged) {
+			err = nil // the next start repairs the directory
+		}
 	case <-n.Done():
 		err = n.Err()
+	}
+	if errors.Is(err, node.ErrDamaged) {
+		log.Warn("restarting for a repair", "error", err)
+		return err
 	}
 	if err != nil {
 		log.Error("stopped", "error", err)

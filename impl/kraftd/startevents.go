@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/copies"
 	"github.com/quorate/quorate/impl/internal/digest"
 	"github.com/quorate/quorate/impl/internal/recording"
 	"github.com/quorate/quorate/impl/metadata"
@@ -83,6 +84,7 @@ func (o *options) foundOf(local metadata.Local, set metaprops.Set) *event.Found 
 	for _, d := range set.Dirs {
 		f.Dirs = append(f.Dirs, record.MetaOf(d))
 	}
+	f.Repaired = fs.Exists(o.host().FS, filepath.Join(o.node.Dir, copies.KeptDir))
 	f.Legacy = fs.Exists(o.host().FS, filepath.Join(o.node.Dir, metadata.LegacyFile))
 	if id, ok, err := snapshot.Latest(o.host().FS, filepath.Join(o.node.Dir, metadata.LogDir)); ok && err == nil {
 		f.Snapshot = id.End

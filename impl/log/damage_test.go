@@ -122,7 +122,7 @@ func TestCorruptOrTorn(t *testing.T) {
 	l, found, err := Open(write([]byte("?"), end+100), testDir, cfg)
 	require.NoError(t, err, "the last batch is bad: torn")
 	assert.Equal(t, m.batches[1].End, l.EndOffset())
-	assert.Equal(t, Recovered{End: 2, CutBytes: int64(len(m.batches[2].Bytes)), File: name, Pos: end, Reason: found.Reason}, found)
+	assert.Equal(t, Recovered{End: 2, CutBytes: int64(len(m.batches[2].Bytes)), File: name, Pos: end, Reason: found.Reason, Whole: true}, found)
 
 	l, _, err = Open(write(make([]byte, 512), 1024), testDir, cfg)
 	require.NoError(t, err, "a sector never reached the disk: torn")

@@ -76,7 +76,7 @@ var (
 	ErrRecords = errors.New("records refused")
 )
 
-// CorruptError reports which file is damaged, and where. Such damage is never repaired automatically.
+// CorruptError reports which file is damaged, and where. This package never repairs it.
 type CorruptError struct {
 	File string
 	// Pos is the position in the file, in bytes.

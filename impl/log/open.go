@@ -21,7 +21,13 @@ type Recovered struct {
 	File     string
 	Pos      int64
 	Reason   string
+	// Whole is set if those bytes begin with a batch of full length, none of whose sectors is unwritten. That is more
+	// likely damage than a torn write.
+	Whole bool
 }
+
+// Tail describes what [Open] has cut off, or for the check function of [OpenChecked], what it will cut off.
+func (l *Log) Tail() Recovered { return l.found }
 
 // Open opens the log in dir, and makes all data that it keeps durable. It creates dir if needed; the parent must
 // exist. It reads every segment, and checks that every batch has a valid checksum, that offsets have no gaps, and
@@ -150,11 +156,15 @@ func (l *Log) makeDir() ([]string, error) {
 	return names, nil
 }
 
+func (l *Log) renderMetadata() []byte {
+	return base64.RawURLEncoding.AppendEncode([]byte("version: 0\ntopic_id: "), l.cfg.TopicID[:])
+}
+
 // openMetadata validates partition.metadata (PartitionMetadataFile). If create is set, it writes the file if it is
 // missing.
 func (l *Log) openMetadata(create bool) error {
 	name := path.Join(l.dir, metadataFile)
-	want := "version: 0\ntopic_id: " + base64.RawURLEncoding.EncodeToString(l.cfg.TopicID[:])
+	want := string(l.renderMetadata())
 	have, err := fs.ReadFile(l.fsys, name)
 	if errors.Is(err, fs.ErrNotExist) {
 		if !create {

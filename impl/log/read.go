@@ -1,10 +1,13 @@
 package log
 
 import (
+	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"sort"
 
+	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/traces/event"
 )
 
@@ -27,7 +30,7 @@ type Span struct {
 func (l *Log) Read(span *Span, from int64, maxBytes int, upTo int64) error {
 	l.reading.RLock()
 	defer l.reading.RUnlock()
-	at, err := l.locate(span, from, maxBytes, upTo)
+	at, err := l.locate(span, from, maxBytes, upTo, true)
 	if err != nil || at.size == 0 {
 		return err
 	}
@@ -44,10 +47,13 @@ type extent struct {
 	pos    int64
 	size   int
 	epochs []EpochStart
+
+	segmentSize int64
 }
 
-// locate sets the offsets of a span, and returns what must be read from a file for it, if anything.
-func (l *Log) locate(span *Span, from int64, maxBytes int, upTo int64) (extent, error) {
+// locate sets the offsets of a span, and returns what must be read from a file for it, if anything. With
+// useTail, it fills the span from memory if it can.
+func (l *Log) locate(span *Span, from int64, maxBytes int, upTo int64, useTail bool) (extent, error) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	span.Bytes, span.Runs = span.Bytes[:0], span.Runs[:0]
@@ -70,20 +76,23 @@ func (l *Log) locate(span *Span, from int64, maxBytes int, upTo int64) (extent, 
 	}
 	span.Base = seg.base + int64(seg.index[first].rel)
 	span.End = l.batchEnd(s, last)
-	if span.Base == l.tail.base && span.End == l.tail.end {
+	if useTail && span.Base == l.tail.base && span.End == l.tail.end {
 		span.Bytes, span.Runs = append(span.Bytes, l.tail.bytes...), append(span.Runs, l.tail.runs...)
 		return extent{}, nil
 	}
 	pos := int64(seg.index[first].pos)
 	// Appends only add epochs after those that have records, so the list need not be copied.
-	return extent{seg, pos, int(seg.endPos(last) - pos), l.epochsFrom(span.Base)}, nil
+	return extent{seg, pos, int(seg.endPos(last) - pos), l.epochsFrom(span.Base), seg.size}, nil
 }
 
 // read reads the batches into a span that has their offsets, and validates them.
 func (e extent) read(span *Span) error {
 	seg, pos, n, epochs := e.seg, e.pos, e.size, e.epochs
 	span.Bytes = slices.Grow(span.Bytes, n)[:n]
-	if got, err := seg.file.ReadAt(span.Bytes, pos); got < n {
+	if got, err := seg.file.ReadAt(span.Bytes, pos); got < n && (errors.Is(err, io.EOF) || fs.IsUnreadable(err)) {
+		corrupt := &CorruptError{File: seg.name, Pos: pos + int64(got), Offset: span.Base, Reason: "the batches cannot be read"}
+		return fmt.Errorf("%w: %w", corrupt, err)
+	} else if got < n {
 		return fmt.Errorf("read %s at %d: %w", seg.name, pos, err)
 	}
 	it := NewBatchesAt(span.Bytes, span.Base, 0)

@@ -53,7 +53,20 @@ func (l *Log) scanSegment(seg *segment, last bool) (Recovered, error) {
 		corrupt.Reason += fmt.Sprintf("; a valid batch follows at byte %d", seg.size+int64(later))
 		return Recovered{}, corrupt
 	}
-	return Recovered{CutBytes: size - seg.size, File: seg.name, Pos: seg.size, Reason: bad.Reason}, nil
+	return Recovered{CutBytes: size - seg.size, File: seg.name, Pos: seg.size, Reason: bad.Reason, Whole: isWhole(rest, seg.size, l.end)}, nil
+}
+
+// isWhole reports whether the bad bytes after the end of the log begin with a batch that was written completely. The log
+// ends at file position pos and offset end.
+func isWhole(rest []byte, pos, end int64) bool {
+	if _, reason, incomplete := parse(rest); reason == "" || incomplete {
+		return reason == ""
+	}
+	size := lengthOverhead + int64(binary.BigEndian.Uint32(rest[posLength:]))
+	if int64(binary.BigEndian.Uint64(rest)) != end || size < HeaderSize || size > int64(len(rest)) {
+		return false
+	}
+	return rest[size-1] != padByte && !lostSector(rest[:size], int(size), pos, end)
 }
 
 // scanBatches adds batches to the log until the end of the file or a bad one.

@@ -90,6 +90,11 @@ var (
 	appliedOffset = quorateDesc("applied_offset", "Offset below which records were applied to the state machine.")
 	incarnation   = quorateDesc("incarnation", "Number of times that the replica has started.")
 	notVoting     = quorateDesc("not_voting", "1 while this controller is meant to be a voter, but is not one.")
+	impaired      = prometheus.NewDesc("quorate_impaired", "1 while the node has a fault with the labeled cause.", []string{"cause"}, nil)
+	comparedTotal = quorateDesc("state_comparisons_total", "Comparisons of the running replica's state with a peer's.")
+	repairsTotal  = quorateDesc("repairs_total", "Repairs of the log or a snapshot since the start.")
+	restoredTotal = quorateDesc("restored_files_total", "Small files that the running replica has restored.")
+	checksTotal   = quorateDesc("file_checks_total", "Background checks in which the running replica found its log and snapshots intact.")
 
 	connections      = quorateDesc("connections", "Open inbound connections.")
 	voterConnections = quorateDesc("voter_connections", "Open inbound connections from voters.")
@@ -115,6 +120,7 @@ func (t *Tracker) Describe(c chan<- *prometheus.Desc) {
 		fencedBrokers, activeBrokers, topicCount, partitionCount, offlinePartitions, imbalanced, currentVersion, currentController, finalizedLevel, snapshotsLoaded, snapshotBytes, snapshotAge,
 		stoppingBrokers, brokerState, brokerSilence, operationsStarted, uncleanElections, electionsFromELR, t.waited.Desc(), t.took.Desc(),
 		appendTotal, fetchTotal, electionTotal, flushedOffset, startOffset, appliedOffset, incarnation, notVoting,
+		impaired, comparedTotal, repairsTotal, restoredTotal, checksTotal,
 		connections, voterConnections, requests, unsentBytes, traceGaps, refusedTotal, stalled, setbacksTotal,
 	} {
 		c <- d
@@ -131,6 +137,9 @@ func (t *Tracker) Collect(c chan<- prometheus.Metric) {
 	defer t.mu.Unlock()
 	if t.stepped || t.notVoting {
 		c <- prometheus.MustNewConstMetric(notVoting, prometheus.GaugeValue, one(t.notVoting))
+	}
+	if t.stepped || t.damaged != "" {
+		t.collectRepairs(c, &w)
 	}
 	if !t.stepped {
 		return
@@ -243,4 +252,16 @@ func camel(feature string) string {
 		}
 	}
 	return strings.Join(words, "")
+}
+
+// collectRepairs collects the metrics that a node also has during a repair. The caller must hold t.mu.
+func (t *Tracker) collectRepairs(c chan<- prometheus.Metric, w *node.Network) {
+	for i, cause := range node.ImpairmentCauses {
+		is := w.Impaired>>i&1 == 1 || cause == node.CauseDamage && t.damaged != ""
+		c <- prometheus.MustNewConstMetric(impaired, prometheus.GaugeValue, one(is), cause)
+	}
+	c <- prometheus.MustNewConstMetric(repairsTotal, prometheus.CounterValue, float64(t.repairs))
+	c <- prometheus.MustNewConstMetric(restoredTotal, prometheus.CounterValue, float64(w.Restored))
+	c <- prometheus.MustNewConstMetric(checksTotal, prometheus.CounterValue, float64(w.Checks))
+	c <- prometheus.MustNewConstMetric(comparedTotal, prometheus.CounterValue, float64(w.Compared))
 }

@@ -39,6 +39,8 @@ type Tracker struct {
 	network     func() node.Network // nil if unknown; this and all following fields are guarded by mu
 	figures     func() figures.Figures
 	notVoting   bool
+	damaged     string // describes the repair in progress, if any
+	repairs     uint64
 	controllers uint64 // the number of leader changes seen
 	state       node.State
 	stepped     bool
@@ -90,6 +92,21 @@ func (t *Tracker) SetNotVoting(is bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.notVoting = is
+}
+
+// SetDamaged records that the node has stopped to repair its directory.
+func (t *Tracker) SetDamaged(text string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.damaged = text
+}
+
+// Repaired records the end of a repair.
+func (t *Tracker) Repaired() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.damaged = ""
+	t.repairs++
 }
 
 // Stepped implements [node.Observer].

@@ -53,6 +53,7 @@ type applier struct {
 	awaited  chan struct{} // signaled when a caller starts to wait
 
 	// The following fields are owned by the applier goroutine.
+	undefined  bool // the machine has failed to apply a batch or to load a snapshot, perhaps halfway
 	span       log.Span
 	records    []Record
 	epoch      int32 // epoch of the last applied record
@@ -90,6 +91,10 @@ func (a *applier) note(change func(*Applied)) {
 func newApplier(n *Node, m Machine) *applier {
 	a := &applier{n: n, machine: m, awaited: make(chan struct{}, 1), leadership: Leadership{Epoch: -1, Leader: core.NoReplica}}
 	a.applied.Store(-1)
+	if r := n.cfg.Resume; r != nil {
+		a.applied.Store(r.applied)
+		a.epoch, a.timestamp = r.epoch, r.timestamp
+	}
 	return a
 }
 
@@ -103,6 +108,9 @@ const followerApplyDelay = 5 * time.Millisecond
 // run applies until the node stops.
 func (a *applier) run() {
 	a.resetSnapshotDistance()
+	if applied := a.applied.Load(); applied > 0 { // a resumed machine is in the same state as after a snapshot
+		a.n.recordCall(calls.Event{Action: calls.Load, End: applied, Epoch: a.epoch, State: a.stateDigest()})
+	}
 	if a.n.cfg.ApplyAtStart {
 		a.committed = int64(a.n.storage.Disk().Committed)
 	}
@@ -137,6 +145,7 @@ func (a *applier) catchUp() (next time.Duration, err error) {
 		return 0, err
 	}
 	a.release()
+	a.sampleIdleState()
 	return a.takeSnapshot()
 }
 
@@ -169,7 +178,9 @@ func (a *applier) catchUpTo(s *loop.State) error {
 		case a.span.End <= applied:
 			return nil
 		}
+		a.endGroupAtDigest()
 		if err := a.apply(); err != nil {
+			a.undefined = true
 			return err
 		}
 		a.release()
@@ -224,6 +235,8 @@ func (a *applier) load(id core.SnapshotID) error {
 	if err != nil {
 		if latest := a.n.loop.State().Snapshot; errors.Is(err, fs.ErrNotExist) && latest != id {
 			return nil // replaced by a newer one, which the state already shows
+		} else if errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("%w: %w", a.n.missingSnapshot(stored(id)), err)
 		}
 		return err
 	}
@@ -232,9 +245,11 @@ func (a *applier) load(id core.SnapshotID) error {
 	if a.n.cfg.MaxSnapshotDelay > 0 {
 		reader = counted
 	}
+	a.undefined = true
 	if err := a.call(func() error { return a.machine.Load(reader) }); err != nil {
 		return fmt.Errorf("load snapshot %s: %w", r.ID(), err)
 	}
+	a.undefined = false
 	a.n.recordCall(calls.Event{Action: calls.Load, End: int64(id.End), Epoch: int32(id.Epoch), State: a.stateDigest()})
 	a.epoch, a.timestamp = int32(id.Epoch), r.LastTimestamp()
 	a.note(func(f *Applied) {
@@ -311,7 +326,8 @@ func (a *applier) wait() error {
 		case <-done:
 			return nil
 		case <-time.After(cmp.Or(a.n.cfg.MachineTimeout, time.Hour)):
-			if a.n.cfg.MachineTimeout > 0 && a.calling.Load() > 0 {
+			awaitsRepair := a.n.repairCause() != nil && !a.n.closing.Load() // the machine will be used again
+			if a.n.cfg.MachineTimeout > 0 && a.calling.Load() > 0 && !awaitsRepair {
 				return fmt.Errorf("the node has stopped, but a call of the state machine has not returned within %v and may still be running", a.n.cfg.MachineTimeout)
 			}
 		}

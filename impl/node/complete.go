@@ -20,6 +20,8 @@ import (
 type completer struct {
 	n      *Node
 	wanted chan core.SnapshotID // nil without Config.CompleteSnapshot
+	// refresh receives the requests of damaged peers for a new snapshot, one at a time.
+	refresh chan struct{}
 	// sizes has the snapshots that this process has completed. They must not change again, since they are being sent.
 	sizes map[core.SnapshotID]int64
 	// failed is the error of the last attempt, while a replica is waiting.
@@ -27,7 +29,7 @@ type completer struct {
 }
 
 func newCompleter(n *Node) *completer {
-	c := &completer{n: n, sizes: map[core.SnapshotID]int64{}}
+	c := &completer{n: n, refresh: make(chan struct{}, 1), sizes: map[core.SnapshotID]int64{}}
 	if n.cfg.CompleteSnapshot != nil {
 		c.wanted = make(chan core.SnapshotID, 1)
 	}
@@ -45,6 +47,8 @@ func (c *completer) run() {
 		select {
 		case id := <-c.wanted:
 			err = c.complete(id)
+		case <-c.refresh:
+			err = c.refreshSnapshot()
 		case <-group.Ctx.Done():
 			return
 		}

@@ -181,6 +181,18 @@ type Config struct {
 	// The default suffices for any link that is faster than the writes: twice the sum of the snapshot's size and
 	// Snapshots.MaxBytes, plus 16 MiB. If negative, only Retention applies.
 	CatchUpBytes int64
+	// CheckEvery, if not 0, makes the node read all its files in the background, with at least this pause between two
+	// checks. It then also compares the state of a [Digester] with its leader's. [Node.Impairments] has the results.
+	CheckEvery time.Duration
+	// ShortageTimeout, if not 0, is how long an operation on a file is repeated while descriptors or space are short, before
+	// it stops the node. Background work that nothing waits for is then retried without a limit.
+	ShortageTimeout time.Duration
+	// Repair makes the node keep second copies of its small files, restore those files, and serve its log to damaged peers.
+	// If it finds other damage, it stops with [ErrDamaged] and leaves a Listener with deadlines open. The caller must then
+	// call Heal of package recovery, and start a new node. It should also call Heal before the first one.
+	Repair bool
+	// Resume, if not nil, is from the node that used Machine before. The new node continues with that machine's state.
+	Resume *Resume
 }
 
 // logDir is the name of the directory of the log, as in Kafka.
@@ -298,7 +310,7 @@ func (c *Config) codec() *wire.Codec {
 		maps.Copy(extra, w.Extra)
 		w.Extra = extra
 	}
-	if c.OnCall != nil {
+	if c.OnCall != nil || c.Repair || c.CheckEvery > 0 {
 		extra := map[wire.API]wire.Versions{wire.Envelope: {OK: true}}
 		maps.Copy(extra, w.Extra)
 		w.Extra = extra

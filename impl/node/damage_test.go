@@ -1,6 +1,7 @@
 package node
 
 import (
+	"bytes"
 	"context"
 	"flag"
 	"fmt"
@@ -19,6 +20,7 @@ import (
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/smallfile"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/quorumstate"
@@ -89,7 +91,8 @@ func sweptDirectories(t *testing.T) (crashed, stopped map[string][]byte, acknowl
 	require.Eventually(t, func() bool {
 		saved = readAll(t, disk.Clone().Crash(fs.KeepNone))
 		end := int64(n.State().LogEnd)
-		return string(saved[sweptLog+"committed"]) == fmt.Sprintln(end) && strings.HasPrefix(string(saved[sweptLog+log.PointFile]), fmt.Sprintf("%020d", end))
+		return bytes.Equal(saved[sweptLog+"committed"], smallfile.Number(end)) &&
+			strings.HasPrefix(string(saved[sweptLog+log.PointFile]), fmt.Sprintf("%020d", end))
 	}, time.Minute, 10*time.Millisecond, "an idle node saves its offsets")
 	add(2)
 	crashed = readAll(t, disk.Clone().Crash(fs.KeepNone))

@@ -6,10 +6,9 @@ import (
 	"math"
 	"path"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/smallfile"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/internal/shared/host"
 )
@@ -33,14 +32,13 @@ func lockDir(h *host.Host, dir string) (unlock func(), err error) {
 // such a log but no number is incomplete. A log that only Kafka has used has no number, and starts at 1.
 func nextIncarnation(fsys fs.FS, dir string) (int32, error) {
 	name := path.Join(dir, incarnationFile)
-	b, err := fs.ReadFile(fsys, name)
-	last := int64(0)
+	last, _, err := smallfile.ReadNumber(fsys, name)
 	switch {
+	case errors.Is(err, smallfile.ErrDamaged):
+		return 0, fmt.Errorf("not a valid incarnation number: %w", err)
+	case last > math.MaxInt32:
+		return 0, fmt.Errorf("%s: %d is not a valid incarnation number", name, last)
 	case err == nil:
-		last, err = strconv.ParseInt(strings.TrimSpace(string(b)), 10, 32)
-		if err != nil || last < 0 {
-			return 0, fmt.Errorf("%s: %q is not a valid incarnation number", name, b)
-		}
 	case !errors.Is(err, fs.ErrNotExist):
 		return 0, fmt.Errorf("read %s: %w", name, err)
 	default:
@@ -54,8 +52,8 @@ func nextIncarnation(fsys fs.FS, dir string) (int32, error) {
 		}
 	}
 	next := last + 1
-	if next > math.MaxInt32 {
+	if last >= math.MaxInt32 {
 		return 0, fmt.Errorf("%s: no incarnation numbers are left", name)
 	}
-	return int32(next), fs.WriteFile(fsys, name, []byte(strconv.FormatInt(next, 10)+"\n"))
+	return int32(next), fs.WriteFile(fsys, name, smallfile.Number(next))
 }

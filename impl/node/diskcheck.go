@@ -8,9 +8,7 @@ import (
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
 	"github.com/quorate/quorate/impl/fs"
-	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metaprops"
-	"github.com/quorate/quorate/impl/snapshot"
 )
 
 // This file compares a directory with the configuration before anything is written. See docs/recovery.md.
@@ -110,9 +108,7 @@ func (n *Node) warnAboutLog() {
 
 // withRemedy adds recovery advice to an error about a damaged segment or snapshot.
 func withRemedy(err error) error {
-	var inLog *log.CorruptError
-	var inSnapshot *snapshot.CorruptError
-	if !errors.As(err, &inLog) && !errors.As(err, &inSnapshot) {
+	if !isCorrupt(err) {
 		return err
 	}
 	return fmt.Errorf("%w. Nothing was discarded. Keep a copy of the directory, then repair it, or replace the disk while a majority is healthy (docs/recovery.md). "+

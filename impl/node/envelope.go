@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/internal/copies"
 	"github.com/quorate/quorate/impl/node/internal/dial"
 	"github.com/quorate/quorate/impl/node/internal/server"
 	"github.com/quorate/quorate/impl/wire"
@@ -37,6 +38,14 @@ func (n *Node) envelope(ctx context.Context, q *kmsg.EnvelopeRequest) kmsg.Respo
 	resp := q.ResponseKind().(*kmsg.EnvelopeResponse)
 	if n.cfg.OnCall != nil && len(q.RequestPrincipal) == 0 {
 		resp.ResponseData = n.cfg.OnCall(ctx, q.RequestData)
+		return resp
+	}
+	if string(q.RequestPrincipal) == copies.Principal {
+		var served copies.Source
+		if n.cfg.Repair {
+			served = source{n}
+		}
+		resp.ResponseData = copies.Serve(ctx, served, source{n}, n.ClusterID(), q.RequestData)
 		return resp
 	}
 	const length = 4 // bytes in a frame's size prefix

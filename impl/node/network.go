@@ -1,6 +1,7 @@
 package node
 
 import (
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
@@ -28,6 +29,11 @@ type Network struct {
 	Refused [server.Refusals]uint64
 	// TraceGaps counts how often the recording began to lose entries.
 	TraceGaps uint64
+	// Impaired has bit i set while the node has an [Impairment] with the cause ImpairmentCauses[i].
+	Impaired uint32
+	// Checks counts the background checks that have found no damage, Restored the small files that they have written
+	// again, and Compared the comparisons of the machine's state with a peer's.
+	Checks, Restored, Compared uint64
 }
 
 // Network returns the current figures.
@@ -36,6 +42,10 @@ func (n *Node) Network() Network {
 	s := Network{
 		Connections: stats.Connections, VoterConnections: stats.VoterConnections, Requests: stats.Requests, Unsent: stats.Unsent,
 		Refused: stats.Refused, Stalls: n.loop.Stalls(), Observers: -1, TraceGaps: n.recorder.Status().Gaps,
+		Checks: n.checks.Load(), Restored: n.restored.Load(), Compared: n.comparer.compared.Load(),
+	}
+	for _, i := range n.Impairments() {
+		s.Impaired |= 1 << slices.Index(ImpairmentCauses, i.Cause)
 	}
 	if n.State().Role != core.Leader {
 		s.Trouble = n.leaderTrouble()

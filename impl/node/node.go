@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/impl/internal/recording"
 	"github.com/quorate/quorate/impl/leaderless"
 	"github.com/quorate/quorate/impl/node/internal/dial"
+	"github.com/quorate/quorate/impl/node/internal/disk"
 	"github.com/quorate/quorate/impl/node/internal/lifecycle"
 	"github.com/quorate/quorate/impl/node/internal/loop"
 	"github.com/quorate/quorate/impl/node/internal/peers"
@@ -28,11 +29,13 @@ type Node struct {
 	incarnation int32
 	start       time.Time // the origin of the core's clock
 	fsys        fs.FS
+	disk        *disk.FS       // fsys, once the directory is open
 	unlock      func()         // unlocks the directory
 	storage     *driver.Driver // only the loop writes
 	listener    net.Listener
 	listeners   []openListener // of Config.Listeners
 	clients     net.Listener   // nil: none
+	repaired    bool           // the directory was repaired before the start
 	values      *Values        // the default machine, if Config.Machine is nil
 
 	group     *lifecycle.Group
@@ -42,6 +45,8 @@ type Node struct {
 	recorder  *recording.Recorder
 	addresses peers.AddressBook
 
+	started  atomic.Bool           // Start is about to return. Nothing could interrupt its wait for a shortage to end
+	closing  atomic.Bool           // Close or Kill was called
 	done     chan struct{}         // closed after the last goroutine
 	closeErr atomic.Pointer[error] // from closing the log
 
@@ -49,6 +54,12 @@ type Node struct {
 	cause          atomic.Pointer[leaderless.Cause] // the result of the last leader probe
 	completer      *completer
 	unprepared     atomic.Pointer[error] // the last error of Config.PrepareSnapshot, until a call succeeds
+	impaired       impairments
+	comparer       comparer
+	damage         atomic.Pointer[error] // what the last check has found
+	checks         atomic.Uint64         // the checks that have found nothing
+	restored       atomic.Uint64         // the small files that were restored
+	refreshing     atomic.Bool           // a snapshot is being taken and completed for a damaged peer
 	removed        atomic.Bool           // this process has seen its removal from the voter set
 	votesAt        *core.Offset          // offset of the latest voter set, if this node is in it; owned by the loop
 	loggedVoters   string                // the voters in the last log message; owned by the loop
@@ -116,6 +127,7 @@ func (n *Node) Err() error {
 
 // Close stops the node. A leader resigns first and notifies the other voters, for at most a second.
 func (n *Node) Close() error {
+	n.closing.Store(true)
 	n.loop.Resign()
 	<-n.done
 	return n.Err()
@@ -123,6 +135,7 @@ func (n *Node) Close() error {
 
 // Kill stops the node as a crash of its process would: nothing is flushed and no peer is notified.
 func (n *Node) Kill() {
+	n.closing.Store(true)
 	n.group.Fail(ErrStopped)
 	<-n.done
 }

@@ -23,9 +23,11 @@ import (
 )
 
 // Trouble explains why the node has no leader, why it does not catch up with its leader or, at a
-// leader, that there may be another. It also reports a failed snapshot. It is empty if all is well or the cause is not known yet.
+// leader, that there may be another. It also reports an [Impairment] and a failed snapshot.
+// It is empty if all is well or the cause is not known yet.
 func (n *Node) Trouble() string {
-	return cmp.Or(n.leaderTrouble(), n.loop.Stalls().Text, n.applier.trouble(), n.prepareTrouble(), n.completer.trouble())
+	return cmp.Or(n.impairmentTrouble(), n.leaderTrouble(), n.loop.Stalls().Text,
+		n.applier.trouble(), n.prepareTrouble(), n.completer.trouble())
 }
 
 func (n *Node) leaderTrouble() string {

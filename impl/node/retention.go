@@ -65,7 +65,10 @@ func (n *Node) cleaner() {
 			return
 		}
 		d, err := n.retain()
-		if err != nil {
+		if n.outlasts(err) {
+			timer.Reset(heldCheck)
+			continue
+		} else if err != nil {
 			n.group.Fail(fmt.Errorf("retention: %w", err))
 			return
 		}

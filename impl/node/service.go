@@ -113,7 +113,9 @@ func (n *Node) describeReplica(r *core.Replica) *wire.Quorum {
 	q := &wire.Quorum{Leader: s.Leader, Epoch: s.Epoch, HighWatermark: s.HighWatermark}
 	voters, observers, ok := r.Describe(n.loop.Now())
 	q.Message = n.Trouble()
-	if c := n.cause.Load(); c != nil {
+	if impaired := n.Impairments(); len(impaired) > 0 {
+		q.Cause = impaired[0].Cause
+	} else if c := n.cause.Load(); c != nil {
 		q.Cause = c.Name
 	}
 	if !ok {

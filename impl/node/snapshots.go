@@ -52,7 +52,7 @@ type snapshotFailure struct {
 
 // snapshotFailed schedules a retry if the configuration asks for one, and otherwise returns the error.
 func (a *applier) snapshotFailed(err error) error {
-	if !a.n.cfg.RetrySnapshots {
+	if !a.n.cfg.RetrySnapshots && !a.n.outlasts(err) {
 		return err
 	}
 	delay := minSnapshotRetry

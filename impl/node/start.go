@@ -3,16 +3,23 @@ package node
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"net"
+	"path"
 	"time"
 
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/copies"
 	"github.com/quorate/quorate/impl/leaderless"
+	"github.com/quorate/quorate/impl/metaprops"
+	"github.com/quorate/quorate/impl/node/internal/disk"
 	"github.com/quorate/quorate/impl/node/internal/lifecycle"
 	"github.com/quorate/quorate/impl/node/internal/loop"
 	"github.com/quorate/quorate/impl/node/internal/server"
+	"github.com/quorate/quorate/impl/snapshot"
 	"github.com/quorate/quorate/traces/event/calls"
 )
 
@@ -26,6 +33,9 @@ func Start(cfg Config) (*Node, error) {
 	n := &Node{
 		cfg: cfg, codec: cfg.codec(), start: time.Now(), listener: cfg.Listener,
 		group: lifecycle.New(cfg.Logger), done: make(chan struct{}), unlock: func() {},
+	}
+	if cfg.Repair {
+		n.listener, _ = lend(cfg.Listener, n.NeedsRepair)
 	}
 	n.dialer = cfg.dialer(n.codec)
 	n.codec.Told = n.addresses.Announce
@@ -60,6 +70,11 @@ func Start(cfg Config) (*Node, error) {
 	n.group.Go(n.introduce)
 	n.group.Go(n.announce)
 	n.group.Go(n.probeLoop)
+	if cfg.CheckEvery > 0 {
+		n.group.Go(n.scrub)
+		n.group.Go(n.compareStates)
+	}
+	n.group.Go(n.watchDisk)
 	for i, addr := range n.cfg.Bootstrap {
 		n.group.Go(func() { n.bootstrap(addr, i) })
 	}
@@ -67,6 +82,7 @@ func Start(cfg Config) (*Node, error) {
 	if n.clients != nil {
 		n.group.Go(func() { n.server.Accept(n.clients, 1024, n.serveClient) })
 	}
+	n.started.Store(true)
 	go n.run()
 	return n, nil
 }
@@ -88,11 +104,16 @@ func (n *Node) open() (err error) {
 			return err
 		}
 	}
+	n.disk = disk.New(fsys, n.cfg.ShortageTimeout, func() bool { return !n.started.Load() || n.group.Stopped() || n.closing.Load() })
+	fsys = n.disk
 	n.unlock, n.fsys = unlock, fsys
 	if err := n.validateDisk(); err != nil { // again, because another process may have changed the directory
 		return err
 	}
 	if err := n.openRecorder(); err != nil {
+		return err
+	}
+	if err := snapshot.RemoveUnfinished(fsys, n.logDir()); err != nil { // they may have filled the disk
 		return err
 	}
 	if n.incarnation, err = nextIncarnation(fsys, n.cfg.Dir); err != nil {
@@ -101,9 +122,16 @@ func (n *Node) open() (err error) {
 	n.coreCfg = n.cfg.core(n.incarnation)
 	n.storage, err = driver.Open(fsys, n.logDir(), driver.Config{
 		Core: n.coreCfg, Log: n.cfg.Log, QuorumState: n.cfg.quorumState(), Incarnation: n.incarnation,
+		SecondCopy: n.cfg.Repair,
 	})
 	if err != nil {
 		return err
+	}
+	if n.cfg.Repair {
+		if _, err := metaprops.SaveCopy(fsys, n.cfg.Dir, n.cfg.ClusterID); err != nil {
+			return err
+		}
+		n.repaired = fs.Exists(fsys, path.Join(n.cfg.Dir, copies.KeptDir))
 	}
 	if cut := n.storage.Recovered(); cut.CutBytes > 0 {
 		n.group.Log().Warn("cut a torn tail off the log", "node", n.cfg.ID, "file", cut.File, "byte", cut.Pos, "bytes", cut.CutBytes, "end", cut.End, "reason", cut.Reason)
@@ -138,7 +166,7 @@ func (n *Node) open() (err error) {
 		Core: n.coreCfg, Incarnation: n.incarnation, Start: n.start, Driver: n.storage, Dir: n.cfg.Dir, LogDir: n.logDir(),
 		Codec: n.codec, Dialer: &n.dialer, Addresses: &n.addresses, Recorder: n.recorder, Discover: n.cfg.Discover,
 		UseVoters: n.useVoters, CheckVoter: n.probeVoter, PrepareSnapshot: n.prepareSnapshot,
-		Incomplete: n.completer.wanted,
+		Incomplete: n.completer.wanted, Repaired: n.repaired, RetryCheckpoints: n.cfg.ShortageTimeout > 0,
 	}
 	if observer := n.cfg.Observer; observer != nil {
 		cfg.Stepped = func(began, ended time.Time) { observer.Stepped(began, ended, n.State()) }
@@ -151,12 +179,17 @@ func (n *Node) open() (err error) {
 func (n *Node) run() {
 	n.loop.Run()
 	n.group.Wait()
-	stuck := n.applier.wait()
+	stuck, damage := n.applier.wait(), n.repairCause()
+	if damage != nil && stuck == nil {
+		stuck = n.prepareRepair()
+	}
 	if err := cmp.Or(n.loop.Close(), stuck); err != nil {
 		if cause := n.group.Err(); cause != nil {
 			err = errors.Join(cause, err)
 		}
 		n.closeErr.Store(&err)
+	} else if damage != nil {
+		n.closeErr.Store(new(fmt.Errorf("%w: %w", ErrDamaged, damage)))
 	}
 	if stuck == nil {
 		n.recordCall(calls.Event{Action: calls.Close})

@@ -97,7 +97,7 @@ func TestRunningQuorum(t *testing.T) {
 		"a majority":               {script: "E1 v21", answers: map[string]Answer{"old:2": follower, "old:3": {Running: true}}, refused: true},
 		"a bootstrap server":       {script: "E1 v21", answers: map[string]Answer{"other:9": leader}, refused: true},
 		"registered static voters": {script: "e1 v21 c2 c3", answers: map[string]Answer{"registered:2": follower, "registered:3": follower}, refused: true},
-		"one voter":                {script: "E1 v21 c2", answers: map[string]Answer{"old:2": follower, "registered:2": follower}, warning: "must be stopped first"},
+		"one voter":                {script: "E1 v21 c2", answers: map[string]Answer{"old:2": follower, "registered:2": follower}, warning: "Stop them before"},
 		"another cluster":          {script: "E1 v21", answers: map[string]Answer{"old:2": {Running: true, Leads: true, Cluster: "x"}}},
 		"no addresses":             {script: "e1 v21", warning: "addresses of the old voters 2, 3"},
 	} {
@@ -151,6 +151,10 @@ func TestLockedCopies(t *testing.T) {
 		}
 	}
 	_, err := Apply(node.Config{ID: 1, Dir: path.Join(root, "n1")}, o)
+	require.ErrorIs(t, err, ErrRunning)
+
+	o.From = o.From[:1] // no majority, like a broker
+	_, err = Apply(node.Config{ID: 1, Dir: path.Join(root, "n1")}, o)
 	require.ErrorIs(t, err, ErrRunning)
 }
 

@@ -74,9 +74,12 @@ func list(ids []int32) string {
 
 func (p *planner) listener() string { return cmp.Or(p.node.ListenerName, "CONTROLLER") }
 
-func (p *planner) address(v log.Voter) string {
+func (p *planner) address(v log.Voter) string { return endpoint(v, p.node.ListenerName) }
+
+// endpoint returns a voter's address on the quorum's listener, whose name may be empty for the default.
+func endpoint(v log.Voter, listener string) string {
 	for _, e := range v.Endpoints {
-		if e.Name == p.listener() {
+		if e.Name == cmp.Or(listener, "CONTROLLER") {
 			return net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port)))
 		}
 	}

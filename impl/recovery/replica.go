@@ -35,6 +35,14 @@ type replica struct {
 	// The copy's log once reached the position claimed, and was known to be committed below the offset committed.
 	claimed   position
 	committed int64
+	// traced is the end offset that the segments and snapshots alone show, and lastSnapshot the last of those by its name.
+	traced       int64
+	lastSnapshot position
+	// snapshotVoters are those of the last snapshot whose header is intact.
+	snapshotVoters []log.Voter
+	// unfinished is set if the last segment does not end with a whole batch, and damagedZero if the zero checkpoint is
+	// not intact.
+	unfinished, damagedZero bool
 	// lastSegment may end with unflushed writes. It is empty if the copy does not record how far it was flushed.
 	lastSegment string
 	damage      []string
@@ -109,7 +117,7 @@ func readReplica(fsys fs.FS, dir string) (*replica, error) {
 		} else if base, ok := segmentBase(name); ok {
 			err = r.readSegment(fsys, path.Join(r.logDir, name), base)
 		}
-		if errors.Is(err, fs.ErrPermission) {
+		if errors.Is(err, fs.ErrPermission) || isShortage(err) {
 			r.close()
 			return nil, err
 		} else if err != nil {
@@ -145,6 +153,7 @@ func (r *replica) close() {
 
 func (r *replica) claim(p position) {
 	r.claimed.end, r.claimed.epoch = max(r.claimed.end, p.end), max(r.claimed.epoch, p.epoch)
+	r.traced = max(r.traced, p.end)
 }
 
 func (r *replica) readOffsets(fsys fs.FS, names []string) {
@@ -163,7 +172,7 @@ func (r *replica) readOffsets(fsys fs.FS, names []string) {
 		r.damaged("%v", err)
 	}
 	r.committed = int64(committed)
-	r.claim(position{end: max(flushed, r.committed)})
+	r.claimed.end = max(flushed, r.committed)
 }
 
 func (r *replica) readElection(fsys fs.FS) {
@@ -181,16 +190,17 @@ func (r *replica) readElection(fsys fs.FS) {
 func (r *replica) readSnapshot(fsys fs.FS, id snapshot.ID) error {
 	r.claim(position{end: id.End, epoch: id.Epoch})
 	r.committed = max(r.committed, id.End)
+	r.lastSnapshot, r.damagedZero = position{end: id.End, epoch: id.Epoch}, r.damagedZero || id.End == 0
 	s, err := snapshot.Open(fsys, r.logDir, id)
 	if err != nil {
 		return err
 	}
-	r.files = append(r.files, s)
+	r.files, r.snapshotVoters = append(r.files, s), s.Voters()
 	if err := s.Verify(); err != nil {
 		return err
 	}
 	if id.End == 0 {
-		r.zero = s
+		r.zero, r.damagedZero = s, false
 	} else {
 		r.snapshots = append(r.snapshots, s)
 	}
@@ -201,11 +211,12 @@ func (r *replica) readSnapshot(fsys fs.FS, id snapshot.ID) error {
 // intact batch.
 func (r *replica) readSegment(fsys fs.FS, name string, next int64) error {
 	r.claim(position{end: next})
+	r.unfinished = true
 	f, err := fs.OpenRead(fsys, name)
 	if err != nil {
 		return err
 	}
-	r.files = append(r.files, f)
+	r.files, f = append(r.files, f), tolerantFile{f}
 	size, err := f.Size()
 	if err != nil {
 		return fs.About("read", name, err)
@@ -238,8 +249,10 @@ func (r *replica) readSegment(fsys fs.FS, name string, next int64) error {
 	if tail := make([]byte, min(size-good, 1<<20)); len(tail) > 0 {
 		if _, err := f.ReadAt(tail, good); err != nil || !log.IsPadding(tail) {
 			r.notes = append(r.notes, fmt.Sprintf("%s: the last %d bytes, after offset %d, are not a whole batch: an unfinished write, or damage", name, size-good, next))
+			return nil
 		}
 	}
+	r.unfinished = false
 	return nil
 }
 

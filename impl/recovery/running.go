@@ -72,6 +72,7 @@ func (p *planner) checkRunning() error {
 			running[r.meta.NodeID], evidence = true, append(evidence, "a process has locked "+dir)
 		}
 	}
+	locked := slices.Clone(evidence)
 	nodes, old := p.addresses(), p.formerVoters()
 	if p.Ask != nil {
 		addrs := slices.Sorted(maps.Keys(nodes))
@@ -100,8 +101,10 @@ func (p *planner) checkRunning() error {
 			"If the quorum has a leader, it needs no recovery: start, repair or replace this node. Otherwise stop all controllers first", ErrRunning, strings.Join(evidence, "; "))
 	case !rebuild:
 		return nil
+	case len(locked) > 0: // its copy may change, and then be ahead of the result
+		return fmt.Errorf("%w: %s. Stop that node, or pass a copy of its directory", ErrRunning, strings.Join(locked, "; "))
 	case len(evidence) > 0:
-		p.Warnings = append(p.Warnings, "Some nodes are still running, and must be stopped first: "+strings.Join(evidence, "; ")+".")
+		p.Warnings = append(p.Warnings, "Some nodes are still running. Stop them before you start a recovered node: "+strings.Join(evidence, "; ")+".")
 	}
 	known := slices.Collect(maps.Values(nodes))
 	unasked := slices.DeleteFunc(old, func(id int32) bool { return id == int32(p.node.ID) || slices.Contains(known, id) })

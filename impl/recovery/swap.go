@@ -105,14 +105,21 @@ func (d directory) install(c *contents, keep string) error {
 	if err := fs.WriteFile(d.fsys, d.join(staged, resultFile), fmt.Appendln(nil, end, c.election.Epoch)); err != nil {
 		return err
 	}
-	// A node refuses a log in this project's format unless the incarnation file records its number of starts.
-	const incarnation = "incarnation"
-	if _, err := fs.ReadFile(d.fsys, d.join(incarnation)); errors.Is(err, fs.ErrNotExist) {
-		if err := fs.WriteFile(d.fsys, d.join(incarnation), []byte("0\n")); err != nil {
-			return err
-		}
+	if err := d.beginIncarnations(); err != nil {
+		return err
 	}
 	return d.swap(staged, keep)
+}
+
+// incarnationFile records a node's number of starts. The node refuses a log in this project's format without it.
+const incarnationFile = "incarnation"
+
+// beginIncarnations writes that file if it is missing.
+func (d directory) beginIncarnations() error {
+	if _, err := fs.ReadFile(d.fsys, d.join(incarnationFile)); !errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return fs.WriteFile(d.fsys, d.join(incarnationFile), []byte("0\n"))
 }
 
 // swap renames the node's log to out, and in to the node's log. Once it has marked

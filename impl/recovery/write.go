@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/impl/driver"
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/smallfile"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/quorumstate"
@@ -21,6 +22,9 @@ type contents struct {
 	committed int64
 	election  quorumstate.Election
 	static    []int32 // the voters of a static quorum; nil for a dynamic one
+
+	// state, if set, is completed and written as the second copy of the election state.
+	state *smallfile.State
 
 	// A rebuild adds a batch of election.Epoch with these voters and control records, and then
 	// one with these values.
@@ -71,6 +75,15 @@ func (c *contents) write(fsys fs.FS, dir string) (int64, error) {
 	if c.static != nil {
 		format = quorumstate.Config{Voters: c.static}
 	}
+	if c.state != nil {
+		c.state.Stopped = &smallfile.LogEnd{Offset: end, Epoch: l.LastEpoch()}
+		if c.state.Election, err = quorumstate.Encode(c.election, format.Version, format.Voters); err != nil {
+			return 0, err
+		}
+		if err := smallfile.Replace(fsys, path.Join(dir, smallfile.StateFile), c.state.Encode()); err != nil {
+			return 0, err
+		}
+	}
 	return end, quorumstate.New(fsys, path.Join(dir, quorumstate.FileName), format).Save(c.election)
 }
 
@@ -91,6 +104,9 @@ func (c *contents) copyHistory(fsys fs.FS, dir string, l *log.Log) error {
 		// Only the snapshot at the log start and the latest snapshot are needed.
 		if s != nil && (s.ID().End == h.start.end || i == len(h.snapshots)) {
 			if err := copySnapshot(fsys, path.Join(dir, s.ID().FileName()), s); err != nil {
+				return err
+			}
+			if err := verifySnapshot(fsys, dir, s.ID()); err != nil { // its source may have changed since it was read
 				return err
 			}
 		}
@@ -119,6 +135,15 @@ func copySnapshot(fsys fs.FS, name string, s *snapshot.Reader) error {
 		return fs.About("flush", name, err)
 	}
 	return nil
+}
+
+func verifySnapshot(fsys fs.FS, dir string, id snapshot.ID) error {
+	r, err := snapshot.Open(fsys, dir, id)
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	return r.VerifyChecksums()
 }
 
 // writeSnapshot starts the log at a snapshot that ends after the history, in an epoch of its own.

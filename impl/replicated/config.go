@@ -23,7 +23,8 @@ import (
 // StateMachine is the replicated state. It needs no lock: only calls of Query overlap, with each other. A
 // panic in Apply, or an error from Restore, stops the node. A failed snapshot is retried.
 //
-// If a machine in memory also implements [node.Digester], recordings of the nodes show whether their states agree.
+// If a machine also implements [node.Digester], the running nodes compare their states, and so does the check of their
+// recordings. The digest of a [DiskMachine] must leave out its stored results.
 // For that, the nodes need the same [node.Config].TraceKey.
 type StateMachine interface {
 	// Apply executes a committed command, on every node in the same order. It must be deterministic, and
@@ -72,6 +73,9 @@ type Config struct {
 	// from the upper half of that, so that they do not all take one at once. It is never less than the last
 	// snapshot's size.
 	SnapshotBytes int64
+	// DisableRepair makes a node refuse or report damaged files, instead of repairing them from its own and the other
+	// nodes' copies.
+	DisableRepair bool
 	// TLS, if not nil, secures the connections between the nodes.
 	TLS *node.TLS
 	// SuperUsers lists the principals of the nodes' certificates, such as "User:CN=node1". If it is nil, every
@@ -121,6 +125,7 @@ func (c *Config) node() node.Config {
 		Bootstrap: append(slices.Clone(c.Join), c.Addr), Snapshots: snapshot.Policy{MaxBytes: cmp.Or(c.SnapshotBytes, 16<<20)},
 		TLS: c.TLS, SuperUsers: c.SuperUsers, Logger: c.Logger, Dial: c.Dial,
 		Embedded: true, SpreadSnapshots: true, ScaleSnapshots: true, RetrySnapshots: true, ApplyAtStart: true, MachineTimeout: machineTimeout,
+		Repair: !c.DisableRepair, CheckEvery: node.DefaultCheckEvery, ShortageTimeout: node.DefaultShortageTimeout,
 	}
 	if _, onDisk := c.Machine.(DiskMachine); onDisk {
 		cfg.ScaleSnapshots, cfg.CatchUpBytes, cfg.Retention = false, diskCatchUpBytes, snapshot.Retention{MaxBytes: diskRetentionBytes, MaxMs: -1}

@@ -33,6 +33,7 @@ func (m machine) each(b node.Batch, apply func(offset int64, record []byte) erro
 			return err
 		}
 	}
+	m.n.appliedTo = b.End
 	return nil
 }
 
@@ -47,10 +48,16 @@ func (m machine) Snapshot() (func(node.SnapshotWriter) error, error) {
 	}, err
 }
 
-func (m machine) StateDigest() (hash uint64, size int64) { return m.n.machine.StateDigest() }
+func (m machine) StateDigest() (hash uint64, size int64) {
+	if m.n.machine.OnDisk() && m.n.machine.Index() >= m.n.appliedTo { // it is ahead of the records that were applied
+		return 0, -1
+	}
+	return m.n.machine.StateDigest()
+}
 
 func (m machine) Load(r node.SnapshotReader) error {
 	<-m.n.started
+	m.n.appliedTo = r.ID().End
 	if m.n.machine.OnDisk() {
 		return m.n.loadOnDisk(r, m.n.untilStopped(r))
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/internal/iolock"
+	"github.com/quorate/quorate/impl/metrics"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/replicated/internal/flow"
 	"github.com/quorate/quorate/impl/replicated/internal/session"
@@ -41,7 +42,8 @@ type Node struct {
 	cfg      node.Config
 	observer bool     // Config.Observer
 	cleanups []func() // run when the node has stopped
-	node     *node.Node
+	node     *replica
+	tracker  *metrics.Tracker
 	started  chan struct{} // closed when node is set
 	machine  *session.Machine
 	session  ownSession
@@ -59,6 +61,7 @@ type Node struct {
 	replayTo int64
 	replayed atomic.Bool
 
+	appliedTo   int64 // the end of the last batch or snapshot that the machine was given; only its goroutine uses it
 	checkpoints checkpoints
 	pulling     iolock.Mutex // held while another node's state is staged
 

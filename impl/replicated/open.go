@@ -27,7 +27,8 @@ const (
 )
 
 // Open starts a node, and restores its machine from the latest snapshot. If the node joins a cluster, Open returns
-// when it has caught up and become a voter. A restart does not wait for other nodes. ctx limits only the call.
+// when it has caught up and become a voter. A restart does not wait for other nodes, unless it needs them to repair
+// a damaged file. ctx limits only the call.
 func Open(ctx context.Context, cfg Config) (*Node, error) {
 	n, err := open(ctx, cfg)
 	if err != nil {
@@ -48,6 +49,16 @@ func open(ctx context.Context, cfg Config) (*Node, error) {
 	if err := n.cfg.Core.CheckTimes(); err != nil {
 		return nil, err
 	}
+	if err := n.useMachine(cfg.Machine); err != nil {
+		return nil, err
+	}
+	repaired := false
+	if n.cfg.Repair && cfg.Restore == "" {
+		var err error
+		if repaired, err = n.heal(ctx, n.cfg, nil); err != nil {
+			return nil, err
+		}
+	}
 	d, unlock, err := cfg.lockDir(&n.cfg)
 	if err != nil {
 		return nil, err
@@ -57,8 +68,11 @@ func open(ctx context.Context, cfg Config) (*Node, error) {
 		n.cleanUp()
 		return nil, err
 	}
+	if repaired {
+		n.tracker.Repaired()
+	}
 	go func() {
-		<-n.node.Done()
+		n.supervise()
 		n.mu.Lock()
 		n.endLeadership()
 		n.mu.Unlock()
@@ -97,17 +111,22 @@ func (n *Node) awaitReady(ctx context.Context, cfg *Config, d directory) error {
 	return nil
 }
 
-// start starts the underlying node. It writes to a new directory only after every other step that may fail.
-func (n *Node) start(ctx context.Context, cfg *Config, d *directory) (err error) {
-	if disk, ok := cfg.Machine.(DiskMachine); ok {
+// useMachine adapts the node to the kind of the user's machine.
+func (n *Node) useMachine(m StateMachine) (err error) {
+	if disk, ok := m.(DiskMachine); ok {
 		if n.machine, err = session.NewOnDisk(disk); err != nil {
 			return err
 		}
 		n.cfg.CompleteSnapshot = n.completeCheckpoint
 	}
-	if user, ok := cfg.Machine.(BatchMachine); ok {
+	if user, ok := m.(BatchMachine); ok {
 		n.cfg.Machine = groupMachine{machine{n}, user}
 	}
+	return nil
+}
+
+// start starts the underlying node. It writes to a new directory only after every other step that may fail.
+func (n *Node) start(ctx context.Context, cfg *Config, d *directory) error {
 	if d.isNew {
 		if err := cfg.checkMachine(&n.cfg, n.machine.Index()); err != nil {
 			return err
@@ -121,6 +140,7 @@ func (n *Node) start(ctx context.Context, cfg *Config, d *directory) (err error)
 		return err
 	}
 	tracker := metrics.NewTracker(n.key(), nil)
+	n.tracker = tracker
 	if cfg.Metrics != nil {
 		if err := cfg.Metrics.Register(tracker); err != nil {
 			return err
@@ -139,9 +159,11 @@ func (n *Node) start(ctx context.Context, cfg *Config, d *directory) (err error)
 	if err != nil {
 		return err
 	}
-	if n.node, err = node.Start(n.cfg); err != nil {
+	first, err := node.Start(n.cfg)
+	if err != nil {
 		return err
 	}
+	n.node = newReplica(first)
 	n.replayTo = max(int64(committed), 1)
 	if s := n.node.State(); n.isOnlyVoter(s) {
 		n.replayTo = max(n.replayTo, int64(s.LogEnd)) // the only voter commits its whole log at once

@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"errors"
 	"fmt"
 	"path"
 	"slices"
@@ -72,6 +73,21 @@ func Recover(fsys fs.FS, dir string) ([]ID, error) {
 		}
 	}
 	return ids, nil
+}
+
+// RemoveUnfinished removes the snapshots that an earlier process was writing, receiving or removing. It writes nothing, so it
+// also works on a full disk. The directory may be missing.
+func RemoveUnfinished(fsys fs.FS, dir string) error {
+	names, err := fsys.List(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	for _, name := range names {
+		if _, _, k := parse(name); err == nil && (k == partial || k == deleted) {
+			err = remove(fsys, path.Join(dir, name))
+		}
+	}
+	return err
 }
 
 // Covering returns the newest snapshot that ends at or after the log start; ids must be sorted oldest first. It

@@ -100,7 +100,7 @@ func ParseFileName(name string) (ID, bool) {
 	return id, k == frozen
 }
 
-// CorruptError reports which file is damaged, and where. Such damage is never repaired automatically.
+// CorruptError reports which file is damaged, and where. This package never repairs it.
 type CorruptError struct {
 	File string
 	// Pos is the byte position of the bad batch in the file.

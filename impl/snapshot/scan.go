@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/log"
 )
 
@@ -164,7 +165,11 @@ func (s *scanner) fill() error {
 	}
 	want := s.buf[have:min(int64(len(s.buf)), s.size-s.pos)]
 	if n, err := s.file.ReadAt(want, s.pos+int64(have)); n < len(want) {
-		return fmt.Errorf("read %s: %d of %d bytes at %d: %w", s.name, n, len(want), s.pos+int64(have), err)
+		err = fmt.Errorf("read %s: %d of %d bytes at %d: %w", s.name, n, len(want), s.pos+int64(have), err)
+		if errors.Is(err, io.EOF) || fs.IsUnreadable(err) {
+			return fmt.Errorf("%w: %w", &CorruptError{File: s.name, Pos: s.pos, Reason: "the batches cannot be read"}, err)
+		}
+		return err
 	}
 	s.from, s.to = 0, have+len(want)
 	return nil

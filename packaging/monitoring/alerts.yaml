@@ -33,6 +33,19 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} should be a voter, but is not."
           description: "Its log gives the remedy, and /readyz/voter the reason."
+      - alert: KraftdImpaired
+        expr: quorate_impaired == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is impaired: {{ $labels.cause }}."
+          description: "Its log has the details. Restart no other controller meanwhile. See docs/repair.md."
+      - alert: KraftdFilesRepaired
+        expr: increase(quorate_repairs_total[1h]) + increase(quorate_restored_files_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has repaired damaged files."
+          description: "Nothing was lost, but its disk may be failing. See docs/repair.md."
       - alert: KraftdNoLeader
         expr: max by (namespace, job) (kafka_controller_kafkacontroller_activecontrollercount) == 0
         for: 30s

@@ -192,11 +192,11 @@ var Flushes = []Flush{
 
 	{Site: "impl/driver/driver.go: d.log.Flush()", What: "the log, at the core's request", Tests: "."},
 	{Site: "impl/driver/driver.go: h.Flush(op.Flush, op.End)", What: "the log, by forwarding the core's flush request", Tests: "."},
-	{Site: "impl/driver/driver.go: d.store.Save(toStored(e))", What: "the core's election state", Tests: "."},
-	{Site: "impl/driver/committed.go: fs.WriteFile(d.snap.fsys, name, text)", What: "the committed offset", Tests: "TestNoteCommitted", NoSeeds: true},
-	{Site: "impl/driver/committed.go: f.Sync()", What: "the committed offset, when the file is overwritten in place", Tests: "TestNoteCommitted", NoSeeds: true},
+	{Site: "impl/driver/secondcopy.go: d.store.Save(e)", What: "the core's election state", Tests: "."},
+	{Site: "impl/internal/smallfile/smallfile.go: fs.WriteFile(fsys, name, content)", What: "a small file with a checksum, or a restored one", Tests: "TestOverwriteIsDurable", NoSeeds: true},
+	{Site: "impl/internal/smallfile/smallfile.go: f.Sync()", What: "such a file, when it is overwritten in place", Tests: "TestOverwriteIsDurable", NoSeeds: true},
 
-	{Site: "impl/node/dir.go: fs.WriteFile(fsys, name, []byte(strconv.FormatInt(next, 10)+\"\\n\"))", What: "the incarnation number", NoSeeds: true, Machine: "TestNodePowerLoss"},
+	{Site: "impl/node/dir.go: fs.WriteFile(fsys, name, smallfile.Number(next))", What: "the incarnation number", NoSeeds: true, Machine: "TestNodePowerLoss"},
 	{Site: "impl/node/internal/loop/flush.go: n.cfg.Driver.Flush()", What: "the log, outside the loop", NoSeeds: true, Machine: "TestNodePowerLoss"},
 
 	{Site: "impl/metaprops/metaprops.go: fs.WriteFile(fsys, path.Join(dir, FileName), content)", What: "meta.properties", Tests: "TestSweep|TestEveryCrash", NoSeeds: true},
@@ -206,9 +206,8 @@ var Flushes = []Flush{
 	{Site: "impl/kraftd/directories.go: fsys.SyncDir(dir)", What: "the deletion of an unformatted observer's log, before it learns a cluster id", Tests: "TestDropLog", NoSeeds: true},
 
 	{Site: "impl/kraftd/clusterid.go: o.host().FS.SyncDir(dir)", Reason: "if the file reappears, the next process deletes it again"},
-	{Site: "impl/kraftd/access.go: fs.WriteFile(a.file.Host.OrOS().FS, filepath.Join(a.file.MetadataLogDir, accessFile), b)", Reason: "a copy of settings in the log, which the node applies again once it has replayed the log"},
-	{Site: "impl/kraftd/access.go: a.save(d)", Reason: "writes that copy of the settings"},
 	{Site: "impl/kraftd/voting.go: fsys.SyncDir(dir)", Reason: "a marker file is not replica state; TestFirstStartInterrupted needs the one for formatting"},
+	{Site: "impl/node/internal/disk/disk.go: d.inner.SyncDir(dir)", Reason: "forwards a flush whose caller is listed in this table"},
 	{Site: "impl/setup/files.go: w.File.Sync()", Reason: "forwards a flush whose caller is listed in this table"},
 	{Site: "impl/setup/files.go: f.FS.SyncDir(dir)", Reason: "forwards a flush whose caller is listed in this table"},
 	{Site: "impl/snapshot/receive.go: p.file.Sync()", Reason: "Freeze also flushes; this background flush only makes Freeze faster"},
@@ -223,14 +222,13 @@ var Flushes = []Flush{
 	{Site: "impl/recovery/backup.go: fsys.SyncDir(out)", What: "the name of a finished backup", Tests: "TestBackupIsDurable", NoSeeds: true},
 	{Site: "impl/recovery/backup.go: fs.WriteFile(fsys, path.Join(out, staged, backupFile), []byte(backupNote))", What: "the marker file of a backup", Tests: "TestBackupIsDurable", NoSeeds: true},
 	{Site: "impl/recovery/swap.go: fs.WriteFile(d.fsys, d.join(staged, resultFile), fmt.Appendln(nil, end, c.election.Epoch))", What: "the end offset of a recovered log", Tests: "TestUndo", NoSeeds: true},
-	{Site: `impl/recovery/swap.go: fs.WriteFile(d.fsys, d.join(incarnation), []byte("0\n"))`, What: "the incarnation of a recovered node", Tests: "TestBackupAndRestore", NoSeeds: true},
+	{Site: `impl/recovery/swap.go: fs.WriteFile(d.fsys, d.join(incarnationFile), []byte("0\n"))`, What: "the incarnation of a recovered node", Tests: "TestBackupAndRestore", NoSeeds: true},
 	{Site: "impl/recovery/swap.go: fs.WriteFile(d.fsys, d.join(metaprops.FileName), marked)", What: "the marker that prevents a node from starting", Tests: "TestChoice", NoSeeds: true},
 	{Site: "impl/recovery/swap.go: fs.WriteFile(d.fsys, name, []byte(meta))", What: "meta.properties without that marker", Tests: "TestChoice", NoSeeds: true},
 	{Site: "impl/recovery/swap.go: d.fsys.SyncDir(d.path)", What: "each step of an exchange of log directories", Tests: "TestEveryCrash", NoSeeds: true},
 	{Site: "impl/recovery/write.go: quorumstate.New(fsys, path.Join(dir, quorumstate.FileName), format).Save(c.election)", What: "the epoch of a recovered node", Tests: "TestChoice", NoSeeds: true},
 	{Site: "impl/recovery/write.go: f.Sync()", What: "a copied snapshot", Tests: "TestBackupIsDurable", NoSeeds: true},
 	{Site: "impl/recovery/advice.go: table.Flush()", Reason: "prints a table"},
-	{Site: "impl/driver/committed.go: fs.WriteFile(fsys, path.Join(dir, committedFile), fmt.Appendln(nil, below))", Reason: "the file is optional: without it, a copy only has a lower committed offset"},
 	{Site: "impl/driver/unrecorded.go: d.log.Flush()", Reason: "runs on a scratch disk of a simulated machine"},
 }
 

@@ -110,6 +110,9 @@ type Replica struct {
 	FetchTimeout int64   `json:"fetchTimeoutMs"`
 	// Committed is an offset below which the replica knows its log to be committed, even without a high watermark.
 	Committed int64 `json:"committed,omitempty"`
+	// Repaired is set if the directory was repaired before this incarnation started. It may then have other snapshots,
+	// and may lack records that were not committed.
+	Repaired bool `json:"repaired,omitempty"`
 	// Observers are the replicas that fetch from this leader and are not voters.
 	Observers []Observer `json:"observers,omitempty"`
 	// Omits lists the fields that quorate trace degrade has removed from the events without an Attach.

@@ -61,6 +61,9 @@ func (v *validator) find(s *state, f *event.Found) {
 	need(len(f.Dirs) != 0, "no log directory was found")
 	s.dir(len(f.Dirs) - 1)
 	need(len(s.dirs) <= len(f.Dirs), "found %d log directories, but the node had %d", len(f.Dirs), len(s.dirs))
+	if f.Repaired { // a repair may drop a zero checkpoint, and exchange snapshots for records or other snapshots
+		s.zeroKnown = false
+	}
 	var fields []any
 	for i := range f.Dirs {
 		d := &s.dirs[i]

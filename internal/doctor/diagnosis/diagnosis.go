@@ -20,6 +20,8 @@ const (
 	DiskFull        Cause = "disk-full"
 	Permissions     Cause = "permissions"
 	OldRelease      Cause = "old-release"
+	NoDescriptors   Cause = "out-of-descriptors"
+	SlowDisk        Cause = "slow-disk"
 	DamagedState    Cause = "damaged-quorum-state"
 	DamagedSnapshot Cause = "damaged-snapshot"
 	DamagedSegment  Cause = "damaged-segment"
@@ -93,6 +95,9 @@ var localCauses = []entry{
 	{OldRelease, "does not support a version or feature that the cluster uses", "Start the node with the release and the feature settings that the other nodes have. Its data is intact: do not delete it.",
 		"kafka-features.sh --bootstrap-controller HOST:PORT describe", []string{"No MetadataVersion with feature level", "but this controller only supports versions",
 			"returned error UNSUPPORTED_VERSION", "because the broker does not support", "Unknown metadata id", "and this release supports up to"}},
+	{NoDescriptors, "has run out of file descriptors", "Raise the process's limit of open files, or lower max.connections.", "grep 'open files' /proc/PID/limits", nil},
+	{SlowDisk, "has a disk that is slow or hangs", "Check the volume and the kernel's log. The quorum has no spare voter meanwhile, so restart no other controller.",
+		"iostat -x 1 5", nil},
 	{DamagedState, "cannot read its quorum-state file", "The file holds the node's vote, so do not simply delete it. " + replace,
 		compare, []string{"Error while reading the Quorum status", "quorum-state: not JSON", "quorum-state: data_version"}},
 	{DamagedSnapshot, "cannot load a damaged metadata snapshot", replace, compare, []string{".checkpoint is corrupt", "there is no snapshot"}},

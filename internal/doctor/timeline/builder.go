@@ -33,6 +33,7 @@ type fact struct {
 	undated     bool  // the times are used only for ordering
 	fatal       bool  // the error ends the process
 	open        bool  // logged once, and holds until a later line ends it
+	impaired    bool  // holds until the node logs its end, or restarts
 	ongoing     bool  // still holds at the end of the logs
 	// log is what the line shows of the node's log and voter set, or nil.
 	log *logFact
@@ -103,6 +104,8 @@ type nodeLog struct {
 	// connected holds, for each peer, the last time that the node began to follow the peer or logged that it had
 	// reconnected.
 	connected map[int32]int64
+	// recovered holds the last time at which kraftd logged the end of each kind of impairment.
+	recovered map[diagnosis.Cause]int64
 	// refused holds the last time that each peer refused the node. A refusal shows that the peer is reachable.
 	refused map[int32]int64
 	// listens holds the addresses of the node's latest process. listening is the time at which it began to listen.
@@ -168,7 +171,7 @@ func (t *Builder) Take(l *logline.Entry) {
 	}
 	n := t.nodes[l.Node]
 	if n == nil {
-		n = &nodeLog{connected: map[int32]int64{}, refused: map[int32]int64{}, served: map[int32]int64{}}
+		n = &nodeLog{connected: map[int32]int64{}, refused: map[int32]int64{}, served: map[int32]int64{}, recovered: map[diagnosis.Cause]int64{}}
 		t.nodes[l.Node] = n
 	}
 	if l.Context == logline.Kraftd {

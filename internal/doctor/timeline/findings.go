@@ -57,6 +57,8 @@ func (t *Builder) holds(f *fact, exited bool) bool {
 		return false
 	case f.fatal:
 		return true
+	case f.impaired:
+		return n.recovered[f.cause] < f.last
 	case f.kind == Waiting:
 		return max(n.caughtUp, n.led) < max(f.last, 1) && n.end-f.last < fresh && (t.to > 0 || !n.ran)
 	case f.peer >= 0 && n.connected[f.peer] >= max(f.last, 1) && (f.kind == Unreachable || f.open && f.kind == Refused), f.kind == Refused && f.peer < 0 && n.registered > f.last:

@@ -54,6 +54,11 @@ func (t *Builder) kraftdLine(n *nodeLog, l *logline.Entry) {
 			f.kind, f.text = Unreachable, noConnection+" to "+f.address
 		}
 		t.add(l, &f)
+	case l.Text == "the node has recovered":
+		n.recovered[diagnosis.Named(l.Attributes["cause"])] = l.When
+	case l.Text == "the node is impaired":
+		f.kind, f.impaired, f.text, f.cause = Reported, true, l.Attributes["why"], diagnosis.Named(l.Attributes["cause"])
+		t.add(l, &f)
 	case has("why") && l.Level == "WARN":
 		f.kind, f.open, f.text = Reported, true, l.Text+": "+l.Attributes["why"]
 		if name, typed := l.Attributes["cause"]; typed {

@@ -61,3 +61,22 @@ func TestLeaderlessTexts(t *testing.T) {
 		})
 	}
 }
+
+// An impairment of kraftd lasts until it logs the end, whoever leads meanwhile.
+func TestImpairments(t *testing.T) {
+	for _, cause := range []string{"damaged-file", "disk-full", "out-of-descriptors", "slow-disk", "metadata-differs"} {
+		lines := []string{
+			`time=2026-01-02T03:00:05Z level=WARN msg="the node is impaired" node=1 cause=` + cause + ` why="the details"`,
+			`time=2026-01-02T03:00:06Z level=INFO msg="is Follower" node=1 epoch=2 leader=2`,
+			`time=2026-01-02T03:20:00Z level=INFO msg="is Follower" node=1 epoch=3 leader=3`,
+			`time=2026-01-02T03:30:00Z level=INFO msg="the node has recovered" node=1 cause=` + cause,
+		}
+		for count, ongoing := range map[int]bool{3: true, 4: false} {
+			a, err := timeline.ReadTimeline(write(t, "kraftd.log", lines[:count]))
+			require.NoError(t, err)
+			require.Len(t, a.Signs, 1)
+			assert.Equal(t, diagnosis.Cause(cause), a.Signs[0].Cause)
+			assert.Equal(t, ongoing, a.Signs[0].Ongoing, cause)
+		}
+	}
+}

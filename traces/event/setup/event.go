@@ -84,6 +84,7 @@ type Found struct {
 	SnapID   string `json:"snapshotClusterId,omitempty" doc:"The cluster id in the latest snapshot of committed records."`
 	Snapshot int64  `json:"snapshot,omitempty" min:"0" doc:"The end offset of the latest snapshot, exclusive. 0: there is none."`
 	Log      bool   `json:"log,omitempty" doc:"A log, a snapshot or replica state exists."`
+	Repaired bool   `json:"repaired,omitempty" doc:"The log's directory was repaired, and may have other checkpoints than before."`
 }
 
 // Roles.

@@ -64,7 +64,7 @@ func (s *Engine) begin(n int, e *event.Event) *Failure {
 	d, r := &s.nodes[n], &s.w.Replicas[n]
 	sameKey := d.started && (d.config.Dir == d.next.Dir || d.config.Dir == "")
 	follows := sameKey && e.Inc == d.config.Inc+1
-	complete, voted := follows && d.stopped, s.Step.Ctx.IsVoter(r)
+	complete, voted := follows && d.stopped && !d.next.Repaired, s.Step.Ctx.IsVoter(r)
 	s.configure(n, e)
 	if e.Attach == nil { // a trace, which has every event
 		d.write(e.State.LogEnd, nil)
@@ -101,7 +101,7 @@ func (s *Engine) begin(n int, e *event.Event) *Failure {
 	case !sameKey, empty && (!voted || s.MayLoseDisk(e.Node.ID)):
 		s.Counts.NewDisks++
 	default:
-		if lost := s.forgotten(r, &now); lost != nil {
+		if lost := s.forgotten(r, &now, restarts && d.config.Repaired); lost != nil {
 			f := &Failure{Node: n, Why: "the replica has lost what it had made durable", Differences: lost}
 			if empty {
 				f.Why += " (a voter that loses its disk needs a new directory id: -hidden 1 would allow the old one)"
@@ -172,8 +172,9 @@ func (s *Engine) replace(n int, e *event.Event, now *kraft.Replica, empty bool) 
 	return nil
 }
 
-// forgotten lists what no sequence of actions and crashes could have taken from a replica's disk.
-func (s *Engine) forgotten(old, now *kraft.Replica) []step.Difference {
+// forgotten lists what no sequence of actions and crashes could have taken from a replica's disk. A repair may also
+// exchange snapshots for records or for other snapshots, and drop records that were not committed (spec/repair).
+func (s *Engine) forgotten(old, now *kraft.Replica, repaired bool) []step.Difference {
 	c := step.Comparison{Verbose: true}
 	atLeast := func(field string, want, seen kraft.Offset) {
 		if seen < want {
@@ -182,10 +183,12 @@ func (s *Engine) forgotten(old, now *kraft.Replica) []step.Difference {
 	}
 	was, is := old.Stored, now.Stored
 	atLeast("state.epoch", kraft.Offset(was.Epoch), kraft.Offset(is.Epoch))
-	atLeast("state.logStart", old.LogStart, now.LogStart)
-	atLeast("state.snapshot", old.Snapshots.Latest().End, now.Snapshots.Latest().End)
+	if !repaired {
+		atLeast("state.logStart", old.LogStart, now.LogStart)
+		atLeast("state.snapshot", old.Snapshots.Latest().End, now.Snapshots.Latest().End)
+	}
 	flushed := old.FlushedEnd()
-	kept := min(flushed, old.HighWatermark)
+	kept := max(min(flushed, old.HighWatermark), old.Snapshots.Latest().End)
 	if was.Epoch == is.Epoch {
 		// Without Pre-Vote, a replica stores either its vote or its leader.
 		both := old.Version&now.Version&kraft.PreVote != 0
@@ -195,12 +198,12 @@ func (s *Engine) forgotten(old, now *kraft.Replica) []step.Difference {
 		if was.Leader != kraft.Nobody && both {
 			step.Same(&c, "state.leader", s.Members.Node(was.Leader), s.Members.Node(is.Leader))
 		}
-		if old.EpochBefore(flushed) == was.Epoch { // the leader has these records, so nothing truncates them
+		if old.EpochBefore(flushed) == was.Epoch && !repaired { // the leader has these records, so nothing truncates them
 			kept = flushed
 		}
 	}
 	atLeast("state.logEnd", kept, now.Log.End())
-	if c.N == 0 && kept >= now.LogStart && !agree(&old.Log, &now.Log, now.LogStart, kept) {
+	if from := max(old.LogStart, now.LogStart); c.N == 0 && kept >= from && !agree(&old.Log, &now.Log, from, kept) {
 		c.Differ("attach", s.Members.LogText(&old.Log), s.Members.LogText(&now.Log))
 	}
 	return c.List

@@ -40,6 +40,7 @@ func (l *stepper) VerifySnapshot(id core.SnapshotID, transfer int64) error {
 			in.Error = core.InvalidRequest
 			if corrupt := (*snapshot.CorruptError)(nil); errors.As(err, &corrupt) {
 				n.stall(StallSnapshotCorrupt, "the snapshot from leader %d is corrupt (%v): check the leader's file %s", n.State().Leader, corrupt, stored(id).FileName())
+				n.awaitRetry()
 			}
 		case err != nil:
 			n.group.Fail(fmt.Errorf("verify a snapshot: %w", err))
@@ -53,6 +54,17 @@ func (l *stepper) VerifySnapshot(id core.SnapshotID, transfer int64) error {
 		n.give(in)
 	})
 	return nil
+}
+
+// awaitRetry delays the next transfer after a corrupt snapshot, for longer each time. The follower starts no election
+// meanwhile, so the delay stays within the fetch timeout.
+func (n *Loop) awaitRetry() {
+	failures := n.Stalls().Total[StallSnapshotCorrupt]
+	delay := min(n.cfg.Core.RetryBackoff<<min(failures, 16), n.cfg.Core.FetchTimeout/2)
+	select {
+	case <-time.After(time.Duration(delay) * time.Millisecond):
+	case <-n.group.Ctx.Done():
+	}
 }
 
 func (l *stepper) Time() int64 { return time.Now().UnixMilli() }

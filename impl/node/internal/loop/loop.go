@@ -54,6 +54,10 @@ type Config struct {
 	Recorder    *recording.Recorder
 	// Discover stops a node without a cluster id that would follow a second leader.
 	Discover bool
+	// Repaired marks the recording of a replica whose directory was repaired before it started.
+	Repaired bool
+	// RetryCheckpoints keeps the node running if it cannot save the committed offset.
+	RetryCheckpoints bool
 
 	// UseVoters is called with the first voter set, and after each change.
 	UseVoters func(*core.VoterSet)
@@ -79,6 +83,8 @@ type Loop struct {
 	Progress chan struct{}
 	// Snapshotted is signaled when the replica has a new snapshot.
 	Snapshotted chan struct{}
+	// Sending receives a snapshot whose transfer has begun more than once.
+	Sending chan core.SnapshotID
 	// Ended is closed after the last step.
 	Ended chan struct{}
 
@@ -98,12 +104,14 @@ type Loop struct {
 	appends chan *Op
 	asks    chan func(*stepper)
 	resigns chan struct{}
+	closing atomic.Bool // a turn has taken the signal from resigns
 	// spare holds finished appends for reuse. It is not global, since their channels must not leave a simulation.
 	spare sync.Pool
 
 	trimming iolock.Mutex // held while the log start moves
 	reading  iolock.Mutex // held while a response is read ahead, which bounds the memory for that
 	spans    spanCache
+	sent     sentSnapshot
 
 	committed    committedOps
 	checkpointer checkpointer
@@ -143,7 +151,7 @@ func newStepper(cfg Config, group *lifecycle.Group) *stepper {
 	appends := min(max(1, cmp.Or(cfg.Core.MaxPendingAppends, core.PendingAppends)), 1<<16)
 	l := &stepper{
 		Loop: &Loop{
-			Progress: signal(), Snapshotted: signal(), Ended: make(chan struct{}),
+			Progress: signal(), Snapshotted: signal(), Sending: make(chan core.SnapshotID, 1), Ended: make(chan struct{}),
 			cfg: cfg, id: cfg.Core.ID, group: group,
 			idle: make(chan *stepper, 1), wake: signal(), timer: time.NewTimer(time.Hour),
 			inputs: make(chan input, queued), ops: make(chan *Op, queued), appends: make(chan *Op, appends),
@@ -182,6 +190,14 @@ func (n *Loop) Run() {
 // Resign begins a clean stop. A leader first notifies the other voters.
 func (n *Loop) Resign() { lifecycle.Signal(n.resigns) }
 
+// Resigned reports whether a clean stop has begun.
+func (n *Loop) Resigned() bool { return n.closing.Load() }
+
+// FinalVoterSetAt returns the voter set at an offset, after Run has returned.
+func (n *Loop) FinalVoterSetAt(offset core.Offset) *core.VoterSet {
+	return n.stepper.replica.VoterSetAt(offset)
+}
+
 // Close closes the log, after Run and all other goroutines have returned. It flushes
 // only after a clean stop.
 func (n *Loop) Close() (err error) {
@@ -210,6 +226,9 @@ func (n *Loop) Give(in core.Input) bool { return n.give(input{Input: in}) }
 
 // Request implements [server.Replica].
 func (n *Loop) Request(c *server.Conn, req *wire.Request, link driver.Link) bool {
+	if m := &req.Message; m.Kind == core.FetchSnapshot && m.Position == 0 {
+		n.NoteSending(m.SnapshotID)
+	}
 	n.readAhead(c, &req.Message)
 	in := input{accepted: c, header: req.Header, cluster: req.StatedClusterID, link: link}
 	in.Kind, in.Conn, in.Correlation, in.Message = core.InputRequest, c.ID(), req.Correlation, &req.Message

@@ -63,7 +63,7 @@ func (l *stepper) description() *event.Replica {
 	c := &l.cfg.Core
 	d := &event.Replica{
 		Dir: c.Directory.String(), Inc: l.cfg.Incarnation, Conns: l.tracing.conns, Cluster: l.cfg.Codec.Cluster(),
-		PreVote: c.PreVote, FetchTimeout: int64(c.FetchTimeout), Committed: int64(l.known),
+		PreVote: c.PreVote, FetchTimeout: int64(c.FetchTimeout), Committed: int64(l.known), Repaired: l.cfg.Repaired,
 	}
 	d.Discovers = l.cfg.Discover && d.Cluster == ""
 	for _, v := range c.Voters {

@@ -118,6 +118,7 @@ func (l *stepper) tick() error {
 
 // resign begins a clean stop.
 func (l *stepper) resign() error {
+	l.closing.Store(true)
 	l.resigned, l.deadline = true, time.Now().Add(closeTimeout)
 	return l.step(&input{Input: core.Input{Kind: core.InputResign}})
 }

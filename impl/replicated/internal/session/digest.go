@@ -2,11 +2,11 @@ package session
 
 import "github.com/cespare/xxhash/v2"
 
-// StateDigest implements node.Digester, for the sessions and the wrapped machine. There is no digest if that has none,
-// or is on disk, where it may be ahead of the applied records.
+// StateDigest implements node.Digester, for the sessions and the wrapped machine. There is no digest if that has none.
+// For a machine on disk it leaves out the sessions, whose results are in that machine.
 func (m *Machine) StateDigest() (hash uint64, size int64) {
 	user, ok := m.user.(interface{ StateDigest() (uint64, int64) })
-	if !ok || m.disk != nil {
+	if !ok {
 		return 0, -1
 	}
 	m.guard.lock(inSnapshot)
@@ -14,6 +14,8 @@ func (m *Machine) StateDigest() (hash uint64, size int64) {
 	hash, size = user.StateDigest()
 	if size < 0 {
 		return 0, -1
+	} else if m.disk != nil {
+		return hash, size
 	}
 	hash += uint64(m.evicted)
 	var b []byte

@@ -42,9 +42,12 @@ type mistake struct {
 	try           func(voterCopy) error
 }
 
+// noRepair makes a voter refuse damaged files at once, instead of waiting for its peers.
+const noRepair = "quorate.repair.enable=false"
+
 var mistakes = []mistake{
 	{"start without the vote", "quorum-state", func(v voterCopy) error {
-		return errors.Join(v.disk.Remove(path.Join(logDir, "quorum-state")), v.start())
+		return errors.Join(v.disk.Remove(path.Join(logDir, "quorum-state")), v.start(noRepair))
 	}},
 	{"start with an empty metadata.log.dir", "/empty", func(v voterCopy) error { return v.start("metadata.log.dir=/empty") }},
 	{"start with another node's directory", "node.id", func(v voterCopy) error {
@@ -135,7 +138,7 @@ func (v voterCopy) startOnShortLog() error {
 			continue
 		}
 		if base < int64(committed) {
-			return errors.Join(err, fs.WriteFile(v.disk, path.Join(logDir, name), nil), v.start())
+			return errors.Join(err, fs.WriteFile(v.disk, path.Join(logDir, name), nil), v.start(noRepair))
 		}
 		err = errors.Join(err, v.disk.Remove(path.Join(logDir, name)))
 	}

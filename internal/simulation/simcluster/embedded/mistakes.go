@@ -31,7 +31,7 @@ func (e *Program) misuses(n *simcluster.Node) []misuse {
 		}},
 		{"a new cluster over a log", "has a log but no", true, func(disk fs.FS, cfg *replicated.Config) error {
 			cfg.Bootstrap = true
-			return disk.Remove(path.Join(cfg.Dir, metaprops.FileName))
+			return errors.Join(disk.Remove(path.Join(cfg.Dir, metaprops.FileName)), fs.RemoveAll(disk, path.Join(cfg.Dir, metaprops.CopyName)))
 		}},
 		{"a restore over a node", "already holds a node", true, func(_ fs.FS, cfg *replicated.Config) error {
 			cfg.Restore = cfg.Dir

@@ -1,0 +1,85 @@
+package driver
+
+import (
+	"errors"
+	"path"
+
+	"github.com/quorate/quorate/impl/internal/iolock"
+	"github.com/quorate/quorate/impl/internal/smallfile"
+	"github.com/quorate/quorate/impl/quorumstate"
+)
+
+// secondCopy mirrors the file replica-state, for [Config].SecondCopy.
+type secondCopy struct {
+	mu    iolock.Mutex    // held while that file or quorum-state is read or written
+	state smallfile.State // its Election is nil until the first one is saved
+}
+
+// saveElection saves the election state, and before it its second copy. So that is never the older one.
+func (d *Driver) saveElection(e quorumstate.Election, version int16) (err error) {
+	d.second.mu.Lock()
+	defer d.second.mu.Unlock()
+	if d.cfg.SecondCopy {
+		state := smallfile.State{Incarnation: d.cfg.Incarnation}
+		if state.Election, err = quorumstate.Encode(e, version, d.cfg.QuorumState.Voters); err != nil {
+			return err
+		}
+		if err := d.writeState(state); err != nil {
+			return err
+		}
+	}
+	d.store.UseVersion(version)
+	return d.store.Save(e)
+}
+
+func (d *Driver) writeState(state smallfile.State) error {
+	d.second.state = state
+	return smallfile.Overwrite(d.snap.fsys, path.Join(d.dir, smallfile.StateFile), state.Encode())
+}
+
+// NoteStopped records where the flushed log ends, so that damage to its end is never taken for a torn write. The replica must
+// not take another step. [Driver.Close] calls it.
+func (d *Driver) NoteStopped() error {
+	d.second.mu.Lock()
+	defer d.second.mu.Unlock()
+	state := d.second.state
+	if state.Election == nil {
+		return nil
+	}
+	state.Stopped = &smallfile.LogEnd{Offset: d.log.FlushedEnd()}
+	state.Stopped.Epoch, _ = d.log.EpochOf(state.Stopped.Offset - 1)
+	return d.writeState(state)
+}
+
+// RestoreFiles writes the small files of the directory again if they are missing or have changed, and returns their
+// names. It may run concurrently with other methods, but not with Close.
+func (d *Driver) RestoreFiles() (restored []string, err error) {
+	for _, restore := range []func() ([]string, error){d.log.RestoreFiles, d.restoreCommitted, d.restoreElection} {
+		names, failed := restore()
+		if err = errors.Join(err, failed); failed == nil {
+			restored = append(restored, names...)
+		}
+	}
+	return restored, err
+}
+
+func (d *Driver) restoreElection() (restored []string, err error) {
+	d.second.mu.Lock()
+	defer d.second.mu.Unlock()
+	state := &d.second.state
+	if state.Election == nil {
+		return nil, nil
+	}
+	for _, file := range []struct {
+		name    string
+		content []byte
+	}{{smallfile.StateFile, state.Encode()}, {quorumstate.FileName, state.Election}} {
+		name := path.Join(d.dir, file.name)
+		if done, err := smallfile.Restore(d.snap.fsys, name, file.content); err != nil {
+			return nil, err
+		} else if done {
+			restored = append(restored, name)
+		}
+	}
+	return restored, nil
+}

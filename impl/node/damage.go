@@ -1,0 +1,156 @@
+package node
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"time"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/driver"
+	"github.com/quorate/quorate/impl/log"
+	"github.com/quorate/quorate/impl/snapshot"
+	"github.com/quorate/quorate/internal/shared/host"
+	"github.com/quorate/quorate/traces/event/calls"
+)
+
+// With Config.Repair, a node that finds a damaged segment or snapshot saves what it has in memory, and stops. Its caller
+// repairs the directory, and starts another node. So there is one procedure, for a running node and for a stopped one.
+
+// ErrDamaged is wrapped by the error of a node that has stopped for a repair. See [Config].Repair.
+var ErrDamaged = errors.New("the directory needs a repair")
+
+// Resume describes a machine that has outlived its node, for [Config].Resume.
+type Resume struct {
+	applied, timestamp int64
+	epoch              int32
+}
+
+// Resume returns the state of the machine after the node is done. It returns nil if that state is undefined, because
+// the machine has failed.
+func (n *Node) Resume() *Resume {
+	a := n.applier
+	if a.undefined {
+		return nil
+	}
+	return &Resume{applied: a.applied.Load(), timestamp: a.timestamp, epoch: a.epoch}
+}
+
+func isCorrupt(err error) bool {
+	return errors.As(err, new(*log.CorruptError)) || errors.As(err, new(*snapshot.CorruptError))
+}
+
+// foundDamage handles damage that was found before anything depended on it.
+func (n *Node) foundDamage(err error) {
+	n.damage.Store(&err)
+	n.impair(CauseDamage, fmt.Sprintf("a file is damaged: %v", err))
+	if n.cfg.Repair {
+		n.loop.Resign()
+	}
+}
+
+// repairCause returns the damage for which the node stops, or nil if it stops for another reason.
+func (n *Node) repairCause() error {
+	cause, found := n.group.Err(), n.damage.Load()
+	switch {
+	case !n.cfg.Repair || n.server == nil: // the latter if Start has failed
+	case isCorrupt(cause):
+		return cause
+	case cause == nil && found != nil && n.loop.Resigned():
+		return *found
+	}
+	return nil
+}
+
+// NeedsRepair reports whether the node has begun to stop because of damage. Unless it then fails to close its files,
+// [Node.Err] will wrap [ErrDamaged].
+func (n *Node) NeedsRepair() bool {
+	if !n.group.Stopped() {
+		return false
+	}
+	if err := n.closeErr.Load(); err != nil {
+		return errors.Is(*err, ErrDamaged)
+	}
+	return n.repairCause() != nil
+}
+
+// salvage writes a snapshot of the machine after the loop has ended. It replaces all the records that were applied, and
+// may be their last intact copy.
+func (a *applier) salvage() error {
+	n, state := a.n, a.n.loop.State()
+	id := core.SnapshotID{End: core.Offset(a.applied.Load()), Epoch: core.Epoch(a.epoch)}
+	if a.undefined || id.End <= 0 || id.End < state.Snapshot.End || int64(id.End) > n.storage.Log().FlushedEnd() {
+		return nil
+	}
+	var write func(SnapshotWriter) error
+	if err := a.call(func() (err error) { write, err = a.machine.Snapshot(); return err }); err != nil {
+		return err
+	}
+	if n.closing.Load() {
+		return ErrStopped // the directory may be unlocked already
+	}
+	n.recordCall(calls.Event{Action: calls.Snapshot, End: int64(id.End), Epoch: a.epoch, State: a.stateDigest()})
+	controls := driver.SnapshotControls(n.loop.FinalVoterSetAt(id.End))
+	w, err := snapshot.Replace(n.fsys, n.logDir(), stored(id), a.timestamp, controls...)
+	if err != nil {
+		return err
+	}
+	if err = a.call(func() error { return write(untilClosed{w, n}) }); err == nil {
+		err = w.Freeze()
+	}
+	if err != nil {
+		return errors.Join(err, w.Abort())
+	}
+	return nil
+}
+
+// untilClosed is a snapshot writer that fails once the user closes the node.
+type untilClosed struct {
+	w *snapshot.Writer
+	n *Node
+}
+
+func (u untilClosed) Append(records [][]byte) error {
+	if u.n.closing.Load() {
+		return ErrStopped
+	}
+	return u.w.Append(records)
+}
+
+// prepareRepair saves what the node knows, before its log is closed. A failure only leaves more to the peers. It returns
+// an error if the machine is stuck.
+func (n *Node) prepareRepair() error {
+	warn := func(err error) {
+		if err != nil && !errors.Is(err, ErrNoSnapshot) {
+			n.group.Log().Warn("cannot save the node's state before a repair", "node", int(n.cfg.ID), "error", err)
+		}
+	}
+	if n.group.Err() != nil { // otherwise the log is yet to be flushed, and its Close notes the end
+		warn(n.storage.NoteStopped())
+	}
+	n.applier.goroutines.Go(func() { warn(n.applier.salvage()) })
+	return n.applier.wait()
+}
+
+// lentListener is a listener that stays open if keep returns true. Close then only interrupts Accept.
+type lentListener struct {
+	host.Listener
+	keep func() bool
+}
+
+func (l lentListener) Close() error {
+	if l.keep() {
+		return l.SetDeadline(time.Unix(1, 0))
+	}
+	return l.Listener.Close()
+}
+
+// lend wraps a listener in a lentListener, if it supports deadlines.
+func lend(l net.Listener, keep func() bool) (lent net.Listener, ok bool) {
+	socket, ok := l.(host.Listener)
+	if !ok {
+		return l, false
+	}
+	socket.SetDeadline(time.Time{}) // an earlier borrower has left one
+	return lentListener{socket, keep}, true
+}

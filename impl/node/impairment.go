@@ -1,0 +1,166 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/node/internal/disk"
+)
+
+// Impairment is a fault of this node that holds it back or puts its data at risk, but does not stop it.
+type Impairment struct {
+	// Cause is one of [ImpairmentCauses].
+	Cause string
+	Text  string
+}
+
+// The causes have the names under which quorate doctor reports them.
+const (
+	CauseDamage       = "damaged-file"
+	CauseDiskFull     = "disk-full"
+	CauseDescriptors  = "out-of-descriptors"
+	CauseSlowDisk     = "slow-disk"
+	CauseStatesDiffer = "metadata-differs"
+)
+
+// ImpairmentCauses lists the causes, with the most urgent one first.
+var ImpairmentCauses = []string{CauseDamage, CauseDiskFull, CauseDescriptors, CauseSlowDisk, CauseStatesDiffer}
+
+// DefaultShortageTimeout is the [Config].ShortageTimeout of kraftd and of package replicated.
+const DefaultShortageTimeout = 30 * time.Second
+
+// outlasts reports whether background work that has failed should be retried, because of a shortage.
+func (n *Node) outlasts(err error) bool { return n.cfg.ShortageTimeout > 0 && disk.IsShortage(err) }
+
+// impairments holds the texts of the current impairments, by cause.
+type impairments struct {
+	mu    sync.Mutex
+	texts map[string]string // guarded by mu
+}
+
+// Impairments returns the current impairments, in the order of [ImpairmentCauses].
+func (n *Node) Impairments() (all []Impairment) {
+	n.impaired.mu.Lock()
+	defer n.impaired.mu.Unlock()
+	for _, cause := range ImpairmentCauses {
+		if text := n.impaired.texts[cause]; text != "" {
+			all = append(all, Impairment{cause, text})
+		}
+	}
+	return all
+}
+
+func (n *Node) impairmentTrouble() string {
+	if all := n.Impairments(); len(all) > 0 {
+		return all[0].Text
+	}
+	return ""
+}
+
+// impair sets the text of an impairment, which is empty once that has ended. It logs the beginning and the end.
+func (n *Node) impair(cause, text string) {
+	n.impaired.mu.Lock()
+	was := n.impaired.texts[cause]
+	if n.impaired.texts == nil {
+		n.impaired.texts = map[string]string{}
+	}
+	n.impaired.texts[cause] = text
+	n.impaired.mu.Unlock()
+	switch {
+	case was == "" && text != "":
+		n.group.Log().Warn("the node is impaired", "node", int(n.cfg.ID), "cause", cause, "why", text)
+	case was != "" && text == "":
+		n.group.Log().Info("the node has recovered", "node", int(n.cfg.ID), "cause", cause)
+	}
+}
+
+const (
+	// diskChecks is how often the disk is looked at within its time limit. An operation must be seen pending at half of
+	// these checks, so that a pause of the whole process is no hung disk.
+	diskChecks = 8
+	// minDiskLimit keeps a short fetch timeout from turning each slow flush into a change of leader.
+	minDiskLimit = 2 * time.Second
+	// slowHandOverGap is the number of time limits between two hand-overs for a disk that is merely slow. All disks may be.
+	slowHandOverGap = 30
+)
+
+// watchDisk reports a disk that is slow, hangs or is short of something, until the node stops. A leader then hands over.
+func (n *Node) watchDisk() {
+	limit := max(time.Duration(n.coreCfg.FetchTimeout)*time.Millisecond, minDiskLimit)
+	var last disk.Timing
+	var seen int
+	var nextHandOver time.Time
+	for range n.group.Every(limit / diskChecks) {
+		n.noteShortage()
+		oldest, pending := n.disk.Oldest()
+		if seen++; !pending || oldest != last {
+			last, seen = oldest, 0
+		}
+		text, gap := slowFlushes(n.disk.Flushes(), limit), slowHandOverGap*limit
+		if waited := time.Since(oldest.Began); seen >= diskChecks/2 && waited >= limit {
+			text, gap = fmt.Sprintf("the disk hangs: its attempt to %s has not ended for %v", oldest.What, waited.Round(time.Second)), 2*limit
+		}
+		n.impair(CauseSlowDisk, text)
+		if text != "" && n.loop.State().Role == core.Leader && time.Now().After(nextHandOver) {
+			nextHandOver = time.Now().Add(gap)
+			n.group.Go(func() { n.handOver(limit) })
+		}
+	}
+}
+
+// slowFlushes describes a disk whose latest flushes were recent, and each took over a quarter of the limit. Otherwise it
+// returns "".
+func slowFlushes(latest []disk.Timing, limit time.Duration) string {
+	const recent = 5
+	last := latest[len(latest)-1]
+	quick := slices.ContainsFunc(latest, func(t disk.Timing) bool { return t.Took <= limit/4 })
+	if quick || time.Since(last.Began.Add(last.Took)) > recent*limit {
+		return ""
+	}
+	return fmt.Sprintf("the disk is slow: the last %d flushes of the log each took over %v, the last one %v",
+		len(latest), limit/4, last.Took.Round(time.Millisecond))
+}
+
+// noteShortage reports an operation that waits for descriptors or space, or a background write that keeps failing.
+func (n *Node) noteShortage() {
+	err := n.disk.Shortage()
+	if failed := n.loop.CheckpointError(); err == nil && disk.IsShortage(failed) {
+		err = failed
+	}
+	var full, descriptors string
+	if disk.LacksSpace(err) {
+		full = fmt.Sprintf("the node waits for space on its disk: %v", err)
+	} else if err != nil {
+		descriptors = fmt.Sprintf("the node waits for file descriptors: %v", err)
+	}
+	n.impair(CauseDiskFull, full)
+	n.impair(CauseDescriptors, descriptors)
+}
+
+// handOver transfers the leadership to the voter that has fetched most, if that keeps up.
+func (n *Node) handOver(limit time.Duration) {
+	ctx, cancel := context.WithTimeout(n.group.Ctx, 2*limit)
+	defer cancel()
+	var voters []core.Progress
+	if n.loop.AskWithin(ctx, func(r *core.Replica) { voters, _, _ = r.Describe(n.loop.Now()) }) != nil {
+		return // the loop waits for the disk too, so the other voters will elect a leader by themselves
+	}
+	best := core.Progress{Key: core.NoKey, End: core.UnknownOffset}
+	for _, v := range voters {
+		active := v.LastFetch != core.Never && n.loop.Now()-v.LastFetch < n.coreCfg.FetchTimeout
+		if v.Key.ID != n.cfg.ID && active && v.End > best.End {
+			best = v
+		}
+	}
+	if best.Key == core.NoKey {
+		return
+	}
+	n.group.Log().Info("handing over the leadership, because of the disk", "node", int(n.cfg.ID), "to", int(best.Key.ID))
+	if err := n.TransferLeadership(ctx, best.Key.ID); err != nil && !n.group.Stopped() {
+		n.group.Log().Info("the hand-over is not confirmed", "node", int(n.cfg.ID), "reason", err)
+	}
+}

@@ -1,0 +1,27 @@
+package loop
+
+import (
+	"sync"
+
+	"github.com/quorate/quorate/impl/core"
+)
+
+// sentSnapshot is the snapshot whose transfer began last.
+type sentSnapshot struct {
+	mu sync.Mutex
+	id core.SnapshotID // guarded by mu
+}
+
+// NoteSending records that a replica asks for the first chunk of a snapshot. The file is sent without being validated, so a
+// repeated transfer is passed to [Loop].Sending.
+func (n *Loop) NoteSending(id core.SnapshotID) {
+	n.sent.mu.Lock()
+	defer n.sent.mu.Unlock()
+	if n.sent.id == id {
+		select {
+		case n.Sending <- id:
+		default: // a check is due already
+		}
+	}
+	n.sent.id = id
+}

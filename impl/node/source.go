@@ -1,0 +1,93 @@
+package node
+
+import (
+	"context"
+	"errors"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/internal/copies"
+	"github.com/quorate/quorate/impl/log"
+	"github.com/quorate/quorate/impl/snapshot"
+)
+
+// source serves a running node's log and snapshots to a damaged peer, in any role. It implements [copies.Source].
+type source struct{ n *Node }
+
+func (s source) Report(ctx context.Context) (copies.Report, error) {
+	n := s.n
+	var state core.State
+	var voters *core.VoterSet
+	var epochs []log.EpochStart
+	// The loop's own state is never older than a message that it has sent.
+	err := n.loop.AskWithin(ctx, func(r *core.Replica) {
+		state, voters, epochs = r.State(), r.VoterSet(), n.storage.Log().Epochs()
+	})
+	if err != nil {
+		return copies.Report{}, err
+	}
+	report := copies.Report{
+		Key: core.ReplicaKey{ID: n.cfg.ID, Directory: n.cfg.Directory}, Running: true, Leads: state.Role == core.Leader,
+		Epoch: int32(state.Epoch), Least: copies.Position{End: int64(state.LogEnd), Epoch: int32(state.LastEpoch)},
+		Addresses: []string{n.addresses.Addr(state.Leader)},
+	}
+	for _, v := range voters.Voters {
+		report.Addresses = append(report.Addresses, n.addresses.Likeliest(v.Key.ID))
+	}
+	for i, e := range epochs {
+		span := copies.Span{Base: e.StartOffset, End: int64(state.LogEnd), Epoch: e.Epoch}
+		if i+1 < len(epochs) {
+			span.End = epochs[i+1].StartOffset
+		}
+		if span.Base < span.End {
+			report.Spans = append(report.Spans, span)
+		}
+	}
+	if state.Snapshot != core.NoSnapshot && !n.refreshing.Load() {
+		report.Snapshots = []snapshot.ID{stored(state.Snapshot)}
+	}
+	return report, nil
+}
+
+func (s source) Batches(_ context.Context, from int64) ([]byte, error) {
+	var span log.Span
+	err := s.n.storage.Log().Check(&span, from, copies.ChunkBytes)
+	if isCorrupt(err) {
+		s.n.foundDamage(err)
+	}
+	return span.Bytes, err
+}
+
+func (s source) Chunk(_ context.Context, id snapshot.ID, position int64) ([]byte, error) {
+	if position == 0 {
+		s.n.loop.NoteSending(core.SnapshotID{End: core.Offset(id.End), Epoch: core.Epoch(id.Epoch)})
+	}
+	r, err := snapshot.Open(s.n.fsys, s.n.logDir(), id)
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+	return copies.ReadChunk(r, position)
+}
+
+func (s source) Refresh(context.Context) error {
+	n := s.n
+	if n.cfg.CompleteSnapshot == nil {
+		return errors.New("its snapshots are always complete")
+	}
+	if n.refreshing.CompareAndSwap(false, true) {
+		n.completer.refresh <- struct{}{}
+	}
+	return nil
+}
+
+// refreshSnapshot takes a snapshot, and completes it.
+func (c *completer) refreshSnapshot() error {
+	n := c.n
+	defer n.refreshing.Store(false)
+	ctx, cancel := context.WithTimeout(n.group.Ctx, n.probeDelay())
+	defer cancel()
+	if _, err := n.Snapshot(ctx); err != nil {
+		return err
+	}
+	return c.complete(n.loop.State().Snapshot)
+}

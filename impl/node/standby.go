@@ -1,0 +1,173 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/driver"
+	"github.com/quorate/quorate/impl/internal/copies"
+	"github.com/quorate/quorate/impl/node/internal/dial"
+	"github.com/quorate/quorate/impl/node/internal/lifecycle"
+	"github.com/quorate/quorate/impl/node/internal/peers"
+	"github.com/quorate/quorate/impl/node/internal/server"
+	"github.com/quorate/quorate/impl/wire"
+)
+
+// Standby stands in for a node whose directory is being repaired, and is meant for package recovery. It serves the node's
+// intact data with the node's security settings, and tells tools what is wrong. It never votes or fetches.
+type Standby struct {
+	cfg     Config
+	codec   *wire.Codec
+	group   *lifecycle.Group
+	source  copies.Source
+	trouble func() string
+
+	mu      sync.Mutex
+	leaders map[core.ReplicaID]string // the addresses that leaders have announced; guarded by mu
+}
+
+// StandBy listens on the quorum's listener until Close. A [Config].Listener stays open, and is not used unless it has a
+// method SetDeadline.
+func StandBy(cfg Config, source copies.Source, trouble func() string) (*Standby, error) {
+	cfg.defaults()
+	cfg.Service, cfg.OnCall, cfg.Repair = nil, nil, true
+	s := &Standby{
+		cfg: cfg, codec: cfg.codec(), group: lifecycle.New(cfg.Logger), source: source, trouble: trouble,
+		leaders: map[core.ReplicaID]string{},
+	}
+	s.codec.Told = func(id core.ReplicaID, e wire.Endpoint) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		const maxLeaders = 64
+		if len(s.leaders) < maxLeaders {
+			s.leaders[id] = peers.HostPort(e.Host, e.Port)
+		}
+	}
+	listener, usable := lend(cfg.Listener, func() bool { return true })
+	if cfg.Listener == nil {
+		var err error
+		if listener, err = cfg.System().Listen(cmp.Or(cfg.Listen, "127.0.0.1:0")); err != nil {
+			return nil, err
+		}
+	} else if !usable {
+		return s, nil
+	}
+	if cfg.Admit != nil {
+		listener = admitting{listener, cfg.ListenerName, cfg.Admit}
+	}
+	serving := server.New(server.Config{
+		ID: cfg.ID, Codec: s.codec, SuperUsers: cfg.SuperUsers, MaxConnections: cfg.MaxConnections, Limits: cfg.limits,
+		Properties: cfg.Properties, Answer: s.answer,
+	}, s.group, absentReplica{})
+	s.group.Go(func() { serving.Serve(listener, server.Listener{TLS: cfg.TLS, SASL: cfg.SASL, Codec: s.codec}) })
+	return s, nil
+}
+
+// Leaders returns the addresses of the leaders that have announced themselves.
+func (s *Standby) Leaders() []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Sorted(maps.Values(s.leaders))
+}
+
+// Close closes the connections, and waits until no request is being served.
+func (s *Standby) Close() {
+	s.group.Fail(nil)
+	s.group.Wait()
+}
+
+func (s *Standby) answer(ctx context.Context, dst []byte, req *wire.Request) []byte {
+	q, isEnvelope := req.Body.(*kmsg.EnvelopeRequest)
+	switch {
+	case req.Refused != core.None:
+		return s.codec.AppendRefusal(dst, req, req.Refused)
+	case req.Invalid:
+	case req.API == wire.ApiVersions:
+		return s.codec.AppendApiVersions(dst, req.Header, core.None)
+	case req.API == wire.DescribeCluster:
+		return s.codec.AppendDescribeCluster(dst, req, core.NoReplica)
+	case req.API == wire.DescribeQuorum:
+		return s.codec.AppendDescribeQuorum(dst, req, &wire.Quorum{
+			Error: core.NotLeaderOrFollower, Leader: core.NoReplica, HighWatermark: core.UnknownOffset,
+			Message: s.trouble(), Cause: CauseDamage,
+		})
+	case isEnvelope && string(q.RequestPrincipal) == copies.Principal:
+		response := q.ResponseKind().(*kmsg.EnvelopeResponse)
+		response.ResponseData = copies.Serve(ctx, s.source, nil, s.cfg.ClusterID, q.RequestData)
+		return s.codec.AppendBody(dst, req.Header, response)
+	}
+	return dst
+}
+
+// absentReplica closes each connection that sends a request of the KRaft protocol.
+type absentReplica struct{}
+
+func (absentReplica) Request(*server.Conn, *wire.Request, driver.Link) bool { return false }
+
+func (absentReplica) Disconnected(core.ConnID) {}
+
+// DialPeer connects to the node at addr as a node with this configuration would, and is meant for package recovery.
+func DialPeer(ctx context.Context, cfg Config, addr string) (copies.Conn, error) {
+	n := &Node{cfg: cfg, coreCfg: cfg.Core.WithTimes(), dialer: cfg.dialer(cfg.codec())}
+	conn, err := n.dial(ctx, addr, n.requestTimeout())
+	if err != nil {
+		return nil, err
+	}
+	return &peerConn{conn: conn, codec: n.dialer.Codec, timeout: n.requestTimeout()}, nil
+}
+
+// peerConn implements [copies.Conn].
+type peerConn struct {
+	conn    *dial.Conn
+	codec   *wire.Codec
+	timeout time.Duration
+	asked   bool
+}
+
+// nextTimeout returns the limit of a request. The first one shows whether the peer responds. The others carry data,
+// perhaps over a slow link.
+func (c *peerConn) nextTimeout() time.Duration {
+	if c.asked {
+		return max(c.timeout, server.DefaultLimits.Frame)
+	}
+	c.asked = true
+	return c.timeout
+}
+
+func (c *peerConn) Peer() wire.Peer { return c.conn.Peer }
+
+func (c *peerConn) Close() error { return c.conn.Close() }
+
+func (c *peerConn) Ask(q kmsg.Request) (kmsg.Response, error) { return c.conn.Ask(q, c.nextTimeout()) }
+
+func (c *peerConn) Exchange(q *core.Message) (m core.Message, err error) {
+	h := wire.Header{Correlation: 1, ClientID: dial.ClientPrefix + "repair"}
+	expect := wire.ExpectFor(h, q)
+	version, ok := c.conn.Peer.Versions[expect.API]
+	if !ok {
+		return m, errors.New("it is not a controller")
+	}
+	h.Version, expect.Version = version, version
+	frame, _ := c.codec.AppendRequest(nil, h, q) // only a vote can be refused
+	c.conn.SetDeadline(time.Now().Add(c.nextTimeout()))
+	if _, err := c.conn.Write(frame); err != nil {
+		return m, err
+	}
+	if frame, err = c.conn.ReadFrame(wire.MaxResponse, nil); err != nil {
+		return m, err
+	}
+	code, err := c.codec.ReadResponse(frame, expect, &m)
+	if err == nil && code != core.None {
+		err = fmt.Errorf("it refuses the request: %s", dial.CodeName(code))
+	}
+	return m, err
+}

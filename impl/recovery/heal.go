@@ -1,0 +1,297 @@
+package recovery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"path"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/copies"
+	"github.com/quorate/quorate/impl/internal/smallfile"
+	"github.com/quorate/quorate/impl/log"
+	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/impl/snapshot"
+)
+
+// ErrNoCopy means that all voters have answered, and that records which may be committed have no intact copy.
+var ErrNoCopy = errors.New("no voter has an intact copy")
+
+// HealOptions are the callbacks of [Heal]. Each may be nil.
+type HealOptions struct {
+	// Trouble is called with the damage and the state of its repair, whenever that changes.
+	Trouble func(text string)
+	// CanLoad reports whether the node's machine can continue from a snapshot, or from an empty log if that is nil. Before
+	// the damage, the node's log started at or below logStart. By default the machine can load any snapshot.
+	CanLoad func(latest *snapshot.Reader, logStart int64) bool
+}
+
+const (
+	// attempts is how often a repair starts again after an error of the disk, which may be further damage.
+	attempts = 3
+	// firstRetry is the delay before the peers are asked again. It doubles up to the fetch timeout.
+	firstRetry = 50 * time.Millisecond
+)
+
+// Heal repairs the directory of a stopped node, and reports whether it has replaced the log. spec/repair specifies it. It
+// never changes the voters, and never gives up a record that may be committed.
+//
+// Heal first uses the node's own files, and then those of its peers. Meanwhile it serves the node's intact data on the node's
+// listener. It waits for the peers until ctx ends, and fails with [ErrNoCopy] if they cannot help. It does nothing to an
+// intact directory, or to one that the node refuses for another reason than damage.
+//
+// If cfg.Properties is set, the directory must have that file, which then supplies the cluster id and the directory id.
+func Heal(ctx context.Context, cfg node.Config, o HealOptions) (repaired bool, err error) {
+	dir := directory{fileSystem(cfg), path.Clean(cfg.Dir)}
+	if !dir.mayNeedRepair(cfg) {
+		return false, nil
+	}
+	if !cfg.Locked {
+		unlock, err := cfg.System().Lock(dir.path)
+		if err != nil {
+			return false, nil // the node reports that
+		}
+		defer unlock()
+	}
+	for attempt := 1; ; attempt++ {
+		h := newHealer(cfg, dir, o)
+		repaired, err = h.run(ctx)
+		h.close()
+		switch {
+		case err == nil:
+			return repaired, nil
+		case h.torn && !errors.Is(err, ErrNoCopy) && !dir.exchanging():
+			h.log.Warn("cannot compare the end of the log with the peers", "error", err)
+			return false, nil
+		case attempt < attempts && ctx.Err() == nil && !errors.Is(err, ErrNoCopy):
+			h.log.Warn("the repair has failed, and starts again", "error", err)
+		case h.damage == nil:
+			return false, fmt.Errorf("repair %s: %w", dir.path, err)
+		default:
+			return false, fmt.Errorf("%w. Nothing was discarded, but the repair has failed: %w (docs/recovery.md)", h.damage, err)
+		}
+	}
+}
+
+// healer is one attempt to repair a directory.
+type healer struct {
+	HealOptions
+	cfg node.Config
+	dir directory
+	log *slog.Logger
+
+	inspection
+	own     *replica
+	self    copies.Report // what the node knows of its own log
+	standby *node.Standby
+	trouble atomic.Pointer[string]
+
+	addresses []string   // of the peers, in the order in which they were learned
+	fetched   []*replica // the parts of the peers' logs that this round has downloaded
+}
+
+func newHealer(cfg node.Config, dir directory, o HealOptions) *healer {
+	logger := cfg.Logger
+	if logger == nil {
+		logger = slog.Default()
+	}
+	h := &healer{HealOptions: o, cfg: cfg, dir: dir, log: logger.With("node", int(cfg.ID))}
+	for _, v := range cfg.Voters {
+		if v.ID != cfg.ID {
+			h.learn(v.Addr)
+		}
+	}
+	h.learn(cfg.Bootstrap...)
+	return h
+}
+
+func (h *healer) learn(addresses ...string) {
+	const most = 64
+	for _, addr := range addresses {
+		if addr != "" && addr != h.cfg.Advertised && !slices.Contains(h.addresses, addr) && len(h.addresses) < most {
+			h.addresses = append(h.addresses, addr)
+		}
+	}
+}
+
+func (h *healer) fetchTimeout() time.Duration {
+	return time.Duration(h.cfg.Core.WithTimes().FetchTimeout) * time.Millisecond
+}
+
+func (h *healer) run(ctx context.Context) (repaired bool, err error) {
+	if usable, err := h.restoreSmallFiles(ctx); !usable || err != nil {
+		return false, err
+	}
+	if err := h.inspect(); h.damage == nil || err != nil {
+		return false, err
+	}
+	if deadline, ok := ctx.Deadline(); ok && h.torn { // the node must still have time to start
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, time.Until(deadline)/2)
+		defer cancel()
+	}
+	if err := h.readOwn(); err != nil {
+		return false, err
+	}
+	h.report("it is being repaired")
+	chosen, err := h.search(ctx)
+	if err != nil {
+		return false, err
+	}
+	if h.opens && h.isOwn(chosen.history) {
+		h.log.Info("the peers have nothing to add to the log")
+	} else if err := h.install(chosen); err != nil {
+		return false, err
+	} else {
+		repaired = true
+		h.log.Warn("repaired the log", "using", chosen.from, "log", chosen.history.String(), "kept", h.dir.join(copies.KeptDir))
+	}
+	if !h.torn {
+		h.log.Info("the node has recovered", "cause", node.CauseDamage)
+	}
+	return repaired, nil
+}
+
+// search looks for a log that may replace the node's, in rounds.
+func (h *healer) search(ctx context.Context) (*choice, error) {
+	if c := h.choose(&survey{}); c != nil {
+		return c, nil
+	}
+	began := time.Now()
+	var verdict error // why the node is about to give up
+	var since time.Time
+	for delay := firstRetry; ; delay = min(2*delay, h.fetchTimeout()) {
+		s := h.survey(ctx)
+		// A torn write is no fault, so it must not keep a majority from electing a leader.
+		s.impatient = h.torn && time.Since(began) >= h.fetchTimeout()
+		c, err := h.round(ctx, s)
+		s.close()
+		if c != nil || err != nil {
+			return c, err
+		}
+		if err := h.serve(); err != nil {
+			return nil, err
+		}
+		why, final := h.explain(s)
+		switch {
+		case s.retry:
+			verdict = nil
+		case final && verdict == nil:
+			verdict, since = fmt.Errorf("%w: %s", ErrNoCopy, why), time.Now()
+		}
+		// The peers need this node's answers to reach the same verdict.
+		if verdict != nil && (len(s.answers) == 0 || time.Since(since) >= 2*h.fetchTimeout()) {
+			return nil, verdict
+		}
+		h.report(why)
+		select {
+		case <-time.After(delay):
+		case <-ctx.Done():
+			return nil, fmt.Errorf("%s: %w", why, ctx.Err())
+		}
+	}
+}
+
+// serve begins to serve the node's intact data, unless it does so already.
+func (h *healer) serve() (err error) {
+	if h.standby == nil {
+		h.standby, err = node.StandBy(h.cfg, damagedSource{h.own, h.self}, func() string { return *h.trouble.Load() })
+	}
+	return err
+}
+
+// report publishes the state of the repair.
+func (h *healer) report(state string) {
+	text := fmt.Sprintf("%v: the node does not vote, and %s", h.damage, state)
+	if last := h.trouble.Swap(&text); last != nil && *last == text {
+		return
+	}
+	if h.torn {
+		h.log.Info("comparing the end of the log with the peers", "found", h.damage, "state", state)
+		return
+	}
+	h.log.Warn("the node is impaired", "cause", node.CauseDamage, "why", text)
+	if h.Trouble != nil {
+		h.Trouble(text)
+	}
+}
+
+// isOwn reports whether a history is the intact part of the node's own log.
+func (h *healer) isOwn(chosen *history) bool {
+	own := h.own.join([]*replica{h.own}).end()
+	return chosen.end().end == own.end && chosen.end().epoch == own.epoch
+}
+
+// install replaces the node's log directory, and keeps the damaged one.
+func (h *healer) install(chosen *choice) error {
+	c := contents{history: chosen.history, config: h.cfg.Log, committed: h.own.committedEnd().end, election: h.own.election}
+	end, was := chosen.history.end(), h.own.election
+	standsIn := was.Voted == int32(h.cfg.ID) && was.Leader == int32(core.NoReplica)
+	switch {
+	case !h.own.hasElection:
+		c.election = noVote(max(chosen.seenEpoch, end.epoch) + epochMargin)
+	case end.epoch > was.Epoch:
+		c.election = noVote(end.epoch)
+	case standsIn && (copies.Position{End: end.end, Epoch: end.epoch}) != h.self.Least:
+		c.election = noVote(was.Epoch + 1) // its voters have compared their logs with the one that it had
+	}
+	if chosen.history.voters() == nil {
+		c.static = []int32{}
+		for _, v := range h.cfg.Voters {
+			c.static = append(c.static, int32(v.ID))
+		}
+	}
+	if h.incarnation > 0 {
+		c.state = &smallfile.State{Incarnation: h.incarnation}
+	}
+	if _, err := c.write(h.dir.fsys, h.dir.join(staged)); err != nil {
+		return errors.Join(err, fs.RemoveAll(h.dir.fsys, h.dir.join(staged)))
+	}
+	if err := h.dir.beginIncarnations(); err != nil {
+		return err
+	}
+	if err := fs.RemoveAll(h.dir.fsys, h.dir.join(copies.KeptDir)); err != nil {
+		return err
+	}
+	return h.dir.swap(staged, copies.KeptDir)
+}
+
+func (h *healer) close() {
+	if h.standby != nil {
+		h.standby.Close()
+	}
+	if h.own != nil {
+		h.own.close()
+		if err := h.discardFetched(); err != nil {
+			h.log.Warn("cannot delete the data that was fetched for a repair", "error", err)
+		}
+	}
+}
+
+// mayNeedRepair reports whether the directory holds a log of this node. It takes no lock, which would create a file.
+func (d directory) mayNeedRepair(cfg node.Config) bool {
+	if d.exchanging() {
+		return true
+	}
+	names, _ := d.fsys.List(d.join(metadata.LogDir))
+	hasRun := slices.ContainsFunc(names, func(name string) bool {
+		_, isSegment := segmentBase(name)
+		return isSegment || name == log.PointFile || name == smallfile.StateFile
+	})
+	if !hasRun || slices.Contains(names, backupFile) || Interrupted(cfg) {
+		return false
+	}
+	return d.hasPropertiesCopy() || !refusesConfiguration(cfg)
+}
+
+// refusesConfiguration reports whether the directory belongs to another node, or to other voters.
+func refusesConfiguration(cfg node.Config) bool {
+	err := cfg.CheckDisk()
+	return errors.As(err, new(*node.OwnerError)) || errors.As(err, new(*node.VotersError))
+}

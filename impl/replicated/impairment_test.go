@@ -1,0 +1,192 @@
+package replicated_test
+
+import (
+	"os"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/impl/replicated"
+	"github.com/quorate/quorate/internal/simulation/simhost"
+)
+
+// ailingDisk lacks descriptors, or flushes slowly, while a test says so.
+type ailingDisk struct {
+	fs.FS
+	*ailments
+}
+
+type ailments struct {
+	noDescriptors atomic.Bool
+	flushTime     atomic.Int64
+}
+
+func (d ailingDisk) open(name string, open func(string) (fs.File, error)) (fs.File, error) {
+	if d.noDescriptors.Load() {
+		return nil, &os.PathError{Op: "open", Path: name, Err: syscall.EMFILE}
+	}
+	f, err := open(name)
+	if err != nil {
+		return nil, err
+	}
+	return ailingFile{f, d.ailments}, nil
+}
+
+func (d ailingDisk) Create(name string) (fs.File, error) { return d.open(name, d.FS.Create) }
+
+func (d ailingDisk) Open(name string) (fs.File, error) { return d.open(name, d.FS.Open) }
+
+type ailingFile struct {
+	fs.File
+	*ailments
+}
+
+func (f ailingFile) Sync() error {
+	for began := time.Now(); time.Since(began) < time.Duration(f.flushTime.Load()); {
+		time.Sleep(10 * time.Millisecond)
+	}
+	return f.File.Sync()
+}
+
+// ailing gives node 1 an ailing disk and a registry of metrics.
+func ailing(a *ailments, registry *prometheus.Registry) func(*damageable) {
+	return func(c *damageable) {
+		c.tune = func(cfg *replicated.Config) {
+			if tune := cfg.Tune; cfg.ID == 1 {
+				cfg.Metrics = registry
+				cfg.Tune = func(cfg *node.Config) {
+					tune(cfg)
+					cfg.FS, cfg.Log.SegmentBytes = ailingDisk{cfg.Host.FS, a}, 1<<10
+				}
+			}
+		}
+	}
+}
+
+// impairedBy returns the causes for which the metric quorate_impaired is 1.
+func impairedBy(registry *prometheus.Registry) (causes []string) {
+	for _, family := range must(registry.Gather()) {
+		for _, m := range family.GetMetric() {
+			if family.GetName() == "quorate_impaired" && m.GetGauge().GetValue() == 1 {
+				causes = append(causes, m.GetLabel()[0].GetValue())
+			}
+		}
+	}
+	return causes
+}
+
+func TestBriefShortages(t *testing.T) {
+	const shortage = 10 * time.Second
+	a, registry := new(ailments), prometheus.NewRegistry()
+	for cause, begin := range map[string]func(*damageable){
+		node.CauseDescriptors: func(*damageable) {
+			a.noDescriptors.Store(true)
+			time.AfterFunc(shortage, func() { a.noDescriptors.Store(false) })
+		},
+		node.CauseDiskFull: func(c *damageable) { c.computers[1].Inject(simhost.FullDisk, shortage) },
+	} {
+		onDamageable(t, 1, ailing(a, registry), func(c *damageable) {
+			begin(c)
+			var during []string
+			var trouble string
+			looked := make(chan struct{})
+			time.AfterFunc(shortage/2, func() {
+				during, trouble = impairedBy(registry), c.nodes[1].Status().Trouble
+				close(looked)
+			})
+			c.add(1, 50) // they need new segments
+			<-looked
+			require.Equal(c.t, []string{cause}, during)
+			require.Contains(c.t, trouble, "the node waits for")
+			time.Sleep(time.Second)
+			require.Empty(c.t, impairedBy(registry))
+			c.requireCurrent(1)
+		})
+	}
+}
+
+func TestLastingShortageStopsTheNode(t *testing.T) {
+	onDamageable(t, 1, ailing(new(ailments), prometheus.NewRegistry()), func(c *damageable) {
+		c.computers[1].Inject(simhost.FullDisk, time.Hour)
+		_, err := c.nodes[1].Apply(c.within(2*node.DefaultShortageTimeout), make([]byte, 10_000))
+		require.ErrorIs(c.t, err, replicated.ErrStopped)
+		require.ErrorIs(c.t, c.nodes[1].Err(), syscall.ENOSPC)
+	})
+}
+
+func TestLeaderWithABadDiskHandsOver(t *testing.T) {
+	for want, flushTime := range map[string]time.Duration{"the disk hangs": time.Hour, "the disk is slow": time.Second} {
+		a, registry := new(ailments), prometheus.NewRegistry()
+		onDamageable(t, 3, ailing(a, registry), func(c *damageable) {
+			defer a.flushTime.Store(0)
+			a.flushTime.Store(int64(flushTime))
+			for began := time.Now(); time.Since(began) < 15*time.Second; time.Sleep(100 * time.Millisecond) {
+				c.add(2, 1)
+			}
+			require.Contains(c.t, c.nodes[1].Status().Trouble, want)
+			require.Equal(c.t, []string{node.CauseSlowDisk}, impairedBy(registry))
+			require.Contains(c.t, []int{2, 3}, c.nodes[2].Status().Leader)
+
+			a.flushTime.Store(0)
+			time.Sleep(15 * time.Second)
+			c.requireCurrent(1)
+			require.Empty(c.t, c.nodes[1].Status().Trouble)
+		})
+	}
+}
+
+// skewed is a counter with a digest, which a test can make differ.
+type skewed struct {
+	counter
+	skew *atomic.Uint64
+}
+
+func (s *skewed) StateDigest() (uint64, int64) { return uint64(s.sum) + s.skew.Load(), 8 }
+
+type skewedDatabase struct {
+	*database
+	skew *atomic.Uint64
+}
+
+func (s skewedDatabase) StateDigest() (uint64, int64) { return uint64(s.now.Sum) + s.skew.Load(), 8 }
+
+func TestRunningNodesCompareTheirStates(t *testing.T) {
+	for _, c := range []struct{ onDisk, idle bool }{{false, false}, {false, true}, {true, false}} {
+		var skews [4]atomic.Uint64
+		machines := func(cluster *damageable) {
+			cluster.tune = func(cfg *replicated.Config) {
+				if cfg.Machine = (&skewed{skew: &skews[cfg.ID]}); c.onDisk {
+					cfg.Machine = skewedDatabase{newDatabase(), &skews[cfg.ID]}
+				}
+			}
+		}
+		onDamageable(t, 3, machines, func(cluster *damageable) {
+			troubles := func() (all []string) {
+				for range 20 {
+					if time.Sleep(time.Second); !c.idle {
+						cluster.add(1, 1)
+					}
+				}
+				for _, id := range cluster.ids() {
+					all = append(all, cluster.nodes[id].Status().Trouble)
+				}
+				return all
+			}
+			cluster.add(1, 1)
+			require.Equal(cluster.t, []string{"", "", ""}, troubles())
+			skews[3].Store(1)
+			found := troubles()
+			require.Contains(cluster.t, found[0], "the state differs from that of nodes [3]", "%+v", c)
+			require.Empty(cluster.t, found[1])
+			require.Contains(cluster.t, found[2], "the state differs from that of nodes [1]")
+			skews[3].Store(0)
+			require.Equal(cluster.t, []string{"", "", ""}, troubles())
+		})
+	}
+}

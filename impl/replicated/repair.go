@@ -1,0 +1,92 @@
+package replicated
+
+import (
+	"context"
+	"errors"
+	"path"
+
+	"github.com/quorate/quorate/impl/metaprops"
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/impl/recovery"
+	"github.com/quorate/quorate/impl/snapshot"
+	"github.com/quorate/quorate/internal/shared/host"
+)
+
+// heal repairs the directory while no underlying node runs. trouble receives the state of the repair.
+func (n *Node) heal(ctx context.Context, cfg node.Config, trouble func(text string)) (repaired bool, err error) {
+	cfg.Properties = path.Join(cfg.Dir, metaprops.FileName)
+	options := recovery.HealOptions{Trouble: trouble}
+	if n.machine.OnDisk() {
+		options.CanLoad = n.canLoad
+	}
+	return recovery.Heal(ctx, cfg, options)
+}
+
+// canLoad reports whether a machine on disk can continue from a checkpoint, which may be another node's. The machine has the
+// results only from its own log start on, and a checkpoint without a state needs one that has reached it.
+func (n *Node) canLoad(latest *snapshot.Reader, logStart int64) bool {
+	if latest == nil {
+		return logStart == 0
+	}
+	header, err := readHeader(latest)
+	return err == nil && latest.ID().End >= logStart && (header.HasState || header.Need <= n.machine.Index())
+}
+
+// supervise repairs the directory whenever the underlying node stops because of damage, and starts another node. It returns
+// when one stops for good.
+func (n *Node) supervise() {
+	r := n.node
+	defer close(r.ended)
+	var restarts recovery.Restarts
+	for {
+		stopped := r.now()
+		<-stopped.Done()
+		r.err = stopped.Err()
+		if !errors.Is(r.err, node.ErrDamaged) {
+			return
+		}
+		err := n.restart(stopped, &restarts)
+		if cause := context.Cause(r.closing); cause != nil {
+			if err == nil {
+				r.now().Close() // the user may have closed its predecessor instead
+			}
+			if r.err = cause; cause == ErrStopped {
+				r.err = nil // the next Open repairs the directory
+			}
+			return
+		} else if err != nil {
+			n.log().Error("stopped", "error", err)
+			r.err = err
+			return
+		}
+	}
+}
+
+// restart replaces a node that has stopped because of damage. The machine keeps its state.
+func (n *Node) restart(stopped *node.Node, restarts *recovery.Restarts) error {
+	r, cfg, damage := n.node, n.cfg, stopped.Err()
+	trouble := func(text string) {
+		r.damage.Store(&text)
+		n.tracker.SetDamaged(text)
+	}
+	trouble(damage.Error())
+	n.observeLeader()
+	cfg.Resume = stopped.Resume()
+	if _, reusable := cfg.Listener.(host.Listener); cfg.Resume == nil || !reusable {
+		return damage
+	}
+	if err := restarts.Wait(r.closing); err != nil {
+		return err
+	}
+	if _, err := n.heal(r.closing, cfg, trouble); err != nil {
+		return err
+	}
+	next, err := node.Start(cfg)
+	if err != nil {
+		return err
+	}
+	r.use(next)
+	r.damage.Store(nil)
+	n.tracker.Repaired()
+	return nil
+}

@@ -1,0 +1,346 @@
+package replicated_test
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/log"
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/impl/quorumstate"
+	"github.com/quorate/quorate/impl/recovery"
+	"github.com/quorate/quorate/impl/replicated"
+	"github.com/quorate/quorate/internal/simulation/simhost"
+)
+
+func TestRepairFromEachOther(t *testing.T) {
+	onDamageable(t, 3, nil, func(c *damageable) {
+		c.add(1, 30)
+		c.requireCurrent(1, 2, 3)
+		c.close(3, 2, 1)
+		for id := 1; id <= 3; id++ {
+			c.flip(id, ".log", 0.25*float64(id))
+		}
+		require.NoError(c.t, c.open(time.Minute, 1, 2), "a majority has each record")
+		c.requireCurrent(1, 2)
+		require.NoError(c.t, c.open(time.Minute, 3))
+		c.requireIntact(1, 2, 3)
+	})
+}
+
+func TestRepairRefusesWithoutACopy(t *testing.T) {
+	for _, size := range []int{1, 3} {
+		onDamageable(t, size, nil, func(c *damageable) {
+			c.add(1, 30)
+			c.requireCurrent(c.ids()...)
+			c.close(c.ids()...)
+			for _, id := range c.ids() {
+				require.NoError(c.t, c.disk(id).Flip(c.path(id, ".log"), int64(c.batchEnds(id, ".log")[15]-2), 1))
+			}
+			before := c.contents(1)
+			err := c.open(time.Hour, c.ids()...)
+			require.ErrorIs(c.t, err, recovery.ErrNoCopy)
+			require.ErrorAs(c.t, err, new(*log.CorruptError))
+			require.Equal(c.t, size, strings.Count(err.Error(), recovery.ErrNoCopy.Error()), "every node reaches the verdict")
+			require.Equal(c.t, before, c.contents(1))
+		})
+	}
+}
+
+func TestRepairCanBeTurnedOff(t *testing.T) {
+	off := func(c *damageable) { c.tune = func(cfg *replicated.Config) { cfg.DisableRepair = true } }
+	onDamageable(t, 3, off, func(c *damageable) {
+		c.add(1, 10)
+		c.requireCurrent(3)
+		c.flip(3, ".log", 0.5)
+		time.Sleep(2 * node.DefaultCheckEvery)
+		require.Contains(c.t, c.nodes[3].Status().Trouble, "a file is damaged")
+		c.close(3)
+		require.ErrorAs(c.t, c.open(time.Minute, 3), new(*log.CorruptError))
+	})
+}
+
+// Node 2 has acknowledged records that node 3 lacks, and then loses them in a way that its log alone does not show. It must
+// not elect a leader with node 3 while node 1 is down.
+func TestRepairSettlesALostTail(t *testing.T) {
+	cutAtBatch := func(c *damageable, keep int) { c.write(2, ".log", c.read(2, ".log")[:keep]) }
+	for name, lose := range map[string]func(c *damageable, early map[string]string){
+		"the offsets are missing": func(c *damageable, early map[string]string) {
+			c.close(2)
+			c.remove(2, "committed", "recovery-point", "replica-state")
+			cutAtBatch(c, len(early["00000000000000000000.log"]))
+		},
+		"the offsets are stale": func(c *damageable, early map[string]string) {
+			c.close(2)
+			c.write(2, "committed", []byte(early["committed"]))
+			c.write(2, "recovery-point", []byte(early["recovery-point"]))
+			cutAtBatch(c, len(early["00000000000000000000.log"]))
+		},
+		"the last batch is damaged after a kill": func(c *damageable, early map[string]string) {
+			c.kill(2)
+			c.write(2, "committed", []byte(early["committed"]))
+			c.write(2, "recovery-point", []byte(early["recovery-point"]))
+			c.flip(2, ".log", 1)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onDamageable(t, 3, nil, func(c *damageable) {
+				c.add(1, 10)
+				c.requireCurrent(2, 3)
+				c.close(3, 2)
+				early := c.contents(2)
+				require.NoError(c.t, c.open(time.Minute, 2))
+				c.add(1, 5)
+				c.kill(1)
+				lose(c, early)
+
+				require.NoError(c.t, c.open(time.Minute, 3))
+				err := c.open(time.Minute, 2)
+				require.ErrorIs(c.t, err, context.DeadlineExceeded)
+				require.ErrorContains(c.t, err, "waits for an answer from node 1")
+				require.NoError(c.t, c.open(time.Minute, 1, 2))
+				c.requireCurrent(1, 2, 3)
+			})
+		})
+	}
+}
+
+// A torn write is no damage, so it must not keep a majority from running. The peers that answer are still consulted.
+func TestTornTail(t *testing.T) {
+	for _, others := range [][]int{{3}, {1, 3}} {
+		onDamageable(t, 3, nil, func(c *damageable) {
+			c.add(1, 10)
+			c.requireCurrent(2, 3)
+			time.Sleep(time.Second)
+			c.close(3)
+			early, whole := c.contents(2), len(others) == 2
+			c.add(1, 1)
+			c.kill(1, 2)
+			c.write(2, "committed", []byte(early["committed"]))
+			c.write(2, "recovery-point", []byte(early["recovery-point"]))
+			ends := c.batchEnds(2, ".log")
+			c.write(2, ".log", c.read(2, ".log")[:ends[len(ends)-1]-5])
+
+			require.NoError(c.t, c.open(time.Minute, append(others, 2)...))
+			if whole {
+				require.Len(c.t, c.batchEnds(2, ".log"), len(ends), "node 2 has the record again before it can vote")
+			} else {
+				c.sum-- // the limit that docs/repair.md states
+			}
+			c.requireCurrent(2, 3)
+		})
+	}
+}
+
+func TestRepairKeepsTheVote(t *testing.T) {
+	onDamageable(t, 3, nil, func(c *damageable) {
+		c.add(1, 3)
+		c.close(3, 2, 1)
+		before := c.read(3, "quorum-state")
+		c.remove(3, "quorum-state")
+		require.NoError(c.t, c.open(time.Second, 3), "the second copy needs no peer")
+		require.Equal(c.t, string(before), string(c.read(3, "quorum-state")))
+
+		c.close(3)
+		c.remove(3, "quorum-state", "replica-state")
+		require.NoError(c.t, c.open(time.Minute, 2))
+		require.ErrorContains(c.t, c.open(time.Minute, 3), "node 1, since it has lost its vote")
+		require.NoError(c.t, c.open(time.Minute, 1, 3))
+		was, _, _ := quorumstate.Decode(before)
+		is, _, err := quorumstate.Decode(c.read(3, "quorum-state"))
+		require.NoError(c.t, err)
+		require.Greater(c.t, is.Epoch, was.Epoch)
+		c.requireCurrent(1, 2, 3)
+	})
+}
+
+// The only voter has the damaged records in its memory, and nowhere else.
+func TestRepairWhileRunning(t *testing.T) {
+	onDamageable(t, 1, nil, func(c *damageable) {
+		n := c.nodes[1]
+		for _, damage := range []func(){
+			func() { c.flip(1, ".log", 0.5) },
+			func() { c.flip(1, ".checkpoint", 0.5) },
+			func() { c.remove(1, ".log") },
+			func() { c.remove(1, ".checkpoint") },
+			func() {
+				c.remove(1, "committed", "recovery-point", "quorum-state", "log-start", "leader-epoch-checkpoint")
+			},
+		} {
+			c.add(1, 5)
+			damage()
+			for range 3 * node.DefaultCheckEvery / time.Second { // writes go on during the repair
+				c.add(1, 1)
+				time.Sleep(time.Second)
+			}
+			require.NoError(c.t, n.Err())
+			require.Empty(c.t, n.Status().Trouble)
+		}
+		names, err := c.disk(1).List(dataDir)
+		require.NoError(c.t, err)
+		require.NotContains(c.t, strings.Join(names, " "), "stray", "the damaged files are deleted after a check")
+		c.kill(1)
+		c.requireIntact(1)
+	})
+}
+
+// The leader finds the damage when a follower needs the record, long before its background check would.
+func TestLeaderRepairsWhatItCannotSend(t *testing.T) {
+	noChecks := func(c *damageable) {
+		c.tune = func(cfg *replicated.Config) {
+			tune := cfg.Tune
+			cfg.Tune = func(cfg *node.Config) { tune(cfg); cfg.CheckEvery = time.Hour }
+		}
+	}
+	for _, suffix := range []string{".log", ".checkpoint"} {
+		onDamageable(t, 3, noChecks, func(c *damageable) {
+			c.close(3)
+			c.add(1, 30)
+			if suffix == ".checkpoint" {
+				c.trim(1)
+			}
+			c.close(2)
+			c.flip(1, suffix, 0.5)
+			require.NoError(c.t, c.open(time.Minute, 3))
+			c.requireCurrent(3, 1)
+		})
+	}
+}
+
+// A leader without the protocol for repairs, like Kafka or an earlier release, still answers Fetch and FetchSnapshot.
+func TestRepairFromALeaderThatOnlyServesFetch(t *testing.T) {
+	older := func(c *damageable) { c.tune = func(cfg *replicated.Config) { cfg.DisableRepair = cfg.ID != 3 } }
+	for _, trimmed := range []bool{false, true} {
+		onDamageable(t, 3, older, func(c *damageable) {
+			c.add(1, 20)
+			c.requireCurrent(3)
+			c.close(3)
+			if trimmed {
+				c.trim(1)
+			}
+			c.add(1, 5)
+			c.flip(3, ".log", 0.5)
+			require.NoError(c.t, c.open(time.Minute, 3))
+			c.requireIntact(3)
+		})
+	}
+}
+
+// A peer's checkpoint lacks the state that a lagging machine on disk needs, until the peer completes one.
+func TestRepairOfADiskMachine(t *testing.T) {
+	onDisk := func(c *damageable) {
+		c.databases = map[int]*database{1: newDatabase(), 2: newDatabase(), 3: newDatabase()}
+	}
+	onDamageable(t, 3, onDisk, func(c *damageable) {
+		c.add(1, 10)
+		c.trim(3)
+		c.close(3)
+		c.add(1, 10)
+		c.trim(1)
+		c.trim(2)
+		c.flip(3, ".checkpoint", 0.5)
+		require.NoError(c.t, c.open(time.Minute, 3))
+		c.requireIntact(3)
+		require.Equal(c.t, 1, c.databases[3].restores)
+	})
+}
+
+func TestRepairNeedsTheRightsOfFetch(t *testing.T) {
+	onDamageable(t, 3, nil, func(c *damageable) {
+		c.add(1, 20)
+		c.requireCurrent(2, 3)
+		c.close(3, 2, 1)
+		c.flip(2, ".log", 0.3) // it serves while it is damaged, and node 1 while it runs
+		c.flip(3, ".log", 0.6)
+		c.tune = func(cfg *replicated.Config) { cfg.SuperUsers = []string{"User:CN=someone"} }
+		require.NoError(c.t, c.open(time.Minute, 1))
+		before := c.contents(3)
+		require.ErrorContains(c.t, c.open(time.Minute, 2, 3), "does not authorize this node")
+		require.Equal(c.t, before, c.contents(3))
+	})
+}
+
+// One bit of the cluster id may be damage, or a correction. The peers show which.
+func TestRepairOfTheClusterID(t *testing.T) {
+	onDamageable(t, 3, nil, func(c *damageable) {
+		c.close(3)
+		const name = dataDir + "/meta.properties"
+		right := must(fs.ReadFile(c.disk(3), name))
+		wrong, at := bytes.Clone(right), bytes.Index(right, []byte("cluster.id="))+len("cluster.id=")
+		at += bytes.IndexFunc(right[at:], func(r rune) bool { return 'a' <= r|0x20 && r|0x20 <= 'z' })
+		wrong[at] ^= 0x20
+		check(fs.WriteFile(c.disk(3), name, wrong))
+		require.NoError(c.t, c.open(time.Minute, 3))
+		c.requireCurrent(3)
+
+		c.close(3)
+		check(c.disk(3).Remove(name + ".copy"))
+		check(fs.WriteFile(c.disk(3), name, wrong))
+		require.NoError(c.t, c.open(time.Minute, 3)) // it saves a copy with the typing error
+		c.close(3)
+		check(fs.WriteFile(c.disk(3), name, right))
+		require.NoError(c.t, c.open(time.Minute, 3))
+		c.requireCurrent(3)
+	})
+}
+
+// A crash ends the repair at each of its changes of the disk and writes to sockets. Every other time, more is damaged then.
+func TestRepairInterrupted(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
+	for _, power := range []bool{false, true} {
+		t.Run(fmt.Sprint("power=", power), func(t *testing.T) {
+			t.Parallel()
+			onDamageable(t, 3, nil, func(c *damageable) {
+				c.add(1, 10)
+				c.trim(3)
+				c.add(1, 10)
+				c.requireCurrent(2, 3)
+				c.close(3, 2)
+				c.flip(3, ".log", 0.9)
+				c.remove(3, "quorum-state")
+				damaged := fs.NewDouble()
+				check(simhost.Copy(damaged, dataDir, c.disk(3), dataDir))
+				require.NoError(c.t, c.open(time.Minute, 2))
+
+				crashes := 0
+				for finished := false; !finished; crashes++ {
+					check(fs.RemoveAll(c.disk(3), dataDir))
+					check(simhost.Copy(c.disk(3), dataDir, damaged, dataDir))
+					cfg := c.config(3)
+					p := c.processes[3]
+					p.Schedule(simhost.Crash{After: crashes + 1, Power: power, Before: time.Now().Add(time.Hour)})
+					c.nodes[3], _ = replicated.Open(p.Context, cfg)
+					finished = !p.Dead()
+					c.kill(3)
+					if crashes%2 == 1 {
+						c.damageAgain(3, crashes/2)
+					}
+					require.NoError(c.t, c.open(time.Minute, 3), "after %d operations", crashes)
+					c.requireIntact(3)
+					c.close(3)
+				}
+				require.Greater(c.t, crashes, 50)
+			})
+		})
+	}
+}
+
+// damageAgain damages another file of a node, wherever an interrupted repair has left its log.
+func (c *damageable) damageAgain(id, choice int) {
+	switch hasLog := fs.Exists(c.disk(id), dataLogDir); {
+	case !hasLog || choice%3 == 0:
+		check(fs.WriteFile(c.disk(id), dataDir+"/meta.properties", make([]byte, 100)))
+	case choice%3 == 1:
+		c.flip(id, ".checkpoint", 0.5)
+	default:
+		c.remove(id, "recovery-point")
+	}
+}
