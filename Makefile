@@ -92,6 +92,7 @@ deep-nodes:
 	$(MAKE) crash
 	go test -count=1 -v -run TestDamageSweep ./impl/node -every-byte
 	$(MAKE) soak
+	go test -count=1 -v -timeout 1h -run TestUnattended ./cmd/kraftd -unattended 20m
 	$(MAKE) chaos CHAOS=300
 	$(MAKE) upgrade
 	$(MAKE) upgrade RELEASED=2bf5c36
@@ -181,6 +182,7 @@ trace: build ## Record and validate simulated (SEEDS=1-20) and real runs
 simulate: build ## Simulate the programs (PROGRAMSEEDS=1-300, EXACT=1) and the core (SIMSEEDS=1-2000), and validate each run
 	rm -rf out/simulated
 	bin/tracegen sim -check -programs all -seeds $(PROGRAMSEEDS) $(if $(EXACT),-exact -twice 25) -parallel $(PARALLEL) $(SIMFLAGS) -out out/simulated
+	bin/tracegen sim -check -programs all -damage -voters 3 -ticks 15000 -seeds $(PROGRAMSEEDS) -parallel $(PARALLEL) -out out/simulated/damage
 	bin/tracegen sim -check -seeds $(SIMSEEDS) -twice 50 -all-met -pairs -parallel $(PARALLEL) $(SIMFLAGS) -out out/simulated
 	bin/tracegen sim -check -members -seeds 1-300 -twice 50 -all-met -pairs -parallel $(PARALLEL) -out out/simulated
 	bin/tracegen sim -check -slow-links -seeds 1-100 -twice 50 -parallel $(PARALLEL) -out out/simulated

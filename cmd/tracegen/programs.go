@@ -28,7 +28,7 @@ import (
 
 // programFlags lists the flags that apply to -programs. The others configure the simulator of the core.
 var programFlags = []string{
-	"all-met", "check", "exact", "for", "json", "keep-going", "no-events", "out", "parallel", "programs", "quiet", "script",
+	"all-met", "check", "damage", "exact", "for", "json", "keep-going", "no-events", "out", "parallel", "programs", "quiet", "script",
 	"seeds", "shrink", "sim", "skip", "ticks", "twice", "voters",
 }
 
@@ -91,7 +91,7 @@ func (s *simulation) runPrograms(out string, base sim.Config, seeds [][2]uint64,
 	defer stop()
 	s.checking.forEachSeed(ctx, seeds, p.enough, func(seed uint64) {
 		err := p.runJob(out, programs.Job{
-			Program: p.names[seed%uint64(len(p.names))], Seed: seed, Voters: base.Voters, Skip: base.Skip,
+			Program: p.names[seed%uint64(len(p.names))], Seed: seed, Voters: base.Voters, Skip: base.Skip, Damage: s.damage,
 			Duration: cmp.Or(time.Duration(s.ticks)*time.Millisecond, defaultFaultTime),
 		})
 		p.mu.Lock()
@@ -200,7 +200,7 @@ func printEvents(w io.Writer, result programs.Result) {
 
 func (p *programRuns) commandOf(job programs.Job) string {
 	line := fmt.Sprintf("tracegen sim -programs %s -seeds %d", job.Program, job.Seed)
-	for _, name := range []string{"exact", "ticks", "voters"} {
+	for _, name := range []string{"damage", "exact", "ticks", "voters"} {
 		if p.flags.Changed(name) {
 			line += fmt.Sprintf(" -%s=%v", name, p.flags.Lookup(name).Value)
 		}

@@ -27,6 +27,7 @@ type simulation struct {
 	script                 bool
 	programs               string
 	exact, keepGoing       bool
+	damage                 bool
 	plain, noEvents, quiet bool
 	checking               checking
 	flags                  *pflag.FlagSet // as parsed
@@ -41,6 +42,7 @@ func (s *simulation) register(cmd *cobra.Command) {
 	addGroup(cmd, "Whole programs", func(flags *pflag.FlagSet) {
 		flags.StringVar(&s.programs, "programs", "", "simulate these `programs` in turn: kraftd, memory, disk, or all")
 		flags.BoolVar(&s.exact, "exact", false, "build them with a deterministic copy of Go's runtime (needs Go and the source)")
+		flags.BoolVar(&s.damage, "damage", false, "instead of other faults, damage one file on each of one to three voters")
 		flags.BoolVar(&s.keepGoing, "keep-going", false, "do not stop after five failed runs")
 	})
 	addGroup(cmd, "Cluster", func(flags *pflag.FlagSet) {
@@ -129,8 +131,8 @@ func (s *simulation) run(out string, stdout, stderr io.Writer) (int, error) {
 	if s.programs != "" {
 		return s.runPrograms(out, base, seeds, stdout, stderr)
 	}
-	if s.exact || s.keepGoing {
-		return exitUsage, errors.New("-exact and -keep-going need -programs")
+	if s.exact || s.keepGoing || s.damage {
+		return exitUsage, errors.New("-damage, -exact and -keep-going need -programs")
 	}
 	if s.checking.on {
 		return s.check(out, base, seeds, stdout, stderr)

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"time"
 
 	"github.com/quorate/quorate/impl/node/loopback"
 	"github.com/quorate/quorate/impl/node/tlstest"
@@ -22,6 +23,8 @@ type Config struct {
 	State, Value         int    // the sizes of a snapshot and of a value, in bytes
 	Quick                bool   // use 100 ms timeouts instead of the defaults
 	Trace                string // the trace directory, or empty for no trace
+	// CheckEvery, if not nil, replaces the default pause between two background checks of a Quorate node.
+	CheckEvery *time.Duration
 }
 
 // Prepare sets up the addresses, links and certificates of a quorum in dir. Call release even after an error.

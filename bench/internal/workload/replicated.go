@@ -16,6 +16,9 @@ import (
 // Tune applies the disk, the timeouts and the trace to a Quorate node.
 func (c Config) Tune(cfg *node.Config) {
 	cfg.FS = diskFS{disk: c.Disk}
+	if c.CheckEvery != nil {
+		cfg.CheckEvery = *c.CheckEvery
+	}
 	if c.Quick {
 		cfg.Core.ElectionTimeout, cfg.Core.FetchTimeout = 100, 100
 	}

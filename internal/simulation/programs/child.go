@@ -64,8 +64,8 @@ func (job Job) perform() error {
 		p, model = checksumProgram(job), checksumModel
 	}
 	run := simcluster.Run(simcluster.Config{
-		Seed: job.Seed, Voters: job.Voters, Unit: fetchTimeout, Duration: job.Duration, Operator: true, BoundLatency: true,
-		Record: true, Log: os.Stdout,
+		Seed: job.Seed, Voters: job.Voters, Unit: fetchTimeout, Duration: job.Duration, Operator: true,
+		DamageTrial: job.Damage, BoundLatency: !job.Damage, Record: true, Log: os.Stdout,
 		Omit: func(e simcluster.Event) bool {
 			return slices.ContainsFunc(job.Skip, func(r sim.Range) bool { return r.First <= int64(e.Number) && int64(e.Number) <= r.Last })
 		},

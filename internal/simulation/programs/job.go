@@ -30,6 +30,8 @@ type Job struct {
 	Seed     uint64
 	Voters   int // 0: by seed
 	Duration time.Duration
+	// Damage makes the run a damage trial.
+	Damage bool
 	// Skip lists the numbers of the events to leave out.
 	Skip sim.Ranges
 	// Dir receives the log, the recordings, and the nodes' directories.

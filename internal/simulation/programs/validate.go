@@ -8,6 +8,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -64,15 +65,22 @@ func (job Job) validate(run *simcluster.Cluster, model porcupine.Model, history 
 	}
 	for era := 0; era <= run.Era && run.Failure == nil; era++ {
 		run.Failure = checkRecording(filepath.Join(job.Dir, simcluster.TraceDir(era)), run.Counts)
+		if f := run.Failure; f != nil && run.DeletedSnapshot && lostSnapshot.MatchString(f.Message) {
+			run.Failure = nil
+			run.Counts["checked: damage trial, the recording shows the deleted snapshot"]++
+		}
 	}
 	if run.Failure == nil {
 		run.Failure = job.checkHistory(model, history, run.Counts)
 	}
-	if run.Failure == nil && job.Program == "kraftd" {
+	if run.Failure == nil && job.Program == "kraftd" && !run.Refused {
 		run.Failure = checkMetadata(dirs, run.Counts)
 	}
 	return nil
 }
+
+// lostSnapshot matches the rejection of a restart without a snapshot that the node had.
+var lostSnapshot = regexp.MustCompile(`(?m)^ *(state\.snapshot|snapshot|zero checkpoint): specification`)
 
 // export copies a simulated file or directory to the real disk, without flushing.
 func export(target string, from fs.FS, source string) error {

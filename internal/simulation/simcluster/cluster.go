@@ -35,6 +35,8 @@ type Config struct {
 	Duration time.Duration
 	// Operator adds an operator's steps to the faults.
 	Operator bool
+	// DamageTrial replaces all faults and steps by damage to one file on each of one to three voters.
+	DamageTrial bool
 	// BoundLatency fails a run whose commits are slow without a fault. It suits only small records.
 	BoundLatency bool
 	// Omit, if not nil, reports whether to leave out an event of the schedule.
@@ -94,6 +96,9 @@ type Cluster struct {
 	Elapsed time.Duration
 	// Failure is nil if the run has passed.
 	Failure *Failure
+	// Refused is set if a damage trial has ended early, because the data has no intact copy. DeletedSnapshot is set if it
+	// has deleted a snapshot of a stopped node, which cannot notice that if its log has the same records.
+	Refused, DeletedSnapshot bool
 
 	mu      sync.Mutex
 	logMu   sync.Mutex
@@ -105,6 +110,7 @@ type Cluster struct {
 	crashes []simhost.Crash // for the next processes that start
 
 	latencies latencies
+	trial     *trial // set once a trial has done its damage
 }
 
 // patience is the number of units after the last fault within which each wait for the cluster must end.
@@ -143,14 +149,23 @@ func (c *Cluster) run() {
 		c.Add(&Node{Voter: true, Founder: true})
 	}
 	faults, steps := c.schedule(slices.Concat(c.faults(), c.steps(), c.program.Begin(c)))
+	if c.DamageTrial {
+		faults, steps = nil, nil
+	}
 	c.Go(func() { c.perform(faults) })
 	c.Settle()
+	if c.DamageTrial {
+		c.damageTrial()
+	}
 	c.perform(steps)
 	c.Sleep(c.untilCalm())
 	c.Logf("the faults have ended")
 	c.Settle()
 	c.Counts["checked: progress of a node"] += len(c.Nodes)
 	c.program.Finish()
+	if c.DamageTrial {
+		c.Counts[trialHealed]++
+	}
 	c.end()
 }
 

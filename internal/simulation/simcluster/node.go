@@ -156,6 +156,7 @@ func (c *Cluster) exited(n *Node, p *simhost.Process, err error) {
 	c.Logf("node %d exits: %v", n.ID, err)
 	var excused Excused
 	switch {
+	case c.refusedRightly(err):
 	case errors.As(err, &excused):
 		c.Excuse(excused.Name)
 	case p.HadDiskError():
