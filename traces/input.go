@@ -187,6 +187,11 @@ func find(paths []string, unpack bool) (*Found, error) {
 			return nil, err
 		}
 		rec.Name, rec.Dir, rec.Nodes = run.Name, run.Dir, run.Nodes
+		for i, f := range run.Files {
+			if f.Name != f.Path { // it was unpacked
+				rec.Inputs[i].Where = func(line int64) (string, int64) { return f.Name, line }
+			}
+		}
 		if run.Recording != nil {
 			rec.Inputs[0].found = &foundRun{paths, run.Recording}
 		}

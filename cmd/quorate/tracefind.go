@@ -26,6 +26,7 @@ func findRuns(cmd *cobra.Command, args []string) (*traces.Found, error) {
 	found, err := traces.Find(args...)
 	if err == nil && slices.ContainsFunc(found.Runs, isRecorded) {
 		noteRecordingFlags(cmd)
+		noteHiddenAt(cmd, found.Runs)
 	}
 	return found, err
 }
@@ -72,6 +73,25 @@ func noteRecordingFlags(cmd *cobra.Command) {
 		"at an exit, and a voter that loses its disk")
 }
 
+// noteHiddenAt says which nodes of --hidden-at have recorded nothing.
+func noteHiddenAt(cmd *cobra.Command, runs []traces.Recording) {
+	ids, _ := cmd.Flags().GetInt32Slice("hidden-at") // nil if the command has no such flag
+	for _, id := range ids {
+		mayHave := func(run traces.Recording) bool { return !isRecorded(run) || slices.Contains(run.Nodes, id) }
+		if !slices.ContainsFunc(runs, mayHave) {
+			fmt.Fprintf(cmd.ErrOrStderr(), "quorate: --hidden-at does not apply to node %d, which has no recording\n", id)
+		}
+	}
+}
+
+// noteLeftOut lists the unread files of a run, for a command whose report does not.
+func noteLeftOut(cmd *cobra.Command, run traces.Recording) {
+	if s, ok := traces.StreamOf(run.Inputs); ok {
+		omitted, _ := s.Each(func(*traces.Item) bool { return false }) // the command meets the same error
+		noteUnread(cmd, omitted)
+	}
+}
+
 // noteUnread lists the unread files among some, for a command whose output is incomplete without them.
 func noteUnread(cmd *cobra.Command, omitted []traces.Omission) (verdict error) {
 	for _, o := range omitted {
@@ -92,6 +112,7 @@ func following(cmd *cobra.Command, dirs []string) judging {
 				return nil, fmt.Errorf("trace check: --follow: %s is a file, which its node may rename: name its directory", dir)
 			}
 		}
+		ctx := command.Context(cmd)
 		s := traces.Stream{Paths: dirs, Deep: true, Follow: true}
 		if runs := clashing(dirs); runs != nil {
 			// Recordings on demand may lie below the directory of the running one.
@@ -105,7 +126,6 @@ func following(cmd *cobra.Command, dirs []string) judging {
 			say("%s:%d: the recording of node %d has a gap: %s", g.File, g.Line, g.Node, g.Why)
 		}
 		s.OnRestart = func() { say("files have arrived late: checking again from the oldest") }
-		ctx := command.Context(cmd)
 		say("following %s: interrupt for the verdict", strings.Join(dirs, " "))
 		report, err := judge.Stream(ctx, s, opt)
 		if failed := err != nil || report.Verdict() != traces.Accepted; failed && s.Deep {
@@ -129,11 +149,14 @@ func onlyOneIn(dirs []string, runs []traces.Recording) bool {
 		for _, in := range run.Inputs {
 			homes[filepath.Dir(in.Name)], touches = true, touches || named[filepath.Dir(in.Name)]
 		}
-		if touches && !maps.Equal(homes, named) {
-			return false
+		below := func(dir string) bool { // unlike the files of an archive, which following would still unpack
+			rel, err := filepath.Rel(dir, run.Inputs[0].Name)
+			return err == nil && filepath.IsLocal(rel)
 		}
-		if touches {
+		if maps.Equal(homes, named) {
 			matches++
+		} else if touches || !slices.ContainsFunc(dirs, below) {
+			return false
 		}
 	}
 	return matches == 1

@@ -64,7 +64,8 @@ func TestTraceCommandsTakeRecordings(t *testing.T) {
 		{"check OUT/less", exitHolds, "there is no trace of [3]"},
 		{"degrade -o OUT/least -without action GOOD", exitUsage, "--without action does not apply"},
 		{"degrade -o OUT/least -lose 9 GOOD", exitUsage, "node 9 is not in the run"},
-		{"strength UNREAD", exitLimit, "no verdict"},
+		{"strength UNREAD", exitLimit, "left out: UNREAD/host4.tar"},
+		{"check -hidden 1 -hidden-at 9 GOOD", exitHolds, "does not apply to node 9"},
 	} {
 		args := []string{"trace"}
 		for _, arg := range strings.Fields(c.args) {
@@ -74,6 +75,29 @@ func TestTraceCommandsTakeRecordings(t *testing.T) {
 		assert.Equal(t, c.code, code, "%s: %s", c.args, stderr)
 		assert.True(t, strings.Contains(stdout+stderr, paths.Replace(c.says)), "%s: %.999s%s", c.args, stdout, stderr)
 	}
+}
+
+// No compressed file of an earlier release is skipped.
+func TestCompressedOldFiles(t *testing.T) {
+	dir := t.TempDir()
+	require.NoError(t, os.CopyFS(dir, os.DirFS("../../traces/recorded/five-1")))
+	calls := zipped(t, `{"v":1,"action":"Start"}`)
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "calls-1.ndjson.gz"), []byte(calls), 0o600))
+	for _, name := range []string{"concerns-4.ndjson", "node-4.ndjson.zst"} {
+		path := filepath.Join(dir, name)
+		text, err := os.ReadFile(path)
+		require.NoError(t, err)
+		if strings.HasPrefix(name, "node-") {
+			_, lines, _ := quorate("trace", "lines", path)
+			text = []byte(lines)
+		}
+		require.NoError(t, os.WriteFile(strings.TrimSuffix(path, ".zst")+".gz", []byte(zipped(t, string(text))), 0o600))
+		require.NoError(t, os.Remove(path))
+	}
+	code, out := traceCheck(t, dir)
+	require.Equal(t, exitHolds, code, out)
+	assert.Contains(t, out, "75 events of bootstrap and 108 of cluster ids (53 also")
+	assert.Contains(t, out, "accepted: 1 calls")
 }
 
 // A running recording can be followed although another one lies below its directory.

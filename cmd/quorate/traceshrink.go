@@ -55,6 +55,7 @@ be read or written, 3 written after an interrupt.`,
 			}
 			defer found.Close()
 			rec, watch := found.Runs[0], shrinking(cmd, &progress, tries)
+			noteLeftOut(cmd, rec)
 			var s *traces.Shrunk
 			if isRecorded(rec) {
 				s, err = shrinkRecording(cmd.OutOrStdout(), rec, opt, out, tries, watch)

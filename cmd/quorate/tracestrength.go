@@ -38,6 +38,7 @@ before an answer.`,
 			worst := command.Holds
 			for i := range list {
 				opt.Run = list[i].Run
+				noteLeftOut(cmd, list[i])
 				s, err := traces.Measure(list[i].Inputs, opt)
 				if err != nil {
 					return err

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 
 	event "github.com/quorate/quorate/traces/event/calls"
@@ -48,13 +49,14 @@ func (r *Result) Text() string {
 	return text
 }
 
+var oldName = regexp.MustCompile(`^calls-.*\.ndjson(\.(zst|gz|bz2|xz|lz4))?$`)
+
 // Find returns the paths of the call recordings in a directory.
 func Find(dir string) (paths []string, err error) {
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {
 		path := filepath.Join(dir, e.Name())
-		separate, _ := filepath.Match("calls-*.ndjson", e.Name())
-		if separate || segments.IsName(e.Name()) && segments.IsRecording(path) {
+		if oldName.MatchString(e.Name()) || segments.IsName(e.Name()) && segments.IsRecording(path) {
 			paths = append(paths, path)
 		}
 	}

@@ -82,6 +82,19 @@ func TestPositionInJoinedFile(t *testing.T) {
 	assert.Regexp(t, fmt.Sprintf(`all:%d\b`, line), report.Broken().Error())
 }
 
+// A header is found after a half-copied file that ends within a line.
+func TestJoinedAfterTornLine(t *testing.T) {
+	for _, ext := range []string{event.BinaryExt, ".ndjson"} {
+		files := load(t, sameIDs, ext, false).nodes[0]
+		half := files[1].content[:len(files[1].content)/2]
+		report, err := judge.Recording(layout{"all": slices.Concat(half, files[0].content)}.write(t))
+		require.NoError(t, err)
+		require.NoError(t, report.Broken())
+		assert.Empty(t, report.Traces.Stats.Attached, "the oldest file was read")
+		assert.Equal(t, 1, report.Traces.Stats.Torn)
+	}
+}
+
 // A file that may have other entries withholds the verdict, and any other is only listed.
 func TestLeftOut(t *testing.T) {
 	r := load(t, rotating, event.BinaryExt, false)

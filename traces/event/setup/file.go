@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -19,7 +20,10 @@ func FileName(node int32) string { return fmt.Sprintf("concerns-%d.ndjson", node
 
 // IsFileName reports whether name is the name of a node's file, possibly compressed, and returns the node id.
 func IsFileName(name string) (node int32, ok bool) {
-	text, ok := strings.CutPrefix(strings.TrimSuffix(filepath.Base(name), ".zst"), "concerns-")
+	if ext := filepath.Ext(name); slices.Contains([]string{".zst", ".gz", ".bz2", ".xz", ".lz4"}, ext) {
+		name = strings.TrimSuffix(name, ext)
+	}
+	text, ok := strings.CutPrefix(filepath.Base(name), "concerns-")
 	if !ok {
 		return 0, false
 	}

@@ -280,8 +280,11 @@ func Each(run Selection, take func(*Item) bool) ([]Omission, error) {
 	}
 	for _, n := range files.Nodes {
 		for err := n.Next(); err != io.EOF; err = n.Next() {
-			if err != nil || !take(&n.Item) {
+			if err != nil {
 				return nil, err
+			}
+			if !take(&n.Item) {
+				return files.Omissions(), nil
 			}
 		}
 	}

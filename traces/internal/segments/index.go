@@ -53,10 +53,12 @@ func (s *source) index() error {
 
 // noteLine begins a part if the line that ends at an offset is a header. In joined files, that may follow a torn line.
 func (s *source) noteLine(line []byte, end int64) {
-	if n := len(s.parts); n > 0 && bytes.HasPrefix(line, []byte(`{"v":1,"node":`)) && bytes.HasSuffix(line, []byte("}\n")) {
+	isEvent := bytes.HasPrefix(line, []byte(`{"v":1,"node":`))
+	if n := len(s.parts); n > 0 && isEvent && bytes.HasSuffix(line, []byte("}\n")) {
 		s.parts[n-1].noteEvent(line, s.whole)
 	}
-	if bytes.Contains(line, []byte(`"segment"`)) {
+	// These are the ends of keys of a header. A search that begins with a rare letter is several times faster.
+	if isEvent && bytes.Contains(line, []byte(`ut":`)) || !isEvent && bytes.Contains(line, []byte(`segment"`)) {
 		line = line[max(0, bytes.LastIndex(line, []byte(`{"v":2,"cut":`))):]
 		if _, h := event.Identify(line); h != nil {
 			start := end - int64(len(line))
