@@ -83,15 +83,14 @@ func (p *pass) run(ctx context.Context) *stream.Failure {
 
 // round validates what the files have now. Unless it is the last, it leaves what a later one may complete.
 func (p *pass) round(last bool) (failure *stream.Failure, restarted bool) {
-	p.files.Growing = !last
-	err := p.files.Scan()
+	err := p.files.Scan(!last)
 	if restarted = err == nil && p.mustRestart(); restarted {
 		if p.OnRestart != nil {
 			p.OnRestart()
 		}
 		p.files.Rewind()
 		p.begin()
-		err = p.files.Scan()
+		err = p.files.Scan(!last)
 	}
 	if err == nil {
 		err = p.engine.Scanned()

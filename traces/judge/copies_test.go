@@ -33,6 +33,9 @@ var schedules = flag.Int("schedules", 4, "the number of seeds of TestCopies")
 // and one that follows never reject a healthy run, never accept a divergence of which both sides are copied, and give the
 // complete copy the verdict of the original.
 func TestCopies(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	var runs []*recording
 	for _, ext := range []string{event.BinaryExt, ".ndjson"} {
 		runs = append(runs, load(t, rotating, ext, false), load(t, rotating, ext, true))

@@ -26,23 +26,22 @@ type Selection struct {
 // Files is the recording of one run.
 type Files struct {
 	Selection
-	// Growing holds back a last line without a newline, which may still be completed.
-	Growing bool
 	// Nodes has the nodes found so far. Scan appends to it.
 	Nodes []*Node
 	// Deleted is set once a file that was read is gone.
 	Deleted bool
 
+	growing bool
 	sources []*source
 	unread  []Omission // directories and archives
 	cluster string     // the first cluster id of any node
 }
 
-// Scan looks for new files, and for new entries in the known ones.
-func (s *Files) Scan() error {
-	for _, n := range s.Nodes {
-		n.reader.wait()
-	}
+// Scan looks for new files, and for new entries in the known ones. If they are growing, it holds back a last line
+// without a newline, which may still be completed.
+func (s *Files) Scan(growing bool) error {
+	s.wait()
+	s.growing = growing
 	if err := s.list(); err != nil {
 		return err
 	}
@@ -73,6 +72,13 @@ func (s *Files) Scan() error {
 		return gone
 	})
 	return nil
+}
+
+// wait returns once no node reads ahead.
+func (s *Files) wait() {
+	for _, n := range s.Nodes {
+		n.reader.wait()
+	}
 }
 
 // list opens the files that are there now.
@@ -163,6 +169,7 @@ func (s *Files) node(id int32) *Node {
 
 // Late reports whether the last scan found entries that precede some that were read. Only Rewind reaches them.
 func (s *Files) Late() bool {
+	s.wait()
 	return slices.ContainsFunc(s.Nodes, func(n *Node) bool { return len(n.late) > 0 })
 }
 
@@ -176,6 +183,7 @@ func (s *Files) Rewind() {
 
 // Omissions lists what was left out at the last scan, the unread files first.
 func (s *Files) Omissions() []Omission {
+	s.wait()
 	list := slices.Concat(s.omitted, s.unread)
 	recorded := map[string]bool{}
 	for _, f := range s.sources {
@@ -190,7 +198,6 @@ func (s *Files) Omissions() []Omission {
 		}
 	}
 	for _, n := range s.Nodes {
-		n.reader.wait()
 		list = slices.Concat(list, n.conflicts, n.late)
 	}
 	rank := map[bool]int{true: 0, false: 1}
@@ -275,7 +282,7 @@ func IsRecording(path string) bool {
 func Each(run Selection, take func(*Item) bool) ([]Omission, error) {
 	files := Files{Selection: run}
 	defer files.Close()
-	if err := files.Scan(); err != nil {
+	if err := files.Scan(false); err != nil {
 		return nil, err
 	}
 	for _, n := range files.Nodes {

@@ -140,7 +140,7 @@ func (c *currentBytes) Read(b []byte) (int, error) {
 		return 0, io.EOF
 	}
 	end := p.end
-	if n.all.Growing && len(n.queue) == 0 {
+	if n.all.growing && len(n.queue) == 0 {
 		end = p.whole
 	}
 	at := p.body + s.read
