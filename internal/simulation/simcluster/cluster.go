@@ -97,7 +97,7 @@ type Cluster struct {
 	// Failure is nil if the run has passed.
 	Failure *Failure
 	// Refused is set if a damage trial has ended early, because the data has no intact copy. DeletedSnapshot is set if it
-	// has deleted a snapshot of a stopped node, which cannot notice that if its log has the same records.
+	// has deleted a snapshot that the node may not miss, because its log has the same records.
 	Refused, DeletedSnapshot bool
 
 	mu      sync.Mutex

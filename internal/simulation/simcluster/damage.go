@@ -122,8 +122,9 @@ func (c *Cluster) damageTrial() {
 		before[n] = files(n.Computer.Disk())
 		if slices.Contains(victims, n) {
 			name := c.Damage(r, n)
-			_, isSnapshot := snapshot.ParseFileName(name)
-			c.DeletedSnapshot = c.DeletedSnapshot || isSnapshot && n.Held && !fs.Exists(n.Computer.Disk(), name)
+			id, isSnapshot := snapshot.ParseFileName(name)
+			unneeded := n.Held || id.End == 0 // a running node misses only the snapshots that its replica holds
+			c.DeletedSnapshot = c.DeletedSnapshot || isSnapshot && unneeded && !fs.Exists(n.Computer.Disk(), name)
 		}
 		after[n], n.Held = files(n.Computer.Disk()), false
 	}
