@@ -47,8 +47,9 @@ func (n *Node) scrub() {
 			n.foundDamage(err)
 		case err != nil:
 			n.group.Log().Warn("cannot check the node's files, and will retry", "node", int(n.cfg.ID), "error", err)
+		case n.cfg.Repair && n.damage.Load() != nil: // found elsewhere, and the node is stopping for the repair
+			return
 		default:
-			n.damage.Store(nil)
 			n.impair(CauseDamage, "")
 			n.checks.Add(1)
 		}

@@ -42,7 +42,7 @@ func (s source) Report(ctx context.Context) (copies.Report, error) {
 			report.Spans = append(report.Spans, span)
 		}
 	}
-	if state.Snapshot != core.NoSnapshot && !n.refreshing.Load() {
+	if report.Refreshing = n.refreshing.Load(); state.Snapshot != core.NoSnapshot && !report.Refreshing {
 		report.Snapshots = []snapshot.ID{stored(state.Snapshot)}
 	}
 	return report, nil
@@ -86,7 +86,15 @@ func (c *completer) refreshSnapshot() error {
 	defer n.refreshing.Store(false)
 	ctx, cancel := context.WithTimeout(n.group.Ctx, n.probeDelay())
 	defer cancel()
-	if _, err := n.Snapshot(ctx); err != nil {
+	_, err := n.Snapshot(ctx)
+	if errors.Is(err, context.DeadlineExceeded) && n.loop.State().HighWatermark < 0 {
+		// The replica takes no snapshot before it has heard from a leader, and the damaged peers may be the majority that
+		// a leader needs. A node that stops for a repair writes one of all that it has applied.
+		cause := errors.New("a damaged peer needs a new snapshot, which takes a restart while there is no leader")
+		n.damage.Store(&cause)
+		n.loop.Resign()
+		return nil
+	} else if err != nil {
 		return err
 	}
 	return c.complete(n.loop.State().Snapshot)

@@ -282,6 +282,8 @@ func (h *healer) explain(s *survey) (why string, final bool) {
 		}
 	case h.self.NoElection && slices.ContainsFunc(reports, func(r copies.Report) bool { return r.NoElection && r.Key != h.self.Key }):
 		return "another voter has lost its election state too", true
+	case slices.ContainsFunc(s.answers, func(a *answer) bool { return a.Refreshing }):
+		why = "waits for a peer to write a new snapshot"
 	default:
 		needed := max(mayBeCommitted(reports, len(voters)).End, h.committed)
 		return fmt.Sprintf("the log may be committed up to offset %d, and can be assembled up to %d", needed, h.longestAssembled()), true

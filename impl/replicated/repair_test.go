@@ -251,6 +251,25 @@ func TestRepairOfADiskMachine(t *testing.T) {
 	})
 }
 
+// The only intact checkpoint is older than the logs of the damaged machines, and there is no leader to commit a newer one.
+func TestRepairOfMostDiskMachines(t *testing.T) {
+	onDisk := func(c *damageable) {
+		c.databases = map[int]*database{1: newDatabase(), 2: newDatabase(), 3: newDatabase()}
+	}
+	onDamageable(t, 3, onDisk, func(c *damageable) {
+		c.add(1, 10)
+		c.trim(1)
+		c.add(1, 10)
+		c.trim(2)
+		c.trim(3)
+		c.close(2, 3, 1)
+		c.flip(2, ".checkpoint", 0.5)
+		c.flip(3, ".checkpoint", 0.5)
+		require.NoError(c.t, c.open(time.Minute, 1, 2, 3))
+		c.requireIntact(1, 2, 3)
+	})
+}
+
 func TestRepairNeedsTheRightsOfFetch(t *testing.T) {
 	onDamageable(t, 3, nil, func(c *damageable) {
 		c.add(1, 20)

@@ -83,6 +83,8 @@ type Report struct {
 	// Spans and Snapshots are in ascending order.
 	Spans     []Span        `json:"spans"`
 	Snapshots []snapshot.ID `json:"snapshots"`
+	// Refreshing is set while the replica writes a snapshot for [Source.Refresh]. It then lists none.
+	Refreshing bool `json:"refreshing"`
 	// Addresses are those of the voters and the leader, as far as the replica knows them.
 	Addresses []string `json:"addresses"`
 }
