@@ -71,6 +71,8 @@ func (h *healer) inspect() error {
 		h.damage, h.opens = fmt.Errorf("%s is missing, so the log may have been longer", path.Join(dir, log.PointFile)), true
 	case tail.CutBytes > 0:
 		h.damage, h.opens, h.torn = cut, true, !tail.Whole
+	case h.crashed && tail.End < latest.End: // as after a crash during the installation of that snapshot
+		h.damage, h.opens, h.torn = fmt.Errorf("%s: the log ends at offset %d, below the snapshot %s", dir, tail.End, latest), true, true
 	case h.lacksLastSegment():
 		h.damage, h.opens, h.torn = fmt.Errorf("%s: the segment that begins at offset %d is missing", dir, end), true, true
 	}
@@ -131,7 +133,9 @@ func (h *healer) ownEnd(epochs []log.EpochStart) (least copies.Position, mayBeLo
 	}
 	lostPoint := h.marks.Point < 0 && !h.marks.Foreign && h.incarnation > 0
 	if last := own.lastIntact(); last.end == end {
-		return copies.Position{End: end, Epoch: last.epoch}, own.unfinished || lostPoint || h.lacksLastSegment()
+		// If only a snapshot reaches that far, the end of the log is lost, and may have been beyond the snapshot.
+		lostEnd := own.unfinished || own.segmentsEnd < end || h.lacksLastSegment()
+		return copies.Position{End: end, Epoch: last.epoch}, lostEnd || lostPoint
 	}
 	// The last record cannot be read. Without the list of epochs, assume the highest one that it may have had.
 	least = copies.Position{End: end, Epoch: own.epoch()}

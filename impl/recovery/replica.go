@@ -38,6 +38,8 @@ type replica struct {
 	// traced is the end offset that the segments and snapshots alone show, and lastSnapshot the last of those by its name.
 	traced       int64
 	lastSnapshot position
+	// segmentsEnd is the offset after the last intact batch of the last segment, or that segment's first offset.
+	segmentsEnd int64
 	// snapshotVoters are those of the last snapshot whose header is intact.
 	snapshotVoters []log.Voter
 	// unfinished is set if the last segment does not end with a whole batch, and damagedZero if the zero checkpoint is
@@ -211,7 +213,7 @@ func (r *replica) readSnapshot(fsys fs.FS, id snapshot.ID) error {
 // intact batch.
 func (r *replica) readSegment(fsys fs.FS, name string, next int64) error {
 	r.claim(position{end: next})
-	r.unfinished = true
+	r.unfinished, r.segmentsEnd = true, next
 	f, err := fs.OpenRead(fsys, name)
 	if err != nil {
 		return err
@@ -241,7 +243,7 @@ func (r *replica) readSegment(fsys fs.FS, name string, next int64) error {
 			}
 			b.segment, b.at = seg, at
 			r.add(b)
-			next, good = b.end, at+int64(b.size)
+			next, good, r.segmentsEnd = b.end, at+int64(b.size), b.end
 		}
 		in.Discard(step)
 		at += int64(step)

@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/impl/quorumstate"
 	"github.com/quorate/quorate/impl/recovery"
 	"github.com/quorate/quorate/impl/replicated"
+	"github.com/quorate/quorate/impl/snapshot"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
@@ -88,11 +89,26 @@ func TestRepairSettlesALostTail(t *testing.T) {
 			c.write(2, "recovery-point", []byte(early["recovery-point"]))
 			c.flip(2, ".log", 1)
 		},
+		"the log ends below a snapshot after a kill": func(c *damageable, early map[string]string) {
+			c.kill(2)
+			c.write(2, "committed", []byte(early["committed"]))
+			c.write(2, "recovery-point", []byte(early["recovery-point"]))
+			cutAtBatch(c, c.batchEnds(2, ".log")[1])
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			onDamageable(t, 3, nil, func(c *damageable) {
+			keepLog := func(c *damageable) {
+				c.tune = func(cfg *replicated.Config) {
+					tune := cfg.Tune
+					cfg.Tune = func(cfg *node.Config) { tune(cfg); cfg.Retention = snapshot.Retention{} }
+				}
+			}
+			onDamageable(t, 3, keepLog, func(c *damageable) {
 				c.add(1, 10)
 				c.requireCurrent(2, 3)
+				if strings.Contains(name, "snapshot") {
+					require.NoError(c.t, c.nodes[2].Snapshot(c.within(time.Minute)))
+				}
 				c.close(3, 2)
 				early := c.contents(2)
 				require.NoError(c.t, c.open(time.Minute, 2))

@@ -196,6 +196,9 @@ func (v *validator) takeSnapshot(n *node, s *state, e *event.Event) {
 		w.others(earlier)
 		w.Loaded = w.at
 	}
+	if rewrites := s.snapshot > 0 && w.Loaded == w.Snap && e.End <= s.snapshot; rewrites {
+		return // the file was damaged, or writing it had failed
+	}
 	v.enabled(e, v.boot.TakeSnapshot(&w.Controller))
 	v.image(s, w, e, "SnapshotStable")
 	s.older = append(s.older, taken{s.snapshot, s.base, s.baseIDs})
