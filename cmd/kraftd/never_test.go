@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -102,6 +103,7 @@ var mistakes = map[string]func(*owner){
 		o.runs()
 		require.NoError(o, os.RemoveAll(o.log("")))
 		o.warned("this voter has run before, but its log is gone")
+		wipeWhileTheLeaderIsDown(o.T)
 	},
 	"format most voters anew": formatMostVoters,
 }
@@ -325,4 +327,32 @@ func formatMostVoters(only *owner) {
 	for _, o := range nodes {
 		require.True(t, hasAlice(o))
 	}
+}
+
+// wipeWhileTheLeaderIsDown deletes the log of the only follower that has a committed record. That node must not elect the
+// other follower.
+func wipeWhileTheLeaderIsDown(t *testing.T) {
+	v := startVoters(t, "controller.quorum.fetch.timeout.ms=2000\n")
+	leader := int(v.leader()) - 1
+	wiped, lagging := (leader+1)%3, (leader+2)%3
+	v.nodes[lagging].Kill()
+	adm := v.admin()
+	retry(t, func(ctx context.Context) error { return set(adm, ctx, "foo", "segment.ms", "1000") })
+	v.nodes[leader].Kill()
+	v.nodes[wiped].Kill()
+	require.NoError(t, os.RemoveAll(filepath.Join(v.dir, fmt.Sprint("d", wiped+1), "__cluster_metadata-0")))
+	v.start(lagging)
+	v.start(wiped)
+	logs := func(text string) func() bool {
+		return func() bool { return strings.Contains(v.nodes[wiped].Err.String(), text) }
+	}
+	require.Eventually(t, logs(fmt.Sprintf("waits for an answer from node %d, since", leader+1)), time.Minute, 5*time.Millisecond)
+	v.start(leader)
+	require.Eventually(t, logs(`"msg":"repaired the log"`), time.Minute, 5*time.Millisecond)
+	v.nodes[leader].Kill()
+	retry(t, func(ctx context.Context) error {
+		value, err := get(adm, ctx, "foo", "segment.ms")
+		require.True(t, err != nil || value == "1000", "the value is %q", value)
+		return err
+	})
 }

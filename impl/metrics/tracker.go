@@ -200,6 +200,16 @@ func (t *Tracker) Ready() (reason string) {
 // Alive returns "" if the node's event loop is running, which means that its last step is no older than limit.
 // Otherwise it returns the reason. Every replica steps at least whenever one of its timers expires.
 func (t *Tracker) Alive(limit time.Duration) (reason string) {
+	if reason = t.stuck(limit); reason == "" {
+		return ""
+	}
+	if w, _ := t.askNetwork(); w.Impairment != "" {
+		reason += ": " + w.Impairment
+	}
+	return reason
+}
+
+func (t *Tracker) stuck(limit time.Duration) (reason string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	switch age := t.now().Sub(t.ended); {

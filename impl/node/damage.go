@@ -8,7 +8,9 @@ import (
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
+	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/log"
+	"github.com/quorate/quorate/impl/node/internal/disk"
 	"github.com/quorate/quorate/impl/snapshot"
 	"github.com/quorate/quorate/internal/shared/host"
 	"github.com/quorate/quorate/traces/event/calls"
@@ -130,6 +132,13 @@ func (n *Node) prepareRepair() error {
 	}
 	n.applier.goroutines.Go(func() { warn(n.applier.salvage()) })
 	return n.applier.wait()
+}
+
+// repairCanFollow reports whether an error of closing the log leaves only files that a repair replaces or waits for. A
+// failed flush is always fatal.
+func (n *Node) repairCanFollow(unclosed error) bool {
+	l := n.storage.Log()
+	return (disk.IsShortage(unclosed) || errors.Is(unclosed, fs.ErrNotExist)) && l.FlushedEnd() == l.EndOffset()
 }
 
 // lentListener is a listener that stays open if keep returns true. Close then only interrupts Accept.

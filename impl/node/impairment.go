@@ -86,16 +86,20 @@ const (
 	minDiskLimit = 2 * time.Second
 	// slowHandOverGap is the number of time limits between two hand-overs for a disk that is merely slow. All disks may be.
 	slowHandOverGap = 30
+	// shortageLimits is the number of time limits for which a leader keeps its role during a shortage.
+	shortageLimits = 3
 )
 
 // watchDisk reports a disk that is slow, hangs or is short of something, until the node stops. A leader then hands over.
 func (n *Node) watchDisk() {
 	limit := max(time.Duration(n.coreCfg.FetchTimeout)*time.Millisecond, minDiskLimit)
 	var last disk.Timing
-	var seen int
+	var seen, seenShort int
 	var nextHandOver time.Time
 	for range n.group.Every(limit / diskChecks) {
-		n.noteShortage()
+		if seenShort++; !n.noteShortage() {
+			seenShort = 0
+		}
 		oldest, pending := n.disk.Oldest()
 		if seen++; !pending || oldest != last {
 			last, seen = oldest, 0
@@ -105,7 +109,8 @@ func (n *Node) watchDisk() {
 			text, gap = fmt.Sprintf("the disk hangs: its attempt to %s has not ended for %v", oldest.What, waited.Round(time.Second)), 2*limit
 		}
 		n.impair(CauseSlowDisk, text)
-		if text != "" && n.loop.State().Role == core.Leader && time.Now().After(nextHandOver) {
+		unfit := text != "" || seenShort >= shortageLimits*diskChecks
+		if unfit && n.loop.State().Role == core.Leader && time.Now().After(nextHandOver) {
 			nextHandOver = time.Now().Add(gap)
 			n.group.Go(func() { n.handOver(limit) })
 		}
@@ -126,7 +131,7 @@ func slowFlushes(latest []disk.Timing, limit time.Duration) string {
 }
 
 // noteShortage reports an operation that waits for descriptors or space, or a background write that keeps failing.
-func (n *Node) noteShortage() {
+func (n *Node) noteShortage() (short bool) {
 	err := n.disk.Shortage()
 	if failed := n.loop.CheckpointError(); err == nil && disk.IsShortage(failed) {
 		err = failed
@@ -139,6 +144,7 @@ func (n *Node) noteShortage() {
 	}
 	n.impair(CauseDiskFull, full)
 	n.impair(CauseDescriptors, descriptors)
+	return err != nil
 }
 
 // handOver transfers the leadership to the voter that has fetched most, if that keeps up.

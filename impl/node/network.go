@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -30,7 +31,9 @@ type Network struct {
 	// TraceGaps counts how often the recording began to lose entries.
 	TraceGaps uint64
 	// Impaired has bit i set while the node has an [Impairment] with the cause ImpairmentCauses[i].
-	Impaired uint32
+	// Impairment is the text of the most urgent one.
+	Impaired   uint32
+	Impairment string
 	// Checks counts the background checks that have found no damage, Restored the small files that they have written
 	// again, and Compared the comparisons of the machine's state with a peer's.
 	Checks, Restored, Compared uint64
@@ -46,6 +49,7 @@ func (n *Node) Network() Network {
 	}
 	for _, i := range n.Impairments() {
 		s.Impaired |= 1 << slices.Index(ImpairmentCauses, i.Cause)
+		s.Impairment = cmp.Or(s.Impairment, i.Text)
 	}
 	if n.State().Role != core.Leader {
 		s.Trouble = n.leaderTrouble()

@@ -183,7 +183,11 @@ func (n *Node) run() {
 	if damage != nil && stuck == nil {
 		stuck = n.prepareRepair()
 	}
-	if err := cmp.Or(n.loop.Close(), stuck); err != nil {
+	unclosed := n.loop.Close()
+	if damage != nil && n.repairCanFollow(unclosed) {
+		unclosed = nil
+	}
+	if err := cmp.Or(unclosed, stuck); err != nil {
 		if cause := n.group.Err(); cause != nil {
 			err = errors.Join(cause, err)
 		}

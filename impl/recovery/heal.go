@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,6 +38,8 @@ const (
 	attempts = 3
 	// firstRetry is the delay before the peers are asked again. It doubles up to the fetch timeout.
 	firstRetry = 50 * time.Millisecond
+	// shortageRetry is the delay before a repair starts again after a shortage.
+	shortageRetry = time.Second
 )
 
 // Heal repairs the directory of a stopped node, and reports whether it has replaced the log. spec/repair specifies it. It
@@ -49,6 +52,36 @@ const (
 // If cfg.Properties is set, the directory must have that file, which then supplies the cluster id and the directory id.
 func Heal(ctx context.Context, cfg node.Config, o HealOptions) (repaired bool, err error) {
 	dir := directory{fileSystem(cfg), path.Clean(cfg.Dir)}
+	var waitsFor string
+	for waited := time.Duration(0); ; waited += shortageRetry {
+		repaired, err = heal(ctx, cfg, dir, o)
+		cause := shortageCause(err)
+		if cause == "" || waited >= cfg.ShortageTimeout {
+			if waited > 0 && err == nil {
+				loggerOf(cfg).Info("the node has recovered", "cause", waitsFor)
+			}
+			return repaired, err
+		}
+		if waited == 0 {
+			waitsFor = cause
+			loggerOf(cfg).Warn("the node is impaired", "cause", cause, "why", err)
+		}
+		if o.Trouble != nil {
+			o.Trouble(err.Error())
+		}
+		select {
+		case <-time.After(shortageRetry):
+		case <-ctx.Done():
+			return false, err
+		}
+	}
+}
+
+// heal implements Heal, but fails at the first shortage of descriptors or space.
+func heal(ctx context.Context, cfg node.Config, dir directory, o HealOptions) (repaired bool, err error) {
+	if _, err := dir.fsys.List(dir.path); shortageCause(err) != "" {
+		return false, err
+	}
 	if !dir.mayNeedRepair(cfg) {
 		return false, nil
 	}
@@ -69,7 +102,7 @@ func Heal(ctx context.Context, cfg node.Config, o HealOptions) (repaired bool, e
 		case h.torn && !errors.Is(err, ErrNoCopy) && !dir.exchanging():
 			h.log.Warn("cannot compare the end of the log with the peers", "error", err)
 			return false, nil
-		case attempt < attempts && ctx.Err() == nil && !errors.Is(err, ErrNoCopy):
+		case attempt < attempts && ctx.Err() == nil && !errors.Is(err, ErrNoCopy) && shortageCause(err) == "":
 			h.log.Warn("the repair has failed, and starts again", "error", err)
 		case h.damage == nil:
 			return false, fmt.Errorf("repair %s: %w", dir.path, err)
@@ -96,12 +129,12 @@ type healer struct {
 	fetched   []*replica // the parts of the peers' logs that this round has downloaded
 }
 
+func loggerOf(cfg node.Config) *slog.Logger {
+	return cmp.Or(cfg.Logger, slog.Default()).With("node", int(cfg.ID))
+}
+
 func newHealer(cfg node.Config, dir directory, o HealOptions) *healer {
-	logger := cfg.Logger
-	if logger == nil {
-		logger = slog.Default()
-	}
-	h := &healer{HealOptions: o, cfg: cfg, dir: dir, log: logger.With("node", int(cfg.ID))}
+	h := &healer{HealOptions: o, cfg: cfg, dir: dir, log: loggerOf(cfg)}
 	for _, v := range cfg.Voters {
 		if v.ID != cfg.ID {
 			h.learn(v.Addr)
@@ -144,7 +177,9 @@ func (h *healer) run(ctx context.Context) (repaired bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	if h.opens && h.isOwn(chosen.history) {
+	if chosen == startEmpty {
+		h.log.Warn("starting with an empty log, since the quorum has a leader or no records")
+	} else if h.opens && h.isOwn(chosen.history) {
 		h.log.Info("the peers have nothing to add to the log")
 	} else if err := h.install(chosen); err != nil {
 		return false, err
@@ -160,7 +195,7 @@ func (h *healer) run(ctx context.Context) (repaired bool, err error) {
 
 // search looks for a log that may replace the node's, in rounds.
 func (h *healer) search(ctx context.Context) (*choice, error) {
-	if c := h.choose(&survey{}); c != nil {
+	if c := h.choose(&survey{}); c != nil && !h.wiped {
 		return c, nil
 	}
 	began := time.Now()
@@ -170,7 +205,10 @@ func (h *healer) search(ctx context.Context) (*choice, error) {
 		s := h.survey(ctx)
 		// A torn write is no fault, so it must not keep a majority from electing a leader.
 		s.impatient = h.torn && time.Since(began) >= h.fetchTimeout()
-		c, err := h.round(ctx, s)
+		c, err := startEmpty, error(nil)
+		if !h.wiped || !h.mayStartEmpty(s) {
+			c, err = h.round(ctx, s)
+		}
 		s.close()
 		if c != nil || err != nil {
 			return c, err
@@ -185,8 +223,8 @@ func (h *healer) search(ctx context.Context) (*choice, error) {
 		case final && verdict == nil:
 			verdict, since = fmt.Errorf("%w: %s", ErrNoCopy, why), time.Now()
 		}
-		// The peers need this node's answers to reach the same verdict.
-		if verdict != nil && (len(s.answers) == 0 || time.Since(since) >= 2*h.fetchTimeout()) {
+		// The peers need this node's answers to reach the same verdict. A leader that it does not know may still connect.
+		if verdict != nil && (len(h.cfg.Voters) == 1 || time.Since(since) >= 2*h.fetchTimeout()) {
 			return nil, verdict
 		}
 		h.report(why)
@@ -233,7 +271,10 @@ func (h *healer) install(chosen *choice) error {
 	c := contents{history: chosen.history, config: h.cfg.Log, committed: h.own.committedEnd().end, election: h.own.election}
 	end, was := chosen.history.end(), h.own.election
 	standsIn := was.Voted == int32(h.cfg.ID) && was.Leader == int32(core.NoReplica)
+	votes := slices.ContainsFunc(h.voterKeys(chosen.history.voters()), func(key core.ReplicaKey) bool { return key.ID == h.cfg.ID })
 	switch {
+	case !h.own.hasElection && !votes: // it could not make the quorum follow it to a later epoch
+		c.election = noVote(max(chosen.seenEpoch, end.epoch))
 	case !h.own.hasElection:
 		c.election = noVote(max(chosen.seenEpoch, end.epoch) + epochMargin)
 	case end.epoch > was.Epoch:
@@ -276,7 +317,7 @@ func (h *healer) close() {
 
 // mayNeedRepair reports whether the directory holds a log of this node. It takes no lock, which would create a file.
 func (d directory) mayNeedRepair(cfg node.Config) bool {
-	if d.exchanging() {
+	if d.exchanging() || d.isWiped(cfg) {
 		return true
 	}
 	names, _ := d.fsys.List(d.join(metadata.LogDir))
@@ -288,6 +329,14 @@ func (d directory) mayNeedRepair(cfg node.Config) bool {
 		return false
 	}
 	return d.hasPropertiesCopy() || !refusesConfiguration(cfg)
+}
+
+// isWiped reports whether a controller has run on the directory, and all files of its log are gone. The second copy of
+// meta.properties is written after the log's first files. An embedded node refuses such a directory.
+func (d directory) isWiped(cfg node.Config) bool {
+	names, err := d.fsys.List(d.join(metadata.LogDir))
+	empty := len(names) == 0 && (err == nil || errors.Is(err, fs.ErrNotExist))
+	return empty && !cfg.Embedded && d.hasPropertiesCopy() && !Interrupted(cfg)
 }
 
 // refusesConfiguration reports whether the directory belongs to another node, or to other voters.

@@ -35,15 +35,23 @@ type inspection struct {
 	// torn if an interrupted write would explain everything.
 	damage      error
 	opens, torn bool
+	// wiped is set if the whole log directory of a node that has run is gone, which an operator may have intended.
+	wiped bool
 }
 
 // inspect reads the log as the node would. It leaves errors other than damage to the node.
 func (h *healer) inspect() error {
 	fsys, dir := h.dir.fsys, h.dir.join(metadata.LogDir)
+	if h.wiped = h.dir.isWiped(h.cfg); h.wiped {
+		h.damage = fmt.Errorf("%s is empty, but the node has run before: its log and its vote are lost", dir)
+		return nil
+	}
 	tail, err := driver.Check(fsys, dir, h.cfg.Log)
 	if errors.As(err, new(*log.CorruptError)) || errors.As(err, new(*snapshot.CorruptError)) || fs.IsUnreadable(err) {
 		h.damage = err
 		return nil
+	} else if shortageCause(err) != "" {
+		return err
 	} else if err != nil {
 		return nil
 	}

@@ -212,6 +212,22 @@ type choice struct {
 	seenEpoch int32 // the highest epoch of any replica that has answered
 }
 
+// startEmpty is the choice to leave a wiped directory as it is.
+var startEmpty = new(choice)
+
+// mayStartEmpty reports whether a wiped node has nothing to repair, or can only catch up like any follower. The latter is
+// safe only while the leader keeps its majority, so a static voter prefers a repair if all its peers can settle one.
+func (h *healer) mayStartEmpty(s *survey) bool {
+	voters := h.voterKeys(nil)
+	reports, silent := h.reports(s, voters)
+	if len(voters) > 0 && len(silent) == 0 && !slices.ContainsFunc(reports, func(r copies.Report) bool { return r.Least.End > 0 }) {
+		return true
+	}
+	hasLeader := slices.ContainsFunc(s.answers, func(a *answer) bool { return a.Leads })
+	isStaticVoter := slices.ContainsFunc(voters, func(key core.ReplicaKey) bool { return key.ID == h.cfg.ID })
+	return hasLeader && (!isStaticVoter || len(silent) > 0)
+}
+
 // choose joins the node's intact data with what was fetched, and returns the first log that it may take, or nil.
 func (h *healer) choose(s *survey) *choice {
 	all := append([]*replica{h.own}, h.fetched...)
@@ -284,6 +300,8 @@ func (h *healer) explain(s *survey) (why string, final bool) {
 		return "another voter has lost its election state too", true
 	case slices.ContainsFunc(s.answers, func(a *answer) bool { return a.Refreshing }):
 		why = "waits for a peer to write a new snapshot"
+	case len(voters) == 1 && len(h.cfg.Voters) == 0 && len(s.failures) > 0:
+		why = "waits for the other nodes, which may have become voters by records that it has lost"
 	default:
 		needed := max(mayBeCommitted(reports, len(voters)).End, h.committed)
 		return fmt.Sprintf("the log may be committed up to offset %d, and can be assembled up to %d", needed, h.longestAssembled()), true

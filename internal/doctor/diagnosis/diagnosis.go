@@ -69,7 +69,8 @@ const (
 	describe = "kraftd quorum describe -status -bootstrap-controller HOST:PORT"
 	timeline = "quorate kafka-log LOGS"
 	compare  = "quorate metadata check DATA-DIRECTORIES-OF-ALL-NODES"
-	replace  = "Delete nothing yet. If the other voters have intact copies and a leader, `kraftd recover` prints a plan to repair this copy from one of theirs. Otherwise it prints a plan to rebuild the quorum (docs/recovery.md)."
+	replace  = "Delete nothing yet. kraftd repairs such files itself, once it and the other voters run (docs/repair.md). " +
+		"If the other voters have intact copies and a leader, `kraftd recover` prints a plan to repair this copy from one of theirs. Otherwise it prints a plan to rebuild the quorum (docs/recovery.md)."
 )
 
 type entry struct {
