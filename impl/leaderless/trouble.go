@@ -26,6 +26,8 @@ const (
 	Refuses
 	// Unauthenticated means that the SASL login fails.
 	Unauthenticated
+	// Damaged means that the peer does not vote, because it waits for the repair of a file.
+	Damaged
 
 	otherCluster
 	otherNode
@@ -71,6 +73,8 @@ func (v *View) check(p *Peer) finding {
 		return found(Insecure, "no TLS%s", reason)
 	case Unauthenticated:
 		return found(Unauthenticated, "SASL authentication failed%s", reason)
+	case Damaged:
+		return found(Damaged, "a file is damaged, so it does not vote before it is repaired")
 	case Foreign:
 		return found(Foreign, "no controller answers%s", reason)
 	default:
@@ -119,6 +123,8 @@ func (v *View) advice(kind Trouble) string {
 			return "Start the stopped nodes. If addresses have changed, controller.quorum.bootstrap.servers must list the current addresses on all nodes"
 		}
 		return "Start the stopped nodes, or correct their addresses in controller.quorum.voters on all nodes"
+	case Damaged:
+		return "The log of the damaged node says which peers it waits for (docs/repair.md)"
 	case Nameless:
 		return "Correct the host name or the DNS setup. In Kubernetes the headless service needs publishNotReadyAddresses, since nodes must find each other before they are ready"
 	case Insecure:

@@ -194,6 +194,11 @@ func (n *Node) probePeer(ctx context.Context, p *leaderless.Peer) error {
 		}
 	}
 	t := &q.Topics[0].Partitions[0]
+	t.UnknownTags.Each(func(tag uint32, cause []byte) {
+		if standsBy := tag == wire.CauseTag && string(cause) == CauseDamage && t.LeaderEpoch <= 0; standsBy {
+			p.Trouble = leaderless.Damaged
+		}
+	})
 	if t.LeaderEpoch > 0 { // Kafka's error responses leave all fields at 0
 		s.Leader, s.Epoch = core.ReplicaID(t.LeaderID), core.Epoch(t.LeaderEpoch)
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -117,7 +118,11 @@ func TestRepairSettlesALostTail(t *testing.T) {
 				lose(c, early)
 
 				require.NoError(c.t, c.open(time.Minute, 3))
+				var seen atomic.Value
+				other := c.nodes[3]
+				time.AfterFunc(30*time.Second, func() { seen.Store(other.Status().Trouble) })
 				err := c.open(time.Minute, 2)
+				require.Contains(c.t, seen.Load(), "a file is damaged, so it does not vote")
 				require.ErrorIs(c.t, err, context.DeadlineExceeded)
 				require.ErrorContains(c.t, err, "waits for an answer from node 1")
 				require.NoError(c.t, c.open(time.Minute, 1, 2))
