@@ -120,6 +120,31 @@ func TestLastingShortageStopsTheNode(t *testing.T) {
 	})
 }
 
+func TestRepairOutlastsAFullDisk(t *testing.T) {
+	onDamageable(t, 3, nil, func(c *damageable) {
+		c.add(1, 20)
+		c.requireCurrent(2)
+		time.Sleep(2 * time.Second) // the node saves its offsets
+		c.flip(2, ".log", 0.1)
+		c.computers[2].Inject(simhost.FullDisk, node.DefaultCheckEvery+node.DefaultShortageTimeout/2)
+		time.Sleep(node.DefaultCheckEvery + node.DefaultShortageTimeout/3)
+		require.Contains(c.t, c.nodes[2].Status().Trouble, "the repair has failed")
+		c.requireCurrent(2)
+		c.requireIntact(2)
+	})
+}
+
+func TestLeaderWithoutDescriptorsHandsOver(t *testing.T) {
+	a := new(ailments)
+	onDamageable(t, 3, ailing(a, prometheus.NewRegistry()), func(c *damageable) {
+		defer a.noDescriptors.Store(false)
+		a.noDescriptors.Store(true)
+		c.add(1, 1) // the leader must now save its committed offset
+		time.Sleep(node.DefaultShortageTimeout / 2)
+		require.Contains(c.t, []int{2, 3}, c.nodes[2].Status().Leader)
+	})
+}
+
 func TestLeaderWithABadDiskHandsOver(t *testing.T) {
 	for want, flushTime := range map[string]time.Duration{"the disk hangs": time.Hour, "the disk is slow": time.Second} {
 		a, registry := new(ailments), prometheus.NewRegistry()
