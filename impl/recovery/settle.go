@@ -289,6 +289,9 @@ func (h *healer) explain(s *survey) (why string, final bool) {
 	switch {
 	case len(voters) == 0 && len(s.answers) == 0:
 		why = "waits for a leader to connect, since it knows no voter"
+	case len(voters) == 0 && len(s.failures) == 0 && !slices.ContainsFunc(s.answers, func(a *answer) bool { return a.Running }):
+		return fmt.Sprintf("the voters are unknown, the %d known peers are damaged too, and the log can be assembled up to offset %d",
+			len(s.answers), h.longestAssembled()), true
 	case s.retry || len(voters) == 0:
 		why = "waits for a peer to send an intact copy"
 	case len(silent) > 0:

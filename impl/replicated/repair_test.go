@@ -55,6 +55,27 @@ func TestRepairRefusesWithoutACopy(t *testing.T) {
 	}
 }
 
+// The snapshots were the only record of the voters, so no node can tell that all of them have answered.
+func TestRepairRefusesWithoutTheVoters(t *testing.T) {
+	onDamageable(t, 3, nil, func(c *damageable) {
+		for _, id := range c.ids() {
+			c.add(1, 5)
+			c.trim(id)
+		}
+		c.close(c.ids()...)
+		for _, id := range c.ids() {
+			c.remove(id, ".checkpoint")
+			for _, name := range must(c.disk(id).List(dataLogDir)) {
+				if strings.HasSuffix(name, ".log") {
+					require.NoError(c.t, c.disk(id).Remove(dataLogDir+"/"+name))
+				}
+			}
+		}
+		err := c.open(time.Hour, c.ids()...)
+		require.Equal(c.t, 3, strings.Count(err.Error(), "the 2 known peers are damaged too"), err)
+	})
+}
+
 func TestRepairCanBeTurnedOff(t *testing.T) {
 	off := func(c *damageable) { c.tune = func(cfg *replicated.Config) { cfg.DisableRepair = true } }
 	onDamageable(t, 3, off, func(c *damageable) {
