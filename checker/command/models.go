@@ -113,8 +113,7 @@ func (p *Program) summarizeModules(w io.Writer) error {
 		}
 	}
 	fmt.Fprintf(&b, `
-%[1]s models NAME         describes a model
-%[1]s models -all         describes all, including the generated ones
+%[1]s models NAME         describes a model; -all describes all, including the generated ones
 %[1]s check -model NAME   checks a model; deep ones are large
 %[1]s live -model NAME    checks a live model
 `, p.Name)

@@ -121,7 +121,7 @@ var _ = add(28, "a node without an id, restarted against another cluster: it joi
 	b.set("broker.rack", "B")
 	p.configure(observerConfig(b.voters)...)
 	p.knows("B", p.launch())
-	b.places[0].has(p.batches())
+	eventually(t, "it has the log of B", func() bool { return slices.EqualFunc(b.places[0].batches(), p.batches(), slices.Equal) })
 	require.NotContains(t, p.data(), text(setting("broker.rack", "A"))[0])
 })
 
