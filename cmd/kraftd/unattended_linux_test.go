@@ -203,7 +203,7 @@ func (u *unattended) resources() (r resources) {
 	return r
 }
 
-// requireLevel compares the peaks of the last third of a run with those of the third before it.
+// requireLevel compares the peaks of the last third of a run with earlier ones.
 func requireLevel(t *testing.T, samples []resources) {
 	const growth, settled = 1.25, 5
 	third := len(samples) / 3
@@ -221,7 +221,8 @@ func requireLevel(t *testing.T, samples []resources) {
 	t.Logf("peaks by thirds: %+v, %+v, %+v", peak(samples[:third]), middle, last)
 	require.Less(t, float64(last.memoryKiB), growth*float64(middle.memoryKiB))
 	require.Less(t, float64(last.descriptors), growth*float64(middle.descriptors))
-	require.Less(t, float64(last.diskKiB), growth*float64(middle.diskKiB))
+	// A repair may replace a log by a snapshot, so the directories are far below their retention for much of the time.
+	require.Less(t, float64(last.diskKiB), growth*float64(peak(samples[:2*third]).diskKiB))
 }
 
 // counters is a client that increments its keys in turn. It reads each key first, so it reads back every acknowledged
