@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -83,8 +84,11 @@ func TestSecretsAreNotPrinted(t *testing.T) {
 	logs := filepath.Join(dir, "d", metadata.LogDir)
 	require.Eventually(t, func() bool {
 		found, _ := filepath.Glob(filepath.Join(logs, "*.checkpoint"))
-		return len(found) > 1
-	}, time.Minute, 10*time.Millisecond)
+		return slices.ContainsFunc(found, func(name string) bool {
+			content, _ := os.ReadFile(name)
+			return strings.Contains(string(content), open)
+		})
+	}, time.Minute, 10*time.Millisecond, "a snapshot has the settings")
 	require.NoError(t, node.Process.Signal(os.Interrupt))
 	node.Wait()
 	said["log"] = node.Out.String() + node.Err.String()
