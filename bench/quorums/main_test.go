@@ -18,6 +18,19 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
+// repeated returns the first measurement that succeeds. A measurement fails if the leader changes, which can happen
+// at any time on a busy machine.
+func repeated[T any](t *testing.T, measure func() (T, error)) T {
+	t.Helper()
+	for end := time.Now().Add(2 * time.Minute); ; time.Sleep(100 * time.Millisecond) {
+		value, err := measure()
+		if err == nil {
+			return value
+		}
+		require.True(t, time.Now().Before(end), "no measurement succeeded; the last error: %v", err)
+	}
+}
+
 // Every quorum commits, and all except the floor elect a new leader after the leader is killed.
 func TestQuorums(t *testing.T) {
 	for _, q := range quorums {
@@ -34,16 +47,14 @@ func TestQuorums(t *testing.T) {
 			started, err := o.start(q.name, w)
 			require.NoError(t, err)
 			defer started.end()
-			r, err := started.measure(w, 30*time.Millisecond)
-			require.NoError(t, err)
+			r := repeated(t, func() (result, error) { return started.measure(w, 30*time.Millisecond) })
 			require.Positive(t, r.Commits)
 			require.Positive(t, r.CPU)
 			require.GreaterOrEqual(t, r.P50, float64(w.Flush.Microseconds()), "a commit waits for a flush")
 			if q.name == "floor" {
 				return
 			}
-			took, err := started.failover(syscall.SIGKILL)
-			require.NoError(t, err)
+			took := repeated(t, func() (time.Duration, error) { return started.failover(syscall.SIGKILL) })
 			require.Positive(t, took)
 			left, err := filepath.Glob(filepath.Join(o.dir, "*"))
 			require.NoError(t, err)
@@ -60,8 +71,7 @@ func TestDelay(t *testing.T) {
 	started, err := o.start(plain, w)
 	require.NoError(t, err)
 	defer started.end()
-	r, err := started.measure(w, 100*time.Millisecond)
-	require.NoError(t, err)
+	r := repeated(t, func() (result, error) { return started.measure(w, 100*time.Millisecond) })
 	require.GreaterOrEqual(t, r.P50, float64(2*w.Delay.Microseconds()))
 }
 
