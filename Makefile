@@ -9,7 +9,7 @@ CHAOSSEED ?= 1
 SIMSEEDS ?= 1-2000
 PROGRAMSEEDS ?= 1-300
 SIMTIME  ?= 1h
-RELEASED ?= 9e644c3d
+RELEASED ?= 521bfe27
 SINCE    ?= HEAD
 PARALLEL ?= 2
 MPICC    ?= mpicc
@@ -95,6 +95,7 @@ deep-nodes:
 	go test -count=1 -v -timeout 1h -run TestUnattended ./cmd/kraftd -unattended 20m
 	$(MAKE) chaos CHAOS=300
 	$(MAKE) upgrade
+	$(MAKE) upgrade RELEASED=9e644c3d
 	$(MAKE) upgrade RELEASED=2bf5c36
 	cd bench/sqlite && go run . -for 10m
 
