@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"sync"
 	"unicode/utf16"
 
 	"github.com/klauspost/compress/zstd"
@@ -108,23 +107,13 @@ func (l *Lines) text(r io.Reader) (io.Reader, error) {
 	return ended(in), nil
 }
 
-// idleDecoders holds the zstd decoders of closed files. Allocating a window takes longer than reading a short trace.
-var idleDecoders sync.Pool
-
 // unpackZstd gives x a decoder until the file is closed.
-func (l *Lines) unpackZstd(x *expanding) (err error) {
-	z, idle := idleDecoders.Get().(*zstd.Decoder)
-	if !idle {
-		z, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxWindow(maxWindow))
-		if err != nil {
-			return err
-		}
-	}
+func (l *Lines) unpackZstd(x *expanding) error {
+	z, release := decoders.get()
 	x.unpacked = z
 	l.close = append(l.close, func() error {
 		x.unpacked = nil
-		defer idleDecoders.Put(z)
-		return z.Reset(nil)
+		return release()
 	})
 	return z.Reset(countingInput{x})
 }
