@@ -197,7 +197,9 @@ func (v *validator) takeSnapshot(n *node, s *state, e *event.Event) {
 		w.Loaded = w.at
 	}
 	if rewrites := s.snapshot > 0 && w.Loaded == w.Snap && e.End <= s.snapshot; rewrites {
-		return // the file was damaged, or writing it had failed
+		// The file was damaged, or writing it had failed. The state does not change, but the contents must be right.
+		v.image(s, w, e, "SnapshotStable")
+		return
 	}
 	v.enabled(e, v.boot.TakeSnapshot(&w.Controller))
 	v.image(s, w, e, "SnapshotStable")

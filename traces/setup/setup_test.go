@@ -171,6 +171,26 @@ func TestRecorded(t *testing.T) {
 	}
 }
 
+// A node that repairs itself writes a snapshot again at the same offset.
+func TestSnapshotWrittenAgain(t *testing.T) {
+	again := func(edit func(*event.Image)) *Result {
+		r := open(t)
+		r.alone = true
+		at := r.find(1, "TakeSnapshot", 0)
+		second, image := r.events[1][at], *r.events[1][at].Image
+		edit(&image)
+		second.Image = &image
+		r.events[1] = append(r.events[1], second)
+		r.move(1, len(r.events[1])-1, at+1)
+		return r.validate(Options{})
+	}
+	require.Nil(t, again(func(*event.Image) {}).Rejection)
+
+	wrong := again(func(image *event.Image) { image.Cluster = "" })
+	require.Equal(t, traces.Rejected, wrong.Verdict)
+	require.Contains(t, wrong.Rejection.Text(), "image.clusterId: specification A, recorded none")
+}
+
 // An earlier version has formatted a node with credentials, and this one starts it without recording their digest.
 func TestUpgradeHidesDigest(t *testing.T) {
 	r := open(t)
