@@ -11,7 +11,7 @@ import (
 // Key is a key of the digests in a recording, and the nodes that have used it.
 type Key = stream.Key
 
-// keysText says between which nodes no digests were compared.
+// keysText lists the nodes between which no digests were compared.
 func keysText(keys []Key) string {
 	var users []string
 	for _, k := range keys {

@@ -55,7 +55,7 @@ The final committed log is read from committed.ndjson(.zst) next to the history.
 that file, a lost acknowledged append is detected only if a client read the log without
 it, or read another record at its offset.
 
-A verdict rests on the answered operations, which the column known counts. Without any, there
+A verdict is based on the answered operations, which the column known counts. Without any, there
 is none. If the directory of a log's history has traces too, the history must belong to them:
 its offsets must fit the log that they commit.
 

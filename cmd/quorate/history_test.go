@@ -52,7 +52,7 @@ func TestHistoryCheck(t *testing.T) {
 		code  int
 		says  []string
 	}{
-		{"linearizable", aHistory, exitHolds, []string{"linearizable", "rests on 5 answered operations"}},
+		{"linearizable", aHistory, exitHolds, []string{"linearizable", "is based on 5 answered operations"}},
 		{"no answer", []string{aHistory[0], aHistory[3]}, exitLimit, []string{"undecided", "nothing was checked"}},
 		{"only a header", aHistory[:1], exitLimit, []string{"undecided", "nothing was checked"}},
 		{"a stale read", tampered(6, `"offset":5,"value":"1-3"`, `"offset":3,"value":"1-2"`), exitViolated, []string{`not linearizable`, `the append of "1-3" at offset 4`, "the read of end offset 3", "register: "}},

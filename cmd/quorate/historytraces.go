@@ -69,7 +69,7 @@ func (r *historyReport) matchTraces(file historyFile, h *history.History, log []
 	return linear.Linearizable
 }
 
-// basis says what the verdict on a linearizable history of a log rests on.
+// basis describes the evidence for the verdict on a linearizable history of a log.
 func (r *historyReport) basis() string {
 	text := r.Name + ": " + restsOn(r.Known)
 	if m := r.Traces; m != nil {
@@ -80,9 +80,9 @@ func (r *historyReport) basis() string {
 
 func restsOn(answered int) string {
 	if answered == 1 {
-		return "the verdict rests on 1 answered operation"
+		return "the verdict is based on 1 answered operation"
 	}
-	return fmt.Sprintf("the verdict rests on %d answered operations", answered)
+	return fmt.Sprintf("the verdict is based on %d answered operations", answered)
 }
 
 func (j *commonReport) notMatchedText() string {

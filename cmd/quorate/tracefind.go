@@ -57,7 +57,7 @@ func severalRuns(who string, runs []traces.Recording) error {
 		who, len(runs), runs[0].Name, runs[1].Name)
 }
 
-// noteRecordingFlags says which of the given flags have no effect on a recording, or less than on traces.
+// noteRecordingFlags prints which of the given flags have no effect on a recording, or less than on traces.
 func noteRecordingFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	hidden, _ := f.GetInt("hidden") // 0 if the command has no such flag
@@ -73,7 +73,7 @@ func noteRecordingFlags(cmd *cobra.Command) {
 		"at an exit, and a voter that loses its disk")
 }
 
-// noteHiddenAt says which nodes of --hidden-at have recorded nothing.
+// noteHiddenAt prints which nodes of --hidden-at have recorded nothing.
 func noteHiddenAt(cmd *cobra.Command, runs []traces.Recording) {
 	ids, _ := cmd.Flags().GetInt32Slice("hidden-at") // nil if the command has no such flag
 	for _, id := range ids {

@@ -70,7 +70,9 @@ func (o *options) adoptFiles(log *slog.Logger) {
 		dirs = Directories(o.file)
 	}
 	for _, dir := range dirs {
-		if err := fs.AdoptFiles(dir, ".lock", "incarnation", metaprops.FileName, metaprops.CopyName, metadata.LegacyFile, metadata.LogDir, accessFile, accessFile+accessCopySuffix, expectedVoterFile); err != nil {
+		err := fs.AdoptFiles(dir, ".lock", "incarnation", metaprops.FileName, metaprops.CopyName, metadata.LegacyFile,
+			metadata.LogDir, accessFile, accessFile+accessCopySuffix, expectedVoterFile)
+		if err != nil {
 			log.Warn("the directory's owner cannot use the files of this process: run kraftd as that user", "error", err)
 		}
 	}

@@ -23,7 +23,7 @@ import (
 )
 
 // Standby stands in for a node whose directory is being repaired, and is meant for package recovery. It serves the node's
-// intact data with the node's security settings, and tells tools what is wrong. It never votes or fetches.
+// intact data with the node's security settings, and reports the damage to tools. It never votes or fetches.
 type Standby struct {
 	cfg     Config
 	codec   *wire.Codec

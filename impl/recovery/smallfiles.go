@@ -200,7 +200,8 @@ func precedes(a, b quorumstate.Election) bool {
 	}
 }
 
-// dropDamagedCommitted deletes the file committed if it is damaged. The log cannot tell what it held, and the leader will.
+// dropDamagedCommitted deletes the file committed if it is damaged. Its offset cannot be derived from the
+// log; the node learns it from the leader.
 func (h *healer) dropDamagedCommitted() error {
 	name := h.dir.join(metadata.LogDir, driver.CommittedFile)
 	below, sealed, err := smallfile.ReadNumber(h.dir.fsys, name)

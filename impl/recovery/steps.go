@@ -33,7 +33,8 @@ func (p *planner) listSteps(voters []int32) {
 		controllers = slices.AppendSeq(controllers, maps.Keys(s.image.Controllers))
 	}
 	controllers = slices.Compact(slices.Sorted(slices.Values(controllers)))
-	p.Steps = []string{"Stop all nodes, and keep each one stopped until its steps below start it. On a broker, leave the partition directories and meta.properties in place. " +
+	p.Steps = []string{"Stop all nodes, and keep each one stopped until its steps below start it. " +
+		"On a broker, leave the partition directories and meta.properties in place. " +
 		"A broker without a quorum may not finish its shutdown: kill it then. It counts as stopped uncleanly, so its partitions may need an unclean election."}
 	for i, id := range voters {
 		var s nodeSteps

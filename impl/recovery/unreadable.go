@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/impl/node"
 )
 
-// isShortage reports whether an error is one of the process, and says nothing about a file.
+// isShortage reports whether an error is a shortage of the process, not damage to a file.
 func isShortage(err error) bool {
 	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) || errors.Is(err, syscall.ENOMEM)
 }

@@ -60,7 +60,7 @@ func convert(paths []string, take func(*segments.Item) bool) (calls int, err err
 	return calls, nil
 }
 
-// turn orders the next calls of the nodes, so that what a call says of an offset follows the batches below it.
+// turn orders the next calls of the nodes, so that a call that names an offset follows the batches below it.
 func (f *oldFile) turn() int64 {
 	if e := &f.next; e.Action != event.Apply {
 		return 2*max(e.End, e.Base+int64(len(e.Records))) + 1

@@ -8,7 +8,7 @@ type report struct {
 	at      position
 }
 
-// reported says how an offset was reported before. A higher value is more useful.
+// reported describes how an offset was reported before. A higher value is more useful.
 type reported int
 
 const (

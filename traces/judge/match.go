@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/traces/history"
 )
 
-// Match says whether a history belongs to the traces of a run.
+// Match describes whether a history belongs to the traces of a run.
 type Match struct {
 	// Verdict is Rejected if they contradict each other. It is Undecided if the traces commit records that the history
 	// does not account for. Why is then the reason.

@@ -181,7 +181,8 @@ func (r *Report) advise(ref *replica, all []*replica) {
 				"A broker that starts without one may set partitions aside", l.Node, l.Name)
 		case len(voters) > 0 && len(intact) > len(voters)/2:
 			d.Remedy = fmt.Sprintf("The intact copies %s are a majority of the %d voters. Once they have a leader, replace the damaged disk (docs/recovery.md, \"One disk is lost\"). "+
-				"If it also holds partitions, keep it: `kraftd recover` prints a plan to repair the metadata log alone. kraftd tries that itself when it starts (docs/repair.md)",
+				"If it also holds partitions, keep it: `kraftd recover` prints a plan to repair the metadata log alone. "+
+				"kraftd tries that itself when it starts (docs/repair.md)",
 				strings.Join(intact, " and "), len(voters))
 		default:
 			d.Remedy = "These copies do not show an intact majority of the voters, so delete nothing. Check the other controllers' and the brokers' copies too; " +

@@ -1,7 +1,7 @@
 // Package digest turns the fast hashes of logs, batches and states into digests that may leave a node.
 //
 // A fast hash lets anyone test a guess at what it covers, such as a password in a configuration. A digest is the
-// HMAC-SHA-256 of that hash, so it tells nothing without the key, except whether it equals another one.
+// HMAC-SHA-256 of that hash, so it reveals nothing without the key, except whether it equals another one.
 package digest
 
 import (

@@ -1,7 +1,7 @@
 // Package segments finds the recordings among the files that an operator brings, and reads them as one sequence of
 // entries for each node.
 //
-// Names, directories and inodes say nothing: a file may be renamed, compressed, joined with others, half copied, or
+// Names, directories and inodes are ignored: a file may be renamed, compressed, joined with others, half copied, or
 // overwritten while it is read. Each segment's first line states its node and its place, and a segment may have any
 // number of copies, of which the longest is read.
 //

@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// facts is what some files say about the run that they come from.
+// facts holds the evidence in some files about the run that they come from.
 type facts struct {
 	disks map[event.Node]bool // of the recording nodes
 	// processes has the connection ranges of each incarnation that is recorded or heard from. They are random, and so

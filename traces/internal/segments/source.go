@@ -43,7 +43,7 @@ type source struct {
 	parts    []*part
 
 	// whole is the offset after the last newline, and lines counts those. head has the file's first bytes and tail
-	// those before whole: they tell a file that has grown from one that was overwritten.
+	// those before whole: they distinguish a file that has grown from one that was overwritten.
 	whole, lines int64
 	head, tail   []byte
 }
@@ -194,7 +194,7 @@ func decodingError(err error) error {
 	return err
 }
 
-// sniffTrace reads the node of a trace. Only its name says whether a recording follows it.
+// sniffTrace reads the node of a trace. Only its name shows whether a recording follows it.
 func (s *source) sniffTrace() (kind, error) {
 	r, err := event.NewReader(io.NewSectionReader(s.handle, 0, s.info.Size()), s.Name)
 	if err != nil {
@@ -215,7 +215,7 @@ func (s *source) sniffTrace() (kind, error) {
 	return traceKind, nil
 }
 
-// measure finds the length of a trace, which is not needed to tell its run.
+// measure finds the length of a trace, which is not needed to identify its run.
 func (s *source) measure() {
 	p := s.parts[0]
 	if p.end >= 0 {
@@ -229,7 +229,7 @@ func (s *source) measure() {
 	p.whole, s.problem = p.end, decodingError(err)
 }
 
-// isCut reports whether the header says now that the segment's end is missing. The node sets that mark in place.
+// isCut reports whether the header now marks the segment's end as missing. The node sets that mark in place.
 func (p *part) isCut() bool {
 	if p.header.Cut || !p.source.plain {
 		return p.header.Cut

@@ -162,7 +162,7 @@ func (s *Engine) admitAll(e *event.Event) bool {
 	return ok
 }
 
-// Scanned tells the engine that its files were scanned.
+// Scanned notifies the engine that its files were scanned.
 func (s *Engine) Scanned() error {
 	for _, source := range s.Files.Nodes {
 		if !s.admit(source.ID) {

@@ -9,7 +9,7 @@ import (
 // in placeholders, which must never be compared with another log. A log gets them only in the three ways in this file:
 // from a recorded state, from a snapshot, and from the other members of a new history.
 
-// placeholders says which of a replica's records are not real.
+// placeholders records which of a replica's records are not real.
 type placeholders struct {
 	below kraft.Offset
 	// snapshot is the sender of the last part of a snapshot, or nil if that was assumed.

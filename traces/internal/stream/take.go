@@ -10,7 +10,7 @@ import (
 
 // sender describes a node at the time when it sent a message. It is immutable.
 //
-// The engine has no clock. It tells whether the past still applies by three counters, which it only compares:
+// The engine has no clock. It decides whether earlier knowledge still applies by three counters, which it only compares:
 //
 //	span  of a node, grows where its messages may be missing. Within one, a message that no event sends is a fault.
 //	life  of a node, grows where its state is taken from the recording instead of a step. A message from an earlier
