@@ -15,6 +15,9 @@ func TestStrength(t *testing.T) {
 	if os.Getenv("CI") == "" {
 		t.Skip("slow: set CI=true to run it")
 	}
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	list, err := Recordings("recorded/seed-19")
 	require.NoError(t, err)
 	s, err := Measure(list[0].Inputs, Options{Run: list[0].Run})

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"runtime/debug"
+	"slices"
 	"strings"
 	"testing"
 
@@ -243,10 +245,14 @@ func foreignCase(name string, cfg Config, do steps) crashtest.Case[used] {
 }
 
 // No crash at any operation may lose flushed data, leave a gap, or leave a log that cannot be opened.
-func TestEveryCrash(t *testing.T) { crashtest.Sweep(t, crashCases(!testing.Short())) }
+func TestEveryCrash(t *testing.T) {
+	skipSlowRace(t)
+	crashtest.Sweep(t, crashCases(!testing.Short()))
+}
 
 // TestEveryFlush checks that every flush is necessary for crash safety.
 func TestEveryFlush(t *testing.T) {
+	skipSlowRace(t)
 	crashtest.Flushes(t, crashCases(false), map[string]string{
 		"syncdir fs.WriteFile < log.(*Log).openMetadata < log.(*Log).open":           "the directory is flushed again before Open returns",
 		"syncdir fs.WriteFile < log.(*Log).writeDerived < log.(*Log).finishReset #1": "of leader-epoch-checkpoint: the recovery point follows, and flushes the directory too",
@@ -255,4 +261,16 @@ func TestEveryFlush(t *testing.T) {
 }
 
 // Every I/O failure is reported with its operation and file, and loses no data.
-func TestEveryFailure(t *testing.T) { crashtest.Failures(t, crashCases(false)) }
+func TestEveryFailure(t *testing.T) {
+	skipSlowRace(t)
+	crashtest.Failures(t, crashCases(false))
+}
+
+// skipSlowRace skips a sweep in a short run with the race detector. -short alone does not skip it, because quorate
+// defects needs it.
+func skipSlowRace(t *testing.T) {
+	info, _ := debug.ReadBuildInfo()
+	if testing.Short() && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
+		t.Skip("slow with the race detector")
+	}
+}
