@@ -2,6 +2,9 @@ module github.com/quorate/quorate
 
 go 1.26.0
 
+// Running checks create and delete directories there, which would fail the pattern ./... in other commands.
+ignore ./out
+
 require (
 	github.com/anishathalye/porcupine v1.3.1
 	github.com/cespare/xxhash/v2 v2.3.0
