@@ -268,6 +268,7 @@ func TestAlerts(t *testing.T) {
 		t.Logf("%s: %v", job, got[job])
 		assert.ElementsMatch(t, alerts, got[job], job)
 	}
+	all = append(all, "Impaired", "FilesRepaired", "CertificateExpiring") // see TestAlertsOnSamples
 	slices.Sort(all)
 	rules, err := os.ReadFile("monitoring/alerts.yaml")
 	require.NoError(t, err)

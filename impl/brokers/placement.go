@@ -2,8 +2,10 @@ package brokers
 
 import (
 	"cmp"
+	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/impl/image"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -17,8 +19,10 @@ type placement struct {
 	racks  []*rack
 	// brokers is the number of brokers, and unfenced is the number of unfenced brokers.
 	brokers, unfenced int
-	first             int // the rack of the next leader
-	round             int // partitions placed since the last shuffle
+	// cordoned and stopping are the brokers that get no replicas.
+	cordoned, stopping []int32
+	first              int // the rack of the next leader
+	round              int // partitions placed since the last shuffle
 }
 
 type rack struct {
@@ -51,7 +55,12 @@ func cordoned(b *image.Broker) bool {
 func placementOf(m *image.Image) *placement {
 	p := new(placement)
 	for _, b := range sorted(m) {
+		if cordoned(b) {
+			p.cordoned = append(p.cordoned, b.BrokerID)
+			continue
+		}
 		if !usable(b) {
+			p.stopping = append(p.stopping, b.BrokerID)
 			continue
 		}
 		name := ""
@@ -94,13 +103,40 @@ func (p placement) start(random *rand.Rand) *placement {
 
 // refuse returns why the replication factor is impossible, or nil.
 func (p *placement) refuse(replicas int) *refusal {
-	if p.unfenced == 0 {
-		return refused(kerr.InvalidReplicationFactor, "no broker can lead a new partition: every broker is fenced, is shutting down, or has all its log directories cordoned")
-	}
-	if replicas > p.brokers {
-		return refused(kerr.InvalidReplicationFactor, "replication factor %d exceeds the %d broker(s) that can host new replicas", replicas, p.brokers)
+	switch {
+	case p.brokers+len(p.cordoned)+len(p.stopping) == 0:
+		return refused(kerr.InvalidReplicationFactor, "no broker can lead a new partition: none is registered")
+	case p.unfenced == 0:
+		return refused(kerr.InvalidReplicationFactor, "no broker can lead a new partition%s", p.leftOut())
+	case replicas > p.brokers:
+		return refused(kerr.InvalidReplicationFactor, "replication factor %d exceeds the %d broker(s) that can host new replicas%s",
+			replicas, p.brokers, p.leftOut())
 	}
 	return nil
+}
+
+// leftOut says which brokers a refusal has not counted, and why.
+func (p *placement) leftOut() string {
+	const named = 20
+	var reasons []string
+	add := func(ids []int32, state string) {
+		if len(ids) > 0 {
+			reasons = append(reasons, fmt.Sprintf("%d broker(s) %s %v", len(ids), state, ids[:min(len(ids), named)]))
+		}
+	}
+	add(p.cordoned, "have all their log directories cordoned")
+	add(p.stopping, "are shutting down")
+	if p.unfenced == 0 { // otherwise fenced brokers can be followers
+		var fenced []int32
+		for _, r := range p.racks {
+			fenced = append(fenced, r.fenced.ids...)
+		}
+		add(slices.Sorted(slices.Values(fenced)), "are fenced")
+	}
+	if reasons == nil {
+		return ""
+	}
+	return ": " + strings.Join(reasons, ", and ")
 }
 
 // next returns the replicas of the next partition, with its leader first.

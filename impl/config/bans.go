@@ -7,8 +7,9 @@ import (
 )
 
 const (
-	perIPKey     = "max.connections.per.ip"
-	overridesKey = "max.connections.per.ip.overrides"
+	maxConnectionsKey = "max.connections"
+	perIPKey          = "max.connections.per.ip"
+	overridesKey      = "max.connections.per.ip.overrides"
 )
 
 // Bans lists the connections that a limit of 0 forbids. Other limits per address or listener are not enforced.

@@ -410,6 +410,7 @@ func (r *reader) node(c *Config) {
 	}
 	c.MetadataLogDir = r.text("metadata.log.dir", "")
 	switch {
+	case len(c.LogDirs) == 0 && r.ofKafka:
 	case len(c.LogDirs) == 0:
 		// Kafka's default is /tmp/kafka-logs.
 		r.missing("log.dirs", "is required: Kafka's default, under /tmp, may not survive a reboot")
@@ -419,7 +420,7 @@ func (r *reader) node(c *Config) {
 	for i, dir := range c.LogDirs {
 		for _, other := range c.LogDirs[:i] {
 			if filepath.Clean(dir) == filepath.Clean(other) {
-				r.refuse("log.dirs", "%s is given twice", dir)
+				r.refuseInKraftd("log.dirs", "%s is given twice", dir)
 			}
 		}
 	}
@@ -434,7 +435,7 @@ func (r *reader) roles(c *Config) {
 	for i, role := range roles {
 		switch {
 		case slices.Contains(roles[:i], role):
-			r.refuse("process.roles", "%s is given twice", role)
+			r.refuseInKraftd("process.roles", "%s is given twice", role)
 		case role == "broker":
 			c.Broker = true
 		case role == "controller":

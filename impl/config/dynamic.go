@@ -4,10 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
+	"github.com/quorate/quorate/impl/configdef"
 	"github.com/quorate/quorate/impl/properties"
 )
 
@@ -23,7 +26,9 @@ var (
 	storeKey = regexp.MustCompile(`^ssl\.((key|trust)store\.(type|location|password)|key\.password|keystore\.(key|certificate\.chain)|truststore\.certificates)$`)
 	// ruleKey matches the keys that restrict access whatever a listener's protocol is.
 	ruleKey = regexp.MustCompile(`^(super\.users|authorizer\.class\.name|allow\.everyone\.if\.no\.acl\.found|principal\.builder\.class|listener\.security\.protocol\.map)$`)
-	saslKey = regexp.MustCompile(`(^|\.)(sasl\.|connections\.max\.reauth\.ms$)`)
+	// controllerKey matches the other keys that Kafka's controller applies (DynamicBrokerConfig.addReconfigurables).
+	controllerKey = regexp.MustCompile(`^(max\.connection|num\.(io|network)\.threads$|metric\.reporters$|metrics\.jmx\.|controller\.)`)
+	saslKey       = regexp.MustCompile(`(^|\.)(sasl\.|connections\.max\.reauth\.ms$)`)
 )
 
 // dynamicKey classifies a key of a dynamic configuration. It reports whether the key restricts access to the
@@ -32,7 +37,7 @@ func (c *Config) dynamicKey(key string, perNode bool) (restricts, applies bool) 
 	if c.Waives(key) {
 		return false, false
 	}
-	if key == perIPKey || key == overridesKey {
+	if key == maxConnectionsKey || key == perIPKey || key == overridesKey {
 		return true, true
 	}
 	for _, l := range c.Listeners {
@@ -65,6 +70,40 @@ func (c *Config) Unapplied(d Dynamic) (errs []error) {
 	return errs
 }
 
+// Ineffective returns the keys of d that change nothing in this controller, or less than they ask for. expected are
+// those that are set for this node, or that Kafka's controller takes from the cluster's defaults. The others are for brokers.
+func (c *Config) Ineffective(d Dynamic) (expected, forBrokers []string) {
+	for i, values := range []map[string]string{d.Node, d.Cluster} {
+		for _, key := range slices.Sorted(maps.Keys(values)) {
+			restricts, applies := c.dynamicKey(key, i == 0)
+			switch {
+			case applies && !hasPartialLimit(key, values[key]), isTopicDefault(key):
+			case i == 0, restricts, controllerKey.MatchString(key):
+				expected = append(expected, key)
+			default:
+				forBrokers = append(forBrokers, key)
+			}
+		}
+	}
+	return expected, forBrokers
+}
+
+// isTopicDefault reports whether a broker's key gives topics a default, which the controller reads from the metadata.
+func isTopicDefault(key string) bool {
+	return configdef.Inherited(key) && !strings.HasPrefix(key, "group.") && key != "remote.log.storage.system.enable"
+}
+
+// hasPartialLimit reports whether a value limits an address or a listener to some connections. Only 0 is enforced.
+func hasPartialLimit(key, value string) bool {
+	if key == maxConnectionsKey || !strings.Contains(key, maxConnectionsKey) {
+		return false
+	}
+	return slices.ContainsFunc(splitList(value), func(item string) bool {
+		n, _ := strconv.Atoi(strings.TrimSpace(item[strings.LastIndexByte(item, ':')+1:]))
+		return n > 0
+	})
+}
+
 // Applied returns the keys of d that restrict access and that the controller applies.
 func (c *Config) Applied(d Dynamic) Dynamic {
 	only := func(values map[string]string, perNode bool) map[string]string {
@@ -75,7 +114,7 @@ func (c *Config) Applied(d Dynamic) Dynamic {
 	return Dynamic{Node: only(d.Node, true), Cluster: only(d.Cluster, false)}
 }
 
-// With returns a copy of the configuration with the stores and bans of d. A listener whose keys in d are invalid keeps
+// With returns a copy of the configuration with the stores, bans and max.connections of d. A listener whose keys in d are invalid keeps
 // its settings, and the error names the keys. No file is opened, except by configuration providers.
 func (c *Config) With(d Dynamic) (*Config, error) {
 	d = c.Applied(d)
@@ -106,6 +145,10 @@ func (c *Config) With(d Dynamic) (*Config, error) {
 	if bans := r.bans(c); len(r.errs) == before {
 		with.Bans = bans
 	}
+	before = len(r.errs)
+	if limit := r.integer(maxConnectionsKey, int64(c.MaxConnections), 0, math.MaxInt32); len(r.errs) == before {
+		with.MaxConnections = int(limit)
+	}
 	return &with, errors.Join(r.errs...)
 }
 
@@ -118,7 +161,7 @@ func (c *Config) Static(key string) (value string, ok bool) {
 	switch key {
 	case "controller.quorum.append.linger.ms":
 		return fmt.Sprint(c.Quorum.AppendLinger.Milliseconds()), true
-	case "max.connections":
+	case maxConnectionsKey:
 		return fmt.Sprint(c.MaxConnections), true
 	}
 	if c.source == nil {

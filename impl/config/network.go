@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/quorate/quorate/impl/properties"
 )
 
 // network reads the listeners and voters, and applies the rules of Kafka's KafkaConfig for the node's roles.
@@ -22,15 +24,18 @@ func (r *reader) network(c *Config) {
 	if len(c.ControllerListeners) == 0 || r.failed("process.roles") { // the roles decide which listeners are valid
 		for _, key := range []string{"listeners", "advertised.listeners"} {
 			for _, item := range r.list(key) {
-				if _, _, _, err := splitListener(item, key == "listeners"); err != nil {
+				if _, _, _, err := r.splitListener(item, key == "listeners"); err != nil {
 					r.refuse(key, "%v", err)
 				}
 			}
 		}
 		return
 	}
-	c.Listeners = r.listeners("listeners", protocols, c)
 	first := c.ControllerListeners[0]
+	if _, set := r.values["listeners"]; !set && r.ofKafka && (!c.Controller || first == string(Plaintext)) {
+		r.values["listeners"] = properties.Entry{Key: "listeners", Value: "PLAINTEXT://:9092"} // Kafka's default
+	}
+	c.Listeners = r.listeners("listeners", protocols, c)
 	switch {
 	case !c.Controller:
 		r.quorumProtocol(c, protocols)
@@ -46,6 +51,9 @@ func (r *reader) network(c *Config) {
 		return
 	}
 	r.advertised(c, protocols)
+	if r.ofKafka && c.Broker {
+		r.kafkaBroker(c)
+	}
 	for _, l := range c.Listeners {
 		if host, _, _ := splitAddr(l.Addr, true); l.Protocol == Plaintext && !loopback(host) {
 			r.warn("%s: %s is reachable from other machines, but PLAINTEXT has no authentication", r.where("listeners"), l.Name)
@@ -71,6 +79,9 @@ func (r *reader) protocols() map[string]Protocol {
 		all[string(p)] = p
 	}
 	items := r.list(key)
+	if r.ofKafka && items != nil { // Kafka has those entries only as the default
+		clear(all)
+	}
 	for _, item := range items {
 		name, protocol, ok := strings.Cut(item, ":")
 		p := Protocol(strings.ToUpper(strings.TrimSpace(protocol)))
@@ -97,12 +108,15 @@ func (r *reader) protocol(protocols map[string]Protocol, name string) (_ Protoco
 
 func (r *reader) listeners(key string, protocols map[string]Protocol, c *Config) (all []Listener) {
 	for _, item := range r.list(key) {
-		name, host, port, err := splitListener(item, key == "listeners")
+		name, host, port, err := r.splitListener(item, key == "listeners")
 		protocol, known := r.protocol(protocols, name)
 		ofController := slices.Contains(c.ControllerListeners, name)
+		_, mapped := protocols[name]
 		switch {
 		case err != nil:
 			r.refuse(key, "%v", err)
+			continue
+		case r.ofKafka && key != "listeners" && (ofController || !c.Broker): // Kafka's releases differ on these
 			continue
 		case !ofController && !c.Broker:
 			r.refuse(key, "%s is not in controller.listener.names: a controller can have only controller listeners", name)
@@ -110,7 +124,7 @@ func (r *reader) listeners(key string, protocols map[string]Protocol, c *Config)
 		case ofController && !c.Controller:
 			r.refuse(key, "%s is in controller.listener.names: a broker cannot have a controller listener", name)
 			continue
-		case !known:
+		case !known, r.ofKafka && !mapped && !ofController:
 			r.refuse(key, "%s is not in listener.security.protocol.map", name)
 			continue
 		}
@@ -143,7 +157,7 @@ func (r *reader) advertised(c *Config, protocols map[string]Protocol) {
 		host, _, _ := splitAddr(l.Addr, true)
 		switch {
 		case host != "" && !Reachable(host): // an empty host means the machine's name
-			r.refuse(key, "%s: other nodes cannot connect to %q", l.Name, l.Addr)
+			r.refuseInKraftd(key, "%s: other nodes cannot connect to %q", l.Name, l.Addr)
 		case named(c.Listeners, l.Name).Name == "":
 			r.refuse(key, "%s is not in listeners", l.Name)
 		}
@@ -159,7 +173,7 @@ func (r *reader) voters(c *Config) {
 	const key, bootstrap = "controller.quorum.voters", "controller.quorum.bootstrap.servers"
 	for _, item := range r.list(bootstrap) {
 		host, _, err := splitAddr(item, false)
-		if err != nil {
+		if err != nil && !(r.ofKafka && kafkaAddress.MatchString(item)) {
 			r.refuse(bootstrap, "%v", err)
 		} else if !Reachable(host) {
 			r.warn("%s: other machines cannot connect to %q", r.where(bootstrap), item)
@@ -172,21 +186,21 @@ func (r *reader) voters(c *Config) {
 	}
 	self := false
 	for _, item := range r.list(key) {
-		v, err := parseVoter(item)
+		v, err := r.parseVoter(item)
 		if err != nil {
 			r.refuse(key, "%v", err)
 			continue
 		}
 		for _, other := range c.Voters {
 			if other.ID == v.ID {
-				r.refuse(key, "voter %d is given twice", v.ID)
+				r.refuseInKraftd(key, "voter %d is given twice", v.ID)
 			}
 		}
 		self = self || v.ID == c.NodeID
 		c.Voters = append(c.Voters, v)
 	}
 	if err := CheckAddresses(c.Voters); err != nil {
-		r.refuse(key, "%v", err)
+		r.refuseInKraftd(key, "%v", err)
 	}
 	switch {
 	case r.failed(key) || r.failed(bootstrap):

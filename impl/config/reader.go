@@ -22,6 +22,8 @@ type reader struct {
 	errs     []error
 	reported map[Error]bool
 	warnings []string
+	// ofKafka selects Kafka's rules where they differ from kraftd's. See [Validate].
+	ofKafka bool
 }
 
 func newReader(file string, entries []properties.Entry, environ []string) *reader {

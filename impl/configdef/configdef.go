@@ -189,3 +189,17 @@ func TopicName(name string) bool {
 func Elements(value string) []string {
 	return slices.DeleteFunc(splitList(value), func(e string) bool { return e == "" })
 }
+
+// Wanted describes the valid values of a key in a node's file, if no release of Kafka starts with the given one.
+// Otherwise it returns "".
+func Wanted(name, value string) (want string) {
+	if (Rules{}).lookup(Broker, name) == nil { // the newest release ignores the key
+		return ""
+	}
+	for _, d := range definitions()[Broker][name] {
+		if want = d.check(value); want == "" {
+			break
+		}
+	}
+	return want
+}

@@ -2,6 +2,7 @@ package controller
 
 import (
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -15,7 +16,7 @@ import (
 )
 
 // Brokers forward administrative requests without logging or authorizing them, so only the active controller can
-// record who changed something, and who was denied. A line names resources and keys, but never a value.
+// record who changed something, and who was refused. A line names resources and keys, but never a value.
 
 const (
 	// auditLines is the number of lines of one kind that are logged in a second.
@@ -25,7 +26,7 @@ const (
 )
 
 // auditLog has a limit for each kind of line, so that a flood of one does not hide the others.
-type auditLog struct{ changes, denials, elections lineLimit }
+type auditLog struct{ changes, refusals, denials, elections lineLimit }
 
 // lineLimit admits auditLines lines in each second.
 type lineLimit struct {
@@ -73,23 +74,26 @@ func (c *Controller) audit(who node.Caller, q kmsg.Request, resp kmsg.Response) 
 		return
 	}
 	code := int16(wire.FirstError(resp))
-	for _, denial := range denials {
-		if code != 0 && wire.HasError(resp, denial.Code) {
-			c.logDenial(who, q, resp, denial.Message)
-			break
-		}
+	denial := slices.IndexFunc(denials, func(e *kerr.Error) bool { return code != 0 && wire.HasError(resp, e.Code) })
+	if denial >= 0 {
+		c.logDenial(who, q, resp, denials[denial].Message)
 	}
 	changes := subjectsOf(q, resp)
-	refusedWhole := code != 0 && !changes.partly
-	if changes.validateOnly || refusedWhole && code != requestTimedOut {
+	mayHaveChanged := !changes.validateOnly && (code == 0 || code == requestTimedOut || changes.partly)
+	limit, message := &c.audits.changes, "handled an administrative request"
+	switch {
+	case mayHaveChanged:
+	case code == 0, code == notController, denial >= 0: // clients repeat the second at the leader
 		return
+	default:
+		limit, message = &c.audits.refusals, "refused an administrative request"
 	}
-	if log, ok := c.audits.changes.admit(c.cfg.Node); ok {
+	if log, ok := limit.admit(c.cfg.Node); ok {
 		log = log.With(changes.fields(who, q)...)
 		if code != 0 {
-			log = log.With("error", kerr.TypedErrorForCode(code).Message)
+			log = log.With("error", kerr.TypedErrorForCode(code).Message).With(refusalFields(q, resp)...)
 		}
-		log.Info("handled an administrative request")
+		log.Info(message)
 	}
 }
 

@@ -51,7 +51,19 @@ func TestAudit(t *testing.T) {
 		k.c.handleFor(t.Context(), alice, deletion)
 		require.Regexp(t, `request=DeleteTopics principal=User:alice .*subjects=\[invoices\]`, lines.take())
 		k.c.handleFor(t.Context(), alice, deletion)
-		require.Empty(t, lines.take(), "a refused request changes nothing")
+		require.Regexp(t, `refused an administrative request .*request=DeleteTopics .*error=UNKNOWN_TOPIC_ID`, lines.take())
+		creation := &kmsg.CreateTopicsRequest{Topics: []kmsg.CreateTopicsRequestTopic{
+			{Topic: "wide", NumPartitions: 1, ReplicationFactor: 3}, {Topic: "narrow", NumPartitions: 1, ReplicationFactor: 1},
+		}}
+		k.c.handleFor(t.Context(), alice, creation)
+		require.Regexp(t, `handled .*reason="replication factor 3 exceeds .*refused="\[wide: INVALID_REPLICATION_FACTOR\]"`, lines.take())
+		creation.ValidateOnly = true
+		k.c.handleFor(t.Context(), alice, creation)
+		require.Regexp(t, `refused an .*validateOnly=true`, lines.take())
+		k.c.handleFor(t.Context(), alice, &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{
+			operation("topic narrow retention.ms = hunter2"),
+		}})
+		require.Regexp(t, `refused an .*reason="Invalid value … for configuration retention.ms`, lines.take())
 
 		k.c.handleFor(t.Context(), alice, &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{
 			operation("broker 1 listener.name.a.ssl.key.password = hunter2"),

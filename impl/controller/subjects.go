@@ -34,7 +34,11 @@ func clip(text string) string {
 }
 
 func (s subjects) fields(who node.Caller, q kmsg.Request) []any {
-	return []any{"request", kmsg.NameForKey(q.Key()), "principal", clip(who.Principal), "from", who.Addr, "subjects", s.names, "count", s.count}
+	fields := []any{"request", kmsg.NameForKey(q.Key()), "principal", clip(who.Principal), "from", who.Addr, "subjects", s.names, "count", s.count}
+	if s.validateOnly {
+		fields = append(fields, "validateOnly", true)
+	}
+	return fields
 }
 
 // subjectsOf returns the resources of a request. resp may be nil.

@@ -31,15 +31,16 @@ const (
 	accessRetry = 2 * time.Second
 )
 
-// accessControl applies the stores and bans of a controller's file and of its dynamic configurations.
+// accessControl applies the stores and connection limits of a controller's file and of its dynamic configurations.
 type accessControl struct {
 	file     *config.Config
 	keys     map[string]*ssl.TLS // by listener
 	bans     atomic.Pointer[banList]
 	loggedAt atomic.Int64 // the second in which a ban was last logged
-	// current is in effect, unless failure says why it is not. Only one goroutine at a time uses these two.
-	current config.Dynamic
-	failure string
+	// current is in effect, unless failure says why it is not. Only one goroutine at a time uses these fields.
+	current        config.Dynamic
+	failure        string
+	maxConnections int
 }
 
 // admit implements [node.Config.Admit].
@@ -96,6 +97,7 @@ func (a *accessControl) apply(d config.Dynamic, log *slog.Logger) {
 	with, err := a.stores(d, true)
 	bans, unresolved := resolveBans(a.file.Host.OrOS(), with.Bans)
 	a.bans.Store(bans)
+	a.maxConnections = with.MaxConnections
 	changed, failure := !equalDynamic(d, a.current), ""
 	if err = errors.Join(err, unresolved); err != nil {
 		if failure = err.Error(); failure != a.failure {
@@ -105,6 +107,39 @@ func (a *accessControl) apply(d config.Dynamic, log *slog.Logger) {
 		log.Info("applied the dynamic access settings", "keys", slices.Concat(slices.Sorted(maps.Keys(d.Node)), slices.Sorted(maps.Keys(d.Cluster))))
 	}
 	a.current, a.failure = d, failure
+}
+
+// logIneffective names the keys that the node has accepted, but does not apply.
+func (a *accessControl) logIneffective(d config.Dynamic, log *slog.Logger) {
+	expected, forBrokers := a.file.Ineffective(d)
+	if expected != nil {
+		log.Warn("dynamic settings have no effect on this controller (docs/configuration.md)", "keys", abridged(expected))
+	}
+	if forBrokers != nil {
+		log.Info("dynamic settings of the cluster apply only to its brokers", "keys", abridged(forBrokers))
+	}
+}
+
+// abridged bounds a list of keys for the log. A client may set thousands, with long names.
+func abridged(keys []string) (shown []string) {
+	const most = 200
+	for _, key := range keys[:min(len(keys), most)] {
+		shown = append(shown, fmt.Sprintf("%.200s", key))
+	}
+	if len(keys) > most {
+		shown = append(shown, fmt.Sprintf("and %d more", len(keys)-most))
+	}
+	return shown
+}
+
+// changedKeys returns the keys that are new, or have a new value.
+func changedKeys(before, now config.Dynamic) config.Dynamic {
+	changed := func(before, now map[string]string) map[string]string {
+		now = maps.Clone(now)
+		maps.DeleteFunc(now, func(key, value string) bool { old, had := before[key]; return had && old == value })
+		return now
+	}
+	return config.Dynamic{Node: changed(before.Node, now.Node), Cluster: changed(before.Cluster, now.Cluster)}
 }
 
 func equalDynamic(a, b config.Dynamic) bool {
@@ -153,6 +188,7 @@ func saveAccess(c *config.Config, d config.Dynamic) error {
 func (a *accessControl) follow(n *node.Node, c *controller.Controller, log *slog.Logger) {
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
+	n.SetMaxConnections(a.maxConnections) // in its configuration, 0 means the default
 	replayed, seen, tried := int64(-1), int64(-1), time.Now()
 	var all config.Dynamic
 	for {
@@ -168,9 +204,7 @@ func (a *accessControl) follow(n *node.Node, c *controller.Controller, log *slog
 		if replayed >= 0 && s.Applied >= replayed && s.Applied != seen {
 			var now config.Dynamic
 			if now.Node, now.Cluster = c.NodeConfigs(); seen < 0 || !equalDynamic(now, all) {
-				for _, err := range a.file.Unapplied(now) {
-					log.Warn(err.Error())
-				}
+				a.logIneffective(changedKeys(all, now), log)
 				all, d = now, a.file.Applied(now)
 			}
 			seen = s.Applied
@@ -183,6 +217,7 @@ func (a *accessControl) follow(n *node.Node, c *controller.Controller, log *slog
 		}
 		if changed || a.failure != "" && time.Since(tried) > accessRetry {
 			a.apply(d, log)
+			n.SetMaxConnections(a.maxConnections)
 			tried = time.Now()
 		}
 	}

@@ -126,15 +126,6 @@ func (o *options) useListeners(c *config.Config) (err error) {
 	return nil
 }
 
-// keys returns the keys of all listeners that use TLS.
-func (o *options) keys() []*ssl.TLS {
-	keys := []*ssl.TLS{o.node.TLS}
-	for _, l := range o.node.Listeners {
-		keys = append(keys, l.TLS)
-	}
-	return slices.DeleteFunc(keys, func(t *ssl.TLS) bool { return t == nil })
-}
-
 // advertised returns the advertised address of a listener, or "".
 func advertised(c *config.Config, name string) string {
 	if i := slices.IndexFunc(c.Advertised, func(l config.Listener) bool { return l.Name == name }); i >= 0 {

@@ -103,6 +103,7 @@ func (s *repairStatus) close() {
 // newTracker returns a tracker that continues the count of this process's repairs.
 func (o *options) newTracker(self core.ReplicaKey, voters []node.Voter) *metrics.Tracker {
 	tracker := metrics.NewTracker(self, voters)
+	tracker.WatchCertificates(o.keys())
 	for range o.repairs {
 		tracker.Repaired()
 	}

@@ -2,7 +2,8 @@
 //
 // Begin with [Start]. flags.go parses the command line, and config.go maps a configuration onto a node.
 // autoformat.go and directories.go prepare the log directories. clusterid.go and register.go join the
-// cluster. voting.go reports whether the node votes, and access.go applies dynamic stores and bans.
+// cluster. voting.go reports whether the node votes, and access.go applies dynamic stores and limits.
+// certificates.go warns of certificates that expire.
 // repair.go repairs a damaged directory, before the node starts and whenever it stops for that.
 package kraftd
 
@@ -14,6 +15,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -65,6 +67,11 @@ func (o *options) start(stdout, stderr io.Writer) error {
 	defer close(hangups)
 	defer o.host().Notify(hangups, syscall.SIGHUP)()
 	go reload(o.keys(), hangups, log)
+	if watch := (&certificateWatch{keys: o.keys(), log: log}); len(watch.keys) > 0 {
+		ended := make(chan struct{})
+		defer close(ended)
+		go watch.run(ended)
+	}
 	err := o.run(log, signals, stdout, nil)
 	for errors.Is(err, node.ErrDamaged) {
 		err = o.run(log, signals, stdout, err)
@@ -88,7 +95,7 @@ func (o *options) run(log *slog.Logger, signals <-chan os.Signal, stdout io.Writ
 			return err
 		}
 		o.access.apply(saved, log)
-		o.node.Admit = o.access.admit
+		o.node.Admit, o.node.MaxConnections = o.access.admit, o.access.maxConnections
 	}
 	if err := o.heal(log, signals, stopped); err != nil {
 		return err
@@ -206,7 +213,7 @@ func (o *options) serve(log *slog.Logger, tracker *metrics.Tracker, record *reco
 		serves += fmt.Sprintf(", metrics %s", endpoint)
 	}
 	fmt.Fprintln(stdout, serves)
-	log.Info("started", "incarnation", n.State().Incarnation, "dir", o.node.Dir, "listen", n.Addr().String(), "logEnd", n.State().LogEnd)
+	o.logStart(log, n)
 	if o.file != nil {
 		go func() {
 			voter, err := !o.observes(), error(nil)
@@ -243,6 +250,20 @@ func (o *options) serve(log *slog.Logger, tracker *metrics.Tracker, record *reco
 	}
 	log.Info("stopped", "logEnd", n.State().LogEnd)
 	return nil
+}
+
+// logStart logs that the node serves. It names static voters, which no other line does.
+func (o *options) logStart(log *slog.Logger, n *node.Node) {
+	s := n.State()
+	fields := []any{"incarnation", s.Incarnation, "dir", o.node.Dir, "listen", n.Addr().String(), "logEnd", s.LogEnd}
+	if _, dynamic := n.Voters(); !dynamic && len(o.node.Voters) > 0 {
+		var voters []string
+		for _, v := range o.node.Voters {
+			voters = append(voters, fmt.Sprintf("%d@%s", v.ID, v.Addr))
+		}
+		fields = append(fields, "voters", strings.Join(voters, ","))
+	}
+	log.Info("started", fields...)
 }
 
 // withCredentials returns a copy of s, which may be nil, that finds SCRAM users in the controller's metadata.
@@ -284,7 +305,7 @@ func (o *options) stuck() time.Duration {
 
 // reload reads keys and certificates again on each signal, until the channel is closed. Changed files
 // are also reloaded without a signal.
-func reload(keys []*node.TLS, signals <-chan os.Signal, log *slog.Logger) {
+func reload(keys map[string]*node.TLS, signals <-chan os.Signal, log *slog.Logger) {
 	for range signals {
 		if len(keys) == 0 {
 			log.Info("nothing to reload: no listener uses TLS")

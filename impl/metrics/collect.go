@@ -24,6 +24,13 @@ func kafka(name, help string, labels ...string) *prometheus.Desc {
 	return d
 }
 
+// channel describes a counter of Kafka's group raft-channel-metrics.
+func channel(name, help string) *prometheus.Desc {
+	d := prometheus.NewDesc("kafka_server_raft_channel_metrics_"+name+"_total", help, nil, nil)
+	again[d] = prometheus.NewDesc("kafka_server_raftchannelmetrics_"+name+"_total", help, nil, nil)
+	return d
+}
+
 // controllerOf describes a KafkaController metric under its JMX exporter name. serverOf does the same for Kafka's
 // other server metrics.
 func controllerOf(name, help string, labels ...string) *prometheus.Desc {
@@ -56,6 +63,11 @@ var (
 	appendRate       = kafka("append-records-rate", "Records appended as leader, per second.")
 	fetchRate        = kafka("fetch-records-rate", "Records fetched from the leader, per second.")
 	pollIdle         = kafka("poll-idle-ratio-avg", "Fraction of time that the replica's event loop is idle.")
+
+	channelRequests  = channel("request", "KRaft requests that this replica has sent.")
+	channelResponses = channel("response", "Responses to those requests.")
+	channelSent      = channel("outgoing_byte", "Bytes of those requests.")
+	channelReceived  = channel("incoming_byte", "Bytes of those responses.")
 
 	observerCount     = kafka("number-of-observers", "Replicas that fetch from this leader and are not voters.")
 	uncommittedVoters = kafka("uncommitted-voter-change", "1 on the leader while a voter change is uncommitted.")
@@ -120,6 +132,7 @@ func (t *Tracker) Describe(c chan<- *prometheus.Desc) {
 		fencedBrokers, activeBrokers, topicCount, partitionCount, offlinePartitions, imbalanced, currentVersion, currentController, finalizedLevel, snapshotsLoaded, snapshotBytes, snapshotAge,
 		stoppingBrokers, brokerState, brokerSilence, operationsStarted, uncleanElections, electionsFromELR, t.waited.Desc(), t.took.Desc(),
 		appendTotal, fetchTotal, electionTotal, flushedOffset, startOffset, appliedOffset, incarnation, notVoting,
+		channelRequests, channelResponses, channelSent, channelReceived, certificateExpiry,
 		impaired, comparedTotal, repairsTotal, restoredTotal, checksTotal,
 		connections, voterConnections, requests, unsentBytes, traceGaps, refusedTotal, stalled, setbacksTotal,
 	} {
@@ -130,6 +143,7 @@ func (t *Tracker) Describe(c chan<- *prometheus.Desc) {
 // Collect implements [prometheus.Collector].
 func (t *Tracker) Collect(c chan<- prometheus.Metric) {
 	t.collectController(c)
+	t.collectCertificates(c)
 	t.requests.durations.Collect(c)
 	t.requests.errors.Collect(c)
 	w, watched := t.askNetwork()
@@ -153,6 +167,9 @@ func (t *Tracker) Collect(c chan<- prometheus.Metric) {
 	}
 	count := func(d *prometheus.Desc, v uint64) {
 		c <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, float64(v))
+		if d := again[d]; d != nil {
+			c <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, float64(v))
+		}
 	}
 	latency := func(avg, max *prometheus.Desc, w *window) {
 		total := w.total(now)
@@ -225,6 +242,10 @@ func (t *Tracker) Collect(c chan<- prometheus.Metric) {
 	gauge(voterConnections, float64(w.VoterConnections))
 	gauge(requests, float64(w.Requests))
 	gauge(unsentBytes, float64(w.Unsent))
+	count(channelRequests, w.SentRequests)
+	count(channelResponses, w.ReceivedResponses)
+	count(channelSent, w.SentBytes)
+	count(channelReceived, w.ReceivedBytes)
 	c <- prometheus.MustNewConstMetric(traceGaps, prometheus.CounterValue, float64(w.TraceGaps))
 	for r, n := range w.Refused {
 		c <- prometheus.MustNewConstMetric(refusedTotal, prometheus.CounterValue, float64(n), node.Refusal(r).String())

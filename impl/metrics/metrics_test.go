@@ -295,13 +295,14 @@ func TestNetwork(t *testing.T) {
 	tr, _ := tracker(1)
 	tr.Stepped(at(0), at(1), state(core.Follower, 1, 2, 0, 0))
 	without := testutil.CollectAndCount(tr)
-	s := node.Network{Connections: 7, VoterConnections: 2, Requests: 3, Unsent: 99}
+	s := node.Network{Connections: 7, VoterConnections: 2, Requests: 3, Unsent: 99, SentBytes: 40}
 	s.Refused[node.RefusedHandshake] = 5
 	s.Stalls = node.Stalls{Text: "the snapshot is gone", Reason: node.StallSnapshotDeleted}
 	s.Stalls.Total[node.StallSnapshotDeleted] = 2
 	tr.Watch(func() node.Network { return s })
-	assert.Equal(t, without+10+len(s.Refused)+2*len(s.Stalls.Total), testutil.CollectAndCount(tr))
+	assert.Equal(t, without+18+len(s.Refused)+2*len(s.Stalls.Total), testutil.CollectAndCount(tr))
 	assert.EqualValues(t, 7, value(t, tr, "quorate_connections"))
+	assert.EqualValues(t, 40, value(t, tr, "kafka_server_raftchannelmetrics_outgoing_byte_total"))
 	assert.EqualValues(t, 2, value(t, tr, "quorate_voter_connections"))
 	assert.EqualValues(t, 3, value(t, tr, "quorate_requests_in_progress"))
 	assert.EqualValues(t, 99, value(t, tr, "quorate_unsent_bytes"))

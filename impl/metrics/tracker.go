@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/internal/figures"
 	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/impl/ssl"
 )
 
 // maxUncommitted limits the number of uncommitted appends whose commit latency is tracked. Further appends are not
@@ -38,6 +39,7 @@ type Tracker struct {
 	voter       bool                // guarded by mu
 	network     func() node.Network // nil if unknown; this and all following fields are guarded by mu
 	figures     func() figures.Figures
+	keys        map[string]*ssl.TLS
 	notVoting   bool
 	damaged     string // describes the repair in progress, if any
 	repairs     uint64

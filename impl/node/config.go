@@ -326,7 +326,7 @@ func (c *Config) dialer(codec *wire.Codec) dial.Dialer {
 	if connect == nil {
 		connect = c.System().Dial
 	}
-	return dial.Dialer{TLS: c.TLS, Login: c.Login, Codec: codec, Connect: connect}
+	return dial.Dialer{TLS: c.TLS, Login: c.Login, Codec: codec, Connect: connect, Traffic: new(dial.Traffic)}
 }
 
 // quorumState returns the settings of the quorum-state file for a static voter set.

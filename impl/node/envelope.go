@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"slices"
 
@@ -113,9 +114,14 @@ func (n *Node) authorizeForwarded(who *Caller, q kmsg.Request) (code int16, why 
 	case n.cfg.SuperUsers != nil && service != nil:
 		return service.Authorize(*who, q)
 	case n.cfg.SuperUsers != nil:
-		return refused, who.Principal + " is not in super.users on the controllers, and no other access rules are configured."
+		why = who.Principal + " is not in super.users on the controllers, and no other access rules are configured."
 	case service != nil && service.Guarded():
-		return refused, "The cluster has ACLs, but the controllers cannot apply them: set super.users and authorizer.class.name."
+		why = "The cluster has ACLs, but the controllers cannot apply them: set super.users and authorizer.class.name."
+	}
+	if why != "" {
+		n.server.RefuseFrom(RefusedPrincipal, who.Addr, "no access rule allows a forwarded request",
+			"request", kmsg.NameForKey(q.Key()), "error", fmt.Sprintf("%.300s", why))
+		return refused, why
 	}
 	who.Authorised = true
 	return 0, ""

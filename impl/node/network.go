@@ -37,6 +37,8 @@ type Network struct {
 	// Checks counts the background checks that have found no damage, Restored the small files that they have written
 	// again, and Compared the comparisons of the machine's state with a peer's.
 	Checks, Restored, Compared uint64
+	// These count the KRaft requests that the replica has sent, their responses, and the bytes of both.
+	SentRequests, ReceivedResponses, SentBytes, ReceivedBytes uint64
 }
 
 // Network returns the current figures.
@@ -47,6 +49,9 @@ func (n *Node) Network() Network {
 		Refused: stats.Refused, Stalls: n.loop.Stalls(), Observers: -1, TraceGaps: n.recorder.Status().Gaps,
 		Checks: n.checks.Load(), Restored: n.restored.Load(), Compared: n.comparer.compared.Load(),
 	}
+	traffic := n.dialer.Traffic
+	s.SentRequests, s.SentBytes = traffic.Requests.Load(), traffic.Sent.Load()
+	s.ReceivedResponses, s.ReceivedBytes = traffic.Responses.Load(), traffic.Received.Load()
 	for _, i := range n.Impairments() {
 		s.Impaired |= 1 << slices.Index(ImpairmentCauses, i.Cause)
 		s.Impairment = cmp.Or(s.Impairment, i.Text)
@@ -59,6 +64,9 @@ func (n *Node) Network() Network {
 	n.applier.note(func(f *Applied) { s.Applied = *f })
 	return s
 }
+
+// SetMaxConnections replaces [Config].MaxConnections for new connections. With 0, only voters may connect.
+func (n *Node) SetMaxConnections(limit int) { n.server.SetMaxConnections(limit) }
 
 // observers returns the number of observers, or -1 if a slow disk blocks the loop.
 func (n *Node) observers() int {

@@ -199,6 +199,10 @@ func (n *Node) probePeer(ctx context.Context, p *leaderless.Peer) error {
 			p.Trouble = leaderless.Damaged
 		}
 	})
+	ofKraftd, describesNoReplica := s.Key.ID != core.NoReplica, len(t.CurrentVoters)+len(t.Observers) == 0
+	if ofKraftd && describesNoReplica && t.ErrorMessage != nil && p.Trouble != leaderless.Damaged {
+		return os.ErrDeadlineExceeded // its replica is stuck
+	}
 	if t.LeaderEpoch > 0 { // Kafka's error responses leave all fields at 0
 		s.Leader, s.Epoch = core.ReplicaID(t.LeaderID), core.Epoch(t.LeaderEpoch)
 	}

@@ -101,11 +101,24 @@ func (n *Node) stateNow() (s core.State, ok bool) {
 
 // describe returns the leader's view of the quorum.
 func (n *Node) describe() (q *wire.Quorum) {
+	if impaired := n.Impairments(); len(impaired) > 0 && n.stuck() {
+		return &wire.Quorum{
+			Error: core.NotLeaderOrFollower, Leader: core.NoReplica, HighWatermark: core.UnknownOffset,
+			Message: impaired[0].Text, Cause: impaired[0].Cause,
+		}
+	}
 	if !n.loop.Ask(func(r *core.Replica) { q = n.describeReplica(r) }) {
 		s := n.State()
 		q = &wire.Quorum{Error: core.NotLeaderOrFollower, Leader: core.NoReplica, Epoch: s.Epoch, HighWatermark: core.UnknownOffset}
 	}
 	return q
+}
+
+// stuck reports whether the loop takes no step within a second, as while it waits for its disk.
+func (n *Node) stuck() bool {
+	ctx, cancel := context.WithTimeout(n.group.Ctx, time.Second)
+	defer cancel()
+	return n.loop.AskWithin(ctx, func(*core.Replica) {}) != nil
 }
 
 func (n *Node) describeReplica(r *core.Replica) *wire.Quorum {

@@ -72,6 +72,8 @@ type keys struct {
 	certificate *tls.Certificate // nil: none
 	roots       *x509.CertPool   // nil means the operating system's roots
 	server      *tls.Config
+	// firstToExpire is nil without a certificate.
+	firstToExpire *x509.Certificate
 }
 
 // New validates the settings, and loads keys and certificates.
@@ -148,7 +150,7 @@ func (t *TLS) load() error {
 	if k.roots, err = t.cfg.roots(); err != nil {
 		return fmt.Errorf("TLS: trusted authorities%s: %w", in(t.cfg.Truststore), err)
 	}
-	k.server = t.server(k)
+	k.server, k.firstToExpire = t.server(k), k.findFirstToExpire()
 	if c := k.certificate; c != nil && t.keys.server != nil {
 		slog.Info("TLS: new certificate", "subject", DistinguishedName(c.Leaf.RawSubject), "until", c.Leaf.NotAfter.UTC().Format(time.RFC3339))
 	}

@@ -46,6 +46,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has repaired damaged files."
           description: "Nothing was lost, but its disk may be failing. See docs/repair.md."
+      # Open connections outlive a certificate, so an expired one may show only at the next restart or election.
+      - alert: KraftdCertificateExpiring
+        expr: quorate_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A certificate of {{ $labels.instance }}, listener {{ $labels.listener }}, has less than 14 days left."
+          description: "Its log names the certificate. Renew it, and restart no controller once it has expired. See docs/security.md."
       - alert: KraftdNoLeader
         expr: max by (namespace, job) (kafka_controller_kafkacontroller_activecontrollercount) == 0
         for: 30s

@@ -48,10 +48,16 @@ func NewAuthority(t TB, name string) *Authority {
 // address, in PEM form.
 func (a *Authority) Issue(name, host string) (key, chain string) {
 	a.t.Helper()
+	return a.IssueUntil(name, host, time.Now().Add(24*time.Hour))
+}
+
+// IssueUntil is like Issue, for a certificate that expires at the given time.
+func (a *Authority) IssueUntil(name, host string, until time.Time) (key, chain string) {
+	a.t.Helper()
 	k := newKey(a.t)
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(time.Now().UnixNano()), Subject: pkix.Name{CommonName: name, Organization: []string{"Quorate"}},
-		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(24 * time.Hour), KeyUsage: x509.KeyUsageDigitalSignature,
+		NotBefore: time.Now().Add(-time.Hour), NotAfter: until, KeyUsage: x509.KeyUsageDigitalSignature,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 	}
 	if ip := net.ParseIP(host); ip != nil {

@@ -53,13 +53,13 @@ func (c *checker) metadata() {
 	if r, ok := m.Replaced(new(records.ZkMigrationStateRecord)).(*records.ZkMigrationStateRecord); ok && r.ZkMigrationState != none && r.ZkMigrationState != postMigration {
 		c.block("the migration from ZooKeeper is not finished: finish it with Kafka's controllers first")
 	}
+	c.dynamicSettings()
 	if need := connectionsPerNode * len(m.Brokers); need > c.config.MaxConnections {
 		c.block("max.connections is %d, but %d brokers need up to %d: raise it (Kafka's default is unlimited)", c.config.MaxConnections, len(m.Brokers), need)
 	}
 	if m.Has(new(records.DelegationTokenRecord)) && c.config.Tokens.Secret == "" {
 		c.differ("the cluster has delegation tokens, which cannot be renewed or revoked without delegation.token.secret.key")
 	}
-	c.dynamicSettings()
 }
 
 // dynamicSettings checks the settings in the log that a Kafka controller applies to its own listeners. Later checks
@@ -78,9 +78,7 @@ func (c *checker) dynamicSettings() {
 	if keys := slices.Concat(slices.Sorted(maps.Keys(applied.Node)), slices.Sorted(maps.Keys(applied.Cluster))); keys != nil && errs == nil {
 		c.Checked = append(c.Checked, "the dynamic configurations "+strings.Join(keys, ", "))
 	}
-	for _, key := range slices.Concat(slices.Sorted(maps.Keys(d.Node)), slices.Sorted(maps.Keys(d.Cluster))) {
-		if strings.Contains(key, "max.connection") {
-			c.differ("%s is set dynamically: kraftd applies only a limit of 0 for an address or a listener", key)
-		}
+	if keys, _ := c.config.Ineffective(d); keys != nil {
+		c.differ("%q: kraftd does not apply these dynamic configurations. Of the limits for an address or a listener it applies only 0", keys)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"sync/atomic"
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
@@ -34,6 +35,27 @@ type Dialer struct {
 	Codec *wire.Codec
 	// Connect opens a connection. The default is plain TCP.
 	Connect func(ctx context.Context, network, addr string) (net.Conn, error)
+	// Traffic counts what the replica exchanges on its connections.
+	Traffic *Traffic
+}
+
+// Traffic counts requests, responses and their bytes.
+type Traffic struct{ Requests, Responses, Sent, Received atomic.Uint64 }
+
+// CountRequest counts a request of some bytes. t may be nil.
+func (t *Traffic) CountRequest(bytes int) {
+	if t != nil {
+		t.Requests.Add(1)
+		t.Sent.Add(uint64(bytes))
+	}
+}
+
+// CountResponse counts a response of some bytes. t may be nil.
+func (t *Traffic) CountResponse(bytes int) {
+	if t != nil {
+		t.Responses.Add(1)
+		t.Received.Add(uint64(bytes))
+	}
 }
 
 // Conn is a connection to a node that has answered ApiVersions.

@@ -167,6 +167,9 @@ func (c *Conn) encode(q *Request) (expect wire.Expect, code core.ErrorCode) {
 		q.message.Window = 0
 	}
 	c.out, code = c.pool.cfg.Dialer.Codec.AppendRequest(c.out[:0], h, &q.message)
+	if code == core.None {
+		c.pool.cfg.Dialer.Traffic.CountRequest(len(c.out))
+	}
 	return expect, code
 }
 
@@ -176,6 +179,8 @@ func (c *Conn) response(expect wire.Expect) (m *core.Message, code core.ErrorCod
 	if c.in, err = wire.ReadFrame((*progressReader)(c), expect.Limit(), c.in); err != nil {
 		return nil, 0, err
 	}
+	const sizePrefix = 4
+	c.pool.cfg.Dialer.Traffic.CountResponse(sizePrefix + len(c.in))
 	if c.answer == nil {
 		c.answer = new(core.Message)
 	}

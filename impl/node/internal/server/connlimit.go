@@ -4,6 +4,7 @@ import (
 	"container/list"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/quorate/quorate/impl/core"
 )
@@ -18,11 +19,12 @@ import (
 // Whatever its slot, a connection is fresh until it sends a valid request that it may send. Fresh connections have a
 // lower limit, so that they cannot take the slots of a large cluster's brokers.
 type connLimiter struct {
-	limit, kept int
-	voters      map[core.ReplicaID][]*Conn // connections of the other voters; guarded by mu
-	mu          sync.Mutex
-	ordinary    int     // guarded by mu
-	trial       []*Conn // oldest first; guarded by mu
+	limit    atomic.Int64
+	kept     int
+	voters   map[core.ReplicaID][]*Conn // connections of the other voters; guarded by mu
+	mu       sync.Mutex
+	ordinary int     // guarded by mu
+	trial    []*Conn // oldest first; guarded by mu
 
 	maxFresh int
 	fresh    list.List // of *Conn, oldest first; guarded by mu
@@ -71,7 +73,7 @@ func (p *connLimiter) take(c *Conn) (evicted *Conn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	c.fresh = p.fresh.PushBack(c)
-	if p.ordinary < p.limit {
+	if int64(p.ordinary) < p.limit.Load() {
 		p.ordinary++
 		c.slot = ordinarySlot
 		return nil

@@ -99,11 +99,8 @@ func New(cfg Config, group *lifecycle.Group, replica Replica) *Server {
 	if cfg.Limits == (Limits{}) {
 		cfg.Limits = DefaultLimits
 	}
-	if most := descriptorLimit(); cfg.MaxConnections > most {
-		group.Log().Info("the limit of open files allows fewer connections than max.connections", "node", int(cfg.ID), "connections", most)
-		cfg.MaxConnections = most
-	}
-	s := &Server{cfg: cfg, group: group, replica: replica, large: make(chan struct{}, 1), limiter: &connLimiter{limit: cfg.MaxConnections, kept: TrialSlots, maxFresh: cfg.Limits.Fresh}}
+	s := &Server{cfg: cfg, group: group, replica: replica, large: make(chan struct{}, 1), limiter: &connLimiter{kept: TrialSlots, maxFresh: cfg.Limits.Fresh}}
+	s.SetMaxConnections(cfg.MaxConnections)
 	s.writing, s.serving = newTurns(), newTurns()
 	s.budget.free = cfg.Limits.Requests
 	if cfg.SuperUsers != nil {
@@ -114,6 +111,14 @@ func New(cfg Config, group *lifecycle.Group, replica Replica) *Server {
 		}
 	}
 	return s
+}
+
+// SetMaxConnections replaces Config.MaxConnections. Open connections stay.
+func (s *Server) SetMaxConnections(limit int) {
+	most := descriptorLimit()
+	if before := s.limiter.limit.Swap(int64(min(limit, most))); limit > most && before != int64(most) {
+		s.group.Log().Info("the limit of open files allows fewer connections than max.connections", "node", int(s.cfg.ID), "connections", most)
+	}
 }
 
 // SetVoters reserves connections for the voters.

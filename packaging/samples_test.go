@@ -1,0 +1,43 @@
+//go:build deploy && linux
+
+package packaging
+
+import (
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// TestAlertsOnSamples evaluates the rules whose causes the pods of TestAlerts cannot have. In each, only node a has the fault.
+func TestAlertsOnSamples(t *testing.T) {
+	if _, err := exec.LookPath("promtool"); err != nil {
+		t.Skip(err)
+	}
+	rules, err := filepath.Abs("monitoring/alerts.yaml")
+	require.NoError(t, err)
+	const day = 86400 // the samples begin at time 0
+	run(t, "promtool", "test", "rules", write(t, t.TempDir(), "test.yaml", fmt.Sprintf(`
+rule_files: [%q]
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_certificate_expiry_timestamp_seconds{instance="a"}', values: %d+0x10}
+      - {series: 'quorate_certificate_expiry_timestamp_seconds{instance="b"}', values: %d+0x10}
+      - {series: 'quorate_impaired{instance="a"}', values: 1+0x10}
+      - {series: 'quorate_impaired{instance="b"}', values: 0+0x10}
+      - {series: 'quorate_repairs_total{instance="a"}', values: 0 1+0x9}
+      - {series: 'quorate_repairs_total{instance="b"}', values: 1+0x10}
+      - {series: 'quorate_restored_files_total{instance="a"}', values: 0+0x10}
+      - {series: 'quorate_restored_files_total{instance="b"}', values: 0+0x10}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing", instance!=""})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="KraftdCertificateExpiring", instance="a"}', value: 1}
+          - {labels: '{alertname="KraftdImpaired", instance="a"}', value: 1}
+          - {labels: '{alertname="KraftdFilesRepaired", instance="a"}', value: 1}
+`, rules, 13*day, 15*day)))
+}
