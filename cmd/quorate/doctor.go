@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/internal/doctor"
 	"github.com/quorate/quorate/internal/shared/bundle"
+	"github.com/quorate/quorate/internal/shared/client"
 )
 
 func newDoctor() *cobra.Command {
@@ -100,8 +101,7 @@ func newProbe(controllers, brokers, clientFile string, timeout time.Duration) (*
 	}
 	c, err := config.LoadClient(clientFile)
 	if err == nil {
-		p.Login = c.Login
-		p.TLS, err = c.TLS()
+		p.Dialer, err = client.NewDialer(c)
 	}
 	return p, err
 }

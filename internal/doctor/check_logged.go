@@ -72,6 +72,8 @@ func (c *checker) overtaken(f diagnosis.Finding, symptoms []*timeline.Symptom) b
 		return false
 	}
 	switch f.Cause {
+	case diagnosis.Certificate: // only its handshake shows which certificate a node has now
+		return !slices.ContainsFunc(f.Nodes, func(id int32) bool { return !c.presentsValidCertificate(id) })
 	case diagnosis.LostMajority, diagnosis.NoVoters, diagnosis.DirectoryID, diagnosis.Unreachable, diagnosis.AddressMoved, diagnosis.UnknownHost:
 		return c.asked && !slices.ContainsFunc(slices.Concat(c.voters, f.Nodes), func(id int32) bool { return !live(id) })
 	}

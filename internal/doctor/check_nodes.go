@@ -38,6 +38,14 @@ func (c *checker) nodesUp() {
 			stopped = append(stopped, n.id)
 		case c.opening(n), onlyProbeMisses && n.midStart() && !n.log.Kraftd:
 			c.unknown(fmt.Sprintf("node %d does not respond, but may still be starting", n.id), later, n.id)
+		case n.hangs && c.waitsForResources(n):
+			c.fails(fmt.Sprintf("node %d runs, but is stuck", n.id), n.id)
+		case n.hangs && (len(missed) > 0 && c.quietSince(n, since) || n.log == nil && c.missedByAll(n)):
+			const how = "accepts connections, but does not respond: it is frozen, waits for its disk, or has no file descriptors left"
+			f := c.isDown(n, how, missed...)
+			f.Advice = "Read the end of its log, and check its free space and its limit of open files. " +
+				"Then look for long garbage collections, swapping or a stopped container. A proxy may also accept the connections of a stopped node."
+			f.Command = "df -h DIR; grep 'open files' /proc/PID/limits"
 		case len(missed) > 0 && c.quietSince(n, since):
 			c.isDown(n, "was killed or is frozen: it no longer responds, and its log ends without a shutdown or an error", append([]evidence{n.log.Last}, missed...)...)
 		case n.log == nil && c.missedByAll(n):
@@ -63,6 +71,16 @@ func (c *checker) nodesUp() {
 	}
 	c.holds("%s", diagnosis.Nodes(ids(members)...))
 }
+
+// waitsForResources reports whether a node's log ends while it waits for its disk or for descriptors.
+func (c *cluster) waitsForResources(n *node) bool {
+	return len(c.symptoms(func(s *timeline.Symptom) bool {
+		return s.Node == n.id && s.Kind == timeline.Reported && slices.Contains(shortages, s.Cause)
+	})) > 0
+}
+
+// shortages are the causes for which kraftd waits instead of exiting.
+var shortages = []diagnosis.Cause{diagnosis.DiskFull, diagnosis.NoDescriptors, diagnosis.SlowDisk}
 
 // quietSince reports whether a node has a log, which ends before the others began to miss it.
 func (c *cluster) quietSince(n *node, missed time.Time) bool {
@@ -98,9 +116,9 @@ func (c *checker) checkSoleNode(n *node) {
 	}
 }
 
-func (c *checker) isDown(n *node, how string, all ...evidence) {
+func (c *checker) isDown(n *node, how string, all ...evidence) *diagnosis.Finding {
 	c.down[n.id] = true
-	c.failsBecause(diagnosis.NodeDown, one(n.id), diagnosis.Nodes(n.id)+" "+how, all...)
+	return c.failsBecause(diagnosis.NodeDown, one(n.id), diagnosis.Nodes(n.id)+" "+how, all...)
 }
 
 // missed returns the evidence that others miss a node. A node that runs has logged something after the returned time,

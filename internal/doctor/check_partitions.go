@@ -34,6 +34,10 @@ func (c *checker) partitionsLed() {
 			c.fails(lags, id)
 		}
 	}
+	if len(p.fewReplicas) > 0 {
+		c.note("min.insync.replicas exceeds the replicas of some topics%s. Recent releases of Kafka then ask only for all replicas, "+
+			"and older ones refuse writes with acks=all", some(slices.Sorted(maps.Keys(p.fewReplicas))))
+	}
 	if p.hidden != "" {
 		c.unknown(fmt.Sprintf("this holds for the %s that the login sees, but %s", count(p.total, "partition"), p.hidden), seesAll)
 	}

@@ -44,7 +44,8 @@ func (c *checker) brokersReachable() {
 			c.unknown("clients are sent only to brokers that have a session", later, n.id)
 		case n.brokerSilent.File != "" || len(failures) > 0:
 			f := c.failsBecause(diagnosis.Unreachable, one(n.id), fmt.Sprintf("broker %d is unfenced, but cannot be reached at the address that it advertises", n.id), append(failures, n.brokerSilent)...)
-			f.Advice = "Check that advertised.listeners has an address at which clients and other brokers reach this broker's listener, and check the firewall and any proxy."
+			f.Advice = "Check that advertised.listeners has an address at which clients and other brokers reach this broker's listener, " +
+				"and check the firewall, any proxy, and the broker's max.connections.per.ip."
 			if host, port, err := net.SplitHostPort(n.brokerSilent.File); err == nil {
 				f.Fill("HOST", host)
 				f.Fill("PORT", port)

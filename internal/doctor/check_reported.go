@@ -1,9 +1,6 @@
 package doctor
 
-import (
-	"fmt"
-	"slices"
-)
+import "slices"
 
 // A node's own diagnosis is added first, so that it gives the summary of its cause. Its property fails after all others
 // have been checked.
@@ -15,8 +12,12 @@ var (
 // reportedCauses adds the causes that live kraftd nodes name.
 func (c *checker) reportedCauses() {
 	for _, l := range c.live {
-		if l.cause != "" {
-			c.add(l.cause, nil, c.reportedBy(&l), l.evidence()).Fill("HOST:PORT", l.Address)
+		if l.cause == "" {
+			continue
+		}
+		f := c.add(l.cause, nil, c.reportedBy(&l), l.evidence())
+		if f.Fill("HOST:PORT", l.Address); slices.Contains(shortages, l.cause) { // other causes may lie with a peer
+			f.Blame(c.nodeAt(l.Address))
 		}
 	}
 }
@@ -32,10 +33,5 @@ func (c *checker) reportedFailures() {
 
 // reportedBy states the diagnosis of a controller, and names it.
 func (c *cluster) reportedBy(l *Response) string {
-	for _, n := range c.members() {
-		if slices.Contains(n.controllerAt, l.Address) {
-			return fmt.Sprintf("node %d, at %s, %s", n.id, l.Address, l.cause.Problem())
-		}
-	}
-	return "the node at " + l.Address + " " + l.cause.Problem()
+	return nodeOrAddress(c.nodeAt(l.Address), l.Address) + " " + l.cause.Problem()
 }

@@ -3,19 +3,24 @@ package doctor
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/quorate/quorate/internal/doctor/diagnosis"
 	"github.com/quorate/quorate/internal/doctor/timeline"
 )
 
-var _ = register(check{
-	order: 110, name: "internal-topics", statement: "the internal topics exist or can be created",
-	run: (*checker).internalTopics,
-})
-
-const offsetsTopic = "__consumer_offsets"
+var (
+	_ = register(check{
+		order: 108, name: "new-topics", statement: "a topic can be created",
+		run: (*checker).newTopics,
+	})
+	_ = register(check{
+		order: 110, name: "internal-topics", statement: "the internal topics exist or can be created",
+		run: (*checker).internalTopics,
+	})
+)
 
 // hasTopic reports whether the metadata or the logs show that an internal topic exists.
 func (c *cluster) hasTopic(name string) bool {
@@ -42,32 +47,90 @@ func (c *checker) internalTopics() {
 			c.failsBecause(diagnosis.InternalTopic, nil, summary, k.Evidence)
 		}
 	}
-	brokers := c.brokers()
-	switch {
-	case len(brokers) == 0:
+	if len(c.brokers()) == 0 {
 		return
+	}
+	askedForOffsets := false
+	for _, a := range c.answers {
+		if askedForOffsets = askedForOffsets || a.topic == offsetsTopic; a.topic != "" && c.isFault(a) {
+			c.reportInternalTopic(a)
+		}
+	}
+	switch {
 	case c.hasTopic(offsetsTopic):
 		c.holds("%s exists", offsetsTopic)
-		return
+	case askedForOffsets:
+		c.holds("%s does not exist yet, and a request for its replicas is valid", offsetsTopic)
+	default:
+		c.unknown("the input does not show "+offsetsTopic, "a controller's __cluster_metadata-0 and a broker's configuration"+orBrokers)
 	}
-	const key = "offsets.topic.replication.factor"
-	for _, n := range brokers {
-		value := n.setting(key)
-		if value == "" && n.config != nil {
-			value = "3"
-		}
-		switch factor, err := strconv.Atoi(value); {
-		case err != nil || c.partitions == nil || c.partitions.hidden != "":
-			continue
-		case factor <= len(brokers):
-			c.holds("%s does not exist yet, and there are enough brokers for it", offsetsTopic)
-		case n.log == nil:
-			c.failsBecause(diagnosis.InternalTopic, one(n.id), fmt.Sprintf("no consumer group can work: %s needs %d replicas, but the cluster has %s", offsetsTopic, factor, count(len(brokers), "broker")),
-				evidence{File: c.partitions.source, Text: fmt.Sprintf("%s does not exist, and broker %d has %s=%d", offsetsTopic, n.id, key, factor)})
+}
+
+// reportInternalTopic reports a topic that would be refused, although no client may have needed it yet.
+func (c *checker) reportInternalTopic(a answer) {
+	problem := fmt.Sprintf("%s cannot be created with %s=%d: %s", a.topic, a.key, a.replicas, a.message)
+	switch {
+	case a.topic != offsetsTopic && a.replicas == internalFactor: // small clusters often leave unused features at their defaults
+		c.note("If clients come to need it, %s", problem)
+	case !a.live && c.node(a.broker).log != nil:
+		c.unknown("no client has asked for it, but "+problem, "the logs after a client has tried to use it"+orBrokers)
+	case a.topic == offsetsTopic:
+		c.failsBecause(diagnosis.InternalTopic, one(a.broker), "no consumer group can work: "+problem, a.evidence())
+	default:
+		c.failsBecause(diagnosis.InternalTopic, one(a.broker), problem, a.evidence())
+	}
+}
+
+// newTopics checks that a client can create a topic without choosing its replicas.
+func (c *checker) newTopics() {
+	for _, a := range c.answers {
+		switch {
+		case a.topic != "":
+		case !c.isFault(a):
+			c.holds("a request that only validates is accepted")
+		case a.key == "":
+			c.failsBecause(diagnosis.Placement, nil, "no topic can be created"+c.withDefaultFactor()+": "+a.message, a.evidence())
 		default:
-			c.unknown(fmt.Sprintf("no client has asked for %s, but %s=%d exceeds the number of brokers", offsetsTopic, key, factor), "the logs after a consumer group has tried to read")
+			summary := fmt.Sprintf("broker %d cannot create topics on demand with %s=%d: %s", a.broker, a.key, a.replicas, a.message)
+			c.failsBecause(diagnosis.Placement, one(a.broker), summary, a.evidence())
 		}
-		return
 	}
-	c.unknown("the input does not show "+offsetsTopic, "a controller's __cluster_metadata-0 and a broker's configuration"+orBrokers)
+}
+
+// withDefaultFactor names the controller's default, unless a topic with one replica is refused too.
+func (c *cluster) withDefaultFactor() string {
+	if slices.ContainsFunc(c.answers, func(a answer) bool { return a.replicas == 1 && a.refused() }) {
+		return ""
+	}
+	return " with the controller's " + defaultFactorKey
+}
+
+// isFault reports whether an answer shows a fault of its own. If it shows neither that nor success, the property is unknown.
+func (c *checker) isFault(a answer) bool {
+	brokers := c.brokers()
+	absent := func(n *node) bool { return n.fenced || c.down[n.id] || c.restarting[n.id] }
+	registered := func(n *node) bool { return n.registration.File != "" }
+	switch {
+	case !a.answered, a.code == kerr.RequestTimedOut.Code:
+		c.unknown("a request to validate a topic fails: "+a.message, later)
+		c.current.Required = true
+	case a.code == 0:
+	case !a.refused():
+		c.unknown("not checked, since the doctor's request is denied: "+a.message, "a -command-config whose login may create topics")
+	case slices.ContainsFunc(brokers, absent):
+		c.unknown("it is refused while brokers are absent: "+a.message, later)
+	case !slices.ContainsFunc(brokers, registered): // the observers may be controllers
+		c.unknown("it is refused, but the quorum may have no brokers: "+a.message, "-bootstrap-server")
+	default:
+		return true
+	}
+	return false
+}
+
+func (a *answer) evidence() evidence {
+	who := "kraftd's controller would answer a request for a topic with"
+	if a.live {
+		who = "a request that only validates a topic gets"
+	}
+	return evidence{File: a.source, Text: fmt.Sprintf("%s %s: %s", who, kerr.TypedErrorForCode(a.code).Message, a.message)}
 }

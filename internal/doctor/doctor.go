@@ -1,6 +1,6 @@
 // Package doctor diagnoses a KRaft cluster from any mix of logs, configurations, data directories and live nodes.
 //
-// [Examine] has four stages. The readers (read_*.go, and probe*.go for live nodes) fill one model of the cluster
+// [Examine] has four stages. The readers (read_*.go, probe*.go for live nodes, and questions.go) fill one model of the cluster
 // (model.go, partitions.go), which holds facts only. The checks (check_*.go, run by checker.go) read that model, and add
 // properties, findings and notes to the report. report.go orders the findings and sets the verdict, and report_*.go
 // print it.
@@ -74,7 +74,9 @@ func Examine(ctx context.Context, b *bundle.Bundle, probe *Probe) *Report {
 	if probe != nil {
 		r.Live = probe.ask(ctx)
 		r.addResponses()
+		r.cluster.inspected = probe.inspectListeners(ctx, r.Live)
 	}
+	r.cluster.askQuestions(ctx, probe)
 	oneFile := len(b.Files) == 1 && len(text.Files) == 1 && text.Files[0].Named
 	r.cluster.pasted = oneFile && probe == nil && r.cluster.kafkaExcerpt()
 

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"encoding/binary"
 	"io"
 	"net"
@@ -36,13 +37,18 @@ type fakeBrokers struct {
 	filters          bool
 	adding, removing []int32
 	limit            string
+	// creation is the error for any new topic, or nil.
+	creation *kerr.Error
+	// quota is the default for producers, and throttle the rate of all reassignments.
+	quota    float64
+	throttle string
 }
 
 func (f *fakeBrokers) answer(id int32, request kmsg.Request) kmsg.Response {
 	switch q := request.(type) {
 	case *kmsg.ApiVersionsRequest:
 		r := &kmsg.ApiVersionsResponse{}
-		for key, version := range map[kmsg.Key]int16{kmsg.ApiVersions: 3, kmsg.Metadata: 12, kmsg.DescribeCluster: 2, kmsg.DescribeConfigs: 4, kmsg.DescribeLogDirs: 4, kmsg.DescribeQuorum: 2, kmsg.DescribeACLs: 3, kmsg.ListPartitionReassignments: 0} {
+		for key, version := range map[kmsg.Key]int16{kmsg.ApiVersions: 3, kmsg.Metadata: 12, kmsg.DescribeCluster: 2, kmsg.DescribeConfigs: 4, kmsg.DescribeLogDirs: 4, kmsg.DescribeQuorum: 2, kmsg.DescribeACLs: 3, kmsg.ListPartitionReassignments: 0, kmsg.CreateTopics: 7, kmsg.DescribeClientQuotas: 1} {
 			r.ApiKeys = append(r.ApiKeys, kmsg.ApiVersionsResponseApiKey{ApiKey: int16(key), MaxVersion: version})
 		}
 		return r
@@ -73,13 +79,32 @@ func (f *fakeBrokers) answer(id int32, request kmsg.Request) kmsg.Response {
 	case *kmsg.DescribeConfigsRequest:
 		r := &kmsg.DescribeConfigsResponse{}
 		for _, resource := range q.Resources {
-			config := kmsg.DescribeConfigsResponseResourceConfig{Name: resource.ConfigNames[0], Value: new("3")}
+			config := kmsg.DescribeConfigsResponseResourceConfig{Name: minISRKey, Value: new("3")}
+			if resource.ResourceType == kmsg.ConfigResourceTypeBroker {
+				config.Name = "offsets.topic.replication.factor"
+			}
 			if f.limit != "" {
 				config = kmsg.DescribeConfigsResponseResourceConfig{Name: "max.message.bytes", Value: &f.limit}
 			}
-			r.Resources = append(r.Resources, kmsg.DescribeConfigsResponseResource{ResourceName: resource.ResourceName, Configs: []kmsg.DescribeConfigsResponseResourceConfig{config}})
+			r.Resources = append(r.Resources, kmsg.DescribeConfigsResponseResource{ResourceName: resource.ResourceName, Configs: []kmsg.DescribeConfigsResponseResourceConfig{
+				config, {Name: followerThrottled, Value: new("0:5")}, {Name: followerRateKey, Value: &f.throttle},
+			}})
 		}
 		return r
+	case *kmsg.CreateTopicsRequest:
+		assert.True(f.t, q.ValidateOnly)
+		result := kmsg.CreateTopicsResponseTopic{Topic: q.Topics[0].Topic}
+		if f.creation != nil {
+			result.ErrorCode = f.creation.Code
+		} else if q.Topics[0].ReplicationFactor > 2 {
+			result.ErrorCode = kerr.InvalidReplicationFactor.Code
+		}
+		return &kmsg.CreateTopicsResponse{Topics: []kmsg.CreateTopicsResponseTopic{result}}
+	case *kmsg.DescribeClientQuotasRequest:
+		return &kmsg.DescribeClientQuotasResponse{Entries: []kmsg.DescribeClientQuotasResponseEntry{{
+			Entity: []kmsg.DescribeClientQuotasResponseEntryEntity{{Type: "user"}},
+			Values: []kmsg.DescribeClientQuotasResponseEntryValue{{Key: "producer_byte_rate", Value: cmp.Or(f.quota, 1024)}},
+		}}}
 	case *kmsg.DescribeACLsRequest:
 		return &kmsg.DescribeACLsResponse{}
 	case *kmsg.ListPartitionReassignmentsRequest:
@@ -91,6 +116,9 @@ func (f *fakeBrokers) answer(id int32, request kmsg.Request) kmsg.Response {
 		return r
 	case *kmsg.DescribeLogDirsRequest:
 		r := &kmsg.DescribeLogDirsResponse{Dirs: []kmsg.DescribeLogDirsResponseDir{{Dir: "/data"}}}
+		if id == f.leader {
+			r.Dirs[0].Topics = []kmsg.DescribeLogDirsResponseDirTopic{{Topic: "orders", Partitions: []kmsg.DescribeLogDirsResponseDirTopicPartition{{Size: 1 << 30}}}}
+		}
 		if id == f.failedDir {
 			r.Dirs[0].ErrorCode = kerr.KafkaStorageError.Code
 		}
@@ -134,20 +162,25 @@ func (f *fakeBrokers) serve(id int32, conn net.Conn) {
 
 func TestLiveBrokers(t *testing.T) {
 	for want, change := range map[string]func(f *fakeBrokers){
-		"healthy":                  func(*fakeBrokers) {},
-		"unknown":                  func(f *fakeBrokers) { f.closed = 4 },
-		"unreachable [5]":          func(f *fakeBrokers) { f.closed = 5 },
-		"node-down [5]":            func(f *fakeBrokers) { f.closed, f.fenced = 5, 5 },
-		"broker-fenced [5]":        func(f *fakeBrokers) { f.fenced = 5 },
-		"failed-directory [5]":     func(f *fakeBrokers) { f.failedDir, f.leader = 5, -1 },
-		"offline-partitions [4 5]": func(f *fakeBrokers) { f.leader = -1 },
-		"min-isr [5]":              func(f *fakeBrokers) { f.isr = []int32{4} },
-		"healthy/reassigning":      func(f *fakeBrokers) { f.isr, f.adding = []int32{4}, []int32{5} },
-		"healthy/hidden topics":    func(f *fakeBrokers) { f.topics, f.filters = []string{"orders"}, true },
-		"moved-back [5]":           func(f *fakeBrokers) { f.adding, f.removing = []int32{5}, []int32{5} },
-		"configuration []":         func(f *fakeBrokers) { f.limit = "10" },
-		"metadata-differs [4 5]":   func(f *fakeBrokers) { f.ghost = 5 },
-		"internal-topic [4]":       func(f *fakeBrokers) { f.topics = []string{"orders"} },
+		"healthy":                    func(*fakeBrokers) {},
+		"unknown":                    func(f *fakeBrokers) { f.closed = 4 },
+		"unreachable [5]":            func(f *fakeBrokers) { f.closed = 5 },
+		"node-down [5]":              func(f *fakeBrokers) { f.closed, f.fenced = 5, 5 },
+		"broker-fenced [5]":          func(f *fakeBrokers) { f.fenced = 5 },
+		"failed-directory [5]":       func(f *fakeBrokers) { f.failedDir, f.leader = 5, -1 },
+		"offline-partitions [4 5]":   func(f *fakeBrokers) { f.leader = -1 },
+		"min-isr [5]":                func(f *fakeBrokers) { f.isr = []int32{4} },
+		"healthy/reassigning":        func(f *fakeBrokers) { f.isr, f.adding, f.throttle = []int32{4}, []int32{5}, "10000" },
+		"configuration [5]/throttle": func(f *fakeBrokers) { f.isr, f.adding, f.throttle = []int32{4}, []int32{5}, "1000" },
+		"configuration []/quota":     func(f *fakeBrokers) { f.quota = 10 },
+		"healthy/hidden topics":      func(f *fakeBrokers) { f.topics, f.filters = []string{"orders"}, true },
+		"moved-back [5]":             func(f *fakeBrokers) { f.adding, f.removing = []int32{5}, []int32{5} },
+		"configuration []":           func(f *fakeBrokers) { f.limit = "10" },
+		"metadata-differs [4 5]":     func(f *fakeBrokers) { f.ghost = 5 },
+		"placement []":               func(f *fakeBrokers) { f.creation = kerr.InvalidReplicationFactor },
+		"healthy/read-only login":    func(f *fakeBrokers) { f.creation = kerr.TopicAuthorizationFailed },
+		"unknown/no answer":          func(f *fakeBrokers) { f.creation = kerr.RequestTimedOut },
+		"internal-topic [4]":         func(f *fakeBrokers) { f.topics = []string{"orders"} },
 	} {
 		t.Run(want, func(t *testing.T) {
 			t.Parallel()

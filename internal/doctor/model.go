@@ -49,6 +49,9 @@ type cluster struct {
 	names   map[string]string
 	configs []*configuration
 	live    []Response
+	// inspected are the TLS listeners that are not among live.
+	inspected []tlsListener
+	answers   []answer
 	// pasted is set if the only input is one excerpt of the output of Kafka.
 	pasted bool
 	// examined is the time at which the logs were read.
@@ -84,10 +87,14 @@ type node struct {
 
 	// topics are those that the running broker lists, without the ones that changed while it was asked.
 	topics topicDigests
+	// sizes are those of its partitions that are being moved, or nil.
+	sizes map[partitionName]int64
 	// answers is set if the node responded to the probe, and brokerAnswers if it did so at its advertised address.
 	// The evidence is for a listener that did not.
 	answers, brokerAnswers         bool
 	controllerSilent, brokerSilent evidence
+	// hangs is set if such a listener has accepted the connection.
+	hangs bool
 	// fetches is set if the leader reports that the node leads or fetches. Otherwise behind is what the leader reports.
 	fetches bool
 	behind  evidence

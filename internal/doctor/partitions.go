@@ -18,6 +18,8 @@ type partitions struct {
 	replicas, outOfSync map[int32]int
 	// offline have no leader, and belowMin fewer in-sync replicas than min.insync.replicas.
 	offline, belowMin affected
+	// fewReplicas holds the topics with fewer replicas than min.insync.replicas.
+	fewReplicas map[string]bool
 	// moving counts the reassignments in progress.
 	moving int
 	// movedBack lists the partitions that a reassignment both adds to a broker and removes from it. waitsForFormer lists
@@ -35,7 +37,7 @@ type affected struct {
 func newPartitions(source string) *partitions {
 	return &partitions{
 		source: source, topics: map[string]bool{}, replicas: map[int32]int{}, outOfSync: map[int32]int{},
-		movedBack: map[int32][]string{}, waitsForFormer: map[int32][]string{},
+		fewReplicas: map[string]bool{}, movedBack: map[int32][]string{}, waitsForFormer: map[int32][]string{},
 	}
 }
 
@@ -43,6 +45,9 @@ func newPartitions(source string) *partitions {
 func (all *partitions) add(topic string, p *records.PartitionRecord, minISR int) {
 	all.total, all.topics[topic] = all.total+1, true
 	all.addMove(topic, p)
+	if minISR > len(p.Replicas) {
+		all.fewReplicas[topic] = true
+	}
 	var to *affected
 	if p.Leader < 0 {
 		to = &all.offline

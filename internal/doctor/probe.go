@@ -2,38 +2,32 @@ package doctor
 
 import (
 	"context"
-	"crypto/tls"
-	"errors"
+	"crypto/x509"
 	"fmt"
 	"maps"
 	"net"
 	"slices"
 	"strconv"
 	"sync"
-	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/quorate/quorate/impl/sasl"
-	"github.com/quorate/quorate/impl/ssl"
 	"github.com/quorate/quorate/impl/wire"
 	"github.com/quorate/quorate/internal/doctor/diagnosis"
+	"github.com/quorate/quorate/internal/shared/client"
 )
 
 // Probe selects the live nodes to query. It contacts the given addresses and those that their responses list. Besides
-// ApiVersions and the SASL exchange, it sends DescribeQuorum and, to brokers, Metadata without topic creation,
-// DescribeCluster, DescribeTopicPartitions, ListPartitionReassignments, DescribeConfigs, DescribeAcls and DescribeLogDirs.
+// ApiVersions and the SASL exchange, it sends DescribeQuorum, CreateTopics that only validates and, to brokers, Metadata
+// without topic creation, DescribeCluster, DescribeTopicPartitions, ListPartitionReassignments, DescribeConfigs,
+// DescribeAcls, DescribeClientQuotas and DescribeLogDirs.
 type Probe struct {
 	// Addresses are those of controller listeners, and Brokers those of broker listeners.
 	Addresses, Brokers []string
-	// TLS is nil for plaintext.
-	TLS *ssl.TLS
-	// Login is zero without SASL.
-	Login sasl.Login
+	// Dialer has the credentials. Only [Probe.query] reads it.
+	Dialer client.Dialer
 	// Timeout bounds the wait for a leader, or for a node to report why there is no leader, and for each response.
 	Timeout time.Duration
 }
@@ -47,6 +41,13 @@ type Response struct {
 	// answered is set if the node served the request. silent is set if its host refused the connection, or accepted it
 	// and sent nothing. Other errors may lie with the probe's own network or credentials.
 	answered, silent bool
+	// hangs is set if it accepted the connection, and sent nothing in time.
+	hangs bool
+	// given is set if the user has named the address.
+	given bool
+	// handshake is the error before the first request, if any. certificate is the one that the node presented, or nil.
+	handshake   error
+	certificate *x509.Certificate
 	// dropped is set if the host accepted a connection without TLS or SASL, but did not serve the request.
 	dropped bool
 	// quorum is the DescribeQuorum response of a leader, which a broker forwards. It is nil for other nodes.
@@ -65,72 +66,6 @@ const (
 	maxNodes       = 1000
 	maxConnections = 64
 )
-
-// session is a connection to one address.
-type session struct {
-	ctx     context.Context
-	timeout time.Duration
-	client  *kgo.Client
-	// connected is set once a connection was made.
-	connected atomic.Bool
-}
-
-// query calls ask with a session for an address, and records its error in the response.
-func (p *Probe) query(ctx context.Context, address string, ask func(*session, *Response) error) Response {
-	r := Response{Address: address}
-	s := &session{ctx: ctx, timeout: p.Timeout}
-	options := []kgo.Opt{kgo.SeedBrokers(address), kgo.ClientID("quorate-doctor"), kgo.DisableClientMetrics(), kgo.RequestTimeoutOverhead(min(max(p.Timeout, time.Second), 15*time.Minute)),
-		kgo.Dialer(func(ctx context.Context, network, address string) (net.Conn, error) {
-			conn, err := p.dial(ctx, network, address)
-			s.connected.CompareAndSwap(false, err == nil)
-			return conn, err
-		})}
-	if mechanism := p.Login.Client(); mechanism != nil {
-		options = append(options, kgo.SASL(mechanism))
-	}
-	var err error
-	if s.client, err = kgo.NewClient(options...); err == nil {
-		defer s.client.Close()
-		err = ask(s, &r)
-	}
-	r.dropped = err != nil && s.connected.Load() && p.TLS == nil && p.Login.Client() == nil
-	if timedOut := errors.Is(err, context.DeadlineExceeded); timedOut {
-		r.Text, r.silent = "no answer: the request timed out", s.connected.Load()
-	} else if err != nil {
-		r.Text, r.silent = "no answer: "+err.Error(), errors.Is(err, syscall.ECONNREFUSED)
-	}
-	return r
-}
-
-// request sends a request to the session's address, never to another node.
-func request[R kmsg.Response](s *session, q kmsg.Request) (response R, err error) {
-	ctx, cancel := context.WithTimeout(s.ctx, s.timeout)
-	defer cancel()
-	r, err := s.client.SeedBrokers()[0].Request(ctx, q)
-	if err != nil {
-		return response, err
-	}
-	return r.(R), nil
-}
-
-// lacks reports whether the node is known not to accept a kind of request. Kafka logs an error for one that it does not know.
-func (s *session) lacks(key kmsg.Key) bool {
-	q := kmsg.NewPtrApiVersionsRequest() // Kafka refuses a node id of 0 without a cluster id
-	q.ClientSoftwareName, q.ClientSoftwareVersion = "quorate-doctor", "1"
-	versions, err := request[*kmsg.ApiVersionsResponse](s, q)
-	if err != nil || versions.ErrorCode != 0 {
-		return false
-	}
-	return !slices.ContainsFunc(versions.ApiKeys, func(k kmsg.ApiVersionsResponseApiKey) bool { return k.ApiKey == int16(key) })
-}
-
-func (p *Probe) dial(ctx context.Context, network, address string) (net.Conn, error) {
-	if p.TLS == nil {
-		return new(net.Dialer).DialContext(ctx, network, address)
-	}
-	host, _, _ := net.SplitHostPort(address) // a bad address is reported when dialing
-	return (&tls.Dialer{Config: p.TLS.Client(host)}).DialContext(ctx, network, address)
-}
 
 // describeQuorum sends DescribeQuorum.
 func describeQuorum(s *session, r *Response) error {
@@ -179,17 +114,23 @@ func (p *Probe) each(ctx context.Context, all []Response, addresses []string, as
 			all = append(all, Response{Address: address})
 		}
 	}
+	added := all[first:]
+	inParallel(len(added), func(i int) { added[i] = p.query(ctx, added[i].Address, ask) })
+	return all
+}
+
+// inParallel calls do for 0 to n-1, with at most maxConnections calls at a time.
+func inParallel(n int, do func(i int)) {
 	var wg sync.WaitGroup
 	slots := make(chan struct{}, maxConnections)
-	for i := first; i < len(all); i++ {
+	for i := range n {
 		slots <- struct{}{}
 		wg.Go(func() {
-			all[i] = p.query(ctx, all[i].Address, ask)
+			do(i)
 			<-slots
 		})
 	}
 	wg.Wait()
-	return all
 }
 
 // leaderOf returns the response with the latest epoch, or nil.
@@ -202,8 +143,7 @@ func leaderOf(all []Response) (leader *Response) {
 	return leader
 }
 
-// round queries the given controllers. It then queries the voters that they list: all if none is the leader, and
-// otherwise those that do not fetch.
+// round queries the given controllers, and then the voters that the leader lists or, without one, that any of them lists.
 func (p *Probe) round(ctx context.Context) (all []Response) {
 	for next := p.Addresses; ; {
 		before := len(all)
@@ -212,7 +152,7 @@ func (p *Probe) round(ctx context.Context) (all []Response) {
 		}
 		if leader := leaderOf(all); leader != nil {
 			for _, v := range leader.quorum.CurrentVoters {
-				if !fetches(leader.quorum, v) && leader.voters[v.ReplicaID] != "" {
+				if leader.voters[v.ReplicaID] != "" {
 					next = append(next, leader.voters[v.ReplicaID])
 				}
 			}
@@ -240,5 +180,9 @@ func (p *Probe) ask(ctx context.Context) (all []Response) {
 		}
 	}
 	wg.Wait()
-	return append(all, brokers...)
+	all = append(all, brokers...)
+	for i := range all {
+		all[i].given = slices.Contains(p.Addresses, all[i].Address) || slices.Contains(p.Brokers, all[i].Address)
+	}
+	return all
 }

@@ -1,8 +1,8 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"net"
@@ -26,8 +26,12 @@ type brokerView struct {
 	// forwards is false if a request that the broker must forward to the leader timed out.
 	forwards bool
 
-	// settings holds a few of the broker's own settings.
+	// settings holds a few of the broker's own settings, and id its id.
+	id       int32
 	settings map[string]string
+
+	// sizes holds the bytes of the partitions that are being moved. It is nil if they were not measured.
+	sizes map[partitionName]int64
 
 	// topics is nil if the broker did not list them. listing is read from one broker only.
 	topics  topicDigests
@@ -42,7 +46,7 @@ func (p *Probe) askBrokers(ctx context.Context) []Response {
 			text := r.Text
 			err := describeQuorum(s, r)
 			r.broker.forwards = r.quorum != nil || err == nil && !slices.ContainsFunc([]error{kerr.RequestTimedOut, kerr.NotLeaderForPartition}, r.mentions)
-			if errors.Is(err, context.DeadlineExceeded) {
+			if timedOut(err) {
 				r.Text = "the request to describe the quorum timed out"
 			} else if err != nil {
 				r.Text, r.broker.forwards = err.Error(), true
@@ -51,6 +55,7 @@ func (p *Probe) askBrokers(ctx context.Context) []Response {
 		}
 		return err
 	})
+	markBrokers(all)
 	best := sourceOf(all)
 	if best == nil {
 		return all
@@ -61,8 +66,19 @@ func (p *Probe) askBrokers(ctx context.Context) []Response {
 		best.Text += "; the partitions were not listed: " + failed.Text
 	}
 	all = p.each(ctx, all, advertised, describeBroker)
+	markBrokers(all)
+	if view.listing != nil {
+		p.measureMoves(ctx, all, view.listing)
+	}
 	p.compareTopics(ctx, all)
 	return all
+}
+
+// markBrokers gives a view to the brokers whose handshake failed.
+func markBrokers(all []Response) {
+	for i := range all {
+		all[i].broker = cmp.Or(all[i].broker, &brokerView{forwards: true})
+	}
 }
 
 func (r *Response) mentions(err error) bool { return strings.Contains(r.Text, err.Error()) }
@@ -119,20 +135,23 @@ func describeBroker(s *session, r *Response) error {
 
 // readSettings reads the settings of the broker with an id, which only that broker can report.
 func (v *brokerView) readSettings(s *session, id int32) {
-	configs, err := request[*kmsg.DescribeConfigsResponse](s, &kmsg.DescribeConfigsRequest{Resources: []kmsg.DescribeConfigsRequestResource{{
-		ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: fmt.Sprint(id),
-		ConfigNames: []string{
-			"offsets.topic.replication.factor", "broker.heartbeat.interval.ms", "broker.session.timeout.ms", votersKey,
-			timeline.BrokerMessageLimit,
-		},
-	}}})
+	names := []string{
+		"broker.heartbeat.interval.ms", "broker.session.timeout.ms", votersKey, timeline.BrokerMessageLimit, "auto.create.topics.enable",
+		"listeners", "advertised.listeners", "controller.listener.names", protocolsKey, leaderRateKey, followerRateKey,
+	}
+	for _, f := range factorKeys {
+		names = append(names, f.key)
+	}
+	configs, err := request[*kmsg.DescribeConfigsResponse](s, &kmsg.DescribeConfigsRequest{Resources: []kmsg.DescribeConfigsRequestResource{
+		{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: fmt.Sprint(id), ConfigNames: names},
+	}})
 	if err != nil || len(configs.Resources) != 1 {
 		return
 	}
-	v.settings = map[string]string{}
+	v.id, v.settings = id, map[string]string{}
 	for _, c := range configs.Resources[0].Configs {
 		if c.Value != nil {
-			v.settings[c.Name] = *c.Value
+			v.settings[c.Name] = publicValue(c.Name, *c.Value)
 		}
 	}
 }

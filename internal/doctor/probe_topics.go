@@ -20,10 +20,12 @@ import (
 // listing is what one broker reports about all partitions.
 type listing struct {
 	topics map[string][]*records.PartitionRecord
-	// settings holds the settings of each topic that decide whether it takes writes.
+	// settings holds the settings of each topic that decide whether it takes writes, and how fast it is moved.
 	settings map[string]map[string]string
 	// hidden says why topics may be missing, or is empty.
-	hidden string
+	hidden     string
+	quotas     []quota
+	seesQuotas bool
 }
 
 const (
@@ -41,6 +43,7 @@ func (v *brokerView) readListing(s *session, _ *Response) error {
 	}
 	l.readReassignments(s)
 	l.readSettings(s)
+	l.quotas, l.seesQuotas = readQuotas(s)
 	l.hidden, v.listing = whyHidden(s), l
 	return nil
 }
@@ -119,7 +122,8 @@ func (l *listing) readSettings(s *session) {
 		q := &kmsg.DescribeConfigsRequest{}
 		for _, topic := range topics {
 			q.Resources = append(q.Resources, kmsg.DescribeConfigsRequestResource{
-				ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic, ConfigNames: []string{minISRKey, timeline.TopicMessageLimit},
+				ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic,
+				ConfigNames: []string{minISRKey, timeline.TopicMessageLimit, leaderThrottled, followerThrottled},
 			})
 		}
 		configs, err := request[*kmsg.DescribeConfigsResponse](s, q)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"regexp"
 	"slices"
@@ -17,8 +18,7 @@ import (
 	"github.com/quorate/quorate/internal/shared/bundle"
 )
 
-// configuration is a node's properties file, without its secrets. It is not validated with kraftd's rules, because
-// Kafka accepts more settings.
+// configuration is a node's properties file, without its secrets.
 type configuration struct {
 	file    string
 	node    int32
@@ -81,6 +81,16 @@ func publicValue(key, value string) string {
 var loggedLine = regexp.MustCompile(`(?m)^[^#=\n]*\d:\d\d:\d\d.*\b(INFO|WARN|ERROR)\b|^Exception in thread|^[^#\n]*\w\.[A-Z]\w+Exception: `)
 
 func (c *configuration) value(key string) string { return strings.TrimSpace(c.entries[key].Value) }
+
+// ordered returns the settings in the order of their lines.
+func (c *configuration) ordered() []properties.Entry {
+	return slices.SortedFunc(maps.Values(c.entries), func(a, b properties.Entry) int { return a.Line - b.Line })
+}
+
+// ofKraftd reports whether the file has a setting that only kraftd knows.
+func (c *configuration) ofKraftd() bool {
+	return slices.ContainsFunc(c.ordered(), func(e properties.Entry) bool { return strings.HasPrefix(e.Key, "quorate.") })
+}
 
 func (c *configuration) has(role string) bool {
 	return strings.Contains(strings.ToLower(c.value("process.roles")), role)

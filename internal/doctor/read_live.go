@@ -181,12 +181,12 @@ func (c *cluster) addListener(r *Response) {
 		switch {
 		case r.broker == nil && slices.Contains(n.controllerAt, r.Address):
 			if n.answers = n.answers || r.answered; r.silent {
-				n.controllerSilent = r.evidence()
+				n.controllerSilent, n.hangs = r.evidence(), r.hangs
 			}
 		case r.broker == nil || !slices.Contains(n.brokerAt, r.Address):
 		case r.answered:
 			if view.unfenced[n.id] == r.Address {
-				n.brokerAnswers, n.topics = true, r.broker.topics
+				n.brokerAnswers, n.topics, n.sizes = true, r.broker.topics, r.broker.sizes
 			}
 			if n.answers, n.settings = true, r.broker.settings; n.fenced && !r.broker.forwards {
 				n.behind = r.evidence()
@@ -196,7 +196,7 @@ func (c *cluster) addListener(r *Response) {
 			}
 		// Any failure counts at an advertised address, since another broker has accepted the same protocol and login.
 		case view.unfenced[n.id] == r.Address, view.fenced[n.id] == r.Address, view.unfenced[n.id] == "" && (r.silent || r.dropped && slices.Contains(n.plainAt, r.Address)):
-			n.brokerSilent = r.evidence()
+			n.brokerSilent, n.hangs = r.evidence(), r.hangs
 		}
 	}
 }

@@ -30,7 +30,8 @@ func assertUnmarked(t *testing.T, r *Report, input string) {
 
 const failedStart = "ERROR Exiting Kafka due to fatal exception (kafka.Kafka$)\norg.apache.kafka.common.config.ConfigException: "
 
-func TestSecretSettings(t *testing.T) {
+// secretKeys returns Kafka's passwords, and a key that it does not define.
+func secretKeys(t *testing.T) []string {
 	table, err := os.ReadFile("../../impl/configdef/kafka.txt")
 	require.NoError(t, err)
 	keys := []string{"plugin.login", "listener.name.a.ssl.key.password", "listener.name.a.plain.sasl.jaas.config"}
@@ -38,7 +39,11 @@ func TestSecretSettings(t *testing.T) {
 		keys = append(keys, string(m[1]))
 	}
 	require.Greater(t, len(keys), 15)
-	for _, key := range keys {
+	return keys
+}
+
+func TestSecretSettings(t *testing.T) {
+	for _, key := range secretKeys(t) {
 		for _, listed := range []bool{false, true} {
 			s := scene{}
 			s.startBroker(1, 4, "1", key+" = null")

@@ -58,6 +58,8 @@ const (
 	MinISR          Cause = "min-isr"
 	StatesDiffer    Cause = "metadata-differs"
 	Unregistered    Cause = "broker-unregistered"
+	Certificate     Cause = "certificate"
+	Placement       Cause = "placement"
 	// StatedError is an error that no rule knows. The finding quotes it.
 	StatedError Cause = "stated-error"
 	// Transient marks errors that healthy nodes log during elections and restarts. It is never the cause of a
@@ -117,6 +119,9 @@ var localCauses = []entry{
 		"Cannot assign requested address", ": Unresolved address"}},
 	{OutOfMemory, "ran out of memory", "Compare -Xmx in KAFKA_HEAP_OPTS with the memory and process limits of the machine or container. If the stack trace has NetworkReceive, check that both sides of the connection use TLS or neither does.",
 		"printenv KAFKA_HEAP_OPTS; free -m", []string{"java.lang.OutOfMemoryError"}},
+	{Certificate, "has a certificate that has expired", "Renew or correct the certificate, and check the clocks. Until then restart no other node: " +
+		"open connections still work, but new ones fail. kraftd reads a replaced keystore by itself (docs/security.md).",
+		"openssl s_client -connect HOST:PORT -showcerts", nil},
 	{FailedDirectory, "has taken a log directory offline", "Check the disk and its mount, and the error before the failure. The broker uses the directory again only after a restart.",
 		"df -h DIR; ls -ld DIR", nil},
 }
@@ -173,6 +178,8 @@ var clusterCauses = []entry{
 	{LostPartition, "has lost the messages of a partition", "Check that the broker has the right volumes. If the partition's directory exists elsewhere, stop the broker before it accepts more writes, and keep that copy. " +
 		"For a damaged segment, move the leadership to another replica.",
 		"ls -l DIR", nil},
+	{Placement, "cannot place the replicas of new topics", "Remove cordoned.log.dirs from enough brokers, start more brokers, or lower default.replication.factor.",
+		"kafka-configs.sh --bootstrap-server HOST:PORT --describe --entity-type brokers", nil},
 	{InternalTopic, "cannot create an internal topic", "Start as many brokers as the topic's replication factor, or lower offsets.topic.replication.factor, " +
 		"transaction.state.log.replication.factor or share.coordinator.state.topic.replication.factor on all brokers.", "grep replication.factor CONFIG", nil},
 	{DepartedNode, "cannot raise metadata.version because of a registered node",
@@ -192,7 +199,8 @@ var lastCauses = []entry{
 		"kafka-topics.sh --bootstrap-server HOST:PORT --describe --unavailable-partitions", nil},
 	{MinISR, "refuses writes, because too few replicas are in sync", "Bring back the replicas that are out of sync. If the topic has fewer replicas than min.insync.replicas, add replicas or lower that setting.",
 		"kafka-topics.sh --bootstrap-server HOST:PORT --describe --under-min-isr-partitions", []string{"NotEnoughReplicas"}},
-	{Transient, "", "", "", []string{"NotControllerException", "NOT_CONTROLLER", "channel manager timed out", "Graceful shutdown of RaftClient", "Graceful shutdown timed out"}},
+	{Transient, "", "", "", []string{"NotControllerException", "NOT_CONTROLLER", "channel manager timed out", "Graceful shutdown of RaftClient", "Graceful shutdown timed out",
+		"Client was shutdown before response was read"}},
 }
 
 // ClusterIDAdvice returns the advice for a node whose cluster id differs from that of its peers.

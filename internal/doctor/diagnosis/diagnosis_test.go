@@ -25,7 +25,7 @@ var harmless = regexp.MustCompile(`^(` + strings.Join([]string{
 	`kafka-broker-api-versions\.sh --bootstrap-server HOST:PORT`,
 	`kafka-topics\.sh --bootstrap-server HOST:PORT --describe --(unavailable|under-min-isr|under-replicated)-partitions`,
 	`kafka-reassign-partitions\.sh --bootstrap-server HOST:PORT --list`,
-	`kafka-configs\.sh --bootstrap-server HOST:PORT --describe (--entity-type brokers|--topic TOPIC)`,
+	`kafka-configs\.sh --bootstrap-server HOST:PORT --describe (--entity-type (brokers|clients)|--topic TOPIC)`,
 	`quorate (metadata check|kafka-log)( [A-Z-]+)?`,
 	`kraftd quorum describe -status -bootstrap-controller HOST:PORT`,
 	`kraftd recover( -(config|from|voters|drop-controller) [A-Z-]+)*`,

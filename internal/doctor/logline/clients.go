@@ -11,12 +11,21 @@ import (
 // omitted replaces the text of a client.
 const omitted = "…"
 
+// DoctorID is the client id of the doctor's requests, and the start of the names in them.
+const DoctorID = "quorate-doctor"
+
+// OfDoctor reports whether an entry is about one of the doctor's requests, or another that only validates. Those show nothing
+// about the cluster's own work.
+func (l *Entry) OfDoctor() bool {
+	return l.QuotesClient && strings.Contains(l.Text, "clientId="+DoctorID+omitted) || strings.HasPrefix(l.Text, "Validate-only ")
+}
+
 var (
 	atOnce = regexp.MustCompile(`^`)
 	// beforeID matches the words after which a coordinator names a group, a member or a transaction.
 	beforeID = regexp.MustCompile(`(?i)\b(?:(?:group|member|transactional)\w*|leader|for|sending|contains)(?:[ =:]|$)`)
-	// beforeClientID keeps the id of a replica, which tells a refused voter from a refused client.
-	beforeClientID = regexp.MustCompile(`clientId=(?:raft-client-\d+)?`)
+	// beforeClientID keeps the id of a replica, which tells a refused voter from a refused client, and the doctor's.
+	beforeClientID = regexp.MustCompile(`clientId=(?:raft-client-\d+|` + DoctorID + `)?`)
 	// beforeValue keeps the settings of topics and brokers that are numbers of bytes.
 	beforeValue = regexp.MustCompile(`^(?:\(type=(?:TOPIC|BROKER), name='[\w.-]*'\) which ` +
 		`(?:removed configuration [a-z.]+|set configuration [a-z.]+\.bytes to +[+-]?\d+ *?))?`)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -56,6 +57,13 @@ func parseAttributes(s string) map[string]any {
 	}
 }
 
+var (
+	// requestAttributes are the only ones that are kept of a line about a request. A client may have chosen any other.
+	requestAttributes = []string{"from", "request"}
+	// clientAttributes are those of other lines that a client has chosen.
+	clientAttributes = []string{"subjects", "principal", "client", "itsCluster", "topic", "keys"}
+)
+
 // fromKraftd returns the entry in an object that kraftd has logged. Only its name gives a field a meaning.
 func fromKraftd(object map[string]any) (l Entry, ok bool) {
 	message, _ := object["msg"].(string)
@@ -74,15 +82,11 @@ func fromKraftd(object map[string]any) (l Entry, ok bool) {
 		if when := dateOf(key, text); when != 0 && (l.When == 0 || when < l.When) { // a collector's date is later
 			l.When = when
 		}
-		switch key {
-		case "subjects", "principal", "client", "itsCluster", "topic", "keys": // a client has chosen these
-		case "log", "message": // a collector's copy of the whole line
-		case "error", "reason":
-			if !ofRequest {
-				l.Attributes[key] = HideSecrets(text)
-			}
+		switch {
+		case ofRequest && !slices.Contains(requestAttributes, key), slices.Contains(clientAttributes, key):
+		case key == "log", key == "message": // a collector's copy of the whole line
 		default:
-			l.Attributes[key] = text
+			l.Attributes[key] = HideSecrets(text)
 		}
 	}
 	return l, true

@@ -34,6 +34,7 @@ type fact struct {
 	fatal       bool  // the error ends the process
 	open        bool  // logged once, and holds until a later line ends it
 	impaired    bool  // holds until the node logs its end, or restarts
+	handshake   bool  // a handshake has just failed
 	ongoing     bool  // still holds at the end of the logs
 	// log is what the line shows of the node's log and voter set, or nil.
 	log *logFact
@@ -101,6 +102,8 @@ type nodeLog struct {
 	// The latest times at which the node began starting, finished starting, learned of a leader, registered as a
 	// broker, and caught up with the log.
 	started, ready, led, registered, caughtUp int64
+	// handshakeFailed is the last time that Kafka logged a handshake as it failed.
+	handshakeFailed int64
 	// connected holds, for each peer, the last time that the node began to follow the peer or logged that it had
 	// reconnected.
 	connected map[int32]int64
@@ -142,6 +145,9 @@ func (t *Builder) Take(l *logline.Entry) {
 	if l.File != t.file {
 		t.file = l.File
 		clear(t.writers)
+	}
+	if l.OfDoctor() {
+		return
 	}
 	marked := l.Node >= 0
 	w := t.attribute(l)

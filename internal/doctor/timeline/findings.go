@@ -59,6 +59,8 @@ func (t *Builder) holds(f *fact, exited bool) bool {
 		return true
 	case f.impaired:
 		return n.recovered[f.cause] < f.last
+	case n.curedRefusal(f):
+		return false
 	case f.kind == Waiting:
 		return max(n.caughtUp, n.led) < max(f.last, 1) && n.end-f.last < fresh && (t.to > 0 || !n.ran)
 	case f.peer >= 0 && n.connected[f.peer] >= max(f.last, 1) && (f.kind == Unreachable || f.open && f.kind == Refused), f.kind == Refused && f.peer < 0 && n.registered > f.last:
@@ -85,6 +87,24 @@ func (t *Builder) holds(f *fact, exited bool) bool {
 		window *= 3
 	}
 	return n.end-f.last < window && (t.to-f.last < recent || n.role != "Leader" && n.role != "Follower")
+}
+
+// curedRefusal reports whether a node has been accepted since it was refused.
+func (n *nodeLog) curedRefusal(f *fact) bool {
+	if f.open || f.cause != diagnosis.Authentication && f.cause != diagnosis.Authorization {
+		return false
+	}
+	var accepted int64
+	for peer, when := range n.served {
+		if peer == f.peer || f.peer < 0 {
+			accepted = max(accepted, when)
+		}
+	}
+	// Kafka's client keeps its last authentication error, and logs it again whenever that peer is unreachable.
+	if repeated := f.cause == diagnosis.Authentication && !f.handshake && n.handshakeFailed > 0; repeated {
+		return accepted > n.handshakeFailed+int64(time.Second) || f.last-n.handshakeFailed > 4*fresh
+	}
+	return accepted > f.last+int64(time.Second)
 }
 
 // gone returns the nodes that are unreachable at the end of the logs, with the time of each node's last line.

@@ -26,6 +26,12 @@ func (t *Builder) kraftdLine(n *nodeLog, l *logline.Entry) {
 	case has("incarnation") && has("listen"):
 		t.begin(n, l)
 		n.ready, n.state.ready, n.listens = max(n.ready, l.When), l.Line, []string{l.Attributes["listen"]}
+		t.setVoters(n, l, voterIDs(l.Attributes["voters"])) // of a static quorum
+		n.state.expiring = time.Time{}
+	case l.Text == "a certificate expires soon":
+		n.state.expiring, _ = time.Parse(time.RFC3339, l.Attributes["until"])
+	case l.Text == "the certificates were renewed":
+		n.state.expiring = time.Time{}
 	case has("signal"):
 		n.stopped, f.kind = true, Stopped
 		t.add(l, &f)
@@ -36,12 +42,7 @@ func (t *Builder) kraftdLine(n *nodeLog, l *logline.Entry) {
 		}
 		t.transition(n, l, &f)
 	case has("voters") && has("offset"):
-		n.voters, n.addresses, n.dynamic = nil, map[int32]string{}, true
-		for voter := range strings.SplitSeq(l.Attributes["voters"], ",") {
-			if id, err := strconv.ParseInt(logline.Digits(voter), 10, 32); err == nil {
-				add(&n.voters, int32(id))
-			}
-		}
+		n.voters, n.addresses, n.dynamic = voterIDs(l.Attributes["voters"]), map[int32]string{}, true
 		t.setVoters(n, l, n.voters)
 		n.votersOffset = logline.NumberAfter(l.Attributes["offset"], "")
 		t.addLog(l, logFact{kind: voterSet, offset: logline.NumberAfter(l.Attributes["offset"], ""), voters: n.voters, reference: true})
@@ -71,6 +72,9 @@ func (t *Builder) kraftdLine(n *nodeLog, l *logline.Entry) {
 		}
 		t.add(l, &f)
 	default:
+		if l.Text == "registered a broker" {
+			t.registered = max(t.registered, l.When)
+		}
 		var details []string
 		for key, value := range l.Attributes {
 			if key != "node" && key != "level" && key != "time" && key != "msg" {
@@ -86,4 +90,14 @@ func (t *Builder) kraftdLine(n *nodeLog, l *logline.Entry) {
 			t.problem(l, &f)
 		}
 	}
+}
+
+// voterIDs returns the ids in a list of voters, each of which begins with its id.
+func voterIDs(list string) (ids []int32) {
+	for voter := range strings.SplitSeq(list, ",") {
+		if id, err := strconv.ParseInt(logline.Digits(voter), 10, 32); err == nil {
+			add(&ids, int32(id))
+		}
+	}
+	return ids
 }

@@ -47,6 +47,8 @@ type NodeState struct {
 	// Release is the version of Kafka that the node logged last, or "". Dynamic is set if its log defines the voters.
 	Release string
 	Dynamic bool
+	// Expiring is the end of a certificate of which kraftd has warned, or zero.
+	Expiring time.Time
 	// Replayed is the metadata that the node logged as a controller.
 	Replayed *Replayed
 }
@@ -63,6 +65,7 @@ type nodeState struct {
 	early    map[string]string
 	previous int64
 	release  string
+	expiring time.Time
 	replayed Replayed
 }
 
@@ -137,9 +140,9 @@ func (t *Builder) states(views map[int32]view) map[int32]*NodeState {
 			Broker: s.broker, Controller: s.controller, Kraftd: s.kraftd, Ready: s.ready > 0, ReadyLine: s.ready, Stopped: n.stopped || s.signalled, Failed: n.failed,
 			Start: evidenceOf(&s.start, who+" starts"), Last: evidenceOf(&s.last, "the last line of "+who),
 			Role: v.role, Epoch: v.epoch, Leader: v.leader, Transition: evidenceOf(&s.role, who+" becomes "+v.role+" in epoch "+strconv.Itoa(int(v.epoch))),
-			Adrift:  evidenceOf(&s.adrift, who+" has had no leader since this line"),
-			Emptied: evidenceOf(&s.emptied, who+" starts in epoch 0, although it has known a leader"),
-			Release: s.release, Dynamic: n.dynamic, Replayed: &s.replayed, Previous: logline.Moment(s.previous),
+			Adrift:   evidenceOf(&s.adrift, who+" has had no leader since this line"),
+			Emptied:  evidenceOf(&s.emptied, who+" starts in epoch 0, although it has known a leader"),
+			Expiring: s.expiring, Release: s.release, Dynamic: n.dynamic, Replayed: &s.replayed, Previous: logline.Moment(s.previous),
 			Listens: n.listens, Settings: s.settings, Worked: s.worked, Listed: evidenceOf(&s.listed, "the settings of "+who),
 		}
 		if state := all[id]; s.launch.File != "" {

@@ -76,6 +76,9 @@ func (t *Builder) symptom(n *nodeLog, l *logline.Entry, f *fact) {
 				}
 			}
 		}
+		if f.handshake = p.cause == diagnosis.Authentication; f.handshake {
+			n.handshakeFailed = max(n.handshakeFailed, l.When)
+		}
 		if f.kind == Unreachable && f.address != "" {
 			f.text += " to " + f.address
 		}

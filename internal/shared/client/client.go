@@ -1,9 +1,10 @@
-// Package client sends single requests to controllers, for the commands of kraftd.
+// Package client sends single requests to nodes, for the commands of kraftd and for the doctor.
 //
 // Its error messages are meant to follow the node's address, as in "host:9093 cannot be reached".
 package client
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
@@ -25,6 +26,8 @@ type Dialer struct {
 	TLS   *ssl.TLS
 	Login sasl.Login
 	Host  *host.Host // nil, except in a simulation
+	// ClientID names the program in requests. The default is kraftd.
+	ClientID string
 }
 
 // NewDialer loads the keys that a configuration names.
@@ -61,7 +64,7 @@ func (d Dialer) dial(ctx context.Context, addr string, deadline time.Time) (*Con
 	}
 	context.AfterFunc(ctx, func() { conn.Close() })
 	conn.SetDeadline(deadline)
-	c := &Conn{Conn: conn, header: wire.Header{ClientID: "kraftd"}}
+	c := &Conn{Conn: conn, header: wire.Header{ClientID: cmp.Or(d.ClientID, "kraftd")}}
 	if err := c.open(d.Login); err != nil {
 		conn.Close()
 		return nil, err
@@ -95,7 +98,7 @@ func (d Dialer) connect(ctx context.Context, addr string, deadline time.Time) (n
 
 func (c *Conn) open(login sasl.Login) error {
 	q := kmsg.NewPtrApiVersionsRequest()
-	q.Version, q.ClientSoftwareName, q.ClientSoftwareVersion = 3, "kraftd", "0"
+	q.Version, q.ClientSoftwareName, q.ClientSoftwareVersion = 3, c.header.ClientID, "0"
 	r, frame, err := c.exchange(q)
 	c.header.Version = q.Version
 	peer, code, _ := c.codec.ReadPeer(frame, c.header) // unlike kmsg, ReadPeer understands a version 0 refusal

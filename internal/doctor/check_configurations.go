@@ -1,0 +1,65 @@
+package doctor
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/quorate/quorate/impl/config"
+	"github.com/quorate/quorate/internal/doctor/diagnosis"
+)
+
+var _ = register(check{
+	order: 45, name: "configurations", statement: "each node would start with its configuration",
+	run: (*checker).configurationsValid,
+})
+
+// configurationsValid passes each file to the validator of kraftd preflight.
+func (c *checker) configurationsValid() {
+	explained := len(c.report.Findings)+len(c.logs.Findings) > 0
+	for _, file := range c.configs {
+		n := c.nodes[file.node]
+		ofKraftd := file.ofKraftd() || n != nil && n.log != nil && n.log.Kraftd
+		errs := config.Validate(file.file, file.ordered(), !ofKraftd)
+		// A variable may supply a missing setting, so that counts only if nothing else is wrong.
+		errs = slices.DeleteFunc(errs, func(e *config.Error) bool { return e.Line == 0 && explained })
+		if len(errs) == 0 {
+			continue
+		}
+		reason := errs[0].Key + ": " + abridge(errs[0].Reason)
+		if file.value("node.id")+file.value("broker.id") == "" { // an image or a chart completes a file that all nodes share
+			c.note("%s would not start a node by itself: %s", file.file, reason)
+			c.unknown(file.file+" has no node.id", "the complete file, with the settings of any variables")
+			continue
+		}
+		if c.hasStarted(n) { // it has other settings: the file has changed since, or variables override it
+			c.note("Node %d would not start again with %s: %s", n.id, file.file, reason)
+			c.unknown(fmt.Sprintf("node %d was started with other settings than %s", n.id, file.file), "the file that it uses")
+			continue
+		}
+		var all []evidence
+		for _, e := range errs {
+			text := e.Key + "=" + abridge(e.Value)
+			if e.Line == 0 {
+				text = e.Key
+			}
+			all = append(all, evidence{File: file.file, Line: int64(e.Line), Text: text + ": " + abridge(e.Reason)})
+		}
+		f := c.failsBecause(diagnosis.Configuration, one(file.node), diagnosis.Nodes(file.node)+" cannot start with its configuration: "+reason, all...)
+		f.Fill("SETTING", errs[0].Key)
+		f.Fill("CONFIG", file.file)
+	}
+	if len(c.configs) > 0 {
+		c.holds("%s, apart from secrets, stores and placeholders", count(len(c.configs), "file"))
+	}
+}
+
+// hasStarted reports whether a node, which may be nil, runs or has logged why it does not.
+func (c *checker) hasStarted(n *node) bool {
+	switch {
+	case n == nil:
+		return false
+	case n.answers, n.fetches, c.hasSession(n):
+		return true
+	}
+	return n.log != nil && (n.log.Failed || n.log.Role != "" && !n.log.Stopped && !c.down[n.id])
+}
