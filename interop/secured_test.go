@@ -99,7 +99,7 @@ listener.name.controller.plain.sasl.jaas.config=`+plainModule+` username="broker
 		out, _ := exec.Command(program, "doctor", "-bootstrap-controller", bootstrap, "-command-config", admin).CombinedOutput()
 		require.Contains(t, string(out), "leads epoch", kind)
 		out, _ = exec.Command(program, "doctor", "-bootstrap-controller", bootstrap, "-command-config", client(keys, "broker", "wrong")).CombinedOutput()
-		require.Contains(t, string(out), "SASL_AUTHENTICATION_FAILED", kind)
+		require.Contains(t, string(out), "rejects the name or password", kind)
 		t.Logf("%s refuses wrong logins, and answers the doctor", kind)
 	}
 	l.write("the controllers are kraftd", caughtUp)

@@ -40,10 +40,11 @@ const (
 	suitePassed   = "passed"
 	suiteFailed   = "failed"
 	suiteWording  = "wording"
+	suiteJVMOnly  = "jvm" // even a pass says nothing about kraftd
 	suiteUncalled = "disabled, or without a controller"
 )
 
-var suiteReasons = []string{suiteWording, "kafka", "jvm", "divergence"}
+var suiteReasons = []string{suiteWording, "kafka", suiteJVMOnly, "divergence"}
 
 // suiteResult is the outcome of a test method with all of its parameters.
 type suiteResult struct {
@@ -63,7 +64,7 @@ func (r suiteResult) outcome(reason string) string {
 	switch {
 	case differs && reason == "", r.Failure != "" && reason == suiteWording:
 		return suiteFailed
-	case differs:
+	case differs, reason == suiteJVMOnly && !*suiteOnKafka:
 		return reason
 	case r.Runs == 0, !r.Served && !*suiteOnKafka:
 		return suiteUncalled
