@@ -13,6 +13,8 @@ var _ = register(check{
 	run: (*checker).configurationsValid,
 })
 
+const completeFile = "the complete file, with the settings of any variables"
+
 // configurationsValid passes each file to the validator of kraftd preflight.
 func (c *checker) configurationsValid() {
 	explained := len(c.report.Findings)+len(c.logs.Findings) > 0
@@ -20,15 +22,18 @@ func (c *checker) configurationsValid() {
 		n := c.nodes[file.node]
 		ofKraftd := file.ofKraftd() || n != nil && n.log != nil && n.log.Kraftd
 		errs := config.Validate(file.file, file.ordered(), !ofKraftd)
-		// A variable may supply a missing setting, so that counts only if nothing else is wrong.
-		errs = slices.DeleteFunc(errs, func(e *config.Error) bool { return e.Line == 0 && explained })
 		if len(errs) == 0 {
+			continue
+		}
+		// A variable may supply a missing setting, so that counts only if nothing else is wrong.
+		if explained && !slices.ContainsFunc(errs, func(e *config.Error) bool { return e.Line > 0 }) {
+			c.unknown(file.file+" lacks "+errs[0].Key, completeFile)
 			continue
 		}
 		reason := errs[0].Key + ": " + abridge(errs[0].Reason)
 		if file.value("node.id")+file.value("broker.id") == "" { // an image or a chart completes a file that all nodes share
 			c.note("%s would not start a node by itself: %s", file.file, reason)
-			c.unknown(file.file+" has no node.id", "the complete file, with the settings of any variables")
+			c.unknown(file.file+" has no node.id", completeFile)
 			continue
 		}
 		if c.hasStarted(n) { // it has other settings: the file has changed since, or variables override it
@@ -49,7 +54,7 @@ func (c *checker) configurationsValid() {
 		f.Fill("CONFIG", file.file)
 	}
 	if len(c.configs) > 0 {
-		c.holds("%s, apart from secrets, stores and placeholders", count(len(c.configs), "file"))
+		c.holds("%s, apart from credentials, stores and placeholders", count(len(c.configs), "file"))
 	}
 }
 
