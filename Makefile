@@ -54,12 +54,14 @@ brief = $(if $(DETAILS),$(2),@printf '%-48s' '$(1)'; out=$$($(2) 2>&1) && echo o
 both = { $(1) & first=$$!; $(2); second=$$?; wait $$first && [ $$second = 0 ]; }
 
 check: build ## Check models, bugs, and fresh and stored runs, and smoke-test the benchmarks: 2 to 5 minutes
-	bin/quorate check $(if $(DETAILS),-details)
-	$(call brief,known bugs; refinement; benchmark smoke test,$(call both,bin/quorate bugs,go test -vet=off -run '^$$' -bench '$(SMOKE)' -benchtime 0.5s ./bench && bin/quorate prove -refine))
+	@mkdir -p out
+	bin/quorate check -summary out/guarantees.txt $(if $(DETAILS),-details)
+	$(call brief,known bugs; benchmark smoke test,$(call both,bin/quorate bugs,go test -vet=off -run '^$$' -bench '$(SMOKE)' -benchtime 0.5s ./bench))
 	@rm -rf out/check
 	$(call brief,fresh runs of kraftd and embedded nodes,bin/tracegen sim -programs all -check -all-met -seeds 1-18 -parallel 2 -shrink 0 -out out/check)
 	$(call brief,recorded runs,bin/quorate trace check -hidden 0 traces/recorded)
 	$(call brief,recorded histories,bin/quorate history check traces/recorded)
+	@cat out/guarantees.txt
 	@echo 'check: models, bugs, refinement, fresh and stored runs and their histories all pass.'
 	@echo 'check: not covered: larger models (make check-deep), the proof (make prove), more runs (make simulate trace), and docs/architecture.md, "What is not here".'
 
@@ -75,6 +77,7 @@ deep-models: build
 	bin/quorate bugs
 	bin/quorate prove -deep
 	bin/quorate prove -refine -deep
+	go test -count=1 -v -run TestWalks ./spec/audit -walks
 
 deep-coverage:
 	go test -count=1 -v -timeout 2h -run TestTriples ./spec/kraft/models -triples

@@ -73,8 +73,9 @@ var table = []row{
 	{"spec/users", []string{"spec/kraft", "spec/kraft/live", "checker/module", "checker/contract"}, "it runs the replica unchanged, with its users around it"},
 	{"spec/timers", []string{"spec/kraft", "checker/module", "checker/contract"}, "it runs the replica unchanged, with clocks around it"},
 	{"spec/audit", []string{"spec/...", "checker/..."}, "it checks the specification, so it belongs to the specification's side"},
+	{"spec/internal/unbounded", []string{"spec", "spec/kraft/...", "internal/proof/kraftproof", "checker/..."}, "it checks KRaft against its proof and in long walks, and knows no other specification"},
 	{"spec/quorate", []string{"spec/audit", "checker/command"}, "the program for the edit loop, which is quick to build because it imports no more"},
-	{"spec/quorate/kraft", []string{"spec", "checker/command", "checker/module"}, "the program for the first counterexample, which compiles no other specification"},
+	{"spec/quorate/kraft", []string{"spec/internal/unbounded", "checker/command", "checker/module"}, "the program for the first counterexample, which compiles no other specification"},
 	{"impl", []string{"impl/...", "internal/shared/host", "kafka/...", "traces/event", "traces/event/setup", "traces/event/calls"}, "spec and impl are independent versions of the protocol, and a replica does not validate itself"},
 	{"impl/kraftd", []string{"impl/...", "kafka/...", "traces/event", "traces/event/setup", "internal/shared/cmdline", "internal/shared/client", "internal/shared/host"}, "same as impl, with a command line"},
 	{"impl/node/loopback", []string{"internal/shared/proxy"}, "helpers for tests and demos"},
@@ -181,8 +182,8 @@ var pure = []struct {
 	// whole lists project packages that they may use without restriction.
 	whole []string
 }{
-	{"spec", "checker/contract", "checker/contract", []string{"spec/audit/...", "spec/quorate/..."}, []string{"checker/module"}},          // audit runs the checker, and spec cannot import it
-	{"checker/module", "checker", "checker/contract", nil, []string{"checker", "checker/contract", "checker/liveness", "checker/report"}}, // it describes how to run a specification, but runs none
+	{"spec", "checker/contract", "checker/contract", []string{"spec/audit/...", "spec/internal/...", "spec/quorate/..."}, []string{"checker/module"}}, // audit runs the checker, and spec cannot import it
+	{"checker/module", "checker", "checker/contract", nil, []string{"checker", "checker/contract", "checker/liveness", "checker/report"}},             // it describes how to run a specification, but runs none
 	{"impl/core", "traces/event", "traces/event/event.go", nil, nil},
 }
 

@@ -46,16 +46,10 @@ var listing = module.Listing[kraft.Model, kraft.Variant]{
 	},
 }
 
-// A model for a pair of conditions is deep if it has more than largePair states, unless a known bug needs it.
-const (
-	largePair  = 75_000
-	neededPair = "both-four-voters-with-disk-replaced" // for camunda-5356 in bench/published
-)
-
 func pairs() []module.Derived {
 	list := slices.Clone(models.Pairs)
 	for i := range list {
-		list[i].Deep = list[i].Pin.Distinct > largePair && list[i].Name != neededPair
+		list[i].Deep = models.IsDeepPair(list[i].Name)
 	}
 	return list
 }

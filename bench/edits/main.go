@@ -6,6 +6,7 @@
 //	go run ./bench/edits -list
 //	go run ./bench/edits -changed HEAD
 //	go run ./bench/edits -refine
+//	go run ./bench/edits -judge
 package main
 
 import (
@@ -36,7 +37,7 @@ const (
 	seed   = 1
 	number = 300 // sample size for each module but KRaft
 	// KRaft's sample is drawn with a seed of its own. Take a new one after improving the models with this sample in view.
-	kraftSeed, kraftNumber = 2, 200
+	kraftSeed, kraftNumber = 3, 200
 	// enough is the number of states explored for an edit, unless a property fails first.
 	enough  = 1_000_000
 	longest = time.Minute
@@ -70,7 +71,7 @@ var wide = []kraft.Model{
 }
 
 func main() {
-	if run := map[string]func() error{"child": child, "refine": refineChild}[os.Args[len(os.Args)-1]]; len(os.Args) == 2 && run != nil {
+	if run := map[string]func() error{"child": child, "refine": refineChild, "judge": judgeChild}[os.Args[len(os.Args)-1]]; len(os.Args) == 2 && run != nil {
 		if err := run(); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1)
@@ -84,7 +85,15 @@ func main() {
 	parallel := flag.Int("parallel", 2, "number of edits to run in parallel")
 	since := flag.String("changed", "", "run every edit of the lines that changed since this commit (for example HEAD), instead of a sample")
 	refine := flag.Bool("refine", false, "check that quorate prove -refine passes none of forty unsafe edits of KRaft")
+	judge := flag.Bool("judge", false, "judge the sample of KRaft by refinement and long walks alone")
 	flag.Parse()
+	if *judge {
+		if err := (&run{dir: filepath.Join(*out, "judge"), parallel: *parallel}).judge(); err != nil {
+			fmt.Fprintln(os.Stderr, "edits:", err)
+			os.Exit(1)
+		}
+		return
+	}
 	if *refine {
 		if err := (&run{dir: filepath.Join(*out, "refine")}).refineUnsafe(); err != nil {
 			fmt.Fprintln(os.Stderr, "edits:", err)

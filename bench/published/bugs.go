@@ -1,7 +1,7 @@
 package main
 
-// bug is a published bug, expressed as edits of one module's source. A bug without edits cannot be expressed in the
-// specification.
+// bug is a published bug, expressed as edits of the source. module names the modules that are checked, separated by
+// spaces. A bug without edits cannot be expressed in the specification.
 type bug struct {
 	id, module string
 	edits      []edit
@@ -140,7 +140,82 @@ var bugs = []bug{
 	{"atomix-417", "users", []edit{
 		{"users/node.go", "\timage := n.image(end)\n", "if BUG && n.Applied > 0 {\nn.Applied = end\nreturn true\n}\n\timage := n.image(end)\n"},
 	}},
+
+	// The third list.
+	{"KAFKA-14704", "election", []edit{
+		before("kraft/fetch.go", "\tif c.Require(FetchDiverges, m.Diverging) {\n",
+			"if BUG && m.Diverging {\nr.HighWatermark = max(r.HighWatermark, min(m.HighWatermark, r.Log.End()))\n}\n"),
+	}},
+	// As in ra, a candidate that times out stands again without pre-votes.
+	{"ra-439", "election timers", []edit{
+		before("kraft/election.go", "\tgranted := c.Require(VoteAllowed,", "if BUG && m.PreVote && r.Role == Candidate {\nreturn true\n}\n"),
+		{"kraft/election.go", "\t\t!c.Require(MayStand, c.Rules.MayStand(r)) {", "\t\t!c.Require(MayStand, c.Rules.MayStand(r) && !(BUG && r.Role == Candidate)) {"},
+		{"kraft/election.go", "\tif r.Version&PreVote != 0 {", "\tif r.Version&PreVote != 0 && !(BUG && r.Role == Candidate) {"},
+	}},
+	{"openraft-1808", "election", []edit{
+		before("kraft/snapshot.go", "\tr.Log, r.Disk = log, disk\n", "oldVoters, oldAt := r.Log.lastVoters()\n"),
+		after("kraft/snapshot.go", "\tc.takeVoters(r, Installed)\n", "if _, at := r.Log.lastVoters(); BUG && oldAt > at {\nr.Voters = oldVoters\n}\n"),
+	}},
+	{"async-raft-133", "election", []edit{
+		before("kraft/snapshot.go", "\tr.Log, r.Disk = log, disk\n", "ownVoters, _ := r.Log.VotersBelow(s.End)\n"),
+		after("kraft/snapshot.go", "\tc.takeVoters(r, Installed)\n", "if BUG {\nr.Voters = ownVoters\n}\n"),
+	}},
+	// In these two, a snapshot keeps its voter set in a spare byte.
+	{"canonical-raft-250", "election", []edit{
+		before("kraft/snapshot.go", takesSnapshot, "if BUG {\ns := c.Rules.Snapshot(r, end)\ns.spare = uint8(r.Voters)\nr.Snapshots.add(s)\nreturn true\n}\n"),
+		votersOfSnapshot,
+	}},
+	{"pikiwidb-raft-385", "election", []edit{
+		before("kraft/snapshot.go", takesSnapshot, "if BUG {\ns := c.Rules.Snapshot(r, end)\nvoters, _ := r.Log.VotersBelow(end)\n"+
+			"if s.spare = r.Snapshots.Latest().spare; s.spare == 0 {\ns.spare = uint8(voters)\n}\nr.Snapshots.add(s)\nreturn true\n}\n"),
+		votersOfSnapshot,
+	}},
+	{"Truxify-10682", "election", []edit{
+		after("kraft/election.go", "\t\tr.End[i] = Unknown\n", "if BUG && i != r.ID.Index() {\nr.End[i] = r.Log.End()\n}\n"),
+	}},
+	{"oracles-32", "timers election", []edit{
+		after("kraft/election.go", handlesBegin, "if BUG && r.Role != Down && r.Role != Leader && m.Epoch < r.Election.Epoch {\nc.resetTimer()\n}\n"),
+	}},
+	{"hashicorp-raft-524", "election timers", []edit{
+		before("kraft/fetch.go", "\tif a.From > 0 {\n",
+			"if BUG && r.Role == Leader && m.Epoch > r.Election.Epoch && !c.VoterSet(r).Has(m.Src) && a.Count == 0 && a.From == 0 {\nc.becomeUnattached(r, m.Epoch)\n}\n"),
+	}},
+	{"nebula-685", "election", []edit{
+		after("kraft/election.go", handlesBegin, "if BUG && r.Role == Candidate && m.Epoch < r.Election.Epoch {\nc.becomeFollower(r, m.Epoch, m.Src)\n}\n"),
+	}},
+	{"redpanda-2071", "timers election", []edit{
+		before("kraft/rules.go", decidesVote, "if BUG && r.Role == Leader {\nreturn m.PreVote && upToDate\n}\n"),
+	}},
+	{"noraft-22", "election", []edit{
+		before("kraft/rules.go", decidesVote, "if BUG {\nupToDate = m.Offset >= r.Log.End()\n}\n"),
+	}},
+	{"hashicorp-raft-94", "election timers", []edit{
+		before("kraft/rules.go", decidesVote, "if BUG {\nupToDate = m.LastEpoch >= r.Log.LastEpoch() && m.Offset >= r.Log.End()\n}\n"),
+	}},
+	{"NuRaft-668", "election", []edit{
+		before("kraft/rules.go", decidesVote, "if BUG && r.LogStart == r.Log.End() {\nupToDate = m.LastEpoch > 0 || m.Offset >= r.Log.End()\n}\n"),
+	}},
+	{"RedisLabs-raft-2", "election timers", []edit{
+		after("kraft/election.go", "\tm.Offset, m.LastEpoch = r.Log.End(), r.Log.LastEpoch()\n", "if BUG && r.LogStart == r.Log.End() {\nm.LastEpoch = 0\n}\n"),
+	}},
 }
 
+// before and after return an edit that adds code next to some text.
+func before(file, text, code string) edit { return edit{file, text, code + text} }
+func after(file, text, code string) edit  { return edit{file, text, text + code} }
+
+// Places that several bugs edit.
+const (
+	takesSnapshot = "\tr.Snapshots.add(c.Rules.Snapshot(r, end))\n"
+	handlesBegin  = "func HandleBeginQuorumEpochRequest(c *Ctx, r *Replica, m *Msg, _ Args, out *Outbox) bool {\n"
+	decidesVote   = "\tswitch r.Role {\n\tcase Unattached, Prospective:\n"
+)
+
+var votersOfSnapshot = before("kraft/membership.go", "\tvoters, _ := r.Log.lastVoters()\n\treturn voters\n",
+	"if _, at := r.Log.lastVoters(); BUG && at < r.Snapshots.Latest().End && r.Snapshots.Latest().spare != 0 {\nreturn Set(r.Snapshots.Latest().spare)\n}\n")
+
 // ofProgress lists the bugs whose reports describe a lack of progress.
-var ofProgress = []string{"camunda-10183", "nebula-1769", "redpanda-30817", "redpanda-31547", "redpanda-31642"}
+var ofProgress = []string{
+	"camunda-10183", "nebula-1769", "redpanda-30817", "redpanda-31547", "redpanda-31642",
+	"ra-439", "oracles-32", "hashicorp-raft-524", "redpanda-2071", "hashicorp-raft-94", "RedisLabs-raft-2",
+}

@@ -93,19 +93,37 @@ func writeOverlay(root, dir string) (string, error) {
 func report(id string) error {
 	b, _ := module.Named(bugs, func(b *bug) bool { return b.id == id })
 	verdict := "not expressible"
-	if i := slices.IndexFunc(audit.Specifications, func(m *module.Module) bool { return m.Name == b.module }); i >= 0 {
+	for _, name := range strings.Fields(b.module) {
+		m := audit.Specifications[slices.IndexFunc(audit.Specifications, func(m *module.Module) bool { return m.Name == name })]
 		var err error
-		if verdict, err = score(audit.Specifications[i], slices.Contains(ofProgress, id)); err != nil {
+		if verdict, err = score(m, slices.Contains(ofProgress, id)); err != nil {
 			return err
+		}
+		if strings.HasPrefix(verdict, "outcome") {
+			break
 		}
 	}
 	_, err := fmt.Printf("%-20s %s\n", id, verdict)
 	return err
 }
 
-// score checks a module as quorate check does, until an outcome is violated: its live models, its swarm, and its
-// default models, smallest first. For a bug that only affects progress, it leaves out KRaft's safety models.
+// score checks a module as quorate check does, until an outcome is violated: its swarm and long walks, its live
+// models, and its default models, smallest first. Refinement is left out, since it shows no outcome.
+// For a bug that only affects progress, it leaves out KRaft's safety models.
 func score(m *module.Module, progress bool) (string, error) {
+	if m.Swarm != nil {
+		r, err := gate.RunSwarm(m, gate.SwarmOptions{Seed: 1, Outcomes: true, Raw: true}, checker.Options{Workers: 1})
+		if err != nil {
+			return "", err
+		}
+		if r.Failure != nil {
+			where := "the swarm"
+			if r.Long != nil {
+				where = "a long walk"
+			}
+			return "outcome: " + r.Failure.Result.Violations[0].Name() + " in " + where, nil
+		}
+	}
 	for i := 0; progress && i < len(m.Lives); i++ {
 		if m.Lives[i].Deep {
 			continue
@@ -120,15 +138,6 @@ func score(m *module.Module, progress bool) (string, error) {
 			if p.Verdict == "violated" {
 				return fmt.Sprintf("outcome: %s in %s", p.Name, m.Lives[i].Name), nil
 			}
-		}
-	}
-	if m.Swarm != nil {
-		r, err := gate.RunSwarm(m, gate.SwarmOptions{Seed: 1, Outcomes: true, Raw: true}, checker.Options{Workers: 1})
-		if err != nil {
-			return "", err
-		}
-		if r.Failure != nil {
-			return "outcome: " + r.Failure.Result.Violations[0].Name() + " in the swarm", nil
 		}
 	}
 	cases, _ := gate.Cases([]*module.Module{m})

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -31,8 +32,10 @@ Without -model and -file, check the models that catch the mutation. Without a mu
 check all models against their pinned counts` + p.about("check", ".") + `
 With -module, check only the models of those modules, and their liveness. A topic
 within a module selects only its own models.
-A check of whole modules ends with a swarm: random walks through larger models with
-random features, for the modules that define one.
+A check of whole modules begins with refinement, for a module that has a proof: each step
+that is tried must be a step of the proof's model. If one is not, long walks look for harm.
+The check ends with a swarm: random walks through larger models with random features, and
+long walks without bounds, for the modules that define them.
 A run that checks nothing, or a goal that no model reaches, is vacuous (exit code 1).
 
 A counterexample is printed as text, as a sequence diagram (-format svg or html), or as a
@@ -74,6 +77,9 @@ the same command then resumes after a failure.`,
 			if changed := cmd.Flags().Changed; (changed("swarm-seed") || changed("swarm-effort")) && (!whole || c.swarmEffort < 0 || c.swarmSeed == 0) {
 				return errors.New("-swarm-seed and -swarm-effort need positive numbers, and a check of whole modules: remove -model, -mutate and -drop-guard")
 			}
+			if c.summary != "" && (!whole || models.program.Suite == nil) {
+				return errors.New("-summary needs a check of everything: remove -module, -model, -mutate and -drop-guard")
+			}
 			if whole {
 				return models.program.suite(cmd, f, &c)
 			}
@@ -103,6 +109,9 @@ the same command then resumes after a failure.`,
 	cmd.Flags().DurationVar(&c.larger, "larger", 0, "if the model holds, raise each bound by one in turn, and explore each variant for at most this long (such as 5s)")
 	cmd.Flags().Uint64Var(&c.swarmSeed, "swarm-seed", 1, "without -model, the seed of the random models that end the check")
 	cmd.Flags().IntVar(&c.swarmEffort, "swarm-effort", 0, "without -model, multiply the number of random models by this (default 1, or 30 with -deep)")
+	if p.Suite != nil {
+		cmd.Flags().StringVar(&c.summary, "summary", "", "without -model and -module, write the final summary to this file instead of printing it")
+	}
 	c.explore.register(cmd, p)
 	Complete(cmd, "why", p.of(actionsOf))
 	Complete(cmd, "property", p.of(propertiesOf))
@@ -114,7 +123,7 @@ type checkFlags struct {
 	properties                 []string
 	keepGoing, deep, projected bool
 	explain                    bool
-	why                        string
+	why, summary               string
 	larger                     time.Duration
 	swarmSeed                  uint64
 	swarmEffort                int
@@ -312,6 +321,13 @@ func (p *Program) suggestMutationTest(cmd *cobra.Command, model string) {
 func (p *Program) suite(cmd *cobra.Command, f *runFlags, c *checkFlags) error {
 	g := &gate.Gate{Out: cmd.OutOrStdout(), Options: f.options(cmd), Deep: c.deep, SwarmSeed: c.swarmSeed, SwarmEffort: c.swarmEffort, Brief: !f.output.Details, Full: cmd.Flags().Changed("symmetry")}
 	g.Record = func(c *gate.Case, r *checker.Result, v Verdict) { f.output.record(c, module.Variant{}, r, v, "") }
+	var summary bytes.Buffer
+	if c.summary != "" {
+		if err := writable(c.summary); err != nil {
+			return fmt.Errorf("-summary: %w", err)
+		}
+		g.Summary = &summary
+	}
 	collectLessOften(suiteBallast)
 	explore := p.Suite
 	if explore == nil {
@@ -322,6 +338,11 @@ func (p *Program) suite(cmd *cobra.Command, f *runFlags, c *checkFlags) error {
 	}
 	if err := f.output.Finish(); err != nil {
 		return err
+	}
+	if c.summary != "" {
+		if err := writeWhole(c.summary, summary.Bytes()); err != nil {
+			return fmt.Errorf("-summary: %w", err)
+		}
 	}
 	v := g.Verdict()
 	if v == Holds && g.Brief && p.Suite != nil {

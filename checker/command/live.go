@@ -192,6 +192,9 @@ func (p *Program) liveSome(cmd *cobra.Command, f *runFlags, names, properties []
 		if err != nil {
 			return explainLimit(cmd.ErrOrStderr(), err)
 		}
+		if _, err := gate.Confirm(r); err != nil {
+			return err
+		}
 		switch {
 		case f.json:
 			if err := json.NewEncoder(out).Encode(liveReport{runName{Model: l.Name, Module: l.module.Name, Mutation: f.mutate}, r}); err != nil {

@@ -79,6 +79,9 @@ name for -set and for files, the value, and the allowed values.`,
 // fewModels is the largest number of models that are listed in full without -all.
 const fewModels = 30
 
+// joiner stands for a space at which a line is not folded.
+const joiner = "\x00"
+
 // summarizeModules writes each module with the names of its models, and counts the generated ones.
 func (p *Program) summarizeModules(w io.Writer) error {
 	var b strings.Builder
@@ -101,15 +104,18 @@ func (p *Program) summarizeModules(w io.Writer) error {
 		fmt.Fprintln(&b, strings.TrimSuffix(m.Name+": "+m.Doc, ": "))
 		row := func(label string, words []string) {
 			for _, line := range report.Fold(strings.Join(words, " "), 90) {
-				fmt.Fprintf(&b, "  %-6s  %s\n", label, line)
+				fmt.Fprintf(&b, "  %-6s  %s\n", label, strings.ReplaceAll(line, joiner, " "))
 				label = ""
 			}
+		}
+		if generated > 0 {
+			names = append(names, fmt.Sprintf("and%[1]s%[2]d%[1]sgenerated", joiner, generated))
 		}
 		row("models", names)
 		row("deep", deep)
 		row("live", live)
-		if generated > 0 {
-			fmt.Fprintf(&b, "  and %d generated\n", generated)
+		if m.Walks != nil {
+			row("walks", []string{m.Walks.Name, "(only for simulate)"})
 		}
 	}
 	fmt.Fprintf(&b, `

@@ -266,7 +266,7 @@ func (o *Output) text(w io.Writer, c *gate.Case, v module.Variant, r *checker.Re
 	if v != (module.Variant{}) {
 		fmt.Fprintf(w, "%s, ", v)
 	}
-	if err := o.writeText(w, r.WriteText, r.WriteBrief, r.HasBehaviour()); err != nil {
+	if err := o.writeText(w, r.WriteText, r.WriteSummary, r.HasBehaviour()); err != nil {
 		return err
 	}
 	if mutated && len(r.Violations) > 0 && mu.Steps > 0 && !slices.ContainsFunc(r.Violations, func(x report.Violation) bool { return x.Property == mu.Property }) {

@@ -3,6 +3,7 @@ package command
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -39,19 +40,26 @@ With -swarm, each behaviour is a depth-first search with bounded states and memo
 action order, depth and disabled actions are random. Use swarms for bugs that need several
 rare steps, and plain walks for bugs that need many steps.
 
+A module may also have long walks without bounds, which it schedules itself. The command
+models lists their name, which is a value for -model. They check the outcomes by default.
+
 Exits with 0 if no violation was seen (which proves nothing), 1 if a violation was seen
 or nothing was checked, and 3 if interrupted.`,
 		Example: p.example("simulate", "-model MODEL"),
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			e, err := f.models.one()
+			e, sample, err := f.choose(cmd)
 			if err != nil {
 				return err
 			}
 			if err := f.options(cmd); err != nil {
 				return err
 			}
-			return f.run(cmd, e)
+			r, err := sample()
+			if err != nil {
+				return err
+			}
+			return f.write(e, r)
 		},
 	}
 	f.models.register(cmd, "the model")
@@ -124,15 +132,30 @@ func (f *simulateFlags) options(cmd *cobra.Command) error {
 	return nil
 }
 
-func (f *simulateFlags) run(cmd *cobra.Command, e *gate.Case) error {
-	model, err := f.variant.build(e)
-	if err != nil {
-		return err
+// choose returns the selected model, or a module's long walks, and the function that samples it.
+func (f *simulateFlags) choose(cmd *cobra.Command) (e *gate.Case, sample func() (*simulate.Result, error), err error) {
+	for _, m := range f.models.program.Modules {
+		if m.Walks == nil || !slices.Equal(f.models.names, []string{m.Walks.Name}) || len(f.models.files) > 0 {
+			continue
+		}
+		for _, name := range []string{"set", "depth", "swarm", "weight", "even", "keep-going"} {
+			if cmd.Flags().Changed(name) {
+				return nil, nil, fmt.Errorf("-%s has no effect on %s, whose walks have their own schedule: remove it", name, m.Walks.Name)
+			}
+		}
+		return gate.WalkCase(m), func() (*simulate.Result, error) { return gate.RunWalks(m, f.variant.variant(), f.opt) }, nil
 	}
-	r, err := model.Simulate(f.opt)
-	if err != nil {
-		return err
-	}
+	e, err = f.models.one()
+	return e, func() (*simulate.Result, error) {
+		model, err := f.variant.build(e)
+		if err != nil {
+			return nil, err
+		}
+		return model.Simulate(f.opt)
+	}, err
+}
+
+func (f *simulateFlags) write(e *gate.Case, r *simulate.Result) error {
 	if r.Status == report.NoViolation {
 		if r.Vacuity = simulationVacuity(r); r.Vacuity != "" {
 			r.Status = report.Vacuous
@@ -146,7 +169,7 @@ func (f *simulateFlags) run(cmd *cobra.Command, e *gate.Case) error {
 	commandLine := func(k uint64) string { return f.commandLine(e, k) }
 	full := func(w io.Writer) error { return r.WriteText(w, commandLine) }
 	brief := func(w io.Writer) error { return r.WriteBrief(w, commandLine) }
-	err = out.show(answer, r.Drawings(titleOf(e.Name, e.Under(f.variant.variant()))), func(w io.Writer) error {
+	err := out.show(answer, r.Drawings(titleOf(e.Name, e.Under(f.variant.variant()))), func(w io.Writer) error {
 		return out.writeText(w, full, brief, len(r.Violations)+len(r.Behaviour) > 0)
 	})
 	if err != nil {

@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -11,11 +12,14 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/checker/report"
+	"github.com/quorate/quorate/checker/simulate"
 )
 
 // Gate runs the catalogues of modules, prints a line for each run, and counts the failures.
 type Gate struct {
 	Out io.Writer
+	// Summary, if not nil, receives the final summary of a suite instead of Out.
+	Summary io.Writer
 	// Options applies to every run. Canceling its context ends all runs.
 	Options checker.Options
 	// Deep includes the large models.
@@ -33,6 +37,10 @@ type Gate struct {
 	// Wrong counts the failures. Cut reports that a run ended early, so there is no overall verdict.
 	Wrong int
 	Cut   bool
+	// Refuted is set if a refused step was shown to be harmful. Further checks would add nothing.
+	Refuted bool
+	// refused names a step that does not refine the proof, and harm the first outcome that was violated.
+	refused, harm string
 	// changed is set if a count differs from its pin.
 	changed bool
 	// blocked is set if an expected action or goal is never reached. New counts must then not be pinned.
@@ -44,11 +52,20 @@ type Gate struct {
 	violations []violation
 	// Results holds the result of each run, by model name.
 	Results map[string]*checker.Result
+	// Refined counts the steps that refine a proof. Lives counts the live models that hold, and Confirmed the verdicts of
+	// liveness that [Confirm] agrees with.
+	Refined          uint64
+	Lives, Confirmed int
+	// Walked holds the long walks of each module, by its name.
+	Walked map[string]*simulate.Result
 }
 
-// Modules checks the models of modules against their pins, then their liveness, and then their swarms, unless a limit
-// has ended a run.
+// Modules checks that modules refine their proofs, their models against their pins, then their liveness, and then their
+// swarms, unless a limit has ended a run.
 func (g *Gate) Modules(modules []*module.Module) error {
+	if err := g.Refinements(modules); err != nil || g.Cut || g.Refuted {
+		return err
+	}
 	lives := 0
 	for i, m := range modules {
 		if i > 0 {
@@ -110,6 +127,9 @@ func (g *Gate) Verdict() Verdict {
 	v := g.Outcome()
 	if v == Violated {
 		fmt.Fprint(g.Out, "\nUnexpected results in the tables above:\n", strings.Join(g.summary, ""))
+		if g.refused != "" {
+			fmt.Fprint(g.Out, g.refusal())
+		}
 		if g.Wrong > g.covered {
 			fmt.Fprintf(g.Out, "  Failed checks outside the model tables: %d, marked with *, capitals or \"unexplained:\"\n", g.Wrong-g.covered)
 		}
@@ -140,7 +160,9 @@ func (g *Gate) addToSummary(before int, what string, names []string) {
 
 // OnlyChanged reports whether counts differ from the pins although no property is violated and every goal is
 // reached.
-func (g *Gate) OnlyChanged() bool { return g.changed && len(g.violations) == 0 && !g.Cut && !g.blocked }
+func (g *Gate) OnlyChanged() bool {
+	return g.changed && len(g.violations) == 0 && !g.Cut && !g.blocked && g.refused == ""
+}
 
 // violation is a model that violates properties, with the command that shows the counterexample.
 type violation struct{ command, model, properties string }
@@ -346,6 +368,9 @@ func (g *Gate) Judge(m *module.Model, res *checker.Result) string {
 	case len(violated) > 0:
 		g.Wrong++
 		g.recordViolation("check", m.Name, violated)
+		if len(res.Violations) > 0 && !GuardOnly(m.Module(), res) {
+			g.harm = cmp.Or(g.harm, res.Violations[0].Name())
+		}
 		return "VIOLATED: " + strings.Join(violated, ", ")
 	}
 	return holdText(len(withVerdict(res, "holds")))

@@ -182,6 +182,7 @@ func (g *Gate) showHarm(m *module.Module) error {
 	}
 	name := h.Result.Violations[0].Name()
 	fmt.Fprintf(g.Out, "\nThese models violate only restated guards. A further search VIOLATES %s: -model %s\n", name, h.Flags())
+	g.harm = cmp.Or(g.harm, name)
 	g.violations = slices.Insert(g.violations, 0, violation{h.Command(), h.Flags(), name})
 	return nil
 }

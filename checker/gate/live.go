@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"runtime"
@@ -43,11 +44,18 @@ func (g *Gate) runLives(m *module.Module, bugs bool) (all []liveRun, err error) 
 		}
 		return m.RunLive(all[i].Live, id, opt)
 	})
-	for i := range results {
-		all[i].Result = results[i]
-		g.Cut = g.Cut || err == nil && results[i].Status == checker.Limit
+	if err != nil {
+		return nil, err
 	}
-	return slices.DeleteFunc(all, func(r liveRun) bool { return err == nil && r.Status == checker.Limit }), err
+	for i, r := range results {
+		confirmed, err := Confirm(r)
+		if err != nil {
+			return nil, err
+		}
+		all[i].Result, g.Confirmed = r, g.Confirmed+confirmed
+		g.Cut = g.Cut || r.Status == checker.Limit
+	}
+	return slices.DeleteFunc(all, func(r liveRun) bool { return r.Status == checker.Limit }), nil
 }
 
 // asPinned reports whether the counts match the model's pin or, for a bug, whether the lasso matches the bug's pin.
@@ -88,6 +96,10 @@ func (g *Gate) InTheEnd(modules []*module.Module, bugs bool) error {
 			}
 			g.blocked = g.blocked || r.Status == report.Vacuous || r.Hopeless > 0 && !r.asPinned()
 			g.recordViolation("live", r.Name, violated)
+			g.harm = cmp.Or(g.harm, strings.Join(violated, ", "))
+			if held == len(r.Properties) {
+				g.Lives++
+			}
 			if !r.asPinned() {
 				g.changed = true
 				mark = fmt.Sprintf("* (pinned %s, %s, %s)", Count(r.Pin.Distinct), Count(r.Pin.Suffix), Count(r.Pin.Fair))

@@ -44,6 +44,8 @@ type SwarmResult struct {
 	// Models counts the models up to the first that fails. Steps and States count their steps and checked states.
 	Models        int
 	Steps, States uint64
+	// Long holds the module's long walks, if they were taken. They are not part of the counts above.
+	Long *simulate.Result
 	// Failure is nil if no property was violated.
 	Failure *Harm
 	// Canceled is set if the context ended the run.
@@ -67,7 +69,8 @@ type sampled struct {
 }
 
 // RunSwarm samples behaviours of random models of m, which must have a swarm. It shrinks a failure to the smallest
-// constants that show it, and then searches those exhaustively for a shortest counterexample.
+// constants that show it, and then searches those exhaustively for a shortest counterexample. Without a failure, it
+// goes on to the swarm's small models and the module's long walks.
 func RunSwarm(m *module.Module, so SwarmOptions, opt checker.Options) (*SwarmResult, error) {
 	base, ok := m.ModelNamed(m.Swarm.Base)
 	if !ok {
@@ -95,7 +98,15 @@ func RunSwarm(m *module.Module, so SwarmOptions, opt checker.Options) (*SwarmRes
 	if so.Properties != nil {
 		return result, nil
 	}
-	return result, s.exploreSmall(result)
+	err := s.exploreSmall(result)
+	if err != nil || result.Failure != nil || result.Canceled || m.Walks == nil {
+		return result, err
+	}
+	if result.Long, result.Failure, err = longWalks(m, so, opt); err != nil {
+		return nil, err
+	}
+	result.Canceled = result.Long.Status == checker.Limit
+	return result, nil
 }
 
 // exploreSmall adds the exhaustive searches of the swarm to its result.
@@ -222,11 +233,7 @@ func (s *swarmRun) minimize(x *sampled) (_ *Harm, err error) {
 	if len(again.Violations) == 0 { // canceled
 		again = x.Result
 	}
-	h := &Harm{Case: x.model, walk: &walk, Result: &checker.Result{
-		Spec: again.Spec, Processes: again.Processes, Legend: again.Legend, Status: checker.Violated, Order: report.DepthFirst,
-		Violations: []report.Violation{again.Violations[0].Violation},
-	}}
-	return h, nil
+	return walkedHarm(x.model, &walk, again), nil
 }
 
 // shrink replaces one feature at a time by a smaller alternative, as long as walks still violate the property.
@@ -256,7 +263,10 @@ func (s *swarmRun) shrink(x *sampled, only []string) (*sampled, error) {
 
 // walkFlags returns the flags of the simulate command that repeat a walk.
 func walkFlags(o *simulate.Options) string {
-	flags := fmt.Sprintf(" -seed %d -behaviour %d -depth %d", o.Seed, o.First, o.Depth)
+	flags := fmt.Sprintf(" -seed %d -behaviour %d", o.Seed, o.First)
+	if o.Depth > 0 {
+		flags += fmt.Sprintf(" -depth %d", o.Depth)
+	}
 	for _, action := range slices.Sorted(maps.Keys(o.Weights)) {
 		flags += fmt.Sprintf(" -weight %s=%v", action, o.Weights[action])
 	}
@@ -274,6 +284,7 @@ func (g *Gate) Swarms(modules []*module.Module) error {
 		so.Effort = deepSwarmEffort
 	}
 	fmt.Fprintf(g.Out, "\nSwarms with seed %d: random walks through larger models with random features. They prove nothing\n\n", so.Seed)
+	g.Walked = map[string]*simulate.Result{}
 	tw := report.NewColumns(g.Out)
 	fmt.Fprintln(tw, "module\tmodels\tsteps\tstates checked\tproperties")
 	for _, m := range modules {
@@ -293,14 +304,20 @@ func (g *Gate) Swarms(modules []*module.Module) error {
 			verdict = fmt.Sprintf("VIOLATED: %s, in %s", v.Name(), report.StepsText(len(v.Trace)-1))
 			g.Wrong++
 			g.addToSummary(g.Wrong-1, "Swarm of "+m.Name, []string{v.Name()})
-			g.violations = append(g.violations, violation{h.Command(), h.Flags(), v.Name()})
-			if g.Record != nil {
-				g.Record(h.Case, h.Result, Violated)
-			}
+			g.recordHarm(h)
 		case r.Canceled:
 			verdict, g.Cut = "limit reached", true
+		case r.Long != nil && Untaken(r.Long) != nil:
+			verdict = "NEVER REACHED: " + strings.Join(Untaken(r.Long), ", ")
+			g.Wrong, g.blocked = g.Wrong+1, true
+			g.addToSummary(g.Wrong-1, "Never taken in a long walk of "+m.Name, Untaken(r.Long))
 		}
-		fmt.Fprintln(tw, strings.Join([]string{m.Name, fmt.Sprint(r.Models), Count(r.Steps), Count(r.States), verdict}, "\t"))
+		row := fmt.Sprintf("%s\t%d\t%s\t%s\t", m.Name, r.Models, Count(r.Steps), Count(r.States))
+		if w := r.Long; w != nil {
+			g.Walked[m.Name] = w
+			row += fmt.Sprintf("no violation\n%s, %s\t%d\t%s\t%s\t", m.Name, w.Spec, w.Behaviours, Count(w.Steps), Count(w.Judged))
+		}
+		fmt.Fprintln(tw, row+verdict)
 	}
 	return tw.Flush()
 }

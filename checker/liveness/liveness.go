@@ -73,6 +73,8 @@ func runErased(spec *explore.Erased, live *contract.Liveness, opt explore.Option
 		r.Status, r.LimitedBy = report.Limit, "canceled"
 	} else if err := l.checkAll(r, opt.Properties); err != nil {
 		return nil, err
+	} else {
+		r.Graph = l.export()
 	}
 	r.Bytes, r.Seconds = l.bytes(), time.Since(began).Seconds()
 	return r, nil

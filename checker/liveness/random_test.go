@@ -361,6 +361,7 @@ func TestLivenessFromEnds(t *testing.T) {
 		violated += len(got.Violations)
 		require.Equal(t, want.Violations, got.Violations, "seed %d", seed)
 		got.Distinct, got.Edges, got.Seconds, got.Bytes = want.Distinct, want.Edges, want.Seconds, want.Bytes
+		got.Graph = want.Graph // it lacks the skipped states
 		require.Equal(t, want, got, "seed %d", seed)
 	}
 	assert.Greater(t, smaller, rounds/10)

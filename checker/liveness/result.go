@@ -50,6 +50,8 @@ type Result struct {
 	Exact    bool    `json:"exact"`
 	Seconds  float64 `json:"seconds"`
 	Bytes    uint64  `json:"bytes"`
+	// Graph is the state graph, if it is small.
+	Graph *Graph `json:"-"`
 }
 
 // PropertyResult is the verdict on one liveness property.

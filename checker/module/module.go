@@ -42,6 +42,10 @@ type Module struct {
 	Structural []string
 	// Swarm, if not nil, describes the random models that a check samples after the exhaustive ones.
 	Swarm *Swarm
+	// Walks, if not nil, describes the long walks that end the swarm.
+	Walks *Walks
+	// Refine, if not nil, compares the specification with a model that is proved safe. A check does that first.
+	Refine func(checker.Options) (*Refinement, error)
 	// Partial is set if the module has only some of its models, which need not reach every action and goal.
 	Partial bool
 

@@ -27,6 +27,6 @@ func (m *Module) OfTopics(topics []string) *Module {
 		_, ok := part.ModelNamed(mu.Model)
 		return !ok
 	})
-	part.Partial, part.Lives, part.Swarm = true, nil, nil
+	part.Partial, part.Lives, part.Swarm, part.Walks, part.Refine = true, nil, nil, nil, nil
 	return &part
 }

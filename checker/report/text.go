@@ -206,12 +206,8 @@ func StateText(fields []contract.Field) string {
 	return strings.ReplaceAll(b.String(), "         ", "")
 }
 
-func (p *Printer) counts(r *Result) {
-	if p.Brief {
-		p.Line("  %s distinct states, depth %d, %.2f s", Thousands(r.Distinct), r.Depth, r.Seconds)
-		p.notes(r)
-		return
-	}
+// totals writes the size and cost of a search.
+func (p *Printer) totals(r *Result) {
 	if r.Order == DepthFirst {
 		p.Line("  %s distinct states, %s steps, longest behaviour followed %d", Thousands(r.Distinct), Thousands(r.Generated), r.Depth-1)
 	} else {
@@ -240,6 +236,15 @@ func (p *Printer) counts(r *Result) {
 	if r.Stuck > 0 || r.Stopped > 0 {
 		p.Line("  without a step: %s stuck, %s at a bound", Thousands(r.Stuck), Thousands(r.Stopped))
 	}
+}
+
+func (p *Printer) counts(r *Result) {
+	if p.Brief {
+		p.Line("  %s distinct states, depth %d, %.2f s", Thousands(r.Distinct), r.Depth, r.Seconds)
+		p.notes(r)
+		return
+	}
+	p.totals(r)
 	if n := len(r.StuckTrace); n > 0 {
 		p.Line("  no further step is possible after %s:", StepsText(n-1))
 		p.Trace(r.StuckTrace)

@@ -70,7 +70,7 @@ type Result struct {
 	LimitedBy string        `json:"limited_by,omitempty"`
 	// Vacuity explains why nothing was checked if Status is Vacuous.
 	Vacuity string `json:"vacuity,omitempty"`
-	Mode    string `json:"mode"` // "walks" or "swarm"
+	Mode    string `json:"mode"` // "walks", "swarm" or LongWalks
 	Seed    uint64 `json:"seed"`
 	First   uint64 `json:"first"`
 	Depth   int    `json:"depth"`
@@ -101,6 +101,10 @@ type Result struct {
 	Workers int     `json:"workers"`
 	Seconds float64 `json:"seconds"`
 }
+
+// LongWalks is the mode of walks that a specification schedules itself. They check only the states that they visit, and
+// do not estimate how many are distinct.
+const LongWalks = "long walks"
 
 // Property is the result of a simulation for one property.
 type Property struct {

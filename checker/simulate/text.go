@@ -56,8 +56,10 @@ func (r *Result) counts(p *report.Printer) {
 		behaviours = "searches"
 	}
 	p.Line("  seed %d, %s from %d: %s, of at most %d steps; %s steps taken", r.Seed, behaviours, r.First, report.Thousands(r.Behaviours), r.Depth, report.Thousands(r.Steps))
-	p.Line("  %s states checked (all successors of the visited states), about %s of them distinct (HyperLogLog, standard error %.1f %%)",
-		report.Thousands(r.Judged), report.Thousands(r.Distinct), 100*r.DistinctError)
+	if r.Mode != LongWalks {
+		p.Line("  %s states checked (all successors of the visited states), about %s of them distinct (HyperLogLog, standard error %.1f %%)",
+			report.Thousands(r.Judged), report.Thousands(r.Distinct), 100*r.DistinctError)
+	}
 	if p.Brief && len(r.Violations) > 0 {
 		return
 	}
@@ -67,7 +69,7 @@ func (r *Result) counts(p *report.Printer) {
 		p.Line("  %s of fingerprints for each worker; %s were evicted, and their states may have been expanded again",
 			explore.BinaryBytes(s.Bytes), report.Thousands(s.Forgotten))
 		p.Line("  depth of searches: %s", quantiles(r.Lengths))
-	} else {
+	} else if r.Mode != LongWalks {
 		p.Line("  length of behaviours: %s; %s ended stuck, %s at a bound", quantiles(r.Lengths), report.Thousands(r.Stuck), report.Thousands(r.Stopped))
 	}
 	p.Line("  %.2f s, %s states checked per second, workers %d", r.Seconds, explore.Round(float64(r.Judged)/max(r.Seconds, 1e-9)), r.Workers)

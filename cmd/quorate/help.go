@@ -6,7 +6,7 @@ import "github.com/quorate/quorate/checker/command"
 var help = map[string]command.Help{
 	"check": {About: `. Then remove each guard and effect
 in turn, to find those that no property depends on.`, Example: `  quorate check
-  quorate check -module election,composed -max-states 50000
+  quorate check -module election
   quorate check -mutate KAFKA-12619 -format html -o counterexample.html
   quorate check -model flush -drop-guard SendFetch.LogFlushed
   quorate check -model 'figure8*,election' -report junit -o report.xml
@@ -48,7 +48,8 @@ other modules have no named guards.`, Example: `  quorate why -model commit Resi
   quorate why -model commit BecomeLeader -at 'any(replicas, .role == "Candidate")'
   quorate why -model figure8 Append -at 'exposed == 1 then changed("log")'
   quorate why -model figure8 -mutate KAFKA-12619 BecomeLeader -step 12`},
-	"simulate": {Example: `  quorate simulate -model four-epochs -seconds 60
+	"simulate": {Example: `  quorate simulate -model unbounded -mutate KAFKA-12619
+  quorate simulate -model four-epochs -seconds 60
   quorate simulate -model crashes -swarm -seconds 60 -seed 7
   quorate simulate -model figure8 -mutate KAFKA-12619
   quorate simulate -model figure8 -mutate KAFKA-12619 -format html -o bug.html

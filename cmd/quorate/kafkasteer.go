@@ -238,12 +238,13 @@ func witnesses(goals []string, opt checker.Options) (list []behaviour, err error
 	return nil, fmt.Errorf("no model reaches %v", goals)
 }
 
-// standingModels returns the safe models that quorate check explores or that catch a mutation, the smallest first.
+// standingModels returns the safe models that quorate check explores, that catch a mutation, or that were generated for
+// a few constants, the smallest first.
 func standingModels() (list []*kraft.Model) {
 	for i := range models.Models {
 		m := &models.Models[i]
 		catches := slices.ContainsFunc(models.Mutations, func(mu kraft.Mutation) bool { return mu.Model == m.Name })
-		if (!m.Deep || catches) && m.Unsafe == "" && !m.Pipeline && !m.OverlapReads {
+		if (!m.Deep || catches || models.Generated(m)) && m.Unsafe == "" && !m.Pipeline && !m.OverlapReads {
 			list = append(list, m)
 		}
 	}

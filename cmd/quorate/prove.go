@@ -48,7 +48,7 @@ func newProve() *cobra.Command {
 	var f proveFlags
 	cmd := &cobra.Command{
 		Use:   "prove [PROOF]...",
-		Short: "Prove KRaft safe for any size, and tie the proof to the specification",
+		Short: "Sample KRaft's safety proofs, prove them (-smt), or check refinement (-refine)",
 		Long: `Check the safety proofs of docs/proofs, in one of three ways.
 
 -smt proves the theorems for any number of replicas, epochs and records. It needs z3 or
@@ -57,7 +57,7 @@ proof. A timeout or a missing solver gives exit code 3.
 
 -refine checks that steps of the specification are steps of the model that -smt proves
 safe. It takes them from generated replicas, and from the first states of every model.
-It needs no solver.
+It needs no solver. quorate check begins with it.
 
 Without either flag, it tests an invariant for static voters directly on the
 specification: every step from random states that satisfy the invariant must preserve it.
@@ -238,6 +238,9 @@ func (f *proveFlags) prove(cmd *cobra.Command, names []string) error {
 			return err
 		}
 		worst = worst.Worse(command.Verdict(r.ExitCode()))
+	}
+	if worst == command.Holds && !f.json && f.without == "" {
+		fmt.Fprintln(out, "\nThis tested random states, and proves nothing. quorate prove -smt proves the theorems for any size.")
 	}
 	return worst.Err()
 }

@@ -17,9 +17,6 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// axiomReplicas is the size of the sets for which the axioms are evaluated. -deep adds one.
-const axiomReplicas = 4
-
 // refinedModels returns the models that -model names, or else the mutation's model, or else all models.
 func (f *proveFlags) refinedModels(v kraft.Variant) ([]*kraft.Model, error) {
 	names := f.models
@@ -59,7 +56,7 @@ func (f *proveFlags) proveRefinement(cmd *cobra.Command) error {
 		return listScope(out, list)
 	}
 	text, lines := report.TextOrJSON(out, f.json)
-	if err := kraftproof.CheckAxioms(t, axiomReplicas+logic.Truth(f.deep)); err != nil {
+	if err := kraftproof.CheckAxioms(t, kraftproof.AxiomReplicas+logic.Truth(f.deep)); err != nil {
 		fmt.Fprintf(cmd.ErrOrStderr(), "quorate: %v\n", err)
 		return command.Violated
 	}
@@ -90,24 +87,24 @@ func (f *proveFlags) proveRefinement(cmd *cobra.Command) error {
 	}
 	progress.clear()
 	// Only the unchanged specification must take every action.
-	mustTake := t.Actions
-	if f.models != nil || f.mutate != "" || f.guard != "" {
-		mustTake = nil
+	var untaken []string
+	if f.models == nil && f.mutate == "" && f.guard == "" {
+		untaken = kraftproof.Untaken(t, results)
 	}
-	return writeRefinements(text, results, mustTake, ctx.Err() != nil)
+	return writeRefinements(text, results, untaken, ctx.Err() != nil)
 }
 
 // refineNext checks the next model, or several at once if their searches are too short to share among workers.
 func refineNext(ctx context.Context, t *logic.Theory, list []*kraft.Model, v kraft.Variant, limits kraftproof.Limits) ([]*kraftproof.Refinement, error) {
-	n, workers := 1, limits.Workers
 	if limits.States <= kraftproof.Quick.States {
-		n, limits.Workers = min(len(list), 256), 1
+		return kraftproof.RefineEach(ctx, t, list, v, limits)
 	}
-	return gate.AtOnce(workers, n, func(i int) (*kraftproof.Refinement, error) { return kraftproof.Refine(ctx, t, list[i], v, limits) })
+	r, err := kraftproof.Refine(ctx, t, list[0], v, limits)
+	return []*kraftproof.Refinement{r}, err
 }
 
 // writeRefinements writes a row for each model and the verdict, which it returns as an error.
-func writeRefinements(w io.Writer, results []*kraftproof.Refinement, mustTake []*logic.Action, interrupted bool) error {
+func writeRefinements(w io.Writer, results []*kraftproof.Refinement, untaken []string, interrupted bool) error {
 	tw := report.NewColumns(w)
 	fmt.Fprintln(tw, "model\tstates\treplica steps\tstutters\tresult")
 	var checked, complete, steps int
@@ -119,7 +116,7 @@ func writeRefinements(w io.Writer, results []*kraftproof.Refinement, mustTake []
 			fmt.Fprintf(tw, "%s\t\t\t\tout of scope: %s\n", r.Model, strings.Join(r.OutOfScope, ", "))
 			continue
 		case r.Failure != "":
-			result = "DOES NOT REFINE"
+			result = gate.NotRefined
 		case !r.Complete:
 			result = "sampled, no failure"
 		}
@@ -129,15 +126,6 @@ func writeRefinements(w io.Writer, results []*kraftproof.Refinement, mustTake []
 			checked, complete = checked+1, complete+logic.Truth(r.Complete)
 		}
 		fmt.Fprintf(tw, "%s\t%s\t%d\t%d\t%s\n", r.Model, report.Thousands(r.States), r.Steps, r.Stutters, result)
-	}
-	var untaken []string
-	for _, a := range mustTake {
-		if !slices.ContainsFunc(results, func(r *kraftproof.Refinement) bool { return r.Taken[a.Name] > 0 }) {
-			untaken = append(untaken, a.Name)
-		}
-	}
-	if generated != nil && mustTake != nil {
-		untaken = append(untaken, generated.Extent.Missing...)
 	}
 	verdict, text := command.Limit, ""
 	switch last := results[len(results)-1]; {

@@ -1136,6 +1136,26 @@ Model_pre_vote_all_with_epochs_3 ==
 
 \* reads-overlap-commit is omitted: the TLA+ version does not support OverlapReads.
 
+\* Kafka 4's settings: a client's record, a crash and a failover, while the leader may leave the voters.
+Model_kafka4 ==
+    [voters |-> 3, observers |-> 0, preVote |-> {1, 2, 3}, epochs |-> 2, stand |-> <<{1}, {3}>>,
+     records |-> 1, crashes |-> 1, disks |-> 0, reads |-> 0, resigns |-> 0,
+     late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "EndQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {"BeginQuorumEpoch", "EndQuorumEpoch"}, mergeFlush |-> FALSE,
+     staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
+     parts |-> 0, adds |-> 0, removes |-> 1, updates |-> 0, changing |-> {1},
+     formed |-> TRUE, beginsStatic |-> FALSE]
+
+\* kafka4-three-epochs is omitted: the TLA+ version does not support Start.
+
+\* five voters: another leader is elected and commits, while the first does not know it.
+Model_five_failover ==
+    [voters |-> 5, observers |-> 0, preVote |-> {}, epochs |-> 2, stand |-> <<{1}, {3}>>,
+     records |-> 0, crashes |-> 0, disks |-> 0, reads |-> 0, resigns |-> 0,
+     late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "EndQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
+     staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
+     parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
+     formed |-> TRUE, beginsStatic |-> FALSE]
+
 M == CASE Model = "single" -> Model_single
        [] Model = "pair" -> Model_pair
        [] Model = "election" -> Model_election
@@ -1253,6 +1273,8 @@ M == CASE Model = "single" -> Model_single
        [] Model = "removes-1-with-updates-1" -> Model_removes_1_with_updates_1
        [] Model = "updates-1-with-in-flight-2" -> Model_updates_1_with_in_flight_2
        [] Model = "pre-vote-all-with-epochs-3" -> Model_pre_vote_all_with_epochs_3
+       [] Model = "kafka4" -> Model_kafka4
+       [] Model = "five-failover" -> Model_five_failover
 
 Voters   == 1..M.voters
 Replicas == 1..(M.voters + M.observers)

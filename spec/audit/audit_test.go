@@ -10,7 +10,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/checker"
-	"github.com/quorate/quorate/checker/gate"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/spec/kraft/models"
 )
@@ -80,6 +79,6 @@ func TestReasonsAreTrue(t *testing.T) {
 
 // TestSizes compares the numbers of models, properties and mutations of each concern with the pinned numbers.
 func TestSizes(t *testing.T) {
-	now, _ := sizesNow(&gate.Gate{})
+	now := sizesNow()
 	assert.Equal(t, sizes, now)
 }

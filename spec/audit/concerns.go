@@ -14,18 +14,18 @@ import (
 	"github.com/quorate/quorate/spec/kraft/models"
 )
 
-// size counts the models, properties and mutations of a concern.
-type size struct{ models, deep, properties, mutations int }
+// size counts the models, properties and mutations of a concern. A guarantee must hold, and a goal must be reached.
+type size struct{ models, deep, guarantees, goals, mutations int }
 
 // sizes pins the size of each concern, so that a lost model or property is detected.
 var sizes = map[string]size{
-	"election":   {models: 17, deep: 6, properties: 17, mutations: 7},
-	"commit":     {models: 124, deep: 42, properties: 19, mutations: 22},
-	"bootstrap":  {models: 17, deep: 3, properties: 47, mutations: 37},
-	"snapshot":   {models: 47, deep: 12, properties: 18, mutations: 12},
-	"cluster-id": {models: 25, deep: 3, properties: 51, mutations: 35},
-	"membership": {models: 103, deep: 45, properties: 12, mutations: 24},
-	"sessions":   {models: 3, properties: 7, mutations: 9},
+	"election":   {models: 18, deep: 6, guarantees: 4, goals: 13, mutations: 7},
+	"commit":     {models: 23, deep: 143, guarantees: 10, goals: 9, mutations: 22},
+	"bootstrap":  {models: 17, deep: 3, guarantees: 21, goals: 26, mutations: 37},
+	"snapshot":   {models: 11, deep: 48, guarantees: 5, goals: 13, mutations: 12},
+	"cluster-id": {models: 25, deep: 3, guarantees: 24, goals: 27, mutations: 35},
+	"membership": {models: 36, deep: 114, guarantees: 3, goals: 9, mutations: 24},
+	"sessions":   {models: 3, guarantees: 4, goals: 3, mutations: 9},
 }
 
 // paired lists the concerns that have a composed model for each pair. Membership is not included, because its own
@@ -35,63 +35,74 @@ var paired = []string{"election", "commit", "bootstrap", "snapshot", "cluster-id
 // moduleConcern maps each single-concern module to its concern. The KRaft module covers several concerns.
 var moduleConcern = map[string]string{"bootstrap": "bootstrap", "clusterid": "cluster-id", "sessions": "sessions"}
 
-// sizesNow counts the items of each concern, and the explored states of its models.
-func sizesNow(g *gate.Gate) (map[string]size, map[string]uint64) {
-	now, states := map[string]size{}, map[string]uint64{}
-	add := func(of string, n size) {
-		s := now[of]
-		now[of] = size{s.models + n.models, s.deep + n.deep, s.properties + n.properties, s.mutations + n.mutations}
-	}
-	model := func(of, name string, deep bool) {
-		if deep {
-			add(of, size{deep: 1})
-		} else {
-			add(of, size{models: 1})
-		}
-		if r := g.Results[name]; r != nil {
-			states[of] += r.Distinct
-		}
-	}
-	for _, m := range replication().Models {
-		model(m.Topic, m.Name, m.Deep)
-	}
-	for i := range kraft.AllProperties {
-		add(string(kraft.ConcernOfProperty(1<<i)), size{properties: 1})
-	}
-	for i := range models.Mutations {
-		add(string(models.Mutations[i].Concern()), size{mutations: 1})
-	}
-	for _, m := range Modules {
-		if of := moduleConcern[m.Name]; of != "" {
-			for _, x := range m.Models {
-				model(of, x.Name, x.Deep)
+// modelsOf returns the models of a concern.
+func modelsOf(concern string) (list []*module.Model) {
+	for _, m := range Specifications {
+		for i := range m.Models {
+			if moduleConcern[m.Name] == concern || m == replication() && m.Models[i].Topic == concern {
+				list = append(list, &m.Models[i])
 			}
-			add(of, size{properties: len(m.Properties), mutations: len(m.Mutations)})
 		}
 	}
-	return now, states
+	return list
 }
 
-// byConcern prints a row for each concern.
+// concerns lists the concerns in table order.
+var concerns = append(slices.Clone(paired), "membership", "sessions")
+
+// sizesNow counts the items of each concern.
+func sizesNow() map[string]size {
+	now := map[string]size{}
+	for _, concern := range concerns {
+		var n size
+		for _, m := range modelsOf(concern) {
+			if m.Deep {
+				n.deep++
+			} else {
+				n.models++
+			}
+		}
+		var properties []checker.Property
+		for i, p := range kraft.AllProperties {
+			if string(kraft.ConcernOfProperty(1<<i)) == concern {
+				properties = append(properties, p)
+			}
+		}
+		for i := range models.Mutations {
+			if string(models.Mutations[i].Concern()) == concern {
+				n.mutations++
+			}
+		}
+		for _, m := range Specifications {
+			if moduleConcern[m.Name] == concern {
+				properties, n.mutations = m.Properties, len(m.Mutations)
+			}
+		}
+		for _, p := range properties {
+			if p.Kind == checker.Sometimes {
+				n.goals++
+			} else {
+				n.guarantees++
+			}
+		}
+		now[concern] = n
+	}
+	return now
+}
+
+// byConcern prints a row for each concern, and compares it with its pin.
 func byConcern(g *gate.Gate) error {
-	now, states := sizesNow(g)
-	fmt.Fprintf(g.Out, "\n")
+	now := sizesNow()
 	tw := report.NewColumns(g.Out)
-	fmt.Fprintln(tw, "concern\tmodels\tstates\tproperties\tmutations")
-	for _, name := range append(slices.Clone(paired), "membership", "sessions") {
+	fmt.Fprintln(tw, "\nconcern\tmodels\tdeep\tguarantees\tgoals\tmutations")
+	for _, name := range concerns {
 		n, note := now[name], ""
 		if n != sizes[name] {
 			g.Wrong++
-			note = fmt.Sprintf("* pinned: %+v", sizes[name])
+			note = fmt.Sprintf("* pinned in spec/audit/concerns.go: %+v", sizes[name])
 		}
-		title := strings.Replace(name, "cluster-id", "cluster-id discovery", 1)
-		models := fmt.Sprint(n.models)
-		if n.deep > 0 {
-			models += fmt.Sprintf(" and %d deep", n.deep)
-		}
-		fmt.Fprintf(tw, "%s\t%s\t%s\t%d\t%d\t%s\n", title, models, gate.Count(states[name]), n.properties, n.mutations, note)
+		fmt.Fprintf(tw, "%s\t%d\t%d\t%d\t%d\t%d\t%s\n", name, n.models, n.deep, n.guarantees, n.goals, n.mutations, note)
 	}
-	fmt.Fprintln(tw)
 	return tw.Flush()
 }
 

@@ -9,10 +9,10 @@ import (
 	"github.com/quorate/quorate/checker/examples/twophase"
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/checker/report"
-	"github.com/quorate/quorate/spec"
 	"github.com/quorate/quorate/spec/bootstrap"
 	"github.com/quorate/quorate/spec/clusterid"
 	"github.com/quorate/quorate/spec/composed"
+	"github.com/quorate/quorate/spec/internal/unbounded"
 	"github.com/quorate/quorate/spec/kafkasql"
 	"github.com/quorate/quorate/spec/kafkasqlc"
 	"github.com/quorate/quorate/spec/kraft/models"
@@ -45,7 +45,7 @@ var Modules = slices.Concat(Specifications, []*module.Module{elect.Module(), two
 
 // election returns the KRaft module, whose counterexamples are replayed on the unmutated protocol.
 func election() *module.Module {
-	m := spec.Module()
+	m := unbounded.Module()
 	m.Parting = func(mu *module.Mutation, trace []report.TraceStep) (string, error) {
 		known, _ := models.MutationNamed(mu.ID)
 		in, _ := models.ModelNamed(mu.Model)

@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -11,27 +12,34 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// Suite implements `quorate check` without a model: it verifies the catalogues of all specifications, and finds the
-// guards and effects that no property depends on.
+// Suite implements `quorate check` without a model: it checks refinement, verifies the catalogues of all
+// specifications, finds the guards and effects that no property depends on, and ends with the guarantees that hold.
 func Suite(g *gate.Gate) error {
 	type section struct {
 		title string
 		run   func(*gate.Gate) error
 	}
-	sections := []section{{"models of " + replication().Name, exploreKRaft}}
+	sections := []section{
+		{"refinement of the proof", func(g *gate.Gate) error { return g.Refinements(Specifications) }},
+		{"models of " + replication().Name, exploreKRaft},
+	}
 	for _, m := range Specifications[1:] {
 		sections = append(sections, section{"models of " + m.Name, func(g *gate.Gate) error { return exploreModule(g, m) }})
 	}
 	sections = append(sections,
 		section{"pairs of concerns", pairs}, section{"counts known from other checkers", examples},
 		section{"symmetry", symmetry}, section{"dropped guards and effects", deletions}, section{"liveness", checkLiveness},
-		section{"swarms of larger models", func(g *gate.Gate) error { return g.Swarms(Specifications) }})
+		section{"swarms and long walks", func(g *gate.Gate) error { return g.Swarms(Specifications) }},
+		section{"numbers of models, properties and mutations", byConcern})
 	for _, s := range sections {
-		if err := g.Section(s.title, s.run); err != nil || g.Cut {
+		if err := g.Section(s.title, s.run); err != nil || g.Cut || g.Refuted {
 			return err
 		}
 	}
-	return byConcern(g)
+	if g.Wrong > 0 {
+		return nil
+	}
+	return writeGuarantees(cmp.Or(g.Summary, g.Out), g)
 }
 
 // replication returns the KRaft module, which is the first in Modules.

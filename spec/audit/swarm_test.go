@@ -22,12 +22,19 @@ func moduleNamed(t *testing.T, name string) *module.Module {
 
 // notInSwarm gives the reason for each constant that its module's swarm never sets.
 var notInSwarm = map[string]string{
-	"election changing":  "removes behaviours",
-	"election old-disks": "unsafe by design",
-	"election unexcused": "fails by design",
-	"users changing":     "removes behaviours",
-	"leadership prefers": "is on in the base model, and unsafe if off",
-	"leadership no-elr":  "unsafe by design",
+	"election changing":      "removes behaviours",
+	"election old-disks":     "unsafe by design",
+	"election unexcused":     "fails by design",
+	"composed epochs":        "the base names the candidates of two",
+	"composed in-flight":     "all exchanges are single steps",
+	"composed no-election":   "removes behaviours",
+	"composed no-commit":     "removes behaviours",
+	"composed no-bootstrap":  "removes behaviours",
+	"composed no-snapshot":   "removes behaviours",
+	"composed no-cluster-id": "removes behaviours",
+	"users changing":         "removes behaviours",
+	"leadership prefers":     "is on in the base model, and unsafe if off",
+	"leadership no-elr":      "unsafe by design",
 }
 
 func TestSwarmsSetEveryConstant(t *testing.T) {
@@ -45,7 +52,7 @@ func TestSwarmsSetEveryConstant(t *testing.T) {
 			assert.Equal(t, notInSwarm[m.Name+" "+v.Name] == "", set, "add %s to the swarm of %s, or to notInSwarm", v.Name, m.Name)
 		}
 	}
-	assert.Equal(t, 4, swarms)
+	assert.Equal(t, 5, swarms)
 }
 
 // A failure of the swarm ends as the shortest counterexample of a small model.
@@ -77,7 +84,7 @@ func TestSwarmFindsLackOfProgress(t *testing.T) {
 // Without any walk, the small models of a swarm show a lack of progress.
 func TestSwarmExploresSmallModels(t *testing.T) {
 	m := *moduleNamed(t, "election")
-	m.Swarm = &module.Swarm{Base: m.Swarm.Base, Small: m.Swarm.Small[:1]}
+	m.Swarm, m.Walks = &module.Swarm{Base: m.Swarm.Base, Small: m.Swarm.Small[:1]}, nil
 	r, err := gate.RunSwarm(&m, gate.SwarmOptions{}, checker.Options{})
 	require.NoError(t, err)
 	assert.Nil(t, r.Failure)

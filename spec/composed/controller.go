@@ -68,7 +68,7 @@ func (s *System) activate(p *Process, out *stepList) {
 // end stops a replica's process.
 func (s *System) end(p *Process) {
 	r := kraft.NewReplica(p.ID, p.Version)
-	r.Log, r.Disk, r.LogStart, r.Snapshots = p.Log, p.Disk, p.LogStart, p.Snapshots
+	r.Log, r.Disk, r.LogStart, r.Snapshots, r.Voters = p.Log, p.Disk, p.LogStart, p.Snapshots, p.Voters
 	r.Stored, r.Election, r.Role = p.Stored, p.Stored, kraft.Down
 	p.Replica, p.Receiving, p.Claimed = r, Contents{}, 0
 }
@@ -97,7 +97,7 @@ func (s *System) upgrade(p *Process, out *stepList) {
 // append emits a step in which the replica appends a record, if the replica leads.
 func (s *System) append(p *Process, a Action, kind kraft.RecordKind, then func(*Process), out *stepList) {
 	s.list = replicaSteps{List: s.list.List[:0]}
-	if !s.replicas.Offer(&p.Replica, kraft.ActionAppend, kraft.Args{Count: 1, Kind: kind}, &s.list) {
+	if !s.systemOf(p).Offer(&p.Replica, kraft.ActionAppend, kraft.Args{Count: 1, Kind: kind}, &s.list) {
 		return
 	}
 	step := s.list.List[0]

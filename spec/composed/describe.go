@@ -11,7 +11,8 @@ import (
 )
 
 var recordNames = map[kraft.RecordKind]string{
-	kraft.LeaderChange: "L", kraft.Data: "other", beginRecord: "begin", endRecord: "end", abortRecord: "abort",
+	kraft.LeaderChange: "L", kraft.KRaftVersion: "K", kraft.KRaftVoters: "V", kraft.Data: "other",
+	beginRecord: "begin", endRecord: "end", abortRecord: "abort",
 	versionRecord: "version", restRecord: "rest", wholeRecord: "all", upgradeRecord: "upgrade",
 }
 
@@ -27,6 +28,8 @@ func logText(l *kraft.Log) string {
 		switch r.Kind & 0xf {
 		case versionRecord, restRecord, wholeRecord:
 			t += "(" + bootstrap.Content(r.Kind>>4).String() + ")"
+		case kraft.KRaftVoters:
+			t += r.Voters.String()
 		case upgradeRecord:
 			t += "(" + clusterid.ID(r.Kind>>4).String() + ")"
 		}

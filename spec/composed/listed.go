@@ -1,6 +1,9 @@
 package composed
 
 import (
+	"errors"
+	"strings"
+
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/spec/kraft"
@@ -26,10 +29,10 @@ func Concern() *module.Module { return Module() }
 
 // unused lists the actions that no composed model takes. The KRaft models cover them.
 var unused = []string{
-	"BecomeProspective", "AbandonPreVote", "CheckQuorumResign", "Resign", "LeaveResigned", "StartRead", "ServeRead", "LoseDisk",
+	"CheckQuorumResign", "LeaveResigned", "StartRead", "ServeRead", "LoseDisk",
 	"HandleBeginQuorumEpochResponse", "Duplicate", "CloseConnection",
-	"SendEndQuorumEpoch", "HandleEndQuorumEpochRequest", "HandleEndQuorumEpochResponse",
-	"AddVoter", "RemoveVoter", "UpdateVoter", "UpgradeKRaftVersion",
+	"HandleEndQuorumEpochResponse",
+	"AddVoter", "UpdateVoter", "UpgradeKRaftVersion",
 }
 
 var listing = module.Listing[Model, Rules]{
@@ -52,6 +55,54 @@ var listing = module.Listing[Model, Rules]{
 		module.Switch("no-bootstrap", func(m *Model) *bool { return &m.NoBootstrap }),
 		module.Switch("no-snapshot", func(m *Model) *bool { return &m.NoSnapshot }),
 		module.Switch("no-cluster-id", func(m *Model) *bool { return &m.NoClusterID }),
+		module.Number("removes", 0, 2, func(m *Model) *uint8 { return &m.Removes }),
+		replicas("changing", func(m *Model) *kraft.Set { return &m.Changing }),
+		replicas("crashing", func(m *Model) *kraft.Set { return &m.Crashing }),
+		replicas("snapshotting", func(m *Model) *kraft.Set { return &m.Snapshotting }),
+		replicas("timing-out", func(m *Model) *kraft.Set { return &m.TimingOut }),
+		module.Switch("whole-fetches", func(m *Model) *bool { return &m.WholeFetches }),
+		module.Switch("late-observers", func(m *Model) *bool { return &m.LateObservers }),
 	},
-	New: func(m *Model, r *Rules, _ module.Drop) module.Subject { return module.Interned(newSystem(m, r)) },
+	Swarm: &swarm,
+	New:   func(m *Model, r *Rules, _ module.Drop) module.Subject { return module.Interned(newSystem(m, r)) },
+}
+
+// replicas returns a constant that restricts something to some replicas.
+func replicas(name string, of func(*Model) *kraft.Set) module.Constant[Model] {
+	get := func(m *Model) string {
+		if *of(m) == 0 {
+			return "all"
+		}
+		return strings.Join(strings.Split(strings.Trim(of(m).String(), "{}"), ""), ",")
+	}
+	return module.Text(name, "replicas, as A,B or all", get, func(m *Model, text string) error {
+		set, err := m.ReplicaSet(text)
+		switch {
+		case err == nil && set == 0:
+			return errors.New("name at least one replica")
+		case set == kraft.All(m.Size()):
+			set = 0
+		}
+		*of(m) = set
+		return err
+	})
+}
+
+// swarm walks through the deep model of all five concerns, mostly without its restrictions.
+var swarm = module.Swarm{
+	Base: "kafka4-five-concerns", Models: 16, Behaviours: 24, Depth: 100,
+	Weights: map[string]float64{"BecomeProspective": 0.3, "Crash": 0.2},
+	Features: [][]string{
+		{"transactions=0", "transactions=1"},
+		{"lazy-standbys=1", "lazy-standbys=0"},
+		{"records=1", "records=2"},
+		{"snapshots=1", "snapshots=2"},
+		{"snapshotting=C", "snapshotting=all"},
+		{"crashes=1", "crashes=2"},
+		{"crashing=A", "crashing=all"},
+		{"timing-out=C", "timing-out=all"},
+		{"whole-fetches=1", "whole-fetches=0"},
+		{"late-observers=1", "late-observers=0"},
+		{"removes=1 changing=B", "removes=1 changing=all"},
+	},
 }

@@ -33,6 +33,27 @@ type Model struct {
 	// ForeignLog gives them a record from cluster B.
 	Foreign    kraft.Set
 	ForeignLog bool
+
+	// Crashing, Snapshotting and TimingOut hold the replicas that may crash, take a snapshot, and ask for pre-votes.
+	// Empty means all. A replica that cannot crash flushes in the step that writes.
+	Crashing, Snapshotting, TimingOut kraft.Set
+	// WholeFetches makes a leader answer with all its records. LateObservers makes a replica answer observers only once
+	// it has a snapshot, as if they had started then.
+	WholeFetches, LateObservers bool
+}
+
+// permits reports whether the model lets a replica take an action.
+func (m *Model) permits(id kraft.ID, a kraft.ActionID) bool {
+	var only kraft.Set
+	switch a {
+	case kraft.ActionCrash:
+		only = m.Crashing
+	case kraft.ActionTakeSnapshot:
+		only = m.Snapshotting
+	case kraft.ActionBecomeProspective:
+		only = m.TimingOut
+	}
+	return only == 0 || only.Has(id)
 }
 
 // without returns the model with the omitted concerns removed.
@@ -72,6 +93,11 @@ func (m *Model) constants() string {
 	add(m.Bootstraps && m.LazyStandbys, "standbys replay when they lead")
 	add(m.ClusterID, "cluster ids")
 	add(m.Foreign != 0, fmt.Sprintf("%s of another cluster", m.Foreign))
+	add(m.Crashing != 0, fmt.Sprintf("only %s crash", m.Crashing))
+	add(m.Snapshotting != 0, fmt.Sprintf("only %s take snapshots", m.Snapshotting))
+	add(m.TimingOut != 0, fmt.Sprintf("only %s ask for pre-votes", m.TimingOut))
+	add(m.WholeFetches, "fetches return all records")
+	add(m.LateObservers, "observers start after a snapshot")
 	return t
 }
 
@@ -79,6 +105,7 @@ var (
 	requests = kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch, kraft.Fetch)
 	all      = kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch, kraft.Fetch, kraft.FetchSnapshot)
 	silent   = kraft.Kinds(kraft.BeginQuorumEpoch)
+	resigned = kraft.Kinds(kraft.EndQuorumEpoch)
 
 	fresh = []bootstrap.Files{{Zero: bootstrap.ZeroWith(bootstrap.OfZero)}}
 	none  = []bootstrap.Files{{}}
@@ -178,5 +205,24 @@ var Models = []Model{
 			Voters: 3, Epochs: 2, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraft.Stand(kraft.JustA, kraft.JustC), MergeFlush: true,
 		},
 		Of: []string{Election, Bootstrap}, Meets: "OpenTransactionCut", Controllers: 3, Bootstraps: true, Files: fresh, Transactions: true, LazyStandbys: true,
+	},
+	{
+		Model: kraft.Model{
+			Name: "kafka4-bootstrap", Why: "with Pre-Vote and dynamic voters: A may leave the voters while it bootstraps, and C takes over",
+			Voters: 3, PreVote: kraft.All(3), Epochs: 2, Removes: 1, Changing: kraft.JustA, Formed: true, MergeFlush: true,
+			InFlight: 1, Immediate: all | resigned, Silent: silent | resigned, Stand: kraft.Stand(kraft.JustA, kraft.JustC),
+		},
+		Of: []string{Election, Bootstrap}, Meets: "BootstrapCut", Controllers: 3, Bootstraps: true, Files: fresh, LazyStandbys: true,
+		TimingOut: kraft.SetOf(kraft.ReplicaB, kraft.ReplicaC),
+	},
+	{
+		Model: kraft.Model{
+			Name: "kafka4-five-concerns", Why: "all five with Kafka 4's settings: Pre-Vote, dynamic voters, a client's record, a crash and a failover",
+			Voters: 3, Observers: 1, PreVote: kraft.All(4), Epochs: 2, Records: 1, Crashes: 1, Snapshots: 1, Removes: 1, Changing: kraft.JustB,
+			Formed: true, InFlight: 1, Immediate: all | resigned, Silent: silent | resigned, Stand: kraft.Stand(kraft.JustA, kraft.JustC),
+			Deep: true,
+		},
+		Of: Five, Meets: "FiveMet", Controllers: 3, Bootstraps: true, Files: fresh, ClusterID: true, LazyStandbys: true,
+		Crashing: kraft.JustA, Snapshotting: kraft.JustC, TimingOut: kraft.JustC, WholeFetches: true, LateObservers: true,
 	},
 }

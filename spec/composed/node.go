@@ -65,7 +65,7 @@ func (s *System) restart(p *Process) {
 // election state.
 func (s *System) discard(p *Process) {
 	start := p.LogStart
-	p.Log, p.Disk, p.LogStart, p.HighWatermark = kraft.Log{}, kraft.Log{}, 0, kraft.Unknown
+	p.Log, p.Disk, p.LogStart, p.HighWatermark, p.Voters = kraft.Log{}, kraft.Log{}, 0, kraft.Unknown, 0
 	if s.rules.DiscardsSnapshots {
 		p.Snapshots, p.Held = kraft.Snapshots{}, [maxHeld]Contents{}
 	} else {

@@ -18,4 +18,6 @@ var pins = map[string]module.Pin{
 	"five-concerns":                  {Distinct: 775582, Depth: 47},
 	"five-concerns-deep":             {Distinct: 13877392, Depth: 51},
 	"election-bootstrap-transaction": {Distinct: 1383437, Depth: 39},
+	"kafka4-bootstrap":               {Distinct: 170652, Depth: 33},
+	"kafka4-five-concerns":           {Distinct: 8561157, Depth: 51},
 }

@@ -13,7 +13,7 @@ import (
 const safety = 18
 
 // appended lists the numbers of KRaft's other safety properties, which come last here. Those of voter changes are
-// left out, because these models have static voters.
+// left out: they concern nothing that this package adds.
 var appended = func() (numbers []int) {
 	omitted := contract.PropSet{First: (1<<safety - 1) | kraft.MembershipProperties}
 	for i, p := range kraft.AllProperties {

@@ -83,9 +83,11 @@ func idIn(c bootstrap.Content) clusterid.ID {
 // do not.
 func knowsIDs(c bootstrap.Content) bool { return c != bootstrap.OfLegacy }
 
-// metadataKinds maps a replica's record kinds to a controller's record kinds. All other kinds are ordinary records.
+// metadataKinds maps a replica's record kinds to a controller's record kinds. A controller treats all control records
+// alike, and all other kinds are ordinary records.
 var metadataKinds = [16]bootstrap.Kind{
-	kraft.LeaderChange: bootstrap.LeaderChange, beginRecord: bootstrap.Begin, endRecord: bootstrap.End, abortRecord: bootstrap.Abort,
+	kraft.LeaderChange: bootstrap.LeaderChange, kraft.KRaftVersion: bootstrap.LeaderChange, kraft.KRaftVoters: bootstrap.LeaderChange,
+	beginRecord: bootstrap.Begin, endRecord: bootstrap.End, abortRecord: bootstrap.Abort,
 	versionRecord: bootstrap.Version, restRecord: bootstrap.Rest, wholeRecord: bootstrap.Whole,
 }
 

@@ -49,16 +49,21 @@ type System struct {
 	rules    *Rules
 	info     contract.Info
 	replicas *kraft.System
-	boot     bootstrap.Ctx
-	ids      clusterid.Ctx
-	list     replicaSteps
+	// steady runs the replicas that cannot crash.
+	steady *kraft.System
+	boot   bootstrap.Ctx
+	ids    clusterid.Ctx
+	list   replicaSteps
 }
 
 // newSystem returns the system for model m with rules r.
 func newSystem(m *Model, r *Rules) *System {
 	m = m.without()
 	s := &System{model: m, rules: r, boot: bootstrap.Ctx{Rules: r.Bootstrap, Transactions: m.Transactions}, ids: clusterid.Ctx{Rules: r.ClusterID}}
-	s.replicas = kraft.NewSystem(&m.Model, kraft.Variant{Mutation: &kraft.Mutation{Override: func(to *kraft.Rules) { *to = *r.Spec }}})
+	variant := kraft.Variant{Mutation: &kraft.Mutation{Override: func(to *kraft.Rules) { *to = *r.Spec }}}
+	merged := m.Model
+	merged.MergeFlush = true
+	s.replicas, s.steady = kraft.NewSystem(&m.Model, variant), kraft.NewSystem(&merged, variant)
 	s.info = *s.replicas.Info()
 	s.info.Actions, s.info.Properties = actionNames, Properties
 	s.info.Constants = []contract.Constant{{Name: "model", Value: m.constants()}}
@@ -76,6 +81,14 @@ func newSystem(m *Model, r *Rules) *System {
 		return a.String()
 	}
 	return s
+}
+
+// systemOf returns the system that takes the steps of a process's replica.
+func (s *System) systemOf(p *Process) *kraft.System {
+	if s.model.permits(p.ID, kraft.ActionCrash) {
+		return s.replicas
+	}
+	return s.steady
 }
 
 var hides = []string{
@@ -213,13 +226,17 @@ func (s *System) Local(p *Process, b contract.Budget, out *stepList) {
 		s.upgrade(p, out)
 	}
 	list := s.emptyList()
-	s.replicas.Local(&p.Replica, b, list)
+	s.systemOf(p).Local(&p.Replica, b, list)
 	out.Bounded |= list.Bounded
 	for i := range list.List {
 		from := &list.List[i]
 		next := *p
 		next.Replica = from.Next
-		switch a := kraft.ActionID(from.Instance.Action); a {
+		a := kraft.ActionID(from.Instance.Action)
+		if !s.model.permits(p.ID, a) {
+			continue
+		}
+		switch a {
 		case kraft.ActionAppend:
 			if s.model.Bootstraps && (p.Controller.Phase != bootstrap.Active || !s.rules.MayAppend(p)) {
 				continue // only the active controller serves clients
@@ -294,16 +311,22 @@ func (s *System) Deliver(p *Process, m *Msg, out *stepList) {
 	if !s.ready(p) || p.Role == kraft.Down {
 		return
 	}
+	if s.model.LateObservers && m.Src.Index() >= s.model.Voters && p.latest().End == 0 {
+		return
+	}
 	refused := s.model.ClusterID && !m.Response && s.rules.Refuses(p.Node.Mem, m)
 	if refused && !s.rules.CountsRefused {
 		s.add(p, p, Refuse, 0, out)
 		return
 	}
 	list := s.emptyList()
-	s.replicas.Deliver(&p.Replica, &m.Msg, list)
+	s.systemOf(p).Deliver(&p.Replica, &m.Msg, list)
 	out.Bounded |= list.Bounded
 	for i := range list.List {
 		from := &list.List[i]
+		if s.model.WholeFetches && from.SendN > 0 && isPartial(&from.Sends[0], &p.Log) {
+			continue
+		}
 		next := *p
 		next.Replica = from.Next
 		if refused { // the counters advance before the step is refused
@@ -326,6 +349,11 @@ func (s *System) Deliver(p *Process, m *Msg, out *stepList) {
 		}
 		s.pass(p, &next, from, out)
 	}
+}
+
+// isPartial reports whether m is a Fetch response with some, but not all, of the following records of a log.
+func isPartial(m *kraft.Msg, l *kraft.Log) bool {
+	return m.Kind == kraft.Fetch && m.Records.End() > 0 && m.Offset+m.Records.End() < l.End()
 }
 
 // Network implements contract.System.
@@ -351,7 +379,7 @@ func (s *System) Observe(g *kraft.Ghost, v *contract.View[Process]) contract.Pro
 	for i := range v.N {
 		replicas[i] = &v.P[i].Replica
 	}
-	quorum, old, now := kraft.Quorum{Voters: s.model.ours()}, &v.Old.Replica, replicas[v.Actor]
+	quorum, old, now := kraft.Quorum{Voters: s.model.ours(), Dynamic: s.model.Dynamic()}, &v.Old.Replica, replicas[v.Actor]
 	bad := inherit(g.Violated(quorum, replicas[:v.N], old, now))
 	g.Note(quorum, replicas[:v.N], old, now)
 	return bad | CommittedByMajority.If(bad&kraft.HwSound != 0 && now.HighWatermark > 0)

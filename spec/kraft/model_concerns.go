@@ -24,7 +24,7 @@ const (
 var electionModels = []string{
 	"pair", "election", "prevote", "prevote-exchanges", "upgrade", "vote-restart", "resign", "check-quorum", "four", "five", "five-votes",
 	"four-epochs", "prevote-epochs", "four-two-epochs", "five-epochs", "six-epochs", "three-in-flight", "lost-disk",
-	"from-diverged", "settle-diverged", "settle-diverged-twice", "settle-stale-responses", "exempt-minority",
+	"from-diverged", "settle-diverged", "settle-diverged-twice", "settle-stale-responses", "exempt-minority", "five-failover",
 }
 
 // Concern returns the model's concern: membership, snapshots, elections, or otherwise commits.

@@ -428,6 +428,9 @@ func (s *System) beyond(a ActionID, r *Replica) (contract.Bound, bool) {
 
 // Deliver implements contract.System.
 func (s *System) Deliver(r *Replica, m *Msg, out *Steps) {
+	if !s.Ctx.Understands(m) {
+		return
+	}
 	a := HandlerOf(m)
 	if a == ActionHandleFetchSnapshotRequest {
 		s.parts(r, m, out)

@@ -313,6 +313,9 @@ func (a *abstraction) cut(x, end int) int {
 	return x
 }
 
+// AxiomReplicas is the size of the sets for which a default check evaluates the axioms.
+const AxiomReplicas = 4
+
 // CheckAxioms evaluates the axioms with the meanings that the refinement check uses, for all sets
 // of up to the given number of replicas and all logs of up to three records of three kinds.
 func CheckAxioms(t *logic.Theory, replicas int) error {

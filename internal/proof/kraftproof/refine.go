@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/gate"
 	"github.com/quorate/quorate/checker/report"
 	"github.com/quorate/quorate/checker/simulate"
 	"github.com/quorate/quorate/internal/proof/logic"
@@ -32,6 +34,8 @@ type Refinement struct {
 	Extent *Extent `json:"extent,omitempty"`
 	// Failure describes the first step that the proof's model cannot take.
 	Failure string `json:"failure,omitempty"`
+	// Step names that step, if a replica takes it.
+	Step string `json:"step,omitempty"`
 }
 
 const behaviourLength = 300
@@ -60,6 +64,51 @@ func Refine(ctx context.Context, t *logic.Theory, m *kraft.Model, v kraft.Varian
 		return nil, fmt.Errorf("model %s: %w", m.Name, err)
 	}
 	return r, nil
+}
+
+// RefineEach checks several models at once, with one worker each. The results end with the first that fails.
+func RefineEach(ctx context.Context, t *logic.Theory, list []*kraft.Model, v kraft.Variant, limits Limits) ([]*Refinement, error) {
+	type outcome struct {
+		*Refinement
+		err error
+	}
+	workers := limits.Workers
+	limits.Workers = 1
+	var failed atomic.Int64 // a model that has failed; later ones need not run
+	failed.Store(int64(len(list)))
+	outcomes, _ := gate.AtOnce(workers, len(list), func(i int) (o outcome, _ error) {
+		if int64(i) < failed.Load() {
+			if o.Refinement, o.err = Refine(ctx, t, list[i], v, limits); o.err != nil || o.Failure != "" {
+				failed.Store(int64(i))
+			}
+		}
+		return o, nil
+	})
+	var results []*Refinement
+	for _, o := range outcomes {
+		if o.err != nil {
+			return nil, o.err
+		}
+		if results = append(results, o.Refinement); o.Failure != "" {
+			break
+		}
+	}
+	return results, nil
+}
+
+// Untaken lists the actions of the proof's model that no step matched, and the decisions that no generated replica took.
+func Untaken(t *logic.Theory, results []*Refinement) (untaken []string) {
+	for _, a := range t.Actions {
+		if !slices.ContainsFunc(results, func(r *Refinement) bool { return r.Taken[a.Name] > 0 }) {
+			untaken = append(untaken, a.Name)
+		}
+	}
+	for _, r := range results {
+		if r.Extent != nil {
+			untaken = append(untaken, r.Extent.Missing...)
+		}
+	}
+	return untaken
 }
 
 func (w *watcher) explore(ctx context.Context, limits Limits) error {
@@ -146,21 +195,21 @@ func (w *watcher) check(r *kraft.Replica, m *kraft.Msg, steps []contract.Step[kr
 			continue
 		}
 		if err := w.abstraction.load(r, &step.Next, m, step.Sends[:step.SendN]); err != nil {
-			w.fail("%s\nThe proof's model cannot represent this state: %v.", w.describe(r, m, step), err)
+			w.refuse(r, m, step, "The proof's model cannot represent this state: %v.", err)
 			return
 		}
 		node := w.abstraction.self(r)
 		if step.Next.NewDirectory && !r.NewDirectory && w.Model().Disks > 0 {
 			// The old node stops forever, and the new one has not acted yet.
 			if w.result.Stutters++; !w.matcher.IsInitial(w.abstraction.self(&step.Next)) || step.Next.ID != r.ID {
-				w.fail("%s\nThe new directory does not start in the initial state of the proof's model.", w.describe(r, m, step))
+				w.refuse(r, m, step, "The new directory does not start in the initial state of the proof's model.")
 			}
 			continue
 		}
 		actions, ok := w.matcher.Match(node)
 		if !ok || w.abstraction.self(&step.Next) != node {
 			changed, guards := w.matcher.Explain(node)
-			w.fail("%s\nNo actions of the proof's model make this change to %s.%s", w.describe(r, m, step), strings.Join(changed, ", "),
+			w.refuse(r, m, step, "No actions of the proof's model make this change to %s.%s", strings.Join(changed, ", "),
 				report.Prefixed("\nThe step would match if any one of these guards were removed: ", strings.Join(guards, ", ")))
 			return
 		}
@@ -171,6 +220,12 @@ func (w *watcher) check(r *kraft.Replica, m *kraft.Msg, steps []contract.Step[kr
 			}
 		}
 	}
+}
+
+// refuse fails with a step and the reason why the proof's model cannot take it.
+func (w *watcher) refuse(r *kraft.Replica, m *kraft.Msg, step *contract.Step[kraft.Replica, kraft.Msg], format string, args ...any) {
+	w.result.Step = kraft.ActionID(step.Instance.Action).String()
+	w.fail("%s\n%s", w.describe(r, m, step), fmt.Sprintf(format, args...))
 }
 
 func (w *watcher) describe(r *kraft.Replica, m *kraft.Msg, step *contract.Step[kraft.Replica, kraft.Msg]) string {

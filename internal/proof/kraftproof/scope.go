@@ -62,7 +62,7 @@ func derive(d module.Derived) *kraft.Model {
 			}
 		}
 	}
-	m.Name, m.Why = d.Name, d.Why
+	m.Name, m.Why, m.Deep = d.Name, d.Why, models.IsDeepPair(d.Name)
 	return &m
 }
 

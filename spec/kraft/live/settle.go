@@ -84,7 +84,26 @@ func Settle(sys *kraft.System, replicas []*kraft.Replica, stopped kraft.Set) *Se
 		s.disrupted = true
 		s.run()
 	}
+	for i := 0; i < len(s.Replicas) && s.Problem == "" && sys.Model().SlowSnapshots; i++ {
+		if r := &s.Replicas[i]; r.Role != kraft.Down && !s.finishesSnapshot(*r) {
+			s.Problem = fmt.Sprintf("%s does not finish a snapshot of its committed log", r.ID)
+		}
+	}
 	return s
+}
+
+// finishesSnapshot reports whether a replica of a working quorum can begin a snapshot of its log, and then holds it.
+func (s *Settling) finishesSnapshot(r kraft.Replica) bool {
+	end := r.Log.End()
+	if r.Writing() > 0 {
+		return false
+	}
+	s.take(&r, kraft.ActionAdvanceLogStart, nil, kraft.Args{Count: int64(r.Snapshots.Latest().End)}) // to make room
+	s.take(&r, kraft.ActionTakeSnapshot, nil, kraft.Args{Count: int64(end), Park: true})
+	if r.Writing() > 0 {
+		s.take(&r, kraft.ActionTakeSnapshot, nil, kraft.Args{})
+	}
+	return r.Writing() == 0 && r.Snapshots.Latest().End == end
 }
 
 // run plays rounds until a working quorum has lasted, and has committed one more record.
@@ -265,6 +284,9 @@ func (s *Settling) take(r *kraft.Replica, a kraft.ActionID, m *kraft.Msg, args k
 
 // deliver lets the receiver handle a message. A fetch returns all records, and a snapshot comes in parts.
 func (s *Settling) deliver(m *kraft.Msg) {
+	if !s.ctx[m.Dst.Index()].Understands(m) {
+		return
+	}
 	to, a := &s.Replicas[m.Dst.Index()], kraft.HandlerOf(m)
 	args := kraft.Args{OmitLeader: true} // the worst case for progress
 	switch a {

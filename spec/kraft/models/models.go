@@ -8,7 +8,8 @@ import (
 )
 
 // Models lists the models of this module.
-var Models = slices.Concat(fixedModels, membershipModels, upgradeModels, pipelineModels, pairModels(), startModels, exemptModels, overlapModels)
+var Models = slices.Concat(fixedModels, membershipModels, upgradeModels, pipelineModels, pairModels(), startModels, exemptModels, overlapModels,
+	kafka4Models, fiveVoters)
 
 // fixedModels lists the models with a static voter set.
 var fixedModels = []kraft.Model{

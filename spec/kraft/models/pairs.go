@@ -12,6 +12,15 @@ const pairWhy = "conditions of which no other model has each two together"
 // Generated reports whether a model of [Models] was generated to combine constants.
 func Generated(m *kraft.Model) bool { return m.Why == pairWhy }
 
+// defaultPairs lists the generated models that run without -deep. Each has a pair of conditions that no default long
+// walk has (TestWalksCoverPairs in spec/audit), or catches a known bug that nothing else does.
+var defaultPairs = []string{
+	"both-four-voters-with-disk-replaced", // for camunda-5356 in bench/published
+}
+
+// IsDeepPair reports whether a generated model runs only with -deep.
+func IsDeepPair(name string) bool { return !slices.Contains(defaultPairs, name) }
+
 // pairModels returns small models that combine a few constants. [Pairs] covers the pairs of conditions that they
 // miss.
 func pairModels() (list []kraft.Model) {
@@ -20,7 +29,7 @@ func pairModels() (list []kraft.Model) {
 		if err != nil {
 			panic(err)
 		}
-		m.Name, m.Why = p.name, pairWhy
+		m.Name, m.Why, m.Deep = p.name, pairWhy, IsDeepPair(p.name)
 		list = append(list, m)
 	}
 	return list

@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/spec/kraft/live"
 )
 
-var update = flag.Bool("update", false, "rewrite pins.go, keeping the pins of deep models")
+var update = flag.Bool("update", false, "rewrite pins.go, keeping the pins of deep models that were not generated")
 
 // The state counts of the largest models that every test run explores. `quorate check` runs the same searches, except
 // that it reduces symmetric models.
@@ -42,7 +42,7 @@ func TestPins(t *testing.T) {
 		if !*update && (m.Deep || !isSmall(m, pin)) {
 			continue
 		}
-		if m.Deep && *update {
+		if m.Deep && !Generated(m) && *update {
 			if pinned {
 				lines = append(lines, line(m.Name, pin))
 			}

@@ -7,9 +7,9 @@ package main
 import (
 	"github.com/quorate/quorate/checker/command"
 	"github.com/quorate/quorate/checker/module"
-	"github.com/quorate/quorate/spec"
+	"github.com/quorate/quorate/spec/internal/unbounded"
 )
 
 func main() {
-	(&command.Program{Name: "quorate", Short: "Explore the specification of KRaft", Modules: []*module.Module{spec.Module()}}).Main()
+	(&command.Program{Name: "quorate", Short: "Explore the specification of KRaft", Modules: []*module.Module{unbounded.Module()}}).Main()
 }

@@ -1,0 +1,178 @@
+package unbounded
+
+import (
+	"fmt"
+
+	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/spec/kraft"
+	"github.com/quorate/quorate/spec/kraft/live"
+)
+
+// faultsStop is the action that checks progress. It follows the actions of replicas, and changes nothing.
+const faultsStop = kraft.NumReplicaActions
+
+// settles is the number of the property that faultsStop checks.
+var settles = len(properties) - 1
+
+// event is a step as the schedule chose it. It holds no offsets or epochs, so it keeps its meaning if earlier events
+// are left out.
+type event struct {
+	// id numbers the events of a walk from 1. cause is the id of the event that sent the handled message, or 0.
+	id, cause int
+	action    kraft.ActionID
+	who, peer kraft.ID
+	// amount and ahead are turned into offsets by arguments.
+	amount, ahead         int
+	park, pipe, omitsName bool
+}
+
+// Step is a step that a replica has taken.
+type Step struct {
+	kraft.Move
+	Ctx      *kraft.Ctx
+	Args     kraft.Args
+	Received *kraft.Msg
+}
+
+// cluster is the state of a walk. It applies events, and checks the properties after each.
+type cluster struct {
+	sys      *kraft.System
+	contexts []kraft.Ctx
+	monitor  kraft.Monitor
+	cut      kraft.Cut
+	// sent has the message of each event, by its id.
+	sent map[int]*kraft.Msg
+	// checked holds the properties to check, and violated those of them that the last event violates.
+	checked, violated contract.PropSet
+	reached           contract.PropSet
+	// excused is set if the last faultsStop claimed nothing.
+	excused bool
+
+	// last is the step of the last event, until the next is tried.
+	last   Step
+	old    kraft.Replica
+	outbox kraft.Outbox
+}
+
+func newCluster(sys *kraft.System, checked contract.PropSet) *cluster {
+	c := &cluster{sys: sys, monitor: kraft.NewMonitor(), sent: map[int]*kraft.Msg{}, checked: checked}
+	m := sys.Model()
+	for id := kraft.ID(1); int(id) <= m.Size(); id++ {
+		var version kraft.Version
+		if m.PreVote.Has(id) {
+			version = kraft.PreVote
+		}
+		c.contexts = append(c.contexts, sys.ContextOf(id))
+		c.cut.Replicas = append(c.cut.Replicas, new(kraft.NewLargeReplica(id, version)))
+	}
+	c.cut.Quorum = c.contexts[0].Quorum()
+	return c
+}
+
+func (c *cluster) replica(id kraft.ID) *kraft.Replica { return c.cut.Replicas[id.Index()] }
+
+// apply takes the step of an event, and reports whether it was enabled.
+func (c *cluster) apply(e *event) bool {
+	if e.action == faultsStop {
+		run := live.Settle(c.sys, c.cut.Replicas, 0)
+		if c.excused = run.Excused; run.Problem != "" {
+			c.violated = c.violated.With(settles)
+		}
+		return true
+	}
+	r, ctx := c.replica(e.who), &c.contexts[e.who.Index()]
+	var m *kraft.Msg
+	if e.cause != 0 {
+		if m = c.sent[e.cause]; m == nil || m.Dst != e.who || kraft.HandlerOf(m) != e.action || !ctx.Understands(m) {
+			return false
+		}
+	}
+	args := c.arguments(e, r, m)
+	c.old = *r
+	enabled := ctx.Take(e.action, r, m, args, &c.outbox)
+	if !enabled && e.action.Handles() && args.Count > 0 && !e.pipe {
+		*r, args.Count = c.old, 0 // the response is an error, a divergence or a snapshot id
+		enabled = ctx.Take(e.action, r, m, args, &c.outbox)
+	}
+	if !enabled {
+		*r = c.old
+		return false
+	}
+	c.last = Step{kraft.Move{Action: e.action, Old: &c.old, Now: r, Sent: c.outbox.Messages()}, ctx, args, m}
+	for _, sent := range c.last.Sent {
+		c.sent[e.id] = &sent
+	}
+	c.violated = c.monitor.Step(&c.last.Move, &c.cut).And(c.checked)
+	c.reached = c.reached.Or(c.last.Reached()).Or(ctx.ReachedByAction(e.action, m, args))
+	return true
+}
+
+// arguments returns the parameters of an event in the current state.
+func (c *cluster) arguments(e *event, r *kraft.Replica, m *kraft.Msg) kraft.Args {
+	args := kraft.Args{Park: e.park, OmitLeader: e.omitsName}
+	end, amount := r.Log.End(), kraft.Offset(e.amount)
+	switch e.action {
+	case kraft.ActionAddVoter, kraft.ActionRemoveVoter, kraft.ActionUpdateVoter:
+		args.Voter = e.peer
+	case kraft.ActionAppend:
+		if args.Count = 1; m != nil {
+			args.Accepted = m.Epoch
+		}
+	case kraft.ActionResign: // amount epochs are skipped
+		args.Count = int64(amount)
+	case kraft.ActionFlush: // amount records are left unflushed
+		args.Count = int64(batchEnd(&r.Log, max(end-amount, r.FlushedEnd())))
+	case kraft.ActionTakeSnapshot: // amount records follow the snapshot
+		if args.Count = int64(batchEnd(&r.Log, end-amount)); r.Writing() > 0 {
+			args.Count, args.Park = int64(r.Writing()), false
+		}
+	case kraft.ActionAdvanceLogStart: // to the latest snapshot, or else amount-1 records before the end
+		if args.Count = int64(r.Snapshots.Latest().End); amount > 0 {
+			args.Count = int64(batchEnd(&r.Log, end-amount+1))
+		}
+	case kraft.ActionCrash: // amount selects the surviving log
+		logs := c.contexts[r.ID.Index()].Rules.Survivors(r)
+		args.Keep = e.amount % len(logs)
+		if kept := logs[args.Keep].End(); batchEnd(&r.Log, kept) != kept || batchEnd(&r.Disk, kept) != kept {
+			args.Keep = 0
+		}
+	case kraft.ActionHandleFetchRequest: // up to amount records, which begin ahead records later if they are pipelined
+		from := m.Offset
+		if e.pipe {
+			from = batchEnd(&r.Log, max(1, from, min(from+kraft.Offset(e.ahead), end)))
+			args.From = from
+		}
+		if !e.park {
+			args.Count = int64(max(0, batchEnd(&r.Log, min(from+amount, end))-from))
+		}
+	case kraft.ActionHandleFetchSnapshotRequest:
+		args.Count, args.Size = 1, int64(max(c.sys.Model().Parts, 1))
+	default:
+		args.Dst = e.peer
+	}
+	return args
+}
+
+// batchEnd returns the first offset from o on that does not split the batch in which a leader first writes the voters.
+func batchEnd(l *kraft.Log, o kraft.Offset) kraft.Offset {
+	for ; o > 0 && o < l.End(); o++ {
+		next := l.At(o)
+		followsLeaderChange := next.Kind == kraft.KRaftVersion && next.Voters == 0
+		followsVersion := next.Kind == kraft.KRaftVoters && l.At(o-1).Kind == kraft.KRaftVersion
+		if !followsLeaderChange && !followsVersion {
+			break
+		}
+	}
+	return o
+}
+
+// guarded calls run, and returns the panic of an edited specification as an error.
+func guarded(run func()) (err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = fmt.Errorf("a step panics: %v", p)
+		}
+	}()
+	run()
+	return nil
+}

@@ -1,0 +1,96 @@
+package unbounded
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/checker"
+	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/gate"
+	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/checker/simulate"
+	"github.com/quorate/quorate/spec/kraft"
+	"github.com/quorate/quorate/spec/kraft/live"
+)
+
+var election = Module()
+
+func walks(t *testing.T, mutation string, opt simulate.Options) *simulate.Result {
+	t.Helper()
+	opt.Seed = 1
+	r, err := gate.RunWalks(election, module.Variant{Mutation: mutation}, opt)
+	require.NoError(t, err)
+	return r
+}
+
+func TestWalksTakeEveryActionWithAnyWorkers(t *testing.T) {
+	one, two := walks(t, "", simulate.Options{Behaviours: 60, Workers: 1}), walks(t, "", simulate.Options{Behaviours: 60, Workers: 2})
+	assert.Empty(t, one.Violations)
+	assert.Empty(t, gate.Untaken(one))
+	assert.Equal(t, one.Actions, two.Actions)
+}
+
+func TestCounterexampleIsShortened(t *testing.T) {
+	r := walks(t, "KAFKA-10533", simulate.Options{Behaviours: defaultWalks})
+	require.Len(t, r.Violations, 1)
+	v := r.Violations[0]
+	assert.Equal(t, "CommittedStable", v.Property)
+	assert.NotEmpty(t, v.Because)
+	assert.Less(t, len(v.Trace), 40)
+	assert.Greater(t, v.Found, len(v.Trace))
+
+	again := walks(t, "KAFKA-10533", simulate.Options{First: v.Behaviour, Behaviours: 1})
+	assert.Equal(t, r.Violations, again.Violations)
+}
+
+func TestWalksFindLackOfProgress(t *testing.T) {
+	r := walks(t, "high-watermark-not-told", simulate.Options{Behaviours: defaultWalks})
+	require.Len(t, r.Violations, 1)
+	assert.Equal(t, "Settles", r.Violations[0].Property)
+	assert.Contains(t, r.Violations[0].Because[0], "does not learn the leader's high watermark")
+}
+
+func TestSlowSnapshotMustFinish(t *testing.T) {
+	problem := func(override func(*kraft.Rules)) string {
+		m := &kraft.Model{Voters: 3, Snapshots: 1, SlowSnapshots: true}
+		sys := kraft.NewSystem(m, kraft.Variant{Mutation: &kraft.Mutation{Override: override}})
+		return live.Settle(sys, newCluster(sys, contract.PropSet{}).cut.Replicas, 0).Problem
+	}
+	assert.Empty(t, problem(func(*kraft.Rules) {}))
+	deletes := func(r *kraft.Rules) { r.KeepsWritten = func(*kraft.Replica) bool { return false } }
+	assert.Contains(t, problem(deletes), "does not finish a snapshot")
+}
+
+func TestOldSoftwareAnswersNoPreVote(t *testing.T) {
+	sys := kraft.NewSystem(&kraft.Model{Voters: 3, PreVote: kraft.AOrB}, kraft.Variant{})
+	for to, answers := range map[kraft.ID]int{kraft.ReplicaB: 1, kraft.ReplicaC: 0} {
+		var steps kraft.Steps
+		sys.Deliver(new(kraft.NewReplica(to, 0)), &kraft.Msg{Kind: kraft.Vote, PreVote: true, Src: kraft.ReplicaA, Dst: to}, &steps)
+		assert.Len(t, steps.List, answers, to)
+	}
+}
+
+// A refusal names the step, and says whether walks show harm. Only harm ends the check.
+func TestRefusalSaysWhetherHarmWasShown(t *testing.T) {
+	for mutation, says := range map[string]string{"majority-of-one-less": "Harm was shown: ", "": "No harm was shown"} {
+		m, few := *election, *election.Walks
+		m.Refine = func(checker.Options) (*module.Refinement, error) {
+			return &module.Refinement{Step: "SendFetch", Failure: "B takes SendFetch"}, nil
+		}
+		m.Walks, few.Number = &few, 10
+		few.Take = func(o module.WalkOptions) (*module.Walk, error) {
+			o.Variant.Mutation = mutation
+			return Take(o, nil)
+		}
+		var out strings.Builder
+		g := &gate.Gate{Out: &out, Options: checker.Options{SkipValidation: true}}
+		require.NoError(t, g.Refinements([]*module.Module{&m}))
+		assert.Equal(t, gate.Violated, g.Verdict())
+		assert.Equal(t, mutation != "", g.Refuted)
+		assert.Contains(t, out.String(), "election DOES NOT REFINE the proof, at SendFetch")
+		assert.Contains(t, out.String(), says)
+	}
+}
