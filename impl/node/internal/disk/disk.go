@@ -1,4 +1,4 @@
-// Package disk wraps the file system of a node. It times writes and flushes, so that a slow or hung disk is noticed, and it
+// Package disk wraps the file system of a node. It times each operation, so that a slow or hung disk is noticed, and it
 // repeats operations that fail for lack of descriptors or space.
 package disk
 
@@ -40,7 +40,7 @@ type FS struct {
 	flushes [3]Timing    // the latest flushes of a segment, oldest first; guarded by mu
 }
 
-// Timing describes a write or a flush.
+// Timing describes an operation.
 type Timing struct {
 	// What is the operation and its file.
 	What  string
@@ -157,7 +157,9 @@ func (d *FS) Rename(from, to string) error {
 }
 
 // Remove implements [fs.FS].
-func (d *FS) Remove(name string) error { return d.inner.Remove(name) }
+func (d *FS) Remove(name string) error {
+	return d.do("remove", name, never, func() error { return d.inner.Remove(name) })
+}
 
 // List implements [fs.FS].
 func (d *FS) List(dir string) (names []string, err error) {
@@ -179,6 +181,15 @@ type file struct {
 	fs.File
 	disk *FS
 	name string
+}
+
+func (f *file) ReadAt(b []byte, at int64) (n int, err error) {
+	err = f.disk.do("read", f.name, never, func() (err error) { n, err = f.File.ReadAt(b, at); return err })
+	return n, err
+}
+
+func (f *file) Truncate(size int64) error {
+	return f.disk.do("truncate", f.name, never, func() error { return f.File.Truncate(size) })
 }
 
 func (f *file) WriteAt(b []byte, at int64) (n int, err error) {
