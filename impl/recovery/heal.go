@@ -9,6 +9,7 @@ import (
 	"path"
 	"slices"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
@@ -87,7 +88,9 @@ func heal(ctx context.Context, cfg node.Config, dir directory, o HealOptions) (r
 	}
 	if !cfg.Locked {
 		unlock, err := cfg.System().Lock(dir.path)
-		if err != nil {
+		if mayPass(err) {
+			return false, fmt.Errorf("lock %s: %w", dir.path, err)
+		} else if err != nil {
 			return false, nil // the node reports that
 		}
 		defer unlock()
@@ -111,6 +114,10 @@ func heal(ctx context.Context, cfg node.Config, dir directory, o HealOptions) (r
 		}
 	}
 }
+
+// mayPass reports whether an error is a fault of the computer that the node may not meet when it starts. Heal must not leave
+// such an error to the node.
+func mayPass(err error) bool { return shortageCause(err) != "" || errors.Is(err, syscall.EIO) }
 
 // healer is one attempt to repair a directory.
 type healer struct {

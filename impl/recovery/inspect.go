@@ -50,7 +50,7 @@ func (h *healer) inspect() error {
 	if errors.As(err, new(*log.CorruptError)) || errors.As(err, new(*snapshot.CorruptError)) || fs.IsUnreadable(err) {
 		h.damage = err
 		return nil
-	} else if shortageCause(err) != "" {
+	} else if mayPass(err) {
 		return err
 	} else if err != nil {
 		return nil
@@ -61,7 +61,9 @@ func (h *healer) inspect() error {
 	}
 	end, electionFile := max(tail.End, latest.End), path.Join(dir, quorumstate.FileName)
 	election, err := smallfile.ReadIfIntact(fsys, electionFile)
-	if err != nil {
+	if mayPass(err) {
+		return err
+	} else if err != nil {
 		return nil
 	}
 	_, _, invalid := quorumstate.Decode(election)

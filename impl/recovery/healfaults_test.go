@@ -1,0 +1,43 @@
+package recovery
+
+import (
+	"errors"
+	"path"
+	"syscall"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/log"
+	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/internal/shared/host"
+)
+
+// After a passing fault, the node would get the lock, and start on files that nothing has checked.
+func TestHealReportsFaultsOfItsLock(t *testing.T) {
+	disk, logDir := fs.NewDouble(), path.Join("/data", metadata.LogDir)
+	require.NoError(t, fs.MkdirAll(disk, logDir))
+	require.NoError(t, fs.WriteFile(disk, path.Join(logDir, log.PointFile), nil))
+	heal := func(failure error) error {
+		h := &host.Host{FS: disk, Lock: func(string) (func(), error) { return nil, failure }}
+		_, err := Heal(t.Context(), node.Config{Dir: "/data", Host: h}, HealOptions{})
+		return err
+	}
+	for _, fault := range []error{syscall.EIO, syscall.ENOSPC, syscall.EMFILE} {
+		require.ErrorIs(t, heal(fault), fault)
+	}
+	require.NoError(t, heal(errors.New("another process is using it")), "the node reports that")
+}
+
+type unflushableDirs struct{ fs.FS }
+
+func (unflushableDirs) SyncDir(string) error { return syscall.EIO }
+
+func TestHealReportsFaultsOfItsCheck(t *testing.T) {
+	disk, logDir := fs.NewDouble(), path.Join("/data", metadata.LogDir)
+	require.NoError(t, fs.MkdirAll(disk, logDir))
+	h := newHealer(node.Config{}, directory{unflushableDirs{disk}, "/data"}, HealOptions{})
+	require.ErrorIs(t, h.inspect(), syscall.EIO)
+}
