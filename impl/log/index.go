@@ -143,7 +143,7 @@ func (l *Log) writeIfOther(name string, content []byte) error {
 	if err == nil && string(have) == string(content) {
 		return nil
 	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err != nil && !errors.Is(err, fs.ErrNotExist) && !fs.IsUnreadable(err) {
 		return err
 	}
 	f, err := l.fsys.Create(name)

@@ -3,6 +3,8 @@ package log
 import (
 	"bytes"
 	"encoding/binary"
+	"os"
+	"syscall"
 	"testing"
 
 	"github.com/quorate/quorate/impl/fs"
@@ -240,4 +242,27 @@ func sparseFind(seg *segment, offset int64, buf []byte) (int64, error) {
 			b = b[min(size, len(b)):]
 		}
 	}
+}
+
+// badSectors fails the reads of the files that exist.
+type badSectors struct{ fs.FS }
+
+type badFile struct{ fs.File }
+
+func (b badSectors) Open(name string) (fs.File, error) {
+	f, err := b.FS.Open(name)
+	return badFile{f}, err
+}
+
+func (badFile) ReadAt([]byte, int64) (int, error) {
+	return 0, &os.PathError{Op: "read", Err: syscall.EIO}
+}
+
+func TestUnreadableIndexIsRewritten(t *testing.T) {
+	d := fs.NewDouble()
+	require.NoError(t, fs.WriteFile(d, "0.index", []byte("old")))
+	require.NoError(t, (&Log{fsys: badSectors{d}}).writeIfOther("0.index", []byte("new")))
+	content, err := fs.ReadFile(d, "0.index")
+	require.NoError(t, err)
+	require.Equal(t, "new", string(content))
 }
