@@ -27,7 +27,7 @@ func TestDocumentedSimulations(t *testing.T) {
 		for _, m := range found {
 			line := m[1] + " -seeds 1 -steps 200"
 			if strings.Contains(line, "-programs") {
-				line = m[1] + " -seeds 1 -ticks 1000"
+				line = m[1] + " -seeds 1 -ticks 1000 -exact=false"
 			}
 			if strings.Contains(line, "-all-met") {
 				line += " -all-met=false -pairs=false"

@@ -67,10 +67,11 @@ the runs that fail, with the command that repeats them. The first failure is als
 With -programs, simulate whole programs instead of the replica core: kraftd from its
 configuration file on, and embedded nodes with a machine in memory or on disk. An operator
 changes the cluster during the faults. Every run is validated, and goes to DIR/PROGRAM-N.
-A seed repeats its faults, and with -exact the whole run.`,
+A seed repeats its faults, and with -exact the whole run. -exact also turns on -hostile,
+and delays goroutines at locks and channels. A failure without -exact is tried again with it.`,
 		Example: `  tracegen sim -seeds 1-20 -out out/sim
   tracegen sim -check -seeds 1-2000 -parallel 2 -twice 50 -out out/failed
-  tracegen sim -programs all -check -seeds 1-300 -parallel 2 -out out/programs`,
+  tracegen sim -programs all -check -exact -seeds 1-300 -parallel 2 -out out/programs`,
 		RunE: p.recordSim,
 	}
 	real := &cobra.Command{

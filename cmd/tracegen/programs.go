@@ -28,12 +28,15 @@ import (
 
 // programFlags lists the flags that apply to -programs. The others configure the simulator of the core.
 var programFlags = []string{
-	"all-met", "check", "damage", "exact", "for", "json", "keep-going", "no-events", "out", "parallel", "programs", "quiet", "script",
-	"seeds", "shrink", "sim", "skip", "ticks", "twice", "voters",
+	"all-met", "check", "damage", "exact", "for", "hostile", "json", "keep-going", "no-events", "out", "parallel", "programs", "quiet", "script",
+	"schedule", "seeds", "shrink", "sim", "skip", "ticks", "twice", "voters",
 }
 
 // defaultFaultTime is the default of -ticks with -programs.
 const defaultFaultTime = time.Minute
+
+// campaignRuns is the number of runs from which -all-met requires every size-dependent path of hostile runs.
+const campaignRuns = 300
 
 // programRuns implements -programs.
 type programRuns struct {
@@ -41,6 +44,8 @@ type programRuns struct {
 	names          []string
 	runner         programs.Runner
 	stdout, stderr io.Writer
+	// exactRunner builds the exact program at its first call.
+	exactRunner func() (programs.Runner, error)
 
 	mu             sync.Mutex // guards the following fields, and the output
 	runs, compared int
@@ -65,10 +70,15 @@ func (s *simulation) newProgramRuns(out string) (p *programRuns, err error) {
 			err = fmt.Errorf("-%s: not with -programs", f.Name)
 		}
 	})
+	s.exact = s.exact || programs.IsExact
+	if !s.flags.Changed("hostile") {
+		s.hostile = s.exact
+	}
+	p.exactRunner = sync.OnceValues(func() (programs.Runner, error) { return programs.BuildExact(filepath.Join(out, "exact")) })
 	switch {
 	case err != nil:
 	case s.exact:
-		p.runner, err = programs.BuildExact(filepath.Join(out, "exact"))
+		p.runner, err = p.exactRunner()
 	case s.checking.twice > 0:
 		err = errors.New("-twice with -programs needs -exact")
 	default:
@@ -91,7 +101,8 @@ func (s *simulation) runPrograms(out string, base sim.Config, seeds [][2]uint64,
 	defer stop()
 	s.checking.forEachSeed(ctx, seeds, p.enough, func(seed uint64) {
 		err := p.runJob(out, programs.Job{
-			Program: p.names[seed%uint64(len(p.names))], Seed: seed, Voters: base.Voters, Skip: base.Skip, Damage: s.damage,
+			Program: p.names[seed%uint64(len(p.names))], Seed: seed, Voters: base.Voters, Skip: base.Skip,
+			Damage: s.damage, Hostile: s.hostile, Schedule: s.schedule,
 			Duration: cmp.Or(time.Duration(s.ticks)*time.Millisecond, defaultFaultTime),
 		})
 		p.mu.Lock()
@@ -110,7 +121,11 @@ func (s *simulation) runPrograms(out string, base sim.Config, seeds [][2]uint64,
 	case ctx.Err() != nil:
 		return exitInterrupted, nil
 	}
-	never := slices.DeleteFunc(programs.Expected(p.names), func(key string) bool { return p.counts[key] > 0 })
+	expected := programs.Expected(p.names)
+	if p.runs >= campaignRuns && s.hostile && !s.damage {
+		expected = append(expected, programs.ExpectedPaths(p.names)...)
+	}
+	never := slices.DeleteFunc(expected, func(key string) bool { return p.counts[key] > 0 })
 	if s.checking.allMet && len(never) > 0 {
 		fmt.Fprintf(stderr, "tracegen: never happened in %d runs: %s\n", p.runs, strings.Join(never, "; "))
 		return exitViolated, nil
@@ -175,44 +190,8 @@ func (p *programRuns) compare(job programs.Job) (*simcluster.Failure, error) {
 	return differs, os.WriteFile(filepath.Join(job.Dir, "log-again.txt"), second, 0o644)
 }
 
-// report prints a failure with the command that repeats it, and reduces the first one.
-func (p *programRuns) report(job programs.Job, result programs.Result) error {
-	p.counts["failed: "+result.Failure.Kind]++
-	p.failures = append(p.failures, failure{Seed: job.Seed, Error: result.Failure.Error(), Repeat: p.commandOf(job)})
-	fmt.Fprintf(p.stderr, "tracegen: %s, seed %d: %v\nfiles: %s\nagain: %s\n", job.Program, job.Seed, result.Failure, job.Dir, p.commandOf(job))
-	if len(p.failures) > 1 || p.checking.shrink == 0 || len(result.Events) == 0 {
-		return nil
-	}
-	job, smaller, err := p.runner.Shrink(job, result, p.checking.shrink)
-	fmt.Fprintf(p.stderr, "smaller: %d events instead of %d\nagain: %s\n", len(smaller.Events), len(result.Events), p.commandOf(job))
-	printEvents(p.stderr, smaller)
-	if !p.exact {
-		fmt.Fprintln(p.stderr, "Without -exact, a seed repeats its faults but not the order of goroutines, so a failure may need several tries.")
-	}
-	return err
-}
-
-func printEvents(w io.Writer, result programs.Result) {
-	for _, e := range result.Events {
-		fmt.Fprintln(w, " ", e)
-	}
-}
-
-func (p *programRuns) commandOf(job programs.Job) string {
-	line := fmt.Sprintf("tracegen sim -programs %s -seeds %d", job.Program, job.Seed)
-	for _, name := range []string{"damage", "exact", "ticks", "voters"} {
-		if p.flags.Changed(name) {
-			line += fmt.Sprintf(" -%s=%v", name, p.flags.Lookup(name).Value)
-		}
-	}
-	if len(job.Skip) > 0 {
-		line += fmt.Sprint(" -skip=", job.Skip)
-	}
-	return line + " -out DIR"
-}
-
 func (p *programRuns) printTotals() {
-	for _, group := range []string{"action", "checked", "excuse", "failed"} {
+	for _, group := range []string{"action", "path", "checked", "excuse", "failed"} {
 		var items []string
 		for _, key := range slices.Sorted(maps.Keys(p.counts)) {
 			if name, ok := strings.CutPrefix(key, group+": "); ok {

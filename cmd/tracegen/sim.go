@@ -27,7 +27,8 @@ type simulation struct {
 	script                 bool
 	programs               string
 	exact, keepGoing       bool
-	damage                 bool
+	damage, hostile        bool
+	schedule               uint64
 	plain, noEvents, quiet bool
 	checking               checking
 	flags                  *pflag.FlagSet // as parsed
@@ -41,7 +42,9 @@ func (s *simulation) register(cmd *cobra.Command) {
 	})
 	addGroup(cmd, "Whole programs", func(flags *pflag.FlagSet) {
 		flags.StringVar(&s.programs, "programs", "", "simulate these `programs` in turn: kraftd, memory, disk, or all")
-		flags.BoolVar(&s.exact, "exact", false, "build them with a deterministic copy of Go's runtime (needs Go and the source)")
+		flags.BoolVar(&s.exact, "exact", false, "build them with a deterministic copy of Go's runtime (needs Go and the source); =false: not even to repeat a failure")
+		flags.BoolVar(&s.hostile, "hostile", false, "add ageing machines, delays, large data and checks of resources (default: with -exact)")
+		flags.Uint64Var(&s.schedule, "schedule", 0, "keep a seed's faults, but delay other goroutines")
 		flags.BoolVar(&s.damage, "damage", false, "instead of other faults, damage one file on each of one to three voters")
 		flags.BoolVar(&s.keepGoing, "keep-going", false, "do not stop after five failed runs")
 	})
@@ -131,8 +134,8 @@ func (s *simulation) run(out string, stdout, stderr io.Writer) (int, error) {
 	if s.programs != "" {
 		return s.runPrograms(out, base, seeds, stdout, stderr)
 	}
-	if s.exact || s.keepGoing || s.damage {
-		return exitUsage, errors.New("-damage, -exact and -keep-going need -programs")
+	if s.exact || s.keepGoing || s.damage || s.hostile || s.schedule > 0 {
+		return exitUsage, errors.New("-damage, -exact, -hostile, -keep-going and -schedule need -programs")
 	}
 	if s.checking.on {
 		return s.check(out, base, seeds, stdout, stderr)

@@ -69,7 +69,7 @@ func TestUndoneFixes(t *testing.T) {
 			}
 			program, out := f.build(t), t.TempDir()
 			for seed := 1; seed <= *undoneSeeds; seed++ {
-				run := exec.Command(program, "sim", "-programs", f.Programs, "-check", "-shrink", "0", "-seeds", fmt.Sprint(seed), "-out", out)
+				run := exec.Command(program, "sim", "-programs", f.Programs, "-check", "-exact=false", "-seeds", fmt.Sprint(seed), "-out", out)
 				output, err := run.CombinedOutput()
 				if err == nil {
 					continue
@@ -98,7 +98,7 @@ func TestPlantedFaults(t *testing.T) {
 			if f.Missed != "" {
 				t.Skip("missed: " + f.Missed)
 			}
-			run := exec.Command(f.build(t), strings.Fields(string(command[1]))...)
+			run := exec.Command(f.build(t), append(strings.Fields(string(command[1])), "-exact=false")...)
 			run.Dir = t.TempDir()
 			output, err := run.CombinedOutput()
 			require.Error(t, err, "no run fails, although %s", f.What)

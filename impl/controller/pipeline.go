@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/impl/image"
 	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/internal/shared/observe"
 	"github.com/quorate/quorate/kafka/records"
 )
 
@@ -143,6 +144,7 @@ func (p *pipeline) submit(r *run, batches [][][]byte, isrs image.PartitionSet) <
 		x.size += sizeOf(batch) + perRecord*len(batch)
 		r.records += len(batch)
 	}
+	observe.If(r.records > sharedRecords, observe.LargeDecision)
 	r.unapplied, r.size, r.isrs = append(r.unapplied, batches...), r.size+x.size, isrs
 	if isrs == nil && p.commitsSooner(r) {
 		r.end()

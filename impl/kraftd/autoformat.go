@@ -69,8 +69,8 @@ func (o *options) autoFormat(log *slog.Logger, signals <-chan os.Signal, stdout 
 		return format(false)
 	}
 	if c.IsVoter() && o.formatMode == config.FormatAuto {
-		return fmt.Errorf("%s is not formatted, as it may replace a lost disk. Check that the right volume is mounted. "+
-			"To create a new cluster, start all voters with --format bootstrap or KAFKA_QUORATE_FORMAT=bootstrap", o.node.Dir)
+		return fmt.Errorf("%s %w. Check that the right volume is mounted. "+
+			"To create a new cluster, start all voters with --format bootstrap or KAFKA_QUORATE_FORMAT=bootstrap", o.node.Dir, ErrNotFormatted)
 	}
 	if !c.IsVoter() && c.InitialVoters != "" && !c.AutoJoin {
 		return cmdline.Usagef("%s is not supported, so this controller would not vote: run kraftd format -initial-controllers, "+
@@ -152,6 +152,9 @@ func (o *options) waitsForPeers() bool {
 	return o.file.Controller && o.formatMode != config.FormatNever && !o.file.IsSet("initial.broker.registration.timeout.ms")
 }
 
+// ErrNotFormatted is wrapped by the error of a node that refuses to format its empty directory.
+var ErrNotFormatted = errors.New("is not formatted, as it may replace a lost disk")
+
 var errTimeout = errors.New("initial.broker.registration.timeout.ms has passed")
 
 // poll queries the addresses until decide returns an error or has nothing left to wait for. The log shows the remedy.
@@ -194,7 +197,7 @@ func (f *autoFormatter) refuse(reason error, remedy string) error {
 	if reason == nil || errors.Is(reason, errInterrupted) {
 		return reason
 	}
-	return fmt.Errorf("%s is not formatted, as it may replace a lost disk: %w. Check that the right volume is mounted. %s", f.o.node.Dir, reason, remedy)
+	return fmt.Errorf("%s %w: %w. Check that the right volume is mounted. %s", f.o.node.Dir, ErrNotFormatted, reason, remedy)
 }
 
 // static formats a voter once all other voters are empty. It then waits until they are formatted too, since they

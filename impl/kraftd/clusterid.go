@@ -155,17 +155,17 @@ func (d *discovery) late() error {
 	id := d.node.ClusterID()
 	switch {
 	case id == "" && d.node.State().HighWatermark < 0:
-		return fmt.Errorf("%w: timed out after %v: none of %s responded as the leader of a quorum", errLate, timeout, from)
+		return fmt.Errorf("%w: timed out after %v: none of %s responded as the leader of a quorum", ErrNotAdmitted, timeout, from)
 	case id == "":
-		return fmt.Errorf("%w: the log of %s has no cluster id after %v: format this node with -cluster-id", errLate, from, timeout)
+		return fmt.Errorf("%w: the log of %s has no cluster id after %v: format this node with -cluster-id", ErrNotAdmitted, from, timeout)
 	case d.node.Inconsistent():
-		return fmt.Errorf("%w: this node is of cluster %q, and %s answers INCONSISTENT_CLUSTER_ID", errLate, id, from)
+		return fmt.Errorf("%w: this node is of cluster %q, and %s answers INCONSISTENT_CLUSTER_ID", ErrNotAdmitted, id, from)
 	}
-	return fmt.Errorf("%w: timed out after %v: none of %s responded as the leader of cluster %q", errLate, timeout, from, id)
+	return fmt.Errorf("%w: timed out after %v: none of %s responded as the leader of cluster %q", ErrNotAdmitted, timeout, from, id)
 }
 
-// errLate is wrapped by the errors of an observer that could not join.
-var errLate = errors.New("not admitted to the cluster in time (initial.broker.registration.timeout.ms)")
+// ErrNotAdmitted is wrapped by the errors of an observer that could not join.
+var ErrNotAdmitted = errors.New("not admitted to the cluster in time (initial.broker.registration.timeout.ms)")
 
 // legacy reads the bootstrap.checkpoint file that Kafka 4.3 and earlier write. An unreadable file is an error only
 // if it is needed.

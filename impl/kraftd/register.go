@@ -43,7 +43,7 @@ func (d *discovery) register(deadline time.Time, voter bool) error {
 			d.log.Warn("is not registered", "error", err)
 			return nil
 		case err == nil && code == int16(wire.InconsistentClusterID):
-			return fmt.Errorf("%w: this node is of cluster %q, and the active controller answers INCONSISTENT_CLUSTER_ID", errLate, d.node.ClusterID())
+			return fmt.Errorf("%w: this node is of cluster %q, and the active controller answers INCONSISTENT_CLUSTER_ID", ErrNotAdmitted, d.node.ClusterID())
 		case err == nil:
 			err = fmt.Errorf("the active controller returned error %d", code)
 		}
@@ -57,7 +57,7 @@ func (d *discovery) register(deadline time.Time, voter bool) error {
 		case <-time.After(wait):
 		}
 		if d.o.file.Broker && !time.Now().Before(deadline) {
-			return fmt.Errorf("%w: not registered: %w", errLate, err)
+			return fmt.Errorf("%w: not registered: %w", ErrNotAdmitted, err)
 		}
 		if voter {
 			wait = min(2*wait, registerSeldom)

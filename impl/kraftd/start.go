@@ -36,6 +36,9 @@ import (
 // remaining time is for disk I/O.
 const stopTimeout = 10 * time.Second
 
+// ErrStopTimeout is wrapped by the error of a node that has not finished a clean stop.
+var ErrStopTimeout = fmt.Errorf("timed out %v after the signal", stopTimeout)
+
 // Start runs a node from the flags of kraftd start, until it fails or the process receives SIGINT or SIGTERM. A
 // leader resigns first, unless another SIGINT follows. Messages use name as the program's name. Start returns an
 // exit code.
@@ -223,7 +226,7 @@ func (o *options) serve(log *slog.Logger, tracker *metrics.Tracker, record *reco
 			if err == nil && configs != nil && (voter || n.ClusterID() != "") { // otherwise the node has stopped
 				err = d.register(deadline, voter)
 			}
-			if errors.Is(err, errLate) {
+			if errors.Is(err, ErrNotAdmitted) {
 				o.recordTimeout(err)
 			}
 			if err != nil {
@@ -291,7 +294,7 @@ func stop(n *node.Node, signals <-chan os.Signal) error {
 				return fmt.Errorf("forced by a second signal (%s)", s)
 			}
 		case <-late:
-			return fmt.Errorf("timed out %v after the signal", stopTimeout)
+			return ErrStopTimeout
 		}
 	}
 }
@@ -348,6 +351,8 @@ type observer struct {
 	// a voter.
 	zero  func()
 	voter func(node.State)
+	// zeroChecked is the log start at the last call of zero.
+	zeroChecked core.Offset
 }
 
 // Stepped implements [node.Observer].
@@ -360,7 +365,9 @@ func (o *observer) Stepped(began, ended time.Time, s node.State) {
 		}
 		o.log.Info("is "+s.Role.String(), "epoch", int(s.Epoch), "leader", leader, "logEnd", int64(s.LogEnd), "highWatermark", int64(s.HighWatermark))
 	}
-	if o.zero != nil && s.LogStart != o.last.LogStart {
+	// The recording must first show the start of the state machine, which happens in another goroutine.
+	if o.zero != nil && s.LogStart != o.zeroChecked && s.Applied > 0 {
+		o.zeroChecked = s.LogStart
 		o.zero()
 	}
 	if o.voter != nil {

@@ -5,6 +5,7 @@ import (
 	"math"
 	"path"
 
+	"github.com/quorate/quorate/internal/shared/observe"
 	"github.com/quorate/quorate/traces/event"
 )
 
@@ -127,6 +128,7 @@ type tail struct {
 const maxTail = 256 << 10
 
 func (t *tail) keep(b []byte, done Appended) {
+	observe.If(len(b) > maxTail, observe.LargeAppend)
 	if len(b) > maxTail {
 		t.end = t.base // nothing
 		return

@@ -8,6 +8,7 @@ import (
 	"sort"
 
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/internal/shared/observe"
 	"github.com/quorate/quorate/traces/event"
 )
 
@@ -76,13 +77,16 @@ func (l *Log) locate(span *Span, from int64, maxBytes int, upTo int64, useTail b
 	}
 	span.Base = seg.base + int64(seg.index[first].rel)
 	span.End = l.batchEnd(s, last)
+	pos := int64(seg.index[first].pos)
+	size := seg.endPos(last) - pos
+	observe.If(size > int64(maxBytes), observe.OversizedRead)
+	observe.If(last+1 < len(seg.index) && l.batchEnd(s, last+1) <= upTo, observe.PartialRead)
 	if useTail && span.Base == l.tail.base && span.End == l.tail.end {
 		span.Bytes, span.Runs = append(span.Bytes, l.tail.bytes...), append(span.Runs, l.tail.runs...)
 		return extent{}, nil
 	}
-	pos := int64(seg.index[first].pos)
 	// Appends only add epochs after those that have records, so the list need not be copied.
-	return extent{seg, pos, int(seg.endPos(last) - pos), l.epochsFrom(span.Base), seg.size}, nil
+	return extent{seg, pos, int(size), l.epochsFrom(span.Base), seg.size}, nil
 }
 
 // read reads the batches into a span that has their offsets, and validates them.

@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/impl/node/internal/lifecycle"
 	"github.com/quorate/quorate/impl/node/internal/loop"
 	"github.com/quorate/quorate/impl/snapshot"
+	"github.com/quorate/quorate/internal/shared/observe"
 	"github.com/quorate/quorate/traces/event/calls"
 )
 
@@ -189,6 +190,7 @@ func (a *applier) catchUpTo(s *loop.State) error {
 
 // apply applies the batches in a.span.
 func (a *applier) apply() error {
+	observe.Apply(a.n.cfg.Host, a.span.Bytes)
 	grouped, err := a.applyGroup()
 	if err != nil {
 		return err
@@ -328,7 +330,7 @@ func (a *applier) wait() error {
 		case <-time.After(cmp.Or(a.n.cfg.MachineTimeout, time.Hour)):
 			awaitsRepair := a.n.repairCause() != nil && !a.n.closing.Load() // the machine will be used again
 			if a.n.cfg.MachineTimeout > 0 && a.calling.Load() > 0 && !awaitsRepair {
-				return fmt.Errorf("the node has stopped, but a call of the state machine has not returned within %v and may still be running", a.n.cfg.MachineTimeout)
+				return fmt.Errorf("the node has stopped, but %w within %v and may still be running", ErrMachineBusy, a.n.cfg.MachineTimeout)
 			}
 		}
 	}

@@ -16,6 +16,9 @@ var ErrStopped = lifecycle.ErrStopped
 // ErrNoSnapshot is returned by a [Machine] whose current state must not become a snapshot.
 var ErrNoSnapshot = errors.New("the state machine has no snapshot of its current state")
 
+// ErrMachineBusy means that a stopped node has given up on its [Machine] after [Config].MachineTimeout.
+var ErrMachineBusy = errors.New("a call of the state machine has not returned")
+
 // ErrOtherLeader stops a node that does not know its cluster id and would follow a second leader. Discard the
 // node's log before restarting it (KIP-1262).
 var ErrOtherLeader = loop.ErrOtherLeader

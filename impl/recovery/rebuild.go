@@ -23,7 +23,7 @@ import (
 func (p *planner) rebuild() error {
 	h := p.chosen.history
 	if h.end().end == 0 {
-		return errors.New("no copy has a record to continue from: add the directories of other controllers, of brokers or of backups with -from")
+		return fmt.Errorf("%w: add the directories of other controllers, of brokers or of backups with -from", ErrNoRecords)
 	}
 	voters, err := p.newVoters()
 	if err != nil {
@@ -270,3 +270,6 @@ func (p *planner) drop(voters []int32) error {
 		metadata.VersionFeature, m.Version()))
 	return nil
 }
+
+// ErrNoRecords means that all directories that were given to a recovery are empty.
+var ErrNoRecords = errors.New("no copy has a record to continue from")

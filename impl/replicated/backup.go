@@ -83,6 +83,16 @@ func (n *Node) backupOnDisk(ctx context.Context, cfg node.Config, dir string) er
 	return stage(cfg.FS, path.Join(dir, stateDir), c.index, c.resultsFrom, c.write)
 }
 
+// ShortSourceError means that the log in [Config].Restore lacks commands that the [DiskMachine] has executed.
+type ShortSourceError struct {
+	Dir        string
+	End, Index int64
+}
+
+func (e *ShortSourceError) Error() string {
+	return fmt.Sprintf("the state machine has index %d, but the log in %s ends at %d: restore from another node, or from a backup", e.Index, e.Dir, e.End)
+}
+
 // restore fills a new directory from Config.Restore. Its errors leave out the advice of package recovery, which
 // names the flags of a command.
 func (c *Config) restore(ctx context.Context, cfg node.Config, index int64) error {
@@ -91,7 +101,7 @@ func (c *Config) restore(ctx context.Context, cfg node.Config, index int64) erro
 	if index > 0 {
 		plan, err := recovery.NewPlan(cfg, options)
 		if err == nil && index >= plan.Copies[1].End {
-			return fmt.Errorf("the state machine has index %d, but the log in %s ends at %d: restore from another node, or from a backup", index, c.Restore, plan.Copies[1].End)
+			return &ShortSourceError{Dir: c.Restore, End: plan.Copies[1].End, Index: index}
 		}
 	}
 	if err := copyStaged(cfg.FS, c.Restore, c.Dir); err != nil {
@@ -105,6 +115,8 @@ func (c *Config) restore(ctx context.Context, cfg node.Config, index int64) erro
 		err = ctx.Err()
 	case errors.Is(err, recovery.ErrLoss):
 		err = errors.New("it is damaged and lacks committed commands: use another backup, or another node's directory")
+	case errors.Is(err, recovery.ErrNoRecords):
+		err = fmt.Errorf("%w: use another backup, or another node's directory", recovery.ErrNoRecords)
 	case plan != nil && plan.Action == recovery.None:
 		problem, _, _ := strings.Cut(err.Error(), ": ")
 		err = fmt.Errorf("%s: use another backup, or another node's directory", problem)

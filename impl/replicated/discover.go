@@ -117,6 +117,13 @@ func (c *Config) findCluster(ctx context.Context, cfg *node.Config) (string, err
 	}
 }
 
+// IDTakenError means that a new node cannot join, because a voter has its id.
+type IDTakenError struct{ Voter Member }
+
+func (e *IDTakenError) Error() string {
+	return fmt.Sprintf("id %d belongs to the voter at %s: choose another id, or Remove that voter if it has lost its disk", e.Voter.ID, e.Voter.Addr)
+}
+
 // decide evaluates a survey. If wait is not nil, it is the reason to ask again.
 func (c *Config) decide(others []string, answers []answer) (cluster string, wait, err error) {
 	var member *clusterInfo
@@ -130,7 +137,7 @@ func (c *Config) decide(others []string, answers []answer) (cluster string, wait
 		if at < 0 {
 			return member.ID, nil, nil
 		}
-		err = fmt.Errorf("id %d belongs to the voter at %s: choose another id, or Remove that voter if it has lost its disk", c.ID, member.Voters[at].Addr)
+		err = &IDTakenError{Voter: member.Voters[at]}
 		if member.Stale {
 			return "", err, nil
 		}

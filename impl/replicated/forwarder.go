@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/quorate/quorate/internal/shared/observe"
 )
 
 const (
@@ -70,6 +72,7 @@ func (f *forwarder) do(ctx context.Context, q message) message {
 // add queues a request, and returns its call and its position there. The caller must hold f.mu.
 func (f *forwarder) add(ctx context.Context, q message) (*sharedCall, int) {
 	if len(f.queue) == 0 || !f.queue[len(f.queue)-1].hasRoom(q) {
+		observe.If(len(f.queue) > 0, observe.FullCall)
 		f.queue = append(f.queue, &sharedCall{requests: make([]forwarded, 0, f.lastSize), done: make(chan struct{})})
 	}
 	c := f.queue[len(f.queue)-1]

@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/log"
+	"github.com/quorate/quorate/internal/shared/observe"
 )
 
 // ErrPosition means that a chunk does not start at the end of the file. The file is unchanged.
@@ -99,6 +100,7 @@ func (p *Partial) Append(position int64, chunk []byte) error {
 	if position != p.size {
 		return fmt.Errorf("snapshot %s: chunk at %d of %d: %w", p.id, position, p.size, ErrPosition)
 	}
+	observe.If(position > 0, observe.SnapshotChunk)
 	return p.write(chunk)
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/log"
+	"github.com/quorate/quorate/internal/shared/observe"
 )
 
 // batchBytes is the maximum size of a snapshot batch in bytes, unless a single record is larger.
@@ -73,6 +74,7 @@ func (w *Writer) Append(records [][]byte) error {
 	}
 	for _, r := range records {
 		if w.batch.Count() > 0 && w.batch.Size()+len(r)+recordOverhead > batchBytes {
+			observe.If(true, observe.SnapshotBatch)
 			if err := w.flushBatch(); err != nil {
 				return err
 			}

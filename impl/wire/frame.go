@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+
+	"github.com/quorate/quorate/internal/shared/observe"
 )
 
 // These constants limit the frames that a replica accepts, in bytes.
@@ -71,6 +73,7 @@ func ReadFrame(r io.Reader, limit int, buf []byte) ([]byte, error) {
 		return buf, nil
 	}
 	buf = buf[:0]
+	observe.If(n > firstRead, observe.GrowingFrame)
 	for want := firstRead; len(buf) < n; want *= 2 {
 		have := len(buf)
 		if have >= n/16 && n > MaxRequest {

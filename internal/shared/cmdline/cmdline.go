@@ -32,6 +32,8 @@ func (e Exit) Error() string { return fmt.Sprint(e.Err) }
 
 type usageError struct{ error }
 
+func (e usageError) Unwrap() error { return e.error }
+
 // Usagef returns an error about the command line or the configuration.
 func Usagef(format string, args ...any) error { return usageError{fmt.Errorf(format, args...)} }
 

@@ -83,7 +83,7 @@ func (c *batchChecksum) ApplyBatch(indexes []int64, commands [][]byte) (results 
 // checksumProgram returns the embedded program of a job. On disk, every other seed applies commands in batches.
 func checksumProgram(job Job) *embedded.Program {
 	return &embedded.Program{Workload: embedded.Workload{
-		Clients: 3, Flood: 100, Pause: fetchTimeout / 2,
+		Clients: 3, Flood: 100, MayPad: true, Pause: fetchTimeout / 2,
 		New: func() replicated.StateMachine {
 			onDisk := diskChecksum{checksum{Results: map[int64]uint32{}}}
 			switch {

@@ -64,6 +64,7 @@ func (job Job) perform() error {
 		p, model = checksumProgram(job), checksumModel
 	}
 	run := simcluster.Run(simcluster.Config{
+		Hostile: job.Hostile && !job.Damage, Schedule: job.Schedule,
 		Seed: job.Seed, Voters: job.Voters, Unit: fetchTimeout, Duration: job.Duration, Operator: true,
 		DamageTrial: job.Damage, BoundLatency: !job.Damage, Record: true, Log: os.Stdout,
 		Omit: func(e simcluster.Event) bool {
@@ -71,7 +72,7 @@ func (job Job) perform() error {
 		},
 	}, soleProgram{p})
 	debug.SetGCPercent(400)
-	if err := job.validate(run, model, p.History()); err != nil {
+	if err := job.validate(run, p, model); err != nil {
 		return err
 	}
 	result, _ := json.Marshal(Result{Failure: run.Failure, Events: run.Performed, Counts: run.Counts, Simulated: run.Elapsed})
@@ -94,14 +95,22 @@ func (r *seededReader) Read(b []byte) (int, error) {
 type soleProgram struct{ simcluster.Program }
 
 // collectEvery is the simulated time between collections. The collector would otherwise run at moments that depend on
-// real time, and reorder the goroutines.
-const collectEvery = 15 * time.Second
+// real time, and reorder the goroutines. With large values, reusing memory sooner saves more than the collections cost.
+const collectEvery, collectLargeEvery = 15 * time.Second, 3 * time.Second
 
 func (p soleProgram) Begin(c *simcluster.Cluster) []simcluster.Action {
 	slog.SetDefault(slog.New(slog.NewTextHandler(c.Output(nil), nil)))
+	for range c.Schedule {
+		rand.Uint64() // in an exact build, this shifts the choices of select and of timers that end together
+	}
+	countPaths(c, p.Program)
+	every := collectEvery
+	if c.Large {
+		every = collectLargeEvery
+	}
 	c.Go(func() {
 		for {
-			c.Sleep(collectEvery)
+			c.Sleep(every)
 			c.Call(0, func(context.Context) error {
 				synctest.Wait()
 				runtime.GC()

@@ -1,6 +1,9 @@
 package programs
 
 import (
+	"bytes"
+	"crypto/sha256"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -8,45 +11,37 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/shared/overlay"
+	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
-// runtimeEdits remove real time and entropy from Go's scheduling. They apply to a copy of the runtime, for one build,
-// and suit only a process with one processor that runs one simulation.
-var runtimeEdits = []struct{ file, old, new string }{
-	// Hashes get fixed keys. Maps, select and package math/rand draw from one sequence, whichever thread runs them.
-	{"runtime/rand.go", "globalRand.state.Init(*seed)", "globalRand.state.Init([32]byte{})\n\tsimulated.Init([32]byte{1})"},
-	{"runtime/rand.go", "var readRandomFailed bool", "var readRandomFailed bool\nvar simulated chacha8rand.State"},
-	{"runtime/rand.go", "c := &mp.chacha8\n", "c := &mp.chacha8\n\tif getg().bubble != nil { c = &simulated }\n"},
-	{"runtime/select.go", "cheaprandn(", "randn("},
-	{"runtime/time.go", "t.rand = cheaprand()", "t.rand = rand32()"},
-	// A context cancels its children in the order of their creation, instead of one that depends on their addresses.
-	{"context/context.go", "import (\n", "import (\n\t\"maps\"\n\t\"slices\"\n"},
-	{"context/context.go", "children map[canceler]struct{}", "created int\n\tchildren map[canceler]int"},
-	{"context/context.go", "make(map[canceler]struct{})", "make(map[canceler]int)"},
-	{"context/context.go", "p.children[child] = struct{}{}", "p.created++; p.children[child] = p.created"},
-	{"context/context.go", "for child := range c.children {",
-		"for _, child := range slices.SortedFunc(maps.Keys(c.children), func(a, b canceler) int { return c.children[a] - c.children[b] }) {"},
-	// A goroutine runs until it blocks, and the runtime's own goroutines do not shift the order of the others.
-	{"runtime/proc.go", "func retake(now int64) uint32 {", "func retake(now int64) uint32 {\n\tif bubbleGen.Load() > 0 { return 0 }"},
-	{"runtime/proc.go", "pp.schedtick%61 == 0", "bubbleGen.Load() == 0 && pp.schedtick%61 == 0"},
-	{"internal/sync/mutex.go", "starvationThresholdNs = 1e6", "starvationThresholdNs = 1e15"},
-}
+const tracegenPackage = "github.com/quorate/quorate/cmd/tracegen"
 
-// BuildExact builds tracegen into dir so that a seed always gives the same run. It needs Go, and the project's source
-// in the working directory.
+// IsExact is set if this program is an exact build.
+const IsExact = simhost.Exact
+
+// BuildExact puts a tracegen into dir in which a seed always gives the same run. It needs Go, and the project's source
+// in the working directory, unless this program is such a build. The user's cache keeps the latest build of each source
+// directory, so an unchanged source costs about a second.
 func BuildExact(dir string) (Runner, error) {
-	out, err := exec.Command("go", "env", "GOVERSION", "GOROOT").Output()
-	if err != nil {
-		return Runner{}, fmt.Errorf("-exact needs Go: %w", err)
+	if IsExact {
+		self, err := os.Executable()
+		return Runner{self}, err
 	}
-	version, root, _ := strings.Cut(strings.TrimSpace(string(out)), "\n")
 	// dir may lie in the project's source, where go vet and go test would take the edited files for a package.
 	edited, err := os.MkdirTemp("", "exact")
 	if err != nil {
 		return Runner{}, err
 	}
 	defer os.RemoveAll(edited)
-	file, err := writeOverlay(version, filepath.Join(root, "src"), edited)
+	tool, err := findGo(edited)
+	if err != nil {
+		return Runner{}, err
+	}
+	source, err := tool.run("list", "-f", "{{.Dir}}", tracegenPackage)
+	if err != nil {
+		return Runner{}, fmt.Errorf("-exact must run in Quorate's source: %w", err)
+	}
+	file, err := writeOverlay(tool.version, filepath.Join(tool.root, "src"), edited)
 	if err != nil {
 		return Runner{}, err
 	}
@@ -54,15 +49,80 @@ func BuildExact(dir string) (Runner, error) {
 	if err != nil {
 		return Runner{}, err
 	}
-	build := exec.Command("go", "build", "-overlay", file, "-o", executable, "github.com/quorate/quorate/cmd/tracegen")
-	if out, err := build.CombinedOutput(); err != nil {
-		return Runner{}, fmt.Errorf("-exact must run in Quorate's source, with an installed Go 1.26 (this is %s): %w\n%s", version, err, out)
+	// Each campaign has a copy, since the next one may replace the cached program while this one runs.
+	cached := cachedBuild(source)
+	copyProgram(executable, cached) // without it, Go links the program again
+	if _, err := tool.run("build", "-trimpath", "-tags", "exact", "-overlay", file, "-o", executable, tracegenPackage); err != nil {
+		return Runner{}, fmt.Errorf("-exact cannot build with %s: %w", tool.version, err)
 	}
+	copyProgram(cached, executable) // the cache only saves time
 	return Runner{executable}, nil
 }
 
+// cachedBuild returns the place of the exact build of a source directory, or "" if the user has no cache.
+func cachedBuild(source string) string {
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		return ""
+	}
+	return filepath.Join(cache, "quorate", "exact", fmt.Sprintf("tracegen-%.8x", sha256.Sum256([]byte(source))))
+}
+
+// copyProgram replaces a program atomically.
+func copyProgram(to, from string) error {
+	if to == "" {
+		return nil
+	}
+	content, err := os.ReadFile(from)
+	if err != nil {
+		return err
+	}
+	part := fmt.Sprint(to, ".", os.Getpid())
+	defer os.Remove(part)
+	if err := errors.Join(os.MkdirAll(filepath.Dir(to), 0o755), os.WriteFile(part, content, 0o755)); err != nil {
+		return err
+	}
+	return os.Rename(part, to)
+}
+
+// goTool is a Go toolchain whose source accepts an overlay.
+type goTool struct {
+	program, version, root string
+	environ                []string
+}
+
+// findGo returns the toolchain that the go command uses. If it has downloaded that, the source lies in the module cache,
+// where Go refuses overlays. The result then reaches it through a symbolic link in dir.
+func findGo(dir string) (goTool, error) {
+	tool := goTool{program: "go"}
+	out, err := tool.run("env", "GOVERSION", "GOROOT", "GOMODCACHE")
+	if err != nil {
+		return tool, fmt.Errorf("-exact needs Go: %w", err)
+	}
+	version, rest, _ := strings.Cut(out, "\n")
+	root, modules, _ := strings.Cut(rest, "\n")
+	tool.version, tool.root = version, root
+	if inCache, err := filepath.Rel(modules, root); err != nil || !filepath.IsLocal(inCache) {
+		return tool, nil
+	}
+	tool.root = filepath.Join(dir, "goroot")
+	tool.program, tool.environ = filepath.Join(tool.root, "bin", "go"), []string{"GOROOT=" + tool.root, "GOTOOLCHAIN=local"}
+	return tool, os.Symlink(root, tool.root)
+}
+
+func (t goTool) run(args ...string) (string, error) {
+	var stderr bytes.Buffer
+	cmd := exec.Command(t.program, args...)
+	cmd.Env, cmd.Stderr = append(os.Environ(), t.environ...), &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		return "", fmt.Errorf("go %s: %w\n%s", args[0], err, bytes.TrimSpace(stderr.Bytes()))
+	}
+	return strings.TrimSpace(string(out)), nil
+}
+
 func writeOverlay(version, source, dir string) (string, error) {
-	files := overlay.Files{}
+	files := overlay.Files{"runtime/simulation.go": runtimeAddition}
 	for _, e := range runtimeEdits {
 		if err := files.Replace(source, e.file, e.old, e.new); err != nil {
 			return "", fmt.Errorf("-exact is written for the runtime of Go 1.26, and does not fit %s: "+

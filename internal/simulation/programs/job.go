@@ -6,14 +6,13 @@ package programs
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
 	"syscall"
 	"time"
 
@@ -26,10 +25,14 @@ var Names = []string{"kraftd", "memory", "disk"}
 
 // Job selects a run.
 type Job struct {
-	Program  string
-	Seed     uint64
+	Program string
+	Seed    uint64
+	// Schedule selects one of the orders of goroutines that the seed has.
+	Schedule uint64
 	Voters   int // 0: by seed
 	Duration time.Duration
+	// Hostile is that of [simcluster.Config].
+	Hostile bool
 	// Damage makes the run a damage trial.
 	Damage bool
 	// Skip lists the numbers of the events to leave out.
@@ -56,9 +59,6 @@ const (
 // jobVariable holds the job of a child, in JSON.
 const jobVariable = "QUORATE_SIMULATED_JOB"
 
-// hangTimeout is the real time after which a run counts as hung. A usual one takes less than a second.
-const hangTimeout = time.Minute
-
 // Runner starts an executable whose main function begins with [ServeChild].
 type Runner struct{ Executable string }
 
@@ -69,16 +69,13 @@ func (r Runner) Run(job Job) (result Result, err error) {
 		return result, err
 	}
 	defer log.Close()
-	ctx, cancel := context.WithTimeout(context.Background(), hangTimeout+job.Duration/20)
-	defer cancel()
 	encoded, _ := json.Marshal(job) // strings and numbers cannot fail
-	child := exec.CommandContext(ctx, r.Executable)
+	child := exec.Command(r.Executable)
 	child.Env = append(os.Environ(), jobVariable+"="+string(encoded), "GOMAXPROCS=1", "GOGC=off", "GOMEMLIMIT=2GiB",
 		"GODEBUG=gcshrinkstackoff=1") // stacks would grow again after each collection
 	child.Stdout, child.Stderr = log, log
-	child.Cancel = func() error { return child.Process.Signal(syscall.SIGQUIT) } // which prints the goroutines
-	crashed := child.Run()
-	if child.ProcessState == nil {
+	crashed := runWatched(child, spinLimit+job.Duration/20)
+	if child.ProcessState == nil || errors.Is(crashed, errNoVerdict) {
 		return result, crashed
 	}
 	if interrupted(child.ProcessState) {
@@ -93,21 +90,38 @@ func (r Runner) Run(job Job) (result Result, err error) {
 	return result, err
 }
 
+// runWatched runs a child, and ends it if its virtual clock has stopped.
+func runWatched(child *exec.Cmd, cpuLimit time.Duration) error {
+	if err := child.Start(); err != nil {
+		return err
+	}
+	done, hung := make(chan struct{}), make(chan error)
+	go func() {
+		err := watch(child.Process.Pid, cpuLimit, pollEvery, done)
+		if err != nil && child.Process.Signal(syscall.SIGQUIT) != nil { // which prints the goroutines
+			child.Process.Kill()
+		}
+		hung <- err
+	}()
+	err := child.Wait()
+	close(done)
+	if reason := <-hung; reason != nil && err != nil {
+		return reason
+	}
+	return err
+}
+
 // interrupted reports whether an interrupt ended a child. That is only possible before it has begun its job.
 func interrupted(child *os.ProcessState) bool {
 	status := child.Sys().(syscall.WaitStatus)
 	return status.Signaled() && (status.Signal() == syscall.SIGINT || status.Signal() == syscall.SIGTERM)
 }
 
-var crashLine = regexp.MustCompile(`(?m)^(panic|fatal error|SIGQUIT): .*`)
+var crashLine = regexp.MustCompile(`(?m)^(panic|fatal error): .*`)
 
 func crashReason(log string) string {
 	text, _ := os.ReadFile(log) // without it, the exit status is the reason
-	line := string(crashLine.Find(text))
-	if strings.HasPrefix(line, "SIGQUIT") {
-		return "the virtual clock has stopped: a goroutine spins, or waits for a sync.Mutex whose holder is blocked"
-	}
-	return line
+	return string(crashLine.Find(text))
 }
 
 // Shrink leaves out events as long as the run fails in the same way, within a number of runs. It returns the smallest
@@ -128,7 +142,7 @@ func (r Runner) Shrink(job Job, result Result, runs int) (Job, Result, error) {
 				return job, result, err
 			}
 			failsAlike := outcome.Failure != nil && outcome.Failure.Kind == result.Failure.Kind
-			if failsAlike && len(outcome.Events) <= len(result.Events) {
+			if failsAlike && len(outcome.Events) < len(result.Events) {
 				job, result = smaller, outcome
 			}
 		}

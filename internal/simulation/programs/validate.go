@@ -11,12 +11,15 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"time"
+	"sync/atomic"
 
 	"github.com/anishathalye/porcupine"
 
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/internal/simulation/decisions"
+	"github.com/quorate/quorate/internal/simulation/exchange"
 	"github.com/quorate/quorate/internal/simulation/simcluster"
+	"github.com/quorate/quorate/internal/simulation/simcluster/controllers"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 	"github.com/quorate/quorate/traces/event/setup"
 	"github.com/quorate/quorate/traces/judge"
@@ -44,13 +47,13 @@ func Expected(names []string) []string {
 		elections, commits, installs, equalStates, linearizable, "action: kill", "action: power", "action: partition",
 	}
 	if slices.Contains(names, "kraftd") {
-		keys = append(keys, bootstraps, adoptions)
+		keys = append(keys, bootstraps, adoptions, "checked: "+decisions.Accepted, "checked: "+decisions.Refused)
 	}
 	return keys
 }
 
 // validate writes a run's files, and applies the checks that need the whole run. It sets the run's failure.
-func (job Job) validate(run *simcluster.Cluster, model porcupine.Model, history []porcupine.Operation) error {
+func (job Job) validate(run *simcluster.Cluster, p program, model porcupine.Model) error {
 	err := export(job.Dir, run.World.Shared, simhost.SharedDir)
 	var dirs []string
 	for _, n := range run.Nodes {
@@ -67,11 +70,14 @@ func (job Job) validate(run *simcluster.Cluster, model porcupine.Model, history 
 		run.Failure = checkRecording(filepath.Join(job.Dir, simcluster.TraceDir(era)), run.Counts)
 		if f := run.Failure; f != nil && run.DeletedSnapshot && lostSnapshot.MatchString(f.Message) {
 			run.Failure = nil
-			run.Counts["checked: damage trial, the recording shows the deleted snapshot"]++
+			run.Counts["checked: the recording shows the deleted snapshot"]++
 		}
 	}
 	if run.Failure == nil {
-		run.Failure = job.checkHistory(model, history, run.Counts)
+		run.Failure = job.checkHistory(model, p.History(), run.Counts)
+	}
+	if k, ok := p.(*controllers.Program); ok && run.Failure == nil {
+		run.Failure = checkDecisions(k.Decisions(), run.Counts)
 	}
 	if run.Failure == nil && job.Program == "kraftd" && !run.Refused {
 		run.Failure = checkMetadata(dirs, run.Counts)
@@ -79,8 +85,9 @@ func (job Job) validate(run *simcluster.Cluster, model porcupine.Model, history 
 	return nil
 }
 
-// lostSnapshot matches the rejection of a restart without a snapshot that the node had.
-var lostSnapshot = regexp.MustCompile(`(?m)^ *(state\.snapshot|snapshot|zero checkpoint): specification`)
+// lostSnapshot matches the rejection of a restart without a snapshot that the node had. If its log started there, it
+// now starts at the next one.
+var lostSnapshot = regexp.MustCompile(`(?m)^ *(state\.snapshot|state\.logStart|snapshot|zero checkpoint): specification`)
 
 // export copies a simulated file or directory to the real disk, without flushing.
 func export(target string, from fs.FS, source string) error {
@@ -134,16 +141,41 @@ func (job Job) checkHistory(model porcupine.Model, history []porcupine.Operation
 	if len(history) == 0 {
 		return rejected("no client has completed an operation")
 	}
-	verdict := porcupine.CheckOperationsTimeout(model, history, hangTimeout/4)
-	if verdict == porcupine.Ok {
+	var steps atomic.Int64
+	step := model.Step
+	model.Step = func(state, input, output any) (bool, any) {
+		if steps.Add(1) > maxSteps {
+			return false, state // which ends the search
+		}
+		return step(state, input, output)
+	}
+	if porcupine.CheckOperations(model, history) {
 		counts[linearizable] += len(history)
 		return nil
 	}
-	_, info := porcupine.CheckOperationsVerbose(model, history, time.Second)
+	verdict := porcupine.Illegal
+	if steps.Swap(0) > maxSteps {
+		verdict = porcupine.Unknown
+	}
+	_, info := porcupine.CheckOperationsVerbose(model, history, 0)
 	if err := porcupine.VisualizePath(model, info, filepath.Join(job.Dir, "history.html")); err != nil {
 		return rejected("porcupine's verdict is %s, and its page cannot be written: %v", verdict, err)
 	}
 	return rejected("porcupine's verdict is %s: see history.html", verdict)
+}
+
+// maxSteps bounds porcupine's search. A limit of time would depend on the machine's load.
+const maxSteps = 20_000_000
+
+func checkDecisions(history exchange.History, counts map[string]int) *simcluster.Failure {
+	judged, err := decisions.Judge(history)
+	if err != nil {
+		return &simcluster.Failure{Kind: "misjudged", Message: err.Error()}
+	}
+	for subject, n := range judged {
+		counts["checked: "+subject] += n
+	}
+	return nil
 }
 
 // checkMetadata does what quorate metadata check does with the nodes' directories.

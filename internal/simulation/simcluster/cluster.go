@@ -37,13 +37,18 @@ type Config struct {
 	Operator bool
 	// DamageTrial replaces all faults and steps by damage to one file on each of one to three voters.
 	DamageTrial bool
+	// Hostile adds ageing machines, delays of goroutines, large data, a lasting fault of a minority, and the checks of
+	// resources. It needs a Unit of at least two seconds, since nodes notice a failing disk no sooner.
+	Hostile bool
+	// Schedule selects one of the orders of goroutines that a seed has.
+	Schedule uint64
 	// BoundLatency fails a run whose commits are slow without a fault. It suits only small records.
 	BoundLatency bool
 	// Omit, if not nil, reports whether to leave out an event of the schedule.
 	Omit func(Event) bool
 	// Record makes the nodes record their runs, in [TraceDir].
 	Record bool
-	// Log receives the logs of the nodes and the events, or is nil.
+	// Log receives the logs of the nodes and the events. It may be nil, unless Hostile is set.
 	Log io.Writer
 }
 
@@ -55,6 +60,8 @@ type Program interface {
 	Serve(n *Node, p *simhost.Process) error
 	// Probe returns nil if a node has caught up with a new commit, and votes at its address exactly if it should.
 	Probe(n *Node) error
+	// Trouble returns what a running node reports as its obstacle, or "".
+	Trouble(n *Node) string
 	// Leader returns the id of a node that has led recently, or -1.
 	Leader() int
 	// Dynamic reports whether the voters can change.
@@ -81,6 +88,8 @@ type Cluster struct {
 	Random   Random
 	Hardware simhost.Hardware
 	World    *simhost.World
+	// Large is set if the clients write large values. See [Cluster.LargeSize].
+	Large bool
 	// Environ holds the variables of each process.
 	Environ []string
 	// Nodes are the current members.
@@ -109,8 +118,10 @@ type Cluster struct {
 	names   int
 	crashes []simhost.Crash // for the next processes that start
 
-	latencies latencies
-	trial     *trial // set once a trial has done its damage
+	latencies  latencies
+	largeBytes int                            // written so far
+	warnings   map[*simhost.Process][]warning // guarded by logMu
+	trial      *trial                         // set once a trial has done its damage
 }
 
 // patience is the number of units after the last fault within which each wait for the cluster must end.
@@ -119,6 +130,7 @@ const patience = 90
 // Run performs one run.
 func Run(cfg Config, program Program) *Cluster {
 	c := &Cluster{Config: cfg, Random: NewRandom(cfg.Seed), Counts: map[string]int{}, program: program}
+	c.warnings = map[*simhost.Process][]warning{}
 	leak := simhost.Run(func() {
 		c.began = time.Now()
 		c.ctx, c.end = context.WithCancel(context.Background())
@@ -142,17 +154,22 @@ func (c *Cluster) run() {
 	if r.OneIn(6) {
 		c.Hardware.Bandwidth = int(80_000 / c.Unit.Seconds())
 	}
+	c.drawSizes()
 	c.World = simhost.NewWorld(c.Seed, c.Hardware)
+	c.drawDelays()
 	c.Voters = cmp.Or(c.Voters, Pick(r, 1, 2, 3, 3, 3, 3, 3, 5))
 	c.Logf("%d voters on %+v", c.Voters, c.Hardware)
 	for range c.Voters {
 		c.Add(&Node{Voter: true, Founder: true})
 	}
-	faults, steps := c.schedule(slices.Concat(c.faults(), c.steps(), c.program.Begin(c)))
+	faults, steps := c.schedule(slices.Concat(c.faults(), c.steps(), c.ageing(), c.program.Begin(c)))
 	if c.DamageTrial {
 		faults, steps = nil, nil
 	}
 	c.Go(func() { c.perform(faults) })
+	if c.Hostile {
+		c.Go(c.watchResources)
+	}
 	c.Settle()
 	if c.DamageTrial {
 		c.damageTrial()
@@ -162,7 +179,17 @@ func (c *Cluster) run() {
 	c.Logf("the faults have ended")
 	c.Settle()
 	c.Counts["checked: progress of a node"] += len(c.Nodes)
+	if c.Hostile {
+		c.outlastMinority()
+	}
 	c.program.Finish()
+	if c.Hostile {
+		c.checkResourcesAtRest()
+		for _, n := range c.Nodes {
+			c.checkOwnDamage(n)
+		}
+		c.Counts["action: delay of a goroutine"] += c.World.Delayed()
+	}
 	if c.DamageTrial {
 		c.Counts[trialHealed]++
 	}
@@ -200,7 +227,15 @@ func (c *Cluster) Go(f func()) { go c.Locked(f) }
 func (c *Cluster) Locked(f func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	f()
+	simhost.Outside(f)
+}
+
+// CallIn is [Cluster.Call] for code that is a part of a process.
+func (c *Cluster) CallIn(p *simhost.Process, units int, f func(context.Context) error) error {
+	return c.Call(units, func(ctx context.Context) (err error) {
+		p.Run(func() { err = f(ctx) })
+		return err
+	})
 }
 
 // Call runs f without the lock. Its context ends after some units, or with the run if units is 0.
@@ -291,6 +326,7 @@ func (w logWriter) Write(line []byte) (int, error) {
 	}
 	w.c.logMu.Lock()
 	defer w.c.logMu.Unlock()
+	w.c.noteWarning(w.p, text)
 	_, err := fmt.Fprintf(w.c.Log, "%8.3f %s", w.c.Now().Seconds(), text)
 	return len(line), err
 }

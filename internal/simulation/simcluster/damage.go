@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/node"
@@ -31,63 +30,6 @@ const (
 type trial struct {
 	// hopeless is set if some record had no intact copy on any disk.
 	hopeless bool
-}
-
-// files returns the contents of a node's files, by path.
-func files(disk fs.FS) map[string][]byte {
-	all := map[string][]byte{}
-	for _, dir := range []string{DataDir, logDir} {
-		names, _ := disk.List(dir)
-		for _, name := range names {
-			if content, err := fs.ReadFile(disk, path.Join(dir, name)); err == nil { // otherwise it is a directory
-				all[path.Join(dir, name)] = content
-			}
-		}
-	}
-	return all
-}
-
-// Damage flips a bit in a random file of a node, zeroes one of its sectors, cuts it or deletes it. Half of the time, that
-// file is a segment or a snapshot. It returns the file's path, or "" if the node has none.
-func (c *Cluster) Damage(r Random, n *Node) string {
-	disk := n.Computer.Disk()
-	all := files(disk)
-	names := slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(name string) bool { return len(all[name]) == 0 })
-	if data := slices.DeleteFunc(slices.Clone(names), isSmallFile); len(data) > 0 && r.OneIn(2) {
-		names = data
-	}
-	if len(names) == 0 {
-		return ""
-	}
-	name := Pick(r, names...)
-	content, kind := all[name], Pick(r, "flipped bit", "zeroed sector", "cut", "missing file")
-	at := r.IntN(len(content))
-	c.Logf("damage on node %d: %s, %s, at byte %d of %d", n.ID, name, kind, at, len(content))
-	c.Counts["action: damage, "+kind]++
-	if kind == "missing file" {
-		c.Must(disk.Remove(name))
-		c.Must(disk.SyncDir(path.Dir(name)))
-		return name
-	}
-	f, err := disk.Open(name)
-	c.Must(err)
-	defer f.Close()
-	switch kind {
-	case "flipped bit":
-		_, err = f.WriteAt([]byte{content[at] ^ 1<<r.IntN(8)}, int64(at))
-	case "zeroed sector":
-		at -= at % fs.SectorSize
-		_, err = f.WriteAt(make([]byte, min(fs.SectorSize, len(content)-at)), int64(at))
-	case "cut":
-		err = f.Truncate(int64(at))
-	}
-	c.Must(err)
-	c.Must(f.Sync())
-	return name
-}
-
-func isSmallFile(name string) bool {
-	return !strings.HasSuffix(name, ".log") && !strings.HasSuffix(name, ".checkpoint")
 }
 
 // damageTrial performs the fault of a trial, and gives the background checks time to find it.
@@ -121,10 +63,7 @@ func (c *Cluster) damageTrial() {
 	for _, n := range nodes {
 		before[n] = files(n.Computer.Disk())
 		if slices.Contains(victims, n) {
-			name := c.Damage(r, n)
-			id, isSnapshot := snapshot.ParseFileName(name)
-			unneeded := n.Held || id.End == 0 // a running node misses only the snapshots that its replica holds
-			c.DeletedSnapshot = c.DeletedSnapshot || isSnapshot && unneeded && !fs.Exists(n.Computer.Disk(), name)
+			c.damage(r, n, files(n.Computer.Disk()), flippedBit, zeroedSector, cutFile, missingFile)
 		}
 		after[n], n.Held = files(n.Computer.Disk()), false
 	}
@@ -198,7 +137,7 @@ func hasIntactCopy(before, after map[*Node]map[string][]byte) bool {
 
 // refusedRightly ends a trial if a node has refused to start for lack of an intact copy, and reports whether it has.
 func (c *Cluster) refusedRightly(err error) bool {
-	if c.trial == nil || !c.trial.hopeless || !strings.Contains(err.Error(), recovery.ErrNoCopy.Error()) {
+	if c.trial == nil || !c.trial.hopeless || !CausedBy(err, Equals(recovery.ErrNoCopy)) {
 		return false
 	}
 	c.Counts[trialRefused]++

@@ -38,8 +38,11 @@ func (c *Cluster) disturb(d time.Duration) {
 	c.latencies.disturbedUntil = max(c.latencies.disturbedUntil, c.Now()+d+c.Unit)
 }
 
-// boundsLatency reports whether the run checks latencies. With a limited bandwidth, they also depend on sizes.
-func (c *Cluster) boundsLatency() bool { return c.BoundLatency && c.Hardware.Bandwidth == 0 }
+// boundsLatency reports whether the run checks latencies. With a limited bandwidth or large values, they also depend on
+// sizes.
+func (c *Cluster) boundsLatency() bool {
+	return c.BoundLatency && c.Hardware.Bandwidth == 0 && !c.Large
+}
 
 // Committed records that a commit has just ended, and fails the run if too many exceed the bound.
 func (c *Cluster) Committed(took time.Duration, bound Bound) {

@@ -35,8 +35,15 @@ type Node struct {
 	// Held keeps the supervisor from starting the node.
 	Held bool
 
-	downUntil time.Duration
-	lastExit  error
+	// Shunned is set while the node has a lasting fault, and clients should ask the others.
+	Shunned bool
+
+	// serves is when the process finished its start, and stops when it was told to stop. Each is zero before that.
+	serves, stops time.Time
+	// damaged is set until the repair of a damaged file must be over, and everDamaged from then on too.
+	damaged, everDamaged bool
+	downUntil            time.Duration
+	lastExit             error
 }
 
 // Addr returns the address of the quorum's listener.
@@ -103,7 +110,7 @@ func (c *Cluster) supervise(r Random, n *Node) {
 			continue
 		}
 		p := c.start(n.Computer)
-		n.Process = p
+		n.Process, n.serves, n.stops = p, time.Time{}, time.Time{}
 		c.disturb(0)
 		c.Logf("node %d starts on %s", n.ID, n.Name)
 		c.Go(func() {
@@ -112,6 +119,7 @@ func (c *Cluster) supervise(r Random, n *Node) {
 		})
 		c.awaitExit(p)
 		c.Logf("node %d is down", n.ID)
+		c.checkOwnDamage(n)
 	}
 }
 
@@ -139,39 +147,13 @@ func (c *Cluster) awaitExit(p *simhost.Process) {
 	})
 }
 
-// Excused is the error of a node that has exited for a documented reason.
-type Excused struct {
-	Name string
-	Err  error
-}
-
-func (e Excused) Error() string { return e.Err.Error() }
-
-// exited fails the run if a node has stopped without a cause.
-func (c *Cluster) exited(n *Node, p *simhost.Process, err error) {
-	if err == nil || p.Dead() {
-		return
-	}
-	n.lastExit = err
-	c.Logf("node %d exits: %v", n.ID, err)
-	var excused Excused
-	switch {
-	case c.refusedRightly(err):
-	case errors.As(err, &excused):
-		c.Excuse(excused.Name)
-	case p.HadDiskError():
-		c.Excuse("exit-after-disk-error")
-	default:
-		c.Failf("stopped", "node %d has stopped by itself: %v", n.ID, err)
-	}
-}
-
 // Stop stops a node cleanly. It starts again unless it is held.
 func (c *Cluster) Stop(n *Node) {
 	p := n.Process
 	if p == nil {
 		return
 	}
+	n.stops = time.Now()
 	p.Signal(syscall.SIGTERM)
 	limit := time.AfterFunc(c.untilCalm()+patience*c.Unit, func() {
 		c.Locked(func() { c.Failf("stuck", "node %d does not stop", n.ID) })
@@ -190,11 +172,18 @@ func (c *Cluster) Tool(n *Node, run func(*simhost.Process) error) error {
 	}
 	p := c.start(n.Computer)
 	defer p.Kill()
-	err := c.Call(0, func(context.Context) error { return run(p) })
-	if p.Dead() || err != nil && p.HadDiskError() {
+	err := c.CallIn(p, 0, func(context.Context) error { return run(p) })
+	if p.Dead() || CausedBy(err, Is[*simhost.FaultError]) {
 		return ErrInterrupted
 	}
 	return err
+}
+
+// Serving reports that a node's process has finished its start.
+func (c *Cluster) Serving(n *Node, p *simhost.Process) {
+	if n.Process == p {
+		n.serves = time.Now()
+	}
 }
 
 // Probe returns nil if a node runs and makes progress.

@@ -1,6 +1,7 @@
 package simcluster
 
 import (
+	"encoding/binary"
 	"math/rand/v2"
 	"time"
 )
@@ -24,3 +25,12 @@ func (r Random) UpTo(d time.Duration) time.Duration {
 
 // Pick returns one of some values.
 func Pick[T any](r Random, of ...T) T { return of[r.IntN(len(of))] }
+
+// Bytes returns n random bytes.
+func (r Random) Bytes(n int) []byte {
+	b := make([]byte, 0, n+8)
+	for len(b) < n {
+		b = binary.LittleEndian.AppendUint64(b, r.Uint64())
+	}
+	return b[:n]
+}

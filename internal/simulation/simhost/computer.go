@@ -17,10 +17,14 @@ const (
 	Paused Fault = iota
 	// SlowDisk multiplies the duration of flushes.
 	SlowDisk
-	// FullDisk fails every operation that needs more space.
+	// HungDisk blocks every change of the disk, and with [Exact] every read.
+	HungDisk
+	// FullDisk fails every operation that needs more space. See also [Computer.LimitSpace].
 	FullDisk
 	// FailingDisk fails some writes and flushes. A failed flush loses its data, as on Linux.
 	FailingDisk
+	// FewDescriptors fails operations that need a descriptor. See [Computer.LimitDescriptors].
+	FewDescriptors
 	// Delayed multiplies the latency of the computer's links.
 	Delayed
 	// Throttled limits the bandwidth of its links to throttledBandwidth.
@@ -51,6 +55,11 @@ type Computer struct {
 	locks     map[string]*Process
 	lastPort  uint16
 	outages   int
+
+	capacity       int64 // of a FullDisk, or 0 if deleting files does not help
+	maxDescriptors int   // with FewDescriptors
+	clockError     int64 // in seconds
+	hasBadSectors  bool
 }
 
 // NewComputer adds a computer with an empty disk. It takes the name over if another computer has it.
@@ -99,6 +108,9 @@ func (c *Computer) Inject(t Fault, d time.Duration) {
 	c.w.mu.Lock()
 	defer c.w.mu.Unlock()
 	c.until[t] = later(c.until[t], time.Now().Add(d))
+	if t == FullDisk {
+		c.capacity = 0
+	}
 }
 
 func (c *Computer) has(t Fault) bool { return pending(c.until[t]) }
@@ -159,4 +171,11 @@ func (c *Computer) IsOff() bool {
 	c.w.mu.Lock()
 	defer c.w.mu.Unlock()
 	return c.has(off)
+}
+
+// Blocks reports whether a fault keeps the computer's processes from finishing their work.
+func (c *Computer) Blocks() bool {
+	c.w.mu.Lock()
+	defer c.w.mu.Unlock()
+	return c.has(Paused) || c.has(HungDisk) || c.has(FullDisk) || c.has(FewDescriptors)
 }

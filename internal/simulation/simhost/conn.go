@@ -35,6 +35,7 @@ type conn struct {
 	sendsUntil       time.Time // when the link has carried the bytes written so far
 	resetAt          time.Time
 	closed           bool
+	dialed, accepted bool // with neither, it waits in a backlog and needs no descriptor
 }
 
 func (p *Process) newConn(addr netip.AddrPort) *conn {
@@ -87,7 +88,9 @@ func (c *conn) Read(b []byte) (int, error) {
 		}
 		next := c.nextArrival()
 		if !pending(next) {
-			return c.receive(b)
+			n, err := c.receive(b)
+			c.owner.delayIO("receive")
+			return n, err
 		}
 		c.reading.wait(earlier(next, c.resetAt))
 	}
@@ -103,7 +106,7 @@ func (c *conn) receive(b []byte) (n int, err error) {
 		copied := copy(b[n:], first.data)
 		n, first.data = n+copied, first.data[copied:]
 		if len(first.data) == 0 {
-			c.inbox = slices.Delete(c.inbox, 0, 1)
+			c.inbox[0], c.inbox = packet{}, c.inbox[1:]
 		}
 	}
 	c.unread -= n
@@ -114,6 +117,7 @@ func (c *conn) receive(b []byte) (n int, err error) {
 func (c *conn) Write(b []byte) (n int, err error) {
 	c.owner.w.mu.Lock()
 	defer c.owner.w.mu.Unlock()
+	c.owner.delayIO("send")
 	c.owner.countEffect()
 	for {
 		c.owner.awaitResume()

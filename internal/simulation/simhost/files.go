@@ -7,55 +7,83 @@ import (
 	"strings"
 	"sync/atomic"
 	"syscall"
+	"time"
 
 	"github.com/quorate/quorate/impl/fs"
 )
 
-// access is a kind of use of a disk.
-type access int
-
-const (
-	reads access = iota
-	changes
-	grows
-	flushes
-)
+// use describes an operation of a disk.
+type use struct {
+	// verb names it in errors.
+	verb             string
+	changes, flushes bool
+	// opens is set if it needs a descriptor.
+	opens bool
+	// bytes is the size of a write, and growth the space that the operation needs.
+	bytes, growth int64
+}
 
 // failingShare is the inverse of the share of operations that a FailingDisk fails.
 const failingShare = 8
 
 // useDisk calls op with the disk that holds a name, subject to the computer's faults.
-func (p *Process) useDisk(name string, how access, op func(*fs.Double) error) error {
+func (p *Process) useDisk(name string, how use, op func(*fs.Double) error) error {
 	w, c := p.w, p.computer
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if strings.HasPrefix(name, SharedDir) && !p.dead {
 		return op(w.Shared)
 	}
-	if how == flushes && !p.dead {
-		usual := w.hardware.Flush
-		if c.has(SlowDisk) {
-			usual *= slowFactor
-		}
-		p.sleep(w.about(usual))
-	}
-	if how != reads {
-		p.awaitResume()
+	p.awaitDisk(name, how)
+	if how.changes {
 		p.countEffect()
 	}
-	switch {
-	case p.dead:
+	if p.dead {
 		return errKilled
-	case how == grows && c.has(FullDisk):
-		p.diskErrs++
-		return &os.PathError{Op: "write", Path: name, Err: syscall.ENOSPC}
-	case how != reads && c.has(FailingDisk) && w.random.IntN(failingShare) == 0:
-		p.diskErrs++
+	}
+	if how.opens {
+		if err := p.needDescriptor(); err != nil {
+			return &os.PathError{Op: "open", Path: name, Err: err}
+		}
+	}
+	if how.growth > 0 && c.has(FullDisk) && how.growth > c.freeBytes() {
+		return &os.PathError{Op: how.verb, Path: name, Err: p.faultError(FullDisk, syscall.ENOSPC)}
+	}
+	if how.changes && c.has(FailingDisk) && w.random.IntN(failingShare) == 0 {
 		c.disk.Fail(failOrTear)
 		defer c.disk.Fail(nil)
 	}
-	return op(c.disk)
+	err := op(c.disk)
+	if errors.Is(err, fs.ErrInjected) {
+		return &os.PathError{Op: how.verb, Path: name, Err: p.faultError(FailingDisk, syscall.EIO)}
+	}
+	return err
 }
+
+// awaitDisk releases the world's lock for the duration of an operation. Only the exact runtime lets a read take time, since
+// the reader may hold a sync.Mutex.
+func (p *Process) awaitDisk(name string, how use) {
+	if p.dead || !how.changes && !Exact {
+		return
+	}
+	hardware := p.w.hardware
+	p.delayIO(how.verb + path.Ext(name))
+	switch {
+	case how.flushes && p.computer.has(SlowDisk):
+		p.sleep(p.w.about(slowFactor * hardware.Flush))
+	case how.flushes:
+		p.sleep(p.w.about(hardware.Flush))
+	case how.bytes >= cachedWrite && hardware.DiskRate > 0:
+		p.sleep(p.w.about(time.Duration(how.bytes) * time.Second / time.Duration(hardware.DiskRate)))
+	}
+	p.outlast(HungDisk)
+	if how.changes {
+		p.awaitResume()
+	}
+}
+
+// cachedWrite is the size below which a write takes no time.
+const cachedWrite = 4 << 10
 
 func failOrTear(op fs.Op) fs.Fault {
 	if op.Len > fs.SectorSize {
@@ -64,20 +92,23 @@ func failOrTear(op fs.Op) fs.Fault {
 	return fs.Error
 }
 
-// HadDiskError reports whether a fault has failed one of the process's operations.
-func (p *Process) HadDiskError() bool {
+// FlushedAgain returns the name of an open file that the process has flushed after a flush had failed, or "". The second
+// flush succeeds without the data that the first has lost.
+func (p *Process) FlushedAgain() string {
 	p.w.mu.Lock()
 	defer p.w.mu.Unlock()
-	return p.diskErrs > 0
+	return p.flushedAgain
 }
 
 // files is the file system of a process.
 type files struct{ p *Process }
 
-func (f files) open(name string, how access, open func(*fs.Double, string) (fs.File, error)) (fs.File, error) {
+func (f files) open(name string, how use, open func(*fs.Double, string) (fs.File, error)) (fs.File, error) {
 	opened := &file{p: f.p, name: name}
 	err := f.p.useDisk(name, how, func(d *fs.Double) (err error) {
-		opened.inner, err = open(d, name)
+		if opened.inner, err = open(d, name); err == nil {
+			f.p.files[opened] = true
+		}
 		return err
 	})
 	if err != nil {
@@ -86,25 +117,33 @@ func (f files) open(name string, how access, open func(*fs.Double, string) (fs.F
 	return opened, nil
 }
 
-func (f files) Create(name string) (fs.File, error) { return f.open(name, grows, (*fs.Double).Create) }
+func (f files) Create(name string) (fs.File, error) {
+	return f.open(name, use{verb: "create", changes: true, opens: true, growth: 1}, (*fs.Double).Create)
+}
 
-func (f files) Open(name string) (fs.File, error) { return f.open(name, reads, (*fs.Double).Open) }
+func (f files) Open(name string) (fs.File, error) {
+	return f.open(name, use{verb: "open", opens: true}, (*fs.Double).Open)
+}
 
 func (f files) Rename(from, to string) error {
-	return f.p.useDisk(from, changes, func(d *fs.Double) error { return d.Rename(from, to) })
+	return f.p.useDisk(from, use{verb: "rename", changes: true}, func(d *fs.Double) error { return d.Rename(from, to) })
 }
 
 func (f files) Remove(name string) error {
-	return f.p.useDisk(name, changes, func(d *fs.Double) error {
+	return f.p.useDisk(name, use{verb: "remove", changes: true}, func(d *fs.Double) error {
 		if children, _ := d.List(name); len(children) > 0 {
 			return &os.PathError{Op: "remove", Path: name, Err: syscall.ENOTEMPTY}
 		}
-		return d.Remove(name)
+		err := d.Remove(name)
+		if errors.Is(err, fs.ErrInjected) {
+			f.p.undeleted = append(f.p.undeleted, name)
+		}
+		return err
 	})
 }
 
 func (f files) List(dir string) (names []string, err error) {
-	err = f.p.useDisk(dir, reads, func(d *fs.Double) error {
+	err = f.p.useDisk(dir, use{verb: "list", opens: true}, func(d *fs.Double) error {
 		names, err = d.List(dir)
 		return err
 	})
@@ -112,11 +151,12 @@ func (f files) List(dir string) (names []string, err error) {
 }
 
 func (f files) Mkdir(dir string) error {
-	return f.p.useDisk(dir, grows, func(d *fs.Double) error { return d.Mkdir(dir) })
+	return f.p.useDisk(dir, use{verb: "mkdir", changes: true, growth: 1}, func(d *fs.Double) error { return d.Mkdir(dir) })
 }
 
 func (f files) SyncDir(dir string) error {
-	return f.p.useDisk(dir, flushes, func(d *fs.Double) error { return d.SyncDir(dir) })
+	how := use{verb: "sync", changes: true, flushes: true, opens: true}
+	return f.p.useDisk(dir, how, func(d *fs.Double) error { return d.SyncDir(dir) })
 }
 
 type file struct {
@@ -124,10 +164,12 @@ type file struct {
 	name   string
 	inner  fs.File
 	closed atomic.Bool
+	// lostWrites is set once a flush has failed.
+	lostWrites bool
 }
 
 // use calls op, unless the file was closed before. As with os.File, Close does not fail a call in progress.
-func (f *file) use(how access, op func() error) error {
+func (f *file) use(how use, op func() error) error {
 	if f.closed.Load() {
 		return &os.PathError{Op: "use", Path: f.name, Err: os.ErrClosed}
 	}
@@ -135,18 +177,21 @@ func (f *file) use(how access, op func() error) error {
 }
 
 func (f *file) ReadAt(b []byte, at int64) (n int, err error) {
-	err = f.use(reads, func() error {
+	err = f.use(use{verb: "read"}, func() error {
 		n, err = f.inner.ReadAt(b, at)
+		if f.p.computer.hasBadSectors {
+			if good := readable(f.inner, at, n); good < n {
+				n, err = good, &os.PathError{Op: "read", Path: f.name, Err: f.p.faultError(FailingDisk, syscall.EIO)}
+			}
+		}
 		return err
 	})
 	return n, err
 }
 
 func (f *file) WriteAt(b []byte, at int64) (n int, err error) {
-	how := changes
-	if size, _ := f.inner.Size(); at+int64(len(b)) > size {
-		how = grows
-	}
+	size, _ := f.inner.Size()
+	how := use{verb: "write", changes: true, bytes: int64(len(b)), growth: at + int64(len(b)) - size}
 	err = f.use(how, func() error {
 		n, err = f.inner.WriteAt(b, at)
 		return err
@@ -157,13 +202,25 @@ func (f *file) WriteAt(b []byte, at int64) (n int, err error) {
 func (f *file) Size() (int64, error) { return f.inner.Size() }
 
 func (f *file) Truncate(size int64) error {
-	return f.use(changes, func() error { return f.inner.Truncate(size) })
+	return f.use(use{verb: "truncate", changes: true}, func() error { return f.inner.Truncate(size) })
 }
 
-func (f *file) Sync() error { return f.use(flushes, f.inner.Sync) }
+func (f *file) Sync() error {
+	return f.use(use{verb: "sync", changes: true, flushes: true}, func() error {
+		err := f.inner.Sync()
+		if err == nil && f.lostWrites {
+			f.p.flushedAgain = f.name
+		}
+		f.lostWrites = f.lostWrites || err != nil
+		return err
+	})
+}
 
 func (f *file) Close() error {
 	f.closed.Store(true)
+	f.p.w.mu.Lock()
+	defer f.p.w.mu.Unlock()
+	delete(f.p.files, f)
 	return nil
 }
 

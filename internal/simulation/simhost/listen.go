@@ -67,6 +67,9 @@ func (p *Process) listen(addr string) (host.Listener, error) {
 	if p.dead || c.listeners[port] != nil {
 		return nil, socketError("listen", syscall.EADDRINUSE)
 	}
+	if err := p.needDescriptor(); err != nil {
+		return nil, socketError("listen", err)
+	}
 	l := &listener{owner: p, addr: netip.AddrPortFrom(c.ip, port), accepting: newWaiter(p.w)}
 	c.listeners[port] = l
 	return l, nil
@@ -87,8 +90,11 @@ func (l *listener) Accept() (net.Conn, error) {
 		case l.accepting.expired():
 			return nil, socketError("accept", os.ErrDeadlineExceeded)
 		case len(l.backlog) > 0:
+			if err := l.owner.needDescriptor(); err != nil {
+				return nil, socketError("accept", err)
+			}
 			c := l.backlog[0]
-			l.backlog = l.backlog[1:]
+			c.accepted, l.backlog = true, l.backlog[1:]
 			return c, nil
 		}
 		l.accepting.wait(never)
@@ -141,6 +147,9 @@ func (p *Process) connect(addr netip.AddrPort) (net.Conn, error) {
 	if p.dead {
 		return nil, errKilled
 	}
+	if err := p.needDescriptor(); err != nil {
+		return nil, socketError("dial", err)
+	}
 	from, to := p.computer, p.w.computers[addr.Addr()]
 	if to == nil || to.has(off) {
 		return nil, nil
@@ -153,7 +162,7 @@ func (p *Process) connect(addr netip.AddrPort) (net.Conn, error) {
 		return nil, socketError("dial", syscall.ECONNREFUSED)
 	}
 	client, server := p.newConn(netip.AddrPortFrom(from.ip, from.ephemeralPort())), l.owner.newConn(addr)
-	client.peer, server.peer = server, client
+	client.peer, server.peer, client.dialed = server, client, true
 	l.backlog = append(l.backlog, server)
 	l.accepting.wake()
 	return client, nil

@@ -31,7 +31,13 @@ type Process struct {
 	conns    []*conn
 	handlers map[os.Signal]chan<- os.Signal
 	crash    Crash
-	diskErrs int
+	files    map[*file]bool // that are open
+	owner    *owner
+	delayed  bool // it is subject to the delays of I/O
+
+	flushedAgain string
+	undeleted    []string
+	lastErrors   [faultKinds]*FaultError
 }
 
 // Crash ends a process in the middle of its work.
@@ -48,7 +54,8 @@ type Crash struct {
 func (c *Computer) Start(environ ...string) *Process {
 	c.w.mu.Lock()
 	defer c.w.mu.Unlock()
-	p := &Process{w: c.w, computer: c, handlers: map[os.Signal]chan<- os.Signal{}}
+	p := &Process{w: c.w, computer: c, handlers: map[os.Signal]chan<- os.Signal{}, files: map[*file]bool{}}
+	p.owner = newOwner(&c.clockError, p.reached)
 	p.Context, p.cancel = context.WithCancel(context.Background())
 	name := c.name
 	p.Host = &host.Host{
@@ -182,8 +189,10 @@ func (p *Process) sleep(d time.Duration) {
 }
 
 // awaitResume blocks while the computer is paused. The caller holds the world's lock.
-func (p *Process) awaitResume() {
-	for !p.dead && p.computer.has(Paused) {
-		p.sleep(time.Until(p.computer.until[Paused]) + p.w.about(time.Millisecond))
+func (p *Process) awaitResume() { p.outlast(Paused) }
+
+func (p *Process) outlast(t Fault) {
+	for !p.dead && p.computer.has(t) {
+		p.sleep(time.Until(p.computer.until[t]) + p.w.about(time.Millisecond))
 	}
 }

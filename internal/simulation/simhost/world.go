@@ -36,6 +36,8 @@ type Hardware struct {
 	Latency, Flush time.Duration
 	// Bandwidth is in bytes per second, for each connection and direction. 0 means no limit.
 	Bandwidth int
+	// DiskRate is the number of bytes that a disk writes in a second. 0 means that a write takes no time.
+	DiskRate int
 	// Window is the number of unread bytes at which a write blocks.
 	Window int
 }
@@ -46,8 +48,9 @@ const SharedDir = "/shared"
 // World is a network of computers.
 type World struct {
 	// Shared is a disk without faults or delays, for recordings.
-	Shared   *fs.Double
-	hardware Hardware
+	Shared    *fs.Double
+	hardware  Hardware
+	scheduler *scheduler // nil without delays
 
 	mu        sync.Mutex // guards all state of the world, its computers, processes and sockets
 	random    *rand.Rand

@@ -3,6 +3,8 @@ package dial
 import (
 	"net"
 	"syscall"
+
+	"github.com/quorate/quorate/internal/shared/observe"
 )
 
 // DirectBytes is the size up to which the loop writes a message itself, which is cheaper than waking
@@ -40,6 +42,7 @@ func (d *Direct) OK() bool { return d.raw != nil || d.try != nil }
 
 // Write returns how many bytes were written. It ignores errors: the next blocking write reports them.
 func (d *Direct) Write(b []byte) int {
+	observe.If(len(b) > DirectBytes, observe.IndirectWrite)
 	if !d.OK() || len(b) > DirectBytes {
 		return 0
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/node/internal/lifecycle"
+	"github.com/quorate/quorate/internal/shared/observe"
 )
 
 // Limits on a group of appends that is passed to the core as one input.
@@ -184,6 +185,7 @@ func (l *stepper) append(op *Op) error {
 			continue
 		}
 		if len(group) > 0 && (size+op.size > maxBytes || len(records)+len(op.records) > maxRecords) {
+			observe.If(size+op.size > maxBytes, observe.FullGroup)
 			if err := l.request(core.Input{Kind: core.InputAppend, Records: records}, group...); err != nil {
 				op.stop(false)
 				return err

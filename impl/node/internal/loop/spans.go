@@ -8,6 +8,7 @@ import (
 	"github.com/quorate/quorate/impl/driver"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/node/internal/server"
+	"github.com/quorate/quorate/internal/shared/observe"
 )
 
 const (
@@ -77,6 +78,7 @@ func (l *stepper) SharedRecords(conn core.ConnID, from int64, maxBytes int, upTo
 		}
 		s, l.buffer = l.spans.add(l.buffer, stored), log.Span{}
 	}
+	observe.If(true, observe.SharedSpan)
 	l.shared = s.shared
 	return &s.Span, nil
 }

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"sync"
 	"time"
+
+	"github.com/quorate/quorate/internal/shared/observe"
 )
 
 // smallRequest is the size up to which a request or a response needs no share of a memory limit. Heartbeats and the
@@ -94,6 +96,7 @@ func (c *Conn) admit(size int) (arrived func(), err error) {
 		c.s.Refuse(RefusedMemory, c.raw, "too many bytes of requests are in progress", "limit", limits.Requests)
 		return nil, errNoMemory
 	}
+	observe.If(true, observe.LargeRequest)
 	c.admitted = size
 	c.conn.SetReadDeadline(time.Now().Add(limits.Frame))
 	done := make(chan struct{})

@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/node/internal/lifecycle"
 	"github.com/quorate/quorate/impl/wire"
+	"github.com/quorate/quorate/internal/shared/observe"
 )
 
 // pipelinedBytes is the number of unread response bytes at which a connection stops accepting pipelined fetches.
@@ -176,6 +177,7 @@ func (c *Conn) writeResponse(f *Frame) error {
 	if f.Shared != nil {
 		before, body, after = f.B[:f.At], f.Shared.B, f.B[f.At:]
 	}
+	observe.If(len(body) > writeBytes, observe.SplitResponse)
 	bulk := len(body) >= MinShared && !c.IsVoter()
 	for ; len(body) > 0; before = nil {
 		n := min(len(body), writeBytes)

@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"io"
 	"slices"
+
+	"github.com/quorate/quorate/internal/shared/observe"
 )
 
 // Record types, stored in the first byte of a snapshot record. The records appear in this order, with each session
@@ -119,6 +121,7 @@ func emitAll(parts [][]byte, emit func([]byte) error) error {
 type dataWriter func(record []byte) error
 
 func (emit dataWriter) Write(b []byte) (int, error) {
+	observe.If(len(b) >= dataPartSize, observe.SnapshotParts)
 	for part := range slices.Chunk(b, dataPartSize) {
 		if err := emit(append([]byte{dataPart}, part...)); err != nil {
 			return 0, err

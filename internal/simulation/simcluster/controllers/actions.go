@@ -18,7 +18,7 @@ import (
 	"github.com/quorate/quorate/internal/simulation/simcluster"
 )
 
-// actions returns the steps that only kraftd has.
+// actions returns the faults and steps that only kraftd has.
 func (k *Program) actions() []simcluster.Action {
 	static := func(*simcluster.Node) bool { return !k.dynamic }
 	votes := func(n *simcluster.Node) bool { return n.Voter }
@@ -27,7 +27,11 @@ func (k *Program) actions() []simcluster.Action {
 		leads := n.Voter && n.ID == k.leader // a broker, which has no listener, may have got a former leader's id
 		return leads && k.plain() && k.c.Counts["action: crowd"] == 0
 	}
-	return []simcluster.Action{
+	var faults []simcluster.Action
+	if k.c.Hostile {
+		faults = []simcluster.Action{{Name: "silent-broker", Do: k.silenceBroker}, {Name: "burst", Do: k.burst}}
+	}
+	return append(faults, []simcluster.Action{
 		{Name: "upgrade-quorum", Step: true, Allowed: static, Do: k.upgradeQuorum},
 		{Name: "upgrade-metadata", Step: true, Do: k.upgradeMetadata},
 		{Name: "misconfigure", Step: true, Do: k.misconfigure},
@@ -41,7 +45,7 @@ func (k *Program) actions() []simcluster.Action {
 		{Name: "back-up", Step: true, Allowed: votes, Do: k.backUp},
 		{Name: "recover", Step: true, Allowed: votes, Do: k.recover},
 		{Name: "mistake", Step: true, Allowed: votes, Do: k.mistake},
-	}
+	}...)
 }
 
 // upgrade makes one attempt to raise a feature. If that is refused, it removes the scripted nodes, which may

@@ -106,7 +106,7 @@ func (v voterCopy) start(settings ...string) error {
 	for _, s := range append([]string{"quorate.format=never", "quorate.trace.file=/spare.events"}, settings...) {
 		flags = append(flags, "--override="+s)
 	}
-	return start(v.process, io.Discard, flags...)
+	return start(v.process, io.Discard, io.Discard, flags...)
 }
 
 func (v voterCopy) startOnBackup() error {

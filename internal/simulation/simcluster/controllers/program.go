@@ -11,7 +11,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"path"
 	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/kraftd"
@@ -38,6 +43,9 @@ type Program struct {
 	brokers    map[*simcluster.Node]bool
 	registers  registers
 	mirror     *mirror
+	decisions  decisions
+	// silentUntil holds the times until which scripted brokers send no heartbeats.
+	silentUntil map[int32]time.Duration
 	// quiet suspends the scripts during a step that they could undo.
 	quiet bool
 }
@@ -47,6 +55,8 @@ func (k *Program) Begin(c *simcluster.Cluster) []simcluster.Action {
 	k.c, k.random, k.leader, k.idle = c, c.Random.Fork(), -1, map[string][]*client.Conn{}
 	k.formatted, k.mustFormat, k.brokers = map[*simcluster.Node]bool{}, map[*simcluster.Node]bool{}, map[*simcluster.Node]bool{}
 	c.Environ = []string{"CLUSTER_ID=" + differential.ClusterID}
+	k.silentUntil = map[int32]time.Duration{}
+	k.decisions.begin(c)
 	k.drawSetup()
 	k.dialer = k.newDialer(c.Start(c.World.NewComputer("clients.test")).Host)
 	for id := range registerClients {
@@ -54,6 +64,10 @@ func (k *Program) Begin(c *simcluster.Cluster) []simcluster.Action {
 		c.Go(func() { k.useRegisters(r, id) })
 	}
 	k.startScripts(k.random.Fork())
+	if c.Large {
+		r := k.random.Fork()
+		c.Go(func() { k.writeLarge(r) })
+	}
 	return k.actions()
 }
 
@@ -72,44 +86,67 @@ func (k *Program) Serve(n *simcluster.Node, p *simhost.Process) error {
 	if !k.brokers[n] {
 		k.c.Go(func() { k.askForLeader(n, p) })
 	}
-	err := k.c.Call(0, func(context.Context) error { return start(p, k.c.Output(p)) })
+	k.decisions.started(p)
+	serving := writerFunc(func(line []byte) {
+		if bytes.Contains(line, []byte(" serves ")) {
+			k.c.Locked(func() { k.c.Serving(n, p) })
+		}
+	})
+	err := k.c.CallIn(p, 0, func(context.Context) error { return start(p, serving, k.c.Output(p)) })
 	switch {
 	case err == nil || p.Dead():
 		return nil
-	case strings.Contains(err.Error(), "not admitted to the cluster in time"):
+	case simcluster.CausedBy(err, simcluster.Equals(kraftd.ErrNotAdmitted)):
 		return simcluster.Excused{Name: "registration-timed-out", Err: err}
-	case strings.Contains(err.Error(), "after the signal"):
+	case simcluster.CausedBy(err, simcluster.Equals(kraftd.ErrStopTimeout)):
 		return simcluster.Excused{Name: "stop-timed-out", Err: err}
-	case !k.dynamic && strings.Contains(err.Error(), "as it may replace a lost disk"):
+	case simcluster.CausedBy(err, cannotSaveAccess):
+		return simcluster.Excused{Name: "access-settings-not-saved", Err: err}
+	case !k.dynamic && simcluster.CausedBy(err, simcluster.Equals(kraftd.ErrNotFormatted)):
 		k.mustFormat[n] = true // as the error advises for a new quorum
 		return simcluster.Excused{Name: "static-voter-needs-format", Err: err}
 	}
 	return err
 }
 
-// start runs kraftd start, and returns its last message if it fails.
-func start(p *simhost.Process, log io.Writer, flags ...string) error {
+// cannotSaveAccess matches a shortage while kraftd saves its dynamic access settings. It does not wait for that to end.
+func cannotSaveAccess(err error) bool {
+	failed, ok := err.(*os.PathError)
+	return ok && strings.HasPrefix(path.Base(failed.Path), ".dynamic-access") && simcluster.Is[*simhost.FaultError](failed.Err)
+}
+
+// start runs kraftd start, and returns the error with which it exits.
+func start(p *simhost.Process, stdout, stderr io.Writer, flags ...string) (err error) {
 	cmd := kraftd.StartCommand()
 	cmd.SetContext(host.NewContext(context.Background(), p.Host))
-	stderr := &errorWriter{log: log}
-	if code := cmdline.Run(cmd, append([]string{"--config", configFile}, flags...), io.Discard, stderr); code != 0 {
-		return fmt.Errorf("exit code %d: %w", code, stderr.err)
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		err = run(cmd, args)
+		return err
 	}
-	return nil
+	code := cmdline.Run(cmd, append([]string{"--config", configFile}, flags...), stdout, stderr)
+	if code == 0 {
+		return nil
+	}
+	if exit := (cmdline.Exit{}); errors.As(err, &exit) {
+		err = exit.Err
+	}
+	return fmt.Errorf("exit code %d: %w", code, err)
 }
 
-// errorWriter separates the error with which a command exits from its log.
-type errorWriter struct {
-	log io.Writer
-	err error
+type writerFunc func(line []byte)
+
+func (w writerFunc) Write(line []byte) (int, error) {
+	w(line)
+	return len(line), nil
 }
 
-func (w *errorWriter) Write(line []byte) (int, error) {
-	if text, isError := bytes.CutPrefix(line, []byte("start: ")); isError {
-		w.err = errors.New(strings.TrimSpace(string(text)))
-		return len(line), nil
+// Trouble implements [simcluster.Program].
+func (k *Program) Trouble(n *simcluster.Node) string {
+	if page, err := k.get(n, "/readyz"); err != nil {
+		return page
 	}
-	return w.log.Write(line)
+	return ""
 }
 
 // Leader implements [simcluster.Program].

@@ -61,7 +61,7 @@ func (k *Program) write(client, register int) error {
 	switch {
 	case err == nil:
 		op.Return = int64(k.c.Now())
-		k.c.Counts["checked: acknowledged write"]++
+		k.c.Counts[simcluster.AcknowledgedWrites]++
 		k.c.Committed(time.Duration(op.Return-op.Call), k.writeBound())
 	case notLeader(err) || errors.Is(err, errNotSent):
 		op.Return = refused

@@ -31,6 +31,7 @@ func (k *Program) send(addr string, q kmsg.Request) (response kmsg.Response, err
 	if idle := k.idle[addr]; len(idle) > 0 {
 		conn, k.idle[addr] = idle[len(idle)-1], idle[:len(idle)-1]
 	}
+	returned := k.decisions.called(addr, q)
 	err = k.c.Call(requestUnits, func(ctx context.Context) error {
 		deadline, _ := ctx.Deadline()
 		if conn == nil {
@@ -46,7 +47,12 @@ func (k *Program) send(addr string, q kmsg.Request) (response kmsg.Response, err
 		}
 		return err
 	})
+	returned(response, err)
 	if err != nil {
+		for _, idle := range k.idle[addr] { // they have probably failed too
+			idle.Close()
+		}
+		delete(k.idle, addr)
 		return nil, err
 	}
 	k.idle[addr] = append(k.idle[addr], conn)
@@ -59,9 +65,11 @@ func notLeader(err error) bool {
 
 // ask sends a request to the node that has led last, or else to each controller until one leads.
 func (k *Program) ask(q kmsg.Request) (response kmsg.Response, err error) {
-	candidates := slices.DeleteFunc(slices.Clone(k.c.Nodes), func(n *simcluster.Node) bool { return k.brokers[n] || !n.Running() })
+	candidates := slices.DeleteFunc(slices.Clone(k.c.Nodes), func(n *simcluster.Node) bool {
+		return k.brokers[n] || !n.Running() || n.Shunned
+	})
 	k.random.Shuffle(len(candidates), func(i, j int) { candidates[i], candidates[j] = candidates[j], candidates[i] })
-	if leader := k.c.Node(k.leader); leader != nil && !k.random.OneIn(10) { // sometimes try a node that may be deposed
+	if leader := k.c.Node(k.leader); leader != nil && !leader.Shunned && !k.random.OneIn(10) { // sometimes try a node that may be deposed
 		candidates = append([]*simcluster.Node{leader}, candidates...)
 	}
 	err = errNotSent

@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/internal/simulation/simcluster"
 )
 
-// The scripts send the requests of the differential test, most of them valid. No oracle predicts their responses under
-// faults. The log that they leave is checked by the rules of quorate metadata check.
+// The scripts send the requests of the differential test, most of them valid. Package decisions judges the responses,
+// and the rules of quorate metadata check the log.
 
 // mirrorID is the id with which the scripted brokers fetch the log.
 const mirrorID = 11
@@ -44,6 +44,9 @@ func (k *Program) sendAll(requests []kmsg.Request) {
 	for _, q := range requests {
 		if k.quiet {
 			return
+		}
+		if beat, ok := q.(*kmsg.BrokerHeartbeatRequest); ok && k.c.Now() < k.silentUntil[beat.BrokerID] {
+			continue
 		}
 		if registration, ok := q.(*kmsg.BrokerRegistrationRequest); ok {
 			if k.c.Node(int(registration.BrokerID)) != nil {

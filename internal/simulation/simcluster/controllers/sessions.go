@@ -3,7 +3,9 @@ package controllers
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -102,4 +104,14 @@ func (k *Program) isFenced(leader *simcluster.Node, beat *kmsg.BrokerHeartbeatRe
 		return false, err
 	}
 	return response.(*kmsg.BrokerHeartbeatResponse).IsFenced, nil
+}
+
+// silenceBroker stops a scripted broker's heartbeats for longer than a session. Half of the time, the node dies with it.
+func (k *Program) silenceBroker(r simcluster.Random, n *simcluster.Node) {
+	if ids := slices.Sorted(maps.Keys(k.mirror.image.Brokers)); len(ids) > 0 {
+		k.silentUntil[simcluster.Pick(r, ids...)] = k.c.Now() + sessionTimeout + r.UpTo(2*sessionTimeout)
+	}
+	if n.Running() && r.OneIn(2) {
+		n.Process.Kill()
+	}
 }

@@ -77,6 +77,9 @@ func (k *Program) drawSetup() {
 		"quorate.trace.max.bytes":                         simcluster.Pick(r, 1<<20, 64<<20), // the first rotates, but deletes nothing in a minute
 		"quorate.format.release.version":                  k.release,
 	}
+	if k.c.Hostile {
+		k.drawSizes(r)
+	}
 	k.c.Logf("%+v", k.setup)
 	k.drawSecurity()
 	k.c.Must(fs.WriteFile(k.c.World.Shared, keyFile, []byte(simcluster.TraceKey)))
@@ -141,7 +144,7 @@ func (k *Program) needsFormat(n *simcluster.Node) bool {
 func (k *Program) format(n *simcluster.Node, p *simhost.Process) error {
 	standalone := k.creation == byStandalone && n.Founder && n.ID == 1
 	initial, dynamic := k.creation == byFormat && n.Founder, k.dynamic
-	err := k.c.Call(0, func(context.Context) error {
+	err := k.c.CallIn(p, 0, func(context.Context) error {
 		file, err := config.LoadOn(p.Host, configFile, nil, nil)
 		if err != nil {
 			return err

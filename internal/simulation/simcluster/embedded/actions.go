@@ -32,7 +32,7 @@ func (e *Program) actions() []simcluster.Action {
 			c.Logf("%s returns %v", name, err)
 		}}
 	}
-	return []simcluster.Action{
+	return append(e.bursts(), []simcluster.Action{
 		ofMachine("stall-machine", func(r simcluster.Random, m *machine) { m.stalledUntil = c.Now() + c.Outage(r) }),
 		ofMachine("fail-snapshot", func(r simcluster.Random, m *machine) { m.failSnapshot, m.failWrite = r.OneIn(2), true }),
 		ofMachine("overload", func(r simcluster.Random, m *machine) {
@@ -55,17 +55,21 @@ func (e *Program) actions() []simcluster.Action {
 		{Name: "restore-backup", Step: true, Do: e.restoreBackup},
 		{Name: "restore-survivor", Step: true, Do: e.restoreSurvivor},
 		{Name: "mistake", Step: true, Allowed: isOpen, Do: e.mistake},
-	}
+	}...)
 }
 
 // submit submits a command to a node, once, as an extra client.
 func (e *Program) submit(r simcluster.Random, n *simcluster.Node) error {
 	extra := &client{Program: e, id: e.Clients, random: r}
+	return extra.applyWithoutRetry(n, e.ledger.begin(extra.id, e.nextCommand(r)), true)
+}
+
+func (e *Program) nextCommand(r simcluster.Random) Op {
 	op := Op{Query: true}
 	for op.Query {
 		e.invoke(func() { op = e.Next(r.Rand) })
 	}
-	return extra.applyWithoutRetry(n, e.ledger.begin(extra.id, op), true)
+	return op
 }
 
 // hangMachine blocks a voter's machine until another voter has executed a command. A leader must hand over for that.

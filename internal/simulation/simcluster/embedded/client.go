@@ -38,6 +38,7 @@ func (c *client) operate() bool {
 	}
 	var op Op
 	c.invoke(func() { op = c.Next(c.random.Rand) })
+	op = c.pad(c.random, op)
 	o := c.ledger.begin(c.id, op)
 	input := withNumber(int64(o.id), op.Input)
 	switch {

@@ -35,8 +35,10 @@ func (t *commitTimer) Stepped(began, ended time.Time, s node.State) {
 }
 
 // openSession makes a write at the leader that leaves the machine unchanged. Its commitTimer sees the outcome.
-func (e *Program) openSession() {
-	e.call(e.c.Node(e.Leader()), attemptUnits, func(ctx context.Context, r *replica) error {
+func (e *Program) openSession() { e.openSessionAt(e.c.Node(e.Leader())) }
+
+func (e *Program) openSessionAt(n *simcluster.Node) {
+	e.call(n, attemptUnits, func(ctx context.Context, r *replica) error {
 		_, err := r.NewSession(ctx)
 		return err
 	})

@@ -71,7 +71,7 @@ func (l *ledger) acknowledged(o *operation, result []byte) {
 		l.c.Failf("diverged", "the command %.200q returned %.200q, but its client got %.200q", o.Input, o.result, result)
 	}
 	o.returned, l.seen = l.c.Now(), max(l.seen, o.position)
-	l.c.Counts["checked: acknowledged write"]++
+	l.c.Counts[simcluster.AcknowledgedWrites]++
 }
 
 // truncate forgets what a recovery has lost: the commands after a position, and the queries that observed them.

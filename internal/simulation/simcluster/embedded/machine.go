@@ -125,7 +125,7 @@ func (m *machine) applyAt(index int64, numbered []byte) ([]byte, error) {
 // applyAll executes commands in one call of the workload's machine, and checks the results.
 func (m *machine) applyAll(indexes []int64, numbered [][]byte) (results [][]byte, err error) {
 	for range numbered {
-		m.spend(0)
+		m.spend(m.e.applyTime)
 	}
 	e, db, indexes := m.e, m.db, slices.Clone(indexes)
 	ids, commands := make([]int64, len(numbered)), make([][]byte, len(numbered))
@@ -233,7 +233,7 @@ func (m *machine) Snapshot() (func(io.Writer) error, error) {
 	})
 	return func(w io.Writer) (err error) {
 		m.spend(m.e.copyTime)
-		state := bytes.NewBuffer(withNumber(position, make([]byte, m.e.padding)))
+		state := bytes.NewBuffer(withNumber(position, m.e.padding))
 		m.e.c.Locked(func() { // also in a dead process, so that a machine which lives on releases its view
 			m.e.invoke(func() { err = errors.Join(write(state), m.inject(&m.failWrite)) })
 		})
@@ -248,7 +248,11 @@ func (m *machine) Restore(r io.Reader) error {
 		return err
 	}
 	position, padded := splitNumber(numbered)
-	restore := restoring(position, padded[m.e.padding:])
+	state, intact := bytes.CutPrefix(padded, m.e.padding)
+	if !intact {
+		return errors.New("the snapshot differs from what a machine has written")
+	}
+	restore := restoring(position, bytes.Clone(state))
 	m.locked(func() error { // a dead process restores nothing
 		m.db.restoring = true
 		return nil

@@ -12,7 +12,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"slices"
-	"strings"
 	"syscall"
 	"time"
 
@@ -46,6 +45,8 @@ type Workload struct {
 	// orders that many quickly. If it is positive, the operator also submits single commands, so Next must keep
 	// returning some.
 	Flood int
+	// MayPad allows the clients to append any bytes to a command, in a run with large values.
+	MayPad bool
 	// Invoke, if not nil, makes each call of the above.
 	Invoke func(call func())
 }
@@ -68,7 +69,8 @@ type Program struct {
 
 	logBytes   int64         // between snapshots
 	copyTime   time.Duration // the longest Snapshot or Restore
-	padding    int           // bytes added to each snapshot
+	applyTime  time.Duration // the longest Apply
+	padding    []byte        // added to each snapshot
 	tuning     core.Config
 	traceCalls bool
 }
@@ -91,15 +93,21 @@ func (e *Program) Begin(c *simcluster.Cluster) []simcluster.Action {
 	e.logBytes = simcluster.Pick[int64](r, 1<<10, 4<<10, 1<<20)
 	e.copyTime = simcluster.Pick(r, c.Unit/200, c.Unit/10, c.Unit/2, 3*c.Unit)
 	if c.Hardware.Bandwidth > 0 && r.OneIn(2) { // a transfer outlasts every timeout
-		e.padding = int(3 * c.Unit.Seconds() * float64(c.Hardware.Bandwidth))
+		e.padding = simcluster.NewRandom(c.Seed).Bytes(int(3 * c.Unit.Seconds() * float64(c.Hardware.Bandwidth)))
 	}
 	e.traceCalls = r.OneIn(3)
 	unit := core.Ticks(c.Unit.Milliseconds())
 	e.tuning = core.Config{FetchTimeout: unit, RequestTimeout: unit, ElectionTimeout: unit / 2, ElectionBackoffMax: unit / 2}
-	if e.padding == 0 && r.OneIn(3) {
+	if e.padding == nil && r.OneIn(3) {
 		e.tuning.MaxFetchBytes, e.tuning.MaxSnapshotBytes = 512, 256
 	}
-	c.Logf("a snapshot every %d bytes, with %d of padding, takes up to %v", e.logBytes, e.padding, e.copyTime)
+	if c.Hostile {
+		e.applyTime = simcluster.Pick(r, 0, c.Hardware.Flush, c.Unit/200)
+	}
+	if c.Large {
+		e.drawLarge(r)
+	}
+	c.Logf("a snapshot every %d bytes, with %d of padding, takes up to %v", e.logBytes, len(e.padding), e.copyTime)
 	e.busy = e.Clients
 	for id := range e.Clients {
 		c.Go((&client{Program: e, id: id, random: r.Fork()}).run)
@@ -134,22 +142,23 @@ func (e *Program) Serve(n *simcluster.Node, p *simhost.Process) error {
 	if e.random.OneIn(10) {
 		cfg.Metrics = prometheus.NewRegistry()
 	}
-	err := e.c.Call(0, func(context.Context) error { return e.main(p, cfg, r) })
+	err := e.c.CallIn(p, 0, func(context.Context) error { return e.main(n, p, cfg, r) })
+	opening := r.Node == nil
 	switch {
-	case err == nil || errors.Is(err, context.Canceled):
+	case err == nil || opening && simcluster.CausedBy(err, simcluster.Equals(context.Canceled)):
 		return nil
-	case errors.Is(err, context.DeadlineExceeded):
+	case opening && simcluster.CausedBy(err, simcluster.Equals(context.DeadlineExceeded)):
 		return simcluster.Excused{Name: "open-timed-out", Err: err}
-	case strings.Contains(err.Error(), "has not returned within"):
+	case simcluster.CausedBy(err, simcluster.Equals(node.ErrMachineBusy)):
 		return simcluster.Excused{Name: "machine-busy-at-close", Err: err}
-	case strings.Contains(err.Error(), "belongs to the voter at"):
+	case simcluster.CausedBy(err, simcluster.Is[*replicated.IDTakenError]):
 		return simcluster.Excused{Name: "lost-disk-not-yet-removed", Err: err}
 	}
 	return err
 }
 
 // main is the program of an application that embeds a node.
-func (e *Program) main(p *simhost.Process, cfg replicated.Config, r *replica) error {
+func (e *Program) main(n *simcluster.Node, p *simhost.Process, cfg replicated.Config, r *replica) error {
 	running, stop := context.WithCancel(p.Context)
 	defer stop()
 	signals := make(chan os.Signal, 1)
@@ -164,10 +173,15 @@ func (e *Program) main(p *simhost.Process, cfg replicated.Config, r *replica) er
 	opening, cancel := context.WithTimeout(running, openUnits*e.c.Unit)
 	defer cancel()
 	opened, err := replicated.Open(opening, cfg)
-	if err != nil {
+	if ended := opening.Err(); ended != nil && errors.Is(err, ended) {
+		return errors.Join(ended, err) // Open first says what it has waited for
+	} else if err != nil {
 		return err
 	}
-	e.c.Locked(func() { r.Node = opened })
+	e.c.Locked(func() {
+		r.Node = opened
+		e.c.Serving(n, p)
+	})
 	for range opened.Leaders(running) { // until a signal, or until the node stops
 	}
 	return opened.Close()
@@ -189,7 +203,7 @@ func (e *Program) call(n *simcluster.Node, units int, f func(context.Context, *r
 	if r == nil {
 		return errNotOpen
 	}
-	err := e.c.Call(units, func(ctx context.Context) error { return f(ctx, r) })
+	err := e.c.CallIn(r.machine.process, units, func(ctx context.Context) error { return f(ctx, r) })
 	if r.machine.process.Dead() {
 		return replicated.ErrUnknown
 	}
@@ -214,6 +228,14 @@ func (e *Program) Probe(n *simcluster.Node) error {
 		return fmt.Errorf("it is at %s, and the voters are %v", n.Addr(), s.Voters)
 	}
 	return nil
+}
+
+// Trouble implements [simcluster.Program].
+func (e *Program) Trouble(n *simcluster.Node) string {
+	if r := e.open(n); r != nil {
+		return r.Status().Trouble
+	}
+	return ""
 }
 
 // Leader implements [simcluster.Program].

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/recovery"
 	"github.com/quorate/quorate/impl/replicated"
 	"github.com/quorate/quorate/internal/simulation/simcluster"
 	"github.com/quorate/quorate/internal/simulation/simhost"
@@ -86,10 +86,10 @@ func (e *Program) recover(r simcluster.Random, sources []*source) {
 		err := e.restore(first, sources[0])
 		switch {
 		case err == nil || errors.Is(err, simcluster.ErrInterrupted):
-		case len(sources) > 1 && strings.Contains(err.Error(), "the state machine has index"):
+		case len(sources) > 1 && simcluster.CausedBy(err, simcluster.Is[*replicated.ShortSourceError]):
 			c.Excuse("survivor-ahead-of-its-log")
 			sources = slices.Delete(sources, 0, 1)
-		case sources[0].observer && sources[0].least == 0 && strings.Contains(err.Error(), "no copy has a record"):
+		case sources[0].observer && sources[0].least == 0 && simcluster.CausedBy(err, simcluster.Equals(recovery.ErrNoRecords)):
 			c.Excuse("survivor-without-records")
 			sources = slices.Delete(sources, 0, 1)
 		default:

@@ -1,0 +1,35 @@
+package simcluster
+
+import (
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/simulation/simhost"
+)
+
+// drawDelays delays goroutines until the faults end, in three runs of four.
+func (c *Cluster) drawDelays() {
+	r := NewRandom(c.Seed ^ (c.Schedule+1)<<40) // the schedule must not shift the other choices
+	if !c.Hostile || r.OneIn(4) {
+		return
+	}
+	trip := 2 * c.Hardware.Latency
+	c.World.Delay(simhost.Delays{
+		Seed: r.Uint64(), Share: Pick(r, 4, 8, 16), Weight: delayWeight, Until: c.began.Add(c.Duration),
+		Lengths: []time.Duration{time.Microsecond, 2 * c.Hardware.Flush, 2 * trip, c.Unit / 100, c.Unit / 20},
+	})
+	c.disturb(c.Duration)
+}
+
+// delayWeight selects the code in which goroutines are delayed. The code that applies records and writes snapshots is
+// preferred, since that takes time on real computers.
+func delayWeight(function string) int {
+	name, ours := strings.CutPrefix(function, "github.com/quorate/quorate/impl/")
+	switch {
+	case !ours || strings.HasPrefix(name, "fs."):
+		return 0
+	case strings.HasPrefix(name, "node.(*applier)"):
+		return 2
+	}
+	return 1
+}

@@ -1,0 +1,120 @@
+package simcluster
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/internal/simulation/simhost"
+)
+
+const (
+	// A lasting fault takes lastingUnits. The other voters must serve within servesUnits.
+	lastingUnits, servesUnits = 20, 12
+	// A victim without progress must say why between these times.
+	asksUnits, explainsUnits = 4, 16
+)
+
+// lastingFault is a fault that a minority may have for ever.
+type lastingFault struct {
+	name   string
+	inject func(victim *Node, others []*Node, d time.Duration)
+	// says is what the victim's explanation must contain.
+	says string
+}
+
+func lastingFaults() []lastingFault {
+	of := func(fault simhost.Fault) func(*Node, []*Node, time.Duration) {
+		return func(victim *Node, _ []*Node, d time.Duration) { victim.Computer.Inject(fault, d) }
+	}
+	cut := func(in, out bool) func(*Node, []*Node, time.Duration) {
+		return func(victim *Node, others []*Node, d time.Duration) {
+			for _, other := range others {
+				if in {
+					other.Computer.Cut(victim.Computer, d)
+				}
+				if out {
+					victim.Computer.Cut(other.Computer, d)
+				}
+			}
+		}
+	}
+	return []lastingFault{
+		{"pause", of(simhost.Paused), ""},
+		{"power", func(victim *Node, _ []*Node, d time.Duration) { victim.Computer.PowerOff(d) }, ""},
+		{"deaf", cut(true, false), ""},
+		{"mute", cut(false, true), ""},
+		{"isolate", cut(true, true), ""},
+		{"hung-disk", of(simhost.HungDisk), node.CauseSlowDisk},
+		{"full-disk", of(simhost.FullDisk), node.CauseDiskFull},
+		{"failing-disk", of(simhost.FailingDisk), ""},
+		{"few-descriptors", func(victim *Node, _ []*Node, d time.Duration) {
+			victim.Computer.LimitDescriptors(-2, d)
+		}, node.CauseDescriptors},
+	}
+}
+
+// outlastMinority gives one voter a lasting fault, in half of the runs. The others must serve meanwhile, and the victim must
+// either make progress or say why not.
+func (c *Cluster) outlastMinority() {
+	r, voters := c.Random.Fork(), c.VoterNodes()
+	if len(voters) < 3 || r.OneIn(2) {
+		return
+	}
+	victim, fault := Pick(r, voters...), Pick(r, lastingFaults()...)
+	if leader := c.Node(c.program.Leader()); leader != nil && leader.Voter && r.OneIn(2) {
+		victim = leader
+	}
+	others := slices.DeleteFunc(voters, func(n *Node) bool { return n == victim })
+	began, lasts := c.Now(), lastingUnits*c.Unit
+	c.Logf("node %d gets a lasting fault: %s", victim.ID, fault.name)
+	c.Counts["action: lasting "+fault.name]++
+	c.disturb(lasts)
+	fault.inject(victim, others, lasts)
+	for _, n := range others {
+		c.within(began+servesUnits*c.Unit, func() error {
+			// Clients try the victim first. If it still leads, and the others follow it, then it must serve them.
+			victim.Shunned = !victim.Shunned && c.Now() > began
+			return c.Probe(n)
+		}, "the majority does not serve while node %d has the fault %s", victim.ID, fault.name)
+	}
+	victim.Shunned = false
+	c.Counts["checked: majority beside a lasting fault"]++
+	c.Sleep(began + asksUnits*c.Unit - c.Now())
+	if fault.name != "pause" && fault.name != "power" {
+		c.checkExplanation(victim, fault, began)
+	}
+	c.Sleep(began + lasts - c.Now())
+	c.Settle()
+	c.disturb(0)
+}
+
+// within repeats an attempt until it succeeds. The run fails after a deadline.
+func (c *Cluster) within(deadline time.Duration, attempt func() error, format string, args ...any) {
+	for err := attempt(); err != nil; err = attempt() {
+		if c.Now() > deadline {
+			c.Failf("stuck", format+": %v", append(args, err)...)
+		}
+		c.Sleep(c.Unit / 4)
+	}
+}
+
+// checkExplanation requires a node without progress to say why: in its status, in a warning, or as it exits.
+func (c *Cluster) checkExplanation(victim *Node, fault lastingFault, since time.Duration) {
+	p := victim.Process
+	for c.Probe(victim) != nil {
+		said := c.warningsSince(p, since)
+		if fault.says == "" {
+			said += c.program.Trouble(victim)
+		}
+		if p.Dead() || said != "" && strings.Contains(said, fault.says) { // Cluster.exited has judged an exit
+			c.Counts["checked: explanation of a node without progress"]++
+			return
+		}
+		if c.Now() > since+explainsUnits*c.Unit {
+			c.Failf("silent", "node %d makes no progress with the fault %s, and does not say why: %.500q", victim.ID, fault.name, said)
+		}
+		c.Sleep(c.Unit)
+	}
+}

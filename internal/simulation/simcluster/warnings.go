@@ -1,0 +1,50 @@
+package simcluster
+
+import (
+	"bytes"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/internal/simulation/simhost"
+)
+
+// warning is a line of a process's log, at the level of warnings or above.
+type warning struct {
+	at   time.Duration
+	text string
+}
+
+// noteWarning keeps a line if it is a warning. The caller holds logMu.
+func (c *Cluster) noteWarning(p *simhost.Process, line []byte) {
+	if c.Hostile && (bytes.HasPrefix(line, []byte("level=WARN")) || bytes.HasPrefix(line, []byte("level=ERROR"))) {
+		c.warnings[p] = append(c.warnings[p], warning{c.Now(), string(line)})
+	}
+}
+
+func (c *Cluster) warningsSince(p *simhost.Process, since time.Duration) (text string) {
+	c.logMu.Lock()
+	defer c.logMu.Unlock()
+	for _, w := range c.warnings[p] {
+		if w.at >= since {
+			text += w.text
+		}
+	}
+	return text
+}
+
+// checkOwnDamage fails the run if a node's process has put its files at risk, or finds damage that no fault has done. The
+// repair would otherwise hide a missing flush or a wrong write.
+func (c *Cluster) checkOwnDamage(n *Node) {
+	if !c.Hostile || n.Process == nil {
+		return
+	}
+	if name := n.Process.FlushedAgain(); name != "" {
+		c.Failf("lost", "node %d has flushed %s again, after a failure that may have lost its data", n.ID, name)
+	}
+	for line := range strings.Lines(c.warningsSince(n.Process, 0)) {
+		if !n.everDamaged && strings.Contains(line, "cause="+node.CauseDamage) {
+			c.Failf("lost", "node %d finds damage that no fault has done: %s", n.ID, strings.TrimSpace(line))
+		}
+	}
+}
