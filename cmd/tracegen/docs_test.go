@@ -30,7 +30,7 @@ func TestDocumentedSimulations(t *testing.T) {
 				line = m[1] + " -seeds 1 -ticks 1000 -exact=false"
 			}
 			if strings.Contains(line, "-all-met") {
-				line += " -all-met=false -pairs=false"
+				line = strings.ReplaceAll(line, " -pairs", "") + " -all-met=false"
 			}
 			code, _, stderr := tracegen(append(strings.Fields(line), "-out", t.TempDir())...)
 			require.Equal(t, exitOK, code, "%s: %s\n%s", page, line, stderr)
