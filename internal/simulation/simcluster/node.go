@@ -153,7 +153,7 @@ func (c *Cluster) Stop(n *Node) {
 	if p == nil {
 		return
 	}
-	n.stops = time.Now()
+	c.Stopping(n)
 	p.Signal(syscall.SIGTERM)
 	limit := time.AfterFunc(c.untilCalm()+patience*c.Unit, func() {
 		c.Locked(func() { c.Failf("stuck", "node %d does not stop", n.ID) })
@@ -185,6 +185,9 @@ func (c *Cluster) Serving(n *Node, p *simhost.Process) {
 		n.serves = time.Now()
 	}
 }
+
+// Stopping reports that a node's process was told to stop.
+func (c *Cluster) Stopping(n *Node) { n.stops = time.Now() }
 
 // Probe returns nil if a node runs and makes progress.
 func (c *Cluster) Probe(n *Node) error {

@@ -270,6 +270,9 @@ func (e *Program) Promote(n *simcluster.Node) error {
 func (e *Program) Demote(n *simcluster.Node) error {
 	at := simcluster.Pick(e.random, e.c.Nodes...)
 	leave := at == n && e.random.OneIn(2)
+	if leave {
+		e.c.Stopping(n) // Leave also closes the node
+	}
 	return e.call(at, attemptUnits, func(ctx context.Context, r *replica) error {
 		if leave {
 			return r.Leave(ctx)
