@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/quorate/quorate/impl/config"
@@ -183,6 +184,30 @@ func saveAccess(c *config.Config, d config.Dynamic) error {
 	return errors.Join(smallfile.Replace(fsys, name+accessCopySuffix, sealed), smallfile.Replace(fsys, name, sealed))
 }
 
+// accessSaver lets the saving of the settings outlast a brief shortage of space or descriptors.
+type accessSaver struct{ shortSince time.Time }
+
+// pending reports whether save must be called again.
+func (s *accessSaver) pending() bool { return !s.shortSince.IsZero() }
+
+// save returns an error if the node must stop.
+func (s *accessSaver) save(c *config.Config, d config.Dynamic, now time.Time) error {
+	err := saveAccess(c, d)
+	if !slices.ContainsFunc(shortages, func(shortage error) bool { return errors.Is(err, shortage) }) {
+		s.shortSince = time.Time{}
+		return err
+	}
+	if !s.pending() {
+		s.shortSince = now
+	}
+	if now.Sub(s.shortSince) < node.DefaultShortageTimeout {
+		return nil
+	}
+	return err
+}
+
+var shortages = []error{syscall.ENOSPC, syscall.EDQUOT, syscall.EMFILE, syscall.ENFILE}
+
 // follow applies the committed configurations until the node stops. It skips those that the node passes while it
 // replays its log.
 func (a *accessControl) follow(n *node.Node, c *controller.Controller, log *slog.Logger) {
@@ -191,6 +216,7 @@ func (a *accessControl) follow(n *node.Node, c *controller.Controller, log *slog
 	n.SetMaxConnections(a.maxConnections) // in its configuration, 0 means the default
 	replayed, seen, tried := int64(-1), int64(-1), time.Now()
 	var all config.Dynamic
+	var saver accessSaver
 	for {
 		select {
 		case <-n.Done():
@@ -210,8 +236,8 @@ func (a *accessControl) follow(n *node.Node, c *controller.Controller, log *slog
 			seen = s.Applied
 		}
 		changed := !equalDynamic(d, a.current)
-		if changed {
-			if err := saveAccess(a.file, d); err != nil {
+		if changed || saver.pending() {
+			if err := saver.save(a.file, d, time.Now()); err != nil {
 				n.Fail(err)
 			}
 		}

@@ -11,9 +11,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"path"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -100,19 +97,11 @@ func (k *Program) Serve(n *simcluster.Node, p *simhost.Process) error {
 		return simcluster.Excused{Name: "registration-timed-out", Err: err}
 	case simcluster.CausedBy(err, simcluster.Equals(kraftd.ErrStopTimeout)):
 		return simcluster.Excused{Name: "stop-timed-out", Err: err}
-	case simcluster.CausedBy(err, cannotSaveAccess):
-		return simcluster.Excused{Name: "access-settings-not-saved", Err: err}
 	case !k.dynamic && simcluster.CausedBy(err, simcluster.Equals(kraftd.ErrNotFormatted)):
 		k.mustFormat[n] = true // as the error advises for a new quorum
 		return simcluster.Excused{Name: "static-voter-needs-format", Err: err}
 	}
 	return err
-}
-
-// cannotSaveAccess matches a shortage while kraftd saves its dynamic access settings. It does not wait for that to end.
-func cannotSaveAccess(err error) bool {
-	failed, ok := err.(*os.PathError)
-	return ok && strings.HasPrefix(path.Base(failed.Path), ".dynamic-access") && simcluster.Is[*simhost.FaultError](failed.Err)
 }
 
 // start runs kraftd start, and returns the error with which it exits.
