@@ -79,7 +79,7 @@ func (r *run) judgeEdit(number int) (verdict, error) {
 	})
 }
 
-// judgeChild prints the judgement of the active edit, and what it rests on.
+// judgeChild prints the judgement of the active edit, and its evidence.
 func judgeChild() error {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*longest)
 	defer cancel()

@@ -47,7 +47,7 @@ func TestCommandsOfTheManual(t *testing.T) {
 		pages = append(pages, found...)
 	}
 	command := regexp.MustCompile("(?m)(?:^ *|`|=1 )(?:go run \\./(?:cmd|spec)/|bin/)?quorate(?:/kraft)? ((?:'[^']*'|[^'`\n])+?)(?:`|  |$)")
-	parsed := regexp.MustCompile(`^[\w-]+( check| -file)?$| out/five.json | -follow |^check (-module election|-deep|-details)|^defects |^explore |^kafka (test|play|steer|check)\b`)
+	parsed := regexp.MustCompile(`^[\w-]+( check| -file)?$| out/five.json | -follow |^defects |^explore |^kafka (test|play|steer|check)\b`)
 	const (
 		run      = "traces/recorded/seed-19"
 		kafkaLog = "traces/kafkalog/testdata/initial-election.log.zst"
@@ -63,7 +63,10 @@ func TestCommandsOfTheManual(t *testing.T) {
 		require.NoError(t, os.MkdirAll(dir, 0o755))
 		require.NoError(t, os.WriteFile(filepath.Join(dir, "00000000000000000000.log"), metadata, 0o644))
 	}
-	short := map[string]string{"check ": "-max-depth 1", "bugs -module": "-list", "simulate -model unbounded": "-behaviours 2", "prove ": "-list", "trace hard": "-seeds 1"}
+	short := map[string]string{
+		"check ": "-max-depth 1", "bugs -module": "-list", "prove ": "-list", "trace hard": "-seeds 1",
+		"simulate -model unbounded": "-behaviours 2",
+	}
 	seen := map[string]bool{}
 	for _, page := range pages {
 		text, err := os.ReadFile(page)

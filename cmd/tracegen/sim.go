@@ -42,7 +42,8 @@ func (s *simulation) register(cmd *cobra.Command) {
 	})
 	addGroup(cmd, "Whole programs", func(flags *pflag.FlagSet) {
 		flags.StringVar(&s.programs, "programs", "", "simulate these `programs` in turn: kraftd, memory, disk, or all")
-		flags.BoolVar(&s.exact, "exact", false, "build them with a deterministic copy of Go's runtime (needs Go and the source); =false: not even to repeat a failure")
+		flags.BoolVar(&s.exact, "exact", false, "build them with a deterministic copy of Go's runtime (needs Go and the source). "+
+			"By default, that is done only to repeat a failure, and with -exact=false never")
 		flags.BoolVar(&s.hostile, "hostile", false, "add ageing machines, delays, large data and checks of resources (default: with -exact)")
 		flags.Uint64Var(&s.schedule, "schedule", 0, "keep a seed's faults, but delay other goroutines")
 		flags.BoolVar(&s.damage, "damage", false, "instead of other faults, damage one file on each of one to three voters")

@@ -47,7 +47,8 @@ func (c *checking) register(flags *pflag.FlagSet) {
 	flags.DurationVar(&c.period, "for", 0, "with -check: continue past the last seed until this time has passed")
 	flags.IntVar(&c.shrink, "shrink", 300, "with -check: maximum number of runs used to reduce the first failure")
 	flags.BoolVar(&c.pairs, "pairs", false, "with -check: print coverage of actions by condition, and fail if it is incomplete")
-	flags.BoolVar(&c.allMet, "all-met", false, "with -check: fail if a possible rare event, or with -programs a subject or (in 300 hostile runs) a size-dependent path, was never reached")
+	flags.BoolVar(&c.allMet, "all-met", false, "with -check: fail if a possible rare event, "+
+		"or with -programs a subject or (in 300 hostile runs) a size-dependent path, was never reached")
 }
 
 // forEachSeed calls run for the seeds as -parallel and -for say, until the context ends or enough returns true.

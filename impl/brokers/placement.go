@@ -115,7 +115,7 @@ func (p *placement) refuse(replicas int) *refusal {
 	return nil
 }
 
-// leftOut says which brokers a refusal has not counted, and why.
+// leftOut lists the brokers that a refusal has not counted, with the reasons.
 func (p *placement) leftOut() string {
 	const named = 20
 	var reasons []string

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// guarantee says in words what some properties promise.
+// guarantee describes in words what some properties promise.
 type guarantee struct{ words, properties string }
 
 // subjects has the main guarantees of each concern, for the last screen of quorate check.

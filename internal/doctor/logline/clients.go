@@ -24,7 +24,7 @@ var (
 	atOnce = regexp.MustCompile(`^`)
 	// beforeID matches the words after which a coordinator names a group, a member or a transaction.
 	beforeID = regexp.MustCompile(`(?i)\b(?:(?:group|member|transactional)\w*|leader|for|sending|contains)(?:[ =:]|$)`)
-	// beforeClientID keeps the id of a replica, which tells a refused voter from a refused client, and the doctor's.
+	// beforeClientID keeps the id of a replica, which distinguishes a refused voter from a refused client, and the doctor's.
 	beforeClientID = regexp.MustCompile(`clientId=(?:raft-client-\d+|` + DoctorID + `)?`)
 	// beforeValue keeps the settings of topics and brokers that are numbers of bytes.
 	beforeValue = regexp.MustCompile(`^(?:\(type=(?:TOPIC|BROKER), name='[\w.-]*'\) which ` +

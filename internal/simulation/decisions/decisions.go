@@ -40,7 +40,8 @@ func Judge(h exchange.History) (counts map[string]int, err error) {
 		if err := j.response(x); err != nil {
 			request, _ := json.Marshal(x.Request) // they are plain data
 			response, _ := json.Marshal(x.Response)
-			return j.counts, fmt.Errorf("node %d has answered %s between %v and %v, in the states after %d to %d records: %w\nrequest: %.1500s\nresponse: %.1500s",
+			return j.counts, fmt.Errorf("node %d has answered %s between %v and %v, in the states after %d to %d records: %w\n"+
+				"request: %.1500s\nresponse: %.1500s",
 				x.Node, kmsg.NameForKey(x.Request.Key()), x.Call, x.Return, x.From, x.To, err, request, response)
 		}
 	}

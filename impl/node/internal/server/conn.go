@@ -117,7 +117,8 @@ func (s *Server) serve(conn net.Conn, l *Listener) {
 // evict closes other, if it is not nil, to free its slot.
 func (c *Conn) evict(other *Conn) {
 	if other != nil {
-		c.s.Refuse(RefusedConnection, other.raw, "too many connections: closing a non-voter's connection or a voter's oldest connection", "max.connections", c.s.limiter.limit.Load())
+		c.s.Refuse(RefusedConnection, other.raw, "too many connections: closing a non-voter's connection or a voter's oldest connection",
+			"max.connections", c.s.limiter.limit.Load())
 		other.close()
 	}
 }
