@@ -187,11 +187,11 @@ func saveAccess(c *config.Config, d config.Dynamic) error {
 // accessSaver lets the saving of the settings outlast a brief shortage of space or descriptors.
 type accessSaver struct{ shortSince time.Time }
 
-// pending reports whether save must be called again.
+// pending reports whether another attempt is needed.
 func (s *accessSaver) pending() bool { return !s.shortSince.IsZero() }
 
-// save returns an error if the node must stop.
-func (s *accessSaver) save(c *config.Config, d config.Dynamic, now time.Time) error {
+// attempt saves the settings, and returns an error if the node must stop.
+func (s *accessSaver) attempt(c *config.Config, d config.Dynamic, now time.Time) error {
 	err := saveAccess(c, d)
 	if !slices.ContainsFunc(shortages, func(shortage error) bool { return errors.Is(err, shortage) }) {
 		s.shortSince = time.Time{}
@@ -237,7 +237,7 @@ func (a *accessControl) follow(n *node.Node, c *controller.Controller, log *slog
 		}
 		changed := !equalDynamic(d, a.current)
 		if changed || saver.pending() {
-			if err := saver.save(a.file, d, time.Now()); err != nil {
+			if err := saver.attempt(a.file, d, time.Now()); err != nil {
 				n.Fail(err)
 			}
 		}

@@ -30,7 +30,7 @@ func TestSavingAccessOutlastsAShortage(t *testing.T) {
 	disk := &refusingFS{FS: fs.NewDouble(), err: syscall.ENOSPC}
 	c, began := &config.Config{MetadataLogDir: "/", Host: &host.Host{FS: disk}}, time.Now()
 	var s accessSaver
-	saveAfter := func(d time.Duration) error { return s.save(c, config.Dynamic{}, began.Add(d)) }
+	saveAfter := func(d time.Duration) error { return s.attempt(c, config.Dynamic{}, began.Add(d)) }
 
 	require.NoError(t, saveAfter(0))
 	require.True(t, s.pending())
@@ -44,5 +44,5 @@ func TestSavingAccessOutlastsAShortage(t *testing.T) {
 	require.ErrorIs(t, saveAfter(time.Hour+node.DefaultShortageTimeout), syscall.EMFILE)
 
 	disk.err = syscall.EIO
-	require.ErrorIs(t, new(accessSaver).save(c, config.Dynamic{}, began), syscall.EIO)
+	require.ErrorIs(t, new(accessSaver).attempt(c, config.Dynamic{}, began), syscall.EIO)
 }
