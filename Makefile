@@ -296,7 +296,8 @@ staticcheck: bin/tools/staticcheck
 # A scan of a small package tests whether the vulnerability database is reachable. If it is not, the same
 # reports are fetched from a module proxy; without either, the check is skipped. Findings in only the
 # standard library depend on the Go toolchain, so they are printed but do not fail the target. The
-# registry is scanned through its cloud command, which imports all of it.
+# registry is scanned through its cloud command, which imports all of it. A scan of the calls takes minutes,
+# so it runs only if the scan of the imports finds a vulnerable package in another module.
 govulncheck: bin/tools/govulncheck
 	@m=.; db=; scan() { bin/tools/govulncheck -C $$m $$db $$1 2>&1; }; \
 	case "$$(scan ./docs/models)" in *'fetching vulnerabilities'*) \
@@ -304,9 +305,11 @@ govulncheck: bin/tools/govulncheck
 		if [ -z "$$dir" ]; then echo 'govulncheck: SKIPPED: no vulnerability database'; exit 0; fi; \
 		rm -rf out/vulndb; GOWORK=off go -C tools run ./vulndb "$$dir" "$(CURDIR)/out/vulndb" || exit 1; \
 		db="-db file://$(CURDIR)/out/vulndb" ;; esac; \
-	for m in ./ ./impl/registry/cloud/; do out=$$(scan ./...); rc=$$?; \
+	for m in ./ ./impl/registry/cloud/; do out=$$(scan '-scan package ./...'); rc=$$?; \
+	case "$$out" in *' Module: '*) out=$$(scan ./...); rc=$$? ;; esac; \
 	case "$$rc $$out" in 0*) echo "$$m: $$out" ;; \
-	*'vulnerabilities from the Go standard library.'* | *'vulnerability from the Go standard library.'*) \
+	*' Module: '*) echo "$$m: $$out"; exit 1 ;; \
+	3*' Standard library'*) \
 		echo "$$out" | grep -E '^Vulnerability|Found in|Fixed in'; echo "govulncheck: $$(go version) has these vulnerabilities; upgrade Go to fix them" ;; \
 	*) echo "$$m: $$out"; exit $$rc ;; esac; done
 
