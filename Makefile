@@ -85,6 +85,7 @@ deep-coverage:
 	go test -count=1 -timeout 2h -run 'TestCover|TestEachPropertyIsNeeded|TestDefaultModelsCatch' ./spec/audit -deep-cover -deep-needed -catches
 
 deep-simulation:
+	$(MAKE) defects
 	$(MAKE) simulate EXACT=1 SIMFLAGS='-for $(SIMTIME)'
 	bin/tracegen sim -programs all -check -exact -all-met -seeds 1001-1300 -parallel $(PARALLEL) -out out/simulated/paths
 	go test -count=1 -v -timeout 2h -run 'TestUndoneFixes|TestPlantedFaults' ./cmd/tracegen -undone 300 -planted
