@@ -153,6 +153,7 @@ var scripts = flag.Uint64("scripts", 3, "number of random scripts to crash at ev
 
 // TestStartSweep is like TestCrashSweep, for operations that move the log start.
 func TestStartSweep(t *testing.T) {
+	skipSlowRace(t)
 	for _, cfg := range some(testConfigs) {
 		points, crashes := sweep(t, cfg, startScript(t), fs.Crash, 1)
 		t.Logf("%+v: %d crash points, %d crashes", cfg, points, crashes)
@@ -175,6 +176,7 @@ func TestCrashSweepRandomScripts(t *testing.T) {
 }
 
 func TestFailureSweep(t *testing.T) {
+	skipSlowRace(t)
 	for _, fault := range []fs.Fault{fs.Error, fs.TornWrite, fs.DiskFull} {
 		points, crashes := sweep(t, testConfigs[fault%3], sweepScript(t), fault, 1)
 		t.Logf("fault %d: %d points, %d crashes", fault, points, crashes)

@@ -38,6 +38,9 @@ func requireNoSecondVote(t *testing.T, acted, file []byte, state *smallfile.Stat
 }
 
 func TestSettleElection(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	files := elections(t)
 	for i, saved := range files {
 		crashed, stopped := &smallfile.State{Election: saved}, &smallfile.State{Election: saved, Stopped: &smallfile.LogEnd{Offset: 1}}

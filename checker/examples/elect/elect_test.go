@@ -54,6 +54,9 @@ func TestCounts(t *testing.T) {
 
 func TestDepthFirst(t *testing.T) {
 	for _, twice := range []bool{false, true} {
+		if twice && testing.Short() {
+			continue // slow with the race detector, and a depth-first search has one goroutine
+		}
 		r := checkertest.CompareOrders(t, func() checker.Spec[elect.State] {
 			m, err := elect.New(3, 2)
 			require.NoError(t, err)
