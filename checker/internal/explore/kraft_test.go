@@ -23,6 +23,9 @@ func runner(m *kraft.Model, v kraft.Variant) func(explore.Options) (*report.Resu
 // A search with symmetry can report the same counts as a search without it, both in one process and on several
 // ranks.
 func TestUnreducedCounts(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	restart, _ := models.ModelNamed("vote-restart")
 	snapshot, _ := models.ModelNamed("snapshot")
 	seven := &kraft.Model{Name: "seven", Voters: 5, Observers: 2, Epochs: 1, InFlight: 2, MergeFlush: true}
