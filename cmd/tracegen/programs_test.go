@@ -75,7 +75,7 @@ func TestProgramsAllMet(t *testing.T) {
 	require.NotContains(t, stderr, "checked: election won")
 }
 
-// The command of an ordinary run's failure says whether it repeats that. Scripts stand in for the exact build.
+// After an ordinary run fails, the printed command states whether it repeats the failure. Scripts replace the exact build.
 func TestFailureIsRetriedExactly(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("needs a shell")

@@ -73,7 +73,7 @@ func TestOldSoftwareAnswersNoPreVote(t *testing.T) {
 	}
 }
 
-// A refusal names the step, and says whether walks show harm. Only harm ends the check.
+// A refusal names the step, and reports whether walks show harm. Only harm ends the check.
 func TestRefusalSaysWhetherHarmWasShown(t *testing.T) {
 	for mutation, says := range map[string]string{"majority-of-one-less": "Harm was shown: ", "": "No harm was shown"} {
 		m, few := *election, *election.Walks

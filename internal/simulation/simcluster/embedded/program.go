@@ -174,7 +174,7 @@ func (e *Program) main(n *simcluster.Node, p *simhost.Process, cfg replicated.Co
 	defer cancel()
 	opened, err := replicated.Open(opening, cfg)
 	if ended := opening.Err(); ended != nil && errors.Is(err, ended) {
-		return errors.Join(ended, err) // Open first says what it has waited for
+		return errors.Join(ended, err) // Open first reports what it has waited for
 	} else if err != nil {
 		return err
 	}
