@@ -108,9 +108,10 @@ deep-interop:
 	CI= go test -tags interop -count=1 -timeout 3h -v ./interop -recording.faults -recording.for 30m
 
 deep-suite:
-	rm -rf out/suite out/restarts
+	rm -rf out/suite out/restarts out/operations
 	go test -tags interop -count=1 -timeout 3h -v ./interop -run TestSuite -suite "$(CURDIR)/out/suite"
 	go test -tags interop -count=1 -timeout 1h -v ./interop -run TestDoctorDuringRestarts -doctor.dir "$(CURDIR)/out/restarts"
+	go test -tags interop -count=1 -timeout 1h -v ./interop -run TestDoctorOnOperations -doctor.dir "$(CURDIR)/out/operations"
 
 deep-pods:
 	OPERATIONS=30 $(MAKE) deploy
