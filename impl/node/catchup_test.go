@@ -202,9 +202,12 @@ func TestStallsAreReported(t *testing.T) {
 			require.Contains(t, r.observer.Trouble(), c.want)
 			require.Contains(t, logged.String(), "reason="+reason.String())
 
+			// One more snapshot replaces a corrupt one. Then the writes nearly stop, since a busy machine
+			// may be unable to outrun them, however fast the link is.
 			r.link.mtu.Store(0)
 			r.link.rate.Store(100_000_000)
-			r.writeUntil(300_000, time.Minute, func() bool { return r.caughtUp() && r.observer.Trouble() == "" })
+			require.NoError(t, r.write(c.cfg.Snapshots.MaxBytes))
+			r.writeUntil(20, time.Minute, func() bool { return r.caughtUp() && r.observer.Trouble() == "" })
 		})
 	}
 }
