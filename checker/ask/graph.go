@@ -10,7 +10,6 @@ import (
 
 	"gonum.org/v1/gonum/graph"
 	"gonum.org/v1/gonum/graph/encoding"
-	"gonum.org/v1/gonum/graph/encoding/dot"
 	"gonum.org/v1/gonum/graph/multi"
 
 	"github.com/quorate/quorate/checker/contract"
@@ -198,26 +197,6 @@ func namesIn(info *contract.Info, set contract.PropSet) (names []string) {
 		}
 	}
 	return names
-}
-
-// DOT encodes the graph for Graphviz. Initial states have a double border, states that violate an invariant are
-// red, and states without successors are grey. In formats with tooltips, hovering over a state shows all its
-// fields.
-func (g *StateGraph) DOT() ([]byte, error) {
-	return dot.MarshalMulti(dotGraph{g.DirectedGraph}, quote(g.Name), "", "\t")
-}
-
-// dotGraph adds attributes for all nodes and edges.
-type dotGraph struct{ *multi.DirectedGraph }
-
-// DOTAttributers implements dot.Attributers.
-func (dotGraph) DOTAttributers() (g, node, edge encoding.Attributer) {
-	return &encoding.Attributes{{Key: "ranksep", Value: "0.6"}},
-		&encoding.Attributes{
-			{Key: "shape", Value: "box"}, {Key: "style", Value: quote("rounded,filled")}, {Key: "fillcolor", Value: quote("#ffffff")},
-			{Key: "fontname", Value: "monospace"}, {Key: "fontsize", Value: "10"},
-		},
-		&encoding.Attributes{{Key: "fontname", Value: "monospace"}, {Key: "fontsize", Value: "10"}, {Key: "color", Value: quote("#607d8b")}}
 }
 
 // MarshalJSON encodes the states, with all their fields, and the steps.
