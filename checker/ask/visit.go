@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/explore"
@@ -36,7 +37,7 @@ type Disabled struct {
 // Visit follows a path through a model returned by [Erase]. The path's first number selects an initial state, and
 // each later one an element of [Position.Steps].
 func Visit(model Runnable, path []uint32) (*Position, error) {
-	return visit(model, len(path), func(i int, names []string) (int, error) {
+	return visit(model, len(path), func(i int, names []string, _ describer) (int, error) {
 		if int(path[i]) >= len(names) {
 			return 0, fmt.Errorf("the path has no step %d: it belongs to another model, or the model has changed", i)
 		}
@@ -46,7 +47,7 @@ func Visit(model Runnable, path []uint32) (*Position, error) {
 
 // VisitNamed is like [Visit] for a path of [Position.Names], which keeps its meaning when the model is edited.
 func VisitNamed(model Runnable, path []string) (*Position, error) {
-	return visit(model, len(path), func(i int, names []string) (int, error) {
+	return visit(model, len(path), func(i int, names []string, _ describer) (int, error) {
 		n := slices.Index(names, path[i])
 		if n < 0 {
 			return 0, fmt.Errorf("step %d of the path, %q, is not enabled: the path belongs to another model, or the model has changed", i, path[i])
@@ -55,8 +56,25 @@ func VisitNamed(model Runnable, path []string) (*Position, error) {
 	})
 }
 
+// VisitTrace is like [Visit] for a behaviour of the model, such as a counterexample.
+func VisitTrace(model Runnable, trace []report.TraceStep) (*Position, error) {
+	return visit(model, len(trace), func(i int, names []string, after describer) (int, error) {
+		s := &trace[i]
+		for n, name := range names {
+			sameStep := i == 0 || strings.HasPrefix(name, report.Taken(s.Actor, s.Step, s.Message))
+			if sameStep && slices.Equal(after(n), s.Fields) {
+				return n, nil
+			}
+		}
+		return 0, fmt.Errorf("step %d of the behaviour, %q, is not enabled", i, s.Step)
+	})
+}
+
 // picker returns the index of step i of a path among the names of the enabled steps.
-type picker func(i int, names []string) (int, error)
+type picker func(i int, names []string, after describer) (int, error)
+
+// describer returns the fields of the state after one of the enabled steps.
+type describer func(n int) []contract.Field
 
 func visit(model Runnable, length int, pick picker) (_ *Position, err error) {
 	defer explore.Recover(&err)
@@ -103,7 +121,7 @@ func (e erased) visit(length int, pick picker) (p *Position, err error) {
 	var path []uint32
 	var last explore.Successor
 	for i := range length {
-		n, err := pick(i, p.Names)
+		n, err := pick(i, p.Names, func(n int) []contract.Field { return e.spec.Describe(next[n].State) })
 		if err != nil {
 			return nil, err
 		}

@@ -307,7 +307,7 @@ func (p *Program) showBug(cmd *cobra.Command, f *runFlags, id string) error {
 	if f.output.Format == formatJSON {
 		return f.output.result(gate.Of(in), module.Variant{Mutation: mu.ID}, a.Result)
 	}
-	f.output.Behaviours = a.Result.Behaviours(titleOf(in.Name, module.Variant{Mutation: mu.ID}))
+	f.output.keep(a.Result.Behaviours(titleOf(in.Name, module.Variant{Mutation: mu.ID})))
 	if err := f.output.writeText(out, a.Result.WriteText, a.Result.WriteBrief, a.Result.HasBehaviour()); err != nil {
 		return err
 	}

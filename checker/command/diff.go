@@ -95,6 +95,7 @@ reached first.`,
 	flags.BoolVar(&opt.Count, "count", false, "explore both sides to the end and count the states that they share")
 	f.registerLimits(cmd)
 	f.output.Register(cmd)
+	f.output.hide.register(cmd)
 	models.register(cmd, "the model")
 	return cmd
 }

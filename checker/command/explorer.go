@@ -25,13 +25,15 @@ import (
 func (p *Program) explore() *cobra.Command {
 	f, models := p.flags()
 	var port uint16
+	var hide hiding
 	cmd := &cobra.Command{
 		Use:   "explore -model NAME",
 		Short: "Step through a model in a browser",
 		Long: `Serve a page on which you choose each step of a model, see why other actions are
 disabled, and go back. The address of a page identifies its path, so anyone who runs the
 same command can open it, also after an edit that keeps those steps enabled.
-The server listens on 127.0.0.1 until it is interrupted.`,
+The address /violation searches for a shortest counterexample to a safety property, and
+opens at its last step. The server listens on 127.0.0.1 until it is interrupted.`,
 		Example: p.example("explore", "-model MODEL"),
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -43,9 +45,10 @@ The server listens on 127.0.0.1 until it is interrupted.`,
 			if err != nil {
 				return fmt.Errorf("%w: choose another -port", err)
 			}
-			server := &http.Server{Handler: &explorer{model: model}, ReadHeaderTimeout: time.Minute}
+			server := &http.Server{Handler: &explorer{model: model, hide: hide.names}, ReadHeaderTimeout: time.Minute}
 			defer context.AfterFunc(Context(cmd), func() { server.Close() })()
 			fmt.Fprintf(cmd.OutOrStdout(), "http://%s/\n", listener.Addr())
+			fmt.Fprintf(cmd.ErrOrStderr(), "http://%s/violation opens at the first violation\n", listener.Addr())
 			if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
 				return err
 			}
@@ -54,12 +57,16 @@ The server listens on 127.0.0.1 until it is interrupted.`,
 	}
 	f.registerVariant(cmd)
 	models.register(cmd, "the model")
+	hide.register(cmd)
 	cmd.Flags().Uint16Var(&port, "port", 7595, "the port to listen on; 0 picks a free one")
 	return cmd
 }
 
 // maxPath limits the length of a path, since every request replays the whole path.
 const maxPath = 1000
+
+// maxSearched limits the states of the search for a violation, during which the server answers no other request.
+const maxSearched = 2_000_000
 
 //go:embed explore.html.tmpl
 var explorerText string
@@ -70,11 +77,16 @@ var explorerPage = sync.OnceValue(func() *template.Template { return template.Mu
 type explorer struct {
 	mu    sync.Mutex // mu guards the model, whose scratch memory is not safe for concurrent use.
 	model checker.Runnable
+	hide  []string
 }
 
 func (e *explorer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if host, _, _ := net.SplitHostPort(r.Host); host != "127.0.0.1" && host != "localhost" {
 		http.Error(w, "open this page at 127.0.0.1 or localhost", http.StatusForbidden)
+		return
+	}
+	if r.URL.Path == "/violation" {
+		e.redirectToViolation(w, r)
 		return
 	}
 	if r.URL.Path != "/" && r.URL.Path != "/diagram" {
@@ -88,6 +100,30 @@ func (e *explorer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	page.WriteTo(w)
+}
+
+// redirectToViolation answers with the address of a shortest counterexample, or says why there is none.
+func (e *explorer) redirectToViolation(w http.ResponseWriter, r *http.Request) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	// One worker finds the same counterexample every time.
+	result, err := e.model.Run(checker.Options{Context: r.Context(), Workers: 1, MaxDistinct: maxSearched})
+	var at *ask.Position
+	if err == nil && len(result.Violations) > 0 {
+		at, err = ask.VisitTrace(e.model, result.Violations[0].Trace)
+	}
+	switch {
+	case err != nil:
+		http.Error(w, err.Error(), http.StatusInternalServerError)
+	case at != nil:
+		http.Redirect(w, r, "/?"+url.Values{"step": at.Path}.Encode(), http.StatusSeeOther)
+	case result.Status == checker.Limit:
+		text := "no verdict: the first %s states violate no safety property. The command check searches further"
+		http.Error(w, fmt.Sprintf(text, report.Thousands(result.Distinct)), http.StatusNotFound)
+	default:
+		text := "none of the %s states violates a safety property. The command live checks liveness"
+		http.Error(w, fmt.Sprintf(text, report.Thousands(result.Distinct)), http.StatusNotFound)
+	}
 }
 
 // visit follows the steps that a query names, or those that it numbers as in path=0.3.1.
@@ -120,6 +156,7 @@ func (e *explorer) render(page *bytes.Buffer, query url.Values, diagram bool) er
 	}
 	info := e.model.Info()
 	if diagram {
+		report.Hide(at.Trace, e.hide)
 		b := report.Behaviour{Title: info.Name, Legend: info.Legend, Processes: info.Processes, Trace: at.Trace, Bad: at.Violated != nil}
 		for _, property := range at.Violated {
 			b.Verdict = append(b.Verdict, "violates "+property)
@@ -128,7 +165,8 @@ func (e *explorer) render(page *bytes.Buffer, query url.Values, diagram bool) er
 	}
 	return explorerPage().Execute(page, struct {
 		*ask.Position
-		Name string
-		Back []string
-	}{at, info.Name, at.Path[:max(0, len(at.Path)-1)]})
+		Name  string
+		Back  []string
+		Short func(string) string
+	}{at, info.Name, at.Path[:max(0, len(at.Path)-1)], report.Shortener(at.Trace)})
 }

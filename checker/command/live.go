@@ -195,14 +195,13 @@ func (p *Program) liveSome(cmd *cobra.Command, f *runFlags, names, properties []
 		if _, err := gate.Confirm(r); err != nil {
 			return err
 		}
+		f.output.keep(report.Counterexamples(l.Name, r.Legend, r.Processes, r.Violations))
 		switch {
 		case f.json:
 			if err := json.NewEncoder(out).Encode(liveReport{runName{Model: l.Name, Module: l.module.Name, Mutation: f.mutate}, r}); err != nil {
 				return err
 			}
-		case f.output.Draws():
-			f.output.Behaviours = append(f.output.Behaviours, report.Counterexamples(l.Name, r.Legend, r.Processes, r.Violations)...)
-		default:
+		case !f.output.Draws():
 			if f.mutate != "" {
 				fmt.Fprintf(out, "\nwith mutation %s, ", f.mutate)
 			}

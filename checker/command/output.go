@@ -40,6 +40,7 @@ type Output struct {
 	Behaviours []report.Behaviour
 
 	report string // "junit", "json", or none
+	hide   hiding
 	cmd    *cobra.Command
 	runs   []*runReport
 }
@@ -53,9 +54,10 @@ func (o *Output) Register(cmd *cobra.Command) {
 	Complete(cmd, "format", Fixed(formats...))
 }
 
-// registerDetails adds -details, for commands that abbreviate behaviours by default.
+// registerDetails adds -details and -hide, for commands that abbreviate behaviours by default.
 func (o *Output) registerDetails(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&o.Details, "details", false, "show the fields that each step changes, its messages, and all tables")
+	o.hide.register(cmd)
 }
 
 // writeText writes the brief text, or the full text with -details, and a hint on how to see more of a behaviour.
@@ -129,7 +131,7 @@ func writable(file string) error {
 
 // show writes an answer as JSON or as text, and keeps its behaviours for Finish.
 func (o *Output) show(answer any, behaviours []report.Behaviour, text func(io.Writer) error) error {
-	o.Behaviours = append(o.Behaviours, behaviours...)
+	o.keep(behaviours)
 	switch {
 	case o.Format == formatJSON:
 		return json.NewEncoder(o.cmd.OutOrStdout()).Encode(answer)
@@ -137,6 +139,14 @@ func (o *Output) show(answer any, behaviours []report.Behaviour, text func(io.Wr
 		return nil // standard output carries the picture
 	}
 	return text(o.cmd.OutOrStdout())
+}
+
+// keep keeps behaviours for Finish, and applies -hide to them. Call it before their result is printed.
+func (o *Output) keep(behaviours []report.Behaviour) {
+	for _, b := range behaviours {
+		o.hide.apply(b.Trace)
+	}
+	o.Behaviours = append(o.Behaviours, behaviours...)
 }
 
 // result prints the result of a run.
@@ -154,6 +164,9 @@ func titleOf(model string, v module.Variant) string {
 
 // Finish writes the file. It is called once, when all runs have ended.
 func (o *Output) Finish() error {
+	if len(o.hide.names) > 0 {
+		o.hide.warn(o.cmd.ErrOrStderr(), o.cmd.Root().Name())
+	}
 	switch {
 	case o.report != "":
 		return o.write(func(w io.Writer) error { return writeReport(w, o.cmd.Root().Name(), o.report, o.runs) })

@@ -87,6 +87,7 @@ reported), with 1 if it is rejected, and with 3 if there is no verdict.`,
 		},
 	}
 	f.output.Register(cmd)
+	f.output.hide.register(cmd)
 	Profiled(cmd)
 	f.registerVariant(cmd)
 	models.register(cmd, "the model")

@@ -192,12 +192,7 @@ func addReceive[S, M any](m *Model[S], name string, network func(*S) *Network[M]
 		}
 		return n.c.Firsts(func(a, b *Envelope[M]) bool { return a.onLinkOf(b) && (n.FIFO || sameBody(codec, a, b)) })
 	}
-	d.AddNetwork(func(s machine.State) (all []report.Envelope) {
-		for e := range network((*S)(s)).All() {
-			all = append(all, e.drawn())
-		}
-		return all
-	})
+	d.AddNetwork(func(s machine.State) any { return network((*S)(s)) })
 	messages := machine.Arguments[S, Envelope[M]]{
 		Choose: offered, Sorted: true, Actor: actorOf(reflect.TypeFor[Envelope[M]]()),
 		Received: func(e unsafe.Pointer) report.Envelope { return (*Envelope[M])(e).drawn() },

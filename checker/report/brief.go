@@ -53,5 +53,5 @@ func (t *TraceStep) brief() string {
 // end writes the last state of a behaviour.
 func (p *Printer) end(trace []TraceStep) {
 	p.Line("       then")
-	p.Whole(trace[len(trace)-1].Fields)
+	p.Whole(shown(trace)[len(trace)-1].Fields)
 }

@@ -87,18 +87,18 @@ var diagramTemplates = template.Must(template.ParseFS(diagramFiles, "*.tmpl"))
 // WriteSVG writes the diagram as a self-contained SVG image, without fonts or scripts. Hovering over a step shows
 // the whole state after it. The image follows the viewer's light or dark theme.
 func (d *Behaviour) WriteSVG(w io.Writer) error {
-	return diagramTemplates.ExecuteTemplate(w, "diagram.svg.tmpl", draw(d))
+	return diagramTemplates.ExecuteTemplate(w, "diagram.svg.tmpl", draw(d, imageWidth))
 }
 
 // WritePage writes the diagrams as one self-contained HTML page. The arrow keys move through the steps, and a side
-// panel shows the state after the current step.
+// panel shows the state after the current step. A violation opens at its last step.
 func WritePage(w io.Writer, title string, list []Behaviour) error {
 	page := struct {
 		Title    string
 		Drawings []*drawing
 	}{Title: title}
 	for i := range list {
-		page.Drawings = append(page.Drawings, draw(&list[i]))
+		page.Drawings = append(page.Drawings, draw(&list[i], pageWidth))
 	}
 	return diagramTemplates.ExecuteTemplate(w, "diagram.html.tmpl", page)
 }

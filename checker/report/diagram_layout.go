@@ -26,6 +26,15 @@ const (
 	drawMinCard  = 132
 	drawMaxCard  = 236
 	drawMaxNotes = 300
+	// A drawing that is too wide for its window may shrink to these.
+	drawMinGutter = 32
+	drawMinNotes  = 150
+)
+
+// The widths that a drawing may take in a window of 1,400 pixels: as an image, and beside the panel of a page.
+const (
+	imageWidth = 1380
+	pageWidth  = 1040
 )
 
 const besideProcesses = "global state" // the heading of what belongs to none
@@ -88,14 +97,20 @@ type drawnText struct {
 type drawnRun struct{ Class, Text string }
 
 type drawnArrow struct {
-	Path           string
-	Tone           string // the style of the line and its label: "", "lost", "copy" or "waiting"
-	Label          string
-	LabelX, LabelY int
+	Path   string
+	Tone   string // the style of the line and its label: "", "lost", "copy" or "waiting"
+	Label  string
+	LabelX int
+	Lines  []drawnLabel // of Label
 	// Mark is drawn at the end: "head", "cross", "split" or "open".
 	Mark         string
 	MarkX, MarkY int
 	Left         bool // the head points to the left
+}
+
+type drawnLabel struct {
+	Text string
+	Y    int
 }
 
 type drawnLoop struct {
@@ -120,6 +135,8 @@ type drawnField struct {
 	// For a set, these replace Old.
 	Removed []string `json:"removed,omitempty"`
 	Added   []string `json:"added,omitempty"`
+	// Items replace Value if it is a network.
+	Items []string `json:"items,omitempty"`
 }
 
 // inFlight is a message that has been sent but not yet received.
@@ -135,19 +152,23 @@ type inFlight struct {
 
 // layout positions the parts of a diagram, from top to bottom.
 type layout struct {
-	d        *Behaviour
-	out      *drawing
-	card     int // width of a card
-	notes    int // width of the column for global fields; 0 if there is none
-	columns  int
-	y        int
-	flight   []*inFlight
-	messages bool // whether steps report the messages that they receive and send
+	d         *Behaviour
+	out       *drawing
+	card      int // width of a card
+	notes     int // width of the column for global fields; 0 if there is none
+	gutter    int
+	columns   int
+	y         int
+	flight    []*inFlight
+	messages  bool     // whether steps report the messages that they receive and send
+	envelopes bool     // whether they do so as Traffic
+	networks  []string // the paths of the fields that hold such messages
 }
 
-func draw(behaviour *Behaviour) *drawing {
+// draw lays out a behaviour, if possible within a width.
+func draw(behaviour *Behaviour, width int) *drawing {
 	d := new(*behaviour)
-	d.Processes = slices.Clone(d.Processes)
+	d.Processes, d.Trace = slices.Clone(d.Processes), shown(d.Trace)
 	lowest, highest := endpoints(d.Trace)
 	for highest >= len(d.Processes) {
 		d.Processes = append(d.Processes, "n"+strconv.Itoa(len(d.Processes)))
@@ -158,14 +179,18 @@ func draw(behaviour *Behaviour) *drawing {
 		}
 	}
 	a := &layout{d: d, out: &drawing{Title: d.Title, Bad: d.Bad, About: d.Verdict, Notation: d.Legend}}
-	a.messages = hasMessages(d.Trace)
+	a.messages, a.envelopes = hasMessages(d.Trace), hasTraffic(d.Trace)
+	if source := sourceOf(behaviour.Trace); source != nil {
+		a.networks = source.Networks()
+	}
 	a.columns = len(d.Processes)
 	for n, s := range d.Trace {
-		if n > 0 && s.Process < 0 && s.Message == "" || lowest < 0 {
+		hasCard := n > 0 && s.Message == "" && !onlyLoses(&s)
+		if hasCard && s.Process < 0 || lowest < 0 {
 			a.columns = len(d.Processes) + 1 // the environment
 		}
 	}
-	a.measure()
+	a.measure(width)
 	a.heading()
 	for n := range d.Trace {
 		a.out.States = append(a.out.States, a.state(n))
@@ -192,11 +217,11 @@ func (a *layout) column(process int) int {
 }
 
 func (a *layout) center(process int) int {
-	return drawMargin + drawNumbers + a.card/2 + a.column(process)*(a.card+drawGutter)
+	return drawMargin + drawNumbers + a.card/2 + a.column(process)*(a.card+a.gutter)
 }
 
 func (a *layout) notesX() int {
-	return drawMargin + drawNumbers + a.columns*(a.card+drawGutter)
+	return drawMargin + drawNumbers + a.columns*(a.card+a.gutter)
 }
 
 // owner returns the process that a field belongs to, or -1 if there is none.
@@ -232,12 +257,17 @@ func (t drawnText) String() string {
 	return b.String()
 }
 
+// isDrawn reports whether a field holds messages that are shown as arrows.
+func (a *layout) isDrawn(path string) bool {
+	return a.messages && strings.HasPrefix(path, "network.") || slices.Contains(a.networks, path)
+}
+
 // fields returns the fields of state n by process. Global fields have the key -1.
 func (a *layout) fields(n int) map[int][]drawnText {
 	by := map[int][]drawnText{}
 	for _, f := range a.d.Trace[n].Fields {
-		if f.Value == "" || a.messages && n > 0 && strings.HasPrefix(f.Path, "network.") {
-			continue // messages are shown as arrows
+		if f.Value == "" || a.isDrawn(f.Path) && (n > 0 || a.d.Trace[0].Traffic != nil) {
+			continue
 		}
 		process, name := a.owner(f.Path)
 		by[process] = append(by[process], drawnText{Runs: []drawnRun{{"path", name + " "}, {"is", f.Value}}})
@@ -253,7 +283,7 @@ func (a *layout) changes(n int) map[int][]drawnText {
 	}
 	by := map[int][]drawnText{}
 	for _, c := range Changes(a.d.Trace[n-1].Fields, a.d.Trace[n].Fields) {
-		if a.messages && strings.HasPrefix(c.Path, "network.") {
+		if a.isDrawn(c.Path) {
 			continue
 		}
 		process, name := a.owner(c.Path)
@@ -274,7 +304,7 @@ func (a *layout) changes(n int) map[int][]drawnText {
 }
 
 // measure chooses the widths of cards and notes from their contents.
-func (a *layout) measure() {
+func (a *layout) measure(width int) {
 	card, notes := 0, 0
 	for n, s := range a.d.Trace {
 		for process, lines := range a.changes(n) {
@@ -286,8 +316,8 @@ func (a *layout) measure() {
 				}
 			}
 		}
-		if n > 0 {
-			card = max(card, utf8.RuneCountInString(s.Step))
+		if n > 0 && !onlyLoses(&s) {
+			card = max(card, utf8.RuneCountInString(cardTitle(&s)))
 		}
 		for _, in := range s.Inner {
 			card = max(card, utf8.RuneCountInString(in.Step))
@@ -297,11 +327,33 @@ func (a *layout) measure() {
 	if notes > 0 {
 		a.notes = min(TextWidth(max(notes, len(besideProcesses)))+2*drawPad, drawMaxNotes)
 	}
-	a.out.Width = a.notesX() + a.notes + drawMargin
-	if a.notes == 0 {
-		a.out.Width -= drawGutter
+	a.gutter = drawGutter
+	// Up to three processes stay legible when the viewer scales them down, and their lanes need the wide gutter.
+	if a.envelopes || len(a.d.Processes) > 3 {
+		a.shrink(width)
 	}
-	a.out.Width = max(a.out.Width, 2*drawMargin+TextWidth(utf8.RuneCountInString(a.d.Title))*13/11)
+	a.out.Width = max(a.width(), 2*drawMargin+TextWidth(utf8.RuneCountInString(a.d.Title))*13/11)
+}
+
+// width returns the width of the columns and margins.
+func (a *layout) width() int {
+	if a.notes == 0 {
+		return a.notesX() - a.gutter + drawMargin
+	}
+	return a.notesX() + a.notes + drawMargin
+}
+
+// shrink narrows the gutters, then the notes and then the cards, until the drawing fits or they are at their minimum.
+func (a *layout) shrink(width int) {
+	for a.width() > width && a.gutter > drawMinGutter {
+		a.gutter--
+	}
+	for a.width() > width && a.notes > drawMinNotes {
+		a.notes--
+	}
+	for a.width() > width && a.card > drawMinCard {
+		a.card--
+	}
 }
 
 // legendWidth is the visible width of a diagram next to the side panel in a 1280-pixel window.
@@ -368,6 +420,9 @@ func (a *layout) whole(n int) {
 	a.row(n, fields, func(row *drawnStep) {
 		row.End = n > 0
 		a.placeCards(row, fields, a.y, "initial")
+		if n == 0 {
+			a.traffic(row, &a.d.Trace[0])
+		}
 	})
 }
 
@@ -375,7 +430,7 @@ func (a *layout) whole(n int) {
 func (a *layout) step(n int) {
 	s, changes := &a.d.Trace[n], a.changes(n)
 	a.row(n, changes, func(row *drawnStep) {
-		parts := append([]InnerStep{{Process: s.Process, Step: s.Step, Message: s.Message, Sends: s.Sends}}, s.Inner...)
+		parts := append([]InnerStep{{Process: s.Process, Step: cardTitle(s), Message: s.Message, Sends: s.Sends}}, s.Inner...)
 		if t := s.Traffic; t != nil && t.Received != nil {
 			a.arrive(row, *t.Received, false, t.Kept)
 		}
@@ -383,7 +438,7 @@ func (a *layout) step(n int) {
 			if part.Message != "" {
 				a.receive(row, &part, func(f *inFlight) bool { return f.text == part.Message }, k == 0 && s.Process < 0, k == 0 && s.Kept)
 			}
-			if k == 0 && s.Process < 0 && s.Message != "" || part.Lost {
+			if k == 0 && s.Process < 0 && s.Message != "" || part.Lost || onlyLoses(s) {
 				continue
 			}
 			var lines []drawnText // the environment's changes go in the column for global fields
@@ -394,15 +449,8 @@ func (a *layout) step(n int) {
 			a.y = a.place(row, part.Process, part.Step, lines, a.y, "step")
 			a.send(part.Process, part.Sends)
 		}
-		if t := s.Traffic; t != nil {
-			for _, e := range t.Sent {
-				a.send(e.From, []Sent{{e.Body, e.To}})
-			}
-			for _, e := range t.Lost {
-				a.arrive(row, e, true, false)
-			}
-		}
 		a.placeCards(row, changes, a.y+4, "changed") // processes that changed without taking part in the step
+		a.traffic(row, s)
 	})
 }
 
@@ -521,6 +569,9 @@ func (a *layout) state(n int) drawnState {
 		f := drawnField{Part: part, Name: name, Value: value, Old: old, Changed: differs}
 		if removed, added, isSet := (Change{path, old, value}).items(); isSet {
 			f.Old, f.Removed, f.Added = "", removed, added
+		}
+		if slices.Contains(a.networks, path) {
+			f.Items = itemsOf(value)
 		}
 		return f
 	}

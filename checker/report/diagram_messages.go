@@ -3,6 +3,7 @@ package report
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"unicode/utf8"
 )
 
@@ -31,34 +32,10 @@ func (a *layout) enter(f *inFlight) {
 	a.flight = append(a.flight, f)
 }
 
-// endpoints returns the range of the processes that the traffic of a trace names. highest is -1 if there are none.
-func endpoints(trace []TraceStep) (lowest, highest int) {
-	highest = -1
-	for _, s := range trace {
-		if s.Traffic == nil {
-			continue
-		}
-		all := slices.Concat(s.Traffic.Sent, s.Traffic.Lost)
-		if s.Traffic.Received != nil {
-			all = append(all, *s.Traffic.Received)
-		}
-		for _, e := range all {
-			lowest, highest = min(lowest, e.From, e.To), max(highest, e.From, e.To)
-		}
-	}
-	return lowest, highest
-}
-
-// arrive draws the arrow of a message that is received or lost.
-func (a *layout) arrive(row *drawnStep, e Envelope, lost, kept bool) {
-	is := func(f *inFlight) bool { return e == Envelope{f.from, f.to, f.text} }
-	a.receive(row, &InnerStep{Process: e.To, Message: e.Body, Lost: lost}, is, false, kept)
-}
-
 // receive draws the arrow of a message that a step receives or, if fate is set, its loss or duplication. A kept
 // message stays in flight.
 func (a *layout) receive(row *drawnStep, part *InnerStep, is func(*inFlight) bool, fate, kept bool) {
-	y := a.y + drawBand - 6
+	y := a.y + drawBand - 6 + a.makeRoom(part.Message)
 	var f *inFlight // among the matching messages, the one that was sent first
 	if i := slices.IndexFunc(a.flight, is); i >= 0 {
 		f = a.flight[i]
@@ -70,16 +47,17 @@ func (a *layout) receive(row *drawnStep, part *InnerStep, is func(*inFlight) boo
 	if fate && f != nil {
 		to = f.to
 	}
-	arrow := drawnArrow{Label: part.Message, LabelY: y - 6, Mark: "head", MarkY: y}
+	arrow := drawnArrow{Label: part.Message, Mark: "head", MarkY: y}
+	var left, right int // the label lies between these
 	switch {
 	case f == nil && fate: // sent before the first state, by an unknown process
 		x := drawMargin + drawNumbers
 		arrow.Path, arrow.MarkX = fmt.Sprintf("M%d %dh40", x, y), x+40
-		arrow.label(a, x, x+40)
+		left, right = x, x+40
 	case f == nil:
 		x := a.center(to)
 		arrow.Path, arrow.MarkX = fmt.Sprintf("M%d %dH%d", x-a.card/2, y, x), x
-		arrow.label(a, x-a.card/2, x)
+		left, right = x-a.card/2, x
 	default:
 		x := a.center(to)
 		arrow.Left = x < f.laneX
@@ -87,10 +65,10 @@ func (a *layout) receive(row *drawnStep, part *InnerStep, is func(*inFlight) boo
 		case fate && len(part.Sends) > 0:
 			x = f.laneX
 		case fate || part.Lost:
-			x = f.laneX + (x-f.laneX)/3
+			x = a.shortOf(f, 3)
 		}
 		arrow.Path, arrow.MarkX = a.arrowPath(f, x, y), x
-		arrow.label(a, f.laneX, x)
+		left, right = f.laneX, x
 		if f.copied {
 			arrow.Tone = "copy"
 		}
@@ -106,10 +84,11 @@ func (a *layout) receive(row *drawnStep, part *InnerStep, is func(*inFlight) boo
 		}
 	}
 	if f != nil && (fate || part.Lost) {
-		arrow.label(a, f.laneX, a.center(to))
+		left, right = f.laneX, a.center(to)
 	}
+	arrow.label(a, part.Message, left, right)
 	row.Arrows = append(row.Arrows, arrow)
-	a.y += drawBand
+	a.y = y + 6
 	if !fate {
 		return
 	}
@@ -132,24 +111,51 @@ func (a *layout) arrowPath(f *inFlight, x, y int) string {
 	return fmt.Sprintf("M%d %dH%dV%dH%d", f.x, f.y, f.laneX, y, x)
 }
 
-// label centers an arrow's text between two x coordinates, keeping it within the drawing.
-func (r *drawnArrow) label(a *layout, x1, x2 int) {
-	width := TextWidth(utf8.RuneCountInString(r.Label))
+// labelRoom is the number of characters in a line of an arrow's label, without a prefix such as "in flight: ".
+func (a *layout) labelRoom() int {
+	const prefix, least = len("in flight: "), 16
+	return max(least, columnsOf(a.out.Width-2*drawMargin-drawNumbers)-prefix)
+}
+
+// wrapLabel returns the lines of a message. Only one that is wider than the drawing has several.
+func (a *layout) wrapLabel(message string) (lines []string) {
+	for rest := []drawnRun{{Text: message}}; len(rest) > 0; {
+		var line []drawnRun
+		line, rest = breakLine(rest, a.labelRoom())
+		lines = append(lines, line[0].Text)
+	}
+	return lines
+}
+
+// makeRoom returns the height of the lines of a message after the first.
+func (a *layout) makeRoom(message string) int { return (len(a.wrapLabel(message)) - 1) * drawLine }
+
+// label centers an arrow's text between two x coordinates, keeping it within the drawing. The text is a prefix and
+// the message, and its last line lies on the arrow.
+func (r *drawnArrow) label(a *layout, message string, x1, x2 int) {
+	lines, width := a.wrapLabel(message), 0
+	lines[0] = strings.TrimSuffix(r.Label, message) + lines[0]
+	for _, line := range lines {
+		width = max(width, TextWidth(utf8.RuneCountInString(line)))
+	}
 	r.LabelX = max(drawMargin+drawNumbers, min((x1+x2-width)/2, a.out.Width-drawMargin-width))
+	r.Lines = nil
+	for i, line := range lines {
+		r.Lines = append(r.Lines, drawnLabel{line, r.MarkY - 6 - (len(lines)-1-i)*drawLine})
+	}
 }
 
 // stillInFlight draws the messages that are still in flight in the last state.
 func (a *layout) stillInFlight() {
 	for _, f := range a.flight {
-		y := a.y + 16
-		x := f.laneX + (a.center(f.to)-f.laneX)/2
+		x, y := a.shortOf(f, 2), a.y+16+a.makeRoom(f.text)
 		arrow := drawnArrow{
 			Path: a.arrowPath(f, x, y), Tone: "waiting", Mark: "open", MarkX: x, MarkY: y,
-			Label: "in flight: " + f.text, LabelY: y - 6,
+			Label: "in flight: " + f.text,
 		}
-		arrow.label(a, f.laneX, a.center(f.to))
+		arrow.label(a, f.text, f.laneX, a.center(f.to))
 		a.out.End = append(a.out.End, arrow)
-		a.y += 24
+		a.y = y + 8
 	}
 	if len(a.flight) > 0 {
 		a.y += 6

@@ -1,4 +1,4 @@
 package report
 
-// Draw exports draw for tests.
-var Draw = draw
+// Draw lays out a behaviour for a page.
+func Draw(b *Behaviour) *drawing { return draw(b, pageWidth) }

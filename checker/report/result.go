@@ -215,15 +215,19 @@ type TraceStep struct {
 	// State is the value of type S; Fields describe it.
 	State  any              `json:"-"`
 	Fields []contract.Field `json:"fields"`
+
+	hidden []string // see Hide
 }
 
-// Traffic holds the messages of a step, for diagrams.
+// Traffic holds the messages of a step, for diagrams. In the first state, Sent holds the messages in flight.
 type Traffic struct {
 	// Received is nil if the step receives no message. Kept reports that the message is still in flight afterwards.
 	Received *Envelope
 	Kept     bool
 	// Lost lists the other messages that the step removes.
 	Lost, Sent []Envelope
+	// Source may be nil.
+	Source TrafficSource
 }
 
 // Envelope is a message between two processes.

@@ -128,6 +128,7 @@ func (p *Printer) Trace(trace []TraceStep) { p.Behaviour(trace, nil) }
 
 // Behaviour writes the steps, and the loop if there is one.
 func (p *Printer) Behaviour(trace []TraceStep, loop *int) {
+	trace = shown(trace)
 	for n, s := range trace {
 		if loop != nil && n == *loop+1 {
 			p.Line("       for ever:")

@@ -89,7 +89,7 @@ func retrace(spec *Erased, info *contract.Info, edges []uint32) (steps []report.
 			return nil, nil, NotRepeatable(info, "a step of a path is missing")
 		}
 		c = &list[edge]
-		next := report.TraceStep{Process: -1, Step: "initial state"}
+		next := report.TraceStep{Process: -1, Step: "initial state", Traffic: c.Detail.Traffic}
 		if state == nil {
 			next.Sentence = Narrate(spec, c.State, c.State, &next, nil)
 			if info.InitialSteps != nil {

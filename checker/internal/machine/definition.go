@@ -13,7 +13,6 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/value"
 	"github.com/quorate/quorate/checker/module"
-	"github.com/quorate/quorate/checker/report"
 )
 
 // State points to a value of a definition's state type. Only the code that copies a state or passes an argument is
@@ -42,7 +41,7 @@ type Definition struct {
 	atoms      []predicate
 	liveness   []contract.LivenessProperty
 	views      []view
-	networks   []func(State) []report.Envelope
+	networks   []*network
 	domains    []value.Domain
 	actors     []string
 	group      *Actors // nil without cached steps

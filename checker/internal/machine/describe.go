@@ -3,33 +3,38 @@ package machine
 import (
 	"fmt"
 	"reflect"
-	"slices"
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/value"
-	"github.com/quorate/quorate/checker/report"
 )
 
 // actorType is the name of the type whose values index the fields of actors.
 const actorType = "Actor"
 
 // Describe lists the parts of an encoded state. Fields that are indexed by actors are listed by actor.
-func (d *Definition) Describe(state []byte) []contract.Field {
-	var fields []contract.Field
+func (d *Definition) Describe(state []byte) (fields []contract.Field) {
+	d.visitFields(d.Decode(state), func(path string, v reflect.Value) {
+		fields = append(fields, contract.Field{Path: path, Value: value.Format(v)})
+	})
+	return fields
+}
+
+// visitFields calls visit for each part of a state that Describe lists.
+func (d *Definition) visitFields(state State, visit func(path string, v reflect.Value)) {
 	var add func(path string, v reflect.Value)
 	add = func(path string, v reflect.Value) {
 		if !value.IsRecord(v) {
-			fields = append(fields, contract.Field{Path: path, Value: value.Format(v)})
+			visit(path, v)
 			return
 		}
 		for f, field := range value.Fields(v) {
 			add(path+"."+value.Name(f.Name), field)
 		}
 	}
-	s := d.value(d.Decode(state))
+	s := d.value(state)
 	if !value.IsRecord(s) {
 		add("state", s)
-		return fields
+		return
 	}
 	for actor, more := 0, true; more; actor++ {
 		more = false
@@ -48,7 +53,6 @@ func (d *Definition) Describe(state []byte) []contract.Field {
 			add(value.Name(f.Name), field)
 		}
 	}
-	return fields
 }
 
 func (d *Definition) env(state []byte) map[string]any {
@@ -73,33 +77,4 @@ func (d *Definition) viewsOf(state []byte) (views []contract.Field) {
 		views = append(views, contract.Field{Path: v.name, Value: text})
 	}
 	return views
-}
-
-// AddNetwork adds a function that lists messages in flight, which diagrams draw as arrows.
-func (d *Definition) AddNetwork(inFlight func(State) []report.Envelope) {
-	d.networks = append(d.networks, inFlight)
-}
-
-// traffic compares the messages in flight before and after a step. It returns nil if there is no network.
-func (d *Definition) traffic(before, after []byte, s *Step) *report.Traffic {
-	if len(d.networks) == 0 {
-		return nil
-	}
-	t := new(report.Traffic)
-	for _, inFlight := range d.networks {
-		t.Lost, t.Sent = append(t.Lost, inFlight(d.Decode(before))...), append(t.Sent, inFlight(d.Decode(after))...)
-	}
-	remove := func(list *[]report.Envelope, e report.Envelope) bool {
-		i := slices.Index(*list, e)
-		if i >= 0 {
-			*list = slices.Delete(*list, i, i+1)
-		}
-		return i >= 0
-	}
-	t.Lost = slices.DeleteFunc(t.Lost, func(e report.Envelope) bool { return remove(&t.Sent, e) })
-	if received := d.rules[s.Action].received; received != nil {
-		t.Received = new(received(s.argument))
-		t.Kept = !remove(&t.Lost, *t.Received)
-	}
-	return t
 }

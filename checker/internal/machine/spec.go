@@ -121,6 +121,9 @@ func (s *spec[W]) Init(out *checker.Sink[W]) {
 	w := s.acquire()
 	for _, state := range s.d.starts {
 		s.pack(out.Slot(), w.fromPlain(stringBytes(state)), false)
+		if out.Explains() && len(s.d.networks) > 0 {
+			out.Detail.Traffic = s.d.traffic(s.drop, nil, stringBytes(state), nil)
+		}
 		out.Commit(-1, contract.Instance{}, 0, 0)
 	}
 	s.workers.Put(w)
@@ -198,7 +201,7 @@ func (s *spec[W]) collect(from *W, out *checker.Sink[W]) {
 		}
 		s.pack(out.Slot(), step.State, false)
 		if before != nil {
-			out.Detail.Traffic = s.d.traffic(before, s.plain(step.State), step)
+			out.Detail.Traffic = s.d.traffic(s.drop, before, s.plain(step.State), step)
 		}
 		commitTo(out, step)
 	})

@@ -31,11 +31,15 @@ func Scenario[S any](t testing.TB, m *model.Model[S], steps ...string) *S {
 	for i, name := range steps {
 		var labels, states []string
 		var violated []contract.PropSet
+		label, refused := strings.CutPrefix(name, "!")
+		j := -1
 		w.Next([]byte(state), func(s *machine.Step) {
+			if j < 0 && d.Rules()[s.Action].HasLabel(s.Args, label) {
+				j = len(labels)
+			}
 			labels, states, violated = append(labels, d.Rules()[s.Action].Label(s.Args)), append(states, string(s.State)), append(violated, s.Violated)
 		})
-		label, refused := strings.CutPrefix(name, "!")
-		switch j := slices.Index(labels, label); {
+		switch {
 		case refused && !declares(d, label):
 			t.Fatalf("step %d, %s, is not a step of the model in any state: check its spelling", i+1, name)
 		case refused && j >= 0:

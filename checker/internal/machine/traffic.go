@@ -1,0 +1,151 @@
+package machine
+
+import (
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/quorate/quorate/checker/internal/value"
+	"github.com/quorate/quorate/checker/report"
+)
+
+// network is a field of the state whose messages are drawn as arrows.
+type network struct {
+	get func(State) any // returns a pointer to the field
+
+	mu      sync.Mutex
+	sampled map[dropped]usedFields
+}
+
+// The fields of an envelope.
+const (
+	fromField = iota
+	toField
+	bodyField
+)
+
+// AddNetwork adds a function that returns a pointer to a network of a state.
+func (d *Definition) AddNetwork(get func(State) any) {
+	d.networks = append(d.networks, &network{get: get, sampled: map[dropped]usedFields{}})
+}
+
+func (n *network) in(s State) reflect.Value { return reflect.ValueOf(n.get(s)).Elem() }
+
+// envelopes returns the slice of the messages in flight.
+func (n *network) envelopes(s State) reflect.Value { return value.Items(n.in(s)) }
+
+func drawn(e reflect.Value) report.Envelope {
+	return report.Envelope{
+		From: int(e.Field(fromField).Int()), To: int(e.Field(toField).Int()), Body: value.Format(e.Field(bodyField)),
+	}
+}
+
+// inFlight lists the messages of all networks in an encoded state, which may be nil.
+func (d *Definition) inFlight(state []byte) (all []report.Envelope) {
+	if state == nil {
+		return nil
+	}
+	s := d.Decode(state)
+	for _, n := range d.networks {
+		for _, e := range n.envelopes(s).Seq2() {
+			all = append(all, drawn(e))
+		}
+	}
+	return all
+}
+
+// traffic compares the messages in flight before and after a step. For an initial state, before and s are nil.
+func (d *Definition) traffic(drop dropped, before, after []byte, s *Step) *report.Traffic {
+	t := &report.Traffic{Lost: d.inFlight(before), Sent: d.inFlight(after), Source: reached{d, drop, string(after)}}
+	if s == nil {
+		return t
+	}
+	remove := func(list *[]report.Envelope, e report.Envelope) bool {
+		i := slices.Index(*list, e)
+		if i >= 0 {
+			*list = slices.Delete(*list, i, i+1)
+		}
+		return i >= 0
+	}
+	t.Lost = slices.DeleteFunc(t.Lost, func(e report.Envelope) bool { return remove(&t.Sent, e) })
+	if received := d.rules[s.Action].received; received != nil {
+		t.Received = new(received(s.argument))
+		t.Kept = !remove(&t.Lost, *t.Received)
+	}
+	return t
+}
+
+// reached is the encoded state after a step. Its methods run only when the behaviour is printed or drawn.
+type reached struct {
+	d     *Definition
+	drop  dropped
+	state string
+}
+
+// Networks implements report.TrafficSource.
+func (r reached) Networks() (paths []string) {
+	s := r.d.Decode(stringBytes(r.state))
+	r.d.visitFields(s, func(path string, v reflect.Value) {
+		isField := func(n *network) bool { return v.CanAddr() && v.Addr().Interface() == n.get(s) }
+		if slices.ContainsFunc(r.d.networks, isField) {
+			paths = append(paths, path)
+		}
+	})
+	return paths
+}
+
+// ShortBodies implements report.TrafficSource.
+func (r reached) ShortBodies(trace []report.TraceStep) map[string]string {
+	var path []pathState
+	for _, s := range trace {
+		if s.Traffic == nil {
+			continue
+		}
+		if at, ok := s.Traffic.Source.(reached); ok && at.d == r.d {
+			path = append(path, pathState{at.state, s.Traffic.Received})
+		}
+	}
+	short := map[string]string{}
+	for _, n := range r.d.networks {
+		if u := newUsage(r.d, r.drop, n); u != nil {
+			maps.Copy(short, u.shortBodies(path))
+		}
+	}
+	return short
+}
+
+// HasLabel reports whether text names a step, either as Label does or without some empty fields of its message.
+func (r *Rule) HasLabel(number uint32, text string) bool {
+	arg := r.Argument(number)
+	label := r.label(arg)
+	if label == text || arg.Kind() != reflect.Struct || !r.owner.isEnvelope(arg.Type()) {
+		return label == text
+	}
+	body := arg.Field(bodyField)
+	start, isSuffix := strings.CutSuffix(label, value.Format(body)+")")
+	rest, isPrefix := strings.CutPrefix(text, start+"{")
+	rest, closed := strings.CutSuffix(rest, "})")
+	if !value.IsRecord(body) || !isSuffix || !isPrefix || !closed {
+		return false
+	}
+	if rest != "" {
+		rest += ", "
+	}
+	for f, field := range value.Fields(body) {
+		var found bool
+		if rest, found = strings.CutPrefix(rest, fieldText(f, field)+", "); !found && !value.IsEmpty(field) {
+			return false
+		}
+	}
+	return rest == ""
+}
+
+func (d *Definition) isEnvelope(t reflect.Type) bool {
+	return slices.ContainsFunc(d.networks, func(n *network) bool { return n.envelopes(d.initial[0]).Type().Elem() == t })
+}
+
+func fieldText(f reflect.StructField, v reflect.Value) string {
+	return value.Name(f.Name) + ": " + value.Format(v)
+}
