@@ -215,8 +215,8 @@ type TraceStep struct {
 	// State is the value of type S; Fields describe it.
 	State  any              `json:"-"`
 	Fields []contract.Field `json:"fields"`
-
-	hidden []string // see Hide
+	// Hidden names the fields that text and diagrams omit. See [Hide].
+	Hidden []string `json:"-"`
 }
 
 // Traffic holds the messages of a step, for diagrams. In the first state, Sent holds the messages in flight.

@@ -43,7 +43,7 @@ func Shortener(trace []TraceStep) func(string) string {
 // case: "A.log" is hidden by "log", by "A" and by "a.log". Hide returns the names that match a variable.
 func Hide(trace []TraceStep, names []string) (matched []string) {
 	for n := range trace {
-		trace[n].hidden = names
+		trace[n].Hidden = names
 		for _, name := range names {
 			isNamed := func(f contract.Field) bool { return hasPart(f.Path, name) }
 			if !slices.Contains(matched, name) && slices.ContainsFunc(trace[n].Fields, isNamed) {
@@ -72,7 +72,7 @@ func shown(trace []TraceStep) []TraceStep {
 	for n, s := range trace {
 		out[n].Step, out[n].Fields = short(s.Step), nil
 		for _, f := range s.Fields {
-			if !slices.ContainsFunc(s.hidden, func(name string) bool { return hasPart(f.Path, name) }) {
+			if !slices.ContainsFunc(s.Hidden, func(name string) bool { return hasPart(f.Path, name) }) {
 				out[n].Fields = append(out[n].Fields, contract.Field{Path: f.Path, Value: short(f.Value)})
 			}
 		}
