@@ -76,15 +76,14 @@ func (d *Driver) openSnapshots() error {
 		}
 		ids = ids[1:]
 	}
+	d.rebased = start > 0 && isRebased(d.log) // only the start that was read from the disk shows that
 	if start > 0 && len(ids) > 0 && ids[0].End > start {
 		// Kafka's log starts at a segment boundary, which is often before the snapshot.
 		if err := d.log.AdvanceStart(ids[0].End, ids[0].Epoch); err != nil {
 			return err
 		}
 	}
-	start = d.log.StartOffset()
-	d.rebased = start > 0 && isRebased(d.log)
-	d.disk.LogStart, d.disk.LogEnd = core.Offset(start), core.Offset(d.log.EndOffset())
+	d.disk.LogStart, d.disk.LogEnd = core.Offset(d.log.StartOffset()), core.Offset(d.log.EndOffset())
 	for _, id := range ids {
 		r, err := snapshot.Open(d.snap.fsys, d.dir, id)
 		if err != nil {

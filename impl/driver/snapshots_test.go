@@ -108,6 +108,14 @@ func TestInstallSnapshot(t *testing.T) {
 		Snapshots: []core.Snapshot{{ID: received, Size: int64(len(raw))}}}
 	require.Equal(t, want, again.Disk())
 	require.True(t, again.rebased)
+
+	// The digest stays unknown if the log start moves at startup, because its snapshot is gone.
+	write(t, disk, "metadata", core.SnapshotID{End: 10, Epoch: 4})
+	require.NoError(t, snapshot.Delete(disk, "metadata", stored(received)))
+	again = open(t, disk.Crash(fs.KeepAll))
+	require.EqualValues(t, 10, again.Disk().LogStart)
+	_, known := again.Digest()
+	require.False(t, known)
 }
 
 // With SnapshotDigest set, the log's digests continue after an install.
