@@ -95,6 +95,12 @@ func (d *discovery) learn(id string) error {
 		}
 	}
 	<-d.begun
+	if d.o.file != nil && d.o.node.Repair {
+		// A second copy without the id could not restore the file.
+		if _, err := metaprops.SaveCopy(d.o.host().FS, d.o.node.Dir, id); err != nil {
+			d.log.Warn("cannot write the second copy of "+metaprops.FileName+", and will retry", "error", err)
+		}
+	}
 	d.o.recordID(id)
 	d.node.LearnClusterID(id)
 	d.log.Info("learned the cluster id", "cluster", id)

@@ -63,6 +63,9 @@ var _ = add(25, "a broker with empty directories learns the id by Fetch, and reg
 	}
 	q.start()
 	p.knows("A", s)
+	second, err := os.ReadFile(p.path("d0/" + metaprops.CopyName))
+	require.NoError(t, err)
+	require.Contains(t, string(second), "cluster.id=A", "the second copy must be able to restore the id")
 	for i, before := range dirs {
 		before.Version, before.ClusterID = 1, "A"
 		require.Equal(t, before, p.meta(i), "nothing else changes")
