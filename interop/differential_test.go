@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/shared/differential"
+	"github.com/quorate/quorate/internal/shared/shrink"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -105,7 +106,7 @@ func compareControllers(t *testing.T, p differential.Profile, table differential
 		if p.Upgrades {
 			t.Fatalf("seed %d, step %d: %s", seed, d.Kraftd.Step, d)
 		}
-		differential.Shrink(e[:d.Kraftd.Step+1], func(shorter differential.Episode) bool {
+		shrink.List(e[:d.Kraftd.Step+1], func(shorter differential.Episode) bool {
 			kafka, shortened := run(shorter)
 			found := differential.Compare(kafka, shortened, nil)
 			if found == nil || found.Kraftd.API != d.Kraftd.API {

@@ -218,17 +218,3 @@ func Compare(kafka, kraftd []Outcome, t Table) *Difference {
 	}
 	return nil
 }
-
-// Shrink removes steps from an episode as long as fails reports that it still has a difference.
-func Shrink(e Episode, fails func(Episode) bool) Episode {
-	for size := len(e) / 2; size > 0; size /= 2 {
-		for end := len(e); end-size >= 0; end-- {
-			if shorter := slices.Concat(e[:end-size], e[end:]); fails(shorter) {
-				e, end = shorter, end-size+1
-			} else {
-				end -= size - 1
-			}
-		}
-	}
-	return e
-}

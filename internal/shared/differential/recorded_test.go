@@ -7,7 +7,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -101,17 +100,6 @@ func TestRecorded(t *testing.T) {
 		})
 	}
 	t.Logf("\n%s", table)
-}
-
-func TestShrink(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow with the race detector")
-	}
-	e := NewEpisode(Profiles[0], 1)
-	needed := Episode{e[3], e[40], e[41], e[79]}
-	require.Equal(t, needed, Shrink(e, func(shorter Episode) bool {
-		return !slices.ContainsFunc(needed, func(s Step) bool { return !slices.Contains(shorter, s) })
-	}))
 }
 
 // Every intended difference must be documented for users.

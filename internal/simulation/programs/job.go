@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/sim"
+	"github.com/quorate/quorate/internal/shared/shrink"
 	"github.com/quorate/quorate/internal/simulation/simcluster"
 )
 
@@ -127,27 +128,28 @@ func crashReason(log string) string {
 // Shrink leaves out events as long as the run fails in the same way, within a number of runs. It returns the smallest
 // job that it has seen fail, and that result.
 func (r Runner) Shrink(job Job, result Result, runs int) (Job, Result, error) {
-	for size := max(1, len(result.Events)); size > 0; size /= 2 {
-		for _, chunk := range slices.Backward(slices.Collect(slices.Chunk(result.Events, size))) {
-			if runs == 0 {
-				break
-			}
-			runs--
-			smaller := job
-			for _, e := range chunk {
+	whole, events := job, result.Events
+	var err error
+	shrink.List(events, func(kept []simcluster.Event) bool {
+		if runs--; runs < 0 || err != nil {
+			return false
+		}
+		smaller := whole
+		for _, e := range events {
+			if !slices.ContainsFunc(kept, func(k simcluster.Event) bool { return k.Number == e.Number }) {
 				smaller.Skip = slices.Clone(smaller.Skip).With(int64(e.Number), int64(e.Number))
 			}
-			outcome, _, err := r.Repeat(smaller)
-			if err != nil {
-				return job, result, err
-			}
-			failsAlike := outcome.Failure != nil && outcome.Failure.Kind == result.Failure.Kind
-			if failsAlike && len(outcome.Events) < len(result.Events) {
-				job, result = smaller, outcome
-			}
 		}
-	}
-	return job, result, nil
+		var outcome Result
+		outcome, _, err = r.Repeat(smaller)
+		failsAlike := err == nil && outcome.Failure != nil && outcome.Failure.Kind == result.Failure.Kind
+		if !failsAlike || len(outcome.Events) >= len(result.Events) {
+			return false
+		}
+		job, result = smaller, outcome
+		return true
+	})
+	return job, result, err
 }
 
 // Repeat is Run without leaving files. It also returns the log.
