@@ -83,7 +83,8 @@ func (n *Node) backupOnDisk(ctx context.Context, cfg node.Config, dir string) er
 	return stage(cfg.FS, path.Join(dir, stateDir), c.index, c.resultsFrom, c.write)
 }
 
-// ShortSourceError means that the log in [Config].Restore lacks commands that the [DiskMachine] has executed.
+// ShortSourceError means that the log in [Config].Restore lacks commands that the [DiskMachine] has executed, or that are
+// in the state of the source's snapshot.
 type ShortSourceError struct {
 	Dir        string
 	End, Index int64
@@ -93,24 +94,39 @@ func (e *ShortSourceError) Error() string {
 	return fmt.Sprintf("the state machine has index %d, but the log in %s ends at %d: restore from another node, or from a backup", e.Index, e.Dir, e.End)
 }
 
+// source is the directory from which a node is restored, and the end of its log. It is zero for any other node.
+type source struct {
+	dir string
+	end int64
+}
+
+// check refuses a machine that is ahead of the log. It would skip the new cluster's commands.
+func (s source) check(index int64) error {
+	if s.dir != "" && index > 0 && index >= s.end {
+		return &ShortSourceError{Dir: s.dir, End: s.end, Index: index}
+	}
+	return nil
+}
+
 // restore fills a new directory from Config.Restore. Its errors leave out the advice of package recovery, which
 // names the flags of a command.
-func (c *Config) restore(ctx context.Context, cfg node.Config, index int64) error {
+func (c *Config) restore(ctx context.Context, cfg node.Config, index int64) (source, error) {
 	cfg.FS, cfg.ClusterID = cancelableFS{fileSystem(&cfg), ctx}, "" // with a file system, Apply does not lock again
 	options := recovery.Options{From: []string{c.Restore}, Voters: []node.Voter{{ID: cfg.ID, Addr: c.Addr}}}
 	if index > 0 {
-		plan, err := recovery.NewPlan(cfg, options)
-		if err == nil && index >= plan.Copies[1].End {
-			return &ShortSourceError{Dir: c.Restore, End: plan.Copies[1].End, Index: index}
+		if plan, err := recovery.NewPlan(cfg, options); err == nil {
+			if err := (source{c.Restore, plan.Copies[1].End}).check(index); err != nil {
+				return source{}, err
+			}
 		}
 	}
 	if err := copyStaged(cfg.FS, c.Restore, c.Dir); err != nil {
-		return fmt.Errorf("restore %s: %w", c.Restore, err)
+		return source{}, fmt.Errorf("restore %s: %w", c.Restore, err)
 	}
 	plan, err := recovery.Apply(cfg, options)
 	switch {
 	case err == nil:
-		return nil
+		return source{c.Restore, plan.Copies[1].End}, nil
 	case ctx.Err() != nil:
 		err = ctx.Err()
 	case errors.Is(err, recovery.ErrLoss):
@@ -121,7 +137,7 @@ func (c *Config) restore(ctx context.Context, cfg node.Config, index int64) erro
 		problem, _, _ := strings.Cut(err.Error(), ": ")
 		err = fmt.Errorf("%s: use another backup, or another node's directory", problem)
 	}
-	return fmt.Errorf("restore %s: %w", c.Restore, err)
+	return source{}, fmt.Errorf("restore %s: %w", c.Restore, err)
 }
 
 // empty removes the contents of a directory, which may be missing.

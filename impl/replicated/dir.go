@@ -122,10 +122,9 @@ func list(fsys fs.FS, dir string) ([]string, error) {
 func fileSystem(cfg *node.Config) fs.FS { return cfg.System().FS }
 
 // create fills a new directory, which the caller has locked. index is that of a DiskMachine, or 0.
-func (c *Config) create(ctx context.Context, cfg node.Config, d directory, index int64) error {
+func (c *Config) create(ctx context.Context, cfg node.Config, d directory, index int64) (from source, err error) {
 	fsys, logDir := fileSystem(&cfg), path.Join(c.Dir, metadata.LogDir)
-	err := fs.MkdirAll(fsys, c.Dir)
-	if err == nil {
+	if err = fs.MkdirAll(fsys, c.Dir); err == nil {
 		err = c.removeLeftovers(fsys)
 	}
 	switch {
@@ -133,14 +132,14 @@ func (c *Config) create(ctx context.Context, cfg node.Config, d directory, index
 	case d.joining:
 		err = fs.WriteFile(fsys, path.Join(c.Dir, joiningFile), nil)
 	case c.Restore != "":
-		err = c.restore(ctx, cfg, index)
+		from, err = c.restore(ctx, cfg, index)
 	default:
 		err = writeFirstVoter(fsys, logDir, voter(&cfg, cfg.ID, cfg.Directory, c.Addr))
 	}
 	if err != nil {
-		return err
+		return source{}, err
 	}
-	return metaprops.Write(fsys, c.Dir, d.meta)
+	return from, metaprops.Write(fsys, c.Dir, d.meta)
 }
 
 // removeLeftovers removes the files of an interrupted call of create: a zero checkpoint, joiningFile or staged

@@ -147,7 +147,11 @@ func (n *Node) loadOnDisk(r node.SnapshotReader, records func(func([]byte) error
 	case n.machine.Index() >= need:
 		return n.machine.LoadSessions(records)
 	case header.HasState:
-		return n.machine.Load(records)
+		if err := n.machine.Load(records); err != nil || r.ID().End > n.source.end {
+			return err
+		}
+		// A survivor may have received this state, but not yet the log that leads to it.
+		return n.source.check(n.machine.Index())
 	}
 	return fmt.Errorf("the state machine is at index %d, but the log needs it to have index %d: "+
 		"its storage is lost, out of date, or not durable after Sync. "+

@@ -403,4 +403,9 @@ func TestRestoredLeaderSendsItsOwnState(t *testing.T) {
 
 	restored := open(t, replicated.Config{Restore: backup, Machine: newDatabase()})
 	require.Equal(t, "5", string(must(join(restored).Query(ctx, nil))))
+
+	// As a survivor that has received the checkpoint, but neither loaded it nor fetched the log after it.
+	require.NoError(t, os.RemoveAll(filepath.Join(backup, "state")))
+	_, err := replicated.Open(ctx, complete(t, replicated.Config{Restore: backup, Machine: newDatabase()}))
+	require.ErrorAs(t, err, new(*replicated.ShortSourceError))
 }

@@ -59,6 +59,7 @@ type Node struct {
 	stall atomic.Pointer[string] // explains a stall of the machine, or is nil
 	// QueryStale waits until the machine has reached replayTo.
 	replayTo int64
+	source   source
 	replayed atomic.Bool
 
 	appliedTo   int64 // the end of the last batch or snapshot that the machine was given; only its goroutine uses it

@@ -148,7 +148,8 @@ func (n *Node) start(ctx context.Context, cfg *Config, d *directory) error {
 		n.cfg.Observer, n.cleanups = tracker, append(n.cleanups, func() { cfg.Metrics.Unregister(tracker) })
 	}
 	if d.isNew {
-		if err := cfg.create(ctx, n.cfg, *d, n.machine.Index()); err != nil {
+		var err error
+		if n.source, err = cfg.create(ctx, n.cfg, *d, n.machine.Index()); err != nil {
 			return err
 		}
 	}
