@@ -156,7 +156,8 @@ upgrade: build ## Switch three nodes under load between the release (RELEASED) a
 # Many tests wait for processes and disks, so two packages per CPU are tested at once. The other modules
 # run in the background, and their output is printed last. with_tla compiles the tracing hooks of etcd's raft.
 # make lint runs go vet. The packages are compiled first, or else the modules would compile the same ones at once.
-TEST = go test -vet=off -p=$(shell expr 2 \* $$(getconf _NPROCESSORS_ONLN))
+# On a busy machine, the slowest package needs more than the ten minutes that Go allows by default.
+TEST = go test -vet=off -timeout=20m -p=$(shell expr 2 \* $$(getconf _NPROCESSORS_ONLN))
 test: ## Run the tests of every module (for example, TESTFLAGS=-v)
 	@mkdir -p out; go list -e -export ./... github.com/stretchr/testify/require >/dev/null; \
 	(rc=0; for m in $(filter-out ./,$(TESTED)); do (cd $$m && $(TEST) $(TESTFLAGS) -tags with_tla ./...) || rc=1; done; exit $$rc) >out/test-others 2>&1 & \

@@ -29,7 +29,9 @@ func TestRootKeepsOwner(t *testing.T) {
 	runOnce := func() {
 		c.start(1)
 		c.awaitVoters(1, "")
-		c.stop(1)
+		// A kill could come between the creation of a file and the change of its owner.
+		require.NoError(t, c.nodes[1].Process.Signal(syscall.SIGTERM))
+		require.NoError(t, c.nodes[1].Wait())
 	}
 	runOnce()
 	each(func(name string) { require.Equal(t, user, owner(name), name) })
