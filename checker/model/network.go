@@ -6,7 +6,6 @@ import (
 	"reflect"
 	"slices"
 	"strings"
-	"sync"
 	"unsafe"
 
 	"github.com/quorate/quorate/checker/internal/machine"
@@ -66,19 +65,6 @@ type Network[M any] struct {
 	c value.Collection[Envelope[M]]
 }
 
-// codecs caches the codec of each type of message.
-var codecs sync.Map
-
-// codecOf returns nil for a type that a state cannot hold, which Build reports.
-func codecOf[M any]() *value.Codec {
-	c, ok := codecs.Load(reflect.TypeFor[M]())
-	if !ok {
-		c, _ = value.Compile(reflect.TypeFor[M]())
-		codecs.Store(reflect.TypeFor[M](), c)
-	}
-	return c.(*value.Codec)
-}
-
 // sameBody is tested after onLinkOf, which the compiler inlines.
 func sameBody[M any](codec *value.Codec, a, b *Envelope[M]) bool {
 	return codec != nil && value.Same(codec, &a.Body, &b.Body)
@@ -93,11 +79,7 @@ func (n *Network[M]) Send(from, to Actor, body M) {
 	n.requireOrder()
 	sent := Envelope[M]{from, to, body}
 	if !n.c.InArena() {
-		if codec := codecOf[M](); codec != nil && codec.Deep() {
-			own := new(body)
-			(&value.Scratch{Strict: true}).Detach(codec, unsafe.Pointer(own))
-			sent.Body = *own
-		}
+		sent.Body = detached(body)
 	}
 	n.c.Order = value.Bag
 	if n.FIFO {
@@ -112,6 +94,16 @@ func (n *Network[M]) Send(from, to Actor, body M) {
 		}
 	}
 	n.c.Append(sent)
+}
+
+// detached returns a message that shares no slice or map with the sender.
+func detached[M any](body M) M {
+	if codec := codecOf[M](); codec != nil && codec.Deep() {
+		own := new(body)
+		(&value.Scratch{Strict: true}).Detach(codec, unsafe.Pointer(own))
+		return *own
+	}
+	return body
 }
 
 func (n *Network[M]) requireOrder() {
@@ -162,12 +154,15 @@ func (n Network[M]) All() iter.Seq[Envelope[M]] {
 // network gets name+"Again", which leaves a copy at the head of the queue, and shares the guards and properties of
 // the result but not its fairness. Call Receive once for each network.
 func Receive[S, M any](m *Model[S], name string, network func(s *S) *Network[M], handle func(s *S, e Envelope[M]) bool) *Rule[S] {
-	receive, _, _ := addReceive(m, name, network, handle)
+	receive, _, _ := addReceive(m, name, network, true, nil, handle)
 	return (*Rule[S])(receive)
 }
 
-// addReceive returns nil for an action that the faults of the network do not need.
-func addReceive[S, M any](m *Model[S], name string, network func(*S) *Network[M], handle func(*S, Envelope[M]) bool) (receive, repeat, loss *machine.Rule) {
+// addReceive returns nil for an action that the faults of the network do not need. Only the first call for a network
+// adds its losses. takes, if set, selects the messages for handle.
+func addReceive[S, M any](m *Model[S], name string, network func(*S) *Network[M], first bool, takes func(*Envelope[M]) bool,
+	handle func(*S, Envelope[M]) bool,
+) (receive, repeat, loss *machine.Rule) {
 	d, codec := m.definition(), codecOf[M]()
 	var lossy, again bool
 	for _, s := range d.Declared() {
@@ -192,10 +187,24 @@ func addReceive[S, M any](m *Model[S], name string, network func(*S) *Network[M]
 		}
 		return n.c.Firsts(func(a, b *Envelope[M]) bool { return a.onLinkOf(b) && (n.FIFO || sameBody(codec, a, b)) })
 	}
-	d.AddNetwork(func(s machine.State) any { return network((*S)(s)) })
+	if first {
+		d.AddNetwork(func(s machine.State) any { return network((*S)(s)) })
+	}
 	messages := machine.Arguments[S, Envelope[M]]{
 		Choose: offered, Sorted: true, Actor: actorOf(reflect.TypeFor[Envelope[M]]()),
 		Received: func(e unsafe.Pointer) report.Envelope { return (*Envelope[M])(e).drawn() },
+	}
+	messages.Kind = kindOf[M]()
+	if takes != nil {
+		messages.Choose = func(s *S) (taken []Envelope[M]) {
+			list := offered(s)
+			for i := range list {
+				if takes(&list[i]) {
+					taken = append(taken, list[i])
+				}
+			}
+			return taken
+		}
 	}
 	receive = machine.AddRule(d, name, messages, func(s *S, e Envelope[M]) bool {
 		n := network(s)
@@ -208,7 +217,7 @@ func addReceive[S, M any](m *Model[S], name string, network func(*S) *Network[M]
 		})
 		receive.SetVariant(repeat)
 	}
-	if lossy {
+	if lossy && first {
 		lose := "Lose"
 		if slices.ContainsFunc(d.Rules(), func(r *machine.Rule) bool { return strings.HasPrefix(r.Name(), lose) }) {
 			lose += name

@@ -24,9 +24,13 @@ type peer struct {
 
 // note is a message that names an actor.
 type note struct {
-	Kind  int8
+	Kind  noteKind
 	About model.Actor
 }
+
+type noteKind int8
+
+func (k noteKind) String() string { return fmt.Sprint("kind", int8(k)) }
 
 type letter = model.Envelope[note]
 
@@ -34,6 +38,7 @@ type letter = model.Envelope[note]
 type society struct {
 	peers                    [mostPeers]peer
 	owner                    model.Actor
+	watch                    watch
 	lossy, duplicating, fifo bool
 	letters                  []letter
 }
@@ -48,6 +53,12 @@ type randomProtocol struct {
 	reads, rarity                             int
 	claims, guarded, atEnd, ofSteps           bool
 	asActors, symmetric, ignoresOrderOfQueues bool
+	// With roles, actor 0 has its own, and monitored has a bit for each role that has a monitor.
+	roles     bool
+	monitored int
+	// planted is a fault, or 0. The interpreter tries both orders of a map, with secondFirst.
+	planted                   int
+	interpreting, secondFirst bool
 }
 
 func newRandomProtocol(seed uint64) *randomProtocol {
@@ -59,6 +70,9 @@ func newRandomProtocol(seed uint64) *randomProtocol {
 	}
 	p.fuel = 2 + r.IntN(1+bit(p.n == 2)) - bit(p.n == mostPeers && one(2))
 	p.initial = society{owner: model.Nobody, lossy: one(2), duplicating: one(3), fifo: one(2)}
+	if p.initial.watch.Actor, p.roles = model.Nobody, p.asActors && one(2); p.roles {
+		p.monitored = r.IntN(4)
+	}
 	for i := range p.initial.peers {
 		p.initial.peers[i].friend = model.Nobody
 	}
@@ -84,7 +98,9 @@ func (p *randomProtocol) handle(n *peer, e letter, send func(model.Actor, note))
 	if h%8 == 0 && e.Body.Kind >= 0 { // only consumes the message
 		return true
 	}
-	n.steps++
+	if n.steps++; p.strikes(h, true, e.To, e.From) {
+		n.phase = 1 - n.phase
+	}
 	for _, effect := range []int{p.effects[h>>3%len(p.effects)], p.effects[h>>8%len(p.effects)]} {
 		switch effect {
 		case 0:
@@ -96,9 +112,9 @@ func (p *randomProtocol) handle(n *peer, e letter, send func(model.Actor, note))
 		case 3:
 			send(e.From, note{0, n.friend})
 		case 4: // leaves the same node whatever the order of the steps
-			send(e.To, note{int8(bit(e.From == e.To)), model.Nobody})
+			send(e.To, note{noteKind(bit(e.From == e.To)), model.Nobody})
 		case 5:
-			send(e.From, note{n.phase, e.From})
+			send(e.From, note{noteKind(n.phase), e.From})
 			n.phase = 1 - n.phase
 		case 6:
 			if n.friend = e.From; e.Body.About >= 0 {
@@ -130,10 +146,13 @@ func (p *randomProtocol) within(peers *[mostPeers]peer, inFlight int) bool {
 	return steps <= p.fuel && inFlight <= p.flight
 }
 
-func (p *randomProtocol) safe(peers *[mostPeers]peer, length func() int, letters func() []letter) bool {
-	sum := 0
-	for i := range p.n {
-		sum += p.hash(peers[i].features(model.Actor(i)))
+func (p *randomProtocol) safe(peers *[mostPeers]peer, w watch, length func() int, letters func() []letter) bool {
+	sum := 2 * bit(w.Odd)
+	for a := range model.Actor(p.n) {
+		h := p.hash(peers[a].features(a), bit(w.Actor == a))
+		if sum += h; peers[a].steps > 1 && p.strikes(h, false, a, a) {
+			return false
+		}
 	}
 	if p.reads == 1 && sum%2 == 0 {
 		sum += length()
@@ -172,7 +191,7 @@ func (p *randomProtocol) key(s *society, to []model.Actor) string {
 	for _, e := range letters {
 		key = append(key, e[:]...)
 	}
-	return string(append(key, name(s.owner), byte(bit(s.duplicating))))
+	return string(append(key, name(s.owner), byte(bit(s.duplicating)), name(s.watch.Actor), byte(bit(s.watch.Odd))))
 }
 
 func (p *randomProtocol) successors(s *society) (all []*society) {
@@ -190,7 +209,21 @@ func (p *randomProtocol) successors(s *society) (all []*society) {
 		}
 	}
 	handle := func(e letter, removed int) {
-		step(e.To, removed, func(t *society, send func(model.Actor, note)) bool { return p.handle(&t.peers[e.To], e, send) })
+		take := func(t *society, send func(model.Actor, note)) bool {
+			sent, received := 0, &e
+			if e.Body.Kind < 0 {
+				received = nil
+			}
+			enabled := p.handle(&t.peers[e.To], e, func(to model.Actor, body note) { sent++; send(to, body) })
+			if p.watches(e.To) {
+				t.watch.observe(e.To, s.peers[e.To], t.peers[e.To], received, sent)
+			}
+			return enabled
+		}
+		for order := range 1 + bit(p.planted == handlerFollowsMap) {
+			p.secondFirst = order == 1
+			step(e.To, removed, take)
+		}
 	}
 	for self := range model.Actor(p.n) {
 		for other := range model.Actor(p.n) {
@@ -225,10 +258,14 @@ func (p *randomProtocol) successors(s *society) (all []*society) {
 // interpret finds the orbits by trying all permutations. It returns their number, or the length of a shortest
 // counterexample.
 func (p *randomProtocol) interpret() string {
+	p.interpreting = true
+	defer func() { p.interpreting = false }()
 	identity := model.Range[model.Actor](p.n)
 	permutations := [][]model.Actor{identity}
 	if p.symmetric {
-		permutations = slices.DeleteFunc(model.Tuples(identity, p.n), func(to []model.Actor) bool { return model.SetOf(to...).Len() < p.n })
+		permutations = slices.DeleteFunc(model.Tuples(identity, p.n), func(to []model.Actor) bool {
+			return model.SetOf(to...).Len() < p.n || p.roles && to[0] != 0
+		})
 	}
 	var level []*society
 	seen, orbits := map[string]bool{}, 0
@@ -241,7 +278,8 @@ func (p *randomProtocol) interpret() string {
 		}
 	}
 	safe := func(s *society) bool {
-		return p.safe(&s.peers, func() int { return len(s.letters) }, func() []letter { return s.letters })
+		p.secondFirst = true
+		return p.safe(&s.peers, s.watch, func() int { return len(s.letters) }, func() []letter { return s.letters })
 	}
 	add(&p.initial)
 	for depth := 0; len(level) > 0; depth++ {
@@ -347,19 +385,40 @@ func buildProtocol[S any](p *randomProtocol, initial S, fields func(*S) ([]store
 	if p.guarded {
 		meet.When("NotOne", func(s *S) bool { return net(s).Len() != 1 })
 	}
+	addShared(p, m, access[S]{
+		peers: peers, watch: func(*S) watch { return p.initial.watch },
+		update: func(s *S, self model.Actor, change func(*peer) bool) bool { return nodes(s)[self].update(change) },
+		others: func(s *S) (*model.Actor, *model.Network[note]) { _, owner, n := fields(s); return owner, n },
+	})
+	return m
+}
+
+// access reads and changes the parts of a state.
+type access[S any] struct {
+	peers  func(*S) *[mostPeers]peer
+	update func(*S, model.Actor, func(*peer) bool) bool
+	watch  func(*S) watch
+	others func(*S) (owner *model.Actor, net *model.Network[note])
+}
+
+// addShared adds what does not depend on how the steps of the peers are written.
+func addShared[S any](p *randomProtocol, m *model.Model[S], of access[S]) {
+	peers, all := of.peers, model.Range[model.Actor](p.n)
+	net := func(s *S) *model.Network[note] { _, n := of.others(s); return n }
 	if p.claims {
 		model.Action(m, "Claim", all, func(s *S, self model.Actor) bool {
-			list, owner, n := fields(s)
+			owner, n := of.others(s)
+			send := func(to model.Actor, body note) { n.Send(self, to, body) }
 			duplicating := &n.Duplicating
 			if !n.FIFO {
 				duplicating = new(n.Duplicating)
 			}
-			return list[self].update(func(n *peer) bool { return claim(n, self, owner, duplicating, sender(s, self)) })
+			return of.update(s, self, func(n *peer) bool { return claim(n, self, owner, duplicating, send) })
 		})
 	}
 	m.Bound("Small", func(s *S) bool { return p.within(peers(s), net(s).Len()) })
 	m.Invariant("Safe", func(s *S) bool {
-		return p.safe(peers(s), func() int { return net(s).Len() }, func() []letter { return slices.Collect(net(s).All()) })
+		return p.safe(peers(s), of.watch(s), func() int { return net(s).Len() }, func() []letter { return slices.Collect(net(s).All()) })
 	})
 	if p.atEnd {
 		m.AtEnd("NeverEnds", func(*S) bool { return false })
@@ -368,16 +427,17 @@ func buildProtocol[S any](p *randomProtocol, initial S, fields func(*S) ([]store
 		m.StepInvariant("Step", func(before, after *S) bool { return p.stepIsSafe(net(before).Len(), net(after).Len()) })
 	}
 	if p.symmetric {
-		model.Symmetric(m, all)
+		model.Symmetric(m, all[bit(p.roles):])
 	}
-	return m
 }
 
 func (p *randomProtocol) check(opt checker.Options) (string, error) {
 	var r *model.Result
 	var err error
 	net := model.Network[note]{Lossy: p.initial.lossy, Duplicating: p.initial.duplicating, FIFO: p.initial.fifo}
-	if p.salt%2 == 0 {
+	if p.roles {
+		r, err = buildRoles(p, net).Check(opt)
+	} else if p.salt%2 == 0 {
 		r, err = buildProtocol(p, storedSociety{Net: net, Owner: model.Nobody}, func(s *storedSociety) ([]storedPeer, *model.Actor, *model.Network[note]) {
 			return s.Peers[:], &s.Owner, &s.Net
 		}).Check(opt)
@@ -416,6 +476,8 @@ func TestOracleOfActors(t *testing.T) {
 		}
 		kinds[strings.Fields(want)[0]]++
 		kinds["actors"] += bit(p.asActors)
+		kinds["roles"] += bit(p.roles)
+		kinds["monitors"] += bit(p.monitored > 0)
 		kinds["symmetric"] += bit(p.symmetric)
 	}
 	t.Log(kinds)

@@ -44,12 +44,21 @@ type world interface {
 
 type engineState struct {
 	data
-	Net   model.Network[int]
-	Words model.Set[string]
+	Net     model.Network[int]
+	Words   model.Set[string]
+	Lengths model.Map[string, int] // of the words
 }
 
-func (s *engineState) has(word string) bool { return s.Words.Has(word) }
-func (s *engineState) toggle(word string)   { _ = s.Words.Add(word) || s.Words.Remove(word) }
+func (s *engineState) has(word string) bool {
+	return s.Words.Has(word) && s.Lengths.Get(word) == len(word)
+}
+
+func (s *engineState) toggle(word string) {
+	if _ = s.Words.Add(word) || s.Words.Remove(word); !s.Lengths.Delete(word) {
+		s.Lengths.Put(word, 0)
+		s.Lengths.Put(word, len(word))
+	}
+}
 
 func (s *engineState) values() *data  { return &s.data }
 func (s *engineState) send(e message) { s.Net.Send(e.From, e.To, e.Body) }

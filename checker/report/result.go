@@ -60,6 +60,14 @@ type Result struct {
 	// Growing lists the parts of the state that seem to have no limit, if Status is Limit and the specification
 	// can measure them.
 	Growing []string `json:"growing,omitempty"`
+	// Checks describes the tests of the assumptions behind a pass of package model, and what they covered.
+	// CheckSeconds is their part of Seconds.
+	Checks       []string `json:"checks,omitempty"`
+	CheckSeconds float64  `json:"check_seconds,omitempty"`
+	// Warnings names the parts of such a model that a pass says nothing about.
+	Warnings []string `json:"warnings,omitempty"`
+	// Advice names the parts that make a long search slow, with the remedies.
+	Advice []string `json:"advice,omitempty"`
 	// Vacuity explains why nothing was checked if Status is Vacuous.
 	Vacuity string `json:"vacuity,omitempty"`
 	// Checkpoint is the checkpoint to resume from, if the run ended early and wrote one.

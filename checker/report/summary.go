@@ -53,5 +53,6 @@ func (r *Result) WriteSummary(w io.Writer) error {
 	p.Line("  goals reached: %d of %d; actions taken: %d of %d", reached, goals, taken, len(r.Actions))
 	list("bounds reached", bounds)
 	p.Line("  more: -details lists each property, goal, action and bound")
+	p.remarks(r)
 	return p.Err
 }

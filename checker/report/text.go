@@ -63,11 +63,27 @@ func (r *Result) write(p *Printer) error {
 		p.Line("")
 	}
 	p.counts(r)
+	p.remarks(r)
 	p.coverage(r.Coverage)
 	if r.Explanation != nil {
 		p.explanation(r.Explanation)
 	}
 	return p.Err
+}
+
+// remarks writes what the checker has found out about the model itself.
+func (p *Printer) remarks(r *Result) {
+	list := func(heading string, items []string) {
+		if len(items) > 0 {
+			p.Line("\n  %s", heading)
+		}
+		for _, item := range items {
+			p.Line("    %s", strings.Join(Fold(item, 110), "\n      "))
+		}
+	}
+	list("warnings", r.Warnings)
+	list(fmt.Sprintf("checks of the model (%.2f s of the time)", r.CheckSeconds), r.Checks)
+	list("what slows the search", r.Advice)
 }
 
 func (r *Result) reason() string {

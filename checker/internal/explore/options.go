@@ -107,6 +107,7 @@ type Options struct {
 	Cluster Cluster
 
 	replaces      int                                 // the number of a checkpoint with narrow fingerprints, which may be overwritten
+	audited       bool                                // an audit follows the search
 	largeFrom     uint64                              // for tests: overrides largeSearch
 	roundBytes    int                                 // for tests: overrides outboxBytes
 	openFile      func(path string) (*os.File, error) // for tests: creates the files

@@ -30,25 +30,33 @@ func RunErased(spec *Erased, opt Options) (*report.Result, error) {
 		return e.RunPlain(opt)
 	}
 	spec = adaptSampled(spec, &opt)
-	r, err := runInOrder(spec, opt)
 	a, ok := spec.Original.(Audited)
-	switch {
-	case !ok || err != nil || opt.SkipValidation:
-	case r.Status == report.Limit:
-		r.Growing = a.Growing()
-	case r.Status == report.Holds:
-		if err := a.Audit(r, opt.Symmetry); err != nil {
-			return nil, err
-		}
+	if !ok {
+		return runInOrder(spec, opt)
 	}
-	return r, err
+	selected, _ := opt.selected(spec.Info()) // The search reports the error.
+	spec, conclude := a.Audit(AuditOptions{Tests: !opt.SkipValidation, Symmetry: opt.Symmetry, Resumed: opt.Resume != "", Selected: selected})
+	opt.audited = true
+	r, err := runInOrder(spec, opt)
+	if err != nil {
+		return r, err
+	}
+	if err := conclude(r); err != nil {
+		return nil, err
+	}
+	return r, nil
 }
 
-// Audited is implemented by a specification that tests its own assumptions after a search without a violation.
+// Audited is implemented by a specification that tests its own assumptions.
 type Audited interface {
-	Audit(r *report.Result, symmetry bool) error
-	// Growing returns the parts of the state that seem to have no limit.
-	Growing() []string
+	// Audit returns the specification for one search, and the function that completes or refutes its result.
+	Audit(AuditOptions) (*Erased, func(*report.Result) error)
+}
+
+// AuditOptions describe a search. Tests is false if validation is skipped.
+type AuditOptions struct {
+	Tests, Symmetry, Resumed bool
+	Selected                 contract.PropSet
 }
 
 func runInOrder(spec *Erased, opt Options) (*report.Result, error) {
@@ -240,7 +248,7 @@ func searchOnce(spec *Erased, opt Options, goal func(State) contract.Props, save
 	}
 	result.OtherBuild = s.otherBuild()
 	if s.limitedBy == "" && !s.endedByViolation() {
-		if err := s.peers.agree(validateMerging(s.workers[0].spec, &opt, selected, s.distinct())); err != nil {
+		if err := s.validateLast(selected); err != nil {
 			return nil, err
 		}
 	}

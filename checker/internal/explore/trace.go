@@ -65,11 +65,17 @@ func retraceShowing(spec *Erased, property int, edges []uint32) ([]report.TraceS
 		return nil, err
 	}
 	violated, reached := CheckAll(spec, last.State)
+	fail := func(what string) error {
+		if _, ok := spec.Original.(Audited); ok { // Its path is made from one through permuted states.
+			return ModelErrorf("%s: %s when the steps are replayed. The property is not deterministic, or it is an invalid symmetry. %s", info.Name, what, SymmetryAdvice)
+		}
+		return NotRepeatable(info, what)
+	}
 	switch p := info.Properties[property]; {
 	case p.Kind == contract.Sometimes && !reached.Or(last.reached).Has(property):
-		return nil, NotRepeatable(info, "the witness of "+p.Name+" does not reach it")
+		return nil, fail("the witness of " + p.Name + " does not reach it")
 	case p.Kind != contract.Sometimes && !violated.Or(last.Violated).Has(property):
-		return nil, NotRepeatable(info, "the counterexample to "+p.Name+" does not violate it")
+		return nil, fail("the counterexample to " + p.Name + " does not violate it")
 	}
 	return trace, nil
 }

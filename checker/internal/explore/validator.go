@@ -142,6 +142,9 @@ func (v *Validator) inspect(s State) {
 	first := slices.Clone(v.steps(s, v.zero))
 	v.addLeftover(s)
 	if action, differ := firstDifference(first, v.steps(s, v.leftover)); differ {
+		if _, ofModel := v.spec.Original.(Audited); ofModel { // Package model clears each slot.
+			panic(v.unrepeatable("Next", action))
+		}
 		for range 16 { // a small map often iterates in the same order by chance
 			if action, differ := firstDifference(first, v.steps(s, v.zero)); differ {
 				panic(v.unrepeatable("Next", action))

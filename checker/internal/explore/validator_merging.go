@@ -31,6 +31,14 @@ func (s *search) validateEarly() error {
 	return validateMerging(s.workers[0].spec, &s.opt, s.selected, s.distinct())
 }
 
+// validateLast runs the validation after a complete search, unless the specification's audit replaces it.
+func (s *search) validateLast(selected contract.PropSet) error {
+	if s.opt.audited && s.peers == nil {
+		return nil
+	}
+	return s.peers.agree(validateMerging(s.workers[0].spec, &s.opt, selected, s.distinct()))
+}
+
 // validateMerging runs the validation after a complete search. visited is the number of states in that search.
 func validateMerging(spec *Erased, opt *Options, selected contract.PropSet, visited uint64) (err error) {
 	m := &merging{spec: spec, hasher: FingerprintOf(spec), props: selected, first: map[uint64]State{}}

@@ -18,6 +18,8 @@ type Arguments[S, P any] struct {
 	Actor func(argument unsafe.Pointer) int
 	// Received, if set, returns the message that the step receives.
 	Received func(argument unsafe.Pointer) report.Envelope
+	// Kind, if set, returns the kind of that message.
+	Kind func(*P) reflect.Value
 	// Positions and At, if set, replace Choose and the step, except under Worker.HeadsOnly. At gets the index of its
 	// argument, so equal arguments may have different successors.
 	Positions func(*S) []P
@@ -147,7 +149,11 @@ func (a *action[S, P]) bind(w *Worker, id contract.ActionID) func() {
 			if *work = *fresh; w.deep {
 				w.detachWork()
 			}
-			if byIndex && a.At(work, i) || !byIndex && step(work, list[i]) {
+			enabled := byIndex && a.At(work, i) || !byIndex && step(work, list[i])
+			if a.Kind != nil && w.journal != nil {
+				w.journal.kinds.note(a.Kind(&list[i]), enabled, enabled)
+			}
+			if enabled {
 				commit(unsafe.Pointer(&list[i]))
 			}
 		}

@@ -5,165 +5,261 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/quorate/quorate/checker"
-	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/explore"
-	"github.com/quorate/quorate/checker/internal/store"
 	"github.com/quorate/quorate/checker/report"
 )
 
+// A pass assumes that the model's functions depend only on their arguments, and that its symmetry is valid. The audit
+// tests both on each distinct call that the search has cached. The other functions get a whole state, so their distinct
+// calls are the states: it tests all of a small model, and a sample of a larger one.
+
 const (
-	// smallModel is the largest number of states for which a pass is confirmed by a second search.
+	// smallModel is the largest number of states that are all tested.
 	smallModel = 20_000
-	// maxAudited limits the second search, which may find more states because it does not use symmetry.
-	maxAudited = 200_000
-	// maxSymmetricWork limits it further if a search with symmetry may represent more than smallModel states, so that
-	// symmetry does not cost more than it saves. It counts the bytes of successors, and stepOverhead for each.
-	maxSymmetricWork = 8 << 20
-	stepOverhead     = 48
-	// A state is evaluated again up to maxRepeats times, and a model about repeatBudget times in all. Go starts at the
-	// same key of a map of two entries seven times out of eight.
-	maxRepeats   = 128
-	repeatBudget = 20_000
-	// mapRepeats is the least number of repeats for a state that holds a map of several entries.
-	mapRepeats = 8
+	// maxRepeats limits how often a call is repeated. Go starts at the same key of a map of two entries seven times out
+	// of eight, so these repeats miss a tie less than once in ten million times.
+	maxRepeats = 128
 )
 
-// outcome summarizes the results of all functions of a model for one state.
-type outcome struct {
-	steps             uint64 // the sum of the hashes of the steps
-	violated, reached contract.PropSet
-	atoms             contract.Atoms
+// class is a kind of calls, with the effort that they get and what the audit has covered.
+type class struct {
+	// The calls share this many repeats, but each gets at least leastRepeats.
+	sharedRepeats, leastRepeats int
+	// credit is the number of renamed calls that may still be visited. After that, a call gets only some renamings.
+	credit atomic.Int64
+
+	mu                 sync.Mutex
+	calls, repeats     int // repeats is the least of any call
+	partlyRenamedCalls int
 }
 
-// observe evaluates everything in a state, and calls visit, if set, with each step that a search would take.
-func (w *Worker) observe(state string, visit func(*Step)) (o outcome) {
-	if len(w.d.atoms) > 0 {
-		o.atoms = w.atoms(stringBytes(state))
-	} else {
-		w.loadLasting(stringBytes(state))
+func newClass(sharedRepeats, leastRepeats int, credit int64) *class {
+	c := &class{sharedRepeats: sharedRepeats, leastRepeats: leastRepeats, repeats: maxRepeats}
+	c.credit.Store(credit)
+	return c
+}
+
+// repeatsFor returns the repeats of each of n further calls.
+func (c *class) repeatsFor(n int) int {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.calls += n
+	repeats := min(max(c.sharedRepeats/max(c.calls, 1), c.leastRepeats), maxRepeats)
+	if n > 0 {
+		c.repeats = min(c.repeats, repeats)
 	}
-	o.violated, o.reached = w.check()
-	w.steps(func(s *Step) {
-		w.effort += stepOverhead + len(s.State)
-		o.steps += store.HashBytes(s.State, 0) * (uint64(s.Action)<<8 | uint64(s.Bound)<<1 | 1)
-		if s.Bound == 0 || s.Unsafe {
-			if o.violated, o.reached = o.violated.Or(s.Violated), o.reached.Or(s.Reached); visit != nil {
-				visit(s)
-			}
-		}
-	})
-	return o
+	return repeats
 }
 
-func (d *Definition) auditor(drop dropped) *Worker {
-	w := d.NewWorker()
-	w.dropped, w.unnumbered = drop, true
-	return w
+func (c *class) noteRenamed(completely bool) {
+	if !completely {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.partlyRenamedCalls++
+	}
 }
 
-// audit returns an error if the pass r rests on a false assumption: that the model's functions depend only on the
-// state, that its symmetry is valid, or that it does not distinguish nil from empty slices. first holds the earliest
-// outcomes of some states.
-func (d *Definition) audit(drop dropped, first map[string]outcome, r *checker.Result, symmetry bool) (err error) {
+// audit belongs to one search.
+type audit struct {
+	explore.AuditOptions
+	setup                                *setup // whose workers keep no journal
+	handlers, monitors, verdicts, wholes *class
+	sample                               stateSample
+
+	mu       sync.Mutex
+	journals []*journal
+	// suspect is the first cached call that a renaming changes. That may do no harm to any whole state.
+	suspect error
+	// unmasked is set if a renaming made a function read the messages.
+	unmasked bool
+	early    time.Duration // spent on full journals
+}
+
+func newAudit(s setup, o explore.AuditOptions) *audit {
+	a := &audit{AuditOptions: o, setup: &s}
+	a.handlers, a.monitors = newClass(200_000, 8, 200_000), newClass(20_000, 2, 50_000)
+	a.verdicts, a.wholes = newClass(50_000, 1, 200_000), newClass(smallModel, 1, 30_000)
+	a.sample.states = map[string]uint64{}
+	return a
+}
+
+func (a *audit) newJournal(w *Worker) *journal {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.journals = append(a.journals, &journal{audit: a, worker: w})
+	return a.journals[len(a.journals)-1]
+}
+
+// conclude adds to the result of the search, or returns an error if its pass rests on a false assumption.
+func (a *audit) conclude(r *checker.Result) (err error) {
 	defer explore.Recover(&err)
-	w := d.auditor(drop)
-	for state, was := range first {
-		if w.observe(state, nil) != was {
-			return d.unrepeatable(w, state)
+	switch began := time.Now(); {
+	case r.Status == report.Limit && a.Tests:
+		r.Growing = a.setup.d.growing(a.setup.drop)
+	case r.Status != report.Holds:
+	case a.Tests:
+		if err := a.test(r); err != nil {
+			return err
 		}
+		took := time.Since(began)
+		r.Seconds, r.CheckSeconds = r.Seconds+took.Seconds(), (took + a.early/time.Duration(max(r.Workers, 1))).Seconds()
+		a.account(r)
+	default:
+		r.Warnings = append(r.Warnings, "validation was skipped: the pass assumes that all functions are deterministic, and that any symmetry is valid")
+		a.account(r)
 	}
-	if r.Distinct > smallModel {
-		return nil
-	}
-	expected := int(r.Distinct)
-	if symmetry {
-		expected = min(expected*d.permutations, maxAudited)
-	}
-	var holding, reached contract.PropSet
-	for i, p := range d.properties {
-		verdict := func(v string) bool {
-			return slices.ContainsFunc(r.Properties, func(q report.PropertyResult) bool { return q.Name == p.Name && q.Verdict == v })
-		}
-		if verdict("holds") {
-			holding = holding.With(i)
-		} else if verdict("reached") {
-			reached = reached.With(i)
-		}
-	}
-	w.scratch.Strict = true
-	var states []string
-	seen := map[string]bool{}
-	w.effort = 0
-	add := func(s *Step) {
-		if !seen[string(s.State)] {
-			states = append(states, string(s.State))
-			seen[states[len(states)-1]] = true
-		}
-	}
-	for i := range d.initial {
-		add(&Step{State: w.scratch.Append(nil, d.codec, d.initial[i])})
-	}
-	for i := 0; i < len(states); i++ {
-		if i == min(4*expected+1000, maxAudited) || expected > smallModel && w.effort > maxSymmetricWork {
-			return nil
-		}
-		w.scratch.Shuffled = false
-		o := w.observe(states[i], add)
-		repeats := min(repeatBudget/expected, maxRepeats)
-		if w.scratch.Shuffled {
-			repeats = max(repeats, mapRepeats)
-		}
-		for range repeats {
-			if w.observe(states[i], nil) != o {
-				return d.unrepeatable(w, states[i])
-			}
-		}
-		if wrong := o.violated.And(holding); wrong.Any() {
-			return d.unconfirmed(wrong, "is violated in or after the state "+d.text(w, states[i]), symmetry)
-		}
-		reached = reached.Without(o.reached)
-	}
-	if reached.Any() {
-		return d.unconfirmed(reached, "is never reached", symmetry)
-	}
+	r.Advice = a.advise(r)
 	return nil
 }
 
-func (d *Definition) text(w *Worker, state string) string {
-	w.load(stringBytes(state))
-	var parts []string
-	for _, f := range d.Describe(d.Encode(w.parent)) {
-		parts = append(parts, f.Path+": "+f.Value)
+func (a *audit) test(r *checker.Result) error {
+	s, x := a.setup, a.newAuditor()
+	if err := cmp.Or(s.impure, s.d.repeatFirst(s.drop, s.first)); err != nil {
+		return err
 	}
-	return "{" + strings.Join(parts, ", ") + "}"
-}
-
-// unrepeatable returns the error for a state with two outcomes. It names the action if it can see it vary again.
-func (d *Definition) unrepeatable(w *Worker, state string) error {
-	var before []uint64
-	culprit := ""
-	for i := 0; i < maxRepeats && culprit == ""; i++ {
-		sums := make([]uint64, len(d.rules))
-		w.observe(state, func(s *Step) { sums[s.Action] += store.HashBytes(s.State, 0) })
-		for a := range before {
-			if sums[a] != before[a] {
-				culprit = "action " + d.rules[a].name
-			}
+	var calls []cachedCall
+	var claims []cachedVerdict
+	for _, j := range a.journals {
+		calls, claims = append(calls, j.calls...), append(claims, j.claims...)
+	}
+	a.handlers.sharedRepeats += int(r.Generated / 16)
+	x.testCached(calls, claims)
+	if a.suspect != nil && !(a.hasAllStates() && !a.isPart(r) && x.harmless(a.sample.list(smallModel*2))) {
+		return a.suspect
+	}
+	for _, c := range []struct {
+		*class
+		of string
+	}{{a.handlers, "handlers"}, {a.monitors, "monitors"}, {a.verdicts, "properties and bounds"}} {
+		if c.calls > 0 {
+			r.Checks = append(r.Checks, fmt.Sprintf("%s: all %d cached calls were %s", c.of, c.calls, x.coverage(c.class)))
 		}
-		before = sums
 	}
-	return explore.ModelErrorf("%s: two calls of %s give different results for the same state: it must be deterministic, so do not depend "+
-		"on the order of a map, use random numbers or the clock, or write to a captured variable\n  the state: %s",
-		d.name, cmp.Or(culprit, "an action or property"), d.text(w, state))
+	if a.suspect != nil {
+		r.Checks = append(r.Checks, "a renaming changes some cached calls, but the steps and properties of no state")
+	}
+	if names := a.uncached(); names != nil {
+		r.Checks = append(r.Checks, a.testUncached(x, names, r.Distinct))
+	}
+	r.Checks = append(r.Checks, "a repeat notices a dependence on the order of a map only by chance: one time in eight for two entries")
+	if a.isPart(r) {
+		r.Checks = append(r.Checks, "these tests cover only the states that this process has expanded")
+	}
+	return a.searchAgain(r)
 }
 
-func (d *Definition) unconfirmed(properties contract.PropSet, finding string, symmetry bool) error {
-	name := d.properties[properties.Lowest()].Name
-	cause := "the model distinguishes a nil slice from an empty one, which the checker stores as nil: test len, or add a bool to the state"
-	if symmetry {
-		cause = fmt.Sprintf("invalid symmetry. %s. Otherwise, %s", explore.SymmetryAdvice, cause)
+// isPart reports whether other processes have expanded some of the states, before a checkpoint or beside this one.
+func (a *audit) isPart(r *checker.Result) bool { return a.Resumed || r.Ranks > 1 }
+
+func (a *audit) hasAllStates() bool { return a.sample.mask.Load() == 0 }
+
+// testUncached tests the functions that get whole states, and describes that.
+func (a *audit) testUncached(x *auditor, names []string, distinct uint64) string {
+	const leastSample, share = 4096, 64
+	most := 2 * smallModel
+	if distinct > smallModel {
+		most = max(leastSample, int(distinct/share))
 	}
-	return explore.ModelErrorf("%s: in a search that merges no states, %s %s: %s", d.name, name, finding, cause)
+	states := a.sample.list(most)
+	x.testStates(states)
+	where := fmt.Sprintf("a sample of %d of the %d states", min(uint64(len(states)), distinct), distinct)
+	if a.hasAllStates() && len(states) < most && uint64(len(states)) >= distinct {
+		where = fmt.Sprintf("all %d states", distinct)
+	}
+	return fmt.Sprintf("%s: the calls in %s were %s", strings.Join(names, ", "), where, x.coverage(a.wholes))
+}
+
+// uncached names the functions that the search has called with whole states.
+func (a *audit) uncached() (names []string) {
+	d := a.setup.d
+	if a.setup.parts == nil || a.anyJournal(func(j *journal) bool { return j.irregular }) {
+		return []string{"actions and properties"}
+	}
+	for _, r := range d.rules {
+		if !r.cached() && r.main == r {
+			names = append(names, r.name)
+		}
+	}
+	for _, p := range d.properties {
+		if p.State == nil {
+			names = append(names, p.Name)
+		}
+	}
+	if bounds, properties := a.readMessages(); bounds || properties {
+		names = append(names, "the properties or bounds that read messages")
+	}
+	if d.Live() {
+		names = append(names, "liveness properties")
+	}
+	return names
+}
+
+// readMessages reports whether the bounds and the properties of states have needed the messages.
+func (a *audit) readMessages() (bounds, properties bool) {
+	if a.setup.parts == nil {
+		return false, false
+	}
+	bounds = a.anyJournal(func(j *journal) bool { return j.worker.cache.ofBounds.reads == readsMessages })
+	properties = a.anyJournal(func(j *journal) bool { return j.worker.cache.ofProperties.reads == readsMessages })
+	return bounds || a.unmasked, properties || a.unmasked
+}
+
+func (a *audit) anyJournal(is func(*journal) bool) bool { return slices.ContainsFunc(a.journals, is) }
+
+// auditor tests calls in one goroutine.
+type auditor struct {
+	*audit
+	d *Definition
+	// caller evaluates functions, and renamer renames states, also while the caller emits them.
+	caller, renamer *Worker
+	// The generators yield all renamings. The others are tried when there is no credit for all.
+	generators, others []renaming
+	seen               map[uint64]bool // the hashes of the calls that were renamed
+}
+
+func (a *audit) newAuditor() *auditor {
+	x := &auditor{audit: a, d: a.setup.d, caller: a.setup.newWorker(), renamer: a.setup.newWorker(), seen: map[uint64]bool{}}
+	if x.caller.unnumbered, x.caller.scratch.Shuffle = true, true; x.caller.cache != nil {
+		x.caller.cache.evaluator.scratch.Shuffle = true
+	}
+	if a.Symmetry {
+		x.generators, x.others = x.d.renamings()
+	}
+	return x
+}
+
+// testEarly is testCached during the search.
+func (x *auditor) testEarly(calls []cachedCall, claims []cachedVerdict) {
+	began := time.Now()
+	x.testCached(calls, claims)
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if x.early += time.Since(began); x.suspect != nil && !x.hasAllStates() {
+		panic(x.suspect)
+	}
+}
+
+// coverage describes the tests of a class.
+func (x *auditor) coverage(c *class) string {
+	text := fmt.Sprintf("repeated %d times", c.repeats)
+	if c.repeats == 1 {
+		text = "repeated once"
+	}
+	switch {
+	case x.generators == nil:
+		return text
+	case c.partlyRenamedCalls == 0 || len(x.others) == x.d.permutations-1:
+		return text + ", and tested under all renamings"
+	}
+	return fmt.Sprintf("%s, and renamed: %d in all %d ways, and %d in a sample of %d", text,
+		c.calls-c.partlyRenamedCalls, x.d.permutations-1, c.partlyRenamedCalls, len(x.others))
+}
+
+func (x *auditor) text(state string) string {
+	return x.d.text(x.renamer.plainOf(stringBytes(state)))
 }

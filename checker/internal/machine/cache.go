@@ -26,8 +26,11 @@ type cache struct {
 
 	current, next parts
 	numbered      numberedState
-	loaded        bool // the worker has decoded the current state
-	expanded      int
+	record        *effect // of the monitors on the frame, while a step that they observe is applied
+	// skipped leaves out the cached steps.
+	skipped  bool
+	loaded   bool // the worker has decoded the current state
+	expanded int
 	// verifying makes the cache compute everything again for the current state, and compare.
 	verifying bool
 	handlers
@@ -41,7 +44,7 @@ const verifyEvery = 2048
 
 func newCache(w *Worker, dictionaries *partDictionaries, budget *atomic.Int64) *cache {
 	c := &cache{Actors: w.d.group, w: w, dictionaries: dictionaries, budget: budget}
-	c.next.nodes = make([]*part, c.Count)
+	c.next.nodes = make([]*part, len(c.groupOf))
 	c.forget()
 	c.prepareVerdicts()
 	return c
@@ -59,17 +62,17 @@ func (c *cache) limit() int {
 func (c *cache) forget() {
 	c.frames = newPartTable(c.dictionaries.frames, c.prepareFrame)
 	c.messages = newPartTable(c.dictionaries.messages, c.prepareMessage)
-	c.nodes = make([]partTable, c.Count)
-	for i := range c.nodes {
-		c.nodes[i] = newPartTable(c.dictionaries.nodes, c.prepareNode)
+	c.nodes = make([]partTable, len(c.groupOf))
+	for i, g := range c.groupOf {
+		c.nodes[i] = newPartTable(c.dictionaries.nodes, func(p *part) { c.prepareNode(p, g) })
 	}
-	c.current, c.images, c.bytes = parts{nodes: make([]*part, c.Count)}, nil, 0
+	c.current, c.images, c.bytes = parts{nodes: make([]*part, len(c.groupOf))}, nil, 0
 }
 
 // enter makes an encoded state the current one.
 func (c *cache) enter(state []byte) []byte {
 	c.expanded++
-	c.loaded, c.verifying = false, c.expanded%verifyEvery == 0
+	c.loaded, c.verifying, c.record = false, c.expanded%verifyEvery == 0, nil
 	return c.parse(state, &c.current)
 }
 
@@ -87,15 +90,26 @@ func (c *cache) steps(state []byte) {
 	c.prepareNumbered(state)
 	f := c.current.frame.frame
 	cacheable := f.regular && c.declares(f)
+	var receivers uint64 // has the bit of each action that has a message to receive
+	for _, m := range c.current.messages {
+		if m.receiver != nil {
+			receivers |= m.receiver.bit
+		}
+	}
+	if !cacheable {
+		c.w.journal.noteIrregular()
+	}
 	for id, r := range c.w.d.rules {
 		switch {
-		case r.role == uncached || len(r.guards) > 0 || !cacheable: // A guard reads the whole state.
+		case !r.cached() || !cacheable:
 			c.load()
 			c.w.rules[id]()
+		case c.skipped:
 		case r.role == Local:
 			c.localSteps(r, contract.ActionID(id))
 		case r.role == Loses && f.lossy:
 			c.losses(r, contract.ActionID(id))
+		case receivers&r.main.bit == 0:
 		case r.role == Receives || r.role == ReceivesAgain && f.duplicating && f.fifo:
 			c.deliveries(r, contract.ActionID(id))
 		}
@@ -108,17 +122,22 @@ func (c *cache) declares(f *frame) bool {
 }
 
 func (c *cache) localSteps(r *Rule, id contract.ActionID) {
-	each := r.listed / c.Count
-	for actor, node := range c.current.nodes {
+	g := r.group
+	each := r.listed / g.Count
+	for i, node := range c.current.nodes[g.First:][:g.Count] {
 		for j := range each {
-			arg, e := actor*each+j, &node.local[r.firstLocal+j]
+			actor, arg, e := g.First+i, i*each+j, &node.local[r.firstLocal+j]
 			if *e == nil || c.verifying {
 				*e = c.compute(r, actor, r.values[arg], *e)
 			}
 			if (*e).next != nil {
 				s := &c.w.step
 				s.Action, s.Args, s.Actor, s.argument = id, uint32(arg), actor, r.values[arg]
-				c.apply(*e, actor, -1)
+				if g.monitor != nil {
+					c.applyMonitored(r, *e, actor, r.values[arg], -1)
+				} else {
+					c.apply(*e, actor, -1)
+				}
 			}
 		}
 	}
@@ -128,20 +147,32 @@ func (c *cache) deliveries(r *Rule, id contract.ActionID) {
 	f, messages := c.current.frame.frame, c.current.messages
 	keeps := r.role == ReceivesAgain || f.duplicating && !f.fifo
 	for i, m := range messages {
-		waits := i > 0 && (m == messages[i-1] || f.fifo && m.link == messages[i-1].link)
-		if waits || uint(m.to) >= uint(c.Count) {
+		if m.receiver != r.main {
+			continue
+		}
+		if waits := i > 0 && (m == messages[i-1] || f.fifo && m.link == messages[i-1].link); waits {
 			continue
 		}
 		e := c.delivery(r, m)
 		if e.next == nil {
 			continue
 		}
-		if c.describe(r, id, m, m.to); keeps {
-			c.apply(e, m.to, -1)
+		removed := i
+		if keeps {
+			removed = -1
+		}
+		if c.describe(r, id, m, m.to); r.group.monitor != nil {
+			c.applyMonitored(r, e, m.to, c.envelopeOf(m), removed)
 		} else {
-			c.apply(e, m.to, i)
+			c.apply(e, m.to, removed)
 		}
 	}
+}
+
+func (c *cache) applyMonitored(r *Rule, e *effect, actor int, argument State, removed int) {
+	c.record = c.recorded(r, actor, argument, e)
+	c.apply(e, actor, removed)
+	c.record = nil
 }
 
 func (c *cache) losses(r *Rule, id contract.ActionID) {
@@ -186,7 +217,9 @@ func (c *cache) envelopeOf(m *part) State {
 // applyToParts is like apply, for any state.
 func (c *cache) applyToParts(e *effect, actor, removed int) {
 	next, s := &c.next, &c.w.step
-	next.frame = c.current.frame
+	if next.frame = c.current.frame; c.record != nil {
+		next.frame = c.record.next
+	}
 	copy(next.nodes, c.current.nodes)
 	messages := next.messages[:0]
 	for i, m := range c.current.messages {

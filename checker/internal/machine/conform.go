@@ -175,6 +175,45 @@ func (l *logSubject) Compare(key string, logged gjson.Result) (known, equal bool
 	return true, v.IsValid() && value.Matches(v, logged) || !v.IsValid() && logged.Type == gjson.Null
 }
 
+// Records implements conform.Accounted.
+func (l *logSubject) Records(key string, logged gjson.Result, visit func(path string, empty bool)) {
+	if v := l.getter(key)(); v.IsValid() {
+		value.Records(v.Type(), logged, key, visit)
+	}
+}
+
+// NeedsActor implements conform.Accounted.
+func (l *logSubject) NeedsActor() bool { return l.rule != nil && l.rule.actors && len(l.actors) > 1 }
+
+// NamesActor implements conform.Accounted.
+func (l *logSubject) NamesActor(key string, logged gjson.Result) bool {
+	if l.ofArgument(l.rule, key) == nil {
+		return false
+	}
+	field := 0 // of the argument that holds the actor
+	if l.rule.received != nil {
+		field = 1
+	}
+	t, _ := l.loggedArgument(l.rule)
+	isActor := func(key string) bool { return slices.Equal(value.FieldIndex(t, key), []int{field}) }
+	switch {
+	case value.Fold(key) == "actor" && (t != l.rule.typ || value.FieldIndex(t, key) == nil):
+		return true
+	case t != l.rule.typ: // The logged argument lacks the actor.
+		return false
+	case value.FieldIndex(t, key) != nil:
+		return isActor(key)
+	case !logged.IsObject(): // The key names the whole argument.
+		return true
+	}
+	for inner := range logged.ForEach {
+		if isActor(inner.Str) {
+			return true
+		}
+	}
+	return false
+}
+
 func (l *logSubject) Value(key string) string {
 	v := l.getter(key)()
 	if !v.IsValid() {
@@ -237,25 +276,39 @@ func (l *logSubject) ofState(key string) func() reflect.Value {
 		return func() reflect.Value { return state }
 	}
 	named := value.FieldIndex(state.Type(), key)
+	var parts []func() reflect.Value // each is invalid for an actor that has no element
 	for _, f := range reflect.VisibleFields(state.Type()) {
 		if value.IndexedBy(f) != actorType || l.rule == nil || !l.rule.actors {
 			continue
 		}
+		ofOtherRole := value.IsRole(f) && l.rule.group != nil && l.rule.group.Name != f.Name
 		field, i, whole := value.FieldAt(state, f.Index), value.FieldIndex(f.Type.Elem(), key), slices.Equal(f.Index, named)
-		if !whole && i == nil {
+		if ofOtherRole || !whole && i == nil {
 			continue
 		}
-		body := l.ofBody(key)
-		return func() reflect.Value {
-			switch has := l.step.Actor < field.Len(); {
-			case has && whole:
-				return field.Index(l.step.Actor)
-			case has:
-				return value.FieldAt(field.Index(l.step.Actor), i)
-			case body != nil:
-				return body()
+		parts = append(parts, func() reflect.Value {
+			switch at := l.step.Actor - l.firstActor[f.Name]; {
+			case at < 0 || at >= field.Len():
+				return reflect.Value{}
+			case whole:
+				return field.Index(at)
+			default:
+				return value.FieldAt(field.Index(at), i)
 			}
-			return reflect.Value{}
+		})
+		if !value.IsRole(f) {
+			break
+		}
+	}
+	if parts != nil {
+		if body := l.ofBody(key); body != nil {
+			parts = append(parts, body)
+		}
+		return func() (v reflect.Value) {
+			for i := 0; i < len(parts) && !v.IsValid(); i++ {
+				v = parts[i]()
+			}
+			return v
 		}
 	}
 	if named == nil {

@@ -51,9 +51,11 @@ type Definition struct {
 	once            sync.Once
 	built           bool
 	codec, permuted *value.Codec
+	firstActor      map[string]int // by the field of each role
 	permutations    int
 	allPermutations func() [][][]int
 	terminal        contract.PropSet // the invariants that apply only if no action is enabled
+	anonymous       bool             // an action that is fair on each link has received a message without a sender
 	hasRole         [Loses + 1]bool
 	starts          []string // the encoded initial states
 	isStart         map[string]bool
@@ -205,6 +207,11 @@ func (d *Definition) Build() error {
 
 func (d *Definition) build() {
 	d.built = true
+	d.firstActor, _ = d.roles()
+	for i := range d.domains {
+		d.domains[i].First = d.firstActor
+	}
+	d.checkRoles()
 	var err error
 	if d.codec, err = value.Compile(d.typ); err == nil {
 		d.permuted, err = value.Compile(d.typ, d.domains...)
@@ -222,7 +229,7 @@ func (d *Definition) build() {
 	for i := 0; i < len(d.initial) && d.typ.Kind() == reflect.Struct; i++ {
 		for f, field := range value.Fields(d.value(d.initial[i])) {
 			if value.IndexedBy(f) == actorType {
-				d.NameActors(field.Len())
+				d.NameActors(d.firstActor[f.Name] + field.Len())
 			}
 		}
 	}
@@ -297,7 +304,9 @@ func (d *Definition) discoverActors() {
 				d.NameActors(s.Actor + 1)
 			}
 			if r := d.rules[s.Action]; r.perLink && r.received(s.argument).From < otherSenders {
-				d.NameActors(r.received(s.argument).From + 1)
+				from := r.received(s.argument).From
+				d.NameActors(from + 1)
+				d.anonymous = d.anonymous || from < 0
 			}
 			if s.Bound == 0 && !seen[string(s.State)] {
 				states, seen[string(s.State)] = append(states, string(s.State)), true

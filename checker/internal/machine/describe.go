@@ -39,13 +39,18 @@ func (d *Definition) visitFields(state State, visit func(path string, v reflect.
 	for actor, more := 0, true; more; actor++ {
 		more = false
 		for f, field := range value.Fields(s) {
-			if value.IndexedBy(f) == actorType && actor < field.Len() {
-				path := fmt.Sprint("n", actor)
-				if more = true; !value.IsRecord(field.Index(actor)) {
-					path += "." + value.Name(f.Name)
-				}
-				add(path, field.Index(actor))
+			i := actor - d.firstActor[f.Name]
+			if value.IndexedBy(f) != actorType || i >= field.Len() {
+				continue
 			}
+			if more = true; i < 0 {
+				continue
+			}
+			path := fmt.Sprint("n", actor)
+			if !value.IsRecord(field.Index(i)) {
+				path += "." + value.Name(f.Name)
+			}
+			add(path, field.Index(i))
 		}
 	}
 	for f, field := range value.Fields(s) {

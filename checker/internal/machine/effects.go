@@ -8,18 +8,27 @@ import (
 	"github.com/quorate/quorate/checker/internal/value"
 )
 
-// effect is the result of a handler. next is nil if the step is disabled.
+// effect is the result of a handler. next is nil if the step is disabled. For the monitors of a step, next is a frame.
 type effect struct {
 	next     *part
 	sent     []*part
-	change   uint64 // of the sum of the nodes' hashes
-	numbered bool   // next and sent have numbers
+	change   uint64      // of the sum of the parts' hashes
+	numbered bool        // next and sent have numbers
+	frames   effectTable // the effects of the monitors, by frame
 }
 
-// delivery is an entry of a node's hash table.
-type delivery struct {
-	message *part
-	effect  *effect
+// effectBytes estimates the memory of an effect without its messages.
+const effectBytes = 80
+
+// effectTable is a hash table of effects.
+type effectTable struct {
+	entries []effectEntry
+	filled  int
+}
+
+type effectEntry struct {
+	key    *part
+	effect *effect
 }
 
 // handlers is the working memory for calling handlers.
@@ -30,32 +39,53 @@ type handlers struct {
 
 var disabled = new(effect)
 
-// slot returns the entry of a message, or the free one that it would take.
-func slot(table []delivery, m *part) *delivery {
-	for i := m.hash; ; i++ {
-		if d := &table[i&uint64(len(table)-1)]; d.message == m || d.message == nil {
-			return d
+// purityAdvice follows the name of a function whose results vary.
+const purityAdvice = "must be a function of its arguments, so do not depend on the order of a map, use random numbers or the clock, " +
+	"or write to a captured variable"
+
+// slot returns the entry of a key, or the free one that it would take.
+func slot(table []effectEntry, key *part) *effectEntry {
+	for i := key.hash; ; i++ {
+		if e := &table[i&uint64(len(table)-1)]; e.key == key || e.key == nil {
+			return e
 		}
 	}
 }
 
+// entry is like slot, but makes room first, and adds its size to bytes.
+func (t *effectTable) entry(key *part, bytes *int) *effectEntry {
+	if 2*t.filled >= len(t.entries) {
+		t.grow(bytes)
+	}
+	return slot(t.entries, key)
+}
+
+func (t *effectTable) grow(bytes *int) {
+	larger := make([]effectEntry, max(4, 2*len(t.entries)))
+	for _, e := range t.entries {
+		if e.key != nil {
+			*slot(larger, e.key) = e
+		}
+	}
+	*bytes += 16 * (len(larger) - len(t.entries))
+	t.entries = larger
+}
+
+func (t *effectTable) fill(free *effectEntry, key *part, e *effect) {
+	*free = effectEntry{key, e}
+	t.filled++
+}
+
 // delivery returns the effect of a message on its receiver in the current state.
 func (c *cache) delivery(r *Rule, m *part) *effect {
-	node := c.current.nodes[m.to]
-	if 2*node.delivered >= len(node.deliveries) {
-		larger := make([]delivery, max(4, 2*len(node.deliveries)))
-		for _, d := range node.deliveries {
-			if d.message != nil {
-				*slot(larger, d.message) = d
-			}
-		}
-		c.bytes += 16 * (len(larger) - len(node.deliveries))
-		node.deliveries = larger
+	table := &c.current.nodes[m.to].deliveries
+	if 2*table.filled >= len(table.entries) { // This repeats effectTable.entry, which is not inlined.
+		table.grow(&c.bytes)
 	}
-	d := slot(node.deliveries, m)
-	if d.message == nil {
-		*d = delivery{m, c.compute(r, m.to, c.envelopeOf(m), nil)}
-		node.delivered++
+	d := slot(table.entries, m)
+	if d.key == nil {
+		table.fill(d, m, c.compute(r, m.to, c.envelopeOf(m), nil))
+		c.noteDelivery(m, d.effect)
 	} else if c.verifying {
 		c.compute(r, m.to, c.envelopeOf(m), d.effect)
 	}
@@ -63,7 +93,7 @@ func (c *cache) delivery(r *Rule, m *part) *effect {
 }
 
 // compute calls a handler several times, and panics unless the results agree with each other and with the earlier
-// one, which may be nil.
+// one, which may be nil. An audit calls it more often.
 func (c *cache) compute(r *Rule, actor int, argument State, earlier *effect) *effect {
 	// The first steps are repeated more often, to notice a dependence on chance early.
 	const firstSteps, firstCalls, laterCalls, mapCalls = 256, 4, 2, 16
@@ -71,39 +101,58 @@ func (c *cache) compute(r *Rule, actor int, argument State, earlier *effect) *ef
 	if c.computed++; c.computed <= firstSteps {
 		calls = firstCalls
 	}
-	c.decoder.Strict, c.decoder.Shuffled = true, false
+	c.decoder.Shuffled = false
+	isNew := earlier == nil
 	for i := 0; i < calls; i++ {
 		e := c.call(r, actor, argument)
 		if earlier == nil {
 			earlier = e
-			c.bytes += 48 + 8*len(e.sent)
+			c.bytes += effectBytes + 8*len(e.sent)
 		} else if !e.equals(earlier, c.current.frame.frame.order) {
-			panic(explore.ModelErrorf("%s: two calls of action %s give different results for the same node and argument: a handler must be a function of its "+
-				"arguments, so do not depend on the order of a map, use random numbers or the clock, or use a captured variable that changes",
-				c.w.d.name, r.label(r.copyOf(argument).Elem())))
+			panic(c.w.d.impureHandler(r, argument))
 		}
-		if c.decoder.Shuffled {
+		if c.decoder.Shuffled && !c.w.journal.tests() {
 			calls = mapCalls
 		}
+	}
+	if isNew {
+		c.noteCall(r, actor, argument, earlier, nil)
 	}
 	return earlier
 }
 
+func (d *Definition) impureHandler(r *Rule, argument State) error {
+	return impure{explore.ModelErrorf("%s: two calls of action %s give different results for the same node and argument: a handler %s",
+		d.name, r.label(r.copyOf(argument).Elem()), purityAdvice)}
+}
+
+// impure is the error of a function whose results vary. Unlike other panics, it need not happen again.
+type impure struct{ error }
+
+func (e impure) Unwrap() error { return e.error }
+
 func (c *cache) call(r *Rule, actor int, argument State) *effect {
-	node, arg := reflect.New(c.nodeType), reflect.New(r.typ)
+	g, before := r.group, c.current.nodes[actor]
+	node, arg := reflect.New(g.typ), reflect.New(r.typ)
 	c.decoder.Reset()
-	c.decoder.Decode(stringBytes(c.current.nodes[actor].plain), c.plain.node, node.UnsafePointer())
+	c.decoder.Strict = true
+	c.decoder.Decode(stringBytes(before.plain), g.plain, node.UnsafePointer())
 	arg.Elem().Set(reflect.NewAt(r.typ, argument).Elem())
-	c.decoder.Detach(c.plain.node, node.UnsafePointer()) // to shuffle its maps
+	c.decoder.Detach(g.plain, node.UnsafePointer()) // to shuffle its maps
 	c.decoder.Detach(r.codec, arg.UnsafePointer())
 	sent, ok := r.handle(node.Interface(), arg.Interface())
 	if !ok {
 		return disabled
 	}
-	c.buffer = c.encoder.Append(c.buffer[:0], c.plain.node, node.UnsafePointer())
+	c.buffer = c.encoder.Append(c.buffer[:0], g.plain, node.UnsafePointer())
 	e := &effect{next: c.intern(&c.nodes[actor], c.buffer)}
-	e.change, e.numbered = e.next.hash-c.current.nodes[actor].hash, e.next.number != unnumbered
-	for _, envelope := range reflect.ValueOf(sent).Seq2() {
+	e.change, e.numbered = e.next.hash-before.hash, e.next.number != unnumbered
+	envelopes := reflect.ValueOf(sent)
+	for i := range envelopes.Len() {
+		envelope := envelopes.Index(i)
+		if (c.FIFO || c.current.frame.frame.fifo) && envelope.Field(fromField).Int() < 0 {
+			g.ClaimQueue(actor, int(envelope.Field(toField).Int()))
+		}
 		c.buffer = c.encoder.Append(c.buffer[:0], c.plain.message, envelope.Addr().UnsafePointer())
 		m := c.intern(&c.messages, c.buffer)
 		e.sent, e.numbered = append(e.sent, m), e.numbered && m.number != unnumbered

@@ -15,6 +15,9 @@ import (
 func (s *setup) newWorker() *Worker {
 	w := s.d.NewWorker()
 	w.dropped, w.dictionaries = s.drop, s.dictionaries
+	if s.audit != nil {
+		w.journal = s.audit.newJournal(w)
+	}
 	if s.dictionaries != nil {
 		w.codec = s.dictionaries.Codec(&w.scratch)
 	} else if s.parts != nil {
@@ -59,6 +62,7 @@ func (d *Definition) fairness() *contract.Liveness {
 		live.Atoms = append(live.Atoms, a.name)
 	}
 	var assumed []string
+	var anonymous []contract.Fairness // of the links from no actor
 	for id, r := range d.rules {
 		if !r.fair {
 			continue
@@ -73,14 +77,25 @@ func (d *Definition) fairness() *contract.Liveness {
 				add(r.Label(n), contract.StepSet{Mask: 1<<32 - 1, Args: n})
 			}
 		case r.perLink:
+			for to, receiver := range d.actors {
+				if r.takesFor(to) {
+					steps := contract.StepSet{Actions: []contract.ActionID{contract.ActionID(id)}, Processes: []int{to}, Mask: otherSenders, Args: otherSenders}
+					anonymous = append(anonymous, contract.Fairness{Name: r.name + " from nobody to " + receiver, Strong: r.strong, Steps: []contract.StepSet{steps}})
+				}
+			}
 			for from, sender := range d.actors {
 				for to, receiver := range d.actors {
+					if !r.takesFor(to) {
+						continue
+					}
 					add(r.name+" from "+sender+" to "+receiver, contract.StepSet{Processes: []int{to}, Mask: otherSenders, Args: uint32(from)})
 				}
 			}
 		case r.actors && len(d.actors) > 0:
 			for actor, name := range d.actors {
-				add(r.name+" by "+name, contract.StepSet{Processes: []int{actor}})
+				if r.takesFor(actor) {
+					add(r.name+" by "+name, contract.StepSet{Processes: []int{actor}})
+				}
 			}
 		default:
 			add(r.name, contract.StepSet{})
@@ -89,6 +104,11 @@ func (d *Definition) fairness() *contract.Liveness {
 		if r.perLink {
 			assumed[len(assumed)-1] += " on each link"
 		}
+	}
+	// The first states may show no anonymous message, so its links are left out only if there is no room for them.
+	const mostConditions = 64
+	if d.anonymous || len(live.Fair)+len(anonymous) <= mostConditions {
+		live.Fair = append(live.Fair, anonymous...)
 	}
 	if live.Assumes = strings.Join(assumed, ", "); assumed == nil {
 		live.Assumes = "no action is fair, so a behaviour may stop at any time"
@@ -105,7 +125,8 @@ func (d *Definition) newSubject(drop dropped) module.Subject {
 	numbered := plain
 	numbered.runPlain = func(opt checker.Options) (*checker.Result, error) { return plain.subject(plainSize, nil).Run(opt) }
 	if d.group != nil {
-		parts, size := d.learnParts(drop)
+		parts, size, err := d.learnParts(drop)
+		numbered.impure = err
 		numbered.parts, numbered.encoding, numbered.cacheBytes = parts, parts.name(), new(atomic.Int64)
 		return numbered.subject(size+size/8, live)
 	}
@@ -132,7 +153,7 @@ func (s setup) subject(size int, live *contract.Liveness) module.Subject {
 }
 
 func subjectOf[W any](s *spec[W], live *contract.Liveness) module.Subject {
-	if live == nil {
+	if s.size = len(bytesOf(new(W))); live == nil {
 		return module.Plain[W](s)
 	}
 	return module.Plain[W](liveSpec[W]{s, live})

@@ -29,7 +29,8 @@ func (c *cache) prepareNumbered(state []byte) {
 // its index is -1.
 func (c *cache) apply(e *effect, actor, removed int) {
 	from, w := &c.numbered, c.w
-	if from.encoded == nil || e != nil && !e.numbered {
+	record := c.record
+	if from.encoded == nil || e != nil && !e.numbered || record != nil && !record.numbered {
 		c.applyToParts(e, actor, removed)
 		return
 	}
@@ -38,6 +39,9 @@ func (c *cache) apply(e *effect, actor, removed int) {
 		key, length := from.key, len(c.current.messages)
 		if removed >= 0 {
 			length--
+		}
+		if record != nil {
+			key += record.change
 		}
 		if e != nil {
 			key, length = key+e.change, length+len(e.sent)
@@ -55,7 +59,7 @@ func (c *cache) apply(e *effect, actor, removed int) {
 			return
 		}
 	}
-	head, b := 2*(1+c.Count), s.State[:0]
+	head, b := 2*(1+len(c.groupOf)), s.State[:0]
 	if removed < 0 {
 		b = append(b, from.encoded...)
 	} else {
@@ -66,6 +70,9 @@ func (c *cache) apply(e *effect, actor, removed int) {
 		for _, m := range e.sent {
 			b = c.insertNumber(b, head, m)
 		}
+	}
+	if record != nil {
+		binary.LittleEndian.PutUint16(b, record.next.number)
 	}
 	s.State = b
 	w.emit(s)

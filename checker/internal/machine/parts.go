@@ -32,8 +32,7 @@ type part struct {
 
 	// Of a node: its steps without a message, and a hash table of the others.
 	local      []*effect
-	deliveries []delivery
-	delivered  int
+	deliveries effectTable
 
 	// Of a message. link and rank order messages like their plain encodings.
 	link       uint64
@@ -41,6 +40,7 @@ type part struct {
 	lastOfLink uint16 // the highest number of a message on this link or an earlier one
 	to         int
 	envelope   State
+	receiver   *Rule             // the action that receives it, or nil
 	args       [Loses + 1]uint32 // 1 more than its number as an argument
 
 	frame      *frame
@@ -53,7 +53,7 @@ type frame struct {
 	order                    value.Order
 	// regular reports whether the order is the one that the faults imply.
 	regular bool
-	others  [3]string
+	others  []string
 }
 
 func impliedOrder(faults string) value.Order {
@@ -101,9 +101,9 @@ func (c *cache) intern(t *partTable, plain []byte) *part {
 	return p
 }
 
-func (c *cache) prepareNode(p *part) {
-	p.local = make([]*effect, c.locals)
-	c.bytes += 8 * c.locals
+func (c *cache) prepareNode(p *part, g *Group) {
+	p.local = make([]*effect, g.locals)
+	c.bytes += 8 * g.locals
 }
 
 func (c *cache) prepareMessage(p *part) {
@@ -115,6 +115,13 @@ func (c *cache) prepareMessage(p *part) {
 		panic("the sender or receiver of a message is far beyond the number of actors")
 	}
 	p.to, p.link = int(to), binary.BigEndian.Uint64(link[:])
+	if uint(p.to) < uint(len(c.groupOf)) {
+		g := c.groupOf[p.to]
+		if p.receiver = g.receiver; g.HasKinds() {
+			p.receiver = g.ReceiverOf(c.Kind(c.envelopeOf(p)))
+		}
+	}
+	c.noteMessage(p)
 	all := c.dictionaries.messages
 	p.lastOfLink = uint16(sort.Search(len(all), func(i int) bool { return all[i] > p.plain && !strings.HasPrefix(all[i], p.plain[:n+m]) }))
 }
@@ -125,9 +132,9 @@ func (c *cache) prepareFrame(p *part) {
 		f.order = value.Order(p.plain[faultBytes] - 1)
 	}
 	rest := p.plain[frameHead:]
-	for i, codec := range c.plain.others {
+	for _, codec := range c.plain.others {
 		n := len(rest) - len(codec.Skip(stringBytes(rest)))
-		f.others[i], rest = rest[:n], rest[n:]
+		f.others, rest = append(f.others, rest[:n]), rest[n:]
 	}
 	p.frame = f
 }
@@ -237,9 +244,9 @@ func (c *cache) join(b []byte, s *parts) []byte {
 	f := s.frame.frame
 	b = append(b, f.others[0]...)
 	for i, others := range f.others[1:] {
-		if c.nodesAt(i) {
-			b = append(b, c.length...)
-			for _, p := range s.nodes {
+		if g := c.layout[i]; g != nil {
+			b = append(b, g.length...)
+			for _, p := range s.nodes[g.First:][:g.Count] {
 				b = append(b, p.plain...)
 			}
 		} else if b = append(b, s.frame.plain[:faultBytes]...); len(s.messages) == 0 {
@@ -255,9 +262,6 @@ func (c *cache) join(b []byte, s *parts) []byte {
 	return b
 }
 
-// nodesAt reports whether the nodes, and not the network, follow a segment of the other fields.
-func (a *Actors) nodesAt(segment int) bool { return (segment == 0) == (a.NodesField < a.NetworkField) }
-
 // split is the inverse of join. It is faster for the parts that are also in the current state.
 func (c *cache) split(b []byte, s *parts) {
 	c.buffer = append(c.buffer[:0], make([]byte, frameHead)...)
@@ -267,8 +271,8 @@ func (c *cache) split(b []byte, s *parts) {
 		if i == len(c.plain.others)-1 {
 			break
 		}
-		if c.nodesAt(i) {
-			b = c.splitNodes(b, s)
+		if g := c.layout[i]; g != nil {
+			b = c.splitNodes(b, g, s)
 		} else {
 			b = c.splitNetwork(b, s)
 		}
@@ -283,14 +287,15 @@ func startsWith(b []byte, p *part) bool {
 	return p != nil && len(b) >= len(p.plain) && string(b[:len(p.plain)]) == p.plain
 }
 
-func (c *cache) splitNodes(b []byte, s *parts) []byte {
-	if len(b) < len(c.length) || string(b[:len(c.length)]) != string(c.length) {
+func (c *cache) splitNodes(b []byte, g *Group, s *parts) []byte {
+	if len(b) < len(g.length) || string(b[:len(g.length)]) != string(g.length) {
 		panic("the number of nodes must be the same in all states: mark a node as absent with a field")
 	}
-	b = b[len(c.length):]
-	for i, p := range c.current.nodes {
+	b = b[len(g.length):]
+	for i := g.First; i < g.First+g.Count; i++ {
+		p := c.current.nodes[i]
 		if !startsWith(b, p) {
-			p = c.intern(&c.nodes[i], b[:len(b)-len(c.plain.node.Skip(b))])
+			p = c.intern(&c.nodes[i], b[:len(b)-len(g.plain.Skip(b))])
 		}
 		s.nodes[i], b = p, b[len(p.plain):]
 	}

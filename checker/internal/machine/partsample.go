@@ -31,10 +31,12 @@ type partSample struct {
 	random *rand.Rand
 	starts []waypoint
 	sizes  []int // of the states on the walks
+	impure error // the first function whose results varied
 }
 
-// learnParts returns the dictionaries of a model with actors, and a size that most of its states fit.
-func (d *Definition) learnParts(drop dropped) (*partDictionaries, int) {
+// learnParts returns the dictionaries of a model with actors, and a size that most of its states fit. The error is
+// that of a function whose results varied, as they may only on its first call.
+func (d *Definition) learnParts(drop dropped) (*partDictionaries, int, error) {
 	s := &partSample{worker: d.auditor(drop), random: rand.New(rand.NewPCG(1, 1))}
 	c := newCache(s.worker, new(partDictionaries), new(atomic.Int64))
 	s.worker.cache = c
@@ -55,7 +57,7 @@ func (d *Definition) learnParts(drop dropped) (*partDictionaries, int) {
 		s.walk()
 	}
 	slices.Sort(s.sizes)
-	return learned, s.sizes[len(s.sizes)*99/100]
+	return learned, s.sizes[len(s.sizes)*99/100], s.impure
 }
 
 func plainOf(tables ...partTable) []string {
@@ -68,7 +70,13 @@ func plainOf(tables ...partTable) []string {
 
 // walk reports whether it ended without a panic.
 func (s *partSample) walk() (ok bool) {
-	defer func() { ok = recover() == nil }() // The search will meet the same panic, and report the path to it.
+	defer func() {
+		panicked := recover() // The search will meet any other panic again, and report the path to it.
+		if err, varied := panicked.(impure); varied && s.impure == nil {
+			s.impure = err
+		}
+		ok = panicked == nil
+	}()
 	const length = 16
 	w, at := s.worker, s.starts[s.random.IntN(len(s.starts))]
 	state := string(w.fromPlain(stringBytes(at.state)))

@@ -15,6 +15,7 @@ import (
 type Rule struct {
 	owner *Definition
 	name  string
+	id    int
 	typ   reflect.Type // the argument's type
 	// listed is the number of arguments if they do not depend on the state, and otherwise -1.
 	listed       int
@@ -26,8 +27,10 @@ type Rule struct {
 	guards            []string
 	// If role is set, a search caches the results of handle. firstLocal is an index of part.local.
 	role       Role
+	group      *Group
 	handle     Handler
 	firstLocal int
+	bit        uint64 // stands for the action in a set, and for every 64th other one
 	// A variant of an action shares its guards and properties. main is the action itself, unless it is a variant.
 	main, variant *Rule
 	// received, if set, returns the message that a step receives.
@@ -62,6 +65,7 @@ type None struct{}
 func (d *Definition) newRule(name string, typ reflect.Type, list unsafe.Pointer, listed int, actor func(unsafe.Pointer) int) *Rule {
 	d.change(name)
 	r := &Rule{owner: d, name: name, typ: typ, listed: listed, actors: actor != nil, actor: actor, numbers: map[string]uint32{}}
+	r.id, r.bit = len(d.rules), 1<<(len(d.rules)%64)
 	d.rules, r.main = append(d.rules, r), r
 	var err error
 	if r.codec, err = value.Compile(typ); err != nil {
@@ -82,6 +86,15 @@ func (r *Rule) actorOf(argument unsafe.Pointer) int {
 	}
 	return r.actor(argument)
 }
+
+// cached reports whether a search takes the action's steps from the cache. A guard reads the whole state.
+func (r *Rule) cached() bool { return r.role != uncached && len(r.guards) == 0 }
+
+// Consumes reports whether a step takes its argument from a network, unless that delivers a message any number of times.
+func (r *Rule) Consumes() bool { return r.received != nil && r.main == r }
+
+// takesFor reports whether an actor may take the action.
+func (r *Rule) takesFor(actor int) bool { return r.group == nil || r.group.Has(actor) }
 
 // Name returns the name of the action.
 func (r *Rule) Name() string { return r.name }

@@ -20,6 +20,9 @@ type setup struct {
 	drop      dropped
 	first     map[string]outcome
 	behaviour string
+	impure    error  // of a function whose results varied before the search
+	audit     *audit // nil outside a search
+	size      int    // of W
 	// earlierForm selects the canonical states of checkpoints that were written before symmetric values were sorted.
 	earlierForm bool
 	// These are set unless states have the plain encoding. runPlain resumes a checkpoint that has it.
@@ -53,6 +56,7 @@ type spec[W any] struct {
 	out                      *checker.Sink[W]
 	slot                     *W // of out, in which the stepper encodes the next successor
 	recent                   *recentStates
+	unchanged                []byte // the state that is being expanded, while it may be an end
 }
 
 // The engine finds these interfaces by type assertions, which would hide a wrong signature.
@@ -71,17 +75,18 @@ func (s *spec[W]) fork() *spec[W] { return &spec[W]{setup: s.setup, forked: true
 // WithoutGuard returns the specification without one guard. It has the same states and argument numbers.
 func (s *spec[W]) WithoutGuard(action contract.ActionID, name string) *explore.Erased {
 	other := &spec[W]{setup: s.setup}
+	other.audit = nil
 	other.drop, other.workers = dropped{action, slices.Index(s.d.Guards()[action], name) + 1}, new(sync.Pool)
 	return explore.Erase(other)
 }
 
 // Audit implements explore.Audited.
-func (s *spec[W]) Audit(r *checker.Result, symmetry bool) error {
-	return s.d.audit(s.drop, s.first, r, symmetry)
+func (s *spec[W]) Audit(o explore.AuditOptions) (*explore.Erased, func(*checker.Result) error) {
+	other := &spec[W]{setup: s.setup}
+	other.audit = nil
+	other.audit, other.workers = newAudit(other.setup, o), new(sync.Pool)
+	return explore.Erase(other), other.audit.conclude
 }
-
-// Growing implements explore.Audited.
-func (s *spec[W]) Growing() []string { return s.d.growing(s.drop) }
 
 // Encoding implements explore.Encoded.
 func (s *spec[W]) Encoding() string { return s.encoding }
@@ -141,7 +146,11 @@ func (s *spec[W]) Next(from *W, out *checker.Sink[W]) {
 	}
 	s.out, s.slot = out, out.Slot()
 	s.step.State = emptied(s.slot)
-	s.stepper.Next(s.unpack(from), s.emit)
+	state, j := s.unpack(from), s.stepper.journal
+	s.unchanged = j.visit(state)
+	if s.stepper.Next(state, s.emit); s.unchanged != nil {
+		j.ended = true
+	}
 }
 
 // emptied clears a slot of the sink, and returns it as room for the stepper to encode its next successor.
@@ -156,6 +165,9 @@ func emptied[W any](slot *W) []byte {
 //go:noinline
 func (s *spec[W]) committer() func(*Step) {
 	return func(step *Step) {
+		if s.unchanged != nil && step.changes(s.unchanged) {
+			s.unchanged = nil
+		}
 		switch inPlace := unsafe.Pointer(unsafe.SliceData(step.State)) == unsafe.Pointer(s.slot); {
 		case step.Bound == 0 && inPlace && step.Violated.More|step.Reached.More == 0:
 			s.out.Commit(step.Actor, step.Instance, step.Violated.First, step.Reached.First)
@@ -195,7 +207,9 @@ func (s *spec[W]) collect(from *W, out *checker.Sink[W]) {
 	if out.Explains() && len(s.d.networks) > 0 {
 		before = s.plain(state)
 	}
+	mayEnd := w.journal.visit(state) != nil
 	w.Next(state, func(step *Step) {
+		mayEnd = mayEnd && !step.changes(state)
 		if step.Bound > 0 && !s.cut(step, out) {
 			return
 		}
@@ -205,6 +219,9 @@ func (s *spec[W]) collect(from *W, out *checker.Sink[W]) {
 		}
 		commitTo(out, step)
 	})
+	if mayEnd {
+		w.journal.ended = true
+	}
 	s.workers.Put(w)
 }
 

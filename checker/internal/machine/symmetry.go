@@ -24,13 +24,27 @@ func (d *Definition) countPermutations() int {
 
 // canonical returns the same state for all permutations of a state. It is valid until the next call.
 func (w *Worker) canonical(state []byte) []byte {
-	if w.permuter == nil {
-		w.permuter = value.NewPermuter(w.d.permuted, w.dictionaries)
-	}
-	if w.cache != nil {
+	if w.preparePermuter(); w.cache != nil {
 		return w.cache.canonical(state)
 	}
 	return w.permuter.Canonical(state)
+}
+
+func (w *Worker) preparePermuter() {
+	if w.permuter == nil {
+		w.permuter = value.NewPermuter(w.d.permuted, w.dictionaries)
+	}
+}
+
+// renamed returns the image of a state under a renaming, which stays the permuter's current one.
+func (w *Worker) renamed(state string, to renaming) string {
+	w.preparePermuter()
+	if w.permuter.Set(to); w.cache == nil {
+		return string(w.permuter.Image(stringBytes(state)))
+	}
+	w.cache.enter(stringBytes(state))
+	w.converted = w.cache.appendImage(w.converted[:0])
+	return string(w.converted)
 }
 
 // The low tieBits of a signature hold a sum of messageBits for each message. Nothing is carried out of them, unless a
@@ -46,7 +60,7 @@ func (c *cache) canonical(state []byte) []byte {
 	c.signatures = append(c.signatures[:0], s.frame.signatures...)
 	for actor, p := range s.nodes {
 		if p.signatures == nil {
-			c.sign(p, c.permuted.node, c.w.permuter.Find(actorType, actor))
+			c.sign(p, c.groupOf[actor].permuted, c.w.permuter.Find(actorType, actor))
 		}
 		addTo(c.signatures, p.signatures)
 	}
@@ -128,8 +142,8 @@ func (c *cache) appendImage(b []byte) []byte {
 	next.frame, next.messages = e.is, next.messages[:0]
 	for actor, node := range s.nodes {
 		if e, known = c.imageOf(node); !known {
-			c.buffer, _ = p.Append(c.buffer[:0], stringBytes(node.plain), c.permuted.node)
-			if e.actor = p.Moves(actorType, actor); uint(e.actor) >= uint(c.Count) {
+			c.buffer, _ = p.Append(c.buffer[:0], stringBytes(node.plain), c.groupOf[actor].permuted)
+			if e.actor = p.Moves(actorType, actor); uint(e.actor) >= uint(len(s.nodes)) {
 				panic("a symmetric Actor has no node")
 			}
 			e.is = c.intern(&c.nodes[e.actor], c.buffer)

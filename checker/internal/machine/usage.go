@@ -57,7 +57,7 @@ func newUsage(d *Definition, drop dropped, n *network) *usage {
 	if err != nil || !value.IsRecord(reflect.Zero(body)) {
 		return nil
 	}
-	u := &usage{d: d, drop: drop, net: n, codec: codec, kind: kindOf(body), used: usedFields{}}
+	u := &usage{d: d, drop: drop, net: n, codec: codec, kind: KindField(body), used: usedFields{}}
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.sampled[drop] == nil {
@@ -68,9 +68,9 @@ func newUsage(d *Definition, drop dropped, n *network) *usage {
 	return u
 }
 
-// kindOf finds the field that tells the kinds of messages apart: one with a name such as Kind or MsgType, or else the
+// KindField finds the field that tells the kinds of messages apart: one with a name such as Kind or MsgType, or else the
 // first string or integer of a named type. An Actor is never the kind.
-func kindOf(body reflect.Type) (index []int) {
+func KindField(body reflect.Type) (index []int) {
 	for _, f := range reflect.VisibleFields(body) {
 		zero := reflect.Zero(f.Type)
 		isText, isNumber := f.Type.Kind() == reflect.String, zero.CanInt() || zero.CanUint()

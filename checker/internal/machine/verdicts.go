@@ -159,6 +159,7 @@ func (c *cache) learnVerdict(t *verdictTable, s *parts) *verdict {
 			}
 		}
 	}
+	c.noteVerdict(t, s, v)
 	const entryBytes = 16
 	if 4*t.misses > len(t.entries) && 4*entryBytes*len(t.entries) <= c.limit() {
 		old := t.entries

@@ -67,6 +67,7 @@ type Worker struct {
 	dictionaries *value.Dictionaries
 	cache        *cache
 	permuter     *value.Permuter
+	journal      *journal // nil outside a search
 }
 
 // NewWorker returns a worker for the definition. Build must have succeeded.

@@ -24,7 +24,7 @@ const (
 // RequireItems panics if the items are withheld.
 func (o Order) RequireItems() {
 	if o >= Counted {
-		panic("the messages of a Network were read while they were withheld")
+		panic("a Network was read after the property or bound that got it had returned: keep the result of model.Clone instead")
 	}
 }
 

@@ -11,13 +11,21 @@ import (
 type Domain struct {
 	Type   reflect.Type
 	Values []reflect.Value
+	// First holds, by the name of each field of a role, the value that indexes its first element.
+	First map[string]int
 }
 
 // IndexedBy returns the name of the type that indexes an array or slice field, from its tag
-// `model:"by=Name"`.
+// `model:"by=Name"`. The field of a role is indexed by actors.
 func IndexedBy(f reflect.StructField) string {
+	if IsRole(f) {
+		return "Actor"
+	}
 	return strings.TrimPrefix(f.Tag.Get("model"), "by=")
 }
+
+// IsRole reports whether a field has the tag `model:"role"`. Such fields hold the nodes of consecutive actors.
+func IsRole(f reflect.StructField) bool { return f.Tag.Get("model") == "role" }
 
 type kind uint8
 
@@ -44,6 +52,7 @@ type op struct {
 	offset uintptr
 	n      int    // the number of bytes for opRaw and integers, or of elements for opArray
 	domain int    // the 1-based domain of an opSymmetric value, or of an array's or slice's indexes
+	first  int    // the index of the first element, in the field of a role
 	stride int    // the size of a slice's elements if their memory is their encoding, and otherwise 0
 	elem   *Codec // the element codec of a container; for opSymmetric, the plain encoding
 	key    *Codec
@@ -90,7 +99,7 @@ func (c *Codec) Unordered() bool { return c.unordered }
 // Compile returns the codec of a type, or an error that names the field which cannot be part of a
 // state. With domains, the codec can also permute their values; the encoding is the same.
 func Compile(t reflect.Type, domains ...Domain) (*Codec, error) {
-	c := compiler{done: map[reflect.Type]*Codec{}}
+	c := compiler{root: t, done: map[reflect.Type]*Codec{}}
 	for _, d := range domains {
 		plain, err := Compile(d.Type)
 		if err != nil {
@@ -119,6 +128,7 @@ func indexDomain(domains []domain, name string) int {
 }
 
 type compiler struct {
+	root    reflect.Type
 	domains []domain
 	done    map[reflect.Type]*Codec
 }
@@ -209,12 +219,19 @@ func (k *compiler) addFields(ops *[]op, t reflect.Type, offset uintptr, path str
 		if f.Name == "_" {
 			continue
 		}
-		if tag := f.Tag.Get("model"); tag != "" && (!strings.HasPrefix(tag, "by=") || f.Type.Kind() != reflect.Array && f.Type.Kind() != reflect.Slice) {
-			return fmt.Errorf(`%s.%s has the tag model:%q: only an array or slice can have one, of the form model:"by=IndexType"`, path, f.Name, tag)
+		tag, isList := f.Tag.Get("model"), f.Type.Kind() == reflect.Array || f.Type.Kind() == reflect.Slice
+		if wellFormed := strings.HasPrefix(tag, "by=") || IsRole(f); tag != "" && !(wellFormed && isList) {
+			return fmt.Errorf(`%s.%s has the tag model:%q: only an array or slice can have one, of the form model:"by=IndexType" or model:"role"`, path, f.Name, tag)
+		}
+		if IsRole(f) && t != k.root {
+			return fmt.Errorf(`%s.%s has the tag model:"role", which only a field of the state itself can have`, path, f.Name)
 		}
 		by := indexDomain(k.domains, IndexedBy(f))
 		if err := k.add(ops, f.Type, offset+f.Offset, by, path+"."+f.Name); err != nil {
 			return err
+		}
+		if by > 0 && IsRole(f) {
+			(*ops)[len(*ops)-1].first = k.domains[by-1].First[f.Name]
 		}
 	}
 	return nil

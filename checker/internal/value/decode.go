@@ -250,7 +250,7 @@ func (s *Scratch) detachMap(o *op, m reflect.Value) {
 			own.SetMapIndex(key, elem.Elem())
 		}
 	}
-	if s.Strict && own.Len() > 1 {
+	if (s.Strict || s.Shuffle) && own.Len() > 1 {
 		own, s.Shuffled = shuffled(own), true
 	}
 	m.Set(own)

@@ -92,6 +92,16 @@ func (d *Dictionaries) Useful() bool { return len(d.all) > 0 }
 
 // Learn adds the values in an encoded state, and reports whether any was new.
 func (d *Dictionaries) Learn(state []byte) (learned bool) {
+	d.eachItem(state, func(_ *op, dict *dictionary, item []byte) {
+		if len(dict.known) < maxNumbers && !dict.known[string(item)] {
+			dict.known[string(item)], learned = true, true
+		}
+	})
+	return learned
+}
+
+// eachItem visits the values in an encoded state whose fields have a dictionary.
+func (d *Dictionaries) eachItem(state []byte, visit func(o *op, dict *dictionary, item []byte)) {
 	for i := range d.codec.ops {
 		o, dict := &d.codec.ops[i], d.byField[i]
 		if dict == nil {
@@ -104,13 +114,10 @@ func (d *Dictionaries) Learn(state []byte) (learned bool) {
 		}
 		for range count {
 			rest := skip(state, dict.codec.ops)
-			if item := state[:len(state)-len(rest)]; len(dict.known) < maxNumbers && !dict.known[string(item)] {
-				dict.known[string(item)], learned = true, true
-			}
+			visit(o, dict, state[:len(state)-len(rest)])
 			state = rest
 		}
 	}
-	return learned
 }
 
 // header returns the number of items of an encoded collection or map, and what follows that number.

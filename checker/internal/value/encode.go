@@ -15,8 +15,12 @@ type Scratch struct {
 	Permutation [][]int
 	// Strict keeps an empty slice distinct from a nil one, and copies the entries of maps in a random order.
 	Strict bool
-	// Shuffled is set when a map of several entries is copied under Strict.
+	// Shuffle only copies the entries of maps in a random order.
+	Shuffle bool
+	// Shuffled is set when a map of several entries is copied in a random order.
 	Shuffled bool
+	// Emptied is set when Append encodes a slice that is empty but not nil.
+	Emptied bool
 	// Role identifies the value that a codec of [Dictionaries] works on. It reuses the maps of the previous value of
 	// that role. The value of role 0 must not be modified.
 	Role int
@@ -89,7 +93,11 @@ func (s *Scratch) Append(b []byte, c *Codec, p unsafe.Pointer) []byte {
 			}
 			continue
 		case opNumberedCollection:
-			b = s.appendNumberedCollection(b, o, (*collection)(q))
+			if list := (*collection)(q); *list == (collection{}) {
+				b = append(b, 0)
+			} else {
+				b = s.appendNumberedCollection(b, o, list)
+			}
 			continue
 		default:
 			b = s.appendComposite(b, c, o, q)
@@ -112,8 +120,10 @@ func (s *Scratch) appendComposite(b []byte, c *Codec, o *op, p unsafe.Pointer) [
 		return s.appendElements(b, c, o, p, o.n)
 	case opSlice:
 		list := (*slice)(p)
-		if s.Strict && list.len == 0 && list.data != nil {
-			return append(b, 0x80, 0) // a longer encoding of the length 0
+		if list.len == 0 && list.data != nil {
+			if s.Emptied = true; s.Strict {
+				return append(b, 0x80, 0) // a longer encoding of the length 0
+			}
 		}
 		return s.appendElements(binary.AppendUvarint(b, uint64(list.len)), c, o, list.data, list.len)
 	case opCollection:

@@ -53,6 +53,7 @@ func FieldAt(v reflect.Value, index []int) reflect.Value {
 // Matches reports whether a logged value describes v. An object may leave out fields of a struct,
 // and a string may be the result of v's String method.
 func Matches(v reflect.Value, logged gjson.Result) bool {
+	v = asMap(v)
 	list, order, wraps := items(v)
 	switch k := v.Kind(); {
 	case logged.Type == gjson.String && !wraps:
@@ -133,4 +134,30 @@ func matchesList(list reflect.Value, entries []gjson.Result, ordered bool) bool 
 		}
 	}
 	return true
+}
+
+// Records calls visit for each object within a logged value that describes a struct with fields. The path has no indexes.
+func Records(t reflect.Type, logged gjson.Result, path string, visit func(path string, empty bool)) {
+	if !logged.IsObject() && !logged.IsArray() {
+		return
+	}
+	if list, _, wraps := items(reflect.New(t).Elem()); wraps {
+		if t = list.Type(); isEntry(t.Elem()) {
+			t = reflect.SliceOf(t.Elem().Field(1).Type)
+		}
+	}
+	empty := true
+	for key, entry := range logged.ForEach {
+		switch empty = false; t.Kind() {
+		case reflect.Array, reflect.Slice, reflect.Map:
+			Records(t.Elem(), entry, path, visit)
+		case reflect.Struct:
+			if i := FieldIndex(t, key.Str); i != nil {
+				Records(t.FieldByIndex(i).Type, entry, path+"."+key.Str, visit)
+			}
+		}
+	}
+	if t.Kind() == reflect.Struct && t.Size() > 0 {
+		visit(path, empty)
+	}
 }

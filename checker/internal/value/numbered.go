@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"math/bits"
+	"math/rand/v2"
 	"reflect"
 	"unsafe"
 )
@@ -91,7 +92,7 @@ func (s *Scratch) Release() {
 
 func (s *Scratch) appendNumberedCollection(b []byte, o *op, list *collection) []byte {
 	if list.len == 0 {
-		s.Normalized = s.Normalized || *list != collection{}
+		s.Normalized = true
 		return append(b, 0)
 	}
 	f, start := o.field, len(b)
@@ -222,6 +223,17 @@ func (f *field) restore(o *op, role int, entries *entrySet, p unsafe.Pointer) {
 	*(*unsafe.Pointer)(p) = m.UnsafePointer()
 }
 
+// shuffle inserts the entries of a restored map again, in a random order.
+func (f *field) shuffle(m *reusedMap) {
+	numbers := make([]byte, 0, 16)
+	m.entries.each(new(entrySet), func(n byte) { numbers = append(numbers, n) })
+	rand.Shuffle(len(numbers), func(i, j int) { numbers[i], numbers[j] = numbers[j], numbers[i] })
+	m.Clear()
+	for _, n := range numbers {
+		m.SetMapIndex(f.entries[n].key, f.entries[n].elem)
+	}
+}
+
 func (m *reusedMap) isAt(p unsafe.Pointer) bool {
 	return m.IsValid() && m.UnsafePointer() == *(*unsafe.Pointer)(p)
 }
@@ -276,6 +288,10 @@ func (s *Scratch) decodeNumberedMap(b []byte, o *op, p unsafe.Pointer) []byte {
 func (s *Scratch) detachNumberedMap(o *op, p unsafe.Pointer) {
 	if original := &o.field.maps[0]; original.isAt(p) {
 		o.field.restore(o, s.Role, &original.entries, p)
+		if m := &o.field.maps[s.Role]; s.Shuffle && m.Len() > 1 {
+			o.field.shuffle(m)
+			s.Shuffled = true
+		}
 	} else {
 		s.detachMap(o, reflect.NewAt(o.typ, p).Elem())
 	}

@@ -96,6 +96,18 @@ func (p *Permuter) Moves(typeName string, i int) int {
 	return p.movesIndex(indexDomain(p.domains, typeName), i)
 }
 
+// Set makes a permutation the current one. It maps each value v to to[v].
+func (p *Permuter) Set(to []int) {
+	copy(p.to, to)
+	p.setKey()
+}
+
+// Image returns the image of a state under the current permutation.
+func (p *Permuter) Image(state []byte) []byte {
+	image, _ := p.permute(nil, state, p.ops)
+	return image
+}
+
 // Key identifies the current permutation.
 func (p *Permuter) Key() uint64 { return p.key }
 
@@ -187,7 +199,7 @@ func (p *Permuter) permuteElements(out, b []byte, o *op) (_, rest []byte) {
 	for i := range int(n) {
 		from := len(out)
 		out, b = p.permute(out, b, o.elem.ops)
-		s.items[first+p.movesIndex(o.domain, i)] = item{from: from, to: len(out)}
+		s.items[first+p.movesIndex(o.domain, o.first+i)-o.first] = item{from: from, to: len(out)}
 	}
 	s.sorted = s.sorted[:0]
 	for _, element := range s.items[first:] {

@@ -117,7 +117,7 @@ func (p *Permuter) signElements(b []byte, o *op) (sum uint64, _ []byte) {
 	owned := 0
 	for i := range int(n) {
 		var h uint64
-		first, owner := len(p.occurrences), p.indexAt(o.domain, i)
+		first, owner := len(p.occurrences), p.indexAt(o.domain, o.first+i)
 		if h, b = p.sign(b, o.elem.ops); owner >= 0 {
 			owned++
 		} else {

@@ -77,6 +77,7 @@ func sortedKeys(m reflect.Value) []reflect.Value {
 // struct, and the result of a String method if there is one.
 func Format(v reflect.Value) string {
 	var parts []string
+	v = asMap(v)
 	list, order, wraps := items(v)
 	if s, ok := v.Interface().(fmt.Stringer); ok && !wraps {
 		return s.String()
@@ -116,6 +117,7 @@ func Format(v reflect.Value) string {
 // Plain converts a value to the types of the query language: int, float64, bool, string, []any and
 // map[string]any. An integer with a String method becomes its name.
 func Plain(v reflect.Value) any {
+	v = asMap(v)
 	if list, _, ok := items(v); ok {
 		v = list
 	}

@@ -1,0 +1,181 @@
+package machine
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/quorate/quorate/checker/internal/store"
+)
+
+// journal is what one worker of a search records for the audit. Its methods accept nil, and then do nothing.
+type journal struct {
+	audit  *audit
+	worker *Worker
+	calls  []cachedCall
+	claims []cachedVerdict
+	kinds  kindTally
+	// irregular is set if the ordinary rules took the steps of actors in some state, and ended if no step changed one.
+	irregular, ended bool
+	auditor          *auditor // tests the entries of a full journal
+}
+
+// journalEntries is the number of calls or verdicts after which a journal is tested and emptied.
+const journalEntries = 1 << 16
+
+// cachedCall is the first call of a handler, or of the monitors of its step.
+type cachedCall struct {
+	rule      *Rule
+	actor     int
+	argument  int // the index of a listed one
+	monitored bool
+	// state holds the frame, the nodes and any received message. result holds the next frame and nodes, and the sent
+	// messages, or is empty if the step is disabled.
+	state, result string
+}
+
+// cachedVerdict is the first evaluation of the bounds or properties for a frame, nodes and number of messages.
+type cachedVerdict struct {
+	ofBounds bool
+	reads    reading
+	state    string // without its messages
+	messages int
+	verdict
+}
+
+func (j *journal) tests() bool { return j != nil && j.audit.Tests }
+
+// noteCall records the effect of a handler in the current state, and the frame after its monitors unless that is nil.
+func (c *cache) noteCall(r *Rule, actor int, argument State, e *effect, frame *part) {
+	j := c.w.journal
+	if !j.tests() {
+		return
+	}
+	call := cachedCall{rule: r.main, actor: actor, monitored: frame != nil, result: c.resultOf(actor, e, frame)}
+	before := parts{frame: c.current.frame, nodes: c.current.nodes}
+	if r.role == Local {
+		call.argument = slices.Index(r.values, argument)
+	} else {
+		at := slices.IndexFunc(c.current.messages, func(m *part) bool { return m.envelope == argument })
+		before.messages = c.current.messages[at : at+1]
+	}
+	call.state = string(before.appendTo(nil))
+	if j.calls = append(j.calls, call); len(j.calls) == journalEntries {
+		j.flush()
+	}
+}
+
+// resultOf encodes an effect on the current state as in cachedCall.
+func (c *cache) resultOf(actor int, e *effect, frame *part) string {
+	if e.next == nil {
+		return ""
+	}
+	after := parts{frame: frame, nodes: slices.Clone(c.current.nodes)}
+	if after.nodes[actor] = e.next; frame == nil {
+		after.frame = c.current.frame
+	}
+	for _, m := range e.sent {
+		after.messages = insert(after.messages, m, after.frame.frame.order)
+	}
+	return string(after.appendTo(nil))
+}
+
+func (c *cache) noteVerdict(t *verdictTable, s *parts, v verdict) {
+	j := c.w.journal
+	if !j.tests() || t.reads == readsMessages || t == &c.ofBounds && len(c.w.d.bounds) == 0 {
+		return
+	}
+	c.encoded = (&parts{frame: s.frame, nodes: s.nodes}).appendTo(c.encoded[:0])
+	if j.claims = append(j.claims, cachedVerdict{t == &c.ofBounds, t.reads, string(c.encoded), len(s.messages), v}); len(j.claims) == journalEntries {
+		j.flush()
+	}
+}
+
+// visit records a state that the search expands. It returns the state if the audit needs to know whether it is an end.
+func (j *journal) visit(state []byte) []byte {
+	if j == nil {
+		return nil
+	}
+	if j.audit.sample.add(state); j.ended || !j.worker.d.terminal.Any() {
+		return nil
+	}
+	return state
+}
+
+// changes reports whether a step leaves a state, whose encoding may be followed by zeros.
+func (s *Step) changes(state []byte) bool {
+	rest, same := bytes.CutPrefix(state, s.State)
+	return s.Bound > 0 || !same || len(bytes.TrimLeft(rest, "\x00")) > 0
+}
+
+func (j *journal) noteIrregular() {
+	if j != nil {
+		j.irregular = true
+	}
+}
+
+// flush tests the entries while the search goes on, so that their memory is limited.
+func (j *journal) flush() {
+	if j.auditor == nil {
+		j.auditor = j.audit.newAuditor()
+	}
+	j.auditor.testEarly(j.calls, j.claims)
+	j.calls, j.claims = j.calls[:0], j.claims[:0]
+}
+
+// stateSample holds the states that a search expands: all of a small model, and otherwise those whose hash has no
+// bit of mask. Thus it does not depend on the order of the search.
+type stateSample struct {
+	mask   atomic.Uint64
+	mu     sync.Mutex
+	states map[string]uint64 // with their hashes
+	bytes  int
+}
+
+func (s *stateSample) add(state []byte) {
+	const mostStates, mostBytes = smallModel + smallModel/4, 32 << 20 // Validating a symmetry expands further states.
+	hash := store.HashBytes(state, 0)
+	if hash&s.mask.Load() != 0 {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if _, known := s.states[string(state)]; known || hash&s.mask.Load() != 0 {
+		return
+	}
+	s.states[string(state)] = hash
+	if s.bytes += len(state); len(s.states) > mostStates || s.bytes > mostBytes {
+		s.halve()
+	}
+}
+
+func (s *stateSample) halve() {
+	mask := 2*s.mask.Load() + 1
+	s.mask.Store(mask)
+	for state, hash := range s.states {
+		if hash&mask != 0 {
+			delete(s.states, state)
+			s.bytes -= len(state)
+		}
+	}
+}
+
+// list returns at most the given number of states, in the order of their hashes.
+func (s *stateSample) list(most int) []string {
+	type hashed struct {
+		hash  uint64
+		state string
+	}
+	all := make([]hashed, 0, len(s.states))
+	for state, hash := range s.states {
+		all = append(all, hashed{hash, state})
+	}
+	slices.SortFunc(all, func(a, b hashed) int { return cmp.Compare(a.hash, b.hash) })
+	states := make([]string, min(most, len(all)))
+	for i := range states {
+		states[i] = all[i].state
+	}
+	return states
+}

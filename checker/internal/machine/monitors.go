@@ -1,0 +1,81 @@
+package machine
+
+import (
+	"reflect"
+	"slices"
+
+	"github.com/quorate/quorate/checker/internal/explore"
+	"github.com/quorate/quorate/checker/internal/value"
+)
+
+// A monitor records in a field of the frame. So the cache keeps, for each effect, the frame that follows each frame.
+
+// Observed is a step for monitors. Received may be nil.
+type Observed struct {
+	Action                  string
+	Actor                   int
+	Before, After, Received State
+	Sent                    []State
+}
+
+// AddMonitor declares the field of a monitor. show applies all of the group's monitors to a state.
+func (g *Group) AddMonitor(field func(State) any, show func(State, *Observed)) {
+	d := g.d
+	if d.change("a monitor"); g.Count == 0 {
+		return
+	}
+	i := fieldAt(d.value(d.initial[0]), reflect.ValueOf(field(d.initial[0])))
+	if i < 0 || i == g.field || i == d.group.networkField || value.IsRole(d.typ.Field(i)) {
+		d.Fail("Monitor: its record must be a field of the state, and not the nodes or the network")
+	}
+	g.monitor = show
+}
+
+// recorded returns the change that the monitors make to the current frame in a step.
+func (c *cache) recorded(r *Rule, actor int, argument State, e *effect) *effect {
+	entry := e.frames.entry(c.current.frame, &c.bytes)
+	if entry.key != nil && !c.verifying {
+		return entry.effect
+	}
+	before, after := c.current.frame, c.show(r, actor, argument, e)
+	if after != c.show(r, actor, argument, e) || entry.key != nil && after != entry.effect.next {
+		panic(c.w.d.impureMonitor(r, argument))
+	}
+	if entry.key == nil {
+		e.frames.fill(entry, before, &effect{next: after, change: after.hash - before.hash, numbered: after.number != unnumbered})
+		c.bytes += effectBytes
+		c.noteCall(r, actor, argument, e, after)
+	}
+	return entry.effect
+}
+
+func (d *Definition) impureMonitor(r *Rule, argument State) error {
+	return impure{explore.ModelErrorf("%s: two calls of a monitor give different results for the same record and the step %s: a monitor %s",
+		d.name, r.label(r.copyOf(argument).Elem()), purityAdvice)}
+}
+
+// show calls the monitors for a step from the current state, and returns the next frame.
+func (c *cache) show(r *Rule, actor int, argument State, e *effect) *part {
+	decode := func(p *part, t reflect.Type, codec *value.Codec) State {
+		v := reflect.New(t).UnsafePointer()
+		c.decoder.Decode(stringBytes(p.plain), codec, v)
+		return v
+	}
+	c.decoder.Reset()
+	g := r.group
+	o := &Observed{Action: r.main.name, Actor: actor, Before: decode(c.current.nodes[actor], g.typ, g.plain), After: decode(e.next, g.typ, g.plain)}
+	if r.role != Local {
+		o.Received = argument
+	}
+	for _, m := range e.sent {
+		o.Sent = append(o.Sent, c.envelopeOf(m))
+	}
+	w := c.evaluator
+	c.encoded = c.join(c.encoded[:0], &parts{frame: c.current.frame, nodes: c.current.nodes})
+	w.decode(c.encoded)
+	g.monitor(w.begin(), o)
+	c.encoded = w.scratch.Append(c.encoded[:0], w.codec, w.work)
+	next := parts{nodes: slices.Clone(c.current.nodes)}
+	c.split(c.encoded, &next)
+	return next.frame
+}

@@ -1,0 +1,50 @@
+package model
+
+import (
+	"fmt"
+	"reflect"
+	"sync"
+
+	"github.com/quorate/quorate/checker/internal/machine"
+	"github.com/quorate/quorate/checker/internal/value"
+)
+
+// codecs caches the codec of each type.
+var codecs sync.Map
+
+// codecOf returns nil for a type that a state cannot hold, which Build reports.
+func codecOf[T any]() *value.Codec {
+	c, ok := codecs.Load(reflect.TypeFor[T]())
+	if !ok {
+		c, _ = value.Compile(reflect.TypeFor[T]())
+		codecs.Store(reflect.TypeFor[T](), c)
+	}
+	return c.(*value.Codec)
+}
+
+// Clone returns a deep copy of a state, or of a part of one. A function that keeps something of its state after it
+// has returned must clone it, since the checker reuses that memory.
+func Clone[T any](v T) T {
+	codec := codecOf[T]()
+	if codec == nil {
+		panic(fmt.Sprintf("Clone: a state cannot hold the type %s", reflect.TypeFor[T]()))
+	}
+	return value.Clone(codec, &v)
+}
+
+func format(v any) string { return value.Format(reflect.ValueOf(v)) }
+
+// kindOf returns the function that finds the kind of a message, or nil if messages of this type have none.
+func kindOf[M any]() func(*Envelope[M]) reflect.Value {
+	const body = 2 // the index of the field
+	t, index := reflect.TypeFor[M](), []int{body}
+	isNumber := reflect.Zero(t).CanInt() || reflect.Zero(t).CanUint()
+	switch {
+	case t.Kind() == reflect.String, isNumber && t.PkgPath() != "" && t != reflect.TypeFor[Actor]():
+	case t.Kind() == reflect.Struct && machine.KindField(t) != nil:
+		index = append(index, machine.KindField(t)...)
+	default:
+		return nil
+	}
+	return func(e *Envelope[M]) reflect.Value { return value.FieldAt(reflect.ValueOf(e).Elem(), index) }
+}
