@@ -57,6 +57,15 @@ type Step interface {
 	Value(key string) string
 }
 
+// Accounted is implemented by a Step that can tell what an event which matches it leaves open.
+type Accounted interface {
+	// Records calls visit for each object within the logged value of a known key that describes a struct.
+	Records(key string, logged gjson.Result, visit func(path string, empty bool))
+	// NeedsActor reports whether the step belongs to one of several actors, and NamesActor whether an attribute says which.
+	NeedsActor() bool
+	NamesActor(key string, logged gjson.Result) bool
+}
+
 // Log is one log file.
 type Log struct {
 	Name string
@@ -100,6 +109,10 @@ type run struct {
 	options Options
 	result  *Result
 	keys    map[use]*usage
+	// filled tells for each logged struct whether it ever had a field, and anonymous holds the actions of the events
+	// that name no actor.
+	filled    map[string]bool
+	anonymous map[int]bool
 
 	event  *event          // the event being matched
 	accept func(Step) bool // reports whether a step has the event's argument
@@ -118,6 +131,7 @@ type run struct {
 func Run(ctx context.Context, s Subject, logs []Log, o Options) (*Result, error) {
 	o.MaxCandidates = o.Limit()
 	r := &run{Subject: s, options: o, result: &Result{Skipped: map[string]int{}}, keys: map[use]*usage{}, seen: map[string]bool{}}
+	r.filled, r.anonymous = map[string]bool{}, map[int]bool{}
 	names, err := newMessages(s.Actions(), o.Stutter, r.result.Skipped)
 	if err != nil {
 		return nil, err
@@ -257,6 +271,7 @@ func (r *run) advance(candidates []candidate) (ended bool, err error) {
 					return
 				}
 				if consumed == nil {
+					r.account(s, e)
 					consumed = slices.Clone(c.consumed)
 					consumed[i]++
 				}
@@ -317,11 +332,13 @@ func (r *run) matches(s Step, e *event) bool {
 func (r *run) compare(s Step, attributes []attribute, yield func(a attribute, known, equal bool) bool) bool {
 	for _, a := range attributes {
 		known, equal := s.Compare(a.key, a.value)
+		var inner []attribute
 		if !known && a.value.IsObject() && !slices.Contains(r.options.Ignore, a.key) {
-			var inner []attribute
 			for key, v := range a.value.ForEach {
 				inner = append(inner, attribute{key.Str, v})
 			}
+		}
+		if inner != nil {
 			if !r.compare(s, inner, yield) {
 				return false
 			}

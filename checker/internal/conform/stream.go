@@ -28,6 +28,7 @@ type event struct {
 	action     int
 	time       time.Time
 	attributes []attribute
+	accounted  bool // it has matched a step
 }
 
 type attribute struct {

@@ -24,7 +24,72 @@ func (r *run) qualify(result *Result, usedActions []bool) *Result {
 		}
 	}
 	r.checkAttributes()
+	r.checkRecords()
+	r.checkActors()
 	return result
+}
+
+// account records what an event leaves open, when it first matches a step.
+func (r *run) account(s Step, e *event) {
+	step, ok := s.(Accounted)
+	if !ok || e.accounted {
+		return
+	}
+	e.accounted = true
+	anonymous := step.NeedsActor() && !r.anonymous[e.action]
+	nested := slices.ContainsFunc(e.attributes, func(a attribute) bool { return a.value.IsObject() || a.value.IsArray() })
+	if !anonymous && !nested {
+		return
+	}
+	r.compare(s, e.attributes, func(a attribute, known, _ bool) bool {
+		if !known {
+			return true
+		}
+		anonymous = anonymous && !step.NamesActor(a.key, a.value)
+		if a.value.IsObject() || a.value.IsArray() {
+			step.Records(a.key, a.value, func(path string, empty bool) {
+				if _, met := r.filled[path]; met || len(r.filled) < maxNames {
+					r.filled[path] = r.filled[path] || !empty
+				}
+			})
+		}
+		return true
+	})
+	if anonymous {
+		r.anonymous[e.action] = true
+	}
+}
+
+// checkRecords finds the structs that were only logged as {}, which matches any value.
+func (r *run) checkRecords() {
+	for _, path := range slices.Sorted(maps.Keys(r.filled)) {
+		key, _, _ := strings.Cut(path, ".")
+		if r.filled[path] {
+			continue
+		}
+		r.result.Compared = slices.DeleteFunc(r.result.Compared, func(compared string) bool { return compared == path })
+		if !slices.Contains(r.options.Ignore, key) && !slices.Contains(r.options.Ignore, path) {
+			r.withdraw("%q is always an empty object, so no part of it was compared: export or log its fields, or list it as ignored", path)
+		}
+	}
+}
+
+// checkActors finds the events that the step of any actor may have explained.
+func (r *run) checkActors() {
+	var actions []string
+	for _, action := range slices.Sorted(maps.Keys(r.anonymous)) {
+		actions = append(actions, r.actionName(action))
+	}
+	if actions == nil || slices.Contains(r.options.Ignore, "actor") {
+		return
+	}
+	text := "events of " + strings.Join(actions, ", ") + ` name no actor, so the step of any node may explain them: ` +
+		`log the node's number as "actor", or list "actor" as ignored`
+	if len(r.streams) > 1 { // Separate logs suggest that each is tied to its node.
+		r.doubt("%s", text)
+	} else {
+		r.result.Warnings = append(r.result.Warnings, text)
+	}
 }
 
 func (r *run) withdraw(format string, args ...any) {

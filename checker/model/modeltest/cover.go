@@ -262,6 +262,13 @@ func (v *driver) conclude(tried, meant int, advice, summary string) {
 		lack = fmt.Sprintf("only %d of its %d edges were covered, because the implementation seldom repeats its choices: use modeltest.DriveRandom", tried, meant)
 	default:
 		v.t.Logf("%s: the implementation agrees on %s", v.d.Name(), summary)
+		messages, lossyQueues := v.d.Receives()
+		if messages && !v.comparesSends {
+			v.t.Logf("warning: the messages that the implementation sends were not compared, unless Compare covers the network: use modeltest.Sends")
+		}
+		if lossyQueues {
+			v.t.Logf("the FIFO network lost only the heads of its queues")
+		}
 		return
 	}
 	v.t.Fatalf("model %s: %s", v.d.Name(), lack)

@@ -74,6 +74,7 @@ type driver struct {
 	coverage
 	// refusalsCount makes an action count as taken if it was only refused.
 	refusalsCount bool
+	comparesSends bool
 
 	// The explored part of the state graph: its states in breadth-first order, and a shortest path to each.
 	states []string

@@ -24,6 +24,7 @@ type progress struct {
 	steps          []step // including the current one
 	wrong, mistake error
 	finished       bool
+	sends          bool // the setup has called Sends
 	abandoned      bool // the path has hung, and must no longer use the driver
 }
 
@@ -50,6 +51,7 @@ func (v *driver) execute(start string, next planner) (path, *failure) {
 	at.Lock()
 	defer at.Unlock()
 	at.abandoned = true
+	v.comparesSends = v.comparesSends || at.sends
 	switch {
 	case at.mistake != nil:
 		v.t.Fatal(at.mistake)
@@ -135,11 +137,11 @@ func (v *driver) walk(start string, next planner, at *progress, settle func()) {
 			return nil
 		}
 		settle()
-		from, within := start, true
-		for {
-			if wrong := r.compare(from); wrong != nil || !within {
-				return wrong
-			}
+		at.update(func() { at.sends = len(r.sends) > 0 })
+		if wrong := r.compare(start, nil); wrong != nil {
+			return wrong
+		}
+		for from := start; ; {
 			planned, more := step{}, false
 			at.update(func() {
 				if at.abandoned {
@@ -162,7 +164,10 @@ func (v *driver) walk(start string, next planner, at *progress, settle func()) {
 				return err
 			}
 			settle()
-			from, within = taken.to, stays
+			if wrong := r.compare(from, &taken); wrong != nil || !stays {
+				return wrong
+			}
+			from = taken.to
 		}
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -44,6 +45,12 @@ func Check[S any](t testing.TB, m *model.Model[S]) *model.Result {
 			}
 		}
 		t.Logf("%s holds: %d states%s", r.Safety.Spec, r.Safety.Distinct, cut)
+		for _, warning := range r.Safety.Warnings {
+			t.Logf("warning: %s", warning)
+		}
+		for _, note := range slices.Concat(r.Safety.Checks, r.Safety.Advice) {
+			t.Logf("%s", note)
+		}
 	}
 	return r
 }
@@ -115,8 +122,9 @@ func definition[S any](t testing.TB, m *model.Model[S]) *machine.Definition {
 //   - a field of the received message, which the group "body" names unambiguously.
 //
 // The attributes of a group that names none of these are compared like the others. There is no verdict if an
-// attribute names a part of the state but cannot be compared, or if a message or attribute looks misspelled. Values
-// that an event omits are unconstrained. The model's bounds do not apply, but its invariants and step invariants do,
+// attribute names a part of the state but cannot be compared, if a struct is only ever logged as {}, or if a message
+// or attribute looks misspelled. Values that an event omits are unconstrained, and so is its actor: nothing ties a log
+// to a node. The model's bounds do not apply, but its invariants and step invariants do,
 // also to hidden steps. A last line that was cut off is skipped with a warning.
 // A single log may instead be a trace in the Informal Trace Format, of at most 64 MiB.
 type Logs struct {
@@ -138,7 +146,8 @@ type Logs struct {
 	// same time, if some merge of them fits. Otherwise there is no verdict.
 	AllowEmpty, Unordered bool
 	// Strict gives no verdict if an attribute that Ignore does not list was not compared, if a last line is cut off,
-	// if the time runs backwards by more than Skew, or if events whose order matters have equal times.
+	// if the time runs backwards by more than Skew, if events whose order matters have equal times, or if an event in
+	// one of several logs does not name its actor.
 	Strict bool
 }
 

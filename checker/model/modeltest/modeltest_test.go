@@ -230,5 +230,5 @@ func TestPassNamesTheBound(t *testing.T) {
 	m.Bound("small", func(n *int) bool { return *n < 5 })
 	log := &logRecorder{TB: t}
 	modeltest.Check(log, m)
-	require.Equal(t, "counter holds: 5 states; the bound small cut steps from 1 of them", log.text)
+	require.Contains(t, log.text, "counter holds: 5 states; the bound small cut steps from 1 of them")
 }

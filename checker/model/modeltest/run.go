@@ -26,6 +26,7 @@ type run struct {
 	options           Options
 	handlers, results map[string]reflect.Value
 	comparisons       []func(machine.State) error
+	sends             []func(from string, s *step) error // with a nil step, each only forgets the messages so far
 	cleanups          []func()
 	mistake           error // an error in the test's own setup
 }
@@ -99,7 +100,7 @@ func (r *run) checkSetup() error {
 	if r.mistake != nil {
 		return r.mistake
 	}
-	checks := len(r.comparisons) > 0
+	checks := len(r.comparisons)+len(r.sends) > 0
 	for _, rule := range r.d.Rules() {
 		f, ok := r.handlers[rule.Name()]
 		if !ok {
@@ -208,8 +209,15 @@ func equal(a, b reflect.Value) bool {
 	return codec.Equal(p.UnsafePointer(), q.UnsafePointer())
 }
 
-func (r *run) compare(state string) error {
+// compare compares the state after a step, or the given one at the start of a path, where last is nil.
+func (r *run) compare(state string, last *step) error {
 	var errs []error
+	for _, compare := range r.sends {
+		errs = append(errs, compare(state, last))
+	}
+	if last != nil {
+		state = last.to
+	}
 	for _, compare := range r.comparisons {
 		errs = append(errs, compare(r.d.Decode([]byte(state))))
 	}
