@@ -28,10 +28,11 @@ func checkOf[S any](build func(*model.Config) *model.Model[S]) func(*model.Confi
 	return func(c *model.Config) (*model.Result, error) { return build(c).Check(checker.Options{Workers: 1}) }
 }
 
-// The expected counts come from running TLC on the TLA+ examples. Each bug is checked with the smallest value of
-// the constant.
+// The expected counts come from running TLC on the TLA+ examples, and Stateright for the register. Each bug is checked
+// with the smallest value of the constant.
 var protocols = []protocol{
 	{"alternatingbit", "capacity", map[int]int{2: 240}, "no-wait", "NothingSkipped", checkOf(AlternatingBit)},
+	{"btree", "keys", map[int]int{3: 21_364, 4: 374_727}, "swap-halves", "Ordered", checkOf(BTree)},
 	{"changroberts", "nodes", map[int]int{3: 137}, "forward-all", "OneWinner", checkOf(ChangRoberts)},
 	{"ewd840", "nodes", map[int]int{3: 302, 6: 36_990}, "stay-white", "Sound", checkOf(EWD840)},
 	{"ewd998", "nodes", map[int]int{2: 6876, 3: 1_520_618}, "stay-white", "Sound", checkOf(EWD998)},
@@ -39,6 +40,7 @@ var protocols = []protocol{
 	{"paxos", "ballots", map[int]int{2: 3921, 3: 185_369}, "ignore-votes", "Agreement", checkOf(Paxos)},
 	{"peterson", "", map[int]int{0: 42}, "take-turn", "Exclusive", checkOf(Peterson)},
 	{"readerswriters", "actors", map[int]int{3: 21_527}, "ignore-readers", "Exclusive", checkOf(ReadersWriters)},
+	{"register", "clients", map[int]int{2: 16_668, 3: 1_194_428}, "ignore-promises", "Linearizable", checkOf(PaxosRegister)},
 	{"tokenring", "nodes", map[int]int{4: 256, 6: 46_656}, "two-values", "OneToken", checkOf(TokenRing)},
 	{"twophase", "participants", map[int]int{3: 288, 7: 296_448, 8: 1_745_408, 9: 10_340_352}, "skip-vote", "Consistent", checkOf(TwoPhase)},
 }
@@ -108,6 +110,22 @@ func (p protocol) configure(n int, bug string) *model.Config {
 		return model.Configure(nil, bug)
 	}
 	return model.Configure(map[string]int{p.constant: n}, bug)
+}
+
+// BenchmarkGallery checks each model at its second size. The time includes checks-s, for the checks of the model itself.
+func BenchmarkGallery(b *testing.B) {
+	for _, p := range protocols {
+		sizes := slices.Sorted(maps.Keys(p.states))
+		n := sizes[min(1, len(sizes)-1)]
+		b.Run(p.name, func(b *testing.B) {
+			for b.Loop() {
+				r, err := p.check(p.configure(n, ""))
+				require.NoError(b, err, "%s", r)
+				require.EqualValues(b, p.states[n], r.Safety.Distinct)
+				b.ReportMetric(r.Safety.CheckSeconds, "checks-s")
+			}
+		})
+	}
 }
 
 func TestGallery(t *testing.T) {

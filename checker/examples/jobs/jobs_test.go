@@ -59,10 +59,11 @@ func TestGuideShowsThisPackage(t *testing.T) {
 	}
 	blocks := strings.Split(read("../../../docs/checker.md"), "```go\n")[1:]
 	require.NotEmpty(t, blocks)
-	// The guide shows the actors of the gallery's Raft without their function's indentation.
-	actors := strings.ReplaceAll(read("../gallery/raft.go"), "\n\t", "\n")
+	// The guide shows statements of the gallery without their function's indentation.
+	gallery := read("../gallery/raft.go") + read("../gallery/register.go") + read("../gallery/btree.go")
+	gallery += strings.ReplaceAll(gallery, "\n\t", "\n")
 	for _, block := range blocks {
 		code, _, _ := strings.Cut(block, "```")
-		require.Contains(t, read("../lock/main.go")+read("jobs.go")+read("jobs_test.go")+actors, code)
+		require.Contains(t, read("../lock/main.go")+read("jobs.go")+read("jobs_test.go")+gallery, code)
 	}
 }
