@@ -52,11 +52,13 @@ func (o *options) healUntil(ctx context.Context, log *slog.Logger, wasRunning bo
 	}
 	status := &repairStatus{o: o, log: log}
 	defer status.close()
-	repaired, err := recovery.Heal(ctx, cfg, recovery.HealOptions{Trouble: status.set})
+	restored := false
+	options := recovery.HealOptions{Trouble: status.set, Restored: func(string) { restored = true }}
+	repaired, err := recovery.Heal(ctx, cfg, options)
 	if err != nil {
 		return err
 	}
-	if repaired || wasRunning {
+	if repaired || restored || wasRunning {
 		o.repairs++
 	}
 	if o.file != nil {

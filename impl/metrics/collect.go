@@ -104,7 +104,7 @@ var (
 	notVoting     = quorateDesc("not_voting", "1 while this controller is meant to be a voter, but is not one.")
 	impaired      = prometheus.NewDesc("quorate_impaired", "1 while the node has a fault with the labeled cause.", []string{"cause"}, nil)
 	comparedTotal = quorateDesc("state_comparisons_total", "Comparisons of the running replica's state with a peer's.")
-	repairsTotal  = quorateDesc("repairs_total", "Repairs of the log or a snapshot since the start.")
+	repairsTotal  = quorateDesc("repairs_total", "Repairs of the log or a snapshot, or of any file at startup.")
 	restoredTotal = quorateDesc("restored_files_total", "Small files that the running replica has restored.")
 	checksTotal   = quorateDesc("file_checks_total", "Background checks in which the running replica found its log and snapshots intact.")
 

@@ -29,6 +29,8 @@ var ErrNoCopy = errors.New("no voter has an intact copy")
 type HealOptions struct {
 	// Trouble is called with the damage and the state of its repair, whenever that changes.
 	Trouble func(text string)
+	// Restored is called for each small file that was restored from its second copy.
+	Restored func(name string)
 	// CanLoad reports whether the node's machine can continue from a snapshot, or from an empty log if that is nil. Before
 	// the damage, the node's log started at or below logStart. By default the machine can load any snapshot.
 	CanLoad func(latest *snapshot.Reader, logStart int64) bool

@@ -94,8 +94,12 @@ func (h *healer) restoreSmallFiles(ctx context.Context) (usable bool, err error)
 }
 
 func (h *healer) noteRestored(restored bool, name ...string) {
-	if restored {
-		h.log.Warn("restored a damaged file", "file", h.dir.join(name...))
+	if !restored {
+		return
+	}
+	h.log.Warn("restored a damaged file", "file", h.dir.join(name...))
+	if h.Restored != nil {
+		h.Restored(h.dir.join(name...))
 	}
 }
 

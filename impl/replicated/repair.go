@@ -12,14 +12,17 @@ import (
 	"github.com/quorate/quorate/internal/shared/host"
 )
 
-// heal repairs the directory while no underlying node runs. trouble receives the state of the repair.
+// heal repairs the directory while no underlying node runs. trouble receives the state of the repair. It reports
+// whether it has repaired any file.
 func (n *Node) heal(ctx context.Context, cfg node.Config, trouble func(text string)) (repaired bool, err error) {
 	cfg.Properties = path.Join(cfg.Dir, metaprops.FileName)
-	options := recovery.HealOptions{Trouble: trouble}
+	restored := false
+	options := recovery.HealOptions{Trouble: trouble, Restored: func(string) { restored = true }}
 	if n.machine.OnDisk() {
 		options.CanLoad = n.canLoad
 	}
-	return recovery.Heal(ctx, cfg, options)
+	repaired, err = recovery.Heal(ctx, cfg, options)
+	return repaired || restored, err
 }
 
 // canLoad reports whether a machine on disk can continue from a checkpoint, which may be another node's. The machine has the

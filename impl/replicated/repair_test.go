@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/impl/fs"
@@ -186,8 +188,19 @@ func TestRepairKeepsTheVote(t *testing.T) {
 		c.close(3, 2, 1)
 		before := c.read(3, "quorum-state")
 		c.remove(3, "quorum-state")
+		registry := prometheus.NewRegistry()
+		c.tune = func(cfg *replicated.Config) { cfg.Metrics = registry }
 		require.NoError(c.t, c.open(time.Second, 3), "the second copy needs no peer")
+		c.tune = nil
 		require.Equal(c.t, string(before), string(c.read(3, "quorum-state")))
+		time.Sleep(time.Second) // the metrics appear with the replica's first step
+		families := must(registry.Gather())
+		names := make([]string, len(families))
+		for i, family := range families {
+			names[i] = family.GetName()
+		}
+		repairs := families[slices.Index(names, "quorate_repairs_total")]
+		require.EqualValues(c.t, 1, repairs.Metric[0].GetCounter().GetValue())
 
 		c.close(3)
 		c.remove(3, "quorum-state", "replica-state")
