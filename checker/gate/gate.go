@@ -349,6 +349,9 @@ func (g *Gate) Mark(res *checker.Result, got, want uint64) string {
 	}
 	g.Wrong++
 	g.changed = true
+	if want == 0 {
+		return Count(got) + "* (no pin yet)"
+	}
 	return fmt.Sprintf("%s* (pinned %s)", Count(got), Count(want))
 }
 

@@ -37,7 +37,11 @@ func (g *Gate) Refinements(modules []*module.Module) error {
 			g.Wrong, g.blocked = g.Wrong+1, true
 			g.addToSummary(g.Wrong-1, "Steps of the proof's model that "+m.Name+" never takes", r.Untaken)
 		default:
-			fmt.Fprintf(g.Out, "Refinement of %s: the proof's model can take all %s steps that were tried\n\n", m.Name, Count(r.Steps))
+			fmt.Fprintf(g.Out, "Refinement of %s: the proof's model can take all %s steps that were tried\n", m.Name, Count(r.Steps))
+			if r.OutOfScope != nil {
+				fmt.Fprintf(g.Out, "  outside the proof, and not tried: %s\n", strings.Join(r.OutOfScope, ", "))
+			}
+			fmt.Fprintln(g.Out)
 			g.Refined += r.Steps
 		}
 	}

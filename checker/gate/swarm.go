@@ -310,7 +310,7 @@ func (g *Gate) Swarms(modules []*module.Module) error {
 		case r.Long != nil && Untaken(r.Long) != nil:
 			verdict = "NEVER REACHED: " + strings.Join(Untaken(r.Long), ", ")
 			g.Wrong, g.blocked = g.Wrong+1, true
-			g.addToSummary(g.Wrong-1, "Never taken in a long walk of "+m.Name, Untaken(r.Long))
+			g.addToSummary(g.Wrong-1, "Never taken in a long walk of "+m.Name+", whose schedule must choose any new action", Untaken(r.Long))
 		}
 		row := fmt.Sprintf("%s\t%d\t%s\t%s\t", m.Name, r.Models, Count(r.Steps), Count(r.States))
 		if w := r.Long; w != nil {

@@ -14,6 +14,8 @@ type Refinement struct {
 	Step, Failure string
 	// Untaken lists the actions of the proof's model that no step matched.
 	Untaken []string
+	// OutOfScope lists the models that were not compared, because the proof does not apply to them.
+	OutOfScope []string
 }
 
 // Walks describes long random walks that a specification schedules itself, without bounds or budgets.

@@ -55,6 +55,9 @@ const (
 	numBudgets
 )
 
+// This does not compile with one more budget, since packages live and users need the last one of a state. Share a budget.
+const _ = contract.MaxBudgets - 1 - numBudgets
+
 // Bounds of a model other than budgets.
 const (
 	boundEpochs contract.Bound = iota

@@ -18,6 +18,20 @@ var covered = []string{
 	"asks-others", "slow-snapshots", "overlap-reads", "start",
 }
 
+// uncovered lists the other constants. A model that sets one is usually outside the proof.
+var uncovered = []string{"lost-disks", "old-disks", "unexcused"}
+
+// CheckScope refuses a constant that is in neither list. Refinement would otherwise skip its models unnoticed.
+func CheckScope(constants []kraft.Constant) error {
+	for _, c := range constants {
+		if !slices.Contains(covered, c.Name) && !slices.Contains(uncovered, c.Name) {
+			return fmt.Errorf("the constant %s is new: add it to covered in internal/proof/kraftproof/scope.go, "+
+				"or to uncovered if the proof does not apply to its models", c.Name)
+		}
+	}
+	return nil
+}
+
 // OutOfScope returns the settings of a model that the proof does not cover, such as "old-disks=true".
 // A model is in scope if there are none. A new constant is uncovered until it is added to the list.
 func OutOfScope(m *kraft.Model) []string {

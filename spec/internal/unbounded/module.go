@@ -42,6 +42,9 @@ func Module() *module.Module {
 
 // refine does what quorate prove -refine does.
 func refine(opt checker.Options) (*module.Refinement, error) {
+	if err := kraftproof.CheckScope(kraft.Constants); err != nil {
+		return nil, err
+	}
 	t, err := kraftproof.Theory()
 	if err != nil {
 		return nil, err
@@ -58,6 +61,9 @@ func refine(opt checker.Options) (*module.Refinement, error) {
 	}
 	sum := &module.Refinement{Untaken: kraftproof.Untaken(t, results)}
 	for _, r := range results {
+		if r.OutOfScope != nil {
+			sum.OutOfScope = append(sum.OutOfScope, r.Model)
+		}
 		if sum.Steps += uint64(r.Steps); r.Failure != "" {
 			sum.Step, sum.Failure, sum.Untaken = r.Step, "In model "+r.Model+", "+r.Failure, nil
 		}
