@@ -3,6 +3,7 @@ package model
 import (
 	"fmt"
 	"reflect"
+	"strings"
 	"sync"
 
 	"github.com/quorate/quorate/checker/internal/machine"
@@ -41,10 +42,19 @@ func kindOf[M any]() func(*Envelope[M]) reflect.Value {
 	isNumber := reflect.Zero(t).CanInt() || reflect.Zero(t).CanUint()
 	switch {
 	case t.Kind() == reflect.String, isNumber && t.PkgPath() != "" && t != reflect.TypeFor[Actor]():
-	case t.Kind() == reflect.Struct && machine.KindField(t) != nil:
+	case t.Kind() == reflect.Struct && isKind(t, machine.KindField(t)):
 		index = append(index, machine.KindField(t)...)
 	default:
 		return nil
 	}
 	return func(e *Envelope[M]) reflect.Value { return value.FieldAt(reflect.ValueOf(e).Elem(), index) }
+}
+
+// isKind reports whether a field has the name or the position of a kind. A later string is more likely to be data.
+func isKind(body reflect.Type, index []int) bool {
+	if index == nil {
+		return false
+	}
+	name := strings.ToLower(body.FieldByIndex(index).Name)
+	return index[0] == 0 || strings.HasSuffix(name, "kind") || strings.HasSuffix(name, "type")
 }

@@ -124,7 +124,6 @@ func (a *audit) accountForKinds(r *checker.Result) {
 
 // sharesQueue reports whether a state of the sample has several messages without a sender in a queue.
 func (a *audit) sharesQueue() bool {
-	const examined = 256
 	d := a.setup.d
 	var w *Worker
 	for _, n := range d.networks {
@@ -134,7 +133,7 @@ func (a *audit) sharesQueue() bool {
 		if w == nil {
 			w = a.setup.newWorker()
 		}
-		for _, state := range a.sample.list(examined) {
+		for _, state := range a.sample.list(examinedStates) {
 			waiting := map[int]bool{}
 			for _, envelope := range n.envelopes(d.Decode(w.plainOf(stringBytes(state)))).Seq2() {
 				e := drawn(envelope)

@@ -14,12 +14,12 @@ import (
 
 // advise names what makes a long search slow, with the remedies.
 func (a *audit) advise(r *checker.Result) (advice []string) {
-	const manyStates, longSeconds, examined = 10_000, 1, 256
+	const manyStates, longSeconds = 10_000, 1
 	if r.Distinct < manyStates && r.Seconds < longSeconds {
 		return nil
 	}
 	defer func() { _ = recover() }() // After a violation, the model may panic in a state of the sample.
-	s, states := a.setup, a.sample.list(examined)
+	s, states := a.setup, a.sample.list(examinedStates)
 	w := s.newWorker()
 	w.unnumbered = true
 	if s.parts != nil {

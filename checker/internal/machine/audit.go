@@ -24,6 +24,8 @@ const (
 	// maxRepeats limits how often a call is repeated. Go starts at the same key of a map of two entries seven times out
 	// of eight, so these repeats miss a tie less than once in ten million times.
 	maxRepeats = 128
+	// examinedStates is the size of the sample for warnings and advice.
+	examinedStates = 256
 )
 
 // class is a kind of calls, with the effort that they get and what the audit has covered.
@@ -84,7 +86,9 @@ func newAudit(s setup, o explore.AuditOptions) *audit {
 	a := &audit{AuditOptions: o, setup: &s}
 	a.handlers, a.monitors = newClass(200_000, 8, 200_000), newClass(20_000, 2, 50_000)
 	a.verdicts, a.wholes = newClass(50_000, 1, 200_000), newClass(smallModel, 1, 30_000)
-	a.sample.states = map[string]uint64{}
+	if a.sample.most = 2 * smallModel; !o.Tests {
+		a.sample.most = 2 * examinedStates
+	}
 	return a
 }
 

@@ -2,12 +2,7 @@ package machine
 
 import (
 	"bytes"
-	"cmp"
 	"slices"
-	"sync"
-	"sync/atomic"
-
-	"github.com/quorate/quorate/checker/internal/store"
 )
 
 // journal is what one worker of a search records for the audit. Its methods accept nil, and then do nothing.
@@ -123,59 +118,4 @@ func (j *journal) flush() {
 	}
 	j.auditor.testEarly(j.calls, j.claims)
 	j.calls, j.claims = j.calls[:0], j.claims[:0]
-}
-
-// stateSample holds the states that a search expands: all of a small model, and otherwise those whose hash has no
-// bit of mask. Thus it does not depend on the order of the search.
-type stateSample struct {
-	mask   atomic.Uint64
-	mu     sync.Mutex
-	states map[string]uint64 // with their hashes
-	bytes  int
-}
-
-func (s *stateSample) add(state []byte) {
-	const mostStates, mostBytes = smallModel + smallModel/4, 32 << 20 // Validating a symmetry expands further states.
-	hash := store.HashBytes(state, 0)
-	if hash&s.mask.Load() != 0 {
-		return
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if _, known := s.states[string(state)]; known || hash&s.mask.Load() != 0 {
-		return
-	}
-	s.states[string(state)] = hash
-	if s.bytes += len(state); len(s.states) > mostStates || s.bytes > mostBytes {
-		s.halve()
-	}
-}
-
-func (s *stateSample) halve() {
-	mask := 2*s.mask.Load() + 1
-	s.mask.Store(mask)
-	for state, hash := range s.states {
-		if hash&mask != 0 {
-			delete(s.states, state)
-			s.bytes -= len(state)
-		}
-	}
-}
-
-// list returns at most the given number of states, in the order of their hashes.
-func (s *stateSample) list(most int) []string {
-	type hashed struct {
-		hash  uint64
-		state string
-	}
-	all := make([]hashed, 0, len(s.states))
-	for state, hash := range s.states {
-		all = append(all, hashed{hash, state})
-	}
-	slices.SortFunc(all, func(a, b hashed) int { return cmp.Compare(a.hash, b.hash) })
-	states := make([]string, min(most, len(all)))
-	for i := range states {
-		states[i] = all[i].state
-	}
-	return states
 }
