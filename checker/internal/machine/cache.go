@@ -66,6 +66,9 @@ func (c *cache) forget() {
 	for i, g := range c.groupOf {
 		c.nodes[i] = newPartTable(c.dictionaries.nodes, func(p *part) { c.prepareNode(p, g) })
 	}
+	if c.assembler != nil {
+		c.assembler.decoder = value.Scratch{}
+	}
 	c.current, c.images, c.bytes = parts{nodes: make([]*part, len(c.groupOf))}, nil, 0
 }
 

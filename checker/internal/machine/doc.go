@@ -7,7 +7,7 @@
 //
 // The steps of [Actors] are ordinary rules too, but a search takes them from a cache: parts.go splits a state into
 // nodes and messages, cache.go builds successors from them, effects.go calls the handlers, monitors.go the monitors, and
-// verdicts.go caches bounds and properties.
+// verdicts.go caches bounds and properties, for which assemble.go builds states.
 //
 // During a search, journal.go records each distinct call. audit.go then tests the assumptions behind a pass, account.go
 // reports what it leaves out, and advice.go what made it slow.

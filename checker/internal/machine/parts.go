@@ -2,6 +2,7 @@ package machine
 
 import (
 	"encoding/binary"
+	"reflect"
 	"slices"
 	"sort"
 	"strings"
@@ -29,6 +30,8 @@ type part struct {
 	number uint16
 	hash   uint64 // a random number that identifies the part in one cache
 	plain  string
+	// decoded is a node, or for a frame some state that has it. It is set when it is first needed.
+	decoded reflect.Value
 
 	// Of a node: its steps without a message, and a hash table of the others.
 	local      []*effect

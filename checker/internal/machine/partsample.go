@@ -43,8 +43,12 @@ func (d *Definition) learnParts(drop dropped) (*partDictionaries, int, error) {
 	for _, state := range d.starts {
 		s.starts = append(s.starts, waypoint{state: state})
 	}
+	mostWalks := 16 * SampleSteps
+	if d.group.extended(d) {
+		mostWalks *= 8
+	}
 	// The walks end when the second half of them has met nothing new.
-	for walks, needed := 0, SampleSteps/4+1; walks < min(needed, 16*SampleSteps); walks++ {
+	for walks, needed := 0, SampleSteps/4+1; walks < min(needed, mostWalks); walks++ {
 		if before := c.made; s.walk() && c.made > before {
 			needed = max(needed, 2*walks)
 		}
@@ -58,6 +62,12 @@ func (d *Definition) learnParts(drop dropped) (*partDictionaries, int, error) {
 	}
 	slices.Sort(s.sizes)
 	return learned, s.sizes[len(s.sizes)*99/100], s.impure
+}
+
+// extended reports whether a model has roles, handlers by kind or monitors. Other models have to keep a shorter sample,
+// since their checkpoints depend on it.
+func (a *Actors) extended(d *Definition) bool {
+	return slices.ContainsFunc(a.groups, func(g *Group) bool { return d.isRole(g) || g.HasKinds() || g.monitor != nil })
 }
 
 func plainOf(tables ...partTable) []string {

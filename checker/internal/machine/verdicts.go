@@ -51,6 +51,7 @@ type verdicts struct {
 	uncached               verdict
 	evaluator              *Worker
 	encoded                []byte
+	assembler              *assembler
 	work                   any // a pointer to the evaluator's copy of the state
 	// If mark is not 0, the state that is being evaluated has withheld messages.
 	mark     value.Order
@@ -191,23 +192,28 @@ func (c *cache) try(t *verdictTable, s *parts, reads reading) (v verdict) {
 }
 
 func (c *cache) evaluate(t *verdictTable, s *parts, reads reading) verdict {
-	w, visible, withheld := c.evaluator, *s, len(s.messages)
 	if reads < readsMessages {
-		visible.messages = nil
+		c.assemble(s)
+	} else {
+		c.encoded = c.join(c.encoded[:0], s)
+		c.evaluator.decode(c.encoded)
 	}
-	c.encoded = c.join(c.encoded[:0], &visible)
-	w.decode(c.encoded)
-	c.mark, c.withheld = [...]value.Order{value.Hidden, value.Counted, 0}[reads], withheld
+	c.mark, c.withheld = [...]value.Order{value.Hidden, value.Counted, 0}[reads], len(s.messages)
 	return t.evaluate()
 }
 
 // private returns a copy of the state that is being evaluated.
 func (c *cache) private() State {
-	s := c.evaluator.begin()
-	if c.mark != 0 {
-		c.Withhold(c.work, c.withheld, c.mark)
+	w := c.evaluator
+	if c.mark == 0 {
+		return w.begin()
 	}
-	return s
+	if w.assign(w.work, c.assembler.state); w.deep {
+		w.scratch.Reset()
+		w.scratch.Detach(w.codec, w.work)
+	}
+	c.Withhold(c.work, c.withheld, c.mark)
+	return w.work
 }
 
 func (c *cache) prepareVerdicts() {
@@ -215,6 +221,7 @@ func (c *cache) prepareVerdicts() {
 	d := c.w.d
 	c.evaluator = d.NewWorker()
 	c.evaluator.scratch.Lasting = true
+	c.prepareAssembler()
 	c.work = d.value(c.evaluator.work).Addr().Interface()
 	c.ofBounds = verdictTable{entries: make([]verdictEntry, firstEntries), evaluate: func() verdict {
 		return verdict{bound: 1 + slices.IndexFunc(d.bounds, func(b predicate) bool { return !b.holds(c.private()) })}

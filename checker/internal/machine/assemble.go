@@ -1,0 +1,65 @@
+package machine
+
+import (
+	"reflect"
+
+	"github.com/quorate/quorate/checker/internal/value"
+)
+
+// assembler builds a state without messages from parts that are decoded only once. Most such states differ from the
+// previous one in a single node.
+type assembler struct {
+	state   State // shares memory with the parts, so functions get only copies of it
+	frame   *part
+	nodes   []*part
+	places  []reflect.Value // of the nodes in state
+	others  []reflect.Value // the fields of state that hold no nodes
+	fields  []int           // their indexes
+	decoder value.Scratch   // is replaced when the cache forgets the parts, and never reset
+}
+
+func (c *cache) prepareAssembler() {
+	d := c.w.d
+	a := &assembler{state: d.Decode(stringBytes(d.starts[0])), nodes: make([]*part, len(c.groupOf))}
+	holdsNodes := map[int]bool{}
+	for actor, g := range c.groupOf {
+		a.places, holdsNodes[g.field] = append(a.places, value.Field(d.value(a.state), g.field).Index(actor-g.First)), true
+	}
+	for f, field := range value.Fields(d.value(a.state)) {
+		if !holdsNodes[f.Index[0]] {
+			a.others, a.fields = append(a.others, field), append(a.fields, f.Index[0])
+		}
+	}
+	c.assembler = a
+}
+
+// assemble gives the assembler's state the frame and the nodes of s.
+func (c *cache) assemble(s *parts) {
+	a, d := c.assembler, c.w.d
+	if a.frame != s.frame {
+		if a.frame = s.frame; !a.frame.decoded.IsValid() {
+			c.encoded = c.join(c.encoded[:0], &parts{frame: s.frame, nodes: s.nodes})
+			c.decode(a.frame, c.encoded, d.typ, d.codec)
+		}
+		for i, field := range a.others {
+			field.Set(value.Field(a.frame.decoded, a.fields[i]))
+		}
+	}
+	for actor, node := range s.nodes {
+		if a.nodes[actor] == node {
+			continue
+		}
+		if g := c.groupOf[actor]; !node.decoded.IsValid() {
+			c.decode(node, stringBytes(node.plain), g.typ, g.plain)
+		}
+		a.nodes[actor] = node
+		a.places[actor].Set(node.decoded)
+	}
+}
+
+func (c *cache) decode(p *part, encoded []byte, t reflect.Type, codec *value.Codec) {
+	v := reflect.New(t)
+	c.assembler.decoder.Decode(encoded, codec, v.UnsafePointer())
+	p.decoded = v.Elem()
+	c.bytes += int(t.Size()) + 8*len(encoded)
+}
