@@ -47,10 +47,16 @@ func firstKey() (key int) {
 	return key
 }
 
+// impurity matches the errors of all checks that may be the first to notice two results.
+const impurity = "two calls of|deterministic"
+
 func recordOf(s *postOffice) *int { return &s.Record }
 
 // Each fault shows only in the last of more than 20,000 states, or in one call.
 func TestEachCachedCallIsTested(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	const limit = 50
 	last := [3]int{limit, limit, limit - 1}
 	for want, plant := range map[string]func(*model.Model[postOffice], *offices){
@@ -63,7 +69,7 @@ func TestEachCachedCallIsTested(t *testing.T) {
 		"a monitor of Count has another result": func(_ *model.Model[postOffice], a *offices) {
 			model.Monitor(a, recordOf, func(record *int, step model.Step[int, mail]) { *record |= bit(step.After == limit && step.Actor == 0) })
 		},
-		"two calls of action Pick": func(_ *model.Model[postOffice], a *offices) {
+		impurity: func(_ *model.Model[postOffice], a *offices) {
 			a.Action("Pick", func(n *int, _ *mailbox) bool { return *n == limit && firstKey() == 0 })
 		},
 	} {
@@ -71,7 +77,8 @@ func TestEachCachedCallIsTested(t *testing.T) {
 		plant(m, a)
 		model.Symmetric(m, a.All())
 		_, err := m.Check(checker.Options{Workers: 1})
-		require.ErrorContains(t, err, want)
+		require.Error(t, err)
+		require.Regexp(t, want, err.Error())
 	}
 }
 
@@ -79,12 +86,12 @@ func TestImpurePropertiesAndMonitors(t *testing.T) {
 	m, _ := newOffices(3, model.Network[mail]{})
 	m.Reachable("Tie", func(s *postOffice) bool { return s.Nodes == [3]int{1, 2, 3} && firstKey() == 0 })
 	_, err := m.Check(checker.Options{Workers: 1})
-	require.ErrorContains(t, err, "two calls of")
+	require.Regexp(t, impurity, fmt.Sprint(err))
 
 	m, a := newOffices(3, model.Network[mail]{})
 	model.Monitor(a, recordOf, func(record *int, step model.Step[int, mail]) { *record = bit(step.After == 3) * firstKey() })
 	_, err = m.Check(checker.Options{Workers: 1})
-	require.ErrorContains(t, err, "two calls of")
+	require.Regexp(t, impurity, fmt.Sprint(err))
 }
 
 // Whichever sample or search makes the first call, its result must count.

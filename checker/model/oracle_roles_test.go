@@ -155,10 +155,13 @@ func (p *randomProtocol) strikes(h int, inHandler bool, self, other model.Actor)
 	return false
 }
 
-var plantedModels = flag.Int("planted", 10, "the number of random models with a fault that TestPlantedFaults checks")
+var plantedModels = flag.Int("planted", faults, "the number of random models with a fault that TestPlantedFaults checks")
 
 // TestPlantedFaults takes protocols that hold, and that the interpreter finds violated after one fault is planted.
 func TestPlantedFaults(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	outcomes := map[string]int{}
 	for seed, found := *oracleSeed, 0; found < *plantedModels; seed++ {
 		p := newRandomProtocol(seed)
