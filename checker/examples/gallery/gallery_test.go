@@ -32,11 +32,15 @@ func checkOf[S any](build func(*model.Config) *model.Model[S]) func(*model.Confi
 // with the smallest value of the constant.
 var protocols = []protocol{
 	{"alternatingbit", "capacity", map[int]int{2: 240}, "no-wait", "NothingSkipped", checkOf(AlternatingBit)},
+	{"bakery", "inductive", map[int]int{0: 2303, 1: 655_200}, "ignore-flag", "Inductive", checkOf(bakery)},
 	{"btree", "keys", map[int]int{3: 21_364, 4: 374_727}, "swap-halves", "Ordered", checkOf(BTree)},
 	{"changroberts", "nodes", map[int]int{3: 137}, "forward-all", "OneWinner", checkOf(ChangRoberts)},
+	{"coffeecan", "beans", map[int]int{100: 5150, 1000: 501_500}, "return-black", "KeepsParity", checkOf(coffeeCan)},
 	{"ewd840", "nodes", map[int]int{3: 302, 6: 36_990}, "stay-white", "Sound", checkOf(EWD840)},
 	{"ewd998", "nodes", map[int]int{2: 6876, 3: 1_520_618}, "stay-white", "Sound", checkOf(EWD998)},
 	{"lamportmutex", "clocks", map[int]int{3: 10_209, 6: 724_274}, "ignore-ties", "Exclusive", checkOf(LamportMutex)},
+	{"multipaxos", "commands", map[int]int{1: 2628, 2: 343_796}, "answer-late", "Linearizable", checkOf(multiPaxos)},
+	{"nano", "hashes", map[int]int{3: 3003, 4: 530_587}, "wrong-key", "Signed", checkOf(nano)},
 	{"paxos", "ballots", map[int]int{2: 3921, 3: 185_369}, "ignore-votes", "Agreement", checkOf(Paxos)},
 	{"peterson", "", map[int]int{0: 42}, "take-turn", "Exclusive", checkOf(Peterson)},
 	{"readerswriters", "actors", map[int]int{3: 21_527}, "ignore-readers", "Exclusive", checkOf(ReadersWriters)},
