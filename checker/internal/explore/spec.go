@@ -79,10 +79,27 @@ func successors(spec *Erased, from State, plain bool) (list []Successor) {
 		list = append(list, c)
 	})
 	sink.Plain = plain
+	emit(spec, from, sink)
+	return list
+}
+
+// successorAt returns one element of Successors, or nil. It keeps no other, since all states may be initial ones.
+func successorAt(spec *Erased, from State, edge uint32) (found *Successor) {
+	var seen uint32
+	emit(spec, from, spec.NewSink(func(c Successor) {
+		if seen == edge {
+			c.State = spec.Type.Clone(c.State)
+			found = new(c)
+		}
+		seen++
+	}))
+	return found
+}
+
+func emit(spec *Erased, from State, sink *RawSink) {
 	if from == nil {
 		spec.Init(sink)
 	} else {
 		spec.Next(spec.Type.Clone(from), sink)
 	}
-	return list
 }

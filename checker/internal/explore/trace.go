@@ -90,11 +90,9 @@ func Retrace(spec *Erased, info *contract.Info, edges []uint32) ([]report.TraceS
 func retrace(spec *Erased, info *contract.Info, edges []uint32) (steps []report.TraceStep, c *Successor, err error) {
 	var state State
 	for _, edge := range edges {
-		list := Successors(spec, state)
-		if int(edge) >= len(list) {
+		if c = successorAt(spec, state, edge); c == nil {
 			return nil, nil, NotRepeatable(info, "a step of a path is missing")
 		}
-		c = &list[edge]
 		next := report.TraceStep{Process: -1, Step: "initial state", Traffic: c.Detail.Traffic}
 		if state == nil {
 			next.Sentence = Narrate(spec, c.State, c.State, &next, nil)

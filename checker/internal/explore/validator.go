@@ -274,6 +274,9 @@ func (v *Validator) steps(s, fill State) []probedStep {
 	return p.steps
 }
 
+// listedInitial is the number of initial states that a probe lists. It hashes any others into the last one.
+const listedInitial = 1024
+
 func (v *Validator) probed(c Successor) {
 	p := v.probe
 	if p.from != nil {
@@ -285,7 +288,13 @@ func (v *Validator) probed(c Successor) {
 		v.typ.Copy(p.previous, c.State)
 		p.sink.n = 1 - p.sink.n
 	}
-	p.steps = append(p.steps, probedStep{v.hasher(c.State), c.Process, c.Instance, stepProps{c.Violated, c.reached}})
+	step := probedStep{v.hasher(c.State), c.Process, c.Instance, stepProps{c.Violated, c.reached}}
+	if p.from == nil && len(p.steps) == listedInitial {
+		last := &p.steps[listedInitial-1]
+		last.fp = store.HashWords([]uint64{last.fp, step.fp})
+	} else {
+		p.steps = append(p.steps, step)
+	}
 	v.typ.Copy(p.sink.slot(), p.fill)
 }
 

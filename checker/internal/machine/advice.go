@@ -148,6 +148,8 @@ func profile(w *Worker, states []string) (advice []string) {
 		tried := c.tried / rounds / len(states)
 		if mostlyDisabled := tried >= 8 && c.enabled*4 < c.tried; mostlyDisabled {
 			text += fmt.Sprintf(", and is disabled for most of its %d arguments in a state: list only the enabled ones with Choice", tried)
+		} else if c.took < time.Duration(len(states))*time.Microsecond {
+			continue // a step of the search itself takes as long
 		} else {
 			text += ": avoid allocations and nested loops in it"
 		}

@@ -220,19 +220,8 @@ func (d *Definition) build() {
 		d.Fail("%w", err)
 		return
 	}
-	d.isStart = map[string]bool{}
-	for i := range d.initial {
-		if s := string(d.Encode(d.initial[i])); !d.isStart[s] {
-			d.starts, d.isStart[s] = append(d.starts, s), true
-		}
-	}
-	for i := 0; i < len(d.initial) && d.typ.Kind() == reflect.Struct; i++ {
-		for f, field := range value.Fields(d.value(d.initial[i])) {
-			if value.IndexedBy(f) == actorType {
-				d.NameActors(d.firstActor[f.Name] + field.Len())
-			}
-		}
-	}
+	d.encodeInitial()
+	d.nameInitialActors()
 	if d.Live() && len(d.errs) == 0 && slices.ContainsFunc(d.rules, func(r *Rule) bool { return r.fair && r.actors && r.listed < 0 }) {
 		d.discoverActors()
 	}
@@ -289,6 +278,39 @@ func (d *Definition) build() {
 	}
 	if slices.ContainsFunc(d.rules, func(r *Rule) bool { return r.chosen }) {
 		d.findUnordered()
+	}
+}
+
+// encodeInitial lists the distinct initial states. There may be millions.
+func (d *Definition) encodeInitial() {
+	d.starts, d.isStart = make([]string, 0, len(d.initial)), make(map[string]bool, len(d.initial))
+	var scratch value.Scratch
+	var encoded []byte
+	for _, state := range d.initial {
+		encoded = scratch.Append(encoded[:0], d.codec, state)
+		s := string(encoded)
+		if d.isStart[s] = true; len(d.isStart) > len(d.starts) {
+			d.starts = append(d.starts, s)
+		}
+	}
+}
+
+// nameInitialActors names the actors that have an element in some field of an initial state.
+func (d *Definition) nameInitialActors() {
+	if d.typ.Kind() != reflect.Struct {
+		return
+	}
+	for _, state := range d.initial {
+		lengthVaries := false
+		for f, field := range value.Fields(d.value(state)) {
+			if value.IndexedBy(f) == actorType {
+				d.NameActors(d.firstActor[f.Name] + field.Len())
+				lengthVaries = lengthVaries || field.Kind() != reflect.Array
+			}
+		}
+		if !lengthVaries {
+			return
+		}
 	}
 }
 
