@@ -22,6 +22,7 @@ func TestKafkaCommands(t *testing.T) {
 		{"test quorate -until split-brian", exitUsage, "split-brain"},
 		{"play split-brain quorate", exitHolds, "no finding in"},
 		{"play split-brain quorate -fail-on split-brain", exitHolds, "FIXED: split-brain"},
+		{"play Stale-Leader-Address quorate -fail-on stale-leader-address", exitHolds, "UNKNOWN: stale-leader-address: could not tell"},
 		{"play 1 quorate -expect absent.txt", exitUsage, "-write-expected"},
 		{"play empty-last-batch quorate", exitUsage, "does not run Kafka's controller"},
 		{"play absent.txt quorate", exitUsage, "neither a seed nor a bug"},

@@ -61,34 +61,37 @@ func readScript(name string) (string, error) {
 	return string(text), err
 }
 
-// kafkaSchedule returns a function that runs the schedule that an argument names.
-func kafkaSchedule(name string) (func(*kafkatest.Lab) (*kafkatest.Outcome, error), error) {
+// kafkaSchedule returns a function that runs the schedule that an argument names, and the name of its test case.
+func kafkaSchedule(name string) (func(*kafkatest.Lab) (*kafkatest.Outcome, error), string, error) {
 	text, err := readScript(name)
 	if len(text) > maxScript {
-		return nil, fmt.Errorf("%s: a script may have at most %d MiB", name, maxScript>>20)
+		return nil, "", fmt.Errorf("%s: a script may have at most %d MiB", name, maxScript>>20)
 	}
 	if err != nil {
 		if seed, err := strconv.ParseUint(name, 10, 31); err == nil {
-			return func(l *kafkatest.Lab) (*kafkatest.Outcome, error) { return l.Random(int(seed)) }, nil
+			return func(l *kafkatest.Lab) (*kafkatest.Outcome, error) { return l.Random(int(seed)) }, name, nil
 		}
 		bug := kafkatest.BugNamed(name)
 		if bug == nil {
-			return nil, fmt.Errorf("%w, and it is neither a seed nor a bug that `quorate kafka bugs` lists", err)
+			return nil, "", fmt.Errorf("%w, and it is neither a seed nor a bug that `quorate kafka bugs` lists", err)
 		}
-		text = bug.Script()
+		return func(l *kafkatest.Lab) (*kafkatest.Outcome, error) { return l.PlayBug(bug) }, bug.Name, nil
 	}
 	script, err := kafkatest.ParseScript(text)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
+		return nil, "", fmt.Errorf("%s: %w", name, err)
 	}
-	return func(l *kafkatest.Lab) (*kafkatest.Outcome, error) { return l.Play(script) }, nil
+	if kafkatest.BugNamed(name) != nil {
+		name = "./" + name // a file says nothing about the bug of that name
+	}
+	return func(l *kafkatest.Lab) (*kafkatest.Outcome, error) { return l.Play(script) }, name, nil
 }
 
 func (p *kafkaPlay) run(cmd *cobra.Command, args []string) error {
 	if p.logs != "" && len(args) > 2 {
 		return errors.New("-logs needs a single build")
 	}
-	schedule, err := kafkaSchedule(args[0])
+	schedule, name, err := kafkaSchedule(args[0])
 	if err = errors.Join(err, p.output.Check(), p.prepare()); err != nil {
 		return err
 	}
@@ -115,7 +118,7 @@ func (p *kafkaPlay) run(cmd *cobra.Command, args []string) error {
 			return err
 		}
 		summary := &kafkatest.Summary{Releases: lab.Releases()}
-		summary.AddScript(args[0], o)
+		summary.AddScript(name, o)
 		if summary.Origins, err = e.Origins(); err != nil {
 			return err
 		}
@@ -133,6 +136,7 @@ func (p *kafkaPlay) run(cmd *cobra.Command, args []string) error {
 			run := map[string]any{"releases": lab.Releases(), "script": o.Script.String(), "steps": o.Steps, "progress": o.Progress, "findings": append([]kafkatest.Finding{}, o.Findings...)}
 			v := p.policy.Verdict(summary)
 			run["deviations"], run["origins"], run["failed"], run["fixed"] = o.Deviations, summary.Origins, v.Failed, v.Fixed
+			run["unknown"], run["crashes"] = v.Unknown, o.Crashes
 			if err := lines.Encode(run); err != nil {
 				return err
 			}
@@ -159,6 +163,9 @@ func printKafkaRun(w io.Writer, s *kafkatest.Summary, o *kafkatest.Outcome, deta
 	}
 	if len(o.Findings) == 0 {
 		fmt.Fprintf(w, "Kafka %s: no finding in %d steps", releases, o.Steps)
+		if o.Crashes > 0 {
+			fmt.Fprintf(w, " and %d crashes between operations on files", o.Crashes)
+		}
 		if !o.Progress {
 			fmt.Fprint(w, "; progress was not checked")
 		}

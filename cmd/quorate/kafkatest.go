@@ -153,6 +153,9 @@ func (t *kafkaTest) print(out io.Writer, s *kafkatest.Summary) error {
 	fmt.Fprintf(w, "Kafka %s: %d runs: %d accepted, %d with known bugs only, %d with new findings\n", s.Releases, s.Runs, s.Accepted, s.Known, s.New)
 	fmt.Fprintf(w, "Validated %s steps as %s actions of the specification, %s steps per CPU second. The quorum worked after the faults in %d runs.\n",
 		report.Thousands(uint64(s.Steps)), report.Thousands(uint64(s.Actions)), report.Thousands(uint64(float64(s.Steps)/max(s.CPUSeconds, 1e-3))), s.Progress)
+	if s.Crashes > 0 {
+		fmt.Fprintf(w, "Started Kafka's storage after %s crashes between its operations on files.\n", report.Thousands(uint64(s.Crashes)))
+	}
 	if s.NoController == "" {
 		fmt.Fprintf(w, "Kafka's loader and controller ran in %d runs.\n", s.Controllers)
 	} else if t.environment.ControllerPercent > 0 {

@@ -4,8 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -68,6 +70,9 @@ func (j *kafkaJob) conclude(w io.Writer, s *kafkatest.Summary) error {
 	if v := j.policy.Verdict(s); j.namesBugs() {
 		for _, bug := range v.Fixed {
 			fmt.Fprintf(w, "FIXED: %s: its script no longer shows it\n", bug)
+		}
+		for _, bug := range slices.Sorted(maps.Keys(v.Unknown)) {
+			fmt.Fprintf(w, "UNKNOWN: %s: could not tell whether it is fixed: %s\n", bug, v.Unknown[bug])
 		}
 		for _, kind := range v.Failed {
 			fmt.Fprintf(w, "FAILED: %s is not expected\n", kind)

@@ -19,10 +19,10 @@ type Bug struct {
 	recognizers
 }
 
-// recognizers find a bug in an exception, a busy loop, a lack of progress, a removed leader that stays, or a snapshot
-// inside a batch.
+// recognizers find a bug in an exception, a busy loop, a lack of progress, a removed leader that stays, a snapshot
+// inside a batch, or a start after a crash.
 type recognizers struct {
-	exits, spins, stalls, stays, splitsBatch func(*symptom) bool
+	exits, spins, stalls, stays, splitsBatch, recovers func(*symptom) bool
 }
 
 // Bugs lists the known bugs, the most harmful first.
@@ -40,7 +40,11 @@ var Bugs = func() (all []Bug) {
 	return all
 }()
 
-const emptyLastBatch = "empty-last-batch"
+const (
+	emptyLastBatch     = "empty-last-batch"
+	gapBetweenSegments = "gap-between-segments"
+	tornSegment        = "torn-segment-stops-start"
+)
 
 // conditions holds the state that a bug needs, beyond the exception in the catalogue. The judge recognizes the bugs that
 // have neither.
@@ -135,7 +139,9 @@ var conditions = map[diagnosis.Cause]recognizers{
 	"KAFKA-18723": {exits: func(s *symptom) bool {
 		return s.call.Op == peer.Response && s.call.API == peer.Fetch
 	}},
-	"KAFKA-14619": {splitsBatch: func(*symptom) bool { return true }},
+	gapBetweenSegments: {recovers: func(s *symptom) bool { return s.breach == peer.GapBetweenSegments }},
+	"KAFKA-14619":      {splitsBatch: func(*symptom) bool { return true }},
+	tornSegment:        {recovers: func(s *symptom) bool { return s.breach == peer.TornSegment }},
 	"snapshot-error-lost": {stalls: func(s *symptom) bool {
 		l, wanted := s.leader(), s.node.state.Fetching.End
 		if l == nil || wanted == 0 || s.outcome.Shows(judge.SnapshotErrorLost) == nil {
@@ -172,6 +178,14 @@ func (b *Bug) Kind() string {
 	return "defect"
 }
 
+// cause returns the name of the defect of which the bug is an effect, or "".
+func (b *Bug) cause() string {
+	if name, isEffect := strings.CutPrefix(b.Kind(), "effect of "); isEffect {
+		return name
+	}
+	return ""
+}
+
 // BugNamed returns the bug with a name in any case, or nil.
 func BugNamed(name string) *Bug {
 	if i := slices.IndexFunc(Bugs, func(b Bug) bool { return strings.EqualFold(b.Name, name) }); i >= 0 {
@@ -190,6 +204,18 @@ func BugNames() (names []string) {
 
 //go:embed scripts/*.txt
 var scripts embed.FS
+
+// schedule parses the bug's script. That tries no crashes unless it asks for them, since they would show other bugs.
+func (b *Bug) schedule() (*Script, error) {
+	s, err := ParseScript(b.Script())
+	if err != nil {
+		return nil, err
+	}
+	if _, asks := s.Setup["crashpoints"]; !asks {
+		s.Setup["crashpoints"] = 0
+	}
+	return s, nil
+}
 
 // Script returns a script that shows the bug.
 func (b *Bug) Script() string {

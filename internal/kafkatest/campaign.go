@@ -39,9 +39,10 @@ type Summary struct {
 	New      int `json:"new"`
 	// Progress counts the runs in which the quorum was seen to work after the faults.
 	Progress int `json:"progress"`
-	// Steps and Actions are as in Outcome.
+	// Steps, Actions and Crashes are as in Outcome.
 	Steps      int64   `json:"steps"`
 	Actions    int64   `json:"actions"`
+	Crashes    int64   `json:"crashes"`
 	CPUSeconds float64 `json:"cpuSeconds"`
 	// Digest combines the digests of all runs, whatever their order.
 	Digest   string   `json:"digest"`
@@ -55,7 +56,9 @@ type Summary struct {
 	// Played names the bugs whose scripts were played. Those do not count as runs.
 	Played []string `json:"played,omitempty"`
 
-	digest uint64
+	// unreached has the reason why a bug's script could not have shown it, by the bug's name.
+	unreached map[string]string
+	digest    uint64
 }
 
 // Tally counts the runs with one kind of finding. Its example is from the lowest seed.
@@ -66,7 +69,8 @@ type Tally struct {
 	// ScriptOf names the bug whose script is the example, if no seed has the finding.
 	ScriptOf string `json:"scriptOf,omitempty"`
 	// Report is the directory with the shrunk script and its story, if one was written.
-	Report string  `json:"report,omitempty"`
+	Report string `json:"report,omitempty"`
+	// Script is the example's, which is shrunk if there is a report.
 	Script *Script `json:"-"`
 }
 
@@ -113,6 +117,7 @@ func (c *Campaign) Run(ctx context.Context) (*Summary, error) {
 	}
 	var workers sync.WaitGroup
 	var played []playedScript
+	var unplayed []string
 	for worker := range c.Workers {
 		seed, ok := report(0, nil, nil)
 		if !ok {
@@ -138,7 +143,7 @@ func (c *Campaign) Run(ctx context.Context) (*Summary, error) {
 				}
 			}
 			if c.Scripts && worker == 0 {
-				played, err = lab.playBugs()
+				played, unplayed, err = lab.playBugs()
 			}
 			runs.Wait()
 			cpu := end()
@@ -154,6 +159,9 @@ func (c *Campaign) Run(ctx context.Context) (*Summary, error) {
 	workers.Wait()
 	for _, p := range played {
 		summary.AddScript(p.bug, p.outcome)
+	}
+	for _, bug := range unplayed {
+		summary.noteUnreached(bug, "its script needs Kafka's controller, which is not hosted for this build")
 	}
 	summary.CPUSeconds, summary.Digest = (used + cputime.Used() - began).Seconds(), fmt.Sprintf("%016x", summary.digest)
 	slices.SortFunc(summary.Findings, func(a, b *Tally) int {
@@ -173,29 +181,33 @@ type playedScript struct {
 	outcome *Outcome
 }
 
-// playBugs plays the script of each known bug that the builds can run.
-func (l *Lab) playBugs() (played []playedScript, err error) {
+// playBugs plays the script of each known bug that the builds can run, and names the other bugs.
+func (l *Lab) playBugs() (played []playedScript, unplayed []string, err error) {
 	for _, bug := range Bugs {
-		script, err := ParseScript(bug.Script())
+		script, err := bug.schedule()
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		if !l.CanPlay(script) {
+			unplayed = append(unplayed, bug.Name)
 			continue
 		}
-		o, err := l.Play(script)
+		o, err := l.PlayBug(&bug)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		played = append(played, playedScript{bug.Name, o})
 	}
-	return played, nil
+	return played, unplayed, nil
 }
 
 // AddScript adds those findings of a named script that the summary lacks.
 func (s *Summary) AddScript(name string, o *Outcome) {
 	if !o.HasNew() { // otherwise it ended early, and does not show that its bug is fixed
 		s.Played = append(s.Played, name)
+	}
+	if o.Unreached != "" {
+		s.noteUnreached(name, o.Unreached)
 	}
 	for _, f := range o.Findings {
 		example := Tally{Finding: f, ScriptOf: name, Script: o.Script}
@@ -205,6 +217,13 @@ func (s *Summary) AddScript(name string, o *Outcome) {
 			*t = example
 		}
 	}
+}
+
+func (s *Summary) noteUnreached(bug, reason string) {
+	if s.unreached == nil {
+		s.unreached = map[string]string{}
+	}
+	s.unreached[bug] = reason
 }
 
 // tally returns the tally of a kind, or nil.
@@ -222,6 +241,7 @@ func (s *Summary) add(seed int, o *Outcome) {
 		s.Deviations[name]++
 	}
 	s.Progress += count(o.Progress)
+	s.Crashes += o.Crashes
 	s.Steps, s.Actions, s.digest = s.Steps+o.Steps, s.Actions+o.Actions, s.digest+o.Digest
 	switch {
 	case len(o.Findings) == 0:

@@ -29,6 +29,8 @@ type Lab struct {
 	Logs   string
 	// ControllerPercent is the share of the seeds that run Kafka's loader and controller, if the builds can.
 	ControllerPercent int
+	// NoCrashes keeps the seeds from trying crashes within steps. Their runs are the same, and faster.
+	NoCrashes bool
 }
 
 // Outcome is the result of a run.
@@ -41,6 +43,10 @@ type Outcome struct {
 	// Steps counts the messages, timers and commands that replicas handled. Actions counts the actions of the
 	// specification that they were validated as.
 	Steps, Actions int64
+	// Crashes counts the starts on files that a crash during a step would have left.
+	Crashes int64
+	// Unreached is what a known bug's script needs to show it, but did not happen. See [Lab.PlayBug].
+	Unreached string
 	// Progress is set if the quorum was checked to work after the faults, and did.
 	Progress bool
 	// Digest is a hash of all messages and their times.
@@ -91,6 +97,8 @@ type cluster struct {
 	outcome Outcome
 	notes   []note
 	batches []writtenBatch
+	// situation follows the script of a known bug, or is nil.
+	situation *situation
 	// reported counts the judge's reports that are in the outcome. failed is set by a new finding.
 	reported int
 	failed   bool
@@ -222,7 +230,7 @@ func (c *cluster) config(n *node) peer.Config {
 	setup := c.script.Setup
 	config := peer.Config{
 		Key: n.Key, Port: n.port(), Directory: c.directory(n), Broker: n.broker, AutoJoin: setup.get("autojoin") == 1,
-		SegmentMillis: setup.get("segment"), ChunkBytes: setup.get("chunk"), Logs: n.log != nil,
+		SegmentMillis: setup.get("segment"), ChunkBytes: setup.get("chunk"), Logs: n.log != nil, CrashPercent: setup.get("crashpoints"),
 		Seed: random(setup, uint64(n.starts)<<8|uint64(n.Node)).Int64(), Nodes: int32(len(c.nodes)),
 		Version: func(to int32, api int16) int16 {
 			if api == peer.Vote && (c.seemsOld(n.Node) || c.seemsOld(to)) {
@@ -298,6 +306,7 @@ func (c *cluster) call(n *node, call *peer.Call, in *judge.Message) {
 		c.fail(err)
 	}
 	c.outcome.Steps++
+	was, judged := n.state, !c.judge.Stopped()
 	sent := c.judge.Call(n.Node, c.now, call, in, result)
 	interrupted := false
 	for i := range result.Steps {
@@ -322,8 +331,12 @@ func (c *cluster) call(n *node, call *peer.Call, in *judge.Message) {
 	if b := result.Breach; b != nil && c.judge.Damage() == "" { // the promises assume that the logs agree
 		c.found(Finding{Kind: b.Kind, Node: n.Node, Text: fmt.Sprintf("node %v %s", n.Key, b.Text)})
 	}
+	c.checkRecoveries(n, result.Recoveries)
 	if result.Exception != "" {
 		c.found(c.explainException(n, call, in, result))
+	}
+	if c.situation != nil && judged {
+		c.situation.advance(moment{cluster: c, node: n, call: call, message: in, was: was})
 	}
 	if result.Stopped {
 		c.stopped(n, interrupted && result.Exception == "" || n.failsFlush && call.Op == peer.Kill)

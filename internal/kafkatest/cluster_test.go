@@ -1,12 +1,17 @@
 package kafkatest
 
 import (
+	"bytes"
+	"encoding/xml"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/quorate/quorate/internal/kafkatest/native"
 	"github.com/quorate/quorate/internal/kafkatest/peer"
@@ -35,12 +40,88 @@ func runSeeds(t *testing.T, c Campaign, last uint64) *Summary {
 // The scripts that show Kafka's bugs have no finding on our replica.
 func TestBugsOnOwnReplica(t *testing.T) {
 	lab := openLab(t, ownReplica())
-	played, err := lab.playBugs()
+	played, _, err := lab.playBugs()
 	require.NoError(t, err)
 	require.Greater(t, len(played), 30)
+	// Our replica never gets into these situations, or the host cannot put it there.
+	otherCourse := []string{
+		gapBetweenSegments, tornSegment, "removed-voter-answers", "added-voter-refuses", "removed-leader-stays", "stale-leader-address",
+	}
 	for _, p := range played {
 		assert.Empty(t, p.outcome.Findings, p.bug)
 		assert.Positive(t, p.outcome.Actions, p.bug)
+		assert.NotEmpty(t, situations[p.bug], p.bug)
+		assert.Equal(t, slices.Contains(otherCourse, p.bug), p.outcome.Unreached != "", "%s: %s", p.bug, p.outcome.Unreached)
+	}
+}
+
+// refusingBuild answers no request to change the voters.
+type refusingBuild struct{ peer.Build }
+
+type refusingProcess struct{ peer.Process }
+
+func (b refusingBuild) Open(c peer.Config) peer.Process { return refusingProcess{b.Build.Open(c)} }
+
+func (p refusingProcess) Call(call *peer.Call) (*peer.Result, error) {
+	if call.Op == peer.Request && (call.API == peer.AddVoter || call.API == peer.RemoveVoter) {
+		call = &peer.Call{Op: peer.Poll, Now: call.Now}
+	}
+	return p.Process.Call(call)
+}
+
+func TestBlockingVoterChangesFixesNoBug(t *testing.T) {
+	lab := openLab(t, Environment{Software: []*Software{{local: refusingBuild{native.Build{}}}}})
+	changesVoters := regexp.MustCompile(`(?m)^(add|remove) `)
+	var policy Policy
+	var summary Summary
+	for _, bug := range Bugs {
+		if changesVoters.MatchString(bug.Script()) {
+			o, err := lab.PlayBug(&bug)
+			require.NoError(t, err)
+			summary.AddScript(bug.Name, o)
+			policy.Forbidden = append(policy.Forbidden, bug.Name)
+		}
+	}
+	verdict := policy.Verdict(&summary)
+	assert.Empty(t, verdict.Fixed)
+	assert.Len(t, verdict.Unknown, len(policy.Forbidden))
+	assert.Contains(t, verdict.Unknown["split-brain"], "fetches a change to 5 voters")
+}
+
+// changeResponses changes the responses of one API that our replica reports.
+func changeResponses[R kmsg.Response](empty func() R, change func(R)) func(*peer.Result, *peer.Step) {
+	return func(_ *peer.Result, step *peer.Step) {
+		for i, e := range step.Effects {
+			response := empty()
+			response.SetVersion(min(native.Build{}.MaxVersion(response.Key()), response.MaxVersion()))
+			if e.Kind == peer.Replied && response.ReadFrom(e.Body) == nil && bytes.Equal(response.AppendTo(nil), e.Body) {
+				change(response)
+				step.Effects[i].Body = response.AppendTo(nil)
+			}
+		}
+	}
+}
+
+func TestRejectionShowsTheMessages(t *testing.T) {
+	refusesVotes := changeResponses(kmsg.NewPtrVoteResponse, func(r *kmsg.VoteResponse) { r.Topics[0].Partitions[0].VoteGranted = false })
+	omitsRecords := changeResponses(kmsg.NewPtrFetchResponse, func(r *kmsg.FetchResponse) { r.Topics[0].Partitions[0].RecordBatches = nil })
+	neverFlushes := func(_ *peer.Result, step *peer.Step) {
+		step.Effects = slices.DeleteFunc(step.Effects, func(e peer.Effect) bool { return e.Kind == peer.Flushed })
+	}
+	for _, row := range []struct {
+		change func(*peer.Result, *peer.Step)
+		want   string
+	}{
+		{refusesVotes, `\nRequest: Vote v2 from node 1 to node \d: ReplicaId=1 ReplicaEpoch=0 LastOffsetEpoch=0 LastOffset=0 PreVote=true` +
+			`\nResponse: ErrorCode=NONE .* VoteGranted=false\nExpected response: ErrorCode=NONE .* VoteGranted=true$`},
+		{omitsRecords, `although its response has other records .*\nRequest: Fetch .* FetchOffset=0 LastFetchedEpoch=0` +
+			`\nResponse: .* Records=\(none\)\nExpected response: .* Records=\(offsets 0 to 0\)$`},
+		{neverFlushes, `although it has not forced its log .*\nRequest: Fetch .* to node 1: .* FetchOffset=1 .*\nExpected request: none in this state$`},
+	} {
+		o, err := openLab(t, faultyReplica(row.change)).Play(mustParse(t, "init\ntick 1 2000\ncatchup"))
+		require.NoError(t, err)
+		require.Len(t, o.Findings, 1)
+		assert.Regexp(t, row.want, o.Findings[0].Text)
 	}
 }
 
@@ -183,4 +264,12 @@ func TestReport(t *testing.T) {
 	assert.Less(t, len(mustParse(t, read("script.txt")).Commands), 5)
 	assert.Contains(t, read("report.md"), "- quorate: yes\n- quorate: no")
 	assert.Contains(t, read("diagram.html"), "wrong voter set")
+
+	text, err := new(Policy).JUnit([]*Summary{summary})
+	require.NoError(t, err)
+	var junit struct {
+		Failure string `xml:"testsuite>testcase>failure"`
+	}
+	require.NoError(t, xml.Unmarshal(text, &junit))
+	assert.Contains(t, junit.Failure, "Report: "+filepath.Join(tally.Report, "report.md")+"\n\nShrunk script:\n"+read("script.txt"))
 }

@@ -126,6 +126,9 @@ func (c *cluster) execute(command Command) {
 		}
 	}
 	kind.run(c, nodes, numbers)
+	if c.situation != nil && !c.judge.Stopped() {
+		c.situation.advance(moment{cluster: c, node: &node{}, call: &peer.Call{Op: peer.Poll}})
+	}
 }
 
 // command passes a call to a node, and reports whether it was running.

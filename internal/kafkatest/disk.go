@@ -31,7 +31,7 @@ func (c *cluster) wipe(n *node) {
 func (c *cluster) powerOff(n *node) {
 	if n.up() {
 		n.failsFlush = true
-		c.call(n, &peer.Call{Op: peer.Kill}, nil)
+		c.call(n, &peer.Call{Op: peer.Kill, Count: 1}, nil)
 	}
 }
 
@@ -70,6 +70,20 @@ func (c *cluster) loseUnflushed(n *node) int64 {
 		}
 	}
 	return end
+}
+
+// checkRecoveries reports the crashes during a call after which a node's storage would have broken a promise.
+func (c *cluster) checkRecoveries(n *node, recoveries []peer.Breach) {
+	if c.judge.Damage() != "" {
+		return // the log may already be inconsistent
+	}
+	c.outcome.Crashes += int64(len(recoveries))
+	for _, r := range recoveries {
+		if r.Kind != "" {
+			f := Finding{Kind: r.Kind, Text: fmt.Sprintf("node %v %s", n.Key, r.Text)}
+			c.found((&symptom{cluster: c, node: n, breach: r.Kind}).explain(f, func(b *Bug) func(*symptom) bool { return b.recovers }))
+		}
+	}
 }
 
 // writtenBatch is a batch that some leader wrote.

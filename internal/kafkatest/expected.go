@@ -24,15 +24,17 @@ func (p *Policy) Fails(f *Finding) bool {
 
 // Verdict is the result of a policy for one build.
 type Verdict struct {
-	// Failed has the kinds of the findings that fail. Fixed has the bugs that the policy names, whose scripts were
-	// played, and that nothing showed.
+	// Failed has the kinds of the findings that fail. Fixed has the bugs that the policy names, whose scripts
+	// reached the situation that shows them, and that nothing showed.
 	Failed []string `json:"failed"`
 	Fixed  []string `json:"fixed"`
+	// Unknown has the other named bugs that nothing showed, each with the reason why its script could not have.
+	Unknown map[string]string `json:"unknown"`
 }
 
 // Verdict applies the policy to a summary.
 func (p *Policy) Verdict(s *Summary) Verdict {
-	v := Verdict{Failed: []string{}, Fixed: []string{}}
+	v := Verdict{Failed: []string{}, Fixed: []string{}, Unknown: map[string]string{}}
 	for _, t := range s.Findings {
 		if p.Fails(&t.Finding) {
 			v.Failed = append(v.Failed, t.Kind)
@@ -40,8 +42,13 @@ func (p *Policy) Verdict(s *Summary) Verdict {
 	}
 	named := slices.Concat(p.Expected, p.Forbidden)
 	for _, bug := range s.Played {
-		if slices.Contains(named, bug) && s.tally(bug) == nil {
+		if slices.Contains(named, bug) && s.tally(bug) == nil && s.unreached[bug] == "" {
 			v.Fixed = append(v.Fixed, bug)
+		}
+	}
+	for bug, reason := range s.unreached {
+		if slices.Contains(named, bug) && s.tally(bug) == nil {
+			v.Unknown[bug] = reason
 		}
 	}
 	return v

@@ -30,7 +30,7 @@ func TestExpectedBugsAsPeopleSaveThem(t *testing.T) {
 func TestPolicy(t *testing.T) {
 	s := summaryWith(Finding{Kind: "split-brain", Known: true}, Finding{Kind: "observer-spins", Known: true})
 	assert.Empty(t, new(Policy).Verdict(s).Failed)
-	want := Verdict{Failed: []string{"split-brain"}, Fixed: []string{"late-snapshot"}}
+	want := Verdict{Failed: []string{"split-brain"}, Fixed: []string{"late-snapshot"}, Unknown: map[string]string{}}
 	for _, p := range []Policy{
 		{Strict: true, Expected: []string{"observer-spins", "late-snapshot", "removed-loser"}}, // the last was not played
 		{Forbidden: []string{"split-brain", "late-snapshot"}},
@@ -44,13 +44,16 @@ func TestPolicy(t *testing.T) {
 func TestJUnit(t *testing.T) {
 	const markup = `<init> & "]]>`
 	s := summaryWith(Finding{Kind: markup, Text: markup + "\n\x00"}, Finding{Kind: "observer-spins", Known: true})
+	s.AddScript("lost-commit", &Outcome{Unreached: "no election"})
 	text, err := new(Policy).JUnit([]*Summary{s})
 	require.NoError(t, err)
+	assert.Contains(t, string(text), ` errors="0" `)
+	assert.Contains(t, string(text), `<skipped message="could not tell whether it is fixed: no election">`)
 	var read struct {
 		Suite junitSuite `xml:"testsuite"`
 	}
 	require.NoError(t, xml.Unmarshal(text, &read))
-	assert.Equal(t, []int{4, 1, 1}, []int{read.Suite.Tests, read.Suite.Failures, read.Suite.Skipped})
+	assert.Equal(t, []int{5, 1, 2}, []int{read.Suite.Tests, read.Suite.Failures, read.Suite.Skipped})
 	assert.Equal(t, markup, read.Suite.Cases[0].Name)
 	assert.Equal(t, markup, read.Suite.Cases[0].Failure.Message)
 }

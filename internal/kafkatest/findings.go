@@ -59,6 +59,8 @@ type symptom struct {
 	exception string
 	// overdue is as in [peer.Result].
 	overdue bool
+	// breach is the kind of a failed recovery.
+	breach string
 }
 
 // threw reports whether the stack trace has all of the given texts.

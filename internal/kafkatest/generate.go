@@ -16,6 +16,7 @@ func (l *Lab) Random(seed int) (*Outcome, error) {
 		g.slow = slow
 	}
 	setup := g.setup(seed, len(l.Builds))
+	setup["crashpoints"] = sampledCrashPoints * count(!l.NoCrashes)
 	if random(setup, 5<<40).IntN(100) < l.ControllerPercent && l.checkController() == nil {
 		g.addController(setup)
 	}
@@ -24,6 +25,9 @@ func (l *Lab) Random(seed int) (*Outcome, error) {
 		g.schedule()
 	})
 }
+
+// sampledCrashPoints is the setting with which the crashes of a seed add about a fifth to its CPU time.
+const sampledCrashPoints = 4
 
 type generator struct {
 	*rand.Rand

@@ -77,7 +77,7 @@ func TestImporter(t *testing.T) {
 				wg.Go(func() {
 					for i := w; i < len(results); i += labs {
 						seed := *importerFrom + i
-						lab := &kafkatest.Lab{Builds: shared.Builds, Dir: shared.Dir + strconv.Itoa(w), Logs: filepath.Join(root, strconv.Itoa(seed))}
+						lab := &kafkatest.Lab{NoCrashes: true, Builds: shared.Builds, Dir: shared.Dir + strconv.Itoa(w), Logs: filepath.Join(root, strconv.Itoa(seed))}
 						results[i] = compareVerdicts(t, lab, seed)
 					}
 				})
@@ -182,7 +182,7 @@ func TestDoctorOnScripts(t *testing.T) {
 			if !lab.CanPlay(script) {
 				continue
 			}
-			lab.Logs = t.TempDir()
+			lab.Logs, script.Setup["crashpoints"] = t.TempDir(), 0 // those crashes write no log
 			outcome, err := lab.Play(script)
 			require.NoError(t, err)
 			files, err := bundle.Open([]string{lab.Logs}, nil)

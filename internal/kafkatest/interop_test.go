@@ -6,6 +6,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -54,7 +55,7 @@ func eachBuild(t *testing.T, test func(*testing.T, Environment), with ...string)
 func TestBugsOnKafka(t *testing.T) {
 	eachBuild(t, func(t *testing.T, e Environment) {
 		lab := openLab(t, e)
-		played, err := lab.playBugs()
+		played, _, err := lab.playBugs()
 		require.NoError(t, err)
 		if BugNamed(emptyLastBatch).In(lab.Releases()) {
 			require.NoError(t, lab.checkController())
@@ -63,10 +64,27 @@ func TestBugsOnKafka(t *testing.T) {
 			bug, o := BugNamed(p.bug), p.outcome
 			assert.Equal(t, bug.In(lab.Releases()), o.Shows(bug.Name) != nil, "%s in %s", bug.Name, lab.Releases())
 			assert.False(t, o.HasNew(), "%s in %s: %v", bug.Name, lab.Releases(), o.Findings)
+			// Before 4.0, the second half of one script takes another course.
+			if bug.In(lab.Releases()) && (bug.Name != kraft.StaleVoterSet.ID || lab.Releases() >= "4") {
+				assert.Empty(t, o.Unreached, "%s in %s", bug.Name, lab.Releases())
+			}
 		}
+		t.Run("a crash leaves a partial snapshot", func(t *testing.T) {
+			const download = "init dynamic=1 chunk=1 crashpoints=0\ncrash 3\ntick 1 2000\ncatchup\nsnapshot 1\nappend 1 1\ncatchup\nstart 3\nrun 1500\n"
+			for command, keepsBytes := range map[string]bool{"crash 3": true, "poweroff 3": false} {
+				_, err := lab.Play(mustParse(t, download+command))
+				require.NoError(t, err)
+				parts, err := fs.Glob(os.DirFS(lab.Dir), "3-1/*/*.checkpoint.part")
+				require.NoError(t, err)
+				require.Len(t, parts, 1, command)
+				info, err := os.Stat(filepath.Join(lab.Dir, parts[0]))
+				require.NoError(t, err)
+				assert.Equal(t, keepsBytes, info.Size() > 0, command)
+			}
+		})
 		t.Run("former addresses", func(t *testing.T) {
 			for moves, works := range map[string]bool{"move 1": true, "move 1\nmove 2\nmove 3": false} {
-				o, err := lab.Play(mustParse(t, "init dynamic=1\n"+moves+"\nsettle"))
+				o, err := lab.Play(mustParse(t, "init dynamic=1 crashpoints=0\n"+moves+"\nsettle"))
 				require.NoError(t, err)
 				assert.Equal(t, works, o.Progress, moves)
 				assert.False(t, o.HasNew(), "%v", o.Findings)
@@ -75,14 +93,14 @@ func TestBugsOnKafka(t *testing.T) {
 	})
 }
 
-// Two JVMs, one of which writes logs and runs one schedule at a time, produce the same messages.
+// Two JVMs, one of which writes logs, tries no crashes and runs one schedule at a time, produce the same messages.
 func TestSameRunInTwoJVMs(t *testing.T) {
 	eachBuild(t, func(t *testing.T, e Environment) {
 		digests := map[int]uint64{}
 		runSeeds(t, Campaign{Environment: e, Workers: 1, Each: func(seed int, o *Outcome, _ *Summary) { digests[seed] = o.Digest }}, 10)
 		require.Len(t, digests, 10)
 		lab := openLab(t, e)
-		lab.Logs = t.TempDir()
+		lab.Logs, lab.NoCrashes = t.TempDir(), true
 		for seed, want := range digests {
 			o, err := lab.Random(seed)
 			require.NoError(t, err)
@@ -121,6 +139,7 @@ func TestCampaignOnKafka(t *testing.T) {
 func TestRareRunsOnKafka(t *testing.T) {
 	eachBuild(t, func(t *testing.T, e Environment) {
 		lab := openLab(t, e)
+		lab.NoCrashes = true
 		const firstWithController = 1_300_000
 		for _, seed := range []int{
 			401583,         // only observers have the latest voter set, so no progress is possible
@@ -165,7 +184,7 @@ func TestOrigins(t *testing.T) {
 // Node 5 is our replica. It installs a snapshot into which node 1 has written a stale voter set.
 func TestStaleVoterSetSpreads(t *testing.T) {
 	eachBuild(t, func(t *testing.T, e Environment) {
-		o, err := openLab(t, e).Play(mustParse(t, `init builds=10000 dynamic=1 nodes=5
+		o, err := openLab(t, e).Play(mustParse(t, `init builds=10000 crashpoints=0 dynamic=1 nodes=5
 			tick 1 2000
 			catchup
 			isolate 5 1

@@ -3,6 +3,8 @@ package kafkatest
 import (
 	"encoding/xml"
 	"fmt"
+	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 )
@@ -11,6 +13,7 @@ type junitSuite struct {
 	Name     string      `xml:"name,attr"`
 	Tests    int         `xml:"tests,attr"`
 	Failures int         `xml:"failures,attr"`
+	Errors   int         `xml:"errors,attr"` // always 0, but Jenkins requires it
 	Skipped  int         `xml:"skipped,attr"`
 	Cases    []junitCase `xml:"testcase"`
 	Output   string      `xml:"system-out,omitempty"`
@@ -30,7 +33,7 @@ type junitMessage struct {
 }
 
 // JUnit returns a test suite for each summary, with a case for each finding and each script. A bug that the policy
-// allows is skipped.
+// allows is skipped, and so is a script that could not have shown its bug.
 func (p *Policy) JUnit(summaries []*Summary) ([]byte, error) {
 	var all struct {
 		XMLName xml.Name     `xml:"testsuites"`
@@ -47,7 +50,11 @@ func (p *Policy) junitSuite(s *Summary) junitSuite {
 	suite := junitSuite{Name: "Kafka " + s.Releases, Output: s.Origins.String()}
 	for _, t := range s.Findings {
 		first, _, _ := strings.Cut(t.Text, "\n")
-		message := &junitMessage{first, fmt.Sprintf("Found with %s: %s\n%s\n%v", t.Source(), t.Text, t.Exception, t.Script)}
+		script := "Script:"
+		if t.Report != "" {
+			script = fmt.Sprintf("Report: %s\n\nShrunk script:", filepath.Join(t.Report, "report.md"))
+		}
+		message := &junitMessage{first, fmt.Sprintf("Found with %s: %s\n%s\n%s\n%v", t.Source(), t.Text, t.Exception, script, t.Script)}
 		if p.Fails(&t.Finding) {
 			suite.add(junitCase{Name: t.Kind, Failure: message})
 		} else {
@@ -58,8 +65,13 @@ func (p *Policy) junitSuite(s *Summary) junitSuite {
 	for _, name := range s.Played {
 		if slices.Contains(fixed, name) {
 			suite.add(junitCase{Name: name, Output: "fixed"})
-		} else if s.tally(name) == nil {
+		} else if s.tally(name) == nil && s.unreached[name] == "" {
 			suite.add(junitCase{Name: name})
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.unreached)) {
+		if s.tally(name) == nil {
+			suite.add(junitCase{Name: name, Skipped: &junitMessage{Message: "could not tell whether it is fixed: " + s.unreached[name]}})
 		}
 	}
 	if s.Runs > 0 && s.New == 0 {

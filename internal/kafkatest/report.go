@@ -59,13 +59,13 @@ func WriteReport(ctx context.Context, t *Tally, in Environment, others []Environ
 	}
 	summary, details, _ := strings.Cut(f.Text, "\n")
 	fmt.Fprintf(&text, "# %s\n\nFound with %s: %s\n\n## Releases in which the script shows it\n\n%s", plain(f.Kind), t.Source(), plain(summary), releases)
-	block("Nodes", details)
+	block("Details", details)
 	block("Exception", f.Exception)
 	block("Repeat it", "quorate kafka play script.txt "+in.Arguments())
 	block("Script", script.String())
 	block("Story", o.Story.Text(false))
 	fmt.Fprint(&text, "\ndiagram.html draws the run. raft-N.log has each node's log at TRACE.\n")
-	t.Report = dir
+	t.Report, t.Script = dir, script
 	return errors.Join(
 		report.WritePage(&page, f.Kind, []report.Behaviour{o.Story.Diagram(f)}),
 		os.WriteFile(filepath.Join(dir, "report.md"), text.Bytes(), 0o644),

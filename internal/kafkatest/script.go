@@ -36,6 +36,8 @@ var settings = map[string]setting{
 	"old":       {0, 1<<maxNodes - 1}, // bit i-1 makes node i seem too old for pre-votes
 	"builds":    {0, 99_999_999},      // digit i from the right is the build of node i
 
+	"crashpoints": {10_000, 1e9}, // see peer.Config.CrashPercent
+
 	"controller": {0, 1},           // Kafka's loader and controller are the state machine
 	"legacy":     {0, 1},           // only bootstrap.checkpoint has bootstrap records
 	"batch":      {10_000, 10_000}, // records that the controller appends at once

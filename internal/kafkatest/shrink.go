@@ -36,6 +36,14 @@ func shrink(best *Script, fails func(*Script) bool) *Script {
 		}
 		return ok
 	}
+	// Without crashes a run is fastest. With all, it does not depend on which of them are sampled.
+	for _, percent := range []int{0, settings["crashpoints"].fallback} {
+		setup := Setup{}
+		maps.Copy(setup, best.Setup)
+		if setup["crashpoints"] = percent; try(&Script{setup, best.Commands}) {
+			break
+		}
+	}
 	for before := ""; before != best.String(); {
 		before = best.String()
 		for size := max(len(best.Commands)/2, 1); size > 0; size /= 2 {

@@ -65,7 +65,7 @@ func (l *Lab) Steer(m *kraft.Model, v kraft.Variant, trace []report.TraceStep) (
 		result.Answer, result.Step, result.Reason = Unsteered, 1, "steering needs a model with start=none and slow-snapshots=false"
 		return result, nil
 	}
-	setup := Setup{"voters": m.Voters, "nodes": m.Size(), "dynamic": count(m.Dynamic() && !m.BeginsStatic), "old": int(kraft.All(m.Size()) &^ m.PreVote)}
+	setup := Setup{"crashpoints": 0, "voters": m.Voters, "nodes": m.Size(), "dynamic": count(m.Dynamic() && !m.BeginsStatic), "old": int(kraft.All(m.Size()) &^ m.PreVote)}
 	lab := Lab{Builds: l.Builds, Dir: l.Dir, Logs: l.Logs, Record: true}
 	o, err := lab.run(setup, func(c *cluster) {
 		newSteering(c, m).follow(steps, kraft.NewSystem(m, kraft.AsReleased(release, false)), result)

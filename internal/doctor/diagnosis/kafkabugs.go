@@ -88,6 +88,10 @@ var Bugs = []Bug{
 		Exposes: SoleVoter, Avoid: "Use three voters",
 	},
 	{
+		Name: "gap-between-segments", Title: "after a crash, a replica starts with a log that lacks the records between two segments",
+		Needs: "a crash during a truncation, or a power failure", Section: "a-crash-can-leave-a-gap-in-the-log",
+	},
+	{
 		Name: ChangesOverlap, Title: "while the controller prepares a write, a voter change can undo the one before it",
 		Needs: "two changes, a slow write", Section: "a-voter-change-can-undo-the-one-before-it",
 		Exposes: DynamicQuorum, Avoid: "After a change has timed out, wait until the leader shows it",
@@ -157,6 +161,10 @@ var Bugs = []Bug{
 		Throws:  "Log doesn't have a last fetch epoch",
 		problem: "exited because it truncated its log to the end of its snapshot, and found no last epoch",
 		advice:  "Restart the node. If it exits again, " + repairCopy,
+	},
+	{
+		Name: "torn-segment-stops-start", Title: "after a power failure, a replica cannot start if a segment without an index follows a torn one",
+		Needs: "a power failure while a segment rolls", Section: "a-torn-segment-can-stop-every-start",
 	},
 	{
 		Name: RemovalDeadlock, Title: "a leader that stops before others have its removal leaves the quorum without a leader",

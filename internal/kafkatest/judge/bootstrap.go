@@ -221,7 +221,18 @@ func (j *Judge) ForgotTransaction(node int32) bool {
 	return r.activation.leftOpen > 0 && int32(r.activation.leftOpen) < r.seen.Epoch
 }
 
-// AbortedBootstrap reports whether any controller has aborted a bootstrap.
-func (j *Judge) AbortedBootstrap() bool {
-	return slices.ContainsFunc(j.markers, func(m marker) bool { return m.Kind() == bootstrap.Abort })
+// AbortOffset returns the offset of the first record that has aborted a bootstrap, or -1.
+func (j *Judge) AbortOffset() int64 {
+	if i := slices.IndexFunc(j.markers, func(m marker) bool { return m.Kind() == bootstrap.Abort }); i >= 0 {
+		return int64(j.markers[i].offset)
+	}
+	return -1
 }
+
+// InheritedTransaction reports whether a node's controller became active while its log had an unfinished bootstrap.
+func (j *Judge) InheritedTransaction(node int32) bool {
+	return j.current[node].activation.inherited.Tx != 0
+}
+
+// AbortedBootstrap reports whether any controller has aborted a bootstrap.
+func (j *Judge) AbortedBootstrap() bool { return j.AbortOffset() >= 0 }

@@ -85,6 +85,8 @@ type Judge struct {
 	now      int64
 	// response is the observed response to the request that is being handled, or nil.
 	response *wireResponse
+	// exchange has the messages of the step that is being judged.
+	exchange exchange
 	// markers has the records of bootstraps that leaders have written.
 	markers []marker
 
@@ -181,6 +183,7 @@ func (j *Judge) Crash(node int32, keep int64) {
 		return
 	}
 	defer j.recover()
+	j.exchange = exchange{}
 	// A replica that has lost the records below its snapshot starts at the snapshot.
 	kept := r.Log.Slice(0, max(kraft.Offset(keep), r.Snapshots.Latest().End))
 	rules := *r.ctx.Rules
@@ -234,6 +237,7 @@ func (j *Judge) recover() {
 	case nil:
 	case rejection:
 		if j.stopped = true; j.damage == "" { // otherwise the step follows from a broken property
+			p.Text += j.explain()
 			j.report(p.Report)
 		}
 	default:
@@ -263,7 +267,8 @@ func (j *Judge) take(r *replica, a kraft.ActionID, in *Message, args kraft.Args,
 		received = &in.spec
 	}
 	if !r.ctx.Take(a, &r.Replica, received, args, &j.outbox) {
-		j.reject(r, fmt.Sprintf("%v without %v", a, j.trial.Refused), "it takes the step %v, but the guard %v is false. Before the step: %s", a, j.trial.Refused, j.describe(r))
+		j.reject(r, fmt.Sprintf("%v without %v", a, j.trial.Refused), "it takes the step %v, although %s (the guard %v is false). Before the step: %s",
+			a, unmet(j.trial.Refused), j.trial.Refused, j.describe(r))
 	}
 	j.Actions++
 	var out *Message

@@ -12,6 +12,8 @@ type Message struct {
 	spec         kraft.Msg
 	from         *replica
 	api, version int16
+	// request is the body of the request, also in its response.
+	request []byte
 	// addressee is the replica that a request names, if it names one by its directory.
 	addressee *replica
 	// expired is the response that a parked fetch gets if nothing happens until it expires.
@@ -68,6 +70,7 @@ func (j *Judge) sendRequest(r *replica, e *peer.Effect) *Message {
 	if !modelled || e.Body == nil {
 		return nil
 	}
+	j.exchange = exchange{replica: r, api: e.API, version: e.Version, request: e.Body, sends: true, peer: e.To}
 	w, err := readRequest(e.API, e.Version, e.Body)
 	if err != nil {
 		j.reject(r, "unreadable request", "it sends a request that cannot be read: %v", err)
@@ -99,7 +102,8 @@ func (j *Judge) sendRequest(r *replica, e *peer.Effect) *Message {
 	}
 	j.checkPersisted(r)
 	m := j.take(r, action, nil, kraft.Args{Dst: to.ID}, waived...)
-	m.api, m.version, m.addressee = e.API, e.Version, addressee
+	m.api, m.version, m.request, m.addressee = e.API, e.Version, e.Body, addressee
+	j.exchange.expected = m
 	m.lacksAddress = e.API == peer.EndQuorumEpoch
 	c := comparison{}
 	compare(&c, "sender", r.key.Node, w.sender.Node)
@@ -121,7 +125,7 @@ func (j *Judge) handleRequest(r *replica, s *peer.Step, call *peer.Call, in *Mes
 	if call.Stray {
 		return nil
 	}
-	request := &Message{api: call.API, version: call.Version}
+	request := &Message{api: call.API, version: call.Version, request: call.Body}
 	if in != nil {
 		*request = *in
 		request.spec.Dst = r.ID
@@ -156,6 +160,7 @@ func (j *Judge) lateResponse(r *replica, s *peer.Step, i int) *Message {
 		j.reject(r, "second response", "it answers a request twice")
 	}
 	delete(r.waiting, e.ID)
+	j.exchange = answering(r, request, e)
 	if s.Cause == peer.ByExpiry && request.expired != nil {
 		j.compareResponse(r, request, request.expired, j.readResponse(r, request, e), true)
 		return request.expired
@@ -212,6 +217,7 @@ func (j *Judge) readResponse(r *replica, request *Message, e *peer.Effect) *wire
 
 // respond takes the handler that sends a response, and compares the two.
 func (j *Judge) respond(r *replica, request *Message, e *peer.Effect, late bool) *Message {
+	j.exchange = answering(r, request, e)
 	if e.Body == nil && request.api == peer.FetchSnapshot && r.Kafka {
 		size := request.spec.Position + 1 // any size with which the position is valid
 		if m := j.take(r, kraft.ActionHandleFetchSnapshotRequest, request, kraft.Args{Size: size}); m.spec.Error != kraft.NoErrorCode {
@@ -288,6 +294,8 @@ func (r *replica) lacksAddress() bool { return r.Kafka && r.seen.LeaderPort == 0
 
 func (j *Judge) compareResponse(r *replica, request, response *Message, w *wireResponse, late bool) {
 	m := &response.spec
+	response.api, response.version, response.request = request.api, request.version, request.request
+	j.exchange.expected = response
 	code := errorCodes[m.Error]
 	deposed := late && m.Error == kraft.FencedLeaderEpoch
 	switch {

@@ -41,6 +41,7 @@ func (j *Judge) step(r *replica, s *peer.Step, call *peer.Call, in *Message, thr
 	}
 	r.ctx.Rules = r.rules
 	r.stepBegins = r.Log.End()
+	j.exchange = exchangeOf(r, s, call, in)
 	var answer *Message // the response to this step's request
 	switch s.Cause {
 	case peer.ByStart:
@@ -50,6 +51,7 @@ func (j *Judge) step(r *replica, s *peer.Step, call *peer.Call, in *Message, thr
 	case peer.ByResponse:
 		j.handleResponse(r, in)
 	}
+	cause := j.exchange
 	for i := range s.Effects {
 		switch e := &s.Effects[i]; e.Kind {
 		case peer.Persisted:
@@ -68,6 +70,7 @@ func (j *Judge) step(r *replica, s *peer.Step, call *peer.Call, in *Message, thr
 				j.sent = append(j.sent, j.lateResponse(r, s, i))
 			}
 		}
+		j.exchange = cause
 	}
 	if s.Interrupted {
 		if r.Role == kraft.Candidate && r.persisted.Leader == r.key.Node { // it has won, and stopped before its first record

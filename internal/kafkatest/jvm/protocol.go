@@ -24,6 +24,7 @@ const (
 	itemException
 	itemLogLine
 	itemBreach
+	itemRecovery
 )
 
 func appendCall(b []byte, slot int32, c *peer.Call, config *peer.Config) []byte {
@@ -41,7 +42,7 @@ func appendCall(b []byte, slot int32, c *peer.Call, config *peer.Config) []byte 
 		b = kbin.AppendInt16(kbin.AppendInt32(b, c.ID), c.Error)
 	case peer.Append, peer.TrySnapshot:
 		b = kbin.AppendInt32(kbin.AppendInt64(b, c.Value), c.Count)
-	case peer.Snapshot, peer.BeginSnapshot, peer.Stall:
+	case peer.Snapshot, peer.BeginSnapshot, peer.Stall, peer.Kill:
 		b = kbin.AppendInt32(b, c.Count)
 	}
 	binary.BigEndian.PutUint32(b[start-4:], uint32(len(b)-start))
@@ -78,6 +79,7 @@ func appendSettings(b []byte, c *peer.Config) []byte {
 	set("auto.join", c.AutoJoin)
 	set("segment.ms", c.SegmentMillis)
 	set("chunk.bytes", c.ChunkBytes)
+	set("crash.points", c.CrashPercent)
 	set("seed", c.Seed)
 	set("logs", c.Logs)
 	if k := c.Controller; k != nil {
@@ -123,6 +125,8 @@ func (d *decoder) decode(answer []byte) (*peer.Result, error) {
 			res.Exception = string(in.Bytes())
 		case itemBreach:
 			res.Breach = cmp.Or(res.Breach, &peer.Breach{Kind: string(in.Bytes()), Text: string(in.Bytes())})
+		case itemRecovery:
+			res.Recoveries = append(res.Recoveries, peer.Breach{Kind: string(in.Bytes()), Text: string(in.Bytes())})
 		case itemLogLine:
 			res.Log = append(res.Log, in.Bytes()...)
 		default:

@@ -75,6 +75,8 @@ type Config struct {
 	AutoJoin bool
 	// SegmentMillis is the age at which a segment is rolled. ChunkBytes limits responses to fetches.
 	SegmentMillis, ChunkBytes int
+	// CrashPercent scales the chance that a crash is tried before an operation on a file: see Crashes.java.
+	CrashPercent int
 	// Seed seeds the random timeouts.
 	Seed int64
 	// Nodes is the number of nodes, whose ids count from 1. Version returns the version for a request to one.
@@ -141,7 +143,7 @@ const (
 	Upgrade          // to kraft.version 1, if the replica leads and its release can
 	FailFlush        // the process will stop just before its next flush
 	Stall            // Count: 1 makes the state machine postpone its calls, and 0 makes it continue
-	Kill
+	Kill             // Count: 1 if the power fails. The caller then cuts the log, and the other files lose their unforced bytes
 )
 
 // Call is an input of a process.
@@ -176,7 +178,17 @@ type Result struct {
 	Log []byte
 	// Breach is the first promise to its state machine or its disk that the replica has broken, or nil.
 	Breach *Breach
+	// Recoveries has the result of each start on a copy of the files that a crash during the call would have left. Its
+	// kind is empty if all promises were kept.
+	Recoveries []Breach
 }
+
+// Kinds of failed recoveries whose files have what a known bug needs.
+const (
+	// GapBetweenSegments is a gap that a truncation or unforced records explain.
+	GapBetweenSegments = "crash leaves a gap between segments"
+	TornSegment        = "no start with a torn segment before one without an index"
+)
 
 // Breach describes a broken promise. Text continues "node N".
 type Breach struct{ Kind, Text string }

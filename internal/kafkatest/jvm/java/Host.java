@@ -97,9 +97,10 @@ public final class Host {
     boolean running = false;
     try {
       replica.advanceTo(now);
+      apply(call, replica, arguments);
       if (call != Call.KILL) {
-        apply(call, replica, arguments);
         running = replica.pollUntilIdle();
+        replica.checkCrashes();
       }
     } catch (Replica.PowerFailure expected) {
       replica.interrupt();
@@ -111,7 +112,7 @@ public final class Host {
       report.exception(e);
     }
     if (!running) {
-      replicas.remove(slot).close();
+      replicas.remove(slot).release();
       report.stopped();
     }
   }
@@ -132,7 +133,8 @@ public final class Host {
       case UPGRADE -> replica.upgrade();
       case FAIL_FLUSH -> replica.failNextFlush();
       case STALL -> replica.machine().stall(in.getInt() != 0);
-      case POLL, KILL -> {}
+      case KILL -> replica.kill(in.getInt() != 0);
+      case POLL -> {}
     }
   }
 }

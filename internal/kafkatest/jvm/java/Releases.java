@@ -8,6 +8,7 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.nio.MappedByteBuffer;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
@@ -48,24 +49,30 @@ final class Releases {
   private static final Field OUTBOUND =
       RETURNS_STAGES ? null : field(RaftRequest.Outbound.class, "completion");
 
+  private static final Object UNSAFE = read(field(type("sun.misc.Unsafe"), "theUnsafe"), null);
+  private static final Method UNMAP = method(UNSAFE.getClass(), "invokeCleaner");
+
   private Releases() {}
+
+  /** Unmaps a file, unless that was done before. The garbage collector would do it too late. */
+  static void unmap(MappedByteBuffer mapping) {
+    call(UNMAP, UNSAFE, mapping);
+  }
 
   /**
    * Makes Set.of and Map.of iterate in the same order in every JVM. The order is otherwise random,
    * and reaches Kafka's records.
    */
   static void fixIterationOrder() {
-    Class<?> unsafeType = type("sun.misc.Unsafe");
-    Object unsafe = read(field(unsafeType, "theUnsafe"), null);
     Class<?> collections = type("java.util.ImmutableCollections");
     try {
       for (var entry : Map.of("SALT32L", 12345L, "REVERSE", false).entrySet()) {
         Field field = collections.getDeclaredField(entry.getKey());
-        Object base = call(method(unsafeType, "staticFieldBase"), unsafe, field);
-        Object offset = call(method(unsafeType, "staticFieldOffset"), unsafe, field);
+        Object base = call(method(UNSAFE.getClass(), "staticFieldBase"), UNSAFE, field);
+        Object offset = call(method(UNSAFE.getClass(), "staticFieldOffset"), UNSAFE, field);
         String put = field.getType() == long.class ? "putLong" : "putBoolean";
-        Method setter = unsafeType.getMethod(put, Object.class, long.class, field.getType());
-        call(setter, unsafe, base, offset, entry.getValue());
+        Method setter = UNSAFE.getClass().getMethod(put, Object.class, long.class, field.getType());
+        call(setter, UNSAFE, base, offset, entry.getValue());
       }
     } catch (ReflectiveOperationException e) {
       throw new Unsupported("this JDK lacks " + e.getMessage());

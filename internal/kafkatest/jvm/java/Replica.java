@@ -214,6 +214,8 @@ final class Replica<T> {
     }
     client.close();
     endStep();
+    machine.close();
+    storage.log().close();
     return false;
   }
 
@@ -252,7 +254,7 @@ final class Replica<T> {
   void clean() {
     cause = Cause.COMMAND;
     try {
-      storage.log().maybeClean();
+      storage.clean();
     } catch (OffsetOutOfRangeException e) {
       // A replica that has restarted has no high watermark yet. Kafka logs this, and tries later.
     }
@@ -276,14 +278,18 @@ final class Replica<T> {
     storage.failNextFlush();
   }
 
-  /** Releases the files. Their contents stay, as after kill -9. */
-  void close() throws IOException {
-    if (observer != null) {
-      observer.epochState().close();
+  void checkCrashes() throws IOException {
+    storage.checkCrashes();
+  }
+
+  void kill(boolean powerFails) {
+    if (powerFails) {
+      disk.losePower();
     }
-    machine.close();
-    if (storage != null) {
-      storage.close();
-    }
+  }
+
+  /** Releases the files as the operating system does, without running any of Kafka's code. */
+  void release() throws IOException {
+    disk.release();
   }
 }

@@ -34,7 +34,8 @@ final class Report {
     STOPPED,
     EXCEPTION,
     LOG_LINE,
-    BREACH
+    BREACH,
+    RECOVERY
   }
 
   /** Exceeds the fixed-size fields of any item. */
@@ -115,6 +116,13 @@ final class Report {
   /** Reports a broken promise. The text continues "node N". */
   void breach(String kind, String text) {
     item(Item.BREACH);
+    text(kind);
+    text(text);
+  }
+
+  /** Reports a start after a crash. The kind is empty if it kept all promises. See peer.Result. */
+  void recovery(String kind, String text) {
+    item(Item.RECOVERY);
     text(kind);
     text(text);
   }

@@ -47,5 +47,6 @@ interface StateMachine<T> {
   /** Checks that a client that is about to wait owes the machine nothing. */
   default void checkIdle() {}
 
+  /** Ends the machine in a clean stop. */
   default void close() {}
 }

@@ -1,6 +1,7 @@
 package quorate;
 
 import java.io.File;
+import java.io.IOException;
 import java.lang.reflect.Method;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -32,6 +33,7 @@ final class Storage {
   private final Disk disk;
   private final Report report;
   private final RaftLog log;
+  private final Crashes crashes;
   private boolean failNextFlush;
   private Optional<OffsetAndEpoch> checkedSnapshot = Optional.empty();
 
@@ -42,8 +44,12 @@ final class Storage {
     if (directory.mkdirs() && settings.flag("zero.checkpoint")) {
       writeZeroCheckpoint(settings.text("initial.voters"), clock, machine);
     }
+    crashes = new Crashes(settings, clock, disk, report);
+    disk.adoptFiles();
+    disk.announceTo(crashes::before);
     log = Releases.openLog(directory, clock, settings.number("id"), settings.number("segment.ms"));
     disk.adoptFiles();
+    crashes.opened(log);
   }
 
   /** Writes the snapshot at offset 0, as kafka-storage format does. */
@@ -72,6 +78,15 @@ final class Storage {
     return log;
   }
 
+  void clean() {
+    crashes.enter("maybeClean", null);
+    try {
+      log.maybeClean();
+    } finally {
+      crashes.leave("maybeClean", null);
+    }
+  }
+
   void failNextFlush() {
     failNextFlush = true;
   }
@@ -83,9 +98,12 @@ final class Storage {
   private Object callLog(Method method, Object[] arguments) {
     String name = method.getName();
     if (failNextFlush && name.equals("flush")) {
+      disk.losePower();
       throw new Replica.PowerFailure();
     }
+    crashes.enter(name, arguments);
     Object result = Releases.call(method, log, arguments);
+    crashes.leave(name, result);
     if (name.equals("appendAsLeader")) {
       report.append(((MemoryRecords) arguments[0]).buffer());
     } else if (name.startsWith("truncate")) {
@@ -103,8 +121,10 @@ final class Storage {
     return Releases.proxy(
         QuorumStateStore.class,
         (proxy, method, arguments) -> {
+          crashes.enter(method.getName(), arguments);
           Object result = Releases.call(method, store, arguments);
-          if (method.getName().equals("writeElectionState") && disk.becameDurable(file)) {
+          crashes.leave(method.getName(), result);
+          if (method.getName().equals("writeElectionState") && disk.isDurable(file)) {
             report.persist((ElectionState) arguments[0]);
           }
           return result;
@@ -119,14 +139,14 @@ final class Storage {
     }
     checkedSnapshot = latest;
     File file = Snapshots.snapshotPath(directory.toPath(), latest.get()).toFile();
-    if (!disk.becameDurable(file)) {
+    if (!disk.isDurable(file)) {
       report.breach(
           "snapshot is not durable",
           "relies on " + file.getName() + " without having forced both it and its directory");
     }
   }
 
-  void close() {
-    log.close();
+  void checkCrashes() throws IOException {
+    crashes.check();
   }
 }
