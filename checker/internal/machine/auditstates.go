@@ -93,6 +93,9 @@ func (x *auditor) testStates(states []string) {
 	in.bounds, in.properties = x.readMessages()
 	// Bounds, and the properties beyond a bound, are evaluated within steps.
 	in.cachedSteps = in.bounds || in.properties && len(x.d.bounds) > 0 || x.caller.ofSteps
+	if c := x.caller.cache; c != nil {
+		c.ofBounds.bypassed, c.ofProperties.bypassed = in.bounds, in.properties
+	}
 	usual := x.wholes.repeatsFor(len(states))
 	for _, state := range states {
 		x.caller.scratch.Shuffled = false

@@ -39,6 +39,8 @@ type verdictTable struct {
 	entries  []verdictEntry
 	distinct []verdict
 	misses   int
+	// bypassed evaluates the whole state every time, for an audit of functions that read messages.
+	bypassed bool
 }
 
 type verdictEntry struct {
@@ -125,7 +127,7 @@ func (s *parts) key(reads reading) uint64 {
 }
 
 func (c *cache) verdictOf(t *verdictTable, s *parts) *verdict {
-	if t == &c.ofProperties && t.reads == readsMessages { // A search checks each state only once.
+	if t.bypassed || t == &c.ofProperties && t.reads == readsMessages { // A search checks each state only once.
 		c.uncached = c.try(t, s, readsMessages)
 		return &c.uncached
 	}
