@@ -64,8 +64,8 @@ func TestBugsOnKafka(t *testing.T) {
 			bug, o := BugNamed(p.bug), p.outcome
 			assert.Equal(t, bug.In(lab.Releases()), o.Shows(bug.Name) != nil, "%s in %s", bug.Name, lab.Releases())
 			assert.False(t, o.HasNew(), "%s in %s: %v", bug.Name, lab.Releases(), o.Findings)
-			// Before 4.0, the second half of one script takes another course.
-			if bug.In(lab.Releases()) && (bug.Name != kraft.StaleVoterSet.ID || lab.Releases() >= "4") {
+			// Before 4.1, the second half of one script takes another course.
+			if bug.In(lab.Releases()) && (bug.Name != kraft.StaleVoterSet.ID || lab.Releases() >= "4.1") {
 				assert.Empty(t, o.Unreached, "%s in %s", bug.Name, lab.Releases())
 			}
 		}
