@@ -56,7 +56,7 @@ func TestScriptErrorsNameTheCause(t *testing.T) {
 
 func TestShrinkKeepsOnlyWhatFails(t *testing.T) {
 	s := mustParse(t, "init dynamic=1 nodes=6 chunk=100\nelect\ncrash 4\nrun 5\nheal\nstart 4\nsettle")
-	shrunk := shrink(s, func(s *Script) bool {
+	shrunk := shrinkScript(s, func(s *Script) bool {
 		text := s.String()
 		return strings.Contains(text, "dynamic=1") && strings.Contains(text, "crash 4") && strings.Contains(text, "heal")
 	})

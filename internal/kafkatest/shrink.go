@@ -3,6 +3,8 @@ package kafkatest
 import (
 	"maps"
 	"slices"
+
+	"github.com/quorate/quorate/internal/shared/shrink"
 )
 
 // Shows returns the finding of a kind, or nil.
@@ -18,7 +20,7 @@ func (o *Outcome) Shows(kind string) *Finding {
 func (l *Lab) Shrink(s *Script, kind string, runs int) (*Script, error) {
 	quiet := Lab{Builds: l.Builds, Dir: l.Dir}
 	var err error
-	return shrink(s, func(candidate *Script) bool {
+	return shrinkScript(s, func(candidate *Script) bool {
 		if runs--; runs < 0 || err != nil {
 			return false
 		}
@@ -28,7 +30,7 @@ func (l *Lab) Shrink(s *Script, kind string, runs int) (*Script, error) {
 	}), err
 }
 
-func shrink(best *Script, fails func(*Script) bool) *Script {
+func shrinkScript(best *Script, fails func(*Script) bool) *Script {
 	try := func(candidate *Script) bool {
 		ok := fails(candidate)
 		if ok {
@@ -46,11 +48,7 @@ func shrink(best *Script, fails func(*Script) bool) *Script {
 	}
 	for before := ""; before != best.String(); {
 		before = best.String()
-		for size := max(len(best.Commands)/2, 1); size > 0; size /= 2 {
-			for end := len(best.Commands); end > 0; end -= size {
-				try(&Script{best.Setup, slices.Concat(best.Commands[:max(end-size, 0)], best.Commands[end:])})
-			}
-		}
+		shrink.List(best.Commands, func(commands []Command) bool { return try(&Script{best.Setup, commands}) })
 		for _, key := range slices.Sorted(maps.Keys(best.Setup)) {
 			simpler := maps.Clone(best.Setup)
 			if delete(simpler, key); key == "nodes" {
