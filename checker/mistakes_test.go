@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -268,6 +269,21 @@ func TestVacuousRuns(t *testing.T) {
 			s.try(t, args)
 		}
 	}
+}
+
+// Validation lists only the first initial states, and hashes the others.
+func TestLateInitialStateDiffers(t *testing.T) {
+	var calls atomic.Int32
+	varying := faultyLease{init: func(out *leaseSink) {
+		for i := range 3000 {
+			*out.Slot() = leaseState{}
+			if i == 2000 && calls.Add(1) == 1 {
+				out.Slot().Token = 1
+			}
+			out.Commit(-1, checker.Instance{}, 0, 0)
+		}
+	}}
+	(&fault{"only in the first call", varying.module, 2, "different initial states"}).try(t, "check -model m")
 }
 
 // A module's other models may be too large to search for a goal that one model misses.
