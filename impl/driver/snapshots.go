@@ -3,6 +3,7 @@ package driver
 import (
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -252,6 +253,9 @@ func (d *Driver) checkSnapshot(e *event.Event) error {
 	}
 	id := snapshot.ID{End: e.Durable.Snapshot.End, Epoch: e.Durable.Snapshot.Epoch}
 	r, err := snapshot.Open(d.snap.fsys, d.dir, id)
+	if errors.Is(err, fs.ErrNotExist) { // that is damage, which a node repairs
+		err = fmt.Errorf("%w: %w", &snapshot.CorruptError{File: path.Join(d.dir, id.FileName()), Reason: "the file is missing"}, err)
+	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", e.Action, err)
 	}

@@ -263,9 +263,9 @@ func TestSnapshotRefusals(t *testing.T) {
 	require.Error(t, d.Apply(nil, Link{}, op(30, raw[30:]), h))
 	_, ops := install(raw)
 	require.Error(t, d.Apply(nil, Link{}, ops, h))
-	require.Error(t, d.Apply(nil, Link{}, []core.Op{happened("TakeSnapshot", 0, func(e *event.Event) {
+	require.ErrorAs(t, d.Apply(nil, Link{}, []core.Op{happened("TakeSnapshot", 0, func(e *event.Event) {
 		e.Durable = &event.Durable{LogEnd: -1, Snapshot: event.SnapshotID{End: 9, Epoch: 4}}
-	})}, h), "it is not there")
+	})}, h), new(*snapshot.CorruptError), "it is not there")
 	require.NoError(t, d.Apply(nil, Link{}, []core.Op{{Kind: core.OpDeleteSnapshot, SnapshotID: received}}, h), "nor need it be")
 
 	bad := append([]byte(nil), raw...)
