@@ -60,6 +60,7 @@ func (job Job) validate(run *simcluster.Cluster, p program, model porcupine.Mode
 		dir := filepath.Join(job.Dir, fmt.Sprint("data-", n.ID))
 		needed := job.Program == "kraftd" || run.Failure != nil
 		if needed && fs.Exists(n.Computer.Disk(), simcluster.DataDir) {
+			err = errors.Join(err, n.DropUnreadSegments())
 			dirs, err = append(dirs, dir), errors.Join(err, export(dir, n.Computer.Disk(), simcluster.DataDir))
 		}
 	}

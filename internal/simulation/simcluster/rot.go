@@ -2,6 +2,7 @@ package simcluster
 
 import (
 	"bytes"
+	"fmt"
 	"maps"
 	"path"
 	"slices"
@@ -93,6 +94,25 @@ func (c *Cluster) damage(r Random, n *Node, targets map[string][]byte, kinds ...
 	}
 	c.Logf("damage on node %d: %s, %s, at byte %d of %d", n.ID, name, kind, at, len(content))
 	c.Counts["action: damage, "+kind]++
+}
+
+// DropUnreadSegments deletes the segments below the log start, if the node's files were ever damaged. A node no longer
+// reads those, so it does not notice their damage. Call it only after the run.
+func (n *Node) DropUnreadSegments() error {
+	if !n.everDamaged {
+		return nil
+	}
+	disk := n.Computer.Disk()
+	marks, _ := log.ReadMarks(disk, logDir) // without a log start, every segment stays
+	names, _ := disk.List(logDir)
+	segments := slices.DeleteFunc(names, func(name string) bool { return !isSegment(name) })
+	first := fmt.Sprintf("%020d.log", max(marks.Start, 0))
+	for ; len(segments) > 1 && segments[1] <= first; segments = segments[1:] {
+		if err := disk.Remove(path.Join(logDir, segments[0])); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // batchesOf returns the batches of a segment, and their positions.
