@@ -48,7 +48,7 @@ func firstKey() (key int) {
 }
 
 // impurity matches the errors of all checks that may be the first to notice two results.
-const impurity = "two calls of|deterministic"
+const impurity = "two calls of|different results|deterministic"
 
 func recordOf(s *postOffice) *int { return &s.Record }
 
