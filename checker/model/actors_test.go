@@ -4,7 +4,9 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"sync"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -29,7 +31,7 @@ func TestHandlersAreCached(t *testing.T) {
 	calls := 0
 	actors.Action("Count", func(n *int, _ *model.Outbox[int]) bool { calls++; *n++; return *n < limit })
 	m.Invariant("Small", func(s *counters) bool { return s.Nodes[0] < limit })
-	r, err := m.Check(checker.Options{Workers: 1})
+	r, err := m.Check(checker.Options{Workers: 1, SkipValidation: true}) // validation repeats each call
 	require.NoError(t, err)
 	require.EqualValues(t, limit*limit*limit, r.Safety.Distinct)
 	require.Less(t, calls, int(r.Safety.Generated/8))
@@ -132,6 +134,7 @@ func TestPanicBeyondABoundHidesNoViolation(t *testing.T) {
 	require.ErrorContains(t, err, "violates NotThree")
 }
 
+// The search takes a second, so that the report times the functions. That calls the invariant too.
 func TestAnInvariantMayKeepASet(t *testing.T) {
 	type state struct{ Items model.Set[int] }
 	var kept []model.Set[int]
@@ -139,6 +142,8 @@ func TestAnInvariantMayKeepASet(t *testing.T) {
 	m := model.New("kept", state{})
 	model.Action(m, "Add", model.Range[int](6), func(s *state, n int) bool { return s.Items.Add(n) })
 	m.Invariant("Keep", func(s *state) bool { kept, items = append(kept, s.Items), append(items, s.Items.Slice()); return true })
+	delay := sync.OnceFunc(func() { time.Sleep(time.Second) })
+	m.StepInvariant("Slow", func(_, _ *state) bool { delay(); return true })
 	_, err := m.Check(checker.Options{Workers: 1})
 	require.NoError(t, err)
 	for i := range kept {

@@ -128,7 +128,7 @@ func profile(w *Worker, states []string) (advice []string) {
 	var total time.Duration
 	for _, state := range states {
 		for _, c := range costs {
-			w.load(stringBytes(state))
+			w.loadLasting(stringBytes(state))
 			w.emit, w.accept = func(*Step) { c.enabled++ }, func(State) bool { c.tried++; return true }
 			least := time.Hour
 			for range rounds {
