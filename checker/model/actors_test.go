@@ -4,7 +4,6 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
-	"sync"
 	"testing"
 	"time"
 
@@ -142,10 +141,15 @@ func TestAnInvariantMayKeepASet(t *testing.T) {
 	m := model.New("kept", state{})
 	model.Action(m, "Add", model.Range[int](6), func(s *state, n int) bool { return s.Items.Add(n) })
 	m.Invariant("Keep", func(s *state) bool { kept, items = append(kept, s.Items), append(items, s.Items.Slice()); return true })
-	delay := sync.OnceFunc(func() { time.Sleep(time.Second) })
-	m.StepInvariant("Slow", func(_, _ *state) bool { delay(); return true })
-	_, err := m.Check(checker.Options{Workers: 1})
+	m.Invariant("Slow", func(s *state) bool {
+		if s.Items.Len() == 6 {
+			time.Sleep(10 * time.Millisecond) // validation repeats this over a hundred times
+		}
+		return true
+	})
+	r, err := m.Check(checker.Options{Workers: 1})
 	require.NoError(t, err)
+	require.GreaterOrEqual(t, r.Safety.Seconds, 1.0)
 	for i := range kept {
 		require.Equal(t, items[i], kept[i].Slice())
 	}
