@@ -37,6 +37,7 @@ func OpenFile(fsys fs.FS, name string, id ID) (*Reader, error) {
 	}
 	if r.size, err = r.file.Size(); err == nil {
 		it := r.Batches()
+		it.scan.buf = make([]byte, min(headerBytes, r.size))
 		if it.scan.next() {
 			r.lastTimestamp, r.kraftVersion, r.voters = it.scan.lastTimestamp, it.scan.kraftVersion, it.scan.voters
 		}

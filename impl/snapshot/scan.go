@@ -12,6 +12,9 @@ import (
 // scanBytes is how much of a file is read at once, in bytes.
 const scanBytes = 1 << 20
 
+// headerBytes replaces scanBytes where only the header is needed. It holds that of about thirty voters.
+const headerBytes = 4 << 10
+
 // scanner reads a file batch by batch and checks that it is a snapshot.
 type scanner struct {
 	file io.ReaderAt

@@ -23,6 +23,11 @@ var runtimeEdits = []struct{ file, old, new string }{
 	// A goroutine may be delayed while it holds a lock, so the clock must advance while others wait for that.
 	{"runtime/runtime2.go", "var isIdleInSynctest = [len(waitReasonStrings)]bool{", `var isIdleInSynctest = [len(waitReasonStrings)]bool{
 		waitReasonSyncMutexLock: true, waitReasonSyncRWMutexLock: true, waitReasonSyncRWMutexRLock: true,`},
+	// These only save time. A run is too short to pay back small pages, and stacks that start small and are copied to grow.
+	{"runtime/mem_linux.go", "\tif debug.disablethp != 0 {\n", "\tsysHugePageOS(v, n)\n\tif debug.disablethp != 0 {\n"},
+	{"runtime/stack.go", "var startingStackSize uint32 = fixedStack", "var startingStackSize uint32 = 16 << 10"},
+	{"runtime/stack.go", "if debug.adaptivestackstart == 0 {", "if true {"},
+	{"runtime/proc.go", "newg = malg(stackMin)", "newg = malg(int32(startingStackSize) - stackSystem)"},
 	// Goroutines and timers belong to the simulated process that has created them.
 	{"runtime/runtime2.go", "\tvalgrindStackID uintptr\n}\n\n// gTrackingPeriod", "\tvalgrindStackID uintptr\n\towner *Owner\n}\n\n// gTrackingPeriod"},
 	{"runtime/proc.go", "newg.bubble = callergp.bubble", "newg.bubble, newg.owner = callergp.bubble, callergp.owner"},

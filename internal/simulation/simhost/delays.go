@@ -45,6 +45,11 @@ type scheduler struct {
 	lines  map[uintptr]*site
 	io     map[string]*site
 	count  int
+	// recent caches lines, by the low bits of an address: every lock of a run looks up its site.
+	recent [1 << 10]struct {
+		pc uintptr
+		at *site
+	}
 }
 
 // Delay starts to delay goroutines. Call it before any process starts.
@@ -90,13 +95,23 @@ func (p *Process) reached(pc uintptr) {
 	if s == nil || p.dead {
 		return
 	}
+	cached := &s.recent[pc%uintptr(len(s.recent))]
+	if cached.pc != pc {
+		cached.at, cached.pc = s.lineAt(pc), pc
+	}
+	if cached.at.longest > 0 {
+		time.Sleep(s.delayAt(cached.at))
+	}
+}
+
+func (s *scheduler) lineAt(pc uintptr) *site {
 	at := s.lines[pc]
 	if at == nil {
 		frame, _ := runtime.CallersFrames([]uintptr{pc}).Next()
 		at = s.newSite(fmt.Sprint(frame.Function, ":", frame.Line), s.Weight(frame.Function))
 		s.lines[pc] = at
 	}
-	time.Sleep(s.delayAt(at))
+	return at
 }
 
 // delayIO may release the world's lock for a while.
