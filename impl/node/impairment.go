@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -97,7 +98,8 @@ func (n *Node) watchDisk() {
 	var seen, seenShort int
 	var nextHandOver time.Time
 	for range n.group.Every(limit / diskChecks) {
-		if seenShort++; !n.noteShortage() {
+		shortage := n.noteShortage()
+		if seenShort++; shortage == "" {
 			seenShort = 0
 		}
 		oldest, pending := n.disk.Oldest()
@@ -109,11 +111,17 @@ func (n *Node) watchDisk() {
 			text, gap = fmt.Sprintf("the disk hangs: its attempt to %s has not ended for %v", oldest.What, waited.Round(time.Second)), 2*limit
 		}
 		n.impair(CauseSlowDisk, text)
-		unfit := text != "" || seenShort >= shortageLimits*diskChecks
-		if unfit && n.loop.State().Role == core.Leader && time.Now().After(nextHandOver) {
-			nextHandOver = time.Now().Add(gap)
-			n.group.Go(func() { n.handOver(limit) })
+		staysShort := seenShort >= shortageLimits*diskChecks
+		unfit := text != "" || staysShort
+		if !unfit || n.loop.State().Role != core.Leader || !time.Now().After(nextHandOver) {
+			continue
 		}
+		leave := n.handOver
+		if staysShort && shortage == CauseDescriptors {
+			leave, gap = n.leaveWithoutDescriptors, 2*limit
+		}
+		nextHandOver = time.Now().Add(gap)
+		n.group.Go(func() { leave(limit) })
 	}
 }
 
@@ -130,41 +138,67 @@ func slowFlushes(latest []disk.Timing, limit time.Duration) string {
 		len(latest), limit/4, last.Took.Round(time.Millisecond))
 }
 
-// noteShortage reports an operation that waits for descriptors or space, or a background write that keeps failing.
-func (n *Node) noteShortage() (short bool) {
+// noteShortage reports an operation that waits for descriptors or space, or a background write that keeps failing. It
+// returns the cause, or "".
+func (n *Node) noteShortage() (cause string) {
 	err := n.disk.Shortage()
 	if failed := n.loop.CheckpointError(); err == nil && disk.IsShortage(failed) {
 		err = failed
 	}
 	var full, descriptors string
 	if disk.LacksSpace(err) {
-		full = fmt.Sprintf("the node waits for space on its disk: %v", err)
+		cause, full = CauseDiskFull, fmt.Sprintf("the node waits for space on its disk: %v", err)
 	} else if err != nil {
-		descriptors = fmt.Sprintf("the node waits for file descriptors: %v", err)
+		cause, descriptors = CauseDescriptors, fmt.Sprintf("the node waits for file descriptors: %v", err)
 	}
 	n.impair(CauseDiskFull, full)
 	n.impair(CauseDescriptors, descriptors)
-	return err != nil
+	return cause
 }
 
 // handOver transfers the leadership to the voter that has fetched most, if that keeps up.
 func (n *Node) handOver(limit time.Duration) {
 	ctx, cancel := context.WithTimeout(n.group.Ctx, 2*limit)
 	defer cancel()
-	var voters []core.Progress
-	if n.loop.AskWithin(ctx, func(r *core.Replica) { voters, _, _ = r.Describe(n.loop.Now()) }) != nil {
-		return // the loop waits for the disk too, so the other voters will elect a leader by themselves
+	if followers, _ := n.activeFollowers(ctx); len(followers) > 0 {
+		n.transferToBest(ctx, followers)
 	}
-	best := core.Progress{Key: core.NoKey, End: core.UnknownOffset}
-	for _, v := range voters {
-		active := v.LastFetch != core.Never && n.loop.Now()-v.LastFetch < n.coreCfg.FetchTimeout
-		if v.Key.ID != n.cfg.ID && active && v.End > best.End {
-			best = v
-		}
-	}
-	if best.Key == core.NoKey {
+}
+
+// leaveWithoutDescriptors is handOver for a leader that cannot accept a client. It may be unable to connect to its successor
+// too, so it steps down in any case. But it could not store a vote, so it stays unless the others can elect without it.
+func (n *Node) leaveWithoutDescriptors(limit time.Duration) {
+	ctx, cancel := context.WithTimeout(n.group.Ctx, 2*limit)
+	defer cancel()
+	epoch := n.loop.State().Epoch
+	followers, voters := n.activeFollowers(ctx)
+	if len(followers) <= voters/2 {
 		return
 	}
+	n.transferToBest(ctx, followers)
+	if s := n.loop.State(); s.Role == core.Leader && s.Epoch == epoch && !n.group.Stopped() {
+		n.group.Log().Info("stepping down without a successor", "node", int(n.cfg.ID))
+		n.loop.StepDown()
+	}
+}
+
+// activeFollowers returns the other voters that have fetched within a fetch timeout, and the number of all voters.
+func (n *Node) activeFollowers(ctx context.Context) (followers []core.Progress, all int) {
+	var voters []core.Progress
+	if n.loop.AskWithin(ctx, func(r *core.Replica) { voters, _, _ = r.Describe(n.loop.Now()) }) != nil {
+		return nil, 0 // the loop waits for the disk too, so the other voters will elect a leader by themselves
+	}
+	for _, v := range voters {
+		active := v.LastFetch != core.Never && n.loop.Now()-v.LastFetch < n.coreCfg.FetchTimeout
+		if v.Key.ID != n.cfg.ID && active && v.End > core.UnknownOffset {
+			followers = append(followers, v)
+		}
+	}
+	return followers, len(voters)
+}
+
+func (n *Node) transferToBest(ctx context.Context, followers []core.Progress) {
+	best := slices.MaxFunc(followers, func(a, b core.Progress) int { return cmp.Compare(a.End, b.End) })
 	n.group.Log().Info("handing over the leadership, because of the disk", "node", int(n.cfg.ID), "to", int(best.Key.ID))
 	if err := n.TransferLeadership(ctx, best.Key.ID); err != nil && !n.group.Stopped() {
 		n.group.Log().Info("the hand-over is not confirmed", "node", int(n.cfg.ID), "reason", err)

@@ -1,7 +1,10 @@
 package replicated_test
 
 import (
+	"context"
+	"net"
 	"os"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -142,6 +145,57 @@ func TestLeaderWithoutDescriptorsHandsOver(t *testing.T) {
 		c.add(1, 1) // the leader must now save its committed offset
 		time.Sleep(node.DefaultShortageTimeout / 2)
 		require.Contains(c.t, []int{2, 3}, c.nodes[2].Status().Leader)
+	})
+}
+
+func TestLeaderThatCannotConnectStepsDown(t *testing.T) {
+	a := new(ailments)
+	var mu sync.Mutex
+	var dialed []net.Conn // by node 1
+	prepare := func(c *damageable) {
+		ailing(a, prometheus.NewRegistry())(c)
+		tune := c.tune
+		c.tune = func(cfg *replicated.Config) {
+			if tune(cfg); cfg.ID != 1 {
+				return
+			}
+			dial := c.processes[1].Host.Dial
+			cfg.Dial = func(ctx context.Context, network, addr string) (net.Conn, error) {
+				if a.noDescriptors.Load() {
+					return nil, syscall.EMFILE
+				}
+				conn, err := dial(ctx, network, addr)
+				if err == nil {
+					mu.Lock()
+					defer mu.Unlock()
+					dialed = append(dialed, conn)
+				}
+				return conn, err
+			}
+		}
+	}
+	onDamageable(t, 3, prepare, func(c *damageable) {
+		defer a.noDescriptors.Store(false)
+		a.noDescriptors.Store(true)
+		mu.Lock()
+		for _, conn := range dialed {
+			conn.Close()
+		}
+		mu.Unlock()
+		c.add(1, 1)
+		time.Sleep(node.DefaultShortageTimeout / 2)
+		require.Contains(c.t, []int{2, 3}, c.nodes[2].Status().Leader)
+	})
+}
+
+func TestLeaderWithoutDescriptorsStaysIfItsVoteIsNeeded(t *testing.T) {
+	a := new(ailments)
+	onDamageable(t, 2, ailing(a, prometheus.NewRegistry()), func(c *damageable) {
+		defer a.noDescriptors.Store(false)
+		a.noDescriptors.Store(true)
+		c.add(1, 1)
+		time.Sleep(node.DefaultShortageTimeout / 2)
+		require.Equal(c.t, 1, c.nodes[2].Status().Leader)
 	})
 }
 

@@ -99,12 +99,13 @@ type Loop struct {
 	timer *time.Timer
 	busy  atomic.Bool // if set, appends stay in their queue
 
-	inputs  chan input
-	ops     chan *Op // operations other than appends
-	appends chan *Op
-	asks    chan func(*stepper)
-	resigns chan struct{}
-	closing atomic.Bool // a turn has taken the signal from resigns
+	inputs    chan input
+	ops       chan *Op // operations other than appends
+	appends   chan *Op
+	asks      chan func(*stepper)
+	resigns   chan struct{}
+	stepsDown chan struct{}
+	closing   atomic.Bool // a turn has taken the signal from resigns
 	// spare holds finished appends for reuse. It is not global, since their channels must not leave a simulation.
 	spare sync.Pool
 
@@ -155,7 +156,7 @@ func newStepper(cfg Config, group *lifecycle.Group) *stepper {
 			cfg: cfg, id: cfg.Core.ID, group: group,
 			idle: make(chan *stepper, 1), wake: signal(), timer: time.NewTimer(time.Hour),
 			inputs: make(chan input, queued), ops: make(chan *Op, queued), appends: make(chan *Op, appends),
-			asks: make(chan func(*stepper)), resigns: signal(),
+			asks: make(chan func(*stepper)), resigns: signal(), stepsDown: signal(),
 		},
 		inbound: map[core.ConnID]*inboundRequest{}, waiting: map[core.ClientID][]*Op{}, catchUp: catchup.NewTracker(cfg.Core),
 		tracing: tracing{on: cfg.Core.Trace, conns: (1 + rand.Int64N(1<<20)) * event.ConnsPerProcess},
@@ -189,6 +190,9 @@ func (n *Loop) Run() {
 
 // Resign begins a clean stop. A leader first notifies the other voters.
 func (n *Loop) Resign() { lifecycle.Signal(n.resigns) }
+
+// StepDown makes a leader give up its role without a successor. The node keeps running.
+func (n *Loop) StepDown() { lifecycle.Signal(n.stepsDown) }
 
 // Resigned reports whether a clean stop has begun.
 func (n *Loop) Resigned() bool { return n.closing.Load() }

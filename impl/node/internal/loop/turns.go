@@ -68,6 +68,8 @@ func (n *Loop) worker() {
 			step = (*stepper).tick
 		case <-n.resigns:
 			step = (*stepper).resign
+		case <-n.stepsDown:
+			step = (*stepper).stepDown
 		case <-n.group.Ctx.Done():
 			return
 		}
@@ -120,5 +122,7 @@ func (l *stepper) tick() error {
 func (l *stepper) resign() error {
 	l.closing.Store(true)
 	l.resigned, l.deadline = true, time.Now().Add(closeTimeout)
-	return l.step(&input{Input: core.Input{Kind: core.InputResign}})
+	return l.stepDown()
 }
+
+func (l *stepper) stepDown() error { return l.step(&input{Input: core.Input{Kind: core.InputResign}}) }
