@@ -168,12 +168,14 @@ test: ## Run the tests of every module (for example, TESTFLAGS=-v)
 # check-deep runs them too.
 CONCURRENT = case $$package in ./checker/internal/* | ./checker/examples/elect | ./impl/node/*) ;; \
 	*) grep -qE --exclude='*_test.go' '^[[:space:]]*go [a-z]|\.Go\(|AfterFunc\(' $$package/*.go ;; esac
+# .ci/run replaces RACE, to compile the tests in advance.
+RACE = $(TEST) -race -short $(TESTFLAGS)
 race: ## Test the concurrent packages of every module with the race detector
 	@if [ "$$(go env CGO_ENABLED)" != 1 ]; then echo 'race: SKIPPED: the race detector needs cgo and a C compiler'; exit 0; fi; \
 	rc=0; for m in $(TESTED); do (cd $$m; packages=; \
 		all=$$(go list -f '.{{slice .ImportPath (len .Module.Path)}}' ./...) || exit 1; \
 		for package in $$all; do if $(CONCURRENT); then packages="$$packages $$package"; fi; done; \
-		[ -z "$$packages" ] || $(TEST) -race -short $(TESTFLAGS) $$packages) || rc=1; done; exit $$rc
+		[ -z "$$packages" ] || $(RACE) $$packages) || rc=1; done; exit $$rc
 
 bench: ## Run all benchmarks
 	go test -run '^$$' -bench . -benchmem ./bench/...
