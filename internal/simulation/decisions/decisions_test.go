@@ -33,9 +33,11 @@ func newStory() *story {
 	return s
 }
 
-func (s *story) write(all ...records.Record) {
+func (s *story) write(all ...records.Record) { s.writeVersion(0, all...) }
+
+func (s *story) writeVersion(version int16, all ...records.Record) {
 	for _, r := range all {
-		s.Log = append(s.Log, exchange.Record{Value: records.Append(nil, r, 0), Epoch: s.epoch, Applied: s.now})
+		s.Log = append(s.Log, exchange.Record{Value: records.Append(nil, r, version), Epoch: s.epoch, Applied: s.now})
 	}
 }
 
@@ -68,10 +70,26 @@ func (s *story) grow(partitionEpoch int32, brokerEpoch int64, refusal *kerr.Erro
 	return s.ask(q, r, &records.PartitionChangeRecord{TopicID: topicID, Isr: []int32{1, 2}, Leader: sameLeader, LeaderRecoveryState: -1})
 }
 
-func (s *story) elect(refusal *kerr.Error) {
+// moveLeader puts the leader's replica into a directory, and gives its broker another.
+func (s *story) moveLeader(to, has records.UUID) {
+	const withDirectories = 2
+	s.writeVersion(withDirectories,
+		&records.PartitionChangeRecord{TopicID: topicID, Directories: []records.UUID{{}, to}, Leader: sameLeader, LeaderRecoveryState: -1},
+		&records.BrokerRegistrationChangeRecord{BrokerID: 1, BrokerEpoch: 1, LogDirs: []records.UUID{has}},
+	)
+}
+
+// growAndElect is grow, with the answer NEW_LEADER_ELECTED.
+func (s *story) growAndElect(leader int32) {
+	x := s.grow(6, 2, kerr.NewLeaderElected)
+	s.write(&records.PartitionChangeRecord{TopicID: topicID, Isr: []int32{1, 2}, Leader: leader, LeaderRecoveryState: -1})
+	x.To++
+}
+
+func (s *story) elect(code int16, written ...records.Record) {
 	s.ask(&kmsg.ElectLeadersRequest{}, &kmsg.ElectLeadersResponse{Topics: []kmsg.ElectLeadersResponseTopic{
-		{Topic: "t", Partitions: []kmsg.ElectLeadersResponseTopicPartition{{ErrorCode: refusal.Code}}},
-	}})
+		{Topic: "t", Partitions: []kmsg.ElectLeadersResponseTopicPartition{{ErrorCode: code}}},
+	}}, written...)
 }
 
 // work commits a write every second, while broker 1 sends heartbeats.
@@ -104,10 +122,36 @@ func TestJudge(t *testing.T) {
 			refused.To = s.grow(5, 2, nil).To
 		}, ""},
 		{"an answer before the commit", func(s *story) { s.grow(5, 2, nil).To-- }, "is not the next one"},
-		{"no election of a replica out of sync", func(s *story) { s.elect(kerr.PreferredLeaderNotAvailable) }, ""},
+		{"a leader without its directory is replaced", func(s *story) {
+			s.moveLeader(records.UUID{7}, records.UUID{8})
+			s.growAndElect(2)
+		}, ""},
+		{"a leader with its directory is replaced", func(s *story) {
+			s.moveLeader(records.UUID{7}, records.UUID{7})
+			s.growAndElect(2)
+		}, "no reassignment or failed directory"},
+		{"an election is only reported", func(s *story) {
+			s.moveLeader(records.UUID{7}, records.UUID{8})
+			s.growAndElect(sameLeader)
+		}, "has not got another leader"},
+		{"an election deposes a leader without its directory", func(s *story) {
+			s.moveLeader(records.UUID{7}, records.UUID{8})
+			s.elect(0, &records.PartitionChangeRecord{TopicID: topicID, Leader: -1, LeaderRecoveryState: -1})
+		}, ""},
+		{"an election only drops the ELR", func(s *story) {
+			const withELR = 2
+			change := records.PartitionChangeRecord{TopicID: topicID, EligibleLeaderReplicas: []int32{2}, Leader: sameLeader, LeaderRecoveryState: -1}
+			s.writeVersion(withELR, &change)
+			s.elect(0)
+			change.EligibleLeaderReplicas = []int32{}
+			s.writeVersion(withELR, &change)
+			s.Exchanges[len(s.Exchanges)-1].To++
+		}, ""},
+		{"an election succeeds without a record", func(s *story) { s.elect(0) }, "can elect a leader"},
+		{"no election of a replica out of sync", func(s *story) { s.elect(kerr.PreferredLeaderNotAvailable.Code) }, ""},
 		{"no election of a replica in sync", func(s *story) {
 			s.grow(5, 2, nil)
-			s.elect(kerr.PreferredLeaderNotAvailable)
+			s.elect(kerr.PreferredLeaderNotAvailable.Code)
 		}, "can elect a leader"},
 		{"a heartbeat of an unknown broker", func(s *story) { s.beat(3) }, "broker 3 has epoch 3"},
 		{"an unfencing without a heartbeat", func(s *story) {

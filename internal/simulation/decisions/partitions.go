@@ -112,7 +112,13 @@ func (j *judge) isrObjection(id partitionID, from int32, a isrChange, r kmsg.Alt
 	}
 	reassigns := len(p.AddingReplicas)+len(p.RemovingReplicas) > 0
 	if r.ErrorCode != 0 {
-		return unless(reassigns, "partition %d has no reassignment that could elect a leader", id.number)
+		// Every change keeps the leader only if its directory works (LeaderAcceptor in Kafka's ReplicationControlManager).
+		mayElect := reassigns || !j.hasDirectory(p, slices.Index(p.Replicas, from), state)
+		elected := j.partitions.gets(id, state, to, func(is *partition) bool { return is.Leader != from })
+		return cmp.Or(
+			unless(mayElect, "partition %d has no reassignment or failed directory that could elect a leader", id.number),
+			unless(elected, "partition %d has not got another leader", id.number),
+		)
 	}
 	reported := func(is *partition) bool {
 		return is.PartitionEpoch == r.PartitionEpoch && is.LeaderEpoch == r.LeaderEpoch && is.Leader == r.LeaderID && sameSet(is.Isr, r.ISR)
@@ -206,19 +212,30 @@ func (j *judge) electionObjection(id partitionID, how leadership.Election, code 
 	target := was.Same()
 	target.Election, target.HasELR, target.MinISR = how, was.ELR != 0 || was.Last != leadership.None, was.Replicas.Len()
 	for i, replica := range p.Replicas {
-		if j.mayJoin(replica, -1, state) && (i >= len(p.Directories) || online(j.brokers.at(replica, state), p.Directories[i])) {
+		if j.mayJoin(replica, -1, state) && j.hasDirectory(p, i, state) {
 			target.Active |= leadership.Of(int8(i))
 		}
 	}
 	leader := rules.Change(was, target).Leader
 	if code != 0 || leader == was.Leader {
-		reassigns := was.Adding|was.Removing != 0 // its end counts as a success too
-		return unless((code != 0) == (leader == was.Leader) || reassigns, "it is %v that partition %d can elect a leader", leader != was.Leader, id.number)
+		// Any record counts as a success: also one that ends a reassignment, or drops an ELR that the settings no longer need.
+		reassigns := was.Adding|was.Removing != 0
+		dropsELR := code == 0 && was.ELR != 0 && j.partitions.gets(id, state, to, func(is *partition) bool {
+			return is.PartitionEpoch == p.PartitionEpoch+1 && is.Leader == p.Leader && len(is.EligibleLeaderReplicas) == 0
+		})
+		return unless((code != 0) == (leader == was.Leader) || reassigns || dropsELR, "it is %v that partition %d can elect a leader", leader != was.Leader, id.number)
 	}
-	elected := j.partitions.gets(id, state, to, func(is *partition) bool {
-		return abstract(is).Leader != leadership.None && is.Leader == p.Replicas[max(0, leader)]
-	})
+	next := int32(-1) // a leader whose directory has failed is deposed even without a successor
+	if leader != leadership.None {
+		next = p.Replicas[leader]
+	}
+	elected := j.partitions.gets(id, state, to, func(is *partition) bool { return is.Leader == next })
 	return unless(elected, "partition %d has not elected replica %d", id.number, leader)
+}
+
+// hasDirectory reports whether the directory of the i-th replica works. Its broker must be registered.
+func (j *judge) hasDirectory(p *partition, i int, state int64) bool {
+	return i >= len(p.Directories) || online(j.brokers.at(p.Replicas[i], state), p.Directories[i])
 }
 
 // online reports whether a broker's directory works (DirectoryId.isOnline). Two reserved ids stand for any directory.
