@@ -33,7 +33,9 @@ type Program struct {
 	// dialer connects from the computer of the clients, which has no faults.
 	dialer client.Dialer
 	idle   map[string][]*client.Conn // by address
-	leader int
+	// responseTime is that of the latest response. It excludes a new connection, whose login takes several round trips.
+	responseTime time.Duration
+	leader       int
 
 	formatted  map[*simcluster.Node]bool // by kraftd format
 	mustFormat map[*simcluster.Node]bool // start has refused to do it

@@ -62,7 +62,7 @@ func (k *Program) write(client, register int) error {
 	case err == nil:
 		op.Return = int64(k.c.Now())
 		k.c.Counts[simcluster.AcknowledgedWrites]++
-		k.c.Committed(time.Duration(op.Return-op.Call), k.writeBound())
+		k.c.Committed(k.responseTime, k.writeBound())
 	case notLeader(err) || errors.Is(err, errNotSent):
 		op.Return = refused
 	}

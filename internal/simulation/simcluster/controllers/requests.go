@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -32,6 +33,7 @@ func (k *Program) send(addr string, q kmsg.Request) (response kmsg.Response, err
 		conn, k.idle[addr] = idle[len(idle)-1], idle[:len(idle)-1]
 	}
 	returned := k.decisions.called(addr, q)
+	var sent time.Time
 	err = k.c.Call(requestUnits, func(ctx context.Context) error {
 		deadline, _ := ctx.Deadline()
 		if conn == nil {
@@ -41,6 +43,7 @@ func (k *Program) send(addr string, q kmsg.Request) (response kmsg.Response, err
 			}
 		}
 		conn.SetDeadline(deadline)
+		sent = time.Now()
 		response, err = conn.Ask(q)
 		if err != nil {
 			conn.Close()
@@ -55,7 +58,7 @@ func (k *Program) send(addr string, q kmsg.Request) (response kmsg.Response, err
 		delete(k.idle, addr)
 		return nil, err
 	}
-	k.idle[addr] = append(k.idle[addr], conn)
+	k.idle[addr], k.responseTime = append(k.idle[addr], conn), time.Since(sent)
 	return response, kerr.ErrorForCode(int16(wire.FirstError(response)))
 }
 
