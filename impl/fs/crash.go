@@ -180,5 +180,9 @@ func resize(data []byte, size int64) []byte {
 	if size <= int64(len(data)) {
 		return data[:size:size]
 	}
-	return append(data, make([]byte, size-int64(len(data)))...)
+	more := int(size) - len(data)
+	if int(size) > cap(data) { // append would grow a large file by only a quarter at a time
+		data = slices.Grow(data, max(more, len(data)))
+	}
+	return append(data, make([]byte, more)...)
 }

@@ -23,7 +23,8 @@ var runtimeEdits = []struct{ file, old, new string }{
 	// A goroutine may be delayed while it holds a lock, so the clock must advance while others wait for that.
 	{"runtime/runtime2.go", "var isIdleInSynctest = [len(waitReasonStrings)]bool{", `var isIdleInSynctest = [len(waitReasonStrings)]bool{
 		waitReasonSyncMutexLock: true, waitReasonSyncRWMutexLock: true, waitReasonSyncRWMutexRLock: true,`},
-	// These only save time. A run is too short to pay back small pages, and stacks that start small and are copied to grow.
+	// These only save time. A run is too short to gain from small pages, from returning memory, or from small first stacks.
+	{"runtime/mgcscavenge.go", "func (s *scavengerState) wake() {", "func (s *scavengerState) wake() {\n\tif true { return }"},
 	{"runtime/mem_linux.go", "\tif debug.disablethp != 0 {\n", "\tsysHugePageOS(v, n)\n\tif debug.disablethp != 0 {\n"},
 	{"runtime/stack.go", "var startingStackSize uint32 = fixedStack", "var startingStackSize uint32 = 16 << 10"},
 	{"runtime/stack.go", "if debug.adaptivestackstart == 0 {", "if true {"},
