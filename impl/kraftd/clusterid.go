@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/impl/brokers"
 	"github.com/quorate/quorate/impl/controller"
 	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
@@ -58,7 +59,7 @@ func (d *discovery) controller(decided func(waited, took time.Duration)) *contro
 		cfg.DrawsClusterID, cfg.DefaultVersion = true, metadata.ClusterIDVersion
 	}
 	if o.file.Quorate.DeleteLegacy {
-		cfg.Loaded = func() error { return o.deleteLegacy(d.log) }
+		cfg.Loaded = func() error { return o.deleteLegacy(d.fsys(), d.log) }
 	}
 	return controller.New(cfg)
 }
@@ -86,15 +87,25 @@ func (d *discovery) voters() (nodes []node.Voter, dynamic bool) {
 	return nodes, true
 }
 
+// fsys returns the file system for a write whose failure stops the node. Once that runs, the write outlasts a shortage.
+func (d *discovery) fsys() fs.FS {
+	select {
+	case <-d.begun:
+		return d.node.FS()
+	default:
+		return d.o.host().FS
+	}
+}
+
 // learn writes a committed cluster id to every directory, the metadata log's last, and only then passes the id to
 // the node. The state machine blocks until learn returns.
 func (d *discovery) learn(id string) error {
+	<-d.begun
 	if d.o.file != nil {
-		if err := d.o.persist(metaprops.Adopting(d.o.dirs, id), d.log); err != nil {
+		if err := d.o.persist(d.fsys(), metaprops.Adopting(d.o.dirs, id), d.log); err != nil {
 			return fmt.Errorf("persist cluster id %q: %w", id, err)
 		}
 	}
-	<-d.begun
 	if d.o.file != nil && d.o.node.Repair {
 		// A second copy without the id could not restore the file.
 		if _, err := metaprops.SaveCopy(d.o.host().FS, d.o.node.Dir, id); err != nil {
@@ -108,10 +119,10 @@ func (d *discovery) learn(id string) error {
 }
 
 // deleteLegacy removes bootstrap.checkpoint, which is obsolete once a committed snapshot sets metadata.version.
-func (o *options) deleteLegacy(log *slog.Logger) error {
+func (o *options) deleteLegacy(fsys fs.FS, log *slog.Logger) error {
 	dir := o.node.Dir
 	name := filepath.Join(dir, metadata.LegacyFile)
-	if err := o.host().FS.Remove(name); err != nil {
+	if err := fsys.Remove(name); err != nil {
 		if errors.Is(err, os.ErrNotExist) {
 			return nil
 		}
@@ -119,7 +130,7 @@ func (o *options) deleteLegacy(log *slog.Logger) error {
 	}
 	o.legacyDeleted()
 	log.Info("deleted the obsolete bootstrap.checkpoint", "file", name)
-	return o.host().FS.SyncDir(dir)
+	return fsys.SyncDir(dir)
 }
 
 // awaitLeader waits until an observer knows its cluster id and the high watermark. At the deadline, it returns an

@@ -119,10 +119,10 @@ func (o *options) prepare(d metaprops.Decision, log *slog.Logger) error {
 			return err
 		}
 	}
-	if err := metaprops.Settle(o.fsys(), o.dirs, o.file.MetadataLogDir, o.offline(log)); err != nil {
+	if err := metaprops.Settle(o.recorded(o.host().FS), o.dirs, o.file.MetadataLogDir, o.offline(log)); err != nil {
 		return err
 	}
-	if err := o.persist(d.Write, log); err != nil {
+	if err := o.persist(o.host().FS, d.Write, log); err != nil {
 		return err
 	}
 	o.recordID(d.ClusterID)
@@ -131,11 +131,11 @@ func (o *options) prepare(d metaprops.Decision, log *slog.Logger) error {
 }
 
 // persist writes the meta.properties files of the given directories, except those that have gone offline.
-func (o *options) persist(write []metaprops.Dir, log *slog.Logger) error {
+func (o *options) persist(fsys fs.FS, write []metaprops.Dir, log *slog.Logger) error {
 	write = slices.DeleteFunc(slices.Clone(write), func(w metaprops.Dir) bool {
 		return !slices.ContainsFunc(o.dirs, func(online metaprops.Dir) bool { return online.Path == w.Path })
 	})
-	if err := metaprops.Persist(o.fsys(), write, o.file.MetadataLogDir, o.offline(log)); err != nil {
+	if err := metaprops.Persist(o.recorded(fsys), write, o.file.MetadataLogDir, o.offline(log)); err != nil {
 		return err
 	}
 	for i := range o.dirs {

@@ -22,7 +22,7 @@ func TestOfflineDirectoryIsNotWritten(t *testing.T) {
 	o := &options{file: &config.Config{MetadataLogDir: dirs[0].Path, LogDirs: []string{dirs[1].Path}}, dirs: dirs}
 	log := slog.New(slog.DiscardHandler)
 	o.offline(log)(dirs[1], io.ErrShortWrite)
-	require.NoError(t, o.persist(dirs, log))
+	require.NoError(t, o.persist(o.host().FS, dirs, log))
 	require.FileExists(t, filepath.Join(dirs[0].Path, metaprops.FileName))
 	require.NoFileExists(t, filepath.Join(dirs[1].Path, metaprops.FileName))
 }

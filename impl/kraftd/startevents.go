@@ -54,8 +54,8 @@ func (o *options) openRecorder() error {
 	return nil
 }
 
-// fsys returns a file system that records its operations.
-func (o *options) fsys() fs.FS { return o.setup.FS(o.host().FS, Directories(o.file), false) }
+// recorded returns a file system that records its operations.
+func (o *options) recorded(fsys fs.FS) fs.FS { return o.setup.FS(fsys, Directories(o.file), false) }
 
 func (o *options) record(action string, e event.Event) {
 	e.Concern, e.Action = event.ClusterID, action

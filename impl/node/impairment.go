@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/node/internal/disk"
 )
 
@@ -33,6 +34,10 @@ var ImpairmentCauses = []string{CauseDamage, CauseDiskFull, CauseDescriptors, Ca
 
 // DefaultShortageTimeout is the [Config].ShortageTimeout of kraftd and of package replicated.
 const DefaultShortageTimeout = 30 * time.Second
+
+// FS returns the node's file system, for other files in its directories. An operation waits for descriptors or space as the
+// node's own do ([Config].ShortageTimeout), and the node reports that.
+func (n *Node) FS() fs.FS { return n.disk }
 
 // outlasts reports whether background work that has failed should be retried, because of a shortage.
 func (n *Node) outlasts(err error) bool { return n.cfg.ShortageTimeout > 0 && disk.IsShortage(err) }
