@@ -96,7 +96,8 @@ func (o *options) useBootstrap(c *config.Config) (dynamic bool) {
 	if isStatic(c) {
 		return false
 	}
-	o.node.Bootstrap, o.node.AutoJoin, o.node.JoinOnce = c.Bootstrap, c.AutoJoin, c.Quorate.JoinOnce
+	hasJoinedOnce := c.Quorate.JoinOnce && o.hasVoted // a restart for a repair must not undo a removal
+	o.node.Bootstrap, o.node.AutoJoin, o.node.JoinOnce = c.Bootstrap, c.AutoJoin && !hasJoinedOnce, c.Quorate.JoinOnce
 	return true
 }
 

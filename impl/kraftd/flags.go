@@ -45,6 +45,8 @@ type options struct {
 	membership atomic.Pointer[membership] // nil until the node has started
 	restarts   recovery.Restarts
 	repairs    int
+	// hasVoted is set if the node was a voter before this process restarted it for a repair.
+	hasVoted bool
 }
 
 // logs returns the log handler.

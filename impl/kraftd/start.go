@@ -245,6 +245,7 @@ func (o *options) serve(log *slog.Logger, tracker *metrics.Tracker, record *reco
 	}
 	if errors.Is(err, node.ErrDamaged) {
 		log.Warn("restarting for a repair", "error", err)
+		o.hasVoted = o.hasVoted || m.voted.Load()
 		return err
 	}
 	if err != nil {

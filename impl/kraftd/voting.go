@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -70,6 +71,7 @@ type membership struct {
 	file    *config.Config // nil without a configuration
 	tracker *metrics.Tracker
 	stuck   time.Duration
+	voted   atomic.Bool // the node has been in a committed voter set
 
 	mu      iolock.Mutex // held during a probe, so that probes open one connection at a time
 	reached string       // the address at which the node has reached itself; guarded by mu
@@ -228,20 +230,20 @@ func (m *membership) address(id core.ReplicaID, listener string) string {
 func (m *membership) watch(log *slog.Logger) {
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
-	voted, since, logged := false, time.Now(), time.Time{}
+	since, logged := time.Now(), time.Time{}
 	for {
 		s := m.node.State()
 		v, listed := s.VoterSet.Find(m.cfg.ID)
 		votes := listed && m.is(v)
-		if !voted && m.outside(s) == "" {
-			voted = true
+		if !m.voted.Load() && m.outside(s) == "" {
+			m.voted.Store(true)
 			if err := m.cfg.System().FS.Remove(filepath.Join(m.cfg.Dir, expectedVoterFile)); err != nil && !errors.Is(err, os.ErrNotExist) {
 				log.Warn("kraftd health will report this voter as left out", "error", err)
 			}
 		}
 		remedy := ""
 		if !votes {
-			remedy = m.remedy(listed, voted)
+			remedy = m.remedy(listed, m.voted.Load())
 		}
 		m.tracker.SetNotVoting(remedy != "")
 		if remedy == "" {

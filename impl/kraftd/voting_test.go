@@ -1,0 +1,84 @@
+package kraftd
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"path"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/impl/metaprops"
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/internal/shared/client"
+	"github.com/quorate/quorate/internal/shared/cmdline"
+	"github.com/quorate/quorate/internal/shared/host"
+	"github.com/quorate/quorate/internal/simulation/simhost"
+)
+
+// startOn runs kraftd start in the background. stop kills it, and returns its log.
+func startOn(t *testing.T, c *simhost.Computer, settings string) (stop func() string) {
+	require.NoError(t, fs.WriteFile(c.Disk(), "/settings", []byte(settings)))
+	p, cmd := c.Start("CLUSTER_ID="+imageClusterID), StartCommand()
+	cmd.SetContext(host.NewContext(context.Background(), p.Host))
+	var log strings.Builder
+	go cmdline.Run(cmd, []string{"--config", "/settings"}, io.Discard, &log)
+	return sync.OnceValue(func() string {
+		p.Kill()
+		time.Sleep(time.Minute) // for its goroutines
+		synctest.Wait()
+		return log.String()
+	})
+}
+
+func TestRepairDoesNotUndoARemoval(t *testing.T) {
+	const settings = `node.id=%d
+process.roles=controller
+controller.listener.names=CONTROLLER
+listeners=CONTROLLER://%s:9093
+controller.quorum.bootstrap.servers=a.test:9093
+controller.quorum.auto.join.enable=true
+quorate.auto.join.once=true
+log.dirs=/data
+quorate.format=%s`
+	synctest.Test(t, func(t *testing.T) {
+		world := simhost.NewWorld(1, simhost.Hardware{Latency: time.Millisecond, Window: 1 << 20})
+		a, b := world.NewComputer("a.test"), world.NewComputer("b.test")
+		defer startOn(t, a, fmt.Sprintf(settings, 1, "a.test", "bootstrap"))()
+		stop := startOn(t, b, fmt.Sprintf(settings, 2, "b.test", "auto"))
+		defer stop()
+		time.Sleep(20 * time.Second)
+
+		meta, err := metaprops.Read(b.Disk(), "/data")
+		require.NoError(t, err)
+		operator := world.NewComputer("operator.test").Start()
+		defer operator.Kill()
+		dialer := client.Dialer{Host: operator.Host}
+		conn, err := dialer.Dial("a.test:9093", time.Now().Add(time.Minute))
+		require.NoError(t, err)
+		defer conn.Close()
+		_, err = conn.Ask(&kmsg.RemoveRaftVoterRequest{ClusterID: &meta.ClusterID, VoterID: 2, VoterDirectoryID: meta.Directory})
+		require.NoError(t, err)
+		time.Sleep(5 * time.Second)
+
+		segment, err := b.Disk().Open(path.Join("/data", metadata.LogDir, "00000000000000000000.log"))
+		require.NoError(t, err)
+		_, err = segment.WriteAt([]byte("damage"), 100)
+		require.NoError(t, err)
+		time.Sleep(node.DefaultCheckEvery + time.Minute)
+
+		before, after, repaired := strings.Cut(stop(), "restarting for a repair")
+		require.True(t, repaired, before)
+		require.Contains(t, before, "removed from the voters")
+		require.Contains(t, after, "is Follower")
+		require.NotContains(t, after, "AddRaftVoter")
+	})
+}
