@@ -101,7 +101,7 @@ func (n *Node) watchDisk() {
 	limit := max(time.Duration(n.coreCfg.FetchTimeout)*time.Millisecond, minDiskLimit)
 	var last disk.Timing
 	var seen, seenShort int
-	var nextHandOver time.Time
+	var lastHandOver time.Time
 	for range n.group.Every(limit / diskChecks) {
 		shortage := n.noteShortage()
 		if seenShort++; shortage == "" {
@@ -118,15 +118,14 @@ func (n *Node) watchDisk() {
 		n.impair(CauseSlowDisk, text)
 		staysShort := seenShort >= shortageLimits*diskChecks
 		unfit := text != "" || staysShort
-		if !unfit || n.loop.State().Role != core.Leader || !time.Now().After(nextHandOver) {
-			continue
-		}
 		leave := n.handOver
 		if staysShort && shortage == CauseDescriptors {
 			leave, gap = n.leaveWithoutDescriptors, 2*limit
 		}
-		nextHandOver = time.Now().Add(gap)
-		n.group.Go(func() { leave(limit) })
+		if unfit && n.loop.State().Role == core.Leader && time.Since(lastHandOver) > gap {
+			lastHandOver = time.Now()
+			n.group.Go(func() { leave(limit) })
+		}
 	}
 }
 
@@ -171,13 +170,14 @@ func (n *Node) handOver(limit time.Duration) {
 }
 
 // leaveWithoutDescriptors is handOver for a leader that cannot accept a client. It may be unable to connect to its successor
-// too, so it steps down in any case. But it could not store a vote, so it stays unless the others can elect without it.
+// too, so it steps down in any case. But it could not store a vote, so it stays if the others are too few for a majority.
+// Those that have not fetched count too, since they may be unable to connect to it.
 func (n *Node) leaveWithoutDescriptors(limit time.Duration) {
 	ctx, cancel := context.WithTimeout(n.group.Ctx, 2*limit)
 	defer cancel()
 	epoch := n.loop.State().Epoch
 	followers, voters := n.activeFollowers(ctx)
-	if len(followers) <= voters/2 {
+	if others := voters - 1; len(followers) == 0 || others <= voters/2 {
 		return
 	}
 	n.transferToBest(ctx, followers)

@@ -188,6 +188,27 @@ func TestLeaderThatCannotConnectStepsDown(t *testing.T) {
 	})
 }
 
+// After a hand-over for a slow disk, the next one for that reason waits a minute.
+func TestRecentHandOverDoesNotDelayAnUrgentOne(t *testing.T) {
+	a := new(ailments)
+	onDamageable(t, 3, ailing(a, prometheus.NewRegistry()), func(c *damageable) {
+		defer a.noDescriptors.Store(false)
+		defer a.flushTime.Store(0)
+		a.flushTime.Store(int64(time.Second))
+		for began := time.Now(); c.nodes[2].Status().Leader == 1; c.add(2, 1) {
+			require.Less(c.t, time.Since(began), 15*time.Second)
+		}
+		a.flushTime.Store(0)
+		time.Sleep(2 * time.Second)
+		c.add(1, 10) // the disk is quick again
+		require.NoError(c.t, c.nodes[1].TransferLeadership(c.within(time.Minute), 1))
+		a.noDescriptors.Store(true)
+		c.add(1, 1)
+		time.Sleep(node.DefaultShortageTimeout / 2)
+		require.Contains(c.t, []int{2, 3}, c.nodes[2].Status().Leader)
+	})
+}
+
 func TestLeaderWithoutDescriptorsStaysIfItsVoteIsNeeded(t *testing.T) {
 	a := new(ailments)
 	onDamageable(t, 2, ailing(a, prometheus.NewRegistry()), func(c *damageable) {
