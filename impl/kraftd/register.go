@@ -21,7 +21,7 @@ import (
 // ControllerRegistrationManager).
 
 // register retries until the registration is accepted. A broker gives up at the deadline.
-func (d *discovery) register(deadline time.Time, voter bool) error {
+func (d *discovery) register(ctx context.Context, deadline time.Time, voter bool) error {
 	var incarnation [16]byte
 	if _, err := rand.Read(incarnation[:]); err != nil {
 		return err
@@ -30,7 +30,7 @@ func (d *discovery) register(deadline time.Time, voter bool) error {
 	for last := ""; ; {
 		code, err := int16(0), errNoRecord
 		if level := d.controllers.Version(); !d.o.file.Controller || level == 0 || level >= metadata.RegistersControllers {
-			code, err = d.registers(d.registration(incarnation))
+			code, err = d.registers(ctx, d.registration(incarnation))
 		}
 		switch {
 		case err == nil && code == 0:
@@ -38,6 +38,8 @@ func (d *discovery) register(deadline time.Time, voter bool) error {
 				d.o.registered(d.node.ClusterID())
 			}
 			d.log.Info("registered", "cluster", d.node.ClusterID())
+			return nil
+		case ctx.Err() != nil:
 			return nil
 		case errors.Is(err, node.ErrNotServed):
 			d.log.Warn("is not registered", "error", err)
@@ -73,11 +75,11 @@ const (
 
 var errNoRecord = errors.New("the metadata.version does not support controller registration")
 
-func (d *discovery) registers(q kmsg.Request) (int16, error) {
+func (d *discovery) registers(ctx context.Context, q kmsg.Request) (int16, error) {
 	if d.controllers.Version() == 0 {
 		return 0, errors.New("the metadata.version is not known yet")
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second+d.o.file.Quorum.AppendLinger)
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second+d.o.file.Quorum.AppendLinger)
 	defer cancel()
 	r, err := d.node.AskLeader(ctx, q)
 	switch r := r.(type) {

@@ -8,6 +8,7 @@
 package kraftd
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -190,16 +191,19 @@ func (o *options) serve(log *slog.Logger, tracker *metrics.Tracker, record *reco
 		configs.Use(n)
 		tracker.WatchController(configs.Figures)
 	}
+	// These tasks must end with the node, since a repair starts another one in this process.
+	var tasks sync.WaitGroup
+	ctx, cancel := context.WithCancel(context.Background())
+	defer func() {
+		cancel()
+		select {
+		case <-n.Done():
+			tasks.Wait()
+		default: // the node did not stop in time
+		}
+	}()
 	if configs != nil && o.access != nil {
-		var following sync.WaitGroup
-		following.Go(func() { o.access.follow(n, configs, log) })
-		defer func() {
-			select {
-			case <-n.Done():
-				following.Wait()
-			default: // the node did not stop in time
-			}
-		}()
+		tasks.Go(func() { o.access.follow(n, configs, log) })
 	}
 	record.node.Store(n)
 	tracker.Watch(n.Network)
@@ -218,13 +222,13 @@ func (o *options) serve(log *slog.Logger, tracker *metrics.Tracker, record *reco
 	fmt.Fprintln(stdout, serves)
 	o.logStart(log, n)
 	if o.file != nil {
-		go func() {
+		tasks.Go(func() {
 			voter, err := !o.observes(), error(nil)
 			if !voter {
 				voter, err = d.awaitLeader(deadline)
 			}
 			if err == nil && configs != nil && (voter || n.ClusterID() != "") { // otherwise the node has stopped
-				err = d.register(deadline, voter)
+				err = d.register(ctx, deadline, voter)
 			}
 			if errors.Is(err, ErrNotAdmitted) {
 				o.recordTimeout(err)
@@ -232,7 +236,7 @@ func (o *options) serve(log *slog.Logger, tracker *metrics.Tracker, record *reco
 			if err != nil {
 				n.Fail(err)
 			}
-		}()
+		})
 	}
 	select {
 	case s := <-signals:

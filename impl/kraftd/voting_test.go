@@ -7,6 +7,7 @@ import (
 	"path"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -24,23 +25,8 @@ import (
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
-// startOn runs kraftd start in the background. stop kills it, and returns its log.
-func startOn(t *testing.T, c *simhost.Computer, settings string) (stop func() string) {
-	require.NoError(t, fs.WriteFile(c.Disk(), "/settings", []byte(settings)))
-	p, cmd := c.Start("CLUSTER_ID="+imageClusterID), StartCommand()
-	cmd.SetContext(host.NewContext(context.Background(), p.Host))
-	var log strings.Builder
-	go cmdline.Run(cmd, []string{"--config", "/settings"}, io.Discard, &log)
-	return sync.OnceValue(func() string {
-		p.Kill()
-		time.Sleep(time.Minute) // for its goroutines
-		synctest.Wait()
-		return log.String()
-	})
-}
-
-func TestRepairDoesNotUndoARemoval(t *testing.T) {
-	const settings = `node.id=%d
+// joinOnce takes a node's id, its host and its quorate.format. Node 1 is on a.test.
+const joinOnce = `node.id=%d
 process.roles=controller
 controller.listener.names=CONTROLLER
 listeners=CONTROLLER://%s:9093
@@ -49,11 +35,29 @@ controller.quorum.auto.join.enable=true
 quorate.auto.join.once=true
 log.dirs=/data
 quorate.format=%s`
+
+// startOn runs kraftd start in the background. stop kills it, and returns its log.
+func startOn(t *testing.T, c *simhost.Computer, settings string) (p *simhost.Process, stop func() string) {
+	require.NoError(t, fs.WriteFile(c.Disk(), "/settings", []byte(settings)))
+	p, cmd := c.Start("CLUSTER_ID="+imageClusterID), StartCommand()
+	cmd.SetContext(host.NewContext(context.Background(), p.Host))
+	var log strings.Builder
+	go cmdline.Run(cmd, []string{"--config", "/settings"}, io.Discard, &log)
+	return p, sync.OnceValue(func() string {
+		p.Kill()
+		time.Sleep(time.Minute) // for its goroutines
+		synctest.Wait()
+		return log.String()
+	})
+}
+
+func TestRepairDoesNotUndoARemoval(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		world := simhost.NewWorld(1, simhost.Hardware{Latency: time.Millisecond, Window: 1 << 20})
 		a, b := world.NewComputer("a.test"), world.NewComputer("b.test")
-		defer startOn(t, a, fmt.Sprintf(settings, 1, "a.test", "bootstrap"))()
-		stop := startOn(t, b, fmt.Sprintf(settings, 2, "b.test", "auto"))
+		_, stopLeader := startOn(t, a, fmt.Sprintf(joinOnce, 1, "a.test", "bootstrap"))
+		defer stopLeader()
+		_, stop := startOn(t, b, fmt.Sprintf(joinOnce, 2, "b.test", "auto"))
 		defer stop()
 		time.Sleep(20 * time.Second)
 
@@ -81,4 +85,23 @@ quorate.format=%s`
 		require.Contains(t, after, "is Follower")
 		require.NotContains(t, after, "AddRaftVoter")
 	})
+}
+
+// A registration that outlived its node could replace that of the node which a repair starts.
+func TestRegistrationEndsWithTheNode(t *testing.T) {
+	for delay, registered := 2*time.Second, false; !registered; delay += 300 * time.Millisecond {
+		require.Less(t, delay, 30*time.Second)
+		synctest.Test(t, func(t *testing.T) {
+			world := simhost.NewWorld(1, simhost.Hardware{Latency: 200 * time.Millisecond, Window: 1 << 20})
+			_, stopLeader := startOn(t, world.NewComputer("a.test"), fmt.Sprintf(joinOnce, 1, "a.test", "bootstrap"))
+			defer stopLeader()
+			p, stop := startOn(t, world.NewComputer("b.test"), fmt.Sprintf(joinOnce, 2, "b.test", "auto"))
+			time.Sleep(delay)
+			p.Signal(syscall.SIGTERM)
+			time.Sleep(20 * time.Second)
+			running, stopped, _ := strings.Cut(stop(), "msg=stopped")
+			require.NotContains(t, stopped, "msg=registered")
+			registered = strings.Contains(running, "msg=registered")
+		})
+	}
 }
