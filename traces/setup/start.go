@@ -127,8 +127,10 @@ func (v *validator) findSnapshot(s *state, f *event.Found) {
 		agree("Start", "snapshot", all[0].end, f.Snapshot)
 	default:
 		s.base, s.baseIDs = v.snapshotAt(f.Snapshot, id)
-		if last := all[len(all)-1]; s.base == (bootstrap.Image{}) && last.end > 0 && last.end < f.Snapshot {
-			s.base, s.baseIDs = last.boot, last.ids // no relevant record was reported since then
+		// A snapshot from a leader or a repair may cover records that no node has reported yet. It still has the earlier id.
+		last := all[len(all)-1]
+		if unknown := s.base == (bootstrap.Image{}); unknown && last.ids.ID != clusterid.NoID && last.end < f.Snapshot {
+			s.baseIDs = last.ids
 		}
 	}
 	differ("Start", "snapshot.clusterId", v.clusterName(s.baseIDs.ID), f.SnapID).raise("SnapshotCarriesID")

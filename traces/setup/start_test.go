@@ -1,0 +1,40 @@
+package setup
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	event "github.com/quorate/quorate/traces/event/setup"
+)
+
+// A node restarts with a snapshot that it has not written, and no recorded node has applied the records before that.
+func TestSnapshotOfUnknownRecords(t *testing.T) {
+	const cluster = "4L6g3nShT-eMCtK--X86sw"
+	dirs := []event.Meta{{Form: "V1", Cluster: cluster, Directory: "wFQ-guhvRCSM2RRhNjbR6A"}}
+	validate := func(first, second event.Image) *Rejection {
+		var events []event.Event
+		for i, image := range []event.Image{first, second} {
+			end := int64(20 * (i + 1))
+			found := &event.Found{Role: event.StaticVoter, Dirs: dirs, Log: true, Snapshot: end, SnapID: image.Cluster}
+			begin := event.Event{Concern: event.Bootstrap, Action: "Start", Image: &image, Memory: cluster, End: end}
+			begin.Snap = &event.Snap{End: end, Epoch: 1}
+			for seq, e := range []event.Event{
+				{Concern: event.ClusterID, Action: "Start", Found: found, ID: new(cluster)},
+				{Concern: event.ClusterID, Action: "FlushMeta"},
+				{Concern: event.ClusterID, Action: "SetMemory", ID: new(cluster)},
+				begin,
+			} {
+				e.V, e.Node, e.Process, e.Seq = 1, 1, int32(i+1), int64(seq+1)
+				events = append(events, e)
+			}
+		}
+		result, err := Validate([]Input{Events("node-1", events)}, Options{})
+		require.NoError(t, err)
+		return result.Rejection
+	}
+	old, upgraded := event.Image{Level: 33}, event.Image{Level: idLevel, Cluster: cluster}
+	require.Nil(t, validate(old, upgraded))
+	require.Nil(t, validate(event.Image{Level: 27}, old))
+	require.Contains(t, validate(upgraded, old).Text(), "snapshot.clusterId")
+}
