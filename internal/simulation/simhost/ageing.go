@@ -16,7 +16,7 @@ type FaultError struct {
 	// Fault is FailingDisk, also for a bad sector, or FullDisk or FewDescriptors.
 	Fault Fault
 	Err   syscall.Errno
-	// At is the time of the error. Since is when the process began to get errors of this fault, without a longer break.
+	// At is the time of the error. Since is when the process began to lack space or descriptors, without a longer break.
 	At, Since time.Time
 }
 
@@ -32,10 +32,26 @@ const longerBreak = time.Second
 
 func (p *Process) faultError(t Fault, err syscall.Errno) *FaultError {
 	e := &FaultError{Fault: t, Err: err, At: time.Now(), Since: time.Now()}
-	if last := p.lastErrors[t]; last != nil && time.Since(last.At) < longerBreak {
-		e.Since = last.Since
+	if t != FailingDisk {
+		e.continues(p.recentShortage())
+		p.lastShortage = e
 	}
-	p.lastErrors[t] = e
+	return e
+}
+
+// recentShortage returns the last error for lack of space or descriptors, or nil after a longer break.
+func (p *Process) recentShortage() *FaultError {
+	if last := p.lastShortage; last != nil && time.Since(last.At) < longerBreak {
+		return last
+	}
+	return nil
+}
+
+// continues adds an error to the series of an earlier one, which may be nil.
+func (e *FaultError) continues(previous *FaultError) *FaultError {
+	if previous != nil {
+		e.Since = earlier(e.Since, previous.Since)
+	}
 	return e
 }
 
@@ -78,10 +94,14 @@ func (c *Computer) LimitDescriptors(spare int, d time.Duration) {
 
 // needDescriptor returns an error if the process cannot have another descriptor.
 func (p *Process) needDescriptor() error {
-	if c := p.computer; c.has(FewDescriptors) && p.descriptors() >= c.maxDescriptors {
+	if p.lacksDescriptors() {
 		return p.faultError(FewDescriptors, syscall.EMFILE)
 	}
 	return nil
+}
+
+func (p *Process) lacksDescriptors() bool {
+	return p.computer.has(FewDescriptors) && p.descriptors() >= p.computer.maxDescriptors
 }
 
 // SetClock makes the wall clock wrong by whole seconds, for d. As on Linux, durations and timers are unaffected. It needs

@@ -57,6 +57,25 @@ func TestFilesAndSocketsShareDescriptors(t *testing.T) {
 	})
 }
 
+func TestShortagesFormOneSeries(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const hang = 10 * longerBreak
+		c := newWorld().NewComputer("a")
+		disk := c.Start().Host.FS
+		lasted := func() time.Duration {
+			_, err := disk.Create("/a")
+			return faultOf(t, err).At.Sub(faultOf(t, err).Since)
+		}
+		c.Inject(FullDisk, time.Hour)
+		require.Zero(t, lasted())
+		c.LimitDescriptors(0, time.Hour)
+		c.Inject(HungDisk, hang)
+		require.GreaterOrEqual(t, lasted(), hang)
+		time.Sleep(longerBreak)
+		require.Zero(t, lasted())
+	})
+}
+
 func TestBadSector(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, content := newWorld().NewComputer("a"), bytes.Repeat([]byte("a"), 3*fs.SectorSize)

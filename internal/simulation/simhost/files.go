@@ -34,6 +34,7 @@ func (p *Process) useDisk(name string, how use, op func(*fs.Double) error) error
 	if strings.HasPrefix(name, SharedDir) && !p.dead {
 		return op(w.Shared)
 	}
+	shortage := p.recentShortage() // the time for which the disk hangs is no break
 	p.awaitDisk(name, how)
 	if how.changes {
 		p.countEffect()
@@ -41,13 +42,11 @@ func (p *Process) useDisk(name string, how use, op func(*fs.Double) error) error
 	if p.dead {
 		return errKilled
 	}
-	if how.opens {
-		if err := p.needDescriptor(); err != nil {
-			return &os.PathError{Op: "open", Path: name, Err: err}
-		}
+	if how.opens && p.lacksDescriptors() {
+		return &os.PathError{Op: "open", Path: name, Err: p.faultError(FewDescriptors, syscall.EMFILE).continues(shortage)}
 	}
 	if how.growth > 0 && c.has(FullDisk) && how.growth > c.freeBytes() {
-		return &os.PathError{Op: how.verb, Path: name, Err: p.faultError(FullDisk, syscall.ENOSPC)}
+		return &os.PathError{Op: how.verb, Path: name, Err: p.faultError(FullDisk, syscall.ENOSPC).continues(shortage)}
 	}
 	if how.changes && c.has(FailingDisk) && w.random.IntN(failingShare) == 0 {
 		c.disk.Fail(failOrTear)

@@ -37,7 +37,7 @@ type Process struct {
 
 	flushedAgain string
 	undeleted    []string
-	lastErrors   [faultKinds]*FaultError
+	lastShortage *FaultError
 }
 
 // Crash ends a process in the middle of its work.

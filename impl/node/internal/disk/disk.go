@@ -99,8 +99,12 @@ func (d *FS) do(verb, name string, mayRepeat func(error) bool, attempt func() er
 	d.pending = append(d.pending, op)
 	d.mu.Unlock()
 	err := attempt()
+	var failed time.Time // the first attempt may have hung for long, without any shortage
 	for delay := firstRetry; err != nil && mayRepeat(err); delay = min(2*delay, lastRetry) {
-		if time.Since(op.began) >= d.patience || d.stopping() {
+		if failed.IsZero() {
+			failed = time.Now()
+		}
+		if time.Since(failed) >= d.patience || d.stopping() {
 			break
 		}
 		d.mu.Lock()

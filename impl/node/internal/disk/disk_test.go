@@ -1,7 +1,10 @@
 package disk
 
 import (
+	"syscall"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -29,4 +32,17 @@ func TestEveryOperationIsTimed(t *testing.T) {
 	require.NoError(t, f.Truncate(0))
 	require.NoError(t, d.Remove("0.log"))
 	require.Equal(t, []string{"write 0.log", "read 0.log", "truncate 0.log", "remove 0.log"}, pending)
+}
+
+func TestPatienceBeginsWithTheShortage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const patience, hang = 30 * time.Second, 29 * time.Second
+		d, began := New(fs.NewDouble(), patience, func() bool { return false }), time.Now()
+		err := d.do("open", "0.log", IsShortage, func() error {
+			time.Sleep(time.Until(began.Add(hang)))
+			return syscall.EMFILE
+		})
+		require.ErrorIs(t, err, syscall.EMFILE)
+		require.InDelta(t, hang+patience, time.Since(began), float64(lastRetry))
+	})
 }
