@@ -71,6 +71,8 @@ func (h *healer) download(ctx context.Context, a *answer, withSnapshot bool) err
 	from, own := int64(0), h.self.Spans
 	var id *snapshot.ID
 	switch n := len(a.Snapshots); {
+	case !inOrder && withSnapshot && n == 0 && a.Running && !h.canLoad(nil):
+		return peerError{errors.Join(a.source.Refresh(ctx), errors.New("it has no snapshot yet, and this node's state machine needs one"))}
 	case inOrder && !withSnapshot, !inOrder && withSnapshot && n == 0:
 		return nil
 	case withSnapshot && n > 0:

@@ -306,6 +306,21 @@ func TestRepairOfADiskMachine(t *testing.T) {
 	})
 }
 
+// The peers have their whole logs, but the damaged machine has left the beginning of its own behind.
+func TestRepairOfTheOnlySnapshot(t *testing.T) {
+	onDisk := func(c *damageable) {
+		c.databases = map[int]*database{1: newDatabase(), 2: newDatabase(), 3: newDatabase()}
+	}
+	onDamageable(t, 3, onDisk, func(c *damageable) {
+		c.add(1, 10)
+		c.trim(3)
+		c.close(3)
+		c.flip(3, ".checkpoint", 0.5)
+		require.NoError(c.t, c.open(time.Minute, 3))
+		c.requireIntact(3)
+	})
+}
+
 // The only intact checkpoint is older than the logs of the damaged machines, and there is no leader to commit a newer one.
 func TestRepairOfMostDiskMachines(t *testing.T) {
 	onDisk := func(c *damageable) {
