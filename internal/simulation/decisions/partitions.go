@@ -223,7 +223,8 @@ func (j *judge) electionObjection(id partitionID, how leadership.Election, code 
 		dropsELR := code == 0 && was.ELR != 0 && j.partitions.gets(id, state, to, func(is *partition) bool {
 			return is.PartitionEpoch == p.PartitionEpoch+1 && is.Leader == p.Leader && len(is.EligibleLeaderReplicas) == 0
 		})
-		return unless((code != 0) == (leader == was.Leader) || reassigns || dropsELR, "it is %v that partition %d can elect a leader", leader != was.Leader, id.number)
+		canElect := leader != was.Leader
+		return unless((code == 0) == canElect || reassigns || dropsELR, "it is %v that partition %d can elect a leader", canElect, id.number)
 	}
 	next := int32(-1) // a leader whose directory has failed is deposed even without a successor
 	if leader != leadership.None {
