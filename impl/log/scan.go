@@ -60,8 +60,8 @@ func (l *Log) scanSegment(seg *segment, last bool) (Recovered, error) {
 // ends at file position pos and offset end.
 func isWhole(rest []byte, pos, end int64) bool {
 	if _, reason, incomplete := parse(rest); reason == "" || incomplete {
-		// The checksum does not cover the base offset. If that begins with padding, its sector was not written.
-		return reason == "" && rest[0] != padByte
+		// The checksum does not cover the base offset. If that begins with padding or zeros, its sector was not written.
+		return reason == "" && rest[0] != padByte && !lostSector(rest, 1, pos, end)
 	}
 	size := lengthOverhead + int64(binary.BigEndian.Uint32(rest[posLength:]))
 	if int64(binary.BigEndian.Uint64(rest)) != end || size < HeaderSize || size > int64(len(rest)) {

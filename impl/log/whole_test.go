@@ -18,4 +18,8 @@ func TestUnwrittenFirstByteIsATornWrite(t *testing.T) {
 	require.True(t, isWhole(batch, fs.SectorSize-1, 89), "a flipped bit")
 	batch[0] = padByte
 	require.False(t, isWhole(batch, fs.SectorSize-1, 89))
+
+	clear(batch[:posLength]) // as in a segment without padding
+	require.False(t, isWhole(batch, fs.SectorSize-posLength-2, 89))
+	require.True(t, isWhole(batch, 0, 89), "the rest of that sector was written")
 }
