@@ -81,6 +81,10 @@ func (h *healer) download(ctx context.Context, a *answer, withSnapshot bool) err
 		from = h.self.Snapshots[len(h.self.Snapshots)-1].End
 	}
 	ranges := missing(a.Spans, own, from)
+	// If an epoch begins where the snapshot ends, only the peer's next batch shows that the node's records follow it.
+	if lacksNext := len(ranges) == 0 || ranges[0].Base > from; id != nil && lacksNext && epochAt(a.Spans, from) > id.Epoch {
+		ranges = slices.Insert(ranges, 0, copies.Span{Base: from, End: from + 1})
+	}
 	if id == nil && len(ranges) == 0 {
 		return nil
 	}

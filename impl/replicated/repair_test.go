@@ -306,6 +306,27 @@ func TestRepairOfADiskMachine(t *testing.T) {
 	})
 }
 
+// Every log starts at the snapshot, and with a later epoch, so no record overlaps with that.
+func TestRepairOfASnapshotBeforeAnElection(t *testing.T) {
+	onDamageable(t, 3, nil, func(c *damageable) {
+		c.close(3)
+		c.add(1, 10)
+		c.requireCurrent(2)
+		for _, id := range []int{1, 2} {
+			require.NoError(c.t, c.nodes[id].Snapshot(c.within(time.Minute)))
+		}
+		require.NoError(c.t, c.nodes[1].TransferLeadership(c.within(time.Minute), 2))
+		c.add(2, 10)
+		time.Sleep(time.Minute) // until their logs start at the snapshot, which node 3 must then fetch
+		require.NoError(c.t, c.open(time.Minute, 3))
+		c.requireCurrent(3)
+		c.close(3)
+		c.flip(3, ".checkpoint", 0.5)
+		require.NoError(c.t, c.open(time.Minute, 3))
+		c.requireIntact(3)
+	})
+}
+
 // The peers have their whole logs, but the damaged machine has left the beginning of its own behind.
 func TestRepairOfTheOnlySnapshot(t *testing.T) {
 	onDisk := func(c *damageable) {
