@@ -42,7 +42,7 @@ controller.quorum.voters=1@a.test:9093
 log.dirs=/data,/more
 quorate.unformatted.voters=true
 unstable.feature.versions.enable=true`
-	synctest.Test(t, func(t *testing.T) {
+	simulate(t, func(t *testing.T) {
 		c := simhost.NewWorld(1, simhost.Hardware{Window: 1 << 20}).NewComputer("a.test")
 		require.NoError(t, fs.WriteFile(c.Disk(), "/settings", []byte(settings)))
 		p := c.Start()

@@ -43,7 +43,7 @@ quorate.format=bootstrap`
 	}
 	for _, power := range []bool{false, true} {
 		for after, led := 1, false; !led; after++ {
-			synctest.Test(t, func(t *testing.T) {
+			simulate(t, func(t *testing.T) {
 				c := simhost.NewWorld(uint64(after), simhost.Hardware{Window: 1 << 20}).NewComputer("a.test")
 				require.NoError(t, fs.WriteFile(c.Disk(), "/settings", []byte(settings)))
 				led = strings.Contains(start(c, simhost.Crash{After: after, Power: power, Before: time.Now().Add(time.Hour)}), "is Leader")
@@ -55,7 +55,7 @@ quorate.format=bootstrap`
 
 // A crash while an observer drops its log leaves all of the files or none.
 func TestDropLogInterrupted(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	simulate(t, func(t *testing.T) {
 		const log = "/data/" + metadata.LogDir
 		for after, done := 1, false; !done; after++ {
 			c := simhost.NewWorld(1, simhost.Hardware{}).NewComputer("a.test")

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"path"
+	"runtime"
 	"strings"
 	"sync"
 	"syscall"
@@ -36,6 +37,13 @@ quorate.auto.join.once=true
 log.dirs=/data
 quorate.format=%s`
 
+// simulate is synctest.Test on one processor. On several, the timers of a whole program can crash the race detector
+// (golang/go#78156).
+func simulate(t *testing.T, test func(*testing.T)) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	synctest.Test(t, test)
+}
+
 // startOn runs kraftd start in the background. stop kills it, and returns its log.
 func startOn(t *testing.T, c *simhost.Computer, settings string) (p *simhost.Process, stop func() string) {
 	require.NoError(t, fs.WriteFile(c.Disk(), "/settings", []byte(settings)))
@@ -52,7 +60,7 @@ func startOn(t *testing.T, c *simhost.Computer, settings string) (p *simhost.Pro
 }
 
 func TestRepairDoesNotUndoARemoval(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	simulate(t, func(t *testing.T) {
 		world := simhost.NewWorld(1, simhost.Hardware{Latency: time.Millisecond, Window: 1 << 20})
 		a, b := world.NewComputer("a.test"), world.NewComputer("b.test")
 		_, stopLeader := startOn(t, a, fmt.Sprintf(joinOnce, 1, "a.test", "bootstrap"))
@@ -91,7 +99,7 @@ func TestRepairDoesNotUndoARemoval(t *testing.T) {
 func TestRegistrationEndsWithTheNode(t *testing.T) {
 	for delay, registered := 2*time.Second, false; !registered; delay += 300 * time.Millisecond {
 		require.Less(t, delay, 30*time.Second)
-		synctest.Test(t, func(t *testing.T) {
+		simulate(t, func(t *testing.T) {
 			world := simhost.NewWorld(1, simhost.Hardware{Latency: 200 * time.Millisecond, Window: 1 << 20})
 			_, stopLeader := startOn(t, world.NewComputer("a.test"), fmt.Sprintf(joinOnce, 1, "a.test", "bootstrap"))
 			defer stopLeader()
