@@ -41,6 +41,8 @@ func files(disk fs.FS) map[string][]byte {
 
 func isSegment(name string) bool { return strings.HasSuffix(name, ".log") }
 
+func isTemporary(name string) bool { return path.Ext(name) == ".tmp" || path.Ext(name) == ".part" }
+
 func isSmallFile(name string) bool {
 	return !isSegment(name) && !strings.HasSuffix(name, ".checkpoint")
 }
@@ -51,7 +53,9 @@ func (c *Cluster) damage(r Random, n *Node, targets map[string][]byte, kinds ...
 	kind := Pick(r, kinds...)
 	ofBatch := kind == lostWrite || kind == misdirectedWrite
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(targets)), func(name string) bool {
-		return len(targets[name]) == 0 || ofBatch && !isSegment(name)
+		// Deleting a file before its rename is a failed write, which failing-disk covers.
+		failsWrite := kind == missingFile && !n.Held && isTemporary(name)
+		return len(targets[name]) == 0 || ofBatch && !isSegment(name) || failsWrite
 	})
 	if data := slices.DeleteFunc(slices.Clone(names), isSmallFile); len(data) > 0 && r.OneIn(2) {
 		names = data
