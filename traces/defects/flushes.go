@@ -207,7 +207,7 @@ var Flushes = []Flush{
 	{Site: "impl/format/run.go: fsys.SyncDir(dir)", What: "the name of meta.properties in an already formatted directory", Tests: "TestEveryCrash|TestEveryFlush", NoSeeds: true},
 	{Site: "impl/kraftd/directories.go: fsys.SyncDir(dir)", What: "the deletion of an unformatted observer's log, before it learns a cluster id", Tests: "TestDropLog", NoSeeds: true},
 
-	{Site: "impl/kraftd/clusterid.go: o.host().FS.SyncDir(dir)", Reason: "if the file reappears, the next process deletes it again"},
+	{Site: "impl/kraftd/clusterid.go: fsys.SyncDir(dir)", Reason: "if the file reappears, the next process deletes it again"},
 	{Site: "impl/kraftd/voting.go: fsys.SyncDir(dir)", Reason: "a marker file is not replica state; TestFirstStartInterrupted needs the one for formatting"},
 	{Site: "impl/node/internal/disk/disk.go: d.inner.SyncDir(dir)", Reason: "forwards a flush whose caller is listed in this table"},
 	{Site: "impl/setup/files.go: w.File.Sync()", Reason: "forwards a flush whose caller is listed in this table"},
