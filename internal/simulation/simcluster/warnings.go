@@ -2,6 +2,7 @@ package simcluster
 
 import (
 	"bytes"
+	"regexp"
 	"strings"
 	"time"
 
@@ -13,20 +14,38 @@ import (
 type warning struct {
 	at   time.Duration
 	text string
+	// lasts is the cause of the impairment that the line reports, until the node recovers from that.
+	lasts string
 }
+
+// impairmentLine matches the beginning or the end of an impairment, with its cause.
+var impairmentLine = regexp.MustCompile(`^level=\w+ msg="the node (is impaired|has recovered)" .*?cause=(\S+)`)
 
 // noteWarning keeps a line if it is a warning. The caller holds logMu.
 func (c *Cluster) noteWarning(p *simhost.Process, line []byte) {
-	if c.Hostile && (bytes.HasPrefix(line, []byte("level=WARN")) || bytes.HasPrefix(line, []byte("level=ERROR"))) {
-		c.warnings[p] = append(c.warnings[p], warning{c.Now(), string(line)})
+	if !c.Hostile {
+		return
+	}
+	var cause string
+	if match := impairmentLine.FindSubmatch(line); match != nil {
+		cause = string(match[2])
+		for i := range c.warnings[p] {
+			if earlier := &c.warnings[p][i]; earlier.lasts == cause {
+				earlier.lasts = ""
+			}
+		}
+	}
+	if bytes.HasPrefix(line, []byte("level=WARN")) || bytes.HasPrefix(line, []byte("level=ERROR")) {
+		c.warnings[p] = append(c.warnings[p], warning{c.Now(), string(line), cause})
 	}
 }
 
+// warningsSince also returns earlier reports of impairments that last, since a node logs each only once.
 func (c *Cluster) warningsSince(p *simhost.Process, since time.Duration) (text string) {
 	c.logMu.Lock()
 	defer c.logMu.Unlock()
 	for _, w := range c.warnings[p] {
-		if w.at >= since {
+		if w.at >= since || w.lasts != "" {
 			text += w.text
 		}
 	}
