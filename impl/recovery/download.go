@@ -70,10 +70,12 @@ func (h *healer) download(ctx context.Context, a *answer, withSnapshot bool) err
 	_, inOrder := a.source.(*copies.Leader)
 	from, own := int64(0), h.self.Spans
 	var id *snapshot.ID
-	switch n := len(a.Snapshots); {
-	case !inOrder && withSnapshot && n == 0 && a.Running && !h.canLoad(nil):
+	n := len(a.Snapshots)
+	lacksSnapshot := !inOrder && withSnapshot && n == 0
+	switch {
+	case lacksSnapshot && a.Running && !h.canLoad(nil):
 		return peerError{errors.Join(a.source.Refresh(ctx), errors.New("it has no snapshot yet, and this node's state machine needs one"))}
-	case inOrder && !withSnapshot, !inOrder && withSnapshot && n == 0:
+	case inOrder && !withSnapshot, lacksSnapshot:
 		return nil
 	case withSnapshot && n > 0:
 		id, from = &a.Snapshots[n-1], a.Snapshots[n-1].End
@@ -82,7 +84,9 @@ func (h *healer) download(ctx context.Context, a *answer, withSnapshot bool) err
 	}
 	ranges := missing(a.Spans, own, from)
 	// If an epoch begins where the snapshot ends, only the peer's next batch shows that the node's records follow it.
-	if lacksNext := len(ranges) == 0 || ranges[0].Base > from; id != nil && lacksNext && epochAt(a.Spans, from) > id.Epoch {
+	epochBegins := id != nil && epochAt(a.Spans, from) > id.Epoch
+	fetchesNext := len(ranges) > 0 && ranges[0].Base <= from
+	if epochBegins && !fetchesNext {
 		ranges = slices.Insert(ranges, 0, copies.Span{Base: from, End: from + 1})
 	}
 	if id == nil && len(ranges) == 0 {

@@ -140,7 +140,8 @@ func TestJudge(t *testing.T) {
 		}, ""},
 		{"an election only drops the ELR", func(s *story) {
 			const withELR = 2
-			change := records.PartitionChangeRecord{TopicID: topicID, EligibleLeaderReplicas: []int32{2}, Leader: sameLeader, LeaderRecoveryState: -1}
+			change := records.PartitionChangeRecord{TopicID: topicID, Leader: sameLeader, LeaderRecoveryState: -1}
+			change.EligibleLeaderReplicas = []int32{2}
 			s.writeVersion(withELR, &change)
 			s.elect(0)
 			change.EligibleLeaderReplicas = []int32{}
