@@ -210,7 +210,7 @@ func crashCases(deep bool) (all []crashtest.Case[used]) {
 			all = append(all, crashCase(c.name+", rare recovery points", rare, c.before, c.do))
 		}
 	}
-	pads := Config{SegmentBytes: 2000, IndexIntervalBytes: 300, PadBytes: 2048}
+	pads := Config{SegmentBytes: 2000, IndexIntervalBytes: 300, PadBytes: 1536}
 	return append(all,
 		crashCase("overwrite padding", pads, one, list(tData(1, 400), tData(1, 20), tData(1, 500), tFlush)),
 		crashCase("roll with padding", pads, list(tChange(1), tData(1, 900), tFlush), list(tData(1, 1100), tFlush)),

@@ -448,7 +448,7 @@ var testConfigs = []Config{
 	{SegmentBytes: 2000, RecoveryPointBytes: 1, IndexIntervalBytes: 300},
 	{SegmentBytes: 2000, IndexIntervalBytes: 1},
 	{SegmentBytes: 1 << 20, RecoveryPointBytes: 1500},
-	{SegmentBytes: 2000, PadBytes: 2048},
+	{SegmentBytes: 2000, PadBytes: 1536},
 }
 
 func TestModel(t *testing.T) {

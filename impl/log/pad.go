@@ -10,7 +10,7 @@ import "bytes"
 // of the log (FileLogInputStream.nextBatch). Zeros would make Kafka throw an exception.
 const padByte = 0x7f
 
-// unpaddedTail is the number of bytes at the end of a full segment in which no padding begins.
+// unpaddedTail is the number of bytes at the end of a full segment that no padding reaches.
 const unpaddedTail = 256 << 10
 
 // IsPadding reports whether rest, the bytes after a segment's last batch, is only padding.
@@ -26,14 +26,15 @@ func (l *Log) pad(seg *segment, n int64) error {
 		return nil
 	}
 	// Removing the padding would cost the roll a flush of its own.
-	if rollsSoon := l.cfg.SegmentBytes-end < min(l.cfg.SegmentBytes/8, unpaddedTail); rollsSoon {
+	padded := end + block - end%block
+	if rollsSoon := l.cfg.SegmentBytes-padded < min(l.cfg.SegmentBytes/8, unpaddedTail); rollsSoon {
 		return nil
 	}
-	padding := bytes.Repeat([]byte{padByte}, int(block-end%block))
+	padding := bytes.Repeat([]byte{padByte}, int(padded-end))
 	if _, err := seg.file.WriteAt(padding, end); err != nil {
 		return err
 	}
-	seg.padded = end + int64(len(padding))
+	seg.padded = padded
 	return nil
 }
 

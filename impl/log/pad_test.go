@@ -53,6 +53,23 @@ func TestPadding(t *testing.T) {
 	}
 }
 
+// A truncation would cost the roll a flush.
+func TestSmallBatchesLeaveNoPaddingForTheRoll(t *testing.T) {
+	for _, segmentBytes := range []int64{1 << 10, 4 << 10, 5000, 8 << 10, 20_000} {
+		d := fs.NewDouble()
+		l, _, err := Open(d, testDir, Config{SegmentBytes: segmentBytes, PadBytes: 4096})
+		require.NoError(t, err)
+		d.Fail(func(op fs.Op) (none fs.Fault) {
+			require.NotEqual(t, fs.OpTruncate, op.Kind, "segments of %d bytes", segmentBytes)
+			return none
+		})
+		for len(l.segments) < 3 {
+			_, err = l.AppendData(1, values(1), 0)
+			require.NoError(t, err)
+		}
+	}
+}
+
 // Bytes that look like padding must not hide the loss of flushed batches.
 func TestPaddingOverFlushedData(t *testing.T) {
 	d := fs.NewDouble()

@@ -34,7 +34,7 @@ const sweptLog = "/d/" + logDir + "/"
 func sweptConfig(disk fs.FS, machine Machine) Config {
 	return Config{
 		ID: 1, Dir: "/d", FS: disk, ClusterID: "4L6g3nShT-eMCtK--X86sw", Voters: []Voter{{ID: 1, Addr: "127.0.0.1:1"}}, Machine: machine,
-		Core: core.Config{MaxPendingAppends: 10}, Log: log.Config{SegmentBytes: 400, PadBytes: 512},
+		Core: core.Config{MaxPendingAppends: 10}, Log: log.Config{SegmentBytes: 600, PadBytes: 512},
 	}
 }
 
@@ -83,7 +83,7 @@ func sweptDirectories(t *testing.T) (crashed, stopped map[string][]byte, acknowl
 	require.NoError(t, err)
 	_, err = n.TrimTo(context.Background(), n.State().Applied, write)
 	require.NoError(t, err)
-	add(1)
+	add(4) // they fill the first segment
 	require.NoError(t, n.Close())
 	start()
 	add(2) // in the second segment
@@ -96,6 +96,8 @@ func sweptDirectories(t *testing.T) (crashed, stopped map[string][]byte, acknowl
 	}, time.Minute, 10*time.Millisecond, "an idle node saves its offsets")
 	add(2)
 	crashed = readAll(t, disk.Clone().Crash(fs.KeepNone))
+	second := crashed[sweptLog+"00000000000000000007.log"]
+	require.Len(t, second, 512, "the second segment is padded")
 	for _, name := range []string{sweptLog + "committed", sweptLog + log.PointFile} {
 		crashed[name] = saved[name] // restore the earlier file, so the result does not depend on timing
 	}

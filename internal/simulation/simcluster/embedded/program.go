@@ -126,6 +126,9 @@ func (e *Program) config(n *simcluster.Node, m *machine) replicated.Config {
 		Tune: func(cfg *node.Config) {
 			cfg.Host, cfg.Core = m.process.Host, e.tuning
 			cfg.Log.SegmentBytes, cfg.Retention = e.logBytes, snapshot.Retention{MaxBytes: 2 * e.logBytes, MaxMs: -1}
+			if e.logBytes <= 4<<10 {
+				cfg.Log.PadBytes = e.logBytes / 2 // a segment of one block is never padded
+			}
 			cfg.Trace, cfg.TraceCalls, cfg.TraceKey = m.trace, e.traceCalls, []byte(simcluster.TraceKey)
 			cfg.Observer = &commitTimer{c: e.c} // Config.Metrics replaces it
 		},
