@@ -142,12 +142,15 @@ func slowFlushes(latest []disk.Timing, limit time.Duration) string {
 		len(latest), limit/4, last.Took.Round(time.Millisecond))
 }
 
-// noteShortage reports an operation that waits for descriptors or space, or a background write that keeps failing. It
-// returns the cause, or "".
+// noteShortage reports an operation that waits for descriptors or space, or a background write or a listener that keeps
+// failing for lack of them. It returns the cause, or "".
 func (n *Node) noteShortage() (cause string) {
 	err := n.disk.Shortage()
 	if failed := n.loop.CheckpointError(); err == nil && disk.IsShortage(failed) {
 		err = failed
+	}
+	if failed := n.server.AcceptError(); err == nil && disk.IsShortage(failed) {
+		err = failed // without clients, the node may never need another file
 	}
 	var full, descriptors string
 	if disk.LacksSpace(err) {

@@ -148,6 +148,22 @@ func TestLeaderWithoutDescriptorsHandsOver(t *testing.T) {
 	})
 }
 
+func TestIdleLeaderThatCannotAcceptHandsOver(t *testing.T) {
+	onDamageable(t, 3, nil, func(c *damageable) {
+		c.add(1, 1)
+		time.Sleep(5 * time.Second) // the leader saves its offsets, and then needs no file
+		c.computers[1].LimitDescriptors(0, node.DefaultShortageTimeout/2)
+		conn, err := c.processes[2].Host.Dial(c.within(time.Second), "tcp", c.addr(1))
+		require.NoError(c.t, err)
+		defer conn.Close()
+		time.Sleep(time.Second)
+		require.Contains(c.t, c.nodes[1].Status().Trouble, "the node waits for file descriptors: accept")
+		time.Sleep(node.DefaultShortageTimeout / 3)
+		require.Contains(c.t, []int{2, 3}, c.nodes[2].Status().Leader)
+		c.requireCurrent(1)
+	})
+}
+
 func TestLeaderThatCannotConnectStepsDown(t *testing.T) {
 	a := new(ailments)
 	var mu sync.Mutex

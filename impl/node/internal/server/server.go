@@ -92,6 +92,7 @@ type Server struct {
 	unsent         atomic.Int64 // unread bytes of responses
 	refused        [Refusals]atomic.Uint64
 	loggedAt       [Refusals]atomic.Int64 // in nanoseconds since 1970
+	failedAccept   atomic.Pointer[failedAccept]
 }
 
 // New returns a server without listeners.
@@ -146,6 +147,20 @@ func (s *Server) Serve(socket net.Listener, l Listener) {
 	s.Accept(socket, 0, func(conn net.Conn) { s.serve(conn, &l) })
 }
 
+type failedAccept struct {
+	err error
+	at  time.Time
+}
+
+// AcceptError returns the error with which a listener has just failed to accept a connection, or nil.
+func (s *Server) AcceptError() error {
+	const recent = 250 * time.Millisecond // a listener that keeps failing does so far more often
+	if failed := s.failedAccept.Load(); failed != nil && time.Since(failed.at) < recent {
+		return failed.err
+	}
+	return nil
+}
+
 // Accept calls serve for each connection, for at most limit at a time unless limit is 0. It returns
 // when the node has stopped and the listener is closed, so that its port is free.
 func (s *Server) Accept(l net.Listener, limit int, serve func(net.Conn)) {
@@ -159,6 +174,7 @@ func (s *Server) Accept(l net.Listener, limit int, serve func(net.Conn)) {
 			if s.group.Ctx.Err() != nil {
 				return
 			}
+			s.failedAccept.Store(&failedAccept{err, time.Now()})
 			select { // for example, out of file descriptors
 			case <-time.After(10 * time.Millisecond):
 				continue
