@@ -82,11 +82,8 @@ func Heal(ctx context.Context, cfg node.Config, o HealOptions) (repaired bool, e
 
 // heal implements Heal, but fails at the first shortage of descriptors or space.
 func heal(ctx context.Context, cfg node.Config, dir directory, o HealOptions) (repaired bool, err error) {
-	if _, err := dir.fsys.List(dir.path); shortageCause(err) != "" {
-		return false, err
-	}
-	if !dir.mayNeedRepair(cfg) {
-		return false, nil
+	if first := newHealer(cfg, dir, o); !first.dir.mayNeedRepair(first.cfg) {
+		return false, first.files.end()
 	}
 	if !cfg.Locked {
 		unlock, err := cfg.System().Lock(dir.path)
@@ -127,6 +124,8 @@ type healer struct {
 	cfg node.Config
 	dir directory
 	log *slog.Logger
+	// files is the file system of cfg and dir.
+	files *examinedFS
 
 	inspection
 	own     *replica
@@ -143,7 +142,9 @@ func loggerOf(cfg node.Config) *slog.Logger {
 }
 
 func newHealer(cfg node.Config, dir directory, o HealOptions) *healer {
-	h := &healer{HealOptions: o, cfg: cfg, dir: dir, log: loggerOf(cfg)}
+	files := &examinedFS{FS: dir.fsys}
+	cfg.FS, dir.fsys = files, files
+	h := &healer{HealOptions: o, cfg: cfg, dir: dir, log: loggerOf(cfg), files: files}
 	for _, v := range cfg.Voters {
 		if v.ID != cfg.ID {
 			h.learn(v.Addr)
@@ -166,20 +167,30 @@ func (h *healer) fetchTimeout() time.Duration {
 	return time.Duration(h.cfg.Core.WithTimes().FetchTimeout) * time.Millisecond
 }
 
-func (h *healer) run(ctx context.Context) (repaired bool, err error) {
+// examine restores the small files, looks for other damage, and reads what that has left.
+func (h *healer) examine(ctx context.Context) error {
 	if usable, err := h.restoreSmallFiles(ctx); !usable || err != nil {
-		return false, err
+		return err
 	}
 	if err := h.inspect(); h.damage == nil || err != nil {
+		return err
+	}
+	return h.readOwn()
+}
+
+func (h *healer) run(ctx context.Context) (repaired bool, err error) {
+	err = h.examine(ctx)
+	if shortage := h.files.end(); shortage != nil {
+		h.inspection = inspection{} // the findings may be wrong
+		return false, shortage
+	}
+	if h.damage == nil || err != nil {
 		return false, err
 	}
 	if deadline, ok := ctx.Deadline(); ok && h.torn { // the node must still have time to start
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, time.Until(deadline)/2)
 		defer cancel()
-	}
-	if err := h.readOwn(); err != nil {
-		return false, err
 	}
 	h.report("it is being repaired")
 	chosen, err := h.search(ctx)

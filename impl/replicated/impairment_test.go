@@ -137,6 +137,64 @@ func TestRepairOutlastsAFullDisk(t *testing.T) {
 	})
 }
 
+// briefShortage lacks a descriptor for one operation, after it has allowed a number of them.
+type briefShortage struct {
+	fs.FS
+	allowed *atomic.Int64
+}
+
+func (d briefShortage) Open(name string) (fs.File, error) {
+	if d.allowed.Add(-1) == -1 {
+		return nil, syscall.EMFILE
+	}
+	return d.FS.Open(name)
+}
+
+func (d briefShortage) List(dir string) ([]string, error) {
+	if d.allowed.Add(-1) == -1 {
+		return nil, syscall.EMFILE
+	}
+	return d.FS.List(dir)
+}
+
+func TestRepairOutlastsAShortageAtEachOperation(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
+	onDamageable(t, 3, nil, func(c *damageable) {
+		c.add(1, 10)
+		c.requireCurrent(2, 3)
+		c.close(3)
+		c.flip(3, ".log", 0.5)
+		c.remove(3, "quorum-state")
+		damaged := fs.NewDouble()
+		check(simhost.Copy(damaged, dataDir, c.disk(3), dataDir))
+
+		operations := int64(0)
+		for finished := false; !finished; operations++ {
+			check(fs.RemoveAll(c.disk(3), dataDir))
+			check(simhost.Copy(c.disk(3), dataDir, damaged, dataDir))
+			allowed := new(atomic.Int64)
+			allowed.Store(operations)
+			cfg := c.config(3)
+			tune := cfg.Tune
+			cfg.Tune = func(cfg *node.Config) {
+				tune(cfg)
+				cfg.FS = briefShortage{cfg.Host.FS, allowed}
+			}
+			var err error
+			if c.nodes[3], err = replicated.Open(c.within(time.Minute), cfg); err != nil {
+				require.ErrorIs(c.t, err, syscall.EMFILE, "after %d operations", operations)
+				require.NoError(c.t, c.open(time.Minute, 3))
+			}
+			finished = allowed.Load() >= 0
+			c.requireIntact(3)
+			c.close(3)
+		}
+		require.Greater(c.t, operations, int64(30))
+	})
+}
+
 func TestLeaderWithoutDescriptorsHandsOver(t *testing.T) {
 	a := new(ailments)
 	onDamageable(t, 3, ailing(a, prometheus.NewRegistry()), func(c *damageable) {

@@ -210,6 +210,7 @@ var Flushes = []Flush{
 	{Site: "impl/kraftd/clusterid.go: fsys.SyncDir(dir)", Reason: "if the file reappears, the next process deletes it again"},
 	{Site: "impl/kraftd/voting.go: fsys.SyncDir(dir)", Reason: "a marker file is not replica state; TestFirstStartInterrupted needs the one for formatting"},
 	{Site: "impl/node/internal/disk/disk.go: d.inner.SyncDir(dir)", Reason: "forwards a flush whose caller is listed in this table"},
+	{Site: "impl/recovery/shortage.go: e.FS.SyncDir(dir)", Reason: "forwards a flush whose caller is listed in this table"},
 	{Site: "impl/setup/files.go: w.File.Sync()", Reason: "forwards a flush whose caller is listed in this table"},
 	{Site: "impl/setup/files.go: f.FS.SyncDir(dir)", Reason: "forwards a flush whose caller is listed in this table"},
 	{Site: "impl/snapshot/receive.go: p.file.Sync()", Reason: "Freeze also flushes; this background flush only makes Freeze faster"},
