@@ -187,7 +187,7 @@ func TestFlushedRecordsAreProtectedWithoutTheCommittedFile(t *testing.T) {
 	delete(files, sweptLog+"committed")
 	segments := slices.DeleteFunc(slices.Sorted(maps.Keys(files)), func(name string) bool { return !strings.HasSuffix(name, ".log") })
 	last := segments[len(segments)-1]
-	files[last] = files[last][:strings.Index(string(files[last]), "value 4")]
+	files[last] = files[last][:strings.Index(string(files[last]), "value 7")]
 	_, err := recoverFrom(t, files)
 	require.ErrorContains(t, err, last)
 	require.ErrorContains(t, err, "docs/recovery.md")
