@@ -2,6 +2,7 @@ package replicated_test
 
 import (
 	"context"
+	"io"
 	"net"
 	"os"
 	"sync"
@@ -19,7 +20,7 @@ import (
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
-// ailingDisk lacks descriptors, or flushes slowly, while a test says so.
+// ailingDisk lacks descriptors, or flushes slowly or not at all, while a test says so.
 type ailingDisk struct {
 	fs.FS
 	*ailments
@@ -27,6 +28,7 @@ type ailingDisk struct {
 
 type ailments struct {
 	noDescriptors atomic.Bool
+	flushFails    atomic.Bool
 	flushTime     atomic.Int64
 }
 
@@ -53,6 +55,9 @@ type ailingFile struct {
 func (f ailingFile) Sync() error {
 	for began := time.Now(); time.Since(began) < time.Duration(f.flushTime.Load()); {
 		time.Sleep(10 * time.Millisecond)
+	}
+	if f.flushFails.Load() {
+		return syscall.EIO
 	}
 	return f.File.Sync()
 }
@@ -120,6 +125,34 @@ func TestLastingShortageStopsTheNode(t *testing.T) {
 		_, err := c.nodes[1].Apply(c.within(2*node.DefaultShortageTimeout), make([]byte, 10_000))
 		require.ErrorIs(c.t, err, replicated.ErrStopped)
 		require.ErrorIs(c.t, c.nodes[1].Err(), syscall.ENOSPC)
+	})
+}
+
+// failsWhileRestoring is a counter with a slow Restore, during which the disk fails.
+type failsWhileRestoring struct {
+	counter
+	disk *ailments
+}
+
+func (m *failsWhileRestoring) Restore(r io.Reader) error {
+	m.disk.flushFails.Store(true)
+	time.Sleep(10 * time.Second)
+	return m.counter.Restore(r)
+}
+
+// The caller of a failed Open has no node to ask for the cause.
+func TestOpenReturnsTheCauseWhileTheMachineIsBusy(t *testing.T) {
+	a := new(ailments)
+	onDamageable(t, 1, ailing(a, prometheus.NewRegistry()), func(c *damageable) {
+		c.add(1, 3)
+		require.NoError(c.t, c.nodes[1].Snapshot(c.within(time.Minute)))
+		c.close(1)
+		cfg := c.config(1)
+		cfg.Machine = &failsWhileRestoring{disk: a}
+		_, err := replicated.Open(c.within(time.Minute), cfg)
+		time.Sleep(10 * time.Second) // Restore returns
+		require.ErrorContains(c.t, err, "still closing")
+		require.ErrorIs(c.t, err, syscall.EIO)
 	})
 }
 

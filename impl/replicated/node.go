@@ -96,7 +96,7 @@ func (n *Node) closeWithin(ctx context.Context) error {
 	case <-n.done:
 		return n.Err()
 	case <-ctx.Done():
-		return fmt.Errorf("the node is still closing: %w", ctx.Err())
+		return errors.Join(n.Err(), fmt.Errorf("the node is still closing: %w", ctx.Err()))
 	}
 }
 
