@@ -153,13 +153,14 @@ func (a *applier) catchUp() (next time.Duration, err error) {
 // catchUpTo applies the records that are committed in s.
 func (a *applier) catchUpTo(s *loop.State) error {
 	if applied := a.applied.Load(); applied < 0 || applied < int64(s.LogStart) {
+		var err error
 		if s.Snapshot == core.NoSnapshot {
-			if err := a.loadBootstrap(); err != nil {
-				return err
-			}
-			a.applied.Store(0)
-		} else if err := a.load(s.Snapshot); err != nil {
-			return err
+			err = a.loadBootstrap(s)
+		} else {
+			err = a.load(s.Snapshot)
+		}
+		if wasReplaced := a.applied.Load() < 0; err != nil || wasReplaced {
+			return err // the machine must get its first state before any other call
 		}
 		a.release()
 	}
@@ -235,8 +236,10 @@ func batchOf(b log.Batch, records []Record) (Batch, error) {
 func (a *applier) load(id core.SnapshotID) error {
 	r, err := snapshot.Open(a.n.fsys, a.n.logDir(), stored(id))
 	if err != nil {
-		if latest := a.n.loop.State().Snapshot; errors.Is(err, fs.ErrNotExist) && latest != id {
-			return nil // replaced by a newer one, which the state already shows
+		// The log start moves before a snapshot is deleted, and the state may change only after that.
+		replaced := a.n.storage.Log().StartOffset() > int64(id.End) || a.n.loop.State().Snapshot != id
+		if errors.Is(err, fs.ErrNotExist) && replaced {
+			return nil // the next state shows the newer one
 		} else if errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("%w: %w", a.n.missingSnapshot(stored(id)), err)
 		}
@@ -270,13 +273,17 @@ func (a *applier) load(id core.SnapshotID) error {
 
 // loadBootstrap passes the zero checkpoint to the machine, if there is one. Before KIP-1170 it was
 // loaded like any other snapshot.
-func (a *applier) loadBootstrap() error {
+func (a *applier) loadBootstrap(s *loop.State) error {
 	bootstrapper, ok := a.machine.(Bootstrapper)
 	if !ok && !a.n.cfg.LoadsZeroAsSnapshot {
+		a.applied.Store(0)
 		return nil
 	}
 	r, err := snapshot.Open(a.n.fsys, a.n.logDir(), snapshot.ID{})
 	if errors.Is(err, fs.ErrNotExist) {
+		if replaced := a.n.storage.Log().StartOffset() > int64(s.LogStart); !replaced {
+			a.applied.Store(0)
+		}
 		return nil
 	}
 	if err != nil {
@@ -290,6 +297,7 @@ func (a *applier) loadBootstrap() error {
 	if err := a.call(func() error { return load(r) }); err != nil {
 		return fmt.Errorf("load the zero checkpoint %s: %w", path.Join(a.n.logDir(), r.ID().FileName()), err)
 	}
+	a.applied.Store(0)
 	return nil
 }
 

@@ -6,8 +6,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
+	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -107,6 +110,63 @@ func TestZeroCheckpoint(t *testing.T) {
 	require.NoFileExists(t, zero)
 	check(0)
 	require.Equal(t, []string{"a", "b", "c", "d"}, func() []string { c.append("e"); return of.texts()[:4] }())
+}
+
+// lateApplier lets the applier open a snapshot only after that has been deleted.
+type lateApplier struct {
+	fs.FS
+	snapshot string
+}
+
+func (d lateApplier) Open(name string) (fs.File, error) {
+	waits := name == d.snapshot && strings.Contains(string(debug.Stack()), "(*applier)")
+	for end := time.Now().Add(time.Minute); waits && fs.Exists(d.FS, name) && time.Now().Before(end); {
+		time.Sleep(time.Millisecond)
+	}
+	return d.FS.Open(name)
+}
+
+// Remove returns late, so the node's state still shows the deleted snapshot for a while.
+func (d lateApplier) Remove(name string) error {
+	defer time.Sleep(10 * time.Millisecond)
+	return d.FS.Remove(name)
+}
+
+// earlyLeader notes whether it has heard of a leader before it had a state.
+type earlyLeader struct {
+	bootstrapJournal
+	early atomic.Bool
+}
+
+func (m *earlyLeader) LeaderChange(Leadership) {
+	if len(m.loaded()) == 0 {
+		m.early.Store(true)
+	}
+}
+
+// The leader's snapshot may replace the zero checkpoint, or an older snapshot, just before the machine loads that.
+func TestSnapshotIsReplacedBeforeItIsLoaded(t *testing.T) {
+	c := newSteadyCluster(t, 1, false, func(cfg *Config) {
+		cfg.Machine, cfg.Snapshots = new(journal), snapshot.Policy{MaxBytes: 1}
+		cfg.Retention, cfg.CatchUpBytes = snapshot.Retention{MaxBytes: 1, MaxMs: -1}, -1
+	})
+	dir := filepath.Join(c.dir, "observer")
+	replaced := writeZero(t, dir, "first")
+	for _, value := range []string{"a", "b"} {
+		end := c.nodes[c.leader()].State().LogEnd
+		require.Eventually(t, func() bool { c.append(value); return c.nodes[0].State().LogStart > end }, time.Minute, time.Millisecond)
+		m, cfg := new(earlyLeader), c.config(0)
+		cfg.ID, cfg.Dir, cfg.Trace, cfg.Machine, cfg.Snapshots = 9, dir, "", m, snapshot.Policy{}
+		cfg.FS = lateApplier{fs.OS{}, replaced}
+		n, err := Start(cfg)
+		require.NoError(t, err)
+		t.Cleanup(n.Kill)
+		require.Eventually(t, func() bool { return n.Stopping() || len(m.loaded()) > 0 }, time.Minute, time.Millisecond)
+		require.NoError(t, n.Close())
+		require.False(t, m.early.Load())
+		require.NoFileExists(t, replaced)
+		replaced = filepath.Join(dir, logDir, stored(n.State().Snapshot).FileName())
+	}
 }
 
 // A damaged zero checkpoint stops the node, because it may be the only copy of its records.
