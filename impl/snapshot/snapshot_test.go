@@ -310,3 +310,29 @@ func BenchmarkRead(b *testing.B) { // one pass over 20 MB
 		}
 	}
 }
+
+// The directory is flushed after the rename, so that failure leaves a file under the snapshot's name.
+func TestAbortAfterAFailedFlushOfTheDirectory(t *testing.T) {
+	d, id := fs.NewDouble(), ID{End: 5, Epoch: 1}
+	require.NoError(t, d.Mkdir("/d"))
+	fail := func(w *Writer, err error) {
+		require.NoError(t, err)
+		d.Fail(func(op fs.Op) (fault fs.Fault) {
+			if op.Kind == fs.OpSyncDir {
+				fault = fs.Error
+			}
+			return fault
+		})
+		defer d.Fail(nil)
+		require.ErrorContains(t, w.Freeze(), "flush directory")
+		require.NoError(t, w.Abort())
+	}
+	fail(Create(d, "/d", id, 0))
+	w, err := Create(d, "/d", id, 0)
+	require.NoError(t, err)
+	require.NoError(t, w.Freeze())
+	fail(Replace(d, "/d", id, 0))
+	ids, err := List(d, "/d")
+	require.NoError(t, err)
+	require.Equal(t, []ID{id}, ids, "a replacement must not remove the only copy")
+}

@@ -23,6 +23,7 @@ type Writer struct {
 	timestamp int64
 	next      int64 // offset in the snapshot of the next record
 	batch     log.Builder
+	isNew     bool // it replaces no snapshot
 }
 
 // Create begins a snapshot in a directory. The lastTimestamp is the timestamp of the last record that the snapshot
@@ -39,7 +40,11 @@ func Create(fsys fs.FS, dir string, id ID, lastTimestamp int64, voters ...log.Co
 			return nil, fmt.Errorf("create snapshot %s: %w", id, fs.ErrExist)
 		}
 	}
-	return Replace(fsys, dir, id, lastTimestamp, voters...)
+	w, err := Replace(fsys, dir, id, lastTimestamp, voters...)
+	if err == nil {
+		w.isNew = true
+	}
+	return w, err
 }
 
 // Replace is like Create, but Freeze replaces any existing snapshot with the same id. A reader that has the old
@@ -114,8 +119,12 @@ func (w *Writer) Freeze() error {
 	if err := w.write(log.AppendSnapshotFooterBatch(nil, w.next, w.id.Epoch, w.timestamp)); err != nil {
 		return err
 	}
-	return w.freeze()
+	err := w.freeze()
+	if renamed := w.gone; err != nil && renamed && w.isNew {
+		w.name, w.gone = path.Join(w.dir, w.id.FileName()), false // Abort removes it, or another attempt would find it
+	}
+	return err
 }
 
-// Abort stops writing and removes the file. After Freeze it does nothing.
+// Abort stops writing and removes the file. After a successful Freeze it does nothing.
 func (w *Writer) Abort() error { return w.discard() }
