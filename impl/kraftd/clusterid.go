@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/quorate/quorate/impl/brokers"
@@ -30,7 +31,13 @@ type discovery struct {
 	node  *node.Node
 	// controllers is the node's state machine, or nil if it replicates plain values.
 	controllers *controller.Controller
+	// adopting is set once a directory may have the learned id.
+	adopting atomic.Bool
 }
+
+// errAdopting means that the leader changed while the node wrote its cluster id. The directories then decide whether the log
+// is kept, as after a crash.
+var errAdopting = errors.New("the node has stopped while it wrote its cluster id")
 
 // controller creates the node's state machine.
 func (d *discovery) controller(decided func(waited, took time.Duration)) *controller.Controller {
@@ -101,6 +108,7 @@ func (d *discovery) fsys() fs.FS {
 // the node. The state machine blocks until learn returns.
 func (d *discovery) learn(id string) error {
 	<-d.begun
+	d.adopting.Store(true)
 	if d.o.file != nil {
 		if err := d.o.persist(d.fsys(), metaprops.Adopting(d.o.dirs, id), d.log); err != nil {
 			return fmt.Errorf("persist cluster id %q: %w", id, err)

@@ -2,8 +2,10 @@ package kraftd
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -59,5 +61,64 @@ unstable.feature.versions.enable=true`
 		require.Contains(t, log.String(), "cause=disk-full")
 		require.Contains(t, log.String(), "learned the cluster id")
 		require.NotContains(t, log.String(), "offline")
+	})
+}
+
+// slowProperties calls a function once, before a node that has a log replaces its meta.properties.
+type slowProperties struct {
+	fs.FS
+	meanwhile func()
+}
+
+func (f slowProperties) Rename(from, to string) error {
+	if to == "/data/"+metaprops.FileName && fs.Exists(f.FS, "/data/"+metadata.LogDir+"/quorum-state") {
+		f.meanwhile()
+	}
+	return f.FS.Rename(from, to)
+}
+
+func TestLeaderChangesWhileTheClusterIDIsWritten(t *testing.T) {
+	const settings = `node.id=%d
+process.roles=controller
+controller.listener.names=CONTROLLER
+listeners=CONTROLLER://n%[1]d.test:9093
+%s
+log.dirs=/data
+unstable.feature.versions.enable=true`
+	simulate(t, func(t *testing.T) {
+		world := simhost.NewWorld(1, simhost.Hardware{Latency: time.Millisecond, Window: 1 << 20})
+		var voters []*simhost.Computer
+		pauseEachVoter := sync.OnceFunc(func() {
+			for _, c := range voters {
+				c.Inject(simhost.Paused, 8*time.Second)
+				time.Sleep(10 * time.Second)
+			}
+		})
+		var log strings.Builder // of node 4, which is an observer
+		for id := 1; id <= 4; id++ {
+			quorum := "controller.quorum.voters=1@n1.test:9093,2@n2.test:9093,3@n3.test:9093\nquorate.unformatted.voters=true"
+			if id == 4 {
+				quorum = "controller.quorum.bootstrap.servers=n1.test:9093,n2.test:9093,n3.test:9093"
+			}
+			c := world.NewComputer(fmt.Sprintf("n%d.test", id))
+			require.NoError(t, fs.WriteFile(c.Disk(), "/settings", fmt.Appendf(nil, settings, id, quorum)))
+			p := c.Start()
+			time.AfterFunc(45*time.Second, p.Kill)
+			h, cmd := *p.Host, StartCommand()
+			cmd.SetContext(host.NewContext(context.Background(), &h))
+			if id < 4 {
+				voters = append(voters, c)
+				go cmdline.Run(cmd, []string{"--config", "/settings"}, io.Discard, io.Discard)
+			} else {
+				h.FS = slowProperties{h.FS, pauseEachVoter}
+				cmdline.Run(cmd, []string{"--config", "/settings"}, io.Discard, &log)
+			}
+		}
+		time.Sleep(time.Minute) // for their other goroutines
+		synctest.Wait()
+		require.Contains(t, log.String(), "the leader changed before the cluster id was known")
+		require.Equal(t, 1, strings.Count(log.String(), "learned the cluster id"), log.String())
+		require.NotContains(t, log.String(), "restarting with an empty log")
+		require.Contains(t, log.String(), "incarnation=2")
 	})
 }

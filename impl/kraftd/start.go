@@ -77,8 +77,12 @@ func (o *options) start(stdout, stderr io.Writer) error {
 		go watch.run(ended)
 	}
 	err := o.run(log, signals, stdout, nil)
-	for errors.Is(err, node.ErrDamaged) {
-		err = o.run(log, signals, stdout, err)
+	for errors.Is(err, node.ErrDamaged) || errors.Is(err, errAdopting) {
+		damage := err
+		if errors.Is(err, errAdopting) {
+			damage = nil
+		}
+		err = o.run(log, signals, stdout, damage)
 	}
 	if err == nil || errors.Is(err, errInterrupted) {
 		return nil
@@ -245,7 +249,10 @@ func (o *options) serve(log *slog.Logger, tracker *metrics.Tracker, record *reco
 			err = nil // the next start repairs the directory
 		}
 	case <-n.Done():
-		err = n.Err()
+		if err = n.Err(); errors.Is(err, node.ErrOtherLeader) && d.adopting.Load() {
+			log.Warn("restarting with the cluster id of the directories", "why", err)
+			return errAdopting
+		}
 	}
 	if errors.Is(err, node.ErrDamaged) {
 		log.Warn("restarting for a repair", "error", err)
