@@ -119,6 +119,21 @@ func TestBriefShortages(t *testing.T) {
 	}
 }
 
+func TestStalledMachineDoesNotHideAShortage(t *testing.T) {
+	machine := new(faulty)
+	prepare := func(c *damageable) { c.tune = func(cfg *replicated.Config) { cfg.Machine = machine } }
+	onDamageable(t, 1, prepare, func(c *damageable) {
+		entered, release := machine.hang(c.t, "Apply")
+		defer release()
+		go c.nodes[1].Apply(c.within(time.Minute), []byte("1"))
+		<-entered
+		c.computers[1].Inject(simhost.FullDisk, time.Minute)
+		_, err := c.nodes[1].Apply(c.within(5*time.Second), make([]byte, 10_000))
+		require.Error(c.t, err)
+		require.Regexp(c.t, "^the node waits for space.*; the state machine is more than 2s behind", c.nodes[1].Status().Trouble)
+	})
+}
+
 func TestLastingShortageStopsTheNode(t *testing.T) {
 	onDamageable(t, 1, ailing(new(ailments), prometheus.NewRegistry()), func(c *damageable) {
 		c.computers[1].Inject(simhost.FullDisk, time.Hour)

@@ -112,7 +112,11 @@ func (n *Node) Lags(ctx context.Context) ([]Lag, error) {
 }
 
 func (n *Node) trouble() string {
-	return cmp.Or(n.machineTrouble(), n.node.Trouble(), n.observerTrouble())
+	stall := n.machineTrouble()
+	if impaired := n.node.now().Impairments(); stall != "" && len(impaired) > 0 {
+		return impaired[0].Text + "; " + stall // a machine that waits for the node's disk is not at fault
+	}
+	return cmp.Or(stall, n.node.Trouble(), n.observerTrouble())
 }
 
 // observerTrouble reports a voter that is configured as an observer.

@@ -221,6 +221,12 @@ func (b *lockedBuffer) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
+func (b *lockedBuffer) String() string {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return string(b.text)
+}
+
 func TestLoggerAndMetrics(t *testing.T) {
 	t.Parallel()
 	var logged lockedBuffer

@@ -54,7 +54,7 @@ func onDamageable(t *testing.T, size int, prepare, test func(c *damageable)) {
 			}
 			c.close(c.ids()...)
 			if t.Failed() {
-				t.Logf("%s", c.logs.text)
+				t.Log(c.logs.String())
 			}
 		}()
 		for id := 1; id <= size; id++ {
