@@ -64,6 +64,38 @@ unstable.feature.versions.enable=true`
 	})
 }
 
+func TestRepairBeforeTheClusterIDIsStored(t *testing.T) {
+	const settings = `node.id=1
+process.roles=controller
+controller.listener.names=CONTROLLER
+listeners=CONTROLLER://a.test:9093
+controller.quorum.voters=1@a.test:9093
+log.dirs=/data,/more
+quorate.unformatted.voters=true
+unstable.feature.versions.enable=true`
+	simulate(t, func(t *testing.T) {
+		c := simhost.NewWorld(1, simhost.Hardware{Window: 1 << 20}).NewComputer("a.test")
+		require.NoError(t, fs.WriteFile(c.Disk(), "/settings", []byte(settings)))
+		run := func(wrap func(*simhost.Process) fs.FS) string {
+			p := c.Start()
+			time.AfterFunc(15*time.Second, p.Kill)
+			h, cmd := *p.Host, StartCommand()
+			h.FS = wrap(p)
+			cmd.SetContext(host.NewContext(context.Background(), &h))
+			var log strings.Builder
+			cmdline.Run(cmd, []string{"--config", "/settings"}, io.Discard, &log)
+			time.Sleep(time.Minute) // for its other goroutines
+			synctest.Wait()
+			return log.String()
+		}
+		run(func(p *simhost.Process) fs.FS { return slowProperties{p.Host.FS, p.Kill} }) // only /more gets the id
+		require.NoError(t, fs.WriteFile(c.Disk(), "/data/"+metadata.LogDir+"/quorum-state", []byte("damaged")))
+		log := run(func(p *simhost.Process) fs.FS { return p.Host.FS })
+		require.Contains(t, log, "restored a damaged file")
+		require.Contains(t, log, "incarnation=2")
+	})
+}
+
 // slowProperties calls a function once, before a node that has a log replaces its meta.properties.
 type slowProperties struct {
 	fs.FS

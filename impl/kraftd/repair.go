@@ -54,6 +54,12 @@ func (o *options) healUntil(ctx context.Context, log *slog.Logger, wasRunning bo
 	defer status.close()
 	restored := false
 	options := recovery.HealOptions{Trouble: status.set, Restored: func(string) { restored = true }}
+	if o.file != nil {
+		options.ClusterID = func() string {
+			d, _ := o.decide(Directories(o.file)) // claim reports any error that outlasts the repair
+			return d.ClusterID
+		}
+	}
 	repaired, err := recovery.Heal(ctx, cfg, options)
 	if err != nil {
 		return err

@@ -34,6 +34,9 @@ type HealOptions struct {
 	// CanLoad reports whether the node's machine can continue from a snapshot, or from an empty log if that is nil. Before
 	// the damage, the node's log started at or below logStart. By default the machine can load any snapshot.
 	CanLoad func(latest *snapshot.Reader, logStart int64) bool
+	// ClusterID is called if meta.properties has no cluster id. It returns the id with which the node will start, or "".
+	// Without an id, nothing is repaired.
+	ClusterID func() string
 }
 
 const (

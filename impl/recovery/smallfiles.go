@@ -72,6 +72,9 @@ func (h *healer) restoreSmallFiles(ctx context.Context) (usable bool, err error)
 	}
 	if h.cfg.Properties != "" {
 		meta, err := metaprops.Read(d.fsys, d.path)
+		if err == nil && meta.ClusterID == "" && h.ClusterID != nil {
+			meta.ClusterID = h.ClusterID()
+		}
 		if err != nil || meta.ClusterID == "" {
 			return false, nil // the node refuses to start, or deletes its log
 		}
