@@ -53,6 +53,7 @@ func Start(cfg Config) (*Node, error) {
 	n.server = server.New(server.Config{
 		ID: cfg.ID, Incarnation: n.incarnation, Codec: n.codec, Answered: cfg.Answered, SuperUsers: cfg.SuperUsers,
 		MaxConnections: cfg.MaxConnections, Limits: cfg.limits, Properties: cfg.Properties, Answer: n.answerOutsideCore,
+		Connected: n.addresses.ConnectedFrom,
 	}, n.group, n.loop)
 	n.warnAboutLog()
 	n.loop.Init()

@@ -32,6 +32,7 @@ const (
 // damageable is a cluster of counters on simulated computers, whose files a test changes. Nodes are numbered from 1.
 type damageable struct {
 	t         *testing.T
+	world     *simhost.World
 	computers map[int]*simhost.Computer
 	processes map[int]*simhost.Process
 	nodes     map[int]*replicated.Node
@@ -46,7 +47,8 @@ func onDamageable(t *testing.T, size int, prepare, test func(c *damageable)) {
 	synctest.Test(t, func(t *testing.T) {
 		world := simhost.NewWorld(1, simhost.Hardware{Latency: time.Millisecond, Flush: time.Millisecond, Window: 1 << 20})
 		c := &damageable{
-			t: t, computers: map[int]*simhost.Computer{}, processes: map[int]*simhost.Process{}, nodes: map[int]*replicated.Node{},
+			t: t, world: world,
+			computers: map[int]*simhost.Computer{}, processes: map[int]*simhost.Process{}, nodes: map[int]*replicated.Node{},
 		}
 		defer func() {
 			for _, p := range c.processes {

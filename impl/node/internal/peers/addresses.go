@@ -23,6 +23,13 @@ import (
 type AddressBook struct {
 	mu       sync.Mutex
 	replicas map[core.ReplicaID]*candidates // guarded by mu
+	origins  map[core.ReplicaID]origin      // guarded by mu
+}
+
+// origin is the IP address from which a replica has last connected to this node, and how often that has changed.
+type origin struct {
+	ip    string
+	moves int
 }
 
 // source is the origin of a candidate. The list is sorted by it.
@@ -109,13 +116,40 @@ func (b *AddressBook) of(id core.ReplicaID) *candidates {
 }
 
 // Addr returns the host:port for the next request to a replica, or "".
-func (b *AddressBook) Addr(id core.ReplicaID) string {
+func (b *AddressBook) Addr(id core.ReplicaID) string { return b.target(id).addr }
+
+// target is what a connection is opened for. It changes if a replica keeps its name but gets another IP address, since an
+// idle connection to the old one may never be reset. The next request would then wait for its timeout.
+type target struct {
+	addr  string
+	moves int
+}
+
+func (b *AddressBook) target(id core.ReplicaID) target {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if c := b.replicas[id]; c != nil {
-		return c.inUse
+		return target{c.inUse, b.origins[id].moves}
 	}
-	return ""
+	return target{}
+}
+
+// ConnectedFrom records the remote address of a connection that a replica has opened to this node.
+func (b *AddressBook) ConnectedFrom(id core.ReplicaID, remote net.Addr) {
+	ip, _, _ := net.SplitHostPort(remote.String())
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.origins == nil {
+		b.origins = map[core.ReplicaID]origin{}
+	}
+	if len(b.origins) >= 2*maxReplicas {
+		maps.DeleteFunc(b.origins, func(id core.ReplicaID, _ origin) bool { return b.replicas[id] == nil })
+	}
+	last, known := b.origins[id]
+	if known && last.ip != ip {
+		last.moves++
+	}
+	b.origins[id] = origin{ip, last.moves}
 }
 
 // Likeliest returns the address to report for a replica, or "". Unlike Addr, it stays the same while all fail.

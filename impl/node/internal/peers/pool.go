@@ -47,9 +47,10 @@ type Pool struct {
 }
 
 type peer struct {
-	conn      *Conn // nil: none
-	open      int   // the number of unanswered requests
-	last      int32 // the correlation of the latest request
+	conn      *Conn  // nil: none
+	target    target // of conn
+	open      int    // the number of unanswered requests
+	last      int32  // the correlation of the latest request
 	dialState *dialState
 	// reserved is set from Conn to Prepare. A trace has named the connection then, so a new address must wait.
 	reserved bool
@@ -79,22 +80,22 @@ func (p *Pool) Conn(id core.ReplicaID, pipelined bool) *Conn {
 		silent := !to.conn.established.Load() && time.Since(to.conn.created) >= duration(p.cfg.Core.RequestTimeout)/2
 		p.failed(to.conn, silent)
 	}
-	addr := p.cfg.Addresses.Addr(id)
+	current := p.cfg.Addresses.target(id)
 	if to.conn != nil {
-		if to.open == 0 && to.conn.Addr == addr {
+		if to.open == 0 && to.target == current {
 			return to.conn
 		}
 		to.conn.drop() // the previous request was abandoned, or the peer's address changed
 	}
 	p.opened++
 	c := &Conn{
-		pool: p, Peer: id, Addr: addr, requests: make(chan Request, core.MaxFetchWindow), sent: make(chan wire.Expect, core.MaxFetchWindow), dialState: to.dialState,
+		pool: p, Peer: id, Addr: current.addr, requests: make(chan Request, core.MaxFetchWindow), sent: make(chan wire.Expect, core.MaxFetchWindow), dialState: to.dialState,
 		// A Kafka bootstrap server has a negative id that this node assigned.
 		Name: event.Conn{From: int32(p.cfg.Core.ID), To: max(-1, int32(id)), Inc: p.cfg.Incarnation, N: p.cfg.Conns + p.opened},
 	}
 	c.client, c.created = dial.ClientID(c.Name), time.Now()
 	c.ctx, c.drop = context.WithCancel(p.group.Ctx)
-	to.conn, to.open = c, 0
+	to.conn, to.target, to.open = c, current, 0
 	p.group.Go(c.run)
 	return c
 }

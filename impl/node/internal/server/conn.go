@@ -300,6 +300,9 @@ func (c *Conn) read() (known bool) {
 		if !c.proven {
 			c.proven = true
 			c.evict(c.s.limiter.proven(c, req.Message.From.ID))
+			if connected := c.s.cfg.Connected; connected != nil {
+				connected(req.Message.From.ID, c.raw.RemoteAddr())
+			}
 		}
 		known = true
 		c.begin(req.API)

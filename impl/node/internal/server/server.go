@@ -62,6 +62,8 @@ type Config struct {
 	Answer func(ctx context.Context, dst []byte, req *wire.Request) []byte
 	// Answered, if not nil, is called for each response of the replica, and for oversized requests.
 	Answered func(api wire.API, code int16, took time.Duration)
+	// Connected, if not nil, is called with the sender of each connection's first KRaft request.
+	Connected func(from core.ReplicaID, remote net.Addr)
 }
 
 // Replica receives the requests of the KRaft protocol.
