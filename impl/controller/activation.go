@@ -26,6 +26,9 @@ type term struct {
 	activated chan struct{}
 	active    bool
 	ended     chan struct{} // closed when the node no longer leads in this epoch
+	// lease ends soon after the node has stopped leading, even if its replica or its state machine is stuck. Every wait for
+	// the quorum uses it, so that the clients try another node.
+	lease context.Context
 	// superseded is set when the term has ended, when a commit has found that it has, or when records of a later epoch
 	// are applied.
 	superseded atomic.Bool
@@ -56,7 +59,7 @@ func (c *Controller) activeTerm() *term {
 		return nil
 	}
 	<-t.activated
-	if !t.active || t.superseded.Load() {
+	if !t.active || t.superseded.Load() || !c.leadsIn(t.epoch) {
 		return nil
 	}
 	return t
@@ -88,14 +91,6 @@ func (c *Controller) elected() bool {
 	return ok && n.State().Role == core.Leader
 }
 
-// activeEpoch returns the epoch of the active term, or 0.
-func (c *Controller) activeEpoch() int32 {
-	if t := c.activeTerm(); t != nil {
-		return t.epoch
-	}
-	return 0
-}
-
 // LeaderChange implements [node.Machine]. A new leader has applied all records of earlier epochs, so activation
 // sees the complete state (QuorumController.claim, completeActivation).
 func (c *Controller) LeaderChange(l node.Leadership) {
@@ -110,7 +105,7 @@ func (c *Controller) LeaderChange(l node.Leadership) {
 		return
 	}
 	c.claims(l.Epoch)
-	t := &term{epoch: l.Epoch, activated: make(chan struct{}), ended: make(chan struct{})}
+	t := &term{epoch: l.Epoch, activated: make(chan struct{}), ended: make(chan struct{}), lease: c.watchLease(l.Epoch)}
 	t.sessions = brokers.NewSharedSessions(cmp.Or(c.cfg.SessionTimeout, defaultSessions), new(sync.Mutex))
 	t.pipeline.c, t.pipeline.t = c, t
 	c.publish(t, t.epoch)
@@ -129,7 +124,7 @@ func (c *Controller) LeaderChange(l node.Leadership) {
 		<-c.used
 		quorum := *c.quorum.Load()
 		if err == nil {
-			err = c.writeChunks(quorum, t.epoch, records)
+			err = c.writeChunks(quorum, t, records)
 		}
 		switch {
 		case err == nil:
@@ -215,11 +210,11 @@ func (c *Controller) bootstrapRecords() (bootstrap, error) {
 }
 
 // writeChunks writes records in as many batches as needed, each after the previous one is committed and applied.
-func (c *Controller) writeChunks(quorum Quorum, epoch int32, records [][]byte) error {
+func (c *Controller) writeChunks(quorum Quorum, t *term, records [][]byte) error {
 	for _, chunk := range chunksOf(records, cmp.Or(c.chunk, maxBatchRecords)) {
-		c.appends(epoch, chunk)
-		if _, err := quorum.ProposeIn(context.Background(), epoch, chunk); err != nil {
-			return err
+		c.appends(t.epoch, chunk)
+		if _, err := quorum.ProposeIn(t.lease, t.epoch, chunk); err != nil {
+			return t.outcome(err)
 		}
 	}
 	return nil

@@ -324,7 +324,7 @@ func (c *Controller) dispatch(ctx context.Context, q kmsg.Request) kmsg.Response
 	case *kmsg.ExpireDelegationTokenRequest:
 		return decidedFor(ctx, c, q, brokers.ExpireToken)
 	case *kmsg.DescribeConfigsRequest:
-		return c.describe(ctx, q)
+		return c.describe(q)
 	case *kmsg.UpdateFeaturesRequest:
 		return c.updateFeatures(ctx, q)
 	case *kmsg.ControllerRegistrationRequest:

@@ -117,14 +117,14 @@ func (c *Controller) takeTurn(ctx context.Context, p priority, asked time.Time) 
 
 // proposeAll commits batches in order. With a real node, it proposes each batch while the earlier ones are still in
 // flight.
-func proposeAll(q Quorum, epoch int32, batches iter.Seq[[][]byte]) error {
+func proposeAll(ctx context.Context, q Quorum, epoch int32, batches iter.Seq[[][]byte]) error {
 	if n, ok := q.(interface {
 		ProposeAll(context.Context, int32, iter.Seq[[][]byte]) error
 	}); ok {
-		return n.ProposeAll(context.Background(), epoch, batches)
+		return n.ProposeAll(ctx, epoch, batches)
 	}
 	for batch := range batches {
-		if _, err := q.ProposeIn(context.Background(), epoch, batch); err != nil {
+		if _, err := q.ProposeIn(ctx, epoch, batch); err != nil {
 			return err
 		}
 	}

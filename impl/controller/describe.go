@@ -2,7 +2,6 @@ package controller
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"slices"
 	"strconv"
@@ -22,10 +21,11 @@ const maxDescribed = 8 << 20
 const perConfig = 64
 
 // describe handles DescribeConfigs with one linearizable read for all resources (ConfigHelper.describeConfigs).
-func (c *Controller) describe(ctx context.Context, q *kmsg.DescribeConfigsRequest) kmsg.Response {
+func (c *Controller) describe(q *kmsg.DescribeConfigsRequest) kmsg.Response {
 	err := node.ErrNotLeader
-	if quorum := c.quorum.Load(); quorum != nil && c.activeEpoch() > 0 {
-		_, err = (*quorum).Read(ctx)
+	if t, quorum := c.activeTerm(), c.quorum.Load(); t != nil && quorum != nil {
+		_, err = (*quorum).Read(t.lease)
+		err = t.outcome(err)
 	} else if c.describesItself(q) {
 		err = nil
 	}

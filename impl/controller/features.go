@@ -109,7 +109,7 @@ func (c *Controller) updateFeatures(ctx context.Context, q *kmsg.UpdateFeaturesR
 		}
 		records = append(records, c.levelRecords(u)...)
 	}
-	if refused := upgradeKRaftVersion(ctx, *quorum, q); refused != nil {
+	if refused := upgradeKRaftVersion(t, *quorum, q); refused != nil {
 		resp.ErrorCode, resp.ErrorMessage = refused.fields()
 		resp.Results = nil
 		return resp

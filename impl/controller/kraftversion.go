@@ -20,7 +20,7 @@ var _ kraftUpgrader = (*node.Node)(nil)
 
 // upgradeKRaftVersion commits kraft.version 1 if a validated request asks for it. It runs before
 // any other feature is written, so that a refusal leaves all features unchanged.
-func upgradeKRaftVersion(ctx context.Context, quorum Quorum, q *kmsg.UpdateFeaturesRequest) *refusal {
+func upgradeKRaftVersion(t *term, quorum Quorum, q *kmsg.UpdateFeaturesRequest) *refusal {
 	if !slices.ContainsFunc(q.FeatureUpdates, func(u kmsg.UpdateFeaturesRequestFeatureUpdate) bool {
 		return u.Feature == metadata.KRaftVersionFeature && u.MaxVersionLevel == 1
 	}) {
@@ -32,10 +32,11 @@ func upgradeKRaftVersion(ctx context.Context, quorum Quorum, q *kmsg.UpdateFeatu
 	case !ok:
 		return &refusal{invalidUpdateVersion, invalid + "This quorum has no UpgradeKRaftVersion method."}
 	case q.ValidateOnly:
-		err = n.CheckKRaftUpgrade(ctx)
+		err = n.CheckKRaftUpgrade(t.lease)
 	default:
-		err = n.UpgradeKRaftVersion(ctx)
+		err = n.UpgradeKRaftVersion(t.lease)
 	}
+	err = t.outcome(err)
 	var op *node.OpError
 	switch {
 	case !errors.As(err, &op) || op.Cause != nil || errors.Is(err, node.ErrNotLeader):

@@ -28,7 +28,9 @@ func (c *Controller) startTasks(t *term) {
 	check := max(time.Millisecond, min(sessionCheck, cmp.Or(c.cfg.SessionTimeout, defaultSessions)/8))
 	go c.every(t, check, func() error {
 		runtime.Gosched() // wait behind all runnable goroutines, as a heartbeat that has arrived does
-		t.sessions.Tick(time.Now(), 2*check)
+		if c.hearsBrokers(t) {
+			t.sessions.Tick(time.Now(), 2*check)
+		}
 		return nil
 	})
 	go c.every(t, check, func() error { return c.fenceExpired(t) })
@@ -43,6 +45,14 @@ func (c *Controller) startTasks(t *term) {
 		last := int64(-1)
 		go c.every(t, c.cfg.MaxIdle, func() error { return c.writeNoOp(t, &last) })
 	}
+}
+
+// hearsBrokers reports whether heartbeats can reach a term. Otherwise the sessions pause. A node without descriptors
+// accepts no connections, and steps down only after some time.
+func (c *Controller) hearsBrokers(t *term) bool {
+	n, ok := (*c.quorum.Load()).(interface{ Impairments() []node.Impairment })
+	lacksDescriptors := ok && slices.ContainsFunc(n.Impairments(), func(i node.Impairment) bool { return i.Cause == node.CauseDescriptors })
+	return c.leadsIn(t.epoch) && !lacksDescriptors
 }
 
 // every runs a task periodically, from the activation until the term ends or the node stops.

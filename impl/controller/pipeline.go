@@ -1,7 +1,6 @@
 package controller
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -232,13 +231,14 @@ func (p *pipeline) commit(group []*proposal) (err error) {
 	quorum, batches := *p.c.quorum.Load(), merge(group)
 	if len(batches) > 0 {
 		began := time.Now()
-		err = proposeAll(quorum, p.t.epoch, slices.Values(batches))
+		err = proposeAll(p.t.lease, quorum, p.t.epoch, slices.Values(batches))
 		if took, least := int64(time.Since(began)), p.fastest.Load(); err == nil && (least == 0 || took < least) {
 			p.fastest.Store(took)
 		}
-	} else if _, err = quorum.Read(context.Background()); err == nil && p.t.superseded.Load() {
+	} else if _, err = quorum.Read(p.t.lease); err == nil && p.t.superseded.Load() {
 		err = node.ErrNotLeader
 	}
+	err = p.t.outcome(err)
 	if lostLeadership(err) { // the records may yet be committed, so no later decision may assume that they are not
 		p.t.superseded.Store(true)
 	}

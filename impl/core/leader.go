@@ -227,6 +227,9 @@ func (r *Replica) restartCheckQuorum() {
 	}
 }
 
+// LeadsUntil returns the time at which a leader resigns, unless a majority fetches before. It is undefined in other roles.
+func (r *Replica) LeadsUntil() Ticks { return r.lead.checkQuorum }
+
 // noteQuorum records a voter's fetch for check-quorum. The leader counts toward the majority if it is a voter.
 func (r *Replica) noteQuorum(voter int) {
 	l := &r.lead

@@ -200,7 +200,7 @@ func (t *Tracker) Collect(c chan<- prometheus.Metric) {
 	idle += max(0, now.Sub(t.ended).Seconds()) // the next step has not begun
 	gauge(pollIdle, idle/max(idle+busy, 1e-9))
 
-	gauge(activeControllers, one(s.Role == core.Leader))
+	gauge(activeControllers, one(s.Role == core.Leader && !w.LeaseExpired))
 	if s.Role == core.Leader {
 		gauge(uncommittedVoters, one(s.VoterSet != nil && s.VoterSet.Dynamic() && s.VoterSet.Offset >= s.HighWatermark))
 	}

@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"log/slog"
 	"strings"
@@ -110,6 +111,8 @@ func voterText(k core.ReplicaKey) string {
 
 // changeVoters answers a request that changes the voter set.
 func (n *Node) changeVoters(ctx context.Context, dst []byte, req *wire.Request) []byte {
+	ctx, cancel := n.WhileLeading(ctx, int32(n.State().Epoch))
+	defer cancel()
 	switch q := req.Body.(type) {
 	case *kmsg.AddRaftVoterRequest:
 		r := kmsg.NewPtrAddRaftVoterResponse()
@@ -186,6 +189,8 @@ func errorOf(err error) (code int16, message *string) {
 		return 0, nil
 	case ok && op.Code != core.None:
 		return int16(op.Code), kmsg.StringPtr(op.Error())
+	case errors.Is(err, context.Canceled):
+		return int16(core.NotLeaderOrFollower), kmsg.StringPtr("this node no longer leads; the change may still be committed")
 	}
 	return int16(core.BrokerNotAvailable), kmsg.StringPtr(err.Error()) // the node is stopping
 }

@@ -20,6 +20,8 @@ type Network struct {
 	Unsent int64
 	// Trouble explains why the node has no leader. It is empty if there is a leader or the cause is unknown.
 	Trouble string
+	// LeaseExpired is set while a leader is overdue to resign, because it is stuck. See [Node.State].
+	LeaseExpired bool
 	// Stalls explains why the node is not catching up with its leader.
 	Stalls  Stalls
 	Applied Applied
@@ -49,6 +51,7 @@ func (n *Node) Network() Network {
 		Refused: stats.Refused, Stalls: n.loop.Stalls(), Observers: -1, TraceGaps: n.recorder.Status().Gaps,
 		Checks: n.checks.Load(), Restored: n.restored.Load(), Compared: n.comparer.compared.Load(),
 	}
+	s.LeaseExpired = n.leaseExpired(&n.loop.State().State)
 	traffic := n.dialer.Traffic
 	s.SentRequests, s.SentBytes = traffic.Requests.Load(), traffic.Sent.Load()
 	s.ReceivedResponses, s.ReceivedBytes = traffic.Responses.Load(), traffic.Received.Load()

@@ -88,15 +88,19 @@ func (n *Node) ClientAddr() net.Addr {
 	return n.clients.Addr()
 }
 
-// State returns the node's state after its last step.
+// State returns the node's state after its last step. A leader that is overdue to resign, because no majority has
+// fetched, appears as Resigned and without a leader.
 func (n *Node) State() State {
 	applied := max(0, n.applier.applied.Load())
 	s := n.loop.State()
+	if n.leaseExpired(&s.State) {
+		s.Role, s.Leader = core.Resigned, core.NoReplica
+	}
 	return State{State: s.State, ID: n.cfg.ID, Incarnation: n.incarnation, Applied: applied, VoterSet: s.VoterSet}
 }
 
 // Leader returns the leader known to the node, or NoReplica.
-func (n *Node) Leader() core.ReplicaID { return n.loop.State().Leader }
+func (n *Node) Leader() core.ReplicaID { return n.State().Leader }
 
 // LeaderAddr returns the address of the leader known to the node, or "".
 func (n *Node) LeaderAddr() string { return n.addresses.Addr(n.Leader()) }

@@ -93,32 +93,19 @@ func (n *Node) respond(ctx context.Context, dst []byte, req *wire.Request) ([]by
 }
 
 // stateNow returns the replica's state. Unlike State, it is never older than a response that was sent.
-// ok is false if the node is stopping.
-func (n *Node) stateNow() (s core.State, ok bool) {
-	ok = n.loop.Ask(func(r *core.Replica) { s = r.State() })
-	return s, ok
-}
+// ok is false if the node is stopping or stuck.
+func (n *Node) stateNow() (s core.State, ok bool) { return askUnlessStuck(n, (*core.Replica).State) }
 
 // describe returns the leader's view of the quorum.
-func (n *Node) describe() (q *wire.Quorum) {
-	if impaired := n.Impairments(); len(impaired) > 0 && n.stuck() {
-		return &wire.Quorum{
-			Error: core.NotLeaderOrFollower, Leader: core.NoReplica, HighWatermark: core.UnknownOffset,
-			Message: impaired[0].Text, Cause: impaired[0].Cause,
-		}
+func (n *Node) describe() *wire.Quorum {
+	if q, ok := askUnlessStuck(n, n.describeReplica); ok {
+		return q
 	}
-	if !n.loop.Ask(func(r *core.Replica) { q = n.describeReplica(r) }) {
-		s := n.State()
-		q = &wire.Quorum{Error: core.NotLeaderOrFollower, Leader: core.NoReplica, Epoch: s.Epoch, HighWatermark: core.UnknownOffset}
+	q := &wire.Quorum{Error: core.NotLeaderOrFollower, Leader: core.NoReplica, Epoch: n.State().Epoch, HighWatermark: core.UnknownOffset}
+	if impaired := n.Impairments(); len(impaired) > 0 {
+		q.Message, q.Cause = impaired[0].Text, impaired[0].Cause
 	}
 	return q
-}
-
-// stuck reports whether the loop takes no step within a second, as while it waits for its disk.
-func (n *Node) stuck() bool {
-	ctx, cancel := context.WithTimeout(n.group.Ctx, time.Second)
-	defer cancel()
-	return n.loop.AskWithin(ctx, func(*core.Replica) {}) != nil
 }
 
 func (n *Node) describeReplica(r *core.Replica) *wire.Quorum {

@@ -119,6 +119,7 @@ type Loop struct {
 	flusher      flusher
 	stalls       stallMonitor
 	verifying    atomic.Int32 // received snapshots that are being verified
+	leadsUntil   atomic.Int64 // see [Loop.LeadsUntil]
 	lastContact  atomic.Int64 // when the leader answered last, in nanoseconds after the start
 
 	stepper *stepper // used by Run and Close, which never overlap a turn
@@ -143,6 +144,7 @@ func New(cfg Config, group *lifecycle.Group) (*Loop, error) {
 	if l.tracing.on {
 		cfg.Recorder.Record(&event.Entry{Replica: l.description()})
 	}
+	l.leadsUntil.Store(int64(l.replica.LeadsUntil()))
 	l.state.Store(&State{State: l.replica.State(), VoterSet: l.replica.VoterSet()})
 	return l.Loop, nil
 }
@@ -221,6 +223,9 @@ func (n *Loop) Close() (err error) {
 
 // State returns the state after the last step. It must not be changed.
 func (n *Loop) State() *State { return n.state.Load() }
+
+// LeadsUntil returns [core.Replica.LeadsUntil] after the last step.
+func (n *Loop) LeadsUntil() core.Ticks { return core.Ticks(n.leadsUntil.Load()) }
 
 // Now returns the time on the clock of the core.
 func (n *Loop) Now() core.Ticks { return core.Ticks(time.Since(n.cfg.Start) / time.Millisecond) }

@@ -273,6 +273,7 @@ func (l *stepper) publish() bool {
 		l.voterSet = set
 		l.cfg.UseVoters(set)
 	}
+	l.leadsUntil.Store(int64(l.replica.LeadsUntil()))
 	now := State{State: l.replica.State(), VoterSet: l.voterSet}
 	was := l.state.Load()
 	if !l.oneLeader(now.Leader) || *was == now {
