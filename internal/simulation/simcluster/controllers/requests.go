@@ -27,14 +27,18 @@ const requestUnits = 2
 var errNotSent = errors.New("the request was not sent")
 
 // send sends a request to an address. The error includes the first one in the response, as a *kerr.Error.
-func (k *Program) send(addr string, q kmsg.Request) (response kmsg.Response, err error) {
+func (k *Program) send(addr string, q kmsg.Request) (kmsg.Response, error) {
+	return k.sendWithin(requestUnits, addr, q)
+}
+
+func (k *Program) sendWithin(units int, addr string, q kmsg.Request) (response kmsg.Response, err error) {
 	var conn *client.Conn
 	if idle := k.idle[addr]; len(idle) > 0 {
 		conn, k.idle[addr] = idle[len(idle)-1], idle[:len(idle)-1]
 	}
 	returned := k.decisions.called(addr, q)
 	var sent time.Time
-	err = k.c.Call(requestUnits, func(ctx context.Context) error {
+	err = k.c.Call(units, func(ctx context.Context) error {
 		deadline, _ := ctx.Deadline()
 		if conn == nil {
 			conn, err = k.dialer.Dial(addr, deadline)

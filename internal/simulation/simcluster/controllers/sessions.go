@@ -16,14 +16,14 @@ import (
 )
 
 const (
-	// steadyBrokerID is the id of the broker of [Program.checkSession]. No script uses it.
+	// steadyBrokerID is the id of the broker whose session is checked. No script uses it.
 	steadyBrokerID = 16
 	// sessionTimeout is the default of broker.session.timeout.ms.
 	sessionTimeout = 9 * time.Second
 )
 
-// checkSession checks "Broker failure" and "A busy controller" of docs/brokers.md. Other faults may rightly get any broker
-// fenced, so it runs after they have ended.
+// checkSession checks "Broker failure" and "A busy controller" of docs/brokers.md. Faults of a majority may rightly get
+// any broker fenced, so it runs after they have ended.
 func (k *Program) checkSession() {
 	c := k.c
 	c.Until("keep a broker's session", func() error {
