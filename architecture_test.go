@@ -56,23 +56,24 @@ var table = []row{
 	{"checker/examples/leases", []string{"checker/command", "checker/examples/lease"}, "a program around an example"},
 	{"checker/checkertest", []string{"checker", "checker/report", "checker/internal/explore"}, "help for tests of specifications of any kind"},
 	{"spec", []string{"spec/kraft/...", "checker/contract", "checker/module"}, "it lists KRaft"},
-	{"spec/kraft", []string{"checker/contract", "checker/module"}, "spec and impl are two independent writings of the protocol, and meet only in traces and in tests"},
+	{"spec/kraft", []string{"spec/internal/former", "checker/contract", "checker/module"}, "spec and impl are two independent writings of the protocol, and meet only in traces and in tests"},
 	{"spec/kraft/models", []string{"spec/kraft", "checker/contract", "checker/module"}, "models and bugs are of the protocol, which knows none of them"},
 	{"spec/kraft/live", []string{"spec/kraft", "spec/kraft/models", "checker/contract", "checker/module"}, "same as the models"},
 	{"spec/kraft/proofs", []string{"spec/kraft", "spec/kraft/models", "checker/contract", "checker/module"}, "same as the models"},
 	{"spec/concern", []string{"checker/module", "checker/contract"}, "old names"},
-	{"spec/bootstrap", []string{"checker/module", "checker/contract"}, "a concern over an abstract log, which knows nothing of the real one"},
-	{"spec/clusterid", []string{"checker/module", "checker/contract"}, "a concern over an abstract log, which knows nothing of the real one"},
+	{"spec/bootstrap", []string{"spec/internal/former", "checker/module", "checker/contract"}, "a concern over an abstract log, which knows nothing of the real one"},
+	{"spec/clusterid", []string{"spec/internal/former", "checker/module", "checker/contract"}, "a concern over an abstract log, which knows nothing of the real one"},
 	{"spec/composed", []string{"spec/kraft", "spec/kraft/models", "spec/bootstrap", "spec/clusterid", "checker/module", "checker/contract"}, "the two concerns on the real log, which is theirs to use and not to change"},
-	{"spec/kafkasql", []string{"checker/module", "checker/contract"}, "a system of its own: its journal is a log that does not fail"},
-	{"spec/kafkasqlc", []string{"checker/module", "checker/contract"}, "another protocol than those of spec/kafkasql, with a state of its own"},
-	{"spec/leadership", []string{"checker/module", "checker/contract"}, "same as spec/kafkasql; its metadata log is abstract"},
-	{"spec/recovery", []string{"checker/module", "checker/contract"}, "its elections and fetches are single steps, so it needs none of spec/kraft"},
-	{"spec/repair", []string{"checker/module", "checker/contract"}, "same as spec/recovery"},
-	{"spec/sessions", []string{"checker/module", "checker/contract"}, "its log is abstract"},
+	{"spec/kafkasql", []string{"spec/internal/former", "checker/module", "checker/contract"}, "a system of its own: its journal is a log that does not fail"},
+	{"spec/kafkasqlc", []string{"spec/internal/former", "checker/module", "checker/contract"}, "another protocol than those of spec/kafkasql, with a state of its own"},
+	{"spec/leadership", []string{"spec/internal/former", "checker/module", "checker/contract"}, "same as spec/kafkasql; its metadata log is abstract"},
+	{"spec/recovery", []string{"spec/internal/former", "checker/module", "checker/contract"}, "its elections and fetches are single steps, so it needs none of spec/kraft"},
+	{"spec/repair", []string{"spec/internal/former", "checker/module", "checker/contract"}, "same as spec/recovery"},
+	{"spec/sessions", []string{"spec/internal/former", "checker/module", "checker/contract"}, "its log is abstract"},
 	{"spec/users", []string{"spec/kraft", "spec/kraft/live", "checker/module", "checker/contract"}, "it runs the replica unchanged, with its users around it"},
 	{"spec/timers", []string{"spec/kraft", "checker/module", "checker/contract"}, "it runs the replica unchanged, with clocks around it"},
 	{"spec/audit", []string{"spec/...", "checker/..."}, "it checks the specification, so it belongs to the specification's side"},
+	{"spec/internal/former", []string{"checker/contract"}, "data about released checkpoints"},
 	{"spec/internal/unbounded", []string{"spec", "spec/kraft/...", "internal/proof/kraftproof", "checker/..."}, "it checks KRaft against its proof and in long walks, and knows no other specification"},
 	{"spec/quorate", []string{"spec/audit", "checker/command"}, "the program for the edit loop, which is quick to build because it imports no more"},
 	{"spec/quorate/kraft", []string{"spec/internal/unbounded", "checker/command", "checker/module"}, "the program for the first counterexample, which compiles no other specification"},
@@ -184,8 +185,8 @@ var pure = []struct {
 	// whole lists project packages that they may use without restriction.
 	whole []string
 }{
-	{"spec", "checker/contract", "checker/contract", []string{"spec/audit/...", "spec/internal/...", "spec/quorate/..."}, []string{"checker/module"}}, // audit runs the checker, and spec cannot import it
-	{"checker/module", "checker", "checker/contract", nil, []string{"checker", "checker/contract", "checker/liveness", "checker/report"}},             // it describes how to run a specification, but runs none
+	{"spec", "checker/contract", "checker/contract", []string{"spec/audit/...", "spec/internal/...", "spec/quorate/..."}, []string{"checker/module", "spec/internal/former"}}, // audit runs the checker, and spec cannot import it
+	{"checker/module", "checker", "checker/contract", nil, []string{"checker", "checker/contract", "checker/liveness", "checker/report"}},                                     // it describes how to run a specification, but runs none
 	{"impl/core", "traces/event", "traces/event/event.go", nil, nil},
 }
 

@@ -49,8 +49,8 @@ type Property struct {
 	// Subject names an action or a Sometimes property without which the property is vacuous. Coverage reports a run
 	// in which it does not occur.
 	Subject string
-	// Added marks a property that is newer than some checkpoints. A search can resume from such a checkpoint, and
-	// then does not check the property. These properties come after all others, the newest last.
+	// Added marks a property that is newer than some checkpoints of releases up to f2d244ae, or than a wrapper that
+	// checks only the first 64. These properties come after all others, the newest last.
 	Added bool `json:",omitempty"`
 }
 
@@ -77,9 +77,11 @@ type Info struct {
 	Constants  []Constant
 	Actions    []string
 	Properties []Property
-	// AddedActions names those of Actions that an earlier version of the specification lacked, and
-	// that its models never take. That version's checkpoints can then be resumed.
+	// AddedActions names those of Actions that an earlier version of the specification lacked, and that its models
+	// never took, or took under another name. A resumed search may take them, but no other new action.
 	AddedActions []string
+	// Former, if not nil, describes the checkpoints of earlier releases.
+	Former *Former
 	// Budgets is indexed by Budget; entry 0 is unused. A limit of 0 removes the steps from the model. Only a
 	// positive limit that is used up is reported as reached.
 	Budgets []BudgetInfo

@@ -1,32 +1,51 @@
 package audit
 
 import (
-	"encoding/json"
-	"hash/crc32"
+	"archive/zip"
+	"os"
+	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/checker"
+	"github.com/quorate/quorate/checker/module"
 )
 
-// Checkpoints of released versions contain a digest of the property texts, and are refused if any word changes. New
-// properties must follow the released ones and be marked as added.
-func TestReleasedProperties(t *testing.T) {
-	released := map[string]uint32{
-		"election": 0x4314fc44, "bootstrap": 0xc8d04553, "clusterid": 0x4c483c60,
-		"composed": 0x678ba8e8, "kafkasql": 0x63f9a85d, "kafkasqlc": 0xc2d6f803,
-	}
+// The archive has checkpoints that release f2d244ae wrote after a few levels. They include overlapping reads, a snapshot
+// in progress, symmetry, and each specification that wraps a replica. A resumed search must count as a new one does.
+func TestReleasedCheckpoints(t *testing.T) {
+	archive, err := zip.OpenReader("testdata/checkpoints-f2d244ae.zip")
+	require.NoError(t, err)
+	defer archive.Close()
+	root := t.TempDir()
+	require.NoError(t, os.CopyFS(root, archive))
+	saved, err := os.ReadDir(root)
+	require.NoError(t, err)
+	require.Len(t, saved, 11)
+	var all []module.Model
 	for _, m := range Specifications {
-		if want, ok := released[m.Name]; ok {
-			old := m.Properties
-			for old[len(old)-1].Added {
-				old = old[:len(old)-1]
-			}
-			text, err := json.Marshal(old)
-			require.NoError(t, err)
-			assert.Equal(t, want, crc32.ChecksumIEEE(text), "%s: do not change a released property's text; put new details in a comment, and mark new properties as Added", m.Name)
-			delete(released, m.Name)
-		}
+		all = append(all, m.Models...)
 	}
-	assert.Empty(t, released)
+	for _, entry := range saved {
+		t.Run(entry.Name(), func(t *testing.T) {
+			model := &all[slices.IndexFunc(all, func(m module.Model) bool { return m.Name == entry.Name() })]
+			run := func(opt checker.Options) *checker.Result {
+				subject, err := model.New(module.Variant{})
+				require.NoError(t, err)
+				opt.Workers, opt.Symmetry, opt.SkipValidation = 1, model.Name == "commit", true
+				result, err := subject.Run(opt)
+				require.NoError(t, err)
+				return result
+			}
+			dir := filepath.Join(root, entry.Name())
+			depth := run(checker.Options{Resume: dir, MaxDepth: 1}).Depth
+			run(checker.Options{Resume: dir, Checkpoint: dir, MaxDepth: depth + 1})
+			got, want := run(checker.Options{Resume: dir, MaxDepth: depth + 2}), run(checker.Options{MaxDepth: depth + 2})
+			assert.Equal(t, want.Distinct, got.Distinct)
+			assert.Equal(t, want.Generated, got.Generated)
+		})
+	}
 }

@@ -2,8 +2,7 @@ package clusterid
 
 import "github.com/quorate/quorate/checker/contract"
 
-// Properties, invariants first. The numbers in their texts have no meaning. The texts must not change, since
-// checkpoints of released versions contain their digest.
+// Properties, invariants first. The numbers in their texts have no meaning.
 const (
 	PersistFirst contract.Props = 1 << iota
 	SingleID

@@ -5,6 +5,7 @@ import (
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/spec/internal/former"
 )
 
 // pad makes the size of a State a multiple of 8.
@@ -77,7 +78,7 @@ func newMachine(m *Model, r *Rules, d module.Drop) *machine {
 	r.StaticMayDiscover = r.StaticMayDiscover || m.R2
 	x := &machine{Ctx: Ctx{Rules: r, Drop: d}, model: m}
 	x.info = &contract.Info{
-		Name: m.Name, Actions: actionNames, Properties: Properties, Bounds: boundNames,
+		Name: m.Name, Actions: actionNames, Properties: Properties, Bounds: boundNames, Former: former.Checkpoints(),
 		Constants:  []contract.Constant{{Name: "model", Value: m.constants()}},
 		Legend:     "[L1 begin1 new-version1 id1(A) end1] is a log, with epochs and ids; a record from an unexpected cluster is prefixed with that cluster's letter; V2(A, dir 1) is meta.properties of version 2 with cluster id A and directory id 1",
 		FormatStep: formatStep,

@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/spec/internal/former"
 )
 
 // pad makes the size of a State a multiple of 8.
@@ -104,7 +105,7 @@ type machine struct {
 func newMachine(model *Model, r *Rules) *machine {
 	m := &machine{model: model, rules: r}
 	m.info = &contract.Info{
-		Name: model.Name, Actions: actionNames, Properties: Properties, Bounds: boundNames,
+		Name: model.Name, Actions: actionNames, Properties: Properties, Bounds: boundNames, Former: former.Checkpoints(),
 		Constants:  []contract.Constant{{Name: "model", Value: model.constants()}},
 		Legend:     "a database is the offsets of the operations in it; [| op snapshot 1 op] is a journal, deleted up to the bar",
 		FormatStep: m.formatStep, Hides: []string{

@@ -16,8 +16,6 @@ type Snapshot struct {
 	Lacks int16
 	// Unflushed is set if the snapshot has its name but its content is not on disk. Only mutations set it.
 	Unflushed bool
-	//lint:ignore U1000 what is interned has no padding
-	spare uint8
 }
 
 // name returns the snapshot without its defects, as a request names it.
@@ -48,14 +46,11 @@ type Snapshots struct {
 	list  [maxSnapshots]Snapshot
 	n     uint32
 	large uint16
-	// writing is [Replica.Writing]. Only models set it. It takes unused bytes, because the fingerprints in released
-	// checkpoints depend on the layout of a replica.
-	writing uint16
-	more    *[]Snapshot // all snapshots, once they outgrow the array; immutable
+	more  *[]Snapshot // all snapshots, once they outgrow the array; immutable
 }
 
-// Writing returns the end of a snapshot that the replica has begun and not finished, or 0. A crash discards it.
-func (r *Replica) Writing() Offset { return Offset(r.Snapshots.writing) }
+// Writing returns [Replica.SnapshotInProgress].
+func (r *Replica) Writing() Offset { return r.SnapshotInProgress }
 
 // All returns the snapshots in order of end offset. The caller must not modify the result.
 func (s *Snapshots) All() []Snapshot {
@@ -98,7 +93,7 @@ func (s *Snapshots) endsAt(o Offset) bool {
 
 func (s *Snapshots) set(all []Snapshot) {
 	large := s.large
-	*s = Snapshots{large: large, writing: s.writing}
+	*s = Snapshots{large: large}
 	if len(all) > maxSnapshots {
 		if large == 0 {
 			panic(modelError("a replica holds more than %d snapshots", maxSnapshots))
@@ -130,7 +125,7 @@ func (s *Snapshots) dropBelow(end Offset) {
 	}
 }
 
-func (s *Snapshots) clear() { *s = Snapshots{large: s.large, writing: s.writing} }
+func (s *Snapshots) clear() { *s = Snapshots{large: s.large} }
 
 // losePower loses the unflushed contents of snapshots, although their names remain.
 func (s *Snapshots) losePower() {
@@ -159,8 +154,6 @@ type Fetching struct {
 	// From is the sender of the last chunk. Mixed records that earlier chunks came from other replicas.
 	From  ID
 	Mixed bool
-	//lint:ignore U1000 what is interned has no padding
-	spare [6]uint8
 }
 
 // String lists the snapshots.

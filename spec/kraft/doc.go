@@ -43,7 +43,8 @@
 //
 // A review of the protocol can skip the rest:
 //
-//	data_*.go                    the storage of logs, snapshots and pending reads
+//	data_*.go                    the storage of logs and snapshots
+//	former_*.go                  the names and checkpoints of earlier releases
 //	model*.go                    bounds, budgets, start states and symmetry, for the checker
 //	prop_*.go                    the history, the goals, and the evaluation of properties
 //	text_*.go                    the wording of states and counterexamples

@@ -20,8 +20,7 @@ func Crash(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 	r.Role = Down
 	r.Log, r.Disk = kept, kept
 	r.HighWatermark = Unknown
-	r.Fetching = Fetching{}
-	r.Snapshots.writing = 0
+	r.Fetching, r.SnapshotInProgress = Fetching{}, 0
 	r.Snapshots.losePower()
 	r.Election = r.Stored
 	c.takeVoters(r, Started) // the voter set that the next start reads

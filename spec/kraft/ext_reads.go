@@ -1,10 +1,30 @@
 package kraft
 
+// MaxLaterReads is how many reads may be pending after the first.
+const MaxLaterReads = 15
+
+// LaterReads returns how many reads are pending after the first.
+func (r *Replica) LaterReads() int { return r.LaterConfirmed(r.ID) }
+
+// LastRead returns the number of the read that a leader began last. The pending reads are those from ReadRound to it.
+func (r *Replica) LastRead() uint32 { return r.ReadRound + uint32(r.LaterReads()) }
+
+// LaterConfirmed returns how many of the later reads a replica has confirmed.
+func (r *Replica) LaterConfirmed(by ID) int {
+	if !r.Reading {
+		return 0
+	}
+	return int(r.LaterConfirmations[by.Index()])
+}
+
+// SetLaterConfirmed sets that count, to at most MaxLaterReads.
+func (r *Replica) SetLaterConfirmed(by ID, n int) { r.LaterConfirmations[by.Index()] = uint8(n) }
+
 // StartRead begins a linearizable read at a leader. The leader records its high watermark, which must be in its own
 // epoch, and then needs a majority to confirm its leadership. Kafka does not serve such reads. This is the read
 // index of the Raft dissertation, section 6.4, implemented with BeginQuorumEpoch.
 //
-// With a.Park, the read may begin while earlier ones are pending (data_reads.go). They are served in order.
+// With a.Park, the read may begin while earlier ones are pending. They are served in order.
 //
 // Rules:
 //

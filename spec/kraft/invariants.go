@@ -210,7 +210,7 @@ func roleFits(r *Replica) bool {
 func roleFieldsClear(r *Replica) bool {
 	return (r.Role == Leader || r.EpochStart == 0 && r.End == [MaxReplicas]Offset{} && !r.LeaderChangeWritten) &&
 		(r.Role == Leader || r.ReadRound == 0 && !r.Reading) &&
-		(r.Reading || r.Confirmed == 0 && r.ReadOffset == 0) &&
+		(r.Reading || r.Confirmed == 0 && r.ReadOffset == 0 && r.LaterConfirmations == [MaxReplicas]uint8{}) &&
 		(r.Role == Candidate || r.Role == Prospective || r.Granted == 0) &&
 		(r.Role == Follower || !r.HasFetched)
 }

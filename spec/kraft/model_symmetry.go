@@ -90,11 +90,8 @@ func (s *System) PermuteProcess(perm contract.Perm, r *Replica) Replica {
 	to.Fetching.Contents, to.Fetching.From = p.log(&r.Fetching.Contents), p.id(r.Fetching.From)
 	to.Election, to.Stored = p.election(r.Election), p.election(r.Stored)
 	to.Granted, to.Confirmed = p.set(r.Granted), p.set(r.Confirmed)
-	if r.LaterReads() > 0 {
-		for i := range p {
-			id := ID(i + 1)
-			to.SetLaterConfirmed(p.id(id), r.LaterConfirmed(id))
-		}
+	for i := range p {
+		to.LaterConfirmations[p[i]] = r.LaterConfirmations[i]
 	}
 	return to
 }

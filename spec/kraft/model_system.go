@@ -78,6 +78,7 @@ func NewSystem(m *Model, v Variant) *System {
 		Constants:    []contract.Constant{{Name: "model", Value: m.Constants()}},
 		Actions:      ActionNames(),
 		AddedActions: AddedActions(),
+		Former:       formerCheckpoints,
 		Properties:   AllProperties,
 		Bounds:       []string{"epochs", "who may stand"},
 		MaxInFlight:  m.InFlight,

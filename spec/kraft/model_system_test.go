@@ -4,7 +4,6 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
-	"unsafe"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -157,38 +156,6 @@ func TestRefusedActionsChangeNothing(t *testing.T) {
 		}
 	}
 	assert.Greater(t, refused, 10_000)
-}
-
-// Every byte of an interned value is significant: there is no padding, and comparisons skip no field.
-func TestEveryByteCounts(t *testing.T) {
-	everyByte(t, Replica{}, unsafe.Offsetof(Replica{}.Log)+unsafe.Offsetof(Log{}.more), unsafe.Offsetof(Replica{}.Disk)+unsafe.Offsetof(Log{}.more),
-		unsafe.Offsetof(Replica{}.Snapshots)+unsafe.Offsetof(Snapshots{}.more),
-		unsafe.Offsetof(Replica{}.Fetching)+unsafe.Offsetof(Fetching{}.Contents)+unsafe.Offsetof(Log{}.more))
-	everyByte(t, Msg{}, unsafe.Offsetof(Msg{}.Records)+unsafe.Offsetof(Log{}.more))
-	var g Ghost
-	everyByte(t, g, unsafe.Offsetof(g.Exposed)+unsafe.Offsetof(Log{}.more), unsafe.Offsetof(g.ExposedIn)+unsafe.Offsetof(Log{}.more),
-		unsafe.Offsetof(g.Chosen)+unsafe.Offsetof(Log{}.more), unsafe.Offsetof(g.ChosenIn)+unsafe.Offsetof(Log{}.more),
-		unsafe.Offsetof(g.Starts)+unsafe.Offsetof(Starts{}.more))
-}
-
-// everyByte flips each byte except those of pointers, which are nil in the checker.
-func everyByte[T comparable](t *testing.T, zero T, pointers ...uintptr) {
-	t.Helper()
-	skip := map[uintptr]bool{}
-	for _, p := range pointers {
-		for i := range uintptr(8) {
-			skip[p+i] = true
-		}
-	}
-	for i := range unsafe.Sizeof(zero) {
-		if skip[i] {
-			continue
-		}
-		changed := zero
-		unsafe.Slice((*byte)(unsafe.Pointer(&changed)), unsafe.Sizeof(changed))[i] = 1
-		assert.NotEqual(t, zero, changed, "%T, byte %d", zero, i)
-		assert.False(t, zero == changed, "%T, byte %d", zero, i)
-	}
 }
 
 // A log that outgrows its model causes a model error instead of being truncated.

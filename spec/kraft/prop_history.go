@@ -36,8 +36,6 @@ type EpochStart struct {
 	Epoch    Epoch
 	Previous Epoch
 	Leader   ID
-	//lint:ignore U1000 what is interned has no padding
-	spare [7]uint8
 }
 
 // MaxStarts is the maximum number of epochs in a model.
@@ -258,9 +256,7 @@ func outline(r *Replica, of contract.Sight) Replica {
 	if of == contract.SightActing {
 		seen.Role, seen.Log, seen.HighWatermark, seen.EpochStart = r.Role, r.Log, r.HighWatermark, r.EpochStart
 		seen.Reading, seen.ReadRound, seen.ReadOffset = r.Reading, r.ReadRound, r.ReadOffset
-		if r.LaterReads() > 0 {
-			seen.End[r.ID.Index()] = r.End[r.ID.Index()]
-		}
+		seen.LaterConfirmations[r.ID.Index()] = r.LaterConfirmations[r.ID.Index()]
 	}
 	return seen
 }

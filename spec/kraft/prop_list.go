@@ -91,8 +91,7 @@ const MembershipProperties = VoterSetFromLog | OneChange | QuorumOverlap
 const MembershipBranches = VoterAdded | ElectedFromOutside | AddedVoterElected | CommittedFromOutside | RemovedLeaderResigned |
 	ChangeTakenBack | VotersFromSnapshot | OutsiderVoted | VotedForOutsider
 
-// AllProperties lists the properties in the order of their bits. Append a new one with Added set, so that released
-// checkpoints still resume.
+// AllProperties lists the properties in the order of their bits. Append a new one with Added set.
 var AllProperties = []contract.Property{
 	{Name: "ElectionSafety", Kind: contract.Always, Doc: "an epoch has at most one leader, ever"},
 	{Name: "LogMatching", Kind: contract.Invariant, Doc: "two logs that hold a record of the same epoch at the same offset are equal up to it"},
@@ -106,8 +105,7 @@ var AllProperties = []contract.Property{
 	{Name: "MonotonicHighWatermark", Kind: contract.Always, Doc: "the high watermark of a replica does not go back while its process lives, but for a new leader that starts without one", Restates: "MovesForward"},
 	{Name: "VoteOnce", Kind: contract.Always, Doc: "within an epoch a replica never changes or forgets its vote", Restates: "FirstVote"},
 	// This property also covers RoleFitsElection and OnlyCrashStops, which
-	// counterexamples report under their own names (see ViolatedClause). Checkpoints contain a digest of these
-	// texts, and are refused if a text changes.
+	// counterexamples report under their own names (see ViolatedClause).
 	{Name: "RoleFieldsClear", Kind: contract.Always, Doc: "what belongs to one role is zero in every other, so that equal states are equal"},
 	{Name: "HwSound", Kind: contract.Always, Doc: "a high watermark is on the disks of a majority, behind a record of the leader's epoch", Restates: "MayExpose"},
 	{Name: "SnapshotCovers", Kind: contract.Invariant, Doc: "whatever is below the start of a log is in a snapshot that its replica holds, on disk"},

@@ -32,7 +32,7 @@ func TakeSnapshot(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 		return false
 	}
 	if a.Park {
-		r.Snapshots.writing = uint16(end)
+		r.SnapshotInProgress = end
 		return true
 	}
 	r.Snapshots.add(c.Rules.Snapshot(r, end))
@@ -50,7 +50,7 @@ func (c *Ctx) finishSnapshot(r *Replica) {
 	if c.Rules.KeepsWritten(r) {
 		r.Snapshots.add(c.Rules.Snapshot(r, r.Writing()))
 	}
-	r.Snapshots.writing = 0
+	r.SnapshotInProgress = 0
 }
 
 // keepsWritten implements [Rules.KeepsWritten].

@@ -102,8 +102,6 @@ type Election struct {
 	Voted  ID
 	// VotedNew is set if the vote went to another replica's new directory (votedDirectoryId in KIP-853).
 	VotedNew bool
-	//lint:ignore U1000 what is interned has no padding
-	spare uint8
 }
 
 // Replica is the state of one replica. Fields that belong to one role are zero
@@ -118,7 +116,7 @@ type Replica struct {
 	HighWatermark Offset
 
 	// For a leader: the start of its epoch, the others' log end offsets (Unknown before the first fetch), and the
-	// high watermark at the start of the current read. Its own entry of End holds later reads (data_reads.go).
+	// high watermark at the start of the current read.
 	EpochStart Offset
 	End        [MaxReplicas]Offset
 	ReadOffset Offset
@@ -158,6 +156,12 @@ type Replica struct {
 	LeaderChangeWritten bool
 	Reading             bool
 	Confirmed           Set
+	// LaterConfirmations counts, for each replica, how many of the pending reads after the first it has confirmed. A voter
+	// that confirms a read also confirms the earlier ones, and the leader has confirmed all.
+	LaterConfirmations [MaxReplicas]uint8
+
+	// SnapshotInProgress is the end of a snapshot that the replica has begun to write, or 0. A crash discards it.
+	SnapshotInProgress Offset
 }
 
 // NewReplica returns a replica with an empty disk, before its first start.

@@ -5,6 +5,7 @@ func leaveRole(r *Replica) {
 	r.EpochStart, r.End, r.ReadOffset = 0, [MaxReplicas]Offset{}, 0
 	r.Granted, r.HasFetched = 0, false
 	r.LeaderChangeWritten, r.Reading, r.Confirmed, r.ReadRound = false, false, 0, 0
+	clear(r.LaterConfirmations[:])
 }
 
 // elect changes the replica's election state, durably before anything is sent (KIP-595;

@@ -5,6 +5,7 @@ import (
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/spec/internal/former"
 )
 
 const (
@@ -78,7 +79,7 @@ func New(m *Model, r *Rules) module.Spec[State] { return &machine{m, r} }
 // Info implements module.Spec.
 func (m *machine) Info() *contract.Info {
 	return &contract.Info{
-		Name: m.model.Name, Actions: actionNames, Properties: Properties, FormatStep: formatStep,
+		Name: m.model.Name, Actions: actionNames, Properties: Properties, FormatStep: formatStep, Former: former.Checkpoints(),
 		Bounds:    []string{"elections", "appends", "returns"},
 		Processes: []string{name(0), name(1), name(2), name(broker), "operator"},
 		Constants: []contract.Constant{{Name: "model", Value: m.model.constants()}},

@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/spec/internal/former"
 )
 
 const (
@@ -57,7 +58,7 @@ type machine struct {
 // Info implements module.Spec.
 func (m *machine) Info() *contract.Info {
 	return &contract.Info{
-		Name: m.model.Name, Actions: actionNames, Properties: Properties, FormatStep: formatStep, Processes: nodeNames,
+		Name: m.model.Name, Actions: actionNames, Properties: Properties, FormatStep: formatStep, Processes: nodeNames, Former: former.Checkpoints(),
 		Constants: []contract.Constant{{Name: "model", Value: m.model.constants()}},
 		Hides:     []string{"the parts of an election, a fetch and an exchange of directories", "changes of the voters"},
 	}

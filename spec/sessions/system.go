@@ -5,6 +5,7 @@ import (
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/spec/internal/former"
 )
 
 // The properties, bit i for Properties[i].
@@ -74,7 +75,7 @@ func New(m *Model, r *Rules) module.Spec[State] { return &machine{m, r} }
 // Info implements module.Spec.
 func (m *machine) Info() *contract.Info {
 	return &contract.Info{
-		Name: m.model.Name, Actions: actionNames, Properties: Properties, FormatStep: formatStep,
+		Name: m.model.Name, Actions: actionNames, Properties: Properties, FormatStep: formatStep, Former: former.Checkpoints(),
 		Processes: []string{"leader", "follower"},
 		Constants: []contract.Constant{{Name: "model", Value: m.model.constants()}},
 		Hides:     []string{"elections and replication: a record commits in one step", "other clients, except that they evict the session"},

@@ -72,6 +72,8 @@ type manifest struct {
 	Build string `json:",omitempty"`
 	// Behaviour is that of a [Sampled] specification.
 	Behaviour string `json:",omitempty"`
+	// Schema is nil in the checkpoints of releases up to f2d244ae.
+	Schema *schema `json:",omitempty"`
 }
 
 // moreResults holds the results of the properties after the first 64.
@@ -99,7 +101,7 @@ type identity struct {
 	Variant   string              `json:"variant"`
 	Constants []contract.Constant `json:"constants"`
 	State     string              `json:"state"`  // type and size
-	Digest    uint32              `json:"digest"` // checksum of names and limits
+	Digest    uint32              `json:"digest"` // checksum of names and limits, for comparing ranks
 	Exact     bool                `json:"exact"`
 	Symmetry  bool                `json:"symmetry"`
 	Projected bool                `json:"projected"`
@@ -127,18 +129,10 @@ func (s *search) identity() identity {
 	return identity{
 		Encoding: encoding, Canonical: canonical, Wide: s.wide, Ranks: len(s.outgoing),
 		Spec: info.Name, Variant: s.opt.Variant, Constants: info.Constants,
-		State: fmt.Sprintf("%s, %d bytes", typeName(s.spec.Type.Reflect), s.spec.Type.Size), Digest: digest(info, s.newer),
-		Exact: s.opt.Exact, Symmetry: s.opt.Symmetry, Projected: s.opt.Projected, KeepGoing: s.opt.KeepGoing, Selected: s.selected.First | s.skipped.First, SelectedMore: s.selected.More,
+		State: fmt.Sprintf("%s, %d bytes", typeName(s.spec.Type.Reflect), s.spec.Type.Size), Digest: digest(info),
+		Exact: s.opt.Exact, Symmetry: s.opt.Symmetry, Projected: s.opt.Projected, KeepGoing: s.opt.KeepGoing, Selected: s.selected.First, SelectedMore: s.selected.More,
 		Machine: fmt.Sprintf("%d bits, %v", 8*unsafe.Sizeof(uintptr(0)), binary.NativeEndian),
 	}
-}
-
-// digest returns a checksum of a specification's names and limits. It ignores the given number of trailing
-// properties.
-func digest(info *contract.Info, without int) uint32 {
-	properties := info.Properties[:len(info.Properties)-without]
-	names, _ := json.Marshal([]any{info.Actions, properties, info.Budgets, info.Bounds, info.Processes, info.MaxInFlight})
-	return store.SumOf(names)
 }
 
 // typeName returns a state type's name in checkpoints. Types of this package use their public names.
@@ -347,7 +341,7 @@ func (s *search) manifest() *manifest {
 		Format: 1, Model: s.identity(), Number: s.number + 1, Workers: len(s.workers) + len(s.others),
 		Elapsed: time.Since(s.began), Initial: s.levels[0], Widest: slices.Max(s.levels), Depth: s.depth, Levels: s.levels,
 		Known: s.known.First, Reached: s.reached.First, Chunks: len(s.level), Distinct: s.distinct(),
-		DeadEnd: s.deadEnd(), totals: s.totals(), Found: [64]finding(s.found[:64]),
+		Schema: s.schema(), DeadEnd: s.deadEnd(), totals: s.totals(), Found: [64]finding(s.found[:64]),
 	}
 	if s.selected.More != 0 {
 		m.More = &moreResults{s.known.More, s.reached.More, [64]finding(s.found[64:])}
@@ -464,6 +458,7 @@ func (s *search) saveLevel(w *bufio.Writer) error {
 			if data, err = c.load(buffer); err != nil {
 				return err
 			}
+			data = s.storedChunk(data)
 		}
 		if err := binary.Write(w, binary.LittleEndian, []uint64{uint64(c.base), uint64(c.n), c.place, uint64(len(data))}); err != nil {
 			return err

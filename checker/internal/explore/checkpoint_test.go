@@ -109,7 +109,7 @@ func TestResumeRefusesAnotherSearch(t *testing.T) {
 		},
 		"spec is grid there and loops here": func() error { _, err := Run(&loops{size: 10}, Options{Resume: dir}); return err },
 		"actions, properties or limits differ": func() error {
-			_, err := Run(NewGrid(sample.Grid{Side: 100, Properties: []contract.Property{{Name: "More"}}}), Options{Resume: dir})
+			_, err := Run(&editedGrid{grid{sample.Grid{Side: 100}}, func(info *contract.Info) { info.MaxInFlight++ }}, Options{Resume: dir})
 			return err
 		},
 		"variant is  there and KAFKA-1 here": func() error {
@@ -346,31 +346,4 @@ func TestLimitsOfResumedRuns(t *testing.T) {
 	got, err := Run(NewGrid(sample.Grid{Side: 100}), opt)
 	require.NoError(t, err)
 	assert.Equal(t, stableResult(want), stableResult(got))
-}
-
-// gridWithAction is a grid with an additional first action, which is never taken.
-type gridWithAction struct {
-	grid
-	added []string
-}
-
-func (g *gridWithAction) Info() *contract.Info {
-	info := *g.grid.Info()
-	info.Actions, info.AddedActions = append([]string{"New"}, info.Actions...), g.added
-	return &info
-}
-
-// If an action was added after a checkpoint was written, the restored counts still belong to the right actions.
-func TestResumeWithAddedAction(t *testing.T) {
-	dir := t.TempDir()
-	g := grid{sample.Grid{Side: 100}}
-	before, err := Run(&g, Options{Checkpoint: dir, MaxDepth: 20})
-	require.NoError(t, err)
-	_, err = Run(&gridWithAction{g, nil}, Options{Resume: dir, MaxDepth: 20})
-	require.ErrorContains(t, err, "belongs to a different search")
-	after, err := Run(&gridWithAction{g, []string{"New"}}, Options{Resume: dir, MaxDepth: 20})
-	require.NoError(t, err)
-	assert.NotZero(t, before.Actions[0].Fired)
-	assert.Zero(t, after.Actions[0].Fired)
-	assert.Equal(t, before.Actions, after.Actions[1:])
 }

@@ -40,6 +40,9 @@ type component struct {
 	scratch value               // used under the dictionary's lock
 	tags    store.Pages[uint32] // for wide fingerprints
 	orbits  *store.Pages[orbit] // nil without symmetry
+	form    *storedForm         // nil unless a resumed checkpoint has other fields
+	// formerSize is the type's entry in contract.Former.Sizes, or 0.
+	formerSize int
 }
 
 func newComponent(kind int, t reflect.Type) *component {
@@ -62,7 +65,16 @@ func (c *component) clone(id uint32) value {
 
 // hash returns the hash of a value. The position is 0 unless the value is a process state.
 func (c *component) hash(position int, x []byte) uint64 {
-	return store.HashBytes(x, c.seed+uint64(position))
+	return store.HashBytes(c.hashed(x), c.seed+uint64(position))
+}
+
+// hashed returns the bytes of a value that its fingerprint depends on.
+func (c *component) hashed(x []byte) []byte {
+	x = c.form.save(x)
+	if c.formerSize == 0 || c.formerSize >= len(x) {
+		return x
+	}
+	return x[:c.formerSize+len(bytes.TrimRight(x[c.formerSize:], "\x00"))]
 }
 
 // dictionary is the part of an interned System that maps numbers to values. It calls the System, under a lock, for
@@ -102,7 +114,7 @@ func (s *dictionary) intern(c *component, position int, x value) uint32 {
 
 // enter records the engine's data for a new value. It must run before other workers can find the value's number.
 func (s *dictionary) enter(c *component, id uint32, position int, x value, h uint64) {
-	*c.tags.Grow(id) = seededTag(store.TagOf(c.raw(x)), c.seed+uint64(position))
+	*c.tags.Grow(id) = seededTag(store.TagOf(c.hashed(c.raw(x))), c.seed+uint64(position))
 	switch c.kind {
 	case processKind:
 		p := s.processes.Grow(id)

@@ -28,6 +28,11 @@ func intern(sys *system) *interned {
 	}
 	s := &dictionary{sys: sys, propIndex: map[stepProps]uint16{}, bits: propertyBits(info)}
 	s.procs, s.messages, s.ghosts = newComponent(processKind, sys.types[processKind]), newComponent(messageKind, sys.types[messageKind]), newComponent(ghostKind, sys.types[ghostKind])
+	if info.Former != nil {
+		for _, c := range s.kinds() {
+			c.formerSize = info.Former.Sizes[typeName(c.typ)]
+		}
+	}
 	s.info, s.size, s.net, s.maxFlight = info, len(info.Processes), max(tupleNet, len(info.Processes)), info.MaxInFlight
 	s.ghostHash, s.outlines = &s.ghosts.Hashes, s.procs.Interner
 	if sys.outline != nil {

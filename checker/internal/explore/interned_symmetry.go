@@ -53,12 +53,12 @@ func (s *dictionary) contentLess(a, b *Tuple) bool {
 func (s *dictionary) content(t *Tuple) []byte {
 	var all []byte
 	for _, id := range t[:s.size] {
-		all = append(all, s.procs.Bytes(id)...)
+		all = append(all, s.procs.form.save(s.procs.Bytes(id))...)
 	}
-	all = append(all, s.ghosts.Bytes(t.ghost())...)
+	all = append(all, s.ghosts.form.save(s.ghosts.Bytes(t.ghost()))...)
 	var messages [][]byte
 	for _, id := range s.network(t) {
-		messages = append(messages, s.messages.Bytes(id))
+		messages = append(messages, s.messages.form.save(s.messages.Bytes(id)))
 	}
 	slices.SortFunc(messages, bytes.Compare)
 	return append(append(all, bytes.Join(messages, nil)...), store.BytesOf(t)[tupleBudgets*4:]...)

@@ -40,7 +40,7 @@ func (s *dictionary) writeComponents(w *bufio.Writer, after [numKinds]uint32) er
 			if c.kind == processKind {
 				w.WriteByte(s.processes.At(id).position)
 			}
-			w.Write(c.Bytes(id))
+			w.Write(c.form.save(c.Bytes(id)))
 		}
 	}
 	return w.Flush() // Flush returns the first error of any write
@@ -66,7 +66,7 @@ func (s *dictionary) readComponents(r io.Reader, interned func(c *component, i, 
 					return fmt.Errorf("process state %d belongs to process %d, but there are only %d processes", i+1, position[0], s.size)
 				}
 			}
-			if _, err := io.ReadFull(r, c.raw(c.scratch)); err != nil {
+			if err := c.form.read(r, c.raw(c.scratch)); err != nil {
 				return err
 			}
 			if err := interned(c, i, s.intern(c, int(position[0]), c.scratch)); err != nil {

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/runset"
 	"github.com/quorate/quorate/checker/internal/store"
 	"github.com/quorate/quorate/checker/report"
@@ -59,13 +58,8 @@ func (s *search) resume() (more bool, err error) {
 
 func (s *search) restore(m *manifest) error {
 	dir := filepath.Join(s.opt.Resume, m.dir())
-	s.insertAddedActions(m)
-	s.skipAddedProperties(m.Model.Digest)
-	if m.Behaviour != "" && m.Behaviour != s.behaviour() && s.identity().differsAtMostInEncoding(m.Model) {
-		return fmt.Errorf("%s belongs to a different search: the model has changed since then, in its state, steps or properties: run it from the start", dir)
-	}
-	if why := s.identity().differs(m.Model); why != "" {
-		return fmt.Errorf("%s belongs to a different search: %s", dir, why)
+	if err := s.adopt(m); err != nil {
+		return fmt.Errorf("%s belongs to a different search: %w", dir, err)
 	}
 	if len(m.Runs) > 0 && s.disk == nil {
 		return fmt.Errorf("%s has states on disk: resume it with a memory budget (-mem)", dir)
@@ -79,43 +73,10 @@ func (s *search) restore(m *manifest) error {
 	if err := s.readParts(m, dir); err != nil {
 		return err
 	}
+	if err := s.sampleNewActions(); err != nil {
+		return err
+	}
 	return s.promoteLevel()
-}
-
-// insertAddedActions updates the digest and the per-action counts in the manifest of a checkpoint that was written
-// before the actions in [contract.Info.AddedActions] existed.
-func (s *search) insertAddedActions(m *manifest) {
-	added := func(name string) bool { return slices.Contains(s.info.AddedActions, name) }
-	old := *s.info
-	old.Actions = slices.DeleteFunc(slices.Clone(old.Actions), added)
-	for without := range len(old.Properties) + 1 {
-		if digest(&old, without) != m.Model.Digest {
-			continue
-		}
-		m.Model.Digest = digest(s.info, without)
-		for i, name := range s.info.Actions {
-			if added(name) {
-				copy(m.Fired[i+1:], m.Fired[i:])
-				copy(m.Within[i+1:], m.Within[i:])
-				m.Fired[i], m.Within[i] = 0, 0
-			}
-		}
-		return
-	}
-}
-
-// skipAddedProperties disables the properties that were added after the checkpoint with the given digest was
-// written, since the checkpoint's states were not checked for them.
-func (s *search) skipAddedProperties(of uint32) {
-	all := s.info.Properties
-	var added contract.PropSet
-	for i := len(all) - 1; i >= 0 && all[i].Added; i-- {
-		added = added.With(i)
-		if digest(s.info, len(all)-i) == of {
-			s.newer, s.skipped, s.selected = len(all)-i, s.selected.And(added), s.selected.Without(added)
-			return
-		}
-	}
 }
 
 // count restores the counts, assigning all of them to worker 0.
@@ -231,6 +192,12 @@ func (s *search) restoreLevel(r *bufio.Reader, chunks int) error {
 		if err := binary.Read(r, binary.LittleEndian, head); err != nil {
 			return err
 		}
+		if s.stateForm != nil {
+			if err := s.restoreStoredChunk(r, store.Ordinal(head[0]), head[3]); err != nil {
+				return err
+			}
+			continue
+		}
 		w.openChunk()
 		c := w.cur
 		c.base, c.n, c.place = store.Ordinal(head[0]), int(head[1]), head[2]
@@ -252,10 +219,18 @@ func (s *search) restoreLevel(r *bufio.Reader, chunks int) error {
 		if w.isOversized(first) {
 			*w.position(first) = 0
 		}
-		if key := store.Scramble(s.spec.fingerprint(first)); s.archive == nil && s.disk == nil && !containsKey(s.seen.Slots, key) {
-			return fmt.Errorf("a frontier state is missing from the visited set: the model has changed")
+		if err := s.requireVisited(first); err != nil {
+			return err
 		}
 	}
 	w.closeChunk()
+	return nil
+}
+
+// requireVisited returns an error if a restored state is missing from a visited set that is in memory.
+func (s *search) requireVisited(state State) error {
+	if key := store.Scramble(s.spec.fingerprint(state)); s.archive == nil && s.disk == nil && !containsKey(s.seen.Slots, key) {
+		return fmt.Errorf("a frontier state is missing from the visited set: the model has changed")
+	}
 	return nil
 }

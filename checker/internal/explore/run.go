@@ -118,7 +118,8 @@ type search struct {
 	workers       []*worker
 	selected      contract.PropSet
 	skipped       contract.PropSet // selected, but newer than the resumed checkpoint
-	newer         int              // the number of properties that are newer than the resumed checkpoint
+	newActions    []int            // newer than the resumed checkpoint, so that the search must not take them
+	stateForm     *storedForm      // nil unless the states of the resumed checkpoint have other fields
 	restating     contract.PropSet
 	known         contract.PropSet // properties that were violated on an earlier level
 	found         [contract.MaxProperties]finding
@@ -227,6 +228,9 @@ func searchOnce(spec *Erased, opt Options, goal func(State) contract.Props, save
 		if more, err = s.nextLevel(); err != nil {
 			return nil, err
 		}
+		if err := s.requireNoNewAction(); err != nil {
+			return nil, err
+		}
 		if more {
 			if err := s.validateEarly(); err != nil {
 				return nil, err
@@ -329,7 +333,10 @@ func newSearch(spec *Erased, opt Options, goal func(State) contract.Props) (_ *s
 		}
 		expected /= uint64(s.peers.Size())
 	}
-	if err := s.openCheckpoints(); err != nil {
+	if err = s.openCheckpoints(); err == nil {
+		err = s.adoptStateType()
+	}
+	if err != nil {
 		if s.claim != nil {
 			s.claim.Close()
 		}

@@ -66,6 +66,6 @@ func (w *worker) tagRing(n int) {
 		return
 	}
 	for i := range n {
-		k.tags[i] = max(store.TagOf(w.typ.Bytes(k.states.At(i))), 1)
+		k.tags[i] = max(store.TagOf(w.run.stateForm.save(w.typ.Bytes(k.states.At(i)))), 1)
 	}
 }

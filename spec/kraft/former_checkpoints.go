@@ -1,0 +1,43 @@
+package kraft
+
+import (
+	"encoding/binary"
+
+	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/spec/internal/former"
+)
+
+// formerCheckpoints reads the checkpoints of releases up to f2d244ae. They stored two fields of a replica elsewhere:
+//
+//   - SnapshotInProgress as 16 bits inside Snapshots;
+//   - LaterConfirmations in the leader's own entry of End, as four bits for each replica, complemented.
+var formerCheckpoints = former.Checkpoints(contract.Conversion{Zero: Replica{}, Load: loadFormer, Save: saveFormer})
+
+const formerCountBits = 4
+
+func loadFormer(value any, stored func(string) []byte) {
+	r := value.(*Replica)
+	r.SnapshotInProgress = Offset(binary.NativeEndian.Uint16(stored("Snapshots.writing")))
+	if !r.Reading {
+		return
+	}
+	own := &r.End[r.ID.Index()]
+	counts := ^min(*own, Unknown)
+	for i := range r.LaterConfirmations {
+		r.LaterConfirmations[i] = uint8(counts >> (formerCountBits * i) & (1<<formerCountBits - 1))
+	}
+	*own = max(*own, Unknown)
+}
+
+func saveFormer(value any, stored func(string) []byte) {
+	r := value.(*Replica)
+	binary.NativeEndian.PutUint16(stored("Snapshots.writing"), uint16(r.SnapshotInProgress))
+	if !r.Reading {
+		return
+	}
+	own := r.End[r.ID.Index()]
+	for i, n := range r.LaterConfirmations {
+		own ^= Offset(n) << (formerCountBits * i)
+	}
+	binary.NativeEndian.PutUint64(stored("End")[8*r.ID.Index():], uint64(own))
+}
