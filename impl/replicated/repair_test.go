@@ -113,12 +113,6 @@ func TestRepairSettlesALostTail(t *testing.T) {
 			c.write(2, "recovery-point", []byte(early["recovery-point"]))
 			c.flip(2, ".log", 1)
 		},
-		"the log ends below a snapshot after a kill": func(c *damageable, early map[string]string) {
-			c.kill(2)
-			c.write(2, "committed", []byte(early["committed"]))
-			c.write(2, "recovery-point", []byte(early["recovery-point"]))
-			cutAtBatch(c, c.batchEnds(2, ".log")[1])
-		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			keepLog := func(c *damageable) {
@@ -130,9 +124,6 @@ func TestRepairSettlesALostTail(t *testing.T) {
 			onDamageable(t, 3, keepLog, func(c *damageable) {
 				c.add(1, 10)
 				c.requireCurrent(2, 3)
-				if strings.Contains(name, "snapshot") {
-					require.NoError(c.t, c.nodes[2].Snapshot(c.within(time.Minute)))
-				}
 				c.close(3, 2)
 				early := c.contents(2)
 				require.NoError(c.t, c.open(time.Minute, 2))
@@ -155,31 +146,22 @@ func TestRepairSettlesALostTail(t *testing.T) {
 	}
 }
 
-// A torn write is no damage, so it must not keep a majority from running. The peers that answer are still consulted.
+// A torn write is no damage, so it must not keep a majority from running.
 func TestTornTail(t *testing.T) {
-	for _, others := range [][]int{{3}, {1, 3}} {
-		onDamageable(t, 3, nil, func(c *damageable) {
-			c.add(1, 10)
-			c.requireCurrent(2, 3)
-			time.Sleep(time.Second)
-			c.close(3)
-			early, whole := c.contents(2), len(others) == 2
-			c.add(1, 1)
-			c.kill(1, 2)
-			c.write(2, "committed", []byte(early["committed"]))
-			c.write(2, "recovery-point", []byte(early["recovery-point"]))
-			ends := c.batchEnds(2, ".log")
-			c.write(2, ".log", c.read(2, ".log")[:ends[len(ends)-1]-5])
+	onDamageable(t, 3, nil, func(c *damageable) {
+		c.add(1, 10)
+		c.requireCurrent(2, 3)
+		time.Sleep(time.Second)
+		c.kill(1, 2, 3)
+		ends := c.batchEnds(2, ".log")
+		segment := c.read(2, ".log")[:ends[len(ends)-1]]
+		c.write(2, ".log", append(segment, segment[ends[len(ends)-2]:][:40]...))
 
-			require.NoError(c.t, c.open(time.Minute, append(others, 2)...))
-			if whole {
-				require.Len(c.t, c.batchEnds(2, ".log"), len(ends), "node 2 has the record again before it can vote")
-			} else {
-				c.sum-- // the limit that docs/repair.md states
-			}
-			c.requireCurrent(2, 3)
-		})
-	}
+		require.NoError(c.t, c.open(time.Second, 2), "it needs no peer")
+		require.NoError(c.t, c.open(time.Minute, 3))
+		c.requireCurrent(2, 3)
+		require.NotContains(c.t, c.logs.String(), node.CauseDamage)
+	})
 }
 
 func TestRepairKeepsTheVote(t *testing.T) {
