@@ -69,6 +69,9 @@ type Program interface {
 	// Promote and Demote make one attempt to add a node to the voters, or to remove it.
 	Promote(n *Node) error
 	Demote(n *Node) error
+	// WatchMinority starts the clients that a lasting fault of one voter must not harm, and returns the function that stops
+	// them. If responds is set, the fault leaves the victim able to answer requests.
+	WatchMinority(victim *Node, responds bool) (stop func())
 	// Finish is called after every node has made progress, for the last checks.
 	Finish()
 }

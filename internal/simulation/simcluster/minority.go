@@ -55,13 +55,6 @@ func lastingFaults() []lastingFault {
 	}
 }
 
-// MinorityWatcher is a [Program] with clients that a lasting fault of one voter must not harm.
-type MinorityWatcher interface {
-	// WatchMinority starts those clients before the fault, and returns the function that stops them. If responds is set,
-	// the fault leaves the victim able to answer requests.
-	WatchMinority(victim *Node, responds bool) (stop func())
-}
-
 // outlastMinority gives one voter a lasting fault, in half of the runs. The others must serve meanwhile, and the victim must
 // either make progress or say why not.
 func (c *Cluster) outlastMinority() {
@@ -74,10 +67,7 @@ func (c *Cluster) outlastMinority() {
 		victim = leader
 	}
 	others := slices.DeleteFunc(voters, func(n *Node) bool { return n == victim })
-	stopWatching := func() {}
-	if watcher, ok := c.program.(MinorityWatcher); ok {
-		stopWatching = watcher.WatchMinority(victim, fault.says == node.CauseSlowDisk || fault.says == node.CauseDiskFull)
-	}
+	stopWatching := c.program.WatchMinority(victim, fault.says == node.CauseSlowDisk || fault.says == node.CauseDiskFull)
 	began, lasts := c.Now(), lastingUnits*c.Unit
 	c.Logf("node %d gets a lasting fault: %s", victim.ID, fault.name)
 	c.Counts["action: lasting "+fault.name]++

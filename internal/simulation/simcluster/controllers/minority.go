@@ -13,7 +13,7 @@ import (
 // releaseUnits is the time within which a node with a failing disk must answer a request, or send it elsewhere.
 const releaseUnits = 3
 
-// WatchMinority implements [simcluster.MinorityWatcher].
+// WatchMinority implements [simcluster.Program].
 func (k *Program) WatchMinority(victim *simcluster.Node, responds bool) (stop func()) {
 	c, stopped := k.c, false
 	var beat *kmsg.BrokerHeartbeatRequest

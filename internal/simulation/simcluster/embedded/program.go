@@ -284,6 +284,9 @@ func (e *Program) Demote(n *simcluster.Node) error {
 	})
 }
 
+// WatchMinority implements [simcluster.Program]. The probes are the only such clients.
+func (*Program) WatchMinority(*simcluster.Node, bool) (stop func()) { return func() {} }
+
 // Finish implements [simcluster.Program].
 func (e *Program) Finish() {
 	e.c.Until("finish the clients' operations", func() error {
