@@ -42,6 +42,7 @@ type member struct {
 	starts   int
 	process  *launch.Process
 	java     bool   // whether the current or last process is Kafka
+	damaged  bool   // the test damages its files, so it may raise alerts
 	trace    string // the log file of Kafka's raft layer; empty for none
 }
 
@@ -96,7 +97,13 @@ func (m *member) startKraftd(t *testing.T) {
 	m.starts++
 	m.java = false
 	file := m.config(t)
-	m.process = launch.StartTest(t, exec.Command(kraftd, "start", "-config", file))
+	p := launch.StartTest(t, exec.Command(kraftd, "start", "-config", file))
+	m.process = p
+	t.Cleanup(func() {
+		if !m.damaged {
+			requireNoAlerts(t, m.id, p.Output())
+		}
+	})
 	eventually(t, fmt.Sprintf("kraftd %d serves", m.id), func() bool {
 		if !m.process.Running() {
 			t.Fatalf("kraftd %d ended", m.id)

@@ -93,6 +93,18 @@ func requireNoErrors(t *testing.T, log string) {
 	}
 }
 
+// alertLine matches the lines that kraftd logs for the alerts KraftdImpaired and KraftdFilesRepaired.
+var alertLine = regexp.MustCompile(`(?m)^.*(?:the node is impaired|restored a damaged file|repaired the log).*$`)
+
+// requireNoAlerts fails the test if a healthy kraftd has raised an alert. A busy machine does have a slow disk.
+func requireNoAlerts(t *testing.T, id int, log string) {
+	t.Helper()
+	slowDisk := func(line string) bool { return strings.Contains(line, "cause=slow-disk") }
+	if alerts := slices.DeleteFunc(alertLine.FindAllString(log, -1), slowDisk); len(alerts) > 0 {
+		t.Errorf("the healthy node %d has raised alerts:\n%.3000s", id, strings.Join(alerts, "\n"))
+	}
+}
+
 func lastLines(s string, n int) string {
 	lines := strings.Split(strings.TrimRight(s, "\n"), "\n")
 	if len(lines) > n {

@@ -34,6 +34,7 @@ func TestRepairFromKafka(t *testing.T) {
 	caughtUp()
 
 	damaged := q.members[0]
+	damaged.damaged = true
 	stop(t, damaged.process)
 	segment := filepath.Join(damaged.dir, metadataLogDir, "00000000000000000000.log")
 	content, err := os.ReadFile(segment)

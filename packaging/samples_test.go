@@ -39,5 +39,23 @@ tests:
           - {labels: '{alertname="KraftdCertificateExpiring", instance="a"}', value: 1}
           - {labels: '{alertname="KraftdImpaired", instance="a"}', value: 1}
           - {labels: '{alertname="KraftdFilesRepaired", instance="a"}', value: 1}
+  # A repair at startup: in a new pod (a), and after one in the last process (c). That of b is older than an hour.
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_repairs_total{instance="a"}', values: _x80 1+0x10}
+      - {series: 'quorate_restored_files_total{instance="a"}', values: _x80 0+0x10}
+      - {series: 'quorate_incarnation{instance="a"}', values: _x80 2+0x10}
+      - {series: 'quorate_repairs_total{instance="b"}', values: 1+0x90}
+      - {series: 'quorate_restored_files_total{instance="b"}', values: 0+0x90}
+      - {series: 'quorate_incarnation{instance="b"}', values: 2+0x90}
+      - {series: 'quorate_repairs_total{instance="c"}', values: 1+0x90}
+      - {series: 'quorate_restored_files_total{instance="c"}', values: 0+0x90}
+      - {series: 'quorate_incarnation{instance="c"}', values: 2+0x80 3+0x9}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing", instance!=""})
+        eval_time: 90m
+        exp_samples:
+          - {labels: '{alertname="KraftdFilesRepaired", instance="a"}', value: 1}
+          - {labels: '{alertname="KraftdFilesRepaired", instance="c"}', value: 1}
 `, rules, 13*day, 15*day)))
 }

@@ -59,7 +59,7 @@ func TestStuckLeaderSendsClientsAway(t *testing.T) {
 	const limit, outage = 6 * time.Second, 30 * time.Second
 	write := &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
 		ResourceType: kmsg.ConfigResourceTypeBroker,
-		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: "large", Value: new(strings.Repeat("x", 30_000))}},
+		Configs:      []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: "large", Value: new(strings.Repeat("x", 30_000))}},
 	}}}
 	requests := []kmsg.Request{
 		&kmsg.ListPartitionReassignmentsRequest{}, &kmsg.UpdateFeaturesRequest{}, &kmsg.RemoveRaftVoterRequest{VoterID: 1},

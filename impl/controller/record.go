@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cespare/xxhash/v2"
+	"github.com/quorate/quorate/impl/image"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/setup"
 	"github.com/quorate/quorate/impl/snapshot"
@@ -214,3 +215,6 @@ func (c *Controller) StateDigest() (hash uint64, size int64) {
 	hash, size = c.image.Digest()
 	return hash + xxhash.Sum64String(c.state.log.Cluster), size
 }
+
+// StateDigestVersion implements [node.VersionedDigester].
+func (c *Controller) StateDigestVersion() uint8 { return image.DigestVersion }

@@ -9,17 +9,23 @@ import (
 	"github.com/quorate/quorate/kafka/records"
 )
 
+// DigestVersion changes with whatever [Image.Digest] hashes. Only digests of the same version are compared. Version 0
+// hashed what Kafka's snapshots do not keep.
+const DigestVersion = 1
+
 // Digest returns a hash of the metadata, and about the number of bytes that it covers. Images with the same metadata
-// have the same digest, whether they replayed a log or loaded a snapshot.
+// have the same digest, whether they replayed a log or loaded a snapshot, be it Kafka's ([records.Canonical]).
 //
-// It does not use [Image.All], so that it can show what a snapshot omits. Recordings hold digests: a change to what is
-// hashed needs a new version of their format. The result can confirm a guess at a secret, so it must not leave the node
-// without a key (impl/internal/digest).
+// It does not use [Image.All], so that it can show what a snapshot omits. The result can confirm a guess at a secret, so it
+// must not leave the node without a key (impl/internal/digest).
 func (m *Image) Digest() (digest uint64, size int64) {
 	version := m.Version()
 	var encoded []byte
 	// The hashes of the entities are added, so their order does not matter.
 	add := func(r records.Record) bool {
+		if r = records.Canonical(r); r == nil {
+			return true
+		}
 		encoded = records.Append(encoded[:0], r, versionOf(r, version))
 		digest += xxhash.Sum64(encoded)
 		size += int64(len(encoded))
@@ -74,7 +80,10 @@ func (g *page) digest(i int, recordVersion int16) uint64 {
 	}
 	if recordVersion >= 1 {
 		for k := range p.directories {
-			h = mixUUID(h, &g.directories[p.directoriesAt+k])
+			// A partition from before directories has none in the log, and a zero for each replica in Kafka's snapshot.
+			if id := &g.directories[p.directoriesAt+k]; *id != (records.UUID{}) {
+				h = mixUUID(mix(h, uint64(k)), id)
+			}
 		}
 	}
 	return mix(h, 0)

@@ -124,18 +124,70 @@ func TestSnapshotMatchesImage(t *testing.T) {
 		require.Equal(t, want, encoded(loaded), "seed %d", seed)
 		for range 30 {
 			r := s.record()
-			before, state := digest(m), encoded(m)
+			before, state := digest(m), canonical(m)
 			require.Equal(t, before, digest(loaded), "seed %d", seed)
 			a, b := m.Replay(r, 2), loaded.Replay(r, 2)
 			require.Equal(t, a, b, "seed %d", seed)
 			if before == digest(m) {
-				require.Equal(t, state, encoded(m), "seed %d: the digest ignores %s", seed, records.Name(r))
+				require.Equal(t, state, canonical(m), "seed %d: the digest ignores %s", seed, records.Name(r))
 			}
 		}
 		require.Equal(t, encoded(m), encoded(loaded), "seed %d", seed)
 		require.Equal(t, want, encoded(cut), "seed %d: the copy", seed)
 	}
 	require.Greater(t, taken, 3*refused, "most records count")
+}
+
+func canonical(m *Image) (all [][]byte) {
+	for r := range m.All() {
+		if p, ok := r.(*records.PartitionRecord); ok && !slices.ContainsFunc(p.Directories, func(id records.UUID) bool { return id != records.UUID{} }) {
+			r = Changed(p, &records.PartitionChangeRecord{Leader: NoChange, LeaderRecoveryState: -1, Directories: []records.UUID{}})
+		}
+		all = append(all, Encode(records.Canonical(r), m.Version()))
+	}
+	return all
+}
+
+// Each pair has a record of the log, and the one that Kafka's snapshot has for it.
+func TestDigestOfKafkasSnapshot(t *testing.T) {
+	topic, user, client := records.UUID{1}, records.EntityData{EntityType: "user"}, records.EntityData{EntityType: "client-id"}
+	fromLog, fromSnapshot := New(), New()
+	for _, pair := range [][2]records.Record{
+		{&records.FeatureLevelRecord{Name: metadata.VersionFeature, FeatureLevel: 33}, nil},
+		{&records.TopicRecord{Name: "t", TopicID: topic}, nil},
+		{&records.FeatureLevelRecord{Name: metadata.KRaftVersionFeature, FeatureLevel: 1}, &records.NoOpRecord{}},
+		{
+			&records.RegisterBrokerRecord{
+				EndPoints: []records.BrokerEndpoint{{Name: "B"}, {Name: "A"}}, Features: []records.BrokerFeature{{Name: "b"}, {Name: "a"}},
+				LogDirs: []records.UUID{{2}, {1}}, CordonedLogDirs: []records.UUID{{2}, {1}},
+			},
+			&records.RegisterBrokerRecord{
+				EndPoints: []records.BrokerEndpoint{{Name: "A"}, {Name: "B"}}, Features: []records.BrokerFeature{{Name: "a"}, {Name: "b"}},
+				LogDirs: []records.UUID{{1}, {2}}, CordonedLogDirs: []records.UUID{{1}, {2}},
+			},
+		},
+		{
+			&records.RegisterControllerRecord{
+				EndPoints: []records.ControllerEndpoint{{Name: "B"}, {Name: "A"}}, Features: []records.ControllerFeature{{Name: "b"}, {Name: "a"}},
+			},
+			&records.RegisterControllerRecord{
+				EndPoints: []records.ControllerEndpoint{{Name: "A"}, {Name: "B"}}, Features: []records.ControllerFeature{{Name: "a"}, {Name: "b"}},
+			},
+		},
+		{&records.ClientQuotaRecord{Entity: []records.EntityData{user, client}}, &records.ClientQuotaRecord{Entity: []records.EntityData{client, user}}},
+		{&records.ProducerIdsRecord{BrokerID: 4, BrokerEpoch: 9, NextProducerID: 1000}, &records.ProducerIdsRecord{BrokerID: -1, BrokerEpoch: -1, NextProducerID: 1000}},
+		{
+			&records.PartitionRecord{TopicID: topic, Replicas: []int32{1, 2}},
+			&records.PartitionRecord{TopicID: topic, Replicas: []int32{1, 2}, Directories: make([]records.UUID, 2)},
+		},
+	} {
+		if pair[1] == nil {
+			pair[1] = pair[0]
+		}
+		require.NoError(t, errors.Join(fromLog.Replay(pair[0], 0), fromSnapshot.Replay(pair[1], 0)))
+		require.Equal(t, digest(fromLog), digest(fromSnapshot), records.Name(pair[0]))
+	}
+	require.Equal(t, [2]uint64{1, 0x13ff8d57b7467317}, [2]uint64{DigestVersion, digest(fromLog)}, "another digest needs another version")
 }
 
 func digest(m *Image) uint64 {

@@ -1,36 +1,26 @@
 package kraftd
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
 	"net"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/controller"
-	"github.com/quorate/quorate/impl/internal/smallfile"
+	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/ssl"
 )
 
-const (
-	// accessFile holds the dynamic configurations that restrict access. A node reads its log only once it has a
-	// leader, so without this copy a restart would admit the clients that those configurations exclude.
-	accessFile = ".dynamic-access"
-	// accessCopySuffix ends the name of its second copy, which is read only if the file is damaged.
-	accessCopySuffix = ".copy"
-	// accessRetry is the delay before settings that could not be applied are tried again.
-	accessRetry = 2 * time.Second
-)
+// accessRetry is the delay before settings that could not be applied are tried again.
+const accessRetry = 2 * time.Second
 
 // accessControl applies the stores and connection limits of a controller's file and of its dynamic configurations.
 type accessControl struct {
@@ -147,76 +137,39 @@ func equalDynamic(a, b config.Dynamic) bool {
 	return maps.Equal(a.Node, b.Node) && maps.Equal(a.Cluster, b.Cluster)
 }
 
-// savedAccess returns the dynamic configurations that the node applied last.
-func savedAccess(c *config.Config) (d config.Dynamic, err error) {
-	name := filepath.Join(c.MetadataLogDir, accessFile)
-	d, err = readAccess(c, name)
-	if errors.Is(err, os.ErrNotExist) {
-		return d, nil
-	} else if err != nil && c.Quorate.Repair {
-		if second, failed := readAccess(c, name+accessCopySuffix); failed == nil {
-			d, err = second, saveAccess(c, second)
-		}
-	}
+// load applies the settings that the node applied last, and restores their file if necessary.
+func (a *accessControl) load(log *slog.Logger) (restored bool, err error) {
+	saved, fromCopy, err := savedAccess(a.file)
 	if err != nil {
-		return d, fmt.Errorf("%s: %w. It is a copy of settings in the log, and may be deleted", name, err)
+		return false, err
 	}
-	return c.Applied(d), nil
+	a.apply(saved, log)
+	if fromCopy {
+		return a.restore(a.file.Host.OrOS().FS, log)
+	}
+	return false, nil
 }
 
-func readAccess(c *config.Config, name string) (d config.Dynamic, err error) {
-	b, err := c.Host.OrOS().ReadText(name)
-	if err == nil {
-		b, _, err = smallfile.Unseal(b)
+// restore writes the files of the current settings again if they are damaged or missing.
+func (a *accessControl) restore(fsys fs.FS, log *slog.Logger) (restored bool, err error) {
+	restored, err = saveAccess(fsys, a.file.MetadataLogDir, a.current)
+	if restored {
+		log.Warn("restored a damaged file", "file", filepath.Join(a.file.MetadataLogDir, accessFile))
 	}
-	if err == nil {
-		err = json.Unmarshal(b, &d)
-	}
-	return d, err
+	return restored, err
 }
-
-func saveAccess(c *config.Config, d config.Dynamic) error {
-	b, err := json.Marshal(d)
-	if err != nil {
-		return err
-	}
-	fsys, name, sealed := c.Host.OrOS().FS, filepath.Join(c.MetadataLogDir, accessFile), smallfile.Seal(append(b, '\n'))
-	return errors.Join(smallfile.Replace(fsys, name+accessCopySuffix, sealed), smallfile.Replace(fsys, name, sealed))
-}
-
-// accessSaver lets the saving of the settings outlast a brief shortage of space or descriptors.
-type accessSaver struct{ shortSince time.Time }
-
-// pending reports whether another attempt is needed.
-func (s *accessSaver) pending() bool { return !s.shortSince.IsZero() }
-
-// attempt saves the settings, and returns an error if the node must stop.
-func (s *accessSaver) attempt(c *config.Config, d config.Dynamic, now time.Time) error {
-	err := saveAccess(c, d)
-	if !slices.ContainsFunc(shortages, func(shortage error) bool { return errors.Is(err, shortage) }) {
-		s.shortSince = time.Time{}
-		return err
-	}
-	if !s.pending() {
-		s.shortSince = now
-	}
-	if now.Sub(s.shortSince) < node.DefaultShortageTimeout {
-		return nil
-	}
-	return err
-}
-
-var shortages = []error{syscall.ENOSPC, syscall.EDQUOT, syscall.EMFILE, syscall.ENFILE}
 
 // follow applies the committed configurations until the node stops. It skips those that the node passes while it
-// replays its log.
-func (a *accessControl) follow(n *node.Node, c *controller.Controller, log *slog.Logger) {
+// replays its log. With repairs, it keeps their files intact, and calls repaired after it has restored one.
+func (a *accessControl) follow(n *node.Node, c *controller.Controller, log *slog.Logger, repaired func()) {
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
 	n.SetMaxConnections(a.maxConnections) // in its configuration, 0 means the default
 	replayed, seen, tried := int64(-1), int64(-1), time.Now()
 	var all config.Dynamic
-	var saver accessSaver
+	// An earlier release may have left the file without its copy, which is no damage.
+	unsaved := fs.Exists(n.FS(), filepath.Join(a.file.MetadataLogDir, accessFile))
+	var checked time.Time // zero until this node has saved the files
 	for {
 		select {
 		case <-n.Done():
@@ -236,22 +189,32 @@ func (a *accessControl) follow(n *node.Node, c *controller.Controller, log *slog
 			seen = s.Applied
 		}
 		changed := !equalDynamic(d, a.current)
-		if changed || saver.pending() {
-			if err := saver.attempt(a.file, d, time.Now()); err != nil {
-				n.Fail(err)
-			}
-		}
 		if changed || a.failure != "" && time.Since(tried) > accessRetry {
 			a.apply(d, log)
 			n.SetMaxConnections(a.maxConnections)
 			tried = time.Now()
+		}
+		every := a.file.Quorate.CheckInterval
+		switch {
+		case changed || unsaved:
+			if _, err := saveAccess(n.FS(), a.file.MetadataLogDir, d); err != nil {
+				n.Fail(err)
+			}
+			unsaved, checked = false, time.Now()
+		case a.file.Quorate.Repair && every > 0 && !checked.IsZero() && time.Since(checked) > every:
+			if restored, err := a.restore(n.FS(), log); err != nil {
+				log.Warn("cannot check "+accessFile+", and will retry", "error", err)
+			} else if restored {
+				repaired()
+			}
+			checked = time.Now()
 		}
 	}
 }
 
 // Effective returns a controller's configuration with the dynamic stores that it applied last, if they can be loaded.
 func Effective(c *config.Config) *config.Config {
-	if d, err := savedAccess(c); err == nil {
+	if d, _, err := savedAccess(c); err == nil {
 		with, _ := c.With(d) // invalid settings are left out
 		if _, err := with.Client().TLS(); err == nil {
 			return with

@@ -71,7 +71,7 @@ func (o *options) adoptFiles(log *slog.Logger) {
 	}
 	for _, dir := range dirs {
 		err := fs.AdoptFiles(dir, ".lock", "incarnation", metaprops.FileName, metaprops.CopyName, metadata.LegacyFile,
-			metadata.LogDir, accessFile, accessFile+accessCopySuffix, expectedVoterFile)
+			metadata.LogDir, accessFile, accessCopy, expectedVoterFile)
 		if err != nil {
 			log.Warn("the directory's owner cannot use the files of this process: run kraftd as that user", "error", err)
 		}

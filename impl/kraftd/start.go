@@ -98,11 +98,11 @@ func (o *options) start(stdout, stderr io.Writer) error {
 // nil.
 func (o *options) run(log *slog.Logger, signals <-chan os.Signal, stdout io.Writer, stopped error) error {
 	if o.access != nil {
-		saved, err := savedAccess(o.file)
-		if err != nil {
+		if restored, err := o.access.load(log); err != nil {
 			return err
+		} else if restored {
+			o.repairs++
 		}
-		o.access.apply(saved, log)
 		o.node.Admit, o.node.MaxConnections = o.access.admit, o.access.maxConnections
 	}
 	if err := o.heal(log, signals, stopped); err != nil {
@@ -207,7 +207,7 @@ func (o *options) serve(log *slog.Logger, tracker *metrics.Tracker, record *reco
 		}
 	}()
 	if configs != nil && o.access != nil {
-		tasks.Go(func() { o.access.follow(n, configs, log) })
+		tasks.Go(func() { o.access.follow(n, configs, log, tracker.Repaired) })
 	}
 	record.node.Store(n)
 	tracker.Watch(n.Network)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/image"
 	"github.com/quorate/quorate/impl/internal/copies"
 	"github.com/quorate/quorate/impl/internal/digest"
 	"github.com/quorate/quorate/impl/internal/recording"
@@ -44,6 +45,7 @@ func (o *options) openRecorder() error {
 	c := &o.node
 	c.Recorder = recording.New(recording.Config{
 		FS: o.host().FS, Node: int32(c.ID), Limit: c.TraceMaxBytes, Key: c.TraceKey, Log: c.Logger,
+		StateVersion: image.DigestVersion,
 	})
 	if c.Trace != "" || o.file.Quorate.TraceDir != "" {
 		o.setup = record.New(c.Recorder.Setup)

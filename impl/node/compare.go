@@ -19,6 +19,9 @@ import (
 const (
 	compareEvery = 5 * time.Second
 	keptDigests  = 64
+	// versionShift puts the version of a digest above the bits of its offset. Peers with another version, also those of
+	// releases that know no versions, then share no offset with this node.
+	versionShift = 55
 )
 
 // comparer holds a node's digests and the results of their comparisons.
@@ -67,7 +70,7 @@ func (c *comparer) compare(peer core.ReplicaID, theirs []copies.Digest) {
 			c.differs = map[core.ReplicaID]verdict{}
 		}
 		if delete(c.differs, peer); theirs[i] != own && len(c.differs) < keptDigests {
-			c.differs[peer] = verdict{own.Offset, time.Now()}
+			c.differs[peer] = verdict{own.Offset & (1<<versionShift - 1), time.Now()}
 		}
 		return
 	}

@@ -27,10 +27,11 @@ const (
 	CauseDescriptors  = "out-of-descriptors"
 	CauseSlowDisk     = "slow-disk"
 	CauseStatesDiffer = "metadata-differs"
+	CauseTwin         = "duplicate-voter"
 )
 
 // ImpairmentCauses lists the causes, with the most urgent one first.
-var ImpairmentCauses = []string{CauseDamage, CauseDiskFull, CauseDescriptors, CauseSlowDisk, CauseStatesDiffer}
+var ImpairmentCauses = []string{CauseDamage, CauseDiskFull, CauseDescriptors, CauseSlowDisk, CauseStatesDiffer, CauseTwin}
 
 // DefaultShortageTimeout is the [Config].ShortageTimeout of kraftd and of package replicated.
 const DefaultShortageTimeout = 30 * time.Second
@@ -94,6 +95,8 @@ const (
 	slowHandOverGap = 30
 	// shortageLimits is the number of time limits for which a leader keeps its role during a shortage.
 	shortageLimits = 3
+	// twinMemory is the number of time limits for which a duplicate voter is reported after its last message.
+	twinMemory = 5
 )
 
 // watchDisk reports a disk that is slow, hangs or is short of something, until the node stops. A leader then hands over.
@@ -116,6 +119,7 @@ func (n *Node) watchDisk() {
 			text, gap = fmt.Sprintf("the disk hangs: its attempt to %s has not ended for %v", oldest.What, waited.Round(time.Second)), 2*limit
 		}
 		n.impair(CauseSlowDisk, text)
+		n.noteTwin(twinMemory * limit)
 		staysShort := seenShort >= shortageLimits*diskChecks
 		unfit := text != "" || staysShort
 		leave := n.handOver
@@ -127,6 +131,16 @@ func (n *Node) watchDisk() {
 			n.group.Go(func() { leave(limit) })
 		}
 	}
+}
+
+// noteTwin reports a voter for which two processes have recently sent messages.
+func (n *Node) noteTwin(memory time.Duration) {
+	var text string
+	if voter, found := n.loop.Twin(memory); found {
+		text = fmt.Sprintf("two processes act as voter %d, so committed records can be lost: stop the one that is not at %s",
+			voter, n.addresses.Addr(voter))
+	}
+	n.impair(CauseTwin, text)
 }
 
 // slowFlushes describes a disk whose latest flushes were recent, and each took over a quarter of the limit. Otherwise it

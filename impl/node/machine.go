@@ -42,6 +42,19 @@ type Digester interface {
 	StateDigest() (hash uint64, size int64)
 }
 
+// VersionedDigester is a [Digester] whose hash has changed between versions of its program. Only hashes of the same
+// version are compared, so that a rolling upgrade reports no difference. Other machines have version 0.
+type VersionedDigester interface {
+	StateDigestVersion() uint8
+}
+
+func digestVersion(m Machine) uint8 {
+	if versioned, ok := m.(VersionedDigester); ok {
+		return versioned.StateDigestVersion()
+	}
+	return 0
+}
+
 // Batch is a batch of committed records. The machine must not retain or modify any part of it.
 type Batch struct {
 	// Base is the offset of the first record, and End is the offset after the last record.

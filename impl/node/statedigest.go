@@ -70,7 +70,7 @@ func (a *applier) sampleIdleState() {
 func (a *applier) sampleState(offset int64) uint64 {
 	digest := a.digestState()
 	if digest != 0 && a.n.comparesStates() {
-		a.n.comparer.add(copies.Digest{Offset: offset, Hash: digest})
+		a.n.comparer.add(copies.Digest{Offset: offset | int64(digestVersion(a.machine))<<versionShift, Hash: digest})
 	}
 	return digest
 }

@@ -39,6 +39,7 @@ func (n *Node) openRecorder() error {
 	}
 	n.recorder = recording.New(recording.Config{
 		FS: c.Host.OrOS().FS, Node: int32(c.ID), Limit: c.TraceMaxBytes, Key: c.TraceKey, Log: n.group.Log(),
+		StateVersion: digestVersion(c.Machine),
 	})
 	return n.recorder.Start(c.Trace, c.TraceOptional)
 }

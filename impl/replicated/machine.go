@@ -55,6 +55,8 @@ func (m machine) StateDigest() (hash uint64, size int64) {
 	return m.n.machine.StateDigest()
 }
 
+func (m machine) StateDigestVersion() uint8 { return m.n.machine.StateDigestVersion() }
+
 func (m machine) Load(r node.SnapshotReader) error {
 	<-m.n.started
 	m.n.appliedTo = r.ID().End

@@ -41,7 +41,11 @@ groups:
           summary: "{{ $labels.instance }} is impaired: {{ $labels.cause }}."
           description: "Its log has the details. Restart no other controller meanwhile. See docs/repair.md."
       - alert: KraftdFilesRepaired
-        expr: increase(quorate_repairs_total[1h]) + increase(quorate_restored_files_total[1h]) > 0
+        # A repair at startup is no increase: the series begins with it, or the last process had as many.
+        expr: |
+          increase(quorate_repairs_total[1h]) + increase(quorate_restored_files_total[1h]) > 0
+          or quorate_repairs_total + quorate_restored_files_total > 0
+            and (changes(quorate_incarnation[1h]) > 0 or quorate_incarnation unless quorate_incarnation offset 1h)
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has repaired damaged files."

@@ -2,6 +2,7 @@ package calls
 
 import (
 	"slices"
+	"strconv"
 
 	event "github.com/quorate/quorate/traces/event/calls"
 	"github.com/quorate/quorate/traces/internal/segments"
@@ -24,7 +25,7 @@ type StateStats struct {
 	// Loads is the number of loaded snapshots, and LoadsCompared that of those whose saved state is known.
 	Loads         int `json:"loads"`
 	LoadsCompared int `json:"loadsCompared"`
-	// OtherKey counts what other processes have reported too, but only with digests of another key.
+	// OtherKey counts what other processes have reported too, but only with digests of another key or version.
 	OtherKey Uncompared `json:"notCompared,omitzero"`
 }
 
@@ -37,10 +38,11 @@ type Uncompared struct {
 
 // node is the state of one node's current process.
 type node struct {
-	id      int32
-	process int
-	key     string       // of its digests
-	saved   *event.Event // the last snapshot before the recording, until it is noted
+	id       int32
+	process  int
+	key      string       // of its digests
+	stateKey string       // key, with the version of its digests of states
+	saved    *event.Event // the last snapshot before the recording, until it is noted
 	machine
 	whole     bool    // the process is recorded from its start
 	committed int64   // the highest offset that its replica has known to be committed
@@ -106,6 +108,7 @@ func (s *Stream) node(it *segments.Item) *node {
 	}
 	if it.Segment != nil {
 		s.nodes[i].key = it.Segment.Key
+		s.nodes[i].stateKey = it.Segment.Key + "/" + strconv.Itoa(int(it.Segment.StateVersion))
 	}
 	return s.nodes[i]
 }
@@ -220,12 +223,12 @@ func (s *Stream) compareState(it *segments.Item, n *node, e *event.Event, at pos
 		return never
 	}
 	g := s.group(it)
-	first, found := g.snapshots.get(e.End, n.key)
-	if state, better := g.states.get(e.End, n.key); better > found {
+	first, found := g.snapshots.get(e.End, n.stateKey)
+	if state, better := g.states.get(e.End, n.stateKey); better > found {
 		first, found = state, better
 	}
 	if found != withSameKey {
-		first = report{e.State, n.key, n.process, at}
+		first = report{e.State, n.stateKey, n.process, at}
 	} else if first.process == n.process {
 		found = never
 	}

@@ -42,7 +42,7 @@ func (r *Result) Text() string {
 		text += fmt.Sprintf("; compared between processes: %d batches, %d states, %d of %d loaded snapshots",
 			s.Batches, s.States, s.LoadsCompared, s.Loads)
 		if k := s.OtherKey; k != (Uncompared{}) {
-			text += fmt.Sprintf("; not compared, for lack of a shared key: %d batches, %d states, %d loaded snapshots",
+			text += fmt.Sprintf("; not compared, for lack of a shared key or version: %d batches, %d states, %d loaded snapshots",
 				k.Batches, k.States, k.Loads)
 		}
 	}

@@ -86,6 +86,8 @@ type Segment struct {
 	// Key identifies the key of the process's digests. Only digests with the same key can be compared. It is empty in
 	// earlier versions, whose digests have no key.
 	Key string `json:"key,omitempty"`
+	// StateVersion is the version of the digests of states. Only those of the same version can be compared.
+	StateVersion uint8 `json:"stateVersion,omitempty"`
 	// Controller summarizes the earlier setup events of a running controller: its Image, its cluster id in Memory,
 	// and the Epoch that it leads. Snapshot is the last call that took or loaded a snapshot.
 	Controller *setup.Event `json:"controller,omitempty"`

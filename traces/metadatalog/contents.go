@@ -51,7 +51,7 @@ func (c *contents) apply(value []byte) {
 		}
 	}
 	record, _, _ := records.Decode(value) // validation reports unknown records
-	switch r := record.(type) {
+	switch r := records.Canonical(record).(type) {
 	case *records.TopicRecord:
 		set("topic", r.TopicID.String(), r.Name, true)
 	case *records.RemoveTopicRecord:
@@ -71,8 +71,6 @@ func (c *contents) apply(value []byte) {
 	case *records.RemoveUserScramCredentialRecord:
 		set("credential", fmt.Sprint(r.Mechanism, r.Name), "", false)
 	case *records.ClientQuotaRecord:
-		// A snapshot may list the parts of an entity in another order.
-		slices.SortFunc(r.Entity, func(a, b records.EntityData) int { return strings.Compare(a.EntityType, b.EntityType) })
 		id, value := r.Key, fmt.Append(nil, r.Value)
 		for _, e := range r.Entity {
 			if id += " " + e.EntityType; e.EntityName != nil {

@@ -152,7 +152,8 @@ func (s *state) replay(value []byte) {
 }
 
 func (s *state) change(record records.Record, value []byte) {
-	switch r := record.(type) {
+	switch r := records.Canonical(record).(type) {
+	case nil:
 	case *records.PartitionRecord:
 		s.partitions[key{r.TopicID, r.PartitionID}] = assignment{r.Leader, orderOf(r.Replicas), orderOf(r.Isr)}
 	case *records.PartitionChangeRecord:

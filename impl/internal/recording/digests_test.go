@@ -113,4 +113,19 @@ func TestDifferentKeys(t *testing.T) {
 		})
 		assert.ErrorContains(t, judged(t, dir).Broken(), want)
 	}
+
+	// Its states may have other digests only if those have another version.
+	for version, rejected := range map[uint8]bool{0: true, 1: false} {
+		dir := c.edited(t, func(list []event.Entry) []event.Entry {
+			for i := 0; i < len(list) && list[0].Segment.Node == 3; i++ {
+				if e := &list[i]; e.Segment != nil {
+					e.Segment.StateVersion = version
+				} else if e.Call != nil && e.Call.State != 0 {
+					e.Call.State++
+				}
+			}
+			return list
+		})
+		assert.Equal(t, rejected, judged(t, dir).Broken() != nil, "version %d", version)
+	}
 }

@@ -56,7 +56,9 @@ type Config struct {
 	Limit int64
 	// Key is the key of the digests. If it is empty, a random one is used for as long as the process runs.
 	Key []byte
-	Log *slog.Logger
+	// StateVersion is the version of the digests of states.
+	StateVersion uint8
+	Log          *slog.Logger
 }
 
 // Recorder records the entries of one process while it is started. It is safe for concurrent use.
@@ -290,7 +292,7 @@ func (r *Recorder) beginSegment() {
 	s := r.s
 	header := &event.Segment{
 		Node: r.cfg.Node, Process: s.process, Index: s.index, Lost: s.lost != nil,
-		Key: s.keyer.KeyID(), Controller: r.controller,
+		Key: s.keyer.KeyID(), StateVersion: r.cfg.StateVersion, Controller: r.controller,
 	}
 	if r.snapshot != nil {
 		header.Snapshot = new(*s.keyer.keyedCall(r.snapshot))

@@ -22,6 +22,7 @@ const (
 	OldRelease      Cause = "old-release"
 	NoDescriptors   Cause = "out-of-descriptors"
 	SlowDisk        Cause = "slow-disk"
+	DuplicateVoter  Cause = "duplicate-voter"
 	DamagedState    Cause = "damaged-quorum-state"
 	DamagedSnapshot Cause = "damaged-snapshot"
 	DamagedSegment  Cause = "damaged-segment"
@@ -101,6 +102,9 @@ var localCauses = []entry{
 	{NoDescriptors, "has run out of file descriptors", "Raise the process's limit of open files, or lower max.connections.", "grep 'open files' /proc/PID/limits", nil},
 	{SlowDisk, "has a disk that is slow or hangs", "Check the volume and the kernel's log. The quorum has no spare voter meanwhile, so restart no other controller.",
 		"iostat -x 1 5", nil},
+	{DuplicateVoter, "gets the messages of one voter from two processes",
+		"Stop the copy at once, and delete its directory: a commit may rest on a process that no candidate asks for its vote.",
+		"grep duplicate-voter LOG", nil},
 	{DamagedState, "cannot read its quorum-state file", "The file holds the node's vote, so do not simply delete it. " + replace,
 		compare, []string{"Error while reading the Quorum status", "quorum-state: not JSON", "quorum-state: data_version"}},
 	{DamagedSnapshot, "cannot load a damaged metadata snapshot", replace, compare, []string{".checkpoint is corrupt", "there is no snapshot"}},

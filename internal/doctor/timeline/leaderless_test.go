@@ -64,7 +64,7 @@ func TestLeaderlessTexts(t *testing.T) {
 
 // An impairment of kraftd lasts until it logs the end, whoever leads meanwhile.
 func TestImpairments(t *testing.T) {
-	for _, cause := range []string{"damaged-file", "disk-full", "out-of-descriptors", "slow-disk", "metadata-differs"} {
+	for _, cause := range []string{"damaged-file", "disk-full", "out-of-descriptors", "slow-disk", "metadata-differs", "duplicate-voter"} {
 		lines := []string{
 			`time=2026-01-02T03:00:05Z level=WARN msg="the node is impaired" node=1 cause=` + cause + ` why="the details"`,
 			`time=2026-01-02T03:00:06Z level=INFO msg="is Follower" node=1 epoch=2 leader=2`,

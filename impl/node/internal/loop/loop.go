@@ -118,6 +118,7 @@ type Loop struct {
 	checkpointer checkpointer
 	flusher      flusher
 	stalls       stallMonitor
+	twins        twinMonitor
 	verifying    atomic.Int32 // received snapshots that are being verified
 	leadsUntil   atomic.Int64 // see [Loop.LeadsUntil]
 	lastContact  atomic.Int64 // when the leader answered last, in nanoseconds after the start

@@ -165,6 +165,7 @@ func (l *stepper) step(in *input) error {
 			if s := (stated{in.cluster, m.From, m.To}); s != a.stated {
 				a.stated, a.recorded = s, nil
 			}
+			l.watchSender(in, now)
 			l.cfg.Driver.Locate(m)
 			l.catchUp.Request(now, in.Conn, m)
 			m.MaxBytes = a.on.ResponseLimit(m.MaxBytes)
@@ -184,6 +185,7 @@ func (l *stepper) step(in *input) error {
 		}
 	case core.InputResponse, core.InputRequestFailed:
 		if in.Kind == core.InputResponse {
+			l.watchSender(in, now)
 			l.cfg.Driver.Locate(in.Message)
 			if in.Message.Error == core.None && in.from.Peer == l.replica.State().Leader {
 				l.RecordContact()

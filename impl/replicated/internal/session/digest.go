@@ -30,3 +30,11 @@ func (m *Machine) StateDigest() (hash uint64, size int64) {
 	}
 	return hash, size
 }
+
+// StateDigestVersion implements node.VersionedDigester.
+func (m *Machine) StateDigestVersion() uint8 {
+	if user, ok := m.user.(interface{ StateDigestVersion() uint8 }); ok {
+		return user.StateDigestVersion()
+	}
+	return 0
+}
