@@ -37,12 +37,14 @@ var swarm = module.Swarm{
 		{"settles=false", "settles=true"},
 		{"omits-leader=false skips-epochs=false", "omits-leader=true skips-epochs=true"},
 		{"slow-snapshots=false", "slow-snapshots=true"},
+		{"lost-records=0", "lost-records=0", "lost-records=0", "lost-records=1", "lost-records=2 damaged=A"},
 		{
 			"", "", "", "", "", "", "", "",
 			"start=diverged records=2", "start=diverged-twice records=2 epochs=4",
 			"start=uncommitted-add observers=1 adds=1", "start=uncommitted-remove removes=1",
 			"start=trimmed records=2 snapshots=3", "start=transfer records=2 snapshots=2 snapshot-parts=2",
 			"start=new-disk records=2 removes=1 lost-disks=1", "start=stale-responses records=2 reads=3 late=3 in-flight=4",
+			"start=refilled records=2 lost-records=2 late=3 in-flight=3",
 		},
 	},
 	Small: []module.Derived{

@@ -47,7 +47,7 @@ func TestActionNames(t *testing.T) {
 		})
 	}
 	// External faults leave no event, and neither does abandoning a damaged snapshot.
-	outside := []string{"Crash", "LoseDisk", "AbandonSnapshot"}
+	outside := []string{"Crash", "LoseDisk", "LoseRecords", "AbandonSnapshot"}
 	var specified []string
 	for a := kraft.ActionID(0); a < kraft.NumReplicaActions; a++ {
 		if !slices.Contains(outside, a.String()) {

@@ -94,6 +94,9 @@ func TestActionsAndGuards(t *testing.T) {
 	system := definitions(module(t, "System"))
 	seen := map[string]bool{"Learn": true, "Transition": true}
 	for a := kraft.ActionID(0); a < kraft.NumReplicaActions; a++ {
+		if a == kraft.ActionLoseRecords {
+			continue // the TLA+ version has no floor
+		}
 		name := a.String()
 		if a == kraft.ActionAppend {
 			name = "AppendRecord"

@@ -1126,6 +1126,8 @@ Model_pre_vote_all_with_epochs_3 ==
 
 \* exempt-lost-disk is omitted: the TLA+ version does not support Settles.
 
+\* exempt-floor is omitted: the TLA+ version does not support Losses.
+
 \* exempt-newer-non-voter is omitted: the TLA+ version does not support Start.
 
 \* exempt-unknown-high-watermark is omitted: the TLA+ version does not support Unexcused.
@@ -1155,6 +1157,32 @@ Model_five_failover ==
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
      formed |-> TRUE, beginsStatic |-> FALSE]
+
+\* floor is omitted: the TLA+ version does not support Losses.
+
+\* floor-epochs is omitted: the TLA+ version does not support Losses.
+
+\* floor-crash is omitted: the TLA+ version does not support Losses.
+
+\* floor-grow is omitted: the TLA+ version does not support Losses.
+
+\* floor-added is omitted: the TLA+ version does not support Losses.
+
+\* floor-snapshot is omitted: the TLA+ version does not support Losses.
+
+\* floor-leader is omitted: the TLA+ version does not support Losses.
+
+\* floor-late is omitted: the TLA+ version does not support Losses.
+
+\* floor-three-epochs is omitted: the TLA+ version does not support Losses.
+
+\* floor-twice is omitted: the TLA+ version does not support Losses.
+
+\* floor-messages is omitted: the TLA+ version does not support Losses.
+
+\* floor-shrink is omitted: the TLA+ version does not support Losses.
+
+\* floor-five is omitted: the TLA+ version does not support Losses.
 
 M == CASE Model = "single" -> Model_single
        [] Model = "pair" -> Model_pair

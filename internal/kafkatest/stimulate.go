@@ -57,7 +57,7 @@ func (s *steering) stimulate(n *node, t *audit.Taken, done func() bool) *failure
 		return s.changeVoters(n, action, args.Voter)
 	case kraft.ActionStartRead, kraft.ActionServeRead:
 		return cannot("Kafka's quorum serves no reads")
-	case kraft.ActionLoseDisk, kraft.ActionAbandonSnapshot:
+	case kraft.ActionLoseDisk, kraft.ActionLoseRecords, kraft.ActionAbandonSnapshot:
 		return cannot("the host has no input for %v", action)
 	default:
 		return s.handle(n, t, args)

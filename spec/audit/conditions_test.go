@@ -29,7 +29,8 @@ var arrays = []*array{
 			"asks-others":    "has the effect of a fetch without a leader; the swarm combines it with the rest",
 			"omits-leader":   "the receiver only learns less; the swarm combines it with the rest",
 			"overlap-reads":  "each read is confirmed as if it were alone; the swarm combines it with the rest",
-			"skips-epochs":   "has the effect of a vote request from a later epoch; the swarm combines it with the rest",
+			"lost-records":   "see the models floor and floor-*; the swarm and the long walks combine it with the rest", "damaged": "removes behaviours",
+			"skips-epochs": "has the effect of a vote request from a later epoch; the swarm combines it with the rest",
 		},
 	},
 	{

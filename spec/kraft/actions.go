@@ -59,9 +59,10 @@ var ActionTable = [NumActions]actionInfo{
 	ActionStartRead: local("StartRead", StartRead, IsLeader, NotReading, EpochCommitted).costs(budgetReads).with(newReads),
 	ActionServeRead: local("ServeRead", ServeRead, IsLeader, IsReading, ReadConfirmed).inOrder(),
 
-	// Faults: environment.go.
+	// Faults: environment.go, ext_floor.go.
 	ActionCrash:           local("Crash", Crash, IsUp, KeepInRange).costs(BudgetCrashes),
 	ActionLoseDisk:        local("LoseDisk", LoseDisk, IsUp).costs(budgetDisks),
+	ActionLoseRecords:     local("LoseRecords", LoseRecords, KeepInRange).costs(budgetLosses).with(losses),
 	ActionRestart:         local("Restart", Restart, IsDown).inOrder(),
 	ActionDrop:            {name: "Drop"},
 	ActionDuplicate:       {name: "Duplicate"},
@@ -111,6 +112,7 @@ const (
 	ActionHandleFetchSnapshotRequest
 	ActionHandleFetchSnapshotResponse
 	ActionUpgradeKRaftVersion
+	ActionLoseRecords
 	NumReplicaActions
 
 	// The environment's actions on messages follow.

@@ -26,7 +26,7 @@ func TestOneEntryDeclaresAnAction(t *testing.T) {
 		}
 		return steps
 	}
-	for b := range numBudgets {
+	for b := range contract.Budget(numCounters) {
 		require.Len(t, offered(compact.costs(b)), 1, "budget %d", b)
 	}
 	assert.Empty(t, offered(compact.onlyIf(checksQuorum)))

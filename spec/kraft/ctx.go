@@ -29,6 +29,9 @@ type Args struct {
 	From Offset
 	// OmitLeader makes a response name no leader, if [Ctx.MayOmitLeader].
 	OmitLeader bool
+	// Remaining is the end of the log that LoseRecords leaves. KnowsEnd is set if the replica knows where it ended before.
+	Remaining Offset
+	KnowsEnd  bool
 }
 
 // Action is a step that one replica takes on its own. If a guard fails, it returns false and leaves the replica
@@ -98,9 +101,10 @@ func (c *Ctx) VoterSet(r *Replica) Set {
 // VotersOf returns the voter set in effect at r.
 func (c *Ctx) VotersOf(r *Replica) Set { return c.VoterSet(r) }
 
-// IsVoter reports whether r is in its own voter set, by id and directory.
+// IsVoter reports whether r is in its own voter set, by id and directory. A replica with a floor trusts no voter
+// set, since it may have lost the latest.
 func (c *Ctx) IsVoter(r *Replica) bool {
-	return c.VoterSet(r).Has(r.ID) && c.knowsOwnDirectory(r)
+	return c.VoterSet(r).Has(r.ID) && c.knowsOwnDirectory(r) && !r.HasFloor()
 }
 
 // Trial observes the evaluation of guards, and can drop one guard.

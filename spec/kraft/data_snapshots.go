@@ -125,6 +125,10 @@ func (s *Snapshots) dropBelow(end Offset) {
 	}
 }
 
+func (s *Snapshots) dropAbove(end Offset) {
+	s.set(slices.DeleteFunc(slices.Clone(s.All()), func(held Snapshot) bool { return held.End > end }))
+}
+
 func (s *Snapshots) clear() { *s = Snapshots{large: s.large} }
 
 // losePower loses the unflushed contents of snapshots, although their names remain.

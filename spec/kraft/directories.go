@@ -38,13 +38,12 @@ func (c *Ctx) knowsOwnDirectory(r *Replica) bool {
 	return r.NewDirectory == c.knowsNewDirectory(r, r.ID) || c.awaitsUpgrade(r)
 }
 
-// forgetDirectory drops the leader's knowledge of the old directory when it adds a new one.
+// forgetDirectory drops the leader's knowledge of the old directory when it adds a new one. A leader that adds
+// itself keeps its own confirmation of pending reads.
 func (c *Ctx) forgetDirectory(r *Replica, id ID) {
-	if c.Rejoins && r.Role == Leader {
-		if id != r.ID {
-			r.End[id.Index()] = Unknown
-			r.SetLaterConfirmed(id, 0)
-		}
+	if c.Rejoins && r.Role == Leader && id != r.ID {
+		r.End[id.Index()] = Unknown
+		r.SetLaterConfirmed(id, 0)
 		r.Confirmed &^= SetOf(id)
 	}
 }

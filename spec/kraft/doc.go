@@ -38,6 +38,7 @@
 // Quorate's extensions are in no KIP:
 //
 //	ext_reads.go                 linearizable reads
+//	ext_floor.go                 a replica that has lost records
 //	ext_pipeline.go              several fetches in flight
 //	ext_stranded.go              progress for replicas that have lost contact with a working quorum
 //

@@ -326,14 +326,14 @@ func HandleEndQuorumEpochResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbox)
 
 // LeaveResigned runs when a resigned leader's election timer fires. The replica becomes unattached in the next
 // epoch, because it cannot follow another replica in its own epoch. Software without Pre-Vote stands again
-// immediately (BecomeCandidate). See KIP-996.
+// immediately (BecomeCandidate), unless it has a floor. See KIP-996.
 //
 // Rules:
 //
 //	MayLeave(r) = r.Role == Resigned
 func LeaveResigned(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsResigned, c.Rules.MayLeave(r)) ||
-		!c.Require(SupportsPreVote, r.Version&PreVote != 0) {
+		!c.Require(SupportsPreVote, r.Version&PreVote != 0 || r.HasFloor()) {
 		return false
 	}
 	c.becomeUnattached(r, r.Election.Epoch+1)

@@ -7,6 +7,7 @@ package kraft
 // Rules:
 //
 //	Survivors = Survivors, in environment.go
+//	FloorIsDurable = true
 func Crash(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
@@ -15,23 +16,29 @@ func Crash(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 	if !c.Require(KeepInRange, a.Keep >= 0 && a.Keep < len(logs)) {
 		return false
 	}
-	kept := logs[a.Keep]
+	stop(r, logs[a.Keep])
+	c.takeVoters(r, Started) // the voter set that the next start reads
+	if !c.Rules.FloorIsDurable(r) {
+		r.Floor = Position{}
+	}
+	c.dropFloor(r)
+	return true
+}
+
+// stop ends r's process, and leaves it with a log and its other durable state.
+func stop(r *Replica, log Log) {
 	leaveRole(r)
-	r.Role = Down
-	r.Log, r.Disk = kept, kept
-	r.HighWatermark = Unknown
+	r.Role, r.Election = Down, r.Stored
+	r.Log, r.Disk, r.HighWatermark = log, log, Unknown
 	r.Fetching, r.SnapshotInProgress = Fetching{}, 0
 	r.Snapshots.losePower()
-	r.Election = r.Stored
-	c.takeVoters(r, Started) // the voter set that the next start reads
-	return true
 }
 
 // Survivors returns the logs that a crash may leave, smallest first. Of an unflushed append, any prefix of its
 // batches may survive (recovery truncates at the first incomplete one). An unflushed truncation may be applied
 // fully, partly or not at all. If records were appended before a truncation was flushed, batches of the old tail
-// may follow the new ones, indistinguishably. A crash cannot make a flushed record unreadable; a replica with such
-// a record does not start, and counts as down.
+// may follow the new ones, indistinguishably. A crash cannot make a flushed record unreadable; that is
+// [LoseRecords].
 func Survivors(r *Replica) []Log {
 	var logs []Log
 	keep := func(l Log) {
@@ -79,6 +86,7 @@ func LoseDisk(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 		next = NewLargeReplica(r.ID, r.Version)
 	}
 	next.Role, next.NewDirectory = Down, r.NewDirectory || c.Directories && a.Count == 0
+	next.Losses = r.Losses
 	if a.Count > 0 {
 		next.Log = r.Disk.Slice(0, Offset(a.Count))
 		next.Disk = next.Log

@@ -8,7 +8,7 @@ package kraft
 //
 //	MayAsk(c, r, dst) = r.Role == Unattached || !c.IsVoter(r) || dst == r.Election.Leader || c.mayBeRemoved(r)
 //	MayAcknowledge(r) = r.Flushed()
-//	FetchFrom(r) = r.Log.End(), r.Log.LastEpoch()
+//	FetchFrom = fetchFrom, in ext_floor.go
 func SendFetch(c *Ctx, r *Replica, a Args, out *Outbox) bool {
 	if !c.Require(IsFetcher, r.Role == Follower || r.Role == Unattached) ||
 		!c.Require(ToOther, a.Dst != r.ID && a.Dst != Nobody) ||
@@ -18,6 +18,7 @@ func SendFetch(c *Ctx, r *Replica, a Args, out *Outbox) bool {
 	}
 	m := request(r, Fetch, a.Dst)
 	m.Offset, m.LastEpoch = c.Rules.FetchFrom(r)
+	m.Losses = r.Losses
 	out.send(m)
 	return true
 }
@@ -116,6 +117,7 @@ func HandleFetchResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbox) bool {
 			return true
 		}
 	}
+	c.lowerFloor(r, m)
 	if !c.Require(AnswersFetch, c.Rules.ContinuesLog(r, m)) {
 		return true
 	}
@@ -152,6 +154,7 @@ func HandleFetchResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbox) bool {
 		r.HighWatermark = hw
 		c.takeVoters(r, Committed)
 	}
+	c.dropFloor(r)
 	return true
 }
 
@@ -169,6 +172,7 @@ func Flush(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 		return false
 	}
 	r.Disk = r.Log.Slice(0, Offset(a.Count))
+	c.dropFloor(r)
 	if r.Role == Leader {
 		c.Rules.FlushEnded(r)
 		c.AdvanceHighWatermark(r)

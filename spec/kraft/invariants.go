@@ -101,7 +101,8 @@ func hwSound(q Quorum, replicas []*Replica, old, now *Replica) bool {
 }
 
 // flushedByMajority reports whether a majority of the current voters have flushed every record below a leader's
-// high watermark, and the last of those records is of the leader's epoch.
+// high watermark, and the last of those records is of the leader's epoch. A voter that acknowledged the records and
+// then lost them counts if its floor covers them.
 func flushedByMajority(q Quorum, replicas []*Replica, leader *Replica) bool {
 	voters := q.Voters
 	if q.Dynamic {
@@ -116,7 +117,8 @@ func flushedByMajority(q Quorum, replicas []*Replica, leader *Replica) bool {
 	n := 0
 	for _, r := range replicas {
 		if q.counts(r, voters, &leader.Log, leader.Log.End()) {
-			if CommonPrefix(&r.Disk, &leader.Log) >= hw {
+			votesAsIfFlushed := leader.End[r.ID.Index()] >= hw && r.Floor.Reaches(leader.PositionAt(hw))
+			if CommonPrefix(&r.Disk, &leader.Log) >= hw || votesAsIfFlushed {
 				n++
 			}
 		} else if r.NewDirectory && voters.Has(r.ID) && leader.End[r.ID.Index()] >= hw {
@@ -147,8 +149,10 @@ func snapshotCommitted(s Snapshot, g *Ghost) bool {
 	return s.End <= g.Exposed.End() && g.Exposed.At(s.End-1).Epoch == s.Epoch
 }
 
-// monotonicLogStart holds if the log start never decreases, even across restarts.
-func monotonicLogStart(old, now *Replica) bool { return now.LogStart >= old.LogStart }
+// monotonicLogStart holds if the log start never decreases, even across restarts, unless records are lost.
+func monotonicLogStart(action ActionID, old, now *Replica) bool {
+	return now.LogStart >= old.LogStart || action == ActionLoseRecords
+}
 
 // Voter sets (KIP-853).
 
@@ -215,8 +219,8 @@ func roleFieldsClear(r *Replica) bool {
 		(r.Role == Follower || !r.HasFetched)
 }
 
-// onlyCrashStops holds if no other action stops a process. Nothing would restart it.
+// onlyCrashStops holds if only a fault stops a process. Nothing would restart it.
 func onlyCrashStops(action ActionID, old, now *Replica) bool {
 	stops := old.Role != Down && now.Role == Down
-	return !stops || action == ActionCrash
+	return !stops || action.stops()
 }

@@ -84,6 +84,9 @@ type Msg struct {
 	NewDirectory, ToNewDirectory bool
 	// ToAnyDirectory is set if the sender of a Vote request is static, and so names the receiver by id alone.
 	ToAnyDirectory bool
+	// Losses is [Replica.Losses] of the sender of a Fetch request, and its response repeats it. It stands for the
+	// connection: a real replica gets no response to a request that it sent before it lost records.
+	Losses uint32
 }
 
 // Outbox collects the messages that an action sends.
@@ -113,6 +116,6 @@ func respond(r *Replica, m *Msg, e Error) Msg {
 	return Msg{
 		Kind: m.Kind, Response: true, Src: r.ID, Dst: m.Src, Late: m.Late,
 		Epoch: r.Election.Epoch, Leader: r.Election.Leader, Error: e,
-		PreVote: m.PreVote, Read: m.Read, NewDirectory: r.NewDirectory,
+		PreVote: m.PreVote, Read: m.Read, NewDirectory: r.NewDirectory, Losses: m.Losses,
 	}
 }

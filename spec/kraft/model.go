@@ -23,6 +23,10 @@ type Model struct {
 	// These budgets limit client records, crashes, lost disks, reads, resignations, and messages that are
 	// duplicated or outlive their connection.
 	Records, Crashes, Disks, Reads, Resigns, Late uint8
+	// Losses limits how often replicas lose records, but keep their epoch and vote (ext_floor.go). Damaged holds the
+	// replicas that may. Empty means all replicas.
+	Losses  uint8
+	Damaged Set
 	// OldDisks lets a lost disk be replaced by an old copy of it.
 	OldDisks bool
 	// Rejoins restricts disk loss to replicas in Changing, and lets a voter be added with its new directory.
@@ -85,11 +89,6 @@ type Model struct {
 	Unsafe string
 }
 
-// HasBudgets reports whether the model uses any budget counter.
-func (m *Model) HasBudgets() bool {
-	return m.Records+m.Crashes+m.Disks+m.Reads+m.Resigns+m.Late+m.Snapshots+m.Adds+m.Removes+m.Updates > 0
-}
-
 // Pin holds the expected counts of a model.
 type Pin = module.Pin
 
@@ -133,6 +132,14 @@ func (m *Model) VoterSet() Set { return Set(1<<m.Voters - 1) }
 func (m *Model) changing() Set {
 	if m.Changing != 0 {
 		return m.Changing
+	}
+	return All(m.Size())
+}
+
+// damaged returns the replicas that may lose records.
+func (m *Model) damaged() Set {
+	if m.Damaged != 0 {
+		return m.Damaged
 	}
 	return All(m.Size())
 }
@@ -188,17 +195,16 @@ func (m *Model) Constants() string {
 			s += " " + who.String()
 		}
 	}
-	for _, b := range []struct {
-		n    uint8
-		name string
-	}{{m.Records, "records"}, {m.Crashes, "crashes"}, {m.Disks, "lost disks"}, {m.Reads, "reads"}, {m.Resigns, "resignations"}, {m.Late, "late"}, {m.Snapshots, "snapshots"},
-		{m.Adds, "voters added"}, {m.Removes, "removed"}, {m.Updates, "updated"}} {
-		if b.n > 0 {
-			s += fmt.Sprintf(", %s %d", b.name, b.n)
+	for b := BudgetRecords; b < numBudgets; b++ {
+		if n := budgets[b].limit(m); n > 0 {
+			s += fmt.Sprintf(", %s %d", budgets[b].word, n)
 		}
-	}
-	if m.Changing != 0 {
-		s += " of " + m.Changing.String()
+		if b == budgetUpdates && m.Changing != 0 {
+			s += " of " + m.Changing.String()
+		}
+		if b == budgetLosses && m.Damaged != 0 {
+			s += " at " + m.Damaged.String()
+		}
 	}
 	if m.BeginsStatic {
 		s += ", static until upgraded"

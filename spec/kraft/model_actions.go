@@ -89,12 +89,17 @@ func (a ActionID) AboutSnapshots() bool {
 	return a.Budget() == budgetSnapshots
 }
 
-// Budget returns the budget that an action uses up, 0 if it is free.
+// Budget returns the budget that an action uses up, 0 if it is free. See also [Model.Counter].
 func (a ActionID) Budget() contract.Budget { return ActionTable[a].budget }
 
 // AboutMembership reports whether an action occurs only in models whose voter set may change.
 func (a ActionID) AboutMembership() bool {
 	return a == ActionAddVoter || a == ActionRemoveVoter || a == ActionUpdateVoter || a == ActionUpgradeKRaftVersion
+}
+
+// stops reports whether an action is a fault that leaves the replica down.
+func (a ActionID) stops() bool {
+	return a == ActionCrash || a == ActionLoseDisk || a == ActionLoseRecords
 }
 
 // Handles reports whether the action handles a message.

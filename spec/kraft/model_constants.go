@@ -24,13 +24,7 @@ var Constants = []Constant{
 	count("adds", func(m *Model) *uint8 { return &m.Adds }),
 	count("removes", func(m *Model) *uint8 { return &m.Removes }),
 	count("updates", func(m *Model) *uint8 { return &m.Updates }),
-	module.Text("changing", "replicas that may be added, removed and updated, as A,B or all", func(m *Model) string { return setText(m.changing(), m.Size()) },
-		func(m *Model, v string) (err error) {
-			if m.Changing, err = parseSet(v, m.Size()); m.Changing == All(m.Size()) {
-				m.Changing = 0 // all replicas
-			}
-			return err
-		}),
+	subset("changing", "replicas that may be added, removed and updated", func(m *Model) *Set { return &m.Changing }),
 	choice("begins-static", func(m *Model) *bool { return &m.BeginsStatic }),
 	count("crashes", func(m *Model) *uint8 { return &m.Crashes }),
 	module.Text("stand", "who may stand in each epoch from 1, as A/A,C/all, or any", standText, parseStand),
@@ -63,6 +57,8 @@ var Constants = []Constant{
 	choice("overlap-reads", func(m *Model) *bool { return &m.OverlapReads }),
 	oneOf("start", startNames(), func(m *Model) *Start { return &m.Start }),
 	oneOf("unexcused", Exemptions, func(m *Model) *Exemption { return &m.Unexcused }),
+	count("lost-records", func(m *Model) *uint8 { return &m.Losses }),
+	subset("damaged", "replicas that may lose records", func(m *Model) *Set { return &m.Damaged }),
 }
 
 // oneOf returns a constant whose value is one of some words, or "none" for the empty one.
@@ -79,6 +75,17 @@ func oneOf[W ~string](name string, words []W, of func(*Model) *W) Constant {
 		}
 		*of(m) = W(v)
 		return nil
+	})
+}
+
+// subset returns a constant whose value is a set of replicas. The empty set stands for all.
+func subset(name, doc string, of func(*Model) *Set) Constant {
+	get := func(m *Model) string { return setText(cmp.Or(*of(m), All(m.Size())), m.Size()) }
+	return module.Text(name, doc+", as A,B or all", get, func(m *Model, v string) (err error) {
+		if *of(m), err = parseSet(v, m.Size()); *of(m) == All(m.Size()) {
+			*of(m) = 0
+		}
+		return err
 	})
 }
 
@@ -152,6 +159,8 @@ func (m *Model) Check() error {
 		return fmt.Errorf("candidates are listed for %d epochs, but the model has %d", len(m.Stand), m.Epochs)
 	case m.Changing&^all != 0:
 		return fmt.Errorf("voter changes are allowed for %s, but the replicas are %s", m.Changing, all)
+	case m.Damaged&^all != 0:
+		return fmt.Errorf("%s may lose records, but the replicas are %s", m.Damaged, all)
 	case m.Snapshots == 0 && m.Parts > 0:
 		return fmt.Errorf("snapshots have %d parts, but the model takes no snapshots", m.Parts)
 	case m.OldDisks && m.Disks == 0:
@@ -170,7 +179,7 @@ func (m *Model) Check() error {
 			return fmt.Errorf("%s may stand in epoch %d, but the voters are %s", who, i+1, m.standing())
 		}
 	}
-	return m.checkStart()
+	return cmp.Or(m.checkBudgets(), m.checkStart())
 }
 
 // parseSet parses a subset of the first n replicas, written as "A,B", "all" or "none".

@@ -67,3 +67,19 @@ func (s *System) omitLeader(r *Replica, m *Msg, args Args, out *Steps) {
 
 // newReads lets a read overlap the pending ones, if the model does.
 func newReads(m *Model, r *Replica, yield func(Args)) { yield(Args{Park: m.OverlapReads && r.Reading}) }
+
+// losses yields each prefix of the log that may remain, with an unknown and a known end.
+func losses(m *Model, r *Replica, yield func(Args)) {
+	if !m.damaged().Has(r.ID) {
+		return
+	}
+	for end := range r.Disk.End() + 1 {
+		if r.Disk.cutsBatch(end) {
+			continue
+		}
+		yield(Args{Remaining: end})
+		if end < r.Disk.End() {
+			yield(Args{Remaining: end, KnowsEnd: true})
+		}
+	}
+}

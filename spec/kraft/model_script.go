@@ -120,6 +120,15 @@ func (s *script) delay(id ID, a ActionID, to ID) {
 	}
 }
 
+// delayRequest sends a request, which stays in flight on a closed connection.
+func (s *script) delayRequest(id ID, a ActionID, to ID) {
+	if m := s.exchange(id, a, Args{Dst: to}, 0); m != nil {
+		m.Late = true
+		s.network = append(s.network, *m)
+		s.tell(fmt.Sprintf("the network closes the connection, and delays the request of %s", id))
+	}
+}
+
 // exchange takes an action and delivers up to n messages in turn. It returns the next message, if any.
 func (s *script) exchange(id ID, a ActionID, args Args, n int) (m *Msg) {
 	old := s.replicas()
@@ -151,6 +160,7 @@ func (s *script) responseTo(m *Msg) Args {
 	case m.Response || to.Role != Leader || m.Epoch != to.Election.Epoch:
 	case m.Kind == FetchSnapshot:
 		return Args{Count: 1, Size: s.model.parts()}
+	case m.Offset == Beyond:
 	case m.Kind == Fetch && s.fetchLimit > 0:
 		return Args{Count: s.fetchLimit}
 	case m.Kind == Fetch && !BelowLog(to, m):

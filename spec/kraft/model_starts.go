@@ -32,6 +32,9 @@ const (
 	StartNewDisk Start = "new-disk"
 	// StartStaleResponses: records for B, B's confirmation of a finished read, and B's vote for C are still in flight.
 	StartStaleResponses Start = "stale-responses"
+	// StartRefilled: B has lost its records, and has fetched them again and one more. Its acknowledgement of that one,
+	// and an earlier response with the end of A's log, are still in flight.
+	StartRefilled Start = "refilled"
 )
 
 // startScript leads from a formed quorum to a start.
@@ -58,6 +61,7 @@ var startScripts = []startScript{
 	{StartTransfer, Model{Epochs: 2, Records: 2, Snapshots: 1, Parts: 2}, beginTransfer},
 	{StartNewDisk, Model{Records: 1, Disks: 1}, replaceDisk},
 	{StartStaleResponses, Model{Epochs: 2, Records: 1, Reads: 1, Late: 3, InFlight: 4}, delayResponses},
+	{StartRefilled, Model{Records: 1, Losses: 1, Late: 2, InFlight: 2}, refill},
 }
 
 // bystanders returns the voters other than the rivals A and C. With either of those, they are a majority.
@@ -128,6 +132,16 @@ func delayResponses(s *script) {
 	s.delay(ReplicaC, ActionSendVoteRequest, ReplicaB)
 }
 
+func refill(s *script) {
+	s.do(ReplicaB, ActionLoseRecords, Args{})
+	s.do(ReplicaB, ActionRestart, Args{})
+	s.delay(ReplicaB, ActionSendFetch, ReplicaA)
+	s.fetch(JustB, ReplicaA) // lowers the floor
+	s.write(ReplicaA, ActionAppend, Args{Count: 1})
+	s.fetch(JustB, ReplicaA)
+	s.delayRequest(ReplicaB, ActionSendFetch, ReplicaA)
+}
+
 // script returns the script of a start, or an empty one if there is none.
 func (s Start) script() *startScript {
 	if i := slices.IndexFunc(startScripts, func(x startScript) bool { return x.name == s }); i >= 0 {
@@ -162,6 +176,7 @@ func (m *Model) checkStart() error {
 		{"removes", int(m.Removes), int(needs.Removes)},
 		{"records", int(m.Records), int(needs.Records)},
 		{"lost-disks", int(m.Disks), int(needs.Disks)},
+		{"lost-records", int(m.Losses), int(needs.Losses)},
 		{"reads", int(m.Reads), int(needs.Reads)},
 		{"late", int(m.Late), int(needs.Late)},
 		{"snapshots", int(m.Snapshots), int(needs.Snapshots)},
@@ -189,6 +204,7 @@ func (m *Model) afterStart() Model {
 	spend(&left.Removes, used.Removes)
 	spend(&left.Records, used.Records)
 	spend(&left.Disks, used.Disks)
+	spend(&left.Losses, used.Losses)
 	spend(&left.Reads, used.Reads)
 	spend(&left.Late, used.Late)
 	spend(&left.Snapshots, used.Snapshots)

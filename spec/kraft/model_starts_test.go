@@ -30,6 +30,9 @@ func TestStarts(t *testing.T) {
 			timedOut := s.a.Role == Prospective
 			return s.a.Fetching.Position == 1 && s.a.Fetching.Size == 2 && timedOut == (s.a.Version == PreVote)
 		},
+		StartRefilled: func(s state) bool {
+			return !s.b.HasFloor() && s.b.Disk.End() == 2 && s.network[0].DivergingEnd == 1 && s.network[1].Offset == 2
+		},
 		StartNewDisk: func(s state) bool { return s.b.Log.End() == 0 && s.a.End[1] == 2 && s.c.Log.End() == 1 },
 		StartStaleResponses: func(s state) bool {
 			return len(s.network) == 3 && s.network[0].Records.End() == 1 && s.network[1].Read == 1 && s.network[2].Granted && !s.a.Reading

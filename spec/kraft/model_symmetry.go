@@ -8,15 +8,16 @@ import "github.com/quorate/quorate/checker/contract"
 func (s *System) Interchangeable() [][]uint8 {
 	m := s.model
 	type part struct {
-		voter, preVote, changed, changing, leads bool
-		stands                                   uint64 // bit set of the epochs in which the replica may be a candidate
-		scripted                                 ID     // a start gives each replica a part of its own
+		voter, preVote, changed, changing, damaged, leads bool
+		stands                                            uint64 // bit set of the epochs in which the replica may be a candidate
+		scripted                                          ID     // a start gives each replica a part of its own
 	}
 	var parts []part
 	var groups [][]uint8
 	for i := range m.Size() {
 		id := ID(i + 1)
 		p := part{voter: m.VoterSet().Has(id), preVote: m.PreVote.Has(id), changed: s.variant.on(id), changing: m.changing().Has(id), leads: m.Formed && id == 1}
+		p.damaged = m.damaged().Has(id)
 		if m.Start != "" {
 			p.scripted = id
 		}

@@ -40,24 +40,6 @@ type Variant struct {
 
 func (v *Variant) on(id ID) bool { return v.On == 0 || v.On.Has(id) }
 
-// Budgets of a model.
-const (
-	BudgetRecords contract.Budget = iota + 1
-	BudgetCrashes
-	budgetDisks
-	budgetReads
-	budgetResigns
-	budgetLate
-	budgetSnapshots
-	budgetAdds
-	budgetRemoves
-	budgetUpdates
-	numBudgets
-)
-
-// This does not compile with one more budget, since packages live and users need the last one of a state. Share a budget.
-const _ = contract.MaxBudgets - 1 - numBudgets
-
 // Bounds of a model other than budgets.
 const (
 	boundEpochs contract.Bound = iota
@@ -72,7 +54,6 @@ func NewSystem(m *Model, v Variant) *System {
 	}
 	s.Ctx = contextOf(m)
 	s.Ctx.Rules, s.Ctx.Trial = s.changed, &s.trial
-	left := m.afterStart()
 	s.About = &contract.Info{
 		Name:         m.Name,
 		Constants:    []contract.Constant{{Name: "model", Value: m.Constants()}},
@@ -86,12 +67,7 @@ func NewSystem(m *Model, v Variant) *System {
 		InitialSteps: s.stepsToStart,
 		Legend:       "[L1A 2Cx3] is a log: the LeaderChange record of A's epoch 1, three client records of C's epoch 2; V2C{BC} is a voter set that C wrote; exposed lists the records that any leader's high watermark ever covered, and chosen lists those that every later leader must have",
 		FormatStep:   func(who int, i contract.Instance) string { return FormatStep(m, who, i) },
-		Budgets: []contract.BudgetInfo{
-			{}, {Name: "client records", Limit: left.Records}, {Name: "crashes", Limit: left.Crashes}, {Name: "lost disks", Limit: left.Disks},
-			{Name: "reads", Limit: left.Reads}, {Name: "resignations", Limit: left.Resigns}, {Name: "late messages", Limit: left.Late},
-			{Name: "snapshots", Limit: left.Snapshots}, {Name: "voters added", Limit: left.Adds}, {Name: "voters removed", Limit: left.Removes},
-			{Name: "voters updated", Limit: left.Updates},
-		},
+		Budgets:      m.budgetInfo(),
 	}
 	for i := 0; i < m.Size(); i++ {
 		s.About.Processes = append(s.About.Processes, ID(i+1).String())
@@ -162,7 +138,7 @@ func (s *System) Try(r *Replica, m *Msg, a ActionID, args Args, out *Steps) bool
 		reached = reached.Or(move.Reached()).Or(s.Ctx.ReachedByAction(move.Action, m, args))
 	}
 	check(Move{Action: a, Old: r, Now: next, Sent: sends[:sent]})
-	if a == ActionCrash && !s.model.StaysDown || a == ActionLoseDisk && !s.model.StaysDown {
+	if a.stops() && !s.model.StaysDown {
 		down := *next
 		s.Take(ActionRestart, next, nil, Args{})
 		check(Move{Action: ActionRestart, Old: &down, Now: next})
@@ -244,7 +220,7 @@ func (s *System) Local(r *Replica, b contract.Budget, out *Steps) {
 	}
 }
 
-// offeredActions returns, by budget, the local actions of a model that free does not list.
+// offeredActions returns, by counter, the local actions of a model that free does not list.
 func offeredActions(m *Model) (offered [contract.MaxBudgets][]ActionID) {
 	for a := range NumReplicaActions {
 		switch t := &ActionTable[a]; {
@@ -252,7 +228,9 @@ func offeredActions(m *Model) (offered [contract.MaxBudgets][]ActionID) {
 			panic(modelError("action %d has a constant but no entry in ActionTable: add one in actions.go", a))
 		case a == ActionResign && m.CheckQuorum: // with CheckQuorum, only a removed leader resigns, and it uses no budget
 		case t.local != nil && !t.ordered && t.offeredIn(m):
-			offered[t.budget] = append(offered[t.budget], a)
+			if counter, ok := m.Counter(a); ok {
+				offered[counter] = append(offered[counter], a)
+			}
 		}
 	}
 	return offered
@@ -509,7 +487,7 @@ func (s *System) ObserveMore(g *Ghost, v *contract.View[Replica]) contract.MoreP
 // Outline implements contract.Outliner.
 func (s *System) Outline(r *Replica, of contract.Sight) Replica {
 	seen := outline(r, of)
-	if s.model.Disks > 0 && of == contract.SightActing {
+	if (s.model.Disks > 0 || s.model.Losses > 0) && of == contract.SightActing {
 		seen.End = r.End // for flushedByMajority
 	}
 	return seen

@@ -65,7 +65,7 @@ func (m *Move) Violated() (bad contract.PropSet) {
 		return bad // a lost disk is checked by its consequences
 	}
 	bad.First |= MonotonicEpoch.If(!monotonicEpoch(old, now))
-	bad.First |= MonotonicLogStart.If(!monotonicLogStart(old, now))
+	bad.First |= MonotonicLogStart.If(!monotonicLogStart(a, old, now))
 	bad.First |= MonotonicHighWatermark.If(!monotonicHighWatermark(a, old, now))
 	bad.First |= LeaderAppendOnly.If(!leaderAppendOnly(old, now))
 	bad.First |= VoteOnce.If(!voteOnce(old, now) || grantsWrongly(old, now, m.Sent))

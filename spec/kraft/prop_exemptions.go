@@ -16,6 +16,8 @@ const (
 	ExemptFormerVoters Exemption = "former-voters"
 	// ExemptLostDisk: a voter that has lost its disk does not count towards those majorities.
 	ExemptLostDisk Exemption = "lost-disk"
+	// ExemptFloor: nor does a voter with a floor. It needs a leader, or a candidate whose log reaches the floor.
+	ExemptFloor Exemption = "floor"
 	// ExemptNewerNonVoter: nor does a replica that is no voter in its own log, if that log ends in a later epoch than
 	// those of all running voters. It votes for none of them, and does not stand.
 	ExemptNewerNonVoter Exemption = "newer-non-voter"
@@ -28,6 +30,7 @@ const (
 // Exemptions lists all exemptions.
 var Exemptions = []Exemption{
 	ExemptMinority, ExemptUncommittedVoters, ExemptFormerVoters, ExemptLostDisk, ExemptNewerNonVoter, ExemptUnknownHighWatermark, ExemptLostAcknowledgement,
+	ExemptFloor,
 }
 
 // Excuses reports whether an exemption applies in the model.

@@ -29,6 +29,9 @@ func (m *Move) Reached() (reached contract.PropSet) {
 	if old.Voters|now.Voters != 0 {
 		reached.First |= reachMembership(a, old, now)
 	}
+	if old.HasFloor() {
+		reached.More |= reachFloor(a, old, now)
+	}
 	learned := old.Election.Leader == Nobody && now.Election.Leader != Nobody && now.Election.Epoch == old.Election.Epoch
 	switch a {
 	case ActionHandleFetchResponse:
@@ -74,6 +77,13 @@ func (m *Move) Reached() (reached contract.PropSet) {
 		reached.First |= ReadServed.If(!now.Reading)
 	}
 	return reached
+}
+
+// reachFloor returns the sometimes properties that a step of a replica with a floor reaches.
+func reachFloor(a ActionID, old, now *Replica) contract.MoreProps {
+	lowered := a == ActionHandleFetchResponse && now.HasFloor() && now.Floor != old.Floor
+	voted := a == ActionHandleVoteRequest && now.Election.Voted != Nobody && now.Election != old.Election
+	return FloorLowered.If(lowered) | FloorReached.If(!now.HasFloor() && a != ActionLoseDisk) | VotedWithFloor.If(voted)
 }
 
 // reachInstall classifies the log onto which a snapshot was installed.

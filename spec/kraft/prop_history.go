@@ -252,7 +252,7 @@ func outline(r *Replica, of contract.Sight) Replica {
 		}
 		return seen
 	}
-	seen := Replica{ID: r.ID, NewDirectory: r.NewDirectory, Disk: r.Disk, Election: Election{Epoch: r.Election.Epoch}}
+	seen := Replica{ID: r.ID, NewDirectory: r.NewDirectory, Disk: r.Disk, Floor: r.Floor, Election: Election{Epoch: r.Election.Epoch}}
 	if of == contract.SightActing {
 		seen.Role, seen.Log, seen.HighWatermark, seen.EpochStart = r.Role, r.Log, r.HighWatermark, r.EpochStart
 		seen.Reading, seen.ReadRound, seen.ReadOffset = r.Reading, r.ReadRound, r.ReadOffset

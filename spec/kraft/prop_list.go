@@ -74,6 +74,9 @@ const (
 const (
 	HighWatermarkExposed contract.MoreProps = 1 << iota
 	AnswerPipelined
+	FloorLowered
+	FloorReached
+	VotedWithFloor
 )
 
 // SnapshotProperties holds the state and step properties that are vacuous without snapshots.
@@ -163,6 +166,9 @@ var AllProperties = []contract.Property{
 		Doc: "no replica takes a record for committed that no leader has exposed"},
 	{Name: "AnswerPipelined", Kind: contract.Sometimes, Added: true,
 		Doc: "a leader answers a fetch with records that follow an earlier response"},
+	{Name: "FloorLowered", Kind: contract.Sometimes, Added: true, Doc: "a follower replaces the unknown offset of its floor with its leader's log end"},
+	{Name: "FloorReached", Kind: contract.Sometimes, Added: true, Doc: "a replica that has lost records reaches its floor, and drops it"},
+	{Name: "VotedWithFloor", Kind: contract.Sometimes, Added: true, Doc: "a replica with a floor votes for a candidate whose log reaches it"},
 }
 
 // PropertyNames returns the names of the properties in a set.

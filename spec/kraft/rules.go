@@ -130,6 +130,13 @@ type Rules struct {
 	// durable immediately. KeepsOldSnapshots keeps the earlier snapshots.
 	LogAfterInstall                   func(r *Replica) Log
 	FlushesInstall, KeepsOldSnapshots func(r *Replica) bool
+
+	// FloorAfterLoss returns the floor of a replica that has lost records, from its states before and after.
+	FloorAfterLoss func(c *Ctx, old, now *Replica, knowsEnd bool) Position
+	// LeaderEnd returns the end that a response shows the leader's log to have had since r's loss, or Beyond.
+	LeaderEnd func(r *Replica, m *Msg) Offset
+	// ReachesFloor reports whether r may forget its floor. FloorIsDurable reports whether the floor survives a crash.
+	ReachesFloor, FloorIsDurable func(r *Replica) bool
 }
 
 // CleanRules returns the rules of the protocol. [ReleasedRules] has those of Kafka's releases.
@@ -176,7 +183,7 @@ func CleanRules() *Rules {
 			return Unattached
 		},
 		MayAcknowledge:   func(r *Replica) bool { return r.Flushed() },
-		FetchFrom:        func(r *Replica) (Offset, Epoch) { return r.Log.End(), r.Log.LastEpoch() },
+		FetchFrom:        fetchFrom,
 		MayClaim:         func(r *Replica) bool { return r.Flushed() },
 		OwnEnd:           func(r *Replica) Offset { return r.FlushedEnd() },
 		FlushEnded:       func(*Replica) {},
@@ -226,6 +233,10 @@ func CleanRules() *Rules {
 		},
 		FlushesInstall:    func(*Replica) bool { return true },
 		KeepsOldSnapshots: func(*Replica) bool { return false },
+		FloorAfterLoss:    floorAfterLoss,
+		LeaderEnd:         leaderEnd,
+		ReachesFloor:      func(r *Replica) bool { return r.PositionAt(r.FlushedEnd()).Reaches(r.Floor) },
+		FloorIsDurable:    func(*Replica) bool { return true },
 	}
 }
 
@@ -235,8 +246,8 @@ func mayGrant(c *Ctx, r *Replica, m *Msg) bool {
 	if r.NewDirectory != m.ToNewDirectory && !m.ToAnyDirectory {
 		return false // the request is addressed to another directory
 	}
-	upToDate := m.LastEpoch > r.Log.LastEpoch() ||
-		m.LastEpoch == r.Log.LastEpoch() && m.Offset >= r.Log.End()
+	claim := Position{End: m.Offset, Epoch: m.LastEpoch}
+	upToDate := claim.Reaches(r.Log.Position()) && claim.Reaches(r.Floor)
 	switch r.Role {
 	case Unattached, Prospective:
 		switch {

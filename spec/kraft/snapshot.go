@@ -215,6 +215,7 @@ func InstallSnapshot(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	r.LogStart, r.HighWatermark = s.End, s.End
 	c.takeVoters(r, Installed)
 	r.Fetching = Fetching{}
+	c.dropFloor(r)
 	return true
 }
 

@@ -162,6 +162,11 @@ type Replica struct {
 
 	// SnapshotInProgress is the end of a snapshot that the replica has begun to write, or 0. A crash discards it.
 	SnapshotInProgress Offset
+
+	// Floor is durable, and is set while the replica may lack records that it has acknowledged (ext_floor.go). Losses
+	// counts such losses, for [Msg.Losses].
+	Floor  Position
+	Losses uint32
 }
 
 // NewReplica returns a replica with an empty disk, before its first start.

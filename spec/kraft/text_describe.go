@@ -9,8 +9,8 @@ import (
 
 // Pack encodes the parameters of a model's step in 32 bits.
 func Pack(a Args) uint32 {
-	p := uint32(a.Dst|a.Voter)&0xff | (uint32(a.Keep)|uint32(a.Accepted)|uint32(a.From))&0xff<<8 | uint32(a.Count)&0x7ff<<16 | uint32(a.Size)&0xf<<27
-	if a.Park {
+	p := uint32(a.Dst|a.Voter)&0xff | (uint32(a.Keep)|uint32(a.Accepted)|uint32(a.From))&0xff<<8 | (uint32(a.Count)|uint32(a.Remaining))&0x7ff<<16 | uint32(a.Size)&0xf<<27
+	if a.Park || a.KnowsEnd {
 		p |= 1 << 31
 	}
 	if a.OmitLeader {
@@ -35,6 +35,9 @@ func UnpackArgs(i contract.Instance) Args {
 	}
 	if ActionID(i.Action) == ActionHandleFetchRequest {
 		return Args{From: Offset(i.Args >> 8 & 0xff), Count: int64(i.Args >> 16 & 0x7ff), Park: i.Args>>31 == 1}
+	}
+	if ActionID(i.Action) == ActionLoseRecords {
+		return Args{Remaining: Offset(i.Args >> 16 & 0x7ff), KnowsEnd: i.Args>>31 == 1}
 	}
 	if ActionID(i.Action) == ActionAppend {
 		return Args{Accepted: Epoch(i.Args >> 8 & 0xff), Count: int64(i.Args >> 16 & 0x7ff), Park: i.Args>>31 == 1}
@@ -84,6 +87,10 @@ func FormatStep(m *Model, who int, i contract.Instance) string {
 		if args.Count > 0 {
 			with = fmt.Sprintf("an old copy, up to %d", args.Count)
 		}
+	case ActionLoseRecords:
+		if with = fmt.Sprintf("from offset %d", args.Remaining); args.KnowsEnd {
+			with += ", knowing the end"
+		}
 	case ActionCrash:
 		with = fmt.Sprintf("survivor %d", args.Keep)
 	case ActionResign:
@@ -95,7 +102,7 @@ func FormatStep(m *Model, who int, i contract.Instance) string {
 	if args.OmitLeader {
 		name += " without naming the leader"
 	}
-	if (a == ActionCrash || a == ActionLoseDisk) && !m.StaysDown {
+	if a.stops() && !m.StaysDown {
 		name += " and Restart"
 	}
 	if m.MergeFlush && (a == ActionAppend || a == ActionAppendLeaderChange || a == ActionHandleFetchResponse || a.AboutMembership()) {
@@ -111,8 +118,14 @@ func offsetText(o Offset) string {
 	if o == Unknown {
 		return "unknown"
 	}
+	if o == Beyond {
+		return "beyond"
+	}
 	return fmt.Sprint(int64(o))
 }
+
+// String formats a position as a snapshot's name is.
+func (p Position) String() string { return fmt.Sprintf("(%s, epoch %d)", offsetText(p.End), p.Epoch) }
 
 // String lists the log's runs. L1A is the LeaderChange record of A's epoch 1, and 1Ax2 is two client records of
 // that epoch. V1A{AB} is a voter set that A wrote in it, and K1A is the KRaftVersion record before the first voter
@@ -152,6 +165,8 @@ func Describe(r *Replica) []contract.Field {
 	fields.Add("disk", r.Disk.String(), r.TruncationPending())
 	fields.Add("voters", r.Voters.String(), r.Voters != 0)
 	fields.Add("granted", r.Granted.String(), r.Granted != 0)
+	fields.Add("floor", r.Floor.String(), r.HasFloor())
+	fields.Add("losses", fmt.Sprint(r.Losses), r.Losses > 0)
 	fields.Add("directory", "new", r.NewDirectory)
 	fields.Add("votedDirectory", "new", r.Election.VotedNew)
 	fields.Add("hasFetched", "yes", r.HasFetched)
@@ -199,9 +214,9 @@ func (m *Msg) String() string {
 	case m.Kind == Fetch && m.Snapshot.End > 0:
 		fmt.Fprintf(&b, " for offset %d: snapshot %s", m.Offset, m.Snapshot)
 	case m.Kind == Fetch && !m.Response:
-		fmt.Fprintf(&b, " offset %d last epoch %d", m.Offset, m.LastEpoch)
+		fmt.Fprintf(&b, " offset %s last epoch %d", offsetText(m.Offset), m.LastEpoch)
 	case m.Kind == Fetch && m.Diverging:
-		fmt.Fprintf(&b, " for offset %d: diverging epoch %d ends at %d", m.Offset, m.DivergingEpoch, m.DivergingEnd)
+		fmt.Fprintf(&b, " for offset %s: diverging epoch %d ends at %d", offsetText(m.Offset), m.DivergingEpoch, m.DivergingEnd)
 	case m.Kind == Fetch:
 		fmt.Fprintf(&b, " from %d: %s high watermark %s", m.Offset, m.Records.String(), offsetText(m.HighWatermark))
 	}
@@ -210,6 +225,9 @@ func (m *Msg) String() string {
 	}
 	if m.Read != 0 {
 		fmt.Fprintf(&b, " read %d", m.Read)
+	}
+	if m.Losses != 0 {
+		fmt.Fprintf(&b, " after loss %d", m.Losses)
 	}
 	if m.ToNewDirectory {
 		b.WriteString(" for the new directory")
@@ -252,6 +270,7 @@ type ReplicaView struct {
 	Snapshot   int    `expr:"snapshot"` // end of the latest, 0 if none
 	Fetching   int    `expr:"fetching"` // end of the one that is being received, 0 if none
 	Voters     string `expr:"voters"`   // the set in force, as ABC
+	HasFloor   bool   `expr:"hasFloor"`
 }
 
 // MessageView is the view of an in-flight message that predicates of `quorate find` use.
@@ -286,6 +305,7 @@ func (s *System) Env(replicas []*Replica, network []*Msg, g *Ghost) map[string]a
 			HW: int(r.HighWatermark), End: int(r.Log.End()), LastEpoch: int(r.Log.LastEpoch()),
 			Flushed: int(r.FlushedEnd()), EpochStart: int(r.EpochStart), Reading: r.Reading, Log: r.Log.String(),
 			Voters:   strings.Trim(s.Ctx.VoterSet(r).String(), "{}"),
+			HasFloor: r.HasFloor(),
 			LogStart: int(r.LogStart), Snapshot: int(r.Snapshots.Latest().End), Fetching: int(r.Fetching.Snapshot.End),
 		})
 	}

@@ -14,7 +14,7 @@ func (s *System) Attempts(action contract.ActionID, r *Replica, m *Msg, yield fu
 	if a >= NumReplicaActions || s.Unoffered(action) != "" || m == nil && a.Handles() || m != nil && HandlerOf(m) != a {
 		return
 	}
-	b := a.Budget()
+	b, _ := s.model.Counter(a)
 	if m != nil || a == ActionResign && s.Leaves(r) {
 		b = 0
 	}
@@ -71,8 +71,9 @@ func refusals(c *Ctx, a ActionID, r *Replica, m *Msg, args Args) (list []Guard) 
 func (s *System) Unoffered(action contract.ActionID) string {
 	m := s.model
 	a := ActionID(action)
-	if b := a.Budget(); b != 0 && s.About.Budgets[b].Limit == 0 && !(a == ActionResign && m.Dynamic()) {
-		return "the model allows no " + s.About.Budgets[b].Name
+	left := m.afterStart()
+	if b := a.Budget(); b != 0 && budgets[b].limit(&left) == 0 && !(a == ActionResign && m.Dynamic()) {
+		return "the model allows no " + budgets[b].name
 	}
 	switch {
 	case m.Snapshots == 0 && a.AboutSnapshots():
@@ -87,7 +88,7 @@ func (s *System) Unoffered(action contract.ActionID) string {
 		return "the model has no upgrade of kraft.version (begins-static)"
 	case !ActionTable[a].offeredIn(m):
 		return "the model does not satisfy the condition in the action's entry in ActionTable"
-	case a == ActionRestart && m.Crashes == 0 && m.Disks == 0:
+	case a == ActionRestart && m.Crashes == 0 && m.Disks == 0 && m.Losses == 0:
 		return "nothing crashes in the model"
 	case a == ActionRestart && !m.StaysDown:
 		return "the model restarts a replica in the step that crashes it"

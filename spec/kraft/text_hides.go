@@ -24,7 +24,7 @@ func (m *Model) Hides() []string {
 	if m.Records > 0 && !m.Queue {
 		add("Queue is off: a leader writes a client's record in the step that accepts it. The model omits records that are queued while the leader changes its role.")
 	}
-	if m.Crashes+m.Disks > 0 && !m.StaysDown {
+	if m.Crashes+m.Disks+m.Losses > 0 && !m.StaysDown {
 		add("StaysDown is off: a replica that crashes restarts in the same step. The model omits the steps of other replicas while it is down, except for the loss of messages to it.")
 	}
 	if m.Stand != nil {

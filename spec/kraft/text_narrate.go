@@ -34,6 +34,9 @@ func (s *System) Narrate(old, now []*Replica, parts []contract.Part[Msg]) string
 		if i != parts[0].Process || len(parts) > 1 || parts[0].Message != nil {
 			says = append(says, stepsDown(old[i], now[i])...)
 		}
+		if old[i].HasFloor() && !now[i].HasFloor() {
+			says = append(says, fmt.Sprintf("%s drops its floor", now[i].ID))
+		}
 		if now[i].Role == Leader && old[i].HighWatermark < now[i].HighWatermark {
 			says = append(says, fmt.Sprintf("%s exposes %s as committed", now[i].ID, piece(&now[i].Log, max(0, old[i].HighWatermark), now[i].HighWatermark)))
 		}
@@ -137,6 +140,9 @@ var sentences = [NumActions]func(t *narration) string{
 		return "has flushed its whole log"
 	},
 	ActionSendFetch: func(t *narration) string {
+		if t.now.AsksEnd() {
+			return fmt.Sprintf("asks %s where its log ends", t.Dst)
+		}
 		return fmt.Sprintf("asks %s for records from offset %d on", t.Dst, t.now.Log.End())
 	},
 	ActionCheckQuorumResign: func(t *narration) string {
@@ -188,6 +194,13 @@ var sentences = [NumActions]func(t *narration) string{
 		}
 		return "loses its disk" + t.restarted() + t.lost()
 	},
+	ActionLoseRecords: func(t *narration) string {
+		floor := "no floor"
+		if t.now.HasFloor() {
+			floor = "the floor " + t.now.Floor.String()
+		}
+		return "finds its log damaged, stores " + floor + t.restarted() + t.lost()
+	},
 	ActionRestart: func(t *narration) string {
 		return fmt.Sprintf("starts again, %s in epoch %d", strings.ToLower(t.now.Role.String()), t.now.Election.Epoch)
 	},
@@ -231,6 +244,8 @@ var sentences = [NumActions]func(t *narration) string{
 			return fmt.Sprintf("rejects a fetch from %s: %s", t.m.Src, a.Error)
 		case a.Snapshot.End > 0:
 			return fmt.Sprintf("tells %s to fetch a snapshot", t.m.Src)
+		case t.m.Offset == Beyond:
+			return fmt.Sprintf("tells %s that its own log ends at offset %d", t.m.Src, a.DivergingEnd)
 		case a.Diverging:
 			return fmt.Sprintf("tells %s that its log diverges at offset %d", t.m.Src, a.DivergingEnd)
 		case a.Records.End() > 0:
@@ -243,6 +258,8 @@ var sentences = [NumActions]func(t *narration) string{
 		switch {
 		case t.m.Error != NoErrorCode:
 			return t.heard()
+		case t.old.AsksEnd() && !t.now.AsksEnd() && t.now.HasFloor() && t.now.Floor != t.old.Floor:
+			return fmt.Sprintf("hears from %s, and lowers its floor to %s", t.m.Src, t.now.Floor)
 		case t.m.Snapshot.End > 0:
 			return fmt.Sprintf("hears that it has to fetch a snapshot of %s", t.m.Src)
 		case same < t.old.Log.End():

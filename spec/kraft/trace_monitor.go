@@ -77,7 +77,7 @@ func (m *Monitor) checkHistory(move *Move, cut *Cut, changed bool) (bad contract
 // changesOutline reports whether the move may have changed a field that invariants read (see outline).
 func (m *Move) changesOutline() bool {
 	switch m.Action {
-	case ActionCrash, ActionHandleFetchResponse, ActionInstallSnapshot:
+	case ActionCrash, ActionLoseRecords, ActionHandleFetchResponse, ActionInstallSnapshot:
 		return true // they can replace records without moving the log's end
 	}
 	old, now := m.Old, m.Now

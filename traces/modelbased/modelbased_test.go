@@ -106,8 +106,8 @@ func TestWalk(t *testing.T) {
 		return // only some models were selected
 	}
 	for a, n := range actions {
-		if kraft.ActionID(a).AboutMembership() {
-			continue // the voter sets of these models do not change
+		if kraft.ActionID(a).AboutMembership() || kraft.ActionID(a) == kraft.ActionLoseRecords {
+			continue // the voter sets of these models do not change, and no records are lost
 		}
 		require.NotZero(t, n, "no step of %v was taken", kraft.ActionID(a))
 	}

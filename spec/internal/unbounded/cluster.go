@@ -22,8 +22,8 @@ type event struct {
 	action    kraft.ActionID
 	who, peer kraft.ID
 	// amount and ahead are turned into offsets by arguments.
-	amount, ahead         int
-	park, pipe, omitsName bool
+	amount, ahead                   int
+	park, pipe, omitsName, knowsEnd bool
 }
 
 // Step is a step that a replica has taken.
@@ -130,6 +130,8 @@ func (c *cluster) arguments(e *event, r *kraft.Replica, m *kraft.Msg) kraft.Args
 		if args.Count = int64(r.Snapshots.Latest().End); amount > 0 {
 			args.Count = int64(batchEnd(&r.Log, end-amount+1))
 		}
+	case kraft.ActionLoseRecords: // amount records are lost
+		args.Remaining, args.KnowsEnd = batchEnd(&r.Disk, max(0, r.Disk.End()-amount)), e.knowsEnd
 	case kraft.ActionCrash: // amount selects the surviving log
 		logs := c.contexts[r.ID.Index()].Rules.Survivors(r)
 		args.Keep = e.amount % len(logs)

@@ -1,6 +1,7 @@
 package unbounded
 
 import (
+	"math"
 	"math/rand/v2"
 	"slices"
 
@@ -55,6 +56,7 @@ func Take(o module.WalkOptions, watch func(*kraft.Model, *Step)) (*module.Walk, 
 	}
 	s := &schedule{dice: dice{rand.New(rand.NewPCG(o.Seed, o.Number))}, watch: watch}
 	s.model, s.rates = drawSettings(s.dice)
+	drawDamage(dice{rand.New(rand.NewPCG(o.Seed, ^o.Number))}, s.model, &s.rates) // other dice, so that walks without damage stay as they are
 	s.cluster = newCluster(kraft.NewSystem(s.model, v), o.Properties)
 	s.result.Fired = make([]uint64, faultsStop+1)
 	s.result.Panic = guarded(func() {
@@ -132,7 +134,8 @@ func isNews(step *Step) bool {
 	truncated := now.Log.End() < old.Log.End()
 	transfers := now.Fetching.Position != old.Fetching.Position
 	snapshots := now.Snapshots.Latest() != old.Snapshots.Latest()
-	return truncated || transfers || snapshots
+	recovered := old.HasFloor() && !now.HasFloor()
+	return truncated || transfers || snapshots || recovered
 }
 
 // strikeAt causes faults that concern r. It may take unflushed records or a disk, and then changes the partition.
@@ -146,6 +149,9 @@ func (s *schedule) strikeAt(r *kraft.Replica) {
 				s.stop(other)
 			}
 		}
+	}
+	if s.damage > 0 && s.oneIn(3) {
+		s.loseRecords(s.replica(s.anyone()))
 	}
 	if other := s.replica(s.anyone()); other != r && s.oneIn(3) {
 		s.loseDisk(other)
@@ -169,6 +175,22 @@ func (s *schedule) strikeAt(r *kraft.Replica) {
 func (s *schedule) loseDisk(r *kraft.Replica) {
 	if s.model.Disks > 0 && s.replaced == kraft.Nobody && r.Log.End() > 0 && s.first(event{who: r.ID}, kraft.ActionLoseDisk) {
 		s.replaced = r.ID
+	}
+}
+
+// loseRecords damages a replica's log. It mostly spares a quorum that might never recover, since that ends the walk.
+func (s *schedule) loseRecords(r *kraft.Replica) {
+	others := 0
+	for _, other := range s.cut.Replicas {
+		if other != r && other.HasFloor() {
+			others++
+		}
+	}
+	voters := s.contexts[r.ID.Index()].VoterSet(r)
+	endsMajority := voters.Has(r.ID) && voters.Len()-others-1 <= voters.Len()/2
+	if others < s.floors && (!endsMajority || s.oneIn(10)) {
+		const all = math.MaxInt32
+		s.take(event{who: r.ID, action: kraft.ActionLoseRecords, amount: pick(s.dice, 0, 1, 1, 2, 4, 8, all), knowsEnd: s.oneIn(3)})
 	}
 }
 
@@ -259,6 +281,8 @@ func (s *schedule) tick() {
 func (s *schedule) act(r *kraft.Replica) {
 	e, queued := event{who: r.ID}, &s.queued[r.ID.Index()]
 	switch {
+	case s.chance(s.damage):
+		s.loseRecords(r)
 	case r.Role == kraft.Down:
 		s.restart(r)
 	case s.chance(s.crash):
@@ -400,7 +424,7 @@ func (s *schedule) fetchIsIdle(r *kraft.Replica) bool {
 	}
 	leader, end := s.replica(r.Election.Leader), r.Log.End()
 	caughtUp := leader.Log.End() == end && leader.End[r.ID.Index()] == end && leader.HighWatermark == r.HighWatermark
-	return caughtUp || !s.reaches(r.ID, leader.ID)
+	return caughtUp && !r.HasFloor() || !s.reaches(r.ID, leader.ID)
 }
 
 func (s *schedule) seekLeader(r *kraft.Replica) {

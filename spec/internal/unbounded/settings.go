@@ -32,7 +32,7 @@ type rates struct {
 	// Of the network, for each tick or message.
 	partition, delay, duplicate odds
 	// Of a replica, each time that it acts.
-	timeout, flush, crash, snapshot odds
+	timeout, flush, crash, snapshot, damage odds
 	// Of a leader.
 	write, read, change, resign odds
 	// strike is the odds of a fault directly after a step that others have yet to learn of, such as an election.
@@ -41,6 +41,8 @@ type rates struct {
 	rival odds
 	// batch is the largest number of records in a Fetch response.
 	batch int
+	// floors is the largest number of replicas that have a floor at once.
+	floors int
 }
 
 // drawSettings returns the quorum and features of a walk, and its rates. It leaves out what is unsafe by design: old
@@ -91,4 +93,11 @@ func drawSettings(d dice) (*kraft.Model, rates) {
 	all := kraft.All(m.Size())
 	m.PreVote = pick(d, 0, 0, all, all, kraft.Set(d.IntN(int(all)+1)))
 	return m, r
+}
+
+// drawDamage lets the replicas of one walk in four lose records.
+func drawDamage(d dice, m *kraft.Model, r *rates) {
+	if d.oneIn(4) {
+		m.Losses, r.damage, r.floors = unlimited, pick[odds](d, 3, 10, 30, 60), pick(d, 1, 1, 2, kraft.MaxReplicas)
+	}
 }

@@ -9,6 +9,9 @@ func (s *Settling) hasMajority(absent kraft.Set) bool {
 	if !excuses(kraft.ExemptMinority) {
 		return true
 	}
+	if excuses(kraft.ExemptFloor) {
+		absent |= s.withFloor()
+	}
 	if excuses(kraft.ExemptNewerNonVoter) {
 		absent |= s.newerNonVoters(absent)
 	}
@@ -19,7 +22,13 @@ func (s *Settling) hasMajority(absent kraft.Set) bool {
 			_, inForce = r.Log.VotersBelow(committed)
 		}
 	}
+	if s.withFloor().Len() == len(s.Replicas) && excuses(kraft.ExemptFloor) {
+		return false
+	}
 	for i := range s.Replicas {
+		if s.Replicas[i].HasFloor() && excuses(kraft.ExemptFloor) {
+			continue // it trusts no voter set
+		}
 		log := &s.Replicas[i].Log
 		for end := log.End(); ; {
 			voters, at := log.VotersBelow(end)
@@ -41,6 +50,16 @@ func (s *Settling) hasMajority(absent kraft.Set) bool {
 		}
 	}
 	return true
+}
+
+// withFloor returns the replicas that have a floor.
+func (s *Settling) withFloor() (set kraft.Set) {
+	for i := range s.Replicas {
+		if r := &s.Replicas[i]; r.HasFloor() {
+			set = set.With(r.ID)
+		}
+	}
+	return set
 }
 
 // withDirectory counts the voters that have the directory by which the log below end names them.

@@ -159,6 +159,8 @@ func (s *Settling) judge() (leader *kraft.Replica, problem string, who kraft.ID)
 			return nil, "%s does not follow the leader", r.ID
 		case !r.Log.SameAs(&leader.Log):
 			return nil, "%s does not get the leader's log", r.ID
+		case r.HasFloor():
+			return nil, "%s keeps its floor", r.ID
 		case r.HighWatermark != leader.HighWatermark:
 			return nil, "%s does not learn the leader's high watermark", r.ID
 		}
@@ -208,6 +210,10 @@ func (s *Settling) act(r *kraft.Replica) {
 	case kraft.Resigned:
 		s.sendToAll(r, kraft.ActionSendEndQuorumEpoch)
 	case kraft.Follower:
+		// A late response may have brought the records of the snapshot, which the replica then refuses to install.
+		if f := r.Fetching.Snapshot; f.End > 0 && !s.ctx[r.ID.Index()].Rules.Wants(r, f) {
+			s.take(r, kraft.ActionAbandonSnapshot, nil, kraft.Args{})
+		}
 		if r.Fetching.Snapshot.End > 0 {
 			s.take(r, kraft.ActionSendFetchSnapshot, nil, kraft.Args{Dst: r.Election.Leader})
 			s.take(r, kraft.ActionInstallSnapshot, nil, kraft.Args{})

@@ -64,6 +64,8 @@ var exemptModels = []kraft.Model{
 		"start=missed-removal voters=2 observers=1 epochs=1 adds=1 removes=2 crashes=1 stays-down=true settles=true"),
 	unexcused(kraft.ExemptLostDisk, "Settles", "one of two voters loses its disk, so it cannot even be removed",
 		"voters=2 epochs=1 removes=1 lost-disks=1 settles=true"),
+	unexcused(kraft.ExemptFloor, "Settles", "the leader of two voters loses records, so the other gets no vote",
+		"voters=2 epochs=1 lost-records=1 settles=true"),
 	unexcused(kraft.ExemptNewerNonVoter, "Settles", "an added voter that does not know it has the newest log, so it neither stands nor votes",
 		"start=uncommitted-add observers=1 stand=A/C adds=1 crashes=1 stays-down=true settles=true"),
 	unexcused(kraft.ExemptUnknownHighWatermark, "MonotonicHighWatermark", "a follower that is elected has no high watermark until its first commit",

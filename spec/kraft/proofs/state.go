@@ -372,10 +372,10 @@ func (p *proofSteps) Tell(s *ProofState, m contract.Move) string {
 	return text
 }
 
-// proofsTry reports whether the proofs cover an action. They exclude LoseDisk, snapshots and voter
+// proofsTry reports whether the proofs cover an action. They exclude LoseDisk, LoseRecords, snapshots and voter
 // changes.
 func proofsTry(a kraft.ActionID) bool {
-	return a != kraft.ActionLoseDisk && !a.AboutSnapshots() && !a.AboutMembership()
+	return a != kraft.ActionLoseDisk && a != kraft.ActionLoseRecords && !a.AboutSnapshots() && !a.AboutMembership()
 }
 
 // actionsOfProof returns the actions that the proofs cover.

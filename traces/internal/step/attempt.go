@@ -123,7 +123,7 @@ func (v *Verifier) attemptOne(w *View, n int, base *kraft.Replica, e *event.Even
 
 // MayBe reports whether an event within an incarnation could be a given action.
 func MayBe(e *event.Event, a kraft.ActionID) bool {
-	return a.Handles() == Receives(e) && a != kraft.ActionCrash && a != kraft.ActionLoseDisk && a != kraft.ActionRestart && a != kraft.ActionAbandonSnapshot
+	return a.Handles() == Receives(e) && a != kraft.ActionCrash && a != kraft.ActionLoseDisk && a != kraft.ActionLoseRecords && a != kraft.ActionRestart && a != kraft.ActionAbandonSnapshot
 }
 
 // attemptAll tries every action that an unnamed event could be.

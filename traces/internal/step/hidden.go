@@ -25,7 +25,7 @@ func (v *Verifier) TryHidden(n int, r *kraft.Replica, e *event.Event, want *even
 		case !v.Free[n] && !v.Omitted.Actions[a]:
 		case a.Handles():
 		case a == kraft.ActionSendVoteRequest, a == kraft.ActionSendBeginQuorumEpoch, a == kraft.ActionSendEndQuorumEpoch,
-			a == kraft.ActionSendFetch, a == kraft.ActionSendFetchSnapshot, a == kraft.ActionCrash, a == kraft.ActionLoseDisk:
+			a == kraft.ActionSendFetch, a == kraft.ActionSendFetchSnapshot, a == kraft.ActionCrash, a == kraft.ActionLoseDisk, a == kraft.ActionLoseRecords:
 		case a == kraft.ActionAppend:
 			for _, k := range appendCounts(r, e, want) {
 				try(a, nil, nil, kraft.Args{Count: k})

@@ -1,0 +1,121 @@
+package kraft
+
+// The floor: how a replica goes on that has lost records, but not its epoch and vote (docs/repair.md). Kafka has no
+// such rule, and needs no change to lead or follow such a replica.
+//
+// The replica stores a floor, a position that is at least as up to date as its log was. Until its flushed log reaches
+// the floor, it acts as an observer that never stands ([Ctx.IsVoter], electable), and that votes only for candidates
+// whose logs reach the floor (mayGrant). It thus votes as if it still had every record that it acknowledged. Its
+// fetches count as usual, since they acknowledge only what it has.
+
+// Position is the end of a log: its end offset, and the epoch of its last record. The zero value is that of an empty
+// log. Every log reaches it, so it also stands for no floor.
+type Position struct {
+	End   Offset
+	Epoch Epoch
+}
+
+// Beyond is an offset that no log reaches.
+const Beyond Offset = 1 << 62
+
+// Reaches reports whether a log that ends at p is at least as up to date as one that ends at q.
+func (p Position) Reaches(q Position) bool {
+	return p.Epoch > q.Epoch || p.Epoch == q.Epoch && p.End >= q.End
+}
+
+// Position returns the position at which the log ends.
+func (l *Log) Position() Position { return Position{End: l.End(), Epoch: l.LastEpoch()} }
+
+// PositionAt returns the position of r's log below an offset.
+func (r *Replica) PositionAt(end Offset) Position {
+	return Position{End: end, Epoch: r.epochBefore(end)}
+}
+
+// HasFloor reports whether r may lack records that it has acknowledged.
+func (r *Replica) HasFloor() bool { return r.Floor != Position{} }
+
+// LoseRecords stops the process if it runs, and leaves only the records below a.Remaining, with the snapshots that end
+// there or before. If that is below the log start, the replica has only an older snapshot that ends there, or nothing.
+// With a.KnowsEnd, it knows where its log ended. The floor is durable before the log is cut.
+//
+// Rules:
+//
+//	FloorAfterLoss = floorAfterLoss, in ext_floor.go
+func LoseRecords(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
+	if !c.Require(KeepInRange, a.Remaining >= 0 && a.Remaining <= r.Disk.End()) {
+		return false
+	}
+	old := *r
+	stop(r, r.Disk.Slice(0, a.Remaining))
+	r.Snapshots.dropAbove(a.Remaining)
+	if a.Remaining < r.LogStart {
+		if r.LogStart = a.Remaining; r.LogStart > 0 {
+			r.Snapshots.add(Snapshot{End: r.LogStart, Epoch: r.Log.LastEpoch()})
+		}
+	}
+	c.takeVoters(r, Started)
+	r.Losses++
+	r.Floor = c.Rules.FloorAfterLoss(c, &old, r, a.KnowsEnd)
+	c.dropFloor(r)
+	return true
+}
+
+// floorAfterLoss implements [Rules.FloorAfterLoss]. No record has a later epoch than the stored one, and epoch 0 has
+// none. Another loss never lowers the floor.
+func floorAfterLoss(_ *Ctx, old, _ *Replica, knowsEnd bool) Position {
+	bound := old.Disk.Position()
+	if !knowsEnd && old.Stored.Epoch > 0 {
+		bound = Position{End: Beyond, Epoch: old.Stored.Epoch}
+	}
+	if bound.Reaches(old.Floor) {
+		return bound
+	}
+	return old.Floor
+}
+
+// AsksEnd reports whether r follows the leader of its floor's epoch, and does not know the floor's offset. That leader
+// may never write a record of a later epoch, so r asks where its log ends: r cannot have had more of that epoch.
+func (r *Replica) AsksEnd() bool {
+	return r.Role == Follower && r.Floor == Position{End: Beyond, Epoch: r.Election.Epoch}
+}
+
+// fetchFrom implements [Rules.FetchFrom]. A fetch from beyond the leader's log acknowledges nothing. It diverges, so
+// its response has the end of that log.
+func fetchFrom(r *Replica) (Offset, Epoch) {
+	if r.AsksEnd() {
+		return r.Floor.End, r.Floor.Epoch
+	}
+	return r.Log.End(), r.Log.LastEpoch()
+}
+
+// lowerFloor replaces the unknown offset of a follower's floor with the end of its leader's log.
+//
+// Rules:
+//
+//	LeaderEnd = leaderEnd, in ext_floor.go
+func (c *Ctx) lowerFloor(r *Replica, m *Msg) {
+	if r.AsksEnd() {
+		r.Floor.End = c.Rules.LeaderEnd(r, m)
+		c.dropFloor(r)
+	}
+}
+
+// leaderEnd implements [Rules.LeaderEnd]. The request must have been sent since the last loss. After an earlier one,
+// the replica may have fetched and acknowledged more.
+func leaderEnd(r *Replica, m *Msg) Offset {
+	if m.Offset == Beyond && m.Diverging && m.Losses == r.Losses {
+		return m.DivergingEnd
+	}
+	return Beyond
+}
+
+// dropFloor forgets a floor that the log has reached. It ends each step that may bring the two together.
+//
+// Rules:
+//
+//	ReachesFloor(r) = r.PositionAt(r.FlushedEnd()).Reaches(r.Floor)
+func (c *Ctx) dropFloor(r *Replica) {
+	if r.HasFloor() && c.Rules.ReachesFloor(r) {
+		r.Floor = Position{}
+	}
+}

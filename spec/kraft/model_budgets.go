@@ -1,0 +1,103 @@
+package kraft
+
+import (
+	"fmt"
+
+	"github.com/quorate/quorate/checker/contract"
+)
+
+// Budgets limit how often a model takes the actions that could repeat forever. A new one needs a constant here, an
+// entry in the table below, and a field of [Model].
+const (
+	BudgetRecords contract.Budget = iota + 1
+	BudgetCrashes
+	budgetDisks
+	budgetReads
+	budgetResigns
+	budgetLate
+	budgetSnapshots
+	budgetAdds
+	budgetRemoves
+	budgetUpdates
+	budgetLosses
+	numBudgets
+)
+
+// budgets has the name of each budget in reports, its word in [Model.Constants], and its limit in a model.
+var budgets = [numBudgets]struct {
+	name, word string
+	limit      func(m *Model) uint8
+}{
+	BudgetRecords:   {"client records", "records", func(m *Model) uint8 { return m.Records }},
+	BudgetCrashes:   {"crashes", "crashes", func(m *Model) uint8 { return m.Crashes }},
+	budgetDisks:     {"lost disks", "lost disks", func(m *Model) uint8 { return m.Disks }},
+	budgetReads:     {"reads", "reads", func(m *Model) uint8 { return m.Reads }},
+	budgetResigns:   {"resignations", "resignations", func(m *Model) uint8 { return m.Resigns }},
+	budgetLate:      {"late messages", "late", func(m *Model) uint8 { return m.Late }},
+	budgetSnapshots: {"snapshots", "snapshots", func(m *Model) uint8 { return m.Snapshots }},
+	budgetAdds:      {"voters added", "voters added", func(m *Model) uint8 { return m.Adds }},
+	budgetRemoves:   {"voters removed", "removed", func(m *Model) uint8 { return m.Removes }},
+	budgetUpdates:   {"voters updated", "updated", func(m *Model) uint8 { return m.Updates }},
+	budgetLosses:    {"losses of records", "losses of records", func(m *Model) uint8 { return m.Losses }},
+}
+
+// numCounters is the number of a state's counters that these budgets may use. Packages live and users need the last.
+const numCounters = contract.MaxBudgets - 1
+
+// HasBudgets reports whether the model uses any budget counter.
+func (m *Model) HasBudgets() bool { return m.usedBudgets() > 0 }
+
+func (m *Model) usedBudgets() (n int) {
+	for _, b := range budgets[1:] {
+		if b.limit(m) > 0 {
+			n++
+		}
+	}
+	return n
+}
+
+func (m *Model) checkBudgets() error {
+	if n := m.usedBudgets(); n >= numCounters {
+		return fmt.Errorf("the model has %d budgets above 0, but a state can count only %d", n, numCounters-1)
+	}
+	return nil
+}
+
+// counters returns the budget that each counter of a state counts. The first budgets have counters of their own. A
+// later one takes the counter of a budget that the model does not use.
+func (m *Model) counters() (counts [numCounters]contract.Budget) {
+	for c := range counts {
+		counts[c] = contract.Budget(c)
+	}
+	free := numCounters - 1
+	for b := contract.Budget(numCounters); b < numBudgets; b++ {
+		for free > 0 && budgets[counts[free]].limit(m) > 0 {
+			free--
+		}
+		if free > 0 && budgets[b].limit(m) > 0 {
+			counts[free] = b
+		}
+	}
+	return counts
+}
+
+// budgetInfo describes the counters, with the limits that remain in the model's first state.
+func (m *Model) budgetInfo() []contract.BudgetInfo {
+	left, counts := m.afterStart(), m.counters()
+	list := []contract.BudgetInfo{{}}
+	for _, b := range counts[1:] {
+		list = append(list, contract.BudgetInfo{Name: budgets[b].name, Limit: budgets[b].limit(&left)})
+	}
+	return list
+}
+
+// Counter returns the index in Info.Budgets under which the model counts an action. It is 0 if the action is free, and
+// then ok is true, or if the model has no counter for its budget.
+func (m *Model) Counter(a ActionID) (counter contract.Budget, ok bool) {
+	for c, b := range m.counters() {
+		if b == a.Budget() {
+			return contract.Budget(c), true
+		}
+	}
+	return 0, false
+}
