@@ -85,7 +85,7 @@ type SufficientBound struct{ Bound, Property, Doc string }
 type Liveness struct {
 	// Atoms names the state predicates, at most 64.
 	Atoms []string
-	// Fair has at most 64 conditions.
+	// Fair has at most 256 conditions.
 	Fair    []Fairness
 	Finally Finally
 	// Limits lists the steps that bounds and budgets disable. A limit that is hit in the suffix may disable only

@@ -1,8 +1,10 @@
 package linear
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
+	"io"
 	"math"
 	"os"
 	"slices"
@@ -81,13 +83,22 @@ func neighbours(ops []Op, v *Violation) []Op {
 	return out
 }
 
-// draw writes porcupine's page, with the notes that fall in its time range. It recovers from panics, because
-// porcupine's visualization has panicked on non-linearizable histories (porcupine issue 42) and a picture must not
-// abort a check.
-func draw(path string, model porcupine.Model, ops []porcupine.Operation, v *Violation, notes []Note) (err error) {
+// draw writes the page of WriteTimeline to a file.
+func draw(path string, model porcupine.Model, ops []porcupine.Operation, v *Violation, notes []Note) error {
+	var page bytes.Buffer
+	if err := WriteTimeline(&page, model, ops, v.Text, notes...); err != nil {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	return os.WriteFile(path, page.Bytes(), 0o666)
+}
+
+// WriteTimeline writes porcupine's page for a history of any object, with the reason why it is not linearizable, and
+// the notes that fall in its time range. It recovers from panics, because porcupine's visualization has panicked on
+// non-linearizable histories (porcupine issue 42) and a picture must not abort a check.
+func WriteTimeline(w io.Writer, model porcupine.Model, ops []porcupine.Operation, why string, notes ...Note) (err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			err = fmt.Errorf("%s: drawing the history: %v", path, r)
+			err = fmt.Errorf("drawing the history: %v", r)
 		}
 	}()
 	_, info := porcupine.CheckOperationsVerbose(model, ops, 2*time.Second)
@@ -107,14 +118,6 @@ func draw(path string, model porcupine.Model, ops []porcupine.Operation, v *Viol
 			info.AddAnnotations([]porcupine.Annotation{{Tag: n.Who, Start: from, End: to, Description: n.What, Details: n.Details, BackgroundColor: "#d6e4ff"}})
 		}
 	}
-	info.AddAnnotations([]porcupine.Annotation{{Tag: "violation", Start: at, Description: "why", Details: v.Text, BackgroundColor: "#ffb3b3"}})
-	f, err := os.Create(path)
-	if err != nil {
-		return err
-	}
-	if err := porcupine.Visualize(model, info, f); err != nil {
-		f.Close()
-		return fmt.Errorf("%s: %w", path, err)
-	}
-	return f.Close()
+	info.AddAnnotations([]porcupine.Annotation{{Tag: "violation", Start: at, Description: "why", Details: why, BackgroundColor: "#ffb3b3"}})
+	return porcupine.Visualize(model, info, w)
 }

@@ -20,6 +20,10 @@ type question struct {
 	constrained bool
 }
 
+func questionOf(p *contract.LivenessProperty) question {
+	return question{p, p.Form == contract.Eventually || p.Form == contract.LeadsTo}
+}
+
 // anything matches all behaviours that satisfy the assumptions.
 var anything = question{&contract.LivenessProperty{Form: contract.EventuallyAlways}, false}
 
@@ -173,13 +177,13 @@ func (y *layers) states() []uint32 {
 // idle returns the fairness conditions that are never enabled in the suffix. They have no effect, which may
 // indicate a mistake.
 func (l *liveRun) idle(suffix []uint32) []string {
-	var ever uint64
+	var ever conditionSet
 	for _, s := range suffix {
-		ever |= l.enabled[s]
+		ever = ever.or(l.enabled.at(s))
 	}
 	var names []string
 	for i, f := range l.live.Fair {
-		if ever>>i&1 == 0 {
+		if !ever.and(condition(i)).any() {
 			names = append(names, f.Name)
 		}
 	}
@@ -187,7 +191,7 @@ func (l *liveRun) idle(suffix []uint32) []string {
 }
 
 func (l *liveRun) checkProperty(r *Result, p *contract.LivenessProperty, all *fairComponents) error {
-	q := question{p, p.Form == contract.Eventually || p.Form == contract.LeadsTo}
+	q := questionOf(p)
 	verdict := PropertyResult{Name: p.Name, Form: p.Form.String(), Doc: p.Doc, Verdict: "holds"}
 	defer func() { r.Properties = append(r.Properties, verdict) }()
 	if l.vacuous(q, all) {
@@ -197,14 +201,7 @@ func (l *liveRun) checkProperty(r *Result, p *contract.LivenessProperty, all *fa
 		}
 		return nil
 	}
-	// A fair component of a part of the graph lies within one of the whole graph, and those usually have few states.
-	avoids := p.Form != contract.EventuallyAlways
-	states := slices.DeleteFunc(slices.Concat(all.list...), func(s uint32) bool { return avoids && q.satisfied(l.atoms[s]) })
-	fair, bad := l.violating(q, states)
-	if len(bad) > 0 {
-		reach, _ := l.searchLayers(q, nil)
-		fair, bad = l.violating(q, slices.DeleteFunc(states, func(s uint32) bool { return !reach.checks(s) }))
-	}
+	fair, bad := l.refuting(q, all)
 	if len(bad) == 0 {
 		return nil
 	}
@@ -212,7 +209,7 @@ func (l *liveRun) checkProperty(r *Result, p *contract.LivenessProperty, all *fa
 	way, hit := l.searchLayers(q, func(s uint32) bool { return bad[fair.scc.part[s]] })
 	entry := hit / 4
 	stem := way.back(hit)
-	cycle := l.cycle(fair.scc, entry, !avoids, q)
+	cycle := l.cycle(fair.scc, entry, p.Form == contract.EventuallyAlways, q)
 	edges := slices.Concat(stem, cycle)
 	trace, err := explore.Retrace(l.spec, l.info, edges)
 	if err != nil {
@@ -241,6 +238,19 @@ func (l *liveRun) checkProperty(r *Result, p *contract.LivenessProperty, all *fa
 		Property: p.Name, Kind: p.Form.String(), Doc: p.Doc, Trace: trace, Loop: &loop, Because: because,
 	})
 	return nil
+}
+
+// refuting is like violating, for the states of all fair components in which the property's goal is due.
+func (l *liveRun) refuting(q question, all *fairComponents) (*fairComponents, map[uint32]bool) {
+	// A fair component of a part of the graph lies within one of the whole graph, and those usually have few states.
+	avoids := q.Form != contract.EventuallyAlways
+	states := slices.DeleteFunc(slices.Concat(all.list...), func(s uint32) bool { return avoids && q.satisfied(l.atoms[s]) })
+	fair, bad := l.violating(q, states)
+	if len(bad) > 0 {
+		reach, _ := l.searchLayers(q, nil)
+		fair, bad = l.violating(q, slices.DeleteFunc(states, func(s uint32) bool { return !reach.checks(s) }))
+	}
+	return fair, bad
 }
 
 // violating returns the fair components of some states, and the parts of those in which a behaviour can violate a

@@ -31,9 +31,9 @@ type GraphStep struct {
 	Fulfils []string
 }
 
-// export returns the graph of a run, or nil if it is large.
+// export returns the graph of a run, or nil if it is large or has more conditions than a Graph can hold.
 func (l *liveRun) export() *Graph {
-	if l.n > smallGraph {
+	if l.n > smallGraph || l.enabled.isWide {
 		return nil
 	}
 	g := &Graph{Liveness: l.live, States: make([]GraphState, l.n)}
@@ -42,9 +42,9 @@ func (l *liveRun) export() *Graph {
 	}
 	for s := range uint32(l.n) {
 		state := &g.States[s]
-		state.Atoms, state.Enabled = l.atoms[s], l.enabled[s]
+		state.Atoms, state.Enabled = l.atoms[s], l.enabled.at(s).w0
 		for e := l.first[s]; e < l.first[s+1]; e++ {
-			step := GraphStep{To: int(l.to[e]), Taken: l.conditions(s, e), Never: l.never(e)}
+			step := GraphStep{To: int(l.to[e]), Taken: l.conditions(s, e).w0, Never: l.never(e)}
 			for _, p := range l.live.Properties {
 				if l.stepIn(s, e, p.Steps) {
 					step.Fulfils = append(step.Fulfils, p.Name)

@@ -45,16 +45,15 @@ func findFair(g *liveGraph, states []uint32, cut func(s, e uint32) bool) *fairCo
 					f.loops++
 				}
 			}
-			switch {
-			case always&^taken&g.weak != 0:
+			switch starved := ever.without(taken).and(g.strong); {
+			case always.without(taken).and(g.weak).any():
 				f.name(c, 0)
-			case ever&^taken&g.strong != 0:
-				bad := ever &^ taken & g.strong
+			case starved.any():
 				f.next++
 				var rest []uint32
 				for _, s := range c {
 					f.scc.part[s] = 0
-					if g.enabled[s]&bad == 0 {
+					if !g.enabled.at(s).and(starved).any() {
 						f.scc.part[s] = f.next
 						rest = append(rest, s)
 					}
@@ -83,18 +82,18 @@ func (f *fairComponents) name(c []uint32, part uint32) {
 
 // scan returns the conditions that are enabled in every state of c, those enabled in some state, and those taken by
 // a step within c. It also reports whether c contains any step.
-func (f *fairComponents) scan(c []uint32) (always, ever, taken uint64, loop bool) {
+func (f *fairComponents) scan(c []uint32) (always, ever, taken conditionSet, loop bool) {
 	g := f.scc.g
-	always = ^uint64(0)
+	always = allConditions
 	// A step out of c leads to a component that was found earlier, and so already has a different part number.
 	for _, s := range c {
-		always &= g.enabled[s]
-		ever |= g.enabled[s]
+		enabled := g.enabled.at(s)
+		always, ever = always.and(enabled), ever.or(enabled)
 		for e := g.first[s]; e < g.first[s+1]; e++ {
 			if f.scc.inside(s, e) {
 				loop = true
-				if g.enabled[s] != 0 {
-					taken |= g.conditions(s, e)
+				if enabled.any() {
+					taken = taken.or(g.conditions(s, e))
 				}
 			}
 		}

@@ -18,7 +18,7 @@ type liveGraph struct {
 	n     int
 	atoms []contract.Atoms
 	// enabled holds, for each state, the fairness conditions that have an enabled step.
-	enabled []uint64
+	enabled conditionSets
 	bounded []uint16 // index into masks
 	masks   []uint64
 	first   []uint32
@@ -37,7 +37,7 @@ type liveGraph struct {
 	}
 	args uint32 // the parameter bits that any step set tests
 
-	weak, strong uint64
+	weak, strong conditionSet
 	initials     []uint32 // indexed by the number of the initial state
 }
 
@@ -63,7 +63,7 @@ type liveLabel struct {
 }
 
 type liveFair struct {
-	condition    int
+	conditions   conditionSet
 	when, unless contract.Atoms
 }
 
@@ -83,18 +83,39 @@ func (l *liveRun) compile() {
 		}
 	}
 	note(l.live.Finally.Never)
-	for i, f := range l.live.Fair {
+	for _, f := range l.live.Fair {
 		note(f.Steps)
-		if f.Strong {
-			l.strong |= 1 << i
-		} else {
-			l.weak |= 1 << i
-		}
 	}
 	for _, p := range l.live.Properties {
 		note(p.Steps)
 	}
 	l.ids = map[liveStep]uint16{}
+	l.compileFairness()
+}
+
+// compileFairness sorts the conditions into weak and strong ones, and empties the list of the enabled ones.
+func (l *liveRun) compileFairness() {
+	l.weak, l.strong = conditionSet{}, conditionSet{}
+	l.enabled = conditionSets{isWide: len(l.live.Fair) > 64}
+	for i, f := range l.live.Fair {
+		if f.Strong {
+			l.strong = l.strong.or(condition(i))
+		} else {
+			l.weak = l.weak.or(condition(i))
+		}
+	}
+}
+
+// fairnessOf returns the conditions that contain a step.
+func (l *liveRun) fairnessOf(e liveStep) (fair []liveFair) {
+	for c, f := range l.live.Fair {
+		for _, s := range f.Steps {
+			if passes(&s, e) {
+				fair = append(fair, liveFair{condition(c), s.When, s.Unless})
+			}
+		}
+	}
+	return fair
 }
 
 // labelOf returns the number of a step's label.
@@ -115,17 +136,10 @@ func (l *liveRun) labelOf(process int, i contract.Instance, lost bool) uint16 {
 	if len(l.labels) == maxLabels {
 		panic(fmt.Errorf("checker: liveness: more than %d kinds of steps", maxLabels))
 	}
-	var label liveLabel
+	label := liveLabel{fair: l.fairnessOf(e)}
 	for _, s := range l.live.Finally.Never {
 		if passes(&s, e) {
 			label.never = append(label.never, s)
-		}
-	}
-	for c, f := range l.live.Fair {
-		for _, s := range f.Steps {
-			if passes(&s, e) {
-				label.fair = append(label.fair, liveFair{c, s.When, s.Unless})
-			}
 		}
 	}
 	id := uint16(len(l.labels))
@@ -136,23 +150,23 @@ func (l *liveRun) labelOf(process int, i contract.Instance, lost bool) uint16 {
 }
 
 // conditions returns the fairness conditions that edge e from state s satisfies.
-func (g *liveGraph) conditions(s, e uint32) uint64 {
+func (g *liveGraph) conditions(s, e uint32) conditionSet {
 	if g.to[e] == s {
-		return 0 // it changes nothing
+		return conditionSet{} // it changes nothing
 	}
 	return g.conditionsOfLabel(s, e)
 }
 
 // conditionsOfLabel is like conditions, for a step that is known to change the state.
-func (g *liveGraph) conditionsOfLabel(s, e uint32) uint64 {
+func (g *liveGraph) conditionsOfLabel(s, e uint32) (set conditionSet) {
 	if g.label[e]&neverBit != 0 {
-		return 0
+		return set
 	}
-	var set uint64
 	a := g.atoms[s]
-	for _, f := range g.labels[g.label[e]].fair {
-		if a&f.when == f.when && a&f.unless == 0 {
-			set |= 1 << f.condition
+	fair := g.labels[g.label[e]].fair
+	for i := range fair {
+		if f := &fair[i]; a&f.when == f.when && a&f.unless == 0 {
+			set = set.or(f.conditions)
 		}
 	}
 	return set
@@ -310,7 +324,7 @@ func (l *liveRun) build(opt *explore.Options) (err error) {
 	}
 	masks := map[uint64]uint16{}
 	var atoms contract.Atoms
-	var enabled uint64
+	var enabled conditionSet
 	sink := l.spec.NewSink(func(c explore.Successor) {
 		label := l.labelOf(c.Process, c.Instance, c.Lost)
 		for i := range l.labels[label].never {
@@ -335,7 +349,7 @@ func (l *liveRun) build(opt *explore.Options) (err error) {
 			return !final.FromEnds || early || !never && a&final.Always == final.Always
 		})
 		if to != from {
-			enabled |= l.conditionsOfLabel(from, uint32(e))
+			enabled = enabled.or(l.conditionsOfLabel(from, uint32(e)))
 		}
 		if to == noNode || l.past(atoms) && never {
 			l.label[e] |= neverBit // the step leads to a state from which no suffix can begin
@@ -351,12 +365,12 @@ func (l *liveRun) build(opt *explore.Options) (err error) {
 			return nil
 		}
 		l.first = append(l.first, uint32(len(l.to)))
-		atoms, enabled = l.atoms[from], 0
+		atoms, enabled = l.atoms[from], conditionSet{}
 		sink.Edge, sink.Met = 0, 0
 		typ.Copy(state, l.states.At(int(from)))
 		expanding = state
 		valid.Next(state, sink)
-		l.enabled = append(l.enabled, enabled)
+		l.enabled.add(enabled)
 		mask, ok := masks[sink.Met]
 		if !ok {
 			if len(l.masks) > math.MaxUint16 {

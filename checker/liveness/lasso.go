@@ -24,7 +24,7 @@ func (l *liveRun) cycle(scc *sccFinder, entry uint32, unsatisfied bool, q questi
 				lacksState = lacksState && q.satisfied(l.atoms[s.state])
 			}
 		}
-		if lacks == 0 && !lacksState {
+		if !lacks.any() && !lacksState {
 			numbers := make([]uint32, len(whole))
 			for i, s := range whole {
 				numbers[i] = s.edge - l.first[s.state]
@@ -33,9 +33,9 @@ func (l *liveRun) cycle(scc *sccFinder, entry uint32, unsatisfied bool, q questi
 		}
 		more := c.search(at,
 			func(s uint32) bool {
-				return lacksState && !q.satisfied(l.atoms[s]) || lacks&l.weak&^l.enabled[s] != 0
+				return lacksState && !q.satisfied(l.atoms[s]) || lacks.and(l.weak).without(l.enabled.at(s)).any()
 			},
-			func(s, e uint32) bool { return lacks&l.conditions(s, e) != 0 })
+			func(s, e uint32) bool { return lacks.and(l.conditions(s, e)).any() })
 		if len(more) == 0 {
 			panic("checker: liveness: internal error: a fair component does not satisfy a fairness condition")
 		}
@@ -56,14 +56,14 @@ type cycleFinder struct {
 }
 
 // lacks returns the fairness conditions that a cycle starting at entry does not satisfy.
-func (c *cycleFinder) lacks(entry uint32, cycle []cycleStep) uint64 {
-	always, ever, taken := c.g.enabled[entry], c.g.enabled[entry], uint64(0)
+func (c *cycleFinder) lacks(entry uint32, cycle []cycleStep) conditionSet {
+	always, ever, taken := c.g.enabled.at(entry), c.g.enabled.at(entry), conditionSet{}
 	for _, s := range cycle {
-		always &= c.g.enabled[s.state]
-		ever |= c.g.enabled[s.state]
-		taken |= c.g.conditions(s.state, s.edge)
+		enabled := c.g.enabled.at(s.state)
+		always, ever = always.and(enabled), ever.or(enabled)
+		taken = taken.or(c.g.conditions(s.state, s.edge))
 	}
-	return (always&c.g.weak | ever&c.g.strong) &^ taken
+	return c.g.unmet(always, ever, taken)
 }
 
 // search returns a shortest path that ends in a state that satisfies goal, or with a step that satisfies last. The

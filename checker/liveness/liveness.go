@@ -75,6 +75,9 @@ func runErased(spec *explore.Erased, live *contract.Liveness, opt explore.Option
 		return nil, err
 	} else {
 		r.Graph = l.export()
+		if a, ok := spec.Original.(audited); ok {
+			a.ConcludeLiveness(r, func(fair []contract.Fairness) bool { return l.violatesUnder(fair, opt.Properties) })
+		}
 	}
 	r.Bytes, r.Seconds = l.bytes(), time.Since(began).Seconds()
 	return r, nil
@@ -133,8 +136,8 @@ func (l *liveRun) refuse(opt *explore.Options) error {
 		return fail("states that differ only in budget counters are not equivalent in infinite behaviours")
 	case len(l.live.Atoms) > 64:
 		return fail("%d atoms, the limit is 64", len(l.live.Atoms))
-	case len(l.live.Fair) > 64:
-		return fail("%d fairness conditions, the limit is 64", len(l.live.Fair))
+	case len(l.live.Fair) > maxConditions:
+		return fail("%d fairness conditions, the limit is %d", len(l.live.Fair), maxConditions)
 	case len(l.live.Properties) == 0 || opt.Properties != nil && len(opt.Properties) == 0:
 		return fail("no property")
 	}

@@ -58,10 +58,10 @@ func TestLivenessRefuses(t *testing.T) {
 		}, "EventuallyAlways applies to states"},
 		"form": {func(g *labelled, _ *explore.Options) { g.live.Properties[0].Form = 9 }, "unknown form 9"},
 		"fairness": {func(g *labelled, _ *explore.Options) {
-			for range 64 {
+			for range 256 {
 				g.live.Fair = append(g.live.Fair, g.live.Fair[0])
 			}
-		}, "65 fairness conditions, the limit is 64"},
+		}, "257 fairness conditions, the limit is 256"},
 		"no initial state": {func(g *labelled, _ *explore.Options) { g.initials = nil }, "has no initial state"},
 	} {
 		g, o := circle(3), explore.Options{}

@@ -15,6 +15,11 @@ type Result struct {
 	Legend    string   `json:"legend,omitempty"`
 	// Assumes describes the assumptions on the checked behaviours.
 	Assumes string `json:"assumes,omitempty"`
+	// Assumptions and Warnings are set for a specification of package model, as in the result of a search for safety.
+	Assumptions []string `json:"assumptions,omitempty"`
+	Warnings    []string `json:"warnings,omitempty"`
+	// Vacuity explains a status of Vacuous that no property has.
+	Vacuity string `json:"vacuity,omitempty"`
 	// Status is Holds, Violated, Vacuous (some property is vacuous and none is violated), or Limit if the run was
 	// canceled.
 	Status    report.Status `json:"status"`
@@ -87,6 +92,12 @@ func (r *Result) write(p *report.Printer) error {
 		reason += " (within the bounds: " + strings.Join(r.Within, ", ") + ")"
 	}
 	p.Line("%s: %s%s", r.Spec, r.Status, reason)
+	if r.Vacuity != "" {
+		p.Line("  %s", r.Vacuity)
+	}
+	if !p.Brief {
+		r.assumptions(p)
+	}
 	for _, v := range r.Violations {
 		if v.Loop == nil {
 			p.Line("")
@@ -126,9 +137,8 @@ func (r *Result) write(p *report.Printer) error {
 		p.Line("")
 	}
 	if p.Brief {
-		if r.Assumes != "" {
-			p.Line("  assumes: %s", r.Assumes)
-		}
+		r.assumptions(p)
+		p.List("warnings", r.Warnings)
 		return p.Err
 	}
 	p.Line("  %s states, %s steps; the assumptions may hold in %s states, of which %s have no fair continuation that keeps them", report.Thousands(r.Distinct), report.Thousands(r.Edges), report.Thousands(r.Suffix), report.Thousands(r.Hopeless))
@@ -136,9 +146,6 @@ func (r *Result) write(p *report.Printer) error {
 		p.Line("  %s components among those states, %s with an internal step; %s fair, of which %s are terminal", report.Thousands(r.Components), report.Thousands(r.NonTrivial), report.Thousands(r.Fair), report.Thousands(r.FairEnds))
 	}
 	p.Line("  %.2f s, %.0f MiB, %s", r.Seconds, float64(r.Bytes)/(1<<20), report.CollisionText(r.Omission))
-	if r.Assumes != "" {
-		p.Line("  assumes: %s", r.Assumes)
-	}
 	if len(r.Idle) > 0 {
 		p.Line("  fairness has no effect, because these steps are never enabled in those states: %s", strings.Join(r.Idle, ", "))
 	}
@@ -152,5 +159,13 @@ func (r *Result) write(p *report.Printer) error {
 		}
 		return row + report.Prefixed("\t", c.Doc)
 	})
+	p.List("warnings", r.Warnings)
 	return p.Err
+}
+
+func (r *Result) assumptions(p *report.Printer) {
+	if r.Assumes != "" {
+		p.Line("  assumes: %s", r.Assumes)
+	}
+	p.Assumptions(r.Assumptions)
 }

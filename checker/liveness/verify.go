@@ -15,7 +15,7 @@ type visit struct {
 	// step leads to the next state; the last state has none.
 	step liveStep
 	// enabled holds the fairness conditions with a step enabled in this state, and taken those that step satisfies.
-	enabled, taken uint64
+	enabled, taken conditionSet
 	bounds         uint64
 	// idle describes the fair steps from here that change nothing.
 	idle []string
@@ -33,19 +33,19 @@ func (l *liveRun) revisit(trace []report.TraceStep, edges []uint32) (visits []vi
 		v := visit{fp: finger(state), atoms: l.spec.Atoms(state)}
 		found := i+1 == len(trace)
 		sink := l.spec.NewSink(func(c explore.Successor) {
-			step, fair := liveStep{c.Process, c.Instance.Action, c.Lost, c.Instance.Args}, uint64(0)
+			step, fair := liveStep{c.Process, c.Instance.Action, c.Lost, c.Instance.Args}, conditionSet{}
 			for k, f := range l.live.Fair {
 				if v.in(step, f.Steps) && !v.in(step, l.live.Finally.Never) {
-					fair |= 1 << k
+					fair = fair.or(condition(k))
 				}
 			}
-			if fair != 0 && finger(c.State) == v.fp {
+			if fair.any() && finger(c.State) == v.fp {
 				if text := report.Taken(l.info.ProcessName(c.Process), l.info.StepText(c.Process, c.Instance), ""); !slices.Contains(v.idle, text) {
 					v.idle = append(v.idle, text)
 				}
-				fair = 0
+				fair = conditionSet{}
 			}
-			v.enabled |= fair
+			v.enabled = v.enabled.or(fair)
 			if i+1 < len(trace) && c.Edge == edges[i+1] {
 				v.step, v.taken, found = step, fair, finger(c.State) == finger(l.spec.Type.Unbox(trace[i+1].State))
 			}
@@ -63,13 +63,13 @@ func (l *liveRun) revisit(trace []report.TraceStep, edges []uint32) (visits []vi
 // assumptions, and violates the property.
 func (l *liveRun) refutes(q question, visits []visit, loop int) bool {
 	last, final := len(visits)-1, &l.live.Finally
-	always, ever, taken, unsatisfied := ^uint64(0), uint64(0), uint64(0), false
+	always, ever, taken, unsatisfied := allConditions, conditionSet{}, conditionSet{}, false
 	for i := loop; i <= last; i++ {
 		v := &visits[i]
-		always, ever, taken = always&v.enabled, ever|v.enabled, taken|v.taken
+		always, ever, taken = always.and(v.enabled), ever.or(v.enabled), taken.or(v.taken)
 		unsatisfied = unsatisfied || !q.satisfied(v.atoms)
 	}
-	if visits[last].fp != visits[loop].fp || (always&l.weak|ever&l.strong)&^taken != 0 {
+	if visits[last].fp != visits[loop].fp || l.unmet(always, ever, taken).any() {
 		return false
 	}
 	// Walk backwards, tracking whether the assumptions hold and the goal never occurs from state i on.

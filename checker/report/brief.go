@@ -23,17 +23,29 @@ func (p *Printer) Way(trace []TraceStep) {
 // the state.
 func (p *Printer) Violates(v *Violation) {
 	if !p.Brief {
+		p.timeline(v.Timeline)
 		p.Line("\n  violates %s (%s)%s", v.Name(), v.Kind, Prefixed(": ", v.Doc))
 		return
 	}
-	if len(v.Because) == 0 {
+	if len(v.Because) == 0 || v.Timeline != nil {
 		p.end(v.Trace)
 	}
+	p.timeline(v.Timeline)
 	p.Line("")
 	for _, why := range v.Because {
 		p.paragraph("  ", why)
 	}
 	p.paragraph("  ", "violates "+v.Name()+Prefixed(": ", v.Doc))
+}
+
+func (p *Printer) timeline(t *Timeline) {
+	if t == nil {
+		return
+	}
+	p.Line("\n  the operations, from call to return:")
+	for _, row := range t.Lines {
+		p.Line("    %s", row)
+	}
 }
 
 // brief returns the specification's sentence for the step, or else the step's name.

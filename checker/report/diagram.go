@@ -22,6 +22,8 @@ type Behaviour struct {
 	// Verdict is the conclusion. Bad marks a violation.
 	Verdict []string
 	Bad     bool
+	// Timeline, if not nil, follows the diagram on a page.
+	Timeline *Timeline
 }
 
 // Behaviours returns one Behaviour for each counterexample, or one for the witness. The title names the model and
@@ -51,7 +53,7 @@ func Counterexamples(title, legend string, processes []string, violations []Viol
 	for _, v := range violations {
 		d := Behaviour{Legend: legend, Processes: processes}
 		d.Title = fmt.Sprintf("%s: counterexample to %s, %s", title, v.Name(), StepsText(len(v.Trace)-1))
-		d.Trace, d.Bad, d.Loop = v.Trace, true, v.Loop
+		d.Trace, d.Bad, d.Loop, d.Timeline = v.Trace, true, v.Loop, v.Timeline
 		d.Verdict = append([]string{fmt.Sprintf("violates %s (%s)%s", v.Name(), v.Kind, Prefixed(": ", v.Doc))}, v.Because...)
 		list = append(list, d)
 	}
@@ -94,11 +96,15 @@ func (d *Behaviour) WriteSVG(w io.Writer) error {
 // panel shows the state after the current step. A violation opens at its last step.
 func WritePage(w io.Writer, title string, list []Behaviour) error {
 	page := struct {
-		Title    string
-		Drawings []*drawing
+		Title     string
+		Drawings  []*drawing
+		Timelines []string
 	}{Title: title}
 	for i := range list {
 		page.Drawings = append(page.Drawings, draw(&list[i], pageWidth))
+		if t := list[i].Timeline; t != nil && t.Page != "" {
+			page.Timelines = append(page.Timelines, t.Page)
+		}
 	}
 	return diagramTemplates.ExecuteTemplate(w, "diagram.html.tmpl", page)
 }

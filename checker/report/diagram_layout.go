@@ -369,7 +369,7 @@ func (a *layout) heading() {
 	for i := range a.columns {
 		name := "environment"
 		if i < len(a.d.Processes) {
-			name = a.d.Processes[i]
+			name = a.d.Processes[i] + Prefixed(" ", roleOf(a.d.Trace, i))
 		}
 		a.out.Lifelines = append(a.out.Lifelines, drawnLine{
 			Name: name, X: a.center(i), Y1: a.y + drawHead - 6,

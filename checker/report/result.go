@@ -20,7 +20,7 @@ const (
 	// Found and Absent are the answers of Find.
 	Found  Status = "found"
 	Absent Status = "absent"
-	// Vacuous means that no property is violated, but only because there was nothing to check.
+	// Vacuous means that no property is violated, but there was nothing to check, or a strict model has warnings.
 	Vacuous Status = "vacuous"
 )
 
@@ -64,11 +64,13 @@ type Result struct {
 	// CheckSeconds is their part of Seconds.
 	Checks       []string `json:"checks,omitempty"`
 	CheckSeconds float64  `json:"check_seconds,omitempty"`
-	// Warnings names the parts of such a model that a pass says nothing about.
+	// Assumptions lists what such a model has declared that its pass rests on.
+	Assumptions []string `json:"assumptions,omitempty"`
+	// Warnings names what the verdict rests on although the model has not declared it, with the remedies.
 	Warnings []string `json:"warnings,omitempty"`
 	// Advice names the parts that make a long search slow, with the remedies.
 	Advice []string `json:"advice,omitempty"`
-	// Vacuity explains why nothing was checked if Status is Vacuous.
+	// Vacuity explains why the run is no pass if Status is Vacuous.
 	Vacuity string `json:"vacuity,omitempty"`
 	// Checkpoint is the checkpoint to resume from, if the run ended early and wrote one.
 	Checkpoint *SavedAt `json:"checkpoint,omitempty"`
@@ -113,6 +115,8 @@ type Result struct {
 	// StuckTrace is a shortest path to a stuck state. It is set only by a breadth-first search that found no
 	// violation.
 	StuckTrace []TraceStep `json:"stuck_trace,omitempty"`
+	// MayEnd is set for a specification that has its own property for deadlocks. Text then omits StuckTrace.
+	MayEnd bool `json:"-"`
 
 	Properties []PropertyResult `json:"properties"`
 	// Violations holds the shortest counterexample for each violated property, most important first.
@@ -190,6 +194,16 @@ type Violation struct {
 	Loop *int `json:"loop,omitempty"`
 	// Clause names the violated clause of a property that has several. Doc then describes it.
 	Clause string `json:"clause,omitempty"`
+	// Timeline is set if the property is the linearizability of a history.
+	Timeline *Timeline `json:"-"`
+}
+
+// Timeline shows the operations of clients from their calls to their returns.
+type Timeline struct {
+	// Lines has a row of text for each operation.
+	Lines []string
+	// Page is a self-contained HTML page, or empty if it could not be drawn.
+	Page string
 }
 
 // Name returns the name to show for the violation: its clause, or else its property.

@@ -27,6 +27,14 @@ func sourceOf(trace []TraceStep) TrafficSource {
 	return nil
 }
 
+// roleOf returns the role of a process, or "" if the behaviour's source knows none.
+func roleOf(trace []TraceStep, process int) string {
+	if source, ok := sourceOf(trace).(interface{ Role(process int) string }); ok {
+		return source.Role(process)
+	}
+	return ""
+}
+
 // Shortener returns a function that omits the unused fields of a behaviour's messages from a text.
 func Shortener(trace []TraceStep) func(string) string {
 	var pairs []string
@@ -77,7 +85,7 @@ func shown(trace []TraceStep) []TraceStep {
 			}
 		}
 		if t := s.Traffic; t != nil {
-			out[n].Traffic = &Traffic{Kept: t.Kept, Lost: shortAll(t.Lost), Sent: shortAll(t.Sent)}
+			out[n].Traffic = &Traffic{Kept: t.Kept, Lost: shortAll(t.Lost), Sent: shortAll(t.Sent), Source: t.Source}
 			if e := t.Received; e != nil {
 				out[n].Traffic.Received = &Envelope{e.From, e.To, short(e.Body)}
 			}

@@ -27,6 +27,7 @@ func (r *Result) write(p *Printer) error {
 	if r.Vacuity != "" {
 		p.paragraph("  ", r.Vacuity)
 	}
+	p.Assumptions(r.Assumptions)
 	if r.OtherBuild {
 		p.paragraph("  ", "another build of this program checked the states before the checkpoint: if the model was edited since then, run it from the start")
 	}
@@ -73,17 +74,26 @@ func (r *Result) write(p *Printer) error {
 
 // remarks writes what the checker has found out about the model itself.
 func (p *Printer) remarks(r *Result) {
-	list := func(heading string, items []string) {
-		if len(items) > 0 {
-			p.Line("\n  %s", heading)
-		}
-		for _, item := range items {
-			p.Line("    %s", strings.Join(Fold(item, 110), "\n      "))
-		}
+	p.List("warnings", r.Warnings)
+	p.List(fmt.Sprintf("checks of the model (%.2f s of the time)", r.CheckSeconds), r.Checks)
+	p.List("what slows the search", r.Advice)
+}
+
+// List writes paragraphs under a heading, or nothing if there are none.
+func (p *Printer) List(heading string, items []string) {
+	if len(items) > 0 {
+		p.Line("\n  %s", heading)
 	}
-	list("warnings", r.Warnings)
-	list(fmt.Sprintf("checks of the model (%.2f s of the time)", r.CheckSeconds), r.Checks)
-	list("what slows the search", r.Advice)
+	for _, item := range items {
+		p.Line("    %s", strings.Join(Fold(item, 110), "\n      "))
+	}
+}
+
+// Assumptions writes the assumptions of the verdict above them.
+func (p *Printer) Assumptions(items []string) {
+	for _, item := range items {
+		p.Line("  assumes: %s", strings.Join(Fold(item, 104), "\n    "))
+	}
 }
 
 func (r *Result) reason() string {
@@ -262,7 +272,9 @@ func (p *Printer) counts(r *Result) {
 		return
 	}
 	p.totals(r)
-	if n := len(r.StuckTrace); n > 0 {
+	if n := len(r.StuckTrace); n > 0 && r.MayEnd {
+		p.Line("  the shortest run ends after %s, which is no violation: AtEnd claims which states may be ends", StepsText(n-1))
+	} else if n > 0 {
 		p.Line("  no further step is possible after %s:", StepsText(n-1))
 		p.Trace(r.StuckTrace)
 	}
