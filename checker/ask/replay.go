@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/explore"
+	"github.com/quorate/quorate/checker/internal/value"
 	"github.com/quorate/quorate/checker/report"
 )
 
@@ -328,6 +329,18 @@ func (r *replay) describesLater(variable string) bool {
 
 // mismatches returns the values of recorded state i that differ from fields.
 func (r *replay) mismatches(i int, fields []contract.Field) []Mismatch {
+	list := r.differences(i, fields)
+	if !slices.ContainsFunc(list, func(m Mismatch) bool { return strings.Contains(fmt.Sprint(m), value.NobodyNumbered) }) {
+		return list
+	}
+	earlier := slices.Clone(fields) // as an earlier version has written them
+	for j := range earlier {
+		earlier[j].Value = strings.ReplaceAll(earlier[j].Value, value.NobodyName, value.NobodyNumbered)
+	}
+	return r.differences(i, earlier)
+}
+
+func (r *replay) differences(i int, fields []contract.Field) []Mismatch {
 	var list []Mismatch
 	for _, c := range r.f.Differences(i, fields) {
 		list = append(list, Mismatch{c.Path, c.Old, c.New})

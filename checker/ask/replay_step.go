@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/internal/value"
 	"github.com/quorate/quorate/checker/report"
 )
 
@@ -61,7 +62,7 @@ func (n *namedStep) mismatches(info *contract.Info, process int, i contract.Inst
 		text := info.StepText(process, i)
 		_, want := splitStep(n.Step)
 		_, got := splitStep(text)
-		if text != n.Step && (int(i.Action) != n.action || want != "" && got != "" && want != got) {
+		if text != n.Step && (int(i.Action) != n.action || want != "" && got != "" && !slices.Contains(value.Spellings(got), want)) {
 			list = append(list, Mismatch{"action", n.Step, text})
 		}
 	}

@@ -99,6 +99,9 @@ func (c *Case) With(list []module.Setting) (*Case, error) {
 // model has liveness properties; flags is empty if that command cannot select it.
 func (c *Case) LiveFlags(v module.Variant) (flags string, has bool) {
 	v = c.Under(v)
+	if len(c.Module().Lives) == 0 && !c.DeclaresLiveness(v) { // LiveModels would have to build another model.
+		return "", false
+	}
 	name := cmp.Or(c.listed, c.Name)
 	listed := slices.ContainsFunc(c.Module().LiveModels(), func(l module.Live) bool { return l.Name == name })
 	if listed && v.DropGuard == "" {

@@ -68,6 +68,7 @@ type Outbox[M any] struct {
 	network   *Network[M]
 	sent      []Envelope[M] // collects the messages if network is nil
 	anonymous []Actor       // the receivers of anonymous messages on a FIFO network
+	unheard   bool          // a broadcast has had no receiver
 }
 
 // Send sends a copy of a message to a node.
@@ -93,8 +94,10 @@ func (o *Outbox[M]) send(from, to Actor, body M) {
 	}
 }
 
-// Broadcast sends a message to all other nodes, or with roles to the others of the sender's role.
+// Broadcast sends a message to all other nodes, or with roles to the others of the sender's role. To reach
+// another role, use Multicast with its [Actors.All].
 func (o *Outbox[M]) Broadcast(body M) {
+	o.unheard = len(o.audience.peers) == 1 && o.audience.count > 1
 	for _, to := range o.audience.peers {
 		if to != o.Self {
 			o.Send(to, body)
@@ -135,6 +138,7 @@ func ActorAction[S, N, M, P any](a *Actors[S, N, M], name string, args []P, hand
 }
 
 func local[S, N, M, P any](a *Actors[S, N, M], name string, args []P, self func(P) Actor, handle func(*N, P, *Outbox[M]) bool) *Rule[S] {
+	handle = noteUnheard(a.group, name, handle)
 	r := Action(a.m, name, args, func(s *S, arg P) bool {
 		return a.take(s, name, self(arg), nil, func(n *N, out *Outbox[M]) bool { return handle(n, arg, out) })
 	})
@@ -156,8 +160,11 @@ func (a *Actors[S, N, M]) take(s *S, action string, self Actor, received *Envelo
 	return enabled
 }
 
-// Receive adds the action that delivers a message to its node, and the faults of the network, like the function
-// [Receive]. handle returns false to leave the message in flight. It gets no message that [Actors.On] has a handler for.
+// Receive adds the action that delivers a message to its node, unless [Actors.On] has a handler for its kind. handle
+// returns false to refuse the message: see [Rule.Ignores] and [Rule.Waits].
+//
+// The first handler of a lossy network also adds the action "Lose". On a duplicating FIFO network, each handler adds
+// name+"Again", which leaves a copy at the head of the queue, and shares its guards and properties but not its fairness.
 func (a *Actors[S, N, M]) Receive(name string, handle func(n *N, e Envelope[M], out *Outbox[M]) bool) *Rule[S] {
 	receive := a.receive(name, handle)
 	a.group.SetReceiver(receive)
@@ -179,6 +186,7 @@ func (a *Actors[S, N, M]) On(kind string, handle func(n *N, e Envelope[M], out *
 
 func (a *Actors[S, N, M]) receive(name string, handle func(*N, Envelope[M], *Outbox[M]) bool) (receive *machine.Rule) {
 	kindOf := kindOf[M]()
+	handle = noteUnheard(a.group, name, handle)
 	takes := func(e *Envelope[M]) bool {
 		if !a.group.Has(int(e.To)) {
 			return false
@@ -201,6 +209,20 @@ func (a *Actors[S, N, M]) receive(name string, handle func(*N, Envelope[M], *Out
 		lose.SetRole(machine.Loses, a.group, nil)
 	}
 	return receive
+}
+
+// noteUnheard makes a handler of a role of one node report its broadcasts.
+func noteUnheard[N, M, P any](g *machine.Group, action string, handle func(*N, P, *Outbox[M]) bool) func(*N, P, *Outbox[M]) bool {
+	if g.Count > 1 {
+		return handle
+	}
+	return func(n *N, arg P, out *Outbox[M]) bool {
+		enabled := handle(n, arg, out)
+		if enabled && out.unheard {
+			g.NoteLoneBroadcast(action)
+		}
+		return enabled
+	}
 }
 
 // alone adapts a handler to run outside any state.

@@ -63,7 +63,10 @@ func TestActorsNeedATaggedField(t *testing.T) {
 func TestActorsResumeWithinAMemoryLimit(t *testing.T) {
 	for symmetric := range 2 {
 		raft := func() *model.Model[gallery.Cluster] {
-			return gallery.Raft(model.Configure(map[string]int{"terms": 2, "messages": 2, "symmetric": symmetric}, ""))
+			m := gallery.Raft(model.Configure(map[string]int{"terms": 2, "messages": 2, "symmetric": symmetric}, ""))
+			m.Assume("skipped validation", "only the counts matter")
+			m.Assume("partial audit", "only the counts matter")
+			return m
 		}
 		whole, err := raft().Check(checker.Options{Workers: 1, SkipValidation: true})
 		require.NoError(t, err)
@@ -151,7 +154,7 @@ func TestAnInvariantMayKeepASet(t *testing.T) {
 	require.NoError(t, err)
 	require.GreaterOrEqual(t, r.Safety.Seconds, 1.0)
 	for i := range kept {
-		require.Equal(t, items[i], kept[i].Slice())
+		require.ElementsMatch(t, items[i], kept[i].Slice())
 	}
 }
 

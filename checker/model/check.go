@@ -23,7 +23,8 @@ type Result struct {
 }
 
 // Check explores the model and checks all of its properties. It uses a declared symmetry for safety.
-// The error is nil only if every property holds, every goal is reached and every action is taken. The
+// The error is nil only if every property holds, every goal is reached and every action is taken, and if a
+// [Model.Strict] model has no warning. Result.Safety has the warnings of both searches. The
 // result is nil if the model could not be explored.
 func (m *Model[S]) Check(opt checker.Options) (*Result, error) { return check(m.definition(), opt) }
 
@@ -36,12 +37,16 @@ func check(d *machine.Definition, opt checker.Options) (_ *Result, err error) {
 	if r.Safety, err = s.Run(opt); err != nil {
 		return nil, err
 	}
+	if r.Safety.Status == report.Vacuous && d.Objection(r.Safety.Warnings) != "" { // The other causes of a failure come first.
+		r.Safety.Status, r.Safety.Vacuity = checker.Holds, ""
+	}
 	name, status, violations := s.Info().Name, r.Safety.Status, r.Safety.Violations
 	if opt.Symmetry = false; status == checker.Holds && live {
 		opt.WithinBounds = opt.WithinBounds || !d.CutsFairSteps()
 		if r.Liveness, err = s.RunLiveness(opt); err != nil {
 			return nil, err
 		}
+		r.mergeWarnings()
 		status, violations = r.Liveness.Status, r.Liveness.Violations
 	}
 	switch never := r.Safety.Never(); {
@@ -59,11 +64,29 @@ func check(d *machine.Definition, opt checker.Options) (_ *Result, err error) {
 		r.Safety.Vacuity = "has no property: add one, for example with Invariant"
 	case len(untaken(r.Safety)) > 0:
 		r.Safety.Vacuity = "never takes " + strings.Join(untaken(r.Safety), ", ") + ": check the guards, or define an action only for the constants that enable it"
+	case d.Objection(r.Safety.Warnings) != "":
+		r.Safety.Status, r.Safety.Vacuity = report.Vacuous, d.Objection(r.Safety.Warnings)
+		return r, fmt.Errorf("model %s: %s: %s", name, r.Safety.Vacuity, strings.Join(r.Safety.Warnings, "\n"))
 	default:
 		return r, nil
 	}
 	r.Safety.Status, r.Safety.Vacuity = report.Vacuous, "model "+name+" "+r.Safety.Vacuity
 	return r, errors.New(r.Safety.Vacuity)
+}
+
+// mergeWarnings moves the warnings of the liveness run to the result for safety, and drops what both report.
+func (r *Result) mergeWarnings() {
+	safety, live := r.Safety, r.Liveness
+	for _, warning := range live.Warnings {
+		if !slices.Contains(safety.Warnings, warning) {
+			safety.Warnings = append(safety.Warnings, warning)
+		}
+	}
+	live.Warnings = nil
+	live.Assumptions = slices.DeleteFunc(live.Assumptions, func(a string) bool { return slices.Contains(safety.Assumptions, a) })
+	if live.Vacuity != "" { // only because of its warnings
+		live.Status, live.Vacuity = checker.Holds, ""
+	}
 }
 
 func untaken(r *checker.Result) (names []string) {

@@ -3,11 +3,8 @@ package model
 import (
 	"fmt"
 	"slices"
-	"sync"
 
 	"github.com/anishathalye/porcupine"
-
-	"github.com/quorate/quorate/checker/internal/value"
 )
 
 // History is a state field that records the operations of clients, with inputs of type I and outputs of type O. It has
@@ -43,37 +40,62 @@ func (o operation[I, O]) String() string {
 // precedence says that First was the last operation of its client to have returned when another client called Then.
 type precedence struct{ First, Then turn }
 
-func (p precedence) String() string { return fmt.Sprintf("%s before %s", p.First, p.Then) }
+// abandoned returns the entry of History.order that marks an operation as abandoned. A field of its own would change
+// the encoding of states, and so invalidate checkpoints.
+func abandoned(t turn) precedence { return precedence{t, t} }
 
-// Call records that a client starts an operation. Its previous one must have returned.
+func (p precedence) String() string {
+	if p == abandoned(p.First) {
+		return fmt.Sprintf("%s abandoned", p.First)
+	}
+	return fmt.Sprintf("%s before %s", p.First, p.Then)
+}
+
+// latest returns the last operation of a client. Its number is 0 if there is none.
+func (h *History[I, O]) latest(client Actor) (last operation[I, O]) {
+	for _, o := range h.operations.c.Items {
+		if o.Turn.Client == client && o.Turn.Number > last.Turn.Number {
+			last = o
+		}
+	}
+	return last
+}
+
+// awaited returns the operation that a client waits for. method names the caller, for the panic if there is none.
+func (h *History[I, O]) awaited(client Actor, method string) operation[I, O] {
+	o := h.latest(client)
+	if o.Turn.Number == 0 || o.Returned || h.order.Has(abandoned(o.Turn)) {
+		panic(fmt.Sprintf("History.%s: %s has no operation to return from", method, client))
+	}
+	return o
+}
+
+// Call records that a client starts an operation. A retry of an open operation is no new one, and needs no call. If the
+// client's previous operation has neither returned nor been abandoned, it stays open, and the check warns.
 func (h *History[I, O]) Call(client Actor, input I) {
-	called, returned := turn{client, 1}, Map[Actor, int]{}
-	for o := range h.operations.All() {
-		switch {
-		case o.Turn.Client == client && !o.Returned:
-			panic(fmt.Sprintf("History.Call: %s has an operation that has not returned", client))
-		case o.Turn.Client == client:
-			called.Number++
-		case o.Returned:
+	called, returned := turn{client, h.latest(client).Turn.Number + 1}, Map[Actor, int]{}
+	for _, o := range h.operations.c.Items {
+		if o.Returned && o.Turn.Client != client {
 			returned.Put(o.Turn.Client, max(returned.Get(o.Turn.Client), o.Turn.Number))
 		}
 	}
-	for other, number := range returned.All() {
-		h.order.Add(precedence{turn{other, number}, called})
+	for _, last := range returned.c.Items {
+		h.order.Add(precedence{turn{last.Key, last.Value}, called})
 	}
 	h.operations.Add(operation[I, O]{Turn: called, Input: input})
 }
 
-// Return records that a client's operation ends.
+// Return records that a client's last operation ends.
 func (h *History[I, O]) Return(client Actor, output O) {
-	for o := range h.operations.All() {
-		if o.Turn.Client == client && !o.Returned {
-			h.operations.Remove(o)
-			h.operations.Add(operation[I, O]{o.Turn, o.Input, output, true})
-			return
-		}
-	}
-	panic(fmt.Sprintf("History.Return: %s has no operation to return from", client))
+	o := h.awaited(client, "Return")
+	h.operations.Remove(o)
+	h.operations.Add(operation[I, O]{o.Turn, o.Input, output, true})
+}
+
+// Abandon records that a client gives up its last operation, as after a timeout. The operation stays open: it may take
+// effect at any later time, or never.
+func (h *History[I, O]) Abandon(client Actor) {
+	h.order.Add(abandoned(h.awaited(client, "Abandon").Turn))
 }
 
 // Returned returns the number of operations that have returned.
@@ -81,81 +103,41 @@ func (h History[I, O]) Returned() int {
 	return Count(h.operations.c.Items, func(o operation[I, O]) bool { return o.Returned })
 }
 
-// Linearizable claims that a history is linearizable in every reachable state. The Step function of object gets inputs
-// of type I and outputs of type O. It also adds the goal that an operation returns, without which the claim is empty.
-//
-// An operation that has not returned may have taken effect or not. It is tried with the zero output, and with each of
-// pending: list there the other outputs with which an operation changes the object, such as that of a successful swap.
-func Linearizable[S any, I, O comparable](m *Model[S], name string, history func(s *S) *History[I, O], object porcupine.Model, pending ...O) {
-	const mostRemembered = 1 << 16
-	var (
-		mu    sync.RWMutex
-		known = map[string]bool{} // Many states have the same history.
-	)
-	codec, outputs := codecOf[History[I, O]](), append(make([]O, 1), pending...)
-	m.Invariant(name, func(s *S) bool {
-		key := value.Encode(codec, history(s))
-		mu.RLock()
-		holds, found := known[string(key)]
-		mu.RUnlock()
-		if found {
-			return holds
-		}
-		returned, open := history(s).timed()
-		holds = linearizable(object, returned, open, outputs)
-		mu.Lock()
-		defer mu.Unlock()
-		if len(known) == mostRemembered {
-			clear(known)
-		}
-		known[string(key)] = holds
-		return holds
-	})
-	m.Describe(name, "each operation must seem to take effect at one moment between its call and its return")
-	m.Reachable(name+" has a result", func(s *S) bool { return history(s).Returned() > 0 })
-}
-
-// linearizable tries to complete the returned operations with some of the open ones.
-func linearizable[O any](object porcupine.Model, returned, open []porcupine.Operation, outputs []O) bool {
-	if len(open) == 0 {
-		return len(returned) == 0 || porcupine.CheckOperations(object, returned)
+// precedes reports whether an operation had returned when another was called.
+func (h *History[I, O]) precedes(first operation[I, O], then turn) bool {
+	switch {
+	case !first.Returned:
+		return false
+	case first.Turn.Client == then.Client:
+		return first.Turn.Number < then.Number
 	}
-	return linearizable(object, returned, open[1:], outputs) || slices.ContainsFunc(outputs, func(output O) bool {
-		completed := open[0]
-		completed.Output = output
-		return linearizable(object, append(slices.Clip(returned), completed), open[1:], outputs)
-	})
-}
-
-func (h *History[I, O]) precedes(first, then turn) bool {
-	if first.Client == then.Client {
-		return first.Number < then.Number
-	}
-	return h.order.Any(func(p precedence) bool {
-		return p.Then == then && p.First.Client == first.Client && first.Number <= p.First.Number
+	return slices.ContainsFunc(h.order.c.Items, func(p precedence) bool {
+		return p.Then == then && p.First.Client == first.Turn.Client && first.Turn.Number <= p.First.Number
 	})
 }
 
 // timed gives the operations times that yield their order. A later call has all predecessors of an earlier one, so the
 // number of predecessors serves as the time of a call.
-func (h *History[I, O]) timed() (returned, open []porcupine.Operation) {
+func (h *History[I, O]) timed() (t timedHistory) {
 	all := h.operations.c.Items
 	calls := make([]int64, len(all))
 	for i, o := range all {
-		calls[i] = 2 * int64(Count(all, func(first operation[I, O]) bool { return h.precedes(first.Turn, o.Turn) }))
+		calls[i] = 2 * int64(Count(all, func(first operation[I, O]) bool { return h.precedes(first, o.Turn) }))
 	}
 	for i, o := range all {
 		timed := porcupine.Operation{ClientId: int(o.Turn.Client), Input: o.Input, Output: o.Output, Call: calls[i], Return: 2 * int64(len(all))}
 		for j, then := range all {
-			if h.precedes(o.Turn, then.Turn) {
+			if h.precedes(o, then.Turn) {
 				timed.Return = min(timed.Return, calls[j]-1)
 			}
 		}
 		if o.Returned {
-			returned = append(returned, timed)
-		} else {
-			open = append(open, timed)
+			t.returned = append(t.returned, timed)
+			continue
 		}
+		timed.Output = unanswered{}
+		t.open = append(t.open, timed)
+		t.superseded = t.superseded || o != h.latest(o.Turn.Client) && !h.order.Has(abandoned(o.Turn))
 	}
-	return returned, open
+	return t
 }

@@ -56,11 +56,13 @@ func (m *Map[K, V]) Delete(key K) bool {
 // Len returns the number of keys.
 func (m Map[K, V]) Len() int { return len(m.c.Items) }
 
-// All returns the keys with their values, in no particular order. Changes during a loop do not affect it.
+// All returns the keys with their values, in no particular order. Changes during a loop do not affect it. A check warns
+// of a function whose result depends on the order.
 func (m Map[K, V]) All() iter.Seq2[K, V] {
 	return func(yield func(K, V) bool) {
-		for i := range m.c.Items {
-			if e := &m.c.Items[i]; !yield(e.Key, e.Value) {
+		items := value.Listed(m.c.Items)
+		for i := range items {
+			if e := &items[i]; !yield(e.Key, e.Value) {
 				return
 			}
 		}
@@ -70,8 +72,9 @@ func (m Map[K, V]) All() iter.Seq2[K, V] {
 // Keys returns the keys, in no particular order.
 func (m Map[K, V]) Keys() iter.Seq[K] {
 	return func(yield func(K) bool) {
-		for i := range m.c.Items {
-			if !yield(m.c.Items[i].Key) {
+		items := value.Listed(m.c.Items)
+		for i := range items {
+			if !yield(items[i].Key) {
 				return
 			}
 		}
@@ -81,8 +84,9 @@ func (m Map[K, V]) Keys() iter.Seq[K] {
 // Values returns the values, in no particular order.
 func (m Map[K, V]) Values() iter.Seq[V] {
 	return func(yield func(V) bool) {
-		for i := range m.c.Items {
-			if !yield(m.c.Items[i].Value) {
+		items := value.Listed(m.c.Items)
+		for i := range items {
+			if !yield(items[i].Value) {
 				return
 			}
 		}

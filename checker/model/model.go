@@ -30,6 +30,7 @@ func Action[S, P any](m *Model[S], name string, args []P, step func(s *S, arg P)
 }
 
 // Choice adds an action that may be taken with any of the arguments that choose returns for a state, in any order.
+// Workers call choose concurrently, so it must not reuse a buffer.
 func Choice[S, P any](m *Model[S], name string, choose func(s *S) []P, step func(s *S, arg P) bool) *Rule[S] {
 	return (*Rule[S])(machine.AddRule(m.definition(), name, machine.Arguments[S, P]{Choose: choose, Actor: actorOf(reflect.TypeFor[P]())}, step))
 }
@@ -51,26 +52,6 @@ func (r *Rule[S]) Ensures(name string, holds any) *Rule[S] {
 // Reaches claims that goal is true of some step of the action. It has the same type as for [Rule.Ensures].
 func (r *Rule[S]) Reaches(name string, goal any) *Rule[S] {
 	(*machine.Rule)(r).AddStepProperty(name, contract.Sometimes, goal)
-	return r
-}
-
-// Fair assumes that the action is eventually taken if it stays enabled. This holds for each
-// argument of an [Action], for each actor of a [Choice] or [Receive], and otherwise for the action.
-func (r *Rule[S]) Fair() *Rule[S] {
-	(*machine.Rule)(r).SetFair(false)
-	return r
-}
-
-// StronglyFair is like Fair, but the action need only be enabled infinitely often, not continuously.
-func (r *Rule[S]) StronglyFair() *Rule[S] {
-	(*machine.Rule)(r).SetFair(true)
-	return r
-}
-
-// PerLink makes the fairness of a [Receive] action hold for each pair of a sender and a receiver, so that the messages
-// of one sender cannot starve those of another. Call it after Fair or StronglyFair.
-func (r *Rule[S]) PerLink() *Rule[S] {
-	(*machine.Rule)(r).SetPerLink()
 	return r
 }
 
@@ -118,7 +99,8 @@ func (m *Model[S]) Stabilizes(name string, goal func(s *S) bool) {
 func (m *Model[S]) Describe(property, text string) { m.definition().DescribeProperty(property, text) }
 
 // Refines claims that mapping turns each initial state of m into an initial state of abstract, and each step of m
-// into a step of abstract or a stuttering step. abstract must be fully defined before the call.
+// into a step of abstract or a stuttering step. abstract must be fully defined before the call. The claim does not
+// cover the properties of abstract, nor its fairness.
 func Refines[S, A any](m *Model[S], abstract *Model[A], mapping func(s *S) A) {
 	m.definition().AddRefinement(abstract.definition(), func(to, from machine.State) { *(*A)(to) = mapping((*S)(from)) })
 }
@@ -139,7 +121,7 @@ func (m *Model[S]) View(name string, get func(s *S) any) {
 // `model:"by=T"`, where T is the name of their type.
 func Symmetric[S any, T ~int | ~uint8 | ~string](m *Model[S], values []T) {
 	d := value.Domain{Type: reflect.TypeFor[T]()}
-	for v := range SetOf(values...).All() {
+	for _, v := range SetOf(values...).c.Items {
 		d.Values = append(d.Values, reflect.ValueOf(v))
 	}
 	m.definition().AddSymmetry(d)

@@ -24,7 +24,8 @@ type Step[N, M any] struct {
 // properties can. Use it for what a property needs to remember, such as a [History] or the leader of each term. Unlike
 // an ordinary action, a monitor keeps the steps cached: it must be a function of its arguments, like a handler.
 //
-// A monitor sees neither ordinary actions nor the loss of a message.
+// A monitor sees neither the steps on the whole state, nor the loss of a message, nor one that [Rule.Ignores] discards.
+// A check warns of a step on the whole state that changes a monitored node or sends for it.
 func Monitor[S, N, M, T any](a *Actors[S, N, M], field func(s *S) *T, observe func(record *T, step Step[N, M])) {
 	a.monitors = append(a.monitors, func(s *S, step Step[N, M]) { observe(field(s), step) })
 	a.group.AddMonitor(func(s machine.State) any { return field((*S)(s)) }, func(s machine.State, o *machine.Observed) {

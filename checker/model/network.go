@@ -22,7 +22,13 @@ type Actor int
 // a symmetry invalid.
 const Nobody Actor = -1
 
-func (a Actor) String() string { return fmt.Sprint("n", int(a)) }
+// String returns a name such as n0, or "nobody".
+func (a Actor) String() string {
+	if a == Nobody {
+		return value.NobodyName
+	}
+	return fmt.Sprint("n", int(a))
+}
 
 // actorOf returns the function that finds the actor in an argument, or nil if it has none.
 func actorOf(t reflect.Type) func(argument unsafe.Pointer) int {
@@ -136,12 +142,16 @@ func (n Network[M]) Len() int {
 	return len(n.c.Items)
 }
 
-// All returns the messages in flight.
+// All returns the messages in flight, in no particular order. On a FIFO network, those of one link keep theirs.
 func (n Network[M]) All() iter.Seq[Envelope[M]] {
 	// With the check inside the iterator, the compiler inlines both, and a loop allocates nothing.
 	return func(yield func(Envelope[M]) bool) {
 		n.c.Order.RequireItems()
-		for _, e := range n.c.Items {
+		items := value.Listed(n.c.Items)
+		if n.FIFO && unsafe.SliceData(items) != unsafe.SliceData(n.c.Items) {
+			restoreQueues(items, n.c.Items)
+		}
+		for _, e := range items {
 			if !yield(e) {
 				return
 			}
@@ -149,10 +159,23 @@ func (n Network[M]) All() iter.Seq[Envelope[M]] {
 	}
 }
 
-// Receive adds an action that delivers a message of a network to handle, which returns false to leave the message
-// in flight. A lossy network also gets the action "Lose", or "Lose"+name if that name is taken. A duplicating FIFO
+// restoreQueues gives the messages of each link their original order again. The links keep their positions in reordered.
+func restoreQueues[M any](reordered, original []Envelope[M]) {
+	left := slices.Clone(original)
+	for i := range reordered {
+		first := slices.IndexFunc(left, func(e Envelope[M]) bool { return e.onLinkOf(&reordered[i]) })
+		reordered[i] = left[first]
+		left = slices.Delete(left, first, first+1)
+	}
+}
+
+// Receive adds an action that delivers a message of a network to handle, which returns false to refuse the message:
+// see [Rule.Ignores] and [Rule.Waits]. A lossy network also gets the action "Lose", or "Lose"+name if that name is taken. A duplicating FIFO
 // network gets name+"Again", which leaves a copy at the head of the queue, and shares the guards and properties of
 // the result but not its fairness. Call Receive once for each network.
+//
+// Deprecated: Use [Actors.On] or [Actors.Receive], whose steps are cached and which monitors see. A handler that has to
+// read other nodes can have a guard of [Rule.When].
 func Receive[S, M any](m *Model[S], name string, network func(s *S) *Network[M], handle func(s *S, e Envelope[M]) bool) *Rule[S] {
 	receive, _, _ := addReceive(m, name, network, true, nil, handle)
 	return (*Rule[S])(receive)
@@ -194,7 +217,11 @@ func addReceive[S, M any](m *Model[S], name string, network func(*S) *Network[M]
 		Choose: offered, Sorted: true, Actor: actorOf(reflect.TypeFor[Envelope[M]]()),
 		Received: func(e unsafe.Pointer) report.Envelope { return (*Envelope[M])(e).drawn() },
 	}
-	messages.Kind = kindOf[M]()
+	messages.Kind, messages.Discard = kindOf[M](), remove
+	messages.Faults = func(s *S) machine.Faults {
+		n := network(s)
+		return machine.Faults{Lossy: n.Lossy, Duplicating: n.Duplicating, FIFO: n.FIFO}
+	}
 	if takes != nil {
 		messages.Choose = func(s *S) (taken []Envelope[M]) {
 			list := offered(s)

@@ -35,11 +35,11 @@ func (s *Set[T]) Remove(item T) bool {
 func (s Set[T]) Has(item T) bool { return value.Index(&s.c, item) >= 0 }
 
 // Any reports whether is returns true for some item.
-func (s Set[T]) Any(is func(T) bool) bool { return slices.ContainsFunc(s.c.Items, is) }
+func (s Set[T]) Any(is func(T) bool) bool { return slices.ContainsFunc(value.Searched(s.c.Items), is) }
 
 // Union returns the items that are in either set.
 func (s Set[T]) Union(other Set[T]) Set[T] {
-	for item := range other.All() {
+	for _, item := range other.c.Items {
 		s.Add(item)
 	}
 	return s
@@ -55,7 +55,7 @@ func (s Set[T]) Difference(other Set[T]) Set[T] {
 
 // Filter returns the items for which keep returns true.
 func (s Set[T]) Filter(keep func(T) bool) (kept Set[T]) {
-	for item := range s.All() {
+	for _, item := range s.c.Items {
 		if keep(item) {
 			kept.Add(item)
 		}
@@ -65,7 +65,7 @@ func (s Set[T]) Filter(keep func(T) bool) (kept Set[T]) {
 
 // SubsetOf reports whether the other set holds every item.
 func (s Set[T]) SubsetOf(other Set[T]) bool {
-	return !s.Any(func(item T) bool { return !other.Has(item) })
+	return !slices.ContainsFunc(s.c.Items, func(item T) bool { return !other.Has(item) })
 }
 
 // Equal reports whether both sets hold the same items.
@@ -74,8 +74,17 @@ func (s Set[T]) Equal(other Set[T]) bool { return s.Len() == other.Len() && s.Su
 // Len returns the number of items.
 func (s Set[T]) Len() int { return len(s.c.Items) }
 
-// All returns the items, in no particular order.
-func (s Set[T]) All() iter.Seq[T] { return slices.Values(s.c.Items) }
+// All returns the items, in no particular order. A check warns of a function whose result depends on that order.
+func (s Set[T]) All() iter.Seq[T] {
+	// With the work inside the iterator, the compiler inlines both, and a loop allocates nothing.
+	return func(yield func(T) bool) {
+		for _, item := range value.Listed(s.c.Items) {
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
 
 // Slice returns the items in a new slice, in no particular order.
-func (s Set[T]) Slice() []T { return slices.Clone(s.c.Items) }
+func (s Set[T]) Slice() []T { return slices.Clone(value.Listed(s.c.Items)) }

@@ -80,7 +80,9 @@ func TestCheckpointsOfBothEncodings(t *testing.T) {
 	_, err := gallery.Paxos(nil).Check(checker.Options{Checkpoint: current, CheckpointEvery: 1 << 60, MaxDepth: 5})
 	require.ErrorContains(t, err, "reached a limit")
 	for _, dir := range []string{released, current} {
-		r, err := gallery.Paxos(nil).Check(checker.Options{Resume: dir, SkipValidation: true})
+		m := gallery.Paxos(nil)
+		m.Assume("skipped validation", "only the count matters")
+		r, err := m.Check(checker.Options{Resume: dir, SkipValidation: true})
 		require.NoError(t, err)
 		require.EqualValues(t, 3921, r.Safety.Distinct)
 	}

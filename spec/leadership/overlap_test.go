@@ -126,7 +126,7 @@ func (s *overlapState) stateFor(named uint8, mutation string) bool {
 
 func overlapModel(mutation string) *model.Model[overlapState] {
 	const maxDecisions = 4
-	m := model.New("overlap", overlapState{})
+	m := model.New("overlap", overlapState{}).Strict()
 	model.Action(m, "Decide", model.Range[operation](int(operations)), func(s *overlapState, o operation) bool {
 		if len(s.Running) > 0 || s.Decisions == maxDecisions || !s.stateFor(o.partitions(), mutation) {
 			return false

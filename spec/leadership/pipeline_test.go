@@ -98,7 +98,7 @@ func (s *pipelineState) running() int {
 }
 
 func pipelineModel(mutation string) *model.Model[pipelineState] {
-	m := model.New("pipeline", pipelineState{Epoch: 1, Leads: true, Term: 1})
+	m := model.New("pipeline", pipelineState{Epoch: 1, Leads: true, Term: 1}).Strict()
 	addDecisions(m, mutation)
 	addWriter(m, mutation)
 	addQuorum(m)

@@ -95,7 +95,8 @@ func Model(c *model.Config) *model.Model[Cluster] {
 	terms, entries, messages := c.Int("terms", 2), c.Int("entries", 1), c.Int("messages", 3)
 	votesTwice := c.Bug("vote-twice", "a node grants its vote although it has voted", "OneLeaderPerTerm")
 	all := model.Range[model.Actor](n)
-	m := model.New("etcdraft", Cluster{slices.Repeat([]Node{{Vote: none, Disk: Storage{Vote: none}}}, n), model.Network[Message]{Lossy: true}})
+	m := model.New("etcdraft", Cluster{slices.Repeat([]Node{{Vote: none, Disk: Storage{Vote: none}}}, n), model.Network[Message]{Lossy: true}}).Strict()
+	m.Assume("idle MsgHeartbeatResp", "it only makes a leader send entries, which SendAppend may do at any time")
 	// local adds an action of one node.
 	local := func(name string, step func(s *Cluster, me *Node, id model.Actor) bool) *model.Rule[Cluster] {
 		return model.Action(m, name, all, func(s *Cluster, id model.Actor) bool { return step(s, &s.Nodes[id], id) })
@@ -170,8 +171,9 @@ func Model(c *model.Config) *model.Model[Cluster] {
 		*me = Node{Term: d.Term, Commit: d.Commit, Last: d.Log.Last(), Vote: d.Vote, Log: d.Log, Disk: d}
 		return true
 	})
-	model.Receive(m, "Receive", func(s *Cluster) *model.Network[Message] { return &s.Network }, func(s *Cluster, e Envelope) bool {
-		s.Nodes[e.To].receive(e, votesTwice)
+	nodes := model.NewActors(m, func(s *Cluster) []Node { return s.Nodes }, func(s *Cluster) *model.Network[Message] { return &s.Network })
+	nodes.Receive("Receive", func(me *Node, e Envelope, _ *model.Outbox[Message]) bool {
+		me.receive(e, votesTwice)
 		return true
 	})
 	model.Choice(m, "Duplicate", func(s *Cluster) []Envelope { return slices.Collect(s.Network.All()) }, func(s *Cluster, e Envelope) bool {

@@ -24,7 +24,7 @@ func AlternatingBit(c *model.Config) *model.Model[Link] {
 	for _, b := range model.Tuples([]bool{false, true}, 3) {
 		initial = append(initial, Link{Sent: Frame{b[0], b[1]}, Received: Frame{b[0], b[2]}, Acked: b[0]})
 	}
-	m := model.New("alternatingbit", initial...)
+	m := model.New("alternatingbit", initial...).Strict()
 	model.Action(m, "Send", []bool{false, true}, func(s *Link, value bool) bool {
 		ready := s.Acked == s.Sent.Bit || impatient
 		s.Sent = Frame{!s.Sent.Bit, value}

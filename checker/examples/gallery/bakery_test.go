@@ -137,7 +137,7 @@ func bakery(c *model.Config) *model.Model[shop] {
 	if c.Int("inductive", 1) > 0 {
 		initial = inductiveShops()
 	}
-	m, all := model.New("bakery", initial...), model.Range[model.Actor](customers)
+	m, all := model.New("bakery", initial...).Strict(), model.Range[model.Actor](customers)
 	withOther, withTicket := model.Pairs(all, model.Range[uint8](customers)), model.Pairs(all, model.Range[uint8](tickets))
 
 	model.Action(m, "Arrive", all, func(s *shop, self model.Actor) bool {

@@ -125,7 +125,8 @@ func BTree(c *model.Config) *model.Model[Tree] {
 			requests = append(requests, Request{"Insert", key, value}, Request{"Update", key, value})
 		}
 	}
-	m := model.New("btree", Tree{Root: 1, Next: "Call"})
+	m := model.New("btree", Tree{Root: 1, Next: "Call"}).Strict()
+	m.Assume("sampled order", "a loop finds the least key or the only match, or its keys are sorted")
 	model.Choice(m, "Call", func(t *Tree) []Request {
 		if t.Next != "Call" {
 			return nil

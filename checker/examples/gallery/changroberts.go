@@ -20,7 +20,7 @@ func ChangRoberts(c *model.Config) *model.Model[Contest] {
 	for _, nodes := range model.Tuples([]Contender{{Initiator: true}, {Lost: true}}, n) {
 		initial = append(initial, Contest{nodes})
 	}
-	m, all := model.New("changroberts", initial...), model.Range[model.Actor](n)
+	m, all := model.New("changroberts", initial...).Strict(), model.Range[model.Actor](n)
 	forward := func(s *Contest, from, id model.Actor) bool { return s.Nodes[(int(from)+1)%n].Inbox.Add(id) }
 	model.Action(m, "Start", all, func(s *Contest, a model.Actor) bool {
 		return change(&s.Nodes[a].Started, false, true) && (!s.Nodes[a].Initiator || forward(s, a, a))

@@ -17,7 +17,7 @@ func coffeeCan(c *model.Config) *model.Model[can] {
 			initial = append(initial, can{uint16(black), uint16(beans - black)})
 		}
 	}
-	m := model.New("coffeecan", initial...)
+	m := model.New("coffeecan", initial...).Strict()
 	m.Action("DrawBlack", func(s *can) bool {
 		if s.Black < 2 {
 			return false

@@ -29,7 +29,7 @@ func EWD840(c *model.Config) *model.Model[Ring] {
 			initial = append(initial, s)
 		}
 	}
-	m := model.New("ewd840", initial...)
+	m := model.New("ewd840", initial...).Strict()
 	m.Action("Probe", func(s *Ring) bool {
 		again := s.Token == 0 && (s.TokenBlack || s.Black[0])
 		s.Token, s.TokenBlack, s.Black[0] = nodes[n-1], false, false

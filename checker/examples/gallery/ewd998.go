@@ -26,7 +26,7 @@ func EWD998(c *model.Config) *model.Model[Machines] {
 	for _, p := range model.Pairs(model.Tuples([]Machine{{}, {Active: true}, {Black: true}, {Active: true, Black: true}}, n), all) {
 		initial = append(initial, Machines{Nodes: p.A, Token: p.B, TokenBlack: true})
 	}
-	m := model.New("ewd998", initial...)
+	m := model.New("ewd998", initial...).Strict()
 	m.Action("Probe", func(s *Machines) bool {
 		again := s.Token == 0 && (s.TokenBlack || s.Nodes[0].Black || s.Nodes[0].Balance+s.Sum > 0)
 		s.Token, s.Sum, s.TokenBlack, s.Nodes[0].Black = all[n-1], 0, false, false

@@ -28,8 +28,8 @@ func checkOf[S any](build func(*model.Config) *model.Model[S]) func(*model.Confi
 	return func(c *model.Config) (*model.Result, error) { return build(c).Check(checker.Options{Workers: 1}) }
 }
 
-// The expected counts come from running TLC on the TLA+ examples, and Stateright for the register. Each bug is checked
-// with the smallest value of the constant.
+// The expected counts come from running TLC on the TLA+ examples, and Stateright for the register. That of the payment
+// was counted by hand. Each bug is checked with the smallest value of the constant.
 var protocols = []protocol{
 	{"alternatingbit", "capacity", map[int]int{2: 240}, "no-wait", "NothingSkipped", checkOf(AlternatingBit)},
 	{"bakery", "inductive", map[int]int{0: 2303, 1: 655_200}, "ignore-flag", "Inductive", checkOf(bakery)},
@@ -42,6 +42,7 @@ var protocols = []protocol{
 	{"multipaxos", "commands", map[int]int{1: 2628, 2: 343_796}, "answer-late", "Linearizable", checkOf(multiPaxos)},
 	{"nano", "hashes", map[int]int{3: 3003, 4: 530_587}, "wrong-key", "Signed", checkOf(nano)},
 	{"paxos", "ballots", map[int]int{2: 3921, 3: 185_369}, "ignore-votes", "Agreement", checkOf(Paxos)},
+	{"payment", "", map[int]int{0: 13}, "refund-each-try", "NoLoss", checkOf(Payment)},
 	{"peterson", "", map[int]int{0: 42}, "take-turn", "Exclusive", checkOf(Peterson)},
 	{"readerswriters", "actors", map[int]int{3: 21_527}, "ignore-readers", "Exclusive", checkOf(ReadersWriters)},
 	{"register", "clients", map[int]int{2: 16_668, 3: 1_194_428}, "ignore-promises", "Linearizable", checkOf(PaxosRegister)},
@@ -85,7 +86,8 @@ func BenchmarkSymmetry(b *testing.B) {
 		for symmetric := range 2 {
 			b.Run(fmt.Sprint("nodes=", size[0], "/symmetric=", symmetric), func(b *testing.B) {
 				for b.Loop() {
-					m, all := model.New("greetings", state{Nodes: make([]node, size[0])}), model.Range[model.Actor](size[0])
+					m, all := model.New("greetings", state{Nodes: make([]node, size[0])}).Strict(), model.Range[model.Actor](size[0])
+					m.Assume("sampled symmetry", "no function compares two actors by their order")
 					nodes := model.NewActors(m, func(s *state) []node { return s.Nodes }, func(s *state) *model.Network[bool] { return &s.Network })
 					nodes.Action("Count", func(n *node, _ *model.Outbox[bool]) bool { n.Phase++; return n.Phase < size[1] })
 					model.ActorAction(nodes, "Greet", all, func(n *node, to model.Actor, out *model.Outbox[bool]) bool {

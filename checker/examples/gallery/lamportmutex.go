@@ -28,7 +28,7 @@ type Mutex struct {
 func LamportMutex(c *model.Config) *model.Model[Mutex] {
 	clocks, noTies := c.Int("clocks", 3), c.Bug("ignore-ties", "requests of the same time do not block each other", "Exclusive")
 	all := model.Range[model.Actor](3)
-	m := model.New("lamportmutex", Mutex{[3]Process{{Clock: 1}, {Clock: 1}, {Clock: 1}}, model.Network[Note]{FIFO: true}})
+	m := model.New("lamportmutex", Mutex{[3]Process{{Clock: 1}, {Clock: 1}, {Clock: 1}}, model.Network[Note]{FIFO: true}}).Strict()
 	model.Action(m, "Request", all, func(s *Mutex, a model.Actor) bool {
 		p := &s.Processes[a]
 		if p.Acks[a] = true; !change(&p.Requests[a], 0, p.Clock) {
@@ -37,6 +37,7 @@ func LamportMutex(c *model.Config) *model.Model[Mutex] {
 		s.Network.Broadcast(a, all, Note{Time: p.Clock})
 		return true
 	})
+	//lint:ignore SA1019 Few states share their processes, so caching them makes this model three times slower.
 	model.Receive(m, "Receive", func(s *Mutex) *model.Network[Note] { return &s.Network }, func(s *Mutex, e model.Envelope[Note]) bool {
 		if p := &s.Processes[e.To]; e.Body.Ack {
 			p.Acks[e.From] = true

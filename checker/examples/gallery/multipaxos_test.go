@@ -175,7 +175,9 @@ func multiPaxos(c *model.Config) *model.Model[replicatedLog] {
 	for _, command := range commands {
 		initial.Pending[command] = true
 	}
-	m, replicas := model.New("multipaxos", initial), model.Range[model.Actor](logReplicas)
+	m, replicas := model.New("multipaxos", initial).Strict(), model.Range[model.Actor](logReplicas)
+	m.Assume("sampled order", "the loops only list the arguments of a Choice")
+	m.Assume("sampled symmetry", "the original specification declares it too")
 	model.Symmetric(m, replicas)
 
 	ballots := model.Range[uint8](logBallots + 1)[1:]

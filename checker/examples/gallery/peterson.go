@@ -14,7 +14,7 @@ type Lock struct {
 func Peterson(c *model.Config) *model.Model[Lock] {
 	const idle, announce, giveWay, wait, inside, leave = 0, 1, 2, 3, 4, 5
 	greedy := c.Bug("take-turn", "a thread takes the turn instead of giving it away", "Exclusive")
-	m := model.New("peterson", Lock{})
+	m := model.New("peterson", Lock{}).Strict()
 	model.Action(m, "Step", model.Range[model.Actor](2), func(s *Lock, me model.Actor) bool {
 		line := s.Line[me]
 		s.Line[me] = (line + 1) % (leave + 1)

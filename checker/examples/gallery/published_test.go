@@ -35,7 +35,7 @@ func BenchmarkPublished(b *testing.B) {
 }
 
 func TestMutexOfActors(t *testing.T) {
-	r, err := mutexOfActors(model.Configure(map[string]int{"clocks": 3}, "")).Check(checker.Options{SkipValidation: true})
+	r, err := mutexOfActors(model.Configure(map[string]int{"clocks": 3}, "")).Check(checker.Options{})
 	require.NoError(t, err)
 	require.EqualValues(t, 10_209, r.Safety.Distinct) // as in TLC
 }
@@ -43,7 +43,7 @@ func TestMutexOfActors(t *testing.T) {
 func mutexOfActors(c *model.Config) *model.Model[Mutex] {
 	type outbox = model.Outbox[Note]
 	clocks := c.Int("clocks", 6)
-	m := model.New("lamportmutex", Mutex{[3]Process{{Clock: 1}, {Clock: 1}, {Clock: 1}}, model.Network[Note]{FIFO: true}})
+	m := model.New("lamportmutex", Mutex{[3]Process{{Clock: 1}, {Clock: 1}, {Clock: 1}}, model.Network[Note]{FIFO: true}}).Strict()
 	a := model.NewActors(m, func(s *Mutex) []Process { return s.Processes[:] }, func(s *Mutex) *model.Network[Note] { return &s.Network })
 	a.Action("Request", func(p *Process, out *outbox) bool {
 		p.Acks[out.Self] = true
@@ -115,7 +115,7 @@ func safra(*model.Config) *model.Model[ringState] {
 		s.Network.Send(1, 0, ringMessage{Token: true, Black: true})
 		initial = append(initial, s)
 	}
-	m := model.New("safra", initial...)
+	m := model.New("safra", initial...).Strict()
 	a := model.NewActors(m, func(s *ringState) []ringNode { return s.Nodes[:] }, func(s *ringState) *model.Network[ringMessage] { return &s.Network })
 	model.ActorAction(a, "Send", model.Range[model.Actor](3), func(n *ringNode, to model.Actor, out *outbox) bool {
 		n.Counter++
@@ -138,7 +138,7 @@ func safra(*model.Config) *model.Model[ringState] {
 		}
 		out.Send(out.Self-1, token)
 		return !n.Active
-	})
+	}).Waits()
 	m.Bound("counters", func(s *ringState) bool {
 		return !slices.ContainsFunc(s.Nodes[:], func(n ringNode) bool { return n.Counter >= 3 })
 	})
@@ -170,7 +170,8 @@ func slush(*model.Config) *model.Model[slushState] {
 	type outbox = model.Outbox[slushMessage]
 	type envelope = model.Envelope[slushMessage]
 	start, all := slushNode{Responder: "loop", Sampler: "colorless"}, model.Range[model.Actor](3)
-	m := model.New("slush", slushState{Nodes: [3]slushNode{start, start, start}, Client: "loop"})
+	m := model.New("slush", slushState{Nodes: [3]slushNode{start, start, start}, Client: "loop"}).Strict()
+	m.Assume("sampled order", "the loop collects two colors, which are only compared with each other")
 	a := model.NewActors(m, func(s *slushState) []slushNode { return s.Nodes[:] }, func(s *slushState) *model.Network[slushMessage] { return &s.Network })
 	over := func(s *slushState) bool {
 		return s.Network.Len() == 0 && model.Count(s.Nodes[:], func(n slushNode) bool { return n.Sampler == "done" }) == len(all)
@@ -200,7 +201,7 @@ func slush(*model.Config) *model.Model[slushState] {
 		}
 		out.Send(e.From, slushMessage{true, n.Color})
 		return !e.Body.Reply && change(&n.Responder, "respond", "loop")
-	})
+	}).Waits()
 	a.Action("Sample", func(n *slushNode, out *outbox) bool {
 		next := map[string]string{"colorless": "loop", "loop": "query", "query": "tally", "finish": "done"}[n.Sampler]
 		if next == "query" && n.Sampled {
@@ -267,7 +268,10 @@ func paxosCommit(*model.Config) *model.Model[commitState] {
 	type outbox = model.Outbox[commitMessage]
 	const leader = 5
 	managers, acceptors := []model.Actor{0, 1}, []model.Actor{2, 3, 4}
-	m := model.New("paxoscommit", commitState{Network: model.Network[commitMessage]{Duplicating: true}})
+	m := model.New("paxoscommit", commitState{Network: model.Network[commitMessage]{Duplicating: true}}).Strict()
+	m.Assume("sampled order", "the loops count messages, and the votes of ballot 0 for an instance are equal")
+	m.Assume("unhandled 1b", "Phase2a reads it in the network")
+	m.Assume("unhandled 2b", "Decide reads it in the network")
 	a := model.NewActors(m, func(s *commitState) []commitNode { return s.Nodes[:] }, func(s *commitState) *model.Network[commitMessage] { return &s.Network })
 	toAcceptors := func(out *outbox, message commitMessage) {
 		for _, to := range acceptors {

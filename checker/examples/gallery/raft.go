@@ -34,7 +34,7 @@ func Raft(c *model.Config) *model.Model[Cluster] {
 	size, terms, inFlight := c.Int("servers", 3), c.Int("terms", 1), c.Int("messages", 4)
 	votesTwice := c.Bug("vote-twice", "a server votes for every candidate", "OneLeader")
 	follower := Server{Role: "follower", VotedFor: model.Nobody}
-	m := model.New("raft", Cluster{slices.Repeat([]Server{follower}, size), model.Network[RPC]{Lossy: true}})
+	m := model.New("raft", Cluster{slices.Repeat([]Server{follower}, size), model.Network[RPC]{Lossy: true}}).Strict()
 	servers := model.NewActors(m, func(s *Cluster) []Server { return s.Servers }, func(s *Cluster) *model.Network[RPC] { return &s.Network })
 	servers.Action("Campaign", func(n *Server, out *model.Outbox[RPC]) bool {
 		if n.Role == "leader" || n.Term == terms {

@@ -25,7 +25,7 @@ func ReadersWriters(c *model.Config) *model.Model[SharedLock] {
 	for _, a := range actors {
 		wishes = append(wishes, Wish{a, false}, Wish{a, true})
 	}
-	m := model.New("readerswriters", SharedLock{})
+	m := model.New("readerswriters", SharedLock{}).Strict()
 	model.Action(m, "Ask", wishes, func(s *SharedLock, w Wish) bool { return !slices.Contains(s.Queue, w) && push(&s.Queue, w) }).Fair()
 	m.Action("Grant", func(s *SharedLock) bool {
 		var w Wish

@@ -87,7 +87,7 @@ func PaxosRegister(c *model.Config) *model.Model[Register] {
 		first.Network.Send(client, client%size, Packet{Kind: "put", Value: value})
 		first.History.Call(client, Access{Write: value})
 	}
-	m := model.New("register", first)
+	m := model.New("register", first).Strict()
 	network := func(s *Register) *model.Network[Packet] { return &s.Network }
 	replicas := model.NewActors(m, func(s *Register) []Replica { return s.Replicas[:] }, network)
 	clients := model.NewActors(m, func(s *Register) []Client { return s.Clients }, network)

@@ -20,7 +20,7 @@ func TokenRing(c *model.Config) *model.Model[Counters] {
 	for _, count := range model.Tuples(model.Range[uint8](values), n) {
 		initial = append(initial, Counters{count})
 	}
-	m := model.New("tokenring", initial...)
+	m := model.New("tokenring", initial...).Strict()
 	model.Action(m, "Pass", model.Range[model.Actor](n), func(s *Counters, i model.Actor) bool {
 		had := hasToken(s, int(i))
 		if s.Count[i] = s.Count[(int(i)+n-1)%n]; i == 0 {

@@ -28,7 +28,7 @@ type Transaction struct {
 // TwoPhase is two-phase commit. The coordinator commits only when it has counted every participant's vote.
 func TwoPhase(c *model.Config) *model.Model[Transaction] {
 	n, hasty := c.Int("participants", 3), c.Bug("skip-vote", "the coordinator does not wait for the first vote", "Consistent")
-	m, all := model.New("twophase", Transaction{}), model.Range[model.Actor](n)
+	m, all := model.New("twophase", Transaction{}).Strict(), model.Range[model.Actor](n)
 	model.Action(m, "Prepare", all, func(s *Transaction, a model.Actor) bool {
 		s.Voted[a] = true
 		return change(&s.Phase[a], working, prepared)

@@ -18,7 +18,7 @@ type State struct {
 
 // Model returns the specification.
 func Model() *model.Model[State] {
-	m := model.New("jobs", State{})
+	m := model.New("jobs", State{}).Strict()
 	model.Action(m, "Put", []Job{"a", "b"}, func(s *State, j Job) bool {
 		if s.Done[j] || slices.Contains(s.Queue, j) {
 			return false

@@ -59,11 +59,11 @@ func TestGuideShowsThisPackage(t *testing.T) {
 	}
 	blocks := strings.Split(read("../../../docs/checker.md"), "```go\n")[1:]
 	require.NotEmpty(t, blocks)
-	// The guide shows statements of the gallery without their function's indentation.
-	gallery := read("../gallery/raft.go") + read("../gallery/register.go") + read("../gallery/btree.go")
-	gallery += strings.ReplaceAll(gallery, "\n\t", "\n")
+	// The guide shows the statements of a model without their function's indentation.
+	models := read("jobs.go") + read("../gallery/payment.go") + read("../gallery/register.go")
+	models += strings.ReplaceAll(models, "\n\t", "\n")
 	for _, block := range blocks {
 		code, _, _ := strings.Cut(block, "```")
-		require.Contains(t, read("../lock/main.go")+read("jobs.go")+read("jobs_test.go")+gallery, code)
+		require.Contains(t, read("../lock/main.go")+read("jobs_test.go")+models, code)
 	}
 }

@@ -26,7 +26,7 @@ func (s *Pool) serve() {
 }
 
 func poolModel() *model.Model[Pool] {
-	m := model.New("pool", Pool{})
+	m := model.New("pool", Pool{}).Strict()
 	add := func(name string, change func(s *Pool)) {
 		m.Action(name, func(s *Pool) bool {
 			change(s)

@@ -31,7 +31,7 @@ func (s *Semaphore) grant() {
 }
 
 func semaphoreModel() *model.Model[Semaphore] {
-	m, callers := model.New("semaphore", Semaphore{}), model.Range[model.Actor](3)
+	m, callers := model.New("semaphore", Semaphore{}).Strict(), model.Range[model.Actor](3)
 	position := func(s *Semaphore, a model.Actor) int {
 		return slices.IndexFunc(s.Waiting, func(r Request) bool { return r.Caller == a })
 	}

@@ -14,7 +14,7 @@ import (
 type Workers struct{ Capacity, Tasks int32 }
 
 func workersModel() *model.Model[Workers] {
-	m := model.New("workers", Workers{Capacity: 1})
+	m := model.New("workers", Workers{Capacity: 1}).Strict()
 	m.Action("Submit", func(s *Workers) bool { s.Tasks++; return s.Tasks <= 4 })
 	m.Action("Finish", func(s *Workers) bool { s.Tasks--; return s.Tasks >= 0 })
 	model.Action(m, "Grow", []int{1, 2}, func(s *Workers, n int) bool { s.Capacity += int32(n); return s.Capacity <= 3 })

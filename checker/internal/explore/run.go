@@ -51,6 +51,8 @@ func RunErased(spec *Erased, opt Options) (*report.Result, error) {
 type Audited interface {
 	// Audit returns the specification for one search, and the function that completes or refutes its result.
 	Audit(AuditOptions) (*Erased, func(*report.Result) error)
+	// SymmetryAdvice returns the constant of that name, with what the specification can add to it.
+	SymmetryAdvice() string
 }
 
 // AuditOptions describe a search. Tests is false if validation is skipped.

@@ -174,8 +174,8 @@ func reduce(spec *Erased, opt *Options, selected contract.PropSet, query bool) (
 // representative's step.
 func realEdges(spec *Erased, canon func(State), edges []uint32) ([]uint32, error) {
 	missing := func(k int) error {
-		if _, ok := spec.Original.(Audited); ok {
-			return ModelErrorf("%s: invalid symmetry: step %d of a path has no counterpart once values are exchanged. %s", spec.Info().Name, k, SymmetryAdvice)
+		if a, ok := spec.Original.(Audited); ok {
+			return ModelErrorf("%s: invalid symmetry: step %d of a path has no counterpart once values are exchanged. %s", spec.Info().Name, k, a.SymmetryAdvice())
 		}
 		return ModelErrorf("%s: invalid symmetry: step %d of a path has no counterpart once processes are exchanged: check that all processes follow the same rules, and that every field is permuted", spec.Info().Name, k)
 	}

@@ -66,8 +66,8 @@ func retraceShowing(spec *Erased, property int, edges []uint32) ([]report.TraceS
 	}
 	violated, reached := CheckAll(spec, last.State)
 	fail := func(what string) error {
-		if _, ok := spec.Original.(Audited); ok { // Its path is made from one through permuted states.
-			return ModelErrorf("%s: %s when the steps are replayed. The property is not deterministic, or it is an invalid symmetry. %s", info.Name, what, SymmetryAdvice)
+		if a, ok := spec.Original.(Audited); ok { // Its path is made from one through permuted states.
+			return ModelErrorf("%s: %s when the steps are replayed. The property is not deterministic, or it is an invalid symmetry. %s", info.Name, what, a.SymmetryAdvice())
 		}
 		return NotRepeatable(info, what)
 	}

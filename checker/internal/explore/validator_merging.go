@@ -175,8 +175,8 @@ func (m *merging) modelError(other State, difference string) *ModelError {
 		return ModelErrorf("%s: Fingerprint is the same for two states that differ%s: it must cover every field that a step or property reads\n  the other state%s",
 			name, ": "+difference, text)
 	}
-	if _, ok := m.spec.Original.(Audited); ok {
-		return ModelErrorf("%s: invalid symmetry: a state and its permutation are not interchangeable: %s. %s\n  the permuted state%s", name, difference, SymmetryAdvice, text)
+	if a, ok := m.spec.Original.(Audited); ok {
+		return ModelErrorf("%s: invalid symmetry: a state and its permutation are not interchangeable: %s. %s\n  the permuted state%s", name, difference, a.SymmetryAdvice(), text)
 	}
 	return ModelErrorf("%s: invalid symmetry: a state and its canonical form are not interchangeable: %s. Either the processes do not all follow the same rules, "+
 		"or Canonical (in a System, a Permute method) misses a field, or gives interchangeable states different forms\n  the canonical form%s", name, difference, text)

@@ -2,12 +2,15 @@ package machine
 
 import (
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/internal/value"
+	"github.com/quorate/quorate/checker/report"
 )
 
 // kindUse is what happened to the messages of one kind.
@@ -61,42 +64,159 @@ func (c *cache) noteDelivery(m *part, e *effect) {
 func (d *Definition) Receives() (messages, lossyQueues bool) {
 	for _, n := range d.networks {
 		for _, s := range d.initial {
-			lossyQueues = lossyQueues || n.has(s, "FIFO") && n.has(s, "Lossy")
+			lossyQueues = lossyQueues || n.faults(s).FIFO && n.faults(s).Lossy
 		}
 	}
 	return len(d.networks) > 0, lossyQueues
 }
 
-func (n *network) has(s State, fault string) bool { return n.in(s).FieldByName(fault).Bool() }
+// findings are what a verdict rests on.
+type findings struct {
+	assumptions, checks []string
+	warnings            []Warning
+}
 
-// account reports the parts of the model that a pass says nothing about.
+func (f *findings) warn(warnings ...Warning) { f.warnings = append(f.warnings, warnings...) }
+
+// answers returns all assumptions, and the warnings that the model has not answered.
+func (f *findings) answers(d *Definition) (assumptions, unanswered []string) {
+	assumptions, unanswered = d.Answer(f.warnings...)
+	return append(f.assumptions, assumptions...), unanswered
+}
+
+// account reports what a pass rests on, and withdraws it if a strict model leaves a warning unanswered.
 func (a *audit) account(r *checker.Result) {
-	d := a.setup.d
-	r.Warnings = append(r.Warnings, d.idleFaults()...)
-	if a.isPart(r) {
-		return
-	}
-	a.accountForKinds(r)
-	if a.sharesQueue() {
-		r.Warnings = append(r.Warnings, "the messages from Nobody to a node share one queue of the FIFO network, so they never overtake each other: give each sender an Actor")
-	}
-	var atEnd []string
-	for i, p := range d.properties {
-		if p.Terminal && a.Selected.Has(i) {
-			atEnd = append(atEnd, p.Name)
+	d, f := a.setup.d, &a.findings
+	for _, b := range r.Bounds {
+		if b.States > 0 {
+			f.assumptions = append(f.assumptions, "nothing goes wrong beyond the bound "+b.Name)
 		}
 	}
-	const cycles = "A step that is always enabled, such as a heartbeat, hides a deadlock from AtEnd: use Eventually or LeadsTo for that"
-	switch names := strings.Join(atEnd, ", "); {
-	case atEnd == nil:
-	case a.anyJournal(func(j *journal) bool { return j.ended }):
-		r.Checks = append(r.Checks, names+": some states were an end. "+cycles)
-	default:
-		r.Warnings = append(r.Warnings, fmt.Sprintf("no state was an end, so %s never applied. %s", names, cycles))
+	d.accountForSteps(f)
+	a.judgeRefusals(f, r.Distinct)
+	f.warn(a.clockValues()...)
+	if a.isPart(r) {
+		a.accountForPart(f)
+	} else {
+		a.accountForKinds(f)
+		a.accountForQueues(f)
+		a.accountForEnds(f, r.Distinct)
+		a.accountForRefinements(f)
+	}
+	r.Checks = append(r.Checks, f.checks...)
+	r.Assumptions, r.Warnings = f.answers(d)
+	if objection := d.Objection(r.Warnings); objection != "" {
+		r.Status, r.Vacuity = report.Vacuous, objection
 	}
 }
 
-func (a *audit) accountForKinds(r *checker.Result) {
+// accountForPart warns if the states that other processes have expanded may have given a warning.
+func (a *audit) accountForPart(f *findings) {
+	d := a.setup.d
+	if len(d.networks) > 0 || len(d.refinements) > 0 || d.terminal.Any() || a.Symmetry {
+		f.warn(Warning{
+			Name:    "partial audit",
+			Finding: "the warnings cover only the states that this process has expanded, and not those before a checkpoint or on other ranks",
+			Remedy:  "run the whole search in one process",
+		})
+	}
+}
+
+func (a *audit) accountForQueues(f *findings) {
+	if a.sharesQueue() {
+		f.warn(Warning{
+			Name:    "shared queue",
+			Finding: "the messages from Nobody to a node share one queue of the FIFO network, so they never overtake each other",
+			Remedy:  "give each sender an Actor",
+		})
+	}
+}
+
+// accountForEnds warns of the deadlocks that a step which is always enabled hides from AtEnd.
+func (a *audit) accountForEnds(f *findings, distinct uint64) {
+	const cycles = "A step that is always enabled, such as a heartbeat, hides a deadlock from AtEnd"
+	ended := a.anyJournal(func(j *journal) bool { return j.ended })
+	var w *Worker
+	var g stateGraph
+	for i, p := range a.setup.d.properties {
+		if !p.Terminal || !a.Selected.Has(i) {
+			continue
+		}
+		warning := Warning{Name: "cycles in " + p.Name, Remedy: "claim progress with Eventually or LeadsTo"}
+		if !ended {
+			warning.Finding = fmt.Sprintf("no state was an end, so %s never applied. %s", p.Name, cycles)
+			f.warn(warning)
+			continue
+		}
+		if w == nil && a.Tests && distinct <= smallModel {
+			w = a.setup.newWorker()
+			g = a.explore(w, int(distinct))
+		}
+		f.checks = append(f.checks, p.Name+": some states were an end. "+cycles)
+		if !g.complete {
+			continue
+		}
+		targets := slices.Clone(g.cut)
+		for n, state := range g.states {
+			if w.mayEnd(&p, state) {
+				targets = append(targets, n)
+			}
+		}
+		if n := g.firstWithoutPath(targets); n >= 0 {
+			warning.Finding = fmt.Sprintf("steps go on for ever from the state %s, and never make %s true. %s",
+				a.setup.d.text(w.plainOf(stringBytes(g.states[n]))), p.Name, cycles)
+			f.warn(warning)
+		}
+	}
+}
+
+// mayEnd reports whether a terminal invariant accepts a state as an end.
+func (w *Worker) mayEnd(p *Property, state string) bool {
+	w.loadLasting(stringBytes(state))
+	return p.State(w.begin())
+}
+
+// clockValues warns of the numbers in the states that are close to the current Unix time, in any usual unit.
+func (a *audit) clockValues() (warnings []Warning) {
+	const states, year = 32, 365 * 24 * 3600
+	d, w, largest := a.setup.d, a.setup.newWorker(), map[string]uint64{}
+	for _, state := range append(a.rareStates(), a.sample.list(states)...) {
+		if plain := w.plainOf(stringBytes(state)); mayHoldTime(plain) {
+			value.Sizes(d.value(d.Decode(plain)), "", largest)
+		}
+	}
+	now := uint64(time.Now().Unix())
+	for _, path := range slices.Sorted(maps.Keys(largest)) {
+		isNow := func(perSecond uint64) bool {
+			return max(largest[path]/perSecond, now)-min(largest[path]/perSecond, now) < year
+		}
+		if slices.ContainsFunc([]uint64{1, 1e3, 1e6, 1e9}, isNow) {
+			warnings = append(warnings, Warning{
+				Name:    "clock in " + path,
+				Finding: path + " holds a reading of the real clock, which hardly moves during a search, so no timeout expires",
+				Remedy:  "keep the time in the state and advance it in a step",
+			})
+		}
+	}
+	return warnings
+}
+
+// mayHoldTime reports whether a plain encoding may have a varint of five bytes or more.
+func mayHoldTime(plain []byte) bool {
+	run := 0
+	for _, b := range plain {
+		run++
+		if b < 0x80 {
+			run = 0
+		}
+		if run == 4 {
+			return true
+		}
+	}
+	return false
+}
+
+func (a *audit) accountForKinds(f *findings) {
 	all := map[string]kindUse{}
 	for _, j := range a.journals {
 		for _, u := range j.kinds {
@@ -106,20 +226,28 @@ func (a *audit) accountForKinds(r *checker.Result) {
 	if len(all) > mostKinds {
 		return
 	}
-	list := func(to *[]string, format string, is func(kindUse) bool) {
-		var names []string
-		for name, u := range all {
-			if is(u) {
-				names = append(names, value.Format(reflect.ValueOf(name)))
-			}
-		}
-		if slices.Sort(names); names != nil {
-			*to = append(*to, fmt.Sprintf(format, strings.Join(names, ", ")))
+	var effective []string
+	for _, kind := range slices.Sorted(maps.Keys(all)) {
+		switch u, name := all[kind], value.Format(reflect.ValueOf(kind)); {
+		case u.effective:
+			effective = append(effective, name)
+		case !u.handled:
+			f.warn(Warning{
+				Name:    "unhandled " + kind,
+				Finding: "a kind of message was sent, but never handled: " + name,
+				Remedy:  "check its spelling and its handler",
+			})
+		default:
+			f.warn(Warning{
+				Name:    "idle " + kind,
+				Finding: "a kind of message was received, but never changed a node or caused a message: " + name,
+				Remedy:  "check its handler",
+			})
 		}
 	}
-	list(&r.Checks, "kinds of message that were sent and handled: %s", func(u kindUse) bool { return u.effective })
-	list(&r.Warnings, "kinds of message that were sent, but never handled: %s", func(u kindUse) bool { return !u.handled })
-	list(&r.Warnings, "kinds of message that were received, but never changed a node or caused a message: %s", func(u kindUse) bool { return u.handled && !u.effective })
+	if effective != nil {
+		f.checks = append(f.checks, "kinds of message that were sent and handled: "+strings.Join(effective, ", "))
+	}
 }
 
 // sharesQueue reports whether a state of the sample has several messages without a sender in a queue.
@@ -127,7 +255,7 @@ func (a *audit) sharesQueue() bool {
 	d := a.setup.d
 	var w *Worker
 	for _, n := range d.networks {
-		if !slices.ContainsFunc(d.initial, func(s State) bool { return n.has(s, "FIFO") }) {
+		if !slices.ContainsFunc(d.initial, func(s State) bool { return n.faults(s).FIFO }) {
 			continue
 		}
 		if w == nil {
@@ -145,21 +273,4 @@ func (a *audit) sharesQueue() bool {
 		}
 	}
 	return false
-}
-
-// idleFaults describes the networks whose faults have no effect, because no action receives their messages.
-func (d *Definition) idleFaults() (warnings []string) {
-	if d.typ.Kind() != reflect.Struct {
-		return nil
-	}
-	for f := range d.typ.Fields() {
-		isLossy := func(s State) bool { return d.value(s).Field(f.Index[0]).FieldByName("Lossy").Bool() }
-		isReceived := func(n *network) bool {
-			return fieldAt(d.value(d.initial[0]), n.in(d.initial[0]).Addr()) == f.Index[0]
-		}
-		if value.IsNetwork(f.Type) && slices.ContainsFunc(d.initial, isLossy) && !slices.ContainsFunc(d.networks, isReceived) {
-			warnings = append(warnings, "the network "+f.Name+" is Lossy, but loses nothing: only Receive adds the action that loses messages")
-		}
-	}
-	return warnings
 }

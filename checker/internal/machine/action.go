@@ -20,6 +20,9 @@ type Arguments[S, P any] struct {
 	Received func(argument unsafe.Pointer) report.Envelope
 	// Kind, if set, returns the kind of that message.
 	Kind func(*P) reflect.Value
+	// Faults and Discard are set if the step may refuse that message. They return the faults of its network, and remove it.
+	Faults  func(*S) Faults
+	Discard func(*S, P) bool
 	// Positions and At, if set, replace Choose and the step, except under Worker.HeadsOnly. At gets the index of its
 	// argument, so equal arguments may have different successors.
 	Positions func(*S) []P
@@ -155,6 +158,11 @@ func (a *action[S, P]) bind(w *Worker, id contract.ActionID) func() {
 			}
 			if enabled {
 				commit(unsafe.Pointer(&list[i]))
+			} else if a.Discard != nil && w.refuse(a.rule, a.Faults(fresh)) {
+				a.Discard((*S)(w.begin()), list[i])
+				w.step.ignored = true
+				commit(unsafe.Pointer(&list[i]))
+				w.step.ignored = false
 			}
 		}
 	}

@@ -26,6 +26,7 @@ type Actors struct {
 
 	queues       sync.Map // for each receiver, the actor that sends it anonymous messages in order
 	networkField int
+	monitored    bool     // some group has a monitor
 	claimed      bool     // the network has its action for losses, if it needs one
 	groups       []*Group // by their first actors
 	groupOf      []*Group // by actor

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/internal/value"
+	"github.com/quorate/quorate/checker/report"
 )
 
 // advise names what makes a long search slow, with the remedies.
@@ -23,7 +24,7 @@ func (a *audit) advise(r *checker.Result) (advice []string) {
 	w := s.newWorker()
 	w.unnumbered = true
 	if s.parts != nil {
-		advice = a.adviseActors(w, states)
+		advice = a.adviseActors(w, states, r)
 	}
 	if s.parts == nil || advice != nil { // Otherwise few states are ever decoded.
 		advice = append(advice, a.adviseFields(w, states)...)
@@ -33,12 +34,12 @@ func (a *audit) advise(r *checker.Result) (advice []string) {
 			"and prefer small numbers to strings", 100*len(large)/len(states), s.size-1))
 	}
 	if s.parts == nil && r.Seconds >= longSeconds {
-		advice = append(advice, profile(w, states)...)
+		advice = append(advice, profile(w, states, r)...)
 	}
 	return advice
 }
 
-func (a *audit) adviseActors(w *Worker, states []string) (advice []string) {
+func (a *audit) adviseActors(w *Worker, states []string, result *checker.Result) (advice []string) {
 	add := func(names []string, format string) {
 		if names != nil {
 			advice = append(advice, fmt.Sprintf(format, strings.Join(names, ", ")))
@@ -54,7 +55,9 @@ func (a *audit) adviseActors(w *Worker, states []string) (advice []string) {
 	}
 	functions := slices.Clone(w.d.bounds)
 	for _, p := range w.d.properties {
-		if p.State == nil {
+		if isReached(result, p.Name) {
+			continue
+		} else if p.State == nil {
 			ofSteps = append(ofSteps, p.Name)
 		} else {
 			functions = append(functions, predicate{p.Name, p.State})
@@ -72,6 +75,11 @@ func (a *audit) adviseActors(w *Worker, states []string) (advice []string) {
 	add(ofSteps, "properties of steps are not cached (%s): record a wrong step with Monitor, and test the record with an Invariant")
 	add(reading, "functions that read the messages are not cached (%s): use Network.Len, or record what they need with Monitor")
 	return advice
+}
+
+// isReached reports whether a property is a goal that the search has reached, and has then stopped evaluating.
+func isReached(r *checker.Result, name string) bool {
+	return slices.ContainsFunc(r.Properties, func(p report.PropertyResult) bool { return p.Name == name && p.Verdict == "reached" })
 }
 
 // readsMessages reports whether a function reads the messages of a state.
@@ -94,9 +102,9 @@ func (a *audit) adviseFields(w *Worker, states []string) (advice []string) {
 		paths[value.RareItems] = slices.Sorted(maps.Keys(misses))
 	}
 	for cost, format := range [...]string{
-		value.GoMap:       "Go maps are rebuilt for every call (%s): use a model.Map, a model.Set or an array",
+		value.GoMap:       "Go maps are rebuilt for every call (%s): use a model.Map or a model.Set",
 		value.NestedSlice: "slices of strings, sets or slices are slow to copy and to encode (%s): use an array of the largest length, or elements of numbers",
-		value.NestedItems: "items that hold a slice, Set or Map are slow to encode (%s): use an array or a bit mask within the item",
+		value.NestedItems: "items that hold a slice, Set or Map are slow to encode (%s): use an array within the item, unless the order of a loop over it breaks a tie",
 		value.RareItems: "many items are not among the 255 of their type that take one byte (%s): give each kind of item its own type and field, " +
 			"or index an array by a part of it",
 	} {
@@ -108,7 +116,7 @@ func (a *audit) adviseFields(w *Worker, states []string) (advice []string) {
 }
 
 // profile times the functions of a model without actors in some states, and describes those that take a large share.
-func profile(w *Worker, states []string) (advice []string) {
+func profile(w *Worker, states []string, result *checker.Result) (advice []string) {
 	type cost struct {
 		name           string
 		run            func()
@@ -120,7 +128,7 @@ func profile(w *Worker, states []string) (advice []string) {
 		costs = append(costs, &cost{name: "action " + r.name, run: w.rules[i]})
 	}
 	for _, p := range w.d.properties {
-		if p.State != nil {
+		if p.State != nil && !isReached(result, p.Name) {
 			costs = append(costs, &cost{name: "property " + p.Name, run: func() { p.State(w.begin()) }})
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/internal/explore"
+	"github.com/quorate/quorate/checker/internal/value"
 	"github.com/quorate/quorate/checker/report"
 )
 
@@ -72,6 +73,7 @@ type audit struct {
 	setup                                *setup // whose workers keep no journal
 	handlers, monitors, verdicts, wholes *class
 	sample                               stateSample
+	findings                             findings
 
 	mu       sync.Mutex
 	journals []*journal
@@ -102,6 +104,7 @@ func (a *audit) newJournal(w *Worker) *journal {
 // conclude adds to the result of the search, or returns an error if its pass rests on a false assumption.
 func (a *audit) conclude(r *checker.Result) (err error) {
 	defer explore.Recover(&err)
+	r.MayEnd = true
 	switch began := time.Now(); {
 	case r.Status == report.Limit && a.Tests:
 		r.Growing = a.setup.d.growing(a.setup.drop)
@@ -110,11 +113,15 @@ func (a *audit) conclude(r *checker.Result) (err error) {
 		if err := a.test(r); err != nil {
 			return err
 		}
+		a.account(r)
 		took := time.Since(began)
 		r.Seconds, r.CheckSeconds = r.Seconds+took.Seconds(), (took + a.early/time.Duration(max(r.Workers, 1))).Seconds()
-		a.account(r)
 	default:
-		r.Warnings = append(r.Warnings, "validation was skipped: the pass assumes that all functions are deterministic, and that any symmetry is valid")
+		a.findings.warn(Warning{
+			Name:    "skipped validation",
+			Finding: "validation was skipped: the pass assumes that all functions are deterministic, and that any symmetry is valid",
+			Remedy:  "check the model with validation",
+		})
 		a.account(r)
 	}
 	r.Advice = a.advise(r)
@@ -154,7 +161,26 @@ func (a *audit) test(r *checker.Result) error {
 	if a.isPart(r) {
 		r.Checks = append(r.Checks, "these tests cover only the states that this process has expanded")
 	}
-	return a.searchAgain(r)
+	return a.searchAgain(r, x.sampledSymmetry())
+}
+
+// sampledSymmetry reports whether some call of the search was not tested under all renamings.
+func (x *auditor) sampledSymmetry() bool {
+	isPartial := func(c *class) bool { return !x.renamedFully(c) }
+	return x.generators != nil && (x.statesLeftOut || slices.ContainsFunc([]*class{x.handlers, x.monitors, x.verdicts, x.wholes}, isPartial))
+}
+
+func (x *auditor) renamedFully(c *class) bool {
+	return c.partlyRenamedCalls == 0 || len(x.others) == x.d.permutations-1
+}
+
+// rareStates returns the states in which the uncached actions took their first steps.
+func (a *audit) rareStates() (states []string) {
+	for _, j := range a.journals {
+		states = append(states, j.rare...)
+	}
+	slices.Sort(states)
+	return slices.Compact(states)
 }
 
 // isPart reports whether other processes have expanded some of the states, before a checkpoint or beside this one.
@@ -170,11 +196,17 @@ func (a *audit) testUncached(x *auditor, names []string, distinct uint64) string
 		most = max(leastSample, int(distinct/share))
 	}
 	states := a.sample.list(most)
-	x.testStates(states)
-	where := fmt.Sprintf("a sample of %d of the %d states", min(uint64(len(states)), distinct), distinct)
-	if a.hasAllStates() && len(states) < most && uint64(len(states)) >= distinct {
-		where = fmt.Sprintf("all %d states", distinct)
+	where := fmt.Sprintf("all %d states", distinct)
+	x.statesLeftOut = !a.hasAllStates() || len(states) == most || uint64(len(states)) < distinct
+	if x.statesLeftOut {
+		where = fmt.Sprintf("a sample of %d of the %d states", min(uint64(len(states)), distinct), distinct)
+		rare := a.rareStates()
+		states = append(rare, states...)
+		if distinct > smallModel {
+			a.findings.warn(x.sampledOrder(states[:min(len(states), len(rare)+examinedStates)])...)
+		}
 	}
+	x.testStates(states)
 	return fmt.Sprintf("%s: the calls in %s were %s", strings.Join(names, ", "), where, x.coverage(a.wholes))
 }
 
@@ -224,10 +256,15 @@ type auditor struct {
 	// The generators yield all renamings. The others are tried when there is no credit for all.
 	generators, others []renaming
 	seen               map[uint64]bool // the hashes of the calls that were renamed
+	order              value.Reordering
+	ordered            map[string]bool // the functions that are known to depend on an order
+	extraRepeats       int
+	statesLeftOut      bool // the uncached functions were tested only in a sample
 }
 
 func (a *audit) newAuditor() *auditor {
 	x := &auditor{audit: a, d: a.setup.d, caller: a.setup.newWorker(), renamer: a.setup.newWorker(), seen: map[uint64]bool{}}
+	x.ordered = map[string]bool{}
 	if x.caller.unnumbered, x.caller.scratch.Shuffle = true, true; x.caller.cache != nil {
 		x.caller.cache.evaluator.scratch.Shuffle = true
 	}
@@ -257,7 +294,7 @@ func (x *auditor) coverage(c *class) string {
 	switch {
 	case x.generators == nil:
 		return text
-	case c.partlyRenamedCalls == 0 || len(x.others) == x.d.permutations-1:
+	case x.renamedFully(c):
 		return text + ", and tested under all renamings"
 	}
 	return fmt.Sprintf("%s, and renamed: %d in all %d ways, and %d in a sample of %d", text,

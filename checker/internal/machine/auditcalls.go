@@ -4,12 +4,14 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/explore"
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
 // testCached repeats and renames each distinct entry of some journals. It panics if results vary.
 func (x *auditor) testCached(calls []cachedCall, claims []cachedVerdict) {
+	defer x.order.Attach()()
 	clear(x.seen)
 	calls = slices.DeleteFunc(calls, func(call cachedCall) bool { return !x.meet(x.keyOf(call)) })
 	claims = slices.DeleteFunc(claims, func(v cachedVerdict) bool { return !x.meet(v.key()) })
@@ -69,7 +71,7 @@ func (v *cachedVerdict) key() uint64 {
 	if v.ofBounds {
 		seed++
 	}
-	return store.HashBytes(stringBytes(v.state), store.HashWords([]uint64{seed}))
+	return store.HashBytes(stringBytes(v.state), store.HashWords([]uint64{seed, uint64(v.skipped.First), uint64(v.skipped.More)}))
 }
 
 // resultOf makes a call, and returns its result as in cachedCall.
@@ -88,14 +90,15 @@ func (x *auditor) repeatCall(call cachedCall, repeats int) {
 	result, first := x.resultOf(call)
 	c := x.caller.cache
 	argument := c.argumentOf(call)
-	same := result == call.result
-	for i := 1; i < repeats && same; i++ {
-		if call.monitored {
-			same = c.resultOf(call.actor, first, c.show(call.rule, call.actor, argument, first)) == result
-		} else {
-			same = c.call(call.rule, call.actor, argument).equals(first, c.current.frame.frame.order)
+	same := result == call.result && x.repeat(repeats-1, call.state, func() []string {
+		switch {
+		case call.monitored && c.resultOf(call.actor, first, c.show(call.rule, call.actor, argument, first)) != result:
+			return []string{"a monitor of " + call.rule.name}
+		case !call.monitored && !c.call(call.rule, call.actor, argument).equals(first, c.current.frame.frame.order):
+			return []string{"action " + call.rule.name}
 		}
-	}
+		return nil
+	}) == ""
 	switch {
 	case !same && call.monitored:
 		panic(x.d.impureMonitor(call.rule, argument))
@@ -112,15 +115,21 @@ func (x *auditor) verdictOf(v cachedVerdict, reads reading) verdict {
 	if s.messages = make([]*part, v.messages); v.ofBounds { // They are withheld, so only their number is read.
 		table = &c.ofBounds
 	}
+	c.w.skipped = v.skipped
+	defer func() { c.w.skipped = contract.PropSet{} }()
 	return c.try(table, &s, reads)
 }
 
 func (x *auditor) repeatVerdict(v cachedVerdict, repeats int) {
-	for range repeats {
+	culprit := x.repeat(repeats, v.state, func() []string {
 		if again := x.verdictOf(v, v.reads); again != v.verdict {
-			panic(explore.ModelErrorf("%s: two calls of %s give different results for the same state: it %s\n  the state, without its messages: %s",
-				x.d.name, x.d.differing(v.verdict, again), purityAdvice, x.text(v.state)))
+			return []string{x.d.differing(v.verdict, again)}
 		}
+		return nil
+	})
+	if culprit != "" {
+		panic(explore.ModelErrorf("%s: two calls of %s give different results for the same state: it %s\n  the state, without its messages: %s",
+			x.d.name, culprit, purityAdvice, x.text(v.state)))
 	}
 }
 
@@ -141,7 +150,7 @@ type asymmetry struct{ error }
 
 func (x *auditor) asymmetry(difference, state, image string) asymmetry {
 	return asymmetry{explore.ModelErrorf("%s: invalid symmetry: %s once values are exchanged. %s\n  the state: %s\n  the permuted state: %s",
-		x.d.name, difference, explore.SymmetryAdvice, x.text(state), x.text(image))}
+		x.d.name, difference, x.setup.symmetryAdvice(), x.text(state), x.text(image))}
 }
 
 // renameCached tests that renaming a call renames its result. It records the first failure as the suspect.

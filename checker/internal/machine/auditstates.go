@@ -9,6 +9,15 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
+// Ordinary actions, properties of steps and functions that read the messages get a whole state. No cache lists their
+// distinct calls, so they are tested state by state, and all at once: behaviourOf reduces everything that they do in a
+// state to one value, and the tests compare such values.
+//
+//   - Determinism (testStates): a state has the same behaviour each time.
+//   - Symmetry (renameState): a state and its renamings have the same behaviour, once the successors are canonical.
+//
+// Steps are compared as a set of successors, without their actions and arguments, since a renaming may exchange those.
+
 // behaviour is the result of the functions that get a whole state.
 type behaviour struct {
 	steps []hashedStep // sorted
@@ -16,6 +25,7 @@ type behaviour struct {
 	atoms contract.Atoms
 }
 
+// hashedStep is a step, as the hash of its successor and its verdicts. The action only serves to name a difference.
 type hashedStep struct {
 	hash   uint64
 	action contract.ActionID
@@ -23,72 +33,96 @@ type hashedStep struct {
 
 // scope is how much of a state's behaviour is evaluated.
 type scope struct {
-	// A model with actors evaluates only uncached functions, unless these fields ask for more.
+	// In a model with actors, testCached has covered the cached calls. So only uncached functions are evaluated, unless
+	// these fields add the steps of actors, the bounds, the properties of states, or all of them as a search would.
 	cachedSteps, bounds, properties, everything bool
 	// canonical hashes all permutations of a successor alike, and leaves out what a search with symmetry ignores.
 	canonical bool
 }
 
+// behaviourOf evaluates the functions of a scope in a state.
 func (x *auditor) behaviourOf(state string, in scope) (b behaviour) {
 	w, c := x.caller, x.caller.cache
 	if c != nil {
 		c.skipped = !in.cachedSteps && !in.everything
 	}
-	if c == nil || in.everything {
-		b.violated, b.reached = w.Check(stringBytes(state))
-	} else if c.enter(stringBytes(state)); in.properties {
-		b.verdict = c.try(&c.ofProperties, &c.current, readsMessages)
-	}
-	if in.bounds && !in.everything {
-		b.bound = c.try(&c.ofBounds, &c.current, readsMessages).bound
-	}
+	b.verdict = x.verdictIn(state, in)
 	if len(x.d.atoms) > 0 && !in.canonical {
 		b.atoms = w.atoms(stringBytes(state))
 	}
-	b.violated, b.reached, b.safe = b.violated.And(x.Selected), b.reached.And(x.Selected), false
 	w.Next(stringBytes(state), func(s *Step) {
 		next := s.State
 		if in.canonical {
-			if s.Bound > 0 && !s.Unsafe {
+			if s.Bound > 0 && !s.Unsafe { // Its successor may lie outside the symmetric values.
 				return
 			}
 			next = x.renamer.canonical(next)
 		}
-		excluded := uint64(min(s.Bound, 1))
-		if s.Unsafe {
-			excluded++
-		}
-		violated, reached := s.Violated.And(x.Selected), s.Reached.And(x.Selected)
-		marks := [...]uint64{excluded, uint64(violated.First), uint64(violated.More), uint64(reached.First), uint64(reached.More)}
-		b.steps = append(b.steps, hashedStep{store.HashBytes(next, store.HashWords(marks[:])), s.Action})
+		b.steps = append(b.steps, hashedStep{x.hashOf(s, next), s.Action})
 	})
 	slices.SortFunc(b.steps, func(s, t hashedStep) int { return cmp.Or(cmp.Compare(s.hash, t.hash), cmp.Compare(s.action, t.action)) })
 	return b
 }
 
-// difference names a function on which two behaviours differ, or returns "". It compares the sets of successors.
-func (x *auditor) difference(a, b behaviour) string {
-	switch {
-	case a.verdict != b.verdict:
-		return x.d.differing(a.verdict, b.verdict)
-	case a.atoms != b.atoms:
-		return "a liveness property"
-	case slices.Equal(a.steps, b.steps):
-		return ""
-	}
-	for _, pair := range [][2][]hashedStep{{a.steps, b.steps}, {b.steps, a.steps}} {
-		for _, s := range pair[0] {
-			if _, found := slices.BinarySearchFunc(pair[1], s, func(s, t hashedStep) int { return cmp.Compare(s.hash, t.hash) }); !found {
-				return "action " + x.d.rules[s.action].name
-			}
+// verdictIn evaluates the bounds and the properties of states that a scope has.
+func (x *auditor) verdictIn(state string, in scope) (v verdict) {
+	if c := x.caller.cache; c == nil || in.everything {
+		v.violated, v.reached = x.caller.Check(stringBytes(state))
+	} else {
+		c.enter(stringBytes(state))
+		if in.properties {
+			v = c.try(&c.ofProperties, &c.current, readsMessages)
+		}
+		if in.bounds {
+			v.bound = c.try(&c.ofBounds, &c.current, readsMessages).bound
 		}
 	}
-	return ""
+	v.violated, v.reached, v.safe = v.violated.And(x.Selected), v.reached.And(x.Selected), false
+	return v
+}
+
+// hashOf hashes a successor with all that a search learns from the step to it.
+func (x *auditor) hashOf(s *Step, next []byte) uint64 {
+	excluded := uint64(min(s.Bound, 1))
+	if s.Unsafe {
+		excluded++
+	}
+	violated, reached := s.Violated.And(x.Selected), s.Reached.And(x.Selected)
+	marks := [...]uint64{excluded, uint64(violated.First), uint64(violated.More), uint64(reached.First), uint64(reached.More)}
+	return store.HashBytes(next, store.HashWords(marks[:]))
+}
+
+// differences names the functions on which two behaviours differ.
+func (x *auditor) differences(a, b behaviour) (names []string) {
+	if a.verdict != b.verdict {
+		names = append(names, x.d.differing(a.verdict, b.verdict))
+	}
+	if a.atoms != b.atoms {
+		names = append(names, "a liveness property")
+	}
+	if slices.Equal(a.steps, b.steps) {
+		return names
+	}
+	for _, s := range slices.Concat(lacking(a.steps, b.steps), lacking(b.steps, a.steps)) {
+		if name := "action " + x.d.rules[s.action].main.name; !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// lacking returns the steps that have no counterpart among the sorted others.
+func lacking(steps, others []hashedStep) []hashedStep {
+	return slices.DeleteFunc(slices.Clone(steps), func(s hashedStep) bool {
+		_, found := slices.BinarySearchFunc(others, s, func(s, t hashedStep) int { return cmp.Compare(s.hash, t.hash) })
+		return found
+	})
 }
 
 // testStates repeats and renames the uncached calls in some states. It panics if one fails.
 func (x *auditor) testStates(states []string) {
 	const mapRepeats = 8 // the least for a state that holds a map of several entries
+	defer x.order.Attach()()
 	var in scope
 	in.bounds, in.properties = x.readMessages()
 	// Bounds, and the properties beyond a bound, are evaluated within steps.
@@ -103,10 +137,9 @@ func (x *auditor) testStates(states []string) {
 		if x.caller.scratch.Shuffled {
 			repeats = max(repeats, mapRepeats)
 		}
-		for range repeats {
-			if culprit := x.difference(first, x.behaviourOf(state, in)); culprit != "" {
-				panic(x.d.unrepeatable(culprit, x.text(state)))
-			}
+		again := func() []string { return x.differences(first, x.behaviourOf(state, in)) }
+		if culprit := x.repeat(repeats, state, again); culprit != "" {
+			panic(x.d.unrepeatable(culprit, x.text(state)))
 		}
 	}
 	if x.generators == nil {
@@ -132,10 +165,12 @@ func (x *auditor) harmless(states []string) bool {
 	})
 }
 
+// renameState compares the behaviour of a state with those of its renamings, of which each is tested only once in an
+// audit. It reports whether the class had the credit for all of them.
 func (x *auditor) renameState(state string, of *class, in scope) (completely bool, failure error) {
 	identity := slices.Sorted(slices.Values(x.generators[0]))
 	state = x.renamer.renamed(state, identity) // This drops the zeros after the encoding, which images lack.
-	var first *behaviour
+	var first *behaviour                       // evaluated only if some image is new
 	completely = visitOrbit(x, of, state, x.meet(store.HashBytes(stringBytes(state), 0)), func(from string, to renaming) (string, bool) {
 		image := x.renamer.renamed(from, to)
 		if failure != nil || !x.meet(store.HashBytes(stringBytes(image), 0)) {
@@ -144,13 +179,13 @@ func (x *auditor) renameState(state string, of *class, in scope) (completely boo
 		if first == nil {
 			first = new(x.behaviourOf(state, in))
 		}
-		if x.difference(*first, x.behaviourOf(image, in)) == "" {
+		if x.differences(*first, x.behaviourOf(image, in)) == nil {
 			return image, true
 		}
 		// A cached step may be the counterpart of an uncached one, and AtEnd applies only where there is no step.
 		whole := scope{everything: true, canonical: true}
-		if culprit := x.difference(x.behaviourOf(state, whole), x.behaviourOf(image, whole)); culprit != "" {
-			failure = x.asymmetry(culprit+" has another result", state, image).error
+		if culprits := x.differences(x.behaviourOf(state, whole), x.behaviourOf(image, whole)); culprits != nil {
+			failure = x.asymmetry(culprits[0]+" has another result", state, image).error
 		}
 		return image, true
 	})

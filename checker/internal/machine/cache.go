@@ -75,7 +75,7 @@ func (c *cache) forget() {
 // enter makes an encoded state the current one.
 func (c *cache) enter(state []byte) []byte {
 	c.expanded++
-	c.loaded, c.verifying, c.record = false, c.expanded%verifyEvery == 0, nil
+	c.loaded, c.verifying, c.record = false, c.expanded%verifyEvery == 0 && !c.w.reordered, nil
 	return c.parse(state, &c.current)
 }
 
@@ -158,6 +158,9 @@ func (c *cache) deliveries(r *Rule, id contract.ActionID) {
 		}
 		e := c.delivery(r, m)
 		if e.next == nil {
+			if c.w.refuse(r, Faults{f.lossy, f.duplicating, f.fifo}) {
+				c.discard(r, id, i)
+			}
 			continue
 		}
 		removed := i
@@ -170,6 +173,15 @@ func (c *cache) deliveries(r *Rule, id contract.ActionID) {
 			c.apply(e, m.to, removed)
 		}
 	}
+}
+
+// discard emits the step in which a node ignores the message with the given index. Monitors do not see it.
+func (c *cache) discard(r *Rule, id contract.ActionID, i int) {
+	m := c.current.messages[i]
+	c.describe(r, id, m, m.to)
+	c.w.step.ignored = true
+	c.apply(nil, -1, i)
+	c.w.step.ignored = false
 }
 
 func (c *cache) applyMonitored(r *Rule, e *effect, actor int, argument State, removed int) {
@@ -271,6 +283,9 @@ func (c *cache) commit(s *Step) {
 		w.checkStep(s)
 	}
 	c.split(c.joined, &c.next)
+	if r := w.d.rules[s.Action]; c.monitored && r.role == uncached && w.reports && !r.unmonitored.Load() {
+		c.noteUnmonitored(r)
+	}
 	s.State = c.next.appendTo(room[:0])
 	w.emit(s)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/value"
 	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/checker/report"
 )
 
 // State points to a value of a definition's state type. Only the code that copies a state or passes an argument is
@@ -31,22 +32,26 @@ func Relation[S any](f func(before, after *S) bool) func(before, after State) bo
 
 // Definition is a specification. It must not change once it is used.
 type Definition struct {
-	name       string
-	typ        reflect.Type
-	assign     func(to, from State)
-	initial    []State
-	rules      []*Rule
-	properties []Property
-	bounds     []predicate
-	atoms      []predicate
-	liveness   []contract.LivenessProperty
-	views      []view
-	networks   []*network
-	domains    []value.Domain
-	actors     []string
-	group      *Actors // nil without cached steps
-	constants  []contract.Constant
-	errs       []error
+	name        string
+	typ         reflect.Type
+	assign      func(to, from State)
+	initial     []State
+	rules       []*Rule
+	properties  []Property
+	bounds      []predicate
+	atoms       []predicate
+	liveness    []contract.LivenessProperty
+	views       []view
+	networks    []*network
+	domains     []value.Domain
+	actors      []string
+	group       *Actors // nil without cached steps
+	constants   []contract.Constant
+	processes   [][]*Rule // the sets of actions that are fair together
+	refinements []*refinement
+	strict      bool
+	assumed     map[string]string // the reason for each warning that the model answers
+	errs        []error
 
 	once            sync.Once
 	built           bool
@@ -55,7 +60,6 @@ type Definition struct {
 	permutations    int
 	allPermutations func() [][][]int
 	terminal        contract.PropSet // the invariants that apply only if no action is enabled
-	anonymous       bool             // an action that is fair on each link has received a message without a sender
 	hasRole         [Loses + 1]bool
 	starts          []string // the encoded initial states
 	isStart         map[string]bool
@@ -64,6 +68,7 @@ type Definition struct {
 	subject         sync.Once
 	engine          module.Subject
 	cutsFair        atomic.Bool
+	raised          sync.Map // the warnings that searches have met, by name
 }
 
 type predicate struct {
@@ -86,11 +91,14 @@ type Property struct {
 	ofRule func(before, after State, argument unsafe.Pointer) bool
 	// Terminal restricts an invariant to states in which no action is enabled.
 	Terminal bool
+	// Explain, if set, adds to a violation that ends in the given state.
+	Explain func(last State, v *report.Violation)
 }
 
 // New returns a definition without actions.
 func New[S any](name string, initial []S) *Definition {
 	d := &Definition{name: name, typ: reflect.TypeFor[S](), assign: func(to, from State) { *(*S)(to) = *(*S)(from) }}
+	d.assumed = map[string]string{}
 	for i := range initial {
 		d.initial = append(d.initial, State(&initial[i]))
 	}
@@ -222,7 +230,7 @@ func (d *Definition) build() {
 	}
 	d.encodeInitial()
 	d.nameInitialActors()
-	if d.Live() && len(d.errs) == 0 && slices.ContainsFunc(d.rules, func(r *Rule) bool { return r.fair && r.actors && r.listed < 0 }) {
+	if d.Live() && len(d.errs) == 0 && slices.ContainsFunc(d.rules, func(r *Rule) bool { return r.isFair() && r.actors && r.listed < 0 }) {
 		d.discoverActors()
 	}
 	d.info = &contract.Info{Name: d.name, Constants: d.constants, Processes: d.actors, FormatStep: func(_ int, i contract.Instance) string {
@@ -322,13 +330,11 @@ func (d *Definition) discoverActors() {
 	w.unnumbered = true
 	for i := 0; i < min(len(states), most); i++ {
 		w.Next(stringBytes(states[i]), func(s *Step) {
-			if d.rules[s.Action].fair && s.Actor < 64 {
+			if d.rules[s.Action].isFair() && s.Actor < 64 {
 				d.NameActors(s.Actor + 1)
 			}
-			if r := d.rules[s.Action]; r.perLink && r.received(s.argument).From < otherSenders {
-				from := r.received(s.argument).From
-				d.NameActors(from + 1)
-				d.anonymous = d.anonymous || from < 0
+			if r := d.rules[s.Action]; r.scope == PerLink && r.received(s.argument).From < otherSenders {
+				d.NameActors(r.received(s.argument).From + 1)
 			}
 			if s.Bound == 0 && !seen[string(s.State)] {
 				states, seen[string(s.State)] = append(states, string(s.State)), true

@@ -10,5 +10,6 @@
 // verdicts.go caches bounds and properties, for which assemble.go builds states.
 //
 // During a search, journal.go records each distinct call. audit.go then tests the assumptions behind a pass, account.go
-// reports what it leaves out, and advice.go what made it slow.
+// reports what it rests on, and advice.go what made it slow. Where a construct has two readings, as in refusals.go and
+// fairness.go, the model has to choose one or gets a [Warning].
 package machine

@@ -1,7 +1,6 @@
 package machine
 
 import (
-	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -14,7 +13,7 @@ import (
 // newWorker returns a worker for the encoding of the setup.
 func (s *setup) newWorker() *Worker {
 	w := s.d.NewWorker()
-	w.dropped, w.dictionaries = s.drop, s.dictionaries
+	w.dropped, w.dictionaries, w.reports = s.drop, s.dictionaries, true
 	if s.audit != nil {
 		w.journal = s.audit.newJournal(w)
 	}
@@ -27,7 +26,7 @@ func (s *setup) newWorker() *Worker {
 }
 
 func (d *Definition) noteCut(action contract.ActionID) {
-	if d.rules[action].fair && !d.cutsFair.Load() {
+	if d.rules[action].isFair() && !d.cutsFair.Load() {
 		d.cutsFair.Store(true)
 	}
 }
@@ -50,70 +49,6 @@ func (d *Definition) Subject(action contract.ActionID, guard int) module.Subject
 	}
 	d.subject.Do(func() { d.engine = d.newSubject(dropped{}) })
 	return d.engine
-}
-
-// fairness returns the liveness properties with their assumptions, or nil if there are none.
-func (d *Definition) fairness() *contract.Liveness {
-	if !d.Live() {
-		return nil
-	}
-	live := &contract.Liveness{Properties: d.liveness}
-	for _, a := range d.atoms {
-		live.Atoms = append(live.Atoms, a.name)
-	}
-	var assumed []string
-	var anonymous []contract.Fairness // of the links from no actor
-	for id, r := range d.rules {
-		if !r.fair {
-			continue
-		}
-		add := func(name string, steps contract.StepSet) {
-			steps.Actions = []contract.ActionID{contract.ActionID(id)}
-			live.Fair = append(live.Fair, contract.Fairness{Name: name, Strong: r.strong, Steps: []contract.StepSet{steps}})
-		}
-		switch {
-		case r.listed >= 0:
-			for n := range uint32(r.listed) {
-				add(r.Label(n), contract.StepSet{Mask: 1<<32 - 1, Args: n})
-			}
-		case r.perLink:
-			for to, receiver := range d.actors {
-				if r.takesFor(to) {
-					steps := contract.StepSet{Actions: []contract.ActionID{contract.ActionID(id)}, Processes: []int{to}, Mask: otherSenders, Args: otherSenders}
-					anonymous = append(anonymous, contract.Fairness{Name: r.name + " from nobody to " + receiver, Strong: r.strong, Steps: []contract.StepSet{steps}})
-				}
-			}
-			for from, sender := range d.actors {
-				for to, receiver := range d.actors {
-					if !r.takesFor(to) {
-						continue
-					}
-					add(r.name+" from "+sender+" to "+receiver, contract.StepSet{Processes: []int{to}, Mask: otherSenders, Args: uint32(from)})
-				}
-			}
-		case r.actors && len(d.actors) > 0:
-			for actor, name := range d.actors {
-				if r.takesFor(actor) {
-					add(r.name+" by "+name, contract.StepSet{Processes: []int{actor}})
-				}
-			}
-		default:
-			add(r.name, contract.StepSet{})
-		}
-		assumed = append(assumed, map[bool]string{false: "weak", true: "strong"}[r.strong]+" fairness of "+r.name)
-		if r.perLink {
-			assumed[len(assumed)-1] += " on each link"
-		}
-	}
-	// The first states may show no anonymous message, so its links are left out only if there is no room for them.
-	const mostConditions = 64
-	if d.anonymous || len(live.Fair)+len(anonymous) <= mostConditions {
-		live.Fair = append(live.Fair, anonymous...)
-	}
-	if live.Assumes = strings.Join(assumed, ", "); assumed == nil {
-		live.Assumes = "no action is fair, so a behaviour may stop at any time"
-	}
-	return live
 }
 
 // newSubject uses dictionaries if the state has fields for them.

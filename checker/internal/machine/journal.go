@@ -3,6 +3,8 @@ package machine
 import (
 	"bytes"
 	"slices"
+
+	"github.com/quorate/quorate/checker/contract"
 )
 
 // journal is what one worker of a search records for the audit. Its methods accept nil, and then do nothing.
@@ -15,10 +17,17 @@ type journal struct {
 	// irregular is set if the ordinary rules took the steps of actors in some state, and ended if no step changed one.
 	irregular, ended bool
 	auditor          *auditor // tests the entries of a full journal
+	// rare holds the states of the first steps of each uncached action, which a sample of all states may miss.
+	rare      []string
+	steps     [256]uint8 // by action, up to rareSteps
+	expanding []byte     // the current state, unless it is in rare
 }
 
 // journalEntries is the number of calls or verdicts after which a journal is tested and emptied.
 const journalEntries = 1 << 16
+
+// rareSteps is the number of states that a journal keeps for each uncached action.
+const rareSteps = 16
 
 // cachedCall is the first call of a handler, or of the monitors of its step.
 type cachedCall struct {
@@ -37,6 +46,7 @@ type cachedVerdict struct {
 	reads    reading
 	state    string // without its messages
 	messages int
+	skipped  contract.PropSet // the goals that were not evaluated
 	verdict
 }
 
@@ -83,7 +93,7 @@ func (c *cache) noteVerdict(t *verdictTable, s *parts, v verdict) {
 		return
 	}
 	c.encoded = (&parts{frame: s.frame, nodes: s.nodes}).appendTo(c.encoded[:0])
-	if j.claims = append(j.claims, cachedVerdict{t == &c.ofBounds, t.reads, string(c.encoded), len(s.messages), v}); len(j.claims) == journalEntries {
+	if j.claims = append(j.claims, cachedVerdict{t == &c.ofBounds, t.reads, string(c.encoded), len(s.messages), c.w.skipped, v}); len(j.claims) == journalEntries {
 		j.flush()
 	}
 }
@@ -93,10 +103,26 @@ func (j *journal) visit(state []byte) []byte {
 	if j == nil {
 		return nil
 	}
+	j.expanding = state
 	if j.audit.sample.add(state); j.ended || !j.worker.d.terminal.Any() {
 		return nil
 	}
 	return state
+}
+
+// noteRare keeps the state that is being expanded, since it has one of the first steps of an action.
+func (j *journal) noteRare(action contract.ActionID) {
+	if j.expanding != nil {
+		j.steps[action]++
+		j.rare, j.expanding = append(j.rare, string(j.expanding)), nil
+	}
+}
+
+// leave ends the visit of a state.
+func (j *journal) leave() {
+	if j != nil {
+		j.expanding = nil
+	}
 }
 
 // changes reports whether a step leaves a state, whose encoding may be followed by zeros.

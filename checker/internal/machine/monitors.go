@@ -28,7 +28,7 @@ func (g *Group) AddMonitor(field func(State) any, show func(State, *Observed)) {
 	if i < 0 || i == g.field || i == d.group.networkField || value.IsRole(d.typ.Field(i)) {
 		d.Fail("Monitor: its record must be a field of the state, and not the nodes or the network")
 	}
-	g.monitor = show
+	g.monitor, d.group.monitored = show, true
 }
 
 // recorded returns the change that the monitors make to the current frame in a step.

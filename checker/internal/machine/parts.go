@@ -123,6 +123,9 @@ func (c *cache) prepareMessage(p *part) {
 		if p.receiver = g.receiver; g.HasKinds() {
 			p.receiver = g.ReceiverOf(c.Kind(c.envelopeOf(p)))
 		}
+		if p.receiver == nil && c.w.reports {
+			c.noteUnhandled(p, g)
+		}
 	}
 	c.noteMessage(p)
 	all := c.dictionaries.messages

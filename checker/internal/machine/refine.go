@@ -2,10 +2,40 @@ package machine
 
 import (
 	"sync"
+	"sync/atomic"
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/value"
 )
+
+// refinement is a claim of AddRefinement.
+type refinement struct {
+	abstract *Definition
+	property int         // of the steps
+	moves    atomic.Bool // some step has changed the abstract state
+}
+
+// accountForRefinements warns of the refinements that hold although the model need not do what the abstract one does.
+func (a *audit) accountForRefinements(f *findings) {
+	d := a.setup.d
+	for _, r := range d.refinements {
+		switch name := r.abstract.name; {
+		case !a.Selected.Has(r.property):
+		case !r.moves.Load():
+			f.warn(Warning{
+				Name:    "constant mapping to " + name,
+				Finding: "no step changes the state that Refines maps to, so no step of " + name + " was compared",
+				Remedy:  "map the fields that change",
+			})
+		case r.abstract.Live() && !d.Live():
+			f.warn(Warning{
+				Name:    "liveness of " + name,
+				Finding: "Refines covers only safety, so the model may stop although " + name + " has liveness properties",
+				Remedy:  "claim them of this model too",
+			})
+		}
+	}
+}
 
 // AddRefinement adds the properties that every behaviour of d maps to one of abstract, with stuttering.
 // mapping stores the abstract state of from at to.
@@ -15,6 +45,8 @@ func (d *Definition) AddRefinement(abstract *Definition, mapping func(to, from S
 		return
 	}
 	name := "Refines " + abstract.name
+	own := &refinement{abstract: abstract, property: len(d.properties) + 1}
+	d.refinements = append(d.refinements, own)
 	// A search with symmetry sees a permutation of an initial state, which need not be an initial state.
 	wrong := sync.OnceValue(func() map[string]bool {
 		orbits := map[string]bool{}
@@ -47,6 +79,9 @@ func (d *Definition) AddRefinement(abstract *Definition, mapping func(to, from S
 			from, to := w.best[:n], w.best[n:]
 			found := string(from) == string(to)
 			if !found {
+				if !own.moves.Load() {
+					own.moves.Store(true)
+				}
 				w.Next(from, func(s *Step) { found = found || string(s.State) == string(to) })
 			}
 			abstract.workers.Put(w)

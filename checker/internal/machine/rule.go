@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"unsafe"
 
 	"github.com/quorate/quorate/checker/contract"
@@ -21,7 +22,10 @@ type Rule struct {
 	listed       int
 	actors       bool
 	fair, strong bool
-	perLink      bool // fairness holds for each pair of a sender and a receiver
+	inProcess    bool // it is fair together with other actions
+	scope        Scope
+	refusal      Refusal
+	declared     place
 	// chosen is set if a user's function lists the arguments, and unordered if their order varies.
 	chosen, unordered bool
 	guards            []string
@@ -38,6 +42,10 @@ type Rule struct {
 	actor    func(argument unsafe.Pointer) int // if actors is set
 	typed    typed                             // not embedded, since each model.Rule[S] would get copies of its methods
 	codec    *value.Codec                      // of the argument
+
+	// These record what searches have seen: where the action has refused a message, and which warnings it has.
+	refused                      atomic.Uint32
+	unmonitored, broadcastsAlone atomic.Bool
 
 	// Arguments that depend on the state are numbered as they appear.
 	mu      sync.RWMutex
@@ -65,6 +73,7 @@ type None struct{}
 func (d *Definition) newRule(name string, typ reflect.Type, list unsafe.Pointer, listed int, actor func(unsafe.Pointer) int) *Rule {
 	d.change(name)
 	r := &Rule{owner: d, name: name, typ: typ, listed: listed, actors: actor != nil, actor: actor, numbers: map[string]uint32{}}
+	r.declared = here()
 	r.id, r.bit = len(d.rules), 1<<(len(d.rules)%64)
 	d.rules, r.main = append(d.rules, r), r
 	var err error
@@ -99,6 +108,17 @@ func (r *Rule) takesFor(actor int) bool { return r.group == nil || r.group.Has(a
 // Name returns the name of the action.
 func (r *Rule) Name() string { return r.name }
 
+// namesOf lists the names of the actions that is selects, or of all if it is nil.
+func namesOf(rules []*Rule, is func(*Rule) bool) string {
+	var names []string
+	for _, r := range rules {
+		if is == nil || is(r) {
+			names = append(names, r.name)
+		}
+	}
+	return strings.Join(names, ", ")
+}
+
 // Type returns the type of the action's argument, or nil if it has none.
 func (r *Rule) Type() reflect.Type {
 	if r.typ == reflect.TypeFor[None]() {
@@ -114,7 +134,7 @@ func (r *Rule) Listed() int { return r.listed }
 func (r *Rule) Argument(number uint32) reflect.Value {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	if r.perLink {
+	if r.scope == PerLink {
 		number >>= senderBits
 	}
 	return r.copyOf(r.values[number]).Elem()
@@ -156,7 +176,7 @@ func (r *Rule) number(encoded []byte) uint32 {
 		p := reflect.New(r.typ).UnsafePointer()
 		new(value.Scratch).Decode(encoded, r.codec, p)
 		n, r.values = uint32(len(r.values)), append(r.values, p)
-		if r.perLink {
+		if r.scope == PerLink {
 			n = n<<senderBits | uint32(min(uint(r.received(p).From), otherSenders))
 		}
 		r.numbers[string(encoded)] = n
@@ -176,26 +196,6 @@ func (r *Rule) label(arg reflect.Value) string {
 		text = strings.TrimSuffix(strings.TrimPrefix(text, "{"), "}")
 	}
 	return r.name + "(" + text + ")"
-}
-
-// SetFair makes the action weakly or strongly fair.
-func (r *Rule) SetFair(strong bool) {
-	r.owner.change("the fairness of " + r.name)
-	r.fair, r.strong = true, strong
-}
-
-// If fairness is per link, the low bits of an argument's number hold the sender, so that a contract.StepSet can select it.
-const (
-	senderBits   = 6
-	otherSenders = 1<<senderBits - 1
-)
-
-// SetPerLink makes the action's fairness hold for each pair of a sender and a receiver.
-func (r *Rule) SetPerLink() {
-	r.owner.change("the fairness of " + r.name)
-	if r.perLink = r.received != nil && r.fair; !r.perLink {
-		r.owner.Fail("PerLink of %s needs an action of Receive, and must follow Fair or StronglyFair", r.name)
-	}
 }
 
 // AddGuard adds a named precondition.

@@ -103,26 +103,41 @@ func (a *audit) emptied() bool {
 }
 
 // searchAgain confirms the pass of a small model where no test of single calls can: if the model may distinguish nil
-// from empty slices, or may have been edited since a checkpoint.
-func (a *audit) searchAgain(r *checker.Result) error {
-	emptied := a.emptied()
-	if emptied && r.Distinct > smallModel {
+// from empty slices, may have been edited since a checkpoint, or has a symmetry that was tested only in a sample.
+func (a *audit) searchAgain(r *checker.Result, sampledSymmetry bool) error {
+	d, emptied := a.setup.d, a.emptied()
+	sampled := Warning{
+		Name:    "sampled symmetry",
+		Finding: "the symmetry was tested only in a sample, which can miss a rare tie-break by id",
+		Remedy:  "check the model without Symmetric",
+	}
+	// The search without symmetry takes longer than the first. It is worth that if the check would fail otherwise.
+	_, unanswered := d.Answer(sampled)
+	forSymmetry := sampledSymmetry && d.Objection(unanswered) != "" && r.Distinct*uint64(d.permutations) <= maxAudited
+	complete := false
+	switch {
+	case forSymmetry || (emptied || a.Resumed) && r.Distinct <= smallModel:
+		var states int
+		var err error
+		if states, complete, err = a.secondSearch(r, forSymmetry); err != nil {
+			return err
+		}
+		extent := "confirmed the verdict"
+		if !complete {
+			extent = fmt.Sprintf("found no difference in its first %d states", states)
+		}
+		r.Checks = append(r.Checks, "a second search, which uses no symmetry and keeps nil and empty slices apart, "+extent)
+	case emptied:
 		r.Checks = append(r.Checks, "empty slices are stored as nil, and the model is too large to test that it treats both alike")
 	}
-	if !emptied && !a.Resumed || r.Distinct > smallModel {
-		return nil
+	if sampledSymmetry && !complete {
+		a.findings.warn(sampled)
 	}
-	states, complete, err := a.secondSearch(r)
-	extent := "confirmed the verdict"
-	if !complete {
-		extent = fmt.Sprintf("found no difference in its first %d states", states)
-	}
-	r.Checks = append(r.Checks, "a second search, which keeps nil and empty slices apart, "+extent)
-	return err
+	return nil
 }
 
-// secondSearch merges no states. It returns the number that it has visited.
-func (a *audit) secondSearch(r *checker.Result) (visited int, complete bool, err error) {
+// secondSearch merges no states. It returns the number that it has visited. thorough lifts maxSymmetricWork.
+func (a *audit) secondSearch(r *checker.Result, thorough bool) (visited int, complete bool, err error) {
 	d, expected := a.setup.d, int(r.Distinct)
 	if a.Symmetry {
 		expected = min(expected*d.permutations, maxAudited)
@@ -152,7 +167,7 @@ func (a *audit) secondSearch(r *checker.Result) (visited int, complete bool, err
 		add(&Step{State: w.scratch.Append(nil, d.codec, d.initial[i])})
 	}
 	for i := 0; i < len(states); i++ {
-		if i == min(4*expected+1000, maxAudited) || expected > smallModel && w.effort > maxSymmetricWork {
+		if i == min(4*expected+1000, maxAudited) || !thorough && expected > smallModel && w.effort > maxSymmetricWork {
 			return i, false, nil
 		}
 		o := w.observe(states[i], add)
@@ -176,7 +191,7 @@ func (a *audit) unconfirmed(properties contract.PropSet, finding string) error {
 		causes = append(causes, "the model distinguishes a nil slice from an empty one, which the checker stores as nil: test len, or add a bool to the state")
 	}
 	if a.Symmetry {
-		causes = append(causes, "invalid symmetry. "+explore.SymmetryAdvice)
+		causes = append(causes, "invalid symmetry. "+a.setup.symmetryAdvice())
 	}
 	d := a.setup.d
 	return explore.ModelErrorf("%s: in a search that merges no states, %s %s: %s",

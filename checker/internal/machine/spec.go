@@ -12,6 +12,8 @@ import (
 	"github.com/quorate/quorate/checker/internal/explore"
 	"github.com/quorate/quorate/checker/internal/store"
 	"github.com/quorate/quorate/checker/internal/value"
+	"github.com/quorate/quorate/checker/liveness"
+	"github.com/quorate/quorate/checker/report"
 )
 
 // setup is the part of a spec that its forks share.
@@ -85,7 +87,26 @@ func (s *spec[W]) Audit(o explore.AuditOptions) (*explore.Erased, func(*checker.
 	other := &spec[W]{setup: s.setup}
 	other.audit = nil
 	other.audit, other.workers = newAudit(other.setup, o), new(sync.Pool)
-	return explore.Erase(other), other.audit.conclude
+	return explore.Erase(other), func(r *checker.Result) error {
+		for i := range r.Violations {
+			v := &r.Violations[i]
+			last := v.Trace[len(v.Trace)-1].State.(W)
+			s.explain(v, s.unpack(&last))
+		}
+		return other.audit.conclude(r)
+	}
+}
+
+// SymmetryAdvice implements explore.Audited.
+func (s *spec[W]) SymmetryAdvice() string { return s.symmetryAdvice() }
+
+// explain lets a property add to its violation, which ends in the given state.
+func (s *setup) explain(v *report.Violation, last []byte) {
+	for _, p := range s.d.properties {
+		if p.Name == v.Property && p.Explain != nil {
+			p.Explain(s.d.Decode(s.plain(last)), v)
+		}
+	}
 }
 
 // Encoding implements explore.Encoded.
@@ -142,6 +163,7 @@ func (s *spec[W]) Next(from *W, out *checker.Sink[W]) {
 	if s.stepper == nil {
 		s.stepper = s.newWorker()
 		s.stepper.unnumbered, s.stepper.searching = true, true
+		s.stepper.skipped = s.d.stateGoals() // It evaluates states only beyond a bound, where goals do not count.
 		s.step, s.emit = &s.stepper.step, s.committer()
 	}
 	s.out, s.slot = out, out.Slot()
@@ -150,6 +172,9 @@ func (s *spec[W]) Next(from *W, out *checker.Sink[W]) {
 	s.unchanged = j.visit(state)
 	if s.stepper.Next(state, s.emit); s.unchanged != nil {
 		j.ended = true
+	}
+	if j != nil && s.stepper.reachedBySteps.Any() {
+		s.stepper.skipStepGoals()
 	}
 }
 
@@ -222,6 +247,7 @@ func (s *spec[W]) collect(from *W, out *checker.Sink[W]) {
 	if mayEnd {
 		w.journal.ended = true
 	}
+	w.journal.leave()
 	s.workers.Put(w)
 }
 
@@ -236,7 +262,9 @@ func (s *spec[W]) CheckMore(state *W) (violated, reached contract.MoreProps) {
 }
 
 func (s *spec[W]) check(state *W) (violated, reached contract.PropSet) {
-	if s.checker != nil {
+	if s.checker != nil && s.audit != nil {
+		return s.checker.checkOnce(s.unpack(state))
+	} else if s.checker != nil {
 		return s.checker.Check(s.unpack(state))
 	}
 	w := s.acquire()
@@ -294,6 +322,11 @@ type liveSpec[W any] struct {
 func (s liveSpec[W]) Fork() checker.Spec[W] { return liveSpec[W]{s.fork(), s.live} }
 
 func (s liveSpec[W]) Liveness() *contract.Liveness { return s.live }
+
+// ConcludeLiveness is called at the end of a liveness run.
+func (s liveSpec[W]) ConcludeLiveness(r *liveness.Result, violates func([]contract.Fairness) bool) {
+	s.d.concludeLiveness(r, violates)
+}
 
 func (s liveSpec[W]) Atoms(state *W) contract.Atoms {
 	w := s.acquire()

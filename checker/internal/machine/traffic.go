@@ -96,6 +96,14 @@ func (r reached) Networks() (paths []string) {
 	return paths
 }
 
+// Role returns the name of an actor's role, or "" in a model without roles.
+func (r reached) Role(actor int) string {
+	if a := r.d.group; a != nil && actor < len(a.groupOf) && r.d.isRole(a.groupOf[actor]) {
+		return "of " + a.groupOf[actor].Name
+	}
+	return ""
+}
+
 // ShortBodies implements report.TrafficSource.
 func (r reached) ShortBodies(trace []report.TraceStep) map[string]string {
 	var path []pathState
@@ -119,27 +127,45 @@ func (r reached) ShortBodies(trace []report.TraceStep) map[string]string {
 // HasLabel reports whether text names a step, either as Label does or without some empty fields of its message.
 func (r *Rule) HasLabel(number uint32, text string) bool {
 	arg := r.Argument(number)
+	return r.isLabel(arg, text) || r.isLabel(arg, strings.ReplaceAll(text, value.NobodyNumbered, value.NobodyName))
+}
+
+func (r *Rule) isLabel(arg reflect.Value, text string) bool {
 	label := r.label(arg)
 	if label == text || arg.Kind() != reflect.Struct || !r.owner.isEnvelope(arg.Type()) {
 		return label == text
 	}
 	body := arg.Field(bodyField)
 	start, isSuffix := strings.CutSuffix(label, value.Format(body)+")")
-	rest, isPrefix := strings.CutPrefix(text, start+"{")
-	rest, closed := strings.CutSuffix(rest, "})")
-	if !value.IsRecord(body) || !isSuffix || !isPrefix || !closed {
+	rest, isPrefix := strings.CutPrefix(text, start)
+	if !value.IsRecord(body) || !isSuffix || !isPrefix {
 		return false
 	}
-	if rest != "" {
-		rest += ", "
+	rest, found := cutRecord(rest, body)
+	return found && rest == ")"
+}
+
+// cutRecord removes the text of a record from the start of text. That may lack empty fields, also nested ones.
+func cutRecord(text string, record reflect.Value) (rest string, found bool) {
+	rest, found = strings.CutPrefix(text, "{")
+	if !found {
+		return text, false
 	}
-	for f, field := range value.Fields(body) {
-		var found bool
-		if rest, found = strings.CutPrefix(rest, fieldText(f, field)+", "); !found && !value.IsEmpty(field) {
-			return false
+	separator := ""
+	for f, field := range value.Fields(record) {
+		after, matches := strings.CutPrefix(rest, separator+value.Name(f.Name)+": ")
+		if matches && value.IsRecord(field) {
+			after, matches = cutRecord(after, field)
+		} else if matches {
+			after, matches = strings.CutPrefix(after, value.Format(field))
+		}
+		if matches {
+			rest, separator = after, ", "
+		} else if !value.IsEmpty(field) {
+			return text, false
 		}
 	}
-	return rest == ""
+	return strings.CutPrefix(rest, "}")
 }
 
 func (d *Definition) isEnvelope(t reflect.Type) bool {

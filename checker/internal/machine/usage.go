@@ -24,6 +24,7 @@ type usage struct {
 	net    *network
 	codec  *value.Codec // of a body
 	kind   []int        // the index sequence of the field that holds the kind; nil if all messages are of one kind
+	fields [][]int      // the index sequences of the fields, in which a record is replaced by its own fields
 	used   usedFields
 	worker *Worker
 }
@@ -32,8 +33,23 @@ type usage struct {
 type usedFields map[kindField]bool
 
 type kindField struct {
-	kind  string
-	field int
+	kind string
+	path string // of a field that is no record
+}
+
+func fieldOf(kind string, index []int) kindField { return kindField{kind, fmt.Sprint(index)} }
+
+// leafFields lists the index sequences of the fields of a record and of its nested records. Each begins with prefix.
+func leafFields(t reflect.Type, prefix []int) (all [][]int) {
+	for f, field := range value.Fields(reflect.Zero(t)) {
+		index := append(slices.Clip(prefix), f.Index[0])
+		if value.IsRecord(field) && field.NumField() > 0 {
+			all = append(all, leafFields(f.Type, index)...)
+		} else {
+			all = append(all, index)
+		}
+	}
+	return all
 }
 
 // pathState is an encoded state of a behaviour, and the message that the step to it received, if any.
@@ -57,7 +73,7 @@ func newUsage(d *Definition, drop dropped, n *network) *usage {
 	if err != nil || !value.IsRecord(reflect.Zero(body)) {
 		return nil
 	}
-	u := &usage{d: d, drop: drop, net: n, codec: codec, kind: KindField(body), used: usedFields{}}
+	u := &usage{d: d, drop: drop, net: n, codec: codec, kind: KindField(body), fields: leafFields(body, nil), used: usedFields{}}
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.sampled[drop] == nil {
@@ -103,9 +119,10 @@ func (u *usage) bodies(state string) (list []reflect.Value) {
 	for _, e := range u.net.envelopes(u.d.Decode(stringBytes(state))).Seq2() {
 		body := e.Field(bodyField)
 		kind := u.kindOf(body)
-		for f, field := range value.Fields(body) {
-			if i := f.Index[0]; !value.IsEmpty(field) || u.kind != nil && i == u.kind[0] {
-				u.used[kindField{kind, i}] = true
+		for _, index := range u.fields {
+			holdsKind := len(index) <= len(u.kind) && slices.Equal(index, u.kind[:len(index)])
+			if !value.IsEmpty(value.FieldAt(body, index)) || holdsKind {
+				u.used[fieldOf(kind, index)] = true
 			}
 		}
 		list = append(list, body)
@@ -208,33 +225,42 @@ func (u *usage) shortBodies(path []pathState) map[string]string {
 		}
 	}
 	for _, body := range slices.Concat(bodies...) {
-		var parts []string
-		kind := u.kindOf(body)
-		for f, field := range value.Fields(body) {
-			if u.used[kindField{kind, f.Index[0]}] {
-				parts = append(parts, fieldText(f, field))
-			}
-		}
-		short[value.Format(body)] = "{" + strings.Join(parts, ", ") + "}"
+		short[value.Format(body)] = "{" + u.usedText(u.kindOf(body), body, nil) + "}"
 	}
 	return short
+}
+
+// usedText lists the used fields of the record at an index sequence of a message.
+func (u *usage) usedText(kind string, record reflect.Value, prefix []int) string {
+	var parts []string
+	for f, field := range value.Fields(record) {
+		index := append(slices.Clip(prefix), f.Index[0])
+		if u.used[fieldOf(kind, index)] {
+			parts = append(parts, fieldText(f, field))
+		} else if !value.IsRecord(field) {
+			continue
+		} else if nested := u.usedText(kind, field, index); nested != "" {
+			parts = append(parts, value.Name(f.Name)+": {"+nested+"}")
+		}
+	}
+	return strings.Join(parts, ", ")
 }
 
 // probe notes the fields of a message in which another value changes what happens in a state.
 func (u *usage) probe(state string, body reflect.Value) {
 	kind, expected := u.kindOf(body), map[string]bool(nil)
-	for f := range value.Fields(body) {
-		key := kindField{kind, f.Index[0]}
+	for _, index := range u.fields {
+		key := fieldOf(kind, index)
 		if u.used[key] {
 			continue
 		}
 		if expected == nil {
 			expected = u.results(state, body, body)
 		}
-		u.used[key] = slices.ContainsFunc(value.Variants(f.Type), func(other reflect.Value) bool {
+		u.used[key] = slices.ContainsFunc(value.Variants(value.FieldAt(body, index).Type()), func(other reflect.Value) bool {
 			changed := reflect.New(body.Type()).Elem()
 			changed.Set(body)
-			value.Field(changed, key.field).Set(other)
+			value.FieldAt(changed, index).Set(other)
 			got := u.results(state, body, changed)
 			return got == nil || !maps.Equal(got, expected)
 		})

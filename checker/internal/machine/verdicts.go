@@ -76,6 +76,12 @@ func (c *cache) safeBeyondBound(s *parts) bool {
 
 func (v *verdict) isSafe() bool { return v != nil && v.safe }
 
+// reset forgets the verdicts, and how much of the network they needed.
+func (t *verdictTable) reset() {
+	clear(t.entries)
+	t.reads, t.distinct, t.misses = readsNothing, nil, 0
+}
+
 // find returns the verdict for the key of a frame and nodes, and a number of messages, or nil.
 func (t *verdictTable) find(key uint64, messages int) *verdict {
 	if t.reads == readsLength {
@@ -93,6 +99,7 @@ func (c *cache) check(state []byte) (violated, reached contract.PropSet) {
 	v := c.verdictOf(&c.ofProperties, &c.current)
 	if v.panics {
 		c.evaluator.decode(c.join(nil, &c.current))
+		c.evaluator.skipped = c.w.skipped
 		return c.evaluator.check()
 	}
 	violated, reached = v.violated, v.reached
@@ -231,7 +238,7 @@ func (c *cache) prepareVerdicts() {
 	c.ofProperties = verdictTable{entries: make([]verdictEntry, firstEntries), evaluate: func() (v verdict) {
 		for i := range d.properties {
 			p := &d.properties[i]
-			if p.State == nil {
+			if p.State == nil || c.w.skipped.Has(i) {
 				continue
 			}
 			if holds, goal := p.State(c.private()), p.Kind == contract.Sometimes; goal && holds {

@@ -21,6 +21,7 @@ type Step struct {
 	Unsafe            bool
 	Violated, Reached contract.PropSet
 	argument          unsafe.Pointer
+	ignored           bool // the step only discards a message, so the properties of its action do not apply
 }
 
 // dropped identifies a guard that is treated as always true. Guards are numbered from 1.
@@ -50,6 +51,13 @@ type Worker struct {
 	lastUse      int  // the bound after which a successor is no longer needed, or -1
 	unnumbered   bool // steps need no Args
 	searching    bool // steps need no Args, and no State if a bound excludes them and they are safe
+	// reports is set if the worker's states are reachable, so that what it sees in them may cause a warning.
+	reports bool
+	// ignoresRefused takes the other reading of the refusals that have no declared one.
+	ignoresRefused bool
+	reordered      bool // loops over collections have another order, so results may differ from cached ones
+	// skipped holds the goals that are not evaluated, and reachedBySteps those that could be added to them.
+	skipped, reachedBySteps contract.PropSet
 	// HeadsOnly restricts the losses of a FIFO network to the heads of its queues.
 	HeadsOnly bool
 	// Unbounded ignores the bounds.
@@ -204,6 +212,9 @@ func (w *Worker) commit(action contract.ActionID, args uint32, actor int, argume
 	s := &w.step
 	s.Action, s.Args, s.Actor, s.argument = action, args, actor, argument
 	w.scratch.Normalized = false
+	if j := w.journal; j != nil && j.steps[action] < rareSteps {
+		j.noteRare(action)
+	}
 	if w.cache != nil {
 		w.cache.commit(s)
 		return
@@ -246,6 +257,7 @@ func (w *Worker) checkStep(s *Step) {
 	}
 	if w.ofSteps {
 		s.Violated, s.Reached = w.stepProperties(s)
+		w.reachedBySteps = w.reachedBySteps.Or(s.Reached)
 	}
 }
 
@@ -254,9 +266,11 @@ func (w *Worker) stepProperties(s *Step) (violated, reached contract.PropSet) {
 	for i := range w.d.properties {
 		p, holds := &w.d.properties[i], false
 		switch {
+		case w.skipped.Has(i):
+			continue
 		case p.Step != nil:
 			holds = p.Step(w.before(), w.successor(s))
-		case p.rule == w.d.rules[s.Action].main:
+		case p.rule == w.d.rules[s.Action].main && !s.ignored:
 			holds = p.ofRule(w.before(), w.successor(s), s.argument)
 		default:
 			continue
@@ -291,7 +305,7 @@ func (w *Worker) violatesBeyondBound(p *Property, s *Step) bool {
 	case p.Step != nil:
 		return !p.Step(w.before(), w.successor(s))
 	}
-	return p.rule == w.d.rules[s.Action].main && !p.ofRule(w.before(), w.successor(s), s.argument)
+	return p.rule == w.d.rules[s.Action].main && !s.ignored && !p.ofRule(w.before(), w.successor(s), s.argument)
 }
 
 func (w *Worker) withinBounds(private func() State) bool {
@@ -325,7 +339,7 @@ func (w *Worker) checkFrom(next *int, violated, reached *contract.PropSet) {
 		switch p := &w.d.properties[*next]; {
 		case p.State == nil:
 		case p.Kind == contract.Sometimes:
-			if p.State(w.begin()) {
+			if !w.skipped.Has(*next) && p.State(w.begin()) {
 				*reached = reached.With(*next)
 			}
 		case !p.State(w.begin()) && !(p.Terminal && w.enabled()):

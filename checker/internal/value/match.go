@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -61,7 +62,7 @@ func Matches(v reflect.Value, logged gjson.Result) bool {
 		if k == reflect.Slice && v.Type().Elem().Kind() == reflect.Uint8 && base64.StdEncoding.EncodeToString(v.Bytes()) == logged.Str {
 			return true // as encoding/json writes bytes
 		}
-		return k == reflect.String && v.String() == logged.Str || named && s.String() == logged.Str
+		return k == reflect.String && v.String() == logged.Str || named && slices.Contains(Spellings(s.String()), logged.Str)
 	case logged.Type == gjson.Number:
 		return matchesNumber(v, logged)
 	case logged.IsBool():
@@ -81,6 +82,9 @@ func Matches(v reflect.Value, logged gjson.Result) bool {
 			entry, ok := entries[fmt.Sprint(Plain(key))]
 			if !ok && key.CanInt() {
 				entry, ok = entries[strconv.FormatInt(key.Int(), 10)]
+			}
+			if !ok && isNobody(key) {
+				entry, ok = entries[NobodyName]
 			}
 			if !ok || !Matches(item, entry) {
 				return false

@@ -11,6 +11,17 @@ import (
 	"unicode"
 )
 
+// NobodyName is the name of the actor -1. Queries, and the traces and logs of earlier versions, have NobodyNumbered.
+const (
+	NobodyName     = "nobody"
+	NobodyNumbered = "n-1"
+)
+
+// isNobody reports whether v is model.Nobody.
+func isNobody(v reflect.Value) bool {
+	return v.CanInt() && v.Int() == -1 && v.Type().Name() == "Actor" && strings.HasSuffix(v.Type().PkgPath(), "/checker/model")
+}
+
 // Fields returns the fields of a struct. Unexported ones can be read like the others.
 func Fields(v reflect.Value) iter.Seq2[reflect.StructField, reflect.Value] {
 	return func(yield func(reflect.StructField, reflect.Value) bool) {
@@ -122,6 +133,8 @@ func Plain(v reflect.Value) any {
 		v = list
 	}
 	switch k := v.Kind(); {
+	case isNobody(v):
+		return NobodyNumbered
 	case v.CanInt() || v.CanUint():
 		if s, ok := v.Interface().(fmt.Stringer); ok {
 			return s.String()
@@ -179,4 +192,28 @@ func Sizes(v reflect.Value, path string, largest map[string]uint64) {
 			}
 		}
 	}
+}
+
+// Leaves calls visit for each value in the fields and elements of v, but not in its collections and maps. The paths
+// have the names of the Go fields, and no indexes.
+func Leaves(v reflect.Value, path string, visit func(path string, v reflect.Value)) {
+	_, _, wraps := items(v)
+	switch k := v.Kind(); {
+	case wraps:
+	case k == reflect.Struct:
+		for f, field := range Fields(v) {
+			Leaves(field, strings.TrimPrefix(path+"."+f.Name, "."), visit)
+		}
+	case k == reflect.Array || k == reflect.Slice:
+		for _, item := range v.Seq2() {
+			Leaves(item, path, visit)
+		}
+	default:
+		visit(path, v)
+	}
+}
+
+// Spellings returns a text, and the one that earlier versions printed for it.
+func Spellings(text string) []string {
+	return []string{text, strings.ReplaceAll(text, NobodyName, NobodyNumbered)}
 }

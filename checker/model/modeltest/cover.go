@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+
+	"github.com/quorate/quorate/checker/internal/machine"
 )
 
 // A move is something that the driver can ask for in a state: an edge, or an action whose argument the implementation
@@ -264,7 +266,7 @@ func (v *driver) conclude(tried, meant int, advice, summary string) {
 		v.t.Logf("%s: the implementation agrees on %s", v.d.Name(), summary)
 		messages, lossyQueues := v.d.Receives()
 		if messages && !v.comparesSends {
-			v.t.Logf("warning: the messages that the implementation sends were not compared, unless Compare covers the network: use modeltest.Sends")
+			v.warnOfSends()
 		}
 		if lossyQueues {
 			v.t.Logf("the FIFO network lost only the heads of its queues")
@@ -272,6 +274,24 @@ func (v *driver) conclude(tried, meant int, advice, summary string) {
 		return
 	}
 	v.t.Fatalf("model %s: %s", v.d.Name(), lack)
+}
+
+// warnOfSends reports that the implementation may send other messages than the model.
+func (v *driver) warnOfSends() {
+	v.t.Helper()
+	assumptions, warnings := v.d.Answer(machine.Warning{
+		Name:    "uncompared messages",
+		Finding: "the messages that the implementation sends were not compared, unless Compare covers the network",
+		Remedy:  "use modeltest.Sends",
+	})
+	switch {
+	case warnings == nil:
+		v.t.Logf("assumes: %s", assumptions[0])
+	case v.d.Strict():
+		v.t.Fatalf("model %s is strict, and %s", v.d.Name(), warnings[0])
+	default:
+		warn(v.t, v.d.Name(), warnings[0])
+	}
 }
 
 func percent(part, whole int) int {

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -26,7 +27,8 @@ import (
 )
 
 // Check explores a model, and fails the test with a counterexample unless every property holds,
-// every goal is reached and every action is taken. It gives up shortly before the test's deadline.
+// every goal is reached and every action is taken. A warning fails the test only if the model is strict.
+// It gives up shortly before the test's deadline.
 func Check[S any](t testing.TB, m *model.Model[S]) *model.Result {
 	t.Helper()
 	ctx, cancel := contextOf(t)
@@ -36,7 +38,7 @@ func Check[S any](t testing.TB, m *model.Model[S]) *model.Result {
 	case r == nil:
 		t.Fatal(err)
 	case err != nil:
-		t.Fatalf("%v\n\n%s", err, r)
+		t.Fatalf("%v\n\n%s%s", err, r, saveTimeline(t, r))
 	default:
 		cut := ""
 		for _, b := range r.Safety.Bounds {
@@ -45,14 +47,45 @@ func Check[S any](t testing.TB, m *model.Model[S]) *model.Result {
 			}
 		}
 		t.Logf("%s holds: %d states%s", r.Safety.Spec, r.Safety.Distinct, cut)
+		assumptions := r.Safety.Assumptions
+		if r.Liveness != nil {
+			assumptions = slices.Concat(assumptions, []string{r.Liveness.Assumes}, r.Liveness.Assumptions)
+		}
+		for _, assumption := range assumptions {
+			t.Logf("assumes: %s", assumption)
+		}
 		for _, warning := range r.Safety.Warnings {
-			t.Logf("warning: %s", warning)
+			warn(t, r.Safety.Spec, warning)
 		}
 		for _, note := range slices.Concat(r.Safety.Checks, r.Safety.Advice) {
 			t.Logf("%s", note)
 		}
 	}
 	return r
+}
+
+// warn logs a warning. go test hides the log of a passing test unless it is verbose, so the warning is then printed too.
+func warn(t testing.TB, model, warning string) {
+	t.Helper()
+	t.Logf("warning: %s", warning)
+	if testing.Testing() && !testing.Verbose() {
+		fmt.Fprintf(os.Stderr, "%s: model %s: warning: %s\n", t.Name(), model, warning)
+	}
+}
+
+// saveTimeline writes the page of a history that is not linearizable, and returns a line that says where it is.
+func saveTimeline(t testing.TB, r *model.Result) string {
+	for _, v := range r.Safety.Violations {
+		if v.Timeline == nil || v.Timeline.Page == "" {
+			continue
+		}
+		path := filepath.Join(t.ArtifactDir(), "timeline.html")
+		if err := os.WriteFile(path, []byte(v.Timeline.Page), 0o666); err != nil {
+			return fmt.Sprintf("\nthe timeline was not saved: %v", err)
+		}
+		return "\ngo test -artifacts keeps the timeline as a page: " + path
+	}
+	return ""
 }
 
 // CheckAll checks a model with its default constants and as each of its named models, like [Check], and compares the

@@ -1,0 +1,102 @@
+package machine
+
+import (
+	"fmt"
+	"maps"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/checker/report"
+)
+
+// Warning is a use of a construct with two readings, of which a verdict covers only one.
+type Warning struct {
+	// Name is what the model passes to Assume. It is empty if only a method of the action answers the warning.
+	Name string
+	// Finding names the place and the problem, and Remedy is a clause that says how to remove it.
+	Finding, Remedy string
+}
+
+func (w Warning) String() string {
+	if w.Name == "" {
+		return w.Finding + ". " + w.Remedy
+	}
+	return fmt.Sprintf("%s. Either %s, or state the assumption with Assume(%q, reason)", w.Finding, w.Remedy, w.Name)
+}
+
+// SetStrict makes an unanswered warning fail a check.
+func (d *Definition) SetStrict() {
+	d.change("Strict")
+	d.strict = true
+}
+
+// Strict reports whether an unanswered warning fails a check.
+func (d *Definition) Strict() bool { return d.strict }
+
+// Assume answers the warning with the given name.
+func (d *Definition) Assume(name, reason string) {
+	d.change("the assumption " + name)
+	if name == "" || strings.TrimSpace(reason) == "" {
+		d.Fail("Assume(%q) needs the name that a warning gives, and a reason", name)
+	}
+	d.assumed[name] = reason
+}
+
+// Raise records a warning that a function of the model has found. The first one of each name counts.
+func (d *Definition) Raise(w Warning) { d.raised.LoadOrStore(w.Name, w) }
+
+func (d *Definition) raisedWarnings() (list []Warning) {
+	byName := map[string]Warning{}
+	for name, w := range d.raised.Range {
+		byName[name.(string)] = w.(Warning)
+	}
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		list = append(list, byName[name])
+	}
+	return list
+}
+
+// Answer returns the assumptions with which the model answers some warnings, and the texts of the others.
+func (d *Definition) Answer(warnings ...Warning) (assumptions, unanswered []string) {
+	for _, w := range warnings {
+		if reason, ok := d.assumed[w.Name]; ok {
+			assumptions = append(assumptions, w.Name+": "+reason)
+		} else {
+			unanswered = append(unanswered, w.String())
+		}
+	}
+	return assumptions, unanswered
+}
+
+// Objection returns why the given warnings keep a pass from counting, or "" if they do not.
+func (d *Definition) Objection(unanswered []string) string {
+	if !d.strict || len(unanswered) == 0 {
+		return ""
+	}
+	return "no property is violated, but the model is strict and has " + report.Plural(len(unanswered), "unanswered warning")
+}
+
+// place holds the calls that led to a declaration.
+type place [8]uintptr
+
+func here() (p place) {
+	runtime.Callers(2, p[:])
+	return p
+}
+
+// String returns the file and line of the first call outside packages model and machine.
+func (p place) String() string {
+	frames := runtime.CallersFrames(p[:])
+	for {
+		f, more := frames.Next()
+		ours := strings.Contains(f.Function, "/checker/model.") || strings.Contains(f.Function, "/checker/internal/machine.")
+		if !ours || !more {
+			return fmt.Sprintf("%s:%d", filepath.Base(f.File), f.Line)
+		}
+	}
+}
+
+// placed returns the name of the action, with the place of its declaration.
+func (r *Rule) placed() string { return fmt.Sprintf("%s (%s)", r.name, r.declared) }

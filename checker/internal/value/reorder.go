@@ -1,0 +1,120 @@
+package value
+
+import (
+	"context"
+	"math/rand/v2"
+	"runtime/pprof"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"unsafe"
+)
+
+// A loop over a Collection follows the order of its items in memory, which no program should rely on. A Reordering
+// changes that order for one goroutine. It cannot be stored in the collections, since a function may build its own. So
+// the goroutine is recognized by its profiler labels, which are the only goroutine-local storage that Go has.
+
+// The runtime promises to keep both functions: https://go.dev/issue/67401.
+
+//go:linkname goroutineLabels runtime/pprof.runtime_getProfLabel
+func goroutineLabels() unsafe.Pointer
+
+//go:linkname setGoroutineLabels runtime/pprof.runtime_setProfLabel
+func setGoroutineLabels(unsafe.Pointer)
+
+var (
+	attached    atomic.Int32 // the size of reorderings, which is all that a loop reads outside a test
+	reorderings sync.Map     // by the labels of their goroutines
+)
+
+// Reordering changes the order of the loops over collections.
+type Reordering struct {
+	// SkipsSearches leaves the loops of Searched alone.
+	SkipsSearches bool
+
+	mu     sync.Mutex // A function may start goroutines, which inherit the labels.
+	round  int
+	loops  int
+	random *rand.Rand
+}
+
+// Attach applies r to the calling goroutine until it calls detach.
+func (r *Reordering) Attach() (detach func()) {
+	before := goroutineLabels()
+	pprof.SetGoroutineLabels(pprof.WithLabels(context.Background(), pprof.Labels("checker", "audit")))
+	labels := goroutineLabels()
+	r.random = rand.New(rand.NewPCG(1, 1))
+	reorderings.Store(labels, r)
+	attached.Add(1)
+	return func() {
+		attached.Add(-1)
+		reorderings.Delete(labels)
+		setGoroutineLabels(before)
+	}
+}
+
+// SetRound selects the order: the usual one in round 0, the reverse in round 1, and a random one for each loop in later
+// rounds. It returns the number of loops over several items that the previous round has reordered.
+func (r *Reordering) SetRound(round int) (loops int) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	loops, r.loops, r.round = r.loops, 0, round
+	return loops
+}
+
+// Listed returns the items of a collection in the order for a loop. The caller must not change them.
+func Listed[T any](items []T) []T {
+	if attached.Load() == 0 {
+		return items
+	}
+	return reordered(items, false)
+}
+
+// Searched is like Listed, for a loop that only asks whether some item fits.
+func Searched[T any](items []T) []T {
+	if attached.Load() == 0 {
+		return items
+	}
+	return reordered(items, true)
+}
+
+//go:noinline
+func reordered[T any](items []T, isSearch bool) []T {
+	order := permutation(len(items), isSearch)
+	if order == nil {
+		return items
+	}
+	other := make([]T, len(items))
+	for i, from := range order {
+		other[i] = items[from]
+	}
+	return other
+}
+
+// permutation returns the order of a loop over n items, or nil for the usual one.
+func permutation(n int, isSearch bool) []int {
+	labels := goroutineLabels()
+	if n < 2 || labels == nil {
+		return nil
+	}
+	found, ok := reorderings.Load(labels)
+	if !ok {
+		return nil
+	}
+	r := found.(*Reordering)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.round == 0 || isSearch && r.SkipsSearches {
+		return nil
+	}
+	r.loops++
+	if r.round > 1 {
+		return r.random.Perm(n)
+	}
+	order := make([]int, n)
+	for i := range order {
+		order[i] = i
+	}
+	slices.Reverse(order)
+	return order
+}
