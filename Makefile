@@ -59,6 +59,7 @@ check: build ## Check models, bugs, and fresh and stored runs, and smoke-test th
 	$(call brief,known bugs; benchmark smoke test,$(call both,bin/quorate bugs,go test -vet=off -run '^$$' -bench '$(SMOKE)' -benchtime 0.5s ./bench))
 	@rm -rf out/check
 	$(call brief,fresh runs of kraftd and embedded nodes,bin/tracegen sim -programs all -check -all-met -seeds 1-18 -parallel 2 -shrink 0 -out out/check)
+	$(call brief,fresh runs with damaged disks,bin/tracegen sim -programs all -check -all-met -damage -ticks 15000 -seeds 1-12 -parallel 2 -shrink 0 -out out/check/damage)
 	$(call brief,recorded runs,bin/quorate trace check -hidden 0 traces/recorded)
 	$(call brief,recorded histories,bin/quorate history check traces/recorded)
 	@cat out/guarantees.txt
@@ -96,6 +97,8 @@ deep-nodes:
 	$(MAKE) walk
 	$(MAKE) crash
 	go test -count=1 -v -run TestDamageSweep ./impl/node -every-byte
+	go test -count=1 -v -timeout 1h -run TestSweep ./impl/recovery -every-subset
+	go test -count=1 -v -run TestFlipsBelowTheFileSystem ./impl/node -flips 100
 	$(MAKE) soak
 	go test -count=1 -v -timeout 1h -run TestUnattended ./cmd/kraftd -unattended 20m
 	$(MAKE) chaos CHAOS=300
@@ -192,7 +195,7 @@ trace: build ## Record and validate simulated (SEEDS=1-20) and real runs
 simulate: build ## Simulate the programs (PROGRAMSEEDS=1-300, EXACT=1) and the core (SIMSEEDS=1-2000), and validate each run
 	rm -rf out/simulated
 	bin/tracegen sim -check -programs all -seeds $(PROGRAMSEEDS) $(if $(EXACT),-exact -twice 25) -parallel $(PARALLEL) $(SIMFLAGS) -out out/simulated
-	bin/tracegen sim -check -programs all -damage -voters 3 -ticks 15000 -seeds $(PROGRAMSEEDS) -parallel $(PARALLEL) -out out/simulated/damage
+	bin/tracegen sim -check -programs all -damage -ticks 15000 -seeds $(PROGRAMSEEDS) -parallel $(PARALLEL) -out out/simulated/damage
 	bin/tracegen sim -check -seeds $(SIMSEEDS) -twice 50 -all-met -pairs -parallel $(PARALLEL) $(SIMFLAGS) -out out/simulated
 	bin/tracegen sim -check -members -seeds 1-300 -twice 50 -all-met -pairs -parallel $(PARALLEL) -out out/simulated
 	bin/tracegen sim -check -slow-links -seeds 1-100 -twice 50 -parallel $(PARALLEL) -out out/simulated

@@ -42,7 +42,7 @@ func TestRepairFromKafka(t *testing.T) {
 	clear(content[len(content)/2:][:100])
 	require.NoError(t, os.WriteFile(segment, content, 0o600))
 	damaged.startKraftd(t)
-	eventually(t, "the log is repaired", func() bool { return strings.Contains(damaged.process.Output(), "repaired the log") })
+	eventually(t, "the log is refilled", func() bool { return strings.Contains(damaged.process.Output(), "the node has recovered") })
 	caughtUp()
 
 	stop(t, damaged.process)

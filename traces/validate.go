@@ -23,6 +23,9 @@ type Options struct {
 	Hidden int
 	// HiddenAt lists the nodes that may take hidden steps. Nil means all nodes.
 	HiddenAt []int32
+	// DeletedSnapshots lets a node of a recording restart without snapshots that it had, or with another log start, provided
+	// that it has all records. A node does not notice the deletion of a file that it can do without.
+	DeletedSnapshots bool
 	// NoInvariants skips the specification's properties.
 	NoInvariants bool
 	// Rules are the protocol's rules. Nil means kraft.CleanRules. If Run.Kafka is set, its release decides instead.

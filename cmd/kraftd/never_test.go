@@ -90,7 +90,7 @@ var mistakes = map[string]func(*owner){
 		o.runs()
 		require.NoError(o, os.Remove(o.log("quorum-state")))
 		o.set("quorate.repair.enable", "false")
-		o.refused(1, "core: quorum-state is missing, but the log ends at")
+		o.refused(1, "quorum-state is missing: a repair would restore it")
 		o.set("quorate.repair.enable", "true")
 		_, epoch := o.state()
 		require.Zero(o, epoch, "the file is still missing")
@@ -102,7 +102,7 @@ var mistakes = map[string]func(*owner){
 		o.format()
 		o.runs()
 		require.NoError(o, os.RemoveAll(o.log("")))
-		o.warned("this voter has run before, but its log is gone")
+		o.refused(1, "no voter has an intact copy")
 		wipeWhileTheLeaderIsDown(o.T)
 	},
 	"format most voters anew": formatMostVoters,
@@ -346,9 +346,9 @@ func wipeWhileTheLeaderIsDown(t *testing.T) {
 	logs := func(text string) func() bool {
 		return func() bool { return strings.Contains(v.nodes[wiped].Err.String(), text) }
 	}
-	require.Eventually(t, logs(fmt.Sprintf("waits for an answer from node %d, since", leader+1)), time.Minute, 5*time.Millisecond)
+	require.Eventually(t, logs("waits for a leader, since it does not know where its log ended"), time.Minute, 5*time.Millisecond)
 	v.start(leader)
-	require.Eventually(t, logs(`"msg":"repaired the log"`), time.Minute, 5*time.Millisecond)
+	require.Eventually(t, logs(`"msg":"the node has recovered"`), time.Minute, 5*time.Millisecond)
 	v.nodes[leader].Kill()
 	retry(t, func(ctx context.Context) error {
 		value, err := get(adm, ctx, "foo", "segment.ms")

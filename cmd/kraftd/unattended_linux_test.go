@@ -73,7 +73,7 @@ func TestUnattended(t *testing.T) {
 		require.NoError(t, p.Wait())
 	}
 	t.Logf("%d acknowledged writes were read back; %d damaged files, %d kills, %d repaired logs, %d restored files",
-		acknowledged, u.damaged, len(u.started)-len(u.nodes), u.logged("repaired the log"), u.logged("restored a damaged file"))
+		acknowledged, u.damaged, len(u.started)-len(u.nodes), u.logged("repaired the log")+u.logged("cut the log at the damage"), u.logged("restored a damaged file"))
 	require.Positive(t, acknowledged)
 	require.Zero(t, u.logged("metadata-differs"))
 	requireLevel(t, samples)

@@ -122,6 +122,9 @@ func (s *simulation) runPrograms(out string, base sim.Config, seeds [][2]uint64,
 		return exitInterrupted, nil
 	}
 	expected := programs.Expected(p.names)
+	if s.damage {
+		expected = programs.ExpectedOfDamage
+	}
 	if p.runs >= campaignRuns && s.hostile && !s.damage {
 		expected = append(expected, programs.ExpectedPaths(p.names)...)
 	}

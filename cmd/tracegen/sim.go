@@ -46,7 +46,7 @@ func (s *simulation) register(cmd *cobra.Command) {
 			"By default, that is done only to repeat a failure, and with -exact=false never")
 		flags.BoolVar(&s.hostile, "hostile", false, "add ageing machines, delays, large data and checks of resources (default: with -exact)")
 		flags.Uint64Var(&s.schedule, "schedule", 0, "keep a seed's faults, but delay other goroutines")
-		flags.BoolVar(&s.damage, "damage", false, "instead of other faults, damage one file on each of one to three voters")
+		flags.BoolVar(&s.damage, "damage", false, "instead of other faults, damage the disks of one to three nodes")
 		flags.BoolVar(&s.keepGoing, "keep-going", false, "do not stop after five failed runs")
 	})
 	addGroup(cmd, "Cluster", func(flags *pflag.FlagSet) {

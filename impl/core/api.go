@@ -189,6 +189,8 @@ type DiskState struct {
 	// Election is the content of the quorum-state file. HasElection is false if the file does not exist.
 	Election    Election
 	HasElection bool
+	// Floor is stored in the same file, while the replica may lack records that it has acknowledged. See [LoseRecords].
+	Floor Position
 	// LogStart is 0, or where the first of Snapshots ends.
 	LogStart Offset
 	LogEnd   Offset
@@ -425,7 +427,7 @@ type OpKind uint8
 
 // Op kinds, with the fields of Op that they use.
 const (
-	// OpPersist writes Election durably to the quorum-state file before the next Op. If Dynamic is set, it uses the
+	// OpPersist writes Election and Floor durably to the quorum-state file before the next Op. If Dynamic is set, it uses the
 	// file format of kraft.version 1.
 	OpPersist OpKind = iota + 1
 	// OpAppendLeaderChange appends a control batch at Base with one LeaderChange record (Epoch, Voters, Granting).
@@ -510,6 +512,7 @@ type Op struct {
 	Voter       Voter
 	VoterSet    []Voter
 	Dynamic     bool
+	Floor       Position
 }
 
 // Result is the outcome of a client operation.
@@ -560,4 +563,6 @@ type State struct {
 	// Fetching is the snapshot being fetched, and Position is the number of bytes received.
 	Fetching SnapshotID
 	Position int64
+	// Floor is that of [DiskState], until the log reaches it.
+	Floor Position
 }

@@ -15,7 +15,7 @@
 // There is one file for each concern: roles.go (transitions), election.go,
 // leader.go (begin, end and check quorum), fetch_leader.go, fetch_follower.go,
 // commit.go (appends and the high watermark), pacing.go (when a batch starts), pipeline.go (several
-// fetches in flight), transfer.go (leadership), reads.go, snapshots.go (taken, and the
+// fetches in flight), floor.go (lost records), transfer.go (leadership), reads.go, snapshots.go (taken, and the
 // log start), snapshot_leader.go, snapshot_follower.go, requests.go (one request in
 // flight per peer, and timers), slowlink.go (timers during long responses), events.go (what a trace records), and the pure parts
 // quorum.go, log.go and disk.go. Which voter set is in force is in voters.go, and how a

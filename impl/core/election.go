@@ -76,11 +76,12 @@ func (r *Replica) checkVoteRequest(m *Message) ErrorCode {
 // vote reports whether to grant a request in the current epoch, and records the vote unless it is a pre-vote.
 func (r *Replica) vote(m *Message) bool {
 	r.assert(m.Epoch == r.epoch, "handled a vote request from a different epoch")
+	reachesFloor := Position{End: m.Offset, Epoch: m.LastEpoch}.Reaches(r.floor)
 	// An observer never times out its leader, and may have been made a voter by a record that it lacks. If it
 	// rejected pre-votes because it has a leader, as in Kafka, it would reject them forever.
 	yes := grant(voteInputs{
 		role: r.role, leader: r.leader, voted: r.voted, fetched: r.follow.fetched && r.self >= 0,
-		candidate: m.From, upToDate: r.log.upToDate(m.Offset, m.LastEpoch), preVote: m.PreVote,
+		candidate: m.From, upToDate: r.log.upToDate(m.Offset, m.LastEpoch) && reachesFloor, preVote: m.PreVote,
 	})
 	if yes && !m.PreVote && r.voted.ID == NoReplica {
 		r.assert(r.role == Unattached || r.role == Prospective, "granted a vote in a role that cannot vote")

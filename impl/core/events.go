@@ -61,6 +61,7 @@ var noRecording = recording{truncated: -1, flushed: -1}
 // finish ends an action: it persists the election if that changed, emits the event, and then sends the
 // message. in is the input that the action handled.
 func (r *Replica) finish(action string, args event.Args, in *Input, send *Op) {
+	r.dropFloor()
 	r.persist()
 	if r.cfg.Trace {
 		r.trace(action, args, in, send)
@@ -232,6 +233,10 @@ func (r *Replica) observed() event.State {
 	if id := r.log.latest(); id != NoSnapshot {
 		s.Has |= event.HasSnapshot
 		s.Snapshot = id.event()
+	}
+	if r.hasFloor() {
+		s.Has |= event.HasFloor
+		s.Floor = r.floor.event()
 	}
 	if r.received {
 		s.Has |= event.HasFetching

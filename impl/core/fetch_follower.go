@@ -69,6 +69,9 @@ func (r *Replica) sendFetch(p *peer) {
 		Kind: Fetch, Offset: r.log.end, LastEpoch: r.log.lastEpoch(),
 		HighWatermark: r.hw, MaxBytes: r.cfg.MaxFetchBytes,
 	}
+	if r.asksEnd() {
+		m.Offset, m.LastEpoch = r.floor.End, r.floor.Epoch
+	}
 	if r.role == Follower && p.id == r.leader && !r.follow.refused {
 		m.MaxWait = r.cfg.MaxFetchWait // find the leader, or confirm it, without delay
 	}
@@ -89,6 +92,10 @@ func (r *Replica) handleFetchResponse(in *Input, p *peer, changed bool) {
 			r.backOff(r.peer(p.id))
 			r.rediscovered(m) // the leader itself, as a Kafka bootstrap server with a negative id (KAFKA-19354)
 		}
+		return
+	}
+	if p.offset == Beyond {
+		r.handleLeaderEnd(in, p)
 		return
 	}
 	r.assert(m.Window > 0 || r.log.end == p.offset, "the log changed while a fetch was in flight")

@@ -100,9 +100,12 @@ func (l *logState) cut(to Offset) {
 	}
 }
 
-// upToDate reports whether a log with the given end offset and last epoch is at least as up to date as this log. It
-// compares the last epochs first, and then the end offsets.
+// positionAt returns the position of the log below an offset that is not below the log start.
+func (l *logState) positionAt(end Offset) Position {
+	return Position{End: end, Epoch: l.epochBefore(end)}
+}
+
+// upToDate reports whether a log with the given end offset and last epoch is at least as up to date as this log.
 func (l *logState) upToDate(offset Offset, lastEpoch Epoch) bool {
-	own := l.lastEpoch()
-	return lastEpoch > own || (lastEpoch == own && offset >= l.end)
+	return Position{End: offset, Epoch: lastEpoch}.Reaches(l.positionAt(l.end))
 }

@@ -8,7 +8,8 @@ import (
 // Replica is one KRaft replica. It is not safe for concurrent use.
 type Replica struct {
 	cfg Config
-	// The current voter set, the keys of its members, and this replica's index among them (-1 for an observer).
+	// The current voter set, the keys of its members, and this replica's index among them (-1 for an observer, or
+	// while it has a floor).
 	history  voterHistory
 	voterSet *VoterSet
 	voters   []ReplicaKey
@@ -21,10 +22,12 @@ type Replica struct {
 	epoch  Epoch
 	leader ReplicaID
 	voted  ReplicaKey
-	// durable mirrors the quorum-state file. persist keeps it equal to (epoch, leader, voted) at the end of every
-	// action.
-	durable Election
-	log     logState
+	floor  Position
+	// durable and durableFloor mirror the quorum-state file. persist keeps them equal to (epoch, leader, voted) and
+	// floor at the end of every action.
+	durable      Election
+	durableFloor Position
+	log          logState
 	// hw is the high watermark, or UnknownOffset, as on a new leader. hwFloor is the highest value that this
 	// process has ever known. The log must not be truncated below hwFloor.
 	hw, hwFloor Offset
@@ -91,6 +94,9 @@ func New(cfg Config, disk DiskState, now Ticks, out *Effects) (*Replica, error) 
 	}
 	if latest := r.log.latest(); latest != NoSnapshot {
 		r.hwFloor = latest.End // a snapshot is committed; later offsets must come from the leader
+	}
+	if !r.log.positionAt(r.log.end).Reaches(disk.Floor) {
+		r.floor = disk.Floor
 	}
 	r.history.static = &VoterSet{Offset: StaticVoters}
 	for _, key := range cfg.Voters {
@@ -169,8 +175,8 @@ func (r *Replica) State() State {
 	s := State{
 		Role: r.role, Epoch: r.epoch, Leader: r.leader, Voted: r.voted, HighWatermark: r.hw,
 		LogStart: r.log.start, LogEnd: r.log.end, LastEpoch: r.log.lastEpoch(), Flushed: r.log.flushed,
-		EpochStart: UnknownOffset,
-		Snapshot:   r.log.latest(), Fetching: r.receiving.id, Position: r.receiving.position,
+		EpochStart: UnknownOffset, Floor: r.floor,
+		Snapshot: r.log.latest(), Fetching: r.receiving.id, Position: r.receiving.position,
 	}
 	if r.role == Leader {
 		s.EpochStart = r.lead.epochStart
@@ -249,12 +255,12 @@ func (r *Replica) restart(disk DiskState) {
 
 // persist emits OpPersist if the election state has changed, ahead of all later effects.
 func (r *Replica) persist() {
-	if r.durable != (Election{Epoch: r.epoch, Leader: r.leader, Voted: r.voted}) {
+	if now := (Election{Epoch: r.epoch, Leader: r.leader, Voted: r.voted}); r.durable != now || r.durableFloor != r.floor {
 		r.assert(r.epoch >= r.durable.Epoch, "the epoch decreased")
-		r.durable = Election{Epoch: r.epoch, Leader: r.leader, Voted: r.voted}
+		r.durable, r.durableFloor = now, r.floor
 		r.recording.persisted = true
 		o := r.op(OpPersist)
-		o.Election, o.Dynamic = r.durable, r.voterSet.Dynamic()
+		o.Election, o.Floor, o.Dynamic = r.durable, r.floor, r.voterSet.Dynamic()
 	}
 }
 

@@ -212,7 +212,9 @@ func (r *Replica) useVoters() {
 		}
 	}
 	r.peers = peers
-	r.self = voterIndex(r.voters, r.key())
+	if r.self = voterIndex(r.voters, r.key()); r.hasFloor() {
+		r.self = -1 // the lost records may have changed the voters
+	}
 }
 
 // mayStand reports whether this replica may run for election: it is a voter, or its removal is not known to be
@@ -220,6 +222,9 @@ func (r *Replica) useVoters() {
 // has the record. The old leader then has the longer log, so only it can be elected. Kafka stays leaderless in that
 // case (docs/divergence.md).
 func (r *Replica) mayStand() bool {
+	if r.hasFloor() {
+		return false
+	}
 	if r.self >= 0 || r.voterSet.Offset < r.hwFloor {
 		return r.self >= 0
 	}
@@ -246,6 +251,9 @@ func (l *leaderState) reorder(r *Replica, before []ReplicaKey) {
 			continue
 		}
 		states[i].end = UnknownOffset
+		if i == r.self { // a leader that adds itself again has confirmed the pending reads
+			states[i].confirmed = r.reads.round
+		}
 		if p := l.progressOf(key); p != nil {
 			states[i].end, states[i].lastFetch, states[i].hasFetch = p.End, p.LastFetch, true
 		}

@@ -28,6 +28,12 @@ type Config struct {
 	Unwanted func(id core.SnapshotID) bool
 	// SecondCopy also saves the election state, and the end of the log at a stop, in a file with a checksum.
 	SecondCopy bool
+	// SecondCopyDir is the directory of that file. By default it is that of the log.
+	SecondCopyDir string
+	// Repaired keeps the mark of a repair in the first version of that file, since a crash may precede the first event.
+	Repaired bool
+	// CheckEnd, if not nil, is called with the end of the log and its torn tail, before Open changes anything.
+	CheckEnd func(log.Recovered) error
 }
 
 // Link identifies the connection of a message, for the trace.
@@ -128,7 +134,11 @@ func Open(fsys fs.FS, dir string, cfg Config) (*Driver, error) {
 		return nil, err
 	}
 	l, recovered, err := log.OpenChecked(fsys, dir, cfg.Log, func(l *log.Log) error {
-		return errors.Join(checkLog(l), checkRecovery(fsys, dir, l, int64(committed)))
+		err := errors.Join(checkLog(l), checkRecovery(fsys, dir, l, int64(committed)))
+		if err == nil && cfg.CheckEnd != nil {
+			err = cfg.CheckEnd(l.Tail())
+		}
+		return err
 	})
 	if err != nil {
 		return nil, err
@@ -139,6 +149,7 @@ func Open(fsys fs.FS, dir string, cfg Config) (*Driver, error) {
 		disk: core.DiskState{Election: fromStored(election), HasElection: found, Committed: committed},
 		snap: snapshots{fsys: fsys}, noted: committedNote{below: committed},
 	}
+	d.disk.Floor = core.Position{End: core.Offset(election.Floor.End), Epoch: core.Epoch(election.Floor.Epoch)}
 	if err := d.openSnapshots(); err != nil {
 		return nil, errors.Join(fmt.Errorf("snapshots: %w", err), l.Abandon())
 	}
@@ -269,8 +280,9 @@ func (d *Driver) apply(ops []core.Op, i int, link Link, h Hooks) error {
 }
 
 func (d *Driver) persist(op *core.Op) error {
-	e := op.Election
-	if err := d.saveElection(toStored(e), d.dataVersion(op.Dynamic)); err != nil {
+	e, file := op.Election, toStored(op.Election)
+	file.Floor = quorumstate.Floor{End: int64(op.Floor.End), Epoch: int32(op.Floor.Epoch)}
+	if err := d.saveElection(file, d.dataVersion(op.Dynamic)); err != nil {
 		return err
 	}
 	d.saved, d.hasSaved = e, true

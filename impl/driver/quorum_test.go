@@ -78,7 +78,7 @@ func TestNoteCommitted(t *testing.T) {
 	}
 	require.NoError(t, fs.WriteFile(disk, "metadata/committed", []byte("x\n")))
 	_, err := Open(disk, "metadata", config())
-	require.ErrorContains(t, err, `metadata/committed: the file is damaged: "x" is not a valid number`)
+	require.ErrorContains(t, err, `metadata/committed: the file is damaged: its 2 bytes are not a valid number`)
 }
 
 // If an epoch had two leaders, a diverging end offset or a fetch offset may lie inside a batch.

@@ -1,9 +1,11 @@
 package driver
 
 import (
+	"cmp"
 	"errors"
 	"path"
 
+	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/internal/iolock"
 	"github.com/quorate/quorate/impl/internal/smallfile"
 	"github.com/quorate/quorate/impl/quorumstate"
@@ -13,6 +15,8 @@ import (
 type secondCopy struct {
 	mu    iolock.Mutex    // held while that file or quorum-state is read or written
 	state smallfile.State // its Election is nil until the first one is saved
+	// cleared is set once the log directory has nothing of that name.
+	cleared bool
 }
 
 // saveElection saves the election state, and before it its second copy. So that is never the older one.
@@ -20,7 +24,7 @@ func (d *Driver) saveElection(e quorumstate.Election, version int16) (err error)
 	d.second.mu.Lock()
 	defer d.second.mu.Unlock()
 	if d.cfg.SecondCopy {
-		state := smallfile.State{Incarnation: d.cfg.Incarnation}
+		state := smallfile.State{Incarnation: d.cfg.Incarnation, Repaired: d.cfg.Repaired && d.second.state.Election == nil}
 		if state.Election, err = quorumstate.Encode(e, version, d.cfg.QuorumState.Voters); err != nil {
 			return err
 		}
@@ -29,12 +33,33 @@ func (d *Driver) saveElection(e quorumstate.Election, version int16) (err error)
 		}
 	}
 	d.store.UseVersion(version)
-	return d.store.Save(e)
+	if err := d.store.Save(e); err != nil || e.Floor != (quorumstate.Floor{}) {
+		return err
+	}
+	return d.clearFormerPlace()
+}
+
+func (d *Driver) secondCopyName() string {
+	return path.Join(cmp.Or(d.cfg.SecondCopyDir, d.dir), smallfile.StateFile)
+}
+
+// clearFormerPlace removes the second copy that an earlier release kept in the log directory, or what has kept that release
+// from starting while there was a floor.
+func (d *Driver) clearFormerPlace() error {
+	former := path.Join(d.dir, smallfile.StateFile)
+	if d.second.cleared || !d.cfg.SecondCopy || former == d.secondCopyName() {
+		return nil
+	}
+	d.second.cleared = true
+	if !fs.Exists(d.snap.fsys, former) {
+		return nil
+	}
+	return d.snap.fsys.Remove(former)
 }
 
 func (d *Driver) writeState(state smallfile.State) error {
 	d.second.state = state
-	return smallfile.Overwrite(d.snap.fsys, path.Join(d.dir, smallfile.StateFile), state.Encode())
+	return smallfile.Overwrite(d.snap.fsys, d.secondCopyName(), state.Encode())
 }
 
 // NoteStopped records where the flushed log ends, so that damage to its end is never taken for a torn write. The replica must
@@ -46,7 +71,7 @@ func (d *Driver) NoteStopped() error {
 	if state.Election == nil {
 		return nil
 	}
-	state.Stopped = &smallfile.LogEnd{Offset: d.log.FlushedEnd()}
+	state.Repaired, state.Stopped = false, &smallfile.LogEnd{Offset: d.log.FlushedEnd()}
 	state.Stopped.Epoch, _ = d.log.EpochOf(state.Stopped.Offset - 1)
 	return d.writeState(state)
 }
@@ -73,12 +98,11 @@ func (d *Driver) restoreElection() (restored []string, err error) {
 	for _, file := range []struct {
 		name    string
 		content []byte
-	}{{smallfile.StateFile, state.Encode()}, {quorumstate.FileName, state.Election}} {
-		name := path.Join(d.dir, file.name)
-		if done, err := smallfile.Restore(d.snap.fsys, name, file.content); err != nil {
+	}{{d.secondCopyName(), state.Encode()}, {path.Join(d.dir, quorumstate.FileName), state.Election}} {
+		if done, err := smallfile.Restore(d.snap.fsys, file.name, file.content); err != nil {
 			return nil, err
 		} else if done {
-			restored = append(restored, name)
+			restored = append(restored, file.name)
 		}
 	}
 	return restored, nil

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/lastrun"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
@@ -105,6 +106,11 @@ func (p *Plan) Run(fsys fs.FS, done func(Formatted)) error {
 		metadataDir := d.Path == p.o.Dirs[0]
 		if err := fs.MkdirAll(fsys, d.Path); err != nil {
 			return err
+		}
+		if metadataDir && !d.Formatted {
+			if err := lastrun.Forget(fsys, d.Path); err != nil {
+				return err
+			}
 		}
 		if metadataDir && p.o.Controller && !d.Formatted {
 			if err := p.writeZero(fsys, d.Path); err != nil {

@@ -75,13 +75,26 @@ func ReadFile(fsys FS, name string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	return readAndClose(f, name)
+}
+
+// ReadUncached is [ReadFile] with [OpenUncached].
+func ReadUncached(fsys FS, name string) ([]byte, error) {
+	f, err := OpenUncached(fsys, name)
+	if err != nil {
+		return nil, err
+	}
+	return readAndClose(f, name)
+}
+
+func readAndClose(f File, name string) ([]byte, error) {
 	defer f.Close()
 	size, err := f.Size()
 	if err != nil {
 		return nil, fmt.Errorf("size of %s: %w", name, err)
 	}
 	if size > maxFile {
-		return nil, fmt.Errorf("%s has %d bytes, but the limit for this kind of file is %d", name, size, maxFile)
+		return nil, fmt.Errorf("%s has %d bytes, but %w is %d", name, size, errTooLarge, maxFile)
 	}
 	b := make([]byte, size)
 	if n, err := f.ReadAt(b, 0); err != nil && !(errors.Is(err, io.EOF) && n == len(b)) {

@@ -6,16 +6,32 @@ import (
 	"syscall"
 )
 
-// IsUnreadable reports whether an error means that the disk cannot read a part of a file.
+// errTooLarge is wrapped by the error for a small file that has grown beyond its limit.
+var errTooLarge = errors.New("the limit for this kind of file")
+
+// IsUnreadable reports whether an error means that a file's content cannot be had: the disk cannot read a part of it, its
+// inode is damaged, or it is far too large for its kind.
 func IsUnreadable(err error) bool {
 	var failed *fs.PathError
-	if !errors.As(err, &failed) || failed.Op != "read" {
-		return false
+	if !errors.As(err, &failed) {
+		return errors.Is(err, errTooLarge)
 	}
-	return errors.Is(failed, syscall.EIO) || errors.Is(failed, syscall.EBADMSG) // the latter from file systems with checksums
+	failsChecksum := errors.Is(failed, syscall.EBADMSG)
+	return failed.Op == "read" && errors.Is(failed, syscall.EIO) || (failed.Op == "read" || failed.Op == "open") && failsChecksum
 }
 
-// Uncache makes the next read of a part of a file come from the disk, if the file system allows that.
+// OpenUncached is like [OpenRead], but the file's reads come from the device if the file system has a method OpenUncached.
+func OpenUncached(fsys FS, name string) (File, error) {
+	if u, ok := fsys.(interface {
+		OpenUncached(name string) (File, error)
+	}); ok {
+		return u.OpenUncached(name)
+	}
+	return OpenRead(fsys, name)
+}
+
+// Uncache asks the system to drop a part of a file from its cache, or all of it if size is 0. It may keep pages that reach
+// beyond the part, so only [OpenUncached] ensures that a read comes from the device.
 func Uncache(f File, from, size int64) {
 	if cached, ok := f.(interface{ Uncache(from, size int64) }); ok {
 		cached.Uncache(from, size)

@@ -10,6 +10,8 @@ import (
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/lastrun"
+	"github.com/quorate/quorate/impl/internal/smallfile"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
 )
@@ -70,8 +72,8 @@ func (o *options) adoptFiles(log *slog.Logger) {
 		dirs = Directories(o.file)
 	}
 	for _, dir := range dirs {
-		err := fs.AdoptFiles(dir, ".lock", "incarnation", metaprops.FileName, metaprops.CopyName, metadata.LegacyFile,
-			metadata.LogDir, accessFile, accessCopy, expectedVoterFile)
+		err := fs.AdoptFiles(dir, ".lock", lastrun.IncarnationFile, smallfile.StateFile, metaprops.FileName, metaprops.CopyName,
+			metadata.LegacyFile, metadata.LogDir, accessFile, accessCopy, expectedVoterFile)
 		if err != nil {
 			log.Warn("the directory's owner cannot use the files of this process: run kraftd as that user", "error", err)
 		}
@@ -167,6 +169,9 @@ func dropLog(fsys fs.FS, dir string) error {
 	log := filepath.Join(dir, metadata.LogDir)
 	dropped := log + ".dropped-stray"
 	if err := fs.RemoveAll(fsys, dropped); err != nil {
+		return err
+	}
+	if err := lastrun.Begin(fsys, dir); err != nil {
 		return err
 	}
 	if err := fsys.Rename(log, dropped); err != nil && !errors.Is(err, fs.ErrNotExist) {

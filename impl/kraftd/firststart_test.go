@@ -66,7 +66,7 @@ func TestDropLogInterrupted(t *testing.T) {
 			require.Equal(t, fs.Exists(disk, log+"/a"), fs.Exists(disk, log+"/b"), "after operation %d", after)
 			require.NoError(t, dropLog(c.Start().Host.FS, "/data"))
 			left, _ := disk.List("/data")
-			require.Empty(t, left)
+			require.Equal(t, []string{"replica-state"}, left)
 		}
 	})
 }

@@ -7,8 +7,8 @@ import (
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/image"
-	"github.com/quorate/quorate/impl/internal/copies"
 	"github.com/quorate/quorate/impl/internal/digest"
+	"github.com/quorate/quorate/impl/internal/lastrun"
 	"github.com/quorate/quorate/impl/internal/recording"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
@@ -86,7 +86,9 @@ func (o *options) foundOf(local metadata.Local, set metaprops.Set) *event.Found 
 	for _, d := range set.Dirs {
 		f.Dirs = append(f.Dirs, record.MetaOf(d))
 	}
-	f.Repaired = fs.Exists(o.host().FS, filepath.Join(o.node.Dir, copies.KeptDir))
+	if last, err := lastrun.Read(o.host().FS, o.node.Dir); err == nil { // otherwise the node will not start
+		f.Repaired = last.Repaired
+	}
 	f.Legacy = fs.Exists(o.host().FS, filepath.Join(o.node.Dir, metadata.LegacyFile))
 	if id, ok, err := snapshot.Latest(o.host().FS, filepath.Join(o.node.Dir, metadata.LogDir)); ok && err == nil {
 		f.Snapshot = id.End

@@ -3,6 +3,7 @@ package log
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"path"
 	"slices"
 
@@ -11,10 +12,6 @@ import (
 )
 
 // This file compares the files of an open log with what it has written. Damage found here does not make the log fail.
-
-// cachedTail is the number of bytes at the end of a segment that Check leaves in the kernel's cache, since an append would
-// otherwise have to read its page from the disk.
-const cachedTail = 64 << 10
 
 // Check is like [Log.Read] up to the end of the log, but reads from the disk instead of any cache. It returns a
 // [*CorruptError] for damage, after which the log remains usable.
@@ -25,10 +22,17 @@ func (l *Log) Check(span *Span, from int64, maxBytes int) error {
 	if err != nil || at.size == 0 {
 		return err
 	}
-	if size := min(int64(at.size), at.segmentSize-cachedTail-at.pos); size > 0 {
-		fs.Uncache(at.seg.file, at.pos, size)
+	file, err := fs.OpenUncached(l.fsys, at.seg.name)
+	if errors.Is(err, fs.ErrNotExist) || fs.IsUnreadable(err) {
+		return fmt.Errorf("%w: %w", &CorruptError{File: at.seg.name, Offset: at.seg.base, Reason: "the segment cannot be opened"}, err)
+	} else if err != nil {
+		return err
 	}
-	return at.read(span)
+	defer file.Close()
+	if err = at.read(span, file); err != nil {
+		fs.Uncache(at.seg.file, 0, 0) // or the repair would see the cached content, and find no damage
+	}
+	return err
 }
 
 // CheckNames returns a [*CorruptError] if a segment is missing from the directory. The log could still read it, until it is

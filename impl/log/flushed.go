@@ -2,6 +2,8 @@ package log
 
 import (
 	"errors"
+	"path"
+	"strings"
 
 	"github.com/quorate/quorate/impl/fs"
 )
@@ -50,4 +52,33 @@ func ReadMarks(fsys fs.FS, dir string) (Marks, error) {
 func ReadFlushed(fsys fs.FS, dir string) (int64, error) {
 	m, err := ReadMarks(fsys, dir)
 	return m.flushed, err
+}
+
+// ResetMarks makes the small files of a closed log agree with its repaired segments, which must be durable and hold the offsets
+// from start to end. epoch is that of the record before start. It deletes the files that [Open] derives from the batches.
+func ResetMarks(fsys fs.FS, dir string, start int64, epoch int32, end int64) error {
+	names, err := fsys.List(dir)
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		isIndex := strings.HasSuffix(name, indexSuffix) || strings.HasSuffix(name, timeIndexSuffix)
+		if isIndex || name == epochFile || name == metadataFile || name == startFile && start == 0 {
+			if err := fsys.Remove(path.Join(dir, name)); err != nil {
+				return err
+			}
+		}
+	}
+	l := &Log{fsys: fsys, dir: dir}
+	err = l.readStart()
+	if err != nil && !errors.As(err, new(*CorruptError)) && !fs.IsUnreadable(err) {
+		return err
+	}
+	keepsStart := err == nil && l.start.offset == start && !l.start.reset // and with that, its digest
+	if !keepsStart {
+		if err := l.writeStart(logStart{offset: start, epoch: epoch, digest: StartDigest(start, epoch)}); err != nil {
+			return err
+		}
+	}
+	return fs.WriteFile(fsys, path.Join(dir, pointFile), renderPoint(end))
 }

@@ -176,7 +176,7 @@ func (l *Log) openMetadata(create bool) error {
 		return err
 	}
 	if strings.TrimRight(string(have), "\r\n") != want {
-		return &CorruptError{File: name, Offset: -1, Reason: fmt.Sprintf("%q is not %q", have, want)}
+		return &CorruptError{File: name, Offset: -1, Reason: fmt.Sprintf("its %d bytes are not %q", len(have), want)}
 	}
 	return nil
 }
@@ -193,7 +193,7 @@ func (l *Log) readPoint() error {
 	}
 	offset, ok := parsePoint(b)
 	if !ok {
-		return &CorruptError{File: l.point.name, Offset: -1, Reason: fmt.Sprintf("%q is not a valid offset with a checksum", b)}
+		return &CorruptError{File: l.point.name, Offset: -1, Reason: fmt.Sprintf("its %d bytes are not a valid offset with a checksum", len(b))}
 	}
 	l.point.offset = offset
 	return nil

@@ -35,7 +35,7 @@ func (l *Log) Read(span *Span, from int64, maxBytes int, upTo int64) error {
 	if err != nil || at.size == 0 {
 		return err
 	}
-	if err := at.read(span); err != nil { // without l.mu, so that appends do not wait for the disk
+	if err := at.read(span, at.seg.file); err != nil { // without l.mu, so that appends do not wait for the disk
 		span.Bytes, span.Runs = span.Bytes[:0], span.Runs[:0] // never served
 		return l.fail("read", err)
 	}
@@ -48,8 +48,6 @@ type extent struct {
 	pos    int64
 	size   int
 	epochs []EpochStart
-
-	segmentSize int64
 }
 
 // locate sets the offsets of a span, and returns what must be read from a file for it, if anything. With
@@ -86,14 +84,14 @@ func (l *Log) locate(span *Span, from int64, maxBytes int, upTo int64, useTail b
 		return extent{}, nil
 	}
 	// Appends only add epochs after those that have records, so the list need not be copied.
-	return extent{seg, pos, int(size), l.epochsFrom(span.Base), seg.size}, nil
+	return extent{seg, pos, int(size), l.epochsFrom(span.Base)}, nil
 }
 
 // read reads the batches into a span that has their offsets, and validates them.
-func (e extent) read(span *Span) error {
+func (e extent) read(span *Span, file io.ReaderAt) error {
 	seg, pos, n, epochs := e.seg, e.pos, e.size, e.epochs
 	span.Bytes = slices.Grow(span.Bytes, n)[:n]
-	if got, err := seg.file.ReadAt(span.Bytes, pos); got < n && (errors.Is(err, io.EOF) || fs.IsUnreadable(err)) {
+	if got, err := file.ReadAt(span.Bytes, pos); got < n && (errors.Is(err, io.EOF) || fs.IsUnreadable(err)) {
 		corrupt := &CorruptError{File: seg.name, Pos: pos + int64(got), Offset: span.Base, Reason: "the batches cannot be read"}
 		return fmt.Errorf("%w: %w", corrupt, err)
 	} else if got < n {

@@ -148,6 +148,18 @@ func IsLostWrite(segment fs.File, from, to, end int64) bool {
 	return readFull(segment, b, from) == nil && lostSector(b, int(to-from), from, end)
 }
 
+// IsTornTail reports whether a crash explains the bad bytes of a segment from a file position to its end, provided that they
+// were not flushed. The batch before them ends at the offset end.
+func IsTornTail(segment fs.File, from, size, end int64) bool {
+	rest := make([]byte, min(size-from, MaxBatchBytes+lengthOverhead))
+	if readFull(segment, rest, from) != nil {
+		return false
+	}
+	b, reason, _ := parse(rest)
+	hasWrongEpoch := reason == "" && b.Base == end
+	return !hasWrongEpoch && !isWhole(rest, from, end)
+}
+
 // lostSector reports whether an unwritten sector explains the n bad bytes between the end of the log and a later
 // valid batch. The log ends at file position pos and offset end, and b holds the file from pos on. Sectors are
 // written atomically, so a sector that was never written reads as all zeros or all padding where the log must have

@@ -63,7 +63,7 @@ func (l *Log) readStart() error {
 	}
 	var ok bool
 	if l.start, ok = parseStart(b); !ok {
-		return &CorruptError{File: name, Offset: -1, Reason: fmt.Sprintf("%q is not a valid log start with a checksum", b)}
+		return &CorruptError{File: name, Offset: -1, Reason: fmt.Sprintf("its %d bytes are not a valid log start with a checksum", len(b))}
 	}
 	return nil
 }

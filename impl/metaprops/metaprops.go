@@ -46,7 +46,7 @@ func (d DirectoryID) String() string {
 func ParseDirectoryID(s string) (DirectoryID, error) {
 	b, err := base64.RawURLEncoding.Strict().DecodeString(s)
 	if err != nil || len(b) != len(DirectoryID{}) {
-		return DirectoryID{}, fmt.Errorf("%q is not 16 bytes in base64url", s)
+		return DirectoryID{}, fmt.Errorf("%.40q is not 16 bytes in base64url", s)
 	}
 	if id := DirectoryID(b); !id.reserved() {
 		return id, nil
@@ -112,7 +112,7 @@ func Decode(content []byte) (Properties, error) {
 	p := Properties{NodeID: NoNode}
 	if v, ok := values[keyVersion]; ok {
 		if p.Version, err = strconv.Atoi(v); err != nil || p.Version < 0 || p.Version > 2 {
-			return Properties{}, fmt.Errorf("version %q is not 0, 1 or 2", v)
+			return Properties{}, fmt.Errorf("version %.80q is not 0, 1 or 2", v)
 		}
 	}
 	key := keyNode
@@ -122,7 +122,7 @@ func Decode(content []byte) (Properties, error) {
 	if v, ok := values[key]; ok {
 		n, err := strconv.ParseInt(v, 10, 32)
 		if err != nil || n < 0 {
-			return Properties{}, fmt.Errorf("%s %q is not from 0 to %d", key, v, math.MaxInt32)
+			return Properties{}, fmt.Errorf("%s %.20q is not from 0 to %d", key, v, math.MaxInt32)
 		}
 		p.NodeID = int32(n)
 	} else if p.Version > 0 {

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/lastrun"
 	"github.com/quorate/quorate/impl/internal/recording"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/node/internal/dial"
@@ -187,7 +188,7 @@ type Config struct {
 	// ShortageTimeout, if not 0, is how long an operation on a file is repeated while descriptors or space are short, before
 	// it stops the node. Background work that nothing waits for is then retried without a limit.
 	ShortageTimeout time.Duration
-	// Repair makes the node keep second copies of its small files, restore those files, and serve its log to damaged peers.
+	// Repair makes the node keep a second copy of meta.properties, restore its small files, and serve its log to damaged peers.
 	// If it finds other damage, it stops with [ErrDamaged] and leaves a Listener with deadlines open. The caller must then
 	// call Heal of package recovery, and start a new node. It should also call Heal before the first one.
 	Repair bool
@@ -196,7 +197,7 @@ type Config struct {
 }
 
 // logDir is the name of the directory of the log, as in Kafka.
-const logDir = "__cluster_metadata-0"
+const logDir = lastrun.LogDir
 
 // System returns the host on which the node runs, with FS in effect.
 func (c *Config) System() *host.Host {

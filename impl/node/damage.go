@@ -4,6 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
+	"path"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
@@ -56,12 +59,18 @@ func (n *Node) repairCause() error {
 	cause, found := n.group.Err(), n.damage.Load()
 	switch {
 	case !n.cfg.Repair || n.server == nil: // the latter if Start has failed
-	case isCorrupt(cause):
+	case isCorrupt(cause), n.missesLogFile(cause):
 		return cause
 	case cause == nil && found != nil && n.loop.Resigned():
 		return *found
 	}
 	return nil
+}
+
+// missesLogFile reports whether an operation has failed because the log directory, or a file in it, is gone.
+func (n *Node) missesLogFile(err error) bool {
+	var failed *os.PathError
+	return errors.Is(err, fs.ErrNotExist) && errors.As(err, &failed) && strings.HasPrefix(failed.Path, n.logDir())
 }
 
 // NeedsRepair reports whether the node has begun to stop because of damage. Unless it then fails to close its files,
@@ -92,6 +101,9 @@ func (a *applier) salvage() error {
 		return ErrStopped // the directory may be unlocked already
 	}
 	n.recordCall(calls.Event{Action: calls.Snapshot, End: int64(id.End), Epoch: a.epoch, State: a.stateDigest()})
+	if err := n.restoreLogDir(); err != nil {
+		return err
+	}
 	controls := driver.SnapshotControls(n.loop.FinalVoterSetAt(id.End))
 	w, err := snapshot.Replace(n.fsys, n.logDir(), stored(id), a.timestamp, controls...)
 	if err != nil {
@@ -104,6 +116,14 @@ func (a *applier) salvage() error {
 		return errors.Join(err, w.Abort())
 	}
 	return nil
+}
+
+// restoreLogDir creates the log directory if only that is gone, and not the node's whole volume.
+func (n *Node) restoreLogDir() error {
+	if fs.Exists(n.fsys, n.logDir()) || !fs.Exists(n.fsys, path.Join(n.cfg.Dir, incarnationFile)) {
+		return nil
+	}
+	return fs.MkdirAll(n.fsys, n.logDir())
 }
 
 // untilClosed is a snapshot writer that fails once the user closes the node.

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"math"
@@ -8,13 +9,13 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/lastrun"
 	"github.com/quorate/quorate/impl/internal/smallfile"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/internal/shared/host"
 )
 
-// incarnationFile holds the number of the last incarnation, in decimal.
-const incarnationFile = "incarnation"
+const incarnationFile = lastrun.IncarnationFile
 
 // lockDir creates and locks a replica's directory.
 func lockDir(h *host.Host, dir string) (unlock func(), err error) {
@@ -27,7 +28,26 @@ func lockDir(h *host.Host, dir string) (unlock func(), err error) {
 	return unlock, nil
 }
 
-// nextIncarnation durably allocates the next incarnation number. It must be called before anything is sent, because
+// checkLastRun refuses a directory that has lost its vote, and completes an interrupted write of the election state. It does
+// so with or without [Config].Repair. The result checks the end of the log.
+func checkLastRun(fsys fs.FS, dir string) (*lastrun.Run, error) {
+	last, err := lastrun.Read(fsys, dir)
+	switch {
+	case err != nil:
+		return nil, err
+	case !last.HasRun():
+		return last, nil
+	case last.Election == nil:
+		return nil, fmt.Errorf("%w: replace the disk while a majority is healthy (docs/recovery.md)", last.CheckVote())
+	case last.FileProblem() != nil:
+		return nil, fmt.Errorf("%w: a repair would restore it from %s (docs/repair.md)", last.FileProblem(), smallfile.StateFile)
+	case !bytes.Equal(last.File, last.Election):
+		return last, smallfile.Replace(fsys, last.ElectionFile(), last.Election)
+	}
+	return last, nil
+}
+
+// nextIncarnation returns the next incarnation number. It must be stored before anything is sent, because
 // connection names include the number. The number is durable before this program creates a log, so a directory with
 // such a log but no number is incomplete. A log that only Kafka has used has no number, and starts at 1.
 func nextIncarnation(fsys fs.FS, dir string) (int32, error) {
@@ -55,5 +75,19 @@ func nextIncarnation(fsys fs.FS, dir string) (int32, error) {
 	if last >= math.MaxInt32 {
 		return 0, fmt.Errorf("%s: no incarnation numbers are left", name)
 	}
-	return int32(next), fs.WriteFile(fsys, name, smallfile.Number(next))
+	return int32(next), nil
+}
+
+// beginIncarnation stores the node's incarnation number, if its log has the end that it should have. A start that is refused
+// thus leaves the evidence of the last run as it is.
+func (n *Node) beginIncarnation(last *lastrun.Run, tail log.Recovered) error {
+	if err := last.CheckEnd(tail); err != nil {
+		return err
+	}
+	if last.IsFirstStart() {
+		if err := lastrun.Begin(n.fsys, n.cfg.Dir); err != nil {
+			return err
+		}
+	}
+	return fs.WriteFile(n.fsys, path.Join(n.cfg.Dir, incarnationFile), smallfile.Number(int64(n.incarnation)))
 }

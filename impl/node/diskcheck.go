@@ -93,16 +93,12 @@ func (n *Node) warnAboutLog() {
 		n.group.Log().Warn("the voter set comes from the log, so the configured voters (controller.quorum.voters) have no effect",
 			"node", own, "voters", driver.IDs(ids), "configured", driver.IDs(n.cfg.voterIDs()))
 	}
-	disk := n.storage.Disk()
-	gone := n.incarnation > 1 && !disk.HasElection
-	if _, is := set.Find(n.cfg.ID); !is || disk.LogEnd > 0 || len(set.Voters) < 2 && !gone {
+	_, isVoter := set.Find(n.cfg.ID)
+	if !isVoter || n.storage.Disk().LogEnd > 0 || len(set.Voters) < 2 || n.hasFloor() {
 		return
 	}
-	what := "this voter starts with an empty log, which is normal in a new quorum"
-	if gone {
-		what = "this voter has run before, but its log is gone"
-	}
-	n.group.Log().Warn(what+": if another voter has records, stop this node unless a majority has them, because empty voters can elect a leader that lacks them",
+	n.group.Log().Warn("this voter starts with an empty log, which is normal in a new quorum: "+
+		"if another voter has records, stop this node unless a majority has them, because empty voters can elect a leader that lacks them",
 		"node", own, "dir", n.logDir(), "voters", len(set.Voters))
 }
 

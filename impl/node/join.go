@@ -125,7 +125,7 @@ func (n *Node) sendVoterChanges(due func() (kmsg.Request, core.ReplicaID, error)
 func (n *Node) dueChange() (kmsg.Request, core.ReplicaID, error) {
 	s := n.State()
 	set := s.VoterSet
-	if s.Role != core.Follower || !set.Dynamic() || n.ClusterID() == "" {
+	if s.Role != core.Follower || !set.Dynamic() || n.ClusterID() == "" || n.hasFloor() { // a floor means an outdated set
 		return nil, 0, nil
 	}
 	own, err := n.ownVoter()

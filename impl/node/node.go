@@ -35,7 +35,7 @@ type Node struct {
 	listener    net.Listener
 	listeners   []openListener // of Config.Listeners
 	clients     net.Listener   // nil: none
-	repaired    bool           // the directory was repaired before the start
+	properties  []byte         // the last intact meta.properties; owned by the background check after the start
 	values      *Values        // the default machine, if Config.Machine is nil
 
 	group     *lifecycle.Group
@@ -59,7 +59,7 @@ type Node struct {
 	damage         atomic.Pointer[error] // what the last check has found
 	checks         atomic.Uint64         // the checks that have found nothing
 	restored       atomic.Uint64         // the small files that were restored
-	refreshing     atomic.Bool           // a snapshot is being taken and completed for a damaged peer
+	refreshing     atomic.Bool           // a snapshot is being taken for a damaged peer
 	removed        atomic.Bool           // this process has seen its removal from the voter set
 	votesAt        *core.Offset          // offset of the latest voter set, if this node is in it; owned by the loop
 	loggedVoters   string                // the voters in the last log message; owned by the loop

@@ -488,9 +488,12 @@ func TestQuorumStateIsMissing(t *testing.T) {
 	c.kill(0)
 	cfg := c.config(0)
 	require.NoError(t, os.Remove(filepath.Join(cfg.Dir, logDir, quorumstate.FileName)))
+	_, err := Start(cfg)
+	require.ErrorContains(t, err, "quorum-state is missing: a repair would restore it")
+	require.NoError(t, os.Remove(filepath.Join(cfg.Dir, "replica-state")))
 	for range 2 { // a failed start must not make the next one succeed
 		_, err := Start(cfg)
 		require.ErrorContains(t, err, cfg.Dir)
-		require.ErrorContains(t, err, "quorum-state is missing, but the log ends at 2: the vote and the epoch are lost")
+		require.ErrorContains(t, err, "quorum-state is missing, although the node has run before: the vote and the epoch are lost")
 	}
 }

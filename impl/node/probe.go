@@ -195,7 +195,7 @@ func (n *Node) probePeer(ctx context.Context, p *leaderless.Peer) error {
 	}
 	t := &q.Topics[0].Partitions[0]
 	t.UnknownTags.Each(func(tag uint32, cause []byte) {
-		if standsBy := tag == wire.CauseTag && string(cause) == CauseDamage && t.LeaderEpoch <= 0; standsBy {
+		if tag == wire.CauseTag && string(cause) == CauseDamage && (t.LeaderEpoch <= 0 || t.LeaderID < 0) { // it stands by, or has a floor
 			p.Trouble = leaderless.Damaged
 		}
 	})

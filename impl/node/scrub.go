@@ -3,13 +3,13 @@ package node
 import (
 	"context"
 	"errors"
+	"fmt"
 	"path"
 	"slices"
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
-	"github.com/quorate/quorate/impl/internal/copies"
 	"github.com/quorate/quorate/impl/internal/smallfile"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metaprops"
@@ -49,6 +49,8 @@ func (n *Node) scrub() {
 			n.group.Log().Warn("cannot check the node's files, and will retry", "node", int(n.cfg.ID), "error", err)
 		case n.cfg.Repair && n.damage.Load() != nil: // found elsewhere, and the node is stopping for the repair
 			return
+		case n.hasFloor(): // the node stays impaired
+			n.checks.Add(1)
 		default:
 			n.impair(CauseDamage, "")
 			n.checks.Add(1)
@@ -68,6 +70,11 @@ func (n *Node) checkSent(id core.SnapshotID) {
 
 // checkFiles reads all files of the node once.
 func (n *Node) checkFiles(ctx context.Context) error {
+	hadAllRecords := !n.hasFloor()
+	// This comes first, so that no file is restored to a mount point whose volume is gone.
+	if err := n.storage.Log().CheckNames(); err != nil {
+		return err
+	}
 	var unrestored error
 	if n.cfg.Repair {
 		unrestored = n.restoreSmallFiles()
@@ -78,10 +85,26 @@ func (n *Node) checkFiles(ctx context.Context) error {
 	if err := n.checkSnapshots(ctx); err != nil {
 		return err
 	}
-	if unrestored != nil || !n.repaired {
+	if unrestored != nil || !hadAllRecords {
 		return unrestored
 	}
-	return fs.RemoveAll(n.fsys, path.Join(n.cfg.Dir, copies.KeptDir))
+	return n.removeDamagedFiles()
+}
+
+// notePropertiesFile keeps the content of meta.properties, in case the file and its copy are both lost.
+func (n *Node) notePropertiesFile() {
+	if content, err := smallfile.Read(n.fsys, path.Join(n.cfg.Dir, metaprops.CopyName)); err == nil {
+		n.properties = content
+	}
+}
+
+// restorePropertiesCopy writes the second copy of meta.properties again, if it is missing or damaged.
+func (n *Node) restorePropertiesCopy() (restored bool, err error) {
+	n.notePropertiesFile()
+	if n.properties == nil {
+		return false, nil
+	}
+	return smallfile.Restore(n.fsys, path.Join(n.cfg.Dir, metaprops.CopyName), smallfile.Seal(n.properties))
 }
 
 // restoreSmallFiles writes the small files again if they differ from what the node knows.
@@ -94,6 +117,8 @@ func (n *Node) restoreSmallFiles() error {
 	}
 	done, failed := smallfile.Restore(n.fsys, path.Join(n.cfg.Dir, incarnationFile), smallfile.Number(int64(n.incarnation)))
 	note(incarnationFile, done, failed)
+	done, failed = n.restorePropertiesCopy()
+	note(metaprops.CopyName, done, failed)
 	// An operator may correct the cluster id before a restart, so only the next start decides about that.
 	done, failed = metaprops.Restore(n.fsys, n.cfg.Dir, func(string) bool { return true })
 	note(metaprops.FileName, done, failed)
@@ -108,9 +133,6 @@ func (n *Node) restoreSmallFiles() error {
 // checkLog reads the log up to its present end.
 func (n *Node) checkLog(ctx context.Context) error {
 	l := n.storage.Log()
-	if err := l.CheckNames(); err != nil {
-		return err
-	}
 	var span log.Span
 	for from, end := int64(0), l.EndOffset(); from < end && ctx.Err() == nil; from = span.End {
 		from = max(from, l.StartOffset())
@@ -148,6 +170,17 @@ func (n *Node) checkSnapshots(ctx context.Context) error {
 }
 
 func (n *Node) checkSnapshot(ctx context.Context, id snapshot.ID) error {
+	err := n.readSnapshot(ctx, id)
+	if fs.IsUnreadable(err) && !isCorrupt(err) {
+		err = fmt.Errorf("%w: %w", &snapshot.CorruptError{File: path.Join(n.logDir(), id.FileName()), Reason: "the file cannot be read"}, err)
+	}
+	if isCorrupt(err) {
+		n.uncache(id)
+	}
+	return err
+}
+
+func (n *Node) readSnapshot(ctx context.Context, id snapshot.ID) error {
 	r, err := snapshot.Open(pacedFS{n.fsys, ctx}, n.logDir(), id)
 	if errors.Is(err, fs.ErrNotExist) {
 		held := false
@@ -161,6 +194,14 @@ func (n *Node) checkSnapshot(ctx context.Context, id snapshot.ID) error {
 	}
 	defer r.Close()
 	return r.VerifyChecksums()
+}
+
+// uncache drops a snapshot from the cache. Otherwise a repair would see the cached content, and find no damage.
+func (n *Node) uncache(id snapshot.ID) {
+	if f, err := fs.OpenRead(n.fsys, path.Join(n.logDir(), id.FileName())); err == nil {
+		fs.Uncache(f, 0, 0)
+		f.Close()
+	}
 }
 
 func (n *Node) missingSnapshot(id snapshot.ID) error {
@@ -182,7 +223,7 @@ type pacedFS struct {
 }
 
 func (p pacedFS) OpenRead(name string) (fs.File, error) {
-	f, err := fs.OpenRead(p.FS, name)
+	f, err := fs.OpenUncached(p.FS, name)
 	if err != nil {
 		return nil, err
 	}
@@ -199,6 +240,5 @@ func (f pacedFile) ReadAt(b []byte, at int64) (int, error) {
 		return 0, err
 	}
 	defer pace(f.ctx, len(b))
-	fs.Uncache(f.File, at, int64(len(b)))
 	return f.File.ReadAt(b, at)
 }

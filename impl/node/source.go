@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/impl/snapshot"
 )
 
-// source serves a running node's log and snapshots to a damaged peer, in any role. It implements [copies.Source].
+// source serves a running node's log to a damaged peer, in any role. It implements [copies.Source].
 type source struct{ n *Node }
 
 func (s source) Report(ctx context.Context) (copies.Report, error) {
@@ -18,9 +18,13 @@ func (s source) Report(ctx context.Context) (copies.Report, error) {
 	var state core.State
 	var voters *core.VoterSet
 	var epochs []log.EpochStart
+	var stands bool
 	// The loop's own state is never older than a message that it has sent.
 	err := n.loop.AskWithin(ctx, func(r *core.Replica) {
 		state, voters, epochs = r.State(), r.VoterSet(), n.storage.Log().Epochs()
+		self, listed := voters.Find(n.cfg.ID)
+		isSelf := self.Key.Directory == n.cfg.Directory || self.Key.Directory == core.DirectoryID{}
+		stands = listed && isSelf && state.Floor == core.Position{}
 	})
 	if err != nil {
 		return copies.Report{}, err
@@ -28,7 +32,7 @@ func (s source) Report(ctx context.Context) (copies.Report, error) {
 	report := copies.Report{
 		Key: core.ReplicaKey{ID: n.cfg.ID, Directory: n.cfg.Directory}, Running: true, Leads: state.Role == core.Leader,
 		Epoch: int32(state.Epoch), Least: copies.Position{End: int64(state.LogEnd), Epoch: int32(state.LastEpoch)},
-		Addresses: []string{n.addresses.Addr(state.Leader)},
+		Observes: !stands, Voters: len(voters.Voters), Addresses: []string{n.addresses.Addr(state.Leader)},
 	}
 	for _, v := range voters.Voters {
 		report.Addresses = append(report.Addresses, n.addresses.Likeliest(v.Key.ID))
@@ -42,7 +46,7 @@ func (s source) Report(ctx context.Context) (copies.Report, error) {
 			report.Spans = append(report.Spans, span)
 		}
 	}
-	if report.Refreshing = n.refreshing.Load(); state.Snapshot != core.NoSnapshot && !report.Refreshing {
+	if state.Snapshot != core.NoSnapshot {
 		report.Snapshots = []snapshot.ID{stored(state.Snapshot)}
 	}
 	return report, nil
@@ -57,18 +61,6 @@ func (s source) Batches(_ context.Context, from int64) ([]byte, error) {
 	return span.Bytes, err
 }
 
-func (s source) Chunk(_ context.Context, id snapshot.ID, position int64) ([]byte, error) {
-	if position == 0 {
-		s.n.loop.NoteSending(core.SnapshotID{End: core.Offset(id.End), Epoch: core.Epoch(id.Epoch)})
-	}
-	r, err := snapshot.Open(s.n.fsys, s.n.logDir(), id)
-	if err != nil {
-		return nil, err
-	}
-	defer r.Close()
-	return copies.ReadChunk(r, position)
-}
-
 func (s source) Refresh(context.Context) error {
 	n := s.n
 	if n.cfg.CompleteSnapshot == nil {
@@ -80,7 +72,7 @@ func (s source) Refresh(context.Context) error {
 	return nil
 }
 
-// refreshSnapshot takes a snapshot, and completes it.
+// refreshSnapshot takes a snapshot for a damaged peer.
 func (c *completer) refreshSnapshot() error {
 	n := c.n
 	defer n.refreshing.Store(false)
@@ -94,8 +86,6 @@ func (c *completer) refreshSnapshot() error {
 		n.damage.Store(&cause)
 		n.loop.Resign()
 		return nil
-	} else if err != nil {
-		return err
 	}
-	return c.complete(n.loop.State().Snapshot)
+	return err
 }

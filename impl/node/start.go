@@ -5,15 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"path"
 	"time"
 
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
-	"github.com/quorate/quorate/impl/fs"
-	"github.com/quorate/quorate/impl/internal/copies"
 	"github.com/quorate/quorate/impl/leaderless"
+	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node/internal/disk"
 	"github.com/quorate/quorate/impl/node/internal/lifecycle"
@@ -57,6 +55,9 @@ func Start(cfg Config) (*Node, error) {
 	}, n.group, n.loop)
 	n.warnAboutLog()
 	n.loop.Init()
+	if n.hasFloor() {
+		n.reportFloor()
+	}
 	set := n.loop.State().VoterSet
 	if _, votes := set.Find(cfg.ID); votes {
 		if even := leaderless.Even(len(set.Voters)); even != "" {
@@ -117,13 +118,18 @@ func (n *Node) open() (err error) {
 	if err := snapshot.RemoveUnfinished(fsys, n.logDir()); err != nil { // they may have filled the disk
 		return err
 	}
+	last, err := checkLastRun(fsys, n.cfg.Dir)
+	if err != nil {
+		return err
+	}
 	if n.incarnation, err = nextIncarnation(fsys, n.cfg.Dir); err != nil {
 		return err
 	}
 	n.coreCfg = n.cfg.core(n.incarnation)
 	n.storage, err = driver.Open(fsys, n.logDir(), driver.Config{
 		Core: n.coreCfg, Log: n.cfg.Log, QuorumState: n.cfg.quorumState(), Incarnation: n.incarnation,
-		SecondCopy: n.cfg.Repair,
+		SecondCopy: true, SecondCopyDir: n.cfg.Dir, Repaired: last.Repaired,
+		CheckEnd: func(tail log.Recovered) error { return n.beginIncarnation(last, tail) },
 	})
 	if err != nil {
 		return err
@@ -132,7 +138,7 @@ func (n *Node) open() (err error) {
 		if _, err := metaprops.SaveCopy(fsys, n.cfg.Dir, n.cfg.ClusterID); err != nil {
 			return err
 		}
-		n.repaired = fs.Exists(fsys, path.Join(n.cfg.Dir, copies.KeptDir))
+		n.notePropertiesFile()
 	}
 	if cut := n.storage.Recovered(); cut.CutBytes > 0 {
 		n.group.Log().Warn("cut a torn tail off the log", "node", n.cfg.ID, "file", cut.File, "byte", cut.Pos, "bytes", cut.CutBytes, "end", cut.End, "reason", cut.Reason)
@@ -167,7 +173,7 @@ func (n *Node) open() (err error) {
 		Core: n.coreCfg, Incarnation: n.incarnation, Start: n.start, Driver: n.storage, Dir: n.cfg.Dir, LogDir: n.logDir(),
 		Codec: n.codec, Dialer: &n.dialer, Addresses: &n.addresses, Recorder: n.recorder, Discover: n.cfg.Discover,
 		UseVoters: n.useVoters, CheckVoter: n.probeVoter, PrepareSnapshot: n.prepareSnapshot,
-		Incomplete: n.completer.wanted, Repaired: n.repaired, RetryCheckpoints: n.cfg.ShortageTimeout > 0,
+		Incomplete: n.completer.wanted, Repaired: last.Repaired, RetryCheckpoints: n.cfg.ShortageTimeout > 0,
 	}
 	if observer := n.cfg.Observer; observer != nil {
 		cfg.Stepped = func(began, ended time.Time) { observer.Stepped(began, ended, n.State()) }
@@ -186,7 +192,10 @@ func (n *Node) run() {
 	}
 	unclosed := n.loop.Close()
 	if damage != nil && n.repairCanFollow(unclosed) {
-		unclosed = nil
+		unclosed = n.storage.NoteStopped()
+		if n.repairCanFollow(unclosed) {
+			unclosed = nil
+		}
 	}
 	if err := cmp.Or(unclosed, stuck); err != nil {
 		if cause := n.group.Err(); cause != nil {

@@ -20,6 +20,7 @@ type file0 struct {
 	VotedID       int32    `json:"votedId"`
 	AppliedOffset int64    `json:"appliedOffset"`
 	CurrentVoters []voter0 `json:"currentVoters"`
+	Floor         Floor    `json:"floor,omitzero"`
 	DataVersion   int16    `json:"data_version"`
 }
 
@@ -33,17 +34,29 @@ type file1 struct {
 	LeaderEpoch      int32  `json:"leaderEpoch"`
 	VotedID          int32  `json:"votedId"`
 	VotedDirectoryID string `json:"votedDirectoryId"`
+	Floor            Floor  `json:"floor,omitzero"`
 	DataVersion      int16  `json:"data_version"`
 }
+
+// withFloor is added to the data_version of a file with a floor. Kafka and earlier releases would ignore the floor, but refuse
+// a version that they do not know (FileQuorumStateStore.readStateFromFile).
+const withFloor = 100
 
 // Encode returns the content of the file. Version 0 omits the voted directory id, and version 1 omits the voters.
 func Encode(e Election, version int16, voters []int32) ([]byte, error) {
 	if err := e.check(); err != nil {
 		return nil, err
 	}
+	dataVersion := version
+	if e.Floor != (Floor{}) {
+		dataVersion += withFloor
+	}
 	switch version {
 	case 0:
-		f := file0{LeaderID: e.Leader, LeaderEpoch: e.Epoch, VotedID: e.Voted, CurrentVoters: []voter0{}}
+		f := file0{
+			LeaderID: e.Leader, LeaderEpoch: e.Epoch, VotedID: e.Voted, CurrentVoters: []voter0{},
+			Floor: e.Floor, DataVersion: dataVersion,
+		}
 		for _, id := range voters {
 			f.CurrentVoters = append(f.CurrentVoters, voter0{id})
 		}
@@ -54,13 +67,14 @@ func Encode(e Election, version int16, voters []int32) ([]byte, error) {
 			LeaderEpoch:      e.Epoch,
 			VotedID:          e.Voted,
 			VotedDirectoryID: base64.RawURLEncoding.EncodeToString(e.VotedDirectory[:]),
-			DataVersion:      1,
+			Floor:            e.Floor,
+			DataVersion:      dataVersion,
 		})
 	}
 	return nil, fmt.Errorf("data_version %d is not supported", version)
 }
 
-// Decode parses the content of the file and returns its data_version. It requires the same fields as Kafka's reader
+// Decode parses the content of the file and returns its version, 0 or 1. It requires the same fields as Kafka's reader
 // (leaderId, leaderEpoch, votedId, and in version 1 votedDirectoryId), and ignores all others.
 func Decode(content []byte) (Election, int16, error) {
 	d := json.NewDecoder(bytes.NewReader(content))
@@ -76,10 +90,17 @@ func Decode(content []byte) (Election, int16, error) {
 	if err != nil {
 		return Election{}, 0, err
 	}
-	if version != 0 && version != 1 {
+	var e Election
+	switch version {
+	case 0, 1:
+	case withFloor, withFloor + 1:
+		version -= withFloor
+		if e.Floor, err = floor(fields); err != nil {
+			return Election{}, 0, err
+		}
+	default:
 		return Election{}, 0, fmt.Errorf("data_version %d is not supported", version)
 	}
-	var e Election
 	for _, f := range []struct {
 		name string
 		to   *int32
@@ -110,6 +131,19 @@ func number(fields map[string]any, name string, least, most int64) (int64, error
 	return n, nil
 }
 
+func floor(fields map[string]any) (Floor, error) {
+	inner, _ := fields["floor"].(map[string]any) // without it, its fields are missing
+	end, err := number(inner, "offset", 0, math.MaxInt64)
+	if err != nil {
+		return Floor{}, fmt.Errorf("floor: %w", err)
+	}
+	epoch, err := number(inner, "epoch", 0, math.MaxInt32)
+	if err != nil {
+		return Floor{}, fmt.Errorf("floor: %w", err)
+	}
+	return Floor{End: end, Epoch: int32(epoch)}, nil
+}
+
 func directory(fields map[string]any) (id [16]byte, err error) {
 	s, ok := fields["votedDirectoryId"].(string)
 	if !ok {
@@ -117,7 +151,7 @@ func directory(fields map[string]any) (id [16]byte, err error) {
 	}
 	b, err := base64.RawURLEncoding.DecodeString(strings.TrimRight(s, "="))
 	if err != nil || len(b) != len(id) {
-		return id, fmt.Errorf("votedDirectoryId %q is not a uuid in base64", s)
+		return id, fmt.Errorf("votedDirectoryId %.40q is not a uuid in base64", s)
 	}
 	return [16]byte(b), nil
 }

@@ -26,6 +26,14 @@ type Election struct {
 	Voted int32
 	// VotedDirectory is the directory id of the Voted replica, or all zeros if it is unknown.
 	VotedDirectory [16]byte
+	// Floor is set while the replica may lack records that it has acknowledged. Kafka refuses such a file.
+	Floor Floor
+}
+
+// Floor is an upper bound on the end that a log had before it lost records. The zero value means none.
+type Floor struct {
+	End   int64 `json:"offset"`
+	Epoch int32 `json:"epoch"`
 }
 
 // check rejects values that no replica writes (ElectionState.fromQuorumStateData).
@@ -39,6 +47,8 @@ func (e Election) check() error {
 		return fmt.Errorf("leader %d is not a replica id", e.Leader)
 	case e.Voted < None:
 		return fmt.Errorf("vote %d is not a replica id", e.Voted)
+	case e.Floor.End < 0 || e.Floor.Epoch < 0 || e.Floor.Epoch > e.Epoch:
+		return fmt.Errorf("the floor at offset %d of epoch %d is invalid in epoch %d", e.Floor.End, e.Floor.Epoch, e.Epoch)
 	case e.Voted == None && e.VotedDirectory != [16]byte{}:
 		return errors.New("voted directory without a vote")
 	}

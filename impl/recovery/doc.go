@@ -6,10 +6,10 @@
 // [Apply] carries the plan out, and [Undo] brings the original back. [Backup] copies the log of a
 // running node, and [Verify] checks such a copy. [NewSurvey] only compares directories, for a diagnosis.
 //
-// [Heal] is the repair that a node runs by itself, as specified in spec/repair. It restores small files (smallfiles.go),
-// looks for damage (inspect.go), asks the peers (settle.go) and fetches what it lacks (download.go).
+// [Heal] is the repair that a node runs by itself. It restores small files (smallfiles.go), looks for damage (inspect.go) and
+// asks the peers (peers.go). It then mends the log (mend.go), or stores a floor and cuts it (cut.go), both in place (inplace.go).
 //
-// Every operation has the same three stages. It reads all intact batches and snapshots of each copy
+// Every other operation has the same three stages. It reads all intact batches and snapshots of each copy
 // (replica.go), joins them into complete logs (history.go), and writes one of these to a new
 // directory (write.go). Apply then exchanges that directory with the node's (swap.go). No other
 // directory is written to. A plan also examines the partitions next to each log (partitions.go), looks

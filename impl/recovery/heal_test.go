@@ -11,53 +11,7 @@ import (
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/internal/copies"
-	"github.com/quorate/quorate/impl/internal/smallfile"
-	"github.com/quorate/quorate/impl/quorumstate"
 )
-
-// elections returns the states of a replica in the order in which it saves them.
-func elections(t *testing.T) (files [][]byte) {
-	for _, e := range []quorumstate.Election{
-		noVote(2), {Epoch: 2, Leader: -1, Voted: 1}, {Epoch: 3, Leader: -1, Voted: 1}, {Epoch: 3, Leader: 1, Voted: 1},
-		noVote(12), {Epoch: 12, Leader: -1, Voted: 2}, {Epoch: 12, Leader: 2, Voted: -1},
-	} {
-		file, err := quorumstate.Encode(e, 0, []int32{1, 2, 3})
-		require.NoError(t, err)
-		files = append(files, file)
-	}
-	return files
-}
-
-// requireNoSecondVote requires that a replica with the settled file cannot vote against the state that it has acted on.
-func requireNoSecondVote(t *testing.T, acted, file []byte, state *smallfile.State) {
-	content, _ := settleElection(file, state)
-	is, _, err := quorumstate.Decode(content)
-	require.NoError(t, err)
-	was, _, _ := quorumstate.Decode(acted)
-	require.True(t, is == was || precedes(was, is), "%s with %s gives %s", file, state.Election, content)
-}
-
-func TestSettleElection(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow with the race detector")
-	}
-	files := elections(t)
-	for i, saved := range files {
-		crashed, stopped := &smallfile.State{Election: saved}, &smallfile.State{Election: saved, Stopped: &smallfile.LogEnd{Offset: 1}}
-		for bit := range 8 * len(saved) {
-			flipped := bytes.Clone(saved)
-			flipped[bit/8] ^= 1 << (bit % 8)
-			requireNoSecondVote(t, saved, flipped, crashed)
-			content, _ := settleElection(flipped, stopped)
-			require.Equal(t, string(saved), string(content))
-		}
-		for _, earlier := range files[:i] {
-			content, _ := settleElection(earlier, crashed)
-			require.Equal(t, string(saved), string(content), "a crash between the two writes, or a lost write of the file")
-			requireNoSecondVote(t, saved, saved, &smallfile.State{Election: earlier}) // a lost write of the copy
-		}
-	}
-}
 
 func TestMissingRanges(t *testing.T) {
 	type spans = []copies.Span

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/lastrun"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/node"
@@ -39,5 +40,7 @@ func TestHealReportsFaultsOfItsCheck(t *testing.T) {
 	disk, logDir := fs.NewDouble(), path.Join("/data", metadata.LogDir)
 	require.NoError(t, fs.MkdirAll(disk, logDir))
 	h := newHealer(node.Config{}, directory{unflushableDirs{disk}, "/data"}, HealOptions{})
+	h.last = new(lastrun.Run)
+	h.last.Election = []byte("{}")
 	require.ErrorIs(t, h.inspect(), syscall.EIO)
 }

@@ -144,6 +144,24 @@ func (h *history) end() position {
 	return h.batches[len(h.batches)-1].position
 }
 
+// latest returns the last snapshot of a history, or nil.
+func (h *history) latest() *snapshot.Reader {
+	if len(h.snapshots) == 0 {
+		return nil
+	}
+	return h.snapshots[len(h.snapshots)-1]
+}
+
+// startingAt drops the beginning of a history, up to its first snapshot at or above an offset, if it has one.
+func (h *history) startingAt(offset int64) *history {
+	i := slices.IndexFunc(h.snapshots, func(s *snapshot.Reader) bool { return s.ID().End >= offset })
+	if offset <= h.start.end || i < 0 {
+		return h
+	}
+	start := endOf(h.snapshots[i])
+	return &history{snapshots: h.snapshots[i:], start: start, batches: h.batches[find(h.batches, start.end-1)+1:]}
+}
+
 // at returns the end of the batch that holds the record before an offset, within the history's bounds.
 func (h *history) at(end int64) position {
 	if end <= h.start.end {

@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/image"
+	"github.com/quorate/quorate/impl/internal/lastrun"
 	"github.com/quorate/quorate/impl/internal/recording"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metaprops"
@@ -166,15 +168,27 @@ func run(cfg node.Config, o Options, apply bool) (*Plan, error) {
 }
 
 // askNode adds any damage that makes the node itself refuse to open its log, such as a damaged file that is derived
-// from the batches.
+// from the batches, or signs that the log was longer.
 func (p *planner) askNode() {
-	if len(p.own.damage) > 0 || len(p.own.files) == 0 {
+	own := p.own
+	last, err := lastrun.Read(p.dir.fsys, p.dir.path)
+	if err != nil || own.backup || len(own.files) == 0 {
+		return
+	}
+	if stopped := last.Stopped; stopped != nil {
+		own.claimed.end = max(own.claimed.end, stopped.Offset)
+	} else if own.damagedTail || last.LacksRecoveryPoint(own.claimed.end) {
+		p.Warnings = append(p.Warnings, "The node does not know where its log ended. "+
+			"Records that it has acknowledged are lost, unless it is certain that one of the copies has them.")
+	}
+	if len(own.damage) > 0 {
 		return
 	}
 	opened := errors.New("opened")
+	check := func(l *log.Log) error { return cmp.Or(last.CheckEnd(l.Tail()), opened) }
 	var corrupt *log.CorruptError
-	if _, _, err := log.OpenChecked(p.dir.fsys, p.own.logDir, p.node.Log, func(*log.Log) error { return opened }); errors.As(err, &corrupt) {
-		p.own.damaged("%v", corrupt)
+	if _, _, err := log.OpenChecked(p.dir.fsys, own.logDir, p.node.Log, check); errors.As(err, &corrupt) {
+		own.damaged("%v", corrupt)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/log"
@@ -42,9 +43,12 @@ type replica struct {
 	segmentsEnd int64
 	// snapshotVoters are those of the last snapshot whose header is intact.
 	snapshotVoters []log.Voter
-	// unfinished is set if the last segment does not end with a whole batch, and damagedZero if the zero checkpoint is
-	// not intact.
-	unfinished, damagedZero bool
+	// segments are the files that could be opened, and segmentSizes has their lengths by name.
+	segments     []*segment
+	segmentSizes map[string]int64
+	// damagedTail is set if the last segment ends with bytes that no crash explains, and damagedZero if the zero checkpoint
+	// is not intact.
+	damagedTail, damagedZero bool
 	// lastSegment may end with unflushed writes. It is empty if the copy does not record how far it was flushed.
 	lastSegment string
 	damage      []string
@@ -85,6 +89,7 @@ func (b *batch) recovers() bool { return b.opensEpoch() && len(b.control.change.
 // at all; damage is recorded in the result.
 func readReplica(fsys fs.FS, dir string) (*replica, error) {
 	r := &replica{dir: dir, logDir: path.Join(dir, metadata.LogDir), meta: metaprops.Properties{NodeID: metaprops.NoNode}}
+	r.segmentSizes = map[string]int64{}
 	parent := dir
 	names, err := fsys.List(dir)
 	if err != nil {
@@ -184,6 +189,12 @@ func (r *replica) readElection(fsys fs.FS) {
 		r.election, _, err = quorumstate.Decode(b)
 	}
 	r.hasElection = err == nil
+	if floor := r.election.Floor; floor != (quorumstate.Floor{}) {
+		r.damaged("%s has a floor: the node has lost records of epoch %d or before, and has not fetched them again", name, floor.Epoch)
+		if r.claimed.epoch = max(r.claimed.epoch, floor.Epoch); core.Offset(floor.End) != core.Beyond {
+			r.claimed.end = max(r.claimed.end, floor.End)
+		}
+	}
 	if err != nil && (!errors.Is(err, fs.ErrNotExist) || r.claimed.end > 0 || len(r.runs) > 0) {
 		r.damaged("%v", fs.About("read", name, err))
 	}
@@ -213,7 +224,7 @@ func (r *replica) readSnapshot(fsys fs.FS, id snapshot.ID) error {
 // intact batch.
 func (r *replica) readSegment(fsys fs.FS, name string, next int64) error {
 	r.claim(position{end: next})
-	r.unfinished, r.segmentsEnd = true, next
+	r.damagedTail, r.segmentsEnd = true, next
 	f, err := fs.OpenRead(fsys, name)
 	if err != nil {
 		return err
@@ -224,6 +235,7 @@ func (r *replica) readSegment(fsys fs.FS, name string, next int64) error {
 		return fs.About("read", name, err)
 	}
 	seg := &segment{f, name}
+	r.segments, r.segmentSizes[path.Base(name)] = append(r.segments, seg), size
 	in := bufio.NewReaderSize(io.NewSectionReader(f, 0, size), int(min(size, 2*log.MaxBatchBytes))+log.HeaderSize)
 	good := int64(0) // the end of the last intact batch
 	for at := int64(0); at < size; {
@@ -251,10 +263,11 @@ func (r *replica) readSegment(fsys fs.FS, name string, next int64) error {
 	if tail := make([]byte, min(size-good, 1<<20)); len(tail) > 0 {
 		if _, err := f.ReadAt(tail, good); err != nil || !log.IsPadding(tail) {
 			r.notes = append(r.notes, fmt.Sprintf("%s: the last %d bytes, after offset %d, are not a whole batch: an unfinished write, or damage", name, size-good, next))
+			r.damagedTail = !log.IsTornTail(f, good, size, next)
 			return nil
 		}
 	}
-	r.unfinished = false
+	r.damagedTail = false
 	return nil
 }
 

@@ -3,7 +3,6 @@ package recovery
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"slices"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"github.com/quorate/quorate/impl/driver"
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/internal/copies"
+	"github.com/quorate/quorate/impl/internal/lastrun"
 	"github.com/quorate/quorate/impl/internal/smallfile"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metadata"
@@ -28,21 +28,23 @@ import (
 
 func (d directory) hasPropertiesCopy() bool { return fs.Exists(d.fsys, d.join(metaprops.CopyName)) }
 
-// exchanging reports whether Heal was interrupted while it exchanged the log directories.
+// The repair of an earlier release wrote a new log directory, and exchanged the two.
+
+// exchanging reports whether such an exchange was interrupted.
 func (d directory) exchanging() bool {
 	text, _ := fs.ReadFile(d.fsys, d.join(metaprops.FileName))
 	_, rest, _ := strings.Cut(string(text), swapMark)
 	return strings.HasPrefix(rest, staged+" "+copies.KeptDir+"\n") || d.betweenRenames()
 }
 
-// betweenRenames reports whether Heal has moved the damaged log away, and not yet the new one into its place.
+// betweenRenames reports whether the damaged log has moved away, and the new one is not yet in its place.
 func (d directory) betweenRenames() bool {
 	names, _ := d.fsys.List(d.path)
 	return !slices.Contains(names, metadata.LogDir) && slices.Contains(names, staged) && slices.Contains(names, copies.KeptDir)
 }
 
-// finishExchange completes an interrupted exchange, even if its mark in meta.properties is damaged.
-func (d directory) finishExchange() error {
+// endExchange completes an interrupted exchange if the log has moved, and otherwise undoes it: the log may be on a mount.
+func (d directory) endExchange() error {
 	if !d.exchanging() {
 		return nil
 	}
@@ -50,8 +52,10 @@ func (d directory) finishExchange() error {
 		if err := d.fsys.Rename(d.join(staged), d.join(metadata.LogDir)); err != nil {
 			return err
 		}
+	} else if err := fs.RemoveAll(d.fsys, d.join(staged)); err != nil {
+		return err
 	}
-	_, err := d.resume(true)
+	_, err := d.resume(true) // it only removes the mark now
 	return err
 }
 
@@ -59,7 +63,7 @@ func (d directory) finishExchange() error {
 // whether the directory is this node's to repair.
 func (h *healer) restoreSmallFiles(ctx context.Context) (usable bool, err error) {
 	d := h.dir
-	if err := d.finishExchange(); err != nil {
+	if err := d.endExchange(); err != nil {
 		return false, err
 	}
 	restored, err := metaprops.Restore(d.fsys, d.path, func(id string) bool { return h.peerHasCluster(ctx, id) })
@@ -80,18 +84,14 @@ func (h *healer) restoreSmallFiles(ctx context.Context) (usable bool, err error)
 		}
 		h.cfg.ClusterID, h.cfg.Directory = meta.ClusterID, core.DirectoryID(meta.Directory)
 	}
-	state, err := smallfile.ReadState(d.fsys, d.join(metadata.LogDir))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, smallfile.ErrDamaged) {
+	if h.last, err = lastrun.Read(d.fsys, d.path); err != nil || !h.last.HasRun() {
 		return false, err
 	}
-	if usable, err := h.restoreIncarnation(state); !usable || err != nil {
+	if usable, err := h.restoreIncarnation(); !usable || err != nil {
 		return false, err
 	}
-	h.marks, _ = log.ReadMarks(d.fsys, d.join(metadata.LogDir)) // inspect reports any error
-	if state != nil && state.Incarnation == h.incarnation && !h.marks.Foreign {
-		if err := h.restoreElection(state); err != nil {
-			return false, err
-		}
+	if err := h.restoreElection(); err != nil {
+		return false, err
 	}
 	return !refusesConfiguration(h.cfg), h.dropDamagedCommitted()
 }
@@ -128,94 +128,41 @@ func (h *healer) peerHasCluster(ctx context.Context, id string) bool {
 	return found.Load()
 }
 
-// restoreIncarnation reads the node's last incarnation, and restores its file from the state, which may be nil. It
-// returns false for a directory that the node refuses as a partial copy.
-func (h *healer) restoreIncarnation(state *smallfile.State) (usable bool, err error) {
-	d := h.dir
-	last, _, err := smallfile.ReadNumber(d.fsys, d.join(incarnationFile))
-	missing, damaged := errors.Is(err, fs.ErrNotExist), errors.Is(err, smallfile.ErrDamaged)
-	switch {
-	case err != nil && !missing && !damaged:
-		return false, err
-	case missing && h.cfg.Properties != "" && !d.hasPropertiesCopy() || err != nil && state == nil:
-		// Only a log that nothing but Kafka has used has no incarnation.
-		return missing && !fs.Exists(d.fsys, d.join(metadata.LogDir, log.PointFile)), nil
-	case state == nil || err == nil && last >= int64(state.Incarnation):
-		h.incarnation = int32(last)
+// restoreIncarnation restores the number of the last incarnation. It returns false for a directory that the node refuses as a
+// partial copy.
+func (h *healer) restoreIncarnation() (usable bool, err error) {
+	last, d := h.last, h.dir
+	if last.FileIncarnation == last.Incarnation {
 		return true, nil
 	}
-	h.incarnation = state.Incarnation
+	isWholeDirectory := d.hasPropertiesCopy() || last.Incarnation > 0 && fs.Exists(d.fsys, d.join(smallfile.StateFile))
+	if !isWholeDirectory {
+		// Only a log that nothing but Kafka has used has no incarnation.
+		return !fs.Exists(d.fsys, d.join(incarnationFile)) && !fs.Exists(d.fsys, d.join(metadata.LogDir, log.PointFile)), nil
+	}
+	last.Incarnation = max(last.Incarnation, 1) // the numbers only tell processes apart, so any will do if both copies are lost
 	h.noteRestored(true, incarnationFile)
-	return true, smallfile.Replace(d.fsys, d.join(incarnationFile), smallfile.Number(int64(state.Incarnation)))
+	return true, smallfile.Replace(d.fsys, d.join(incarnationFile), smallfile.Number(int64(last.Incarnation)))
 }
 
-// restoreElection compares quorum-state with its current second copy, and learns from that how the node stopped.
-func (h *healer) restoreElection(state *smallfile.State) error {
-	name := h.dir.join(metadata.LogDir, quorumstate.FileName)
-	file, err := smallfile.ReadIfIntact(h.dir.fsys, name)
-	if err != nil {
-		return err
-	}
-	content, current := settleElection(file, state)
-	if current {
-		h.stopped, h.crashed = state.Stopped, state.Stopped == nil
-	}
-	if bytes.Equal(content, file) {
+// restoreElection writes quorum-state again from its second copy, if it differs.
+func (h *healer) restoreElection() error {
+	last := h.last
+	if last.Election == nil || bytes.Equal(last.Election, last.File) {
 		return nil
 	}
+	if err := fs.MkdirAll(h.dir.fsys, h.dir.join(metadata.LogDir)); err != nil {
+		return err
+	}
 	h.noteRestored(true, metadata.LogDir, quorumstate.FileName)
-	return smallfile.Replace(h.dir.fsys, name, content)
-}
-
-// settleElection returns the content that quorum-state should have, which never allows a second vote in an epoch. It also
-// reports whether the second copy is the latest that was written.
-func settleElection(file []byte, state *smallfile.State) (content []byte, current bool) {
-	second, version, _ := quorumstate.Decode(state.Election)
-	first, _, invalid := quorumstate.Decode(file)
-	flipped := smallfile.OneBitApart(file, state.Election)
-	switch {
-	case invalid != nil || precedes(first, second):
-		return state.Election, true
-	case !flipped: // the files agree, or another program has written the file
-		return file, first == second
-	case first == second || state.Stopped != nil && state.Stopped.Offset > 0:
-		return state.Election, true
-	}
-	// Either a bit has flipped, or the disk has lost the last write of the copy. A later epoch is safe in both cases.
-	var voters struct{ CurrentVoters []struct{ VoterID int32 } }
-	json.Unmarshal(state.Election, &voters)
-	var ids []int32
-	for _, v := range voters.CurrentVoters {
-		ids = append(ids, v.VoterID)
-	}
-	content, err := quorumstate.Encode(noVote(max(first.Epoch, second.Epoch)+1), version, ids)
-	if err != nil { // no epoch is left
-		return state.Election, true
-	}
-	return content, false
-}
-
-// precedes reports whether a replica can get from one election state to another, different one.
-func precedes(a, b quorumstate.Election) bool {
-	switch none := int32(quorumstate.None); {
-	case a.Epoch != b.Epoch:
-		return a.Epoch < b.Epoch
-	case a.Leader != none:
-		return a.Leader == b.Leader && a.Voted == none && b.Voted != none
-	default:
-		return b.Leader != none || a.Voted == none && b.Voted != none
-	}
+	return smallfile.Replace(h.dir.fsys, last.ElectionFile(), last.Election)
 }
 
 // dropDamagedCommitted deletes the file committed if it is damaged. Its offset cannot be derived from the
 // log; the node learns it from the leader.
 func (h *healer) dropDamagedCommitted() error {
 	name := h.dir.join(metadata.LogDir, driver.CommittedFile)
-	below, sealed, err := smallfile.ReadNumber(h.dir.fsys, name)
-	// Earlier releases wrote no checksum. The value counts for certain only as far as the recovery point confirms it.
-	if h.committed = below; !sealed {
-		h.committed = min(below, h.marks.Point)
-	}
+	_, _, err := smallfile.ReadNumber(h.dir.fsys, name)
 	if !errors.Is(err, smallfile.ErrDamaged) {
 		return nil
 	}

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/lastrun"
+	"github.com/quorate/quorate/impl/internal/smallfile"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
@@ -112,7 +114,7 @@ func (d directory) install(c *contents, keep string) error {
 }
 
 // incarnationFile records a node's number of starts. The node refuses a log in this project's format without it.
-const incarnationFile = "incarnation"
+const incarnationFile = lastrun.IncarnationFile
 
 // beginIncarnations writes that file if it is missing.
 func (d directory) beginIncarnations() error {
@@ -130,6 +132,10 @@ func (d directory) swap(in, out string) error {
 	}
 	meta, err := fs.ReadFile(d.fsys, d.join(metaprops.FileName))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	// The second copy of the election state belongs to the log that goes. Marking the file flushes the directory.
+	if err := d.fsys.Remove(d.join(smallfile.StateFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	marked := fmt.Appendf(meta, "%s%s %s\n%s", swapMark, in, out, blocked)

@@ -24,11 +24,13 @@ func shortageCause(err error) string {
 	return ""
 }
 
+// blockSize is the unit in which the system reads and writes a disk.
+const blockSize = 4096
+
 // tolerantFile reads the blocks that the disk cannot as invalid bytes, so that the rest of a segment is still found.
 type tolerantFile struct{ fs.File }
 
 func (f tolerantFile) ReadAt(b []byte, at int64) (int, error) {
-	const blockSize = 4096
 	n, err := f.File.ReadAt(b, at)
 	if !fs.IsUnreadable(err) {
 		return n, err

@@ -8,7 +8,6 @@ import (
 
 	"github.com/quorate/quorate/impl/driver"
 	"github.com/quorate/quorate/impl/fs"
-	"github.com/quorate/quorate/impl/internal/smallfile"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/quorumstate"
@@ -22,9 +21,6 @@ type contents struct {
 	committed int64
 	election  quorumstate.Election
 	static    []int32 // the voters of a static quorum; nil for a dynamic one
-
-	// state, if set, is completed and written as the second copy of the election state.
-	state *smallfile.State
 
 	// A rebuild adds a batch of election.Epoch with these voters and control records, and then
 	// one with these values.
@@ -75,15 +71,6 @@ func (c *contents) write(fsys fs.FS, dir string) (int64, error) {
 	if c.static != nil {
 		format = quorumstate.Config{Voters: c.static}
 	}
-	if c.state != nil {
-		c.state.Stopped = &smallfile.LogEnd{Offset: end, Epoch: l.LastEpoch()}
-		if c.state.Election, err = quorumstate.Encode(c.election, format.Version, format.Voters); err != nil {
-			return 0, err
-		}
-		if err := smallfile.Replace(fsys, path.Join(dir, smallfile.StateFile), c.state.Encode()); err != nil {
-			return 0, err
-		}
-	}
 	return end, quorumstate.New(fsys, path.Join(dir, quorumstate.FileName), format).Save(c.election)
 }
 
@@ -103,7 +90,7 @@ func (c *contents) copyHistory(fsys fs.FS, dir string, l *log.Log) error {
 	for i, s := range append([]*snapshot.Reader{h.zero}, h.snapshots...) {
 		// Only the snapshot at the log start and the latest snapshot are needed.
 		if s != nil && (s.ID().End == h.start.end || i == len(h.snapshots)) {
-			if err := copySnapshot(fsys, path.Join(dir, s.ID().FileName()), s); err != nil {
+			if err := copyToFile(fsys, path.Join(dir, s.ID().FileName()), io.NewSectionReader(s, 0, s.Size())); err != nil {
 				return err
 			}
 			if err := verifySnapshot(fsys, dir, s.ID()); err != nil { // its source may have changed since it was read
@@ -122,13 +109,13 @@ func (c *contents) copyHistory(fsys fs.FS, dir string, l *log.Log) error {
 	})
 }
 
-func copySnapshot(fsys fs.FS, name string, s *snapshot.Reader) error {
+func copyToFile(fsys fs.FS, name string, content io.Reader) error {
 	f, err := fsys.Create(name)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
-	if _, err := io.Copy(io.NewOffsetWriter(f, 0), io.NewSectionReader(s, 0, s.Size())); err != nil {
+	if _, err := io.Copy(io.NewOffsetWriter(f, 0), content); err != nil {
 		return fs.About("copy to", name, err)
 	}
 	if err := f.Sync(); err != nil {

@@ -49,5 +49,6 @@ func (n *Node) checkIndex() error {
 }
 
 func (n *Node) isOnlyVoter(s node.State) bool {
-	return len(s.VoterSet.Voters) == 1 && s.VoterSet.Voters[0].Key == n.key()
+	hasAllRecords := s.Floor == core.Position{}
+	return hasAllRecords && len(s.VoterSet.Voters) == 1 && s.VoterSet.Voters[0].Key == n.key()
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/lastrun"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
@@ -142,10 +143,13 @@ func (c *Config) create(ctx context.Context, cfg node.Config, d directory, index
 	return from, metaprops.Write(fsys, c.Dir, d.meta)
 }
 
-// removeLeftovers removes the files of an interrupted call of create: a zero checkpoint, joiningFile or staged
-// states.
+// removeLeftovers removes the files of an interrupted call of create, such as a zero checkpoint or staged
+// states, and those of an earlier node.
 func (c *Config) removeLeftovers(fsys fs.FS) error {
-	for _, name := range []string{joiningFile, path.Join(metadata.LogDir, snapshot.ID{}.FileName())} {
+	if err := lastrun.Forget(fsys, c.Dir); err != nil {
+		return err
+	}
+	for _, name := range []string{joiningFile, formerIDsFile, resultsFromFile, path.Join(metadata.LogDir, snapshot.ID{}.FileName())} {
 		if err := fsys.Remove(path.Join(c.Dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}

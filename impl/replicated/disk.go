@@ -143,8 +143,9 @@ func (n *Node) loadOnDisk(r node.SnapshotReader, records func(func([]byte) error
 			return err
 		}
 	}
+	lacksResults := r.ID().End < n.lacksResultsBelow.Load()
 	switch {
-	case n.machine.Index() >= need:
+	case n.machine.Index() >= need && !(lacksResults && header.HasState):
 		return n.machine.LoadSessions(records)
 	case header.HasState:
 		if err := n.machine.Load(records); err != nil || r.ID().End > n.source.end {

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -179,7 +180,8 @@ func TestRepairOutlastsAFullDisk(t *testing.T) {
 		c.flip(2, ".log", 0.1)
 		c.computers[2].Inject(simhost.FullDisk, node.DefaultCheckEvery+node.DefaultShortageTimeout/2)
 		time.Sleep(node.DefaultCheckEvery + node.DefaultShortageTimeout/3)
-		require.Contains(c.t, c.nodes[2].Status().Trouble, "the repair has failed")
+		hasFailed := func() bool { return strings.Contains(c.nodes[2].Status().Trouble, "the repair has failed") }
+		require.Eventually(c.t, hasFailed, 2*time.Second, 100*time.Millisecond) // between two attempts
 		c.requireCurrent(2)
 		c.requireIntact(2)
 	})

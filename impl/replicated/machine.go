@@ -24,6 +24,9 @@ func (m machine) each(b node.Batch, apply func(offset int64, record []byte) erro
 	if err := m.n.checkOwnBatch(b); err != nil {
 		return err
 	}
+	if err := m.n.checkResults(b.Base); err != nil {
+		return err
+	}
 	for _, r := range b.Records {
 		if m.n.node.Stopping() {
 			return ErrStopped
@@ -61,7 +64,10 @@ func (m machine) Load(r node.SnapshotReader) error {
 	<-m.n.started
 	m.n.appliedTo = r.ID().End
 	if m.n.machine.OnDisk() {
-		return m.n.loadOnDisk(r, m.n.untilStopped(r))
+		if err := m.n.loadOnDisk(r, m.n.untilStopped(r)); err != nil {
+			return err
+		}
+		return m.n.endRewind()
 	}
 	return m.n.machine.Load(m.n.untilStopped(r))
 }

@@ -64,6 +64,7 @@ func TestIncompleteDirectoriesAreRefused(t *testing.T) {
 	cfg.Dir = filepath.Join(n.cfg.Dir, logDir)
 	refused(t, cfg, "set Config.Dir to its parent")
 	require.NoError(t, os.RemoveAll(cfg.Dir))
+	n.cfg.DisableRepair = true
 	refused(t, n.cfg, "has lost its log")
 }
 

@@ -62,9 +62,10 @@ type Node struct {
 	source   source
 	replayed atomic.Bool
 
-	appliedTo   int64 // the end of the last batch or snapshot that the machine was given; only its goroutine uses it
-	checkpoints checkpoints
-	pulling     iolock.Mutex // held while another node's state is staged
+	appliedTo         int64 // the end of the last batch or snapshot that the machine was given; only its goroutine uses it
+	checkpoints       checkpoints
+	lacksResultsBelow atomic.Int64 // see resultsFromFile; 0 without it
+	pulling           iolock.Mutex // held while another node's state is staged
 
 	// leadership ends when the leader changes or the node stops.
 	mu            sync.Mutex

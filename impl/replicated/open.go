@@ -99,8 +99,11 @@ func (n *Node) awaitReady(ctx context.Context, cfg *Config, d directory) error {
 	if err := n.checkIndex(); err != nil {
 		return err
 	}
+	rejoins, err := n.removeFormerSelf(ctx)
 	switch {
-	case d.joining && !cfg.Observer:
+	case err != nil:
+		return err
+	case (d.joining || rejoins) && !cfg.Observer:
 		return n.join(ctx)
 	case d.joining && d.isNew:
 		return n.barrier(ctx)
@@ -118,6 +121,9 @@ func (n *Node) useMachine(m StateMachine) (err error) {
 			return err
 		}
 		n.cfg.CompleteSnapshot = n.completeCheckpoint
+		if err := n.readResultsFrom(); err != nil {
+			return err
+		}
 	}
 	if user, ok := m.(BatchMachine); ok {
 		n.cfg.Machine = groupMachine{machine{n}, user}

@@ -57,7 +57,7 @@ func TestRepairRefusesWithoutACopy(t *testing.T) {
 	}
 }
 
-// The snapshots were the only record of the voters, so no node can tell that all of them have answered.
+// The snapshots were the only record of the voters, so the nodes know only the addresses in their configuration.
 func TestRepairRefusesWithoutTheVoters(t *testing.T) {
 	onDamageable(t, 3, nil, func(c *damageable) {
 		for _, id := range c.ids() {
@@ -74,7 +74,7 @@ func TestRepairRefusesWithoutTheVoters(t *testing.T) {
 			}
 		}
 		err := c.open(time.Hour, c.ids()...)
-		require.Equal(c.t, 3, strings.Count(err.Error(), "the 2 known peers are damaged too"), err)
+		require.Equal(c.t, 3, strings.Count(err.Error(), "none of its 2 peers can lead"), err)
 	})
 }
 
@@ -138,7 +138,7 @@ func TestRepairSettlesALostTail(t *testing.T) {
 				err := c.open(time.Minute, 2)
 				require.Contains(c.t, seen.Load(), "a file is damaged, so it does not vote")
 				require.ErrorIs(c.t, err, context.DeadlineExceeded)
-				require.ErrorContains(c.t, err, "waits for an answer from node 1")
+				require.ErrorContains(c.t, err, "waits for a leader")
 				require.NoError(c.t, c.open(time.Minute, 1, 2))
 				c.requireCurrent(1, 2, 3)
 			})
@@ -187,14 +187,89 @@ func TestRepairKeepsTheVote(t *testing.T) {
 		c.close(3)
 		c.remove(3, "quorum-state", "replica-state")
 		require.NoError(c.t, c.open(time.Minute, 2))
-		require.ErrorContains(c.t, c.open(time.Minute, 3), "node 1, since it has lost its vote")
+		require.ErrorContains(c.t, c.open(time.Minute, 3), "waits for a leader, to join with a new directory id")
+		former := c.nodes[2].Status().Voters
 		require.NoError(c.t, c.open(time.Minute, 1, 3))
-		was, _, _ := quorumstate.Decode(before)
-		is, _, err := quorumstate.Decode(c.read(3, "quorum-state"))
-		require.NoError(c.t, err)
-		require.Greater(c.t, is.Epoch, was.Epoch)
 		c.requireCurrent(1, 2, 3)
+		self, voters := c.nodes[3].Status(), c.nodes[1].Status().Voters
+		isSelf := func(m replicated.Member) bool { return m.ID == 3 && m.Directory == self.Directory }
+		require.False(c.t, slices.ContainsFunc(former, isSelf), "the former replica may have voted")
+		require.True(c.t, slices.ContainsFunc(voters, isSelf))
+		require.Len(c.t, voters, 3)
 	})
+}
+
+// The leader of a pair has no majority without its damaged follower, whose vote it gets because its log reaches the floor.
+func TestFloorLetsAnIntactVoterLead(t *testing.T) {
+	onDamageable(t, 2, nil, func(c *damageable) {
+		c.add(1, 10)
+		c.trim(2)
+		c.trim(1)
+		c.close(2, 1)
+		require.NoError(c.t, fs.RemoveAll(c.disk(2), dataLogDir))
+		require.NoError(c.t, c.open(time.Minute, 1, 2))
+		c.requireCurrent(1, 2)
+		require.Contains(c.t, c.logs.String(), "cut the log at the damage")
+		c.requireIntact(1, 2)
+	})
+}
+
+// What a node cuts off stays on its disk until it has the records again, and has read them back.
+func TestFloorKeepsTheDamagedFiles(t *testing.T) {
+	onDamageable(t, 3, nil, func(c *damageable) {
+		c.close(3)
+		c.add(1, 10)
+		c.trim(2)
+		c.trim(1)
+		c.close(2)
+		c.flip(2, ".checkpoint", 0.5)
+		c.flip(2, ".log", 0.5)
+		damaged := c.read(2, ".checkpoint")
+		require.NoError(c.t, c.open(time.Minute, 2))
+		c.kill(1) // before it has sent its snapshot
+		require.NoError(c.t, c.open(time.Minute, 3))
+		time.Sleep(3 * node.DefaultCheckEvery)
+		require.Equal(c.t, damaged, c.read(2, ".checkpoint.damaged"))
+		require.Contains(c.t, c.nodes[2].Status().Trouble, "has lost records")
+		require.Equal(c.t, -1, c.nodes[3].Status().Leader, "node 3 lacks the records")
+		election, _, err := quorumstate.Decode(c.read(2, "quorum-state"))
+		require.NoError(c.t, err)
+		require.NotZero(c.t, election.Floor)
+
+		require.NoError(c.t, c.open(time.Minute, 1))
+		c.requireCurrent(1, 2, 3)
+		time.Sleep(3 * node.DefaultCheckEvery)
+		require.Empty(c.t, c.nodes[2].Status().Trouble)
+		require.NotContains(c.t, strings.Join(must(c.disk(2).List(dataLogDir)), " "), ".damaged")
+	})
+}
+
+// An earlier release exchanged the log directory for a new one, in steps.
+func TestInterruptedExchangeOfAnEarlierRelease(t *testing.T) {
+	const staged, kept = dataLogDir + ".staged-stray", dataLogDir + ".damaged-stray"
+	const mark = "\n# exchanging log directories: __cluster_metadata-0.staged-stray __cluster_metadata-0.damaged-stray\n" +
+		"version=kraftd recover was interrupted: run it again with -dry-run=false\n"
+	for renames := range 3 {
+		onDamageable(t, 3, nil, func(c *damageable) {
+			c.add(1, 10)
+			c.requireCurrent(3)
+			c.close(3)
+			disk := c.disk(3)
+			check(fs.WriteFile(disk, dataLogDir+"/replica-state", c.read(3, "replica-state")))
+			c.remove(3, "replica-state")
+			check(simhost.Copy(disk, staged, disk, dataLogDir))
+			c.flip(3, ".log", 0.5)
+			c.write(3, "meta.properties", append(c.read(3, "meta.properties"), mark...))
+			for _, step := range [][2]string{{dataLogDir, kept}, {staged, dataLogDir}}[:renames] {
+				check(disk.Rename(step[0], step[1]))
+			}
+			require.NoError(c.t, c.open(time.Minute, 3))
+			time.Sleep(2 * node.DefaultCheckEvery)
+			require.NotContains(c.t, strings.Join(must(disk.List(dataDir)), " "), "stray")
+			require.False(c.t, fs.Exists(disk, dataLogDir+"/replica-state"))
+			c.requireIntact(3)
+		})
+	}
 }
 
 // The only voter has the damaged records in its memory, and nowhere else.
@@ -209,6 +284,8 @@ func TestRepairWhileRunning(t *testing.T) {
 			func() {
 				c.remove(1, "committed", "recovery-point", "quorum-state", "log-start", "leader-epoch-checkpoint")
 			},
+			func() { c.remove(1, "meta.properties", "meta.properties.copy", "quorum-state", "replica-state") },
+			func() { check(fs.RemoveAll(c.disk(1), dataLogDir)) },
 		} {
 			c.add(1, 5)
 			damage()
@@ -219,9 +296,9 @@ func TestRepairWhileRunning(t *testing.T) {
 			require.NoError(c.t, n.Err())
 			require.Empty(c.t, n.Status().Trouble)
 		}
-		names, err := c.disk(1).List(dataDir)
+		names, err := c.disk(1).List(dataLogDir)
 		require.NoError(c.t, err)
-		require.NotContains(c.t, strings.Join(names, " "), "stray", "the damaged files are deleted after a check")
+		require.NotContains(c.t, strings.Join(names, " "), ".damaged", "the damaged files are deleted after a check")
 		c.kill(1)
 		c.requireIntact(1)
 	})
@@ -353,7 +430,7 @@ func TestRepairNeedsTheRightsOfFetch(t *testing.T) {
 		c.tune = func(cfg *replicated.Config) { cfg.SuperUsers = []string{"User:CN=someone"} }
 		require.NoError(c.t, c.open(time.Minute, 1))
 		before := c.contents(3)
-		require.ErrorContains(c.t, c.open(time.Minute, 2, 3), "does not authorize this node")
+		require.ErrorContains(c.t, c.open(time.Minute, 2, 3), "CLUSTER_AUTHORIZATION_FAILED")
 		require.Equal(c.t, before, c.contents(3))
 	})
 }

@@ -169,8 +169,11 @@ func (c *damageable) trim(id int) {
 
 func (c *damageable) disk(id int) *fs.Double { return c.computers[id].Disk().(*fs.Double) }
 
-// path returns the last file of a node's log directory whose name has a suffix.
+// path returns the last file of a node's log directory whose name has a suffix, or the file of that name beside it.
 func (c *damageable) path(id int, suffix string) string {
+	if beside := path.Join(dataDir, suffix); fs.Exists(c.disk(id), beside) {
+		return beside
+	}
 	names, err := c.disk(id).List(dataLogDir)
 	require.NoError(c.t, err)
 	names = slices.DeleteFunc(names, func(name string) bool { return !strings.HasSuffix(name, suffix) })
@@ -194,6 +197,7 @@ func (c *damageable) remove(id int, suffixes ...string) {
 		require.NoError(c.t, c.disk(id).Remove(c.path(id, suffix)))
 	}
 	require.NoError(c.t, c.disk(id).SyncDir(dataLogDir))
+	require.NoError(c.t, c.disk(id).SyncDir(dataDir))
 }
 
 // batchEnds returns the positions at which the batches of a file end.
@@ -224,6 +228,11 @@ func (c *damageable) contents(id int) map[string]string {
 
 // requireIntact restarts some nodes with repairs turned off, so that they refuse any damage.
 func (c *damageable) requireIntact(ids ...int) {
+	for _, id := range ids {
+		if c.nodes[id] != nil {
+			c.requireCurrent(id)
+		}
+	}
 	c.close(ids...)
 	tune := c.tune
 	c.tune = func(cfg *replicated.Config) { cfg.DisableRepair = true }

@@ -73,8 +73,7 @@ var core = []Defect{
 
 	// Elections.
 	{Name: "vote-not-stored", Wrong: "a vote is stored only together with a new epoch or leader", Edits: []Edit{
-		in("replica.go", "if r.durable != (Election{Epoch: r.epoch, Leader: r.leader, Voted: r.voted}) {",
-			"if r.durable.Epoch != r.epoch || r.durable.Leader != r.leader {"),
+		in("replica.go", "r.durable != now ||", "r.durable.Epoch != now.Epoch || r.durable.Leader != now.Leader ||"),
 	}},
 	{Name: "vote-forgotten", Wrong: "a restart forgets the vote", Edits: []Edit{
 		in("replica.go", "r.epoch, r.leader, r.voted = e.Epoch, e.Leader, e.Voted", "r.epoch, r.leader, r.voted = e.Epoch, e.Leader, NoKey"),
@@ -83,14 +82,13 @@ var core = []Defect{
 		in("quorum.go", "return q.voted.matches(q.candidate)", "return q.upToDate"),
 	}},
 	{Name: "vote-longer-log", Wrong: "the longer log counts as more up to date, regardless of its last epoch", Edits: []Edit{
-		in("log.go", "return lastEpoch > own || (lastEpoch == own && offset >= l.end)", "_ = own\n\treturn offset >= l.end"),
+		in("log.go", "Position{End: offset, Epoch: lastEpoch}.Reaches(l.positionAt(l.end))", "offset >= l.end"),
 	}},
 	{Name: "vote-shorter-log", Wrong: "a shorter log with the same last epoch counts as up to date", Edits: []Edit{
-		in("log.go", "return lastEpoch > own || (lastEpoch == own && offset >= l.end)", "return lastEpoch >= own"),
+		in("log.go", "Position{End: offset, Epoch: lastEpoch}.Reaches(l.positionAt(l.end))", "lastEpoch >= l.lastEpoch()"),
 	}},
 	{Name: "candidate-not-stored", Wrong: "a candidate does not store its epoch and its vote for itself", Edits: []Edit{
-		in("replica.go", "if r.durable != (Election{Epoch: r.epoch, Leader: r.leader, Voted: r.voted}) {",
-			"if r.role != Candidate && r.durable != (Election{Epoch: r.epoch, Leader: r.leader, Voted: r.voted}) {"),
+		in("replica.go", "r.durable != now ||", "r.role != Candidate && r.durable != now ||"),
 	}},
 	{Name: "candidate-unflushed", Wrong: "a candidate advertises unflushed records that it may lose", Edits: []Edit{
 		in("election.go", "tally(r.nominee.votes) != undecided || !r.log.settled() {", "tally(r.nominee.votes) != undecided {"),

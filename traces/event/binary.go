@@ -281,6 +281,9 @@ func putState(dst []byte, s *State) []byte {
 	if has&HasVoters != 0 {
 		dst = putNodes(dst, s.Voters)
 	}
+	if has&HasFloor != 0 {
+		dst = putInt(putInt(dst, s.Floor.End), int64(s.Floor.Epoch))
+	}
 	return dst
 }
 

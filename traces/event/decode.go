@@ -176,6 +176,11 @@ var fetchingFields = ndjson.Object[Fetching]{
 	ndjson.Must("position", func(s *scanner, f *Fetching) { f.Position = s.Natural() }),
 }
 
+var positionFields = ndjson.Object[Position]{
+	ndjson.Must("end", func(s *scanner, p *Position) { p.End = s.Natural() }),
+	ndjson.Must("epoch", func(s *scanner, p *Position) { p.Epoch = s.Int32(0) }),
+}
+
 func readState(s *scanner, of *State) (copyable bool) {
 	of.Has = StateFields(stateFields.Read(s, of))
 	return of.Voters == nil
@@ -196,6 +201,7 @@ var stateFields = ndjson.Object[State]{
 	ndjson.May("snapshot", func(s *scanner, of *State) { readSnapshot(s, &of.Snapshot) }),
 	ndjson.May("fetching", func(s *scanner, of *State) { fetchingFields.Tuple(s, &of.Fetching) }),
 	ndjson.May("voters", func(s *scanner, of *State) { ndjson.Each(s, &of.Voters, readNode) }),
+	ndjson.May("floor", func(s *scanner, of *State) { positionFields.Tuple(s, &of.Floor) }),
 }
 
 var logFields = ndjson.Object[LogChange]{

@@ -301,7 +301,7 @@ func (d *binaryDecoder) message(field string, m *Message) {
 }
 
 func (d *binaryDecoder) state(s *State) {
-	s.Has = StateFields(d.positive("state", 1, uint64(HasVoters<<1-1)))
+	s.Has = StateFields(d.positive("state", 1, uint64(HasFloor<<1-1)))
 	if s.Has&HasRole != 0 {
 		s.Role = d.text("state.role")
 	}
@@ -326,6 +326,10 @@ func (d *binaryDecoder) state(s *State) {
 	}
 	if s.Has&HasVoters != 0 {
 		s.Voters = d.nodes("state.voters")
+	}
+	if s.Has&HasFloor != 0 {
+		s.Floor.End = d.offset("state.floor")
+		s.Floor.Epoch = d.int32("state.floor", 0)
 	}
 }
 

@@ -184,6 +184,10 @@ func appendState(dst []byte, s *State) []byte {
 	if s.Has&HasVoters != 0 {
 		dst = appendList(append(dst, `,"voters":`...), s.Voters, appendNode)
 	}
+	if s.Has&HasFloor != 0 {
+		dst = ndjson.AppendInt(dst, `,"floor":[`, s.Floor.End)
+		dst = append(ndjson.AppendInt(dst, `,`, int64(s.Floor.Epoch)), ']')
+	}
 	return closeObject(dst, at)
 }
 

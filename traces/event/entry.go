@@ -112,13 +112,25 @@ type Replica struct {
 	FetchTimeout int64   `json:"fetchTimeoutMs"`
 	// Committed is an offset below which the replica knows its log to be committed, even without a high watermark.
 	Committed int64 `json:"committed,omitempty"`
-	// Repaired is set if the directory was repaired before this incarnation started. It may then have other snapshots,
-	// and may lack records that were not committed.
+	// Mended is set if damaged files were replaced before this incarnation started. It may then have other snapshots and
+	// another log start, but lacks records only if it has a LoseRecords.
+	Mended bool `json:"mended,omitempty"`
+	// LoseRecords is set if that action of the specification preceded this incarnation.
+	LoseRecords *LoseRecords `json:"loseRecords,omitempty"`
+	// Repaired is Mended in the recordings of releases without floors, whose repair could also drop uncommitted records.
 	Repaired bool `json:"repaired,omitempty"`
 	// Observers are the replicas that fetch from this leader and are not voters.
 	Observers []Observer `json:"observers,omitempty"`
 	// Omits lists the fields that quorate trace degrade has removed from the events without an Attach.
 	Omits []string `json:"omits,omitempty"`
+}
+
+// LoseRecords holds the arguments of the action of that name. Like a crash, it happens while no process records.
+type LoseRecords struct {
+	// Remaining is the end of the log that is left.
+	Remaining int64 `json:"remaining"`
+	// KnowsEnd is set if the replica knew where its log had ended.
+	KnowsEnd bool `json:"knowsEnd"`
 }
 
 // ConnsPerProcess is the size of the range from which a process numbers its connections.

@@ -177,6 +177,7 @@ const (
 	HasSnapshot
 	HasFetching
 	HasVoters
+	HasFloor
 )
 
 // State holds the values observed of a replica after an action. Has lists the fields that were observed.
@@ -204,6 +205,14 @@ type State struct {
 	// Voters is the current voter set, sorted by id. From kraft.version 1 on, it is written in a Restart and by
 	// each action that changes it.
 	Voters []Node
+	// Floor is the position that the log must reach again after it has lost records. It is omitted if there is none.
+	Floor Position
+}
+
+// Position is the end of a log, with the epoch of its last record.
+type Position struct {
+	End   int64
+	Epoch int32
 }
 
 // LogChange is a change of the log: first a truncation or a reset, then an append.

@@ -91,9 +91,10 @@ func randomEvent(r *rand.Rand) Event {
 	for range r.IntN(4) {
 		e.Send = append(e.Send, randomMessage(r))
 	}
-	e.State = State{StateFields(r.IntN(1 << 13)), text(r), number(r, 0), number(r, -1), number(r, -1), offset(r, -1),
+	e.State = State{StateFields(r.IntN(1 << 14)), text(r), number(r, 0), number(r, -1), number(r, -1), offset(r, -1),
 		offset(r, 0), offset(r, 0), number(r, -1), offset(r, 0), r.Uint64(),
-		randomSnapshot(r), Fetching{SnapshotID{offset(r, 0), number(r, 0)}, offset(r, 0)}, randomNodes(r)}
+		randomSnapshot(r), Fetching{SnapshotID{offset(r, 0), number(r, 0)}, offset(r, 0)}, randomNodes(r),
+		Position{offset(r, 0), number(r, 0)}}
 	e.State = normal(e.State)
 	if r.IntN(2) == 0 {
 		e.Log = &LogChange{offset(r, -1), offset(r, 0), offset(r, 0), randomRuns(r), r.Uint64(), false}
@@ -186,6 +187,9 @@ func normal(s State) State {
 	}
 	if s.Has&HasVoters != 0 {
 		n.Voters = s.Voters
+	}
+	if s.Has&HasFloor != 0 {
+		n.Floor = s.Floor
 	}
 	return n
 }

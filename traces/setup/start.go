@@ -73,7 +73,11 @@ func (v *validator) find(s *state, f *event.Found) {
 			if i > 0 {
 				name = "meta.properties of a data directory"
 			}
-			if found := v.meta(s, f.Dirs[i]); found != d.now {
+			found := v.meta(s, f.Dirs[i])
+			renamed := d.now
+			if renamed.Dir = found.Dir; f.Repaired && i == 0 && found == renamed { // a node that has lost its vote
+				d.now, d.disk = found, found
+			} else if found != d.now {
 				fields = append(fields, name, was, v.metaText(s, found))
 			}
 			continue

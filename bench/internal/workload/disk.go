@@ -51,6 +51,3 @@ type diskFile struct {
 }
 
 func (f diskFile) Sync() error { return f.disk.Flush(f.File.Sync) }
-
-// Uncache lets the background check of a node read from the disk, as it does without this wrapper.
-func (f diskFile) Uncache(from, size int64) { fs.Uncache(f.File, from, size) }

@@ -1,13 +1,12 @@
-// Package copies is the protocol with which a damaged replica reads its peers' copies of the log, and
+// Package copies is the protocol with which a damaged replica reads batches from its peers' logs, and
 // running replicas compare their states.
 //
 // Read [Source] and [Report] first. A running replica and a damaged one both implement Source, and [Serve] answers
 // requests with it. [Remote] is the client. Its requests travel in Kafka's Envelope, so they have the encryption, the
-// authentication and the access rules of Fetch. Kafka and earlier releases do not know them: [Leader] reads from those.
+// authentication and the access rules of Fetch. Kafka and earlier releases do not know them. Snapshots travel only by FetchSnapshot.
 package copies
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -23,8 +22,7 @@ const Principal = "\xff\xffquorate.copies.1"
 // ChunkBytes limits a response, unless it has a single batch.
 const ChunkBytes = 1 << 20
 
-// KeptDir is the directory beside a repaired log that holds the damaged one, until the new files have been read back. Kafka
-// ignores a name with this suffix.
+// KeptDir is the directory in which the repair of an earlier release kept a damaged log.
 const KeptDir = "__cluster_metadata-0.damaged-stray"
 
 // Source serves the intact data of one replica.
@@ -32,9 +30,7 @@ type Source interface {
 	Report(ctx context.Context) (Report, error)
 	// Batches returns consecutive batches, beginning with the one that holds an offset.
 	Batches(ctx context.Context, from int64) ([]byte, error)
-	// Chunk returns bytes of a snapshot's file, or none at its end.
-	Chunk(ctx context.Context, id snapshot.ID, position int64) ([]byte, error)
-	// Refresh makes a running replica write a new snapshot that holds its machine's whole state. It does not wait for that.
+	// Refresh makes a running replica take a snapshot. It does not wait for that.
 	Refresh(ctx context.Context) error
 }
 
@@ -56,53 +52,54 @@ type Position struct {
 	Epoch int32 `json:"epoch"`
 }
 
-// Compare orders positions as voters do.
-func (p Position) Compare(q Position) int {
-	return cmp.Or(cmp.Compare(p.Epoch, q.Epoch), cmp.Compare(p.End, q.End))
-}
-
-// Span is a range of intact records of one epoch. The epoch is 0 if it is not known.
+// Span is a range of intact records of one epoch.
 type Span struct {
 	Base  int64 `json:"base"`
 	End   int64 `json:"end"`
 	Epoch int32 `json:"epoch"`
 }
 
-// Report describes a replica and its intact data (Report in spec/repair).
+// Report describes a replica and its intact data.
 type Report struct {
 	Key core.ReplicaKey `json:"key"`
 	// Running is set unless the replica is damaged. Leads is set if it is the leader of Epoch.
 	Running bool  `json:"running"`
 	Leads   bool  `json:"leads"`
 	Epoch   int32 `json:"epoch"`
-	// NoElection is set if the replica has lost its election state. Epoch is then that of its log.
-	NoElection bool `json:"noElection"`
-	// Least is a position that the log is known to have reached. MayBeLonger is set unless it ended there.
-	Least       Position `json:"least"`
-	MayBeLonger bool     `json:"mayBeLonger"`
+	// Least is the end of a running replica's log. Observes is set if that replica does not stand for election.
+	Least    Position `json:"least"`
+	Observes bool     `json:"observes"`
+	// Voters is the size of its voter set, or 0.
+	Voters int `json:"voters"`
+	// Stuck is set if a damaged replica has heard from all its peers, and none could help.
+	Stuck bool `json:"stuck"`
 	// Spans and Snapshots are in ascending order.
 	Spans     []Span        `json:"spans"`
 	Snapshots []snapshot.ID `json:"snapshots"`
-	// Refreshing is set while the replica writes a snapshot for [Source.Refresh]. It then lists none.
-	Refreshing bool `json:"refreshing"`
 	// Addresses are those of the voters and the leader, as far as the replica knows them.
 	Addresses []string `json:"addresses"`
 }
 
+// version is that of the requests. A replica that sends none would need snapshots through this protocol. It is refused as
+// Kafka would refuse it, and then fetches from the leader.
+const version = 2
+
+// maxRequest is the size limit of a request, as for those of the KRaft protocol.
+const maxRequest = 64 << 10
+
 type request struct {
-	Cluster  string         `json:"cluster"`
-	Kind     string         `json:"kind"`
-	Snapshot snapshot.ID    `json:"snapshot,omitzero"`
-	At       int64          `json:"at,omitzero"`
-	From     core.ReplicaID `json:"from,omitzero"`
-	Digests  []Digest       `json:"digests,omitzero"`
+	Version int            `json:"version,omitzero"`
+	Cluster string         `json:"cluster"`
+	Kind    string         `json:"kind"`
+	At      int64          `json:"at,omitzero"`
+	From    core.ReplicaID `json:"from,omitzero"`
+	Digests []Digest       `json:"digests,omitzero"`
 }
 
 // The kinds of requests, one for each method of Source and Comparer.
 const (
 	kindReport  = "report"
 	kindBatches = "batches"
-	kindChunk   = "chunk"
 	kindRefresh = "refresh"
 	kindCompare = "compare"
 )
@@ -126,6 +123,9 @@ func Serve(ctx context.Context, s Source, c Comparer, cluster string, body []byt
 }
 
 func serve(ctx context.Context, s Source, c Comparer, cluster string, body []byte) ([]byte, error) {
+	if len(body) > maxRequest {
+		return nil, fmt.Errorf("the request has %d bytes, but the limit is %d", len(body), maxRequest)
+	}
 	var q request
 	if err := json.Unmarshal(body, &q); err != nil || q.At < 0 {
 		return nil, errors.New("the request is malformed")
@@ -135,7 +135,7 @@ func serve(ctx context.Context, s Source, c Comparer, cluster string, body []byt
 	}
 	if q.Kind == kindCompare && c != nil {
 		return json.Marshal(c.Compare(q.From, q.Digests))
-	} else if s == nil {
+	} else if s == nil || q.Version < version {
 		return nil, ErrUnsupported
 	}
 	switch q.Kind {
@@ -147,19 +147,8 @@ func serve(ctx context.Context, s Source, c Comparer, cluster string, body []byt
 		return json.Marshal(report)
 	case kindBatches:
 		return s.Batches(ctx, q.At)
-	case kindChunk:
-		return s.Chunk(ctx, q.Snapshot, q.At)
 	case kindRefresh:
 		return nil, s.Refresh(ctx)
 	}
 	return nil, ErrUnsupported
-}
-
-// ReadChunk implements Chunk of [Source] for an open snapshot.
-func ReadChunk(r *snapshot.Reader, position int64) ([]byte, error) {
-	chunk := make([]byte, max(0, min(ChunkBytes, r.Size()-position)))
-	if n, err := r.ReadAt(chunk, position); n < len(chunk) {
-		return nil, fmt.Errorf("read snapshot %s: %w", r.ID(), err)
-	}
-	return chunk, nil
 }

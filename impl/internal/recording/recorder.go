@@ -301,7 +301,14 @@ func (r *Recorder) beginSegment() {
 	s.lost = nil
 }
 
+// killable is the file system of a simulated process, whose goroutines outlive it. The simulation lets those write the entries
+// from before its end, so that a crash hides no step from the validator.
+type killable interface{ Killed() bool }
+
 func (r *Recorder) add(e *event.Entry) {
+	if process, ok := r.cfg.FS.(killable); ok && process.Killed() {
+		return
+	}
 	s := r.s
 	s.index++
 	if len(s.queue) == 0 || s.lost != nil || s.stopped {

@@ -2,6 +2,9 @@
 //
 // The checksum is a last line of white space: one tab or space for each bit of a CRC-32C. Releases that do not know it
 // skip it when they read a number or JSON, and drop it when they write the file. So it is never stale.
+//
+// Reads come from the device, so that they find its damage. Errors never quote a damaged file: after a misdirected write,
+// it may hold another file's secrets.
 package smallfile
 
 import (
@@ -55,7 +58,7 @@ func Read(fsys fs.FS, name string) ([]byte, error) {
 }
 
 func read(fsys fs.FS, name string) (content []byte, sealed bool, err error) {
-	file, err := fs.ReadFile(fsys, name)
+	file, err := fs.ReadUncached(fsys, name)
 	if fs.IsUnreadable(err) {
 		return nil, false, fmt.Errorf("%w: %w", ErrDamaged, err)
 	} else if err != nil {
@@ -78,7 +81,7 @@ func ReadNumber(fsys fs.FS, name string) (n int64, sealed bool, err error) {
 	}
 	text := bytes.TrimSpace(content)
 	if n, err = strconv.ParseInt(string(text), 10, 64); err != nil || n < 0 {
-		return 0, false, fmt.Errorf("%s: %w: %.64q is not a valid number", name, ErrDamaged, text)
+		return 0, false, fmt.Errorf("%s: %w: its %d bytes are not a valid number", name, ErrDamaged, len(content))
 	}
 	return n, sealed, nil
 }
@@ -121,7 +124,7 @@ func Restore(fsys fs.FS, name string, content []byte) (restored bool, err error)
 
 // ReadIfIntact returns the bytes of a file, or nil if it is missing or the disk cannot read it.
 func ReadIfIntact(fsys fs.FS, name string) ([]byte, error) {
-	b, err := fs.ReadFile(fsys, name)
+	b, err := fs.ReadUncached(fsys, name)
 	if errors.Is(err, fs.ErrNotExist) || fs.IsUnreadable(err) {
 		return nil, nil
 	}

@@ -9,17 +9,20 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 )
 
-// StateFile is the name of the file in a log directory that holds a [State]. Kafka and earlier releases ignore it.
+// StateFile is the name of the file that holds a [State]. It lies beside the log directory, so that it outlasts the loss of
+// that. Kafka and earlier releases ignore it; one of them kept it inside the log directory.
 const StateFile = "replica-state"
 
 // State is a second copy of what a replica must not forget. It is current only if no other program has used the directory
 // since: the node's incarnation must still be the same, and the log must show no use by Kafka.
 type State struct {
 	Incarnation int32 `json:"incarnation"`
-	// Election is the content of quorum-state. It is written here first.
-	Election json.RawMessage `json:"election"`
+	// Election is the content of quorum-state. It is written here first. It is nil until a new replica has saved its first one.
+	Election json.RawMessage `json:"election,omitempty"`
 	// Stopped is the end of the flushed log, once the replica has stopped. It has acknowledged nothing beyond.
 	Stopped *LogEnd `json:"stopped,omitempty"`
+	// Repaired is set from a repair of the log until the next start is in the recording.
+	Repaired bool `json:"repaired,omitempty"`
 }
 
 // LogEnd is the end offset of a log, with the epoch of its last record.
@@ -38,7 +41,7 @@ func (s *State) Encode() []byte {
 	return Seal(fmt.Appendf(text, "%s\n", bytes.Repeat([]byte{' '}, padding)))
 }
 
-// ReadState reads the state in a log directory.
+// ReadState reads the state in a directory.
 func ReadState(fsys fs.FS, dir string) (*State, error) {
 	name, s := path.Join(dir, StateFile), new(State)
 	text, err := Read(fsys, name)

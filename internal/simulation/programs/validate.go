@@ -1,6 +1,7 @@
 package programs
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -8,7 +9,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -21,6 +21,7 @@ import (
 	"github.com/quorate/quorate/internal/simulation/simcluster"
 	"github.com/quorate/quorate/internal/simulation/simcluster/controllers"
 	"github.com/quorate/quorate/internal/simulation/simhost"
+	"github.com/quorate/quorate/traces"
 	"github.com/quorate/quorate/traces/event/setup"
 	"github.com/quorate/quorate/traces/judge"
 	"github.com/quorate/quorate/traces/metadatalog"
@@ -35,11 +36,15 @@ const (
 	elections    = "checked: election won"
 	commits      = "checked: equal batches"
 	installs     = "checked: snapshot installed"
+	losses       = "checked: loss of records"
 	bootstraps   = "checked: bootstrap written"
 	adoptions    = "checked: cluster id adopted"
 	equalStates  = "checked: equal states"
 	linearizable = "checked: operation, by porcupine"
 )
+
+// ExpectedOfDamage is [Expected] for damage trials.
+var ExpectedOfDamage = []string{losses, simcluster.TrialHealed, linearizable}
 
 // Expected returns the keys of [Result].Counts that enough runs of some programs reach.
 func Expected(names []string) []string {
@@ -68,11 +73,8 @@ func (job Job) validate(run *simcluster.Cluster, p program, model porcupine.Mode
 		return err
 	}
 	for era := 0; era <= run.Era && run.Failure == nil; era++ {
-		run.Failure = checkRecording(filepath.Join(job.Dir, simcluster.TraceDir(era)), run.Counts)
-		if f := run.Failure; f != nil && run.DeletedSnapshot && lostSnapshot.MatchString(f.Message) {
-			run.Failure = nil
-			run.Counts["checked: the recording shows the deleted snapshot"]++
-		}
+		options := traces.Options{DeletedSnapshots: run.DeletedSnapshot}
+		run.Failure = checkRecording(filepath.Join(job.Dir, simcluster.TraceDir(era)), options, run.Counts)
 	}
 	if run.Failure == nil {
 		run.Failure = job.checkHistory(model, p.History(), run.Counts)
@@ -85,10 +87,6 @@ func (job Job) validate(run *simcluster.Cluster, p program, model porcupine.Mode
 	}
 	return nil
 }
-
-// lostSnapshot matches the rejection of a restart without a snapshot that the node had. If its log started there, it
-// now starts at the next one.
-var lostSnapshot = regexp.MustCompile(`(?m)^ *(state\.snapshot|state\.logStart|snapshot|zero checkpoint): specification`)
 
 // export copies a simulated file or directory to the real disk, without flushing.
 func export(target string, from fs.FS, source string) error {
@@ -114,8 +112,8 @@ func rejected(format string, args ...any) *simcluster.Failure {
 }
 
 // checkRecording does what quorate trace check does.
-func checkRecording(dir string, counts map[string]int) *simcluster.Failure {
-	report, err := judge.Recording(dir)
+func checkRecording(dir string, options traces.Options, counts map[string]int) *simcluster.Failure {
+	report, err := judge.Stream(context.Background(), traces.Stream{Paths: []string{dir}}, options)
 	if err == nil {
 		err = report.Broken()
 	}
@@ -128,6 +126,7 @@ func checkRecording(dir string, counts map[string]int) *simcluster.Failure {
 	}
 	counts[ValidatedEvents] += int(stats.Events)
 	counts[elections] += stats.Actions["BecomeLeader"]
+	counts[losses] += stats.Actions["LoseRecords"]
 	counts[commits] += compared.Batches
 	counts[installs] += stats.Actions["InstallSnapshot"]
 	counts[equalStates] += compared.States + compared.LoadsCompared

@@ -35,7 +35,7 @@ type Config struct {
 	Duration time.Duration
 	// Operator adds an operator's steps to the faults.
 	Operator bool
-	// DamageTrial replaces all faults and steps by damage to one file on each of one to three voters.
+	// DamageTrial replaces all faults and steps by damage to the disks of one to three nodes.
 	DamageTrial bool
 	// Hostile adds ageing machines, delays of goroutines, large data, a lasting fault of a minority, and the checks of
 	// resources. It needs a Unit of at least two seconds, since nodes notice a failing disk no sooner.
@@ -108,8 +108,8 @@ type Cluster struct {
 	Elapsed time.Duration
 	// Failure is nil if the run has passed.
 	Failure *Failure
-	// Refused is set if a damage trial has ended early, because the data has no intact copy. DeletedSnapshot is set if it
-	// has deleted a snapshot that the node may not miss, because its log has the same records.
+	// Refused is set if a damage trial has ended early, because the quorum need not recover. DeletedSnapshot is set
+	// if a fault has deleted a snapshot or a log start that the node may not miss, because its log has the same records.
 	Refused, DeletedSnapshot bool
 
 	mu      sync.Mutex
@@ -125,6 +125,7 @@ type Cluster struct {
 	largeBytes int                            // written so far
 	warnings   map[*simhost.Process][]warning // guarded by logMu
 	trial      *trial                         // set once a trial has done its damage
+	absent     []*Node                        // the static voters that a trial has given up
 }
 
 // patience is the number of units after the last fault within which each wait for the cluster must end.
@@ -194,7 +195,7 @@ func (c *Cluster) run() {
 		c.Counts["action: delay of a goroutine"] += c.World.Delayed()
 	}
 	if c.DamageTrial {
-		c.Counts[trialHealed]++
+		c.Counts[c.trial.outcome]++
 	}
 	c.end()
 }

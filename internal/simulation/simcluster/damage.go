@@ -8,85 +8,150 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metadata"
-	"github.com/quorate/quorate/impl/node"
-	"github.com/quorate/quorate/impl/recovery"
+	"github.com/quorate/quorate/impl/metaprops"
+	"github.com/quorate/quorate/impl/quorumstate"
 	"github.com/quorate/quorate/impl/snapshot"
 )
 
-// A damage trial has a single fault: one file is damaged on each of one to three voters, which may be all of them. It ends
-// like any other run, or with a node's refusal. A refusal must be justified by a comparison of the files before and after.
+// This file damages a whole disk, and classifies that damage as docs/repair.md does. It compares the bytes before and after, so
+// it does not depend on the code under test.
 
 var logDir = path.Join(DataDir, metadata.LogDir)
 
-// The keys of [Cluster].Counts for the outcomes of a trial.
-const (
-	trialHealed  = "checked: damage trial, every write on every node"
-	trialRefused = "checked: damage trial, refused without an intact copy"
-)
-
-// trial is the state of a damage trial.
-type trial struct {
-	// hopeless is set if some record had no intact copy on any disk.
-	hopeless bool
+// harm describes all the damage that a trial has done to a node.
+type harm struct {
+	// changed has the names of the damaged files, without their directories.
+	changed map[string]bool
+	// onlyRecords is set if only segments are damaged. knowsEnd is set if the node could note where its log ended.
+	onlyRecords, knowsEnd bool
+	isStaticVoter         bool
 }
 
-// damageTrial performs the fault of a trial, and gives the background checks time to find it.
-func (c *Cluster) damageTrial() {
-	r := c.Random.Fork()
-	c.Sleep(c.Duration*2/3 - c.Now())
-	nodes := slices.Clone(c.Nodes)
-	r.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
-	victims, stopsAll := nodes[:1+r.IntN(min(3, len(nodes)))], r.OneIn(3)
-	for _, n := range nodes {
-		how := Pick(r, "running", "running", "stopped", "stopped", "killed", "without power")
-		if stopsAll && how == "running" {
-			how = "stopped"
-		} else if !stopsAll && !slices.Contains(victims, n) {
-			continue
-		}
-		c.Logf("node %d is %s", n.ID, how)
-		if slices.Contains(victims, n) {
-			c.Counts["action: damage a node that is "+how]++
-		}
-		switch n.Held = how != "running"; how {
-		case "stopped":
-			c.Stop(n)
-		case "killed":
-			n.Process.Kill()
-		case "without power":
-			n.Computer.PowerOff(c.Unit / 10)
-		}
-	}
-	before, after := map[*Node]map[string][]byte{}, map[*Node]map[string][]byte{}
-	for _, n := range nodes {
-		before[n] = files(n.Computer.Disk())
-		if slices.Contains(victims, n) {
-			c.damage(r, n, files(n.Computer.Disk()), flippedBit, zeroedSector, cutFile, missingFile)
-		}
-		after[n], n.Held = files(n.Computer.Disk()), false
-	}
-	c.Counts[fmt.Sprintf("action: damage %d of %d voters", len(victims), len(nodes))]++
-	c.trial = &trial{hopeless: !hasIntactCopy(before, after)}
-	c.Sleep(max(c.untilCalm(), 2*node.DefaultCheckEvery+c.Unit))
-	c.Settle()
-	c.restartAll()
+func (h *harm) hasLost(names ...string) bool {
+	return !slices.ContainsFunc(names, func(name string) bool { return !h.changed[name] })
 }
 
-// restartAll stops every node, and lets them start again. They then have only what is on their disks.
-func (c *Cluster) restartAll() {
-	for _, n := range c.Nodes {
-		n.Held = true
-		c.Stop(n)
+// needsOperator reports whether the node may have lost its identity, or as a static voter its vote.
+func (h *harm) needsOperator() bool {
+	lostIdentity := h.hasLost(metaprops.FileName, metaprops.CopyName) || h.hasLost("incarnation", "replica-state", metaprops.CopyName)
+	return lostIdentity || h.isStaticVoter && h.hasLost(quorumstate.FileName, "replica-state")
+}
+
+// damageDisk damages one file, several files or the whole log directory. It ends the trial if that is not tolerated.
+func (c *Cluster) damageDisk(r Random, n *Node, how stopping, onlyRecords bool) {
+	disk := n.Computer.Disk()
+	before := files(disk)
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(before)), func(name string) bool { return len(before[name]) == 0 })
+	pattern := Pick(r, "one file", "one file", "some files", "many files", "the files being written", "the log directory")
+	if onlyRecords {
+		pattern = "one segment"
 	}
-	for _, n := range c.Nodes {
-		n.Held = false
+	c.Counts["action: damage "+pattern]++
+	switch pattern {
+	case "one file":
+		c.damage(r, n, before, flippedBit, zeroedSector, cutFile, missingFile)
+	case "one segment":
+		segments := maps.Clone(before)
+		maps.DeleteFunc(segments, func(name string, _ []byte) bool { return !isSegment(name) })
+		c.damage(r, n, segments, flippedBit, zeroedSector)
+	case "the log directory":
+		c.Logf("damage on node %d: %s is deleted", n.ID, logDir)
+		c.Must(fs.RemoveAll(disk, logDir))
+		c.Must(disk.SyncDir(DataDir))
+		n.damaged, n.everDamaged = true, true
+	default:
+		kinds := Pick(r, []string{zeroedFile}, []string{missingFile}, []string{emptiedFile}, wholeFileKinds)
+		for _, name := range names {
+			if isHit(r, pattern, name, names) {
+				c.damageFile(r, n, name, before[name], Pick(r, kinds...))
+			}
+		}
+	}
+	c.classify(n, how, before, files(disk))
+}
+
+var wholeFileKinds = []string{zeroedFile, missingFile, emptiedFile, cutFile}
+
+// isHit draws whether a pattern of damage includes a file.
+func isHit(r Random, pattern, name string, sorted []string) bool {
+	switch pattern {
+	case "some files":
+		return r.OneIn(5)
+	case "many files":
+		return r.OneIn(2)
+	}
+	isLastSegment := isSegment(name) && !slices.ContainsFunc(sorted, func(other string) bool { return isSegment(other) && other > name })
+	return isLastSegment || path.Base(name) == log.PointFile || path.Base(name) == "committed"
+}
+
+// classify adds the difference between two states of a disk to its node's harm.
+func (c *Cluster) classify(n *Node, how stopping, before, after map[string][]byte) {
+	h := c.trial.victims[n]
+	if h == nil {
+		h = &harm{changed: map[string]bool{}, onlyRecords: true, knowsEnd: true, isStaticVoter: n.Voter && !c.program.Dynamic()}
+		c.trial.victims[n] = h
+	}
+	h.knowsEnd = h.knowsEnd && (how == running || how == stopped)
+	keepsEvidence := false
+	for name, content := range before {
+		now, exists := after[name]
+		if !exists || !bytes.Equal(now, content) {
+			h.changed[path.Base(name)], h.onlyRecords = true, h.onlyRecords && isSegment(name)
+		}
+		fromFormat := path.Base(name) == metaprops.FileName || strings.HasSuffix(name, ".checkpoint") || strings.HasPrefix(path.Base(name), ".")
+		keepsEvidence = keepsEvidence || exists && !fromFormat
+	}
+	for _, name := range []string{metaprops.CopyName, "replica-state"} { // an interrupted start may not have written them
+		if _, exists := before[path.Join(DataDir, name)]; !exists {
+			h.changed[name] = true
+		}
+	}
+	switch {
+	case !keepsEvidence:
+		c.endTrial(trialNotTolerated + "the directory is as if just formatted")
+	case how != running && looksTorn(before, after):
+		c.endTrial(trialNotTolerated + "records above the recovery point vanish like a torn write")
 	}
 }
 
-// hasIntactCopy reports whether some disk still has each record of the most up-to-date log, or a snapshot in its place. It
-// takes a piece for intact if its bytes are unchanged, so it does not depend on the code under test.
+// looksTorn reports whether damage has hit batches above an intact recovery point, but not the last one below it.
+func looksTorn(before, after map[string][]byte) bool {
+	pointFile := path.Join(logDir, log.PointFile)
+	var point int64
+	if _, err := fmt.Sscanf(string(after[pointFile]), "%d", &point); err != nil || !bytes.Equal(before[pointFile], after[pointFile]) {
+		return false
+	}
+	hitsAbove := false
+	for name, was := range before {
+		for it := log.NewBatches(was); isSegment(name) && it.Next(); {
+			b := it.Batch()
+			switch hit := !isIntact(b, it.Pos(), after[name]); {
+			case hit && b.End == point:
+				return false
+			case hit && b.End > point:
+				hitsAbove = true
+			}
+		}
+	}
+	return hitsAbove
+}
+
+// isIntact reports whether a segment still has a batch that ends at a position.
+func isIntact(b log.Batch, end int, segment []byte) bool {
+	return len(segment) >= end && bytes.Equal(segment[end-len(b.Bytes):end], b.Bytes)
+}
+
+// hasFloor reports whether a node's quorum-state has a floor.
+func hasFloor(n *Node) bool {
+	content, _ := fs.ReadFile(n.Computer.Disk(), path.Join(logDir, quorumstate.FileName))
+	election, _, err := quorumstate.Decode(content)
+	return err == nil && election.Floor != quorumstate.Floor{}
+}
+
+// hasIntactCopy reports whether some disk still has each record of the most up-to-date log, or a snapshot in its place.
 func hasIntactCopy(before, after map[*Node]map[string][]byte) bool {
 	type batch struct {
 		base, end int64
@@ -108,7 +173,7 @@ func hasIntactCopy(before, after map[*Node]map[string][]byte) bool {
 			for it := log.NewBatches(was); strings.HasSuffix(name, ".log") && it.Next(); {
 				b, end := it.Batch(), it.Pos()
 				own = append(own, batch{b.Base, b.End, b.Epoch})
-				if len(is) >= end && bytes.Equal(is[end-len(b.Bytes):end], b.Bytes) {
+				if isIntact(b, end, is) {
 					intact[own[len(own)-1]] = true
 				}
 			}
@@ -132,16 +197,5 @@ func hasIntactCopy(before, after map[*Node]map[string][]byte) bool {
 		}
 		from = next
 	}
-	return true
-}
-
-// refusedRightly ends a trial if a node has refused to start for lack of an intact copy, and reports whether it has.
-func (c *Cluster) refusedRightly(err error) bool {
-	if c.trial == nil || !c.trial.hopeless || !CausedBy(err, Equals(recovery.ErrNoCopy)) {
-		return false
-	}
-	c.Counts[trialRefused]++
-	c.Refused = true
-	c.end()
 	return true
 }

@@ -63,7 +63,7 @@ func (c *Cluster) exited(n *Node, p *simhost.Process, err error) {
 	c.Logf("node %d exits: %v", n.ID, err)
 	var excused Excused
 	switch fault := faultBehind(err); {
-	case c.refusedRightly(err):
+	case c.mayRefuse(n, err):
 	case errors.As(err, &excused):
 		c.Excuse(excused.Name)
 	case fault == nil:

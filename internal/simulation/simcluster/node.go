@@ -62,7 +62,7 @@ func (c *Cluster) Node(id int) *Node {
 
 // VoterNodes returns the members that should vote.
 func (c *Cluster) VoterNodes() []*Node {
-	return slices.DeleteFunc(slices.Clone(c.Nodes), func(n *Node) bool { return !n.Voter })
+	return slices.DeleteFunc(slices.Concat(c.Nodes, c.absent), func(n *Node) bool { return !n.Voter })
 }
 
 // Addrs returns the addresses of some nodes.

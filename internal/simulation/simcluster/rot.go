@@ -18,6 +18,8 @@ const (
 	flippedBit   = "flipped bit"
 	zeroedSector = "zeroed sector"
 	cutFile      = "cut"
+	zeroedFile   = "zeroed file"
+	emptiedFile  = "emptied file"
 	missingFile  = "missing file"
 	badSector    = "unreadable sector"
 	// A batch of a segment was never written, or another batch was written in its place.
@@ -64,7 +66,12 @@ func (c *Cluster) damage(r Random, n *Node, targets map[string][]byte, kinds ...
 		return
 	}
 	name := Pick(r, names...)
-	content, disk := targets[name], n.Computer.Disk()
+	c.damageFile(r, n, name, targets[name], kind)
+}
+
+// damageFile does one kind of damage to a file that begins with some content.
+func (c *Cluster) damageFile(r Random, n *Node, name string, content []byte, kind string) {
+	disk := n.Computer.Disk()
 	at := r.IntN(len(content))
 	sector := at - at%fs.SectorSize
 	n.damaged, n.everDamaged = true, true
@@ -89,12 +96,16 @@ func (c *Cluster) damage(r Random, n *Node, targets map[string][]byte, kinds ...
 		c.overwrite(n, name, at, written)
 	case cutFile:
 		c.edit(n, name, func(f fs.File) error { return f.Truncate(int64(at)) })
+	case zeroedFile:
+		c.overwrite(n, name, 0, make([]byte, len(content)))
+	case emptiedFile:
+		c.edit(n, name, func(f fs.File) error { return f.Truncate(0) })
 	case missingFile:
 		c.Must(disk.Remove(name))
 		c.Must(disk.SyncDir(path.Dir(name)))
-		// A running node misses only the snapshots that its replica holds, but a fault may end it before it looks.
-		id, isSnapshot := snapshot.ParseFileName(name)
-		c.DeletedSnapshot = c.DeletedSnapshot || isSnapshot && (n.Held || id.End == 0 || !c.DamageTrial)
+		// A running node misses the snapshots that its replica holds, but a fault may end it before it looks.
+		_, isSnapshot := snapshot.ParseFileName(name)
+		c.DeletedSnapshot = c.DeletedSnapshot || isSnapshot || path.Base(name) == "log-start"
 	}
 	c.Logf("damage on node %d: %s, %s, at byte %d of %d", n.ID, name, kind, at, len(content))
 	c.Counts["action: damage, "+kind]++

@@ -26,12 +26,15 @@ type use struct {
 // failingShare is the inverse of the share of operations that a FailingDisk fails.
 const failingShare = 8
 
+// recordingGrace is how long a killed process can still use [SharedDir]. Its recorder needs up to 50 ms to write the last entries.
+const recordingGrace = 60 * time.Millisecond
+
 // useDisk calls op with the disk that holds a name, subject to the computer's faults.
 func (p *Process) useDisk(name string, how use, op func(*fs.Double) error) error {
 	w, c := p.w, p.computer
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if strings.HasPrefix(name, SharedDir) && !p.dead {
+	if strings.HasPrefix(name, SharedDir) && (!p.dead || time.Since(p.died) <= recordingGrace) {
 		return op(w.Shared)
 	}
 	shortage := p.recentShortage() // the time for which the disk hangs is no break
@@ -53,6 +56,9 @@ func (p *Process) useDisk(name string, how use, op func(*fs.Double) error) error
 		defer c.disk.Fail(nil)
 	}
 	err := op(c.disk)
+	if errors.Is(err, fs.ErrNotExist) {
+		return &os.PathError{Op: how.verb, Path: name, Err: err}
+	}
 	if errors.Is(err, fs.ErrInjected) {
 		return &os.PathError{Op: how.verb, Path: name, Err: p.faultError(FailingDisk, syscall.EIO)}
 	}
@@ -101,6 +107,9 @@ func (p *Process) FlushedAgain() string {
 
 // files is the file system of a process.
 type files struct{ p *Process }
+
+// Killed tells a recorder to accept no more entries.
+func (f files) Killed() bool { return f.p.Dead() }
 
 func (f files) open(name string, how use, open func(*fs.Double, string) (fs.File, error)) (fs.File, error) {
 	opened := &file{p: f.p, name: name}

@@ -28,6 +28,7 @@ type Process struct {
 	computer *Computer
 	cancel   func()
 	dead     bool
+	died     time.Time
 	conns    []*conn
 	handlers map[os.Signal]chan<- os.Signal
 	crash    Crash
@@ -84,7 +85,7 @@ func (p *Process) kill() {
 	if p.dead {
 		return
 	}
-	p.dead = true
+	p.dead, p.died = true, time.Now()
 	c := p.computer
 	for _, conn := range slices.Clone(p.conns) {
 		conn.close()

@@ -98,6 +98,8 @@ func (ws *Engine) fetchResponse(w *step.View, n int, m *kraft.Msg, e *event.Mess
 		m.Offset, m.LastEpoch = q.Msg.Offset, q.Msg.LastEpoch
 	} else if len(e.Records) > 0 {
 		m.Offset = kraft.Offset(e.Offset)
+	} else if r.AsksEnd() && e.Diverging != nil {
+		m.Offset, m.LastEpoch = r.Floor.End, r.Floor.Epoch
 	}
 	m.HighWatermark = kraft.Offset(e.HighWatermark)
 	if e.Diverging != nil {

@@ -184,7 +184,7 @@ func (ws *Engine) attachElection(r *kraft.Replica, id int32, s *event.State, c *
 		voted = leader
 	}
 	r.Election = kraft.Election{Epoch: kraft.Epoch(s.Epoch), Leader: leader, Voted: voted}
-	r.Stored = r.Election
+	r.Stored, r.Floor = r.Election, step.FloorOf(s)
 	for role := kraft.Unattached; role < kraft.Down; role++ {
 		if role.String() == s.Role { // Check has verified that one role matches
 			r.Role = role

@@ -180,7 +180,7 @@ func Sends(e *event.Event) []event.Message {
 // Attempt takes one action from base and compares the result with the event.
 func (v *Verifier) Attempt(w *View, n int, base *kraft.Replica, a kraft.ActionID, e *event.Event, c *Comparison) {
 	switch {
-	case a == kraft.ActionCrash || a == kraft.ActionLoseDisk:
+	case a == kraft.ActionCrash || a == kraft.ActionLoseDisk || a == kraft.ActionLoseRecords:
 		c.Differ("action", "no event: a crash is shown by a new incarnation", e.Action)
 	case a == kraft.ActionAbandonSnapshot:
 		c.Differ("action", "no event: an abandoned snapshot is shown by the next event", e.Action)

@@ -17,7 +17,8 @@ import (
 //	flushed             FlushedEnd()
 //	logStart, snapshot  LogStart, Snapshots.Latest()
 //	fetching, position  Fetching, Position            bytes are parts of the specification, see snapshots.go
-//	durable.election    Stored changed
+//	floor               Floor                         absent if there is none
+//	durable.election    Stored or Floor changed
 //	durable.logEnd      the offset of Flush
 //	error               Error                         see errorCodes
 //	read                ReadRound                     by identity, see below
@@ -263,6 +264,9 @@ func (v *Verifier) State(c *Comparison, r *kraft.Replica, s *event.State) {
 	}
 	v.votersState(c, r, s)
 	snapshotState(c, r, s)
+	if floor := FloorOf(s); r.Floor != floor {
+		c.Differ("state.floor", FloorText(r.Floor), FloorText(floor))
+	}
 	if s.Has&event.HasLogEnd != 0 {
 		Same(c, "state.logEnd", int64(r.Log.End()), s.LogEnd)
 	}
@@ -272,6 +276,22 @@ func (v *Verifier) State(c *Comparison, r *kraft.Replica, s *event.State) {
 	if s.Has&event.HasFlushed != 0 {
 		Same(c, "state.flushed", int64(r.FlushedEnd()), s.Flushed)
 	}
+}
+
+// FloorOf returns the floor of an observed state.
+func FloorOf(s *event.State) kraft.Position {
+	return kraft.Position{End: kraft.Offset(s.Floor.End), Epoch: kraft.Epoch(s.Floor.Epoch)}
+}
+
+// FloorText describes a floor.
+func FloorText(floor kraft.Position) string {
+	switch {
+	case floor == kraft.Position{}:
+		return "none"
+	case floor.End == kraft.Beyond:
+		return fmt.Sprintf("the end of epoch %d", floor.Epoch)
+	}
+	return fmt.Sprintf("offset %d of epoch %d", floor.End, floor.Epoch)
 }
 
 // logChange compares a step's change of the log with the recorded one.
@@ -308,7 +328,7 @@ func (v *Verifier) logChange(c *Comparison, a kraft.ActionID, old, now *kraft.Re
 
 // durable compares the data that a step made durable with the recorded data.
 func (v *Verifier) durable(c *Comparison, a kraft.ActionID, old, now *kraft.Replica, d *event.Durable) {
-	election, logEnd, snapshot := now.Stored != old.Stored, int64(-1), event.SnapshotID{}
+	election, logEnd, snapshot := now.Stored != old.Stored || now.Floor != old.Floor, int64(-1), event.SnapshotID{}
 	switch a {
 	case kraft.ActionFlush:
 		logEnd = int64(now.Disk.End())

@@ -23,7 +23,9 @@ type Engine struct {
 	Observe func(*segments.Item) bool
 	// MayLoseDisk reports whether a voter may return with an empty disk and its old directory id.
 	MayLoseDisk func(id int32) bool
-	Counts      Counts
+	// DeletedSnapshots lets any restart be like one after a repair that has lost no record.
+	DeletedSnapshots bool
+	Counts           Counts
 	// AssumedTooSoon is set once an event sends a message that was assumed before the last scan.
 	AssumedTooSoon bool
 
@@ -235,6 +237,11 @@ func (s *Engine) read(n int) *Failure {
 		d.interrupt()
 	}
 	s.noteKey(n, it)
+	if s.DeletedSnapshots && it.Replica != nil {
+		it.Replica.Mended = true
+	} else if s.DeletedSnapshots && it.Setup != nil && it.Setup.Found != nil {
+		it.Setup.Found.Repaired = true
+	}
 	if d.group == nil || d.group.name != it.Group {
 		s.regroup(d, it.Group)
 	}

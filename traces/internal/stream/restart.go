@@ -1,7 +1,6 @@
 package stream
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/quorate/quorate/spec/kraft"
@@ -64,7 +63,7 @@ func (s *Engine) begin(n int, e *event.Event) *Failure {
 	d, r := &s.nodes[n], &s.w.Replicas[n]
 	sameKey := d.started && (d.config.Dir == d.next.Dir || d.config.Dir == "")
 	follows := sameKey && e.Inc == d.config.Inc+1
-	complete, voted := follows && d.stopped && !d.next.Repaired, s.Step.Ctx.IsVoter(r)
+	g, voted := gap{complete: follows && d.stopped, follows: follows}, s.Step.Ctx.IsVoter(r) || r.HasFloor()
 	s.configure(n, e)
 	if e.Attach == nil { // a trace, which has every event
 		d.write(e.State.LogEnd, nil)
@@ -76,20 +75,15 @@ func (s *Engine) begin(n int, e *event.Event) *Failure {
 	}
 	restarts := e.Action != ""
 	if restarts {
-		e.Attach = nil // from here on, it is an ordinary action
+		e.Attach, g.config = nil, d.config // from here on, it is an ordinary action
+	}
+	if g.config.LoseRecords != nil {
+		s.Queue.Stats.ByAction[kraft.ActionLoseRecords]++
 	}
 	empty := restarts && now.Election.Epoch == 0 && now.Log.End() == 0
 	if restarts && follows {
 		r.NewDirectory, r.Version = now.NewDirectory, now.Version
-		f := &Failure{Node: n}
-		if o := s.apply(n, e, true); o != nil {
-			f = s.sameLog(n, &o.Replica, &now)
-			if f == nil && slices.Equal(o.Replica.Snapshots.All(), now.Snapshots.All()) {
-				return s.commit(n, o)
-			}
-		}
-		// A snapshot is written outside the replica's steps, and may be finished after the last one.
-		if f != nil && complete && !empty && now.Snapshots.Latest().End <= r.Snapshots.Latest().End {
+		if explained, f := s.restartExactly(n, e, &now, g); explained {
 			return f
 		}
 	}
@@ -101,7 +95,7 @@ func (s *Engine) begin(n int, e *event.Event) *Failure {
 	case !sameKey, empty && (!voted || s.MayLoseDisk(e.Node.ID)):
 		s.Counts.NewDisks++
 	default:
-		if lost := s.forgotten(r, &now, restarts && d.config.Repaired); lost != nil {
+		if lost := s.forgotten(r, &now, g); lost != nil {
 			f := &Failure{Node: n, Why: "the replica has lost what it had made durable", Differences: lost}
 			if empty {
 				f.Why += " (a voter that loses its disk needs a new directory id: -hidden 1 would allow the old one)"
@@ -110,6 +104,31 @@ func (s *Engine) begin(n int, e *event.Event) *Failure {
 		}
 	}
 	return s.replace(n, e, &now, empty)
+}
+
+// restartExactly tries the steps that lead from a replica's last recorded state to its restart. It returns false if the
+// recorded state may have another explanation.
+func (s *Engine) restartExactly(n int, e *event.Event, now *kraft.Replica, g gap) (explained bool, f *Failure) {
+	if g.config.LoseRecords != nil {
+		return s.loseRecords(n, e, now)
+	}
+	f = &Failure{Node: n}
+	if o := s.apply(n, e, true); o != nil {
+		if s.sameDisk(n, &o.Replica, now) {
+			return true, s.commit(n, o)
+		}
+		f = s.sameLog(n, &o.Replica, now)
+	}
+	empty := now.Election.Epoch == 0 && now.Log.End() == 0
+	// A snapshot is written outside the replica's steps, and may be finished after the last one.
+	hasNewSnapshot := now.Snapshots.Latest().End > s.w.Replicas[n].Snapshots.Latest().End
+	hasOtherFiles := empty || hasNewSnapshot || g.config.Mended || g.config.Repaired
+	return f != nil && g.complete && !hasOtherFiles, f
+}
+
+// sameDisk reports whether a replica has the log and the snapshots of a recorded state.
+func (s *Engine) sameDisk(n int, r, stated *kraft.Replica) bool {
+	return s.sameLog(n, r, stated) == nil && slices.Equal(r.Snapshots.All(), stated.Snapshots.All())
 }
 
 // configure begins to use the configuration of a new process, or one that is repeated after a gap.
@@ -170,41 +189,4 @@ func (s *Engine) replace(n int, e *event.Event, now *kraft.Replica, empty bool) 
 		s.w.Reading[n] = l.Read
 	}
 	return nil
-}
-
-// forgotten lists what no sequence of actions and crashes could have taken from a replica's disk. A repair may also
-// exchange snapshots for records or for other snapshots, and drop records that were not committed (spec/repair).
-func (s *Engine) forgotten(old, now *kraft.Replica, repaired bool) []step.Difference {
-	c := step.Comparison{Verbose: true}
-	atLeast := func(field string, want, seen kraft.Offset) {
-		if seen < want {
-			c.Differ(field, fmt.Sprint("at least ", want), fmt.Sprint(seen))
-		}
-	}
-	was, is := old.Stored, now.Stored
-	atLeast("state.epoch", kraft.Offset(was.Epoch), kraft.Offset(is.Epoch))
-	if !repaired {
-		atLeast("state.logStart", old.LogStart, now.LogStart)
-		atLeast("state.snapshot", old.Snapshots.Latest().End, now.Snapshots.Latest().End)
-	}
-	flushed := old.FlushedEnd()
-	kept := max(min(flushed, old.HighWatermark), old.Snapshots.Latest().End)
-	if was.Epoch == is.Epoch {
-		// Without Pre-Vote, a replica stores either its vote or its leader.
-		both := old.Version&now.Version&kraft.PreVote != 0
-		if was.Voted != kraft.Nobody && (both || is.Leader == kraft.Nobody) {
-			step.Same(&c, "state.voted", s.Members.Node(was.Voted), s.Members.Node(is.Voted))
-		}
-		if was.Leader != kraft.Nobody && both {
-			step.Same(&c, "state.leader", s.Members.Node(was.Leader), s.Members.Node(is.Leader))
-		}
-		if old.EpochBefore(flushed) == was.Epoch && !repaired { // the leader has these records, so nothing truncates them
-			kept = flushed
-		}
-	}
-	atLeast("state.logEnd", kept, now.Log.End())
-	if from := max(old.LogStart, now.LogStart); c.N == 0 && kept >= from && !agree(&old.Log, &now.Log, from, kept) {
-		c.Differ("attach", s.Members.LogText(&old.Log), s.Members.LogText(&now.Log))
-	}
-	return c.List
 }

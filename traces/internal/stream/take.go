@@ -153,6 +153,11 @@ func (s *Engine) receive(n int, e *event.Event, m *step.SentMessage) {
 			heard.conn = e.Recv.Conn
 		}
 	}
+	if m.Msg.Kind == kraft.Fetch && m.Msg.Response { // the specification counts losses in place of connections
+		if m.Msg.Losses = s.w.Replicas[n].Losses; e.Recv.Conn.Inc != e.Inc {
+			m.Msg.Losses--
+		}
+	}
 	d.placeholders.receiveSnapshot(&m.Msg, from)
 	if b := s.Step.Begins[n]; b != nil && e.Recv.Response && e.Recv.Correlation <= b.Attach.Correlation {
 		m.Unread = true // reads were numbered differently before the gap

@@ -155,6 +155,11 @@ func (d *FS) OpenRead(name string) (fs.File, error) {
 	return d.open(name, func(name string) (fs.File, error) { return fs.OpenRead(d.inner, name) })
 }
 
+// OpenUncached implements the optional method of [fs.OpenUncached].
+func (d *FS) OpenUncached(name string) (fs.File, error) {
+	return d.open(name, func(name string) (fs.File, error) { return fs.OpenUncached(d.inner, name) })
+}
+
 // Rename implements [fs.FS].
 func (d *FS) Rename(from, to string) error {
 	return d.do("rename", from, repeatable(from), func() error { return d.inner.Rename(from, to) })

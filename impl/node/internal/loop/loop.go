@@ -143,7 +143,7 @@ func New(cfg Config, group *lifecycle.Group) (*Loop, error) {
 		return nil, err
 	}
 	if l.tracing.on {
-		cfg.Recorder.Record(&event.Entry{Replica: l.description()})
+		cfg.Recorder.Record(&event.Entry{Replica: l.firstDescription()})
 	}
 	l.leadsUntil.Store(int64(l.replica.LeadsUntil()))
 	l.state.Store(&State{State: l.replica.State(), VoterSet: l.replica.VoterSet()})

@@ -63,7 +63,7 @@ func (l *stepper) description() *event.Replica {
 	c := &l.cfg.Core
 	d := &event.Replica{
 		Dir: c.Directory.String(), Inc: l.cfg.Incarnation, Conns: l.tracing.conns, Cluster: l.cfg.Codec.Cluster(),
-		PreVote: c.PreVote, FetchTimeout: int64(c.FetchTimeout), Committed: int64(l.known), Repaired: l.cfg.Repaired,
+		PreVote: c.PreVote, FetchTimeout: int64(c.FetchTimeout), Committed: int64(l.known),
 	}
 	d.Discovers = l.cfg.Discover && d.Cluster == ""
 	for _, v := range c.Voters {
@@ -73,6 +73,16 @@ func (l *stepper) description() *event.Replica {
 	for _, o := range observers {
 		observer := event.Observer{ID: int32(o.Key.ID), Dir: o.Key.Directory.String(), End: int64(o.End)}
 		d.Observers = append(d.Observers, observer)
+	}
+	return d
+}
+
+// firstDescription is description at the start, with what a repair has done before that.
+func (l *stepper) firstDescription() *event.Replica {
+	d, s := l.description(), l.replica.State()
+	if d.Mended = l.cfg.Repaired; d.Mended && s.Floor != (core.Position{}) {
+		asksEnd := s.Floor == core.Position{End: core.Beyond, Epoch: s.Epoch}
+		d.LoseRecords = &event.LoseRecords{Remaining: int64(s.LogEnd), KnowsEnd: !asksEnd}
 	}
 	return d
 }

@@ -27,6 +27,7 @@ type misuse struct {
 func (e *Program) misuses(n *simcluster.Node) []misuse {
 	return []misuse{
 		{"a voter without its log", "has lost its log", n.Voter, func(disk fs.FS, cfg *replicated.Config) error {
+			cfg.DisableRepair = true // or it would wait for a leader
 			return fs.RemoveAll(disk, path.Join(cfg.Dir, metadata.LogDir))
 		}},
 		{"a new cluster over a log", "has a log but no", true, func(disk fs.FS, cfg *replicated.Config) error {

@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,11 +13,14 @@ import (
 	"github.com/quorate/quorate/impl/internal/copies"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metadata"
-	"github.com/quorate/quorate/impl/snapshot"
+	"github.com/quorate/quorate/impl/node"
 )
 
-// This file fetches the parts of the peers' logs that a damaged node lacks. Each download is a directory in the format of a
-// log, so it is validated and joined like any other copy.
+// This file restores a log whose end is known, from the node's own files and from batches of its peers. It takes only batches
+// that the node provably had: two logs that have the same epoch at an offset agree up to there. So the log is the same as
+// before, and the specification takes no step.
+//
+// Each download is a directory in the format of a log, so it is validated and joined like any other copy.
 
 // fetchedPrefix begins the names of those directories.
 const fetchedPrefix = metadata.LogDir + ".fetched"
@@ -24,82 +28,101 @@ const fetchedPrefix = metadata.LogDir + ".fetched"
 // peerError is an error of a peer, as opposed to one of this node's disk.
 type peerError struct{ error }
 
-// round returns a log that may replace the node's, or nil. It fetches missing batches from one peer after another, and only
-// then their snapshots.
-func (h *healer) round(ctx context.Context, s *survey) (*choice, error) {
+// proven joins the node's intact data with what was fetched, and returns the log that the node had, or nil.
+func (h *healer) proven() *history {
+	if !h.knowsEnd || h.lostVote != nil {
+		return nil
+	}
+	all := append([]*replica{h.own}, h.fetched...)
+	for _, r := range all {
+		candidate := r.join(all).startingAt(h.last.Marks.Start)
+		if !candidate.contains(h.end) || !h.canLoad(candidate.latest()) {
+			continue
+		}
+		candidate.batches = candidate.batches[:find(candidate.batches, h.end.end-1)+1]
+		if candidate.start.end == 0 {
+			candidate.zero = h.own.zero
+		}
+		if _, err := h.plan(candidate); err == nil {
+			return candidate
+		}
+	}
+	return nil
+}
+
+// mend writes a result of proven.
+func (h *healer) mend(whole *history) error {
+	if err := h.replaceLog(whole, h.last.Election); err != nil {
+		return err
+	}
+	source := "its own files"
+	if len(h.fetched) > 0 {
+		source += " and its peers'"
+	}
+	h.log.Warn("repaired the log", "using", source, "log", whole.String())
+	h.log.Info("the node has recovered", "cause", node.CauseDamage)
+	return nil
+}
+
+// fetchMissing fetches the batches that the node lacks from one peer after another, and returns the result of proven.
+func (h *healer) fetchMissing(ctx context.Context, s *survey) (*history, error) {
+	from := int64(0)
+	if n := len(h.own.snapshots); n > 0 {
+		from = h.own.snapshots[n-1].ID().End
+	}
+	if !h.knowsEnd || h.lostVote != nil || from == 0 && !h.canLoad(nil) || !h.peersCover(s, from) {
+		return nil, nil
+	}
 	if err := h.discardFetched(); err != nil {
 		return nil, err
 	}
-	if c := h.choose(s); c != nil || !h.worthFetching(s) {
-		return c, nil
-	}
-	for _, withSnapshot := range []bool{false, true} {
-		for _, a := range s.answers {
-			before := len(h.fetched)
-			err := h.download(ctx, a, withSnapshot)
-			if errors.As(err, new(peerError)) {
-				s.failures, s.retry = append(s.failures, fmt.Sprintf("%s: %s", a.addr, brief(err))), true
-			} else if err != nil {
-				return nil, err
-			}
-			if len(h.fetched) == before {
-				continue
-			}
-			if c := h.choose(s); c != nil {
-				return c, nil
-			}
+	for _, a := range s.answers {
+		err := h.download(ctx, a, missing(below(a.Spans, h.end.end), h.spans, from))
+		if errors.As(err, new(peerError)) {
+			s.fail(a.addr, err)
+		} else if err != nil {
+			return nil, err
+		}
+		if whole := h.proven(); whole != nil {
+			return whole, nil
 		}
 	}
 	return nil, nil
 }
 
-// worthFetching reports whether any log that the node or a peer has had would be accepted.
-func (h *healer) worthFetching(s *survey) bool {
-	best := h.self.Least
-	if len(s.answers) > 0 && s.answers[0].Least.Compare(best) > 0 {
-		best = s.answers[0].Least
+// peersCover reports whether the node or a peer has a record at each offset from one on, up to the node's end.
+func (h *healer) peersCover(s *survey, from int64) bool {
+	all := slices.Clone(h.spans)
+	for _, a := range s.answers {
+		all = append(all, a.Spans...)
 	}
-	voters := h.voterKeys(h.own.lastVoters())
-	// The node's voter set may be unknown or out of date, so its peers' logs may name voters that have all answered.
-	return h.accepts(s, best, voters) || len(s.failures) == 0 || len(voters) == 0
+	slices.SortFunc(all, func(a, b copies.Span) int { return cmp.Compare(a.Base, b.Base) })
+	for _, span := range all {
+		if span.Base <= from {
+			from = max(from, span.End)
+		}
+	}
+	return from >= h.end.end
 }
 
-// download fetches the batches that a peer has and the node lacks, after the peer's latest snapshot or the node's own.
-func (h *healer) download(ctx context.Context, a *answer, withSnapshot bool) error {
-	// Such a source can only be read from its beginning.
-	_, inOrder := a.source.(*copies.Leader)
-	from, own := int64(0), h.self.Spans
-	var id *snapshot.ID
-	n := len(a.Snapshots)
-	lacksSnapshot := !inOrder && withSnapshot && n == 0
-	switch {
-	case lacksSnapshot && a.Running && !h.canLoad(nil):
-		return peerError{errors.Join(a.source.Refresh(ctx), errors.New("it has no snapshot yet, and this node's state machine needs one"))}
-	case inOrder && !withSnapshot, lacksSnapshot:
-		return nil
-	case withSnapshot && n > 0:
-		id, from = &a.Snapshots[n-1], a.Snapshots[n-1].End
-	case !withSnapshot && len(h.self.Snapshots) > 0:
-		from = h.self.Snapshots[len(h.self.Snapshots)-1].End
+// below returns the parts of some spans below an offset.
+func below(spans []copies.Span, end int64) (parts []copies.Span) {
+	for _, span := range spans {
+		if span.End = min(span.End, end); span.Base < span.End {
+			parts = append(parts, span)
+		}
 	}
-	ranges := missing(a.Spans, own, from)
-	// If an epoch begins where the snapshot ends, only the peer's next batch shows that the node's records follow it.
-	epochBegins := id != nil && epochAt(a.Spans, from) > id.Epoch
-	fetchesNext := len(ranges) > 0 && ranges[0].Base <= from
-	if epochBegins && !fetchesNext {
-		ranges = slices.Insert(ranges, 0, copies.Span{Base: from, End: from + 1})
-	}
-	if id == nil && len(ranges) == 0 {
+	return parts
+}
+
+// download fetches some ranges of a peer's log.
+func (h *healer) download(ctx context.Context, a *answer, ranges []copies.Span) error {
+	if len(ranges) == 0 {
 		return nil
 	}
 	dir := h.dir.join(fmt.Sprint(fetchedPrefix, len(h.fetched), stray))
 	if err := makeEmpty(h.dir.fsys, dir); err != nil {
 		return err
-	}
-	if id != nil {
-		if err := h.downloadSnapshot(ctx, a, dir, *id); err != nil {
-			return err
-		}
 	}
 	var failed error
 	for i := 0; i < len(ranges) && failed == nil; i++ {
@@ -167,7 +190,7 @@ func epochAt(spans []copies.Span, offset int64) int32 {
 func (h *healer) downloadBatches(ctx context.Context, a *answer, dir string, wanted copies.Span) error {
 	var segment fs.File
 	for next, size := wanted.Base, int64(0); next < wanted.End; {
-		raw, err := a.source.Batches(ctx, next)
+		raw, err := a.remote.Batches(ctx, next)
 		if err != nil {
 			return peerError{err}
 		}
@@ -175,7 +198,7 @@ func (h *healer) downloadBatches(ctx context.Context, a *answer, dir string, wan
 		for next < wanted.End && it.Next() {
 			b, reported := it.Batch(), epochAt(a.Spans, next)
 			continues := b.Base == next || size == 0 && valid == 0 && b.Base < next && next < b.End
-			if !continues || reported != 0 && reported != b.Epoch {
+			if !continues || reported != b.Epoch {
 				break
 			}
 			base, next, valid = min(base, b.Base), b.End, it.Pos()
@@ -184,7 +207,7 @@ func (h *healer) downloadBatches(ctx context.Context, a *answer, dir string, wan
 			return peerError{fmt.Errorf("it has sent no valid batch for offset %d", next)}
 		}
 		if segment == nil {
-			if segment, err = h.dir.fsys.Create(path.Join(dir, fmt.Sprintf("%020d.log", base))); err != nil {
+			if segment, err = h.dir.fsys.Create(path.Join(dir, segmentName(base))); err != nil {
 				return err
 			}
 			defer segment.Close()
@@ -193,39 +216,6 @@ func (h *healer) downloadBatches(ctx context.Context, a *answer, dir string, wan
 			return err
 		}
 		size += int64(valid)
-	}
-	return nil
-}
-
-// downloadSnapshot fetches and validates a snapshot. If the machine cannot load it, it asks the peer for a new one.
-func (h *healer) downloadSnapshot(ctx context.Context, a *answer, dir string, id snapshot.ID) error {
-	f, err := h.dir.fsys.Create(path.Join(dir, id.FileName()))
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	for size := int64(0); ; {
-		chunk, err := a.source.Chunk(ctx, id, size)
-		if err != nil {
-			return peerError{err}
-		} else if len(chunk) == 0 {
-			break
-		}
-		if _, err := f.WriteAt(chunk, size); err != nil {
-			return err
-		}
-		size += int64(len(chunk))
-	}
-	r, err := snapshot.Open(h.dir.fsys, dir, id)
-	if err == nil {
-		defer r.Close()
-		err = r.VerifyChecksums()
-	}
-	if err != nil {
-		return peerError{fmt.Errorf("%w: its snapshot %s is corrupt", err, id)}
-	}
-	if !h.canLoad(r) {
-		return peerError{errors.Join(a.source.Refresh(ctx), errors.New("its snapshot does not suit this node's state machine"))}
 	}
 	return nil
 }

@@ -1,0 +1,230 @@
+// Package lastrun reads what the small files of a node's directory record of its last run, and tells from that whether the
+// node has lost its vote or the end of its log. Every start makes these checks, and so does the repair that precedes it.
+package lastrun
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/smallfile"
+	"github.com/quorate/quorate/impl/log"
+	"github.com/quorate/quorate/impl/metaprops"
+	"github.com/quorate/quorate/impl/quorumstate"
+	"github.com/quorate/quorate/impl/snapshot"
+)
+
+const (
+	// LogDir is the name of the directory of the log, as in Kafka.
+	LogDir = "__cluster_metadata-0"
+	// IncarnationFile holds the number of the last incarnation, in decimal.
+	IncarnationFile = "incarnation"
+	// AsideSuffix ends the names of the files that a repair has taken out of the log. Kafka ignores them.
+	AsideSuffix = ".damaged"
+)
+
+// ErrLostVote means that a node has run before, and that neither copy of its election state is intact.
+var ErrLostVote = errors.New("the vote and the epoch are lost")
+
+// Run is what a directory records of the node's last run.
+type Run struct {
+	// Incarnation is the highest number that any file has, or 0. FileIncarnation is that of [IncarnationFile], or -1 if
+	// the file is missing or damaged.
+	Incarnation, FileIncarnation int32
+	// Election is the content that quorum-state should have, or nil. File is the content that it has.
+	Election, File []byte
+	// Stopped is where the log ended, if the node stopped in an orderly way.
+	Stopped *smallfile.LogEnd
+	// Repaired is set if the log was repaired since, or just before, the last start.
+	Repaired bool
+	Marks    log.Marks
+
+	fsys fs.FS
+	dir  string
+	// isNew is set if no replica has saved an election state here. ours is set if this project's node has run here.
+	isNew, ours bool
+}
+
+// Read reads a node's directory, and changes nothing. Damage is no error.
+func Read(fsys fs.FS, dir string) (*Run, error) {
+	r := &Run{fsys: fsys, dir: dir}
+	names, err := list(fsys, dir)
+	if err != nil {
+		return nil, err
+	}
+	logNames, err := list(fsys, r.logDir())
+	if err != nil {
+		return nil, err
+	}
+	if err := r.readIncarnation(); err != nil {
+		return nil, err
+	}
+	if r.File, err = smallfile.ReadIfIntact(fsys, r.ElectionFile()); err != nil {
+		return nil, err
+	}
+	state, err := r.readState(logNames)
+	if err != nil {
+		return nil, err
+	}
+	r.Marks, err = log.ReadMarks(fsys, r.logDir())
+	isDamage := errors.As(err, new(*log.CorruptError)) || fs.IsUnreadable(err) // which opening the log reports
+	if errors.Is(err, fs.ErrNotExist) {
+		r.Marks.Point = -1
+	} else if err != nil && !isDamage {
+		return nil, err
+	}
+
+	// A recovery begins the incarnations with 0.
+	hasIncarnation := slices.Contains(names, IncarnationFile) && r.FileIncarnation != 0
+	r.ours = hasIncarnation || slices.Contains(names, smallfile.StateFile) || slices.Contains(names, metaprops.CopyName)
+	r.isNew = !r.ours && !slices.ContainsFunc(logNames, isWrittenByReplica)
+	if _, _, invalid := quorumstate.Decode(r.File); invalid == nil {
+		r.Election = r.File
+	}
+	if state != nil {
+		r.use(state)
+	}
+	return r, nil
+}
+
+func list(fsys fs.FS, dir string) ([]string, error) {
+	names, err := fsys.List(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	return names, err
+}
+
+// isWrittenByReplica reports whether a file of a log directory shows that a replica has opened it. Formatting writes only a
+// checkpoint, and a volume may have a lost+found.
+func isWrittenByReplica(name string) bool {
+	known := []string{quorumstate.FileName, log.PointFile, "committed", "leader-epoch-checkpoint", "partition.metadata"}
+	return slices.Contains([]string{".log", ".index", ".timeindex"}, path.Ext(name)) || slices.Contains(known, name)
+}
+
+func (r *Run) logDir() string { return path.Join(r.dir, LogDir) }
+
+// ElectionFile returns the path of quorum-state.
+func (r *Run) ElectionFile() string { return path.Join(r.logDir(), quorumstate.FileName) }
+
+func (r *Run) readIncarnation() error {
+	last, _, err := smallfile.ReadNumber(r.fsys, path.Join(r.dir, IncarnationFile))
+	r.Incarnation, r.FileIncarnation = int32(last), int32(last)
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, smallfile.ErrDamaged) {
+		r.FileIncarnation = -1
+		return nil
+	}
+	return err
+}
+
+// readState returns the latest intact second copy, or nil. An earlier release kept it in the log directory.
+func (r *Run) readState(logNames []string) (*smallfile.State, error) {
+	state, err := smallfile.ReadState(r.fsys, r.dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, smallfile.ErrDamaged) {
+		return nil, err
+	}
+	if !slices.Contains(logNames, smallfile.StateFile) {
+		return state, nil
+	}
+	former, _ := smallfile.ReadState(r.fsys, r.logDir()) // it is a directory while there is a floor
+	if former != nil && (state == nil || former.Incarnation > state.Incarnation) {
+		return former, nil
+	}
+	return state, nil
+}
+
+// use adds the knowledge of the second copy, as far as no other program has used the directory since it was written.
+func (r *Run) use(state *smallfile.State) {
+	r.Incarnation, r.Repaired = max(r.Incarnation, state.Incarnation), state.Repaired
+	if state.Election == nil {
+		r.isNew, r.ours = r.Election == nil && r.File == nil, false
+		return
+	}
+	if state.Incarnation != r.Incarnation || r.Marks.Foreign {
+		return
+	}
+	var current bool
+	if r.Election, current = settleElection(r.File, state); current {
+		r.Stopped = state.Stopped
+	}
+}
+
+// HasRun reports whether a replica has used the directory.
+func (r *Run) HasRun() bool { return !r.isNew }
+
+// IsFirstStart reports whether this project's node has never opened the log. Kafka may have.
+func (r *Run) IsFirstStart() bool { return !r.ours }
+
+// CheckVote returns an error that wraps [ErrLostVote] if the node may have voted, and does not know for whom.
+func (r *Run) CheckVote() error {
+	if r.isNew || r.Election != nil {
+		return nil
+	}
+	return fmt.Errorf("%w, although the node has run before: %w", r.FileProblem(), ErrLostVote)
+}
+
+// FileProblem returns why quorum-state cannot be used, or nil.
+func (r *Run) FileProblem() error {
+	if r.File == nil {
+		return fmt.Errorf("%s is missing", r.ElectionFile())
+	}
+	if _, _, err := quorumstate.Decode(r.File); err != nil {
+		return fmt.Errorf("%s: %w", r.ElectionFile(), err)
+	}
+	return nil
+}
+
+// LacksRecoveryPoint reports whether nothing bounds the flushed end of a log that ends at an offset, although something
+// should. Kafka keeps no such bound, but its replica leaves epoch 0 only to fetch or write records.
+func (r *Run) LacksRecoveryPoint(end int64) bool {
+	if r.isNew || r.Marks.Point >= 0 || r.Marks.Foreign {
+		return false
+	}
+	election, _, _ := quorumstate.Decode(r.Election)
+	return r.ours || end == 0 && election.Epoch > 0
+}
+
+// CheckEnd returns a [*log.CorruptError] if a log that opens with the given tail may have been longer. A torn write above
+// the recovery point is no such case: otherwise a power failure could stop a quorum.
+func (r *Run) CheckEnd(tail log.Recovered) error {
+	latest, _, err := snapshot.Latest(r.fsys, r.logDir())
+	if err != nil {
+		return err
+	}
+	end := max(tail.End, latest.End)
+	damage := &log.CorruptError{File: cmp.Or(tail.File, r.logDir()), Pos: tail.Pos, Offset: end}
+	switch {
+	case r.Stopped != nil && end >= r.Stopped.Offset:
+		return nil
+	case r.Stopped != nil:
+		damage.Reason = fmt.Sprintf("the log ends here, but it reached offset %d when the node stopped", r.Stopped.Offset)
+	case r.LacksRecoveryPoint(end):
+		damage.Reason = log.PointFile + " is missing, so the log may have been longer"
+	case tail.Whole:
+		damage.Reason = tail.Reason + "; the batch was written completely"
+	default:
+		return nil
+	}
+	return damage
+}
+
+// Begin records that a new replica is about to create its files, so that an interrupted first start is not taken for a loss.
+func Begin(fsys fs.FS, dir string) error {
+	return smallfile.Replace(fsys, path.Join(dir, smallfile.StateFile), new(smallfile.State).Encode())
+}
+
+// Forget makes a directory that a node has used fit for a new replica, if its log is gone. It is for a caller that gives the
+// directory a new identity.
+func Forget(fsys fs.FS, dir string) error {
+	r, err := Read(fsys, dir)
+	if err != nil || !r.ours {
+		return err
+	}
+	if names, err := list(fsys, r.logDir()); err != nil || slices.ContainsFunc(names, isWrittenByReplica) {
+		return err
+	}
+	return Begin(fsys, dir)
+}

@@ -1,0 +1,59 @@
+package node
+
+import (
+	"fmt"
+	"path"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/copies"
+	"github.com/quorate/quorate/impl/internal/lastrun"
+)
+
+// floorCheck is how often a node with a floor looks whether its log has reached it.
+const floorCheck = 20 * time.Millisecond
+
+func (n *Node) hasFloor() bool { return n.loop.State().Floor != core.Position{} }
+
+// reportFloor reports the node as impaired until it has the records again that it lost.
+func (n *Node) reportFloor() {
+	floor := n.loop.State().Floor
+	goal := fmt.Sprintf("offset %d of epoch %d", floor.End, floor.Epoch)
+	if floor.End == core.Beyond {
+		goal = fmt.Sprintf("the end of epoch %d", floor.Epoch)
+	}
+	n.impair(CauseDamage, "the node has lost records, and does not stand for election until a leader has refilled its log up to "+goal)
+	n.group.Go(func() {
+		for range n.group.Every(floorCheck) {
+			if n.hasFloor() {
+				continue
+			}
+			if n.damage.Load() == nil {
+				n.impair(CauseDamage, "")
+			}
+			return
+		}
+	})
+}
+
+// removeDamagedFiles deletes the files that a repair has set aside.
+func (n *Node) removeDamagedFiles() error {
+	names, err := n.fsys.List(n.logDir())
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		if !strings.HasSuffix(name, lastrun.AsideSuffix) {
+			continue
+		}
+		if err := n.fsys.Remove(path.Join(n.logDir(), name)); err != nil {
+			return err
+		}
+	}
+	if kept := path.Join(n.cfg.Dir, copies.KeptDir); fs.Exists(n.fsys, kept) {
+		return fs.RemoveAll(n.fsys, kept)
+	}
+	return nil
+}

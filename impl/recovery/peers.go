@@ -1,0 +1,178 @@
+package recovery
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/internal/copies"
+	"github.com/quorate/quorate/impl/node"
+)
+
+// This file asks the peers of a damaged node what they have. No answer can make the node unsafe. It only decides whether the
+// node mends its log, cuts it, or waits.
+
+// answer is a peer's report, with the connection on which it serves its data.
+type answer struct {
+	copies.Report
+	addr   string
+	remote copies.Remote
+	// fetchOnly is set for Kafka, and for a node without repairs. Leads then means that it knows a leader, and its log is
+	// unknown.
+	fetchOnly bool
+}
+
+// survey holds the answers of one round.
+type survey struct {
+	answers []*answer
+	// failures describes why peers have not answered, or have not sent what they offered.
+	failures []string
+}
+
+func (s *survey) close() {
+	for _, a := range s.answers {
+		a.remote.Conn.Close()
+	}
+}
+
+func (s *survey) fail(addr string, err error) {
+	text := err.Error()
+	cause := strings.TrimSpace(text[strings.LastIndex(text, ": ")+1:]) // it has no details that vary between attempts
+	s.failures = append(s.failures, fmt.Sprintf("%s: %s", addr, cause))
+}
+
+// survey asks all known peers.
+func (h *healer) survey(ctx context.Context) *survey {
+	if h.standby != nil {
+		h.learn(h.standby.Leaders()...)
+	}
+	addresses := slices.Clone(h.addresses)
+	answers, errs := make([]*answer, len(addresses)), make([]error, len(addresses))
+	var asking sync.WaitGroup
+	for i, addr := range addresses {
+		asking.Go(func() { answers[i], errs[i] = h.ask(ctx, addr) })
+	}
+	asking.Wait()
+	s := new(survey)
+	for i, a := range answers {
+		if errs[i] != nil {
+			s.fail(addresses[i], errs[i])
+			continue
+		}
+		isKnown := !a.fetchOnly && slices.ContainsFunc(s.answers, func(other *answer) bool { return other.Key == a.Key })
+		if a.Key.ID == h.cfg.ID || isKnown {
+			a.remote.Conn.Close()
+			continue
+		}
+		s.answers = append(s.answers, a)
+		h.learn(a.Addresses...)
+	}
+	return s
+}
+
+func (h *healer) ask(ctx context.Context, addr string) (*answer, error) {
+	conn, err := node.DialPeer(ctx, h.cfg, addr)
+	if err != nil {
+		return nil, err
+	}
+	a := &answer{addr: addr, remote: copies.Remote{Conn: conn, Cluster: h.cfg.ClusterID}}
+	if a.Report, err = a.remote.Report(ctx); errors.Is(err, copies.ErrUnsupported) {
+		a.Key, a.Running, a.fetchOnly = core.ReplicaKey{ID: conn.Peer().Node}, true, true
+		a.Leads, err = copies.KnowsLeader(conn)
+	}
+	if err != nil {
+		conn.Close()
+		return nil, err
+	}
+	return a, nil
+}
+
+// canRefill reports whether a peer leads, or could get this node's vote once that has the given floor. Until then the node
+// keeps its files as they are: it may yet mend them, and other damaged nodes may need their intact parts.
+func (h *healer) canRefill(s *survey, floor core.Position) bool {
+	return slices.ContainsFunc(s.answers, func(a *answer) bool {
+		switch {
+		case a.Leads:
+			return true
+		case !a.Running || a.Observes || h.lostVote != nil || h.needsZeroCheckpoint():
+			return false
+		case a.fetchOnly: // it cannot show its log without a leader
+			return floor.End != core.Beyond
+		}
+		return core.Position{End: core.Offset(a.Least.End), Epoch: core.Epoch(a.Least.Epoch)}.Reaches(floor)
+	})
+}
+
+// askForSnapshots reports whether each running peer has a snapshot, and asks the others to take one. A machine that cannot
+// start from an empty log needs that, whichever of them will lead.
+func (s *survey) askForSnapshots(ctx context.Context) (allHaveOne bool) {
+	allHaveOne = true
+	for _, a := range s.answers {
+		if !a.Running || a.Observes || a.fetchOnly || len(a.Snapshots) > 0 {
+			continue
+		}
+		allHaveOne = false
+		s.fail(a.addr, cmp.Or(a.remote.Refresh(ctx), errors.New("it has no snapshot yet, and this node's state machine needs one")))
+	}
+	return allHaveOne
+}
+
+// hopeless reports whether all known peers have answered, and those that run are too few to elect a leader.
+func (h *healer) hopeless(s *survey) bool {
+	voters, standing := len(h.cfg.Voters), 0
+	if dynamic := h.own.lastVoters(); dynamic != nil {
+		voters = len(dynamic)
+	}
+	mayBeElected := false
+	for _, a := range s.answers {
+		if a.Running && !a.Observes {
+			standing++
+			mayBeElected = mayBeElected || a.fetchOnly || a.Voters == 0
+			voters = a.Voters // this node's own voter set may be outdated
+		}
+	}
+	return len(s.failures) == 0 && !mayBeElected && 2*standing <= voters
+}
+
+// allStuck reports whether no damaged peer can mend its log either.
+func (s *survey) allStuck() bool {
+	return !slices.ContainsFunc(s.answers, func(a *answer) bool { return !a.Running && !a.Stuck })
+}
+
+// waitsFor describes what the node needs.
+func (h *healer) waitsFor(s *survey) string {
+	why := "waits for a leader"
+	switch {
+	case h.lostVote != nil:
+		why += ", to join with a new directory id"
+	case !h.knowsEnd:
+		why += ", since it does not know where its log ended"
+	default:
+		why += fmt.Sprintf(", or for intact copies of its records up to offset %d", h.end.end)
+	}
+	if len(s.failures) > 0 {
+		why += " (" + strings.Join(s.failures, "; ") + ")"
+	}
+	return why
+}
+
+// noCopy returns the error of a node that cannot be repaired.
+func (h *healer) noCopy(s *survey) error {
+	peers := fmt.Sprintf("none of its %d peers can lead", len(s.answers))
+	if len(s.answers) == 0 {
+		peers = "it knows no other node, and no leader has connected"
+	}
+	intact := h.own.join([]*replica{h.own}).end().end
+	switch {
+	case h.lostVote != nil:
+		return fmt.Errorf("%w: the node has lost its vote, and %s", ErrNoCopy, peers)
+	case !h.knowsEnd:
+		return fmt.Errorf("%w: the log is intact up to offset %d, but may have been longer, and %s", ErrNoCopy, intact, peers)
+	}
+	return fmt.Errorf("%w: the log ended at offset %d, but is intact only up to %d, and %s", ErrNoCopy, h.end.end, intact, peers)
+}

@@ -1,0 +1,59 @@
+package replicated
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/fs"
+)
+
+// A node that has lost its vote gets a new directory id from the repair. If it was a voter, it removes its former entry from
+// the voters, and joins again.
+
+// formerIDsFile lists the directory ids that the node had before, one on each line, until no voter has any of them.
+const formerIDsFile = "former-directory-ids"
+
+func (n *Node) formerIDs() ([]string, error) {
+	text, err := fs.ReadFile(fileSystem(&n.cfg), path.Join(n.cfg.Dir, formerIDsFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	return strings.Fields(string(text)), err
+}
+
+// noteFormerID implements Replacing of [recovery.HealOptions].
+func (n *Node) noteFormerID(id core.DirectoryID) error {
+	ids, err := n.formerIDs()
+	if err != nil {
+		return err
+	}
+	text := strings.Join(append(ids, id.String()), "\n") + "\n"
+	return fs.WriteFile(fileSystem(&n.cfg), path.Join(n.cfg.Dir, formerIDsFile), []byte(text))
+}
+
+// removeFormerSelf removes the voter that this node was under another directory id. It reports whether the node must join.
+func (n *Node) removeFormerSelf(ctx context.Context) (joins bool, err error) {
+	ids, err := n.formerIDs()
+	if len(ids) == 0 || err != nil {
+		return false, err
+	}
+	if err := n.awaitLog(ctx); err != nil {
+		return false, fmt.Errorf("catch up with the cluster: %w", err)
+	}
+	fsys := fileSystem(&n.cfg)
+	v, listed := n.node.State().VoterSet.Find(n.cfg.ID)
+	if joins = listed && slices.Contains(ids, v.Key.Directory.String()); joins {
+		if err := fs.WriteFile(fsys, path.Join(n.cfg.Dir, joiningFile), nil); err != nil {
+			return false, err
+		}
+		if err := n.changeVoters(ctx, kindRemove, change{ID: v.Key.ID, Directory: v.Key.Directory}); err != nil {
+			return false, fmt.Errorf("remove this node's former directory id from the voters: %w", err)
+		}
+	}
+	return joins, fsys.Remove(path.Join(n.cfg.Dir, formerIDsFile))
+}

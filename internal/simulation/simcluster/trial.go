@@ -1,0 +1,249 @@
+package simcluster
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/impl/recovery"
+	"github.com/quorate/quorate/internal/simulation/simhost"
+)
+
+// A damage trial damages the disks of one to three nodes, perhaps after a change of the voters and while a voter lags. Slow
+// links, a lost leader, a crash or further damage then disturb the repair. What must follow is decided from the damage alone
+// (damage.go), and never from the outcome.
+
+// The keys of [Cluster].Counts for the outcomes of a trial.
+const (
+	TrialHealed       = "checked: damage trial, every write on every node"
+	trialOthersHealed = "checked: damage trial, every write on the others, but a node lost its identity or a static voter its vote"
+	trialWaits        = "checked: damage trial, no intact majority, and the nodes wait or refuse"
+	trialNotTolerated = "checked: damage trial, not tolerated, since "
+)
+
+// trial is the state of a damage trial.
+type trial struct {
+	victims map[*Node]*harm
+	// mustHeal is set if the quorum must recover without an operator.
+	mustHeal bool
+	outcome  string
+}
+
+// stopping is how a node's process ends before its disk is damaged.
+type stopping string
+
+const (
+	running      stopping = "running"
+	stopped      stopping = "stopped"
+	killed       stopping = "killed"
+	withoutPower stopping = "without power"
+)
+
+// hold ends a node's process in some way, and keeps it down.
+func (c *Cluster) hold(n *Node, how stopping) {
+	c.Logf("node %d is %s", n.ID, how)
+	switch n.Held = how != running; {
+	case how == stopped:
+		c.Stop(n)
+	case how == killed && n.Running():
+		n.Process.Kill()
+	case how == withoutPower:
+		n.Computer.PowerOff(c.Unit / 10)
+	}
+}
+
+// damageTrial performs a trial, up to the checks that end every run.
+func (c *Cluster) damageTrial() {
+	r := c.Random.Fork()
+	c.changeVoters(r)
+	nodes := slices.Clone(c.Nodes)
+	r.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
+	count := min(Pick(r, 1, 1, 1, 1, 2, 3), len(nodes))
+	victims, others := nodes[:count], nodes[count:]
+	c.Sleep(c.Duration/2 - c.Now())
+	var lagging *Node
+	if len(others) > 0 && others[0].Voter && len(c.VoterNodes()) > 2 && r.OneIn(2) {
+		c.Counts["action: a voter lags during damage"]++
+		lagging = others[0]
+		c.hold(lagging, killed)
+	}
+	c.Sleep(max(c.Unit, c.Duration*2/3-c.Now()))
+
+	c.damageAll(r, victims)
+	if first := victims[0]; !c.Refused {
+		c.disturbRepair(r, first, lagging)
+	}
+	if c.Refused {
+		return
+	}
+	for _, n := range nodes {
+		n.Held = false
+	}
+	c.Sleep(max(c.untilCalm(), 2*node.DefaultCheckEvery+c.Unit)) // for the background checks
+	if c.awaitHealing() {
+		c.restartAll()
+	}
+}
+
+// changeVoters makes some trials begin with other voters than those of the zero checkpoint.
+func (c *Cluster) changeVoters(r Random) {
+	switch n := Pick(r, c.Nodes...); {
+	case !r.OneIn(3):
+	case !c.program.Dynamic() || r.OneIn(3):
+		c.Await(c.Add(&Node{}))
+	case len(c.Nodes) > 1 && r.OneIn(2):
+		c.Counts["action: a voter changes before damage"]++
+		c.replace(r, n)
+	default:
+		c.Counts["action: a voter changes before damage"]++
+		c.Await(c.Add(&Node{Voter: true}))
+	}
+}
+
+// damageAll stops some victims, or all nodes, and damages the victims. They start again soon.
+func (c *Cluster) damageAll(r Random, victims []*Node) {
+	c.trial = &trial{victims: map[*Node]*harm{}, outcome: TrialHealed}
+	stopsAll, stops := r.OneIn(4), map[*Node]stopping{}
+	for _, n := range c.Nodes {
+		how := Pick(r, running, running, stopped, stopped, killed, withoutPower)
+		if stopsAll && how == running {
+			how = stopped
+		}
+		if !n.Held && (stopsAll || slices.Contains(victims, n)) {
+			stops[n] = how
+			c.hold(n, how)
+		}
+	}
+	before, after := map[*Node]map[string][]byte{}, map[*Node]map[string][]byte{}
+	onlyRecords := len(victims) > 1 && r.OneIn(2) // the victims can then mend each other
+	for _, n := range c.Nodes {
+		before[n] = files(n.Computer.Disk())
+		if slices.Contains(victims, n) {
+			c.Counts["action: damage a node that is "+string(stops[n])]++
+			c.damageDisk(r, n, stops[n], onlyRecords)
+		}
+		after[n] = files(n.Computer.Disk())
+	}
+	for n := range stops {
+		n.Held = false
+	}
+	c.Counts[fmt.Sprintf("action: damage %d of %d nodes", len(victims), len(c.Nodes))]++
+	canMend := hasIntactCopy(before, after)
+	for _, h := range c.trial.victims {
+		canMend = canMend && h.onlyRecords && h.knowsEnd
+	}
+	c.trial.mustHeal = c.hasIntactMajority() || canMend
+}
+
+func (c *Cluster) hasIntactMajority() bool {
+	voters := c.VoterNodes()
+	intact := slices.DeleteFunc(slices.Clone(voters), func(n *Node) bool { return c.trial.victims[n] != nil })
+	return 2*len(intact) > len(voters)
+}
+
+// disturbRepair adds faults while a victim gets its records back. lagging may be nil.
+func (c *Cluster) disturbRepair(r Random, victim, lagging *Node) {
+	if !c.hasIntactMajority() {
+		return
+	}
+	if r.OneIn(2) {
+		c.Counts["action: slow link during a repair"]++
+		victim.Computer.Inject(Pick(r, simhost.Throttled, simhost.Delayed), 15*c.Unit)
+	}
+	// Faults strike when the victim has stored a floor, or else once it has had time to find the damage.
+	limit := c.Now() + 2*c.Unit
+	if victim.Running() {
+		limit += node.DefaultCheckEvery
+	}
+	for c.Now() < limit && !hasFloor(victim) {
+		c.Sleep(c.Hardware.Latency + c.Hardware.Flush + r.UpTo(c.Unit/200))
+	}
+	c.Sleep(r.UpTo(Pick(r, 4*c.Hardware.Latency, c.Unit/10)))
+	if leader := c.Node(c.program.Leader()); leader != nil && leader != victim && r.OneIn(2) {
+		c.Counts["action: lost leader during a repair"]++
+		c.hold(leader, killed)
+		if lagging != nil {
+			lagging.Held = false
+		}
+		c.Sleep(r.UpTo(c.Unit))
+	}
+	switch Pick(r, "", "crash", "damage") {
+	case "crash":
+		c.Counts["action: crash during a repair"]++
+		c.hold(victim, Pick(r, killed, withoutPower))
+	case "damage":
+		c.Counts["action: further damage during a repair"]++
+		how := Pick(r, stopped, stopped, killed)
+		c.hold(victim, how)
+		c.damageDisk(r, victim, how, r.OneIn(2))
+	}
+	victim.Held = false
+	c.Sleep(r.UpTo(6 * c.Unit))
+}
+
+// awaitHealing waits for the outcome of a trial, and reports whether the run goes on.
+func (c *Cluster) awaitHealing() bool {
+	healthy := func(n *Node) bool {
+		return (!n.Voter || c.program.Promote(n) == nil) && c.Probe(n) == nil
+	}
+	await := func(n *Node) bool {
+		for limit := c.Now() + 15*c.Unit; c.Now() < limit; c.Sleep(c.Unit / 2) {
+			if healthy(n) {
+				return true
+			}
+		}
+		return false
+	}
+	for _, n := range c.Nodes {
+		harm := c.trial.victims[n]
+		switch {
+		case c.trial.mustHeal && (harm == nil || !harm.needsOperator()), await(n):
+		case c.trial.mustHeal:
+			c.abandon(n)
+			c.trial.outcome = trialOthersHealed
+		default:
+			c.endTrial(trialWaits)
+			return false
+		}
+	}
+	c.Settle()
+	return true
+}
+
+// abandon takes a node out of the run. A static quorum keeps it in its configuration.
+func (c *Cluster) abandon(n *Node) {
+	c.Logf("node %d stays down", n.ID)
+	if n.Voter && !c.program.Dynamic() {
+		c.absent = append(c.absent, n)
+	}
+	c.Nodes = slices.DeleteFunc(slices.Clone(c.Nodes), func(other *Node) bool { return other == n })
+	n.Computer.PowerOff(time.Hour)
+}
+
+// endTrial ends the run before its last checks. Its recording and its history are still checked.
+func (c *Cluster) endTrial(outcome string) {
+	c.Logf("%s", outcome)
+	c.Counts[outcome]++
+	c.Refused = true
+	c.end()
+}
+
+// restartAll stops every node, and lets them start again. They then have only what is on their disks.
+func (c *Cluster) restartAll() {
+	for _, n := range c.Nodes {
+		n.Held = true
+		c.Stop(n)
+	}
+	for _, n := range c.Nodes {
+		n.Held = false
+	}
+}
+
+// mayRefuse reports whether the damage of a trial justifies the error with which a node has exited.
+func (c *Cluster) mayRefuse(n *Node, err error) bool {
+	if c.trial == nil || c.trial.victims[n] == nil {
+		return false
+	}
+	return c.trial.victims[n].needsOperator() || !c.trial.mustHeal && CausedBy(err, Equals(recovery.ErrNoCopy))
+}

@@ -1,0 +1,120 @@
+package defects
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/internal/shared/overlay"
+	"github.com/quorate/quorate/spec/kraft/models"
+)
+
+var floorSeeds = flag.Int("floor-mutations", 0, "run TestFloorMutations with up to this many `seeds` for each mutation")
+
+// floorDefects has the specification's mutations of the floor, under the same names, as changes of the implementation.
+var floorDefects = []Defect{
+	{Name: "no-floor", Edits: []Edit{
+		{"impl/recovery/cut.go", "return core.LoseRecords(core.Epoch(h.own.epoch()), floor, end, h.knowsEnd)", "_, _ = floor, end\n\treturn core.Position{}"},
+	}},
+	{Name: "sole-voter-stands", Edits: []Edit{
+		in("voters.go", "r.key()); r.hasFloor() {", "r.key()); r.hasFloor() && len(r.voters) > 1 {"),
+		in("voters.go", "\tif r.hasFloor() {\n\t\treturn false", "\tif r.hasFloor() {\n\t\treturn r.self >= 0"),
+	}},
+	{Name: "floor-in-memory", Edits: []Edit{
+		in("replica.go", "= r.durable, r.floor, r.voterSet.Dynamic()", "= r.durable, Position{}, r.voterSet.Dynamic()"),
+	}},
+	{Name: "floor-ignored-in-votes", Edits: []Edit{
+		in("election.go", "m.LastEpoch}.Reaches(r.floor)", "m.LastEpoch}.Reaches(Position{})"),
+	}},
+	{Name: "second-loss-lowers-floor", Edits: []Edit{
+		in("floor.go", "if !end.Reaches(floor) {", "if !end.Reaches(Position{}) {"),
+	}},
+	{Name: "floor-dropped-unflushed", Edits: []Edit{
+		in("floor.go", "positionAt(r.log.flushed)", "positionAt(r.log.end)"),
+	}},
+	{Name: "floor-only-for-voters", Edits: []Edit{
+		in("replica.go", "\tr.history.static = &VoterSet{Offset: StaticVoters}\n",
+			"\tif sets := disk.VoterSets; len(sets) > 0 && !slices.ContainsFunc(sets[len(sets)-1].Voters, func(v Voter) bool { return v.Key.ID == cfg.ID }) {\n"+
+				"\t\tr.floor = Position{}\n\t}\n\tr.history.static = &VoterSet{Offset: StaticVoters}\n"),
+	}},
+	{Name: "floor-epoch-from-log", Edits: []Edit{
+		{"impl/recovery/cut.go", "core.Epoch(h.own.epoch()), floor", "core.Epoch(min(h.own.epoch(), max(h.remaining().end().epoch, 1))), floor"},
+	}},
+	{Name: "floor-at-high-watermark", Edits: []Edit{
+		in("floor.go", "r.floor.End = diverging.End", "r.floor.End = max(in.Message.HighWatermark, 1)"),
+	}},
+	// A loss closes all connections, so no old response can arrive. Here it survives in memory that simulated nodes share.
+	{Name: "old-response-lowers-floor", Edits: []Edit{
+		in("fetch_follower.go", "\tif p.offset == Beyond {\n",
+			"\tif old, ok := oldEnds.Load(r.key()); p.offset != Beyond {\n\t\toldEnds.Store(r.key(), p.offset)\n"+
+				"\t} else if ok {\n\t\tin.Message.Diverging.End = old.(Offset)\n\t}\n\tif p.offset == Beyond {\n"),
+	}},
+	{Name: "never-asks-end", Edits: []Edit{
+		in("floor.go", "return r.role == Follower && r.floor ==", "return false && r.floor =="),
+	}},
+}
+
+// floorSources returns the files that contain all of floorDefects, each behind a switch.
+func floorSources(t *testing.T) overlay.Files {
+	all := newSwitches(root(t))
+	for _, d := range floorDefects {
+		changed := overlay.Files{}
+		require.NoError(t, apply(changed, all.root, d.Edits), d.Name)
+		require.NoError(t, all.add(d.Name, changed))
+	}
+	files := all.sources()
+	files["impl/core/defects_state.go"] = "package core\n\nimport \"sync\"\n\nvar oldEnds sync.Map\n"
+	return files
+}
+
+func TestEachFloorMutationIsPlanted(t *testing.T) {
+	var specified, planted []string
+	for _, m := range models.Mutations {
+		if strings.HasPrefix(m.Model, "floor") {
+			specified = append(specified, m.ID)
+		}
+	}
+	for _, d := range floorDefects {
+		planted = append(planted, d.Name)
+	}
+	require.ElementsMatch(t, specified, planted)
+	floorSources(t)
+}
+
+// TestFloorMutations runs damage trials with each mutation, until the trace validator rejects a recording. Other failures of a
+// trial do not count.
+func TestFloorMutations(t *testing.T) {
+	if *floorSeeds == 0 {
+		t.Skip("needs -floor-mutations")
+	}
+	dir := t.TempDir()
+	list, err := floorSources(t).Write(root(t), dir)
+	require.NoError(t, err)
+	program := filepath.Join(dir, "tracegen")
+	out, err := exec.Command("go", "build", "-ldflags=-s -w", "-overlay", list, "-o", program, "../../cmd/tracegen").CombinedOutput()
+	require.NoError(t, err, "%s", out)
+
+	rejection := regexp.MustCompile(`(?s)rejected: trace check of .{0,600}`)
+	for _, d := range floorDefects {
+		t.Run(d.Name, func(t *testing.T) {
+			for seed := 1; seed <= *floorSeeds; seed++ {
+				run := exec.Command(program, "sim", "-programs", "all", "-check", "-damage", "-ticks", "15000",
+					"-exact=false", "-shrink", "0", "-seeds", fmt.Sprint(seed), "-out", t.TempDir())
+				run.Env = append(os.Environ(), Switch+"="+d.Name)
+				output, _ := run.CombinedOutput()
+				if found := rejection.Find(output); found != nil {
+					t.Logf("seed %d is %s", seed, found)
+					return
+				}
+			}
+			t.Error("the validator has accepted every recording")
+		})
+	}
+}
