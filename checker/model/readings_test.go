@@ -2,6 +2,7 @@ package model_test
 
 import (
 	"fmt"
+	"io"
 	"iter"
 	"slices"
 	"strings"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/model"
+	"github.com/quorate/quorate/checker/model/modeltest"
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/checker/report"
 )
@@ -419,4 +421,40 @@ func TestLanesShowRoles(t *testing.T) {
 	var picture strings.Builder
 	require.NoError(t, violates(t, s.m, "Unpaid").Safety.Behaviours("")[0].WriteSVG(&picture))
 	require.Contains(t, picture.String(), "n1 of Shops")
+}
+
+func TestUnusedNestedFieldsAreOmitted(t *testing.T) {
+	type ballot struct{ Round, Leader int }
+	type packet struct {
+		Kind          string
+		Ballot, Other ballot
+	}
+	type state struct {
+		Nodes [1]int `model:"by=Actor"`
+		Net   model.Network[packet]
+	}
+	build := func() *model.Model[state] {
+		var first state
+		first.Net.Send(model.Nobody, 0, packet{Kind: "ask", Ballot: ballot{Round: 1}})
+		m := model.New("nested", first)
+		a := model.NewActors(m, func(s *state) []int { return s.Nodes[:] }, func(s *state) *model.Network[packet] { return &s.Net })
+		a.On("ask", func(n *int, e model.Envelope[packet], _ *model.Outbox[packet]) bool {
+			*n = e.Body.Ballot.Round
+			return true
+		})
+		return m
+	}
+	const step = "ask(nobody to n0: {kind: ask, ballot: {round: 1}})"
+	m := build()
+	m.Invariant("Idle", func(s *state) bool { return s.Nodes[0] == 0 })
+	r := violates(t, m, "Idle")
+	require.Contains(t, r.String(), step)
+	modeltest.Scenario(t, build(), "!ask(nobody to n0: {kind: ask})", step)
+
+	// Earlier versions wrote Nobody as n-1.
+	var trace strings.Builder
+	require.NoError(t, r.Safety.Behaviours("")[0].WriteITF(&trace))
+	require.Contains(t, trace.String(), "nobody")
+	earlier := strings.NewReader(strings.ReplaceAll(trace.String(), "nobody", "n-1"))
+	modeltest.Conform(t, build(), modeltest.Logs{Readers: []io.Reader{earlier}})
 }
