@@ -241,7 +241,10 @@ func (a *audit) readMessages() (bounds, properties bool) {
 		return false, false
 	}
 	bounds = a.anyJournal(func(j *journal) bool { return j.worker.cache.ofBounds.reads == readsMessages })
-	properties = a.anyJournal(func(j *journal) bool { return j.worker.cache.ofProperties.reads == readsMessages })
+	properties = a.anyJournal(func(j *journal) bool {
+		t := &j.worker.cache.ofProperties
+		return t.reads == readsMessages || t.readEarlier
+	})
 	return bounds || a.unmasked, properties || a.unmasked
 }
 

@@ -39,6 +39,8 @@ type verdictTable struct {
 	entries  []verdictEntry
 	distinct []verdict
 	misses   int
+	// readEarlier is set if the functions had needed the messages before a reset. No journal has those calls.
+	readEarlier bool
 	// bypassed evaluates the whole state every time, for an audit of functions that read messages.
 	bypassed bool
 }
@@ -79,6 +81,7 @@ func (v *verdict) isSafe() bool { return v != nil && v.safe }
 // reset forgets the verdicts, and how much of the network they needed.
 func (t *verdictTable) reset() {
 	clear(t.entries)
+	t.readEarlier = t.readEarlier || t.reads == readsMessages
 	t.reads, t.distinct, t.misses = readsNothing, nil, 0
 }
 
