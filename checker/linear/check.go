@@ -219,8 +219,8 @@ func (c *check) realTime() *Violation {
 	for n := len(c.order) - 1; n >= 0; n-- {
 		i := c.order[n].op
 		if op := &c.ops[i]; op.Call > first {
-			return c.violation(i, who, "by their offsets, %s must come before %s, but the second returned at %d, before the first was called at %d",
-				c.describe(i), c.describe(who), first, op.Call)
+			return c.violation(i, who, "by their offsets, %s must come before %s, but the second returned at %s, before the first was called at %s",
+				c.describe(i), c.describe(who), timeText(c.opt.Time, first), timeText(c.opt.Time, op.Call))
 		}
 		if r := c.ops[i].returned(); r < first {
 			first, who = r, i

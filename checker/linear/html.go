@@ -3,18 +3,22 @@ package linear
 import (
 	"bytes"
 	"cmp"
+	"encoding/json"
 	"fmt"
+	"html"
 	"io"
 	"math"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/anishathalye/porcupine"
 )
 
-// maxDrawn is the maximum number of operations in a picture.
-const maxDrawn = 60
+// A picture should fit one screen. maxDrawn is the most operations around a violation, and maxLabel the most characters in
+// the label of one. An object without hints needs more operations, maxDrawnBlindly, since its state cannot be inferred.
+const maxDrawn, maxDrawnBlindly, maxLabel = 8, 60, 22
 
 // WriteHTML draws the operations around a violation that Check found. It writes a self-contained page to path, with
 // the operations on a timeline, the longest partial linearizations, and a description of the violation.
@@ -31,7 +35,10 @@ func WriteHTML(path string, ops []Op, opt Options, v *Violation) error {
 	if start.Start.End == math.MaxInt64 {
 		start.Start.End = opt.Start.End
 	}
-	return draw(path, LogModel(around, start), LogOperations(around), v, opt.Notes)
+	start.Time = opt.Time
+	label := func(input any) string { return opt.label(input.(*Op)) }
+	model, drawn := withLabels(LogModel(around, start), LogOperations(around), label)
+	return draw(path, model, drawn, v, opt.Notes)
 }
 
 // WriteRegisterHTML draws the neighbourhood of a violation that CheckRegister
@@ -47,7 +54,76 @@ func WriteRegisterHTML(path string, ops []RegisterOp, v *Violation, name func(ui
 // latest returns the most recently called operations, as many as fit in a picture.
 func latest(ops []porcupine.Operation) []porcupine.Operation {
 	slices.SortStableFunc(ops, func(a, b porcupine.Operation) int { return cmp.Compare(a.Call, b.Call) })
-	return ops[max(0, len(ops)-maxDrawn):]
+	return ops[max(0, len(ops)-maxDrawnBlindly):]
+}
+
+// withLabels gives each operation a short label. Its description then shows on hovering.
+func withLabels(model porcupine.Model, ops []porcupine.Operation, label func(input any) string) (porcupine.Model, []porcupine.Operation) {
+	for i := range ops {
+		ops[i].Metadata = model.DescribeOperation(ops[i].Input, nil)
+	}
+	model.DescribeOperation = func(input, _ any) string {
+		text := []rune(label(input))
+		if len(text) > maxLabel {
+			text = append(text[:maxLabel-1], '…')
+		}
+		return string(text)
+	}
+	return model, ops
+}
+
+// anyValue is the state of a register before the first operation in a picture.
+type anyValue struct{}
+
+// aroundRegister returns the last operations of a register that suffice to show a violation, and their model.
+func (o *Object) aroundRegister(all []porcupine.Operation) (model porcupine.Model, drawn []porcupine.Operation) {
+	for count := maxDrawn; count <= maxDrawnBlindly; count += 2 {
+		model, drawn = o.lastOfRegister(all, count)
+		if porcupine.CheckOperationsTimeout(model, drawn, time.Second) != porcupine.Ok {
+			break
+		}
+	}
+	return model, drawn
+}
+
+// lastOfRegister returns the last operations that have returned, and the overlapping ones whose values those have seen. Its
+// model starts with whatever the first operation needs, unless the operations are all.
+func (o *Object) lastOfRegister(all []porcupine.Operation, count int) (porcupine.Model, []porcupine.Operation) {
+	model := o.model()
+	slices.SortStableFunc(all, func(a, b porcupine.Operation) int { return cmp.Compare(a.Return, b.Return) })
+	returned := slices.DeleteFunc(slices.Clone(all), func(op porcupine.Operation) bool { return op.Return == never })
+	first := max(0, len(returned)-count)
+	drawn, seen := returned[first:], map[any]bool{}
+	begin := slices.MinFunc(drawn, func(a, b porcupine.Operation) int { return cmp.Compare(a.Call, b.Call) }).Call
+	for _, op := range drawn {
+		sees, _, _ := o.value(op.Input.(*ObjectOp))
+		seen[sees] = true
+	}
+	for i, op := range all {
+		_, leaves, _ := o.value(op.Input.(*ObjectOp))
+		if isLeftOut := i < first || op.Return == never; isLeftOut && op.Return >= begin && leaves != nil && seen[leaves] {
+			drawn = append(drawn, op)
+		}
+	}
+	if first == 0 {
+		return model, drawn
+	}
+	model.Init, model.Hash, model.Equal = func() any { return anyValue{} }, nil, nil
+	model.Step = func(state, input, _ any) (bool, any) {
+		op := input.(*ObjectOp)
+		if state != (anyValue{}) {
+			return o.Step(state, op)
+		}
+		sees, leaves, _ := o.value(op)
+		return true, cmp.Or(leaves, sees, state)
+	}
+	model.DescribeState = func(state any) string {
+		if state == (anyValue{}) {
+			return "any"
+		}
+		return o.Show(state)
+	}
+	return model, drawn
 }
 
 // neighbours returns the two operations of a violation and the operations closest to them.
@@ -101,7 +177,6 @@ func WriteTimeline(w io.Writer, model porcupine.Model, ops []porcupine.Operation
 			err = fmt.Errorf("drawing the history: %v", r)
 		}
 	}()
-	_, info := porcupine.CheckOperationsVerbose(model, ops, 2*time.Second)
 	at, until := int64(0), int64(0)
 	for i, op := range ops {
 		if i == 0 || op.Call < at {
@@ -112,12 +187,33 @@ func WriteTimeline(w io.Writer, model porcupine.Model, ops []porcupine.Operation
 			until = max(until, op.Return)
 		}
 	}
+	ops = slices.Clone(ops)
+	var clients []int
+	for _, op := range ops {
+		clients = append(clients, op.ClientId)
+	}
+	slices.Sort(clients)
+	clients = slices.Compact(clients)
+	for i := range ops { // the page's times count from its first call, and it has no empty rows
+		ops[i].Call, ops[i].Return = ops[i].Call-at, min(ops[i].Return, until+1)-at
+		ops[i].ClientId, _ = slices.BinarySearch(clients, ops[i].ClientId)
+	}
+	_, info := porcupine.CheckOperationsVerbose(model, ops, 2*time.Second)
 	for _, n := range notes {
 		if n.To >= at && n.From <= until {
-			from, to := max(n.From, at), min(n.To, until)
+			from, to := max(n.From, at)-at, min(n.To, until)-at
 			info.AddAnnotations([]porcupine.Annotation{{Tag: n.Who, Start: from, End: to, Description: n.What, Details: n.Details, BackgroundColor: "#d6e4ff"}})
 		}
 	}
-	info.AddAnnotations([]porcupine.Annotation{{Tag: "violation", Start: at, Description: "why", Details: why, BackgroundColor: "#ffb3b3"}})
-	return porcupine.Visualize(model, info, w)
+	var page strings.Builder
+	if err := porcupine.Visualize(model, info, &page); err != nil {
+		return err
+	}
+	const canvas = `<div id="canvas">`
+	reason := `<p style="margin: 50px 10px -30px; max-width: 70em"><b>Not linearizable:</b> ` + html.EscapeString(why) + "</p>"
+	numbers, _ := json.Marshal(clients) // cannot fail
+	nameRows := fmt.Sprintf(`<script>const rows = document.querySelectorAll('#canvas text[text-anchor="end"]');`+
+		`%s.forEach((client, row) => rows[row].textContent = client)</script>`, numbers)
+	_, err = io.WriteString(w, strings.NewReplacer(canvas, reason+canvas, "</body>", nameRows+"</body>").Replace(page.String()))
+	return err
 }

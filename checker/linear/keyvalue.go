@@ -1,6 +1,10 @@
 package linear
 
-import "fmt"
+import (
+	"cmp"
+	"fmt"
+	"strings"
+)
 
 // KeyValueKind is the type of an operation on a key-value store.
 type KeyValueKind uint8
@@ -76,6 +80,16 @@ func KeyValue() Object {
 				return 0
 			}
 			return hashText(1, s.value)
+		},
+		label: func(op *ObjectOp) string {
+			switch in := op.Input.(*KeyValueOp); {
+			case in.Kind != CompareAndSet:
+				return strings.TrimSpace([...]string{Get: "get", Put: "put", Delete: "delete"}[in.Kind] + " " + in.Value)
+			case op.Outcome == Known && !in.There:
+				return "not " + cmp.Or(in.Old, "none")
+			default:
+				return cmp.Or(in.Old, "none") + " → " + in.Value
+			}
 		},
 		Describe: func(op *ObjectOp) string {
 			in := op.Input.(*KeyValueOp)

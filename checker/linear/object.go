@@ -26,7 +26,11 @@ type Object struct {
 	// Describe formats an operation's request and response. Show formats a state.
 	Describe func(op *ObjectOp) string
 	Show     func(state any) string
+	// Time prints a time in explanations; nil prints the number.
+	Time func(int64) string
 
+	// label is a shorter Describe, or nil.
+	label func(op *ObjectOp) string
 	// value is set for registers; see hints.
 	value func(op *ObjectOp) (sees, leaves any, writes bool)
 }
@@ -144,17 +148,32 @@ func CheckObject(ops []ObjectOp, o Object, l Limits) (res Result, err error) {
 	end := firstReturn(ends, func(end int64) (Verdict, string) {
 		return findOrder(model, o.hints(), objectOperations(suspects, end), l)
 	})
-	v := &Violation{Earlier: -1, Later: -1}
-	for i := range ops {
-		if ops[i].Outcome == Known && ops[i].Return == end {
-			v.Later = i
-		}
-	}
+	v := &Violation{Earlier: -1, Later: o.firstToFail(ops, end, l)}
 	op := &ops[v.Later]
-	v.Text = fmt.Sprintf("the history is linearizable until time %d, but not with the response that client %d then received (called at %d): %s",
-		op.Return, op.Client, op.Call, model.DescribeOperation(op, nil))
+	v.Text = fmt.Sprintf("the history is linearizable until time %s, but not with the response that client %d then received (called at %s): %s",
+		timeText(o.Time, op.Return), op.Client, timeText(o.Time, op.Call), model.DescribeOperation(op, nil))
 	res.Violation = v
 	return res, nil
+}
+
+// firstToFail returns which of the responses at a time makes the history not linearizable, if they arrive in their order.
+func (o *Object) firstToFail(ops []ObjectOp, end int64, l Limits) int {
+	ops = slices.Clone(ops)
+	var tied []int
+	for i := range ops {
+		if ops[i].Outcome == Known && ops[i].Return == end {
+			tied, ops[i].Outcome = append(tied, i), Unknown
+		}
+	}
+	last := len(tied) - 1
+	for _, i := range tied[:last] {
+		ops[i].Outcome = Known
+		ofKey := slices.DeleteFunc(slices.Clone(ops), func(op ObjectOp) bool { return op.Key != ops[i].Key })
+		if verdict, _ := findOrder(o.model(), o.hints(), objectOperations(ofKey, end), l); verdict == NotLinearizable {
+			return i
+		}
+	}
+	return tied[last]
 }
 
 // withoutLinearizableParts removes the parts that are found to be linearizable within the time limit, so that locating
@@ -178,7 +197,17 @@ func WriteObjectHTML(path string, ops []ObjectOp, o Object, v *Violation, notes 
 	ops = o.divided(ops)
 	key, until := ops[v.Later].Key, ops[v.Later].Return
 	of := slices.DeleteFunc(slices.Clone(ops), func(op ObjectOp) bool { return op.Key != key })
-	return draw(path, o.model(), latest(objectOperations(of, until)), v, notes)
+	all := objectOperations(of, until)
+	model, drawn := o.model(), latest(all)
+	if o.value != nil {
+		model, drawn = o.aroundRegister(all)
+	}
+	label := o.label
+	if label == nil {
+		label = o.Describe
+	}
+	model, drawn = withLabels(model, drawn, func(input any) string { return label(input.(*ObjectOp)) })
+	return draw(path, model, drawn, v, notes)
 }
 
 // hashText mixes a string into a hash.

@@ -1,6 +1,7 @@
 package linear_test
 
 import (
+	"html"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -133,7 +134,7 @@ func TestObjects(t *testing.T) {
 			page, err := os.ReadFile(path)
 			require.NoError(t, err)
 			require.True(t, strings.Contains(string(page), "BecomeLeader"), "what the system did is beside the operations")
-			require.True(t, strings.Contains(string(page), "violation"))
+			require.True(t, strings.Contains(string(page), html.EscapeString(res.Violation.Text)), "the page opens with the reason")
 		})
 	}
 	_, err := linear.CheckObject([]linear.ObjectOp{{Call: 2, Return: 1, Input: &linear.ClusterIDOp{}}}, linear.ClusterID(), linear.Limits{})

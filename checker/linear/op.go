@@ -110,6 +110,8 @@ type Options struct {
 	Limits Limits
 	// Name prints a value in explanations; nil prints the number.
 	Name func(value uint64) string
+	// Time prints a time in explanations; nil prints the number.
+	Time func(int64) string
 	// Notes are system events to show next to the operations.
 	Notes []Note
 }
@@ -147,13 +149,8 @@ func (o *Options) name(value uint64) string {
 
 // describe formats an operation.
 func (o *Options) describe(op *Op) string {
-	when := fmt.Sprintf("called at %d, returned at %d", op.Call, op.Return)
-	switch op.Outcome {
-	case Unknown:
-		when = fmt.Sprintf("called at %d, outcome unknown", op.Call)
-	case Failed:
-		when = fmt.Sprintf("called at %d, failed", op.Call)
-	}
+	ends := [...]string{Known: "returned at " + timeText(o.Time, op.Return), Unknown: "outcome unknown", Failed: "failed"}
+	when := fmt.Sprintf("called at %s, %s", timeText(o.Time, op.Call), ends[op.Outcome])
 	if op.Kind == Append {
 		at := ""
 		if op.Outcome == Known {
@@ -166,6 +163,24 @@ func (o *Options) describe(op *Op) string {
 		saw = ", last value " + o.name(op.Value)
 	}
 	return fmt.Sprintf("the read of end offset %d%s by client %d (%s)", op.Offset, saw, op.Client, when)
+}
+
+// label is a shorter describe.
+func (o *Options) label(op *Op) string {
+	switch {
+	case op.Kind != Append:
+		return fmt.Sprint("read end ", op.Offset)
+	case op.Outcome == Known:
+		return fmt.Sprintf("%d: %s", op.Offset, o.name(op.Value))
+	}
+	return "?: " + o.name(op.Value)
+}
+
+func timeText(format func(int64) string, t int64) string {
+	if format == nil {
+		return fmt.Sprint(t)
+	}
+	return format(t)
 }
 
 // never is later than every time.

@@ -355,7 +355,7 @@ func (r *historyReport) registerText() string {
 func (r *historyReport) explanation() string {
 	text := fmt.Sprintf("%s: %s\n  %s", r.Name, r.Verdict, r.Why)
 	if r.Register.Verdict == linear.NotLinearizable.String() {
-		text += "\n  register: " + r.Register.Reason
+		text += "\n  register: porcupine finds no order either" // -json has its reason
 	}
 	return text + r.pictureText()
 }

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"slices"
 	"cmp"
 	"fmt"
 	"time"
@@ -61,6 +62,9 @@ func Check(h *History, log []Record, opt Options) (*Report, error) {
 		to.Log = append(to.Log, linear.Entry{Value: ids.id(r.Value), Internal: r.Internal})
 	}
 	to.Notes = notes(h.Marks)
+	if len(h.Ops) > 0 {
+		to.Time = h.since(slices.MinFunc(h.Ops, func(a, b Op) int { return cmp.Compare(a.Call, b.Call) }).Call)
+	}
 	r := &Report{Run: h.Run, Stats: measure(h)}
 	var err error
 	if r.Log, err = linear.Check(ops, to); err != nil {

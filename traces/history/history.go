@@ -1,6 +1,8 @@
 package history
 
 import (
+	"time"
+
 	"github.com/quorate/quorate/checker/linear"
 )
 
@@ -25,6 +27,21 @@ type Header struct {
 	// Start is the log end offset before the first operation. Earlier records are ignored, and no read may have
 	// returned them.
 	Start int64
+}
+
+// since returns a function that prints a time as a duration from the first call, or nil if the clock has no known unit.
+func (h *Header) since(first int64) func(int64) string {
+	unit, err := time.ParseDuration("1" + h.Clock)
+	if err != nil {
+		return nil
+	}
+	return func(t int64) string {
+		d := time.Duration(t-first) * unit
+		if d >= time.Millisecond {
+			d = d.Round(time.Microsecond)
+		}
+		return d.String()
+	}
 }
 
 // Op is one operation of a client.

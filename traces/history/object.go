@@ -203,12 +203,16 @@ func (h *Objects) Model() linear.Object {
 func (h *Objects) Check(l linear.Limits, picture string) (linear.Result, error) {
 	l.Ops = cmp.Or(l.Ops, 100_000)
 	l.Time = cmp.Or(l.Time, 30*time.Second)
-	res, err := linear.CheckObject(h.Ops, h.Model(), l)
+	model := h.Model()
+	if len(h.Ops) > 0 {
+		model.Time = h.since(slices.MinFunc(h.Ops, func(a, b linear.ObjectOp) int { return cmp.Compare(a.Call, b.Call) }).Call)
+	}
+	res, err := linear.CheckObject(h.Ops, model, l)
 	if !slices.ContainsFunc(h.Ops, func(op linear.ObjectOp) bool { return op.Outcome == linear.Known }) {
 		withhold(&res)
 	}
 	if err == nil && res.Violation != nil && picture != "" {
-		err = linear.WriteObjectHTML(picture, h.Ops, h.Model(), res.Violation, notes(h.Marks))
+		err = linear.WriteObjectHTML(picture, h.Ops, model, res.Violation, notes(h.Marks))
 	}
 	return res, err
 }
