@@ -35,7 +35,7 @@ var programFlags = []string{
 // defaultFaultTime is the default of -ticks with -programs.
 const defaultFaultTime = time.Minute
 
-// campaignRuns is the number of runs from which -all-met requires every size-dependent path of hostile runs.
+// campaignRuns is the number of runs from which -all-met requires the rare goals, and every size-dependent path of hostile runs.
 const campaignRuns = 300
 
 // programRuns implements -programs.
@@ -121,11 +121,12 @@ func (s *simulation) runPrograms(out string, base sim.Config, seeds [][2]uint64,
 	case ctx.Err() != nil:
 		return exitInterrupted, nil
 	}
-	expected := programs.Expected(p.names)
+	isCampaign := p.runs >= campaignRuns
+	expected := programs.Expected(p.names, isCampaign)
 	if s.damage {
-		expected = programs.ExpectedOfDamage
+		expected = programs.ExpectedOfDamage(isCampaign)
 	}
-	if p.runs >= campaignRuns && s.hostile && !s.damage {
+	if isCampaign && s.hostile && !s.damage {
 		expected = append(expected, programs.ExpectedPaths(p.names)...)
 	}
 	never := slices.DeleteFunc(expected, func(key string) bool { return p.counts[key] > 0 })
@@ -194,7 +195,7 @@ func (p *programRuns) compare(job programs.Job) (*simcluster.Failure, error) {
 }
 
 func (p *programRuns) printTotals() {
-	for _, group := range []string{"action", "path", "checked", "excuse", "failed"} {
+	for _, group := range []string{"action", "path", "goal", "checked", "excuse", "failed"} {
 		var items []string
 		for _, key := range slices.Sorted(maps.Keys(p.counts)) {
 			if name, ok := strings.CutPrefix(key, group+": "); ok {

@@ -2,11 +2,6 @@ package defects
 
 import (
 	"flag"
-	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -63,13 +58,7 @@ var floorDefects = []Defect{
 
 // floorSources returns the files that contain all of floorDefects, each behind a switch.
 func floorSources(t *testing.T) overlay.Files {
-	all := newSwitches(root(t))
-	for _, d := range floorDefects {
-		changed := overlay.Files{}
-		require.NoError(t, apply(changed, all.root, d.Edits), d.Name)
-		require.NoError(t, all.add(d.Name, changed))
-	}
-	files := all.sources()
+	files := withSwitches(t, floorDefects)
 	files["impl/core/defects_state.go"] = "package core\n\nimport \"sync\"\n\nvar oldEnds sync.Map\n"
 	return files
 }
@@ -94,23 +83,18 @@ func TestFloorMutations(t *testing.T) {
 	if *floorSeeds == 0 {
 		t.Skip("needs -floor-mutations")
 	}
-	dir := t.TempDir()
-	list, err := floorSources(t).Write(root(t), dir)
-	require.NoError(t, err)
-	program := filepath.Join(dir, "tracegen")
-	out, err := exec.Command("go", "build", "-ldflags=-s -w", "-overlay", list, "-o", program, "../../cmd/tracegen").CombinedOutput()
-	require.NoError(t, err, "%s", out)
-
-	rejection := regexp.MustCompile(`(?s)rejected: trace check of .{0,600}`)
+	tracegen := buildSimulator(t, floorSources(t))
+	_, trialsOfCheck := seedsOfCheck(t)
 	for _, d := range floorDefects {
 		t.Run(d.Name, func(t *testing.T) {
-			for seed := 1; seed <= *floorSeeds; seed++ {
-				run := exec.Command(program, "sim", "-programs", "all", "-check", "-damage", "-ticks", "15000",
-					"-exact=false", "-shrink", "0", "-seeds", fmt.Sprint(seed), "-out", t.TempDir())
-				run.Env = append(os.Environ(), Switch+"="+d.Name)
-				output, _ := run.CombinedOutput()
-				if found := rejection.Find(output); found != nil {
-					t.Logf("seed %d is %s", seed, found)
+			seeds := *floorSeeds
+			if d.Name == "no-floor" { // make check must find the plainest one
+				seeds = trialsOfCheck
+			}
+			for seed := 1; seed <= seeds; seed++ {
+				failure, _ := tracegen.run(t, d.Name, true, seed)
+				if _, rejection, ok := strings.Cut(failure, "rejected: trace check of "); ok {
+					t.Logf("seed %d is rejected: %.400s", seed, rejection)
 					return
 				}
 			}

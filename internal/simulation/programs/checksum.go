@@ -7,35 +7,43 @@ import (
 	"io"
 	"maps"
 	"math/rand/v2"
-	"strconv"
+	"strings"
 
-	"github.com/anishathalye/porcupine"
-
+	"github.com/quorate/quorate/checker/linear"
 	"github.com/quorate/quorate/impl/replicated"
 	"github.com/quorate/quorate/internal/simulation/simcluster/embedded"
+	"github.com/quorate/quorate/traces/history"
 )
 
 // checksum is the machine of the embedded programs. Its state depends on every command, and on their order.
+//
+// A command begins with a random name. Its result names the command before it, and that of a query the last one. So the clients
+// see one register, whose value each command swaps for its own name.
 type checksum struct {
-	Sum uint32
+	Sum  uint32
+	Name string
 	// Only diskChecksum uses these.
 	Last    int64
-	Results map[int64]uint32
+	Results map[int64]string
 }
 
-func text(sum uint32) []byte { return strconv.AppendUint(nil, uint64(sum), 16) }
+const nameBytes = 8
+
+func nameOf(command []byte) string { return string(command[:min(len(command), nameBytes)]) }
 
 func (c *checksum) Apply(command []byte) []byte {
 	c.Sum = crc32.Update(c.Sum, crc32.IEEETable, command)
-	return text(c.Sum)
+	result := c.Query(nil)
+	c.Name = nameOf(command)
+	return result
 }
 
-func (c *checksum) Query([]byte) []byte { return text(c.Sum) }
+func (c *checksum) Query([]byte) []byte { return fmt.Appendf(nil, "%s %x", c.Name, c.Sum) }
 
 func (c *checksum) StateDigest() (hash uint64, size int64) { return uint64(c.Sum), 4 }
 
 func (c *checksum) Snapshot() (func(io.Writer) error, error) {
-	state := checksum{c.Sum, c.Last, maps.Clone(c.Results)}
+	state := checksum{c.Sum, c.Name, c.Last, maps.Clone(c.Results)}
 	return func(w io.Writer) error { return json.NewEncoder(w).Encode(state) }, nil
 }
 
@@ -51,22 +59,22 @@ func (c *diskChecksum) ApplyAt(index int64, command []byte) ([]byte, error) {
 		return nil, fmt.Errorf("index %d follows index %d", index, c.Last)
 	}
 	result := c.Apply(command)
-	c.Last, c.Results[index] = index, c.Sum
+	c.Last, c.Results[index] = index, string(result)
 	return result, nil
 }
 
 func (c *diskChecksum) Index() (int64, error) { return c.Last, nil }
 
 func (c *diskChecksum) Result(index int64) ([]byte, error) {
-	sum, ok := c.Results[index]
+	result, ok := c.Results[index]
 	if !ok {
 		return nil, fmt.Errorf("no result is stored for index %d", index)
 	}
-	return text(sum), nil
+	return []byte(result), nil
 }
 
 func (c *diskChecksum) Sync(keep int64) error {
-	maps.DeleteFunc(c.Results, func(index int64, _ uint32) bool { return index < keep })
+	maps.DeleteFunc(c.Results, func(index int64, _ string) bool { return index < keep })
 	return nil
 }
 
@@ -81,11 +89,11 @@ func (c *batchChecksum) ApplyBatch(indexes []int64, commands [][]byte) (results 
 }
 
 // checksumProgram returns the embedded program of a job. On disk, every other seed applies commands in batches.
-func checksumProgram(job Job) *embedded.Program {
-	return &embedded.Program{Workload: embedded.Workload{
+func checksumProgram(job Job) swapProgram {
+	return swapProgram{&embedded.Program{Workload: embedded.Workload{
 		Clients: 3, Flood: 100, MayPad: true, Pause: fetchTimeout / 2,
 		New: func() replicated.StateMachine {
-			onDisk := diskChecksum{checksum{Results: map[int64]uint32{}}}
+			onDisk := diskChecksum{checksum{Results: map[int64]string{}}}
 			switch {
 			case job.Program == "memory":
 				return new(checksum)
@@ -94,18 +102,34 @@ func checksumProgram(job Job) *embedded.Program {
 			}
 			return &onDisk
 		},
-		Next:  func(r *rand.Rand) embedded.Op { return embedded.Op{Query: r.IntN(4) == 0, Input: text(r.Uint32())} },
+		Next: func(r *rand.Rand) embedded.Op {
+			return embedded.Op{Query: r.IntN(4) == 0, Input: fmt.Appendf(nil, "%0*x", nameBytes, r.Uint32())}
+		},
 		State: func(m replicated.StateMachine) []byte { return m.Query(nil) },
-	}}
+	}}}
 }
 
-var checksumModel = porcupine.Model{
-	Init: func() any { return uint32(0) },
-	Step: func(state, input, output any) (bool, any) {
-		sum := state.(uint32)
-		if op := input.(embedded.Op); !op.Query {
-			sum = crc32.Update(sum, crc32.IEEETable, op.Input)
+// swapProgram is an embedded program with that machine.
+type swapProgram struct{ *embedded.Program }
+
+// History returns what the clients have seen in each era.
+func (p swapProgram) History() []history.Objects {
+	eras := []history.Objects{{Object: history.KeyValue}}
+	for _, call := range p.Calls() {
+		for len(eras) <= call.Era {
+			eras = append(eras, history.Objects{Object: history.KeyValue, Initial: nameOf(p.LastRestored(len(eras)))})
 		}
-		return string(output.([]byte)) == string(text(sum)), sum
-	},
+		seen, _, _ := strings.Cut(string(call.Answer), " ")
+		in := &linear.KeyValueOp{Kind: linear.Put, Value: nameOf(call.Input)}
+		if call.Query {
+			in = &linear.KeyValueOp{Kind: linear.Get, Value: seen, There: seen != ""}
+		} else if call.Outcome == linear.Known {
+			in.Kind, in.Old, in.There = linear.CompareAndSet, seen, true
+		}
+		eras[call.Era].Ops = append(eras[call.Era].Ops, linear.ObjectOp{
+			Client: int32(call.Client), Key: "last", Input: in, Reads: call.Query, Outcome: call.Outcome,
+			Call: call.Called.Microseconds(), Return: call.Returned.Microseconds(),
+		})
+	}
+	return eras
 }

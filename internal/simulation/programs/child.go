@@ -19,11 +19,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/anishathalye/porcupine"
-
 	"github.com/quorate/quorate/impl/sim"
 	"github.com/quorate/quorate/internal/simulation/simcluster"
 	"github.com/quorate/quorate/internal/simulation/simcluster/controllers"
+	"github.com/quorate/quorate/traces/history"
 )
 
 // fetchTimeout is the default of a node.
@@ -51,7 +50,8 @@ func ServeChild() {
 // program is a simulated program whose clients leave a history.
 type program interface {
 	simcluster.Program
-	History() []porcupine.Operation
+	// History returns one for each era, or one for all if a recovery loses nothing.
+	History() []history.Objects
 }
 
 func (job Job) perform() error {
@@ -59,9 +59,8 @@ func (job Job) perform() error {
 	binary.BigEndian.PutUint64(key[:], job.Seed)
 	crand.Reader = &seededReader{source: rand.NewChaCha8(key)}
 	var p program = new(controllers.Program)
-	model := controllers.Model
 	if job.Program != "kraftd" {
-		p, model = checksumProgram(job), checksumModel
+		p = checksumProgram(job)
 	}
 	run := simcluster.Run(simcluster.Config{
 		Hostile: job.Hostile && !job.Damage, Schedule: job.Schedule,
@@ -72,7 +71,7 @@ func (job Job) perform() error {
 		},
 	}, soleProgram{p})
 	debug.SetGCPercent(400)
-	if err := job.validate(run, p, model); err != nil {
+	if err := job.validate(run, p); err != nil {
 		return err
 	}
 	result, _ := json.Marshal(Result{Failure: run.Failure, Events: run.Performed, Counts: run.Counts, Simulated: run.Elapsed})

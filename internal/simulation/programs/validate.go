@@ -9,11 +9,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"slices"
 	"strings"
-	"sync/atomic"
-
-	"github.com/anishathalye/porcupine"
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/internal/simulation/decisions"
@@ -30,35 +26,8 @@ import (
 // ValidatedEvents is the key of [Result].Counts for the events that the trace validator has accepted.
 const ValidatedEvents = "checked: trace event"
 
-// These keys of [Result].Counts show that the checks have seen each of the five subjects, and that they had something
-// to compare.
-const (
-	elections    = "checked: election won"
-	commits      = "checked: equal batches"
-	installs     = "checked: snapshot installed"
-	losses       = "checked: loss of records"
-	bootstraps   = "checked: bootstrap written"
-	adoptions    = "checked: cluster id adopted"
-	equalStates  = "checked: equal states"
-	linearizable = "checked: operation, by porcupine"
-)
-
-// ExpectedOfDamage is [Expected] for damage trials.
-var ExpectedOfDamage = []string{losses, simcluster.TrialHealed, linearizable}
-
-// Expected returns the keys of [Result].Counts that enough runs of some programs reach.
-func Expected(names []string) []string {
-	keys := []string{
-		elections, commits, installs, equalStates, linearizable, "action: kill", "action: power", "action: partition",
-	}
-	if slices.Contains(names, "kraftd") {
-		keys = append(keys, bootstraps, adoptions, "checked: "+decisions.Accepted, "checked: "+decisions.Refused)
-	}
-	return keys
-}
-
 // validate writes a run's files, and applies the checks that need the whole run. It sets the run's failure.
-func (job Job) validate(run *simcluster.Cluster, p program, model porcupine.Model) error {
+func (job Job) validate(run *simcluster.Cluster, p program) error {
 	err := export(job.Dir, run.World.Shared, simhost.SharedDir)
 	var dirs []string
 	for _, n := range run.Nodes {
@@ -72,13 +41,16 @@ func (job Job) validate(run *simcluster.Cluster, p program, model porcupine.Mode
 	if err != nil {
 		return err
 	}
-	for era := 0; era <= run.Era && run.Failure == nil; era++ {
-		options := traces.Options{DeletedSnapshots: run.DeletedSnapshot}
-		run.Failure = checkRecording(filepath.Join(job.Dir, simcluster.TraceDir(era)), options, run.Counts)
+	histories, err := job.writeHistories(p)
+	if err != nil {
+		return err
 	}
-	if run.Failure == nil {
-		run.Failure = job.checkHistory(model, p.History(), run.Counts)
+	// The specification and porcupine judge every run, since they name a fault more exactly than a later symptom does.
+	for era := 0; era <= run.Era; era++ {
+		dir := filepath.Join(job.Dir, simcluster.TraceDir(era))
+		addFailure(run, checkRecording(dir, run))
 	}
+	addFailure(run, checkHistories(histories, run))
 	if k, ok := p.(*controllers.Program); ok && run.Failure == nil {
 		run.Failure = checkDecisions(k.Decisions(), run.Counts)
 	}
@@ -86,6 +58,15 @@ func (job Job) validate(run *simcluster.Cluster, p program, model porcupine.Mode
 		run.Failure = checkMetadata(dirs, run.Counts)
 	}
 	return nil
+}
+
+// addFailure adds the result of a check, which may be nil, to that of a run.
+func addFailure(run *simcluster.Cluster, f *simcluster.Failure) {
+	if run.Failure == nil {
+		run.Failure = f
+	} else if f != nil {
+		run.Failure.Message += "\nalso " + f.Error()
+	}
 }
 
 // export copies a simulated file or directory to the real disk, without flushing.
@@ -112,8 +93,12 @@ func rejected(format string, args ...any) *simcluster.Failure {
 }
 
 // checkRecording does what quorate trace check does.
-func checkRecording(dir string, options traces.Options, counts map[string]int) *simcluster.Failure {
+func checkRecording(dir string, run *simcluster.Cluster) *simcluster.Failure {
+	counts, options := run.Counts, traces.Options{DeletedSnapshots: run.DeletedSnapshot}
 	report, err := judge.Stream(context.Background(), traces.Stream{Paths: []string{dir}}, options)
+	if run.Failure != nil && (err != nil || report.Verdict() != traces.Rejected) {
+		return nil // the failure may have ended the run before its nodes recorded anything
+	}
 	if err == nil {
 		err = report.Broken()
 	}
@@ -125,10 +110,10 @@ func checkRecording(dir string, options traces.Options, counts map[string]int) *
 		return rejected("the digests in %s have %d keys, although the nodes were given one", filepath.Base(dir), keys)
 	}
 	counts[ValidatedEvents] += int(stats.Events)
-	counts[elections] += stats.Actions["BecomeLeader"]
-	counts[losses] += stats.Actions["LoseRecords"]
+	for _, goal := range stats.Reached {
+		counts[goalKey(goal)]++
+	}
 	counts[commits] += compared.Batches
-	counts[installs] += stats.Actions["InstallSnapshot"]
 	counts[equalStates] += compared.States + compared.LoadsCompared
 	if s := report.Setup; s != nil {
 		counts[bootstraps] += s.Events[setup.Bootstrap]["AppendChunk"]
@@ -136,36 +121,6 @@ func checkRecording(dir string, options traces.Options, counts map[string]int) *
 	}
 	return nil
 }
-
-func (job Job) checkHistory(model porcupine.Model, history []porcupine.Operation, counts map[string]int) *simcluster.Failure {
-	if len(history) == 0 {
-		return rejected("no client has completed an operation")
-	}
-	var steps atomic.Int64
-	step := model.Step
-	model.Step = func(state, input, output any) (bool, any) {
-		if steps.Add(1) > maxSteps {
-			return false, state // which ends the search
-		}
-		return step(state, input, output)
-	}
-	if porcupine.CheckOperations(model, history) {
-		counts[linearizable] += len(history)
-		return nil
-	}
-	verdict := porcupine.Illegal
-	if steps.Swap(0) > maxSteps {
-		verdict = porcupine.Unknown
-	}
-	_, info := porcupine.CheckOperationsVerbose(model, history, 0)
-	if err := porcupine.VisualizePath(model, info, filepath.Join(job.Dir, "history.html")); err != nil {
-		return rejected("porcupine's verdict is %s, and its page cannot be written: %v", verdict, err)
-	}
-	return rejected("porcupine's verdict is %s: see history.html", verdict)
-}
-
-// maxSteps bounds porcupine's search. A limit of time would depend on the machine's load.
-const maxSteps = 20_000_000
 
 func checkDecisions(history exchange.History, counts map[string]int) *simcluster.Failure {
 	judged, err := decisions.Judge(history)

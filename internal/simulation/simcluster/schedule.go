@@ -1,6 +1,7 @@
 package simcluster
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -11,6 +12,8 @@ type Action struct {
 	Name string
 	// Step marks an operator's step. Steps follow each other, and may wait for the cluster. Faults return at once.
 	Step bool
+	// EveryRun marks a fault that occurs about three times in each run, besides those that the run draws.
+	EveryRun bool
 	// Allowed, if not nil, reports whether the action applies to a node now.
 	Allowed func(*Node) bool
 	Do      func(Random, *Node)
@@ -40,7 +43,7 @@ func (c *Cluster) schedule(actions []Action) (faults, steps []Event) {
 		return Event{Number: count, Name: a.Name, At: at, action: a, random: r.Fork()}
 	}
 	draw := func(step bool) (events []Event) {
-		chosen := slices.DeleteFunc(slices.Clone(actions), func(a Action) bool { return a.Step != step || r.OneIn(2) })
+		chosen := slices.DeleteFunc(slices.Clone(actions), func(a Action) bool { return a.Step != step || a.EveryRun || r.OneIn(2) })
 		pause := c.Unit * Pick[time.Duration](r, 2, 4, 8)
 		for at := r.UpTo(pause); at < c.Duration && len(chosen) > 0; at += r.UpTo(pause) {
 			events = append(events, newEvent(Pick(r, chosen...), at))
@@ -54,6 +57,12 @@ func (c *Cluster) schedule(actions []Action) (faults, steps []Event) {
 	if c.Operator {
 		steps = draw(true)
 	}
+	for _, a := range actions {
+		for at := r.UpTo(c.Duration / 2); a.EveryRun && at < c.Duration; at += r.UpTo(c.Duration / 2) {
+			faults = append(faults, newEvent(a, at))
+		}
+	}
+	slices.SortStableFunc(faults, func(a, b Event) int { return cmp.Compare(a.At, b.At) })
 	return faults, steps
 }
 

@@ -58,7 +58,9 @@ func (c *Cluster) damageTrial() {
 	r := c.Random.Fork()
 	c.changeVoters(r)
 	nodes := slices.Clone(c.Nodes)
-	r.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
+	if r.OneIn(2) { // otherwise the first victim is the oldest node, whose log may begin with it as the only voter
+		r.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
+	}
 	count := min(Pick(r, 1, 1, 1, 1, 2, 3), len(nodes))
 	victims, others := nodes[:count], nodes[count:]
 	c.Sleep(c.Duration/2 - c.Now())

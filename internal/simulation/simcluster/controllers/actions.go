@@ -27,15 +27,16 @@ func (k *Program) actions() []simcluster.Action {
 		leads := n.Voter && n.ID == k.leader // a broker, which has no listener, may have got a former leader's id
 		return leads && k.plain() && k.c.Counts["action: crowd"] == 0
 	}
-	var faults []simcluster.Action
+	faults := []simcluster.Action{k.c.Rush(k.rush)}
 	if k.c.Hostile {
-		faults = []simcluster.Action{{Name: "silent-broker", Do: k.silenceBroker}, {Name: "burst", Do: k.burst}}
+		faults = append(faults, []simcluster.Action{{Name: "silent-broker", Do: k.silenceBroker}, {Name: "burst", Do: k.burst}}...)
 	}
 	return append(faults, []simcluster.Action{
 		{Name: "upgrade-quorum", Step: true, Allowed: static, Do: k.upgradeQuorum},
 		{Name: "upgrade-metadata", Step: true, Do: k.upgradeMetadata},
 		{Name: "misconfigure", Step: true, Do: k.misconfigure},
 		{Name: "ask-isolated", Step: true, Allowed: needsOthers, Do: k.askIsolated},
+		{Name: "other-cluster", Step: true, Allowed: votes, Do: k.sendForeign},
 		{Name: "broker-ahead", Step: true, Do: k.brokerAhead},
 		{Name: "crowd", Step: true, Allowed: firstCrowd, Do: k.crowd},
 		{Name: "reload", Step: true, Allowed: (*simcluster.Node).Running, Do: func(_ simcluster.Random, n *simcluster.Node) {

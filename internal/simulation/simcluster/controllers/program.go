@@ -40,7 +40,9 @@ type Program struct {
 	formatted  map[*simcluster.Node]bool // by kraftd format
 	mustFormat map[*simcluster.Node]bool // start has refused to do it
 	brokers    map[*simcluster.Node]bool
-	registers  registers
+	history    operations
+	writes     int                 // of registers
+	topicNames map[[16]byte]string // of the topics that the mirror has had
 	mirror     *mirror
 	decisions  decisions
 	// silentUntil holds the times until which scripted brokers send no heartbeats.
@@ -56,6 +58,7 @@ func (k *Program) Begin(c *simcluster.Cluster) []simcluster.Action {
 	c.Environ = []string{"CLUSTER_ID=" + differential.ClusterID}
 	k.silentUntil = map[int32]time.Duration{}
 	k.decisions.begin(c)
+	k.history.c, k.topicNames = c, map[[16]byte]string{}
 	k.drawSetup()
 	k.dialer = k.newDialer(c.Start(c.World.NewComputer("clients.test")).Host)
 	for id := range registerClients {
@@ -152,7 +155,7 @@ const ReadsMetrics = "reading the metrics"
 
 // Finish implements [simcluster.Program].
 func (k *Program) Finish() {
-	k.c.Burst(k.writeBound(), func() { k.write(registerClients, k.registers.writes%registerCount) }) // the history has the outcome
+	k.c.Burst(k.writeBound(), func() { k.write(registerClients, k.writes%registerCount) }) // the history has the outcome
 
 	if k.c.Seed%4 == 0 { // it adds a third to the length of a run
 		k.checkSession()

@@ -36,7 +36,7 @@ func (k *Program) sendWithin(units int, addr string, q kmsg.Request) (response k
 	if idle := k.idle[addr]; len(idle) > 0 {
 		conn, k.idle[addr] = idle[len(idle)-1], idle[:len(idle)-1]
 	}
-	returned := k.decisions.called(addr, q)
+	returned, topicsReturned := k.decisions.called(addr, q), k.recordTopics(q)
 	var sent time.Time
 	err = k.c.Call(units, func(ctx context.Context) error {
 		deadline, _ := ctx.Deadline()
@@ -55,6 +55,7 @@ func (k *Program) sendWithin(units int, addr string, q kmsg.Request) (response k
 		return err
 	})
 	returned(response, err)
+	topicsReturned(response, err)
 	if err != nil {
 		for _, idle := range k.idle[addr] { // they have probably failed too
 			idle.Close()

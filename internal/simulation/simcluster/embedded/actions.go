@@ -32,7 +32,11 @@ func (e *Program) actions() []simcluster.Action {
 			c.Logf("%s returns %v", name, err)
 		}}
 	}
-	return append(e.bursts(), []simcluster.Action{
+	faults := e.bursts()
+	if e.Flood > 0 {
+		faults = append(faults, c.Rush(e.rush))
+	}
+	return append(faults, []simcluster.Action{
 		ofMachine("stall-machine", func(r simcluster.Random, m *machine) { m.stalledUntil = c.Now() + c.Outage(r) }),
 		ofMachine("fail-snapshot", func(r simcluster.Random, m *machine) { m.failSnapshot, m.failWrite = r.OneIn(2), true }),
 		ofMachine("overload", func(r simcluster.Random, m *machine) {

@@ -16,6 +16,18 @@ type client struct {
 	session replicated.Session
 	era     int // of the session
 	seq     uint64
+	// impatient is set if it gives up before a round trip, and so while its call may still be queued.
+	impatient bool
+}
+
+// rush performs an operation in a rush. Half of the clients send commands to one node.
+func (e *Program) rush(r simcluster.Random, n *simcluster.Node, number int) {
+	c := &client{Program: e, id: e.Clients + number, random: r, impatient: number%4 == 0}
+	if number%2 == 0 {
+		c.applyWithoutRetry(n, e.ledger.begin(c.id, e.nextCommand(r)), r.OneIn(2)) // the ledger has the outcome
+	} else {
+		c.operate()
+	}
 }
 
 func (c *client) run() {
@@ -46,6 +58,7 @@ func (c *client) operate() bool {
 		position, result, err := c.query(n, input)
 		if err == nil {
 			o.position, o.result, o.returned = position, result, c.c.Now()
+			o.answer = &answer{result, o.returned}
 		}
 		c.queryStale(c.node())
 	case c.id%2 == 0 && c.id < c.Clients:
@@ -71,13 +84,19 @@ func (c *client) applyWithoutRetry(n *simcluster.Node, o *operation, submit bool
 
 func (c *client) attempt(n *simcluster.Node, o *operation, apply func(context.Context, *replica) ([]byte, error)) error {
 	var result []byte
-	err := c.call(n, simcluster.Pick(c.random, 1, attemptUnits), func(ctx context.Context, r *replica) (err error) {
+	patience := simcluster.Pick(c.random, c.c.Unit, attemptUnits*c.c.Unit)
+	if c.impatient {
+		patience = c.random.UpTo(c.c.Hardware.Latency)
+	}
+	err := c.call(n, attemptUnits, func(ctx context.Context, r *replica) (err error) {
+		ctx, cancel := context.WithTimeout(ctx, patience)
+		defer cancel()
 		result, err = apply(ctx, r)
 		return err
 	})
 	switch {
 	case err == nil:
-		c.ledger.acknowledged(o, result)
+		c.ledger.acknowledged(n.ID, o, result)
 	case errors.Is(err, replicated.ErrTooLarge):
 		c.c.Failf("stuck", "the command %.200q has no result: %v", o.Input, err)
 	}

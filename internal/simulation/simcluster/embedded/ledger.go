@@ -14,7 +14,9 @@ import (
 // operation is a client's command or query, over all its attempts.
 type operation struct {
 	Op
-	id, client int
+	id, client, era int
+	// answer is what the client has received, or nil.
+	answer *answer
 	// position is the number of commands in the state after it. It is -1 if the operation has not taken effect.
 	position int64
 	result   []byte
@@ -22,6 +24,11 @@ type operation struct {
 	called, returned time.Duration
 	// refused is set if every attempt has failed without ErrUnknown.
 	refused bool
+}
+
+type answer struct {
+	result []byte
+	at     time.Duration
 }
 
 // ledger is the one order of commands that all machines must follow.
@@ -33,10 +40,12 @@ type ledger struct {
 	seen int64
 	// recovering is set while a restored node may replace the end of the order.
 	recovering bool
+	// lastRestored has the last command of the state with which each later era began.
+	lastRestored map[int][]byte
 }
 
 func (l *ledger) begin(client int, op Op) *operation {
-	o := &operation{Op: op, id: len(l.operations), client: client, position: -1, called: l.c.Now()}
+	o := &operation{Op: op, id: len(l.operations), client: client, era: l.c.Era, position: -1, called: l.c.Now()}
 	l.operations = append(l.operations, o)
 	return o
 }
@@ -63,12 +72,13 @@ func (l *ledger) executed(position int64, id int, result []byte) {
 	}
 }
 
-// acknowledged checks the result that a client got for a command.
-func (l *ledger) acknowledged(o *operation, result []byte) {
+// acknowledged checks the result that a node has given to the client of a command.
+func (l *ledger) acknowledged(node int, o *operation, result []byte) {
+	o.answer = &answer{bytes.Clone(result), l.c.Now()}
 	if o.position < 0 {
-		l.c.Failf("lost", "command %d was acknowledged, but no machine has executed it", o.id)
+		l.c.Failf("lost", "node %d has acknowledged command %d, but no machine has executed it", node, o.id)
 	} else if !bytes.Equal(o.result, result) {
-		l.c.Failf("diverged", "the command %.200q returned %.200q, but its client got %.200q", o.Input, o.result, result)
+		l.c.Failf("diverged", "the command %.200q returned %.200q, but node %d gave its client %.200q", o.Input, o.result, node, result)
 	}
 	o.returned, l.seen = l.c.Now(), max(l.seen, o.position)
 	l.c.Counts[simcluster.AcknowledgedWrites]++
@@ -84,6 +94,14 @@ func (l *ledger) truncate(position int64) {
 	l.order, l.seen = l.order[:min(position, int64(len(l.order)))], min(l.seen, position)
 }
 
+// restored begins an era with the commands up to a position.
+func (l *ledger) restored(position int64) {
+	l.truncate(position)
+	if position > 0 {
+		l.lastRestored[l.c.Era] = l.order[position-1].Input
+	}
+}
+
 func (l *ledger) checkRefused() {
 	for _, o := range l.order {
 		if o.refused {
@@ -96,11 +114,16 @@ func (l *ledger) checkRefused() {
 // outputs are bytes, and times are in microseconds.
 func (e *Program) History() (history []porcupine.Operation) {
 	for _, o := range e.ledger.operations {
-		if o.position >= 0 {
-			history = append(history, porcupine.Operation{
-				ClientId: o.client, Input: o.Op, Output: o.result, Call: o.called.Microseconds(), Return: o.returned.Microseconds(),
-			})
+		if o.position < 0 {
+			continue
 		}
+		output := o.result // an arbitrary model needs one, even if the client got none
+		if o.answer != nil {
+			output = o.answer.result
+		}
+		history = append(history, porcupine.Operation{
+			ClientId: o.client, Input: o.Op, Output: output, Call: o.called.Microseconds(), Return: o.returned.Microseconds(),
+		})
 	}
 	slices.SortStableFunc(history, func(a, b porcupine.Operation) int { return cmp.Compare(a.Return, b.Return) })
 	return history

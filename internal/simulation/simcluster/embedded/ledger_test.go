@@ -35,8 +35,8 @@ func TestChecksFail(t *testing.T) {
 		"diverged: a machine has executed command 1 at position 3": func(l *ledger) { l.executed(3, 1, nil) },
 		"Apply is not deterministic":                               func(l *ledger) { l.executed(1, 0, []byte("a")) },
 		"repeated: command 0 was executed at positions 1 and 2":    func(l *ledger) { l.executed(2, 0, nil) },
-		"lost: command 1 was acknowledged":                         func(l *ledger) { l.acknowledged(l.operations[1], nil) },
-		"but its client got":                                       func(l *ledger) { l.acknowledged(l.operations[0], []byte("a")) },
+		"lost: node 1 has acknowledged command 1":                  func(l *ledger) { l.acknowledged(1, l.operations[1], nil) },
+		"but node 1 gave its client":                               func(l *ledger) { l.acknowledged(1, l.operations[0], []byte("a")) },
 		"although its error ruled that out": func(l *ledger) {
 			l.operations[0].refused = true
 			l.checkRefused()

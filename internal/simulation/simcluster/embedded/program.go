@@ -1,7 +1,7 @@
 // Package embedded runs package replicated in a simulated cluster, with any state machine in memory or on disk.
 //
 // A wrapper around each machine (machine.go) numbers the commands that it executes, and reports them to one ledger
-// (ledger.go). The ledger detects commands that are lost, repeated or reordered, and yields the history for porcupine.
+// (ledger.go). The ledger detects commands that are lost, repeated or reordered. It also keeps what the clients have seen (history.go).
 package embedded
 
 import (
@@ -89,8 +89,11 @@ const attemptUnits, openUnits = 3, 60
 func (e *Program) Begin(c *simcluster.Cluster) []simcluster.Action {
 	r := c.Random.Fork()
 	e.c, e.random, e.replicas = c, r, map[*simcluster.Node]*replica{}
-	e.ledger.c, e.states.encode = c, e.State
+	e.ledger.c, e.ledger.lastRestored, e.states.encode = c, map[int][]byte{}, e.State
 	e.logBytes = simcluster.Pick[int64](r, 1<<10, 4<<10, 1<<20)
+	if c.DamageTrial && r.OneIn(3) { // a log without a snapshot can lose the records that added the voters
+		e.logBytes = 1 << 20
+	}
 	e.copyTime = simcluster.Pick(r, c.Unit/200, c.Unit/10, c.Unit/2, 3*c.Unit)
 	if c.Hardware.Bandwidth > 0 && r.OneIn(2) { // a transfer outlasts every timeout
 		e.padding = simcluster.NewRandom(c.Seed).Bytes(int(3 * c.Unit.Seconds() * float64(c.Hardware.Bandwidth)))

@@ -132,7 +132,7 @@ func (e *Program) restore(n *simcluster.Node, s *source) error {
 	}
 	e.c.Logf("restored %d of %d commands", m.db.position, len(e.ledger.order))
 	e.c.Counts["checked: recovery"]++
-	e.ledger.truncate(m.db.position)
+	e.ledger.restored(m.db.position)
 	e.replicas[n] = &replica{machine: m}
 	return nil
 }
