@@ -1,6 +1,7 @@
 package traces
 
 import (
+	"path/filepath"
 	"context"
 	"errors"
 	"fmt"
@@ -69,8 +70,8 @@ func (s Stream) Each(take func(*Item) bool) ([]Omission, error) {
 }
 
 // Validate validates the events of the replicas, in one pass and in bounded memory. Package judge adds the other
-// entries. The verdict is Undecided if nothing is wrong but the recording has a gap or an unread file. Hidden steps
-// only allow a voter to lose its disk and keep its directory id.
+// entries. The verdict is Undecided if nothing is wrong but the recording has a gap, an unread file or several
+// clusters. Hidden steps only allow a voter to lose its disk and keep its directory id.
 func (s Stream) Validate(ctx context.Context, opt Options) (*Result, error) {
 	if opt.At != nil && opt.Every < 1 {
 		return nil, fmt.Errorf("invalid Options.Every %d: it must be positive if Options.At is set", opt.Every)
@@ -183,6 +184,10 @@ func (v *validator) streamResult(engine *stream.Engine, f *stream.Failure, omitt
 	case len(omitted) > 0 && omitted[0].Unread:
 		res.Verdict = Undecided
 		res.Rejection = &Rejection{File: omitted[0].File, Node: -1, Why: "not read: " + omitted[0].Why}
+	case len(c.Clusters) > 1:
+		it := &engine.Files.Nodes[0].Item
+		res.Verdict = Undecided
+		res.Rejection = &Rejection{File: filepath.Dir(it.File), Node: -1, Why: clustersText(c.Clusters)}
 	case len(gaps) > 0:
 		why := fmt.Sprintf("the recording has a gap here (1 of %d): %s. All recorded events are valid",
 			len(gaps), gaps[0].Why)
@@ -194,6 +199,16 @@ func (v *validator) streamResult(engine *stream.Engine, f *stream.Failure, omitt
 		res.Rejection = &Rejection{File: it.File, Line: it.Line, Node: it.Node, Why: "no replica has run"}
 	}
 	return res
+}
+
+// clustersText explains why the files of several clusters have no verdict.
+func clustersText(clusters []stream.Cluster) string {
+	var list []string
+	for _, c := range clusters {
+		list = append(list, fmt.Sprintf("%q on nodes %v", c.ID, c.Nodes))
+	}
+	return fmt.Sprintf("the files are of %d clusters: %s. Their logs were not compared. If they should be one cluster, "+
+		"a node was formatted wrongly; otherwise check each one's files by themselves", len(clusters), strings.Join(list, ", "))
 }
 
 // streamText lists what was checked of a Stream, beyond its steps.

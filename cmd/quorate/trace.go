@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -178,6 +179,40 @@ func setupText(r *setup.Result) string {
 	return r.Verdict.String() + ": " + r.Text()
 }
 
+// findings returns the results of a run's parts, those that are not accepted last.
+func findings(r *judge.Report) []string {
+	var accepted, others []string
+	add := func(isAccepted bool, text string) {
+		if isAccepted {
+			accepted = append(accepted, text)
+		} else {
+			others = append(others, text)
+		}
+	}
+	if r.Traces.Rejection != nil {
+		add(false, r.Traces.Verdict.String()+"\n"+r.Traces.Rejection.Text())
+	}
+	if r.Setup != nil {
+		add(r.Setup.Rejection == nil, setupText(r.Setup))
+	}
+	if r.Calls != nil {
+		add(r.Calls.Violation == nil, r.Calls.Text())
+	}
+	return append(accepted, others...)
+}
+
+// verdictText returns the last line of a report, given the number of runs with each verdict.
+func verdictText(runs map[string]int) string {
+	var list []string
+	for _, verdict := range slices.Sorted(maps.Keys(runs)) {
+		if len(runs) == 1 && runs[verdict] == 1 {
+			return "verdict: " + verdict
+		}
+		list = append(list, fmt.Sprintf("%d %s", runs[verdict], verdict))
+	}
+	return "verdicts: " + strings.Join(list, ", ")
+}
+
 // judging checks one run.
 type judging func(*traces.Recording, traces.Options) (*judge.Report, error)
 
@@ -226,6 +261,13 @@ func checkTraces(cmd *cobra.Command, list []traces.Recording, check judging, opt
 		}
 		return nil
 	}
+	verdicts := map[string]int{}
+	finish := func() error {
+		if len(reports) > 0 { // otherwise the table is last
+			reports = append(reports, verdictText(verdicts))
+		}
+		return show()
+	}
 	for i := range list {
 		rec := &list[i]
 		o := opt
@@ -267,15 +309,10 @@ func checkTraces(cmd *cobra.Command, list []traces.Recording, check judging, opt
 		if stats {
 			reports = append(reports, rec.Name+"\n"+cost.text(s))
 		}
-		if res.Rejection != nil {
-			note(res.Verdict.String() + "\n" + res.Rejection.Text())
+		for _, text := range findings(report) {
+			note(text)
 		}
-		if beside != nil {
-			note(setupText(beside))
-		}
-		if report.Calls != nil {
-			note(report.Calls.Text())
-		}
+		verdicts[judged.String()]++
 	}
 	if out.Draws() && len(out.Behaviours) == 0 {
 		why := "accepted"
@@ -285,7 +322,7 @@ func checkTraces(cmd *cobra.Command, list []traces.Recording, check judging, opt
 			why = "not rejected"
 		}
 		fmt.Fprintf(cmd.ErrOrStderr(), "quorate: %s: no picture was written\n", why)
-		return cmp.Or(show(), worst.Err())
+		return cmp.Or(finish(), worst.Err())
 	}
-	return cmp.Or(errors.Join(show(), out.Finish()), worst.Err())
+	return cmp.Or(errors.Join(finish(), out.Finish()), worst.Err())
 }

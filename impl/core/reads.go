@@ -139,7 +139,7 @@ func (r *Replica) serveRead() {
 	number, round := rs.oldest(), rs.pending[0]
 	rs.pending = slices.Delete(rs.pending, 0, 1)
 	r.lead.readLatency.add(r.now - round.began)
-	r.finish(actServeRead, event.Args{Read: number}, nil, nil)
+	r.finish(actServeRead, event.Args{Read: number, Offset: int64(rs.offset)}, nil, nil)
 	for _, c := range rs.serving[:round.clients] {
 		r.complete(c, Result{Offset: rs.offset})
 	}

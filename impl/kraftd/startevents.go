@@ -44,8 +44,8 @@ func (o *options) readTraceKey(setting, path string) error {
 func (o *options) openRecorder() error {
 	c := &o.node
 	c.Recorder = recording.New(recording.Config{
-		FS: o.host().FS, Node: int32(c.ID), Limit: c.TraceMaxBytes, Key: c.TraceKey, Log: c.Logger,
-		StateVersion: image.DigestVersion,
+		FS: o.host().FS, Node: int32(c.ID), Limit: c.TraceMaxBytes, Log: c.Logger,
+		Key: digest.KeyOrOwn(c.TraceKey, o.host().FS, c.Dir), StateVersion: image.DigestVersion,
 	})
 	if c.Trace != "" || o.file.Quorate.TraceDir != "" {
 		o.setup = record.New(c.Recorder.Setup)

@@ -103,7 +103,7 @@ type Config struct {
 	// TraceCalls also records each append and its result.
 	TraceCalls bool
 	// TraceKey is the secret key of the recording's digests: at least 32 random bytes, the same on all nodes. Without
-	// it, each process draws its own, and quorate trace check cannot compare their logs, batches and states.
+	// it, each node keeps its own in Dir, and quorate trace check cannot compare different nodes' logs, batches and states.
 	TraceKey []byte
 	// Recorder replaces Trace in kraftd, whose recording begins before its node.
 	Recorder *recording.Recorder

@@ -140,6 +140,7 @@ func (n *Node) open() (err error) {
 		}
 		n.notePropertiesFile()
 	}
+	n.keepTraceKey()
 	if cut := n.storage.Recovered(); cut.CutBytes > 0 {
 		n.group.Log().Warn("cut a torn tail off the log", "node", n.cfg.ID, "file", cut.File, "byte", cut.Pos, "bytes", cut.CutBytes, "end", cut.End, "reason", cut.Reason)
 	}

@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 
+	"github.com/quorate/quorate/impl/internal/digest"
 	"github.com/quorate/quorate/impl/internal/recording"
 )
 
@@ -23,7 +24,19 @@ func (n *Node) Tracing() (path string, events int64) {
 // so StartTrace waits while a truncation is being flushed or a received snapshot is being verified. Errors: ErrTracing,
 // ErrStopped, and those of the file and the context.
 func (n *Node) StartTrace(ctx context.Context, path string) error {
-	return n.loop.StartTrace(ctx, path)
+	err := n.loop.StartTrace(ctx, path)
+	n.keepTraceKey()
+	return err
+}
+
+// keepTraceKey stores the key of a recording node that was given none. A failure only keeps digests from being compared.
+func (n *Node) keepTraceKey() {
+	if len(n.cfg.TraceKey) > 0 || !n.recorder.On() {
+		return
+	}
+	if err := digest.KeepOwn(n.fsys, n.cfg.Dir); err != nil {
+		n.group.Log().Warn("cannot store the key of the recording", "node", int(n.cfg.ID), "error", err)
+	}
 }
 
 // StopTrace ends the recording with a final event, and closes the file. Errors: ErrNotTracing,
@@ -38,8 +51,8 @@ func (n *Node) openRecorder() error {
 		return nil
 	}
 	n.recorder = recording.New(recording.Config{
-		FS: c.Host.OrOS().FS, Node: int32(c.ID), Limit: c.TraceMaxBytes, Key: c.TraceKey, Log: n.group.Log(),
-		StateVersion: digestVersion(c.Machine),
+		FS: c.Host.OrOS().FS, Node: int32(c.ID), Limit: c.TraceMaxBytes, Log: n.group.Log(),
+		Key: digest.KeyOrOwn(c.TraceKey, n.fsys, c.Dir), StateVersion: digestVersion(c.Machine),
 	})
 	return n.recorder.Start(c.Trace, c.TraceOptional)
 }

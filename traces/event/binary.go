@@ -30,6 +30,7 @@ const (
 	argRead
 	argSnapshot
 	argVoter
+	argOffset
 	argFlags = 1<<iota - 1
 )
 
@@ -208,6 +209,7 @@ func putArgs(dst []byte, a *Args) []byte {
 		flags |= argVoter
 		dst = putNode(dst, *a.Voter)
 	}
+	dst = putSome(dst, &flags, argOffset, a.Offset)
 	dst[at] = byte(flags)
 	return dst
 }

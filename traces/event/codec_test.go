@@ -82,7 +82,7 @@ func fullEvent() Event {
 		Records: []Run{{14, KRaftVoters, 1, []Node{{53, "kR"}}}}, Read: 16, Snapshot: SnapshotID{35, 36}, Position: 37, Bytes: 38, Size: 39}
 	recv := m
 	recv.Diverging, recv.Records = &EpochEnd{21, 22}, []Run{{Epoch: 23, Kind: KRaftVoters, Count: 1, Voters: []Node{{53, "kS"}}}}
-	return Event{Node: Node{1, "kQ"}, Inc: 2, Seq: 3, Step: 4, Action: "HandleFetchResponse", Args: Args{5, true, 6, SnapshotID{25, 26}, &Node{54, "kT"}},
+	return Event{Node: Node{1, "kQ"}, Inc: 2, Seq: 3, Step: 4, Action: "HandleFetchResponse", Args: Args{5, true, 6, SnapshotID{25, 26}, &Node{54, "kT"}, 9},
 		Recv: &recv, Send: []Message{m}, State: State{1<<14 - 1, "Leader", 7, 8, 9, 10, 11, 12, 13, 14, 15, SnapshotID{27, 28}, Fetching{SnapshotID{29, 30}, 31}, []Node{{55, "kU"}}, Position{56, 57}},
 		Log: &LogChange{16, 32, 17, []Run{{18, KRaftVoters, 1, []Node{{56, "kV"}}}}, 20, false}, Durable: &Durable{true, 21, SnapshotID{33, 34}},
 		Attach: &Attach{22, []Run{{40, KRaftVoters, 1, []Node{{57, "kW"}}}}, []SnapshotID{{42, 43}}, []Node{{58, "kX"}}, 44, []int32{45}, true,

@@ -100,6 +100,7 @@ var argsFields = ndjson.Object[Args]{
 	ndjson.May("count", func(s *scanner, a *Args) { a.Count = s.Natural() }),
 	ndjson.May("park", func(s *scanner, a *Args) { a.Park = s.Bool() }),
 	ndjson.May("read", func(s *scanner, a *Args) { a.Read = s.Natural() }),
+	ndjson.May("offset", func(s *scanner, a *Args) { a.Offset = s.Natural() }),
 	ndjson.May("snapshot", func(s *scanner, a *Args) { readSnapshot(s, &a.Snapshot) }),
 	ndjson.May("voter", func(s *scanner, a *Args) { a.Voter = readNew(s, nodeFields) }),
 }

@@ -262,6 +262,7 @@ func (d *binaryDecoder) args(a *Args) {
 		n := d.node("args.voter")
 		a.Voter = &n
 	}
+	a.Offset = d.intIf(flags&argOffset != 0, "args.offset", 0, math.MaxInt64)
 }
 
 func (d *binaryDecoder) message(field string, m *Message) {

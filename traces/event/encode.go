@@ -81,6 +81,7 @@ func appendArgs(dst []byte, a *Args) []byte {
 	dst = appendIf(a.Count != 0, dst, `,"count":`, a.Count)
 	dst = appendFlag(a.Park, dst, `,"park":true`)
 	dst = appendIf(a.Read != 0, dst, `,"read":`, a.Read)
+	dst = appendIf(a.Offset != 0, dst, `,"offset":`, a.Offset)
 	dst = appendSnapshot(dst, a.Snapshot)
 	if a.Voter != nil {
 		dst = appendNode(append(dst, `,"voter":`...), a.Voter)

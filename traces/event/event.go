@@ -62,6 +62,8 @@ type Args struct {
 	Snapshot SnapshotID
 	// Voter is the voter that is added, removed or updated (AddVoter, RemoveVoter, UpdateVoter).
 	Voter *Node
+	// Offset is the exclusive end of the records that the read returns (ServeRead), or 0 if it was not recorded.
+	Offset int64
 }
 
 // SnapshotID names the snapshot of all records below End. Epoch is the epoch of its last record. The zero value

@@ -79,7 +79,7 @@ func randomEvent(r *rand.Rand) Event {
 		Step: offset(r, 0), Action: text(r),
 	}
 	if r.IntN(2) == 0 {
-		e.Args = Args{Count: offset(r, 0), Park: r.IntN(2) == 0, Read: offset(r, 0), Snapshot: randomSnapshot(r)}
+		e.Args = Args{Count: offset(r, 0), Park: r.IntN(2) == 0, Read: offset(r, 0), Offset: offset(r, 0), Snapshot: randomSnapshot(r)}
 		if r.IntN(4) == 0 {
 			e.Args.Voter = &Node{number(r, 0), text(r)}
 		}

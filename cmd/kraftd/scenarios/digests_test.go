@@ -41,3 +41,17 @@ func TestOnlyASecretDiffers(t *testing.T) {
 		node.awaitLog("quorate.trace.key.file is not set")
 	})
 }
+
+// A node without a configured key keeps its own, so its data is compared across its restarts.
+func TestOwnKeyLasts(t *testing.T) {
+	q := newQuorum(t, 1, "A", bootstrapOf("A"), "quorate.trace.key.file=")
+	for range 2 {
+		node := q.start()[0]
+		q.set("a", "1")
+		node.stop()
+	}
+	report, err := judge.Recording(q.places[0].path(traceFile))
+	require.NoError(t, err)
+	require.NoError(t, report.Broken())
+	require.Len(t, report.Traces.Stats.Stream.Keys, 1)
+}

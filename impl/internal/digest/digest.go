@@ -36,7 +36,7 @@ func KeyIn(content []byte) ([]byte, error) {
 	return content, CheckKey(content)
 }
 
-// processKey is the key of the nodes that were given none. It never leaves the process.
+// processKey is the key of the nodes that were given none. They keep it only in their own directories.
 var processKey = sync.OnceValue(func() []byte {
 	key := make([]byte, MinKeyBytes)
 	rand.Read(key) // never fails

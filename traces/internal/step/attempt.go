@@ -363,6 +363,9 @@ func (v *Verifier) args(a kraft.ActionID, base *kraft.Replica, e *event.Event, c
 		}
 	case kraft.ActionStartRead, kraft.ActionServeRead:
 		want.Read = e.Args.Read
+		if a == kraft.ActionServeRead && e.Args.Offset != 0 {
+			want.Offset = int64(base.ReadOffset)
+		}
 		args.Park = a == kraft.ActionStartRead && base.Reading
 	case kraft.ActionAppendLeaderChange:
 		args.WithVoters = base.Voters != 0 && e.Log != nil && HasVoters(e.Log.Appended)
@@ -387,6 +390,7 @@ func (v *Verifier) args(a kraft.ActionID, base *kraft.Replica, e *event.Event, c
 	Same(c, "args.count", want.Count, e.Args.Count)
 	Same(c, "args.park", want.Park, e.Args.Park)
 	Same(c, "args.read", want.Read, e.Args.Read)
+	Same(c, "args.offset", want.Offset, e.Args.Offset)
 	Same(c, "args.voter", want.Voter != nil, e.Args.Voter != nil)
 	return args
 }
@@ -529,6 +533,7 @@ func (v *Verifier) restart(w *View, n int, base *kraft.Replica, e *event.Event, 
 	Same(c, "args.count", 0, e.Args.Count)
 	Same(c, "args.park", false, e.Args.Park)
 	Same(c, "args.read", 0, e.Args.Read)
+	Same(c, "args.offset", 0, e.Args.Offset)
 	Same(c, "args.snapshot", event.SnapshotID{}, e.Args.Snapshot)
 	Same(c, "args.voter", false, e.Args.Voter != nil)
 	if c.N > 0 {

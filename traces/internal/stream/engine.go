@@ -54,6 +54,8 @@ type Counts struct {
 	NewDisks int
 	// Keys lists the keys of the replicas' digests, in the order of their first use.
 	Keys []Key
+	// Clusters lists the cluster ids with which replicas have run, in the order of their first use.
+	Clusters []Cluster
 }
 
 // Failure is the reason why validation ends early. If only Node is set, its event is not a step.
@@ -237,6 +239,7 @@ func (s *Engine) read(n int) *Failure {
 		d.interrupt()
 	}
 	s.noteKey(n, it)
+	s.noteCluster(it)
 	if s.DeletedSnapshots && it.Replica != nil {
 		it.Replica.Mended = true
 	} else if s.DeletedSnapshots && it.Setup != nil && it.Setup.Found != nil {

@@ -5,9 +5,14 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// The specification's log has every record, but a recording does not show those below a log's start. The engine fills
-// in placeholders, which must never be compared with another log. A log gets them only in the three ways in this file:
-// from a recorded state, from a snapshot, and from the other members of a new history.
+// The specification's log has every record from offset 0, so that properties can compare any two logs. A recording may not: a
+// replica can start, or begin to record, with a log whose first records only a snapshot holds. The engine then invents those
+// records. Such a placeholder has the right length and last epoch, which is all that an action looks at.
+//
+// Its other records are wrong, so a property that compared them with a real log would fail without a fault. Each replica
+// therefore has an offset below which its log is a placeholder, and comparisons begin there. That offset travels with the
+// records. A log gets placeholders only in the three ways in this file: from a recorded state, from a snapshot whose sender has
+// them, and from the other members of a new history.
 
 // placeholders records which of a replica's records are not real.
 type placeholders struct {

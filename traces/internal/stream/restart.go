@@ -97,7 +97,9 @@ func (s *Engine) begin(n int, e *event.Event) *Failure {
 	default:
 		if lost := s.forgotten(r, &now, g); lost != nil {
 			f := &Failure{Node: n, Why: "the replica has lost what it had made durable", Differences: lost}
-			if empty {
+			if g.config.Mended || g.config.Repaired || g.config.LoseRecords != nil {
+				f.Why += ", in the repair before this start"
+			} else if empty {
 				f.Why += " (a voter that loses its disk needs a new directory id: -hidden 1 would allow the old one)"
 			}
 			return f
