@@ -12,11 +12,18 @@ import (
 // in a random order, up to this many times in an audit.
 const extraRepeats = 1000
 
+// With fewer than manyRepeats, a call is one of thousands. Reordering is slow, so it then gets only two other orders.
+const manyRepeats = 8
+
 // repeat makes a call n more times. again makes it once, and names the functions whose results differ from their first.
 // repeat returns one that is not deterministic, or "", and raises a warning about those that only depend on an order.
 func (x *auditor) repeat(n int, state string, again func() (differing []string)) (impure string) {
 	for round := 1; round <= n; round++ {
-		differing, loops := x.inRound(round, again)
+		order := round
+		if round > 2 && n < manyRepeats {
+			order = 0
+		}
+		differing, loops := x.inRound(order, again)
 		if n == 1 && loops > 1 && x.extraRepeats < extraRepeats {
 			n, x.extraRepeats = 2, x.extraRepeats+1
 		}

@@ -80,41 +80,38 @@ func Searched[T any](items []T) []T {
 
 //go:noinline
 func reordered[T any](items []T, isSearch bool) []T {
-	order := permutation(len(items), isSearch)
-	if order == nil {
+	r := reorderingOf(len(items), isSearch)
+	if r == nil {
 		return items
 	}
-	other := make([]T, len(items))
-	for i, from := range order {
-		other[i] = items[from]
-	}
+	other := slices.Clone(items)
+	r.permute(len(other), func(i, j int) { other[i], other[j] = other[j], other[i] })
 	return other
 }
 
-// permutation returns the order of a loop over n items, or nil for the usual one.
-func permutation(n int, isSearch bool) []int {
+// reorderingOf returns the Reordering that applies to a loop of the calling goroutine over n items, or nil.
+func reorderingOf(n int, isSearch bool) *Reordering {
 	labels := goroutineLabels()
 	if n < 2 || labels == nil {
 		return nil
 	}
-	found, ok := reorderings.Load(labels)
-	if !ok {
+	found, _ := reorderings.Load(labels)
+	r, _ := found.(*Reordering)
+	if r == nil || r.round == 0 || isSearch && r.SkipsSearches {
 		return nil
 	}
-	r := found.(*Reordering)
+	return r
+}
+
+func (r *Reordering) permute(n int, swap func(i, j int)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.round == 0 || isSearch && r.SkipsSearches {
-		return nil
-	}
 	r.loops++
 	if r.round > 1 {
-		return r.random.Perm(n)
+		r.random.Shuffle(n, swap)
+		return
 	}
-	order := make([]int, n)
-	for i := range order {
-		order[i] = i
+	for i := range n / 2 {
+		swap(i, n-1-i)
 	}
-	slices.Reverse(order)
-	return order
 }
