@@ -64,6 +64,7 @@ var table = []row{
 	{"spec/bootstrap", []string{"spec/internal/former", "checker/module", "checker/contract"}, "a concern over an abstract log, which knows nothing of the real one"},
 	{"spec/clusterid", []string{"spec/internal/former", "checker/module", "checker/contract"}, "a concern over an abstract log, which knows nothing of the real one"},
 	{"spec/composed", []string{"spec/kraft", "spec/kraft/models", "spec/bootstrap", "spec/clusterid", "checker/module", "checker/contract"}, "the two concerns on the real log, which is theirs to use and not to change"},
+	{"spec/creation", []string{"checker/module", "checker/contract"}, "it ends where a log begins"},
 	{"spec/kafkasql", []string{"spec/internal/former", "checker/module", "checker/contract"}, "a system of its own: its journal is a log that does not fail"},
 	{"spec/kafkasqlc", []string{"spec/internal/former", "checker/module", "checker/contract"}, "another protocol than those of spec/kafkasql, with a state of its own"},
 	{"spec/leadership", []string{"spec/internal/former", "checker/module", "checker/contract"}, "same as spec/kafkasql; its metadata log is abstract"},

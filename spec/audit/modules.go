@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/spec/bootstrap"
 	"github.com/quorate/quorate/spec/clusterid"
 	"github.com/quorate/quorate/spec/composed"
+	"github.com/quorate/quorate/spec/creation"
 	"github.com/quorate/quorate/spec/internal/unbounded"
 	"github.com/quorate/quorate/spec/kafkasql"
 	"github.com/quorate/quorate/spec/kafkasqlc"
@@ -30,6 +31,7 @@ var Specifications = []*module.Module{
 	bootstrap.Module(),
 	clusterid.Module(),
 	composed.Module(),
+	creation.Module(),
 	kafkasql.Module(),
 	kafkasqlc.Module(),
 	leadership.Module(),

@@ -24,10 +24,11 @@ type Entry struct {
 	// Request describes the request that the event handles, if any. Several entries may share it.
 	Request *Request `json:"-"`
 
-	Segment *Segment     `json:"segment,omitempty"`
-	Replica *Replica     `json:"replica,omitempty"`
-	Setup   *setup.Event `json:"setup,omitempty"`
-	Call    *calls.Event `json:"call,omitempty"`
+	Segment  *Segment        `json:"segment,omitempty"`
+	Replica  *Replica        `json:"replica,omitempty"`
+	Setup    *setup.Event    `json:"setup,omitempty"`
+	Call     *calls.Event    `json:"call,omitempty"`
+	Creation *setup.Creation `json:"creation,omitempty"`
 	// Cluster is the cluster id that the node has learned.
 	Cluster string `json:"cluster,omitempty"`
 	End     End    `json:"end,omitempty"`

@@ -32,7 +32,9 @@ type streamed struct {
 	// discovered is set if the process began without its cluster, so that its first records were noted apart.
 	discovered bool
 	// doubt is why the process cannot have found its files, unless a process before it was not recorded.
-	doubt   *Rejection
+	doubt *Rejection
+	// created is the decision that has filled the node's directory, until its replica has shown its voters.
+	created *created
 	summary *event.Event // of the controller, if no setup event has followed it
 }
 
@@ -44,7 +46,7 @@ func NewStream(opt Options) *Stream {
 
 // Result returns the result so far, or nil if there were no setup events.
 func (s *Stream) Result() *Result {
-	if res := s.v.res; res.Processes > 0 {
+	if res := s.v.res; res.Processes > 0 || res.Events[Creation] != nil || res.Rejection != nil {
 		return &res
 	}
 	return nil
@@ -77,6 +79,7 @@ func (s *Stream) Take(it *traces.Item) bool {
 		n.closed = it.AfterClose && (n.closed || !n.fresh)
 		n.fresh, n.replica, n.doubt, n.summary = true, nil, nil, nil
 	}
+	s.checkCreation(n, it)
 	switch {
 	case it.Event != nil && n.replica != nil:
 		if n.replica.seq == 0 {

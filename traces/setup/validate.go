@@ -130,6 +130,11 @@ func (r *Result) Text() string {
 	if r.Unchecked > 0 {
 		hidden += fmt.Sprintf(", %d more events not checked because their recording begins late", r.Unchecked)
 	}
+	if r.Processes == 0 { // embedded nodes have no other setup events
+		return fmt.Sprintf("%d decisions of empty nodes", r.Of(Creation))
+	} else if n := r.Of(Creation); n > 0 {
+		hidden += fmt.Sprintf(", %d decisions of empty nodes", n)
+	}
 	return fmt.Sprintf("%d events of bootstrap and %d of cluster ids (%d also checked against the replica's log), %d processes%s",
 		r.Of(event.Bootstrap), r.Of(event.ClusterID), r.Tied, r.Processes, hidden)
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/quorate/quorate/traces/event/setup"
 	"github.com/quorate/quorate/traces/judge"
 	"github.com/quorate/quorate/traces/metadatalog"
+	setupcheck "github.com/quorate/quorate/traces/setup"
 )
 
 // ValidatedEvents is the key of [Result].Counts for the events that the trace validator has accepted.
@@ -118,6 +119,9 @@ func checkRecording(dir string, run *simcluster.Cluster) *simcluster.Failure {
 	if s := report.Setup; s != nil {
 		counts[bootstraps] += s.Events[setup.Bootstrap]["AppendChunk"]
 		counts[adoptions] += s.Events[setup.ClusterID]["Adopt"]
+		for _, decisions := range s.Events[setupcheck.Creation] {
+			counts["checked: decision of an empty node"] += decisions
+		}
 	}
 	return nil
 }

@@ -147,3 +147,32 @@ const (
 	ClusterIDRec = "ClusterID"
 	Data         = "Data"
 )
+
+// Creation is the decision of a node with an empty directory, which spec/creation specifies. It is an entry of its own, and
+// precedes the first replica on that directory.
+type Creation struct {
+	// Action is Create or Join.
+	Action string `json:"action"`
+	// Process identifies the node's wait. Static is set if the voters are configured.
+	Process uint64 `json:"process"`
+	Static  bool   `json:"static,omitempty"`
+	// Answers are those of the last round, with the node's own if it is in its list.
+	Answers []Answer `json:"answers"`
+}
+
+// Answer is what a node has answered about itself. It is the zero value if the node has not answered.
+type Answer struct {
+	Empty   bool `json:"empty,omitempty"`
+	Running bool `json:"running,omitempty"`
+	// The other fields describe an empty node. Founders lists processes. Old is set for a release that names none.
+	ID       int32    `json:"id,omitempty"`
+	Process  uint64   `json:"process,omitempty"`
+	Founders []uint64 `json:"founders,omitempty"`
+	Old      bool     `json:"old,omitempty"`
+}
+
+// The actions of a Creation.
+const (
+	Create = "Create"
+	Join   = "Join"
+)
