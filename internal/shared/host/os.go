@@ -26,7 +26,7 @@ func listen(addr string) (Listener, error) {
 	if err != nil {
 		return nil, err
 	}
-	return l.(*net.TCPListener), nil
+	return shed(l.(*net.TCPListener)), nil
 }
 
 func lookup(ctx context.Context, name string) ([]netip.Addr, error) {

@@ -1,0 +1,7 @@
+//go:build !unix
+
+package host
+
+import "net"
+
+func shed(l *net.TCPListener) Listener { return l }
