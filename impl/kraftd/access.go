@@ -137,26 +137,20 @@ func equalDynamic(a, b config.Dynamic) bool {
 	return maps.Equal(a.Node, b.Node) && maps.Equal(a.Cluster, b.Cluster)
 }
 
-// load applies the settings that the node applied last, and restores their file if necessary.
-func (a *accessControl) load(log *slog.Logger) (restored bool, err error) {
+// load applies the settings that the node applied last. It changes no file, and reports whether follow will restore one.
+func (a *accessControl) load(log *slog.Logger) (restores bool, err error) {
 	saved, fromCopy, err := savedAccess(a.file)
 	if err != nil {
 		return false, err
 	}
-	a.apply(saved, log)
-	if fromCopy {
-		return a.restore(a.file.Host.OrOS().FS, log)
+	if a.apply(saved, log); fromCopy {
+		a.logRestored(log)
 	}
-	return false, nil
+	return fromCopy, nil
 }
 
-// restore writes the files of the current settings again if they are damaged or missing.
-func (a *accessControl) restore(fsys fs.FS, log *slog.Logger) (restored bool, err error) {
-	restored, err = saveAccess(fsys, a.file.MetadataLogDir, a.current)
-	if restored {
-		log.Warn("restored a damaged file", "file", filepath.Join(a.file.MetadataLogDir, accessFile))
-	}
-	return restored, err
+func (a *accessControl) logRestored(log *slog.Logger) {
+	log.Warn("restored a damaged file", "file", filepath.Join(a.file.MetadataLogDir, accessFile))
 }
 
 // follow applies the committed configurations until the node stops. It skips those that the node passes while it
@@ -168,7 +162,8 @@ func (a *accessControl) follow(n *node.Node, c *controller.Controller, log *slog
 	replayed, seen, tried := int64(-1), int64(-1), time.Now()
 	var all config.Dynamic
 	// An earlier release may have left the file without its copy, which is no damage.
-	unsaved := fs.Exists(n.FS(), filepath.Join(a.file.MetadataLogDir, accessFile))
+	dir := a.file.MetadataLogDir
+	unsaved := fs.Exists(n.FS(), filepath.Join(dir, accessFile)) || fs.Exists(n.FS(), filepath.Join(dir, accessCopy))
 	var checked time.Time // zero until this node has saved the files
 	for {
 		select {
@@ -197,14 +192,15 @@ func (a *accessControl) follow(n *node.Node, c *controller.Controller, log *slog
 		every := a.file.Quorate.CheckInterval
 		switch {
 		case changed || unsaved:
-			if _, err := saveAccess(n.FS(), a.file.MetadataLogDir, d); err != nil {
+			if _, err := saveAccess(n.FS(), dir, d); err != nil {
 				n.Fail(err)
 			}
 			unsaved, checked = false, time.Now()
 		case a.file.Quorate.Repair && every > 0 && !checked.IsZero() && time.Since(checked) > every:
-			if restored, err := a.restore(n.FS(), log); err != nil {
+			if restored, err := saveAccess(n.FS(), dir, d); err != nil {
 				log.Warn("cannot check "+accessFile+", and will retry", "error", err)
 			} else if restored {
+				a.logRestored(log)
 				repaired()
 			}
 			checked = time.Now()

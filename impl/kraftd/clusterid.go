@@ -1,6 +1,7 @@
 package kraftd
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -9,7 +10,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/quorate/quorate/impl/brokers"
@@ -31,13 +31,24 @@ type discovery struct {
 	node  *node.Node
 	// controllers is the node's state machine, or nil if it replicates plain values.
 	controllers *controller.Controller
-	// adopting is set once a directory may have the learned id.
-	adopting atomic.Bool
 }
 
-// errAdopting means that the leader changed while the node wrote its cluster id. The directories then decide whether the log
-// is kept, as after a crash.
-var errAdopting = errors.New("the node has stopped while it wrote its cluster id")
+// join waits until an observer has found its cluster, and registers the node. It stops the node if that fails.
+func (d *discovery) join(ctx context.Context, deadline time.Time) {
+	voter, err := !d.o.observes(), error(nil)
+	if !voter {
+		voter, err = d.awaitLeader(deadline)
+	}
+	if err == nil && d.controllers != nil && (voter || d.node.ClusterID() != "") { // otherwise the node has stopped
+		err = d.register(ctx, deadline, voter)
+	}
+	if errors.Is(err, ErrNotAdmitted) {
+		d.o.recordTimeout(err)
+	}
+	if err != nil {
+		d.node.Fail(err)
+	}
+}
 
 // controller creates the node's state machine.
 func (d *discovery) controller(decided func(waited, took time.Duration)) *controller.Controller {
@@ -108,7 +119,6 @@ func (d *discovery) fsys() fs.FS {
 // the node. The state machine blocks until learn returns.
 func (d *discovery) learn(id string) error {
 	<-d.begun
-	d.adopting.Store(true)
 	if d.o.file != nil {
 		if err := d.o.persist(d.fsys(), metaprops.Adopting(d.o.dirs, id), d.log); err != nil {
 			return fmt.Errorf("persist cluster id %q: %w", id, err)

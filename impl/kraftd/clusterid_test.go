@@ -150,7 +150,7 @@ unstable.feature.versions.enable=true`
 		synctest.Wait()
 		require.Contains(t, log.String(), "the leader changed before the cluster id was known")
 		require.Equal(t, 1, strings.Count(log.String(), "learned the cluster id"), log.String())
-		require.NotContains(t, log.String(), "restarting with an empty log")
+		require.NotContains(t, log.String(), "deleting the metadata log")
 		require.Contains(t, log.String(), "incarnation=2")
 	})
 }

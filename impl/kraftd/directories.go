@@ -17,61 +17,39 @@ import (
 )
 
 // claim locks the log directories, and decides from their meta.properties and the configuration how the node starts
-// ([metaprops.Set.Decide]). If it refuses to start, it has changed nothing. It leaves the metadata directory
-// unlocked, because the node locks that directory itself.
-func (o *options) claim(log *slog.Logger) (release func(), err error) {
+// ([metaprops.Set.Decide]). If it refuses to start, it has changed nothing.
+func (o *options) claim(log *slog.Logger) error {
 	dirs := Directories(o.file)
 	d, err := o.decide(dirs)
-	if err != nil {
-		o.recordStart(d, err)
-		return nil, err
-	}
-	for _, dir := range d.Online.Dirs {
-		if err := fs.MkdirAll(o.host().FS, dir.Path); err != nil {
-			return nil, err
+	if err == nil {
+		for _, dir := range d.Online.Dirs {
+			if err := o.lock(dir.Path); err != nil {
+				return err
+			}
 		}
+		d, err = o.decide(dirs) // decide again, since another process may have changed the directories before they were locked
 	}
-	var locks []func()
-	unlockAll := func() {
-		for _, unlock := range locks {
-			unlock()
-		}
+	if o.recordStart(d, err); err != nil {
+		return err
 	}
-	defer func() {
-		if err != nil {
-			unlockAll()
-		}
-	}()
-	// The metadata directory is locked last, because it is unlocked again for the node. A second process
-	// fails on the other directories first.
-	for _, dir := range slices.Backward(d.Online.Dirs) {
-		unlock, err := o.host().Lock(dir.Path)
-		if err != nil {
-			return nil, fmt.Errorf("lock %s: %w", dir.Path, err)
-		}
-		locks = append(locks, unlock)
+	return o.prepare(d, log)
+}
+
+// lock creates and locks a directory. The supervisor keeps the lock.
+func (o *options) lock(dir string) error {
+	if err := fs.MkdirAll(o.host().FS, dir); err != nil {
+		return err
 	}
-	d, err = o.decide(dirs) // decide again, since another process may have changed the directories before they were locked
-	o.recordStart(d, err)
-	if err != nil {
-		return nil, err
+	if _, err := o.host().Lock(dir); err != nil {
+		return fmt.Errorf("lock %s: %w", dir, err)
 	}
-	if err := o.prepare(d, log); err != nil {
-		return nil, err
-	}
-	locks[len(locks)-1]()
-	locks = locks[:len(locks)-1]
-	return unlockAll, nil
+	return nil
 }
 
 // adoptFiles gives the files that an earlier run as root left in the log directories to the owners of those
 // directories.
 func (o *options) adoptFiles(log *slog.Logger) {
-	dirs := []string{o.node.Dir}
-	if o.file != nil {
-		dirs = Directories(o.file)
-	}
-	for _, dir := range dirs {
+	for _, dir := range o.directories() {
 		err := fs.AdoptFiles(dir, ".lock", lastrun.IncarnationFile, smallfile.StateFile, metaprops.FileName, metaprops.CopyName,
 			metadata.LegacyFile, metadata.LogDir, accessFile, accessCopy, expectedVoterFile)
 		if err != nil {
@@ -192,4 +170,12 @@ func Directories(c *config.Config) []string {
 		}
 	}
 	return dirs
+}
+
+// directories is [Directories], also for a node without a configuration.
+func (o *options) directories() []string {
+	if o.file == nil {
+		return []string{o.node.Dir}
+	}
+	return Directories(o.file)
 }

@@ -91,7 +91,7 @@ func TestFromFile(t *testing.T) {
 	out, in := io.Pipe()
 	o.json = true
 	ended := make(chan error, 1)
-	go func() { ended <- o.run(slog.New(o.logs(&errs)), signals, in, nil) }()
+	go func() { ended <- o.run(slog.New(o.logs(&errs)), signals, in) }()
 	line := make([]byte, 1000)
 	n, err := out.Read(line)
 	require.NoError(t, err)
@@ -222,7 +222,9 @@ func TestSecondSignal(t *testing.T) {
 				close(busy)
 			}
 		}()
-		err = stop(n, signals)
+		done := make(chan struct{})
+		go func() { n.Close(); close(done) }()
+		err = awaitStop(done, signals)
 		if second == syscall.SIGTERM {
 			require.NoError(t, err)
 			continue

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -21,7 +20,6 @@ import (
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
-	"github.com/quorate/quorate/impl/recovery"
 	record "github.com/quorate/quorate/impl/setup"
 	"github.com/quorate/quorate/impl/snapshot"
 	"github.com/quorate/quorate/internal/shared/cmdline"
@@ -39,12 +37,9 @@ type options struct {
 	json       bool
 	level      slog.Level
 	warnings   []string
-	setup      *record.Recorder           // nil if tracing is off
-	found      *event.Found               // the state of the directories at startup; nil if tracing is off
-	access     *accessControl             // nil unless a configuration makes the node a controller
-	membership atomic.Pointer[membership] // nil until the node has started
-	restarts   recovery.Restarts
-	repairs    int
+	setup      *record.Recorder // nil if tracing is off
+	found      *event.Found     // the state of the directories at startup; nil if tracing is off
+	access     *accessControl   // nil unless a configuration makes the node a controller
 	// hasVoted is set if the node was a voter before this process restarted it for a repair.
 	hasVoted bool
 }

@@ -8,54 +8,83 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/internal/supervisor"
 	"github.com/quorate/quorate/impl/metrics"
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/internal/shared/host"
 )
 
-// serveHTTP serves the metrics listener until stop is called.
-func (o *options) serveHTTP(h http.Handler) (addr net.Addr, stop func(), err error) {
-	l, err := o.host().Listen(o.metrics)
-	if err != nil {
-		return nil, nil, fmt.Errorf("metrics: %w", err)
+const profilesRoute = "GET /debug/pprof/{name...}"
+
+// httpServer serves the metrics listener, with one handler after the other, until the process ends.
+type httpServer struct {
+	host     *host.Host
+	addr     string // empty if there is no such listener
+	handler  atomic.Pointer[http.Handler]
+	listener net.Listener // nil until the first handler is shown
+	server   *http.Server
+	failures int // to open the listener
+}
+
+func (s *httpServer) show(h http.Handler) (err error) {
+	if s.handler.Store(&h); s.addr == "" || s.listener != nil {
+		return nil
 	}
-	server := &http.Server{Handler: h, ReadTimeout: 10 * time.Second, WriteTimeout: 10 * time.Second}
-	go server.Serve(l)
-	return l.Addr(), func() {
-		server.Close()
-		l.Close() // Serve may not have begun yet
-	}, nil
+	listener, err := s.host.Listen(s.addr)
+	if err != nil {
+		s.failures++
+		return fmt.Errorf("metrics: %w", err)
+	}
+	s.listener, s.server = listener, &http.Server{Handler: s, ReadTimeout: 10 * time.Second, WriteTimeout: 10 * time.Second}
+	go s.server.Serve(listener)
+	return nil
 }
 
-// runningHandler serves the metrics and probes of a node. voter is nil until the node has started.
-func (o *options) runningHandler(tracker *metrics.Tracker, voter *atomic.Pointer[membership]) http.Handler {
+func (s *httpServer) ServeHTTP(w http.ResponseWriter, q *http.Request) {
+	(*s.handler.Load()).ServeHTTP(w, q)
+}
+
+func (s *httpServer) close() {
+	if s.listener != nil {
+		s.server.Close()
+		s.listener.Close() // Serve may not have begun yet
+	}
+}
+
+// newTracker returns a tracker that continues the count of this process's repairs.
+func (p *program) newTracker(self core.ReplicaKey, voters []node.Voter) *metrics.Tracker {
+	tracker := metrics.NewTracker(self, voters)
+	tracker.WatchCertificates(p.keys())
+	tracker.WatchRepairs(p.supervisor.Repairs)
+	return tracker
+}
+
+// showNode serves the metrics and probes of the running node.
+func (p *program) showNode() {
 	mux := http.NewServeMux()
-	mux.Handle("/", metrics.Handler(tracker, o.stuck()))
-	mux.HandleFunc("GET /debug/pprof/{name...}", o.serveProfile)
-	mux.HandleFunc("GET "+VoterPath, func(w http.ResponseWriter, q *http.Request) {
-		if m := voter.Load(); m != nil {
-			m.ServeHTTP(w, q)
-		} else {
-			http.Error(w, fmt.Sprintf("node %d starts", o.node.ID), http.StatusServiceUnavailable)
-		}
-	})
-	return mux
+	mux.Handle("/", metrics.Handler(p.tracker, p.stuck()))
+	mux.HandleFunc(profilesRoute, p.serveProfile)
+	mux.Handle("GET "+VoterPath, p.member)
+	p.http.show(p.record.handler(mux)) // Prepare has opened the listener
 }
 
-// waitingHandler serves the metrics and probes of an empty node. It is alive, since a restart would not help it.
-func (o *options) waitingHandler(waitsFor *atomic.Pointer[string]) http.Handler {
-	tracker := metrics.NewTracker(core.ReplicaKey{ID: o.node.ID}, nil)
-	tracker.SetNotVoting(true)
-	return o.absentHandler(tracker, func() string { return "has an empty directory, and is waiting for " + *waitsFor.Load() })
-}
-
-// absentHandler serves the metrics and probes of a process whose replica cannot start yet, for the given reason.
-func (o *options) absentHandler(tracker *metrics.Tracker, reason func() string) http.Handler {
+// showAbsence serves the metrics and probes of a process without a replica. It is alive, since a restart would not help it.
+func (p *program) showAbsence(s supervisor.Status) error {
+	if p.metrics == "" {
+		return nil
+	}
+	tracker := p.newTracker(core.ReplicaKey{ID: p.node.ID}, nil)
+	tracker.SetNotVoting(s.Empty)
+	tracker.SetImpaired(s.Impairment)
 	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", metrics.Handler(tracker, 0))
+	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, q *http.Request) { metrics.Handler(tracker, 0).ServeHTTP(w, q) })
+	mux.HandleFunc(profilesRoute, p.serveProfile)
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
-	for _, path := range []string{"/readyz", VoterPath} {
-		mux.HandleFunc("GET "+path, func(w http.ResponseWriter, _ *http.Request) {
-			http.Error(w, fmt.Sprintf("node %d %s", o.node.ID, reason()), http.StatusServiceUnavailable)
+	id := p.node.ID
+	for _, path := range []string{"GET /readyz", "GET " + VoterPath, "/trace"} {
+		mux.HandleFunc(path, func(w http.ResponseWriter, _ *http.Request) {
+			http.Error(w, fmt.Sprintf("node %d %s", id, s.Why), http.StatusServiceUnavailable)
 		})
 	}
-	return mux
+	return p.http.show(mux)
 }

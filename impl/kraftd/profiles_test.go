@@ -1,19 +1,19 @@
 package kraftd
 
 import (
+	"net/http"
 	"net/http/httptest"
 	"testing"
 
 	"github.com/quorate/quorate/impl/config"
-	"github.com/quorate/quorate/impl/core"
-	"github.com/quorate/quorate/impl/metrics"
 	"github.com/stretchr/testify/require"
 )
 
 func TestProfiles(t *testing.T) {
 	const local, gzip = "127.0.0.1:1", "\x1f\x8b"
 	o := &options{file: new(config.Config)}
-	handler := o.runningHandler(metrics.NewTracker(core.ReplicaKey{}, nil), nil)
+	handler := http.NewServeMux()
+	handler.HandleFunc(profilesRoute, o.serveProfile)
 	for _, c := range []struct {
 		enabled      bool
 		client, path string

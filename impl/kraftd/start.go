@@ -4,7 +4,7 @@
 // autoformat.go and directories.go prepare the log directories. clusterid.go and register.go join the
 // cluster. voting.go reports whether the node votes, and access.go applies dynamic stores and limits.
 // certificates.go warns of certificates that expire.
-// repair.go repairs a damaged directory, before the node starts and whenever it stops for that.
+// program.go has the steps of each start, which package supervisor calls, and http.go the probes.
 package kraftd
 
 import (
@@ -13,23 +13,17 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"os"
-	"path/filepath"
-	"strings"
-	"sync"
 	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/quorate/quorate/impl/controller"
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
-	"github.com/quorate/quorate/impl/metaprops"
+	"github.com/quorate/quorate/impl/internal/supervisor"
 	"github.com/quorate/quorate/impl/metrics"
 	"github.com/quorate/quorate/impl/node"
-	"github.com/quorate/quorate/impl/sasl"
 	"github.com/quorate/quorate/internal/shared/cmdline"
 )
 
@@ -76,15 +70,8 @@ func (o *options) start(stdout, stderr io.Writer) error {
 		defer close(ended)
 		go watch.run(ended)
 	}
-	err := o.run(log, signals, stdout, nil)
-	for errors.Is(err, node.ErrDamaged) || errors.Is(err, errAdopting) {
-		damage := err
-		if errors.Is(err, errAdopting) {
-			damage = nil
-		}
-		err = o.run(log, signals, stdout, damage)
-	}
-	if err == nil || errors.Is(err, errInterrupted) {
+	err := o.run(log, signals, stdout)
+	if err == nil {
 		return nil
 	}
 	described := fmt.Errorf("node %d: %w", o.node.ID, o.advise(err))
@@ -94,216 +81,51 @@ func (o *options) start(stdout, stderr io.Writer) error {
 	return described
 }
 
-// run runs the node. It returns nil after a clean stop by a signal. stopped is the damage that ended the previous call, or
-// nil.
-func (o *options) run(log *slog.Logger, signals <-chan os.Signal, stdout io.Writer, stopped error) error {
-	if o.access != nil {
-		if restored, err := o.access.load(log); err != nil {
-			return err
-		} else if restored {
-			o.repairs++
+// run runs the node under a supervisor. It returns nil after a clean stop by a signal.
+func (o *options) run(log *slog.Logger, signals <-chan os.Signal, stdout io.Writer) error {
+	p := &program{options: o, log: log, stdout: stdout, http: httpServer{host: o.host(), addr: o.metrics}}
+	s := supervisor.New(&o.node, p, o.directories()...)
+	if p.supervisor = s; o.file != nil {
+		o.file.Host = o.node.Host
+	}
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		s.Start(context.Background()) // Err has its error too
+		<-s.Done()
+		p.http.close()
+	}()
+	select {
+	case <-done:
+	case got := <-signals:
+		fields := []any{"signal", got.String()}
+		if n := s.Node(); n != nil {
+			fields = append(fields, "role", n.State().Role.String())
 		}
-		o.node.Admit, o.node.MaxConnections = o.access.admit, o.access.maxConnections
-	}
-	if err := o.heal(log, signals, stopped); err != nil {
-		return err
-	}
-	if o.file != nil {
-		if err := o.autoFormat(log, signals, stdout); err != nil {
-			return err
+		log.Info("stops", fields...)
+		go s.Close()
+		if err := awaitStop(done, signals); err != nil {
+			log.Error("stopped", "error", err)
+			return fmt.Errorf("stopped: %w", err)
 		}
 	}
-	if err := o.node.CheckDisk(); err != nil {
-		return err
-	}
-	record := &recorder{cfg: &o.node}
-	if o.file != nil {
-		record.dir = o.file.Quorate.TraceDir
-	}
-	if err := record.resume(); err != nil {
-		return err
-	}
-	if o.file != nil {
-		if err := o.openRecorder(); err != nil {
-			return err
-		}
-		defer o.node.Recorder.Stop()
-		release, err := o.claim(log)
-		if err != nil {
-			return err
-		}
-		defer release()
-	}
-	o.adoptFiles(log)
-	tracker := o.newTracker(core.ReplicaKey{ID: o.node.ID, Directory: o.node.Directory}, o.node.Voters)
-	o.node.Observer = &observer{tracker: tracker, log: log, zero: o.zeroDeleted(), voter: o.becomesVoter()}
-	var endpoint net.Addr
-	if o.metrics != "" {
-		addr, stop, err := o.serveHTTP(record.handler(o.runningHandler(tracker, &o.membership)))
-		if err != nil {
-			return err
-		}
-		defer stop()
-		endpoint, o.node.Answered = addr, tracker.Answered
-	}
-	deadline := time.Now().Add(time.Hour)
-	if o.observes() {
-		deadline = time.Now().Add(o.file.Quorum.Registration)
-	}
-	for {
-		err := o.serve(log, tracker, record, endpoint, signals, stdout, deadline)
-		if !errors.Is(err, node.ErrOtherLeader) {
-			return err
-		}
-		log.Warn("restarting with an empty log", "why", err)
-		if err := dropLog(o.host().FS, o.node.Dir); err != nil {
-			return err
-		}
-		o.recordNewLeader()
-	}
+	return s.Err()
 }
 
 // observes reports whether the node is not a static voter. It may still be a voter of a dynamic quorum.
 func (o *options) observes() bool { return o.file != nil && !o.file.IsVoter() }
 
-// serve runs the node once.
-func (o *options) serve(log *slog.Logger, tracker *metrics.Tracker, record *recorder, endpoint net.Addr, signals <-chan os.Signal, stdout io.Writer, deadline time.Time) error {
-	d := &discovery{log: log, o: o, begun: make(chan struct{})}
-	// With the provisional client protocol, the node replicates plain values. Otherwise it runs a controller.
-	var configs *controller.Controller
-	if o.node.ClientListen == "" {
-		configs = d.controller(tracker.Decided)
-		d.controllers = configs
-		o.node.Machine, o.node.Service = configs, configs
-		o.node.SASL = withCredentials(o.node.SASL, configs)
-		for i := range o.node.Listeners {
-			l := &o.node.Listeners[i]
-			l.SASL = withCredentials(l.SASL, configs)
-		}
-	}
-	if o.file != nil {
-		o.node.Properties = filepath.Join(o.node.Dir, metaprops.FileName)
-	}
-	o.node.Discover = o.observes() && o.node.ClusterID == ""
-	n, err := node.Start(o.node)
-	if err != nil {
-		return err
-	}
-	d.node = n
-	close(d.begun)
-	if configs != nil {
-		configs.Use(n)
-		tracker.WatchController(configs.Figures)
-	}
-	// These tasks must end with the node, since a repair starts another one in this process.
-	var tasks sync.WaitGroup
-	ctx, cancel := context.WithCancel(context.Background())
-	defer func() {
-		cancel()
-		select {
-		case <-n.Done():
-			tasks.Wait()
-		default: // the node did not stop in time
-		}
-	}()
-	if configs != nil && o.access != nil {
-		tasks.Go(func() { o.access.follow(n, configs, log, tracker.Repaired) })
-	}
-	record.node.Store(n)
-	tracker.Watch(n.Network)
-	m := &membership{node: n, cfg: o.node, file: o.file, tracker: tracker, stuck: o.stuck()}
-	o.membership.Store(m)
-	if o.file != nil && o.file.Controller {
-		go m.watch(log)
-	}
-	serves := fmt.Sprintf("node %d incarnation %d serves %s", o.node.ID, n.State().Incarnation, n.Addr())
-	if addr := n.ClientAddr(); addr != nil {
-		serves += fmt.Sprintf(", clients %s", addr)
-	}
-	if endpoint != nil {
-		serves += fmt.Sprintf(", metrics %s", endpoint)
-	}
-	fmt.Fprintln(stdout, serves)
-	o.logStart(log, n)
-	if o.file != nil {
-		tasks.Go(func() {
-			voter, err := !o.observes(), error(nil)
-			if !voter {
-				voter, err = d.awaitLeader(deadline)
-			}
-			if err == nil && configs != nil && (voter || n.ClusterID() != "") { // otherwise the node has stopped
-				err = d.register(ctx, deadline, voter)
-			}
-			if errors.Is(err, ErrNotAdmitted) {
-				o.recordTimeout(err)
-			}
-			if err != nil {
-				n.Fail(err)
-			}
-		})
-	}
-	select {
-	case s := <-signals:
-		log.Info("stops", "signal", s.String(), "role", n.State().Role.String())
-		if err = stop(n, signals); errors.Is(err, node.ErrDamaged) {
-			err = nil // the next start repairs the directory
-		}
-	case <-n.Done():
-		if err = n.Err(); errors.Is(err, node.ErrOtherLeader) && d.adopting.Load() {
-			log.Warn("restarting with the cluster id of the directories", "why", err)
-			return errAdopting
-		}
-	}
-	if errors.Is(err, node.ErrDamaged) {
-		log.Warn("restarting for a repair", "error", err)
-		o.hasVoted = o.hasVoted || m.voted.Load()
-		return err
-	}
-	if err != nil {
-		log.Error("stopped", "error", err)
-		return fmt.Errorf("stopped: %w", err)
-	}
-	log.Info("stopped", "logEnd", n.State().LogEnd)
-	return nil
-}
-
-// logStart logs that the node serves. It names static voters, which no other line does.
-func (o *options) logStart(log *slog.Logger, n *node.Node) {
-	s := n.State()
-	fields := []any{"incarnation", s.Incarnation, "dir", o.node.Dir, "listen", n.Addr().String(), "logEnd", s.LogEnd}
-	if _, dynamic := n.Voters(); !dynamic && len(o.node.Voters) > 0 {
-		var voters []string
-		for _, v := range o.node.Voters {
-			voters = append(voters, fmt.Sprintf("%d@%s", v.ID, v.Addr))
-		}
-		fields = append(fields, "voters", strings.Join(voters, ","))
-	}
-	log.Info("started", fields...)
-}
-
-// withCredentials returns a copy of s, which may be nil, that finds SCRAM users in the controller's metadata.
-func withCredentials(s *sasl.Server, c *controller.Controller) *sasl.Server {
-	if s == nil {
-		return nil
-	}
-	with := *s
-	with.Credentials = c.Credential
-	return &with
-}
-
-// stop stops a node within stopTimeout; a leader resigns. A further SIGINT ends the wait. A further
+// awaitStop waits at most stopTimeout for a clean stop; a leader resigns. A further SIGINT ends the wait. A further
 // SIGTERM does not, since timeout(1) and process managers send it to both the process and its group.
-func stop(n *node.Node, signals <-chan os.Signal) error {
-	closed := make(chan error, 1)
-	go func() { closed <- n.Close() }()
+func awaitStop(done <-chan struct{}, signals <-chan os.Signal) error {
 	late := time.After(stopTimeout)
 	for {
 		select {
-		case err := <-closed:
-			return err
-		case s := <-signals:
-			if s == os.Interrupt {
-				return fmt.Errorf("forced by a second signal (%s)", s)
+		case <-done:
+			return nil
+		case got := <-signals:
+			if got == os.Interrupt {
+				return fmt.Errorf("forced by a second signal (%s)", got)
 			}
 		case <-late:
 			return ErrStopTimeout

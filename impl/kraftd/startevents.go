@@ -116,10 +116,6 @@ func (o *options) recordOffline(dir string) {
 // discovery.
 func (o *options) recordID(id string) { o.record("SetMemory", event.Event{ID: &id}) }
 
-// recordNewLeader records that a node without a cluster id has switched to another leader, and has deleted the
-// previous leader's log.
-func (o *options) recordNewLeader() { o.record("Fetch", event.Event{Drops: true}) }
-
 // registered records that the active controller has accepted the registration.
 func (o *options) registered(id string) { o.record("Register", event.Event{ID: &id}) }
 

@@ -152,7 +152,7 @@ func (t *Tracker) Collect(c chan<- prometheus.Metric) {
 	if t.stepped || t.notVoting {
 		c <- prometheus.MustNewConstMetric(notVoting, prometheus.GaugeValue, one(t.notVoting))
 	}
-	if t.stepped || t.damaged != "" {
+	if t.stepped || t.absence.Text != "" {
 		t.collectRepairs(c, &w)
 	}
 	if !t.stepped {
@@ -278,10 +278,14 @@ func camel(feature string) string {
 // collectRepairs collects the metrics that a node also has during a repair. The caller must hold t.mu.
 func (t *Tracker) collectRepairs(c chan<- prometheus.Metric, w *node.Network) {
 	for i, cause := range node.ImpairmentCauses {
-		is := w.Impaired>>i&1 == 1 || cause == node.CauseDamage && t.damaged != ""
+		is := w.Impaired>>i&1 == 1 || cause == t.absence.Cause && t.absence.Text != ""
 		c <- prometheus.MustNewConstMetric(impaired, prometheus.GaugeValue, one(is), cause)
 	}
-	c <- prometheus.MustNewConstMetric(repairsTotal, prometheus.CounterValue, float64(t.repairs))
+	repairs := t.repairs
+	if t.moreRepairs != nil {
+		repairs += t.moreRepairs()
+	}
+	c <- prometheus.MustNewConstMetric(repairsTotal, prometheus.CounterValue, float64(repairs))
 	c <- prometheus.MustNewConstMetric(restoredTotal, prometheus.CounterValue, float64(w.Restored))
 	c <- prometheus.MustNewConstMetric(checksTotal, prometheus.CounterValue, float64(w.Checks))
 	c <- prometheus.MustNewConstMetric(comparedTotal, prometheus.CounterValue, float64(w.Compared))

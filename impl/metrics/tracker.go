@@ -41,8 +41,9 @@ type Tracker struct {
 	figures     func() figures.Figures
 	keys        map[string]*ssl.TLS
 	notVoting   bool
-	damaged     string // describes the repair in progress, if any
+	absence     node.Impairment // why no replica runs, if that is a repair or a shortage
 	repairs     uint64
+	moreRepairs func() uint64
 	controllers uint64 // the number of leader changes seen
 	state       node.State
 	stepped     bool
@@ -98,16 +99,28 @@ func (t *Tracker) SetNotVoting(is bool) {
 
 // SetDamaged records that the node has stopped to repair its directory.
 func (t *Tracker) SetDamaged(text string) {
+	t.SetImpaired(node.Impairment{Cause: node.CauseDamage, Text: text})
+}
+
+// SetImpaired records the impairment for which no replica runs. An empty text ends it.
+func (t *Tracker) SetImpaired(i node.Impairment) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.damaged = text
+	t.absence = i
+}
+
+// WatchRepairs sets the source of a number of repairs, which adds to the calls of Repaired.
+func (t *Tracker) WatchRepairs(count func() uint64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.moreRepairs = count
 }
 
 // Repaired records the end of a repair.
 func (t *Tracker) Repaired() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.damaged = ""
+	t.absence = node.Impairment{}
 	t.repairs++
 }
 

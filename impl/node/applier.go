@@ -191,7 +191,7 @@ func (a *applier) catchUpTo(s *loop.State) error {
 
 // apply applies the batches in a.span.
 func (a *applier) apply() error {
-	observe.Apply(a.n.cfg.Host, a.span.Bytes)
+	observe.Apply(a.n.cfg.Host.OrOS().Process, a.span.Bytes)
 	grouped, err := a.applyGroup()
 	if err != nil {
 		return err

@@ -23,6 +23,7 @@ import (
 	"github.com/quorate/quorate/impl/snapshot"
 	"github.com/quorate/quorate/impl/wire"
 	"github.com/quorate/quorate/internal/shared/host"
+	"github.com/quorate/quorate/traces/event/setup"
 )
 
 // Voter is a replica of the static voter set.
@@ -107,6 +108,8 @@ type Config struct {
 	TraceKey []byte
 	// Recorder replaces Trace in kraftd, whose recording begins before its node.
 	Recorder *recording.Recorder
+	// Creation, if not nil, is the decision that has filled the directory. The node records it first.
+	Creation *setup.Creation
 	// DisablePreVote selects the behaviour before Kafka 4.0, with Vote versions up to 1.
 	DisablePreVote bool
 	// DisablePipelining keeps to one fetch in flight, as Kafka does. Otherwise voters use several while
@@ -195,6 +198,9 @@ type Config struct {
 	// Resume, if not nil, is from the node that used Machine before. The new node continues with that machine's state.
 	Resume *Resume
 }
+
+// DefaultListen is the default of [Config].Listen.
+const DefaultListen = "127.0.0.1:0"
 
 // logDir is the name of the directory of the log, as in Kafka.
 const logDir = lastrun.LogDir

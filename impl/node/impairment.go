@@ -40,6 +40,17 @@ const DefaultShortageTimeout = 30 * time.Second
 // node's own do ([Config].ShortageTimeout), and the node reports that.
 func (n *Node) FS() fs.FS { return n.disk }
 
+// ShortageCause returns [CauseDiskFull] or [CauseDescriptors] if an error is such a shortage, and otherwise "".
+func ShortageCause(err error) string {
+	switch {
+	case disk.LacksSpace(err):
+		return CauseDiskFull
+	case disk.IsShortage(err):
+		return CauseDescriptors
+	}
+	return ""
+}
+
 // outlasts reports whether background work that has failed should be retried, because of a shortage.
 func (n *Node) outlasts(err error) bool { return n.cfg.ShortageTimeout > 0 && disk.IsShortage(err) }
 
@@ -167,10 +178,10 @@ func (n *Node) noteShortage() (cause string) {
 		err = failed // without clients, the node may never need another file
 	}
 	var full, descriptors string
-	if disk.LacksSpace(err) {
-		cause, full = CauseDiskFull, fmt.Sprintf("the node waits for space on its disk: %v", err)
+	if cause = ShortageCause(err); cause == CauseDiskFull {
+		full = fmt.Sprintf("the node waits for space on its disk: %v", err)
 	} else if err != nil {
-		cause, descriptors = CauseDescriptors, fmt.Sprintf("the node waits for file descriptors: %v", err)
+		descriptors = fmt.Sprintf("the node waits for file descriptors: %v", err)
 	}
 	n.impair(CauseDiskFull, full)
 	n.impair(CauseDescriptors, descriptors)

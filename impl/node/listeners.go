@@ -2,6 +2,7 @@ package node
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"net"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
 	"github.com/quorate/quorate/impl/log"
+	"github.com/quorate/quorate/impl/node/internal/lifecycle"
 	"github.com/quorate/quorate/impl/node/internal/server"
 	"github.com/quorate/quorate/impl/sasl"
 	"github.com/quorate/quorate/impl/wire"
@@ -40,9 +42,21 @@ type openListener struct {
 	endpoint wire.Endpoint // zero if it has no address that others could reach
 }
 
-func (n *Node) openListeners() error {
-	for _, l := range n.cfg.Listeners {
-		socket, err := n.cfg.System().Listen(l.Listen)
+// sockets are the open listeners of a node, or of its [Standby]. Both serve them with the same logins, rights, bans and limits.
+type sockets struct {
+	listener  net.Listener   // of the quorum
+	listeners []openListener // of Config.Listeners
+}
+
+// open opens the quorum's listener unless there is one, and the others. Call close even after an error.
+func (s *sockets) open(c *Config) (err error) {
+	if s.listener == nil {
+		if s.listener, err = c.System().Listen(cmp.Or(c.Listen, DefaultListen)); err != nil {
+			return err
+		}
+	}
+	for _, l := range c.Listeners {
+		socket, err := c.System().Listen(l.Listen)
 		if err != nil {
 			return fmt.Errorf("listener %s: %w", l.Name, err)
 		}
@@ -50,7 +64,7 @@ func (n *Node) openListeners() error {
 		if !config.Reachable(e.Host) {
 			e = wire.Endpoint{}
 		}
-		n.listeners = append(n.listeners, openListener{l, socket, e})
+		s.listeners = append(s.listeners, openListener{l, socket, e})
 	}
 	return nil
 }
@@ -65,15 +79,50 @@ func advertisedAddr(advertised string, socket net.Listener) string {
 	return cmp.Or(advertised, addr)
 }
 
-func (n *Node) serveListeners() {
-	n.group.Go(func() {
-		n.server.Serve(n.admitting(n.cfg.ListenerName, n.listener), server.Listener{TLS: n.cfg.TLS, SASL: n.cfg.SASL, Codec: n.codec})
+func (s *sockets) close() {
+	if s.listener != nil {
+		s.listener.Close()
+	}
+	for _, l := range s.listeners {
+		l.socket.Close()
+	}
+}
+
+// server returns the settings of a server that do not depend on a replica.
+func (c *Config) server(codec *wire.Codec, answer func(context.Context, []byte, *wire.Request) []byte) server.Config {
+	return server.Config{
+		ID: c.ID, Codec: codec, SuperUsers: c.SuperUsers, MaxConnections: c.MaxConnections, Limits: c.limits,
+		Properties: c.Properties, Answer: answer,
+	}
+}
+
+// serve serves all sockets until the group stops. locate finds the other nodes' listeners.
+func (s *sockets) serve(c *Config, g *lifecycle.Group, srv *server.Server, codec *wire.Codec, locate func(core.ReplicaID, string) (wire.Endpoint, bool)) {
+	g.Go(func() {
+		srv.Serve(admitting{s.listener, c.ListenerName, c.Admit}, server.Listener{TLS: c.TLS, SASL: c.SASL, Codec: codec})
 	})
-	for _, l := range n.listeners {
-		codec := &wire.Codec{Listener: l.Name, Known: func(id core.ReplicaID) (wire.Endpoint, bool) { return n.Endpoint(id, l.Name) }}
-		n.group.Go(func() {
-			n.server.Serve(n.admitting(l.Name, l.socket), server.Listener{Name: l.Name, TLS: l.TLS, SASL: l.SASL, Codec: codec})
+	for _, l := range s.listeners {
+		codec := &wire.Codec{Listener: l.Name, Known: func(id core.ReplicaID) (wire.Endpoint, bool) { return locate(id, l.Name) }}
+		g.Go(func() {
+			srv.Serve(admitting{l.socket, l.Name, c.Admit}, server.Listener{Name: l.Name, TLS: l.TLS, SASL: l.SASL, Codec: codec})
 		})
+	}
+}
+
+// admitting closes the connections that [Config.Admit] refuses.
+type admitting struct {
+	net.Listener
+	name  string
+	admit func(listener string, from net.Addr) bool // may be nil
+}
+
+func (l admitting) Accept() (net.Conn, error) {
+	for {
+		conn, err := l.Listener.Accept()
+		if err != nil || l.admit == nil || l.admit(l.name, conn.RemoteAddr()) {
+			return conn, err
+		}
+		conn.Close()
 	}
 }
 

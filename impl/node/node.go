@@ -32,11 +32,10 @@ type Node struct {
 	disk        *disk.FS       // fsys, once the directory is open
 	unlock      func()         // unlocks the directory
 	storage     *driver.Driver // only the loop writes
-	listener    net.Listener
-	listeners   []openListener // of Config.Listeners
-	clients     net.Listener   // nil: none
-	properties  []byte         // the last intact meta.properties; owned by the background check after the start
-	values      *Values        // the default machine, if Config.Machine is nil
+	sockets
+	clients    net.Listener // nil: none
+	properties []byte       // the last intact meta.properties; owned by the background check after the start
+	values     *Values      // the default machine, if Config.Machine is nil
 
 	group     *lifecycle.Group
 	loop      *loop.Loop

@@ -1,11 +1,11 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"slices"
 	"sync"
 	"time"
@@ -22,28 +22,48 @@ import (
 	"github.com/quorate/quorate/impl/wire"
 )
 
-// Standby stands in for a node whose directory is being repaired, and is meant for package recovery. It serves the node's
-// intact data with the node's security settings, and reports the damage to tools. It never votes or fetches.
+// Standby serves the listeners of a node while its replica does not run, with the node's security settings. It tells tools why,
+// and never votes or fetches. It is meant for package recovery, and for the project's own programs.
 type Standby struct {
-	cfg     Config
-	codec   *wire.Codec
-	group   *lifecycle.Group
-	source  copies.Source
-	trouble func() string
+	Absence
+	cfg    Config
+	codec  *wire.Codec
+	group  *lifecycle.Group
+	source copies.Source // nil unless the directory is being repaired
 
 	mu      sync.Mutex
 	leaders map[core.ReplicaID]string // the addresses that leaders have announced; guarded by mu
 }
 
-// StandBy listens on the quorum's listener until Close. A [Config].Listener stays open, and is not used unless it has a
+// Absence is what a [Standby] answers. Only Trouble is required.
+type Absence struct {
+	// Trouble says why no replica runs. Its cause may be empty.
+	Trouble func() Impairment
+	// Features are listed in ApiVersions responses.
+	Features []wire.Feature
+	// OnCall answers [Call].
+	OnCall func(ctx context.Context, request []byte) (response []byte)
+	// Heard is called with each authorized request of the KRaft protocol, before its connection is closed.
+	Heard func(m *core.Message, from net.Addr)
+}
+
+// StandBy serves the intact data of a damaged node until Close. A [Config].Listener stays open, and is not used unless it has a
 // method SetDeadline.
 func StandBy(cfg Config, source copies.Source, trouble func() string) (*Standby, error) {
+	return standBy(cfg, source, Absence{Trouble: func() Impairment { return Impairment{CauseDamage, trouble()} }})
+}
+
+// StandByFor is [StandBy] for a node that has no data to serve.
+func StandByFor(cfg Config, a Absence) (*Standby, error) { return standBy(cfg, nil, a) }
+
+func standBy(cfg Config, source copies.Source, a Absence) (*Standby, error) {
 	cfg.defaults()
-	cfg.Service, cfg.OnCall, cfg.Repair = nil, nil, true
+	cfg.Service, cfg.Repair = nil, true // so that the codec knows envelopes, and no other requests
 	s := &Standby{
-		cfg: cfg, codec: cfg.codec(), group: lifecycle.New(cfg.Logger), source: source, trouble: trouble,
+		Absence: a, cfg: cfg, codec: cfg.codec(), group: lifecycle.New(cfg.Logger), source: source,
 		leaders: map[core.ReplicaID]string{},
 	}
+	s.codec.Features = a.Features
 	s.codec.Told = func(id core.ReplicaID, e wire.Endpoint) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -53,22 +73,16 @@ func StandBy(cfg Config, source copies.Source, trouble func() string) (*Standby,
 		}
 	}
 	listener, usable := lend(cfg.Listener, func() bool { return true })
-	if cfg.Listener == nil {
-		var err error
-		if listener, err = cfg.System().Listen(cmp.Or(cfg.Listen, "127.0.0.1:0")); err != nil {
-			return nil, err
-		}
-	} else if !usable {
+	if cfg.Listener != nil && !usable {
 		return s, nil
 	}
-	if cfg.Admit != nil {
-		listener = admitting{listener, cfg.ListenerName, cfg.Admit}
+	open := sockets{listener: listener}
+	if err := open.open(&cfg); err != nil {
+		open.close()
+		return nil, err
 	}
-	serving := server.New(server.Config{
-		ID: cfg.ID, Codec: s.codec, SuperUsers: cfg.SuperUsers, MaxConnections: cfg.MaxConnections, Limits: cfg.limits,
-		Properties: cfg.Properties, Answer: s.answer,
-	}, s.group, absentReplica{})
-	s.group.Go(func() { serving.Serve(listener, server.Listener{TLS: cfg.TLS, SASL: cfg.SASL, Codec: s.codec}) })
+	serving := server.New(cfg.server(s.codec, s.answer), s.group, absentReplica{a.Heard})
+	open.serve(&cfg, s.group, serving, s.codec, func(core.ReplicaID, string) (e wire.Endpoint, known bool) { return e, false })
 	return s, nil
 }
 
@@ -96,11 +110,16 @@ func (s *Standby) answer(ctx context.Context, dst []byte, req *wire.Request) []b
 	case req.API == wire.DescribeCluster:
 		return s.codec.AppendDescribeCluster(dst, req, core.NoReplica)
 	case req.API == wire.DescribeQuorum:
+		trouble := s.Trouble()
 		return s.codec.AppendDescribeQuorum(dst, req, &wire.Quorum{
 			Error: core.NotLeaderOrFollower, Leader: core.NoReplica, HighWatermark: core.UnknownOffset,
-			Message: s.trouble(), Cause: CauseDamage,
+			Message: trouble.Text, Cause: trouble.Cause,
 		})
-	case isEnvelope && string(q.RequestPrincipal) == copies.Principal:
+	case isEnvelope && s.OnCall != nil && len(q.RequestPrincipal) == 0:
+		response := q.ResponseKind().(*kmsg.EnvelopeResponse)
+		response.ResponseData = s.OnCall(ctx, q.RequestData)
+		return s.codec.AppendBody(dst, req.Header, response)
+	case isEnvelope && s.source != nil && string(q.RequestPrincipal) == copies.Principal:
 		response := q.ResponseKind().(*kmsg.EnvelopeResponse)
 		response.ResponseData = copies.Serve(ctx, s.source, nil, s.cfg.ClusterID, q.RequestData)
 		return s.codec.AppendBody(dst, req.Header, response)
@@ -109,9 +128,14 @@ func (s *Standby) answer(ctx context.Context, dst []byte, req *wire.Request) []b
 }
 
 // absentReplica closes each connection that sends a request of the KRaft protocol.
-type absentReplica struct{}
+type absentReplica struct{ heard func(*core.Message, net.Addr) }
 
-func (absentReplica) Request(*server.Conn, *wire.Request, driver.Link) bool { return false }
+func (r absentReplica) Request(c *server.Conn, req *wire.Request, _ driver.Link) bool {
+	if r.heard != nil {
+		r.heard(&req.Message, c.RemoteAddr())
+	}
+	return false
+}
 
 func (absentReplica) Disconnected(core.ConnID) {}
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"net"
 	"time"
 
 	"github.com/quorate/quorate/impl/config"
@@ -18,6 +17,7 @@ import (
 	"github.com/quorate/quorate/impl/node/internal/loop"
 	"github.com/quorate/quorate/impl/node/internal/server"
 	"github.com/quorate/quorate/impl/snapshot"
+	"github.com/quorate/quorate/traces/event"
 	"github.com/quorate/quorate/traces/event/calls"
 )
 
@@ -29,7 +29,7 @@ func Start(cfg Config) (*Node, error) {
 	}
 	cfg.defaults()
 	n := &Node{
-		cfg: cfg, codec: cfg.codec(), start: time.Now(), listener: cfg.Listener,
+		cfg: cfg, codec: cfg.codec(), start: time.Now(), sockets: sockets{listener: cfg.Listener},
 		group: lifecycle.New(cfg.Logger), done: make(chan struct{}), unlock: func() {},
 	}
 	if cfg.Repair {
@@ -48,11 +48,9 @@ func Start(cfg Config) (*Node, error) {
 		n.release()
 		return nil, withRemedy(err)
 	}
-	n.server = server.New(server.Config{
-		ID: cfg.ID, Incarnation: n.incarnation, Codec: n.codec, Answered: cfg.Answered, SuperUsers: cfg.SuperUsers,
-		MaxConnections: cfg.MaxConnections, Limits: cfg.limits, Properties: cfg.Properties, Answer: n.answerOutsideCore,
-		Connected: n.addresses.ConnectedFrom,
-	}, n.group, n.loop)
+	serving := cfg.server(n.codec, n.answerOutsideCore)
+	serving.Incarnation, serving.Answered, serving.Connected = n.incarnation, cfg.Answered, n.addresses.ConnectedFrom
+	n.server = server.New(serving, n.group, n.loop)
 	n.warnAboutLog()
 	n.loop.Init()
 	if n.hasFloor() {
@@ -80,7 +78,7 @@ func Start(cfg Config) (*Node, error) {
 	for i, addr := range n.cfg.Bootstrap {
 		n.group.Go(func() { n.bootstrap(addr, i) })
 	}
-	n.serveListeners()
+	n.sockets.serve(&n.cfg, n.group, n.server, n.codec, n.Endpoint)
 	if n.clients != nil {
 		n.group.Go(func() { n.server.Accept(n.clients, 1024, n.serveClient) })
 	}
@@ -115,6 +113,9 @@ func (n *Node) open() (err error) {
 	if err := n.openRecorder(); err != nil {
 		return err
 	}
+	if c := n.cfg.Creation; c != nil {
+		n.recorder.Record(&event.Entry{Creation: c})
+	}
 	if err := snapshot.RemoveUnfinished(fsys, n.logDir()); err != nil { // they may have filled the disk
 		return err
 	}
@@ -144,12 +145,7 @@ func (n *Node) open() (err error) {
 	if cut := n.storage.Recovered(); cut.CutBytes > 0 {
 		n.group.Log().Warn("cut a torn tail off the log", "node", n.cfg.ID, "file", cut.File, "byte", cut.Pos, "bytes", cut.CutBytes, "end", cut.End, "reason", cut.Reason)
 	}
-	if n.listener == nil {
-		if n.listener, err = system.Listen(cmp.Or(n.cfg.Listen, "127.0.0.1:0")); err != nil {
-			return err
-		}
-	}
-	if err := n.openListeners(); err != nil {
+	if err := n.sockets.open(&n.cfg); err != nil {
 		return err
 	}
 	if n.cfg.ClientListen != "" {
@@ -215,13 +211,9 @@ func (n *Node) run() {
 
 // release closes the listeners and unlocks the directory.
 func (n *Node) release() {
-	for _, listener := range []net.Listener{n.listener, n.clients} {
-		if listener != nil {
-			listener.Close()
-		}
-	}
-	for _, l := range n.listeners {
-		l.socket.Close()
+	n.sockets.close()
+	if n.clients != nil {
+		n.clients.Close()
 	}
 	if n.recorder != nil && n.cfg.Recorder == nil {
 		n.recorder.Stop() // it has logged any error

@@ -5,23 +5,11 @@ import (
 	"syscall"
 
 	"github.com/quorate/quorate/impl/fs"
-	"github.com/quorate/quorate/impl/node"
 )
 
 // isShortage reports whether an error is a shortage of the process, not damage to a file.
 func isShortage(err error) bool {
 	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) || errors.Is(err, syscall.ENOMEM)
-}
-
-// shortageCause returns the impairment that an error shows, or "" unless descriptors or space are short.
-func shortageCause(err error) string {
-	switch {
-	case errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE):
-		return node.CauseDescriptors
-	case errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT):
-		return node.CauseDiskFull
-	}
-	return ""
 }
 
 // blockSize is the unit in which the system reads and writes a disk.

@@ -33,21 +33,17 @@ type directory struct {
 
 // lockDir locks the directory, and returns what it holds. It checks the directory before it locks it, so that a
 // refusal leaves no file, and again afterwards, because another node may have changed it.
-func (c *Config) lockDir(cfg *node.Config) (d directory, unlock func(), err error) {
+func (c *Config) lockDir(cfg *node.Config) (d directory, err error) {
 	if d, err = c.inspect(cfg); err != nil {
-		return d, nil, err
+		return d, err
 	}
 	if err := fs.MkdirAll(fileSystem(cfg), c.Dir); err != nil {
-		return d, nil, err
+		return d, err
 	}
-	if unlock, err = cfg.System().Lock(c.Dir); err != nil {
-		return d, nil, fmt.Errorf("lock %s: %w", c.Dir, err)
+	if _, err = cfg.System().Lock(c.Dir); err != nil { // the supervisor keeps the lock
+		return d, fmt.Errorf("lock %s: %w", c.Dir, err)
 	}
-	cfg.Locked = true
-	if d, err = c.inspect(cfg); err != nil {
-		unlock()
-	}
-	return d, unlock, err
+	return c.inspect(cfg)
 }
 
 // inspect compares the directory with the configuration, and changes nothing.

@@ -11,7 +11,6 @@ import (
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/internal/iolock"
-	"github.com/quorate/quorate/impl/metrics"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/replicated/internal/flow"
 	"github.com/quorate/quorate/impl/replicated/internal/session"
@@ -40,11 +39,9 @@ var (
 // and retry until their context ends, so give it a deadline.
 type Node struct {
 	cfg      node.Config
-	observer bool     // Config.Observer
-	cleanups []func() // run when the node has stopped
-	node     *replica
-	tracker  *metrics.Tracker
-	started  chan struct{} // closed when node is set
+	observer bool // Config.Observer
+	node     replica
+	started  chan struct{} // closed when the first underlying node has started
 	machine  *session.Machine
 	session  ownSession
 	reads    forwarder

@@ -13,7 +13,7 @@ func (n *Node) StartAsOldLeader(state []byte) (*node.Node, error) {
 	header, _ := json.Marshal(map[string]int64{"Index": n.machine.Index(), "ResultsFrom": 0})
 	chunks := [][]byte{header, state[:len(state)/2], state[len(state)/2:], nil}
 	cfg := n.cfg
-	cfg.Listener, cfg.CompleteSnapshot, cfg.Machine = nil, nil, idleMachine{}
+	cfg.Host, cfg.CompleteSnapshot, cfg.Machine = nil, nil, idleMachine{}
 	cfg.OnCall = func(_ context.Context, call []byte) []byte {
 		var q struct{ Chunk int }
 		requests := decode(call)

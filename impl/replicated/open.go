@@ -8,11 +8,8 @@ import (
 	"path"
 	"time"
 
-	"github.com/quorate/quorate/impl/core"
-	"github.com/quorate/quorate/impl/driver"
-	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/impl/internal/supervisor"
 	"github.com/quorate/quorate/impl/metaprops"
-	"github.com/quorate/quorate/impl/metrics"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/replicated/internal/flow"
 	"github.com/quorate/quorate/impl/replicated/internal/session"
@@ -52,31 +49,22 @@ func open(ctx context.Context, cfg Config) (*Node, error) {
 	if err := n.useMachine(cfg.Machine); err != nil {
 		return nil, err
 	}
-	repaired := false
-	if n.cfg.Repair && cfg.Restore == "" {
-		var err error
-		if repaired, err = n.heal(ctx, n.cfg, nil); err != nil {
-			return nil, err
-		}
-	}
-	d, unlock, err := cfg.lockDir(&n.cfg)
-	if err != nil {
+	n.cfg.Properties = path.Join(cfg.Dir, metaprops.FileName)
+	p := &program{n: n, cfg: cfg}
+	n.node = replica{supervisor.New(&n.cfg, p)}
+	if err := n.node.Start(ctx); err != nil {
 		return nil, err
 	}
-	n.cleanups = append(n.cleanups, unlock)
-	if err := n.start(ctx, &cfg, &d); err != nil {
-		n.cleanUp()
-		return nil, err
-	}
-	if repaired {
-		n.tracker.Repaired()
-	}
+	d := *p.found
 	go func() {
-		n.supervise()
+		<-n.node.Done()
+		if err := n.node.Err(); err != nil && p.previous == n.node.Node() { // the restart has failed
+			n.log().Error("stopped", "error", err)
+		}
 		n.mu.Lock()
 		n.endLeadership()
 		n.mu.Unlock()
-		n.cleanUp()
+		p.unregister()
 		close(n.done)
 	}()
 	go n.watch()
@@ -129,95 +117,4 @@ func (n *Node) useMachine(m StateMachine) (err error) {
 		n.cfg.Machine = groupMachine{machine{n}, user}
 	}
 	return nil
-}
-
-// start starts the underlying node. It writes to a new directory only after every other step that may fail.
-func (n *Node) start(ctx context.Context, cfg *Config, d *directory) error {
-	if d.isNew {
-		if err := cfg.checkMachine(&n.cfg, n.machine.Index()); err != nil {
-			return err
-		}
-		if err := n.identify(ctx, cfg, d); err != nil {
-			return err
-		}
-	}
-	n.cfg.ClusterID, n.cfg.Directory, n.cfg.Properties = d.meta.ClusterID, core.DirectoryID(d.meta.Directory), path.Join(cfg.Dir, metaprops.FileName)
-	if err := n.listen(); err != nil {
-		return err
-	}
-	tracker := metrics.NewTracker(n.key(), nil)
-	n.tracker = tracker
-	if cfg.Metrics != nil {
-		if err := cfg.Metrics.Register(tracker); err != nil {
-			return err
-		}
-		n.cfg.Observer, n.cleanups = tracker, append(n.cleanups, func() { cfg.Metrics.Unregister(tracker) })
-	}
-	if d.isNew {
-		var err error
-		if n.source, err = cfg.create(ctx, n.cfg, *d, n.machine.Index()); err != nil {
-			return err
-		}
-	}
-	if err := dropPartialStates(&n.cfg); err != nil {
-		return err
-	}
-	committed, err := driver.ReadCommitted(fileSystem(&n.cfg), path.Join(cfg.Dir, metadata.LogDir))
-	if err != nil {
-		return err
-	}
-	first, err := node.Start(n.cfg)
-	if err != nil {
-		return err
-	}
-	n.node = newReplica(first)
-	n.replayTo = max(int64(committed), 1)
-	if s := n.node.State(); n.isOnlyVoter(s) {
-		n.replayTo = max(n.replayTo, int64(s.LogEnd)) // the only voter commits its whole log at once
-	}
-	tracker.Watch(n.node.Network)
-	close(n.started)
-	return nil
-}
-
-// identify chooses the ids of a new directory. A bootstrapped or restored cluster has a new id, so that it never
-// mixes with an earlier one.
-func (n *Node) identify(ctx context.Context, cfg *Config, d *directory) (err error) {
-	cluster := ""
-	if cfg.Bootstrap && len(cfg.Join) > 0 {
-		if err := n.listen(); err != nil {
-			return err
-		}
-		stop, err := cfg.answerEmpty(&n.cfg)
-		if err != nil {
-			return err
-		}
-		defer stop()
-	}
-	if len(cfg.Join) > 0 {
-		cluster, err = cfg.findCluster(ctx, &n.cfg)
-	}
-	d.joining = cluster != ""
-	d.meta = metaprops.Properties{
-		Version: 1, NodeID: int32(cfg.ID), Directory: metaprops.NewDirectoryID(), ClusterID: cmp.Or(cluster, metaprops.NewDirectoryID().String()),
-	}
-	return err
-}
-
-// listen opens the listener, unless there is one.
-func (n *Node) listen() error {
-	if n.cfg.Listener != nil {
-		return nil
-	}
-	listener, err := n.cfg.System().Listen(n.cfg.Listen)
-	if err == nil {
-		n.cfg.Listener, n.cleanups = listener, append(n.cleanups, func() { listener.Close() })
-	}
-	return err
-}
-
-func (n *Node) cleanUp() {
-	for _, f := range n.cleanups {
-		f()
-	}
 }

@@ -116,7 +116,12 @@ type Peer struct {
 	KRaftVersion Versions
 	// DescribesCluster is the result of [DescribesCluster] for the node's response.
 	DescribesCluster bool
+	// Stage is the highest level of [StageFeature], or 0 if the node does not list it.
+	Stage int16
 }
+
+// StageFeature is listed by a node that has no cluster yet, or may have none.
+const StageFeature = "quorate.format.stage"
 
 // DescribesCluster reports whether a controller can serve DescribeCluster now. A Quorate controller always can. A
 // Kafka controller refuses the request, and logs a stack trace, until it has read a metadata.version with KIP-919
@@ -168,6 +173,8 @@ func (c *Codec) ReadPeer(frame []byte, h Header) (p Peer, code core.ErrorCode, e
 	for _, f := range r.SupportedFeatures {
 		if f.Name == "kraft.version" {
 			p.KRaftVersion = Versions{f.MinVersion, f.MaxVersion, true}
+		} else if f.Name == StageFeature {
+			p.Stage = f.MaxVersion
 		}
 	}
 	p.Node, p.DescribesCluster = nodeOf(&r), DescribesCluster(&r)

@@ -15,6 +15,9 @@ import (
 
 // Host is the operating system as one process sees it.
 type Host struct {
+	// Process identifies a simulated process, also in the copies of its host.
+	Process any
+
 	FS fs.FS
 	// Lock locks an existing directory until unlock is called or the process ends. InUse reports whether any process
 	// holds that lock.

@@ -38,7 +38,7 @@ var (
 var (
 	// OnPath is called whenever a path runs.
 	OnPath func(Path)
-	// OnApply is called before a node applies committed batches. It gets the node's *host.Host, and must not keep batches.
+	// OnApply is called before a node applies committed batches. It gets the Process of the node's host, and must not keep batches.
 	OnApply func(host any, batches []byte)
 )
 

@@ -60,7 +60,8 @@ func (c *Computer) Start(environ ...string) *Process {
 	p.Context, p.cancel = context.WithCancel(context.Background())
 	name := c.name
 	p.Host = &host.Host{
-		FS: files{p}, Lock: p.lock, InUse: p.inUse, Listen: p.listen, Dial: p.dial, Notify: p.notify,
+		Process: p,
+		FS:      files{p}, Lock: p.lock, InUse: p.inUse, Listen: p.listen, Dial: p.dial, Notify: p.notify,
 		ReadText: func(name string) ([]byte, error) { return fs.ReadFile(files{p}, name) },
 		Name:     func() string { return name },
 		Environ:  func() []string { return environ },

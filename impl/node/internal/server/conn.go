@@ -75,6 +75,9 @@ type Conn struct {
 // ID returns the id by which the core knows the connection.
 func (c *Conn) ID() core.ConnID { return c.id }
 
+// RemoteAddr returns the peer's address.
+func (c *Conn) RemoteAddr() net.Addr { return c.raw.RemoteAddr() }
+
 // IsVoter reports whether the peer is known to be a voter.
 func (c *Conn) IsVoter() bool { return c.s.limiter.isVoter(c) }
 

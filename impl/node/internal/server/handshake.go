@@ -48,6 +48,9 @@ func (c *Conn) encrypt(deadline time.Time) (principal string, ok bool) {
 	defer cancel()
 	conn := tls.Server(c.raw, cfg)
 	if err := conn.HandshakeContext(ctx); err != nil {
+		if c.s.group.Stopped() {
+			return "", false
+		}
 		why := "the TLS handshake failed"
 		if plain := new(tls.RecordHeaderError); errors.As(err, plain) {
 			why = "the listener requires TLS, and the client does not use it"
@@ -78,7 +81,7 @@ func (c *Conn) authenticate(deadline time.Time) (principal string, ok bool) {
 		}
 	case errors.Is(err, sasl.ErrFailed):
 		c.s.Refuse(RefusedAuthentication, c.raw, "the client did not authenticate", "error", err)
-	case !errors.Is(err, io.EOF): // port probes connect and close
+	case !errors.Is(err, io.EOF) && !c.s.group.Stopped(): // port probes connect and close
 		c.s.Refuse(RefusedHandshake, c.raw, "the SASL exchange was malformed, too large or too slow", "error", err)
 	}
 	return "User:" + user, err == nil

@@ -20,7 +20,7 @@ import (
 type decisions struct {
 	c       *simcluster.Cluster
 	history exchange.History
-	// applying has the batches that each node's process has last begun to apply, by its host.
+	// applying has the batches that each node's process has last begun to apply.
 	applying map[any]*position
 	// ended is set once a record is missing, which a recovery can cause by writing it into a snapshot.
 	ended bool
@@ -37,7 +37,7 @@ func (d *decisions) begin(c *simcluster.Cluster) {
 	observe.OnApply = func(host any, batches []byte) { c.Locked(func() { d.apply(host, batches) }) }
 }
 
-func (d *decisions) started(p *simhost.Process) { d.applying[p.Host] = &position{epoch: -1} }
+func (d *decisions) started(p *simhost.Process) { d.applying[p] = &position{epoch: -1} }
 
 func (d *decisions) apply(host any, batches []byte) {
 	at, h := d.applying[host], &d.history
@@ -72,10 +72,10 @@ func (d *decisions) called(addr string, q kmsg.Request) (returned func(kmsg.Resp
 	}
 	n, h := d.c.Nodes[i], &d.history
 	now := func() position {
-		if n.Process == nil || d.applying[n.Process.Host] == nil {
+		if n.Process == nil || d.applying[n.Process] == nil {
 			return position{epoch: -1}
 		}
-		return *d.applying[n.Process.Host]
+		return *d.applying[n.Process]
 	}
 	before, process := now(), n.Process
 	x := &exchange.Exchange{Node: n.ID, Request: q, Call: d.c.Now(), From: int64(len(h.Log)), NodeFrom: before.base, Epoch: -1}

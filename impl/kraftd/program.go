@@ -1,0 +1,213 @@
+package kraftd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/impl/controller"
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/internal/supervisor"
+	"github.com/quorate/quorate/impl/metaprops"
+	"github.com/quorate/quorate/impl/metrics"
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/impl/recovery"
+	"github.com/quorate/quorate/impl/sasl"
+)
+
+// program implements [supervisor.Program].
+type program struct {
+	*options
+	log        *slog.Logger
+	stdout     io.Writer
+	supervisor *supervisor.Supervisor
+	http       httpServer
+	// deadline is when an observer gives up on its cluster. A second leader does not extend it.
+	deadline time.Time
+
+	// These fields belong to one start.
+	tracker   *metrics.Tracker
+	record    *recorder
+	discovery *discovery
+	member    *membership
+	tasks     sync.WaitGroup
+	endTasks  context.CancelFunc
+}
+
+// Configure applies the access settings, which hold in every phase.
+func (p *program) Configure(previous *node.Node) (cfg node.Config, heal recovery.HealOptions, err error) {
+	if previous == nil || !errors.Is(previous.Err(), node.ErrOtherLeader) {
+		p.deadline = time.Time{}
+	}
+	if p.access != nil {
+		if restores, err := p.access.load(p.log); err != nil {
+			return cfg, heal, err
+		} else if restores {
+			p.supervisor.CountRepair()
+		}
+		p.node.Admit, p.node.MaxConnections = p.access.admit, max(1, p.access.maxConnections) // 0 would mean the default
+	}
+	if p.file != nil {
+		p.node.Properties = filepath.Join(p.node.Dir, metaprops.FileName)
+		heal.ClusterID = func() string {
+			d, _ := p.decide(Directories(p.file)) // claim reports any error that outlasts the repair
+			return d.ClusterID
+		}
+	}
+	return p.node, heal, nil
+}
+
+// Prepare formats and claims the directories, and creates the state machine.
+func (p *program) Prepare(ctx context.Context) (cfg node.Config, err error) {
+	p.record = &recorder{cfg: &p.node}
+	if p.file != nil {
+		p.record.dir = p.file.Quorate.TraceDir
+		p.useBootstrap(p.file) // damage may have hidden that the quorum is dynamic
+		if err := p.autoFormat(ctx); err != nil {
+			return cfg, err
+		}
+	}
+	if err := p.node.CheckDisk(); err != nil {
+		return cfg, err
+	}
+	if err := p.record.resume(); err != nil {
+		return cfg, err
+	}
+	if p.file != nil {
+		if err := p.openRecorder(); err != nil {
+			return cfg, err
+		}
+		if err := p.claim(p.log); err != nil {
+			return cfg, err
+		}
+	}
+	p.adoptFiles(p.log)
+	p.tracker = p.newTracker(core.ReplicaKey{ID: p.node.ID, Directory: p.node.Directory}, p.node.Voters)
+	p.node.Observer = &observer{tracker: p.tracker, log: p.log, zero: p.zeroDeleted(), voter: p.becomesVoter()}
+	if p.metrics != "" {
+		p.node.Answered = p.tracker.Answered
+	}
+	p.node.Discover = p.observes() && p.node.ClusterID == ""
+	p.discovery = &discovery{log: p.log, o: p.options, begun: make(chan struct{})}
+	// With the provisional client protocol, the node replicates plain values. Otherwise it runs a controller.
+	if p.node.ClientListen == "" {
+		c := p.discovery.controller(p.tracker.Decided)
+		p.discovery.controllers, p.node.Machine, p.node.Service = c, c, c
+		p.node.SASL = withCredentials(p.node.SASL, c)
+		for i := range p.node.Listeners {
+			l := &p.node.Listeners[i]
+			l.SASL = withCredentials(l.SASL, c)
+		}
+	}
+	return p.node, p.showAbsence(supervisor.Status{Why: "starts"})
+}
+
+// withCredentials returns a copy of s, which may be nil, that finds SCRAM users in the controller's metadata.
+func withCredentials(s *sasl.Server, c *controller.Controller) *sasl.Server {
+	if s == nil {
+		return nil
+	}
+	with := *s
+	with.Credentials = c.Credential
+	return &with
+}
+
+// Started connects the node to its state machine and its probes, and starts the tasks that end with it.
+func (p *program) Started(n *node.Node) {
+	d := p.discovery
+	d.node, p.node.Creation = n, nil
+	close(d.begun)
+	if c := d.controllers; c != nil {
+		c.Use(n)
+		p.tracker.WatchController(c.Figures)
+		if p.access != nil {
+			p.tasks.Go(func() { p.access.follow(n, c, p.log, p.supervisor.CountRepair) })
+		}
+	}
+	p.record.node.Store(n)
+	p.tracker.Watch(n.Network)
+	p.member = &membership{node: n, cfg: p.node, file: p.file, tracker: p.tracker, stuck: p.stuck()}
+	p.showNode()
+	p.announce(n)
+	var ctx context.Context
+	ctx, p.endTasks = context.WithCancel(context.Background())
+	if p.file == nil {
+		return
+	}
+	if p.file.Controller {
+		go p.member.watch(p.log)
+	}
+	if len(p.directories()) > 1 && p.node.CheckEvery > 0 {
+		p.tasks.Go(func() { p.keepDataDirs(ctx, n) })
+	}
+	if p.deadline.IsZero() {
+		if p.deadline = time.Now().Add(time.Hour); p.observes() {
+			p.deadline = time.Now().Add(p.file.Quorum.Registration)
+		}
+	}
+	p.tasks.Go(func() { d.join(ctx, p.deadline) })
+}
+
+// announce prints and logs that the node serves. The log names static voters, which no other line does.
+func (p *program) announce(n *node.Node) {
+	s := n.State()
+	serves := fmt.Sprintf("node %d incarnation %d serves %s", p.node.ID, s.Incarnation, n.Addr())
+	if addr := n.ClientAddr(); addr != nil {
+		serves += fmt.Sprintf(", clients %s", addr)
+	}
+	if p.http.listener != nil {
+		serves += fmt.Sprintf(", metrics %s", p.http.listener.Addr())
+	}
+	fmt.Fprintln(p.stdout, serves)
+	fields := []any{"incarnation", s.Incarnation, "dir", p.node.Dir, "listen", n.Addr().String(), "logEnd", s.LogEnd}
+	if _, dynamic := n.Voters(); !dynamic && len(p.node.Voters) > 0 {
+		var voters []string
+		for _, v := range p.node.Voters {
+			voters = append(voters, fmt.Sprintf("%d@%s", v.ID, v.Addr))
+		}
+		fields = append(fields, "voters", strings.Join(voters, ","))
+	}
+	p.log.Info("started", fields...)
+}
+
+// Ended ends the tasks and the recording, and logs why the node has stopped.
+func (p *program) Ended(n *node.Node, err error) error {
+	if recorder := p.node.Recorder; recorder != nil {
+		defer recorder.Stop()
+		p.node.Recorder = nil
+	}
+	if n == nil {
+		return err
+	}
+	p.endTasks()
+	p.tasks.Wait()
+	p.hasVoted = p.hasVoted || p.member.voted.Load()
+	switch {
+	case err == nil:
+		p.log.Info("stopped", "logEnd", n.State().LogEnd)
+	case errors.Is(err, node.ErrDamaged):
+		p.log.Warn("restarting for a repair", "error", err)
+	case errors.Is(err, node.ErrOtherLeader): // as after a crash, the directories decide whether the log is kept
+		p.log.Warn("restarting, with an empty log unless the cluster id is stored", "why", err)
+	default:
+		p.log.Error("stopped", "error", err)
+		return fmt.Errorf("stopped: %w", err)
+	}
+	return err
+}
+
+// Report shows in the probes why no replica runs.
+func (p *program) Report(s supervisor.Status) {
+	if s.Why == "" {
+		return
+	}
+	if err := p.showAbsence(s); err != nil && p.http.failures == 1 {
+		p.log.Warn("cannot serve metrics and probes yet", "error", err)
+	}
+}

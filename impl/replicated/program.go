@@ -1,0 +1,156 @@
+package replicated
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/driver"
+	"github.com/quorate/quorate/impl/internal/supervisor"
+	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/impl/metaprops"
+	"github.com/quorate/quorate/impl/metrics"
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/impl/recovery"
+	"github.com/quorate/quorate/traces/event/setup"
+)
+
+// program implements [supervisor.Program]. It completes n.cfg until the first underlying node has started. The later ones
+// continue with the machine's state.
+type program struct {
+	n   *Node
+	cfg Config
+	// found is the directory as Open has found it.
+	found    *directory
+	creation *setup.Creation
+	previous *node.Node // nil until a node has stopped
+	tracker  *metrics.Tracker
+}
+
+func (p *program) Configure(previous *node.Node) (node.Config, recovery.HealOptions, error) {
+	n, cfg := p.n, p.n.cfg
+	if p.previous = previous; previous != nil && previous.Resume() == nil {
+		return cfg, recovery.HealOptions{}, previous.Err() // the machine has failed halfway
+	}
+	if p.cfg.Restore != "" {
+		cfg.Repair, cfg.ShortageTimeout = false, 0 // a restore cannot be repeated in the same directory
+	}
+	heal := recovery.HealOptions{Replacing: n.noteFormerID}
+	if n.machine.OnDisk() {
+		heal.CanLoad, heal.Rewinding = n.canLoad, n.noteRewind
+	}
+	return cfg, heal, nil
+}
+
+func (p *program) Prepare(ctx context.Context) (cfg node.Config, err error) {
+	n := p.n
+	d, err := p.cfg.lockDir(&n.cfg)
+	if p.previous != nil {
+		if err == nil && d.isNew {
+			err = fmt.Errorf("%s holds no node any more: check that its volume is mounted", p.cfg.Dir)
+		}
+		if err != nil {
+			return cfg, fmt.Errorf("%w, and then: %w", p.previous.Err(), err)
+		}
+		cfg = n.cfg
+		cfg.Resume = p.previous.Resume()
+		return cfg, nil
+	}
+	if err == nil {
+		err = p.prepareFirst(ctx, &d)
+	}
+	cfg = n.cfg
+	cfg.Creation = p.creation
+	return cfg, err
+}
+
+// prepareFirst prepares the first start. It writes to a new directory only after every other step that may fail.
+func (p *program) prepareFirst(ctx context.Context, d *directory) (err error) {
+	n := p.n
+	if d.isNew {
+		if err := p.cfg.checkMachine(&n.cfg, n.machine.Index()); err != nil {
+			return err
+		}
+		if err := p.identify(ctx, d); err != nil {
+			return err
+		}
+		if err := n.node.Listen(); err != nil {
+			return err
+		}
+	}
+	n.cfg.ClusterID, n.cfg.Directory = d.meta.ClusterID, core.DirectoryID(d.meta.Directory)
+	if p.cfg.Metrics != nil {
+		tracker := metrics.NewTracker(n.key(), nil)
+		if err := p.cfg.Metrics.Register(tracker); err != nil {
+			return err
+		}
+		tracker.WatchRepairs(n.node.Repairs)
+		p.tracker, n.cfg.Observer = tracker, tracker
+	}
+	if d.isNew {
+		if n.source, err = p.cfg.create(ctx, n.cfg, *d, n.machine.Index()); err != nil {
+			return err
+		}
+		p.cfg.Restore = ""
+	}
+	p.found = cmp.Or(p.found, d)
+	if err := dropPartialStates(&n.cfg); err != nil {
+		return err
+	}
+	committed, err := driver.ReadCommitted(fileSystem(&n.cfg), path.Join(p.cfg.Dir, metadata.LogDir))
+	n.replayTo = max(int64(committed), 1)
+	return err
+}
+
+// identify chooses the ids of a new directory. A bootstrapped or restored cluster has a new id, so that it never
+// mixes with an earlier one.
+func (p *program) identify(ctx context.Context, d *directory) (err error) {
+	cluster := ""
+	if len(p.cfg.Join) > 0 {
+		cluster, p.creation, err = p.cfg.findCluster(ctx, p.n.node.Supervisor)
+	}
+	d.joining = cluster != ""
+	d.meta = metaprops.Properties{
+		Version: 1, NodeID: int32(p.cfg.ID), Directory: metaprops.NewDirectoryID(), ClusterID: cmp.Or(cluster, metaprops.NewDirectoryID().String()),
+	}
+	return err
+}
+
+func (p *program) Started(started *node.Node) {
+	if p.previous != nil {
+		return
+	}
+	n := p.n
+	if s := started.State(); n.isOnlyVoter(s) {
+		n.replayTo = max(n.replayTo, int64(s.LogEnd)) // the only voter commits its whole log at once
+	}
+	if p.tracker != nil {
+		p.tracker.Watch(n.node.Network)
+	}
+	close(n.started)
+}
+
+func (p *program) Ended(_ *node.Node, err error) error {
+	if p.n.node.Node() == nil { // another attempt may have other ids
+		p.unregister()
+	}
+	return err
+}
+
+func (p *program) unregister() {
+	if p.tracker != nil {
+		p.cfg.Metrics.Unregister(p.tracker)
+		p.tracker = nil
+	}
+}
+
+func (p *program) Report(s supervisor.Status) {
+	if p.tracker != nil {
+		p.tracker.SetImpaired(s.Impairment)
+	}
+	if s.Impairment.Text != "" && p.n.node.Node() != nil {
+		p.n.observeLeader()
+	}
+}
