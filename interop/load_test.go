@@ -5,6 +5,7 @@ package interop
 import (
 	"context"
 	"fmt"
+	"maps"
 	"os/exec"
 	"strings"
 	"sync"
@@ -21,11 +22,13 @@ func startBrokers(t *testing.T, cluster string, brokers, controllers []*member) 
 	voters := votersOf(controllers)
 	for _, m := range brokers {
 		m.voters = voters
+		own := m.settings
 		m.settings = map[string]string{
 			"process.roles": "broker", "listeners": "PLAINTEXT://" + m.addr, "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT",
 			"broker.heartbeat.interval.ms": "500", "num.network.threads": "1", "num.io.threads": "2", "log.cleaner.dedupe.buffer.size": "4194304",
 			"offsets.topic.num.partitions": "3", "offsets.topic.replication.factor": fmt.Sprint(len(brokers)), "group.initial.rebalance.delay.ms": "0",
 		}
+		maps.Copy(m.settings, own)
 		m.formatKafka(t, cluster)
 		m.startBusy(t)
 	}

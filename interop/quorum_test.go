@@ -67,6 +67,7 @@ func (q *mixed) loseLog(t *testing.T, leader, m *member) {
 	}
 	eventually(t, leader.kind()+" has taken a snapshot", func() bool { return len(taken(leader)) > 0 })
 	m.process.Kill()
+	m.damaged = true
 	require.NoError(t, os.RemoveAll(filepath.Join(m.dir, metadataLogDir)))
 	q.start(t, m)
 	m.awaitRegistered(t)

@@ -142,6 +142,7 @@ func (r *recovery) resume(plan, topic string) {
 		_, step, found := strings.Cut(plan, fmt.Sprintf("Broker %d: ", m.id))
 		require.True(r, found)
 		if !strings.HasPrefix(step, "the result contains its copy") {
+			m.damaged = true
 			require.NoError(r, os.RemoveAll(filepath.Join(m.dir, metadataLogDir)))
 			require.NoError(r, os.CopyFS(filepath.Join(m.dir, metadataLogDir), os.DirFS(filepath.Join(r.controllers[0].dir, metadataLogDir))))
 		}
