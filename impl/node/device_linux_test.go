@@ -135,7 +135,9 @@ func testFlips(t *testing.T, d device, random *rand.Rand) {
 	large, err := filepath.Glob(filepath.Join(d.dir, logDir, "0*.[lc][oh]*")) // the segment and the snapshot
 	require.NoError(t, err)
 	require.Len(t, large, 2)
-	isImpaired := func() bool { return slices.ContainsFunc(n.Impairments(), func(i Impairment) bool { return i.Cause == CauseDamage }) }
+	isImpaired := func() bool {
+		return slices.ContainsFunc(n.Impairments(), func(i Impairment) bool { return i.Cause == CauseDamage })
+	}
 	inSmallFiles := *flips / 3
 	for i := range *flips - inSmallFiles {
 		undo := d.flip(t, random, large[i%len(large)])

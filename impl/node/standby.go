@@ -30,6 +30,8 @@ type Standby struct {
 	codec  *wire.Codec
 	group  *lifecycle.Group
 	source copies.Source // nil unless the directory is being repaired
+	sockets
+	server *server.Server // nil if it has no sockets
 
 	mu      sync.Mutex
 	leaders map[core.ReplicaID]string // the addresses that leaders have announced; guarded by mu
@@ -76,13 +78,13 @@ func standBy(cfg Config, source copies.Source, a Absence) (*Standby, error) {
 	if cfg.Listener != nil && !usable {
 		return s, nil
 	}
-	open := sockets{listener: listener}
-	if err := open.open(&cfg); err != nil {
-		open.close()
+	s.listener = listener
+	if err := s.sockets.open(&cfg); err != nil {
+		s.sockets.close()
 		return nil, err
 	}
-	serving := server.New(cfg.server(s.codec, s.answer), s.group, absentReplica{a.Heard})
-	open.serve(&cfg, s.group, serving, s.codec, func(core.ReplicaID, string) (e wire.Endpoint, known bool) { return e, false })
+	s.server = server.New(cfg.server(s.codec, s.answer), s.group, absentReplica{a.Heard})
+	s.sockets.serve(&cfg, s.group, s.server, s.codec, func(core.ReplicaID, string) (e wire.Endpoint, known bool) { return e, false })
 	return s, nil
 }
 
@@ -93,8 +95,16 @@ func (s *Standby) Leaders() []string {
 	return slices.Sorted(maps.Values(s.leaders))
 }
 
-// Close closes the connections, and waits until no request is being served.
+// Close closes the connections, and waits until no request is being served. Open connections first get a moment to end, since
+// a tool would take an interrupted handshake for a wrong security protocol.
 func (s *Standby) Close() {
+	const grace, check = 250 * time.Millisecond, 5 * time.Millisecond
+	s.sockets.close()
+	for waited := time.Duration(0); s.server != nil && waited < grace; waited += check {
+		if time.Sleep(check); s.server.Stats().Connections == 0 {
+			break
+		}
+	}
 	s.group.Fail(nil)
 	s.group.Wait()
 }

@@ -231,7 +231,8 @@ func TestFloorKeepsTheDamagedFiles(t *testing.T) {
 		time.Sleep(3 * node.DefaultCheckEvery)
 		require.Equal(c.t, damaged, c.read(2, ".checkpoint.damaged"))
 		require.Contains(c.t, c.nodes[2].Status().Trouble, "has lost records")
-		require.Equal(c.t, -1, c.nodes[3].Status().Leader, "node 3 lacks the records")
+		// After each lost pre-vote, it follows the dead node 1 again.
+		require.Contains(c.t, []int{-1, 1}, c.nodes[3].Status().Leader, "node 3 lacks the records")
 		election, _, err := quorumstate.Decode(c.read(2, "quorum-state"))
 		require.NoError(c.t, err)
 		require.NotZero(c.t, election.Floor)

@@ -94,17 +94,7 @@ func (h *holdings) add(addr string, l net.Listener) *socket {
 	return s
 }
 
-func (s *socket) lent() bool {
-	if s.loan == nil {
-		return false
-	}
-	select {
-	case <-s.loan.ended:
-		return false
-	default:
-		return true
-	}
-}
+func (s *socket) lent() bool { return s.loan != nil && !s.loan.hasEnded() }
 
 // lend returns a socket for an address. Several may have the same one if its port is 0. The phases ask in the same order.
 func (h *holdings) lend(addr string) (host.Listener, error) {
@@ -152,7 +142,19 @@ type loan struct {
 	ended  chan struct{}
 }
 
+func (l *loan) hasEnded() bool {
+	select {
+	case <-l.ended:
+		return true
+	default:
+		return false
+	}
+}
+
 func (l *loan) Accept() (net.Conn, error) {
+	if l.hasEnded() { // a waiting connection belongs to the next phase
+		return nil, net.ErrClosed
+	}
 	select {
 	case a := <-l.socket.accepted:
 		return a.conn, a.err

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -238,5 +239,19 @@ func TestRepairServesOnlyItsPeers(t *testing.T) {
 		assert.NoError(t, fetch(w.members[1].tls, meta.ClusterID))
 		assert.ErrorContains(t, fetch(w.members[1].tls, "other"), "another cluster")
 		assert.Error(t, fetch(nil, meta.ClusterID))
+	})
+}
+
+// Clients that keep connecting while a node passes from empty to running are all answered.
+func TestNoClientIsCutOffBetweenPhases(t *testing.T) {
+	simulate(t, func(t *testing.T, w *world) {
+		m := w.members[0]
+		m.list = m.list[:1]
+		startKraftd(t, m)
+		time.Sleep(100 * time.Millisecond)
+		for !strings.Contains(m.output(), "is Leader") {
+			_, err := describe(client.Dialer{Host: w.client, Login: admin}, m.name+quorumPort)
+			require.NoError(t, err)
+		}
 	})
 }
