@@ -38,7 +38,7 @@ type Run struct {
 	Election, File []byte
 	// Stopped is where the log ended, if the node stopped in an orderly way.
 	Stopped *smallfile.LogEnd
-	// Repaired is set if the log was repaired since, or just before, the last start.
+	// Repaired is set if the log may have been repaired since, or just before, the last start.
 	Repaired bool
 	Marks    log.Marks
 
@@ -86,6 +86,8 @@ func Read(fsys fs.FS, dir string) (*Run, error) {
 	}
 	if state != nil {
 		r.use(state)
+	} else {
+		r.Repaired = r.ours && r.Election != nil // the mark is lost with the second copy
 	}
 	return r, nil
 }

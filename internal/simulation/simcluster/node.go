@@ -80,7 +80,8 @@ func (c *Cluster) newName() string {
 
 // Add makes a node a member, on a new computer, and starts it soon. By default it gets the lowest free id and a new name.
 func (c *Cluster) Add(n *Node) *Node {
-	for n.ID == 0 || c.Node(n.ID) != nil {
+	hasID := func(other *Node) bool { return other.ID == n.ID }
+	for n.ID == 0 || c.Node(n.ID) != nil || slices.ContainsFunc(c.absent, hasID) {
 		n.ID++
 	}
 	if n.Name == "" {
