@@ -6,6 +6,8 @@
 // applied at the leader in one step, which package kraft justifies. A change of leader appears as a
 // request that fails after it has taken effect.
 //
+// In a stream, the commands must take effect in their order. The follower then sends one batch at a time, of one or both.
+//
 // With restarts, the follower's machine is on disk. It keeps its state, while its sessions return to the last
 // checkpoint. It then replays the log, and executes only the commands above its index.
 package sessions
@@ -92,6 +94,7 @@ type Rules struct {
 	SnapshotOmitsResults, ReopensSession, AcceptsBelowFloor, FloorIsOwnSeq, RenewsInDoubt bool
 	ReplayExecutes, ReplaySkipsSessions                                                   bool
 	ReadSkipsWait, ReadSharesRequest                                                      bool
+	BatchesOverlap, RetryKeepsFloor, LeaderReordersBatch                                  bool
 }
 
 // outcome is the result of applying a command's record.
@@ -189,6 +192,39 @@ func (rules *Rules) send(s *State, i int, limit uint8) bool {
 	c.Sends++
 	c.Waiting = c.Sends
 	return true
+}
+
+// sendBatch makes an attempt at the batch of a stream that ends with command last. Its floor is its first command.
+func (rules *Rules) sendBatch(s *State, last int, limit uint8) bool {
+	first, second := &s.Commands[0], &s.Commands[1]
+	switch {
+	case last == 0:
+		return second.Phase != Pending && rules.send(s, 0, limit)
+	case first.Phase > Pending || first.Phase == Pending && rules.BatchesOverlap && second.Phase == Idle:
+		return rules.sendWithFloor(s, 1, limit, second)
+	}
+	isOneBatch := first.Phase == second.Phase && first.Sends == second.Sends && !rules.BatchesOverlap
+	return isOneBatch && rules.send(s, 0, limit) && rules.sendWithFloor(s, 1, limit, first)
+}
+
+// sendWithFloor is send with the number of a command as the floor of this attempt.
+func (rules *Rules) sendWithFloor(s *State, i int, limit uint8, floor *Command) bool {
+	c := &s.Commands[i]
+	isRetry := c.Phase == Pending
+	if !rules.send(s, i, limit) {
+		return false
+	}
+	if keeps := isRetry && rules.RetryKeepsFloor || rules.BatchesOverlap; !keeps {
+		c.InFlight[c.Sends-1].Floor = floor.Record.Seq
+	}
+	return true
+}
+
+// followsInBatch reports whether an attempt of a command must wait for the command before it in its batch.
+func (rules *Rules) followsInBatch(s *State, i, attempt int) bool {
+	record, before := s.Commands[i].InFlight[attempt], s.Commands[0].InFlight[attempt]
+	isOneBatch := i == 1 && record.Floor < record.Seq && before.Seq != 0 && !rules.BatchesOverlap
+	return isOneBatch && !rules.LeaderReordersBatch
 }
 
 // respond gives the client the outcome of the attempt that it awaits. A command whose session has expired

@@ -24,6 +24,7 @@ var models = []Model{
 	{Name: "sessions", Why: "two concurrent commands are retried, and their session may be evicted", Sends: 3, Evictions: 1},
 	{Name: "sessions-reads", Why: "two reads at a follower that lags or installs a snapshot", Sends: 1, Reads: 2},
 	{Name: "sessions-disk", Why: "a follower whose machine is on disk restarts between a command and its retry", Sends: 2, Restarts: 1},
+	{Name: "sessions-stream", Why: "two commands keep their order across retries, and if the first is abandoned", Sends: 2, Evictions: 1, Stream: true},
 }
 
 var mutations = []module.Mutated[Rules]{
@@ -48,6 +49,15 @@ var mutations = []module.Mutated[Rules]{
 	module.Bug("replay-skips-sessions", "the commands up to a machine's index are not recorded in the sessions", "",
 		"The follower skips a command after a restart, and executes its retry.",
 		"sessions-disk", "AtMostOnce", 10, func(r *Rules) { r.ReplaySkipsSessions = true }),
+	module.Bug("batches-overlap", "a stream sends a batch while an earlier one is pending", "",
+		"The second batch overtakes the first.",
+		"sessions-stream", "Ordered", 5, func(r *Rules) { r.BatchesOverlap = true }),
+	module.Bug("retry-keeps-floor", "a retry has the floor of the first attempt", "",
+		"The first command of a batch is abandoned. A delayed copy of it is executed after the retry of the second.",
+		"sessions-stream", "Ordered", 6, func(r *Rules) { r.RetryKeepsFloor = true }),
+	module.Bug("leader-reorders-batch", "a leader proposes the commands of a call separately", "",
+		"The second command of a batch is proposed first.",
+		"sessions-stream", "Ordered", 4, func(r *Rules) { r.LeaderReordersBatch = true }),
 	module.Bug("read-skips-wait", "a follower reads before it has applied up to the read index", "Ongaro 2014, 6.4",
 		"The follower gets the index and answers from its older state.",
 		"sessions-reads", "FreshRead", 6, func(r *Rules) { r.ReadSkipsWait = true }),

@@ -17,6 +17,7 @@ const (
 	Deduplicated
 	Renewed
 	ReadServed
+	Ordered
 )
 
 // Properties lists the safety properties, followed by the reachability properties.
@@ -28,6 +29,7 @@ var Properties = []contract.Property{
 	{Name: "Deduplicated", Kind: contract.Sometimes, Doc: "a retry gets the result of an earlier attempt"},
 	{Name: "Renewed", Kind: contract.Sometimes, Doc: "a command is executed in the client's second session"},
 	{Name: "ReadServed", Kind: contract.Sometimes, Doc: "the follower serves a read"},
+	{Name: "Ordered", Kind: contract.Always, Added: true, Subject: "Commit", Doc: "no command of a stream is executed after a later one"},
 }
 
 const (
@@ -58,10 +60,16 @@ type Model struct {
 	Sends, Evictions, Reads uint8
 	// Restarts bounds the restarts of the follower. If it is not 0, the follower's machine is on disk.
 	Restarts uint8
+	// Stream makes the commands those of one stream, which must keep their order.
+	Stream bool
 }
 
 func (m *Model) constants() string {
-	return fmt.Sprintf("sends %d, evictions %d, reads %d, restarts %d", m.Sends, m.Evictions, m.Reads, m.Restarts)
+	text := fmt.Sprintf("sends %d, evictions %d, reads %d, restarts %d", m.Sends, m.Evictions, m.Reads, m.Restarts)
+	if m.Stream {
+		text += ", stream"
+	}
+	return text
 }
 
 type machine struct {
@@ -102,13 +110,17 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), _ func(contract
 		step(leader, actionEvict, 0, true)
 	}
 	for i, c := range s.Commands {
-		step(follower, actionSend, i, rules.send(&t, i, m.model.Sends))
+		if m.model.Stream {
+			step(follower, actionSend, i, rules.sendBatch(&t, i, m.model.Sends))
+		} else {
+			step(follower, actionSend, i, rules.send(&t, i, m.model.Sends))
+		}
 		t.Commands[i].Phase, t.Commands[i].Waiting = Abandoned, 0
 		step(follower, actionAbandon, i, c.Phase == Pending)
 		for attempt, record := range c.InFlight {
 			awaited := int(c.Waiting) == attempt+1
 			for responds := range 2 {
-				if record.Seq == 0 || responds == 1 && !awaited {
+				if record.Seq == 0 || responds == 1 && !awaited || m.model.Stream && rules.followsInBatch(s, i, attempt) {
 					continue
 				}
 				t.Commands[i].InFlight[attempt] = Record{}
@@ -117,6 +129,7 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), _ func(contract
 					rules.respond(&t, &t.Commands[i], o)
 				}
 				violated = NoLiveRefusal.If(o == stale && c.Phase == Pending)
+				violated |= Ordered.If(m.model.Stream && o == executed && i == 0 && s.Leader.Runs[1] > 0)
 				reached = Deduplicated.If(o == duplicate && responds == 1) | Renewed.If(o == executed && record.Session == 2)
 				step(leader, actionCommit, i|attempt<<2|responds<<4, true)
 			}
