@@ -32,6 +32,9 @@ type Config struct {
 	SecondCopyDir string
 	// Repaired keeps the mark of a repair in the first version of that file, since a crash may precede the first event.
 	Repaired bool
+	// WillLoad promises that the caller loads the latest snapshot, and repairs it if its checksums then fail. Open need not
+	// read all of it as well.
+	WillLoad bool
 	// CheckEnd, if not nil, is called with the end of the log and its torn tail, before Open changes anything.
 	CheckEnd func(log.Recovered) error
 }
@@ -134,7 +137,7 @@ func Open(fsys fs.FS, dir string, cfg Config) (*Driver, error) {
 		return nil, err
 	}
 	l, recovered, err := log.OpenChecked(fsys, dir, cfg.Log, func(l *log.Log) error {
-		err := errors.Join(checkLog(l), checkRecovery(fsys, dir, l, int64(committed)))
+		err := errors.Join(checkLog(l), checkRecovery(fsys, dir, l, int64(committed), cfg.WillLoad))
 		if err == nil && cfg.CheckEnd != nil {
 			err = cfg.CheckEnd(l.Tail())
 		}

@@ -26,7 +26,7 @@ func Check(fsys fs.FS, dir string, cfg log.Config) (tail log.Recovered, err erro
 	}
 	_, _, err = log.OpenChecked(fsys, dir, cfg, func(l *log.Log) error {
 		tail = l.Tail()
-		return cmp.Or(checkLog(l), checkRecovery(fsys, dir, l, int64(committed)), checkOlder(fsys, dir), errRead)
+		return cmp.Or(checkLog(l), checkRecovery(fsys, dir, l, int64(committed), false), checkOlder(fsys, dir), errRead)
 	})
 	if errors.Is(err, errRead) {
 		err = nil
@@ -44,8 +44,8 @@ func checkOlder(fsys fs.FS, dir string) error {
 }
 
 // checkRecovery returns an error if recovery would discard committed records, or rely on a damaged
-// snapshot. It runs before anything is changed. l is the log without its torn tail.
-func checkRecovery(fsys fs.FS, dir string, l *log.Log, committed int64) error {
+// snapshot. It runs before anything is changed. l is the log without its torn tail. willLoad is that of [Config].
+func checkRecovery(fsys fs.FS, dir string, l *log.Log, committed int64, willLoad bool) error {
 	ids, err := snapshot.List(fsys, dir)
 	if err != nil {
 		return err
@@ -76,6 +76,10 @@ func checkRecovery(fsys fs.FS, dir string, l *log.Log, committed int64) error {
 		if err := verify(fsys, dir, first); err != nil {
 			return err
 		}
+	}
+	replacesRecords := !contains(l, latest) && latest.End != start || start > 0 && first.End > start
+	if willLoad && latest.End > 0 && !replacesRecords {
+		return nil
 	}
 	return verify(fsys, dir, latest)
 }

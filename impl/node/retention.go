@@ -112,6 +112,9 @@ func (n *Node) retain() (catchup.Decision, error) {
 		bytes := snapshot.Retention{MaxBytes: n.cfg.Retention.MaxBytes, MaxMs: -1}
 		due, ok = bytes.Keep(append([]snapshot.Stored{{}}, all...), l.Segments(), 0)
 	}
+	if latest := len(all) - 1; ok && due == ids[latest] && n.keepsLogBehind(all[latest]) {
+		due, ok = ids[max(latest-1, 0)], latest > 0 && ids[latest-1].End > l.StartOffset()
+	}
 	if !ok {
 		return stays, nil
 	}
@@ -127,6 +130,26 @@ func (n *Node) retain() (catchup.Decision, error) {
 			"If this repeats, its link or disk is slower than the writes", "node", int(n.cfg.ID), "replica", int(id), "budgetBytes", budget)
 	}
 	return d, nil
+}
+
+// keepBehind is how long a node with [Config].ScaleSnapshots may keep the log behind a large snapshot.
+const keepBehind = time.Hour
+
+// keepsLogBehind reports whether the log should not yet start at the latest snapshot. A large one takes up the retention by
+// itself, so that a replica which has missed a few records would have to fetch all of it.
+func (n *Node) keepsLogBehind(latest snapshot.Stored) bool {
+	half := n.cfg.Retention.MaxBytes / 2
+	isRecent := time.Since(time.UnixMilli(latest.LastTimestamp)) < keepBehind
+	if !n.cfg.ScaleSnapshots || !n.cfg.boundsBytes() || latest.Size <= half || !isRecent {
+		return false
+	}
+	var after int64
+	for _, s := range n.storage.Log().Segments() {
+		if s.Base >= latest.ID.End {
+			after += s.Size
+		}
+	}
+	return after < half
 }
 
 // appliedSnapshots returns the stored snapshots whose records the machine has applied, oldest first. Unapplied

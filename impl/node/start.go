@@ -129,7 +129,7 @@ func (n *Node) open() (err error) {
 	n.coreCfg = n.cfg.core(n.incarnation)
 	n.storage, err = driver.Open(fsys, n.logDir(), driver.Config{
 		Core: n.coreCfg, Log: n.cfg.Log, QuorumState: n.cfg.quorumState(), Incarnation: n.incarnation,
-		SecondCopy: true, SecondCopyDir: n.cfg.Dir, Repaired: last.Repaired,
+		SecondCopy: true, SecondCopyDir: n.cfg.Dir, Repaired: last.Repaired, WillLoad: n.cfg.Repair,
 		CheckEnd: func(tail log.Recovered) error { return n.beginIncarnation(last, tail) },
 	})
 	if err != nil {
