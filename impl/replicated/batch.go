@@ -1,10 +1,6 @@
 package replicated
 
-import (
-	"time"
-
-	"github.com/quorate/quorate/impl/node"
-)
+import "github.com/quorate/quorate/impl/node"
 
 // BatchMachine is a [DiskMachine] that applies several commands in one transaction. That helps if transactions are
 // costly and many commands are pending.
@@ -15,6 +11,14 @@ type BatchMachine interface {
 	ApplyBatch(indexes []int64, commands [][]byte) (results [][]byte, err error)
 }
 
+// ConcurrentMachine is a machine of any kind whose Query may run while it applies commands, for example on a snapshot of its
+// database. Slow queries then do not delay commands. A query must see all commands that have returned, and no part of another.
+type ConcurrentMachine interface {
+	StateMachine
+	// QueriesRunBesideApply only marks the machine, and is never called.
+	QueriesRunBesideApply()
+}
+
 // groupMachine implements [node.GroupApplier] for a BatchMachine.
 type groupMachine struct {
 	machine
@@ -23,16 +27,13 @@ type groupMachine struct {
 
 func (m groupMachine) ApplyGroup(batches []node.Batch) error {
 	<-m.n.started
-	began, before := time.Now(), m.n.machine.Executed()
-	pending := m.n.machine.NewBatch()
-	for _, b := range batches {
-		if err := m.each(b, pending.Add); err != nil {
-			return err
+	return m.metered(func() error {
+		pending := m.n.machine.NewBatch()
+		for _, b := range batches {
+			if err := m.each(b, pending.Add); err != nil {
+				return err
+			}
 		}
-	}
-	if err := pending.Execute(m.user.ApplyBatch); err != nil {
-		return err
-	}
-	m.n.meter.Add(m.n.machine.Executed()-before, time.Since(began))
-	return nil
+		return pending.Execute(m.user.ApplyBatch)
+	})
 }

@@ -1,7 +1,6 @@
 package replicated
 
 import (
-	"bytes"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -17,7 +16,13 @@ import (
 // Apply executes a command on the cluster, and returns the result of [StateMachine].Apply. It retries after lost
 // messages and leader changes, but the command is executed at most once. While the machine is overloaded, Apply
 // waits before it proposes the command. If ctx ends during that time, the command is never executed.
+//
+// The command follows those that are pending in [Node.Submit]. Once Apply has returned, [Node.QueryStale] includes it.
 func (n *Node) Apply(ctx context.Context, command []byte) (result []byte, err error) {
+	if n.stream.isBusy() && checkSize(command) == nil {
+		n.count(command)
+		return n.stream.add(ctx, command).Result()
+	}
 	ticket, err := n.enter(ctx, command)
 	if err != nil {
 		return nil, err
@@ -35,40 +40,6 @@ func (n *Node) Apply(ctx context.Context, command []byte) (result []byte, err er
 			return result, err
 		}
 	}
-}
-
-// Future is the pending result of [Node.Submit].
-type Future struct {
-	done   chan struct{}
-	result []byte
-	err    error
-}
-
-// Done is closed when the result is available.
-func (f *Future) Done() <-chan struct{} { return f.done }
-
-// Result waits for the command and returns the same values as [Node.Apply].
-func (f *Future) Result() ([]byte, error) {
-	<-f.done
-	return f.result, f.err
-}
-
-// Submit is [Node.Apply] without blocking. Commands that are pending together may be executed in any
-// order. The future fails at once with ErrBusy if 10,000 commands or 32 MiB are pending, or if the machine would need
-// more than five seconds for them, or more than half of the time until ctx ends.
-func (n *Node) Submit(ctx context.Context, command []byte) *Future {
-	f := &Future{done: make(chan struct{})}
-	if f.err = n.reserve(ctx, command); f.err != nil {
-		close(f.done)
-		return f
-	}
-	command = bytes.Clone(command)
-	go func() {
-		f.result, f.err = n.Apply(ctx, command)
-		n.unreserve(command)
-		close(f.done)
-	}()
-	return f
 }
 
 // Session identifies a client, so that every node recognizes its retries, even after restarts. It is safe to use in
@@ -113,16 +84,18 @@ var recordBuffers = sync.Pool{New: func() any { return new([]byte) }}
 func (n *Node) execute(ctx context.Context, h session.Header, command []byte) ([]byte, error) {
 	record := recordBuffers.Get().(*[]byte)
 	*record = session.AppendCommandRecord((*record)[:0], h, command)
-	result, err := n.do(ctx, message{kindCommand, *record})
-	if err == nil { // after an error, the record may still be in a queue
-		recordBuffers.Put(record)
+	response, err := n.doForResponse(ctx, message{kind: kindCommand, body: *record})
+	if err != nil { // the record may still be in a queue
+		return nil, err
 	}
-	return result, err
+	recordBuffers.Put(record)
+	n.awaitOwn(ctx, response.applied)
+	return response.body, nil
 }
 
 func (n *Node) openSession(ctx context.Context) (session.ID, error) {
 	nonce := rand.Uint64()
-	offset, err := n.doForOffset(ctx, message{kindOpen, binary.BigEndian.AppendUint64(nil, nonce)})
+	offset, err := n.doForOffset(ctx, message{kind: kindOpen, body: binary.BigEndian.AppendUint64(nil, nonce)})
 	return session.ID{Offset: offset, Nonce: nonce}, err
 }
 

@@ -19,11 +19,16 @@ const (
 
 // do sends a request to the leader, and retries until it gets a final response.
 func (n *Node) do(ctx context.Context, q message) ([]byte, error) {
+	r, err := n.doForResponse(ctx, q)
+	return r.body, err
+}
+
+func (n *Node) doForResponse(ctx context.Context, q message) (message, error) {
 	var last message
 	unknown := false
-	fail := func(cause error, reason string) ([]byte, error) {
+	fail := func(cause error, reason string) (message, error) {
 		// Callers see no effect of a read or of an unused session.
-		return nil, &node.OpError{Cause: cause, Reason: reason, Unknown: unknown && q.kind != kindRead && q.kind != kindOpen, Leader: n.node.Leader()}
+		return message{}, &node.OpError{Cause: cause, Reason: reason, Unknown: unknown && q.kind != kindRead && q.kind != kindOpen, Leader: n.node.Leader()}
 	}
 	for wait := minBackoff; ctx.Err() == nil; wait = min(2*wait, maxBackoff) {
 		leadership := n.currentLeadership()
@@ -36,23 +41,16 @@ func (n *Node) do(ctx context.Context, q message) ([]byte, error) {
 		default:
 			r = n.forward(ctx, q)
 		}
+		unknown = unknown || r.mayHaveEffect()
 		switch r.kind {
 		case kindOK:
-			return r.body, nil
+			return r, nil
 		case kindRetry, kindUnknown:
-			if unknown = unknown || r.kind == kindUnknown; ctx.Err() == nil {
+			if ctx.Err() == nil {
 				last = r
 			}
-		case kindExpired, kindForgotten:
-			unknown = unknown || r.kind == kindForgotten
-			return fail(ErrSession, string(r.body))
-		case kindNoMajority:
-			return fail(ErrNoMajority, string(r.body))
-		case kindOversized:
-			unknown = true
-			return fail(ErrTooLarge, string(r.body))
 		default:
-			return fail(errors.New(string(r.body)), "")
+			return fail(r.failure())
 		}
 		select {
 		case <-time.After(wait):
@@ -80,7 +78,7 @@ func (n *Node) doForOffset(ctx context.Context, q message) (int64, error) {
 // forward sends a request to the leader, together with others. Reads have their own calls, since a response waits for
 // all requests of its call.
 func (n *Node) forward(ctx context.Context, q message) message {
-	if s := n.node.State(); s.Leader == core.NoReplica || s.Role == core.Resigned {
+	if !knowsLeader(n.node.State()) {
 		return failure(kindRetry, "there is no leader")
 	}
 	if q.kind == kindRead {
@@ -89,20 +87,34 @@ func (n *Node) forward(ctx context.Context, q message) message {
 	return n.writes.do(ctx, q)
 }
 
-// callWithCost is call for a forwarder. It also asks for the cost of a command.
+func knowsLeader(s node.State) bool { return s.Leader != core.NoReplica && s.Role != core.Resigned }
+
+// callWithCost is call for commands. It also asks for the cost of a command, and how far the leader has applied its log.
 func (n *Node) callWithCost(requests []message) []message {
 	leadership := n.currentLeadership()
 	responses := n.call(leadership, append(requests, message{kind: kindCost}))
-	if r := responses[len(requests)]; r.kind == kindOK && leadership.Err() == nil { // an older version refuses it
-		cost, _ := binary.Varint(r.body)
-		n.leaderCost.Store(max(0, cost))
+	responses, last := responses[:len(requests)], responses[len(requests)]
+	var applied int64
+	if cost, size := binary.Varint(last.body); last.kind == kindOK && size > 0 { // an older version refuses it
+		if applied, _ = binary.Varint(last.body[size:]); leadership.Err() == nil {
+			n.leaderCost.Store(max(0, cost))
+		}
 	}
-	return responses[:len(requests)]
+	isOK := func(r message) bool { return r.kind == kindOK }
+	if applied == 0 && slices.ContainsFunc(responses, isOK) { // an older version does not tell, but a read index is no lower
+		if index := n.call(leadership, []message{{kind: kindRead}})[0]; index.kind == kindOK {
+			applied, _ = binary.Varint(index.body)
+		}
+	}
+	for i := range responses {
+		responses[i].applied = applied
+	}
+	return responses
 }
 
 // call sends requests to the leader, and returns a response for each.
 func (n *Node) call(ctx context.Context, requests []message) []message {
-	body, err := n.node.CallLeader(ctx, encode(append([]message{{kindCluster, []byte(n.cfg.ClusterID)}}, requests...)))
+	body, err := n.node.CallLeader(ctx, encode(append([]message{{kind: kindCluster, body: []byte(n.cfg.ClusterID)}}, requests...)))
 	responses, failed := decode(body), failure(kindUnknown, "the leader's response is malformed")
 	switch {
 	case err == nil && len(responses) == len(requests):
@@ -117,7 +129,7 @@ func (n *Node) call(ctx context.Context, requests []message) []message {
 
 // callNode sends a request to any node, on a new connection.
 func (n *Node) callNode(ctx context.Context, addr string, q message) (message, error) {
-	body, err := node.Call(ctx, n.cfg, addr, encode([]message{{kindCluster, []byte(n.cfg.ClusterID)}, q}))
+	body, err := node.Call(ctx, n.cfg, addr, encode([]message{{kind: kindCluster, body: []byte(n.cfg.ClusterID)}, q}))
 	if responses := decode(body); err == nil && len(responses) == 1 {
 		return responses[0], nil
 	}

@@ -11,11 +11,20 @@ type machine struct{ n *Node }
 
 func (m machine) Apply(b node.Batch) error {
 	<-m.n.started
-	began, before := time.Now(), m.n.machine.Executed()
-	if err := m.each(b, m.n.machine.Apply); err != nil {
+	return m.metered(func() error { return m.each(b, m.n.machine.Apply) })
+}
+
+// metered calls apply, and measures the cost of its commands. Their wait for queries does not grow with their number.
+func (m machine) metered(apply func() error) error {
+	user := m.n.machine
+	began, before, waited := time.Now(), user.Executed(), user.Waited()
+	if err := apply(); err != nil {
 		return err
 	}
-	m.n.meter.Add(m.n.machine.Executed()-before, time.Since(began))
+	m.n.meter.Add(user.Executed()-before, time.Since(began)-(user.Waited()-waited))
+	if int64(m.n.node.State().HighWatermark) <= m.n.appliedTo {
+		user.Idle()
+	}
 	return nil
 }
 

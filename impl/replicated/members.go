@@ -137,7 +137,7 @@ type change struct {
 
 func (n *Node) change(ctx context.Context, k kind, c change) error {
 	body, _ := json.Marshal(c) // strings and numbers cannot fail
-	_, err := n.do(ctx, message{k, body})
+	_, err := n.do(ctx, message{kind: k, body: body})
 	return err
 }
 

@@ -2,6 +2,7 @@ package replicated
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 )
 
@@ -10,6 +11,8 @@ import (
 type message struct {
 	kind kind
 	body []byte
+	// applied is an offset that the leader's machine had reached with a forwarded command, or 0. It is not encoded.
+	applied int64
 }
 
 type kind byte
@@ -24,7 +27,7 @@ const (
 	kindRemove                   // a change
 	kindTransfer                 // a change
 	kindProgress                 // for any node; the response is its progress, in JSON
-	kindCost                     // the response is the cost of a command in nanoseconds, after the others in the call
+	kindCost                     // the response is the cost of a command in nanoseconds, and the applied offset, after the others in the call
 	kindTrip                     // kindRead, but never batched with commands
 	kindApplied                  // kindRead that waits for the leader's machine
 	kindExport                   // served only by version 9e644c3d; an exportRequest in JSON, whose response is a chunk
@@ -43,7 +46,27 @@ const (
 )
 
 func failure(k kind, format string, args ...any) message {
-	return message{k, fmt.Appendf(nil, format, args...)}
+	return message{kind: k, body: fmt.Appendf(nil, format, args...)}
+}
+
+// mayHaveEffect reports whether a response leaves it possible that its request has had an effect.
+func (r message) mayHaveEffect() bool {
+	return r.kind == kindOK || r.kind == kindUnknown || r.kind == kindForgotten || r.kind == kindOversized
+}
+
+// failure returns the error of a final response other than kindOK.
+func (r message) failure() (cause error, reason string) {
+	switch r.kind {
+	case kindExpired, kindForgotten:
+		cause = ErrSession
+	case kindNoMajority:
+		cause = ErrNoMajority
+	case kindOversized:
+		cause = ErrTooLarge
+	default:
+		return errors.New(string(r.body)), ""
+	}
+	return cause, string(r.body)
 }
 
 func encode(messages []message) []byte {
@@ -66,7 +89,7 @@ func decode(b []byte) (messages []message) {
 			return nil
 		}
 		end := 1 + n + int(size)
-		messages, b = append(messages, message{kind(b[0]), b[1+n : end : end]}), b[end:]
+		messages, b = append(messages, message{kind: kind(b[0]), body: b[1+n : end : end]}), b[end:]
 	}
 	return messages
 }

@@ -9,7 +9,7 @@ import (
 )
 
 func FuzzDecode(f *testing.F) {
-	f.Add(encode([]message{{kindCluster, []byte("id")}, {kindRead, nil}}))
+	f.Add(encode([]message{{kind: kindCluster, body: []byte("id")}, {kind: kindRead, body: nil}}))
 	f.Add([]byte{1, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1})
 	f.Add([]byte{1})
 	f.Fuzz(func(t *testing.T, b []byte) {

@@ -46,6 +46,7 @@ type Node struct {
 	session  ownSession
 	reads    forwarder
 	writes   forwarder
+	stream   stream
 	done     chan struct{}
 
 	window                    *flow.Window
@@ -58,6 +59,8 @@ type Node struct {
 	replayTo int64
 	source   source
 	replayed atomic.Bool
+	// It also waits until the machine has reached acknowledged, the end of the commands whose results it has lagged behind.
+	acknowledged atomic.Int64
 
 	appliedTo         int64 // the end of the last batch or snapshot that the machine was given; only its goroutine uses it
 	checkpoints       checkpoints

@@ -65,7 +65,7 @@ func (n *Node) pull(ctx context.Context, addr string, q exportRequest) error {
 		body, _ := json.Marshal(q) // numbers cannot fail
 		for failures := 0; failures < chunkAttempts && ctx.Err() == nil; {
 			var r message
-			switch r, err = n.callNode(ctx, addr, message{kindExport, body}); {
+			switch r, err = n.callNode(ctx, addr, message{kind: kindExport, body: body}); {
 			case err != nil:
 				failures++
 			case r.kind == kindOK:

@@ -20,7 +20,7 @@ func (n *Node) StartAsOldLeader(state []byte) (*node.Node, error) {
 		if len(requests) != 2 || requests[1].kind != kindExport || json.Unmarshal(requests[1].body, &q) != nil {
 			return nil
 		}
-		return encode([]message{{kindOK, chunks[q.Chunk]}})
+		return encode([]message{{kind: kindOK, body: chunks[q.Chunk]}})
 	}
 	return node.Start(cfg)
 }

@@ -78,7 +78,7 @@ func (n *Node) reserve(ctx context.Context, command []byte) error {
 	if err := checkSize(command); err != nil {
 		return err
 	}
-	count, size := n.submitted.Add(1), n.submittedBytes.Add(int64(len(command)))
+	count, size := n.count(command)
 	lag, patience := time.Duration(count)*n.cost(), maxSubmittedLag
 	if deadline, ok := ctx.Deadline(); ok {
 		patience = min(patience, time.Until(deadline)/2)
@@ -88,6 +88,11 @@ func (n *Node) reserve(ctx context.Context, command []byte) error {
 	}
 	n.unreserve(command)
 	return ErrBusy
+}
+
+// count counts a command as pending in the stream, and returns the totals.
+func (n *Node) count(command []byte) (commands, bytes int64) {
+	return n.submitted.Add(1), n.submittedBytes.Add(int64(len(command)))
 }
 
 func (n *Node) unreserve(command []byte) {

@@ -46,33 +46,53 @@ func (n *Node) Query(ctx context.Context, query []byte) ([]byte, error) {
 	}
 }
 
-// QueryStale answers a query from this node's machine, even without a leader. The answer may be arbitrarily stale.
-// After a restart it includes the commands that the node knew to be committed, which after a crash may lack
+// QueryStale answers a query from this node's machine, even without a leader. The answer may be arbitrarily stale,
+// but includes every command whose result this node has returned. After a restart it includes the commands that the node knew to be committed, which after a crash may lack
 // those of the last second.
 //
 // It waits for no other node, but up to a fetch timeout for a machine that is busy or replays the log. Then it
 // fails with ErrBusy.
 func (n *Node) QueryStale(query []byte) ([]byte, error) {
-	if n.replayed.Load() {
+	acknowledged := n.acknowledged.Load()
+	if n.replayed.Load() && acknowledged == 0 {
 		if view, ok := n.machine.TryView(); ok {
 			return answerQuery(view, query)
 		}
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), n.stallTimeout())
 	defer cancel()
-	if !n.replayed.Load() {
-		if err := n.node.WaitApplied(ctx, n.replayTo); err == ErrStopped {
+	if needed := max(n.replayTo, acknowledged); !n.replayed.Load() || acknowledged > 0 {
+		if err := n.node.WaitApplied(ctx, needed); err == ErrStopped {
 			return nil, err
 		} else if err != nil {
-			return nil, n.withTrouble(fmt.Errorf("%w: the state machine has applied the log only up to offset %d of %d", ErrBusy, n.node.State().Applied, n.replayTo))
+			return nil, n.withTrouble(fmt.Errorf("%w: the state machine has applied the log only up to offset %d of %d", ErrBusy, n.node.State().Applied, needed))
 		}
 		n.replayed.Store(true)
+		n.acknowledged.CompareAndSwap(acknowledged, 0)
 	}
 	view, err := n.machine.View(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("%w: the state machine has not returned from %s", ErrBusy, cmp.Or(n.machine.Call(), "a call"))
 	}
 	return answerQuery(view, query)
+}
+
+// awaitOwn waits until this node's machine has the commands that the leader's had at an offset. If the machine is stalled or
+// ctx ends, their results are returned anyway, and QueryStale waits instead.
+func (n *Node) awaitOwn(ctx context.Context, offset int64) {
+	if offset == 0 || n.node.State().Applied >= offset {
+		return
+	}
+	if isKnownToLag := n.stall.Load() != nil || n.acknowledged.Load() > n.node.State().Applied; !isKnownToLag {
+		ctx, cancel := context.WithTimeout(ctx, n.stallTimeout()/4)
+		defer cancel()
+		if n.node.WaitApplied(ctx, offset) == nil {
+			return
+		}
+	}
+	for old := n.acknowledged.Load(); old < offset && !n.acknowledged.CompareAndSwap(old, offset); {
+		old = n.acknowledged.Load()
+	}
 }
 
 func answerQuery(view session.View, query []byte) ([]byte, error) {

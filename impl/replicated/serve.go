@@ -42,7 +42,8 @@ func (n *Node) onCall(ctx context.Context, call []byte) []byte {
 	size := 0
 	for i, r := range responses {
 		if requests[i].kind == kindCost {
-			responses[i] = message{kindOK, binary.AppendVarint(nil, int64(n.meter.Cost()))}
+			cost := binary.AppendVarint(nil, int64(n.meter.Cost()))
+			responses[i] = message{kind: kindOK, body: binary.AppendVarint(cost, n.node.State().Applied)}
 		} else if size += len(r.body); size > maxResponseBytes {
 			responses[i] = failure(kindUnknown, "the results did not fit into one response")
 		}
@@ -67,10 +68,8 @@ func (n *Node) serveAll(ctx context.Context, requests []message) []message {
 			serving.Go(func() { responses[i] = n.serve(ctx, q) })
 		}
 	}
-	if len(commands) > 0 && !n.serveTogether(ctx, requests, commands, responses) {
-		for _, i := range commands {
-			serving.Go(func() { responses[i] = n.serve(ctx, requests[i]) })
-		}
+	if len(commands) > 0 {
+		n.serveInOrder(ctx, requests, commands, responses)
 	}
 	if len(reads) > 0 { // only an older follower sends them with commands
 		index := n.serve(ctx, message{kind: kindRead})
@@ -82,19 +81,32 @@ func (n *Node) serveAll(ctx context.Context, requests []message) []message {
 	return responses
 }
 
-// serveTogether proposes the commands at some indexes in one batch, and sets their responses. It returns false if it has
-// proposed nothing, because they exceed a batch or the machine is behind.
-func (n *Node) serveTogether(ctx context.Context, requests []message, indexes []int, responses []message) bool {
+// serveInOrder proposes the commands at some indexes in their order, in as few batches as possible, and sets their responses.
+// It proposes none after one that must be retried.
+func (n *Node) serveInOrder(ctx context.Context, requests []message, indexes []int, responses []message) {
+	refuse := func(indexes []int, why string) {
+		refusal := failure(kindRetry, "%s", why)
+		for _, i := range indexes {
+			responses[i] = refusal
+		}
+	}
 	if n.overloaded() {
-		return false
+		refuse(indexes, "the leader's state machine is behind")
+		return
 	}
 	records := make([][]byte, len(indexes))
 	for k, i := range indexes {
 		records[k] = requests[i].body
 	}
 	base, _, err := n.node.Propose(ctx, records)
-	if errors.Is(err, node.ErrTooLarge) {
-		return false
+	if half := len(indexes) / 2; errors.Is(err, node.ErrTooLarge) && half > 0 {
+		n.serveInOrder(ctx, requests, indexes[:half], responses)
+		if last := responses[indexes[half-1]]; last.kind == kindRetry || last.kind == kindUnknown {
+			refuse(indexes[half:], "an earlier command must be retried")
+		} else {
+			n.serveInOrder(ctx, requests, indexes[half:], responses)
+		}
+		return
 	}
 	for k, i := range indexes {
 		if err != nil {
@@ -104,7 +116,6 @@ func (n *Node) serveTogether(ctx context.Context, requests []message, indexes []
 		h, _, _ := session.ParseCommand(records[k])
 		responses[i] = n.resultOf(h, base+int64(k))
 	}
-	return true
 }
 
 func isCommand(record []byte) bool {
@@ -136,7 +147,7 @@ func (n *Node) serve(ctx context.Context, q message) message {
 		return n.serveChange(ctx, q.kind, c)
 	case kindProgress:
 		body, _ := json.Marshal(n.progress()) // strings and numbers cannot fail
-		return message{kindOK, body}
+		return message{kind: kindOK, body: body}
 	default:
 		return failure(kindRefused, "the leader does not support request %d: upgrade it", q.kind)
 	}
@@ -162,7 +173,7 @@ func (n *Node) serveCommand(ctx context.Context, record []byte) message {
 func (n *Node) resultOf(h session.Header, offset int64) message {
 	switch result, outcome := n.machine.Result(h, offset); outcome {
 	case session.Executed:
-		return message{kindOK, result}
+		return message{kind: kindOK, body: result}
 	case session.Oversized:
 		return failure(kindOversized, "the command was executed, but its result is too large to return")
 	case session.Stale:
@@ -178,7 +189,7 @@ func response(body []byte, err error) message {
 	var op *node.OpError
 	switch {
 	case err == nil:
-		return message{kindOK, body}
+		return message{kind: kindOK, body: body}
 	case !errors.As(err, &op):
 		return failure(kindUnknown, "%v", err)
 	case op.Unknown:

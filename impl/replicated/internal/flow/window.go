@@ -87,6 +87,16 @@ func (w *Window) Enter(ctx context.Context, size int) (Ticket, error) {
 	return Ticket{}, ctx.Err()
 }
 
+// TryEnter is Enter without waiting.
+func (w *Window) TryEnter(size int) (_ Ticket, ok bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if ok = w.waiting.Len()+w.late.Len() == 0 && w.fits(size); ok {
+		w.commands, w.bytes = w.commands+1, w.bytes+size
+	}
+	return Ticket{size: size}, ok
+}
+
 // Leave frees a command's place, once the machine has no more work with it. cost is the time that the leader's
 // machine takes per command, or 0 if that is unknown.
 func (w *Window) Leave(t Ticket, cost time.Duration) {

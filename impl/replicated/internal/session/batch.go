@@ -51,21 +51,23 @@ func (b *Batch) Execute(apply func(indexes []int64, commands [][]byte) ([][]byte
 		return nil
 	}
 	m, last := b.m, b.indexes[len(b.indexes)-1]
-	m.guard.lock(inApply)
-	defer m.guard.unlock()
-	m.broken = true // stays set if the call panics or fails
-	if err := m.checkReplayed(); err != nil {
-		return err
-	}
-	results, err := apply(b.indexes, b.commands)
+	var results [][]byte
+	err := m.update(func() (err error) {
+		if err := m.checkReplayed(); err != nil {
+			return err
+		}
+		if results, err = apply(b.indexes, b.commands); err != nil {
+			return err
+		}
+		if len(results) != len(b.commands) {
+			return fmt.Errorf("ApplyBatch returned %d results for %d commands", len(results), len(b.commands))
+		}
+		m.index.Store(last)
+		return nil
+	})
 	if err != nil {
 		return err
 	}
-	if len(results) != len(b.commands) {
-		return fmt.Errorf("ApplyBatch returned %d results for %d commands", len(results), len(b.commands))
-	}
-	m.broken = false
-	m.index.Store(last)
 	m.executed += len(results)
 
 	m.mu.Lock()

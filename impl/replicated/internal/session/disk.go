@@ -73,7 +73,7 @@ func (m *Machine) checkReplayed() error {
 func (m *Machine) Sync(keep int64) (index int64, err error) {
 	m.guard.lock(inSync)
 	defer m.guard.unlock()
-	if m.broken {
+	if m.broken.Load() {
 		return 0, errBroken
 	}
 	return m.Index(), m.disk.Sync(keep)
@@ -120,7 +120,7 @@ func (m *Machine) Complete(checkpoint func(yield func(record []byte) error) erro
 func (m *Machine) Export() (index int64, write func(io.Writer) error, err error) {
 	m.guard.lock(inSnapshot)
 	defer m.guard.unlock()
-	if m.broken {
+	if m.broken.Load() {
 		return 0, nil, errBroken
 	}
 	write, err = m.user.Snapshot()
@@ -132,14 +132,14 @@ func (m *Machine) Export() (index int64, write func(io.Writer) error, err error)
 func (m *Machine) Import(index int64, records func(yield func(data []byte) error) error) error {
 	m.guard.lock(inRestore)
 	defer m.guard.unlock()
-	m.broken = true
+	m.broken.Store(true)
 	err := m.restore(func(w io.Writer) error {
 		return records(func(data []byte) error { _, err := w.Write(data); return err })
 	})
 	if err == nil && m.Index() != index {
 		err = fmt.Errorf("the state machine has index %d after Restore, but had %d in Snapshot: the snapshot must include the index and the results", m.Index(), index)
 	}
-	m.broken = err != nil
+	m.broken.Store(err != nil)
 	return err
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 	"sync/atomic"
+	"time"
 )
 
 // guard is the lock of the wrapped machine. A query that waits for it can give up, so a stuck machine holds no
@@ -12,7 +13,17 @@ type guard struct {
 	turn chan struct{} // holds a token while an update has the lock or waits for it
 	rw   sync.RWMutex
 	call atomic.Int32
+
+	// A command that had to wait for queries leaves the lock to the next ones, until keepUntil. Otherwise each would wait again.
+	// resting is set between them, and whoever clears it has the lock. Only the holder uses keepUntil and waited.
+	resting   atomic.Bool
+	keepUntil time.Time
+	waited    time.Duration // for queries, in total
 }
+
+// minKeep is the least time for which commands may keep the lock. Beyond that they keep it as long as they have waited, so
+// that queries get half of the machine.
+const minKeep = time.Millisecond
 
 // The calls that an update may be in.
 const (
@@ -27,12 +38,54 @@ const (
 var callNames = [...]string{"", "Query", "Apply", "Snapshot", "Restore", "Sync"}
 
 func (g *guard) lock(call int32) {
-	g.turn <- struct{}{}
-	if !g.rw.TryLock() {
-		g.call.Store(inQuery)
-		g.rw.Lock()
+	if !g.resting.CompareAndSwap(true, false) {
+		g.acquire()
 	}
 	g.call.Store(call)
+}
+
+func (g *guard) acquire() {
+	g.turn <- struct{}{}
+	if g.keepUntil = (time.Time{}); g.rw.TryLock() {
+		return
+	}
+	g.call.Store(inQuery)
+	began := time.Now()
+	g.rw.Lock()
+	wait := time.Since(began)
+	g.keepUntil, g.waited = time.Now().Add(max(wait, minKeep)), g.waited+wait
+	time.AfterFunc(max(wait, minKeep), g.release)
+}
+
+// rest is unlock for a command that others may follow at once.
+func (g *guard) rest() {
+	until := g.keepUntil
+	if until.IsZero() {
+		g.unlock()
+		return
+	}
+	g.call.Store(inNothing)
+	g.resting.Store(true)
+	if !time.Now().Before(until) { // the timer may have found the lock in use
+		g.release()
+	}
+}
+
+// release unlocks a lock that is resting.
+func (g *guard) release() {
+	if g.resting.CompareAndSwap(true, false) {
+		g.unlock()
+	}
+}
+
+// lockBesideQueries is lock for a command that need not exclude queries. The result unlocks.
+func (g *guard) lockBesideQueries() (unlock func()) {
+	g.turn <- struct{}{}
+	g.call.Store(inApply)
+	return func() {
+		g.call.Store(inNothing)
+		<-g.turn
+	}
 }
 
 func (g *guard) unlock() {

@@ -15,6 +15,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 )
 
 // These limits are constants because they must be the same on all nodes.
@@ -24,6 +25,8 @@ const (
 	// MaxCommand and MaxResult are sizes in bytes.
 	MaxCommand = 4 << 20
 	MaxResult  = 4 << 20
+	// MaxHeader is the most that a record adds to its command.
+	MaxHeader = 1 + 4*binary.MaxVarintLen64
 )
 
 // User is the wrapped machine. See replicated.StateMachine.
@@ -60,7 +63,7 @@ func OpenRecord(nonce uint64) []byte { return binary.BigEndian.AppendUint64([]by
 
 // AppendCommandRecord appends the record of a command.
 func AppendCommandRecord(b []byte, h Header, command []byte) []byte {
-	b = append(slices.Grow(b, 1+4*binary.MaxVarintLen64+len(command)), commandRecord)
+	b = append(slices.Grow(b, MaxHeader+len(command)), commandRecord)
 	return append(appendNumbers(b, uint64(h.Offset), h.Nonce, h.Seq, h.Floor), command...)
 }
 
@@ -138,12 +141,15 @@ type Machine struct {
 	disk     Disk         // user, if it is on disk
 	index    atomic.Int64 // of disk; changed only with guard
 	executed int
-	broken   bool // an update of the wrapped machine failed partway; guarded by guard
+	broken   atomic.Bool // an update of the wrapped machine has failed partway
+	// besideQueries is set if the wrapped machine answers queries while it applies commands.
+	besideQueries bool
 }
 
 // New returns a machine without sessions.
 func New(user User) *Machine {
-	return &Machine{user: user, table: newTable(), guard: guard{turn: make(chan struct{}, 1)}}
+	_, besideQueries := user.(interface{ QueriesRunBesideApply() })
+	return &Machine{user: user, besideQueries: besideQueries, table: newTable(), guard: guard{turn: make(chan struct{}, 1)}}
 }
 
 // Apply applies a record.
@@ -165,18 +171,42 @@ func (m *Machine) Apply(offset int64, record []byte) error {
 
 // execute executes a command, and returns its Outcome byte followed by its result.
 func (m *Machine) execute(offset int64, command []byte) (result []byte, err error) {
-	m.guard.lock(inApply)
-	defer m.guard.unlock()
-	m.broken = true // stays set if the call panics or fails
-	if m.disk == nil {
+	err = m.update(func() (err error) {
+		if m.disk != nil {
+			result, err = m.applyOnDisk(offset, bytes.Clone(command))
+			return err
+		}
 		result = m.user.Apply(bytes.Clone(command))
 		m.executed++
-	} else if result, err = m.applyOnDisk(offset, bytes.Clone(command)); err != nil {
-		return nil, err
-	}
-	m.broken = false
-	return withOutcome(result), nil
+		return nil
+	})
+	return withOutcome(result), err
 }
+
+// update calls apply with the lock for commands. If that fails or panics, the machine is broken.
+func (m *Machine) update(apply func() error) error {
+	if m.besideQueries {
+		defer m.guard.lockBesideQueries()()
+	} else {
+		m.guard.lock(inApply)
+		defer m.guard.rest()
+	}
+	succeeded := false
+	defer func() {
+		if !succeeded {
+			m.broken.Store(true)
+		}
+	}()
+	err := apply()
+	succeeded = err == nil
+	return err
+}
+
+// Idle tells the machine that no further command is waiting, so that queries may run at once.
+func (m *Machine) Idle() { m.guard.release() }
+
+// Waited returns how long updates have waited for queries. It must not overlap with them.
+func (m *Machine) Waited() time.Duration { return m.guard.waited }
 
 var emptyResult = []byte{byte(Executed)}
 
@@ -276,7 +306,7 @@ func (m *Machine) TryView() (View, bool) { return View{m}, m.guard.rw.TryRLock()
 // Query queries the wrapped machine, and ends the view. ok is false if that machine has failed and its state is invalid.
 func (v View) Query(query []byte) (result []byte, ok bool) {
 	defer v.m.guard.rw.RUnlock()
-	if v.m.broken {
+	if v.m.broken.Load() {
 		return nil, false
 	}
 	return bytes.Clone(v.m.user.Query(query)), true

@@ -141,7 +141,8 @@ func (m *Machine) Load(records func(yield func(record []byte) error) error) erro
 	m.guard.lock(inRestore)
 	defer m.guard.unlock()
 	t := newTable()
-	m.broken, t.evicted = true, -1
+	m.broken.Store(true)
+	t.evicted = -1
 	err := m.restore(func(w io.Writer) error {
 		return records(func(record []byte) error {
 			if header, _ := ParseSnapshotHeader(record); header.OnDisk && m.disk == nil {
@@ -157,7 +158,7 @@ func (m *Machine) Load(records func(yield func(record []byte) error) error) erro
 	if err == nil {
 		err = m.useTable(t)
 	}
-	m.broken = err != nil
+	m.broken.Store(err != nil)
 	return err
 }
 

@@ -3,6 +3,7 @@ package embedded
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/quorate/quorate/impl/replicated"
 	"github.com/quorate/quorate/internal/simulation/simcluster"
@@ -23,10 +24,50 @@ type client struct {
 // rush performs an operation in a rush. Half of the clients send commands to one node.
 func (e *Program) rush(r simcluster.Random, n *simcluster.Node, number int) {
 	c := &client{Program: e, id: e.Clients + number, random: r, impatient: number%4 == 0}
-	if number%2 == 0 {
+	switch {
+	case number%8 == 2:
+		c.submitSeries(simcluster.Pick(r, n, c.node()))
+	case number%2 == 0:
 		c.applyWithoutRetry(n, e.ledger.begin(c.id, e.nextCommand(r)), r.OneIn(2)) // the ledger has the outcome
-	} else {
+	default:
 		c.operate()
+	}
+}
+
+// submitSeries submits a few commands from one goroutine, which must be executed in that order. Some are soon abandoned.
+func (c *client) submitSeries(n *simcluster.Node) {
+	var series []*operation
+	var patience []time.Duration
+	for range 2 + c.random.IntN(3) {
+		o := c.ledger.begin(c.id, c.nextCommand(c.random))
+		for _, earlier := range series {
+			earlier.later = append(earlier.later, o)
+		}
+		series, patience = append(series, o), append(patience, simcluster.Pick(c.random, c.c.Hardware.Flush, c.c.Unit, attemptUnits*c.c.Unit))
+	}
+	pause := c.random.UpTo(c.c.Hardware.Latency)
+	var futures []*replicated.Future
+	err := c.call(n, attemptUnits, func(ctx context.Context, r *replica) error {
+		for i, o := range series {
+			ctx, cancel := context.WithTimeout(ctx, patience[i])
+			defer cancel()
+			futures = append(futures, r.Submit(ctx, withNumber(int64(o.id), o.Input)))
+			time.Sleep(pause)
+		}
+		for _, f := range futures {
+			<-f.Done()
+		}
+		return nil
+	})
+	for i, o := range series {
+		outcome := err
+		if err == nil {
+			var result []byte
+			if result, outcome = futures[i].Result(); outcome == nil {
+				c.ledger.acknowledged(n.ID, o, result)
+			}
+		}
+		o.refused = outcome != nil && !errors.Is(outcome, replicated.ErrUnknown)
 	}
 }
 
@@ -97,6 +138,7 @@ func (c *client) attempt(n *simcluster.Node, o *operation, apply func(context.Co
 	switch {
 	case err == nil:
 		c.ledger.acknowledged(n.ID, o, result)
+		c.replicas[n].acknowledged = max(c.replicas[n].acknowledged, o.position)
 	case errors.Is(err, replicated.ErrTooLarge):
 		c.c.Failf("stuck", "the command %.200q has no result: %v", o.Input, err)
 	}
@@ -148,13 +190,13 @@ func (e *Program) query(n *simcluster.Node, input []byte) (position int64, resul
 	return position, result, nil
 }
 
-// queryStale makes a local read, which must not go back within one process.
+// queryStale makes a local read, which must not go back within one process, nor lack a command that it has acknowledged.
 func (e *Program) queryStale(n *simcluster.Node) {
 	r := e.open(n)
 	if r == nil {
 		return
 	}
-	seen := r.seen
+	seen := max(r.seen, r.acknowledged)
 	var result []byte
 	err := e.call(n, 0, func(context.Context, *replica) (err error) {
 		result, err = r.QueryStale(positionOnly)
@@ -164,6 +206,6 @@ func (e *Program) queryStale(n *simcluster.Node) {
 		return
 	}
 	if position, _ := splitNumber(result); position < seen {
-		e.c.Failf("lost", "node %d has answered QueryStale with %d commands, after a query with %d", n.ID, position, seen)
+		e.c.Failf("lost", "node %d has answered QueryStale with %d commands, after an answer with %d", n.ID, position, seen)
 	}
 }

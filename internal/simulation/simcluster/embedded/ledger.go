@@ -24,6 +24,8 @@ type operation struct {
 	called, returned time.Duration
 	// refused is set if every attempt has failed without ErrUnknown.
 	refused bool
+	// later has the commands that the same goroutine has submitted after this one.
+	later []*operation
 }
 
 type answer struct {
@@ -66,6 +68,8 @@ func (l *ledger) executed(position int64, id int, result []byte) {
 		l.c.Failf("diverged", "a machine has executed command %d at position %d, where the others have not", id, position)
 	case o.position >= 0:
 		l.c.Failf("repeated", "command %d was executed at positions %d and %d", id, o.position, position)
+	case slices.ContainsFunc(o.later, func(later *operation) bool { return later.position >= 0 }):
+		l.c.Failf("diverged", "command %d was executed after one that was submitted later", id)
 	default:
 		o.position, o.result, o.returned = position, bytes.Clone(result), l.c.Now()
 		l.order = append(l.order, o)

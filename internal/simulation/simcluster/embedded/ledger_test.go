@@ -37,6 +37,10 @@ func TestChecksFail(t *testing.T) {
 		"repeated: command 0 was executed at positions 1 and 2":    func(l *ledger) { l.executed(2, 0, nil) },
 		"lost: node 1 has acknowledged command 1":                  func(l *ledger) { l.acknowledged(1, l.operations[1], nil) },
 		"but node 1 gave its client":                               func(l *ledger) { l.acknowledged(1, l.operations[0], []byte("a")) },
+		"diverged: command 1 was executed after one that was submitted later": func(l *ledger) {
+			l.operations[1].later = l.operations[:1]
+			l.executed(2, 1, nil)
+		},
 		"although its error ruled that out": func(l *ledger) {
 			l.operations[0].refused = true
 			l.checkRefused()

@@ -80,6 +80,7 @@ type replica struct {
 	*replicated.Node // nil until Open has returned
 	machine          *machine
 	seen             int64 // the highest position that a query has returned
+	acknowledged     int64 // the highest position of a command whose result it has returned
 }
 
 // attemptUnits limits a call of a node, and openUnits its start.
