@@ -18,6 +18,7 @@ type abstraction struct {
 	rejoins          bool
 	before, after    *logic.Structure
 	epochs, offsets  *logic.Sort
+	numbers          *logic.Sort
 	logSort, batches *logic.Sort
 	msgSort          *logic.Sort
 	roles            [kraft.Down + 1]int
@@ -51,7 +52,8 @@ func newAbstraction(t *logic.Theory, m *kraft.Model) *abstraction {
 	a := &abstraction{
 		size: m.Size(), rejoins: m.Rejoins,
 		before: t.NewStructure(), after: t.NewStructure(), logs: []prefix{{voters: m.VoterSet()}}, kinds: map[string]int{},
-		epochs: t.Sort("Epoch"), offsets: t.Sort("Offset"), logSort: t.Sort("Log"), batches: t.Sort("Batch"), msgSort: t.Sort("Msg"),
+		epochs: t.Sort("Epoch"), offsets: t.Sort("Offset"), numbers: t.Sort("Number"),
+		logSort: t.Sort("Log"), batches: t.Sort("Batch"), msgSort: t.Sort("Msg"),
 	}
 	a.after.Sizes = a.before.Sizes
 	nodes := a.size
@@ -80,8 +82,13 @@ func newAbstraction(t *logic.Theory, m *kraft.Model) *abstraction {
 	return a
 }
 
-// offset maps an unknown offset to 0.
-func offset(o kraft.Offset) int { return int(max(o, 0)) }
+// offset maps an unknown offset to 0, and so it does [kraft.Beyond], for which the model has symbols of its own.
+func offset(o kraft.Offset) int {
+	if o == kraft.Beyond {
+		return 0
+	}
+	return int(max(o, 0))
+}
 
 func (a *abstraction) defineLogs(s *logic.Structure) {
 	s.Define("Log.end", func(x logic.Args) int { return a.logs[x[0]].end })
@@ -119,6 +126,8 @@ func (a *abstraction) defineMessages(s *logic.Structure) {
 		"divergingEnd":   func(m *message) int { return offset(m.DivergingEnd) },
 		"snapshotEnd":    func(m *message) int { return offset(m.Snapshot.End) },
 		"contents":       func(m *message) int { return m.contents },
+		"losses":         func(m *message) int { return int(m.Losses) },
+		"read":           func(m *message) int { return int(m.Read) },
 	} {
 		s.Define("Msg."+name, func(m logic.Args) int { return field(&a.messages[m[0]]) })
 	}
@@ -148,9 +157,32 @@ func (a *abstraction) defineReplica(s *logic.Structure, r *replica) {
 		"trimmed":  func(logic.Args) int { return r.trimmed },
 		"fetching": func(logic.Args) int { return offset(r.Fetching.Snapshot.End) },
 		"received": func(logic.Args) int { return r.received },
+
+		"floorEpoch": func(logic.Args) int { return int(r.Floor.Epoch) },
+		"floorEnd":   func(logic.Args) int { return offset(r.Floor.End) },
+		"floorBound": func(logic.Args) int { return logic.Truth(r.Floor.End == kraft.Beyond) }, // Closed or Open
+		"losses":     func(logic.Args) int { return int(r.Losses) },
+
+		"lastRead":   func(logic.Args) int { return int(r.LastRead()) },
+		"readOffset": func(logic.Args) int { return offset(r.ReadOffset) },
+		"pending":    func(o logic.Args) int { return logic.Truth(r.pending(o[1])) },
+		"confirmed":  func(x logic.Args) int { return logic.Truth(r.pending(x[2]) && r.confirmed(a.known(r, x[1]), x[2])) },
 	} {
 		s.Define("Node."+name, field)
 	}
+}
+
+// pending reports whether the read with a number has begun, and is not served.
+func (r *replica) pending(read int) bool {
+	return r.Reading && int(r.ReadRound) <= read && read <= int(r.LastRead())
+}
+
+// confirmed reports whether a replica has confirmed a pending read.
+func (r *replica) confirmed(by kraft.ID, read int) bool {
+	if later := read - int(r.ReadRound); later > 0 && by != kraft.Nobody {
+		return later <= r.LaterConfirmed(by)
+	}
+	return r.Confirmed.Has(by)
 }
 
 func (a *abstraction) node(id kraft.ID, newDirectory bool) int {
@@ -189,6 +221,14 @@ func kindOf(m *kraft.Msg) string {
 		return "PreVoteGrant"
 	case m.Kind == kraft.Vote && m.Granted:
 		return "VoteGrant"
+	case m.Kind == kraft.BeginQuorumEpoch && m.Read > 0 && !m.Response:
+		return "ReadRequest"
+	case m.Kind == kraft.BeginQuorumEpoch && m.Read > 0:
+		return "ReadGrant"
+	case m.Kind == kraft.Fetch && m.Offset == kraft.Beyond && !m.Response:
+		return "EndRequest"
+	case m.Kind == kraft.Fetch && m.Offset == kraft.Beyond && m.Diverging:
+		return "EndResponse"
 	case m.Kind == kraft.Fetch && !m.Response:
 		return "FetchRequest"
 	case m.Kind == kraft.Fetch && m.Diverging:
@@ -228,21 +268,29 @@ func (a *abstraction) load(before, after *kraft.Replica, received *kraft.Msg, se
 // resize makes the sorts large enough for every value in the step.
 func (a *abstraction) resize() {
 	var epoch kraft.Epoch
-	var end kraft.Offset
+	var number uint32
+	end := 0
+	reach := func(offsets ...kraft.Offset) {
+		for _, o := range offsets {
+			end = max(end, offset(o))
+		}
+	}
 	for _, r := range a.replicas {
-		epoch = max(epoch, r.Election.Epoch)
-		end = max(end, r.HighWatermark, r.EpochStart, slices.Max(r.End[:]), r.Fetching.Snapshot.End)
+		epoch = max(epoch, r.Election.Epoch, r.Floor.Epoch)
+		reach(r.HighWatermark, r.EpochStart, slices.Max(r.End[:]), r.Fetching.Snapshot.End, r.Floor.End)
+		number = max(number, r.Losses, r.LastRead())
 	}
 	for _, m := range a.messages {
 		epoch = max(epoch, m.Epoch, m.LastEpoch, m.DivergingEpoch)
-		end = max(end, m.Offset, m.HighWatermark, m.DivergingEnd, m.Snapshot.End)
+		reach(m.Offset, m.HighWatermark, m.DivergingEnd, m.Snapshot.End)
+		number = max(number, m.Losses, m.Read)
 	}
 	for _, p := range a.logs {
-		epoch, end = max(epoch, p.record.Epoch), max(end, kraft.Offset(p.end))
+		epoch, end = max(epoch, p.record.Epoch), max(end, p.end)
 	}
 	sizes := a.before.Sizes
-	sizes[a.epochs], sizes[a.offsets], sizes[a.logSort] = int(epoch)+1, int(end)+1, len(a.logs)
-	sizes[a.msgSort], sizes[a.batches] = len(a.messages), len(a.messages)
+	sizes[a.epochs], sizes[a.offsets], sizes[a.logSort] = int(epoch)+1, end+1, len(a.logs)
+	sizes[a.msgSort], sizes[a.batches], sizes[a.numbers] = len(a.messages), len(a.messages), int(number)+1
 }
 
 func (a *abstraction) loadReplica(to *replica, r *kraft.Replica) error {

@@ -25,7 +25,7 @@ func findExample(t *logic.Theory, find func(bounds *logic.Structure) (*logic.Exa
 	for _, size := range exampleSizes {
 		bounds := t.NewStructure()
 		for name, n := range map[string]int{
-			"Node": exampleReplicas, "Set": 1 << exampleReplicas, "Epoch": size.epochs, "Log": size.logs, "Offset": size.logs, "Msg": 2, "Batch": 1,
+			"Node": exampleReplicas, "Set": 1 << exampleReplicas, "Epoch": size.epochs, "Log": size.logs, "Offset": size.logs, "Msg": 2, "Batch": 1, "Number": 3,
 		} {
 			bounds.Sizes[t.Sort(name)] = n
 		}
@@ -158,6 +158,7 @@ var messageFields = map[string][]string{
 	"Diverging":    {"offset", "lastEpoch", "divergingEpoch", "divergingEnd"},
 	"SnapshotId":   {"offset", "lastEpoch", "snapshotEnd"},
 	"SnapshotData": {"contents"},
+	"EndRequest":   {"losses"}, "EndResponse": {"losses", "divergingEnd"}, "ReadRequest": {"read"}, "ReadGrant": {"read"},
 }
 
 // lines describes the replicas, the history of each epoch, and the messages sent.
@@ -166,10 +167,11 @@ func (v view) lines() (lines []string) {
 		role := v.field("Node.role", n)
 		line := fmt.Sprintf("%s\t%s in epoch %s, log %s, disk %s", id(n), role, v.field("Node.epoch", n), v.field("Node.log", n), v.field("Node.disk", n)) +
 			report.Prefixed(", voted for ", v.where("Node.voted", n)) + v.fields("Node", n, "hw", "trimmed", "fetching", "received") +
+			v.fields("Node", n, "floorEpoch", "floorEnd", "floorBound", "losses") +
 			report.Prefixed(", snapshot ", v.where("Node.snapshot", n))
 		switch role {
 		case "Leader":
-			line += ", epochStart " + v.field("Node.epochStart", n)
+			line += ", epochStart " + v.field("Node.epochStart", n) + report.Prefixed(", pending reads ", v.where("Node.pending", n)) + v.fields("Node", n, "readOffset")
 			for other := range v.size("Node") {
 				if other != n && v.is("Node.end", n, other) {
 					line += fmt.Sprintf(", %s fetched %s", id(other), v.field("Node.end", n, other))

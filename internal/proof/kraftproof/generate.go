@@ -97,6 +97,9 @@ func randomModel(random *rand.Rand, voters int) *kraft.Model {
 		m.Observers = 1
 	}
 	m.PreVote = []kraft.Set{0, kraft.All(m.Size()), kraft.All(m.Size()), kraft.Set(random.IntN(1 << m.Size()))}[random.IntN(4)]
+	if oneIn(6) {
+		m.Losses = 1
+	}
 	if !oneIn(3) {
 		m.Snapshots = 1
 	}
@@ -111,7 +114,7 @@ func randomModel(random *rand.Rand, voters int) *kraft.Model {
 
 // rare lists the actions that undo a walk's progress, and so are taken less often.
 var rare = []kraft.ActionID{
-	kraft.ActionCrash, kraft.ActionLoseDisk, kraft.ActionResign, kraft.ActionCheckQuorumResign, kraft.ActionAbandonPreVote, kraft.ActionAbandonSnapshot,
+	kraft.ActionCrash, kraft.ActionLoseDisk, kraft.ActionLoseRecords, kraft.ActionResign, kraft.ActionCheckQuorumResign, kraft.ActionAbandonPreVote, kraft.ActionAbandonSnapshot,
 	kraft.ActionBecomeProspective, kraft.ActionBecomeCandidate, kraft.ActionHandleVoteRequest, kraft.ActionHandleEndQuorumEpochRequest,
 }
 

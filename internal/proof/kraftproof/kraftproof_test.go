@@ -71,7 +71,7 @@ func TestUnsafeMutationsDoNotRefine(t *testing.T) {
 		mu := &models.Mutations[i]
 		if !slices.Contains([]string{
 			"ElectionSafety", "LogMatching", "UniqueEpochOffset", "LeaderCompleteness", "CommittedStable", "StateMachineSafety",
-			"SnapshotCovers", "SnapshotWhole", "SnapshotCommitted", "LogContiguity", "OneChange", "QuorumOverlap",
+			"SnapshotCovers", "SnapshotWhole", "SnapshotCommitted", "LogContiguity", "OneChange", "QuorumOverlap", "LinearizableRead",
 		}, mu.Property) {
 			continue
 		}
@@ -80,7 +80,7 @@ func TestUnsafeMutationsDoNotRefine(t *testing.T) {
 			caught++
 		}
 	}
-	assert.GreaterOrEqual(t, caught, 35)
+	assert.GreaterOrEqual(t, caught, 50)
 }
 
 // The refinement check rejects a model that omits behaviours of the specification, which would be easier to prove

@@ -80,6 +80,9 @@ func (w *walk) fillRequest(m *kraft.Msg) {
 			at = w.upTo(at)
 		}
 		m.Offset, m.LastEpoch = w.position(at, 4, m.Epoch)
+		if w.Model().Losses > 0 && m.Epoch > 0 && w.oneIn(4) {
+			m.Offset, m.LastEpoch, m.Losses = kraft.Beyond, m.Epoch, uint32(w.jump(2))
+		}
 	case kraft.FetchSnapshot:
 		m.Snapshot, m.Position = r.Snapshots.Latest(), int64(w.random.IntN(3))
 		if w.oneIn(3) {
@@ -130,7 +133,11 @@ func (w *walk) fillFetchResponse(m *kraft.Msg) {
 	r := &w.replica
 	m.Offset, m.LastEpoch = w.position(r.Log.End(), 6, m.Epoch)
 	m.HighWatermark = w.upTo(m.Offset+4) - 1
+	m.Losses = r.Losses - min(r.Losses, uint32(w.random.IntN(4)/3))
 	switch {
+	case r.Losses > 0 && w.oneIn(3):
+		m.Offset, m.LastEpoch = kraft.Beyond, m.Epoch
+		m.Diverging, m.DivergingEpoch, m.DivergingEnd = true, m.Epoch, w.upTo(r.Log.End()+3)
 	case w.oneIn(4) && m.Offset > 0:
 		committed := w.committed()
 		m.Diverging, m.DivergingEnd = true, committed+w.upTo(r.Log.End()+1-committed)

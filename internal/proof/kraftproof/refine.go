@@ -194,12 +194,18 @@ func (w *watcher) check(r *kraft.Replica, m *kraft.Msg, steps []contract.Step[kr
 			w.result.Stutters++
 			continue
 		}
-		if err := w.abstraction.load(r, &step.Next, m, step.Sends[:step.SendN]); err != nil {
+		next := &step.Next
+		replaced := next.NewDirectory && !r.NewDirectory && w.Model().Disks > 0
+		if replaced { // The new directory goes on with the numbers of the old one's losses. Only their order matters.
+			next = new(step.Next)
+			next.Losses = 0
+		}
+		if err := w.abstraction.load(r, next, m, step.Sends[:step.SendN]); err != nil {
 			w.refuse(r, m, step, "The proof's model cannot represent this state: %v.", err)
 			return
 		}
 		node := w.abstraction.self(r)
-		if step.Next.NewDirectory && !r.NewDirectory && w.Model().Disks > 0 {
+		if replaced {
 			// The old node stops forever, and the new one has not acted yet.
 			if w.result.Stutters++; !w.matcher.IsInitial(w.abstraction.self(&step.Next)) || step.Next.ID != r.ID {
 				w.refuse(r, m, step, "The new directory does not start in the initial state of the proof's model.")

@@ -15,11 +15,11 @@ var covered = []string{
 	"adds", "removes", "updates", "changing", "begins-static", "snapshots", "snapshot-parts",
 	"in-flight", "immediate", "silent", "formed", "merge-flush", "slow-flush", "queue", "stays-down",
 	"bootstrap", "check-quorum", "park", "pipeline", "rejoins", "settles", "omits-leader", "skips-epochs",
-	"asks-others", "slow-snapshots", "overlap-reads", "start", "damaged",
+	"asks-others", "slow-snapshots", "overlap-reads", "start", "lost-records", "damaged",
 }
 
 // uncovered lists the other constants. A model that sets one is usually outside the proof.
-var uncovered = []string{"lost-disks", "old-disks", "unexcused", "lost-records"}
+var uncovered = []string{"lost-disks", "old-disks", "unexcused"}
 
 // CheckScope refuses a constant that is in neither list. Refinement would otherwise skip its models unnoticed.
 func CheckScope(constants []kraft.Constant) error {

@@ -33,10 +33,10 @@ func Theory() (*logic.Theory, error) {
 // defineNumbers gives epochs, offsets and sets of replicas their usual meaning. A set is a bit mask.
 func defineNumbers(s *logic.Structure) {
 	count := func(set int) int { return bits.OnesCount(uint(set)) }
-	for _, name := range []string{"Epoch.<=", "Offset.<="} {
+	for _, name := range []string{"Epoch.<=", "Offset.<=", "Number.<="} {
 		s.Define(name, func(a logic.Args) int { return logic.Truth(a[0] <= a[1]) })
 	}
-	for _, name := range []string{"epoch0", "offset0", "empty"} {
+	for _, name := range []string{"epoch0", "offset0", "number0", "empty"} {
 		s.Define(name, func(logic.Args) int { return 0 })
 	}
 	s.Define("Set.has", func(a logic.Args) int { return a[0] >> a[1] & 1 })

@@ -30,6 +30,8 @@ type plan struct {
 	*Action
 	// guards[i] lists the guards that can be evaluated once parameter i has a value.
 	guards [][]guard
+	// copies[i] is the mask of the symbols that the action sets to parameter i.
+	copies []uint64
 	// writes is the mask of the symbols that the action writes. later is the union of the masks of this action and
 	// all following ones.
 	writes, later uint64
@@ -44,7 +46,7 @@ func NewMatcher(from, to *Structure) *Matcher {
 	m := &Matcher{from: from, to: to, actions: make([]plan, len(t.Actions)), compared: t.observable()}
 	var later uint64
 	for i, a := range slices.Backward(t.Actions) {
-		p := plan{Action: a, guards: make([][]guard, len(a.Params))}
+		p := plan{Action: a, guards: make([][]guard, len(a.Params)), copies: make([]uint64, len(a.Params))}
 		for _, g := range a.guards {
 			last := len(a.Params) - 1
 			for last > 0 && !g.cond.mentions(a.Params[last]) {
@@ -56,6 +58,9 @@ func NewMatcher(from, to *Structure) *Matcher {
 			if bit := slices.Index(m.compared, u.symbol); bit >= 0 {
 				p.writes |= 1 << bit
 				p.effects = append(p.effects, u)
+				if param := a.copiedTo(u.symbol); param > 0 {
+					p.copies[param] |= 1 << bit
+				}
 			}
 		}
 		later |= p.writes
@@ -63,6 +68,21 @@ func NewMatcher(from, to *Structure) *Matcher {
 		m.actions[i] = p
 	}
 	return m
+}
+
+// copiedTo returns the position of the parameter that a always stores in a symbol of its process, or -1.
+func (a *Action) copiedTo(s *Symbol) int {
+	for _, u := range slices.Backward(a.updates) {
+		if u.symbol != s {
+			continue
+		}
+		always := u.cond.op == opValue && u.cond.value == 1
+		if s.Class != State || len(u.args) != 1 || !always || u.value.op != opVar {
+			break
+		}
+		return slices.Index(a.Params, u.value.v)
+	}
+	return -1
 }
 
 func (m *Matcher) all() uint64 { return 1<<len(m.compared) - 1 }
@@ -128,7 +148,7 @@ func (m *Matcher) search(s *Structure, differ uint64, actions []plan, depth int)
 			final &^= actions[i+1].later
 		}
 		var next *Structure
-		found := m.instances(s, p, 0, func() bool {
+		found := m.instances(s, p, 0, final, func() bool {
 			if next == nil {
 				next = s.after(p.effects)
 			}
@@ -158,22 +178,29 @@ func mayWrite(actions []plan, mask uint64, n int) bool {
 	return false
 }
 
-// instances calls f for the values of the action's parameters from the i-th on, until f returns
-// true. It skips those that fail a guard.
-func (m *Matcher) instances(s *Structure, p *plan, i int, f func() bool) bool {
+// instances calls f for the values of the action's parameters from the i-th on, until f returns true. It skips those
+// that fail a guard. For a parameter that the action stores, it tries the target's value first, and no other if that
+// symbol is in final.
+func (m *Matcher) instances(s *Structure, p *plan, i int, final uint64, f func() bool) bool {
 	if i == len(p.Params) {
 		return f()
 	}
-	value, end := 0, s.Size(p.Params[i].Sort)
+	first, tries := 0, s.Size(p.Params[i].Sort)
+	size := tries
 	if i == 0 {
-		value, end = m.process, m.process+1
+		first, tries = m.process, 1
+	} else if copies := p.copies[i]; copies != 0 {
+		if copies&final != 0 {
+			copies, tries = copies&final, 1
+		}
+		first = m.to.functions[m.compared[bits.TrailingZeros64(copies)].index](Args{m.process})
 	}
-	for ; value < end; value++ {
-		s.env[p.Params[i].index] = value
+	for k := range tries {
+		s.env[p.Params[i].index] = (first + k) % size
 		if slices.ContainsFunc(p.guards[i], func(g guard) bool { return !s.holds(g.cond) }) {
 			continue
 		}
-		if m.instances(s, p, i+1, f) {
+		if m.instances(s, p, i+1, final, f) {
 			return true
 		}
 	}
