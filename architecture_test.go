@@ -199,6 +199,7 @@ var harmless = []string{
 
 // excepted lists the imports outside harmless that individual files may use, each with its reason.
 var excepted = map[string]string{
+	"spec/kraft/model_pack.go reflect":   "packs whatever fields Args has",
 	"spec/kraft/model_system.go reflect": "takes an effect back by the name of a field; it wraps the actions from outside",
 }
 

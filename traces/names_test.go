@@ -49,7 +49,7 @@ func TestActionNames(t *testing.T) {
 	// External faults leave no event, and neither does abandoning a damaged snapshot.
 	outside := []string{"Crash", "LoseDisk", "LoseRecords", "AbandonSnapshot"}
 	var specified []string
-	for a := kraft.ActionID(0); a < kraft.NumReplicaActions; a++ {
+	for a := range kraft.RecordedActions {
 		if !slices.Contains(outside, a.String()) {
 			specified = append(specified, a.String())
 		}

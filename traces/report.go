@@ -181,7 +181,7 @@ func (v *validator) place(node int32, line int64) string {
 // nearest tries all other actions, and returns the enabled ones that are closest to the event.
 func (v *validator) nearest(w *global.State, n int, e *event.Event) []Near {
 	var list []Near
-	for a := kraft.ActionID(0); a < kraft.NumReplicaActions; a++ {
+	for a := range kraft.RecordedActions {
 		if a.String() == e.Action || !step.MayBe(e, a) {
 			continue
 		}

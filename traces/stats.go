@@ -103,7 +103,7 @@ func (v *validator) summary() Stats {
 			s.Hidden[kraft.ActionID(a).String()] = int(n)
 		}
 	}
-	for a := kraft.ActionID(0); a < kraft.NumReplicaActions; a++ {
+	for a := range kraft.RecordedActions {
 		name := a.String()
 		if a == kraft.ActionCrash && c.Crashes > 0 {
 			s.Actions[name] = c.Crashes

@@ -50,7 +50,7 @@ func Measure(inputs []Input, opt Options) (*Strength, error) {
 	if res.Verdict != Accepted {
 		return s, nil
 	}
-	for a := kraft.ActionID(0); a < kraft.NumReplicaActions; a++ {
+	for a := range kraft.RecordedActions {
 		if !slices.Contains(s.NotTaken, a.String()) {
 			s.Taken = append(s.Taken, a.String())
 		}

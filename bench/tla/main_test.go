@@ -94,8 +94,8 @@ func TestActionsAndGuards(t *testing.T) {
 	system := definitions(module(t, "System"))
 	seen := map[string]bool{"Learn": true, "Transition": true}
 	for a := kraft.ActionID(0); a < kraft.NumReplicaActions; a++ {
-		if a == kraft.ActionLoseRecords {
-			continue // the TLA+ version has no floor
+		if a == kraft.ActionLoseRecords || a.Recorded() != a {
+			continue // the TLA+ version has no floor, queue, slow snapshots, skipped epochs or old disks
 		}
 		name := a.String()
 		if a == kraft.ActionAppend {

@@ -73,6 +73,7 @@ func RunWalks(m *module.Module, v module.Variant, opt simulate.Options) (*simula
 		i := slices.IndexFunc(m.Walks.Properties, func(q checker.Property) bool { return q.Name == p.Name })
 		return !checked.Has(i)
 	}
+	r.Actions = slices.DeleteFunc(r.Actions, func(a report.ActionCount) bool { return a.Name == "" })
 	r.Properties, r.Seconds = slices.DeleteFunc(r.Properties, unchecked), time.Since(began).Seconds()
 	return r, nil
 }

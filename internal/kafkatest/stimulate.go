@@ -19,7 +19,7 @@ const (
 
 // stimulate gives a replica the input of a step. done reports whether it has taken the step.
 func (s *steering) stimulate(n *node, t *audit.Taken, done func() bool) *failure {
-	action, args := kraft.ActionID(t.Instance.Action), kraft.UnpackArgs(t.Instance)
+	action, args := kraft.ActionID(t.Instance.Action).Recorded(), kraft.UnpackArgs(t.Instance)
 	switch action {
 	case kraft.ActionBecomeProspective, kraft.ActionBecomeCandidate, kraft.ActionAbandonPreVote, kraft.ActionLeaveResigned,
 		kraft.ActionCheckQuorumResign, kraft.ActionBecomeLeader:

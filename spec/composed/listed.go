@@ -33,6 +33,7 @@ var unused = []string{
 	"HandleBeginQuorumEpochResponse", "Duplicate", "CloseConnection",
 	"HandleEndQuorumEpochResponse",
 	"AddVoter", "UpdateVoter", "UpgradeKRaftVersion",
+	"LoseRecords", "SkipEpochs", "QueueAppend", "WriteQueued", "BeginSnapshot", "FinishSnapshot", "RestoreOldDisk",
 }
 
 var listing = module.Listing[Model, Rules]{

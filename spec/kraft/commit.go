@@ -9,7 +9,7 @@ package kraft
 //
 //	WritesLeaderChange(r) = !r.LeaderChangeWritten
 //	MayAppend(r) = !r.TruncationPending()
-func AppendLeaderChange(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
+func (c *Ctx) AppendLeaderChange(r *Replica, a Args, _ *Outbox) bool {
 	if !c.Require(IsLeader, r.Role == Leader) ||
 		!c.Require(LeaderChangeMissing, c.Rules.WritesLeaderChange(r)) ||
 		!c.Require(TruncationFlushed, c.Rules.MayAppend(r)) {
@@ -24,23 +24,17 @@ func AppendLeaderChange(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 	return true
 }
 
-// Append passes a client's records to the leader, which writes them immediately or from its queue (queue.go). See
-// RaftClient.prepareAppend.
-func Append(c *Ctx, r *Replica, a Args, out *Outbox) bool {
-	if a.Accepted != 0 {
-		c.drain(r, a)
-		return true
-	}
-	if !c.Require(IsLeader, r.Role == Leader) ||
-		!c.Require(LeaderChangePresent, r.LeaderChangeWritten) {
+// Append makes the leader write a client's records. queue.go has the same in two steps. See RaftClient.prepareAppend.
+func (c *Ctx) Append(r *Replica, a Args, _ *Outbox) bool {
+	if !c.acceptsRecords(r) {
 		return false
 	}
-	if a.Park {
-		enqueue(r, out)
-		return true
-	}
-	r.Log.Append(ownRun(r, max(a.Kind, Data), max(a.Count, 1)))
+	r.Log.Append(ownRun(r, max(a.Kind, Data), max(a.Records, 1)))
 	return true
+}
+
+func (c *Ctx) acceptsRecords(r *Replica) bool {
+	return c.Require(IsLeader, r.Role == Leader) && c.Require(LeaderChangePresent, r.LeaderChangeWritten)
 }
 
 func ownRun(r *Replica, kind RecordKind, count int64) Run {

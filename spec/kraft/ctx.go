@@ -2,36 +2,45 @@ package kraft
 
 import "github.com/quorate/quorate/checker/contract"
 
-// Args are the parameters of an action.
+// Args are the parameters of an action. Each is a number or a boolean, and has one meaning.
 type Args struct {
 	// Dst is the recipient of a message.
 	Dst ID
-	// Count depends on the action. It is the number of records to append or return, the number of snapshot bytes to
-	// return, the offset up to which Flush flushes, the end of a new snapshot, the new log start, or the number of
-	// epochs that Resign skips.
-	Count int64
-	// Size is the total size of the snapshot from which a chunk is returned.
-	Size int64
-	// Kind is the kind of the appended records. 0 means Data.
-	Kind RecordKind
-	// Park makes the leader hold a fetch to answer later, or queue an append to write later. It makes
-	// TakeSnapshot only begin a snapshot, and lets StartRead overlap earlier reads.
-	Park bool
-	// Accepted is the epoch in which the append that is now being written was queued.
-	Accepted Epoch
-	// Keep selects the log that survives a crash; see Survivors.
-	Keep int
 	// Voter is the replica that is added, removed or updated.
 	Voter ID
+	// Records is the number of records to append, or to return for a fetch.
+	Records int64
+	// Kind is the kind of the appended records. 0 means Data.
+	Kind RecordKind
 	// WithVoters makes a leader write the voter set with its LeaderChange even if the log already has one.
 	WithVoters bool
+	// Accepted is the epoch in which the append that is now being written was queued.
+	Accepted Epoch
+	// UpTo is the offset up to which the log is flushed.
+	UpTo Offset
+	// Park makes the leader hold a fetch, to answer it later.
+	Park bool
 	// From is the offset at which a pipelined response begins, or 0 if the response is not pipelined.
 	From Offset
 	// OmitLeader makes a response name no leader, if [Ctx.MayOmitLeader].
 	OmitLeader bool
-	// Remaining is the end of the log that LoseRecords leaves. KnowsEnd is set if the replica knows where it ended before.
+	// SnapshotEnd is the end of a new snapshot, and LogStart a new log start.
+	SnapshotEnd, LogStart Offset
+	// Bytes is the size of a returned chunk, and Size that of its snapshot.
+	Bytes, Size int64
+	// Epochs is the number of epochs that a leader skips.
+	Epochs Epoch
+	// Overlap lets a read begin while earlier ones are pending.
+	Overlap bool
+	// Keep selects the log that survives a crash; see Survivors.
+	Keep int
+	// Remaining is the end of the log that damage or an old copy of the disk leaves.
 	Remaining Offset
-	KnowsEnd  bool
+	// KnowsEnd is set if a damaged replica knows where its log ended.
+	KnowsEnd bool
+
+	// Count serves released programs and recordings (former_actions.go). No action reads it.
+	Count int64
 }
 
 // Action is a step that one replica takes on its own. If a guard fails, it returns false and leaves the replica
@@ -214,6 +223,8 @@ const (
 	NotLastVoter
 	IsStatic
 	IsDynamic
+	IsWriting
+	NotWriting
 	NumGuards
 )
 
@@ -227,6 +238,7 @@ var GuardNames = [NumGuards]string{
 	"IsFollower", "IsReceiving", "SnapshotIsLater", "SnapshotInLog", "BelowHighWatermark", "BelowFlushed", "LogStartIsLater", "SnapshotHeld",
 	"PositionInSnapshot", "PartInRange", "PartFits", "SnapshotReceived", "SnapshotWanted", "NotBelowLog", "NamesSnapshot",
 	"NoUncommittedChange", "NotInVoterSet", "InVoterSet", "NotLastVoter", "IsStatic", "IsDynamic",
+	"IsWriting", "NotWriting",
 }
 
 // AboutSnapshots reports whether g concerns snapshots although it belongs to another action.

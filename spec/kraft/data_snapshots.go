@@ -49,9 +49,6 @@ type Snapshots struct {
 	more  *[]Snapshot // all snapshots, once they outgrow the array; immutable
 }
 
-// Writing returns [Replica.SnapshotInProgress].
-func (r *Replica) Writing() Offset { return r.SnapshotInProgress }
-
 // All returns the snapshots in order of end offset. The caller must not modify the result.
 func (s *Snapshots) All() []Snapshot {
 	if s.more != nil {

@@ -1,7 +1,7 @@
 // Package kraft is the specification of KRaft that Quorate checks. It describes the elections, fetches and commits
 // of Kafka's Raft as a set of actions.
 //
-// Read [Replica] and [Msg] first, then election.go: an action is a function of
+// Read [Replica] and [Msg] first, then election.go: an action is a method of [Ctx] that reads
 // one replica and at most one message, with its guards before its changes.
 //
 //	timers, clients ──► action(replica) ──────────► replica'

@@ -8,7 +8,7 @@ package kraft
 //
 //	Electable = electable, in membership.go
 //	MayStand(r) = r.Role == Follower || r.Role == Unattached || r.Role == Candidate
-func BecomeProspective(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
+func (c *Ctx) BecomeProspective(r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsVoter, c.Rules.Electable(c, r)) ||
 		!c.Require(SupportsPreVote, r.Version&PreVote != 0) ||
 		!c.Require(MayStand, c.Rules.MayStand(r)) {
@@ -34,7 +34,7 @@ func BecomeProspective(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 //	}
 //	Majority(n) = n/2 + 1
 //	MayStand(r) = r.Role == Follower || r.Role == Unattached || r.Role == Candidate
-func BecomeCandidate(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
+func (c *Ctx) BecomeCandidate(r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsVoter, c.Rules.Electable(c, r)) {
 		return false
 	}
@@ -61,7 +61,7 @@ func BecomeCandidate(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 // Rules:
 //
 //	MayAbandon(r) = r.Role == Prospective
-func AbandonPreVote(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
+func (c *Ctx) AbandonPreVote(r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsProspective, c.Rules.MayAbandon(r)) {
 		return false
 	}
@@ -81,7 +81,7 @@ func AbandonPreVote(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 // Rules:
 //
 //	MayClaim(r) = r.Flushed()
-func SendVoteRequest(c *Ctx, r *Replica, a Args, out *Outbox) bool {
+func (c *Ctx) SendVoteRequest(r *Replica, a Args, out *Outbox) bool {
 	if !c.Require(IsNominee, r.Role == Candidate || r.Role == Prospective) ||
 		!c.Require(ToOtherVoter, a.Dst != r.ID && c.VoterSet(r).Has(a.Dst)) ||
 		!c.Require(NotGranted, !r.Granted.Has(a.Dst)) ||
@@ -105,7 +105,7 @@ func SendVoteRequest(c *Ctx, r *Replica, a Args, out *Outbox) bool {
 //
 //	AnswersStale = true
 //	MayGrant = mayGrant, in rules.go
-func HandleVoteRequest(c *Ctx, r *Replica, m *Msg, _ Args, out *Outbox) bool {
+func (c *Ctx) HandleVoteRequest(r *Replica, m *Msg, _ Args, out *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
 	}
@@ -153,7 +153,7 @@ func HandleVoteRequest(c *Ctx, r *Replica, m *Msg, _ Args, out *Outbox) bool {
 // Rules:
 //
 //	Tally(c, r, src) { r.Granted = r.Granted.With(src) }
-func HandleVoteResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbox) bool {
+func (c *Ctx) HandleVoteResponse(r *Replica, m *Msg, _ Args, _ *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
 	}
@@ -178,7 +178,7 @@ func HandleVoteResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbox) bool {
 //		return (r.Granted & voters).Len() >= Majority(voters.Len())
 //	}
 //	Majority(n) = n/2 + 1
-func BecomeLeader(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
+func (c *Ctx) BecomeLeader(r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsCandidate, r.Role == Candidate) ||
 		!c.Require(HasMajority, c.Rules.VotesSuffice(c, r)) {
 		return false
@@ -199,7 +199,7 @@ func BecomeLeader(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 
 // SendBeginQuorumEpoch announces the leadership to a voter. During a read, it also asks the voter to confirm it.
 // KIP-595 "BeginQuorumEpoch".
-func SendBeginQuorumEpoch(c *Ctx, r *Replica, a Args, out *Outbox) bool {
+func (c *Ctx) SendBeginQuorumEpoch(r *Replica, a Args, out *Outbox) bool {
 	if !c.Require(IsLeader, r.Role == Leader) ||
 		!c.Require(ToOtherVoter, a.Dst != r.ID && c.VoterSet(r).Has(a.Dst)) {
 		return false
@@ -213,7 +213,7 @@ func SendBeginQuorumEpoch(c *Ctx, r *Replica, a Args, out *Outbox) bool {
 }
 
 // HandleBeginQuorumEpochRequest makes a replica learn the leader. KafkaRaftClient.handleBeginQuorumEpochRequest.
-func HandleBeginQuorumEpochRequest(c *Ctx, r *Replica, m *Msg, _ Args, out *Outbox) bool {
+func (c *Ctx) HandleBeginQuorumEpochRequest(r *Replica, m *Msg, _ Args, out *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
 	}
@@ -232,7 +232,7 @@ func HandleBeginQuorumEpochRequest(c *Ctx, r *Replica, m *Msg, _ Args, out *Outb
 // Rules:
 //
 //	KnowsDirectory(c, r, m) = m.NewDirectory == c.knowsNewDirectory(r, m.Src) || c.awaitsUpgrade(r)
-func HandleBeginQuorumEpochResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbox) bool {
+func (c *Ctx) HandleBeginQuorumEpochResponse(r *Replica, m *Msg, _ Args, _ *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
 	}
@@ -252,7 +252,7 @@ func HandleBeginQuorumEpochResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbo
 //
 //	MayResign(r) = r.Role == Leader
 //	Resigned does nothing
-func CheckQuorumResign(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
+func (c *Ctx) CheckQuorumResign(r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsLeader, c.Rules.MayResign(r)) ||
 		!c.Require(OthersVote, c.VoterSet(r)&^SetOf(r.ID) != 0) {
 		return false
@@ -267,19 +267,12 @@ func CheckQuorumResign(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 // Resign makes the leader step down on shutdown or on request. The replica stays in its epoch, which it can never
 // lead again. See KIP-595 "EndQuorumEpoch".
 //
-// With a Count, it instead becomes unattached that many epochs later, so that a replica in that epoch can follow the
-// next leader. That is safe at any time; [Rules.SkipsFor] decides when it is due.
-//
 // Rules:
 //
 //	Resigned does nothing
-func Resign(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
+func (c *Ctx) Resign(r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsLeader, r.Role == Leader) {
 		return false
-	}
-	if a.Count > 0 {
-		c.becomeUnattached(r, r.Election.Epoch+Epoch(a.Count))
-		return true
 	}
 	leaveRole(r)
 	r.Role = Resigned
@@ -290,7 +283,7 @@ func Resign(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 
 // SendEndQuorumEpoch announces a resignation, so that the voter need not wait for its fetch timer. KIP-595
 // "EndQuorumEpoch".
-func SendEndQuorumEpoch(c *Ctx, r *Replica, a Args, out *Outbox) bool {
+func (c *Ctx) SendEndQuorumEpoch(r *Replica, a Args, out *Outbox) bool {
 	if !c.Require(IsResigned, r.Role == Resigned) ||
 		!c.Require(ToOtherVoter, a.Dst != r.ID && c.VoterSet(r).Has(a.Dst)) {
 		return false
@@ -301,7 +294,7 @@ func SendEndQuorumEpoch(c *Ctx, r *Replica, a Args, out *Outbox) bool {
 
 // HandleEndQuorumEpochRequest makes a replica learn that the leader has resigned. The resulting timer value affects
 // only timing. KafkaRaftClient.handleEndQuorumEpochRequest.
-func HandleEndQuorumEpochRequest(c *Ctx, r *Replica, m *Msg, _ Args, out *Outbox) bool {
+func (c *Ctx) HandleEndQuorumEpochRequest(r *Replica, m *Msg, _ Args, out *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
 	}
@@ -316,7 +309,7 @@ func HandleEndQuorumEpochRequest(c *Ctx, r *Replica, m *Msg, _ Args, out *Outbox
 
 // HandleEndQuorumEpochResponse lets a resigned leader learn of a newer epoch. See
 // KafkaRaftClient.handleEndQuorumEpochResponse.
-func HandleEndQuorumEpochResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbox) bool {
+func (c *Ctx) HandleEndQuorumEpochResponse(r *Replica, m *Msg, _ Args, _ *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
 	}
@@ -331,7 +324,7 @@ func HandleEndQuorumEpochResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbox)
 // Rules:
 //
 //	MayLeave(r) = r.Role == Resigned
-func LeaveResigned(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
+func (c *Ctx) LeaveResigned(r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsResigned, c.Rules.MayLeave(r)) ||
 		!c.Require(SupportsPreVote, r.Version&PreVote != 0 || r.HasFloor()) {
 		return false

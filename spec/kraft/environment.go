@@ -8,7 +8,7 @@ package kraft
 //
 //	Survivors = Survivors, in environment.go
 //	FloorIsDurable = true
-func Crash(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
+func (c *Ctx) Crash(r *Replica, a Args, _ *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
 	}
@@ -75,32 +75,44 @@ func Survivors(r *Replica) []Log {
 }
 
 // LoseDisk stops the process and loses its directory; the replica returns with its old id. A voter that does so can
-// break safety, which KIP-853 prevents with directory ids. Alternatively, an operator restores an old copy of the
-// directory, which has the same directory id.
-func LoseDisk(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
+// break safety, which KIP-853 prevents with directory ids.
+func (c *Ctx) LoseDisk(r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
 	}
-	next := NewReplica(r.ID, r.Version)
-	if r.Log.large != 0 {
-		next = NewLargeReplica(r.ID, r.Version)
-	}
-	next.Role, next.NewDirectory = Down, r.NewDirectory || c.Directories && a.Count == 0
-	next.Losses = r.Losses
-	if a.Count > 0 {
-		next.Log = r.Disk.Slice(0, Offset(a.Count))
-		next.Disk = next.Log
-		// The quorum-state file is never older than the log, so its epoch is at least that of the last record.
-		last := next.Log.LastRun()
-		next.Stored = Election{Epoch: last.Epoch, Leader: last.Origin}
-		if last.Origin == r.ID {
-			next.Stored.Voted = r.ID
-		}
-		next.Election = next.Stored
-		c.takeVoters(&next, Started)
-	}
-	*r = next
+	erase(r)
+	r.NewDirectory = r.NewDirectory || c.Directories
 	return true
+}
+
+// RestoreOldDisk stops the process, and an operator restores an old copy of its directory. The copy has the same
+// directory id, so this breaks safety even with KIP-853.
+func (c *Ctx) RestoreOldDisk(r *Replica, a Args, _ *Outbox) bool {
+	if !c.Require(IsUp, r.Role != Down) {
+		return false
+	}
+	log := r.Disk.Slice(0, a.Remaining)
+	erase(r)
+	r.Log, r.Disk = log, log
+	// The quorum-state file is never older than the log, so its epoch is at least that of the last record.
+	last := log.LastRun()
+	r.Stored = Election{Epoch: last.Epoch, Leader: last.Origin}
+	if last.Origin == r.ID {
+		r.Stored.Voted = r.ID
+	}
+	r.Election = r.Stored
+	c.takeVoters(r, Started)
+	return true
+}
+
+// erase leaves r down, with an empty disk.
+func erase(r *Replica) {
+	empty := NewReplica(r.ID, r.Version)
+	if r.Log.large != 0 {
+		empty = NewLargeReplica(r.ID, r.Version)
+	}
+	empty.Role, empty.NewDirectory, empty.Losses = Down, r.NewDirectory, r.Losses
+	*r = empty
 }
 
 // Restart starts a process from its disk, following Kafka's rules. A former leader restarts as resigned, a
@@ -122,7 +134,7 @@ func LoseDisk(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 //		return Unattached
 //	}
 //	Electable = electable, in membership.go
-func Restart(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
+func (c *Ctx) Restart(r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsDown, r.Role == Down) {
 		return false
 	}

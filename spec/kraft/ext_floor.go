@@ -41,7 +41,7 @@ func (r *Replica) HasFloor() bool { return r.Floor != Position{} }
 // Rules:
 //
 //	FloorAfterLoss = floorAfterLoss, in ext_floor.go
-func LoseRecords(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
+func (c *Ctx) LoseRecords(r *Replica, a Args, _ *Outbox) bool {
 	if !c.Require(KeepInRange, a.Remaining >= 0 && a.Remaining <= r.Disk.End()) {
 		return false
 	}

@@ -20,10 +20,10 @@ func (c *Ctx) answerPipelined(r *Replica, m *Msg, a Args, out *Outbox) bool {
 	valid := m.Offset >= r.LogStart && endEpoch == m.LastEpoch && m.Offset <= end && !c.Rules.BelowLog(r, m)
 	most := int64(r.Log.End() - a.From)
 	if !c.Require(ServesFetch, r.Role == Leader && r.Election.Epoch == m.Epoch) ||
-		!c.Require(PrefixInRange, valid && !a.Park && a.From >= m.Offset && a.Count >= min(1, most) && a.Count <= most && most >= 0) {
+		!c.Require(PrefixInRange, valid && !a.Park && a.From >= m.Offset && a.Records >= min(1, most) && a.Records <= most && most >= 0) {
 		return false
 	}
-	to := a.From + Offset(a.Count)
+	to := a.From + Offset(a.Records)
 	c.Rules.Pipelined(c, r, m.Src, to)
 	answer := respond(r, m, NoErrorCode)
 	answer.Offset, answer.LastEpoch, answer.HighWatermark = a.From, r.epochBefore(a.From), c.Rules.Tells(r, m)

@@ -24,13 +24,13 @@ func (r *Replica) SetLaterConfirmed(by ID, n int) { r.LaterConfirmations[by.Inde
 // epoch, and then needs a majority to confirm its leadership. Kafka does not serve such reads. This is the read
 // index of the Raft dissertation, section 6.4, implemented with BeginQuorumEpoch.
 //
-// With a.Park, the read may begin while earlier ones are pending. They are served in order.
+// With a.Overlap, the read may begin while earlier ones are pending. They are served in order.
 //
 // Rules:
 //
 //	MayRead(r) = r.HighWatermark != Unknown
-func StartRead(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
-	overlaps := a.Park && r.Reading && r.LaterReads() < MaxLaterReads
+func (c *Ctx) StartRead(r *Replica, a Args, _ *Outbox) bool {
+	overlaps := a.Overlap && r.Reading && r.LaterReads() < MaxLaterReads
 	if !c.Require(IsLeader, r.Role == Leader) ||
 		!c.Require(NotReading, !r.Reading || overlaps) ||
 		!c.Require(EpochCommitted, c.Rules.MayRead(r)) {
@@ -71,7 +71,7 @@ func (c *Ctx) confirmReads(r *Replica, m *Msg) {
 //		return (r.Confirmed & voters).Len() >= Majority(voters.Len())
 //	}
 //	Majority(n) = n/2 + 1
-func ServeRead(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
+func (c *Ctx) ServeRead(r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsLeader, r.Role == Leader) ||
 		!c.Require(IsReading, r.Reading) ||
 		!c.Require(ReadConfirmed, c.Rules.IsConfirmed(c, r)) {

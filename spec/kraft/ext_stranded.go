@@ -16,6 +16,16 @@ func (c *Ctx) MayOmitLeader(r *Replica) bool {
 	return leader != Nobody && leader != r.ID && !hasAddress
 }
 
+// SkipEpochs makes a leader resign into a later epoch, so that a replica in that epoch can follow the next leader. That
+// is safe at any time; [Rules.SkipsFor] decides when it is due.
+func (c *Ctx) SkipEpochs(r *Replica, a Args, _ *Outbox) bool {
+	if !c.Require(IsLeader, r.Role == Leader) {
+		return false
+	}
+	c.becomeUnattached(r, r.Election.Epoch+max(a.Epochs, 1))
+	return true
+}
+
 // skipPatience is the number of fetch timeouts for which a leader refuses fetches from later epochs before it skips
 // to one. Every leader thus works for that long, whatever observers send.
 const skipPatience = 5

@@ -9,7 +9,7 @@ package kraft
 //	MayAsk(c, r, dst) = r.Role == Unattached || !c.IsVoter(r) || dst == r.Election.Leader || c.mayBeRemoved(r)
 //	MayAcknowledge(r) = r.Flushed()
 //	FetchFrom = fetchFrom, in ext_floor.go
-func SendFetch(c *Ctx, r *Replica, a Args, out *Outbox) bool {
+func (c *Ctx) SendFetch(r *Replica, a Args, out *Outbox) bool {
 	if !c.Require(IsFetcher, r.Role == Follower || r.Role == Unattached) ||
 		!c.Require(ToOther, a.Dst != r.ID && a.Dst != Nobody) ||
 		!c.Require(ToLeader, c.Rules.MayAsk(c, r, a.Dst)) ||
@@ -33,10 +33,7 @@ func SendFetch(c *Ctx, r *Replica, a Args, out *Outbox) bool {
 //
 //	EpochEnd = (*Replica).EndOffsetForEpoch
 //	BelowLog = BelowLog, in snapshot.go
-//	CountsAsProgress(_, _, valid) = valid
-//	KnowsDirectory(c, r, m) = m.NewDirectory == c.knowsNewDirectory(r, m.Src) || c.awaitsUpgrade(r)
-//	Tells(r, _) = r.HighWatermark
-func HandleFetchRequest(c *Ctx, r *Replica, m *Msg, a Args, out *Outbox) bool {
+func (c *Ctx) HandleFetchRequest(r *Replica, m *Msg, a Args, out *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
 	}
@@ -60,40 +57,85 @@ func HandleFetchRequest(c *Ctx, r *Replica, m *Msg, a Args, out *Outbox) bool {
 	if e == NoErrorCode && valid {
 		most = int64(r.Log.End() - m.Offset)
 	}
-	if !c.Require(PrefixInRange, a.Count >= 0 && a.Count <= most && (a.Count > 0 || most == 0 || a.Park)) {
+	if !c.Require(PrefixInRange, a.Records >= 0 && a.Records <= most && (a.Records > 0 || most == 0 || a.Park)) {
 		return false
 	}
 	if e != NoErrorCode {
-		answer := respond(r, m, e)
-		answer.Offset, answer.LastEpoch, answer.HighWatermark = m.Offset, m.LastEpoch, Unknown
-		out.send(answer)
+		out.send(fetchResponse(r, m, e, Unknown))
 		return true
 	}
-	c.fetchedBy(r, m)
-	if c.Require(FetchIsValid, c.Rules.CountsAsProgress(r, m, valid) && c.Rules.KnowsDirectory(c, r, m)) {
-		ofVoter := c.Require(OfVoter, c.VoterSet(r).Has(m.Src))
-		if ofVoter || c.Dynamic { // an observer that becomes a voter counts at once
-			r.End[m.Src.Index()] = m.Offset
-		}
-		if ofVoter {
-			c.AdvanceHighWatermark(r)
-		}
+	c.countFetch(r, m, valid)
+	switch {
+	case a.Park:
+	case below:
+		c.answerWithSnapshot(r, m, out)
+	case valid:
+		c.answerWithRecords(r, m, a.Records, out)
+	default:
+		c.answerWithDivergence(r, m, endEpoch, end, out)
 	}
-	if a.Park {
-		return true
-	}
-	answer := respond(r, m, NoErrorCode)
-	answer.Offset, answer.LastEpoch, answer.HighWatermark = m.Offset, m.LastEpoch, c.Rules.Tells(r, m)
-	if below {
-		answer.Snapshot = r.Snapshots.Latest().name()
-	} else if valid {
-		answer.Records = r.Log.Slice(m.Offset, m.Offset+Offset(a.Count))
-	} else {
-		answer.Diverging, answer.DivergingEpoch, answer.DivergingEnd = true, endEpoch, end
-		c.sometimes(DivergenceFound)
-	}
-	out.send(answer)
 	return true
+}
+
+// countFetch counts a fetch towards check-quorum and, if it is valid, as an acknowledgement of all earlier records.
+//
+// Rules:
+//
+//	CountsAsProgress(_, _, valid) = valid
+//	KnowsDirectory(c, r, m) = m.NewDirectory == c.knowsNewDirectory(r, m.Src) || c.awaitsUpgrade(r)
+func (c *Ctx) countFetch(r *Replica, m *Msg, valid bool) {
+	c.fetchedBy(r, m)
+	if !c.Require(FetchIsValid, c.Rules.CountsAsProgress(r, m, valid) && c.Rules.KnowsDirectory(c, r, m)) {
+		return
+	}
+	ofVoter := c.Require(OfVoter, c.VoterSet(r).Has(m.Src))
+	if ofVoter || c.Dynamic { // an observer that becomes a voter counts at once
+		r.End[m.Src.Index()] = m.Offset
+	}
+	if ofVoter {
+		c.AdvanceHighWatermark(r)
+	}
+}
+
+// fetchResponse returns the part of a response that all outcomes of a fetch share.
+func fetchResponse(r *Replica, m *Msg, e Error, highWatermark Offset) Msg {
+	answer := respond(r, m, e)
+	answer.Offset, answer.LastEpoch, answer.HighWatermark = m.Offset, m.LastEpoch, highWatermark
+	return answer
+}
+
+// answerWithRecords returns the n records that follow the follower's log.
+//
+// Rules:
+//
+//	Tells(r, _) = r.HighWatermark
+func (c *Ctx) answerWithRecords(r *Replica, m *Msg, n int64, out *Outbox) {
+	answer := fetchResponse(r, m, NoErrorCode, c.Rules.Tells(r, m))
+	answer.Records = r.Log.Slice(m.Offset, m.Offset+Offset(n))
+	out.send(answer)
+}
+
+// answerWithSnapshot sends a follower that needs deleted records to the latest snapshot.
+//
+// Rules:
+//
+//	Tells(r, _) = r.HighWatermark
+func (c *Ctx) answerWithSnapshot(r *Replica, m *Msg, out *Outbox) {
+	answer := fetchResponse(r, m, NoErrorCode, c.Rules.Tells(r, m))
+	answer.Snapshot = r.Snapshots.Latest().name()
+	out.send(answer)
+}
+
+// answerWithDivergence names the leader's latest epoch that the follower can share, and its end.
+//
+// Rules:
+//
+//	Tells(r, _) = r.HighWatermark
+func (c *Ctx) answerWithDivergence(r *Replica, m *Msg, endEpoch Epoch, end Offset, out *Outbox) {
+	answer := fetchResponse(r, m, NoErrorCode, c.Rules.Tells(r, m))
+	answer.Diverging, answer.DivergingEpoch, answer.DivergingEnd = true, endEpoch, end
+	c.sometimes(DivergenceFound)
+	out.send(answer)
 }
 
 // HandleFetchResponse makes a follower truncate its log at the divergence, start fetching the named snapshot, or
@@ -105,9 +147,7 @@ func HandleFetchRequest(c *Ctx, r *Replica, m *Msg, a Args, out *Outbox) bool {
 //	TakesLate = false
 //	ContinuesLog(r, m) = m.Offset == r.Log.End() && m.LastEpoch == r.Log.LastEpoch()
 //	Wants = wants, in snapshot.go
-//	TruncationPoint = truncationPoint, in rules.go
-//	MayAppend(r) = !r.TruncationPending()
-func HandleFetchResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbox) bool {
+func (c *Ctx) HandleFetchResponse(r *Replica, m *Msg, _ Args, _ *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
 	}
@@ -128,22 +168,45 @@ func HandleFetchResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbox) bool {
 	if r.Role == Follower {
 		r.HasFetched = true
 	}
-	if c.Require(FetchDiverges, m.Diverging) {
-		if to := c.Rules.TruncationPoint(r, m); to < r.Log.End() {
-			r.Log.TruncateTo(to)
-			c.takeVoters(r, Truncated)
-		}
-		return true
+	switch {
+	case c.Require(FetchDiverges, m.Diverging):
+		c.truncateAtDivergence(r, m)
+	case toSnapshot:
+		startTransfer(r, m)
+	default:
+		c.appendFetched(r, m)
 	}
-	if toSnapshot {
-		if !r.Fetching.Snapshot.names(m.Snapshot) {
-			r.Fetching = Fetching{Snapshot: m.Snapshot, From: m.Src}
-		}
-		return true
+	return true
+}
+
+// truncateAtDivergence drops the records that the leader lacks.
+//
+// Rules:
+//
+//	TruncationPoint = truncationPoint, in rules.go
+func (c *Ctx) truncateAtDivergence(r *Replica, m *Msg) {
+	if to := c.Rules.TruncationPoint(r, m); to < r.Log.End() {
+		r.Log.TruncateTo(to)
+		c.takeVoters(r, Truncated)
 	}
+}
+
+// startTransfer begins to fetch the snapshot that m names, unless that transfer is in progress.
+func startTransfer(r *Replica, m *Msg) {
+	if !r.Fetching.Snapshot.names(m.Snapshot) {
+		r.Fetching = Fetching{Snapshot: m.Snapshot, From: m.Src}
+	}
+}
+
+// appendFetched appends the records of a response, and adopts its high watermark up to the log end.
+//
+// Rules:
+//
+//	MayAppend(r) = !r.TruncationPending()
+func (c *Ctx) appendFetched(r *Replica, m *Msg) {
 	if m.Records.End() > 0 {
 		if !c.Require(TruncationFlushed, c.Rules.MayAppend(r)) {
-			return true
+			return
 		}
 		r.Log.AppendAll(&m.Records)
 		if v, _ := m.Records.lastVoters(); v != 0 {
@@ -155,7 +218,6 @@ func HandleFetchResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbox) bool {
 		c.takeVoters(r, Committed)
 	}
 	c.dropFloor(r)
-	return true
 }
 
 // Flush makes the log durable up to an offset, including a truncation. A leader's flushed records count as
@@ -165,13 +227,13 @@ func HandleFetchResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbox) bool {
 // Rules:
 //
 //	FlushEnded does nothing
-func Flush(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
+func (c *Ctx) Flush(r *Replica, a Args, _ *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) ||
 		!c.Require(SomethingToFlush, !r.Flushed()) ||
-		!c.Require(FlushInRange, Offset(a.Count) >= r.FlushedEnd() && Offset(a.Count) <= r.Log.End()) {
+		!c.Require(FlushInRange, a.UpTo >= r.FlushedEnd() && a.UpTo <= r.Log.End()) {
 		return false
 	}
-	r.Disk = r.Log.Slice(0, Offset(a.Count))
+	r.Disk = r.Log.Slice(0, a.UpTo)
 	c.dropFloor(r)
 	if r.Role == Leader {
 		c.Rules.FlushEnded(r)

@@ -17,7 +17,7 @@ package kraft
 //
 //	With(_, voters, id) = voters.With(id)
 //	Base(c, r) = c.VoterSet(r)
-func AddVoter(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
+func (c *Ctx) AddVoter(r *Replica, a Args, _ *Outbox) bool {
 	if !c.mayChange(r) ||
 		!c.Require(NotInVoterSet, a.Voter != Nobody && !c.VoterSet(r).Has(a.Voter)) {
 		return false
@@ -35,7 +35,7 @@ func AddVoter(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 //
 //	Without(_, voters, id) = voters &^ SetOf(id)
 //	Base(c, r) = c.VoterSet(r)
-func RemoveVoter(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
+func (c *Ctx) RemoveVoter(r *Replica, a Args, _ *Outbox) bool {
 	if !c.mayChange(r) ||
 		!c.Require(InVoterSet, c.VoterSet(r).Has(a.Voter)) ||
 		!c.Require(NotLastVoter, c.VoterSet(r) != SetOf(a.Voter)) {
@@ -48,7 +48,7 @@ func RemoveVoter(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 // UpdateVoter makes a leader rewrite a voter's endpoints and supported versions. The voter set and its majorities
 // do not change, but the update counts as a change, so only one can be in progress. See KIP-853 "UpdateRaftVoter"
 // and UpdateVoterHandler.
-func UpdateVoter(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
+func (c *Ctx) UpdateVoter(r *Replica, a Args, _ *Outbox) bool {
 	if !c.mayChange(r) ||
 		!c.Require(InVoterSet, c.VoterSet(r).Has(a.Voter)) {
 		return false

@@ -39,7 +39,7 @@ func (a actionInfo) onlyIf(condition func(m *Model) bool) actionInfo {
 // depends on the state goes into text_narrate.go.
 func (a actionInfo) reads(sentence string) actionInfo { a.sentence = sentence; return a }
 
-// inOrder marks an action that System.free offers itself. Checkpoints record steps by their
+// inOrder marks an action that System.free or System.Deliver offers itself. Checkpoints record steps by their
 // position, so that order is fixed; all other actions are offered after these.
 func (a actionInfo) inOrder() actionInfo { a.ordered = true; return a }
 
@@ -66,9 +66,6 @@ func ActionNames() (names []string) {
 	return names
 }
 
-// AddedActions returns the actions that are newer than the released checkpoints. See [contract.Info].
-func AddedActions() []string { return []string{ActionUpgradeKRaftVersion.String()} }
-
 // ActionNamed finds an action of a replica by its name.
 func ActionNamed(name string) (ActionID, bool) {
 	for a := ActionID(0); a < NumReplicaActions; a++ {
@@ -82,7 +79,7 @@ func ActionNamed(name string) (ActionID, bool) {
 // AboutSnapshots reports whether an action occurs only in models with snapshots.
 func (a ActionID) AboutSnapshots() bool {
 	switch a {
-	case ActionTakeSnapshot, ActionAdvanceLogStart, ActionSendFetchSnapshot, ActionInstallSnapshot, ActionAbandonSnapshot,
+	case ActionTakeSnapshot, ActionFinishSnapshot, ActionAdvanceLogStart, ActionSendFetchSnapshot, ActionInstallSnapshot, ActionAbandonSnapshot,
 		ActionHandleFetchSnapshotRequest, ActionHandleFetchSnapshotResponse:
 		return true
 	}
@@ -98,9 +95,9 @@ func (a ActionID) AboutMembership() bool {
 }
 
 // stops reports whether an action is a fault that leaves the replica down.
-func (a ActionID) stops() bool {
-	return a == ActionCrash || a == ActionLoseDisk || a == ActionLoseRecords
-}
+func (a ActionID) stops() bool { return a == ActionCrash || a == ActionLoseRecords || a.replacesDisk() }
+
+func (a ActionID) replacesDisk() bool { return a == ActionLoseDisk || a == ActionRestoreOldDisk }
 
 // Handles reports whether the action handles a message.
 func (a ActionID) Handles() bool { return ActionTable[a].handler != nil }
@@ -108,7 +105,7 @@ func (a ActionID) Handles() bool { return ActionTable[a].handler != nil }
 // HandlerOf returns the action that handles m.
 func HandlerOf(m *Msg) ActionID {
 	if m.Kind == queued {
-		return ActionAppend
+		return ActionWriteQueued
 	}
 	for a := NumReplicaActions; a > 0; { // most handlers are at the end
 		a--
@@ -123,6 +120,7 @@ func HandlerOf(m *Msg) ActionID {
 // it was not, r is unchanged.
 func (c *Ctx) Take(a ActionID, r *Replica, m *Msg, args Args, out *Outbox) bool {
 	out.Reset()
+	a = a.current(r, &args)
 	c.action = a
 	c.Reached, c.Timer = 0, TimerRuns
 	if t := &ActionTable[a]; t.handler != nil {

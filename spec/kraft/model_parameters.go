@@ -6,6 +6,18 @@ func checksQuorum(m *Model) bool { return m.CheckQuorum }
 
 func beginsStatic(m *Model) bool { return m.BeginsStatic }
 
+func skipsEpochs(m *Model) bool { return m.SkipsEpochs && !m.CheckQuorum }
+
+func queues(m *Model) bool { return m.Queue }
+
+func appendsAtOnce(m *Model) bool { return !m.Queue }
+
+func snapshotsSlowly(m *Model) bool { return m.SlowSnapshots }
+
+func snapshotsAtOnce(m *Model) bool { return !m.SlowSnapshots }
+
+func restoresDisks(m *Model) bool { return m.OldDisks }
+
 // twicePerLog offers the upgrade until a log has two upgrades. This bounds the variants that drop the IsStatic
 // guard.
 func twicePerLog(_ *Model, r *Replica, yield func(Args)) {
@@ -20,39 +32,40 @@ func twicePerLog(_ *Model, r *Replica, yield func(Args)) {
 	}
 }
 
-// batchEnds yields each offset at which a batch of r's log ends.
-func batchEnds(_ *Model, r *Replica, yield func(Args)) { batchEndsIn(&r.Log, 1, r.Log.End(), yield) }
+// logStarts yields each offset at which a batch of r's log ends.
+func logStarts(_ *Model, r *Replica, yield func(Args)) {
+	batchEnds(&r.Log, 1, r.Log.End(), func(end Offset) { yield(Args{LogStart: end}) })
+}
 
 // newSnapshots yields the parameters with which r may take a snapshot, or begin one. It writes one at a time.
-func newSnapshots(m *Model, r *Replica, yield func(Args)) {
-	if r.Writing() == 0 {
-		batchEnds(m, r, func(a Args) { yield(Args{Count: a.Count, Park: m.SlowSnapshots}) })
+func newSnapshots(_ *Model, r *Replica, yield func(Args)) {
+	if r.SnapshotInProgress == 0 {
+		batchEnds(&r.Log, 1, r.Log.End(), func(end Offset) { yield(Args{SnapshotEnd: end}) })
 	}
 }
 
-// batchEndsIn yields the offsets in a range at which a batch of the log ends.
-func batchEndsIn(l *Log, from, to Offset, yield func(Args)) {
+// batchEnds yields the offsets in a range at which a batch of the log ends.
+func batchEnds(l *Log, from, to Offset, yield func(Offset)) {
 	for end := from; end <= to; end++ {
 		if !l.cutsBatch(end) {
-			yield(Args{Count: int64(end)})
+			yield(end)
 		}
 	}
 }
 
 // pipelinedAnswers yields the ranges of r's log with which a fetch may be answered.
 func pipelinedAnswers(r *Replica, m *Msg, yield func(Args)) {
-	batchEndsIn(&r.Log, max(1, m.Offset), r.Log.End(), func(from Args) {
-		batchEndsIn(&r.Log, Offset(from.Count), r.Log.End(), func(to Args) {
-			yield(Args{From: Offset(from.Count), Count: to.Count - from.Count})
-		})
+	batchEnds(&r.Log, max(1, m.Offset), r.Log.End(), func(from Offset) {
+		batchEnds(&r.Log, from, r.Log.End(), func(to Offset) { yield(Args{From: from, Records: int64(to - from)}) })
 	})
 }
 
-// resignations yields the parameters of Resign. Two lengths of a skip cover one that passes over an epoch.
-func resignations(m *Model, r *Replica, yield func(Args)) {
-	yield(Args{})
-	for n := Epoch(1); m.SkipsEpochs && n <= min(2, m.Epochs-r.Election.Epoch); n++ {
-		yield(Args{Count: int64(n)})
+func oneRecord(_ *Model, _ *Replica, yield func(Args)) { yield(Args{Records: 1}) }
+
+// skips yields the parameters of SkipEpochs. Two lengths of a skip cover one that passes over an epoch.
+func skips(m *Model, r *Replica, yield func(Args)) {
+	for n := Epoch(1); n <= min(2, m.Epochs-r.Election.Epoch); n++ {
+		yield(Args{Epochs: n})
 	}
 }
 
@@ -66,20 +79,19 @@ func (s *System) omitLeader(r *Replica, m *Msg, args Args, out *Steps) {
 }
 
 // newReads lets a read overlap the pending ones, if the model does.
-func newReads(m *Model, r *Replica, yield func(Args)) { yield(Args{Park: m.OverlapReads && r.Reading}) }
+func newReads(m *Model, r *Replica, yield func(Args)) {
+	yield(Args{Overlap: m.OverlapReads && r.Reading})
+}
 
 // losses yields each prefix of the log that may remain, with an unknown and a known end.
 func losses(m *Model, r *Replica, yield func(Args)) {
 	if !m.damaged().Has(r.ID) {
 		return
 	}
-	for end := range r.Disk.End() + 1 {
-		if r.Disk.cutsBatch(end) {
-			continue
-		}
+	batchEnds(&r.Disk, 0, r.Disk.End(), func(end Offset) {
 		yield(Args{Remaining: end})
 		if end < r.Disk.End() {
 			yield(Args{Remaining: end, KnowsEnd: true})
 		}
-	}
+	})
 }

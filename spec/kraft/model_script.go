@@ -104,7 +104,7 @@ func (s *script) fetch(by Set, from ID) {
 func (s *script) write(id ID, a ActionID, args Args) {
 	s.do(id, a, args)
 	if r := s.replica(id); !r.Flushed() {
-		s.do(id, ActionFlush, Args{Count: int64(r.Log.End())})
+		s.do(id, ActionFlush, Args{UpTo: r.Log.End()})
 	}
 }
 
@@ -159,12 +159,12 @@ func (s *script) responseTo(m *Msg) Args {
 	switch {
 	case m.Response || to.Role != Leader || m.Epoch != to.Election.Epoch:
 	case m.Kind == FetchSnapshot:
-		return Args{Count: 1, Size: s.model.parts()}
+		return Args{Bytes: 1, Size: s.model.parts()}
 	case m.Offset == Beyond:
 	case m.Kind == Fetch && s.fetchLimit > 0:
-		return Args{Count: s.fetchLimit}
+		return Args{Records: s.fetchLimit}
 	case m.Kind == Fetch && !BelowLog(to, m):
-		return Args{Count: int64(to.Log.End() - m.Offset)}
+		return Args{Records: int64(to.Log.End() - m.Offset)}
 	}
 	return Args{}
 }

@@ -68,8 +68,8 @@ var startScripts = []startScript{
 func (s *script) bystanders() Set { return s.model.VoterSet() &^ AOrC }
 
 func diverge(s *script) {
-	s.write(ReplicaA, ActionAppend, Args{Count: 1})
-	s.write(ReplicaA, ActionAppend, Args{Count: 1})
+	s.write(ReplicaA, ActionAppend, Args{Records: 1})
+	s.write(ReplicaA, ActionAppend, Args{Records: 1})
 	s.fetch(All(s.model.Size())&^s.model.VoterSet(), ReplicaA)
 	s.elect(ReplicaC, s.bystanders())
 }
@@ -100,9 +100,9 @@ func trim(s *script) {
 	s.announce(ReplicaC, s.bystanders())
 	s.fetch(s.bystanders(), ReplicaC)
 	s.fetch(s.bystanders(), ReplicaC) // acknowledges the first
-	end := int64(s.replica(ReplicaC).Log.End())
-	s.do(ReplicaC, ActionTakeSnapshot, Args{Count: end})
-	s.do(ReplicaC, ActionAdvanceLogStart, Args{Count: end})
+	end := s.replica(ReplicaC).Log.End()
+	s.do(ReplicaC, ActionTakeSnapshot, Args{SnapshotEnd: end})
+	s.do(ReplicaC, ActionAdvanceLogStart, Args{LogStart: end})
 }
 
 func beginTransfer(s *script) {
@@ -114,7 +114,7 @@ func beginTransfer(s *script) {
 }
 
 func replaceDisk(s *script) {
-	s.write(ReplicaA, ActionAppend, Args{Count: 1})
+	s.write(ReplicaA, ActionAppend, Args{Records: 1})
 	s.fetch(JustB, ReplicaA)
 	s.fetch(JustB, ReplicaA) // acknowledges the first
 	s.do(ReplicaB, ActionLoseDisk, Args{})
@@ -122,7 +122,7 @@ func replaceDisk(s *script) {
 }
 
 func delayResponses(s *script) {
-	s.write(ReplicaA, ActionAppend, Args{Count: 1})
+	s.write(ReplicaA, ActionAppend, Args{Records: 1})
 	s.delay(ReplicaB, ActionSendFetch, ReplicaA)
 	s.do(ReplicaA, ActionStartRead, Args{})
 	s.delay(ReplicaA, ActionSendBeginQuorumEpoch, ReplicaB)
@@ -137,7 +137,7 @@ func refill(s *script) {
 	s.do(ReplicaB, ActionRestart, Args{})
 	s.delay(ReplicaB, ActionSendFetch, ReplicaA)
 	s.fetch(JustB, ReplicaA) // lowers the floor
-	s.write(ReplicaA, ActionAppend, Args{Count: 1})
+	s.write(ReplicaA, ActionAppend, Args{Records: 1})
 	s.fetch(JustB, ReplicaA)
 	s.delayRequest(ReplicaB, ActionSendFetch, ReplicaA)
 }

@@ -124,6 +124,7 @@ type Steps = contract.Steps[Replica, Msg]
 
 // Try runs one action on a copy of r, together with the steps that the model merges into it, and emits the result.
 func (s *System) Try(r *Replica, m *Msg, a ActionID, args Args, out *Steps) bool {
+	a = a.current(r, &args)
 	next := &s.next
 	*next = *r
 	if !s.Take(a, next, m, args) {
@@ -145,7 +146,7 @@ func (s *System) Try(r *Replica, m *Msg, a ActionID, args Args, out *Steps) bool
 	}
 	if s.model.MergeFlush && next.Role != Down && !next.Flushed() {
 		dirty := *next
-		s.Take(ActionFlush, next, nil, Args{Count: int64(next.Log.End())})
+		s.Take(ActionFlush, next, nil, Args{UpTo: next.Log.End()})
 		check(Move{Action: ActionFlush, Old: &dirty, Now: next})
 	}
 	step := out.Add()
@@ -252,7 +253,7 @@ func (s *System) instances(a ActionID, r *Replica, m *Msg, yield func(Args)) {
 	case ActionHandleFetchRequest:
 		for k := range r.Log.End() + 1 {
 			if k == 0 || !r.Log.cutsBatch(m.Offset+k) { // a fetch that diverges may name any offset
-				yield(Args{Count: int64(k)})
+				yield(Args{Records: int64(k)})
 			}
 		}
 		if s.model.Park {
@@ -263,7 +264,7 @@ func (s *System) instances(a ActionID, r *Replica, m *Msg, yield func(Args)) {
 		}
 	case ActionHandleFetchSnapshotRequest:
 		for k := range s.model.parts() + 1 {
-			yield(Args{Count: k, Size: s.model.parts()})
+			yield(Args{Bytes: k, Size: s.model.parts()})
 		}
 	case ActionSendFetchSnapshot:
 		yield(Args{Dst: r.Election.Leader})
@@ -271,14 +272,12 @@ func (s *System) instances(a ActionID, r *Replica, m *Msg, yield func(Args)) {
 		// A flush covers all writes or, if it is slow, those before its start. The data may reach the disk before
 		// the replica is notified.
 		if s.model.SlowFlush {
-			batchEndsIn(&r.Log, r.FlushedEnd(), r.Log.End()-1, yield)
+			batchEnds(&r.Log, r.FlushedEnd(), r.Log.End()-1, func(end Offset) { yield(Args{UpTo: end}) })
 		}
-		yield(Args{Count: int64(r.Log.End())})
-	case ActionAppend:
+		yield(Args{UpTo: r.Log.End()})
+	case ActionWriteQueued:
 		if m != nil {
-			yield(Args{Count: 1, Accepted: m.Epoch})
-		} else {
-			yield(Args{Count: 1, Park: s.model.Queue})
+			yield(Args{Records: 1, Accepted: m.Epoch})
 		}
 	case ActionAddVoter, ActionRemoveVoter, ActionUpdateVoter:
 		for i := range s.model.Size() {
@@ -287,7 +286,7 @@ func (s *System) instances(a ActionID, r *Replica, m *Msg, yield func(Args)) {
 				yield(Args{Voter: id})
 			}
 		}
-	case ActionLoseDisk: // the parameter is the length of the log with which the replica returns
+	case ActionLoseDisk, ActionRestoreOldDisk:
 		if s.model.Rejoins && !s.model.changing().Has(r.ID) {
 			return
 		}
@@ -297,9 +296,10 @@ func (s *System) instances(a ActionID, r *Replica, m *Msg, yield func(Args)) {
 				return
 			}
 		}
-		yield(Args{})
-		if s.model.OldDisks {
-			batchEndsIn(&r.Disk, 1, r.Disk.End()-1, yield)
+		if a == ActionLoseDisk {
+			yield(Args{})
+		} else {
+			batchEnds(&r.Disk, 1, r.Disk.End()-1, func(end Offset) { yield(Args{Remaining: end}) })
 		}
 	case ActionCrash: // the parameter selects the log that survives under r's rules
 		s.Software(&s.Ctx, r.ID)
@@ -360,8 +360,8 @@ func (s *System) free(r *Replica, out *Steps) {
 // snapshots emits the remaining snapshot actions.
 func (s *System) snapshots(r *Replica, out *Steps) {
 	s.tryAll(r, ActionAdvanceLogStart, out)
-	if r.Writing() > 0 {
-		s.Try(r, nil, ActionTakeSnapshot, Args{Count: int64(r.Writing())}, out)
+	if r.SnapshotInProgress > 0 {
+		s.Try(r, nil, ActionFinishSnapshot, Args{SnapshotEnd: r.SnapshotInProgress}, out)
 	}
 	if r.Fetching.Snapshot.End > 0 {
 		s.tryAll(r, ActionSendFetchSnapshot, out)
@@ -433,7 +433,7 @@ func (s *System) Deliver(r *Replica, m *Msg, out *Steps) {
 func (s *System) parts(r *Replica, m *Msg, out *Steps) {
 	n, size := len(out.List), s.model.parts()
 	for k := int64(1); k <= size; k++ {
-		s.Try(r, m, ActionHandleFetchSnapshotRequest, Args{Count: k, Size: size}, out)
+		s.Try(r, m, ActionHandleFetchSnapshotRequest, Args{Bytes: k, Size: size}, out)
 	}
 	if len(out.List) == n {
 		s.Try(r, m, ActionHandleFetchSnapshotRequest, Args{Size: size}, out)
@@ -512,7 +512,7 @@ func (s *System) Refusal(r *Replica, m *Msg, i contract.Instance) Guard {
 	s.Software(&c, r.ID)
 	next := *r
 	var out Outbox
-	if c.Take(ActionID(i.Action), &next, m, UnpackArgs(i), &out) {
+	if a, args := StepOf(i); c.Take(a, &next, m, args, &out) {
 		return NoGuard
 	}
 	return trial.Refused

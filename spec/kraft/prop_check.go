@@ -61,7 +61,7 @@ type Move struct {
 // Violated returns the properties of steps that the move violates.
 func (m *Move) Violated() (bad contract.PropSet) {
 	a, old, now := m.Action, m.Old, m.Now
-	if a == ActionLoseDisk {
+	if a.replacesDisk() {
 		return bad // a lost disk is checked by its consequences
 	}
 	bad.First |= MonotonicEpoch.If(!monotonicEpoch(old, now))

@@ -63,7 +63,7 @@ func (m *Move) Reached() (reached contract.PropSet) {
 		reached.First |= FollowerRestarted.If(now.Role == Follower)
 	case ActionBecomeLeader:
 		reached.First |= LedWithSnapshot.If(now.LogStart > 0)
-	case ActionTakeSnapshot:
+	case ActionTakeSnapshot, ActionFinishSnapshot:
 		reached.First |= SnapshotTaken.If(now.Snapshots.Latest().End > old.Snapshots.Latest().End)
 	case ActionAdvanceLogStart:
 		reached.First |= LogStartAdvanced.If(now.LogStart > old.LogStart && now.Snapshots.endsAt(now.LogStart))
@@ -83,7 +83,7 @@ func (m *Move) Reached() (reached contract.PropSet) {
 func reachFloor(a ActionID, old, now *Replica) contract.MoreProps {
 	lowered := a == ActionHandleFetchResponse && now.HasFloor() && now.Floor != old.Floor
 	voted := a == ActionHandleVoteRequest && now.Election.Voted != Nobody && now.Election != old.Election
-	return FloorLowered.If(lowered) | FloorReached.If(!now.HasFloor() && a != ActionLoseDisk) | VotedWithFloor.If(voted)
+	return FloorLowered.If(lowered) | FloorReached.If(!now.HasFloor() && !a.replacesDisk()) | VotedWithFloor.If(voted)
 }
 
 // reachInstall classifies the log onto which a snapshot was installed.

@@ -6,17 +6,24 @@ package kraft
 // A queued append is a message from the leader to itself, with the epoch in which it was accepted, so the replica
 // needs no field for it. It is never lost or duplicated. Only one is queued at a time.
 
-// enqueue makes a leader accept records without writing them yet. See RaftClient.prepareAppend.
-func enqueue(r *Replica, out *Outbox) { out.send(request(r, queued, r.ID)) }
+// QueueAppend makes a leader accept records without writing them yet. See RaftClient.prepareAppend.
+func (c *Ctx) QueueAppend(r *Replica, _ Args, out *Outbox) bool {
+	if !c.acceptsRecords(r) {
+		return false
+	}
+	out.send(request(r, queued, r.ID))
+	return true
+}
 
-// drain writes the queued append, or drops it if its leadership has ended: Kafka closes the accumulator with the
+// WriteQueued writes the queued append, or drops it if its leadership has ended: Kafka closes the accumulator with the
 // role. KafkaRaftClient.maybeAppendBatches; LeaderState.close.
 //
 // Rules:
 //
 //	MayDrain(r, accepted) = r.Role == Leader && r.Election.Epoch == accepted
-func (c *Ctx) drain(r *Replica, a Args) {
+func (c *Ctx) WriteQueued(r *Replica, a Args, _ *Outbox) bool {
 	if c.Rules.MayDrain(r, a.Accepted) {
-		r.Log.Append(ownRun(r, Data, a.Count))
+		r.Log.Append(ownRun(r, Data, a.Records))
 	}
+	return true
 }

@@ -181,7 +181,7 @@ var (
 	LateSnapshot = &Switch{
 		ID: "late-snapshot", Title: "a replica keeps a snapshot that it finishes after installing a later one, and validates fetches against it", Bug: true,
 		Override: func(r *Rules) {
-			r.KeepsWritten = func(r *Replica) bool { return !r.Snapshots.endsAt(r.Writing()) }
+			r.KeepsWritten = func(r *Replica) bool { return !r.Snapshots.endsAt(r.SnapshotInProgress) }
 			r.EpochEnd = func(r *Replica, e Epoch) (Epoch, Offset) {
 				if e < r.epochBefore(r.LogStart) && r.Snapshots.First().End < r.LogStart {
 					return e, r.LogStart

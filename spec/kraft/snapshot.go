@@ -11,51 +11,63 @@ package kraft
 // that its contents are never reverted, and at or below the flushed offset, so that the log continues from its end
 // (docs/divergence.md). Any role may take one. KIP-630 "Snapshot"; KafkaMetadataLog.createNewSnapshot.
 //
-// With Park, it only begins the snapshot, and the replica's next TakeSnapshot finishes it.
+// Rules:
+//
+// Rules:
+//
+//	Snapshot(r, end) = Snapshot{End: end, Epoch: r.epochBefore(end)}
+func (c *Ctx) TakeSnapshot(r *Replica, a Args, _ *Outbox) bool {
+	if !c.maySnapshot(r, a.SnapshotEnd) {
+		return false
+	}
+	r.Snapshots.add(c.Rules.Snapshot(r, a.SnapshotEnd))
+	return true
+}
+
+// maySnapshot evaluates the guards of a new snapshot.
 //
 // Rules:
 //
 //	MaySnapshot(r, end) = end <= r.HighWatermark
 //	MaySnapshotUnflushed = false
-//	Snapshot(r, end) = Snapshot{End: end, Epoch: r.epochBefore(end)}
-func TakeSnapshot(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
-	if r.Writing() > 0 {
-		c.finishSnapshot(r)
-		return true
-	}
-	end := Offset(a.Count)
-	if !c.Require(IsUp, r.Role != Down) ||
-		!c.Require(SnapshotIsLater, end > max(r.LogStart, r.Snapshots.Latest().End)) ||
-		!c.Require(SnapshotInLog, end <= r.Log.End()) ||
-		!c.Require(BelowHighWatermark, c.Rules.MaySnapshot(r, end)) ||
-		!c.Require(BelowFlushed, c.Rules.MaySnapshotUnflushed(r) || end <= r.FlushedEnd()) {
+func (c *Ctx) maySnapshot(r *Replica, end Offset) bool {
+	return c.Require(IsUp, r.Role != Down) &&
+		c.Require(SnapshotIsLater, end > max(r.LogStart, r.Snapshots.Latest().End)) &&
+		c.Require(SnapshotInLog, end <= r.Log.End()) &&
+		c.Require(BelowHighWatermark, c.Rules.MaySnapshot(r, end)) &&
+		c.Require(BelowFlushed, c.Rules.MaySnapshotUnflushed(r) || end <= r.FlushedEnd())
+}
+
+// BeginSnapshot is the first half of TakeSnapshot, for a state machine that writes while the replica goes on.
+func (c *Ctx) BeginSnapshot(r *Replica, a Args, _ *Outbox) bool {
+	if !c.Require(NotWriting, r.SnapshotInProgress == 0) || !c.maySnapshot(r, a.SnapshotEnd) {
 		return false
 	}
-	if a.Park {
-		r.SnapshotInProgress = end
-		return true
-	}
-	r.Snapshots.add(c.Rules.Snapshot(r, end))
+	r.SnapshotInProgress = a.SnapshotEnd
 	return true
 }
 
-// finishSnapshot adds the snapshot that r has written, or deletes it if r could not take it any more: r may have
+// FinishSnapshot adds the snapshot that r has written, or deletes it if r could not take it any more: r may have
 // installed a later one meanwhile. KafkaMetadataLog.onSnapshotFrozen always adds it (docs/findings.md).
 //
 // Rules:
 //
 //	KeepsWritten = keepsWritten, in snapshot.go
 //	Snapshot(r, end) = Snapshot{End: end, Epoch: r.epochBefore(end)}
-func (c *Ctx) finishSnapshot(r *Replica) {
+func (c *Ctx) FinishSnapshot(r *Replica, _ Args, _ *Outbox) bool {
+	if !c.Require(IsWriting, r.SnapshotInProgress > 0) {
+		return false
+	}
 	if c.Rules.KeepsWritten(r) {
-		r.Snapshots.add(c.Rules.Snapshot(r, r.Writing()))
+		r.Snapshots.add(c.Rules.Snapshot(r, r.SnapshotInProgress))
 	}
 	r.SnapshotInProgress = 0
+	return true
 }
 
 // keepsWritten implements [Rules.KeepsWritten].
 func keepsWritten(r *Replica) bool {
-	return r.Writing() > r.Snapshots.Latest().End && r.Writing() <= r.HighWatermark
+	return r.SnapshotInProgress > r.Snapshots.Latest().End && r.SnapshotInProgress <= r.HighWatermark
 }
 
 // AdvanceLogStart deletes the records below the end of an existing snapshot, and older snapshots. KIP-630 "When to
@@ -64,8 +76,8 @@ func keepsWritten(r *Replica) bool {
 // Rules:
 //
 //	MayStartAt(r, to) = r.Snapshots.endsAt(to)
-func AdvanceLogStart(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
-	to := Offset(a.Count)
+func (c *Ctx) AdvanceLogStart(r *Replica, a Args, _ *Outbox) bool {
+	to := a.LogStart
 	if !c.Require(IsUp, r.Role != Down) ||
 		!c.Require(LogStartIsLater, to > r.LogStart && to <= r.Log.End()) ||
 		!c.Require(SnapshotHeld, c.Rules.MayStartAt(r, to)) {
@@ -82,7 +94,7 @@ func AdvanceLogStart(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 // Rules:
 //
 //	MayAcknowledge(r) = r.Flushed()
-func SendFetchSnapshot(c *Ctx, r *Replica, a Args, out *Outbox) bool {
+func (c *Ctx) SendFetchSnapshot(r *Replica, a Args, out *Outbox) bool {
 	if !c.Require(IsFollower, r.Role == Follower) ||
 		!c.Require(ToLeader, a.Dst == r.Election.Leader) ||
 		!c.Require(IsReceiving, r.Fetching.Snapshot.End > 0 && !r.Fetching.complete()) ||
@@ -98,7 +110,7 @@ func SendFetchSnapshot(c *Ctx, r *Replica, a Args, out *Outbox) bool {
 
 // HandleFetchSnapshotRequest makes a leader return a chunk of a snapshot that it holds. The request does not count
 // as replication progress. See KIP-630 "Response Handling" and KafkaRaftClient.handleFetchSnapshotRequest.
-func HandleFetchSnapshotRequest(c *Ctx, r *Replica, m *Msg, a Args, out *Outbox) bool {
+func (c *Ctx) HandleFetchSnapshotRequest(r *Replica, m *Msg, a Args, out *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
 	}
@@ -120,7 +132,7 @@ func HandleFetchSnapshotRequest(c *Ctx, r *Replica, m *Msg, a Args, out *Outbox)
 	if e == NoErrorCode {
 		most = size - m.Position
 	}
-	if !c.Require(PartInRange, a.Count >= 0 && a.Count <= most) {
+	if !c.Require(PartInRange, a.Bytes >= 0 && a.Bytes <= most) {
 		return false
 	}
 	if e == NoErrorCode {
@@ -129,10 +141,10 @@ func HandleFetchSnapshotRequest(c *Ctx, r *Replica, m *Msg, a Args, out *Outbox)
 	answer := respond(r, m, e)
 	answer.Snapshot, answer.Position = m.Snapshot, m.Position
 	if e == NoErrorCode {
-		answer.Bytes, answer.Size = a.Count, size
+		answer.Bytes, answer.Size = a.Bytes, size
 		answer.Snapshot = held
 		answer.Snapshot.Unflushed = false
-		if a.Count == most {
+		if a.Bytes == most {
 			// Chunks have no contents of their own: the records travel with the last one.
 			answer.Records = r.Log.Slice(0, held.End)
 		}
@@ -144,7 +156,7 @@ func HandleFetchSnapshotRequest(c *Ctx, r *Replica, m *Msg, a Args, out *Outbox)
 // HandleFetchSnapshotResponse adds a chunk to those that the follower has. A chunk that does not fit, or a leader
 // that no longer has the snapshot, ends the transfer; the next fetch starts over.
 // KafkaRaftClient.handleFetchSnapshotResponse.
-func HandleFetchSnapshotResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbox) bool {
+func (c *Ctx) HandleFetchSnapshotResponse(r *Replica, m *Msg, _ Args, _ *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
 	}
@@ -191,7 +203,7 @@ func HandleFetchSnapshotResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbox) 
 //	}
 //	FlushesInstall = true
 //	KeepsOldSnapshots = false
-func InstallSnapshot(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
+func (c *Ctx) InstallSnapshot(r *Replica, _ Args, _ *Outbox) bool {
 	f := &r.Fetching
 	if !c.Require(IsFollower, r.Role == Follower) ||
 		!c.Require(SnapshotReceived, f.Snapshot.End > 0 && f.complete()) ||
@@ -221,7 +233,7 @@ func InstallSnapshot(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 
 // AbandonSnapshot discards a partly received snapshot that is damaged or does not fit on the disk. The replica
 // fetches again, and is redirected again.
-func AbandonSnapshot(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
+func (c *Ctx) AbandonSnapshot(r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsReceiving, r.Fetching.Snapshot.End > 0) {
 		return false
 	}

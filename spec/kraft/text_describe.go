@@ -7,96 +7,45 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 )
 
-// Pack encodes the parameters of a model's step in 32 bits.
-func Pack(a Args) uint32 {
-	p := uint32(a.Dst|a.Voter)&0xff | (uint32(a.Keep)|uint32(a.Accepted)|uint32(a.From))&0xff<<8 | (uint32(a.Count)|uint32(a.Remaining))&0x7ff<<16 | uint32(a.Size)&0xf<<27
-	if a.Park || a.KnowsEnd {
-		p |= 1 << 31
-	}
-	if a.OmitLeader {
-		p |= omitLeaderBit
-	}
-	return p
-}
-
-// omitLeaderBit lies in the byte of the replica's id, above all ids.
-const omitLeaderBit = 1 << 7
-
-// UnpackArgs decodes the parameters of a model's step.
-func UnpackArgs(i contract.Instance) Args {
-	if i.Args&omitLeaderBit != 0 {
-		i.Args &^= omitLeaderBit
-		args := UnpackArgs(i)
-		args.OmitLeader = true
-		return args
-	}
-	if ActionID(i.Action).AboutMembership() {
-		return Args{Voter: ID(i.Args & 0xff)}
-	}
-	if ActionID(i.Action) == ActionHandleFetchRequest {
-		return Args{From: Offset(i.Args >> 8 & 0xff), Count: int64(i.Args >> 16 & 0x7ff), Park: i.Args>>31 == 1}
-	}
-	if ActionID(i.Action) == ActionLoseRecords {
-		return Args{Remaining: Offset(i.Args >> 16 & 0x7ff), KnowsEnd: i.Args>>31 == 1}
-	}
-	if ActionID(i.Action) == ActionAppend {
-		return Args{Accepted: Epoch(i.Args >> 8 & 0xff), Count: int64(i.Args >> 16 & 0x7ff), Park: i.Args>>31 == 1}
-	}
-	return Args{
-		Dst: ID(i.Args & 0xff), Keep: int(i.Args >> 8 & 0xff),
-		Count: int64(i.Args >> 16 & 0x7ff), Size: int64(i.Args >> 27 & 0xf), Park: i.Args>>31 == 1,
-	}
-}
-
 // FormatStep formats a step in the terms of the KIPs.
 func FormatStep(m *Model, who int, i contract.Instance) string {
-	a, args := ActionID(i.Action), UnpackArgs(i)
+	a, args := StepOf(i)
 	with := ""
 	switch a {
 	case ActionSendVoteRequest, ActionSendBeginQuorumEpoch, ActionSendEndQuorumEpoch, ActionSendFetch, ActionSendFetchSnapshot:
 		with = "to " + args.Dst.String()
 	case ActionFlush:
-		with = fmt.Sprintf("up to %d", args.Count)
-	case ActionTakeSnapshot:
-		with = fmt.Sprintf("of all below %d", args.Count)
-		if args.Park {
-			with += ", begun"
-		}
+		with = fmt.Sprintf("up to %d", args.UpTo)
+	case ActionTakeSnapshot, ActionBeginSnapshot, ActionFinishSnapshot:
+		with = fmt.Sprintf("of all below %d", args.SnapshotEnd)
 	case ActionAdvanceLogStart:
-		with = fmt.Sprintf("to %d", args.Count)
+		with = fmt.Sprintf("to %d", args.LogStart)
 	case ActionHandleFetchSnapshotRequest:
-		with = fmt.Sprintf("%d of %d parts", args.Count, args.Size)
-	case ActionAppend:
-		with = fmt.Sprintf("%d record", args.Count)
-		if args.Park {
-			return "Append(" + with + ", into the queue)"
-		} else if args.Accepted != 0 {
-			with += fmt.Sprintf(", from the queue of epoch %d", args.Accepted)
-		}
+		with = fmt.Sprintf("%d of %d parts", args.Bytes, args.Size)
+	case ActionAppend, ActionQueueAppend:
+		with = fmt.Sprintf("%d record", args.Records)
+	case ActionWriteQueued:
+		with = fmt.Sprintf("%d record of epoch %d", args.Records, args.Accepted)
 	case ActionHandleFetchRequest:
 		if args.Park {
 			with = "parked"
 		} else if args.From > 0 {
-			with = fmt.Sprintf("%d records from offset %d", args.Count, args.From)
+			with = fmt.Sprintf("%d records from offset %d", args.Records, args.From)
 		} else {
-			with = fmt.Sprintf("%d records", args.Count)
+			with = fmt.Sprintf("%d records", args.Records)
 		}
 	case ActionAddVoter, ActionRemoveVoter, ActionUpdateVoter:
 		with = args.Voter.String()
-	case ActionLoseDisk:
-		if args.Count > 0 {
-			with = fmt.Sprintf("an old copy, up to %d", args.Count)
-		}
+	case ActionRestoreOldDisk:
+		with = fmt.Sprintf("up to %d", args.Remaining)
 	case ActionLoseRecords:
 		if with = fmt.Sprintf("from offset %d", args.Remaining); args.KnowsEnd {
 			with += ", knowing the end"
 		}
 	case ActionCrash:
 		with = fmt.Sprintf("survivor %d", args.Keep)
-	case ActionResign:
-		if args.Count > 0 {
-			with = fmt.Sprintf("epoch +%d", args.Count)
-		}
+	case ActionSkipEpochs:
+		with = fmt.Sprintf("epoch +%d", args.Epochs)
 	}
 	name := a.String()
 	if args.OmitLeader {
@@ -105,7 +54,7 @@ func FormatStep(m *Model, who int, i contract.Instance) string {
 	if a.stops() && !m.StaysDown {
 		name += " and Restart"
 	}
-	if m.MergeFlush && (a == ActionAppend || a == ActionAppendLeaderChange || a == ActionHandleFetchResponse || a.AboutMembership()) {
+	if m.MergeFlush && (a == ActionAppend || a == ActionWriteQueued || a == ActionAppendLeaderChange || a == ActionHandleFetchResponse || a.AboutMembership()) {
 		name += " and Flush"
 	}
 	if with == "" {
@@ -172,7 +121,7 @@ func Describe(r *Replica) []contract.Field {
 	fields.Add("hasFetched", "yes", r.HasFetched)
 	fields.Add("logStart", offsetText(r.LogStart), r.LogStart > 0)
 	fields.Add("snapshots", r.Snapshots.String(), len(r.Snapshots.All()) > 0)
-	fields.Add("writing", offsetText(r.Writing()), r.Writing() > 0)
+	fields.Add("writing", offsetText(r.SnapshotInProgress), r.SnapshotInProgress > 0)
 	fields.Add("fetching", r.Fetching.String(), r.Fetching.Snapshot.End > 0)
 	if r.Role == Leader {
 		var ends []string

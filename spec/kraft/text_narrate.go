@@ -21,7 +21,8 @@ func (s *System) Narrate(old, now []*Replica, parts []contract.Part[Msg]) string
 		}
 	}
 	p := &parts[main]
-	t := narration{Args: UnpackArgs(p.Instance), m: p.Message, who: "the network"}
+	_, args := StepOf(p.Instance)
+	t := narration{Args: args, m: p.Message, who: "the network"}
 	if len(p.Sends) > 0 {
 		t.answer = p.Sends[0]
 	}
@@ -49,7 +50,7 @@ func (s *System) Narrate(old, now []*Replica, parts []contract.Part[Msg]) string
 
 // sentence describes a part of a step. It falls back on the name of the action.
 func (s *System) sentence(p *contract.Part[Msg], t *narration) string {
-	a := ActionID(p.Instance.Action)
+	a, _ := StepOf(p.Instance)
 	if describe := sentences[a]; describe != nil {
 		return describe(t)
 	}
@@ -120,22 +121,23 @@ var sentences = [NumActions]func(t *narration) string{
 		return fmt.Sprintf("tells %s that it leads epoch %d", t.Dst, t.now.Election.Epoch)
 	},
 	ActionAppend: func(t *narration) string {
-		switch {
-		case t.Park:
-			return fmt.Sprintf("takes a client's record into its queue, in epoch %d", t.now.Election.Epoch)
-		case t.Accepted != 0 && t.now.Log.End() == t.old.Log.End():
-			return fmt.Sprintf("drops the record that it took in epoch %d", t.Accepted)
-		case t.Accepted != 0:
-			return fmt.Sprintf("writes the record that it took in epoch %d, as %s at offset %d", t.Accepted, t.appended(), t.old.Log.End())
-		}
 		return fmt.Sprintf("writes %s for a client at offset %d", t.appended(), t.old.Log.End())
+	},
+	ActionQueueAppend: func(t *narration) string {
+		return fmt.Sprintf("takes a client's record into its queue, in epoch %d", t.now.Election.Epoch)
+	},
+	ActionWriteQueued: func(t *narration) string {
+		if t.now.Log.End() == t.old.Log.End() {
+			return fmt.Sprintf("drops the record that it took in epoch %d", t.Accepted)
+		}
+		return fmt.Sprintf("writes the record that it took in epoch %d, as %s at offset %d", t.Accepted, t.appended(), t.old.Log.End())
 	},
 	ActionFlush: func(t *narration) string {
 		if from, to := t.old.FlushedEnd(), t.now.FlushedEnd(); from < to {
 			return fmt.Sprintf("has %s on disk", piece(&t.now.Log, from, to))
 		}
 		if !t.now.Flushed() {
-			return fmt.Sprintf("learns that the flush up to offset %d has completed", t.Count)
+			return fmt.Sprintf("learns that the flush up to offset %d has completed", t.UpTo)
 		}
 		return "has flushed its whole log"
 	},
@@ -148,18 +150,14 @@ var sentences = [NumActions]func(t *narration) string{
 	ActionCheckQuorumResign: func(t *narration) string {
 		return fmt.Sprintf("hears from no majority and resigns as leader of epoch %d", t.now.Election.Epoch)
 	},
-	ActionResign: func(t *narration) string {
-		if t.Count > 0 {
-			return fmt.Sprintf("resigns, and skips to epoch %d", t.now.Election.Epoch)
-		}
-		return fmt.Sprintf("resigns as leader of epoch %d", t.now.Election.Epoch)
-	},
+	ActionResign:             func(t *narration) string { return fmt.Sprintf("resigns as leader of epoch %d", t.now.Election.Epoch) },
+	ActionSkipEpochs:         func(t *narration) string { return fmt.Sprintf("resigns, and skips to epoch %d", t.now.Election.Epoch) },
 	ActionSendEndQuorumEpoch: func(t *narration) string { return fmt.Sprintf("tells %s that it has resigned", t.Dst) },
 	ActionLeaveResigned: func(t *narration) string {
 		return fmt.Sprintf("waits for another leader, in epoch %d", t.now.Election.Epoch)
 	},
 	ActionStartRead: func(t *narration) string {
-		if t.Park {
+		if t.Overlap {
 			return "begins another read"
 		}
 		return fmt.Sprintf("begins a read of the records below offset %d", t.now.ReadOffset)
@@ -167,33 +165,25 @@ var sentences = [NumActions]func(t *narration) string{
 	ActionServeRead: func(t *narration) string {
 		return fmt.Sprintf("answers the read with the records below offset %d", t.old.ReadOffset)
 	},
-	ActionTakeSnapshot: func(t *narration) string {
-		verb := "takes a"
-		switch {
-		case t.Park:
-			verb = "begins a"
-		case t.old.Writing() > 0 && t.now.Snapshots.Same(&t.old.Snapshots):
-			verb = "finishes and deletes its"
-		case t.old.Writing() > 0:
-			verb = "finishes its"
+	ActionTakeSnapshot:  func(t *narration) string { return "takes a " + snapshotBelow(t.SnapshotEnd) },
+	ActionBeginSnapshot: func(t *narration) string { return "begins a " + snapshotBelow(t.SnapshotEnd) },
+	ActionFinishSnapshot: func(t *narration) string {
+		if t.now.Snapshots.Same(&t.old.Snapshots) {
+			return "finishes and deletes its " + snapshotBelow(t.old.SnapshotInProgress)
 		}
-		return fmt.Sprintf("%s snapshot of the records below offset %d", verb, t.Count)
+		return "finishes its " + snapshotBelow(t.old.SnapshotInProgress)
 	},
-	ActionAdvanceLogStart:   func(t *narration) string { return fmt.Sprintf("deletes its log below offset %d", t.Count) },
+	ActionAdvanceLogStart:   func(t *narration) string { return fmt.Sprintf("deletes its log below offset %d", t.LogStart) },
 	ActionSendFetchSnapshot: func(t *narration) string { return fmt.Sprintf("asks %s for a part of its snapshot", t.Dst) },
 	ActionInstallSnapshot: func(t *narration) string {
 		return fmt.Sprintf("replaces its log with the snapshot of the records below offset %d", t.now.LogStart)
 	},
-	ActionAddVoter:    func(t *narration) string { return fmt.Sprintf("adds %s to the voters", t.Voter) },
-	ActionRemoveVoter: func(t *narration) string { return fmt.Sprintf("removes %s from the voters", t.Voter) },
-	ActionUpdateVoter: func(t *narration) string { return fmt.Sprintf("updates the endpoints of %s", t.Voter) },
-	ActionCrash:       func(t *narration) string { return "crashes" + t.restarted() + t.lost() },
-	ActionLoseDisk: func(t *narration) string {
-		if t.Count > 0 {
-			return "is given an old copy of its disk" + t.restarted() + t.lost()
-		}
-		return "loses its disk" + t.restarted() + t.lost()
-	},
+	ActionAddVoter:       func(t *narration) string { return fmt.Sprintf("adds %s to the voters", t.Voter) },
+	ActionRemoveVoter:    func(t *narration) string { return fmt.Sprintf("removes %s from the voters", t.Voter) },
+	ActionUpdateVoter:    func(t *narration) string { return fmt.Sprintf("updates the endpoints of %s", t.Voter) },
+	ActionCrash:          func(t *narration) string { return "crashes" + t.restarted() + t.lost() },
+	ActionLoseDisk:       func(t *narration) string { return "loses its disk" + t.restarted() + t.lost() },
+	ActionRestoreOldDisk: func(t *narration) string { return "is given an old copy of its disk" + t.restarted() + t.lost() },
 	ActionLoseRecords: func(t *narration) string {
 		floor := "no floor"
 		if t.now.HasFloor() {
@@ -286,6 +276,10 @@ var sentences = [NumActions]func(t *narration) string{
 	ActionDrop:            func(t *narration) string { return "loses the " + t.message() },
 	ActionDuplicate:       func(t *narration) string { return "doubles the " + t.message() },
 	ActionCloseConnection: func(t *narration) string { return "closes the connection, and delays the " + t.message() },
+}
+
+func snapshotBelow(end Offset) string {
+	return fmt.Sprintf("snapshot of the records below offset %d", end)
 }
 
 // heard describes a response without records.

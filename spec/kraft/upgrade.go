@@ -14,7 +14,7 @@ package kraft
 //
 //	MayUpgrade(r) = r.Voters == 0
 //	UpgradedVoters(c, _) = c.Voters
-func UpgradeKRaftVersion(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
+func (c *Ctx) UpgradeKRaftVersion(r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsLeader, r.Role == Leader) ||
 		!c.Require(LeaderChangePresent, r.LeaderChangeWritten) ||
 		!c.Require(IsStatic, c.BeginsStatic && c.Rules.MayUpgrade(r)) {

@@ -109,7 +109,9 @@ func TestWalk(t *testing.T) {
 		if kraft.ActionID(a).AboutMembership() || kraft.ActionID(a) == kraft.ActionLoseRecords {
 			continue // the voter sets of these models do not change, and no records are lost
 		}
-		require.NotZero(t, n, "no step of %v was taken", kraft.ActionID(a))
+		if id := kraft.ActionID(a); id.Recorded() == id {
+			require.NotZero(t, n, "no step of %v was taken", id)
+		}
 	}
 }
 

@@ -114,7 +114,7 @@ func randomModel(random *rand.Rand, voters int) *kraft.Model {
 
 // rare lists the actions that undo a walk's progress, and so are taken less often.
 var rare = []kraft.ActionID{
-	kraft.ActionCrash, kraft.ActionLoseDisk, kraft.ActionLoseRecords, kraft.ActionResign, kraft.ActionCheckQuorumResign, kraft.ActionAbandonPreVote, kraft.ActionAbandonSnapshot,
+	kraft.ActionCrash, kraft.ActionLoseDisk, kraft.ActionLoseRecords, kraft.ActionResign, kraft.ActionSkipEpochs, kraft.ActionCheckQuorumResign, kraft.ActionAbandonPreVote, kraft.ActionAbandonSnapshot,
 	kraft.ActionBecomeProspective, kraft.ActionBecomeCandidate, kraft.ActionHandleVoteRequest, kraft.ActionHandleEndQuorumEpochRequest,
 }
 
@@ -158,7 +158,7 @@ func (w *walk) expand() {
 		}
 	}
 	if !m.Queue {
-		w.Try(r, nil, kraft.ActionAppend, kraft.Args{Count: int64(w.jump(3))}, &w.steps)
+		w.Try(r, nil, kraft.ActionAppend, kraft.Args{Records: int64(w.jump(3))}, &w.steps)
 	}
 	listed(nil)
 	messages := slices.Clone(w.queued)

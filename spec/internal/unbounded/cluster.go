@@ -22,8 +22,8 @@ type event struct {
 	action    kraft.ActionID
 	who, peer kraft.ID
 	// amount and ahead are turned into offsets by arguments.
-	amount, ahead                   int
-	park, pipe, omitsName, knowsEnd bool
+	amount, ahead                            int
+	park, pipe, overlap, omitsName, knowsEnd bool
 }
 
 // Step is a step that a replica has taken.
@@ -90,8 +90,8 @@ func (c *cluster) apply(e *event) bool {
 	args := c.arguments(e, r, m)
 	c.old = *r
 	enabled := ctx.Take(e.action, r, m, args, &c.outbox)
-	if !enabled && e.action.Handles() && args.Count > 0 && !e.pipe {
-		*r, args.Count = c.old, 0 // the response is an error, a divergence or a snapshot id
+	if !enabled && e.action.Handles() && args.Records+args.Bytes > 0 && !e.pipe {
+		*r, args.Records, args.Bytes = c.old, 0, 0 // the response is an error, a divergence or a snapshot id
 		enabled = ctx.Take(e.action, r, m, args, &c.outbox)
 	}
 	if !enabled {
@@ -109,26 +109,26 @@ func (c *cluster) apply(e *event) bool {
 
 // arguments returns the parameters of an event in the current state.
 func (c *cluster) arguments(e *event, r *kraft.Replica, m *kraft.Msg) kraft.Args {
-	args := kraft.Args{Park: e.park, OmitLeader: e.omitsName}
+	args := kraft.Args{Park: e.park, Overlap: e.overlap, OmitLeader: e.omitsName}
 	end, amount := r.Log.End(), kraft.Offset(e.amount)
 	switch e.action {
 	case kraft.ActionAddVoter, kraft.ActionRemoveVoter, kraft.ActionUpdateVoter:
 		args.Voter = e.peer
-	case kraft.ActionAppend:
-		if args.Count = 1; m != nil {
-			args.Accepted = m.Epoch
-		}
-	case kraft.ActionResign: // amount epochs are skipped
-		args.Count = int64(amount)
+	case kraft.ActionAppend, kraft.ActionQueueAppend:
+		args.Records = 1
+	case kraft.ActionWriteQueued:
+		args.Records, args.Accepted = 1, m.Epoch
+	case kraft.ActionSkipEpochs:
+		args.Epochs = kraft.Epoch(amount)
 	case kraft.ActionFlush: // amount records are left unflushed
-		args.Count = int64(batchEnd(&r.Log, max(end-amount, r.FlushedEnd())))
-	case kraft.ActionTakeSnapshot: // amount records follow the snapshot
-		if args.Count = int64(batchEnd(&r.Log, end-amount)); r.Writing() > 0 {
-			args.Count, args.Park = int64(r.Writing()), false
-		}
+		args.UpTo = batchEnd(&r.Log, max(end-amount, r.FlushedEnd()))
+	case kraft.ActionTakeSnapshot, kraft.ActionBeginSnapshot: // amount records follow the snapshot
+		args.SnapshotEnd = batchEnd(&r.Log, end-amount)
+	case kraft.ActionFinishSnapshot:
+		args.SnapshotEnd = r.SnapshotInProgress
 	case kraft.ActionAdvanceLogStart: // to the latest snapshot, or else amount-1 records before the end
-		if args.Count = int64(r.Snapshots.Latest().End); amount > 0 {
-			args.Count = int64(batchEnd(&r.Log, end-amount+1))
+		if args.LogStart = r.Snapshots.Latest().End; amount > 0 {
+			args.LogStart = batchEnd(&r.Log, end-amount+1)
 		}
 	case kraft.ActionLoseRecords: // amount records are lost
 		args.Remaining, args.KnowsEnd = batchEnd(&r.Disk, max(0, r.Disk.End()-amount)), e.knowsEnd
@@ -145,10 +145,10 @@ func (c *cluster) arguments(e *event, r *kraft.Replica, m *kraft.Msg) kraft.Args
 			args.From = from
 		}
 		if !e.park {
-			args.Count = int64(max(0, batchEnd(&r.Log, min(from+amount, end))-from))
+			args.Records = int64(max(0, batchEnd(&r.Log, min(from+amount, end))-from))
 		}
 	case kraft.ActionHandleFetchSnapshotRequest:
-		args.Count, args.Size = 1, int64(max(c.sys.Model().Parts, 1))
+		args.Bytes, args.Size = 1, int64(max(c.sys.Model().Parts, 1))
 	default:
 		args.Dst = e.peer
 	}

@@ -32,9 +32,11 @@ var properties = append(slices.Clone(kraft.AllProperties), live.SettlesProperty)
 func Module() *module.Module {
 	m := spec.Module()
 	m.Refine = refine
+	actions := append(kraft.ActionNames()[:kraft.NumReplicaActions], live.FaultsStop)
+	actions[kraft.ActionRestoreOldDisk] = "" // unsafe by design
 	m.Walks = &module.Walks{
 		Name: "unbounded", Number: defaultWalks, Properties: properties,
-		Actions: append(kraft.ActionNames()[:kraft.NumReplicaActions], live.FaultsStop),
+		Actions: actions,
 		Take:    func(o module.WalkOptions) (*module.Walk, error) { return Take(o, nil) },
 	}
 	return m

@@ -291,7 +291,7 @@ func (s *schedule) act(r *kraft.Replica) {
 		s.loseDisk(r)
 	case *queued != 0 && s.oneIn(4):
 		e.cause, *queued = *queued, 0
-		s.first(e, kraft.ActionAppend)
+		s.first(e, kraft.ActionWriteQueued)
 	case s.chance(s.snapshot) && s.compact(r):
 	case !r.Flushed() && s.chance(s.flush):
 		if s.model.SlowFlush {
@@ -353,14 +353,18 @@ func (s *schedule) reachesMajority(r *kraft.Replica) bool {
 
 // compact takes or finishes a snapshot, or deletes the start of the log.
 func (s *schedule) compact(r *kraft.Replica) bool {
-	e := event{who: r.ID, amount: int(r.Log.End() - max(r.HighWatermark, 0)), park: s.model.SlowSnapshots}
+	e := event{who: r.ID, amount: int(r.Log.End() - max(r.HighWatermark, 0))}
 	switch {
 	case s.oneIn(4):
 		e.amount = s.IntN(3)
 	case s.model.Parts > 2: // replicas then tend to have snapshots of the same name
 		e.amount = int(r.Log.End() % 4)
 	}
-	took := s.first(e, kraft.ActionTakeSnapshot)
+	actions := []kraft.ActionID{kraft.ActionTakeSnapshot}
+	if s.model.SlowSnapshots {
+		actions = []kraft.ActionID{kraft.ActionFinishSnapshot, kraft.ActionBeginSnapshot}
+	}
+	took := s.first(e, actions...)
 	return !s.oneIn(4) && s.first(event{who: r.ID, amount: s.IntN(2) * s.IntN(3)}, kraft.ActionAdvanceLogStart) || took
 }
 
@@ -372,18 +376,30 @@ func (s *schedule) lead(r *kraft.Replica) {
 	case s.sys.Leaves(r) && s.oneIn(2):
 		s.first(e, kraft.ActionResign)
 	case s.chance(s.resign):
-		if s.model.SkipsEpochs {
-			e.amount = s.IntN(3)
-		}
-		if !s.model.CheckQuorum || !s.first(event{who: r.ID}, kraft.ActionCheckQuorumResign) {
-			s.first(e, kraft.ActionResign)
-		}
+		s.resignLeader(r)
 	case s.chance(s.change) && s.changeVoters(r):
-	case s.chance(s.read) && s.take(event{who: r.ID, action: kraft.ActionStartRead, park: s.model.OverlapReads && r.Reading}):
+	case s.chance(s.read) && s.take(event{who: r.ID, action: kraft.ActionStartRead, overlap: s.model.OverlapReads && r.Reading}):
 	case s.chance(s.write) && s.queued[r.ID.Index()] == 0:
-		s.take(event{who: r.ID, action: kraft.ActionAppend, park: s.model.Queue})
+		if e.action = kraft.ActionAppend; s.model.Queue {
+			e.action = kraft.ActionQueueAppend
+		}
+		s.take(e)
 	case r.Reading || r.HighWatermark == kraft.Unknown || s.oneIn(4):
 		s.sendToSome(r, kraft.ActionSendBeginQuorumEpoch)
+	}
+}
+
+func (s *schedule) resignLeader(r *kraft.Replica) {
+	e := event{who: r.ID}
+	if s.model.SkipsEpochs {
+		e.amount = s.IntN(3)
+	}
+	switch {
+	case s.model.CheckQuorum && s.first(e, kraft.ActionCheckQuorumResign):
+	case e.amount > 0:
+		s.first(e, kraft.ActionSkipEpochs)
+	default:
+		s.first(e, kraft.ActionResign)
 	}
 }
 

@@ -154,7 +154,7 @@ func (s *LiveSystem) Local(r *LiveReplica, b contract.Budget, out *liveSteps) {
 	case b == 0:
 		s.free(r, out)
 	case b == kraft.BudgetRecords && early:
-		s.try(r, nil, kraft.ActionAppend, kraft.Args{Count: 1}, out)
+		s.try(r, nil, kraft.ActionAppend, kraft.Args{Records: 1}, out)
 	case b == kraft.BudgetCrashes && early:
 		for k := range kraft.Survivors(&r.Replica) {
 			s.try(r, nil, kraft.ActionCrash, kraft.Args{Keep: k}, out)
@@ -182,7 +182,7 @@ func (s *LiveSystem) free(r *LiveReplica, out *liveSteps) {
 	s.try(r, nil, kraft.ActionBecomeLeader, kraft.Args{}, out)
 	s.try(r, nil, kraft.ActionAppendLeaderChange, kraft.Args{}, out)
 	if !s.live.MergeFlush {
-		s.try(r, nil, kraft.ActionFlush, kraft.Args{Count: int64(r.Log.End())}, out)
+		s.try(r, nil, kraft.ActionFlush, kraft.Args{UpTo: r.Log.End()}, out)
 	}
 	s.try(r, nil, kraft.ActionCheckQuorumResign, kraft.Args{}, out)
 	s.raiseEpoch(r, kraft.ActionLeaveResigned, out)
@@ -195,12 +195,12 @@ func (s *LiveSystem) free(r *LiveReplica, out *liveSteps) {
 		s.try(r, nil, kraft.ActionUpgradeKRaftVersion, kraft.Args{}, out)
 	}
 	if s.live.Snapshots > 0 {
-		s.try(r, nil, kraft.ActionAdvanceLogStart, kraft.Args{Count: int64(r.Snapshots.Latest().End)}, out)
+		s.try(r, nil, kraft.ActionAdvanceLogStart, kraft.Args{LogStart: r.Snapshots.Latest().End}, out)
 		s.try(r, nil, kraft.ActionInstallSnapshot, kraft.Args{}, out)
 		s.try(r, nil, kraft.ActionAbandonSnapshot, kraft.Args{}, out)
 	}
 	if r.Writing() > 0 {
-		s.try(r, nil, kraft.ActionTakeSnapshot, kraft.Args{Count: int64(r.Writing())}, out)
+		s.try(r, nil, kraft.ActionFinishSnapshot, kraft.Args{SnapshotEnd: r.SnapshotInProgress}, out)
 	}
 	s.timeOut(r, out)
 	s.requests(r, out)

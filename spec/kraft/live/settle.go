@@ -74,8 +74,8 @@ func Settle(sys *kraft.System, replicas []*kraft.Replica, stopped kraft.Set) *Se
 		case !down.Has(r.ID):
 			s.take(r, kraft.ActionRestart, nil, kraft.Args{})
 		}
-		if r := &s.Replicas[i]; r.Writing() > 0 {
-			s.take(r, kraft.ActionTakeSnapshot, nil, kraft.Args{})
+		if r := &s.Replicas[i]; r.SnapshotInProgress > 0 {
+			s.take(r, kraft.ActionFinishSnapshot, nil, kraft.Args{})
 		}
 		s.resetTimer(&s.Replicas[i])
 	}
@@ -95,15 +95,13 @@ func Settle(sys *kraft.System, replicas []*kraft.Replica, stopped kraft.Set) *Se
 // finishesSnapshot reports whether a replica of a working quorum can begin a snapshot of its log, and then holds it.
 func (s *Settling) finishesSnapshot(r kraft.Replica) bool {
 	end := r.Log.End()
-	if r.Writing() > 0 {
+	if r.SnapshotInProgress > 0 {
 		return false
 	}
-	s.take(&r, kraft.ActionAdvanceLogStart, nil, kraft.Args{Count: int64(r.Snapshots.Latest().End)}) // to make room
-	s.take(&r, kraft.ActionTakeSnapshot, nil, kraft.Args{Count: int64(end), Park: true})
-	if r.Writing() > 0 {
-		s.take(&r, kraft.ActionTakeSnapshot, nil, kraft.Args{})
-	}
-	return r.Writing() == 0 && r.Snapshots.Latest().End == end
+	s.take(&r, kraft.ActionAdvanceLogStart, nil, kraft.Args{LogStart: r.Snapshots.Latest().End}) // to make room
+	s.take(&r, kraft.ActionBeginSnapshot, nil, kraft.Args{SnapshotEnd: end})
+	s.take(&r, kraft.ActionFinishSnapshot, nil, kraft.Args{})
+	return r.SnapshotInProgress == 0 && r.Snapshots.Latest().End == end
 }
 
 // run plays rounds until a working quorum has lasted, and has committed one more record.
@@ -124,7 +122,7 @@ func (s *Settling) run() {
 				s.Problem = fmt.Sprintf(problem, who)
 			}
 		case !wrote:
-			wrote = s.take(leader, kraft.ActionAppend, nil, kraft.Args{Count: 1})
+			wrote = s.take(leader, kraft.ActionAppend, nil, kraft.Args{Records: 1})
 			s.Problem = "the leader accepts no record"
 		default:
 			if calm++; calm == calmRounds {
@@ -252,7 +250,7 @@ func (s *Settling) allFollow(leader *kraft.Replica) bool {
 
 func (s *Settling) flush(r *kraft.Replica) {
 	if !r.Flushed() {
-		s.take(r, kraft.ActionFlush, nil, kraft.Args{Count: int64(r.Log.End())})
+		s.take(r, kraft.ActionFlush, nil, kraft.Args{UpTo: r.Log.End()})
 	}
 }
 
@@ -297,12 +295,12 @@ func (s *Settling) deliver(m *kraft.Msg) {
 	args := kraft.Args{OmitLeader: true} // the worst case for progress
 	switch a {
 	case kraft.ActionHandleFetchRequest:
-		args.Count = int64(max(to.Log.End()-m.Offset, 0))
+		args.Records = int64(max(to.Log.End()-m.Offset, 0))
 	case kraft.ActionHandleFetchSnapshotRequest:
-		args.Count, args.Size = 1, cmp.Or(s.Replicas[m.Src.Index()].Fetching.Size, snapshotParts)
+		args.Bytes, args.Size = 1, cmp.Or(s.Replicas[m.Src.Index()].Fetching.Size, snapshotParts)
 	}
-	if !s.take(to, a, m, args) && args.Count > 0 {
-		args.Count = 0 // the response is an error, a divergence or a snapshot id
+	if !s.take(to, a, m, args) && args.Records+args.Bytes > 0 {
+		args.Records, args.Bytes = 0, 0 // the response is an error, a divergence or a snapshot id
 		s.take(to, a, m, args)
 	}
 	if a == kraft.ActionHandleFetchRequest {
@@ -321,7 +319,7 @@ func (s *Settling) refused(r *kraft.Replica, m *kraft.Msg) {
 		first.epoch, first.since = r.Election.Epoch, s.round
 	}
 	if s.ctx[r.ID.Index()].Rules.SkipsFor(r, m, (s.round-first.since)/fetchTimeout) {
-		s.take(r, kraft.ActionResign, nil, kraft.Args{Count: int64(m.Epoch - r.Election.Epoch)})
+		s.take(r, kraft.ActionSkipEpochs, nil, kraft.Args{Epochs: m.Epoch - r.Election.Epoch})
 	}
 }
 

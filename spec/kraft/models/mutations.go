@@ -270,7 +270,7 @@ var logMutations = []kraft.Mutation{
 		Override: func(r *kraft.Rules) {
 			r.MayDrain = func(*kraft.Replica, kraft.Epoch) bool { return true }
 		},
-		Model: "queue", Property: "StateMachineSafety", Steps: 8, Action: kraft.ActionAppend,
+		Model: "queue", Property: "StateMachineSafety", Steps: 8, Action: kraft.ActionWriteQueued,
 	},
 	{
 		ID: "unconfirmed-read", Title: "a read is served without confirming that the leader still leads",

@@ -375,7 +375,7 @@ func (p *proofSteps) Tell(s *ProofState, m contract.Move) string {
 // proofsTry reports whether the proofs cover an action. They exclude LoseDisk, LoseRecords, snapshots and voter
 // changes.
 func proofsTry(a kraft.ActionID) bool {
-	return a != kraft.ActionLoseDisk && a != kraft.ActionLoseRecords && !a.AboutSnapshots() && !a.AboutMembership()
+	return a.Recorded() == a && a != kraft.ActionLoseDisk && a != kraft.ActionLoseRecords && !a.AboutSnapshots() && !a.AboutMembership()
 }
 
 // actionsOfProof returns the actions that the proofs cover.

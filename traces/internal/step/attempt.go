@@ -129,7 +129,7 @@ func MayBe(e *event.Event, a kraft.ActionID) bool {
 // attemptAll tries every action that an unnamed event could be.
 func (v *Verifier) attemptAll(w *View, n int, base *kraft.Replica, e *event.Event, c *Comparison) {
 	least := Comparison{N: 1 << 30}
-	for a := kraft.ActionID(0); a < kraft.NumReplicaActions; a++ {
+	for a := range kraft.RecordedActions {
 		if !MayBe(e, a) {
 			continue
 		}

@@ -18,7 +18,7 @@ var ErrStatic = errors.New("a run whose voter set is static (kraftVersion 0)")
 
 // actionsByLength lists the actions by the length of their names.
 var actionsByLength = func() (table [64][]kraft.ActionID) {
-	for a := range kraft.NumReplicaActions {
+	for a := range kraft.RecordedActions {
 		n := len(a.String()) % len(table)
 		table[n] = append(table[n], a)
 	}

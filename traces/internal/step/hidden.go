@@ -20,7 +20,7 @@ type Hidden struct {
 
 // TryHidden tries, from state r, each action of node n that handles no message and may have no event.
 func (v *Verifier) TryHidden(n int, r *kraft.Replica, e *event.Event, want *event.Message, try func(kraft.ActionID, *MessageID, *kraft.Msg, kraft.Args)) {
-	for a := kraft.ActionID(0); a < kraft.NumReplicaActions; a++ {
+	for a := range kraft.RecordedActions {
 		switch {
 		case !v.Free[n] && !v.Omitted.Actions[a]:
 		case a.Handles():

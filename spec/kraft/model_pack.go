@@ -1,0 +1,78 @@
+package kraft
+
+import (
+	"math/bits"
+	"reflect"
+
+	"github.com/quorate/quorate/checker/contract"
+)
+
+// The checker keeps the parameters of a step in 32 bits. A lone Dst is stored as it is. Otherwise each field of Args
+// that is set takes its index, and then a bit for a boolean, or the class of a number's width and the number. A new
+// field thus needs no code here.
+const (
+	indexBits = 5
+	classBits = 2
+)
+
+var numberWidths = [1 << classBits]int{2, 4, 7, 16}
+
+// Pack encodes the parameters of a model's step in 32 bits. It leaves out those that do not fit, which takes two
+// numbers above 127, or three parameters.
+func Pack(a Args) uint32 {
+	if a == (Args{Dst: a.Dst}) {
+		return uint32(a.Dst)
+	}
+	var packed uint64
+	used, fields := 0, reflect.ValueOf(a.withoutRepeatedCount())
+	for i := range fields.NumField() {
+		if f := fields.Field(i); !f.IsZero() {
+			if value, width := packField(f); used+indexBits+width <= 32 {
+				packed |= (value<<indexBits | uint64(i)) << used
+				used += indexBits + width
+			}
+		}
+	}
+	return uint32(packed)
+}
+
+func packField(f reflect.Value) (value uint64, width int) {
+	switch {
+	case f.CanInt():
+		value = uint64(f.Int())
+	case f.CanUint():
+		value = f.Uint()
+	default:
+		return 1, 1
+	}
+	for class, width := range numberWidths {
+		if bits.Len64(value) <= width {
+			return value<<classBits | uint64(class), classBits + width
+		}
+	}
+	return 0, 64
+}
+
+// StepOf decodes the action and the parameters of a model's step.
+func StepOf(i contract.Instance) (ActionID, Args) {
+	var a Args
+	if i.Args < 1<<indexBits {
+		return ActionID(i.Action), Args{Dst: ID(i.Args)}
+	}
+	fields, rest := reflect.ValueOf(&a).Elem(), uint64(i.Args)
+	take := func(n int) (value uint64) {
+		value, rest = rest&(1<<n-1), rest>>n
+		return value
+	}
+	for rest != 0 && int(rest&(1<<indexBits-1)) < fields.NumField() {
+		switch f := fields.Field(int(take(indexBits))); {
+		case f.CanInt():
+			f.SetInt(int64(take(numberWidths[take(classBits)])))
+		case f.CanUint():
+			f.SetUint(take(numberWidths[take(classBits)]))
+		default:
+			f.SetBool(take(1) == 1)
+		}
+	}
+	return ActionID(i.Action).withCurrentArgs(&a), a
+}
