@@ -37,6 +37,12 @@ var listing = module.Listing[kraft.Model, kraft.Variant]{
 		}
 		return err
 	},
+	Release: func(m *kraft.Model, v *kraft.Variant, release, fixed string) (err error) {
+		if v.Kafka, err = kraft.SelectDifferences(release, fixed); err == nil && v.Kafka.Lacks(m) != "" {
+			err = fmt.Errorf("%w: Kafka %s lacks %s", module.ErrNoVariant, release, v.Kafka.Lacks(m))
+		}
+		return err
+	},
 	New: func(m *kraft.Model, v *kraft.Variant, d module.Drop) module.Subject {
 		v.DropAction, v.DropGuard = kraft.ActionID(d.Action), kraft.Guard(d.Guard)
 		if m.Settles {

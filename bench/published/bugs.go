@@ -30,8 +30,8 @@ var bugs = []bug{
 		{"kraft/election.go", "\tr.Role = Unattached\n", "\tr.Role = Unattached\nif BUG {\nc.elect(r, Election{Epoch: r.Election.Epoch, Leader: r.Election.Leader})\n}\n"},
 	}},
 	{"nebula-2405", "election", []edit{
-		{"kraft/election.go", "func HandleBeginQuorumEpochRequest(c *Ctx, r *Replica, m *Msg, _ Args, out *Outbox) bool {\n",
-			"func HandleBeginQuorumEpochRequest(c *Ctx, r *Replica, m *Msg, _ Args, out *Outbox) bool {\nif BUG && r.Role == Unattached && m.Epoch < r.Election.Epoch {\nc.becomeFollower(r, m.Epoch, m.Src)\n}\n"},
+		{"kraft/election.go", "func (c *Ctx) HandleBeginQuorumEpochRequest(r *Replica, m *Msg, _ Args, out *Outbox) bool {\n",
+			"func (c *Ctx) HandleBeginQuorumEpochRequest(r *Replica, m *Msg, _ Args, out *Outbox) bool {\nif BUG && r.Role == Unattached && m.Epoch < r.Election.Epoch {\nc.becomeFollower(r, m.Epoch, m.Src)\n}\n"},
 	}},
 	{"etcd-raft-397", "election", []edit{
 		{"kraft/election.go", "isPending(r, m.Read)", "(isPending(r, m.Read) || BUG && m.Read != 0)"},
@@ -119,7 +119,7 @@ var bugs = []bug{
 		{"leadership/change.go", "\telected := leader != p.Leader\n", "if BUG && leader == None {\nleader = p.Leader\n}\n\telected := leader != p.Leader\n"},
 	}},
 	{"copycat-265", "election", []edit{
-		{"kraft/fetch.go", "\tif c.Require(FetchDiverges, m.Diverging) {\n", "if BUG && m.Diverging && min(m.HighWatermark, r.Log.End()) > r.HighWatermark {\nr.HighWatermark = min(m.HighWatermark, r.Log.End())\nreturn true\n}\n\tif c.Require(FetchDiverges, m.Diverging) {\n"},
+		{"kraft/fetch.go", "\tswitch {\n\tcase c.Require(FetchDiverges", "if BUG && m.Diverging && min(m.HighWatermark, r.Log.End()) > r.HighWatermark {\nr.HighWatermark = min(m.HighWatermark, r.Log.End())\nreturn true\n}\n\tswitch {\n\tcase c.Require(FetchDiverges"},
 	}},
 	{"scylladb-10578", "election", []edit{
 		{"kraft/election.go", "\t\tm.Read = r.LastRead()\n", "\t\tm.Read = r.LastRead()\nif BUG {\nm.HighWatermark = r.HighWatermark\n}\n"},

@@ -257,7 +257,7 @@ func checkOne(cmd *cobra.Command, e *gate.Case, f *runFlags, c *checkFlags, opt 
 		fmt.Fprintf(cmd.OutOrStdout(), "  %s Others\n  may: check -module %s, or this one with -larger 5s.\n", gate.Unmoved, e.Module().Name)
 	}
 	if c.larger > 0 && r.Status == checker.Holds {
-		larger, found, err := e.Larger(cmd.OutOrStdout(), commandLine(cmd, "file", "mutate", "drop-guard", "on", "property"), f.variant(), r, opt, c.larger)
+		larger, found, err := e.Larger(cmd.OutOrStdout(), commandLine(cmd, "file", "release", "fixed", "mutate", "drop-guard", "on", "property"), f.variant(), r, opt, c.larger)
 		if err != nil {
 			return 0, err
 		}
@@ -288,7 +288,7 @@ func showHarm(cmd *cobra.Command, e *gate.Case, f *runFlags, opt checker.Options
 		return nil
 	}
 	fmt.Fprintf(cmd.OutOrStdout(), "\nOnly restated guards are violated. A further search VIOLATES %s:\n%s -model %s\n\n",
-		h.Result.Violations[0].Name(), strings.Replace(commandLine(cmd, "file", "mutate", "drop-guard", "on"), " check", " "+h.Command(), 1), h.Flags())
+		h.Result.Violations[0].Name(), strings.Replace(commandLine(cmd, "file", "release", "fixed", "mutate", "drop-guard", "on"), " check", " "+h.Command(), 1), h.Flags())
 	return f.write(h.Case, h.Result)
 }
 

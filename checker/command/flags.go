@@ -14,19 +14,20 @@ import (
 
 // runFlags holds the flags shared by all commands that explore a model.
 type runFlags struct {
-	program   *Program
-	workers   int
-	maxStates uint64
-	maxDepth  int
-	exact     bool
-	symmetry  bool
-	progress  Progress
-	json      bool
-	output    Output
-	store     storeFlags
-	mutate    string
-	dropGuard string
-	on        string
+	program        *Program
+	workers        int
+	maxStates      uint64
+	maxDepth       int
+	exact          bool
+	symmetry       bool
+	progress       Progress
+	json           bool
+	output         Output
+	store          storeFlags
+	mutate         string
+	dropGuard      string
+	on             string
+	release, fixed string
 
 	skipValidation, withinBounds bool
 	cluster                      checker.Cluster // nil unless the command runs under MPI
@@ -68,6 +69,8 @@ func (f *runFlags) registerVariant(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.mutate, "mutate", "", "explore with this mutation of the protocol")
 	cmd.Flags().StringVar(&f.dropGuard, "drop-guard", "", "explore without this guard, given as Action.Guard")
 	cmd.Flags().StringVar(&f.on, "on", "", "apply -mutate or -drop-guard only to these processes, such as A,B (default: all)")
+	cmd.Flags().StringVar(&f.release, "release", "", "explore with the rules of this release, such as 4.4 for Kafka, or with one of its differences")
+	cmd.Flags().StringVar(&f.fixed, "fixed", "", "with -release, leave out these differences, such as stale-voter-set,late-snapshot")
 	Complete(cmd, "mutate", f.program.completeMutations)
 	Complete(cmd, "drop-guard", f.program.of(guardsOf))
 }
@@ -105,7 +108,7 @@ func (p *Program) build(c *gate.Case, v module.Variant) (checker.Runnable, error
 }
 
 func (f *runFlags) variant() module.Variant {
-	return module.Variant{Mutation: f.mutate, DropGuard: f.dropGuard, On: f.on}
+	return module.Variant{Mutation: f.mutate, DropGuard: f.dropGuard, On: f.on, Release: f.release, Fixed: f.fixed}
 }
 
 // check validates the flags before a command runs.
@@ -115,7 +118,9 @@ func (f *runFlags) check(*cobra.Command, []string) error {
 		return fmt.Errorf("-workers %d: must be positive, or 0 for one worker per core", f.workers)
 	case f.maxDepth < 0:
 		return fmt.Errorf("-max-depth %d: must be positive, or 0 for no limit", f.maxDepth)
-	case f.on != "" && f.mutate == "" && f.dropGuard == "":
+	case f.fixed != "" && f.release == "":
+		return fmt.Errorf("-fixed %s leaves out differences of a release, and needs -release", f.fixed)
+	case f.on != "" && f.release == "" && f.mutate == "" && f.dropGuard == "":
 		return fmt.Errorf("-on %s selects the replicas for -mutate or -drop-guard, and needs one of them", f.on)
 	}
 	if err := f.store.check(); err != nil {

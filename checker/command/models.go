@@ -305,6 +305,9 @@ func (m *modelFlags) described() ([]*gate.Case, error) {
 // chosenFor returns the models that should catch a variant, or all models if the variant is empty.
 func (p *Program) chosenFor(v module.Variant) ([]*gate.Case, error) {
 	all, _ := gate.Cases(p.Modules)
+	if v.Release != "" { // a model that is unsafe by design says nothing of a release
+		all = slices.DeleteFunc(all, func(c *gate.Case) bool { return c.Unsafe != "" })
+	}
 	if v.Mutation == "" {
 		return all, nil
 	}

@@ -261,10 +261,12 @@ type runName struct {
 	Mutation  string `json:"mutation,omitempty"`
 	DropGuard string `json:"drop_guard,omitempty"`
 	On        string `json:"on,omitempty"`
+	Release   string `json:"release,omitempty"`
+	Fixed     string `json:"fixed,omitempty"`
 }
 
 func nameOf(e *gate.Case, v module.Variant) runName {
-	return runName{e.Name, e.Module().Name, v.Mutation, v.DropGuard, v.On}
+	return runName{e.Name, e.Module().Name, v.Mutation, v.DropGuard, v.On, v.Release, v.Fixed}
 }
 
 // text writes a result as human-readable text.

@@ -33,7 +33,7 @@ func (o *Output) record(e *gate.Case, v module.Variant, r *checker.Result, code 
 }
 
 func (r *runReport) title() string {
-	return titleOf(r.Model, module.Variant{Mutation: r.Mutation, DropGuard: r.DropGuard, On: r.On})
+	return titleOf(r.Model, module.Variant{Mutation: r.Mutation, DropGuard: r.DropGuard, On: r.On, Release: r.Release, Fixed: r.Fixed})
 }
 
 // outcome returns the verdict in a word or two.

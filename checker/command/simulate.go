@@ -209,7 +209,7 @@ func (f *simulateFlags) commandLine(e *gate.Case, behaviour uint64) string {
 		word("set", s)
 	}
 	v := f.variant.variant()
-	for _, p := range [][2]string{{"mutate", v.Mutation}, {"drop-guard", v.DropGuard}, {"on", v.On}} {
+	for _, p := range [][2]string{{"release", v.Release}, {"fixed", v.Fixed}, {"mutate", v.Mutation}, {"drop-guard", v.DropGuard}, {"on", v.On}} {
 		if p[1] != "" {
 			word(p[0], p[1])
 		}

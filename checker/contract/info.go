@@ -46,7 +46,8 @@ type Property struct {
 	Restates string
 	// Asymmetric marks a property that depends on process identities. It cannot be checked with symmetry reduction.
 	Asymmetric bool
-	// Subject names an action or a Sometimes property without which the property is vacuous. Coverage reports a run
+	// Subject names an action or a Sometimes property without which the property is vacuous, or several with spaces
+	// between them, of which one is enough. Coverage reports a run
 	// in which it does not occur.
 	Subject string
 	// Added marks a property that is newer than some checkpoints of releases up to f2d244ae, or than a wrapper that

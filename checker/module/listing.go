@@ -53,6 +53,9 @@ type Listing[M, R any] struct {
 	Clean              func() *R
 	// On, if set, restricts mutated rules to the named processes.
 	On func(m *M, r *R, processes string) error
+	// Release, if set, changes the rules to those of a released implementation; see [Variant.Release]. It returns an
+	// error that wraps [ErrNoVariant] if the release cannot run the model.
+	Release func(m *M, r *R, release, fixed string) error
 	// New builds a model with the given rules and dropped guard.
 	New func(*M, *R, Drop) Subject
 }

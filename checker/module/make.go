@@ -184,6 +184,14 @@ func (b *builder[M, R]) make(m *M, v Variant) (none Subject, err error) {
 		}
 	}()
 	rules := b.cleanRules()
+	if v.Release != "" {
+		if b.Release == nil {
+			return none, fmt.Errorf("%w: module %s has no releases", ErrNoVariant, b.Name)
+		}
+		if err := b.Release(m, rules, v.Release, v.Fixed); err != nil {
+			return none, err
+		}
+	}
 	if v.Mutation != "" {
 		mu, ok := Named(b.Mutations, func(mu *Mutated[R]) bool { return mu.ID == v.Mutation })
 		if !ok {

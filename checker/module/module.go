@@ -28,6 +28,8 @@ type Module struct {
 	// Parting, if not nil, describes the step at which a mutation's counterexample leaves the unmutated protocol.
 	// It returns an error if that is not the expected step.
 	Parting func(mu *Mutation, trace []report.TraceStep) (string, error)
+	// Deprecated keeps the module's mutations out of a run that does not name the module.
+	Deprecated bool
 	// Pinned is the file that holds the pinned counts, and LivePinned the file for live models.
 	Pinned, LivePinned string
 	// Assumed lists the constants that must not be raised, because the protocol assumes the values in its models as
@@ -113,11 +115,20 @@ type Variant struct {
 	Mutation, DropGuard string
 	// On restricts the change to the named processes, such as "A,B". If it is empty, all processes are changed.
 	On string
+	// Release selects the rules of a released implementation, for a module that knows some. Fixed lists those of its
+	// differences that are left out, with commas between them.
+	Release, Fixed string
 }
 
 // String names the change.
 func (v Variant) String() string {
 	var parts []string
+	if v.Release != "" {
+		parts = append(parts, "with the rules of "+v.Release)
+	}
+	if v.Fixed != "" {
+		parts = append(parts, "but without "+v.Fixed)
+	}
 	if v.Mutation != "" {
 		parts = append(parts, "with mutation "+v.Mutation)
 	}

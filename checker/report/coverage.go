@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/quorate/quorate/checker/contract"
 )
@@ -91,8 +92,8 @@ func (c *Coverage) Warn(info *contract.Info, r *Result) {
 		}
 	}
 	for _, p := range info.Properties {
-		if happens, known := taken[p.Subject]; judged[p.Name] && p.Subject != "" && known && !happens {
-			c.Warnings = append(c.Warnings, fmt.Sprintf("%s holds vacuously: %s never happens", p.Name, p.Subject))
+		if judged[p.Name] && neverHappens(p.Subject, taken) {
+			c.Warnings = append(c.Warnings, fmt.Sprintf("%s holds vacuously: %s never happens", p.Name, strings.ReplaceAll(p.Subject, " ", " or ")))
 		}
 	}
 	for _, g := range c.Guards {

@@ -3,6 +3,7 @@ package report
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 )
 
@@ -22,8 +23,11 @@ func (r *Result) WriteSummary(w io.Writer) error {
 	p.totals(r)
 	var guarantees, bounds []string
 	var goals, reached, taken int
+	untested := r.Untested()
 	for _, c := range r.Properties {
-		if c.Kind != "sometimes" {
+		if slices.Contains(untested, c.Name) {
+			continue
+		} else if c.Kind != "sometimes" {
 			guarantees = append(guarantees, c.Name)
 		} else if goals++; c.Verdict == "reached" {
 			reached++
@@ -51,6 +55,7 @@ func (r *Result) WriteSummary(w io.Writer) error {
 		}
 	}
 	list(fmt.Sprintf("guarantees that hold (%d)", len(guarantees)), guarantees)
+	list(fmt.Sprintf("not tested, because their subject never occurs (%d)", len(untested)), untested)
 	p.Line("  goals reached: %d of %d; actions taken: %d of %d", reached, goals, taken, len(r.Actions))
 	list("bounds reached", bounds)
 	p.Line("  more: -details lists each property, goal, action and bound")

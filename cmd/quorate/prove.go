@@ -36,6 +36,8 @@ type proveFlags struct {
 	without string
 	mutate  string
 	guard   string
+	release string
+	fixed   string
 
 	smt, refine    bool
 	solver, models []string
@@ -66,6 +68,7 @@ That is evidence, not proof. The states depend on -seed, and not on -workers.`,
   quorate prove -smt -mutate KAFKA-12619
   quorate prove -refine
   quorate prove -refine -mutate KAFKA-10533
+  quorate prove -refine -release 4.4
   quorate prove commit-safety -mutate KAFKA-12619
   quorate prove leader-completeness -without VotedForIsDurable
   quorate prove -list`,
@@ -89,6 +92,8 @@ That is evidence, not proof. The states depend on -seed, and not on -workers.`,
 	flags.StringVar(&f.without, "without", "", "show what fails in random states without this conjunct of an invariant")
 	flags.StringVar(&f.mutate, "mutate", "", "apply this mutation to the protocol")
 	flags.StringVar(&f.guard, "drop-guard", "", "remove this guard, named as Action.Guard")
+	flags.StringVar(&f.release, "release", "", "with -refine: use the rules of this Kafka release, such as 4.4, or of one of its differences")
+	flags.StringVar(&f.fixed, "fixed", "", "with -release, leave out these differences, such as stale-voter-set,late-snapshot")
 	f.progress.Register(cmd)
 	cmd.MarkFlagsMutuallyExclusive("samples", "deep")
 	cmd.MarkFlagsMutuallyExclusive("step", "without")
@@ -122,6 +127,9 @@ func (f *proveFlags) variant() (kraft.Variant, error) {
 	var err error
 	if f.guard != "" {
 		v, err = spec.Without(f.guard)
+	}
+	if err == nil && f.release != "" {
+		v.Kafka, err = kraft.SelectDifferences(f.release, f.fixed)
 	}
 	if err != nil || f.mutate == "" {
 		return v, err
@@ -166,12 +174,14 @@ func (f *proveFlags) chosen(v kraft.Variant, names []string) ([]contract.Proof[p
 
 // checkMode rejects flags that the selected kind of check would ignore.
 func (f *proveFlags) checkMode(cmd *cobra.Command, names []string) error {
-	mode, ignored := "without -smt or -refine", []string{"solver", "timeout", "emit", "model"}
+	mode, ignored := "without -smt or -refine", []string{"solver", "timeout", "emit", "model", "release", "fixed"}
 	switch {
 	case f.smt && f.refine:
 		return errors.New("-smt and -refine are separate checks: run one after the other")
+	case f.fixed != "" && f.release == "":
+		return errors.New("-fixed leaves out differences of a release, and needs -release")
 	case f.smt:
-		mode, ignored = "with -smt", []string{"samples", "without", "model"}
+		mode, ignored = "with -smt", []string{"samples", "without", "model", "release", "fixed"}
 	case f.refine && len(names) > 0:
 		return fmt.Errorf("-refine takes no arguments: use -model %s to choose a model", names[0])
 	case f.refine:

@@ -88,7 +88,7 @@ func (f *proveFlags) proveRefinement(cmd *cobra.Command) error {
 	progress.clear()
 	// Only the unchanged specification must take every action.
 	var untaken []string
-	if f.models == nil && f.mutate == "" && f.guard == "" {
+	if f.models == nil && f.mutate == "" && f.guard == "" && f.release == "" {
 		untaken = kraftproof.Untaken(t, results)
 	}
 	return writeRefinements(text, results, untaken, ctx.Err() != nil)

@@ -28,7 +28,7 @@ var subjects = []struct {
 	{"commit", "Commit (KIP-595)", []guarantee{
 		{"A committed record is on the disks of a majority, and every later leader has it.", "HwSound CommittedStable LeaderCompleteness"},
 		{"All replicas apply the same records in the same order.", "StateMachineSafety LogMatching HighWatermarkExposed"},
-		{"A read sees all that was acknowledged before it began.", "LinearizableRead"},
+		{"A read (Quorate's addition) sees all that was acknowledged before it began.", "LinearizableRead"},
 	}},
 	{"bootstrap", "Bootstrap (KIP-1170)", []guarantee{
 		{"At most one bootstrap takes effect, as a whole, and before any other metadata.", "OneBootstrap AllOrNothing FirstData"},
@@ -48,6 +48,13 @@ var subjects = []struct {
 	}},
 }
 
+const (
+	kafkaBreaks = "Kafka 4.4 BREAKS one leader per epoch and keeping committed records (after voter changes), the same records " +
+		"on all replicas (also after a late snapshot), a whole bootstrap, and one voter change at a time. See quorate kafka check 4.4, and docs/findings.md."
+	assumedOfDisks = "Disks: a crash loses only what was not flushed. A replica may also lose records and snapshots if it notices, and keeps " +
+		"its epoch and vote. A new disk is safe only with dynamic voters, and an old copy of a disk never is."
+)
+
 // screenWidth is the length at which the lines of the screen are folded.
 const screenWidth = 104
 
@@ -57,7 +64,7 @@ func writeGuarantees(w io.Writer, g *gate.Gate) error {
 	paragraph := func(format string, args ...any) {
 		fmt.Fprintln(&b, strings.Join(report.Fold(fmt.Sprintf(format, args...), screenWidth), "\n  "))
 	}
-	fmt.Fprint(&b, "\nThese guarantees hold in every reachable state of the models. No one model has all the largest bounds.\n\n")
+	fmt.Fprint(&b, "\nWith Quorate's rules, these guarantees hold in every reachable state of the models, except those that\nbreak an assumption on purpose. No one model has all the largest bounds.\n\n")
 	sizes := sizesNow()
 	for _, s := range subjects {
 		runs := holding(g, modelsOf(s.concern))
@@ -86,7 +93,7 @@ func writeGuarantees(w io.Writer, g *gate.Gate) error {
 		}
 	}
 	fmt.Fprintln(&b)
-	paragraph("As Kafka 4 runs (3 dynamic voters, Pre-Vote, a record, a crash): %s.", holding(g, kafka4).size())
+	paragraph("Quorate with Kafka 4's settings (3 dynamic voters, Pre-Vote, a record, a crash): %s.", holding(g, kafka4).size())
 	together := "; with Kafka 4's settings only sampled"
 	if g.Deep {
 		together = ""
@@ -97,6 +104,9 @@ func writeGuarantees(w io.Writer, g *gate.Gate) error {
 		paragraph("Sampled: %s steps refine the proof for any size; %s long walks (%s steps) pass.",
 			gate.Count(g.Refined), gate.Count(walks.Behaviours), gate.Count(walks.Steps))
 	}
+	fmt.Fprintln(&b)
+	paragraph("%s", kafkaBreaks)
+	paragraph("%s", assumedOfDisks)
 	_, err := io.WriteString(w, b.String())
 	return err
 }
@@ -121,7 +131,9 @@ func holding(g *gate.Gate, models []*module.Model) (list runs) {
 
 func (list runs) checked(property string) bool {
 	holds := func(p report.PropertyResult) bool { return p.Name == property && p.Verdict == "holds" }
-	return slices.ContainsFunc(list, func(r run) bool { return slices.ContainsFunc(r.result.Properties, holds) })
+	return slices.ContainsFunc(list, func(r run) bool {
+		return slices.ContainsFunc(r.result.Properties, holds) && !slices.Contains(r.result.Untested(), property)
+	})
 }
 
 func (list runs) size() string {

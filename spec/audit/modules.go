@@ -19,7 +19,7 @@ import (
 	"github.com/quorate/quorate/spec/kraft/models"
 	"github.com/quorate/quorate/spec/leadership"
 	"github.com/quorate/quorate/spec/recovery"
-	"github.com/quorate/quorate/spec/repair"
+	"github.com/quorate/quorate/spec/repair" //lint:ignore SA1019 -module repair must keep working
 	"github.com/quorate/quorate/spec/sessions"
 	"github.com/quorate/quorate/spec/timers"
 	"github.com/quorate/quorate/spec/users"
@@ -36,14 +36,13 @@ var Specifications = []*module.Module{
 	kafkasqlc.Module(),
 	leadership.Module(),
 	recovery.Module(),
-	repair.Module(),
 	sessions.Module(),
 	users.Module(),
 	timers.Module(),
 }
 
-// Modules lists the modules of the commands: the specifications and the checker's examples.
-var Modules = slices.Concat(Specifications, []*module.Module{elect.Module(), twophase.Module(), lease.Module()})
+// Modules lists the modules of the commands: the specifications, the deprecated one of repair, and the checker's examples.
+var Modules = slices.Concat(Specifications, []*module.Module{repair.Module(), elect.Module(), twophase.Module(), lease.Module()})
 
 // election returns the KRaft module, whose counterexamples are replayed on the unmutated protocol.
 func election() *module.Module {

@@ -34,6 +34,8 @@ type Variant struct {
 	DropAction ActionID
 	DropGuard  Guard
 	DropEffect Effect
+	// Kafka, if not nil, replaces rules with those of Kafka. A mutation applies after that.
+	Kafka *Differences
 	// On holds the replicas that run the changed software, as during a rolling upgrade. Empty means all replicas.
 	On Set
 }
@@ -49,6 +51,9 @@ const (
 // NewSystem returns the system for a model under a variant of the protocol.
 func NewSystem(m *Model, v Variant) *System {
 	s := &System{model: m, variant: v, changed: CleanRules(), clean: CleanRules(), offered: new(offeredActions(m))}
+	if v.Kafka != nil {
+		v.Kafka.apply(m, s.changed)
+	}
 	if v.Mutation != nil {
 		v.Mutation.Override(s.changed)
 	}
@@ -175,7 +180,7 @@ func (s *System) Offer(r *Replica, a ActionID, args Args, out *contract.Steps[Re
 func (s *System) Mixed() bool {
 	all := All(s.model.Size())
 	v := &s.variant
-	varied := v.Mutation != nil || v.DropGuard != NoGuard || v.DropEffect.Field != ""
+	varied := v.Kafka != nil || v.Mutation != nil || v.DropGuard != NoGuard || v.DropEffect.Field != ""
 	return s.Ctx.Old != 0 || varied && v.On&all != 0 && v.On&all != all
 }
 

@@ -94,6 +94,12 @@ const MembershipProperties = VoterSetFromLog | OneChange | QuorumOverlap
 const MembershipBranches = VoterAdded | ElectedFromOutside | AddedVoterElected | CommittedFromOutside | RemovedLeaderResigned |
 	ChangeTakenBack | VotersFromSnapshot | OutsiderVoted | VotedForOutsider
 
+// The subjects of the properties about snapshots and voter sets.
+const (
+	withSnapshot = "TakeSnapshot FinishSnapshot InstallSnapshot"
+	withChange   = "AddVoter RemoveVoter UpdateVoter UpgradeKRaftVersion ChangeTakenBack"
+)
+
 // AllProperties lists the properties in the order of their bits. Append a new one with Added set.
 var AllProperties = []contract.Property{
 	{Name: "ElectionSafety", Kind: contract.Always, Doc: "an epoch has at most one leader, ever"},
@@ -111,14 +117,14 @@ var AllProperties = []contract.Property{
 	// counterexamples report under their own names (see ViolatedClause).
 	{Name: "RoleFieldsClear", Kind: contract.Always, Doc: "the fields of other roles than a replica's own are zero"},
 	{Name: "HwSound", Kind: contract.Always, Doc: "a leader commits only records that a majority has flushed, and the last of them has the leader's epoch", Restates: "MayExpose"},
-	{Name: "SnapshotCovers", Kind: contract.Invariant, Doc: "every record below a replica's log start is in one of its snapshots on disk"},
-	{Name: "LogContiguity", Kind: contract.Invariant, Doc: "each snapshot of a replica ends inside its log, with the record that the log has there"},
-	{Name: "SnapshotWhole", Kind: contract.Invariant, Doc: "a snapshot holds each record below its end, and no other"},
-	{Name: "SnapshotCommitted", Kind: contract.Invariant, Doc: "a snapshot has only committed records"},
-	{Name: "MonotonicLogStart", Kind: contract.Always, Doc: "a log start never decreases, even in a restart, unless records are lost", Restates: "LogStartIsLater"},
-	{Name: "VoterSetFromLog", Kind: contract.Invariant, Doc: "the voter set in force is the last one in the log or its snapshot, committed or not", Restates: "VotersFrom"},
-	{Name: "OneChange", Kind: contract.Invariant, Doc: "a log has at most one uncommitted change of the voter set", Restates: "NoUncommittedChange"},
-	{Name: "QuorumOverlap", Kind: contract.Invariant, Doc: "no voter set is empty, and the majorities of successive voter sets overlap"},
+	{Name: "SnapshotCovers", Kind: contract.Invariant, Doc: "every record below a replica's log start is in one of its snapshots on disk", Subject: withSnapshot},
+	{Name: "LogContiguity", Kind: contract.Invariant, Doc: "each snapshot of a replica ends inside its log, with the record that the log has there", Subject: withSnapshot},
+	{Name: "SnapshotWhole", Kind: contract.Invariant, Doc: "a snapshot holds each record below its end, and no other", Subject: withSnapshot},
+	{Name: "SnapshotCommitted", Kind: contract.Invariant, Doc: "a snapshot has only committed records", Subject: withSnapshot},
+	{Name: "MonotonicLogStart", Kind: contract.Always, Doc: "a log start never decreases, even in a restart, unless records are lost", Restates: "LogStartIsLater", Subject: "AdvanceLogStart InstallSnapshot"},
+	{Name: "VoterSetFromLog", Kind: contract.Invariant, Doc: "the voter set in force is the last one in the log or its snapshot, committed or not", Restates: "VotersFrom", Subject: withChange},
+	{Name: "OneChange", Kind: contract.Invariant, Doc: "a log has at most one uncommitted change of the voter set", Restates: "NoUncommittedChange", Subject: withChange},
+	{Name: "QuorumOverlap", Kind: contract.Invariant, Doc: "no voter set is empty, and the majorities of successive voter sets overlap", Subject: withChange},
 	{Name: "HighWatermarkPastLeaderChange", Kind: contract.Sometimes, Doc: "a leader commits its LeaderChange record alone, without a client"},
 	{Name: "ClientRecordCommitted", Kind: contract.Sometimes, Doc: "a leader commits a client's record"},
 	{Name: "HighWatermarkMovedByFlush", Kind: contract.Sometimes, Doc: "a leader's own flush completes a majority"},

@@ -33,7 +33,7 @@ type Switch struct {
 	// From and To are the first and the last release with the difference. 0 means no limit.
 	From, To Release
 	// Override changes the rules. If it is nil, the difference is not a decision of one rule: validators apply it, and
-	// models omit it.
+	// model_releases.go says what models do.
 	Override func(*Rules)
 	// Conditional is set if the difference applies only to some replicas or at some times, as its title says.
 	Conditional bool

@@ -167,6 +167,9 @@ type Replica struct {
 	// counts such losses, for [Msg.Losses].
 	Floor  Position
 	Losses uint32
+
+	// FormerEnd is not part of the protocol. Only Kafka's [StaleVoterSet] sets it, to the log end before a truncation.
+	FormerEnd Offset
 }
 
 // NewReplica returns a replica with an empty disk, before its first start.

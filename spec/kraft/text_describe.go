@@ -116,6 +116,7 @@ func Describe(r *Replica) []contract.Field {
 	fields.Add("granted", r.Granted.String(), r.Granted != 0)
 	fields.Add("floor", r.Floor.String(), r.HasFloor())
 	fields.Add("losses", fmt.Sprint(r.Losses), r.Losses > 0)
+	fields.Add("formerEnd", fmt.Sprint(r.FormerEnd), r.FormerEnd > 0)
 	fields.Add("directory", "new", r.NewDirectory)
 	fields.Add("votedDirectory", "new", r.Election.VotedNew)
 	fields.Add("hasFetched", "yes", r.HasFetched)

@@ -1,6 +1,8 @@
 // Package repair specifies how a replica repairs its own damaged files. It is the design of Heal in package
 // impl/recovery.
 //
+// Deprecated: a damaged replica now starts with a floor, and fetches what it lacks. See LoseRecords in package kraft.
+//
 // Three voters elect leaders and commit records (quorum.go). Any record, snapshot, recovery point or election state may
 // be damaged, on any of them (damage.go). A damaged voter does not vote, lead or acknowledge. It still reports what it
 // has, and serves its intact data. It returns once it has a log without gaps that one of three rules accepts (repair.go):

@@ -7,10 +7,14 @@ import (
 )
 
 // Module lists the models and mutations of repair.
-func Module() *module.Module { return module.Of(&listing) }
+func Module() *module.Module {
+	m := module.Of(&listing)
+	m.Deprecated = true
+	return m
+}
 
 var listing = module.Listing[Model, Rules]{
-	Name: "repair", Doc: "a replica repairs its damaged files, from its own and its peers' copies",
+	Name: "repair", Doc: "deprecated: a replica repairs its damaged files, from its own and its peers' copies",
 	Actions: actionNames, Properties: Properties,
 	Models: models, Mutations: mutations, Pins: pins, Pinned: "spec/repair/pins.go",
 	About: func(m *Model) module.Model {

@@ -176,7 +176,7 @@ func verdicts(info *contract.Info, selected, known, reached contract.PropSet, ea
 		case known.Has(i):
 			verdict = "violated"
 		}
-		list = append(list, report.PropertyResult{Name: p.Name, Kind: p.Kind.String(), Restates: p.Restates, Verdict: verdict})
+		list = append(list, report.PropertyResult{Name: p.Name, Kind: p.Kind.String(), Restates: p.Restates, Verdict: verdict, Subject: p.Subject})
 	}
 	return list
 }

@@ -64,6 +64,9 @@ func generate(ctx context.Context, t *logic.Theory, v kraft.Variant, limits Limi
 	for i := uint64(0); i < limits.Walks && r.Failure == "" && ctx.Err() == nil; i++ {
 		random := rand.New(rand.NewPCG(limits.Seed, i))
 		m := randomModel(random, int(i%kraft.MaxReplicas)+1)
+		if v.Kafka != nil {
+			v.Kafka.Limit(m)
+		}
 		w := &walk{watcher: newWatcher(t, m, v, r), random: random, long: random.IntN(longWalks) == 0}
 		w.decided = decided
 		if w.run(); r.Failure != "" {

@@ -47,6 +47,9 @@ func Refine(ctx context.Context, t *logic.Theory, m *kraft.Model, v kraft.Varian
 		return generate(ctx, t, v, limits), nil
 	}
 	r := &Refinement{Model: m.Name, OutOfScope: OutOfScope(m), Taken: map[string]int{}}
+	if v.Kafka != nil && v.Kafka.Lacks(m) != "" {
+		r.OutOfScope = append(r.OutOfScope, "the release lacks "+v.Kafka.Lacks(m))
+	}
 	if r.OutOfScope != nil {
 		return r, nil
 	}

@@ -80,6 +80,11 @@ func variantOf(v module.Variant) (found kraft.Variant, err error) {
 			return found, err
 		}
 	}
+	if v.Release != "" {
+		if found.Kafka, err = kraft.SelectDifferences(v.Release, v.Fixed); err != nil {
+			return found, err
+		}
+	}
 	if mu, ok := models.MutationNamed(v.Mutation); ok {
 		found.Mutation = mu
 	} else if mu, ok := live.LivenessMutationNamed(v.Mutation); ok {

@@ -57,6 +57,10 @@ func Take(o module.WalkOptions, watch func(*kraft.Model, *Step)) (*module.Walk, 
 	s := &schedule{dice: dice{rand.New(rand.NewPCG(o.Seed, o.Number))}, watch: watch}
 	s.model, s.rates = drawSettings(s.dice)
 	drawDamage(dice{rand.New(rand.NewPCG(o.Seed, ^o.Number))}, s.model, &s.rates) // other dice, so that walks without damage stay as they are
+	if v.Kafka != nil && v.Kafka.Release != 0 {
+		v.Kafka.Limit(s.model)
+		s.rates.read, s.rates.damage = 0, 0
+	}
 	s.cluster = newCluster(kraft.NewSystem(s.model, v), o.Properties)
 	s.result.Fired = make([]uint64, faultsStop+1)
 	s.result.Panic = guarded(func() {

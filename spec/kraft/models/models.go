@@ -57,6 +57,10 @@ var fixedModels = []kraft.Model{
 		Voters: 3, Epochs: 1, Records: 2, Crashes: 1, StaysDown: true, InFlight: 1, Silent: kraft.Kinds(kraft.BeginQuorumEpoch), Stand: kraft.Stand(kraft.JustA),
 	},
 	{
+		Name: "skip-epochs", Why: "a leader resigns into a later epoch",
+		Voters: 2, Epochs: 3, Records: 1, InFlight: 1, SkipsEpochs: true, MergeFlush: true,
+	},
+	{
 		Name: "vote-restart", Why: "KAFKA-10661 and votes over a restart",
 		Voters: 3, Epochs: 1, Crashes: 1, StaysDown: true, InFlight: 1, Silent: kraft.Kinds(kraft.BeginQuorumEpoch), Stand: kraft.Stand(kraft.AOrC),
 	},

@@ -1,0 +1,182 @@
+package kraft
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Differences selects the switches of released.go with which models, walks and refinement run.
+type Differences struct {
+	// Release is 0 if one switch was selected by its id.
+	Release  Release
+	Switches []*Switch
+}
+
+// SelectDifferences returns the differences of a release such as "4.4", or the one with the given id. It leaves out those in
+// fixed, a list of ids with commas between them.
+func SelectDifferences(name, fixed string) (*Differences, error) {
+	d := new(Differences)
+	if s := switchNamed(name); s != nil {
+		if why := s.Unmodelled(); why != "" {
+			return nil, fmt.Errorf("no model has %s: %s", name, why)
+		}
+		d.Switches = []*Switch{s}
+	} else {
+		var err error
+		if d.Release, err = ParseRelease(name); err != nil {
+			return nil, fmt.Errorf("%w, nor a difference that quorate kafka check lists", err)
+		}
+		d.Switches = slices.DeleteFunc(slices.Clone(Switches), func(s *Switch) bool { return !s.In(d.Release) })
+	}
+	for id := range strings.FieldsFuncSeq(fixed, func(c rune) bool { return c == ',' || c == ' ' }) {
+		i := slices.Index(d.Switches, switchNamed(id))
+		if i < 0 {
+			return nil, fmt.Errorf("%s has no difference %q: quorate kafka check lists them", name, id)
+		}
+		d.Switches = slices.Delete(d.Switches, i, i+1)
+	}
+	return d, nil
+}
+
+func switchNamed(id string) *Switch {
+	if i := slices.IndexFunc(Switches, func(s *Switch) bool { return s.ID == id }); i >= 0 {
+		return Switches[i]
+	}
+	return nil
+}
+
+// Lacks names a feature of a model that the release does not have, or returns "".
+func (d *Differences) Lacks(m *Model) string {
+	switch {
+	case d.Release == 0:
+	case m.Reads > 0:
+		return "linearizable reads"
+	case m.Pipeline:
+		return "pipelined fetches"
+	case m.Losses > 0:
+		return "a floor for lost records"
+	case m.OmitsLeader || m.SkipsEpochs:
+		return "the rules for stranded replicas"
+	case m.PreVote != 0 && d.Release.Version()&PreVote == 0:
+		return "Pre-Vote"
+	}
+	return ""
+}
+
+// Limit switches off the features of a model that the release does not have.
+func (d *Differences) Limit(m *Model) {
+	if d.Release == 0 {
+		return
+	}
+	m.Reads, m.Losses, m.PreVote = 0, 0, 0
+	m.Pipeline, m.OverlapReads, m.OmitsLeader, m.SkipsEpochs = false, false, false, false
+	if d.Release.Version()&PreVote != 0 {
+		m.PreVote = All(m.Size())
+	}
+}
+
+// apply changes the rules of a model.
+func (d *Differences) apply(m *Model, r *Rules) {
+	for _, s := range d.Switches {
+		if change, ok := inModels[s]; ok {
+			change(m, r)
+		} else if s.Override != nil {
+			s.Override(r)
+		}
+	}
+}
+
+// Unmodelled returns the reason why no model has a difference, or "" if they do.
+func (s *Switch) Unmodelled() string { return unmodelled[s] }
+
+var unmodelled = map[*Switch]string{
+	FetchesFromItself:        "the response has the replica's own epoch and leader, so it changes nothing",
+	LeaderForgetsVote:        "no step reads that vote, since a replica that knows the leader grants none",
+	FollowerForgetsVote:      "no step reads that vote, since a replica that knows the leader grants none",
+	RemovedLeaderLeavesEpoch: "it has the effect of a vote request from the next epoch that is refused",
+	UpdateVoterNamesLeader:   "the specification has no UpdateRaftVoter messages; a Fetch response can tell the replica the same",
+	SnapshotOfFormerCommit:   "the state lacks former high watermarks; the replica could have taken that snapshot while it had one",
+	LogStartFallsBack:        "it depends on segments, which the state lacks",
+}
+
+// inModels has the differences that validators apply by other means, or that depend on the model.
+var inModels = map[*Switch]func(m *Model, r *Rules){
+	VoteRestartsPreVote: func(_ *Model, r *Rules) {
+		clean := r.Persist
+		r.Persist = func(r *Replica, old Election) Election {
+			if r.Role == Prospective && r.Election.Voted != old.Voted {
+				r.Granted = SetOf(r.ID)
+			}
+			return clean(r, old)
+		}
+	},
+	// Kafka does so until the replica's next record. The state shows the unwritten epoch only while it is resigned.
+	UnwrittenEpochCounts: func(_ *Model, r *Rules) {
+		clean := r.MayGrant
+		r.MayGrant = func(c *Ctx, r *Replica, m *Msg) bool {
+			return clean(c, r, m) && (r.Role != Resigned || m.LastEpoch >= r.Election.Epoch)
+		}
+	},
+	SoleVoterStandsAtOnce: func(m *Model, r *Rules) {
+		mayStand, mayAbandon := r.MayStand, r.MayAbandon
+		r.MayStand = func(r *Replica) bool {
+			sole := r.Voters == SetOf(r.ID) || r.Voters == 0 && m.VoterSet() == SetOf(r.ID)
+			return mayStand(r) || r.Role == Resigned && sole
+		}
+		r.MayAbandon = func(r *Replica) bool { return mayAbandon(r) && r.Election.Leader != r.ID } // it wins at once
+	},
+	// The brokers are the observers of a static quorum. In a dynamic one, any observer may become a voter.
+	BrokerDoesNotFlush: func(m *Model, r *Rules) {
+		isBroker := func(r *Replica) bool { return !m.Dynamic() && !m.VoterSet().Has(r.ID) }
+		mayAcknowledge, survivors := r.MayAcknowledge, r.Survivors
+		r.MayAcknowledge = func(r *Replica) bool { return isBroker(r) || mayAcknowledge(r) }
+		r.MaySnapshotUnflushed = isBroker
+		r.Survivors = func(r *Replica) []Log { // a log that ends before the latest snapshot starts again from there
+			end := r.Snapshots.Latest().End
+			return slices.DeleteFunc(survivors(r), func(l Log) bool { return isBroker(r) && CommonPrefix(&l, &r.Log) < min(end, r.Log.End()) })
+		}
+	},
+	// Kafka also skips unflushed records, and the voter set of a snapshot below that offset.
+	StaleVoterSet: func(_ *Model, r *Rules) {
+		clean := r.VotersFrom
+		r.VotersFrom = func(r *Replica, after Happened) Set {
+			_, at := r.Log.lastVoters()
+			switch {
+			case after == Truncated:
+				r.FormerEnd = max(r.FormerEnd, r.Disk.End())
+			case after == Appended && r.Role != Leader && at < r.FormerEnd:
+				return r.Voters
+			case after != Committed || r.Log.End() >= r.FormerEnd:
+				r.FormerEnd = 0
+			}
+			return clean(r, after)
+		}
+	},
+	// Only a quorum that began as static has voters to fall back on. A replica that does not exist stands for none.
+	EmptyVoterSet: func(m *Model, r *Rules) {
+		if m.BeginsStatic {
+			EmptyVoterSet.Override(r)
+			return
+		}
+		clean := r.VotersFrom
+		r.VotersFrom = func(r *Replica, after Happened) Set {
+			voters := clean(r, after)
+			if after == Truncated && voters != r.Voters && r.Snapshots.endsAt(r.Log.End()) && m.Size() < MaxReplicas {
+				return SetOf(MaxReplicas)
+			}
+			return voters
+		}
+	},
+	// A quorum that was formatted with its voters has a zero checkpoint until its log start moves.
+	ZeroCheckpointKeepsLog: func(m *Model, r *Rules) {
+		clean, kept := r.BelowLog, CleanRules()
+		ZeroCheckpointKeepsLog.Override(kept)
+		r.BelowLog = func(r *Replica, fetch *Msg) bool {
+			if m.Dynamic() && !m.BeginsStatic && r.LogStart == 0 {
+				return kept.BelowLog(r, fetch)
+			}
+			return clean(r, fetch)
+		}
+	},
+}
