@@ -143,7 +143,7 @@ var bugs = []bug{
 
 	// The third list.
 	{"KAFKA-14704", "election", []edit{
-		before("kraft/fetch.go", "\tif c.Require(FetchDiverges, m.Diverging) {\n",
+		before("kraft/fetch.go", "\tswitch {\n\tcase c.Require(FetchDiverges",
 			"if BUG && m.Diverging {\nr.HighWatermark = max(r.HighWatermark, min(m.HighWatermark, r.Log.End()))\n}\n"),
 	}},
 	// As in ra, a candidate that times out stands again without pre-votes.
@@ -162,11 +162,11 @@ var bugs = []bug{
 	}},
 	// In these two, a snapshot keeps its voter set in a spare byte.
 	{"canonical-raft-250", "election", []edit{
-		before("kraft/snapshot.go", takesSnapshot, "if BUG {\ns := c.Rules.Snapshot(r, end)\ns.spare = uint8(r.Voters)\nr.Snapshots.add(s)\nreturn true\n}\n"),
+		before("kraft/snapshot.go", takesSnapshot, "if end := a.SnapshotEnd; BUG {\ns := c.Rules.Snapshot(r, end)\ns.spare = uint8(r.Voters)\nr.Snapshots.add(s)\nreturn true\n}\n"),
 		votersOfSnapshot,
 	}},
 	{"pikiwidb-raft-385", "election", []edit{
-		before("kraft/snapshot.go", takesSnapshot, "if BUG {\ns := c.Rules.Snapshot(r, end)\nvoters, _ := r.Log.VotersBelow(end)\n"+
+		before("kraft/snapshot.go", takesSnapshot, "if end := a.SnapshotEnd; BUG {\ns := c.Rules.Snapshot(r, end)\nvoters, _ := r.Log.VotersBelow(end)\n"+
 			"if s.spare = r.Snapshots.Latest().spare; s.spare == 0 {\ns.spare = uint8(voters)\n}\nr.Snapshots.add(s)\nreturn true\n}\n"),
 		votersOfSnapshot,
 	}},
@@ -198,6 +198,43 @@ var bugs = []bug{
 	{"RedisLabs-raft-2", "election timers", []edit{
 		after("kraft/election.go", "\tm.Offset, m.LastEpoch = r.Log.End(), r.Log.LastEpoch()\n", "if BUG && r.LogStart == r.Log.End() {\nm.LastEpoch = 0\n}\n"),
 	}},
+
+	// The fourth list.
+	{"CCF-5325", "election", []edit{
+		before("kraft/fetch.go", "\t\tc.answerWithDivergence(r, m, endEpoch, end, out)\n",
+			"if BUG && c.VoterSet(r).Has(m.Src) {\nr.End[m.Src.Index()] = end\nc.AdvanceHighWatermark(r)\n}\n"),
+	}},
+	{"d-engine-329", "election", []edit{
+		after("kraft/commit.go", "\tr.Log.Append(ownRun(r, max(a.Kind, Data), max(a.Records, 1)))\n",
+			"if BUG && c.VoterSet(r) == SetOf(r.ID) {\nr.HighWatermark = r.Log.End()\n}\n"),
+	}},
+	{"databend-3914", "election", []edit{
+		after("kraft/fetch.go", "\tc.lowerFloor(r, m)\n",
+			"if BUG && m.Records.End() > 0 && m.Offset >= r.LogStart && m.Offset < r.Log.End() {\nr.Log.TruncateTo(m.Offset)\nc.takeVoters(r, Truncated)\n}\n"),
+	}},
+	{"nebula-3415", "election", []edit{
+		after("kraft/election.go", "\tc.elect(r, Election{Epoch: r.Election.Epoch + 1, Voted: r.ID})\n", "if BUG {\nr.Election.Voted, r.Stored.Voted = Nobody, Nobody\n}\n"),
+	}},
+	{"camunda-62835", "election", []edit{
+		after("kraft/commit.go", "\tcounted := c.Rules.Counts(c, r)\n", "if BUG {\ncounted = All(MaxReplicas)\n}\n"),
+	}},
+	{"oracles-18", "election", []edit{
+		before("kraft/election.go", "\t\tc.Rules.Tally(c, r, m.Src)\n",
+			"if others := c.VoterSet(r) &^ r.Granted; BUG && r.Granted.Has(m.Src) {\nr.Granted |= others & -others\n}\n"),
+	}},
+	{"RedisLabs-raft-49", "election", []edit{
+		after("kraft/snapshot.go", "func wants(r *Replica, s Snapshot) bool {\n", "if BUG && s.End < r.Log.End() {\nreturn false\n}\n"),
+	}},
+	{"NuRaft-407", "election", []edit{
+		before("kraft/snapshot.go", "\treturn s.End > max(r.HighWatermark, 0) &&", "if BUG && s.End > 0 && s.End <= r.HighWatermark {\nreturn true\n}\n"),
+	}},
+	{"raft-rs-368", "election", []edit{
+		after("kraft/ext_reads.go", "func (c *Ctx) ServeRead(r *Replica, _ Args, _ *Outbox) bool {\n",
+			"if _, at := r.Log.lastVoters(); BUG && r.Voters == SetOf(r.ID) && at >= r.ReadOffset {\nreturn false\n}\n"),
+	}},
+	{"camunda-4451", "election", []edit{
+		before("kraft/fetch.go", "\tcase a.Park:\n", "case BUG && below:\n"),
+	}},
 }
 
 // before and after return an edit that adds code next to some text.
@@ -206,8 +243,8 @@ func after(file, text, code string) edit  { return edit{file, text, text + code}
 
 // Places that several bugs edit.
 const (
-	takesSnapshot = "\tr.Snapshots.add(c.Rules.Snapshot(r, end))\n"
-	handlesBegin  = "func HandleBeginQuorumEpochRequest(c *Ctx, r *Replica, m *Msg, _ Args, out *Outbox) bool {\n"
+	takesSnapshot = "\tr.Snapshots.add(c.Rules.Snapshot(r, a.SnapshotEnd))\n"
+	handlesBegin  = "func (c *Ctx) HandleBeginQuorumEpochRequest(r *Replica, m *Msg, _ Args, out *Outbox) bool {\n"
 	decidesVote   = "\tswitch r.Role {\n\tcase Unattached, Prospective:\n"
 )
 
@@ -218,4 +255,5 @@ var votersOfSnapshot = before("kraft/membership.go", "\tvoters, _ := r.Log.lastV
 var ofProgress = []string{
 	"camunda-10183", "nebula-1769", "redpanda-30817", "redpanda-31547", "redpanda-31642",
 	"ra-439", "oracles-32", "hashicorp-raft-524", "redpanda-2071", "hashicorp-raft-94", "RedisLabs-raft-2",
+	"RedisLabs-raft-49", "raft-rs-368", "camunda-4451",
 }

@@ -69,6 +69,9 @@ func (g *Gate) refuse(m *module.Module, r *module.Refinement) error {
 	default:
 		g.Refuted = true
 		g.recordHarm(h)
+		if g.SwarmSeed > 1 || g.SwarmEffort > refusedEffort { // the default walks are known to pass
+			fmt.Fprint(g.Out, "These walks go beyond the default ones. Before you blame an edit, repeat this one without it.\n\n")
+		}
 		return walks.WriteBrief(g.Out, nil)
 	}
 	return nil

@@ -156,7 +156,24 @@ func longWalks(m *module.Module, so SwarmOptions, opt checker.Options) (*simulat
 		return r, nil, err
 	}
 	walks.First = r.Violations[0].Behaviour
+	if err := failsUnchanged(m, so.Variant, walks); err != nil {
+		return r, nil, err
+	}
 	return r, walkedHarm(WalkCase(m), &walks, r), nil
+}
+
+// failsUnchanged returns an error if a walk that fails with a mutation or a dropped guard also fails without it.
+func failsUnchanged(m *module.Module, v module.Variant, walk simulate.Options) error {
+	base := module.Variant{Release: v.Release, Fixed: v.Fixed}
+	if v == base {
+		return nil
+	}
+	walk.Behaviours, walk.Raw = 1, true
+	r, err := RunWalks(m, base, walk)
+	if err != nil || len(r.Violations) == 0 {
+		return err
+	}
+	return fmt.Errorf("walk %d of seed %d violates %s even without the change, so it says nothing about it", walk.First, walk.Seed, r.Violations[0].Property)
 }
 
 // walkedHarm returns the first violation of a simulation.

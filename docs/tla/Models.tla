@@ -95,6 +95,8 @@ Model_leader_restart ==
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
      formed |-> FALSE, beginsStatic |-> FALSE]
 
+\* skip-epochs is omitted: the TLA+ version does not support SkipsEpochs.
+
 \* KAFKA-10661 and votes over a restart.
 Model_vote_restart ==
     [voters |-> 3, observers |-> 0, preVote |-> {}, epochs |-> 1, stand |-> <<{1, 3}>>,

@@ -59,6 +59,7 @@ const (
 	AddedWithID
 	InitialVoterStands
 	StartedAfterFormat
+	RefusalChangesNothing
 )
 
 // Properties lists the properties in the order of their bits.
@@ -116,6 +117,7 @@ var Properties = []contract.Property{
 	{Name: "AddedWithID", Kind: contract.Sometimes, Added: true, Doc: "an operator makes a voter of an observer that knows its id"},
 	{Name: "InitialVoterStands", Kind: contract.Sometimes, Added: true, Doc: "a controller that was formatted as a voter of a dynamic quorum stands for election"},
 	{Name: "StartedAfterFormat", Kind: contract.Sometimes, Added: true, Doc: "a node starts on directories that an operator has formatted again"},
+	{Name: "RefusalChangesNothing", Kind: contract.Always, Added: true, Subject: "RejectedByOther PeerError", Doc: "a node whose id is refused notes that, and keeps its id, log and leader"},
 }
 
 // startTable implements the table of starts in docs/kip-1262.md row by row, independently of Ctx.decide.
@@ -222,6 +224,11 @@ func (m *machine) checkNode(n *Node) (bad contract.Props) {
 	return bad
 }
 
+func onlyNotesRefusal(old, now Node) bool {
+	old.Rejected = now.Rejected
+	return old == now
+}
+
 // checkStep returns the properties that a step violates and reaches.
 func (m *machine) checkStep(a Action, arg, p int, s, t *State) (bad, reached contract.Props) {
 	if p >= m.model.Nodes {
@@ -264,6 +271,7 @@ func (m *machine) checkStep(a Action, arg, p int, s, t *State) (bad, reached con
 		asked, own := m.Rules.RequestID(now), s.own(arg)
 		served := now.Stage == old.Stage && (now.Log != old.Log || now.HighWatermark != old.HighWatermark || now.Leader != old.Leader)
 		bad |= Reject.If(served && asked != NoID && own != NoID && asked != own)
+		bad |= RefusalChangesNothing.If(old.Mem != NoID && own != NoID && old.Mem != own && !onlyNotesRefusal(*old, *now))
 		bad |= NoForget.If(now.Stage == Known && asked != now.Mem || asked == NoID && old.Disk[0].ID != NoID && now.Stage != Exited)
 		if c := &s.K[arg]; old.Stage == Known && now.Log != old.Log {
 			bad |= FetchKeepsCommitted.If(common(&now.Log, &c.Log) < min(common(&old.Log, &c.Log), c.HighWatermark))
@@ -300,7 +308,7 @@ func (m *machine) checkStep(a Action, arg, p int, s, t *State) (bad, reached con
 		reached |= InitialVoterStands.If(now.Stands == 1 && now.Zero == 1 && now.Voter == 0)
 		reached |= VoterStands.If(now.Stands == 1)
 	case PeerError:
-		bad |= RunningSurvives.If(now.Stage == Exited)
+		bad |= RunningSurvives.If(now.Stage == Exited) | RefusalChangesNothing.If(!onlyNotesRefusal(*old, *now))
 		reached |= PeerErrorSurvived.If(now.Stage == Known)
 	case Timeout:
 		reached |= EndedWithoutID.If(old.Stage == Unknown)

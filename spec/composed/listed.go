@@ -40,6 +40,7 @@ var listing = module.Listing[Model, Rules]{
 	Name: "composed", Doc: "election, commit, bootstrap, snapshot and cluster ids combined",
 	Actions: actionNames, Mutants: unused, Properties: Properties,
 	Models: Models, Mutations: Mutations, Pins: pins, Pinned: "spec/composed/pins.go", Clean: CleanRules,
+	Lives: lives, LivePinned: "spec/composed/live.go",
 	About: func(m *Model) module.Model {
 		return module.Model{Name: m.Name, Why: m.Why, Constants: m.constants(), Deep: m.Deep, Unsafe: m.Unsafe, Of: m.Of, Meets: m.Meets}
 	},

@@ -79,6 +79,8 @@ const (
 	LearnedFromBootstrap
 	LearnedFromSnapshot
 	FiveMet
+
+	RefusalChangesNothing
 )
 
 // Properties lists the properties in the order of their bits.
@@ -113,6 +115,8 @@ var Properties = withInherited(
 	contract.Property{Name: "LearnedFromBootstrap", Kind: contract.Sometimes, Doc: "bootstrap and cluster id: a node learns its id from the bootstrap in the log"},
 	contract.Property{Name: "LearnedFromSnapshot", Kind: contract.Sometimes, Doc: "snapshot and cluster id: a node learns its id from a snapshot"},
 	contract.Property{Name: "FiveMet", Kind: contract.Sometimes, Doc: "all five: a node learns its id from a snapshot of a bootstrap that one leader has written and a later one has committed more behind"},
+
+	contract.Property{Name: "RefusalChangesNothing", Kind: contract.Always, Added: true, Doc: "a request with another cluster's id changes nothing in its receiver", Restates: "CountsRefused", Subject: "Refuse"},
 )
 
 // CheckOne implements contract.System.
@@ -229,6 +233,8 @@ func (s *System) checkStep(a Action, old, now *Process) (bad, reached contract.P
 		}
 	}
 	switch a {
+	case Refuse:
+		bad |= RefusalChangesNothing.If(*now != *old)
 	case Action(kraft.ActionTakeSnapshot):
 		reached |= SnapshotBelowEnd.If(now.Snapshots.Latest().End < now.Log.End() && now.HighWatermark < now.Log.End())
 	case DeleteZero:

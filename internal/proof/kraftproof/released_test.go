@@ -1,6 +1,8 @@
 package kraftproof
 
 import (
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -43,6 +45,31 @@ func TestDifferencesOfKafka(t *testing.T) {
 		if assert.Equal(t, fails, r.Failure != "", "%s: %s", s.ID, r.Failure) {
 			assert.Contains(t, r.Failure, want, s.ID)
 		}
+	}
+}
+
+// neededFixes is the set of docs/findings.md, "What Kafka needs to be safe".
+var neededFixes = []string{
+	"stale-voter-set", "empty-voter-set", "late-snapshot", "lost-candidate-restarts", "truncation-not-flushed",
+	"resigned-forgets-high-watermark", "broker-does-not-flush",
+}
+
+func TestFixesOfKafka(t *testing.T) {
+	if !*full {
+		t.Skip("slow: pass -full")
+	}
+	th := theory(t)
+	refines := func(fixed []string) bool {
+		d, err := kraft.SelectDifferences("4.4", strings.Join(fixed, ","))
+		require.NoError(t, err)
+		list := slices.DeleteFunc(Models(), func(m *kraft.Model) bool { return m.Deep })
+		results, err := RefineEach(t.Context(), th, list, kraft.Variant{Kafka: d}, Quick)
+		require.NoError(t, err)
+		return results[len(results)-1].Failure == ""
+	}
+	assert.True(t, refines(neededFixes))
+	for i, id := range neededFixes {
+		assert.False(t, refines(slices.Delete(slices.Clone(neededFixes), i, i+1)), "%s is not needed", id)
 	}
 }
 
