@@ -102,7 +102,7 @@ var bugs = []bug{
 	// Redpanda's heartbeats leave out a commit index that has not changed, as responses without records do here.
 	{"redpanda-31642", "election", []edit{
 		{"kraft/fetch.go", "\tif hw := min(m.HighWatermark, r.Log.End()); c.Require(MovesForward,",
-			"if BUG {\nif m.Records.End() == 0 && r.HighWatermark > 0 {\nreturn true\n}\nm = &Msg{HighWatermark: min(m.HighWatermark, r.FlushedEnd())}\n}\n\tif hw := min(m.HighWatermark, r.Log.End()); c.Require(MovesForward,"},
+			"if BUG {\nif m.Records.End() == 0 && r.HighWatermark > 0 {\nreturn\n}\nm = &Msg{HighWatermark: min(m.HighWatermark, r.FlushedEnd())}\n}\n\tif hw := min(m.HighWatermark, r.Log.End()); c.Require(MovesForward,"},
 	}},
 	{"KAFKA-14808", "leadership", []edit{
 		{"leadership/change.go", "\tt.Replicas = to | p.Replicas\n", "\tt.Replicas = to | p.Replicas\nif BUG && p.Adding&^to != 0 && (p.Adding &^ to).Has(p.Leader) {\nt.Replicas, t.Removing = t.Replicas&^Of(p.Leader), t.Removing&^Of(p.Leader)\n}\n"},
@@ -162,6 +162,7 @@ var bugs = []bug{
 	}},
 	// In these two, a snapshot keeps its voter set in a spare byte.
 	{"canonical-raft-250", "election", []edit{
+		after("kraft/data_snapshots.go", "\tUnflushed bool\n", "spare uint8\n"),
 		before("kraft/snapshot.go", takesSnapshot, "if end := a.SnapshotEnd; BUG {\ns := c.Rules.Snapshot(r, end)\ns.spare = uint8(r.Voters)\nr.Snapshots.add(s)\nreturn true\n}\n"),
 		votersOfSnapshot,
 	}},
