@@ -13,8 +13,6 @@ package kraft
 //
 // Rules:
 //
-// Rules:
-//
 //	Snapshot(r, end) = Snapshot{End: end, Epoch: r.epochBefore(end)}
 func (c *Ctx) TakeSnapshot(r *Replica, a Args, _ *Outbox) bool {
 	if !c.maySnapshot(r, a.SnapshotEnd) {

@@ -54,8 +54,8 @@ func TestCounterexampleNarration(t *testing.T) {
    22  C leads epoch 4 with the votes of A and C
 
   [L1A] was exposed at offset 0 in epoch 3; C leads epoch 4 and holds [L2C] there
-  violates CommittedStable: a committed record is never lost: every later leader has it,
-  and no log ends below its high watermark
+  violates CommittedStable: a committed record is never lost: every later leader has it, and
+  no log ends below its high watermark
   also violates HwSound, after 5 steps, which restates the guard MayExpose
 
   280,044`, text)
