@@ -32,6 +32,7 @@ var replicaCarriers = map[string]string{
 	"Version":             "no: it is configuration, which the recording has once for each start",
 	"Life":                "no: a process that is down records nothing, and the next one begins with Restart",
 	"Losses":              "no: it only tells old responses apart, and a real loss closes all connections",
+	"FormerEnd":           "no: only models of Kafka's bugs set it",
 }
 
 var messageCarriers = map[string]string{
