@@ -117,7 +117,7 @@ var Properties = []contract.Property{
 	{Name: "AddedWithID", Kind: contract.Sometimes, Added: true, Doc: "an operator makes a voter of an observer that knows its id"},
 	{Name: "InitialVoterStands", Kind: contract.Sometimes, Added: true, Doc: "a controller that was formatted as a voter of a dynamic quorum stands for election"},
 	{Name: "StartedAfterFormat", Kind: contract.Sometimes, Added: true, Doc: "a node starts on directories that an operator has formatted again"},
-	{Name: "RefusalChangesNothing", Kind: contract.Always, Added: true, Subject: "RejectedByOther PeerError", Doc: "a node whose id is refused notes that, and keeps its id, log and leader"},
+	{Name: "RefusalChangesNothing", Kind: contract.Always, Added: true, Restates: "SameCluster", Subject: "RejectedByOther PeerError", Doc: "a node whose id is refused notes that, and keeps its id, log and leader"},
 }
 
 // startTable implements the table of starts in docs/kip-1262.md row by row, independently of Ctx.decide.
