@@ -79,7 +79,7 @@ func TestExplain(t *testing.T) {
 			`The bound "epochs" blocked a step in 11,706 states; it alone disabled BecomeCandidate in 11,706.`,
 			"The budget of 1 client records was used up in 9,837 states; it alone disabled Append in 9,837.",
 			"The model has no crashes, no lost disks,",
-			"Never taken, since the model allows no resignations: CheckQuorumResign, Resign.",
+			"Never taken, since the model allows no resignations: CheckQuorumResign, Resign, SkipEpochs.",
 			"Silent: no response to BeginQuorumEpoch ever arrives.", "Stand: only some replicas may become candidates, in epoch 1 {A}.",
 			"64-bit fingerprints", "Never reached: LogTruncated,"}},
 		{"-model commit -exact -property ElectionSafety", exitHolds, []string{"Whole states were compared", "Not checked: LogMatching, "}},
