@@ -20,7 +20,7 @@ import (
 
 func newDoctor() *cobra.Command {
 	var out reportFlags
-	var controllers, brokers, clientFile string
+	var controllers, brokers, clientFile, controllerFile string
 	var timeout time.Duration
 	cmd := &cobra.Command{
 		Use:   "doctor [PATH...]",
@@ -32,7 +32,8 @@ directories, and zip or tar archives of them. "-" is standard input, for pasted 
 -bootstrap-server or -bootstrap-controller, the running nodes are queried too. Nothing is changed.
 See docs/doctor.md.
 
-Exit codes: 0 nothing is wrong, 1 a cause was found, 2 usage, 3 not enough evidence.`,
+Exit codes: 0 the quorum and its metadata are healthy, 1 a cause or a symptom was found, 2 usage,
+3 not enough evidence.`,
 		Example: `  quorate doctor support-bundle.zip
   quorate doctor /var/log/kafka /var/lib/kafka/data /etc/kafka/server.properties
   kubectl logs my-cluster-controller-3 | quorate doctor -
@@ -43,7 +44,7 @@ Exit codes: 0 nothing is wrong, 1 a cause was found, 2 usage, 3 not enough evide
 			if err := out.validate("doctor"); err != nil {
 				return err
 			}
-			probe, err := newProbe(controllers, brokers, clientFile, timeout)
+			probe, err := newProbe(controllers, brokers, clientFile, controllerFile, timeout)
 			if err != nil {
 				return fmt.Errorf("doctor: %w", err)
 			}
@@ -75,13 +76,17 @@ Exit codes: 0 nothing is wrong, 1 a cause was found, 2 usage, 3 not enough evide
 	f.StringVar(&controllers, "bootstrap-controller", "", "also query the controllers at these `HOST:PORT`s, separated by commas")
 	f.StringVar(&brokers, "bootstrap-server", "", "also query the brokers at these `HOST:PORT`s, separated by commas, and those that they advertise")
 	f.StringVar(&clientFile, "command-config", "", "properties `FILE` with security.protocol, ssl.* and sasl.* keys, or a node's configuration file")
+	f.StringVar(&controllerFile, "controller-config", "", "such a `FILE` for the controllers, if they need another login than the brokers")
 	f.DurationVar(&timeout, "timeout", 10*time.Second, "how long to wait for a leader, and for each response")
 	out.register(cmd)
 	return cmd
 }
 
 // newProbe returns the probe that the flags describe, or nil.
-func newProbe(controllers, brokers, clientFile string, timeout time.Duration) (*doctor.Probe, error) {
+func newProbe(controllers, brokers, clientFile, controllerFile string, timeout time.Duration) (*doctor.Probe, error) {
+	if controllers == "" && controllerFile != "" {
+		return nil, errors.New("-controller-config needs -bootstrap-controller")
+	}
 	if controllers == "" && brokers == "" {
 		if clientFile != "" {
 			return nil, errors.New("-command-config needs -bootstrap-controller or -bootstrap-server")
@@ -96,14 +101,27 @@ func newProbe(controllers, brokers, clientFile string, timeout time.Duration) (*
 	if p.Brokers, err = splitAddresses("-bootstrap-server", brokers); err != nil {
 		return nil, err
 	}
-	if clientFile == "" {
-		return p, nil
+	if clientFile != "" {
+		if p.Dialer, err = loadDialer(clientFile); err != nil {
+			return nil, err
+		}
 	}
-	c, err := config.LoadClient(clientFile)
-	if err == nil {
-		p.Dialer, err = client.NewDialer(c)
+	if controllerFile != "" {
+		dialer, err := loadDialer(controllerFile)
+		if err != nil {
+			return nil, err
+		}
+		p.ControllerDialer = &dialer
 	}
-	return p, err
+	return p, nil
+}
+
+func loadDialer(file string) (client.Dialer, error) {
+	c, err := config.LoadClient(file)
+	if err != nil {
+		return client.Dialer{}, err
+	}
+	return client.NewDialer(c)
 }
 
 func splitAddresses(flag, list string) (all []string, err error) {

@@ -27,8 +27,8 @@ func TestDoctorAsksNodes(t *testing.T) {
 	assert.Equal(t, 3, code)
 	assert.Contains(t, text, addr+": no answer")
 	for want, voters := range map[string][]node.Voter{
-		"Nothing is wrong: node 1 leads the quorum.": {{ID: 1, Addr: addr}},
-		"cannot reach a majority of the voters":      {{ID: 1, Addr: addr}, {ID: 2, Addr: loopback.Addr(t)}, {ID: 3, Addr: loopback.Addr(t)}},
+		"are healthy: node 1 leads the quorum.": {{ID: 1, Addr: addr}},
+		"cannot reach a majority of the voters": {{ID: 1, Addr: addr}, {ID: 2, Addr: loopback.Addr(t)}, {ID: 3, Addr: loopback.Addr(t)}},
 	} {
 		n, err := node.Start(node.Config{ID: 1, Dir: t.TempDir(), Listen: addr, Voters: voters, ClusterID: "c", Core: core.Config{ElectionTimeout: 50, FetchTimeout: 100}})
 		require.NoError(t, err)
@@ -49,7 +49,8 @@ func TestDoctorLogsIn(t *testing.T) {
 	})
 	require.NoError(t, err)
 	defer n.Close()
-	for password, want := range map[string]string{"secret": "Nothing is wrong", "wrong": "a login that the controllers accept"} {
+	files := map[string]string{}
+	for password, want := range map[string]string{"secret": "are healthy", "wrong": "a login that the controllers accept"} {
 		file := filepath.Join(t.TempDir(), "client.properties")
 		require.NoError(t, os.WriteFile(file, fmt.Appendf(nil, "security.protocol=SASL_SSL\nssl.truststore.certificates=%s\nsasl.mechanism=PLAIN\n"+
 			"sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username=admin password=%s;", strings.ReplaceAll(ca.PEM, "\n", " "), password), 0o600))
@@ -57,5 +58,8 @@ func TestDoctorLogsIn(t *testing.T) {
 			_, text, _ := quorate("doctor", "-bootstrap-controller", addr, "-command-config", file)
 			return strings.Contains(text, want)
 		}, time.Minute, 10*time.Millisecond, want)
+		files[password] = file
 	}
+	_, text, _ := quorate("doctor", "-bootstrap-controller", addr, "-command-config", files["wrong"], "-controller-config", files["secret"])
+	assert.Contains(t, text, "are healthy")
 }

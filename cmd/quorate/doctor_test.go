@@ -27,13 +27,13 @@ func TestDoctor(t *testing.T) {
 		code  int
 		want  string
 	}{
-		{map[string]string{"server.log": leads, "pod.yaml": "kind: Pod\n"}, exitHolds, "Nothing is wrong: node 1 leads"},
+		{map[string]string{"server.log": leads, "pod.yaml": "kind: Pod\n"}, exitHolds, "The quorum and its metadata are healthy: node 1 leads"},
 		{map[string]string{"server.log": elected}, 3, "the log of node 1 is too short"},
 		{map[string]string{"server.log": leads + strange}, 3, "server.log:3: node 1 logs an error: <script>"},
 		{map[string]string{"server.log": leads, "other.log": "unknown\n"}, 3, "other.log: contains no recognizable log entry"},
 		{map[string]string{"server.log": leads, "old.zip": "PK\x03\x04"}, 3, "old.zip: cannot fully unpack the zip archive"},
 		{map[string]string{"server.log": leads, state: ""}, exitViolated, "has a damaged quorum-state"},
-		{map[string]string{"server.log": leads, "d/__cluster_metadata-0.original1-stray/quorum-state": ""}, exitHolds, "Nothing is wrong"},
+		{map[string]string{"server.log": leads, "d/__cluster_metadata-0.original1-stray/quorum-state": ""}, exitHolds, "\nNot examined: the running nodes, "},
 		{map[string]string{"a\n    $ rm x.log": leads + strange}, 3, "a     $ rm x.log:3: node 1 logs an error"},
 		{map[string]string{"server.log": "java.io.FileNotFoundException: /server.log (Permission denied)\n"}, exitViolated, "$ ls -ld /server.log /\n"},
 		{map[string]string{"paste": "WARN [BrokerServer id=1] Creation failed with error 'SOMETHING_NEW'\n"}, 3, "paste:1: node 1 reports: Creation failed"},

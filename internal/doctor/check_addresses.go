@@ -11,7 +11,7 @@ import (
 )
 
 var _ = register(check{
-	order: 75, name: "broker-addresses", statement: "no two brokers advertise one address",
+	order: 75, name: "broker-addresses", statement: "no two unfenced brokers advertise one address",
 	run: (*checker).addressesDiffer,
 })
 
@@ -19,7 +19,7 @@ var _ = register(check{
 // other, which logs no error.
 func (c *checker) addressesDiffer() {
 	owners := map[string][]*node{}
-	compared := 0
+	compared, exception := 0, ""
 	for _, n := range c.brokers() {
 		if n.fenced || c.down[n.id] || len(n.advertised) == 0 {
 			continue
@@ -37,6 +37,7 @@ func (c *checker) addressesDiffer() {
 		summary := fmt.Sprintf("%s advertise the same address, %s", diagnosis.Nodes(ids(sharing)...), address)
 		if isLoopback(address) && !slices.ContainsFunc(sharing, onlyLoopback) { // a listener for tools on each machine
 			c.note("The brokers on %s. A client that uses it reaches only one of them", summary)
+			exception = ", apart from loopback"
 			continue
 		}
 		var all []evidence
@@ -50,7 +51,7 @@ func (c *checker) addressesDiffer() {
 		f.Fill("SETTING", "advertised.listeners")
 	}
 	if compared > 1 {
-		c.holds("%s", count(compared, "registration"))
+		c.holds("the listeners that the input shows of %s%s", count(compared, "broker"), exception)
 	}
 }
 

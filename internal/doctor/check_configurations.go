@@ -9,7 +9,7 @@ import (
 )
 
 var _ = register(check{
-	order: 45, name: "configurations", statement: "each node would start with its configuration",
+	order: 45, name: "configurations", statement: "each configuration file is valid",
 	run: (*checker).configurationsValid,
 })
 

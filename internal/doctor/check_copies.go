@@ -11,7 +11,7 @@ import (
 )
 
 var _ = register(check{
-	order: 50, name: "copies", statement: "the copies of the metadata log are intact and agree",
+	order: 50, name: "copies", statement: "the copies of the metadata log that were read are intact, and do not conflict",
 	run:    (*checker).copiesAgree,
 	causes: []diagnosis.Cause{diagnosis.DamagedState, diagnosis.DamagedSnapshot, diagnosis.DamagedSegment, diagnosis.DamagedFile, diagnosis.LostRecords, diagnosis.LostCommit, diagnosis.LateSnapshot},
 })
@@ -44,11 +44,17 @@ func (c *checker) copiesAgree() {
 		// Kafka reads a snapshot up to its last whole batch, and the first leader has copied this one into the log.
 		if n := c.nodes[node]; strings.HasSuffix(d.File, bootstrapSnapshot) && strings.Contains(d.Problem, "the snapshot is") && c.well(node) && n.log != nil && n.log.Ready && !n.log.Kraftd {
 			c.note("Node %d runs with a damaged bootstrap snapshot, whose records are in its log too: %s: %s", node, d.File, d.Problem)
+			c.unknown(fmt.Sprintf("the bootstrap snapshot of node %d is damaged, which does not harm it now", node), "its files once it has a later snapshot")
 			continue
 		}
 		f := c.failsBecause(cause, one(node), fmt.Sprintf("%s has a damaged %s", diagnosis.Nodes(node), d.Kind), evidence{File: d.File, Text: d.Problem})
 		if f.Advice = d.Remedy + "."; cause != diagnosis.DamagedFile { // this advice takes the other copies into account
 			f.Command = "kraftd recover -config CONFIG"
+		}
+	}
+	for _, n := range c.members() {
+		if n.floor.File != "" {
+			c.failsBecause(diagnosis.DamagedFile, one(n.id), fmt.Sprintf("node %d has cut its log at a damaged file, and has yet to fetch the lost records", n.id), n.floor)
 		}
 	}
 	rewound := c.survey != nil && c.survey.Rewind != nil
@@ -65,9 +71,13 @@ func (c *checker) copiesAgree() {
 				evidence{File: d.Copy, Text: d.Text})
 		default:
 			c.note("%s", d.Text)
+			c.holds("%s, apart from records that a later leader has replaced", count(len(m.Copies), "metadata log"))
 		}
 	}
 	c.checkRules()
+	if len(m.Unread) > 0 {
+		c.unknown("some were not read or compared", metadataFiles)
+	}
 	if n := m.Elections.Unclean; n > 0 {
 		c.note("%s may have lost messages. `quorate metadata check` lists the partitions", count(n, "unclean election"))
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 var _ = register(check{
-	order: 90, name: "disks", statement: "the brokers' disks match the metadata",
+	order: 90, name: "disks", statement: "the brokers' directories that were read match the metadata",
 	run: (*checker).disksMatch,
 })
 

@@ -15,7 +15,7 @@ import (
 )
 
 var _ = register(check{
-	order: 35, name: "handshakes", statement: "every node accepts new connections",
+	order: 35, name: "handshakes", statement: "each address that was tried accepts a new connection",
 	run:    (*checker).handshakes,
 	causes: []diagnosis.Cause{diagnosis.Certificate},
 })

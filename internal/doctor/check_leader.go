@@ -8,10 +8,18 @@ import (
 )
 
 var _ = register(check{
-	order: 20, name: "leader", statement: "the quorum has one leader, and keeps it", required: true,
+	order: 20, name: "leader", statement: "the quorum has one leader, and no election storm is seen", required: true,
 	run:    (*checker).oneLeader,
 	causes: []diagnosis.Cause{diagnosis.LostMajority, diagnosis.ElectionStorm, diagnosis.NoVoters, diagnosis.SplitBrain, diagnosis.RemovalDeadlock, diagnosis.AddedVoterRefuses},
 })
+
+// quorumSource says how the roles in the quorum are known.
+func (c *cluster) quorumSource() string {
+	if c.asked {
+		return "by the leader's response"
+	}
+	return "at the end of the logs"
+}
 
 // oneLeader checks that there is exactly one leader.
 func (c *checker) oneLeader() {
@@ -39,7 +47,7 @@ func (c *checker) oneLeader() {
 	case c.leader >= 0 && c.down[c.leader]:
 		c.unknown(fmt.Sprintf("the last leader, node %d, does not run", c.leader), controllerLogs+orControllers)
 	case c.leader >= 0:
-		c.holds("node %d, in epoch %d", c.leader, c.epoch)
+		c.holds("node %d, in epoch %d, %s", c.leader, c.epoch, c.quorumSource())
 	case len(c.live) > 0 && !slices.ContainsFunc(c.live, func(l Response) bool { return l.answered }):
 		c.unknown("none of the queried nodes describes the cluster", controllerLogs)
 	case !c.leaderless:

@@ -10,7 +10,7 @@ import (
 )
 
 var _ = register(check{
-	order: 105, name: "message-size", statement: "no limit on their size refuses all messages",
+	order: 105, name: "message-size", statement: "no size limit that was read refuses all messages",
 	run: (*checker).messagesFit,
 })
 
@@ -33,7 +33,7 @@ func (c *checker) messagesFit() {
 		}
 		l.source.Text = fmt.Sprintf("%s=%d for %s", key, size, whose)
 		summary := fmt.Sprintf("no message can be written to %s: %s is %d, and the smallest batch has %d bytes", whose, key, size, smallestBatch)
-		f := c.failsBecause(diagnosis.Configuration, one(l.broker), summary, l.source)
+		f := c.failsBySetting(diagnosis.Configuration, one(l.broker), summary, l.source)
 		f.Advice = "Raise or delete that setting, with kafka-configs.sh if it is dynamic."
 		f.Command = "kafka-configs.sh --bootstrap-server HOST:PORT --describe --entity-type brokers"
 		if l.topic != "" {

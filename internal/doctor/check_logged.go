@@ -20,6 +20,10 @@ func (c *checker) knownCauses() {
 		switch {
 		case c.overtaken(f, symptoms), f.Cause == diagnosis.ElectionStorm && c.stormPassed():
 			c.note("This has passed: %s", f.Summary)
+		case f.Cause == diagnosis.StatesDiffer && c.equalFiles(): // the difference is in memory, or the report is wrong
+			c.enter(f.Cause, nil)
+			c.unknown(f.Summary+", while the voters' files give the same metadata", "the logs after a restart of that node, which loads its metadata from those files")
+			c.current.Required = true
 		case c.waitsForRestart(f), f.Cause == diagnosis.DuplicateBroker && c.waitsForOwnSession(symptoms):
 		case f.Cause == diagnosis.Unreachable && len(symptoms) == 0: // see brokenLinks
 		case f.Cause == diagnosis.FatalFault && diagnosis.IsConsequence(strings.TrimPrefix(f.Summary[strings.Index(f.Summary, ": "):], ": ")):

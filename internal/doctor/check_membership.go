@@ -13,7 +13,7 @@ import (
 )
 
 var _ = register(check{
-	order: 40, name: "membership", statement: "the nodes agree on the cluster id and the voters", required: true,
+	order: 40, name: "membership", statement: "no input shows a conflict of cluster ids, directory ids or voters", required: true,
 	run:    (*checker).membership,
 	causes: []diagnosis.Cause{diagnosis.ClusterID, diagnosis.DirectoryID, diagnosis.VotersDiffer, diagnosis.StaleVoterSet, diagnosis.EmptyVoterSet, diagnosis.ChangesOverlap, diagnosis.RemovedLeaderStays},
 })

@@ -8,7 +8,7 @@ import (
 )
 
 var _ = register(check{
-	order: 120, name: "migration", statement: "the migration from ZooKeeper makes progress",
+	order: 120, name: "migration", statement: "the migration from ZooKeeper waits for no node",
 	run: (*checker).migration,
 })
 
@@ -18,7 +18,7 @@ func (c *checker) migration() {
 		switch {
 		case k.Kind != timeline.MigrationWaits:
 		case !k.Set:
-			c.holds("it waits for no node")
+			c.holds("by the controller's last line about it")
 		case c.sinceEnd(k.Last) < 3*time.Minute:
 			c.failsBecause(diagnosis.Migration, nil, "the migration from ZooKeeper waits for nodes that are not configured for it, or do not reach the controllers", k.Evidence)
 		default:

@@ -2,7 +2,9 @@ package doctor
 
 import (
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/doctor/diagnosis"
@@ -10,7 +12,7 @@ import (
 )
 
 var _ = register(check{
-	order: 10, name: "nodes-up", statement: "every node starts and stays up", required: true,
+	order: 10, name: "nodes-up", statement: "no node is seen to be down", required: true,
 	run: (*checker).nodesUp,
 })
 
@@ -25,6 +27,9 @@ func (c *checker) nodesUp() {
 		onlyProbeMisses := len(missed) > 0 && since.IsZero()
 		switch {
 		case n.answers || n.fetches && !n.fenced:
+		case c.isStuck(n) && c.sessionsCurrent(): // it runs, since it keeps its session
+		case c.repairsBeforeStart(n):
+			c.fails(fmt.Sprintf("node %d repairs its files before it starts", n.id), n.id)
 		case c.justStopped(n):
 			c.unknown(fmt.Sprintf("node %d has just been shut down, as in a rolling restart", n.id), later, n.id)
 		case n.log == nil && c.restarting[n.id]:
@@ -69,7 +74,29 @@ func (c *checker) nodesUp() {
 	case len(members) == 1 && !members[0].answers && !members[0].fetches:
 		c.checkSoleNode(members[0])
 	}
-	c.holds("%s", diagnosis.Nodes(ids(members)...))
+	c.holds("%s", c.signsOfLife(members))
+}
+
+// signsOfLife says what shows that each node runs.
+func (c *checker) signsOfLife(members []*node) string {
+	bySign := map[string][]int32{}
+	for _, n := range members {
+		sign := "a session for "
+		switch {
+		case n.answers:
+			sign = "a response of "
+		case n.fetches:
+			sign = "the leader's report of "
+		case n.log != nil:
+			sign = "no exit at the end of the log of "
+		}
+		bySign[sign] = append(bySign[sign], n.id)
+	}
+	var signs []string
+	for _, sign := range slices.Sorted(maps.Keys(bySign)) {
+		signs = append(signs, sign+diagnosis.Nodes(bySign[sign]...))
+	}
+	return strings.Join(signs, "; ")
 }
 
 // waitsForResources reports whether a node's log ends while it waits for its disk or for descriptors.

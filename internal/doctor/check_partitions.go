@@ -9,7 +9,7 @@ import (
 )
 
 var _ = register(check{
-	order: 100, name: "partitions", statement: "every partition has a leader, and its replicas in sync",
+	order: 100, name: "partitions", statement: "the metadata gives every partition a leader, and its replicas in sync",
 	run:    (*checker).partitionsLed,
 	causes: []diagnosis.Cause{diagnosis.MinISR},
 })
@@ -40,6 +40,9 @@ func (c *checker) partitionsLed() {
 	}
 	if p.hidden != "" {
 		c.unknown(fmt.Sprintf("this holds for the %s that the login sees, but %s", count(p.total, "partition"), p.hidden), seesAll)
+	}
+	if p.moving > 0 {
+		c.holds("%s, apart from replicas that are being added", count(p.total, "partition"))
 	}
 	if p.total > 0 || len(c.brokers()) > 0 {
 		c.holds("%s", count(p.total, "partition"))

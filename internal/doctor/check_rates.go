@@ -12,7 +12,7 @@ import (
 )
 
 var _ = register(check{
-	order: 106, name: "rates", statement: "no quota or throttle brings work to a halt",
+	order: 106, name: "rates", statement: "no default quota on bytes stalls clients, and no throttle stalls a reassignment",
 	run: (*checker).ratesAllowWork,
 })
 
@@ -31,7 +31,7 @@ func (c *checker) ratesAllowWork() {
 		switch {
 		case q.rate >= smallestBatch:
 		case q.isDefault:
-			f := c.failsBecause(diagnosis.Configuration, nil, "clients are stalled by the default quota: "+text, evidence{File: source.Address, Text: text})
+			f := c.failsBySetting(diagnosis.Configuration, nil, "clients are stalled by the default quota: "+text, evidence{File: source.Address, Text: text})
 			f.Advice = "Raise or delete that quota with kafka-configs.sh. Its unit is bytes a second."
 			f.Command = "kafka-configs.sh --bootstrap-server HOST:PORT --describe --entity-type clients"
 		default: // operators block a client in this way
@@ -73,7 +73,7 @@ func (c *checker) checkThrottles(l *listing, name partitionName, from, to *node)
 		}
 		summary := fmt.Sprintf("a throttle stalls the reassignment of %s-%d: with %s=%d on broker %d, it needs over %d days",
 			name.topic, name.number, side.rate, rate, side.broker.id, left/max(rate, 1)/day)
-		f := c.failsBecause(diagnosis.Configuration, one(side.broker.id), summary,
+		f := c.failsBySetting(diagnosis.Configuration, one(side.broker.id), summary,
 			evidence{File: c.partitions.source, Text: fmt.Sprintf("broker %d has yet to copy %d bytes from broker %d", to.id, left, from.id)})
 		f.Advice = "Raise that rate on the brokers with kafka-configs.sh. Its unit is bytes a second."
 		f.Command = "kafka-configs.sh --bootstrap-server HOST:PORT --describe --entity-type brokers"

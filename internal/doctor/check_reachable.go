@@ -10,7 +10,7 @@ import (
 )
 
 var _ = register(check{
-	order: 80, name: "brokers-reachable", statement: "every broker can be reached", required: true,
+	order: 80, name: "brokers-reachable", statement: "no attempt to reach a broker is seen to fail", required: true,
 	run: (*checker).brokersReachable,
 })
 
@@ -42,6 +42,10 @@ func (c *checker) brokersReachable() {
 			c.fails(fmt.Sprintf("broker %d does not run", n.id), n.id)
 		case n.fenced || c.leaderless || c.restarting[n.id]:
 			c.unknown("clients are sent only to brokers that have a session", later, n.id)
+		case c.isStuck(n), n.dirsSilent.File != "": // brokers-current has the finding
+			c.fails(fmt.Sprintf("a request to broker %d timed out", n.id), n.id)
+		case n.misrouted(): // and identities has this one
+			c.fails(fmt.Sprintf("the address of broker %d leads to another", n.id), n.id)
 		case n.brokerSilent.File != "" || len(failures) > 0:
 			f := c.failsBecause(diagnosis.Unreachable, one(n.id), fmt.Sprintf("broker %d is unfenced, but cannot be reached at the address that it advertises", n.id), append(failures, n.brokerSilent)...)
 			f.Advice = "Check that advertised.listeners has an address at which clients and other brokers reach this broker's listener, " +
@@ -63,11 +67,11 @@ func (c *checker) brokersReachable() {
 	}
 	contacted := slices.DeleteFunc(slices.Clone(brokers), func(n *node) bool { return !n.brokerAnswers })
 	if len(contacted) == len(brokers) {
-		c.holds("each responds at its advertised address")
+		c.holds("each address that the brokers advertise for this listener responds")
 	} else if len(contacted) > 0 {
-		c.holds("the advertised address was checked for %s only. The others have started, and no fetch from them fails", diagnosis.Nodes(ids(contacted)...))
+		c.holds("the advertised address was checked for %s only. The logs show no failing fetch from the others", diagnosis.Nodes(ids(contacted)...))
 	}
-	c.holds("each has started, and none fails to fetch from another. Only -bootstrap-server checks the addresses that clients use")
+	c.holds("the logs show no failing fetch between brokers. Only -bootstrap-server checks the addresses that clients use")
 }
 
 // listenersChanged reports whether a broker was last started with other listeners than before.

@@ -13,7 +13,10 @@ var _ = register(check{order: 230, run: (*checker).refusals})
 // refusals explains a property that fails for a node by a refusal of its requests, by a message that a rule knows, or by
 // an error of the operating system that keeps recurring. Any other error stays unexplained, whatever its words.
 func (c *checker) refusals() {
-	if slices.ContainsFunc(c.report.Findings, func(f diagnosis.Finding) bool { return !vague(f) }) {
+	explains := func(f diagnosis.Finding) bool {
+		return !vague(f) && (f.Harm != diagnosis.BySetting || len(c.failing) == 0)
+	}
+	if slices.ContainsFunc(c.report.Findings, explains) {
 		return
 	}
 	current := slices.DeleteFunc(c.errors(), func(s *timeline.Symptom) bool { return !c.mayCauseFailure(s) })
@@ -70,5 +73,5 @@ func (c *checker) outlasted(s *timeline.Symptom) bool {
 
 // vague reports whether a cause only describes a state, so that a message or a setting may explain it.
 func vague(f diagnosis.Finding) bool {
-	return slices.Contains([]diagnosis.Cause{diagnosis.BrokerFenced, diagnosis.Offline, diagnosis.MinISR}, f.Cause)
+	return slices.Contains([]diagnosis.Cause{diagnosis.BrokerFenced, diagnosis.BrokerStalled, diagnosis.Offline, diagnosis.MinISR}, f.Cause)
 }

@@ -12,7 +12,7 @@ import (
 )
 
 var _ = register(check{
-	order: 70, name: "brokers-unfenced", statement: "every broker is registered and unfenced", required: true,
+	order: 70, name: "brokers-unfenced", statement: "every broker in use is registered and unfenced", required: true,
 	run:    (*checker).brokersUnfenced,
 	causes: []diagnosis.Cause{diagnosis.DuplicateBroker},
 })
@@ -61,7 +61,11 @@ func (c *checker) brokersUnfenced() {
 	if len(unseen) > 0 {
 		c.unknown("the input does not show the session of "+diagnosis.Nodes(unseen...), "the active controller's controller.log or __cluster_metadata-0"+orBrokers, unseen...)
 	}
-	c.holds("%s", diagnosis.Nodes(ids(brokers)...))
+	source := "at the end of the logs or files"
+	if c.askedBrokers {
+		source = "by a broker's response"
+	}
+	c.holds("%s, %s", diagnosis.Nodes(ids(brokers)...), source)
 }
 
 // checkRemovals reports a broker that was unregistered, but still runs or has replicas.

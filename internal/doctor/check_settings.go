@@ -55,7 +55,7 @@ func (c *checker) blameChange(n *node, changes []change, source evidence) {
 		}
 		if proof >= 0 {
 			f := c.add(diagnosis.Configuration, one(n.id), fmt.Sprintf("node %d fails since it was started with %s", n.id, change), proofs[proof], source)
-			f.Advice = "Restore the earlier value and restart the node, or correct the setting. The findings below are its consequences."
+			f.Advice = "Restore the earlier value and restart the node, or correct the setting. Other findings may be its consequences."
 			f.Fill("SETTING", change.key)
 			return
 		}
@@ -64,7 +64,7 @@ func (c *checker) blameChange(n *node, changes []change, source evidence) {
 
 // isPrecise reports whether a finding names more than a state that a wrong setting can lead to.
 func isPrecise(f diagnosis.Finding) bool {
-	return !vague(f) && !slices.Contains([]diagnosis.Cause{
+	return !vague(f) && f.Harm != diagnosis.BySetting && !slices.Contains([]diagnosis.Cause{
 		diagnosis.Unreachable, diagnosis.UnknownHost, diagnosis.FatalFault, diagnosis.StatedError, diagnosis.LostMajority, diagnosis.NodeDown,
 	}, f.Cause)
 }

@@ -10,8 +10,9 @@ import (
 )
 
 var _ = register(check{
-	order: 55, name: "states", statement: "the nodes have the same metadata",
-	run: (*checker).statesAgree,
+	order: 55, name: "states", statement: "the metadata that was compared is equal",
+	run:    (*checker).statesAgree,
+	causes: []diagnosis.Cause{diagnosis.StatesDiffer},
 })
 
 // statesAgree checks that the copies give the same metadata at a common offset, and that the live brokers list the same
@@ -42,6 +43,18 @@ func (c *checker) statesAgree() {
 	if len(compared) > 0 {
 		c.holds("%s", strings.Join(compared, "; "))
 	}
+}
+
+// equalFiles reports whether the copies of all voters were replayed to the same metadata.
+func (c *cluster) equalFiles() bool {
+	m := c.copies
+	if m == nil || m.Compared < max(len(m.Copies), 2) || len(m.Differences) > 0 {
+		return false
+	}
+	lacksCopy := func(id int32) bool {
+		return !slices.ContainsFunc(m.Copies, func(own metadatalog.Copy) bool { return own.Node == id })
+	}
+	return !slices.ContainsFunc(c.voters, lacksCopy)
 }
 
 // compareBrokers reports the live brokers whose topics differ from those of most others. It returns how many it compared.

@@ -13,11 +13,11 @@ import (
 
 var (
 	_ = register(check{
-		order: 108, name: "new-topics", statement: "a topic can be created",
+		order: 108, name: "new-topics", statement: "a request to create a topic passes validation",
 		run: (*checker).newTopics,
 	})
 	_ = register(check{
-		order: 110, name: "internal-topics", statement: "the internal topics exist or can be created",
+		order: 110, name: "internal-topics", statement: "no internal topic in use is seen to be refused",
 		run: (*checker).internalTopics,
 	})
 )
@@ -44,7 +44,7 @@ func (c *checker) internalTopics() {
 			} else {
 				summary += ": it is requested again and again, as when its replication factor exceeds the number of brokers"
 			}
-			c.failsBecause(diagnosis.InternalTopic, nil, summary, k.Evidence)
+			c.failsBySetting(diagnosis.InternalTopic, nil, summary, k.Evidence)
 		}
 	}
 	if len(c.brokers()) == 0 {
@@ -75,9 +75,9 @@ func (c *checker) reportInternalTopic(a answer) {
 	case !a.live && c.node(a.broker).log != nil:
 		c.unknown("no client has asked for it, but "+problem, "the logs after a client has tried to use it"+orBrokers)
 	case a.topic == offsetsTopic:
-		c.failsBecause(diagnosis.InternalTopic, one(a.broker), "no consumer group can work: "+problem, a.evidence())
+		c.failsBySetting(diagnosis.InternalTopic, one(a.broker), "no consumer group can work: "+problem, a.evidence())
 	default:
-		c.failsBecause(diagnosis.InternalTopic, one(a.broker), problem, a.evidence())
+		c.failsBySetting(diagnosis.InternalTopic, one(a.broker), problem, a.evidence())
 	}
 }
 
@@ -87,12 +87,16 @@ func (c *checker) newTopics() {
 		switch {
 		case a.topic != "":
 		case !c.isFault(a):
-			c.holds("a request that only validates is accepted")
+			validator := "kraftd's code, on the metadata files"
+			if a.live {
+				validator = "the cluster"
+			}
+			c.holds("by %s", validator)
 		case a.key == "":
-			c.failsBecause(diagnosis.Placement, nil, "no topic can be created"+c.withDefaultFactor()+": "+a.message, a.evidence())
+			c.failsBySetting(diagnosis.Placement, nil, "no topic can be created"+c.withDefaultFactor()+": "+a.message, a.evidence())
 		default:
 			summary := fmt.Sprintf("broker %d cannot create topics on demand with %s=%d: %s", a.broker, a.key, a.replicas, a.message)
-			c.failsBecause(diagnosis.Placement, one(a.broker), summary, a.evidence())
+			c.failsBySetting(diagnosis.Placement, one(a.broker), summary, a.evidence())
 		}
 	}
 }

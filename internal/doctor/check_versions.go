@@ -8,7 +8,7 @@ import (
 )
 
 var _ = register(check{
-	order: 60, name: "versions", statement: "every registered node supports the metadata.version of the others",
+	order: 60, name: "versions", statement: "no registration holds back metadata.version",
 	run:    (*checker).versions,
 	causes: []diagnosis.Cause{diagnosis.OldRelease, diagnosis.DepartedNode},
 })

@@ -45,7 +45,7 @@ func (c *checker) votersFollow() {
 	} else if len(unsettled) > 0 {
 		c.unknown(fmt.Sprintf("the log of %s ends without following node %d in epoch %d", diagnosis.Nodes(unsettled...), c.leader, c.epoch), later+orControllers, unsettled...)
 	}
-	c.holds("%s", diagnosis.Nodes(c.voters...))
+	c.holds("%s, %s", diagnosis.Nodes(c.voters...), c.quorumSource())
 }
 
 // adrift reports whether a voter has been without a leader for long. One that returns to its leader after a pre-vote

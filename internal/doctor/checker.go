@@ -28,6 +28,9 @@ type Property struct {
 	Bring  string `json:"bring,omitempty"`
 	// Required reports whether the property must hold for the verdict to be healthy. The others only must not fail.
 	Required bool `json:"required,omitempty"`
+
+	// nodes are those that Detail names, if the property fails.
+	nodes []int32
 }
 
 // check is one question about the model. Each has a file named check_*.go, which registers it.
@@ -84,7 +87,7 @@ func (c *checker) runChecks() {
 	}
 }
 
-// holds sets the status unless the check has already set one.
+// holds sets the status unless the check has already set one. The statement and the detail may claim only what was observed.
 func (c *checker) holds(format string, args ...any) {
 	if c.current.Status == "" {
 		c.current.Status, c.current.Detail = Holds, fmt.Sprintf(format, args...)
@@ -108,6 +111,7 @@ func (c *checker) fails(detail string, nodes ...int32) {
 	}
 	if c.current.Status != Fails {
 		c.current.Status, c.current.Detail, c.current.Bring = Fails, detail, ""
+		c.current.nodes = nodes
 	}
 }
 
@@ -115,6 +119,14 @@ func (c *checker) fails(detail string, nodes ...int32) {
 func (c *checker) failsBecause(cause diagnosis.Cause, nodes []int32, summary string, all ...evidence) *diagnosis.Finding {
 	c.fails(summary, nodes...)
 	return c.add(cause, nodes, summary, all...)
+}
+
+// failsBySetting is like failsBecause for a setting with which the nodes keep working, so it explains none of their errors.
+func (c *checker) failsBySetting(cause diagnosis.Cause, nodes []int32, summary string, all ...evidence) *diagnosis.Finding {
+	c.fails(summary)
+	f := c.add(cause, nodes, summary, all...)
+	f.Harm = diagnosis.BySetting
+	return f
 }
 
 // add adds a finding. It drops empty evidence.

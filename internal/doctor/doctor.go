@@ -2,8 +2,8 @@
 //
 // [Examine] has four stages. The readers (read_*.go, probe*.go for live nodes, and questions.go) fill one model of the cluster
 // (model.go, partitions.go), which holds facts only. The checks (check_*.go, run by checker.go) read that model, and add
-// properties, findings and notes to the report. report.go orders the findings and sets the verdict, and report_*.go
-// print it.
+// properties, findings and notes to the report. order.go orders the findings, report.go sets the verdict, and
+// report_*.go print it.
 //
 // A finding needs a state or a fatal line that proves it. Other errors are listed as unexplained.
 package doctor
@@ -34,13 +34,15 @@ type Report struct {
 	Verdict Verdict `json:"verdict"`
 	// Summary states the result in one sentence, without the final period.
 	Summary string `json:"summary"`
-	// Findings are the problems that are still present at the end of the input, with the likely root cause first.
+	// Findings are the problems that are still present at the end of the input, the most harmful first.
 	Findings []diagnosis.Finding `json:"findings"`
 	// Properties are the statements about the cluster that were checked.
 	Properties []Property `json:"properties"`
 	// Unexplained are current errors without a known cause. Bring lists the evidence that is missing.
 	Unexplained []diagnosis.Evidence `json:"unexplained,omitempty"`
 	Bring       []string             `json:"bring,omitempty"`
+	// NotExamined lists what a healthy verdict does not cover.
+	NotExamined []string `json:"notExamined,omitempty"`
 	// Notes are facts that do not change the verdict.
 	Notes []string `json:"notes,omitempty"`
 	// Logs, Configurations and Copies name the input that was read. Unread is input that could not be
@@ -82,7 +84,7 @@ func Examine(ctx context.Context, b *bundle.Bundle, probe *Probe) *Report {
 
 	c := newChecker(r)
 	c.runChecks()
-	r.orderFindings(c.root)
+	c.orderFindings()
 	r.fillCommands(probe)
 	r.conclude()
 	return r

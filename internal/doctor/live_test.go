@@ -3,6 +3,7 @@ package doctor
 import (
 	"cmp"
 	"encoding/binary"
+	"fmt"
 	"io"
 	"net"
 	"net/netip"
@@ -33,6 +34,13 @@ type fakeBrokers struct {
 	isr       []int32
 	// These hold a broker's id, or 0.
 	closed, fenced, failedDir, ghost int32
+	// The leader lists a silent broker as not fetching, a slow one as not catching up, and a forgotten one not at all.
+	silent, slow, forgotten int32
+	// routes holds the broker that answers at the address of another. hidesID denies the brokers' settings to the login.
+	routes  map[int32]int32
+	hidesID bool
+	// offsets is the leader's error for ListOffsets, or nil.
+	offsets *kerr.Error
 	// filters is set if ACLs refuse the login any topic by name.
 	filters          bool
 	adding, removing []int32
@@ -48,7 +56,7 @@ func (f *fakeBrokers) answer(id int32, request kmsg.Request) kmsg.Response {
 	switch q := request.(type) {
 	case *kmsg.ApiVersionsRequest:
 		r := &kmsg.ApiVersionsResponse{}
-		for key, version := range map[kmsg.Key]int16{kmsg.ApiVersions: 3, kmsg.Metadata: 12, kmsg.DescribeCluster: 2, kmsg.DescribeConfigs: 4, kmsg.DescribeLogDirs: 4, kmsg.DescribeQuorum: 2, kmsg.DescribeACLs: 3, kmsg.ListPartitionReassignments: 0, kmsg.CreateTopics: 7, kmsg.DescribeClientQuotas: 1} {
+		for key, version := range map[kmsg.Key]int16{kmsg.ApiVersions: 3, kmsg.Metadata: 12, kmsg.DescribeCluster: 2, kmsg.DescribeConfigs: 4, kmsg.DescribeLogDirs: 4, kmsg.DescribeQuorum: 2, kmsg.DescribeACLs: 3, kmsg.ListPartitionReassignments: 0, kmsg.CreateTopics: 7, kmsg.DescribeClientQuotas: 1, kmsg.ListOffsets: 7} {
 			r.ApiKeys = append(r.ApiKeys, kmsg.ApiVersionsResponseApiKey{ApiKey: int16(key), MaxVersion: version})
 		}
 		return r
@@ -79,6 +87,15 @@ func (f *fakeBrokers) answer(id int32, request kmsg.Request) kmsg.Response {
 	case *kmsg.DescribeConfigsRequest:
 		r := &kmsg.DescribeConfigsResponse{}
 		for _, resource := range q.Resources {
+			if resource.ResourceType == kmsg.ConfigResourceTypeBroker && (f.hidesID || resource.ResourceName != fmt.Sprint(id)) {
+				refusal := kmsg.DescribeConfigsResponseResource{ErrorCode: kerr.ClusterAuthorizationFailed.Code}
+				if !f.hidesID {
+					refusal.ErrorCode = kerr.InvalidRequest.Code
+					refusal.ErrorMessage = new(fmt.Sprintf("Unexpected broker id, expected %d or empty string, but received %s", id, resource.ResourceName))
+				}
+				r.Resources = append(r.Resources, refusal)
+				continue
+			}
 			config := kmsg.DescribeConfigsResponseResourceConfig{Name: minISRKey, Value: new("3")}
 			if resource.ResourceType == kmsg.ConfigResourceTypeBroker {
 				config.Name = "offsets.topic.replication.factor"
@@ -87,8 +104,20 @@ func (f *fakeBrokers) answer(id int32, request kmsg.Request) kmsg.Response {
 				config = kmsg.DescribeConfigsResponseResourceConfig{Name: "max.message.bytes", Value: &f.limit}
 			}
 			r.Resources = append(r.Resources, kmsg.DescribeConfigsResponseResource{ResourceName: resource.ResourceName, Configs: []kmsg.DescribeConfigsResponseResourceConfig{
-				config, {Name: followerThrottled, Value: new("0:5")}, {Name: followerRateKey, Value: &f.throttle},
+				config, {Name: followerThrottled, Value: new("0:5")}, {Name: followerRateKey, Value: &f.throttle}, {Name: "node.id", Value: new(fmt.Sprint(id))},
 			}})
+		}
+		return r
+	case *kmsg.ListOffsetsRequest:
+		var result kmsg.ListOffsetsResponseTopicPartition
+		if id != f.leader {
+			result.ErrorCode = kerr.NotLeaderForPartition.Code
+		} else if f.offsets != nil {
+			result.ErrorCode = f.offsets.Code
+		}
+		r := &kmsg.ListOffsetsResponse{}
+		for _, t := range q.Topics {
+			r.Topics = append(r.Topics, kmsg.ListOffsetsResponseTopic{Topic: t.Topic, Partitions: []kmsg.ListOffsetsResponseTopicPartition{result}})
 		}
 		return r
 	case *kmsg.CreateTopicsRequest:
@@ -124,8 +153,22 @@ func (f *fakeBrokers) answer(id int32, request kmsg.Request) kmsg.Response {
 		}
 		return r
 	case *kmsg.DescribeQuorumRequest:
-		p := kmsg.DescribeQuorumResponseTopicPartition{LeaderID: 1, LeaderEpoch: 1, CurrentVoters: []replicaState{{ReplicaID: 1}}, Observers: []replicaState{{ReplicaID: 4}, {ReplicaID: 5}}}
-		p.Observers = slices.DeleteFunc(p.Observers, func(o replicaState) bool { return o.ReplicaID == f.closed && f.closed == f.fenced })
+		state := func(id int32) replicaState {
+			s := replicaState{ReplicaID: id, LogEndOffset: 50, LastFetchTimestamp: 200_000, LastCaughtUpTimestamp: 200_000}
+			if id == f.slow || id == f.silent {
+				s.LogEndOffset, s.LastCaughtUpTimestamp = 10, 94_000
+			}
+			if id == f.silent {
+				s.LastFetchTimestamp = 94_000
+			}
+			return s
+		}
+		p := kmsg.DescribeQuorumResponseTopicPartition{
+			LeaderID: 1, LeaderEpoch: 1, HighWatermark: 50, CurrentVoters: []replicaState{state(1)}, Observers: []replicaState{state(4), state(5)},
+		}
+		p.Observers = slices.DeleteFunc(p.Observers, func(o replicaState) bool {
+			return o.ReplicaID == f.closed && f.closed == f.fenced || o.ReplicaID == f.forgotten
+		})
 		return &kmsg.DescribeQuorumResponse{Topics: []kmsg.DescribeQuorumResponseTopic{{Partitions: []kmsg.DescribeQuorumResponseTopicPartition{p}}}}
 	}
 	f.t.Errorf("the doctor sent %s", kmsg.NameForKey(request.Key()))
@@ -162,25 +205,34 @@ func (f *fakeBrokers) serve(id int32, conn net.Conn) {
 
 func TestLiveBrokers(t *testing.T) {
 	for want, change := range map[string]func(f *fakeBrokers){
-		"healthy":                    func(*fakeBrokers) {},
-		"unknown":                    func(f *fakeBrokers) { f.closed = 4 },
-		"unreachable [5]":            func(f *fakeBrokers) { f.closed = 5 },
-		"node-down [5]":              func(f *fakeBrokers) { f.closed, f.fenced = 5, 5 },
-		"broker-fenced [5]":          func(f *fakeBrokers) { f.fenced = 5 },
-		"failed-directory [5]":       func(f *fakeBrokers) { f.failedDir, f.leader = 5, -1 },
-		"offline-partitions [4 5]":   func(f *fakeBrokers) { f.leader = -1 },
-		"min-isr [5]":                func(f *fakeBrokers) { f.isr = []int32{4} },
-		"healthy/reassigning":        func(f *fakeBrokers) { f.isr, f.adding, f.throttle = []int32{4}, []int32{5}, "10000" },
-		"configuration [5]/throttle": func(f *fakeBrokers) { f.isr, f.adding, f.throttle = []int32{4}, []int32{5}, "1000" },
-		"configuration []/quota":     func(f *fakeBrokers) { f.quota = 10 },
-		"healthy/hidden topics":      func(f *fakeBrokers) { f.topics, f.filters = []string{"orders"}, true },
-		"moved-back [5]":             func(f *fakeBrokers) { f.adding, f.removing = []int32{5}, []int32{5} },
-		"configuration []":           func(f *fakeBrokers) { f.limit = "10" },
-		"metadata-differs [4 5]":     func(f *fakeBrokers) { f.ghost = 5 },
-		"placement []":               func(f *fakeBrokers) { f.creation = kerr.InvalidReplicationFactor },
-		"healthy/read-only login":    func(f *fakeBrokers) { f.creation = kerr.TopicAuthorizationFailed },
-		"unknown/no answer":          func(f *fakeBrokers) { f.creation = kerr.RequestTimedOut },
-		"internal-topic [4]":         func(f *fakeBrokers) { f.topics = []string{"orders"} },
+		"healthy":                              func(*fakeBrokers) {},
+		"unknown":                              func(f *fakeBrokers) { f.closed = 4 },
+		"unreachable [5]":                      func(f *fakeBrokers) { f.closed = 5 },
+		"node-down [5]":                        func(f *fakeBrokers) { f.closed, f.fenced = 5, 5 },
+		"broker-fenced [5]":                    func(f *fakeBrokers) { f.fenced = 5 },
+		"failed-directory [5]":                 func(f *fakeBrokers) { f.failedDir, f.leader = 5, -1 },
+		"offline-partitions [4 5]":             func(f *fakeBrokers) { f.leader = -1 },
+		"min-isr [5]":                          func(f *fakeBrokers) { f.isr = []int32{4} },
+		"healthy/reassigning":                  func(f *fakeBrokers) { f.isr, f.adding, f.throttle = []int32{4}, []int32{5}, "10000" },
+		"configuration [5]/throttle":           func(f *fakeBrokers) { f.isr, f.adding, f.throttle = []int32{4}, []int32{5}, "1000" },
+		"configuration []/quota":               func(f *fakeBrokers) { f.quota = 10 },
+		"healthy/hidden topics":                func(f *fakeBrokers) { f.topics, f.filters = []string{"orders"}, true },
+		"moved-back [5]":                       func(f *fakeBrokers) { f.adding, f.removing = []int32{5}, []int32{5} },
+		"configuration []":                     func(f *fakeBrokers) { f.limit = "10" },
+		"metadata-differs [4 5]":               func(f *fakeBrokers) { f.ghost = 5 },
+		"placement []":                         func(f *fakeBrokers) { f.creation = kerr.InvalidReplicationFactor },
+		"healthy/read-only login":              func(f *fakeBrokers) { f.creation = kerr.TopicAuthorizationFailed },
+		"unknown/no answer":                    func(f *fakeBrokers) { f.creation = kerr.RequestTimedOut },
+		"wrong-node [4 5]/swapped":             func(f *fakeBrokers) { f.routes = map[int32]int32{4: 5, 5: 4} },
+		"wrong-node [5]":                       func(f *fakeBrokers) { f.routes = map[int32]int32{5: 4} },
+		"unknown/swapped, for a limited login": func(f *fakeBrokers) { f.routes, f.hidesID = map[int32]int32{4: 5, 5: 4}, true },
+		"healthy/limited login":                func(f *fakeBrokers) { f.hidesID, f.offsets = true, kerr.TopicAuthorizationFailed },
+		"unknown/no offsets":                   func(f *fakeBrokers) { f.offsets = kerr.KafkaStorageError },
+		"unexplained [4]/before a setting":     func(f *fakeBrokers) { f.offsets, f.quota = kerr.KafkaStorageError, 10 },
+		"broker-stalled [5]/silent":            func(f *fakeBrokers) { f.silent, f.limit = 5, "10" },
+		"broker-stalled [5]/slow":              func(f *fakeBrokers) { f.slow = 5 },
+		"unknown/forgotten by the leader":      func(f *fakeBrokers) { f.forgotten = 5 },
+		"internal-topic [4]":                   func(f *fakeBrokers) { f.topics = []string{"orders"} },
 	} {
 		t.Run(want, func(t *testing.T) {
 			t.Parallel()
@@ -197,7 +249,7 @@ func TestLiveBrokers(t *testing.T) {
 				defer l.Close()
 				wg.Go(func() {
 					for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
-						wg.Go(func() { f.serve(id, conn) })
+						wg.Go(func() { f.serve(cmp.Or(f.routes[id], id), conn) })
 					}
 				})
 			}
@@ -208,6 +260,34 @@ func TestLiveBrokers(t *testing.T) {
 			assert.NotContains(t, text, "Start the brokers", "they are running")
 			assert.NotContains(t, text, "--bootstrap-server HOST:PORT")
 		})
+	}
+}
+
+// A broker whose disk hangs keeps its session, while its requests time out.
+func TestStuckBroker(t *testing.T) {
+	const leader, stuck = "b4:9092", "b5:9092"
+	voter := replicaState{ReplicaID: 1, LastFetchTimestamp: 200_000}
+	quorum := &kmsg.DescribeQuorumResponseTopicPartition{LeaderID: 1, CurrentVoters: []replicaState{voter}, Observers: []replicaState{
+		{ReplicaID: 4, LastFetchTimestamp: 200_000}, {ReplicaID: 5, LastFetchTimestamp: 94_000},
+	}}
+	view := &brokerView{unfenced: map[int32]string{4: leader, 5: stuck}, forwards: true}
+	for name, response := range map[string]Response{
+		"all requests":    {Address: stuck, silent: true, hangs: true, broker: &brokerView{}},
+		"its directories": {Address: stuck, answered: true, broker: &brokerView{dirsHang: true}},
+	} {
+		r := &Report{cluster: &cluster{nodes: map[int32]*node{}}}
+		r.readLogs(&bundle.Bundle{})
+		r.Live = []Response{{Address: leader, answered: true, quorum: quorum, broker: view}, response}
+		r.addResponses()
+		c := newChecker(r)
+		c.runChecks()
+		c.orderFindings()
+		r.conclude()
+		expect(t, r, "broker-stalled [5]", "brokers-current")
+		_, text := outcome(t, r)
+		assert.Len(t, r.Findings, 1, name)
+		assert.Regexp(t, `(?s)^Symptom: broker 5 .*last fetched 1m46s ago`, text)
+		assert.NotRegexp(t, "advertised.listeners|does not run", text)
 	}
 }
 

@@ -82,6 +82,8 @@ type node struct {
 	fetchFailures []timeline.Condition
 	// failedDirs, strays and lost describe its log directories and their partitions.
 	failedDirs, strays, lost []located
+	// floor shows that kraftd has lost records of the metadata log, and has not yet fetched them again.
+	floor evidence
 	// damaged are the invalid segments of partitions that it leads or that have no leader, and damagedFollowers the others.
 	damaged, damagedFollowers []located
 
@@ -93,13 +95,37 @@ type node struct {
 	// The evidence is for a listener that did not.
 	answers, brokerAnswers         bool
 	controllerSilent, brokerSilent evidence
-	// hangs is set if such a listener has accepted the connection.
+	// dirsSilent shows that the broker responds, but that a request for its log directories timed out.
+	dirsSilent evidence
+	// visits are the responses at its addresses in the voter set and as an unfenced broker. offsets are from the latter.
+	visits  []visit
+	offsets offsetReplies
+	// usesZooKeeper is set for a broker that has not been migrated yet, and so has no metadata log.
+	usesZooKeeper bool
+	// hangs is set if a listener that did not respond has accepted the connection.
 	hangs bool
 	// fetches is set if the leader reports that the node leads or fetches. Otherwise behind is what the leader reports.
 	fetches bool
 	behind  evidence
+	// lag counts the committed records that it lacks. lagging shows that it fetches, but has not caught up for long.
+	lag     int64
+	lagging evidence
 	// replaced is set if the node fetches with a directory id that differs from the voter's.
 	replaced bool
+}
+
+// visit is what the probe has found at an address of a node.
+type visit struct {
+	// role is "voter" or "broker".
+	address, role string
+	// confirmed is set if the node itself has answered. stranger names another that has, or is empty.
+	confirmed bool
+	stranger  string
+}
+
+// misrouted reports whether another node answers at a broker's advertised address.
+func (n *node) misrouted() bool {
+	return slices.ContainsFunc(n.visits, func(v visit) bool { return v.role == "broker" && v.stranger != "" })
 }
 
 // limit is a value of max.message.bytes, or of its default.

@@ -20,14 +20,16 @@ import (
 )
 
 // Probe selects the live nodes to query. It contacts the given addresses and those that their responses list. Besides
-// ApiVersions and the SASL exchange, it sends DescribeQuorum, CreateTopics that only validates and, to brokers, Metadata
-// without topic creation, DescribeCluster, DescribeTopicPartitions, ListPartitionReassignments, DescribeConfigs,
+// ApiVersions and the SASL exchange, it sends DescribeQuorum, DescribeConfigs, CreateTopics that only validates and, to brokers,
+// Metadata without topic creation, DescribeCluster, DescribeTopicPartitions, ListPartitionReassignments, ListOffsets,
 // DescribeAcls, DescribeClientQuotas and DescribeLogDirs.
 type Probe struct {
 	// Addresses are those of controller listeners, and Brokers those of broker listeners.
 	Addresses, Brokers []string
 	// Dialer has the credentials. Only [Probe.query] reads it.
 	Dialer client.Dialer
+	// ControllerDialer, if not nil, replaces it for controller listeners.
+	ControllerDialer *client.Dialer
 	// Timeout bounds the wait for a leader, or for a node to report why there is no leader, and for each response.
 	Timeout time.Duration
 }
@@ -55,6 +57,8 @@ type Response struct {
 	// cause is kraftd's own diagnosis, and voters holds the addresses of the voters.
 	cause  diagnosis.Cause
 	voters map[int32]string
+	// responders are the ids that the nodes at this address have shown to have.
+	responders []int32
 	// broker is nil for a controller listener.
 	broker *brokerView
 }
@@ -165,19 +169,31 @@ func (p *Probe) round(ctx context.Context) (all []Response) {
 	}
 }
 
+// toControllers returns the probe with the credentials for controller listeners.
+func (p *Probe) toControllers() *Probe {
+	own := *p
+	if p.ControllerDialer != nil {
+		own.Dialer = *p.ControllerDialer
+	}
+	return &own
+}
+
 // ask queries the live nodes. It waits while an election may be in progress, or voters may not have found a new leader.
 func (p *Probe) ask(ctx context.Context) (all []Response) {
 	var brokers []Response
 	var wg sync.WaitGroup
 	wg.Go(func() { brokers = p.askBrokers(ctx) })
 	for began := time.Now(); ; time.Sleep(500 * time.Millisecond) {
-		all = p.round(ctx)
+		all = p.toControllers().round(ctx)
 		leader := leaderOf(all)
 		settled := leader != nil && (time.Since(began) > 2*time.Second || !slices.ContainsFunc(leader.quorum.CurrentVoters, func(v replicaState) bool { return !fetches(leader.quorum, v) }))
 		if settled || slices.ContainsFunc(all, func(r Response) bool { return r.cause != "" }) || time.Since(began) > p.Timeout || ctx.Err() != nil ||
 			!slices.ContainsFunc(all, func(r Response) bool { return r.answered }) {
 			break
 		}
+	}
+	if leader := leaderOf(all); leader != nil {
+		p.toControllers().identify(ctx, all, leader.voters)
 	}
 	wg.Wait()
 	all = append(all, brokers...)

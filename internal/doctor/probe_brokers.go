@@ -3,7 +3,6 @@ package doctor
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"net"
 	"slices"
@@ -21,8 +20,13 @@ type brokerView struct {
 	// unfenced and fenced hold the advertised addresses by broker id. Kafka lists fenced brokers from 4.0 on.
 	unfenced, fenced map[int32]string
 	listsFenced      bool
-	// failedDirs holds the error of each log directory that is offline.
+	// cluster is the cluster's id, or empty.
+	cluster       string
+	usesZooKeeper bool
+	// failedDirs holds the error of each log directory that is offline. dirsHang is set if that request timed out.
 	failedDirs map[string]string
+	dirsHang   bool
+	offsets    offsetReplies
 	// forwards is false if a request that the broker must forward to the leader timed out.
 	forwards bool
 
@@ -67,7 +71,9 @@ func (p *Probe) askBrokers(ctx context.Context) []Response {
 	}
 	all = p.each(ctx, all, advertised, describeBroker)
 	markBrokers(all)
+	p.identify(ctx, all, view.unfenced)
 	if view.listing != nil {
+		p.askLeaders(ctx, all, address, view)
 		p.measureMoves(ctx, all, view.listing)
 	}
 	p.compareTopics(ctx, all)
@@ -106,6 +112,9 @@ func describeBroker(s *session, r *Response) error {
 		v.unfenced[b.NodeID] = net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port)))
 	}
 	r.answered, r.Text = true, "the broker lists "+count(len(m.Brokers), "unfenced broker")
+	if v.usesZooKeeper = s.lacks(kmsg.DescribeQuorum); m.ClusterID != nil {
+		v.cluster = *m.ClusterID
+	}
 	const brokerEndpoints = 1
 	all, err := request[*kmsg.DescribeClusterResponse](s, &kmsg.DescribeClusterRequest{EndpointType: brokerEndpoints, IncludeFencedBrokers: true})
 	if err == nil {
@@ -119,11 +128,13 @@ func describeBroker(s *session, r *Response) error {
 	for _, brokers := range []map[int32]string{v.unfenced, v.fenced} {
 		for id, address := range brokers {
 			if address == r.Address {
-				v.readSettings(s, id)
+				v.readSettings(s, r, id)
 			}
 		}
 	}
-	if dirs, err := request[*kmsg.DescribeLogDirsResponse](s, &kmsg.DescribeLogDirsRequest{Topics: []kmsg.DescribeLogDirsRequestTopic{}}); err == nil {
+	connected := s.conn != nil // otherwise a timeout may be that of the next connection
+	dirs, err := request[*kmsg.DescribeLogDirsResponse](s, &kmsg.DescribeLogDirsRequest{Topics: []kmsg.DescribeLogDirsRequestTopic{}})
+	if v.dirsHang = connected && timedOut(err); err == nil {
 		for _, d := range dirs.Dirs {
 			if d.ErrorCode != 0 {
 				v.failedDirs[d.Dir] = kerr.TypedErrorForCode(d.ErrorCode).Message
@@ -134,7 +145,7 @@ func describeBroker(s *session, r *Response) error {
 }
 
 // readSettings reads the settings of the broker with an id, which only that broker can report.
-func (v *brokerView) readSettings(s *session, id int32) {
+func (v *brokerView) readSettings(s *session, r *Response, id int32) {
 	names := []string{
 		"broker.heartbeat.interval.ms", "broker.session.timeout.ms", votersKey, timeline.BrokerMessageLimit, "auto.create.topics.enable",
 		"listeners", "advertised.listeners", "controller.listener.names", protocolsKey, leaderRateKey, followerRateKey,
@@ -142,16 +153,7 @@ func (v *brokerView) readSettings(s *session, id int32) {
 	for _, f := range factorKeys {
 		names = append(names, f.key)
 	}
-	configs, err := request[*kmsg.DescribeConfigsResponse](s, &kmsg.DescribeConfigsRequest{Resources: []kmsg.DescribeConfigsRequestResource{
-		{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: fmt.Sprint(id), ConfigNames: names},
-	}})
-	if err != nil || len(configs.Resources) != 1 {
-		return
-	}
-	v.id, v.settings = id, map[string]string{}
-	for _, c := range configs.Resources[0].Configs {
-		if c.Value != nil {
-			v.settings[c.Name] = publicValue(c.Name, *c.Value)
-		}
+	if settings := describeNode(s, r, id, names...); settings != nil {
+		v.id, v.settings = id, settings
 	}
 }

@@ -254,6 +254,23 @@ func TestProperties(t *testing.T) {
 		"no message fits": {func(s scene) {
 			s.at(50, 1, replayed+"ConfigRecord for ConfigResource(type=BROKER, name='') which set configuration message.max.bytes to 10")
 		}, "configuration []", "message-size"},
+		"a controller exits while no message fits": {func(s scene) {
+			s.startBroker(40, 4, "1, 2, 3", "message.max.bytes = 1")
+			s.at(60, 2, "ERROR Encountered fatal fault: caught exception\njava.io.IOException: Too many open files")
+		}, "fatal-fault [2]", "message-size"},
+		"a controller exits without a reason while no message fits": {func(s scene) {
+			s.startBroker(40, 4, "1, 2, 3", "message.max.bytes = 1")
+			s.at(60, 2, "ERROR Encountered fatal fault: caught exception\njava.lang.NullPointerException")
+		}, "unexplained [2]", "message-size"},
+		"one setting stops a node, and another all messages": {func(s scene) {
+			s.startBroker(40, 5, "1, 2, 3", "message.max.bytes = 1")
+			s.startBroker(40, 4, "1, 2, 3", "advertised.listeners = PLAINTEXT://localhost:9092")
+			s.repeat(50, 100, 5, missesBroker)
+		}, "configuration [4]", "message-size"},
+		"a controller and a broker exit": {func(s scene) {
+			s.at(60, 4, "ERROR Encountered fatal fault: caught exception\njava.io.IOException: No space left on device")
+			s.at(60, 2, "ERROR Encountered fatal fault: caught exception\njava.lang.OutOfMemoryError: Java heap space")
+		}, "out-of-memory [2]", "nodes-up"},
 		"no message fits on one broker": {func(s scene) {
 			s.startBroker(40, 4, "1, 2, 3", "message.max.bytes = 1")
 		}, "configuration [4]", "message-size"},

@@ -114,6 +114,9 @@ func (c *cluster) askQuestions(ctx context.Context, probe *Probe) {
 	}
 	switch {
 	case via != nil:
+		if via.broker == nil {
+			probe = probe.toControllers()
+		}
 		c.answers = probe.validate(ctx, via.Address, c.questions())
 		if slices.ContainsFunc(c.answers, func(a answer) bool { return a.refused() }) {
 			time.Sleep(min(settleTime, probe.Timeout)) // a broker gets no replicas during its controlled shutdown

@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/image"
 	"github.com/quorate/quorate/impl/metaprops"
+	"github.com/quorate/quorate/impl/quorumstate"
 	"github.com/quorate/quorate/impl/recovery"
 	"github.com/quorate/quorate/internal/shared/bundle"
 	"github.com/quorate/quorate/kafka/records"
@@ -38,6 +39,7 @@ func (r *Report) readMetadata(files []bundle.File) {
 	}
 	c := r.cluster
 	c.copies, r.Copies, r.Notes = m, m.Copies, append(r.Notes, m.Unchecked...)
+	c.readFloors(files)
 	clusters := map[string]bool{"": true}
 	for _, own := range m.Copies {
 		if clusters[own.Cluster] = true; len(own.Voters) > 0 && (c.voterSet == nil || own.Name == m.Checked) {
@@ -65,6 +67,21 @@ func (r *Report) readMetadata(files []bundle.File) {
 			for _, number := range numbers {
 				c.partitions.add(topic, &records.PartitionRecord{PartitionID: number, Leader: -1}, 0)
 			}
+		}
+	}
+}
+
+// readFloors records the copies whose quorum-state has a floor. The check of the copies reports a file that is invalid.
+func (c *cluster) readFloors(files []bundle.File) {
+	for _, f := range files {
+		if filepath.Base(f.Name) != "quorum-state" || f.Size > maxConfiguration {
+			continue
+		}
+		text, _ := os.ReadFile(f.Path)
+		state, _, err := quorumstate.Decode(text)
+		i := slices.IndexFunc(c.copies.Copies, func(own metadatalog.Copy) bool { return own.Name == filepath.Dir(f.Name) })
+		if err == nil && i >= 0 && state.Floor != (quorumstate.Floor{}) {
+			c.node(c.copies.Copies[i].Node).floor = evidence{File: f.Name, Text: fmt.Sprintf("the file has a floor in epoch %d", state.Floor.Epoch)}
 		}
 	}
 }

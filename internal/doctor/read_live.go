@@ -18,11 +18,16 @@ type replicaState = kmsg.DescribeQuorumResponseTopicPartitionReplicaState
 
 // silence returns how long ago a replica last fetched, by the leader's clock.
 func silence(q *kmsg.DescribeQuorumResponseTopicPartition, v replicaState) time.Duration {
+	return age(q, v.LastFetchTimestamp)
+}
+
+// age returns how long ago a time on the leader's clock is.
+func age(q *kmsg.DescribeQuorumResponseTopicPartition, millis int64) time.Duration {
 	var now int64
 	for _, w := range q.CurrentVoters {
 		now = max(now, w.LastFetchTimestamp)
 	}
-	return time.Duration(now-v.LastFetchTimestamp) * time.Millisecond
+	return time.Duration(now-millis) * time.Millisecond
 }
 
 // fetches reports whether a replica leads, or has fetched recently.
@@ -75,7 +80,7 @@ func (r *Report) addResponses() {
 	c.leaderless = slices.ContainsFunc(c.live, func(l Response) bool { return l.answered && (l.broker == nil || !l.broker.forwards) })
 	need := "the controller listeners' addresses of all voters, and -command-config if they use TLS or SASL"
 	if slices.ContainsFunc(c.live, func(l Response) bool { return rejected.MatchString(l.Text) }) {
-		need = "a -command-config with certificates and a login that the controllers accept, for a principal in their super.users"
+		need = "a -command-config or -controller-config with certificates and a login that the controllers accept, for a principal in their super.users"
 	} else if !slices.ContainsFunc(c.live, func(l Response) bool { return l.answered || l.broker == nil }) {
 		need = "the address of a running broker's listener, and -command-config if it uses TLS or SASL"
 	}
@@ -89,7 +94,11 @@ func (c *cluster) addQuorum(leader *Response) {
 	describe := func(role string, v replicaState) {
 		n := c.node(v.ReplicaID)
 		if n.fetches = n.fetches || fetches(q, v); n.fetches {
-			n.behind = evidence{}
+			n.behind, n.lag = evidence{}, max(0, q.HighWatermark-v.LogEndOffset)
+			if since := age(q, v.LastCaughtUpTimestamp); n.lag > 0 && v.LastCaughtUpTimestamp > 0 && since >= patience {
+				text := fmt.Sprintf("%s %d is %s behind, and last caught up %s ago", role, n.id, count(int(n.lag), "record"), since.Round(time.Second))
+				n.lagging = evidence{File: leader.Address, Text: text}
+			}
 			return
 		}
 		n.behind = evidence{File: leader.Address, Text: fmt.Sprintf("%s %d has not fetched in epoch %d", role, n.id, q.LeaderEpoch)}
@@ -177,8 +186,22 @@ func (c *cluster) addListener(r *Response) {
 	if source := sourceOf(c.live); source != nil {
 		view = source.broker
 	}
+	leader := leaderOf(c.live)
 	for _, n := range c.nodes {
+		stranger := r.stranger(n.id, view.cluster)
+		found := visit{address: r.Address, role: "voter", confirmed: slices.Contains(r.responders, n.id), stranger: stranger}
 		switch {
+		case !r.answered:
+		case r.broker == nil && leader != nil && c.votes(n) && leader.voters[n.id] == r.Address:
+			n.visits = append(n.visits, found)
+		case r.broker != nil && view.unfenced[n.id] == r.Address:
+			found.role, found.confirmed = "broker", found.confirmed || r.broker.offsets.served > 0 // only a leader has offsets
+			if n.visits = append(n.visits, found); stranger == "" {
+				n.offsets = r.broker.offsets
+			}
+		}
+		switch {
+		case stranger != "": // the response says nothing about this node
 		case r.broker == nil && slices.Contains(n.controllerAt, r.Address):
 			if n.answers = n.answers || r.answered; r.silent {
 				n.controllerSilent, n.hangs = r.evidence(), r.hangs
@@ -190,6 +213,9 @@ func (c *cluster) addListener(r *Response) {
 			}
 			if n.answers, n.settings = true, r.broker.settings; n.fenced && !r.broker.forwards {
 				n.behind = r.evidence()
+			}
+			if n.usesZooKeeper = r.broker.usesZooKeeper; r.broker.dirsHang {
+				n.dirsSilent = evidence{File: r.Address, Text: "DescribeLogDirs timed out"}
 			}
 			for _, dir := range slices.Sorted(maps.Keys(r.broker.failedDirs)) {
 				n.failedDirs = append(n.failedDirs, located{dir, evidence{File: r.Address, Text: dir + ": " + r.broker.failedDirs[dir]}})

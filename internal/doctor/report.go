@@ -4,31 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"github.com/quorate/quorate/internal/doctor/diagnosis"
 )
-
-// orderFindings puts the likely root cause first, and drops findings that add nothing to an earlier one. root is
-// the cause that is known to be the root, or "".
-func (r *Report) orderFindings(root diagnosis.Cause) {
-	// Prefer damage found in the files to damage reported in a log, which is less precise.
-	if slices.ContainsFunc(r.Findings, func(f diagnosis.Finding) bool {
-		return f.Cause == diagnosis.DamagedSnapshot || f.Cause == diagnosis.DamagedSegment
-	}) {
-		r.Findings = slices.DeleteFunc(r.Findings, func(f diagnosis.Finding) bool { return f.Cause == diagnosis.DamagedFile && f.Evidence[0].Line > 0 })
-	}
-	blamed := map[int32]bool{}
-	r.Findings = slices.DeleteFunc(diagnosis.Merge(r.Findings), func(f diagnosis.Finding) bool {
-		known := len(f.Nodes) > 0
-		for _, id := range f.Nodes {
-			known, blamed[id] = known && blamed[id], true
-		}
-		return known && (f.Cause == diagnosis.Unreachable || f.Cause == diagnosis.BrokerFenced)
-	})
-	if i := slices.IndexFunc(r.Findings, func(f diagnosis.Finding) bool { return f.Cause == root }); i > 0 {
-		r.Findings = slices.Concat(r.Findings[i:i+1], r.Findings[:i], r.Findings[i+1:])
-	}
-}
 
 // fillCommands puts the directories and addresses that the user gave into the suggested commands.
 func (r *Report) fillCommands(probe *Probe) {
@@ -50,6 +26,8 @@ func (r *Report) fillCommands(probe *Probe) {
 		}
 	}
 }
+
+const withoutReason = ", but the input does not show why"
 
 // conclude sets the verdict. It is healthy only if no property fails and all required ones hold.
 func (r *Report) conclude() {
@@ -76,10 +54,11 @@ func (r *Report) conclude() {
 		}
 	}
 	leader := r.cluster.leader
+	intact := slices.ContainsFunc(r.Properties, func(p Property) bool { return p.Name == "copies" && p.Status == Holds })
 	switch {
 	case failed != nil:
 		if r.Summary = failed.Detail; failed.Name != "errors" {
-			r.Summary += ", but the input does not show why"
+			r.Summary += withoutReason
 		}
 		if len(r.Bring) == 0 {
 			r.Bring = append(r.Bring, "the complete logs and configurations of all nodes a minute later, to see whether this persists")
@@ -91,7 +70,7 @@ func (r *Report) conclude() {
 		r.Bring = append(r.Bring, "readable copies of the unreadable input")
 	case open != nil && leader >= 0 && open.Name != "leader":
 		r.Summary = fmt.Sprintf("node %d leads the quorum, but %s", leader, open.Detail)
-	case open != nil && len(r.Copies) > 0 && len(r.Logs)+len(r.Live) == 0:
+	case open != nil && intact && len(r.Logs)+len(r.Live) == 0:
 		r.Summary = "the metadata files are intact, but they do not show whether the nodes are running"
 	case open != nil:
 		r.Summary = open.Detail
@@ -100,9 +79,10 @@ func (r *Report) conclude() {
 		if len(r.Live) == 0 {
 			r.Summary += " at the end of the logs"
 		}
-		if len(r.Copies) > 0 {
+		if intact {
 			r.Summary += ", and the metadata files are intact"
 		}
+		r.NotExamined = r.notExamined()
 	}
 	if r.Summary == unexplainedErrors {
 		r.Summary += ": " + abridge(r.Unexplained[0].Text)
@@ -110,6 +90,22 @@ func (r *Report) conclude() {
 	if r.Verdict == Inconclusive && len(r.Copies) == 0 && leader < 0 {
 		r.Bring = append(r.Bring, metadataFiles)
 	}
+}
+
+// notExamined lists what a healthy verdict says nothing about.
+func (r *Report) notExamined() (all []string) {
+	if len(r.Live) == 0 {
+		all = append(all, "the running nodes")
+	} else if !r.cluster.askedBrokers {
+		all = append(all, "the brokers' listeners")
+	}
+	if len(r.Logs) == 0 {
+		all = append(all, "logs")
+	}
+	if len(r.Copies) == 0 {
+		all = append(all, "the metadata files")
+	}
+	return append(all, "producing and consuming", "consumer groups", "clients' settings and permissions", "retention", "free space", "performance")
 }
 
 // abridge returns the beginning and the end of a long message, without its final period.

@@ -11,7 +11,24 @@ import (
 
 // Headline returns the verdict and the summary as a sentence.
 func (r *Report) Headline() string {
-	return map[Verdict]string{Healthy: "Nothing is wrong", Broken: "Cause", Inconclusive: "Not enough evidence"}[r.Verdict] + ": " + r.Summary + "."
+	label := "Not enough evidence"
+	switch {
+	case r.Verdict == Healthy:
+		label = "The quorum and its metadata are healthy"
+	case r.Verdict == Broken && r.Findings[0].Symptom:
+		label = "Symptom"
+	case r.Verdict == Broken:
+		label = "Cause"
+	}
+	return label + ": " + r.Summary + "."
+}
+
+// Scope returns a sentence about what a healthy verdict does not cover, or "".
+func (r *Report) Scope() string {
+	if len(r.NotExamined) == 0 {
+		return ""
+	}
+	return "Not examined: " + strings.Join(r.NotExamined, ", ") + "."
 }
 
 // Text returns the statement with its details. It omits what to bring for a required property, which the report lists.
@@ -73,6 +90,9 @@ func (r *Report) WriteText(w io.Writer) error {
 		}
 	}
 	line("%s", r.Headline())
+	if scope := r.Scope(); scope != "" {
+		line("%s", scope)
+	}
 	for i, f := range r.Findings {
 		if i > 0 {
 			line("\nAlso: %s.", f.Summary)

@@ -180,9 +180,8 @@ func (r *Report) advise(ref *replica, all []*replica) {
 			d.Remedy = fmt.Sprintf("Node %d is not a voter. If the quorum has a leader, stop the node and replace %s with a copy of the leader's. "+
 				"A broker that starts without one may set partitions aside", l.Node, l.Name)
 		case len(voters) > 0 && len(intact) > len(voters)/2:
-			d.Remedy = fmt.Sprintf("The intact copies %s are a majority of the %d voters. Once they have a leader, replace the damaged disk (docs/recovery.md, \"One disk is lost\"). "+
-				"If it also holds partitions, keep it: `kraftd recover` prints a plan to repair the metadata log alone. "+
-				"kraftd tries that itself when it starts (docs/repair.md)",
+			d.Remedy = fmt.Sprintf("The intact copies %s are a majority of the %d voters. Keep the disk: kraftd repairs such files itself while it and they run (docs/repair.md). "+
+				"For Kafka, or if that fails, `kraftd recover` prints a plan to repair this copy once they have a leader (docs/recovery.md, \"Repair damaged files\")",
 				strings.Join(intact, " and "), len(voters))
 		default:
 			d.Remedy = "These copies do not show an intact majority of the voters, so delete nothing. Check the other controllers' and the brokers' copies too; " +

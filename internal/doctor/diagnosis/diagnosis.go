@@ -61,6 +61,11 @@ const (
 	Unregistered    Cause = "broker-unregistered"
 	Certificate     Cause = "certificate"
 	Placement       Cause = "placement"
+	WrongNode       Cause = "wrong-node"
+	BrokerStalled   Cause = "broker-stalled"
+	// Unexplained is a failure of the quorum or of a node that has no visible reason, and that does more harm than the
+	// other findings.
+	Unexplained Cause = "unexplained"
 	// StatedError is an error that no rule knows. The finding quotes it.
 	StatedError Cause = "stated-error"
 	// Transient marks errors that healthy nodes log during elections and restarts. It is never the cause of a
@@ -143,7 +148,7 @@ var clusterCauses = []entry{
 		"Reattach the nodes' original disks. If a majority still has its disks, remove and re-add the other voters (docs/voters.md); if not, stop all controllers and run `kraftd recover`.",
 		compare, []string{": the disk was replaced", "INVALID_VOTER_KEY"}},
 	{VotersDiffer, "disagrees with other nodes about the voters",
-		"Use the same controller.quorum.voters, or the same initial controllers, on every node. If two groups have each had a leader, keep the one with your data (docs/doctor.md).",
+		"Use the same controller.quorum.voters, or the same initial controllers, on every node. If two groups have each had a leader, keep the one with your data (docs/doctor.md, \"More than one leader\").",
 		"grep controller.quorum CONFIG", []string{"INCONSISTENT_VOTER_SET", "Configured voter set: "}},
 	{LostRecords, "has records that the other voters have lost", "Stop the controllers and keep every copy. `kraftd recover` prints a plan and the data that each choice loses.",
 		compare, []string{"most voters have lost their disks", "which is inconsistent with current leader", "below the current high watermark", "below the high watermark"}},
@@ -154,8 +159,11 @@ var clusterCauses = []entry{
 		"If it has ever held data, format nothing: check the volumes, or let `kraftd recover` print a plan from the brokers' copies.",
 		"kafka-storage.sh info -c CONFIG", nil},
 	{AddressMoved, "is no longer at its address in the voter set",
-		"Restore the old addresses, or correct controller.quorum.voters on all nodes. A dynamic quorum keeps addresses in its log: see \"Voters that have moved\" in docs/doctor.md.",
+		"Restore the old addresses, or correct controller.quorum.voters on all nodes. A dynamic quorum keeps addresses in its log (docs/doctor.md, \"Voters that have moved\").",
 		"grep -E 'listeners|controller.quorum' CONFIG", nil},
+	{WrongNode, "is not the node that answers at its address",
+		"Give each node an address that leads only to it: correct advertised.listeners, or the forwarded ports, load balancer or DNS names in front of the nodes. " +
+			"Check this from where the clients run.", "grep listeners CONFIG", nil},
 	{DuplicateBroker, "reports that a node.id is already registered, by another broker or by a process that has just crashed",
 		"Stop one of the brokers or give it its own node.id, then elect leaders for offline partitions. After a crash, the error clears within broker.session.timeout.ms.",
 		"kafka-broker-api-versions.sh --bootstrap-server HOST:PORT | grep id:", []string{"DUPLICATE_BROKER_REGISTRATION", "DuplicateBrokerRegistrationException"}},
@@ -174,6 +182,8 @@ var clusterCauses = []entry{
 	{ElectionStorm, "sees elections time out although the voters are reachable",
 		"Look for slow disks, long garbage collections and CPU limits, or raise controller.quorum.fetch.timeout.ms and controller.quorum.election.timeout.ms on all nodes.",
 		"iostat -x 1 10", nil},
+	{BrokerStalled, "keeps its session, but does not keep up", "Check that broker's disks and the kernel's log, then its garbage collections and its connection to the leader. " +
+		"It stays the leader of its partitions until it is stopped.", "iostat -x 1 5", nil},
 	{Unreachable, "cannot reach another node", "Start that node. If it is running, check its address and the firewall.", "nc -vz HOST PORT", nil},
 	{Migration, "waits in the migration from ZooKeeper", "Restart every broker with zookeeper.metadata.migration.enable=true, controller.quorum.voters and controller.listener.names, " +
 		"and enable the migration on every controller. Move partitions away from brokers that no longer exist.", "grep -E 'migration|controller.quorum|controller.listener' CONFIG", nil},
@@ -203,6 +213,7 @@ var lastCauses = []entry{
 		"kafka-topics.sh --bootstrap-server HOST:PORT --describe --unavailable-partitions", nil},
 	{MinISR, "refuses writes, because too few replicas are in sync", "Bring back the replicas that are out of sync. If the topic has fewer replicas than min.insync.replicas, add replicas or lower that setting.",
 		"kafka-topics.sh --bootstrap-server HOST:PORT --describe --under-min-isr-partitions", []string{"NotEnoughReplicas"}},
+	{Unexplained, "fails for no visible reason", "Run the doctor on the complete logs and configurations of all nodes. The findings below need not be the reason.", timeline, nil},
 	{Transient, "", "", "", []string{"NotControllerException", "NOT_CONTROLLER", "channel manager timed out", "Graceful shutdown of RaftClient", "Graceful shutdown timed out",
 		"Client was shutdown before response was read"}},
 }
@@ -263,6 +274,9 @@ type Finding struct {
 	// capitals are placeholders for the user to fill in.
 	Advice  string `json:"advice"`
 	Command string `json:"command"`
+	// Symptom is set if the finding says what does not work, but not why.
+	Symptom bool `json:"symptom,omitempty"`
+	Harm    Harm `json:"-"`
 }
 
 // Evidence is a log line, a position in a file, or the response of a node.
@@ -289,6 +303,7 @@ func New(cause Cause, summary string, evidence ...Evidence) Finding {
 	e := &table[cause.rank()]
 	evidence = slices.Compact(slices.Clone(evidence)) // one line may show several symptoms
 	f := Finding{Cause: cause, Summary: summary, Evidence: evidence[:min(len(evidence), maxEvidence)], Advice: e.advice, Command: e.command}
+	f.Symptom, f.Harm = cause.onlyState(), cause.harm()
 	if cause.IsKafkaBug() {
 		f.Summary += " (Kafka's bug " + string(cause) + ")"
 		f.Advice += " See docs/findings.md."

@@ -34,6 +34,7 @@ type fact struct {
 	fatal       bool  // the error ends the process
 	open        bool  // logged once, and holds until a later line ends it
 	impaired    bool  // holds until the node logs its end, or restarts
+	floor       bool  // the impairment is a floor, which a process logs before its start
 	handshake   bool  // a handshake has just failed
 	ongoing     bool  // still holds at the end of the logs
 	// log is what the line shows of the node's log and voter set, or nil.
@@ -109,6 +110,9 @@ type nodeLog struct {
 	connected map[int32]int64
 	// recovered holds the last time at which kraftd logged the end of each kind of impairment.
 	recovered map[diagnosis.Cause]int64
+	// floorAt is when the latest process logged that it has a floor, or 0. startsWithFloor is set until it logs its start.
+	floorAt         int64
+	startsWithFloor bool
 	// refused holds the last time that each peer refused the node. A refusal shows that the peer is reachable.
 	refused map[int32]int64
 	// listens holds the addresses of the node's latest process. listening is the time at which it began to listen.

@@ -53,6 +53,8 @@ func (t *Builder) holds(f *fact, exited bool) bool {
 		n = &nodeLog{end: t.to}
 	}
 	switch {
+	case f.floor:
+		return n.floorAt > 0 && f.last >= n.floorAt && n.recovered[f.cause] < f.last
 	case t.restarted(f.node, f.last), t.restarted(f.peer, f.last-int64(time.Second)):
 		return false
 	case f.fatal:
@@ -275,6 +277,9 @@ func (d *diagnoser) namedCauses() {
 			if strings.Contains(text, "Configured voter set: ") {
 				f.Summary = diagnosis.Nodes(s.Node) + " is configured with other voters than it had before: " + s.Stated()
 			}
+		case diagnosis.StatesDiffer: // both ends of a comparison report it, and either may be the wrong one
+			f.Blame().Summary = diagnosis.Nodes(s.Node) + " reports that its metadata differs from a peer's at the same offset"
+			f.Advice = "Change nothing yet. Copy the metadata directories of all voters, and run the doctor on them to see which one differs."
 		case diagnosis.ClusterID:
 			d.clusterID(f, list)
 		case diagnosis.DirectoryID:

@@ -28,6 +28,10 @@ func (t *Builder) kraftdLine(n *nodeLog, l *logline.Entry) {
 		n.ready, n.state.ready, n.listens = max(n.ready, l.When), l.Line, []string{l.Attributes["listen"]}
 		t.setVoters(n, l, voterIDs(l.Attributes["voters"])) // of a static quorum
 		n.state.expiring = time.Time{}
+		if !n.startsWithFloor {
+			n.floorAt = 0
+		}
+		n.startsWithFloor = false
 	case l.Text == "a certificate expires soon":
 		n.state.expiring, _ = time.Parse(time.RFC3339, l.Attributes["until"])
 	case l.Text == "the certificates were renewed":
@@ -59,6 +63,9 @@ func (t *Builder) kraftdLine(n *nodeLog, l *logline.Entry) {
 		n.recovered[diagnosis.Named(l.Attributes["cause"])] = l.When
 	case l.Text == "the node is impaired":
 		f.kind, f.impaired, f.text, f.cause = Reported, true, l.Attributes["why"], diagnosis.Named(l.Attributes["cause"])
+		if f.floor = strings.HasPrefix(f.text, "the node has lost records"); f.floor {
+			n.floorAt, n.startsWithFloor = l.When, true
+		}
 		t.add(l, &f)
 	case has("why") && l.Level == "WARN":
 		f.kind, f.open, f.text = Reported, true, l.Text+": "+l.Attributes["why"]

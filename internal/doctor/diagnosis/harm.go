@@ -1,0 +1,35 @@
+package diagnosis
+
+// Harm is the part of a cluster that a finding puts at risk. A lower value is more urgent.
+type Harm uint8
+
+// Kinds of harm.
+const (
+	ToQuorum Harm = iota
+	ToNodes
+	ToPartitions
+	// BySetting is the harm of a setting with which all nodes and partitions stay up.
+	BySetting
+)
+
+// harm returns the worst harm of a cause. That of a fault in one node is less if the node is no voter.
+func (c Cause) harm() Harm {
+	switch c {
+	case Unreachable, BrokerFenced, BrokerStalled:
+		return ToNodes
+	case StrayPartition, LostPartition, StaleELR, MovedBack, BrokenRule, Offline, MinISR:
+		return ToPartitions
+	case Placement, InternalTopic, DepartedNode, Migration:
+		return BySetting
+	}
+	return ToQuorum
+}
+
+// onlyState reports whether a finding says what does not work, but not why.
+func (c Cause) onlyState() bool {
+	switch c {
+	case Unexplained, ElectionStorm, Unreachable, BrokerFenced, BrokerStalled, Offline, MinISR:
+		return true
+	}
+	return false
+}

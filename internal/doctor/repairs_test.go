@@ -1,0 +1,82 @@
+package doctor
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func kraftdLine(node, second int, text string) string {
+	return fmt.Sprintf("time=2026-01-02T03:01:%02dZ %s node=%d\n", second, text, node)
+}
+
+func TestNodeThatRepairsItself(t *testing.T) {
+	const (
+		stops     = `level=INFO msg=stops signal=terminated`
+		damaged   = `level=WARN msg="the node is impaired" cause=damaged-file why="the log ends at offset 11"`
+		cuts      = `level=WARN msg="cut the log at the damage, and will fetch the rest"`
+		floor     = `level=WARN msg="the node is impaired" cause=damaged-file why="the node has lost records, and does not stand for election"`
+		started   = `level=INFO msg=started incarnation=2 listen=a:1`
+		leads     = `level=INFO msg="is Leader" epoch=2 leader=1`
+		recovered = `level=INFO msg="the node has recovered" cause=damaged-file`
+		exits     = `level=ERROR msg=stopped error="no voter has an intact copy"`
+	)
+	for name, c := range map[string]struct {
+		lines            []string
+		impaired, repair bool
+	}{
+		"while it runs":              {[]string{damaged}, true, true},
+		"before its start":           {[]string{stops, damaged}, true, true},
+		"with a floor":               {[]string{stops, damaged, cuts, floor, started}, true, true},
+		"recovered":                  {[]string{stops, damaged, cuts, floor, started, recovered, leads}, false, false},
+		"restarted without a floor":  {[]string{stops, floor, started, stops, started, leads}, false, false},
+		"after a repair that failed": {[]string{stops, damaged, exits}, true, false},
+	} {
+		log := kraftdLog(t, false, "a")
+		for i, line := range c.lines {
+			log += kraftdLine(1, 30+i, line)
+		}
+		got, text := outcome(t, examine(t, disks{"1.log": log}))
+		assert.Equal(t, c.impaired, got == "damaged-file", "%s: %s", name, text)
+		if c.repair {
+			assert.Contains(t, text, "Keep the node and the other voters running", name)
+			assert.NotRegexp(t, "kraftd recover|[Rr]eplace|has not started again", text, name)
+		} else {
+			assert.NotContains(t, text, "Keep the node", name)
+		}
+	}
+}
+
+func TestFilesOfARepair(t *testing.T) {
+	d := newDisks(newScene("1, 2, 3"))
+	for _, name := range []string{"/replica-state", "/trace-key", "/meta.properties.copy", metadataDir + firstSegment + ".damaged"} {
+		d["d2"+name] = "\x55\x55"
+	}
+	expect(t, examine(t, d), "healthy", "")
+
+	delete(d, "2.log")
+	d.setLog(1000, history(4)[:3], 2)
+	d["d2"+metadataDir+"/quorum-state"] = `{"clusterId":"","leaderId":1,"leaderEpoch":1,"votedId":1,"appliedOffset":0,` +
+		`"currentVoters":[{"voterId":1},{"voterId":2},{"voterId":3}],"floor":{"offset":7,"epoch":1},"data_version":100}`
+	r := examine(t, d)
+	expect(t, r, "damaged-file [2]", "copies")
+	require.Len(t, r.Findings, 1)
+	assert.Contains(t, r.Findings[0].Advice, "Keep the node")
+}
+
+// Either end of a comparison may be wrong, or the comparison itself.
+func TestReportedDifferenceBlamesNobody(t *testing.T) {
+	report := kraftdLine(2, 39, `level=WARN msg="the node is impaired" cause=metadata-differs why="its state differs from that of node 1"`)
+	s := newScene("1, 2, 3")
+	d := newDisks(s)
+	d["kraftd.log"] = report
+	r := examine(t, d)
+	expect(t, r, "unknown", "states")
+	assert.Contains(t, r.Summary, "files give the same metadata")
+
+	logs := s.files()
+	logs["kraftd.log"] = report
+	expect(t, examine(t, logs), "metadata-differs []", "states")
+}
