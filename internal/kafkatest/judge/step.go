@@ -31,6 +31,9 @@ func (j *Judge) Call(node int32, now int64, call *peer.Call, in *Message, result
 }
 
 func (j *Judge) step(r *replica, s *peer.Step, call *peer.Call, in *Message, threw bool) {
+	if j.config.Record {
+		defer j.markExpected(r, len(j.Story), j.expected(r), s.Interrupted)
+	}
 	defer j.recover()
 	if s.State != nil {
 		r.seen = *s.State

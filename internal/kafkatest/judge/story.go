@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/internal/kafkatest/peer"
 	"github.com/quorate/quorate/spec/kraft"
 )
 
@@ -14,7 +15,8 @@ type Entry struct {
 	Time   int64
 	Node   int32
 	Action string
-	// Sentence describes what changed. It is empty for routine steps, such as an idle fetch.
+	// Sentence describes what changed. It is empty for routine steps, such as an idle fetch. It begins with
+	// "expected" if only the specification made that change.
 	Sentence string
 	// Received and Sent describe messages, or are empty. Sender is the index of the entry that sent the received one,
 	// or -1.
@@ -38,6 +40,51 @@ func (j *Judge) record(r *replica, a kraft.ActionID, old *kraft.Replica, in, out
 		e.Sent = j.messageText(&out.spec)
 	}
 	j.Story = append(j.Story, e)
+}
+
+// told has the parts of a replica's state that sentences tell of.
+type told [8]struct {
+	name  string
+	value any
+}
+
+func newTold(role kraft.Role, e peer.Election, logStart, logEnd, highWatermark, snapshot int64) told {
+	return told{
+		{"role", role}, {"epoch", e.Epoch}, {"leader", e.Leader}, {"vote", e.Voted},
+		{"log start", logStart}, {"log end", logEnd}, {"high watermark", highWatermark}, {"snapshot", snapshot},
+	}
+}
+
+// expected returns the replica's state in the specification.
+func (j *Judge) expected(r *replica) told {
+	e := peer.Election{Epoch: int32(r.Election.Epoch), Leader: j.keyOf(r.Election.Leader).Node, Voted: j.keyOf(r.Election.Voted).Node}
+	return newTold(r.Role, e, int64(r.LogStart), int64(r.Log.End()), int64(r.HighWatermark), int64(r.Snapshots.Latest().End))
+}
+
+// markExpected corrects the entries of a step, from an index on, if the step was rejected or interrupted and the replica
+// has not made the changes that they tell of. Only a complete step is known to agree with the specification.
+func (j *Judge) markExpected(r *replica, from int, before told, interrupted bool) {
+	if !j.stopped && !interrupted {
+		return
+	}
+	s := &r.seen
+	seen := newTold(r.role(), s.Election, s.LogStart, s.LogEnd, s.HighWatermark, s.Snapshot.End)
+	var instead []string
+	for i, want := range j.expected(r) {
+		if want != before[i] && want != seen[i] {
+			instead = append(instead, fmt.Sprint(want.name, " ", seen[i].value))
+		}
+	}
+	if len(instead) == 0 {
+		return
+	}
+	for i := from; i < len(j.Story); i++ {
+		e := &j.Story[i]
+		e.Fields = stateFields(r, r.role(), s.Epoch, s.LogEnd, s.HighWatermark, fmt.Sprint(s.Voters))
+		if e.Sentence != "" {
+			e.Sentence = fmt.Sprintf("expected by the specification: %s. Seen after the step: %s", e.Sentence, strings.Join(instead, ", "))
+		}
+	}
 }
 
 func (j *Judge) messageText(m *kraft.Msg) string {
@@ -103,12 +150,15 @@ func (j *Judge) changes(r *replica, a kraft.ActionID, old *kraft.Replica) (list 
 }
 
 func (j *Judge) fields(r *replica) []contract.Field {
+	return stateFields(r, r.Role, int32(r.Election.Epoch), int64(r.Log.End()), int64(r.HighWatermark), j.names(r.ctx.VoterSet(&r.Replica)))
+}
+
+func stateFields(r *replica, role kraft.Role, epoch int32, logEnd, highWatermark int64, voters string) []contract.Field {
 	field := func(name string, value any) contract.Field {
 		return contract.Field{Path: fmt.Sprintf("node %d.%s", r.key.Node, name), Value: fmt.Sprint(value)}
 	}
 	return []contract.Field{
-		field("role", r.Role), field("epoch", r.Election.Epoch), field("logEnd", r.Log.End()),
-		field("hw", r.HighWatermark), field("voters", j.names(r.ctx.VoterSet(&r.Replica))),
+		field("role", role), field("epoch", epoch), field("logEnd", logEnd), field("hw", highWatermark), field("voters", voters),
 	}
 }
 
