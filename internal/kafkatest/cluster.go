@@ -116,6 +116,8 @@ type node struct {
 	skew    int64 // how far the node's clock is ahead
 	starts  int64
 	log     *os.File
+	// chunkDelay is the time that each chunk of a snapshot takes to reach it. It is no fault, and so does not end with them.
+	chunkDelay int64
 	// wipedEpoch is the highest epoch on the disks that the node has lost.
 	wipedEpoch int32
 	// exitedWith is the known bug that last ended a process or caused a fault, if any, and exitedAt is when.

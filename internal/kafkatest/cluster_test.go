@@ -13,9 +13,11 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/quorate/quorate/internal/kafkatest/judge"
 	"github.com/quorate/quorate/internal/kafkatest/native"
 	"github.com/quorate/quorate/internal/kafkatest/peer"
 	"github.com/quorate/quorate/internal/shared/campaign"
+	"github.com/quorate/quorate/spec/kraft"
 )
 
 // ownReplica returns an environment with only our replica, which needs no Java.
@@ -132,6 +134,43 @@ func TestStoryReportsCommandsWithoutEffect(t *testing.T) {
 	require.NoError(t, err)
 	assert.Contains(t, o.Story.Text(false), "skipped, because there is no leader")
 	assert.Contains(t, o.Story.Text(false), "node 1 refuses with NOT_LEADER")
+}
+
+func TestStoryMarksWhatWasOnlyExpected(t *testing.T) {
+	script := mustParse(t, "init\ntick 1 2000\ncatchup\nisolate 1\nappend 1 5\nelect\ncatchup\nheal\ncatchup")
+	replaced := false // set once the new leader has committed, so that only node 1 can still get to offset 1
+	neverTruncates := changeState(func(s *peer.State) {
+		if replaced = replaced || s.HighWatermark > 1; replaced && s.LogEnd == 1 {
+			s.LogEnd = 6
+		}
+	})
+	story := func(e Environment) string {
+		lab := openLab(t, e)
+		lab.Record = true
+		o, err := lab.Play(script)
+		require.NoError(t, err)
+		return o.Story.Text(false)
+	}
+	assert.Contains(t, story(ownReplica()), "  node 1 truncates its log from offset 6 to 1\n")
+	assert.NotContains(t, story(ownReplica()), "expected")
+	assert.Contains(t, story(faultyReplica(neverTruncates)),
+		"  expected by the specification: node 1 truncates its log from offset 6 to 1. Seen after the step: log end 6\n")
+}
+
+// The transfer outlasts the receiver's fetch timeout and the leader's check of its quorum, which needs the receiver.
+func TestSlowTransfer(t *testing.T) {
+	lab := openLab(t, ownReplica())
+	lab.Record = true
+	o, err := lab.Play(mustParse(t, "init chunk=100\ntick 1 2000\ncatchup\ncrash 3\nappend 1 3\ncatchup\nsnapshot 1\nclean 1\nthrottle 3 1400\nsettle 2"))
+	require.NoError(t, err)
+	assert.Empty(t, o.Findings)
+	assert.True(t, o.Progress)
+	installed := slices.IndexFunc(o.Story.entries, func(e judge.Entry) bool { return e.Action == kraft.ActionInstallSnapshot.String() })
+	require.Positive(t, installed, o.Story.Text(false))
+	const checkQuorum = 3000
+	settles := o.Story.notes[len(o.Story.notes)-1].time
+	assert.Greater(t, o.Story.entries[installed].Time-settles, int64(checkQuorum), o.Story.Text(false))
+	assert.NotContains(t, o.Story.Text(false), "resigns")
 }
 
 func TestCampaignOnOwnReplica(t *testing.T) {

@@ -23,11 +23,15 @@ func (l *Lab) Random(seed int) (*Outcome, error) {
 	return l.run(setup, func(c *cluster) {
 		g.cluster = c
 		g.schedule()
+		g.finalEpisode()
 	})
 }
 
 // sampledCrashPoints is the setting with which the crashes of a seed add about a fifth to its CPU time.
 const sampledCrashPoints = 4
+
+// smallChunk is a size of responses with which every snapshot takes several.
+const smallChunk = 100
 
 type generator struct {
 	*rand.Rand
@@ -58,7 +62,7 @@ func (g *generator) setup(seed, builds int) Setup {
 		s["segment"] = 1500
 	}
 	if g.chance(30) {
-		s["chunk"] = 100
+		s["chunk"] = smallChunk
 	}
 	for range s["nodes"] * count(builds > 1) {
 		s["builds"] = 10*s["builds"] + g.IntN(builds)
@@ -269,16 +273,23 @@ func (g *generator) operations() []func() {
 	return list
 }
 
-// changeVoters asks a leader to add or remove a voter, or to upgrade a static quorum.
+// changeVoters asks for a change, and mostly lets the nodes catch up before and after it.
 func (g *generator) changeVoters(removePercent int) {
-	c := g.cluster
 	patient := g.chance(60)
 	if patient {
 		g.do("catchup")
 	}
+	if hasLeader := g.askForChange(removePercent); hasLeader && patient {
+		g.do("catchup")
+	}
+}
+
+// askForChange asks a leader to add or remove a voter, or to upgrade a static quorum.
+func (g *generator) askForChange(removePercent int) (hasLeader bool) {
+	c := g.cluster
 	l := c.leader()
 	if l == nil || len(l.state.Voters) == 0 {
-		return
+		return false
 	}
 	var outsiders []int
 	for _, n := range c.nodes {
@@ -294,7 +305,5 @@ func (g *generator) changeVoters(removePercent int) {
 	case len(l.state.Voters) > 2 || g.chance(30):
 		g.do("remove", Leader, int(pick(g, l.state.Voters...).Node))
 	}
-	if patient {
-		g.do("catchup")
-	}
+	return true
 }

@@ -23,6 +23,8 @@ const (
 	// A repeated request takes longer each time, up to 2^maxBackoff ms. Otherwise most steps of a run would be retries
 	// that change nothing.
 	maxBackoff = 9
+	// slowestChunk bounds the delay of a chunk of a snapshot, so that each arrives within the timeouts.
+	slowestChunk = 1400
 
 	unknownServerError = -1
 	brokerNotAvailable = 8
@@ -187,9 +189,13 @@ func (c *cluster) post(p packet) {
 	}
 	c.digest.Write(binary.AppendVarint(nil, c.now<<8|int64(p.from.Node<<4|p.to.Node)))
 	c.digest.Write(body)
+	var throttled int64
+	if p.api == peer.FetchSnapshot && p.response != nil {
+		throttled = p.to.chunkDelay
+	}
 	for range copies {
 		p := p
-		p.starts, p.due = p.to.starts, c.now+1+int64(random.IntN(latency))
+		p.starts, p.due = p.to.starts, c.now+throttled+1+int64(random.IntN(latency))
 		c.packets, latency = append(c.packets, &p), slowLatency
 	}
 }

@@ -100,6 +100,7 @@ func count(b bool) int {
 // settle ends all faults, and restarts nodes that exit, as a supervisor does. It then checks that the quorum works.
 // The lost nodes stop for good.
 func (c *cluster) settle(lost []*node) {
+	c.outcome.Progress = false
 	for _, n := range lost {
 		c.kill(n)
 		n.lost = true
