@@ -119,15 +119,21 @@ func (p swapProgram) History() []history.Objects {
 		for len(eras) <= call.Era {
 			eras = append(eras, history.Objects{Object: history.KeyValue, Initial: nameOf(p.LastRestored(len(eras)))})
 		}
+		outcome := linear.Unknown
+		if call.Answered {
+			outcome = linear.Known
+		} else if call.Refused {
+			outcome = linear.Failed
+		}
 		seen, _, _ := strings.Cut(string(call.Answer), " ")
 		in := &linear.KeyValueOp{Kind: linear.Put, Value: nameOf(call.Input)}
 		if call.Query {
 			in = &linear.KeyValueOp{Kind: linear.Get, Value: seen, There: seen != ""}
-		} else if call.Outcome == linear.Known {
+		} else if call.Answered {
 			in.Kind, in.Old, in.There = linear.CompareAndSet, seen, true
 		}
 		eras[call.Era].Ops = append(eras[call.Era].Ops, linear.ObjectOp{
-			Client: int32(call.Client), Key: "last", Input: in, Reads: call.Query, Outcome: call.Outcome,
+			Client: int32(call.Client), Key: "last", Input: in, Reads: call.Query, Outcome: outcome,
 			Call: call.Called.Microseconds(), Return: call.Returned.Microseconds(),
 		})
 	}
