@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/impl/quorumstate"
 )
 
-// This file gives up the records that cannot be mended: the action LoseRecords of the specification. A node that has lost its
+// This file gives up the records that cannot be patched: the action LoseRecords of the specification. A node that has lost its
 // vote takes LoseDisk instead, and returns as another replica.
 
 // remaining returns the part of the node's log before the damage, or an empty log.

@@ -7,7 +7,7 @@
 // running node, and [Verify] checks such a copy. [NewSurvey] only compares directories, for a diagnosis.
 //
 // [Heal] is the repair that a node runs by itself. It restores small files (smallfiles.go), looks for damage (inspect.go) and
-// asks the peers (peers.go). It then mends the log (mend.go), or stores a floor and cuts it (cut.go), both in place (inplace.go).
+// asks the peers (peers.go). It then patches the log (patch.go), or stores a floor and cuts it (cut.go), both in place (inplace.go).
 //
 // Every other operation has the same three stages. It reads all intact batches and snapshots of each copy
 // (replica.go), joins them into complete logs (history.go), and writes one of these to a new

@@ -29,7 +29,7 @@ func repairAtOnce(d *fs.Double) (repaired bool, err error) {
 		return false, err
 	}
 	if whole := h.proven(); whole != nil {
-		err = h.mend(whole)
+		err = h.patch(whole)
 	} else {
 		err = h.cut()
 	}
@@ -103,7 +103,7 @@ func TestEveryCrashOfARepair(t *testing.T) {
 	deleteSegment := func(t testing.TB, d *fs.Double) { require.NoError(t, d.Remove(firstSegmentOfNode1)) }
 	var cases []crashtest.Case[bool]
 	for _, c := range []repairCase{
-		{"mend below a snapshot", "e1 v21 +first s +second", flipRecord("first"), "firstsecond", core.Position{}},
+		{"patch below a snapshot", "e1 v21 +first s +second", flipRecord("first"), "firstsecond", core.Position{}},
 		{"cut a segment", "e1 v21 +first +second +third", flipRecord("second"), "first", core.Position{End: 5, Epoch: 1}},
 		{"lose the first segment", "e1 v21 +first | +second", deleteSegment, "", core.Position{End: 4, Epoch: 1}},
 	} {

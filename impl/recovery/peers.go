@@ -15,7 +15,7 @@ import (
 )
 
 // This file asks the peers of a damaged node what they have. No answer can make the node unsafe. It only decides whether the
-// node mends its log, cuts it, or waits.
+// node patches its log, cuts it, or waits.
 
 // answer is a peer's report, with the connection on which it serves its data.
 type answer struct {
@@ -93,7 +93,7 @@ func (h *healer) ask(ctx context.Context, addr string) (*answer, error) {
 }
 
 // canRefill reports whether a peer leads, or could get this node's vote once that has the given floor. Until then the node
-// keeps its files as they are: it may yet mend them, and other damaged nodes may need their intact parts.
+// keeps its files as they are: it may yet patch them, and other damaged nodes may need their intact parts.
 func (h *healer) canRefill(s *survey, floor core.Position) bool {
 	return slices.ContainsFunc(s.answers, func(a *answer) bool {
 		switch {
@@ -139,7 +139,7 @@ func (h *healer) hopeless(s *survey) bool {
 	return len(s.failures) == 0 && !mayBeElected && 2*standing <= voters
 }
 
-// allStuck reports whether no damaged peer can mend its log either.
+// allStuck reports whether no damaged peer can patch its log either.
 func (s *survey) allStuck() bool {
 	return !slices.ContainsFunc(s.answers, func(a *answer) bool { return !a.Running && !a.Stuck })
 }

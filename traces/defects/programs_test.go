@@ -37,9 +37,9 @@ var publishedFaults = []Defect{
 	{Name: "lost-vote-ignored", Wrong: "a node that has lost its vote starts without one (Alagappan et al. 2018)", Edits: []Edit{
 		{"impl/internal/lastrun/lastrun.go", "if r.isNew || r.Election != nil {", "if true {"},
 	}},
-	{Name: "mend-too-short", Wrong: "a repair takes a log for whole that ends too early (Alagappan et al. 2018)", Edits: []Edit{
-		{"impl/recovery/mend.go", "if !candidate.contains(h.end) || ", "if len(candidate.batches) == 0 || "},
-		{"impl/recovery/mend.go", "\t\tcandidate.batches = candidate.batches[:find(candidate.batches, h.end.end-1)+1]\n", ""},
+	{Name: "patch-too-short", Wrong: "a repair takes a log for whole that ends too early (Alagappan et al. 2018)", Edits: []Edit{
+		{"impl/recovery/patch.go", "if !candidate.contains(h.end) || ", "if len(candidate.batches) == 0 || "},
+		{"impl/recovery/patch.go", "\t\tcandidate.batches = candidate.batches[:find(candidate.batches, h.end.end-1)+1]\n", ""},
 	}},
 	{Name: "bootstrap-twice", Wrong: "a later leader writes the bootstrap records again (KIP-1170)", Edits: []Edit{
 		activation("\tif version > 0 {\n", "\tif version > 0 && open {\n"),

@@ -113,12 +113,12 @@ type Replica struct {
 	FetchTimeout int64   `json:"fetchTimeoutMs"`
 	// Committed is an offset below which the replica knows its log to be committed, even without a high watermark.
 	Committed int64 `json:"committed,omitempty"`
-	// Mended is set if damaged files were replaced before this incarnation started. It may then have other snapshots and
+	// Patched is set if damaged files were replaced before this incarnation started. It may then have other snapshots and
 	// another log start, but lacks records only if it has a LoseRecords.
-	Mended bool `json:"mended,omitempty"`
+	Patched bool `json:"patched,omitempty"`
 	// LoseRecords is set if that action of the specification preceded this incarnation.
 	LoseRecords *LoseRecords `json:"loseRecords,omitempty"`
-	// Repaired is Mended in the recordings of releases without floors, whose repair could also drop uncommitted records.
+	// Repaired is Patched in the recordings of releases without floors, whose repair could also drop uncommitted records.
 	Repaired bool `json:"repaired,omitempty"`
 	// Observers are the replicas that fetch from this leader and are not voters.
 	Observers []Observer `json:"observers,omitempty"`

@@ -118,7 +118,7 @@ func (c *Cluster) damageAll(r Random, victims []*Node) {
 		}
 	}
 	before, after := map[*Node]map[string][]byte{}, map[*Node]map[string][]byte{}
-	onlyRecords := len(victims) > 1 && r.OneIn(2) // the victims can then mend each other
+	onlyRecords := len(victims) > 1 && r.OneIn(2) // the victims can then patch each other
 	for _, n := range c.Nodes {
 		before[n] = files(n.Computer.Disk())
 		if slices.Contains(victims, n) {
@@ -131,11 +131,11 @@ func (c *Cluster) damageAll(r Random, victims []*Node) {
 		n.Held = false
 	}
 	c.Counts[fmt.Sprintf("action: damage %d of %d nodes", len(victims), len(c.Nodes))]++
-	canMend := hasIntactCopy(before, after)
+	canPatch := hasIntactCopy(before, after)
 	for _, h := range c.trial.victims {
-		canMend = canMend && h.onlyRecords && h.knowsEnd
+		canPatch = canPatch && h.onlyRecords && h.knowsEnd
 	}
-	c.trial.mustHeal = c.hasIntactMajority() || canMend
+	c.trial.mustHeal = c.hasIntactMajority() || canPatch
 }
 
 func (c *Cluster) hasIntactMajority() bool {

@@ -39,7 +39,7 @@ func (s *Engine) Checkpoint(id int32) (*event.Replica, *event.Event) {
 	}
 	config := d.config
 	config.Cluster, config.Observers = d.source.Item.ClusterID, nil
-	config.Mended, config.LoseRecords = false, nil
+	config.Patched, config.LoseRecords = false, nil
 	config.Discovers = config.Discovers && config.Cluster == ""
 	byID := func(a, b event.Node) int { return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Dir, b.Dir)) }
 	for _, key := range slices.SortedFunc(maps.Keys(d.observers), byID) {

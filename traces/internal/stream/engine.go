@@ -241,7 +241,7 @@ func (s *Engine) read(n int) *Failure {
 	s.noteKey(n, it)
 	s.noteCluster(it)
 	if s.DeletedSnapshots && it.Replica != nil {
-		it.Replica.Mended = true
+		it.Replica.Patched = true
 	} else if s.DeletedSnapshots && it.Setup != nil && it.Setup.Found != nil {
 		it.Setup.Found.Repaired = true
 	}

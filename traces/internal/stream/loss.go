@@ -12,7 +12,7 @@ import (
 // flushed, and the replica must then have the floor that this action gives it.
 
 // loseRecords takes replica n through a crash, the recorded LoseRecords and its restart. It returns false, and changes
-// nothing, unless those lead to exactly the recorded state. The node may also have mended other files, or have taken steps
+// nothing, unless those lead to exactly the recorded state. The node may also have patched other files, or have taken steps
 // that a crash has kept out of the recording.
 func (s *Engine) loseRecords(n int, e *event.Event, now *kraft.Replica) (explained bool, f *Failure) {
 	r, loss := &s.w.Replicas[n], s.nodes[n].config.LoseRecords
@@ -69,7 +69,7 @@ func (s *Engine) forgotten(old, now *kraft.Replica, g gap) []step.Difference {
 	}
 	was, is := old.Stored, now.Stored
 	atLeast("state.epoch", kraft.Offset(was.Epoch), kraft.Offset(is.Epoch))
-	if keepsFiles := !g.config.Mended && !g.config.Repaired && loss == nil; keepsFiles {
+	if keepsFiles := !g.config.Patched && !g.config.Repaired && loss == nil; keepsFiles {
 		atLeast("state.logStart", old.LogStart, now.LogStart)
 		atLeast("state.snapshot", old.Snapshots.Latest().End, now.Snapshots.Latest().End)
 	}

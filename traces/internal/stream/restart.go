@@ -97,7 +97,7 @@ func (s *Engine) begin(n int, e *event.Event) *Failure {
 	default:
 		if lost := s.forgotten(r, &now, g); lost != nil {
 			f := &Failure{Node: n, Why: "the replica has lost what it had made durable", Differences: lost}
-			if g.config.Mended || g.config.Repaired || g.config.LoseRecords != nil {
+			if g.config.Patched || g.config.Repaired || g.config.LoseRecords != nil {
 				f.Why += ", in the repair before this start"
 			} else if empty {
 				f.Why += " (a voter that loses its disk needs a new directory id: -hidden 1 would allow the old one)"
@@ -124,7 +124,7 @@ func (s *Engine) restartExactly(n int, e *event.Event, now *kraft.Replica, g gap
 	empty := now.Election.Epoch == 0 && now.Log.End() == 0
 	// A snapshot is written outside the replica's steps, and may be finished after the last one.
 	hasNewSnapshot := now.Snapshots.Latest().End > s.w.Replicas[n].Snapshots.Latest().End
-	hasOtherFiles := empty || hasNewSnapshot || g.config.Mended || g.config.Repaired
+	hasOtherFiles := empty || hasNewSnapshot || g.config.Patched || g.config.Repaired
 	return f != nil && g.complete && !hasOtherFiles, f
 }
 

@@ -50,8 +50,8 @@ func (h *healer) proven() *history {
 	return nil
 }
 
-// mend writes a result of proven.
-func (h *healer) mend(whole *history) error {
+// patch writes a result of proven.
+func (h *healer) patch(whole *history) error {
 	if err := h.replaceLog(whole, h.last.Election); err != nil {
 		return err
 	}
