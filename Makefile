@@ -9,7 +9,7 @@ CHAOSSEED ?= 1
 SIMSEEDS ?= 1-2000
 PROGRAMSEEDS ?= 1-300
 SIMTIME  ?= 1h
-RELEASED ?= 521bfe27
+RELEASED ?= f2d244ae
 SINCE    ?= HEAD
 PARALLEL ?= 2
 MPICC    ?= mpicc
@@ -17,18 +17,20 @@ MPIEXEC  ?= mpiexec
 MODULES  := $(dir $(shell find . -name go.mod -not -path './tools/*' -not -path './out/*'))
 # bench/sqlite has no tests, and takes long to compile. make lint compiles it.
 TESTED   := $(filter-out ./bench/sqlite/,$(MODULES))
+# These modules only wrap other projects, whose libraries take long to download and compile.
+WRAPPERS := ./impl/registry/cloud/ ./bench/quorums/
 
 # The compiler, the linters and the tests allocate mostly short-lived memory, so collecting garbage
 # less often saves a quarter of the time.
-build dist installed lint gofmt vet staticcheck govulncheck systems test race: export GOGC ?= 800
-build dist installed lint gofmt vet staticcheck govulncheck systems test race: export GOMEMLIMIT ?= 3GiB
+build first-checker dist installed lint gofmt vet staticcheck govulncheck systems test wrappers race: export GOGC ?= 800
+build first-checker dist installed lint gofmt vet staticcheck govulncheck systems test wrappers race: export GOMEMLIMIT ?= 3GiB
 
 .DEFAULT_GOAL := help
-.PHONY: help api build check check-deep mpi distributed prove covered chaos upgrade crash test race bench trace simulate demo five soak walk defects edits nearby interop kafka deploy clients tla peers quorums figures pictures systems dist installed lint gofmt vet staticcheck govulncheck fuzz clean
+.PHONY: help api build first-checker wrappers check check-deep mpi distributed prove covered chaos upgrade crash test race bench trace simulate demo five soak walk defects edits nearby interop kafka deploy clients tla peers quorums figures pictures systems dist installed lint gofmt vet staticcheck govulncheck fuzz clean
 
 # The groups of `make help`. A target with a ## comment that is in none of them is listed under "Other".
 HELP := Build and try: help build demo mpi dist clean;
-HELP += Before a commit: lint test check race api systems nearby;
+HELP += Before a commit: lint test check wrappers race api systems nearby;
 HELP += Longer checks: check-deep prove covered simulate trace five walk crash soak chaos upgrade defects edits fuzz;
 HELP += Checks that need other programs: interop kafka clients tla deploy distributed installed;
 HELP += Measurements and pictures: bench peers quorums figures pictures;
@@ -53,8 +55,13 @@ brief = $(if $(DETAILS),$(2),@printf '%-48s' '$(1)'; out=$$($(2) 2>&1) && echo o
 # both runs two commands at once, and fails if either does.
 both = { $(1) & first=$$!; $(2); second=$$?; wait $$first && [ $$second = 0 ]; }
 
-check: build ## Check models, bugs, and fresh and stored runs, and smoke-test the benchmarks: 2 to 5 minutes
+# The specification is built first, so that its first verdict shows while the rest compiles.
+first-checker:
+	go build -o bin/first/ ./spec/quorate/kraft
+
+check: first-checker ## Check models, bugs, and fresh and stored runs, and smoke-test the benchmarks: 2 to 5 minutes
 	@mkdir -p out
+	@$(call both,$(MAKE) --no-print-directory build,bin/first/kraft check -model election)
 	bin/quorate check -summary out/guarantees.txt $(if $(DETAILS),-details)
 	$(call brief,known bugs; benchmark smoke test,$(call both,bin/quorate bugs,go test -vet=off -run '^$$' -bench '$(SMOKE)' -benchtime 0.5s ./bench))
 	@rm -rf out/check
@@ -103,6 +110,7 @@ deep-nodes:
 	go test -count=1 -v -timeout 1h -run TestUnattended ./cmd/kraftd -unattended 20m
 	$(MAKE) chaos CHAOS=300
 	$(MAKE) upgrade
+	$(MAKE) upgrade RELEASED=521bfe27
 	$(MAKE) upgrade RELEASED=9e644c3d
 	$(MAKE) upgrade RELEASED=2bf5c36
 	cd bench/sqlite && go run . -for 10m
@@ -161,10 +169,13 @@ upgrade: build ## Switch three nodes under load between the release (RELEASED) a
 # make lint runs go vet. The packages are compiled first, or else the modules would compile the same ones at once.
 # On a busy machine, the slowest package needs more than the ten minutes that Go allows by default.
 TEST = go test -vet=off -timeout=20m -p=$(shell expr 2 \* $$(getconf _NPROCESSORS_ONLN))
-test: ## Run the tests of every module (for example, TESTFLAGS=-v)
+test: ## Run the tests, except those of make wrappers (for example, TESTFLAGS=-v)
 	@mkdir -p out; go list -e -export ./... github.com/stretchr/testify/require >/dev/null; \
-	(rc=0; for m in $(filter-out ./,$(TESTED)); do (cd $$m && $(TEST) $(TESTFLAGS) -tags with_tla ./...) || rc=1; done; exit $$rc) >out/test-others 2>&1 & \
+	(rc=0; for m in $(filter-out ./ $(WRAPPERS),$(TESTED)); do (cd $$m && $(TEST) $(TESTFLAGS) -tags with_tla ./...) || rc=1; done; exit $$rc) >out/test-others 2>&1 & \
 	rc=0; $(TEST) $(TESTFLAGS) ./... || rc=1; wait $$! || rc=1; cat out/test-others; exit $$rc
+
+wrappers: ## Test the modules that wrap cloud stores and the peers of benchmarks
+	@rc=0; for m in $(WRAPPERS); do (cd $$m && $(TEST) $(TESTFLAGS) ./...) || rc=1; done; exit $$rc
 
 # make race tests each package that starts goroutines, and those that the checker's workers and the node's loop call.
 # It selects from the packages of a module, so one that cannot be loaded fails the target. Slow tests honour -short;
