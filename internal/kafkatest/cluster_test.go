@@ -174,7 +174,12 @@ func TestSlowTransfer(t *testing.T) {
 }
 
 func TestCampaignOnOwnReplica(t *testing.T) {
-	one := runSeeds(t, Campaign{Environment: ownReplica(), Workers: 1}, 12)
+	var scripts string
+	keep := func(_ int, o *Outcome, _ *Summary) { scripts += o.Script.String() }
+	one := runSeeds(t, Campaign{Environment: ownReplica(), Workers: 1, Each: keep}, 12)
+	for _, episode := range []string{`\nthrottle `, `\nsettle.*\nheal\nisolate L\n`, `\nsettle.*\nhold `} {
+		assert.Regexp(t, episode, scripts)
+	}
 	assert.Empty(t, one.Findings)
 	assert.Equal(t, 12, one.Accepted)
 	assert.Greater(t, one.Progress, 6)

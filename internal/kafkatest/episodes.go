@@ -45,11 +45,13 @@ func (g *generator) slowTransfer(leader *node) {
 	}
 	receiver := pick(g, others...)
 	g.do("crash", receiver)
-	g.do("append", Leader, 3)
-	g.do("catchup")
-	for _, id := range append(others, int(leader.Node)) { // any of them may lead next
-		g.do("snapshot", id)
-		g.do("clean", id)
+	for range 2 { // Kafka cleans its log only if it has two snapshots
+		g.do("append", Leader, 3)
+		g.do("catchup")
+		for _, id := range append(others, int(leader.Node)) { // any of them may lead next
+			g.do("snapshot", id)
+			g.do("clean", id)
+		}
 	}
 	g.do("throttle", receiver, slowestChunk)
 	if voters := g.followers(leader); len(voters) > 0 && g.chance(60) {

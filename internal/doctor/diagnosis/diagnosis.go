@@ -148,7 +148,8 @@ var clusterCauses = []entry{
 		"Reattach the nodes' original disks. If a majority still has its disks, remove and re-add the other voters (docs/voters.md); if not, stop all controllers and run `kraftd recover`.",
 		compare, []string{": the disk was replaced", "INVALID_VOTER_KEY"}},
 	{VotersDiffer, "disagrees with other nodes about the voters",
-		"Use the same controller.quorum.voters, or the same initial controllers, on every node. If two groups have each had a leader, keep the one with your data (docs/doctor.md, \"More than one leader\").",
+		"Use the same controller.quorum.voters, or the same initial controllers, on every node. " +
+			"If two groups have each had a leader, keep the one with your data (docs/doctor.md, \"More than one leader\").",
 		"grep controller.quorum CONFIG", []string{"INCONSISTENT_VOTER_SET", "Configured voter set: "}},
 	{LostRecords, "has records that the other voters have lost", "Stop the controllers and keep every copy. `kraftd recover` prints a plan and the data that each choice loses.",
 		compare, []string{"most voters have lost their disks", "which is inconsistent with current leader", "below the current high watermark", "below the high watermark"}},
@@ -182,8 +183,9 @@ var clusterCauses = []entry{
 	{ElectionStorm, "sees elections time out although the voters are reachable",
 		"Look for slow disks, long garbage collections and CPU limits, or raise controller.quorum.fetch.timeout.ms and controller.quorum.election.timeout.ms on all nodes.",
 		"iostat -x 1 10", nil},
-	{BrokerStalled, "keeps its session, but does not keep up", "Check that broker's disks and the kernel's log, then its garbage collections and its connection to the leader. " +
-		"It stays the leader of its partitions until it is stopped.", "iostat -x 1 5", nil},
+	{BrokerStalled, "keeps its session, but does not keep up",
+		"Check that broker's disks and the kernel's log, then its garbage collections and its connection to the leader. " +
+			"It stays the leader of its partitions until it is stopped.", "iostat -x 1 5", nil},
 	{Unreachable, "cannot reach another node", "Start that node. If it is running, check its address and the firewall.", "nc -vz HOST PORT", nil},
 	{Migration, "waits in the migration from ZooKeeper", "Restart every broker with zookeeper.metadata.migration.enable=true, controller.quorum.voters and controller.listener.names, " +
 		"and enable the migration on every controller. Move partitions away from brokers that no longer exist.", "grep -E 'migration|controller.quorum|controller.listener' CONFIG", nil},
@@ -213,7 +215,8 @@ var lastCauses = []entry{
 		"kafka-topics.sh --bootstrap-server HOST:PORT --describe --unavailable-partitions", nil},
 	{MinISR, "refuses writes, because too few replicas are in sync", "Bring back the replicas that are out of sync. If the topic has fewer replicas than min.insync.replicas, add replicas or lower that setting.",
 		"kafka-topics.sh --bootstrap-server HOST:PORT --describe --under-min-isr-partitions", []string{"NotEnoughReplicas"}},
-	{Unexplained, "fails for no visible reason", "Run the doctor on the complete logs and configurations of all nodes. The findings below need not be the reason.", timeline, nil},
+	{Unexplained, "fails for no visible reason",
+		"Run the doctor on the complete logs and configurations of all nodes. The findings below need not be the reason.", timeline, nil},
 	{Transient, "", "", "", []string{"NotControllerException", "NOT_CONTROLLER", "channel manager timed out", "Graceful shutdown of RaftClient", "Graceful shutdown timed out",
 		"Client was shutdown before response was read"}},
 }
