@@ -109,7 +109,10 @@ func TestFiles(t *testing.T) {
 			all[6].(*records.PartitionRecord).Isr = []int32{5}
 			d.setLog(1000, all, 1, 2, 3, 4, 5)
 		}, "broken-rule []", "copies"},
-		"a departed broker":               {func(d disks) { d.setLog(1000, append(history(4), registration(9, 7, 20, 9)), 1, 2, 3, 4, 5) }, "departed-node [9]", "versions"},
+		"a departed broker": {func(d disks) { d.setLog(1000, append(history(4), registration(9, 7, 20, 9)), 1, 2, 3, 4, 5) }, "departed-node [9]", "versions"},
+		"a departed broker in a cluster without topics": {func(d disks) {
+			d.setLog(1000, append(history(4)[:5], registration(9, 5, 20, 9)), 1, 2, 3, 4, 5)
+		}, "departed-node [9]", "brokers-unfenced"},
 		"a stray partition":               {func(d disks) { d.addPartition(4, "t-0", records.UUID{0: 8}) }, "stray-partition [4]", "disks"},
 		"a partition that was set aside":  {func(d disks) { d.addPartition(4, "t-0.0f-stray", records.UUID{0: 8}) }, "stray-partition [4]", "disks"},
 		"a damaged leader":                {func(d disks) { d.flip("d4/" + offsetsTopic + "-0" + firstSegment) }, "lost-partition [4]", "disks"},

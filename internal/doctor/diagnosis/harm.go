@@ -15,11 +15,11 @@ const (
 // harm returns the worst harm of a cause. That of a fault in one node is less if the node is no voter.
 func (c Cause) harm() Harm {
 	switch c {
-	case Unreachable, BrokerFenced, BrokerStalled:
+	case Unreachable, BrokerFenced, BrokerStalled, DepartedNode:
 		return ToNodes
 	case StrayPartition, LostPartition, StaleELR, MovedBack, BrokenRule, Offline, MinISR:
 		return ToPartitions
-	case Placement, InternalTopic, DepartedNode, Migration:
+	case Placement, InternalTopic, Migration:
 		return BySetting
 	}
 	return ToQuorum
