@@ -184,6 +184,7 @@ func (s *Supervisor) attempt(ctx context.Context, previous *node.Node, repaired 
 	if cfg.Repair {
 		options.Trouble = func(text string) { s.impair(node.CauseDamage, text) }
 		options.Restored = func(string) { *repaired = true }
+		cfg.ShortageTimeout = 0 // the supervisor waits for every step of a start alike
 		healed, err := recovery.Heal(ctx, cfg, options)
 		if *repaired = *repaired || healed; err != nil {
 			return nil, err
