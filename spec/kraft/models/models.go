@@ -58,7 +58,7 @@ var fixedModels = []kraft.Model{
 	},
 	{
 		Name: "skip-epochs", Why: "a leader resigns into a later epoch",
-		Voters: 2, Epochs: 3, Records: 1, InFlight: 1, SkipsEpochs: true, MergeFlush: true,
+		Voters: 2, Epochs: 3, Resigns: 1, InFlight: 1, SkipsEpochs: true, MergeFlush: true,
 	},
 	{
 		Name: "vote-restart", Why: "KAFKA-10661 and votes over a restart",

@@ -177,5 +177,5 @@ var Pins = map[string]kraft.Pin{
 	"floor-shrink":                      {Distinct: 2793456, Projected: 2595780, Depth: 26},
 	"floor-five":                        {Distinct: 20867887, Projected: 20811169, Depth: 28},
 	"floor-messages":                    {Distinct: 26191551, Projected: 22100129, Depth: 42},
-	"skip-epochs":                       {Distinct: 9090, Projected: 9090, Depth: 51},
+	"skip-epochs":                       {Distinct: 16362, Projected: 14096, Depth: 49},
 }
