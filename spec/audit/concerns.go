@@ -25,7 +25,7 @@ var sizes = map[string]size{
 	"snapshot":   {models: 12, deep: 48, guarantees: 5, goals: 13, mutations: 12},
 	"cluster-id": {models: 25, deep: 3, guarantees: 25, goals: 27, mutations: 35},
 	"membership": {models: 38, deep: 115, guarantees: 3, goals: 9, mutations: 26},
-	"sessions":   {models: 3, guarantees: 4, goals: 3, mutations: 9},
+	"sessions":   {models: 4, guarantees: 5, goals: 3, mutations: 12},
 }
 
 // paired lists the concerns that have a composed model for each pair. Membership is not included, because its own
