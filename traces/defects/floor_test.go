@@ -93,7 +93,7 @@ func TestFloorMutations(t *testing.T) {
 			}
 			for seed := 1; seed <= seeds; seed++ {
 				failure, _ := tracegen.run(t, d.Name, true, seed)
-				if _, rejection, ok := strings.Cut(failure, "rejected: trace check of "); ok {
+				if _, rejection, ok := strings.Cut(failure, "rejected: trace check of "); ok && strings.Contains(rejection, "trace rejected by") {
 					t.Logf("seed %d is rejected: %.400s", seed, rejection)
 					return
 				}

@@ -21,6 +21,9 @@ func (v *validator) start(_ *node, s *state, e *event.Event) {
 	f := e.Found
 	need(f != nil, "the event lacks the files that were found")
 	v.find(s, f)
+	if mayBeUnread := e.Fatal != "" && f.Snapshot > 0 && f.SnapID == ""; !mayBeUnread { // a damaged node may exit before that
+		v.findSnapshot(s, f)
+	}
 	snapID, zeroID := v.cluster(f.SnapID), v.cluster(f.ZeroID)
 	s.n.Role = roles[f.Role]
 	s.n.Zero, s.n.ZeroID = 0, zeroID
@@ -103,7 +106,6 @@ func (v *validator) find(s *state, f *event.Found) {
 		r.why = "the files that were found cannot result from a crash"
 		panic(r)
 	}
-	v.findSnapshot(s, f)
 	if !f.Legacy {
 		s.c.Legacy, s.legacyKnown = bootstrap.NoContent, true
 	}
