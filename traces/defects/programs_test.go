@@ -29,7 +29,7 @@ var publishedFaults = []Defect{
 		in("commit.go", "\thw := majorityOffset(l.scratch)\n", "\tif r.self >= 0 {\n\t\tl.scratch[r.self] = r.log.end\n\t}\n\thw := majorityOffset(l.scratch)\n"),
 	}},
 	{Name: "query-before-apply", Wrong: "a query does not wait for the machine (etcd issue 741)", Edits: []Edit{
-		{"impl/replicated/queries.go", "n.node.WaitApplied(ctx, offset)", "n.node.WaitApplied(ctx, min(offset, 0))"},
+		{"impl/replicated/queries.go", "n.node.WaitApplied(ctx, offset))", "n.node.WaitApplied(ctx, min(offset, 0)))"},
 	}},
 	{Name: "corrupt-as-torn", Wrong: "a complete but corrupt last batch is cut like a torn write (Alagappan et al. 2018)", Edits: []Edit{
 		{"impl/internal/lastrun/lastrun.go", "case tail.Whole:", "case false:"},

@@ -24,8 +24,8 @@ func goalKey(name string) string { return "goal: " + name }
 
 // All goals of the specification are expected of any few runs, unless they are listed here.
 var (
-	// floorGoals need damage. The last one is rare.
-	floorGoals = []string{"FloorLowered", "FloorReached", "VotedWithFloor"}
+	// floorGoals need damage. All but the first are rare.
+	floorGoals = []string{"FloorReached", "FloorLowered", "VotedWithFloor"}
 	// rareGoals are those that only a campaign must reach.
 	rareGoals = []string{
 		"CandidateRestarted", "ChangeTakenBack", "DivergenceFound", "ElectedFromOutside", "EpochLearnedFromResignation",
@@ -41,7 +41,7 @@ var (
 func ExpectedOfDamage(campaign bool) []string {
 	keys := []string{simcluster.TrialHealed, linearizable}
 	for i, name := range floorGoals {
-		if campaign || i < len(floorGoals)-1 {
+		if campaign || i == 0 {
 			keys = append(keys, goalKey(name))
 		}
 	}

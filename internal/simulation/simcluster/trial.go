@@ -161,6 +161,11 @@ func (c *Cluster) disturbRepair(r Random, victim, lagging *Node) {
 	for c.Now() < limit && !hasFloor(victim) {
 		c.Sleep(c.Hardware.Latency + c.Hardware.Flush + r.UpTo(c.Unit/200))
 	}
+	further := Pick(r, "", "crash", "damage", "damage")
+	if further == "damage" && !r.OneIn(4) { // the floor then lasts until the damage
+		c.Partition([]*Node{victim}, 2*c.Unit)
+		c.Sleep(c.Unit / 4)
+	}
 	c.Sleep(r.UpTo(Pick(r, 4*c.Hardware.Latency, c.Unit/10)))
 	if leader := c.Node(c.program.Leader()); leader != nil && leader != victim && r.OneIn(2) {
 		c.Counts["action: lost leader during a repair"]++
@@ -170,7 +175,7 @@ func (c *Cluster) disturbRepair(r Random, victim, lagging *Node) {
 		}
 		c.Sleep(r.UpTo(c.Unit))
 	}
-	switch Pick(r, "", "crash", "damage") {
+	switch further {
 	case "crash":
 		c.Counts["action: crash during a repair"]++
 		c.hold(victim, Pick(r, killed, withoutPower))
