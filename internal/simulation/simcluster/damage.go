@@ -62,6 +62,9 @@ func (c *Cluster) damageDisk(r Random, n *Node, how stopping, onlyRecords bool) 
 		c.Must(fs.RemoveAll(disk, logDir))
 		c.Must(disk.SyncDir(DataDir))
 		n.damaged, n.everDamaged = true, true
+		if !slices.ContainsFunc(names, isSegment) { // an empty log loses only its zero checkpoint, which the node does not miss
+			c.DeletedSnapshot = true
+		}
 	default:
 		kinds := Pick(r, []string{zeroedFile}, []string{missingFile}, []string{emptiedFile}, wholeFileKinds)
 		for _, name := range names {
