@@ -1,8 +1,8 @@
 package linear_test
 
 import (
-	"html"
 	"fmt"
+	"html"
 	"math/rand/v2"
 	"os"
 	"path/filepath"

@@ -50,7 +50,8 @@ func (n *Node) doForResponse(ctx context.Context, q message) (message, error) {
 				last = r
 			}
 		default:
-			return fail(r.failure())
+			reason, cause := r.failure()
+			return fail(cause, reason)
 		}
 		select {
 		case <-time.After(wait):

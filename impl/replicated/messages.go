@@ -55,7 +55,7 @@ func (r message) mayHaveEffect() bool {
 }
 
 // failure returns the error of a final response other than kindOK.
-func (r message) failure() (cause error, reason string) {
+func (r message) failure() (reason string, cause error) {
 	switch r.kind {
 	case kindExpired, kindForgotten:
 		cause = ErrSession
@@ -64,9 +64,9 @@ func (r message) failure() (cause error, reason string) {
 	case kindOversized:
 		cause = ErrTooLarge
 	default:
-		return errors.New(string(r.body)), ""
+		return "", errors.New(string(r.body))
 	}
-	return cause, string(r.body)
+	return string(r.body), cause
 }
 
 func encode(messages []message) []byte {

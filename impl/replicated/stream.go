@@ -335,7 +335,7 @@ func (s *stream) settle(commands []*streamed, responses []message) {
 			s.reason = string(r.body)
 		case r.kind == kindExpired && !c.inDoubt: // it is sent again in a new session
 		default:
-			cause, reason := r.failure()
+			reason, cause := r.failure()
 			s.fail(c, cause, reason)
 		}
 	}

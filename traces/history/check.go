@@ -1,9 +1,9 @@
 package history
 
 import (
-	"slices"
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/checker/linear"
