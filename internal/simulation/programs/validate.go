@@ -33,7 +33,7 @@ func (job Job) validate(run *simcluster.Cluster, p program) error {
 	var dirs []string
 	for _, n := range run.Nodes {
 		dir := filepath.Join(job.Dir, fmt.Sprint("data-", n.ID))
-		needed := job.Program == "kraftd" || run.Failure != nil
+		needed := job.Program == "kraftd" && !run.KeepsDamage(n) || run.Failure != nil
 		if needed && fs.Exists(n.Computer.Disk(), simcluster.DataDir) {
 			err = errors.Join(err, n.DropUnreadSegments())
 			dirs, err = append(dirs, dir), errors.Join(err, export(dir, n.Computer.Disk(), simcluster.DataDir))
