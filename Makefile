@@ -84,6 +84,7 @@ deep-models: build
 	bin/quorate live -model live-kafkasql-a-lock -set unread=6
 	bin/quorate bugs
 	bin/quorate prove -deep
+	@if command -v cvc5 >/dev/null; then $(MAKE) prove SOLVERS=cvc5; else echo 'prove: SKIPPED: cvc5 is not installed'; fi
 	bin/quorate prove -refine -deep
 	go test -count=1 -v -run TestWalks ./spec/audit -walks
 
