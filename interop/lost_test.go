@@ -27,14 +27,15 @@ func TestKafkaCandidateThatLost(t *testing.T) {
 	for _, m := range members[1:] {
 		m.formatKraftd(t, "interop-lost-candidate")
 		require.NoError(t, os.MkdirAll(filepath.Join(m.dir, metadataLogDir), 0o755)) // format may already have created the directory
+		// Both have the record, since kraftd takes an epoch without any log for a loss of records.
+		dir := filepath.Join(m.dir, metadataLogDir)
+		l, _, err := log.Open(fs.OS{}, dir, log.Config{})
+		require.NoError(t, err)
+		_, err = l.AppendRaw(log.AppendLeaderChangeBatch(nil, 0, 1, log.LeaderChange{Leader: 1, Voters: []int32{1, 2, 3}, Granting: []int32{1, 2}}, 1))
+		require.NoError(t, err)
+		require.NoError(t, l.Close())
+		require.NoError(t, os.Remove(filepath.Join(dir, log.PointFile)), "as if Kafka had written it")
 	}
-	dir := filepath.Join(lost.dir, metadataLogDir)
-	l, _, err := log.Open(fs.OS{}, dir, log.Config{})
-	require.NoError(t, err)
-	_, err = l.AppendRaw(log.AppendLeaderChangeBatch(nil, 0, 1, log.LeaderChange{Leader: 1, Voters: []int32{1, 2, 3}, Granting: []int32{1, 2}}, 1))
-	require.NoError(t, err)
-	require.NoError(t, l.Close())
-	require.NoError(t, os.Remove(filepath.Join(dir, log.PointFile)), "as if Kafka had written it")
 	writeElection(t, answers, -1, 1)
 	writeElection(t, lost, 1, 3)
 	answers.startKraftd(t)

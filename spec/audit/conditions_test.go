@@ -29,8 +29,9 @@ var arrays = []*array{
 			"asks-others":    "has the effect of a fetch without a leader; the swarm combines it with the rest",
 			"omits-leader":   "the receiver only learns less; the swarm combines it with the rest",
 			"overlap-reads":  "each read is confirmed as if it were alone; the swarm combines it with the rest",
-			"lost-records":   "see the models floor and floor-*; the swarm and the long walks combine it with the rest", "damaged": "removes behaviours",
-			"skips-epochs": "has the effect of a vote request from a later epoch; the swarm combines it with the rest",
+			"lost-records":   "see the models floor and floor-*; the swarm and the long walks combine it with the rest",
+			"damaged":        "removes behaviours",
+			"skips-epochs":   "has the effect of a vote request from a later epoch; the swarm combines it with the rest",
 		},
 	},
 	{
@@ -320,7 +321,7 @@ var kraftEffects = []kraftEffect{
 		return s.action == kraft.ActionHandleFetchRequest && s.SendN > 0 && s.Sends[0].Offset > s.m.Offset
 	}},
 	{"fetch parked", func(s *kraftStep) bool { return s.Keep }},
-	{"queue drained", func(s *kraftStep) bool { return s.action == kraft.ActionAppend && s.m != nil }},
+	{"queue drained", func(s *kraftStep) bool { return s.action == kraft.ActionWriteQueued }},
 	{"flush misses a write", func(s *kraftStep) bool {
 		return s.action == kraft.ActionFlush && s.Next.Disk.End() > s.old.Disk.End() && !s.Next.Flushed()
 	}},

@@ -71,7 +71,14 @@ func TestEveryActionHasASentence(t *testing.T) {
 	for i := range models.Models {
 		m := &models.Models[i]
 		run := model(t, m.Name, kraft.Variant{})
-		for first := range uint64(4) {
+		// An action that only one model allows may need more than the usual behaviours.
+		const usual, most = 4, 200
+		isOnlyModel := m.CheckQuorum && !told["CheckQuorumResign"] || m.SkipsEpochs && !told["SkipEpochs"] || m.OldDisks && !told["RestoreOldDisk"]
+		behaviours := uint64(usual)
+		if isOnlyModel {
+			behaviours = most
+		}
+		for first := range behaviours {
 			r, err := run.Simulate(simulate.Options{Seed: 3, First: first, Behaviours: 1, Show: true, Workers: 1, SkipValidation: true})
 			require.NoError(t, err)
 			for _, s := range r.Behaviour[1:] {
