@@ -23,7 +23,9 @@ import (
 	"github.com/quorate/quorate/bench/internal/workload"
 )
 
-func init() { quorums = append(quorums, system{peer, startDragonboat, slowDisk | service}) }
+func init() {
+	quorums = append(quorums, system{peer, startDragonboat, slowDisk | stateMachine | service})
+}
 
 const shard = 1
 
@@ -61,7 +63,7 @@ func startDragonboat(c config) (node, error) {
 		cfg.CompactionOverhead = cfg.SnapshotEntries
 	}
 	err = host.StartConcurrentReplica(members, false, func(_, _ uint64) statemachine.IConcurrentStateMachine {
-		return &dragonboatMachine{counter: workload.Counter{Padding: c.State}}
+		return &dragonboatMachine{counter: c.NewCounter()}
 	}, cfg)
 	return dragonboatNode{host, cfg.ReplicaID, host.GetNoOPSession(shard)}, err
 }
@@ -86,17 +88,22 @@ func (n dragonboatNode) Write(ctx context.Context, value []byte) error {
 }
 
 func (n dragonboatNode) Read(ctx context.Context) (uint64, error) {
-	count, err := n.host.SyncRead(ctx, shard, nil)
+	count, err := n.host.SyncRead(ctx, shard, []byte(nil))
 	if err != nil {
 		return 0, err
 	}
 	return binary.BigEndian.Uint64(count.([]byte)), nil
 }
 
+func (n dragonboatNode) Scan() error {
+	_, err := n.host.StaleRead(shard, workload.ScanQuery)
+	return err
+}
+
 // dragonboatMachine is of the kind that applies commands while it writes a snapshot, as ours does.
 type dragonboatMachine struct {
-	mu      sync.Mutex // Lookup is concurrent with changes
-	counter workload.Counter
+	mu      sync.RWMutex // Lookup is concurrent with changes
+	counter *workload.Counter
 }
 
 func (m *dragonboatMachine) Update(entries []statemachine.Entry) ([]statemachine.Entry, error) {
@@ -108,10 +115,10 @@ func (m *dragonboatMachine) Update(entries []statemachine.Entry) ([]statemachine
 	return entries, nil
 }
 
-func (m *dragonboatMachine) Lookup(any) (any, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.counter.Query(nil), nil
+func (m *dragonboatMachine) Lookup(query any) (any, error) {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	return m.counter.Query(query.([]byte)), nil
 }
 
 func (m *dragonboatMachine) PrepareSnapshot() (any, error) { return m.counter.Snapshot() }

@@ -1,39 +1,52 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"encoding/binary"
 	"errors"
-	"io"
 	"log"
 	"net"
 	"os"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 	"go.etcd.io/raft/v3/tracker"
-	"google.golang.org/protobuf/proto"
+
+	"github.com/quorate/quorate/bench/internal/workload"
 )
 
-// raftNode drives etcd/raft, which has no storage or transport of its own, in the fastest way that we found: all
-// waiting writes form one proposal, the leader sends before it flushes, and the log file is preallocated. It uses
-// etcd's timeouts.
+// raftNode drives etcd/raft, which has no storage or transport of its own. All waiting writes form one proposal, the
+// leader sends before it flushes, and the log file is preallocated. A write is complete once the local machine has it, which
+// runs in a goroutine of its own. It uses etcd's timeouts.
 type raftNode struct {
 	id       uint64
 	raw      *raft.RawNode
 	memory   *raft.MemoryStorage
 	disk     *disk
-	buf      []byte
+	buf      []byte  // of the goroutine that writes to the disk
+	flushed  durable // of the append thread
 	leading  atomic.Bool
 	writes   chan raftWrite
 	received chan *pb.Message
 	peers    [maxVoters + 1]chan *pb.Message
-	waiting  map[uint64]chan error // keyed by the number at the start of the value
 	last     uint64
+
+	// The queues of the two storage threads. appends is nil without AsyncStorageWrites.
+	appends, applies chan *pb.Message
+	applied          atomic.Pointer[pb.Entry] // the last one
+
+	machineMu sync.RWMutex
+	machine   *workload.Counter
+
+	waitingMu sync.Mutex
+	waiting   map[uint64]chan error // keyed by the number at the start of the value
 }
+
+// storageQueue is so long that the event loop never blocks on a thread, which may itself be waiting for the loop.
+const storageQueue = 1 << 16
 
 type raftWrite struct {
 	value []byte
@@ -42,7 +55,10 @@ type raftWrite struct {
 
 var errNotLeader = errors.New("this node is not the leader")
 
-func startEtcd(c config) (node, error) {
+func startEtcdAsync(c config) (node, error) { return startEtcd(c, true) }
+func startEtcdSync(c config) (node, error)  { return startEtcd(c, false) }
+
+func startEtcd(c config, async bool) (node, error) {
 	d, err := newDisk(c)
 	if err != nil {
 		return nil, err
@@ -50,6 +66,12 @@ func startEtcd(c config) (node, error) {
 	n := &raftNode{
 		id: uint64(c.ID), memory: raft.NewMemoryStorage(), disk: d,
 		writes: make(chan raftWrite, 4096), received: make(chan *pb.Message, 4096), waiting: map[uint64]chan error{},
+		applies: make(chan *pb.Message, storageQueue), machine: c.NewCounter(),
+	}
+	go n.applyThread()
+	if async {
+		n.appends = make(chan *pb.Message, storageQueue)
+		go func() { exit(n.appendThread()) }()
 	}
 	begin, voters := uint64(1), &pb.ConfState{}
 	for i := range c.Addrs {
@@ -60,7 +82,7 @@ func startEtcd(c config) (node, error) {
 	}
 	n.raw, err = raft.NewRawNode(&raft.Config{
 		ID: n.id, ElectionTick: 10, HeartbeatTick: 1, Storage: n.memory, Applied: begin, MaxSizePerMsg: 1 << 20, MaxInflightMsgs: 512,
-		CheckQuorum: true, PreVote: true, Logger: &raft.DefaultLogger{Logger: log.New(os.Stderr, "", 0)},
+		AsyncStorageWrites: async, CheckQuorum: true, PreVote: true, Logger: &raft.DefaultLogger{Logger: log.New(os.Stderr, "", 0)},
 	})
 	if err != nil {
 		return nil, err
@@ -103,6 +125,13 @@ func (n *raftNode) Write(_ context.Context, value []byte) error {
 	return <-w.done
 }
 
+func (n *raftNode) Scan() error {
+	n.machineMu.RLock()
+	defer n.machineMu.RUnlock()
+	n.machine.Query(workload.ScanQuery)
+	return nil
+}
+
 // run is the event loop. No other goroutine uses the raft state.
 func (n *raftNode) run(every time.Duration) error {
 	tick := time.NewTicker(every)
@@ -139,12 +168,16 @@ func (n *raftNode) run(every time.Duration) error {
 func (n *raftNode) entry(w raftWrite) *pb.Entry {
 	n.last++
 	binary.BigEndian.PutUint64(w.value, n.last)
+	n.waitingMu.Lock()
+	defer n.waitingMu.Unlock()
 	n.waiting[n.last] = w.done
 	return &pb.Entry{Data: w.value}
 }
 
 // refuse fails all waiting writes.
 func (n *raftNode) refuse() {
+	n.waitingMu.Lock()
+	defer n.waitingMu.Unlock()
 	for _, done := range n.waiting {
 		done <- errNotLeader
 	}
@@ -158,6 +191,14 @@ func (n *raftNode) ready(r raft.Ready) error {
 			n.refuse()
 		}
 	}
+	if n.appends != nil {
+		n.send(r.Messages)
+		return n.compact()
+	}
+	// Committed entries are on a majority's disks already. Like etcd's server, apply them while the new ones are saved.
+	if len(r.CommittedEntries) > 0 {
+		n.applies <- &pb.Message{Entries: r.CommittedEntries}
+	}
 	if n.Leads() {
 		n.send(r.Messages)
 	}
@@ -167,26 +208,16 @@ func (n *raftNode) ready(r raft.Ready) error {
 	if !n.Leads() {
 		n.send(r.Messages)
 	}
-	for _, e := range r.CommittedEntries {
-		if data := e.GetData(); len(data) >= 8 && n.Leads() {
-			number := binary.BigEndian.Uint64(data)
-			if done := n.waiting[number]; done != nil {
-				done <- nil
-				delete(n.waiting, number)
-			}
-		}
-	}
-	if k := len(r.CommittedEntries); k > 0 {
-		if err := n.compact(r.CommittedEntries[k-1]); err != nil {
-			return err
-		}
-	}
 	n.raw.Advance(r)
-	return nil
+	return n.compact()
 }
 
 // compact drops old entries from memory. There are no snapshots, so a leader keeps those that a follower lacks.
-func (n *raftNode) compact(applied *pb.Entry) error {
+func (n *raftNode) compact() error {
+	applied := n.applied.Load()
+	if applied == nil {
+		return nil
+	}
 	kept := uint64(min(10_000, 1+diskBytes/(1+len(applied.GetData()))))
 	end, threshold := applied.GetIndex(), must(n.memory.FirstIndex())+2*kept
 	if end > threshold && n.Leads() {
@@ -203,84 +234,4 @@ func must(v uint64, err error) uint64 {
 		exit(err)
 	}
 	return v
-}
-
-// save writes the durable state with one flush.
-func (n *raftNode) save(r raft.Ready) error {
-	n.buf = n.buf[:0]
-	for _, e := range r.Entries {
-		n.buf = appendFrame(n.buf, e)
-	}
-	if !raft.IsEmptyHardState(r.HardState) {
-		n.buf = appendFrame(n.buf, r.HardState)
-		if err := n.memory.SetHardState(r.HardState); err != nil {
-			return err
-		}
-	}
-	if err := n.memory.Append(r.Entries); err != nil || !r.MustSync {
-		return err
-	}
-	return n.disk.append(n.buf)
-}
-
-func appendFrame(b []byte, m proto.Message) []byte {
-	at := len(b)
-	b, err := proto.MarshalOptions{}.MarshalAppend(append(b, 0, 0, 0, 0), m)
-	if err != nil {
-		exit(err)
-	}
-	binary.BigEndian.PutUint32(b[at:], uint32(len(b)-at-4))
-	return b
-}
-
-// send enqueues messages. If a queue is full, the message is dropped and the library resends it.
-func (n *raftNode) send(messages []*pb.Message) {
-	for _, m := range messages {
-		select {
-		case n.peers[m.GetTo()] <- m:
-		default:
-		}
-	}
-}
-
-func sendTo(addr string, messages <-chan *pb.Message) {
-	var conn net.Conn
-	var buf []byte
-	for m := range messages {
-		buf = appendFrame(buf[:0], m)
-		for len(messages) > 0 && len(buf) < 1<<20 {
-			buf = appendFrame(buf, <-messages)
-		}
-		var err error
-		if conn == nil {
-			if conn, err = net.DialTimeout("tcp", addr, 200*time.Millisecond); err != nil {
-				conn = nil
-				continue
-			}
-		}
-		if _, err = conn.Write(buf); err != nil {
-			conn.Close()
-			conn = nil
-		}
-	}
-}
-
-func (n *raftNode) receive(conn net.Conn) {
-	defer conn.Close()
-	r := bufio.NewReaderSize(conn, 256<<10)
-	for {
-		var length [4]byte
-		if _, err := io.ReadFull(r, length[:]); err != nil {
-			return
-		}
-		b := make([]byte, binary.BigEndian.Uint32(length[:]))
-		if _, err := io.ReadFull(r, b); err != nil {
-			return
-		}
-		m := new(pb.Message)
-		if err := proto.Unmarshal(b, m); err != nil {
-			exit(err)
-		}
-		n.received <- m
-	}
 }

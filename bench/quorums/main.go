@@ -56,7 +56,7 @@ func main() {
 	flag.StringVar(&o.pattern, "workloads", "", "run the standard workloads: all, table (those of the summary), or a regular expression for their names")
 	flag.StringVar(&o.profile, "profile", "", "`directory` for the CPU profiles of all nodes; default: no profiles")
 	clients := flag.String("clients", "1,16,256", "comma-separated numbers of concurrent writers")
-	only := flag.String("only", "", "comma-separated quorums to measure; default: replicated,dragonboat,etcd,quorate with -workloads, else quorate,etcd,hashicorp,floor")
+	only := flag.String("only", "", "comma-separated quorums to measure; default: replicated,dragonboat,etcd,etcd-sync with -workloads, else quorate,etcd,hashicorp,floor")
 	kill := flag.Bool("kill", false, "measure the time without a leader after kill -9")
 	stop := flag.Bool("stop", false, "measure the time without a leader after SIGSTOP")
 	flag.Parse()
@@ -116,7 +116,7 @@ func (o *options) choose(only, clients string) error {
 	case only != "":
 		o.names = strings.Split(only, ",")
 	case o.pattern != "":
-		o.names = slices.DeleteFunc([]string{embedded, peer, "etcd", logOnly}, func(name string) bool { return !slices.Contains(known, name) })
+		o.names = slices.DeleteFunc(append([]string{embedded}, peers...), func(name string) bool { return !slices.Contains(known, name) })
 	case o.delay > 0:
 		o.names = []string{logOnly, plain, "etcd", "hashicorp", "floor"}
 	default:

@@ -103,13 +103,22 @@ func TestFigures(t *testing.T) {
 	}
 }
 
+func TestBestPeer(t *testing.T) {
+	of := func(name string, rate, p99 float64) series {
+		return series{name: name, turns: []result{{Result: workload.Result{Rate: rate, P99: p99}}}}
+	}
+	all := []series{of(embedded, 9, 1), of(peer, 2, 3), of(etcd, 5, 4), of(etcdSync, 4, 5)}
+	require.Equal(t, all[2].turns, bestPeer(workload.Workload{Figure: workload.RateToPeer}, all))
+	require.Equal(t, all[1].turns, bestPeer(workload.Workload{Figure: workload.P99ToPeer}, all))
+}
+
 func TestChoose(t *testing.T) {
 	var o options
 	require.NoError(t, o.choose("", "1,16"))
 	require.Len(t, o.workloads, 2)
 	require.Equal(t, 16, o.workloads[1].Clients)
 	require.Equal(t, []string{"quorate", "etcd", "hashicorp", "floor"}, o.names)
-	require.ErrorContains(t, o.choose("zookeeper", "1"), `unknown quorum "zookeeper"; known: quorate, quorate-plain, etcd, hashicorp, floor`)
+	require.ErrorContains(t, o.choose("zookeeper", "1"), `unknown quorum "zookeeper"; known: quorate, quorate-plain, etcd, etcd-sync, hashicorp, floor`)
 	require.ErrorContains(t, (&options{pattern: "writer=1"}).choose("", ""), `no workload matches "writer=1"`)
 	require.ErrorContains(t, o.choose("", "0"), `number of writers "0"`)
 	require.Equal(t, 2.5, median([]float64{4, 1, 3, 2}, func(v float64) float64 { return v }))

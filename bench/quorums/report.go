@@ -68,9 +68,23 @@ func printFigures(out io.Writer, w workload.Workload, names []string, all []seri
 	}
 	fmt.Fprintf(out, "| %s | %s |", w.Name, w.Figure)
 	for _, name := range names {
-		fmt.Fprintf(out, " %s |", figure(w, seriesOf(all, name), seriesOf(all, peer).turns))
+		fmt.Fprintf(out, " %s |", figure(w, seriesOf(all, name), bestPeer(w, all)))
 	}
 	fmt.Fprintln(out)
+}
+
+// bestPeer returns the turns of the peer with the best median under a workload. Choosing one in each round would add up their luck.
+func bestPeer(w workload.Workload, all []series) (best []result) {
+	merit := rate
+	if w.Figure == workload.P99ToPeer {
+		merit = func(r result) float64 { return -r.P99 }
+	}
+	for _, name := range peers {
+		if turns := seriesOf(all, name).turns; len(turns) > 0 && (best == nil || median(turns, merit) > median(best, merit)) {
+			best = turns
+		}
+	}
+	return best
 }
 
 func figure(w workload.Workload, s series, peers []result) string {
@@ -79,6 +93,10 @@ func figure(w workload.Workload, s series, peers []result) string {
 		return interval(len(s.turns), func(i int) float64 { return s.turns[i].P50 / s.turns[i].FlushTime })
 	case workload.InRoundTrips:
 		return interval(len(s.turns), func(i int) float64 { return s.turns[i].P50 / float64(2*w.Delay.Microseconds()) })
+	case workload.LatePercent:
+		return interval(len(s.turns), func(i int) float64 { return 100 * s.turns[i].Late })
+	case workload.CPUPerCall:
+		return interval(len(s.turns), func(i int) float64 { return s.turns[i].CPU })
 	case workload.RateToAlone:
 		return ratio(s.turns, s.alone, rate)
 	case workload.P99ToPeer:

@@ -25,7 +25,9 @@ type features int
 const (
 	slowDisk features = 1 << iota
 	observers
-	service // reads, calls at a follower, snapshots and TLS
+	stateMachine // a state machine, with local reads
+	service      // linearizable reads, calls at a follower, snapshots and TLS
+	futures
 )
 
 const (
@@ -33,6 +35,8 @@ const (
 	logOnly  = "quorate"       // impl/node
 	plain    = "quorate-plain" // impl/node with one fetch in flight, as in Kafka
 	peer     = "dragonboat"    // present only with the build tag of that name
+	etcd     = "etcd"          // with AsyncStorageWrites
+	etcdSync = "etcd-sync"     // without
 
 	// other ends the names of the quorums that the program in -against runs.
 	other = "-other"
@@ -41,11 +45,15 @@ const (
 var quorums = []system{
 	{logOnly, startQuorate, slowDisk | observers},
 	{plain, startPlain, slowDisk | observers},
-	{"etcd", startEtcd, slowDisk},
+	{etcd, startEtcdAsync, slowDisk | stateMachine},
+	{etcdSync, startEtcdSync, slowDisk | stateMachine},
 	{"hashicorp", startHashicorp, 0},
 	{"floor", startFloor, slowDisk},
-	{embedded, startReplicated, slowDisk | observers | service},
+	{embedded, startReplicated, slowDisk | observers | stateMachine | service | futures},
 }
+
+// peers are the libraries with which the summary compares.
+var peers = []string{peer, etcd, etcdSync}
 
 // systemOf returns the system of a quorum with a known name.
 func systemOf(name string) system {
@@ -61,7 +69,14 @@ func (s system) supports(w workload.Workload) bool {
 	if w.Observers > 0 {
 		needs |= observers
 	}
-	if w.Read || w.Follower || w.State > 0 || w.TLS {
+	if w.Apply > 0 || w.Beside != nil {
+		needs |= stateMachine
+	}
+	if w.Pending > 0 {
+		needs |= futures
+	}
+	reads := w.Read || w.Beside != nil && w.Beside.Read
+	if reads || w.Follower || w.State > 0 || w.TLS {
 		needs |= service
 	}
 	return s.has&needs == needs

@@ -20,9 +20,11 @@ type Config struct {
 	Disk   Disk
 	// Keystore and Truststore are PEM files for mutual TLS, or empty.
 	Keystore, Truststore string
-	State, Value         int    // the sizes of a snapshot and of a value, in bytes
-	Quick                bool   // use 100 ms timeouts instead of the defaults
-	Trace                string // the trace directory, or empty for no trace
+	State, Value         int           // the sizes of a snapshot and of a value, in bytes
+	Apply                time.Duration // the machine's time for a command
+	Observer             bool          // the node is not among Addrs, and does not vote
+	Quick                bool          // use 100 ms timeouts instead of the defaults
+	Trace                string        // the trace directory, or empty for no trace
 	// CheckEvery, if not nil, replaces the default pause between two background checks of a Quorate node.
 	CheckEvery *time.Duration
 }
@@ -35,7 +37,7 @@ func (w Workload) Prepare(dir string, voters int) (nodes []Config, release func(
 			f()
 		}
 	}
-	c := Config{Addrs: make([]string, voters), Disk: Disk{w.Flush}, State: w.State, Value: w.Size}
+	c := Config{Addrs: make([]string, voters), Disk: Disk{w.Flush}, State: w.State, Value: w.Size, Apply: w.Apply}
 	if w.TLS {
 		if err := c.writeCertificates(dir); err != nil {
 			return nil, release, err

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
-	"io"
 	"log/slog"
 	"path/filepath"
 	"time"
@@ -35,9 +34,13 @@ type Replicated struct {
 
 // OpenReplicated starts a node. It returns only after the quorum's other nodes have started.
 func OpenReplicated(c Config, logger *slog.Logger) (r Replicated, err error) {
+	addr := c.Listen
+	if !c.Observer {
+		addr = c.Addrs[c.ID-1]
+	}
 	cfg := replicated.Config{
-		ID: c.ID, Dir: c.Dir, Addr: c.Addrs[c.ID-1], Listen: c.Listen, Bootstrap: true, Join: c.Addrs,
-		Machine: &Counter{Padding: c.State}, Logger: logger, Tune: c.Tune,
+		ID: c.ID, Dir: c.Dir, Addr: addr, Listen: c.Listen, Bootstrap: !c.Observer, Join: c.Addrs,
+		Observer: c.Observer, Machine: c.NewCounter(), Logger: logger, Tune: c.Tune,
 	}
 	if c.Keystore != "" {
 		cfg.TLS, err = node.NewTLS(node.TLSConfig{Keystore: c.Keystore, Truststore: c.Truststore, ClientAuth: node.ClientAuthRequired})
@@ -72,39 +75,17 @@ func (r Replicated) Read(ctx context.Context) (uint64, error) {
 	return binary.BigEndian.Uint64(count), nil
 }
 
-// Counter is a [replicated.StateMachine] that counts its commands.
-type Counter struct {
-	Padding int // the bytes that follow the count in a snapshot
-	count   uint64
+// Scan implements [Scanner].
+func (r Replicated) Scan() error {
+	_, err := r.QueryStale(ScanQuery)
+	return err
 }
 
-// Apply counts a command.
-func (c *Counter) Apply([]byte) []byte {
-	c.count++
-	return nil
-}
-
-// Query returns the count in big-endian order.
-func (c *Counter) Query([]byte) []byte { return binary.BigEndian.AppendUint64(nil, c.count) }
-
-// Snapshot captures the count.
-func (c *Counter) Snapshot() (func(io.Writer) error, error) {
-	count := c.Query(nil)
-	return func(w io.Writer) error {
-		_, err := w.Write(count)
-		zeros := make([]byte, min(c.Padding, 64<<10))
-		for left := c.Padding; left > 0 && err == nil; left -= len(zeros) {
-			_, err = w.Write(zeros[:min(left, len(zeros))])
-		}
-		return err
-	}, nil
-}
-
-// Restore reads a snapshot.
-func (c *Counter) Restore(r io.Reader) error {
-	if err := binary.Read(r, binary.BigEndian, &c.count); err != nil {
+// Submit implements [Submitter].
+func (r Replicated) Submit(ctx context.Context, value []byte) (wait func() error) {
+	future := r.Node.Submit(ctx, value)
+	return func() error {
+		_, err := future.Result()
 		return err
 	}
-	_, err := io.Copy(io.Discard, r)
-	return err
 }

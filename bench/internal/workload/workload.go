@@ -9,6 +9,7 @@ type Workload struct {
 	Load
 	Flush     time.Duration // added to each flush
 	Delay     time.Duration // one way, between the nodes
+	Apply     time.Duration // the CPU time that each machine takes for a command
 	Follower  bool          // the callers are at a follower instead of the leader
 	TLS       bool
 	Observers int
@@ -27,8 +28,10 @@ type Figure string
 const (
 	InFlushes    Figure = "median, in flushes"
 	InRoundTrips Figure = "median, in round trips"
-	RateToPeer   Figure = "throughput, to dragonboat's"
-	P99ToPeer    Figure = "p99, to dragonboat's"
+	RateToPeer   Figure = "throughput, to the best peer's"
+	P99ToPeer    Figure = "p99, to the best peer's"
+	LatePercent  Figure = "writes that take over a second, in %"
+	CPUPerCall   Figure = "CPU µs for each write"
 	RateToAlone  Figure = "throughput, to that without observers"
 )
 
@@ -41,6 +44,7 @@ const (
 var All = []Workload{
 	{Name: "flush=3ms/rate=2000", Load: writesAt(2000, small), Flush: 3 * ms, Figure: InFlushes},
 	{Name: "flush=3ms/writers=64", Load: writers(64, small), Flush: 3 * ms, Figure: RateToPeer},
+	{Name: "flush=3ms/writers=64/pause=2ms", Load: Load{Clients: 64, Size: small, Think: 2 * ms}, Flush: 3 * ms, Figure: RateToPeer},
 	{Name: "flush=30ms/rate=2000", Load: writesAt(2000, small), Flush: 30 * ms, Figure: InFlushes},
 	{Name: "flush=30ms/writers=64", Load: writers(64, small), Flush: 30 * ms, Figure: RateToPeer},
 	{Name: "writers=1", Load: writers(1, small)},
@@ -48,6 +52,10 @@ var All = []Workload{
 	{Name: "at=follower/writers=256", Load: writers(256, small), Follower: true, Figure: RateToPeer},
 	{Name: "value=1MiB/writers=8", Load: writers(8, 1<<20), Figure: RateToPeer},
 	{Name: "writers=4096", Load: writers(4096, small), Figure: RateToPeer},
+	{Name: "submitted=4096", Load: Load{Clients: 1, Size: small, Pending: 4096}, Figure: CPUPerCall},
+	{Name: "apply=10us/writers=256", Load: writers(256, small), Apply: 10 * time.Microsecond, Figure: RateToPeer},
+	{Name: "readers=64/writers=64", Load: writers(64, small).beside(Load{Clients: 64, Read: true}), Figure: RateToPeer},
+	{Name: "scans=2000/rate=1000", Load: writesAt(1000, small).beside(scansAt(2000)), Stretch: 3, Figure: LatePercent},
 	{Name: "tls=mutual/writers=256", Load: writers(256, small), TLS: true},
 	{Name: "snapshot=30MB/value=10kB/rate=2000", Load: writesAt(2000, 10_000), State: 30e6, Stretch: 4, Figure: P99ToPeer},
 	{Name: "observers=500/writers=1", Load: writers(1, small), Observers: 500, Figure: RateToAlone},
@@ -64,6 +72,13 @@ func writesAt(rate, size int) Load {
 }
 
 func readsAt(rate int) Load { return Load{Clients: rate, Pause: time.Second, Read: true} }
+
+func scansAt(rate int) Load { return Load{Clients: rate, Pause: time.Second, Scan: true} }
+
+func (l Load) beside(other Load) Load {
+	l.Beside = &other
+	return l
+}
 
 // Caller returns the index of the node at which the callers are.
 func (w Workload) Caller(leader, voters int) int {
