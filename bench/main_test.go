@@ -1,10 +1,12 @@
 package bench
 
 import (
+	"context"
 	"flag"
 	"fmt"
 	"maps"
 	"os"
+	"runtime/pprof"
 	"slices"
 	"strings"
 	"testing"
@@ -35,6 +37,11 @@ func TestMain(m *testing.M) {
 	code := m.Run()
 	p.Stop()
 	os.Exit(code)
+}
+
+// label names the benchmark and the node in CPU profiles, for this goroutine and those that it starts.
+func label(b *testing.B, node string) {
+	pprof.SetGoroutineLabels(pprof.WithLabels(context.Background(), pprof.Labels("benchmark", b.Name(), "node", node)))
 }
 
 // rate reports n per second of measured time. Call it right after the benchmark loop.

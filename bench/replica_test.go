@@ -37,6 +37,7 @@ func BenchmarkCommit(b *testing.B) {
 	for _, store := range stores {
 		for _, window := range []int{1, 64} {
 			b.Run(fmt.Sprintf("%s/appends=%d", store.name, window), func(b *testing.B) {
+				label(b, "all")
 				disk, dir := store.open(b)
 				c := newCluster(b, disk, dir)
 				leader, records := c.leader(), values(1)
@@ -82,13 +83,16 @@ func (c *cluster) sameLogs(b *testing.B) {
 	}
 }
 
-// BenchmarkFetch measures an observer that catches up with a leader, one batch of 100 records per fetch. Each fetch
-// includes the request, the read of the leader's log, the response, record validation, the append and the flush.
+// BenchmarkFetch measures an observer that catches up with a leader, first on real nodes. It then measures the core and the
+// log alone, with one batch of 100 records per fetch. Each fetch includes the request, the read of the leader's log, the
+// response, record validation, the append and the flush.
 // Once it has caught up, the observer restarts with an empty disk; the restart is not measured.
 func BenchmarkFetch(b *testing.B) {
+	b.Run("replicated", benchmarkCatchUp)
 	const batches, records = 500, 100
 	for _, store := range stores {
 		b.Run(store.name, func(b *testing.B) {
+			label(b, "all")
 			disk, dir := store.open(b)
 			c := newCluster(b, disk, dir)
 			leader := c.leader()

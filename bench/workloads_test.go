@@ -3,7 +3,10 @@ package bench
 import (
 	"errors"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"slices"
+	"strconv"
 	"sync"
 	"testing"
 	"time"
@@ -11,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/bench/internal/workload"
+	"github.com/quorate/quorate/impl/node/loopback"
 )
 
 // benchmarkWorkload runs a workload on three nodes of impl/replicated. They are in this process, so that a profile covers all.
@@ -20,6 +24,7 @@ func benchmarkWorkload(b *testing.B, w workload.Workload) {
 	require.NoError(b, err)
 	nodes, leader := openReplicated(b, configs)
 	caller := nodes[w.Caller(leader, voters)]
+	label(b, "callers")
 	warmUp, err := w.For(caller, 75*time.Millisecond)
 	require.NoError(b, err)
 
@@ -51,13 +56,50 @@ func benchmarkWorkload(b *testing.B, w workload.Workload) {
 	}
 }
 
+// benchmarkCatchUp measures how fast a new observer of impl/replicated fetches, flushes and applies the log of three nodes.
+func benchmarkCatchUp(b *testing.B) {
+	const records = 50_000 // too few for a snapshot
+	dir := b.TempDir()
+	configs, release, err := workload.Workload{}.Prepare(dir, voters)
+	b.Cleanup(release)
+	require.NoError(b, err)
+	nodes, leader := openReplicated(b, configs)
+	written := 0
+	_, err = workload.Load{Clients: 1, Size: valueBytes, Pending: 1000}.While(nodes[leader], func() bool {
+		written++
+		return written <= records
+	})
+	require.NoError(b, err)
+
+	addr, free, err := loopback.Hold()
+	require.NoError(b, err)
+	b.Cleanup(free)
+	c := configs[0]
+	c.Observer, c.Listen, c.Dir = true, addr, filepath.Join(dir, "observer")
+	label(b, "observer")
+	b.SetBytes(records * valueBytes)
+	for c.ID = voters + 1; b.Loop(); c.ID++ {
+		observer, err := workload.OpenReplicated(c, slog.New(slog.DiscardHandler))
+		require.NoError(b, err)
+		b.StopTimer()
+		applied, err := observer.Read(b.Context())
+		require.NoError(b, errors.Join(err, observer.Close(), os.RemoveAll(c.Dir)))
+		require.EqualValues(b, records, applied)
+		b.StartTimer()
+	}
+	rate(b, int64(b.N)*records, "records")
+}
+
 // openReplicated starts a quorum, and returns its nodes and the index of the leader.
 func openReplicated(b *testing.B, configs []workload.Config) (nodes []workload.Replicated, leader int) {
 	nodes = make([]workload.Replicated, len(configs))
 	errs := make([]error, len(configs))
 	var opening sync.WaitGroup
 	for i, c := range configs {
-		opening.Go(func() { nodes[i], errs[i] = workload.OpenReplicated(c, slog.New(slog.DiscardHandler)) })
+		opening.Go(func() {
+			label(b, strconv.Itoa(c.ID))
+			nodes[i], errs[i] = workload.OpenReplicated(c, slog.New(slog.DiscardHandler))
+		})
 	}
 	opening.Wait()
 	b.Cleanup(func() {

@@ -46,7 +46,7 @@ func main() {
 	flag.StringVar(&o.trace, "trace", "", "directory for Quorate's traces, for quorate trace check; default: no traces")
 	flag.IntVar(&o.times, "n", 5, "number of runs of each quorum, in alternation; the median is reported")
 	flag.IntVar(&o.voters, "voters", 3, "number of nodes in each quorum")
-	flag.StringVar(&o.against, "against", "", "another build of this `program`, which also runs each quorum")
+	flag.StringVar(&o.against, "against", "", "another build of this `program`, which also runs each quorum except the peers")
 	flag.IntVar(&o.size, "bytes", 100, "size of each value in bytes")
 	flag.DurationVar(&o.lasts, "for", 700*time.Millisecond, "duration of each run")
 	flag.DurationVar(&o.delay, "delay", 0, "one-way network delay between the nodes")
@@ -132,7 +132,9 @@ func (o *options) choose(only, clients string) error {
 	}
 	if o.against != "" {
 		for _, name := range o.names {
-			o.names = append(o.names, name+other)
+			if !slices.Contains(peers, name) {
+				o.names = append(o.names, name+other)
+			}
 		}
 	}
 	if o.pattern != "" {

@@ -39,6 +39,14 @@ func (m *minLatency) get() Ticks { return min(m.current, m.previous) }
 // the network. It then overlaps batches, and pipelines fetches if [Config].FetchWindow allows.
 func (r *Replica) Distant() bool { return r.role == Leader && r.lead.distant }
 
+// CommitLatency returns the least time that a leader's recent commits have taken, or 0.
+func (r *Replica) CommitLatency() Ticks {
+	if r.role != Leader {
+		return 0
+	}
+	return r.lead.latency.get()
+}
+
 // noteLatency records how long a commit took, and measures the round trips again if that is due.
 func (r *Replica) noteLatency(took Ticks) {
 	l := &r.lead

@@ -5,7 +5,6 @@ import (
 	"math"
 	"path"
 
-	"github.com/quorate/quorate/internal/shared/observe"
 	"github.com/quorate/quorate/traces/event"
 )
 
@@ -53,7 +52,7 @@ func (l *Log) AppendData(epoch int32, values [][]byte, timestamp int64) (Appende
 
 // appendOwn appends the batch in buf.
 func (l *Log) appendOwn(epoch int32) (Appended, error) {
-	b, reason, _ := parse(l.buf)
+	b, reason, _ := parseAs(l.buf, true)
 	if reason == "" && epoch < l.lastEpoch() {
 		reason = fmt.Sprintf("epoch %d after epoch %d", epoch, l.lastEpoch())
 	}
@@ -61,7 +60,7 @@ func (l *Log) appendOwn(epoch int32) (Appended, error) {
 		return Appended{}, fmt.Errorf("%w: %s", ErrRecords, reason)
 	}
 	l.batches = append(l.batches[:0], b)
-	return l.append(l.buf)
+	return l.append(l.buf, true)
 }
 
 // AppendRaw appends batches as a leader sent them. It appends all valid batches before the first invalid one, and
@@ -74,15 +73,15 @@ func (l *Log) AppendRaw(raw []byte) (Appended, error) {
 	for it.Next() {
 		l.batches = append(l.batches, it.Batch())
 	}
-	done, err := l.append(raw[:it.Pos()])
+	done, err := l.append(raw[:it.Pos()], false)
 	if err != nil {
 		return done, err
 	}
 	return done, it.Err()
 }
 
-// append writes l.batches, whose bytes are b.
-func (l *Log) append(b []byte) (Appended, error) {
+// append writes l.batches, whose bytes are b. isOwn is set if b is l.buf.
+func (l *Log) append(b []byte, isOwn bool) (Appended, error) {
 	if err := l.roll(int64(len(b))); err != nil {
 		return Appended{}, err
 	}
@@ -114,27 +113,14 @@ func (l *Log) append(b []byte) (Appended, error) {
 	}
 	l.written += int64(len(b))
 	done.End, done.Digest = l.end, l.digest
-	l.tail.keep(b, done)
-	return done, nil
-}
-
-// tail caches the last append, unless it is large, because followers and the state machine read it next.
-type tail struct {
-	base, end int64
-	bytes     []byte
-	runs      []event.Run
-}
-
-const maxTail = 256 << 10
-
-func (t *tail) keep(b []byte, done Appended) {
-	observe.If(len(b) > maxTail, observe.LargeAppend)
-	if len(b) > maxTail {
-		t.end = t.base // nothing
-		return
+	switch spare := l.tail.makeRoom(len(b), done.Base); {
+	case isOwn:
+		l.buf = spare
+		l.tail.add(b, done)
+	case len(b) <= largeAppend: // a copy would delay the follower's flush, and cost as much as its one read
+		l.tail.add(append(spare, b...), done)
 	}
-	t.base, t.end = done.Base, done.End
-	t.bytes, t.runs = append(t.bytes[:0], b...), append(t.runs[:0], done.Runs...)
+	return done, nil
 }
 
 // add records a batch that is in the file.

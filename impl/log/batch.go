@@ -100,7 +100,10 @@ func (e *BatchError) Error() string {
 
 // parse reads the batch at the start of b. The reason is empty if the batch is valid on its own: complete, in
 // format 2, with a correct checksum and a plausible header.
-func parse(b []byte) (batch Batch, reason string, incomplete bool) {
+func parse(b []byte) (batch Batch, reason string, incomplete bool) { return parseAs(b, false) }
+
+// parseAs is parse. With checked, the checksum is known to be correct.
+func parseAs(b []byte, checked bool) (batch Batch, reason string, incomplete bool) {
 	if len(b) < lengthOverhead {
 		return batch, fmt.Sprintf("%d bytes are too few for a header", len(b)), true
 	}
@@ -116,8 +119,10 @@ func parse(b []byte) (batch Batch, reason string, incomplete bool) {
 		return batch, fmt.Sprintf("%d of %d bytes", len(b), size), true
 	}
 	b = b[:size:size]
-	if want, have := binary.BigEndian.Uint32(b[posCRC:]), crc32.Checksum(b[posAttributes:], castagnoli); want != have {
-		return batch, fmt.Sprintf("stored checksum %08x does not match computed checksum %08x", want, have), false
+	if !checked {
+		if want, have := binary.BigEndian.Uint32(b[posCRC:]), crc32.Checksum(b[posAttributes:], castagnoli); want != have {
+			return batch, fmt.Sprintf("stored checksum %08x does not match computed checksum %08x", want, have), false
+		}
 	}
 	attributes := binary.BigEndian.Uint16(b[posAttributes:])
 	if attributes&^attributeControl != 0 {
@@ -152,12 +157,13 @@ func parse(b []byte) (batch Batch, reason string, incomplete bool) {
 //	}
 //	if it.Err() != nil { … }
 type Batches struct {
-	rest  []byte
-	pos   int
-	next  int64 // the required offset of the next batch, or -1 for any
-	epoch int32 // the minimum epoch of the next batch
-	batch Batch
-	err   *BatchError
+	rest    []byte
+	pos     int
+	next    int64 // the required offset of the next batch, or -1 for any
+	epoch   int32 // the minimum epoch of the next batch
+	batch   Batch
+	err     *BatchError
+	checked bool // the checksums are known to be correct
 }
 
 // NewBatches iterates over the batches in b, which may start at any offset.
@@ -177,7 +183,7 @@ func (it *Batches) Next() bool {
 	if len(it.rest) == 0 || it.err != nil {
 		return false
 	}
-	b, reason, incomplete := parse(it.rest)
+	b, reason, incomplete := parseAs(it.rest, it.checked)
 	if reason == "" {
 		reason = it.chained(b)
 	}

@@ -23,6 +23,9 @@ type Span struct {
 	Runs []event.Run
 }
 
+// Batches iterates over the span's batches. [Log.Read] has validated them, so it does not compute their checksums again.
+func (s *Span) Batches() Batches { return Batches{rest: s.Bytes, next: s.Base, checked: true} }
+
 // Read reads whole batches into span, overwriting its content. It starts with the batch that holds offset from, and
 // reads up to maxBytes bytes, but at least one batch. It excludes any batch with records at or above upTo. It stops
 // at the end of a segment, so it may return less than is available. It returns nothing if from is upTo or the end
@@ -79,8 +82,7 @@ func (l *Log) locate(span *Span, from int64, maxBytes int, upTo int64, useTail b
 	size := seg.endPos(last) - pos
 	observe.If(size > int64(maxBytes), observe.OversizedRead)
 	observe.If(last+1 < len(seg.index) && l.batchEnd(s, last+1) <= upTo, observe.PartialRead)
-	if useTail && span.Base == l.tail.base && span.End == l.tail.end {
-		span.Bytes, span.Runs = append(span.Bytes, l.tail.bytes...), append(span.Runs, l.tail.runs...)
+	if useTail && l.tail.fill(span, int(size)) {
 		return extent{}, nil
 	}
 	// Appends only add epochs after those that have records, so the list need not be copied.

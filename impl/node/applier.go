@@ -196,7 +196,7 @@ func (a *applier) apply() error {
 	if err != nil {
 		return err
 	}
-	it := log.NewBatches(a.span.Bytes)
+	it := a.span.Batches()
 	for it.Next() {
 		b := it.Batch()
 		applied := Batch{Base: b.Base, End: b.End, Epoch: b.Epoch, Timestamp: b.Timestamp}

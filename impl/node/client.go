@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"iter"
 	"slices"
+	"time"
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/node/internal/loop"
@@ -82,6 +83,13 @@ func (n *Node) Read(ctx context.Context) (offset int64, err error) {
 func (n *Node) ReadIndex(ctx context.Context) (offset int64, err error) {
 	r := n.loop.Do(ctx, loop.NewReadIndex())
 	return r.Offset, opError(r.Err)
+}
+
+// CommitLatency returns the least time that this leader's recent appends have taken to commit, without any wait for the
+// machine. It returns 0 at other nodes.
+func (n *Node) CommitLatency() time.Duration {
+	latency, _ := askUnlessStuck(n, (*core.Replica).CommitLatency)
+	return time.Duration(latency) * time.Millisecond
 }
 
 // WaitApplied waits until this node's machine has applied all records below an offset. With an offset

@@ -1,10 +1,6 @@
 package node
 
-import (
-	"fmt"
-
-	"github.com/quorate/quorate/impl/log"
-)
+import "fmt"
 
 // GroupApplier is a [Machine] that applies several batches at once, for example in one transaction.
 type GroupApplier interface {
@@ -20,7 +16,7 @@ func (a *applier) applyGroup() (done bool, err error) {
 		return false, nil
 	}
 	var group []Batch
-	it := log.NewBatches(a.span.Bytes)
+	it := a.span.Batches()
 	for it.Next() {
 		b := it.Batch()
 		if b.Control {

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/internal/copies"
-	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/traces/event/calls"
 )
 
@@ -46,7 +45,7 @@ func (a *applier) endGroupAtDigest() {
 	if _, groups := a.machine.(GroupApplier); !groups || a.digestedBytes < 0 {
 		return
 	}
-	for it := log.NewBatches(a.span.Bytes); it.Next(); {
+	for it := a.span.Batches(); it.Next(); {
 		if b := it.Batch(); a.digestDue(b.Timestamp) {
 			a.span.Bytes, a.span.End = a.span.Bytes[:it.Pos()], b.End
 			return

@@ -33,8 +33,10 @@ func (n *Node) doForResponse(ctx context.Context, q message) (message, error) {
 	for wait := minBackoff; ctx.Err() == nil; wait = min(2*wait, maxBackoff) {
 		leadership := n.currentLeadership()
 		var r message
-		switch {
-		case n.node.State().Role == core.Leader:
+		switch s := n.node.State(); {
+		case s.Role == core.Leader && q.kind == kindCommand:
+			r = n.serveCommand(ctx, &s, q.body)
+		case s.Role == core.Leader:
 			r = n.serve(ctx, q)
 		case q.kind >= kindAdd && q.kind != kindApplied: // these requests are slow or timed, so do not batch them with others
 			r = n.call(ctx, []message{q})[0]

@@ -18,7 +18,7 @@ func (m machine) Apply(b node.Batch) error {
 func (m machine) metered(apply func() error) error {
 	user := m.n.machine
 	began, before, waited := time.Now(), user.Executed(), user.Waited()
-	if err := apply(); err != nil {
+	if err := user.Together(apply); err != nil {
 		return err
 	}
 	m.n.meter.Add(user.Executed()-before, time.Since(began)-(user.Waited()-waited))

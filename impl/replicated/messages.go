@@ -28,7 +28,7 @@ const (
 	kindTransfer                 // a change
 	kindProgress                 // for any node; the response is its progress, in JSON
 	kindCost                     // the response is the cost of a command in nanoseconds, and the applied offset, after the others in the call
-	kindTrip                     // kindRead, but never batched with commands
+	kindTrip                     // kindRead, but never batched with commands; the response also has the latency of a commit, in nanoseconds
 	kindApplied                  // kindRead that waits for the leader's machine
 	kindExport                   // served only by version 9e644c3d; an exportRequest in JSON, whose response is a chunk
 )

@@ -3,6 +3,7 @@ package replicated
 import (
 	"cmp"
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"time"
@@ -68,8 +69,14 @@ func (n *Node) measureTrip() {
 	ctx, cancel := context.WithTimeout(n.currentLeadership(), n.stallTimeout())
 	defer cancel()
 	began := time.Now()
-	if _, err := n.do(ctx, message{kind: kindTrip}); err == nil {
-		n.window.AddTrip(time.Since(began))
+	body, err := n.do(ctx, message{kind: kindTrip})
+	if err != nil {
+		return
+	}
+	n.window.AddTrip(time.Since(began))
+	if _, size := binary.Varint(body); size > 0 {
+		commit, _ := binary.Varint(body[size:]) // 0 from an older version
+		n.window.SetCommit(time.Duration(commit))
 	}
 }
 
@@ -101,8 +108,7 @@ func (n *Node) unreserve(command []byte) {
 }
 
 // overloaded reports whether this node's machine is too far behind for another command.
-func (n *Node) overloaded() bool {
-	s := n.node.State()
+func (n *Node) overloaded(s *node.State) bool {
 	behind := int64(s.HighWatermark) - s.Applied
 	return behind > 1 && time.Duration(behind)*n.meter.Cost() > maxLeaderLag
 }

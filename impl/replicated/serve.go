@@ -90,7 +90,7 @@ func (n *Node) serveInOrder(ctx context.Context, requests []message, indexes []i
 			responses[i] = refusal
 		}
 	}
-	if n.overloaded() {
+	if n.overloaded(new(n.node.State())) {
 		refuse(indexes, "the leader's state machine is behind")
 		return
 	}
@@ -130,15 +130,18 @@ func (n *Node) serve(ctx context.Context, q message) message {
 	switch q.kind {
 	case kindApplied:
 		offset, err = n.node.Read(ctx)
-	case kindRead, kindTrip:
+	case kindRead:
 		offset, err = n.node.ReadIndex(ctx)
+	case kindTrip:
+		offset, err = n.node.ReadIndex(ctx)
+		return response(binary.AppendVarint(binary.AppendVarint(nil, offset), int64(n.node.Node().CommitLatency())), err)
 	case kindOpen:
 		if len(q.body) != 8 {
 			return failure(kindRefused, "the request is malformed")
 		}
 		offset, _, err = n.node.Propose(ctx, [][]byte{session.OpenRecord(binary.BigEndian.Uint64(q.body))})
-	case kindCommand:
-		return n.serveCommand(ctx, q.body)
+	case kindCommand: // only one that cannot be parsed, which in the log would stop every node
+		return failure(kindRefused, "the request is malformed")
 	case kindAdd, kindRemove, kindTransfer:
 		var c change
 		if json.Unmarshal(q.body, &c) != nil {
@@ -154,18 +157,16 @@ func (n *Node) serve(ctx context.Context, q message) message {
 	return response(binary.AppendVarint(nil, offset), err)
 }
 
-func (n *Node) serveCommand(ctx context.Context, record []byte) message {
-	h, _, ok := session.ParseCommand(record)
-	if !ok { // a malformed record in the log would stop every node
-		return failure(kindRefused, "the request is malformed")
-	}
-	if n.overloaded() {
+// serveCommand is serveInOrder for one command of this node, whose state is s.
+func (n *Node) serveCommand(ctx context.Context, s *node.State, record []byte) message {
+	if n.overloaded(s) {
 		return failure(kindRetry, "the leader's state machine is behind")
 	}
 	offset, _, err := n.node.Propose(ctx, [][]byte{record})
 	if err != nil {
 		return response(nil, err)
 	}
+	h, _, _ := session.ParseCommand(record)
 	return n.resultOf(h, offset)
 }
 

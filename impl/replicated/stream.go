@@ -24,22 +24,6 @@ import (
 // maxStreamBytes bounds a batch, unless it has only one command.
 const maxStreamBytes = session.MaxCommand
 
-// Future is the pending result of [Node.Submit].
-type Future struct {
-	done   chan struct{}
-	result []byte
-	err    error
-}
-
-// Done is closed when the result is available.
-func (f *Future) Done() <-chan struct{} { return f.done }
-
-// Result waits for the command and returns the same values as [Node.Apply].
-func (f *Future) Result() ([]byte, error) {
-	<-f.done
-	return f.result, f.err
-}
-
 // Submit is [Node.Apply] without blocking. A command takes effect after those that were submitted to this node before it,
 // also across retries and changes of the leader. If one fails, later ones are still executed, and it never takes effect
 // after a later Submit has.
@@ -48,8 +32,8 @@ func (f *Future) Result() ([]byte, error) {
 // more than five seconds for them, or more than half of the time until ctx ends.
 func (n *Node) Submit(ctx context.Context, command []byte) *Future {
 	if err := n.reserve(ctx, command); err != nil {
-		f := &Future{done: make(chan struct{}), err: err}
-		close(f.done)
+		f := &Future{err: err}
+		f.complete()
 		return f
 	}
 	return n.stream.add(ctx, command)
@@ -61,7 +45,7 @@ type streamed struct {
 	command []byte
 	ctx     context.Context
 
-	stopWatching func() bool // of ctx; nil if that cannot end
+	watch *watch // nil if ctx cannot end
 	// ended is set once the future has its outcome, or is about to get the result.
 	ended bool
 	// inFlight is set during an attempt, and inDoubt after one that may have had an effect.
@@ -71,6 +55,14 @@ type streamed struct {
 	// Only the stream's goroutine uses these.
 	ticket flow.Ticket
 	seq    uint64
+}
+
+// watch waits for the end of the context of consecutive commands. The stream's lock guards it.
+type watch struct {
+	done     <-chan struct{}
+	commands []*streamed
+	waiting  int // those that have not ended
+	stop     func() bool
 }
 
 // streamBatch is the commands that are sent together.
@@ -88,6 +80,7 @@ type stream struct {
 	mu      sync.Mutex
 	queue   []*streamed
 	running bool
+	watch   *watch // of the last command that has one
 	reason  string // why the last attempt has failed
 
 	// Only the stream's goroutine uses these. It has a session of its own, since it decides the floor alone.
@@ -101,11 +94,11 @@ func (s *stream) isBusy() bool { return s.n.submitted.Load() > 0 }
 
 // add queues a command that [Node.reserve] has counted.
 func (s *stream) add(ctx context.Context, command []byte) *Future {
-	c := &streamed{Future: Future{done: make(chan struct{})}, command: bytes.Clone(command), ctx: ctx}
+	c := &streamed{command: bytes.Clone(command), ctx: ctx}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if ctx.Done() != nil {
-		c.stopWatching = context.AfterFunc(ctx, func() { s.giveUp(c) })
+		s.watchContext(c)
 	}
 	s.queue = append(s.queue, c)
 	if !s.running {
@@ -115,16 +108,32 @@ func (s *stream) add(ctx context.Context, command []byte) *Future {
 	return &c.Future
 }
 
-// giveUp fails a command whose context has ended.
-func (s *stream) giveUp(c *streamed) {
+// watchContext makes a command fail when its context ends. The caller holds the lock.
+func (s *stream) watchContext(c *streamed) {
+	w := s.watch
+	// A context that has ended may have had its call of giveUp already.
+	canJoin := w != nil && w.done == c.ctx.Done() && w.waiting > 0 && len(w.commands) < maxCallRequests && c.ctx.Err() == nil
+	if !canJoin {
+		w = &watch{done: c.ctx.Done()}
+		w.stop = context.AfterFunc(c.ctx, func() { s.giveUp(w) })
+	}
+	s.watch, c.watch = w, w
+	w.commands = append(w.commands, c)
+	w.waiting++
+}
+
+// giveUp fails the commands whose context has ended.
+func (s *stream) giveUp(w *watch) {
 	trouble := s.n.trouble()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	reason := s.reason
-	if c.batch == nil {
-		reason = "the command was not proposed"
+	for _, c := range w.commands {
+		reason := s.reason
+		if c.batch == nil {
+			reason = "the command was not proposed"
+		}
+		s.fail(c, c.ctx.Err(), cmp.Or(trouble, reason))
 	}
-	s.fail(c, c.ctx.Err(), cmp.Or(trouble, reason))
 }
 
 // end marks a command as ended, and reports whether it was not before. The caller holds the lock.
@@ -133,8 +142,11 @@ func (s *stream) end(c *streamed) bool {
 		return false
 	}
 	c.ended = true
-	if c.stopWatching != nil {
-		c.stopWatching()
+	if w := c.watch; w != nil {
+		if w.waiting--; w.waiting == 0 {
+			w.stop()
+			w.commands = nil // or a future would keep the others in memory
+		}
 	}
 	if b := c.batch; b != nil {
 		if b.waiting--; b.waiting == 0 {
@@ -146,7 +158,7 @@ func (s *stream) end(c *streamed) bool {
 
 func (s *stream) complete(c *streamed) {
 	s.n.unreserve(c.command)
-	close(c.done)
+	c.complete()
 }
 
 // fail ends a command with an error. The caller holds the lock.
@@ -166,13 +178,18 @@ func (s *stream) run() {
 			return
 		}
 		s.send(b)
-		for _, c := range b.commands {
-			s.mu.Lock()
-			err := c.err
-			s.mu.Unlock()
-			s.n.leave(c.ctx, c.ticket, err)
-		}
+		s.leave(b)
 	}
+}
+
+// leave frees the places of a batch whose commands have ended.
+func (s *stream) leave(b *streamBatch) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, c := range b.commands {
+		s.n.leave(c.ctx, c.ticket, c.err)
+	}
+	b.commands = nil
 }
 
 // nextBatch waits until the window has room for the first command, and takes as many as fit. It returns nil if there is none.
@@ -320,7 +337,7 @@ func (s *stream) requestsFor(commands []*streamed) []message {
 func (s *stream) settle(commands []*streamed, responses []message) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var executed []*streamed
+	executed := make([]*streamed, 0, len(commands))
 	var applied int64
 	for i, c := range commands {
 		r := responses[i]

@@ -1,6 +1,7 @@
 package replicated_test
 
 import (
+	"context"
 	"errors"
 	"io"
 	"strconv"
@@ -49,6 +50,28 @@ func TestLaterCommandsRunAfterOneHasFailed(t *testing.T) {
 		require.NotErrorIs(c.t, err, replicated.ErrUnknown)
 		require.NoError(c.t, c.open(time.Minute, 1))
 		require.Equal(c.t, "10", string(must(second.Result())))
+	})
+}
+
+func TestContextEndsOnlyItsOwnCommands(t *testing.T) {
+	onDamageable(t, 3, nil, func(c *damageable) {
+		c.close(1, 3)
+		time.Sleep(time.Minute) // node 2 then knows no leader
+		short, long := c.within(time.Second), c.within(time.Hour)
+		contexts := []context.Context{short, short, long, long, short, context.Background(), short, long}
+		var futures []*replicated.Future
+		for _, ctx := range contexts {
+			futures = append(futures, c.nodes[2].Submit(ctx, []byte("1")))
+		}
+		<-futures[0].Done()
+		futures, contexts = append(futures, c.nodes[2].Submit(short, []byte("1"))), append(contexts, short)
+		require.NoError(c.t, c.open(time.Minute, 1))
+		for i, f := range futures {
+			_, err := f.Result()
+			require.ErrorIs(c.t, err, contexts[i].Err(), "command %d", i)
+			<-f.Done()
+		}
+		require.Equal(c.t, "4", string(must(c.nodes[2].Query(long, nil))))
 	})
 }
 

@@ -44,7 +44,7 @@ const (
 var All = []Workload{
 	{Name: "flush=3ms/rate=2000", Load: writesAt(2000, small), Flush: 3 * ms, Figure: InFlushes},
 	{Name: "flush=3ms/writers=64", Load: writers(64, small), Flush: 3 * ms, Figure: RateToPeer},
-	{Name: "flush=3ms/writers=64/pause=2ms", Load: Load{Clients: 64, Size: small, Think: 2 * ms}, Flush: 3 * ms, Figure: RateToPeer},
+	{Name: "flush=3ms/pause=2ms/writers=64", Load: Load{Clients: 64, Size: small, Think: 2 * ms}, Flush: 3 * ms, Figure: RateToPeer},
 	{Name: "flush=30ms/rate=2000", Load: writesAt(2000, small), Flush: 30 * ms, Figure: InFlushes},
 	{Name: "flush=30ms/writers=64", Load: writers(64, small), Flush: 30 * ms, Figure: RateToPeer},
 	{Name: "writers=1", Load: writers(1, small)},

@@ -7,7 +7,7 @@ type Path string
 
 // These are the paths. Add one to [Paths] too.
 const (
-	LargeAppend   Path = "append that bypasses the cached tail"
+	LargeAppend   Path = "large append"
 	PartialRead   Path = "read that ends at its size limit"
 	OversizedRead Path = "batch above the size limit of its read"
 	FullGroup     Path = "appends that exceed one batch"

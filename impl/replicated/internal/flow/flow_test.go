@@ -115,3 +115,22 @@ func TestBytesAreBounded(t *testing.T) {
 		require.Zero(t, w.commands+w.bytes+w.waiting.Len()+w.late.Len())
 	})
 }
+
+// On a slow disk, a read's round trip is much shorter than a commit.
+func TestWindowCoversSlowCommits(t *testing.T) {
+	const cost, commit = time.Millisecond, 100 * time.Millisecond
+	w := NewWindow()
+	w.AddTrip(time.Millisecond)
+	w.SetCommit(commit)
+	var tickets []Ticket
+	for range 10 { // it doubles in each round
+		for _, ticket := range tickets {
+			w.Leave(ticket, cost)
+			w.TryEnter(1)
+		}
+		for ticket, ok := w.TryEnter(1); ok; ticket, ok = w.TryEnter(1) {
+			tickets = append(tickets, ticket)
+		}
+	}
+	require.Equal(t, backlog+3*commit, time.Duration(len(tickets))*cost)
+}

@@ -31,6 +31,7 @@ type Window struct {
 	commands, bytes int // in flight
 	limit           int
 	trip            time.Duration // the shortest round trip to a majority, or 0
+	commit          time.Duration // the latency of a commit, which also includes flushes, or 0
 	latency         time.Duration // the average latency of commands that had to wait
 
 	// Callers are admitted in order of arrival, unless their deadline is too near for that: under overload, the oldest
@@ -110,7 +111,7 @@ func (w *Window) Leave(t Ticket, cost time.Duration) {
 			w.limit++
 		}
 		// Commands complete in batches, so one round trip's worth would leave the machine idle half of the time.
-		w.limit = max(minCommands, min(w.limit, int((backlog+3*w.trip)/cost)))
+		w.limit = max(minCommands, min(w.limit, int((backlog+3*max(w.trip, w.commit))/cost)))
 	}
 	w.commands, w.bytes = w.commands-1, w.bytes-t.size
 	w.admit()
@@ -130,11 +131,19 @@ func (w *Window) AddTrip(took time.Duration) {
 	w.trip = min(cmp.Or(w.trip, maxLatency), took)
 }
 
+// SetCommit records how long the leader takes to commit a command, without any wait for the machine.
+func (w *Window) SetCommit(takes time.Duration) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	// A leader refuses commands once its machine is a second behind.
+	w.commit = min(takes, maxLatency/4)
+}
+
 // Reset forgets the measured latencies, for a new leader.
 func (w *Window) Reset() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.trip, w.latency = 0, 0
+	w.trip, w.commit, w.latency = 0, 0, 0
 }
 
 func (w *Window) fits(size int) bool {

@@ -19,6 +19,10 @@ type guard struct {
 	resting   atomic.Bool
 	keepUntil time.Time
 	waited    time.Duration // for queries, in total
+
+	// The commands of a batch leave the lock to each other too, unless a query waits. Only the holder uses inBatch.
+	inBatch bool
+	queries atomic.Int32 // those that wait
 }
 
 // minKeep is the least time for which commands may keep the lock. Beyond that they keep it as long as they have waited, so
@@ -41,7 +45,9 @@ func (g *guard) lock(call int32) {
 	if !g.resting.CompareAndSwap(true, false) {
 		g.acquire()
 	}
-	g.call.Store(call)
+	if g.call.Load() != call {
+		g.call.Store(call)
+	}
 }
 
 func (g *guard) acquire() {
@@ -60,6 +66,10 @@ func (g *guard) acquire() {
 // rest is unlock for a command that others may follow at once.
 func (g *guard) rest() {
 	until := g.keepUntil
+	if until.IsZero() && g.inBatch && g.queries.Load() == 0 {
+		g.resting.Store(true)
+		return
+	}
 	if until.IsZero() {
 		g.unlock()
 		return
@@ -68,6 +78,13 @@ func (g *guard) rest() {
 	g.resting.Store(true)
 	if !time.Now().Before(until) { // the timer may have found the lock in use
 		g.release()
+	}
+}
+
+// endBatch frees the lock if only the batch has kept it.
+func (g *guard) endBatch() {
+	if g.inBatch = false; g.resting.CompareAndSwap(true, false) {
+		g.rest()
 	}
 }
 
@@ -98,6 +115,8 @@ func (g *guard) readLock(ctx context.Context) error {
 	if g.rw.TryRLock() {
 		return nil
 	}
+	g.queries.Add(1)
+	defer g.queries.Add(-1)
 	select {
 	case g.turn <- struct{}{}:
 		g.rw.RLock()

@@ -202,6 +202,13 @@ func (m *Machine) update(apply func() error) error {
 	return err
 }
 
+// Together calls apply, whose commands then share one lock while no query waits.
+func (m *Machine) Together(apply func() error) error {
+	m.guard.inBatch = true
+	defer m.guard.endBatch()
+	return apply()
+}
+
 // Idle tells the machine that no further command is waiting, so that queries may run at once.
 func (m *Machine) Idle() { m.guard.release() }
 
