@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/module"
@@ -42,8 +43,14 @@ func Module() *module.Module {
 	return m
 }
 
+// refined is the result of a complete refinement check. The specification is compiled in, so a process needs only one.
+var refined atomic.Pointer[module.Refinement]
+
 // refine does what quorate prove -refine does.
 func refine(opt checker.Options) (*module.Refinement, error) {
+	if known := refined.Load(); known != nil {
+		return known, nil
+	}
 	if err := kraftproof.CheckScope(kraft.Constants); err != nil {
 		return nil, err
 	}
@@ -69,6 +76,9 @@ func refine(opt checker.Options) (*module.Refinement, error) {
 		if sum.Steps += uint64(r.Steps); r.Failure != "" {
 			sum.Step, sum.Failure, sum.Untaken = r.Step, "In model "+r.Model+", "+r.Failure, nil
 		}
+	}
+	if ctx.Err() == nil {
+		refined.Store(sum)
 	}
 	return sum, nil
 }

@@ -265,6 +265,9 @@ func (s *schedule) tick() {
 	} else if s.stalled%maxStall == 0 || s.chance(s.partition) {
 		s.repartition()
 	}
+	if s.change > 0 && s.contest() {
+		return
+	}
 	if len(s.delayed) > 0 && s.oneIn(3) {
 		i := s.IntN(len(s.delayed))
 		if cause := s.delayed[i]; s.reaches(s.sent[cause].Src, s.sent[cause].Dst) {

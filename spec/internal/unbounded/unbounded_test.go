@@ -94,3 +94,11 @@ func TestRefusalSaysWhetherHarmWasShown(t *testing.T) {
 		assert.Contains(t, out.String(), says)
 	}
 }
+
+func TestWalksFindSplitBrainOfKafka(t *testing.T) {
+	opt := simulate.Options{Seed: 3, First: 600, Behaviours: defaultWalks, Properties: []string{"ElectionSafety"}}
+	r, err := gate.RunWalks(election, module.Variant{Release: "4.4", Fixed: "late-snapshot"}, opt)
+	require.NoError(t, err)
+	require.Len(t, r.Violations, 1)
+	assert.Equal(t, "ElectionSafety", r.Violations[0].Property)
+}
