@@ -190,6 +190,9 @@ func (k *Program) recordForwarded(envelope *kmsg.EnvelopeRequest) (returned func
 		if err == nil {
 			err = kerr.ErrorForCode(outer.(*kmsg.EnvelopeResponse).ErrorCode)
 		}
+		if notLeader(err) { // as in Kafka, a broker gets that also for a write that may yet be committed
+			err = kerr.RequestTimedOut
+		}
 		if err == nil {
 			err = response.ReadFrom(outer.(*kmsg.EnvelopeResponse).ResponseData[responseHeader:])
 		}
