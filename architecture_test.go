@@ -101,7 +101,7 @@ var table = []row{
 	{"internal/simulation/simcluster", []string{"impl/...", "kafka/...", "internal/shared/...", "internal/simulation/simhost", "internal/simulation/simcluster", "internal/simulation/exchange", "checker/linear", "traces/history"}, "it runs the shipped programs, and leaves the specification's checks to its caller"},
 	{"internal/simulation/exchange", nil, "data that the simulation collects and its judge reads"},
 	{"internal/simulation/decisions", []string{"spec/leadership", "kafka/records", "internal/simulation/exchange"}, "it judges the controller by the specification, and shares no code with it"},
-	{"internal/simulation/programs", []string{"impl/...", "traces/...", "internal/shared/...", "internal/simulation/...", "checker/linear", "checker/contract", "spec/kraft"}, "it passes simulated runs to the validator, and requires the specification's goals"},
+	{"internal/simulation/programs", []string{"impl/...", "traces/...", "internal/shared/...", "internal/simulation/...", "checker/linear", "checker/contract", "spec/kraft", "spec/bootstrap", "spec/clusterid", "spec/leadership"}, "it passes simulated runs to the validator, and requires the specification's goals"},
 	{"internal/kafkatest", []string{"internal/kafkatest/...", "internal/shared/...", "internal/doctor/diagnosis", "impl/...", "kafka/...", "spec/...", "checker/...", "traces/event"}, "of the other tools, the tester uses only the catalogue of Kafka's bugs"},
 	{"internal/kafkatest/kafkajars", nil, "it only downloads"},
 	{"internal/kafkatest/judge", []string{"internal/kafkatest/peer", "spec/kraft", "spec/bootstrap", "checker/contract", "kafka/records"}, "the judge must not depend on the replicas that it validates"},

@@ -285,6 +285,9 @@ func checkTraces(cmd *cobra.Command, list []traces.Recording, check judging, opt
 		if res.Rejection != nil && res.Verdict != traces.Undecided && out.Draws() {
 			out.Behaviours = append(out.Behaviours, res.Rejection.Behaviour(rec.Name))
 		}
+		if beside != nil && beside.Verdict == traces.Rejected && out.Draws() {
+			out.Behaviours = append(out.Behaviours, beside.Rejection.Behaviour(rec.Name))
+		}
 		if asJSON {
 			if err := json.NewEncoder(w).Encode(traceReport{rec.Name, res, beside, report.Calls}); err != nil {
 				return err
@@ -317,7 +320,7 @@ func checkTraces(cmd *cobra.Command, list []traces.Recording, check judging, opt
 	if out.Draws() && len(out.Behaviours) == 0 {
 		why := "accepted"
 		if worst == command.Violated {
-			why = "only the rejection of a replica's event can be drawn"
+			why = "a rejection of calls or of a history cannot be drawn here"
 		} else if worst != command.Holds {
 			why = "not rejected"
 		}

@@ -49,7 +49,7 @@ func TestTraceCommandsTakeRecordings(t *testing.T) {
 		{"check BAD", exitViolated, "differs from the state at that offset"},
 		{"check UNREAD", exitLimit, "UNREAD/host4.tar: not read"},
 		{"check -json UNREAD", exitLimit, `"leftOut":[{"file":"UNREAD/host4.tar"`},
-		{"check -format svg BAD", exitViolated, "only the rejection of a replica's event can be drawn"},
+		{"check -format svg BAD", exitViolated, "a rejection of calls or of a history cannot be drawn here"},
 		{"check -run ../../traces/recorded/seed-3/run.json GOOD", exitHolds, "--run does not apply"},
 		{"check -hidden 2 GOOD", exitHolds, "--hidden does not apply to the events"},
 		{"check -follow GOOD OTHER", exitUsage, "takes a single run, but found 2"},

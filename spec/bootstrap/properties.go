@@ -209,14 +209,38 @@ func (l *Log) Sets(end uint8, c Content) bool {
 // checkStep returns the properties that a step violates and reaches.
 func (m *machine) checkStep(a Action, args, i int, s, t *State) (bad, reached contract.Props) {
 	old, now := &s.C[i], &t.C[i]
+	reached = ReachedBy(a, old, now)
 	switch a {
 	case AppendChunk:
 		r := now.Log[now.Log.end()-1]
 		if k := r.Kind(); k == Version || k == Whole {
 			bad |= SourceOrder.If(now.Snap == 0 && r.Content() != CaseOf(now.Legacy, now.Zero))
-			reached |= FromLegacy.If(r.Content() == OfLegacy)
-			reached |= FromZero.If(r.Content() == OfZero || r.Content() == OfOther)
-			reached |= FromDefault.If(r.Content() == Default)
+		}
+	case Start:
+		bad |= Warned.If(now.hasTwoSources() && now.Warned == 0 && now.Up == 1)
+		bad |= NoFalseWarning.If(now.Warned == 1 && (now.Zero.Content() == NoContent || now.Legacy == NoContent))
+	case Commit:
+		bad |= CommittedStable.If(common(&s.Committed, &t.Committed) < s.HighWatermark)
+		reached |= BootstrapCommitted.If(EffectOf(&t.Committed, t.HighWatermark).Bootstraps > EffectOf(&s.Committed, s.HighWatermark).Bootstraps)
+		reached |= OrdinaryCommitted.If(t.Committed[t.HighWatermark-1].Kind() == Ordinary)
+	}
+	return bad, reached
+}
+
+func (c *Controller) hasTwoSources() bool {
+	return c.Snap == 0 && c.Old == 0 && c.Zero.Content() != NoContent && c.Legacy != NoContent
+}
+
+// ReachedBy returns the goals that show in the step of one controller. The validator of recordings calls it too.
+func ReachedBy(a Action, old, now *Controller) (reached contract.Props) {
+	switch a {
+	case AppendChunk:
+		r := now.Log[now.Log.end()-1]
+		if k := r.Kind(); k == Version || k == Whole {
+			isLegacy, isZero := r.Content() == now.Legacy, r.Content() == now.Zero.Content()
+			reached |= FromLegacy.If(isLegacy && now.Legacy != Ancient)
+			reached |= FromZero.If(isZero)
+			reached |= FromDefault.If(r.Content() == Default && !isLegacy && !isZero)
 			reached |= FromAncient.If(r.Content() == Ancient && now.Old == 1)
 		}
 		reached |= OpenTransactionAborted.If(r.Kind() == Abort)
@@ -232,17 +256,9 @@ func (m *machine) checkStep(a Action, args, i int, s, t *State) (bad, reached co
 		reached |= AncientIgnored.If(now.Phase == Active && now.Legacy == Ancient)
 		reached |= AncientRefused.If(now.Phase == Fatal && now.Up == 0 && now.Legacy == Ancient)
 	case Start:
-		if now.Snap == 0 && now.Old == 0 && now.Zero.Content() != NoContent && now.Legacy != NoContent {
-			bad |= Warned.If(now.Warned == 0 && now.Up == 1)
-			reached |= WarnedOfTwo.If(now.Warned == 1)
-		}
-		bad |= NoFalseWarning.If(now.Warned == 1 && (now.Zero.Content() == NoContent || now.Legacy == NoContent))
+		reached |= WarnedOfTwo.If(now.hasTwoSources() && now.Warned == 1)
 		reached |= StartedOnSnapshot.If(now.Up == 1 && now.Snap > 0 && now.Loaded == now.Snap && now.Image.Version != NoContent)
 		reached |= SoftwareUpgraded.If(old.Old == 1 && now.Old == 0)
-	case Commit:
-		bad |= CommittedStable.If(common(&s.Committed, &t.Committed) < s.HighWatermark)
-		reached |= BootstrapCommitted.If(EffectOf(&t.Committed, t.HighWatermark).Bootstraps > EffectOf(&s.Committed, s.HighWatermark).Bootstraps)
-		reached |= OrdinaryCommitted.If(t.Committed[t.HighWatermark-1].Kind() == Ordinary)
 	case Truncate:
 		for _, r := range old.Log[now.Log.end():old.Log.end()] {
 			reached |= UncommittedBootstrapLost.If(r.Content() != NoContent)
@@ -262,5 +278,5 @@ func (m *machine) checkStep(a Action, args, i int, s, t *State) (bad, reached co
 		reached |= MetaLostByCrash.If(old.Meta != 0 && now.Meta == 0)
 		reached |= LegacyBackAfterCrash.If(old.Legacy == NoContent && now.Legacy != NoContent)
 	}
-	return bad, reached
+	return reached
 }

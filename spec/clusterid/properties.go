@@ -250,6 +250,7 @@ func (m *machine) checkStep(a Action, arg, p int, s, t *State) (bad, reached con
 			bad |= DirectoryIDUnique.If(y.Dir == 0 || y.Dir == old.Meta[d].Dir || y.Dir == old.Meta[1-d].Dir || y.Dir == now.Meta[1-d].Dir)
 		}
 	}
+	reached = ReachedBy(a, arg, old, now)
 	switch a {
 	case Start:
 		fatal, id := startTable(old, m.model.R2)
@@ -257,16 +258,8 @@ func (m *machine) checkStep(a Action, arg, p int, s, t *State) (bad, reached con
 		if id := now.Target; id != NoID && id != now.Meta[0].ID && id != now.Meta[1].ID && old.Log[0] != 0 && !s.K[old.Log[0].Origin()-1].everCommitted(id) {
 			bad |= CommittedOnly
 		}
-		reached |= StartedAfterFormat.If(now.Stage == Writing && now.Meta[0].Form == V1 && now.Meta[0].Dir > MaxDirs)
-		reached |= StartRefused.If(now.Stage == Exited)
-		reached |= LearnedAtStart.If(now.Target != NoID && old.Meta[0].ID == NoID && old.Meta[1].ID == NoID)
-		reached |= LogDiscarded.If(old.Log[0] != 0 && now.Log[0] == 0)
 	case WriteMeta:
 		bad |= BootstrapNeedsFormat.If(old.Meta[arg].Form == Missing && (old.Role == StaticVoter && !m.model.R2 || old.Zero == 1))
-		reached |= CompletedAtStart.If(old.Leader == 0 && now.Meta[arg].ID != NoID && old.Meta[1-arg].ID == now.Meta[arg].ID)
-	case FailMeta:
-		reached |= DirectoryWentOffline.If(arg == 1 && now.Stage == Writing && now.Target != NoID)
-		reached |= WriteFailed.If(arg == 0 && now.Stage == Exited)
 	case Fetch:
 		asked, own := m.Rules.RequestID(now), s.own(arg)
 		served := now.Stage == old.Stage && (now.Log != old.Log || now.HighWatermark != old.HighWatermark || now.Leader != old.Leader)
@@ -288,17 +281,41 @@ func (m *machine) checkStep(a Action, arg, p int, s, t *State) (bad, reached con
 		}
 		c := &s.K[k]
 		bad |= CommittedOnly.If(!c.everCommitted(now.Target))
-		reached |= LearnedFromSnapshot.If(old.LogStart > 0 && old.SnapID != NoID)
 		reached |= LearnedByFetch.If(old.LogStart == 0 && c.New == 1)
 		reached |= LearnedAfterUpgrade.If(old.LogStart == 0 && c.New == 0)
 	case Register:
-		reached |= RegisteredAnywhere.If(now.In == 1)
 		reached |= JoinedOther.If(old.Leader == 2 && old.Endpoints == 2 && s.Moves > 0)
 		if own := s.own(int(old.Leader) - 1); old.Mem != own {
 			bad |= Reject
 		}
 	case AutoJoin:
 		bad |= RegisteredAfterKnown.If(now.Mem == NoID)
+	case PeerError:
+		bad |= RunningSurvives.If(now.Stage == Exited) | RefusalChangesNothing.If(!onlyNotesRefusal(*old, *now))
+		reached |= PeerErrorSurvived.If(now.Stage == Known)
+	}
+	return bad, reached
+}
+
+// ReachedBy returns the goals that show in the step of one node, whatever the clusters do. The validator of recordings
+// calls it too.
+func ReachedBy(a Action, arg int, old, now *Node) (reached contract.Props) {
+	switch a {
+	case Start:
+		reached |= StartedAfterFormat.If(now.Stage == Writing && now.Meta[0].Form == V1 && now.Meta[0].Dir > MaxDirs)
+		reached |= StartRefused.If(now.Stage == Exited)
+		reached |= LearnedAtStart.If(now.Target != NoID && old.Meta[0].ID == NoID && old.Meta[1].ID == NoID)
+		reached |= LogDiscarded.If(old.Log[0] != 0 && now.Log[0] == 0)
+	case WriteMeta:
+		reached |= CompletedAtStart.If(old.Leader == 0 && now.Meta[arg].ID != NoID && old.Meta[1-arg].ID == now.Meta[arg].ID)
+	case FailMeta:
+		reached |= DirectoryWentOffline.If(arg == 1 && now.Stage == Writing && now.Target != NoID)
+		reached |= WriteFailed.If(arg == 0 && now.Stage == Exited)
+	case Adopt:
+		reached |= LearnedFromSnapshot.If(old.LogStart > 0 && old.SnapID != NoID)
+	case Register:
+		reached |= RegisteredAnywhere.If(now.In == 1)
+	case AutoJoin:
 		reached |= BecameVoter.If(old.Role == Observer && old.Voter == 0 && now.Voter == 1)
 	case AddVoter:
 		if old.Role == Observer && now.Voter == 1 {
@@ -307,14 +324,11 @@ func (m *machine) checkStep(a Action, arg, p int, s, t *State) (bad, reached con
 	case Stand:
 		reached |= InitialVoterStands.If(now.Stands == 1 && now.Zero == 1 && now.Voter == 0)
 		reached |= VoterStands.If(now.Stands == 1)
-	case PeerError:
-		bad |= RunningSurvives.If(now.Stage == Exited) | RefusalChangesNothing.If(!onlyNotesRefusal(*old, *now))
-		reached |= PeerErrorSurvived.If(now.Stage == Known)
 	case Timeout:
 		reached |= EndedWithoutID.If(old.Stage == Unknown)
 		reached |= EndedAtOther.If(old.Stage == Known && old.Rejected == 1)
 	case Crash:
 		reached |= RenameLost.If(arg != 0 && old.Meta != now.Meta)
 	}
-	return bad, reached
+	return reached
 }

@@ -127,22 +127,18 @@ func (m *machine) Check(s *State) (bad contract.Props) {
 // checkStep returns the properties that a step violates and reaches, and updates the ghosts in t.
 func (m *machine) checkStep(a Action, s, t *State) (bad, reached contract.Props) {
 	was, is := &s.C.P, &t.C.P
-	if is.LeaderEpoch != was.LeaderEpoch && is.Leader != None && is.Leader != was.Leader {
-		inISR, inELR := was.ISR.Has(is.Leader), was.ELR.Has(is.Leader)
-		reached |= ElectedFromELR.If(inELR && !inISR && is.Recovering == 0)
-		if is.Recovering == 1 && !inISR && !inELR {
-			reached |= LastKnownElected.If(is.Leader == was.Last)
+	reached = ReachedBy(a, was, is, s.C.active()) &^ HandedOver.If(t.C.Owes != 0)
+	if is.electsAfter(was) {
+		if is.Recovering == 1 && !(was.ISR | was.ELR).Has(is.Leader) {
 			bad |= m.giveUp(s, t)
 		}
 		reached |= LedAfterCleanStop.If(a == Unfence && was.Leader == None && s.Failed == 0)
 	}
 	if was.Recovering == 1 && is.Recovering == 0 { // a deposed leader may have acknowledged more meanwhile
 		bad |= m.giveUp(s, t)
-		reached |= Recovered
 	}
 	bad |= MovedAsAsked.If(a != Reassign && is.Replicas&^is.Removing != was.Replicas&^was.Removing)
 	bad |= OfflineStaysElectable.If(m.model.KeepsOffline && a == SetMinISR && was.Leader == None && is.CouldLead() != was.CouldLead())
-	reached |= Moved.If(is.Adding|is.Removing == 0 && was.Adding|was.Removing != 0)
 	if is.Adding|is.Removing == 0 {
 		reached |= Resized.If(is.Replicas.Len() != m.model.replicas().Len())
 	}
@@ -161,9 +157,6 @@ func (m *machine) checkStep(a Action, s, t *State) (bad, reached contract.Props)
 	if t.Acked&^s.Acked != 0 {
 		reached |= AckedByISRChange.If(a == Learn) | AckedByFetch.If(a == Fetch) | AckedAlone.If(a == Produce && t.Acked>>t.Written&1 == 1) | AckedAgain.If(s.Acked != 0)
 		reached |= AckedUndisturbed.If(is.ISR.Len() > int(t.C.MinISR) && t.Crashes|t.Expired|t.Stops|t.Moves|t.MinISRs|t.Alters == 0)
-	}
-	if was.Leader != None && is.Leader != None && is.Leader != was.Leader {
-		reached |= HandedOver.If(a == ShutDown && t.C.Owes == 0) | PreferredLeads.If(a == PreferLeader && s.C.active().Has(was.Leader))
 	}
 	switch a {
 	case Register:
@@ -189,6 +182,25 @@ func (m *machine) checkStep(a Action, s, t *State) (bad, reached contract.Props)
 		}
 	}
 	return bad, reached
+}
+
+func (p *Partition) electsAfter(was *Partition) bool {
+	return p.LeaderEpoch != was.LeaderEpoch && p.Leader != None && p.Leader != was.Leader
+}
+
+// ReachedBy returns the goals that show in the change of a partition, given the brokers that were active. The validator
+// of metadata logs calls it too.
+func ReachedBy(a Action, was, is *Partition, active Set) (reached contract.Props) {
+	if is.electsAfter(was) {
+		inISR, inELR := was.ISR.Has(is.Leader), was.ELR.Has(is.Leader)
+		reached |= ElectedFromELR.If(inELR && !inISR && is.Recovering == 0)
+		reached |= LastKnownElected.If(!inELR && !inISR && is.Recovering == 1 && is.Leader == was.Last)
+	}
+	if was.Leader != None && is.Leader != None && is.Leader != was.Leader {
+		reached |= HandedOver.If(a == ShutDown) | PreferredLeads.If(a == PreferLeader && active.Has(was.Leader))
+	}
+	reached |= Recovered.If(was.Recovering == 1 && is.Recovering == 0)
+	return reached | Moved.If(is.Adding|is.Removing == 0 && was.Adding|was.Removing != 0)
 }
 
 // giveUp forgets the acknowledged messages that the ISR lacks after an unclean election. It returns the properties

@@ -34,6 +34,17 @@ type reason struct {
 	is   leadership.Partition
 }
 
+// action returns the action of the specification, as far as its goals tell the causes apart.
+func (r reason) action(on *placement) leadership.Action {
+	switch {
+	case r.cause == preferred:
+		return leadership.PreferLeader
+	case r.cause == leaves && on.brokers[r.broker].stopping:
+		return leadership.ShutDown
+	}
+	return leadership.AlterPartition
+}
+
 // version36 is metadata.version 3.6.
 const version36 = 12
 

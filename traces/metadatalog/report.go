@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/kafka/records"
 	"github.com/quorate/quorate/spec/leadership"
 )
@@ -67,6 +68,9 @@ type Report struct {
 	Weak       int         `json:"weak,omitempty"`
 	// Unknown counts the records and fields that this version does not recognize.
 	Unknown []Unknown `json:"unknown,omitempty"`
+
+	// Reached holds the goals of spec/leadership that changes of partitions have reached.
+	Reached contract.Props `json:"-"`
 
 	lastEpoch int32
 	without   curve // number of leaderless partitions over time

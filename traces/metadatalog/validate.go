@@ -417,6 +417,8 @@ func (j *validator) changePartition(r *records.PartitionChangeRecord) {
 	if j.watch != nil {
 		j.watch.changed(j, p, why.short(on))
 	}
+	_, active := on.states()
+	j.report.Reached |= leadership.ReachedBy(why.action(on), &old, n, active)
 	j.noteElection(p, &old)
 	j.noteLeader(p, old.Leader)
 	if why.cause == unexplained {

@@ -163,7 +163,7 @@ func (v *validator) writeMeta(_ *node, s *state, e *event.Event) {
 	if missing && slices.Contains(s.names, e.Meta.Directory) && e.Meta.Directory != "" {
 		agree(e.Action, "meta.directory", "a new id", e.Meta.Directory)
 	}
-	v.enabled(e, s.nodes(e.Dir, func(n *clusterid.Node) bool { return v.ids.WriteMeta(n, min(e.Dir, 1)) }))
+	v.enabled(e, v.onNode(clusterid.WriteMeta, s, e.Dir, func(n *clusterid.Node) bool { return v.ids.WriteMeta(n, min(e.Dir, 1)) }))
 	s.drawn()
 	if e.Meta.Form == event.V1 && d.now.Form == clusterid.V2 && d.now.ID != clusterid.NoID {
 		d.now.Form = clusterid.V1 // with an id, the versions are equivalent, and Kafka reads only this one
@@ -198,7 +198,7 @@ func (v *validator) failMeta(_ *node, s *state, e *event.Event) {
 	}
 	was := d.now
 	d.now = d.disk
-	v.enabled(e, s.nodes(e.Dir, func(n *clusterid.Node) bool { return v.ids.FailMeta(n, min(e.Dir, 1)) }))
+	v.enabled(e, v.onNode(clusterid.FailMeta, s, e.Dir, func(n *clusterid.Node) bool { return v.ids.FailMeta(n, min(e.Dir, 1)) }))
 	if d = &s.dirs[e.Dir]; was != d.disk {
 		d.now = was
 	}
@@ -221,8 +221,12 @@ func (v *validator) setMemory(_ *node, s *state, e *event.Event) {
 func (v *validator) adopt(_ *node, s *state, e *event.Event) {
 	need(e.ID != nil, "the event lacks the id")
 	need(len(s.dirs) != 0, "the log directories are unknown")
-	v.enabled(e, s.nodes(0, func(n *clusterid.Node) bool { return v.ids.Adopt(n, &n.Log, n.HighWatermark, clusterid.NoID) }))
+	v.enabled(e, v.onNode(clusterid.Adopt, s, 0, func(n *clusterid.Node) bool { return v.ids.Adopt(n, &n.Log, n.HighWatermark, clusterid.NoID) }))
 	agree(e.Action, "clusterId", v.clusterName(s.n.Target), *e.ID)
+	if s.snapshot == 0 {
+		upgraded := slices.ContainsFunc(s.log[:s.submitted], func(r record) bool { return r.level > 0 && r.level < idLevel })
+		v.reached.ClusterID |= clusterid.LearnedByFetch.If(!upgraded) | clusterid.LearnedAfterUpgrade.If(upgraded)
+	}
 }
 
 // fetch validates the first fetch from a new leader, before which a node that does not know its cluster drops its
@@ -238,6 +242,7 @@ func (v *validator) fetch(_ *node, s *state, e *event.Event) {
 		return true
 	})
 	need(ok, "Fetch must not drop the log: the node knows its cluster")
+	v.reached.ClusterID |= clusterid.LogDiscarded
 	s.n.Endpoints = 1
 	s.forget()
 	s.c.Up, s.c.Phase, s.c.Image, s.claimed = 0, bootstrap.Standby, bootstrap.Image{}, 0 // the state machine is replaced
@@ -250,7 +255,7 @@ func (v *validator) register(_ *node, s *state, e *event.Event) {
 	need(e.ID != nil, "the event lacks the id")
 	id := v.cluster(*e.ID)
 	own := s.ownID(id)
-	v.enabled(e, len(s.dirs) > 0 && s.nodes(0, func(n *clusterid.Node) bool { return v.ids.Register(n, own) }))
+	v.enabled(e, len(s.dirs) > 0 && v.onNode(clusterid.Register, s, 0, func(n *clusterid.Node) bool { return v.ids.Register(n, own) }))
 	agree(e.Action, "clusterId", v.clusterName(s.n.Mem), *e.ID)
 }
 
@@ -266,11 +271,15 @@ func (s *state) ownID(otherwise clusterid.ID) clusterid.ID {
 // join validates the event in which a node finds that it is a voter, at its own or an operator's request.
 func (v *validator) join(_ *node, s *state, e *event.Event) {
 	own := s.ownID(s.n.Mem)
-	ok := len(s.dirs) > 0 && s.nodes(0, func(n *clusterid.Node) bool {
+	action := clusterid.AddVoter
+	if e.Action == "AutoJoin" {
+		action = clusterid.AutoJoin
+	}
+	ok := len(s.dirs) > 0 && v.onNode(action, s, 0, func(n *clusterid.Node) bool {
 		if n.Log[0] == 0 { // the node has read the voter set, which is not a state machine record
 			n.Log[0] = clusterid.NewRecord(clusterid.LeaderChange, 1, 0, clusterid.NoID)
 		}
-		if e.Action == "AutoJoin" {
+		if action == clusterid.AutoJoin {
 			return v.ids.AutoJoin(n, own)
 		}
 		return v.ids.AddVoter(n)
@@ -279,6 +288,6 @@ func (v *validator) join(_ *node, s *state, e *event.Event) {
 }
 
 func (v *validator) timeout(_ *node, s *state, e *event.Event) {
-	v.enabled(e, s.nodes(0, v.ids.Timeout))
+	v.enabled(e, v.onNode(clusterid.Timeout, s, 0, v.ids.Timeout))
 	s.stopped = true
 }

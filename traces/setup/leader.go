@@ -46,7 +46,7 @@ func (v *validator) activate(_ *node, s *state, e *event.Event) {
 	level = cmp.Or(level, source.Level)
 	s.transactions = level >= transactionLevel
 	v.boot.Transactions = s.transactions
-	v.enabled(e, v.boot.Activate(&w.Controller))
+	v.enabled(e, v.onController(bootstrap.Activate, &w.Controller, v.boot.Activate))
 	known := v.clusterName(s.n.Mem)
 	if w.Writes == 1 && v.rules.NeedsID && source.Level >= idLevel && source.Cluster == "" && known != "" {
 		v.boot.Fail(&w.Controller)
@@ -126,7 +126,7 @@ func (v *validator) appendChunk(_ *node, s *state, e *event.Event) {
 	w := s.controller()
 	w.appendSubmitted(s)
 	take := func(want bootstrap.Kind, r record) {
-		v.enabled(e, v.boot.AppendChunk(&w.Controller))
+		v.enabled(e, v.onController(bootstrap.AppendChunk, &w.Controller, v.boot.AppendChunk))
 		made := w.Log[w.at]
 		w.at++
 		r.kind, r.content = made.Kind(), made.Content()

@@ -39,7 +39,7 @@ func (v *validator) begin(_ *node, s *state, e *event.Event) {
 	if e.Old {
 		old = 1
 	}
-	v.enabled(e, v.boot.Start(&w.Controller, old))
+	v.enabled(e, v.onController(bootstrap.Start, &w.Controller, func(c *bootstrap.Controller) bool { return v.boot.Start(c, old) }))
 	w.Loaded = loaded
 	s.take(w.Controller)
 	s.claimed, s.once = 0, nil
@@ -112,6 +112,7 @@ func (v *validator) replay(n *node, s *state, e *event.Event) {
 		w.others(earlier)
 	}
 	leads := s.claimed > 0 && e.Epoch == s.claimed
+	before, _ := s.applied()
 	for _, one := range v.batch(s, e) {
 		submitted := s.submitted < len(s.log) && one.same(s.log[s.submitted])
 		if leads && (submitted || e.Epoch != s.inherited) {
@@ -134,6 +135,10 @@ func (v *validator) replay(n *node, s *state, e *event.Event) {
 		panic(violated("TransactionClosed"))
 	}
 	v.enabled(e, v.boot.Replay(&w.Controller, to))
+	// Applied records are committed.
+	after, _ := s.applied()
+	wasSet, isSet := before.Stable().Version != bootstrap.NoContent, after.Stable().Version != bootstrap.NoContent
+	v.reached.Bootstrap |= bootstrap.BootstrapCommitted.If(isSet && !wasSet)
 	s.loaded = e.End
 	v.image(s, w, e)
 	s.take(w.Controller)
@@ -222,6 +227,7 @@ func (v *validator) installSnapshot(_ *node, s *state, e *event.Event) {
 	v.load(s, *e.Image)
 	w := s.controller()
 	w.Image = bootstrap.Image{Version: s.base.Version, Rest: s.base.Rest}
+	v.reached.Bootstrap |= bootstrap.ReachedBy(bootstrap.InstallSnapshot, &s.c, &w.Controller)
 	s.take(w.Controller)
 	v.image(s, w, e, "SnapshotStable", "SnapshotCarriesID")
 	v.rightID(s, e)
@@ -237,12 +243,12 @@ func (v *validator) deleteZero(n *node, s *state, e *event.Event) {
 		w.others(earlier)
 		w.Snap, w.LogStart, w.SnapVersion, w.SnapRest = w.at, w.at, bootstrap.Default, bootstrap.Default
 	}
-	v.enabled(e, v.boot.DeleteZero(&w.Controller))
+	v.enabled(e, v.onController(bootstrap.DeleteZero, &w.Controller, v.boot.DeleteZero))
 	s.take(w.Controller)
 }
 
 func (v *validator) deleteLegacy(_ *node, s *state, e *event.Event) {
 	w := s.controller()
-	v.enabled(e, v.boot.DeleteLegacy(&w.Controller))
+	v.enabled(e, v.onController(bootstrap.DeleteLegacy, &w.Controller, v.boot.DeleteLegacy))
 	s.take(w.Controller)
 }

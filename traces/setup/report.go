@@ -2,8 +2,11 @@ package setup
 
 import (
 	"fmt"
+	"path/filepath"
+	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/checker/report"
 	"github.com/quorate/quorate/spec/bootstrap"
 	"github.com/quorate/quorate/spec/clusterid"
 )
@@ -29,6 +32,8 @@ type Rejection struct {
 	Before string `json:"before,omitempty"`
 	// Past lists the node's preceding events, latest first.
 	Past []string `json:"past,omitempty"`
+
+	earlier []string // the same events for a diagram, oldest first
 }
 
 // Difference is a field in which the specification and the event differ.
@@ -74,6 +79,7 @@ func (v *validator) reject(n *node, i int, r *refusal) *Rejection {
 	}
 	for j := i - 1; j >= 0 && j >= i-past; j-- {
 		p := &n.lines[j]
+		out.earlier = slices.Insert(out.earlier, 0, stepText(p.Action, p.Concern, p.number))
 		out.Past = append(out.Past, fmt.Sprintf("process %d event %d %s (%s) (%s:%d)", p.Process, p.Seq, p.Action, p.Concern, n.name, p.number))
 	}
 	return out
@@ -101,6 +107,32 @@ func (r *Rejection) Text() string {
 		fmt.Fprintf(&b, "  %s%s\n", head, p)
 	}
 	return strings.TrimSuffix(b.String(), "\n")
+}
+
+// Behaviour returns the rejected event and those before it as a diagram. Setup has no messages, so it has one lifeline.
+func (r *Rejection) Behaviour(title string) report.Behaviour {
+	node := fmt.Sprint("node ", r.Node)
+	b := report.Behaviour{
+		Title: fmt.Sprintf("%s: %s:%d is not a step of the specification", title, filepath.Base(r.File), r.Line), Bad: true,
+		Processes: []string{node}, Trace: []report.TraceStep{{Process: -1}}, Verdict: []string{r.Why},
+	}
+	for _, step := range append(slices.Clone(r.earlier), stepText(r.Action, r.Concern, r.Line)) {
+		b.Trace = append(b.Trace, report.TraceStep{Actor: node, Step: step})
+	}
+	for _, d := range r.Differences {
+		b.Verdict = append(b.Verdict, fmt.Sprintf("%s: specification %s, recorded %s", d.Field, d.Spec, d.Recorded))
+	}
+	if len(r.Properties) > 0 {
+		b.Verdict = append(b.Verdict, "violates "+strings.Join(r.Properties, ", "))
+	}
+	if r.Before != "" {
+		b.Verdict = append(b.Verdict, "before it: "+r.Before)
+	}
+	return b
+}
+
+func stepText(action, concern string, line int64) string {
+	return fmt.Sprintf("%s (%s), line %d", action, concern, line)
 }
 
 var stages = [...]string{clusterid.Down: "down", clusterid.Writing: "writing", clusterid.Unknown: "looking for its cluster id", clusterid.Known: "knowing its cluster id", clusterid.Exited: "ended"}

@@ -34,7 +34,7 @@ func (v *validator) start(_ *node, s *state, e *event.Event) {
 	rules.StaticMayDiscover = rules.StaticMayDiscover || f.R2
 	ids := v.ids
 	ids.Rules = &rules
-	ok := s.nodes(0, func(n *clusterid.Node) bool {
+	ok := v.onNode(clusterid.Start, s, 0, func(n *clusterid.Node) bool {
 		n.SnapID = snapID // the committed part of the log is unknown
 		return ids.Start(n, 1)
 	})
@@ -53,6 +53,7 @@ func (v *validator) start(_ *node, s *state, e *event.Event) {
 	drops := f.Log && target == clusterid.NoID && v.rules.ClusterID.Discards && !rules.StaticMayDiscover
 	agree(e.Action, "fatal", exits, false, "clusterId", v.clusterName(target), id, "drops", drops, e.Drops)
 	if e.Drops {
+		v.reached.ClusterID |= clusterid.LogDiscarded // the view has no log
 		s.forget()
 		s.c.Zero, s.c.ZeroPending = bootstrap.NoZero, 0 // the zero checkpoint is inside the log's directory
 	}

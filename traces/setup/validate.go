@@ -111,6 +111,8 @@ type Result struct {
 	// Unchecked counts the events that depend on what happened before a recording began.
 	Unchecked int        `json:"unchecked,omitempty"`
 	Rejection *Rejection `json:"rejection,omitempty"`
+	// Reached holds the goals that events have reached, whichever state explains them.
+	Reached Goals `json:"-"`
 }
 
 // Of returns the number of events of a concern.
@@ -163,6 +165,7 @@ type validator struct {
 	clusters []string     // cluster ids, indexed by clusterid.ID minus one
 	contents []event.File // bootstraps, indexed by bootstrap.Content minus firstContent
 	records  *records     // of the current event's cluster
+	reached  Goals        // by the current event
 	res      Result
 }
 
@@ -222,13 +225,17 @@ func (v *validator) take(n *node, i int) *Rejection {
 	e := &n.lines[i]
 	var next []*state
 	var why *refusal
+	var reached Goals
 	for _, s := range n.states {
 		now := s.clone()
 		now.idle = false
-		v.refused = module.Refusal{}
+		v.refused, v.reached = module.Refusal{}, Goals{}
 		r := v.step(n, now, &e.Event)
 		if r == nil {
-			next = append(next, now)
+			if len(next) == 0 {
+				reached = v.reached
+			}
+			next, reached = append(next, now), reached.and(v.reached)
 		} else if why == nil || len(r.differences) < len(why.differences) {
 			r.before = v.describe(s)
 			why = r
@@ -237,7 +244,7 @@ func (v *validator) take(n *node, i int) *Rejection {
 	if len(next) == 0 {
 		return v.reject(n, i, why)
 	}
-	n.states = fewest(next)
+	n.states, v.res.Reached = fewest(next), v.res.Reached.or(reached)
 	if n.states[0].idle {
 		v.res.Idle++
 	}

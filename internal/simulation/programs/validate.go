@@ -18,7 +18,6 @@ import (
 	"github.com/quorate/quorate/internal/simulation/simcluster/controllers"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 	"github.com/quorate/quorate/traces"
-	"github.com/quorate/quorate/traces/event/setup"
 	"github.com/quorate/quorate/traces/judge"
 	"github.com/quorate/quorate/traces/metadatalog"
 	setupcheck "github.com/quorate/quorate/traces/setup"
@@ -112,13 +111,13 @@ func checkRecording(dir string, run *simcluster.Cluster) *simcluster.Failure {
 	}
 	counts[ValidatedEvents] += int(stats.Events)
 	for _, goal := range stats.Reached {
-		counts[goalKey(goal)]++
+		counts[electionGoals.key(goal)]++
 	}
 	counts[commits] += compared.Batches
 	counts[equalStates] += compared.States + compared.LoadsCompared
 	if s := report.Setup; s != nil {
-		counts[bootstraps] += s.Events[setup.Bootstrap]["AppendChunk"]
-		counts[adoptions] += s.Events[setup.ClusterID]["Adopt"]
+		bootstrapGoals.count(counts, s.Reached.Bootstrap)
+		clusterIDGoals.count(counts, s.Reached.ClusterID)
 		for _, decisions := range s.Events[setupcheck.Creation] {
 			counts["checked: decision of an empty node"] += decisions
 		}
@@ -149,6 +148,7 @@ func checkMetadata(dirs []string, counts map[string]int) *simcluster.Failure {
 		verdict := text.String()[max(0, strings.Index(text.String(), "REJECTED")):] // without the log's summary
 		return rejected("metadata check: %s", verdict)
 	}
+	leadershipGoals.count(counts, report.Reached)
 	counts["checked: metadata record"] += int(report.Records)
 	return nil
 }
