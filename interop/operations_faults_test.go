@@ -21,16 +21,18 @@ import (
 	"github.com/quorate/quorate/internal/shared/client"
 )
 
-// operationalFaults leave the quorum with a leader. Each comment names its source: a KIP, or a section of Kafka's manual.
-// The first two need a cluster without internal topics.
-var operationalFaults = []struct {
+type operationalFault struct {
 	name string
 	// headline matches a right summary.
 	headline string
 	// mayBeHarmless is set if Kafka may go on taking writes, which is all that the fault is about.
 	mayBeHarmless bool
 	apply         func(o *operated) (undo func())
-}{
+}
+
+// operationalFaults leave the quorum with a leader. Each comment names its source: a KIP, or a section of Kafka's manual.
+// The first two need a cluster without internal topics.
+var operationalFaults = []operationalFault{
 	{"too many replicas of offsets", `__consumer_offsets|offsets\.topic`, false, func(o *operated) func() { // KIP-115
 		undo := o.setInFiles("offsets.topic.replication.factor", "4", o.servers...)
 		o.try(8*time.Second, func(ctx context.Context, c *kgo.Client) error { return c.PollFetches(ctx).Err() },

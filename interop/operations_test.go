@@ -30,7 +30,7 @@ import (
 
 var operationsOnly = flag.String("doctor.faults", "", "run only the faults of TestDoctorOnOperations whose names match this `pattern`")
 
-// TestDoctorOnOperations applies each of operationalFaults to one cluster of three kraftd and three Kafka brokers, asks the
+// TestDoctorOnOperations applies each of operationalFaults and brokerFaults to one cluster of three kraftd and three Kafka brokers, asks the
 // doctor, and undoes it. It saves the reports, and fails if the doctor misses a fault altogether or changes the metadata.
 func TestDoctorOnOperations(t *testing.T) {
 	if *doctorDir == "" {
@@ -40,8 +40,12 @@ func TestDoctorOnOperations(t *testing.T) {
 	require.NoError(t, err)
 	o := startOperated(t)
 	score := map[string]int{}
-	for i, f := range operationalFaults {
+	for i, f := range slices.Concat(operationalFaults, brokerFaults) {
 		if !regexp.MustCompile(*operationsOnly).MatchString(f.name) {
+			continue
+		}
+		if strings.HasSuffix(f.name, " disk") && os.Geteuid() != 0 {
+			fmt.Printf("%-8s %s: mounting one needs root\n", "skipped", f.name)
 			continue
 		}
 		undo := f.apply(o)

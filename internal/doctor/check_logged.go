@@ -63,6 +63,9 @@ func (c *checker) concerns(s *timeline.Symptom) bool {
 		}
 		return c.failing[s.Node] || !c.well(s.Node) && (c.excerpt() || c.repeats(s))
 	case diagnosis.DamagedSegment: // a node that cut its log has fetched the records again, if another has them
+		if n := c.nodes[s.Node]; n != nil && n.broker && !c.votes(n) && (n.works() || !s.Fatal && n.log != nil && n.log.Ready) {
+			return false // a broker finishes its start only once it has caught up
+		}
 		return !c.well(s.Node) || len(c.voters) == 1 && c.voters[0] == s.Node
 	}
 	return true
@@ -80,8 +83,23 @@ func (c *checker) overtaken(f diagnosis.Finding, symptoms []*timeline.Symptom) b
 		return !slices.ContainsFunc(f.Nodes, func(id int32) bool { return !c.presentsValidCertificate(id) })
 	case diagnosis.LostMajority, diagnosis.NoVoters, diagnosis.DirectoryID, diagnosis.Unreachable, diagnosis.AddressMoved, diagnosis.UnknownHost:
 		return c.asked && !slices.ContainsFunc(slices.Concat(c.voters, f.Nodes), func(id int32) bool { return !live(id) })
+	case diagnosis.DuplicateBroker: // a refused broker keeps trying, but an idle log does not show how long ago it has stopped
+		return c.asked && len(symptoms) > 0 && !slices.ContainsFunc(symptoms, c.mayBeRecent)
 	}
-	return slices.ContainsFunc(symptoms, func(s *timeline.Symptom) bool { return s.Fatal }) && !slices.ContainsFunc(symptoms, func(s *timeline.Symptom) bool { return !live(s.Node) })
+	isFatal := func(s *timeline.Symptom) bool { return s.Fatal }
+	lasts := func(s *timeline.Symptom) bool { return !live(s.Node) && !c.node(s.Node).works() }
+	return slices.ContainsFunc(symptoms, isFatal) && !slices.ContainsFunc(symptoms, lasts)
+}
+
+// works reports whether the live nodes show that a broker works, whatever the logs of other processes with its id say.
+func (n *node) works() bool {
+	return n.brokerAnswers && n.fetches && !n.fenced && len(n.failedDirs) == 0
+}
+
+// mayBeRecent reports whether a symptom may still occur. Only kraftd's times can be compared with the clock, as they have a zone.
+func (c *checker) mayBeRecent(s *timeline.Symptom) bool {
+	log := c.node(s.Node).log
+	return log == nil || !log.Kraftd || c.examined.Sub(s.Last) < 2*patience
 }
 
 // stormPassed reports whether the last leader has stayed much longer than the ones before it.

@@ -39,7 +39,7 @@ func (c *checker) brokersReachable() {
 		}
 		switch {
 		case c.down[n.id]:
-			c.fails(fmt.Sprintf("broker %d does not run", n.id), n.id)
+			c.fails(fmt.Sprintf("broker %d is down", n.id), n.id)
 		case n.fenced || c.leaderless || c.restarting[n.id]:
 			c.unknown("clients are sent only to brokers that have a session", later, n.id)
 		case c.isStuck(n), n.dirsSilent.File != "": // brokers-current has the finding

@@ -38,7 +38,7 @@ func (c *checker) brokersUnfenced() {
 		starting := n.log != nil && n.log.Start.File != "" && !n.log.Ready && !c.down[n.id]
 		switch {
 		case c.down[n.id]:
-			c.fails(fmt.Sprintf("broker %d does not run", n.id), n.id)
+			c.fails(fmt.Sprintf("broker %d is down", n.id), n.id)
 		case c.restarting[n.id] && (n.log == nil || n.log.Stopped):
 			c.unknown(fmt.Sprintf("broker %d is starting or stopping", n.id), later, n.id)
 		case c.leaderless:

@@ -27,7 +27,7 @@ func (c *checker) votersFollow() {
 		case n.replaced:
 			c.failsBecause(diagnosis.DirectoryID, one(id), diagnosis.Nodes(id)+" "+diagnosis.DirectoryID.Problem(), n.behind)
 		case c.down[id]:
-			c.fails(fmt.Sprintf("voter %d does not run", id), id)
+			c.fails(fmt.Sprintf("voter %d is down", id), id)
 		case c.opening(n), c.restarting[id] && n.behind.File != "":
 			unsettled = append(unsettled, id)
 		case n.behind.File != "":

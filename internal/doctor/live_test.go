@@ -287,7 +287,7 @@ func TestStuckBroker(t *testing.T) {
 		_, text := outcome(t, r)
 		assert.Len(t, r.Findings, 1, name)
 		assert.Regexp(t, `(?s)^Symptom: broker 5 .*last fetched 1m46s ago`, text)
-		assert.NotRegexp(t, "advertised.listeners|does not run", text)
+		assert.NotRegexp(t, "advertised.listeners|is down", text)
 	}
 }
 
@@ -309,4 +309,28 @@ func TestMovedVoterThatStillFollows(t *testing.T) {
 	require.Len(t, c.report.Findings, 1)
 	assert.Equal(t, diagnosis.AddressMoved, c.report.Findings[0].Cause)
 	assert.False(t, c.overtaken(logged, nil))
+}
+
+func TestControllerIsNotCalledABroker(t *testing.T) {
+	r := Response{broker: &brokerView{unfenced: map[int32]string{4: "a:1", 5: "b:1"}}, responders: []int32{2}}
+	require.Equal(t, "node 2", r.stranger(4, ""))
+	r.responders = []int32{5}
+	require.Equal(t, "broker 5", r.stranger(4, ""))
+}
+
+// A leader still lists the observer of a broker's earlier disk, or of a second process with its id.
+func TestFormerObserverIsNotTheBroker(t *testing.T) {
+	const now = 1_000_000
+	leader := replicaState{ReplicaID: 1, LogEndOffset: 50, LastFetchTimestamp: now, LastCaughtUpTimestamp: now}
+	current, former := leader, replicaState{ReplicaID: 5, LogEndOffset: 10, LastFetchTimestamp: now / 2, LastCaughtUpTimestamp: now / 2}
+	current.ReplicaID = 5
+	for _, observers := range [][]replicaState{{current, former}, {former, current}} {
+		c := &cluster{nodes: map[int32]*node{}}
+		c.addQuorum(&Response{Address: "a:1", quorum: &kmsg.DescribeQuorumResponseTopicPartition{
+			LeaderID: 1, HighWatermark: 50, CurrentVoters: []replicaState{leader}, Observers: observers,
+		}})
+		require.True(t, c.nodes[5].fetches)
+		require.Zero(t, c.nodes[5].lagging)
+		require.Zero(t, c.nodes[5].behind)
+	}
 }

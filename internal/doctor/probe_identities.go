@@ -92,7 +92,7 @@ func (r *Response) stranger(id int32, cluster string) string {
 	switch {
 	case i < 0:
 		return ""
-	case r.broker != nil:
+	case r.broker != nil && r.broker.unfenced[r.responders[i]] != "": // kraftd lists the brokers too, but is none
 		return fmt.Sprint("broker ", r.responders[i])
 	}
 	return fmt.Sprint("node ", r.responders[i])

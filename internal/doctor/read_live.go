@@ -93,7 +93,10 @@ func (c *cluster) addQuorum(leader *Response) {
 	c.asked, c.leader, c.epoch, c.leaderless, c.voters = true, q.LeaderID, q.LeaderEpoch, false, nil
 	describe := func(role string, v replicaState) {
 		n := c.node(v.ReplicaID)
-		if n.fetches = n.fetches || fetches(q, v); n.fetches {
+		if n.fetches && !fetches(q, v) { // an earlier disk or process with the same id
+			return
+		}
+		if n.fetches = fetches(q, v); n.fetches {
 			n.behind, n.lag = evidence{}, max(0, q.HighWatermark-v.LogEndOffset)
 			if since := age(q, v.LastCaughtUpTimestamp); n.lag > 0 && v.LastCaughtUpTimestamp > 0 && since >= patience {
 				text := fmt.Sprintf("%s %d is %s behind, and last caught up %s ago", role, n.id, count(int(n.lag), "record"), since.Round(time.Second))

@@ -197,6 +197,9 @@ func (s *Symptom) describe(all ...int32) string {
 		text = other + " is not reached by " + who
 	case Refused:
 		text = other + " refuses " + who
+		if strings.Contains(s.Text+s.Exception, "SSL handshake failed") { // either side may have refused the other
+			text = who + " cannot connect to " + other
+		}
 	case Fault:
 		text = who + map[bool]string{true: " has a fatal fault", false: " logs an error"}[s.Fatal]
 	case Reported:
