@@ -6,10 +6,24 @@ import (
 	"iter"
 	"maps"
 	"slices"
+
+	"github.com/cespare/xxhash/v2"
 )
 
 // Fingerprint is a digest of all names and contents of a disk.
 type Fingerprint [sha256.Size]byte
+
+// fingerprint digests bytes to 128 bits. That is enough for inputs that nobody has chosen to collide, and SHA-256 would take a
+// fifth of a sweep's time.
+func fingerprint(b []byte) (f Fingerprint) {
+	for half := range 2 {
+		var d xxhash.Digest
+		d.ResetWithSeed(uint64(half))
+		d.Write(b) // cannot fail
+		binary.BigEndian.PutUint64(f[8*half:], d.Sum64())
+	}
+	return f
+}
 
 // Crashes yields each distinct disk that a crash at this point can leave, with its fingerprint. The result is the
 // same as calling [Double.Crash] with every possible Chooser. The number of disks grows exponentially, so use
@@ -117,7 +131,7 @@ type product struct {
 // next enumerates the images of the remaining names. The text holds the names and fingerprints chosen so far.
 func (p *product) next(left []string, text []byte) bool {
 	if len(left) == 0 {
-		return p.yield(image{p.out, sha256.Sum256(text)})
+		return p.yield(image{p.out, fingerprint(text)})
 	}
 	name, child := left[0], p.names[left[0]]
 	set := func(i image) bool {
@@ -143,7 +157,8 @@ func (e *images) of(n *node) []image {
 	var all []image
 	answers(func(keep Chooser) {
 		data := n.crashData(keep)
-		print := sha256.Sum256(append([]byte{1}, data...))
+		print := fingerprint(data)
+		print[len(print)-1] = 1 // never that of a directory
 		if !seen[print] {
 			seen[print] = true
 			all = append(all, image{&node{data: data, disk: data}, print})
