@@ -4,6 +4,7 @@ import (
 	"flag"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -70,4 +71,47 @@ func TestPrintedCommands(t *testing.T) {
 			assert.NoError(t, err, "%s", output)
 		})
 	}
+}
+
+var (
+	// otherCommand captures the program and the arguments of a command that no test of its own package runs.
+	otherCommand = regexp.MustCompile("(?m)(?:^ *(?:\\$ )?|`)(?:bin/)?(kraftd|tracegen|go run \\./bench/[a-z]+) (-?[a-z][^`\n#|&;<>\\\\]*)")
+	// testCommand captures the arguments of go test.
+	testCommand = regexp.MustCompile("\\bgo (?:-C \\S+ )?test ([^`\n#|&;]+)")
+	flagName    = regexp.MustCompile(`(?:^| )-([a-z][\w.-]*)`)
+)
+
+// TestPrintedCommandsOfTheManual lets each program parse its commands in the manual, and looks up the flags of tests. The packages
+// of quorate and of the registry run their own.
+func TestPrintedCommandsOfTheManual(t *testing.T) {
+	if !*runPrinted {
+		t.Skip("needs -printed")
+	}
+	pages, err := filepath.Glob("docs/*.md")
+	require.NoError(t, err)
+	goFlags, err := exec.Command("sh", "-c", "go help testflag; go help test; go help build").Output()
+	require.NoError(t, err)
+	testFlags, err := exec.Command("grep", "-rhE", `flag\.[A-Z]\w+\(`, "--include=*_test.go", ".").Output()
+	require.NoError(t, err)
+	parsed := 0
+	for _, page := range append(pages, "CONTRIBUTING.md", "bench/README.md", "traces/README.md", "interop/README.md") {
+		text, err := os.ReadFile(page)
+		require.NoError(t, err)
+		for _, m := range otherCommand.FindAllStringSubmatch(string(text), -1) {
+			words := strings.Fields(m[1] + " " + m[2] + " -h -h") // the first may become the value of a flag
+			if words[0] != "go" {
+				words[0] = "bin/" + words[0]
+			}
+			output, err := exec.CommandContext(t.Context(), words[0], words[1:]...).CombinedOutput()
+			assert.NoError(t, err, "%s: %s %s\n%.300s", page, m[1], m[2], output)
+			parsed++
+		}
+		for _, m := range testCommand.FindAllStringSubmatch(string(text), -1) {
+			for _, name := range flagName.FindAllStringSubmatch(m[1], -1) {
+				isKnown := strings.Contains(string(goFlags), "\t-"+name[1]) || strings.Contains(string(testFlags), `"`+name[1]+`"`)
+				assert.True(t, isKnown, "%s: go test has no flag -%s", page, name[1])
+			}
+		}
+	}
+	assert.Greater(t, parsed, 30)
 }
