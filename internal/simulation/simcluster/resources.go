@@ -20,7 +20,7 @@ const leakUnits = 15
 const (
 	spareFiles                       = 6
 	ownDialed, dialedPerNode         = 6, 4
-	ownGoroutines, goroutinesPerConn = 30, 2
+	ownGoroutines, goroutinesPerConn = 35, 2 // the supervisor and a leader's lease have five
 	// A node without a leader keeps dialing the others, and each attempt has a goroutine and timers.
 	attemptsPerNode = 5
 )
