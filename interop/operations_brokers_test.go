@@ -26,7 +26,8 @@ var brokerFaults = []operationalFault{
 		second := o.advertise(1, o.internal[1], o.servers[0].addr)
 		return func() { first(); second() }
 	}},
-	{"broker: a dead address for replication", `(node|broker) 5\b.*(address|advertise)`, false, func(o *operated) func() {
+	// After its restart the broker leads no partition, so no other broker may need the address.
+	{"broker: a dead address for replication", `(node|broker) 5\b.*(address|advertise)`, true, func(o *operated) func() {
 		return o.advertise(1, loopback.Addr(o.T), o.servers[1].addr)
 	}},
 	{"broker: the address of a controller", `(node|broker) 6\b.*(address|advertise)`, false, func(o *operated) func() {
@@ -107,6 +108,9 @@ var brokerFaults = []operationalFault{
 		return func() {
 			_, err := o.admin.DeleteTopic(o.Context(), topic)
 			require.NoError(o, err)
+			// An idle broker logs nothing more, so its log would still end with the errors.
+			stop(o.T, o.servers[1].process)
+			o.run(o.servers[1])
 		}
 	}},
 }

@@ -66,6 +66,8 @@ type Program interface {
 	Leader() int
 	// Dynamic reports whether the voters can change.
 	Dynamic() bool
+	// Goroutines returns how many goroutines the program needs at rest, apart from those of its node and its sockets.
+	Goroutines() int
 	// Promote and Demote make one attempt to add a node to the voters, or to remove it.
 	Promote(n *Node) error
 	Demote(n *Node) error

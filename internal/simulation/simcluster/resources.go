@@ -18,9 +18,12 @@ const leakUnits = 15
 
 // These bound what a node needs for itself, for each other node, and for each connection.
 const (
-	spareFiles                       = 6
-	ownDialed, dialedPerNode         = 6, 4
-	ownGoroutines, goroutinesPerConn = 35, 2 // the supervisor and a leader's lease have five
+	spareFiles               = 6
+	ownDialed, dialedPerNode = 6, 4
+	// nodeGoroutines counts those of package node and its supervisor, the recorder's, and the program's first.
+	nodeGoroutines = 17
+	// A listener has one for the supervisor and one for the server. A connection has a reader and a writer.
+	goroutinesPerSocket = 2
 	// A node without a leader keeps dialing the others, and each attempt has a goroutine and timers.
 	attemptsPerNode = 5
 )
@@ -35,6 +38,7 @@ func (c *Cluster) excess(n *Node, attempts int) error {
 	segments := countFunc(names, isSegment)
 	parts := countFunc(names, func(name string) bool { return strings.Contains(name, "-from-") })
 	conns, nodes := u.Dialed+u.Accepted, max(len(c.Nodes), len(n.Peers))
+	ownGoroutines := nodeGoroutines + c.program.Goroutines()
 	for _, r := range []struct {
 		what      string
 		has, most int
@@ -42,7 +46,7 @@ func (c *Cluster) excess(n *Node, attempts int) error {
 		{"open files", len(u.Files), segments + spareFiles},
 		{"connections that it has opened", u.Dialed, ownDialed + dialedPerNode*nodes},
 		{"connections that their clients have closed", u.HalfClosed, 0},
-		{"goroutines", u.Goroutines, ownGoroutines + attempts*nodes + goroutinesPerConn*conns},
+		{"goroutines", u.Goroutines, ownGoroutines + attempts*nodes + goroutinesPerSocket*(conns+u.Listeners)},
 		{"timers", u.Timers, u.Goroutines + conns + attempts*nodes},
 		{"snapshots that are partly received", parts, 1},
 	} {

@@ -149,6 +149,9 @@ func (k *Program) Leader() int { return k.leader }
 // Dynamic implements [simcluster.Program].
 func (k *Program) Dynamic() bool { return k.dynamic }
 
+// Goroutines counts an active controller's seven periodic tasks and two for its lease, and six of kraftd itself.
+func (*Program) Goroutines() int { return 7 + 2 + 6 }
+
 // ReadsMetrics is logged before the last check. The metrics describe the real process too, so from there on, the
 // timing of two runs can differ even in an exact build.
 const ReadsMetrics = "reading the metrics"

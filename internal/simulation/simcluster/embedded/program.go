@@ -258,6 +258,9 @@ func (e *Program) Leader() int {
 // Dynamic implements [simcluster.Program].
 func (*Program) Dynamic() bool { return true }
 
+// Goroutines allows for those of package replicated and of the simulated application.
+func (*Program) Goroutines() int { return 9 }
+
 // Promote implements [simcluster.Program]. A node joins by itself, once the voter with its lost disk is removed.
 func (e *Program) Promote(n *simcluster.Node) error {
 	if !n.Replaces {
