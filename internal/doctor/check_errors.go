@@ -93,6 +93,9 @@ func (c *checker) persists(s *timeline.Symptom) bool {
 	if s.Cause == diagnosis.MinISR && c.partitions != nil { // the metadata knows better
 		return false
 	}
+	if s.Cause == diagnosis.DuplicateBroker && c.asked && !c.mayBeRecent(s) { // see overtaken
+		return false
+	}
 	says := func(part string) bool { return strings.Contains(s.Text, part) }
 	return c.repeats(s) || s.Kind == timeline.Fault && slices.ContainsFunc(permanent, says)
 }

@@ -27,7 +27,11 @@ func (c *checker) changedSettings() {
 		for _, change := range changes {
 			texts = append(texts, change.String())
 		}
-		source.Text = "changed since the last start that succeeded: " + strings.Join(texts, "; ")
+		since := "the last start that succeeded"
+		if n.log.Ready {
+			since = "an earlier start"
+		}
+		source.Text = "changed since " + since + ": " + strings.Join(texts, "; ")
 		c.note("Node %d has %s", n.id, source.Text)
 		if !slices.ContainsFunc(c.report.Findings, isPrecise) {
 			c.blameChange(n, changes, source)
@@ -92,7 +96,7 @@ func (c change) namedIn(e evidence) bool {
 // that the two lists are not comparable. A broker that fails to start lists none, so its file is compared instead.
 func (n *node) changes() (changes []change, source evidence) {
 	const most = 3
-	if n.log == nil || n.log.Worked == nil {
+	if n.log == nil || n.log.Worked == nil || n.hasForeignLog() {
 		return nil, source
 	}
 	now, source := n.log.Settings, n.log.Listed

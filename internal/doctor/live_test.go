@@ -312,10 +312,14 @@ func TestMovedVoterThatStillFollows(t *testing.T) {
 }
 
 func TestControllerIsNotCalledABroker(t *testing.T) {
-	r := Response{broker: &brokerView{unfenced: map[int32]string{4: "a:1", 5: "b:1"}}, responders: []int32{2}}
-	require.Equal(t, "node 2", r.stranger(4, ""))
-	r.responders = []int32{5}
-	require.Equal(t, "broker 5", r.stranger(4, ""))
+	view := &brokerView{unfenced: map[int32]string{4: "a:1", 5: "b:1"}}
+	voters := &brokerView{unfenced: map[int32]string{1: "c:1", 2: "a:1"}} // as kraftd lists them
+	all := []Response{{broker: voters, responders: []int32{2}}, {broker: view, responders: []int32{5}}}
+	require.Equal(t, "node 2", all[0].stranger(4, view))
+	require.Equal(t, "broker 5", all[1].stranger(4, view))
+	view.describeOutsiders(all)
+	require.Equal(t, "node 2 answers, which the cluster does not list as a broker", all[0].Text)
+	require.Empty(t, all[1].Text)
 }
 
 // A leader still lists the observer of a broker's earlier disk, or of a second process with its id.

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"fmt"
 	"cmp"
 	"context"
 	"maps"
@@ -72,12 +73,24 @@ func (p *Probe) askBrokers(ctx context.Context) []Response {
 	all = p.each(ctx, all, advertised, describeBroker)
 	markBrokers(all)
 	p.identify(ctx, all, view.unfenced)
+	view.describeOutsiders(all)
 	if view.listing != nil {
 		p.askLeaders(ctx, all, address, view)
 		p.measureMoves(ctx, all, view.listing)
 	}
 	p.compareTopics(ctx, all)
 	return all
+}
+
+// describeOutsiders corrects the text of responses that have come from a node which is not one of the view's brokers.
+func (v *brokerView) describeOutsiders(all []Response) {
+	isOutsider := func(id int32) bool { return v.unfenced[id] == "" && v.fenced[id] == "" }
+	for i := range all {
+		r := &all[i]
+		if j := slices.IndexFunc(r.responders, isOutsider); j >= 0 {
+			r.Text = fmt.Sprintf("node %d answers, which the cluster does not list as a broker", r.responders[j])
+		}
+	}
 }
 
 // markBrokers gives a view to the brokers whose handshake failed.

@@ -83,16 +83,16 @@ func (p *Probe) identify(ctx context.Context, all []Response, addresses map[int3
 	})
 }
 
-// stranger returns who has answered at an address in place of a node, or "". cluster is the id of the node's cluster, or "".
-func (r *Response) stranger(id int32, cluster string) string {
-	if r.broker != nil && r.broker.cluster != "" && cluster != "" && r.broker.cluster != cluster {
+// stranger returns who has answered at an address in place of a node, or "". view describes the node's cluster.
+func (r *Response) stranger(id int32, view *brokerView) string {
+	if r.broker != nil && r.broker.cluster != "" && view.cluster != "" && r.broker.cluster != view.cluster {
 		return "a broker of another cluster"
 	}
 	i := slices.IndexFunc(r.responders, func(other int32) bool { return other != id })
 	switch {
 	case i < 0:
 		return ""
-	case r.broker != nil && r.broker.unfenced[r.responders[i]] != "": // kraftd lists the brokers too, but is none
+	case r.broker != nil && view.unfenced[r.responders[i]] != "": // the responder's own list will not do: kraftd's has the voters
 		return fmt.Sprint("broker ", r.responders[i])
 	}
 	return fmt.Sprint("node ", r.responders[i])

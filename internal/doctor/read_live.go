@@ -191,7 +191,7 @@ func (c *cluster) addListener(r *Response) {
 	}
 	leader := leaderOf(c.live)
 	for _, n := range c.nodes {
-		stranger := r.stranger(n.id, view.cluster)
+		stranger := r.stranger(n.id, view)
 		found := visit{address: r.Address, role: "voter", confirmed: slices.Contains(r.responders, n.id), stranger: stranger}
 		switch {
 		case !r.answered:

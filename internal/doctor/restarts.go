@@ -10,7 +10,12 @@ import (
 const startTime = time.Minute
 
 // inRestart reports whether a node's absence is routine.
-func (c *checker) inRestart(n *node) bool { return c.opening(n) || c.starting(n) || c.justStopped(n) }
+func (c *checker) inRestart(n *node) bool {
+	return !n.hasForeignLog() && (c.opening(n) || c.starting(n) || c.justStopped(n))
+}
+
+// hasForeignLog reports whether a broker's log ends with the start of a second process that has its id, since the broker works.
+func (n *node) hasForeignLog() bool { return n.midStart() && n.works() }
 
 // midStart reports whether the log of a node ends during a start.
 func (n *node) midStart() bool {

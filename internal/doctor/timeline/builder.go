@@ -103,6 +103,8 @@ type nodeLog struct {
 	// The latest times at which the node began starting, finished starting, learned of a leader, registered as a
 	// broker, and caught up with the log.
 	started, ready, led, registered, caughtUp int64
+	// worked is when the latest process began that has finished its start.
+	worked int64
 	// handshakeFailed is the last time that Kafka logged a handshake as it failed.
 	handshakeFailed int64
 	// connected holds, for each peer, the last time that the node began to follow the peer or logged that it had
@@ -307,7 +309,7 @@ func (t *Builder) kafkaLine(n *nodeLog, l *logline.Entry) {
 		}
 	case says("Kafka Server started"), says("Transition from STARTING to STARTED"):
 		if n.ready = max(n.ready, l.When); l.When >= n.started && says("Kafka Server") { // a failed start logs the transition too
-			n.state.ready = l.Line
+			n.state.ready, n.worked = l.Line, n.started
 		}
 	case says("Successfully registered broker"):
 		n.registered = max(n.registered, l.When)

@@ -42,7 +42,11 @@ func (t *Builder) markOngoing() {
 // restarted reports whether a node began starting after the given time, and then ran.
 func (t *Builder) restarted(node int32, after int64) bool {
 	n := t.nodes[node]
-	return n != nil && n.started > after && (n.ready >= n.started || n.end-n.started > int64(time.Minute) && !n.failed)
+	if n == nil {
+		return false
+	}
+	lastRuns := n.ready >= n.started || n.end-n.started > int64(time.Minute) && !n.failed
+	return n.worked > max(after, 0) || n.started > after && lastRuns
 }
 
 // holds reports whether a symptom still holds at the end of the logs. exited is set if the process failed after the
@@ -429,10 +433,11 @@ func (d *diagnoser) connections() {
 	longest := slices.MaxFunc(lasting, func(a, b *Symptom) int { return cmp.Compare(duration(a), duration(b)) })
 	var f *Finding
 	switch leaderless := d.a.Leader < 0 && d.a.roles; {
-	case len(moved) > 0 && !d.brief() && d.listsItself(moved[0].Peer):
+	case len(moved) > 0 && !d.brief() && (d.listsItself(moved[0].Peer) || d.observesStaticVoters(moved[0].Node)):
 		s = moved[0]
+		peer := d.nodes[s.Peer]
 		f = d.report(diagnosis.AddressMoved, fmt.Sprintf("node %d has the address %s for node %d, which is at %s",
-			s.Node, strings.TrimPrefix(s.address, "/"), s.Peer, d.nodes[s.Peer].addresses[s.Peer]), moved...)
+			s.Node, strings.TrimPrefix(s.address, "/"), s.Peer, cmp.Or(peer.addresses[s.Peer], strings.Join(peer.listens, " and "))), moved...)
 	case len(moved) > 0 && !d.brief():
 		s = moved[0]
 		f = d.report(diagnosis.AddressMoved, fmt.Sprintf("node %d listens on %s, but its address in the voter set is %s",
@@ -468,6 +473,12 @@ func (d *diagnoser) connections() {
 func (d *diagnoser) listsItself(id int32) bool {
 	n := d.nodes[id]
 	return n.addresses[id] != "" && !n.listensElsewhere(n.addresses[id])
+}
+
+// observesStaticVoters reports whether a node is no voter, and has the voters' addresses from its own configuration.
+func (d *diagnoser) observesStaticVoters(id int32) bool {
+	n := d.nodes[id]
+	return n != nil && !n.dynamic && len(n.voters) > 0 && !slices.Contains(n.voters, id)
 }
 
 // reachedBefore reports whether a node has fetched from the current process of the peer that it cannot reach. The

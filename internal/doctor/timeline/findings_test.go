@@ -76,6 +76,7 @@ func TestCauseAtTheEnd(t *testing.T) {
 		{"permissions", []string{start(0), denied}},
 		{"permissions", []string{start(0), denied, start(20)}},
 		{"", []string{start(0), denied, start(20), at(22, "INFO [KafkaRaftServer nodeId=1] Kafka Server started")}},
+		{"", []string{start(0), denied, start(20), at(22, "INFO [KafkaRaftServer nodeId=1] Kafka Server started"), start(30)}},
 		{"duplicate-broker-id", []string{duplicate}},
 		{"", []string{duplicate, at(9, "INFO [BrokerLifecycleManager id=4] Successfully registered broker 4 with broker epoch 9")}},
 		{"lost-majority", []string{start(0), down(1, 20)}},
