@@ -71,8 +71,8 @@ func TestProgramsAllMet(t *testing.T) {
 	code, _, stderr := tracegen("sim", "-programs", "kraftd", "-check", "-all-met", "-exact=false", "-seeds", "1",
 		"-voters", "1", "-ticks", "1", "-out", t.TempDir())
 	require.Equal(t, exitViolated, code, stderr)
-	require.Contains(t, stderr, "goal of election: LeaderResigned")
-	require.NotContains(t, stderr, "goal of bootstrap: FromZero")
+	require.Contains(t, stderr, "goal: election/LeaderResigned")
+	require.NotContains(t, stderr, "goal: bootstrap/FromZero")
 }
 
 // After an ordinary run fails, the printed command states whether it repeats the failure. Scripts replace the exact build.

@@ -33,7 +33,7 @@ type goals struct {
 	unreached map[string]string
 }
 
-func (g *goals) key(name string) string { return "goal of " + g.module + ": " + name }
+func (g *goals) key(name string) string { return "goal: " + g.module + "/" + name }
 
 // count counts the goals that a run has reached.
 func (g *goals) count(counts map[string]int, reached contract.Props) {
@@ -65,10 +65,14 @@ var electionGoals = &goals{
 	rare: []string{
 		"CandidateRestarted", "ChangeTakenBack", "DivergenceFound", "ElectedFromOutside", "EpochLearnedFromResignation",
 		"EpochLearnedFromVote", "LeaderReplaced", "LogTruncated", "OutsiderVoted", "SnapshotGone", "SnapshotInstalledOnDiverged",
-		"SnapshotInstalledOverLaterEpoch", "TransferOvertaken", "TransferReplaced", "TransferResumed", "VoteRefusedForStaleLog",
-		"VotedForOutsider",
+		"TransferOvertaken", "TransferResumed", "VoteRefusedForStaleLog", "VotedForOutsider",
 	},
-	unreached: map[string]string{"damage trials must reach them instead": floorGoals},
+	unreached: map[string]string{
+		"damage trials must reach them instead":              floorGoals,
+		"a follower that receives a snapshot sends no fetch": "TransferReplaced",
+		"it needs a leader that loses its first record, and a snapshot just before its successor's; a test of impl/core has it": `
+			SnapshotInstalledOverLaterEpoch`,
+	},
 }
 
 // The goals of the other specifications need kraftd.

@@ -168,7 +168,7 @@ func (c *Cluster) run() {
 	for range c.Voters {
 		c.Add(&Node{Voter: true, Founder: true})
 	}
-	faults, steps := c.schedule(slices.Concat(c.faults(), c.steps(), c.ageing(), c.program.Begin(c)))
+	faults, steps := c.schedule(slices.Concat(c.faults(), c.steps(), c.ageing(), c.program.Begin(c), []Action{c.stallTransfer()}))
 	if c.DamageTrial {
 		faults, steps = nil, nil
 	}

@@ -72,3 +72,27 @@ func (c *Cluster) Partition(side []*Node, d time.Duration) {
 		}
 	}
 }
+
+// stallTransfer waits for a node to receive a snapshot, and then stops it until the leader may have replaced that snapshot.
+func (c *Cluster) stallTransfer() Action {
+	const waitUnits, stallUnits = 5, 8
+	receives := func(n *Node) bool { return n.Running() && slices.ContainsFunc(deletableFiles(n), isPartlyReceived) }
+	return Action{Name: "stall-transfer", EveryRun: true, Do: func(r Random, _ *Node) {
+		c.Go(func() {
+			for limit := c.Now() + waitUnits*c.Unit; c.Now() < limit && !c.Calm(); c.Sleep(c.Unit / 8) {
+				i := slices.IndexFunc(c.Nodes, receives)
+				if i < 0 {
+					continue
+				}
+				outage := min(stallUnits*c.Unit, c.untilCalm())
+				if c.disturb(outage); r.OneIn(2) {
+					c.Nodes[i].Computer.Inject(simhost.Paused, outage)
+				} else {
+					c.Partition(c.Nodes[i:i+1], outage)
+				}
+				c.Counts["action: a transfer stalls"]++
+				return
+			}
+		})
+	}}
+}

@@ -36,7 +36,7 @@ func (c *Cluster) excess(n *Node, attempts int) error {
 	u := n.Process.Usage()
 	names := deletableFiles(n)
 	segments := countFunc(names, isSegment)
-	parts := countFunc(names, func(name string) bool { return strings.Contains(name, "-from-") })
+	parts := countFunc(names, isPartlyReceived)
 	conns, nodes := u.Dialed+u.Accepted, max(len(c.Nodes), len(n.Peers))
 	ownGoroutines := nodeGoroutines + c.program.Goroutines()
 	for _, r := range []struct {
@@ -56,6 +56,8 @@ func (c *Cluster) excess(n *Node, attempts int) error {
 	}
 	return nil
 }
+
+func isPartlyReceived(name string) bool { return strings.Contains(name, "-from-") }
 
 // deletableFiles lists a node's log directory, without the other files than segments that it has failed to delete.
 func deletableFiles(n *Node) []string {
