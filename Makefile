@@ -157,6 +157,7 @@ chaos: build ## Inject kills, pauses, network faults and full disks for CHAOS se
 	bin/quorate trace check -hidden 0 out/chaos
 	bin/quorate history check out/chaos
 
+# The first two releases have no impl/replicated.
 upgrade: build ## Switch three nodes under load between the release (RELEASED) and this version, and validate the run
 	rm -rf out/upgrade out/released && mkdir -p out/upgrade out/released
 	git archive $(RELEASED) | tar -x -C out/released
@@ -164,6 +165,7 @@ upgrade: build ## Switch three nodes under load between the release (RELEASED) a
 	bin/tracegen run -nodes 3 -seconds 20 -crashes 20 -workers 6 -snapshot-bytes 16000 -other out/upgrade/tracegen -out out/upgrade
 	bin/quorate trace check -hidden 0 out/upgrade
 	bin/quorate history check out/upgrade
+	$(if $(filter 2bf5c36 e1c7505,$(RELEASED)),,go test -tags released -count=1 -run TestMixedCluster ./impl/replicated -released $(RELEASED))
 
 # Many tests wait for processes and disks, so two packages per CPU are tested at once. The other modules
 # run in the background, and their output is printed last. with_tla compiles the tracing hooks of etcd's raft.
@@ -310,7 +312,7 @@ vet:
 
 staticcheck: bin/tools/staticcheck
 	@for m in $(MODULES); do (cd $$m && $(CURDIR)/bin/tools/staticcheck ./...) || exit 1; done
-	@bin/tools/staticcheck -tags interop,deploy ./interop ./packaging ./internal/kafkatest
+	@bin/tools/staticcheck -tags interop,deploy,released ./interop ./packaging ./internal/kafkatest ./impl/replicated
 	@cd impl/registry && $(CURDIR)/bin/tools/staticcheck -tags interop ./interop
 
 # A scan of a small package tests whether the vulnerability database is reachable. If it is not, the same
