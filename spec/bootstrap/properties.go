@@ -55,6 +55,7 @@ const (
 	EarlierZeroBack
 	MetaLostByCrash
 	LegacyBackAfterCrash
+	RefusalChangesNothing
 )
 
 // Properties lists the properties in the order of their bits.
@@ -108,6 +109,10 @@ var Properties = []contract.Property{
 	{Name: "EarlierZeroBack", Kind: contract.Sometimes, Added: true, Doc: "a crash during format brings back the zero checkpoint of an earlier run"},
 	{Name: "MetaLostByCrash", Kind: contract.Sometimes, Added: true, Doc: "a crash takes a meta.properties whose name was not flushed"},
 	{Name: "LegacyBackAfterCrash", Kind: contract.Sometimes, Added: true, Doc: "a crash brings a deleted bootstrap.checkpoint back"},
+	{
+		Name: "RefusalChangesNothing", Kind: contract.Always, Added: true, Restates: "Fail", Subject: "Activate",
+		Doc: "a controller that refuses to start or to become active keeps its log, its snapshot and its bootstrap files",
+	},
 }
 
 // CaseOf returns the content that an empty log must receive, given bootstrap.checkpoint and the zero checkpoint. It
@@ -210,6 +215,9 @@ func (l *Log) Sets(end uint8, c Content) bool {
 func (m *machine) checkStep(a Action, args, i int, s, t *State) (bad, reached contract.Props) {
 	old, now := &s.C[i], &t.C[i]
 	reached = ReachedBy(a, old, now)
+	if refuses := (a == Start || a == Activate) && now.Phase == Fatal; refuses {
+		bad |= RefusalChangesNothing.If(!now.hasFilesOf(old))
+	}
 	switch a {
 	case AppendChunk:
 		r := now.Log[now.Log.end()-1]
@@ -225,6 +233,11 @@ func (m *machine) checkStep(a Action, args, i int, s, t *State) (bad, reached co
 		reached |= OrdinaryCommitted.If(t.Committed[t.HighWatermark-1].Kind() == Ordinary)
 	}
 	return bad, reached
+}
+
+func (c *Controller) hasFilesOf(o *Controller) bool {
+	sameRecords := c.Log == o.Log && c.LogStart == o.LogStart && c.Snap == o.Snap
+	return sameRecords && c.Zero == o.Zero && c.Legacy == o.Legacy && c.Meta == o.Meta
 }
 
 func (c *Controller) hasTwoSources() bool {
