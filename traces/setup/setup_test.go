@@ -428,6 +428,10 @@ func TestEdited(t *testing.T) {
 			}
 			require.Contains(t, res.Rejection.Why, c.why)
 			require.Contains(t, text, c.text)
+
+			picture := res.Rejection.Behaviour("run")
+			require.Contains(t, picture.Trace[len(picture.Trace)-1].Step, res.Rejection.Action, "the last step is the rejected one")
+			require.Contains(t, picture.Verdict, res.Rejection.Why)
 		})
 	}
 }
