@@ -19,7 +19,7 @@ func TestNoWrongAnswers(t *testing.T) {
 		{"check -model commit -workers -1", exitUsage, "-workers -1"},
 		{"check -model commit -max-depth -1", exitUsage, "-max-depth -1"},
 		{"check -property ElectionSafety", exitUsage, "require -model"},
-		{"check -max-states 1", exitLimit, "no verdict"},
+		{"check -module bootstrap -max-states 1", exitLimit, "no verdict"},
 		{"check -mutate no-truncation", exitViolated, "caught: LogTruncated is never reached"},
 		{"check -model lost-disk", exitHolds, "as expected"},
 		{"find -model commit any(replicas,.rol==\"Leader\")", exitUsage, "no field rol"},

@@ -83,7 +83,8 @@ func TestCommandsOfTheManual(t *testing.T) {
 					line += " " + flags
 				}
 			}
-			if parsed.MatchString(m[1]) {
+			const runByMakeCheck = "check -module election"
+			if parsed.MatchString(m[1]) || m[1] == runByMakeCheck {
 				line += " -h"
 			}
 			code, _, stderr := quorate(words(line)...)
