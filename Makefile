@@ -96,7 +96,7 @@ deep-coverage:
 deep-simulation:
 	$(MAKE) defects
 	$(MAKE) simulate EXACT=1 SIMFLAGS='-for $(SIMTIME)'
-	bin/tracegen sim -programs all -check -exact -all-met -seeds 1001-1300 -parallel $(PARALLEL) -out out/simulated/paths
+	bin/tracegen sim -programs all -check -exact -all-met -seeds 1001-4000 -parallel $(PARALLEL) -out out/simulated/paths
 	go test -count=1 -v -timeout 2h -run 'TestUndoneFixes|TestPlantedFaults' ./cmd/tracegen -undone 300 -planted
 
 deep-nodes:

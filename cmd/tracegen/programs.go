@@ -35,8 +35,13 @@ var programFlags = []string{
 // defaultFaultTime is the default of -ticks with -programs.
 const defaultFaultTime = time.Minute
 
-// campaignRuns is the number of runs from which -all-met requires the rare goals, and every size-dependent path of hostile runs.
-const campaignRuns = 300
+const (
+	// campaignRuns is the number of runs from which -all-met requires every size-dependent path of hostile runs, and the
+	// rare goals of damage trials.
+	campaignRuns = 300
+	// rareGoalRuns is that number for the other rare goals. About one run in 400 reaches the rarest.
+	rareGoalRuns = 3000
+)
 
 // programRuns implements -programs.
 type programRuns struct {
@@ -122,7 +127,7 @@ func (s *simulation) runPrograms(out string, base sim.Config, seeds [][2]uint64,
 		return exitInterrupted, nil
 	}
 	isCampaign := p.runs >= campaignRuns
-	expected := programs.Expected(p.names, isCampaign)
+	expected := programs.Expected(p.names, p.runs >= rareGoalRuns)
 	if s.damage {
 		expected = programs.ExpectedOfDamage(isCampaign)
 	}

@@ -48,7 +48,7 @@ func (c *checking) register(flags *pflag.FlagSet) {
 	flags.IntVar(&c.shrink, "shrink", 300, "with -check: maximum number of runs used to reduce the first failure")
 	flags.BoolVar(&c.pairs, "pairs", false, "with -check: print coverage of actions by condition, and fail if it is incomplete")
 	flags.BoolVar(&c.allMet, "all-met", false, "with -check: fail if a possible rare event, "+
-		"or with -programs a subject or (in 300 hostile runs) a size-dependent path, was never reached")
+		"or with -programs a goal of the specifications or (in 300 hostile runs) a size-dependent path, was never reached")
 }
 
 // forEachSeed calls run for the seeds as -parallel and -for say, until the context ends or enough returns true.
