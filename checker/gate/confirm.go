@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"gonum.org/v1/gonum/graph/simple"
+	"gonum.org/v1/gonum/graph/multi"
 	"gonum.org/v1/gonum/graph/topo"
 
 	"github.com/quorate/quorate/checker/contract"
@@ -107,14 +107,14 @@ func (c claim) closure(from stateSet, allowed func(*liveness.GraphStep) bool) st
 // hasFairCycle reports whether a behaviour can fairly stay in some of the states forever, with only allowed steps, and
 // keep visiting a wanted state.
 func (c claim) hasFairCycle(states stateSet, allowed func(*liveness.GraphStep) bool, wanted func(int) bool) bool {
-	g := simple.NewDirectedGraph()
+	g := multi.NewDirectedGraph() // package simple would add gonum's linear algebra to every build
 	for s := range states {
-		g.AddNode(simple.Node(s))
+		g.AddNode(multi.Node(s))
 	}
 	for s := range states {
 		for _, e := range c.States[s].Steps {
 			if e.To != s && states[e.To] && allowed(&e) {
-				g.SetEdge(simple.Edge{F: simple.Node(s), T: simple.Node(e.To)})
+				g.SetLine(multi.Line{F: multi.Node(s), T: multi.Node(e.To)})
 			}
 		}
 	}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-	"gonum.org/v1/gonum/graph/simple"
+	"gonum.org/v1/gonum/graph/multi"
 	"gonum.org/v1/gonum/graph/topo"
 
 	"github.com/quorate/quorate/checker/contract"
@@ -593,16 +593,16 @@ func TestComponentsAgainstGonum(t *testing.T) {
 		g.live.Finally, g.live.Fair = contract.Finally{}, nil
 		r, err := Run[uint64](g, explore.Options{})
 		require.NoError(t, err)
-		d := simple.NewDirectedGraph()
+		d := multi.NewDirectedGraph()
 		for s := range states {
-			d.AddNode(simple.Node(s))
+			d.AddNode(multi.Node(s))
 		}
 		loops := map[int64]bool{}
 		for _, e := range g.edges {
 			if e.from == e.to {
 				loops[int64(e.from)] = true
 			} else {
-				d.SetEdge(d.NewEdge(simple.Node(e.from), simple.Node(e.to)))
+				d.SetLine(d.NewLine(multi.Node(e.from), multi.Node(e.to)))
 			}
 		}
 		components := topo.TarjanSCC(d)
