@@ -1,9 +1,9 @@
 package doctor
 
 import (
-	"fmt"
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"net"
 	"slices"
