@@ -52,7 +52,9 @@ func buildReleased(t *testing.T) string {
 	archive := filepath.Join(source, "all.tar")
 	execute(t, "../..", "git", "archive", "--output", archive, *releasedCommit)
 	execute(t, source, "tar", "-xf", archive)
-	require.NoError(t, os.CopyFS(filepath.Join(source, mixedNodeSource), os.DirFS("testdata/mixed")))
+	program := filepath.Join(source, mixedNodeSource)
+	require.NoError(t, os.RemoveAll(program)) // a later release has its own copy
+	require.NoError(t, os.CopyFS(program, os.DirFS("testdata/mixed")))
 	return buildMixedNode(t, source)
 }
 
