@@ -1,0 +1,61 @@
+// Package testlevel is the switch that selects tests. The environment variable TESTLEVEL names one of three
+// levels, and each level includes those below it.
+//
+// A test is quick unless it calls [Require]. One that does more at a higher level calls [Pick] or [AtLeast].
+// Call them while a test runs: Go's cache of results does not notice a variable that is read earlier.
+package testlevel
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"testing"
+)
+
+// Variable is the name of the environment variable that sets the level.
+const Variable = "TESTLEVEL"
+
+// Level says how much is tested.
+type Level int
+
+const (
+	// Quick is the default. Its tests cover every part of the product, and need only Go.
+	Quick Level = iota
+	// Merge is the level of CI. It adds slow tests, and those that need root or other programs.
+	Merge
+	// Release is the level of make check-deep. It adds the long campaigns.
+	Release
+)
+
+var names = []string{Quick: "quick", Merge: "merge", Release: "release"}
+
+func (l Level) String() string { return names[l] }
+
+// Current returns the selected level. It panics on an unknown name, which must not pass as a quick run.
+func Current() Level {
+	name := os.Getenv(Variable)
+	if name == "" {
+		return Quick
+	}
+	i := slices.Index(names, name)
+	if i < 0 {
+		panic(fmt.Sprintf("%s=%s is not a level: use quick, merge or release", Variable, name))
+	}
+	return Level(i)
+}
+
+// AtLeast reports whether the selected level includes l.
+func AtLeast(l Level) bool { return Current() >= l }
+
+// Require skips the test unless the selected level includes l.
+func Require(t testing.TB, l Level) {
+	t.Helper()
+	if !AtLeast(l) {
+		t.Skipf("set %s=%s to run it", Variable, l)
+	}
+}
+
+// Pick returns the value for the selected level, such as a number of seeds.
+func Pick[T any](quick, merge, release T) T {
+	return []T{Quick: quick, Merge: merge, Release: release}[Current()]
+}
