@@ -97,7 +97,7 @@ deep-simulation:
 	$(MAKE) defects
 	$(MAKE) simulate EXACT=1 SIMFLAGS='-for $(SIMTIME)'
 	bin/tracegen sim -programs all -check -exact -all-met -seeds 1001-4000 -parallel $(PARALLEL) -out out/simulated/paths
-	go test -count=1 -v -timeout 2h -run 'TestUndoneFixes|TestPlantedFaults' ./cmd/tracegen -undone 300 -planted
+	TESTLEVEL=release go test -count=1 -v -timeout 2h -run 'TestUndoneFixes|TestPlantedFaults' ./cmd/tracegen
 
 deep-nodes:
 	cd impl/registry && CI=true go test -count=1 -v -run TestKilledProcesses .

@@ -3,7 +3,6 @@
 package interop
 
 import (
-	"encoding/json"
 	"flag"
 	"fmt"
 	"math/rand/v2"
@@ -21,7 +20,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/internal/shared/launch"
-	"github.com/quorate/quorate/internal/shared/overlay"
+	"github.com/quorate/quorate/internal/shared/planted"
 )
 
 var (
@@ -31,30 +30,7 @@ var (
 	recordingKeep   = flag.String("recording.keep", "", "copy the recordings to this `directory`")
 )
 
-// plantedFault is an edit of kraftd's source.
-type plantedFault struct{ Name, Area, What, File, Old, New string }
-
-func plantedFaults(t *testing.T) (faults []plantedFault) {
-	text, err := os.ReadFile("testdata/planted-faults.json")
-	require.NoError(t, err)
-	require.NoError(t, json.Unmarshal(text, &faults))
-	return faults
-}
-
-// build returns a kraftd with the fault.
-func (f plantedFault) build(t *testing.T) string {
-	root, err := filepath.Abs("..")
-	require.NoError(t, err)
-	files, dir := overlay.Files{}, t.TempDir()
-	require.NoError(t, files.Replace(root, f.File, f.Old, f.New))
-	list, err := files.Write(root, dir)
-	require.NoError(t, err)
-	program := filepath.Join(dir, "kraftd")
-	build := exec.Command("go", "build", "-ldflags=-s -w", "-overlay", list, "-o", program, "../cmd/kraftd")
-	out, err := build.CombinedOutput()
-	require.NoError(t, err, "%s", out)
-	return program
-}
+const plantedFaults = "testdata/planted-faults.json"
 
 func startTraceCheck(t *testing.T, args ...string) *launch.Process {
 	program, err := quorate()
@@ -93,10 +69,10 @@ func TestPlantedFaults(t *testing.T) {
 		require.NoError(t, err)
 		require.Zero(t, exit)
 	})
-	for _, f := range plantedFaults(t) {
+	for _, f := range planted.Read(t, plantedFaults) {
 		t.Run(f.Name, func(t *testing.T) {
 			t.Parallel()
-			exit, _ := run(t, f.build(t))
+			exit, _ := run(t, planted.Build(t, "cmd/kraftd", f.Sources(t)))
 			if exit == 0 && f.Name == "CopySharesConfigs" {
 				t.Skip("missed, as docs/check-a-run.md says")
 			}
@@ -111,9 +87,9 @@ func TestRecording(t *testing.T) {
 	if *recordingFor == 0 {
 		t.Skip("needs -recording.for")
 	}
-	faults := plantedFaults(t)
-	i := slices.IndexFunc(faults, func(f plantedFault) bool { return f.Name == "StandbyDropsLastRecord" })
-	divergent := faults[i].build(t)
+	faults := planted.Read(t, plantedFaults)
+	i := slices.IndexFunc(faults, func(f planted.Fault) bool { return f.Name == "StandbyDropsLastRecord" })
+	divergent := planted.Build(t, "cmd/kraftd", faults[i].Sources(t))
 	r := newRecordedRun(t, kraftd, 2, between+"=100000", "metadata.max.idle.interval.ms=25",
 		fmt.Sprint("quorate.trace.max.bytes=", *recordingLimit))
 	r.pause, r.limit = *recordingFor/recordedPauses, waitTimeout

@@ -8,10 +8,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/internal/shared/overlay"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/spec/kraft/models"
 )
 
-var floorSeeds = flag.Int("floor-mutations", 0, "run TestFloorMutations with up to this many `seeds` for each mutation")
+var floorSeeds = flag.Int("floor-mutations", 150, "the most `seeds` that TestFloorMutations tries for each mutation")
 
 // floorDefects has the specification's mutations of the floor, under the same names, as changes of the implementation.
 var floorDefects = []Defect{
@@ -80,9 +81,7 @@ func TestEachFloorMutationIsPlanted(t *testing.T) {
 // TestFloorMutations runs damage trials with each mutation, until the trace validator rejects a recording. Other failures of a
 // trial do not count.
 func TestFloorMutations(t *testing.T) {
-	if *floorSeeds == 0 {
-		t.Skip("needs -floor-mutations")
-	}
+	testlevel.Require(t, testlevel.Release)
 	tracegen := buildSimulator(t, floorSources(t))
 	_, trialsOfCheck := seedsOfCheck(t)
 	for _, d := range floorDefects {

@@ -1,7 +1,6 @@
 package defects
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -14,9 +13,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/internal/shared/overlay"
+	"github.com/quorate/quorate/internal/shared/planted"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
-
-var published = flag.Bool("published", false, "run TestPublishedFaults")
 
 // publishedFaults are modelled on published bugs and warnings. They were listed before the simulation got its histories and rushes.
 var publishedFaults = []Defect{
@@ -82,13 +81,7 @@ func withSwitches(t *testing.T, list []Defect) overlay.Files {
 type simulator string
 
 func buildSimulator(t *testing.T, files overlay.Files) simulator {
-	dir := t.TempDir()
-	list, err := files.Write(root(t), dir)
-	require.NoError(t, err)
-	program := filepath.Join(dir, "tracegen")
-	out, err := exec.Command("go", "build", "-ldflags=-s -w", "-overlay", list, "-o", program, "../../cmd/tracegen").CombinedOutput()
-	require.NoError(t, err, "%s", out)
-	return simulator(program)
+	return simulator(planted.Build(t, "cmd/tracegen", files))
 }
 
 // run simulates one seed with a defect. It returns the run's failure, or "", and the CPU time.
@@ -125,9 +118,7 @@ func TestPublishedFaultsApply(t *testing.T) {
 
 // TestPublishedFaults reports for each fault whether the runs of make check find it, or else a minute of further ones.
 func TestPublishedFaults(t *testing.T) {
-	if !*published {
-		t.Skip("needs -published")
-	}
+	testlevel.Require(t, testlevel.Release)
 	tracegen := buildSimulator(t, withSwitches(t, publishedFaults))
 	ordinary, trials := seedsOfCheck(t)
 	for _, d := range publishedFaults {

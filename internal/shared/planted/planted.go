@@ -1,0 +1,81 @@
+// Package planted builds the programs with deliberate faults, for tests that show that a check finds them.
+//
+// A list of faults is a file testdata/*-faults.json or testdata/*-fixes.json of any package. A quick test of this
+// package finds all lists, and fails if a change of the source has made a fault stale.
+package planted
+
+import (
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/internal/shared/overlay"
+)
+
+// Fault is a planted fault or an undone fix.
+type Fault struct {
+	Name, Subject, What string
+	// Commit is that of an undone fix.
+	Commit string
+	// Programs is the value of -programs with which tracegen finds the fault.
+	Programs string
+	// Missed is the reason why the check does not find the fault, or empty.
+	Missed string
+	// Edits are applied in order. Old must occur exactly once in File, which is a path in the main module.
+	Edits []struct{ File, Old, New string }
+}
+
+// Read returns the faults of a list.
+func Read(t testing.TB, file string) (faults []Fault) {
+	t.Helper()
+	f, err := os.Open(file)
+	require.NoError(t, err)
+	defer f.Close()
+	list := json.NewDecoder(f)
+	list.DisallowUnknownFields()
+	require.NoError(t, list.Decode(&faults), file)
+	return faults
+}
+
+// Sources returns the files that the fault changes.
+func (f Fault) Sources(t testing.TB) overlay.Files {
+	t.Helper()
+	require.NotEmpty(t, f.Edits, "%s has no edits", f.Name)
+	files := overlay.Files{}
+	for _, e := range f.Edits {
+		require.NoError(t, files.Replace(root(t), e.File, e.Old, e.New), "%s no longer applies", f.Name)
+	}
+	return files
+}
+
+// Build builds a command, such as "cmd/kraftd", with some files changed, and returns the path of the program.
+func Build(t testing.TB, command string, changed overlay.Files) string {
+	t.Helper()
+	dir := t.TempDir()
+	list, err := changed.Write(root(t), dir)
+	require.NoError(t, err)
+	program := filepath.Join(dir, path.Base(command))
+	build := exec.Command("go", "build", "-ldflags=-s -w", "-overlay", list, "-o", program, "./"+command)
+	build.Dir = root(t)
+	out, err := build.CombinedOutput()
+	require.NoError(t, err, "%s", out)
+	return program
+}
+
+var findRoot = sync.OnceValues(func() ([]byte, error) {
+	return exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "github.com/quorate/quorate").Output()
+})
+
+// root returns the directory of the main module.
+func root(t testing.TB) string {
+	dir, err := findRoot()
+	require.NoError(t, err)
+	return strings.TrimSpace(string(dir))
+}
