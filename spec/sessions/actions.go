@@ -7,6 +7,7 @@
 // request that fails after it has taken effect.
 //
 // In a stream, the commands must take effect in their order. The follower then sends one batch at a time, of one or both.
+// order.go has the rules that only longer streams need.
 //
 // With restarts, the follower's machine is on disk. It keeps its state, while its sessions return to the last
 // checkpoint. It then replays the log, and executes only the commands above its index.
@@ -95,6 +96,7 @@ type Rules struct {
 	ReplayExecutes, ReplaySkipsSessions                                                   bool
 	ReadSkipsWait, ReadSharesRequest                                                      bool
 	BatchesOverlap, RetryKeepsFloor, LeaderReordersBatch                                  bool
+	RetrySpansGap, ApplySkipsFence, ReturnsBeforeCommitIsKnown                            bool
 }
 
 // outcome is the result of applying a command's record.

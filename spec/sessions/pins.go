@@ -9,4 +9,5 @@ var pins = map[string]module.Pin{
 	"sessions-reads":  {Distinct: 44077, Depth: 18},
 	"sessions-disk":   {Distinct: 22467, Depth: 20},
 	"sessions-stream": {Distinct: 14567, Depth: 15},
+	"sessions-order":  {Distinct: 279905, Depth: 20},
 }

@@ -18,6 +18,7 @@ const (
 	Renewed
 	ReadServed
 	Ordered
+	LocalRead
 )
 
 // Properties lists the safety properties, followed by the reachability properties.
@@ -30,6 +31,7 @@ var Properties = []contract.Property{
 	{Name: "Renewed", Kind: contract.Sometimes, Doc: "a command is executed in the client's second session"},
 	{Name: "ReadServed", Kind: contract.Sometimes, Doc: "the follower serves a read"},
 	{Name: "Ordered", Kind: contract.Always, Added: true, Subject: "Commit", Doc: "no command of a stream is executed after a later one"},
+	{Name: "LocalRead", Added: true, Doc: "the follower needs no other node to read a command whose result it has returned"},
 }
 
 const (
@@ -47,9 +49,19 @@ const (
 	actionServeRead
 	actionCheckpoint
 	actionRestart
+	actionTakeBatch
+	actionCall
+	actionTimeOut
+	actionFence
+	actionApplyAlone
+	actionLearnCommit
+	actionReturn
 )
 
-var actionNames = []string{"Open", "Evict", "Send", "Abandon", "Commit", "Apply", "Install", "BeginRead", "AskIndex", "AnswerIndex", "ReceiveIndex", "ServeRead", "Checkpoint", "Restart"}
+var actionNames = []string{
+	"Open", "Evict", "Send", "Abandon", "Commit", "Apply", "Install", "BeginRead", "AskIndex", "AnswerIndex", "ReceiveIndex", "ServeRead", "Checkpoint", "Restart",
+	"TakeBatch", "Call", "TimeOut", "Fence", "ApplyAlone", "LearnCommit", "Return",
+}
 
 const leader, follower = 0, 1
 
@@ -62,12 +74,17 @@ type Model struct {
 	Restarts uint8
 	// Stream makes the commands those of one stream, which must keep their order.
 	Stream bool
+	// order selects the system of order.go, in which Sends bounds all calls together.
+	order bool
 }
 
 func (m *Model) constants() string {
 	text := fmt.Sprintf("sends %d, evictions %d, reads %d, restarts %d", m.Sends, m.Evictions, m.Reads, m.Restarts)
 	if m.Stream {
 		text += ", stream"
+	}
+	if m.order {
+		text += ", three submissions and an Apply"
 	}
 	return text
 }
@@ -178,7 +195,7 @@ func (m *machine) Check(s *State) (violated contract.Props) {
 
 func formatStep(_ int, i contract.Instance) string {
 	switch action := actionNames[i.Action]; i.Action {
-	case actionSend, actionAbandon:
+	case actionSend, actionAbandon, actionTakeBatch:
 		return fmt.Sprintf("%s(command %d)", action, i.Args+1)
 	case actionBeginRead, actionServeRead:
 		return fmt.Sprintf("%s(read %d)", action, i.Args+1)
