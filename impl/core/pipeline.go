@@ -25,6 +25,7 @@ type pipeline struct {
 	unacked  []served
 	bytes    int64  // of unacked
 	sentHW   Offset // the high watermark that the follower will have
+	granted  bool   // the follower was told of its window; until then it has only one fetch
 	closing  bool   // the follower was asked to return to one fetch at a time
 }
 
@@ -94,7 +95,8 @@ func (r *Replica) wakePipelines() {
 	for _, p := range r.pipelines {
 		p.closing = p.closing || !r.Distant() && p.next == r.log.end
 		// Spend a fetch on a high watermark update only if enough fetches remain for records.
-		if p.sentHW < r.hw && 2*len(p.fetches) > r.cfg.FetchWindow {
+		hasSpare := !p.granted || 2*len(p.fetches) > r.cfg.FetchWindow
+		if p.sentHW < r.hw && hasSpare {
 			p.deadline = min(p.deadline, r.now+1)
 		}
 		for p.due(r) <= r.now {
@@ -122,7 +124,7 @@ func (p *pipeline) due(r *Replica) Ticks {
 // for check-quorum.
 func (r *Replica) answerPipelined(p *pipeline) {
 	f := p.fetches[0]
-	p.fetches = p.fetches[1:]
+	p.fetches, p.granted = p.fetches[1:], true
 	m := &f.message
 	p.deadline = r.now + min(m.MaxWait, r.cfg.MaxFetchWait)
 	answer, readTo := r.validateFetch(m), Offset(0)

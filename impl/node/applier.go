@@ -164,6 +164,7 @@ func (a *applier) catchUpTo(s *loop.State) error {
 		}
 		a.release()
 	}
+	a.committed = max(a.committed, int64(s.Committed))
 	committed := max(int64(s.HighWatermark), a.committed)
 	for {
 		a.notifyLeader(s)

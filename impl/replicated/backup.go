@@ -20,7 +20,7 @@ func (n *Node) Backup(ctx context.Context, dir string) error {
 		return err
 	}
 	cfg, fsys := n.cfg, fileSystem(&n.cfg)
-	before, err := list(fsys, dir)
+	before, err := listDir(fsys, dir)
 	if err != nil {
 		return err
 	}
@@ -142,7 +142,7 @@ func (c *Config) restore(ctx context.Context, cfg node.Config, index int64) (sou
 
 // empty removes the contents of a directory, which may be missing.
 func empty(fsys fs.FS, dir string) error {
-	names, err := list(fsys, dir)
+	names, err := listDir(fsys, dir)
 	for _, name := range names {
 		err = errors.Join(err, fs.RemoveAll(fsys, path.Join(dir, name)))
 	}

@@ -13,6 +13,8 @@ type BatchMachine interface {
 
 // ConcurrentMachine is a machine of any kind whose Query may run while it applies commands, for example on a snapshot of its
 // database. Slow queries then do not delay commands. A query must see all commands that have returned, and no part of another.
+//
+// The other methods never run beside a query. Commands continue while Snapshot or Sync waits for one, but new queries wait.
 type ConcurrentMachine interface {
 	StateMachine
 	// QueriesRunBesideApply only marks the machine, and is never called.

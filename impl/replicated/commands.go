@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/quorate/quorate/impl/replicated/internal/session"
 )
@@ -19,15 +20,22 @@ import (
 //
 // The command follows those that are pending in [Node.Submit]. Once Apply has returned, [Node.QueryStale] includes it.
 func (n *Node) Apply(ctx context.Context, command []byte) (result []byte, err error) {
-	if n.stream.isBusy() && checkSize(command) == nil {
-		n.count(command)
-		return n.stream.add(ctx, command).Result()
+	if err := checkSize(command); err != nil {
+		return nil, err
 	}
-	ticket, err := n.enter(ctx, command)
+	var waitsSince time.Time
+	if n.stream.isBusy() {
+		waitsSince = time.Now()
+		f, joined := n.stream.follow(ctx, command)
+		if result, err := f.Result(); joined || err != nil {
+			return result, err
+		}
+	}
+	ticket, err := n.enter(ctx, len(command), waitsSince)
 	if err != nil {
 		return nil, err
 	}
-	defer func() { n.leave(ctx, ticket, err) }()
+	defer func() { n.leave(ticket, ctx.Err() != nil && errors.Is(err, ErrUnknown)) }()
 	for {
 		h, err := n.session.next(ctx, n)
 		if err != nil {
@@ -65,12 +73,15 @@ func (n *Node) ApplyOnce(ctx context.Context, s Session, seq uint64, command []b
 	if err1 != nil || err2 != nil {
 		return nil, fmt.Errorf("%w: %.40q is not a result of NewSession", ErrSession, s)
 	}
-	ticket, err := n.enter(ctx, command)
+	if err := checkSize(command); err != nil {
+		return nil, err
+	}
+	ticket, err := n.enter(ctx, len(command), time.Time{})
 	if err != nil {
 		return nil, err
 	}
 	result, err := n.execute(ctx, session.Header{ID: session.ID{Offset: offset, Nonce: nonce}, Seq: seq, Floor: seq}, command)
-	n.leave(ctx, ticket, err)
+	n.leave(ticket, ctx.Err() != nil && errors.Is(err, ErrUnknown))
 	if errors.Is(err, ErrSession) && !errors.Is(err, ErrUnknown) {
 		err = fmt.Errorf("%w (%w)", err, ErrUnknown) // an earlier call may have executed the command
 	}
@@ -89,7 +100,9 @@ func (n *Node) execute(ctx context.Context, h session.Header, command []byte) ([
 		return nil, err
 	}
 	recordBuffers.Put(record)
-	n.awaitOwn(ctx, response.applied)
+	if err := n.awaitOwn(ctx, response.applied); err != nil {
+		return nil, err
+	}
 	return response.body, nil
 }
 

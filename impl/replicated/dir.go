@@ -57,11 +57,11 @@ func (c *Config) inspect(cfg *node.Config) (d directory, err error) {
 		return d, err
 	}
 	fsys := fileSystem(cfg)
-	names, err := list(fsys, c.Dir)
+	names, err := listDir(fsys, c.Dir)
 	if err != nil {
 		return d, err
 	}
-	logFiles, err := list(fsys, path.Join(c.Dir, metadata.LogDir))
+	logFiles, err := listDir(fsys, path.Join(c.Dir, metadata.LogDir))
 	if err != nil {
 		return d, err
 	}
@@ -107,8 +107,8 @@ func (c *Config) checkSource(cfg *node.Config) error {
 	return nil
 }
 
-// list returns the names in a directory, which may be missing.
-func list(fsys fs.FS, dir string) ([]string, error) {
+// listDir returns the names in a directory, which may be missing.
+func listDir(fsys fs.FS, dir string) ([]string, error) {
 	names, err := fsys.List(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil

@@ -66,11 +66,13 @@ func (c *checkpoints) hold() (release func()) {
 	return func() { c.holds.Add(-1) }
 }
 
+func (n *Node) mayCheckpoint() bool {
+	isSuspended := n.checkpoints.holds.Load() > 0 && n.checkpoints.behind < diskCatchUpBytes
+	return !isSuspended && n.machine.MayCheckpoint()
+}
+
 // checkpoint implements Snapshot for a machine on disk.
 func (n *Node) checkpoint() (func(emit func([]byte) error) error, error) {
-	if c := &n.checkpoints; c.holds.Load() > 0 && c.behind < diskCatchUpBytes || !n.machine.MayCheckpoint() {
-		return nil, node.ErrNoSnapshot
-	}
 	if _, err := n.syncMachine(); err != nil {
 		return nil, err
 	}

@@ -55,12 +55,8 @@ func (n *Node) doForResponse(ctx context.Context, q message) (message, error) {
 			reason, cause := r.failure()
 			return fail(cause, reason)
 		}
-		select {
-		case <-time.After(wait):
-		case <-leadership.Done():
-		case <-ctx.Done():
-		case <-n.node.Done():
-			return fail(ErrStopped, "")
+		if err := n.backOff(ctx, leadership, wait); err != nil {
+			return fail(err, "")
 		}
 	}
 	return fail(ctx.Err(), cmp.Or(n.trouble(), string(last.body)))
@@ -97,17 +93,19 @@ func (n *Node) callWithCost(requests []message) []message {
 	leadership := n.currentLeadership()
 	responses := n.call(leadership, append(requests, message{kind: kindCost}))
 	responses, last := responses[:len(requests)], responses[len(requests)]
-	var applied int64
-	if cost, size := binary.Varint(last.body); last.kind == kindOK && size > 0 { // an older version refuses it
-		if applied, _ = binary.Varint(last.body[size:]); leadership.Err() == nil {
-			n.leaderCost.Store(max(0, cost))
-		}
+	report := parseLeaderReport(last)
+	if last.kind == kindOK && leadership.Err() == nil {
+		n.leaderCost.Store(max(0, report.cost))
 	}
+	n.leaderTakesLongCalls.Store(report.maxCommands >= maxLongCall && leadership.Err() == nil)
+	applied := report.applied
 	isOK := func(r message) bool { return r.kind == kindOK }
 	if applied == 0 && slices.ContainsFunc(responses, isOK) { // an older version does not tell, but a read index is no lower
-		if index := n.call(leadership, []message{{kind: kindRead}})[0]; index.kind == kindOK {
-			applied, _ = binary.Varint(index.body)
+		index := n.call(leadership, []message{{kind: kindRead}})[0]
+		if index.kind != kindOK { // local reads could not wait for these commands
+			return slices.Repeat([]message{{kind: kindUnknown, body: index.body}}, len(requests))
 		}
+		applied, _ = binary.Varint(index.body)
 	}
 	for i := range responses {
 		responses[i].applied = applied

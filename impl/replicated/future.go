@@ -37,3 +37,9 @@ func (f *Future) complete() {
 		close(*f.done.Load())
 	}
 }
+
+func failedFuture(err error) *Future {
+	f := &Future{err: err}
+	f.complete()
+	return f
+}

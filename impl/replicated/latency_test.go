@@ -135,25 +135,13 @@ func TestForwardingLatency(t *testing.T) {
 	const trip = 100 * time.Millisecond
 	synctest.Test(t, func(t *testing.T) {
 		follower := simulatedVoters(t, time.Millisecond, trip, nil)[1]
-		openSession := func(ctx context.Context, _ []byte) ([]byte, error) {
-			_, err := follower.NewSession(ctx)
-			return nil, err
-		}
-		took := atRandomTimes(t, 600, trip/40, openSession, nil)
-		t.Log("median write:", took[len(took)/2])
-		assert.Less(t, took[len(took)/2], trip*5/2)
-
-		// Apply also waits for the follower's machine. That takes longer once writes outnumber the fetches in flight.
-		took = atRandomTimes(t, 300, trip/12, follower.Apply, nil)
-		t.Log("median command:", took[len(took)/2])
+		took := atRandomTimes(t, 600, trip/40, follower.Apply, nil)
+		t.Log("median:", took[len(took)/2])
 		assert.Less(t, took[len(took)/2], trip*5/2)
 	})
 	synctest.Test(t, func(t *testing.T) {
 		const flush = 100 * time.Millisecond
-		nodes := simulatedVoters(t, flush, time.Millisecond/5, nil)
-		// If the other follower could commit a write, a read might have to wait for this one's flush of it.
-		require.NoError(t, nodes[2].Close())
-		follower := nodes[1]
+		follower := simulatedVoters(t, flush, time.Millisecond/5, nil)[1]
 		var writes sync.WaitGroup
 		writes.Go(func() { atRandomTimes(t, 400, flush/40, follower.Apply, nil) })
 		took := atRandomTimes(t, 400, flush/40, follower.Query, nil)

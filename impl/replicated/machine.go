@@ -1,6 +1,7 @@
 package replicated
 
 import (
+	"context"
 	"time"
 
 	"github.com/quorate/quorate/impl/node"
@@ -50,6 +51,18 @@ func (m machine) each(b node.Batch, apply func(offset int64, record []byte) erro
 }
 
 func (m machine) Snapshot() (func(node.SnapshotWriter) error, error) {
+	if m.n.machine.OnDisk() && !m.n.mayCheckpoint() {
+		return nil, node.ErrNoSnapshot
+	}
+	_, resume := m.n.machine.PauseQueries()
+	defer resume()
+	if !m.n.machine.QueriesAreIdle() {
+		m.n.deferSnapshot()
+		return nil, node.ErrNoSnapshot
+	}
+	if resumeDeferred := m.n.deferredSnapshot.Swap(nil); resumeDeferred != nil {
+		(*resumeDeferred)()
+	}
 	capture := m.n.machine.Snapshot
 	if m.n.machine.OnDisk() {
 		capture = m.n.checkpoint
@@ -58,6 +71,28 @@ func (m machine) Snapshot() (func(node.SnapshotWriter) error, error) {
 	return func(w node.SnapshotWriter) error {
 		return write(func(record []byte) error { return w.Append([][]byte{record}) })
 	}, err
+}
+
+// deferSnapshot asks for a snapshot again when the running queries of a [ConcurrentMachine] have returned. New queries
+// wait until it is captured, or else overlapping ones would let the log grow for ever.
+func (n *Node) deferSnapshot() {
+	if n.deferredSnapshot.Load() != nil {
+		return
+	}
+	idle, resume := n.machine.PauseQueries()
+	n.deferredSnapshot.Store(&resume)
+	go func() {
+		defer resume()
+		defer n.deferredSnapshot.CompareAndSwap(&resume, nil)
+		select {
+		case <-idle:
+		case <-n.node.Done():
+			return
+		}
+		ctx, cancel := context.WithTimeout(context.Background(), n.stallTimeout()/2)
+		defer cancel()
+		n.node.Snapshot(ctx) // after a failure it is still due
+	}()
 }
 
 func (m machine) StateDigest() (hash uint64, size int64) {

@@ -27,7 +27,7 @@ const (
 	kindRemove                   // a change
 	kindTransfer                 // a change
 	kindProgress                 // for any node; the response is its progress, in JSON
-	kindCost                     // the response is the cost of a command in nanoseconds, and the applied offset, after the others in the call
+	kindCost                     // the response is a leaderReport, from after the others in the call
 	kindTrip                     // kindRead, but never batched with commands; the response also has the latency of a commit, in nanoseconds
 	kindApplied                  // kindRead that waits for the leader's machine
 	kindExport                   // served only by version 9e644c3d; an exportRequest in JSON, whose response is a chunk
@@ -54,6 +54,10 @@ func (r message) mayHaveEffect() bool {
 	return r.kind == kindOK || r.kind == kindUnknown || r.kind == kindForgotten || r.kind == kindOversized
 }
 
+func (r message) asksForRetry() bool { return r.kind == kindRetry || r.kind == kindUnknown }
+
+func (r message) endsSession() bool { return r.kind == kindExpired || r.kind == kindForgotten }
+
 // failure returns the error of a final response other than kindOK.
 func (r message) failure() (reason string, cause error) {
 	switch r.kind {
@@ -67,6 +71,36 @@ func (r message) failure() (reason string, cause error) {
 		return "", errors.New(string(r.body))
 	}
 	return string(r.body), cause
+}
+
+// maxLongCall bounds the commands in a call, besides which it has kindCluster and kindCost. Versions up to b2690de0
+// cannot decode more than maxCallRequests.
+const maxLongCall = 10_000
+
+// leaderReport is the response to kindCost. Older versions send fewer fields, and the others are then 0.
+type leaderReport struct {
+	cost        int64 // of a command, in nanoseconds
+	applied     int64 // the offset that the machine has reached
+	maxCommands int64 // in a call
+}
+
+func (r leaderReport) message() message {
+	var body []byte
+	for _, field := range []int64{r.cost, r.applied, r.maxCommands} {
+		body = binary.AppendVarint(body, field)
+	}
+	return message{kind: kindOK, body: body}
+}
+
+func parseLeaderReport(m message) (r leaderReport) {
+	for _, field := range []*int64{&r.cost, &r.applied, &r.maxCommands} {
+		value, size := binary.Varint(m.body)
+		if m.kind != kindOK || size <= 0 {
+			break
+		}
+		*field, m.body = value, m.body[size:]
+	}
+	return r
 }
 
 func encode(messages []message) []byte {
@@ -85,7 +119,7 @@ func encode(messages []message) []byte {
 func decode(b []byte) (messages []message) {
 	for len(b) > 0 {
 		size, n := binary.Uvarint(b[1:])
-		if n <= 0 || size > uint64(len(b)-1-n) || len(messages) > maxCallRequests {
+		if n <= 0 || size > uint64(len(b)-1-n) || len(messages) > maxLongCall+1 {
 			return nil
 		}
 		end := 1 + n + int(size)

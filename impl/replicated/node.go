@@ -49,10 +49,10 @@ type Node struct {
 	stream   stream
 	done     chan struct{}
 
-	window                    *flow.Window
-	meter                     flow.Meter   // of this node's machine
-	leaderCost                atomic.Int64 // as the leader has reported it to this follower, or 0
-	submitted, submittedBytes atomic.Int64
+	window               *flow.Window
+	meter                flow.Meter   // of this node's machine
+	leaderCost           atomic.Int64 // as the leader has reported it to this follower, or 0
+	leaderTakesLongCalls atomic.Bool  // as its last response has shown
 
 	stall atomic.Pointer[string] // explains a stall of the machine, or is nil
 	// QueryStale waits until the machine has reached replayTo.
@@ -64,8 +64,9 @@ type Node struct {
 
 	appliedTo         int64 // the end of the last batch or snapshot that the machine was given; only its goroutine uses it
 	checkpoints       checkpoints
-	lacksResultsBelow atomic.Int64 // see resultsFromFile; 0 without it
-	pulling           iolock.Mutex // held while another node's state is staged
+	deferredSnapshot  atomic.Pointer[func()] // resumes the queries that wait for it, or is nil
+	lacksResultsBelow atomic.Int64           // see resultsFromFile; 0 without it
+	pulling           iolock.Mutex           // held while another node's state is staged
 
 	// leadership ends when the leader changes or the node stops.
 	mu            sync.Mutex
@@ -130,6 +131,7 @@ func (n *Node) observeLeader() {
 		n.term = now
 		n.window.Reset()
 		n.leaderCost.Store(0)
+		n.leaderTakesLongCalls.Store(false)
 		n.endLeadership()
 		n.leadership, n.endLeadership = context.WithCancel(context.Background())
 	}

@@ -107,7 +107,7 @@ func (n *Node) pull(ctx context.Context, addr string, q exportRequest) error {
 // dropPartialStates deletes what an interrupted transfer has left.
 func dropPartialStates(cfg *node.Config) error {
 	dir := path.Join(cfg.Dir, stateDir)
-	names, err := list(fileSystem(cfg), dir)
+	names, err := listDir(fileSystem(cfg), dir)
 	if len(names) > 0 {
 		_, err = snapshot.Recover(fileSystem(cfg), dir)
 	}

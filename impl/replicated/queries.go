@@ -77,22 +77,35 @@ func (n *Node) QueryStale(query []byte) ([]byte, error) {
 	return answerQuery(view, query)
 }
 
-// awaitOwn waits until this node's machine has the commands that the leader's had at an offset. If the machine is stalled or
-// ctx ends, their results are returned anyway, and QueryStale waits instead.
-func (n *Node) awaitOwn(ctx context.Context, offset int64) {
+// awaitOwn waits until local reads include the commands that the leader's machine had at an offset. If this node's
+// machine is stalled or ctx ends, it is enough that the node can acknowledge them.
+func (n *Node) awaitOwn(ctx context.Context, offset int64) error {
 	if offset == 0 || n.node.State().Applied >= offset {
-		return
+		return nil
 	}
 	if isKnownToLag := n.stall.Load() != nil || n.acknowledged.Load() > n.node.State().Applied; !isKnownToLag {
 		ctx, cancel := context.WithTimeout(ctx, n.stallTimeout()/4)
 		defer cancel()
 		if n.node.WaitApplied(ctx, offset) == nil {
-			return
+			return nil
 		}
+	}
+	if n.await(ctx, "the commit", func(node.State) bool { return n.acknowledge(offset) }) != nil {
+		return n.opError(cmp.Or(ctx.Err(), ErrStopped), reasonCommitUnknown, true)
+	}
+	return nil
+}
+
+// acknowledge makes QueryStale wait until the machine has reached an offset. It refuses if the machine would need
+// another node for that.
+func (n *Node) acknowledge(offset int64) bool {
+	if s := n.node.State(); max(int64(s.HighWatermark), s.Applied) < offset {
+		return false
 	}
 	for old := n.acknowledged.Load(); old < offset && !n.acknowledged.CompareAndSwap(old, offset); {
 		old = n.acknowledged.Load()
 	}
+	return true
 }
 
 func answerQuery(view session.View, query []byte) ([]byte, error) {

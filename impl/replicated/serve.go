@@ -42,8 +42,7 @@ func (n *Node) onCall(ctx context.Context, call []byte) []byte {
 	size := 0
 	for i, r := range responses {
 		if requests[i].kind == kindCost {
-			cost := binary.AppendVarint(nil, int64(n.meter.Cost()))
-			responses[i] = message{kind: kindOK, body: binary.AppendVarint(cost, n.node.State().Applied)}
+			responses[i] = leaderReport{int64(n.meter.Cost()), n.node.State().Applied, maxLongCall}.message()
 		} else if size += len(r.body); size > maxResponseBytes {
 			responses[i] = failure(kindUnknown, "the results did not fit into one response")
 		}
@@ -101,7 +100,7 @@ func (n *Node) serveInOrder(ctx context.Context, requests []message, indexes []i
 	base, _, err := n.node.Propose(ctx, records)
 	if half := len(indexes) / 2; errors.Is(err, node.ErrTooLarge) && half > 0 {
 		n.serveInOrder(ctx, requests, indexes[:half], responses)
-		if last := responses[indexes[half-1]]; last.kind == kindRetry || last.kind == kindUnknown {
+		if responses[indexes[half-1]].asksForRetry() {
 			refuse(indexes[half:], "an earlier command must be retried")
 		} else {
 			n.serveInOrder(ctx, requests, indexes[half:], responses)

@@ -1,87 +1,43 @@
 package replicated
 
 import (
-	"bytes"
-	"cmp"
+	"container/list"
 	"context"
 	"errors"
 	"runtime"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
-	"github.com/quorate/quorate/impl/core"
-	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/replicated/internal/flow"
 	"github.com/quorate/quorate/impl/replicated/internal/session"
 )
 
-// The commands of Submit form one stream, which keeps their order (the model sessions-stream of spec/sessions):
+// The commands of Submit form one stream, which keeps their order (spec/sessions/order.go):
 //
 //   - The stream sends one batch at a time, and the leader proposes a batch's commands in their order.
 //   - Each attempt raises the session's floor to its first command. A delayed copy of an earlier one is then ignored.
+//   - An attempt stops before a command that has failed in doubt, so the floor passes that before a later one runs.
+//   - An Apply that waits for the stream gets that guarantee from a fence.
 
-// maxStreamBytes bounds a batch, unless it has only one command.
+// maxStreamBytes bounds a batch.
 const maxStreamBytes = session.MaxCommand
-
-// Submit is [Node.Apply] without blocking. A command takes effect after those that were submitted to this node before it,
-// also across retries and changes of the leader. If one fails, later ones are still executed, and it never takes effect
-// after a later Submit has.
-//
-// The future fails at once with ErrBusy if 10,000 commands or 32 MiB are pending, or if the machine would need
-// more than five seconds for them, or more than half of the time until ctx ends.
-func (n *Node) Submit(ctx context.Context, command []byte) *Future {
-	if err := n.reserve(ctx, command); err != nil {
-		f := &Future{err: err}
-		f.complete()
-		return f
-	}
-	return n.stream.add(ctx, command)
-}
-
-// streamed is a command in the stream. The stream's lock guards the fields after ctx.
-type streamed struct {
-	Future
-	command []byte
-	ctx     context.Context
-
-	watch *watch // nil if ctx cannot end
-	// ended is set once the future has its outcome, or is about to get the result.
-	ended bool
-	// inFlight is set during an attempt, and inDoubt after one that may have had an effect.
-	inFlight, inDoubt bool
-	batch             *streamBatch // nil while it is queued
-
-	// Only the stream's goroutine uses these.
-	ticket flow.Ticket
-	seq    uint64
-}
-
-// watch waits for the end of the context of consecutive commands. The stream's lock guards it.
-type watch struct {
-	done     <-chan struct{}
-	commands []*streamed
-	waiting  int // those that have not ended
-	stop     func() bool
-}
-
-// streamBatch is the commands that are sent together.
-type streamBatch struct {
-	commands []*streamed
-	// waiting counts those that have not ended. The context ends when none is left.
-	waiting int
-	ctx     context.Context
-	cancel  context.CancelFunc
-}
 
 type stream struct {
 	n *Node
 
-	mu      sync.Mutex
-	queue   []*streamed
-	running bool
-	watch   *watch // of the last command that has one
-	reason  string // why the last attempt has failed
+	mu             sync.Mutex
+	queue          list.List // of *entry; none has ended
+	running        bool
+	watch          *watch       // of the last entry that has one
+	reason         string       // why the last attempt has failed
+	submitted      atomic.Int64 // the pending submissions; changed only with mu
+	submittedBytes int
+	// unfenced is the floor that would stop the submissions that have failed in doubt, or 0. It is changed only with mu.
+	unfenced atomic.Uint64
+	// slowdown is the time of a batch as a multiple of its own work, while it shares an overloaded machine.
+	slowdown float64
 
 	// Only the stream's goroutine uses these. It has a session of its own, since it decides the floor alone.
 	session session.ID
@@ -89,287 +45,225 @@ type stream struct {
 	nextSeq uint64
 }
 
-// isBusy reports whether a command is pending.
-func (s *stream) isBusy() bool { return s.n.submitted.Load() > 0 }
-
-// add queues a command that [Node.reserve] has counted.
-func (s *stream) add(ctx context.Context, command []byte) *Future {
-	c := &streamed{command: bytes.Clone(command), ctx: ctx}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if ctx.Done() != nil {
-		s.watchContext(c)
-	}
-	s.queue = append(s.queue, c)
-	if !s.running {
-		s.running = true
-		go s.run()
-	}
-	return &c.Future
+// streamBatch is the commands that are sent together.
+type streamBatch struct {
+	entries []*entry
+	ticket  flow.Ticket
+	// waiting counts the entries that have not ended. The context ends when none is left.
+	waiting int
+	ctx     context.Context
+	cancel  context.CancelFunc
 }
 
-// watchContext makes a command fail when its context ends. The caller holds the lock.
-func (s *stream) watchContext(c *streamed) {
-	w := s.watch
-	// A context that has ended may have had its call of giveUp already.
-	canJoin := w != nil && w.done == c.ctx.Done() && w.waiting > 0 && len(w.commands) < maxCallRequests && c.ctx.Err() == nil
-	if !canJoin {
-		w = &watch{done: c.ctx.Done()}
-		w.stop = context.AfterFunc(c.ctx, func() { s.giveUp(w) })
-	}
-	s.watch, c.watch = w, w
-	w.commands = append(w.commands, c)
-	w.waiting++
-}
-
-// giveUp fails the commands whose context has ended.
-func (s *stream) giveUp(w *watch) {
-	trouble := s.n.trouble()
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, c := range w.commands {
-		reason := s.reason
-		if c.batch == nil {
-			reason = "the command was not proposed"
-		}
-		s.fail(c, c.ctx.Err(), cmp.Or(trouble, reason))
-	}
-}
-
-// end marks a command as ended, and reports whether it was not before. The caller holds the lock.
-func (s *stream) end(c *streamed) bool {
-	if c.ended {
-		return false
-	}
-	c.ended = true
-	if w := c.watch; w != nil {
-		if w.waiting--; w.waiting == 0 {
-			w.stop()
-			w.commands = nil // or a future would keep the others in memory
-		}
-	}
-	if b := c.batch; b != nil {
-		if b.waiting--; b.waiting == 0 {
-			b.cancel()
-		}
-	}
-	return true
-}
-
-func (s *stream) complete(c *streamed) {
-	s.n.unreserve(c.command)
-	c.complete()
-}
-
-// fail ends a command with an error. The caller holds the lock.
-func (s *stream) fail(c *streamed, cause error, reason string) {
-	if s.end(c) {
-		c.err = &node.OpError{Cause: cause, Reason: reason, Unknown: c.inFlight || c.inDoubt, Leader: s.n.node.Leader()}
-		s.complete(c)
-	}
-}
-
-// run sends batches until the queue is empty.
+// run serves the queue until it is empty. It holds the lock, as do all methods in this file, except while it waits.
 func (s *stream) run() {
-	for {
-		runtime.Gosched() // a caller that submits a series can then add more of it
-		b := s.nextBatch()
-		if b == nil {
-			return
-		}
-		s.send(b)
-		s.leave(b)
-	}
-}
-
-// leave frees the places of a batch whose commands have ended.
-func (s *stream) leave(b *streamBatch) {
+	runtime.Gosched() // a caller that submits a series can then add more of it
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, c := range b.commands {
-		s.n.leave(c.ctx, c.ticket, c.err)
-	}
-	b.commands = nil
-}
-
-// nextBatch waits until the window has room for the first command, and takes as many as fit. It returns nil if there is none.
-func (s *stream) nextBatch() *streamBatch {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	b, size := new(streamBatch), 0
-	for ; len(s.queue) > 0 && len(b.commands) < maxCallRequests-1; s.queue[0], s.queue = nil, s.queue[1:] {
-		c, admitted := s.queue[0], false
-		switch {
-		case c.ended:
-		case len(b.commands) == 0:
-			admitted = s.awaitRoom(c)
-		case size+len(c.command) > maxStreamBytes:
-			return b.begin()
+	for s.queue.Len() > 0 {
+		switch first := s.queue.Front().Value.(*entry); {
+		case first.kind != waitingApply:
+			s.sendBatch(first)
+			s.unlocked(runtime.Gosched)
+		case s.unfenced.Load() > 0:
+			s.fence(first)
 		default:
-			if c.ticket, admitted = s.n.window.TryEnter(len(c.command)); !admitted {
-				return b.begin()
-			}
-		}
-		if admitted {
-			b.commands, size = append(b.commands, c), size+len(c.command)
+			s.end(first)
 		}
 	}
-	if len(b.commands) == 0 {
-		s.running = false
-		return nil
-	}
-	return b.begin()
+	s.running, s.slowdown = false, 0
 }
 
-// awaitRoom gets a command's ticket, and reports whether it has. It releases the lock meanwhile.
-func (s *stream) awaitRoom(c *streamed) bool {
+func (s *stream) unlocked(wait func()) {
 	s.mu.Unlock()
 	defer s.mu.Lock()
+	wait()
+}
+
+// fence raises the floor past all commands so far, for a waiting Apply. Its record has a number below its floor, so
+// no version executes it.
+func (s *stream) fence(waiting *entry) {
+	record := session.AppendCommandRecord(nil, session.Header{ID: s.session, Floor: s.nextSeq}, nil)
 	var err error
-	c.ticket, err = s.n.window.Enter(c.ctx, len(c.command))
-	return err == nil // otherwise giveUp fails the command
+	// The first caller's context is the next to end, and those behind it need the fence too.
+	s.unlocked(func() { _, err = s.n.do(context.Background(), message{kind: kindCommand, body: record}) })
+	if isCommitted := errors.Is(err, ErrSession); isCommitted {
+		s.unfenced.Store(0)
+	} else {
+		s.fail(waiting, err, "")
+	}
 }
 
-// begin makes the commands those of the batch. The caller holds the stream's lock.
-func (b *streamBatch) begin() *streamBatch {
+// sendBatch waits until the window has room for the first command, and sends as many as fit.
+func (s *stream) sendBatch(first *entry) {
+	b := new(streamBatch)
+	ctx, size := first.ctx, len(first.command)
+	var err error
+	if !s.n.window.Extend(&b.ticket, size) {
+		s.unlocked(func() { b.ticket, err = s.n.enter(ctx, size, time.Time{}) })
+	}
+	if err != nil {
+		s.fail(first, err, "")
+		return
+	}
 	b.ctx, b.cancel = context.WithCancel(context.Background())
-	for _, c := range b.commands {
-		if c.batch = b; !c.ended {
-			b.waiting++
+	if !first.ended {
+		s.fill(b, first)
+	}
+	began := time.Now()
+	if err := s.send(b); err != nil {
+		for _, e := range b.entries {
+			if !e.executed {
+				s.fail(e, err, "")
+			}
 		}
 	}
-	if b.waiting == 0 {
-		b.cancel()
-	}
-	return b
+	s.measure(b, time.Since(began))
+	s.n.leave(b.ticket, slices.ContainsFunc(b.entries, (*entry).isGap))
 }
 
-// send repeats a batch until each of its commands has ended.
-func (s *stream) send(b *streamBatch) {
-	s.number(b.commands)
-	for wait := minBackoff; b.ctx.Err() == nil; wait = min(2*wait, maxBackoff) {
-		leadership := s.n.currentLeadership()
-		if err := s.open(b.ctx); err != nil {
-			s.failAll(b, err)
-			return
-		}
-		s.attempt(b)
-		if b.ctx.Err() != nil || !s.isOpen {
+// fill moves commands from the queue to a batch, whose ticket covers the first, and numbers them.
+func (s *stream) fill(b *streamBatch, first *entry) {
+	size := 0
+	for next := first.queued; next != nil && len(b.entries) < maxLongCall; {
+		e := next.Value.(*entry)
+		next = next.Next()
+		if e.kind == waitingApply {
 			continue
 		}
-		select {
-		case <-time.After(wait):
-		case <-leadership.Done():
-		case <-b.ctx.Done():
-		case <-s.n.node.Done():
-			s.failAll(b, ErrStopped)
+		size += len(e.command)
+		if size > maxStreamBytes || e != first && !s.n.window.Extend(&b.ticket, len(e.command)) {
+			return
 		}
-	}
-}
-
-func (s *stream) number(commands []*streamed) {
-	for _, c := range commands {
-		c.seq = s.nextSeq
+		s.queue.Remove(e.queued)
+		e.queued, e.batch, e.seq = nil, b, s.nextSeq
 		s.nextSeq++
+		b.entries = append(b.entries, e)
+		b.waiting++
 	}
 }
 
-func (s *stream) open(ctx context.Context) (err error) {
-	if !s.isOpen {
-		s.session, err = s.n.openSession(ctx)
-		s.isOpen = err == nil
+// measure updates the slowdown. Without it, Submit would accept commands that reach the machine as their callers give up.
+func (s *stream) measure(b *streamBatch, took time.Duration) {
+	const maxSlowdown = 16 // the time may include an election
+	work := time.Duration(len(b.entries)) * s.n.cost()
+	slowdown := min(float64(took)/float64(max(work, 1)), maxSlowdown)
+	machineIsLimit := b.ticket.Full() && work >= flow.Backlog/4
+	if slowdown < s.slowdown {
+		s.slowdown -= (s.slowdown - slowdown) / 16 // one quick batch must not admit a long queue
+	} else if machineIsLimit {
+		s.slowdown = slowdown
+	}
+}
+
+func (e *entry) needsResponse() bool { return !e.ended && !e.executed }
+
+// isGap reports whether a command has failed, although a delayed attempt may still execute it.
+func (e *entry) isGap() bool { return e.ended && e.inDoubt && !e.executed }
+
+// send repeats a batch until none of its commands needs a response.
+func (s *stream) send(b *streamBatch) (err error) {
+	for wait := minBackoff; err == nil && slices.ContainsFunc(b.entries, (*entry).needsResponse); {
+		leadership := s.n.currentLeadership()
+		if !s.isOpen {
+			s.unlocked(func() { s.session, err = s.n.openSession(b.ctx) })
+			s.isOpen = err == nil
+		} else if !s.attempt(b) {
+			s.unlocked(func() { err = s.n.backOff(b.ctx, leadership, wait) })
+			wait = min(2*wait, maxBackoff)
+		}
 	}
 	return err
 }
 
-func (s *stream) failAll(b *streamBatch, err error) {
-	var reason string
-	if op := new(node.OpError); errors.As(err, &op) {
-		err, reason = op.Cause, op.Reason
+// attempt sends a batch up to its first gap, once, and reports whether the next attempt may follow at once.
+func (s *stream) attempt(b *streamBatch) bool {
+	limit := s.n.commandsPerAttempt()
+	sent := make([]*entry, 0, min(limit, b.waiting))
+	for _, e := range b.entries {
+		s.endIfAbandoned(e, "") // giveUp may not have run yet
+		if len(sent) == limit || len(sent) > 0 && e.isGap() {
+			break
+		}
+		if e.needsResponse() {
+			e.inFlight = true
+			sent = append(sent, e)
+		}
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, c := range b.commands {
-		s.fail(c, err, reason)
+	if limit == 0 {
+		s.reason = reasonNoLeader
 	}
-}
-
-// attempt sends the commands of a batch that have not ended, once.
-func (s *stream) attempt(b *streamBatch) {
-	state := s.n.node.State()
-	leads := state.Role == core.Leader
-	s.mu.Lock()
-	pending := slices.DeleteFunc(slices.Clone(b.commands), func(c *streamed) bool { return c.ended })
-	if !leads && !knowsLeader(state) {
-		pending, s.reason = nil, "there is no leader"
+	if len(sent) == 0 {
+		return false
 	}
-	for _, c := range pending {
-		c.inFlight = true
-	}
-	s.mu.Unlock()
-	if len(pending) == 0 {
-		return
-	}
-	requests := s.requestsFor(pending)
-	if leads {
-		s.settle(pending, s.n.serveAll(b.ctx, requests))
-	} else {
-		s.settle(pending, s.n.callWithCost(requests))
-	}
+	requests := s.requestsFor(sent)
+	var responses []message
+	s.unlocked(func() { responses = s.n.attempt(b.ctx, requests) })
+	s.settle(b, sent, responses)
+	return !responses[len(responses)-1].asksForRetry()
 }
 
 // requestsFor returns the requests of an attempt. Their records share one buffer.
-func (s *stream) requestsFor(commands []*streamed) []message {
+func (s *stream) requestsFor(sent []*entry) []message {
 	size := 0
-	for _, c := range commands {
-		size += session.MaxHeader + len(c.command)
+	for _, e := range sent {
+		size += session.MaxHeader + len(e.command)
 	}
-	requests, records := make([]message, len(commands), len(commands)+1), make([]byte, 0, size)
-	for i, c := range commands {
+	requests, records := make([]message, len(sent), len(sent)+1), make([]byte, 0, size)
+	for i, e := range sent {
 		start := len(records)
-		records = session.AppendCommandRecord(records, session.Header{ID: s.session, Seq: c.seq, Floor: commands[0].seq}, c.command)
-		requests[i] = message{kind: kindCommand, body: records[start:len(records):len(records)]}
+		records = session.AppendCommandRecord(records, session.Header{ID: s.session, Seq: e.seq, Floor: sent[0].seq}, e.command)
+		requests[i] = message{kind: kindCommand, body: slices.Clip(records[start:])}
 	}
 	return requests
 }
 
 // settle handles the responses of an attempt.
-func (s *stream) settle(commands []*streamed, responses []message) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	executed := make([]*streamed, 0, len(commands))
-	var applied int64
-	for i, c := range commands {
+func (s *stream) settle(b *streamBatch, sent []*entry, responses []message) {
+	executed := make([]*entry, 0, len(sent))
+	for i, e := range sent {
 		r := responses[i]
-		c.inFlight, c.inDoubt = false, c.inDoubt || r.mayHaveEffect()
-		s.isOpen = s.isOpen && r.kind != kindExpired && r.kind != kindForgotten
+		e.note(r)
+		if e.executed && s.unfenced.Load() <= e.seq+1 { // each earlier command has run, or is below the floor
+			s.unfenced.Store(0)
+		}
 		switch {
-		case r.kind == kindOK:
-			if applied = max(applied, r.applied); s.end(c) {
-				c.result, executed = r.body, append(executed, c)
-			}
-		case r.kind == kindRetry || r.kind == kindUnknown:
+		case r.endsSession():
+			s.isOpen = false
+		case e.ended:
+		case e.executed:
+			e.result, e.applied = r.body, r.applied
+			executed = append(executed, e)
+		case r.asksForRetry():
 			s.reason = string(r.body)
-		case r.kind == kindExpired && !c.inDoubt: // it is sent again in a new session
 		default:
 			reason, cause := r.failure()
-			s.fail(c, cause, reason)
+			s.fail(e, cause, reason)
 		}
 	}
 	if !s.isOpen { // a new session would not know whether the old one has executed a command
-		for _, c := range commands {
-			if c.inDoubt {
-				s.fail(c, ErrSession, "the session has expired")
+		for _, e := range b.entries {
+			if e.inDoubt && !e.executed {
+				s.fail(e, ErrSession, "the session has expired")
 			}
 		}
+		s.unfenced.Store(0)
 	}
-	if len(executed) == 0 {
-		return
+	if len(executed) > 0 {
+		go s.returnResults(b.ctx, executed) // the next batch need not wait for this node's machine
 	}
-	go func() { // the next batch need not wait for this node's machine
-		for _, c := range executed {
-			s.n.awaitOwn(c.ctx, applied)
-			s.complete(c)
+}
+
+// returnResults completes the executed commands of an attempt, once local reads include them. It takes the lock itself.
+func (s *stream) returnResults(ctx context.Context, executed []*entry) {
+	err := s.n.awaitOwn(ctx, executed[0].applied)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, e := range executed {
+		if err != nil {
+			s.fail(e, err, "")
+		} else {
+			s.end(e)
 		}
-	}()
+	}
 }

@@ -55,6 +55,7 @@ type Computer struct {
 	locks     map[string]*Process
 	lastPort  uint16
 	outages   int
+	late      latePacket
 
 	capacity       int64 // of a FullDisk, or 0 if deleting files does not help
 	maxDescriptors int   // with FewDescriptors

@@ -75,6 +75,8 @@ type Config struct {
 type State struct {
 	core.State
 	VoterSet *core.VoterSet
+	// Committed is the highest high watermark so far. A new leader has none until it commits a record.
+	Committed core.Offset
 }
 
 // Loop is a running replica. Its methods are safe for concurrent use.

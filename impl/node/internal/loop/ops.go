@@ -145,7 +145,11 @@ func (n *Loop) Await(ctx context.Context, op *Op) Result {
 	case r := <-op.done:
 		return n.recycle(op, r)
 	case <-ctx.Done():
-		return failed(!op.taken.CompareAndSwap(false, true), ctx.Err())
+		withdrawn := op.taken.CompareAndSwap(false, true)
+		if withdrawn {
+			op.records = nil // the operation stays in the queue for as long as the leader commits nothing
+		}
+		return failed(!withdrawn, ctx.Err())
 	case <-ended:
 		select {
 		case r := <-op.done:

@@ -278,6 +278,7 @@ func (l *stepper) publish() bool {
 	l.leadsUntil.Store(int64(l.replica.LeadsUntil()))
 	now := State{State: l.replica.State(), VoterSet: l.voterSet}
 	was := l.state.Load()
+	now.Committed = max(was.Committed, now.HighWatermark)
 	if !l.oneLeader(now.Leader) || *was == now {
 		return false
 	}

@@ -122,15 +122,11 @@ func TestWindowCoversSlowCommits(t *testing.T) {
 	w := NewWindow()
 	w.AddTrip(time.Millisecond)
 	w.SetCommit(commit)
-	var tickets []Ticket
-	for range 10 { // it doubles in each round
-		for _, ticket := range tickets {
-			w.Leave(ticket, cost)
-			w.TryEnter(1)
-		}
-		for ticket, ok := w.TryEnter(1); ok; ticket, ok = w.TryEnter(1) {
-			tickets = append(tickets, ticket)
+	var ticket Ticket
+	for range 10 { // it grows in each round
+		w.Leave(ticket, cost)
+		for ticket = (Ticket{}); w.Extend(&ticket, 1); {
 		}
 	}
-	require.Equal(t, backlog+3*commit, time.Duration(len(tickets))*cost)
+	require.Equal(t, Backlog+3*commit, time.Duration(ticket.commands)*cost)
 }

@@ -16,11 +16,13 @@ import (
 const (
 	// MaxBytes bounds the commands in flight. A larger command is sent alone.
 	MaxBytes = 8 << 20
-	// backlog is how much work a node's commands may queue at the machine, besides those that travel.
-	backlog = 50 * time.Millisecond
+	// Backlog is how much work a node's commands may queue at the machine, besides those that travel.
+	Backlog = 50 * time.Millisecond
 	// The window starts small, and doubles per round trip while it is in use, because a burst may cost more than
 	// the earlier commands.
 	minCommands, firstCommands = 2, 64
+	// fastGrowth replaces the doubling while the window holds commands back. The first of their burst have been measured by then.
+	fastGrowth = 16
 	// maxLatency bounds the samples of latency, which may include an election.
 	maxLatency = time.Second
 )
@@ -41,23 +43,34 @@ type Window struct {
 
 type waiter struct {
 	size     int
+	arrived  time.Time
 	deadline time.Time // zero: none
 	admitted chan struct{}
 	in       *list.List // nil once it is admitted
 	at       *list.Element
 }
 
-// Ticket is the place of a command in a Window.
+// Ticket is the places of some commands in a Window.
 type Ticket struct {
-	size  int
-	began time.Time // zero unless the command had to wait
+	commands, size int
+	began          time.Time // zero unless a command had to wait
+	full           bool
 }
+
+// Full reports whether the window has refused to extend the ticket.
+func (t Ticket) Full() bool { return t.full }
 
 // NewWindow returns an empty window.
 func NewWindow() *Window { return &Window{limit: firstCommands} }
 
 // Enter waits until there is room for a command. It fails only if the context ends.
 func (w *Window) Enter(ctx context.Context, size int) (Ticket, error) {
+	return w.EnterSince(ctx, size, time.Time{})
+}
+
+// EnterSince is Enter for a caller that has waited elsewhere since a time, unless that is zero. It goes before those
+// that have arrived later.
+func (w *Window) EnterSince(ctx context.Context, size int, arrived time.Time) (Ticket, error) {
 	if err := ctx.Err(); err != nil {
 		return Ticket{}, err
 	}
@@ -65,16 +78,19 @@ func (w *Window) Enter(ctx context.Context, size int) (Ticket, error) {
 	if w.waiting.Len()+w.late.Len() == 0 && w.fits(size) {
 		w.commands, w.bytes = w.commands+1, w.bytes+size
 		w.mu.Unlock()
-		return Ticket{size: size}, nil
+		return Ticket{commands: 1, size: size}, nil
 	}
-	me := &waiter{size: size, admitted: make(chan struct{}), in: &w.waiting}
+	me := &waiter{size: size, arrived: cmp.Or(arrived, time.Now()), admitted: make(chan struct{}), in: &w.waiting}
 	me.deadline, _ = ctx.Deadline()
 	me.at = w.waiting.PushBack(me)
+	for before := me.at.Prev(); before != nil && before.Value.(*waiter).arrived.After(me.arrived); before = me.at.Prev() {
+		w.waiting.MoveBefore(me.at, before)
+	}
 	w.admit()
 	w.mu.Unlock()
 	select {
 	case <-me.admitted:
-		return Ticket{size: size, began: time.Now()}, nil
+		return Ticket{commands: 1, size: size, began: time.Now()}, nil
 	case <-ctx.Done():
 	}
 	w.mu.Lock()
@@ -88,17 +104,24 @@ func (w *Window) Enter(ctx context.Context, size int) (Ticket, error) {
 	return Ticket{}, ctx.Err()
 }
 
-// TryEnter is Enter without waiting.
-func (w *Window) TryEnter(size int) (_ Ticket, ok bool) {
+// Extend adds a command to the ticket of an ordered batch if there is room, without waiting. Such a batch stands for many
+// callers, and only one is in flight. So it may always have half a window, also beside a full one.
+func (w *Window) Extend(t *Ticket, size int) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if ok = w.waiting.Len()+w.late.Len() == 0 && w.fits(size); ok {
-		w.commands, w.bytes = w.commands+1, w.bytes+size
+	share := w.limit / 2
+	isFree := w.waiting.Len()+w.late.Len() == 0 && w.fits(size)
+	isWithinShare := t.commands < share && w.commands < w.limit+share && w.bytes+size <= MaxBytes
+	if !isFree && !isWithinShare {
+		t.full = true
+		return false
 	}
-	return Ticket{size: size}, ok
+	w.commands, w.bytes = w.commands+1, w.bytes+size
+	t.commands, t.size = t.commands+1, t.size+size
+	return true
 }
 
-// Leave frees a command's place, once the machine has no more work with it. cost is the time that the leader's
+// Leave frees a ticket's places, once the machine has no more work with them. cost is the time that the leader's
 // machine takes per command, or 0 if that is unknown.
 func (w *Window) Leave(t Ticket, cost time.Duration) {
 	w.mu.Lock()
@@ -107,13 +130,16 @@ func (w *Window) Leave(t Ticket, cost time.Duration) {
 		w.latency += (min(time.Since(t.began), maxLatency) - w.latency) / 8
 	}
 	if cost > 0 {
-		if 2*w.commands >= w.limit || w.waiting.Len()+w.late.Len() > 0 {
-			w.limit++
+		isCongested := t.full || w.waiting.Len()+w.late.Len() > 0
+		if isCongested && w.commands >= w.limit {
+			w.limit += (fastGrowth - 1) * t.commands
+		} else if isCongested || 2*w.commands >= w.limit {
+			w.limit += t.commands
 		}
 		// Commands complete in batches, so one round trip's worth would leave the machine idle half of the time.
-		w.limit = max(minCommands, min(w.limit, int((backlog+3*max(w.trip, w.commit))/cost)))
+		w.limit = max(minCommands, min(w.limit, int((Backlog+3*max(w.trip, w.commit))/cost)))
 	}
-	w.commands, w.bytes = w.commands-1, w.bytes-t.size
+	w.commands, w.bytes = w.commands-t.commands, w.bytes-t.size
 	w.admit()
 }
 
@@ -167,7 +193,7 @@ func (w *Window) admit() {
 func (w *Window) next() *waiter {
 	for w.waiting.Len() > 0 {
 		first := w.waiting.Front().Value.(*waiter)
-		if first.deadline.IsZero() || time.Until(first.deadline) > 2*max(w.latency, 2*backlog) {
+		if first.deadline.IsZero() || time.Until(first.deadline) > 2*max(w.latency, 2*Backlog) {
 			return first
 		}
 		w.waiting.Remove(first.at)

@@ -1,6 +1,14 @@
 package session
 
-import "github.com/cespare/xxhash/v2"
+import (
+	"time"
+
+	"github.com/cespare/xxhash/v2"
+)
+
+// digestPatience is how long a digest waits for queries that run beside commands. Nodes compare digests at the same
+// offsets, so one that cannot be taken now is left to the next of those.
+const digestPatience = 2 * time.Millisecond
 
 // StateDigest implements node.Digester, for the sessions and the wrapped machine. There is no digest if that has none.
 // For a machine on disk it leaves out the sessions, whose results are in that machine.
@@ -9,8 +17,16 @@ func (m *Machine) StateDigest() (hash uint64, size int64) {
 	if !ok {
 		return 0, -1
 	}
-	m.guard.lock(inSnapshot)
-	defer m.guard.unlock()
+	idle, resume := m.PauseQueries()
+	defer resume()
+	select {
+	case <-idle:
+	case <-time.After(digestPatience):
+	}
+	if !m.QueriesAreIdle() {
+		return 0, -1
+	}
+	defer m.exclude(inSnapshot)()
 	hash, size = user.StateDigest()
 	if size < 0 {
 		return 0, -1

@@ -71,8 +71,7 @@ func (m *Machine) checkReplayed() error {
 // Sync makes a machine on disk durable, and returns its index. It needs no results below keep. It may overlap with
 // any method.
 func (m *Machine) Sync(keep int64) (index int64, err error) {
-	m.guard.lock(inSync)
-	defer m.guard.unlock()
+	defer m.exclude(inSync)()
 	if m.broken.Load() {
 		return 0, errBroken
 	}
@@ -118,8 +117,7 @@ func (m *Machine) Complete(checkpoint func(yield func(record []byte) error) erro
 
 // Export captures the state of a machine on disk for Import, without the sessions. It may overlap with any method.
 func (m *Machine) Export() (index int64, write func(io.Writer) error, err error) {
-	m.guard.lock(inSnapshot)
-	defer m.guard.unlock()
+	defer m.exclude(inSnapshot)()
 	if m.broken.Load() {
 		return 0, nil, errBroken
 	}
@@ -130,8 +128,7 @@ func (m *Machine) Export() (index int64, write func(io.Writer) error, err error)
 // Import replaces the state of a machine on disk by one that Export has captured at an index. records calls its
 // argument with each piece. The sessions are invalid until Load has loaded a checkpoint.
 func (m *Machine) Import(index int64, records func(yield func(data []byte) error) error) error {
-	m.guard.lock(inRestore)
-	defer m.guard.unlock()
+	defer m.exclude(inRestore)()
 	m.broken.Store(true)
 	err := m.restore(func(w io.Writer) error {
 		return records(func(data []byte) error { _, err := w.Write(data); return err })

@@ -95,16 +95,6 @@ func (g *guard) release() {
 	}
 }
 
-// lockBesideQueries is lock for a command that need not exclude queries. The result unlocks.
-func (g *guard) lockBesideQueries() (unlock func()) {
-	g.turn <- struct{}{}
-	g.call.Store(inApply)
-	return func() {
-		g.call.Store(inNothing)
-		<-g.turn
-	}
-}
-
 func (g *guard) unlock() {
 	g.call.Store(inNothing)
 	g.rw.Unlock()

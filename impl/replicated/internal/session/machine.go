@@ -142,8 +142,9 @@ type Machine struct {
 	index    atomic.Int64 // of disk; changed only with guard
 	executed int
 	broken   atomic.Bool // an update of the wrapped machine has failed partway
-	// besideQueries is set if the wrapped machine answers queries while it applies commands.
+	// besideQueries is set if the wrapped machine answers queries while it applies commands. They then pass gate, not guard.
 	besideQueries bool
+	gate          gate
 }
 
 // New returns a machine without sessions.
@@ -185,12 +186,8 @@ func (m *Machine) execute(offset int64, command []byte) (result []byte, err erro
 
 // update calls apply with the lock for commands. If that fails or panics, the machine is broken.
 func (m *Machine) update(apply func() error) error {
-	if m.besideQueries {
-		defer m.guard.lockBesideQueries()()
-	} else {
-		m.guard.lock(inApply)
-		defer m.guard.rest()
-	}
+	m.guard.lock(inApply)
+	defer m.guard.rest()
 	succeeded := false
 	defer func() {
 		if !succeeded {
@@ -305,14 +302,28 @@ func (m *Machine) Call() string { return callNames[m.guard.call.Load()] }
 type View struct{ m *Machine }
 
 // View waits until the wrapped machine is not being updated.
-func (m *Machine) View(ctx context.Context) (View, error) { return View{m}, m.guard.readLock(ctx) }
+func (m *Machine) View(ctx context.Context) (View, error) {
+	if m.besideQueries {
+		return View{m}, m.gate.enter(ctx)
+	}
+	return View{m}, m.guard.readLock(ctx)
+}
 
 // TryView is View without waiting.
-func (m *Machine) TryView() (View, bool) { return View{m}, m.guard.rw.TryRLock() }
+func (m *Machine) TryView() (View, bool) {
+	if m.besideQueries {
+		return View{m}, m.gate.tryEnter() == nil
+	}
+	return View{m}, m.guard.rw.TryRLock()
+}
 
 // Query queries the wrapped machine, and ends the view. ok is false if that machine has failed and its state is invalid.
 func (v View) Query(query []byte) (result []byte, ok bool) {
-	defer v.m.guard.rw.RUnlock()
+	if v.m.besideQueries {
+		defer v.m.gate.leave()
+	} else {
+		defer v.m.guard.rw.RUnlock()
+	}
 	if v.m.broken.Load() {
 		return nil, false
 	}

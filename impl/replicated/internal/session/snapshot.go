@@ -72,8 +72,7 @@ func ParseSnapshotHeader(record []byte) (SnapshotHeader, error) {
 // Snapshot captures the state. The returned function passes it to emit, record by record, and may run
 // concurrently with Apply.
 func (m *Machine) Snapshot() (func(emit func(record []byte) error) error, error) {
-	m.guard.lock(inSnapshot)
-	defer m.guard.unlock()
+	defer m.exclude(inSnapshot)()
 	write, err := m.user.Snapshot()
 	if err != nil {
 		return nil, err
@@ -138,8 +137,7 @@ var (
 
 // Load replaces the state by a snapshot. records calls its argument with each record.
 func (m *Machine) Load(records func(yield func(record []byte) error) error) error {
-	m.guard.lock(inRestore)
-	defer m.guard.unlock()
+	defer m.exclude(inRestore)()
 	t := newTable()
 	m.broken.Store(true)
 	t.evicted = -1

@@ -1,0 +1,82 @@
+package replicated
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/node"
+)
+
+// Reasons in the errors of commands.
+const (
+	reasonNoLeader      = "there is no leader"
+	reasonNotProposed   = "the command was not proposed"
+	reasonCommitUnknown = "the command was executed, but this node has not received its commit"
+)
+
+// attempts is a node's knowledge of a command that it sends.
+type attempts struct {
+	inFlight bool // an attempt awaits its response
+	inDoubt  bool // an earlier one may have had an effect
+	executed bool // the leader has returned the result
+}
+
+func (a *attempts) mayHaveEffect() bool { return a.inFlight || a.inDoubt }
+
+// note records the response to the attempt in flight.
+func (a *attempts) note(r message) {
+	a.inFlight = false
+	a.inDoubt = a.inDoubt || r.mayHaveEffect()
+	a.executed = r.kind == kindOK
+}
+
+// commandsPerAttempt returns how many commands the leader takes at once, or 0 if there is no leader.
+func (n *Node) commandsPerAttempt() int {
+	switch s := n.node.State(); {
+	case !knowsLeader(s):
+		return 0
+	case s.Role == core.Leader || n.leaderTakesLongCalls.Load():
+		return maxLongCall
+	}
+	return maxCallRequests - 1
+}
+
+// attempt passes commands to the leader once, in their order, and returns a response for each.
+func (n *Node) attempt(ctx context.Context, commands []message) []message {
+	switch s := n.node.State(); {
+	case s.Role == core.Leader:
+		return n.serveAll(ctx, commands)
+	case knowsLeader(s):
+		return n.callWithCost(commands)
+	}
+	return slices.Repeat([]message{failure(kindRetry, reasonNoLeader)}, len(commands))
+}
+
+// backOff waits before a retry, at most until either context ends. It fails if the node has stopped.
+func (n *Node) backOff(ctx, leadership context.Context, wait time.Duration) error {
+	select {
+	case <-time.After(wait):
+	case <-leadership.Done():
+	case <-ctx.Done():
+	case <-n.node.Done():
+		return ErrStopped
+	}
+	return nil
+}
+
+// opError returns the error of an operation. If the cause is the failure of another operation, such as opening a
+// session, it takes over the explanation, but not the outcome.
+func (n *Node) opError(cause error, reason string, unknown bool) error {
+	if op, ok := errors.AsType[*node.OpError](cause); ok {
+		cause, reason = op.Cause, op.Reason
+	}
+	return &node.OpError{Cause: cause, Reason: reason, Unknown: unknown, Leader: n.node.Leader()}
+}
+
+func (n *Node) notProposed(cause error) error {
+	return n.opError(cause, cmp.Or(n.trouble(), reasonNotProposed), false)
+}

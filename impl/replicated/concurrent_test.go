@@ -1,0 +1,92 @@
+package replicated_test
+
+import (
+	"io"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/impl/replicated"
+)
+
+const reportTime = 4 * time.Second
+
+// reporting is a ConcurrentMachine with long queries. It counts the calls that must exclude them.
+type reporting struct {
+	stateless
+	t                          *testing.T
+	queries, captures, digests atomic.Int32
+}
+
+func (*reporting) QueriesRunBesideApply() {}
+
+func (m *reporting) Query([]byte) []byte {
+	m.queries.Add(1)
+	defer m.queries.Add(-1)
+	time.Sleep(reportTime)
+	return nil
+}
+
+func (m *reporting) alone(calls *atomic.Int32) {
+	calls.Add(1)
+	time.Sleep(time.Millisecond)
+	assert.Zero(m.t, m.queries.Load(), "queries beside the call")
+}
+
+func (m *reporting) Snapshot() (func(io.Writer) error, error) {
+	m.alone(&m.captures)
+	return m.stateless.Snapshot()
+}
+
+func (m *reporting) StateDigest() (uint64, int64) {
+	m.alone(&m.digests)
+	return 1, 1
+}
+
+type reportingOnDisk struct{ *reporting }
+
+func (reportingOnDisk) ApplyAt(int64, []byte) ([]byte, error) { return nil, nil }
+func (reportingOnDisk) Index() (int64, error)                 { return 0, nil }
+func (reportingOnDisk) Result(int64) ([]byte, error)          { return nil, nil }
+
+func (m reportingOnDisk) Sync(int64) error {
+	m.alone(&m.captures)
+	return nil
+}
+
+func TestQueriesOfAConcurrentMachineStopNoWrite(t *testing.T) {
+	for _, onDisk := range []bool{false, true} {
+		m := &reporting{t: t}
+		prepare := func(c *damageable) {
+			c.tune = func(cfg *replicated.Config) {
+				cfg.Machine, cfg.SnapshotBytes = m, 4<<10
+				if onDisk {
+					cfg.Machine = reportingOnDisk{m}
+				}
+			}
+		}
+		onDamageable(t, 1, prepare, func(c *damageable) {
+			n := c.warmUp(1)
+			var others sync.WaitGroup
+			defer others.Wait()
+			for i := range 40 { // the queries overlap, so the machine is never idle by itself
+				others.Go(func() { must(n.Query(c.within(time.Minute), nil)) })
+				if i == 30 {
+					require.Greater(c.t, m.captures.Load(), int32(1), "snapshots are only deferred")
+					others.Go(func() { assert.NoError(c.t, n.Backup(c.within(time.Minute), "/backup")) })
+				}
+				time.Sleep(reportTime / 7)
+				_, err := n.Apply(c.within(reportTime/100), make([]byte, 1<<10))
+				require.NoError(c.t, err)
+			}
+			digests := m.digests.Load()
+			others.Wait()
+			time.Sleep(time.Minute)
+			require.Greater(c.t, m.digests.Load(), digests)
+		})
+	}
+}

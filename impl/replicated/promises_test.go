@@ -1,0 +1,181 @@
+package replicated_test
+
+import (
+	"context"
+	"fmt"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/impl/replicated"
+)
+
+// These tests check the promises of docs/embedding.md about writes, on a virtual clock.
+
+func costing(d time.Duration) func(*damageable) {
+	return withMachines(func(int) replicated.StateMachine { return &slowCounter{applyTime: d} })
+}
+
+// warmUp opens a node's sessions, and lets it measure the machine.
+func (c *damageable) warmUp(id int) *replicated.Node {
+	n := c.nodes[id]
+	must(n.Apply(c.within(time.Minute), []byte("0")))
+	must(n.Submit(c.within(time.Minute), []byte("0")).Result())
+	return n
+}
+
+func TestFailedSubmitNeverRunsAfterALaterCommand(t *testing.T) {
+	late, one := []byte("1000000"), []byte("1")
+	// Each returns the result of its last command.
+	for name, write := range map[string]func(n *replicated.Node, short, long context.Context) []byte{
+		"between submissions": func(n *replicated.Node, short, long context.Context) []byte {
+			n.Submit(long, one)
+			time.Sleep(time.Microsecond) // the others then share the next batch
+			n.Submit(long, one)
+			n.Submit(short, late)
+			return must(n.Submit(long, one).Result())
+		},
+		"before an Apply": func(n *replicated.Node, short, long context.Context) []byte {
+			<-n.Submit(short, late).Done()
+			return must(n.Apply(long, one))
+		},
+		"before an Apply that has no room in the stream": func(n *replicated.Node, short, long context.Context) []byte {
+			for range 30 {
+				n.Submit(short, late)
+			}
+			return must(n.Apply(long, one))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onDamageable(t, 3, costing(5*time.Millisecond), func(c *damageable) {
+				n := c.warmUp(2)
+				c.computers[2].DelayPacket(late, 10*time.Second)
+				last := write(n, c.within(time.Second), c.within(time.Minute))
+				time.Sleep(15 * time.Second)
+				require.Equal(c.t, string(last), string(must(n.Query(c.within(time.Minute), nil))))
+			})
+		})
+	}
+}
+
+func TestCutOffFollowerReadsWhatItHasReturned(t *testing.T) {
+	for cut := time.Duration(0); cut < 8*time.Millisecond; cut += time.Millisecond {
+		onDamageable(t, 3, nil, func(c *damageable) {
+			n, ctx := c.warmUp(2), c.within(time.Second)
+			c.computers[1].DelayPacket([]byte("1000000"), time.Second) // the record, for one of the followers
+			time.AfterFunc(cut, func() { c.computers[1].Cut(c.computers[2], time.Minute) })
+			result, err := n.Apply(ctx, []byte("1000000"))
+			if answer := must(n.QueryStale(nil)); err == nil {
+				require.Equal(c.t, result, answer)
+			} else {
+				require.ErrorIs(c.t, err, replicated.ErrUnknown)
+			}
+		})
+	}
+}
+
+func TestEndedContextSendsNothing(t *testing.T) {
+	onDamageable(t, 2, nil, func(c *damageable) {
+		ended, long := c.within(0), c.within(time.Minute)
+		for _, n := range c.nodes {
+			for range 50 {
+				n.Submit(long, []byte("0"))
+				_, submitted := n.Submit(ended, []byte("1")).Result()
+				_, applied := n.Apply(ended, []byte("1"))
+				for _, err := range []error{submitted, applied} {
+					require.ErrorIs(c.t, err, context.DeadlineExceeded)
+					require.NotErrorIs(c.t, err, replicated.ErrUnknown)
+				}
+			}
+			require.Equal(c.t, "0", string(must(n.Apply(long, []byte("0")))))
+		}
+	})
+}
+
+func heapBytes() int {
+	var m runtime.MemStats
+	runtime.GC()
+	runtime.ReadMemStats(&m)
+	return int(m.HeapAlloc)
+}
+
+func TestFailedCommandsLeaveMemoryDuringAnOutage(t *testing.T) {
+	onDamageable(t, 3, nil, func(c *damageable) {
+		n := c.warmUp(1)
+		c.kill(2, 3)
+		command, before := make([]byte, 1<<20), 0
+		var futures []*replicated.Future
+		for i := range 100 {
+			switch i {
+			case 20:
+				before = heapBytes() // the simulated disk now has a window of them
+			case 50:
+				n.Submit(c.within(time.Hour), nil) // the later ones stay behind it
+			}
+			futures = append(futures, n.Submit(c.within(time.Millisecond), command))
+			_, err := n.Apply(c.within(2*time.Millisecond), command)
+			require.Error(c.t, err)
+		}
+		require.Less(c.t, heapBytes()-before, 8<<20)
+		runtime.KeepAlive(futures)
+	})
+}
+
+// Each kind of call alone offers more than the machine can do.
+func TestCallsShareAnOverloadedMachine(t *testing.T) {
+	const cost, capacity = 10 * time.Millisecond, 400 // in the second half of a run
+	type load struct {
+		kind string
+		node int
+	}
+	for _, loads := range [][]load{
+		{{"Apply", 1}},
+		{{"Apply", 1}, {"Submit", 1}},
+		{{"ApplyOnce", 2}, {"Submit", 2}},
+		{{"Apply", 1}, {"ApplyOnce", 1}, {"Submit", 1}},
+		{{"Submit", 1}, {"Submit", 2}, {"Submit", 3}},
+	} {
+		t.Run(fmt.Sprint(loads), func(t *testing.T) {
+			onDamageable(t, 3, costing(cost), func(c *damageable) {
+				write := func(l load) (err error) {
+					switch n := c.nodes[l.node]; l.kind {
+					case "Apply":
+						_, err = n.Apply(c.within(time.Second), nil)
+					case "Submit":
+						_, err = n.Submit(c.within(time.Second), nil).Result()
+					default:
+						session := must(n.NewSession(c.within(time.Minute)))
+						_, err = n.ApplyOnce(c.within(time.Second), session, 1, nil)
+					}
+					return err
+				}
+				c.warmUp(1).Submit(c.within(time.Second), nil) // it must not draw all later calls into the stream
+				succeeded := make([]atomic.Int64, len(loads))
+				var calls sync.WaitGroup
+				for tick := range 2 * capacity {
+					for i := range 2 * len(loads) {
+						calls.Go(func() {
+							if write(loads[i/2]) == nil && tick >= capacity {
+								succeeded[i/2].Add(1)
+							}
+						})
+					}
+					time.Sleep(cost)
+				}
+				calls.Wait()
+				total := 0
+				for i, l := range loads {
+					count := int(succeeded[i].Load())
+					c.t.Log(l.kind, count)
+					require.Greater(c.t, count, capacity/len(loads)/3, l.kind)
+					total += count
+				}
+				require.Greater(c.t, total, capacity*8/10)
+			})
+		})
+	}
+}
