@@ -69,9 +69,9 @@ func OpenRead(fsys FS, name string) (File, error) {
 // maxFile is the size limit for files that are read whole. An index has 10 MiB; the other files have a few lines.
 const maxFile = 16 << 20
 
-// ReadFile returns the content of a file.
+// ReadFile returns the content of a file, which may be read-only.
 func ReadFile(fsys FS, name string) ([]byte, error) {
-	f, err := fsys.Open(name)
+	f, err := OpenRead(fsys, name)
 	if err != nil {
 		return nil, err
 	}

@@ -68,6 +68,8 @@ func (l Loss) String() string {
 	text := fmt.Sprintf("offsets %d to %d of %s, which %s", l.From, l.To, l.Copy, state)
 	if l.Partitions != nil {
 		text = fmt.Sprintf("%s in %s, which the broker will set aside or delete", count(len(l.Partitions), "partition"), l.Copy)
+	} else if l.Unreadable && l.From == l.To {
+		text = fmt.Sprintf("any records of %s from offset %d on, which %s", l.Copy, l.From, state)
 	}
 	for _, change := range l.Changes[:min(listed, len(l.Changes))] {
 		text += "\n  " + change

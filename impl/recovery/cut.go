@@ -3,6 +3,7 @@ package recovery
 import (
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 
 	"github.com/quorate/quorate/impl/core"
@@ -29,9 +30,7 @@ func (h *healer) remaining() *history {
 
 // floor returns the floor that the node must store before it cuts its log.
 func (h *healer) floor() core.Position {
-	stored := h.own.election.Floor
-	floor := core.Position{End: core.Offset(stored.End), Epoch: core.Epoch(stored.Epoch)}
-	end := core.Position{End: core.Offset(h.end.end), Epoch: core.Epoch(h.end.epoch)}
+	floor, end := h.own.floor(), h.end.core()
 	return core.LoseRecords(core.Epoch(h.own.epoch()), floor, end, h.knowsEnd)
 }
 
@@ -130,7 +129,8 @@ func (h *healer) replaceLog(to *history, election []byte) error {
 	if _, err := smallfile.Restore(fsys, h.last.ElectionFile(), election); err != nil {
 		return err
 	}
-	if err := h.barEarlierRepair(election); err != nil {
+	stored, _, _ := quorumstate.Decode(election)
+	if err := barEarlierRepair(fsys, h.dir.join(metadata.LogDir), stored); err != nil {
 		return err
 	}
 	if err := h.rewrite(to); err != nil {
@@ -142,13 +142,13 @@ func (h *healer) replaceLog(to *history, election []byte) error {
 
 // barEarlierRepair keeps release f2d244ae from starting while there is a floor. It would take such a quorum-state for damage,
 // and replace it. But it stops if it cannot read its own second copy, as when a directory has that name.
-func (h *healer) barEarlierRepair(election []byte) error {
-	if e, _, _ := quorumstate.Decode(election); e.Floor == (quorumstate.Floor{}) {
+func barEarlierRepair(fsys fs.FS, logDir string, e quorumstate.Election) error {
+	if e.Floor == (quorumstate.Floor{}) {
 		return nil
 	}
-	name := h.dir.join(metadata.LogDir, smallfile.StateFile)
-	if err := h.dir.fsys.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	name := path.Join(logDir, smallfile.StateFile)
+	if err := fsys.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	return h.dir.fsys.Mkdir(name)
+	return fsys.Mkdir(name)
 }

@@ -20,9 +20,9 @@ import (
 const firstSegmentOfNode1 = "n1/" + metadata.LogDir + "/00000000000000000000.log"
 
 // repairAtOnce repairs node 1 as if a peer were leading, and had no batches to offer.
-func repairAtOnce(d *fs.Double) (repaired bool, err error) {
-	cfg := configOf(d, 1, 1, 2, 3)
-	cfg.Logger = slog.New(slog.DiscardHandler)
+func repairAtOnce(d fs.FS) (repaired bool, err error) {
+	cfg := configOf(nil, 1, 1, 2, 3)
+	cfg.FS, cfg.Logger = d, slog.New(slog.DiscardHandler)
 	h := newHealer(cfg, directory{d, cfg.Dir}, HealOptions{})
 	defer h.close()
 	if err := h.examine(context.Background()); err != nil || h.damage == nil {

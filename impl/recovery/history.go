@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/internal/replay"
 	"github.com/quorate/quorate/impl/log"
@@ -26,6 +27,10 @@ func (p position) compare(q position) int {
 	return cmp.Or(cmp.Compare(p.epoch, q.epoch), cmp.Compare(p.end, q.end))
 }
 
+func (p position) core() core.Position {
+	return core.Position{End: core.Offset(p.end), Epoch: core.Epoch(p.epoch)}
+}
+
 func endOf(s *snapshot.Reader) position { return position{end: s.ID().End, epoch: s.ID().Epoch} }
 
 // history is a log without gaps: it starts at offset 0 or at its first snapshot.
@@ -36,10 +41,20 @@ type history struct {
 	batches   []batch
 }
 
-// link gives each replica the longest history that ends with one of its own batches or snapshots.
+// link gives each replica the longest history that ends with one of its own batches or snapshots, including those that a
+// repair has cut off.
 func link(all []*replica) {
+	sources := slices.Clone(all)
 	for _, r := range all {
-		r.history = r.join(all)
+		sources = append(sources, r.cutOff...)
+	}
+	for _, r := range all {
+		r.history = r.join(sources)
+		for _, part := range r.cutOff {
+			if h := part.join(sources); h.end().compare(r.history.end()) > 0 {
+				r.history = h
+			}
+		}
 		if alone := r.join([]*replica{r}); alone.end().end < r.claimed.end && len(r.damage) == 0 {
 			r.damaged("%s: offsets %d to %d are incomplete, and no snapshot covers them", r.logDir, alone.end().end, r.claimed.end)
 		}

@@ -10,7 +10,6 @@ import (
 
 	"github.com/quorate/quorate/impl/driver"
 	"github.com/quorate/quorate/impl/fs"
-	"github.com/quorate/quorate/impl/internal/lastrun"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/snapshot"
@@ -29,7 +28,9 @@ type plannedSegment struct {
 	name string
 	// size is the length that the file will have, and oldSize the one that it has.
 	size, oldSize int64
-	writes        []plannedWrite
+	// end is the offset after its last batch.
+	end    int64
+	writes []plannedWrite
 }
 
 // plannedWrite is a series of batches that are not at their place yet.
@@ -70,7 +71,7 @@ func (h *healer) plan(to *history) (layout, error) {
 		default:
 			s.writes = append(s.writes, plannedWrite{at: s.size, batches: to.batches[i : i+1]})
 		}
-		s.size += int64(b.size)
+		s.size, s.end = s.size+int64(b.size), b.end
 	}
 	return segments, nil
 }
@@ -79,7 +80,7 @@ func lastOf(run []batch) batch { return run[len(run)-1] }
 
 func (h *healer) segmentAt(base int64) *plannedSegment {
 	name := segmentName(base)
-	return &plannedSegment{name: name, oldSize: h.own.segmentSizes[name]}
+	return &plannedSegment{name: name, end: base, oldSize: h.own.segmentSizes[name]}
 }
 
 // firstSegment returns the segment in which a history starts. A node reads that from its first byte, so an existing one can
@@ -97,7 +98,7 @@ func (h *healer) firstSegment(to *history) *plannedSegment {
 		base, _ := segmentBase(path.Base(before.segment.name))
 		if first := find(run, base); first >= 0 && run[first].segment == before.segment && run[first].at == 0 {
 			s := h.segmentAt(base)
-			s.size = before.at + int64(before.size)
+			s.size, s.end = before.at+int64(before.size), before.end
 			return s
 		}
 	}
@@ -133,7 +134,7 @@ func (h *healer) rewrite(to *history) error {
 		return err
 	}
 	for _, s := range segments {
-		if err := s.cutTail(fsys, dir); err != nil {
+		if err := s.cutTail(fsys, dir, int64(h.last.Incarnation)); err != nil {
 			return err
 		}
 	}
@@ -214,7 +215,8 @@ func (h *healer) setAside(to *history, segments layout) error {
 		if !isData || slices.Contains(kept, name) {
 			continue
 		}
-		if err := fsys.Rename(path.Join(dir, name), path.Join(dir, name+lastrun.AsideSuffix)); err != nil {
+		aside := asideFile{original: name, from: -1, offset: -1, run: int64(h.last.Incarnation)}
+		if err := fsys.Rename(path.Join(dir, name), path.Join(dir, aside.name())); err != nil {
 			return err
 		}
 	}
@@ -222,7 +224,7 @@ func (h *healer) setAside(to *history, segments layout) error {
 }
 
 // cutTail moves the bytes after the segment's last batch to a file of their own.
-func (s *plannedSegment) cutTail(fsys fs.FS, dir string) error {
+func (s *plannedSegment) cutTail(fsys fs.FS, dir string, run int64) error {
 	if s.oldSize <= s.size {
 		return nil
 	}
@@ -232,7 +234,7 @@ func (s *plannedSegment) cutTail(fsys fs.FS, dir string) error {
 		return err
 	}
 	defer file.Close()
-	aside := fmt.Sprintf("%s.from-%d%s", name, s.size, lastrun.AsideSuffix)
+	aside := path.Join(dir, asideFile{original: s.name, from: s.size, offset: s.end, run: run}.name())
 	if err := copyToFile(fsys, aside, io.NewSectionReader(tolerantFile{file}, s.size, s.oldSize-s.size)); err != nil {
 		return err
 	}

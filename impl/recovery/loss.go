@@ -17,7 +17,7 @@ import (
 type Loss struct {
 	// Copy is the directory that has the records.
 	Copy string `json:"copy"`
-	// From and To are offsets; To is exclusive.
+	// From and To are offsets; To is exclusive. They are equal if an unknown number of records may have followed From.
 	From int64 `json:"from"`
 	To   int64 `json:"to"`
 	// Committed is set if the copy knows that some of the records are committed. Otherwise they may or may not be

@@ -10,7 +10,6 @@ import (
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/image"
-	"github.com/quorate/quorate/impl/internal/lastrun"
 	"github.com/quorate/quorate/impl/internal/recording"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metaprops"
@@ -134,6 +133,11 @@ func run(cfg node.Config, o Options, apply bool) (*Plan, error) {
 		return nil, err
 	}
 	p.own = p.replicas[0]
+	for _, r := range p.replicas {
+		if r.lastErr != nil { // its vote, floor and end are not lost, and the plan must not ignore them
+			return nil, fmt.Errorf("cannot read the state of %s: %w", r.dir, r.lastErr)
+		}
+	}
 	if err := p.addPartitions(dir.fsys, o.LogDirs); err != nil {
 		return nil, err
 	}
@@ -146,6 +150,7 @@ func run(cfg node.Config, o Options, apply bool) (*Plan, error) {
 		return &p.Plan, nil
 	}
 	if p.Action != Repair {
+		p.warnOfUnknownEnds()
 		if err := p.checkRunning(); err != nil && apply {
 			return &Plan{Action: None, Copies: p.Copies, QuorumRuns: true}, err
 		} else if err != nil {
@@ -170,18 +175,14 @@ func run(cfg node.Config, o Options, apply bool) (*Plan, error) {
 // askNode adds any damage that makes the node itself refuse to open its log, such as a damaged file that is derived
 // from the batches, or signs that the log was longer.
 func (p *planner) askNode() {
-	own := p.own
-	last, err := lastrun.Read(p.dir.fsys, p.dir.path)
-	if err != nil || own.backup || len(own.files) == 0 {
+	own, last := p.own, p.own.last
+	if last == nil || len(own.damage) > 0 {
 		return
 	}
-	if stopped := last.Stopped; stopped != nil {
-		own.claimed.end = max(own.claimed.end, stopped.Offset)
-	} else if own.damagedTail || last.LacksRecoveryPoint(own.claimed.end) {
-		p.Warnings = append(p.Warnings, "The node does not know where its log ended. "+
-			"Records that it has acknowledged are lost, unless it is certain that one of the copies has them.")
-	}
-	if len(own.damage) > 0 {
+	if len(own.files) == 0 {
+		if own.lostEnd && own.epoch() > 0 {
+			own.damaged("%s has no segments, although the node has run", own.logDir)
+		}
 		return
 	}
 	opened := errors.New("opened")
@@ -235,7 +236,7 @@ func (p *planner) decide() (err error) {
 	return err
 }
 
-// repair rewrites the node's log without losing any record, and keeps its vote.
+// repair rewrites the node's log with every record that it is known to have had, and keeps its vote.
 func (p *planner) repair() error {
 	own := p.own
 	if own.backup { // the result would no longer be marked as one
@@ -249,7 +250,9 @@ func (p *planner) repair() error {
 		complete := own.history.end().end >= own.claimed.end || r.history.contains(own.history.end()) || end.epoch > own.claimed.epoch
 		return complete && end.end >= own.claimed.end && end.epoch >= own.claimed.epoch && r.history.contains(own.committedEnd())
 	}
-	if covers(own) && p.Use == "" {
+	// A node that may have had more than its files show takes all that a copy offers.
+	prefersCopy := p.Use != "" || own.lostEnd && covers(p.chosen)
+	if covers(own) && !prefersCopy {
 		p.chosen = own
 	} else if !covers(p.chosen) {
 		return fmt.Errorf("%s had records up to offset %d, and no copy covers them all: add a recent copy of the leader with -from. "+
@@ -267,6 +270,7 @@ func (p *planner) repair() error {
 		p.Changes = append(p.Changes, fmt.Sprintf("move to epoch %d, because the node's last vote is unknown", epoch))
 		p.Warnings = append(p.Warnings, "The quorum will hold one election when this node starts. If the quorum's epoch is already higher, pass it to -seen-epoch.")
 	}
+	p.planFloor()
 	p.Steps = []string{"Start the node."}
 	p.contents.static = p.staticVoters()
 	return nil

@@ -11,9 +11,10 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/lastrun"
+	"github.com/quorate/quorate/impl/internal/smallfile"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
@@ -29,6 +30,18 @@ type replica struct {
 	election    quorumstate.Election
 	hasElection bool
 	backup      bool // the copy is a backup, not its node's latest state
+	// last is what a start would know of the node's last run. It is nil if the copy is not a node's directory, or after lastErr.
+	last    *lastrun.Run
+	lastErr error
+	// lostEnd is set if the log may have reached beyond claimed.
+	lostEnd bool
+	// aside are the files that repairs have taken out of the log, and cutOff has their intact data.
+	aside  []asideFile
+	cutOff []*replica
+	// barred is set if the copy has the directory of barEarlierRepair.
+	barred bool
+	// unread is a failure to read a segment or snapshot that may well be intact.
+	unread error
 	// runs are sequences of consecutive batches, in the order of their offsets.
 	runs      [][]batch
 	zero      *snapshot.Reader
@@ -41,6 +54,8 @@ type replica struct {
 	lastSnapshot position
 	// segmentsEnd is the offset after the last intact batch of the last segment, or that segment's first offset.
 	segmentsEnd int64
+	// tailBytes is the number of bytes that follow there, if they are damaged.
+	tailBytes int64
 	// snapshotVoters are those of the last snapshot whose header is intact.
 	snapshotVoters []log.Voter
 	// segments are the files that could be opened, and segmentSizes has their lengths by name.
@@ -88,8 +103,23 @@ func (b *batch) recovers() bool { return b.opensEpoch() && len(b.control.change.
 // readReplica reads dir, which is a log directory or contains one. An error means that the copy cannot be examined
 // at all; damage is recorded in the result.
 func readReplica(fsys fs.FS, dir string) (*replica, error) {
+	r, err := readLog(fsys, dir, nil)
+	if err != nil {
+		return nil, err
+	}
+	if r.hasFloor() || r.mayHaveLostFloor() { // otherwise the log has superseded what was cut off
+		if err := r.readAside(fsys); err != nil {
+			r.close()
+			return nil, err
+		}
+	}
+	return r, nil
+}
+
+// readLog is readReplica without the files that were set aside. last is nil unless the caller has read it already.
+func readLog(fsys fs.FS, dir string, last *lastrun.Run) (*replica, error) {
 	r := &replica{dir: dir, logDir: path.Join(dir, metadata.LogDir), meta: metaprops.Properties{NodeID: metaprops.NoNode}}
-	r.segmentSizes = map[string]int64{}
+	r.last, r.segmentSizes = last, map[string]int64{}
 	parent := dir
 	names, err := fsys.List(dir)
 	if err != nil {
@@ -110,13 +140,16 @@ func readReplica(fsys fs.FS, dir string) (*replica, error) {
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		r.damaged("%v", err)
 	}
-	if len(names) == 0 {
-		return r, nil
+	r.backup, r.aside = slices.Contains(names, backupFile), asideFiles(names)
+	if slices.Contains(names, smallfile.StateFile) {
+		_, notDirectory := fsys.List(path.Join(r.logDir, smallfile.StateFile))
+		r.barred = notDirectory == nil
 	}
-	r.backup = slices.Contains(names, backupFile)
 	// On a running node, this read order ensures that the offsets are no newer than the log, and the epoch no
 	// older.
-	r.readOffsets(fsys, names)
+	if len(names) > 0 {
+		r.readOffsets(fsys, names)
+	}
 	for _, name := range names {
 		var err error
 		if id, ok := snapshot.ParseFileName(name); ok {
@@ -124,16 +157,30 @@ func readReplica(fsys fs.FS, dir string) (*replica, error) {
 		} else if base, ok := segmentBase(name); ok {
 			err = r.readSegment(fsys, path.Join(r.logDir, name), base)
 		}
-		if errors.Is(err, fs.ErrPermission) || isShortage(err) {
+		if err := r.noteFailure(err); err != nil {
 			r.close()
 			return nil, err
-		} else if err != nil {
-			r.damaged("%v", err)
 		}
+	}
+	if r.last == nil {
+		r.readLastRun(fsys)
 	}
 	r.readElection(fsys)
 	r.dropWrongEpochs()
+	r.boundEnd()
 	return r, nil
+}
+
+// noteFailure records the error of reading a file as damage, or returns it if the fault is with this process.
+func (r *replica) noteFailure(err error) error {
+	if err == nil || errors.Is(err, fs.ErrPermission) || isShortage(err) {
+		return err
+	}
+	if mayPass(err) && !fs.IsUnreadable(err) {
+		r.unread = err
+	}
+	r.damaged("%v", err)
+	return nil
 }
 
 func segmentBase(name string) (int64, bool) {
@@ -155,6 +202,9 @@ func (r *replica) damaged(format string, args ...any) {
 func (r *replica) close() {
 	for _, f := range r.files {
 		f.Close()
+	}
+	for _, part := range r.cutOff {
+		part.close()
 	}
 }
 
@@ -182,24 +232,6 @@ func (r *replica) readOffsets(fsys fs.FS, names []string) {
 	r.claimed.end = max(flushed, r.committed)
 }
 
-func (r *replica) readElection(fsys fs.FS) {
-	name := path.Join(r.logDir, quorumstate.FileName)
-	b, err := fs.ReadFile(fsys, name)
-	if err == nil {
-		r.election, _, err = quorumstate.Decode(b)
-	}
-	r.hasElection = err == nil
-	if floor := r.election.Floor; floor != (quorumstate.Floor{}) {
-		r.damaged("%s has a floor: the node has lost records of epoch %d or before, and has not fetched them again", name, floor.Epoch)
-		if r.claimed.epoch = max(r.claimed.epoch, floor.Epoch); core.Offset(floor.End) != core.Beyond {
-			r.claimed.end = max(r.claimed.end, floor.End)
-		}
-	}
-	if err != nil && (!errors.Is(err, fs.ErrNotExist) || r.claimed.end > 0 || len(r.runs) > 0) {
-		r.damaged("%v", fs.About("read", name, err))
-	}
-}
-
 func (r *replica) readSnapshot(fsys fs.FS, id snapshot.ID) error {
 	r.claim(position{end: id.End, epoch: id.Epoch})
 	r.committed = max(r.committed, id.End)
@@ -224,7 +256,7 @@ func (r *replica) readSnapshot(fsys fs.FS, id snapshot.ID) error {
 // intact batch.
 func (r *replica) readSegment(fsys fs.FS, name string, next int64) error {
 	r.claim(position{end: next})
-	r.damagedTail, r.segmentsEnd = true, next
+	r.damagedTail, r.segmentsEnd, r.tailBytes = true, next, 0
 	f, err := fs.OpenRead(fsys, name)
 	if err != nil {
 		return err
@@ -264,6 +296,9 @@ func (r *replica) readSegment(fsys fs.FS, name string, next int64) error {
 		if _, err := f.ReadAt(tail, good); err != nil || !log.IsPadding(tail) {
 			r.notes = append(r.notes, fmt.Sprintf("%s: the last %d bytes, after offset %d, are not a whole batch: an unfinished write, or damage", name, size-good, next))
 			r.damagedTail = !log.IsTornTail(f, good, size, next)
+			if r.damagedTail {
+				r.tailBytes = size - good
+			}
 			return nil
 		}
 	}

@@ -67,6 +67,9 @@ func (c *contents) write(fsys fs.FS, dir string) (int64, error) {
 			return 0, err
 		}
 	}
+	if err := barEarlierRepair(fsys, dir, c.election); err != nil {
+		return 0, err
+	}
 	format := quorumstate.Config{Version: 1}
 	if c.static != nil {
 		format = quorumstate.Config{Voters: c.static}

@@ -229,7 +229,7 @@ func TestFloorKeepsTheDamagedFiles(t *testing.T) {
 		c.kill(1) // before it has sent its snapshot
 		require.NoError(c.t, c.open(time.Minute, 3))
 		time.Sleep(3 * node.DefaultCheckEvery)
-		require.Equal(c.t, damaged, c.read(2, ".checkpoint.damaged"))
+		require.Equal(c.t, damaged, c.read(2, ".checkpoint.run-1.damaged"))
 		require.Contains(c.t, c.nodes[2].Status().Trouble, "has lost records")
 		// After each lost pre-vote, it follows the dead node 1 again.
 		require.Contains(c.t, []int{-1, 1}, c.nodes[3].Status().Leader, "node 3 lacks the records")

@@ -40,7 +40,9 @@ type Run struct {
 	Stopped *smallfile.LogEnd
 	// Repaired is set if the log may have been repaired since, or just before, the last start.
 	Repaired bool
-	Marks    log.Marks
+	// KnowsFloors is set if the program that ran last is known to start with a floor. Kafka and earlier releases refuse one.
+	KnowsFloors bool
+	Marks       log.Marks
 
 	fsys fs.FS
 	dir  string
@@ -86,6 +88,9 @@ func Read(fsys fs.FS, dir string) (*Run, error) {
 	}
 	if state != nil {
 		r.use(state)
+		// The releases with floors are those that keep the second copy outside the log directory.
+		isOutside := !slices.Contains(logNames, smallfile.StateFile)
+		r.KnowsFloors = isOutside && state.Incarnation == r.Incarnation && !r.Marks.Foreign
 	} else {
 		r.Repaired = r.ours && r.Election != nil // the mark is lost with the second copy
 	}

@@ -1,0 +1,120 @@
+package recovery
+
+import (
+	"fmt"
+	"path"
+	"regexp"
+	"strconv"
+
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/lastrun"
+	"github.com/quorate/quorate/impl/snapshot"
+)
+
+// This file names and reads the files that a repair sets aside. Until the node has fetched its records again, they may hold
+// the last copy of some.
+
+// asideFile is a segment, the tail of a segment, or a snapshot that a repair has taken out of the log.
+type asideFile struct {
+	original string
+	// A tail began at byte from of its segment, where the log had reached offset. Each is -1 if the name lacks it.
+	from, offset int64
+	// run is the node's last incarnation before the repair, or 0. The log changes only while the node runs, so the files of one
+	// run are parts of one log, even if the repair was interrupted. A later repair does not overwrite them.
+	run int64
+}
+
+var asideName = regexp.MustCompile(`^(.+?)(?:\.from-(\d+))?(?:\.offset-(\d+))?(?:\.run-(\d+))?` +
+	regexp.QuoteMeta(lastrun.AsideSuffix) + `$`)
+
+func (f asideFile) name() string {
+	name := f.original
+	if f.from >= 0 {
+		name += fmt.Sprint(".from-", f.from)
+	}
+	if f.offset >= 0 {
+		name += fmt.Sprint(".offset-", f.offset)
+	}
+	if f.run > 0 {
+		name += fmt.Sprint(".run-", f.run)
+	}
+	return name + lastrun.AsideSuffix
+}
+
+// asideFiles returns those files of a log directory that were set aside.
+func asideFiles(names []string) (files []asideFile) {
+	number := func(digits string) int64 {
+		n, err := strconv.ParseInt(digits, 10, 64)
+		if err != nil {
+			return -1
+		}
+		return n
+	}
+	for _, name := range names {
+		if m := asideName.FindStringSubmatch(name); m != nil {
+			files = append(files, asideFile{original: m[1], from: number(m[2]), offset: number(m[3]), run: max(0, number(m[4]))})
+		}
+	}
+	return files
+}
+
+// readAside fills r.cutOff. The logs of different runs may have diverged, so they are kept apart, and joined like
+// the copies of different nodes.
+func (r *replica) readAside(fsys fs.FS) error {
+	parts := map[int64]*replica{}
+	for _, f := range r.aside {
+		part := parts[f.run]
+		if part == nil {
+			part = &replica{logDir: r.logDir, zero: r.zero, segmentSizes: map[string]int64{}}
+			part.election, part.hasElection = r.election, r.hasElection
+			parts[f.run], r.cutOff = part, append(r.cutOff, part)
+		}
+		var err error
+		name := path.Join(r.logDir, f.name())
+		if id, ok := snapshot.ParseFileName(f.original); ok {
+			err = part.readSnapshot(oneFile{fsys, name}, id)
+		} else if first, ok := r.firstOffset(f); ok {
+			err = part.readSegment(fsys, name, first)
+		} else {
+			r.notes = append(r.notes, name+" is not used, since its first offset is unknown")
+		}
+		if err := r.noteFailure(err); err != nil {
+			return err
+		}
+	}
+	for _, part := range r.cutOff {
+		part.dropWrongEpochs()
+		if r.lostEnd { // otherwise the floor tells how far the log reached
+			r.claim(part.claimed)
+		}
+	}
+	return nil
+}
+
+// firstOffset returns the offset at which the batches of a file begin. The first batch cannot tell that: its offset is outside
+// its checksum, and may be the very damage at which the log was cut.
+func (r *replica) firstOffset(f asideFile) (offset int64, known bool) {
+	switch {
+	case f.offset >= 0:
+		return f.offset, true
+	case f.from <= 0:
+		return segmentBase(f.original)
+	}
+	// An earlier release named only the byte.
+	for _, run := range r.runs {
+		for _, b := range run {
+			if b.at+int64(b.size) == f.from && path.Base(b.segment.name) == f.original {
+				return b.end, true
+			}
+		}
+	}
+	return 0, false
+}
+
+// oneFile opens the same file for every name. It lets package snapshot read a file that was renamed.
+type oneFile struct {
+	fs.FS
+	name string
+}
+
+func (o oneFile) Open(string) (fs.File, error) { return fs.OpenRead(o.FS, o.name) }
