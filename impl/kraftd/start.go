@@ -19,6 +19,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorate/quorate/impl/controller"
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/internal/supervisor"
@@ -84,6 +85,9 @@ func (o *options) start(stdout, stderr io.Writer) error {
 // run runs the node under a supervisor. It returns nil after a clean stop by a signal.
 func (o *options) run(log *slog.Logger, signals <-chan os.Signal, stdout io.Writer) error {
 	p := &program{options: o, log: log, stdout: stdout, http: httpServer{host: o.host(), addr: o.metrics}}
+	if o.node.ClientListen == "" { // it will run a controller
+		o.node.StandbyAPIs = new(controller.Controller).APIs()
+	}
 	s := supervisor.New(&o.node, p, o.directories()...)
 	if p.supervisor = s; o.file != nil {
 		o.file.Host = o.node.Host

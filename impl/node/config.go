@@ -151,6 +151,8 @@ type Config struct {
 	Machine Machine
 	// Service, if not nil, answers requests of clients.
 	Service Service
+	// StandbyAPIs are the APIs of a Service that does not exist yet. A [Standby] lists them.
+	StandbyAPIs map[wire.API]wire.Versions
 	// OnCall, if not nil, answers [Call] and [Node.CallLeader]. It is called concurrently.
 	OnCall func(ctx context.Context, request []byte) (response []byte)
 	// Snapshots determines when the node takes a snapshot of the machine. The zero value disables automatic

@@ -24,6 +24,10 @@ import (
 
 // Standby serves the listeners of a node while its replica does not run, with the node's security settings. It tells tools why,
 // and never votes or fetches. It is meant for package recovery, and for the project's own programs.
+//
+// It lists the APIs of the running node, and closes a connection that sends a request for the replica or the service. Kafka's
+// broker then repeats the request at another controller. It would stay with one that does not list the request
+// (NodeToControllerRequestThread.handleResponse).
 type Standby struct {
 	Absence
 	cfg    Config
@@ -60,11 +64,15 @@ func StandByFor(cfg Config, a Absence) (*Standby, error) { return standBy(cfg, n
 
 func standBy(cfg Config, source copies.Source, a Absence) (*Standby, error) {
 	cfg.defaults()
-	cfg.Service, cfg.Repair = nil, true // so that the codec knows envelopes, and no other requests
+	if cfg.Service != nil {
+		cfg.StandbyAPIs = cfg.Service.APIs()
+	}
+	cfg.Service, cfg.Repair = nil, true // so that the codec knows envelopes, and asks no service for its features
 	s := &Standby{
 		Absence: a, cfg: cfg, codec: cfg.codec(), group: lifecycle.New(cfg.Logger), source: source,
 		leaders: map[core.ReplicaID]string{},
 	}
+	maps.Copy(s.codec.Extra, cfg.StandbyAPIs)
 	s.codec.Features = a.Features
 	s.codec.Told = func(id core.ReplicaID, e wire.Endpoint) {
 		s.mu.Lock()
