@@ -20,18 +20,27 @@ TESTED   := $(filter-out ./bench/sqlite/,$(MODULES))
 # These modules only wrap other projects, whose libraries take long to download and compile.
 WRAPPERS := ./impl/registry/cloud/ ./bench/quorums/
 
+# The limits of this machine or container. Go knows the usable CPUs. MEMORY is in MiB, and is assumed where Linux's files are missing.
+PLAN     := ./internal/shared/testlevel/plan
+CPUS     ?= $(shell go run $(PLAN) cpus)
+MEMORY   := $(shell cat /proc/meminfo /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory/memory.limit_in_bytes 2>/dev/null | \
+	awk '/^MemTotal:/ { mib = $$2 / 1024 } /^[0-9]+$$/ && $$1 / 1048576 < mib { mib = $$1 / 1048576 } END { print mib ? int(mib) : 16384 }')
+# least evaluates two expressions, and returns the lower result.
+least = $(shell a=$$(($(1))) b=$$(($(2))); echo $$((a < b ? a : b)))
+TOOLMEMORY := $(call least,3072,$(MEMORY) / 3)
+
 # The compiler, the linters and the tests allocate mostly short-lived memory, so collecting garbage
 # less often saves a quarter of the time.
-build first-checker dist installed lint gofmt vet staticcheck govulncheck systems test wrappers race: export GOGC ?= 800
-build first-checker dist installed lint gofmt vet staticcheck govulncheck systems test wrappers race: export GOMEMLIMIT ?= 3GiB
+build first-checker dist installed lint gofmt vet staticcheck govulncheck systems test test-merge wrappers race: export GOGC ?= 800
+build first-checker dist installed lint gofmt vet staticcheck govulncheck systems test test-merge wrappers race: export GOMEMLIMIT ?= $(TOOLMEMORY)MiB
 
 .DEFAULT_GOAL := help
-.PHONY: help api build first-checker wrappers check check-deep mpi distributed prove covered chaos upgrade crash test race bench trace simulate demo five soak walk defects edits nearby interop kafka deploy clients tla peers quorums figures pictures systems dist installed lint gofmt vet staticcheck govulncheck fuzz clean
+.PHONY: help api build first-checker wrappers check check-deep mpi distributed prove covered chaos upgrade crash test test-merge test-release race bench trace simulate demo five soak walk defects edits nearby interop kafka deploy clients tla peers quorums figures pictures systems dist installed lint gofmt vet staticcheck govulncheck fuzz clean
 
 # The groups of `make help`. A target with a ## comment that is in none of them is listed under "Other".
 HELP := Build and try: help build demo mpi dist clean;
 HELP += Before a commit: lint test check wrappers race api systems nearby;
-HELP += Longer checks: check-deep prove covered simulate trace five walk crash soak chaos upgrade defects edits fuzz;
+HELP += Longer checks: test-merge test-release check-deep prove covered simulate trace five walk crash soak chaos upgrade defects edits fuzz;
 HELP += Checks that need other programs: interop kafka clients tla deploy distributed installed;
 HELP += Measurements and pictures: bench peers quorums figures pictures;
 
@@ -74,10 +83,10 @@ check: first-checker ## Check models, bugs, and fresh and stored runs, and smoke
 	@echo 'check: not covered: larger models (make check-deep), the proof (make prove), more runs (make simulate trace), and docs/architecture.md, "What is not here".'
 
 # The nightly workflow runs each part as a job of its own.
-DEEP := deep-models deep-coverage deep-simulation deep-nodes deep-interop deep-suite deep-kafka deep-pods fuzz
-.PHONY: $(DEEP)
-check-deep: ## Run check plus large models, an hour of each simulation (SIMTIME), fuzzing, and the tests that CI skips
-	$(MAKE) -j1 $(DEEP)
+DEEP := deep-models test-release deep-simulation deep-nodes deep-interop deep-suite deep-kafka deep-pods fuzz
+.PHONY: $(DEEP) deep-coverage
+check-deep: ## Run what a release needs beyond .ci/run: large models, long tests and simulations (SIMTIME), Kafka, pods and fuzzing
+	$(MAKE) -k -j1 $(DEEP)
 
 deep-models: build
 	bin/quorate check -deep -details
@@ -86,29 +95,19 @@ deep-models: build
 	bin/quorate prove -deep
 	@if command -v cvc5 >/dev/null; then $(MAKE) prove SOLVERS=cvc5; else echo 'prove: SKIPPED: cvc5 is not installed'; fi
 	bin/quorate prove -refine -deep
-	go test -count=1 -v -run TestWalks ./spec/audit -walks
 
+# This is a part of test-release.
 deep-coverage:
-	go test -count=1 -v -timeout 2h -run TestTriples ./spec/kraft/models -triples
-	go test -count=1 -run 'TestCounts|TestGallery' ./checker/examples/twophase ./checker/examples/elect ./checker/examples/gallery -large
-	go test -count=1 -timeout 2h -run 'TestCover|TestEachPropertyIsNeeded|TestDefaultModelsCatch' ./spec/audit -deep-cover -deep-needed -catches
+	$(MAKE) test-release PACKAGES='./spec/... ./checker/...'
 
 deep-simulation:
 	$(MAKE) defects
 	$(MAKE) simulate EXACT=1 SIMFLAGS='-for $(SIMTIME)'
 	bin/tracegen sim -programs all -check -exact -all-met -seeds 1001-4000 -parallel $(PARALLEL) -out out/simulated/paths
-	TESTLEVEL=release go test -count=1 -v -timeout 2h -run 'TestUndoneFixes|TestPlantedFaults' ./cmd/tracegen
 
 deep-nodes:
-	cd impl/registry && CI=true go test -count=1 -v -run TestKilledProcesses .
-	CI=true $(MAKE) race TESTFLAGS='-short=false -timeout 2h'
-	$(MAKE) walk
-	$(MAKE) crash
-	go test -count=1 -v -run TestDamageSweep ./impl/node -every-byte
-	go test -count=1 -v -timeout 1h -run TestSweep ./impl/recovery -every-subset
-	go test -count=1 -v -run TestFlipsBelowTheFileSystem ./impl/node -flips 100
+	TESTLEVEL=merge $(MAKE) race TESTFLAGS='-short=false -timeout 2h'
 	$(MAKE) soak
-	go test -count=1 -v -timeout 1h -run TestUnattended ./cmd/kraftd -unattended 20m
 	$(MAKE) chaos CHAOS=300
 	$(MAKE) upgrade
 	$(MAKE) upgrade RELEASED=521bfe27
@@ -116,17 +115,21 @@ deep-nodes:
 	$(MAKE) upgrade RELEASED=2bf5c36
 	cd bench/sqlite && go run . -for 10m
 
+deep-interop deep-suite deep-pods deep-kafka crash walk: export TESTLEVEL = release
+
 deep-interop:
-	CI= go test -tags interop -count=1 -timeout 3h -v ./interop -recording.faults -recording.for 30m
+	go test -tags interop -count=1 -timeout 3h -v ./interop
 
 deep-suite:
-	rm -rf out/suite out/restarts out/operations
+	rm -rf out/suite out/restarts out/operations out/scenarios out/injected
 	go test -tags interop -count=1 -timeout 3h -v ./interop -run TestSuite -suite "$(CURDIR)/out/suite"
 	go test -tags interop -count=1 -timeout 1h -v ./interop -run TestDoctorDuringRestarts -doctor.dir "$(CURDIR)/out/restarts"
 	go test -tags interop -count=1 -timeout 1h -v ./interop -run TestDoctorOnOperations -doctor.dir "$(CURDIR)/out/operations"
+	go test -tags interop -count=1 -timeout 1h -v ./interop -run 'TestDoctor(Record|Score)' -doctor.runs 1 -doctor.dir "$(CURDIR)/out/scenarios"
+	go test -tags interop -count=1 -timeout 1h -v ./interop -run TestInject -doctor.seeds 10 -doctor.dir "$(CURDIR)/out/injected"
 
 deep-pods:
-	OPERATIONS=30 $(MAKE) deploy
+	$(MAKE) deploy
 
 deep-kafka:
 	$(MAKE) kafka KAFKA=3.9.0,4.0.0,4.1.0,4.2.0,latest KAFKATIME=5m
@@ -135,15 +138,15 @@ prove: build ## Prove safety for any size with z3 or cvc5 (SOLVERS=z3,cvc5 for b
 	bin/quorate prove -smt $(if $(SOLVERS),-solver $(SOLVERS))
 
 covered: ## Check that prove -refine runs every branch of spec/kraft, or that a reason is listed
-	go test -count=1 -v -run TestCoverage ./internal/proof/kraftproof -coverage
+	TESTLEVEL=merge go test -count=1 -v -run TestCoverage ./internal/proof/kraftproof
 
 # Crashes at every operation of every case, with any subset of the unflushed data surviving.
 crash: ## Crash-test storage at every operation, including the removal of two segments at once
-	@go test -count=1 -v -timeout 30m -run 'TestEvery(Crash|Flush|Failure)' ./impl/log -segments && \
+	@go test -count=1 -v -timeout 30m -run 'TestEvery(Crash|Flush|Failure)' ./impl/log && \
 	go test -count=1 -v -timeout 30m -run 'TestEvery(Crash|Flush|Failure)' ./impl/snapshot ./impl/driver ./impl/quorumstate ./impl/metaprops
 
 walk: ## Run the replica's model-based tests on larger models than make test
-	go test -count=1 -v -timeout 30m -run TestWalk ./traces/modelbased -modelbased.large
+	go test -count=1 -v -timeout 30m -run TestWalk ./traces/modelbased
 
 soak: build ## Kill and restart three nodes under load for SOAK seconds, with snapshots, and validate the run
 	rm -rf out/soak
@@ -167,15 +170,31 @@ upgrade: build ## Switch three nodes under load between the release (RELEASED) a
 	bin/quorate history check out/upgrade
 	$(if $(filter 2bf5c36 e1c7505,$(RELEASED)),,go test -tags released -count=1 -run TestMixedCluster ./impl/replicated -released $(RELEASED))
 
-# Many tests wait for processes and disks, so two packages per CPU are tested at once. The other modules
-# run in the background, and their output is printed last. with_tla compiles the tracing hooks of etcd's raft.
+# Many tests wait for processes and disks, so two packages per CPU are tested at once, if each has a GiB. The other
+# modules get half of the memory. They run in the background, and their output is printed last.
+# with_tla compiles the tracing hooks of etcd's raft.
 # make lint runs go vet. The packages are compiled first, or else the modules would compile the same ones at once.
 # On a busy machine, the slowest package needs more than the ten minutes that Go allows by default.
-TEST = go test -vet=off -timeout=20m -p=$(shell expr 2 \* $$(getconf _NPROCESSORS_ONLN))
-test: ## Run the tests, except those of make wrappers (for example, TESTFLAGS=-v)
+JOBS ?= $(call least,2 * $(CPUS),($(MEMORY) + 1023) / 1024)
+test_with = GOMEMLIMIT=$(call least,3072,$(MEMORY) / 2 / $(1))MiB go test -vet=off -timeout=20m -p=$(1)
+TEST = $(call test_with,$(JOBS))
+test: ## Run the quick tests, except those of make wrappers (for example, TESTFLAGS=-v)
 	@mkdir -p out; go list -e -export ./... github.com/stretchr/testify/require >/dev/null; \
 	(rc=0; for m in $(filter-out ./ $(WRAPPERS),$(TESTED)); do (cd $$m && $(TEST) $(TESTFLAGS) -tags with_tla ./...) || rc=1; done; exit $$rc) >out/test-others 2>&1 & \
 	rc=0; $(TEST) $(TESTFLAGS) ./... || rc=1; wait $$! || rc=1; cat out/test-others; exit $$rc
+
+# added_by runs the tests that a level adds or extends, with a command: in PACKAGES, or else in all modules.
+added_by = go build -o bin/tools/ $(PLAN) || exit 1; \
+	rc=0; for m in $(if $(PACKAGES),./,$(TESTED)); do (cd $$m; \
+		tests=$$("$(CURDIR)/bin/tools/plan" $(1) -find -tags with_tla $(or $(PACKAGES),./...)) || exit 1; \
+		[ -z "$$tests" ] || TESTLEVEL=$(1) $(2) -tags with_tla $(TESTFLAGS) $$tests) || rc=1; done; exit $$rc
+
+# .ci/run has the steps printed and covered for the tests that are skipped here.
+test-merge: ## Run the tests that the merge level adds to make test (PACKAGES=./impl/... selects some)
+	@$(call added_by,merge,$(TEST) -skip '^TestPrintedCommands|^TestCoverage$$')
+
+test-release: ## Run the tests that the release level adds to those, for hours (PACKAGES)
+	@$(call added_by,release,go test -count=1 -v -timeout 4h -p=1)
 
 wrappers: ## Test the modules that wrap cloud stores and the peers of benchmarks
 	@rc=0; for m in $(WRAPPERS); do (cd $$m && $(TEST) $(TESTFLAGS) ./...) || rc=1; done; exit $$rc

@@ -1,7 +1,6 @@
 package quorate
 
 import (
-	"flag"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -12,9 +11,9 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-)
 
-var runPrinted = flag.Bool("printed", false, "run the commands of the README and the tutorial (needs a JDK and Maven)")
+	"github.com/quorate/quorate/internal/shared/testlevel"
+)
 
 // printedCommand matches a command at the start of a line, or between backquotes.
 var printedCommand = regexp.MustCompile("(?m)(?:^(?:\\$ )?|`)((?:make |go |rm |bin/)[^`\n]+)")
@@ -48,9 +47,7 @@ func printedCommands(t *testing.T) (commands []string) {
 
 // TestPrintedCommands runs each command in a shell, as it is printed.
 func TestPrintedCommands(t *testing.T) {
-	if !*runPrinted {
-		t.Skip("needs -printed")
-	}
+	testlevel.Require(t, testlevel.Merge)
 	ci, err := os.ReadFile(".ci/run")
 	require.NoError(t, err)
 	for _, command := range printedCommands(t) {
@@ -84,9 +81,7 @@ var (
 // TestPrintedCommandsOfTheManual lets each program parse its commands in the manual, and looks up the flags of tests. The packages
 // of quorate and of the registry run their own.
 func TestPrintedCommandsOfTheManual(t *testing.T) {
-	if !*runPrinted {
-		t.Skip("needs -printed")
-	}
+	testlevel.Require(t, testlevel.Merge)
 	pages, err := filepath.Glob("docs/*.md")
 	require.NoError(t, err)
 	goFlags, err := exec.Command("sh", "-c", "go help testflag; go help test; go help build").Output()

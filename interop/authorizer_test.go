@@ -8,12 +8,13 @@ import (
 	"maps"
 	"math/rand/v2"
 	"net/netip"
-	"os"
 	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // authorizer enables ACLs. Nodes and tests are anonymous super users.
@@ -79,7 +80,7 @@ func (m *member) acls(t *testing.T) string {
 // Both controllers must return the same responses.
 func TestAuthorizer(t *testing.T) {
 	t.Run("closed", func(t *testing.T) { sameAnswers(t, false) })
-	if os.Getenv("CI") == "" {
+	if testlevel.AtLeast(testlevel.Release) {
 		t.Run("open", func(t *testing.T) { sameAnswers(t, true) })
 	}
 }

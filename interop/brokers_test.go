@@ -3,10 +3,11 @@
 package interop
 
 import (
-	"os"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // TestBrokers runs three Kafka brokers on a quorum of three kraftd nodes. A producer and a consumer group keep
@@ -31,7 +32,7 @@ func TestBrokers(t *testing.T) {
 	l.write("the controller was killed", l.inSync(2))
 	next, after := awaitLeader(t, controllers)
 	require.Greater(t, after.epoch, before.epoch)
-	if os.Getenv("CI") == "" {
+	if testlevel.AtLeast(testlevel.Release) {
 		leader.startKraftd(t)
 		brokers[0].startBusy(t)
 		l.write("the broker is back", l.inSync(3))

@@ -15,6 +15,8 @@ import (
 	"github.com/quorate/quorate/internal/shared/shrink"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 var (
@@ -32,7 +34,7 @@ func TestDifferential(t *testing.T) {
 	require.False(t, *record && *firstSeed != 0, "-record needs -seed 0")
 	table := differential.Table{}
 	for i, p := range differential.Profiles {
-		if i >= 2 && os.Getenv("CI") != "" {
+		if i >= 2 && !testlevel.AtLeast(testlevel.Release) {
 			break // TestRecorded replays the remaining episodes
 		}
 		t.Run(p.Name, func(t *testing.T) { compareControllers(t, p, table) })

@@ -13,11 +13,14 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // TestDoctorDuringRestarts restarts each node of a Kafka cluster in turn, and keeps asking the doctor, which must never
 // name a cause. The injector asks at only one moment of a restart.
 func TestDoctorDuringRestarts(t *testing.T) {
+	testlevel.Require(t, testlevel.Release)
 	if *doctorDir == "" {
 		t.Skip("needs -doctor.dir")
 	}

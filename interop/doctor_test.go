@@ -24,6 +24,7 @@ import (
 
 	"github.com/quorate/quorate/impl/node/loopback"
 	"github.com/quorate/quorate/internal/shared/launch"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 var (
@@ -36,6 +37,7 @@ var (
 // TestDoctorRecord breaks real clusters in known ways and saves the files that an operator would collect. It skips
 // existing runs, so an interrupted campaign can be resumed.
 func TestDoctorRecord(t *testing.T) {
+	testlevel.Require(t, testlevel.Release)
 	if *doctorDir == "" {
 		t.Skip("needs -doctor.dir")
 	}
@@ -69,6 +71,7 @@ func TestDoctorRecord(t *testing.T) {
 // TestDoctorScore gives each recorded run to quorate doctor, once for each log layout, and prints
 // how often it names the cause: from the logs alone, and with configurations and data directories.
 func TestDoctorScore(t *testing.T) {
+	testlevel.Require(t, testlevel.Release)
 	if *doctorDir == "" {
 		t.Skip("needs -doctor.dir")
 	}

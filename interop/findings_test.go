@@ -3,12 +3,13 @@
 package interop
 
 import (
-	"os"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // finding is a controller with brokers 4 and 5, and a topic whose only partition is on both.
@@ -20,9 +21,7 @@ type finding struct {
 
 // forBothControllers runs a subtest with a function that starts kraftd, and one that starts Kafka's controller.
 func forBothControllers(t *testing.T, run func(t *testing.T, begin func(*member, *testing.T))) {
-	if os.Getenv("CI") != "" {
-		t.Skip("this test demonstrates Kafka's behaviour; unit tests cover kraftd")
-	}
+	testlevel.Require(t, testlevel.Release) // it demonstrates Kafka's behaviour; unit tests cover kraftd
 	for name, begin := range map[string]func(*member, *testing.T){"kraftd": (*member).startKraftd, "kafka": (*member).startBusy} {
 		t.Run(name, func(t *testing.T) { run(t, begin) })
 	}

@@ -22,6 +22,7 @@ import (
 
 	"github.com/quorate/quorate/impl/node/loopback"
 	"github.com/quorate/quorate/internal/shared/proxy"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // injection is the truth about one seed.
@@ -51,6 +52,7 @@ var injectSeeds = flag.Int("doctor.seeds", 60, "number of seeds for TestInject, 
 // TestInject makes one random change to a Kafka cluster for each seed. It saves the truth, the files, and the doctor's
 // answers while the cluster still runs. It skips seeds that are already recorded.
 func TestInject(t *testing.T) {
+	testlevel.Require(t, testlevel.Release)
 	if *doctorDir == "" {
 		t.Skip("needs -doctor.dir")
 	}
@@ -113,6 +115,7 @@ func (truth *injection) namedBy(cause string, nodes []int) bool {
 
 // TestInjectScore prints the doctor's score on the recorded seeds, for each kind of input.
 func TestInjectScore(t *testing.T) {
+	testlevel.Require(t, testlevel.Release)
 	if *doctorDir == "" {
 		t.Skip("needs -doctor.dir")
 	}

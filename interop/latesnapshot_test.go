@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/quorate/quorate/internal/doctor/diagnosis"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/traces/kafkalog"
 )
 
@@ -45,9 +46,7 @@ func signalAll(t *testing.T, s syscall.Signal, members ...*member) {
 // TestLateSnapshot pauses one of five Kafka controllers while it writes a large snapshot, until it has to install a
 // small one. When it leads, a former leader keeps its uncommitted records, and never learns that topics were deleted.
 func TestLateSnapshot(t *testing.T) {
-	if os.Getenv("CI") != "" {
-		t.Skip("this test demonstrates Kafka's behaviour by waiting for its log cleaner")
-	}
+	testlevel.Require(t, testlevel.Release) // it demonstrates Kafka's behaviour by waiting for its log cleaner
 	all := cluster(t, 5)
 	for _, m := range all {
 		m.settings = map[string]string{

@@ -18,6 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/quorate/quorate/internal/shared/launch"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // TestLeadership lets a Kafka controller elect partition leaders while brokers fail, return and are reassigned at
@@ -25,9 +26,7 @@ import (
 func TestLeadership(t *testing.T) {
 	const brokers, partitions, moved = 3, 40, 20
 	const lasts = time.Minute
-	if os.Getenv("CI") != "" {
-		t.Skip("this test takes three minutes; traces/metadatalog validates its recorded logs")
-	}
+	testlevel.Require(t, testlevel.Release) // it takes three minutes; traces/metadatalog validates its recorded logs
 	members := cluster(t, 1+brokers)
 	controller := members[0]
 	controller.voters = fmt.Sprintf("%d@%s", controller.id, controller.addr)

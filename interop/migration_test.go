@@ -21,17 +21,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/quorate/quorate/impl/node/loopback"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
-var migrations = flag.Int("migrations", 0, "the number of migrations of TestMigrationsRaiseNoAlert")
+var migrations = flag.Int("migrations", 10, "the number of migrations of TestMigrationsRaiseNoAlert")
 
 // TestMigrationsRaiseNoAlert replaces Kafka's controllers by kraftd one at a time, again and again. Between the steps the
 // metadata changes and Kafka writes a snapshot, so one kraftd loads from it what another has replayed. The nodes must compare
 // their states without an alert, and their recordings must be accepted.
 func TestMigrationsRaiseNoAlert(t *testing.T) {
-	if *migrations == 0 {
-		t.Skip("each migration takes a minute: set -migrations")
-	}
+	testlevel.Require(t, testlevel.Release) // each migration takes a minute
 	const name = "interop-migrations"
 	all := cluster(t, 4)
 	controllers, broker, key := all[:3], all[3], traceKeyFile(t)

@@ -4,16 +4,15 @@ package interop
 
 import (
 	"fmt"
-	"os"
 	"testing"
+
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // TestMoveControllers replaces the Kafka controllers of a running cluster with kraftd one at a time, and then back,
 // reusing each data directory. Clients write and read throughout.
 func TestMoveControllers(t *testing.T) {
-	if os.Getenv("CI") != "" {
-		t.Skip("this test takes two minutes; TestMixedQuorum and TestBrokers cover parts of it")
-	}
+	testlevel.Require(t, testlevel.Release) // it takes two minutes; TestMixedQuorum and TestBrokers cover parts of it
 	const name = "interop-move"
 	all := cluster(t, 5)
 	controllers, brokers := all[:3], all[3:]

@@ -3,21 +3,20 @@
 package interop
 
 import (
-	"os"
 	"os/exec"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // TestMinISRWhileOffline confirms a finding on a controller of each kind ("Another min.insync.replicas
 // keeps an offline partition offline", docs/findings.md).
 func TestMinISRWhileOffline(t *testing.T) {
-	if os.Getenv("CI") != "" {
-		t.Skip("this test only demonstrates Kafka's behaviour")
-	}
+	testlevel.Require(t, testlevel.Release) // it only demonstrates Kafka's behaviour
 	for i, begin := range []func(*member, *testing.T){(*member).startKraftd, (*member).startBusy} {
 		m := cluster(t, 1, map[string]string{"broker.session.timeout.ms": "3600000"})[0]
 		m.formatKraftd(t, stubCluster)

@@ -26,6 +26,7 @@ import (
 
 	"github.com/quorate/quorate/impl/node/loopback"
 	"github.com/quorate/quorate/impl/node/tlstest"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 var operationsOnly = flag.String("doctor.faults", "", "run only the faults of TestDoctorOnOperations whose names match this `pattern`")
@@ -33,6 +34,7 @@ var operationsOnly = flag.String("doctor.faults", "", "run only the faults of Te
 // TestDoctorOnOperations applies each of operationalFaults and brokerFaults to one cluster of three kraftd and three Kafka brokers, asks the
 // doctor, and undoes it. It saves the reports, and fails if the doctor misses a fault altogether or changes the metadata.
 func TestDoctorOnOperations(t *testing.T) {
+	testlevel.Require(t, testlevel.Release)
 	if *doctorDir == "" {
 		t.Skip("needs -doctor.dir")
 	}

@@ -13,15 +13,14 @@ import (
 
 	"github.com/quorate/quorate/impl/node/loopback"
 	"github.com/quorate/quorate/internal/shared/launch"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // TestPreflight runs each configuration in testdata/preflight on Kafka, runs the preflight check, and then swaps in
 // kraftd. The verdict must match both the file's first line and the actual outcome. Each file imitates the
 // distribution that it is named after.
 func TestPreflight(t *testing.T) {
-	if os.Getenv("CI") != "" {
-		t.Skip("it starts Java 20 times")
-	}
+	testlevel.Require(t, testlevel.Release) // it starts Java 20 times
 	stores := keytoolStores(t)
 	writeFile(t, stores, "jaas.conf", "KafkaServer {\n  "+plainModule+"\n  username=\"node\"\n  password=\"c\"\n  user_node=\"c\";\n};\n")
 	t.Setenv("CERTS_STORE_PASSWORD", "storepass")

@@ -21,13 +21,13 @@ import (
 
 	"github.com/quorate/quorate/internal/shared/launch"
 	"github.com/quorate/quorate/internal/shared/planted"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 var (
-	recordingFor    = flag.Duration("recording.for", 0, "run TestRecording for this long")
-	recordingLimit  = flag.Int64("recording.limit", 64<<20, "quorate.trace.max.bytes in TestRecording")
-	recordingFaults = flag.Bool("recording.faults", false, "run TestPlantedFaults")
-	recordingKeep   = flag.String("recording.keep", "", "copy the recordings to this `directory`")
+	recordingFor   = flag.Duration("recording.for", 30*time.Minute, "run TestRecording for this long")
+	recordingLimit = flag.Int64("recording.limit", 64<<20, "quorate.trace.max.bytes in TestRecording")
+	recordingKeep  = flag.String("recording.keep", "", "copy the recordings to this `directory`")
 )
 
 const plantedFaults = "testdata/planted-faults.json"
@@ -46,9 +46,7 @@ func keepRecording(t *testing.T, dir string) {
 
 // TestPlantedFaults makes one recorded run with each fault. Only the verdict of trace check counts.
 func TestPlantedFaults(t *testing.T) {
-	if !*recordingFaults {
-		t.Skip("needs -recording.faults")
-	}
+	testlevel.Require(t, testlevel.Release)
 	run := func(t *testing.T, program string) (exit int, err error) {
 		r := newRecordedRun(t, program, 0, between+"=4000", "metadata.max.idle.interval.ms=50",
 			"controller.quorum.election.timeout.ms=300", "controller.quorum.fetch.timeout.ms=600")
@@ -74,7 +72,7 @@ func TestPlantedFaults(t *testing.T) {
 			t.Parallel()
 			exit, _ := run(t, planted.Build(t, "cmd/kraftd", f.Sources(t)))
 			if exit == 0 && f.Name == "CopySharesConfigs" {
-				t.Skip("missed, as docs/check-a-run.md says")
+				t.Skip("the validator is known to miss it")
 			}
 			require.Equal(t, 1, exit, "not rejected: %s", f.What)
 		})
@@ -84,9 +82,7 @@ func TestPlantedFaults(t *testing.T) {
 // TestRecording follows the bounded recordings of a cluster with Kafka's brokers, through kills, changes of the voters
 // and a replaced disk. Then it checks random windows of them, and lets a node diverge.
 func TestRecording(t *testing.T) {
-	if *recordingFor == 0 {
-		t.Skip("needs -recording.for")
-	}
+	testlevel.Require(t, testlevel.Release)
 	faults := planted.Read(t, plantedFaults)
 	i := slices.IndexFunc(faults, func(f planted.Fault) bool { return f.Name == "StandbyDropsLastRecord" })
 	divergent := planted.Build(t, "cmd/kraftd", faults[i].Sources(t))

@@ -13,7 +13,7 @@ import (
 )
 
 // TestRecords regenerates the metadata record codecs from the schemas of the installed Kafka. For a different Kafka
-// version, it only reports whether the schemas have additions.
+// version, it passes only if the schemas are the same, and is otherwise skipped.
 func TestRecords(t *testing.T) {
 	jar := filepath.Join(kafka.dir, "kafka-metadata-"+kafka.version+".jar")
 	made, err := exec.Command("go", "run", "../kafka/records/generate", jar).Output()
@@ -23,7 +23,9 @@ func TestRecords(t *testing.T) {
 	first, rest, _ := strings.Cut(string(have), "\n")
 	_, madeRest, _ := strings.Cut(string(made), "\n")
 	if !strings.Contains(first, filepath.Base(jar)) {
-		t.Logf("%s; the same from Kafka %s: %t", first, kafka.version, rest == madeRest)
+		if rest != madeRest {
+			t.Skipf("Kafka %s has other schemas: %s", kafka.version, first)
+		}
 		return
 	}
 	require.Equal(t, string(have), string(made))

@@ -21,14 +21,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/quorate/quorate/impl/node/loopback"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // TestRecoverCombined recovers three of Kafka's combined nodes by following the printed steps, and fails at a step
 // that it does not know. Node 1 stops first, and so never learns of the topic "late".
 func TestRecoverCombined(t *testing.T) {
-	if os.Getenv("CI") != "" {
-		t.Skip("it takes three minutes or more")
-	}
+	testlevel.Require(t, testlevel.Release) // it takes three minutes or more
 	for name, c := range map[string]struct {
 		dynamic, logsLost bool
 		voters            int

@@ -18,14 +18,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	plans "github.com/quorate/quorate/impl/recovery"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // TestRecoverWithEmptyBrokers follows the printed steps after three combined nodes were killed, and two of them lost
 // their disks. The survivor's messages must still be there when all replicas are in sync again.
 func TestRecoverWithEmptyBrokers(t *testing.T) {
-	if os.Getenv("CI") != "" {
-		t.Skip("it takes three minutes or more")
-	}
+	testlevel.Require(t, testlevel.Release) // it takes three minutes or more
 	for name, voters := range map[string]string{"dynamic": "1", "static": "1,2,3"} {
 		t.Run(name, func(t *testing.T) {
 			r := startCombined(t, name == "dynamic")
@@ -59,9 +58,7 @@ func TestRecoverWithEmptyBrokers(t *testing.T) {
 // Each node led one partition and followed in the others. Every acknowledged message must be read, unless the plan has
 // announced a loss for its partition.
 func TestRecoverMessages(t *testing.T) {
-	if os.Getenv("CI") != "" {
-		t.Skip("it takes five minutes or more")
-	}
+	testlevel.Require(t, testlevel.Release) // it takes five minutes or more
 	for _, lost := range []int{1, 2} {
 		for _, how := range []string{"clean", "unclean"} {
 			t.Run(fmt.Sprintf("%d-lost-%s", lost, how), func(t *testing.T) {

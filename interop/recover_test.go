@@ -16,14 +16,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/quorate/quorate/impl/node/loopback"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // TestRecover takes one cluster with real brokers and messages through every kind of recovery, once
 // with kraftd as its controllers and once with Kafka's.
 func TestRecover(t *testing.T) {
-	if os.Getenv("CI") != "" {
-		t.Skip("it takes five minutes; TestRecoverForKafka covers the files that Kafka must read")
-	}
+	testlevel.Require(t, testlevel.Release) // it takes five minutes; TestRecoverForKafka covers the files that Kafka must read
 	for _, kind := range []string{"kraftd", "kafka"} {
 		t.Run(kind, func(t *testing.T) {
 			all := cluster(t, 5)

@@ -23,14 +23,13 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/internal/shared/proxy"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // In TestAddedVoterRefusesPreVotes, leader A adds C to the voters A and B, and stops permanently before C has
 // fetched the change. If C is Kafka, there is no leader until C restarts.
 func TestAddedVoterRefusesPreVotes(t *testing.T) {
-	if os.Getenv("CI") != "" {
-		t.Skip("this test demonstrates Kafka's behaviour by waiting for a timeout")
-	}
+	testlevel.Require(t, testlevel.Release) // it demonstrates Kafka's behaviour by waiting for a timeout
 	all := dynamicMembers(t, 3)
 	a, b, c := all[0], all[1], all[2]
 	const id = "interop-membership-00A"
@@ -78,9 +77,7 @@ func TestAddedVoterRefusesPreVotes(t *testing.T) {
 
 // TestRemovedLeaderStays pauses a follower until the request to remove the leader has timed out.
 func TestRemovedLeaderStays(t *testing.T) {
-	if os.Getenv("CI") != "" {
-		t.Skip("this test demonstrates Kafka's behaviour by waiting for a timeout")
-	}
+	testlevel.Require(t, testlevel.Release) // it demonstrates Kafka's behaviour by waiting for a timeout
 	all := dynamicMembers(t, 3)
 	const id = "interop-membership-00A"
 	var initial []string

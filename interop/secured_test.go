@@ -14,14 +14,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/impl/node/loopback"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // TestMoveSecuredControllers replaces kraftd by Kafka and back, under load, over SASL_SSL with keytool's PKCS12 stores
 // and an authorizer. One broker logs in with PLAIN. The other uses SCRAM, on the controllers' second listener.
 func TestMoveSecuredControllers(t *testing.T) {
-	if os.Getenv("CI") != "" {
-		t.Skip("it takes three minutes")
-	}
+	testlevel.Require(t, testlevel.Release) // it takes three minutes
 	const name, scramModule = "interop-secured-move", "org.apache.kafka.common.security.scram.ScramLoginModule required"
 	dir := keytoolStores(t)
 	trust := fmt.Sprintf("ssl.truststore.type=PKCS12\nssl.truststore.location=%s/trust.p12\nssl.truststore.password=storepass\n", dir)

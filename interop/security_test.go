@@ -21,6 +21,7 @@ import (
 
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/ssl"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 const plainModule = "org.apache.kafka.common.security.plain.PlainLoginModule required"
@@ -150,9 +151,7 @@ func keytoolStores(t *testing.T) (dir string) {
 
 // TestKeytoolStores checks that kraftd reads keytool's files and trusts the same certificates in them as Java.
 func TestKeytoolStores(t *testing.T) {
-	if os.Getenv("CI") != "" {
-		t.Skip("it starts Java 15 times")
-	}
+	testlevel.Require(t, testlevel.Release) // it starts Java 15 times
 	dir := keytoolStores(t)
 	const from = "-importkeystore -srcstorepass storepass -deststorepass storepass -srckeystore "
 	keytool(t, dir, from+"node.p12 -destkeystore node.jks -deststoretype JKS")

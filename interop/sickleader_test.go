@@ -31,6 +31,7 @@ import (
 	"github.com/quorate/quorate/internal/shared/cmdline"
 	"github.com/quorate/quorate/internal/shared/host"
 	"github.com/quorate/quorate/internal/shared/launch"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // The faults of docs/repair.md.
@@ -53,9 +54,7 @@ var faultLogs = map[int32]string{
 // TestSickLeaderFencesNoBroker gives the active controller each fault in turn, for longer than a failover and a session, under
 // Kafka's brokers with their default timeouts. The controllers run in this process, so that their system calls can fail.
 func TestSickLeaderFencesNoBroker(t *testing.T) {
-	if os.Getenv("CI") != "" {
-		t.Skip("this test takes three minutes; the simulation covers it with scripted brokers")
-	}
+	testlevel.Require(t, testlevel.Release) // it takes three minutes; the simulation covers it with scripted brokers
 	const name, lasts, threeFetchTimeouts = "interop-sick-leader", 16 * time.Second, 6 * time.Second
 	var decisions launch.Buffer
 	defer slog.SetDefault(slog.Default())

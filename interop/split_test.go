@@ -25,6 +25,7 @@ import (
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/internal/shared/launch"
 	"github.com/quorate/quorate/internal/shared/proxy"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // network forwards the requests between Kafka's controllers. It loses messages, and never changes one.
@@ -84,9 +85,7 @@ func (m *member) setQuotas(limit time.Duration, users ...string) bool {
 // uncommitted tail, and then ignores the addition of nodes 4 and 5, whose offsets the tail had used. In a partition,
 // it leads with two votes of five, and both sides acknowledge writes.
 func TestSplitBrain(t *testing.T) {
-	if os.Getenv("CI") != "" {
-		t.Skip("this test only demonstrates Kafka's behaviour")
-	}
+	testlevel.Require(t, testlevel.Release) // it only demonstrates Kafka's behaviour
 	const id = "interop-split-brain-0A"
 	all := dynamicMembers(t, 5)
 	one, two := all[0], all[1]

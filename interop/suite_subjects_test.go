@@ -4,7 +4,6 @@ package interop
 
 import (
 	"fmt"
-	"os"
 	"os/exec"
 	"regexp"
 	"slices"
@@ -15,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/internal/kafkatest/kafkajars"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 const decidedByController = `[dD]eleteTopics|[cC]reatePartitions|(?:incrementalA|IncrementalA|a|A)lterConfigs|[eE]lectLeaders|` +
@@ -36,7 +36,8 @@ var (
 
 // TestSuiteSubjects reads the code of Kafka's tests, and counts those that send the controller a request of their own.
 func TestSuiteSubjects(t *testing.T) {
-	if os.Getenv("CI") != "" || kafka.version != suiteRelease {
+	testlevel.Require(t, testlevel.Release)
+	if kafka.version != suiteRelease {
 		t.Skip("only counts Kafka's tests, of " + suiteRelease)
 	}
 	tests, err := kafkajars.GetTests(t.Context(), kafka.version, func(error) {})

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,6 +16,7 @@ import (
 
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/properties"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // validFiles are a controller, a broker and a combined node.
@@ -52,9 +52,7 @@ var otherValues = map[string][]string{
 // TestValidateFiles passes random changes of valid files to Kafka and to the doctor's validator, which must accept all that
 // Kafka does, and refuse most others.
 func TestValidateFiles(t *testing.T) {
-	if os.Getenv("CI") != "" {
-		t.Skip("starts another JVM")
-	}
+	testlevel.Require(t, testlevel.Release) // starts another JVM
 	random, keys := rand.New(rand.NewPCG(1, 1)), slices.Sorted(maps.Keys(otherValues))
 	var files []string
 	for range 5000 {

@@ -19,6 +19,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 const (
@@ -78,10 +80,10 @@ func inNamespaces(t *testing.T, withReleased bool, moreTools ...string) bool {
 
 	runtime.LockOSThread() // Pdeathsig follows the thread
 	defer runtime.UnlockOSThread()
-	inner := exec.Command(dir+"/test", "-test.v", fmt.Sprint("-test.short=", testing.Short()), "-test.run=^"+t.Name()+"$")
+	inner := exec.Command(dir+"/test", "-test.v", "-test.run=^"+t.Name()+"$")
 	inner.SysProcAttr, inner.Dir, inner.Stdout, inner.Stderr = isolated, dir, os.Stdout, os.Stderr
 	inner.Env = []string{insideVariable + "=1", "HOME=" + dir, "TMPDIR=" + dir}
-	for _, name := range []string{"PATH", "KAFKA_HOME", "OPERATIONS", "SEED"} {
+	for _, name := range []string{"PATH", "KAFKA_HOME", "OPERATIONS", "SEED", testlevel.Variable} {
 		inner.Env = append(inner.Env, name+"="+os.Getenv(name))
 	}
 	require.NoError(t, inner.Run())

@@ -27,6 +27,7 @@ import (
 	"github.com/quorate/quorate/impl/sasl"
 	"github.com/quorate/quorate/impl/ssl"
 	"github.com/quorate/quorate/internal/shared/client"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 const (
@@ -280,13 +281,13 @@ func (r *release) createCertificates() *ssl.TLS {
 }
 
 // TestPods runs the chart on a kubelet, under PodSecurity "restricted", while a client writes. It installs with TLS
-// and a late volume, and then loses volumes. With -short, it waits less, and freezes no pod.
+// and a late volume, and then loses volumes. Below the release level, it waits less, and freezes no pod.
 func TestPods(t *testing.T) {
 	if !inNamespaces(t, false) {
 		return
 	}
 	dnsSeconds, delay := usualDNS, 70*time.Second // longer than Kafka's controller would wait
-	if testing.Short() {
+	if !testlevel.AtLeast(testlevel.Release) {
 		dnsSeconds, delay = shortDNS, 0
 	}
 	r := &release{kubernetes: startKubernetes(t, dnsSeconds), replicas: 3}
@@ -304,7 +305,7 @@ func TestPods(t *testing.T) {
 	r.do("install with a late volume", func() {})
 	r.do("upgrade with a pod Pending", r.upgradeWithPendingPod)
 	r.do("replace all volumes", r.replaceVolumes)
-	if !testing.Short() {
+	if testlevel.AtLeast(testlevel.Release) {
 		r.do("freeze each pod", r.freeze)
 	}
 }
@@ -312,9 +313,7 @@ func TestPods(t *testing.T) {
 // TestPodMistakes begins with the released chart. It repairs a pod, rolls back, and mistypes a value while the old
 // pods are those of either chart. Then it drains all pods at once, twenty times.
 func TestPodMistakes(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes half an hour")
-	}
+	testlevel.Require(t, testlevel.Release) // it takes half an hour
 	if !inNamespaces(t, true) {
 		return
 	}
@@ -335,10 +334,9 @@ func TestPodMistakes(t *testing.T) {
 // TestPodOperations begins with the released chart, and runs every operation. Then it runs OPERATIONS more, in an
 // order that SEED selects.
 func TestPodOperations(t *testing.T) {
-	operations, err := strconv.Atoi(os.Getenv("OPERATIONS"))
-	if err != nil {
-		t.Skip("OPERATIONS is not a number")
-	}
+	testlevel.Require(t, testlevel.Release)
+	operations, err := strconv.Atoi(cmp.Or(os.Getenv("OPERATIONS"), "30"))
+	require.NoError(t, err)
 	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("SEED"), "1"), 10, 64)
 	require.NoError(t, err)
 	if !inNamespaces(t, true) {

@@ -1,20 +1,18 @@
 package traces
 
 import (
-	"os"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/traces/event"
 )
 
 // A recorded run with crashes rules out some bugs, and lists the parts that it did not exercise. With fewer
 // recorded fields, it rules out fewer.
 func TestStrength(t *testing.T) {
-	if os.Getenv("CI") == "" {
-		t.Skip("slow: set CI=true to run it")
-	}
+	testlevel.Require(t, testlevel.Merge)
 	if testing.Short() {
 		t.Skip("slow with the race detector")
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/event"
 	"github.com/quorate/quorate/traces/internal/order"
@@ -97,9 +98,7 @@ func TestEveryChangeIsDetected(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow with the race detector")
 	}
-	if os.Getenv("CI") == "" {
-		t.Skip("slow: set CI=true to run it")
-	}
+	testlevel.Require(t, testlevel.Merge)
 	const events = 400
 	for name, run := range map[string]*Run{"three": three} {
 		began := time.Now()

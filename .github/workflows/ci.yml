@@ -15,11 +15,12 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        step: [lint, api, systems, check, test, wrappers, prove, covered, race, distributed, trace, chaos, simulate, defects, kafka, printed, interop, clients, installed]
+        step: [lint, api, systems, check, test, test-merge, wrappers, prove, covered, race, distributed, trace, chaos, simulate, defects, kafka, printed, interop, clients, installed]
         go: ["1.26"]
         include:
           - {step: check, go: "1.27"}
           - {step: test, go: "1.27"}
+          - {step: test-merge, go: "1.27"}
     steps:
       - uses: actions/checkout@v4
         with:

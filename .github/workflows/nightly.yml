@@ -14,7 +14,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix: # the parts of make check-deep
-        part: [deep-models, deep-coverage, deep-simulation, deep-nodes, deep-interop, deep-suite, deep-kafka, fuzz]
+        part: [deep-models, test-release, deep-simulation, deep-nodes, deep-interop, deep-suite, deep-kafka, fuzz]
     steps:
       - uses: actions/checkout@v4
         with:
@@ -23,7 +23,7 @@ jobs:
         with:
           go-version: "1.26"
           check-latest: true
-      - run: env -u CI make ${{ matrix.part }} # with CI set, the long tests skip themselves
+      - run: make ${{ matrix.part }}
   pods: # this part needs root and Kubernetes's programs
     runs-on: ubuntu-latest
     timeout-minutes: 200

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/checker/internal/chromium"
 	"github.com/quorate/quorate/checker/model"
 	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 func doorExplorer(t *testing.T) *explorer {
@@ -28,6 +29,7 @@ func doorExplorer(t *testing.T) *explorer {
 
 // TestExplorerInABrowser takes two steps, opens a disabled action, goes back, and opens a copied address.
 func TestExplorerInABrowser(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	mux := http.NewServeMux()
 	mux.Handle("/", doorExplorer(t))
 	mux.HandleFunc("/favicon.ico", func(http.ResponseWriter, *http.Request) {})

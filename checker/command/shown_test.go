@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/checker/model/modeltest"
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/checker/report"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 type rpc struct {
@@ -200,6 +201,7 @@ func TestExplorerGoesToTheViolation(t *testing.T) {
 }
 
 func TestFiveNodesFitInABrowser(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	var page bytes.Buffer
 	require.NoError(t, report.WritePage(&page, "five", violation(t, fiveVoters(model.Network[rpc]{})).Behaviours("")))
 	mux := http.NewServeMux()

@@ -10,11 +10,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/checker/internal/chromium"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // TestPageInABrowser steps through a page with the keyboard, at desktop and phone sizes. Each step must scroll into
 // view, the lane names must stay visible, and the console must stay empty.
 func TestPageInABrowser(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	page, err := os.ReadFile("testdata/relay.html")
 	require.NoError(t, err)
 	mux := http.NewServeMux()

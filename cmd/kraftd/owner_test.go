@@ -8,9 +8,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 func TestRootKeepsOwner(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	const user = 1234
 	c := newContainers(t, 1, false)
 	dir := c.volume(1)

@@ -19,10 +19,12 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 var (
-	unattendedFor  = flag.Duration("unattended", 0, "the duration of TestUnattended; 0 skips it")
+	unattendedFor  = flag.Duration("unattended", 20*time.Minute, "the duration of TestUnattended")
 	unattendedSeed = flag.Uint64("unattended.seed", 1, "the seed of its faults")
 	unattendedKeep = flag.String("unattended.keep", "", "copy the nodes' directories and logs here at the end")
 )
@@ -30,9 +32,7 @@ var (
 // Three processes run under load. Every minute, files of one or two of them are damaged, and one is killed and started
 // again. No process may exit by itself, and no write may be lost. Node 1 is never killed, so that its leaks would add up.
 func TestUnattended(t *testing.T) {
-	if *unattendedFor == 0 {
-		t.Skip("needs -unattended")
-	}
+	testlevel.Require(t, testlevel.Release)
 	u := &unattended{random: rand.New(rand.NewPCG(*unattendedSeed, 0))}
 	u.voters = startVoters(t, "controller.quorum.fetch.timeout.ms=2000\ncontroller.quorum.election.timeout.ms=1000\n"+
 		"metadata.log.max.record.bytes.between.snapshots=400000\nmetadata.max.retention.bytes=1500000\n")

@@ -3,7 +3,6 @@ package main
 import (
 	"encoding/json"
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 
@@ -12,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/ask"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 func explained(t *testing.T, args ...string) *checker.Result {
@@ -26,9 +26,7 @@ func explained(t *testing.T, args ...string) *checker.Result {
 // check -explain and the why command must agree on the actions that bounds disable. The first counts during the
 // run, in the states that reach a bound; the second counts over all states.
 func TestExplainCountsAsWhyDoes(t *testing.T) {
-	if os.Getenv("CI") == "" {
-		t.Skip("slow: set CI=true to run it")
-	}
+	testlevel.Require(t, testlevel.Merge)
 	for _, model := range []string{"commit", "flush", "truncation"} {
 		r := explained(t, "-model", model, "-workers", "2")
 		assert.True(t, r.Explanation.Counted && r.Explanation.Complete)

@@ -9,6 +9,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 func TestProve(t *testing.T) {
@@ -70,6 +72,7 @@ func TestProveWithoutSolver(t *testing.T) {
 }
 
 func TestProveWithSolver(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	if _, err := exec.LookPath("z3"); err != nil {
 		t.Skip("z3 is not installed")
 	}

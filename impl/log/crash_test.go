@@ -2,7 +2,6 @@ package log
 
 import (
 	"errors"
-	"flag"
 	"fmt"
 	"runtime/debug"
 	"slices"
@@ -12,6 +11,8 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/fs/crashtest"
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // used is an open log with its expected state.
@@ -163,7 +164,6 @@ func tDelete(t testing.TB) step { return deleteOld(t) }
 
 // When two whole segments are removed, a crash can leave each file under either name or missing. That gives
 // thousands of disks, and takes half a minute per case. Removing one segment is always tested.
-var segments = flag.Bool("segments", false, "also crash the removal of two segments at once")
 
 // crashCases returns cases for every log operation: within one segment and across several, with earlier data
 // flushed and unflushed. The deep cases are skipped in short runs.
@@ -203,7 +203,7 @@ func crashCases(deep bool) (all []crashtest.Case[used]) {
 		{"quorum state", false, list(tSave, tChange(1), tFlush), list(tSave, tData(1, 50), tSave, tFlush)},
 		{"close", false, list(tChange(1), tData(1, 900), tFlush), list(tData(1, 400), tClose)},
 	} {
-		if !c.deep || deep && (!strings.HasSuffix(c.name, " segments") || *segments) {
+		if !c.deep || deep && (!strings.HasSuffix(c.name, " segments") || testlevel.AtLeast(testlevel.Release)) {
 			all = append(all, crashCase(c.name, exact, c.before, c.do))
 		}
 		if !c.deep && (deep || c.name == "close") {

@@ -3,7 +3,6 @@ package node
 import (
 	"bytes"
 	"context"
-	"flag"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -25,9 +24,8 @@ import (
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/quorumstate"
 	"github.com/quorate/quorate/impl/snapshot"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
-
-var everyByte = flag.Bool("every-byte", false, "TestDamageSweep damages every byte, instead of every 13th")
 
 const sweptLog = "/d/" + logDir + "/"
 
@@ -137,7 +135,7 @@ func TestDamageSweep(t *testing.T) {
 	slog.SetDefault(slog.New(slog.DiscardHandler))
 	crashed, stopped, acknowledged := sweptDirectories(t)
 	step := 13
-	if *everyByte {
+	if testlevel.AtLeast(testlevel.Release) {
 		step = 1
 	}
 	for state, files := range map[string]map[string][]byte{"crash": crashed, "clean stop": stopped} {

@@ -3,7 +3,6 @@ package node
 import (
 	"bytes"
 	"context"
-	"flag"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -22,9 +21,8 @@ import (
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/quorumstate"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
-
-var flips = flag.Int("flips", 3, "TestFlipsBelowTheFileSystem flips this `number` of bits in each file system")
 
 // device is a file system on a loop device. A change of its image does not reach the cache of the files.
 type device struct {
@@ -117,6 +115,7 @@ func awaitFinding(t *testing.T, n *Node, isFound func() bool) {
 }
 
 func TestFlipsBelowTheFileSystem(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge) // it mounts loop devices
 	for name, mkfs := range map[string][]string{
 		"ext4": {"mkfs.ext4", "-q", "-b", fmt.Sprint(blockBytes)},
 		"XFS":  {"mkfs.xfs", "-q", "-b", fmt.Sprint("size=", blockBytes), "-m", "reflink=0"},
@@ -138,8 +137,9 @@ func testFlips(t *testing.T, d device, random *rand.Rand) {
 	isImpaired := func() bool {
 		return slices.ContainsFunc(n.Impairments(), func(i Impairment) bool { return i.Cause == CauseDamage })
 	}
-	inSmallFiles := *flips / 3
-	for i := range *flips - inSmallFiles {
+	flips := testlevel.Pick(0, 3, 100)
+	inSmallFiles := flips / 3
+	for i := range flips - inSmallFiles {
 		undo := d.flip(t, random, large[i%len(large)])
 		awaitFinding(t, n, isImpaired)
 		undo()
@@ -154,5 +154,5 @@ func testFlips(t *testing.T, d device, random *rand.Rand) {
 		d.flip(t, random, filepath.Join(d.dir, small[i%len(small)]))
 		awaitFinding(t, n, func() bool { return n.restored.Load() > restored })
 	}
-	t.Logf("found %d of %d flips within two passes", *flips, *flips)
+	t.Logf("found %d of %d flips within two passes", flips, flips)
 }

@@ -3,7 +3,6 @@ package recovery_test
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
@@ -25,10 +24,9 @@ import (
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/recovery"
 	"github.com/quorate/quorate/impl/snapshot"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
-
-var everySubset = flag.Bool("every-subset", false, "let TestSweep damage every subset of the files, instead of a sample")
 
 const (
 	sweptDir     = "/data"
@@ -219,7 +217,7 @@ func (s *swept) subsets(random *rand.Rand) (all [][]string) {
 	slices.Sort(others)
 	count := 1 << len(others)
 	masks, identity := random.Perm(count), 1<<slices.Index(others, path.Join(sweptDir, metaprops.FileName))
-	if !*everySubset {
+	if !testlevel.AtLeast(testlevel.Release) {
 		masks = masks[:sampledSubsets]
 		for i := range others {
 			masks = append(masks, (count-1)&^identity&^(1<<i))

@@ -24,6 +24,8 @@ import (
 	"github.com/quorate/quorate/spec/kafkasql"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kfake"
+
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // fleet is three registry processes on a Kafka topic, with the means to inject faults.
@@ -168,7 +170,7 @@ func TestKilledProcesses(t *testing.T) {
 		t.Skip("slow with the race detector")
 	}
 	records, faults := int64(1_000), 6
-	long := os.Getenv("CI") != "" // also true in make check-deep
+	long := testlevel.AtLeast(testlevel.Release)
 	if long {
 		records, faults = 10_000, 30
 	}

@@ -2,7 +2,6 @@ package audit
 
 import (
 	"cmp"
-	"flag"
 	"slices"
 	"testing"
 
@@ -12,16 +11,13 @@ import (
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/gate"
 	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
-
-var catches = flag.Bool("catches", false, "run TestDefaultModelsCatch")
 
 // TestDefaultModelsCatch shows that quorate check needs no deep model for any known bug. For each mutation that is listed
 // with a deep model, it logs the default model that violates an outcome too.
 func TestDefaultModelsCatch(t *testing.T) {
-	if !*catches {
-		t.Skip("make check-deep runs this with -catches")
-	}
+	testlevel.Require(t, testlevel.Release)
 	for _, m := range Specifications {
 		for _, mu := range m.Mutations {
 			if listed, ok := m.ModelNamed(mu.Model); ok && listed.Deep && mu.Harmless == "" {

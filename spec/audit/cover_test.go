@@ -21,12 +21,10 @@ import (
 	"github.com/quorate/quorate/checker/ask"
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
-var (
-	updateCover = flag.Bool("update-cover", false, "TestCover: generate models for the pairs without a witness, pin them, and write the tables")
-	deepCover   = flag.Bool("deep-cover", false, "TestCover: check the tables, and explore a model for each pair that no default model covers")
-)
+var updateCover = flag.Bool("update-cover", false, "TestCover: generate models for the pairs without a witness, pin them, and write the tables")
 
 // Limits, in states.
 const (
@@ -326,8 +324,8 @@ func TestConstantsAreCovered(t *testing.T) {
 // TestCover searches the models for a witness of each pair. Of the deep ones it takes those that were generated or
 // catch a mutation. It compares the result with spec/audit/pairs.md.
 func TestCover(t *testing.T) {
-	if os.Getenv("CI") == "" && !*updateCover && !*deepCover {
-		t.Skip("slow: set CI=true to run it")
+	if !*updateCover {
+		testlevel.Require(t, testlevel.Merge)
 	}
 	for _, a := range arrays {
 		t.Run(a.module, func(t *testing.T) {
@@ -346,7 +344,7 @@ func TestCover(t *testing.T) {
 			want, cells := a.section().FindString(strings.ReplaceAll(string(text), "\r", "")), map[conditionPair]string{}
 			for _, p := range left {
 				cells[p] = none
-				if !*deepCover {
+				if !testlevel.AtLeast(testlevel.Release) {
 					continue
 				}
 				for c := range a.withWitness(t, []*condition{&a.conditions[p[0]], &a.conditions[p[1]]}, []conditionPair{p}) {
@@ -355,7 +353,7 @@ func TestCover(t *testing.T) {
 					break
 				}
 			}
-			if !*deepCover {
+			if !testlevel.AtLeast(testlevel.Release) {
 				want = regexp.MustCompile(`  d\b`).ReplaceAllString(want, "  "+none)
 			}
 			assert.Equal(t, want, a.table(cells), "run TestCover with -update-cover")

@@ -1,7 +1,6 @@
 package audit_test
 
 import (
-	"os"
 	"slices"
 	"testing"
 
@@ -10,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // TestLiveness checks the liveness models, and that each liveness mutation violates a property.
@@ -41,9 +41,7 @@ func TestLiveness(t *testing.T) {
 // result. A lock round has four records. TestRoundForgets shows that a lag of more than one round is equivalent to
 // a lag of one. make check-deep checks larger bounds.
 func TestLockOfCheckpoints(t *testing.T) {
-	if os.Getenv("CI") == "" {
-		t.Skip("slow: set CI=true to run it")
-	}
+	testlevel.Require(t, testlevel.Merge)
 	c := listed[slices.IndexFunc(listed, func(c *module.Module) bool { return c.Name == "kafkasql" })]
 	at := slices.IndexFunc(c.Lives, func(l module.Live) bool { return l.Name == "live-kafkasql-a-lock" })
 	require.GreaterOrEqual(t, at, 0)

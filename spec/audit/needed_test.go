@@ -16,12 +16,10 @@ import (
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/gate"
 	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
-var (
-	deepNeeded   = flag.Bool("deep-needed", false, "TestEachPropertyIsNeeded: explore the mutations, and check the table")
-	updateNeeded = flag.Bool("update-needed", false, "TestEachPropertyIsNeeded: explore the mutations, and write the table")
-)
+var updateNeeded = flag.Bool("update-needed", false, "TestEachPropertyIsNeeded: explore the mutations, and write the table")
 
 const (
 	neededFile   = "properties.md"
@@ -52,7 +50,7 @@ func TestEachPropertyIsNeeded(t *testing.T) {
 			}
 			seen[p] = true
 			row := fmt.Sprintf("| %s | `%s` | ", m.Name, p.Name)
-			if *deepNeeded || *updateNeeded {
+			if testlevel.AtLeast(testlevel.Release) || *updateNeeded {
 				written += row + evidence(t, m, p.Name) + " |\n"
 			} else {
 				assert.Contains(t, table, row, "run this test with -update-needed")
@@ -61,7 +59,7 @@ func TestEachPropertyIsNeeded(t *testing.T) {
 	}
 	if *updateNeeded {
 		require.NoError(t, os.WriteFile(neededFile, []byte(written), 0o644))
-	} else if *deepNeeded {
+	} else if testlevel.AtLeast(testlevel.Release) {
 		assert.Equal(t, written, table, "run this test with -update-needed")
 	}
 }

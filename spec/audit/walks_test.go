@@ -1,7 +1,6 @@
 package audit
 
 import (
-	"flag"
 	"os"
 	"slices"
 	"strings"
@@ -15,21 +14,14 @@ import (
 	"github.com/quorate/quorate/checker/gate"
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/checker/simulate"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/spec/internal/unbounded"
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-var allWalks = flag.Bool("walks", false, "run the tests that take all default long walks")
-
-func needsAllWalks(t *testing.T) {
-	if !*allWalks {
-		t.Skip("make check-deep runs this with -walks")
-	}
-}
-
 // The default walks alone find nearly all mutations that violate an outcome in their models.
 func TestWalksFindMutations(t *testing.T) {
-	needsAllWalks(t)
+	testlevel.Require(t, testlevel.Release)
 	m := replication()
 	outcomes := gate.Outcomes(m, &checker.Info{Properties: m.Properties}) // without progress
 	var found, missed []string
@@ -55,7 +47,7 @@ func TestWalksFindMutations(t *testing.T) {
 // Each pair of conditions that some model covers also takes effect in a default walk, or else in a default model. That
 // is why the generated models need not run by default.
 func TestWalksCoverPairs(t *testing.T) {
-	needsAllWalks(t)
+	testlevel.Require(t, testlevel.Release)
 	a := arrays[0]
 	text, err := os.ReadFile(tablesFile)
 	require.NoError(t, err)

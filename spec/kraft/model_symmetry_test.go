@@ -1,7 +1,6 @@
 package kraft_test
 
 import (
-	"os"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -10,6 +9,7 @@ import (
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/checkertest"
 	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/spec/kraft"
 )
 
@@ -56,9 +56,7 @@ var symmetricModels = []kraft.Model{
 
 // TestSymmetry checks the renaming of replicas on every state of small models.
 func TestSymmetry(t *testing.T) {
-	if os.Getenv("CI") == "" {
-		t.Skip("slow: set CI=true to run it")
-	}
+	testlevel.Require(t, testlevel.Merge)
 	for i := range symmetricModels {
 		m := &symmetricModels[i]
 		t.Run(m.Name, func(t *testing.T) {

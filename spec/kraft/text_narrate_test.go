@@ -2,7 +2,6 @@ package kraft_test
 
 import (
 	"math/bits"
-	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -13,6 +12,7 @@ import (
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/checker/simulate"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/spec/kraft/models"
 )
@@ -63,9 +63,7 @@ func TestCounterexampleNarration(t *testing.T) {
 
 // Every action has a sentence that describes all of its steps, in all models.
 func TestEveryActionHasASentence(t *testing.T) {
-	if os.Getenv("CI") == "" {
-		t.Skip("slow: set CI=true to run it")
-	}
+	testlevel.Require(t, testlevel.Merge)
 	told, checked := map[string]bool{}, map[string]bool{}
 	sentence, odd := regexp.MustCompile(`^([A-F]|the network) [a-z]+`), regexp.MustCompile(`%!|\[\]|-1|: NONE| - `)
 	for i := range models.Models {

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/internal/shared/overlay"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 func root(t *testing.T) string {
@@ -156,9 +157,7 @@ func TestSample(t *testing.T) {
 	if testing.Short() {
 		t.Skip("compiles a good part of the module")
 	}
-	if os.Getenv("CI") == "" {
-		t.Skip("slow: set CI=true to run it")
-	}
+	testlevel.Require(t, testlevel.Merge)
 	root, o := root(t), Options{Seeds: 20, More: 6, FlushSeeds: 3}
 	list := []Defect{harmless}
 	for _, d := range Core {

@@ -1,7 +1,6 @@
 package metadatalog
 
 import (
-	"flag"
 	"fmt"
 	"slices"
 	"testing"
@@ -9,6 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/kafka/records"
 )
 
@@ -115,8 +115,6 @@ func edits(r records.Record, brokers []int32) (all []edit) {
 	return all
 }
 
-var every = flag.Bool("every", false, "TestEveryChange: make all changes, and not one in ten")
-
 // TestEveryChange changes one leader, ISR or epoch in the log at a time. Each change is detected in its own batch,
 // except for two broker epochs: the epoch of a registration is known only up to the partition changes that precede
 // it.
@@ -126,7 +124,7 @@ func TestEveryChange(t *testing.T) {
 	here, later, n := map[string]int{}, 0, 0
 	for i := range all {
 		for _, e := range edits(all[i].record, []int32{2, 3, 4}) {
-			if n++; n%10 != 0 && !*every {
+			if n++; n%10 != 0 && !testlevel.AtLeast(testlevel.Release) {
 				continue
 			}
 			old := all[i].record

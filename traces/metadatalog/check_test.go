@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"encoding/json"
+	"flag"
 	"fmt"
 	"io"
 	"os"
@@ -142,19 +143,21 @@ func TestKafkaSnapshots(t *testing.T) {
 	}
 }
 
+var update = flag.Bool("update", false, "rewrite testdata/KAFKA-13173.log")
+
 // TestSessionsTogether reproduces the log of KAFKA-13173: brokers 1 and 2 fail together, and the controller
 // computes the second change from a state in which broker 1 is still alive.
 func TestSessionsTogether(t *testing.T) {
 	m := three().op(change(2, 2, 3), fence(1, 0, 1), change(noChange, 1, 3), fence(2, 1, 1))
 	const name = "testdata/KAFKA-13173.log"
-	if *every {
+	if *update {
 		require.NoError(t, os.WriteFile(name, m.bytes, 0o644))
 	}
 	r, err := Check(name)
 	require.NoError(t, err)
 	kept, err := os.ReadFile(name)
 	require.NoError(t, err)
-	require.Equal(t, m.bytes, kept, "go test -every rewrites it")
+	require.Equal(t, m.bytes, kept, "go test -update rewrites it")
 	require.NotEmpty(t, r.Violations)
 	v := r.Violations[0]
 	assert.EqualValues(t, 10, v.Offset)

@@ -2,18 +2,16 @@ package modelbased_test
 
 import (
 	"errors"
-	"flag"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/spec/kraft/models"
 	"github.com/quorate/quorate/traces/modelbased"
 )
-
-var large = flag.Bool("modelbased.large", false, "walk through larger models too, for some minutes")
 
 // walked is a model to walk, with a lower bound on the edges that the code takes. A few edges depend on random
 // choices.
@@ -65,7 +63,7 @@ var named = []struct {
 func walkedModels(t *testing.T) []walked {
 	list := append([]walked(nil), small...)
 	for _, n := range named {
-		if n.large && !*large || testing.Short() && n.name != "single" {
+		if n.large && !testlevel.AtLeast(testlevel.Release) || testing.Short() && n.name != "single" {
 			continue
 		}
 		m, ok := models.ModelNamed(n.name)

@@ -1,9 +1,7 @@
 package elect_test
 
 import (
-	"flag"
 	"fmt"
-	"os"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -13,9 +11,8 @@ import (
 	"github.com/quorate/quorate/checker/checkertest"
 	"github.com/quorate/quorate/checker/examples/elect"
 	"github.com/quorate/quorate/checker/report"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
-
-var large = flag.Bool("large", false, "explore millions of states by one worker too")
 
 // TestCounts compares the state counts with those of rumur, Spin and TLC.
 func TestCounts(t *testing.T) {
@@ -31,11 +28,11 @@ func TestCounts(t *testing.T) {
 	} {
 		for _, workers := range []int{1, 2, 8} {
 			t.Run(fmt.Sprintf("%d_%d/workers=%d", row.servers, row.terms, workers), func(t *testing.T) {
-				if row.large && (testing.Short() || workers == 8 || workers == 1 && !*large) || testing.Short() && row.terms > 2 && workers != 2 {
+				if row.large && (testing.Short() || workers == 8 || workers == 1 && !testlevel.AtLeast(testlevel.Release)) || testing.Short() && row.terms > 2 && workers != 2 {
 					t.Skip("large")
 				}
-				if row.large && !*large && os.Getenv("CI") == "" {
-					t.Skip("slow: set CI=true to run it")
+				if row.large {
+					testlevel.Require(t, testlevel.Merge)
 				}
 				m, err := elect.New(row.servers, row.terms)
 				require.NoError(t, err)

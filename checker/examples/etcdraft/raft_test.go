@@ -7,7 +7,6 @@ import (
 	"flag"
 	"io"
 	"math/rand/v2"
-	"os"
 	"regexp"
 	"slices"
 	"strconv"
@@ -19,6 +18,7 @@ import (
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/model"
 	"github.com/quorate/quorate/checker/model/modeltest"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 var runs = flag.Uint64("runs", 2, "runs of TestTraces")
@@ -29,9 +29,7 @@ func validate(t *testing.T, nodes int, log []byte) (string, error) {
 }
 
 func TestModel(t *testing.T) {
-	if os.Getenv("CI") == "" {
-		t.Skip("slow: set CI=true to run it")
-	}
+	testlevel.Require(t, testlevel.Merge)
 	modeltest.Check(t, Model(model.Configure(map[string]int{"nodes": 2, "terms": 1, "messages": 2}, "")))
 }
 

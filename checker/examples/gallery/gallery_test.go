@@ -1,7 +1,6 @@
 package gallery
 
 import (
-	"flag"
 	"fmt"
 	"maps"
 	"slices"
@@ -12,9 +11,8 @@ import (
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/model"
 	"github.com/quorate/quorate/checker/model/modeltest"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
-
-var large = flag.Bool("large", false, "also check the models of more than 25,000 states")
 
 // protocol is a model, with its bug and its expected state counts for some values of one constant.
 type protocol struct {
@@ -138,7 +136,7 @@ func TestGallery(t *testing.T) {
 	for _, p := range protocols {
 		sizes := slices.Sorted(maps.Keys(p.states))
 		for _, n := range sizes {
-			if p.states[n] > 25_000 && !*large {
+			if p.states[n] > 25_000 && !testlevel.AtLeast(testlevel.Release) {
 				continue
 			}
 			t.Run(fmt.Sprint(p.name, "/", n), func(t *testing.T) {

@@ -1,7 +1,6 @@
 package twophase_test
 
 import (
-	"flag"
 	"fmt"
 	"testing"
 
@@ -12,9 +11,8 @@ import (
 	"github.com/quorate/quorate/checker/ask"
 	"github.com/quorate/quorate/checker/checkertest"
 	"github.com/quorate/quorate/checker/examples/twophase"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
-
-var large = flag.Bool("large", false, "explore ten million states too")
 
 // TestCounts compares the state counts with those of rumur, Spin and TLC.
 func TestCounts(t *testing.T) {
@@ -30,7 +28,7 @@ func TestCounts(t *testing.T) {
 	} {
 		for _, workers := range []int{1, 2, 8} {
 			t.Run(fmt.Sprintf("%d/workers=%d", row.managers, workers), func(t *testing.T) {
-				if row.managers > 7 && (workers != 2 || !*large) || row.managers > 5 && testing.Short() {
+				if row.managers > 7 && (workers != 2 || !testlevel.AtLeast(testlevel.Release)) || row.managers > 5 && testing.Short() {
 					t.Skip("large")
 				}
 				m, err := twophase.New(row.managers)

@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // TestCommandsOfTheManual runs the shell scripts of docs/registry.md.
@@ -53,6 +55,7 @@ func TestCommandsOfTheManual(t *testing.T) {
 
 // shell runs a script in which no command may fail, replacing each address with a free loopback port.
 func shell(t *testing.T, script string) string {
+	testlevel.Require(t, testlevel.Merge)
 	for _, program := range []string{"bash", "curl"} {
 		if _, err := exec.LookPath(program); err != nil {
 			t.Skip(err)

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/internal/doctor/logline"
+	"github.com/quorate/quorate/internal/shared/cputime"
 )
 
 // A repeated message is one fact, however often it is logged.
@@ -21,14 +22,16 @@ func TestRepeatedLines(t *testing.T) {
 	require.Equal(t, MaxFacts+1, builder.facts[0].count)
 }
 
-// Long lines that are not log entries are parsed in linear time. With quadratic time, this test would time out.
+// Long lines that are not log entries are parsed in linear time. With quadratic time, each would take minutes.
 func TestLongLines(t *testing.T) {
-	const size = 512 << 10
+	const size, limit = 512 << 10, 10 * time.Second
 	for _, part := range []string{"[", "[RaftManager id=", "] (", " (a", "12:34:56 ", `{"`, `{"a":`, "ERROR ", "\x1b[", "voters=[", "=VoterNode("} {
 		for _, start := range []string{"", "[RaftManager id=1] ", "[RaftManager id=1] Completed transition to Leader(", "[RaftManager id=1] Starting voters are "} {
+			before := cputime.Used()
 			l, _ := logline.Find(start + strings.Repeat(part, size/len(part)))
 			l.Text += ")"
 			NewBuilder().Take(&l)
+			require.Less(t, cputime.Used()-before, limit, "CPU time for %q and many %q", start, part)
 		}
 	}
 }

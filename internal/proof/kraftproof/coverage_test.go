@@ -1,7 +1,6 @@
 package kraftproof
 
 import (
-	"flag"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -17,25 +16,25 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/spec/kraft"
 )
-
-var coverage = flag.Bool("coverage", false, "measure the coverage of spec/kraft under the refinement check")
 
 const specDir = "../../../spec/kraft"
 
 // TestCoverage runs the refinement check in a build with coverage counters. A branch that never ran is not tied to
 // the proof, so uncovered.txt must say why it need not be.
 func TestCoverage(t *testing.T) {
-	if !*coverage {
-		t.Skip("needs a second build: run make covered")
+	testlevel.Require(t, testlevel.Merge)
+	if testing.Short() {
+		t.Skip("it needs a second build")
 	}
 	if testing.CoverMode() != "" {
 		require.Empty(t, refineAll(t, theory(t), kraft.Variant{}))
 		return
 	}
 	profile := filepath.Join(t.TempDir(), "profile")
-	out, err := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-count=1", "-run", "^TestCoverage$", "-coverpkg", specDir, "-coverprofile", profile, ".", "-coverage").CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-count=1", "-run", "^TestCoverage$", "-coverpkg", specDir, "-coverprofile", profile, ".").CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	blocks, total := unrun(t, profile)
 	listed, used, lines := reasons(t), map[string]bool{}, 0

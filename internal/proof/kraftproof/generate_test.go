@@ -1,7 +1,6 @@
 package kraftproof
 
 import (
-	"flag"
 	"maps"
 	"slices"
 	"testing"
@@ -10,11 +9,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/internal/proof/logic"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/spec"
 	"github.com/quorate/quorate/spec/kraft"
 )
-
-var full = flag.Bool("full", false, "try every unsafe rule under every condition, and the harmless rules with the limits of prove -refine")
 
 // refineAll checks what prove -refine checks, and returns the first failure.
 func refineAll(t *testing.T, th *logic.Theory, v kraft.Variant) string {
@@ -126,7 +124,7 @@ func TestRareUnsafeRulesDoNotRefine(t *testing.T) {
 	th := theory(t)
 	for i, rule := range unsafeRules {
 		for k, when := range conditions {
-			if !*full && k != i%len(conditions) {
+			if !testlevel.AtLeast(testlevel.Release) && k != i%len(conditions) {
 				continue
 			}
 			r, err := Refine(t.Context(), th, Generated, overriding(func(r *kraft.Rules) { rule.override(r, *r, when.holds) }), Quick)
@@ -192,7 +190,7 @@ func TestHarmlessRulesRefine(t *testing.T) {
 	th, seed := theory(t), uint64(0)
 	for _, name := range slices.Sorted(maps.Keys(harmlessRules)) {
 		v := overriding(harmlessRules[name])
-		if seed++; *full {
+		if seed++; testlevel.AtLeast(testlevel.Release) {
 			assert.Empty(t, refineAll(t, th, v), name)
 			continue
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/spec/kraft"
 )
 
@@ -37,7 +38,7 @@ func TestDifferencesOfKafka(t *testing.T) {
 		if s == kraft.StaleVoterSet { // it needs TruncationNotFlushed, and has its own test
 			continue
 		}
-		if !fails && !*full {
+		if !fails && !testlevel.AtLeast(testlevel.Release) {
 			limits.Walks = 16
 		}
 		r, err := Refine(t.Context(), th, Generated, v, limits)
@@ -55,9 +56,7 @@ var neededFixes = []string{
 }
 
 func TestFixesOfKafka(t *testing.T) {
-	if !*full {
-		t.Skip("slow: pass -full")
-	}
+	testlevel.Require(t, testlevel.Release)
 	th := theory(t)
 	refines := func(fixed []string) bool {
 		d, err := kraft.SelectDifferences("4.4", strings.Join(fixed, ","))

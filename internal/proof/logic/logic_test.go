@@ -10,6 +10,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // rounds is a system in which a process announces its round, and others catch up with it.
@@ -188,6 +190,7 @@ func TestOnlyUnsatIsAProof(t *testing.T) {
 }
 
 func TestSolvers(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	theory := parse(t, `
 		invariant NotInitial(v): v.round != zero
 		invariant NotInductive(v): v.round = zero

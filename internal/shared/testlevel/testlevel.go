@@ -2,7 +2,8 @@
 // levels, and each level includes those below it.
 //
 // A test is quick unless it calls [Require]. One that does more at a higher level calls [Pick] or [AtLeast].
-// Call them while a test runs: Go's cache of results does not notice a variable that is read earlier.
+// Call them while a test runs: Go's cache of results does not notice a variable that is read earlier. And call them from
+// the package's own test files, where the command plan looks for the tests of a level.
 package testlevel
 
 import (

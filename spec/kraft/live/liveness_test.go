@@ -1,7 +1,6 @@
 package live
 
 import (
-	"os"
 	"strings"
 	"testing"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/liveness"
 	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/spec/kraft/models"
 )
@@ -26,9 +26,7 @@ func runLive(t *testing.T, m *LiveModel, v kraft.Variant, properties ...string) 
 // The liveness models hold and match their pins. The assumptions are not vacuous: every state in which they may
 // begin to hold has a fair continuation.
 func TestLiveModels(t *testing.T) {
-	if os.Getenv("CI") == "" {
-		t.Skip("slow: set CI=true to run it")
-	}
+	testlevel.Require(t, testlevel.Merge)
 	for i := range LiveModels {
 		m := &LiveModels[i]
 		if m.Pin.Distinct > large {
@@ -49,9 +47,7 @@ const large = 200_000
 // Each bug is caught by its property, with a lasso of the pinned length. The test replays the cycle independently
 // of the state graph and checks that it returns to the same state.
 func TestLivenessMutations(t *testing.T) {
-	if os.Getenv("CI") == "" {
-		t.Skip("slow: set CI=true to run it")
-	}
+	testlevel.Require(t, testlevel.Merge)
 	for i := range LivenessMutations {
 		mu := &LivenessMutations[i]
 		m, ok := LiveModelNamed(mu.Model)

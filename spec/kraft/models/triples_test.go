@@ -1,7 +1,6 @@
 package models
 
 import (
-	"flag"
 	"slices"
 	"strconv"
 	"testing"
@@ -9,10 +8,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/checker"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/spec/kraft"
 )
-
-var triples = flag.Bool("triples", false, "TestTriples: explore a model for each triple, and not only for the first ten")
 
 type constants struct {
 	constant string
@@ -97,7 +95,7 @@ func eachTriple(show func(a, b, c value)) {
 // model combines. There are too many for quorate check; make check-deep explores them all.
 func TestTriples(t *testing.T) {
 	bound := uint64(20_000)
-	if *triples {
+	if testlevel.AtLeast(testlevel.Release) {
 		bound = 1_000_000
 	}
 	explored, met, whole, part, none := slices.Clone(Models), 0, 0, 0, 0
@@ -117,7 +115,7 @@ func TestTriples(t *testing.T) {
 			none++
 			t.Logf("no model has %v: %v", with, err)
 			return
-		case !*triples && whole+part == 10:
+		case !testlevel.AtLeast(testlevel.Release) && whole+part == 10:
 			return
 		}
 		res, err := checker.Run(checker.Interned(kraft.NewSystem(&m, kraft.Variant{})), checker.Options{MaxDistinct: bound})

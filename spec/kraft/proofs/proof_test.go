@@ -2,7 +2,6 @@ package proofs
 
 import (
 	"math/rand/v2"
-	"os"
 	"slices"
 	"testing"
 
@@ -11,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/proof"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/spec/kraft/models"
 )
@@ -42,9 +42,7 @@ func proved(t *testing.T, p *contract.Proof[ProofState]) *proof.Result {
 
 // Every step of every proof holds, every action and branch is taken, and every conjunct is necessary.
 func TestProofsHold(t *testing.T) {
-	if os.Getenv("CI") == "" {
-		t.Skip("slow: set CI=true to run it")
-	}
+	testlevel.Require(t, testlevel.Merge)
 	for _, p := range Proofs(kraft.Variant{}) {
 		t.Run(p.Name, func(t *testing.T) {
 			r := proved(t, &p)
@@ -95,9 +93,7 @@ func TestProofsBreak(t *testing.T) {
 
 // A theorem follows from the invariant by logic alone, and fails without the conjunct that is listed for it.
 func TestTheoremsNeedTheInvariant(t *testing.T) {
-	if os.Getenv("CI") == "" {
-		t.Skip("slow: set CI=true to run it")
-	}
+	testlevel.Require(t, testlevel.Merge)
 	for _, p := range Proofs(kraft.Variant{}) {
 		for i := range ProofBreaks {
 			b := &ProofBreaks[i]
