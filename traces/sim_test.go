@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/impl/sim"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/traces"
 	"github.com/quorate/quorate/traces/event"
 )
@@ -153,6 +154,7 @@ func TestSimulatedInterruptedInstall(t *testing.T) {
 
 // TestSimulatedChanges changes every field of simulated runs.
 func TestSimulatedChanges(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	if testing.Short() {
 		t.Skip("slow with the race detector")
 	}

@@ -12,12 +12,14 @@ import (
 
 	"github.com/quorate/quorate/checker/command"
 	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/spec/audit"
 )
 
 // TestLiveByName checks individual live models and liveness bugs, of the core specification and of the other
 // modules.
 func TestLiveByName(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	for _, c := range []struct {
 		args string
 		code int

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/internal/shared/campaign"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // TestSimCheck checks that runs are validated in memory, and that no files are written for runs that pass.
@@ -37,6 +38,7 @@ func TestSimCheck(t *testing.T) {
 
 // TestSimCheckFails checks that a failed run is written to files, and that the printed command reproduces it.
 func TestSimCheckFails(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	if testing.Short() {
 		t.Skip("slow with the race detector")
 	}

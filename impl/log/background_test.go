@@ -8,6 +8,8 @@ import (
 	"github.com/quorate/quorate/impl/fs/crashtest"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // interrupting calls meanwhile once, after the first rename to a name.
@@ -81,6 +83,7 @@ func tSavePoint(testing.TB) step {
 
 // No crash may lose flushed data while the start and the recovery point are saved apart from the writer's operations.
 func TestEveryCrashInBackground(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	if testing.Short() {
 		t.Skip("slow with the race detector")
 	}

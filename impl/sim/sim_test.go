@@ -173,6 +173,7 @@ func record(t *testing.T, cfg Config) (r recording, stats Stats) {
 
 // The same seed produces a byte-identical run.
 func TestDeterminism(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	for seed := range seeds(40) {
 		cfg := Config{Seed: seed}
 		a, statsA := record(t, cfg)

@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/sample"
 	"github.com/quorate/quorate/checker/report"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 func checkpointRelay() Spec[Tuple] {
@@ -33,6 +34,7 @@ func checkpointRelay() Spec[Tuple] {
 // TestResumeGivesTheSameCounts stops several kinds of runs at a given level, and resumes them with different
 // numbers of workers.
 func TestResumeGivesTheSameCounts(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	kinds := map[string]Options{
 		"fingerprints": {}, "exact": {Exact: true}, "parents on disk": {ParentsOnDisk: true},
 		"budget": {Mem: 3 * minBudget[Tuple](t, 8)}, "projected": {Projected: true}, "exact and projected": {Exact: true, Projected: true},

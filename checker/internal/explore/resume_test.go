@@ -19,6 +19,7 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/sample"
 	"github.com/quorate/quorate/checker/internal/store"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // maxProbeDistance returns the largest distance of any key from its home slot.
@@ -179,6 +180,7 @@ var errCrash = errors.New("crash")
 // TestCheckpointsAreDurableInOrder makes a second checkpoint fail at each of its steps. Afterwards there must
 // always be a complete checkpoint from which a run can resume.
 func TestCheckpointsAreDurableInOrder(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	skipIfShort(t)
 	skipSync(t)
 	spec := func() Spec[loopState] { return &loops{size: 30_000, back: 29_990} }

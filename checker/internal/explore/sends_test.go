@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/checker/internal/sample"
 	"github.com/quorate/quorate/checker/internal/store"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // stepTexts describes steps. Most steps recur in many states, and comparing them is much cheaper than formatting.
@@ -61,6 +62,7 @@ func explained[S comparable](spec Spec[S]) map[string][]string {
 
 // Interned and Flat report the same received, kept and sent messages for each step.
 func TestStepDetailsAgree(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	three := 2
 	if testing.Short() {
 		three = 1

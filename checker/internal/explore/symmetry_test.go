@@ -11,9 +11,11 @@ import (
 	"github.com/quorate/quorate/checker/internal/sample"
 	"github.com/quorate/quorate/checker/internal/store"
 	"github.com/quorate/quorate/checker/report"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 func TestSymmetryIsExact(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	skipIfShort(t)
 	for name, sys := range SymmetricRelays() {
 		t.Run(name, func(t *testing.T) {

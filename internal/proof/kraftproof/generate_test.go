@@ -118,6 +118,7 @@ var unsafeRules = []struct {
 }
 
 func TestRareUnsafeRulesDoNotRefine(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	if testing.Short() {
 		t.Skip("slow with the race detector")
 	}
