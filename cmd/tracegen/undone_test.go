@@ -21,7 +21,8 @@ var undoneSeeds = flag.Int("undone", 300, "the most `seeds` that TestUndoneFixes
 // TestUndoneFixes undoes each fix in turn, and simulates the programs until a run fails.
 func TestUndoneFixes(t *testing.T) {
 	testlevel.Require(t, testlevel.Release)
-	for _, f := range planted.Read(t, "testdata/undone-fixes.json") {
+	fixes := append(planted.Read(t, "testdata/undone-fixes.json"), planted.Read(t, "testdata/write-fixes.json")...)
+	for _, f := range fixes {
 		t.Run(f.Name, func(t *testing.T) {
 			if f.Missed != "" {
 				t.Skip("missed: " + f.Missed)

@@ -53,7 +53,7 @@ func TestFailedSubmitNeverRunsAfterALaterCommand(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			onDamageable(t, 3, costing(5*time.Millisecond), func(c *damageable) {
 				n := c.warmUp(2)
-				c.computers[2].DelayPacket(late, 10*time.Second)
+				c.computers[2].DelayPacket(c.computers[1], late, 10*time.Second)
 				last := write(n, c.within(time.Second), c.within(time.Minute))
 				time.Sleep(15 * time.Second)
 				require.Equal(c.t, string(last), string(must(n.Query(c.within(time.Minute), nil))))
@@ -63,12 +63,12 @@ func TestFailedSubmitNeverRunsAfterALaterCommand(t *testing.T) {
 }
 
 func TestCutOffFollowerReadsWhatItHasReturned(t *testing.T) {
-	for cut := time.Duration(0); cut < 8*time.Millisecond; cut += time.Millisecond {
+	for cut := time.Duration(0); cut < 20*time.Millisecond; cut += 4 * time.Millisecond {
 		onDamageable(t, 3, nil, func(c *damageable) {
 			n, ctx := c.warmUp(2), c.within(time.Second)
-			c.computers[1].DelayPacket([]byte("1000000"), time.Second) // the record, for one of the followers
+			c.computers[1].DelayPacket(c.computers[2], []byte("0000001"), time.Second) // the record, but not the result
 			time.AfterFunc(cut, func() { c.computers[1].Cut(c.computers[2], time.Minute) })
-			result, err := n.Apply(ctx, []byte("1000000"))
+			result, err := n.Apply(ctx, []byte("0000001"))
 			if answer := must(n.QueryStale(nil)); err == nil {
 				require.Equal(c.t, result, answer)
 			} else {

@@ -166,7 +166,7 @@ func (c *conn) send(b []byte) int {
 	}
 	b = bytes.Clone(b[:min(len(b), c.owner.w.hardware.Window-c.peer.unread)])
 	c.peer.unread += len(b)
-	c.sendsUntil = later(c.sendsUntil, c.owner.computer.departure(b))
+	c.sendsUntil = later(c.sendsUntil, c.owner.computer.departure(c.peer.owner.computer, b))
 	size := max(1, len(b))
 	if bandwidth > 0 {
 		size = packetBytes

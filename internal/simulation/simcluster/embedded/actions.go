@@ -34,7 +34,7 @@ func (e *Program) actions() []simcluster.Action {
 	}
 	faults := e.bursts()
 	if e.Flood > 0 {
-		faults = append(faults, c.Rush(e.rush))
+		faults = append(faults, c.Rush(e.rush), simcluster.Action{Name: "mixed-calls", EveryRun: true, Allowed: isOpen, Do: e.mixCalls})
 	}
 	return append(faults, []simcluster.Action{
 		ofMachine("stall-machine", func(r simcluster.Random, m *machine) { m.stalledUntil = c.Now() + c.Outage(r) }),

@@ -1,8 +1,10 @@
 package embedded
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/impl/replicated"
@@ -17,6 +19,7 @@ type client struct {
 	session replicated.Session
 	era     int // of the session
 	seq     uint64
+	at      *simcluster.Node // the only node that it calls, or nil
 	// impatient is set if it gives up before a round trip, and so while its call may still be queued.
 	impatient bool
 }
@@ -26,48 +29,11 @@ func (e *Program) rush(r simcluster.Random, n *simcluster.Node, number int) {
 	c := &client{Program: e, id: e.Clients + number, random: r, impatient: number%4 == 0}
 	switch {
 	case number%8 == 2:
-		c.submitSeries(simcluster.Pick(r, n, c.node()))
+		c.callInOrder(simcluster.Pick(r, n, c.node()), c.drawSeries())
 	case number%2 == 0:
 		c.applyWithoutRetry(n, e.ledger.begin(c.id, e.nextCommand(r)), r.OneIn(2)) // the ledger has the outcome
 	default:
 		c.operate()
-	}
-}
-
-// submitSeries submits a few commands from one goroutine, which must be executed in that order. Some are soon abandoned.
-func (c *client) submitSeries(n *simcluster.Node) {
-	var series []*operation
-	var patience []time.Duration
-	for range 2 + c.random.IntN(3) {
-		o := c.ledger.begin(c.id, c.nextCommand(c.random))
-		for _, earlier := range series {
-			earlier.later = append(earlier.later, o)
-		}
-		series, patience = append(series, o), append(patience, simcluster.Pick(c.random, c.c.Hardware.Flush, c.c.Unit, attemptUnits*c.c.Unit))
-	}
-	pause := c.random.UpTo(c.c.Hardware.Latency)
-	var futures []*replicated.Future
-	err := c.call(n, attemptUnits, func(ctx context.Context, r *replica) error {
-		for i, o := range series {
-			ctx, cancel := context.WithTimeout(ctx, patience[i])
-			defer cancel()
-			futures = append(futures, r.Submit(ctx, withNumber(int64(o.id), o.Input)))
-			time.Sleep(pause)
-		}
-		for _, f := range futures {
-			<-f.Done()
-		}
-		return nil
-	})
-	for i, o := range series {
-		outcome := err
-		if err == nil {
-			var result []byte
-			if result, outcome = futures[i].Result(); outcome == nil {
-				c.ledger.acknowledged(n.ID, o, result)
-			}
-		}
-		o.refused = outcome != nil && !errors.Is(outcome, replicated.ErrUnknown)
 	}
 }
 
@@ -81,19 +47,21 @@ func (c *client) run() {
 	c.busy--
 }
 
-func (c *client) node() *simcluster.Node { return simcluster.Pick(c.random, c.c.Nodes...) }
+func (c *client) node() *simcluster.Node {
+	return cmp.Or(c.at, simcluster.Pick(c.random, c.c.Nodes...))
+}
 
 // operate runs the next operation, and reports whether it has taken effect.
 func (c *client) operate() bool {
 	n := c.node()
-	if c.open(n) == nil {
+	if r := c.open(n); r == nil || c.c.Now() < r.reservedUntil {
 		return false
 	}
 	var op Op
 	c.invoke(func() { op = c.Next(c.random.Rand) })
 	op = c.pad(c.random, op)
 	o := c.ledger.begin(c.id, op)
-	input := withNumber(int64(o.id), op.Input)
+	input := o.numbered()
 	switch {
 	case op.Query:
 		position, result, err := c.query(n, input)
@@ -112,7 +80,7 @@ func (c *client) operate() bool {
 
 // applyWithoutRetry makes one call of Apply or Submit.
 func (c *client) applyWithoutRetry(n *simcluster.Node, o *operation, submit bool) error {
-	input := withNumber(int64(o.id), o.Input)
+	input := o.numbered()
 	err := c.attempt(n, o, func(ctx context.Context, r *replica) ([]byte, error) {
 		if submit {
 			return r.Submit(ctx, input).Result()
@@ -137,12 +105,17 @@ func (c *client) attempt(n *simcluster.Node, o *operation, apply func(context.Co
 	})
 	switch {
 	case err == nil:
-		c.ledger.acknowledged(n.ID, o, result)
-		c.replicas[n].acknowledged = max(c.replicas[n].acknowledged, o.position)
+		c.acknowledged(n, o, result)
 	case errors.Is(err, replicated.ErrTooLarge):
 		c.c.Failf("stuck", "the command %.200q has no result: %v", o.Input, err)
 	}
 	return err
+}
+
+// acknowledged records that a node has returned a result.
+func (e *Program) acknowledged(n *simcluster.Node, o *operation, result []byte) {
+	e.ledger.acknowledged(n.ID, o, result)
+	e.replicas[n].acknowledged = max(e.replicas[n].acknowledged, o.position)
 }
 
 // applyWithRetries repeats a command in the client's session, until it succeeds or a recovery may have lost the session.
@@ -155,20 +128,25 @@ func (c *client) applyWithRetries(o *operation, input []byte) {
 		if c.era != c.c.Era {
 			return nil
 		}
-		err := c.attempt(c.node(), o, func(ctx context.Context, r *replica) ([]byte, error) {
-			if c.session == "" {
-				session, err := r.NewSession(ctx)
-				if err != nil {
-					return nil, err
-				}
-				c.session = session
-			}
-			return r.ApplyOnce(ctx, c.session, c.seq, input)
-		})
+		err := c.applyOnce(o, input)
 		if err != nil {
 			c.Retries++
 		}
 		return err
+	})
+}
+
+// applyOnce makes one call of ApplyOnce.
+func (c *client) applyOnce(o *operation, input []byte) error {
+	return c.attempt(c.node(), o, func(ctx context.Context, r *replica) ([]byte, error) {
+		if c.session == "" {
+			session, err := r.NewSession(ctx)
+			if err != nil {
+				return nil, err
+			}
+			c.session = session
+		}
+		return r.ApplyOnce(ctx, c.session, c.seq, input)
 	})
 }
 
@@ -190,22 +168,33 @@ func (e *Program) query(n *simcluster.Node, input []byte) (position int64, resul
 	return position, result, nil
 }
 
-// queryStale makes a local read, which must not go back within one process, nor lack a command that it has acknowledged.
+// queryStale makes a local read, which must not go back within one process, nor lack a command that it has acknowledged,
+// nor wait for another node.
 func (e *Program) queryStale(n *simcluster.Node) {
 	r := e.open(n)
 	if r == nil {
 		return
 	}
-	seen := max(r.seen, r.acknowledged)
+	seen, began := max(r.seen, r.acknowledged), e.c.Now()
 	var result []byte
 	err := e.call(n, 0, func(context.Context, *replica) (err error) {
 		result, err = r.QueryStale(positionOnly)
 		return err
 	})
+	if errors.Is(err, replicated.ErrBusy) && r.machine.db.position < seen && r.couldApply(n, began) {
+		e.c.Failf("stuck", "node %d has refused QueryStale, and its idle machine lacks a command that it has acknowledged: %v", n.ID, err)
+	}
 	if err != nil {
 		return
 	}
 	if position, _ := splitNumber(result); position < seen {
 		e.c.Failf("lost", "node %d has answered QueryStale with %d commands, after an answer with %d", n.ID, position, seen)
 	}
+}
+
+// couldApply reports whether neither the machine, the computer nor a repair has held the node up since a time.
+func (r *replica) couldApply(n *simcluster.Node, since time.Duration) bool {
+	isIdle := !r.machine.hung && r.machine.busyUntil <= since
+	isRepairing := strings.Contains(r.Status().Trouble, "does not vote")
+	return isIdle && !n.Computer.Blocks() && !isRepairing
 }

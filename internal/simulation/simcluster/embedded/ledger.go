@@ -28,6 +28,9 @@ type operation struct {
 	later []*operation
 }
 
+// numbered returns the input as a node gets it.
+func (o *operation) numbered() []byte { return withNumber(int64(o.id), o.Input) }
+
 type answer struct {
 	result []byte
 	at     time.Duration

@@ -50,6 +50,7 @@ type machine struct {
 	detached bool
 
 	stalledUntil, slowUntil time.Duration
+	busyUntil               time.Duration // the end of its latest call
 	failSnapshot, failWrite bool
 	// hung keeps the machine's calls from returning.
 	hung bool
@@ -100,6 +101,7 @@ func (m *machine) spend(d time.Duration) {
 		if now < m.slowUntil || m.e.allSlow {
 			d += m.e.c.Unit / 10
 		}
+		m.busyUntil = max(m.busyUntil, now+d)
 	})
 	time.Sleep(d)
 }

@@ -79,8 +79,9 @@ type Program struct {
 type replica struct {
 	*replicated.Node // nil until Open has returned
 	machine          *machine
-	seen             int64 // the highest position that a query has returned
-	acknowledged     int64 // the highest position of a command whose result it has returned
+	seen             int64         // the highest position that a query has returned
+	acknowledged     int64         // the highest position of a command whose result it has returned
+	reservedUntil    time.Duration // until then, the regular clients avoid it
 }
 
 // attemptUnits limits a call of a node, and openUnits its start.
