@@ -66,7 +66,11 @@ func (r *Replica) noteLatency(took Ticks) {
 // noteTrip records how long a voter took to answer a BeginQuorumEpoch.
 func (r *Replica) noteTrip(voter int, took Ticks) {
 	v := &r.lead.voters[voter]
-	v.trip, v.hasTrip = took, true
+	// On a busy leader, responses often wait some ticks for the CPU. Only a much longer trip outweighs the quick ones at once.
+	if took >= 2*longTrip {
+		v.trip = minLatency{}
+	}
+	v.trip.add(took)
 	r.updateDistance()
 }
 
@@ -81,7 +85,7 @@ func (r *Replica) updateDistance() {
 	near := 0
 	for i := range l.voters {
 		v := &l.voters[i]
-		shortTrip := v.hasTrip && v.trip < longTrip && tripsPerCommit*v.trip < latency
+		shortTrip := v.trip.samples > 0 && v.trip.get() < longTrip && tripsPerCommit*v.trip.get() < latency
 		if i == r.self || shortTrip {
 			near++
 		}

@@ -28,9 +28,8 @@ type voterState struct {
 	directory DirectoryID // directory id in the last valid fetch
 	lastFetch Ticks
 	response  lastResponse
-	trip      Ticks // how long the last BeginQuorumEpoch took, if hasTrip is set
-	confirmed int64 // the last read round that the voter has confirmed
-	hasTrip   bool
+	trip      minLatency // of the recent BeginQuorumEpoch requests
+	confirmed int64      // the last read round that the voter has confirmed
 	hasFetch  bool
 	fetched   bool // the voter has fetched since the check-quorum timer was set
 	beginDue  bool // a BeginQuorumEpoch is to be sent

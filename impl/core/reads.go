@@ -138,7 +138,12 @@ func (r *Replica) serveRead() {
 	r.assert(r.role == Leader, "a replica that is not the leader served a read")
 	number, round := rs.oldest(), rs.pending[0]
 	rs.pending = slices.Delete(rs.pending, 0, 1)
-	r.lead.readLatency.add(r.now - round.began)
+	took := r.now - round.began
+	if took >= longTrip && r.lead.readLatency.get() < distantFrom {
+		// The quick rounds may be those of an only voter. If this one was slow by chance, the next one corrects that.
+		r.lead.readLatency = minLatency{}
+	}
+	r.lead.readLatency.add(took)
 	r.finish(actServeRead, event.Args{Read: number, Offset: int64(rs.offset)}, nil, nil)
 	for _, c := range rs.serving[:round.clients] {
 		r.complete(c, Result{Offset: rs.offset})

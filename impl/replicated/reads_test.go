@@ -22,3 +22,15 @@ func TestReadLatency(t *testing.T) {
 		}
 	})
 }
+
+// The leader was the only voter at first, when its rounds took no time.
+func TestReadsOverlapInANewQuorum(t *testing.T) {
+	t.Parallel()
+	const trip = 200 * time.Millisecond
+	synctest.Test(t, func(t *testing.T) {
+		leader := simulatedVoters(t, time.Millisecond, trip, nil)[0]
+		took := atRandomTimes(t, 200, time.Second/200, leader.Query, nil)
+		t.Log("median:", took[len(took)/2])
+		assert.Less(t, took[len(took)/2], trip*13/10)
+	})
+}
