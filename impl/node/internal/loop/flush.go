@@ -55,6 +55,7 @@ func (l *stepper) requestFlush() error {
 			if err := l.step(&f.held[i]); err != nil {
 				return err
 			}
+			f.held[i].from.Recycle(f.held[i].buffer)
 		}
 		clear(f.held)
 		f.held = f.held[:0]

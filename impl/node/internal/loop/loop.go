@@ -255,6 +255,9 @@ func (n *Loop) Disconnected(id core.ConnID) {
 // Response implements [peers.Replica].
 func (n *Loop) Response(from *peers.Conn, in core.Input, broken error) (queued, ok bool) {
 	response := input{Input: in, from: from, link: driver.Link{Conn: from.Name}, broken: broken}
+	if in.Kind == core.InputResponse {
+		response.buffer = from.Buffer()
+	}
 	// Nothing follows a plain Fetch response before its flush, so its reader can flush without waking a worker.
 	readerIsFree := in.Kind == core.InputResponse && in.Message.Kind == core.Fetch && in.Message.Window == 0
 	if !n.turn(&response) {

@@ -16,14 +16,19 @@ const (
 	cachedBytes = 16 << 20
 	// recentBytes is how much of the committed log counts as recently written, and so as in the kernel's cache.
 	recentBytes = 8 << 20
+	// largeResponse is the size from which voters share records too. Copying then costs more than waking a writer.
+	largeResponse = 512 << 10
+	// maxEvicted bounds the spans that are kept for their buffers.
+	maxEvicted = 2
 )
 
 // spanCache holds the large spans that were last sent to observers, which mostly fetch from the same offsets, and those
 // that were read ahead. It is valid for one epoch, in which a leader never truncates its log. It is safe for concurrent use.
 type spanCache struct {
-	mu     sync.Mutex
-	recent []*cachedSpan // oldest first
-	bytes  int
+	mu      sync.Mutex
+	recent  []*cachedSpan // oldest first
+	bytes   int
+	evicted []*cachedSpan // oldest first
 }
 
 type cachedSpan struct {
@@ -51,28 +56,50 @@ func (c *spanCache) add(span log.Span, stored *log.Log) *cachedSpan {
 	defer c.mu.Unlock()
 	for c.bytes += len(s.Bytes); c.bytes > cachedBytes && len(c.recent) > 0; c.recent = slices.Delete(c.recent, 0, 1) {
 		c.bytes -= len(c.recent[0].Bytes)
+		c.evicted = append(c.evicted, c.recent[0])
 	}
+	c.evicted = slices.Delete(c.evicted, 0, max(0, len(c.evicted)-maxEvicted))
 	c.recent = append(c.recent, s)
 	return s
+}
+
+// spareBuffer returns an empty buffer that suits a span of some size, or nil. The loop must have dispatched all its
+// responses, since only then do they count as queued.
+func (c *spanCache) spareBuffer(size int) []byte {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for i, s := range c.evicted {
+		fits := size <= cap(s.Bytes) && cap(s.Bytes) <= 2*size // the cache counts lengths, not capacities
+		if fits && !s.shared.Queued() {
+			c.evicted = slices.Delete(c.evicted, i, i+1)
+			return s.Bytes[:0]
+		}
+	}
+	return nil
 }
 
 func (c *spanCache) clear() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.recent, c.bytes = nil, 0
+	c.recent, c.evicted, c.bytes = nil, nil, 0
 }
 
 var _ driver.Sharer = (*stepper)(nil)
 
-// SharedRecords reads the records for an observer, or for a voter that lags. A cached span may end before the log does,
+// SharedRecords reads the records for an observer, or for a voter that lags or gets many bytes. A cached span may end before the log does,
 // so observers that lag keep fetching the same spans.
 func (l *stepper) SharedRecords(conn core.ConnID, from int64, maxBytes int, upTo int64) (*log.Span, error) {
-	if a := l.inbound[conn]; a == nil || a.on.IsVoter() && !l.isOld(from) {
+	a, stored := l.inbound[conn], l.cfg.Driver.Log()
+	size := int(min(stored.BytesFrom(from), int64(maxBytes)))
+	isSmallAndRecent := size < largeResponse && !l.isOld(from)
+	if a == nil || a.on.IsVoter() && isSmallAndRecent {
 		return nil, nil
 	}
 	s := l.spans.find(from, maxBytes, upTo)
 	if s == nil {
-		stored := l.cfg.Driver.Log()
+		if cap(l.buffer.Bytes) < size && len(l.sends) == 0 {
+			l.buffer.Bytes = l.spans.spareBuffer(size)
+		}
 		if err := stored.Read(&l.buffer, from, maxBytes, upTo); err != nil || len(l.buffer.Bytes) < server.MinShared {
 			return &l.buffer, err
 		}

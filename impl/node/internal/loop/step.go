@@ -62,6 +62,7 @@ type input struct {
 	core.Input
 	link     driver.Link
 	from     *peers.Conn  // InputResponse, InputRequestFailed
+	buffer   []byte       // the memory of an InputResponse
 	broken   error        // the error that closed the connection, if any
 	accepted *server.Conn // InputRequest
 	header   wire.Header

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -33,6 +34,7 @@ type Conn struct {
 	conn    *dial.Conn // requests that the loop cannot write directly
 	in, out []byte
 	answer  *core.Message
+	spare   sync.Pool // of *[]byte: former values of in that the loop has returned
 
 	fetching    bool        // the last request is a Fetch or FetchSnapshot; owned by the loop
 	established atomic.Bool // the peer has answered ApiVersions
@@ -176,6 +178,11 @@ func (c *Conn) encode(q *Request) (expect wire.Expect, code core.ErrorCode) {
 // response reads the response to a request. The message uses the buffers of c.
 func (c *Conn) response(expect wire.Expect) (m *core.Message, code core.ErrorCode, err error) {
 	c.awaited = expect.Correlation
+	if c.in == nil {
+		if spare, ok := c.spare.Get().(*[]byte); ok {
+			c.in = *spare
+		}
+	}
 	if c.in, err = wire.ReadFrame((*progressReader)(c), expect.Limit(), c.in); err != nil {
 		return nil, 0, err
 	}
@@ -197,6 +204,12 @@ func (c *Conn) response(expect wire.Expect) (m *core.Message, code core.ErrorCod
 	}
 	return m, core.None, nil
 }
+
+// Buffer returns the memory of the response that is being delivered. Only [Replica].Response may call it.
+func (c *Conn) Buffer() []byte { return c.in }
+
+// Recycle takes back the Buffer of a response that the loop had kept, after its step.
+func (c *Conn) Recycle(buffer []byte) { c.spare.Put(&buffer) }
 
 // progressReader reads a response, and keeps its timeouts from expiring while bytes arrive.
 type progressReader Conn

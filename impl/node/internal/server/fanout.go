@@ -26,6 +26,9 @@ type Shared struct {
 	frames atomic.Int32 // the queued frames that include it
 }
 
+// Queued reports whether a response that includes s still waits to be written.
+func (s *Shared) Queued() bool { return s.frames.Load() > 0 }
+
 // size returns the number of bytes that are written for a frame.
 func (f *Frame) size() int64 {
 	if f.Shared == nil {
