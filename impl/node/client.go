@@ -59,6 +59,25 @@ func (n *Node) ProposeAll(ctx context.Context, epoch int32, batches iter.Seq[[][
 	return opError(failure)
 }
 
+// ProposeShared is [Node.Propose] on behalf of several writers, who may add records for as long as the leader is busy
+// with an earlier batch. The node calls collect at most once, when it starts the next one. That must return at once and
+// not call the node. If ctx ends, it may still be called afterwards.
+//
+// After a success, call returned when all writers have their results. The next batch waits up to a millisecond for that,
+// since they often write again together.
+func (n *Node) ProposeShared(ctx context.Context, collect func() [][]byte) (offset int64, returned func(), err error) {
+	var proposed []uint64
+	r := n.loop.Do(ctx, n.loop.NewSharedAppend(func() [][]byte {
+		records := collect()
+		proposed = n.recordPropose(records)
+		return records
+	}))
+	if r.Err == nil || !r.Err.Unknown { // otherwise collect may be running
+		n.recordResult(proposed, r)
+	}
+	return r.Offset, func() { n.loop.Returned(r) }, opError(r.Err)
+}
+
 func (n *Node) propose(ctx context.Context, epoch int32, records [][]byte) (int64, int32, error) {
 	op, err := n.loop.NewAppend(epoch, records, nil)
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 // Reasons in the errors of commands.
 const (
 	reasonNoLeader      = "there is no leader"
+	reasonOverloaded    = "the leader's state machine is behind"
 	reasonNotProposed   = "the command was not proposed"
 	reasonCommitUnknown = "the command was executed, but this node has not received its commit"
 )
@@ -43,6 +44,15 @@ func (n *Node) commandsPerAttempt() int {
 		return maxLongCall
 	}
 	return maxCallRequests - 1
+}
+
+// commandRequests returns the requests for some records, with room for kindCost.
+func commandRequests(records [][]byte) []message {
+	requests := make([]message, len(records), len(records)+1)
+	for i, record := range records {
+		requests[i] = message{kind: kindCommand, body: record}
+	}
+	return requests
 }
 
 // attempt passes commands to the leader once, in their order, and returns a response for each.

@@ -8,7 +8,6 @@ import (
 	"math/rand/v2"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/quorate/quorate/impl/replicated/internal/session"
@@ -31,20 +30,13 @@ func (n *Node) Apply(ctx context.Context, command []byte) (result []byte, err er
 			return result, err
 		}
 	}
-	ticket, err := n.enter(ctx, len(command), waitsSince)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { n.leave(ticket, ctx.Err() != nil && errors.Is(err, ErrUnknown)) }()
 	for {
-		h, err := n.session.next(ctx, n)
+		ticket, err := n.enter(ctx, len(command), waitsSince)
 		if err != nil {
 			return nil, err
 		}
-		result, err := n.execute(ctx, h, command)
-		expired := errors.Is(err, ErrSession)
-		n.session.finish(h, expired)
-		if !expired || errors.Is(err, ErrUnknown) {
+		result, err := n.groups.execute(ctx, ticket, nil, command)
+		if needsNewSession := errors.Is(err, ErrSession) && !errors.Is(err, ErrUnknown); !needsNewSession {
 			return result, err
 		}
 	}
@@ -80,30 +72,12 @@ func (n *Node) ApplyOnce(ctx context.Context, s Session, seq uint64, command []b
 	if err != nil {
 		return nil, err
 	}
-	result, err := n.execute(ctx, session.Header{ID: session.ID{Offset: offset, Nonce: nonce}, Seq: seq, Floor: seq}, command)
-	n.leave(ticket, ctx.Err() != nil && errors.Is(err, ErrUnknown))
+	h := session.Header{ID: session.ID{Offset: offset, Nonce: nonce}, Seq: seq, Floor: seq}
+	result, err := n.groups.execute(ctx, ticket, &h, command)
 	if errors.Is(err, ErrSession) && !errors.Is(err, ErrUnknown) {
 		err = fmt.Errorf("%w (%w)", err, ErrUnknown) // an earlier call may have executed the command
 	}
 	return result, err
-}
-
-// recordBuffers holds the buffers for the records of commands. Each garbage collection scans the stacks of all callers,
-// so garbage is costly when there are thousands.
-var recordBuffers = sync.Pool{New: func() any { return new([]byte) }}
-
-func (n *Node) execute(ctx context.Context, h session.Header, command []byte) ([]byte, error) {
-	record := recordBuffers.Get().(*[]byte)
-	*record = session.AppendCommandRecord((*record)[:0], h, command)
-	response, err := n.doForResponse(ctx, message{kind: kindCommand, body: *record})
-	if err != nil { // the record may still be in a queue
-		return nil, err
-	}
-	recordBuffers.Put(record)
-	if err := n.awaitOwn(ctx, response.applied); err != nil {
-		return nil, err
-	}
-	return response.body, nil
 }
 
 func (n *Node) openSession(ctx context.Context) (session.ID, error) {
@@ -114,46 +88,16 @@ func (n *Node) openSession(ctx context.Context) (session.ID, error) {
 
 // ownSession numbers the commands of Apply.
 type ownSession struct {
-	opening chan struct{} // holds a token while a session is being opened
-
-	mu       sync.Mutex
-	open     bool           // guarded by mu, as are the following fields
+	open     bool
 	header   session.Header // header of the next command
 	finished []bool         // for each command from the floor on
 }
 
-// next returns the header for a new command. It opens a session if there is none.
-func (s *ownSession) next(ctx context.Context, n *Node) (session.Header, error) {
-	if h, ok := s.take(); ok {
-		return h, nil
-	}
-	select {
-	case s.opening <- struct{}{}:
-		defer func() { <-s.opening }()
-	case <-ctx.Done():
-		return session.Header{}, ctx.Err()
-	}
-	for {
-		if h, ok := s.take(); ok {
-			return h, nil
-		}
-		id, err := n.openSession(ctx)
-		if err != nil {
-			return session.Header{}, err
-		}
-		s.begin(id)
-	}
-}
-
 func (s *ownSession) begin(id session.ID) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	s.open, s.header, s.finished = true, session.Header{ID: id}, nil
 }
 
 func (s *ownSession) take() (session.Header, bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	h := s.header
 	if s.open {
 		s.header.Seq++
@@ -164,8 +108,6 @@ func (s *ownSession) take() (session.Header, bool) {
 
 // finish records that a command will not be retried.
 func (s *ownSession) finish(h session.Header, expired bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	if h.ID != s.header.ID {
 		return
 	}

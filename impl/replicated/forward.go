@@ -19,23 +19,18 @@ const (
 
 // do sends a request to the leader, and retries until it gets a final response.
 func (n *Node) do(ctx context.Context, q message) ([]byte, error) {
-	r, err := n.doForResponse(ctx, q)
-	return r.body, err
-}
-
-func (n *Node) doForResponse(ctx context.Context, q message) (message, error) {
 	var last message
 	unknown := false
-	fail := func(cause error, reason string) (message, error) {
+	fail := func(cause error, reason string) ([]byte, error) {
 		// Callers see no effect of a read or of an unused session.
-		return message{}, &node.OpError{Cause: cause, Reason: reason, Unknown: unknown && q.kind != kindRead && q.kind != kindOpen, Leader: n.node.Leader()}
+		return nil, &node.OpError{Cause: cause, Reason: reason, Unknown: unknown && q.kind != kindRead && q.kind != kindOpen, Leader: n.node.Leader()}
 	}
 	for wait := minBackoff; ctx.Err() == nil; wait = min(2*wait, maxBackoff) {
 		leadership := n.currentLeadership()
 		var r message
 		switch s := n.node.State(); {
 		case s.Role == core.Leader && q.kind == kindCommand:
-			r = n.serveCommand(ctx, &s, q.body)
+			r = n.serveAll(ctx, []message{q})[0]
 		case s.Role == core.Leader:
 			r = n.serve(ctx, q)
 		case q.kind >= kindAdd && q.kind != kindApplied: // these requests are slow or timed, so do not batch them with others
@@ -46,7 +41,7 @@ func (n *Node) doForResponse(ctx context.Context, q message) (message, error) {
 		unknown = unknown || r.mayHaveEffect()
 		switch r.kind {
 		case kindOK:
-			return r, nil
+			return r.body, nil
 		case kindRetry, kindUnknown:
 			if ctx.Err() == nil {
 				last = r

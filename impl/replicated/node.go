@@ -43,7 +43,7 @@ type Node struct {
 	node     replica
 	started  chan struct{} // closed when the first underlying node has started
 	machine  *session.Machine
-	session  ownSession
+	groups   groups
 	reads    forwarder
 	writes   forwarder
 	stream   stream

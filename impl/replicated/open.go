@@ -39,8 +39,8 @@ func open(ctx context.Context, cfg Config) (*Node, error) {
 		return nil, err
 	}
 	n := &Node{cfg: cfg.node(), observer: cfg.Observer, machine: session.New(cfg.Machine), started: make(chan struct{}), done: make(chan struct{})}
-	n.session.opening, n.window = make(chan struct{}, 1), flow.NewWindow()
-	n.stream.n = n
+	n.groups.opening, n.window = make(chan struct{}, 1), flow.NewWindow()
+	n.stream.n, n.groups.n = n, n
 	n.reads.call, n.writes.call = n.callWithCost, n.callWithCost
 	n.leadership, n.endLeadership = context.WithCancel(context.Background())
 	n.cfg.Machine, n.cfg.OnCall, n.cfg.PrepareSnapshot = machine{n}, n.onCall, n.prepareSnapshot

@@ -54,7 +54,8 @@ func (n *Node) onCall(ctx context.Context, call []byte) []byte {
 // one batch.
 func (n *Node) serveAll(ctx context.Context, requests []message) []message {
 	responses := make([]message, len(requests))
-	var reads, commands []int
+	var reads []int
+	commands := make([]int, 0, len(requests))
 	var serving sync.WaitGroup
 	for i, q := range requests {
 		switch {
@@ -90,7 +91,7 @@ func (n *Node) serveInOrder(ctx context.Context, requests []message, indexes []i
 		}
 	}
 	if n.overloaded(new(n.node.State())) {
-		refuse(indexes, "the leader's state machine is behind")
+		refuse(indexes, reasonOverloaded)
 		return
 	}
 	records := make([][]byte, len(indexes))
@@ -107,14 +108,16 @@ func (n *Node) serveInOrder(ctx context.Context, requests []message, indexes []i
 		}
 		return
 	}
-	for k, i := range indexes {
-		if err != nil {
-			responses[i] = response(nil, err)
-			continue
+	if err != nil {
+		failed := response(nil, err)
+		for _, i := range indexes {
+			responses[i] = failed
 		}
-		h, _, _ := session.ParseCommand(records[k])
-		responses[i] = n.resultOf(h, base+int64(k))
+		return
 	}
+	n.machine.Results(records, base, func(h session.Header, result []byte, outcome session.Outcome) {
+		responses[indexes[0]], indexes = commandResponse(h, result, outcome), indexes[1:]
+	})
 }
 
 func isCommand(record []byte) bool {
@@ -156,22 +159,16 @@ func (n *Node) serve(ctx context.Context, q message) message {
 	return response(binary.AppendVarint(nil, offset), err)
 }
 
-// serveCommand is serveInOrder for one command of this node, whose state is s.
-func (n *Node) serveCommand(ctx context.Context, s *node.State, record []byte) message {
-	if n.overloaded(s) {
-		return failure(kindRetry, "the leader's state machine is behind")
-	}
-	offset, _, err := n.node.Propose(ctx, [][]byte{record})
-	if err != nil {
-		return response(nil, err)
-	}
-	h, _, _ := session.ParseCommand(record)
-	return n.resultOf(h, offset)
+// appendResults appends the responses to commands whose records have been applied, from the offset base on.
+func (n *Node) appendResults(responses []message, records [][]byte, base int64) []message {
+	n.machine.Results(records, base, func(h session.Header, result []byte, outcome session.Outcome) {
+		responses = append(responses, commandResponse(h, result, outcome))
+	})
+	return responses
 }
 
-// resultOf returns the response to a command whose record, at an offset, has been applied.
-func (n *Node) resultOf(h session.Header, offset int64) message {
-	switch result, outcome := n.machine.Result(h, offset); outcome {
+func commandResponse(h session.Header, result []byte, outcome session.Outcome) message {
+	switch outcome {
 	case session.Executed:
 		return message{kind: kindOK, body: result}
 	case session.Oversized:

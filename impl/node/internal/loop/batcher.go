@@ -14,17 +14,18 @@ const batchWait = time.Millisecond
 
 // batcher counts the writers of a committed batch.
 type batcher struct {
-	left  atomic.Int32 // writers that have not collected their results
+	left  atomic.Int32 // appends whose writers have not collected their results
 	until time.Time
 }
 
-// newBatcher starts waiting for the given number of writers. It returns nil for fewer than two.
-func newBatcher(writers int) *batcher {
-	if writers < 2 {
+// newBatcher starts waiting for the writers of some appends. It returns nil if there is only one.
+func newBatcher(appends []*Op) *batcher {
+	isShared := appends[0].collect != nil && len(appends[0].records) > 1
+	if len(appends) == 1 && !isShared {
 		return nil
 	}
 	g := &batcher{until: time.Now().Add(batchWait)}
-	g.left.Store(int32(writers))
+	g.left.Store(int32(len(appends)))
 	return g
 }
 

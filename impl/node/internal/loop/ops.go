@@ -19,6 +19,8 @@ const (
 
 // Op is an append, a change of the voter set, or a read.
 type Op struct {
+	isAppend bool
+	collect  func() [][]byte // if not nil, it supplies the records, of one writer each
 	records  [][]byte
 	size     int
 	epoch    int32          // the epoch required for the append, or 0 for any
@@ -73,23 +75,42 @@ func NewChange(in *core.Input) *Op { return &Op{change: in, done: make(chan Resu
 // NewAppend returns an operation that appends records in an epoch, or in any if that is 0. The sequence
 // may be nil.
 func (n *Loop) NewAppend(epoch int32, records [][]byte, sequence *Sequence) (*Op, *Failure) {
-	size := 0
+	size, err := checkRecords(records)
+	if err != nil {
+		return nil, err
+	}
+	op := n.spareAppend()
+	op.records, op.size, op.epoch, op.sequence = records, size, epoch, sequence
+	return op, nil
+}
+
+// NewSharedAppend returns an append that gets its records when the loop takes it. Pass its result to [Loop.Returned].
+func (n *Loop) NewSharedAppend(collect func() [][]byte) *Op {
+	op := n.spareAppend()
+	op.collect, op.epoch = collect, 0
+	return op
+}
+
+func (n *Loop) spareAppend() *Op {
+	if op, ok := n.spare.Get().(*Op); ok {
+		return op
+	}
+	return &Op{isAppend: true, done: make(chan Result, 1)}
+}
+
+// checkRecords returns the size of an append's records.
+func checkRecords(records [][]byte) (size int, err *Failure) {
 	for _, r := range records {
 		if len(r) == 0 {
 			// Kafka's reader treats a record without a value as corrupt.
-			return nil, &Failure{Code: core.InvalidRequest, Leader: core.NoReplica, Reason: "a record is empty: each needs at least one byte"}
+			return 0, &Failure{Code: core.InvalidRequest, Leader: core.NoReplica, Reason: "a record is empty: each needs at least one byte"}
 		}
 		size += len(r)
 	}
 	if len(records) == 0 {
-		return nil, &Failure{Code: core.InvalidRequest, Leader: core.NoReplica, Reason: "the write has no records"}
+		return 0, &Failure{Code: core.InvalidRequest, Leader: core.NoReplica, Reason: "the write has no records"}
 	}
-	op, reused := n.spare.Get().(*Op)
-	if !reused {
-		op = &Op{done: make(chan Result, 1)}
-	}
-	op.records, op.size, op.epoch, op.sequence = records, size, epoch, sequence
-	return op, nil
+	return size, nil
 }
 
 // Do submits an operation and waits for its result.
@@ -103,7 +124,7 @@ func (n *Loop) Do(ctx context.Context, op *Op) Result {
 // Submit queues an operation. It blocks while the queue is full.
 func (n *Loop) Submit(ctx context.Context, op *Op) *Failure {
 	queue := n.ops
-	if op.records != nil {
+	if op.isAppend {
 		queue = n.appends
 	}
 	select {
@@ -117,7 +138,7 @@ func (n *Loop) Submit(ctx context.Context, op *Op) *Failure {
 			return &Failure{Leader: core.NoReplica, Cause: lifecycle.ErrStopped}
 		}
 	}
-	if op.records != nil && !n.busy.Load() {
+	if op.isAppend && !n.busy.Load() {
 		n.wakeWorker()
 	}
 	select {
@@ -131,14 +152,14 @@ func (n *Loop) Submit(ctx context.Context, op *Op) *Failure {
 // Await waits for the result of an operation. An append always gets a result, even if the node stops. So it need
 // not select on [Loop.Ended], whose lock all writers would contend for. Without any select, a commit costs 5 % less.
 func (n *Loop) Await(ctx context.Context, op *Op) Result {
-	if op.records != nil && ctx.Done() == nil {
+	if op.isAppend && ctx.Done() == nil {
 		return n.recycle(op, <-op.done)
 	}
 	failed := func(unknown bool, cause error) Result {
 		return Result{Err: &Failure{Unknown: unknown && op.writes(), Leader: core.NoReplica, Cause: cause}}
 	}
 	ended := n.Ended
-	if op.records != nil {
+	if op.isAppend {
 		ended = nil
 	}
 	select {
@@ -147,7 +168,7 @@ func (n *Loop) Await(ctx context.Context, op *Op) Result {
 	case <-ctx.Done():
 		withdrawn := op.taken.CompareAndSwap(false, true)
 		if withdrawn {
-			op.records = nil // the operation stays in the queue for as long as the leader commits nothing
+			op.records, op.collect = nil, nil // the operation stays in the queue for as long as the leader commits nothing
 		}
 		return failed(!withdrawn, ctx.Err())
 	case <-ended:
@@ -160,13 +181,20 @@ func (n *Loop) Await(ctx context.Context, op *Op) Result {
 	}
 }
 
-// recycle returns a finished append to the pool.
-func (n *Loop) recycle(op *Op, r Result) Result {
+// Returned records that the writers of an append have their results.
+func (n *Loop) Returned(r Result) {
 	if r.with.writerDone() {
 		n.wakeWorker()
 	}
-	if op.records != nil {
-		op.records, op.sequence = nil, nil
+}
+
+// recycle returns a finished append to the pool.
+func (n *Loop) recycle(op *Op, r Result) Result {
+	if op.collect == nil {
+		n.Returned(r)
+	}
+	if op.isAppend {
+		op.records, op.collect, op.sequence = nil, nil, nil
 		op.taken.Store(false)
 		n.spare.Put(op)
 	}
@@ -185,7 +213,7 @@ func (l *stepper) append(op *Op) error {
 	cfg := &l.cfg.Core
 	maxBytes, maxRecords := min(groupBytes, cmp.Or(cfg.MaxBatchBytes, groupBytes)), min(groupRecords, cmp.Or(cfg.MaxBatchRecords, groupRecords))
 	for ; op != nil; op = l.next() {
-		if !l.take(op) {
+		if !l.take(op) || !op.collectRecords() {
 			continue
 		}
 		if len(group) > 0 && (size+op.size > maxBytes || len(records)+len(op.records) > maxRecords) {
@@ -209,6 +237,19 @@ func (l *stepper) append(op *Op) error {
 		return nil
 	}
 	return l.request(core.Input{Kind: core.InputAppend, Records: records}, group...)
+}
+
+// collectRecords gets the records of a shared append. It fails the operation and returns false if they are invalid.
+func (op *Op) collectRecords() bool {
+	if op.collect == nil {
+		return true
+	}
+	var err *Failure
+	op.records = op.collect()
+	if op.size, err = checkRecords(op.records); err != nil {
+		op.fail(err)
+	}
+	return err == nil
 }
 
 // refuse fails the oldest appends while the queue is full and the leader commits nothing.
@@ -280,7 +321,7 @@ func (l *stepper) request(in core.Input, group ...*Op) error {
 }
 
 // writes reports whether an operation may have an effect.
-func (op *Op) writes() bool { return op.records != nil || op.change != nil }
+func (op *Op) writes() bool { return op.isAppend || op.change != nil }
 
 // finish ends the operations that the core completed in this step: failed ones at once, committed ones
 // when the machine has applied them.
@@ -298,13 +339,13 @@ func (l *stepper) finish() {
 				})
 			case op.change != nil || op.early:
 				op.done <- Result{Offset: offset}
-			case op.records == nil:
+			case !op.isAppend:
 				l.committed.add(op, Result{Offset: offset}, offset)
 			default:
 				if i == 0 {
 					epoch, _ = l.cfg.Driver.Log().EpochOf(offset)
 					if l.batcher = nil; !l.replica.Distant() {
-						l.batcher = newBatcher(len(group))
+						l.batcher = newBatcher(group)
 					}
 				}
 				next := offset + int64(len(op.records)) // op may be reused as soon as it is added

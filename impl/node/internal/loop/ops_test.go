@@ -74,7 +74,7 @@ func TestOutcomes(t *testing.T) {
 
 	// The node stops with operations pending in the core and in the queue.
 	op := func(values ...string) *Op {
-		o := &Op{done: make(chan Result, 1)}
+		o := &Op{isAppend: len(values) > 0, done: make(chan Result, 1)}
 		for _, v := range values {
 			o.records = append(o.records, []byte(v))
 		}
@@ -113,8 +113,10 @@ func TestOutcomes(t *testing.T) {
 
 func TestBatcher(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		require.False(t, newBatcher(1).waiting())
-		g := newBatcher(2)
+		two := make([][]byte, 2)
+		require.False(t, newBatcher([]*Op{{records: two}}).waiting())
+		require.True(t, newBatcher([]*Op{{records: two, collect: func() [][]byte { return two }}}).waiting(), "two writers share it")
+		g := newBatcher([]*Op{{}, {}})
 		require.False(t, g.writerDone())
 		require.True(t, g.waiting())
 		require.True(t, g.writerDone())

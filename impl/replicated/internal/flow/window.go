@@ -57,6 +57,14 @@ type Ticket struct {
 	full           bool
 }
 
+// Add merges another ticket into t.
+func (t *Ticket) Add(other Ticket) {
+	t.commands, t.size = t.commands+other.commands, t.size+other.size
+	if t.began.IsZero() {
+		t.began = other.began
+	}
+}
+
 // Full reports whether the window has refused to extend the ticket.
 func (t Ticket) Full() bool { return t.full }
 

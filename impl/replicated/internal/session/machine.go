@@ -278,6 +278,21 @@ func (s *session) raiseFloor(floor uint64) {
 func (m *Machine) Result(h Header, offset int64) ([]byte, Outcome) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	return m.result(h, offset)
+}
+
+// Results is Result for the records of commands from the offset base on. yield must not call the machine.
+func (m *Machine) Results(records [][]byte, base int64, yield func(Header, []byte, Outcome)) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for i, record := range records {
+		h, _, _ := ParseCommand(record)
+		result, outcome := m.result(h, base+int64(i))
+		yield(h, result, outcome)
+	}
+}
+
+func (m *Machine) result(h Header, offset int64) ([]byte, Outcome) {
 	e := m.find(h.ID)
 	switch {
 	case e == nil && m.evicted >= offset:

@@ -1,0 +1,171 @@
+package replicated
+
+import (
+	"errors"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/node"
+)
+
+func (c *groupedCall) needsResponse() bool { return !c.executed && c.err == nil && c.ctx.Err() == nil }
+
+// run repeats a group's commands until none needs a response, and then wakes the callers.
+func (g *group) run() {
+	var stopped error
+	for wait := minBackoff; stopped == nil; wait = min(2*wait, maxBackoff) {
+		leadership := g.n.currentLeadership()
+		g.attempt()
+		if g.isSettled() {
+			break
+		}
+		stopped = g.n.backOff(g.ctx, leadership, wait)
+	}
+	g.end(stopped)
+}
+
+// runAlone is run for the goroutine of the only caller, which must not wait beyond its context as forwarding may.
+func (g *group) runAlone() {
+	if !g.n.overloaded(new(g.n.node.State())) {
+		g.propose()
+	}
+	if g.isSettled() {
+		g.end(nil)
+	} else {
+		go g.run()
+	}
+}
+
+// end wakes the callers, once local reads include their commands.
+func (g *group) end(stopped error) {
+	defer g.release()
+	abandoned := g.finish(stopped, g.n.awaitOwn(g.ctx, g.applied))
+	g.n.leave(g.ticket, abandoned)
+	close(g.done)
+}
+
+func (g *group) attempt() {
+	switch s := g.n.node.State(); {
+	case !knowsLeader(s):
+		g.settleAll(failure(kindRetry, reasonNoLeader))
+	case s.Role != core.Leader:
+		g.pacer.do(g.forward)
+	case g.n.overloaded(&s):
+		g.settleAll(failure(kindRetry, reasonOverloaded))
+	default:
+		g.propose()
+	}
+}
+
+func (g *group) forward() {
+	records := g.collect()
+	if len(records) >= crowd && g.returned == nil {
+		g.returned = g.pacer.hold()
+	}
+	if len(records) > 0 {
+		g.settle(g.n.attempt(g.ctx, commandRequests(records)))
+	}
+}
+
+func (g *group) propose() {
+	base, returned, err := g.n.node.now().ProposeShared(g.ctx, g.collect)
+	switch {
+	case err == nil:
+		if g.returned != nil { // this node was a follower at an earlier attempt
+			g.returned()
+		}
+		g.returned = returned
+		g.responses = g.n.appendResults(g.responses[:0], g.records, base)
+		g.settle(g.responses)
+	case errors.Is(err, node.ErrTooLarge): // serveAll divides them
+		g.settle(g.n.serveAll(g.ctx, commandRequests(g.records)))
+	default:
+		g.settleAll(response(nil, err))
+	}
+}
+
+// collect begins an attempt, and returns its records.
+func (g *group) collect() [][]byte {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.seal()
+	g.records = g.records[:0]
+	for i := range g.calls {
+		if c := &g.calls[i]; c.needsResponse() {
+			c.inFlight = true
+			g.sent, g.records = append(g.sent, c), append(g.records, c.record)
+		}
+	}
+	return g.records
+}
+
+// settle ends an attempt with a response for each record.
+func (g *group) settle(responses []message) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for i, c := range g.sent {
+		g.note(c, responses[i])
+	}
+	g.sent = g.sent[:0]
+}
+
+// settleAll ends an attempt that has failed as a whole, perhaps before it has begun.
+func (g *group) settleAll(r message) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.reason, g.isLent = string(r.body), true
+	for _, c := range g.sent {
+		g.note(c, r)
+	}
+	g.sent = g.sent[:0]
+}
+
+// note handles the response to a call. The caller holds the lock.
+func (g *group) note(c *groupedCall, r message) {
+	c.note(r)
+	switch {
+	case c.executed:
+		c.result, g.applied = r.body, max(g.applied, r.applied)
+	case r.asksForRetry():
+		g.reason, g.isLent = string(r.body), true
+	default:
+		reason, cause := r.failure()
+		c.err = g.n.opError(cause, reason, c.inDoubt)
+	}
+}
+
+// isSettled reports whether no call needs a response. The group then takes no more.
+func (g *group) isSettled() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for i := range g.calls {
+		if g.calls[i].needsResponse() {
+			return false
+		}
+	}
+	g.seal()
+	return true
+}
+
+// finish fails the calls without a response if the node has stopped, and those with a result if local reads would
+// lack them. It reports whether a command was abandoned in doubt.
+func (g *group) finish(stopped, unreadable error) (abandoned bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.seal()
+	for i := range g.calls {
+		c := &g.calls[i]
+		switch {
+		case c.executed && unreadable != nil:
+			c.result, c.err = nil, unreadable
+		case c.executed || c.err != nil:
+		case stopped != nil:
+			c.err = g.n.opError(stopped, "", c.inDoubt)
+		case c.inDoubt:
+			abandoned = true
+		}
+		if c.isOwn {
+			g.session.finish(c.header, errors.Is(c.err, ErrSession))
+		}
+	}
+	return abandoned
+}

@@ -1,0 +1,109 @@
+package replicated
+
+import (
+	"cmp"
+	"runtime"
+	"slices"
+	"sync"
+	"time"
+)
+
+const (
+	// A pacer starts calls at once while fewer than eagerCalls are in flight. Beyond that, it spaces them evenly, with
+	// spacedCalls in the time that one takes. If they left together, later requests would wait until they return.
+	eagerCalls, spacedCalls = 4, 12
+	maxCalls                = eagerCalls + spacedCalls
+	// maxCallTime bounds the samples of that time, which may include an election.
+	maxCallTime = time.Second
+	// A call with a crowd of requests that takes less than shortCall is limited by the CPU, not by distance or a disk.
+	crowd     = 32
+	shortCall = 10 * time.Millisecond
+)
+
+// pacer decides when a follower's calls to the leader start. Requests that arrive meanwhile share a call.
+type pacer struct {
+	mu        sync.Mutex
+	waiting   []chan struct{} // each is closed when its call may start; all calls but the last are full
+	calls     int
+	timer     *time.Timer   // calls admit
+	next      time.Time     // when the next spaced call may start
+	took      time.Duration // the average time of a call
+	holds     int
+	heldUntil time.Time
+}
+
+// do makes a call when it is due.
+func (p *pacer) do(call func()) {
+	due := make(chan struct{})
+	p.mu.Lock()
+	p.waiting = append(p.waiting, due)
+	p.admit()
+	p.mu.Unlock()
+
+	<-due
+	runtime.Gosched() // callers that got their responses together may then share this call too
+	began := time.Now()
+	call()
+	took := min(time.Since(began), maxCallTime)
+
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.calls--
+	p.took = (7*cmp.Or(p.took, took) + took) / 8
+	p.admit()
+}
+
+// admit starts the calls that are due. The caller holds the lock.
+func (p *pacer) admit() {
+	for len(p.waiting) > 0 && p.calls < maxCalls {
+		mayGrow := len(p.waiting) == 1
+		if wait := p.delay(); mayGrow && wait > 0 {
+			p.setTimer(wait)
+			return
+		}
+		close(p.waiting[0])
+		p.waiting = slices.Delete(p.waiting, 0, 1)
+		p.calls++
+		p.next = time.Now().Add(p.took / spacedCalls)
+	}
+}
+
+// delay returns how long a call that is not full must wait.
+func (p *pacer) delay() time.Duration {
+	switch {
+	case p.holds > 0 && time.Now().Before(p.heldUntil):
+		return time.Until(p.heldUntil)
+	case p.calls >= eagerCalls:
+		return time.Until(p.next)
+	}
+	return 0
+}
+
+// hold delays the next call until the writers of a crowded one have their results, if calls are short. They often write
+// again at once, and would otherwise split into two crowds that each need their own flushes.
+func (p *pacer) hold() (release func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.holds++
+	if p.took < shortCall {
+		p.heldUntil = time.Now().Add(2 * p.took)
+	}
+	return func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.holds--
+		p.admit()
+	}
+}
+
+func (p *pacer) setTimer(wait time.Duration) {
+	if p.timer != nil {
+		p.timer.Reset(wait)
+		return
+	}
+	p.timer = time.AfterFunc(wait, func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.admit()
+	})
+}
