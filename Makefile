@@ -285,9 +285,9 @@ tla: build ## Cross-check the specification against its TLA+ version with TLC (T
 peers: build ## Compare with Spin, rumur and TLC on small protocols (PEERFLAGS=-quick; -install runs apt-get)
 	go run ./bench/peers -jar "$(TLA2TOOLS)" $(PEERFLAGS)
 
-QUORUMFLAGS ?= -workloads table -n 6 -for 400ms
+QUORUMFLAGS ?= -workloads table -n 6 -for 1s
 quorums: ## Compare commits and reads with dragonboat and etcd's raft (QUORUMFLAGS=-h lists more)
-	cd bench/quorums && go run -tags dragonboat . $(QUORUMFLAGS)
+	cd bench/quorums && go run -tags dragonboat,etcdwal . $(QUORUMFLAGS)
 
 # Each figure is measured together with a peer or a baseline, so that machines can be compared.
 figures: build ## Rerun the measurements of docs/benchmarks.md, in half an hour (TLA2TOOLS=jar adds TLC)

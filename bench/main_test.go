@@ -6,12 +6,15 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"path/filepath"
 	"runtime/pprof"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/pkg/profile"
+
+	"github.com/quorate/quorate/bench/internal/stages"
 )
 
 var profiles = map[string]func(*profile.Profile){
@@ -26,7 +29,13 @@ func TestMain(m *testing.M) {
 	dir := flag.String("profile-dir", ".", "directory of the profile")
 	flag.Parse()
 	if *kind == "" {
-		os.Exit(m.Run())
+		code := m.Run()
+		if file := flag.Lookup("test.cpuprofile").Value.String(); filepath.IsAbs(file) {
+			labelStages(file)
+		} else if file != "" {
+			labelStages(filepath.Join(flag.Lookup("test.outputdir").Value.String(), file))
+		}
+		os.Exit(code)
 	}
 	mode, ok := profiles[*kind]
 	if !ok {
@@ -36,12 +45,22 @@ func TestMain(m *testing.M) {
 	p := profile.Start(mode, profile.ProfilePath(*dir), profile.NoShutdownHook)
 	code := m.Run()
 	p.Stop()
+	if *kind == "cpu" || *kind == "clock" {
+		labelStages(filepath.Join(*dir, *kind+".pprof"))
+	}
 	os.Exit(code)
 }
 
-// label names the benchmark and the node in CPU profiles, for this goroutine and those that it starts.
-func label(b *testing.B, node string) {
-	pprof.SetGoroutineLabels(pprof.WithLabels(context.Background(), pprof.Labels("benchmark", b.Name(), "node", node)))
+func labelStages(file string) {
+	if err := stages.LabelProfile(file, ""); err != nil {
+		fmt.Fprintln(os.Stderr, "label the profile:", err)
+		os.Exit(2)
+	}
+}
+
+// label names the benchmark, the node and its role in CPU profiles, for this goroutine and those that it starts.
+func label(b *testing.B, node, role string) {
+	pprof.SetGoroutineLabels(pprof.WithLabels(context.Background(), pprof.Labels("benchmark", b.Name(), "node", node, "role", role)))
 }
 
 // rate reports n per second of measured time. Call it right after the benchmark loop.

@@ -31,13 +31,14 @@ func values(n int) [][]byte {
 // BenchmarkCommit runs the workloads on real nodes. It then measures the core and the log alone: a leader and two
 // followers in one goroutine, with a fixed number of single-record appends outstanding.
 func BenchmarkCommit(b *testing.B) {
+	b.Run("stages", benchmarkStages)
 	for _, w := range workload.All {
 		b.Run("replicated/"+w.Name, func(b *testing.B) { benchmarkWorkload(b, w) })
 	}
 	for _, store := range stores {
 		for _, window := range []int{1, 64} {
 			b.Run(fmt.Sprintf("%s/appends=%d", store.name, window), func(b *testing.B) {
-				label(b, "all")
+				label(b, "all", "all")
 				disk, dir := store.open(b)
 				c := newCluster(b, disk, dir)
 				leader, records := c.leader(), values(1)
@@ -88,11 +89,12 @@ func (c *cluster) sameLogs(b *testing.B) {
 // response, record validation, the append and the flush.
 // Once it has caught up, the observer restarts with an empty disk; the restart is not measured.
 func BenchmarkFetch(b *testing.B) {
+	b.Run("steady", benchmarkSteadyFetch)
 	b.Run("replicated", benchmarkCatchUp)
 	const batches, records = 500, 100
 	for _, store := range stores {
 		b.Run(store.name, func(b *testing.B) {
-			label(b, "all")
+			label(b, "all", "all")
 			disk, dir := store.open(b)
 			c := newCluster(b, disk, dir)
 			leader := c.leader()

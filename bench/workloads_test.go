@@ -5,7 +5,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"sync"
 	"testing"
@@ -17,6 +16,8 @@ import (
 	"github.com/quorate/quorate/impl/node/loopback"
 )
 
+const warmUpTime = 75 * time.Millisecond
+
 // benchmarkWorkload runs a workload on three nodes of impl/replicated. They are in this process, so that a profile covers all.
 func benchmarkWorkload(b *testing.B, w workload.Workload) {
 	configs, release, err := w.Prepare(b.TempDir(), voters)
@@ -24,8 +25,8 @@ func benchmarkWorkload(b *testing.B, w workload.Workload) {
 	require.NoError(b, err)
 	nodes, leader := openReplicated(b, configs)
 	caller := nodes[w.Caller(leader, voters)]
-	label(b, "callers")
-	warmUp, err := w.For(caller, 75*time.Millisecond)
+	label(b, "callers", "caller")
+	warmUp, err := w.For(caller, warmUpTime)
 	require.NoError(b, err)
 
 	var result workload.Result
@@ -45,8 +46,8 @@ func benchmarkWorkload(b *testing.B, w workload.Workload) {
 	if w.Read {
 		b.ReportMetric(result.Rate, "reads/s")
 	} else {
-		written = warmUp.Commits + b.N
-		b.ReportMetric(result.Rate, "commits/s")
+		written = (warmUp.Commits + b.N) * max(1, w.Burst)
+		b.ReportMetric(result.Rate*float64(max(1, w.Burst)), "commits/s")
 		b.ReportMetric(1e3*cost.FlushTime, "flush-ns")
 	}
 	for _, n := range nodes {
@@ -76,7 +77,7 @@ func benchmarkCatchUp(b *testing.B) {
 	b.Cleanup(free)
 	c := configs[0]
 	c.Observer, c.Listen, c.Dir = true, addr, filepath.Join(dir, "observer")
-	label(b, "observer")
+	label(b, "observer", "observer")
 	b.SetBytes(records * valueBytes)
 	for c.ID = voters + 1; b.Loop(); c.ID++ {
 		observer, err := workload.OpenReplicated(c, slog.New(slog.DiscardHandler))
@@ -90,14 +91,18 @@ func benchmarkCatchUp(b *testing.B) {
 	rate(b, int64(b.N)*records, "records")
 }
 
-// openReplicated starts a quorum, and returns its nodes and the index of the leader.
+// openReplicated starts a quorum, and returns its nodes and the index of the leader, which is the first.
 func openReplicated(b *testing.B, configs []workload.Config) (nodes []workload.Replicated, leader int) {
 	nodes = make([]workload.Replicated, len(configs))
 	errs := make([]error, len(configs))
 	var opening sync.WaitGroup
 	for i, c := range configs {
 		opening.Go(func() {
-			label(b, strconv.Itoa(c.ID))
+			role := "follower"
+			if i == leader {
+				role = "leader"
+			}
+			label(b, strconv.Itoa(c.ID), role)
 			nodes[i], errs[i] = workload.OpenReplicated(c, slog.New(slog.DiscardHandler))
 		})
 	}
@@ -111,9 +116,7 @@ func openReplicated(b *testing.B, configs []workload.Config) (nodes []workload.R
 		require.NoError(b, errors.Join(errs...))
 	})
 	require.NoError(b, errors.Join(errs...))
-	require.Eventually(b, func() bool {
-		leader = slices.IndexFunc(nodes, workload.Replicated.Leads)
-		return leader >= 0
-	}, time.Minute, time.Millisecond, "no leader")
+	require.NoError(b, nodes[leader].TransferLeadership(b.Context(), configs[leader].ID))
+	require.Eventually(b, nodes[leader].Leads, time.Minute, time.Millisecond, "no leader")
 	return nodes, leader
 }

@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/bench/internal/workload"
 )
 
-// turnsPerStart is the number of turns after which the processes are restarted. The placement of its files on
+// timePerStart is the measured time after which the processes are restarted. The placement of its files on
 // disk makes a quorum about 4 % faster or slower for as long as it runs.
-const turnsPerStart = 20
+const timePerStart = time.Second
 
 // series holds the results of one quorum under one workload, by round.
 type series struct {
@@ -26,6 +26,7 @@ type series struct {
 // commits measures the workloads and prints the tables. It continues after a workload that fails.
 func (o *options) commits(out io.Writer) (failures error) {
 	var summary strings.Builder
+	turnsPerStart := max(1, int(timePerStart/o.lasts))
 	fmt.Fprint(out, detailsHeading)
 	for _, w := range o.workloads {
 		var all []series
@@ -57,14 +58,14 @@ func (o *options) commits(out io.Writer) (failures error) {
 
 // runTurns starts the quorums, and adds the given number of turns to the series of each.
 func (o *options) runTurns(w workload.Workload, turns int, all []series) error {
-	var up []*quorum
-	for _, s := range all {
-		q, err := o.start(s.name, w)
+	up := make([]*quorum, len(all))
+	for _, i := range rand.Perm(len(all)) {
+		q, err := o.start(all[i].name, w)
 		if err != nil {
 			return err
 		}
 		defer q.end()
-		up = append(up, q)
+		up[i] = q
 	}
 	for i, q := range up { // no quorum may still be starting during another's turn
 		if _, err := q.leader(); err != nil {
@@ -73,8 +74,8 @@ func (o *options) runTurns(w workload.Workload, turns int, all []series) error {
 	}
 	for range turns {
 		w.Seed = rand.Uint64()
-		for i, q := range up {
-			if err := o.runTurn(q, w, &all[i]); err != nil {
+		for _, i := range rand.Perm(len(up)) { // a turn may leave work, such as deletions, to the next one
+			if err := o.runTurn(up[i], w, &all[i]); err != nil {
 				return fmt.Errorf("%s: %w", all[i].name, err)
 			}
 		}

@@ -26,6 +26,7 @@ type raftNode struct {
 	raw      *raft.RawNode
 	memory   *raft.MemoryStorage
 	disk     *disk
+	ownLog   func(raft.Ready) error
 	buf      []byte  // of the goroutine that writes to the disk
 	flushed  durable // of the append thread
 	leading  atomic.Bool
@@ -55,16 +56,17 @@ type raftWrite struct {
 
 var errNotLeader = errors.New("this node is not the leader")
 
-func startEtcdAsync(c config) (node, error) { return startEtcd(c, true) }
-func startEtcdSync(c config) (node, error)  { return startEtcd(c, false) }
+func startEtcdAsync(c config) (node, error) { return startEtcd(c, true, nil) }
+func startEtcdSync(c config) (node, error)  { return startEtcd(c, false, nil) }
 
-func startEtcd(c config, async bool) (node, error) {
+// startEtcd starts a node. ownLog, if not nil, replaces the reused file.
+func startEtcd(c config, async bool, ownLog func(raft.Ready) error) (node, error) {
 	d, err := newDisk(c)
 	if err != nil {
 		return nil, err
 	}
 	n := &raftNode{
-		id: uint64(c.ID), memory: raft.NewMemoryStorage(), disk: d,
+		id: uint64(c.ID), memory: raft.NewMemoryStorage(), disk: d, ownLog: ownLog,
 		writes: make(chan raftWrite, 4096), received: make(chan *pb.Message, 4096), waiting: map[uint64]chan error{},
 		applies: make(chan *pb.Message, storageQueue), machine: c.NewCounter(),
 	}
@@ -116,13 +118,21 @@ func startEtcd(c config, async bool) (node, error) {
 
 func (n *raftNode) Leads() bool { return n.leading.Load() }
 
-func (n *raftNode) Write(_ context.Context, value []byte) error {
+func (n *raftNode) Write(ctx context.Context, value []byte) error {
 	if !n.Leads() {
 		return errNotLeader
 	}
 	w := raftWrite{append([]byte(nil), value...), make(chan error, 1)} // the library retains the value, so copy it
 	n.writes <- w
-	return <-w.done
+	if n.ownLog == nil { // the harder peer ignores its context
+		return <-w.done
+	}
+	select {
+	case err := <-w.done:
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 }
 
 func (n *raftNode) Scan() error {

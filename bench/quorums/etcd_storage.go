@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/binary"
+	"errors"
 
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
@@ -9,6 +10,9 @@ import (
 
 // save writes the durable state of a Ready with one flush.
 func (n *raftNode) save(r raft.Ready) error {
+	if n.ownLog != nil {
+		return errors.Join(n.ownLog(r), n.remember(r.Entries, r.HardState))
+	}
 	n.buf = n.buf[:0]
 	if err := n.store(r.Entries, r.HardState); err != nil || !r.MustSync {
 		return err
@@ -23,6 +27,12 @@ func (n *raftNode) store(entries []*pb.Entry, state *pb.HardState) error {
 	}
 	if !raft.IsEmptyHardState(state) {
 		n.buf = appendFrame(n.buf, state)
+	}
+	return n.remember(entries, state)
+}
+
+func (n *raftNode) remember(entries []*pb.Entry, state *pb.HardState) error {
+	if !raft.IsEmptyHardState(state) {
 		if err := n.memory.SetHardState(state); err != nil {
 			return err
 		}

@@ -1,7 +1,7 @@
 // Command quorums compares the commit latency and throughput of several replicated logs on one machine: Quorate,
 // dragonboat, etcd/raft, hashicorp/raft, and "floor", a baseline that writes to three disks without consensus.
 //
-//	go run -tags dragonboat . -workloads table
+//	go run -tags dragonboat,etcdwal . -workloads table
 //	go run . -workloads flush=3ms -only replicated -profile /tmp/profiles
 //	go run . -n 200 -for 60ms
 //	go run . -dir /dev/shm -clients 1,256 -only quorate,etcd
@@ -9,9 +9,9 @@
 //	go run . -voters 5 -only quorate -against /path/to/an/older/build
 //	go run . -kill -n 7
 //
-// Each quorum is three processes (or -voters) on loopback, with the writers in the leader's process. Quorums run in alternation,
+// Each quorum is three processes (or -voters) on loopback, with the writers in the leader's process. Quorums take turns in a random order,
 // and medians are printed. On a busy machine, use many short turns and read the last column, which compares each
-// turn with our adjacent one. With -kill it measures the time without a leader after kill -9, and with -stop after
+// turn with ours of the same round. With -kill it measures the time without a leader after kill -9, and with -stop after
 // SIGSTOP. It exits with 1 if a quorum fails, and with 2 if it cannot run.
 //
 // With -workloads it runs those of BenchmarkCommit, which ../README.md describes. Otherwise flags describe the load.
@@ -56,7 +56,7 @@ func main() {
 	flag.StringVar(&o.pattern, "workloads", "", "run the standard workloads: all, table (those of the summary), or a regular expression for their names")
 	flag.StringVar(&o.profile, "profile", "", "`directory` for the CPU profiles of all nodes; default: no profiles")
 	clients := flag.String("clients", "1,16,256", "comma-separated numbers of concurrent writers")
-	only := flag.String("only", "", "comma-separated quorums to measure; default: replicated,dragonboat,etcd,etcd-sync with -workloads, else quorate,etcd,hashicorp,floor")
+	only := flag.String("only", "", "comma-separated quorums to measure; default: replicated, replicated-again and the peers with -workloads, else quorate,etcd,hashicorp,floor")
 	kill := flag.Bool("kill", false, "measure the time without a leader after kill -9")
 	stop := flag.Bool("stop", false, "measure the time without a leader after SIGSTOP")
 	flag.Parse()
@@ -116,7 +116,7 @@ func (o *options) choose(only, clients string) error {
 	case only != "":
 		o.names = strings.Split(only, ",")
 	case o.pattern != "":
-		o.names = slices.DeleteFunc(append([]string{embedded}, peers...), func(name string) bool { return !slices.Contains(known, name) })
+		o.names = slices.DeleteFunc(append([]string{embedded, again}, peers...), func(name string) bool { return !slices.Contains(known, name) })
 	case o.delay > 0:
 		o.names = []string{logOnly, plain, "etcd", "hashicorp", "floor"}
 	default:
@@ -125,6 +125,9 @@ func (o *options) choose(only, clients string) error {
 	if slices.Contains(o.names, peer) && !slices.Contains(known, peer) {
 		return errors.New("this build lacks dragonboat: use -tags dragonboat, on Linux")
 	}
+	if slices.Contains(o.names, etcdWAL) && !slices.Contains(known, etcdWAL) {
+		return errors.New("this build lacks etcd's WAL: use -tags etcdwal")
+	}
 	for _, name := range o.names {
 		if !slices.Contains(known, name) {
 			return fmt.Errorf("unknown quorum %q; known: %s", name, strings.Join(known, ", "))
@@ -132,7 +135,7 @@ func (o *options) choose(only, clients string) error {
 	}
 	if o.against != "" {
 		for _, name := range o.names {
-			if !slices.Contains(peers, name) {
+			if name != again && !slices.Contains(peers, name) {
 				o.names = append(o.names, name+other)
 			}
 		}

@@ -35,7 +35,7 @@ func repeated[T any](t *testing.T, measure func() (T, error)) T {
 func TestQuorums(t *testing.T) {
 	for _, q := range quorums {
 		t.Run(q.name, func(t *testing.T) {
-			if q.name == plain || q.name == embedded {
+			if q.name == plain || q.name == embedded || q.name == again {
 				t.Skip("TestDelay or TestObservers runs it")
 			}
 			t.Parallel()
@@ -90,26 +90,27 @@ func TestFigures(t *testing.T) {
 	turn := func(scale float64) result {
 		return result{workload.Result{Rate: 10 * scale, P50: 6000 * scale, P99: 9000 / scale}, workload.Cost{FlushTime: 4000}}
 	}
-	ours := series{turns: []result{turn(1), turn(4), turn(2)}, alone: []result{turn(10), turn(10), turn(10)}}
-	peers := []result{turn(1), turn(1), turn(1)}
+	column := series{turns: []result{turn(1), turn(4), turn(2)}, alone: []result{turn(10), turn(10), turn(10)}}
+	ours := []result{turn(1), turn(1), turn(1)}
 	for kind, want := range map[workload.Figure]string{
 		workload.InFlushes:    "3.00 (1.50 to 6.00)",
 		workload.InRoundTrips: "6.00 (3.00 to 12.00)",
-		workload.RateToPeer:   "2.00 (1.00 to 4.00)",
-		workload.P99ToPeer:    "0.50 (0.25 to 1.00)",
+		workload.RateToPeer:   "0.50 (0.25 to 1.00)",
+		workload.P99ToPeer:    "2.00 (1.00 to 4.00)",
 		workload.RateToAlone:  "0.20 (0.10 to 0.40)",
 	} {
-		require.Equal(t, want, figure(workload.Workload{Figure: kind, Delay: time.Millisecond}, ours, peers), kind)
+		require.Equal(t, want, figure(workload.Workload{Figure: kind, Delay: time.Millisecond}, column, ours), kind)
 	}
 }
 
-func TestBestPeer(t *testing.T) {
-	of := func(name string, rate, p99 float64) series {
-		return series{name: name, turns: []result{{Result: workload.Result{Rate: rate, P99: p99}}}}
+func TestSummaryComparesWithEachPeer(t *testing.T) {
+	of := func(name string, rate float64) series {
+		return series{name: name, turns: []result{{Result: workload.Result{Rate: rate}}}}
 	}
-	all := []series{of(embedded, 9, 1), of(peer, 2, 3), of(etcd, 5, 4), of(etcdSync, 4, 5)}
-	require.Equal(t, all[2].turns, bestPeer(workload.Workload{Figure: workload.RateToPeer}, all))
-	require.Equal(t, all[1].turns, bestPeer(workload.Workload{Figure: workload.P99ToPeer}, all))
+	var out strings.Builder
+	all := []series{of(embedded, 9), of(again, 10), of(etcd, 3)}
+	printFigures(&out, workload.Workload{Figure: workload.RateToPeer}, []string{embedded, again, peer, etcd}, all)
+	require.Contains(t, out.String(), "|  | 0.90 (0.90 to 0.90) |  | 3.00 (3.00 to 3.00) |\n")
 }
 
 func TestChoose(t *testing.T) {

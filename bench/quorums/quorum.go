@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/quorate/quorate/bench/internal/stages"
 	"github.com/quorate/quorate/bench/internal/workload"
 	"github.com/quorate/quorate/internal/shared/launch"
 )
@@ -28,6 +29,8 @@ type process struct {
 	cmd  *launch.Process
 	ask  *json.Encoder
 	out  *json.Decoder
+	// The file of the current profile, and the role at its start.
+	profile, role string
 }
 
 // start starts the processes of a quorum.
@@ -161,11 +164,13 @@ func (q *quorum) startProfiles(dir string, round int) error {
 		return err
 	}
 	for i, p := range q.nodes {
-		role := fmt.Sprint("follower", i+1)
+		name := fmt.Sprint("follower", i+1)
+		p.role = "follower"
 		if i == leader {
-			role = "leader"
+			name, p.role = "leader", "leader"
 		}
-		if _, err := p.do(request{Do: "profile", File: filepath.Join(dir, fmt.Sprintf("%s-%d.pprof", role, round))}); err != nil {
+		p.profile = filepath.Join(dir, fmt.Sprintf("%s-%d.pprof", name, round))
+		if _, err := p.do(request{Do: "profile", File: p.profile}); err != nil {
 			return err
 		}
 	}
@@ -175,6 +180,9 @@ func (q *quorum) startProfiles(dir string, round int) error {
 func (q *quorum) stopProfiles() error {
 	for _, p := range q.nodes {
 		if _, err := p.do(request{Do: "end-profile"}); err != nil {
+			return err
+		}
+		if err := stages.LabelProfile(p.profile, p.role); err != nil {
 			return err
 		}
 	}

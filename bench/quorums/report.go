@@ -11,8 +11,8 @@ import (
 )
 
 // CPU time, allocations and flushes are those of one call, summed over the voters.
-const detailsHeading = `| | workload | calls/s | p50 µs | p99 µs | CPU µs | allocations | flushes | µs a flush | calls/s to ours | p99 to ours | p50 to ours |
-|---|---|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|
+const detailsHeading = `| | workload | calls/s | p50 µs | p99 µs | CPU µs | allocations | flushes | µs a flush | calls/s to ours | p99 to ours | p50 to ours | CPU to ours |
+|---|---|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|
 `
 
 type field = func(result) float64
@@ -34,9 +34,9 @@ func printDetails(out io.Writer, w workload.Workload, all []series) {
 			disk = fmt.Sprintf("%.3f | %.0f", of(flushes), of(flushTime))
 		}
 		base := baseline(all, s.name)
-		fmt.Fprintf(out, "| %s | %s | %.0f | %.0f | %.0f | %.1f | %.1f | %s | %s | %s | %s |\n",
+		fmt.Fprintf(out, "| %s | %s | %.0f | %.0f | %.0f | %.1f | %.1f | %s | %s | %s | %s | %s |\n",
 			s.name, w.Name, of(rate), of(p50), of(p99), of(cpu), of(allocs), disk,
-			ratio(s.turns, base, rate), ratio(s.turns, base, p99), ratio(s.turns, base, p50))
+			ratio(s.turns, base, rate), ratio(s.turns, base, p99), ratio(s.turns, base, p50), ratio(s.turns, base, cpu))
 	}
 }
 
@@ -68,26 +68,13 @@ func printFigures(out io.Writer, w workload.Workload, names []string, all []seri
 	}
 	fmt.Fprintf(out, "| %s | %s |", w.Name, w.Figure)
 	for _, name := range names {
-		fmt.Fprintf(out, " %s |", figure(w, seriesOf(all, name), bestPeer(w, all)))
+		fmt.Fprintf(out, " %s |", figure(w, seriesOf(all, name), baseline(all, name)))
 	}
 	fmt.Fprintln(out)
 }
 
-// bestPeer returns the turns of the peer with the best median under a workload. Choosing one in each round would add up their luck.
-func bestPeer(w workload.Workload, all []series) (best []result) {
-	merit := rate
-	if w.Figure == workload.P99ToPeer {
-		merit = func(r result) float64 { return -r.P99 }
-	}
-	for _, name := range peers {
-		if turns := seriesOf(all, name).turns; len(turns) > 0 && (best == nil || median(turns, merit) > median(best, merit)) {
-			best = turns
-		}
-	}
-	return best
-}
-
-func figure(w workload.Workload, s series, peers []result) string {
+// figure returns a quorum's cell of the summary. A ratio is that of ours to this quorum, so its column names the peer.
+func figure(w workload.Workload, s series, ours []result) string {
 	switch w.Figure {
 	case workload.InFlushes:
 		return interval(len(s.turns), func(i int) float64 { return s.turns[i].P50 / s.turns[i].FlushTime })
@@ -100,9 +87,9 @@ func figure(w workload.Workload, s series, peers []result) string {
 	case workload.RateToAlone:
 		return ratio(s.turns, s.alone, rate)
 	case workload.P99ToPeer:
-		return ratio(s.turns, peers, p99)
+		return ratio(ours, s.turns, p99)
 	default:
-		return ratio(s.turns, peers, rate)
+		return ratio(ours, s.turns, rate)
 	}
 }
 

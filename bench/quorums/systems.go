@@ -31,12 +31,14 @@ const (
 )
 
 const (
-	embedded = "replicated"    // impl/replicated
-	logOnly  = "quorate"       // impl/node
-	plain    = "quorate-plain" // impl/node with one fetch in flight, as in Kafka
-	peer     = "dragonboat"    // present only with the build tag of that name
-	etcd     = "etcd"          // with AsyncStorageWrites
-	etcdSync = "etcd-sync"     // without
+	embedded = "replicated"       // impl/replicated
+	again    = "replicated-again" // a second copy, which shows the noise
+	logOnly  = "quorate"          // impl/node
+	plain    = "quorate-plain"    // impl/node with one fetch in flight, as in Kafka
+	peer     = "dragonboat"       // present only with the build tag of that name
+	etcd     = "etcd"             // with AsyncStorageWrites
+	etcdSync = "etcd-sync"        // without
+	etcdWAL  = "etcd-wal"         // without, on etcd's own log; present only with the build tag etcdwal
 
 	// other ends the names of the quorums that the program in -against runs.
 	other = "-other"
@@ -50,10 +52,11 @@ var quorums = []system{
 	{"hashicorp", startHashicorp, 0},
 	{"floor", startFloor, slowDisk},
 	{embedded, startReplicated, slowDisk | observers | stateMachine | service | futures},
+	{again, startReplicated, slowDisk | observers | stateMachine | service | futures},
 }
 
 // peers are the libraries with which the summary compares.
-var peers = []string{peer, etcd, etcdSync}
+var peers = []string{peer, etcd, etcdSync, etcdWAL}
 
 // systemOf returns the system of a quorum with a known name.
 func systemOf(name string) system {
@@ -72,7 +75,7 @@ func (s system) supports(w workload.Workload) bool {
 	if w.Apply > 0 || w.Beside != nil {
 		needs |= stateMachine
 	}
-	if w.Pending > 0 {
+	if w.Pending > 0 || w.Burst > 0 {
 		needs |= futures
 	}
 	reads := w.Read || w.Beside != nil && w.Beside.Read

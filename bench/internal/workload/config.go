@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/impl/node/loopback"
 	"github.com/quorate/quorate/impl/node/tlstest"
+	"github.com/quorate/quorate/impl/replicated"
 	"github.com/quorate/quorate/internal/shared/proxy"
 )
 
@@ -27,6 +28,8 @@ type Config struct {
 	Trace                string        // the trace directory, or empty for no trace
 	// CheckEvery, if not nil, replaces the default pause between two background checks of a Quorate node.
 	CheckEvery *time.Duration
+	// Adjust, if not nil, changes the configuration of a node of impl/replicated in this process.
+	Adjust func(*replicated.Config) `json:"-"`
 }
 
 // Prepare sets up the addresses, links and certificates of a quorum in dir. Call release even after an error.
@@ -37,7 +40,7 @@ func (w Workload) Prepare(dir string, voters int) (nodes []Config, release func(
 			f()
 		}
 	}
-	c := Config{Addrs: make([]string, voters), Disk: Disk{w.Flush}, State: w.State, Value: w.Size, Apply: w.Apply}
+	c := Config{Addrs: make([]string, voters), Disk: Disk{Delay: w.Flush}, State: w.State, Value: w.Size, Apply: w.Apply}
 	if w.TLS {
 		if err := c.writeCertificates(dir); err != nil {
 			return nil, release, err

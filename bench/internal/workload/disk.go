@@ -11,10 +11,16 @@ import (
 var flushes, flushNanos atomic.Int64
 
 // Disk delays and measures flushes. Those of different files overlap.
-type Disk struct{ Delay time.Duration }
+type Disk struct {
+	Delay    time.Duration
+	Volatile bool // flushes are skipped
+}
 
 // Flush calls the real flush, and then waits.
 func (d Disk) Flush(sync func() error) error {
+	if d.Volatile {
+		return nil
+	}
 	began := time.Now()
 	err := sync()
 	if d.Delay > 0 {

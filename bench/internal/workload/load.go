@@ -46,6 +46,8 @@ type Load struct {
 	Scan          bool // the node must then be a [Scanner]
 	// Pending, if not 0, is the number of writes that each client keeps in flight. The node must then be a [Submitter].
 	Pending int
+	// Burst, if not 0, makes each call submit that many writes and wait for all. The node must then be a [Submitter].
+	Burst int
 	// Think is the mean time from the end of a client's call to its next one. It counts for the rate, but not for latency.
 	Think time.Duration
 	// Beside, if not nil, runs at the same time and is not measured.
@@ -148,8 +150,21 @@ func (r *run) call(ctx context.Context, value []byte) error {
 		return err
 	case r.Scan:
 		return r.node.(Scanner).Scan()
+	case r.Burst > 0:
+		return r.burst(ctx, value)
 	}
 	return r.node.Write(ctx, value)
+}
+
+func (r *run) burst(ctx context.Context, value []byte) (err error) {
+	waits := make([]func() error, r.Burst)
+	for i := range waits {
+		waits[i] = r.node.(Submitter).Submit(ctx, value)
+	}
+	for _, wait := range waits {
+		err = cmp.Or(err, wait())
+	}
+	return err
 }
 
 func (r *run) record(calls int, err error, latencies ...time.Duration) {

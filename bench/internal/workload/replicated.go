@@ -42,6 +42,9 @@ func OpenReplicated(c Config, logger *slog.Logger) (r Replicated, err error) {
 		ID: c.ID, Dir: c.Dir, Addr: addr, Listen: c.Listen, Bootstrap: !c.Observer, Join: c.Addrs,
 		Observer: c.Observer, Machine: c.NewCounter(), Logger: logger, Tune: c.Tune,
 	}
+	if c.Adjust != nil {
+		c.Adjust(&cfg)
+	}
 	if c.Keystore != "" {
 		cfg.TLS, err = node.NewTLS(node.TLSConfig{Keystore: c.Keystore, Truststore: c.Truststore, ClientAuth: node.ClientAuthRequired})
 		if err != nil {

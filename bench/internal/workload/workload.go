@@ -28,8 +28,8 @@ type Figure string
 const (
 	InFlushes    Figure = "median, in flushes"
 	InRoundTrips Figure = "median, in round trips"
-	RateToPeer   Figure = "throughput, to the best peer's"
-	P99ToPeer    Figure = "p99, to the best peer's"
+	RateToPeer   Figure = "our throughput, to the column's"
+	P99ToPeer    Figure = "our p99, to the column's"
 	LatePercent  Figure = "writes that take over a second, in %"
 	CPUPerCall   Figure = "CPU µs for each write"
 	RateToAlone  Figure = "throughput, to that without observers"
@@ -47,7 +47,7 @@ var All = []Workload{
 	{Name: "flush=3ms/pause=2ms/writers=64", Load: Load{Clients: 64, Size: small, Think: 2 * ms}, Flush: 3 * ms, Figure: RateToPeer},
 	{Name: "flush=30ms/rate=2000", Load: writesAt(2000, small), Flush: 30 * ms, Figure: InFlushes},
 	{Name: "flush=30ms/writers=64", Load: writers(64, small), Flush: 30 * ms, Figure: RateToPeer},
-	{Name: "writers=1", Load: writers(1, small)},
+	{Name: "writers=1", Load: writers(1, small), Figure: RateToPeer},
 	{Name: "writers=256", Load: writers(256, small), Figure: RateToPeer},
 	{Name: "at=follower/writers=256", Load: writers(256, small), Follower: true, Figure: RateToPeer},
 	{Name: "value=1MiB/writers=8", Load: writers(8, 1<<20), Figure: RateToPeer},
@@ -60,12 +60,16 @@ var All = []Workload{
 	{Name: "snapshot=30MB/value=10kB/rate=2000", Load: writesAt(2000, 10_000), State: 30e6, Stretch: 4, Figure: P99ToPeer},
 	{Name: "observers=500/writers=1", Load: writers(1, small), Observers: 500, Figure: RateToAlone},
 	{Name: "rtt=20ms/rate=2000", Load: writesAt(2000, small), Delay: 10 * ms},
+	{Name: "rtt=200ms/at=leader/burst=8000", Load: bursts(8000), Delay: 100 * ms, Stretch: 2, Figure: InRoundTrips},
+	{Name: "rtt=200ms/at=follower/burst=8000", Load: bursts(8000), Delay: 100 * ms, Follower: true, Stretch: 3, Figure: InRoundTrips},
 	{Name: "readers=64", Load: Load{Clients: 64, Read: true}},
 	{Name: "rtt=200ms/at=leader/reads=200", Load: readsAt(200), Delay: 100 * ms, Stretch: 2, Figure: InRoundTrips},
 	{Name: "rtt=200ms/at=follower/reads=200", Load: readsAt(200), Delay: 100 * ms, Follower: true, Stretch: 2, Figure: InRoundTrips},
 }
 
 func writers(n, size int) Load { return Load{Clients: n, Size: size} }
+
+func bursts(n int) Load { return Load{Clients: 1, Size: small, Burst: n} }
 
 func writesAt(rate, size int) Load {
 	return Load{Clients: rate, Pause: time.Second, Size: size}
