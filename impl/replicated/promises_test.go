@@ -141,6 +141,13 @@ func TestCallsShareAnOverloadedMachine(t *testing.T) {
 	} {
 		t.Run(fmt.Sprint(loads), func(t *testing.T) {
 			onDamageable(t, 3, costing(cost), func(c *damageable) {
+				// They are opened first, or else the calls of ApplyOnce would arrive in bunches.
+				sessions := make(chan replicated.Session, 4*capacity)
+				var calls sync.WaitGroup
+				for range cap(sessions) {
+					calls.Go(func() { sessions <- must(c.nodes[1].NewSession(c.within(time.Minute))) })
+				}
+				calls.Wait()
 				write := func(l load) (err error) {
 					switch n := c.nodes[l.node]; l.kind {
 					case "Apply":
@@ -148,14 +155,12 @@ func TestCallsShareAnOverloadedMachine(t *testing.T) {
 					case "Submit":
 						_, err = n.Submit(c.within(time.Second), nil).Result()
 					default:
-						session := must(n.NewSession(c.within(time.Minute)))
-						_, err = n.ApplyOnce(c.within(time.Second), session, 1, nil)
+						_, err = n.ApplyOnce(c.within(time.Second), <-sessions, 1, nil)
 					}
 					return err
 				}
 				c.warmUp(1).Submit(c.within(time.Second), nil) // it must not draw all later calls into the stream
 				succeeded := make([]atomic.Int64, len(loads))
-				var calls sync.WaitGroup
 				for tick := range 2 * capacity {
 					for i := range 2 * len(loads) {
 						calls.Go(func() {
