@@ -78,6 +78,9 @@ func (o *options) decide(dirs []string) (metaprops.Decision, error) {
 	if err == nil {
 		err = zeroErr
 	}
+	if err == nil && d.DropLog && c.Controller {
+		err = logWithoutID(c, set.Dirs[0])
+	}
 	for _, dir := range dirs[1:] {
 		// The metadata log must be only in metadata.log.dir.
 		if err == nil && fs.Exists(o.host().FS, filepath.Join(dir, metadata.LogDir)) {
@@ -87,7 +90,35 @@ func (o *options) decide(dirs []string) (metaprops.Decision, error) {
 	return d, err
 }
 
-// prepare drops a log whose cluster is unknown, writes missing meta.properties, and sets the node's ids.
+// logWithoutID returns the error of a controller that has a log but no cluster id. It may have acknowledged that log as a
+// voter, so it must not drop it. The log may also be another cluster's, so it must not keep it either.
+func logWithoutID(c *config.Config, dir metaprops.Dir) error {
+	problem := dir.Path + " has a metadata log but no cluster id, so the log may be a voter's or another cluster's. Nothing was changed"
+	// The directory id must go with the log, so that a wrong choice cannot make a voter without its records.
+	setAside := fmt.Sprintf("move everything in %s elsewhere, including %s, and start again", dir.Path, metaprops.FileName)
+	if !dir.Formatted {
+		return fmt.Errorf("%s. If node %d is a voter, restore its %s (docs/recovery.md). Otherwise %s",
+			problem, c.NodeID, metaprops.FileName, setAside)
+	}
+	return fmt.Errorf("%s. If kraftd quorum describe -status lists node %d with directory id %s as a voter, run %s, which keeps the log. "+
+		"Otherwise %s. If the quorum has no leader to ask, see docs/formatting.md",
+		problem, c.NodeID, dir.Directory, formatCommand(c), setAside)
+}
+
+// formatCommand returns the command that gives the cluster id to a node that joins a running cluster.
+func formatCommand(c *config.Config) string {
+	command := "kraftd format"
+	if c.File != config.Environment {
+		command += " -config " + c.File
+	}
+	command += " -cluster-id ID"
+	if c.Controller && len(c.Voters) == 0 {
+		command += " -no-initial-controllers"
+	}
+	return command
+}
+
+// prepare drops a broker's log whose cluster is unknown, writes missing meta.properties, and sets the node's ids.
 func (o *options) prepare(d metaprops.Decision, log *slog.Logger) error {
 	o.dirs = d.Online.Dirs
 	for _, dir := range d.Offline {
@@ -138,7 +169,7 @@ func (o *options) offline(log *slog.Logger) func(metaprops.Dir, error) {
 	}
 }
 
-// dropLog removes the log, snapshots and quorum state, which is always safe for an observer. It keeps the
+// dropLog removes the log, snapshots and quorum state, which is safe for a node that never votes. It keeps the
 // incarnation number, so that connection ids stay unique.
 //
 // It first renames the directory, to a name that Kafka ignores too. A crash would otherwise leave a part of the files,

@@ -48,8 +48,8 @@ type Decision struct {
 	// Online holds the readable directories, as they will be after the writes. The metadata log's directory is
 	// first.
 	Online Set
-	// DropLog means that the log may belong to another cluster. It must be removed before anything is
-	// fetched, which is always safe for an observer.
+	// DropLog means that the log may belong to another cluster. A broker removes it before anything is
+	// fetched. A controller may have acknowledged it as a voter, and must refuse to start instead.
 	DropLog bool
 	// Row is the matching row of the table in docs/kip-1262.md.
 	Row string
