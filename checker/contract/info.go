@@ -83,6 +83,9 @@ type Info struct {
 	AddedActions []string
 	// Former, if not nil, describes the checkpoints of earlier releases.
 	Former *Former
+	// Correction, if set, describes how the rules differ from those of an earlier release. A checkpoint of that release
+	// cannot continue under them.
+	Correction string
 	// Budgets is indexed by Budget; entry 0 is unused. A limit of 0 removes the steps from the model. Only a
 	// positive limit that is used up is reported as reached.
 	Budgets []BudgetInfo

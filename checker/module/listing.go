@@ -56,6 +56,8 @@ type Listing[M, R any] struct {
 	// Release, if set, changes the rules to those of a released implementation; see [Variant.Release]. It returns an
 	// error that wraps [ErrNoVariant] if the release cannot run the model.
 	Release func(m *M, r *R, release, fixed string) error
+	// Uncorrect, if set, undoes the [contract.Info.Correction] of the rules, for a checkpoint that precedes it.
+	Uncorrect func(*R)
 	// New builds a model with the given rules and dropped guard.
 	New func(*M, *R, Drop) Subject
 }

@@ -96,7 +96,7 @@ func (b *builder[M, R]) rename(m *M, name string) {
 func (b *builder[M, R]) model(m *M) *Model {
 	about := b.About(m)
 	about.module = b.module
-	about.made = func(v Variant) (Subject, error) { return b.make(m, v) }
+	about.made = func(v Variant) (Subject, error) { return b.resumable(m, v) }
 	about.watch = func(set *refusalSet) Subject { return b.New(m, b.cleanRules(), Drop{refusals: set}) }
 	about.set = func(list []Setting) (*Model, error) { return b.changed(m, about.Name, list) }
 	about.values = func() (list []Value) {
@@ -170,8 +170,27 @@ func (b *builder[M, R]) cleanRules() *R {
 	return new(R)
 }
 
-// make builds a variant of a model.
-func (b *builder[M, R]) make(m *M, v Variant) (none Subject, err error) {
+// resumable builds a variant of a model, which also resumes the checkpoints that precede a correction of its rules.
+func (b *builder[M, R]) resumable(m *M, v Variant) (Subject, error) {
+	s, err := b.make(m, v, b.cleanRules())
+	if c, ok := s.Runnable.(correctable); ok && b.Uncorrect != nil {
+		s.Runnable = c.WithUncorrected(func() (checker.Runnable, error) {
+			rules := b.cleanRules()
+			b.Uncorrect(rules)
+			former, err := b.make(m, v, rules)
+			return former.Runnable, err
+		})
+	}
+	return s, err
+}
+
+// correctable is implemented by the result of checker.Erase.
+type correctable interface {
+	WithUncorrected(build func() (checker.Runnable, error)) checker.Runnable
+}
+
+// make builds a variant of a model, by changing some rules.
+func (b *builder[M, R]) make(m *M, v Variant, rules *R) (none Subject, err error) {
 	defer func() { // checker.Interned panics if a type cannot be a state
 		switch p := recover().(type) {
 		case nil:
@@ -183,7 +202,6 @@ func (b *builder[M, R]) make(m *M, v Variant) (none Subject, err error) {
 			panic(p)
 		}
 	}()
-	rules := b.cleanRules()
 	if v.Release != "" {
 		if b.Release == nil {
 			return none, fmt.Errorf("%w: module %s has no releases", ErrNoVariant, b.Name)

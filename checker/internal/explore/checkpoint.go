@@ -114,6 +114,8 @@ type identity struct {
 	Canonical string              `json:"canonical,omitempty"`
 
 	SelectedMore contract.MoreProps `json:"selected_more,omitempty"`
+	// Corrected is set if the specification has a [contract.Info.Correction].
+	Corrected bool `json:"corrected,omitempty"`
 }
 
 func (s *search) identity() identity {
@@ -128,7 +130,7 @@ func (s *search) identity() identity {
 	}
 	return identity{
 		Encoding: encoding, Canonical: canonical, Wide: s.wide, Ranks: len(s.outgoing),
-		Spec: info.Name, Variant: s.opt.Variant, Constants: info.Constants,
+		Spec: info.Name, Variant: s.opt.Variant, Constants: info.Constants, Corrected: info.Correction != "",
 		State: fmt.Sprintf("%s, %d bytes", typeName(s.spec.Type.Reflect), s.spec.Type.Size), Digest: digest(info),
 		Exact: s.opt.Exact, Symmetry: s.opt.Symmetry, Projected: s.opt.Projected, KeepGoing: s.opt.KeepGoing, Selected: s.selected.First, SelectedMore: s.selected.More,
 		Machine: fmt.Sprintf("%d bits, %v", 8*unsafe.Sizeof(uintptr(0)), binary.NativeEndian),

@@ -29,6 +29,12 @@ func resumesPlain(opt *Options) bool {
 	return resumes(opt, func(id identity) bool { return id.Encoding == "" })
 }
 
+// ResumesUncorrected reports whether a run resumes a checkpoint that precedes a correction of the rules. All ranks must call
+// it together.
+func ResumesUncorrected(opt *Options) bool {
+	return resumes(opt, func(id identity) bool { return !id.Corrected })
+}
+
 // resumes reports whether a run resumes a checkpoint of some kind. All ranks must call it together.
 func resumes(opt *Options, kind func(identity) bool) bool {
 	var p *peers
