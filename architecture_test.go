@@ -75,6 +75,7 @@ var table = []row{
 	{"spec/timers", []string{"spec/kraft", "checker/module", "checker/contract"}, "it runs the replica unchanged, with clocks around it"},
 	{"spec/audit", []string{"spec/...", "checker/..."}, "it checks the specification, so it belongs to the specification's side"},
 	{"spec/internal/former", []string{"checker/contract"}, "data about released checkpoints"},
+	{"spec/internal/composedwalks", []string{"spec/composed", "spec/kraft", "spec/bootstrap", "spec/clusterid", "internal/shared/shrink", "checker/..."}, "it only chooses among the steps of the composed specification"},
 	{"spec/internal/unbounded", []string{"spec", "spec/kraft/...", "internal/proof/kraftproof", "checker/..."}, "it checks KRaft against its proof and in long walks, and knows no other specification"},
 	{"spec/quorate", []string{"spec/audit", "checker/command"}, "the program for the edit loop, which is quick to build because it imports no more"},
 	{"spec/quorate/kraft", []string{"spec/internal/unbounded", "checker/command", "checker/module"}, "the program for the first counterexample, which compiles no other specification"},

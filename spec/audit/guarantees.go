@@ -41,7 +41,7 @@ var subjects = []struct {
 	{"cluster-id", "Cluster-id discovery (KIP-1262)", []guarantee{
 		{"A cluster commits one id.", "OneClusterID"},
 		{"A node takes only a committed id, stores it before using it, and keeps it.", "CommittedOnly PersistFirst SingleID"},
-		{"No log mixes two clusters, and no leader serves a node with another id.", "NoCrossing RightID Reject"},
+		{"In revision 1 no log mixes two clusters, and no leader serves a node with another id.", "NoCrossing RightID Reject"},
 	}},
 	{"membership", "Voter changes (KIP-853)", []guarantee{
 		{"One change is in progress at a time, and the majorities of successive voter sets overlap.", "OneChange QuorumOverlap"},

@@ -124,7 +124,6 @@ var notAlone = map[string]string{
 
 	"composed ZeroDeletedSafe":   repeated,
 	"composed SingleID":          repeated,
-	"composed CommittedOnly":     repeated,
 	"composed LeaderHasID":       repeated,
 	"composed SnapshotCarriesID": repeated,
 

@@ -4,34 +4,29 @@ import (
 	"archive/zip"
 	"os"
 	"path/filepath"
-	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/checker"
+	"github.com/quorate/quorate/checker/gate"
 	"github.com/quorate/quorate/checker/module"
 )
 
 // The archive has checkpoints that release f2d244ae wrote after a few levels. They include overlapping reads, a snapshot
-// in progress, symmetry, and each specification that wraps a replica. A resumed search must count as a new one does.
+// in progress, symmetry, and each specification that wraps a replica. A resumed search must count as a new one does,
+// or as that release did if the rules have been corrected.
 func TestReleasedCheckpoints(t *testing.T) {
-	archive, err := zip.OpenReader("testdata/checkpoints-f2d244ae.zip")
-	require.NoError(t, err)
-	defer archive.Close()
-	root := t.TempDir()
-	require.NoError(t, os.CopyFS(root, archive))
+	root := unpack(t, "testdata/checkpoints-f2d244ae.zip")
 	saved, err := os.ReadDir(root)
 	require.NoError(t, err)
 	require.Len(t, saved, 11)
-	var all []module.Model
-	for _, m := range Specifications {
-		all = append(all, m.Models...)
-	}
 	for _, entry := range saved {
 		t.Run(entry.Name(), func(t *testing.T) {
-			model := &all[slices.IndexFunc(all, func(m module.Model) bool { return m.Name == entry.Name() })]
+			model, err := gate.Find(Specifications, entry.Name())
+			require.NoError(t, err)
 			run := func(opt checker.Options) *checker.Result {
 				subject, err := model.New(module.Variant{})
 				require.NoError(t, err)
@@ -43,9 +38,53 @@ func TestReleasedCheckpoints(t *testing.T) {
 			dir := filepath.Join(root, entry.Name())
 			depth := run(checker.Options{Resume: dir, MaxDepth: 1}).Depth
 			run(checker.Options{Resume: dir, Checkpoint: dir, MaxDepth: depth + 1})
+			if pin, corrected := uncorrectedPins[model.Name]; corrected {
+				assert.Equal(t, pin, run(checker.Options{Resume: dir}).Distinct)
+				return
+			}
 			got, want := run(checker.Options{Resume: dir, MaxDepth: depth + 2}), run(checker.Options{MaxDepth: depth + 2})
 			assert.Equal(t, want.Distinct, got.Distinct)
 			assert.Equal(t, want.Generated, got.Generated)
 		})
 	}
+}
+
+// uncorrectedPins has the numbers of states in release b2690de0, of models whose rules have been corrected since.
+var uncorrectedPins = map[string]uint64{"cluster-id-start": 3138, "cluster-id-booting-both": 44130, "pair-snapshot-cluster-id": 14936}
+
+func TestCheckpointKeepsItsRules(t *testing.T) {
+	root := unpack(t, "testdata/checkpoints-b2690de0.zip")
+	for _, name := range []string{"cluster-id-booting-both", "pair-snapshot-cluster-id"} {
+		model, err := gate.Find(Specifications, name)
+		require.NoError(t, err)
+		run := func(opt checker.Options) *checker.Result {
+			result, err := model.Run(module.Variant{}, opt, false)
+			require.NoError(t, err)
+			return result
+		}
+		dir := filepath.Join(root, name)
+		run(checker.Options{Resume: dir, Checkpoint: dir, MaxDepth: 12})
+		released := run(checker.Options{Resume: dir})
+		assert.Equal(t, uncorrectedPins[name], released.Distinct)
+		var summary strings.Builder
+		require.NoError(t, released.WriteSummary(&summary))
+		assert.Contains(t, summary.String(), "the rules that the checkpoint began with")
+		verdict, _ := model.Judge(module.Variant{}, released)
+		assert.Equal(t, gate.Holds, verdict)
+
+		dir = t.TempDir()
+		run(checker.Options{Checkpoint: dir, MaxDepth: 12})
+		current := run(checker.Options{Resume: dir})
+		assert.Equal(t, model.Distinct, current.Distinct)
+		assert.Empty(t, current.Correction)
+	}
+}
+
+func unpack(t *testing.T, name string) (dir string) {
+	archive, err := zip.OpenReader(name)
+	require.NoError(t, err)
+	defer archive.Close()
+	dir = t.TempDir()
+	require.NoError(t, os.CopyFS(dir, archive))
+	return dir
 }

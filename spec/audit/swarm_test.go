@@ -32,6 +32,8 @@ var notInSwarm = map[string]string{
 	"composed no-bootstrap":  "removes behaviours",
 	"composed no-snapshot":   "removes behaviours",
 	"composed no-cluster-id": "removes behaviours",
+	"composed adds":          "the base has no unformatted controller; the long walks add them",
+	"composed r2":            "needs static voters; the long walks have it",
 	"users changing":         "removes behaviours",
 	"leadership prefers":     "is on in the base model, and unsafe if off",
 	"leadership no-elr":      "unsafe by design",

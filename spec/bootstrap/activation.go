@@ -99,6 +99,14 @@ func (x *Ctx) StepDown(c *Controller) {
 	c.Phase = Standby
 }
 
+// LoadSnapshot replaces the state machine's state by the snapshot that its replica has installed.
+func (x *Ctx) LoadSnapshot(c *Controller) {
+	x.StepDown(c)
+	if !x.Rules.IgnoresInstalled {
+		c.Loaded, c.Image = c.Snap, c.ImageAt(c.Snap)
+	}
+}
+
 // Replay applies the committed records below offset to to a standby's state machine. An active controller has
 // already replayed its records when it wrote them.
 func (x *Ctx) Replay(c *Controller, to uint8) bool {

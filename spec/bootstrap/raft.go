@@ -74,12 +74,12 @@ func (m *machine) install(f, l *Controller) bool {
 	if l.Snap == 0 || !m.follows(InstallSnapshot, f, l) || !m.Require(InstallSnapshot, BelowLog, common(&f.Log, &l.Log) < l.LogStart) {
 		return false
 	}
-	m.StepDown(f)
 	f.Epoch = l.Epoch
 	f.Log = Log{}
 	copy(f.Log[:l.Snap], l.Log[:l.Snap]) // ghosts
 	f.Snap, f.SnapVersion, f.SnapRest = l.Snap, l.SnapVersion, l.SnapRest
-	f.LogStart, f.Loaded, f.Image = l.Snap, l.Snap, f.ImageAt(l.Snap)
+	f.LogStart = l.Snap
+	m.LoadSnapshot(f)
 	return true
 }
 

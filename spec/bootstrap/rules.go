@@ -36,6 +36,8 @@ type Rules struct {
 	Reverts bool
 	// AnswersZero reports whether the leader sends the zero checkpoint to a follower without records.
 	AnswersZero func(l *Controller) bool
+	// IgnoresInstalled leaves the state machine as it is when the replica installs a snapshot.
+	IgnoresInstalled bool
 	// MaySnapshot reports whether an image may be written as a snapshot.
 	MaySnapshot func(m Image) bool
 	// MayDeleteZero and MayDeleteLegacy report whether the file is no longer needed.

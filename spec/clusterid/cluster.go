@@ -169,3 +169,20 @@ func (m *machine) unlead(s *State, i, k int) {
 		s.N[i].Log, s.N[i].HighWatermark, c.Leader = c.Log, c.HighWatermark, Nobody
 	}
 }
+
+// discover is a whole scan of a cluster's log, up to the first id that the node adopts. A scan that ends earlier leaves
+// nothing behind, so it needs no step. spec/composed has each request.
+func (m *machine) discover(n *Node, c *Cluster, own ID) bool {
+	var s Scan
+	m.ReadSnapshot(&s, int64(c.Start), Image{Version: c.SnapVersion, ID: c.SnapID})
+	for !m.AdoptScanned(n, &s, own) {
+		at := s.Next
+		if at == int64(c.Log.end()) {
+			return false
+		}
+		if !m.ReadBatch(&s, Batch{Base: at, End: at + 1, HighWatermark: int64(c.HighWatermark), Records: c.Log[at : at+1]}) {
+			return false
+		}
+	}
+	return true
+}

@@ -3,6 +3,6 @@
 // endpoints of a wrong cluster, and lost disks. The id originates in a bootstrap, in an upgrade or, in the later
 // revision (R2), with the first leader.
 //
-// Read [Node] first, then node.go. The decisions of nodes and leaders are in rules.go. The logs of the clusters are
+// Read [Node] first, then node.go and scan.go. The decisions of nodes and leaders are in rules.go. The logs of the clusters are
 // abstract (cluster.go): each has one leader, which may be replaced by one that lacks the uncommitted records.
 package clusterid

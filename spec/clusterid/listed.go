@@ -17,7 +17,8 @@ var listing = module.Listing[Model, Rules]{
 	About: func(m *Model) module.Model {
 		return module.Model{Name: m.Name, Why: m.Why, Constants: m.constants(), Deep: m.Deep, Unsafe: m.Unsafe, Topic: "cluster-id"}
 	},
-	Assumed: []string{"lost-disks"},
+	Uncorrect: (*Rules).Uncorrect,
+	Assumed:   []string{"lost-disks"},
 	Constants: []module.Constant[Model]{
 		module.Number("epochs", 1, 4, func(m *Model) *int { return &m.Epochs }),
 		module.Number("crashes", 0, 9, func(m *Model) *uint8 { return &m.Crashes }),

@@ -66,6 +66,8 @@ type Model struct {
 	Voters, Timeouts, Formats, R2 bool
 	Deep                          bool
 	Unsafe                        string
+	// Unscanned makes the nodes replicate before they have an id, as earlier releases did.
+	Unscanned bool
 }
 
 func (m *Model) clusters() int {
@@ -95,7 +97,7 @@ func (m *Model) constants() string {
 	for _, b := range []struct {
 		ok   bool
 		name string
-	}{{m.Voters, "voters"}, {m.Timeouts, "deadlines"}, {m.Formats, "operators format"}, {m.R2, "R2"}} {
+	}{{m.Voters, "voters"}, {m.Timeouts, "deadlines"}, {m.Formats, "operators format"}, {m.R2, "R2"}, {m.Unscanned, "replicas without an id"}} {
 		if b.ok {
 			s += ", " + b.name
 		}
@@ -181,6 +183,15 @@ func everyStart(s *State, yield func()) {
 				}
 			}
 		}
+	}
+}
+
+// withOldLog returns an initializer for a node of role r that has replicated cluster B without an id.
+func withOldLog(r Role) func(*State, func()) {
+	return func(s *State, yield func()) {
+		s.N[0] = Node{Role: r, Log: s.K[1].Log}
+		s.N[0].set(Meta{Form: V2}, Meta{Form: V2})
+		yield()
 	}
 }
 
@@ -274,5 +285,15 @@ var Models = []Model{
 		Name: "cluster-id-r2-disks", Why: "R2: static voters may start on empty disks, and vote though they have forgotten their votes",
 		Nodes: 1, Clusters: [2]Mode{Ready}, Epochs: 1, Endpoints: []uint8{atA}, Init: formatted(StaticVoter, OfA),
 		Losses: 1, Crashes: 1, Voters: true, R2: true, Unsafe: "VoteMemory",
+	},
+	{
+		Name: "cluster-id-old-log", Why: "an earlier release has left a log without an id: a broker drops it, and a controller needs a new disk",
+		Nodes: 1, Clusters: [2]Mode{Ready, Low}, Epochs: 1, Endpoints: []uint8{atBoth}, Init: each(withOldLog(Broker), withOldLog(Observer)),
+		Crashes: 1, Losses: 1, Voters: true, Timeouts: true,
+	},
+	{
+		Name: "cluster-id-unscanned", Why: "a node that replicates before it has an id can be made a voter, and mixes two logs",
+		Nodes: 1, Clusters: [2]Mode{Ready, Low}, Epochs: 1, Endpoints: []uint8{atBoth}, Init: unformatted(Observer),
+		Voters: true, Unscanned: true, Unsafe: "NoCrossing",
 	},
 }

@@ -11,18 +11,18 @@ var mutation = module.Bug[Rules]
 var Mutations = []Mutation{
 	mutation("memory-first", "the id is used before it is written", "",
 		"The node registers with A, loses power, and has no id on disk. If restarted with B's endpoints, it would join B.",
-		"cluster-id-discovery", "PersistFirst", 15, func(r *Rules) {
+		"cluster-id-discovery", "PersistFirst", 10, func(r *Rules) {
 			r.Persisted = func(*Rules, *Node) bool { return true }
 		}),
 	mutation("memory-first-joins-other", "the id is used before it is written, and the node moves", "",
 		"As in memory-first: the second cluster admits a node that the first cluster has already admitted, on the same disks.",
 		"cluster-id-wrong", "RightID", 11, func(r *Rules) {
 			r.Persisted = func(_ *Rules, n *Node) bool { return n.Target == NoID || n.Meta[0].usable() }
-			r.Discards = false
+			r.ScansFirst, r.Discards = false, false
 		}),
 	mutation("memory-after-one", "the id is used once one directory has it", "",
 		"After a crash, only the other directory may be left.",
-		"cluster-id-discovery", "PersistFirst", 19, func(r *Rules) {
+		"cluster-id-discovery", "PersistFirst", 14, func(r *Rules) {
 			r.Persisted = func(r *Rules, n *Node) bool {
 				for d := range MaxDirs {
 					if n.written(r, d) && n.Disk[d] == n.Meta[d] {
@@ -34,7 +34,7 @@ var Mutations = []Mutation{
 		}),
 	mutation("directory-not-flushed", "meta.properties is renamed and its directory not flushed", "",
 		"The node uses the id and registers. A power loss then undoes the rename.",
-		"cluster-id-discovery", "PersistFirst", 19, func(r *Rules) {
+		"cluster-id-discovery", "PersistFirst", 14, func(r *Rules) {
 			r.Persisted = func(r *Rules, n *Node) bool {
 				for d := range MaxDirs {
 					if n.online(d) && !n.written(r, d) {
@@ -46,8 +46,9 @@ var Mutations = []Mutation{
 		}),
 	mutation("id-uncommitted", "the id is taken from the log, whether or not it is committed", "",
 		"The leader is lost, and the record with it.",
-		"cluster-id-discovery", "CommittedOnly", 17, func(r *Rules) {
+		"cluster-id-discovery", "CommittedOnly", 12, func(r *Rules) {
 			r.Seen = func(n *Node, l *Log, _ uint8, _ ID) ID { return n.image(l, l.end()).Stable().ID }
+			r.MayRead = func(Batch) bool { return true }
 		}),
 	mutation("id-uncommitted-r2", "the same in R2, where the next leader draws another id", "",
 		"The node has an id on disk that no cluster has, and its own cluster refuses it forever.",
@@ -56,19 +57,21 @@ var Mutations = []Mutation{
 		}),
 	mutation("id-in-transaction", "the id is taken from an open transaction", "",
 		"The record is committed but its transaction is not, and the next leader aborts the transaction.",
-		"cluster-id-discovery", "CommittedOnly", 16, func(r *Rules) {
+		"cluster-id-discovery", "CommittedOnly", 12, func(r *Rules) {
 			r.Seen = func(n *Node, l *Log, hw uint8, _ ID) ID { return n.image(l, hw).ID }
+			r.Found = func(s *Scan, _ ID) ID { return s.Image.ID }
 		}),
 	mutation("id-from-local-log", "a start takes an id that it finds in the local log", "docs/findings.md",
 		"The high watermark is not stored, so a starting node cannot know whether the record was committed. The record may belong to an aborted transaction.",
 		"cluster-id-discovery", "CommittedOnly", 16, func(r *Rules) {
 			r.LocalID = func(n *Node) ID { return n.image(&n.Log, n.Log.end()).ID }
-			r.Discards = false
+			r.ScansFirst, r.Discards = false, false
 		}),
 	mutation("connection-keeps-null", "a request carries the id that its connection was built with", "",
 		"The connection was opened before the node knew its id, so its requests still carry no id, and any cluster answers them.",
 		"cluster-id-discovery", "NoForget", 26, func(r *Rules) {
 			r.RequestID = func(n *Node) ID { return n.Conn }
+			r.ReplicateWithoutID()
 		}),
 	mutation("snapshot-unchecked", "Fetch is checked for the id and FetchSnapshot is not", "",
 		"B's log starts after its first records, so a node of A receives a snapshot of B.",
@@ -84,12 +87,13 @@ var Mutations = []Mutation{
 		}),
 	mutation("id-from-response", "the id is taken from the leader's own claim", "",
 		"The cluster's metadata.version does not support ids, or the cluster has not written its id yet, so the id may never be committed.",
-		"cluster-id-discovery", "CommittedOnly", 8, func(r *Rules) {
+		"cluster-id-discovery", "CommittedOnly", 7, func(r *Rules) {
 			r.Seen = func(n *Node, l *Log, hw uint8, leader ID) ID { return leader }
+			r.Found = func(_ *Scan, claimed ID) ID { return claimed }
 		}),
 	mutation("log-kept-over-clusters", "a node without id keeps its log when it turns to another leader", "",
 		"The node's endpoints belong to two clusters. Their first records have the same offsets and epochs, which is all that a fetch compares, so the node appends B's records after A's.",
-		"cluster-id-booting-both", "NoCrossing", 11, func(r *Rules) { r.Discards = false }),
+		"cluster-id-booting-both", "NoCrossing", 11, func(r *Rules) { r.ScansFirst, r.Discards = false, false }),
 	mutation("voter-formats-itself", "a bootstrap controller without meta.properties formats itself", "",
 		"A static voter has lost its disk, starts as if it were new, and votes again in an epoch in which it has voted.",
 		"cluster-id-disks", "BootstrapNeedsFormat", 3, func(r *Rules) {
@@ -144,11 +148,13 @@ var Mutations = []Mutation{
 	mutation("joins-before-known", "auto-join asks before the node knows its id", "",
 		"An observer becomes voter, and may lead, without an id.",
 		"cluster-id-voters", "RegisteredAfterKnown", 8, func(r *Rules) {
+			r.ReplicateWithoutID()
 			r.MayJoin = func(*Node) bool { return true }
 		}),
 	mutation("stands-before-known", "a voter stands before it knows its id", "",
 		"An operator has added an observer that has not learned its id yet.",
 		"cluster-id-voters", "LeaderHasID", 10, func(r *Rules) {
+			r.ReplicateWithoutID()
 			r.MayStand = func(*Node) bool { return true }
 		}),
 	mutation("upgrade-draws-id", "an upgrade of metadata.version draws a new id", "",
@@ -175,6 +181,7 @@ var Mutations = []Mutation{
 	mutation("empty-registration", "a registration without id is accepted", "",
 		"The node is registered before it knows which cluster it has joined.",
 		"cluster-id-discovery", "RegisteredAfterKnown", 8, func(r *Rules) {
+			r.ReplicateWithoutID()
 			r.MayRegister = func(*Node) bool { return true }
 			r.AcceptsRegistration = func(own, asked ID) bool { return asked == own || asked == NoID }
 		}),
@@ -186,7 +193,7 @@ var Mutations = []Mutation{
 		"cluster-id-voters", "RunningSurvives", 3, func(r *Rules) { r.MismatchEnds = true }),
 	mutation("adoption-draws-directory", "meta.properties is rewritten with a new directory id", "",
 		"The directory id is the key of a voter, and of replicas on a broker.",
-		"cluster-id-discovery", "DirectoryIDStable", 19, func(r *Rules) {
+		"cluster-id-discovery", "DirectoryIDStable", 14, func(r *Rules) {
 			r.DirID = func(n *Node, d int) uint8 { return n.Meta[d].Dir + 1 }
 		}),
 	mutation("drawn-id-used-at-once", "a leader that generates an id uses it before it is committed", "",
@@ -204,7 +211,7 @@ var Mutations = []Mutation{
 		}),
 	mutation("mismatch-wipes", "a node that is refused removes its meta.properties", "",
 		"It was pointed at another cluster by mistake, and joins it with the disks of its own.",
-		"cluster-id-wrong", "SingleID", 14, func(r *Rules) { r.MismatchWipes = true }),
+		"cluster-id-wrong", "SingleID", 12, func(r *Rules) { r.MismatchWipes = true }),
 	mutation("zero-unchecked", "the id in the zero checkpoint is not compared", "",
 		"meta.properties was reformatted with another id: the controller reports Y but commits X.",
 		"cluster-id-operator", "ZeroMatches", 3, func(r *Rules) { r.ChecksZero = false }),

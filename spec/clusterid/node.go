@@ -6,14 +6,15 @@ package clusterid
 // verdict is a node's decision at startup.
 type verdict struct {
 	fatal  bool
-	target ID // NoID if the id must be discovered
+	target ID   // NoID if the id must be discovered
+	drops  bool // the log
 }
 
 // decide applies the table of starts (docs/kip-1262.md) to the directories.
 func (x *Ctx) decide(n *Node) verdict {
 	fatal := verdict{fatal: true}
 	boot := x.Rules.IsBootstrap(n)
-	if x.Rules.StaticMayDiscover && n.Role == StaticVoter {
+	if x.VotesWithoutID(n) {
 		boot = false
 	}
 	var ids []ID
@@ -36,18 +37,22 @@ func (x *Ctx) decide(n *Node) verdict {
 		}
 	}
 	id, ok := x.Rules.Agree(ids)
-	local := x.Rules.LocalID(n)
+	local, zero := x.Rules.LocalID(n), n.zeroID(x.Rules)
 	switch {
 	case !ok, boot && (missing || id == NoID):
 		return fatal
-	case x.Rules.ChecksZero && id != NoID && n.ZeroID != NoID && n.ZeroID != id:
+	case x.Rules.ChecksZero && id != NoID && zero != NoID && zero != id:
 		return fatal
 	case id != NoID && local != NoID && id != local:
 		return fatal
 	case id == NoID:
 		id = local
 	}
-	return verdict{target: id}
+	drops := id == NoID && n.Log[0] != 0 && x.Rules.Discards && !x.VotesWithoutID(n)
+	if drops && n.Role != Broker && !x.Rules.ControllerDiscards {
+		return fatal
+	}
+	return verdict{target: id, drops: drops}
 }
 
 // Start locks the directories and then reads them.
@@ -67,13 +72,13 @@ func (x *Ctx) Start(n *Node, endpoints uint8) bool {
 			n.Meta[d], n.Disk[d] = meta, meta
 		}
 	}
-	if v.target == NoID && x.Rules.Discards && !x.Rules.StaticMayDiscover {
+	if v.drops {
 		n.discard()
 	}
 	return true
 }
 
-// discard drops the node's log, which an observer may do at any time.
+// discard drops the node's log.
 func (n *Node) discard() {
 	n.Log, n.LogStart, n.SnapVersion, n.SnapID, n.HighWatermark = Log{}, 0, 0, NoID, 0
 }
@@ -148,13 +153,15 @@ func (x *Ctx) SetMemory(n *Node) bool {
 	return true
 }
 
-// Adopt makes a node without an id adopt a committed id that it has seen.
+// Adopt makes a replica without an id adopt a committed id in its log.
 func (x *Ctx) Adopt(n *Node, l *Log, hw uint8, leader ID) bool {
-	if !x.Require(Adopt, IsUnknown, n.Stage == Unknown) {
-		return false
-	}
-	id := x.Rules.Seen(n, l, hw, leader)
-	if !x.Require(Adopt, IDCommitted, id != NoID) {
+	return x.adopt(n, x.Rules.Seen(n, l, hw, leader))
+}
+
+// adopt begins to store an id.
+func (x *Ctx) adopt(n *Node, id ID) bool {
+	if !x.Require(Adopt, IsUnknown, n.Stage == Unknown) ||
+		!x.Require(Adopt, IDCommitted, id != NoID) {
 		return false
 	}
 	n.Stage, n.Target = Writing, id
@@ -166,7 +173,7 @@ func (x *Ctx) attach(n *Node, k int) {
 	if n.Leader == uint8(k+1) {
 		return
 	}
-	if n.Leader != 0 && n.Stage == Unknown && x.Rules.Discards {
+	if n.Leader != 0 && n.Stage == Unknown && x.Rules.Discards && x.Rules.uncorrected {
 		n.discard()
 	}
 	n.Leader, n.Conn, n.HighWatermark = uint8(k+1), n.Mem, 0
@@ -175,7 +182,7 @@ func (x *Ctx) attach(n *Node, k int) {
 // Fetch models a Fetch or FetchSnapshot request and its response. The leader checks the cluster id first, and then
 // the epoch before the fetch offset.
 func (x *Ctx) Fetch(n *Node, c *Cluster, k int, own ID) bool {
-	if !x.Require(Fetch, IsReady, n.Stage == Unknown || n.Stage == Known) ||
+	if !x.Require(Fetch, IsReady, x.Replicates(n)) ||
 		!x.Require(Fetch, IsEndpoint, n.Endpoints>>k&1 == 1) {
 		return false
 	}

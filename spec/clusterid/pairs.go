@@ -6,15 +6,15 @@ import "github.com/quorate/quorate/checker/module"
 
 // pairs are the models in which two conditions take effect that meet in no other model: see spec/audit/pairs.md.
 var pairs = []module.Derived{
-	{Name: "clusterid-failover-with-other-cluster", Why: "failover, other cluster, lost disk", Base: "cluster-id-operator", Set: "epochs=2 moves=1 crashes=1 lost-disks=1 formats=0 voters=0", Pin: module.Pin{Distinct: 18212, Depth: 32}},
-	{Name: "clusterid-other-cluster-with-failed-write", Why: "other cluster, failed write, lost disk", Base: "cluster-id-operator", Set: "moves=1 crashes=1 failures=1 lost-disks=1 formats=0 voters=0", Pin: module.Pin{Distinct: 2717, Depth: 28}},
-	{Name: "clusterid-crash-with-upgrade", Why: "crash, upgrade, two crashes", Base: "cluster-id-upgrade", Set: "crashes=2 upgrades=1 epochs=1 snapshots=0 timeouts=0", Pin: module.Pin{Distinct: 1053, Depth: 29}},
-	{Name: "clusterid-lost-disk-with-upgrade", Why: "lost disk, upgrade", Base: "cluster-id-upgrade", Set: "lost-disks=1 crashes=1 upgrades=1 epochs=1 snapshots=0 timeouts=0", Pin: module.Pin{Distinct: 673, Depth: 40}},
-	{Name: "clusterid-failed-write-with-upgrade", Why: "failed write, upgrade", Base: "cluster-id-upgrade", Set: "failures=1 upgrades=1 epochs=1 snapshots=0 timeouts=0", Pin: module.Pin{Distinct: 157, Depth: 24}},
-	{Name: "clusterid-lost-disk-with-snapshot", Why: "lost disk, snapshot", Base: "cluster-id-snapshot", Set: "lost-disks=1 crashes=1 snapshots=1 epochs=1 failures=0 timeouts=0", Pin: module.Pin{Distinct: 864, Depth: 39}},
+	{Name: "clusterid-failover-with-other-cluster", Why: "failover, other cluster, lost disk", Base: "cluster-id-operator", Set: "epochs=2 moves=1 crashes=1 lost-disks=1 formats=0 voters=0", Pin: module.Pin{Distinct: 18520, Depth: 32}},
+	{Name: "clusterid-other-cluster-with-failed-write", Why: "other cluster, failed write, lost disk", Base: "cluster-id-operator", Set: "moves=1 crashes=1 failures=1 lost-disks=1 formats=0 voters=0", Pin: module.Pin{Distinct: 3474, Depth: 27}},
+	{Name: "clusterid-crash-with-upgrade", Why: "crash, upgrade, two crashes", Base: "cluster-id-upgrade", Set: "crashes=2 upgrades=1 epochs=1 snapshots=0 timeouts=0", Pin: module.Pin{Distinct: 993, Depth: 29}},
+	{Name: "clusterid-lost-disk-with-upgrade", Why: "lost disk, upgrade", Base: "cluster-id-upgrade", Set: "lost-disks=1 crashes=1 upgrades=1 epochs=1 snapshots=0 timeouts=0", Pin: module.Pin{Distinct: 628, Depth: 36}},
+	{Name: "clusterid-failed-write-with-upgrade", Why: "failed write, upgrade", Base: "cluster-id-upgrade", Set: "failures=1 upgrades=1 epochs=1 snapshots=0 timeouts=0", Pin: module.Pin{Distinct: 139, Depth: 23}},
+	{Name: "clusterid-lost-disk-with-snapshot", Why: "lost disk, snapshot", Base: "cluster-id-snapshot", Set: "lost-disks=1 crashes=1 snapshots=1 epochs=1 failures=0 timeouts=0", Pin: module.Pin{Distinct: 924, Depth: 35}},
 	{Name: "clusterid-snapshot-with-voter", Why: "snapshot, voter", Base: "cluster-id-operator", Set: "snapshots=1 voters=1 formats=0 moves=0", Pin: module.Pin{Distinct: 569, Depth: 15}},
-	{Name: "clusterid-lost-disk-with-deadline", Why: "lost disk, deadline", Base: "cluster-id-snapshot", Set: "lost-disks=1 crashes=1 timeouts=1 epochs=1 failures=0 snapshots=0", Pin: module.Pin{Distinct: 1117, Depth: 38}},
-	{Name: "clusterid-voter-with-deadline", Why: "voter, deadline", Base: "cluster-id-disks", Set: "voters=1 timeouts=1 crashes=1 moves=0 lost-disks=0", Pin: module.Pin{Distinct: 1175, Depth: 27}},
+	{Name: "clusterid-lost-disk-with-deadline", Why: "lost disk, deadline", Base: "cluster-id-snapshot", Set: "lost-disks=1 crashes=1 timeouts=1 epochs=1 failures=0 snapshots=0", Pin: module.Pin{Distinct: 1322, Depth: 33}},
+	{Name: "clusterid-voter-with-deadline", Why: "voter, deadline", Base: "cluster-id-disks", Set: "voters=1 timeouts=1 crashes=1 moves=0 lost-disks=0", Pin: module.Pin{Distinct: 1327, Depth: 25}},
 	{Name: "clusterid-failover-with-format", Why: "failover, format, two crashes", Base: "cluster-id-operator", Set: "epochs=2 formats=1 crashes=2 voters=0 moves=0", Pin: module.Pin{Distinct: 5040, Depth: 22}},
 	{Name: "clusterid-snapshot-with-format", Why: "snapshot, format", Base: "cluster-id-operator", Set: "snapshots=1 formats=1 crashes=1 voters=0 moves=0", Pin: module.Pin{Distinct: 509, Depth: 14}},
 }

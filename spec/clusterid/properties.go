@@ -121,7 +121,7 @@ var Properties = []contract.Property{
 }
 
 // startTable implements the table of starts in docs/kip-1262.md row by row, independently of Ctx.decide.
-func startTable(n *Node, r2 bool) (fatal bool, id ID) {
+func startTable(n *Node, r2 bool, r *Rules) (fatal bool, id ID) {
 	meta, data := n.Meta[0], n.Meta[1]
 	voter := n.Role == StaticVoter || n.Zero == 1
 	if r2 && n.Role == StaticVoter {
@@ -147,9 +147,10 @@ func startTable(n *Node, r2 bool) (fatal bool, id ID) {
 	case has(data): // 5, 6
 		id = data.ID
 	case bare(meta) || meta.Form == Missing: // rows 1, 4, 7, 18 and 21
-		return false, n.SnapID
+		mayHaveVoted := n.Role != Broker && n.Role != StaticVoter && n.Log[0] != 0
+		return mayHaveVoted && n.SnapID == NoID && r.ScansFirst, n.SnapID
 	}
-	if n.SnapID != NoID && n.SnapID != id || n.ZeroID != NoID && n.ZeroID != id { // row 20, and the zero checkpoint
+	if zero := n.zeroID(r); n.SnapID != NoID && n.SnapID != id || zero != NoID && zero != id { // row 20, and the zero checkpoint
 		return true, NoID
 	}
 	return false, id
@@ -216,7 +217,7 @@ func (m *machine) checkNode(n *Node) (bad contract.Props) {
 		if a, b := n.Meta[0].ID, n.Meta[1].ID; n.online(0) && n.online(1) && a != b {
 			bad |= DirectoriesAgree
 		}
-		bad |= ZeroMatches.If(n.ZeroID != NoID && n.Mem != n.ZeroID)
+		bad |= ZeroMatches.If(n.zeroID(m.Rules) != NoID && n.Mem != n.ZeroID)
 		bad |= RunsWithMetadata.If(!n.online(0))
 	}
 	bad |= VoteMemory.If(n.Role == StaticVoter && n.Lost == 1 && n.Stands == 1)
@@ -253,7 +254,7 @@ func (m *machine) checkStep(a Action, arg, p int, s, t *State) (bad, reached con
 	reached = ReachedBy(a, arg, old, now)
 	switch a {
 	case Start:
-		fatal, id := startTable(old, m.model.R2)
+		fatal, id := startTable(old, m.model.R2, m.Rules)
 		bad |= StartTable.If(fatal != (now.Stage == Exited) || !fatal && now.Target != id)
 		if id := now.Target; id != NoID && id != now.Meta[0].ID && id != now.Meta[1].ID && old.Log[0] != 0 && !s.K[old.Log[0].Origin()-1].everCommitted(id) {
 			bad |= CommittedOnly
@@ -273,16 +274,19 @@ func (m *machine) checkStep(a Action, arg, p int, s, t *State) (bad, reached con
 		reached |= LogTruncated.If(now.Leader == old.Leader && now.Log.end() < old.Log.end())
 		reached |= LogDiscarded.If(now.Leader != old.Leader && now.Log.end() < old.Log.end())
 	case Adopt:
-		k := s.leads(p)
-		if k < 0 {
+		k, start := s.leads(p), old.LogStart
+		if arg > 0 { // a scan
+			k, start = arg-1, s.K[arg-1].Start
+			reached |= LearnedFromSnapshot.If(s.K[k].SnapID != NoID)
+		} else if k < 0 {
 			k = int(old.Leader) - 1
 		} else {
 			reached |= LeaderDrewID.If(now.Target >= Drawn1)
 		}
 		c := &s.K[k]
 		bad |= CommittedOnly.If(!c.everCommitted(now.Target))
-		reached |= LearnedByFetch.If(old.LogStart == 0 && c.New == 1)
-		reached |= LearnedAfterUpgrade.If(old.LogStart == 0 && c.New == 0)
+		reached |= LearnedByFetch.If(start == 0 && c.New == 1)
+		reached |= LearnedAfterUpgrade.If(start == 0 && c.New == 0)
 	case Register:
 		reached |= JoinedOther.If(old.Leader == 2 && old.Endpoints == 2 && s.Moves > 0)
 		if own := s.own(int(old.Leader) - 1); old.Mem != own {
@@ -306,8 +310,8 @@ func ReachedBy(a Action, arg int, old, now *Node) (reached contract.Props) {
 		reached |= StartRefused.If(now.Stage == Exited)
 		reached |= LearnedAtStart.If(now.Target != NoID && old.Meta[0].ID == NoID && old.Meta[1].ID == NoID)
 		reached |= LogDiscarded.If(old.Log[0] != 0 && now.Log[0] == 0)
-	case WriteMeta:
-		reached |= CompletedAtStart.If(old.Leader == 0 && now.Meta[arg].ID != NoID && old.Meta[1-arg].ID == now.Meta[arg].ID)
+		oneHasID := (old.Meta[0].ID == NoID) != (old.Meta[1].ID == NoID)
+		reached |= CompletedAtStart.If(now.Stage == Writing && oneHasID && now.online(1))
 	case FailMeta:
 		reached |= DirectoryWentOffline.If(arg == 1 && now.Stage == Writing && now.Target != NoID)
 		reached |= WriteFailed.If(arg == 0 && now.Stage == Exited)

@@ -15,9 +15,18 @@ type Rules struct {
 	LocalID func(n *Node) ID
 	// ChecksZero requires the id in the zero checkpoint to match meta.properties.
 	ChecksZero bool
-	// Discards makes a node without an id drop a log whose cluster is unknown.
-	Discards bool
-	// Seen returns the id that a node without one takes from its log. hw is the high watermark.
+	// Discards keeps a node without an id from starting on a log, whose cluster is unknown. A broker drops that log. A
+	// controller may have acknowledged it as a voter, and refuses to start, unless ControllerDiscards is set.
+	Discards, ControllerDiscards bool
+	// ScansFirst makes a node find its id before it becomes a replica (scan.go).
+	ScansFirst bool
+	// MayRead reports whether a scan may use a batch.
+	MayRead func(b Batch) bool
+	// ResumesScan continues a scan over the next connection.
+	ResumesScan bool
+	// Found returns the id that a scan has found, if any. claimed is the id that the leader gives as its own.
+	Found func(s *Scan, claimed ID) ID
+	// Seen returns the id that a replica without one takes from its log. hw is the high watermark.
 	Seen func(n *Node, l *Log, hw uint8, leader ID) ID
 	// WriteID returns the cluster id to write to directory d.
 	WriteID func(n *Node, d int) ID
@@ -53,6 +62,8 @@ type Rules struct {
 	DrawsEarly bool
 	// SnapshotID returns the id to store in a snapshot.
 	SnapshotID func(m Image) ID
+
+	uncorrected bool // see former.go
 }
 
 // CleanRules returns the rules of R1, the first revision of KIP-1262.
@@ -76,6 +87,10 @@ func CleanRules() *Rules {
 		LocalID:    func(n *Node) ID { return n.SnapID },
 		ChecksZero: true,
 		Discards:   true,
+		ScansFirst: true,
+		MayRead:    func(b Batch) bool { return b.End <= b.HighWatermark },
+		// A committed transaction can still be aborted, so its id counts only once it has ended.
+		Found: func(s *Scan, _ ID) ID { return s.Image.Stable().ID },
 		Seen: func(n *Node, l *Log, hw uint8, _ ID) ID {
 			return n.image(l, hw).Stable().ID
 		},
@@ -106,4 +121,12 @@ func CleanRules() *Rules {
 func (n *Node) written(r *Rules, d int) bool {
 	m := n.Meta[d]
 	return m.usable() && (m.ID == r.WriteID(n, d) || n.Target == NoID)
+}
+
+// zeroID returns the id in the node's zero checkpoint, unless a snapshot has replaced that.
+func (n *Node) zeroID(r *Rules) ID {
+	if n.LogStart > 0 && !r.uncorrected {
+		return NoID
+	}
+	return n.ZeroID
 }

@@ -76,6 +76,9 @@ type machine struct {
 // newMachine returns the machine for model m with rules r, omitting the guard that d names.
 func newMachine(m *Model, r *Rules, d module.Drop) *machine {
 	r.StaticMayDiscover = r.StaticMayDiscover || m.R2
+	if m.Unscanned {
+		r.ReplicateWithoutID()
+	}
 	x := &machine{Ctx: Ctx{Rules: r, Drop: d}, model: m}
 	x.info = &contract.Info{
 		Name: m.Name, Actions: actionNames, Properties: Properties, Bounds: boundNames, Former: former.Checkpoints(),
@@ -83,6 +86,9 @@ func newMachine(m *Model, r *Rules, d module.Drop) *machine {
 		Legend:     "[L1 begin1 new-version1 id1(A) end1] is a log, with epochs and ids; a record from an unexpected cluster is prefixed with that cluster's letter; V2(A, dir 1) is meta.properties of version 2 with cluster id A and directory id 1",
 		FormatStep: formatStep,
 		Hides:      hides,
+	}
+	if !r.uncorrected {
+		x.info.Correction = Correction
 	}
 	for i := range m.Nodes {
 		x.info.Processes = append(x.info.Processes, nodeName(i))
@@ -96,7 +102,7 @@ func newMachine(m *Model, r *Rules, d module.Drop) *machine {
 var hides = []string{
 	"a cluster's log is abstract: a leader and its committed records; spec/kraft models elections and fetches with messages",
 	"a fetch and its answer are one step, and so is a registration",
-	"a node tells the leaders of two clusters apart by their endpoints",
+	"a scan for the cluster id is one step; spec/composed models its requests and connections",
 	"node.id, reserved directory ids, and all files in a log directory except meta.properties",
 	"times: a deadline may pass whenever it is set",
 }
@@ -120,6 +126,10 @@ func formatStep(_ int, i contract.Instance) string {
 		return fmt.Sprintf("%s(%s)", a, dir[arg])
 	case Fetch:
 		return fmt.Sprintf("Fetch(from %s)", clusterName(arg))
+	case Adopt:
+		if arg > 0 {
+			return fmt.Sprintf("Adopt(after a scan of %s)", clusterName(arg-1))
+		}
 	case Format:
 		return fmt.Sprintf("Format(id %s)", ID(arg))
 	case ChangeLeader:
@@ -210,6 +220,9 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 			for k := range m.model.clusters() {
 				if s.K[k].Leader != Nobody {
 					by(i, Fetch, k, m.Fetch(n, &s.K[k], k, s.own(k)))
+				}
+				if m.Scans(n) && n.Endpoints>>k&1 == 1 && s.K[k].Leader != Nobody {
+					by(i, Adopt, k+1, m.discover(n, &s.K[k], s.own(k)))
 				}
 			}
 			id := NoID

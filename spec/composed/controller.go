@@ -1,6 +1,7 @@
 package composed
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/quorate/quorate/checker/contract"
@@ -51,13 +52,14 @@ func (s *System) claim(p *Process, out *stepList) {
 }
 
 // activate decides which records to write. The process exits if the bootstrap's metadata.version supports cluster
-// ids but the bootstrap has none.
+// ids but the bootstrap has none, unless it may draw one (R2).
 func (s *System) activate(p *Process, out *stepList) {
 	next, c := *p, p.controller()
 	if !s.boot.Activate(&c) {
 		return
 	}
-	if c.Writes == 1 && s.rules.NeedsID && s.model.ClusterID && knowsIDs(c.Source) && idIn(c.Source) == clusterid.NoID {
+	lacksID := s.model.ClusterID && knowsIDs(c.Source) && idIn(c.Source) == clusterid.NoID
+	if c.Writes == 1 && lacksID && s.rules.NeedsID && !s.ids.VotesWithoutID(&p.Node) {
 		s.boot.Fail(&c)
 		s.end(&next)
 	}
@@ -82,16 +84,29 @@ func (s *System) appendChunk(p *Process, out *stepList) {
 	}
 	r := c.Log[p.Log.End()]
 	kind := kraft.RecordKind(slices.Index(metadataKinds[:], r.Kind()))
+	switch draws := s.ids.VotesWithoutID(&p.Node); {
+	case draws && kind == restRecord:
+		kind = drawnRestRecord
+	case draws && kind == wholeRecord:
+		kind = drawnWholeRecord
+	}
 	s.append(p, AppendChunk, recordOf(kind, uint8(r.Content())), func(next *Process) { next.takeController(c) }, out)
 }
 
+// servesClients reports whether a process's controller is active, in a model that has controllers.
+func (s *System) servesClients(p *Process) bool {
+	return !s.model.Bootstraps || p.Controller.Phase == bootstrap.Active && s.rules.MayAppend(p)
+}
+
 // upgrade models UpdateFeatures in a cluster whose bootstrap wrote no cluster id. It writes a metadata.version that
-// supports ids, followed by the leader's id.
+// supports ids, followed by the leader's id, or by one that it draws (R2).
 func (s *System) upgrade(p *Process, out *stepList) {
-	if s.model.Bootstraps || !s.model.ClusterID || p.contents(uint8(p.Log.End())).KnowsID != 0 {
+	const supportsIDs = 2
+	if !s.model.ClusterID || !s.servesClients(p) || p.contents(uint8(p.Log.End())).KnowsID == supportsIDs {
 		return
 	}
-	s.append(p, UpgradeFeatures, recordOf(upgradeRecord, uint8(p.Node.Mem)), func(*Process) {}, out)
+	id := cmp.Or(p.Node.Mem, drawnIn(p.Election.Epoch))
+	s.append(p, UpgradeFeatures, recordOf(upgradeRecord, uint8(id)), func(*Process) {}, out)
 }
 
 // append emits a step in which the replica appends a record, if the replica leads.

@@ -14,6 +14,7 @@ var recordNames = map[kraft.RecordKind]string{
 	kraft.LeaderChange: "L", kraft.KRaftVersion: "K", kraft.KRaftVoters: "V", kraft.Data: "other",
 	beginRecord: "begin", endRecord: "end", abortRecord: "abort",
 	versionRecord: "version", restRecord: "rest", wholeRecord: "all", upgradeRecord: "upgrade",
+	drawnRestRecord: "rest", drawnWholeRecord: "all",
 }
 
 // logText formats the records of a log.
@@ -28,6 +29,8 @@ func logText(l *kraft.Log) string {
 		switch r.Kind & 0xf {
 		case versionRecord, restRecord, wholeRecord:
 			t += "(" + bootstrap.Content(r.Kind>>4).String() + ")"
+		case drawnRestRecord, drawnWholeRecord:
+			t += "(" + drawnIn(r.Epoch).String() + ")"
 		case kraft.KRaftVoters:
 			t += r.Voters.String()
 		case upgradeRecord:
@@ -43,6 +46,17 @@ func logText(l *kraft.Log) string {
 
 func (c Contents) text() string {
 	return fmt.Sprintf("%d: version %s rest %s id %s", c.End, c.Version, c.Rest, c.ID)
+}
+
+func (s Scan) text() string {
+	t := fmt.Sprintf("at offset %d, id %s", s.Next, s.Image.ID)
+	if s.Image.Tx {
+		t += " in a transaction"
+	}
+	if s.Snapshot.End > 0 {
+		t += fmt.Sprintf(", at part %d of snapshot %d", s.Position, s.Snapshot.End)
+	}
+	return t
 }
 
 // DescribeProcess implements contract.System.
@@ -71,8 +85,14 @@ func (s *System) DescribeProcess(p *Process) []contract.Field {
 	if s.model.ClusterID {
 		fields.Add("stage", n.Stage.String(), true)
 		fields.Add("clusterId", n.Mem.String(), true)
+		fields.Add("release", "earlier", p.Earlier != NotEarlier)
+		fields.Add("scan", p.Scan.text(), p.Scan != Scan{})
+		fields.Add("source", s.info.ProcessName(int(p.Peer)-1), p.Peer != 0)
 		for d, m := range n.Meta {
 			t := fmt.Sprintf("V%d(%s, dir %d)", m.Form-clusterid.V1+1, m.ID, m.Dir)
+			if m.Form == clusterid.Missing {
+				t = "missing"
+			}
 			if n.Disk[d] != m {
 				t += " (name not flushed)"
 			}
@@ -83,4 +103,66 @@ func (s *System) DescribeProcess(p *Process) []contract.Field {
 		fields.Add("snapshotHolds", h.text(), h.End > 0)
 	}
 	return fields
+}
+
+// DescribeMessage implements contract.System.
+func (s *System) DescribeMessage(m *Msg) string {
+	switch {
+	case m.Purpose == ForOperator && m.Response:
+		return fmt.Sprintf("%s's description of the quorum, for the operator of %s", m.Src, m.Dst)
+	case m.Purpose == ForOperator:
+		return fmt.Sprintf("the question to %s whether %s is a voter", m.Dst, m.Src)
+	}
+	t := m.Msg.String()
+	if m.Anonymous {
+		t += " as replica -1"
+	}
+	if m.Elsewhere {
+		t += " (A's address leads to X)"
+	}
+	if s.model.ClusterID && !m.Response {
+		t += " cluster id " + m.ID.String()
+	}
+	return t
+}
+
+// DescribeGhost implements contract.System.
+func (s *System) DescribeGhost(g *kraft.Ghost) []contract.Field {
+	return []contract.Field{{Path: "exposed", Value: logText(&g.Exposed)}, {Path: "chosen", Value: logText(&g.Chosen)}}
+}
+
+// Env implements contract.System.
+func (s *System) Env(processes []*Process, network []*Msg, g *kraft.Ghost) map[string]any {
+	processes = processes[:s.model.Size()]
+	var replicas []*kraft.Replica
+	for _, p := range processes {
+		replicas = append(replicas, &p.Replica)
+	}
+	var messages []*kraft.Msg
+	for _, m := range network {
+		messages = append(messages, &m.Msg)
+	}
+	env := s.replicas.Env(replicas, messages, g)
+	var list []View
+	for _, p := range processes {
+		image := p.contents(p.known())
+		list = append(list, View{
+			ID: p.ID.String(), Phase: p.Controller.Phase.String(), Zero: p.Controller.Zero.String(), Version: p.Controller.Image.Version.String(),
+			Loaded: int(p.Controller.Loaded), ClusterID: p.Node.Mem.String(), Stage: p.Node.Stage.String(), Committed: image.ID.String(),
+		})
+	}
+	env["processes"] = list
+	return env
+}
+
+// View holds the state of a process other than its replica, for predicates of `quorate find`.
+type View struct {
+	ID        string `expr:"id"`
+	Phase     string `expr:"phase"`
+	Zero      string `expr:"zero"`
+	Version   string `expr:"version"`
+	Loaded    int    `expr:"loaded"`
+	ClusterID string `expr:"clusterId"`
+	Stage     string `expr:"stage"`
+	Committed string `expr:"committedId"`
 }

@@ -32,7 +32,7 @@ var unused = []string{
 	"CheckQuorumResign", "LeaveResigned", "StartRead", "ServeRead", "LoseDisk",
 	"HandleBeginQuorumEpochResponse", "Duplicate", "CloseConnection",
 	"HandleEndQuorumEpochResponse",
-	"AddVoter", "UpdateVoter", "UpgradeKRaftVersion",
+	"UpdateVoter", "UpgradeKRaftVersion",
 	"LoseRecords", "SkipEpochs", "QueueAppend", "WriteQueued", "BeginSnapshot", "FinishSnapshot", "RestoreOldDisk",
 }
 
@@ -64,9 +64,15 @@ var listing = module.Listing[Model, Rules]{
 		replicas("timing-out", func(m *Model) *kraft.Set { return &m.TimingOut }),
 		module.Switch("whole-fetches", func(m *Model) *bool { return &m.WholeFetches }),
 		module.Switch("late-observers", func(m *Model) *bool { return &m.LateObservers }),
+		module.Number("adds", 0, 2, func(m *Model) *uint8 { return &m.Adds }),
+		module.Switch("other-cluster", func(m *Model) *bool { return &m.OtherCluster }),
+		module.Switch("operator", func(m *Model) *bool { return &m.Operator }),
+		module.Switch("earlier", func(m *Model) *bool { return &m.Earlier }),
+		module.Switch("r2", func(m *Model) *bool { return &m.R2 }),
 	},
+	Check: (*Model).check, Uncorrect: (*Rules).uncorrect,
 	Swarm: &swarm,
-	New:   func(m *Model, r *Rules, _ module.Drop) module.Subject { return module.Interned(newSystem(m, r)) },
+	New:   func(m *Model, r *Rules, _ module.Drop) module.Subject { return module.Interned(NewSystem(m, r)) },
 }
 
 // replicas returns a constant that restricts something to some replicas.
@@ -106,5 +112,8 @@ var swarm = module.Swarm{
 		{"whole-fetches=1", "whole-fetches=0"},
 		{"late-observers=1", "late-observers=0"},
 		{"removes=1 changing=B", "removes=1 changing=all"},
+		{"other-cluster=0", "other-cluster=1"},
+		{"operator=0", "operator=1"},
+		{"earlier=0", "earlier=1"},
 	},
 }

@@ -1,6 +1,7 @@
 package composed
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/quorate/quorate/checker/contract"
@@ -40,12 +41,21 @@ func (s *System) Liveness() *contract.Liveness {
 			{Name: "LeaderServes", Form: contract.EventuallyAlways, Q: served, Doc: "the leader serves in the end, with a committed metadata.version"},
 			{Name: "IDLearned", Form: contract.EventuallyAlways, Q: identified, Doc: "every node knows the cluster id in the end"},
 		},
-		Finally:      contract.Finally{Always: led, Never: []contract.StepSet{{Lost: true}, module.Steps(kraft.ActionCrash, kraft.ActionAbandonSnapshot)}},
+		Finally:      contract.Finally{Always: led, Never: []contract.StepSet{{Lost: true}, module.Steps(kraft.ActionCrash, kraft.ActionAbandonSnapshot), module.Steps(Disconnect)}},
 		WithinBounds: true,
-		Assumes:      "in the end a leader stays, no power or response is lost, and no transfer is abandoned; each step that is possible again and again is taken",
+		Assumes:      "in the end a leader stays, no power, connection or response is lost, and no transfer is abandoned; each step that is possible again and again is taken",
 	}
 	optional := module.Steps(kraft.ActionCrash, kraft.ActionAbandonSnapshot, kraft.ActionTakeSnapshot, kraft.ActionAdvanceLogStart, kraft.ActionAppend,
 		kraft.ActionBecomeProspective, kraft.ActionBecomeCandidate, kraft.ActionResign)
+	optional.Actions = append(optional.Actions, module.Steps(kraft.ActionAddVoter).Actions...)
+	optional.Actions = append(optional.Actions, module.Steps(SendScan, Disconnect, DescribeQuorum, Format, SetAside).Actions...)
+	for p := s.model.Controllers; p < s.model.Size(); p++ {
+		for peer := range s.model.Controllers { // a scan tries each address
+			steps := contract.StepSet{Actions: module.Steps(SendScan).Actions, Processes: []int{p}, Mask: 0xff, Args: uint32(peer)}
+			name := fmt.Sprintf("SendScan of %s to %s", kraft.ID(p+1), kraft.ID(peer+1))
+			l.Fair = append(l.Fair, contract.Fairness{Name: name, Strong: true, Steps: []contract.StepSet{steps}})
+		}
+	}
 	for a, name := range actionNames {
 		if slices.Contains(optional.Actions, contract.ActionID(a)) || slices.Contains(unused, name) {
 			continue
@@ -63,11 +73,11 @@ var lives = []module.Live{
 	{
 		Name: "live-composed", Why: "a leader bootstraps, or takes over a bootstrap, and an observer learns its id from the log",
 		Model: "five-concerns", Set: []module.Setting{{Name: "snapshots", Value: "0"}},
-		Pin: module.LivePin{Distinct: 116560, Suffix: 111746, Fair: 20},
+		Pin: module.LivePin{Distinct: 30908, Suffix: 29417, Fair: 20},
 	},
 	{
 		Name: "live-five-concerns", Why: "the same with a snapshot, from which the observer may learn its id",
 		Model: "five-concerns", Deep: true,
-		Pin: module.LivePin{Distinct: 775582, Suffix: 758419, Fair: 209},
+		Pin: module.LivePin{Distinct: 248225, Suffix: 241281, Fair: 209},
 	},
 }

@@ -1,6 +1,7 @@
 package composed
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/quorate/quorate/spec/bootstrap"
@@ -40,6 +41,37 @@ type Model struct {
 	// WholeFetches makes a leader answer with all its records. LateObservers makes a replica answer observers only once
 	// it has a snapshot, as if they had started then.
 	WholeFetches, LateObservers bool
+
+	// Joiners holds the unformatted observers that are controllers, and so may become voters. The others are brokers.
+	Joiners kraft.Set
+	// OtherCluster lets the fetches of unformatted nodes reach a second cluster (othercluster.go).
+	OtherCluster bool
+	// Operator formats nodes without an id, or sets their logs aside (operator.go).
+	Operator bool
+	// Earlier makes the last observer begin as a node of an [Earlier] release.
+	Earlier bool
+	// R2 leaves the static voters unformatted, as revision 2 of KIP-1262 allows.
+	R2 bool
+}
+
+func (m *Model) isController(id kraft.ID) bool {
+	return id.Index() < m.Controllers || m.Joiners.Has(id)
+}
+
+func (m *Model) beginsUnformatted(id kraft.ID) bool { return id.Index() >= m.Controllers || m.R2 }
+
+// check rejects constants that contradict each other.
+func (m *Model) check() error {
+	hasNewcomer := m.ClusterID && m.Size() > m.Controllers
+	switch {
+	case (m.Earlier || m.Operator) && !hasNewcomer:
+		return errors.New("earlier and operator need a model with cluster ids and an observer")
+	case (m.R2 || m.OtherCluster) && (!m.ClusterID || m.Foreign != 0):
+		return errors.New("r2 and other-cluster need a model with cluster ids, and without a voter of another cluster")
+	case m.R2 && (m.Dynamic() || m.Operator || m.Epochs > MaxDrawingEpochs):
+		return fmt.Errorf("r2 needs static voters, no operator, and at most %d epochs", MaxDrawingEpochs)
+	}
+	return nil
 }
 
 // permits reports whether the model lets a replica take an action.
@@ -74,6 +106,7 @@ func (m *Model) without() *Model {
 	}
 	if m.NoClusterID {
 		w.ClusterID, w.Foreign = false, 0
+		w.OtherCluster, w.Operator, w.Earlier, w.R2 = false, false, false, false
 	}
 	return &w
 }
@@ -98,6 +131,11 @@ func (m *Model) constants() string {
 	add(m.TimingOut != 0, fmt.Sprintf("only %s ask for pre-votes", m.TimingOut))
 	add(m.WholeFetches, "fetches return all records")
 	add(m.LateObservers, "observers start after a snapshot")
+	add(m.Joiners != 0, fmt.Sprintf("unformatted controllers %s", m.Joiners))
+	add(m.OtherCluster, "a second cluster")
+	add(m.Operator, "an operator formats")
+	add(m.Earlier, "an observer of an earlier release")
+	add(m.R2, "R2")
 	return t
 }
 
@@ -179,7 +217,7 @@ var Models = []Model{
 	},
 	{
 		Model: kraft.Model{
-			Name: "pair-snapshot-cluster-id", Why: "an observer learns its id from a snapshot, or drops one that has none",
+			Name: "pair-snapshot-cluster-id", Why: "an observer learns its id from a snapshot, or from the records after one",
 			Voters: 1, Observers: 1, Epochs: 2, Snapshots: 1, Crashes: 1, InFlight: 1, Immediate: all, Silent: silent, Stand: kraft.Stand(kraft.JustA, kraft.JustA),
 		},
 		Of: []string{Snapshot, ClusterID}, Meets: "LearnedFromSnapshot", Controllers: 1, ClusterID: true,
@@ -224,5 +262,62 @@ var Models = []Model{
 		},
 		Of: Five, Meets: "FiveMet", Controllers: 3, Bootstraps: true, Files: fresh, ClusterID: true, LazyStandbys: true,
 		Crashing: kraft.JustA, Snapshotting: kraft.JustC, TimingOut: kraft.JustC, WholeFetches: true, LateObservers: true,
+	},
+	{
+		Model: kraft.Model{
+			Name: "discovery-voter", Why: "an unformatted controller learns its id, is added as a voter and restarts, before a failover",
+			Voters: 2, Observers: 1, Epochs: 2, Records: 1, Adds: 1, Crashes: 1, Formed: true,
+			InFlight: 1, Immediate: requests, Silent: silent, Stand: kraft.Stand(kraft.JustA, kraft.SetOf(kraft.ReplicaB, kraft.ReplicaC)),
+		},
+		Meets: "NewcomerLeads", Controllers: 2, Joiners: kraft.JustC, ClusterID: true, Crashing: kraft.JustC, WholeFetches: true,
+	},
+	{
+		Model: kraft.Model{
+			Name: "discovery-two-clusters", Why: "an unformatted controller reaches either of two clusters, restarts, and may be formatted late",
+			Voters: 1, Observers: 1, Epochs: 1, Adds: 1, Crashes: 1, Formed: true,
+			InFlight: 1, Immediate: requests, Silent: silent, Stand: kraft.Stand(kraft.JustA),
+		},
+		Meets: "JoinedOtherCluster", Controllers: 1, Joiners: kraft.JustB, ClusterID: true, Crashing: kraft.JustB,
+		OtherCluster: true, Operator: true,
+	},
+	{
+		Model: kraft.Model{
+			Name: "discovery-transaction", Why: "a broker reads from two clusters, while one commits its bootstrap record by record",
+			Voters: 2, Observers: 1, Epochs: 1, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraft.Stand(kraft.JustA), MergeFlush: true,
+		},
+		Meets: "IDSeenUncommitted", Controllers: 2, Bootstraps: true, Files: fresh, Transactions: true, LazyStandbys: true,
+		ClusterID: true, OtherCluster: true,
+	},
+	{
+		Model: kraft.Model{
+			Name: "discovery-old-log", Why: "an earlier release has left a controller with either cluster's log and no id, perhaps as a voter",
+			Voters: 2, Observers: 1, Epochs: 2, Adds: 1, Crashes: 1, Formed: true,
+			InFlight: 1, Immediate: requests, Silent: silent, Stand: kraft.Stand(kraft.JustA, kraft.JustB),
+		},
+		Meets: "VoterKeptLog", Controllers: 2, Joiners: kraft.JustC, ClusterID: true, Crashing: kraft.JustC, WholeFetches: true,
+		OtherCluster: true, Operator: true, Earlier: true,
+	},
+	{
+		Model: kraft.Model{
+			Name: "discovery-r2", Why: "R2: unformatted static voters, whose leaders each draw an id, with a crash",
+			Voters: 2, Epochs: 2, Crashes: 1, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraft.Stand(kraft.JustA, kraft.JustB),
+		},
+		Meets: "LearnedDrawnID", Controllers: 2, Bootstraps: true, Files: none, LazyStandbys: true, ClusterID: true, R2: true,
+		Crashing: kraft.JustA,
+	},
+	{
+		Model: kraft.Model{
+			Name: "discovery-r2-two-clusters", Why: "R2: a static voter must replicate without an id, so a wrong address mixes two logs",
+			Voters: 2, Epochs: 1, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraft.Stand(kraft.JustA), MergeFlush: true,
+			Unsafe: "NoCrossing",
+		},
+		Controllers: 2, ClusterID: true, R2: true, OtherCluster: true,
+	},
+	{
+		Model: kraft.Model{
+			Name: "controller-installs", Why: "a standby installs the leader's snapshot, and its state machine loads it",
+			Voters: 3, Epochs: 1, Snapshots: 1, InFlight: 1, Immediate: all, Silent: silent, Stand: kraft.Stand(kraft.JustA), MergeFlush: true,
+		},
+		Controllers: 3, Bootstraps: true, Files: fresh, Snapshotting: kraft.JustA,
 	},
 }

@@ -23,7 +23,13 @@ func fromKRaft(id string) func(*Rules) {
 	}
 }
 
-// Mutations lists bugs that only a combination of two concerns reveals. Each pair has at least one.
+// replicaWithoutID makes a node without an id a replica, which drops its log at each start and for each new leader.
+func replicaWithoutID(r *Rules) {
+	r.ClusterID.ReplicateWithoutID()
+	r.Source = func(leader kraft.ID, _ uint8) uint8 { return uint8(leader) }
+}
+
+// Mutations lists bugs that only a combination of concerns reveals: one for each pair, and then those of discovery.
 var Mutations = []Mutation{
 	mutation("pair-early-high-watermark", "the high watermark may move when a majority has only reached the epoch's start offset", "KAFKA-12619",
 		"See KAFKA-12619. The bug needs one leader that commits a record and another leader that lacks it.",
@@ -63,5 +69,65 @@ var Mutations = []Mutation{
 		"pair-bootstrap-cluster-id", "IDGate", 15, func(r *Rules) { r.NeedsID = false }),
 	mutation("discard-keeps-snapshot", "a node that drops the log of an unknown cluster keeps its snapshots", "KIP-1262",
 		"An observer installs a snapshot from before the cluster had an id, and restarts. It drops its log, which then no longer continues from the snapshot.",
-		"pair-snapshot-cluster-id", "LogContiguity", 9, func(r *Rules) { r.DiscardsSnapshots = false }),
+		"pair-snapshot-cluster-id", "LogContiguity", 9, func(r *Rules) {
+			r.ClusterID.ReplicateWithoutID()
+			r.DiscardsSnapshots = false
+		}),
+	mutation("installed-not-loaded", "an installed snapshot is stored, but the state machine does not load it", "",
+		"A standby's log starts after records that its state machine has never seen.",
+		"controller-installs", "SnapshotLoaded", 18, func(r *Rules) { r.Bootstrap.IgnoresInstalled = true }),
+
+	mutation("replica-without-id", "a node replicates before it has an id, and drops its log at each start", "kraftd up to b2690de0",
+		"C is added as a voter, and completes the majority for a record. It restarts without that record, and elects B.",
+		"discovery-voter", "CommittedStable", 12, replicaWithoutID),
+	mutation("replica-without-id-mixes", "the same node takes a leader's node id for the cluster", "kraftd up to b2690de0",
+		"Both leaders have the same node id and epoch, so C appends the records of one to those of the other.",
+		"discovery-transaction", "NoCrossing", 7, replicaWithoutID),
+	mutation("replica-keeps-log", "a node replicates before it has an id, and never drops its log", "KIP-1262",
+		"A fetch compares only an offset and an epoch, which the logs of two clusters may share.",
+		"discovery-transaction", "NoCrossing", 7, func(r *Rules) { r.ClusterID.ScansFirst, r.ClusterID.Discards = false, false }),
+	mutation("replica-draws-directory", "a replica without an id draws a new directory id whenever it drops its log", "",
+		"It no longer votes without its log, but still cannot tell when to drop that.",
+		"discovery-transaction", "NoCrossing", 7, func(r *Rules) {
+			replicaWithoutID(r)
+			r.DiscardsDirectory = true
+		}),
+	mutation("replica-anonymous", "a replica without an id fetches as replica -1", "",
+		"No leader adds it as a voter, but it still stores the records of both clusters.",
+		"discovery-transaction", "NoCrossing", 7, func(r *Rules) {
+			replicaWithoutID(r)
+			r.ReplicatesAnonymously = true
+		}),
+	mutation("replica-per-connection", "the same replica drops its log for each new connection", "",
+		"B copies a cluster that has no id to learn. The operator formats it for the right one, and it keeps those records.",
+		"discovery-two-clusters", "NoCrossing", 3, func(r *Rules) {
+			r.ClusterID.ReplicateWithoutID()
+			r.ReplicatesAnonymously = true
+			r.Source = func(_ kraft.ID, connection uint8) uint8 { return connection }
+		}),
+	mutation("scan-as-replica", "a scan fetches under the id of its node", "",
+		"The leader takes it for an observer, and adds a voter that stores nothing.",
+		"discovery-two-clusters", "VoterExists", 2, func(r *Rules) { r.ScansAnonymously = false }),
+	mutation("scan-above-high-watermark", "a scan reads all records of a response", "",
+		"The id may be lost with its leader.",
+		"discovery-transaction", "CommittedOnly", 18, func(r *Rules) {
+			r.ClusterID.MayRead = func(clusterid.Batch) bool { return true }
+		}),
+	mutation("scan-ignores-transaction", "a scan takes a committed id before its transaction has ended", "",
+		"The next leader may abort that transaction.",
+		"discovery-transaction", "CommittedOnly", 19, func(r *Rules) {
+			r.ClusterID.Found = func(s *clusterid.Scan, _ clusterid.ID) clusterid.ID { return s.Image.ID }
+		}),
+	mutation("scan-resumes", "a scan continues at its offset over a new connection", "",
+		"That connection leads to another cluster, where the scan has skipped the start of a transaction.",
+		"discovery-transaction", "CommittedOnly", 21, func(r *Rules) { r.ClusterID.ResumesScan = true }),
+	mutation("old-log-dropped", "a controller drops the log that an earlier release left without an id", "",
+		"It has acknowledged that log as a voter, and then votes without it.",
+		"discovery-old-log", "CommittedStable", 13, func(r *Rules) { r.ClusterID.ControllerDiscards = true }),
+	mutation("old-log-kept", "a controller keeps that log, and looks for its id", "",
+		"The log is another cluster's.",
+		"discovery-old-log", "NoCrossing", 4, func(r *Rules) { r.ClusterID.Discards = false }),
+	mutation("old-log-formatted", "an operator formats that controller, although it is not a listed voter", "",
+		"The log is another cluster's.",
+		"discovery-old-log", "NoCrossing", 4, func(r *Rules) { r.FormatsAnyLog = true }),
 }

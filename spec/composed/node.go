@@ -1,19 +1,35 @@
 package composed
 
 import (
+	"github.com/quorate/quorate/spec/bootstrap"
 	"github.com/quorate/quorate/spec/clusterid"
 	"github.com/quorate/quorate/spec/kraft"
 )
 
 // This file has the cluster-id actions on top of a replica.
 
-// ready reports whether a process's replica runs: meta.properties must exist and not be in the middle of a write.
+// ready reports whether a process's replica runs.
 func (s *System) ready(p *Process) bool {
-	return !s.model.ClusterID || p.Node.Stage == clusterid.Unknown || p.Node.Stage == clusterid.Known
+	return !s.model.ClusterID || s.ids.Replicates(&p.Node) || p.Earlier != NotEarlier && p.Node.Stage == clusterid.Unknown
+}
+
+// scans reports whether a process looks for its id, and has no replica.
+func (s *System) scans(p *Process) bool { return p.Earlier == NotEarlier && s.ids.Scans(&p.Node) }
+
+// mayStand reports whether a process knows enough to become a candidate.
+func (s *System) mayStand(p *Process) bool {
+	return !s.model.ClusterID || s.ids.Rules.MayStand(&p.Node) || s.ids.VotesWithoutID(&p.Node)
 }
 
 // discover emits the cluster-id steps of a process.
 func (s *System) discover(p *Process, out *stepList) {
+	if s.scans(p) {
+		s.scan(p, out)
+		return
+	}
+	if n := &p.Node; n.Stage == clusterid.Known && n.Meta == n.Disk {
+		return // none of these steps is enabled, and each would convert the log
+	}
 	by := func(a Action, arg int, step func(n *clusterid.Node) bool) {
 		next, n := *p, p.node()
 		if step(&n) {
@@ -42,14 +58,7 @@ func (s *System) discover(p *Process, out *stepList) {
 // restart starts the node and the controller of a process that has crashed.
 func (s *System) restart(p *Process) {
 	if s.model.ClusterID {
-		n := p.node()
-		dropped := len(p.Log.Runs()) > 0
-		s.ids.Start(&n, 1)
-		s.ids.SetMemory(&n)
-		if dropped = dropped && n.Log == (clusterid.Log{}); dropped {
-			s.discard(p)
-		}
-		p.takeNode(n)
+		s.restartNode(p)
 	}
 	if s.model.Bootstraps && p.Controller.Meta != 0 {
 		c := p.controller()
@@ -61,16 +70,55 @@ func (s *System) restart(p *Process) {
 	}
 }
 
-// discard makes a node without an id drop its log and snapshots, whose cluster it cannot know. It keeps its
-// election state.
-func (s *System) discard(p *Process) {
-	start := p.LogStart
-	p.Log, p.Disk, p.LogStart, p.HighWatermark, p.Voters = kraft.Log{}, kraft.Log{}, 0, kraft.Unknown, 0
-	if s.rules.DiscardsSnapshots {
-		p.Snapshots, p.Held = kraft.Snapshots{}, [maxHeld]Contents{}
-	} else {
-		p.LogStart = start
+// restartNode applies the table of starts, with today's software.
+func (s *System) restartNode(p *Process) {
+	p.Scan, p.Peer, p.Earlier = Scan{}, 0, NotEarlier
+	n := p.node()
+	if n.Log[0] == 0 && p.Stored.Epoch > 0 && !s.rules.uncorrected {
+		n.Log[0] = clusterid.NewRecord(clusterid.LeaderChange, 1, 0, clusterid.NoID) // quorum-state counts as a log
 	}
+	hadLog := n.Log[0] != 0
+	s.ids.Start(&n, 1)
+	s.ids.SetMemory(&n)
+	if hadLog && n.Log[0] == 0 {
+		s.discard(p)
+	}
+	p.takeNode(n)
+}
+
+// discard makes a node drop its log, its snapshots and its vote, whose cluster it cannot know.
+func (s *System) discard(p *Process) {
+	empty := kraft.NewReplica(p.ID, p.Version)
+	if s.rules.uncorrected {
+		empty = p.Replica
+		empty.LogStart, empty.HighWatermark, empty.Voters, empty.Snapshots = 0, kraft.Unknown, 0, kraft.Snapshots{}
+	}
+	empty.Log, empty.Disk = p.Log.Slice(0, 0), p.Log.Slice(0, 0) // a long walk's logs keep their capacity
+	empty.NewDirectory = p.NewDirectory || s.rules.DiscardsDirectory
+	if s.rules.DiscardsSnapshots {
+		p.Held = [maxHeld]Contents{}
+	} else {
+		empty.LogStart, empty.Snapshots = p.LogStart, p.Snapshots
+	}
+	p.Replica, p.Receiving, p.Peer = empty, Contents{}, 0
+	p.Controller.Loaded, p.Controller.Image = 0, bootstrap.Image{}
+}
+
+// deliverResponse lets the replica handle a response, unless it has no id and takes the sender for a new source.
+func (s *System) deliverResponse(p *Process, m *Msg, out *stepList) {
+	fromLeader := m.Kind == kraft.Fetch && m.Error == kraft.NoErrorCode
+	if s.rules.Source == nil || !fromLeader || p.Node.Stage != clusterid.Unknown || s.ids.VotesWithoutID(&p.Node) {
+		s.handle(p, m, out)
+		return
+	}
+	next := *p
+	next.Peer = s.rules.Source(m.Src, s.connectionOf(m))
+	if p.Peer == 0 || p.Peer == next.Peer {
+		s.handle(&next, m, out)
+		return
+	}
+	s.discard(&next)
+	s.add(p, &next, Disconnect, 0, out)
 }
 
 // requestID returns the cluster id that the process sends in its requests.

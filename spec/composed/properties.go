@@ -12,10 +12,9 @@ import (
 // safety is the number of KRaft's safety properties that come first here, and keep their bits.
 const safety = 18
 
-// appended lists the numbers of KRaft's other safety properties, which come last here. Those of voter changes are
-// left out: they concern nothing that this package adds.
+// appended lists the numbers of KRaft's other safety properties, which come last here.
 var appended = func() (numbers []int) {
-	omitted := contract.PropSet{First: (1<<safety - 1) | kraft.MembershipProperties}
+	omitted := contract.PropSet{First: 1<<safety - 1}
 	for i, p := range kraft.AllProperties {
 		if p.Kind != contract.Sometimes && !omitted.Has(i) {
 			numbers = append(numbers, i)
@@ -81,6 +80,14 @@ const (
 	FiveMet
 
 	RefusalChangesNothing
+	NoCrossing
+	VoterExists
+	SnapshotLoaded
+	ReadOtherCluster
+	JoinedOtherCluster
+	NewcomerLeads
+	VoterKeptLog
+	LearnedDrawnID
 )
 
 // Properties lists the properties in the order of their bits.
@@ -110,17 +117,32 @@ var Properties = withInherited(
 	contract.Property{Name: "FollowedAnotherLeader", Kind: contract.Sometimes, Doc: "election and cluster id: a node that has learned its id follows the leader of a later epoch with it"},
 	contract.Property{Name: "CommittedInTransaction", Kind: contract.Sometimes, Doc: "commit and bootstrap: the high watermark of a leader is inside its bootstrap transaction"},
 	contract.Property{Name: "SnapshotBelowEnd", Kind: contract.Sometimes, Doc: "commit and snapshot: a snapshot is taken while records behind it are not committed"},
-	contract.Property{Name: "IDSeenUncommitted", Kind: contract.Sometimes, Doc: "commit and cluster id: a node without id has one in its log that it does not know to be committed"},
+	contract.Property{Name: "IDSeenUncommitted", Kind: contract.Sometimes, Doc: "commit and cluster id: a node without id receives one that it does not know to be committed"},
 	contract.Property{Name: "ZeroSuperseded", Kind: contract.Sometimes, Doc: "bootstrap and snapshot: a zero checkpoint is deleted, since there is a snapshot"},
 	contract.Property{Name: "LearnedFromBootstrap", Kind: contract.Sometimes, Doc: "bootstrap and cluster id: a node learns its id from the bootstrap in the log"},
 	contract.Property{Name: "LearnedFromSnapshot", Kind: contract.Sometimes, Doc: "snapshot and cluster id: a node learns its id from a snapshot"},
 	contract.Property{Name: "FiveMet", Kind: contract.Sometimes, Doc: "all five: a node learns its id from a snapshot of a bootstrap that one leader has written and a later one has committed more behind"},
 
 	contract.Property{Name: "RefusalChangesNothing", Kind: contract.Always, Added: true, Doc: "a request with another cluster's id changes nothing in its receiver", Restates: "CountsRefused", Subject: "Refuse"},
+	contract.Property{Name: "NoCrossing", Added: true, Subject: "ReadOtherCluster", Doc: "a node's records and its id are all of one cluster"},
+	contract.Property{Name: "VoterExists", Added: true, Subject: "AddVoter", Doc: "no voter set lists a node that still looks for its cluster"},
+	contract.Property{Name: "SnapshotLoaded", Added: true, Subject: "TakeSnapshot", Doc: "a standby's state is that of its latest snapshot and the records replayed since"},
+	goal("ReadOtherCluster", "a node without an id reads the log of the second cluster"),
+	goal("JoinedOtherCluster", "a node learns the id of the second cluster, and replicates its log"),
+	goal("NewcomerLeads", "a controller that has learned its id and was added as a voter becomes leader"),
+	goal("VoterKeptLog", "a voter that an earlier release left without an id is formatted, and keeps its log"),
+	goal("LearnedDrawnID", "in R2, a node learns the id that a later leader than the first has drawn"),
 )
+
+func goal(name, doc string) contract.Property {
+	return contract.Property{Name: name, Kind: contract.Sometimes, Added: true, Doc: doc}
+}
 
 // CheckOne implements contract.System.
 func (s *System) CheckOne(p *Process, g *kraft.Ghost) (bad contract.Props) {
+	if s.ofOtherCluster(&p.Replica) {
+		return s.checkNode(p, &g.Exposed)
+	}
 	if !s.model.Foreign.Has(p.ID) {
 		bad = inherit(kraft.ViolatedBy(&p.Replica, g))
 	}
@@ -163,6 +185,10 @@ func (s *System) checkController(p *Process, exposed *kraft.Log) (bad contract.P
 	if c.Phase == bootstrap.Active && p.Role == kraft.Leader && p.Claimed == uint8(p.Election.Epoch) && (mine.Tx != 0 || mine.Version == bootstrap.NoContent) {
 		bad |= ActiveHasVersion
 	}
+	if c.Up == 1 && c.Phase == bootstrap.Standby && p.latest().End > 0 {
+		view := p.controller()
+		bad |= SnapshotLoaded.If(c.Loaded < view.Snap || c.Image != view.ImageAt(c.Loaded))
+	}
 	return bad
 }
 
@@ -183,17 +209,28 @@ func (s *System) checkNode(p *Process, exposed *kraft.Log) (bad contract.Props) 
 		for d := range clusterid.MaxDirs {
 			bad |= PersistFirst.If(n.Disk[d].ID != n.Mem)
 		}
-		bad |= CommittedOnly.If(n.Role == clusterid.Broker && ever>>n.Mem&1 == 0)
+		learned := n.Disk[0].Form == clusterid.V2 // format writes version 1
+		bad |= CommittedOnly.If(learned && ever>>n.Mem&1 == 0 && !s.hasOtherID(p))
 	}
+	bad |= NoCrossing.If(s.model.OtherCluster && crosses(p))
 	bad |= SingleID.If(n.Ever&(n.Ever-1) != 0)
-	bad |= LeaderHasID.If(p.Role == kraft.Leader && n.Mem == clusterid.NoID)
+	bad |= LeaderHasID.If(p.Role == kraft.Leader && n.Mem == clusterid.NoID && !s.model.R2)
 	return bad
+}
+
+// hasOtherID reports whether a process has the id of the second cluster, all of whose records are committed.
+func (s *System) hasOtherID(p *Process) bool {
+	return s.model.OtherCluster && p.Node.Mem == clusterid.OfB
 }
 
 // CheckPair implements contract.System.
 func (s *System) CheckPair(a, b *Process) (bad contract.Props) {
+	if s.ofOtherCluster(&a.Replica) || s.ofOtherCluster(&b.Replica) || s.hasOtherID(a) || s.hasOtherID(b) {
+		return 0
+	}
+	bad = VoterExists.If(s.scans(a) && a.In(b.Voters) || s.scans(b) && b.In(a.Voters))
 	if !s.model.Foreign.Has(a.ID) && !s.model.Foreign.Has(b.ID) {
-		bad = inherit(kraft.ViolatedByPair(&a.Replica, &b.Replica))
+		bad |= inherit(kraft.ViolatedByPair(&a.Replica, &b.Replica))
 	}
 	if s.model.ClusterID && (follows(a, b) || follows(b, a)) && a.Node.Mem != clusterid.NoID && b.Node.Mem != clusterid.NoID && a.Node.Mem != b.Node.Mem {
 		bad |= RightID
@@ -233,6 +270,12 @@ func (s *System) checkStep(a Action, old, now *Process) (bad, reached contract.P
 		}
 	}
 	switch a {
+	case Action(kraft.ActionBecomeLeader):
+		reached |= NewcomerLeads.If(n.Role == clusterid.Observer && n.Disk[0].Form == clusterid.V2)
+	case Action(kraft.ActionHandleFetchResponse):
+		reached |= JoinedOtherCluster.If(s.hasOtherID(now) && now.Log.End() > 0)
+	case Format:
+		reached |= VoterKeptLog.If(now.In(now.Voters))
 	case Refuse:
 		bad |= RefusalChangesNothing.If(*now != *old)
 	case Action(kraft.ActionTakeSnapshot):
@@ -240,19 +283,28 @@ func (s *System) checkStep(a Action, old, now *Process) (bad, reached contract.P
 	case DeleteZero:
 		reached |= ZeroSuperseded.If(now.Controller.Zero == bootstrap.NoZero && now.latest().End > 0)
 	case Adopt:
+		reached |= LearnedDrawnID.If(n.Target > clusterid.Drawn1)
+		if s.scans(old) {
+			return bad, reached | old.Scan.Goals
+		}
 		fromSnapshot := old.LogStart > 0 && old.latest().ID != clusterid.NoID
 		reached |= LearnedFromSnapshot.If(fromSnapshot && was.Mem == clusterid.NoID)
 		reached |= LearnedFromBootstrap.If(s.model.Bootstraps && old.LogStart == 0)
-		begun, led := kraft.Epoch(0), kraft.Epoch(0) // the epoch of the bootstrap, and of the next leader after it
-		for _, r := range old.Log.Runs() {
-			switch r.Kind & 0xf {
-			case versionRecord, wholeRecord:
-				begun = r.Epoch
-			case kraft.LeaderChange:
-				led = r.Epoch
-			}
-		}
-		reached |= FiveMet.If(fromSnapshot && begun > 0 && led > begun)
+		reached |= FiveMet.If(fromSnapshot && ledAfterBootstrap(&old.Log))
 	}
 	return bad, reached
+}
+
+// ledAfterBootstrap reports whether a log has a bootstrap, and then the records of a later leader.
+func ledAfterBootstrap(l *kraft.Log) bool {
+	var begun, led kraft.Epoch
+	for _, r := range l.Runs() {
+		switch r.Kind & 0xf {
+		case versionRecord, wholeRecord, drawnWholeRecord:
+			begun = r.Epoch
+		case kraft.LeaderChange:
+			led = r.Epoch
+		}
+	}
+	return begun > 0 && led > begun
 }

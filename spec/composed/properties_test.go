@@ -8,7 +8,6 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// The properties of voter changes are exempt, because these models have static voters.
 func TestReportsEveryProperty(t *testing.T) {
 	violations.Test(t, func() violations.Checker {
 		s := &System{model: &Model{Model: kraft.Model{Voters: violations.Voters}}}
@@ -28,5 +27,5 @@ func TestReportsEveryProperty(t *testing.T) {
 			}
 			return names
 		}
-	}, "VoterSetFromLog", "OneChange", "QuorumOverlap")
+	})
 }

@@ -28,17 +28,53 @@ type Rules struct {
 	NeedsID bool
 	// DiscardsSnapshots makes a node drop its snapshots when it drops a log that may be another cluster's.
 	DiscardsSnapshots bool
+	// ScansAnonymously makes a node that looks for its id fetch as replica -1.
+	ScansAnonymously bool
+	// FormatsAnyLog lets an operator format a node with a log, although the quorum does not list it as a voter.
+	FormatsAnyLog bool
+
+	// The remaining rules are attempts to make a replica without an id safe. Only mutations set them.
+
+	// ReplicatesAnonymously makes it fetch as replica -1.
+	ReplicatesAnonymously bool
+	// Source, if not nil, identifies where its records come from. It drops its log when that changes.
+	Source func(leader kraft.ID, connection uint8) uint8
+	// DiscardsDirectory makes it draw a new directory id when it drops its log.
+	DiscardsDirectory bool
+
+	uncorrected bool
 }
 
 // CleanRules returns the rules of Kafka, KIP-1170 and KIP-1262.
 func CleanRules() *Rules {
+	ids := clusterid.CleanRules()
 	return &Rules{
-		Spec: kraft.CleanRules(), Bootstrap: bootstrap.CleanRules(), ClusterID: clusterid.CleanRules(),
+		Spec: kraft.CleanRules(), Bootstrap: bootstrap.CleanRules(), ClusterID: ids,
 		MayAppend:         func(p *Process) bool { return p.Claimed == uint8(p.Election.Epoch) },
 		LoadedAtStart:     func(p *Process) uint8 { return uint8(p.LogStart) },
 		SnapshotEnd:       func(p *Process) uint8 { return p.Controller.Loaded },
-		Refuses:           func(own clusterid.ID, m *Msg) bool { return m.ID != clusterid.NoID && m.ID != own },
+		Refuses:           func(own clusterid.ID, m *Msg) bool { return !ids.Accepts(own, m.ID, m.Kind == kraft.FetchSnapshot) },
 		NeedsID:           true,
 		DiscardsSnapshots: true,
+		ScansAnonymously:  true,
 	}
+}
+
+// uncorrect restores the specification of the releases up to b2690de0, for their checkpoints.
+func (r *Rules) uncorrect() {
+	r.ClusterID.Uncorrect()
+	r.Refuses = func(own clusterid.ID, m *Msg) bool { return m.ID != clusterid.NoID && m.ID != own }
+	r.uncorrected = true
+}
+
+// correction describes what uncorrect would undo in a model, if anything.
+func (r *Rules) correction(m *Model) string {
+	switch {
+	case r.uncorrected:
+	case m.ClusterID:
+		return clusterid.Correction
+	case m.Bootstraps && m.Snapshots > 0:
+		return "a controller steps down before it loads a snapshot"
+	}
+	return ""
 }

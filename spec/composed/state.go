@@ -22,7 +22,26 @@ type Process struct {
 	Claimed uint8
 	//lint:ignore U1000 what is interned has no padding
 	spare [3]uint8
+
+	// Scan is what a node without an id has read, and Peer identifies its connection, or is 0.
+	Scan Scan
+	Peer uint8
+	// Earlier is set until a node of an earlier release restarts.
+	Earlier Earlier
+	// Other marks the voter of the second cluster.
+	Other bool
 }
+
+// Earlier describes a node of a release that replicates without an id. It reaches only one cluster, and is upgraded at
+// its first restart, so that release does no harm of its own.
+type Earlier uint8
+
+// Values of Earlier, by the cluster that the node reaches.
+const (
+	NotEarlier Earlier = iota
+	EarlierHere
+	EarlierElsewhere
+)
 
 const maxHeld = 2
 
@@ -46,7 +65,23 @@ type Msg struct {
 	ID       clusterid.ID
 	//lint:ignore U1000 what is interned has no padding
 	spare [7]uint8
+
+	Purpose Purpose
+	// Anonymous is set in a fetch of replica -1. Src then only addresses the response.
+	Anonymous bool
+	// Elsewhere is set if the network carries the message to or from the second cluster.
+	Elsewhere bool
 }
+
+// Purpose identifies the sender of a request, and the receiver of its response.
+type Purpose uint8
+
+// Values of Purpose.
+const (
+	ForReplica Purpose = iota
+	ForScan
+	ForOperator
+)
 
 // Record kinds. A replica sees metadata records as additional kinds: the lower four bits hold the kind, and the
 // upper bits hold the value.
@@ -58,7 +93,16 @@ const (
 	restRecord    // the value is the source; includes the source's ClusterIdRecord, if any
 	wholeRecord   // the whole bootstrap in one batch
 	upgradeRecord // a metadata.version that supports ids, with the id in the same batch
+	// These are restRecord and wholeRecord with an id that the leader has drawn (R2).
+	drawnRestRecord
+	drawnWholeRecord
 )
+
+// drawnIn returns the id that the leader of an epoch draws.
+func drawnIn(e kraft.Epoch) clusterid.ID { return clusterid.Drawn1 + clusterid.ID(e-1) }
+
+// MaxDrawingEpochs is the most epochs of a model of R2: each needs an id of its own.
+const MaxDrawingEpochs = kraft.Epoch(clusterid.Drawn4 - clusterid.Drawn1 + 1)
 
 func recordOf(kind kraft.RecordKind, says uint8) kraft.RecordKind {
 	return kind | kraft.RecordKind(says)<<4
@@ -89,6 +133,7 @@ var metadataKinds = [16]bootstrap.Kind{
 	kraft.LeaderChange: bootstrap.LeaderChange, kraft.KRaftVersion: bootstrap.LeaderChange, kraft.KRaftVoters: bootstrap.LeaderChange,
 	beginRecord: bootstrap.Begin, endRecord: bootstrap.End, abortRecord: bootstrap.Abort,
 	versionRecord: bootstrap.Version, restRecord: bootstrap.Rest, wholeRecord: bootstrap.Whole,
+	drawnRestRecord: bootstrap.Rest, drawnWholeRecord: bootstrap.Whole,
 }
 
 // metadata converts a replica's log to a controller's view of it.
@@ -137,6 +182,10 @@ func ids(l *kraft.Log) (out clusterid.Log) {
 			default:
 				kind = clusterid.Version
 			}
+		case drawnRestRecord:
+			kind, id = clusterid.ClusterID, drawnIn(run.Epoch)
+		case drawnWholeRecord:
+			kind, id = clusterid.Upgrade, drawnIn(run.Epoch)
 		case upgradeRecord:
 			kind, id = clusterid.Upgrade, clusterid.ID(run.Kind>>4)
 		}

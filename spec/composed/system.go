@@ -3,6 +3,7 @@ package composed
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/spec/bootstrap"
@@ -29,10 +30,17 @@ const (
 	Adopt
 	UpgradeFeatures
 	Refuse
+	SendScan
+	Read
+	Disconnect
+	DescribeQuorum
+	Format
+	SetAside
 )
 
 var actionNames = append(kraft.ActionNames(),
 	"Replay", "Claim", "StepDown", "Activate", "AppendChunk", "DeleteZero", "WriteMeta", "FlushMeta", "SetMemory", "Adopt", "UpgradeFeatures", "Refuse",
+	"SendScan", "Read", "Disconnect", "DescribeQuorum", "Format", "SetAside",
 )
 
 // String returns the name of the action.
@@ -56,9 +64,10 @@ type System struct {
 	list   replicaSteps
 }
 
-// newSystem returns the system for model m with rules r.
-func newSystem(m *Model, r *Rules) *System {
+// NewSystem returns the system for model m with rules r.
+func NewSystem(m *Model, r *Rules) *System {
 	m = m.without()
+	r.ClusterID.StaticMayDiscover = m.R2
 	s := &System{model: m, rules: r, boot: bootstrap.Ctx{Rules: r.Bootstrap, Transactions: m.Transactions}, ids: clusterid.Ctx{Rules: r.ClusterID}}
 	variant := kraft.Variant{Mutation: &kraft.Mutation{Override: func(to *kraft.Rules) { *to = *r.Spec }}}
 	merged := m.Model
@@ -69,12 +78,20 @@ func newSystem(m *Model, r *Rules) *System {
 	s.info.Constants = []contract.Constant{{Name: "model", Value: m.constants()}}
 	s.info.Legend = "[L1A begin1A version1A(zero)] is a log: the LeaderChange of A's epoch 1, then records of that epoch, with the source of the bootstrap records; V2(A, dir 1) is meta.properties of version 2 with cluster id A and directory id 1"
 	s.info.Hides = append(append([]string(nil), s.info.Hides...), hides...)
+	s.info.AddedActions = slices.Concat(s.info.AddedActions, actionNames[SendScan:])
+	s.info.Correction = r.correction(m)
+	if m.OtherCluster {
+		s.info.Processes = append(slices.Clone(s.info.Processes), otherName)
+		s.info.Legend += "; X leads another cluster, under A's node id and address"
+	}
 	format := s.info.FormatStep
 	s.info.FormatStep = func(who int, i contract.Instance) string {
 		a := Action(i.Action)
 		switch {
 		case a < Replay:
 			return format(who, i)
+		case a == SendScan || a == DescribeQuorum:
+			return fmt.Sprintf("%s(%s)", a, s.info.Processes[i.Args])
 		case a == WriteMeta || a == FlushMeta:
 			return fmt.Sprintf("%s(%s)", a, []string{"metadata directory", "data directory"}[i.Args])
 		}
@@ -93,81 +110,14 @@ func (s *System) systemOf(p *Process) *kraft.System {
 
 var hides = []string{
 	"an INCONSISTENT_CLUSTER_ID response has no effect on its receiver, so it is not sent: the request is only consumed",
-	"format, bootstrap.checkpoint's deletion, registrations, deadlines and lost disks are in the models of bootstrap and clusterid",
+	"the steps of format, bootstrap.checkpoint's deletion, registrations, deadlines and lost disks are in the models of bootstrap and clusterid",
 	"a node's replica takes no steps while the node writes its cluster id",
+	"a scan's request carries the epoch of its receiver, which a real node learns from a first refusal",
+	"the second cluster has one voter, whose log does not change",
 }
 
 // Info implements contract.System.
 func (s *System) Info() *contract.Info { return &s.info }
-
-// Init implements contract.System.
-func (s *System) Init(yield func([]Process, []Msg, kraft.Ghost)) {
-	s.replicas.Init(func(replicas []kraft.Replica, _ []kraft.Msg, g kraft.Ghost) {
-		all := make([]Process, len(replicas))
-		for i := range replicas {
-			all[i].Replica = replicas[i]
-			s.begin(&all[i], i)
-		}
-		if s.model.NoElection || s.model.NoCommit {
-			was := replicas[0]
-			leads(&all[0].Replica)
-			list := make([]*kraft.Replica, len(all))
-			for i := range all {
-				list[i] = &all[i].Replica
-			}
-			g.Observe(kraft.Quorum{Voters: s.model.ours()}, list, 0, &was)
-		}
-		yield(all, nil, g)
-	})
-}
-
-// leads makes a replica leader of epoch 1, as if it had been elected.
-func leads(r *kraft.Replica) {
-	r.Role = kraft.Leader
-	r.Election = kraft.Election{Epoch: 1, Leader: r.ID, Voted: r.ID}
-	r.Stored = r.Election
-	for i := range r.End {
-		r.End[i] = kraft.Unknown
-	}
-}
-
-// begin gives a process its initial files.
-func (s *System) begin(p *Process, i int) {
-	m := s.model
-	if m.Bootstraps && i < m.Controllers {
-		c := &p.Controller
-		f := m.Files[min(i, len(m.Files)-1)]
-		c.Legacy, c.Zero, c.Meta, c.FormatRun = f.Legacy, f.Zero, 1, 1
-		if f.Zero != bootstrap.NoZero {
-			c.HadZero, c.ZeroRun = 1, 1
-		}
-		view := p.controller()
-		s.boot.Start(&view, 0)
-		p.takeController(view)
-	}
-	if !m.ClusterID {
-		return
-	}
-	n := &p.Node
-	n.Role, n.Endpoints, n.Stage, n.Mem = clusterid.StaticVoter, 1, clusterid.Known, clusterid.OfA
-	meta := clusterid.Meta{Form: clusterid.V1, ID: clusterid.OfA}
-	switch {
-	case m.Foreign.Has(p.ID):
-		n.Mem, meta.ID = clusterid.OfB, clusterid.OfB
-		if m.ForeignLog {
-			p.Log.Append(kraft.Run{Count: 1, Epoch: 1, Origin: foreigner})
-			p.Disk, p.Election.Epoch, p.Stored.Epoch = p.Log, 1, 1
-		}
-	case i >= m.Controllers:
-		n.Role, n.Stage, n.Mem = clusterid.Broker, clusterid.Unknown, clusterid.NoID
-		meta = clusterid.Meta{Form: clusterid.V2}
-	}
-	for d := range clusterid.MaxDirs {
-		n.Draws++
-		meta.Dir = n.Draws
-		n.Meta[d], n.Disk[d] = meta, meta
-	}
-}
 
 // add emits a step.
 func (s *System) add(old, next *Process, a Action, arg int, out *stepList) {
@@ -178,6 +128,13 @@ func (s *System) add(old, next *Process, a Action, arg int, out *stepList) {
 	step.Instance = contract.Instance{Action: contract.ActionID(a), Args: uint32(arg)}
 	step.Next = *next
 	step.Violated, step.Reached = s.checkStep(a, old, next)
+}
+
+// send emits a step that only sends a message.
+func (s *System) send(p *Process, a Action, arg int, m *Msg, out *stepList) {
+	s.add(p, p, a, arg, out)
+	step := &out.List[len(out.List)-1]
+	step.Sends[0], step.SendN = *m, 1
 }
 
 // pass emits a step of the replica that leaves the process in state next.
@@ -191,6 +148,7 @@ func (s *System) pass(old, next *Process, from *contract.Step[kraft.Replica, kra
 		m := Msg{Msg: from.Sends[i]}
 		if !m.Response && s.model.ClusterID {
 			m.ID = s.requestID(old)
+			m.Anonymous = m.ID == clusterid.NoID && s.rules.ReplicatesAnonymously
 		}
 		if m.Kind == kraft.FetchSnapshot && m.Response && m.Records.End() > 0 {
 			for _, c := range old.Held {
@@ -211,7 +169,13 @@ func (s *System) emptyList() *replicaSteps {
 
 // Local implements contract.System.
 func (s *System) Local(p *Process, b contract.Budget, out *stepList) {
+	if p.Other {
+		return
+	}
 	if b == 0 {
+		if s.model.Operator {
+			s.operate(p, out)
+		}
 		if p.controls() {
 			s.control(p, out)
 		}
@@ -238,8 +202,16 @@ func (s *System) Local(p *Process, b contract.Budget, out *stepList) {
 		}
 		switch a {
 		case kraft.ActionAppend:
-			if s.model.Bootstraps && (p.Controller.Phase != bootstrap.Active || !s.rules.MayAppend(p)) {
-				continue // only the active controller serves clients
+			if !s.servesClients(p) {
+				continue
+			}
+		case kraft.ActionBecomeProspective, kraft.ActionBecomeCandidate:
+			if !s.mayStand(p) {
+				continue
+			}
+		case kraft.ActionAddVoter:
+			if _, args := kraft.StepOf(from.Instance); !s.mayAdd(p, args.Voter) {
+				continue
 			}
 		case kraft.ActionCrash:
 			s.crash(p, from, out)
@@ -256,6 +228,9 @@ func (s *System) Local(p *Process, b contract.Budget, out *stepList) {
 			next.Receiving = Contents{}
 		}
 		s.pass(p, &next, from, out)
+		if s.model.OtherCluster {
+			s.misroute(p, out)
+		}
 	}
 }
 
@@ -268,8 +243,10 @@ func (s *System) install(p *Process) {
 		return
 	}
 	c := p.controller()
-	c.Loaded = got.End
-	c.Image = bootstrap.Image{Version: got.Version, Rest: got.Rest}
+	if c.Phase != bootstrap.Standby && !s.rules.uncorrected {
+		c.Leading = 1 // the controller's own belief, which is stale
+	}
+	s.boot.LoadSnapshot(&c)
 	p.takeController(c)
 }
 
@@ -308,9 +285,35 @@ func (s *System) crash(p *Process, from *contract.Step[kraft.Replica, kraft.Msg]
 
 // Deliver implements contract.System.
 func (s *System) Deliver(p *Process, m *Msg, out *stepList) {
-	if !s.ready(p) || p.Role == kraft.Down {
-		return
+	switch {
+	case m.Purpose == ForOperator:
+		s.describeQuorum(p, m, out)
+	case m.Purpose == ForScan && m.Response:
+		s.read(p, m, out)
+	case !s.ready(p) || p.Role == kraft.Down:
+	case m.Response:
+		s.deliverResponse(p, m, out)
+	default:
+		s.deliverRequest(p, *m, out)
 	}
+}
+
+// deliverRequest lets the replica answer a request, over the connection that it came on.
+func (s *System) deliverRequest(p *Process, m Msg, out *stepList) {
+	if m.Purpose == ForScan {
+		m.Epoch = p.Election.Epoch
+	}
+	first := len(out.List)
+	s.handle(p, &m, out)
+	for i := first; i < len(out.List); i++ {
+		if step := &out.List[i]; step.SendN > 0 {
+			step.Sends[0].Purpose, step.Sends[0].Elsewhere = m.Purpose, m.Elsewhere
+		}
+	}
+}
+
+// handle emits the steps in which the replica handles a message.
+func (s *System) handle(p *Process, m *Msg, out *stepList) {
 	if s.model.LateObservers && m.Src.Index() >= s.model.Voters && p.latest().End == 0 {
 		return
 	}
@@ -328,7 +331,9 @@ func (s *System) Deliver(p *Process, m *Msg, out *stepList) {
 			continue
 		}
 		next := *p
-		next.Replica = from.Next
+		if !m.Anonymous && !p.Other { // a leader keeps no progress of replica -1
+			next.Replica = from.Next
+		}
 		if refused { // the counters advance before the step is refused
 			from.SendN, from.Keep = 0, false
 			from.Instance = contract.Instance{Action: contract.ActionID(Refuse)}
@@ -371,77 +376,48 @@ func (s *System) Network(m *Msg, out *contract.Fates[Msg]) {
 }
 
 // Route implements contract.System.
-func (s *System) Route(m *Msg) contract.Route { return s.replicas.Route(&m.Msg) }
+func (s *System) Route(m *Msg) contract.Route {
+	switch {
+	case m.Elsewhere && !m.Response:
+		return contract.Route{Dst: uint8(s.model.Size()), Immediate: true}
+	case m.Elsewhere || m.Purpose != ForReplica: // the sender waits, and the receiver does not change
+		return contract.Route{Dst: uint8(m.Dst.Index()), Immediate: true}
+	}
+	return s.replicas.Route(&m.Msg)
+}
 
 // Observe implements contract.System.
 func (s *System) Observe(g *kraft.Ghost, v *contract.View[Process]) contract.Props {
-	var replicas [contract.MaxProcesses]*kraft.Replica
-	for i := range v.N {
-		replicas[i] = &v.P[i].Replica
+	old, now := &v.Old.Replica, &v.P[v.Actor].Replica
+	if s.ofOtherCluster(now) {
+		return 0
 	}
-	quorum, old, now := kraft.Quorum{Voters: s.model.ours(), Dynamic: s.model.Dynamic()}, &v.Old.Replica, replicas[v.Actor]
-	bad := inherit(g.Violated(quorum, replicas[:v.N], old, now))
-	g.Note(quorum, replicas[:v.N], old, now)
+	replicas := make([]*kraft.Replica, 0, contract.MaxProcesses)
+	for _, p := range v.P[:v.N] {
+		r := &p.Replica
+		if s.ofOtherCluster(r) { // it holds nothing of this cluster
+			r = &kraft.Replica{ID: r.ID, NewDirectory: r.NewDirectory}
+		}
+		replicas = append(replicas, r)
+	}
+	quorum := kraft.Quorum{Voters: s.model.ours(), Dynamic: s.model.Dynamic()}
+	bad := inherit(g.Violated(quorum, replicas, old, now))
+	g.Note(quorum, replicas, old, now)
 	return bad | CommittedByMajority.If(bad&kraft.HwSound != 0 && now.HighWatermark > 0)
 }
 
 // Outline implements contract.Outliner.
 func (s *System) Outline(p *Process, of contract.Sight) Process {
 	replica := s.replicas.Outline(&p.Replica, of)
+	if of == contract.SightActing && s.model.Operator {
+		replica.End = p.End // a log that is set aside counts as a lost disk
+	}
 	if of != contract.SightChecked {
 		return Process{Replica: replica}
 	}
 	seen := *p
 	seen.Replica = replica
-	seen.ID, seen.Election = p.ID, p.Election
+	seen.ID, seen.Election, seen.NewDirectory = p.ID, p.Election, p.NewDirectory
+	seen.Scan, seen.Peer = Scan{}, 0
 	return seen
-}
-
-// DescribeMessage implements contract.System.
-func (s *System) DescribeMessage(m *Msg) string {
-	t := m.Msg.String()
-	if s.model.ClusterID && !m.Response {
-		t += " cluster id " + m.ID.String()
-	}
-	return t
-}
-
-// DescribeGhost implements contract.System.
-func (s *System) DescribeGhost(g *kraft.Ghost) []contract.Field {
-	return []contract.Field{{Path: "exposed", Value: logText(&g.Exposed)}, {Path: "chosen", Value: logText(&g.Chosen)}}
-}
-
-// Env implements contract.System.
-func (s *System) Env(processes []*Process, network []*Msg, g *kraft.Ghost) map[string]any {
-	var replicas []*kraft.Replica
-	for _, p := range processes {
-		replicas = append(replicas, &p.Replica)
-	}
-	var messages []*kraft.Msg
-	for _, m := range network {
-		messages = append(messages, &m.Msg)
-	}
-	env := s.replicas.Env(replicas, messages, g)
-	var list []View
-	for _, p := range processes {
-		image := p.contents(p.known())
-		list = append(list, View{
-			ID: p.ID.String(), Phase: p.Controller.Phase.String(), Zero: p.Controller.Zero.String(), Version: p.Controller.Image.Version.String(),
-			Loaded: int(p.Controller.Loaded), ClusterID: p.Node.Mem.String(), Stage: p.Node.Stage.String(), Committed: image.ID.String(),
-		})
-	}
-	env["processes"] = list
-	return env
-}
-
-// View holds the state of a process other than its replica, for predicates of `quorate find`.
-type View struct {
-	ID        string `expr:"id"`
-	Phase     string `expr:"phase"`
-	Zero      string `expr:"zero"`
-	Version   string `expr:"version"`
-	Loaded    int    `expr:"loaded"`
-	ClusterID string `expr:"clusterId"`
-	Stage     string `expr:"stage"`
-	Committed string `expr:"committedId"`
 }

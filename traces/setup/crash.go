@@ -161,5 +161,5 @@ func (s *state) lost(formats bool) bool {
 func (s *state) stop() {
 	s.c.Phase, s.claimed, s.once, s.stopped, s.rest = bootstrap.Standby, 0, nil, false, 0
 	s.n = clusterid.Node{Role: s.n.Role, Zero: s.n.Zero, ZeroID: s.n.ZeroID, Draws: s.n.Draws, Ever: s.n.Ever, Endpoints: s.n.Endpoints}
-	s.log = s.log[:s.submitted]
+	s.log, s.scans, s.scan = s.log[:s.submitted], false, scanned{}
 }

@@ -221,6 +221,10 @@ func (v *validator) setMemory(_ *node, s *state, e *event.Event) {
 func (v *validator) adopt(_ *node, s *state, e *event.Event) {
 	need(e.ID != nil, "the event lacks the id")
 	need(len(s.dirs) != 0, "the log directories are unknown")
+	if s.scans {
+		v.adoptScanned(s, e)
+		return
+	}
 	v.enabled(e, v.onNode(clusterid.Adopt, s, 0, func(n *clusterid.Node) bool { return v.ids.Adopt(n, &n.Log, n.HighWatermark, clusterid.NoID) }))
 	agree(e.Action, "clusterId", v.clusterName(s.n.Target), *e.ID)
 	if s.snapshot == 0 {
@@ -232,6 +236,7 @@ func (v *validator) adopt(_ *node, s *state, e *event.Event) {
 // fetch validates the first fetch from a new leader, before which a node that does not know its cluster drops its
 // log. Other fetches are in the replica's trace.
 func (v *validator) fetch(_ *node, s *state, e *event.Event) {
+	need(!s.scans, "a node that scans has no log to drop")
 	need(e.Drops, "a Fetch event must drop the log")
 	s.n.Endpoints = 3
 	ok := s.nodes(0, func(n *clusterid.Node) bool {

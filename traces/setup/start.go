@@ -30,13 +30,19 @@ func (v *validator) start(_ *node, s *state, e *event.Event) {
 	if f.Zero && f.Role != event.Broker {
 		s.n.Zero = 1
 	}
-	rules := *v.rules.ClusterID
+	rules := *v.ids.Rules
 	rules.StaticMayDiscover = rules.StaticMayDiscover || f.R2
 	ids := v.ids
 	ids.Rules = &rules
+	drops := false
 	ok := v.onNode(clusterid.Start, s, 0, func(n *clusterid.Node) bool {
 		n.SnapID = snapID // the committed part of the log is unknown
-		return ids.Start(n, 1)
+		if f.Log {
+			n.Log[0] = clusterid.NewRecord(clusterid.LeaderChange, 1, 0, clusterid.NoID)
+		}
+		started := ids.Start(n, 1)
+		drops = f.Log && n.Log[0] == 0
+		return started
 	})
 	v.enabled(e, ok)
 	exits := s.n.Stage == clusterid.Exited
@@ -50,10 +56,8 @@ func (v *validator) start(_ *node, s *state, e *event.Event) {
 		id = *e.ID
 	}
 	target := s.n.Target
-	drops := f.Log && target == clusterid.NoID && v.rules.ClusterID.Discards && !rules.StaticMayDiscover
 	agree(e.Action, "fatal", exits, false, "clusterId", v.clusterName(target), id, "drops", drops, e.Drops)
 	if e.Drops {
-		v.reached.ClusterID |= clusterid.LogDiscarded // the view has no log
 		s.forget()
 		s.c.Zero, s.c.ZeroPending = bootstrap.NoZero, 0 // the zero checkpoint is inside the log's directory
 	}

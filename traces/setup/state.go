@@ -61,6 +61,10 @@ type state struct {
 	transactions bool
 	stopped      bool // the process recorded its shutdown
 
+	// scans is set if the process finds its id before it becomes a replica, which earlier releases did not.
+	scans bool
+	scan  scanned
+
 	hidden int
 	idle   bool // the event changed nothing
 }

@@ -25,6 +25,14 @@ func (v *validator) step(n *node, s *state, e *event.Event) (r *refusal) {
 	if e.Concern == event.Bootstrap && len(s.dirs) == 0 && e.Action == "Start" {
 		s.dirs = []directory{{now: clusterid.Meta{Form: clusterid.V1}, known: false}}
 	}
+	if e.Found != nil {
+		s.scans = e.Scans || e.Fatal != "" // today's rules refuse every start that the former did
+	}
+	v.ids.Rules = v.formerIDs
+	if s.scans {
+		v.ids.Rules = v.rules.ClusterID
+	}
+	need(e.Concern != event.Bootstrap || !s.awaitsID(), noReplicaYet)
 	take(n, s, e)
 	return nil
 }
@@ -47,7 +55,7 @@ func (v *validator) actions() map[string]map[string]action {
 		event.ClusterID: {
 			"Start": v.start, "Format": v.format, "WriteMeta": v.writeMeta, "FlushMeta": v.flushMeta, "FailMeta": v.failMeta,
 			"SetMemory": v.setMemory, "Adopt": v.adopt, "Fetch": v.fetch, "Register": v.register,
-			"AutoJoin": v.join, "AddVoter": v.join, "Timeout": v.timeout,
+			"AutoJoin": v.join, "AddVoter": v.join, "Timeout": v.timeout, "Read": v.read,
 		},
 	}
 }

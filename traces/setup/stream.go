@@ -36,6 +36,7 @@ type streamed struct {
 	// created is the decision that has filled the node's directory, until its replica has shown its voters.
 	created *created
 	summary *event.Event // of the controller, if no setup event has followed it
+	claim   *claim       // of its scan, until that is compared with the log
 }
 
 // NewStream returns a validator that has seen no entries.
@@ -77,7 +78,7 @@ func (s *Stream) Take(it *traces.Item) bool {
 	n := s.nodes[i]
 	if it.Break {
 		n.closed = it.AfterClose && (n.closed || !n.fresh)
-		n.fresh, n.replica, n.doubt, n.summary = true, nil, nil, nil
+		n.fresh, n.replica, n.doubt, n.summary, n.claim = true, nil, nil, nil, nil
 	}
 	s.checkCreation(n, it)
 	switch {
@@ -92,6 +93,7 @@ func (s *Stream) Take(it *traces.Item) bool {
 		if n.doubt != nil && it.Replica.Inc == n.inc+1 {
 			s.v.res.Verdict, s.v.res.Rejection = traces.Rejected, n.doubt
 		}
+		s.checkReplica(n, it)
 		n.inc, n.doubt, n.discovered = it.Replica.Inc, nil, it.Replica.Discovers
 		n.replica = &replica{inc: n.inc, committed: it.Replica.Committed, led: map[int32]int64{}, leading: -1}
 	case it.Setup != nil:
@@ -193,6 +195,9 @@ func (s *Stream) step(n *streamed, at int) *Rejection {
 		now.older = now.older[max(0, len(now.older)-remembered):]
 		now.once = now.once[max(0, len(now.once)-remembered):]
 	}
+	if now := n.states[0]; e.Action == "Adopt" && now.scans {
+		n.claim = &claim{end: now.scan.Next, id: *e.ID, where: v.reject(&n.node, at, new(refusal))}
+	}
 	if e.Fatal != "" || e.Concern != event.Bootstrap {
 		return nil
 	}
@@ -207,10 +212,12 @@ func (s *Stream) step(n *streamed, at int) *Rejection {
 		n.applied = max(n.applied, e.End)
 		// A node without its cluster may follow the leader of another one.
 		if !n.resumed && !n.discovered {
-			return v.noteApplied(&n.node, at, since)
+			if r := v.noteApplied(&n.node, at, since); r != nil {
+				return r
+			}
 		}
 	}
-	return nil
+	return n.checkClaim(v.records)
 }
 
 // needsPast reports whether an event can only be checked against events that a summary leaves out.

@@ -167,6 +167,9 @@ type validator struct {
 	records  *records     // of the current event's cluster
 	reached  Goals        // by the current event
 	res      Result
+
+	// formerIDs are the rules for a process that does not scan. They differ only while it lacks an id.
+	formerIDs *clusterid.Rules
 }
 
 // Validate is [Stream] for some inputs, which may be recordings or the separate files of earlier releases. It returns
@@ -202,6 +205,8 @@ func newValidator(opt Options) *validator {
 	}
 	v.boot = bootstrap.Ctx{Rules: v.rules.Bootstrap, Drop: module.Drop{Refused: &v.refused}}
 	v.ids = clusterid.Ctx{Rules: v.rules.ClusterID, Drop: module.Drop{Refused: &v.refused}}
+	v.formerIDs = new(*v.rules.ClusterID)
+	v.formerIDs.Uncorrect()
 	v.res.Events = map[string]map[string]int{event.Bootstrap: {}, event.ClusterID: {}}
 	return v
 }

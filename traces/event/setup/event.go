@@ -38,17 +38,21 @@ type Event struct {
 	Drops bool    `json:"drops,omitempty" doc:"A start drops the log, because the log's cluster is unknown."`
 	Fatal string  `json:"fatal,omitempty" doc:"The process ends with this error."`
 
+	Scans         bool  `json:"scans,omitempty" doc:"Start: the node will find its cluster id before it becomes a replica. Earlier releases replicated meanwhile."`
+	Connection    int   `json:"connection,omitempty" min:"0" doc:"Read: numbers the connections of a start, from 1."`
+	HighWatermark int64 `json:"highWatermark,omitempty" min:"0" doc:"Read: the high watermark in the response that had the batch."`
+
 	Old    bool   `json:"old,omitempty" doc:"The zero checkpoint is loaded as software before KIP-1170 does."`
 	Zero   *File  `json:"zero,omitempty" doc:"The zero checkpoint: as loaded (Start of bootstrap), or as renamed (RenameZero)."`
 	Legacy *File  `json:"legacy,omitempty" doc:"bootstrap.checkpoint, as it was read (Start of bootstrap)."`
-	Snap   *Snap  `json:"snapshot,omitempty" doc:"The snapshot that was loaded (Start of bootstrap, InstallSnapshot), or is made (TakeSnapshot)."`
+	Snap   *Snap  `json:"snapshot,omitempty" doc:"The snapshot that was loaded (Start of bootstrap, InstallSnapshot), has the batch (Read), or is made (TakeSnapshot)."`
 	Image  *Image `json:"image,omitempty" doc:"The state machine's image after the action, excluding any open transaction."`
 	Memory string `json:"memory,omitempty" doc:"The node's cluster id according to the state machine, after the action. Empty: none."`
 
-	Epoch   int32    `json:"epoch,omitempty" min:"0" doc:"The epoch that the node leads (Claim, Activate, AppendChunk, AppendOrdinary, UpgradeFeatures, StepDown), or the epoch of the records (Replay)."`
-	Base    int64    `json:"base,omitempty" min:"0" doc:"Replay: the base offset of the batch with these records. Any records since the previous event are irrelevant."`
-	End     int64    `json:"end,omitempty" min:"0" doc:"The offset up to which the state machine has applied the log, exclusive."`
-	Records []Record `json:"records,omitempty" doc:"The records in order, as submitted (AppendChunk, UpgradeFeatures), or applied (Replay)."`
+	Epoch   int32    `json:"epoch,omitempty" min:"0" doc:"The epoch that the node leads (Claim, Activate, AppendChunk, AppendOrdinary, UpgradeFeatures, StepDown), or the epoch of the records (Replay, Read)."`
+	Base    int64    `json:"base,omitempty" min:"0" doc:"Replay, Read: the base offset of the batch with these records. Any records since the previous event are irrelevant."`
+	End     int64    `json:"end,omitempty" min:"0" doc:"The offset up to which the state machine has applied the log, or at which the batch ends (Read), exclusive."`
+	Records []Record `json:"records,omitempty" doc:"The records in order, as submitted (AppendChunk, UpgradeFeatures), applied (Replay), or read (Read)."`
 	Source  *Source  `json:"source,omitempty" doc:"Activate: the source of the bootstrap that is written."`
 	Writes  *File    `json:"writes,omitempty" doc:"Activate: the bootstrap records that are written, without transaction markers. Absent if none are written."`
 	Aborts  bool     `json:"aborts,omitempty" doc:"Activate: a previous leader's transaction is aborted."`

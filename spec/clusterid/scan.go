@@ -1,0 +1,65 @@
+package clusterid
+
+// Discovery. A node without a cluster id cannot tell two clusters apart: their leaders may have the same node ids,
+// epochs and offsets. So it is no replica yet. It reads one leader's committed records over one connection, stores
+// none of them, and adopts the id that they set. Only the static voters of R2 replicate without an id, since they must
+// elect the leader that draws it.
+
+// Scan is what a node has read over its current connection. It is kept only in memory.
+type Scan struct {
+	// Next is the offset after the records that were read, and Image is their effect.
+	Next  int64
+	Image Image
+}
+
+// Batch is a batch of a leader's log, with the high watermark of the response that carried it.
+type Batch struct {
+	Base, End, HighWatermark int64
+	Records                  []Record
+}
+
+// VotesWithoutID reports whether the node is a static voter of R2.
+func (x *Ctx) VotesWithoutID(n *Node) bool { return x.Rules.StaticMayDiscover && n.Role == StaticVoter }
+
+// Scans reports whether the node looks for its id, and has no replica.
+func (x *Ctx) Scans(n *Node) bool {
+	return n.Stage == Unknown && x.Rules.ScansFirst && !x.VotesWithoutID(n)
+}
+
+// Replicates reports whether the node's replica runs.
+func (x *Ctx) Replicates(n *Node) bool {
+	return n.Stage == Known || n.Stage == Unknown && !x.Scans(n)
+}
+
+// ReadBatch reads the next batch, if it is committed.
+func (x *Ctx) ReadBatch(s *Scan, b Batch) bool {
+	if b.Base != s.Next || !x.Rules.MayRead(b) {
+		return false
+	}
+	for _, r := range b.Records {
+		s.Image.apply(r)
+	}
+	s.Next = b.End
+	return true
+}
+
+// ReadSnapshot replaces the records that were read by a snapshot, which has only committed ones.
+func (x *Ctx) ReadSnapshot(s *Scan, end int64, contents Image) bool {
+	if end < s.Next {
+		return false
+	}
+	*s = Scan{Next: end, Image: contents}
+	return true
+}
+
+// Disconnect ends a scan. The next connection may lead to another cluster, even at the same address.
+func (x *Ctx) Disconnect(s *Scan) {
+	if !x.Rules.ResumesScan {
+		*s = Scan{}
+	}
+}
+
+// AdoptScanned adopts the id that a scan has found. claimed is the id that the leader gives as its own.
+func (x *Ctx) AdoptScanned(n *Node, s *Scan, claimed ID) bool {
+	return x.adopt(n, x.Rules.Found(s, claimed))
+}

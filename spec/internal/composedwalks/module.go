@@ -1,0 +1,124 @@
+// Package composedwalks adds long random walks to the module composed, with all five subjects at once.
+//
+// A walk draws a model (module.go), and a schedule chooses among the steps that the specification offers (schedule.go). A
+// cluster takes and checks them (cluster.go). There are no budgets, but a log has at most maxRecords records.
+package composedwalks
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+
+	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/spec/bootstrap"
+	"github.com/quorate/quorate/spec/clusterid"
+	"github.com/quorate/quorate/spec/composed"
+	"github.com/quorate/quorate/spec/kraft"
+)
+
+const (
+	// defaultWalks is the number of walks that quorate check takes.
+	defaultWalks = 400
+	// maxRecords leaves room in the specification's logs for the record that a leader is offered next.
+	maxRecords = clusterid.MaxLog - 1
+	// maxEpochs is the highest epoch that a record of those logs can have.
+	maxEpochs = 15
+)
+
+// Module returns [composed.Module] with the long walks.
+func Module() *module.Module {
+	m := composed.Module()
+	actions := slices.Clone(m.Actions)
+	for a, name := range actions {
+		// A schedule loses a message by leaving it, and a crash includes its restart.
+		if slices.Contains(m.Mutants, name) || name == "Drop" || name == "Restart" {
+			actions[a] = ""
+		}
+	}
+	m.Walks = &module.Walks{Name: "five-concerns-walks", Number: defaultWalks, Actions: actions, Properties: m.Properties, Take: take}
+	return m
+}
+
+func take(o module.WalkOptions) (walk *module.Walk, err error) {
+	rules, err := rulesOf(o.Variant)
+	if err != nil {
+		return nil, err
+	}
+	random := rand.New(rand.NewPCG(o.Seed, o.Number))
+	model := drawModel(random)
+	sys := composed.NewSystem(model, rules)
+	var starts [][]composed.Process
+	sys.Init(func(all []composed.Process, _ []composed.Msg, _ kraft.Ghost) { starts = append(starts, all) })
+	start := pick(random, starts...)
+	begin := func(checked contract.Props) *cluster { return newCluster(sys, start, checked) }
+
+	c := begin(o.Properties.First)
+	walk = &module.Walk{Fired: make([]uint64, len(sys.Info().Actions))}
+	walk.Panic = guarded(newSchedule(c, model, random).run)
+	walk.Steps, walk.Violated.First, walk.Reached.First = len(c.events), c.violated, c.reached
+	for _, e := range c.events {
+		walk.Fired[e.instance.Action]++
+	}
+	if o.Describe {
+		events := c.events
+		if c.violated != 0 && !o.Raw {
+			events = shorten(events, func() *cluster { return begin(1 << walk.Violated.Lowest()) })
+		}
+		walk.Behaviour, walk.Processes, walk.Legend = describe(begin(0), events), sys.Info().Processes, sys.Info().Legend
+	}
+	return walk, nil
+}
+
+func rulesOf(v module.Variant) (*composed.Rules, error) {
+	if v != (module.Variant{Mutation: v.Mutation}) {
+		return nil, fmt.Errorf("%w: the walks of composed take only a mutation", module.ErrNoVariant)
+	}
+	rules := composed.CleanRules()
+	if mu, ok := module.Named(composed.Mutations, func(mu *composed.Mutation) bool { return mu.ID == v.Mutation }); ok {
+		mu.Override(rules)
+	} else if v.Mutation != "" {
+		return nil, fmt.Errorf("composed has no mutation %q: quorate bugs -list -module composed lists them", v.Mutation)
+	}
+	return rules, nil
+}
+
+// guarded returns the panic of f, if any. A mutation may lead to states that actions do not expect.
+func guarded(f func()) (err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = fmt.Errorf("%v", p)
+		}
+	}()
+	f()
+	return nil
+}
+
+func pick[T any](r *rand.Rand, from ...T) T { return from[r.IntN(len(from))] }
+
+// drawModel returns a model whose budgets only switch their actions on.
+func drawModel(r *rand.Rand) *composed.Model {
+	oneIn := func(n int) bool { return r.IntN(n) == 0 }
+	m := &composed.Model{ClusterID: true, Bootstraps: true, Transactions: oneIn(2), WholeFetches: oneIn(3)}
+	m.Model = kraft.Model{
+		Voters: pick(r, 1, 2, 2, 3, 3), Observers: pick(r, 1, 2), Epochs: maxEpochs,
+		Records: 1, Crashes: 1, Snapshots: 1, Parts: pick[uint8](r, 1, 2),
+	}
+	m.Controllers, m.PreVote = m.Voters, pick(r, 0, kraft.All(m.Size()))
+	// The last observer is a controller, and any other one may be.
+	m.Joiners = kraft.All(m.Size()) &^ kraft.All(pick(r, m.Voters, m.Size()-1))
+	m.Files = []bootstrap.Files{{Zero: bootstrap.ZeroWith(bootstrap.OfZero)}}
+	if oneIn(6) {
+		m.R2, m.Epochs = true, composed.MaxDrawingEpochs
+		return m
+	}
+	if oneIn(3) { // the cluster gets its id by an upgrade
+		m.Files = []bootstrap.Files{{Legacy: bootstrap.OfLegacy}}
+	}
+	if !oneIn(5) {
+		m.Adds, m.Removes = 1, 1
+	}
+	m.OtherCluster, m.Earlier = oneIn(2), oneIn(3)
+	m.Operator = m.Earlier || oneIn(2)
+	return m
+}
