@@ -21,7 +21,8 @@ import (
 	"github.com/quorate/quorate/impl/node"
 )
 
-// discovery joins a node to its cluster. A node without a cluster id learns it from the log (KIP-1262):
+// discovery joins a node to its cluster. Only a static voter can still lack the cluster id (revision 2 of KIP-1262), and
+// learns it from its own log:
 //
 //	unknown ─ committed ClusterIdRecord ─► every meta.properties durable ─► in memory
 type discovery struct {
@@ -39,7 +40,7 @@ func (d *discovery) join(ctx context.Context, deadline time.Time) {
 	if !voter {
 		voter, err = d.awaitLeader(deadline)
 	}
-	if err == nil && d.controllers != nil && (voter || d.node.ClusterID() != "") { // otherwise the node has stopped
+	if err == nil && d.controllers != nil {
 		err = d.register(ctx, deadline, voter)
 	}
 	if errors.Is(err, ErrNotAdmitted) {
@@ -115,13 +116,12 @@ func (d *discovery) fsys() fs.FS {
 	}
 }
 
-// learn writes a committed cluster id to every directory, the metadata log's last, and only then passes the id to
-// the node. The state machine blocks until learn returns.
+// learn stores a committed cluster id, and only then passes it to the node. The state machine blocks until learn returns.
 func (d *discovery) learn(id string) error {
 	<-d.begun
 	if d.o.file != nil {
-		if err := d.o.persist(d.fsys(), metaprops.Adopting(d.o.dirs, id), d.log); err != nil {
-			return fmt.Errorf("persist cluster id %q: %w", id, err)
+		if err := d.o.storeID(d.fsys(), id, d.log); err != nil {
+			return err
 		}
 	}
 	if d.o.file != nil && d.o.node.Repair {
@@ -130,7 +130,6 @@ func (d *discovery) learn(id string) error {
 			d.log.Warn("cannot write the second copy of "+metaprops.FileName+", and will retry", "error", err)
 		}
 	}
-	d.o.recordID(id)
 	d.node.LearnClusterID(id)
 	d.log.Info("learned the cluster id", "cluster", id)
 	return nil
@@ -151,13 +150,13 @@ func (o *options) deleteLegacy(fsys fs.FS, log *slog.Logger) error {
 	return fsys.SyncDir(dir)
 }
 
-// awaitLeader waits until an observer knows its cluster id and the high watermark. At the deadline, it returns an
+// awaitLeader waits until an observer knows the high watermark. At the deadline, it returns an
 // error that explains what is missing. A voter of a dynamic quorum does not wait.
 func (d *discovery) awaitLeader(deadline time.Time) (voter bool, err error) {
 	n := d.node
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()
-	for n.ClusterID() == "" || n.State().HighWatermark < 0 {
+	for n.State().HighWatermark < 0 {
 		if set := n.State().VoterSet; set.Dynamic() {
 			if v, ok := set.Find(d.o.node.ID); ok && v.Key.Directory == d.o.node.Directory {
 				return true, nil
@@ -168,7 +167,7 @@ func (d *discovery) awaitLeader(deadline time.Time) (voter bool, err error) {
 			return false, nil
 		case <-tick.C:
 		}
-		if !time.Now().Before(deadline) && (!d.o.waitsForPeers() || n.ClusterID() == "" || n.Inconsistent()) {
+		if !time.Now().Before(deadline) && (!d.o.waitsForPeers() || n.Inconsistent()) {
 			err := d.late()
 			if why := n.Trouble(); why != "" {
 				err = fmt.Errorf("%w: %s", err, why)
@@ -181,19 +180,9 @@ func (d *discovery) awaitLeader(deadline time.Time) (voter bool, err error) {
 
 // late returns the error for an observer that has not joined in time.
 func (d *discovery) late() error {
-	var voters []string
-	for _, v := range d.o.node.Voters {
-		voters = append(voters, v.Addr)
-	}
-	voters = append(voters, d.o.node.Bootstrap...)
-	from, timeout := strings.Join(voters, ", "), d.o.file.Quorum.Registration
+	from, timeout := strings.Join(d.o.quorumAddrs(), ", "), d.o.file.Quorum.Registration
 	id := d.node.ClusterID()
-	switch {
-	case id == "" && d.node.State().HighWatermark < 0:
-		return fmt.Errorf("%w: timed out after %v: none of %s responded as the leader of a quorum", ErrNotAdmitted, timeout, from)
-	case id == "":
-		return fmt.Errorf("%w: the log of %s has no cluster id after %v: format this node with -cluster-id", ErrNotAdmitted, from, timeout)
-	case d.node.Inconsistent():
+	if d.node.Inconsistent() {
 		return fmt.Errorf("%w: this node is of cluster %q, and %s answers INCONSISTENT_CLUSTER_ID", ErrNotAdmitted, id, from)
 	}
 	return fmt.Errorf("%w: timed out after %v: none of %s responded as the leader of cluster %q", ErrNotAdmitted, timeout, from, id)

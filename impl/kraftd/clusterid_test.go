@@ -96,14 +96,14 @@ unstable.feature.versions.enable=true`
 	})
 }
 
-// slowProperties calls a function once, before a node that has a log replaces its meta.properties.
+// slowProperties calls a function once, before a node replaces its meta.properties.
 type slowProperties struct {
 	fs.FS
 	meanwhile func()
 }
 
 func (f slowProperties) Rename(from, to string) error {
-	if to == "/data/"+metaprops.FileName && fs.Exists(f.FS, "/data/"+metadata.LogDir+"/quorum-state") {
+	if to == "/data/"+metaprops.FileName && fs.Exists(f.FS, to) {
 		f.meanwhile()
 	}
 	return f.FS.Rename(from, to)
@@ -148,9 +148,9 @@ unstable.feature.versions.enable=true`
 		}
 		time.Sleep(time.Minute) // for their other goroutines
 		synctest.Wait()
-		require.Contains(t, log.String(), "the leader changed before the cluster id was known")
+		require.Contains(t, log.String(), "msg=registered")
 		require.Equal(t, 1, strings.Count(log.String(), "learned the cluster id"), log.String())
 		require.NotContains(t, log.String(), "deleting the metadata log")
-		require.Contains(t, log.String(), "incarnation=2")
+		require.NotContains(t, log.String(), "incarnation=2")
 	})
 }

@@ -28,8 +28,6 @@ type program struct {
 	stdout     io.Writer
 	supervisor *supervisor.Supervisor
 	http       httpServer
-	// deadline is when an observer gives up on its cluster. A second leader does not extend it.
-	deadline time.Time
 
 	// These fields belong to one start.
 	tracker   *metrics.Tracker
@@ -41,10 +39,7 @@ type program struct {
 }
 
 // Configure applies the access settings, which hold in every phase.
-func (p *program) Configure(previous *node.Node) (cfg node.Config, heal recovery.HealOptions, err error) {
-	if previous == nil || !errors.Is(previous.Err(), node.ErrOtherLeader) {
-		p.deadline = time.Time{}
-	}
+func (p *program) Configure(*node.Node) (cfg node.Config, heal recovery.HealOptions, err error) {
 	if p.access != nil {
 		if restores, err := p.access.load(p.log); err != nil {
 			return cfg, heal, err
@@ -63,7 +58,7 @@ func (p *program) Configure(previous *node.Node) (cfg node.Config, heal recovery
 	return p.node, heal, nil
 }
 
-// Prepare formats and claims the directories, and creates the state machine.
+// Prepare formats and claims the directories, finds a missing cluster id, and creates the state machine.
 func (p *program) Prepare(ctx context.Context) (cfg node.Config, err error) {
 	p.record = &recorder{cfg: &p.node}
 	if p.file != nil {
@@ -88,12 +83,16 @@ func (p *program) Prepare(ctx context.Context) (cfg node.Config, err error) {
 		}
 	}
 	p.adoptFiles(p.log)
+	if p.observes() && p.node.ClusterID == "" {
+		if err := p.discover(ctx); err != nil {
+			return cfg, err
+		}
+	}
 	p.tracker = p.newTracker(core.ReplicaKey{ID: p.node.ID, Directory: p.node.Directory}, p.node.Voters)
 	p.node.Observer = &observer{tracker: p.tracker, log: p.log, zero: p.zeroDeleted(), voter: p.becomesVoter()}
 	if p.metrics != "" {
 		p.node.Answered = p.tracker.Answered
 	}
-	p.node.Discover = p.observes() && p.node.ClusterID == ""
 	p.discovery = &discovery{log: p.log, o: p.options, begun: make(chan struct{})}
 	// With the provisional client protocol, the node replicates plain values. Otherwise it runs a controller.
 	if p.node.ClientListen == "" {
@@ -146,12 +145,7 @@ func (p *program) Started(n *node.Node) {
 	if len(p.directories()) > 1 && p.node.CheckEvery > 0 {
 		p.tasks.Go(func() { p.keepDataDirs(ctx, n) })
 	}
-	if p.deadline.IsZero() {
-		if p.deadline = time.Now().Add(time.Hour); p.observes() {
-			p.deadline = time.Now().Add(p.file.Quorum.Registration)
-		}
-	}
-	p.tasks.Go(func() { d.join(ctx, p.deadline) })
+	p.tasks.Go(func() { d.join(ctx, time.Now().Add(p.file.Quorum.Registration)) })
 }
 
 // announce prints and logs that the node serves. The log names static voters, which no other line does.
@@ -193,8 +187,6 @@ func (p *program) Ended(n *node.Node, err error) error {
 		p.log.Info("stopped", "logEnd", n.State().LogEnd)
 	case errors.Is(err, node.ErrDamaged):
 		p.log.Warn("restarting for a repair", "error", err)
-	case errors.Is(err, node.ErrOtherLeader): // as after a crash, the directories decide whether the log is kept
-		p.log.Warn("restarting, with an empty log unless the cluster id is stored", "why", err)
 	default:
 		p.log.Error("stopped", "error", err)
 		return fmt.Errorf("stopped: %w", err)

@@ -79,6 +79,9 @@ func (d *discovery) registers(ctx context.Context, q kmsg.Request) (int16, error
 	if d.controllers.Version() == 0 {
 		return 0, errors.New("the metadata.version is not known yet")
 	}
+	if d.node.ClusterID() == "" {
+		return 0, errors.New("the cluster id is not known yet")
+	}
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second+d.o.file.Quorum.AppendLinger)
 	defer cancel()
 	r, err := d.node.AskLeader(ctx, q)

@@ -103,6 +103,7 @@ func (o *options) recordStart(d metaprops.Decision, err error) {
 		e.Fatal = err.Error()
 	} else {
 		e.ID, e.Drops = &d.ClusterID, d.DropLog
+		e.Scans = d.ClusterID == "" && o.observes()
 	}
 	o.record("Start", e)
 }

@@ -210,22 +210,31 @@ func (n *Node) probeVoter(c core.Voter) (v core.Voter, refused core.ErrorCode, w
 		return c, core.RequestTimedOut, fmt.Sprintf("node %d responds at %s", conn.Peer.Node, addr)
 	case !can.OK || level < can.Min || level > can.Max:
 		return c, core.InvalidRequest, fmt.Sprintf("the voter does not support kraft.version %d", level)
-	case n.lacksClusterID(conn):
-		return c, core.RequestTimedOut, "the node does not know its cluster id yet, and would drop its log and its vote " +
-			"at the next restart: wait for it, or format it if the metadata.version has no cluster id"
 	default:
 		described.MinVersion, described.MaxVersion = can.Min, can.Max
+	}
+	if why := n.mayLackClusterID(conn); why != "" {
+		return c, core.RequestTimedOut, why
 	}
 	return driver.CoreVoter(described), core.None, ""
 }
 
-// lacksClusterID reports whether a peer of a controller says that it has yet to learn its cluster id (KIP-1262).
-func (n *Node) lacksClusterID(conn *dial.Conn) bool {
+// mayLackClusterID returns why a peer of a controller may have yet to learn its cluster id (KIP-1262), or "". In earlier
+// releases of kraftd, such a node replicates, and drops its log and its vote at the next start.
+func (n *Node) mayLackClusterID(conn *dial.Conn) string {
 	if n.cfg.Service == nil || n.ClusterID() == "" || !conn.Peer.DescribesCluster {
-		return false
+		return ""
 	}
 	id, err := n.askCluster(conn, conn.Peer.Node, n.requestTimeout())
-	return err == nil && id == ""
+	isKafka := conn.Peer.Node == core.NoReplica // which does not start without an id
+	_, isDenied := errors.AsType[*OpError](err) // a voter needs no right to this request
+	switch {
+	case err == nil && id == "":
+		return "the node does not know its cluster id yet: wait for it, or format it if the metadata.version has no cluster id"
+	case err != nil && !isKafka && !isDenied:
+		return fmt.Sprintf("the leader cannot ask the node for its cluster id: %v", err)
+	}
+	return ""
 }
 
 func (n *Node) requestTimeout() time.Duration {

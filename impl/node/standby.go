@@ -191,7 +191,11 @@ func (c *peerConn) Close() error { return c.conn.Close() }
 
 func (c *peerConn) Ask(q kmsg.Request) (kmsg.Response, error) { return c.conn.Ask(q, c.nextTimeout()) }
 
-func (c *peerConn) Exchange(q *core.Message) (m core.Message, err error) {
+func (c *peerConn) Exchange(q *core.Message) (core.Message, error) {
+	return c.exchangeWithin(q, c.nextTimeout())
+}
+
+func (c *peerConn) exchangeWithin(q *core.Message, timeout time.Duration) (m core.Message, err error) {
 	h := wire.Header{Correlation: 1, ClientID: dial.ClientPrefix + "repair"}
 	expect := wire.ExpectFor(h, q)
 	version, ok := c.conn.Peer.Versions[expect.API]
@@ -200,7 +204,7 @@ func (c *peerConn) Exchange(q *core.Message) (m core.Message, err error) {
 	}
 	h.Version, expect.Version = version, version
 	frame, _ := c.codec.AppendRequest(nil, h, q) // only a vote can be refused
-	c.conn.SetDeadline(time.Now().Add(c.nextTimeout()))
+	c.conn.SetDeadline(time.Now().Add(timeout))
 	if _, err := c.conn.Write(frame); err != nil {
 		return m, err
 	}

@@ -24,15 +24,23 @@ func observerConfig(voters string, lines ...string) []string {
 		"controller.quorum.election.timeout.ms=500", "controller.quorum.fetch.timeout.ms=1000"), lines...)
 }
 
-// knows waits until the node has stored the cluster id in both directories and has logged it.
+// knows waits until the node has stored the cluster id in both directories and runs its replica.
 func (p *nodeDirs) knows(id string, s *process) {
 	p.t.Helper()
 	s.awaitLog("learned the cluster id")
+	s.awaitLog("serves")
 	for i := range 2 {
 		m := p.meta(i)
 		require.Equal(p.t, 1, m.Version, "Kafka reads only version 1")
 		require.Equal(p.t, id, m.ClusterID)
 	}
+}
+
+// waitsForID waits until the node has read a whole log without finding an id. It must have stored none of it.
+func (p *nodeDirs) waitsForID(s *process) {
+	p.t.Helper()
+	s.awaitLog("has no cluster id: format this node")
+	require.NoDirExists(p.t, p.path("d0/"+metadata.LogDir))
 }
 
 // requireIDAfterLearning checks the cluster id in the requests that the leader received: it must be null until the
@@ -109,14 +117,14 @@ var _ = add(27, "killed between two directories: the other is completed without 
 	require.Equal(t, d1, p.meta(1))
 })
 
-var _ = add(28, "a node without an id, restarted against another cluster: it joins that cluster and drops the first log", func(t *testing.T) {
-	// Both logs have a batch that ends at offset 5 in epoch 1, so B's leader would continue from the end of the
-	// node's copy of A's log.
+var _ = add(28, "a node without an id, restarted against another cluster: it joins that cluster, and has no record of the first", func(t *testing.T) {
+	// Both logs have a batch that ends at offset 5 in epoch 1, so B's leader would continue from the end of a
+	// copy of A's log.
 	a := newQuorum(t, 1, "A", [][]byte{mv(10), setting("broker.rack", "A"), setting("x", "1"), setting("y", "1")})
 	a.start()
 	p := observer(t, a.voters)
 	s := p.launch()
-	eventually(t, "it has the log of A", func() bool { return slices.Contains(p.data(), text(setting("broker.rack", "A"))[0]) })
+	p.waitsForID(s)
 	s.Kill()
 	require.Empty(t, p.meta(0).ClusterID)
 	b := newQuorum(t, 1, "B", bootstrapOf("B"))
@@ -167,7 +175,7 @@ func beforeID(t *testing.T) {
 	proxy := newProxy(t, q.addrs[0])
 	p := observer(t, "1@"+proxy.addr)
 	s := p.launch()
-	eventually(t, "it fetches", func() bool { return len(p.data()) == 3 })
+	p.waitsForID(s)
 	for _, r := range proxy.requestsSeen() {
 		require.Contains(t, []string{"ApiVersions", "Fetch null"}, r)
 	}
@@ -195,7 +203,7 @@ var _ = add(38, "an upgrade writes version and id in one batch, and a waiting no
 	q.start()
 	p := observer(t, q.voters)
 	s := p.launch()
-	eventually(t, "it waits", func() bool { return len(p.data()) == 3 })
+	p.waitsForID(s)
 	require.Empty(t, p.meta(0).ClusterID)
 	q.upgrade(idVersion, 1)
 	p.knows("A", s)
@@ -251,9 +259,8 @@ var _ = add(43, "a data directory that cannot be written goes offline; if it is 
 	q.start()
 	p, m := observer(t, q.voters), observer(t, q.voters)
 	s, ends := p.launch(), m.launch()
-	for _, o := range []*nodeDirs{p, m} {
-		eventually(t, "it waits", func() bool { return len(o.data()) == 3 })
-	}
+	p.waitsForID(s)
+	m.waitsForID(ends)
 	// Create a directory in place of the new file, so that the write fails even for root.
 	require.NoError(t, os.Mkdir(p.path("d1/meta.properties.tmp"), 0o755))
 	require.NoError(t, os.Mkdir(m.path("d0/meta.properties.tmp"), 0o755))

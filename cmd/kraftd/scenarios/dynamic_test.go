@@ -192,7 +192,7 @@ var _ = add(36, "a node that joined becomes leader: its requests carry the id, a
 	nodes[2].Kill()
 })
 
-// A node without a cluster id drops its log and its vote when it restarts, so it must not become a voter.
+// A node without a cluster id has no replica, so it must not become a voter.
 func TestNoVoterWithoutClusterID(t *testing.T) {
 	t.Parallel()
 	addrs := ports(t, 2)
@@ -200,7 +200,7 @@ func TestNoVoterWithoutClusterID(t *testing.T) {
 	first.formatted("-t", "A", "-standalone") // at a metadata.version whose log has no cluster id
 	first.launch()
 	second := newNodeDirs(t, dynamic(2, addrs[1], addrs[0])...)
-	second.launch().awaitLog("is Follower")
+	second.waitsForID(second.launch())
 	eventually(t, "the leader refuses the voter", func() bool {
 		r := run(t, "quorum", "add-controller", "-bootstrap-controller", addrs[0], "-command-config", second.config())
 		require.NotZero(t, r.code, r)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/spec/clusterid"
 	recorded "github.com/quorate/quorate/traces/event/setup"
 	"github.com/quorate/quorate/traces/judge"
 	"github.com/stretchr/testify/require"
@@ -20,8 +21,7 @@ import (
 // controllers are formatted, bootstrap their cluster, take snapshots and advance the log start. Two unformatted
 // observers learn the cluster id, one by Fetch and one by FetchSnapshot. Nodes of both kinds are killed at random,
 // and an observer is restarted against another cluster. All traces are then validated. Elections, commits and
-// snapshots are checked against package spec, which treats a log that a node deletes before it knows its cluster as
-// a lost disk. Bootstrap and cluster ids are checked against spec/bootstrap and spec/clusterid.
+// snapshots are checked against package spec, and bootstrap and cluster ids against spec/bootstrap and spec/clusterid.
 func TestFiveConcerns(t *testing.T) {
 	const kills = 12
 	q := newQuorum(t, 3, "", nil, "metadata.log.max.record.bytes.between.snapshots=4000", "metadata.max.retention.bytes=4000",
@@ -53,8 +53,6 @@ func TestFiveConcerns(t *testing.T) {
 	write(5)
 	byFetch := watch(4)
 	byFetch.knows("A", nodes[3])
-	require.Empty(t, byFetch.snapshots(), "it was sent none")
-	require.Contains(t, byFetch.data(), text(idRecord("A"))[0])
 	for gone := 0; gone < 3; {
 		write(10)
 		gone = 0
@@ -118,6 +116,8 @@ func TestFiveConcerns(t *testing.T) {
 	require.Positive(t, report.Calls.State.LoadsCompared)
 	adopted := beside.Events[recorded.ClusterID]["Adopt"]
 	require.GreaterOrEqual(t, adopted, 2, "once by Fetch, once by FetchSnapshot")
+	require.NotZero(t, beside.Reached.ClusterID&clusterid.LearnedByFetch)
+	require.NotZero(t, beside.Reached.ClusterID&clusterid.LearnedFromSnapshot)
 	require.Positive(t, beside.Events[recorded.Bootstrap]["InstallSnapshot"])
 	require.Equal(t, 1, beside.Events[recorded.ClusterID]["Timeout"], "at the other cluster")
 	counts := map[string]int{}

@@ -32,13 +32,13 @@ var _ = add(44, "two processes on the same empty directories: one runs, and the 
 	p := observer(t, "1@"+ports(t, 1)[0])
 	both := []*process{p.launch(), p.launch()}
 	var runs, ended *process
-	eventually(t, "one serves and one has ended", func() bool {
+	eventually(t, "one waits and one has ended", func() bool {
 		for i, s := range both {
 			if !s.Running() {
 				ended, runs = s, both[1-i]
 			}
 		}
-		return ended != nil && strings.Contains(runs.Output(), " serves ")
+		return ended != nil && strings.Contains(runs.Output(), "is waiting for its cluster id")
 	})
 	require.Positive(t, ended.ProcessState.ExitCode())
 	require.Contains(t, ended.Output(), "another process is using it")

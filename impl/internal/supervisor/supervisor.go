@@ -1,15 +1,15 @@
 // Package supervisor runs the node of kraftd and of package replicated, from the first look at its directory until it stops
 // for good:
 //
-//	   ┌──────────────── damage, or a second leader before the cluster id ────────────────┐
-//	   ▼                                                                                  │
-//	repairing ──► empty ──► starting ──► running ──► stopping ────────────────────────────┴──► stopped
+//	   ┌──────────────────────────── damage ────────────────────────────────────┐
+//	   ▼                                                                        │
+//	repairing ──► empty ──► discovering ──► starting ──► running ──► stopping ──┴──► stopped
 //
 // Each start takes the same steps, and skips the phases that it does not need. A start that meets a shortage of space or
 // descriptors is repeated.
 //
 // The supervisor keeps the sockets and the locks that the phases have opened (holdings.go). Whenever no replica serves, a
-// [node.Standby] does, with the same access rules. creation.go has the phase empty.
+// [node.Standby] does, with the same access rules. creation.go has the phase empty, and discovery.go the next.
 package supervisor
 
 import (
@@ -111,10 +111,8 @@ func (s *Supervisor) supervise(n *node.Node) error {
 		if !needsRestart(err) {
 			return err
 		}
-		if errors.Is(err, node.ErrDamaged) {
-			s.impair(node.CauseDamage, err.Error())
-			restarts.Wait(s.closing) // fails only if that has ended
-		}
+		s.impair(node.CauseDamage, err.Error())
+		restarts.Wait(s.closing) // fails only if that has ended
 		if s.closing.Err() != nil {
 			return err
 		}
@@ -125,7 +123,7 @@ func (s *Supervisor) supervise(n *node.Node) error {
 }
 
 func needsRestart(err error) bool {
-	return errors.Is(err, node.ErrDamaged) || errors.Is(err, node.ErrOtherLeader)
+	return errors.Is(err, node.ErrDamaged)
 }
 
 // run waits until a node is done, and returns its error.

@@ -1,0 +1,142 @@
+package supervisor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/impl/internal/copies"
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/traces/event/setup"
+)
+
+// A node without a cluster id cannot tell two clusters apart, so it stores no record and acknowledges none. It reads a
+// leader's committed records until it finds the id (KIP-1262), and only then becomes a replica. spec/clusterid/scan.go
+// specifies this.
+
+// Discovery describes where a node looks for its cluster id.
+type Discovery struct {
+	// Addrs are the addresses to ask, in turn, for at most Timeout.
+	Addrs   []string
+	Timeout time.Duration
+	// Remedy is the advice for a cluster whose log has no id.
+	Remedy string
+	// Record receives the batches that the result depends on.
+	Record func(setup.Event)
+}
+
+// remindEvery is the least time between two log lines about the same wait.
+const remindEvery = 5 * time.Second
+
+// discoverer is one wait for a cluster id.
+type discoverer struct {
+	Discovery
+	s           *Supervisor
+	cfg         node.Config
+	connections int
+	failures    map[string]error // the last of each configured address
+	// leader is the address that is being read, or "". lacksID is set once all of its committed records were read.
+	leader  string
+	lacksID bool
+	logged  time.Time
+}
+
+// Discover returns the cluster id that a leader has committed. Unless ctx has ended, an error explains the timeout. Only
+// Prepare may call it.
+func (s *Supervisor) Discover(ctx context.Context, c Discovery) (string, error) {
+	d := &discoverer{Discovery: c, s: s, cfg: s.cfg, failures: map[string]error{}}
+	d.cfg.ClusterID, d.cfg.Core = "", d.cfg.Core.WithTimes()
+	limited, cancel := context.WithTimeout(ctx, c.Timeout)
+	defer cancel()
+	d.report()
+	for limited.Err() == nil {
+		for _, addr := range c.Addrs {
+			if id := d.ask(limited, addr); id != "" {
+				return id, nil
+			}
+		}
+		select {
+		case <-time.After(pollEvery):
+		case <-limited.Done():
+		}
+	}
+	switch {
+	case ctx.Err() != nil:
+		return "", ctx.Err()
+	case d.lacksID:
+		return "", fmt.Errorf("the log of %s has no cluster id after %v: %s", d.leader, c.Timeout, c.Remedy)
+	case d.leader != "":
+		return "", fmt.Errorf("timed out after %v, while reading the log of %s: raise the timeout, or %s", c.Timeout, d.leader, c.Remedy)
+	}
+	return "", fmt.Errorf("timed out after %v: %s", c.Timeout, d.obstacle())
+}
+
+// ask scans the log at a configured address, or that of the leader which is named there. It returns the id, or "".
+func (d *discoverer) ask(ctx context.Context, addr string) string {
+	id, leader, err := d.scan(ctx, addr)
+	if err != nil && leader != "" && leader != addr && d.leader == "" {
+		if id, _, err = d.scan(ctx, leader); err != nil {
+			err = fmt.Errorf("its leader at %s: %w", leader, err)
+		}
+	}
+	if err != nil && ctx.Err() == nil { // otherwise the error only shows that ctx has ended
+		d.failures[addr], d.leader, d.lacksID = err, "", false
+		d.report()
+	}
+	return id
+}
+
+// scan reads over one connection. Nothing carries over to the next, which may lead to another cluster.
+func (d *discoverer) scan(ctx context.Context, addr string) (id, leader string, err error) {
+	d.connections++
+	r := &idReader{connection: d.connections, record: d.Record}
+	r.progress = func(lacksID bool) {
+		if d.leader != addr || lacksID && !d.lacksID {
+			d.leader, d.lacksID = addr, lacksID
+			d.report()
+		}
+	}
+	leader, err = node.Scan(ctx, d.cfg, addr, r)
+	if errors.Is(err, copies.ErrNoResponse) { // the link may be too slow for a full response
+		d.cfg.Core.RequestTimeout *= 2
+	}
+	if err != nil {
+		return "", leader, err
+	}
+	return r.settled.id, "", nil
+}
+
+// obstacle returns why the node has no id yet.
+func (d *discoverer) obstacle() string {
+	addrs := strings.Join(d.Addrs, ", ")
+	switch {
+	case d.lacksID:
+		return fmt.Sprintf("the log of %s has no cluster id: %s", d.leader, d.Remedy)
+	case d.leader != "":
+		return "reading the log of " + d.leader
+	case d.connections == 0:
+		return "asking " + addrs
+	}
+	text := fmt.Sprintf("none of %s responded as the leader of a quorum", addrs)
+	for _, addr := range slices.Sorted(maps.Keys(d.failures)) {
+		text += fmt.Sprintf("; %s: %v", addr, d.failures[addr])
+	}
+	return text
+}
+
+// report shows a new obstacle in the status and in the log.
+func (d *discoverer) report() {
+	why := "is waiting for its cluster id: " + d.obstacle()
+	d.s.report(Status{Why: why})
+	switch {
+	case d.lacksID: // only an operator can end this wait
+		d.s.log.Warn(why)
+	case time.Since(d.logged) >= remindEvery:
+		d.logged = time.Now()
+		d.s.log.Info(why)
+	}
+}
