@@ -104,6 +104,7 @@ deep-simulation:
 	$(MAKE) defects
 	$(MAKE) simulate EXACT=1 SIMFLAGS='-for $(SIMTIME)'
 	bin/tracegen sim -programs all -check -exact -all-met -seeds 1001-4000 -parallel $(PARALLEL) -out out/simulated/paths
+	bin/tracegen sim -programs discovery -check -all-met -seeds 1001-1500 -parallel $(PARALLEL) -out out/simulated
 
 deep-nodes:
 	TESTLEVEL=merge $(MAKE) race TESTFLAGS='-short=false -timeout 2h'
@@ -229,6 +230,7 @@ simulate: build ## Simulate the programs (PROGRAMSEEDS=1-300, EXACT=1) and the c
 	rm -rf out/simulated
 	bin/tracegen sim -check -programs all -seeds $(PROGRAMSEEDS) $(if $(EXACT),-exact -twice 25) -parallel $(PARALLEL) $(SIMFLAGS) -out out/simulated
 	bin/tracegen sim -check -programs all -damage -ticks 15000 -seeds $(PROGRAMSEEDS) -parallel $(PARALLEL) -out out/simulated/damage
+	bin/tracegen sim -check -programs discovery -all-met -seeds 1-40 -parallel $(PARALLEL) -out out/simulated
 	bin/tracegen sim -check -seeds $(SIMSEEDS) -twice 50 -all-met -pairs -parallel $(PARALLEL) $(SIMFLAGS) -out out/simulated
 	bin/tracegen sim -check -members -seeds 1-300 -twice 50 -all-met -pairs -parallel $(PARALLEL) -out out/simulated
 	bin/tracegen sim -check -slow-links -seeds 1-100 -twice 50 -parallel $(PARALLEL) -out out/simulated

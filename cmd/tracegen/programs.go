@@ -66,8 +66,8 @@ func (s *simulation) newProgramRuns(out string) (p *programRuns, err error) {
 		p.names = programs.Names
 	}
 	for _, name := range p.names {
-		if !slices.Contains(programs.Names, name) {
-			return nil, fmt.Errorf("-programs %q: want all, or some of %s", name, strings.Join(programs.Names, ","))
+		if !slices.Contains(programs.Names, name) && s.programs != programs.Discovery {
+			return nil, fmt.Errorf("-programs %q: want all, or some of %s, or only discovery", name, strings.Join(programs.Names, ","))
 		}
 	}
 	s.flags.Visit(func(f *pflag.Flag) {
@@ -82,6 +82,8 @@ func (s *simulation) newProgramRuns(out string) (p *programRuns, err error) {
 	p.exactRunner = sync.OnceValues(func() (programs.Runner, error) { return programs.BuildExact(filepath.Join(out, "exact")) })
 	switch {
 	case err != nil:
+	case s.damage && s.programs == programs.Discovery:
+		err = errors.New("-damage: not with -programs discovery")
 	case s.exact:
 		p.runner, err = p.exactRunner()
 	case s.checking.twice > 0:
@@ -133,6 +135,9 @@ func (s *simulation) runPrograms(out string, base sim.Config, seeds [][2]uint64,
 	}
 	if isCampaign && s.hostile && !s.damage {
 		expected = append(expected, programs.ExpectedPaths(p.names)...)
+	}
+	if s.programs == programs.Discovery {
+		expected = programs.ExpectedOfDiscovery()
 	}
 	never := slices.DeleteFunc(expected, func(key string) bool { return p.counts[key] > 0 })
 	if s.checking.allMet && len(never) > 0 {

@@ -58,14 +58,21 @@ func (job Job) perform() error {
 	var key [32]byte
 	binary.BigEndian.PutUint64(key[:], job.Seed)
 	crand.Reader = &seededReader{source: rand.NewChaCha8(key)}
-	var p program = new(controllers.Program)
-	if job.Program != "kraftd" {
+	var p program
+	var script func()
+	switch job.Program {
+	case "kraftd":
+		p = new(controllers.Program)
+	case Discovery:
+		k := &controllers.Program{Discovery: true}
+		p, script = k, k.AddNewcomers
+	default:
 		p = checksumProgram(job)
 	}
 	run := simcluster.Run(simcluster.Config{
-		Hostile: job.Hostile && !job.Damage, Schedule: job.Schedule,
-		Seed: job.Seed, Voters: job.Voters, Unit: fetchTimeout, Duration: job.Duration, Operator: true,
-		DamageTrial: job.Damage, BoundLatency: !job.Damage, Record: true, Log: os.Stdout,
+		Hostile: job.Hostile && !job.Damage && script == nil, Schedule: job.Schedule,
+		Seed: job.Seed, Voters: job.Voters, Unit: fetchTimeout, Duration: job.Duration, Operator: script == nil, Script: script,
+		DamageTrial: job.Damage, BoundLatency: !job.Damage && script == nil, Record: true, Log: os.Stdout,
 		Omit: func(e simcluster.Event) bool {
 			return slices.ContainsFunc(job.Skip, func(r sim.Range) bool { return r.First <= int64(e.Number) && int64(e.Number) <= r.Last })
 		},

@@ -8,6 +8,7 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/internal/simulation/decisions"
 	"github.com/quorate/quorate/internal/simulation/simcluster"
+	"github.com/quorate/quorate/internal/simulation/simcluster/controllers"
 	"github.com/quorate/quorate/spec/bootstrap"
 	"github.com/quorate/quorate/spec/clusterid"
 	"github.com/quorate/quorate/spec/kraft"
@@ -90,13 +91,14 @@ var (
 	}
 	clusterIDGoals = &goals{
 		module: "clusterid", properties: clusterid.Properties,
-		rare: []string{"AddedWithID", "BecameVoter", "LearnedByFetch", "LearnedFromSnapshot", "LogDiscarded"},
+		rare: []string{"AddedWithID", "BecameVoter", "LearnedByFetch", "LearnedFromSnapshot"},
 		unreached: map[string]string{
 			"it needs a crash or a fault during the adoption of an id, which few runs have": `LearnedAtStart CompletedAtStart
 				DirectoryWentOffline WriteFailed`,
 			"the simulated operator does not cause it": `LearnedAfterUpgrade EndedWithoutID EndedAtOther JoinedOther StartRefused
-				StartedAfterFormat AddedWithoutID IDDroppedByDowngrade TransactionAborted LeaderDrewID DrawnIDLost`,
-			"the events of setup do not show it": "RenameLost LogTruncated RejectedByOther VoterStands InitialVoterStands PeerErrorSurvived",
+				StartedAfterFormat IDDroppedByDowngrade TransactionAborted LeaderDrewID DrawnIDLost`,
+			"only an earlier release replicates without an id": "LogDiscarded AddedWithoutID",
+			"the events of setup do not show it":               "RenameLost LogTruncated RejectedByOther VoterStands InitialVoterStands PeerErrorSurvived",
 		},
 	}
 	leadershipGoals = &goals{
@@ -121,6 +123,15 @@ func ExpectedOfDamage(campaign bool) []string {
 		}
 	}
 	return keys
+}
+
+// ExpectedOfDiscovery returns what a few runs of [Discovery] reach.
+func ExpectedOfDiscovery() []string {
+	return []string{
+		linearizable, clusterIDGoals.key("LearnedByFetch"), clusterIDGoals.key("LearnedFromSnapshot"), clusterIDGoals.key("EndedWithoutID"),
+		controllers.NewcomerMisdirected, controllers.NewcomerRestarted, controllers.NewcomerAddedEarly,
+		controllers.NewcomerFormatted, controllers.NewcomerDecided, controllers.NewcomerChecked,
+	}
 }
 
 // Expected returns what a few runs of some programs reach, or a campaign of them.

@@ -24,6 +24,11 @@ import (
 // Names lists the programs: kraftd, and package replicated with a machine in memory and with one on disk.
 var Names = []string{"kraftd", "memory", "disk"}
 
+// Discovery is kraftd with unformatted nodes and a second cluster. It runs only if it is named.
+const Discovery = "discovery"
+
+func isKraftd(program string) bool { return program == "kraftd" || program == Discovery }
+
 // Job selects a run.
 type Job struct {
 	Program string

@@ -32,7 +32,7 @@ func (job Job) validate(run *simcluster.Cluster, p program) error {
 	var dirs []string
 	for _, n := range run.Nodes {
 		dir := filepath.Join(job.Dir, fmt.Sprint("data-", n.ID))
-		needed := job.Program == "kraftd" && !run.KeepsDamage(n) || run.Failure != nil
+		needed := isKraftd(job.Program) && !run.KeepsDamage(n) || run.Failure != nil
 		if needed && fs.Exists(n.Computer.Disk(), simcluster.DataDir) {
 			err = errors.Join(err, n.DropUnreadSegments())
 			dirs, err = append(dirs, dir), errors.Join(err, export(dir, n.Computer.Disk(), simcluster.DataDir))
@@ -50,11 +50,14 @@ func (job Job) validate(run *simcluster.Cluster, p program) error {
 		dir := filepath.Join(job.Dir, simcluster.TraceDir(era))
 		addFailure(run, checkRecording(dir, run))
 	}
+	if job.Program == Discovery {
+		addFailure(run, checkRecording(filepath.Join(job.Dir, controllers.OtherTraceDir), run))
+	}
 	addFailure(run, checkHistories(histories, run))
 	if k, ok := p.(*controllers.Program); ok && run.Failure == nil {
 		run.Failure = checkDecisions(k.Decisions(), run.Counts)
 	}
-	if run.Failure == nil && job.Program == "kraftd" && !run.Refused {
+	if run.Failure == nil && isKraftd(job.Program) && !run.Refused {
 		run.Failure = checkMetadata(dirs, run.Counts)
 	}
 	return nil

@@ -35,6 +35,8 @@ type Config struct {
 	Duration time.Duration
 	// Operator adds an operator's steps to the faults.
 	Operator bool
+	// Script, if not nil, is an operator of the caller's. It runs once the cluster has formed, beside the faults.
+	Script func()
 	// DamageTrial replaces all faults and steps by damage to the disks of one to three nodes.
 	DamageTrial bool
 	// Hostile adds ageing machines, delays of goroutines, large data, a lasting fault of a minority, and the checks of
@@ -179,6 +181,9 @@ func (c *Cluster) run() {
 	c.Settle()
 	if c.DamageTrial {
 		c.damageTrial()
+	}
+	if c.Script != nil {
+		c.Script()
 	}
 	c.perform(steps)
 	c.Sleep(c.untilCalm())

@@ -27,6 +27,9 @@ import (
 
 // Program implements [simcluster.Program]. The zero value is ready for a run.
 type Program struct {
+	// Discovery draws only setups that suit [Program.AddNewcomers].
+	Discovery bool
+
 	setup
 	c      *simcluster.Cluster
 	random simcluster.Random
@@ -40,6 +43,7 @@ type Program struct {
 	formatted  map[*simcluster.Node]bool // by kraftd format
 	mustFormat map[*simcluster.Node]bool // start has refused to do it
 	brokers    map[*simcluster.Node]bool
+	newcomers  map[*simcluster.Node]newcomer
 	history    operations
 	writes     int                 // of registers
 	topicNames map[[16]byte]string // of the topics that the mirror has had
@@ -56,7 +60,7 @@ func (k *Program) Begin(c *simcluster.Cluster) []simcluster.Action {
 	k.c, k.random, k.leader, k.idle = c, c.Random.Fork(), -1, map[string][]*client.Conn{}
 	k.formatted, k.mustFormat, k.brokers = map[*simcluster.Node]bool{}, map[*simcluster.Node]bool{}, map[*simcluster.Node]bool{}
 	c.Environ = []string{"CLUSTER_ID=" + differential.ClusterID}
-	k.silentUntil = map[int32]time.Duration{}
+	k.silentUntil, k.newcomers = map[int32]time.Duration{}, map[*simcluster.Node]newcomer{}
 	k.decisions.begin(c)
 	k.history.c, k.topicNames = c, map[[16]byte]string{}
 	k.drawSetup()
@@ -88,7 +92,9 @@ func (k *Program) Serve(n *simcluster.Node, p *simhost.Process) error {
 	if !k.brokers[n] {
 		k.c.Go(func() { k.askForLeader(n, p) })
 	}
-	k.decisions.started(p)
+	if !k.newcomers[n].listsOther { // or else it may apply that cluster's log
+		k.decisions.started(p)
+	}
 	serving := writerFunc(func(line []byte) {
 		if bytes.Contains(line, []byte(" serves ")) {
 			k.c.Locked(func() { k.c.Serving(n, p) })

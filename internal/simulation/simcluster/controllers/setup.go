@@ -55,6 +55,10 @@ func (k *Program) drawSetup() {
 	// Seeds take the releases in turn, four at a time, so that a few consecutive ones always reach the last.
 	releases := []string{"3.9", "4.1", "4.4", metadata.ClusterIDVersion.String()}
 	k.release = releases[k.c.Seed/4%uint64(len(releases))]
+	if k.Discovery {
+		k.creation, k.dynamic, k.autoJoin = simcluster.Pick(r, byFormat, byStandalone), true, false
+		k.release = releases[len(releases)-1-int(k.c.Seed%2)] // with and without an id in the log
+	}
 	k.unstable = !r.OneIn(3) || k.logHasClusterID()
 	logBytes, unit := simcluster.Pick(r, 2<<10, 8<<10, 1<<20), k.c.Unit.Milliseconds()
 	k.settings = map[string]any{
@@ -103,7 +107,12 @@ func (k *Program) properties(n *simcluster.Node) []byte {
 	s["quorate.trace.file"], s["quorate.trace.key.file"] = k.c.TraceFile(n), keyFile
 	voters := k.c.VoterNodes()
 	if k.dynamic {
-		s["controller.quorum.bootstrap.servers"] = strings.Join(simcluster.Addrs(voters), ",")
+		servers := simcluster.Addrs(voters)
+		if w, ok := k.newcomers[n]; ok {
+			servers = w.servers(servers)
+			s["initial.broker.registration.timeout.ms"] = 3 * k.c.Unit.Milliseconds()
+		}
+		s["controller.quorum.bootstrap.servers"] = strings.Join(servers, ",")
 		s["controller.quorum.auto.join.enable"], s["quorate.auto.join.once"] = k.autoJoin && n.Voter, true
 	} else {
 		var static []string
@@ -136,7 +145,7 @@ func (k *Program) needsFormat(n *simcluster.Node) bool {
 	if k.formatted[n] {
 		return false
 	}
-	discoversID := !n.Founder && k.logHasClusterID()
+	discoversID := !n.Founder && (k.logHasClusterID() || k.Discovery)
 	return k.mustFormat[n] || k.creation != byBootstrap && !discoversID
 }
 

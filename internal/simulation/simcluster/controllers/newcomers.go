@@ -1,0 +1,221 @@
+package controllers
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/impl/config"
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/impl/metaprops"
+	"github.com/quorate/quorate/internal/shared/differential"
+	"github.com/quorate/quorate/internal/simulation/simcluster"
+	"github.com/quorate/quorate/internal/simulation/simhost"
+)
+
+// In a run with [Program.Discovery], a careless operator adds unformatted nodes, beside a second cluster.
+
+const (
+	otherHost      = "other.test"
+	otherClusterID = "AAAAAAAAAAAAAAAAAAAAzw"
+	// OtherTraceDir has the recording of the other cluster, below [simhost.SharedDir].
+	OtherTraceDir = "traces-other"
+	// newcomersPerRun keeps five founders and their newcomers within the replicas that the validator follows.
+	newcomersPerRun = 3
+)
+
+// The counts of a run with [Program.Discovery].
+const (
+	NewcomerMisdirected = "action: newcomer-at-other-cluster"
+	NewcomerRestarted   = "action: newcomer-restarted"
+	NewcomerAddedEarly  = "action: newcomer-added-early"
+	NewcomerFormatted   = "action: newcomer-formatted-late"
+	NewcomerDecided     = "action: newcomer-holds-only-copy"
+	NewcomerChecked     = "checked: log of a newcomer"
+)
+
+// newcomer is an unformatted node, with the clusters that its bootstrap servers belong to.
+type newcomer struct{ listsOurs, listsOther bool }
+
+// servers returns the node's bootstrap servers.
+func (w newcomer) servers(ours []string) (addrs []string) {
+	if w.listsOther {
+		addrs = append(addrs, fmt.Sprint(otherHost, ":", simcluster.Port))
+	}
+	if w.listsOurs {
+		addrs = append(addrs, ours...)
+	}
+	return addrs
+}
+
+// AddNewcomers is the operator of a run with [Program.Discovery].
+func (k *Program) AddNewcomers() {
+	r := k.random.Fork()
+	other := k.startOtherCluster(r)
+	for i := range newcomersPerRun {
+		n := k.c.Add(&simcluster.Node{ID: k.c.Voters + 1 + i}) // with a recording of its own
+		k.brokers[n] = r.OneIn(4)
+		k.misdirect(r, n)
+		for range 2 + r.IntN(4) {
+			k.c.Sleep(r.UpTo(2 * k.c.Unit))
+			k.mishandle(r, n, other)
+		}
+		admitted := k.admit(r, n)
+		k.c.Demote(n)
+		k.c.Retire(r, n)
+		if !admitted {
+			k.moveRecording(n)
+		}
+	}
+}
+
+// moveRecording puts a node's recording with that of the other cluster.
+func (k *Program) moveRecording(n *simcluster.Node) {
+	shared, from := k.c.World.Shared, path.Dir(k.c.TraceFile(n))
+	names, err := shared.List(from)
+	k.c.Must(err)
+	for _, name := range names {
+		if strings.HasPrefix(name, fmt.Sprintf("node-%d.", n.ID)) {
+			content, err := fs.ReadFile(shared, path.Join(from, name))
+			k.c.Must(err)
+			k.c.Must(fs.WriteFile(shared, path.Join(simhost.SharedDir, OtherTraceDir, name), content))
+			k.c.Must(shared.Remove(path.Join(from, name)))
+		}
+	}
+}
+
+// startOtherCluster runs a cluster of one voter, with this one's credentials and the node id of its leader.
+func (k *Program) startOtherCluster(r simcluster.Random) *simhost.Computer {
+	c, s := k.c, maps.Clone(k.settings)
+	addr := fmt.Sprint(otherHost, ":", simcluster.Port)
+	s["node.id"], s["process.roles"], s["controller.quorum.bootstrap.servers"] = max(k.leader, 1), "controller", addr
+	s["controller.listener.names"], s["listeners"], s["quorate.format"] = listenerName, listenerName+"://"+addr, config.FormatBootstrap
+	s["quorate.format.release.version"] = simcluster.Pick(r, "4.1", "4.1", metadata.ClusterIDVersion.String())
+	s["unstable.feature.versions.enable"] = true
+	traces := path.Join(simhost.SharedDir, OtherTraceDir)
+	c.Must(fs.MkdirAll(c.World.Shared, traces))
+	s["quorate.trace.file"], s["quorate.trace.key.file"] = path.Join(traces, "leader.events"), keyFile
+	computer := c.World.NewComputer(otherHost)
+	c.Must(fs.WriteFile(computer.Disk(), configFile, render(s)))
+	c.Go(func() {
+		for ; ; c.Sleep(c.Unit / 4) {
+			if computer.IsOff() {
+				continue
+			}
+			p := computer.Start("CLUSTER_ID=" + otherClusterID)
+			err := c.CallIn(p, 0, func(ctx context.Context) error {
+				defer context.AfterFunc(ctx, p.Kill)()
+				return start(p, io.Discard, io.Discard)
+			})
+			if !p.Dead() {
+				c.Failf("simulator", "the other cluster has stopped: %v", err)
+			}
+		}
+	})
+	c.Sleep(2 * c.Unit) // for it to create its cluster
+	return computer
+}
+
+// misdirect draws the bootstrap servers of a node's next start.
+func (k *Program) misdirect(r simcluster.Random, n *simcluster.Node) {
+	k.newcomers[n] = simcluster.Pick(r, newcomer{listsOurs: true}, newcomer{listsOther: true}, newcomer{listsOurs: true, listsOther: true})
+	k.c.Logf("node %d has the bootstrap servers %+v", n.ID, k.newcomers[n])
+	if k.newcomers[n].listsOther {
+		k.c.Counts[NewcomerMisdirected]++
+	}
+}
+
+// mishandle takes one random step with a node that may have no cluster id yet.
+func (k *Program) mishandle(r simcluster.Random, n *simcluster.Node, other *simhost.Computer) {
+	c := k.c
+	switch simcluster.Pick(r, "move", "power", "lose-other", "add", "add") {
+	case "move":
+		k.misdirect(r, n)
+		c.Stop(n)
+		c.Counts[NewcomerRestarted]++
+	case "power":
+		n.Computer.PowerOff(0)
+		c.Counts[NewcomerRestarted]++
+	case "lose-other":
+		other.PowerOff(r.UpTo(4 * c.Unit))
+	case "add":
+		if k.brokers[n] || n.Voter {
+			return
+		}
+		c.Counts[NewcomerAddedEarly]++
+		if k.Promote(n) == nil {
+			n.Voter, k.newcomers[n] = true, newcomer{listsOurs: true}
+			k.leaveOnlyCopy(n)
+		}
+	}
+}
+
+// leaveOnlyCopy commits writes while the largest minority is down, and then lets that minority and the restarted newcomer
+// elect a leader. The history shows whether the writes survive.
+func (k *Program) leaveOnlyCopy(n *simcluster.Node) {
+	c := k.c
+	others := slices.DeleteFunc(c.VoterNodes(), func(v *simcluster.Node) bool { return v == n })
+	behind, informed := others[:len(others)/2], others[len(others)/2:]
+	hold := func(nodes []*simcluster.Node, held bool) {
+		for _, v := range nodes {
+			v.Held = held
+			if held {
+				v.Computer.PowerOff(0)
+			}
+		}
+	}
+	c.Sleep(c.Unit / 2) // for all to learn of the new voter
+	hold(behind, true)
+	c.Sleep(3 * c.Unit)
+	k.write(registerClients, 0) // the history has the outcome
+	hold(informed, true)
+	n.Computer.PowerOff(0)
+	hold(behind, false)
+	c.Sleep(3 * c.Unit)
+	k.read(registerClients, 0)
+	hold(informed, false)
+	c.Counts[NewcomerDecided]++
+}
+
+// admit points a node at this cluster, formats it as its message advises, and makes a voter of a controller. A node that
+// has learned the other cluster's id belongs there.
+func (k *Program) admit(r simcluster.Random, n *simcluster.Node) (admitted bool) {
+	c := k.c
+	n.Held = true
+	c.Stop(n)
+	dirs, err := metaprops.Load(n.Computer.Disk(), strings.Split(k.settings["log.dirs"].(string), ","))
+	c.Must(err)
+	if dirs.ClusterID() == otherClusterID {
+		k.checkUnmixed(n, c.Nodes[0].Name, differential.ClusterID)
+		return false
+	}
+	k.newcomers[n] = newcomer{listsOurs: true}
+	if dirs.ClusterID() == "" && (!k.logHasClusterID() || r.OneIn(3)) {
+		k.mustFormat[n] = true
+		c.Counts[NewcomerFormatted]++
+		k.checkUnmixed(n, otherHost, otherClusterID) // format keeps a log
+	}
+	n.Held, n.Voter = false, !k.brokers[n]
+	c.Await(n)
+	k.checkUnmixed(n, otherHost, otherClusterID)
+	return true
+}
+
+// checkUnmixed fails the run if a node has stored records of a cluster. Its first batch and its snapshots all name its founder.
+func (k *Program) checkUnmixed(n *simcluster.Node, founder, cluster string) {
+	disk, dir := n.Computer.Disk(), path.Join(simcluster.DataDir, metadata.LogDir)
+	names, _ := disk.List(dir) // it may have no log yet
+	for _, name := range names {
+		content, _ := fs.ReadFile(disk, path.Join(dir, name)) // the node may just have deleted it
+		if bytes.Contains(content, []byte(founder)) {
+			k.c.Failf("mixed", "%s of node %d has records of cluster %s, which is not its own", name, n.ID, cluster)
+		}
+	}
+	k.c.Counts[NewcomerChecked]++
+}
