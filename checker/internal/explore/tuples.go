@@ -186,13 +186,6 @@ func (w *tupleWorker) dropMessage(x int, h uint64) {
 	g.conns[x>>2&1] &^= 0xffff << (x & 3 * 16)
 }
 
-func (w *tupleWorker) localList(p *processEntry, id uint32, b contract.Budget) listing {
-	if l := p.listing(b); l != 0 {
-		return l
-	}
-	return w.fillLocal(id, b)
-}
-
 func (w *tupleWorker) deliverList(id, message uint32) listing {
 	if l := w.deliver.get(uint64(id)<<32 | uint64(message)); l != 0 {
 		return l
