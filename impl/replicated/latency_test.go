@@ -213,3 +213,22 @@ func TestChoresDelayNoCommit(t *testing.T) {
 		assert.Less(t, took[len(took)-1], 5*flush)
 	})
 }
+
+// Each new leader starts to pipeline. A follower has only one fetch then, and needs it to learn of commits.
+func TestStartOfPipeliningStallsNoCall(t *testing.T) {
+	t.Parallel()
+	const trip = 20 * time.Millisecond
+	synctest.Test(t, func(t *testing.T) {
+		nodes := simulatedVoters(t, time.Millisecond, trip, nil)
+		for round := range 6 {
+			leader := round % 2
+			require.NoError(t, nodes[leader].TransferLeadership(t.Context(), leader))
+			time.Sleep(time.Second)
+			for i := range 20 {
+				began := time.Now()
+				must(nodes[2].Apply(t.Context(), nil))
+				assert.Less(t, time.Since(began), 10*trip, "call %d of round %d", i, round)
+			}
+		}
+	})
+}
