@@ -142,7 +142,8 @@ func TestScanOfManyRecords(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			q := newQuorum(t, 1, "A", nil, "metadata.log.max.record.bytes.between.snapshots=9000000000", "metadata.log.max.snapshot.interval.ms=0")
+			q := newQuorum(t, 1, "A", nil, "metadata.max.retention.bytes=-1", // with these, the leader takes no snapshot
+				"metadata.log.max.record.bytes.between.snapshots=9000000000", "metadata.log.max.snapshot.interval.ms=0")
 			fill(q.places[0])
 			q.start()[0].awaitLog("is Leader")
 			q.set("loaded", "1")
