@@ -14,6 +14,9 @@ import (
 // otherName is the name of that voter's process, which follows the replicas.
 const otherName = "X"
 
+// toOther is the parameter of a SendFetch that arrives there. It is the id of no replica.
+const toOther = kraft.MaxReplicas + 1
+
 // otherLeader returns the voter of the second cluster. Its log has the id B only after an upgrade.
 func (s *System) otherLeader(upgraded bool) Process {
 	p := Process{Replica: kraft.NewReplica(kraft.ReplicaA, 0), Other: true}
@@ -72,7 +75,7 @@ func (s *System) misroute(p *Process, out *stepList) {
 		out.List = out.List[:last]
 	}
 	if m.Dst == kraft.ReplicaA && p.Earlier != EarlierHere {
-		m.Elsewhere = true
+		m.Elsewhere, step.Instance.Args = true, toOther
 		out.List = append(out.List, step)
 	}
 }

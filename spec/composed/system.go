@@ -88,6 +88,8 @@ func NewSystem(m *Model, r *Rules) *System {
 	s.info.FormatStep = func(who int, i contract.Instance) string {
 		a := Action(i.Action)
 		switch {
+		case a == Action(kraft.ActionSendFetch) && i.Args == toOther:
+			return "SendFetch(to A, but it reaches X)"
 		case a < Replay:
 			return format(who, i)
 		case a == SendScan || a == DescribeQuorum:

@@ -219,3 +219,9 @@ func (k *Program) checkUnmixed(n *simcluster.Node, founder, cluster string) {
 	}
 	k.c.Counts[NewcomerChecked]++
 }
+
+// hasOurID reports whether a node has stored the id of this cluster.
+func hasOurID(n *simcluster.Node) bool {
+	meta, err := metaprops.Read(n.Computer.Disk(), simcluster.DataDir)
+	return err == nil && meta.ClusterID == differential.ClusterID
+}

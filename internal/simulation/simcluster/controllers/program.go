@@ -92,12 +92,18 @@ func (k *Program) Serve(n *simcluster.Node, p *simhost.Process) error {
 	if !k.brokers[n] {
 		k.c.Go(func() { k.askForLeader(n, p) })
 	}
-	if !k.newcomers[n].listsOther { // or else it may apply that cluster's log
+	mayJoinOther := k.newcomers[n].listsOther
+	if !mayJoinOther {
 		k.decisions.started(p)
 	}
 	serving := writerFunc(func(line []byte) {
 		if bytes.Contains(line, []byte(" serves ")) {
-			k.c.Locked(func() { k.c.Serving(n, p) })
+			k.c.Locked(func() {
+				k.c.Serving(n, p)
+				if mayJoinOther && hasOurID(n) {
+					k.decisions.started(p)
+				}
+			})
 		}
 	})
 	err := k.c.CallIn(p, 0, func(context.Context) error { return start(p, serving, k.c.Output(p)) })
