@@ -90,16 +90,30 @@ func (a *applier) digestState() (digest uint64) {
 		a.digestedBytes = -1
 		return 0
 	}
+	var size int64
 	err := a.call(func() error {
-		digest, a.digestedBytes = machine.StateDigest()
+		digest, size = machine.StateDigest()
 		return nil
 	})
 	a.digestedAt = time.Now()
 	if err != nil {
 		a.n.group.Fail(err)
 	}
-	if err != nil || a.digestedBytes < 0 {
+	if size >= 0 || !a.deferDigest() {
+		a.digestedBytes = size
+	}
+	if err != nil || size < 0 {
 		return 0
 	}
 	return calls.Shorten(digest)
+}
+
+// deferDigest reports whether a machine without a digest was only busy, and lets it prepare for a later period.
+func (a *applier) deferDigest() bool {
+	machine, ok := a.machine.(interface{ DeferDigest(time.Duration) bool })
+	period := time.Duration(a.digestPeriod()) * time.Millisecond
+	if time.Since(time.UnixMilli(a.timestamp)).Abs() > 2*period {
+		period = 0 // the log is idle or is being replayed, so the clock does not tell when a digest is due
+	}
+	return ok && machine.DeferDigest(period)
 }

@@ -16,6 +16,7 @@ const (
 	reasonNoLeader      = "there is no leader"
 	reasonOverloaded    = "the leader's state machine is behind"
 	reasonNotProposed   = "the command was not proposed"
+	reasonLogBehind     = "this node's log is behind"
 	reasonCommitUnknown = "the command was executed, but this node has not received its commit"
 )
 
@@ -60,6 +61,9 @@ func (n *Node) attempt(ctx context.Context, commands []message) []message {
 	switch s := n.node.State(); {
 	case s.Role == core.Leader:
 		return n.serveAll(ctx, commands)
+	case knowsLeader(s) && max(int64(s.HighWatermark), s.Applied) < n.missedCommit.Load():
+		// They would be executed, and then end in doubt too.
+		return slices.Repeat([]message{failure(kindRetry, reasonLogBehind)}, len(commands))
 	case knowsLeader(s):
 		return n.callWithCost(commands)
 	}

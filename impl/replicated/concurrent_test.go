@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/replicated"
 )
 
@@ -19,6 +20,7 @@ const reportTime = 4 * time.Second
 type reporting struct {
 	stateless
 	t                          *testing.T
+	queryTime                  time.Duration
 	queries, captures, digests atomic.Int32
 }
 
@@ -27,7 +29,7 @@ func (*reporting) QueriesRunBesideApply() {}
 func (m *reporting) Query([]byte) []byte {
 	m.queries.Add(1)
 	defer m.queries.Add(-1)
-	time.Sleep(reportTime)
+	time.Sleep(m.queryTime)
 	return nil
 }
 
@@ -60,7 +62,7 @@ func (m reportingOnDisk) Sync(int64) error {
 
 func TestQueriesOfAConcurrentMachineStopNoWrite(t *testing.T) {
 	for _, onDisk := range []bool{false, true} {
-		m := &reporting{t: t}
+		m := &reporting{t: t, queryTime: reportTime}
 		prepare := func(c *damageable) {
 			c.tune = func(cfg *replicated.Config) {
 				cfg.Machine, cfg.SnapshotBytes = m, 4<<10
@@ -89,4 +91,43 @@ func TestQueriesOfAConcurrentMachineStopNoWrite(t *testing.T) {
 			require.Greater(c.t, m.digests.Load(), digests)
 		})
 	}
+}
+
+// underQueries runs a test on an only voter whose machine always has a query running.
+func underQueries(t *testing.T, test func(*damageable, *replicated.Node, *reporting)) {
+	m := &reporting{t: t, queryTime: 90 * time.Millisecond}
+	onDamageable(t, 1, withMachines(func(int) replicated.StateMachine { return m }), func(c *damageable) {
+		n := c.warmUp(1)
+		var stop atomic.Bool
+		var queries sync.WaitGroup
+		defer queries.Wait()
+		defer stop.Store(true)
+		queries.Go(func() {
+			for ; !stop.Load(); time.Sleep(m.queryTime / 3) {
+				queries.Go(func() { n.QueryStale(nil) }) // it may fail during a repair
+			}
+		})
+		time.Sleep(m.queryTime)
+		test(c, n, m)
+	})
+}
+
+func TestQueriesOnlyDeferDigests(t *testing.T) {
+	underQueries(t, func(c *damageable, n *replicated.Node, m *reporting) {
+		before := m.digests.Load()
+		for range 400 {
+			must(n.Apply(c.within(m.queryTime/3), nil))
+			time.Sleep(50 * time.Millisecond)
+		}
+		require.GreaterOrEqual(c.t, m.digests.Load()-before, int32(5))
+	})
+}
+
+func TestQueriesDoNotCancelTheSnapshotBeforeARepair(t *testing.T) {
+	underQueries(t, func(c *damageable, n *replicated.Node, m *reporting) {
+		require.NoError(c.t, fs.RemoveAll(c.computers[1].Disk(), "/data/__cluster_metadata-0/00000000000000000000.log"))
+		time.Sleep(time.Minute)
+		require.Positive(c.t, m.captures.Load())
+		must(n.Apply(c.within(time.Minute), nil))
+	})
 }

@@ -56,7 +56,8 @@ func (m machine) Snapshot() (func(node.SnapshotWriter) error, error) {
 	}
 	_, resume := m.n.machine.PauseQueries()
 	defer resume()
-	if !m.n.machine.QueriesAreIdle() {
+	// A node that stops for a repair asks only once, and has no commands left that could wait.
+	if !m.n.machine.QueriesAreIdle() && !m.n.node.Node().Stopping() {
 		m.n.deferSnapshot()
 		return nil, node.ErrNoSnapshot
 	}
@@ -94,15 +95,6 @@ func (n *Node) deferSnapshot() {
 		n.node.Snapshot(ctx) // after a failure it is still due
 	}()
 }
-
-func (m machine) StateDigest() (hash uint64, size int64) {
-	if m.n.machine.OnDisk() && m.n.machine.Index() >= m.n.appliedTo { // it is ahead of the records that were applied
-		return 0, -1
-	}
-	return m.n.machine.StateDigest()
-}
-
-func (m machine) StateDigestVersion() uint8 { return m.n.machine.StateDigestVersion() }
 
 func (m machine) Load(r node.SnapshotReader) error {
 	<-m.n.started

@@ -62,11 +62,14 @@ type Node struct {
 	// It also waits until the machine has reached acknowledged, the end of the commands whose results it has lagged behind.
 	acknowledged atomic.Int64
 
-	appliedTo         int64 // the end of the last batch or snapshot that the machine was given; only its goroutine uses it
-	checkpoints       checkpoints
-	deferredSnapshot  atomic.Pointer[func()] // resumes the queries that wait for it, or is nil
-	lacksResultsBelow atomic.Int64           // see resultsFromFile; 0 without it
-	pulling           iolock.Mutex           // held while another node's state is staged
+	appliedTo        int64 // the end of the last batch or snapshot that the machine was given; only its goroutine uses it
+	checkpoints      checkpoints
+	deferredSnapshot atomic.Pointer[func()] // resumes the queries that wait for it, or is nil
+	deferredDigest   deferredDigest
+	// missedCommit is the offset of the last commit that has not reached this node in time for its caller.
+	missedCommit      atomic.Int64
+	lacksResultsBelow atomic.Int64 // see resultsFromFile; 0 without it
+	pulling           iolock.Mutex // held while another node's state is staged
 
 	// leadership ends when the leader changes or the node stops.
 	mu            sync.Mutex

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"runtime"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -12,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/impl/replicated"
+	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
 // These tests check the promises of docs/embedding.md about writes, on a virtual clock.
@@ -183,4 +185,42 @@ func TestCallsShareAnOverloadedMachine(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestFollowerWhoseLogIsStuckHoldsCommandsBack(t *testing.T) {
+	onDamageable(t, 3, nil, func(c *damageable) {
+		n, one := c.warmUp(2), fmt.Appendf(nil, "%0900000d", 1)
+		c.computers[2].Inject(simhost.FullDisk, 10*time.Second)
+		_, err := n.Apply(c.within(time.Second), one)
+		require.ErrorIs(c.t, err, replicated.ErrUnknown)
+		_, err = n.Apply(c.within(time.Second), one)
+		require.ErrorIs(c.t, err, context.DeadlineExceeded)
+		require.NotErrorIs(c.t, err, replicated.ErrUnknown)
+		require.Equal(c.t, "2", string(must(n.Apply(c.within(time.Minute), one))))
+	})
+}
+
+// sleeper is a machine that sleeps for as many microseconds as a command says.
+type sleeper struct{ stateless }
+
+func (sleeper) Apply(command []byte) []byte {
+	time.Sleep(time.Duration(must(strconv.Atoi(string(command)))) * time.Microsecond)
+	return nil
+}
+
+func TestCostlySubmissionsAfterCheapOnesStopNoOtherNode(t *testing.T) {
+	onDamageable(t, 3, withMachines(func(int) replicated.StateMachine { return sleeper{} }), func(c *damageable) {
+		for _, extra := range []int{0, 0, 1000} {
+			ctx := c.within(3 * time.Second)
+			var futures []*replicated.Future
+			for i := range 9000 {
+				futures = append(futures, c.nodes[1].Submit(ctx, fmt.Append(nil, 1+extra*min(i/1000, 1)))) // the first thousand are cheap
+			}
+			for _, f := range futures {
+				<-f.Done()
+			}
+		}
+		_, err := c.nodes[2].Apply(c.within(time.Second/2), []byte("1"))
+		require.NoError(c.t, err)
+	})
 }

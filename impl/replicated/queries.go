@@ -91,6 +91,7 @@ func (n *Node) awaitOwn(ctx context.Context, offset int64) error {
 		}
 	}
 	if n.await(ctx, "the commit", func(node.State) bool { return n.acknowledge(offset) }) != nil {
+		n.missedCommit.Store(offset)
 		return n.opError(cmp.Or(ctx.Err(), ErrStopped), reasonCommitUnknown, true)
 	}
 	return nil

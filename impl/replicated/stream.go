@@ -43,6 +43,11 @@ type stream struct {
 	session session.ID
 	isOpen  bool
 	nextSeq uint64
+	// resultBytes is the average size of the last attempt's results.
+	resultBytes int
+	// trip is the shortest time of a successful attempt in the leadership tripIn.
+	trip   time.Duration
+	tripIn context.Context
 }
 
 // streamBatch is the commands that are sent together.
@@ -124,8 +129,8 @@ func (s *stream) sendBatch(first *entry) {
 
 // fill moves commands from the queue to a batch, whose ticket covers the first, and numbers them.
 func (s *stream) fill(b *streamBatch, first *entry) {
-	size := 0
-	for next := first.queued; next != nil && len(b.entries) < maxLongCall; {
+	size, limit := 0, s.batchLimit()
+	for next := first.queued; next != nil && len(b.entries) < limit; {
 		e := next.Value.(*entry)
 		next = next.Next()
 		if e.kind == waitingApply {
@@ -141,6 +146,16 @@ func (s *stream) fill(b *streamBatch, first *entry) {
 		b.entries = append(b.entries, e)
 		b.waiting++
 	}
+}
+
+// batchLimit returns the most commands to send at once. A long batch saves only round trips. It commits the machine to
+// more work than was measured, and every replica keeps all of its results.
+func (s *stream) batchLimit() int {
+	const usual, distantTrip = maxCallRequests - 1, 20 * time.Millisecond
+	if s.trip < distantTrip {
+		return usual
+	}
+	return min(max(maxStreamBytes/max(s.resultBytes, 1), usual), maxLongCall)
 }
 
 // measure updates the slowdown. Without it, Submit would accept commands that reach the machine as their callers give up.
@@ -178,7 +193,7 @@ func (s *stream) send(b *streamBatch) (err error) {
 
 // attempt sends a batch up to its first gap, once, and reports whether the next attempt may follow at once.
 func (s *stream) attempt(b *streamBatch) bool {
-	limit := s.n.commandsPerAttempt()
+	limit := min(s.n.commandsPerAttempt(), s.batchLimit())
 	sent := make([]*entry, 0, min(limit, b.waiting))
 	for _, e := range b.entries {
 		s.endIfAbandoned(e, "") // giveUp may not have run yet
@@ -198,7 +213,11 @@ func (s *stream) attempt(b *streamBatch) bool {
 	}
 	requests := s.requestsFor(sent)
 	var responses []message
+	began, leadership := time.Now(), s.n.currentLeadership()
 	s.unlocked(func() { responses = s.n.attempt(b.ctx, requests) })
+	if took := time.Since(began); responses[0].kind == kindOK && (took < s.trip || leadership != s.tripIn) {
+		s.trip, s.tripIn = took, leadership
+	}
 	s.settle(b, sent, responses)
 	return !responses[len(responses)-1].asksForRetry()
 }
@@ -220,7 +239,7 @@ func (s *stream) requestsFor(sent []*entry) []message {
 
 // settle handles the responses of an attempt.
 func (s *stream) settle(b *streamBatch, sent []*entry, responses []message) {
-	executed := make([]*entry, 0, len(sent))
+	executed, resultBytes := make([]*entry, 0, len(sent)), 0
 	for i, e := range sent {
 		r := responses[i]
 		e.note(r)
@@ -233,7 +252,7 @@ func (s *stream) settle(b *streamBatch, sent []*entry, responses []message) {
 		case e.ended:
 		case e.executed:
 			e.result, e.applied = r.body, r.applied
-			executed = append(executed, e)
+			executed, resultBytes = append(executed, e), resultBytes+len(r.body)
 		case r.asksForRetry():
 			s.reason = string(r.body)
 		default:
@@ -250,6 +269,7 @@ func (s *stream) settle(b *streamBatch, sent []*entry, responses []message) {
 		s.unfenced.Store(0)
 	}
 	if len(executed) > 0 {
+		s.resultBytes = resultBytes / len(executed)
 		go s.returnResults(b.ctx, executed) // the next batch need not wait for this node's machine
 	}
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // digestPatience is how long a digest waits for queries that run beside commands. Nodes compare digests at the same
-// offsets, so one that cannot be taken now is left to the next of those.
+// offsets, so one that cannot be taken now is left to a later one of those.
 const digestPatience = 2 * time.Millisecond
 
 // StateDigest implements node.Digester, for the sessions and the wrapped machine. There is no digest if that has none.
@@ -23,7 +23,8 @@ func (m *Machine) StateDigest() (hash uint64, size int64) {
 	case <-idle:
 	case <-time.After(digestPatience):
 	}
-	if !m.QueriesAreIdle() {
+	m.digestMetQueries = !m.QueriesAreIdle()
+	if m.digestMetQueries {
 		return 0, -1
 	}
 	defer m.exclude(inSnapshot)()
@@ -46,6 +47,9 @@ func (m *Machine) StateDigest() (hash uint64, size int64) {
 	}
 	return hash, size
 }
+
+// DigestMetQueries reports whether the last call of StateDigest has given way to queries.
+func (m *Machine) DigestMetQueries() bool { return m.digestMetQueries }
 
 // StateDigestVersion implements node.VersionedDigester.
 func (m *Machine) StateDigestVersion() uint8 {

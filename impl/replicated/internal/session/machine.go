@@ -145,6 +145,8 @@ type Machine struct {
 	// besideQueries is set if the wrapped machine answers queries while it applies commands. They then pass gate, not guard.
 	besideQueries bool
 	gate          gate
+	// digestMetQueries belongs to the goroutine that takes the digests.
+	digestMetQueries bool
 }
 
 // New returns a machine without sessions.
