@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/impl/internal/recording"
 	"github.com/quorate/quorate/impl/leaderless"
 	"github.com/quorate/quorate/impl/log"
+	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
 	record "github.com/quorate/quorate/impl/setup"
 	"github.com/quorate/quorate/internal/shared/cmdline"
@@ -91,6 +92,8 @@ func Format(c *config.Config, o format.Options, stdout io.Writer, warn func(stri
 	}
 	if todo == 0 {
 		fmt.Fprintln(stdout, "All of the log directories are already formatted.")
+	} else if err := handleLogWithoutID(h.FS, o, warn); err != nil {
+		return err
 	}
 	return plan.Run(fsys, func(d format.Formatted) {
 		of := "cluster " + o.ClusterID
@@ -100,4 +103,28 @@ func Format(c *config.Config, o format.Options, stdout io.Writer, warn func(stri
 		fmt.Fprintf(stdout, "Formatted %s directory %s for node %d of %s, with directory id %s and metadata.version %s.\n",
 			d.Kind, d.Path, o.Node, of, d.Directory, plan.Version())
 	})
+}
+
+// handleLogWithoutID deals with a log that a node has fetched without a cluster id. Once the node has one, no start could
+// tell that the log may be another cluster's.
+func handleLogWithoutID(fsys fs.FS, o format.Options, warn func(string)) error {
+	set, err := metaprops.Load(fsys, o.Dirs)
+	if err != nil {
+		return err
+	}
+	if getsID := set.Dirs[0].Formatted && set.ClusterID() == "" && o.ClusterID != ""; !getsID {
+		return nil
+	}
+	dir := o.Dirs[0]
+	local, _ := metadata.ReadLocal(fsys, dir) // an unreadable snapshot identifies no cluster either
+	switch {
+	case !local.HasLog || local.SnapshotClusterID != "": // a start compares that id
+		return nil
+	case o.Controller:
+		warn(dir + " keeps a metadata log that may be another cluster's. Unless the quorum lists this directory as a voter, " +
+			"move everything in it elsewhere, and format it again (docs/formatting.md)")
+		return nil
+	}
+	warn("deleting the metadata log in " + dir + ", which may be another cluster's")
+	return dropLog(fsys, dir)
 }

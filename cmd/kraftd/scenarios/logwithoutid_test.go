@@ -49,7 +49,9 @@ func TestVoterWithoutIDIsFormattedAndKeepsItsLog(t *testing.T) {
 	advice, _, _ = strings.Cut(advice, ", which keeps the log")
 	flags, hasConfig := strings.CutPrefix(advice, "format -config "+voter.config())
 	require.True(t, hasConfig, advice)
-	voter.formatted(strings.Fields(strings.Replace(flags, " ID", " A", 1))...)
+	formatted := voter.format(strings.Fields(strings.Replace(flags, " ID", " A", 1))...)
+	require.Zero(t, formatted.code, formatted)
+	require.Contains(t, formatted.stderr, "keeps a metadata log")
 	require.Equal(t, key, voter.voter())
 	voter.launch()
 	behind.launch()
@@ -96,4 +98,24 @@ func TestControllerTakesTheIDOfItsSnapshot(t *testing.T) {
 	p.launch().awaitLog("serves")
 	require.Equal(t, "A", p.meta(0).ClusterID)
 	require.NotEmpty(t, p.snapshots())
+}
+
+func TestBrokerDropsItsLogWithoutID(t *testing.T) {
+	t.Parallel()
+	for _, formats := range []bool{false, true} {
+		q := newQuorum(t, 1, "A", bootstrapOf("A"))
+		q.start()
+		q.set("own", "1")
+		p := observer(t, q.voters)
+		for i := range 2 {
+			p.setMeta(i, metaprops.Properties{Version: 2, NodeID: 4, Directory: metaprops.NewDirectoryID()})
+		}
+		p.history(1, leaderChange, [][]byte{mv(20), setting("foreign", "1"), setting("x", "1"), setting("y", "1")})
+		if formats {
+			p.formatted("-t", "A")
+		}
+		p.launch()
+		p.awaitSetting("own")
+		require.NotContains(t, p.data(), text(setting("foreign", "1"))[0])
+	}
 }

@@ -65,9 +65,10 @@ func TestScanFollowsAnObserverToItsLeader(t *testing.T) {
 	t.Parallel()
 	q := newQuorum(t, 1, "A", bootstrapOf("A"))
 	q.start()
-	addrs := ports(t, 3)
+	addrs := ports(t, 2)
 	newNodeDirs(t, dynamic(2, addrs[0], q.addrs[0])...).launch().awaitLog("is Follower")
-	p := newNodeDirs(t, dynamic(3, addrs[1], addrs[2]+","+addrs[0])...) // nothing listens at the first
+	silent := faultyProxy(t, addrs[0], kmsg.ApiVersions, func() proxy.Verdict { return proxy.Drop }) // it must not be waited for
+	p := newNodeDirs(t, dynamic(3, addrs[1], silent+","+addrs[0], "controller.quorum.request.timeout.ms=600000")...)
 	p.knows("A", p.launch())
 }
 

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/quorate/quorate/impl/internal/copies"
@@ -20,7 +21,7 @@ import (
 
 // Discovery describes where a node looks for its cluster id.
 type Discovery struct {
-	// Addrs are the addresses to ask, in turn, for at most Timeout.
+	// Addrs are the addresses to ask, for at most Timeout.
 	Addrs   []string
 	Timeout time.Duration
 	// Remedy is the advice for a cluster whose log has no id.
@@ -39,6 +40,7 @@ type discoverer struct {
 	cfg         node.Config
 	connections int
 	failures    map[string]error // the last of each configured address
+	timeouts    map[string]int   // by address
 	// leader is the address that is being read, or "". lacksID is set once all of its committed records were read.
 	leader  string
 	lacksID bool
@@ -48,16 +50,14 @@ type discoverer struct {
 // Discover returns the cluster id that a leader has committed. Unless ctx has ended, an error explains the timeout. Only
 // Prepare may call it.
 func (s *Supervisor) Discover(ctx context.Context, c Discovery) (string, error) {
-	d := &discoverer{Discovery: c, s: s, cfg: s.cfg, failures: map[string]error{}}
+	d := &discoverer{Discovery: c, s: s, cfg: s.cfg, failures: map[string]error{}, timeouts: map[string]int{}}
 	d.cfg.ClusterID, d.cfg.Core = "", d.cfg.Core.WithTimes()
 	limited, cancel := context.WithTimeout(ctx, c.Timeout)
 	defer cancel()
 	d.report()
 	for limited.Err() == nil {
-		for _, addr := range c.Addrs {
-			if id := d.ask(limited, addr); id != "" {
-				return id, nil
-			}
+		if id := d.round(limited); id != "" {
+			return id, nil
 		}
 		select {
 		case <-time.After(pollEvery):
@@ -75,19 +75,52 @@ func (s *Supervisor) Discover(ctx context.Context, c Discovery) (string, error) 
 	return "", fmt.Errorf("timed out after %v: %s", c.Timeout, d.obstacle())
 }
 
-// ask scans the log at a configured address, or that of the leader which is named there. It returns the id, or "".
-func (d *discoverer) ask(ctx context.Context, addr string) string {
-	id, leader, err := d.scan(ctx, addr)
-	if err != nil && leader != "" && leader != addr && d.leader == "" {
-		if id, _, err = d.scan(ctx, leader); err != nil {
-			err = fmt.Errorf("its leader at %s: %w", leader, err)
-		}
+// round asks each address once, in the order in which they respond, so that a silent one delays no other. It returns the
+// id, or "".
+func (d *discoverer) round(ctx context.Context) string {
+	type response struct {
+		addr string
+		err  error
 	}
-	if err != nil && ctx.Err() == nil { // otherwise the error only shows that ctx has ended
-		d.failures[addr], d.leader, d.lacksID = err, "", false
+	var dialing sync.WaitGroup
+	defer dialing.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	responses := make(chan response, len(d.Addrs))
+	for _, addr := range d.Addrs {
+		dialing.Go(func() {
+			conn, err := node.DialPeer(ctx, d.cfg, addr)
+			if err == nil {
+				conn.Close()
+			}
+			responses <- response{addr, err}
+		})
+	}
+	for range d.Addrs {
+		r, id := <-responses, ""
+		if r.err == nil {
+			id, r.err = d.ask(ctx, r.addr)
+		}
+		if r.err == nil || ctx.Err() != nil { // an error then only shows that ctx has ended
+			return id
+		}
+		d.failures[r.addr], d.leader, d.lacksID = r.err, "", false
 		d.report()
 	}
-	return id
+	return ""
+}
+
+// ask scans the log at a configured address, or that of the leader which is named there.
+func (d *discoverer) ask(ctx context.Context, addr string) (id string, err error) {
+	id, leader, err := d.scan(ctx, addr)
+	redirects := leader != "" && leader != addr && d.leader == ""
+	if err == nil || !redirects {
+		return id, err
+	}
+	if id, _, err = d.scan(ctx, leader); err != nil {
+		return "", fmt.Errorf("its leader at %s: %w", leader, err)
+	}
+	return id, nil
 }
 
 // scan reads over one connection. Nothing carries over to the next, which may lead to another cluster.
@@ -100,9 +133,11 @@ func (d *discoverer) scan(ctx context.Context, addr string) (id, leader string, 
 			d.report()
 		}
 	}
-	leader, err = node.Scan(ctx, d.cfg, addr, r)
-	if errors.Is(err, copies.ErrNoResponse) { // the link may be too slow for a full response
-		d.cfg.Core.RequestTimeout *= 2
+	cfg := d.cfg
+	cfg.Core.RequestTimeout <<= d.timeouts[addr] // the link may be too slow for a full response
+	leader, err = node.Scan(ctx, cfg, addr, r)
+	if errors.Is(err, copies.ErrNoResponse) {
+		d.timeouts[addr]++
 	}
 	if err != nil {
 		return "", leader, err
@@ -118,7 +153,7 @@ func (d *discoverer) obstacle() string {
 		return fmt.Sprintf("the log of %s has no cluster id: %s", d.leader, d.Remedy)
 	case d.leader != "":
 		return "reading the log of " + d.leader
-	case d.connections == 0:
+	case len(d.failures) == 0:
 		return "asking " + addrs
 	}
 	text := fmt.Sprintf("none of %s responded as the leader of a quorum", addrs)
