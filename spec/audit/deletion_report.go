@@ -24,7 +24,7 @@ const (
 )
 
 // guardsCaught pins, for each module, the number of guard removals that a property detects.
-var guardsCaught = map[string]int{"bootstrap": 17, "clusterid": 12, "kafkasql": 29}
+var guardsCaught = map[string]int{"bootstrap": 17, "clusterid": 13, "kafkasql": 29}
 
 // deletions removes each guard and effect in turn and reports the results.
 func deletions(g *gate.Gate) error {

@@ -24,7 +24,7 @@ type GuardDeletion struct {
 // DeletionModels lists, for each module, the small models in which guards are removed, smallest first.
 var DeletionModels = map[string][]string{
 	"bootstrap": {"bootstrap-format", "bootstrap-cases-atomic", "bootstrap-mixed", "bootstrap-reformat"},
-	"clusterid": {"cluster-id-start", "cluster-id-operator", "cluster-id-disks"},
+	"clusterid": {"cluster-id-start", "cluster-id-unscanned-one", "cluster-id-operator", "cluster-id-booting-both", "cluster-id-disks"},
 	"kafkasql": {
 		"kafkasql-a-service", "kafkasql-t-local-behind", "kafkasql-t-early", "kafkasql-t-damage-gc", "kafkasql-t-local", "kafkasql-t", "kafkasql-b-capture",
 		"kafkasql-t-clients", "kafkasql-a-clock", "kafkasql-t-damage", "kafkasql-t-store",
@@ -108,9 +108,8 @@ var redundantGuards = map[string]string{
 	"clusterid WriteMeta.DataFirst":             "the order only shows that every directory was tried; PersistFirst requires all of them, in any order",
 	"clusterid FlushMeta.SomethingToFlush":      "flushing data that is already on disk has no effect",
 	"clusterid *.NotWritten":                    "the same content is written again",
-	"clusterid Fetch.IsEndpoint":                "every receiver compares the id, and a node without an id drops its log when it switches leaders",
+	"clusterid Fetch.IsEndpoint":                "every receiver compares the id, and a node without an id has no replica",
 	"clusterid Adopt.IsUnknown":                 "a node that knows its id adopts the same id again",
-	"clusterid Adopt.IDCommitted":               "shown by CommittedOnly in cluster-id-booting-both, a larger model",
 	"clusterid Register.NotRegistered":          "a second registration is refused or changes nothing",
 	"clusterid *.IsObserver":                    "adding an existing voter changes nothing",
 	"clusterid *.NotVoter":                      "adding an existing voter changes nothing",

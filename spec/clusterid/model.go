@@ -292,6 +292,11 @@ var Models = []Model{
 		Crashes: 1, Losses: 1, Voters: true, Timeouts: true,
 	},
 	{
+		Name: "cluster-id-unscanned-one", Why: "a node that replicates before it has an id, with one cluster: it must not join or stand until it has one",
+		Nodes: 1, Clusters: [2]Mode{Ready}, Epochs: 1, Endpoints: []uint8{atA}, Init: unformatted(Observer),
+		Voters: true, Unscanned: true,
+	},
+	{
 		Name: "cluster-id-unscanned", Why: "a node that replicates before it has an id can be made a voter, and mixes two logs",
 		Nodes: 1, Clusters: [2]Mode{Ready, Low}, Epochs: 1, Endpoints: []uint8{atBoth}, Init: unformatted(Observer),
 		Voters: true, Unscanned: true, Unsafe: "NoCrossing",
