@@ -2,7 +2,7 @@ package bootstrap
 
 import "github.com/quorate/quorate/checker/contract"
 
-// Properties, invariants first. The numbers in their texts have no meaning.
+// The guarantees, followed by the goals. [Properties] describes each.
 const (
 	OneBootstrap contract.Props = 1 << iota
 	AllOrNothing
@@ -46,7 +46,7 @@ const (
 	AncientRefused
 	SoftwareUpgraded
 
-	// Properties of any kind that were added since the last release.
+	// Later guarantees and goals. Append new ones here.
 
 	FailsOnlyOverAncient
 	NoFalseWarning
@@ -60,54 +60,54 @@ const (
 
 // Properties lists the properties in the order of their bits.
 var Properties = []contract.Property{
-	{Name: "OneBootstrap", Doc: "A-I1: at most one set of bootstrap records ever takes effect"},
-	{Name: "AllOrNothing", Doc: "A-I2: what is committed and takes effect is all of one bootstrap, or nothing"},
-	{Name: "FirstData", Doc: "A-I3: no ordinary record is committed before the bootstrap takes effect"},
-	{Name: "SourceOrder", Kind: contract.Always, Doc: "A-I4: what is written is what the table of cases says for the files of the controller that writes it", Subject: "AppendChunk"},
-	{Name: "ZeroDeletedSafe", Doc: "A-I5: a zero checkpoint that was there and is not any more is not needed: a bootstrap is committed"},
-	{Name: "LegacyDeletedSafe", Doc: "A-I6: the same of bootstrap.checkpoint"},
-	{Name: "NoUncommittedReplay", Doc: "A-I7: a state machine has no metadata.version but a committed one, or one that its leader wrote itself"},
-	{Name: "TransactionClosed", Doc: "A-I8: in no log does a transaction begin within another, or end or abort without one"},
-	{Name: "SnapshotStable", Doc: "A-I9: a snapshot is what the committed log before it amounts to, outside any transaction and with a metadata.version"},
-	{Name: "AtomicWithoutTransactions", Doc: "A-I10: without transactions a bootstrap is in one batch"},
-	{Name: "CommittedStable", Kind: contract.Always, Doc: "A-I11: what was committed stays in front of what is committed later"},
-	{Name: "FormatCommit", Doc: "A-I12: where there is meta.properties there is a zero checkpoint of the same run of format, with all its records, unless a newer snapshot has replaced it"},
-	{Name: "FormatWhole", Doc: "no file is found under its name without its bytes"},
-	{Name: "ApiUnknown", Doc: "A-I13: ApiVersions reports as finalized what is committed and has taken effect, or that nothing is known"},
-	{Name: "Warned", Kind: contract.Always, Doc: "A-I14: who starts on an empty log with records in both files says so", Subject: "Start"},
-	{Name: "VotersBeforeData", Doc: "A-I15: in the committed log of a dynamic quorum the voters come before any data record"},
-	{Name: "ActiveHasVersion", Doc: "the log of a controller that serves sets a metadata.version, outside any open transaction"},
-	{Name: "NoNeedlessFailure", Doc: "a controller whose log or snapshot sets a metadata.version does not fail over its bootstrap files"},
+	{Name: "OneBootstrap", Doc: "at most one set of bootstrap records ever takes effect"},
+	{Name: "AllOrNothing", Doc: "a bootstrap takes effect with all of its records, or with none"},
+	{Name: "FirstData", Doc: "no ordinary record is committed before the bootstrap takes effect"},
+	{Name: "SourceOrder", Kind: contract.Always, Doc: "a leader writes the records of its zero checkpoint, else those of bootstrap.checkpoint, else the default", Subject: "AppendChunk"},
+	{Name: "ZeroDeletedSafe", Doc: "a zero checkpoint is deleted only after a bootstrap is committed"},
+	{Name: "LegacyDeletedSafe", Doc: "bootstrap.checkpoint is deleted only after a bootstrap is committed"},
+	{Name: "NoUncommittedReplay", Doc: "a state machine has only a committed metadata.version, or one that it wrote as leader"},
+	{Name: "TransactionClosed", Doc: "transactions do not nest, and only an open one ends or is aborted"},
+	{Name: "SnapshotStable", Doc: "a snapshot equals the committed log before it, has a metadata.version, and is outside any transaction"},
+	{Name: "AtomicWithoutTransactions", Doc: "without transactions, a bootstrap is written in one batch"},
+	{Name: "CommittedStable", Kind: contract.Always, Doc: "the committed log only grows"},
+	{Name: "FormatCommit", Doc: "a directory with meta.properties has the whole zero checkpoint of the same run of format, or a later snapshot"},
+	{Name: "FormatWhole", Doc: "a crash never leaves a file without its contents"},
+	{Name: "ApiUnknown", Doc: "ApiVersions reports only a metadata.version that has taken effect, or none"},
+	{Name: "Warned", Kind: contract.Always, Doc: "a controller without a snapshot warns at its start if both files have bootstrap records", Subject: "Start"},
+	{Name: "VotersBeforeData", Doc: "a dynamic quorum commits its voter set before any data record"},
+	{Name: "ActiveHasVersion", Doc: "an active controller's log sets a metadata.version, and has no open transaction"},
+	{Name: "NoNeedlessFailure", Doc: "a controller whose log or snapshot sets a metadata.version does not exit because of its bootstrap files"},
 
 	{Name: "BootstrapCommitted", Kind: contract.Sometimes, Doc: "a bootstrap takes effect"},
-	{Name: "FromLegacy", Kind: contract.Sometimes, Doc: "cases 1 and 2: bootstrap.checkpoint is written"},
-	{Name: "FromZero", Kind: contract.Sometimes, Doc: "cases 3 and 4: the zero checkpoint is written"},
-	{Name: "FromDefault", Kind: contract.Sometimes, Doc: "cases 5 and 6: the default is written"},
+	{Name: "FromLegacy", Kind: contract.Sometimes, Doc: "a leader writes the records of bootstrap.checkpoint"},
+	{Name: "FromZero", Kind: contract.Sometimes, Doc: "a leader writes the records of its zero checkpoint"},
+	{Name: "FromDefault", Kind: contract.Sometimes, Doc: "a leader with records in neither file writes the default"},
 	{Name: "OpenTransactionAborted", Kind: contract.Sometimes, Doc: "a leader aborts a transaction that another one left open"},
 	{Name: "RewrittenAfterAbort", Kind: contract.Sometimes, Doc: "a leader aborts a transaction and begins its own"},
-	{Name: "RewrittenAfterAbortOnly", Kind: contract.Sometimes, Doc: "a leader writes its bootstrap where another one got as far as the abort"},
+	{Name: "RewrittenAfterAbortOnly", Kind: contract.Sometimes, Doc: "a leader writes its bootstrap after another leader wrote only the abort"},
 	{Name: "NothingLeftToWrite", Kind: contract.Sometimes, Doc: "a leader finds the bootstrap committed and writes none"},
 	{Name: "OrdinaryCommitted", Kind: contract.Sometimes, Doc: "an ordinary record is committed"},
-	{Name: "UncommittedBootstrapLost", Kind: contract.Sometimes, Doc: "a controller cuts bootstrap records that were not committed"},
-	{Name: "WarnedOfTwo", Kind: contract.Sometimes, Doc: "case 4: the warning"},
+	{Name: "UncommittedBootstrapLost", Kind: contract.Sometimes, Doc: "a controller truncates uncommitted bootstrap records"},
+	{Name: "WarnedOfTwo", Kind: contract.Sometimes, Doc: "a controller warns that both files have bootstrap records"},
 	{Name: "ZeroDeleted", Kind: contract.Sometimes, Doc: "a zero checkpoint is deleted"},
 	{Name: "LegacyDeleted", Kind: contract.Sometimes, Doc: "a bootstrap.checkpoint is deleted"},
 	{Name: "ZeroBackAfterCrash", Kind: contract.Sometimes, Doc: "a crash brings a deleted zero checkpoint back"},
 	{Name: "SnapshotInstalled", Kind: contract.Sometimes, Doc: "a controller gets the bootstrap in a snapshot"},
 	{Name: "StartedOnSnapshot", Kind: contract.Sometimes, Doc: "a controller starts on a committed snapshot"},
-	{Name: "OtherZeroIgnored", Kind: contract.Sometimes, Doc: "a leader whose zero checkpoint is not what was committed writes nothing"},
-	{Name: "FormatRedone", Kind: contract.Sometimes, Doc: "format succeeds after a run that did not"},
-	{Name: "ZeroLostByCrash", Kind: contract.Sometimes, Doc: "a crash takes a zero checkpoint whose name was not flushed"},
+	{Name: "OtherZeroIgnored", Kind: contract.Sometimes, Doc: "a leader whose zero checkpoint differs from the committed bootstrap writes nothing"},
+	{Name: "FormatRedone", Kind: contract.Sometimes, Doc: "format succeeds after an interrupted run"},
+	{Name: "ZeroLostByCrash", Kind: contract.Sometimes, Doc: "a crash loses a zero checkpoint whose rename was not flushed"},
 	{Name: "AncientIgnored", Kind: contract.Sometimes, Doc: "a controller becomes active though its bootstrap.checkpoint cannot be used"},
-	{Name: "AncientRefused", Kind: contract.Sometimes, Doc: "a controller ends rather than write a bootstrap that cannot be used"},
-	{Name: "SoftwareUpgraded", Kind: contract.Sometimes, Doc: "a controller comes back with software of KIP-1170"},
+	{Name: "AncientRefused", Kind: contract.Sometimes, Doc: "a controller exits instead of writing a bootstrap that it cannot use"},
+	{Name: "SoftwareUpgraded", Kind: contract.Sometimes, Doc: "a controller restarts with software that has KIP-1170"},
 
-	{Name: "FailsOnlyOverAncient", Added: true, Doc: "a controller ends itself only over a bootstrap.checkpoint that its software cannot use"},
-	{Name: "NoFalseWarning", Kind: contract.Always, Added: true, Doc: "who warns of two sources has records in both files"},
-	{Name: "EpochsInOrder", Added: true, Doc: "the epochs of the records in a log never go back"},
+	{Name: "FailsOnlyOverAncient", Added: true, Doc: "a controller exits only because of a bootstrap.checkpoint that its software cannot use"},
+	{Name: "NoFalseWarning", Kind: contract.Always, Added: true, Doc: "a controller warns of two sources only if both files have bootstrap records"},
+	{Name: "EpochsInOrder", Added: true, Doc: "the epochs of the records in a log never decrease"},
 	{Name: "FromAncient", Kind: contract.Sometimes, Added: true, Doc: "software before KIP-1170 writes a bootstrap that later software could not use"},
 	{Name: "EarlierZeroBack", Kind: contract.Sometimes, Added: true, Doc: "a crash during format brings back the zero checkpoint of an earlier run"},
-	{Name: "MetaLostByCrash", Kind: contract.Sometimes, Added: true, Doc: "a crash takes a meta.properties whose name was not flushed"},
+	{Name: "MetaLostByCrash", Kind: contract.Sometimes, Added: true, Doc: "a crash loses a meta.properties whose rename was not flushed"},
 	{Name: "LegacyBackAfterCrash", Kind: contract.Sometimes, Added: true, Doc: "a crash brings a deleted bootstrap.checkpoint back"},
 	{
 		Name: "RefusalChangesNothing", Kind: contract.Always, Added: true, Restates: "Fail", Subject: "Activate",

@@ -6,6 +6,15 @@ const (
 	MaxLog         = 22
 )
 
+// Flag is a field that is either Yes or No. It is a number, because released programs use it as one.
+type Flag = uint8
+
+// Values of Flag.
+const (
+	No Flag = iota
+	Yes
+)
+
 // Content identifies a set of bootstrap records by its source. In the log, a set is two records: the
 // metadata.version and the rest.
 type Content uint8

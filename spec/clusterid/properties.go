@@ -2,7 +2,7 @@ package clusterid
 
 import "github.com/quorate/quorate/checker/contract"
 
-// Properties, invariants first. The numbers in their texts have no meaning.
+// The guarantees, followed by the goals. [Properties] describes each.
 const (
 	PersistFirst contract.Props = 1 << iota
 	SingleID
@@ -49,7 +49,7 @@ const (
 	LeaderDrewID
 	DrawnIDLost
 
-	// Properties of any kind that were added since the last release.
+	// Later guarantees and goals. Append new ones here.
 
 	RunsWithMetadata
 	DirectoryIDUnique
@@ -64,40 +64,40 @@ const (
 
 // Properties lists the properties in the order of their bits.
 var Properties = []contract.Property{
-	{Name: "PersistFirst", Doc: "B-I1: an id in memory is on the disk of every directory in use"},
-	{Name: "SingleID", Doc: "B-I2: the disks of a node never hold two cluster ids, one after the other neither, but for new disks and an operator"},
-	{Name: "NoCrossing", Doc: "B-I3: the log of a node is of one cluster"},
-	{Name: "RightID", Doc: "B-I4: a node with an id has no records of a cluster that was formatted with another one, or has committed another one"},
-	{Name: "LeaderHasID", Doc: "B-I5: in R1, who stands for election knows its cluster id"},
-	{Name: "Reject", Kind: contract.Always, Doc: "B-I6: a leader serves no request with another id than its own, and a registration not without one", Subject: "Fetch"},
-	{Name: "NoForget", Kind: contract.Always, Doc: "B-I7: a node with an id sends it in every request", Subject: "Fetch"},
-	{Name: "BootstrapNeedsFormat", Kind: contract.Always, Doc: "B-I8: in R1, a node that takes part in the first election never formats itself"},
-	{Name: "OneClusterID", Doc: "B-I9: a cluster commits one id, however often"},
-	{Name: "IDGate", Doc: "B-I10: an id is committed with, and only with, a metadata.version that knows it, in one unit"},
-	{Name: "CommittedOnly", Kind: contract.Always, Doc: "B-I11: a node takes an id from its log only when it has been committed, and not in an open transaction"},
-	{Name: "RegisteredAfterKnown", Doc: "B-I12: who is registered, or asked to become a voter itself, knows its id"},
-	{Name: "DirectoriesAgree", Doc: "B-I13: a node that runs has no two ids in its directories"},
-	{Name: "DirectoryIDStable", Kind: contract.Always, Doc: "B-I14: the directory id of a directory does not change while meta.properties is there"},
-	{Name: "UpgradeKeeps", Doc: "B-I15: what an upgrade writes is the id that the cluster was formatted with"},
-	{Name: "VoteMemory", Doc: "B-I16: a static voter that lost its disk does not vote before an operator formats it"},
-	{Name: "ZeroMatches", Doc: "B-I17: a controller that runs has the id of its zero checkpoint"},
-	{Name: "RunningSurvives", Kind: contract.Always, Doc: "a voter does not end because a peer is misconfigured"},
-	{Name: "SnapshotCarriesID", Doc: "a snapshot of a cluster that has committed an id has it"},
-	{Name: "StartTable", Kind: contract.Always, Doc: "a start ends as the table of starts says", Subject: "Start"},
+	{Name: "PersistFirst", Doc: "a node stores its cluster id in every directory before it uses the id"},
+	{Name: "SingleID", Doc: "a node never stores a second cluster id, unless its disks are replaced or formatted"},
+	{Name: "NoCrossing", Doc: "all records in a node's log are of one cluster"},
+	{Name: "RightID", Doc: "a node with an id has no records of a cluster with another id"},
+	{Name: "LeaderHasID", Doc: "in revision 1, a candidate knows its cluster id"},
+	{Name: "Reject", Kind: contract.Always, Doc: "a leader refuses a request with another cluster's id, and a registration without an id", Subject: "Fetch"},
+	{Name: "NoForget", Kind: contract.Always, Doc: "a node with an id sends it in every request", Subject: "Fetch"},
+	{Name: "BootstrapNeedsFormat", Kind: contract.Always, Doc: "in revision 1, an initial voter never formats itself"},
+	{Name: "OneClusterID", Doc: "a cluster never commits two different ids"},
+	{Name: "IDGate", Doc: "a cluster id takes effect together with a metadata.version that supports ids"},
+	{Name: "CommittedOnly", Kind: contract.Always, Doc: "a node adopts only an id that is committed, and whose transaction has ended"},
+	{Name: "RegisteredAfterKnown", Doc: "a node knows its id before it registers, or asks to become a voter"},
+	{Name: "DirectoriesAgree", Doc: "the directories of a running node have the same cluster id"},
+	{Name: "DirectoryIDStable", Kind: contract.Always, Doc: "a directory keeps its directory id as long as it has meta.properties"},
+	{Name: "UpgradeKeeps", Doc: "an upgrade writes the id that the cluster was formatted with"},
+	{Name: "VoteMemory", Doc: "a static voter that lost its disk does not vote before an operator formats it"},
+	{Name: "ZeroMatches", Doc: "a running controller has the id of its zero checkpoint"},
+	{Name: "RunningSurvives", Kind: contract.Always, Doc: "a voter does not exit because a peer is misconfigured"},
+	{Name: "SnapshotCarriesID", Doc: "a snapshot has the id that the records before it have set"},
+	{Name: "StartTable", Kind: contract.Always, Doc: "a starting node runs, looks for its id or exits, as the startup table of docs/kip-1262.md says", Subject: "Start"},
 
 	{Name: "LearnedByFetch", Kind: contract.Sometimes, Doc: "a node learns its id from a record"},
 	{Name: "LearnedFromSnapshot", Kind: contract.Sometimes, Doc: "a node learns its id from a snapshot"},
 	{Name: "LearnedAfterUpgrade", Kind: contract.Sometimes, Doc: "a node that waited learns its id from an upgrade"},
-	{Name: "LearnedAtStart", Kind: contract.Sometimes, Doc: "a node without id finds it in its own snapshot at start"},
-	{Name: "CompletedAtStart", Kind: contract.Sometimes, Doc: "a start brings a directory without id up to the others"},
-	{Name: "DirectoryWentOffline", Kind: contract.Sometimes, Doc: "a data directory fails at adoption, and the node goes on"},
-	{Name: "WriteFailed", Kind: contract.Sometimes, Doc: "the metadata directory fails, and the node ends"},
-	{Name: "RenameLost", Kind: contract.Sometimes, Doc: "a crash takes a meta.properties back that was not flushed"},
-	{Name: "LogDiscarded", Kind: contract.Sometimes, Doc: "a node without id drops its log"},
-	{Name: "LogTruncated", Kind: contract.Sometimes, Doc: "a node cuts records that were not committed"},
+	{Name: "LearnedAtStart", Kind: contract.Sometimes, Doc: "a starting node without an id finds it in its own snapshot"},
+	{Name: "CompletedAtStart", Kind: contract.Sometimes, Doc: "a starting node copies its id to a directory that lacks it"},
+	{Name: "DirectoryWentOffline", Kind: contract.Sometimes, Doc: "a data directory fails while the id is written, and the node continues"},
+	{Name: "WriteFailed", Kind: contract.Sometimes, Doc: "the metadata directory fails, and the node exits"},
+	{Name: "RenameLost", Kind: contract.Sometimes, Doc: "a crash undoes a change of meta.properties that was not flushed"},
+	{Name: "LogDiscarded", Kind: contract.Sometimes, Doc: "a node without an id drops its log"},
+	{Name: "LogTruncated", Kind: contract.Sometimes, Doc: "a node truncates uncommitted records"},
 	{Name: "RejectedByOther", Kind: contract.Sometimes, Doc: "the leader of another cluster refuses a node"},
-	{Name: "EndedWithoutID", Kind: contract.Sometimes, Doc: "a node that learns no id ends at its deadline"},
-	{Name: "EndedAtOther", Kind: contract.Sometimes, Doc: "a node that another cluster refuses ends at its deadline"},
+	{Name: "EndedWithoutID", Kind: contract.Sometimes, Doc: "a node that learns no id exits at its deadline"},
+	{Name: "EndedAtOther", Kind: contract.Sometimes, Doc: "a node that another cluster refuses exits at its deadline"},
 	{Name: "RegisteredAnywhere", Kind: contract.Sometimes, Doc: "a node registers"},
 	{Name: "JoinedOther", Kind: contract.Sometimes, Doc: "a node whose process ended before it had an id joins another cluster"},
 	{Name: "BecameVoter", Kind: contract.Sometimes, Doc: "an observer that knows its id joins the voters"},
@@ -106,15 +106,15 @@ var Properties = []contract.Property{
 	{Name: "StartRefused", Kind: contract.Sometimes, Doc: "a start ends with an error"},
 	{Name: "TransactionAborted", Kind: contract.Sometimes, Doc: "an id is aborted with its transaction"},
 	{Name: "IDDroppedByDowngrade", Kind: contract.Sometimes, Doc: "a downgrade drops the id"},
-	{Name: "LeaderDrewID", Kind: contract.Sometimes, Doc: "in R2, a leader takes over the id that it has drawn, once that is committed"},
-	{Name: "DrawnIDLost", Kind: contract.Sometimes, Doc: "in R2, an id that was drawn is never committed, and another one is"},
+	{Name: "LeaderDrewID", Kind: contract.Sometimes, Doc: "in revision 2, a leader adopts the id that it has drawn, once that is committed"},
+	{Name: "DrawnIDLost", Kind: contract.Sometimes, Doc: "in revision 2, a drawn id is never committed, and another one is"},
 
-	{Name: "RunsWithMetadata", Added: true, Doc: "no node goes on without its metadata directory"},
-	{Name: "DirectoryIDUnique", Kind: contract.Always, Added: true, Doc: "a directory that is formatted gets an id that no directory of the node has, or had until then"},
+	{Name: "RunsWithMetadata", Added: true, Doc: "no node runs without its metadata directory"},
+	{Name: "DirectoryIDUnique", Kind: contract.Always, Added: true, Doc: "a formatted directory gets a directory id that differs from its old one, and from those of the others"},
 	{Name: "FetchKeepsCommitted", Kind: contract.Always, Added: true, Doc: "a node that knows its id loses no committed record by a fetch"},
 	{Name: "NewDirectoryNoVoter", Added: true, Doc: "a controller of a dynamic quorum whose metadata directory was replaced does not stand before it is added again"},
-	{Name: "AddedWithoutID", Kind: contract.Sometimes, Added: true, Doc: "an operator makes a voter of an observer that does not know its id yet"},
-	{Name: "AddedWithID", Kind: contract.Sometimes, Added: true, Doc: "an operator makes a voter of an observer that knows its id"},
+	{Name: "AddedWithoutID", Kind: contract.Sometimes, Added: true, Doc: "an operator adds a voter that does not know its id yet"},
+	{Name: "AddedWithID", Kind: contract.Sometimes, Added: true, Doc: "an operator adds a voter that knows its id"},
 	{Name: "InitialVoterStands", Kind: contract.Sometimes, Added: true, Doc: "a controller that was formatted as a voter of a dynamic quorum stands for election"},
 	{Name: "StartedAfterFormat", Kind: contract.Sometimes, Added: true, Doc: "a node starts on directories that an operator has formatted again"},
 	{Name: "RefusalChangesNothing", Kind: contract.Always, Added: true, Restates: "SameCluster", Subject: "RejectedByOther PeerError", Doc: "a node whose id is refused notes that, and keeps its id, log and leader"},

@@ -117,6 +117,16 @@ func common(a, b *Log) uint8 {
 	return n
 }
 
+// Support says whether there is a metadata.version, and whether it supports cluster ids.
+type Support = uint8
+
+// Values of Support.
+const (
+	NoVersion Support = iota
+	BeforeIDs
+	SupportsIDs
+)
+
 // Image is the effect of records: whether the metadata.version is set (1) and supports cluster ids (2), and the id.
 // During a transaction, Old holds the state before it.
 type Image struct {

@@ -12,35 +12,45 @@ import (
 
 // This file has the actions of the state machine on top of a replica.
 
-// control lists the steps of a process's controller.
+// control lists the steps of a process's controller. Replay and DeleteZero are those of package bootstrap.
 func (s *System) control(p *Process, out *stepList) {
-	by := func(a Action, step func(c *bootstrap.Controller) bool) {
-		next, c := *p, p.controller()
-		if step(&c) {
-			next.takeController(c)
-			s.add(p, &next, a, 0, out)
-		}
-	}
 	if !s.model.LazyStandbys || p.Role == kraft.Leader && s.model.Snapshots > 0 {
-		by(Replay, func(c *bootstrap.Controller) bool { return s.boot.Replay(c, p.known()) })
+		s.controllerStep(p, Replay, func(c *bootstrap.Controller) bool { return s.boot.Replay(c, p.known()) }, out)
 	}
 	s.claim(p, out)
-	by(StepDown, func(c *bootstrap.Controller) bool {
-		if c.Phase == bootstrap.Standby || c.Phase == bootstrap.Fatal || p.Role == kraft.Leader && p.Claimed == uint8(p.Election.Epoch) {
-			return false
-		}
-		c.Leading = 1 // the controller's own belief, which may be stale
-		s.boot.StepDown(c)
-		return true
-	})
+	s.stepDown(p, out)
 	s.activate(p, out)
 	s.appendChunk(p, out)
 	if s.model.Snapshots > 0 {
-		by(DeleteZero, s.boot.DeleteZero)
+		s.controllerStep(p, DeleteZero, s.boot.DeleteZero, out)
 	}
 }
 
-// claim notifies the state machine of its leadership once it has caught up.
+// controllerStep emits a step that changes only the controller, if the action is enabled.
+func (s *System) controllerStep(p *Process, a Action, action func(*bootstrap.Controller) bool, out *stepList) {
+	next, c := *p, p.controller()
+	if action(&c) {
+		next.takeController(c)
+		s.add(p, &next, a, 0, out)
+	}
+}
+
+// stepDown notifies the state machine that its leadership has ended, at any time after the replica has learned that.
+// It drops the effect of its uncommitted records, which the next leader may lack. See QuorumController.renounce.
+func (s *System) stepDown(p *Process, out *stepList) {
+	hasClaimed := p.Controller.Phase != bootstrap.Standby && p.Controller.Phase != bootstrap.Fatal
+	if !hasClaimed || p.leadsClaimedEpoch() {
+		return
+	}
+	next, c := *p, p.controller()
+	c.Leading = bootstrap.Yes // the controller's own belief, which is stale
+	s.boot.StepDown(&c)
+	next.takeController(c)
+	s.add(p, &next, StepDown, 0, out)
+}
+
+// claim notifies a leader's state machine that it leads, once the first record of its epoch is committed. The state
+// machine has then replayed every earlier record, so it knows whether there is a bootstrap. See QuorumController.claim.
 func (s *System) claim(p *Process, out *stepList) {
 	next, c := *p, p.controller()
 	if !s.boot.Claim(&c, p.known()) {
@@ -51,15 +61,17 @@ func (s *System) claim(p *Process, out *stepList) {
 	s.add(p, &next, Claim, 0, out)
 }
 
-// activate decides which records to write. The process exits if the bootstrap's metadata.version supports cluster
-// ids but the bootstrap has none, unless it may draw one (R2).
+// activate makes a state machine that has claimed decide which records to write (KIP-1170). If the bootstrap's
+// metadata.version supports cluster ids but the bootstrap has none, no node could ever learn the id. The process then
+// exits, unless it may draw an id (revision 2 of KIP-1262).
 func (s *System) activate(p *Process, out *stepList) {
 	next, c := *p, p.controller()
 	if !s.boot.Activate(&c) {
 		return
 	}
 	lacksID := s.model.ClusterID && knowsIDs(c.Source) && idIn(c.Source) == clusterid.NoID
-	if c.Writes == 1 && lacksID && s.rules.NeedsID && !s.ids.VotesWithoutID(&p.Node) {
+	needsID := s.rules.NeedsID && !s.ids.VotesWithoutID(&p.Node)
+	if c.Writes == bootstrap.Yes && lacksID && needsID {
 		s.boot.Fail(&c)
 		s.end(&next)
 	}
@@ -75,22 +87,22 @@ func (s *System) end(p *Process) {
 	p.Replica, p.Receiving, p.Claimed = r, Contents{}, 0
 }
 
-// appendChunk submits the next batch of activation records to the replica. A replica that is not the leader rejects
-// it.
+// appendChunk makes an activating state machine submit its next batch. The replica accepts it only while it leads the
+// claimed epoch, since another leader may have written a bootstrap after that. See RaftClient.prepareAppend.
 func (s *System) appendChunk(p *Process, out *stepList) {
 	c := p.controller()
 	if !s.rules.MayAppend(p) || !s.boot.AppendChunk(&c) {
 		return
 	}
-	r := c.Log[p.Log.End()]
-	kind := kraft.RecordKind(slices.Index(metadataKinds[:], r.Kind()))
-	switch draws := s.ids.VotesWithoutID(&p.Node); {
-	case draws && kind == restRecord:
-		kind = drawnRestRecord
-	case draws && kind == wholeRecord:
-		kind = drawnWholeRecord
+	written := c.Log[p.Log.End()]
+	r := record{Kind: kraft.RecordKind(slices.Index(controllerKinds[:], written.Kind())), Source: written.Content()}
+	if r.hasBootstrapRest() {
+		r.ID = idIn(r.Source)
+		if s.ids.VotesWithoutID(&p.Node) {
+			r.ID = drawnIn(p.Election.Epoch)
+		}
 	}
-	s.append(p, AppendChunk, recordOf(kind, uint8(r.Content())), func(next *Process) { next.takeController(c) }, out)
+	s.append(p, AppendChunk, r, func(next *Process) { next.takeController(c) }, out)
 }
 
 // servesClients reports whether a process's controller is active, in a model that has controllers.
@@ -98,21 +110,21 @@ func (s *System) servesClients(p *Process) bool {
 	return !s.model.Bootstraps || p.Controller.Phase == bootstrap.Active && s.rules.MayAppend(p)
 }
 
-// upgrade models UpdateFeatures in a cluster whose bootstrap wrote no cluster id. It writes a metadata.version that
-// supports ids, followed by the leader's id, or by one that it draws (R2).
+// upgrade makes the active controller handle UpdateFeatures, in a cluster whose bootstrap wrote no cluster id. It
+// writes a metadata.version that supports ids, with its own id, or with one that it draws (revision 2). Both are in one
+// batch, so that neither is committed without the other. See KIP-1262.
 func (s *System) upgrade(p *Process, out *stepList) {
-	const supportsIDs = 2
-	if !s.model.ClusterID || !s.servesClients(p) || p.contents(uint8(p.Log.End())).KnowsID == supportsIDs {
+	if !s.model.ClusterID || !s.servesClients(p) || p.contents(uint8(p.Log.End())).KnowsID == clusterid.SupportsIDs {
 		return
 	}
 	id := cmp.Or(p.Node.Mem, drawnIn(p.Election.Epoch))
-	s.append(p, UpgradeFeatures, recordOf(upgradeRecord, uint8(id)), func(*Process) {}, out)
+	s.append(p, UpgradeFeatures, record{Kind: upgradeRecord, ID: id}, func(*Process) {}, out)
 }
 
 // append emits a step in which the replica appends a record, if the replica leads.
-func (s *System) append(p *Process, a Action, kind kraft.RecordKind, then func(*Process), out *stepList) {
+func (s *System) append(p *Process, a Action, r record, then func(*Process), out *stepList) {
 	s.list = replicaSteps{List: s.list.List[:0]}
-	if !s.systemOf(p).Offer(&p.Replica, kraft.ActionAppend, kraft.Args{Count: 1, Kind: kind}, &s.list) {
+	if !s.systemOf(p).Offer(&p.Replica, kraft.ActionAppend, kraft.Args{Count: 1, Kind: r.pack()}, &s.list) {
 		return
 	}
 	step := s.list.List[0]
@@ -125,8 +137,8 @@ func (s *System) append(p *Process, a Action, kind kraft.RecordKind, then func(*
 	made.Observe = step.Observe
 }
 
-// snapshot emits a snapshot step. A state machine's snapshot holds its current state and is named after its end
-// offset.
+// snapshot makes a process write a snapshot of the committed records that it has replayed. A controller does so only
+// after the bootstrap and outside a transaction, because a snapshot cannot be aborted. See KIP-630 and KIP-868.
 func (s *System) snapshot(p *Process, from *contract.Step[kraft.Replica, kraft.Msg], out *stepList) {
 	next := *p
 	next.Replica = from.Next

@@ -14,7 +14,6 @@ var recordNames = map[kraft.RecordKind]string{
 	kraft.LeaderChange: "L", kraft.KRaftVersion: "K", kraft.KRaftVoters: "V", kraft.Data: "other",
 	beginRecord: "begin", endRecord: "end", abortRecord: "abort",
 	versionRecord: "version", restRecord: "rest", wholeRecord: "all", upgradeRecord: "upgrade",
-	drawnRestRecord: "rest", drawnWholeRecord: "all",
 }
 
 // logText formats the records of a log.
@@ -25,16 +24,15 @@ func logText(l *kraft.Log) string {
 		if r.Origin == foreigner {
 			who = "(of another cluster)"
 		}
-		t := fmt.Sprintf("%s%d%s", recordNames[r.Kind&0xf], r.Epoch, who)
-		switch r.Kind & 0xf {
-		case versionRecord, restRecord, wholeRecord:
-			t += "(" + bootstrap.Content(r.Kind>>4).String() + ")"
-		case drawnRestRecord, drawnWholeRecord:
-			t += "(" + drawnIn(r.Epoch).String() + ")"
-		case kraft.KRaftVoters:
+		meaning := recordIn(r)
+		t := fmt.Sprintf("%s%d%s", recordNames[meaning.Kind], r.Epoch, who)
+		switch {
+		case meaning.Kind == upgradeRecord || meaning.ID >= clusterid.Drawn1:
+			t += "(" + meaning.ID.String() + ")"
+		case meaning.Source != bootstrap.NoContent:
+			t += "(" + meaning.Source.String() + ")"
+		case meaning.Kind == kraft.KRaftVoters:
 			t += r.Voters.String()
-		case upgradeRecord:
-			t += "(" + clusterid.ID(r.Kind>>4).String() + ")"
 		}
 		if r.Count > 1 {
 			t += fmt.Sprintf("x%d", r.Count)
@@ -78,7 +76,7 @@ func (s *System) DescribeProcess(p *Process) []contract.Field {
 	fields.Add("bootstrapCheckpoint", c.Legacy.String(), boot && c.Legacy != bootstrap.NoContent)
 	fields.Add("loaded", fmt.Sprint(c.Loaded), boot)
 	image := fmt.Sprintf("version %s rest %s", c.Image.Version, c.Image.Rest)
-	if c.Image.Tx != 0 {
+	if c.Image.Tx == bootstrap.Yes {
 		image += " in a transaction"
 	}
 	fields.Add("image", image, boot)

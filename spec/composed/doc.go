@@ -3,8 +3,12 @@
 // bootstrap.Controller and a clusterid.Node, whose actions come from their packages. This package adds only the
 // rules of their interaction, in rules.go.
 //
-// Read [Process] first, then controller.go, node.go and scan.go. othercluster.go and operator.go are the environment
-// of a node without a cluster id.
+// Read the files in this order:
+//
+//   - state.go and record.go: a [Process], a message and a record.
+//   - controller.go, node.go, scan.go and replica.go: the actions.
+//   - othercluster.go and operator.go: the environment of a node without a cluster id.
+//   - properties.go: each property in a sentence. invariants.go and goals.go define them.
 //
 // Models omit concerns, so that each pair of the five
 // (election, commit, bootstrap, snapshot, cluster ids) has its own model, and a mutation can be checked in the same

@@ -299,7 +299,7 @@ var Models = []Model{
 	},
 	{
 		Model: kraft.Model{
-			Name: "discovery-r2", Why: "R2: unformatted static voters, whose leaders each draw an id, with a crash",
+			Name: "discovery-r2", Why: "revision 2: unformatted static voters, whose leaders each draw an id, with a crash",
 			Voters: 2, Epochs: 2, Crashes: 1, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraft.Stand(kraft.JustA, kraft.JustB),
 		},
 		Meets: "LearnedDrawnID", Controllers: 2, Bootstraps: true, Files: none, LazyStandbys: true, ClusterID: true, R2: true,
@@ -307,7 +307,7 @@ var Models = []Model{
 	},
 	{
 		Model: kraft.Model{
-			Name: "discovery-r2-two-clusters", Why: "R2: a static voter must replicate without an id, so a wrong address mixes two logs",
+			Name: "discovery-r2-two-clusters", Why: "revision 2: a static voter must replicate without an id, so a wrong address mixes two logs",
 			Voters: 2, Epochs: 1, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraft.Stand(kraft.JustA), MergeFlush: true,
 			Unsafe: "NoCrossing",
 		},

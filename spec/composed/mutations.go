@@ -56,7 +56,7 @@ var Mutations = []Mutation{
 	mutation("pair-snapshot-above-high-watermark", "a snapshot includes uncommitted records", "snapshot-above-high-watermark of package kraft",
 		"A takes a snapshot of a record that nobody else has.",
 		"pair-commit-snapshot", "SnapshotCommitted", 6, fromKRaft("snapshot-above-high-watermark")),
-	mutation("refused-fetch-counts", "a fetch counts as progress before its cluster id is checked", "KAFKA-13141, of ids",
+	mutation("refused-fetch-counts", "a fetch counts as progress before its cluster id is checked", "like KAFKA-13141, for cluster ids",
 		"C has a record from another cluster with the same epoch and offset as A's record, and fetches from the next offset. A counts the fetch, refuses it, and commits its record as if C had it.",
 		"pair-commit-cluster-id", "CommittedByMajority", 6, func(r *Rules) { r.CountsRefused = true }),
 	mutation("snapshot-named-high-watermark", "a snapshot is named after the high watermark but holds the state machine's current state", "KAFKA-14618, between two threads",
@@ -64,7 +64,7 @@ var Mutations = []Mutation{
 		"pair-bootstrap-snapshot", "SnapshotStable", 12, func(r *Rules) {
 			r.SnapshotEnd = func(p *Process) uint8 { return p.known() }
 		}),
-	mutation("default-without-id", "a default bootstrap is written though its metadata.version knows cluster ids", "scenario 16; case 5 of KIP-1170 with KIP-1262",
+	mutation("default-without-id", "a default bootstrap is written without an id, although its metadata.version supports ids", "the default bootstrap of KIP-1170, with KIP-1262",
 		"B has neither a zero checkpoint nor bootstrap.checkpoint. It becomes leader and writes a metadata.version that requires an id, but has no id to write. An unformatted node then never learns one.",
 		"pair-bootstrap-cluster-id", "IDGate", 15, func(r *Rules) { r.NeedsID = false }),
 	mutation("discard-keeps-snapshot", "a node that drops the log of an unknown cluster keeps its snapshots", "KIP-1262",
@@ -80,7 +80,7 @@ var Mutations = []Mutation{
 	mutation("replica-without-id", "a node replicates before it has an id, and drops its log at each start", "kraftd up to b2690de0",
 		"C is added as a voter, and completes the majority for a record. It restarts without that record, and elects B.",
 		"discovery-voter", "CommittedStable", 12, replicaWithoutID),
-	mutation("replica-without-id-mixes", "the same node takes a leader's node id for the cluster", "kraftd up to b2690de0",
+	mutation("replica-without-id-mixes", "a replica without an id takes a leader's node id for the cluster", "kraftd up to b2690de0",
 		"Both leaders have the same node id and epoch, so C appends the records of one to those of the other.",
 		"discovery-transaction", "NoCrossing", 7, replicaWithoutID),
 	mutation("replica-keeps-log", "a node replicates before it has an id, and never drops its log", "KIP-1262",
@@ -98,7 +98,7 @@ var Mutations = []Mutation{
 			replicaWithoutID(r)
 			r.ReplicatesAnonymously = true
 		}),
-	mutation("replica-per-connection", "the same replica drops its log for each new connection", "",
+	mutation("replica-per-connection", "a replica without an id fetches as replica -1, and drops its log for each new connection", "",
 		"B copies a cluster that has no id to learn. The operator formats it for the right one, and it keeps those records.",
 		"discovery-two-clusters", "NoCrossing", 3, func(r *Rules) {
 			r.ClusterID.ReplicateWithoutID()
@@ -124,10 +124,10 @@ var Mutations = []Mutation{
 	mutation("old-log-dropped", "a controller drops the log that an earlier release left without an id", "",
 		"It has acknowledged that log as a voter, and then votes without it.",
 		"discovery-old-log", "CommittedStable", 13, func(r *Rules) { r.ClusterID.ControllerDiscards = true }),
-	mutation("old-log-kept", "a controller keeps that log, and looks for its id", "",
+	mutation("old-log-kept", "a controller keeps the log that an earlier release left without an id, and looks for its id", "",
 		"The log is another cluster's.",
 		"discovery-old-log", "NoCrossing", 4, func(r *Rules) { r.ClusterID.Discards = false }),
-	mutation("old-log-formatted", "an operator formats that controller, although it is not a listed voter", "",
+	mutation("old-log-formatted", "an operator formats a controller with a log but no id, although it is not a listed voter", "",
 		"The log is another cluster's.",
 		"discovery-old-log", "NoCrossing", 4, func(r *Rules) { r.FormatsAnyLog = true }),
 }

@@ -21,7 +21,9 @@ func (s *System) mayStand(p *Process) bool {
 	return !s.model.ClusterID || s.ids.Rules.MayStand(&p.Node) || s.ids.VotesWithoutID(&p.Node)
 }
 
-// discover emits the cluster-id steps of a process.
+// discover emits the steps in which a node gets its cluster id (KIP-1262). It finds a committed id (Adopt), stores it
+// in each directory (WriteMeta, FlushMeta), and only then uses it (SetMemory). So no crash makes it forget an id that
+// it has sent.
 func (s *System) discover(p *Process, out *stepList) {
 	if s.scans(p) {
 		s.scan(p, out)
@@ -30,29 +32,38 @@ func (s *System) discover(p *Process, out *stepList) {
 	if n := &p.Node; n.Stage == clusterid.Known && n.Meta == n.Disk {
 		return // none of these steps is enabled, and each would convert the log
 	}
-	by := func(a Action, arg int, step func(n *clusterid.Node) bool) {
-		next, n := *p, p.node()
-		if step(&n) {
-			next.takeNode(n)
-			s.add(p, &next, a, arg, out)
-		}
-	}
 	for d := range clusterid.MaxDirs {
-		by(WriteMeta, d, func(n *clusterid.Node) bool {
-			if !s.ids.WriteMeta(n, d) {
-				return false
-			}
-			if s.model.Crashes == 0 {
-				s.ids.FlushMeta(n, d) // no observable step can occur in between
-			}
-			return true
-		})
-		by(FlushMeta, d, func(n *clusterid.Node) bool { return s.ids.FlushMeta(n, d) })
+		s.nodeStep(p, WriteMeta, d, func(n *clusterid.Node) bool { return s.writeMeta(n, d) }, out)
+		s.nodeStep(p, FlushMeta, d, func(n *clusterid.Node) bool { return s.ids.FlushMeta(n, d) }, out)
 	}
-	by(SetMemory, 0, s.ids.SetMemory)
-	by(Adopt, 0, func(n *clusterid.Node) bool {
-		return s.ids.Adopt(n, &n.Log, n.HighWatermark, clusterid.NoID)
-	})
+	s.nodeStep(p, SetMemory, 0, s.ids.SetMemory, out)
+	s.nodeStep(p, Adopt, 0, s.adoptFromLog, out)
+}
+
+// nodeStep emits a step that changes only the node, if the action is enabled.
+func (s *System) nodeStep(p *Process, a Action, arg int, action func(*clusterid.Node) bool, out *stepList) {
+	next, n := *p, p.node()
+	if action(&n) {
+		next.takeNode(n)
+		s.add(p, &next, a, arg, out)
+	}
+}
+
+// writeMeta makes a node write its id to the meta.properties of a directory. Only a crash shows whether that file was
+// flushed, so a model without crashes flushes it in the same step.
+func (s *System) writeMeta(n *clusterid.Node, d int) bool {
+	if !s.ids.WriteMeta(n, d) {
+		return false
+	}
+	if s.model.Crashes == 0 {
+		s.ids.FlushMeta(n, d)
+	}
+	return true
+}
+
+// adoptFromLog makes a replica without an id take the one below its high watermark, which no later leader can replace.
+func (s *System) adoptFromLog(n *clusterid.Node) bool {
+	return s.ids.Adopt(n, &n.Log, n.HighWatermark, clusterid.NoID)
 }
 
 // restart starts the node and the controller of a process that has crashed.
@@ -62,7 +73,7 @@ func (s *System) restart(p *Process) {
 	}
 	if s.model.Bootstraps && p.Controller.Meta != 0 {
 		c := p.controller()
-		s.boot.Start(&c, 0)
+		s.boot.Start(&c, bootstrap.No)
 		if to := s.rules.LoadedAtStart(p); to > c.Loaded {
 			c.Loaded, c.Image = to, c.ImageAt(to)
 		}
@@ -70,7 +81,8 @@ func (s *System) restart(p *Process) {
 	}
 }
 
-// restartNode applies the table of starts, with today's software.
+// restartNode makes a starting node read its directories, and then use its id, look for one, or exit. docs/kip-1262.md
+// has the table of these cases. A node of an earlier release now runs today's software.
 func (s *System) restartNode(p *Process) {
 	p.Scan, p.Peer, p.Earlier = Scan{}, 0, NotEarlier
 	n := p.node()

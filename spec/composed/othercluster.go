@@ -29,9 +29,9 @@ func (s *System) otherLeader(upgraded bool) Process {
 		write(kraft.KRaftVoters, kraft.JustA)
 		p.Voters = kraft.JustA
 	}
-	write(recordOf(wholeRecord, uint8(bootstrap.OfLegacy)), 0)
+	write(record{Kind: wholeRecord, Source: bootstrap.OfLegacy}.pack(), 0)
 	if upgraded {
-		write(recordOf(upgradeRecord, uint8(clusterid.OfB)), 0)
+		write(record{Kind: upgradeRecord, ID: clusterid.OfB}.pack(), 0)
 	}
 	leads(&p.Replica)
 	p.Disk, p.HighWatermark, p.LeaderChangeWritten = p.Log, p.Log.End(), true

@@ -20,7 +20,8 @@ type Scan struct {
 	Goals contract.Props
 }
 
-// scan emits the steps of a node that has neither an id nor a replica.
+// scan emits the steps of a node that has neither an id nor a replica. It adopts an id as soon as it has read a
+// committed one. Until then it asks for more, or loses its connection.
 func (s *System) scan(p *Process, out *stepList) {
 	next := *p
 	if s.ids.AdoptScanned(&next.Node, &next.Scan.Scan, clusterid.NoID) {
@@ -54,7 +55,8 @@ func (s *System) sendScan(p *Process, peer int, out *stepList) {
 	s.send(p, SendScan, peer, &m, out)
 }
 
-// read handles a response to sendScan.
+// read makes a scanning node handle a response. It keeps the effect of the records in memory and stores none of them,
+// since they may be another cluster's. After an error it begins again.
 func (s *System) read(p *Process, m *Msg, out *stepList) {
 	next, reached := *p, ReadOtherCluster.If(m.Elsewhere)
 	next.Peer = s.connectionOf(m)

@@ -84,10 +84,10 @@ func (s *System) begin(p *Process, i int) {
 		}
 		c.Legacy, c.Zero, c.Meta, c.FormatRun = f.Legacy, f.Zero, 1, 1
 		if f.Zero != bootstrap.NoZero {
-			c.HadZero, c.ZeroRun = 1, 1
+			c.HadZero, c.ZeroRun = bootstrap.Yes, 1
 		}
 		view := p.controller()
-		s.boot.Start(&view, 0)
+		s.boot.Start(&view, bootstrap.No)
 		p.takeController(view)
 	}
 	if !m.ClusterID {

@@ -236,55 +236,6 @@ func (s *System) Local(p *Process, b contract.Budget, out *stepList) {
 	}
 }
 
-// install replaces the state with the received snapshot.
-func (s *System) install(p *Process) {
-	got := p.Receiving
-	p.Held = [maxHeld]Contents{}
-	p.hold(got)
-	if !p.controls() {
-		return
-	}
-	c := p.controller()
-	if c.Phase != bootstrap.Standby && !s.rules.uncorrected {
-		c.Leading = 1 // the controller's own belief, which is stale
-	}
-	s.boot.LoadSnapshot(&c)
-	p.takeController(c)
-}
-
-// crash models a power loss, in which the replica, the controller and the node may each lose unflushed data. Like
-// the replica's crash, it ends in a restart.
-func (s *System) crash(p *Process, from *contract.Step[kraft.Replica, kraft.Msg], out *stepList) {
-	for way := range bootstrap.Survivors {
-		for keep := range 1 << clusterid.MaxDirs {
-			next := *p
-			next.Replica, next.Receiving, next.Claimed = from.Next, Contents{}, 0
-			if s.model.Bootstraps && p.controls() {
-				c := p.controller()
-				if !s.boot.Crash(&c, way) {
-					continue
-				}
-				next.takeController(c)
-			} else if way > 0 {
-				continue
-			}
-			if s.model.ClusterID {
-				n := p.node()
-				if !s.ids.Crash(&n, keep) {
-					continue
-				}
-				next.takeNode(n)
-			} else if keep > 0 {
-				continue
-			}
-			if next.Role != kraft.Down {
-				s.restart(&next)
-			}
-			s.pass(p, &next, from, out)
-		}
-	}
-}
-
 // Deliver implements contract.System.
 func (s *System) Deliver(p *Process, m *Msg, out *stepList) {
 	switch {
@@ -298,69 +249,6 @@ func (s *System) Deliver(p *Process, m *Msg, out *stepList) {
 	default:
 		s.deliverRequest(p, *m, out)
 	}
-}
-
-// deliverRequest lets the replica answer a request, over the connection that it came on.
-func (s *System) deliverRequest(p *Process, m Msg, out *stepList) {
-	if m.Purpose == ForScan {
-		m.Epoch = p.Election.Epoch
-	}
-	first := len(out.List)
-	s.handle(p, &m, out)
-	for i := first; i < len(out.List); i++ {
-		if step := &out.List[i]; step.SendN > 0 {
-			step.Sends[0].Purpose, step.Sends[0].Elsewhere = m.Purpose, m.Elsewhere
-		}
-	}
-}
-
-// handle emits the steps in which the replica handles a message.
-func (s *System) handle(p *Process, m *Msg, out *stepList) {
-	if s.model.LateObservers && m.Src.Index() >= s.model.Voters && p.latest().End == 0 {
-		return
-	}
-	refused := s.model.ClusterID && !m.Response && s.rules.Refuses(p.Node.Mem, m)
-	if refused && !s.rules.CountsRefused {
-		s.add(p, p, Refuse, 0, out)
-		return
-	}
-	list := s.emptyList()
-	s.systemOf(p).Deliver(&p.Replica, &m.Msg, list)
-	out.Bounded |= list.Bounded
-	for i := range list.List {
-		from := &list.List[i]
-		if s.model.WholeFetches && from.SendN > 0 && isPartial(&from.Sends[0], &p.Log) {
-			continue
-		}
-		next := *p
-		if !m.Anonymous && !p.Other { // a leader keeps no progress of replica -1
-			next.Replica = from.Next
-		}
-		if refused { // the counters advance before the step is refused
-			from.SendN, from.Keep = 0, false
-			from.Instance = contract.Instance{Action: contract.ActionID(Refuse)}
-			if next.Log != p.Log || next.Election != p.Election {
-				next = *p
-			}
-			s.pass(p, &next, from, out)
-			return
-		}
-		f := &next.Fetching
-		switch {
-		case f.Snapshot.End == 0:
-			next.Receiving = Contents{}
-		case m.Response && m.Kind == kraft.FetchSnapshot && f.Contents.End() > 0 && p.Fetching.Contents.End() == 0:
-			next.Receiving = m.Contents
-		case f.Contents.End() == 0:
-			next.Receiving = Contents{}
-		}
-		s.pass(p, &next, from, out)
-	}
-}
-
-// isPartial reports whether m is a Fetch response with some, but not all, of the following records of a log.
-func isPartial(m *kraft.Msg, l *kraft.Log) bool {
-	return m.Kind == kraft.Fetch && m.Records.End() > 0 && m.Offset+m.Records.End() < l.End()
 }
 
 // Network implements contract.System.

@@ -1,0 +1,125 @@
+package composed
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/spec/bootstrap"
+	"github.com/quorate/quorate/spec/clusterid"
+	"github.com/quorate/quorate/spec/kraft"
+)
+
+// This file defines the guarantees that properties.go lists.
+
+// CheckOne implements contract.System.
+func (s *System) CheckOne(p *Process, g *kraft.Ghost) (bad contract.Props) {
+	if s.ofOtherCluster(&p.Replica) {
+		return s.checkNode(p, &g.Exposed)
+	}
+	if !s.model.Foreign.Has(p.ID) {
+		bad = inherit(kraft.ViolatedBy(&p.Replica, g))
+	}
+	exposed := Process{Replica: kraft.Replica{Log: g.Exposed}}
+	end := uint8(g.Exposed.End())
+	took := exposed.contents(end)
+	if s.model.Bootstraps {
+		bad |= s.checkController(p, &g.Exposed)
+	}
+	if s.model.ClusterID {
+		bad |= s.checkNode(p, &g.Exposed)
+	}
+	for _, held := range p.Held {
+		if held.End == 0 || held.End > end {
+			continue
+		}
+		at := exposed.contents(held.End)
+		bad |= SnapshotStable.If(s.model.Bootstraps && (held != at || at.Version == bootstrap.NoContent))
+		bad |= SnapshotCarriesID.If(s.model.ClusterID && held.ID != at.ID)
+	}
+	if c := &p.Controller; c.HadZero == bootstrap.Yes && c.Zero == bootstrap.NoZero {
+		bad |= ZeroDeletedSafe.If(took.Version == bootstrap.NoContent || s.model.ClusterID && took.ID == clusterid.NoID)
+		bad |= SnapshotStays.If(p.latest().End == 0)
+	}
+	return bad
+}
+
+// checkController returns the guarantees of bootstrap that a process violates. exposed is the committed log.
+func (s *System) checkController(p *Process, exposed *kraft.Log) (bad contract.Props) {
+	committed, end := metadata(exposed), uint8(exposed.End())
+	all := bootstrap.EffectOf(&committed, end)
+	inEffect := all.Stable()
+	bad |= OneBootstrap.If(all.Bootstraps > 1)
+	bad |= AllOrNothing.If(inEffect.Version != inEffect.Rest)
+
+	c := p.controller()
+	own := bootstrap.EffectOf(&c.Log, uint8(p.Log.End()))
+	bad |= TransactionClosed.If(own.Broken)
+	if c.Phase == bootstrap.Active && p.leadsClaimedEpoch() {
+		bad |= ActiveHasVersion.If(own.Tx == bootstrap.Yes || own.Version == bootstrap.NoContent)
+	}
+	if p.controls() && c.Phase == bootstrap.Standby {
+		bad |= NoUncommittedReplay.If(c.Image.Version != bootstrap.NoContent && !committed.Sets(end, c.Image.Version))
+		bad |= SnapshotLoaded.If(c.Snap > 0 && (c.Loaded < c.Snap || c.Image != c.ImageAt(c.Loaded)))
+	}
+	return bad
+}
+
+// checkNode returns the guarantees of cluster ids that a process violates. exposed is the committed log.
+func (s *System) checkNode(p *Process, exposed *kraft.Log) (bad contract.Props) {
+	committed := ids(exposed)
+	var image clusterid.Image
+	var committedIDs []clusterid.ID
+	for _, r := range committed[:exposed.End()] {
+		image = image.Apply(r)
+		now := image.Stable()
+		bad |= IDGate.If((now.Version == clusterid.SupportsIDs) != (now.ID != clusterid.NoID))
+		if now.ID != clusterid.NoID && !slices.Contains(committedIDs, now.ID) {
+			committedIDs = append(committedIDs, now.ID)
+		}
+	}
+	bad |= OneClusterID.If(len(committedIDs) > 1)
+
+	n := &p.Node
+	if n.Mem != clusterid.NoID {
+		for d := range clusterid.MaxDirs {
+			bad |= PersistFirst.If(n.Disk[d].ID != n.Mem)
+		}
+		learned := n.Disk[0].Form == clusterid.V2 // format writes version 1
+		bad |= CommittedOnly.If(learned && !slices.Contains(committedIDs, n.Mem) && !s.hasOtherID(p))
+	}
+	bad |= NoCrossing.If(s.model.OtherCluster && crosses(p))
+	bad |= SingleID.If(n.HeldSeveralIDs())
+	bad |= LeaderHasID.If(p.Role == kraft.Leader && n.Mem == clusterid.NoID && !s.model.R2)
+	return bad
+}
+
+// hasOtherID reports whether a process has the id of the second cluster, all of whose records are committed.
+func (s *System) hasOtherID(p *Process) bool {
+	return s.model.OtherCluster && p.Node.Mem == clusterid.OfB
+}
+
+// CheckPair implements contract.System.
+func (s *System) CheckPair(a, b *Process) (bad contract.Props) {
+	if s.ofOtherCluster(&a.Replica) || s.ofOtherCluster(&b.Replica) || s.hasOtherID(a) || s.hasOtherID(b) {
+		return 0
+	}
+	bad = VoterExists.If(s.scans(a) && a.In(b.Voters) || s.scans(b) && b.In(a.Voters))
+	if !s.model.Foreign.Has(a.ID) && !s.model.Foreign.Has(b.ID) {
+		bad |= inherit(kraft.ViolatedByPair(&a.Replica, &b.Replica))
+	}
+	if s.model.ClusterID && (follows(a, b) || follows(b, a)) {
+		bothHaveIDs := a.Node.Mem != clusterid.NoID && b.Node.Mem != clusterid.NoID
+		bad |= RightID.If(bothHaveIDs && a.Node.Mem != b.Node.Mem)
+	}
+	return bad
+}
+
+// follows reports whether f follows l, or has voted for it, in the epoch that l leads.
+func follows(f, l *Process) bool {
+	return l.Role == kraft.Leader && f.Election.Epoch == l.Election.Epoch && (f.Election.Leader == l.ID || f.Election.Voted == l.ID)
+}
+
+// checkStep returns the guarantees that a step violates, and the goals that it reaches.
+func (s *System) checkStep(a Action, old, now *Process) (bad, reached contract.Props) {
+	return RefusalChangesNothing.If(a == Refuse && *now != *old), s.goals(a, old, now)
+}

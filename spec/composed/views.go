@@ -1,0 +1,86 @@
+package composed
+
+import (
+	"github.com/quorate/quorate/spec/bootstrap"
+	"github.com/quorate/quorate/spec/clusterid"
+	"github.com/quorate/quorate/spec/kraft"
+)
+
+// Packages bootstrap and clusterid each keep a log in their own state. Here the replica has the only log. So an action
+// gets a copy of the controller or the node with that log filled in, and the process takes the other fields back.
+
+// metadata converts a replica's log to a controller's view of it.
+func metadata(l *kraft.Log) (out bootstrap.Log) {
+	at := 0
+	for _, run := range l.Runs() {
+		r := recordIn(run)
+		for range run.Count {
+			out[at] = bootstrap.NewRecord(controllerKinds[r.Kind], uint8(run.Epoch), r.Source)
+			at++
+		}
+	}
+	return out
+}
+
+// ids converts a replica's log to a node's view of it.
+func ids(l *kraft.Log) (out clusterid.Log) {
+	at := 0
+	for _, run := range l.Runs() {
+		r, cluster := recordIn(run), 0
+		if isForeign(run) {
+			cluster = 1
+		}
+		for range run.Count {
+			out[at] = clusterid.NewRecord(r.nodeKind(), uint8(run.Epoch), cluster, r.ID)
+			at++
+		}
+	}
+	return out
+}
+
+// controller returns the process's controller, filled in with the replica's log.
+func (p *Process) controller() bootstrap.Controller {
+	c, held := p.Controller, p.latest()
+	c.Log, c.LogStart, c.Epoch = metadata(&p.Log), uint8(p.LogStart), uint8(p.Election.Epoch)
+	c.Snap, c.SnapVersion, c.SnapRest = held.End, held.Version, held.Rest
+	if p.Role == kraft.Leader {
+		c.Leading = bootstrap.Yes
+	}
+	return c
+}
+
+// takeController copies a controller's fields other than the log.
+func (p *Process) takeController(c bootstrap.Controller) {
+	c.Log, c.LogStart, c.Epoch, c.Leading = bootstrap.Log{}, 0, 0, bootstrap.No
+	c.Snap, c.SnapVersion, c.SnapRest = 0, bootstrap.NoContent, bootstrap.NoContent
+	p.Controller = c
+}
+
+// node returns the process's node, filled in with the replica's log.
+func (p *Process) node() clusterid.Node {
+	n, held := p.Node, p.latest()
+	n.Log, n.LogStart, n.HighWatermark = ids(&p.Log), uint8(p.LogStart), p.known()
+	n.SnapVersion, n.SnapID = held.KnowsID, held.ID
+	n.Leader = 1 // the first cluster
+	return n
+}
+
+// takeNode copies a node's fields other than the log.
+func (p *Process) takeNode(n clusterid.Node) {
+	n.Log, n.LogStart, n.HighWatermark, n.SnapVersion, n.SnapID, n.Leader = clusterid.Log{}, 0, 0, 0, clusterid.NoID, 0
+	p.Node = n
+}
+
+// contents computes the contents of a snapshot at end from the log.
+func (p *Process) contents(end uint8) Contents {
+	m, id := metadata(&p.Log), ids(&p.Log)
+	took := bootstrap.EffectOf(&m, end)
+	image := clusterid.ImageOf(&id, 0, end, clusterid.Image{})
+	c := Contents{End: end, Version: took.Version, Rest: took.Rest, KnowsID: image.Version, ID: image.ID}
+	for _, r := range m[:end] {
+		if r.Kind() == bootstrap.Ordinary {
+			c.Others++
+		}
+	}
+	return c
+}
