@@ -5,8 +5,8 @@ package bootstrap
 // Claim notifies the state machine that it leads, once the leader's LeaderChange is committed and all earlier
 // records are replayed. Until then the state machine does not learn of the leader change.
 func (x *Ctx) Claim(c *Controller, hw uint8) bool {
-	if !x.Require(Claim, IsUp, c.Up != 0) ||
-		!x.Require(Claim, IsLeader, c.Leading != 0) ||
+	if !x.Require(Claim, IsUp, c.Up == Yes) ||
+		!x.Require(Claim, IsLeader, c.Leading == Yes) ||
 		!x.Require(Claim, IsStandby, c.Phase == Standby) ||
 		!x.Require(Claim, EpochCommitted, x.Rules.Leads(c, hw)) {
 		return false
@@ -18,18 +18,19 @@ func (x *Ctx) Claim(c *Controller, hw uint8) bool {
 	return true
 }
 
-// Activate decides which records to write. It runs first in the event queue, so nothing is written before it. See
-// QuorumController.completeActivation and ActivationRecordsGenerator.
+// Activate makes a state machine that has claimed decide what to write: an abort if an earlier leader's transaction is
+// open, and a bootstrap if none has taken effect. It runs first in the event queue, so nothing is written before it.
+// See QuorumController.claim and ActivationRecordsGenerator.
 func (x *Ctx) Activate(c *Controller) bool {
 	if !x.Require(Activate, IsClaimed, c.Phase == Claimed) {
 		return false
 	}
 	write, abort := x.Rules.MustWrite(c), x.Rules.MustAbort(c)
-	if write && c.Source == Ancient && c.Old == 0 || abort && !x.Transactions {
+	if write && c.Source == Ancient && c.Old == No || abort && !x.Transactions {
 		x.Fail(c) // the content is unusable, or a transaction cannot be ended
 		return true
 	}
-	c.Writes, c.Aborts, c.Chunk = bit(write), bit(abort), 0
+	c.Writes, c.Aborts, c.Chunk = flagOf(write), flagOf(abort), 0
 	c.Phase = Writing
 	if x.rest(c) == 0 {
 		c.Phase = Active
@@ -37,16 +38,9 @@ func (x *Ctx) Activate(c *Controller) bool {
 	return true
 }
 
-func bit(b bool) uint8 {
-	if b {
-		return 1
-	}
-	return 0
-}
-
 // chunks returns the batches that activation writes. rest returns the batches that are not yet written.
 func (x *Ctx) chunks(c *Controller) []Kind {
-	if c.Writes == 0 || c.Source == Empty {
+	if c.Writes == No || c.Source == Empty {
 		return nil
 	}
 	return x.Rules.Chunks(x.Transactions)
@@ -54,13 +48,14 @@ func (x *Ctx) chunks(c *Controller) []Kind {
 
 func (x *Ctx) rest(c *Controller) int { return int(c.Aborts) + len(x.chunks(c)) - int(c.Chunk) }
 
-// AppendChunk writes the next batch of the activation records. A leader replays its own writes immediately.
+// AppendChunk makes an activating leader write its next batch, which it replays at once. It may fail between any two
+// batches, so a bootstrap of several is a transaction (KIP-868). After the last batch it is active.
 func (x *Ctx) AppendChunk(c *Controller) bool {
 	if !x.Require(AppendChunk, IsWriting, c.Phase == Writing) {
 		return false
 	}
 	k, n := Abort, int(c.Chunk)
-	if c.Aborts == 0 || n > 0 {
+	if c.Aborts == No || n > 0 {
 		k = x.chunks(c)[n-int(c.Aborts)]
 	}
 	content := NoContent
@@ -71,15 +66,15 @@ func (x *Ctx) AppendChunk(c *Controller) bool {
 	c.append(r)
 	c.Image = c.Image.Apply(r)
 	if c.Chunk++; x.rest(c) == 0 {
-		c.Phase, c.Aborts, c.Writes, c.Chunk = Active, 0, 0, 0
+		c.Phase, c.Aborts, c.Writes, c.Chunk = Active, No, No, 0
 	}
 	return true
 }
 
-// AppendOrdinary appends a client's record.
+// AppendOrdinary makes an active controller append a client's record, which therefore follows the bootstrap.
 func (x *Ctx) AppendOrdinary(c *Controller) bool {
-	if !x.Require(AppendOrdinary, IsUp, c.Up != 0) ||
-		!x.Require(AppendOrdinary, IsLeader, c.Leading != 0) ||
+	if !x.Require(AppendOrdinary, IsUp, c.Up == Yes) ||
+		!x.Require(AppendOrdinary, IsLeader, c.Leading == Yes) ||
 		!x.Require(AppendOrdinary, IsActive, x.Rules.MayWrite(c)) {
 		return false
 	}
@@ -87,12 +82,13 @@ func (x *Ctx) AppendOrdinary(c *Controller) bool {
 	return true
 }
 
-// StepDown handles a change of leader. Uncommitted records may be lost.
+// StepDown makes a leader a standby when it learns of a later epoch. Its state machine returns to the committed
+// records, because the next leader may lack the others. See QuorumController.renounce.
 func (x *Ctx) StepDown(c *Controller) {
-	if c.Leading == 0 {
+	if c.Leading == No {
 		return
 	}
-	c.Leading, c.Aborts, c.Writes, c.Chunk = 0, 0, 0, 0
+	c.Leading, c.Aborts, c.Writes, c.Chunk = No, No, No, 0
 	if c.Phase != Standby && x.Rules.Reverts {
 		c.Image = c.ImageAt(c.Loaded)
 	}
@@ -110,7 +106,7 @@ func (x *Ctx) LoadSnapshot(c *Controller) {
 // Replay applies the committed records below offset to to a standby's state machine. An active controller has
 // already replayed its records when it wrote them.
 func (x *Ctx) Replay(c *Controller, to uint8) bool {
-	if !x.Require(Replay, IsUp, c.Up != 0) ||
+	if !x.Require(Replay, IsUp, c.Up == Yes) ||
 		!x.Require(Replay, HasMore, to > c.Loaded) {
 		return false
 	}
@@ -123,9 +119,10 @@ func (x *Ctx) Replay(c *Controller, to uint8) bool {
 	return true
 }
 
-// TakeSnapshot writes a snapshot at the last offset that the state machine has received.
+// TakeSnapshot makes a controller write a snapshot of the committed records that it has received. It waits until the
+// bootstrap has taken effect, because the snapshot replaces the zero checkpoint. See KIP-630 and SnapshotGenerator.
 func (x *Ctx) TakeSnapshot(c *Controller) bool {
-	if !x.Require(TakeSnapshot, IsUp, c.Up != 0) ||
+	if !x.Require(TakeSnapshot, IsUp, c.Up == Yes) ||
 		!x.Require(TakeSnapshot, SnapshotIsLater, c.Loaded > c.Snap) {
 		return false
 	}
@@ -137,9 +134,9 @@ func (x *Ctx) TakeSnapshot(c *Controller) bool {
 	return true
 }
 
-// AdvanceLogStart moves the log start to the end of the snapshot.
+// AdvanceLogStart makes a controller delete the records that its snapshot covers.
 func (x *Ctx) AdvanceLogStart(c *Controller) bool {
-	if !x.Require(AdvanceLogStart, IsUp, c.Up != 0) ||
+	if !x.Require(AdvanceLogStart, IsUp, c.Up == Yes) ||
 		!x.Require(AdvanceLogStart, SnapshotIsLater, c.LogStart != c.Snap) {
 		return false
 	}

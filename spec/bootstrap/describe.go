@@ -28,22 +28,22 @@ func (m Image) text() string {
 		return "empty"
 	}
 	t := fmt.Sprintf("version %s rest %s", m.Version, m.Rest)
-	if m.Tx != 0 {
+	if m.Tx == Yes {
 		t += fmt.Sprintf(" in a transaction, before it version %s rest %s", m.StableVersion, m.StableRest)
 	}
 	return t
 }
 
-func pending(text string, isPending uint8) string {
-	if isPending == 1 {
+func pending(text string, isPending Flag) string {
+	if isPending == Yes {
 		return text + " (name not flushed)"
 	}
 	return text
 }
 
-func metaText(run uint8) string {
+func metaText(run Run) string {
 	switch run {
-	case 0:
+	case noRun:
 		return "-"
 	case tornMeta:
 		return "torn"
@@ -58,15 +58,15 @@ func (m *machine) Describe(s *State) []contract.Field {
 		c, at := &s.C[i], name(i)+"."
 		role := "down"
 		switch {
-		case c.Up == 0 && c.Phase == Fatal:
+		case c.Up == No && c.Phase == Fatal:
 			role = "ended with an error"
-		case c.Up == 1 && c.Leading == 1:
+		case c.Up == Yes && c.Leading == Yes:
 			role = "leader"
-		case c.Up == 1:
+		case c.Up == Yes:
 			role = "follower"
 		}
 		fields.Add(at+"role", role, true)
-		fields.Add(at+"phase", c.Phase.String(), c.Leading == 1)
+		fields.Add(at+"phase", c.Phase.String(), c.Leading == Yes)
 		fields.Add(at+"epoch", fmt.Sprint(c.Epoch), true)
 		fields.Add(at+"log", c.Log.text(c.LogStart), true)
 		fields.Add(at+"metaProperties", pending(metaText(c.Meta), c.MetaPending), m.model.Runs > 0)
@@ -76,9 +76,9 @@ func (m *machine) Describe(s *State) []contract.Field {
 		fields.Add(at+"snapshot", fmt.Sprintf("%d: version %s rest %s", c.Snap, c.SnapVersion, c.SnapRest), c.Snap > 0)
 		fields.Add(at+"format", fmt.Sprintf("run %d", c.FormatRun), c.FormatStep > 0)
 		fields.Add(at+"source", c.Source.String(), c.Source != NoContent)
-		fields.Add(at+"software", "before KIP-1170", c.Old == 1)
-		fields.Add(at+"loaded", fmt.Sprint(c.Loaded), c.Up == 1)
-		fields.Add(at+"image", c.Image.text(), c.Up == 1)
+		fields.Add(at+"software", "before KIP-1170", c.Old == Yes)
+		fields.Add(at+"loaded", fmt.Sprint(c.Loaded), c.Up == Yes)
+		fields.Add(at+"image", c.Image.text(), c.Up == Yes)
 	}
 	fields.Add("committed", s.Committed.text(0), true)
 	fields.Add("crashes", fmt.Sprint(s.Crashes), true)
@@ -107,9 +107,9 @@ func (m *machine) Env(s *State) map[string]any {
 	for i := range m.model.Controllers {
 		c := &s.C[i]
 		list = append(list, ControllerView{
-			ID: name(i), Up: c.Up == 1, Leading: c.Leading == 1, Phase: c.Phase.String(), Epoch: int(c.Epoch), Log: c.Log.text(0),
+			ID: name(i), Up: c.Up == Yes, Leading: c.Leading == Yes, Phase: c.Phase.String(), Epoch: int(c.Epoch), Log: c.Log.text(0),
 			End: int(c.Log.end()), Zero: c.Zero.String(), Legacy: c.Legacy.String(), Snap: int(c.Snap),
-			Version: c.Image.Version.String(), Open: c.Image.Tx != 0,
+			Version: c.Image.Version.String(), Open: c.Image.Tx == Yes,
 		})
 	}
 	return map[string]any{"controllers": list, "hw": int(s.HighWatermark), "committed": s.Committed.text(0)}

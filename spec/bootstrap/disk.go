@@ -3,20 +3,12 @@ package bootstrap
 // This file has format, start, and the effect of a power loss on files. Replacing a file takes separate steps:
 // write and flush a temporary file, rename it, and flush the directory.
 
-// The write and flush state of the temporary files, in Controller.Temp.
-const (
-	partWritten = 1 << iota
-	partFlushed
-	tempWritten
-	tempFlushed
-)
-
 // BeginFormat starts a run of format on a directory without meta.properties. Each run generates its own directory
 // id. See StorageTool and Formatter in Kafka.
 func (x *Ctx) BeginFormat(c *Controller, runs uint8) bool {
 	if c.FormatRun == runs ||
-		!x.Require(BeginFormat, IsDown, c.Up == 0) ||
-		!x.Require(BeginFormat, NotFormatted, c.Meta == 0) ||
+		!x.Require(BeginFormat, IsDown, c.Up == No) ||
+		!x.Require(BeginFormat, NotFormatted, c.Meta == noRun) ||
 		!x.Require(BeginFormat, NotFormatting, c.FormatStep == 0) {
 		return false
 	}
@@ -30,90 +22,106 @@ func (x *Ctx) BeginFormat(c *Controller, runs uint8) bool {
 	return true
 }
 
-// FormatStep takes the next disk step of a run of format.
+// FormatStep makes a running format take its next disk step. meta.properties marks a directory as formatted, so it is
+// written only once the zero checkpoint is durable. See Formatter.doFormat.
 func (x *Ctx) FormatStep(c *Controller) (Action, bool) {
 	if c.FormatStep == 0 {
 		return 0, false
 	}
 	a := x.Rules.FormatSteps[c.FormatStep-1]
-	if !x.Require(a, IsDown, c.Up == 0) {
+	if !x.Require(a, IsDown, c.Up == No) {
 		return 0, false
 	}
+	temp := c.temporaries()
 	switch a {
 	case WriteZeroPart:
-		c.Temp |= partWritten
+		temp.zero.written = true
 	case FlushZeroPart:
-		c.Temp |= partFlushed
+		temp.zero.flushed = true
 	case RenameZero:
-		if c.ZeroPending == 0 {
+		if c.ZeroPending == No {
 			c.ZeroOld, c.ZeroRunOld = c.Zero, c.ZeroRun
 		}
-		c.Zero, c.ZeroRun, c.ZeroPending = ZeroWith(OfZero), c.FormatRun, 1
-		c.ZeroUnsynced = unless(c.Temp&partFlushed != 0)
-		c.Temp &^= partWritten | partFlushed
-		c.HadZero = 1
+		c.Zero, c.ZeroRun, c.ZeroPending = ZeroWith(OfZero), c.FormatRun, Yes
+		c.ZeroUnsynced = flagOf(!temp.zero.flushed)
+		temp.zero = temporaryFile{}
+		c.HadZero = Yes
 	case FlushZeroDirectory:
-		c.ZeroPending, c.ZeroOld, c.ZeroRunOld = 0, 0, 0
+		c.ZeroPending, c.ZeroOld, c.ZeroRunOld = No, NoZero, 0
 	case WriteMetaTemp:
-		c.Temp |= tempWritten
+		temp.meta.written = true
 	case FlushMetaTemp:
-		c.Temp |= tempFlushed
+		temp.meta.flushed = true
 	case RenameMeta:
-		c.MetaOld, c.Meta, c.MetaPending = c.Meta, c.FormatRun, 1
-		c.MetaUnsynced = unless(c.Temp&tempFlushed != 0)
-		c.Temp &^= tempWritten | tempFlushed
+		c.MetaOld, c.Meta, c.MetaPending = c.Meta, c.FormatRun, Yes
+		c.MetaUnsynced = flagOf(!temp.meta.flushed)
+		temp.meta = temporaryFile{}
 	case FlushMetaDirectory:
-		c.MetaPending, c.MetaOld = 0, 0
+		c.MetaPending, c.MetaOld = No, 0
 	}
-	if c.FormatStep++; int(c.FormatStep) > len(x.Rules.FormatSteps) {
+	c.setTemporaries(temp)
+	c.FormatStep++
+	if int(c.FormatStep) > len(x.Rules.FormatSteps) {
 		c.FormatStep, c.Temp = 0, 0
 	}
 	return a, true
 }
 
-func unless(b bool) uint8 {
-	if b {
-		return 0
+// powerLoss says what happens to the zero checkpoint, meta.properties and bootstrap.checkpoint in a crash.
+type powerLoss struct{ zero, meta, legacy fileLoss }
+
+// fileLoss is what one file loses.
+type fileLoss uint8
+
+const (
+	losesNothing fileLoss = iota
+	losesName             // its latest rename or deletion is undone
+	losesContents
+)
+
+// isPossible reports whether only something unflushed is lost.
+func (l fileLoss) isPossible(namePending, contentsUnsynced Flag) bool {
+	switch l {
+	case losesNothing:
+		return true
+	case losesName:
+		return namePending == Yes
 	}
-	return 1
+	return contentsUnsynced == Yes
 }
 
-// Survivors is the number of outcomes of a power loss; lose applies one. Each unflushed rename, and the unflushed
-// contents of a file, may be kept or lost.
-const Survivors = 3 * 3 * 2
-
-func lose(c *Controller, way int) bool {
-	zero, meta, legacy := way%3, way/3%3, way/9
-	if zero == 1 && c.ZeroPending == 0 || zero == 2 && c.ZeroUnsynced == 0 ||
-		meta == 1 && c.MetaPending == 0 || meta == 2 && c.MetaUnsynced == 0 ||
-		legacy == 1 && c.LegacyPending == 0 {
+// lose applies a power loss to the files, if it is possible.
+func lose(c *Controller, loss powerLoss) bool {
+	if !loss.zero.isPossible(c.ZeroPending, c.ZeroUnsynced) ||
+		!loss.meta.isPossible(c.MetaPending, c.MetaUnsynced) ||
+		!loss.legacy.isPossible(c.LegacyPending, No) {
 		return false
 	}
-	switch zero {
-	case 1:
+	switch loss.zero {
+	case losesName:
 		c.Zero, c.ZeroRun = c.ZeroOld, c.ZeroRunOld
-	case 2:
+	case losesContents:
 		c.Zero = Torn
 	}
-	switch meta {
-	case 1:
+	switch loss.meta {
+	case losesName:
 		c.Meta = c.MetaOld
-	case 2:
+	case losesContents:
 		c.Meta = tornMeta
 	}
-	if legacy == 1 {
+	if loss.legacy == losesName {
 		c.Legacy = c.LegacyOld
 	}
-	c.ZeroPending, c.ZeroOld, c.ZeroRunOld, c.ZeroUnsynced = 0, 0, 0, 0
-	c.MetaPending, c.MetaOld, c.MetaUnsynced = 0, 0, 0
-	c.LegacyPending, c.LegacyOld = 0, NoContent
+	c.ZeroPending, c.ZeroOld, c.ZeroRunOld, c.ZeroUnsynced = No, NoZero, 0, No
+	c.MetaPending, c.MetaOld, c.MetaUnsynced = No, 0, No
+	c.LegacyPending, c.LegacyOld = No, NoContent
 	c.FormatStep, c.Temp = 0, 0
 	return true
 }
 
 // Crash models a power loss, which stops the process and the machine.
 func (x *Ctx) Crash(c *Controller, way int) bool {
-	if !x.Require(Crash, IsRunning, c.Up != 0 || c.FormatStep != 0) || !lose(c, way) {
+	if !x.Require(Crash, IsRunning, c.Up == Yes || c.FormatStep != 0) || !lose(c, lossNumbered(way)) {
 		return false
 	}
 	x.stop(c)
@@ -122,8 +130,8 @@ func (x *Ctx) Crash(c *Controller, way int) bool {
 
 // stop ends the process.
 func (x *Ctx) stop(c *Controller) {
-	c.Up, c.Leading, c.Phase, c.Warned, c.Loaded = 0, 0, Standby, 0, 0
-	c.Aborts, c.Writes, c.Chunk = 0, 0, 0
+	c.Up, c.Leading, c.Phase, c.Warned, c.Loaded = No, No, Standby, No, 0
+	c.Aborts, c.Writes, c.Chunk = No, No, 0
 	c.Image = Image{}
 	if x.Rules.ForgetsSource {
 		c.Source = NoContent
@@ -139,24 +147,24 @@ func (x *Ctx) Fail(c *Controller) {
 // Start reads the files and passes the latest snapshot to the state machine: the zero checkpoint through
 // handleLoadBootstrap, and any other snapshot through handleLoadSnapshot. The Raft layer handles any voter set in
 // the zero checkpoint. See QuorumController and KafkaRaftClient in Kafka.
-func (x *Ctx) Start(c *Controller, old uint8) bool {
-	if !x.Require(Start, IsDown, c.Up == 0) ||
+func (x *Ctx) Start(c *Controller, old Flag) bool {
+	if !x.Require(Start, IsDown, c.Up == No) ||
 		!x.Require(Start, NotFormatting, c.FormatStep == 0) ||
-		!x.Require(Start, IsFormatted, c.Meta != 0 && c.Meta != tornMeta) ||
+		!x.Require(Start, IsFormatted, c.Meta != noRun && c.Meta != tornMeta) ||
 		!x.Require(Start, ZeroReadable, c.Zero != Torn) {
 		return false
 	}
 	c.Phase, c.Old = Standby, old
-	if x.Rules.DecodesAtStart && c.Legacy == Ancient && old == 0 {
+	if x.Rules.DecodesAtStart && c.Legacy == Ancient && old == No {
 		x.Fail(c)
 		return true
 	}
-	c.Up = 1
+	c.Up = Yes
 	zero := NoZero
 	if x.Rules.LoadsZero(c) {
 		zero = c.Zero
 		if x.Rules.Warns(c) {
-			c.Warned = 1
+			c.Warned = Yes
 		}
 	}
 	c.Image, c.Loaded = c.ImageAt(c.Snap), c.Snap
@@ -172,27 +180,28 @@ func (x *Ctx) Start(c *Controller, old uint8) bool {
 	return true
 }
 
-// DeleteZero removes the zero checkpoint, like any snapshot that a newer one replaces. The removal is not flushed,
-// so the file may reappear after a power loss.
+// DeleteZero makes a running controller remove its zero checkpoint, once its log starts at a later snapshot. That
+// snapshot has the committed bootstrap. The removal is not flushed, so the file may reappear after a power loss.
 func (x *Ctx) DeleteZero(c *Controller) bool {
-	if !x.Require(DeleteZero, IsUp, c.Up != 0) ||
+	if !x.Require(DeleteZero, IsUp, c.Up == Yes) ||
 		!x.Require(DeleteZero, HasFile, c.Zero != NoZero) ||
 		!x.Require(DeleteZero, FileReplaced, x.Rules.MayDeleteZero(c)) {
 		return false
 	}
-	c.ZeroOld, c.ZeroRunOld, c.ZeroPending = c.Zero, c.ZeroRun, 1
+	c.ZeroOld, c.ZeroRunOld, c.ZeroPending = c.Zero, c.ZeroRun, Yes
 	c.Zero, c.ZeroRun = NoZero, 0
 	return true
 }
 
-// DeleteLegacy removes bootstrap.checkpoint, which KIP-1170 allows once the file is no longer needed.
+// DeleteLegacy makes a running controller remove bootstrap.checkpoint, once it has a snapshot with a metadata.version.
+// No leader will then write a bootstrap again. See KIP-1170.
 func (x *Ctx) DeleteLegacy(c *Controller) bool {
-	if !x.Require(DeleteLegacy, IsUp, c.Up != 0) ||
+	if !x.Require(DeleteLegacy, IsUp, c.Up == Yes) ||
 		!x.Require(DeleteLegacy, HasFile, c.Legacy != NoContent) ||
 		!x.Require(DeleteLegacy, FileReplaced, x.Rules.MayDeleteLegacy(c)) {
 		return false
 	}
-	c.LegacyOld, c.LegacyPending = c.Legacy, 1
+	c.LegacyOld, c.LegacyPending = c.Legacy, Yes
 	c.Legacy = NoContent
 	return true
 }
@@ -200,9 +209,9 @@ func (x *Ctx) DeleteLegacy(c *Controller) bool {
 // Reformat models an operator who removes meta.properties, or everything, from a stopped controller and formats it
 // with different records.
 func (x *Ctx) Reformat(c *Controller, everything bool) bool {
-	if !x.Require(Reformat, IsDown, c.Up == 0) ||
+	if !x.Require(Reformat, IsDown, c.Up == No) ||
 		!x.Require(Reformat, NotFormatting, c.FormatStep == 0) ||
-		!x.Require(Reformat, IsFormatted, c.Meta != 0) {
+		!x.Require(Reformat, IsFormatted, c.Meta != noRun) {
 		return false
 	}
 	if everything {
@@ -211,6 +220,6 @@ func (x *Ctx) Reformat(c *Controller, everything bool) bool {
 	}
 	c.FormatRun++
 	c.Meta, c.ZeroRun = c.FormatRun, c.FormatRun
-	c.Zero, c.HadZero = ZeroWith(OfOther), 1
+	c.Zero, c.HadZero = ZeroWith(OfOther), Yes
 	return true
 }

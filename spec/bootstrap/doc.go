@@ -3,7 +3,12 @@
 // of the first leader with a transaction or one atomic batch, failover at each point of activation, and the
 // deletion of both files.
 //
-// Read [Controller] first, then activation.go. The decisions of a controller are in rules.go and depend on one
-// controller only. The log is abstract (raft.go): election, replication and commit are each one atomic step over
-// all controllers. Package kraft models them with messages.
+// Read the files in this order:
+//
+//   - state.go: a [Controller] and its records.
+//   - activation.go and disk.go: the actions. Their decisions are in rules.go, and depend on one controller only.
+//   - properties.go: each property in a sentence. invariants.go and goals.go define them.
+//
+// The log is abstract (raft.go): election, replication and commit are each one atomic step over all controllers.
+// Package composed runs the same actions on the log of package kraft.
 package bootstrap

@@ -30,11 +30,11 @@ func (m *machine) Atoms(s *State) (set contract.Atoms) {
 		if c.Legacy == Ancient && c.Zero.Content() == NoContent {
 			set &^= usable
 		}
-		newest, up = max(newest, c.Epoch), up && c.Up == 1
-		if c.Up == 1 && c.Leading == 1 && (leader < 0 || c.Epoch > s.C[leader].Epoch) {
+		newest, up = max(newest, c.Epoch), up && c.Up == Yes
+		if c.Up == Yes && c.Leading == Yes && (leader < 0 || c.Epoch > s.C[leader].Epoch) {
 			leader = i
 		}
-		if at := c.ImageAt(c.Log.end()); c.Phase == Active && at.Tx == 0 && at.Version != NoContent {
+		if at := c.ImageAt(c.Log.end()); c.Phase == Active && at.Tx == No && at.Version != NoContent {
 			set |= served
 		}
 	}
@@ -44,7 +44,7 @@ func (m *machine) Atoms(s *State) (set contract.Atoms) {
 
 var liveProperties = []contract.LivenessProperty{
 	{Name: "BootstrapWritten", Form: contract.LeadsTo, P: usable, Q: bootstrapped, Doc: "a bootstrap takes effect in the end, if there is one that can be used"},
-	{Name: "LeaderServes", Form: contract.LeadsTo, P: usable, Q: served, Doc: "somebody serves again and again, with a metadata.version"},
+	{Name: "LeaderServes", Form: contract.LeadsTo, P: usable, Q: served, Doc: "some controller always becomes active again, with a metadata.version"},
 }
 
 // Lives lists the liveness models.
@@ -58,7 +58,7 @@ var Lives = []module.Live{
 			Fair:    module.Fair(1, Start, Elect, AppendLeaderChange, Claim, Activate, AppendChunk, Commit, Replay),
 			Finally: contract.Finally{Always: usable, Never: []contract.StepSet{module.Steps(Crash)}},
 			Limits:  []contract.StepLimit{{Bound: boundNames[boundCrashes], Steps: module.Steps(Crash)}},
-			Assumes: "there is no file that cannot be used and no other; in the end no power is lost; each step that stays possible is taken",
+			Assumes: "each controller has a usable bootstrap; in the end no power is lost; each step that stays possible is taken",
 		},
 		Mutations: []module.LiveMutation{
 			{ID: "zero-as-committed", Property: "BootstrapWritten", Stem: 6},
@@ -78,7 +78,7 @@ var Lives = []module.Live{
 			Fair:    module.Fair(3, Start, AppendLeaderChange, Claim, Activate, AppendChunk, Commit, Truncate, Replicate),
 			Finally: contract.Finally{Always: led, Never: []contract.StepSet{module.Steps(Elect)}},
 			Limits:  []contract.StepLimit{{Bound: boundNames[boundEpochs], Steps: module.Steps(Elect)}, {Bound: boundNames[boundStand], Steps: module.Steps(Elect)}},
-			Assumes: "in the end one leader stays whom nobody has gone beyond; each step that stays possible is taken",
+			Assumes: "in the end the leader of the latest epoch stays; each step that stays possible is taken",
 		},
 		Mutations: []module.LiveMutation{
 			{ID: "abort-only", Property: "BootstrapWritten", Stem: 24},

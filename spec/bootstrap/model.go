@@ -101,12 +101,12 @@ var Models = []Model{
 		Controllers: 1, Epochs: 2, Transactions: true, Dynamic: true, Files: [][]Files{{none}}, Runs: 3, Crashes: 3,
 	},
 	{
-		Name: "bootstrap-cases", Why: "all six cells of the table, power lost at each point of activation, four epochs",
+		Name: "bootstrap-cases", Why: "all six combinations of the two files, power lost at each point of activation, four epochs",
 		Controllers: 1, Epochs: 4, Transactions: true, Dynamic: true, Crashes: 3, Others: 1,
 		Files: [][]Files{{legacy}, {mature}, {fresh}, {both}, {none}, {bare}, {{Legacy: Ancient}}, {{Legacy: Ancient, Zero: ZeroWith(OfZero)}}},
 	},
 	{
-		Name: "bootstrap-cases-atomic", Why: "all six cells, without transactions",
+		Name: "bootstrap-cases-atomic", Why: "all six combinations of the two files, without transactions",
 		Controllers: 1, Epochs: 3, Crashes: 3, Others: 1,
 		Files: [][]Files{{legacy}, {mature}, {fresh}, {both}, {none}, {bare}, {{Legacy: Ancient}}},
 	},
@@ -152,7 +152,7 @@ var Models = []Model{
 		Files: [][]Files{{mature}},
 	},
 	{
-		Name: "bootstrap-upgrade-one", Why: "the same of a quorum of one, over four epochs, with snapshots, and with a file that only the old software can use",
+		Name: "bootstrap-upgrade-one", Why: "upgrades of a quorum of one, over four epochs, with snapshots, and with a file that only the old software can use",
 		Controllers: 1, Epochs: 4, Transactions: true, Dynamic: true, Crashes: 3, Snapshots: 1, OldSoftware: true, Upgrades: true,
 		Files: [][]Files{{mature}, {legacy}, {none}, {{Legacy: Ancient, Zero: ControlOnly}}},
 	},

@@ -55,7 +55,7 @@ var Mutations = []Mutation{
 			r.LoadsAsCommitted = func(*Controller) bool { return true }
 		}),
 	mutation("legacy-first", "with records in both files bootstrap.checkpoint wins", "",
-		"Case 4: a leftover file overrides the file that format has just written.",
+		"A leftover file overrides the file that format has just written.",
 		"bootstrap-cases", "SourceOrder", 8, func(r *Rules) {
 			clean := r.SourceOf
 			r.SourceOf = func(legacy Content, zero ZeroFile) Content {
@@ -66,7 +66,7 @@ var Mutations = []Mutation{
 			}
 		}),
 	mutation("both-sources", "with records in both files both are written", "",
-		"Case 4: two metadata.versions, and the credentials of both.",
+		"The log gets two metadata.versions, and the credentials of both files.",
 		"bootstrap-cases", "SourceOrder", 8, func(r *Rules) {
 			clean := r.SourceOf
 			r.SourceOf = func(legacy Content, zero ZeroFile) Content {
@@ -77,7 +77,7 @@ var Mutations = []Mutation{
 			}
 		}),
 	mutation("empty-zero-is-a-bootstrap", "a zero checkpoint without metadata records counts as an empty bootstrap", "",
-		"Case 2, a directory formatted before KIP-1170: the records of bootstrap.checkpoint are lost, and the leader serves without a metadata.version.",
+		"In a directory that was formatted before KIP-1170, the records of bootstrap.checkpoint are lost, and the leader serves without a metadata.version.",
 		"bootstrap-cases", "ActiveHasVersion", 6, func(r *Rules) {
 			clean := r.SourceOf
 			r.SourceOf = func(legacy Content, zero ZeroFile) Content {
@@ -87,7 +87,7 @@ var Mutations = []Mutation{
 				return clean(legacy, zero)
 			}
 		}),
-	mutation("no-warning", "case 4 logs no warning", "",
+	mutation("no-warning", "a controller with records in both files logs no warning", "",
 		"The two files disagree, and the operator is not warned.",
 		"bootstrap-cases", "Warned", 1, func(r *Rules) {
 			r.Warns = func(*Controller) bool { return false }
@@ -147,13 +147,13 @@ var Mutations = []Mutation{
 	mutation("no-abort", "a new leader writes its bootstrap without aborting the open transaction", "",
 		"A transaction begins within another one.",
 		"bootstrap-cases", "TransactionClosed", 15, func(r *Rules) {
-			r.MustAbort = func(c *Controller) bool { return c.Image.Tx != 0 && c.Image.Stable().Version != NoContent }
+			r.MustAbort = func(c *Controller) bool { return c.Image.Tx == Yes && c.Image.Stable().Version != NoContent }
 		}),
 	mutation("abort-only", "a new leader aborts the open transaction and writes no bootstrap", "",
 		"The cluster serves without a metadata.version until another controller becomes leader.",
 		"bootstrap-cases", "ActiveHasVersion", 15, func(r *Rules) {
 			clean := r.MustWrite
-			r.MustWrite = func(c *Controller) bool { return c.Image.Tx == 0 && clean(c) }
+			r.MustWrite = func(c *Controller) bool { return c.Image.Tx == No && clean(c) }
 		}),
 	mutation("always-writes", "every leader writes its bootstrap", "",
 		"The second leader sets the metadata.version of its own files, years later.",
@@ -166,7 +166,7 @@ var Mutations = []Mutation{
 			r.Chunks = func(bool) []Kind { return []Kind{Version, Rest} }
 		}),
 	mutation("not-atomic", "without transactions a bootstrap is split into batches", "",
-		"As no-transaction, where only one batch is possible.",
+		"The leader is lost between two batches, and no abort can undo the first.",
 		"bootstrap-cases-atomic", "AllOrNothing", 8, func(r *Rules) {
 			r.Chunks = func(bool) []Kind { return []Kind{Version, Rest} }
 		}),
@@ -178,7 +178,7 @@ var Mutations = []Mutation{
 	mutation("writes-before-activation", "clients are served before activation completes", "",
 		"An ordinary record precedes the bootstrap in the log.",
 		"bootstrap-queue", "FirstData", 8, func(r *Rules) {
-			r.MayWrite = func(c *Controller) bool { return c.Leading == 1 && c.lastEpoch() == c.Epoch && c.Phase == Standby }
+			r.MayWrite = func(c *Controller) bool { return c.Leading == Yes && c.lastEpoch() == c.Epoch && c.Phase == Standby }
 		}),
 	mutation("activation-queued-last", "activation is queued after client requests", "",
 		"Requests that clients have already sent are written first.",
@@ -216,7 +216,7 @@ var Mutations = []Mutation{
 			r.MayDeleteLegacy = func(c *Controller) bool { return c.Log.end() > 0 }
 		}),
 	mutation("legacy-deleted-for-zero", "bootstrap.checkpoint is deleted once a checkpoint is loaded, the zero checkpoint too", "",
-		"Case 2: the only file with metadata records is deleted, because a file without them exists.",
+		"The only file with metadata records is deleted, because a file without them exists.",
 		"bootstrap-retention", "LegacyDeletedSafe", 2, func(r *Rules) {
 			r.MayDeleteLegacy = func(c *Controller) bool { return c.Zero != NoZero || c.Snap > 0 }
 		}),
@@ -228,7 +228,7 @@ var Mutations = []Mutation{
 	mutation("snapshot-without-version", "a snapshot may be taken of a log without a metadata.version", "docs/findings.md",
 		"The LeaderChange is committed, the leader is lost before it writes its bootstrap. A snapshot at offset 1 holds nothing, and is newer than the zero checkpoint, which is then neither loaded nor kept.",
 		"bootstrap-retention-one", "ZeroDeletedSafe", 8, func(r *Rules) {
-			r.MaySnapshot = func(m Image) bool { return m.Tx == 0 }
+			r.MaySnapshot = func(m Image) bool { return m.Tx == No }
 		}),
 
 	// These mutations violate no property.

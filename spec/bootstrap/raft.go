@@ -6,9 +6,9 @@ package bootstrap
 // elect makes c leader of a new epoch with the vote of v, or alone.
 func (m *machine) elect(s *State, c, v int) bool {
 	a, b := &s.C[c], &s.C[v]
-	if !m.Require(Elect, IsUp, a.Up != 0) ||
-		!m.Require(Elect, VoterIsUp, b.Up != 0) ||
-		!m.Require(Elect, NotLeading, a.Leading == 0) {
+	if !m.Require(Elect, IsUp, a.Up == Yes) ||
+		!m.Require(Elect, VoterIsUp, b.Up == Yes) ||
+		!m.Require(Elect, NotLeading, a.Leading == No) {
 		return false
 	}
 	ahead := a.lastEpoch() > b.lastEpoch() || a.lastEpoch() == b.lastEpoch() && a.Log.end() >= b.Log.end()
@@ -18,14 +18,14 @@ func (m *machine) elect(s *State, c, v int) bool {
 	epoch := max(a.Epoch, b.Epoch) + 1
 	m.StepDown(b)
 	a.Epoch, b.Epoch = epoch, epoch
-	a.Leading = 1
+	a.Leading = Yes
 	return true
 }
 
 // appendLeaderChange writes a leader's first record. The first leader of a dynamic quorum also writes the voters
 // from its zero checkpoint.
 func (m *machine) appendLeaderChange(c *Controller) bool {
-	if !m.Require(AppendLeaderChange, IsLeader, c.Leading != 0) ||
+	if !m.Require(AppendLeaderChange, IsLeader, c.Leading == Yes) ||
 		!m.Require(AppendLeaderChange, LeaderChangeMissing, c.lastEpoch() != c.Epoch) {
 		return false
 	}
@@ -39,7 +39,7 @@ func (m *machine) appendLeaderChange(c *Controller) bool {
 
 // follows reports whether f is up and l leads an epoch that is not older than f's epoch.
 func (m *machine) follows(a Action, f, l *Controller) bool {
-	return m.Require(a, IsUp, f.Up != 0) && m.Require(a, LeaderLeads, l.Leading != 0) && m.Require(a, NotStale, f.Epoch <= l.Epoch)
+	return m.Require(a, IsUp, f.Up == Yes) && m.Require(a, LeaderLeads, l.Leading == Yes) && m.Require(a, NotStale, f.Epoch <= l.Epoch)
 }
 
 // truncate makes f follow l and remove the records that l never had.
@@ -99,7 +99,7 @@ func (m *machine) installZero(f, l *Controller) bool {
 
 // commit moves the high watermark to the last record of the leader's epoch that a majority has replicated.
 func (m *machine) commit(s *State, l *Controller) bool {
-	if !m.Require(Commit, IsLeader, l.Leading != 0) {
+	if !m.Require(Commit, IsLeader, l.Leading == Yes) {
 		return false
 	}
 	for n := l.Log.end(); n > s.HighWatermark && m.Require(Commit, EpochCommitted, l.Log[n-1].Epoch() == l.Epoch); n-- {

@@ -60,7 +60,7 @@ func CleanRules() *Rules {
 			WriteMetaTemp, FlushMetaTemp, RenameMeta, FlushMetaDirectory,
 		},
 		KeepsZero:        func(*Controller) bool { return false },
-		LoadsAsCommitted: func(c *Controller) bool { return c.Old == 1 },
+		LoadsAsCommitted: func(c *Controller) bool { return c.Old == Yes },
 		LoadsZero:        func(c *Controller) bool { return c.Snap == 0 && c.Zero != NoZero },
 		SourceOf: func(legacy Content, zero ZeroFile) Content {
 			switch {
@@ -78,7 +78,7 @@ func CleanRules() *Rules {
 			return hw > 0 && c.Log.end() >= hw && c.Log[hw-1].Epoch() == c.Epoch
 		},
 		MustWrite: func(c *Controller) bool { return c.Image.Stable().Version == NoContent },
-		MustAbort: func(c *Controller) bool { return c.Image.Tx != 0 },
+		MustAbort: func(c *Controller) bool { return c.Image.Tx == Yes },
 		Chunks: func(transactions bool) []Kind {
 			if transactions {
 				return withTransaction
@@ -88,7 +88,7 @@ func CleanRules() *Rules {
 		MayWrite:    func(c *Controller) bool { return c.Phase == Active },
 		Reverts:     true,
 		AnswersZero: func(*Controller) bool { return false },
-		MaySnapshot: func(m Image) bool { return m.Tx == 0 && m.Version != NoContent },
+		MaySnapshot: func(m Image) bool { return m.Tx == No && m.Version != NoContent },
 		MayDeleteZero: func(c *Controller) bool {
 			return c.Snap > 0 && c.LogStart == c.Snap
 		},

@@ -43,7 +43,7 @@ func (c Content) String() string { return contentNames[c] }
 // ZeroFile is the state of the zero checkpoint file.
 type ZeroFile uint8
 
-// Values of ZeroFile. A value of zeroData or above also encodes the Content of the metadata records.
+// Values of ZeroFile without metadata records. [ZeroWith] returns the others.
 const (
 	// NoZero means that there is no zero checkpoint.
 	NoZero ZeroFile = iota
@@ -54,17 +54,6 @@ const (
 	Torn
 	zeroData
 )
-
-// ZeroWith returns a zero checkpoint with the metadata records c.
-func ZeroWith(c Content) ZeroFile { return zeroData + ZeroFile(c) }
-
-// Content returns the metadata records in the checkpoint.
-func (z ZeroFile) Content() Content {
-	if z < zeroData {
-		return NoContent
-	}
-	return Content(z - zeroData)
-}
 
 func (z ZeroFile) String() string {
 	switch z {
@@ -102,33 +91,27 @@ const (
 
 var kindText = [...]string{"", "L", "V", "begin", "end", "abort", "version", "rest", "all", "other"}
 
-// Record packs a record's kind, its epoch and, for a bootstrap record, its content.
+// Record is a record of the log. It has a Kind, an Epoch and, if it belongs to a bootstrap, a Content. See [NewRecord].
 type Record uint16
 
-// NewRecord packs a record.
-func NewRecord(k Kind, epoch uint8, c Content) Record {
-	return Record(k) | Record(epoch)<<4 | Record(c)<<8
-}
-
-// Kind, Epoch and Content return the parts of a record.
-func (r Record) Kind() Kind       { return Kind(r & 0xf) }
-func (r Record) Epoch() uint8     { return uint8(r >> 4 & 0xf) }
-func (r Record) Content() Content { return Content(r >> 8) }
+// control reports whether the Raft layer wrote the record.
 func (r Record) control() bool {
 	return r.Kind() == LeaderChange || r.Kind() == LeaderChangeVoters
 }
 
-// Image is the state of the metadata state machine: the sources of its metadata.version and of the rest of its
-// bootstrap. During a transaction, Stable holds the state before it.
+// Image is the state of the metadata state machine.
 type Image struct {
-	Version, Rest             Content
-	Tx                        uint8
+	// Version and Rest are the sources of its metadata.version, and of its other bootstrap records.
+	Version, Rest Content
+	// Tx is set while a transaction is open.
+	Tx Flag
+	// StableVersion and StableRest are the values that an abort of that transaction restores.
 	StableVersion, StableRest Content
 }
 
 // Stable returns the image without the effects of an open transaction.
 func (m Image) Stable() Image {
-	if m.Tx == 0 {
+	if m.Tx == No {
 		return m
 	}
 	return Image{Version: m.StableVersion, Rest: m.StableRest}
@@ -144,11 +127,11 @@ func (m Image) Apply(r Record) Image {
 func (m *Image) apply(r Record) {
 	switch r.Kind() {
 	case Begin:
-		if m.Tx == 0 {
-			m.Tx, m.StableVersion, m.StableRest = 1, m.Version, m.Rest
+		if m.Tx == No {
+			m.Tx, m.StableVersion, m.StableRest = Yes, m.Version, m.Rest
 		}
 	case End:
-		m.Tx, m.StableVersion, m.StableRest = 0, NoContent, NoContent
+		m.Tx, m.StableVersion, m.StableRest = No, NoContent, NoContent
 	case Abort:
 		*m = m.Stable()
 	case Version:
@@ -201,59 +184,92 @@ var phaseNames = [...]string{"standby", "claimed", "writing", "active", "fatal"}
 
 func (p Phase) String() string { return phaseNames[p] }
 
-// Controller is one controller: its disk, its memory, and two ghosts.
+// Controller is one controller: its disk, a run of format, its memory, and two ghosts, which only properties read.
 type Controller struct {
-	// Log is flushed with each write; package kraft models unflushed records. Records below LogStart are ghosts,
-	// whose effect is available only through snapshots.
-	Log      Log
+	// Log is flushed with each write; package kraft models unflushed records.
+	Log Log
+	// LogStart is the first offset that the log still has. The records below it are ghosts.
 	LogStart uint8
-	Epoch    uint8
-	// Snap is the end offset of the latest committed snapshot, or 0. Its contents follow.
-	Snap                  uint8
+	// Epoch is the latest epoch that the controller knows.
+	Epoch uint8
+	// Snap is the end offset of the latest committed snapshot, or 0.
+	Snap uint8
+	// SnapVersion and SnapRest are the sources of that snapshot's metadata.version, and of its other bootstrap records.
 	SnapVersion, SnapRest Content
-	// Zero is the zero checkpoint, and Legacy the content of bootstrap.checkpoint. If Pending marks an unflushed
-	// rename, a power loss may restore ZeroOld or LegacyOld. Unsynced marks unflushed contents.
-	Zero, ZeroOld               ZeroFile
-	Legacy, LegacyOld           Content
-	ZeroPending, LegacyPending  uint8
-	ZeroUnsynced, MetaUnsynced  uint8
-	Meta, MetaOld, MetaPending  uint8 // meta.properties: 0 if missing, otherwise the run of format that wrote it
-	ZeroRun, ZeroRunOld         uint8 // the run that wrote Zero, which identifies the directory id in its voters
-	FormatStep, FormatRun, Temp uint8
 
-	Up      uint8
-	Old     uint8 // software before KIP-1170
-	Leading uint8
-	Phase   Phase
-	// Source is the bootstrap that the process would write. Warned records that the process logged a warning about
-	// two sources.
+	// Zero is the zero checkpoint. A power loss may restore ZeroOld while ZeroPending is set.
+	Zero, ZeroOld ZeroFile
+	// Legacy is the content of bootstrap.checkpoint. A power loss may restore LegacyOld while LegacyPending is set.
+	Legacy, LegacyOld Content
+	// ZeroPending and LegacyPending are set while a rename or a deletion of the file is not flushed.
+	ZeroPending, LegacyPending Flag
+	// ZeroUnsynced and MetaUnsynced are set if the file was renamed before its contents were flushed.
+	ZeroUnsynced, MetaUnsynced Flag
+	// Meta is the run that wrote meta.properties. A power loss may restore MetaOld while MetaPending is set.
+	Meta, MetaOld Run
+	// MetaPending is set while the rename of meta.properties is not flushed.
+	MetaPending Flag
+	// ZeroRun and ZeroRunOld are the runs that wrote Zero and ZeroOld.
+	ZeroRun, ZeroRunOld Run
+
+	// FormatStep is the number, from 1, of format's next step in [Rules.FormatSteps], or 0 if format is not running.
+	FormatStep uint8
+	// FormatRun is the latest run of format.
+	FormatRun Run
+	// Temp stores the [temporaryFiles] of that run.
+	Temp uint8
+
+	// Up is set while the process runs.
+	Up Flag
+	// Old is set if its software predates KIP-1170.
+	Old Flag
+	// Leading is set while its replica is the leader of Epoch.
+	Leading Flag
+	// Phase is the progress of its state machine from standby to active.
+	Phase Phase
+	// Source is the bootstrap that the process would write.
 	Source Content
-	Warned uint8
+	// Warned is set if the process has logged that both files have bootstrap records.
+	Warned Flag
 	// Loaded is the end offset of the committed records that the state machine has received.
 	Loaded uint8
-	Image  Image
-	// Aborts and Writes are the records that activation decided to write, and Chunk the number written.
-	Aborts, Writes, Chunk uint8
+	// Image is the effect of those records, and of any that it has written as leader.
+	Image Image
+	// Aborts and Writes are set if activation has decided to abort an open transaction, and to write a bootstrap.
+	Aborts, Writes Flag
+	// Chunk is the number of batches that activation has written.
+	Chunk uint8
 
-	// HadZero and HadLegacy are ghosts that record whether each file has ever existed.
-	HadZero, HadLegacy uint8
+	// HadZero and HadLegacy are ghosts, which are set if the file has ever existed.
+	HadZero, HadLegacy Flag
 }
+
+// Run numbers the runs of format from 1. Each draws its own directory id, so the files of two runs do not match.
+type Run = uint8
+
+// Values of Run for a file that is missing, and for a meta.properties whose contents were lost.
+const (
+	noRun    Run = 0
+	tornMeta Run = 0xff
+)
+
+// temporaryFiles is the state of the files that format has not yet renamed to the zero checkpoint and meta.properties.
+type temporaryFiles struct{ zero, meta temporaryFile }
+
+type temporaryFile struct{ written, flushed bool }
 
 // State is a whole cluster, with the ghosts that properties need.
 type State struct {
+	// C has the controllers A, B and C.
 	C [MaxControllers]Controller
-	// Committed is the longest log that was ever committed, up to HighWatermark.
+	// Committed is the longest log that was ever committed, and HighWatermark is its end.
 	Committed     Log
 	HighWatermark uint8
-	Crashes       uint8
-	Others        uint8
-	Reformats     uint8
-	Snapshots     uint8
-	Unused        [pad]uint8 // makes the size a multiple of 8
+	// These count the steps that a model limits. Others counts the ordinary records.
+	Crashes, Others, Reformats, Snapshots uint8
+	// Unused makes the size a multiple of 8.
+	Unused [pad]uint8
 }
-
-// Torn meta.properties.
-const tornMeta = 0xff
 
 // ImageAt returns the image at an offset, replayed from the latest snapshot.
 func (c *Controller) ImageAt(offset uint8) Image {
@@ -315,10 +331,10 @@ func EffectOf(l *Log, end uint8) (e Effect) {
 			voters = true
 			continue
 		case Begin:
-			e.Broken = e.Broken || e.Tx != 0
+			e.Broken = e.Broken || e.Tx == Yes
 			open = 0
 		case Version:
-			if e.Tx != 0 {
+			if e.Tx == Yes {
 				open++
 			} else {
 				e.Bootstraps++
@@ -326,11 +342,11 @@ func EffectOf(l *Log, end uint8) (e Effect) {
 		case Whole:
 			e.Bootstraps++
 		case End:
-			e.Broken = e.Broken || e.Tx == 0
+			e.Broken = e.Broken || e.Tx == No
 			e.Bootstraps += open
 			open = 0
 		case Abort:
-			e.Broken = e.Broken || e.Tx == 0
+			e.Broken = e.Broken || e.Tx == No
 			open = 0
 		case Ordinary:
 			e.Early = e.Early || e.Bootstraps == 0

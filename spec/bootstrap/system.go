@@ -132,10 +132,11 @@ func formatStep(_ int, i contract.Instance) string {
 
 // lost describes the data that a power loss destroyed.
 func lost(way int) string {
+	loss := lossNumbered(way)
 	what := []string{
-		[]string{"", "the change of the zero checkpoint's name", "the bytes of the zero checkpoint"}[way%3],
-		[]string{"", "the change of meta.properties' name", "the bytes of meta.properties"}[way/3%3],
-		[]string{"", "the removal of bootstrap.checkpoint"}[way/9],
+		[]string{"", "the change of the zero checkpoint's name", "the bytes of the zero checkpoint"}[loss.zero],
+		[]string{"", "the change of meta.properties' name", "the bytes of meta.properties"}[loss.meta],
+		[]string{"", "the removal of bootstrap.checkpoint"}[loss.legacy],
 	}
 	return strings.Join(slices.DeleteFunc(what, func(s string) bool { return s == "" }), " and ") + " lost"
 }
@@ -151,11 +152,11 @@ func (m *machine) Init(yield func(*State)) {
 			c := &s.C[i]
 			f := files[min(i, len(files)-1)]
 			c.Legacy, c.Zero = f.Legacy, f.Zero
-			c.HadLegacy, c.HadZero = bit(f.Legacy != NoContent), bit(f.Zero != NoZero)
+			c.HadLegacy, c.HadZero = flagOf(f.Legacy != NoContent), flagOf(f.Zero != NoZero)
 			if m.model.Runs == 0 {
-				c.Meta, c.FormatRun, c.ZeroRun = 1, 1, bit(f.Zero != NoZero)
+				c.Meta, c.FormatRun, c.ZeroRun = 1, 1, flagOf(f.Zero != NoZero)
 			}
-			c.Old = bit(m.model.OldSoftware)
+			c.Old = flagOf(m.model.OldSoftware)
 		}
 		yield(&s)
 	}
@@ -201,7 +202,7 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 	for i := range n {
 		c := &s.C[i]
 		if m.model.Runs > 0 {
-			if !by(i, BeginFormat, 0, func(c *Controller) bool { return m.BeginFormat(c, m.model.Runs) }) && c.FormatRun == m.model.Runs && c.Meta == 0 {
+			if !by(i, BeginFormat, 0, func(c *Controller) bool { return m.BeginFormat(c, m.model.Runs) }) && c.FormatRun == m.model.Runs && c.Meta == noRun {
 				bounded(boundRuns)
 			}
 			t.C[i] = *c
@@ -210,11 +211,11 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 			}
 			t = *s
 		}
-		for old := range uint8(2) {
-			if old == 1 && !m.model.OldSoftware || old == 0 && m.model.OldSoftware && !m.model.Upgrades || old == 1 && c.Old == 0 {
-				continue
-			}
-			by(i, Start, int(old), func(c *Controller) bool { return m.Start(c, old) })
+		if !m.model.OldSoftware || m.model.Upgrades {
+			by(i, Start, int(No), func(c *Controller) bool { return m.Start(c, No) })
+		}
+		if m.model.OldSoftware && c.Old == Yes { // software is never downgraded
+			by(i, Start, int(Yes), func(c *Controller) bool { return m.Start(c, Yes) })
 		}
 		known := min(s.HighWatermark, common(&c.Log, &s.Committed)) // a leader's high watermark applies only to its own log
 		by(i, Claim, 0, func(c *Controller) bool { return m.Claim(c, known) })
@@ -225,10 +226,10 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 			by(i, AppendLeaderChange, 0, m.appendLeaderChange)
 			by(i, AppendChunk, 0, m.AppendChunk)
 			budget(i, AppendOrdinary, 0, &t.Others, m.model.Others, boundOthers, m.AppendOrdinary)
-		case c.Leading == 1 && (c.lastEpoch() != c.Epoch || c.Phase == Writing):
+		case c.Leading == Yes && (c.lastEpoch() != c.Epoch || c.Phase == Writing):
 			bounded(boundLog)
 		}
-		if !m.model.LazyStandbys || c.Leading == 1 && m.model.Snapshots > 0 {
+		if !m.model.LazyStandbys || c.Leading == Yes && m.model.Snapshots > 0 {
 			by(i, Replay, 0, func(c *Controller) bool { return m.Replay(c, known) })
 		}
 		if m.model.Snapshots > 0 {
@@ -244,7 +245,7 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 				budget(i, Crash, way, &t.Crashes, m.model.Crashes, boundCrashes, func(c *Controller) bool { return m.Crash(c, way) })
 			}
 		}
-		budget(i, Reformat, int(bit(m.model.Wipes)), &t.Reformats, m.model.Reformats, boundReformats, func(c *Controller) bool { return m.Reformat(c, m.model.Wipes) })
+		budget(i, Reformat, int(flagOf(m.model.Wipes)), &t.Reformats, m.model.Reformats, boundReformats, func(c *Controller) bool { return m.Reformat(c, m.model.Wipes) })
 		if m.commit(&t, &t.C[i]) {
 			give(i, Commit, 0)
 			t = *s
@@ -271,10 +272,10 @@ func (m *machine) stands(s, t *State, i, j int, give func(int, Action, int), bou
 		return
 	}
 	epoch := t.C[i].Epoch
-	switch stand := m.model.Stand; {
+	switch {
 	case int(epoch) > m.model.Epochs:
 		bounded(boundEpochs)
-	case stand != nil && (int(epoch) > len(stand) || stand[epoch-1]>>i&1 == 0):
+	case !m.model.mayStand(i, epoch):
 		bounded(boundStand)
 	default:
 		give(i, Elect, j)

@@ -16,7 +16,7 @@ func (m *machine) next(c *Cluster, k int, own ID) (Record, bool) {
 		switch last := c.Log[n-1]; {
 		case c.began() != c.Epoch:
 			return made(Abort, NoID)
-		case last.Kind() == Begin && c.New == 1:
+		case last.Kind() == Begin && c.New == Yes:
 			return made(NewVersion, NoID)
 		case last.Kind() == Begin:
 			return made(Version, NoID)
@@ -28,13 +28,13 @@ func (m *machine) next(c *Cluster, k int, own ID) (Record, bool) {
 		}
 		return made(End, NoID)
 	}
-	if image.Version == 0 {
+	if image.Version == NoVersion {
 		return made(Begin, NoID)
 	}
 	if id := m.Rules.Rewrites(c, own); id != NoID && image.ID != NoID && !c.wroteID() {
 		return made(ClusterID, id)
 	}
-	if image.Version == 2 && image.ID == NoID && !m.Rules.UpgradeAtomic && c.Log[n-1].Kind() == NewVersion {
+	if image.Version == SupportsIDs && image.ID == NoID && !m.Rules.UpgradeAtomic && c.Log[n-1].Kind() == NewVersion {
 		return made(ClusterID, m.Rules.UpgradeID(k))
 	}
 	return 0, false
@@ -82,7 +82,7 @@ func (m *machine) upgrade(c *Cluster, k int) bool {
 		!m.Require(UpgradeFeatures, HasLeader, c.Leader != Nobody) ||
 		!m.Require(UpgradeFeatures, LeaderChangePresent, c.Log.lastEpoch() == c.Epoch) ||
 		!m.Require(UpgradeFeatures, OutsideTransaction, !image.Tx) ||
-		!m.Require(UpgradeFeatures, HasVersion, image.Version != 0) {
+		!m.Require(UpgradeFeatures, HasVersion, image.Version != NoVersion) {
 		return false
 	}
 	if m.Rules.UpgradeAtomic {
@@ -101,7 +101,7 @@ func (m *machine) downgrade(c *Cluster, k int) bool {
 		!m.Require(DowngradeFeatures, HasLeader, c.Leader != Nobody) ||
 		!m.Require(DowngradeFeatures, LeaderChangePresent, c.Log.lastEpoch() == c.Epoch) ||
 		!m.Require(DowngradeFeatures, OutsideTransaction, !image.Tx) ||
-		!m.Require(DowngradeFeatures, HasVersion, image.Version == 2 && image.ID != NoID) {
+		!m.Require(DowngradeFeatures, HasVersion, image.Version == SupportsIDs && image.ID != NoID) {
 		return false
 	}
 	c.Log[n] = NewRecord(Downgrade, c.Epoch, k, NoID)
@@ -135,7 +135,7 @@ func (m *machine) takeSnapshot(c *Cluster) bool {
 	image := ImageOf(&c.Log, 0, c.HighWatermark, Image{})
 	if c.HighWatermark == c.Start ||
 		!m.Require(TakeSnapshot, OutsideTransaction, !image.Tx) ||
-		!m.Require(TakeSnapshot, HasVersion, image.Version != 0) {
+		!m.Require(TakeSnapshot, HasVersion, image.Version != NoVersion) {
 		return false
 	}
 	c.Start, c.SnapVersion, c.SnapID = c.HighWatermark, image.Version, m.Rules.SnapshotID(image)

@@ -14,38 +14,40 @@ func (x *Ctx) Require(a Action, g module.Guard, cond bool) bool {
 	return cond || x.Drop.Takes(uint8(a), g)
 }
 
-// Guards.
+// The guards, with the condition that each requires.
 const (
-	IsDown module.Guard = iota + 1
-	IsWriting
-	IsOnline
-	NotWritten
-	DataFirst
-	IsRunning
-	SomethingToFlush
-	IsPersisted
-	IsUnknown
-	IDCommitted
-	IsReady
-	IsEndpoint
-	SameCluster
-	IsKnown
-	IsVoter
-	HasLeader
-	NotRegistered
-	IsObserver
-	NotVoter
-	HasRecords
-	NotStanding
-	HasDeadline
-	IsWaiting
-	NotLocked
-	NotDown
-	HasFile
-	LeaderChangePresent
-	OutsideTransaction
-	HasVersion
-	LogUpToDate
+	_ module.Guard = iota
+
+	IsDown              // the node's process does not run
+	IsWriting           // it is writing meta.properties
+	IsOnline            // the directory is in use
+	NotWritten          // the directory lacks the required meta.properties
+	DataFirst           // the data directories in use already have it
+	IsRunning           // the process runs
+	SomethingToFlush    // a rename of meta.properties is not flushed
+	IsPersisted         // every directory in use has the id, and is flushed
+	IsUnknown           // the node runs without an id
+	IDCommitted         // it has found a committed id, outside any open transaction
+	IsReady             // it has finished writing its files; to fetch, it also needs a replica
+	IsEndpoint          // one of its addresses reaches the cluster
+	SameCluster         // the leader accepts the id in the request
+	IsKnown             // the node has its id in memory
+	IsVoter             // it is a voter
+	HasLeader           // it has found a leader, or the cluster has one
+	NotRegistered       // this process has not registered
+	IsObserver          // the node is a controller that began as an observer
+	NotVoter            // it has not been added to the voters
+	HasRecords          // it has fetched a record
+	NotStanding         // this process has not asked for votes
+	HasDeadline         // the node does not wait for ever
+	IsWaiting           // it waits for its id, or for its registration
+	NotLocked           // the directories are not locked, which only a mutation allows
+	NotDown             // the machine has started since its last power loss
+	HasFile             // the directory has meta.properties
+	LeaderChangePresent // the leader has written the first record of its epoch
+	OutsideTransaction  // no transaction is open
+	HasVersion          // the log sets a metadata.version; for a downgrade, one with an id
+	LogUpToDate         // the new leader has every committed record
 )
 
 // GuardName returns the name of a guard.

@@ -47,7 +47,7 @@ func (m *machine) Describe(s *State) []contract.Field {
 			if n.Disk[d] != n.Meta[d] {
 				text += ", not flushed, before " + n.Disk[d].text()
 			}
-			if n.Offline>>d&1 == 1 {
+			if has(n.Offline, d) {
 				text += ", offline"
 			}
 			fields.Add(at+name, text, true)
@@ -57,12 +57,12 @@ func (m *machine) Describe(s *State) []contract.Field {
 		fields.Add(at+"snapshotId", n.SnapID.String(), n.LogStart > 0)
 		fields.Add(at+"highWatermark", fmt.Sprint(n.HighWatermark), n.Leader != 0)
 		fields.Add(at+"fetchesFrom", clusterName(k), n.Leader != 0)
-		fields.Add(at+"zeroCheckpoint", "id "+n.ZeroID.String(), n.Zero == 1)
-		fields.Add(at+"registered", "yes", n.In == 1)
-		fields.Add(at+"voter", "yes", n.Voter == 1)
-		fields.Add(at+"stands", "yes", n.Stands == 1)
-		fields.Add(at+"rejected", "yes", n.Rejected == 1)
-		fields.Add(at+"lostItsDisk", "yes", n.Lost == 1)
+		fields.Add(at+"zeroCheckpoint", "id "+n.ZeroID.String(), n.Zero == Yes)
+		fields.Add(at+"registered", "yes", n.In == Yes)
+		fields.Add(at+"voter", "yes", n.Voter == Yes)
+		fields.Add(at+"stands", "yes", n.Stands == Yes)
+		fields.Add(at+"rejected", "yes", n.Rejected == Yes)
+		fields.Add(at+"lostItsDisk", "yes", n.Lost == Yes)
 	}
 	for k := range m.model.clusters() {
 		c := &s.K[k]
@@ -110,7 +110,7 @@ func (m *machine) Env(s *State) map[string]any {
 		n := &s.N[i]
 		nodes = append(nodes, NodeView{
 			ID: nodeName(i), Role: n.Role.String(), Stage: n.Stage.String(), Mem: n.Mem.String(), Dirs: []string{n.Meta[0].text(), n.Meta[1].text()},
-			Log: n.Log.text(max(int(n.Leader)-1, 0), n.LogStart), Registered: n.In == 1, Voter: n.Voter == 1, Rejected: n.Rejected == 1,
+			Log: n.Log.text(max(int(n.Leader)-1, 0), n.LogStart), Registered: n.In == Yes, Voter: n.Voter == Yes, Rejected: n.Rejected == Yes,
 		})
 	}
 	var clusters []ClusterView

@@ -3,6 +3,12 @@
 // endpoints of a wrong cluster, and lost disks. The id originates in a bootstrap, in an upgrade or, in the later
 // revision (R2), with the first leader.
 //
-// Read [Node] first, then node.go and scan.go. The decisions of nodes and leaders are in rules.go. The logs of the clusters are
-// abstract (cluster.go): each has one leader, which may be replaced by one that lacks the uncommitted records.
+// Read the files in this order:
+//
+//   - state.go: a [Node], a [Cluster] and their records.
+//   - node.go and scan.go: the actions. The decisions of nodes and leaders are in rules.go.
+//   - properties.go: each property in a sentence. invariants.go and goals.go define them.
+//
+// The logs of the clusters are abstract (cluster.go): each has one leader, which may be replaced by one that lacks the
+// uncommitted records. Package composed runs the same actions on the log of package kraft.
 package clusterid

@@ -31,8 +31,8 @@ func (m *machine) Atoms(s *State) (set contract.Atoms) {
 	case Exited, Down:
 		set |= isOut
 	}
-	set |= isIntact.If(n.Meta[0].ID == OfA && n.Meta[1].ID == OfA)
-	set |= isReplaced.If(n.Lost == 1)
+	set |= isIntact.If(n.Meta[metadataDir].ID == OfA && n.Meta[dataDir].ID == OfA)
+	set |= isReplaced.If(n.Lost == Yes)
 	return set
 }
 
@@ -78,7 +78,7 @@ var Lives = []module.Live{
 		Mutations: []module.LiveMutation{{ID: "snapshot-without-id", Property: "IDLearned", Stem: 7}},
 	},
 	{
-		Name: "live-cluster-id-booting", Why: "the same of a cluster that is still to write its id, over a change of leader",
+		Name: "live-cluster-id-booting", Why: "a node without an id, and a cluster that has yet to write its id, over a change of leader",
 		Model: "cluster-id-discovery", Set: []module.Setting{{Name: "crashes", Value: "1"}, {Name: "timeouts", Value: "0"}},
 		Pin: module.LivePin{Distinct: 12604, Suffix: 12604, Fair: 91},
 		Liveness: steady([]contract.Bound{boundCrashes, boundEpochs}, []Action{Crash, ChangeLeader}, false,

@@ -28,21 +28,21 @@ func newCluster(k int, mode Mode) Cluster {
 	add := func(kind Kind, id ID) { c.Log[c.Log.end()] = NewRecord(kind, 1, k, id) }
 	switch mode {
 	case Ready:
-		c.New = 1
+		c.New = Yes
 		add(LeaderChange, NoID)
 		add(Begin, NoID)
 		add(NewVersion, NoID)
 		add(ClusterID, idOf(k))
 		add(End, NoID)
 	case Booting:
-		c.New = 1
+		c.New = Yes
 	case Low:
 		add(LeaderChange, NoID)
 		add(Begin, NoID)
 		add(Version, NoID)
 		add(End, NoID)
 	case Unformatted:
-		c.New, c.Leader, c.Epoch = 1, Nobody, 0
+		c.New, c.Leader, c.Epoch = Yes, Nobody, 0
 	}
 	c.HighWatermark = c.Log.end()
 	return c
@@ -56,7 +56,7 @@ type Model struct {
 	Epochs    int
 	// Endpoints lists the sets of clusters that a node may be started with. Each change of endpoints counts against
 	// Moves.
-	Endpoints []uint8
+	Endpoints []Set
 	// Init creates the nodes of each initial state.
 	Init func(s *State, yield func())
 	// Budgets.
@@ -117,7 +117,7 @@ func (n *Node) set(metas ...Meta) {
 		if meta.usable() {
 			n.Draws++
 			meta.Dir = n.Draws
-			n.Ever |= everBit(meta.ID)
+			n.noteStored(meta.ID)
 		}
 		n.Meta[d], n.Disk[d] = meta, meta
 	}
@@ -129,7 +129,7 @@ func unformatted(roles ...Role) func(*State, func()) {
 		for i, r := range roles {
 			s.N[i] = Node{Role: r}
 			if r == DynamicVoter {
-				s.N[i].Zero = 1
+				s.N[i].Zero = Yes
 			}
 		}
 		yield()
@@ -151,7 +151,7 @@ func formatted(r Role, id ID) func(*State, func()) {
 		n := Node{Role: r}
 		n.set(Meta{Form: V1, ID: id}, Meta{Form: V1, ID: id})
 		if r == DynamicVoter {
-			n.Zero, n.ZeroID = 1, id
+			n.Zero, n.ZeroID = Yes, id
 		}
 		s.N[0] = n
 		yield()
@@ -172,11 +172,11 @@ func everyStart(s *State, yield func()) {
 					n.set(metadata, data)
 					n.Ever = 0 // some of these directory states are unreachable
 					if r == DynamicVoter {
-						n.Zero, n.ZeroID = 1, OfA
+						n.Zero, n.ZeroID = Yes, OfA
 					}
 					if snapshot != NoID {
 						other := newCluster(int(snapshot-1), Ready)
-						n.Log, n.LogStart, n.SnapVersion, n.SnapID = other.Log, other.HighWatermark, 2, snapshot
+						n.Log, n.LogStart, n.SnapVersion, n.SnapID = other.Log, other.HighWatermark, SupportsIDs, snapshot
 					}
 					s.N[0] = n
 					yield()
@@ -202,103 +202,103 @@ var cleaned = formatted(StaticVoter, OfA)
 var Models = []Model{
 	{
 		Name: "cluster-id-start", Why: "every combination of two directories, four roles and a local snapshot: the table of starts",
-		Nodes: 1, Clusters: [2]Mode{Ready, Ready}, Epochs: 1, Endpoints: []uint8{atA}, Init: everyStart,
+		Nodes: 1, Clusters: [2]Mode{Ready, Ready}, Epochs: 1, Endpoints: []Set{atA}, Init: everyStart,
 	},
 	{
 		Name: "cluster-id-discovery", Why: "an unformatted broker beside a cluster that is writing its id, over changes of leader",
-		Nodes: 1, Clusters: [2]Mode{Booting}, Epochs: 2, Endpoints: []uint8{atA}, Init: unformatted(Broker),
+		Nodes: 1, Clusters: [2]Mode{Booting}, Epochs: 2, Endpoints: []Set{atA}, Init: unformatted(Broker),
 		Crashes: 2, Timeouts: true,
 	},
 	{
 		Name: "cluster-id-epochs", Why: "the same over four epochs, without crashes", Deep: true,
-		Nodes: 1, Clusters: [2]Mode{Booting}, Epochs: 4, Endpoints: []uint8{atA}, Init: unformatted(Broker),
+		Nodes: 1, Clusters: [2]Mode{Booting}, Epochs: 4, Endpoints: []Set{atA}, Init: unformatted(Broker),
 	},
 	{
 		Name: "cluster-id-snapshot", Why: "the id comes by record or by snapshot, and directories fail while it is written",
-		Nodes: 1, Clusters: [2]Mode{Ready}, Epochs: 2, Endpoints: []uint8{atA}, Init: unformatted(Broker),
+		Nodes: 1, Clusters: [2]Mode{Ready}, Epochs: 2, Endpoints: []Set{atA}, Init: unformatted(Broker),
 		Crashes: 3, Failures: 1, Snapshots: 2, Timeouts: true,
 	},
 	{
 		Name: "cluster-id-wrong", Why: "two clusters, and endpoints of one, the other or both",
-		Nodes: 1, Clusters: [2]Mode{Ready, Ready}, Epochs: 1, Endpoints: []uint8{atA, atB, atBoth},
+		Nodes: 1, Clusters: [2]Mode{Ready, Ready}, Epochs: 1, Endpoints: []Set{atA, atB, atBoth},
 		Init:    each(unformatted(Broker), formatted(Broker, OfA), formatted(Observer, OfA), formatted(StaticVoter, OfA)),
 		Crashes: 2, Moves: 1, Snapshots: 2, Timeouts: true,
 	},
 	{
 		Name: "cluster-id-wrong-two", Why: "two nodes and two clusters that are still writing their ids",
-		Nodes: 2, Clusters: [2]Mode{Ready, Ready}, Epochs: 1, Endpoints: []uint8{atA, atBoth}, Init: unformatted(Broker, Observer),
+		Nodes: 2, Clusters: [2]Mode{Ready, Ready}, Epochs: 1, Endpoints: []Set{atA, atBoth}, Init: unformatted(Broker, Observer),
 		Crashes: 1, Moves: 1,
 	},
 	{
 		Name: "cluster-id-bounds", Why: "two nodes, two clusters, two directories each, crashes, a change of endpoints and a lost disk", Deep: true,
-		Nodes: 2, Clusters: [2]Mode{Ready, Ready}, Epochs: 1, Endpoints: []uint8{atA, atB}, Init: unformatted(Broker, Observer),
+		Nodes: 2, Clusters: [2]Mode{Ready, Ready}, Epochs: 1, Endpoints: []Set{atA, atB}, Init: unformatted(Broker, Observer),
 		Crashes: 2, Moves: 1, Losses: 1,
 	},
 	{
 		Name: "cluster-id-bounds-deep", Why: "the same with three crashes",
-		Nodes: 2, Clusters: [2]Mode{Ready, Ready}, Epochs: 1, Endpoints: []uint8{atA, atB}, Init: unformatted(Broker, Observer),
+		Nodes: 2, Clusters: [2]Mode{Ready, Ready}, Epochs: 1, Endpoints: []Set{atA, atB}, Init: unformatted(Broker, Observer),
 		Crashes: 3, Moves: 1, Losses: 1, Deep: true,
 	},
 	{
 		Name: "cluster-id-booting-both", Why: "two clusters whose first records look alike, none with an id yet",
-		Nodes: 1, Clusters: [2]Mode{BootingLow, Booting}, Epochs: 1, Endpoints: []uint8{atBoth}, Init: unformatted(Broker),
+		Nodes: 1, Clusters: [2]Mode{BootingLow, Booting}, Epochs: 1, Endpoints: []Set{atBoth}, Init: unformatted(Broker),
 		Crashes: 1,
 	},
 	{
 		Name: "cluster-id-disks", Why: "directories and whole machines are replaced, for each role",
-		Nodes: 1, Clusters: [2]Mode{Ready, Ready}, Epochs: 1, Endpoints: []uint8{atA, atB},
+		Nodes: 1, Clusters: [2]Mode{Ready, Ready}, Epochs: 1, Endpoints: []Set{atA, atB},
 		Init:    each(unformatted(Broker), formatted(Broker, OfA), formatted(Observer, OfA), formatted(DynamicVoter, OfA), cleaned),
 		Crashes: 2, Moves: 1, Losses: 1, Voters: true,
 	},
 	{
-		Name: "cluster-id-replaced", Why: "a voter of a dynamic quorum gets a new disk: for what comes about in the end",
-		Nodes: 1, Clusters: [2]Mode{Ready}, Epochs: 1, Endpoints: []uint8{atA}, Init: formatted(DynamicVoter, OfA),
+		Name: "cluster-id-replaced", Why: "a voter of a dynamic quorum gets a new disk, for the liveness model",
+		Nodes: 1, Clusters: [2]Mode{Ready}, Epochs: 1, Endpoints: []Set{atA}, Init: formatted(DynamicVoter, OfA),
 		Crashes: 2, Losses: 1, Voters: true,
 	},
 	{
 		Name: "cluster-id-voters", Why: "an observer controller becomes a voter, by itself or by an operator, and stands",
-		Nodes: 1, Clusters: [2]Mode{Booting}, Epochs: 2, Endpoints: []uint8{atA},
+		Nodes: 1, Clusters: [2]Mode{Booting}, Epochs: 2, Endpoints: []Set{atA},
 		Init:    each(unformatted(Observer), formatted(Observer, OfA), formatted(StaticVoter, OfA)),
 		Crashes: 1, Voters: true, Timeouts: true,
 	},
 	{
 		Name: "cluster-id-upgrade", Why: "a cluster from before ids is upgraded, and downgraded, while a node waits",
-		Nodes: 1, Clusters: [2]Mode{Low}, Epochs: 2, Endpoints: []uint8{atA}, Init: unformatted(Broker),
+		Nodes: 1, Clusters: [2]Mode{Low}, Epochs: 2, Endpoints: []Set{atA}, Init: unformatted(Broker),
 		Upgrades: 3, Snapshots: 1, Timeouts: true,
 	},
 	{
 		Name: "cluster-id-low", Why: "a bootstrap from before ids",
-		Nodes: 1, Clusters: [2]Mode{BootingLow}, Epochs: 3, Endpoints: []uint8{atA}, Init: unformatted(Broker),
+		Nodes: 1, Clusters: [2]Mode{BootingLow}, Epochs: 3, Endpoints: []Set{atA}, Init: unformatted(Broker),
 		Upgrades: 1, Timeouts: true,
 	},
 	{
 		Name: "cluster-id-operator", Why: "an operator formats with another id over a zero checkpoint",
-		Nodes: 1, Clusters: [2]Mode{Ready, Ready}, Epochs: 1, Endpoints: []uint8{atA, atB}, Init: formatted(DynamicVoter, OfA),
+		Nodes: 1, Clusters: [2]Mode{Ready, Ready}, Epochs: 1, Endpoints: []Set{atA, atB}, Init: formatted(DynamicVoter, OfA),
 		Crashes: 1, Moves: 1, Formats: true, Voters: true,
 	},
 	{
-		Name: "cluster-id-r2", Why: "R2: a static quorum that nobody has formatted, whose first leader draws the id",
-		Nodes: 2, Clusters: [2]Mode{Unformatted}, Epochs: 2, Endpoints: []uint8{atA}, Init: unformatted(StaticVoter, StaticVoter),
+		Name: "cluster-id-r2", Why: "revision 2: a static quorum that nobody has formatted, whose first leader draws the id",
+		Nodes: 2, Clusters: [2]Mode{Unformatted}, Epochs: 2, Endpoints: []Set{atA}, Init: unformatted(StaticVoter, StaticVoter),
 		Crashes: 1, R2: true,
 	},
 	{
-		Name: "cluster-id-r2-disks", Why: "R2: static voters may start on empty disks, and vote though they have forgotten their votes",
-		Nodes: 1, Clusters: [2]Mode{Ready}, Epochs: 1, Endpoints: []uint8{atA}, Init: formatted(StaticVoter, OfA),
+		Name: "cluster-id-r2-disks", Why: "revision 2: static voters may start on empty disks, and vote though they have forgotten their votes",
+		Nodes: 1, Clusters: [2]Mode{Ready}, Epochs: 1, Endpoints: []Set{atA}, Init: formatted(StaticVoter, OfA),
 		Losses: 1, Crashes: 1, Voters: true, R2: true, Unsafe: "VoteMemory",
 	},
 	{
 		Name: "cluster-id-old-log", Why: "an earlier release has left a log without an id: a broker drops it, and a controller needs a new disk",
-		Nodes: 1, Clusters: [2]Mode{Ready, Low}, Epochs: 1, Endpoints: []uint8{atBoth}, Init: each(withOldLog(Broker), withOldLog(Observer)),
+		Nodes: 1, Clusters: [2]Mode{Ready, Low}, Epochs: 1, Endpoints: []Set{atBoth}, Init: each(withOldLog(Broker), withOldLog(Observer)),
 		Crashes: 1, Losses: 1, Voters: true, Timeouts: true,
 	},
 	{
 		Name: "cluster-id-unscanned-one", Why: "a node that replicates before it has an id, with one cluster: it must not join or stand until it has one",
-		Nodes: 1, Clusters: [2]Mode{Ready}, Epochs: 1, Endpoints: []uint8{atA}, Init: unformatted(Observer),
+		Nodes: 1, Clusters: [2]Mode{Ready}, Epochs: 1, Endpoints: []Set{atA}, Init: unformatted(Observer),
 		Voters: true, Unscanned: true,
 	},
 	{
 		Name: "cluster-id-unscanned", Why: "a node that replicates before it has an id can be made a voter, and mixes two logs",
-		Nodes: 1, Clusters: [2]Mode{Ready, Low}, Epochs: 1, Endpoints: []uint8{atBoth}, Init: unformatted(Observer),
+		Nodes: 1, Clusters: [2]Mode{Ready, Low}, Epochs: 1, Endpoints: []Set{atBoth}, Init: unformatted(Observer),
 		Voters: true, Unscanned: true, Unsafe: "NoCrossing",
 	},
 }

@@ -17,7 +17,7 @@ var Mutations = []Mutation{
 	mutation("memory-first-joins-other", "the id is used before it is written, and the node moves", "",
 		"As in memory-first: the second cluster admits a node that the first cluster has already admitted, on the same disks.",
 		"cluster-id-wrong", "RightID", 11, func(r *Rules) {
-			r.Persisted = func(_ *Rules, n *Node) bool { return n.Target == NoID || n.Meta[0].usable() }
+			r.Persisted = func(_ *Rules, n *Node) bool { return n.Target == NoID || n.Meta[metadataDir].usable() }
 			r.ScansFirst, r.Discards = false, false
 		}),
 	mutation("memory-after-one", "the id is used once one directory has it", "",
@@ -50,7 +50,7 @@ var Mutations = []Mutation{
 			r.Seen = func(n *Node, l *Log, _ uint8, _ ID) ID { return n.image(l, l.end()).Stable().ID }
 			r.MayRead = func(Batch) bool { return true }
 		}),
-	mutation("id-uncommitted-r2", "the same in R2, where the next leader draws another id", "",
+	mutation("id-uncommitted-r2", "an uncommitted id is taken in revision 2, where the next leader draws another id", "",
 		"The node has an id on disk that no cluster has, and its own cluster refuses it forever.",
 		"cluster-id-r2", "RightID", 31, func(r *Rules) {
 			r.Seen = func(n *Node, l *Log, _ uint8, _ ID) ID { return n.image(l, l.end()).Stable().ID }
@@ -99,15 +99,15 @@ var Mutations = []Mutation{
 		"cluster-id-disks", "BootstrapNeedsFormat", 3, func(r *Rules) {
 			r.IsBootstrap = func(*Node) bool { return false }
 		}),
-	mutation("voter-formats-itself-votes", "the same bug, and its consequence", "",
-		"See voter-formats-itself.",
+	mutation("voter-formats-itself-votes", "a static voter without meta.properties formats itself, and votes", "",
+		"It has lost its disk, and with it the vote that it gave in the same epoch.",
 		"cluster-id-disks", "VoteMemory", 6, func(r *Rules) {
 			r.IsBootstrap = func(*Node) bool { return false }
 		}),
 	mutation("zero-decides", "only a node with a zero checkpoint counts as a bootstrap controller", "",
 		"Retention has removed it long ago. The static voter loses its disk, counts as an observer, formats itself and votes.",
 		"cluster-id-disks", "VoteMemory", 6, func(r *Rules) {
-			r.IsBootstrap = func(n *Node) bool { return n.Zero == 1 }
+			r.IsBootstrap = func(n *Node) bool { return n.Zero == Yes }
 		}),
 	mutation("new-directory-without-id", "a new directory is formatted without an id although another directory has one", "",
 		"The new directory would adopt the next id that the node sees.",

@@ -25,7 +25,7 @@ func (x *Ctx) decide(n *Node) verdict {
 		case VersionZero:
 			return fatal
 		case Broken, WithoutID:
-			if d == 0 {
+			if d == metadataDir {
 				return fatal
 			}
 		case Missing:
@@ -48,15 +48,16 @@ func (x *Ctx) decide(n *Node) verdict {
 	case id == NoID:
 		id = local
 	}
-	drops := id == NoID && n.Log[0] != 0 && x.Rules.Discards && !x.VotesWithoutID(n)
+	drops := id == NoID && n.hasRecords() && x.Rules.Discards && !x.VotesWithoutID(n)
 	if drops && n.Role != Broker && !x.Rules.ControllerDiscards {
 		return fatal
 	}
 	return verdict{target: id, drops: drops}
 }
 
-// Start locks the directories and then reads them.
-func (x *Ctx) Start(n *Node, endpoints uint8) bool {
+// Start makes a stopped node lock its directories and read them. It exits if they disagree, or if it is an initial
+// voter that was not formatted, which may have forgotten a vote. Otherwise it begins to complete its files.
+func (x *Ctx) Start(n *Node, endpoints Set) bool {
 	if !x.Require(Start, IsDown, !n.running()) {
 		return false
 	}
@@ -80,11 +81,11 @@ func (x *Ctx) Start(n *Node, endpoints uint8) bool {
 
 // discard drops the node's log.
 func (n *Node) discard() {
-	n.Log, n.LogStart, n.SnapVersion, n.SnapID, n.HighWatermark = Log{}, 0, 0, NoID, 0
+	n.Log, n.LogStart, n.SnapVersion, n.SnapID, n.HighWatermark = Log{}, 0, NoVersion, NoID, 0
 }
 
-// WriteMeta replaces the meta.properties of a directory. Data directories are written first, so the metadata
-// directory has the new file only after all others were tried.
+// WriteMeta makes a node replace the meta.properties of a directory, at its start or after Adopt. Data directories are
+// written first, so the metadata directory has the new file only after all others were tried.
 func (x *Ctx) WriteMeta(n *Node, d int) bool {
 	if !x.Require(WriteMeta, IsWriting, n.Stage == Writing) ||
 		!x.Require(WriteMeta, IsOnline, n.online(d)) ||
@@ -105,22 +106,15 @@ func (x *Ctx) WriteMeta(n *Node, d int) bool {
 	return true
 }
 
-// FlushMeta flushes the directory in which meta.properties was renamed.
+// FlushMeta makes a node flush a directory after WriteMeta. Until then, a power loss may restore the old file.
 func (x *Ctx) FlushMeta(n *Node, d int) bool {
 	if !x.Require(FlushMeta, IsRunning, n.running()) ||
 		!x.Require(FlushMeta, SomethingToFlush, n.Disk[d] != n.Meta[d]) {
 		return false
 	}
 	n.Disk[d] = n.Meta[d]
-	n.Ever |= everBit(n.Meta[d].ID)
+	n.noteStored(n.Meta[d].ID)
 	return true
-}
-
-func everBit(id ID) uint8 {
-	if id == NoID {
-		return 0
-	}
-	return 1 << id
 }
 
 // FailMeta models a directory that cannot be written. A data directory goes offline; a failed metadata directory
@@ -131,16 +125,17 @@ func (x *Ctx) FailMeta(n *Node, d int) bool {
 		!x.Require(FailMeta, NotWritten, !n.written(x.Rules, d)) {
 		return false
 	}
-	if d == 0 {
+	if d == metadataDir {
 		x.exit(n)
 		return true
 	}
-	n.Offline |= 1 << d
+	n.Offline = with(n.Offline, d)
 	return true
 }
 
-// SetMemory moves the target id into memory once every directory in use has been written. The node may then use the
-// id or, if it has none, start discovering it.
+// SetMemory makes a node use its cluster id, once that is stored and flushed in every directory in use. So no crash can
+// make it forget an id that it has used, and join another cluster (property PersistFirst, rule Persisted). A node that
+// has stored no id now begins to look for one. See KIP-1262.
 func (x *Ctx) SetMemory(n *Node) bool {
 	if !x.Require(SetMemory, IsWriting, n.Stage == Writing) ||
 		!x.Require(SetMemory, IsPersisted, x.Rules.Persisted(x.Rules, n)) {
@@ -153,7 +148,8 @@ func (x *Ctx) SetMemory(n *Node) bool {
 	return true
 }
 
-// Adopt makes a replica without an id adopt a committed id in its log.
+// Adopt makes a replica without an id take the one in its log, once that is committed and its transaction has ended. No
+// later leader can then replace it. See KIP-1262.
 func (x *Ctx) Adopt(n *Node, l *Log, hw uint8, leader ID) bool {
 	return x.adopt(n, x.Rules.Seen(n, l, hw, leader))
 }
@@ -183,7 +179,7 @@ func (x *Ctx) attach(n *Node, k int) {
 // the epoch before the fetch offset.
 func (x *Ctx) Fetch(n *Node, c *Cluster, k int, own ID) bool {
 	if !x.Require(Fetch, IsReady, x.Replicates(n)) ||
-		!x.Require(Fetch, IsEndpoint, n.Endpoints>>k&1 == 1) {
+		!x.Require(Fetch, IsEndpoint, has(n.Endpoints, k)) {
 		return false
 	}
 	before := *n
@@ -221,18 +217,18 @@ func (x *Ctx) Fetch(n *Node, c *Cluster, k int, own ID) bool {
 func (x *Ctx) rejected(n *Node, before Node) bool {
 	switch {
 	case x.Rules.MismatchWipes:
-		stage := n.Endpoints
+		endpoints := n.Endpoints
 		for d := range MaxDirs {
 			n.Meta[d], n.Disk[d] = Meta{}, Meta{}
 		}
 		n.discard()
 		x.exit(n)
-		n.Endpoints = stage
+		n.Endpoints = endpoints
 	case x.Rules.MismatchEnds:
 		x.exit(n)
 	default:
 		*n = before
-		n.Rejected = 1
+		n.Rejected = Yes
 	}
 	return *n != before
 }
@@ -246,33 +242,34 @@ func (x *Ctx) PeerError(n *Node) bool {
 	return x.rejected(n, *n)
 }
 
-// Register registers the node with the leader.
+// Register makes a node that knows its id register with its leader, which accepts only its own id.
 func (x *Ctx) Register(n *Node, own ID) bool {
 	if !x.Require(Register, IsReady, n.Stage == Unknown || n.Stage == Known) ||
 		!x.Require(Register, HasLeader, n.Leader != 0) ||
-		!x.Require(Register, NotRegistered, n.In == 0) ||
+		!x.Require(Register, NotRegistered, n.In == No) ||
 		!x.Require(Register, IsKnown, x.Rules.MayRegister(n)) {
 		return false
 	}
 	if !x.Require(Register, SameCluster, x.Rules.AcceptsRegistration(own, n.Mem)) {
 		return false
 	}
-	n.Registered |= 1 << (n.Leader - 1)
-	n.In = 1
+	n.Registered = with(n.Registered, int(n.Leader)-1)
+	n.In = Yes
 	return true
 }
 
-// AutoJoin makes an observer controller ask to become a voter.
+// AutoJoin makes an observer controller ask to become a voter (KIP-853). It waits until it knows its id, since a voter
+// may have to lead.
 func (x *Ctx) AutoJoin(n *Node, own ID) bool {
 	if !x.Require(AutoJoin, IsObserver, n.Role == Observer) ||
 		!x.Require(AutoJoin, IsReady, n.Stage == Unknown || n.Stage == Known) ||
 		!x.Require(AutoJoin, HasLeader, n.Leader != 0) ||
-		!x.Require(AutoJoin, NotVoter, n.Voter == 0) ||
+		!x.Require(AutoJoin, NotVoter, n.Voter == No) ||
 		!x.Require(AutoJoin, IsKnown, x.Rules.MayJoin(n)) ||
 		!x.Require(AutoJoin, SameCluster, x.Rules.Accepts(own, n.Mem, false)) {
 		return false
 	}
-	n.Voter = 1
+	n.Voter = Yes
 	return true
 }
 
@@ -281,35 +278,35 @@ func (x *Ctx) AddVoter(n *Node) bool {
 	if !x.Require(AddVoter, IsObserver, n.Role == Observer) ||
 		!x.Require(AddVoter, IsReady, n.Stage == Unknown || n.Stage == Known) ||
 		!x.Require(AddVoter, HasLeader, n.Leader != 0) ||
-		!x.Require(AddVoter, HasRecords, n.Log[0] != 0) ||
-		!x.Require(AddVoter, NotVoter, n.Voter == 0) {
+		!x.Require(AddVoter, HasRecords, n.hasRecords()) ||
+		!x.Require(AddVoter, NotVoter, n.Voter == No) {
 		return false
 	}
-	n.Voter = 1
+	n.Voter = Yes
 	return true
 }
 
 // votes reports whether the node is a voter: by its configuration, by its zero checkpoint, or added later.
-func (n *Node) votes() bool { return n.Voter == 1 || n.Role == StaticVoter || n.Role == DynamicVoter }
+func (n *Node) votes() bool { return n.Voter == Yes || n.Role == StaticVoter || n.Role == DynamicVoter }
 
-// Stand makes a voter request votes, after which it may become leader.
+// Stand makes a voter request votes. It waits until it knows its id, with which a leader refuses other clusters' nodes.
 func (x *Ctx) Stand(n *Node) bool {
 	if !x.Require(Stand, IsReady, n.Stage == Unknown || n.Stage == Known) ||
-		!x.Require(Stand, NotStanding, n.Stands == 0) ||
+		!x.Require(Stand, NotStanding, n.Stands == No) ||
 		!x.Require(Stand, IsKnown, x.Rules.MayStand(n)) {
 		return false
 	}
 	if !x.Require(Stand, IsVoter, n.votes()) {
 		return false
 	}
-	n.Stands = 1
+	n.Stands = Yes
 	return true
 }
 
-// Timeout stops a node that does not know its id or has not been admitted.
+// Timeout makes a node exit at its deadline if it has no id or is not registered, so that its operator sees an error.
 func (x *Ctx) Timeout(n *Node) bool {
 	if !x.Require(Timeout, HasDeadline, x.Rules.HasDeadline) ||
-		!x.Require(Timeout, IsWaiting, n.Stage == Unknown || n.Stage == Known && n.In == 0 && n.Role <= Observer) {
+		!x.Require(Timeout, IsWaiting, n.Stage == Unknown || n.Stage == Known && n.In == No && n.Role <= Observer) {
 		return false
 	}
 	x.exit(n)
@@ -332,23 +329,23 @@ func (x *Ctx) SecondProcess(n *Node, d int) bool {
 func (x *Ctx) exit(n *Node) {
 	n.Stage = Exited
 	n.Mem, n.Target, n.Conn, n.Leader, n.HighWatermark = NoID, NoID, NoID, 0, 0
-	n.Offline, n.Stands, n.Rejected, n.In = 0, 0, 0, 0
+	n.Offline, n.Stands, n.Rejected, n.In = 0, No, No, No
 }
 
-// Crash is a power loss. Unflushed renames may be lost.
-func (x *Ctx) Crash(n *Node, keep int) bool {
+// Crash is a power loss. undone is the [Set] of the directories whose unflushed rename is lost.
+func (x *Ctx) Crash(n *Node, undone int) bool {
 	if !x.Require(Crash, NotDown, n.Stage != Down) {
 		return false
 	}
 	for d := range MaxDirs {
-		if keep>>d&1 == 1 && n.Disk[d] == n.Meta[d] {
+		if has(Set(undone), d) && n.Disk[d] == n.Meta[d] {
 			return false
 		}
-		if keep>>d&1 == 1 {
+		if has(Set(undone), d) {
 			n.Meta[d] = n.Disk[d]
 		}
 		n.Disk[d] = n.Meta[d]
-		n.Ever |= everBit(n.Meta[d].ID)
+		n.noteStored(n.Meta[d].ID)
 	}
 	x.exit(n)
 	n.Stage = Down
@@ -362,11 +359,12 @@ func (x *Ctx) LoseDirectory(n *Node, d int) bool {
 		return false
 	}
 	n.Meta[d], n.Disk[d] = Meta{}, Meta{}
-	n.Ever = everBit(n.Disk[1-d].ID) // keep only the ids on the remaining disk
-	if d == 0 {
+	n.Ever = 0
+	n.noteStored(n.Disk[1-d].ID) // keep only the ids on the remaining disk
+	if d == metadataDir {
 		n.discard()
-		n.Zero, n.ZeroID = 0, NoID
-		n.Lost, n.Voter = 1, 0 // a dynamic voter's key includes the lost directory id
+		n.Zero, n.ZeroID = No, NoID
+		n.Lost, n.Voter = Yes, No // a dynamic voter's key includes the lost directory id
 		if n.Role == DynamicVoter {
 			n.Role = Observer
 		}
@@ -379,9 +377,9 @@ func (x *Ctx) LoseDisks(n *Node) bool {
 	if !x.Require(LoseDisks, IsDown, !n.running()) {
 		return false
 	}
-	lost := x.LoseDirectory(n, 0)
-	if x.LoseDirectory(n, 1) || lost {
-		n.Lost = 1
+	lost := x.LoseDirectory(n, metadataDir)
+	if x.LoseDirectory(n, dataDir) || lost {
+		n.Lost = Yes
 		return true
 	}
 	return false
@@ -397,6 +395,7 @@ func (x *Ctx) Format(n *Node, id ID) bool {
 		n.Meta[d] = Meta{Form: V1, ID: id, Dir: n.Draws}
 		n.Disk[d] = n.Meta[d]
 	}
-	n.Ever, n.Lost = everBit(id), 0
+	n.Ever, n.Lost = 0, No
+	n.noteStored(id)
 	return true
 }

@@ -70,7 +70,7 @@ type Rules struct {
 func CleanRules() *Rules {
 	known := func(n *Node) bool { return n.Stage == Known }
 	return &Rules{
-		IsBootstrap: func(n *Node) bool { return n.Role == StaticVoter || n.Zero == 1 },
+		IsBootstrap: func(n *Node) bool { return n.Role == StaticVoter || n.Zero == Yes },
 		Treats:      func(m Meta) Meta { return m },
 		Agree: func(ids []ID) (ID, bool) {
 			for _, id := range ids {

@@ -1,12 +1,30 @@
 package clusterid
 
-// Bounds of a state. Directory 0 is the metadata directory.
+// Bounds of a state.
 const (
 	MaxClusters = 2
 	MaxNodes    = 2
 	MaxDirs     = 2
 	MaxLog      = 16
 )
+
+// The directories of a node.
+const (
+	metadataDir = 0
+	dataDir     = 1
+)
+
+// Flag is a field that is either Yes or No. It is a number, because released programs use it as one.
+type Flag = uint8
+
+// Values of Flag.
+const (
+	No Flag = iota
+	Yes
+)
+
+// Set is a set of clusters, directories or cluster ids. model_pack.go has its operations.
+type Set = uint8
 
 // ID is a cluster id.
 type ID uint8
@@ -77,19 +95,9 @@ const (
 
 var kindNames = [...]string{"", "L", "begin", "end", "abort", "version", "new-version", "id", "upgrade", "downgrade"}
 
-// Record packs a record's kind, epoch and id, and, as a ghost, the cluster that wrote it.
+// Record is a record of the log. It has a Kind, an Epoch, perhaps an ID, and as a ghost its Origin: the number, from 1,
+// of the cluster that wrote it. See [NewRecord].
 type Record uint16
-
-// NewRecord packs a record of cluster k.
-func NewRecord(k Kind, epoch uint8, cluster int, id ID) Record {
-	return Record(k) | Record(epoch)<<4 | Record(cluster+1)<<8 | Record(id)<<10
-}
-
-// Kind and the following methods return the parts of a record.
-func (r Record) Kind() Kind    { return Kind(r & 0xf) }
-func (r Record) Epoch() uint8  { return uint8(r >> 4 & 0xf) }
-func (r Record) Origin() uint8 { return uint8(r >> 8 & 3) }
-func (r Record) ID() ID        { return ID(r >> 10) }
 
 // Log holds the records from offset 0. Entries after the end are zero.
 type Log [MaxLog]Record
@@ -127,14 +135,17 @@ const (
 	SupportsIDs
 )
 
-// Image is the effect of records: whether the metadata.version is set (1) and supports cluster ids (2), and the id.
-// During a transaction, Old holds the state before it.
+// Image is the effect of some records.
 type Image struct {
-	Version, OldVersion uint8
-	ID, OldID           ID
-	Tx                  bool
+	// Version describes the metadata.version. An abort restores OldVersion.
+	Version, OldVersion Support
+	// ID is the cluster id. An abort restores OldID.
+	ID, OldID ID
+	// Tx is set while a transaction is open.
+	Tx bool
 }
 
+// Stable returns the image without the effects of an open transaction.
 func (m Image) Stable() Image {
 	if m.Tx {
 		return Image{Version: m.OldVersion, ID: m.OldID}
@@ -142,6 +153,7 @@ func (m Image) Stable() Image {
 	return m
 }
 
+// Apply replays a record.
 func (m Image) Apply(r Record) Image {
 	m.apply(r)
 	return m
@@ -153,19 +165,19 @@ func (m *Image) apply(r Record) {
 	case Begin:
 		m.Tx, m.OldVersion, m.OldID = true, m.Version, m.ID
 	case End:
-		m.Tx, m.OldVersion, m.OldID = false, 0, NoID
+		m.Tx, m.OldVersion, m.OldID = false, NoVersion, NoID
 	case Abort:
 		*m = m.Stable()
 	case Version:
-		m.Version = 1
+		m.Version = BeforeIDs
 	case NewVersion:
-		m.Version = 2
+		m.Version = SupportsIDs
 	case ClusterID:
 		m.ID = r.ID()
 	case Upgrade:
-		m.Version, m.ID = 2, r.ID()
+		m.Version, m.ID = SupportsIDs, r.ID()
 	case Downgrade:
-		m.Version, m.ID = 1, NoID
+		m.Version, m.ID = BeforeIDs, NoID
 	}
 }
 
@@ -180,20 +192,25 @@ func ImageOf(l *Log, from, to uint8, snapshot Image) Image {
 
 // Cluster is the state of a cluster as seen by a non-voting node.
 type Cluster struct {
-	// Log is the leader's log. Records below Start are only in a snapshot, whose image is Snap.
-	Log           Log
+	// Log is the leader's log.
+	Log Log
+	// HighWatermark is the end of the committed records.
 	HighWatermark uint8
-	Epoch         uint8
-	Start         uint8
-	SnapVersion   uint8
-	SnapID        ID
-	// New is 1 if the cluster's bootstrap has a metadata.version that supports cluster ids.
-	New uint8
-	// Leader is 1 or more for a modelled node (R2), External for any other leader, and Nobody for none.
-	Leader  uint8
-	Drawn   uint8 // number of ids generated so far
-	Unused  uint8
-	Unused2 uint8
+	// Epoch is the leader's epoch.
+	Epoch uint8
+	// Start is the log start. The records below it are only in a snapshot.
+	Start uint8
+	// SnapVersion and SnapID are the contents of that snapshot.
+	SnapVersion Support
+	SnapID      ID
+	// New is set if the cluster's bootstrap has a metadata.version that supports cluster ids.
+	New Flag
+	// Leader is External, Nobody or, in revision 2, the number of a modelled node, from 1.
+	Leader uint8
+	// Drawn is the number of ids that its leaders have drawn.
+	Drawn uint8
+	// Unused and Unused2 are padding.
+	Unused, Unused2 uint8
 }
 
 // Values of Cluster.Leader.
@@ -235,58 +252,75 @@ var stageNames = [...]string{"down", "writing", "unknown", "known", "exited"}
 
 func (s Stage) String() string { return stageNames[s] }
 
-// Node is a node of the model: disk, memory and ghosts.
+// Node is a broker or a controller: its disks, its configuration, its memory, and ghosts, which only properties read.
 type Node struct {
-	// Log is flushed on every write. Snap is the image of the snapshot that ends at LogStart.
-	Log         Log
-	LogStart    uint8
-	SnapVersion uint8
+	// Log is flushed on every write.
+	Log Log
+	// LogStart is the end of the node's snapshot, or 0. The records below it are ghosts.
+	LogStart uint8
+	// SnapVersion and SnapID are the contents of that snapshot.
+	SnapVersion Support
 	SnapID      ID
-	// Meta is the state that a process reads, and Disk the state that survives any power loss.
+	// Meta has each directory's meta.properties as a process reads it, and Disk as it survives any power loss.
 	Meta, Disk [MaxDirs]Meta
-	// Zero is 1 if the node has a zero checkpoint, which contains ZeroID.
-	Zero   uint8
+	// Zero is set if the node has a zero checkpoint.
+	Zero Flag
+	// ZeroID is the cluster id in that checkpoint.
 	ZeroID ID
-	Draws  uint8 // number of directory ids generated
+	// Draws is the number of directory ids that the node has drawn.
+	Draws uint8
 
-	Role      Role
-	Endpoints uint8 // bit set of the reachable clusters; 0 before the first start
+	// Role is the node's configured role.
+	Role Role
+	// Endpoints has the clusters that its addresses reach. It is empty before the first start.
+	Endpoints Set
 
+	// Stage is the process's progress from its start to a known id.
 	Stage Stage
-	// Mem is the id in memory, Target is the id being written, and Conn is the id with which the connection was
-	// opened.
-	Mem, Target, Conn ID
-	// Leader is the 1-based number of the cluster that the node fetches from.
+	// Mem is the id in memory, which the node uses in its requests.
+	Mem ID
+	// Target is the id that it is writing to its directories, and does not use yet.
+	Target ID
+	// Conn is the id that it had when it opened its connection.
+	Conn ID
+	// Leader is the number, from 1, of the cluster that the node fetches from, or 0.
 	Leader uint8
-	// HighWatermark is the latest value from the leader. It is not stored.
+	// HighWatermark is the latest value from that leader. It is not stored.
 	HighWatermark uint8
-	Offline       uint8 // bit set of the failed directories
-	// Registered is the bit set of clusters that have ever admitted the node. In records the admission of the
-	// current process.
-	Registered uint8
-	In         uint8
-	Voter      uint8
-	Stands     uint8
-	Rejected   uint8
+	// Offline has the directories that this process has failed to write.
+	Offline Set
+	// Registered has the clusters that have ever accepted the node's registration.
+	Registered Set
+	// In is set if this process is registered.
+	In Flag
+	// Voter is set if the node was added to the voters after it began as an observer.
+	Voter Flag
+	// Stands is set if this process has asked for votes.
+	Stands Flag
+	// Rejected is set if this process has received INCONSISTENT_CLUSTER_ID.
+	Rejected Flag
 
-	// These fields are ghosts: the bit set of ids that were ever durable on the current disks, and whether the node
-	// has lost a disk as a voter.
-	Ever uint8
-	Lost uint8
+	// Ever is a ghost: the cluster ids that were ever durable on the current disks.
+	Ever Set
+	// Lost is a ghost, which is set from the loss of the metadata directory until an operator formats the node.
+	Lost Flag
 }
 
 // State holds the clusters, the nodes, and the model's counters.
 type State struct {
-	K         [MaxClusters]Cluster
-	N         [MaxNodes]Node
-	Crashes   uint8
-	Moves     uint8
-	Losses    uint8
-	Failures  uint8
-	Upgrades  uint8
-	Snapshots uint8
-	Unused    [pad]uint8
+	// K has the clusters A and B.
+	K [MaxClusters]Cluster
+	// N has the nodes.
+	N [MaxNodes]Node
+	// These count the steps that a model limits. A move changes a node's endpoints, a loss replaces a disk, and a
+	// failure is a failed write.
+	Crashes, Moves, Losses, Failures, Upgrades, Snapshots uint8
+	// Unused makes the size a multiple of 8.
+	Unused [pad]uint8
 }
+
+// hasRecords reports whether the node has a log or a snapshot.
+func (n *Node) hasRecords() bool { return n.Log[0].Kind() != NoRecord }
 
 // image returns the effect of the node's records up to an offset.
 func (n *Node) image(l *Log, to uint8) Image {
@@ -309,7 +343,7 @@ func (c *Cluster) everCommitted(id ID) bool {
 
 // online reports whether a directory is in use.
 func (n *Node) online(d int) bool {
-	return n.Offline>>d&1 == 0 && (n.Meta[d].usable() || n.Meta[d].Form == Missing)
+	return !has(n.Offline, d) && (n.Meta[d].usable() || n.Meta[d].Form == Missing)
 }
 
 // running reports whether the node's process is running.

@@ -117,7 +117,7 @@ func formatStep(_ int, i contract.Instance) string {
 	case Start:
 		t := ""
 		for k := range MaxClusters {
-			if arg>>k&1 == 1 {
+			if has(Set(arg), k) {
 				t += clusterName(k)
 			}
 		}
@@ -221,7 +221,7 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 				if s.K[k].Leader != Nobody {
 					by(i, Fetch, k, m.Fetch(n, &s.K[k], k, s.own(k)))
 				}
-				if m.Scans(n) && n.Endpoints>>k&1 == 1 && s.K[k].Leader != Nobody {
+				if m.Scans(n) && has(n.Endpoints, k) && s.K[k].Leader != Nobody {
 					by(i, Adopt, k+1, m.discover(n, &s.K[k], s.own(k)))
 				}
 			}
@@ -245,11 +245,11 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 		if m.model.Timeouts && lead < 0 {
 			by(i, Timeout, 0, m.Timeout(n))
 		}
-		for keep := 0; keep < 1<<MaxDirs && m.model.Crashes > 0; keep++ {
+		for undone := 0; undone < 1<<MaxDirs && m.model.Crashes > 0; undone++ {
 			if lead >= 0 {
 				m.unlead(&t, i, lead)
 			}
-			budget(i, Crash, keep, &t.Crashes, m.model.Crashes, boundCrashes, m.Crash(n, keep))
+			budget(i, Crash, undone, &t.Crashes, m.model.Crashes, boundCrashes, m.Crash(n, undone))
 		}
 		budget(i, LoseDisks, 0, &t.Losses, m.model.Losses, boundLosses, m.LoseDisks(n))
 		if m.model.Formats {
@@ -289,7 +289,7 @@ func (m *machine) cluster(s, t *State, k int, by func(int, Action, int, bool), b
 	}
 	by(p, AppendNext, 0, ok)
 	by(p, AdvanceHighWatermark, 0, m.advance(c))
-	if m.model.Upgrades > 0 && s.K[k].New == 0 {
+	if m.model.Upgrades > 0 && s.K[k].New == No {
 		budget(p, UpgradeFeatures, 0, &t.Upgrades, m.model.Upgrades, boundUpgrades, m.upgrade(c, k))
 		budget(p, DowngradeFeatures, 0, &t.Upgrades, m.model.Upgrades, boundUpgrades, m.downgrade(c, k))
 	}

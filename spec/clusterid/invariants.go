@@ -1,0 +1,186 @@
+package clusterid
+
+import "github.com/quorate/quorate/checker/contract"
+
+// This file defines the guarantees that properties.go lists, and the goals that depend on a cluster.
+
+// startTable implements the table of starts in docs/kip-1262.md row by row, independently of Ctx.decide.
+func startTable(n *Node, r2 bool, r *Rules) (fatal bool, id ID) {
+	meta, data := n.Meta[metadataDir], n.Meta[dataDir]
+	voter := n.Role == StaticVoter || n.Zero == Yes
+	if r2 && n.Role == StaticVoter {
+		voter = false
+	}
+	hasID := func(m Meta) bool { return (m.Form == V1 || m.Form == V2) && m.ID != NoID }
+	bare := func(m Meta) bool { return m.Form == V2 && m.ID == NoID }
+	switch {
+	case meta.Form == VersionZero || data.Form == VersionZero: // row 12
+		return true, NoID
+	case meta.Form == Broken || meta.Form == WithoutID: // rows 10, 15 and 16
+		return true, NoID
+	case hasID(meta) && hasID(data) && meta.ID != data.ID: // row 8
+		return true, NoID
+	case meta.Form == Missing && voter, data.Form == Missing && voter: // rows 1, 6 and 7
+		return true, NoID
+	case !hasID(meta) && !hasID(data) && voter: // row 4
+		return true, NoID
+	}
+	switch {
+	case hasID(meta): // rows 2, 3, 5, 6, 9 and 11
+		id = meta.ID
+	case hasID(data): // rows 5 and 6
+		id = data.ID
+	case bare(meta) || meta.Form == Missing: // rows 1, 4, 7, 18 and 21
+		mayHaveVoted := n.Role != Broker && n.Role != StaticVoter && n.hasRecords()
+		return mayHaveVoted && n.SnapID == NoID && r.ScansFirst, n.SnapID
+	}
+	if zero := n.zeroID(r); n.SnapID != NoID && n.SnapID != id || zero != NoID && zero != id { // row 20, and the zero checkpoint
+		return true, NoID
+	}
+	return false, id
+}
+
+// Check implements module.Spec.
+func (m *machine) Check(s *State) (bad contract.Props) {
+	for k := range m.model.clusters() {
+		bad |= m.checkCluster(&s.K[k], k)
+	}
+	for i := range m.model.Nodes {
+		n := &s.N[i]
+		bad |= m.checkNode(n)
+		if n.Mem != NoID && n.hasRecords() {
+			k := &s.K[n.Log[0].Origin()-1]
+			if id := k.committed().ID; id != NoID && id != n.Mem {
+				bad |= RightID
+			}
+		}
+	}
+	return bad
+}
+
+func (m *machine) checkCluster(c *Cluster, k int) (bad contract.Props) {
+	image, first := Image{}, NoID
+	for at, r := range c.Log[:c.Log.end()] {
+		bad |= UpgradeKeeps.If(r.Kind() == Upgrade && r.ID() != idOf(k))
+		if at >= int(c.HighWatermark) {
+			continue
+		}
+		image.apply(r)
+		now := image.Stable()
+		bad |= IDGate.If((now.Version == SupportsIDs) != (now.ID != NoID))
+		if now.ID != NoID {
+			bad |= OneClusterID.If(first != NoID && first != now.ID)
+			first = now.ID
+		}
+	}
+	if c.Start > 0 {
+		at := ImageOf(&c.Log, 0, c.Start, Image{})
+		bad |= SnapshotCarriesID.If(at.ID != c.SnapID || at.Version != c.SnapVersion)
+	}
+	return bad
+}
+
+func (m *machine) checkNode(n *Node) (bad contract.Props) {
+	if n.Mem != NoID {
+		for d := range MaxDirs {
+			bad |= PersistFirst.If(n.online(d) && n.Disk[d].ID != n.Mem)
+		}
+	}
+	bad |= SingleID.If(n.HeldSeveralIDs())
+	for _, r := range n.Log[:n.Log.end()] {
+		bad |= NoCrossing.If(r.Origin() != n.Log[0].Origin())
+		bad |= RightID.If((n.Mem == OfA || n.Mem == OfB) && ID(r.Origin()) != n.Mem)
+	}
+	if n.LogStart > 0 { // the copy that a node has fetched
+		at := ImageOf(&n.Log, 0, n.LogStart, Image{})
+		bad |= SnapshotCarriesID.If(at.ID != n.SnapID || at.Version != n.SnapVersion)
+	}
+	bad |= LeaderHasID.If(n.Stands == Yes && n.Mem == NoID && !m.model.R2)
+	bad |= RegisteredAfterKnown.If(n.In == Yes && n.Mem == NoID)
+	if n.Stage == Known || n.Stage == Unknown {
+		if a, b := n.Meta[metadataDir].ID, n.Meta[dataDir].ID; n.online(metadataDir) && n.online(dataDir) && a != b {
+			bad |= DirectoriesAgree
+		}
+		bad |= ZeroMatches.If(n.zeroID(m.Rules) != NoID && n.Mem != n.ZeroID)
+		bad |= RunsWithMetadata.If(!n.online(metadataDir))
+	}
+	bad |= VoteMemory.If(n.Role == StaticVoter && n.Lost == Yes && n.Stands == Yes)
+	bad |= NewDirectoryNoVoter.If(n.Role != StaticVoter && n.Lost == Yes && n.Stands == Yes && n.Voter == No)
+	return bad
+}
+
+func onlyNotesRefusal(old, now Node) bool {
+	old.Rejected = now.Rejected
+	return old == now
+}
+
+// checkStep returns the properties that a step violates and reaches.
+func (m *machine) checkStep(a Action, arg, p int, s, t *State) (bad, reached contract.Props) {
+	if p >= m.model.Nodes {
+		c, was := &t.K[p-m.model.Nodes], &s.K[p-m.model.Nodes]
+		if a == AppendNext {
+			n := c.Log.end()
+			reached |= TransactionAborted.If(c.Log[n-1].Kind() == Abort && ImageOf(&was.Log, 0, n-1, Image{}).ID != NoID)
+		}
+		reached |= IDDroppedByDowngrade.If(a == AdvanceHighWatermark && was.committed().ID != NoID && c.committed().ID == NoID)
+		reached |= DrawnIDLost.If(a == AdvanceHighWatermark && c.committed().ID > Drawn1)
+		return bad, reached
+	}
+	old, now := &s.N[p], &t.N[p]
+	for d := range MaxDirs {
+		if x, y := old.Meta[d], now.Meta[d]; x.usable() && y.usable() && x.Dir != y.Dir && a != Format && a != Crash {
+			bad |= DirectoryIDStable
+		}
+		if y := now.Meta[d]; y.usable() && (a == Format || !old.Meta[d].usable()) {
+			bad |= DirectoryIDUnique.If(y.Dir == 0 || y.Dir == old.Meta[d].Dir || y.Dir == old.Meta[1-d].Dir || y.Dir == now.Meta[1-d].Dir)
+		}
+	}
+	reached = ReachedBy(a, arg, old, now)
+	switch a {
+	case Start:
+		fatal, id := startTable(old, m.model.R2, m.Rules)
+		bad |= StartTable.If(fatal != (now.Stage == Exited) || !fatal && now.Target != id)
+		taken := now.Target
+		isFromLog := taken != NoID && taken != now.Meta[metadataDir].ID && taken != now.Meta[dataDir].ID
+		bad |= CommittedOnly.If(isFromLog && old.hasRecords() && !s.K[old.Log[0].Origin()-1].everCommitted(taken))
+	case WriteMeta:
+		bad |= BootstrapNeedsFormat.If(old.Meta[arg].Form == Missing && (old.Role == StaticVoter && !m.model.R2 || old.Zero == Yes))
+	case Fetch:
+		asked, own := m.Rules.RequestID(now), s.own(arg)
+		served := now.Stage == old.Stage && (now.Log != old.Log || now.HighWatermark != old.HighWatermark || now.Leader != old.Leader)
+		bad |= Reject.If(served && asked != NoID && own != NoID && asked != own)
+		bad |= RefusalChangesNothing.If(old.Mem != NoID && own != NoID && old.Mem != own && !onlyNotesRefusal(*old, *now))
+		bad |= NoForget.If(now.Stage == Known && asked != now.Mem || asked == NoID && old.Disk[metadataDir].ID != NoID && now.Stage != Exited)
+		if c := &s.K[arg]; old.Stage == Known && now.Log != old.Log {
+			bad |= FetchKeepsCommitted.If(common(&now.Log, &c.Log) < min(common(&old.Log, &c.Log), c.HighWatermark))
+		}
+		reached |= RejectedByOther.If(now.Rejected == Yes && old.Rejected == No)
+		reached |= LogTruncated.If(now.Leader == old.Leader && now.Log.end() < old.Log.end())
+		reached |= LogDiscarded.If(now.Leader != old.Leader && now.Log.end() < old.Log.end())
+	case Adopt:
+		k, start := s.leads(p), old.LogStart
+		if arg > 0 { // a scan
+			k, start = arg-1, s.K[arg-1].Start
+			reached |= LearnedFromSnapshot.If(s.K[k].SnapID != NoID)
+		} else if k < 0 {
+			k = int(old.Leader) - 1
+		} else {
+			reached |= LeaderDrewID.If(now.Target >= Drawn1)
+		}
+		c := &s.K[k]
+		bad |= CommittedOnly.If(!c.everCommitted(now.Target))
+		reached |= LearnedByFetch.If(start == 0 && c.New == Yes)
+		reached |= LearnedAfterUpgrade.If(start == 0 && c.New == No)
+	case Register:
+		reached |= JoinedOther.If(old.Leader == 2 && old.Endpoints == atB && s.Moves > 0)
+		if own := s.own(int(old.Leader) - 1); old.Mem != own {
+			bad |= Reject
+		}
+	case AutoJoin:
+		bad |= RegisteredAfterKnown.If(now.Mem == NoID)
+	case PeerError:
+		bad |= RunningSurvives.If(now.Stage == Exited) | RefusalChangesNothing.If(!onlyNotesRefusal(*old, *now))
+		reached |= PeerErrorSurvived.If(now.Stage == Known)
+	}
+	return bad, reached
+}
