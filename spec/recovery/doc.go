@@ -12,5 +12,9 @@
 // voters. Otherwise the result keeps every record that a copy knows to be committed, and the plan
 // announces each committed record that a copy has and the result lacks.
 //
+// Voters may also lose records, start with a floor, and be repaired (damage.go). Two rules hold then. Unless the operator
+// accepts a loss, no command lets a voter run with less than it has acknowledged, except a rebuild whose copies cannot show
+// the loss. And starting a voter never reduces what a recovery can save.
+//
 // An election is one step here, and so is a fetch. Package kraft checks their parts.
 package recovery

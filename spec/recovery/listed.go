@@ -23,6 +23,7 @@ var listing = module.Listing[Model, Rules]{
 		module.Number("elections-after", 0, 3, func(m *Model) *uint8 { return &m.ElectionsAfter }),
 		module.Number("margin", 1, 5, func(m *Model) *uint8 { return &m.Margin }),
 		module.Number("returns", 0, 2, func(m *Model) *uint8 { return &m.Returns }),
+		module.Number("damages", 0, 3, func(m *Model) *uint8 { return &m.Damages }),
 		module.Switch("broker", func(m *Model) *bool { return &m.Broker }),
 		module.Switch("combined", func(m *Model) *bool { return &m.Combined }),
 		module.Switch("messages", func(m *Model) *bool { return &m.Messages }),
@@ -35,7 +36,12 @@ var listing = module.Listing[Model, Rules]{
 		}
 		return nil
 	},
-	New: func(m *Model, r *Rules, _ module.Drop) module.Subject { return module.Stepped[State](&machine{m, r}) },
+	New: func(m *Model, r *Rules, _ module.Drop) module.Subject {
+		if m.Damages > 0 {
+			return module.Stepped(NewWithDamage(m, r))
+		}
+		return module.Stepped(New(m, r))
+	},
 }
 
 var models = []Model{
@@ -49,6 +55,10 @@ var models = []Model{
 	{Name: "recovery-combined", Why: "the voters are brokers too, and their partitions outlive their logs", Elections: 1, Appends: 1, ElectionsAfter: 1, Margin: 1, Combined: true},
 	{Name: "recovery-running", Why: "the operator plans while old voters still run", Elections: 1, Appends: 1, ElectionsAfter: 2, Margin: 3, Running: true},
 	{Name: "recovery-messages", Why: "brokers stop cleanly or not, and one or two lose their partitions", Margin: 1, Messages: true},
+	{Name: "recovery-damage", Why: "a voter loses records, and starts with a floor or is repaired", Elections: 1, Appends: 1, Margin: 1, Damages: 1},
+	{Name: "recovery-damage-epochs", Why: "a damaged voter votes, or is repaired from the log of another leader", Elections: 2, Margin: 1, Damages: 1},
+	{Name: "recovery-damage-deep", Why: "a voter loses records, in two epochs with a client's record", Elections: 2, Appends: 1, Margin: 1, Damages: 1, Deep: true},
+	{Name: "recovery-damages-deep", Why: "two voters lose records, and repair each other", Elections: 1, Appends: 1, Margin: 1, Damages: 2, Deep: true},
 	{Name: "recovery-deep", Why: "three epochs and a client's record, then the new quorum", Elections: 3, Appends: 1, ElectionsAfter: 1, Margin: 1, Broker: true, Deep: true},
 	{Name: "recovery-returns-deep", Why: "one old voter returns, and two elections follow", Elections: 2, ElectionsAfter: 2, Margin: 3, Returns: 1, Broker: true, Deep: true},
 }

@@ -38,6 +38,16 @@ type Rules struct {
 	TrustStaleReplica bool
 	// TrustUncleanStop promises all messages even if the leader stopped uncleanly.
 	TrustUncleanStop bool
+	// NoFloorByHand stores no floor in a repair by hand.
+	NoFloorByHand bool
+	// RepairForeign repairs a directory of Kafka as far as the copies allow, although it cannot have a floor.
+	RepairForeign bool
+	// UndoForgetsEnd brings back a damaged log without what was known of its end.
+	UndoForgetsEnd bool
+	// DiscardCutOff makes the records that a start cuts off unreadable.
+	DiscardCutOff bool
+	// IgnoreKnownEnd and IgnoreUnknownEnd announce no loss for a damaged copy that knows its end, or that does not.
+	IgnoreKnownEnd, IgnoreUnknownEnd bool
 }
 
 // refuses reports whether the tool refuses to go ahead, after it has asked the old voters that are running.

@@ -15,6 +15,10 @@ var pins = map[string]module.Pin{
 	"recovery-combined":         {Distinct: 9260, Depth: 30},
 	"recovery-running":          {Distinct: 13236, Depth: 27},
 	"recovery-messages":         {Distinct: 1202, Depth: 10},
+	"recovery-damage":           {Distinct: 16017, Depth: 17},
+	"recovery-damage-epochs":    {Distinct: 71080, Depth: 17},
+	"recovery-damage-deep":      {Distinct: 797890, Depth: 22},
+	"recovery-damages-deep":     {Distinct: 277929, Depth: 24},
 	"recovery-deep":             {Distinct: 3135086, Depth: 40},
 	"recovery-returns-deep":     {Distinct: 2414875, Depth: 36},
 }

@@ -28,11 +28,18 @@ const (
 	MessageLossAnnounced
 	MessagesPromised
 	AnnouncedMessageLoss
+
+	VoterKeepsAcknowledged
+	RebuildKeepsAcknowledged
+	StartKeepsRecords
+	FloorByHand
+	CutOffSaved
+	DamageAnnounced
 )
 
 // Properties lists the safety and reachability properties.
 var Properties = []contract.Property{
-	{Name: "MajorityLosesNothing", Kind: contract.Always, Subject: "Plan", Doc: "with the copies of a majority of the old voters, the result has every committed record"},
+	{Name: "MajorityLosesNothing", Kind: contract.Always, Subject: "Plan", Doc: "with complete copies of a majority of the old voters, the result has every committed record"},
 	{Name: "KnownCommitsKept", Kind: contract.Always, Subject: "Plan", Doc: "the result has every record that a copy knows to be committed"},
 	{Name: "LossAnnounced", Kind: contract.Always, Subject: "Plan", Doc: "if the result lacks a committed record that a copy has, the plan announces a loss"},
 	{Name: "OneHistory", Kind: contract.Always, Subject: "Commit", Doc: "every commit after the plan extends the chosen log and all later commits"},
@@ -56,6 +63,13 @@ var Properties = []contract.Property{
 	{Name: "MessageLossAnnounced", Kind: contract.Always, Subject: "Restart", Doc: "if the leader lacks an acknowledged message, the plan has announced a loss"},
 	{Name: "MessagesPromised", Kind: contract.Sometimes, Doc: "disks are lost, and the plan announces no loss of messages"},
 	{Name: "AnnouncedMessageLoss", Kind: contract.Sometimes, Doc: "an acknowledged message is lost, as the plan has announced"},
+
+	{Name: "VoterKeepsAcknowledged", Subject: "Damage", Doc: "a voter that runs has the commits that it has acknowledged, or a floor that reaches them"},
+	{Name: "RebuildKeepsAcknowledged", Kind: contract.Always, Subject: "Damage", Doc: "if the result lacks a commit that the voter of a copy has acknowledged, the plan announces a loss"},
+	{Name: "StartKeepsRecords", Kind: contract.Always, Subject: "Damage", Doc: "starting a damaged voter does not reduce what any copies can restore of its log"},
+	{Name: "FloorByHand", Kind: contract.Sometimes, Doc: "a repair leaves a voter with a floor"},
+	{Name: "CutOffSaved", Kind: contract.Sometimes, Doc: "a repair restores a log from records that a start has cut off"},
+	{Name: "DamageAnnounced", Kind: contract.Sometimes, Doc: "the plan announces the loss of records that no copy can read"},
 }
 
 // Check implements module.Spec.

@@ -132,9 +132,13 @@ const (
 	Gone           // an old voter that the plan assumes will stay down
 	Returned       // an old voter that runs on its old disk despite the plan
 	Demoted        // a combined node that is no longer a voter, and waits for the operator
+	Damaged        // a stopped voter that has lost records
+	Repaired       // such a voter after a repair, until it starts
 )
 
-var phaseNames = []string{"up", "stopped", "blocked", "log moved away", "log replaced", "ready", "gone", "returned", "demoted"}
+var phaseNames = []string{
+	"up", "stopped", "blocked", "log moved away", "log replaced", "ready", "gone", "returned", "demoted", "damaged", "repaired",
+}
 
 // Node is the disk of a node, and its phase.
 type Node struct {

@@ -23,17 +23,21 @@ const (
 	actionLoseDisks
 	actionRestart
 	actionElectUncleanly
+	actionDamage
+	actionRepair
+	actionUndo
 )
 
 var actionNames = []string{
 	"Elect", "Append", "Fetch", "Commit", "Plan", "Install", "Start", "Return", "Demote",
-	"Produce", "ShutDown", "LoseDisks", "Restart", "ElectUncleanly",
+	"Produce", "ShutDown", "LoseDisks", "Restart", "ElectUncleanly", "Damage", "Repair", "Undo",
 }
 
 const (
 	boundElections contract.Bound = iota
 	boundAppends
 	boundReturns
+	boundDamages
 )
 
 // Model holds the constants of a model.
@@ -58,14 +62,20 @@ type Model struct {
 	Deep     bool
 	// Unsafe names the property that the model is expected to violate, to show that an assumption is necessary.
 	Unsafe string
+	// Damages is how often a voter may lose records (damage.go).
+	Damages uint8
 }
 
 func (m *Model) constants() string {
 	if m.Messages {
 		return "messages true"
 	}
-	return fmt.Sprintf("elections %d, appends %d, elections after %d, margin %d, returns %d, snapshot %t, broker %t, combined %t, running %t",
+	text := fmt.Sprintf("elections %d, appends %d, elections after %d, margin %d, returns %d, snapshot %t, broker %t, combined %t, running %t",
 		m.Elections, m.Appends, m.ElectionsAfter, m.Margin, m.Returns, m.Snapshot, m.Broker, m.Combined, m.Running)
+	if m.Damages > 0 {
+		text += fmt.Sprint(", damages ", m.Damages)
+	}
+	return text
 }
 
 type machine struct {
@@ -80,13 +90,13 @@ func New(m *Model, r *Rules) module.Spec[State] { return &machine{m, r} }
 func (m *machine) Info() *contract.Info {
 	return &contract.Info{
 		Name: m.model.Name, Actions: actionNames, Properties: Properties, FormatStep: formatStep, Former: former.Checkpoints(),
-		Bounds:    []string{"elections", "appends", "returns"},
+		Bounds:    []string{"elections", "appends", "returns", "damages"},
 		Processes: []string{name(0), name(1), name(2), name(broker), "operator"},
 		Constants: []contract.Constant{{Name: "model", Value: m.model.constants()}},
 		Legend:    "L2B opens epoch 2 of leader B, d2B is a client's record, and R3A opens epoch 3 by recovery",
 		Hides: []string{
 			"messages: an election is one step, and so is a fetch",
-			"damaged files, and copies that are older than their node's last state",
+			"damage to other files than segments, and copies that are older than their node's last state",
 			"voter changes other than by recovery",
 		},
 	}
@@ -155,7 +165,7 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 	for i := range numNodes {
 		step(i, actionStart, 0, m.start(&t, i))
 	}
-	if s.planned() {
+	if s.planned() || m.model.Damages > 0 { // the latter has plans of its own
 		return
 	}
 	all, choices := allVoters, []Set{0, forgotten, keepVoters, keepVoters | forgotten}
@@ -205,6 +215,10 @@ func formatStep(_ int, i contract.Instance) string {
 		return fmt.Sprintf("%s(from %s)", action, args)
 	case actionInstall, actionDemote:
 		return fmt.Sprintf("%s(on %s)", action, args)
+	case actionDamage:
+		return fmt.Sprintf("%s(%s)", action, formatDamage(args))
+	case actionRepair:
+		return fmt.Sprintf("%s(copies %s, log of %s)", action, args&allNodes, name(int(args>>numNodes)))
 	case actionLoseDisks:
 		if args&forgotten != 0 {
 			return fmt.Sprintf("%s(%s, and unflushed messages)", action, args&allNodes)
