@@ -176,6 +176,10 @@ func (r *runReport) junit() junitSuite {
 			}
 		case "open":
 			c.Skipped = &junitMessage{Message: "the run stopped early"}
+		case "holds":
+			if p.Untested {
+				c.Skipped = &junitMessage{Message: "not tested: its subject never occurs in this model"}
+			}
 		case "never":
 			c.Skipped = &junitMessage{Message: "never reached in this model"}
 		}

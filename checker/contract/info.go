@@ -47,8 +47,7 @@ type Property struct {
 	// Asymmetric marks a property that depends on process identities. It cannot be checked with symmetry reduction.
 	Asymmetric bool
 	// Subject names an action or a Sometimes property without which the property is vacuous, or several with spaces
-	// between them, of which one is enough. Coverage reports a run
-	// in which it does not occur.
+	// between them, of which one is enough. A run in which none occurs reports the property as not tested.
 	Subject string
 	// Added marks a property that is newer than some checkpoints of releases up to f2d244ae, or than a wrapper that
 	// checks only the first 64. These properties come after all others, the newest last.
@@ -112,6 +111,9 @@ type Info struct {
 	// Hides describes, in one sentence each, the real behaviours that the model omits and that no run reports as
 	// cut.
 	Hides []string
+	// RuledOut holds the properties whose subject the model's constants exclude, whichever steps occur. A run reports
+	// them as not tested; see [Property.Subject].
+	RuledOut Props
 }
 
 // GuardCount records how often a named guard of an action was true and false.

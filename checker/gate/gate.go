@@ -376,7 +376,12 @@ func (g *Gate) Judge(m *module.Model, res *checker.Result) string {
 		}
 		return "VIOLATED: " + strings.Join(violated, ", ")
 	}
-	return holdText(len(withVerdict(res, "holds")))
+	untested := len(res.Untested())
+	text := holdText(len(withVerdict(res, "holds")) - untested)
+	if untested > 0 {
+		text += fmt.Sprintf(", %d not tested", untested)
+	}
+	return text
 }
 
 // holdText reports that n properties hold.

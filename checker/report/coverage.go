@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/checker/contract"
@@ -82,17 +83,16 @@ func (c *Coverage) Warn(info *contract.Info, r *Result) {
 			c.Warnings = append(c.Warnings, fmt.Sprintf("action %s is never enabled", a.Name))
 		}
 	}
-	judged := map[string]bool{}
-	for _, p := range r.Properties {
-		judged[p.Name] = true
-		if p.Kind == contract.Sometimes.String() {
-			if taken[p.Name] = p.Verdict == "reached"; p.Verdict == "never" {
-				c.Warnings = append(c.Warnings, fmt.Sprintf("%s is never reached", p.Name))
-			}
-		}
+	for _, goal := range r.Never() {
+		c.Warnings = append(c.Warnings, fmt.Sprintf("%s is never reached", goal))
 	}
-	for _, p := range info.Properties {
-		if judged[p.Name] && neverHappens(p.Subject, taken) {
+	untested := r.Untested()
+	for i, p := range info.Properties {
+		switch {
+		case !slices.Contains(untested, p.Name):
+		case contract.PropSet{First: info.RuledOut}.Has(i):
+			c.Warnings = append(c.Warnings, fmt.Sprintf("%s holds vacuously: the model's constants exclude its subject", p.Name))
+		default:
 			c.Warnings = append(c.Warnings, fmt.Sprintf("%s holds vacuously: %s never happens", p.Name, strings.ReplaceAll(p.Subject, " ", " or ")))
 		}
 	}

@@ -2,7 +2,6 @@ package report
 
 import (
 	"cmp"
-	"strings"
 	"time"
 
 	"github.com/quorate/quorate/checker/contract"
@@ -182,6 +181,8 @@ type PropertyResult struct {
 	Verdict string `json:"verdict"`
 	// Subject is that of [contract.Property]; see [Result.Untested].
 	Subject string `json:"subject,omitempty"`
+	// Untested is set if the verdict is "holds" only because that subject never occurs.
+	Untested bool `json:"untested,omitempty"`
 }
 
 // Violation is a violated property with its shortest counterexample. For an Always property, the last step is the
@@ -305,38 +306,6 @@ func (r *Result) Never() []string {
 		}
 	}
 	return names
-}
-
-// Untested lists the properties that hold only because their subject never happens.
-func (r *Result) Untested() []string {
-	happened := map[string]bool{}
-	for _, a := range r.Actions {
-		happened[a.Name] = a.Fired+a.Within > 0
-	}
-	for _, p := range r.Properties {
-		if p.Kind == contract.Sometimes.String() {
-			happened[p.Name] = p.Verdict == "reached"
-		}
-	}
-	var names []string
-	for _, p := range r.Properties {
-		if p.Verdict == "holds" && neverHappens(p.Subject, happened) {
-			names = append(names, p.Name)
-		}
-	}
-	return names
-}
-
-// neverHappens reports whether a run has watched for a subject in vain.
-func neverHappens(subject string, happened map[string]bool) (watched bool) {
-	for name := range strings.FieldsSeq(subject) {
-		happens, known := happened[name]
-		if happens {
-			return false
-		}
-		watched = watched || known
-	}
-	return watched
 }
 
 // Rate returns the number of steps taken per second.

@@ -293,7 +293,7 @@ func (p *Printer) counts(r *Result) {
 	})
 	bounds := slices.DeleteFunc(slices.Clone(r.Bounds), func(b BoundCount) bool { return brief && b.States == 0 })
 	Table(p, "properties", properties, func(c PropertyResult) string {
-		return c.Name + "\t" + c.Kind + "\t" + c.Verdict + Prefixed("\trestates ", c.Restates)
+		return c.Name + "\t" + c.Kind + "\t" + c.verdictText() + Prefixed("\trestates ", c.Restates)
 	})
 	p.Actions("actions", "within steps", r.Actions, brief)
 	Table(p, "bounds, and the number of states that reached them", bounds, func(b BoundCount) string {

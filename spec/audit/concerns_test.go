@@ -61,6 +61,11 @@ func TestConcerns(t *testing.T) {
 				if !*updateConcerns {
 					assert.Equal(t, m.Pin, pins[m.Name], m.Name)
 				}
+				for _, mu := range c.Mutations {
+					if mu.Model == m.Name {
+						assert.NotContains(t, res.Untested(), mu.Property, "%s catches %s, so that subject is too narrow", m.Name, mu.ID)
+					}
+				}
 				violated := []string{}
 				for _, p := range res.Properties {
 					reached[p.Name] = reached[p.Name] || p.Verdict == "reached"

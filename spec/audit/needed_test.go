@@ -45,6 +45,7 @@ func TestEachPropertyIsNeeded(t *testing.T) {
 	seen := map[checker.Property]bool{}
 	for _, m := range Specifications {
 		for _, p := range m.Properties {
+			p.Subject = "" // it names the steps of each module
 			if !isOutcome(p) || seen[p] || m.Name == "users" {
 				continue
 			}

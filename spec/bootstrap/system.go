@@ -85,6 +85,7 @@ func newMachine(m *Model, r *Rules, d module.Drop) *machine {
 	x := &machine{Ctx: Ctx{Rules: r, Transactions: m.Transactions, Dynamic: m.Dynamic, Drop: d}, model: m}
 	x.info = &contract.Info{
 		Name: m.Name, Actions: actionNames, Properties: Properties, Bounds: boundNames, Former: former.Checkpoints(),
+		RuledOut:   m.ruledOut(),
 		Constants:  []contract.Constant{{Name: "model", Value: m.constants()}},
 		Legend:     "[L1 begin1 version1(zero)] is a log: the LeaderChange of epoch 1, then records of that epoch, with the source of the bootstrap records; V is a LeaderChange with the voters; records before | are only in the snapshot",
 		FormatStep: formatStep,

@@ -77,6 +77,18 @@ func (m *Model) clusters() int {
 	return 2
 }
 
+// initialRoles returns the roles that a node has in some initial state.
+func (m *Model) initialRoles() map[Role]bool {
+	roles := map[Role]bool{}
+	var s State
+	m.Init(&s, func() {
+		for _, n := range s.N[:m.Nodes] {
+			roles[n.Role] = true
+		}
+	})
+	return roles
+}
+
 func (m *Model) constants() string {
 	s := fmt.Sprintf("%d nodes", m.Nodes)
 	if m.Nodes == 1 {

@@ -64,25 +64,25 @@ const (
 
 // Properties lists the properties in the order of their bits.
 var Properties = []contract.Property{
-	{Name: "PersistFirst", Doc: "a node stores its cluster id in every directory before it uses the id"},
-	{Name: "SingleID", Doc: "a node never stores a second cluster id, unless its disks are replaced or formatted"},
-	{Name: "NoCrossing", Doc: "all records in a node's log are of one cluster"},
-	{Name: "RightID", Doc: "a node with an id has no records of a cluster with another id"},
-	{Name: "LeaderHasID", Doc: "in revision 1, a candidate knows its cluster id"},
-	{Name: "Reject", Kind: contract.Always, Doc: "a leader refuses a request with another cluster's id, and a registration without an id", Subject: "Fetch"},
+	{Name: "PersistFirst", Subject: "SetMemory", Doc: "a node stores its cluster id in every directory before it uses the id"},
+	{Name: "SingleID", Subject: "WriteMeta", Doc: "a node never stores a second cluster id, unless its disks are replaced or formatted"},
+	{Name: "NoCrossing", Subject: "Fetch", Doc: "all records in a node's log are of one cluster"},
+	{Name: "RightID", Subject: "Fetch", Doc: "a node with an id has no records of a cluster with another id"},
+	{Name: "LeaderHasID", Subject: "Stand", Doc: "in revision 1, a candidate knows its cluster id"},
+	{Name: "Reject", Kind: contract.Always, Doc: "a leader refuses a request with another cluster's id, and a registration without an id", Subject: "RejectedByOther"},
 	{Name: "NoForget", Kind: contract.Always, Doc: "a node with an id sends it in every request", Subject: "Fetch"},
-	{Name: "BootstrapNeedsFormat", Kind: contract.Always, Doc: "in revision 1, an initial voter never formats itself"},
-	{Name: "OneClusterID", Doc: "a cluster never commits two different ids"},
-	{Name: "IDGate", Doc: "a cluster id takes effect together with a metadata.version that supports ids"},
-	{Name: "CommittedOnly", Kind: contract.Always, Doc: "a node adopts only an id that is committed, and whose transaction has ended"},
-	{Name: "RegisteredAfterKnown", Doc: "a node knows its id before it registers, or asks to become a voter"},
-	{Name: "DirectoriesAgree", Doc: "the directories of a running node have the same cluster id"},
-	{Name: "DirectoryIDStable", Kind: contract.Always, Doc: "a directory keeps its directory id as long as it has meta.properties"},
-	{Name: "UpgradeKeeps", Doc: "an upgrade writes the id that the cluster was formatted with"},
-	{Name: "VoteMemory", Doc: "a static voter that lost its disk does not vote before an operator formats it"},
-	{Name: "ZeroMatches", Doc: "a running controller has the id of its zero checkpoint"},
-	{Name: "RunningSurvives", Kind: contract.Always, Doc: "a voter does not exit because a peer is misconfigured"},
-	{Name: "SnapshotCarriesID", Doc: "a snapshot has the id that the records before it have set"},
+	{Name: "BootstrapNeedsFormat", Kind: contract.Always, Subject: "StartRefused", Doc: "in revision 1, an initial voter never formats itself"},
+	{Name: "OneClusterID", Subject: "AdvanceHighWatermark", Doc: "a cluster never commits two different ids"},
+	{Name: "IDGate", Subject: "AdvanceHighWatermark", Doc: "a cluster id takes effect together with a metadata.version that supports ids"},
+	{Name: "CommittedOnly", Kind: contract.Always, Subject: "Adopt LearnedAtStart", Doc: "a node adopts only an id that is committed, and whose transaction has ended"},
+	{Name: "RegisteredAfterKnown", Subject: "Register AutoJoin", Doc: "a node knows its id before it registers, or asks to become a voter"},
+	{Name: "DirectoriesAgree", Subject: "SetMemory", Doc: "the directories of a running node have the same cluster id"},
+	{Name: "DirectoryIDStable", Kind: contract.Always, Subject: "WriteMeta", Doc: "a directory keeps its directory id as long as it has meta.properties"},
+	{Name: "UpgradeKeeps", Subject: "UpgradeFeatures", Doc: "an upgrade writes the id that the cluster was formatted with"},
+	{Name: "VoteMemory", Subject: "LoseDirectory LoseDisks", Doc: "a static voter that lost its disk does not vote before an operator formats it"},
+	{Name: "ZeroMatches", Subject: "SetMemory", Doc: "a running controller has the id of its zero checkpoint"},
+	{Name: "RunningSurvives", Kind: contract.Always, Subject: "PeerError", Doc: "a voter does not exit because a peer is misconfigured"},
+	{Name: "SnapshotCarriesID", Subject: "TakeSnapshot", Doc: "a snapshot has the id that the records before it have set"},
 	{Name: "StartTable", Kind: contract.Always, Doc: "a starting node runs, looks for its id or exits, as the startup table of docs/kip-1262.md says", Subject: "Start"},
 
 	{Name: "LearnedByFetch", Kind: contract.Sometimes, Doc: "a node learns its id from a record"},
@@ -109,13 +109,26 @@ var Properties = []contract.Property{
 	{Name: "LeaderDrewID", Kind: contract.Sometimes, Doc: "in revision 2, a leader adopts the id that it has drawn, once that is committed"},
 	{Name: "DrawnIDLost", Kind: contract.Sometimes, Doc: "in revision 2, a drawn id is never committed, and another one is"},
 
-	{Name: "RunsWithMetadata", Added: true, Doc: "no node runs without its metadata directory"},
-	{Name: "DirectoryIDUnique", Kind: contract.Always, Added: true, Doc: "a formatted directory gets a directory id that differs from its old one, and from those of the others"},
-	{Name: "FetchKeepsCommitted", Kind: contract.Always, Added: true, Doc: "a node that knows its id loses no committed record by a fetch"},
-	{Name: "NewDirectoryNoVoter", Added: true, Doc: "a controller of a dynamic quorum whose metadata directory was replaced does not stand before it is added again"},
+	{Name: "RunsWithMetadata", Added: true, Subject: "SetMemory", Doc: "no node runs without its metadata directory"},
+	{Name: "DirectoryIDUnique", Kind: contract.Always, Added: true, Subject: "WriteMeta Format", Doc: "a formatted directory gets a directory id that differs from its old one, and from those of the others"},
+	{Name: "FetchKeepsCommitted", Kind: contract.Always, Added: true, Subject: "Fetch", Doc: "a node that knows its id loses no committed record by a fetch"},
+	{Name: "NewDirectoryNoVoter", Added: true, Subject: "LoseDirectory LoseDisks", Doc: "a controller of a dynamic quorum whose metadata directory was replaced does not stand before it is added again"},
 	{Name: "AddedWithoutID", Kind: contract.Sometimes, Added: true, Doc: "an operator adds a voter that does not know its id yet"},
 	{Name: "AddedWithID", Kind: contract.Sometimes, Added: true, Doc: "an operator adds a voter that knows its id"},
 	{Name: "InitialVoterStands", Kind: contract.Sometimes, Added: true, Doc: "a controller that was formatted as a voter of a dynamic quorum stands for election"},
 	{Name: "StartedAfterFormat", Kind: contract.Sometimes, Added: true, Doc: "a node starts on directories that an operator has formatted again"},
 	{Name: "RefusalChangesNothing", Kind: contract.Always, Added: true, Restates: "SameCluster", Subject: "RejectedByOther PeerError", Doc: "a node whose id is refused notes that, and keeps its id, log and leader"},
+}
+
+// ruledOut returns the guarantees whose subject the model's constants exclude.
+func (m *Model) ruledOut() (set contract.Props) {
+	hasRole := m.initialRoles()
+	set |= NoCrossing.If(m.clusters() == 1)
+	set |= RightID.If(m.clusters() == 1 && !m.R2) // drawn ids may differ too
+	set |= LeaderHasID.If(m.R2)
+	set |= BootstrapNeedsFormat.If(!hasRole[DynamicVoter] && (m.R2 || !hasRole[StaticVoter]))
+	set |= ZeroMatches.If(!hasRole[DynamicVoter])
+	set |= VoteMemory.If(!m.Voters || !hasRole[StaticVoter])
+	set |= NewDirectoryNoVoter.If(!m.Voters || !hasRole[DynamicVoter] && !hasRole[Observer])
+	return set
 }

@@ -82,6 +82,7 @@ func newMachine(m *Model, r *Rules, d module.Drop) *machine {
 	x := &machine{Ctx: Ctx{Rules: r, Drop: d}, model: m}
 	x.info = &contract.Info{
 		Name: m.Name, Actions: actionNames, Properties: Properties, Bounds: boundNames, Former: former.Checkpoints(),
+		RuledOut:   m.ruledOut(),
 		Constants:  []contract.Constant{{Name: "model", Value: m.constants()}},
 		Legend:     "[L1 begin1 new-version1 id1(A) end1] is a log, with epochs and ids; a record from an unexpected cluster is prefixed with that cluster's letter; V2(A, dir 1) is meta.properties of version 2 with cluster id A and directory id 1",
 		FormatStep: formatStep,

@@ -77,7 +77,7 @@ func withInherited(own ...contract.Property) []contract.Property {
 	if len(all) > 64 {
 		panic("composed: more than 64 properties need contract.MoreSystem")
 	}
-	return all
+	return kraft.Inherited(all...)
 }
 
 // inherit converts a set of KRaft's safety properties to the bits of this package.

@@ -79,6 +79,7 @@ func NewSystem(m *Model, r *Rules) *System {
 	s.info.Legend = "[L1A begin1A version1A(zero)] is a log: the LeaderChange of A's epoch 1, then records of that epoch, with the source of the bootstrap records; V2(A, dir 1) is meta.properties of version 2 with cluster id A and directory id 1"
 	s.info.Hides = append(append([]string(nil), s.info.Hides...), hides...)
 	s.info.AddedActions = slices.Concat(s.info.AddedActions, actionNames[SendScan:])
+	s.info.RuledOut = m.ruledOut()
 	s.info.Correction = r.correction(m)
 	if m.OtherCluster {
 		s.info.Processes = append(slices.Clone(s.info.Processes), otherName)

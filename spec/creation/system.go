@@ -55,8 +55,8 @@ const (
 
 // Properties lists the safety properties, followed by the reachability properties.
 var Properties = []contract.Property{
-	{Name: "OneCluster", Doc: "two clusters exist at once only if no node is in the lists of both founders"},
-	{Name: "NoForgottenVote", Kind: contract.Always, Subject: "Create", Doc: "a node that has lost its disk does not become a voter while a listed node holds its cluster"},
+	{Name: "OneCluster", Subject: "Create", Doc: "two clusters exist at once only if no node is in the lists of both founders"},
+	{Name: "NoForgottenVote", Kind: contract.Always, Subject: "LoseDisk", Doc: "a node that has lost its disk does not become a voter while a listed node holds its cluster"},
 	{Name: "AllInCluster", Kind: contract.Sometimes, Doc: "all nodes hold one cluster"},
 	{Name: "CreatedAgain", Kind: contract.Sometimes, Doc: "a node creates a cluster after every copy of its earlier one is lost"},
 }

@@ -80,22 +80,22 @@ const (
 // Properties lists the properties in the order of their bits.
 var Properties = []contract.Property{
 	{Name: "RestoredIsReplay", Kind: contract.Always, Doc: "S1: what is restored is what a replay of the journal up to its offset gives, counter included", Subject: "Install"},
-	{Name: "ServingIsReplay", Doc: "S2, S7: a ready instance has the database that a replay up to its position gives"},
-	{Name: "NoHole", Doc: "S2, S14: a ready instance has applied every record before its position"},
-	{Name: "OnceOnly", Doc: "S2: no ready instance has two rows of one operation"},
-	{Name: "CommitNamesComplete", Kind: contract.Always, Doc: "S3: a commit, when it is appended, names an image that is complete, unless as many better ones as are kept are there already"},
+	{Name: "ServingIsReplay", Subject: "Apply BecomeReady", Doc: "S2, S7: a ready instance has the database that a replay up to its position gives"},
+	{Name: "NoHole", Subject: "Apply BecomeReady", Doc: "S2, S14: a ready instance has applied every record before its position"},
+	{Name: "OnceOnly", Subject: "Apply BecomeReady", Doc: "S2: no ready instance has two rows of one operation"},
+	{Name: "CommitNamesComplete", Kind: contract.Always, Subject: "AppendCommit SendCommit", Doc: "S3: a commit, when it is appended, names an image that is complete, unless as many better ones as are kept are there already"},
 	{Name: "ChosenNeverBack", Kind: contract.Always, Doc: "S6: who starts after an image was restored restores none with a smaller offset, while that one can be had", Subject: "Install"},
-	{Name: "TrimCovered", Kind: contract.Always, Doc: "S5: what is trimmed is in an image that is committed, and complete"},
-	{Name: "Recoverable", Doc: "S4: the state can be recovered, also after one object was damaged since the last trim"},
+	{Name: "TrimCovered", Kind: contract.Always, Subject: "TrimJournal RetentionByTime", Doc: "S5: what is trimmed is in an image that is committed, and complete"},
+	{Name: "Recoverable", Subject: "TrimJournal RetentionByTime", Doc: "S4: the state can be recovered, also after one object was damaged since the last trim"},
 	{Name: "ReadyCaughtUp", Kind: contract.Always, Doc: "S8: who becomes ready has applied what the journal had when it started", Subject: "BecomeReady"},
-	{Name: "RightJournal", Doc: "S9: a ready instance has applied a prefix of the journal as it is, not of one that is gone"},
-	{Name: "VersionSafe", Doc: "S10: no instance serves a database with a newer schema than its program knows"},
-	{Name: "NoNeedlessRefusal", Kind: contract.Always, Doc: "S14: an instance that was not paused gives up only if there is no image that it can use"},
-	{Name: "WaiterAnswered", Doc: "L4: no client waits for a record that its instance has passed"},
-	{Name: "ReadYourWrites", Doc: "S15: what an instance acknowledged is in its database"},
-	{Name: "OneDumper", Doc: "S11: with clocks that can be relied upon, one instance at a time is between lock and commit"},
-	{Name: "SomebodyServes", Doc: "while an instance is out of traffic for its checkpoint, another one serves"},
-	{Name: "NoNeedlessAttempt", Kind: contract.Always, Doc: "no attempt is begun while an image of everything is committed, and can be had"},
+	{Name: "RightJournal", Subject: "RewindJournal RecreateJournal", Doc: "S9: a ready instance has applied a prefix of the journal as it is, not of one that is gone"},
+	{Name: "VersionSafe", Subject: "ChangeVersion MigratedImage NewerImageRejected", Doc: "S10: no instance serves a database with a newer schema than its program knows"},
+	{Name: "NoNeedlessRefusal", Kind: contract.Always, Subject: "Start", Doc: "S14: an instance that was not paused gives up only if there is no image that it can use"},
+	{Name: "WaiterAnswered", Subject: "AnsweredWaiter", Doc: "L4: no client waits for a record that its instance has passed"},
+	{Name: "ReadYourWrites", Subject: "AnsweredWaiter", Doc: "S15: what an instance acknowledged is in its database"},
+	{Name: "OneDumper", Subject: "SendLock", Doc: "S11: with clocks that can be relied upon, one instance at a time is between lock and commit"},
+	{Name: "SomebodyServes", Subject: "SendLock", Doc: "while an instance is out of traffic for its checkpoint, another one serves"},
+	{Name: "NoNeedlessAttempt", Kind: contract.Always, Subject: "BeginCapture SendRequest", Doc: "no attempt is begun while an image of everything is committed, and can be had"},
 	{Name: "LiveImageKept", Kind: contract.Always, Doc: "S13: nothing is collected that may be needed: the images with the greatest offsets, as many as are kept, stay", Subject: "CollectGarbage"},
 
 	{Name: "RestoredAndServed", Kind: contract.Sometimes, Doc: "an instance restores an image, replays a tail and serves"},
@@ -232,4 +232,12 @@ func (s *State) everythingCommitted(n *Instance) bool {
 		}
 	}
 	return false
+}
+
+// ruledOut returns the guarantees whose subject the model's constants exclude.
+func (m *Model) ruledOut() (set contract.Props) {
+	set |= OneDumper.If(!m.BoundedClocks || m.LockOnly)
+	set |= SomebodyServes.If(!m.JudgesService)
+	set |= NoNeedlessAttempt.If(!m.Scheduled)
+	return set
 }

@@ -108,6 +108,7 @@ func newMachine(model *Model, r *Rules, d module.Drop) *machine {
 	m := &machine{model: model, rules: r, drop: d}
 	m.info = &contract.Info{
 		Name: model.Name, Actions: actionNames, Properties: Properties, Bounds: boundNames, Former: former.Checkpoints(),
+		RuledOut:  model.ruledOut(),
 		Constants: []contract.Constant{{Name: "model", Value: model.constants()}},
 		Legend: "an offset is that of the next record; {1:op1 2:op3 next 3, offset 3} is a database: rows by id with the operation that made them, " +
 			"the next id, and the offset stored in the database; [0 1| 2] is a journal in which offsets 0 and 1 are trimmed",

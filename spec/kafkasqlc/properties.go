@@ -24,12 +24,12 @@ const (
 // kafkasql.
 var Properties = []contract.Property{
 	{Name: "RestoredIsReplay", Kind: contract.Always, Doc: "S1: a file has what a replay up to its marker gives", Subject: "Dump"},
-	{Name: "NoHole", Doc: "S2, S14: a ready instance has applied every operation before its position"},
+	{Name: "NoHole", Subject: "Apply BecomeReady", Doc: "S2, S14: a ready instance has applied every operation before its position"},
 	{Name: "ReadyCaughtUp", Kind: contract.Always, Doc: "S8: who becomes ready has applied what the journal had when it started", Subject: "BecomeReady"},
-	{Name: "MarkerAhead", Doc: "L2: the marker that an instance looks for, to stop throwing away, is still to come"},
-	{Name: "OwnMarkerAhead", Doc: "L2: the marker that makes an instance ready is still to come"},
-	{Name: "WaiterAnswered", Doc: "L4: no request waits for a marker that its instance has passed over"},
-	{Name: "DumpNamed", Doc: "L1: a file that is complete is made known, unless its process ends"},
+	{Name: "MarkerAhead", Subject: "RestoredAndServed Skip", Doc: "L2: the marker that an instance looks for, to stop throwing away, is still to come"},
+	{Name: "OwnMarkerAhead", Subject: "Bootstrap", Doc: "L2: the marker that makes an instance ready is still to come"},
+	{Name: "WaiterAnswered", Subject: "Trigger", Doc: "L4: no request waits for a marker that its instance has passed over"},
+	{Name: "DumpNamed", Subject: "Dump", Doc: "L1: a file that is complete is made known, unless its process ends"},
 
 	{Name: "RestoredAndServed", Kind: contract.Sometimes, Doc: "an instance restores a file, throws away what it has, and serves"},
 	{Name: "ReplayedAll", Kind: contract.Sometimes, Doc: "an instance without a file replays the journal, and serves"},

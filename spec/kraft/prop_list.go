@@ -1,6 +1,10 @@
 package kraft
 
-import "github.com/quorate/quorate/checker/contract"
+import (
+	"slices"
+
+	"github.com/quorate/quorate/checker/contract"
+)
 
 // The properties of the specification, named as in the literature. These 64 fill [contract.PropSet.First].
 const (
@@ -94,29 +98,35 @@ const MembershipProperties = VoterSetFromLog | OneChange | QuorumOverlap
 const MembershipBranches = VoterAdded | ElectedFromOutside | AddedVoterElected | CommittedFromOutside | RemovedLeaderResigned |
 	ChangeTakenBack | VotersFromSnapshot | OutsiderVoted | VotedForOutsider
 
-// The subjects of the properties about snapshots and voter sets.
+// The subjects of the guarantees.
 const (
-	withSnapshot = "TakeSnapshot FinishSnapshot InstallSnapshot"
-	withChange   = "AddVoter RemoveVoter UpdateVoter UpgradeKRaftVersion ChangeTakenBack"
+	withVote         = "BecomeCandidate HandleVoteRequest"
+	withWrite        = "AppendLeaderChange Append WriteQueued AddVoter RemoveVoter UpdateVoter UpgradeKRaftVersion"
+	withCopy         = "HandleFetchResponse"
+	withCommit       = "HighWatermarkPastLeaderChange ClientRecordCommitted FollowerLearnedHighWatermark HighWatermarkMovedByFlush"
+	withSharedCommit = "FollowerLearnedHighWatermark"
+	withRole         = withVote + " BecomeProspective HandleBeginQuorumEpochRequest Resign CheckQuorumResign Crash " + withCopy
+	withSnapshot     = "TakeSnapshot FinishSnapshot InstallSnapshot"
+	withChange       = "AddVoter RemoveVoter UpdateVoter UpgradeKRaftVersion ChangeTakenBack"
 )
 
 // AllProperties lists the properties in the order of their bits. Append a new one with Added set.
 var AllProperties = []contract.Property{
-	{Name: "ElectionSafety", Kind: contract.Always, Doc: "an epoch has at most one leader, ever"},
-	{Name: "LogMatching", Kind: contract.Invariant, Doc: "two logs that hold a record of the same epoch at the same offset are equal up to it"},
-	{Name: "UniqueEpochOffset", Kind: contract.Invariant, Doc: "an epoch and an offset identify a record, and all records before it"},
-	{Name: "LeaderCompleteness", Kind: contract.Invariant, Doc: "a leader has every record that a majority flushed in its epoch or before, followed by a record of that epoch"},
-	{Name: "CommittedStable", Kind: contract.Invariant, Doc: "a committed record is never lost: every later leader has it, and no log ends below its high watermark"},
-	{Name: "StateMachineSafety", Kind: contract.Invariant, Doc: "two replicas have the same records below their high watermarks"},
+	{Name: "ElectionSafety", Kind: contract.Always, Subject: "BecomeLeader", Doc: "an epoch has at most one leader, ever"},
+	{Name: "LogMatching", Kind: contract.Invariant, Subject: withCopy, Doc: "two logs that hold a record of the same epoch at the same offset are equal up to it"},
+	{Name: "UniqueEpochOffset", Kind: contract.Invariant, Subject: withWrite, Doc: "an epoch and an offset identify a record, and all records before it"},
+	{Name: "LeaderCompleteness", Kind: contract.Invariant, Subject: "BecomeLeader", Doc: "a leader has every record that a majority flushed in its epoch or before, followed by a record of that epoch"},
+	{Name: "CommittedStable", Kind: contract.Invariant, Subject: withCommit, Doc: "a committed record is never lost: every later leader has it, and no log ends below its high watermark"},
+	{Name: "StateMachineSafety", Kind: contract.Invariant, Subject: withSharedCommit, Doc: "two replicas have the same records below their high watermarks"},
 	{Name: "LinearizableRead", Kind: contract.Always, Doc: "a read sees at least everything acknowledged before it began", Subject: "ServeRead"},
-	{Name: "LeaderAppendOnly", Kind: contract.Always, Doc: "a leader never changes or removes a record of its log"},
-	{Name: "MonotonicEpoch", Kind: contract.Always, Doc: "a replica's epoch never decreases, even in a restart", Restates: "NotStale"},
-	{Name: "MonotonicHighWatermark", Kind: contract.Always, Doc: "a high watermark never decreases, except that a new process and a new leader begin without one", Restates: "MovesForward"},
-	{Name: "VoteOnce", Kind: contract.Always, Doc: "within an epoch a replica never changes or forgets its vote", Restates: "FirstVote"},
+	{Name: "LeaderAppendOnly", Kind: contract.Always, Subject: withWrite, Doc: "a leader never changes or removes a record of its log"},
+	{Name: "MonotonicEpoch", Kind: contract.Always, Subject: withRole, Doc: "a replica's epoch never decreases, even in a restart", Restates: "NotStale"},
+	{Name: "MonotonicHighWatermark", Kind: contract.Always, Subject: withCommit, Doc: "a high watermark never decreases, except that a new process and a new leader begin without one", Restates: "MovesForward"},
+	{Name: "VoteOnce", Kind: contract.Always, Subject: withVote, Doc: "within an epoch a replica never changes or forgets its vote", Restates: "FirstVote"},
 	// This property also covers RoleFitsElection and OnlyCrashStops, which
 	// counterexamples report under their own names (see ViolatedClause).
-	{Name: "RoleFieldsClear", Kind: contract.Always, Doc: "the fields of other roles than a replica's own are zero"},
-	{Name: "HwSound", Kind: contract.Always, Doc: "a leader commits only records that a majority has flushed, and the last of them has the leader's epoch", Restates: "MayExpose"},
+	{Name: "RoleFieldsClear", Kind: contract.Always, Subject: withRole, Doc: "the fields of other roles than a replica's own are zero"},
+	{Name: "HwSound", Kind: contract.Always, Subject: withCommit, Doc: "a leader commits only records that a majority has flushed, and the last of them has the leader's epoch", Restates: "MayExpose"},
 	{Name: "SnapshotCovers", Kind: contract.Invariant, Doc: "every record below a replica's log start is in one of its snapshots on disk", Subject: withSnapshot},
 	{Name: "LogContiguity", Kind: contract.Invariant, Doc: "each snapshot of a replica ends inside its log, with the record that the log has there", Subject: withSnapshot},
 	{Name: "SnapshotWhole", Kind: contract.Invariant, Doc: "a snapshot holds each record below its end, and no other", Subject: withSnapshot},
@@ -168,13 +178,28 @@ var AllProperties = []contract.Property{
 	{Name: "VotersFromSnapshot", Kind: contract.Sometimes, Doc: "a follower learns a change of the voter set from a snapshot"},
 	{Name: "OutsiderVoted", Kind: contract.Sometimes, Doc: "a replica grants its vote though it is no voter in its own set"},
 	{Name: "VotedForOutsider", Kind: contract.Sometimes, Doc: "a replica votes for a candidate that is no voter in its own set"},
-	{Name: "HighWatermarkExposed", Kind: contract.Invariant, Added: true,
+	{Name: "HighWatermarkExposed", Kind: contract.Invariant, Added: true, Subject: withCommit,
 		Doc: "no replica's high watermark is above the records that a leader has committed"},
 	{Name: "AnswerPipelined", Kind: contract.Sometimes, Added: true,
 		Doc: "a leader answers a fetch with records that follow an earlier response"},
 	{Name: "FloorLowered", Kind: contract.Sometimes, Added: true, Doc: "a follower replaces the unknown offset of its floor with its leader's log end"},
 	{Name: "FloorReached", Kind: contract.Sometimes, Added: true, Doc: "a replica that has lost records reaches its floor, and drops it"},
 	{Name: "VotedWithFloor", Kind: contract.Sometimes, Added: true, Doc: "a replica with a floor votes for a candidate whose log reaches it"},
+}
+
+// Inherited returns some of these properties for a specification that has KRaft's actions, but not its goals. The
+// actions in which a high watermark moves then stand for a commit.
+func Inherited(properties ...contract.Property) []contract.Property {
+	properties = slices.Clone(properties)
+	for i := range properties {
+		switch p := &properties[i]; p.Subject {
+		case withCommit:
+			p.Subject = "HandleFetchRequest Flush"
+		case withSharedCommit:
+			p.Subject = withCopy
+		}
+	}
+	return properties
 }
 
 // PropertyNames returns the names of the properties in a set.

@@ -52,20 +52,23 @@ const (
 	OfflineStaysElectable
 )
 
+// withChange is the subject of the guarantees about a partition's leader and ISR: the steps that may change them.
+const withChange = "AlterPartition Register Unfence Expire ShutDown Reassign PreferLeader SetMinISR"
+
 // Properties lists the properties in the order of their bits.
 var Properties = []contract.Property{
-	{Name: "AckedSurvives", Doc: "whoever leads has every message that was acknowledged, unless an unclean election has given it up"},
-	{Name: "UncleanAsPromised", Kind: contract.Always, Doc: "an unclean election gives up acknowledged messages only when min.insync.replicas brokers have stopped uncleanly"},
-	{Name: "LeaderInISR", Doc: "the leader is in the ISR"},
-	{Name: "LeaderHasSession", Doc: "if the leader ends, that will be noticed"},
-	{Name: "ISRHasSessions", Doc: "if a replica in the ISR ends, that will be noticed"},
-	{Name: "LedIfPossible", Doc: "no partition is without a leader while a replica may lead that has everything, or, if there is none left, that led last"},
-	{Name: "ReplicasOnly", Doc: "ISR and ELR have replicas of the partition only, and none in both"},
-	{Name: "MoveEnds", Doc: "no reassignment waits for a replica that it removes, or when all are in sync"},
-	{Name: "MovedAsAsked", Kind: contract.Always, Doc: "the replicas that a partition has in the end change only when somebody names others"},
-	{Name: "FetchKeepsShared", Kind: contract.Always, Doc: "a follower gives up no message that its leader has"},
-	{Name: "LeadsWhenElected", Kind: contract.Always, Doc: "a broker begins to act as the leader only when the metadata says that it is"},
-	{Name: "NoVainWait", Doc: "a leader that is up to date waits for a new ISR only while its request is on its way"},
+	{Name: "AckedSurvives", Subject: "AckedByFetch AckedAlone AckedByISRChange", Doc: "whoever leads has every message that was acknowledged, unless an unclean election has given it up"},
+	{Name: "UncleanAsPromised", Kind: contract.Always, Subject: "LastKnownElected", Doc: "an unclean election gives up acknowledged messages only when min.insync.replicas brokers have stopped uncleanly"},
+	{Name: "LeaderInISR", Subject: withChange, Doc: "the leader is in the ISR"},
+	{Name: "LeaderHasSession", Subject: withChange, Doc: "if the leader ends, that will be noticed"},
+	{Name: "ISRHasSessions", Subject: withChange, Doc: "if a replica in the ISR ends, that will be noticed"},
+	{Name: "LedIfPossible", Subject: withChange, Doc: "no partition is without a leader while a replica may lead that has everything, or, if there is none left, that led last"},
+	{Name: "ReplicasOnly", Subject: withChange, Doc: "ISR and ELR have replicas of the partition only, and none in both"},
+	{Name: "MoveEnds", Subject: "Reassign", Doc: "no reassignment waits for a replica that it removes, or when all are in sync"},
+	{Name: "MovedAsAsked", Kind: contract.Always, Subject: "Reassign", Doc: "the replicas that a partition has in the end change only when somebody names others"},
+	{Name: "FetchKeepsShared", Kind: contract.Always, Subject: "Fetch", Doc: "a follower gives up no message that its leader has"},
+	{Name: "LeadsWhenElected", Kind: contract.Always, Subject: withChange, Doc: "a broker begins to act as the leader only when the metadata says that it is"},
+	{Name: "NoVainWait", Subject: "AskISR", Doc: "a leader that is up to date waits for a new ISR only while its request is on its way"},
 
 	{Name: "ElectedFromELR", Kind: contract.Sometimes, Doc: "the ISR is empty, and an eligible leader replica is elected"},
 	{Name: "LastKnownElected", Kind: contract.Sometimes, Doc: "ISR and ELR are empty, and who led last is elected"},
@@ -91,15 +94,15 @@ var Properties = []contract.Property{
 	{Name: "SecondReplicated", Kind: contract.Sometimes, Doc: "a follower gets a message behind one that it has"},
 	{Name: "JoinedIdle", Kind: contract.Sometimes, Doc: "a replica joins the ISR of a partition that nobody writes to"},
 
-	{Name: "ConsumedSurvives", Added: true, Doc: "the leader has every message that a consumer could read from any replica, unless an unclean election has given it up"},
-	{Name: "OffsetsMonotonic", Kind: contract.Always, Added: true, Doc: "the end offset that consumers are told never decreases, except by an unclean election"},
+	{Name: "ConsumedSurvives", Added: true, Subject: "AckedByFetch AckedAlone AckedByISRChange", Doc: "the leader has every message that a consumer could read from any replica, unless an unclean election has given it up"},
+	{Name: "OffsetsMonotonic", Kind: contract.Always, Added: true, Subject: "AckedByFetch AckedAlone AckedByISRChange", Doc: "the end offset that consumers are told never decreases, except by an unclean election"},
 	{Name: "ReadFromFollower", Kind: contract.Sometimes, Added: true, Doc: "a follower's high watermark makes a message readable there"},
 	{Name: "StaleResponseDropped", Kind: contract.Sometimes, Added: true, Doc: "a response reaches a follower in a later leader epoch"},
 	{Name: "Resized", Kind: contract.Sometimes, Added: true, Doc: "a reassignment ends with another replication factor than the first"},
 	{Name: "MovedAgain", Kind: contract.Sometimes, Added: true, Doc: "a reassignment begins after another one has ended"},
 	{Name: "CutShort", Kind: contract.Sometimes, Added: true, Doc: "the controller is deposed between the batches of an operation"},
 	{Name: "FollowerLearned", Kind: contract.Sometimes, Added: true, Doc: "a follower reads the metadata later than it was written"},
-	{Name: "OfflineStaysElectable", Kind: contract.Always, Added: true, Doc: "a change of min.insync.replicas keeps the replicas that may lead a partition without a leader"},
+	{Name: "OfflineStaysElectable", Kind: contract.Always, Added: true, Subject: "SetMinISR", Doc: "a change of min.insync.replicas keeps the replicas that may lead a partition without a leader"},
 }
 
 // Check implements module.Spec.
@@ -225,4 +228,11 @@ func (s *State) held(by Set) (all uint8) {
 		}
 	}
 	return all
+}
+
+// ruledOut returns the guarantees whose subject the model's constants exclude.
+func (m *Model) ruledOut() (set contract.Props) {
+	set |= (ConsumedSurvives | OffsetsMonotonic).If(!m.Followers)
+	set |= OfflineStaysElectable.If(!m.KeepsOffline)
+	return set
 }

@@ -7,8 +7,8 @@ import (
 
 // settlesProperty follows [Properties] in models with the constant settles.
 var settlesProperty = contract.Property{
-	Name: "Settles",
-	Doc:  "if the faults stop, a partition that some replica may lead gets a leader, ends its reassignment, has all replicas in sync, and commits its log",
+	Name: "Settles", Subject: withChange + " Produce Crash",
+	Doc: "if the faults stop, a partition that some replica may lead gets a leader, ends its reassignment, has all replicas in sync, and commits its log",
 }
 
 // settleRounds is enough for every replica to truncate, copy the longest log and join the ISR, twice over.

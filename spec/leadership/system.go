@@ -71,6 +71,7 @@ func newMachine(model *Model, r *Rules) *machine {
 	m := &machine{model: model, rules: r}
 	m.info = &contract.Info{
 		Name: model.Name, Actions: actionNames, Properties: Properties, Bounds: boundNames, Former: former.Checkpoints(),
+		RuledOut:   model.ruledOut(),
 		Constants:  []contract.Constant{{Name: "model", Value: model.constants()}},
 		Legend:     "[1e1 2e3] is a log: message 1 of leader epoch 1, message 2 of epoch 3; A, B and C are brokers",
 		FormatStep: m.formatStep, Hides: hides, AddedActions: []string{Receive.String()},

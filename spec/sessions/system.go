@@ -23,15 +23,15 @@ const (
 
 // Properties lists the safety properties, followed by the reachability properties.
 var Properties = []contract.Property{
-	{Name: "AtMostOnce", Doc: "no replica executes a command twice"},
-	{Name: "DoneOnce", Doc: "a command whose result the client has received was executed"},
+	{Name: "AtMostOnce", Subject: "Commit", Doc: "no replica executes a command twice"},
+	{Name: "DoneOnce", Subject: "Commit", Doc: "a command whose result the client has received was executed"},
 	{Name: "NoLiveRefusal", Kind: contract.Always, Subject: "Commit", Doc: "a command that its client still awaits is never refused as stale"},
 	{Name: "FreshRead", Kind: contract.Always, Subject: "ServeRead", Doc: "a read at the follower sees everything that was committed before it began"},
 	{Name: "Deduplicated", Kind: contract.Sometimes, Doc: "a retry gets the result of an earlier attempt"},
 	{Name: "Renewed", Kind: contract.Sometimes, Doc: "a command is executed in the client's second session"},
 	{Name: "ReadServed", Kind: contract.Sometimes, Doc: "the follower serves a read"},
 	{Name: "Ordered", Kind: contract.Always, Added: true, Subject: "Commit", Doc: "no command of a stream is executed after a later one"},
-	{Name: "LocalRead", Added: true, Doc: "the follower needs no other node to read a command whose result it has returned"},
+	{Name: "LocalRead", Added: true, Subject: "Return", Doc: "the follower needs no other node to read a command whose result it has returned"},
 }
 
 const (
@@ -101,6 +101,7 @@ func New(m *Model, r *Rules) module.Spec[State] { return &machine{m, r} }
 func (m *machine) Info() *contract.Info {
 	return &contract.Info{
 		Name: m.model.Name, Actions: actionNames, Properties: Properties, FormatStep: formatStep, Former: former.Checkpoints(),
+		RuledOut:  Ordered.If(!m.model.Stream && !m.model.order),
 		Processes: []string{"leader", "follower"},
 		Constants: []contract.Constant{{Name: "model", Value: m.model.constants()}},
 		Hides:     []string{"elections and replication: a record commits in one step", "other clients, except that they evict the session"},

@@ -20,10 +20,10 @@ const (
 
 // Properties lists the properties in the order of their bits.
 var Properties = []contract.Property{
-	{Name: "LeaderInTime", Kind: contract.Always, Doc: "while some node can reach a majority, no more than the deadline passes without a leader that has committed its epoch and that a majority follows"},
-	{Name: "FollowerStays", Kind: contract.Always, Doc: "a follower does not time out while it can reach its leader"},
-	{Name: "LeaseReadFresh", Doc: "a leader that holds a lease has every committed record below its high watermark"},
-	{Name: "LeaseExclusive", Doc: "while a leader holds a lease, no later epoch has a leader"},
+	{Name: "LeaderInTime", Kind: contract.Always, Subject: "Tick", Doc: "while some node can reach a majority, no more than the deadline passes without a leader that has committed its epoch and that a majority follows"},
+	{Name: "FollowerStays", Kind: contract.Always, Subject: "HandleFetchResponse", Doc: "a follower does not time out while it can reach its leader"},
+	{Name: "LeaseReadFresh", Subject: "LeaseHeld", Doc: "a leader that holds a lease has every committed record below its high watermark"},
+	{Name: "LeaseExclusive", Subject: "LeaseHeld", Doc: "while a leader holds a lease, no later epoch has a leader"},
 	{Name: "FailedOver", Kind: contract.Sometimes, Doc: "a leader of a later epoch than the first commits"},
 	{Name: "LeaseHeld", Kind: contract.Sometimes, Doc: "a leader gains a lease"},
 	{Name: "LeaseExpired", Kind: contract.Sometimes, Doc: "a lease ends while its holder still leads"},

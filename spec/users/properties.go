@@ -45,15 +45,15 @@ const (
 )
 
 // Properties lists the properties in the order of their bits.
-var Properties = slices.Concat(kraft.Properties[:inherited], []contract.Property{
-	{Name: "CommittedIsTrue", Doc: "a record that a client was told is committed is committed"},
-	{Name: "FailedIsTrue", Doc: "a record that a client was told has failed is never committed"},
-	{Name: "StateIsReplay", Doc: "the state of a state machine, and of each intact snapshot, equals a replay of the committed log up to its offset"},
-	{Name: "AppliedOnce", Doc: "a request that a client repeats takes effect once"},
-	{Name: "LeaderCaughtUp", Doc: "a listener that is told that it leads has applied every record that earlier epochs ever commit"},
-	{Name: "QuietAfterShutdown", Kind: contract.Always, Doc: "a closed node calls neither its state machine nor its listener"},
-	{Name: "ReadSeesWrites", Kind: contract.Always, Doc: "a read is served from a state with every record that was committed before it began"},
-	{Name: "StartsContiguous", Kind: contract.Always, Doc: "a replica starts with a log that reaches its latest snapshot"},
+var Properties = slices.Concat(kraft.Inherited(kraft.Properties[:inherited]...), []contract.Property{
+	{Name: "CommittedIsTrue", Subject: "ToldCommitted", Doc: "a record that a client was told is committed is committed"},
+	{Name: "FailedIsTrue", Subject: "ToldFailed", Doc: "a record that a client was told has failed is never committed"},
+	{Name: "StateIsReplay", Subject: "Apply Load", Doc: "the state of a state machine, and of each intact snapshot, equals a replay of the committed log up to its offset"},
+	{Name: "AppliedOnce", Subject: "RepeatIgnored", Doc: "a request that a client repeats takes effect once"},
+	{Name: "LeaderCaughtUp", Subject: "Notify", Doc: "a listener that is told that it leads has applied every record that earlier epochs ever commit"},
+	{Name: "QuietAfterShutdown", Kind: contract.Always, Subject: "ShutDown", Doc: "a closed node calls neither its state machine nor its listener"},
+	{Name: "ReadSeesWrites", Kind: contract.Always, Subject: "ReadServed", Doc: "a read is served from a state with every record that was committed before it began"},
+	{Name: "StartsContiguous", Kind: contract.Always, Subject: "Restart", Doc: "a replica starts with a log that reaches its latest snapshot"},
 
 	{Name: "ToldCommitted", Kind: contract.Sometimes, Doc: "a client is told that its record is committed"},
 	{Name: "ToldFailed", Kind: contract.Sometimes, Doc: "a client is told that nothing was written"},
@@ -65,11 +65,11 @@ var Properties = slices.Concat(kraft.Properties[:inherited], []contract.Property
 	{Name: "RepairInterrupted", Kind: contract.Sometimes, Doc: "a node crashes at start, after deleting its old log and before creating the new one"},
 	{Name: "ReadServed", Kind: contract.Sometimes, Doc: "a read is served"},
 
-	{Name: "WrittenOnce", Added: true, Doc: "the committed log has at most one record of a request"},
-	{Name: "ChangeIsTrue", Added: true, Doc: "if the sender of a voter change is told that it is done, or was already, the committed voter set is as it asked"},
-	{Name: "OneChangeAtATime", Added: true, Doc: "however requests overlap and time out, a log has at most one voter change that is not committed"},
-	{Name: "JoinCanCommit", Added: true, Doc: "a joiner never waits for a commit that needs its own fetch"},
-	{Name: "RemovedStaysOut", Kind: contract.Always, Added: true, Doc: "a replica that was removed does not ask to join again until it restarts"},
+	{Name: "WrittenOnce", Added: true, Subject: "Accept", Doc: "the committed log has at most one record of a request"},
+	{Name: "ChangeIsTrue", Added: true, Subject: "AnswerChange", Doc: "if the sender of a voter change is told that it is done, or was already, the committed voter set is as it asked"},
+	{Name: "OneChangeAtATime", Added: true, Subject: "WriteChange AddVoter RemoveVoter", Doc: "however requests overlap and time out, a log has at most one voter change that is not committed"},
+	{Name: "JoinCanCommit", Added: true, Subject: "SendJoin", Doc: "a joiner never waits for a commit that needs its own fetch"},
+	{Name: "RemovedStaysOut", Kind: contract.Always, Added: true, Subject: "SendJoin", Doc: "a replica that was removed does not ask to join again until it restarts"},
 	{Name: "ChangeRetried", Kind: contract.Sometimes, Added: true, Doc: "a request finds that an earlier one has changed the voter set as it asks"},
 	{Name: "Joined", Kind: contract.Sometimes, Added: true, Doc: "a leader writes the addition that a replica has asked for"},
 })

@@ -56,6 +56,7 @@ func newSystem(m *Model, r *Rules) *system {
 	s := &system{model: m, rules: r, inner: kraft.NewSystem(&m.Model, kraft.Variant{}), writer: kraft.NewSystem(&m.Model, unguarded)}
 	s.info = *s.inner.Info()
 	s.info.Actions, s.info.AddedActions, s.info.Properties = actionNames, actionNames[actionRequestChange:], Properties
+	s.info.RuledOut = StartsContiguous.If(m.Snapshots == 0)
 	if m.Settles {
 		s.info.Actions, s.info.Properties = append(slices.Clone(actionNames), live.FaultsStop), append(slices.Clone(Properties), settlesProperty)
 	}

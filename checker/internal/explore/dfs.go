@@ -191,6 +191,7 @@ func (d *depthSearch) result(initial int) (*report.Result, error) {
 	}
 	d.fillResult(r, d.began)
 	r.Properties = verdicts(d.Info, d.Selected, d.known, d.reached, d.limitedBy != "" || d.done)
+	r.MarkUntested(d.Info, d.reached)
 	known := d.known.And(contract.Below(len(d.Info.Properties)))
 	for i := range each(known.Without(d.Restating), known.And(d.Restating)) {
 		v, err := d.Violation(i, d.found[i])

@@ -102,6 +102,7 @@ func Witnesses(spec *Erased, names []string, opt Options) (result *report.Result
 	})
 	r := s.result(began)
 	r.Properties = verdicts(s.Info, wanted, contract.PropSet{}, wanted.Without(missing), s.limitedBy != "")
+	r.MarkUntested(s.Info, s.reached)
 	switch {
 	case !missing.Any():
 		r.Status, r.LimitedBy, r.Partial = report.Found, "", false
@@ -188,6 +189,7 @@ func severalCounterexamples(spec *Erased, opt Options) (result *report.Result, e
 		list = restated
 	}
 	r.Properties = verdicts(s.Info, s.Selected, known, s.reached, ended)
+	r.MarkUntested(s.Info, s.reached)
 	for _, e := range list {
 		v, err := s.Violation(e.property, s.edges(e.ref))
 		if err != nil {

@@ -141,6 +141,7 @@ func (s *search) result() (*report.Result, error) {
 func (s *search) addVerdicts(r *report.Result) error {
 	known := s.known.And(s.selected)
 	r.Properties = verdicts(s.info, s.selected, known, s.reached, s.limitedBy != "" || s.endedByViolation())
+	r.MarkUntested(s.info, s.reached)
 	for i := range each(known.Without(s.restating), known.And(s.restating)) {
 		r.Status = report.Violated
 		edges, err := s.edges(s.found[i].Ref)
