@@ -35,7 +35,14 @@
 //	  induction e                      assume the formula for all smaller e
 //	  using A, B(v.epoch, _)           assume fact A, and fact B for the given arguments
 //	  for Action using C(n)            likewise, in the obligation of one action
-//	mutation id in Action fails Name   followed by guards to replace and updates to add
+//	mutation id in Action fails Name   followed by guards to replace and updates to add; id may be a list
+//
+// A theory may have one extension. The facts before it are proved without its guards and axioms.
+//
+//	extension                          all further declarations belong to it
+//	extend A, B(got)                   more parameters, guards, and updates of its own symbols, for A and B
+//	extend initially                   likewise
+//	extend Role: Observer              more values of an enumeration
 //
 // Every obligation assumes the axioms that contain no "exists". The obligation of an invariant also assumes that
 // invariant in the old state, for the same arguments. Each obligation must be in the decidable fragment of

@@ -22,6 +22,9 @@ func (o Obligation) Name() string {
 	return o.Fact.Name + "/" + o.Action.Name
 }
 
+// Theory returns the theory in which the obligation is stated, which may be the base of an extended one.
+func (o Obligation) Theory() *Theory { return o.theory }
+
 // Obligations returns the obligations of a fact. An action that writes none of an invariant's symbols preserves the
 // invariant and needs no obligation. If the obligations of all facts hold, all facts hold in every reachable state.
 func (t *Theory) Obligations(f *Fact) []Obligation {
@@ -29,19 +32,19 @@ func (t *Theory) Obligations(f *Fact) []Obligation {
 	case "axiom":
 		return nil
 	case "invariant":
-		list := []Obligation{{t, f, t.Init}}
+		list := []Obligation{t.obligation(f, t.Init)}
 		for _, a := range t.Actions {
 			if f.body.contains(func(e *expr) bool { return e.op == opApply && a.writes(e.symbol) }) {
-				list = append(list, Obligation{t, f, a})
+				list = append(list, t.obligation(f, a))
 			}
 		}
 		return list
 	}
-	return []Obligation{{t, f, nil}}
+	return []Obligation{t.obligation(f, nil)}
 }
 
 // Obligation returns the obligation that the mutation must fail.
-func (m *Mutation) Obligation(t *Theory) Obligation { return Obligation{t, m.Fails, m.Action} }
+func (m *Mutation) Obligation(t *Theory) Obligation { return t.obligation(m.Fails, m.Action) }
 
 // query asks for values of the constants and symbols that make all formulas true.
 type query struct {

@@ -182,8 +182,7 @@ func (p *parser) declaration() {
 	case "enum":
 		s := &Sort{Name: p.declare(p.name())}
 		p.Sorts = append(p.Sorts, s)
-		p.expect(":")
-		p.list(func() { s.values = append(s.values, p.declare(p.name())) })
+		p.enumValues(s)
 	case "var":
 		var names []string
 		p.list(func() { names = append(names, p.declare(p.name())) })
@@ -206,6 +205,10 @@ func (p *parser) declaration() {
 		p.effects[a.Name] = a
 	case "action":
 		p.Actions = append(p.Actions, p.statements(&Action{Name: p.declare(p.name()), Params: p.parameters()}, true))
+	case "extension":
+		p.beginExtension()
+	case "extend":
+		p.extend()
 	case "section":
 		p.section = p.name()
 	case "axiom", "example", "invariant", "lemma", "theorem":
@@ -215,6 +218,11 @@ func (p *parser) declaration() {
 	default:
 		p.fail("found %q, want a declaration", keyword)
 	}
+}
+
+func (p *parser) enumValues(s *Sort) {
+	p.expect(":")
+	p.list(func() { s.values = append(s.values, p.declare(p.name())) })
 }
 
 func (p *parser) symbol(class Class) {
@@ -351,6 +359,9 @@ func (p *parser) uses(f *Fact, a *Action) {
 
 func (p *parser) mutation(doc string) {
 	m := &Mutation{Name: p.declare(p.name()), Doc: doc}
+	for p.accept(",") {
+		m.Aliases = append(m.Aliases, p.declare(p.name()))
+	}
 	p.expect("in")
 	a := *known(p, "action", p.Action(p.name()))
 	p.expect("fails")

@@ -11,6 +11,7 @@ type Theory struct {
 	Facts     []*Fact
 	Mutations []*Mutation
 	examples  []*Fact // constraints on examples, which no proof can use
+	base      *Theory // the declarations before "extension", or nil
 	vars      int     // the number of variables, which is the length of an environment
 }
 
@@ -138,6 +139,10 @@ type Action struct {
 	updates []update
 	// compiled has one entry for each symbol that the action writes.
 	compiled []compiledUpdate
+	// What "extend" has done to the action.
+	extended    bool
+	addedParams int
+	addedGuards []string
 }
 
 type guard struct {
@@ -210,8 +215,10 @@ func (f *Fact) Uses(g *Fact) bool {
 // Mutation is a faulty version of an action, and an invariant that it does not preserve.
 type Mutation struct {
 	Name, Doc string
-	Action    *Action
-	Fails     *Fact
+	// Aliases name other bugs that are the same at this level of abstraction.
+	Aliases []string
+	Action  *Action
+	Fails   *Fact
 }
 
 // Symbol returns the symbol with the given name, or nil.
@@ -236,7 +243,7 @@ func (t *Theory) Action(name string) *Action {
 
 // Mutation returns the mutation with the given name, or nil.
 func (t *Theory) Mutation(name string) *Mutation {
-	return find(t.Mutations, func(m *Mutation) bool { return m.Name == name })
+	return find(t.Mutations, func(m *Mutation) bool { return m.Name == name || slices.Contains(m.Aliases, name) })
 }
 
 // With returns the theory in which a replaces the action of the same name.
