@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/proof"
 	"github.com/quorate/quorate/checker/report"
+	"github.com/quorate/quorate/internal/proof/composedproof"
 	"github.com/quorate/quorate/internal/proof/kraftproof"
 	"github.com/quorate/quorate/internal/proof/logic"
 	"github.com/quorate/quorate/spec"
@@ -58,7 +59,7 @@ cvc5. It also checks that every action can happen and that every known bug fails
 proof. A timeout or a missing solver gives exit code 3.
 
 -refine checks that steps of the specification are steps of the model that -smt proves
-safe. It takes them from generated replicas, and from the first states of every model.
+safe. It takes them from generated replicas, long walks, and the first states of models.
 It needs no solver. quorate check begins with it.
 
 Without either flag, it tests an invariant for static voters directly on the
@@ -68,6 +69,7 @@ That is evidence, not proof. The states depend on -seed, and not on -workers.`,
   quorate prove -smt -mutate KAFKA-12619
   quorate prove -refine
   quorate prove -refine -mutate KAFKA-10533
+  quorate prove -refine -mutate memory-first
   quorate prove -refine -release 4.4
   quorate prove commit-safety -mutate KAFKA-12619
   quorate prove leader-completeness -without VotedForIsDurable
@@ -139,6 +141,11 @@ func (f *proveFlags) variant() (kraft.Variant, error) {
 		var ids []string
 		for _, mu := range proofMutations() {
 			ids = append(ids, mu.ID)
+		}
+		if f.refine {
+			for _, mu := range composedproof.Mutations() {
+				ids = append(ids, mu.ID)
+			}
 		}
 		return v, report.Unknown("mutation", f.mutate, ids)
 	}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -11,21 +12,51 @@ import (
 
 	"github.com/quorate/quorate/checker/command"
 	"github.com/quorate/quorate/checker/gate"
+	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/checker/report"
+	"github.com/quorate/quorate/internal/proof/composedproof"
 	"github.com/quorate/quorate/internal/proof/kraftproof"
 	"github.com/quorate/quorate/internal/proof/logic"
-	"github.com/quorate/quorate/spec/kraft"
+	"github.com/quorate/quorate/spec/composed"
+	"github.com/quorate/quorate/spec/kraft/proofs"
 )
 
-// refinedModels returns the models that -model names, or else the mutation's model, or else all models.
-func (f *proveFlags) refinedModels(v kraft.Variant) ([]*kraft.Model, error) {
-	names := f.models
-	if names == nil && v.Mutation != nil && v.Mutation.Model != "" {
-		names = []string{v.Mutation.Model}
+// refinedTargets returns the targets to which the changes of the rules apply, and the model of the mutation, if any.
+func (f *proveFlags) refinedTargets(t *logic.Theory) (list []kraftproof.Target, model string, err error) {
+	_, isOfKRaft := proofs.ProofMutationNamed(f.mutate)
+	mu, ok := module.Named(composedproof.Mutations(), func(mu *composed.Mutation) bool { return mu.ID == f.mutate })
+	if ok && !isOfKRaft {
+		if f.guard != "" || f.release != "" {
+			return nil, "", fmt.Errorf("-mutate %s changes spec/composed, but -drop-guard and -release only spec/kraft: choose one", f.mutate)
+		}
+		return composedproof.Targets(t, mu.Override), "", nil
 	}
-	var list []*kraft.Model
+	v, err := f.variant()
+	if v.Mutation != nil {
+		model = v.Mutation.Model
+	}
+	list = kraftproof.Targets(t.Base(), v)
+	if !f.changesRules() {
+		list = append(list, composedproof.Targets(t, nil)...)
+	}
+	return list, model, err
+}
+
+func (f *proveFlags) changesRules() bool { return f.mutate != "" || f.guard != "" || f.release != "" }
+
+// refinedModels returns the models that -model names, or else the mutation's model, or else all models.
+func (f *proveFlags) refinedModels(t *logic.Theory) ([]kraftproof.Target, error) {
+	targets, model, err := f.refinedTargets(t)
+	if err != nil {
+		return nil, err
+	}
+	names := f.models
+	if names == nil && model != "" {
+		names = []string{model}
+	}
+	var list []kraftproof.Target
 	var known []string
-	for _, m := range kraftproof.Models() {
+	for _, m := range targets {
 		if known = append(known, m.Name); slices.Contains(names, m.Name) || names == nil && (f.deep || !m.Deep) {
 			list = append(list, m)
 		}
@@ -39,15 +70,11 @@ func (f *proveFlags) refinedModels(v kraft.Variant) ([]*kraft.Model, error) {
 }
 
 func (f *proveFlags) proveRefinement(cmd *cobra.Command) error {
-	t, err := kraftproof.Theory()
+	t, err := kraftproof.WholeTheory()
 	if err != nil {
 		return err
 	}
-	v, err := f.variant()
-	if err != nil {
-		return err
-	}
-	list, err := f.refinedModels(v)
+	list, err := f.refinedModels(t)
 	if err != nil {
 		return err
 	}
@@ -56,12 +83,16 @@ func (f *proveFlags) proveRefinement(cmd *cobra.Command) error {
 		return listScope(out, list)
 	}
 	text, lines := report.TextOrJSON(out, f.json)
-	if err := kraftproof.CheckAxioms(t, kraftproof.AxiomReplicas+logic.Truth(f.deep)); err != nil {
+	more := logic.Truth(f.deep)
+	err = errors.Join(
+		kraftproof.CheckAxioms(t.Base(), kraftproof.AxiomReplicas+more),
+		composedproof.CheckAxioms(t, composedproof.AxiomRecords+more))
+	if err != nil {
 		fmt.Fprintf(cmd.ErrOrStderr(), "quorate: %v\n", err)
 		return command.Violated
 	}
 	ctx, limits := command.Context(cmd), kraftproof.Quick
-	if f.deep || f.models != nil || v.Mutation != nil {
+	if _, mutatesKRaft := proofs.ProofMutationNamed(f.mutate); f.deep || f.models != nil || mutatesKRaft {
 		limits = kraftproof.Deep
 	}
 	limits.Workers, limits.Seed = f.workers, f.seed
@@ -70,7 +101,7 @@ func (f *proveFlags) proveRefinement(cmd *cobra.Command) error {
 	for stop := false; len(results) < len(list) && !stop; {
 		rest := list[len(results):]
 		progress.update("model %d of %d: %s", len(results)+1, len(list), rest[0].Name)
-		batch, err := refineNext(ctx, t, rest, v, limits)
+		batch, err := refineNext(ctx, rest, limits)
 		if err != nil {
 			return err
 		}
@@ -88,19 +119,27 @@ func (f *proveFlags) proveRefinement(cmd *cobra.Command) error {
 	progress.clear()
 	// Only the unchanged specification must take every action.
 	var untaken []string
-	if f.models == nil && f.mutate == "" && f.guard == "" && f.release == "" {
-		untaken = kraftproof.Untaken(t, results)
+	if f.models == nil && !f.changesRules() {
+		untaken = untakenActions(t, results)
 	}
 	return writeRefinements(text, results, untaken, ctx.Err() != nil)
 }
 
 // refineNext checks the next model, or several at once if their searches are too short to share among workers.
-func refineNext(ctx context.Context, t *logic.Theory, list []*kraft.Model, v kraft.Variant, limits kraftproof.Limits) ([]*kraftproof.Refinement, error) {
-	if limits.States <= kraftproof.Quick.States {
-		return kraftproof.RefineEach(ctx, t, list, v, limits)
+func refineNext(ctx context.Context, list []kraftproof.Target, limits kraftproof.Limits) ([]*kraftproof.Refinement, error) {
+	if limits.States > kraftproof.Quick.States {
+		list = list[:1]
 	}
-	r, err := kraftproof.Refine(ctx, t, list[0], v, limits)
-	return []*kraftproof.Refinement{r}, err
+	return kraftproof.RefineEach(ctx, list, limits)
+}
+
+// untakenActions lists the actions of the proof's model that the specification which must take them has not taken.
+func untakenActions(t *logic.Theory, results []*kraftproof.Refinement) []string {
+	ofKRaft := slices.IndexFunc(results, func(r *kraftproof.Refinement) bool { return r.Model == composed.Models[0].Name })
+	if ofKRaft < 0 {
+		ofKRaft = len(results)
+	}
+	return append(kraftproof.Untaken(t.Base(), results[:ofKRaft]), composedproof.Untaken(t, results[ofKRaft:])...)
 }
 
 // writeRefinements writes a row for each model and the verdict, which it returns as an error.
@@ -156,12 +195,12 @@ func writeRefinements(w io.Writer, results []*kraftproof.Refinement, untaken []s
 	return verdict.Err()
 }
 
-func listScope(w io.Writer, list []*kraft.Model) error {
+func listScope(w io.Writer, list []kraftproof.Target) error {
 	tw := report.NewColumns(w)
 	for _, m := range list {
 		scope := "in scope"
-		if settings := kraftproof.OutOfScope(m); settings != nil {
-			scope = "out of scope: " + strings.Join(settings, ", ")
+		if m.OutOfScope != nil {
+			scope = "out of scope: " + strings.Join(m.OutOfScope, ", ")
 		}
 		fmt.Fprintf(tw, "%s\t%s\n", m.Name, scope)
 	}

@@ -60,7 +60,7 @@ func (f *proveFlags) proveSMT(cmd *cobra.Command, sections []string) error {
 		run := kraftproof.Solve(ctx, s, checks, f.workers, func(done int) {
 			progress.update("%s, seed %d: %d of %d checks", s.Name, s.Seed, done, len(checks))
 		})
-		run.Explain(ctx, t, s, preferred)
+		run.Explain(ctx, s, preferred)
 		progress.clear()
 		if f.json {
 			err = json.NewEncoder(out).Encode(run)
@@ -85,14 +85,18 @@ func (f *proveFlags) proveSMT(cmd *cobra.Command, sections []string) error {
 	case !whole:
 		fmt.Fprintln(out, "These obligations hold. They assume the other facts, which this run did not check.")
 	default:
-		fmt.Fprintln(out, "Proved for any number of replicas, epochs and records. \"quorate prove -refine\" ties the proof to spec/kraft.")
+		for _, s := range kraftproof.Subjects() {
+			fmt.Fprintf(out, "%-12s%s\n", s.Name, strings.Join(s.Theorems, ", "))
+		}
+		fmt.Fprintln(out, "\nProved for any number of replicas, epochs and records.",
+			`"quorate prove -refine" ties the proof to spec/kraft and spec/composed.`)
 	}
 	return verdict.Err()
 }
 
 // theory returns the proof with the requested changes, and the obligation that its mutation must fail.
 func (f *proveFlags) theory() (t *logic.Theory, fails string, err error) {
-	if t, err = kraftproof.Theory(); err != nil {
+	if t, err = kraftproof.WholeTheory(); err != nil {
 		return nil, "", err
 	}
 	if f.mutate != "" {
@@ -100,7 +104,7 @@ func (f *proveFlags) theory() (t *logic.Theory, fails string, err error) {
 		if m == nil {
 			var known []string
 			for _, m := range t.Mutations {
-				known = append(known, m.Name)
+				known = append(append(known, m.Name), m.Aliases...)
 			}
 			return nil, "", report.Unknown("mutation of the proof's model", f.mutate, known)
 		}

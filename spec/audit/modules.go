@@ -9,10 +9,10 @@ import (
 	"github.com/quorate/quorate/checker/examples/twophase"
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/checker/report"
+	"github.com/quorate/quorate/internal/proof/composedproof"
 	"github.com/quorate/quorate/spec/bootstrap"
 	"github.com/quorate/quorate/spec/clusterid"
 	"github.com/quorate/quorate/spec/creation"
-	"github.com/quorate/quorate/spec/internal/composedwalks"
 	"github.com/quorate/quorate/spec/internal/unbounded"
 	"github.com/quorate/quorate/spec/kafkasql"
 	"github.com/quorate/quorate/spec/kafkasqlc"
@@ -30,7 +30,7 @@ var Specifications = []*module.Module{
 	election(),
 	bootstrap.Module(),
 	clusterid.Module(),
-	composedwalks.Module(),
+	composedproof.Module(),
 	creation.Module(),
 	kafkasql.Module(),
 	kafkasqlc.Module(),

@@ -1,7 +1,6 @@
 package composed
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/quorate/quorate/checker/contract"
@@ -12,7 +11,7 @@ import (
 
 // This file has the actions of the state machine on top of a replica.
 
-// control lists the steps of a process's controller. Replay and DeleteZero are those of package bootstrap.
+// control lists the steps of a process's controller. Replay and the deletions are those of package bootstrap.
 func (s *System) control(p *Process, out *stepList) {
 	if !s.model.LazyStandbys || p.Role == kraft.Leader && s.model.Snapshots > 0 {
 		s.controllerStep(p, Replay, func(c *bootstrap.Controller) bool { return s.boot.Replay(c, p.known()) }, out)
@@ -23,6 +22,9 @@ func (s *System) control(p *Process, out *stepList) {
 	s.appendChunk(p, out)
 	if s.model.Snapshots > 0 {
 		s.controllerStep(p, DeleteZero, s.boot.DeleteZero, out)
+	}
+	if s.model.Snapshots > 0 && p.Controller.Legacy != bootstrap.NoContent {
+		s.controllerStep(p, DeleteLegacy, s.boot.DeleteLegacy, out)
 	}
 }
 
@@ -79,11 +81,12 @@ func (s *System) activate(p *Process, out *stepList) {
 	s.add(p, &next, Activate, 0, out)
 }
 
-// end stops a replica's process.
+// end stops a replica's process. That is no power loss, so all its records reach the disk.
 func (s *System) end(p *Process) {
 	r := kraft.NewReplica(p.ID, p.Version)
-	r.Log, r.Disk, r.LogStart, r.Snapshots, r.Voters = p.Log, p.Disk, p.LogStart, p.Snapshots, p.Voters
+	r.Log, r.Disk, r.LogStart, r.Snapshots, r.Voters = p.Log, p.Log, p.LogStart, p.Snapshots, p.Voters
 	r.Stored, r.Election, r.Role = p.Stored, p.Stored, kraft.Down
+	r.NewDirectory, r.Losses = p.NewDirectory, p.Losses
 	p.Replica, p.Receiving, p.Claimed = r, Contents{}, 0
 }
 
@@ -107,18 +110,43 @@ func (s *System) appendChunk(p *Process, out *stepList) {
 
 // servesClients reports whether a process's controller is active, in a model that has controllers.
 func (s *System) servesClients(p *Process) bool {
-	return !s.model.Bootstraps || p.Controller.Phase == bootstrap.Active && s.rules.MayAppend(p)
+	if !s.model.Bootstraps {
+		return true
+	}
+	if p.Role != kraft.Leader {
+		return false
+	}
+	c := p.controller()
+	hasStaleClaim := c.Phase != bootstrap.Standby && !s.rules.MayAppend(p)
+	return s.rules.Bootstrap.MayWrite(&c) && !hasStaleClaim
 }
 
 // upgrade makes the active controller handle UpdateFeatures, in a cluster whose bootstrap wrote no cluster id. It
 // writes a metadata.version that supports ids, with its own id, or with one that it draws (revision 2). Both are in one
 // batch, so that neither is committed without the other. See KIP-1262.
 func (s *System) upgrade(p *Process, out *stepList) {
-	if !s.model.ClusterID || !s.servesClients(p) || p.contents(uint8(p.Log.End())).KnowsID == clusterid.SupportsIDs {
+	if !s.model.ClusterID || !s.servesClients(p) {
 		return
 	}
-	id := cmp.Or(p.Node.Mem, drawnIn(p.Election.Epoch))
-	s.append(p, UpgradeFeatures, record{Kind: upgradeRecord, ID: id}, func(*Process) {}, out)
+	id, epoch := drawnIn(p.Election.Epoch), uint8(p.Election.Epoch)
+	if p.Node.Mem != clusterid.NoID {
+		id = s.rules.ClusterID.UpgradeID(int(p.Node.Mem - clusterid.OfA))
+	}
+	now := p.contents(uint8(p.Log.End()))
+	if now.KnowsID == clusterid.SupportsIDs { // only a mutation writes another id
+		id = s.rules.ClusterID.Rewrites(&clusterid.Cluster{Epoch: epoch, Drawn: epoch}, p.Node.Mem)
+	}
+	if id != clusterid.NoID && id != now.ID {
+		s.append(p, UpgradeFeatures, record{Kind: upgradeRecord, ID: id}, func(*Process) {}, out)
+	}
+}
+
+// downgrade makes the active controller return to a metadata.version without cluster ids, which drops the id from the
+// metadata. Nodes keep theirs, so a later upgrade writes the same one. It counts as a client's record.
+func (s *System) downgrade(p *Process, out *stepList) {
+	if s.servesClients(p) && p.contents(uint8(p.Log.End())).ID != clusterid.NoID {
+		s.append(p, DowngradeFeatures, record{Kind: downgradeRecord}, func(*Process) {}, out)
+	}
 }
 
 // append emits a step in which the replica appends a record, if the replica leads.
@@ -152,6 +180,7 @@ func (s *System) snapshot(p *Process, from *contract.Step[kraft.Replica, kraft.M
 		c = p.contents(p.Controller.Loaded)
 		c.End = end
 	}
+	c.ID = s.rules.ClusterID.SnapshotID(clusterid.Image{Version: c.KnowsID, ID: c.ID})
 	next.hold(c)
 	s.pass(p, &next, from, out)
 }

@@ -13,7 +13,7 @@ import (
 var recordNames = map[kraft.RecordKind]string{
 	kraft.LeaderChange: "L", kraft.KRaftVersion: "K", kraft.KRaftVoters: "V", kraft.Data: "other",
 	beginRecord: "begin", endRecord: "end", abortRecord: "abort",
-	versionRecord: "version", restRecord: "rest", wholeRecord: "all", upgradeRecord: "upgrade",
+	versionRecord: "version", restRecord: "rest", wholeRecord: "all", upgradeRecord: "upgrade", downgradeRecord: "downgrade",
 }
 
 // logText formats the records of a log.

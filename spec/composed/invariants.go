@@ -36,9 +36,13 @@ func (s *System) CheckOne(p *Process, g *kraft.Ghost) (bad contract.Props) {
 		bad |= SnapshotStable.If(s.model.Bootstraps && (held != at || at.Version == bootstrap.NoContent))
 		bad |= SnapshotCarriesID.If(s.model.ClusterID && held.ID != at.ID)
 	}
-	if c := &p.Controller; c.HadZero == bootstrap.Yes && c.Zero == bootstrap.NoZero {
-		bad |= ZeroDeletedSafe.If(took.Version == bootstrap.NoContent || s.model.ClusterID && took.ID == clusterid.NoID)
-		bad |= SnapshotStays.If(p.latest().End == 0)
+	c := &p.Controller
+	deletedZero := c.HadZero == bootstrap.Yes && c.Zero == bootstrap.NoZero
+	deletedLegacy := c.HadLegacy == bootstrap.Yes && c.Legacy == bootstrap.NoContent
+	if deletedZero || deletedLegacy {
+		lacksID := s.model.ClusterID && took.KnowsID == clusterid.SupportsIDs && took.ID == clusterid.NoID
+		bad |= ZeroDeletedSafe.If(took.Version == bootstrap.NoContent || lacksID)
+		bad |= SnapshotStays.If(p.latest().End == 0 && p.Losses == 0)
 	}
 	return bad
 }
@@ -49,6 +53,7 @@ func (s *System) checkController(p *Process, exposed *kraft.Log) (bad contract.P
 	all := bootstrap.EffectOf(&committed, end)
 	inEffect := all.Stable()
 	bad |= OneBootstrap.If(all.Bootstraps > 1)
+	bad |= FirstData.If(all.Early)
 	bad |= AllOrNothing.If(inEffect.Version != inEffect.Rest)
 
 	c := p.controller()

@@ -33,7 +33,7 @@ var unused = []string{
 	"HandleBeginQuorumEpochResponse", "Duplicate", "CloseConnection",
 	"HandleEndQuorumEpochResponse",
 	"UpdateVoter", "UpgradeKRaftVersion",
-	"LoseRecords", "SkipEpochs", "QueueAppend", "WriteQueued", "BeginSnapshot", "FinishSnapshot", "RestoreOldDisk",
+	"SkipEpochs", "QueueAppend", "WriteQueued", "BeginSnapshot", "FinishSnapshot", "RestoreOldDisk",
 }
 
 var listing = module.Listing[Model, Rules]{

@@ -52,6 +52,8 @@ type Model struct {
 	Earlier bool
 	// R2 leaves the static voters unformatted, as revision 2 of KIP-1262 allows.
 	R2 bool
+	// Downgrades lets a client's record be a downgrade to a metadata.version without cluster ids.
+	Downgrades bool
 }
 
 func (m *Model) isController(id kraft.ID) bool {
@@ -135,6 +137,7 @@ func (m *Model) constants() string {
 	add(m.OtherCluster, "a second cluster")
 	add(m.Operator, "an operator formats")
 	add(m.Earlier, "an observer of an earlier release")
+	add(m.Downgrades, "downgrades")
 	add(m.R2, "R2")
 	return t
 }
@@ -319,5 +322,28 @@ var Models = []Model{
 			Voters: 3, Epochs: 1, Snapshots: 1, InFlight: 1, Immediate: all, Silent: silent, Stand: kraft.Stand(kraft.JustA), MergeFlush: true,
 		},
 		Controllers: 3, Bootstraps: true, Files: fresh, Snapshotting: kraft.JustA,
+	},
+	{
+		Model: kraft.Model{
+			Name: "upgrade-downgrade", Why: "a cluster from bootstrap.checkpoint gets an id, drops it and gets it again, while a broker looks for it",
+			Voters: 1, Observers: 1, Epochs: 1, Records: 1, Snapshots: 1, InFlight: 1, Immediate: all, Silent: silent,
+			Stand: kraft.Stand(kraft.JustA), MergeFlush: true,
+		},
+		Controllers: 1, Bootstraps: true, Files: []bootstrap.Files{{Legacy: bootstrap.OfLegacy}}, ClusterID: true, Downgrades: true,
+	},
+	{
+		Model: kraft.Model{
+			Name: "bootstrap-floor", Why: "a controller deletes its zero checkpoint, loses its records and its snapshot, and then stands",
+			Voters: 2, Epochs: 2, Snapshots: 1, Losses: 1, Damaged: kraft.JustB, InFlight: 1, Immediate: all, Silent: silent,
+			Stand: kraft.Stand(kraft.JustA, kraft.JustB), MergeFlush: true,
+		},
+		Controllers: 2, Bootstraps: true, Files: fresh, ClusterID: true, Snapshotting: kraft.JustB, WholeFetches: true,
+	},
+	{
+		Model: kraft.Model{
+			Name: "controller-reelected", Why: "a replica resigns and leads again, at any point of its controller's bootstrap",
+			Voters: 1, Epochs: 2, Resigns: 1, InFlight: 1, Stand: kraft.Stand(kraft.JustA, kraft.JustA), MergeFlush: true,
+		},
+		Controllers: 1, Bootstraps: true, Files: fresh, Transactions: true, ClusterID: true,
 	},
 }

@@ -2,6 +2,7 @@ package composed
 
 import (
 	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/spec/bootstrap"
 	"github.com/quorate/quorate/spec/clusterid"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/spec/kraft/models"
@@ -76,6 +77,11 @@ var Mutations = []Mutation{
 	mutation("installed-not-loaded", "an installed snapshot is stored, but the state machine does not load it", "",
 		"A standby's log starts after records that its state machine has never seen.",
 		"controller-installs", "SnapshotLoaded", 18, func(r *Rules) { r.Bootstrap.IgnoresInstalled = true }),
+	mutation("serves-when-claimed", "a controller serves clients as soon as it is told that it leads", "activation-queued-last of package bootstrap",
+		"A client's record is committed before the metadata.version that says how to read it.",
+		"upgrade-downgrade", "FirstData", 5, func(r *Rules) {
+			r.Bootstrap.MayWrite = func(c *bootstrap.Controller) bool { return c.Phase != bootstrap.Standby }
+		}),
 
 	mutation("replica-without-id", "a node replicates before it has an id, and drops its log at each start", "kraftd up to b2690de0",
 		"C is added as a voter, and completes the majority for a record. It restarts without that record, and elects B.",

@@ -38,6 +38,9 @@ func (s *System) discover(p *Process, out *stepList) {
 	}
 	s.nodeStep(p, SetMemory, 0, s.ids.SetMemory, out)
 	s.nodeStep(p, Adopt, 0, s.adoptFromLog, out)
+	if s.rules.ClusterID.DrawsEarly && p.Role == kraft.Leader {
+		s.nodeStep(p, Adopt, 0, func(n *clusterid.Node) bool { return s.ids.Adopt(n, &n.Log, uint8(p.Log.End()), clusterid.NoID) }, out)
+	}
 }
 
 // nodeStep emits a step that changes only the node, if the action is enabled.

@@ -63,6 +63,17 @@ func (s *System) connectionOf(m *Msg) uint8 {
 	return connectionTo(m.Src.Index())
 }
 
+// claimedID returns the id that the peer of a scan would give as its own. Only a mutation uses it.
+func (s *System) claimedID(p *Process) clusterid.ID {
+	switch p.Peer {
+	case 0:
+		return clusterid.NoID
+	case connectionTo(s.model.Size()):
+		return clusterid.OfB
+	}
+	return clusterid.OfA
+}
+
 // misroute replaces the last step, if it is a fetch of an unformatted node, by one for each cluster that it may reach.
 func (s *System) misroute(p *Process, out *stepList) {
 	last := len(out.List) - 1

@@ -27,4 +27,7 @@ var pins = map[string]module.Pin{
 	"discovery-r2":                   {Distinct: 14798, Depth: 39},
 	"discovery-r2-two-clusters":      {Distinct: 657, Depth: 19},
 	"controller-installs":            {Distinct: 6145, Depth: 25},
+	"upgrade-downgrade":              {Distinct: 3599, Depth: 25},
+	"bootstrap-floor":                {Distinct: 9680, Depth: 30},
+	"controller-reelected":           {Distinct: 324, Depth: 22},
 }

@@ -44,6 +44,7 @@ const (
 	NewcomerLeads
 	VoterKeptLog
 	LearnedDrawnID
+	FirstData
 )
 
 // Properties lists the properties in the order of their bits.
@@ -54,8 +55,8 @@ var Properties = withInherited(
 	contract.Property{Name: "NoUncommittedReplay", Subject: "AppendChunk", Doc: "a state machine has only a committed metadata.version, or one that it wrote as leader"},
 	contract.Property{Name: "TransactionClosed", Subject: "AppendChunk", Doc: "transactions do not nest, and only an open one ends or is aborted"},
 	contract.Property{Name: "SnapshotStable", Subject: "TakeSnapshot", Doc: "a snapshot equals the committed log before it, has a metadata.version, and ends outside a transaction"},
-	contract.Property{Name: "ZeroDeletedSafe", Subject: "DeleteZero", Doc: "a zero checkpoint is deleted only after a bootstrap is committed, with its cluster id"},
-	contract.Property{Name: "SnapshotStays", Subject: "DeleteZero", Doc: "a controller keeps its zero checkpoint until it has a later snapshot"},
+	contract.Property{Name: "ZeroDeletedSafe", Subject: "DeleteZero DeleteLegacy", Doc: "a bootstrap file is deleted only after a bootstrap is committed, with any cluster id"},
+	contract.Property{Name: "SnapshotStays", Subject: "DeleteZero DeleteLegacy", Doc: "a controller keeps its bootstrap files until it has a snapshot"},
 	contract.Property{Name: "ActiveHasVersion", Subject: "Activate", Doc: "an active controller's log sets a metadata.version, and has no open transaction"},
 	contract.Property{Name: "PersistFirst", Subject: "SetMemory", Doc: "a node stores its cluster id in every directory before it uses the id"},
 	contract.Property{Name: "SingleID", Subject: "WriteMeta", Doc: "the disks of a node never hold two cluster ids"},
@@ -88,6 +89,7 @@ var Properties = withInherited(
 	goal("NewcomerLeads", "a controller that has learned its id and was added as a voter becomes leader"),
 	goal("VoterKeptLog", "a voter that an earlier release left without an id is formatted, and keeps its log"),
 	goal("LearnedDrawnID", "in revision 2, a node learns the id that a later leader than the first has drawn"),
+	contract.Property{Name: "FirstData", Added: true, Subject: "Append UpgradeFeatures", Doc: "no client's record precedes the end of the bootstrap"},
 )
 
 func goal(name, doc string) contract.Property {

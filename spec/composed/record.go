@@ -31,6 +31,8 @@ const (
 	wholeRecord
 	// upgradeRecord is a metadata.version that supports cluster ids, with the id in the same batch.
 	upgradeRecord
+	// downgradeRecord is a metadata.version without cluster ids. model_pack.go uses the two numbers before it.
+	downgradeRecord = upgradeRecord + 3
 )
 
 // controllerKinds maps a record's kind to the one that a controller sees. It treats all control records alike.
@@ -46,6 +48,7 @@ var controllerKinds = [...]bootstrap.Kind{
 	restRecord:         bootstrap.Rest,
 	wholeRecord:        bootstrap.Whole,
 	upgradeRecord:      bootstrap.Ordinary,
+	downgradeRecord:    bootstrap.Ordinary,
 }
 
 // nodeKind returns the kind of the record as a node sees it.
@@ -57,6 +60,8 @@ func (r record) nodeKind() clusterid.Kind {
 		return clusterid.End
 	case r.Kind == abortRecord:
 		return clusterid.Abort
+	case r.Kind == downgradeRecord:
+		return clusterid.Downgrade
 	case r.Kind == restRecord && hasID:
 		return clusterid.ClusterID
 	case r.Kind == upgradeRecord, r.Kind == wholeRecord && hasID:
@@ -99,3 +104,19 @@ func drawnIn(e kraft.Epoch) clusterid.ID { return clusterid.Drawn1 + clusterid.I
 
 // MaxDrawingEpochs is the most epochs of a model of R2: each needs an id of its own.
 const MaxDrawingEpochs = kraft.Epoch(clusterid.Drawn4 - clusterid.Drawn1 + 1)
+
+// SampleRecords returns records of every kind, from two sources, with several ids, and of both clusters.
+func SampleRecords() []kraft.Run {
+	runs := []kraft.Run{{Count: 1, Epoch: 1, Origin: foreigner, Kind: kraft.Data}}
+	for _, r := range []record{
+		{Kind: kraft.LeaderChange}, {Kind: beginRecord}, {Kind: endRecord}, {Kind: abortRecord}, {Kind: downgradeRecord},
+		{Kind: versionRecord, Source: bootstrap.OfZero},
+		{Kind: restRecord, Source: bootstrap.OfZero},
+		{Kind: wholeRecord, Source: bootstrap.OfLegacy},
+		{Kind: wholeRecord, Source: bootstrap.OfZero, ID: clusterid.Drawn1},
+		{Kind: upgradeRecord, ID: clusterid.OfB},
+	} {
+		runs = append(runs, kraft.Run{Count: 1, Epoch: 1, Origin: kraft.ReplicaA, Kind: r.pack()})
+	}
+	return runs
+}

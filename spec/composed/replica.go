@@ -26,6 +26,18 @@ func (s *System) install(p *Process) {
 	p.takeController(c)
 }
 
+// loseRecords makes a process restart without the end of its log, and with a floor. Below its log start, only an older
+// snapshot can remain. Its other files stay, or stay deleted. See docs/repair.md.
+func (s *System) loseRecords(p *Process, from *contract.Step[kraft.Replica, kraft.Msg], out *stepList) {
+	if start := from.Next.LogStart; s.model.Bootstraps && 0 < start && start < p.LogStart {
+		log := metadata(&p.Log)
+		if !s.rules.Bootstrap.MaySnapshot(bootstrap.EffectOf(&log, uint8(start)).Image) {
+			return
+		}
+	}
+	s.crash(p, from, out)
+}
+
 // crash models a power loss, in which the replica, the controller and the node may each lose unflushed data. Like
 // the replica's crash, it ends in a restart.
 func (s *System) crash(p *Process, from *contract.Step[kraft.Replica, kraft.Msg], out *stepList) {
@@ -33,6 +45,9 @@ func (s *System) crash(p *Process, from *contract.Step[kraft.Replica, kraft.Msg]
 		for keep := range 1 << clusterid.MaxDirs {
 			next := *p
 			next.Replica, next.Receiving, next.Claimed = from.Next, Contents{}, 0
+			if next.Losses != p.Losses {
+				next.hold(next.contents(uint8(next.LogStart)))
+			}
 			if s.model.Bootstraps && p.controls() {
 				c := p.controller()
 				if !s.boot.Crash(&c, way) {

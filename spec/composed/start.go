@@ -86,6 +86,9 @@ func (s *System) begin(p *Process, i int) {
 		if f.Zero != bootstrap.NoZero {
 			c.HadZero, c.ZeroRun = bootstrap.Yes, 1
 		}
+		if f.Legacy != bootstrap.NoContent {
+			c.HadLegacy = bootstrap.Yes
+		}
 		view := p.controller()
 		s.boot.Start(&view, bootstrap.No)
 		p.takeController(view)

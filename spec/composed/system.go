@@ -36,11 +36,13 @@ const (
 	DescribeQuorum
 	Format
 	SetAside
+	DeleteLegacy
+	DowngradeFeatures
 )
 
 var actionNames = append(kraft.ActionNames(),
 	"Replay", "Claim", "StepDown", "Activate", "AppendChunk", "DeleteZero", "WriteMeta", "FlushMeta", "SetMemory", "Adopt", "UpgradeFeatures", "Refuse",
-	"SendScan", "Read", "Disconnect", "DescribeQuorum", "Format", "SetAside",
+	"SendScan", "Read", "Disconnect", "DescribeQuorum", "Format", "SetAside", "DeleteLegacy", "DowngradeFeatures",
 )
 
 // String returns the name of the action.
@@ -113,7 +115,7 @@ func (s *System) systemOf(p *Process) *kraft.System {
 
 var hides = []string{
 	"an INCONSISTENT_CLUSTER_ID response has no effect on its receiver, so it is not sent: the request is only consumed",
-	"the steps of format, bootstrap.checkpoint's deletion, registrations, deadlines and lost disks are in the models of bootstrap and clusterid",
+	"the steps of format, registrations, deadlines and lost disks are in the models of bootstrap and clusterid",
 	"a node's replica takes no steps while the node writes its cluster id",
 	"a scan's request carries the epoch of its receiver, which a real node learns from a first refusal",
 	"the second cluster has one voter, whose log does not change",
@@ -192,6 +194,9 @@ func (s *System) Local(p *Process, b contract.Budget, out *stepList) {
 	if b == 0 {
 		s.upgrade(p, out)
 	}
+	if b == kraft.BudgetRecords && s.model.Downgrades {
+		s.downgrade(p, out)
+	}
 	list := s.emptyList()
 	s.systemOf(p).Local(&p.Replica, b, list)
 	out.Bounded |= list.Bounded
@@ -218,6 +223,9 @@ func (s *System) Local(p *Process, b contract.Budget, out *stepList) {
 			}
 		case kraft.ActionCrash:
 			s.crash(p, from, out)
+			continue
+		case kraft.ActionLoseRecords:
+			s.loseRecords(p, from, out)
 			continue
 		case kraft.ActionRestart:
 			s.restart(&next)
@@ -309,6 +317,6 @@ func (s *System) Outline(p *Process, of contract.Sight) Process {
 	seen := *p
 	seen.Replica = replica
 	seen.ID, seen.Election, seen.NewDirectory = p.ID, p.Election, p.NewDirectory
-	seen.Scan, seen.Peer = Scan{}, 0
+	seen.Scan, seen.Peer, seen.Losses = Scan{}, 0, p.Losses
 	return seen
 }

@@ -9,13 +9,30 @@ import (
 // Packages bootstrap and clusterid each keep a log in their own state. Here the replica has the only log. So an action
 // gets a copy of the controller or the node with that log filled in, and the process takes the other fields back.
 
+// Views returns a replica's record as a controller and as a node see it.
+func Views(run kraft.Run) (bootstrap.Record, clusterid.Record) {
+	return forController(run), forNode(run)
+}
+
+func forController(run kraft.Run) bootstrap.Record {
+	r := recordIn(run)
+	return bootstrap.NewRecord(controllerKinds[r.Kind], uint8(run.Epoch), r.Source)
+}
+
+func forNode(run kraft.Run) clusterid.Record {
+	r, cluster := recordIn(run), 0
+	if isForeign(run) {
+		cluster = 1
+	}
+	return clusterid.NewRecord(r.nodeKind(), uint8(run.Epoch), cluster, r.ID)
+}
+
 // metadata converts a replica's log to a controller's view of it.
 func metadata(l *kraft.Log) (out bootstrap.Log) {
 	at := 0
 	for _, run := range l.Runs() {
-		r := recordIn(run)
 		for range run.Count {
-			out[at] = bootstrap.NewRecord(controllerKinds[r.Kind], uint8(run.Epoch), r.Source)
+			out[at] = forController(run)
 			at++
 		}
 	}
@@ -26,12 +43,8 @@ func metadata(l *kraft.Log) (out bootstrap.Log) {
 func ids(l *kraft.Log) (out clusterid.Log) {
 	at := 0
 	for _, run := range l.Runs() {
-		r, cluster := recordIn(run), 0
-		if isForeign(run) {
-			cluster = 1
-		}
 		for range run.Count {
-			out[at] = clusterid.NewRecord(r.nodeKind(), uint8(run.Epoch), cluster, r.ID)
+			out[at] = forNode(run)
 			at++
 		}
 	}

@@ -257,12 +257,31 @@ func (a *abstraction) load(before, after *kraft.Replica, received *kraft.Msg, se
 	if received == nil {
 		received = &noMessage
 	}
+	if !continuesTransfer(&before.Fetching, &after.Fetching, received) {
+		return fmt.Errorf("%s counts bytes of a snapshot that it has not received in order", after.ID)
+	}
 	a.addMessage(received, before.NewDirectory)
 	for i := range sent {
 		a.addMessage(&sent[i], sent[i].Response && sent[i].Dst == received.Src && received.NewDirectory)
 	}
 	a.resize()
 	return nil
+}
+
+// continuesTransfer reports whether a step adds to a snapshot only the chunk that comes next. The model lets the last
+// chunk stand for the whole snapshot, which is right only then.
+func continuesTransfer(old, now *kraft.Fetching, m *kraft.Msg) bool {
+	sameName := func(s kraft.Snapshot) bool { return s.End == old.Snapshot.End && s.Epoch == old.Snapshot.Epoch }
+	switch {
+	case now.Position == 0:
+		return true
+	case !sameName(now.Snapshot):
+		return false
+	case now.Position == old.Position:
+		return true
+	}
+	isChunk := m.Kind == kraft.FetchSnapshot && m.Response && sameName(m.Snapshot)
+	return isChunk && m.Position == old.Position && now.Position == old.Position+m.Bytes
 }
 
 // resize makes the sorts large enough for every value in the step.

@@ -18,7 +18,7 @@ import (
 var update = flag.Bool("update", false, "regenerate the tables and the picture in docs/proofs")
 
 func TestGuide(t *testing.T) {
-	facts := slices.DeleteFunc(slices.Clone(theory(t).Facts), func(f *logic.Fact) bool { return f.Kind == "axiom" })
+	facts := slices.DeleteFunc(slices.Clone(wholeTheory(t).Facts), func(f *logic.Fact) bool { return f.Kind == "axiom" })
 	tables := map[string]string{"theorems": "| theorem | statement |\n|---|---|\n"}
 	for _, f := range facts {
 		assert.NotEmpty(t, f.Doc, "%s has no comment", f.Name)
@@ -76,4 +76,29 @@ func picture(facts []*logic.Fact) string {
 		b.WriteString("\n")
 	}
 	return b.String() + "</g></svg>\n"
+}
+
+// The index of the specifications has each subject's theorems, and links each name to the file that has it.
+func TestIndexOfSpecifications(t *testing.T) {
+	const dir = "../../../spec/"
+	index, err := os.ReadFile(dir + "README.md")
+	require.NoError(t, err)
+	for _, s := range Subjects() {
+		assert.Regexp(t, `(?m)^\| `+s.Name+` \|.*\[`+"`"+strings.Join(s.Theorems, "`, `")+"`", string(index))
+	}
+	for _, link := range regexp.MustCompile("\\[`([^]]+)`]\\(([^)]+)\\)").FindAllStringSubmatch(string(index), -1) {
+		text, err := os.ReadFile(dir + link[2])
+		require.NoError(t, err)
+		for name := range strings.SplitSeq(link[1], "`, `") {
+			declared := strings.Contains(string(text), `"`+name+`"`) || strings.Contains(string(text), "theorem "+name+"(")
+			assert.True(t, declared, "%s lacks %s", link[2], name)
+		}
+	}
+	entries, err := os.ReadDir(dir)
+	require.NoError(t, err)
+	for _, e := range entries {
+		if e.IsDir() && e.Name() != "internal" {
+			assert.Regexp(t, `\]\(`+e.Name()+`[/)]`, string(index))
+		}
+	}
 }

@@ -30,6 +30,9 @@ func findExample(t *logic.Theory, find func(bounds *logic.Structure) (*logic.Exa
 			bounds.Sizes[t.Sort(name)] = n
 		}
 		defineNumbers(bounds)
+		if hasControllers(t) {
+			boundControllers(t, bounds, size.logs)
+		}
 		if size.static {
 			bounds.Define("Log.voters", func(logic.Args) int { return 1<<exampleReplicas - 1 })
 		}
@@ -42,7 +45,8 @@ func findExample(t *logic.Theory, find func(bounds *logic.Structure) (*logic.Exa
 
 // counterexample describes a state that satisfies every invariant and violates the obligation. It
 // returns "" if there is no small one.
-func counterexample(ctx context.Context, t *logic.Theory, s logic.Solver, o logic.Obligation) (string, error) {
+func counterexample(ctx context.Context, s logic.Solver, o logic.Obligation) (string, error) {
+	t := o.Theory()
 	e, err := findExample(t, func(bounds *logic.Structure) (*logic.Example, error) { return s.Counterexample(ctx, o, bounds) })
 	if e == nil {
 		return "", err
@@ -91,6 +95,8 @@ func (v view) format(sort *logic.Sort, value int) string {
 		return kraft.Set(value).String()
 	case "Log":
 		return v.log(value)
+	case "Source", "Id", "Image", "IdImage":
+		return v.formatMetadata(sort.Name, value)
 	case "Msg":
 		return fmt.Sprintf("message %d", value)
 	}
@@ -114,6 +120,9 @@ func (v view) log(x int) string {
 				continue
 			}
 			record := fmt.Sprintf("%d%c", v.Apply("Log.lastEpoch", y), 'a'+y-1)
+			if hasControllers(v.theory) {
+				record += v.metadata(y)
+			}
 			if next := v.Apply("Log.voters", y); next != voters {
 				voters, record = next, record+kraft.Set(next).String()
 			}
@@ -159,6 +168,7 @@ var messageFields = map[string][]string{
 	"SnapshotId":   {"offset", "lastEpoch", "snapshotEnd"},
 	"SnapshotData": {"contents"},
 	"EndRequest":   {"losses"}, "EndResponse": {"losses", "divergingEnd"}, "ReadRequest": {"read"}, "ReadGrant": {"read"},
+	"ScanRecords": {"offset", "hw", "to"}, "ScanSnapshot": {"contents"},
 }
 
 // lines describes the replicas, the history of each epoch, and the messages sent.
@@ -183,6 +193,9 @@ func (v view) lines() (lines []string) {
 			line += v.fields("Node", n, "knowsLeader")
 		}
 		lines = append(lines, line+report.Prefixed(", once flushed ", v.where("flushed", n)))
+		if hasControllers(v.theory) {
+			lines = append(lines, v.controller(n), v.clusterID(n))
+		}
 	}
 	for e := 1; e < v.size("Epoch"); e++ {
 		var facts []string
@@ -200,8 +213,12 @@ func (v view) lines() (lines []string) {
 	}
 	for m := range v.size("Msg") {
 		if kind := v.field("Msg.kind", m); v.is("sent", m) {
+			fields := v.fields("Msg", m, messageFields[kind]...)
+			if hasControllers(v.theory) && strings.HasSuffix(kind, "Request") {
+				fields += ", id " + v.field("Msg.id", m)
+			}
 			lines = append(lines, fmt.Sprintf("message %d\t%s from %s to %s in epoch %s%s", m, kind,
-				v.field("Msg.src", m), v.field("Msg.dst", m), v.field("Msg.epoch", m), v.fields("Msg", m, messageFields[kind]...)))
+				v.field("Msg.src", m), v.field("Msg.dst", m), v.field("Msg.epoch", m), fields))
 		}
 	}
 	return lines

@@ -20,9 +20,19 @@ func theory(t *testing.T) *logic.Theory {
 	return th
 }
 
+func wholeTheory(t *testing.T) *logic.Theory {
+	t.Helper()
+	th, err := WholeTheory()
+	require.NoError(t, err)
+	return th
+}
+
 // editedModel returns the model with one piece of its text replaced.
 func editedModel(t *testing.T, old, replacement string) *logic.Theory {
 	t.Helper()
+	sources, err := Sources()
+	require.NoError(t, err)
+	modelText := sources[0].Text
 	require.Contains(t, modelText, old)
 	th, err := logic.Parse(logic.Source{Name: "model.fol", Text: strings.Replace(modelText, old, replacement, 1)})
 	require.NoError(t, err)
@@ -39,7 +49,7 @@ func refine(t *testing.T, th *logic.Theory, model string, v kraft.Variant) *Refi
 }
 
 func TestObligationsAreDecidable(t *testing.T) {
-	th := theory(t)
+	th := wholeTheory(t)
 	for _, f := range th.Facts {
 		for _, o := range th.Obligations(f) {
 			assert.NoError(t, o.Decidable())
@@ -47,6 +57,49 @@ func TestObligationsAreDecidable(t *testing.T) {
 		used := slices.ContainsFunc(th.Facts, func(g *logic.Fact) bool { return g != f && g.Uses(f) })
 		assert.True(t, used || f.Kind == "theorem" || f.Kind == "axiom", "no proof uses %s", f.Name)
 	}
+}
+
+// Two clusters have two leaders in an epoch, and majorities that do not meet. So the facts about several clusters must
+// not rest on any fact about one.
+func TestSeveralClustersAssumeNoConsensus(t *testing.T) {
+	th := wholeTheory(t)
+	section := th.Fact("NoCrossing").Section
+	for _, f := range th.Facts {
+		if f.Section != section {
+			continue
+		}
+		for _, g := range th.Facts {
+			assert.False(t, f.Uses(g) && g.Section != section, "%s uses %s", f.Name, g.Name)
+		}
+		// An obligation also assumes most axioms. That of the initial state has nothing else about majorities.
+		assert.NotContains(t, th.Obligations(f)[0].Script(), "($majority ", f.Name)
+	}
+}
+
+func TestEachTheoremHasASubject(t *testing.T) {
+	var theorems, listed []string
+	for _, f := range wholeTheory(t).Facts {
+		if f.Kind == "theorem" {
+			theorems = append(theorems, f.Name)
+		}
+	}
+	for _, s := range Subjects() {
+		listed = append(listed, s.Theorems...)
+	}
+	assert.ElementsMatch(t, theorems, listed)
+}
+
+func TestChunksMustComeInOrder(t *testing.T) {
+	snapshot := kraft.Snapshot{End: 2, Epoch: 1}
+	before := kraft.NewReplica(kraft.ReplicaB, 0)
+	before.Fetching = kraft.Fetching{Snapshot: snapshot, Position: 1, Size: 3}
+	after := before
+	after.Fetching.Position++
+	chunk := kraft.Msg{Kind: kraft.FetchSnapshot, Response: true, Src: kraft.ReplicaA, Dst: kraft.ReplicaB, Snapshot: snapshot, Bytes: 1}
+	mapping := NewMapping(theory(t), &kraft.Model{Voters: 2})
+	assert.ErrorContains(t, mapping.Load(&before, &after, &chunk, nil), "not received in order")
+	chunk.Position = 1
+	assert.NoError(t, mapping.Load(&before, &after, &chunk, nil))
 }
 
 func TestAxioms(t *testing.T) {

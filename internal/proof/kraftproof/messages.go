@@ -232,7 +232,7 @@ func (w *walk) other() kraft.ID {
 
 // knownAsNew reports whether the replica's log names id by its new directory.
 func (w *walk) knownAsNew(id kraft.ID) bool {
-	a := w.abstraction
+	a := w.mapping.a
 	a.logs = a.logs[:1]
 	return a.logs[a.addLog(&w.replica.Log)].rejoined.Has(id)
 }

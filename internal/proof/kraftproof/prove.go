@@ -62,6 +62,11 @@ func ProofChecks(t *logic.Theory, facts []*logic.Fact) []Check {
 func SanityChecks(t *logic.Theory) []Check {
 	var checks []Check
 	for _, a := range t.Actions {
+		t := t
+		if !t.Extends(a) { // examples are much quicker to find in the base
+			t = t.Base()
+			a = t.Action(a.Name)
+		}
 		checks = append(checks, Check{Group: GroupEnabled, Name: a.Name, run: func(ctx context.Context, s logic.Solver) (bool, string, error) {
 			e, err := findExample(t, func(bounds *logic.Structure) (*logic.Example, error) { return s.Enabled(ctx, a, bounds) })
 			if e == nil {
@@ -76,7 +81,7 @@ func SanityChecks(t *logic.Theory) []Check {
 			if holds, err := s.Prove(ctx, o); holds || err != nil {
 				return false, o.Name() + " still holds.", err
 			}
-			text, err := counterexample(ctx, t, s, o)
+			text, err := counterexample(ctx, s, o)
 			if text == "" {
 				return false, o.Name() + " fails, but not in any small state that satisfies the invariants.", err
 			}
@@ -135,7 +140,7 @@ func (c *Check) solve(ctx context.Context, s logic.Solver) {
 
 // Explain adds a counterexample to one failed obligation: the preferred one if it failed, otherwise
 // the first that has a small counterexample.
-func (r *Run) Explain(ctx context.Context, t *logic.Theory, s logic.Solver, preferred string) {
+func (r *Run) Explain(ctx context.Context, s logic.Solver, preferred string) {
 	var failed []*Check
 	for i := range r.Checks {
 		if c := &r.Checks[i]; c.Status == Failed && c.obligation.Fact != nil {
@@ -145,7 +150,7 @@ func (r *Run) Explain(ctx context.Context, t *logic.Theory, s logic.Solver, pref
 		}
 	}
 	for _, c := range failed {
-		text, err := counterexample(ctx, t, s, c.obligation)
+		text, err := counterexample(ctx, s, c.obligation)
 		switch {
 		case err != nil:
 			c.Detail = fmt.Sprintf("The search for a counterexample stopped: %v.", err)

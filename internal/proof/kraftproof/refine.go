@@ -5,19 +5,16 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync/atomic"
 
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"
-	"github.com/quorate/quorate/checker/gate"
-	"github.com/quorate/quorate/checker/report"
 	"github.com/quorate/quorate/checker/simulate"
 	"github.com/quorate/quorate/internal/proof/logic"
 	"github.com/quorate/quorate/spec"
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// Refinement is the result of checking one model of spec/kraft against the model of the proof.
+// Refinement is the result of checking one [Target] against the model of the proof.
 type Refinement struct {
 	Model string `json:"model"`
 	// OutOfScope lists the settings that prevented the model from being checked.
@@ -69,36 +66,6 @@ func Refine(ctx context.Context, t *logic.Theory, m *kraft.Model, v kraft.Varian
 	return r, nil
 }
 
-// RefineEach checks several models at once, with one worker each. The results end with the first that fails.
-func RefineEach(ctx context.Context, t *logic.Theory, list []*kraft.Model, v kraft.Variant, limits Limits) ([]*Refinement, error) {
-	type outcome struct {
-		*Refinement
-		err error
-	}
-	workers := limits.Workers
-	limits.Workers = 1
-	var failed atomic.Int64 // a model that has failed; later ones need not run
-	failed.Store(int64(len(list)))
-	outcomes, _ := gate.AtOnce(workers, len(list), func(i int) (o outcome, _ error) {
-		if int64(i) < failed.Load() {
-			if o.Refinement, o.err = Refine(ctx, t, list[i], v, limits); o.err != nil || o.Failure != "" {
-				failed.Store(int64(i))
-			}
-		}
-		return o, nil
-	})
-	var results []*Refinement
-	for _, o := range outcomes {
-		if o.err != nil {
-			return nil, o.err
-		}
-		if results = append(results, o.Refinement); o.Failure != "" {
-			break
-		}
-	}
-	return results, nil
-}
-
 // Untaken lists the actions of the proof's model that no step matched, and the decisions that no generated replica took.
 func Untaken(t *logic.Theory, results []*Refinement) (untaken []string) {
 	for _, a := range t.Actions {
@@ -135,16 +102,14 @@ func (w *watcher) explore(ctx context.Context, limits Limits) error {
 // message once, under a lock.
 type watcher struct {
 	*kraft.System
-	abstraction *abstraction
-	matcher     *logic.Matcher
-	result      *Refinement
-	stop        context.CancelFunc
-	decided     map[decision]bool // nil unless the replica is generated
+	mapping *Mapping
+	result  *Refinement
+	stop    context.CancelFunc
+	decided map[decision]bool // nil unless the replica is generated
 }
 
 func newWatcher(t *logic.Theory, m *kraft.Model, v kraft.Variant, r *Refinement) *watcher {
-	a := newAbstraction(t, m)
-	return &watcher{System: kraft.NewSystem(m, v), result: r, abstraction: a, matcher: logic.NewMatcher(a.before, a.after), stop: func() {}}
+	return &watcher{System: kraft.NewSystem(m, v), result: r, mapping: NewMapping(t, m), stop: func() {}}
 }
 
 func (w *watcher) fail(format string, args ...any) {
@@ -157,7 +122,7 @@ func (w *watcher) fail(format string, args ...any) {
 func (w *watcher) checkInitial(replicas []kraft.Replica, network []kraft.Msg, _ kraft.Ghost) {
 	for i := range replicas {
 		r := &replicas[i]
-		if err := w.abstraction.load(r, r, nil, network); err != nil || !w.matcher.IsInitial(w.abstraction.self(r)) {
+		if err := w.mapping.Load(r, r, nil, network); err != nil || !w.mapping.IsInitial() {
 			w.fail("%s does not start in the initial state of the proof's model: %s", r.ID, describeReplica(r))
 		}
 	}
@@ -203,23 +168,20 @@ func (w *watcher) check(r *kraft.Replica, m *kraft.Msg, steps []contract.Step[kr
 			next = new(step.Next)
 			next.Losses = 0
 		}
-		if err := w.abstraction.load(r, next, m, step.Sends[:step.SendN]); err != nil {
+		if err := w.mapping.Load(r, next, m, step.Sends[:step.SendN]); err != nil {
 			w.refuse(r, m, step, "The proof's model cannot represent this state: %v.", err)
 			return
 		}
-		node := w.abstraction.self(r)
 		if replaced {
 			// The old node stops forever, and the new one has not acted yet.
-			if w.result.Stutters++; !w.matcher.IsInitial(w.abstraction.self(&step.Next)) || step.Next.ID != r.ID {
+			if w.result.Stutters++; !w.mapping.IsInitial() || step.Next.ID != r.ID {
 				w.refuse(r, m, step, "The new directory does not start in the initial state of the proof's model.")
 			}
 			continue
 		}
-		actions, ok := w.matcher.Match(node)
-		if !ok || w.abstraction.self(&step.Next) != node {
-			changed, guards := w.matcher.Explain(node)
-			w.refuse(r, m, step, "No actions of the proof's model make this change to %s.%s", strings.Join(changed, ", "),
-				report.Prefixed("\nThe step would match if any one of these guards were removed: ", strings.Join(guards, ", ")))
+		actions, refusal := w.mapping.Match()
+		if refusal != "" {
+			w.refuse(r, m, step, "%s", refusal)
 			return
 		}
 		w.result.Stutters += logic.Truth(len(actions) == 0)

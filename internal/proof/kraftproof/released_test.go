@@ -61,8 +61,7 @@ func TestFixesOfKafka(t *testing.T) {
 	refines := func(fixed []string) bool {
 		d, err := kraft.SelectDifferences("4.4", strings.Join(fixed, ","))
 		require.NoError(t, err)
-		list := slices.DeleteFunc(Models(), func(m *kraft.Model) bool { return m.Deep })
-		results, err := RefineEach(t.Context(), th, list, kraft.Variant{Kafka: d}, Quick)
+		results, err := RefineEach(t.Context(), Default(Targets(th, kraft.Variant{Kafka: d})), Quick)
 		require.NoError(t, err)
 		return results[len(results)-1].Failure == ""
 	}

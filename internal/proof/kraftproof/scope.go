@@ -100,8 +100,8 @@ func large(m kraft.Model) *kraft.Model {
 // Limits bound the work of Refine.
 type Limits struct {
 	// States limits an exploration. Behaviours limits the sample taken from each of LargeModels, and Walks the
-	// number of generated replicas.
-	States, Behaviours, Walks uint64
+	// number of generated replicas. LongWalks is the number of walks of spec/composed.
+	States, Behaviours, Walks, LongWalks uint64
 	// Seed selects the samples.
 	Seed uint64
 	// Workers is the number of goroutines, or 0 for one for each core.
@@ -110,6 +110,6 @@ type Limits struct {
 
 // The limits of quorate prove -refine, without and with -deep.
 var (
-	Quick = Limits{States: 2_000, Behaviours: 20, Walks: 1_000, Seed: 1}
-	Deep  = Limits{States: 20_000_000, Behaviours: 2000, Walks: 60_000, Seed: 1}
+	Quick = Limits{States: 2_000, Behaviours: 20, Walks: 1_000, LongWalks: 300, Seed: 1}
+	Deep  = Limits{States: 20_000_000, Behaviours: 2000, Walks: 60_000, LongWalks: 5_000, Seed: 1}
 )

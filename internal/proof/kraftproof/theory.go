@@ -1,33 +1,69 @@
 // Package kraftproof proves KRaft safe for any number of replicas, epochs and records, and checks
 // that spec/kraft refines the model of that proof. docs/proofs is the guide.
 //
-// model.fol, proof.fol and mutations.fol are the theory. prove.go gives its obligations to a solver.
+// The files docs/proofs/*.fol are the theory. prove.go gives its obligations to a solver.
 // abstraction.go maps replicas and messages of spec/kraft to its states, and refine.go checks steps:
 // those of models, and those of the replicas that generate.go makes up.
 package kraftproof
 
 import (
-	_ "embed"
 	"math/bits"
 
+	"github.com/quorate/quorate/docs/proofs"
 	"github.com/quorate/quorate/internal/proof/logic"
 )
 
-var (
-	//go:embed model.fol
-	modelText string
-	//go:embed proof.fol
-	proofText string
-	//go:embed mutations.fol
-	mutationsText string
-)
+// Sources returns the files of the proof, in the order in which they build on each other.
+func Sources() ([]logic.Source, error) {
+	var sources []logic.Source
+	for _, name := range []string{"model.fol", "proof.fol", "bootstrap.fol", "cluster-ids.fol", "mutations.fol"} {
+		text, err := proofs.Files.ReadFile(name)
+		if err != nil {
+			return nil, err
+		}
+		sources = append(sources, logic.Source{Name: name, Text: string(text)})
+	}
+	return sources, nil
+}
 
-// Theory returns the unbounded model of KRaft with its proof and mutations.
+// WholeTheory returns the model of all five subjects, with its proof and mutations. spec/composed refines it.
+func WholeTheory() (*logic.Theory, error) {
+	sources, err := Sources()
+	if err != nil {
+		return nil, err
+	}
+	return logic.Parse(sources...)
+}
+
+// Theory returns the part of [WholeTheory] without bootstrap and cluster ids, which spec/kraft refines.
 func Theory() (*logic.Theory, error) {
-	return logic.Parse(
-		logic.Source{Name: "model.fol", Text: modelText},
-		logic.Source{Name: "proof.fol", Text: proofText},
-		logic.Source{Name: "mutations.fol", Text: mutationsText})
+	t, err := WholeTheory()
+	if err != nil {
+		return nil, err
+	}
+	return t.Base(), nil
+}
+
+// Subject is one of the five subjects, with the theorems about it. The first is the main one.
+type Subject struct {
+	Name     string
+	Theorems []string
+}
+
+// Subjects returns the five subjects, named as in spec/composed.
+func Subjects() []Subject {
+	return []Subject{
+		{"election", []string{"ElectionSafety", "LeaderCompleteness", "OneChange"}},
+		{"commit", []string{
+			"CommittedStable", "LogMatching", "HighWatermarkSound", "StateMachineSafety", "CommittedAgree", "CommittedOnMajority",
+			"LinearizableRead",
+		}},
+		{"bootstrap", []string{
+			"OneBootstrap", "AllOrNothing", "FirstData", "ActiveHasVersion", "NoUncommittedReplay", "FilesDeletedSafe", "SourceOrder",
+		}},
+		{"snapshot", []string{"SnapshotSafety"}},
+		{"cluster-id", []string{"OneClusterID", "CommittedOnly", "PersistFirst", "SingleID", "RightID", "NoCrossing", "ClustersAreIsolated"}},
+	}
 }
 
 // defineNumbers gives epochs, offsets and sets of replicas their usual meaning. A set is a bit mask.

@@ -7,14 +7,11 @@
 package unbounded
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
-	"sync/atomic"
 
-	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/internal/proof/kraftproof"
 	"github.com/quorate/quorate/spec"
@@ -43,45 +40,21 @@ func Module() *module.Module {
 	return m
 }
 
-// refined is the result of a complete refinement check. The specification is compiled in, so a process needs only one.
-var refined atomic.Pointer[module.Refinement]
-
-// refine does what quorate prove -refine does.
-func refine(opt checker.Options) (*module.Refinement, error) {
-	if known := refined.Load(); known != nil {
-		return known, nil
-	}
+// refine does for spec/kraft what quorate prove -refine does.
+var refine = kraftproof.Summarized(func(ctx context.Context, limits kraftproof.Limits) ([]*kraftproof.Refinement, []string, error) {
 	if err := kraftproof.CheckScope(kraft.Constants); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	t, err := kraftproof.Theory()
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if err := kraftproof.CheckAxioms(t, kraftproof.AxiomReplicas); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	ctx, limits := cmp.Or(opt.Context, context.Background()), kraftproof.Quick
-	limits.Workers = opt.Workers
-	list := slices.DeleteFunc(kraftproof.Models(), func(m *kraft.Model) bool { return m.Deep })
-	results, err := kraftproof.RefineEach(ctx, t, list, kraft.Variant{}, limits)
-	if err != nil {
-		return nil, err
-	}
-	sum := &module.Refinement{Untaken: kraftproof.Untaken(t, results)}
-	for _, r := range results {
-		if r.OutOfScope != nil {
-			sum.OutOfScope = append(sum.OutOfScope, r.Model)
-		}
-		if sum.Steps += uint64(r.Steps); r.Failure != "" {
-			sum.Step, sum.Failure, sum.Untaken = r.Step, "In model "+r.Model+", "+r.Failure, nil
-		}
-	}
-	if ctx.Err() == nil {
-		refined.Store(sum)
-	}
-	return sum, nil
-}
+	results, err := kraftproof.RefineEach(ctx, kraftproof.Default(kraftproof.Targets(t, kraft.Variant{})), limits)
+	return results, kraftproof.Untaken(t, results), err
+})
 
 // variantOf looks up the mutation, the guard and the replicas that v names.
 func variantOf(v module.Variant) (found kraft.Variant, err error) {

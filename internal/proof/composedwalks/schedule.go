@@ -32,16 +32,24 @@ type schedule struct {
 	rates  []rate
 	// impatience is the chance that a timer fires although there is a leader.
 	impatience float64
+	// promptness is the weight of a controller's steps. If it is low, the leader changes between them.
+	promptness float64
 	paused     int   // a process, or any other number
 	late       []int // the events whose messages may still arrive, also repeatedly
 }
 
 func newSchedule(c *cluster, m *composed.Model, r *rand.Rand) *schedule {
-	s := &schedule{cluster: c, model: m, random: r, paused: -1, impatience: pick(r, 0.002, 0.02)}
+	s := &schedule{cluster: c, model: m, random: r, paused: -1, impatience: pick(r, 0.002, 0.02), promptness: pick(r, 1, 1, 0.05)}
 	s.rates = []rate{
 		{kraft.ActionAppend, pick(r, 0.005, 0.02)},
 		{kraft.ActionCrash, pick(r, 0.003, 0.015)},
 		{kraft.ActionTakeSnapshot, pick(r, 0.01, 0.08)},
+	}
+	if m.Losses > 0 {
+		s.rates = append(s.rates, rate{kraft.ActionLoseRecords, 0.005})
+	}
+	if m.Reads > 0 {
+		s.rates = append(s.rates, rate{kraft.ActionStartRead, 0.01})
 	}
 	if m.Dynamic() {
 		s.rates = append(s.rates, rate{kraft.ActionAddVoter, 0.1}, rate{kraft.ActionRemoveVoter, pick(r, 0.002, 0.01)})
@@ -132,6 +140,8 @@ func (s *schedule) weight(offer *step, p *composed.Process) float64 {
 		return 0.1
 	case composed.Action(kraft.ActionAbandonPreVote):
 		return 0.3
+	case composed.StepDown, composed.Activate, composed.AppendChunk:
+		return s.promptness
 	case composed.UpgradeFeatures:
 		return 0.03
 	case composed.Format:

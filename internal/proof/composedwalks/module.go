@@ -17,6 +17,9 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
+// Name selects the walks as a model.
+const Name = "five-concerns-walks"
+
 const (
 	// defaultWalks is the number of walks that quorate check takes.
 	defaultWalks = 400
@@ -36,7 +39,7 @@ func Module() *module.Module {
 			actions[a] = ""
 		}
 	}
-	m.Walks = &module.Walks{Name: "five-concerns-walks", Number: defaultWalks, Actions: actions, Properties: m.Properties, Take: take}
+	m.Walks = &module.Walks{Name: Name, Number: defaultWalks, Actions: actions, Properties: m.Properties, Take: take}
 	return m
 }
 
@@ -48,9 +51,7 @@ func take(o module.WalkOptions) (walk *module.Walk, err error) {
 	random := rand.New(rand.NewPCG(o.Seed, o.Number))
 	model := drawModel(random)
 	sys := composed.NewSystem(model, rules)
-	var starts [][]composed.Process
-	sys.Init(func(all []composed.Process, _ []composed.Msg, _ kraft.Ghost) { starts = append(starts, all) })
-	start := pick(random, starts...)
+	start := drawStart(random, sys)
 	begin := func(checked contract.Props) *cluster { return newCluster(sys, start, checked) }
 
 	c := begin(o.Properties.First)
@@ -68,6 +69,25 @@ func take(o module.WalkOptions) (walk *module.Walk, err error) {
 		walk.Behaviour, walk.Processes, walk.Legend = describe(begin(0), events), sys.Info().Processes, sys.Info().Legend
 	}
 	return walk, nil
+}
+
+// Watcher sees a step before it is taken. m is the message that it handles, or nil. A process always has the same address.
+type Watcher func(p *composed.Process, m *composed.Msg, s *contract.Step[composed.Process, composed.Msg])
+
+// Watch takes a walk without checking properties, and shows its steps to the watcher that begin returns for its model.
+func Watch(seed, number uint64, rules *composed.Rules, begin func(*composed.Model) Watcher) error {
+	random := rand.New(rand.NewPCG(seed, number))
+	model := drawModel(random)
+	sys := composed.NewSystem(model, rules)
+	c := newCluster(sys, drawStart(random, sys), 0)
+	c.watch = begin(model)
+	return guarded(newSchedule(c, model, random).run)
+}
+
+func drawStart(random *rand.Rand, sys *composed.System) []composed.Process {
+	var starts [][]composed.Process
+	sys.Init(func(all []composed.Process, _ []composed.Msg, _ kraft.Ghost) { starts = append(starts, all) })
+	return pick(random, starts...)
 }
 
 func rulesOf(v module.Variant) (*composed.Rules, error) {
@@ -96,13 +116,21 @@ func guarded(f func()) (err error) {
 
 func pick[T any](r *rand.Rand, from ...T) T { return from[r.IntN(len(from))] }
 
+// formats has the four cases of KIP-1170. In the first two, the cluster gets its id by an upgrade.
+var formats = []bootstrap.Files{
+	{Legacy: bootstrap.OfLegacy},
+	{Legacy: bootstrap.OfLegacy, Zero: bootstrap.ControlOnly},
+	{Zero: bootstrap.ZeroWith(bootstrap.OfZero)},
+	{Legacy: bootstrap.OfLegacy, Zero: bootstrap.ZeroWith(bootstrap.OfZero)},
+}
+
 // drawModel returns a model whose budgets only switch their actions on.
 func drawModel(r *rand.Rand) *composed.Model {
 	oneIn := func(n int) bool { return r.IntN(n) == 0 }
 	m := &composed.Model{ClusterID: true, Bootstraps: true, Transactions: oneIn(2), WholeFetches: oneIn(3)}
 	m.Model = kraft.Model{
 		Voters: pick(r, 1, 2, 2, 3, 3), Observers: pick(r, 1, 2), Epochs: maxEpochs,
-		Records: 1, Crashes: 1, Snapshots: 1, Parts: pick[uint8](r, 1, 2),
+		Records: 1, Crashes: 1, Snapshots: 1, Parts: pick[uint8](r, 1, 2), Losses: pick[uint8](r, 0, 0, 1), Reads: pick[uint8](r, 0, 0, 1),
 	}
 	m.Controllers, m.PreVote = m.Voters, pick(r, 0, kraft.All(m.Size()))
 	// The last observer is a controller, and any other one may be.
@@ -112,13 +140,14 @@ func drawModel(r *rand.Rand) *composed.Model {
 		m.R2, m.Epochs = true, composed.MaxDrawingEpochs
 		return m
 	}
-	if oneIn(3) { // the cluster gets its id by an upgrade
-		m.Files = []bootstrap.Files{{Legacy: bootstrap.OfLegacy}}
+	if oneIn(2) {
+		m.Files = []bootstrap.Files{pick(r, formats...), pick(r, formats...)}
 	}
 	if !oneIn(5) {
 		m.Adds, m.Removes = 1, 1
 	}
 	m.OtherCluster, m.Earlier = oneIn(2), oneIn(3)
 	m.Operator = m.Earlier || oneIn(2)
+	m.Downgrades = !m.Earlier && oneIn(2)
 	return m
 }

@@ -41,6 +41,8 @@ type cluster struct {
 	events    []event
 
 	checked, violated, reached contract.Props
+	// watch, if not nil, takes the place of those checks.
+	watch Watcher
 
 	// free has the steps without a budget of each process, unless that is stale.
 	free    []steps
@@ -109,6 +111,13 @@ func variantOf(list []step, i int) (variant int) {
 // take takes a step, and checks the properties.
 func (c *cluster) take(e event, s *step) {
 	c.events = append(c.events, e)
+	if c.watch != nil {
+		var handled *composed.Msg
+		if m := c.sent[e.cause]; m != nil {
+			handled = &m.Msg
+		}
+		c.watch(&c.processes[e.process], handled, s)
+	}
 	if s.SendN > 0 {
 		m := &message{s.Sends[0], c.lives[e.process]}
 		if m.Response {
@@ -116,14 +125,16 @@ func (c *cluster) take(e event, s *step) {
 		}
 		c.sent[e.id] = m
 	}
-	if kraft.ActionID(e.instance.Action) == kraft.ActionCrash {
+	if a := kraft.ActionID(e.instance.Action); a == kraft.ActionCrash || a == kraft.ActionLoseRecords {
 		c.lives[e.process]++
 	}
 	bad := s.Violated
 	if p := &c.processes[e.process]; *p != s.Next {
 		old := *p
 		*p, c.stale[e.process] = s.Next, true
-		bad |= c.check(e.process, &old, s.Observe)
+		if c.watch == nil {
+			bad |= c.check(e.process, &old, s.Observe)
+		}
 	}
 	c.violated |= bad & c.checked
 	c.reached |= s.Reached & c.checked
