@@ -4,7 +4,7 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/spec/kraft/live"
 	"github.com/quorate/quorate/spec/kraft/models"
-	"github.com/quorate/quorate/spec/kraft/proofs"
+	"github.com/quorate/quorate/spec/kraft/proofs" //lint:ignore SA1019 released names must keep working
 )
 
 type (
@@ -16,7 +16,7 @@ type (
 	Args = kraft.Args
 	// Deprecated: use [kraft.Concern].
 	Concern = kraft.Concern
-	// Deprecated: use [proofs.Conjunct].
+	// Deprecated: the proof in docs/proofs supersedes package proofs.
 	Conjunct = proofs.Conjunct
 	// Deprecated: use [kraft.Constant].
 	Constant = kraft.Constant
@@ -44,7 +44,7 @@ type (
 	Handler = kraft.Handler
 	// Deprecated: use [kraft.Happened].
 	Happened = kraft.Happened
-	// Deprecated: use [proofs.History].
+	// Deprecated: the proof in docs/proofs supersedes package proofs.
 	History = proofs.History
 	// Deprecated: use [kraft.ID].
 	ID = kraft.ID
@@ -80,9 +80,9 @@ type (
 	Outbox = kraft.Outbox
 	// Deprecated: use [kraft.Pin].
 	Pin = kraft.Pin
-	// Deprecated: use [proofs.ProofBreak].
+	// Deprecated: the proof in docs/proofs supersedes package proofs.
 	ProofBreak = proofs.ProofBreak
-	// Deprecated: use [proofs.ProofState].
+	// Deprecated: the proof in docs/proofs supersedes package proofs.
 	ProofState = proofs.ProofState
 	// Deprecated: use [kraft.Quorum].
 	Quorum = kraft.Quorum
@@ -562,11 +562,11 @@ var (
 	Models = models.Models
 	// Deprecated: use [models.Mutations].
 	Mutations = models.Mutations
-	// Deprecated: use [proofs.ProofBreaks].
+	// Deprecated: the proof in docs/proofs supersedes package proofs.
 	ProofBreaks = proofs.ProofBreaks
-	// Deprecated: use [proofs.ProofMutations].
+	// Deprecated: the proof in docs/proofs supersedes package proofs.
 	ProofMutations = proofs.ProofMutations
-	// Deprecated: use [proofs.ProofUnbroken].
+	// Deprecated: the proof in docs/proofs supersedes package proofs.
 	ProofUnbroken = proofs.ProofUnbroken
 	// Deprecated: use [kraft.Properties].
 	Properties = kraft.Properties
@@ -677,11 +677,11 @@ var (
 	NewSystem = kraft.NewSystem
 	// Deprecated: use [kraft.Overlap].
 	Overlap = kraft.Overlap
-	// Deprecated: use [proofs.ProofDomain].
+	// Deprecated: the proof in docs/proofs supersedes package proofs.
 	ProofDomain = proofs.ProofDomain
-	// Deprecated: use [proofs.ProofMutationNamed].
+	// Deprecated: the proof in docs/proofs supersedes package proofs.
 	ProofMutationNamed = proofs.ProofMutationNamed
-	// Deprecated: use [proofs.Proofs].
+	// Deprecated: the proof in docs/proofs supersedes package proofs.
 	Proofs = proofs.Proofs
 	// Deprecated: use [kraft.ReachStep].
 	ReachStep = kraft.ReachStep

@@ -20,7 +20,7 @@ import (
 	"github.com/quorate/quorate/spec"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/spec/kraft/models"
-	"github.com/quorate/quorate/spec/kraft/proofs"
+	"github.com/quorate/quorate/spec/kraft/proofs" //lint:ignore SA1019 released command lines must keep working
 )
 
 // deepSamples is the number of states that -deep draws for each proof.
