@@ -73,7 +73,7 @@ var table = []row{
 	{"spec/sessions", []string{"spec/internal/former", "checker/module", "checker/contract"}, "its log is abstract"},
 	{"spec/users", []string{"spec/kraft", "spec/kraft/live", "checker/module", "checker/contract"}, "it runs the replica unchanged, with its users around it"},
 	{"spec/timers", []string{"spec/kraft", "checker/module", "checker/contract"}, "it runs the replica unchanged, with clocks around it"},
-	{"spec/audit", []string{"spec/...", "internal/proof/composedproof", "checker/..."}, "it checks the specification, so it belongs to the specification's side"},
+	{"spec/audit", []string{"spec/...", "internal/proof/composedproof", "internal/proof/kraftproof", "checker/..."}, "it checks the specification, so it belongs to the specification's side"},
 	{"spec/internal/former", []string{"checker/contract"}, "data about released checkpoints"},
 	{"internal/proof/composedwalks", []string{"spec/composed", "spec/kraft", "spec/bootstrap", "spec/clusterid", "internal/shared/shrink", "checker/..."}, "it only chooses among the steps of the composed specification"},
 	{"spec/internal/unbounded", []string{"spec", "spec/kraft/...", "internal/proof/kraftproof", "checker/..."}, "it checks KRaft against its proof and in long walks, and knows no other specification"},

@@ -40,6 +40,8 @@ var listing = module.Listing[kraft.Model, kraft.Variant]{
 	Release: func(m *kraft.Model, v *kraft.Variant, release, fixed string) (err error) {
 		if v.Kafka, err = kraft.SelectDifferences(release, fixed); err == nil && v.Kafka.Lacks(m) != "" {
 			err = fmt.Errorf("%w: Kafka %s lacks %s", module.ErrNoVariant, release, v.Kafka.Lacks(m))
+		} else if err == nil && v.Kafka.Release == 0 && len(v.Kafka.Controller) > 0 {
+			err = fmt.Errorf("%w: %s needs a model with a bootstrap", module.ErrNoVariant, release)
 		}
 		return err
 	},

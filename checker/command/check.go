@@ -90,6 +90,9 @@ the same command then resumes after a failure.`,
 			if !models.named() && f.mutate == "" && !c.deep {
 				list = slices.DeleteFunc(list, func(e *gate.Case) bool { return e.Deep })
 			}
+			if !models.named() && f.release != "" {
+				list = c.withNames(list)
+			}
 			return checkAll(cmd, list, f, &c, models.named())
 		},
 	}
@@ -128,6 +131,23 @@ type checkFlags struct {
 	swarmSeed                  uint64
 	swarmEffort                int
 	explore                    exploreFlags
+}
+
+// withNames returns the models whose module has the properties and the action that the flags name, since a release
+// may apply to several modules. If none has, it returns them all, and the first run reports the name.
+func (c *checkFlags) withNames(list []*gate.Case) []*gate.Case {
+	lacksName := func(e *gate.Case) bool {
+		known := append([]string{"", "all"}, e.Module().Actions...)
+		for _, p := range e.Module().Properties {
+			known = append(known, p.Name)
+		}
+		names := slices.Concat(c.properties, c.explore.witness, []string{c.why})
+		return slices.ContainsFunc(names, func(name string) bool { return !slices.Contains(known, name) })
+	}
+	if kept := slices.DeleteFunc(slices.Clone(list), lacksName); len(kept) > 0 {
+		return kept
+	}
+	return list
 }
 
 // checkAll checks the models in turn. The worst result determines the exit code; a violation is worse than a limit.

@@ -71,7 +71,9 @@ func FindHarm(cases []*Case, v module.Variant, opt checker.Options) (*Harm, erro
 		return h, err
 	}
 	r, err := RunSwarm(cases[0].Module(), SwarmOptions{Seed: 1, Effort: harmEffort, Outcomes: true, Variant: cases[0].Under(v)}, opt)
-	if err != nil {
+	if errors.Is(err, module.ErrNoVariant) { // the swarm has features that a release lacks
+		return nil, nil
+	} else if err != nil {
 		return nil, err
 	}
 	return r.Failure, nil
@@ -104,7 +106,9 @@ func findHarmNearby(cases []*Case, v module.Variant, opt checker.Options) (*Harm
 		slices.SortStableFunc(queue, func(a, b candidate) int { return cmp.Compare(a.size, b.size) })
 		c := queue[0]
 		run, err := c.New(v)
-		if err != nil {
+		if errors.Is(err, module.ErrNoVariant) && c.raises > 0 {
+			continue
+		} else if err != nil {
 			return nil, err
 		}
 		search := checker.Options{Context: opt.Context, Workers: opt.Workers, SkipValidation: true, MaxDistinct: maxHarmStatesPerModel}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -12,9 +11,12 @@ import (
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/command"
 	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/gate"
+	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/checker/report"
 	"github.com/quorate/quorate/internal/kafkatest"
-	"github.com/quorate/quorate/spec"
+	"github.com/quorate/quorate/spec/audit"
+	"github.com/quorate/quorate/spec/bootstrap"
 	"github.com/quorate/quorate/spec/kraft"
 )
 
@@ -42,21 +44,20 @@ func newKafkaCheck() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check RELEASE",
 		Short: `Model-check "Kafka as released", the protocol with a release's differences`,
-		Long: `List the differences between a Kafka release and the protocol, explore the models of the module
-election with them, and print the verdict on each safety property. It needs no Java. Known
-violations that need larger models are named beside the verdict. To search for them, pass -release
-to quorate check or quorate simulate.
+		Long: `List the differences between a Kafka release and the protocol, explore the models of the modules
+election and bootstrap with them, and print the verdict on each safety property. It needs no Java.
+For a known violation that these models miss, it names the script that shows it on Kafka's code.
+To search other models, pass -release to quorate check or quorate simulate.
 
 Exit codes: 0 all properties hold, 1 one is violated, 2 a wrong argument.`,
 		Example: `  quorate kafka check 4.4
   quorate kafka check 4.4 -model truncation-flush -bugs=false`,
 		Args: one("kafka check: name one release, such as 4.1"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			release, err := kraft.ParseRelease(args[0])
-			if err != nil {
+			if _, err := kraft.ParseRelease(args[0]); err != nil {
 				return err
 			}
-			return checkReleased(cmd, release, bugs, only)
+			return checkReleased(cmd, args[0], bugs, only)
 		},
 	}
 	cmd.Flags().BoolVar(&bugs, "bugs", true, "include the known bugs")
@@ -64,18 +65,26 @@ Exit codes: 0 all properties hold, 1 one is violated, 2 a wrong argument.`,
 	return cmd
 }
 
-// knownViolations lists the guarantees that Kafka loses through stale-voter-set, in runs longer than the models allow.
-var knownViolations = map[string]string{"ElectionSafety": "split-brain", "LeaderCompleteness": "lost-commit", "CommittedStable": "lost-commit"}
+// knownViolations lists the guarantees that every described release loses, in runs that are too long for the models or
+// that the specification cannot express. Each has the condition of the violation, and the bug that shows it.
+var knownViolations = map[string]struct{ when, bug string }{
+	"ElectionSafety":     {"after voter changes", "split-brain"},
+	"LeaderCompleteness": {"after voter changes", "lost-commit"},
+	"CommittedStable":    {"after voter changes", "lost-commit"},
+	"HwSound":            {"with one voter", "commit-before-flush"},
+	"OneChange":          {"during a slow write", "voter-changes-overlap"},
+	"AllOrNothing":       {"after an aborted bootstrap", "aborted-records-loaded"},
+}
 
 // writeDifferences lists the differences, and why some are in no model.
 func writeDifferences(out io.Writer, d *kraft.Differences) error {
 	w := report.NewColumns(out)
 	fmt.Fprintln(w, "difference\tin models\tKafka "+d.Release.String())
-	for _, s := range d.Switches {
+	for _, s := range d.All() {
 		fmt.Fprintf(w, "%s\t%t\t%s\n", s.ID, s.Unmodelled() == "", s.Title)
 	}
 	fmt.Fprintln(w, "\nin no model\tbecause")
-	for _, s := range d.Switches {
+	for _, s := range d.All() {
 		if why := s.Unmodelled(); why != "" {
 			fmt.Fprintf(w, "%s\t%s\n", s.ID, why)
 		}
@@ -83,56 +92,148 @@ func writeDifferences(out io.Writer, d *kraft.Differences) error {
 	return w.Flush()
 }
 
-func checkReleased(cmd *cobra.Command, release kraft.Release, bugs bool, only string) error {
+func checkReleased(cmd *cobra.Command, version string, bugs bool, only string) error {
 	out := cmd.OutOrStdout()
-	d, err := kraft.SelectDifferences(release.String(), "")
+	d, err := kraft.SelectDifferences(version, "")
 	if err != nil {
 		return err
 	}
-	d.Switches = slices.DeleteFunc(d.Switches, func(s *kraft.Switch) bool { return s.Bug && !bugs })
+	variant := module.Variant{Release: version}
+	if !bugs {
+		variant.Fixed = bugsOf(d)
+		if d, err = kraft.SelectDifferences(version, variant.Fixed); err != nil {
+			return err
+		}
+	}
+	if d.Release > kraft.LatestRelease {
+		fmt.Fprintf(out, "Kafka %v is assumed to have the rules and the bugs of %v.\n\n", d.Release, kraft.LatestRelease)
+	}
 	if err := writeDifferences(out, d); err != nil {
 		return err
 	}
-	violated := map[string][]string{}
-	explored, states := 0, uint64(0)
+	explored, violated := 0, 0
+	for _, table := range []*verdictTable{replicaTable(), bootstrapTable()} {
+		if err := table.explore(cmd, variant, only); err != nil {
+			return err
+		}
+		if err := table.write(out, bugs); err != nil {
+			return err
+		}
+		explored, violated = explored+table.explored, violated+len(table.violatedIn)
+	}
+	switch {
+	case explored == 0:
+		return fmt.Errorf("-model %q is not a model of the modules election and bootstrap that Kafka %v can run", only, d.Release)
+	case violated > 0:
+		return command.Violated.Err()
+	}
+	return nil
+}
+
+// bugsOf lists the differences that are bugs, in the form of -fixed.
+func bugsOf(d *kraft.Differences) string {
+	var ids []string
+	for _, s := range d.All() {
+		if s.Bug {
+			ids = append(ids, s.ID)
+		}
+	}
+	return strings.Join(ids, ",")
+}
+
+// verdictTable collects the verdicts on one module's properties over its models.
+type verdictTable struct {
+	heading    string
+	models     []string
+	properties []contract.Property
+	// omitted is a property that says nothing of Kafka.
+	omitted string
+
+	explored   int
+	states     uint64
+	violatedIn map[string][]string
+	tested     map[string]bool
+}
+
+func replicaTable() *verdictTable {
+	t := &verdictTable{heading: "property", properties: kraft.AllProperties, omitted: "LinearizableRead"}
 	for _, m := range standingModels() {
-		if only != "" && m.Name != only || d.Lacks(m) != "" {
+		t.models = append(t.models, m.Name)
+	}
+	return t
+}
+
+// bootstrapTable omits CommittedStable, which there concerns the abstract log.
+func bootstrapTable() *verdictTable {
+	t := &verdictTable{heading: "property of bootstrap", properties: bootstrap.Properties, omitted: "CommittedStable"}
+	for _, m := range bootstrap.Models {
+		if !m.Deep && m.Unsafe == "" {
+			t.models = append(t.models, m.Name)
+		}
+	}
+	return t
+}
+
+// explore runs the models that the release can run. If only names one, it also prints its counterexamples.
+func (t *verdictTable) explore(cmd *cobra.Command, release module.Variant, only string) error {
+	t.violatedIn, t.tested = map[string][]string{}, map[string]bool{}
+	for _, name := range t.models {
+		if only != "" && name != only {
 			continue
 		}
+		model, err := gate.Find(audit.Specifications, name)
+		if err != nil {
+			return err
+		}
 		opt := checker.Options{Context: command.Context(cmd), KeepGoing: true}
-		result, err := spec.Subject(kraft.NewSystem(m, kraft.Variant{Kafka: d})).Run(opt)
+		for _, p := range t.properties { // a model may add a property of progress, which has no row
+			opt.Properties = append(opt.Properties, p.Name)
+		}
+		result, err := model.Run(release, opt, false)
+		if errors.Is(err, module.ErrNoVariant) {
+			continue
+		}
 		if err = errors.Join(err, opt.Context.Err()); err != nil {
-			return fmt.Errorf("%s: %w", m.Name, err)
+			return fmt.Errorf("%s: %w", name, err)
 		}
-		explored, states = explored+1, states+result.Distinct
-		for _, p := range result.Properties {
-			if p.Verdict == "violated" {
-				violated[p.Name] = append(violated[p.Name], m.Name)
-			}
-		}
+		t.add(name, result)
 		if only != "" {
-			fmt.Fprintln(out)
-			if err := result.WriteBrief(out); err != nil {
-				return err
-			}
+			fmt.Fprintln(cmd.OutOrStdout())
+			return result.WriteBrief(cmd.OutOrStdout())
 		}
 	}
-	if explored == 0 {
-		return fmt.Errorf("-model %q is not a model of the module election that Kafka %v can run", only, release)
+	return nil
+}
+
+func (t *verdictTable) add(model string, result *checker.Result) {
+	t.explored, t.states = t.explored+1, t.states+result.Distinct
+	for _, p := range result.Properties {
+		t.tested[p.Name] = t.tested[p.Name] || p.Tested()
+		if p.Verdict == "violated" {
+			t.violatedIn[p.Name] = append(t.violatedIn[p.Name], model)
+		}
+	}
+}
+
+func (t *verdictTable) write(out io.Writer, bugs bool) error {
+	if t.explored == 0 {
+		return nil
 	}
 	w := report.NewColumns(out)
-	fmt.Fprintf(w, "\nproperty\tverdict (models: %d, states: %s)\n", explored, report.Thousands(states))
-	for _, p := range kraft.AllProperties {
-		if in := violated[p.Name]; len(in) > 0 {
+	fmt.Fprintf(w, "\n%s\tverdict (models: %d, states: %s)\n", t.heading, t.explored, report.Thousands(t.states))
+	for _, p := range t.properties {
+		known, isKnown := knownViolations[p.Name]
+		switch in := t.violatedIn[p.Name]; {
+		case len(in) > 0:
 			fmt.Fprintf(w, "%s\tviolated in %d, such as %s\n", p.Name, len(in), strings.Join(in[:min(len(in), 2)], " and "))
-		} else if bug := knownViolations[p.Name]; bug != "" && slices.Contains(d.Switches, kraft.StaleVoterSet) {
-			fmt.Fprintf(w, "%s\tfalse in Kafka, in a run too long for these models: quorate kafka play %s\n", p.Name, bug)
-		} else if p.Kind != contract.Sometimes && p.Name != "LinearizableRead" {
+		case p.Kind == contract.Sometimes || p.Name == t.omitted:
+		case isKnown && bugs:
+			fmt.Fprintf(w, "%s\tfalse in Kafka %s, which these models miss: quorate kafka play %s\n", p.Name, known.when, known.bug)
+		case t.tested[p.Name]:
 			fmt.Fprintf(w, "%s\tholds in these models\n", p.Name)
+		default:
+			fmt.Fprintf(w, "%s\tnot tested in these models\n", p.Name)
 		}
 	}
-	if err := w.Flush(); err != nil || len(violated) == 0 {
-		return err
-	}
-	return command.Violated.Err()
+	return w.Flush()
 }

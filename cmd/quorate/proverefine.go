@@ -18,7 +18,7 @@ import (
 	"github.com/quorate/quorate/internal/proof/kraftproof"
 	"github.com/quorate/quorate/internal/proof/logic"
 	"github.com/quorate/quorate/spec/composed"
-	"github.com/quorate/quorate/spec/kraft/proofs"
+	"github.com/quorate/quorate/spec/kraft/proofs" //lint:ignore SA1019 released command lines must keep working
 )
 
 // refinedTargets returns the targets to which the changes of the rules apply, and the model of the mutation, if any.

@@ -47,6 +47,21 @@ func modelsOf(concern string) (list []*module.Model) {
 	return list
 }
 
+// propertiesOf returns the guarantees and goals of a concern.
+func propertiesOf(concern string) (list []checker.Property) {
+	for _, m := range Specifications {
+		if moduleConcern[m.Name] == concern {
+			return m.Properties
+		}
+	}
+	for i, p := range kraft.AllProperties {
+		if string(kraft.ConcernOfProperty(1<<i)) == concern {
+			list = append(list, p)
+		}
+	}
+	return list
+}
+
 // concerns lists the concerns in table order.
 var concerns = append(slices.Clone(paired), "membership", "sessions")
 
@@ -62,12 +77,6 @@ func sizesNow() map[string]size {
 				n.models++
 			}
 		}
-		var properties []checker.Property
-		for i, p := range kraft.AllProperties {
-			if string(kraft.ConcernOfProperty(1<<i)) == concern {
-				properties = append(properties, p)
-			}
-		}
 		for i := range models.Mutations {
 			if string(models.Mutations[i].Concern()) == concern {
 				n.mutations++
@@ -75,10 +84,10 @@ func sizesNow() map[string]size {
 		}
 		for _, m := range Specifications {
 			if moduleConcern[m.Name] == concern {
-				properties, n.mutations = m.Properties, len(m.Mutations)
+				n.mutations = len(m.Mutations)
 			}
 		}
-		for _, p := range properties {
+		for _, p := range propertiesOf(concern) {
 			if p.Kind == checker.Sometimes {
 				n.goals++
 			} else {

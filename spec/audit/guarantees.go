@@ -11,46 +11,81 @@ import (
 	"github.com/quorate/quorate/checker/gate"
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/checker/report"
+	"github.com/quorate/quorate/internal/proof/kraftproof"
+	"github.com/quorate/quorate/spec/composed"
+	"github.com/quorate/quorate/spec/kraft"
 )
 
-// guarantee describes in words what some properties promise.
-type guarantee struct{ words, properties string }
+// guarantee describes in words what some properties promise. theorems names those that prove it for any size, if any do.
+type guarantee struct{ words, properties, theorems string }
 
-// subjects has the main guarantees of each concern, for the last screen of quorate check.
-var subjects = []struct {
+// screenSubject is a concern with its main guarantees, for the last screen of quorate check.
+type screenSubject struct {
 	concern, title string
-	guarantees     []guarantee
-}{
-	{"election", "Election (KIP-595, 996)", []guarantee{
-		{"An epoch has at most one leader.", "ElectionSafety"},
-		{"No vote changes and no epoch goes back, even in a restart.", "VoteOnce MonotonicEpoch"},
+	// abstract is set if its own models have an abstract log. The long walks of composed then sample it.
+	abstract   bool
+	guarantees []guarantee
+}
+
+var subjects = []screenSubject{
+	{concern: "election", title: "Election (KIP-595, 996)", guarantees: []guarantee{
+		{"An epoch has at most one leader", "ElectionSafety", "ElectionSafety"},
+		{"No vote changes and no epoch goes back, even in a restart", "VoteOnce MonotonicEpoch", ""},
 	}},
-	{"commit", "Commit (KIP-595)", []guarantee{
-		{"A committed record is on the disks of a majority, and every later leader has it.", "HwSound CommittedStable LeaderCompleteness"},
-		{"All replicas apply the same records in the same order.", "StateMachineSafety LogMatching HighWatermarkExposed"},
-		{"A read (Quorate's addition) sees all that was acknowledged before it began.", "LinearizableRead"},
+	{concern: "commit", title: "Commit (KIP-595)", guarantees: []guarantee{
+		{
+			"A majority has flushed a committed record, and later leaders have it",
+			"HwSound CommittedStable LeaderCompleteness", "CommittedOnMajority CommittedStable",
+		},
+		{"All replicas apply the same records in order", "StateMachineSafety LogMatching HighWatermarkExposed", "StateMachineSafety"},
+		{"A read (Quorate's addition) sees every earlier commit", "LinearizableRead", "LinearizableRead"},
 	}},
-	{"bootstrap", "Bootstrap (KIP-1170)", []guarantee{
-		{"At most one bootstrap takes effect, as a whole, and before any other metadata.", "OneBootstrap AllOrNothing FirstData"},
-		{"Its files are whole after a crash, and are deleted only once it is committed.", "FormatWhole FormatCommit ZeroDeletedSafe LegacyDeletedSafe"},
+	{concern: "bootstrap", title: "Bootstrap (KIP-1170)", abstract: true, guarantees: []guarantee{
+		{
+			"At most one bootstrap takes effect, whole and before other metadata",
+			"OneBootstrap AllOrNothing FirstData", "OneBootstrap AllOrNothing FirstData",
+		},
+		{"Its files are deleted only when safe", "ZeroDeletedSafe LegacyDeletedSafe", "FilesDeletedSafe"},
+		{"They are whole after a crash", "FormatWhole FormatCommit", ""},
 	}},
-	{"snapshot", "Snapshot (KIP-630)", []guarantee{
-		{"A snapshot has exactly the committed records below its end.", "SnapshotWhole SnapshotCommitted"},
-		{"Every deleted record is in a snapshot, from which the log continues.", "SnapshotCovers LogContiguity"},
+	{concern: "snapshot", title: "Snapshot (KIP-630)", guarantees: []guarantee{
+		{"A snapshot has only committed records", "SnapshotCommitted", "SnapshotSafety"},
+		{"Every deleted record is in a snapshot, from which the log continues", "SnapshotCovers LogContiguity", "SnapshotSafety"},
+		{"A transfer delivers it whole", "SnapshotWhole", ""},
 	}},
-	{"cluster-id", "Cluster-id discovery (KIP-1262)", []guarantee{
-		{"A cluster commits one id.", "OneClusterID"},
-		{"A node takes only a committed id, stores it before using it, and keeps it.", "CommittedOnly PersistFirst SingleID"},
-		{"In revision 1 no log mixes two clusters, and no leader serves a node with another id.", "NoCrossing RightID Reject"},
+	{concern: "cluster-id", title: "Cluster-id discovery (KIP-1262)", abstract: true, guarantees: []guarantee{
+		{"A cluster commits one id", "OneClusterID", "OneClusterID"},
+		{
+			"A node takes only a committed id, stores it before using it, and keeps it",
+			"CommittedOnly PersistFirst SingleID", "CommittedOnly PersistFirst SingleID",
+		},
+		{
+			"In revision 1 no log mixes two clusters, and no leader serves a node with another id",
+			"NoCrossing RightID Reject", "NoCrossing RightID ClustersAreIsolated",
+		},
 	}},
-	{"membership", "Voter changes (KIP-853)", []guarantee{
-		{"One change is in progress at a time, and the majorities of successive voter sets overlap.", "OneChange QuorumOverlap"},
+	{concern: "membership", title: "Voter changes (KIP-853)", guarantees: []guarantee{
+		{"One change is in progress at a time", "OneChange", "OneChange"},
+		{"The majorities of successive voter sets overlap", "QuorumOverlap", ""},
 	}},
 }
 
+// KafkaBreaks lists what the last screen says that [kraft.LatestRelease] breaks. quorate kafka check reports each
+// Property as violated or false, also if it explores only Model.
+var KafkaBreaks = []struct{ Words, Property, Model string }{
+	{"one leader per epoch", "ElectionSafety", "one-voter"},
+	{"keeping committed records (both after voter changes)", "CommittedStable", "one-voter"},
+	{"the same records on all replicas (with static voters too)", "StateMachineSafety", "slow-snapshot"},
+	{"finishing a bootstrap", "ActiveHasVersion", "bootstrap-format"},
+	{"one voter change at a time", "OneChange", "one-voter"},
+}
+
 const (
-	kafkaBreaks = "Kafka 4.4 BREAKS one leader per epoch and keeping committed records (after voter changes), the same records " +
-		"on all replicas (also after a late snapshot), a whole bootstrap, and one voter change at a time. See quorate kafka check 4.4, and docs/findings.md."
+	screenHeading = `
+With Quorate's rules, these hold in every model that keeps the assumptions. make prove proves those
+without * for any size. No model has all the largest bounds.
+
+`
 	assumedOfDisks = "Disks: a crash loses only what was not flushed. A replica may also lose records and snapshots if it notices, and keeps " +
 		"its epoch and vote. A new disk is safe only with dynamic voters, and an old copy of a disk never is."
 )
@@ -58,57 +93,135 @@ const (
 // screenWidth is the length at which the lines of the screen are folded.
 const screenWidth = 104
 
-// writeGuarantees writes what a passing suite has shown. It fails if the runs do not support one of its sentences.
+// writeGuarantees writes what a passing suite has shown. It fails if the runs or the proof do not support a sentence.
 func writeGuarantees(w io.Writer, g *gate.Gate) error {
 	var b strings.Builder
 	paragraph := func(format string, args ...any) {
 		fmt.Fprintln(&b, strings.Join(report.Fold(fmt.Sprintf(format, args...), screenWidth), "\n  "))
 	}
-	fmt.Fprint(&b, "\nWith Quorate's rules, these guarantees hold in every reachable state of the models, except those that\nbreak an assumption on purpose. No one model has all the largest bounds.\n\n")
-	sizes := sizesNow()
+	b.WriteString(screenHeading)
 	for _, s := range subjects {
-		runs := holding(g, modelsOf(s.concern))
-		var sentences []string
-		for _, x := range s.guarantees {
-			for _, name := range strings.Fields(x.properties) {
-				if !runs.checked(name) {
-					return fmt.Errorf("no model of %s checks %s: correct spec/audit/guarantees.go", s.concern, name)
-				}
-			}
-			sentences = append(sentences, x.words)
-		}
-		n := sizes[s.concern]
-		fmt.Fprintf(&b, "%s: %d guarantees hold, %d goals are reached\n", s.title, n.guarantees, n.goals)
-		fmt.Fprintf(&b, "  %s\n", strings.Join(report.Fold(strings.Join(sentences, " "), screenWidth-2), "\n  "))
-		fmt.Fprintf(&b, "  [%s; up to %s]\n", runs.size(), runs.bounds())
-	}
-	var kafka4, five []*module.Model
-	for _, m := range Specifications {
-		for i := range m.Models {
-			if x := &m.Models[i]; len(x.Of) == len(paired) {
-				five = append(five, x)
-			} else if strings.HasPrefix(x.Name, "kafka4") && x.Topic != "" {
-				kafka4 = append(kafka4, x)
-			}
+		if err := s.write(&b, g); err != nil {
+			return fmt.Errorf("%w: correct spec/audit/guarantees.go", err)
 		}
 	}
 	fmt.Fprintln(&b)
-	paragraph("Quorate with Kafka 4's settings (3 dynamic voters, Pre-Vote, a record, a crash): %s.", holding(g, kafka4).size())
-	together := "; with Kafka 4's settings only sampled"
-	if g.Deep {
-		together = ""
-	}
-	paragraph("All five subjects together: %s%s.", holding(g, five).size(), together)
+	paragraph("All five subjects together: %s. Larger models are only sampled.", together(g))
+	paragraph("Quorate with Kafka 4's settings (dynamic voters, Pre-Vote): %s.", holding(g, kafka4Models()).size())
 	paragraph("Progress once faults stop: %d live models hold. gonum confirms %d verdicts of the small ones.", g.Lives, g.Confirmed)
-	if walks := g.Walked[replication().Name]; walks != nil {
-		paragraph("Sampled: %s steps refine the proof for any size; %s long walks (%s steps) pass.",
-			gate.Count(g.Refined), gate.Count(walks.Behaviours), gate.Count(walks.Steps))
-	}
+	paragraph("%s sampled steps refine the proof's abstract model.", gate.Count(g.Refined))
 	fmt.Fprintln(&b)
-	paragraph("%s", kafkaBreaks)
+	var broken []string
+	for _, claim := range KafkaBreaks {
+		broken = append(broken, claim.Words)
+	}
+	paragraph("Kafka %v BREAKS: %s. See quorate kafka check %[1]v, and docs/findings.md.", kraft.LatestRelease, strings.Join(broken, ", "))
 	paragraph("%s", assumedOfDisks)
 	_, err := io.WriteString(w, b.String())
 	return err
+}
+
+// write writes what is proved, enumerated and sampled of a subject.
+func (s *screenSubject) write(w io.Writer, g *gate.Gate) error {
+	runs := holding(g, modelsOf(s.concern))
+	var sentences []string
+	for _, x := range s.guarantees {
+		sentence, err := x.sentence(runs)
+		if err != nil {
+			return fmt.Errorf("%s: %w", s.concern, err)
+		}
+		sentences = append(sentences, sentence)
+	}
+	enumerated := 0
+	for _, p := range propertiesOf(s.concern) {
+		if runs.checked(p.Name) {
+			enumerated++
+		}
+	}
+	walked, log := g.Walked[replication().Name], ""
+	if s.abstract {
+		walked, log = g.Walked["composed"], " (abstract log)"
+	}
+	var walks uint64
+	if walked != nil {
+		walks = walked.Behaviours
+	}
+	fmt.Fprintf(w, "%s: %s proved, %s enumerated, %s walks sampled\n",
+		s.title, report.Plural(len(s.theorems()), "theorem"), report.Plural(enumerated, "guarantee"), gate.Count(walks))
+	fmt.Fprintf(w, "  %s\n", strings.Join(report.Fold(strings.Join(sentences, " "), screenWidth-2), "\n  "))
+	fmt.Fprintf(w, "  [%s%s; up to %s]\n", runs.size(), log, runs.bounds())
+	return nil
+}
+
+// theorems returns the proof's theorems about a subject. Voter changes are none of its five, and have those that they cite.
+func (s *screenSubject) theorems() (names []string) {
+	for _, proved := range kraftproof.Subjects() {
+		if proved.Name == s.concern {
+			return proved.Theorems
+		}
+	}
+	for _, x := range s.guarantees {
+		names = append(names, strings.Fields(x.theorems)...)
+	}
+	return names
+}
+
+// sentence returns the words of a guarantee, if the runs have tested its properties and the proof has its theorems.
+func (x guarantee) sentence(list runs) (string, error) {
+	for name := range strings.FieldsSeq(x.properties) {
+		if !list.checked(name) {
+			return "", fmt.Errorf("no model checks %s", name)
+		}
+	}
+	for name := range strings.FieldsSeq(x.theorems) {
+		if !slices.ContainsFunc(kraftproof.Subjects(), func(s kraftproof.Subject) bool { return slices.Contains(s.Theorems, name) }) {
+			return "", fmt.Errorf("the proof has no theorem %s", name)
+		}
+	}
+	if x.theorems == "" {
+		return x.words + ".*", nil
+	}
+	return x.words + ".", nil
+}
+
+// together describes each explored model of all five subjects, including what it lacks.
+func together(g *gate.Gate) string {
+	var texts []string
+	for _, m := range composed.Models {
+		r := g.Results[m.Name]
+		if len(m.Of) < len(composed.Five) || r == nil || r.Status != checker.Holds {
+			continue
+		}
+		bounds := []string{
+			amount(m.Voters, "voter", "voters"),
+			amount(m.Observers, "observer", "observers"),
+			amount(int(m.Epochs), "epoch", "epochs"),
+			amount(int(m.Snapshots), "snapshot", "snapshots"),
+			amount(int(m.Crashes), "crash", "crashes"),
+			amount(int(m.Records), "client's record", "client's records"),
+			amount(int(m.Adds+m.Removes), "voter change", "voter changes"),
+		}
+		if m.PreVote == 0 {
+			bounds = append(bounds, "no Pre-Vote")
+		}
+		texts = append(texts, gate.Count(r.Distinct)+" states with "+strings.Join(bounds, ", "))
+	}
+	return strings.Join(texts, "; ")
+}
+
+func amount(n int, one, several string) string {
+	switch n {
+	case 0:
+		return "no " + one
+	case 1:
+		return "1 " + one
+	}
+	return fmt.Sprint(n, " ", several)
+}
+
+// kafka4Models returns KRaft's models with the settings of Kafka 4.
+func kafka4Models() []*module.Model {
+	return slices.DeleteFunc(modelsOf("membership"), func(m *module.Model) bool { return !strings.HasPrefix(m.Name, "kafka4") })
 }
 
 // run is a model in which all properties hold.
@@ -130,10 +243,8 @@ func holding(g *gate.Gate, models []*module.Model) (list runs) {
 }
 
 func (list runs) checked(property string) bool {
-	holds := func(p report.PropertyResult) bool { return p.Name == property && p.Verdict == "holds" }
-	return slices.ContainsFunc(list, func(r run) bool {
-		return slices.ContainsFunc(r.result.Properties, holds) && !slices.Contains(r.result.Untested(), property)
-	})
+	isTested := func(p report.PropertyResult) bool { return p.Name == property && p.Tested() }
+	return slices.ContainsFunc(list, func(r run) bool { return slices.ContainsFunc(r.result.Properties, isTested) })
 }
 
 func (list runs) size() string {
@@ -156,11 +267,8 @@ func (list runs) bounds() string {
 	}
 	var texts []string
 	for _, c := range [][2]string{{"voters", "voter"}, {"epochs", "epoch"}, {"records", "record"}, {"crashes", "crash"}, {"snapshots", "snapshot"}} {
-		switch n := largest[c[0]]; {
-		case n == 1:
-			texts = append(texts, "1 "+c[1])
-		case n > 1:
-			texts = append(texts, fmt.Sprint(n, " ", c[0]))
+		if n := largest[c[0]]; n > 0 {
+			texts = append(texts, amount(n, c[1], c[0]))
 		}
 	}
 	return strings.Join(texts, ", ")

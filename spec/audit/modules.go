@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/proof/composedproof"
 	"github.com/quorate/quorate/spec/bootstrap"
 	"github.com/quorate/quorate/spec/clusterid"
+	"github.com/quorate/quorate/spec/composed"
 	"github.com/quorate/quorate/spec/creation"
 	"github.com/quorate/quorate/spec/internal/unbounded"
 	"github.com/quorate/quorate/spec/kafkasql"
@@ -28,7 +29,7 @@ import (
 // Specifications lists all modules except the examples, in table order. Add a new specification here.
 var Specifications = []*module.Module{
 	election(),
-	bootstrap.Module(),
+	bootstrap.ModuleWithReleases(composed.KafkaController),
 	clusterid.Module(),
 	composedproof.Module(),
 	creation.Module(),

@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/gate"
 	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/checker/report"
 )
 
 func TestGuaranteeWithoutItsSubjectIsNotTested(t *testing.T) {
@@ -25,7 +26,7 @@ func TestGuaranteeWithoutItsSubjectIsNotTested(t *testing.T) {
 	} {
 		model, err := gate.Find(Modules, c.model)
 		require.NoError(t, err)
-		for _, opt := range []checker.Options{{}, {Properties: []string{c.tested, c.untested}}, {Order: checker.DepthFirst}} {
+		for _, opt := range []checker.Options{{}, {Properties: []string{c.tested, c.untested}}, {Order: report.DepthFirst}} {
 			opt.SkipValidation = true
 			result, err := model.Run(module.Variant{}, opt, false)
 			require.NoError(t, err)

@@ -44,6 +44,8 @@ type Rules struct {
 	MayDeleteZero, MayDeleteLegacy func(c *Controller) bool
 	// Reports returns the finalized version in ApiVersions, or false if it is not known yet.
 	Reports func(c *Controller) (Content, bool)
+
+	kafka *Kafka // see released.go
 }
 
 // withTransaction and atomically are the two batch sequences in which a bootstrap can be written.

@@ -85,7 +85,7 @@ func newMachine(m *Model, r *Rules, d module.Drop) *machine {
 	x := &machine{Ctx: Ctx{Rules: r, Transactions: m.Transactions, Dynamic: m.Dynamic, Drop: d}, model: m}
 	x.info = &contract.Info{
 		Name: m.Name, Actions: actionNames, Properties: Properties, Bounds: boundNames, Former: former.Checkpoints(),
-		RuledOut:   m.ruledOut(),
+		RuledOut:   m.ruledOut() | unknownOfKafka.If(r.kafka != nil),
 		Constants:  []contract.Constant{{Name: "model", Value: m.constants()}},
 		Legend:     "[L1 begin1 version1(zero)] is a log: the LeaderChange of epoch 1, then records of that epoch, with the source of the bootstrap records; V is a LeaderChange with the voters; records before | are only in the snapshot",
 		FormatStep: formatStep,
@@ -151,7 +151,7 @@ func (m *machine) Init(yield func(*State)) {
 		var s State
 		for i := range m.model.Controllers {
 			c := &s.C[i]
-			f := files[min(i, len(files)-1)]
+			f := m.Rules.Formatted(files[min(i, len(files)-1)])
 			c.Legacy, c.Zero = f.Legacy, f.Zero
 			c.HadLegacy, c.HadZero = flagOf(f.Legacy != NoContent), flagOf(f.Zero != NoZero)
 			if m.model.Runs == 0 {

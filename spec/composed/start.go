@@ -78,7 +78,7 @@ func (s *System) begin(p *Process, i int) {
 	m := s.model
 	if m.Bootstraps && m.isController(p.ID) {
 		c := &p.Controller
-		f := m.Files[min(i, len(m.Files)-1)]
+		f := s.rules.Bootstrap.Formatted(m.Files[min(i, len(m.Files)-1)])
 		if m.beginsUnformatted(p.ID) {
 			f = bootstrap.Files{}
 		}

@@ -11,37 +11,70 @@ type Differences struct {
 	// Release is 0 if one switch was selected by its id.
 	Release  Release
 	Switches []*Switch
+	// Controller has those of [ControllerSwitches], which change no replica.
+	Controller []*Switch
+}
+
+const (
+	// oldestRelease is the first that the switches describe. Earlier ones lack voter changes, and differ in unknown ways.
+	oldestRelease Release = 309
+	// firstToUpgrade is the first release that can make a static quorum dynamic.
+	firstToUpgrade Release = 401
+	// LatestRelease is the last that was compared with the switches. Builds of the next one are assumed to equal it.
+	LatestRelease Release = 404
+)
+
+// differencesOf returns the differences of a version such as "4.4" or "4.0.1".
+func differencesOf(version string) (*Differences, error) {
+	r, err := ParseRelease(version)
+	if err != nil {
+		return nil, fmt.Errorf("%w, nor a difference that quorate kafka check lists", err)
+	}
+	if isDescribed := r == oldestRelease || 400 <= r && r <= LatestRelease+1; !isDescribed {
+		return nil, fmt.Errorf("the specification does not describe Kafka %v: name a release from %v to %v", r, oldestRelease, LatestRelease)
+	}
+	isPatched := strings.HasPrefix(version, r.String()+".") && !strings.HasPrefix(version, r.String()+".0")
+	lacks := func(s *Switch) bool { return !s.In(r) || s == legacyDecodedAtStart && isPatched }
+	return &Differences{
+		Release:    r,
+		Switches:   slices.DeleteFunc(slices.Clone(Switches), lacks),
+		Controller: slices.DeleteFunc(slices.Clone(ControllerSwitches), lacks),
+	}, nil
 }
 
 // SelectDifferences returns the differences of a release such as "4.4", or the one with the given id. It leaves out those in
 // fixed, a list of ids with commas between them.
-func SelectDifferences(name, fixed string) (*Differences, error) {
-	d := new(Differences)
-	if s := switchNamed(name); s != nil {
-		if why := s.Unmodelled(); why != "" {
-			return nil, fmt.Errorf("no model has %s: %s", name, why)
+func SelectDifferences(name, fixed string) (d *Differences, err error) {
+	switch s := switchNamed(name); {
+	case s == nil:
+		if d, err = differencesOf(name); err != nil {
+			return nil, err
 		}
-		d.Switches = []*Switch{s}
-	} else {
-		var err error
-		if d.Release, err = ParseRelease(name); err != nil {
-			return nil, fmt.Errorf("%w, nor a difference that quorate kafka check lists", err)
-		}
-		d.Switches = slices.DeleteFunc(slices.Clone(Switches), func(s *Switch) bool { return !s.In(d.Release) })
+	case s.Unmodelled() != "":
+		return nil, fmt.Errorf("no model has %s: %s", name, s.Unmodelled())
+	case slices.Contains(ControllerSwitches, s):
+		d = &Differences{Controller: []*Switch{s}}
+	default:
+		d = &Differences{Switches: []*Switch{s}}
 	}
 	for id := range strings.FieldsFuncSeq(fixed, func(c rune) bool { return c == ',' || c == ' ' }) {
-		i := slices.Index(d.Switches, switchNamed(id))
-		if i < 0 {
+		isFixed := func(s *Switch) bool { return s.ID == id }
+		if !slices.ContainsFunc(d.All(), isFixed) {
 			return nil, fmt.Errorf("%s has no difference %q: quorate kafka check lists them", name, id)
 		}
-		d.Switches = slices.Delete(d.Switches, i, i+1)
+		d.Switches, d.Controller = slices.DeleteFunc(d.Switches, isFixed), slices.DeleteFunc(d.Controller, isFixed)
 	}
 	return d, nil
 }
 
+// All returns the differences of the replicas and of the controller.
+func (d *Differences) All() []*Switch { return slices.Concat(d.Switches, d.Controller) }
+
 func switchNamed(id string) *Switch {
-	if i := slices.IndexFunc(Switches, func(s *Switch) bool { return s.ID == id }); i >= 0 {
-		return Switches[i]
+	for _, s := range slices.Concat(Switches, ControllerSwitches) {
+		if s.ID == id {
+			return s
+		}
 	}
 	return nil
 }
@@ -60,6 +93,8 @@ func (d *Differences) Lacks(m *Model) string {
 		return "the rules for stranded replicas"
 	case m.PreVote != 0 && d.Release.Version()&PreVote == 0:
 		return "Pre-Vote"
+	case m.BeginsStatic && d.Release < firstToUpgrade:
+		return "the upgrade of a static quorum"
 	}
 	return ""
 }
@@ -71,13 +106,14 @@ func (d *Differences) Limit(m *Model) {
 	}
 	m.Reads, m.Losses, m.PreVote = 0, 0, 0
 	m.Pipeline, m.OverlapReads, m.OmitsLeader, m.SkipsEpochs = false, false, false, false
+	m.BeginsStatic = m.BeginsStatic && d.Release >= firstToUpgrade
 	if d.Release.Version()&PreVote != 0 {
 		m.PreVote = All(m.Size())
 	}
 }
 
-// apply changes the rules of a model.
-func (d *Differences) apply(m *Model, r *Rules) {
+// Apply changes the rules of a model.
+func (d *Differences) Apply(m *Model, r *Rules) {
 	for _, s := range d.Switches {
 		if change, ok := inModels[s]; ok {
 			change(m, r)

@@ -52,7 +52,7 @@ const (
 func NewSystem(m *Model, v Variant) *System {
 	s := &System{model: m, variant: v, changed: CleanRules(), clean: CleanRules(), offered: new(offeredActions(m))}
 	if v.Kafka != nil {
-		v.Kafka.apply(m, s.changed)
+		v.Kafka.Apply(m, s.changed)
 	}
 	if v.Mutation != nil {
 		v.Mutation.Override(s.changed)

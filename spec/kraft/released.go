@@ -200,6 +200,20 @@ var Switches = []*Switch{
 	LostCandidateRestarts, SnapshotNotAhead, StaleVoterSet, EmptyVoterSet, LateSnapshot,
 }
 
+// ControllerSwitches lists the bugs of Kafka's controller that package bootstrap has as mutations, under the same ids.
+var ControllerSwitches = []*Switch{
+	// ActivationRecordsGenerator.generate is given LogReplayTracker.empty, and later FeatureControlManager.metadataVersion.
+	{ID: "begin-counts", Title: "a leader writes no bootstrap after any metadata record, even of a transaction that it aborts", To: 400, Bug: true},
+	{ID: "version-inside-counts", Title: "a leader writes no bootstrap if the transaction that it aborts has a metadata.version", From: 401, Bug: true},
+	legacyDecodedAtStart,
+}
+
+// legacyDecodedAtStart is KAFKA-19192, in BootstrapMetadata.fromRecords.
+var legacyDecodedAtStart = &Switch{
+	ID: "legacy-decoded-at-start", Title: "an outdated bootstrap.checkpoint stops the start, even if it is not needed (only in 4.0.0)",
+	From: 400, To: 400, Bug: true,
+}
+
 // AsReleased returns the variant of the protocol that a release runs. With bugs, it includes those that the rules can
 // express.
 func AsReleased(release Release, bugs bool) Variant {
