@@ -49,7 +49,7 @@ func TestVerdictsOnReleases(t *testing.T) {
 
 		{"check -model five-concerns -release 4.4", exitUsage, "lacks cluster-id discovery"},
 		{"check -model five-concerns -release 4.4 -set no-cluster-id=1", exitViolated, "counterexample to ActiveHasVersion"},
-		{"check -model kafka4-bootstrap -release 4.4 -property MonotonicHighWatermark", exitViolated, "MonotonicHighWatermark"},
+		{"check -model kafka4-bootstrap -release 4.4", exitViolated, "Only restated guards are violated"},
 		{"check -release 4.4 -property ElectionSafety -max-depth 1", exitLimit, "runs"},
 	} {
 		code, stdout, stderr := quorate(strings.Fields(row.args)...)

@@ -43,7 +43,7 @@ var Properties = []contract.Property{
 	{Name: "KnownCommitsKept", Kind: contract.Always, Subject: "Plan", Doc: "the result has every record that a copy knows to be committed"},
 	{Name: "LossAnnounced", Kind: contract.Always, Subject: "Plan", Doc: "if the result lacks a committed record that a copy has, the plan announces a loss"},
 	{Name: "OneHistory", Kind: contract.Always, Subject: "Commit", Doc: "every commit after the plan extends the chosen log and all later commits"},
-	{Name: "LogMatching", Doc: "two running nodes that have the same epoch at an offset agree up to that offset"},
+	{Name: "LogMatching", Subject: "Fetch", Doc: "two running nodes that have the same epoch at an offset agree up to that offset"},
 	{Name: "NoCommittedCut", Kind: contract.Always, Subject: "Fetch", Doc: "no node of the new cluster must truncate below its snapshot or high watermark"},
 	{Name: "OneLeaderPerEpoch", Kind: contract.Always, Subject: "Fetch", Doc: "no node hears of two leaders of one epoch"},
 

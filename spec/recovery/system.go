@@ -93,6 +93,7 @@ func (m *machine) Info() *contract.Info {
 		Bounds:    []string{"elections", "appends", "returns", "damages"},
 		Processes: []string{name(0), name(1), name(2), name(broker), "operator"},
 		Constants: []contract.Constant{{Name: "model", Value: m.model.constants()}},
+		RuledOut:  PartitionLossAnnounced.If(!m.model.Combined),
 		Legend:    "L2B opens epoch 2 of leader B, d2B is a client's record, and R3A opens epoch 3 by recovery",
 		Hides: []string{
 			"messages: an election is one step, and so is a fetch",

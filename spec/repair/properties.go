@@ -13,9 +13,9 @@ const (
 
 // Properties lists the safety properties, followed by the reachability properties.
 var Properties = []contract.Property{
-	{Name: "CommittedKept", Doc: "a later leader, and any other voter that is up to date, has every committed record unchanged"},
+	{Name: "CommittedKept", Subject: "Fetch", Doc: "a later leader, and any other voter that is up to date, has every committed record unchanged"},
 	{Name: "VotesOnce", Kind: contract.Always, Subject: "Elect", Doc: "no voter votes twice in an epoch"},
-	{Name: "Recovers", Doc: "a damaged voter can repair itself if each record has an intact copy, or the other voters are intact"},
+	{Name: "Recovers", Subject: "Damage", Doc: "a damaged voter can repair itself if each record has an intact copy, or the other voters are intact"},
 	{Name: "RepairedWithoutLeader", Kind: contract.Sometimes, Doc: "a voter repairs a record while no voter leads"},
 	{Name: "UncommittedDropped", Kind: contract.Sometimes, Doc: "a voter returns without a damaged record that no majority had"},
 }
