@@ -128,13 +128,15 @@ func (m *machine) rebuild(s *DamageState, copies Set) (violated, reached contrac
 }
 
 // repair gives a stopped voter the log of a source if that reaches its bound. Otherwise the voter keeps what it can read, and
-// gets a floor. It reports whether the command goes ahead.
-func (m *machine) repair(s *DamageState, i, source int, copies Set) bool {
+// gets a floor. With exact, it takes only the records that it had. It reports whether the command goes ahead.
+func (m *machine) repair(s *DamageState, i, source int, copies Set, exact bool) bool {
 	n, d := &s.Nodes[i], &s.Damage[i]
 	switch log := s.readable(source, copies); {
 	case !log.contains(n.Log.prefix(n.Committed)):
 		return false
-	case log.contains(d.Had) && d.Bound.End != Beyond:
+	case exact && (!log.contains(d.Had) || d.Bound.End == Beyond):
+		return false
+	case exact:
 		n.Log = d.Had
 	case log.position().reaches(d.Bound):
 		n.Log = log

@@ -71,9 +71,11 @@ func (m *machine) nextDamage(s *DamageState, i int, yield func(module.Step[Damag
 	case s.hasFloor(i):
 		for copies := range allVoters + 1 {
 			for source := range copies.members {
-				if copies.has(i) && m.repair(&t, i, source, copies) {
-					usesCutOff := n.Phase == Up && source == i && !t.hasFloor(i)
-					step(actionRepair, copies|Set(source)<<numNodes, 0, FloorByHand.If(t.hasFloor(i))|CutOffSaved.If(usesCutOff))
+				for _, how := range []Set{0, exactly} {
+					if copies.has(i) && m.repair(&t, i, source, copies, how == exactly) {
+						usesCutOff := n.Phase == Up && source == i && !t.hasFloor(i)
+						step(actionRepair, copies|Set(source)<<numNodes|how, 0, FloorByHand.If(t.hasFloor(i))|CutOffSaved.If(usesCutOff))
+					}
 				}
 			}
 		}
@@ -87,6 +89,17 @@ func (m *machine) nextDamage(s *DamageState, i int, yield func(module.Step[Damag
 			}
 		}
 	}
+}
+
+// exactly is a bit of the argument of Repair, beside the copies and the source.
+const exactly Set = 1 << 7
+
+func formatRepair(args Set) string {
+	text := fmt.Sprintf("copies %s, log of %s", args&allNodes, name(int(args&^exactly>>numNodes)))
+	if args&exactly != 0 {
+		text += ", up to the former end"
+	}
+	return text
 }
 
 func formatDamage(args Set) string {

@@ -219,7 +219,7 @@ func formatStep(_ int, i contract.Instance) string {
 	case actionDamage:
 		return fmt.Sprintf("%s(%s)", action, formatDamage(args))
 	case actionRepair:
-		return fmt.Sprintf("%s(copies %s, log of %s)", action, args&allNodes, name(int(args>>numNodes)))
+		return fmt.Sprintf("%s(%s)", action, formatRepair(args))
 	case actionLoseDisks:
 		if args&forgotten != 0 {
 			return fmt.Sprintf("%s(%s, and unflushed messages)", action, args&allNodes)
