@@ -102,6 +102,7 @@ var table = []row{
 	{"internal/proof/composedproof", []string{"internal/proof/...", "spec/composed", "spec/kraft", "spec/bootstrap", "spec/clusterid", "checker/..."}, "same as kraftproof"},
 	{"internal/proof/kraftproof", []string{"docs/proofs", "internal/proof/logic", "spec", "spec/kraft", "spec/kraft/models", "checker/..."}, "it ties the proof to the specification, and knows no implementation"},
 	{"internal/simulation/simhost", []string{"impl/fs", "internal/shared/host"}, "it simulates computers, and knows no program"},
+	{"internal/simulation/interrupt", []string{"impl/fs", "internal/shared/testlevel"}, "it fails the file operations of a step, and knows no program"},
 	{"internal/simulation/simcluster", []string{"impl/...", "kafka/...", "internal/shared/...", "internal/simulation/simhost", "internal/simulation/simcluster", "internal/simulation/exchange", "checker/linear", "traces/history"}, "it runs the shipped programs, and leaves the specification's checks to its caller"},
 	{"internal/simulation/exchange", nil, "data that the simulation collects and its judge reads"},
 	{"internal/simulation/decisions", []string{"spec/leadership", "kafka/records", "internal/simulation/exchange"}, "it judges the controller by the specification, and shares no code with it"},

@@ -158,7 +158,8 @@ func loadNode(file string) (*config.Config, node.Config, error) {
 
 // checkTarget refuses a directory on which the node could not start after the recovery.
 func checkTarget(c *config.Config, from []string, dryRun bool) error {
-	if _, err := metaprops.Read(fs.OS{}, c.MetadataLogDir); errors.Is(err, fs.ErrNotExist) {
+	second, _ := metaprops.Replacement(fs.OS{}, c.MetadataLogDir, func(string) bool { return true })
+	if _, err := metaprops.Read(fs.OS{}, c.MetadataLogDir); errors.Is(err, fs.ErrNotExist) && second == nil {
 		cluster, mode := "ID", " -no-initial-controllers"
 		for _, dir := range slices.Concat(from, c.LogDirs) {
 			if p, err := metaprops.Read(fs.OS{}, dir); err == nil && p.ClusterID != "" {

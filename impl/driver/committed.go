@@ -27,7 +27,10 @@ func (d *Driver) NoteCommitted(below core.Offset) error {
 	d.noted.mu.Lock()
 	defer d.noted.mu.Unlock()
 	d.noted.below = below
-	return smallfile.Overwrite(d.snap.fsys, path.Join(d.dir, CommittedFile), smallfile.Number(int64(below)))
+	if err := smallfile.Overwrite(d.snap.fsys, path.Join(d.dir, CommittedFile), smallfile.Number(int64(below))); err != nil {
+		return err
+	}
+	return d.copyCommitted(int64(below))
 }
 
 // restoreCommitted writes CommittedFile again if it is missing or has changed.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/smallfile"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/quorumstate"
 	"github.com/quorate/quorate/traces/event"
@@ -151,6 +152,7 @@ func Open(fsys fs.FS, dir string, cfg Config) (*Driver, error) {
 		node: event.Node{ID: int32(cfg.Core.ID), Dir: cfg.Core.Directory.String()},
 		disk: core.DiskState{Election: fromStored(election), HasElection: found, Committed: committed},
 		snap: snapshots{fsys: fsys}, noted: committedNote{below: committed},
+		second: secondCopy{state: smallfile.State{Committed: int64(committed)}},
 	}
 	d.disk.Floor = core.Position{End: core.Offset(election.Floor.End), Epoch: core.Epoch(election.Floor.Epoch)}
 	if err := d.openSnapshots(); err != nil {

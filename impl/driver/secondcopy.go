@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"errors"
 	"path"
+	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/internal/iolock"
@@ -17,6 +19,8 @@ type secondCopy struct {
 	state smallfile.State // its Election is nil until the first one is saved
 	// cleared is set once the log directory has nothing of that name.
 	cleared bool
+	// committedIn is the epoch of the record before state.Committed, if this process has noted that.
+	committedIn int32
 }
 
 // saveElection saves the election state, and before it its second copy. So that is never the older one.
@@ -25,6 +29,7 @@ func (d *Driver) saveElection(e quorumstate.Election, version int16) (err error)
 	defer d.second.mu.Unlock()
 	if d.cfg.SecondCopy {
 		state := smallfile.State{Incarnation: d.cfg.Incarnation, Repaired: d.cfg.Repaired && d.second.state.Election == nil}
+		state.Committed = d.second.state.Committed
 		if state.Election, err = quorumstate.Encode(e, version, d.cfg.QuorumState.Voters); err != nil {
 			return err
 		}
@@ -62,6 +67,19 @@ func (d *Driver) writeState(state smallfile.State) error {
 	return smallfile.Overwrite(d.snap.fsys, d.secondCopyName(), state.Encode())
 }
 
+// copyCommitted adds the first committed offset of each epoch to the second copy.
+func (d *Driver) copyCommitted(below int64) error {
+	epoch, _ := d.log.EpochOf(below - 1)
+	d.second.mu.Lock()
+	defer d.second.mu.Unlock()
+	state := d.second.state
+	if state.Election == nil || epoch <= d.second.committedIn {
+		return nil
+	}
+	state.Committed, d.second.committedIn = below, epoch
+	return d.writeState(state)
+}
+
 // NoteStopped records where the flushed log ends, so that damage to its end is never taken for a torn write. The replica must
 // not take another step. [Driver.Close] calls it.
 func (d *Driver) NoteStopped() error {
@@ -71,9 +89,19 @@ func (d *Driver) NoteStopped() error {
 	if state.Election == nil {
 		return nil
 	}
+	if d.isEmptied() { // the file would keep the node from taking the directory for a new disk
+		return nil
+	}
 	state.Repaired, state.Stopped = false, &smallfile.LogEnd{Offset: d.log.FlushedEnd()}
 	state.Stopped.Epoch, _ = d.log.EpochOf(state.Stopped.Offset - 1)
 	return d.writeState(state)
+}
+
+// isEmptied reports whether the node's whole directory has lost its files.
+func (d *Driver) isEmptied() bool {
+	names, err := d.snap.fsys.List(path.Dir(d.secondCopyName()))
+	isOwn := func(name string) bool { return name != "lost+found" && !strings.HasPrefix(name, ".") }
+	return err == nil && !slices.ContainsFunc(names, isOwn)
 }
 
 // RestoreFiles writes the small files of the directory again if they are missing or have changed, and returns their

@@ -97,7 +97,7 @@ func readAndClose(f File, name string) ([]byte, error) {
 		return nil, fmt.Errorf("%s has %d bytes, but %w is %d", name, size, errTooLarge, maxFile)
 	}
 	b := make([]byte, size)
-	if n, err := f.ReadAt(b, 0); err != nil && !(errors.Is(err, io.EOF) && n == len(b)) {
+	if n, err := (retryingFile{f}).ReadAt(b, 0); err != nil && !(errors.Is(err, io.EOF) && n == len(b)) {
 		return nil, fmt.Errorf("read %s: %w", name, err)
 	}
 	return b, nil

@@ -37,3 +37,37 @@ func Uncache(f File, from, size int64) {
 		cached.Uncache(from, size)
 	}
 }
+
+// ReadView is a view of a file system for code that only reads, but would open files for writing and flush directories. A missing
+// directory is empty. A read that the disk fails is repeated, since only an error that repeats is damage.
+type ReadView struct{ FS }
+
+// Open implements [FS].
+func (v ReadView) Open(name string) (File, error) {
+	f, err := OpenRead(v.FS, name)
+	if err != nil {
+		return nil, err
+	}
+	return retryingFile{f}, nil
+}
+
+// List implements [FS].
+func (v ReadView) List(dir string) ([]string, error) {
+	names, err := v.FS.List(dir)
+	if errors.Is(err, ErrNotExist) {
+		return nil, nil
+	}
+	return names, err
+}
+
+// SyncDir implements [FS].
+func (ReadView) SyncDir(string) error { return nil }
+
+type retryingFile struct{ File }
+
+func (f retryingFile) ReadAt(b []byte, at int64) (int, error) {
+	if n, err := f.File.ReadAt(b, at); !IsUnreadable(err) {
+		return n, err
+	}
+	return f.File.ReadAt(b, at)
+}

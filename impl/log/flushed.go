@@ -32,7 +32,12 @@ func ReadMarks(fsys fs.FS, dir string) (Marks, error) {
 	if startErr != nil {
 		l.start = logStart{}
 	}
-	err = errors.Join(startErr, pointErr, l.readEpochs(), l.readForeign(names))
+	errs := []error{startErr, pointErr, l.readEpochs(), l.readForeign(names)}
+	for _, err := range errs {
+		if err != nil && !errors.As(err, new(*CorruptError)) && !fs.IsUnreadable(err) {
+			return Marks{}, err // damage to another file must not hide it
+		}
+	}
 	m := Marks{Start: l.start.offset, Point: l.point.offset, Epochs: l.saved, Foreign: l.foreign}
 	if startErr != nil {
 		m.Start = -1
@@ -43,8 +48,11 @@ func ReadMarks(fsys fs.FS, dir string) (Marks, error) {
 	if !l.foreign {
 		m.flushed = l.known()
 	}
-	return m, err
+	return m, errors.Join(errs...)
 }
+
+// Flushed returns an offset up to which the log is known to have been flushed.
+func (m Marks) Flushed() int64 { return m.flushed }
 
 // ReadFlushed returns an offset up to which the log in dir is known to have been flushed, without reading its
 // segments. It changes nothing. If a file is damaged, it returns the error and the offset that the other files

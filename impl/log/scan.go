@@ -59,6 +59,9 @@ func (l *Log) scanSegment(seg *segment, last bool) (Recovered, error) {
 // isWhole reports whether the bad bytes after the end of the log begin with a batch that was written completely. The log
 // ends at file position pos and offset end.
 func isWhole(rest []byte, pos, end int64) bool {
+	if hasWrongLength(rest, end) {
+		return true
+	}
 	if _, reason, incomplete := parse(rest); reason == "" || incomplete {
 		// The checksum does not cover the base offset. If that begins with padding or zeros, its sector was not written.
 		return reason == "" && rest[0] != padByte && !lostSector(rest, 1, pos, end)
@@ -68,6 +71,22 @@ func isWhole(rest []byte, pos, end int64) bool {
 		return false
 	}
 	return rest[size-1] != padByte && !lostSector(rest[:size], int(size), pos, end)
+}
+
+// hasWrongLength reports whether the bytes after the end of the log are its next batch, except for the length. The checksum
+// does not cover that, and a torn write cannot change it alone.
+func hasWrongLength(rest []byte, end int64) bool {
+	size := len(rest)
+	for size > 0 && rest[size-1] == padByte {
+		size--
+	}
+	if size < HeaderSize || size > MaxBatchBytes+lengthOverhead {
+		return false
+	}
+	corrected := bytes.Clone(rest[:size])
+	binary.BigEndian.PutUint32(corrected[posLength:], uint32(size-lengthOverhead))
+	b, reason, _ := parse(corrected)
+	return reason == "" && b.Base == end
 }
 
 // scanBatches adds batches to the log until the end of the file or a bad one.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"path"
+	"slices"
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/internal/smallfile"
@@ -22,30 +23,49 @@ func SaveCopy(fsys fs.FS, dir, clusterID string) (written bool, err error) {
 	return smallfile.Restore(fsys, path.Join(dir, CopyName), smallfile.Seal(file))
 }
 
-// Restore replaces a damaged meta.properties by its second copy, and reports whether it did. Tools and operators may edit
-// the file, so it counts as damaged only if it is missing, invalid or cut, or differs in a single bit.
-//
-// A bit in the cluster id may also be the correction of a typing error. Restore keeps that id if corrected returns true.
+// Restore replaces a damaged meta.properties by its second copy, and reports whether it did. See [Replacement].
 func Restore(fsys fs.FS, dir string, corrected func(clusterID string) bool) (restored bool, err error) {
-	second, err := smallfile.Read(fsys, path.Join(dir, CopyName))
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, smallfile.ErrDamaged) {
-		return false, nil
-	} else if err != nil {
+	second, err := Replacement(fsys, dir, corrected)
+	if second == nil {
 		return false, err
 	}
-	name := path.Join(dir, FileName)
-	file, err := smallfile.ReadIfIntact(fsys, name)
+	return true, smallfile.Replace(fsys, path.Join(dir, FileName), second)
+}
+
+// Replacement returns the second copy of meta.properties if that file is damaged, and otherwise nil. Tools and operators may
+// edit the file, so it counts as damaged only if it is missing, invalid or cut, or differs in a single bit.
+//
+// A bit in the cluster id may also be the correction of a typing error. That id is kept if corrected returns true.
+func Replacement(fsys fs.FS, dir string, corrected func(clusterID string) bool) ([]byte, error) {
+	second, err := smallfile.Read(fsys, path.Join(dir, CopyName))
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, smallfile.ErrDamaged) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	file, err := smallfile.ReadIfIntact(fsys, path.Join(dir, FileName))
 	if err != nil || bytes.Equal(file, second) {
-		return false, err
+		return nil, err
 	}
 	now, ok := plausible(file)
 	if ok && !bytes.HasPrefix(second, file) {
 		was, _ := plausible(second)
 		if !smallfile.OneBitApart(file, second) || now.ClusterID != was.ClusterID && corrected(now.ClusterID) {
-			return false, nil
+			return nil, nil
 		}
 	}
-	return true, smallfile.Replace(fsys, name, second)
+	return second, nil
+}
+
+// checkNotCut refuses a file without a version, which is written last, if a node has run on the directory. Its ids may be cut
+// too. Only the second copy can show that the node has always had this file.
+func checkNotCut(fsys fs.FS, dir string, file []byte) error {
+	names, err := fsys.List(dir)
+	hasRun := slices.Contains(names, smallfile.StateFile) || slices.Contains(names, CopyName) || slices.Contains(names, "incarnation")
+	if second, _ := smallfile.Read(fsys, path.Join(dir, CopyName)); !hasRun || bytes.Equal(second, file) {
+		return err
+	}
+	return errors.New("the file is cut off, since it has no version: write it again with the node's ids (docs/repair.md)")
 }
 
 // plausible decodes a file, unless it is empty or zeroed. Any text is a valid file of version 0.

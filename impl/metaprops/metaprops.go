@@ -11,6 +11,7 @@
 package metaprops
 
 import (
+	"bytes"
 	"crypto/rand"
 	"encoding/base64"
 	"encoding/binary"
@@ -175,6 +176,9 @@ func Read(fsys fs.FS, dir string) (Properties, error) {
 		return Properties{}, err
 	}
 	p, err := Decode(b)
+	if err == nil && p.NodeID == NoNode && p.ClusterID != "" && !bytes.Contains(b, []byte(keyVersion)) {
+		err = checkNotCut(fsys, dir, b)
+	}
 	if err != nil {
 		return Properties{}, fmt.Errorf("%s: %w", name, err)
 	}

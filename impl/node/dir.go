@@ -39,8 +39,8 @@ func checkLastRun(fsys fs.FS, dir string) (*lastrun.Run, error) {
 		return last, nil
 	case last.Election == nil:
 		return nil, fmt.Errorf("%w: replace the disk while a majority is healthy (docs/recovery.md)", last.CheckVote())
-	case last.FileProblem() != nil:
-		return nil, fmt.Errorf("%w: a repair would restore it from %s (docs/repair.md)", last.FileProblem(), smallfile.StateFile)
+	case last.FileProblem != nil:
+		return nil, fmt.Errorf("%w: a repair would restore it from %s (docs/repair.md)", last.FileProblem, smallfile.StateFile)
 	case !bytes.Equal(last.File, last.Election):
 		return last, smallfile.Replace(fsys, last.ElectionFile(), last.Election)
 	}

@@ -17,6 +17,15 @@ const floorCheck = 20 * time.Millisecond
 
 func (n *Node) hasFloor() bool { return n.loop.State().Floor != core.Position{} }
 
+// isRefilled reports whether the node can do without what a repair has cut off. One that has taken a new directory id has no
+// floor, and waits until a leader has removed the former id from the voters.
+func (n *Node) isRefilled() bool {
+	state := n.loop.State()
+	self, listed := state.VoterSet.Find(n.cfg.ID)
+	isReplaced := listed && self.Key.Directory != n.cfg.Directory && self.Key.Directory != core.DirectoryID{}
+	return !n.hasFloor() && state.HighWatermark >= 0 && !isReplaced
+}
+
 // reportFloor reports the node as impaired until it has the records again that it lost.
 func (n *Node) reportFloor() {
 	floor := n.loop.State().Floor

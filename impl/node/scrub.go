@@ -70,7 +70,7 @@ func (n *Node) checkSent(id core.SnapshotID) {
 
 // checkFiles reads all files of the node once.
 func (n *Node) checkFiles(ctx context.Context) error {
-	hadAllRecords := !n.hasFloor()
+	hadAllRecords := n.isRefilled()
 	// This comes first, so that no file is restored to a mount point whose volume is gone.
 	if err := n.storage.Log().CheckNames(); err != nil {
 		return err

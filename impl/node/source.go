@@ -61,6 +61,10 @@ func (s source) Batches(_ context.Context, from int64) ([]byte, error) {
 	return span.Bytes, err
 }
 
+func (s source) Chunk(_ context.Context, id snapshot.ID, position int64) ([]byte, error) {
+	return copies.ReadChunk(s.n.fsys, s.n.logDir(), id, position)
+}
+
 func (s source) Refresh(context.Context) error {
 	n := s.n
 	if n.cfg.CompleteSnapshot == nil {

@@ -39,7 +39,7 @@ func (p *planner) presentVoters(old []int32) (present []int32) {
 			id = int32(p.node.ID)
 		}
 		replaced := slices.ContainsFunc(dynamic, func(v log.Voter) bool { return v.ID == id && v.Directory != r.meta.Directory && r.meta.NodeID == id })
-		related := p.chosen.history.shared(r.history) > 0 && r.history.end().end >= r.claimed.end
+		related := p.chosen.history.shared(r.history) > 0 && r.isComplete()
 		if slices.Contains(old, id) && !slices.Contains(present, id) && related && !replaced && !r.backup {
 			present = append(present, id)
 		}

@@ -6,8 +6,8 @@ import (
 	"regexp"
 	"strconv"
 
-	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/internal/lastrun"
+	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/snapshot"
 )
 
@@ -60,31 +60,32 @@ func asideFiles(names []string) (files []asideFile) {
 
 // readAside fills r.cutOff. The logs of different runs may have diverged, so they are kept apart, and joined like
 // the copies of different nodes.
-func (r *replica) readAside(fsys fs.FS) error {
+func (r *replica) readAside(files []asideFile) error {
 	parts := map[int64]*replica{}
-	for _, f := range r.aside {
+	var cuts []log.EpochStart // the epoch there may be the very damage
+	for _, f := range files {
+		cuts = append(cuts, log.EpochStart{Epoch: -1, StartOffset: f.offset})
 		part := parts[f.run]
 		if part == nil {
-			part = &replica{logDir: r.logDir, zero: r.zero, segmentSizes: map[string]int64{}}
-			part.election, part.hasElection = r.election, r.hasElection
+			part = &replica{fsys: r.fsys, election: r.election, intact: intact{zero: r.zero, sizes: map[int64]int64{}}}
 			parts[f.run], r.cutOff = part, append(r.cutOff, part)
 		}
 		var err error
 		name := path.Join(r.logDir, f.name())
 		if id, ok := snapshot.ParseFileName(f.original); ok {
-			err = part.readSnapshot(oneFile{fsys, name}, id)
+			err = part.readSnapshot(name, id)
 		} else if first, ok := r.firstOffset(f); ok {
-			err = part.readSegment(fsys, name, first)
+			err = part.readSegment(name, first)
 		} else {
 			r.notes = append(r.notes, name+" is not used, since its first offset is unknown")
 		}
-		if err := r.noteFailure(err); err != nil {
+		if err := part.note(err); err != nil {
 			return err
 		}
 	}
 	for _, part := range r.cutOff {
-		part.dropWrongEpochs()
-		if r.lostEnd { // otherwise the floor tells how far the log reached
+		part.checkEpochs(cuts)
+		if part.claimed.compare(r.claimed) > 0 { // otherwise the log or its floor has superseded the part
 			r.claim(part.claimed)
 		}
 	}
@@ -110,11 +111,3 @@ func (r *replica) firstOffset(f asideFile) (offset int64, known bool) {
 	}
 	return 0, false
 }
-
-// oneFile opens the same file for every name. It lets package snapshot read a file that was renamed.
-type oneFile struct {
-	fs.FS
-	name string
-}
-
-func (o oneFile) Open(string) (fs.File, error) { return fs.OpenRead(o.FS, o.name) }

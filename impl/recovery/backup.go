@@ -1,13 +1,13 @@
 package recovery
 
 import (
-	"errors"
 	"fmt"
-	"path"
 	"strings"
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/image"
+	"github.com/quorate/quorate/impl/internal/lastrun"
+	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
@@ -25,10 +25,10 @@ const (
 // Backup was called, unless the leader has since replaced that record. Restore it with [Apply]; do not start a node
 // on it directly.
 func Backup(cfg node.Config, out string) (Copy, error) {
-	fsys := fileSystem(cfg)
-	if names, err := fsys.List(out); len(names) > 0 {
+	fsys := cfg.System().FS
+	if names, err := (fs.ReadView{FS: fsys}).List(out); len(names) > 0 {
 		return Copy{}, fmt.Errorf("%s is not empty: name a new directory for each backup", out)
-	} else if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	} else if err != nil {
 		return Copy{}, err
 	}
 	// On a running node, a truncation or a deleted segment looks like damage, so retry.
@@ -36,15 +36,9 @@ func Backup(cfg node.Config, out string) (Copy, error) {
 	var damage []string
 	var err error
 	for i := 0; i < attempts && (i == 0 || err != nil); i++ {
-		damage, err = copyReplica(fsys, cfg, out, i == attempts-1)
+		damage, err = copyReplica(fsys, cfg, newDirectory(fsys, out), i == attempts-1)
 	}
 	if err != nil {
-		return Copy{}, err
-	}
-	if err := fsys.Rename(path.Join(out, staged), path.Join(out, metadata.LogDir)); err != nil {
-		return Copy{}, err
-	}
-	if err := fsys.SyncDir(out); err != nil {
 		return Copy{}, err
 	}
 	c, err := verify(fsys, out)
@@ -54,38 +48,41 @@ func Backup(cfg node.Config, out string) (Copy, error) {
 	return c, err
 }
 
-// copyReplica stages a backup, and returns any damage in the source. Damage is an error unless tolerate is set and
+// copyReplica writes a backup, and returns any damage in the source. Damage is an error unless tolerate is set and
 // intact data covers it.
-func copyReplica(fsys fs.FS, cfg node.Config, out string, tolerate bool) ([]string, error) {
-	r, err := readReplica(fsys, cfg.Dir)
+func copyReplica(fsys fs.FS, cfg node.Config, out directory, tolerate bool) ([]string, error) {
+	r, err := readReplica(fsys, cfg.Dir, cfg.Log)
 	if err != nil {
 		return nil, err
 	}
 	defer r.close()
 	link([]*replica{r})
 	h := r.history
-	if len(r.damage) > 0 && (!tolerate || h.end().end < r.claimed.end) {
+	if len(r.damage) > 0 && (!tolerate || !r.isComplete()) {
 		return nil, damageError(r)
 	}
 	if h.end().end == 0 {
 		return nil, fmt.Errorf("%s has no records to back up", r.logDir)
 	}
-	c := contents{history: h, config: cfg.Log, committed: min(r.committed, h.end().end), election: noVote(r.epoch())}
-	if h.voters() == nil {
-		c.static, _ = quorumstate.Voters(fsys, path.Join(r.logDir, quorumstate.FileName)) // only informative
-		c.static = append([]int32{}, c.static...)
+	c := contents{committed: min(r.committed, h.end().end)}
+	out.mkdir(".").remove(staged, metadata.LogDir) // of an earlier attempt
+	logs := out.mkdir(staged)
+	logs.put(backupFile, []byte(backupNote))
+	to := &replica{fsys: fsys, config: cfg.Log, logDir: logs.path, last: r.last}
+	to.rewrite(logs, h)
+	logs.do(func() error { return c.complete(to) })
+	logs.put(quorumstate.FileName, lastrun.Reencode(r.last.Election, noVote(r.epoch())))
+	if r.meta.NodeID != metaprops.NoNode {
+		out.put(metaprops.FileName, r.meta.Encode())
 	}
-	if _, err := c.write(fsys, path.Join(out, staged)); err != nil {
-		return nil, err
-	}
-	err = fs.WriteFile(fsys, path.Join(out, staged, backupFile), []byte(backupNote))
-	if err == nil && r.meta.NodeID != metaprops.NoNode {
-		err = metaprops.Write(fsys, out, r.meta)
-	}
-	return r.damage, err
+	out.rename(staged, metadata.LogDir)
+	return r.damage, out.err()
 }
 
 func damageError(r *replica) error {
+	if len(r.damage) == 0 {
+		return nil
+	}
 	return fmt.Errorf("%s is damaged: %s", r.dir, strings.Join(r.damage, "; "))
 }
 
@@ -96,36 +93,29 @@ func Verify(dir string) (Copy, error) { return verify(fs.OS{}, dir) }
 // Metadata returns the metadata at the end of a node's log, or nil if the log is empty. It changes nothing.
 // On a running node, a concurrent truncation or deletion may cause an error that a retry resolves.
 func Metadata(dir string) (*image.Image, error) {
-	r, err := readReplica(fs.OS{}, dir)
+	c, err := readCopies(fs.OS{}, log.Config{}, dir)
+	defer c.close()
 	if err != nil {
 		return nil, err
 	}
-	defer r.close()
-	link([]*replica{r})
-	switch end := r.history.end().end; {
-	case len(r.damage) > 0:
+	r := c.replicas[0]
+	if len(r.damage) > 0 || r.history.end().end == 0 {
 		return nil, damageError(r)
-	case end == 0:
-		return nil, nil
-	default:
-		state, err := r.history.replay(end)
-		if err != nil {
-			return nil, err
-		}
-		return state.Image(), nil
 	}
+	state, err := r.history.replay(r.history.end().end)
+	if err != nil {
+		return nil, err
+	}
+	return state.Image(), nil
 }
 
 func verify(fsys fs.FS, dir string) (Copy, error) {
-	c, err := compare(fsys, []string{dir})
+	c, err := compare(fsys, log.Config{}, dir)
 	defer c.close()
 	if err != nil {
 		return Copy{}, err
 	}
-	switch r := c.replicas[0]; {
-	case len(r.damage) > 0:
-		err = damageError(r)
-	case r.history.end().end == 0:
+	if err = damageError(c.replicas[0]); err == nil && c.replicas[0].history.end().end == 0 {
 		err = fmt.Errorf("%s holds no records: specify a directory that contains %s", dir, metadata.LogDir)
 	}
 	return c.copies()[0], err
@@ -133,6 +123,6 @@ func verify(fsys fs.FS, dir string) (Copy, error) {
 
 // Interrupted reports whether a call of [Apply] or [Undo] on a node's directory is unfinished.
 func Interrupted(cfg node.Config) bool {
-	plan, _ := directory{fileSystem(cfg), path.Clean(cfg.Dir)}.resume(false)
-	return plan != nil
+	m, _ := directoryOf(cfg).readMark()
+	return m.in != ""
 }

@@ -163,7 +163,7 @@ func TestUndoNamesWhatIsLost(t *testing.T) {
 	cfg := configOf(d, 1)
 	_, err := Apply(cfg, Options{Voters: voters(1)})
 	require.NoError(t, err)
-	require.NoError(t, makeEmpty(d, "n1/"+metadata.LogDir))
+	require.NoError(t, fs.RemoveAll(d, "n1/"+metadata.LogDir))
 	write(t, d, "n1", 1, "E1 v21 +a e1002 +b pb1")
 	writePartition(t, d, "n1/b-0", "b")
 	plan, err := Undo(cfg, false, false)

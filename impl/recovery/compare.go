@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metadata"
 )
 
@@ -41,19 +42,19 @@ type comparison struct {
 	partitions []partition
 }
 
-func compare(fsys fs.FS, dirs []string) (*comparison, error) {
-	c, err := readCopies(fsys, dirs)
+func compare(fsys fs.FS, cfg log.Config, dirs ...string) (*comparison, error) {
+	c, err := readCopies(fsys, cfg, dirs...)
 	if err == nil {
-		c.replay(c.replicas)
+		err = c.replay(c.replicas)
 	}
 	return c, err
 }
 
-func readCopies(fsys fs.FS, dirs []string) (*comparison, error) {
+func readCopies(fsys fs.FS, cfg log.Config, dirs ...string) (*comparison, error) {
 	c := &comparison{states: map[*history]*summary{}}
 	var first *replica // the first copy that has a cluster id
 	for _, dir := range dirs {
-		r, err := readReplica(fsys, path.Clean(dir))
+		r, err := readReplica(fsys, path.Clean(dir), cfg)
 		if err != nil {
 			return c, err
 		}
@@ -63,7 +64,7 @@ func readCopies(fsys fs.FS, dirs []string) (*comparison, error) {
 		}
 		c.replicas = append(c.replicas, r)
 		switch id := r.meta.ClusterID; {
-		case len(c.replicas) > 1 && len(r.files) == 0 && id == "" && !hasPartitions(fsys, r.dir):
+		case len(c.replicas) > 1 && len(r.files) == 0 && id == "" && !r.last.HasRun() && !slices.ContainsFunc(r.last.Names, isPartition):
 			return c, fmt.Errorf("%s holds no log: specify a directory that contains %s, and unpack archives first", dir, metadata.LogDir)
 		case id == "":
 		case first == nil:
@@ -76,21 +77,19 @@ func readCopies(fsys fs.FS, dirs []string) (*comparison, error) {
 	return c, nil
 }
 
-func hasPartitions(fsys fs.FS, dir string) bool {
-	found, _ := readPartitions(fsys, dir, 0)
-	return len(found) > 0
-}
-
-// replay computes the metadata at the end of some copies.
-func (c *comparison) replay(replicas []*replica) {
+// replay computes the metadata at the end of some copies. It fails only if a file cannot be read.
+func (c *comparison) replay(replicas []*replica) error {
 	for _, r := range replicas {
 		state, err := r.history.replay(r.history.end().end)
 		if err == nil {
 			c.states[r.history] = summarize(state.Image())
+		} else if isFault(err) { // a plan would omit the partitions that are lost
+			return err
 		} else if r.meta.ClusterID != "" {
 			r.notes = append(r.notes, fmt.Sprintf("its records cannot be read as Kafka's metadata (%v), so losses are given as offsets only", err))
 		}
 	}
+	return nil
 }
 
 func (c *comparison) close() {

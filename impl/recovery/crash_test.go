@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/fs/crashtest"
+	"github.com/quorate/quorate/impl/log"
 )
 
 // crashCase runs an operation on node 1. After a crash, the node must refuse to start, or find its old or its new
@@ -39,11 +40,7 @@ func crashCase(name, script string, prepare, operation func(*fs.Double) error) c
 		Recover: func(t testing.TB, d *fs.Double, done bool) (bool, error) {
 			found, err := describe(t, d)
 			if err != nil && !done && strings.Contains(err.Error(), "kraftd recover was interrupted") {
-				if err := operation(d); err != nil {
-					return done, err
-				}
-				done = true
-				found, err = describe(t, d)
+				return false, nil // Live repeats it. TestEveryInterruption also interrupts the repetitions.
 			}
 			if err == nil && found != result && (done || found != old) {
 				err = fmt.Errorf("found %s, want %s", found, result)
@@ -91,7 +88,7 @@ func TestBackupIsDurable(t *testing.T) {
 	found, err := verify(d, "out")
 	require.NoError(t, err)
 	require.Equal(t, made, found)
-	r, err := readReplica(d, "out")
+	r, err := readReplica(d, "out", log.Config{})
 	require.NoError(t, err)
 	require.True(t, r.backup)
 }

@@ -23,6 +23,9 @@ func TestRepair(t *testing.T) {
 	check := func(name, how string, damage func(d *fs.Double) error) {
 		for _, from := range [][]string{nil, {"n2"}} {
 			d := intact.Clone()
+			if path.Ext(name) == ".log" { // otherwise the log could have been longer than any copy
+				markStopped(t, d)
+			}
 			require.NoError(t, damage(d))
 			cfg := configOf(d, 1, 1, 2, 3)
 			plan, err := Apply(cfg, Options{From: from})

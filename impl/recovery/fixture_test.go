@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/lastrun"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
@@ -154,11 +155,13 @@ func start(t testing.TB, cfg node.Config) (opened, error) {
 	if err := cfg.CheckDisk(); err != nil {
 		return opened{}, err
 	}
+	last, err := lastrun.Read(disk, cfg.Dir)
+	require.NoError(t, err)
 	c := core.Config{ID: cfg.ID, Directory: directoryID(int32(cfg.ID)), Seed: 1}.WithTimes()
 	for _, v := range cfg.Voters {
 		c.Voters = append(c.Voters, core.ReplicaKey{ID: v.ID})
 	}
-	d, err := driver.Open(disk, path.Join(cfg.Dir, metadata.LogDir), driver.Config{Core: c, Incarnation: 1})
+	d, err := driver.Open(disk, path.Join(cfg.Dir, metadata.LogDir), driver.Config{Core: c, Incarnation: 1, CheckEnd: last.CheckEnd})
 	if err != nil {
 		return opened{}, err
 	}
@@ -166,7 +169,7 @@ func start(t testing.TB, cfg node.Config) (opened, error) {
 	if _, err := core.New(c, d.Disk(), 0, new(core.Effects)); err != nil {
 		return opened{}, err
 	}
-	found, err := compare(disk, []string{cfg.Dir})
+	found, err := compare(disk, cfg.Log, cfg.Dir)
 	require.NoError(t, err)
 	o := opened{disk: d.Disk(), state: found.state(found.replicas[0].history)}
 	if o.state != nil {

@@ -26,7 +26,7 @@ func TestMissingRanges(t *testing.T) {
 			own: spans{{Base: 0, End: 20, Epoch: 1}, {Base: 20, End: 40, Epoch: 2}}, want: spans{{Base: 19, End: 30}},
 		},
 		"after a snapshot":            {from: 25, want: spans{{Base: 24, End: 30}}},
-		"an epoch after the snapshot": {own: theirs[1:], from: 20, want: spans{{Base: 19, End: 21}}},
+		"an epoch after the snapshot": {own: theirs[1:], from: 20},
 	} {
 		require.Equal(t, c.want, missing(theirs, c.own, c.from), name)
 	}

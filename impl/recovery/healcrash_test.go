@@ -23,7 +23,7 @@ const firstSegmentOfNode1 = "n1/" + metadata.LogDir + "/00000000000000000000.log
 func repairAtOnce(d fs.FS) (repaired bool, err error) {
 	cfg := configOf(nil, 1, 1, 2, 3)
 	cfg.FS, cfg.Logger = d, slog.New(slog.DiscardHandler)
-	h := newHealer(cfg, directory{d, cfg.Dir}, HealOptions{})
+	h := newHealer(cfg, HealOptions{})
 	defer h.close()
 	if err := h.examine(context.Background()); err != nil || h.damage == nil {
 		return false, err
@@ -41,7 +41,7 @@ func markStopped(t testing.TB, d *fs.Double) {
 	disk := mustStart(t, configOf(d, 1, 1, 2, 3)).disk
 	last, err := lastrun.Read(d, "n1")
 	require.NoError(t, err)
-	end := &smallfile.LogEnd{Offset: int64(disk.LogEnd), Epoch: int32(disk.Election.Epoch)}
+	end := &smallfile.LogEnd{Offset: int64(disk.LogEnd), Epoch: int32(disk.Epochs[len(disk.Epochs)-1].Epoch)}
 	state := smallfile.State{Incarnation: 1, Election: last.Election, Stopped: end}
 	require.NoError(t, fs.WriteFile(d, "n1/"+smallfile.StateFile, state.Encode()))
 	require.NoError(t, fs.WriteFile(d, "n1/"+lastrun.IncarnationFile, smallfile.Number(1)))

@@ -9,7 +9,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/impl/fs"
-	"github.com/quorate/quorate/impl/internal/lastrun"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/node"
@@ -32,15 +31,16 @@ func TestHealReportsFaultsOfItsLock(t *testing.T) {
 	require.NoError(t, heal(errors.New("another process is using it")), "the node reports that")
 }
 
-type unflushableDirs struct{ fs.FS }
+type unopenableSegment struct{ fs.FS }
 
-func (unflushableDirs) SyncDir(string) error { return syscall.EIO }
+func (u unopenableSegment) Open(name string) (fs.File, error) {
+	if name == firstSegmentOfNode1 {
+		return nil, syscall.EIO
+	}
+	return u.FS.Open(name)
+}
 
 func TestHealReportsFaultsOfItsCheck(t *testing.T) {
-	disk, logDir := fs.NewDouble(), path.Join("/data", metadata.LogDir)
-	require.NoError(t, fs.MkdirAll(disk, logDir))
-	h := newHealer(node.Config{}, directory{unflushableDirs{disk}, "/data"}, HealOptions{})
-	h.last = new(lastrun.Run)
-	h.last.Election = []byte("{}")
-	require.ErrorIs(t, h.inspect(), syscall.EIO)
+	_, err := repairAtOnce(unopenableSegment{cluster(t, "e1 v21")})
+	require.ErrorIs(t, err, syscall.EIO)
 }

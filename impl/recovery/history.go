@@ -27,6 +27,9 @@ func (p position) compare(q position) int {
 	return cmp.Or(cmp.Compare(p.epoch, q.epoch), cmp.Compare(p.end, q.end))
 }
 
+// covers reports whether neither the offset nor the epoch of p is below that of q.
+func (p position) covers(q position) bool { return p.end >= q.end && p.epoch >= q.epoch }
+
 func (p position) core() core.Position {
 	return core.Position{End: core.Offset(p.end), Epoch: core.Epoch(p.epoch)}
 }
@@ -57,11 +60,6 @@ func link(all []*replica) {
 		}
 		if alone := r.join([]*replica{r}); alone.end().end < r.claimed.end && len(r.damage) == 0 {
 			r.damaged("%s: offsets %d to %d are incomplete, and no snapshot covers them", r.logDir, alone.end().end, r.claimed.end)
-		}
-		for i := 1; i < len(r.runs) && len(r.damage) == 0; i++ {
-			if before := r.runs[i-1]; r.runs[i][0].base > r.history.start.end {
-				r.damaged("%s: offsets %d to %d are missing", r.logDir, before[len(before)-1].end, r.runs[i][0].base)
-			}
 		}
 	}
 }
@@ -125,7 +123,8 @@ func (r *replica) complete(run []batch, all []*replica) *history {
 			at := endOf(s)
 			i := find(run, at.end-1)
 			within := i >= 0 && run[i].end == at.end && run[i].epoch == at.epoch
-			before := at.end == run[0].base && (at.epoch == run[0].epoch || owner.has(run[0]))
+			followsCommit := at.end <= r.committed && at.epoch < run[0].epoch // all logs agree below a commit
+			before := at.end == run[0].base && (at.epoch == run[0].epoch || owner.has(run[0]) || followsCommit)
 			if within || before {
 				h.snapshots = append(h.snapshots, s)
 			}
@@ -145,11 +144,17 @@ func (r *replica) complete(run []batch, all []*replica) *history {
 	return h
 }
 
-func (r *replica) has(b batch) bool {
-	return slices.ContainsFunc(r.runs, func(run []batch) bool {
-		i := find(run, b.base)
-		return i >= 0 && run[i].position == b.position
-	})
+// has reports whether the replica has an intact copy of a batch.
+func (r *replica) has(b batch) bool { return r.batchAt(b.base).position == b.position }
+
+// batchAt returns the intact batch that holds an offset, or one without a segment.
+func (r *replica) batchAt(offset int64) batch {
+	for _, run := range r.runs {
+		if i := find(run, offset); i >= 0 {
+			return run[i]
+		}
+	}
+	return batch{}
 }
 
 func (h *history) end() position {
@@ -175,6 +180,12 @@ func (h *history) startingAt(offset int64) *history {
 	}
 	start := endOf(h.snapshots[i])
 	return &history{snapshots: h.snapshots[i:], start: start, batches: h.batches[find(h.batches, start.end-1)+1:]}
+}
+
+// endingAt drops what follows an offset, which must not be below the start.
+func (h *history) endingAt(end int64) *history {
+	snapshots := slices.DeleteFunc(slices.Clone(h.snapshots), func(s *snapshot.Reader) bool { return s.ID().End > end })
+	return &history{zero: h.zero, snapshots: snapshots, start: h.start, batches: h.batches[:find(h.batches, end-1)+1]}
 }
 
 // at returns the end of the batch that holds the record before an offset, within the history's bounds.
@@ -210,10 +221,8 @@ func (h *history) shared(other *history) int64 {
 
 // voters returns the last voter set in the history, or nil if the quorum is static.
 func (h *history) voters() []log.Voter {
-	for i := range slices.Backward(h.batches) {
-		if c := h.batches[i].control; c != nil && c.voters != nil {
-			return c.voters
-		}
+	if b := h.last((*batch).setsVoters); b != nil {
+		return b.control.voters
 	}
 	if h.start.end > 0 {
 		return h.snapshots[0].Voters()
@@ -233,10 +242,9 @@ func (h *history) last(is func(*batch) bool) *batch {
 	return nil
 }
 
-// read calls f with each batch from one offset to another. It fails if a file has changed.
-func (h *history) read(from, to int64, f func(log.Batch) error) error {
+// readBatches calls f with the content of each batch. It fails if a file has changed.
+func readBatches(rest []batch, f func(log.Batch) error) error {
 	const chunk = 1 << 20
-	rest := h.batches[find(h.batches, from-1)+1 : find(h.batches, to-1)+1]
 	var buf []byte
 	for len(rest) > 0 {
 		first, n, size := &rest[0], 0, 0
@@ -273,7 +281,7 @@ func (h *history) replay(end int64) (*replay.Log, error) {
 			break
 		}
 	}
-	err := h.read(from, end, func(b log.Batch) error {
+	err := readBatches(h.batches[find(h.batches, from-1)+1:find(h.batches, end-1)+1], func(b log.Batch) error {
 		if b.Control {
 			return nil
 		}

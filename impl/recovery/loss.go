@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/image"
 	"github.com/quorate/quorate/kafka/records"
 )
@@ -36,6 +37,38 @@ type Loss struct {
 // committedEnd returns the end of the readable part of the copy that it knows to be committed.
 func (r *replica) committedEnd() position { return r.history.at(r.committed) }
 
+// isComplete reports whether the copy's history has all that its node has acknowledged.
+func (r *replica) isComplete() bool { return r.history.end().core().Reaches(r.bound()) }
+
+// unknownLoss returns the loss of whatever the copy had beyond an offset.
+func (r *replica) unknownLoss(from int64) Loss {
+	return Loss{Copy: r.dir, From: from, To: from, Unreadable: true}
+}
+
+// endFor returns the end of a history, without the batches of a recovery that is later than a copy. Those do not stand for
+// the copy's records.
+func (h *history) endFor(r *replica) position {
+	if b := h.last((*batch).recovers); b != nil && b.epoch > r.epoch() {
+		return h.at(b.base)
+	}
+	return h.end()
+}
+
+// listLosses sets the losses of a rebuilt quorum. A copy that does not know its end may have had further commits, unless a
+// majority of the old voters is complete (showsLoss in spec/recovery).
+func (p *planner) listLosses() {
+	h, old := p.chosen.history, p.oldVoters()
+	p.Losses = p.losses(h)
+	if p.Action == Rebuild && 2*len(p.presentVoters(old)) > len(old) {
+		return
+	}
+	for _, r := range p.replicas {
+		if end := h.endFor(r); r.bound().End == core.Beyond && !end.core().Reaches(r.bound()) {
+			p.Losses = append(p.Losses, r.unknownLoss(max(end.end, r.claimed.end)))
+		}
+	}
+}
+
 // losses returns the records and partitions that the copies have and h lacks. It omits records that cannot have been committed,
 // and records that change no metadata.
 func (c *comparison) losses(h *history) (losses []Loss) {
@@ -52,9 +85,10 @@ func (c *comparison) losses(h *history) (losses []Loss) {
 				losses = append(losses, loss)
 			}
 		}
-		if from := r.history.end().end; from < r.claimed.end && (h.end().end < r.claimed.end || h.end().epoch < r.claimed.epoch) {
-			if h.end().end < r.claimed.end {
-				from = max(from, h.end().end)
+		if end := h.endFor(r); !r.history.end().covers(r.claimed) && !end.covers(r.claimed) {
+			from := r.history.end().end
+			if end.end < r.claimed.end {
+				from = max(from, end.end)
 			}
 			losses = append(losses, Loss{Copy: r.dir, From: from, To: r.claimed.end, Committed: r.committed > from, Unreadable: true})
 		}

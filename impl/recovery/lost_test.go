@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/lastrun"
 	"github.com/quorate/quorate/impl/internal/smallfile"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metadata"
@@ -33,16 +34,16 @@ func stoppedBesideLaggard(t *testing.T) *fs.Double {
 }
 
 // markCrashed records that node 1 has run again, and has not stopped in an orderly way.
-func markCrashed(t *testing.T, d *fs.Double) {
+func markCrashed(t testing.TB, d *fs.Double) {
 	state, err := smallfile.ReadState(d, "n1")
 	require.NoError(t, err)
 	state.Stopped = nil
 	state.Incarnation++
-	require.NoError(t, fs.WriteFile(d, "n1/"+incarnationFile, smallfile.Number(int64(state.Incarnation))))
+	require.NoError(t, fs.WriteFile(d, "n1/"+lastrun.IncarnationFile, smallfile.Number(int64(state.Incarnation))))
 	require.NoError(t, fs.WriteFile(d, "n1/"+smallfile.StateFile, state.Encode()))
 }
 
-func mustCut(t *testing.T, d *fs.Double) {
+func mustCut(t testing.TB, d *fs.Double) {
 	repaired, err := repairAtOnce(d)
 	require.NoError(t, err)
 	require.True(t, repaired)
@@ -279,10 +280,10 @@ func TestRecoveryUsesASnapshotThatWasSetAside(t *testing.T) {
 	d := cluster(t, laggingLog+" +d4 S | e2 +e5", "e1 v21")
 	markStopped(t, d)
 	cfg := configOf(d, 1, 1, 2, 3)
-	h := newHealer(cfg, directory{d, cfg.Dir}, HealOptions{CanLoad: func(*snapshot.Reader, int64) bool { return false }})
+	h := newHealer(cfg, HealOptions{CanLoad: func(*snapshot.Reader, int64) bool { return false }})
 	defer h.close()
 	require.NoError(t, h.examine(t.Context()))
-	require.NoError(t, h.readOwn())
+	require.NoError(t, h.own.scan())
 	require.NoError(t, h.cut())
 	requireRecoverable(t, d)
 }
@@ -294,4 +295,61 @@ func TestLostFloorIsNotForgotten(t *testing.T) {
 	require.NoError(t, d.Remove(path.Join(logOfNode1, quorumstate.FileName)))
 	_, err := Apply(configOf(d, 1, 1, 2, 3), Options{From: []string{"n2"}})
 	require.ErrorIs(t, err, ErrLoss)
+}
+
+func TestRebuildWithAnUnknownEnd(t *testing.T) {
+	d := withUnknownEnd(t, laggingLog)
+	options := Options{From: []string{"n2"}, Voters: voters(1)}
+	_, err := Apply(configOf(d, 1, 1), options)
+	require.ErrorIs(t, err, ErrLoss)
+	_, err = Apply(configOf(d, 2, 2), Options{From: []string{"n1"}, Voters: voters(2)})
+	require.ErrorIs(t, err, ErrLoss, "also as a source")
+
+	write(t, d, "n3", 3, laggingLog+" +d4")
+	options.From = append(options.From, "n3")
+	_, err = Apply(configOf(d, 1, 1), options)
+	require.NoError(t, err, "a complete majority has every commit")
+}
+
+// The batch that opens the new epoch must not pass for the record that a damaged voter has lost.
+func TestAdoptShowsALoss(t *testing.T) {
+	d := cluster(t, laggingLog, laggingLog+" +d4")
+	_, err := Apply(configOf(d, 1, 1, 2), Options{Voters: voters(1, 2)})
+	require.NoError(t, err)
+	require.NoError(t, d.Remove(path.Join("n2", metadata.LogDir, segmentName(0))))
+	plan, err := Apply(configOf(d, 2, 1, 2), Options{From: []string{"n1"}})
+	require.ErrorIs(t, err, ErrLoss)
+	require.Equal(t, Adopt, plan.Action)
+}
+
+func TestUndoKeepsWhatTheNodeKnew(t *testing.T) {
+	d := cluster(t, wholeLog, wholeLog)
+	markStopped(t, d)
+	remove(".")(t, d)
+	before := standingOf(t, d)
+	requireRecoverable(t, d)
+	started := d.Clone()
+	step(undo).done(t, d)
+	require.Equal(t, before, standingOf(t, d))
+
+	markCrashed(t, started)
+	require.ErrorIs(t, undo(configOf(started, 1)), ErrLoss, "it may have voted in the same epoch")
+}
+
+// damagedDevice reads quorum-state as empty, unless that comes from the cache.
+type damagedDevice struct{ fs.FS }
+
+func (d damagedDevice) OpenUncached(name string) (fs.File, error) {
+	if path.Base(name) == quorumstate.FileName {
+		return d.Create("empty")
+	}
+	return d.Open(name)
+}
+
+func TestHealReadsTheDevice(t *testing.T) {
+	cfg, restored := configOf(stoppedBesideLaggard(t), 1, 1, 2, 3), ""
+	cfg.FS = damagedDevice{cfg.FS}
+	_, err := Heal(t.Context(), cfg, HealOptions{Restored: func(name string) { restored = path.Base(name) }})
+	require.NoError(t, err)
+	require.Equal(t, quorumstate.FileName, restored)
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/image"
@@ -28,18 +29,18 @@ type partition struct {
 // partitionName matches the directory of a partition, including one that is moving between log directories.
 var partitionName = regexp.MustCompile(`^[\w.-]+-(\d+)(\.\w+-future)?$`)
 
+func isPartition(name string) bool {
+	return partitionName.MatchString(name) && !strings.HasPrefix(name, metadata.LogDir)
+}
+
 // readPartitions lists the partitions in a log directory of a node. It reads their ids and sizes, not their messages.
 func readPartitions(fsys fs.FS, dir string, node int32) (all []partition, err error) {
 	names, err := fsys.List(dir)
 	if err != nil {
 		return nil, err
 	}
-	for _, name := range names {
-		m := partitionName.FindStringSubmatch(name)
-		if m == nil || strings.HasPrefix(name, metadata.LogDir) {
-			continue
-		}
-		number, err := strconv.ParseInt(m[1], 10, 32)
+	for _, name := range slices.DeleteFunc(names, func(name string) bool { return !isPartition(name) }) {
+		number, err := strconv.ParseInt(partitionName.FindStringSubmatch(name)[1], 10, 32)
 		if err != nil {
 			continue
 		}
@@ -58,7 +59,7 @@ func readPartitions(fsys fs.FS, dir string, node int32) (all []partition, err er
 func (p *partition) read(fsys fs.FS) (found bool, err error) {
 	dir := path.Join(p.dir, p.name)
 	names, err := fsys.List(dir)
-	if errors.Is(err, fs.ErrPermission) {
+	if isFault(err) && !errors.Is(err, syscall.ENOTDIR) {
 		return false, err
 	}
 	for _, name := range names { // none if dir is a file

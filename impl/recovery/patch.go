@@ -9,16 +9,21 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/internal/copies"
+	"github.com/quorate/quorate/impl/internal/lastrun"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/impl/quorumstate"
+	"github.com/quorate/quorate/impl/snapshot"
 )
 
-// This file restores a log whose end is known, from the node's own files and from batches of its peers. It takes only batches
-// that the node provably had: two logs that have the same epoch at an offset agree up to there. So the log is the same as
-// before, and the specification takes no step.
+// This file restores a log whose end is known, with batches and snapshots of the peers. The log then has the same records as
+// before, and the specification takes no step. Otherwise it cuts the log, which is the action LoseRecords. A node that has lost its
+// vote takes LoseDisk instead, and returns as another replica.
 //
 // Each download is a directory in the format of a log, so it is validated and joined like any other copy.
 
@@ -28,56 +33,64 @@ const fetchedPrefix = metadata.LogDir + ".fetched"
 // peerError is an error of a peer, as opposed to one of this node's disk.
 type peerError struct{ error }
 
-// proven joins the node's intact data with what was fetched, and returns the log that the node had, or nil.
+// proven returns the log that the node had, if its own data and what was fetched prove that and its machine can use it.
 func (h *healer) proven() *history {
-	if !h.knowsEnd || h.lostVote != nil {
-		return nil
-	}
-	all := append([]*replica{h.own}, h.fetched...)
-	for _, r := range all {
-		candidate := r.join(all).startingAt(h.last.Marks.Start)
-		if !candidate.contains(h.end) || !h.canLoad(candidate.latest()) {
-			continue
-		}
-		candidate.batches = candidate.batches[:find(candidate.batches, h.end.end-1)+1]
-		if candidate.start.end == 0 {
-			candidate.zero = h.own.zero
-		}
-		if _, err := h.plan(candidate); err == nil {
-			return candidate
-		}
+	if whole := h.own.proven(append([]*replica{h.own}, h.fetched...)); whole != nil && h.canLoad(whole.latest()) {
+		return whole
 	}
 	return nil
 }
 
 // patch writes a result of proven.
 func (h *healer) patch(whole *history) error {
-	if err := h.replaceLog(whole, h.last.Election); err != nil {
-		return err
-	}
+	h.own.replaceLog(h.dir, whole, h.own.last.Election)
 	source := "its own files"
 	if len(h.fetched) > 0 {
 		source += " and its peers'"
 	}
-	h.log.Warn("repaired the log", "using", source, "log", whole.String())
+	if err := h.announce("repaired the log", "using", source, "log", whole.String()); err != nil {
+		return err
+	}
 	h.log.Info("the node has recovered", "cause", node.CauseDamage)
 	return nil
 }
 
-// fetchMissing fetches the batches that the node lacks from one peer after another, and returns the result of proven.
-func (h *healer) fetchMissing(ctx context.Context, s *survey) (*history, error) {
-	from := int64(0)
-	if n := len(h.own.snapshots); n > 0 {
-		from = h.own.snapshots[n-1].ID().End
+// fetchMissing fetches what the node lacks, and returns the result of proven. It prefers the node's own snapshot to a peer's.
+// It takes none from the peers if one can lead: after a cut, FetchSnapshot does that while the node runs.
+func (h *healer) fetchMissing(ctx context.Context, s *survey) (whole *history, err error) {
+	if !h.own.knowsEnd || h.lostVote != nil {
+		return nil, nil
 	}
-	if !h.knowsEnd || h.lostVote != nil || from == 0 && !h.canLoad(nil) || !h.peersCover(s, from) {
+	if n := len(h.own.snapshots); n > 0 {
+		whole, err = h.fetchAfter(ctx, s, h.own.snapshots[n-1].ID(), nil)
+	} else if h.canLoad(nil) {
+		whole, err = h.fetchAfter(ctx, s, snapshot.ID{}, nil)
+	}
+	if slices.ContainsFunc(s.answers, func(a *answer) bool { return !a.fetchOnly && h.canRefill(a) }) {
+		return whole, err
+	}
+	for _, a := range s.answers {
+		for _, id := range slices.Backward(a.Snapshots) {
+			// A machine on disk has no results below the former start of its log.
+			isUsable := id.End <= h.own.end.end && (h.CanLoad == nil || id.End >= h.logStart())
+			if whole == nil && err == nil && isUsable {
+				whole, err = h.fetchAfter(ctx, s, id, a)
+			}
+		}
+	}
+	return whole, err
+}
+
+// fetchAfter fetches a snapshot from its owner, unless that is nil, and the missing batches after it from one peer after another.
+func (h *healer) fetchAfter(ctx context.Context, s *survey, id snapshot.ID, owner *answer) (*history, error) {
+	if !h.peersCover(s, id.End) {
 		return nil, nil
 	}
 	if err := h.discardFetched(); err != nil {
 		return nil, err
 	}
 	for _, a := range s.answers {
-		err := h.download(ctx, a, missing(below(a.Spans, h.end.end), h.spans, from))
+		err := h.download(ctx, a, id, a == owner)
 		if errors.As(err, new(peerError)) {
 			s.fail(a.addr, err)
 		} else if err != nil {
@@ -102,41 +115,24 @@ func (h *healer) peersCover(s *survey, from int64) bool {
 			from = max(from, span.End)
 		}
 	}
-	return from >= h.end.end
+	return from >= h.own.end.end
 }
 
-// below returns the parts of some spans below an offset.
-func below(spans []copies.Span, end int64) (parts []copies.Span) {
-	for _, span := range spans {
-		if span.End = min(span.End, end); span.Base < span.End {
-			parts = append(parts, span)
-		}
+// download fetches the batches after a snapshot that a peer has and the node lacks, and perhaps the snapshot.
+func (h *healer) download(ctx context.Context, a *answer, id snapshot.ID, withSnapshot bool) error {
+	d := directoryOf(h.cfg).mkdir(fmt.Sprint(fetchedPrefix, len(h.fetched), stray))
+	if withSnapshot {
+		d.do(func() error { return h.downloadSnapshot(ctx, a, d.path, id) })
 	}
-	return parts
-}
-
-// download fetches some ranges of a peer's log.
-func (h *healer) download(ctx context.Context, a *answer, ranges []copies.Span) error {
-	if len(ranges) == 0 {
-		return nil
+	for _, wanted := range missing(a.Spans, h.spans, id.End) {
+		wanted.End = min(wanted.End, h.own.end.end)
+		d.do(func() error { return h.downloadBatches(ctx, a, d.path, wanted) })
 	}
-	dir := h.dir.join(fmt.Sprint(fetchedPrefix, len(h.fetched), stray))
-	if err := makeEmpty(h.dir.fsys, dir); err != nil {
-		return err
+	r, err := readReplica(d.fsys, d.path, h.cfg.Log) // what has arrived before a failure is of use too
+	if err == nil {
+		h.fetched = append(h.fetched, r)
 	}
-	var failed error
-	for i := 0; i < len(ranges) && failed == nil; i++ {
-		failed = h.downloadBatches(ctx, a, dir, ranges[i])
-	}
-	if failed != nil && !errors.As(failed, new(peerError)) {
-		return failed
-	}
-	r, err := readReplica(h.dir.fsys, dir) // what has arrived before a failure is of use too
-	if err != nil {
-		return err
-	}
-	h.fetched = append(h.fetched, r)
-	return failed
+	return cmp.Or(d.err(), err)
 }
 
 // missing returns the ranges from an offset on in which a peer has records that differ from the node's intact ones. Each is
@@ -168,12 +164,6 @@ func missing(theirs, own []copies.Span, from int64) (ranges []copies.Span) {
 		}
 		add(next, span.End)
 	}
-	// The node's parts may also meet at the beginning of an epoch without overlapping.
-	if len(ranges) == 0 || ranges[0].Base >= from {
-		if epochAt(theirs, from-1) >= 0 && epochAt(theirs, from) >= 0 && epochAt(own, from-1) < 0 {
-			ranges = slices.Insert(ranges, 0, copies.Span{Base: from - 1, End: from + 1})
-		}
-	}
 	return ranges
 }
 
@@ -183,6 +173,29 @@ func epochAt(spans []copies.Span, offset int64) int32 {
 		return spans[i].Epoch
 	}
 	return -1
+}
+
+// downloadSnapshot receives and checks a snapshot as a follower does.
+func (h *healer) downloadSnapshot(ctx context.Context, a *answer, dir string, id snapshot.ID) error {
+	part, err := snapshot.Receive(h.dir.fsys, dir, id, int32(a.Key.ID))
+	if err != nil {
+		return err
+	}
+	defer part.Close()
+	for more := true; more; {
+		chunk, err := a.remote.Chunk(ctx, id, part.Size())
+		if err != nil {
+			return peerError{err}
+		}
+		if err := part.Append(part.Size(), chunk); err != nil {
+			return err
+		}
+		more = len(chunk) == copies.ChunkBytes
+	}
+	if err = part.Freeze(); errors.As(err, new(*snapshot.CorruptError)) {
+		return peerError{err}
+	}
+	return err
 }
 
 // downloadBatches writes the batches that hold a range of records to a segment. It checks each one's checksum and offset,
@@ -226,11 +239,66 @@ func (h *healer) discardFetched() error {
 		r.close()
 	}
 	h.fetched = nil
-	names, err := h.dir.fsys.List(h.dir.path)
-	for _, name := range names {
-		if strings.HasPrefix(name, fetchedPrefix) {
-			err = errors.Join(err, fs.RemoveAll(h.dir.fsys, h.dir.join(name)))
-		}
+	d := directoryOf(h.cfg) // also after a failure
+	d.remove(slices.DeleteFunc(d.list(), func(name string) bool { return !strings.HasPrefix(name, fetchedPrefix) })...)
+	return d.err()
+}
+
+// remaining returns the part of the node's log before the damage, or an empty log.
+func (h *healer) remaining() *history {
+	rest := h.own.remaining()
+	if !h.canLoad(rest.latest()) {
+		return &history{zero: h.own.zero}
 	}
-	return err
+	return rest
+}
+
+// cut stores the floor, and only then cuts the log.
+func (h *healer) cut() error {
+	own, rest := h.own, h.remaining()
+	if !h.canLoad(rest.latest()) && h.Rewinding != nil {
+		h.dir.check(h.Rewinding(h.logStart()))
+	}
+	if h.lostVote != nil {
+		return h.becomeAnotherReplica(rest)
+	}
+	own.replaceLog(h.dir, rest, lastrun.Reencode(own.last.Election, own.electionFor(0, own.bound())))
+	return h.announce("cut the log at the damage, and will fetch the rest", "log", rest.String())
+}
+
+// announce logs a change of the directory, or returns why that has failed.
+func (h *healer) announce(change string, details ...any) error {
+	if h.dir.err() == nil {
+		h.log.Warn(change, details...)
+	}
+	return h.dir.err()
+}
+
+// checkMayRejoin returns an error unless a node that has lost its vote can return under a new directory id.
+func (h *healer) checkMayRejoin() error {
+	switch {
+	case slices.ContainsFunc(h.cfg.Voters, func(v node.Voter) bool { return v.ID == h.cfg.ID }):
+		return errors.New("a static voter cannot get its vote back, and could vote twice")
+	case h.cfg.Properties == "":
+		return fmt.Errorf("the node needs a new directory id, but has no %s", metaprops.FileName)
+	}
+	return nil
+}
+
+// becomeAnotherReplica gives the directory a new id, which no voter set has. Its log may stay, like that of any observer.
+// Until the new election state is stored, an interrupted attempt still shows the loss of the vote.
+func (h *healer) becomeAnotherReplica(rest *history) error {
+	d, meta, former := h.dir, h.own.meta, h.own.meta.Directory
+	election, err := quorumstate.Encode(noVote(h.own.epoch()), 0, nil)
+	d.check(err)
+	if h.Replacing != nil {
+		d.do(func() error { return h.Replacing(core.DirectoryID(former)) })
+	}
+	d.remove(metaprops.CopyName) // it must never bring the former id back
+	meta.Directory = metaprops.NewDirectoryID()
+	d.put(metaprops.FileName, meta.Encode())
+	h.own.knowsEnd, h.own.end = true, rest.end()
+	h.own.replaceLog(d, rest, election)
+	return h.announce("the node has lost its vote, and continues with a new directory id",
+		"former", former.String(), "directory", meta.Directory.String(), "log", rest.String())
 }

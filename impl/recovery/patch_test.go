@@ -27,14 +27,15 @@ func TestFetchedBatchesMustHaveTheReportedEpoch(t *testing.T) {
 			configs[id] = node.Config{ID: core.ReplicaID(id), Listen: name + ":1", Host: p.Host, ClusterID: "c", Voters: voters(1, 2)}
 		}
 		d := cluster(t, "", "e1 v21 +a +b")
-		theirs, err := readReplica(d, "n2")
+		theirs, err := readReplica(d, "n2", configs[2].Log)
 		require.NoError(t, err)
 		defer theirs.close()
 		peer, err := node.StandBy(configs[2], damagedSource{own: theirs, stuck: new(atomic.Bool)}, func() string { return "" })
 		require.NoError(t, err)
 		defer peer.Close()
 
-		h := newHealer(configs[1], directory{d, "n1"}, HealOptions{})
+		h := newHealer(configs[1], HealOptions{})
+		h.dir = newDirectory(d, "n1")
 		a, err := h.ask(t.Context(), configs[2].Listen)
 		require.NoError(t, err)
 		defer a.remote.Conn.Close()

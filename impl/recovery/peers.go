@@ -8,10 +8,15 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/internal/copies"
+	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/impl/snapshot"
 )
 
 // This file asks the peers of a damaged node what they have. No answer can make the node unsafe. It only decides whether the
@@ -92,20 +97,18 @@ func (h *healer) ask(ctx context.Context, addr string) (*answer, error) {
 	return a, nil
 }
 
-// canRefill reports whether a peer leads, or could get this node's vote once that has the given floor. Until then the node
+// canRefill reports whether a peer leads, or could get this node's vote once that has a floor. Until then the node
 // keeps its files as they are: it may yet patch them, and other damaged nodes may need their intact parts.
-func (h *healer) canRefill(s *survey, floor core.Position) bool {
-	return slices.ContainsFunc(s.answers, func(a *answer) bool {
-		switch {
-		case a.Leads:
-			return true
-		case !a.Running || a.Observes || h.lostVote != nil || h.needsZeroCheckpoint():
-			return false
-		case a.fetchOnly: // it cannot show its log without a leader
-			return floor.End != core.Beyond
-		}
-		return core.Position{End: core.Offset(a.Least.End), Epoch: core.Epoch(a.Least.Epoch)}.Reaches(floor)
-	})
+func (h *healer) canRefill(a *answer) bool {
+	switch {
+	case a.Leads:
+		return true
+	case !a.Running || a.Observes || h.lostVote != nil || h.needsZeroCheckpoint():
+		return false
+	case a.fetchOnly: // it cannot show its log without a leader
+		return h.own.bound().End != core.Beyond
+	}
+	return position{end: a.Least.End, epoch: a.Least.Epoch}.core().Reaches(h.own.bound())
 }
 
 // askForSnapshots reports whether each running peer has a snapshot, and asks the others to take one. A machine that cannot
@@ -150,10 +153,10 @@ func (h *healer) waitsFor(s *survey) string {
 	switch {
 	case h.lostVote != nil:
 		why += ", to join with a new directory id"
-	case !h.knowsEnd:
+	case !h.own.knowsEnd:
 		why += ", since it does not know where its log ended"
 	default:
-		why += fmt.Sprintf(", or for intact copies of its records up to offset %d", h.end.end)
+		why += fmt.Sprintf(", or for intact copies of its records up to offset %d", h.own.end.end)
 	}
 	if len(s.failures) > 0 {
 		why += " (" + strings.Join(s.failures, "; ") + ")"
@@ -167,12 +170,76 @@ func (h *healer) noCopy(s *survey) error {
 	if len(s.answers) == 0 {
 		peers = "it knows no other node, and no leader has connected"
 	}
-	intact := h.own.join([]*replica{h.own}).end().end
+	intact := h.own.remaining().end().end
 	switch {
 	case h.lostVote != nil:
 		return fmt.Errorf("%w: the node has lost its vote, and %s", ErrNoCopy, peers)
-	case !h.knowsEnd:
+	case !h.own.knowsEnd:
 		return fmt.Errorf("%w: the log is intact up to offset %d, but may have been longer, and %s", ErrNoCopy, intact, peers)
 	}
-	return fmt.Errorf("%w: the log ended at offset %d, but is intact only up to %d, and %s", ErrNoCopy, h.end.end, intact, peers)
+	return fmt.Errorf("%w: the log ended at offset %d, but is intact only up to %d, and %s", ErrNoCopy, h.own.end.end, intact, peers)
 }
+
+// peerHasCluster reports whether any peer belongs to a cluster.
+func (h *healer) peerHasCluster(ctx context.Context, id string) bool {
+	return slices.ContainsFunc(h.addresses, func(addr string) bool {
+		conn, err := node.DialPeer(ctx, h.cfg, addr)
+		if err != nil {
+			return false
+		}
+		defer conn.Close()
+		const controllers = 2
+		answer, err := conn.Ask(&kmsg.DescribeClusterRequest{EndpointType: controllers})
+		return err == nil && answer.(*kmsg.DescribeClusterResponse).ClusterID == id
+	})
+}
+
+func spansOf(runs [][]batch) (spans []copies.Span) {
+	for _, run := range runs {
+		for _, b := range run {
+			if last := len(spans) - 1; last >= 0 && spans[last].End == b.base && spans[last].Epoch == b.epoch {
+				spans[last].End = b.end
+			} else {
+				spans = append(spans, copies.Span{Base: b.base, End: b.end, Epoch: b.epoch})
+			}
+		}
+	}
+	return spans
+}
+
+// damagedSource serves the intact data of a damaged directory. It implements [copies.Source].
+type damagedSource struct {
+	own    *replica
+	report copies.Report
+	stuck  *atomic.Bool
+}
+
+func (s damagedSource) Report(context.Context) (copies.Report, error) {
+	s.report.Stuck = s.stuck.Load()
+	return s.report, nil
+}
+
+func (s damagedSource) Batches(_ context.Context, from int64) (raw []byte, err error) {
+	for _, run := range s.own.runs {
+		first := find(run, from)
+		if first < 0 {
+			continue
+		}
+		last, size := first, run[first].size
+		for ; last+1 < len(run) && size+run[last+1].size <= copies.ChunkBytes; last++ {
+			size += run[last+1].size
+		}
+		err = readBatches(run[first:last+1], func(b log.Batch) error {
+			raw = append(raw, b.Bytes...)
+			return nil
+		})
+		return raw, err
+	}
+	return nil, fmt.Errorf("it has no intact batch at offset %d", from)
+}
+
+func (s damagedSource) Chunk(_ context.Context, id snapshot.ID, position int64) ([]byte, error) {
+	return copies.ReadChunk(s.own.fsys, s.own.logDir, id, position)
+}
+
+func (s damagedSource) Refresh(context.Context) error { return errors.New("it does not run") }

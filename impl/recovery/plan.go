@@ -1,17 +1,15 @@
 package recovery
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"math"
 	"path"
 	"slices"
 
-	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/image"
 	"github.com/quorate/quorate/impl/internal/recording"
-	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/quorumstate"
@@ -114,34 +112,27 @@ type planner struct {
 func NewPlan(cfg node.Config, o Options) (*Plan, error) { return run(cfg, o, false) }
 
 // Apply carries out the plan of [NewPlan], and keeps the old log for [Undo]. If it is interrupted,
-// the node either has its old log, or refuses to start until Apply is called again.
+// the node either has its old log, or refuses to start until Apply is called again, and begins anew.
 func Apply(cfg node.Config, o Options) (*Plan, error) { return run(cfg, o, true) }
 
 func run(cfg node.Config, o Options, apply bool) (*Plan, error) {
-	dir, unlock, err := openDirectory(cfg, apply)
-	if err != nil {
-		return nil, err
-	}
-	defer unlock()
-	if plan, err := dir.resume(apply); plan != nil || err != nil {
-		return plan, err
-	}
+	return command(cfg, apply, true, func(d directory) (*Plan, error) { return recoverIn(d, cfg, o, apply) })
+}
+
+func recoverIn(dir directory, cfg node.Config, o Options, apply bool) (_ *Plan, err error) {
 	p := &planner{Options: o, node: cfg, dir: dir}
-	p.comparison, err = compare(dir.fsys, append([]string{dir.path}, o.From...))
+	p.comparison, err = compare(dir.fsys, cfg.Log, append([]string{dir.path}, o.From...)...)
 	defer p.close()
 	if err != nil {
 		return nil, err
 	}
 	p.own = p.replicas[0]
-	for _, r := range p.replicas {
-		if r.lastErr != nil { // its vote, floor and end are not lost, and the plan must not ignore them
-			return nil, fmt.Errorf("cannot read the state of %s: %w", r.dir, r.lastErr)
-		}
+	if p.own.logDir == dir.path {
+		return nil, fmt.Errorf("%s is the log inside a node's directory: configure its parent", dir.path)
 	}
 	if err := p.addPartitions(dir.fsys, o.LogDirs); err != nil {
 		return nil, err
 	}
-	p.askNode()
 	p.Action, p.Copies = None, p.copies()
 	if err := p.decide(); err != nil {
 		return &Plan{Action: None, Copies: p.Copies}, err
@@ -150,17 +141,13 @@ func run(cfg node.Config, o Options, apply bool) (*Plan, error) {
 		return &p.Plan, nil
 	}
 	if p.Action != Repair {
-		p.warnOfUnknownEnds()
 		if err := p.checkRunning(); err != nil && apply {
 			return &Plan{Action: None, Copies: p.Copies, QuorumRuns: true}, err
 		} else if err != nil {
 			p.QuorumRuns, p.Warnings = true, slices.Insert(p.Warnings, 0, "Do not proceed, because "+err.Error()+".")
 		}
 	}
-	kept, err := dir.nextName(original)
-	if err != nil {
-		return nil, err
-	}
+	kept := p.own.nextName(original)
 	p.Chosen, p.Epoch = p.chosen.dir, p.contents.election.Epoch
 	p.Changes = append(p.Changes, fmt.Sprintf("keep the current log in %s", path.Join(dir.path, kept)))
 	switch {
@@ -169,36 +156,14 @@ func run(cfg node.Config, o Options, apply bool) (*Plan, error) {
 	case len(p.Losses) > 0 && !o.AcceptLoss:
 		return &p.Plan, ErrLoss
 	}
-	return &p.Plan, dir.install(&p.contents, kept)
-}
-
-// askNode adds any damage that makes the node itself refuse to open its log, such as a damaged file that is derived
-// from the batches, or signs that the log was longer.
-func (p *planner) askNode() {
-	own, last := p.own, p.own.last
-	if last == nil || len(own.damage) > 0 {
-		return
-	}
-	if len(own.files) == 0 {
-		if own.lostEnd && own.epoch() > 0 {
-			own.damaged("%s has no segments, although the node has run", own.logDir)
-		}
-		return
-	}
-	opened := errors.New("opened")
-	check := func(l *log.Log) error { return cmp.Or(last.CheckEnd(l.Tail()), opened) }
-	var corrupt *log.CorruptError
-	if _, _, err := log.OpenChecked(p.dir.fsys, own.logDir, p.node.Log, check); errors.As(err, &corrupt) {
-		own.damaged("%v", corrupt)
-	}
+	return &p.Plan, dir.install(p.own, &p.contents, kept)
 }
 
 func (p *planner) decide() (err error) {
-	meta, err := metaprops.Read(p.dir.fsys, p.dir.path)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := p.own.metaErr; err != nil {
 		return fmt.Errorf("%w: restore this file, or format a new directory and pass this one to -from", err)
 	}
-	if err == nil && meta.NodeID != metaprops.NoNode && meta.NodeID != int32(p.node.ID) {
+	if meta := p.own.meta; meta.NodeID != metaprops.NoNode && meta.NodeID != int32(p.node.ID) {
 		return fmt.Errorf("%s belongs to node %d, not to node %d: format a directory for this node, and pass this one to -from", p.dir.path, meta.NodeID, p.node.ID)
 	}
 	if p.Use == "" {
@@ -211,7 +176,7 @@ func (p *planner) decide() (err error) {
 	if err != nil {
 		return err
 	}
-	p.contents = contents{history: p.chosen.history, config: p.node.Log}
+	p.contents = contents{history: p.chosen.history, static: p.staticVoters()}
 	// The chosen log may be the result of an identical earlier recovery, with no leader elected since.
 	opened := p.chosen.history.last((*batch).opensEpoch)
 	done := opened != nil && opened.recovers() && p.satisfied()
@@ -219,7 +184,7 @@ func (p *planner) decide() (err error) {
 	switch {
 	case done && p.own.history.end().epoch < opened.epoch:
 		err = p.adopt()
-	case !done && !unchanged:
+	case !unchanged && (!done || !p.covers(p.chosen)):
 		err = p.rebuild()
 	case len(p.own.damage) > 0:
 		err = p.repair()
@@ -236,66 +201,18 @@ func (p *planner) decide() (err error) {
 	return err
 }
 
-// repair rewrites the node's log with every record that it is known to have had, and keeps its vote.
-func (p *planner) repair() error {
-	own := p.own
-	if own.backup { // the result would no longer be marked as one
-		return fmt.Errorf("%s is a backup, and lacks the node's later records and votes: pass it to -from, with a new directory", own.dir)
-	}
-	covers := func(r *replica) bool {
-		end := r.history.end()
-		if own.hasElection && end.epoch > own.election.Epoch {
-			return r.history.contains(own.committedEnd()) // The copy is the log of a leader that this node has not heard of.
-		}
-		complete := own.history.end().end >= own.claimed.end || r.history.contains(own.history.end()) || end.epoch > own.claimed.epoch
-		return complete && end.end >= own.claimed.end && end.epoch >= own.claimed.epoch && r.history.contains(own.committedEnd())
-	}
-	// A node that may have had more than its files show takes all that a copy offers.
-	prefersCopy := p.Use != "" || own.lostEnd && covers(p.chosen)
-	if covers(own) && !prefersCopy {
-		p.chosen = own
-	} else if !covers(p.chosen) {
-		return fmt.Errorf("%s had records up to offset %d, and no copy covers them all: add a recent copy of the leader with -from. "+
-			"If a majority of the voters is lost, rebuild the quorum with -voters", own.dir, own.claimed.end)
-	}
-	p.Action, p.contents.history, p.contents.committed = Repair, p.chosen.history, own.committedEnd().end
-	p.keepVote()
-	p.Changes = append(p.Changes, "rewrite the log from intact data, "+p.contents.history.String())
-	if !own.hasElection {
-		epoch, err := p.newEpoch()
-		if err != nil {
-			return err
-		}
-		p.contents.election = noVote(epoch)
-		p.Changes = append(p.Changes, fmt.Sprintf("move to epoch %d, because the node's last vote is unknown", epoch))
-		p.Warnings = append(p.Warnings, "The quorum will hold one election when this node starts. If the quorum's epoch is already higher, pass it to -seen-epoch.")
-	}
-	p.planFloor()
-	p.Steps = []string{"Start the node."}
-	p.contents.static = p.staticVoters()
-	return nil
-}
-
 // adopt copies a log that another voter has recovered.
 func (p *planner) adopt() error {
 	if err := p.checkMember(); err != nil {
 		return err
 	}
-	p.Action, p.Losses, p.contents.static = Adopt, p.losses(p.chosen.history), p.staticVoters()
-	p.keepVote()
+	p.Action, p.contents.election = Adopt, p.own.electionFor(p.chosen.history.end().epoch, core.Position{})
+	p.listLosses()
 	p.Changes = append(p.Changes, fmt.Sprintf("copy the recovered log of %s, %s", p.chosen.dir, p.chosen.history))
 	p.savePartitions((*nodeSteps)(&p.Steps), int32(p.node.ID), delayVoter)
 	p.Steps = append(p.Steps, "Start the node. Follow the other steps that the recovery of the first voter printed.")
 	p.electSurvivors()
 	return nil
-}
-
-// keepVote keeps the node's epoch and vote, unless its new log has a later epoch.
-func (p *planner) keepVote() {
-	p.contents.election = p.own.election
-	if epoch := p.contents.history.end().epoch; epoch > p.own.election.Epoch || !p.own.hasElection {
-		p.contents.election = noVote(epoch)
-	}
 }
 
 func noVote(epoch int32) quorumstate.Election {
@@ -304,7 +221,7 @@ func noVote(epoch int32) quorumstate.Election {
 
 // newEpoch returns an epoch well above all known epochs, including those of earlier recoveries.
 func (p *planner) newEpoch() (int32, error) {
-	seen, err := p.dir.keptEpoch()
+	seen, err := p.own.keptEpoch()
 	seen = max(seen, p.SeenEpoch)
 	for _, r := range p.replicas {
 		seen = max(seen, r.epoch())

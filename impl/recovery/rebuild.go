@@ -41,11 +41,11 @@ func (p *planner) rebuild() error {
 	if err != nil {
 		return err
 	}
-	p.Action, p.Losses = Rebuild, p.losses(h)
+	p.Action = Rebuild
+	p.listLosses()
 	p.contents.election, p.contents.voters = noVote(epoch), ids
 	p.Changes = append(p.Changes, fmt.Sprintf("use the log of %s, %s", p.chosen.dir, h), fmt.Sprintf("open epoch %d", epoch))
 	if h.voters() == nil {
-		p.contents.static = ids
 		p.Changes = append(p.Changes, "set the static voters to "+list(ids))
 	} else {
 		p.contents.controls = []log.ControlRecord{log.KRaftVersionControl(1), log.KRaftVotersControl(voters)}

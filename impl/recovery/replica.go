@@ -1,20 +1,19 @@
 package recovery
 
 import (
-	"bufio"
-	"encoding/binary"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"path"
 	"slices"
-	"strconv"
-	"strings"
+	"syscall"
 
+	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/internal/lastrun"
-	"github.com/quorate/quorate/impl/internal/smallfile"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
@@ -22,177 +21,232 @@ import (
 	"github.com/quorate/quorate/impl/snapshot"
 )
 
-// replica is the intact part of one copy of the log. It keeps its files open, so that it can still read them if a
-// running node deletes them.
+// replica is all that is known of one copy of the log. It keeps its files open, so that it can still read them after they are
+// deleted. A file that is missing or damaged is recorded here. If one could not be read, there is no replica.
 type replica struct {
-	dir, logDir string // dir is the path that the caller gave; logDir holds the segments
-	meta        metaprops.Properties
-	election    quorumstate.Election
-	hasElection bool
-	backup      bool // the copy is a backup, not its node's latest state
-	// last is what a start would know of the node's last run. It is nil if the copy is not a node's directory, or after lastErr.
+	fsys          fs.FS
+	config        log.Config
+	dir, logDir   string // dir is the path that the caller gave; logDir holds the segments
+	damage, notes []string
+	backup        bool // the copy is a backup, not its node's latest state
+	// meta has no node id if meta.properties is absent, or if metaErr says how it is damaged.
+	meta    metaprops.Properties
+	metaErr error
 	last    *lastrun.Run
-	lastErr error
-	// lostEnd is set if the log may have reached beyond claimed.
-	lostEnd bool
-	// aside are the files that repairs have taken out of the log, and cutOff has their intact data.
-	aside  []asideFile
-	cutOff []*replica
-	// barred is set if the copy has the directory of barEarlierRepair.
-	barred bool
-	// unread is a failure to read a segment or snapshot that may well be intact.
-	unread error
+	// election is nil if the node has never stored one, or has lost it. last.CheckVote tells which.
+	election *quorumstate.Election
+	// opens is set if a start accepts the log. refusal is the damage for which it does not, and committedErr that of the file
+	// committed, which a start can do without.
+	opens                 bool
+	refusal, committedErr error
+	// The log once reached the position claimed, and was known to be committed below the offset committed. It ended at
+	// end, if knowsEnd is set.
+	claimed, end position
+	committed    int64
+	knowsEnd     bool
+
+	intact
+	// cutOff has the intact data that repairs have taken out of the log.
+	cutOff  []*replica
+	files   []io.Closer
+	history *history
+}
+
+// intact is what the segments and snapshots of a copy show.
+type intact struct {
 	// runs are sequences of consecutive batches, in the order of their offsets.
 	runs      [][]batch
 	zero      *snapshot.Reader
 	snapshots []*snapshot.Reader // without the zero checkpoint, oldest first
-	// The copy's log once reached the position claimed, and was known to be committed below the offset committed.
-	claimed   position
-	committed int64
-	// traced is the end offset that the segments and snapshots alone show, and lastSnapshot the last of those by its name.
-	traced       int64
-	lastSnapshot position
-	// segmentsEnd is the offset after the last intact batch of the last segment, or that segment's first offset.
-	segmentsEnd int64
-	// tailBytes is the number of bytes that follow there, if they are damaged.
-	tailBytes int64
-	// snapshotVoters are those of the last snapshot whose header is intact.
+	// lastSnapshot is the last one by its name. snapshotVoters are those of the last one whose header is intact.
+	lastSnapshot   position
 	snapshotVoters []log.Voter
-	// segments are the files that could be opened, and segmentSizes has their lengths by name.
-	segments     []*segment
-	segmentSizes map[string]int64
-	// damagedTail is set if the last segment ends with bytes that no crash explains, and damagedZero if the zero checkpoint
-	// is not intact.
+	// segments are the files that could be opened, and sizes has their lengths by their first offsets.
+	segments    []*segment
+	sizes       map[int64]int64
+	lastSegment string // it may end with unflushed writes; empty unless the node has crashed
+	// segmentsEnd is the offset after the last intact batch of the last segment, or that segment's first offset. damagedTail
+	// is set if bytes follow that no crash explains, and tailBytes is their number.
+	segmentsEnd, tailBytes   int64
 	damagedTail, damagedZero bool
-	// lastSegment may end with unflushed writes. It is empty if the copy does not record how far it was flushed.
-	lastSegment string
-	damage      []string
-	notes       []string
-	files       []io.Closer
-	history     *history
 }
 
-type segment struct {
-	fs.File
-	name string
-}
-
-// batch locates an intact batch.
-type batch struct {
-	position
-	base    int64
-	time    int64
-	segment *segment
-	at      int64
-	size    int32
-	control *control // nil for data
-}
-
-// control holds the control records of a batch.
-type control struct {
-	change *log.LeaderChange
-	voters []log.Voter
-}
-
-func (b *batch) opensEpoch() bool { return b.control != nil && b.control.change != nil }
-
-// recovers reports whether a recovery wrote the batch. Such a batch has no granting voters, whereas an elected
-// leader has at least its own vote.
-func (b *batch) recovers() bool { return b.opensEpoch() && len(b.control.change.Granting) == 0 }
-
-// readReplica reads dir, which is a log directory or contains one. An error means that the copy cannot be examined
-// at all; damage is recorded in the result.
-func readReplica(fsys fs.FS, dir string) (*replica, error) {
-	r, err := readLog(fsys, dir, nil)
+// readReplica reads dir, which is a log directory or contains one, and changes nothing.
+func readReplica(fsys fs.FS, dir string, cfg log.Config) (*replica, error) {
+	r, err := openReplica(fsys, dir, cfg)
 	if err != nil {
 		return nil, err
 	}
-	if r.hasFloor() || r.mayHaveLostFloor() { // otherwise the log has superseded what was cut off
-		if err := r.readAside(fsys); err != nil {
-			r.close()
-			return nil, err
-		}
+	if err := r.scan(); err != nil {
+		r.close()
+		return nil, err
 	}
 	return r, nil
 }
 
-// readLog is readReplica without the files that were set aside. last is nil unless the caller has read it already.
-func readLog(fsys fs.FS, dir string, last *lastrun.Run) (*replica, error) {
-	r := &replica{dir: dir, logDir: path.Join(dir, metadata.LogDir), meta: metaprops.Properties{NodeID: metaprops.NoNode}}
-	r.last, r.segmentSizes = last, map[string]int64{}
-	parent := dir
+// openReplica is the part of readReplica that every start needs. It reads the small files, and checks the log as the node does.
+func openReplica(fsys fs.FS, dir string, cfg log.Config) (*replica, error) {
+	r := &replica{fsys: fsys, config: cfg, dir: dir, logDir: path.Join(dir, metadata.LogDir)}
 	names, err := fsys.List(dir)
 	if err != nil {
 		return nil, err
 	}
-	switch {
-	case slices.Contains(names, metadata.LogDir):
-		if names, err = fsys.List(r.logDir); err != nil {
-			return nil, err
+	if !slices.Contains(names, metadata.LogDir) && slices.ContainsFunc(names, isLogFile) {
+		r.logDir = dir
+	}
+	// On a running node, the offsets must be read before the log, and the epoch after them.
+	committed, err := driver.ReadCommitted(fsys, r.logDir)
+	r.committedErr = err
+	if err := cmp.Or(r.note(err), r.readIdentity()); err != nil {
+		return nil, err
+	}
+	if r.last, err = lastrun.ReadLog(fsys, r.logDir); err != nil {
+		return nil, err
+	}
+	r.committed, r.backup = max(int64(committed), r.last.Committed, r.last.Marks.Start), slices.Contains(r.last.LogNames, backupFile)
+	if election, _, err := quorumstate.Decode(r.last.Election); err == nil {
+		r.election = &election
+	}
+	tail, err := driver.CheckLog(fsys, r.logDir, cfg, int64(committed))
+	if err == nil {
+		err = r.last.CheckEnd(tail)
+	}
+	r.opens = err == nil
+	if lastrun.IsDamage(err) {
+		r.refusal = err
+	} else if isFault(err) {
+		return nil, err
+	}
+	return r, nil
+}
+
+// readIdentity reads meta.properties, or its second copy.
+func (r *replica) readIdentity() error {
+	dir := path.Join(r.logDir, "..")
+	if m, err := newDirectory(r.fsys, dir).readMark(); err != nil {
+		return err
+	} else if m.in != "" && path.Base(r.logDir) == metadata.LogDir {
+		return fmt.Errorf("the recovery of %s was interrupted: run it again first", dir)
+	}
+	second, err := metaprops.Replacement(r.fsys, dir, func(string) bool { return true })
+	if second != nil {
+		r.damaged("%s differs from its second copy", path.Join(dir, metaprops.FileName))
+		r.meta, err = metaprops.Decode(second)
+	} else if err == nil {
+		r.meta, err = metaprops.Read(r.fsys, dir)
+	}
+	if err == nil && r.meta.NodeID == metaprops.NoNode && r.meta.ClusterID == "" {
+		err = fmt.Errorf("%s names neither cluster nor node", path.Join(dir, metaprops.FileName))
+	}
+	if err != nil {
+		r.meta.NodeID = metaprops.NoNode
+	}
+	if !errors.Is(err, fs.ErrNotExist) {
+		r.metaErr = err
+	}
+	return r.note(r.metaErr)
+}
+
+// scan is the rest of readReplica. It finds the intact data, and where the log ended.
+func (r *replica) scan() error {
+	marks := &r.last.Marks
+	names, err := fs.ReadView{FS: r.fsys}.List(r.logDir) // a running node may have added a segment
+	if err != nil {
+		return err
+	}
+	r.claimed.end, r.sizes = max(r.committed, marks.Point), map[int64]int64{}
+	for _, name := range names {
+		if _, ok := segmentBase(name); ok && marks.Point >= 0 && r.last.Stopped == nil {
+			r.lastSegment = path.Join(r.logDir, name)
 		}
-	case slices.ContainsFunc(names, isLogFile):
-		r.logDir, parent = dir, path.Join(dir, "..")
-	default:
-		names = nil
-	}
-	if meta, err := metaprops.Read(fsys, parent); err == nil {
-		r.meta = meta
-	} else if !errors.Is(err, fs.ErrNotExist) {
-		r.damaged("%v", err)
-	}
-	r.backup, r.aside = slices.Contains(names, backupFile), asideFiles(names)
-	if slices.Contains(names, smallfile.StateFile) {
-		_, notDirectory := fsys.List(path.Join(r.logDir, smallfile.StateFile))
-		r.barred = notDirectory == nil
-	}
-	// On a running node, this read order ensures that the offsets are no newer than the log, and the epoch no
-	// older.
-	if len(names) > 0 {
-		r.readOffsets(fsys, names)
 	}
 	for _, name := range names {
 		var err error
 		if id, ok := snapshot.ParseFileName(name); ok {
-			err = r.readSnapshot(fsys, id)
+			err = r.readSnapshot(path.Join(r.logDir, name), id)
 		} else if base, ok := segmentBase(name); ok {
-			err = r.readSegment(fsys, path.Join(r.logDir, name), base)
+			err = r.readSegment(path.Join(r.logDir, name), base)
 		}
-		if err := r.noteFailure(err); err != nil {
-			r.close()
-			return nil, err
+		if err := r.note(err); err != nil {
+			return err
 		}
 	}
-	if r.last == nil {
-		r.readLastRun(fsys)
+	if r.checkEpochs(marks.Epochs) {
+		r.claim(position{end: marks.Flushed()})
 	}
-	r.readElection(fsys)
-	r.dropWrongEpochs()
-	r.boundEnd()
-	return r, nil
+	aside := asideFiles(names)
+	r.findEnd(len(aside) > 0)
+	if r.last.FileProblem != nil && (r.last.HasRun() || r.claimed.end > 0) {
+		r.damaged("%v", r.last.FileProblem)
+	}
+	if r.refusal != nil && len(r.damage) == 0 {
+		r.damaged("%v", r.refusal)
+	}
+	if r.hasFloor() {
+		r.damaged("%s has a floor: the node has lost records of epoch %d or before, and has not fetched them again", r.last.ElectionFile(), r.floor().Epoch)
+	}
+	return r.readAside(aside)
 }
 
-// noteFailure records the error of reading a file as damage, or returns it if the fault is with this process.
-func (r *replica) noteFailure(err error) error {
-	if err == nil || errors.Is(err, fs.ErrPermission) || isShortage(err) {
-		return err
+// findEnd sets where the log ended. After a crash, that is the last intact batch if a start would take it for the end too.
+func (r *replica) findEnd(wasCut bool) {
+	r.end = r.lastSnapshot
+	if n := len(r.runs); n > 0 && lastOf(r.runs[n-1]).end >= r.end.end {
+		r.end = lastOf(r.runs[n-1]).position
 	}
-	if mayPass(err) && !fs.IsUnreadable(err) {
-		r.unread = err
+	// If only a snapshot reaches that far, the log may have continued beyond it.
+	segmentsReach := len(r.segments) > 0 && r.segmentsEnd >= r.claimed.end && !r.damagedTail
+	isLast := r.opens || segmentsReach && !r.last.LacksRecoveryPoint(r.end.end)
+	mayHaveLostFloor := r.election == nil && (wasCut || r.last.Barred)
+	r.knowsEnd = isLast && r.end.end == r.claimed.end && !mayHaveLostFloor
+	if stopped := r.last.Stopped; stopped != nil {
+		r.end, r.knowsEnd = position{end: stopped.Offset, epoch: stopped.Epoch}, true
+		r.claim(r.end)
+	}
+	if floor := r.floor(); floor.End != core.Beyond {
+		r.claim(position{end: int64(floor.End), epoch: int32(floor.Epoch)})
+	}
+}
+
+// floor returns the floor that the node has stored.
+func (r *replica) floor() core.Position {
+	if r.election == nil {
+		return core.Position{}
+	}
+	return core.Position{End: core.Offset(r.election.Floor.End), Epoch: core.Epoch(r.election.Floor.Epoch)}
+}
+
+func (r *replica) hasFloor() bool { return r.floor() != core.Position{} }
+
+// bound returns a position that is at least as up to date as all that the node has acknowledged. With a log that does not
+// reach it, the node needs it as its floor.
+func (r *replica) bound() core.Position {
+	epoch := core.Epoch(r.epoch())
+	if r.last.CheckVote() != nil {
+		epoch = core.MaxEpoch
+	}
+	return core.LoseRecords(epoch, r.floor(), r.end.core(), r.knowsEnd)
+}
+
+// epoch returns the highest epoch that the copy has seen.
+func (r *replica) epoch() int32 {
+	if r.election == nil {
+		return r.claimed.epoch
+	}
+	return max(r.claimed.epoch, r.election.Epoch)
+}
+
+func (r *replica) claim(p position) {
+	r.claimed.end, r.claimed.epoch = max(r.claimed.end, p.end), max(r.claimed.epoch, p.epoch)
+}
+
+// note records the error of reading a file as damage, or returns it if the file may be intact.
+func (r *replica) note(err error) error {
+	if err == nil || isFault(err) {
+		return err
 	}
 	r.damaged("%v", err)
 	return nil
-}
-
-func segmentBase(name string) (int64, bool) {
-	stem, ok := strings.CutSuffix(name, ".log")
-	base, err := strconv.ParseUint(stem, 10, 63)
-	return int64(base), ok && err == nil && len(stem) == 20
-}
-
-func isLogFile(name string) bool {
-	_, isSegment := segmentBase(name)
-	_, isSnapshot := snapshot.ParseFileName(name)
-	return isSegment || isSnapshot
 }
 
 func (r *replica) damaged(format string, args ...any) {
@@ -208,186 +262,8 @@ func (r *replica) close() {
 	}
 }
 
-func (r *replica) claim(p position) {
-	r.claimed.end, r.claimed.epoch = max(r.claimed.end, p.end), max(r.claimed.epoch, p.epoch)
-	r.traced = max(r.traced, p.end)
+// isFault reports whether an error means that the system could not read a file, which may well be intact.
+func isFault(err error) bool {
+	fromSystem := errors.As(err, new(syscall.Errno)) || errors.As(err, new(*os.PathError))
+	return fromSystem && !errors.Is(err, fs.ErrNotExist) && !lastrun.IsDamage(err)
 }
-
-func (r *replica) readOffsets(fsys fs.FS, names []string) {
-	flushed, err := log.ReadFlushed(fsys, r.logDir)
-	if err != nil {
-		r.damaged("%v", err)
-	}
-	hasRecoveryPoint := err == nil && flushed > 0 && slices.Contains(names, log.PointFile)
-	for _, name := range names {
-		if _, ok := segmentBase(name); ok && hasRecoveryPoint {
-			r.lastSegment = path.Join(r.logDir, name)
-		}
-	}
-	committed, err := driver.ReadCommitted(fsys, r.logDir)
-	if err != nil {
-		r.damaged("%v", err)
-	}
-	r.committed = int64(committed)
-	r.claimed.end = max(flushed, r.committed)
-}
-
-func (r *replica) readSnapshot(fsys fs.FS, id snapshot.ID) error {
-	r.claim(position{end: id.End, epoch: id.Epoch})
-	r.committed = max(r.committed, id.End)
-	r.lastSnapshot, r.damagedZero = position{end: id.End, epoch: id.Epoch}, r.damagedZero || id.End == 0
-	s, err := snapshot.Open(fsys, r.logDir, id)
-	if err != nil {
-		return err
-	}
-	r.files, r.snapshotVoters = append(r.files, s), s.Voters()
-	if err := s.Verify(); err != nil {
-		return err
-	}
-	if id.End == 0 {
-		r.zero, r.damagedZero = s, false
-	} else {
-		r.snapshots = append(r.snapshots, s)
-	}
-	return nil
-}
-
-// readSegment adds the intact batches of a segment to runs. After damage it searches for the next
-// intact batch.
-func (r *replica) readSegment(fsys fs.FS, name string, next int64) error {
-	r.claim(position{end: next})
-	r.damagedTail, r.segmentsEnd, r.tailBytes = true, next, 0
-	f, err := fs.OpenRead(fsys, name)
-	if err != nil {
-		return err
-	}
-	r.files, f = append(r.files, f), tolerantFile{f}
-	size, err := f.Size()
-	if err != nil {
-		return fs.About("read", name, err)
-	}
-	seg := &segment{f, name}
-	r.segments, r.segmentSizes[path.Base(name)] = append(r.segments, seg), size
-	in := bufio.NewReaderSize(io.NewSectionReader(f, 0, size), int(min(size, 2*log.MaxBatchBytes))+log.HeaderSize)
-	good := int64(0) // the end of the last intact batch
-	for at := int64(0); at < size; {
-		// The checksum does not cover the base offset, so check the offset against the previous batch.
-		b, err := peekBatch(in, size-at, next, next+at-good)
-		if err != nil {
-			return fs.About("read", name, err)
-		}
-		step := max(1, int(b.size))
-		if b.size > 0 {
-			if at > good {
-				mayBeUnflushed := name == r.lastSegment && next >= r.claimed.end && len(r.damage) == 0
-				if mayBeUnflushed && log.IsLostWrite(f, good, at, next) {
-					break // the node would cut its log here too
-				}
-				r.damaged("%s: bytes %d to %d, which held offsets %d to %d, are damaged", name, good, at, next, b.base)
-			}
-			b.segment, b.at = seg, at
-			r.add(b)
-			next, good, r.segmentsEnd = b.end, at+int64(b.size), b.end
-		}
-		in.Discard(step)
-		at += int64(step)
-	}
-	if tail := make([]byte, min(size-good, 1<<20)); len(tail) > 0 {
-		if _, err := f.ReadAt(tail, good); err != nil || !log.IsPadding(tail) {
-			r.notes = append(r.notes, fmt.Sprintf("%s: the last %d bytes, after offset %d, are not a whole batch: an unfinished write, or damage", name, size-good, next))
-			r.damagedTail = !log.IsTornTail(f, good, size, next)
-			if r.damagedTail {
-				r.tailBytes = size - good
-			}
-			return nil
-		}
-	}
-	r.damagedTail = false
-	return nil
-}
-
-// peekBatch returns the batch at the reader's position if it is intact and its base offset is
-// between least and most. Otherwise the size of the result is 0.
-func peekBatch(in *bufio.Reader, left, least, most int64) (batch, error) {
-	if left < log.HeaderSize {
-		return batch{}, nil
-	}
-	head, err := in.Peek(log.HeaderSize)
-	if err != nil {
-		return batch{}, err
-	}
-	base, size := int64(binary.BigEndian.Uint64(head)), 12+int64(binary.BigEndian.Uint32(head[8:]))
-	if base < least || base > most || head[16] != 2 || size > min(left, log.MaxBatchBytes) {
-		return batch{}, nil
-	}
-	raw, err := in.Peek(int(size))
-	if err != nil {
-		return batch{}, err
-	}
-	it := log.NewBatches(raw)
-	if !it.Next() {
-		return batch{}, nil
-	}
-	found := it.Batch()
-	b := batch{position: positionOf(found), base: base, time: found.Timestamp, size: int32(size)}
-	if found.Control {
-		b.control = new(control)
-		if change, err := found.LeaderChange(); err == nil {
-			b.control.change = &change
-		}
-		err = found.Controls(func(_ log.Record, voters []log.Voter) error {
-			if voters != nil {
-				b.control.voters = voters
-			}
-			return nil
-		})
-	}
-	return b, err
-}
-
-func positionOf(b log.Batch) position {
-	return position{end: b.End, epoch: b.Epoch, checksum: binary.BigEndian.Uint32(b.Bytes[17:])}
-}
-
-func (r *replica) add(b batch) {
-	last := len(r.runs) - 1
-	if last < 0 || r.runs[last][len(r.runs[last])-1].end != b.base {
-		r.runs, last = append(r.runs, nil), last+1
-	}
-	r.runs[last] = append(r.runs[last], b)
-}
-
-// dropWrongEpochs removes batches with an impossible epoch, which the checksum does not cover. If two adjacent
-// batches contradict each other, either may be wrong, so both are removed.
-func (r *replica) dropWrongEpochs() {
-	follows := func(a, b *batch) bool {
-		return a.epoch == b.epoch && !b.opensEpoch() || a.epoch < b.epoch && b.opensEpoch()
-	}
-	runs := r.runs
-	r.runs = nil
-	for _, run := range runs {
-		from := 0
-		keep := func(to int) {
-			if from < to {
-				r.runs = append(r.runs, run[from:to])
-				r.claim(run[to-1].position)
-			}
-			from = to + 1
-		}
-		for i := range run {
-			b := &run[i]
-			if b.epoch <= 0 || r.hasElection && b.epoch > r.election.Epoch ||
-				i > 0 && !follows(&run[i-1], b) || i+1 < len(run) && !follows(b, &run[i+1]) {
-				if i == 0 || from < i {
-					r.damaged("%s: the epoch at offset %d contradicts the next batch, the previous batch, or %s", b.segment.name, b.base, quorumstate.FileName)
-				}
-				r.claim(position{end: b.end})
-				keep(i)
-			}
-		}
-		keep(len(run))
-	}
-}
-
-// epoch returns the highest epoch that the copy has seen.
-func (r *replica) epoch() int32 { return max(r.claimed.epoch, r.election.Epoch) }

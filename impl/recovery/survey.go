@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/image"
+	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/kafka/records"
 )
@@ -37,7 +38,7 @@ type Misplaced struct {
 func NewSurvey(copies, logDirs []string) (*Survey, error) { return newSurvey(fs.OS{}, copies, logDirs) }
 
 func newSurvey(fsys fs.FS, copies, logDirs []string) (*Survey, error) {
-	c, err := readCopies(fsys, copies)
+	c, err := readCopies(fsys, log.Config{}, copies...)
 	defer c.close()
 	if err != nil {
 		return nil, err

@@ -151,6 +151,10 @@ func (leading) Report(context.Context) (copies.Report, error) {
 
 func (leading) Batches(context.Context, int64) ([]byte, error) { return nil, errors.New("no batches") }
 
+func (leading) Chunk(context.Context, snapshot.ID, int64) ([]byte, error) {
+	return nil, errors.New("no snapshot")
+}
+
 func (leading) Refresh(context.Context) error { return nil }
 
 // try damages some files, starts the node, and returns the outcome.

@@ -6,9 +6,14 @@ import (
 	"fmt"
 	"io"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/lastrun"
+	"github.com/quorate/quorate/impl/internal/smallfile"
+	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/recovery"
 )
@@ -100,6 +105,45 @@ type source struct {
 	end int64
 }
 
+// ErrLoss means that the directory in [Config].Restore has lost commands, or cannot tell where its log ended.
+var ErrLoss = errors.New("it is damaged and lacks committed commands, or may lack them")
+
+// restoringFile holds the source of a restore, from its first write until Open succeeds. Until then it can be repeated.
+const restoringFile = "restoring"
+
+func (s source) save(fsys fs.FS, dir string) error {
+	return smallfile.Replace(fsys, path.Join(dir, restoringFile), fmt.Appendf(nil, "%q %d\n", s.dir, s.end))
+}
+
+func readSource(fsys fs.FS, dir string) (s source, err error) {
+	text, err := smallfile.ReadIfIntact(fsys, path.Join(dir, restoringFile))
+	fmt.Sscanf(string(text), "%q %d", &s.dir, &s.end) // without the file, there is no source
+	return s, err
+}
+
+// discardRestore removes what an interrupted restore has written. No node has run on it.
+func discardRestore(fsys fs.FS, dir string) error {
+	names, err := listDir(fsys, dir)
+	for _, name := range names {
+		isSmallFile := slices.Contains([]string{metaprops.FileName, lastrun.IncarnationFile, smallfile.StateFile}, name)
+		switch {
+		case name == metadata.LogDir: // it may be a mount or a link
+			err = errors.Join(err, empty(fsys, path.Join(dir, name)))
+		case isSmallFile || strings.HasPrefix(name, metadata.LogDir):
+			err = errors.Join(err, fs.RemoveAll(fsys, path.Join(dir, name)))
+		}
+	}
+	return err
+}
+
+// endRestore records that the restored node has opened, and may acknowledge commands.
+func endRestore(fsys fs.FS, dir string) error {
+	if err := fsys.Remove(path.Join(dir, restoringFile)); err != nil {
+		return err
+	}
+	return fsys.SyncDir(dir)
+}
+
 // check refuses a machine that is ahead of the log. It would skip the new cluster's commands.
 func (s source) check(index int64) error {
 	if s.dir != "" && index > 0 && index >= s.end {
@@ -112,13 +156,20 @@ func (s source) check(index int64) error {
 // names the flags of a command.
 func (c *Config) restore(ctx context.Context, cfg node.Config, index int64) (source, error) {
 	cfg.FS, cfg.ClusterID = cancelableFS{fileSystem(&cfg), ctx}, "" // with a file system, Apply does not lock again
-	options := recovery.Options{From: []string{c.Restore}, Voters: []node.Voter{{ID: cfg.ID, Addr: c.Addr}}}
+	options := recovery.Options{From: []string{c.Restore}, Voters: []node.Voter{{ID: cfg.ID, Addr: c.Addr}}, AcceptLoss: c.AcceptLoss}
 	if index > 0 {
-		if plan, err := recovery.NewPlan(cfg, options); err == nil {
-			if err := (source{c.Restore, plan.Copies[1].End}).check(index); err != nil {
-				return source{}, err
-			}
+		plan, err := recovery.NewPlan(cfg, options)
+		if err == nil {
+			err = source{c.Restore, plan.Copies[1].End}.check(index)
+		} else if plan != nil { // Apply refuses too
+			err = nil
 		}
+		if err != nil {
+			return source{}, err
+		}
+	}
+	if err := (source{dir: c.Restore}).save(cfg.FS, c.Dir); err != nil {
+		return source{}, err
 	}
 	if err := copyStaged(cfg.FS, c.Restore, c.Dir); err != nil {
 		return source{}, fmt.Errorf("restore %s: %w", c.Restore, err)
@@ -126,11 +177,12 @@ func (c *Config) restore(ctx context.Context, cfg node.Config, index int64) (sou
 	plan, err := recovery.Apply(cfg, options)
 	switch {
 	case err == nil:
-		return source{c.Restore, plan.Copies[1].End}, nil
+		from := source{c.Restore, plan.Copies[1].End}
+		return from, from.save(cfg.FS, c.Dir)
 	case ctx.Err() != nil:
 		err = ctx.Err()
 	case errors.Is(err, recovery.ErrLoss):
-		err = errors.New("it is damaged and lacks committed commands: use another backup, or another node's directory")
+		err = fmt.Errorf("%w (%v): use another backup or another node's directory, or set Config.AcceptLoss", ErrLoss, plan.Losses[0])
 	case errors.Is(err, recovery.ErrNoRecords):
 		err = fmt.Errorf("%w: use another backup, or another node's directory", recovery.ErrNoRecords)
 	case plan != nil && plan.Action == recovery.None:
@@ -160,6 +212,10 @@ func (c cancelableFS) Create(name string) (fs.File, error) { return c.wrap(c.FS.
 func (c cancelableFS) Open(name string) (fs.File, error) { return c.wrap(c.FS.Open(name)) }
 
 func (c cancelableFS) OpenRead(name string) (fs.File, error) { return c.wrap(fs.OpenRead(c.FS, name)) }
+
+func (c cancelableFS) OpenUncached(name string) (fs.File, error) {
+	return c.wrap(fs.OpenUncached(c.FS, name))
+}
 
 func (c cancelableFS) wrap(f fs.File, err error) (fs.File, error) {
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/log"
@@ -68,6 +69,8 @@ type Config struct {
 	// Restore creates a cluster like Bootstrap, with the state in a backup or in a stopped node's directory.
 	// Dir must be new.
 	Restore string
+	// AcceptLoss lets Restore use what is left of a damaged source. Otherwise Open fails with [ErrLoss].
+	AcceptLoss bool
 
 	// SnapshotBytes is how much the log may grow between snapshots. The default is 16 MiB. Each node draws a distance
 	// from the upper half of that, so that they do not all take one at once. It is never less than the last

@@ -29,6 +29,8 @@ type directory struct {
 	isNew   bool
 	joining bool
 	meta    metaprops.Properties
+	// restoring is the source of a restore whose Open has not succeeded.
+	restoring source
 }
 
 // lockDir locks the directory, and returns what it holds. It checks the directory before it locks it, so that a
@@ -48,15 +50,25 @@ func (c *Config) lockDir(cfg *node.Config) (d directory, err error) {
 
 // inspect compares the directory with the configuration, and changes nothing.
 func (c *Config) inspect(cfg *node.Config) (d directory, err error) {
+	fsys := fileSystem(cfg)
+	if d.restoring, err = readSource(fsys, c.Dir); err != nil {
+		return d, err
+	}
+	if d.restoring.dir != "" {
+		_, err := metaprops.Read(fsys, c.Dir)
+		d.isNew = errors.Is(err, fs.ErrNotExist) || d.restoring.end == 0 && recovery.Interrupted(*cfg)
+		if d.isNew && c.Restore != "" {
+			return d, c.checkSource(cfg)
+		}
+	}
 	if err := cfg.CheckDisk(); errors.Is(err, node.ErrBackup) {
 		return d, fmt.Errorf("%s: %w. If a majority of the voters runs, Remove this node and Join with an empty Config.Dir. "+
 			"Otherwise name the backup in Config.Restore, with a new Config.Dir", c.Dir, node.ErrBackup)
 	} else if err != nil && recovery.Interrupted(*cfg) {
-		return d, fmt.Errorf("%s holds an interrupted restore: restore into a new directory", c.Dir)
+		return d, fmt.Errorf("%s holds an interrupted restore: repeat it, or restore into a new directory", c.Dir)
 	} else if err != nil {
 		return d, err
 	}
-	fsys := fileSystem(cfg)
 	names, err := listDir(fsys, c.Dir)
 	if err != nil {
 		return d, err
@@ -72,7 +84,7 @@ func (c *Config) inspect(cfg *node.Config) (d directory, err error) {
 	switch {
 	case err != nil && !d.isNew:
 		return d, err
-	case !d.isNew && c.Restore != "":
+	case !d.isNew && c.Restore != "" && c.Restore != d.restoring.dir:
 		return d, fmt.Errorf("%s already holds a node: restore into a new directory, or omit Config.Restore to restart it", c.Dir)
 	case !d.isNew && !d.joining && len(logFiles) == 0:
 		return d, fmt.Errorf("%s has lost its log, and a voter without its log can elect a leader that lacks acknowledged commands: "+
@@ -107,13 +119,10 @@ func (c *Config) checkSource(cfg *node.Config) error {
 	return nil
 }
 
-// listDir returns the names in a directory, which may be missing.
+// listDir returns the names in a directory, which may be missing or the root of a volume.
 func listDir(fsys fs.FS, dir string) ([]string, error) {
-	names, err := fsys.List(dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	return names, err
+	names, err := fs.ReadView{FS: fsys}.List(dir)
+	return slices.DeleteFunc(names, func(name string) bool { return name == "lost+found" }), err
 }
 
 func fileSystem(cfg *node.Config) fs.FS { return cfg.System().FS }
@@ -121,8 +130,14 @@ func fileSystem(cfg *node.Config) fs.FS { return cfg.System().FS }
 // create fills a new directory, which the caller has locked. index is that of a DiskMachine, or 0.
 func (c *Config) create(ctx context.Context, cfg node.Config, d directory, index int64) (from source, err error) {
 	fsys, logDir := fileSystem(&cfg), path.Join(c.Dir, metadata.LogDir)
-	if err = fs.MkdirAll(fsys, c.Dir); err == nil {
+	if err = fs.MkdirAll(fsys, c.Dir); err == nil && d.restoring.dir != "" {
+		err = discardRestore(fsys, c.Dir)
+	}
+	if err == nil {
 		err = c.removeLeftovers(fsys)
+	}
+	if err == nil && d.restoring.dir != "" && c.Restore == "" {
+		err = endRestore(fsys, c.Dir)
 	}
 	switch {
 	case err != nil:

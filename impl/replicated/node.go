@@ -59,6 +59,8 @@ type Node struct {
 	replayTo int64
 	source   source
 	replayed atomic.Bool
+	// lostRecords is set from a first start with a floor until QueryStale has seen the log refilled.
+	lostRecords atomic.Bool
 	// It also waits until the machine has reached acknowledged, the end of the commands whose results it has lagged behind.
 	acknowledged atomic.Int64
 

@@ -72,7 +72,11 @@ func open(ctx context.Context, cfg Config) (*Node, error) {
 	if trouble := n.observerTrouble(); trouble != "" {
 		n.log().Warn(trouble)
 	}
-	if err := n.awaitReady(ctx, &cfg, d); err != nil {
+	err := n.awaitReady(ctx, &cfg, d)
+	if err == nil && n.source.dir != "" {
+		err = endRestore(fileSystem(&n.cfg), cfg.Dir)
+	}
+	if err != nil {
 		closing, cancel := context.WithTimeout(context.Background(), abortTimeout)
 		defer cancel()
 		return nil, errors.Join(err, n.closeWithin(closing))

@@ -35,7 +35,7 @@ func (p *program) Configure(previous *node.Node) (node.Config, recovery.HealOpti
 		return cfg, recovery.HealOptions{}, previous.Err() // the machine has failed halfway
 	}
 	if p.cfg.Restore != "" {
-		cfg.Repair, cfg.ShortageTimeout = false, 0 // a restore cannot be repeated in the same directory
+		cfg.Repair, cfg.ShortageTimeout = false, 0 // the directory is new, or is refused
 	}
 	heal := recovery.HealOptions{Replacing: n.noteFormerID}
 	if n.machine.OnDisk() {
@@ -89,12 +89,13 @@ func (p *program) prepareFirst(ctx context.Context, d *directory) (err error) {
 		tracker.WatchRepairs(n.node.Repairs)
 		p.tracker, n.cfg.Observer = tracker, tracker
 	}
+	n.source = d.restoring
 	if d.isNew {
 		if n.source, err = p.cfg.create(ctx, n.cfg, *d, n.machine.Index()); err != nil {
 			return err
 		}
-		p.cfg.Restore = ""
 	}
+	p.cfg.Restore = ""
 	p.found = cmp.Or(p.found, d)
 	if err := dropPartialStates(&n.cfg); err != nil {
 		return err
@@ -126,6 +127,7 @@ func (p *program) Started(started *node.Node) {
 	if s := started.State(); n.isOnlyVoter(s) {
 		n.replayTo = max(n.replayTo, int64(s.LogEnd)) // the only voter commits its whole log at once
 	}
+	n.lostRecords.Store(started.State().Floor != core.Position{})
 	if p.tracker != nil {
 		p.tracker.Watch(n.node.Network)
 	}

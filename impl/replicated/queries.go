@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/replicated/internal/session"
 )
@@ -51,8 +52,15 @@ func (n *Node) Query(ctx context.Context, query []byte) ([]byte, error) {
 // those of the last second.
 //
 // It waits for no other node, but up to a fetch timeout for a machine that is busy or replays the log. Then it
-// fails with ErrBusy.
+// fails with ErrBusy, as it does while a restarted node fetches the records that damage has cost it.
 func (n *Node) QueryStale(query []byte) ([]byte, error) {
+	if n.lostRecords.Load() {
+		// The node's former commits are among the records that a leader sends it up to its floor.
+		if s := n.node.State(); s.Floor != (core.Position{}) || s.HighWatermark < 0 || !n.acknowledge(int64(s.HighWatermark)) {
+			return nil, n.withTrouble(fmt.Errorf("%w: the node has not fetched its lost records again", ErrBusy))
+		}
+		n.lostRecords.Store(false)
+	}
 	acknowledged := n.acknowledged.Load()
 	if n.replayed.Load() && acknowledged == 0 {
 		if view, ok := n.machine.TryView(); ok {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/impl/fs"
@@ -513,4 +514,90 @@ func (c *damageable) damageAgain(id, choice int) {
 	default:
 		c.remove(id, "recovery-point")
 	}
+}
+
+// The only intact snapshot is that of a voter which cannot lead, since it lags.
+func TestSnapshotFromAPeerThatLags(t *testing.T) {
+	onDamageable(t, 3, nil, func(c *damageable) {
+		c.add(1, 5)
+		for id := 3; id > 0; id-- {
+			c.trim(id)
+		}
+		c.close(3)
+		c.add(1, 2)
+		c.close(2, 1)
+		for id := 1; id <= 2; id++ {
+			c.flip(id, ".checkpoint", 0.5)
+			c.flip(id, ".log", 0)
+		}
+		require.NoError(c.t, c.open(time.Minute, 1, 2, 3))
+		c.requireIntact(1, 2, 3)
+	})
+}
+
+func TestLogDirectoryFromAnEarlierEpochIsDamage(t *testing.T) {
+	onDamageable(t, 1, nil, func(c *damageable) {
+		c.close(1)
+		check(simhost.Copy(c.disk(1), "/older", c.disk(1), dataLogDir))
+		check(c.open(time.Minute, 1))
+		c.add(1, 5)
+		time.Sleep(2 * time.Second)
+		c.kill(1)
+		check(fs.RemoveAll(c.disk(1), dataLogDir))
+		check(simhost.Copy(c.disk(1), dataLogDir, c.disk(1), "/older"))
+		for range 2 { // a start keeps the evidence
+			require.ErrorIs(c.t, c.open(time.Minute, 1), recovery.ErrNoCopy)
+		}
+	})
+}
+
+func TestWrongLengthOfTheNewestBatchIsDamage(t *testing.T) {
+	const lengthField = 8
+	for at := range 4 {
+		onDamageable(t, 1, nil, func(c *damageable) {
+			c.add(1, 2)
+			c.kill(1)
+			ends := c.batchEnds(1, ".log")
+			check(c.disk(1).Flip(c.path(1, ".log"), int64(ends[len(ends)-2]+lengthField+at), 0x40))
+			require.ErrorIs(c.t, c.open(time.Minute, 1), recovery.ErrNoCopy)
+		})
+	}
+}
+
+func TestCutIdentityWithoutItsCopyIsRefused(t *testing.T) {
+	onDamageable(t, 1, nil, func(c *damageable) {
+		c.close(1)
+		whole := c.read(1, "meta.properties")
+		c.remove(1, "meta.properties.copy")
+		for size := range len(whole) - 1 {
+			c.write(1, "meta.properties", whole[:size])
+			require.Error(c.t, c.open(time.Minute, 1), "%q", whole[:size])
+		}
+	})
+}
+
+func TestQueryStaleDoesNotGoBackAfterACut(t *testing.T) {
+	onDamageable(t, 3, nil, func(c *damageable) {
+		c.add(1, 10)
+		c.requireCurrent(3)
+		c.kill(3)
+		c.flip(3, ".log", 0.7)
+		c.remove(3, "recovery-point")
+		check(c.open(time.Minute, 3))
+		require.Eventually(c.t, func() bool {
+			sum, err := c.nodes[3].QueryStale(nil)
+			return err == nil && assert.Equal(c.t, "10", string(sum))
+		}, time.Minute, time.Millisecond)
+	})
+}
+
+func TestEmptiedDirectoryStaysEmpty(t *testing.T) {
+	onDamageable(t, 3, nil, func(c *damageable) {
+		time.Sleep(2 * time.Second)
+		for _, name := range must(c.disk(3).List(dataDir)) {
+			check(fs.RemoveAll(c.disk(3), dataDir+"/"+name))
+		}
+		<-c.nodes[3].Done()
+		require.Empty(c.t, must(c.disk(3).List(dataDir)))
+	})
 }

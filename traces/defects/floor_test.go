@@ -17,7 +17,7 @@ var floorSeeds = flag.Int("floor-mutations", 150, "the most `seeds` that TestFlo
 // floorDefects has the specification's mutations of the floor, under the same names, as changes of the implementation.
 var floorDefects = []Defect{
 	{Name: "no-floor", Edits: []Edit{
-		{"impl/recovery/cut.go", "return core.LoseRecords(core.Epoch(h.own.epoch()), floor, end, h.knowsEnd)", "_, _ = floor, end\n\treturn core.Position{}"},
+		{"impl/recovery/replica.go", "return core.LoseRecords(epoch, r.floor(), r.end.core(), r.knowsEnd)", "_ = epoch\n\treturn core.Position{}"},
 	}},
 	{Name: "sole-voter-stands", Edits: []Edit{
 		in("voters.go", "r.key()); r.hasFloor() {", "r.key()); r.hasFloor() && len(r.voters) > 1 {"),
@@ -41,7 +41,7 @@ var floorDefects = []Defect{
 				"\t\tr.floor = Position{}\n\t}\n\tr.history.static = &VoterSet{Offset: StaticVoters}\n"),
 	}},
 	{Name: "floor-epoch-from-log", Edits: []Edit{
-		{"impl/recovery/cut.go", "core.Epoch(h.own.epoch()), floor", "core.Epoch(min(h.own.epoch(), max(h.remaining().end().epoch, 1))), floor"},
+		{"impl/recovery/replica.go", "core.Epoch(r.epoch())", "core.Epoch(min(r.epoch(), max(r.remaining().end().epoch, 1)))"},
 	}},
 	{Name: "floor-at-high-watermark", Edits: []Edit{
 		in("floor.go", "r.floor.End = diverging.End", "r.floor.End = max(in.Message.HighWatermark, 1)"),

@@ -37,8 +37,8 @@ var publishedFaults = []Defect{
 		{"impl/internal/lastrun/lastrun.go", "if r.isNew || r.Election != nil {", "if true {"},
 	}},
 	{Name: "patch-too-short", Wrong: "a repair takes a log for whole that ends too early (Alagappan et al. 2018)", Edits: []Edit{
-		{"impl/recovery/patch.go", "if !candidate.contains(h.end) || ", "if len(candidate.batches) == 0 || "},
-		{"impl/recovery/patch.go", "\t\tcandidate.batches = candidate.batches[:find(candidate.batches, h.end.end-1)+1]\n", ""},
+		{"impl/recovery/repair.go", "if !candidate.contains(r.end) || ", "if len(candidate.batches) == 0 || "},
+		{"impl/recovery/repair.go", ".endingAt(r.end.end)", ""},
 	}},
 	{Name: "bootstrap-twice", Wrong: "a later leader writes the bootstrap records again (KIP-1170)", Edits: []Edit{
 		activation("\tif version > 0 {\n", "\tif version > 0 && open {\n"),

@@ -1,9 +1,9 @@
-// Package copies is the protocol with which a damaged replica reads batches from its peers' logs, and
+// Package copies is the protocol with which a damaged replica reads batches and snapshots from its peers, and
 // running replicas compare their states.
 //
 // Read [Source] and [Report] first. A running replica and a damaged one both implement Source, and [Serve] answers
 // requests with it. [Remote] is the client. Its requests travel in Kafka's Envelope, so they have the encryption, the
-// authentication and the access rules of Fetch. Kafka and earlier releases do not know them. Snapshots travel only by FetchSnapshot.
+// authentication and the access rules of Fetch. Kafka and earlier releases do not know them.
 package copies
 
 import (
@@ -11,8 +11,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 
 	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/snapshot"
 )
 
@@ -30,6 +32,8 @@ type Source interface {
 	Report(ctx context.Context) (Report, error)
 	// Batches returns consecutive batches, beginning with the one that holds an offset.
 	Batches(ctx context.Context, from int64) ([]byte, error)
+	// Chunk returns bytes of a snapshot's file, or none at its end. Only a leader would answer FetchSnapshot.
+	Chunk(ctx context.Context, id snapshot.ID, position int64) ([]byte, error)
 	// Refresh makes a running replica take a snapshot. It does not wait for that.
 	Refresh(ctx context.Context) error
 }
@@ -80,7 +84,7 @@ type Report struct {
 	Addresses []string `json:"addresses"`
 }
 
-// version is that of the requests. A replica that sends none would need snapshots through this protocol. It is refused as
+// version is that of the requests. A replica that sends none repairs itself without a floor. It is refused as
 // Kafka would refuse it, and then fetches from the leader.
 const version = 2
 
@@ -88,18 +92,20 @@ const version = 2
 const maxRequest = 64 << 10
 
 type request struct {
-	Version int            `json:"version,omitzero"`
-	Cluster string         `json:"cluster"`
-	Kind    string         `json:"kind"`
-	At      int64          `json:"at,omitzero"`
-	From    core.ReplicaID `json:"from,omitzero"`
-	Digests []Digest       `json:"digests,omitzero"`
+	Version  int            `json:"version,omitzero"`
+	Cluster  string         `json:"cluster"`
+	Kind     string         `json:"kind"`
+	At       int64          `json:"at,omitzero"`
+	Snapshot snapshot.ID    `json:"snapshot,omitzero"`
+	From     core.ReplicaID `json:"from,omitzero"`
+	Digests  []Digest       `json:"digests,omitzero"`
 }
 
 // The kinds of requests, one for each method of Source and Comparer.
 const (
 	kindReport  = "report"
 	kindBatches = "batches"
+	kindChunk   = "chunk"
 	kindRefresh = "refresh"
 	kindCompare = "compare"
 )
@@ -147,8 +153,20 @@ func serve(ctx context.Context, s Source, c Comparer, cluster string, body []byt
 		return json.Marshal(report)
 	case kindBatches:
 		return s.Batches(ctx, q.At)
+	case kindChunk:
+		return s.Chunk(ctx, q.Snapshot, q.At)
 	case kindRefresh:
 		return nil, s.Refresh(ctx)
 	}
 	return nil, ErrUnsupported
+}
+
+// ReadChunk implements Chunk of [Source] for a log directory. The receiver checks the bytes.
+func ReadChunk(fsys fs.FS, dir string, id snapshot.ID, position int64) ([]byte, error) {
+	r, err := snapshot.Open(fsys, dir, id)
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+	return io.ReadAll(io.NewSectionReader(r, min(position, r.Size()), ChunkBytes))
 }

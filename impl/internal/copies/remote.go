@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/snapshot"
 	"github.com/quorate/quorate/impl/wire"
 )
 
@@ -65,6 +66,11 @@ func (r Remote) Report(context.Context) (report Report, err error) {
 // Batches implements [Source].
 func (r Remote) Batches(_ context.Context, from int64) ([]byte, error) {
 	return r.call(request{Kind: kindBatches, At: from})
+}
+
+// Chunk implements [Source].
+func (r Remote) Chunk(_ context.Context, id snapshot.ID, position int64) ([]byte, error) {
+	return r.call(request{Kind: kindChunk, Snapshot: id, At: position})
 }
 
 // Refresh implements [Source].

@@ -21,17 +21,18 @@ func settleElection(file []byte, state *smallfile.State) (content []byte, curren
 		floor = second.Floor
 	}
 	first.Floor, second.Floor = floor, floor
-	flipped := smallfile.OneBitApart(file, state.Election)
+	flipped := smallfile.OneByteApart(file, state.Election)
 	stopped := state.Stopped != nil && state.Stopped.Offset > 0
+	conflicts := first.Epoch == second.Epoch && first.Voted != second.Voted && !precedes(second, first) // no program votes twice
 	switch {
 	case flipped && stopped:
 		return state.Election, true
-	case precedes(first, second), flipped && first == second:
+	case precedes(first, second), conflicts, flipped && first == second:
 		return Reencode(state.Election, second), true
 	case !flipped: // the files agree, or another program has written the file
 		return Reencode(file, first), first == second
 	}
-	// Either a bit has flipped, or the disk has lost the last write of the copy. A later epoch is safe in both cases.
+	// Either a byte has changed, or the disk has lost the last write of the copy. A later epoch is safe in both cases.
 	later := quorumstate.Election{Epoch: max(first.Epoch, second.Epoch) + 1, Leader: quorumstate.None, Voted: quorumstate.None, Floor: floor}
 	return Reencode(state.Election, later), false
 }

@@ -83,3 +83,25 @@ func TestSettleFloor(t *testing.T) {
 		requireFloor(flipped, with)
 	}
 }
+
+func TestChangedDigit(t *testing.T) {
+	files := elections(t)
+	for i, saved := range files {
+		stopped := &smallfile.State{Election: saved, Stopped: &smallfile.LogEnd{Offset: 1}}
+		for at, was := range saved {
+			for digit := byte('0'); digit <= '9' && (was == '-' || was >= '0' && was <= '9'); digit++ {
+				changed := bytes.Clone(saved)
+				changed[at] = digit
+				requireNoSecondVote(t, saved, changed, &smallfile.State{Election: saved})
+				content, _ := settleElection(changed, stopped)
+				require.Equal(t, string(saved), string(content))
+			}
+		}
+		for _, later := range files[i+1:] {
+			afterKafka := &Run{File: later, Election: later}
+			afterKafka.Marks.Foreign = true
+			afterKafka.use(stopped)
+			require.Equal(t, later, afterKafka.Election)
+		}
+	}
+}

@@ -31,78 +31,78 @@ var ErrLostVote = errors.New("the vote and the epoch are lost")
 
 // Run is what a directory records of the node's last run.
 type Run struct {
+	// Names and LogNames list the directory and its log directory.
+	Names, LogNames []string
 	// Incarnation is the highest number that any file has, or 0. FileIncarnation is that of [IncarnationFile], or -1 if
 	// the file is missing or damaged.
 	Incarnation, FileIncarnation int32
-	// Election is the content that quorum-state should have, or nil. File is the content that it has.
+	// Election is the content that quorum-state should have, or nil. File is the content that it has. FileProblem is set if
+	// that cannot be used, and says whether the file is missing or damaged.
 	Election, File []byte
-	// Stopped is where the log ended, if the node stopped in an orderly way.
-	Stopped *smallfile.LogEnd
+	FileProblem    error
+	// Stopped is where the log ended, if the node stopped in an orderly way. It reached Committed in any case.
+	Stopped   *smallfile.LogEnd
+	Committed int64
 	// Repaired is set if the log may have been repaired since, or just before, the last start.
 	Repaired bool
 	// KnowsFloors is set if the program that ran last is known to start with a floor. Kafka and earlier releases refuse one.
-	KnowsFloors bool
-	Marks       log.Marks
+	// Barred is set if the log directory has what keeps those releases from starting.
+	KnowsFloors, Barred bool
+	Marks               log.Marks
 
-	fsys fs.FS
-	dir  string
+	fsys        fs.FS
+	dir, logDir string
 	// isNew is set if no replica has saved an election state here. ours is set if this project's node has run here.
 	isNew, ours bool
 }
 
-// Read reads a node's directory, and changes nothing. Damage is no error.
-func Read(fsys fs.FS, dir string) (*Run, error) {
-	r := &Run{fsys: fsys, dir: dir}
-	names, err := list(fsys, dir)
-	if err != nil {
-		return nil, err
-	}
-	logNames, err := list(fsys, r.logDir())
-	if err != nil {
-		return nil, err
-	}
-	if err := r.readIncarnation(); err != nil {
-		return nil, err
-	}
-	if r.File, err = smallfile.ReadIfIntact(fsys, r.ElectionFile()); err != nil {
-		return nil, err
-	}
-	state, err := r.readState(logNames)
-	if err != nil {
-		return nil, err
-	}
-	r.Marks, err = log.ReadMarks(fsys, r.logDir())
-	isDamage := errors.As(err, new(*log.CorruptError)) || fs.IsUnreadable(err) // which opening the log reports
-	if errors.Is(err, fs.ErrNotExist) {
-		r.Marks.Point = -1
-	} else if err != nil && !isDamage {
-		return nil, err
-	}
+// Read reads a node's directory, and changes nothing. A file that is missing or damaged is a result. One that could not be
+// read is an error.
+func Read(fsys fs.FS, dir string) (*Run, error) { return ReadLog(fsys, path.Join(dir, LogDir)) }
 
-	// A recovery begins the incarnations with 0.
-	hasIncarnation := slices.Contains(names, IncarnationFile) && r.FileIncarnation != 0
-	r.ours = hasIncarnation || slices.Contains(names, smallfile.StateFile) || slices.Contains(names, metaprops.CopyName)
-	r.isNew = !r.ours && !slices.ContainsFunc(logNames, isWrittenByReplica)
-	if _, _, invalid := quorumstate.Decode(r.File); invalid == nil {
-		r.Election = r.File
+// ReadLog is [Read], given the log directory. The files beside that count only if its name is [LogDir].
+func ReadLog(fsys fs.FS, logDir string) (r *Run, err error) {
+	r = &Run{fsys: fsys, dir: path.Dir(logDir), logDir: logDir, FileIncarnation: -1}
+	view := fs.ReadView{FS: fsys}
+	if path.Base(logDir) == LogDir {
+		if r.Names, err = view.List(r.dir); err != nil {
+			return nil, err
+		}
 	}
+	if r.LogNames, err = view.List(logDir); err != nil {
+		return nil, err
+	}
+	if r.Marks, err = log.ReadMarks(view, logDir); UnlessLost(err) != nil { // opening the log reports damage
+		return nil, err
+	}
+	state, err := r.readState()
+	if err := cmp.Or(err, r.readIncarnation(), r.readElection()); err != nil {
+		return nil, err
+	}
+	// A recovery begins the incarnations with 0.
+	hasIncarnation := slices.Contains(r.Names, IncarnationFile) && r.FileIncarnation != 0
+	r.ours = hasIncarnation || slices.Contains(r.Names, smallfile.StateFile) || slices.Contains(r.Names, metaprops.CopyName)
+	r.isNew = !r.ours && !slices.ContainsFunc(r.LogNames, isWrittenByReplica)
 	if state != nil {
 		r.use(state)
-		// The releases with floors are those that keep the second copy outside the log directory.
-		isOutside := !slices.Contains(logNames, smallfile.StateFile)
-		r.KnowsFloors = isOutside && state.Incarnation == r.Incarnation && !r.Marks.Foreign
 	} else {
 		r.Repaired = r.ours && r.Election != nil // the mark is lost with the second copy
 	}
 	return r, nil
 }
 
-func list(fsys fs.FS, dir string) ([]string, error) {
-	names, err := fsys.List(dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
+// IsDamage reports whether an error means that a file has lost its content.
+func IsDamage(err error) bool {
+	isCorrupt := errors.As(err, new(*log.CorruptError)) || errors.As(err, new(*snapshot.CorruptError))
+	return isCorrupt || errors.Is(err, smallfile.ErrDamaged) || fs.IsUnreadable(err)
+}
+
+// UnlessLost returns nil for the error of a file that is missing or damaged.
+func UnlessLost(err error) error {
+	if errors.Is(err, fs.ErrNotExist) || IsDamage(err) {
+		return nil
 	}
-	return names, err
+	return err
 }
 
 // isWrittenByReplica reports whether a file of a log directory shows that a replica has opened it. Formatting writes only a
@@ -112,35 +112,50 @@ func isWrittenByReplica(name string) bool {
 	return slices.Contains([]string{".log", ".index", ".timeindex"}, path.Ext(name)) || slices.Contains(known, name)
 }
 
-func (r *Run) logDir() string { return path.Join(r.dir, LogDir) }
-
 // ElectionFile returns the path of quorum-state.
-func (r *Run) ElectionFile() string { return path.Join(r.logDir(), quorumstate.FileName) }
+func (r *Run) ElectionFile() string { return path.Join(r.logDir, quorumstate.FileName) }
 
 func (r *Run) readIncarnation() error {
-	last, _, err := smallfile.ReadNumber(r.fsys, path.Join(r.dir, IncarnationFile))
-	r.Incarnation, r.FileIncarnation = int32(last), int32(last)
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, smallfile.ErrDamaged) {
-		r.FileIncarnation = -1
+	if !slices.Contains(r.Names, IncarnationFile) {
 		return nil
 	}
-	return err
+	last, _, err := smallfile.ReadNumber(r.fsys, path.Join(r.dir, IncarnationFile))
+	if err == nil {
+		r.Incarnation, r.FileIncarnation = int32(last), int32(last)
+	}
+	return UnlessLost(err)
 }
 
-// readState returns the latest intact second copy, or nil. An earlier release kept it in the log directory.
-func (r *Run) readState(logNames []string) (*smallfile.State, error) {
-	state, err := smallfile.ReadState(r.fsys, r.dir)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, smallfile.ErrDamaged) {
-		return nil, err
+func (r *Run) readElection() (err error) {
+	r.File, err = fs.ReadUncached(r.fsys, r.ElectionFile())
+	switch _, _, invalid := quorumstate.Decode(r.File); {
+	case errors.Is(err, fs.ErrNotExist):
+		r.FileProblem = fmt.Errorf("%s is missing", r.ElectionFile())
+	case invalid != nil:
+		r.FileProblem = fmt.Errorf("%s: %w", r.ElectionFile(), cmp.Or(err, invalid))
+	default:
+		r.Election = r.File
 	}
-	if !slices.Contains(logNames, smallfile.StateFile) {
+	return UnlessLost(err)
+}
+
+// readState returns the latest intact second copy, or nil. The release without floors kept it in the log directory.
+func (r *Run) readState() (state *smallfile.State, err error) {
+	if slices.Contains(r.Names, smallfile.StateFile) {
+		state, err = smallfile.ReadState(r.fsys, r.dir)
+	}
+	if UnlessLost(err) != nil || !slices.Contains(r.LogNames, smallfile.StateFile) {
+		return state, UnlessLost(err)
+	}
+	if _, err := r.fsys.List(path.Join(r.logDir, smallfile.StateFile)); err == nil {
+		r.Barred = true
 		return state, nil
 	}
-	former, _ := smallfile.ReadState(r.fsys, r.logDir()) // it is a directory while there is a floor
+	former, err := smallfile.ReadState(r.fsys, r.logDir)
 	if former != nil && (state == nil || former.Incarnation > state.Incarnation) {
 		return former, nil
 	}
-	return state, nil
+	return state, UnlessLost(err)
 }
 
 // use adds the knowledge of the second copy, as far as no other program has used the directory since it was written.
@@ -153,9 +168,10 @@ func (r *Run) use(state *smallfile.State) {
 	if state.Incarnation != r.Incarnation || r.Marks.Foreign {
 		return
 	}
+	r.KnowsFloors = r.Barred || !slices.Contains(r.LogNames, smallfile.StateFile)
 	var current bool
 	if r.Election, current = settleElection(r.File, state); current {
-		r.Stopped = state.Stopped
+		r.Stopped, r.Committed = state.Stopped, state.Committed
 	}
 }
 
@@ -170,18 +186,7 @@ func (r *Run) CheckVote() error {
 	if r.isNew || r.Election != nil {
 		return nil
 	}
-	return fmt.Errorf("%w, although the node has run before: %w", r.FileProblem(), ErrLostVote)
-}
-
-// FileProblem returns why quorum-state cannot be used, or nil.
-func (r *Run) FileProblem() error {
-	if r.File == nil {
-		return fmt.Errorf("%s is missing", r.ElectionFile())
-	}
-	if _, _, err := quorumstate.Decode(r.File); err != nil {
-		return fmt.Errorf("%s: %w", r.ElectionFile(), err)
-	}
-	return nil
+	return fmt.Errorf("%w, although the node has run before: %w", r.FileProblem, ErrLostVote)
 }
 
 // LacksRecoveryPoint reports whether nothing bounds the flushed end of a log that ends at an offset, although something
@@ -197,17 +202,19 @@ func (r *Run) LacksRecoveryPoint(end int64) bool {
 // CheckEnd returns a [*log.CorruptError] if a log that opens with the given tail may have been longer. A torn write above
 // the recovery point is no such case: otherwise a power failure could stop a quorum.
 func (r *Run) CheckEnd(tail log.Recovered) error {
-	latest, _, err := snapshot.Latest(r.fsys, r.logDir())
+	latest, _, err := snapshot.Latest(fs.ReadView{FS: r.fsys}, r.logDir)
 	if err != nil {
 		return err
 	}
 	end := max(tail.End, latest.End)
-	damage := &log.CorruptError{File: cmp.Or(tail.File, r.logDir()), Pos: tail.Pos, Offset: end}
+	damage := &log.CorruptError{File: cmp.Or(tail.File, r.logDir), Pos: tail.Pos, Offset: end}
 	switch {
 	case r.Stopped != nil && end >= r.Stopped.Offset:
 		return nil
 	case r.Stopped != nil:
 		damage.Reason = fmt.Sprintf("the log ends here, but it reached offset %d when the node stopped", r.Stopped.Offset)
+	case end < r.Committed:
+		damage.Reason = fmt.Sprintf("the log ends here, but %s shows that it reached offset %d", smallfile.StateFile, r.Committed)
 	case r.LacksRecoveryPoint(end):
 		damage.Reason = log.PointFile + " is missing, so the log may have been longer"
 	case tail.Whole:
@@ -227,10 +234,7 @@ func Begin(fsys fs.FS, dir string) error {
 // directory a new identity.
 func Forget(fsys fs.FS, dir string) error {
 	r, err := Read(fsys, dir)
-	if err != nil || !r.ours {
-		return err
-	}
-	if names, err := list(fsys, r.logDir()); err != nil || slices.ContainsFunc(names, isWrittenByReplica) {
+	if err != nil || !r.ours || slices.ContainsFunc(r.LogNames, isWrittenByReplica) {
 		return err
 	}
 	return Begin(fsys, dir)

@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"math/bits"
 	"strconv"
 
 	"github.com/quorate/quorate/impl/fs"
@@ -132,18 +133,21 @@ func ReadIfIntact(fsys fs.FS, name string) ([]byte, error) {
 }
 
 // OneBitApart reports whether two files differ in exactly one bit.
-func OneBitApart(a, b []byte) bool {
+func OneBitApart(a, b []byte) bool { return bits.OnesCount8(onlyDifference(a, b)) == 1 }
+
+// OneByteApart reports whether two files differ in exactly one byte.
+func OneByteApart(a, b []byte) bool { return onlyDifference(a, b) != 0 }
+
+// onlyDifference returns the differing bits of two files if those are in one byte, and otherwise 0.
+func onlyDifference(a, b []byte) (difference byte) {
 	if len(a) != len(b) {
-		return false
+		return 0
 	}
-	found := false
 	for i := range a {
-		if x := a[i] ^ b[i]; x != 0 {
-			if found || x&(x-1) != 0 {
-				return false
-			}
-			found = true
+		if a[i] != b[i] && difference != 0 {
+			return 0
 		}
+		difference |= a[i] ^ b[i]
 	}
-	return found
+	return difference
 }

@@ -21,6 +21,9 @@ type State struct {
 	Election json.RawMessage `json:"election,omitempty"`
 	// Stopped is the end of the flushed log, once the replica has stopped. It has acknowledged nothing beyond.
 	Stopped *LogEnd `json:"stopped,omitempty"`
+	// Committed is an offset below which the log is committed and flushed. It is renewed once in each epoch, and so shows a
+	// log directory that is a copy from an earlier one.
+	Committed int64 `json:"committed,omitempty"`
 	// Repaired is set from a repair of the log until the next start is in the recording.
 	Repaired bool `json:"repaired,omitempty"`
 }

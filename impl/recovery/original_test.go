@@ -1,0 +1,62 @@
+package recovery
+
+import (
+	"errors"
+	"os"
+	"path"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/internal/simulation/simhost"
+)
+
+func TestRecoveryThroughALink(t *testing.T) {
+	d, root := cluster(t, "E1 v21 +a"), t.TempDir()
+	cfg, volume := node.Config{ID: 1, Dir: root + "/n1"}, root+"/volume"
+	link := path.Join(cfg.Dir, metadata.LogDir)
+	require.NoError(t, simhost.Copy(fs.OS{}, cfg.Dir, d, "n1"))
+	require.NoError(t, errors.Join(os.Rename(link, volume), os.Symlink(volume, link), os.Mkdir(volume+"/lost+found", 0)))
+	requireEpoch := func(want int32) {
+		found, err := Verify(volume)
+		require.NoError(t, err)
+		require.Equal(t, want, found.LastEpoch)
+		_, err = os.Readlink(link)
+		require.NoError(t, err)
+		require.DirExists(t, volume+"/lost+found")
+	}
+	_, err := Apply(cfg, Options{Voters: voters(1)})
+	require.NoError(t, err)
+	requireEpoch(1001)
+	require.NoError(t, undo(cfg))
+	requireEpoch(1)
+}
+
+// Earlier releases wrote a new log directory, and exchanged the two by renaming them.
+func TestInterruptedRecoveryOfAnEarlierRelease(t *testing.T) {
+	const kept = original + "1" + stray
+	for renames := range 3 {
+		d := cluster(t, "E1 v21 +a", "E1 v21 +a +b")
+		cfg := configOf(d, 1)
+		require.NoError(t, simhost.Copy(d, "n1/"+staged, d, "n2/"+metadata.LogDir))
+		dir := directoryOf(cfg)
+		dir.sub(staged).put(resultFile, []byte("6 1\n"))
+		dir.setMark(staged, kept)
+		for _, names := range [][2]string{{metadata.LogDir, kept}, {staged, metadata.LogDir}}[:renames] {
+			dir.rename(names[0], names[1])
+		}
+		require.NoError(t, dir.err())
+		_, err := NewPlan(configOf(d, 2), Options{From: []string{"n1"}})
+		require.ErrorContains(t, err, "was interrupted")
+
+		plan, err := Apply(cfg, Options{})
+		require.NoError(t, err)
+		require.Equal(t, Resume, plan.Action)
+		require.Equal(t, "ab", mustStart(t, cfg).topics)
+		require.NoError(t, undo(cfg))
+		require.Equal(t, "a", mustStart(t, cfg).topics)
+	}
+}
