@@ -76,6 +76,8 @@ type Program interface {
 	// WatchMinority starts the clients that a lasting fault of one voter must not harm, and returns the function that stops
 	// them. If responds is set, the fault leaves the victim able to answer requests.
 	WatchMinority(victim *Node, responds bool) (stop func())
+	// Recover follows docs/recovery.md after the damage of a trial has stopped the quorum. It returns the trial's outcome.
+	Recover(r Random) string
 	// Finish is called after every node has made progress, for the last checks.
 	Finish()
 }

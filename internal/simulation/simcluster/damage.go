@@ -122,9 +122,9 @@ func (c *Cluster) classify(n *Node, how stopping, before, after map[string][]byt
 	}
 	switch {
 	case !keepsEvidence:
-		c.endTrial(trialNotTolerated + "the directory is as if just formatted")
+		c.EndTrial(trialNotTolerated + "the directory is as if just formatted")
 	case how != running && looksTorn(before, after):
-		c.endTrial(trialNotTolerated + "records above the recovery point vanish like a torn write")
+		c.EndTrial(trialNotTolerated + "records above the recovery point vanish like a torn write")
 	}
 }
 

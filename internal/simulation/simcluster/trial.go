@@ -1,10 +1,12 @@
 package simcluster
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/recovery"
 	"github.com/quorate/quorate/internal/simulation/simhost"
@@ -18,7 +20,11 @@ import (
 const (
 	TrialHealed       = "checked: damage trial, every write on every node"
 	trialOthersHealed = "checked: damage trial, every write on the others, but a node lost its identity or a static voter its vote"
-	trialWaits        = "checked: damage trial, no intact majority, and the nodes wait or refuse"
+	TrialRepaired     = "checked: damage trial, every write after a repair by hand"
+	TrialRebuilt      = "checked: damage trial, every write after a rebuild"
+	TrialRestored     = "checked: damage trial, every write of the source after a restore"
+	TrialLossAccepted = "checked: damage trial, the operator had to accept a loss"
+	TrialNothingLeft  = "checked: damage trial, the recovery refuses, since no copy has a usable log"
 	trialNotTolerated = "checked: damage trial, not tolerated, since "
 )
 
@@ -28,6 +34,8 @@ type trial struct {
 	// mustHeal is set if the quorum must recover without an operator.
 	mustHeal bool
 	outcome  string
+	// before has the files of each node before the damage.
+	before map[*Node]map[string][]byte
 }
 
 // stopping is how a node's process ends before its disk is damaged.
@@ -83,8 +91,11 @@ func (c *Cluster) damageTrial() {
 		n.Held = false
 	}
 	c.Sleep(max(c.untilCalm(), 2*node.DefaultCheckEvery+c.Unit)) // for the background checks
-	if c.awaitHealing() {
-		c.restartAll()
+	if !c.awaitHealing() {
+		c.trial.outcome = c.program.Recover(r)
+	}
+	if !c.Refused {
+		c.WhileStopped(func() {})
 	}
 }
 
@@ -131,6 +142,7 @@ func (c *Cluster) damageAll(r Random, victims []*Node) {
 		n.Held = false
 	}
 	c.Counts[fmt.Sprintf("action: damage %d of %d nodes", len(victims), len(c.Nodes))]++
+	c.trial.before = before
 	canPatch := hasIntactCopy(before, after)
 	for _, h := range c.trial.victims {
 		canPatch = canPatch && h.onlyRecords && h.knowsEnd
@@ -189,33 +201,46 @@ func (c *Cluster) disturbRepair(r Random, victim, lagging *Node) {
 	c.Sleep(r.UpTo(6 * c.Unit))
 }
 
-// awaitHealing waits for the outcome of a trial, and reports whether the run goes on.
+// awaitHealing waits for the outcome of a trial, and reports whether the quorum has recovered.
 func (c *Cluster) awaitHealing() bool {
-	healthy := func(n *Node) bool {
-		return (!n.Voter || c.program.Promote(n) == nil) && c.Probe(n) == nil
-	}
-	await := func(n *Node) bool {
-		for limit := c.Now() + 15*c.Unit; c.Now() < limit; c.Sleep(c.Unit / 2) {
-			if healthy(n) {
-				return true
-			}
-		}
-		return false
-	}
 	for _, n := range c.Nodes {
 		harm := c.trial.victims[n]
 		switch {
-		case c.trial.mustHeal && (harm == nil || !harm.needsOperator()), await(n):
+		case c.trial.mustHeal && (harm == nil || !harm.needsOperator()), c.Recovers(n):
 		case c.trial.mustHeal:
 			c.abandon(n)
 			c.trial.outcome = trialOthersHealed
 		default:
-			c.endTrial(trialWaits)
 			return false
 		}
 	}
 	c.Settle()
 	return true
+}
+
+// Recovers reports whether a node makes progress within the time that a repair may take.
+func (c *Cluster) Recovers(n *Node) bool {
+	for limit := c.Now() + 15*c.Unit; c.Now() < limit; c.Sleep(c.Unit / 2) {
+		if (!n.Voter || c.program.Promote(n) == nil) && c.Probe(n) == nil {
+			return true
+		}
+	}
+	return false
+}
+
+// IsVictim reports whether the trial has damaged a node.
+func (c *Cluster) IsVictim(n *Node) bool { return c.trial.victims[n] != nil }
+
+// HadInLog reports whether a node's segments had some bytes before the trial's damage.
+func (c *Cluster) HadInLog(n *Node, record []byte) bool {
+	for name, content := range c.trial.before[n] {
+		for it := log.NewBatches(content); isSegment(name) && it.Next(); {
+			if bytes.Contains(it.Batch().Bytes, record) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // abandon takes a node out of the run. A static quorum keeps it in its configuration.
@@ -228,20 +253,21 @@ func (c *Cluster) abandon(n *Node) {
 	n.Computer.PowerOff(time.Hour)
 }
 
-// endTrial ends the run before its last checks. Its recording and its history are still checked.
-func (c *Cluster) endTrial(outcome string) {
+// EndTrial ends the run before its last checks. Its recording and its history are still checked.
+func (c *Cluster) EndTrial(outcome string) {
 	c.Logf("%s", outcome)
 	c.Counts[outcome]++
 	c.Refused = true
 	c.end()
 }
 
-// restartAll stops every node, and lets them start again. They then have only what is on their disks.
-func (c *Cluster) restartAll() {
+// WhileStopped stops every node, calls f, and lets them start again. They then have only what is on their disks.
+func (c *Cluster) WhileStopped(f func()) {
 	for _, n := range c.Nodes {
 		n.Held = true
 		c.Stop(n)
 	}
+	f()
 	for _, n := range c.Nodes {
 		n.Held = false
 	}

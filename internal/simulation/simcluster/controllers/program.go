@@ -39,6 +39,7 @@ type Program struct {
 	// responseTime is that of the latest response. It excludes a new connection, whose login takes several round trips.
 	responseTime time.Duration
 	leader       int
+	servedEra    int // the last in which a replica has run
 
 	formatted  map[*simcluster.Node]bool // by kraftd format
 	mustFormat map[*simcluster.Node]bool // start has refused to do it
@@ -100,6 +101,7 @@ func (k *Program) Serve(n *simcluster.Node, p *simhost.Process) error {
 		if bytes.Contains(line, []byte(" serves ")) {
 			k.c.Locked(func() {
 				k.c.Serving(n, p)
+				k.servedEra = k.c.Era
 				if mayJoinOther && hasOurID(n) {
 					k.decisions.started(p)
 				}

@@ -3,10 +3,15 @@ package controllers
 import (
 	"errors"
 	"fmt"
+	"path"
+	"slices"
 
 	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/recovery"
+	"github.com/quorate/quorate/internal/shared/differential"
 	"github.com/quorate/quorate/internal/simulation/simcluster"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
@@ -42,7 +47,7 @@ func (k *Program) backUp(_ simcluster.Random, n *simcluster.Node) {
 // directories of all voters, so no acknowledged write may be lost. A dynamic quorum then grows again with new disks.
 func (k *Program) recover(r simcluster.Random, survivor *simcluster.Node) {
 	c, old := k.c, k.c.VoterNodes()
-	options := recovery.Options{Voters: []node.Voter{{ID: core.ReplicaID(survivor.ID), Addr: survivor.Addr()}}, AcceptLoss: true}
+	options := recovery.Options{Voters: []node.Voter{{ID: core.ReplicaID(survivor.ID), Addr: survivor.Addr()}}, AcceptLoss: !k.c.DamageTrial}
 	stays := map[*simcluster.Node]bool{}
 	for _, n := range c.Nodes {
 		stays[n] = !n.Voter && c.Probe(n) == nil
@@ -64,20 +69,28 @@ func (k *Program) recover(r simcluster.Random, survivor *simcluster.Node) {
 			c.Retire(r, n)
 		}
 		if n.Voter || stays[n] {
-			dir := fmt.Sprintf("/era%d-node%d", c.Era, n.ID)
-			c.Must(simhost.Copy(survivor.Computer.Disk(), dir, n.Computer.Disk(), simcluster.DataDir))
-			options.From = append(options.From, dir)
+			options.From = append(options.From, k.mount(survivor, n))
 		}
 	}
-	c.Era++
-	cfg := k.storageOf(survivor)
+	if c.KeepsDamage(survivor) {
+		options.From = append(options.From, k.mount(survivor, survivor))
+		disk := survivor.Computer.Disk()
+		meta := metaprops.Properties{Version: 1, ClusterID: differential.ClusterID, NodeID: int32(survivor.ID), Directory: metaprops.NewDirectoryID()}
+		c.Must(errors.Join(fs.RemoveAll(disk, simcluster.DataDir), fs.MkdirAll(disk, simcluster.DataDir), metaprops.Write(disk, simcluster.DataDir, meta)))
+	}
 	c.Until("recover", func() error {
-		return c.Tool(survivor, func(p *simhost.Process) error {
-			cfg.Host = p.Host
-			_, err := recovery.Apply(cfg, options)
-			return err
-		})
+		err := k.apply(survivor, options)
+		options.AcceptLoss = options.AcceptLoss || errors.Is(err, recovery.ErrLoss)
+		if c.DamageTrial && errors.Is(err, recovery.ErrNoRecords) {
+			c.EndTrial(simcluster.TrialNothingLeft)
+		}
+		return err
 	})
+	if c.DamageTrial && options.AcceptLoss { // the clients would see that loss
+		c.EndTrial(simcluster.TrialLossAccepted)
+		return
+	}
+	c.Era++
 	c.Counts["checked: recovery"]++
 	for _, n := range c.Nodes {
 		n.Held = false
@@ -88,4 +101,59 @@ func (k *Program) recover(r simcluster.Random, survivor *simcluster.Node) {
 		}
 	}
 	c.Settle()
+}
+
+// mount copies a node's directory to another's computer, and returns its path there.
+func (k *Program) mount(on, n *simcluster.Node) string {
+	dir := fmt.Sprintf("/era%d-node%d", k.c.Era, n.ID)
+	k.c.Must(fs.RemoveAll(on.Computer.Disk(), dir))
+	k.c.Must(simhost.Copy(on.Computer.Disk(), dir, n.Computer.Disk(), simcluster.DataDir))
+	return dir
+}
+
+// apply does what kraftd recover -dry-run=false does.
+func (k *Program) apply(n *simcluster.Node, options recovery.Options) error {
+	cfg, plan := k.storageOf(n), new(recovery.Plan)
+	err := k.c.Tool(n, func(p *simhost.Process) (err error) {
+		cfg.Host = p.Host
+		plan, err = recovery.Apply(cfg, options)
+		return err
+	})
+	k.c.Logf("recover on node %d returns %v:\n%v", n.ID, err, plan)
+	return err
+}
+
+// Recover implements [simcluster.Program]. It repairs each damaged node from the directories of some or all others. If the
+// quorum still waits, it rebuilds that.
+func (k *Program) Recover(r simcluster.Random) string {
+	c, repaired := k.c, false
+	c.WhileStopped(func() {
+		for _, n := range c.Nodes {
+			if !c.IsVictim(n) || k.brokers[n] {
+				continue
+			}
+			var options recovery.Options
+			for _, other := range c.Nodes {
+				if other != n && !r.OneIn(4) {
+					options.From = append(options.From, k.mount(n, other))
+				}
+			}
+			repaired = k.apply(n, options) == nil || repaired // it may refuse
+		}
+		if repaired {
+			c.Era++
+		}
+	})
+	waits := func(n *simcluster.Node) bool { return !c.Recovers(n) }
+	if repaired && !slices.ContainsFunc(c.Nodes, waits) {
+		return simcluster.TrialRepaired
+	}
+	if k.servedEra < c.Era { // every node still refuses to start, so the recording has nothing to check
+		c.WhileStopped(func() {
+			c.Must(fs.RemoveAll(c.World.Shared, path.Join(simhost.SharedDir, simcluster.TraceDir(c.Era))))
+			c.Era--
+		})
+	}
+	k.recover(r, simcluster.Pick(r, c.VoterNodes()...))
+	return simcluster.TrialRebuilt
 }

@@ -24,6 +24,8 @@ type source struct {
 	least int64
 	// observer is set for a node outside the voters, which may have fetched nothing yet.
 	observer bool
+	// damaged is set if Open may refuse the source, and acceptLoss once the operator has no other left.
+	damaged, acceptLoss bool
 }
 
 func (e *Program) copyOf(n *simcluster.Node, dir string) *source {
@@ -73,8 +75,33 @@ func (e *Program) restoreSurvivor(r simcluster.Random, n *simcluster.Node) {
 	e.recover(r, sources)
 }
 
-// recover replaces the cluster by a new one, from the first source that Open accepts.
-func (e *Program) recover(r simcluster.Random, sources []*source) {
+// Recover implements [simcluster.Program]. It restores from the voters' directories, and tries the damaged ones first.
+func (e *Program) Recover(r simcluster.Random) string {
+	var sources []*source
+	e.c.WhileStopped(func() {
+		for _, n := range e.c.VoterNodes() {
+			s := e.copyOf(n, simcluster.DataDir)
+			s.changes, s.damaged = e.databaseOf(n).changes, e.c.IsVictim(n)
+			for _, o := range e.ledger.order {
+				if o.answer != nil && e.c.HadInLog(n, o.numbered()) {
+					s.least = o.position
+				}
+			}
+			if s.damaged {
+				sources = slices.Insert(sources, 0, s)
+			} else {
+				sources = append(sources, s)
+			}
+		}
+	})
+	if e.recover(r, sources).acceptLoss {
+		return simcluster.TrialLossAccepted
+	}
+	return simcluster.TrialRestored
+}
+
+// recover replaces the cluster by a new one, from the first source that Open accepts, and returns that.
+func (e *Program) recover(r simcluster.Random, sources []*source) *source {
 	c, old := e.c, e.c.VoterNodes()
 	for _, n := range c.Nodes {
 		c.Retire(r, n)
@@ -86,6 +113,13 @@ func (e *Program) recover(r simcluster.Random, sources []*source) {
 		err := e.restore(first, sources[0])
 		switch {
 		case err == nil || errors.Is(err, simcluster.ErrInterrupted):
+		case sources[0].damaged && errors.Is(err, replicated.ErrLoss):
+			sources = append(sources[1:], &source{files: sources[0].files, changes: sources[0].changes, damaged: true, acceptLoss: true})
+		case sources[0].damaged && (errors.Is(err, recovery.ErrNoRecords) || simcluster.CausedBy(err, simcluster.Is[*replicated.ShortSourceError])):
+			if sources = sources[1:]; len(sources) == 0 {
+				c.Era-- // nothing has run in it
+				c.EndTrial(simcluster.TrialNothingLeft)
+			}
 		case len(sources) > 1 && simcluster.CausedBy(err, simcluster.Is[*replicated.ShortSourceError]):
 			c.Excuse("survivor-ahead-of-its-log")
 			sources = slices.Delete(sources, 0, 1)
@@ -103,6 +137,7 @@ func (e *Program) recover(r simcluster.Random, sources []*source) {
 		c.Add(&simcluster.Node{Voter: true, Name: n.Name})
 	}
 	c.Settle()
+	return sources[0]
 }
 
 // restore makes one attempt at a restore, into a new directory, and stops the node again.
@@ -115,7 +150,7 @@ func (e *Program) restore(n *simcluster.Node, s *source) error {
 	err := e.c.Tool(n, func(p *simhost.Process) error {
 		m.process = p
 		cfg := e.config(n, m)
-		cfg.Restore = sourceDir
+		cfg.Restore, cfg.AcceptLoss = sourceDir, s.acceptLoss
 		restored, err := replicated.Open(p.Context, cfg)
 		if err != nil {
 			return err
