@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -103,6 +104,17 @@ func (f *recoverFlags) run(args []string, stdout io.Writer) error {
 	}
 	if err := checkTarget(c, o.From, f.dryRun); err != nil {
 		return err
+	}
+	// Only its name shows that a directory is the log of the node above it.
+	if here, err := os.Getwd(); err == nil {
+		for i, dir := range o.From {
+			if path.Clean(dir) == "." {
+				o.From[i] = here
+			}
+		}
+		if o.Use != "" && path.Clean(o.Use) == "." {
+			o.Use = here
+		}
 	}
 	o.Rehearse = brokers.Rehearse
 	o.LogDirs, o.Addresses, o.Ask = c.LogDirs, slices.Concat(o.Addresses, c.Bootstrap), askVoters(f.file, f.ignored)

@@ -98,3 +98,13 @@ func (OS) SyncDir(dir string) error {
 	defer d.Close()
 	return d.Sync()
 }
+
+// CopyMode gives a file the permissions of another, if both are of [OS]. Its owner keeps the right to change it.
+func CopyMode(to, from File) {
+	target, isOS := to.(osFile)
+	if source, ok := from.(osFile); ok && isOS {
+		if info, err := source.Stat(); err == nil {
+			target.Chmod(info.Mode().Perm() | 0o600) // some file systems have no modes
+		}
+	}
+}

@@ -68,8 +68,9 @@ func checkNotCut(fsys fs.FS, dir string, file []byte) error {
 	return errors.New("the file is cut off, since it has no version: write it again with the node's ids (docs/repair.md)")
 }
 
-// plausible decodes a file, unless it is empty or zeroed. Any text is a valid file of version 0.
+// plausible decodes a file, unless it is zeroed or names no owner. Any text is a valid file of version 0.
 func plausible(file []byte) (Properties, bool) {
 	p, err := Decode(file)
-	return p, err == nil && len(file) > 0 && bytes.IndexByte(file, 0) < 0
+	hasOwner := p.NodeID != NoNode || p.ClusterID != ""
+	return p, err == nil && hasOwner && bytes.IndexByte(file, 0) < 0
 }

@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"regexp"
@@ -44,10 +45,7 @@ func (f asideFile) name() string {
 // asideFiles returns those files of a log directory that were set aside.
 func asideFiles(names []string) (files []asideFile) {
 	number := func(digits string) int64 {
-		n, err := strconv.ParseInt(digits, 10, 64)
-		if err != nil {
-			return -1
-		}
+		n, _ := strconv.ParseInt(cmp.Or(digits, "-1"), 10, 64)
 		return n
 	}
 	for _, name := range names {

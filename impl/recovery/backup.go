@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -58,7 +59,7 @@ func copyReplica(fsys fs.FS, cfg node.Config, out directory, tolerate bool) ([]s
 	defer r.close()
 	link([]*replica{r})
 	h := r.history
-	if len(r.damage) > 0 && (!tolerate || !r.isComplete()) {
+	if len(r.damage) > 0 && !tolerate || !r.isComplete() {
 		return nil, damageError(r)
 	}
 	if h.end().end == 0 {
@@ -80,10 +81,10 @@ func copyReplica(fsys fs.FS, cfg node.Config, out directory, tolerate bool) ([]s
 }
 
 func damageError(r *replica) error {
-	if len(r.damage) == 0 {
+	if len(r.damage) == 0 && r.isComplete() {
 		return nil
 	}
-	return fmt.Errorf("%s is damaged: %s", r.dir, strings.Join(r.damage, "; "))
+	return fmt.Errorf("%s is damaged: %s", r.dir, cmp.Or(strings.Join(r.damage, "; "), "records are missing"))
 }
 
 // Verify reads every batch and snapshot of a backup, or of any other copy of a log. It returns an

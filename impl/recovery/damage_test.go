@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"errors"
 	"maps"
 	"path"
 	"slices"
@@ -20,7 +21,22 @@ func TestRepair(t *testing.T) {
 	intact := cluster(t, script, script)
 	want := mustStart(t, configOf(intact, 1, 1, 2, 3))
 	counts := map[string]int{}
+	// Without a record of its end, a node may refuse. It must never return with fewer records.
+	checkUnknownEnd := func(how string, damage func(d *fs.Double) error) {
+		d := intact.Clone()
+		require.NoError(t, damage(d))
+		cfg := configOf(d, 1, 1, 2, 3)
+		_, err := Apply(cfg, Options{From: []string{"n2"}})
+		if errors.Is(err, ErrLoss) {
+			_, err = Apply(cfg, Options{From: []string{"n2"}, AcceptLoss: true})
+		}
+		require.NoError(t, err, how)
+		require.Equal(t, want.topics, mustStart(t, cfg).topics, how)
+	}
 	check := func(name, how string, damage func(d *fs.Double) error) {
+		if path.Ext(name) == ".log" {
+			checkUnknownEnd(name+": "+how, damage)
+		}
 		for _, from := range [][]string{nil, {"n2"}} {
 			d := intact.Clone()
 			if path.Ext(name) == ".log" { // otherwise the log could have been longer than any copy

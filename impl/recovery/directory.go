@@ -50,11 +50,11 @@ func (d directory) change(step func() error) {
 	d.flush()
 }
 
-// list returns the names of the files, without those that belong to a volume. The directory may be missing.
+// list returns the names of the files, without those that belong to a volume or a kept node. The directory may be missing.
 func (d directory) list() []string {
 	names, err := fs.ReadView{FS: d.fsys}.List(d.path)
 	d.check(err)
-	return slices.DeleteFunc(names, func(name string) bool { return name == "lost+found" || name[0] == '.' })
+	return slices.DeleteFunc(names, func(name string) bool { return name == "lost+found" || name == lastrun.KeptFiles || name[0] == '.' })
 }
 
 func (d directory) has(name string) bool { return slices.Contains(d.list(), name) }
@@ -99,27 +99,27 @@ func (d directory) edit(open func(string) (fs.File, error), name string, change 
 // fill creates a file with a part of another.
 func (d directory) fill(name string, source io.ReaderAt, from, to int64) {
 	d.edit(d.fsys.Create, name, func(f fs.File) error {
+		if file, ok := source.(fs.File); ok {
+			fs.CopyMode(f, file)
+			source = tolerantFile{file}
+		}
 		_, err := io.Copy(io.NewOffsetWriter(f, 0), io.NewSectionReader(source, from, to-from))
 		return err
 	})
 }
 
-// copy copies as much of a file or directory as the disk still has.
-func (d directory) copy(name string, to directory, as string) {
-	if children, err := d.fsys.List(d.join(name)); err == nil {
-		target := to.mkdir(as)
-		for _, child := range children {
-			d.sub(name).copy(child, target, child)
+// copy copies as much of some files or directories as the disk still has.
+func (d directory) copy(to directory, names ...string) {
+	for _, name := range names {
+		if children, err := d.fsys.List(d.join(name)); err == nil {
+			d.sub(name).copy(to.mkdir(name), children...)
+		} else if f, err := fs.OpenRead(d.fsys, d.join(name)); err != nil {
+			d.check(lastrun.UnlessLost(err))
+		} else {
+			size, err := f.Size()
+			d.check(err)
+			to.fill(name, f, 0, size)
+			f.Close()
 		}
-		return
 	}
-	f, err := fs.OpenRead(d.fsys, d.join(name))
-	if err != nil {
-		d.check(lastrun.UnlessLost(err))
-		return
-	}
-	defer f.Close()
-	size, err := f.Size()
-	d.check(err)
-	to.fill(as, tolerantFile{f}, 0, size)
 }

@@ -99,7 +99,8 @@ func (h *healer) examine(ctx context.Context) error {
 			h.learn(endpoint(v, h.cfg.ListenerName))
 		}
 	}
-	h.own.knowsEnd, h.spans = h.own.knowsEnd && !h.needsZeroCheckpoint(), spansOf(h.own.runs)
+	h.needsZero = h.own.damagedZero && h.own.remaining().lacksBootstrap(h.cfg, h.own.committed)
+	h.own.knowsEnd, h.spans = h.own.knowsEnd && !h.needsZero, spansOf(h.own.runs)
 	return nil
 }
 
@@ -150,20 +151,20 @@ func (h *healer) noteRestored(name string) {
 	}
 }
 
-// needsZeroCheckpoint reports whether the node's zero checkpoint is damaged, and its log does not replace that yet. The first
-// leader copies the voters to the log, and then the bootstrap records (KIP-1170). Such a node must not lead before it has them.
-func (h *healer) needsZeroCheckpoint() bool {
-	own := h.own
+// lacksBootstrap reports whether a history without a zero checkpoint needs one. The first leader copies its voters to the log,
+// and then the bootstrap records (KIP-1170). A node must not lead before all those are final, as they are below an offset.
+func (h *history) lacksBootstrap(cfg node.Config, final int64) bool {
 	switch {
-	case !own.damagedZero || len(own.snapshots) > 0:
+	case h.zero != nil || h.latest() != nil:
 		return false
-	case h.cfg.Embedded: // it has no bootstrap records
-		return own.lastVoters() == nil || len(own.runs) == 0
+	case cfg.Embedded: // it has no bootstrap records
+		return h.voters() == nil
+	case len(h.voterIDs()) == 1: // no other leader can truncate the log
+		final = h.end().end
 	}
-	hasData := func(run []batch) bool {
-		return slices.ContainsFunc(run, func(b batch) bool { return b.control == nil })
-	}
-	return !slices.ContainsFunc(own.runs, hasData)
+	state, err := h.replay(min(final, h.end().end))
+	mayBeMetadata := err == nil || err == errNoVersion || isFault(err)
+	return mayBeMetadata && state.Image().Version() == 0
 }
 
 // logStart returns an offset at or above the one at which the log started before the damage.

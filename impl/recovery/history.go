@@ -58,9 +58,6 @@ func link(all []*replica) {
 				r.history = h
 			}
 		}
-		if alone := r.join([]*replica{r}); alone.end().end < r.claimed.end && len(r.damage) == 0 {
-			r.damaged("%s: offsets %d to %d are incomplete, and no snapshot covers them", r.logDir, alone.end().end, r.claimed.end)
-		}
 	}
 }
 
@@ -269,6 +266,8 @@ func readBatches(rest []batch, f func(log.Batch) error) error {
 	return nil
 }
 
+var errNoVersion = fmt.Errorf("no record sets %s", metadata.VersionFeature)
+
 // replay returns the Kafka metadata at an offset, which must not be below the start.
 func (h *history) replay(end int64) (*replay.Log, error) {
 	state, from := replay.NewLog(), int64(0)
@@ -290,7 +289,7 @@ func (h *history) replay(end int64) (*replay.Log, error) {
 		})
 	})
 	if err == nil && state.Image().Version() == 0 && h.end().end > 0 && end == h.end().end {
-		err = fmt.Errorf("no record sets %s", metadata.VersionFeature)
+		err = errNoVersion
 	}
 	return state, err
 }

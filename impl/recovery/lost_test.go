@@ -1,9 +1,11 @@
 package recovery
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -15,6 +17,7 @@ import (
 	"github.com/quorate/quorate/impl/internal/smallfile"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/quorumstate"
 	"github.com/quorate/quorate/impl/snapshot"
 )
@@ -168,6 +171,7 @@ func TestRepairByHandStoresAFloor(t *testing.T) {
 			require.True(t, fs.Exists(d, path.Join(logOfNode1, smallfile.StateFile)), "an earlier release must not start")
 			require.NoError(t, repair(d))
 		}
+		require.False(t, fs.Exists(d, "n1/"+original+"2"+stray), "a repetition changes nothing")
 	})
 }
 
@@ -352,4 +356,27 @@ func TestHealReadsTheDevice(t *testing.T) {
 	_, err := Heal(t.Context(), cfg, HealOptions{Restored: func(name string) { restored = path.Base(name) }})
 	require.NoError(t, err)
 	require.Equal(t, quorumstate.FileName, restored)
+}
+
+func TestDamagedZeroCheckpointStaysUntilTheBootstrapIsCommitted(t *testing.T) {
+	for script, isWhole := range map[string]bool{"e1 ( !": false, "e1 ( v21 !": false, "e1 v21": true, "e1 v21 !": true, "e1 v21 ( !": true} {
+		d := cluster(t, script)
+		markStopped(t, d)
+		require.NoError(t, fs.WriteFile(d, path.Join(logOfNode1, snapshot.ID{}.FileName()), []byte("damaged")))
+		_, err := Apply(configOf(d.Clone(), 1, 1, 2, 3), Options{})
+		require.Equal(t, !isWhole, errors.Is(err, ErrLoss), script)
+		_, err = repairAtOnce(d)
+		require.NoError(t, err)
+		mayLead := mustStart(t, configOf(d, 1, 1, 2, 3)).disk.Floor == core.Position{}
+		require.Equal(t, isWhole && strings.HasSuffix(script, "!"), mayLead, script)
+	}
+}
+
+func TestIdentityWithoutAnOwnerIsRestored(t *testing.T) {
+	d := stoppedBesideLaggard(t)
+	_, err := metaprops.SaveCopy(d, "n1", "c")
+	require.NoError(t, err)
+	require.NoError(t, fs.WriteFile(d, "n1/"+metaprops.FileName, []byte("bluster.id=c")))
+	requireRecoverable(t, d)
+	require.True(t, standingOf(t, d).sameReplica)
 }

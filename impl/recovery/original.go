@@ -39,8 +39,8 @@ const (
 // resultFile holds the end offset, epoch and incarnation of a recovered node, which lets Undo detect that it has run.
 const resultFile = "recovered"
 
-// keptSuffix marks the files of a kept directory that belong beside the log directory.
-const keptSuffix = ".kept"
+// outside are the files that describe a log directory from beside it.
+var outside = []string{smallfile.StateFile, lastrun.IncarnationFile}
 
 // lastKept returns the highest number that a kept directory of some kinds has, or 0.
 func lastKept(names []string, kinds ...string) (most int) {
@@ -77,11 +77,8 @@ func (r *replica) keptEpoch() (epoch int32, err error) {
 func (d directory) keep() {
 	d.remove(partial)
 	logs, kept := d.sub(metadata.LogDir), d.mkdir(partial)
-	for _, name := range logs.list() {
-		logs.copy(name, kept, name)
-	}
-	d.copy(smallfile.StateFile, kept, smallfile.StateFile+keptSuffix)
-	d.copy(lastrun.IncarnationFile, kept, lastrun.IncarnationFile+keptSuffix)
+	logs.copy(kept, logs.list()...)
+	d.copy(kept.mkdir(lastrun.KeptFiles), outside...)
 	if d.err() != nil {
 		fs.RemoveAll(d.fsys, kept.path) // it may have filled the disk, and the next call removes it in any case
 	}
@@ -140,13 +137,8 @@ func (d directory) resume(m mark) error {
 		d.remove(partial, smallfile.StateFile) // the latter describes the log that goes
 		logs, kept := d.mkdir(metadata.LogDir), d.sub(m.in)
 		logs.remove(logs.list()...)
-		for _, name := range kept.list() {
-			if outside, is := strings.CutSuffix(name, keptSuffix); is {
-				kept.copy(name, d, outside)
-			} else {
-				kept.copy(name, logs, name)
-			}
-		}
+		kept.copy(logs, kept.list()...)
+		kept.sub(lastrun.KeptFiles).copy(d, outside...)
 		d.rename(m.in, partial)
 	}
 	d.remove(partial)
@@ -221,7 +213,9 @@ func (d directory) undo(cfg node.Config, acceptLoss, dryRun bool) (*Plan, error)
 	case plan.Losses != nil && !acceptLoss:
 		return plan, ErrLoss
 	}
+	d.keep() // before the mark, so that the node can still start if there is no space
 	d.setMark(m.in, m.out)
+	d.rename(partial, m.out)
 	return plan, d.resume(m)
 }
 

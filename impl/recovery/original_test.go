@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/lastrun"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/internal/simulation/simhost"
@@ -28,11 +29,16 @@ func TestRecoveryThroughALink(t *testing.T) {
 		require.NoError(t, err)
 		require.DirExists(t, volume+"/lost+found")
 	}
+	segment := path.Join(volume, segmentName(0))
+	require.NoError(t, os.Chmod(segment, 0o600))
 	_, err := Apply(cfg, Options{Voters: voters(1)})
 	require.NoError(t, err)
 	requireEpoch(1001)
 	require.NoError(t, undo(cfg))
 	requireEpoch(1)
+	info, err := os.Stat(segment)
+	require.NoError(t, err)
+	require.EqualValues(t, 0o600, info.Mode())
 }
 
 // Earlier releases wrote a new log directory, and exchanged the two by renaming them.
@@ -59,4 +65,35 @@ func TestInterruptedRecoveryOfAnEarlierRelease(t *testing.T) {
 		require.NoError(t, undo(cfg))
 		require.Equal(t, "a", mustStart(t, cfg).topics)
 	}
+}
+
+func TestKeptDirectoryShowsItsLoss(t *testing.T) {
+	d := cluster(t, wholeLog, "")
+	markStopped(t, d)
+	remove(segmentName(6), "recovery-point")(t, d)
+	_, err := Apply(configOf(d, 1, 1), Options{Voters: voters(1), AcceptLoss: true})
+	require.NoError(t, err)
+	kept := "n1/" + original + "1" + stray
+	options := Options{Voters: voters(2), From: []string{kept}}
+	_, err = Apply(configOf(d, 2, 2), options)
+	require.ErrorIs(t, err, ErrLoss)
+
+	require.NoError(t, fs.RemoveAll(d, path.Join(kept, lastrun.KeptFiles)))
+	plan, err := NewPlan(configOf(d, 2, 2), options)
+	require.NoError(t, err)
+	require.Contains(t, plan.String(), "whether this log was longer")
+}
+
+func TestUndoWithoutSpaceLeavesTheNodeUsable(t *testing.T) {
+	d := cluster(t, "E1 v21 +a", "")
+	recoverWith(Options{Voters: voters(1)}).done(t, d)
+	d.Fail(func(op fs.Op) fs.Fault {
+		if op.Kind == fs.OpWrite && path.Ext(op.Path) == ".log" {
+			return fs.TornWrite
+		}
+		return fs.None
+	})
+	require.Error(t, undo(configOf(d, 1)))
+	d.Fail(nil)
+	require.Equal(t, "a", mustStart(t, configOf(d, 1)).topics)
 }

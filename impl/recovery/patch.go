@@ -274,17 +274,6 @@ func (h *healer) announce(change string, details ...any) error {
 	return h.dir.err()
 }
 
-// checkMayRejoin returns an error unless a node that has lost its vote can return under a new directory id.
-func (h *healer) checkMayRejoin() error {
-	switch {
-	case slices.ContainsFunc(h.cfg.Voters, func(v node.Voter) bool { return v.ID == h.cfg.ID }):
-		return errors.New("a static voter cannot get its vote back, and could vote twice")
-	case h.cfg.Properties == "":
-		return fmt.Errorf("the node needs a new directory id, but has no %s", metaprops.FileName)
-	}
-	return nil
-}
-
 // becomeAnotherReplica gives the directory a new id, which no voter set has. Its log may stay, like that of any observer.
 // Until the new election state is stored, an interrupted attempt still shows the loss of the vote.
 func (h *healer) becomeAnotherReplica(rest *history) error {

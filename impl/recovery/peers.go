@@ -103,7 +103,7 @@ func (h *healer) canRefill(a *answer) bool {
 	switch {
 	case a.Leads:
 		return true
-	case !a.Running || a.Observes || h.lostVote != nil || h.needsZeroCheckpoint():
+	case !a.Running || a.Observes || h.lostVote != nil || h.needsZero:
 		return false
 	case a.fetchOnly: // it cannot show its log without a leader
 		return h.own.bound().End != core.Beyond
@@ -220,22 +220,18 @@ func (s damagedSource) Report(context.Context) (copies.Report, error) {
 }
 
 func (s damagedSource) Batches(_ context.Context, from int64) (raw []byte, err error) {
-	for _, run := range s.own.runs {
-		first := find(run, from)
-		if first < 0 {
-			continue
+	var batches []batch // the peer reports an empty answer
+	for b, size := s.own.batchAt(from), int32(0); b.segment != nil; b = s.own.batchAt(b.end) {
+		if size += b.size; size > copies.ChunkBytes && len(batches) > 0 {
+			break
 		}
-		last, size := first, run[first].size
-		for ; last+1 < len(run) && size+run[last+1].size <= copies.ChunkBytes; last++ {
-			size += run[last+1].size
-		}
-		err = readBatches(run[first:last+1], func(b log.Batch) error {
-			raw = append(raw, b.Bytes...)
-			return nil
-		})
-		return raw, err
+		batches = append(batches, b)
 	}
-	return nil, fmt.Errorf("it has no intact batch at offset %d", from)
+	err = readBatches(batches, func(b log.Batch) error {
+		raw = append(raw, b.Bytes...)
+		return nil
+	})
+	return raw, err
 }
 
 func (s damagedSource) Chunk(_ context.Context, id snapshot.ID, position int64) ([]byte, error) {

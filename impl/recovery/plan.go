@@ -147,6 +147,10 @@ func recoverIn(dir directory, cfg node.Config, o Options, apply bool) (_ *Plan, 
 			p.QuorumRuns, p.Warnings = true, slices.Insert(p.Warnings, 0, "Do not proceed, because "+err.Error()+".")
 		}
 	}
+	mayLead := p.contents.election.Floor == quorumstate.Floor{}
+	if h := p.contents.history; mayLead && p.chosen.damagedZero && h.lacksBootstrap(cfg, h.end().end) {
+		p.Losses = append(p.Losses, Loss{Copy: p.chosen.dir, Unreadable: true, Changes: []string{"the formatted bootstrap records"}})
+	}
 	kept := p.own.nextName(original)
 	p.Chosen, p.Epoch = p.chosen.dir, p.contents.election.Epoch
 	p.Changes = append(p.Changes, fmt.Sprintf("keep the current log in %s", path.Join(dir.path, kept)))

@@ -57,6 +57,9 @@ func (p *planner) covers(r *replica) bool {
 	return continues && reaches && r.history.contains(own.committedEnd())
 }
 
+const waitsForLeader = "The node does not know where its log ended, and waits for a leader to refill it. If the other voters " +
+	"cannot elect one, take the best copy with -accept-loss, or rebuild the quorum with -voters."
+
 // repair takes the steps of Heal: it patches the log, or stores a floor and cuts it. A copy that reaches the floor takes the
 // place of the leader, and refills the log at once.
 func (p *planner) repair() (err error) {
@@ -75,16 +78,18 @@ func (p *planner) repair() (err error) {
 	var floor core.Position
 	switch whole := own.proven(p.replicas); {
 	case whole != nil && p.Use == "" && !own.hasFloor():
-		c.history, c.isOwn = whole, true
+		p.chosen, c.history, c.isOwn = own, whole, true
 	case !p.covers(p.chosen):
 		return fmt.Errorf("%s had records up to offset %d, and no copy covers them all: add a recent copy of the leader with -from. "+
 			"If a majority of the voters is lost, rebuild the quorum with -voters", own.dir, own.claimed.end)
 	case c.history.end().core().Reaches(own.bound()), !canUseFloor && p.replacesTail():
+	case canUseFloor && !p.AcceptLoss && own.hasFloor() && len(own.damage) == 1: // nothing but the floor
+		p.Steps = []string{waitsForLeader}
+		return nil
 	case canUseFloor && !p.AcceptLoss:
 		c.history, c.isOwn, floor = own.remaining(), true, own.bound()
 		p.Changes = append(p.Changes, fmt.Sprintf("store a floor, because the node may have had more records of epoch %d or before", floor.Epoch))
-		p.Warnings = append(p.Warnings, "The node does not know where its log ended, and waits for a leader to refill it. "+
-			"If the other voters cannot elect one, rebuild the quorum with -voters.")
+		p.Warnings = append(p.Warnings, waitsForLeader)
 	default:
 		p.Losses = []Loss{own.unknownLoss(c.history.end().end)}
 	}

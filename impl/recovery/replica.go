@@ -174,6 +174,9 @@ func (r *replica) scan() error {
 	if r.checkEpochs(marks.Epochs) {
 		r.claim(position{end: marks.Flushed()})
 	}
+	if len(r.last.Names) == 0 && len(r.files) > 0 && !r.backup {
+		r.notes = append(r.notes, "only its node's whole directory can show whether this log was longer")
+	}
 	aside := asideFiles(names)
 	r.findEnd(len(aside) > 0)
 	if r.last.FileProblem != nil && (r.last.HasRun() || r.claimed.end > 0) {

@@ -210,7 +210,7 @@ func (s *plannedSegment) write(f fs.File) error {
 // cutTail moves the bytes after the segment's last batch to a file of their own.
 func (s *plannedSegment) cutTail(logs directory, aside asideFile) {
 	logs.edit(logs.fsys.Open, s.name, func(f fs.File) error {
-		logs.fill(aside.name(), tolerantFile{f}, s.size, s.oldSize)
+		logs.fill(aside.name(), f, s.size, s.oldSize)
 		logs.do(func() error { return f.Truncate(s.size) })
 		return logs.err()
 	})

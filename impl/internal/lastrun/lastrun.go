@@ -24,6 +24,8 @@ const (
 	IncarnationFile = "incarnation"
 	// AsideSuffix ends the names of the files that a repair has taken out of the log. Kafka ignores them.
 	AsideSuffix = ".damaged"
+	// KeptFiles is where a log directory that a recovery has kept has the files that were beside it.
+	KeptFiles = "node.kept"
 )
 
 // ErrLostVote means that a node has run before, and that neither copy of its election state is intact.
@@ -64,10 +66,11 @@ func Read(fsys fs.FS, dir string) (*Run, error) { return ReadLog(fsys, path.Join
 func ReadLog(fsys fs.FS, logDir string) (r *Run, err error) {
 	r = &Run{fsys: fsys, dir: path.Dir(logDir), logDir: logDir, FileIncarnation: -1}
 	view := fs.ReadView{FS: fsys}
-	if path.Base(logDir) == LogDir {
-		if r.Names, err = view.List(r.dir); err != nil {
-			return nil, err
-		}
+	if path.Base(logDir) != LogDir {
+		r.dir = path.Join(logDir, KeptFiles)
+	}
+	if r.Names, err = view.List(r.dir); err != nil {
+		return nil, err
 	}
 	if r.LogNames, err = view.List(logDir); err != nil {
 		return nil, err

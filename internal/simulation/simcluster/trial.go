@@ -136,7 +136,9 @@ func (c *Cluster) damageAll(r Random, victims []*Node) {
 			c.Counts["action: damage a node that is "+string(stops[n])]++
 			c.damageDisk(r, n, stops[n], onlyRecords)
 		}
-		after[n] = files(n.Computer.Disk())
+		if n.Voter { // a voter does not know the addresses of observers
+			after[n] = files(n.Computer.Disk())
+		}
 	}
 	for n := range stops {
 		n.Held = false
