@@ -178,7 +178,7 @@ func (r *runReport) junit() junitSuite {
 			c.Skipped = &junitMessage{Message: "the run stopped early"}
 		case "holds":
 			if p.Untested {
-				c.Skipped = &junitMessage{Message: "not tested: its subject never occurs in this model"}
+				c.Skipped = &junitMessage{Message: "not tested by this model"}
 			}
 		case "never":
 			c.Skipped = &junitMessage{Message: "never reached in this model"}

@@ -10,10 +10,7 @@ import (
 // MarkUntested sets [PropertyResult.Untested], once the result has its actions and verdicts. reached holds all goals
 // that the run has reached, since a subject may be a goal that was not selected.
 func (r *Result) MarkUntested(info *contract.Info, reached contract.PropSet) {
-	happened := map[string]bool{}
-	for _, a := range r.Actions {
-		happened[a.Name] = a.Fired+a.Within > 0
-	}
+	happened := r.takenActions()
 	var ruledOut []string
 	for i, p := range info.Properties {
 		if p.Kind == contract.Sometimes {
@@ -28,10 +25,26 @@ func (r *Result) MarkUntested(info *contract.Info, reached contract.PropSet) {
 	}
 }
 
+func (r *Result) takenActions() map[string]bool {
+	taken := map[string]bool{}
+	for _, a := range r.Actions {
+		taken[a.Name] = a.Fired+a.Within > 0
+	}
+	return taken
+}
+
 // Untested lists the properties that hold only because their subject never happens.
 func (r *Result) Untested() (names []string) {
+	happened := r.takenActions()
 	for _, p := range r.Properties {
-		if p.Untested {
+		if p.Kind == contract.Sometimes.String() {
+			happened[p.Name] = p.Verdict == "reached"
+		}
+	}
+	// A result that an earlier release has stored, or that a caller has built, has no marks.
+	isMarked := slices.ContainsFunc(r.Properties, func(p PropertyResult) bool { return p.Untested })
+	for _, p := range r.Properties {
+		if p.Untested || !isMarked && p.Verdict == "holds" && neverHappens(p.Subject, happened) {
 			names = append(names, p.Name)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -75,6 +76,9 @@ var knownViolations = map[string]struct{ when, bug string }{
 	"OneChange":          {"during a slow write", "voter-changes-overlap"},
 	"AllOrNothing":       {"after an aborted bootstrap", "aborted-records-loaded"},
 }
+
+// lostWithStaleVoters lists further guarantees whose theorems fail in the proof's counterexample for Kafka.
+var lostWithStaleVoters = []string{"QuorumOverlap", "SnapshotCommitted", "SnapshotCovers", "HighWatermarkExposed"}
 
 // writeDifferences lists the differences, and why some are in no model.
 func writeDifferences(out io.Writer, d *kraft.Differences) error {
@@ -229,6 +233,8 @@ func (t *verdictTable) write(out io.Writer, bugs bool) error {
 		case p.Kind == contract.Sometimes || p.Name == t.omitted:
 		case isKnown && bugs:
 			fmt.Fprintf(w, "%s\tfalse in Kafka %s, which these models miss: quorate kafka play %s\n", p.Name, known.when, known.bug)
+		case bugs && slices.Contains(lostWithStaleVoters, p.Name):
+			fmt.Fprintf(w, "%s\tunknown: these models miss the stale voter set of docs/proofs/README.md\n", p.Name)
 		case t.tested[p.Name]:
 			fmt.Fprintf(w, "%s\tholds in these models\n", p.Name)
 		default:

@@ -93,7 +93,7 @@ That is evidence, not proof. The states depend on -seed, and not on -workers.`,
 	flags.StringVar(&f.step, "step", "", "check only this step of a proof")
 	flags.StringVar(&f.without, "without", "", "show what fails in random states without this conjunct of an invariant")
 	flags.StringVar(&f.mutate, "mutate", "", "apply this mutation to the protocol")
-	flags.StringVar(&f.guard, "drop-guard", "", "remove this guard, named as Action.Guard")
+	flags.StringVar(&f.guard, "drop-guard", "", "remove this guard, named as Action.Guard: with -smt one of the proof, otherwise one of spec/kraft")
 	flags.StringVar(&f.release, "release", "", "with -refine: use the rules of this Kafka release, such as 4.4, or of one of its differences")
 	flags.StringVar(&f.fixed, "fixed", "", "with -release, leave out these differences, such as stale-voter-set,late-snapshot")
 	f.progress.Register(cmd)

@@ -211,6 +211,9 @@ func writeRun(w io.Writer, t *logic.Theory, run *kraftproof.Run) error {
 		undecided += logic.Truth(c.Status == kraftproof.Undecided)
 		if c.Status == kraftproof.Failed || c.Status == kraftproof.Undecided && undecided <= mostUndecided {
 			p.Line("%s %s%s", c.Name, c.Status, report.Prefixed(": ", indent(c.Detail)))
+			if theorems := c.Theorems(t); theorems != nil {
+				p.Line("  used by %s", strings.Join(theorems, ", "))
+			}
 		}
 	}
 	if undecided > mostUndecided {

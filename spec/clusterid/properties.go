@@ -72,7 +72,7 @@ var Properties = []contract.Property{
 	{Name: "Reject", Kind: contract.Always, Doc: "a leader refuses a request with another cluster's id, and a registration without an id", Subject: "RejectedByOther"},
 	{Name: "NoForget", Kind: contract.Always, Doc: "a node with an id sends it in every request", Subject: "Fetch"},
 	{Name: "BootstrapNeedsFormat", Kind: contract.Always, Subject: "StartRefused", Doc: "in revision 1, an initial voter never formats itself"},
-	{Name: "OneClusterID", Subject: "AdvanceHighWatermark", Doc: "a cluster never commits two different ids"},
+	{Name: "OneClusterID", Subject: "Adopt LearnedAtStart", Doc: "a cluster never commits two different ids"},
 	{Name: "IDGate", Subject: "AdvanceHighWatermark", Doc: "a cluster id takes effect together with a metadata.version that supports ids"},
 	{Name: "CommittedOnly", Kind: contract.Always, Subject: "Adopt LearnedAtStart", Doc: "a node adopts only an id that is committed, and whose transaction has ended"},
 	{Name: "RegisteredAfterKnown", Subject: "Register AutoJoin", Doc: "a node knows its id before it registers, or asks to become a voter"},

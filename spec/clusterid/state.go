@@ -1,5 +1,7 @@
 package clusterid
 
+import "fmt"
+
 // Bounds of a state.
 const (
 	MaxClusters = 2
@@ -40,9 +42,14 @@ const (
 	Drawn4
 )
 
-var idNames = [...]string{"-", "A", "B", "G1", "G2", "G3", "G4"}
+var idNames = [...]string{"-", "A", "B"}
 
-func (i ID) String() string { return idNames[i] }
+func (i ID) String() string {
+	if i >= Drawn1 {
+		return fmt.Sprintf("G%d", i-Drawn1+1)
+	}
+	return idNames[i]
+}
 
 // idOf returns the id that cluster k was formatted with.
 func idOf(k int) ID { return ID(k + 1) }

@@ -99,11 +99,8 @@ func (s *System) appendChunk(p *Process, out *stepList) {
 	}
 	written := c.Log[p.Log.End()]
 	r := record{Kind: kraft.RecordKind(slices.Index(controllerKinds[:], written.Kind())), Source: written.Content()}
-	if r.hasBootstrapRest() {
-		r.ID = idIn(r.Source)
-		if s.ids.VotesWithoutID(&p.Node) {
-			r.ID = drawnIn(p.Election.Epoch)
-		}
+	if r.hasBootstrapRest() && s.ids.VotesWithoutID(&p.Node) { // otherwise it has its source's id: see idIn
+		r.ID = drawnIn(p.Election.Epoch)
 	}
 	s.append(p, AppendChunk, r, func(next *Process) { next.takeController(c) }, out)
 }

@@ -134,7 +134,7 @@ var AllProperties = []contract.Property{
 	{Name: "MonotonicLogStart", Kind: contract.Always, Doc: "a log start never decreases, even in a restart, unless records are lost", Restates: "LogStartIsLater", Subject: "AdvanceLogStart InstallSnapshot"},
 	{Name: "VoterSetFromLog", Kind: contract.Invariant, Doc: "the voter set in force is the last one in the log or its snapshot, committed or not", Restates: "VotersFrom", Subject: withChange},
 	{Name: "OneChange", Kind: contract.Invariant, Doc: "a log has at most one uncommitted change of the voter set", Restates: "NoUncommittedChange", Subject: withChange},
-	{Name: "QuorumOverlap", Kind: contract.Invariant, Doc: "no voter set is empty, and the majorities of successive voter sets overlap", Subject: withChange},
+	{Name: "QuorumOverlap", Kind: contract.Invariant, Doc: "no voter set is empty, and the majorities of successive voter sets overlap", Subject: "AddVoter RemoveVoter"},
 	{Name: "HighWatermarkPastLeaderChange", Kind: contract.Sometimes, Doc: "a leader commits its LeaderChange record alone, without a client"},
 	{Name: "ClientRecordCommitted", Kind: contract.Sometimes, Doc: "a leader commits a client's record"},
 	{Name: "HighWatermarkMovedByFlush", Kind: contract.Sometimes, Doc: "a leader's own flush completes a majority"},

@@ -105,7 +105,7 @@ func (c *stepChecker) check(p *composed.Process, received *composed.Msg, s *step
 
 // checkForeign checks the steps in which a process gets a request with another id than its own. The models have few.
 func (c *stepChecker) checkForeign(p *composed.Process, request composed.Msg) {
-	if request.Response || request.Purpose != composed.ForReplica || request.ID != clusterid.OfA {
+	if !isReplicaRequest(&request) || request.ID != clusterid.OfA {
 		return
 	}
 	request.ID = clusterid.OfB
@@ -119,6 +119,9 @@ func (c *stepChecker) checkForeign(p *composed.Process, request composed.Msg) {
 func (c *stepChecker) step(p *composed.Process, received *composed.Msg, s *step) string {
 	before, after, action := stateOf(p), stateOf(&s.Next), composed.Action(s.Instance.Action)
 	losesPower := action == composed.Action(kraft.ActionCrash) || action == composed.Action(kraft.ActionLoseRecords)
+	if refusal := c.isolation(p, received, s); refusal != "" {
+		return refusal
+	}
 	switch {
 	case action == composed.SetAside && s.SendN == 0:
 		return c.replaced(p, &s.Next)
@@ -127,6 +130,26 @@ func (c *stepChecker) step(p *composed.Process, received *composed.Msg, s *step)
 	}
 	return c.match(action, &before, &after, received, s.Sends[:s.SendN])
 }
+
+// isolation checks the cluster ids of requests. The proof's model lets a replica take any epoch and
+// its leader without a message, so no guard there could refuse those of another cluster.
+func (c *stepChecker) isolation(p *composed.Process, received *composed.Msg, s *step) string {
+	own := p.Node.Mem
+	if own == clusterid.NoID || !c.model.ClusterID {
+		return ""
+	}
+	if received != nil && isReplicaRequest(received) && received.ID != clusterid.NoID && received.ID != own {
+		return "It acts on a request of another cluster."
+	}
+	for i := range s.SendN {
+		if m := &s.Sends[i]; isReplicaRequest(m) && m.ID != own {
+			return "Its request lacks its cluster id."
+		}
+	}
+	return ""
+}
+
+func isReplicaRequest(m *composed.Msg) bool { return !m.Response && m.Purpose == composed.ForReplica }
 
 // replaced checks a step after which a process is another node of the model. The old node stops forever.
 func (c *stepChecker) replaced(old, now *composed.Process) string {

@@ -37,6 +37,16 @@ type Check struct {
 	run        func(context.Context, logic.Solver) (ok bool, detail string, err error)
 }
 
+// Theorems returns the theorems that use the check's fact directly.
+func (c *Check) Theorems(t *logic.Theory) (names []string) {
+	for _, f := range t.Facts {
+		if c.obligation.Fact != nil && f.Kind == "theorem" && f.Cites(c.obligation.Fact.Name) {
+			names = append(names, f.Name)
+		}
+	}
+	return names
+}
+
 // The groups of checks that guard against a vacuous proof.
 const (
 	GroupEnabled   = "actions enabled"

@@ -197,6 +197,11 @@ type Fact struct {
 	uses               []use
 }
 
+// Cites reports whether another fact is among the hypotheses of this one.
+func (f *Fact) Cites(name string) bool {
+	return slices.ContainsFunc(f.uses, func(u use) bool { return u.name == name })
+}
+
 // use is a hypothesis of a fact's obligations.
 type use struct {
 	name, position string
