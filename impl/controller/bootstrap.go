@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"syscall"
 
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/node"
@@ -41,10 +42,12 @@ func (c *Controller) LoadBootstrap(r node.SnapshotReader) error {
 	if err != nil {
 		return err
 	}
-	defer func() { c.begins(start{zero: true, records: records}) }()
+	begun := start{zero: true, records: records}
+	defer func() { c.begins(begun) }()
 	if len(records) == 0 {
 		return nil
 	}
+	begun.refused = true
 	b, err := newBootstrap(c.cfg.ZeroName, records)
 	if err != nil {
 		return err
@@ -56,7 +59,9 @@ func (c *Controller) LoadBootstrap(r node.SnapshotReader) error {
 	if c.cfg.Legacy.Name != "" {
 		slog.Warn("found two sources of bootstrap metadata: using the zero checkpoint and ignoring bootstrap.checkpoint",
 			"node", c.cfg.Node, "zero", c.cfg.ZeroName, "ignored", c.cfg.Legacy.Name)
+		begun.warned = true
 	}
+	begun.refused = false
 	c.zero = &b
 	return nil
 }
@@ -79,8 +84,12 @@ func (c *Controller) source() (bootstrap, error) {
 	}
 	l := c.cfg.Legacy
 	switch {
-	case l.Err != nil:
+	case errors.Is(l.Err, syscall.EMFILE), errors.Is(l.Err, syscall.ENFILE): // the next start may be able to read it
 		return bootstrap{}, l.Err
+	case l.Err != nil:
+		// The cause is not wrapped. The node would take it for damage of its log, which a repair could fix.
+		return bootstrap{}, fmt.Errorf("the cluster has no bootstrap yet, and %s is unusable: %v: "+
+			"restore that file, or copy another controller's", metadata.LegacyFile, l.Err)
 	case l.Name != "" && len(l.Records) > 0:
 		return newBootstrap(l.Name, l.Records)
 	}

@@ -48,6 +48,8 @@ type start struct {
 	snap    *event.Snap
 	old     bool  // the zero checkpoint was loaded as a snapshot
 	failed  error // the error that stops the node
+	// warned is set after the warning of two sources. refused is set if the zero checkpoint stops the node before that.
+	warned, refused bool
 }
 
 // begins records the state machine's start. Only the first call has an effect.
@@ -57,6 +59,9 @@ func (c *Controller) begins(s start) {
 	}
 	c.begun = true
 	e := event.Event{Concern: event.Bootstrap, Action: "Start", Snap: s.snap, Old: s.old}
+	if !s.refused {
+		e.Warned = &s.warned
+	}
 	if s.snap != nil {
 		e.End = s.snap.End
 	}

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/quorate/quorate/impl/brokers"
@@ -32,6 +33,7 @@ type discovery struct {
 	node  *node.Node
 	// controllers is the node's state machine, or nil if it replicates plain values.
 	controllers *controller.Controller
+	rejection   sync.Once
 }
 
 // join waits until an observer has found its cluster, and registers the node. It stops the node if that fails.
@@ -44,6 +46,7 @@ func (d *discovery) join(ctx context.Context, deadline time.Time) {
 		err = d.register(ctx, deadline, voter)
 	}
 	if errors.Is(err, ErrNotAdmitted) {
+		d.noteRejection()
 		d.o.recordTimeout(err)
 	}
 	if err != nil {

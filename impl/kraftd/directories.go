@@ -68,7 +68,7 @@ func (o *options) decide(dirs []string) (metaprops.Decision, error) {
 		KeepLog:   c.IsVoter() && c.Quorate.UnformattedVoters,
 	}
 	set, _ := metaprops.Load(o.host().FS, dirs) // the set also records any error
-	o.found = o.foundOf(local, set)
+	o.found = o.foundOf(local, zeroErr, set)
 	d, err := set.Decide(start, metaprops.NewDirectoryID)
 	if errors.Is(err, metaprops.ErrNotFormatted) && c.File == config.Environment {
 		return d, fmt.Errorf("%w: if this node is new, run kraftd format once, with the same variables and CLUSTER_ID", err)

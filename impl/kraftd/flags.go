@@ -39,7 +39,9 @@ type options struct {
 	warnings   []string
 	setup      *record.Recorder // nil if tracing is off
 	found      *event.Found     // the state of the directories at startup; nil if tracing is off
-	access     *accessControl   // nil unless a configuration makes the node a controller
+	// startRecorded is set from the event Start to the end of that start.
+	startRecorded bool
+	access        *accessControl // nil unless a configuration makes the node a controller
 	// hasVoted is set if the node was a voter before this process restarted it for a repair.
 	hasVoted bool
 }

@@ -176,11 +176,13 @@ func (p *program) Ended(n *node.Node, err error) error {
 		defer recorder.Stop()
 		p.node.Recorder = nil
 	}
+	defer p.recordExit(err)
 	if n == nil {
 		return err
 	}
 	p.endTasks()
 	p.tasks.Wait()
+	p.discovery.noteRejection()
 	p.hasVoted = p.hasVoted || p.member.voted.Load()
 	switch {
 	case err == nil:

@@ -45,6 +45,7 @@ func (d *discovery) register(ctx context.Context, deadline time.Time, voter bool
 			d.log.Warn("is not registered", "error", err)
 			return nil
 		case err == nil && code == int16(wire.InconsistentClusterID):
+			d.recordRejection()
 			return fmt.Errorf("%w: this node is of cluster %q, and the active controller answers INCONSISTENT_CLUSTER_ID", ErrNotAdmitted, d.node.ClusterID())
 		case err == nil:
 			err = fmt.Errorf("the active controller returned error %d", code)

@@ -1,9 +1,12 @@
 package kraftd
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
+	"syscall"
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/image"
@@ -65,13 +68,13 @@ func (o *options) record(action string, e event.Event) {
 }
 
 // foundOf describes the node's directories for the trace.
-func (o *options) foundOf(local metadata.Local, set metaprops.Set) *event.Found {
+func (o *options) foundOf(local metadata.Local, localErr error, set metaprops.Set) *event.Found {
 	if o.setup == nil {
 		return nil
 	}
 	f := &event.Found{
 		Role: event.Observer, R2: o.file.Quorate.UnformattedVoters, Zero: local.HasZero,
-		ZeroID: local.ZeroClusterID, SnapID: local.SnapshotClusterID, Log: local.HasLog,
+		ZeroID: local.ZeroClusterID, SnapID: local.SnapshotClusterID, Log: local.HasLog, Defect: o.defectOf(localErr, set),
 	}
 	switch {
 	case o.file.Broker:
@@ -96,6 +99,27 @@ func (o *options) foundOf(local metadata.Local, set metaprops.Set) *event.Found 
 	return f
 }
 
+// defectOf returns what keeps the node from using its directories, apart from their cluster ids. It does not depend on
+// the node's decision, so that the validator can check that.
+func (o *options) defectOf(checkpointErr error, set metaprops.Set) string {
+	if checkpointErr != nil {
+		return event.BadCheckpoint
+	}
+	for i, d := range set.Dirs {
+		hasSameID := func(other metaprops.Dir) bool { return other.Directory == d.Directory }
+		isDuplicate := d.Directory != metaprops.DirectoryID{} && slices.ContainsFunc(set.Dirs[:i], hasSameID)
+		switch {
+		case d.Formatted && d.NodeID != metaprops.NoNode && d.NodeID != o.file.NodeID:
+			return event.OtherNodeID
+		case isDuplicate || errors.Is(d.Err, metaprops.ErrReserved):
+			return event.BadDirectoryID
+		case i > 0 && fs.Exists(o.host().FS, filepath.Join(d.Path, metadata.LogDir)):
+			return event.StrayLog
+		}
+	}
+	return event.NoDefect
+}
+
 // recordStart records the state of the directories and the decision.
 func (o *options) recordStart(d metaprops.Decision, err error) {
 	e := event.Event{Found: o.found}
@@ -106,6 +130,29 @@ func (o *options) recordStart(d metaprops.Decision, err error) {
 		e.Scans = d.ClusterID == "" && o.observes()
 	}
 	o.record("Start", e)
+	o.startRecorded = true
+}
+
+// recordExit records the error that ends a start, if any. A node that stops for a repair starts again.
+func (o *options) recordExit(err error) {
+	goesOn := errors.Is(err, node.ErrDamaged)
+	if err != nil && o.startRecorded && !goesOn && !errors.Is(err, context.Canceled) {
+		_, isSystem := errors.AsType[syscall.Errno](err)
+		o.record("Exit", event.Event{Fatal: err.Error(), System: isSystem})
+	}
+	o.startRecorded = false
+}
+
+// recordRejection records, once, that a peer has refused a request for its cluster id.
+func (d *discovery) recordRejection() {
+	d.rejection.Do(func() { d.o.record("Rejected", event.Event{}) })
+}
+
+// noteRejection is recordRejection, if the replica has had such a request.
+func (d *discovery) noteRejection() {
+	if d.node.Inconsistent() {
+		d.recordRejection()
+	}
 }
 
 // recordOffline records that a data directory goes offline.

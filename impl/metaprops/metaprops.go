@@ -52,11 +52,11 @@ func ParseDirectoryID(s string) (DirectoryID, error) {
 	if id := DirectoryID(b); !id.reserved() {
 		return id, nil
 	}
-	return DirectoryID{}, fmt.Errorf("%q is %w", s, errReserved)
+	return DirectoryID{}, fmt.Errorf("%q is %w", s, ErrReserved)
 }
 
-// errReserved is wrapped by the error for a reserved directory id.
-var errReserved = errors.New("reserved")
+// ErrReserved is wrapped by the error for a reserved directory id.
+var ErrReserved = errors.New("reserved")
 
 // reserved reports whether the id is one of the first hundred, which Kafka reserves (DirectoryId.reserved).
 func (d DirectoryID) reserved() bool {

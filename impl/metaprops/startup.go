@@ -65,7 +65,7 @@ func (s Set) Decide(o Start, newID func() DirectoryID) (Decision, error) {
 		return Decision{}, errors.New("no log directory is configured")
 	}
 	for i, dir := range s.Dirs { // rows 10, 14, 15, 16, 17
-		if dir.Err != nil && (i == 0 || errors.Is(dir.Err, errReserved)) {
+		if dir.Err != nil && (i == 0 || errors.Is(dir.Err, ErrReserved)) {
 			return Decision{}, dir.Err
 		}
 	}

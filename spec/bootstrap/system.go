@@ -283,3 +283,6 @@ func (m *machine) stands(s, t *State, i, j int, give func(int, Action, int), bou
 	}
 	*t = *s
 }
+
+// Spec returns the model under the unchanged rules, for programs that visit its states.
+func (m *Model) Spec() module.Spec[State] { return newMachine(m, CleanRules(), module.Drop{}) }

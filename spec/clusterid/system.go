@@ -306,3 +306,6 @@ func (m *machine) cluster(s, t *State, k int, by func(int, Action, int, bool), b
 		}
 	}
 }
+
+// Spec returns the model under the unchanged rules, for programs that visit its states.
+func (m *Model) Spec() module.Spec[State] { return newMachine(m, CleanRules(), module.Drop{}) }

@@ -291,8 +291,3 @@ func (v *validator) join(_ *node, s *state, e *event.Event) {
 	})
 	v.enabled(e, ok)
 }
-
-func (v *validator) timeout(_ *node, s *state, e *event.Event) {
-	v.enabled(e, v.onNode(clusterid.Timeout, s, 0, v.ids.Timeout))
-	s.stopped = true
-}

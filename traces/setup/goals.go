@@ -32,7 +32,7 @@ func (v *validator) onNode(a clusterid.Action, s *state, dir int, step func(*clu
 		}
 		taken := step(n)
 		if taken {
-			v.reached.ClusterID |= clusterid.ReachedBy(a, min(dir, 1), &old, n)
+			v.reached.ClusterID |= clusterid.ReachedBy(a, min(dir, 1), &old, n) &^ clusterid.StartedAfterFormat // see history
 		}
 		return taken
 	})

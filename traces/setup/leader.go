@@ -47,11 +47,15 @@ func (v *validator) activate(_ *node, s *state, e *event.Event) {
 	s.transactions = level >= transactionLevel
 	v.boot.Transactions = s.transactions
 	v.enabled(e, v.onController(bootstrap.Activate, &w.Controller, v.boot.Activate))
+	if v.file(w.Zero.Content()).Level == level { // of the committed bootstrap, only the level is known
+		v.reached.Bootstrap &^= bootstrap.OtherZeroIgnored
+	}
 	known := v.clusterName(s.n.Mem)
 	if w.Writes == 1 && v.rules.NeedsID && source.Level >= idLevel && source.Cluster == "" && known != "" {
 		v.boot.Fail(&w.Controller)
 	}
-	if e.Fatal != "" { // activation may also fail for reasons outside the specification; it then writes nothing
+	if e.Fatal != "" {
+		failedActivation(e, &w.Controller, source, known)
 		v.boot.Fail(&w.Controller)
 		s.take(w.Controller)
 		s.stopped = true
@@ -87,6 +91,7 @@ func (v *validator) written(s *state, w *view, e *event.Event, source event.File
 	if w.Source == bootstrap.Default && e.Source.From == event.FromDefault {
 		source = e.Source.File // the specification does not define the software's default records
 		w.Source = v.content(source)
+		v.reached.Bootstrap |= bootstrap.FromDefault
 	}
 	cluster, drawn := source.Cluster, 0
 	if cluster == "" && e.Writes.Cluster != "" && s.n.Mem == clusterid.NoID {

@@ -40,6 +40,12 @@ func (v *validator) begin(_ *node, s *state, e *event.Event) {
 		old = 1
 	}
 	v.enabled(e, v.onController(bootstrap.Start, &w.Controller, func(c *bootstrap.Controller) bool { return v.boot.Start(c, old) }))
+	if e.Warned != nil && !e.Old {
+		hasEmptyLegacy := e.Legacy != nil && w.Legacy == bootstrap.NoContent // it may warn of that too
+		if !hasEmptyLegacy {
+			differ(e.Action, "warned", w.Warned == bootstrap.Yes, *e.Warned).raise("Warned")
+		}
+	}
 	w.Loaded = loaded
 	s.take(w.Controller)
 	s.claimed, s.once = 0, nil
@@ -176,7 +182,12 @@ func (v *validator) batch(s *state, e *event.Event) (list []part) {
 		default:
 			p.kind = kinds[one.Kind]
 		}
+		hadID := ids.ID != clusterid.NoID
 		boot, ids = p.record.apply(boot, ids)
+		if dropsID := hadID && ids.ID == clusterid.NoID; dropsID && e.Action == "Replay" {
+			aborts := p.kind == bootstrap.Abort
+			v.reached.ClusterID |= clusterid.TransactionAborted.If(aborts) | clusterid.IDDroppedByDowngrade.If(!aborts)
+		}
 		list = append(list, p)
 	}
 	return list

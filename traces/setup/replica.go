@@ -94,6 +94,23 @@ func (r *replica) append(base int64, runs []event.Run) {
 	}
 }
 
+// end returns the end of the log, or 0 without a replica.
+func (r *replica) end() int64 {
+	switch {
+	case r == nil:
+		return 0
+	case len(r.runs) == 0:
+		return r.logStart
+	}
+	last := r.runs[len(r.runs)-1]
+	return last.base + last.Count
+}
+
+// has reports whether the log has a record at the place of a submission.
+func (r *replica) has(s submission) bool {
+	return s.epoch > 0 && s.offset < r.end() && r.holds(s.offset, s.offset+1, s.epoch)
+}
+
 // holds reports whether the log has records of an epoch between two offsets. Offsets below the log start are not
 // checked.
 func (r *replica) holds(from, to int64, epoch int32) bool {

@@ -2,7 +2,6 @@ package setup
 
 import (
 	"github.com/quorate/quorate/spec/clusterid"
-	"github.com/quorate/quorate/traces"
 	event "github.com/quorate/quorate/traces/event/setup"
 )
 
@@ -95,17 +94,3 @@ func (n *streamed) checkClaim(all *records) *Rejection {
 func (s *state) awaitsID() bool { return s.scans && s.n.Stage != clusterid.Known }
 
 const noReplicaYet = "the node has started its replica before it has stored its cluster id"
-
-// checkReplica checks the start of a replica whose process has looked for its id.
-func (s *Stream) checkReplica(n *streamed, it *traces.Item) {
-	if n.fresh || len(n.states) == 0 || !n.states[0].scans {
-		return
-	}
-	if n.states[0].awaitsID() || it.Replica.Cluster != s.v.clusterName(n.states[0].n.Mem) {
-		s.v.res.Verdict = traces.Rejected
-		s.v.res.Rejection = &Rejection{
-			File: it.File, Line: it.Line, Node: it.Node, Concern: event.ClusterID, Action: "SetMemory",
-			Why: noReplicaYet, Properties: []string{"PersistFirst"},
-		}
-	}
-}

@@ -73,7 +73,7 @@ func TestEditedScan(t *testing.T) {
 		{"another id", "clusterId", func(e entries) { e[atAdopt].Setup.ID = new("B") }},
 		{"not in the log", "committed records there", func(e entries) { e[atEndRead].Setup.Base, e[atEndRead].Setup.End = 5, 6 }},
 		{"early replica", noReplicaYet, func(e entries) { slices.Reverse(e[atSetMemory : atReplica+1]) }},
-		{"replica without the id", noReplicaYet, func(e entries) { e[atReplica].Replica.Cluster = "" }},
+		{"replica without the id", "requests carry the cluster id none", func(e entries) { e[atReplica].Replica.Cluster = "" }},
 		{"early state machine", noReplicaYet, func(e entries) { e[atAdopt] = e[atMachine] }},
 		{"log kept", "fatal", func(e entries) { e[atStart].Setup.Found.Log = true }},
 		{"log dropped", "fatal", func(e entries) { e[atStart].Setup.Found.Log, e[atStart].Setup.Drops = true, true }},

@@ -25,7 +25,7 @@ func (v *validator) start(_ *node, s *state, e *event.Event) {
 		v.findSnapshot(s, f)
 	}
 	snapID, zeroID := v.cluster(f.SnapID), v.cluster(f.ZeroID)
-	s.n.Role = roles[f.Role]
+	s.n.Role, s.r2 = roles[f.Role], f.R2
 	s.n.Zero, s.n.ZeroID = 0, zeroID
 	if f.Zero && f.Role != event.Broker {
 		s.n.Zero = 1
@@ -34,7 +34,8 @@ func (v *validator) start(_ *node, s *state, e *event.Event) {
 	rules.StaticMayDiscover = rules.StaticMayDiscover || f.R2
 	ids := v.ids
 	ids.Rules = &rules
-	drops := false
+	s.namesCauses = f.Defect != ""
+	drops, exits := false, false
 	ok := v.onNode(clusterid.Start, s, 0, func(n *clusterid.Node) bool {
 		n.SnapID = snapID // the committed part of the log is unknown
 		if f.Log {
@@ -42,12 +43,12 @@ func (v *validator) start(_ *node, s *state, e *event.Event) {
 		}
 		started := ids.Start(n, 1)
 		drops = f.Log && n.Log[0] == 0
+		exits = exits || n.Stage == clusterid.Exited
 		return started
 	})
 	v.enabled(e, ok)
-	exits := s.n.Stage == clusterid.Exited
 	if e.Fatal != "" {
-		// The process may also exit for a reason that the specification does not model. That counts as a crash.
+		refusedStart(e, exits)
 		s.n.Stage, s.stopped = clusterid.Exited, true
 		return
 	}
@@ -58,6 +59,7 @@ func (v *validator) start(_ *node, s *state, e *event.Event) {
 	target := s.n.Target
 	agree(e.Action, "fatal", exits, false, "clusterId", v.clusterName(target), id, "drops", drops, e.Drops)
 	if e.Drops {
+		v.reached.ClusterID |= clusterid.LogDiscarded
 		s.forget()
 		s.c.Zero, s.c.ZeroPending = bootstrap.NoZero, 0 // the zero checkpoint is inside the log's directory
 	}

@@ -64,6 +64,10 @@ type state struct {
 	// scans is set if the process finds its id before it becomes a replica, which earlier releases did not.
 	scans bool
 	scan  scanned
+	// namesCauses is set if the process records defects and refusals, which earlier releases did not.
+	namesCauses bool
+	// r2 is set if a static voter needs no format.
+	r2 bool
 
 	hidden int
 	idle   bool // the event changed nothing

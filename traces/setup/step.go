@@ -19,6 +19,10 @@ func (v *validator) step(n *node, s *state, e *event.Event) (r *refusal) {
 			panic(p)
 		}
 	}()
+	if s.stopped && (e.Action == "Exit" || e.Action == "Rejected") { // other goroutines record these
+		s.idle = true
+		return nil
+	}
 	need(!s.stopped, "the process has already recorded its shutdown")
 	take := v.actions()[e.Concern][e.Action]
 	need(take != nil, "the specification has no node action with this name")
@@ -55,7 +59,7 @@ func (v *validator) actions() map[string]map[string]action {
 		event.ClusterID: {
 			"Start": v.start, "Format": v.format, "WriteMeta": v.writeMeta, "FlushMeta": v.flushMeta, "FailMeta": v.failMeta,
 			"SetMemory": v.setMemory, "Adopt": v.adopt, "Fetch": v.fetch, "Register": v.register,
-			"AutoJoin": v.join, "AddVoter": v.join, "Timeout": v.timeout, "Read": v.read,
+			"AutoJoin": v.join, "AddVoter": v.join, "Timeout": v.timeout, "Read": v.read, "Rejected": v.rejected, "Exit": v.exit,
 		},
 	}
 }
@@ -129,12 +133,14 @@ func (v *validator) image(s *state, w *view, e *event.Event, properties ...strin
 
 // rightID checks that the records that a node applied belong to the cluster whose id it has.
 func (v *validator) rightID(s *state, e *event.Event) {
-	if e.Fatal != "" {
-		s.stopped = true
-		return
-	}
 	own := v.clusterName(s.n.Mem)
-	if own != "" && e.Image != nil && e.Image.Cluster != "" && e.Image.Cluster != own {
+	isForeign := own != "" && e.Image != nil && e.Image.Cluster != "" && e.Image.Cluster != own
+	switch {
+	case e.Fatal != "" && s.namesCauses && !isForeign:
+		because("the records are of the node's own cluster, but it exits: %s", e.Fatal).raise("NoNeedlessFailure")
+	case e.Fatal != "":
+		s.stopped = true
+	case isForeign:
 		because("a node of cluster %q has applied the id of cluster %q", own, e.Image.Cluster).raise("RightID")
 	}
 }

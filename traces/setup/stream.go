@@ -37,6 +37,7 @@ type streamed struct {
 	created *created
 	summary *event.Event // of the controller, if no setup event has followed it
 	claim   *claim       // of its scan, until that is compared with the log
+	history history
 }
 
 // NewStream returns a validator that has seen no entries.
@@ -86,7 +87,13 @@ func (s *Stream) Take(it *traces.Item) bool {
 		if n.replica.seq == 0 {
 			n.horizon = it.Event.State.Epoch
 		}
+		s.v.res.Reached = s.v.res.Reached.or(n.history.noteReplica(it.Event, n.replica))
 		n.replica.take(it.Event)
+		if it.Event.Action == "BecomeCandidate" {
+			s.checkCandidate(n, it)
+		}
+	case it.Cluster != "":
+		s.checkIDInUse(n, it, it.Cluster)
 	case it.Segment != nil:
 		n.summary = it.Segment.Controller
 	case it.Replica != nil && (n.replica == nil || n.replica.inc != it.Replica.Inc):
@@ -98,6 +105,9 @@ func (s *Stream) Take(it *traces.Item) bool {
 		n.replica = &replica{inc: n.inc, committed: it.Replica.Committed, led: map[int32]int64{}, leading: -1}
 	case it.Setup != nil:
 		s.event(n, it)
+		if s.v.res.Verdict == traces.Accepted && n.states != nil && !n.resumed {
+			s.v.res.Reached = s.v.res.Reached.or(n.history.noteSetup(it.Setup, n.replica))
+		}
 	}
 	return s.v.res.Verdict == traces.Accepted
 }

@@ -111,6 +111,8 @@ type Result struct {
 	// Unchecked counts the events that depend on what happened before a recording began.
 	Unchecked int        `json:"unchecked,omitempty"`
 	Rejection *Rejection `json:"rejection,omitempty"`
+	// Exits has the first errors that have ended processes for causes outside the specifications.
+	Exits []string `json:"exits,omitempty"`
 	// Reached holds the goals that events have reached, whichever state explains them.
 	Reached Goals `json:"-"`
 }
@@ -136,6 +138,9 @@ func (r *Result) Text() string {
 		return fmt.Sprintf("%d decisions of empty nodes", r.Of(Creation))
 	} else if n := r.Of(Creation); n > 0 {
 		hidden += fmt.Sprintf(", %d decisions of empty nodes", n)
+	}
+	if r.Exits != nil {
+		hidden += fmt.Sprintf("; exits whose causes were not checked: %q", r.Exits)
 	}
 	return fmt.Sprintf("%d events of bootstrap and %d of cluster ids (%d also checked against the replica's log), %d processes%s",
 		r.Of(event.Bootstrap), r.Of(event.ClusterID), r.Tied, r.Processes, hidden)

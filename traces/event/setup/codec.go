@@ -138,7 +138,8 @@ func checkField(f reflect.Value, tag reflect.StructTag) error {
 			}
 		}
 	case reflect.String:
-		if list := tag.Get("enum"); list != "" && !slices.Contains(strings.Fields(list), f.String()) {
+		isOmitted := f.IsZero() && strings.HasSuffix(tag.Get("json"), ",omitempty")
+		if list := tag.Get("enum"); list != "" && !isOmitted && !slices.Contains(strings.Fields(list), f.String()) {
 			return fmt.Errorf("%q is not one of %s", f.String(), list)
 		}
 		if p := tag.Get("pattern"); p != "" && !regexp.MustCompile(p).MatchString(f.String()) {

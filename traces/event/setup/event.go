@@ -38,6 +38,9 @@ type Event struct {
 	Drops bool    `json:"drops,omitempty" doc:"A start drops the log, because the log's cluster is unknown."`
 	Fatal string  `json:"fatal,omitempty" doc:"The process ends with this error."`
 
+	System bool  `json:"system,omitempty" doc:"Exit: the operating system has reported the error."`
+	Warned *bool `json:"warned,omitempty" doc:"Start of bootstrap: it has warned of two sources. Earlier releases do not say."`
+
 	Scans         bool  `json:"scans,omitempty" doc:"Start: the node will find its cluster id before it becomes a replica. Earlier releases replicated meanwhile."`
 	Connection    int   `json:"connection,omitempty" min:"0" doc:"Read: numbers the connections of a start, from 1."`
 	HighWatermark int64 `json:"highWatermark,omitempty" min:"0" doc:"Read: the high watermark in the response that had the batch."`
@@ -89,7 +92,17 @@ type Found struct {
 	Snapshot int64  `json:"snapshot,omitempty" min:"0" doc:"The end offset of the latest snapshot, exclusive. 0: there is none."`
 	Log      bool   `json:"log,omitempty" doc:"A log, a snapshot or replica state exists."`
 	Repaired bool   `json:"repaired,omitempty" doc:"The log's directory was repaired, and may have other checkpoints than before."`
+	Defect   string `json:"defect,omitempty" enum:"none node-id directory-id checkpoint stray-log" doc:"Why the directories are unusable apart from their cluster ids. Earlier releases do not say."`
 }
+
+// Defects of a node's directories.
+const (
+	NoDefect       = "none"
+	OtherNodeID    = "node-id"      // a directory is another node's
+	BadDirectoryID = "directory-id" // a directory id is reserved, or used twice
+	BadCheckpoint  = "checkpoint"   // the latest checkpoint cannot be read
+	StrayLog       = "stray-log"    // a data directory has a metadata log
+)
 
 // Roles.
 const (

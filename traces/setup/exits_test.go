@@ -1,0 +1,52 @@
+package setup
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	event "github.com/quorate/quorate/traces/event/setup"
+)
+
+func TestExitsNeedACause(t *testing.T) {
+	const cluster = "4L6g3nShT-eMCtK--X86sw"
+	found := func(defect string) *event.Found {
+		dirs := []event.Meta{{Form: "V1", Cluster: cluster, Directory: "wFQ-guhvRCSM2RRhNjbR6A"}}
+		return &event.Found{Role: event.StaticVoter, Dirs: dirs, Defect: defect}
+	}
+	refuses := func(defect string) []event.Event {
+		return []event.Event{{Action: "Start", Found: found(defect), Fatal: "refused"}}
+	}
+	exits := func(why string, system bool) []event.Event {
+		return []event.Event{
+			{Action: "Start", Found: found(event.NoDefect), ID: new(cluster)},
+			{Action: "FlushMeta"},
+			{Action: "SetMemory", ID: new(cluster)},
+			{Action: "Exit", Fatal: why, System: system},
+		}
+	}
+	for name, row := range map[string]struct {
+		events []event.Event
+		want   string
+	}{
+		"usable directory":   {refuses(event.NoDefect), "can start on these directories"},
+		"another node's":     {refuses(event.OtherNodeID), ""},
+		"an earlier release": {refuses(""), ""},
+		"unneeded file":      {exits("bootstrap.checkpoint is too old", false), "not about to write a bootstrap"},
+		"failing disk":       {exits("remove bootstrap.checkpoint: input/output error", true), ""},
+		"a peer's refusal":   {exits("node 2 answers "+refusalCode, false), "not at its deadline"},
+	} {
+		for i := range row.events {
+			e := &row.events[i]
+			e.V, e.Concern, e.Node, e.Process, e.Seq = 1, event.ClusterID, 1, 1, int64(i+1)
+		}
+		result, err := Validate([]Input{Events("node-1", row.events)}, Options{})
+		require.NoError(t, err, name)
+		if row.want == "" {
+			assert.Nil(t, result.Rejection, name)
+		} else if assert.NotNil(t, result.Rejection, name) {
+			assert.Contains(t, result.Rejection.Text(), row.want, name)
+		}
+	}
+}
