@@ -40,11 +40,12 @@ type cluster struct {
 	wrap func(replica) replica
 
 	// over is set once the cores have reached a state that is not in the model.
-	over  bool
-	path  []int32 // edges taken
-	asked []int32 // the edges of the path that began a step of a core
-	steps int64   // of cores
-	hit   func(edge int32)
+	over     bool
+	path     []int32 // edges taken
+	asked    []int32 // the edges of the path that began a step of a core
+	steps    int64   // of cores
+	hit      func(edge int32)
+	coverage *coverage
 }
 
 // member pairs a replica of the specification, which may be in the middle of a step, with a core and its clock and
@@ -57,8 +58,11 @@ type member struct {
 	log, disk kraft.Log
 	stored    core.Election
 	found     bool
-	flush     *core.Op // the last requested flush
-	verify    *core.Op // a snapshot that awaits verification
+	floor     core.Position
+	writing   core.SnapshotID // the snapshot that the state machine has begun
+	changes   core.ClientID   // counts the requests to change the voters
+	flush     *core.Op        // the last requested flush
+	verify    *core.Op        // a snapshot that awaits verification
 	snapshots []core.Snapshot
 	logStart  core.Offset
 	received  kraft.Log // contents of the snapshot being received
@@ -99,10 +103,14 @@ type action struct {
 	complete []core.Op
 }
 
-func newCluster(g *modelbased.Graph, wrap func(replica) replica, hit func(int32)) (*cluster, error) {
+var cleanRules = kraft.CleanRules()
+
+func newCluster(g *modelbased.Graph, wrap func(replica) replica, seen *coverage, hit func(int32)) (*cluster, error) {
 	m := g.Model
-	c := &cluster{g: g, wrap: wrap, hit: hit}
-	c.ctx = kraft.Ctx{Rules: kraft.CleanRules(), Voters: kraft.All(m.Voters)}
+	c := &cluster{g: g, wrap: wrap, hit: hit, coverage: seen}
+	c.ctx = kraft.Ctx{
+		Rules: cleanRules, Voters: m.VoterSet(), Dynamic: m.Dynamic(), Directories: m.Dynamic(), BeginsStatic: m.BeginsStatic, Trial: &seen.guards,
+	}
 	if m.PreVote != 0 {
 		c.ctx.Old = kraft.All(m.Voters+m.Observers) &^ m.PreVote
 	}
@@ -153,6 +161,10 @@ func (c *cluster) restart(n *member) ([]action, error) {
 	}
 	disk := core.DiskState{
 		Election: n.stored, HasElection: n.found, LogEnd: core.Offset(n.log.End()), LogStart: n.logStart, Snapshots: n.snapshots,
+		Floor: n.floor, VoterSets: c.voterSets(n),
+	}
+	if m.Dynamic() {
+		cfg.Directory = voter(n.id).Key.Directory
 	}
 	at := disk.LogStart
 	kept := n.log.Slice(kraft.Offset(n.logStart), n.log.End())
@@ -209,9 +221,16 @@ func (c *cluster) carryOut(n *member, incoming *wire) []action {
 		case core.OpEvent:
 			acts = append(acts, action{event: op.Event})
 		case core.OpPersist:
-			n.stored, n.found = op.Election, true
+			n.stored, n.floor, n.found = op.Election, op.Floor, true
 		case core.OpAppendLeaderChange:
 			n.log.Append(kraft.Run{Count: 1, Epoch: kraft.Epoch(op.Epoch), Origin: n.id, Kind: kraft.LeaderChange})
+			if op.VoterSet != nil {
+				c.appendVoters(n, op, true)
+			}
+		case core.OpAppendVoters:
+			c.appendVoters(n, op, op.Dynamic)
+		case core.OpDeleteSnapshot:
+			n.snapshots = slices.DeleteFunc(slices.Clone(n.snapshots), func(s core.Snapshot) bool { return s.ID == op.SnapshotID })
 		case core.OpAppendData:
 			n.log.Append(kraft.Run{Count: int64(len(op.Records)), Epoch: kraft.Epoch(op.Epoch), Origin: n.id, Kind: kraft.Data})
 		case core.OpAppendRaw:
@@ -275,6 +294,9 @@ const readClient core.ClientID = 1
 // completed checks a client result. An append is acknowledged with its offset once it is committed, and must not be
 // reported as definitely failed if it was written. A read sees everything committed before it began.
 func (n *member) completed(client core.ClientID, r core.Result) error {
+	if client >= changeClient {
+		return nil
+	}
 	if client == readClient {
 		if r.Error == core.None && r.Offset != n.read {
 			return fmt.Errorf("%v: a read sees offsets below %d, but began when %d was committed", n.id, r.Offset, n.read)
@@ -340,6 +362,7 @@ func (c *cluster) act(n *member, a action, incoming *wire, args kraft.Args) erro
 		return fmt.Errorf("%v takes %s, which the specification does not let it, as %s", n.id, id, text(&n.spec))
 	}
 	n.spec = next
+	c.coverage.goals.First |= c.ctx.Reached
 	if id == kraft.ActionStartRead {
 		n.read = core.Offset(next.ReadOffset)
 	}
@@ -397,6 +420,9 @@ func (c *cluster) wire(n *member, op *core.Op, incoming *wire, want *kraft.Msg) 
 		// The driver may read less than it is allowed to.
 		from := kraft.Offset(op.Message.Offset)
 		w.records = n.log.Slice(from, min(kraft.Offset(op.ReadTo), from+want.Records.End()))
+		if sent := w.records.End(); 0 < sent && from+sent < n.log.End() {
+			c.coverage.partialFetches++
+		}
 	}
 	return &w
 }
@@ -408,7 +434,7 @@ func batches(w *wire) ([]core.BatchInfo, []byte) {
 	for _, r := range w.records.Runs() {
 		for range r.Count {
 			list = append(list, core.BatchInfo{
-				Base: at, End: at + 1, Epoch: core.Epoch(r.Epoch), Control: r.Kind == kraft.LeaderChange, Count: 1, Size: 1,
+				Base: at, End: at + 1, Epoch: core.Epoch(r.Epoch), Control: r.Kind != kraft.Data, Controls: controlsOf(r), Count: 1, Size: 1,
 			})
 			at++
 		}

@@ -74,6 +74,7 @@ func (d *differences) state(r *kraft.Replica, s *core.State) {
 	is(d, "log start", core.Offset(r.LogStart), s.LogStart)
 	is(d, "log end", core.Offset(r.Log.End()), s.LogEnd)
 	is(d, "last epoch", core.Epoch(r.Log.LastEpoch()), s.LastEpoch)
+	is(d, "floor", position(r.Floor), s.Floor)
 	is(d, "flushed", core.Offset(r.FlushedEnd()), s.Flushed)
 	if r.Role == kraft.Leader {
 		is(d, "epoch start", core.Offset(r.EpochStart), s.EpochStart)
@@ -83,6 +84,10 @@ func (d *differences) state(r *kraft.Replica, s *core.State) {
 	is(d, "position", r.Fetching.Position*partBytes, s.Position)
 }
 
+func position(p kraft.Position) core.Position {
+	return core.Position{End: core.Offset(p.End), Epoch: core.Epoch(p.Epoch)}
+}
+
 func snapshotID(s kraft.Snapshot) core.SnapshotID {
 	return core.SnapshotID{End: core.Offset(s.End), Epoch: core.Epoch(s.Epoch)}
 }
@@ -90,6 +95,7 @@ func snapshotID(s kraft.Snapshot) core.SnapshotID {
 // stored compares the quorum-state file, which does not exist until the first start writes it.
 func (d *differences) stored(r *kraft.Replica, n *member) {
 	is(d, "stored epoch", core.Epoch(r.Stored.Epoch), n.stored.Epoch)
+	is(d, "stored floor", position(r.Floor), n.floor)
 	is(d, "stored leader", id(r.Stored.Leader), n.stored.Leader)
 	d.voted("stored vote", r, r.Stored.Voted, n.stored.Voted.ID)
 }

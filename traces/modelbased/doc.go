@@ -12,13 +12,16 @@
 //	BecomeProspective, LeaveResigned … a clock tick that fires the timer
 //	Flush, Append, StartRead, Resign   the completion of a flush, or a client request
 //	Crash, Restart, LoseDisk           a new core is started from the surviving disk state
+//	LoseRecords                        the same, with the floor that the core computes
+//	AddVoter, FinishSnapshot, …        an operator's request, or the end of the state machine's write
 //
 // After each step, the core must be in the graph's state and must have sent the specification's messages. A message
 // that a core sends earlier than the graph is held back, so that all send orders are tried. Several actions that
 // the code performs in one step are walked as one. Edges between two such actions, and other edges that the code
 // does not take, are counted by reason.
 //
-// Models in which the voter set changes are not tested.
+// In each state of a replica, its core is also asked for every action that the specification forbids, and its timers
+// expire. So each guard is seen both to allow and to refuse, or coverage_test.go says why it cannot.
 //
 // Simulation (impl/sim) covers long runs but misses corner cases. This package covers every case of a small model.
 package modelbased

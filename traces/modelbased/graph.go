@@ -30,6 +30,8 @@ type Step struct {
 	Sends []int32
 	// Keep leaves the message in flight.
 	Keep bool
+	// Reached has the goals that the step reaches.
+	Reached contract.PropSet
 
 	observe bool
 }
@@ -230,6 +232,7 @@ func (g *Graph) keep(out *contract.Steps[kraft.Replica, kraft.Msg]) []Step {
 		s := Step{
 			Action: kraft.ActionID(e.Instance.Action), Args: kraft.UnpackArgs(e.Instance),
 			Next: number(g.ids, &g.Replicas, e.Next), Keep: e.Keep, observe: e.Observe,
+			Reached: contract.PropSet{First: e.Reached, More: e.MoreReached},
 		}
 		for _, m := range e.Sends[:e.SendN] {
 			s.Sends = append(s.Sends, number(g.mids, &g.Messages, m))

@@ -1,9 +1,12 @@
 package modelbased_test
 
 import (
+	"cmp"
 	"errors"
+	"runtime/debug"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/impl/core"
@@ -22,6 +25,14 @@ type walked struct {
 
 var silent = kraft.Kinds(kraft.BeginQuorumEpoch)
 
+// exchanges returns a model in which each request is answered at once, and some replicas stand in each epoch.
+func exchanges(name string, m kraft.Model, stand ...kraft.Set) kraft.Model {
+	m.Immediate = kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch, kraft.EndQuorumEpoch, kraft.Fetch, kraft.FetchSnapshot)
+	m.Name, m.Epochs, m.Stand = name, kraft.Epoch(len(stand)), stand
+	m.Silent, m.InFlight, m.MergeFlush = cmp.Or(m.Silent, silent), 1, true
+	return m
+}
+
 // small lists reduced versions of the specification's models, with fewer replicas.
 var small = []walked{
 	{kraft.Model{Name: "two", Voters: 2, PreVote: kraft.All(2), Epochs: 2, Resigns: 1, InFlight: 1, MergeFlush: true}, 7640},
@@ -36,6 +47,35 @@ var small = []walked{
 	{kraft.Model{Name: "half-truncation", Voters: 3, Epochs: 2, Records: 1, InFlight: 1, Silent: silent, Immediate: kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch, kraft.Fetch), Stand: []kraft.Set{kraft.SetOf(1), kraft.SetOf(3)}, MergeFlush: true}, 36_900},
 	{kraft.Model{Name: "three-leaders", Voters: 3, Epochs: 3, Records: 1, InFlight: 1, Silent: silent | kraft.Kinds(kraft.Fetch), Immediate: kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch, kraft.Fetch), Stand: []kraft.Set{kraft.SetOf(1), kraft.SetOf(3), kraft.SetOf(1)}, MergeFlush: true}, 3320},
 	{kraft.Model{Name: "single-lost-disk", Voters: 1, PreVote: kraft.All(1), Epochs: 3, Records: 1, Crashes: 1, Disks: 1, InFlight: 1}, 390},
+
+	{exchanges("add", kraft.Model{Voters: 1, Observers: 1, Adds: 1, Updates: 1, Crashes: 1}, kraft.JustA, kraft.AOrB), 1870},
+	{exchanges("add-snapshot", kraft.Model{Voters: 1, Observers: 2, Adds: 1, Changing: kraft.JustB, Snapshots: 1}, kraft.JustA), 5350},
+	{exchanges("remove", kraft.Model{Voters: 2, PreVote: kraft.All(2), Removes: 1, Crashes: 1}, kraft.JustA, kraft.JustB, kraft.JustA), 5020},
+	{exchanges("remove-undone", kraft.Model{Voters: 3, Removes: 1, Changing: kraft.JustB}, kraft.JustA, kraft.JustC), 17640},
+	{exchanges("to-dynamic", kraft.Model{Voters: 2, Removes: 1, Changing: kraft.JustB, BeginsStatic: true}, kraft.JustA), 40},
+	{exchanges("floor", kraft.Model{Voters: 2, Losses: 1, Resigns: 1, Damaged: kraft.JustB}, kraft.JustA, kraft.AOrB), 2710},
+	{exchanges("slow-snapshot", kraft.Model{Voters: 1, Observers: 1, Records: 1, Snapshots: 2, SlowSnapshots: true}, kraft.JustA), 750},
+	{exchanges("snapshot-failover", kraft.Model{Voters: 3, Snapshots: 1}, kraft.JustA, kraft.JustC), 43230},
+	{exchanges("three-pre-votes", kraft.Model{Voters: 3, PreVote: kraft.All(3)}, kraft.JustA), 7520},
+	{exchanges("three-resign", kraft.Model{Voters: 3, Resigns: 1, Silent: kraft.Kinds(kraft.Fetch)}, kraft.JustA, kraft.JustC), 1050},
+	{exchanges("four-votes", kraft.Model{Voters: 4, Silent: kraft.Kinds(kraft.Fetch)}, kraft.JustA), 750},
+	{kraft.Model{
+		Name: "unflushed", Voters: 2, Epochs: 2, Snapshots: 1, InFlight: 1, Stand: kraft.Stand(kraft.JustA, kraft.JustB),
+		Immediate: kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch, kraft.Fetch, kraft.FetchSnapshot),
+	}, 800},
+	{kraft.Model{
+		Name: "leader-unflushed", Voters: 3, Epochs: 1, InFlight: 1, Stand: kraft.Stand(kraft.JustA), Silent: silent,
+		Immediate: kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch, kraft.Fetch),
+	}, 1200},
+	{kraft.Model{
+		Name: "late-chunk", Voters: 2, PreVote: kraft.JustB, Epochs: 2, Snapshots: 1, Losses: 1, Damaged: kraft.JustB, InFlight: 1,
+		Stand: kraft.Stand(kraft.JustA, kraft.JustA), Resigns: 1, MergeFlush: true, Silent: silent,
+		Immediate: kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch, kraft.EndQuorumEpoch, kraft.Fetch),
+	}, 9750},
+	{kraft.Model{
+		Name: "transfer-overtaken", Voters: 1, Observers: 1, Epochs: 2, Snapshots: 1, Parts: 2, Resigns: 1, InFlight: 1, MergeFlush: true,
+		Immediate: kraft.Kinds(kraft.Fetch),
+	}, 640},
 }
 
 // named lists models of the specification by name.
@@ -74,18 +114,21 @@ func walkedModels(t *testing.T) []walked {
 }
 
 // TestWalk drives cores through every step of small models that they can take, and then along random paths. After
-// each step the cores must match the specification.
+// each step the cores must match the specification. make check runs it with -short, without the random paths.
 func TestWalk(t *testing.T) {
 	var actions [kraft.NumActions]int
-	all, walks := walkedModels(t), 0
+	defer debug.SetGCPercent(debug.SetGCPercent(400)) // the cores are short-lived
+	all, walks, seen := walkedModels(t), 0, new(coverage)
 	for _, m := range all {
 		t.Run(m.model.Name, func(t *testing.T) {
 			walks++
 			g, err := modelbased.Explore(&m.model, 2_000_000)
 			require.NoError(t, err)
-			w := newWalk(g, nil)
+			w := newWalk(g, nil, seen)
 			require.NoError(t, w.all())
-			require.NoError(t, w.walkRandomly(1, 200, 200))
+			if !testing.Short() {
+				require.NoError(t, w.walkRandomly(1, 200, 200))
+			}
 			t.Log(w.report())
 			counts, total := w.tally(), 0
 			for _, n := range counts {
@@ -104,13 +147,13 @@ func TestWalk(t *testing.T) {
 		return // only some models were selected
 	}
 	for a, n := range actions {
-		if kraft.ActionID(a).AboutMembership() || kraft.ActionID(a) == kraft.ActionLoseRecords {
-			continue // the voter sets of these models do not change, and no records are lost
-		}
-		if id := kraft.ActionID(a); id.Recorded() == id {
-			require.NotZero(t, n, "no step of %v was taken", id)
+		if id := kraft.ActionID(a); id.Recorded() == id || id == kraft.ActionFinishSnapshot {
+			assert.NotZero(t, n, "no step of %v was taken", id)
 		}
 	}
+	assert.Positive(t, seen.partialFetches)
+	seen.checkGuards(t)
+	seen.checkGoals(t)
 }
 
 // mutant is a core with an injected bug.
@@ -198,7 +241,7 @@ func TestMutants(t *testing.T) {
 			require.True(t, ok)
 			g, err := modelbased.Explore(model, 100_000)
 			require.NoError(t, err)
-			w := newWalk(g, func(r replica) replica { return &mutant{replica: r, before: m.before, after: m.after} })
+			w := newWalk(g, func(r replica) replica { return &mutant{replica: r, before: m.before, after: m.after} }, new(coverage))
 			err = w.all()
 			var f *failure
 			require.True(t, errors.As(err, &f), "not found: %v", err)

@@ -27,25 +27,27 @@ const (
 	abandonsBad
 	timerStill
 	parksIdle
+	waitsForVoters
 	otherwise
 	numReasons
 )
 
 var reasons = [numReasons]string{
-	taken:         "taken",
-	passedThrough: "the state is in the middle of a step of the code",
-	unreached:     "only steps that the code does not take lead to the state",
-	answersOlder:  "the message answers a request that the replica has given up since, when its role changed; it counts as lost",
-	answersEnded:  "the message answers a request of a process that has ended; it counts as lost",
-	answersLate:   "the message is an answer on a connection that was closed; it counts as lost",
-	asksOnce:      "a voter that has refused is not asked again",
-	announcesOnce: "a leader announces its epoch until it gets a response, then once for each heartbeat, and has no heartbeats left",
-	tellsOnce:     "a voter that knows that the leader has resigned is not told again",
-	fetchesOne:    "a replica has one fetch in flight at most",
-	abandonsBad:   "a snapshot is abandoned only when it proves to be bad",
-	timerStill:    "the timer of a follower is paused while it verifies a snapshot",
-	parksIdle:     "a fetch is parked only if there is no new data",
-	otherwise:     "the edge depends on state that the model omits, such as which voters refused, and no tried path enabled it",
+	taken:          "taken",
+	passedThrough:  "the state is in the middle of a step of the code",
+	unreached:      "only steps that the code does not take lead to the state",
+	answersOlder:   "the message answers a request that the replica has given up since, when its role changed; it counts as lost",
+	answersEnded:   "the message answers a request of a process that has ended; it counts as lost",
+	answersLate:    "the message is an answer on a connection that was closed; it counts as lost",
+	asksOnce:       "a voter that has refused is not asked again",
+	announcesOnce:  "a leader announces its epoch until it gets a response, then once for each heartbeat, and has no heartbeats left",
+	tellsOnce:      "a voter that knows that the leader has resigned is not told again",
+	fetchesOne:     "a replica has one fetch in flight at most",
+	abandonsBad:    "a snapshot is abandoned only when it proves to be bad",
+	timerStill:     "the timer of a follower is paused while it verifies a snapshot",
+	parksIdle:      "a fetch is parked only if there is no new data",
+	waitsForVoters: "a leader adds a voter once that has caught up, and upgrades once it has heard from all voters",
+	otherwise:      "the edge depends on state that the model omits, such as which voters refused, and no tried path enabled it",
 }
 
 // done is an action that a core has taken, in the specification's terms.
@@ -71,7 +73,7 @@ func (c *cluster) take(k int32) (reason, error) {
 		return why, err
 	}
 	touched := []*member{n}
-	if len(acts) > 0 && acts[0].action != e.Step.Action {
+	if len(acts) > 0 && acts[0].action != e.Step.Action.Recorded() {
 		// The core took a different action that was due. Continue from the state that it reached.
 		return otherwise, c.continueStep(n, acts, touched)
 	}
@@ -94,7 +96,7 @@ func (c *cluster) take(k int32) (reason, error) {
 			return why, err
 		}
 	}
-	if len(acts) > 0 && acts[0].action != last.Action {
+	if len(acts) > 0 && acts[0].action != last.Action.Recorded() {
 		return otherwise, fmt.Errorf("%v takes %s, and not %s", n.id, acts[0].action, last.Action)
 	}
 	c.arrive(k)
@@ -161,6 +163,18 @@ func (c *cluster) arrive(k int32) {
 	c.at = c.g.Edges[k].To
 	c.path = append(c.path, k)
 	c.hit(k)
+	c.reach(c.g.Edges[k].Step)
+	for _, l := range c.g.Edges[k].Chain {
+		c.reach(l.Step)
+	}
+}
+
+// reach notes the goals of a step that the cores have taken, which is nil for a lost message.
+func (c *cluster) reach(s *modelbased.Step) {
+	if s != nil {
+		c.coverage.goals.First |= s.Reached.First
+		c.coverage.goals.More |= s.Reached.More
+	}
 }
 
 // settle checks that the cores and the specification's replicas are in the graph's current state.
@@ -245,7 +259,11 @@ func (c *cluster) perform(n *member, s *modelbased.Step, message int32) ([]done,
 		return c.input(n, core.Input{Kind: core.InputRead, Client: readClient}, nil, s.Args)
 	case kraft.ActionResign:
 		return c.input(n, core.Input{Kind: core.InputResign}, nil, s.Args)
-	case kraft.ActionCrash, kraft.ActionLoseDisk:
+	case kraft.ActionAddVoter, kraft.ActionRemoveVoter, kraft.ActionUpdateVoter, kraft.ActionUpgradeKRaftVersion:
+		return c.changeVoters(n, s.Action, s.Args)
+	case kraft.ActionBeginSnapshot, kraft.ActionFinishSnapshot:
+		return c.slowSnapshot(n, s)
+	case kraft.ActionCrash, kraft.ActionLoseDisk, kraft.ActionLoseRecords:
 		return c.crash(n, s)
 	case kraft.ActionRestart:
 		return c.start(n)
@@ -449,6 +467,9 @@ func (c *cluster) deliver(n *member, s *modelbased.Step, w *wire) ([]done, reaso
 	case len(list) == 0 && changes:
 		return nil, why, fmt.Errorf("%v does nothing with %s, and by the specification: %s", n.id, w.msg.String(), differingFields(&c.g.Replicas[s.Next], &n.spec))
 	}
+	if len(list) == 0 { // the core has no event for a response that it ignores, but the guards that agree with it count
+		c.ctx.Take(s.Action, new(n.spec), &w.msg, s.Args, &c.out)
+	}
 	c.remove(w)
 	if ignored == taken {
 		n.answered(w)
@@ -495,8 +516,9 @@ func (c *cluster) request(n *member, s *modelbased.Step, w *wire) ([]done, reaso
 
 // idle reports whether the leader has no new data for a fetch.
 func (c *cluster) idle(n *member, w *wire) bool {
-	r := n.spec
-	if r.Role != kraft.Leader || w.msg.Epoch != r.Election.Epoch || !c.ctx.Take(kraft.ActionHandleFetchRequest, &r, &w.msg, kraft.Args{Park: true}, &c.out) {
+	r, ctx := n.spec, c.ctx
+	ctx.Trial = nil // no core takes this step
+	if r.Role != kraft.Leader || w.msg.Epoch != r.Election.Epoch || !ctx.Take(kraft.ActionHandleFetchRequest, &r, &w.msg, kraft.Args{Park: true}, &c.out) {
 		return false
 	}
 	epoch, end := r.EndOffsetForEpoch(w.msg.LastEpoch)
@@ -530,10 +552,13 @@ func (c *cluster) crash(n *member, s *modelbased.Step) ([]done, reason, error) {
 	if !c.ctx.Take(s.Action, &next, nil, s.Args, &c.out) {
 		return nil, otherwise, fmt.Errorf("%v may not take %s", n.id, s.Action)
 	}
-	if s.Action == kraft.ActionCrash {
+	switch s.Action {
+	case kraft.ActionLoseRecords:
+		n.loseRecords(s.Args)
+	case kraft.ActionCrash:
 		kept := kraft.Survivors(&kraft.Replica{Log: n.log, Disk: n.disk})[s.Args.Keep]
 		n.log, n.disk = kept, kept
-	} else {
+	default:
 		n.log, n.disk, n.stored, n.found, n.snapshots, n.logStart = kraft.Log{}, kraft.Log{}, emptyFile, false, nil, 0
 	}
 	n.spec, n.core = next, nil
@@ -545,6 +570,19 @@ func (c *cluster) crash(n *member, s *modelbased.Step) ([]done, reason, error) {
 	return append(list, more...), why, err
 }
 
+// loseRecords stores the floor that the core computes, and cuts the log.
+func (n *member) loseRecords(args kraft.Args) {
+	n.floor = core.LoseRecords(n.stored.Epoch, n.floor, position(n.disk.Position()), args.KnowsEnd)
+	n.disk = n.disk.Slice(0, args.Remaining)
+	n.log = n.disk
+	end := core.Offset(args.Remaining)
+	n.snapshots = slices.DeleteFunc(slices.Clone(n.snapshots), func(s core.Snapshot) bool { return s.ID.End > end })
+	if 0 < end && end < n.logStart { // an older snapshot remains
+		n.snapshots = []core.Snapshot{{ID: core.SnapshotID{End: end, Epoch: core.Epoch(n.log.LastEpoch())}, Size: partBytes}}
+	}
+	n.logStart = min(n.logStart, end)
+}
+
 func (c *cluster) start(n *member) ([]done, reason, error) {
 	acts, err := c.restart(n)
 	if err != nil {
@@ -552,6 +590,24 @@ func (c *cluster) start(n *member) ([]done, reason, error) {
 	}
 	list, err := c.follow(n, acts, nil, kraft.Args{})
 	return list, taken, err
+}
+
+// slowSnapshot lets the state machine begin or finish a snapshot. The core hears only of the end, and has no event if it
+// deletes that snapshot.
+func (c *cluster) slowSnapshot(n *member, s *modelbased.Step) ([]done, reason, error) {
+	if s.Action == kraft.ActionBeginSnapshot {
+		end := s.Args.SnapshotEnd
+		n.writing = core.SnapshotID{End: core.Offset(end), Epoch: core.Epoch(n.log.At(end - 1).Epoch)}
+	} else {
+		written := core.Snapshot{ID: n.writing, Size: int64(max(c.g.Model.Parts, 1)) * partBytes}
+		n.snapshots = append(slices.Clone(n.snapshots), written)
+		list, why, err := c.input(n, core.Input{Kind: core.InputSnapshotTaken, SnapshotID: written.ID, Size: written.Size}, nil, s.Args)
+		if err != nil || len(list) > 0 {
+			return list, why, err
+		}
+	}
+	n.spec = c.g.Replicas[s.Next]
+	return nil, taken, nil
 }
 
 // snapshot performs the snapshot actions.

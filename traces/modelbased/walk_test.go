@@ -1,6 +1,7 @@
 package modelbased_test
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -12,8 +13,11 @@ import (
 
 // walk traverses all edges of a graph that the implementation takes.
 type walk struct {
-	g    *modelbased.Graph
-	wrap func(replica) replica
+	g        *modelbased.Graph
+	wrap     func(replica) replica
+	coverage *coverage
+	// provoked has the states in which cores were asked for what they must not do.
+	provoked map[kraft.Replica]bool
 
 	covered []bool
 	why     []reason // for each edge that was tried but not taken
@@ -43,8 +47,9 @@ type arrival struct {
 // path to the state.
 const maxTries = 6
 
-func newWalk(g *modelbased.Graph, wrap func(replica) replica) *walk {
+func newWalk(g *modelbased.Graph, wrap func(replica) replica, seen *coverage) *walk {
 	w := &walk{
+		coverage: seen, provoked: map[kraft.Replica]bool{},
 		g: g, wrap: wrap, covered: make([]bool, len(g.Edges)), why: make([]reason, len(g.Edges)), tries: make([]uint8, len(g.Edges)),
 		arrivals: make([][]arrival, len(g.States)), visits: make([]int32, len(g.States)), missed: make([]int32, len(g.States)),
 	}
@@ -83,7 +88,7 @@ func (w *walk) all() error {
 		}
 		target, way, again := w.next()
 		if target < 0 {
-			return nil
+			return w.provokeAll()
 		}
 		if c, err = w.begin(); err != nil {
 			return err
@@ -102,9 +107,30 @@ func (w *walk) all() error {
 	}
 }
 
+// provokeAll leads the cores into each state of a replica that they have reached, and provokes them there.
+func (w *walk) provokeAll() error {
+	isNew := func(r int32) bool { return !w.provoked[w.g.Replicas[r]] }
+	for s := range int32(len(w.g.States)) {
+		if len(w.arrivals[s]) == 0 || !slices.ContainsFunc(w.g.States[s].Replicas[:w.g.Size()], isNew) {
+			continue
+		}
+		c, err := w.begin()
+		if err != nil {
+			return err
+		}
+		if err := w.follow(c, w.route(s, 0)); err != nil {
+			return err
+		}
+		if err := c.provoke(w.provoked); err != nil {
+			return &failure{w.g, c.path, -1, fmt.Errorf("when it is asked for what it must not do: %w", err)}
+		}
+	}
+	return nil
+}
+
 func (w *walk) begin() (*cluster, error) {
 	w.paths++
-	c, err := newCluster(w.g, w.wrap, func(k int32) { w.covered[k] = true; w.moved++ })
+	c, err := newCluster(w.g, w.wrap, w.coverage, func(k int32) { w.covered[k] = true; w.moved++ })
 	if err != nil {
 		return nil, &failure{w.g, nil, -1, err}
 	}
@@ -406,13 +432,13 @@ func (w *walk) continuing(e *modelbased.Edge, within bool) int8 {
 // within returns the number of a replica that must act immediately, or 0. If there is one, the cores never rest in
 // this state.
 func within(g *modelbased.Graph, s int32) int8 {
-	voters := kraft.All(g.Model.Voters)
 	for i := range g.Size() {
 		r := &g.Replicas[g.States[s].Replicas[i]]
+		voters := cmp.Or(r.Voters, g.Model.VoterSet())
 		switch {
-		case (r.Role == kraft.Candidate || r.Role == kraft.Prospective) && (r.Granted&voters).Len() > g.Model.Voters/2,
+		case (r.Role == kraft.Candidate || r.Role == kraft.Prospective) && (r.Granted&voters).Len() > voters.Len()/2,
 			r.Role == kraft.Leader && !r.LeaderChangeWritten,
-			r.Role == kraft.Leader && r.Reading && (r.Confirmed&voters).Len() > g.Model.Voters/2:
+			r.Role == kraft.Leader && r.Reading && (r.Confirmed&voters).Len() > voters.Len()/2:
 			return int8(i + 1)
 		}
 	}

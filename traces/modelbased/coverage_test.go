@@ -1,0 +1,186 @@
+package modelbased_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/spec/kraft"
+)
+
+// coverage is what the cores have done in all walks.
+type coverage struct {
+	// guards counts the values of the guards in the actions that the cores took. Handlers are taken either way.
+	guards kraft.Trial
+	// refused marks the guards that were the first to forbid an action which a core had cause to take, and did not.
+	refused [kraft.NumActions][kraft.NumGuards]bool
+	goals   contract.PropSet
+	// partialFetches counts the responses with some, but not all, of the leader's following records.
+	partialFetches int
+}
+
+// provoke gives each core, once for each of its states, a cause for every action that the specification forbids there.
+// If it takes one, the comparison fails. This leaves the graph, so it ends a path.
+func (c *cluster) provoke(done map[kraft.Replica]bool) error {
+	for _, n := range c.members {
+		if c.over || n.core == nil || done[n.spec] {
+			continue
+		}
+		done[n.spec] = true
+		for a := range kraft.RecordedActions {
+			for _, args := range c.argsOf(n, a) {
+				if err := c.provokeOne(n, a, args); err != nil {
+					return err
+				}
+			}
+		}
+		if err := c.provokeTimers(n); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// argsOf returns the parameters with which a local action is tried, or nil for an action of a timer or the environment.
+func (c *cluster) argsOf(n *member, a kraft.ActionID) (list []kraft.Args) {
+	switch a {
+	case kraft.ActionSendVoteRequest, kraft.ActionSendBeginQuorumEpoch, kraft.ActionSendEndQuorumEpoch, kraft.ActionSendFetch,
+		kraft.ActionSendFetchSnapshot, kraft.ActionAddVoter, kraft.ActionRemoveVoter, kraft.ActionUpdateVoter:
+		for _, other := range c.members {
+			list = append(list, kraft.Args{Dst: other.id, Voter: other.id})
+		}
+	case kraft.ActionTakeSnapshot, kraft.ActionAdvanceLogStart:
+		for end := range n.spec.Log.End() + 1 {
+			list = append(list, kraft.Args{SnapshotEnd: end + 1, LogStart: end + 1})
+		}
+	case kraft.ActionBecomeLeader, kraft.ActionAppendLeaderChange, kraft.ActionServeRead, kraft.ActionInstallSnapshot, kraft.ActionAppend,
+		kraft.ActionStartRead, kraft.ActionResign, kraft.ActionUpgradeKRaftVersion, kraft.ActionFlush, kraft.ActionAbandonSnapshot:
+		list = []kraft.Args{{Records: 1, UpTo: n.spec.Log.End()}}
+	}
+	return list
+}
+
+// forbids returns the guard that keeps a replica from taking an action, or NoGuard.
+func (c *cluster) forbids(r kraft.Replica, a kraft.ActionID, args kraft.Args) kraft.Guard {
+	ctx := c.ctx
+	ctx.Trial = &scratch
+	scratch.Refused = kraft.NoGuard
+	if ctx.Take(a, &r, nil, args, &c.out) {
+		return kraft.NoGuard
+	}
+	return scratch.Refused
+}
+
+// scratch is large, and walks run one after the other.
+var scratch kraft.Trial
+
+// provokeOne asks for an action if it is forbidden. A core needs no request to send a message or to continue a step.
+func (c *cluster) provokeOne(n *member, a kraft.ActionID, args kraft.Args) (err error) {
+	guard := c.forbids(n.spec, a, args)
+	if guard == kraft.NoGuard {
+		return nil
+	}
+	request := core.Input{Client: changeClient, Records: [][]byte{{1}}, Size: partBytes}
+	request.SnapshotID = core.SnapshotID{End: core.Offset(args.SnapshotEnd), Epoch: core.Epoch(n.spec.PositionAt(args.SnapshotEnd).Epoch)}
+	if kind, ok := inputs[a]; ok {
+		request.Kind = kind
+		_, _, err = c.input(n, request, nil, args)
+	} else if a.AboutMembership() {
+		_, _, err = c.askChange(n, a, args)
+	}
+	c.coverage.refused[a][guard] = true
+	return err
+}
+
+var inputs = map[kraft.ActionID]core.InputKind{
+	kraft.ActionAppend:          core.InputAppend,
+	kraft.ActionStartRead:       core.InputRead,
+	kraft.ActionResign:          core.InputResign,
+	kraft.ActionTakeSnapshot:    core.InputSnapshotTaken,
+	kraft.ActionAdvanceLogStart: core.InputAdvanceLogStart,
+}
+
+// provokeTimers lets all timers of a core expire.
+func (c *cluster) provokeTimers(n *member) error {
+	for _, a := range []kraft.ActionID{
+		kraft.ActionBecomeProspective, kraft.ActionBecomeCandidate, kraft.ActionAbandonPreVote, kraft.ActionLeaveResigned,
+		kraft.ActionCheckQuorumResign,
+	} {
+		c.coverage.refused[a][c.forbids(n.spec, a, kraft.Args{})] = true
+	}
+	n.now += 4 * longTimeout
+	_, _, err := c.input(n, core.Input{Kind: core.InputTick}, nil, kraft.Args{})
+	return err
+}
+
+// neverRefuse has the guards that cannot be seen to refuse, by reason. A name without an action stands for all actions.
+var neverRefuse = map[string]string{
+	"a process that is down has no core, and one that runs is not started":        "IsUp IsDown",
+	"it bounds a choice of the disk or the network, which the core does not make": "KeepInRange FlushInRange PrefixInRange PartInRange",
+	"a core writes its LeaderChange in the step in which it is elected":           "LeaderChangePresent",
+	"a core asks for votes and records only with a flushed log, so no truncation is pending when it gets them": `TruncationFlushed
+		SendFetchSnapshot.LogFlushed InstallSnapshot.LogFlushed`,
+	"a core takes only the response to its latest fetch, and a leader names only a snapshot that this fetcher lacks": "SnapshotWanted",
+	"a core asks only for bytes that the leader's snapshot has":                                                      "PositionInSnapshot",
+	"each error of these responses is about the epoch or the leader, and is handled before": `HandleVoteResponse.NoError
+		HandleBeginQuorumEpochResponse.NoError HandleEndQuorumEpochResponse.NoError HandleFetchResponse.NoError`,
+	"a core that leaves its leader or its transfer has given up the request, and drops the response unread": `
+		HandleFetchSnapshotResponse.FromLeader HandleFetchSnapshotResponse.IsReceiving`,
+	"the request is refused only from a newer epoch": "HandleBeginQuorumEpochResponse.NewerEpoch",
+}
+
+// neverAllow has the guards that cannot be seen to allow: the sender of these requests knows the leader of its epoch.
+var neverAllow = []string{
+	"HandleBeginQuorumEpochResponse.NamesLeader", "HandleEndQuorumEpochResponse.NamesLeader", "HandleFetchSnapshotResponse.NamesLeader",
+}
+
+// checkGuards requires that each guard has been seen to allow and to refuse, unless that is impossible.
+func (v *coverage) checkGuards(t *testing.T) {
+	var excused []string
+	for _, names := range neverRefuse {
+		excused = append(excused, strings.Fields(names)...)
+	}
+	for a := range kraft.RecordedActions {
+		for _, g := range kraft.GuardsOf(a) {
+			name, counts := a.String()+"."+g.String(), v.guards.Counts[a][g]
+			isExcused := slices.Contains(excused, name) || slices.Contains(excused, g.String())
+			assert.Equal(t, !slices.Contains(neverAllow, name), counts[1] > 0, "whether %s has allowed something", name)
+			assert.Equal(t, !isExcused, counts[0] > 0 || v.refused[a][g], "whether %s has refused something", name)
+		}
+	}
+}
+
+// otherGoals has the goals that these walks do not reach, with the reason.
+var otherGoals = map[string]string{
+	"AnswerPipelined":                 "these cores have no fetch window; the simulated programs must reach it",
+	"SnapshotInstalledOverLaterEpoch": "it needs three leaders, as in the large model snapshot-diverged",
+}
+
+// unreachable is a goal that no correct core can reach: a follower that receives a snapshot sends no fetch.
+const unreachable = "TransferReplaced"
+
+// checkGoals requires the goals, and prints how many of each subject were reached. make check shows that line.
+func (v *coverage) checkGoals(t *testing.T) {
+	reached, all := map[kraft.Concern]int{}, map[kraft.Concern]int{}
+	for i, p := range kraft.AllProperties {
+		if p.Kind != contract.Sometimes || p.Name == unreachable {
+			continue
+		}
+		subject := kraft.ConcernOfProperty(1 << i)
+		all[subject]++
+		if v.goals.Has(i) {
+			reached[subject]++
+		}
+		assert.True(t, v.goals.Has(i) || otherGoals[p.Name] != "", "%s was not reached", p.Name)
+	}
+	var scores []string
+	for _, subject := range []kraft.Concern{kraft.OfElection, kraft.OfCommit, kraft.OfSnapshot} {
+		scores = append(scores, fmt.Sprintf("%s %d/%d", subject, reached[subject], all[subject]))
+	}
+	fmt.Println("goals reached:", strings.Join(scores, ", "))
+}
