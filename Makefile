@@ -60,7 +60,9 @@ distributed: ## Test searches on real MPI ranks (needs MPICC and MPIEXEC)
 	CGO_ENABLED=1 CC=$(MPICC) MPIEXEC='$(MPIEXEC)' go test -tags mpi -count=1 $(TESTFLAGS) ./checker/internal/mpi
 
 # brief runs a command and prints one line. It prints the command's output if that fails, or with DETAILS=1.
-brief = $(if $(DETAILS),$(2),@printf '%-48s' '$(1)'; out=$$($(2) 2>&1) && echo ok || { echo FAILED; printf '%s\n' "$$out"; exit 1; })
+# It keeps the command's count of goals for the last screen.
+brief = @printf '%-48s' '$(1)'; out=$$($(2) 2>&1) && echo ok || { echo FAILED; printf '%s\n' "$$out"; exit 1; }; \
+	$(if $(DETAILS),printf '%s\n' "$$out";) printf '%s\n' "$$out" | sed -n 's/^goals reached://p' >> out/goals.txt
 # both runs two commands at once, and fails if either does.
 both = { $(1) & first=$$!; $(2); second=$$?; wait $$first && [ $$second = 0 ]; }
 
@@ -73,13 +75,15 @@ check: first-checker ## Check models, bugs, and fresh and stored runs, and smoke
 	@$(call both,$(MAKE) --no-print-directory build,bin/first/kraft check -model election)
 	bin/quorate check -summary out/guarantees.txt $(if $(DETAILS),-details)
 	$(call brief,known bugs; benchmark smoke test,$(call both,bin/quorate bugs,go test -vet=off -run '^$$' -bench '$(SMOKE)' -benchtime 0.5s ./bench))
-	@rm -rf out/check
+	@rm -rf out/check out/goals.txt
+	$(call brief,kraftd on the disks of models; interruptions,bin/tracegen sim -programs starts -check -all-met -seeds 1-4 -parallel 2 -out out/check/starts)
+	$(call brief,the core in each step of small models,go test -vet=off -count=1 -short -v -run TestWalk ./traces/modelbased)
 	$(call brief,fresh runs of kraftd and embedded nodes,bin/tracegen sim -programs all -check -all-met -seeds 1-18 -parallel 2 -shrink 0 -out out/check)
 	$(call brief,fresh runs with damaged disks,bin/tracegen sim -programs all -check -all-met -damage -ticks 15000 -seeds 1-12 -parallel 2 -shrink 0 -out out/check/damage)
 	$(call brief,recorded runs,bin/quorate trace check -hidden 0 traces/recorded)
 	$(call brief,recorded histories,bin/quorate history check traces/recorded)
 	@cat out/guarantees.txt
-	@echo 'check: models, bugs, refinement, fresh and stored runs and their histories all pass.'
+	@echo "check: all pass. Goals that the code reaches:$$(sort -r out/goals.txt | paste -s -d , -)."
 	@echo 'check: not covered: larger models (make check-deep), the proof (make prove), more runs (make simulate trace), and docs/architecture.md, "What is not here".'
 
 # The nightly workflow runs each part as a job of its own.
@@ -230,6 +234,7 @@ simulate: build ## Simulate the programs (PROGRAMSEEDS=1-300, EXACT=1) and the c
 	rm -rf out/simulated
 	bin/tracegen sim -check -programs all -seeds $(PROGRAMSEEDS) $(if $(EXACT),-exact -twice 25) -parallel $(PARALLEL) $(SIMFLAGS) -out out/simulated
 	bin/tracegen sim -check -programs all -damage -ticks 15000 -seeds $(PROGRAMSEEDS) -parallel $(PARALLEL) -out out/simulated/damage
+	bin/tracegen sim -check -programs starts -all-met -seeds 5-8 -parallel $(PARALLEL) -out out/simulated
 	bin/tracegen sim -check -programs discovery -all-met -seeds 1-40 -parallel $(PARALLEL) -out out/simulated
 	bin/tracegen sim -check -seeds $(SIMSEEDS) -twice 50 -all-met -pairs -parallel $(PARALLEL) $(SIMFLAGS) -out out/simulated
 	bin/tracegen sim -check -members -seeds 1-300 -twice 50 -all-met -pairs -parallel $(PARALLEL) -out out/simulated

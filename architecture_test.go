@@ -104,6 +104,7 @@ var table = []row{
 	{"internal/simulation/simhost", []string{"impl/fs", "internal/shared/host"}, "it simulates computers, and knows no program"},
 	{"internal/simulation/interrupt", []string{"impl/fs", "internal/shared/testlevel"}, "it fails the file operations of a step, and knows no program"},
 	{"internal/simulation/simcluster", []string{"impl/...", "kafka/...", "internal/shared/...", "internal/simulation/simhost", "internal/simulation/simcluster", "internal/simulation/exchange", "checker/linear", "traces/history"}, "it runs the shipped programs, and leaves the specification's checks to its caller"},
+	{"internal/simulation/starts", []string{"impl/...", "internal/shared/...", "internal/simulation/simhost", "internal/simulation/simcluster", "checker/contract", "checker/module", "spec/bootstrap", "spec/clusterid"}, "it leads kraftd into the models' states, and leaves its recordings to the caller"},
 	{"internal/simulation/exchange", nil, "data that the simulation collects and its judge reads"},
 	{"internal/simulation/decisions", []string{"spec/leadership", "kafka/records", "internal/simulation/exchange"}, "it judges the controller by the specification, and shares no code with it"},
 	{"internal/simulation/programs", []string{"impl/...", "traces/...", "internal/shared/...", "internal/simulation/...", "checker/linear", "checker/contract", "spec/kraft", "spec/bootstrap", "spec/clusterid", "spec/leadership"}, "it passes simulated runs to the validator, and requires the specification's goals"},

@@ -36,7 +36,7 @@ func (p *programRuns) report(job programs.Job, result programs.Result) error {
 // retry looks for a run of the exact build that fails like an ordinary one. Without one, it returns its arguments and the
 // reason.
 func (p *programRuns) retry(job programs.Job, result programs.Result) (_ programs.Job, _ programs.Result, doubt string) {
-	if p.flags.Changed("exact") {
+	if p.flags.Changed("exact") || job.Program == programs.Starts { // its trials depend little on the schedule
 		return job, result, "it was not tried in the exact build"
 	}
 	fmt.Fprintln(p.stderr, "trying it in the exact build, which takes minutes to compile the first time (-exact=false skips that)")

@@ -65,9 +65,10 @@ func (s *simulation) newProgramRuns(out string) (p *programRuns, err error) {
 	if s.programs == "all" {
 		p.names = programs.Names
 	}
+	isScripted := s.programs == programs.Discovery || s.programs == programs.Starts
 	for _, name := range p.names {
-		if !slices.Contains(programs.Names, name) && s.programs != programs.Discovery {
-			return nil, fmt.Errorf("-programs %q: want all, or some of %s, or only discovery", name, strings.Join(programs.Names, ","))
+		if !slices.Contains(programs.Names, name) && !isScripted {
+			return nil, fmt.Errorf("-programs %q: want all, or some of %s, or only discovery or starts", name, strings.Join(programs.Names, ","))
 		}
 	}
 	s.flags.Visit(func(f *pflag.Flag) {
@@ -82,8 +83,8 @@ func (s *simulation) newProgramRuns(out string) (p *programRuns, err error) {
 	p.exactRunner = sync.OnceValues(func() (programs.Runner, error) { return programs.BuildExact(filepath.Join(out, "exact")) })
 	switch {
 	case err != nil:
-	case s.damage && s.programs == programs.Discovery:
-		err = errors.New("-damage: not with -programs discovery")
+	case s.damage && isScripted:
+		err = fmt.Errorf("-damage: not with -programs %s", s.programs)
 	case s.exact:
 		p.runner, err = p.exactRunner()
 	case s.checking.twice > 0:
@@ -136,8 +137,12 @@ func (s *simulation) runPrograms(out string, base sim.Config, seeds [][2]uint64,
 	if isCampaign && s.hostile && !s.damage {
 		expected = append(expected, programs.ExpectedPaths(p.names)...)
 	}
-	if s.programs == programs.Discovery {
+	switch s.programs {
+	case programs.Discovery:
 		expected = programs.ExpectedOfDiscovery()
+	case programs.Starts:
+		expected = programs.ExpectedOfStarts()
+		fmt.Fprintln(p.stdout, "goals reached:", programs.SetupScore(p.counts))
 	}
 	never := slices.DeleteFunc(expected, func(key string) bool { return p.counts[key] > 0 })
 	if s.checking.allMet && len(never) > 0 {

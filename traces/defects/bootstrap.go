@@ -4,7 +4,7 @@ func activation(old, new string) Edit { return Edit{"impl/controller/activation.
 func control(old, new string) Edit    { return Edit{"impl/controller/controller.go", old, new} }
 
 // bootstraps lists defects in cluster bootstrap (KIP-1170) and cluster id discovery (KIP-1262). They are detected
-// by simulating controllers over an abstract log.
+// by the starts of kraftd.
 var bootstraps = []Defect{
 	// Activation.
 	{Name: "bootstrap-again", Bootstrap: true, Wrong: "every new leader writes the bootstrap", Edits: []Edit{

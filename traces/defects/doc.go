@@ -12,9 +12,8 @@
 // For each defect, the test of package judge runs simulator seeds in order and applies three independent checks to
 // each run: the cluster properties that the simulator checks while running, with the core's assertions; trace
 // validation against the specification; and linearizability of the client history. If the first check stops a run,
-// the run is repeated without it for the other two. Bootstrap is checked with simulated controllers over an
-// abstract log, using the properties of spec/bootstrap and spec/clusterid and each node's recorded events (package
-// setup). The unit tests of the package that contains the defect also run.
+// the run is repeated without it for the other two. Bootstrap is checked with the trials of
+// tracegen sim -programs starts, and their recordings. The unit tests of the package that contains the defect also run.
 //
 // The go command is needed at run time.
 package defects

@@ -64,6 +64,9 @@ const module = "github.com/quorate/quorate"
 // judge is the package whose tests run simulator seeds.
 const judge = "traces/defects/judge"
 
+// startsJudge is like judge, for the starts of kraftd.
+const startsJudge = "internal/simulation/programs"
+
 // Root returns the root directory of the module that contains the working directory.
 func Root() (string, error) {
 	if _, err := exec.LookPath("go"); err != nil {
@@ -108,6 +111,7 @@ func NewBuild(ctx context.Context, root string, flushes []FlushResult, list []De
 			return nil, err
 		}
 		packages[d.pkg()] = true
+		packages[startsJudge] = packages[startsJudge] || d.Bootstrap
 	}
 	all := s.sources()
 	if err := apply(all, root, blind); err != nil {
@@ -186,7 +190,7 @@ func (m *mutant) run(ctx context.Context, pkg string, args ...string) (out strin
 	return "", false, false, err
 }
 
-// The tests of package judge that run seeds, for replicas and for controllers.
+// The tests that run seeds, for replicas and for controllers.
 const (
 	replicaSeeds    = "TestSeeds"
 	controllerSeeds = "TestBootstrapSeeds"
@@ -195,7 +199,11 @@ const (
 // seeds runs a simulator through a test of package judge.
 func (m *mutant) seeds(ctx context.Context, test string, seeds, more int) (*Report, error) {
 	name := filepath.Join(m.out, "report.json")
-	out, passed, ended, err := m.run(ctx, judge, "-test.run", "^"+test+"$", "-judge.seeds", fmt.Sprint(seeds), "-judge.more", fmt.Sprint(more), "-judge.out", name)
+	pkg := judge
+	if test == controllerSeeds {
+		pkg = startsJudge
+	}
+	out, passed, ended, err := m.run(ctx, pkg, "-test.run", "^"+test+"$", "-judge.seeds", fmt.Sprint(seeds), "-judge.more", fmt.Sprint(more), "-judge.out", name)
 	if err != nil {
 		return nil, err
 	}
@@ -358,7 +366,7 @@ func Clean(ctx context.Context, root string, seeds int, o Options) (*Report, err
 
 // CleanTests runs the tests of the affected packages and of package judge without a defect.
 func CleanTests(ctx context.Context, root string, o Options) (*Report, error) {
-	patterns := map[string]string{judge: "^" + controllerSeeds + "$"}
+	patterns := map[string]string{judge: "^$", startsJudge: "^" + controllerSeeds + "$"}
 	for _, f := range Flushes {
 		if f.Machine != "" {
 			patterns[judge] += "|^" + f.Machine + "$"

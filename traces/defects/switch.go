@@ -107,7 +107,7 @@ func (s *switches) sources() overlay.Files {
 	for file, bodies := range s.bodies {
 		text := s.clean[file]
 		var b strings.Builder
-		for i := range text {
+		for i := range len(text) {
 			b.WriteByte(text[i])
 			if more := bodies[i]; more != "" {
 				fmt.Fprintf(&b, "%s\n//line %s:%d\n", more, path.Base(file), 1+strings.Count(text[:i], "\n"))

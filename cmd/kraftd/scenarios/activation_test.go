@@ -41,19 +41,6 @@ var _ = add(10, "case 3, static, three nodes: one transaction, published when it
 	}
 })
 
-var _ = add(12, "case 3 below 3.6-IV1: one batch, without a transaction", func(t *testing.T) {
-	q := newQuorum(t, 1, "A", [][]byte{mv(8), setting("a", "1")})
-	q.start()
-	q.places[0].has(fresh(text(mv(8), setting("a", "1"))...))
-})
-
-var _ = add(13, "case 1: bootstrap.checkpoint and no zero checkpoint", func(t *testing.T) {
-	q := newQuorum(t, 1, "A", nil)
-	q.places[0].legacy(mv(20), setting("a", "1"))
-	q.start()
-	q.places[0].has(fresh(inTransaction(mv(20), setting("a", "1"))...))
-})
-
 var _ = add(15, "case 4: the zero checkpoint is used, and one warning names both files", func(t *testing.T) {
 	q := newQuorum(t, 1, "A", [][]byte{mv(21)})
 	p := q.places[0]
@@ -99,21 +86,6 @@ var _ = add(17, "a bootstrap.checkpoint that is too old, and is not needed, is i
 	require.Empty(t, empty.places[0].data())
 })
 
-var _ = add(18, "another zero checkpoint beside a log changes nothing", func(t *testing.T) {
-	q := newQuorum(t, 1, "A", [][]byte{mv(20)})
-	p := q.places[0]
-	s := q.start()[0]
-	p.has(fresh(inTransaction(mv(20))...))
-	s.Kill()
-	p.checkpoint([][]byte{mv(21), setting("a", "1")})
-	q.start()
-	eventually(t, "it leads again", func() bool { return len(p.batches()) == 3 })
-	q.set("b", "1")
-	require.Equal(t, append(inTransaction(mv(20)), text(setting("b", "1"))...), p.data())
-	_, levels, _ := features(t, q.addrs[0])
-	require.Equal(t, map[string]int16{"metadata.version": 20}, levels)
-})
-
 var _ = add(19, "a leader lost after the first of three chunks: aborted and rewritten, each credential once", func(t *testing.T) {
 	boot := slices.Concat(bootstrapOf("A"), credentials(25_000))
 	q := newQuorum(t, 3, "A", boot, "metadata.log.max.record.bytes.between.snapshots=1000", "metadata.max.retention.bytes=100000000")
@@ -137,32 +109,6 @@ var _ = add(19, "a leader lost after the first of three chunks: aborted and rewr
 	eventually(t, "the watcher has it", func() bool { return strings.Contains(watcher.read("d0/meta.properties"), "cluster.id=A") })
 	eventually(t, "there is a snapshot", func() bool { return len(p.snapshots()) > 0 })
 	require.Equal(t, slices.Sorted(slices.Values(text(boot...))), slices.Sorted(slices.Values(unregistered(p.snapshot()))), "each once")
-})
-
-var _ = add(20, "a leader whose END is local only is overruled, and truncates", func(t *testing.T) {
-	boot := bootstrapOf("A")
-	q := newQuorum(t, 3, "A", boot)
-	q.places[0].history(3, leaderChange, [][]byte{begin, boot[0], boot[1]}, [][]byte{end})
-	q.places[1].history(3, leaderChange, [][]byte{begin, boot[0], boot[1]})
-	q.places[2].history(3, leaderChange, [][]byte{begin, boot[0], boot[1]})
-	q.start(1, 2)
-	want := slices.Concat(text(begin, boot[0], boot[1], abort), inTransaction(boot...))
-	q.places[1].waitData(want...)
-	q.start(0)
-	q.places[0].waitData(want...)
-})
-
-var _ = add(21, "a leader lost after its END was committed: the next one writes a LeaderChange only", func(t *testing.T) {
-	boot := bootstrapOf("A")
-	q := newQuorum(t, 3, "A", boot)
-	for _, p := range q.places {
-		p.history(3, leaderChange, append(append([][]byte{begin}, boot...), end))
-	}
-	q.start(1, 2)
-	eventually(t, "it is told of", func() bool { epoch, _, _ := features(t, q.addrs[1]); return epoch >= 0 })
-	q.set("a", "1")
-	d := q.places[1].data()
-	require.Equal(t, append(inTransaction(boot...), text(setting("a", "1"))...), d)
 })
 
 var _ = add(22, "after a snapshot and retention the zero checkpoint is gone, bootstrap.checkpoint too if asked for, and nothing is lost", func(t *testing.T) {

@@ -2,7 +2,6 @@ package scenarios
 
 import (
 	"fmt"
-	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -41,8 +40,8 @@ func prepare(m *testing.M) int {
 // last is the number of the last scenario.
 const last = 50
 
-// open lists the scenarios that are not implemented yet, each with the reason.
-var open = map[int]string{}
+// unused lists the numbers without a scenario. tracegen sim -programs starts enumerates those cases.
+var unused = []int{12, 13, 18, 20, 21}
 
 // scenario is one numbered acceptance scenario.
 type scenario struct {
@@ -68,9 +67,6 @@ func TestScenario(t *testing.T) {
 	t.Cleanup(func() {
 		var table strings.Builder
 		for n := range last + 1 {
-			if why := open[n]; why != "" {
-				fmt.Fprintf(&table, "%4d  open     %s\n", n, why)
-			}
 			for _, s := range all {
 				if how := passed[n]; s.number == n && how != "" {
 					fmt.Fprintf(&table, "%4d  %-8s %s\n", n, how, s.title)
@@ -92,9 +88,9 @@ func TestScenario(t *testing.T) {
 	}
 }
 
-// TestNumbers checks that each number belongs to exactly one scenario, implemented or not.
+// TestNumbers checks that each number belongs to exactly one scenario, or is unused.
 func TestNumbers(t *testing.T) {
-	have := slices.Collect(maps.Keys(open))
+	have := slices.Clone(unused)
 	for _, s := range all {
 		have = append(have, s.number)
 	}

@@ -38,7 +38,7 @@ func ServeChild() {
 	var job Job
 	err := json.Unmarshal([]byte(encoded), &job)
 	if err == nil {
-		err = job.perform()
+		err = job.serve()
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "fatal error:", err)
@@ -54,10 +54,24 @@ type program interface {
 	History() []history.Objects
 }
 
-func (job Job) perform() error {
+// serve performs the job, and writes its result.
+func (job Job) serve() error {
 	var key [32]byte
 	binary.BigEndian.PutUint64(key[:], job.Seed)
 	crand.Reader = &seededReader{source: rand.NewChaCha8(key)}
+	perform := job.perform
+	if job.Program == Starts {
+		perform = job.performStarts
+	}
+	result, err := perform()
+	if err != nil {
+		return err
+	}
+	encoded, _ := json.Marshal(result)
+	return os.WriteFile(filepath.Join(job.Dir, resultFile), encoded, 0o644)
+}
+
+func (job Job) perform() (Result, error) {
 	var p program
 	var script func()
 	switch job.Program {
@@ -78,11 +92,8 @@ func (job Job) perform() error {
 		},
 	}, soleProgram{p})
 	debug.SetGCPercent(400)
-	if err := job.validate(run, p); err != nil {
-		return err
-	}
-	result, _ := json.Marshal(Result{Failure: run.Failure, Events: run.Performed, Counts: run.Counts, Simulated: run.Elapsed})
-	return os.WriteFile(filepath.Join(job.Dir, resultFile), result, 0o644)
+	err := job.validate(run, p)
+	return Result{Failure: run.Failure, Events: run.Performed, Counts: run.Counts, Simulated: run.Elapsed}, err
 }
 
 // seededReader replaces the system's randomness, so that a seed determines the ids of directories and topics.

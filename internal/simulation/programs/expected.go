@@ -1,6 +1,7 @@
 package programs
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -76,29 +77,34 @@ var electionGoals = &goals{
 	},
 }
 
+// These are reasons why random runs need not reach a goal.
+const (
+	ofStarts = "the program starts must reach it instead"
+	// ofEarlierSoftware marks the goals that no correct program can reach.
+	ofEarlierSoftware = "it needs software before KIP-1170, or a release that replicates without an id"
+)
+
 // The goals of the other specifications need kraftd.
 var (
 	bootstrapGoals = &goals{
 		module: "bootstrap", properties: bootstrap.Properties,
-		rare: []string{"SnapshotInstalled", "StartedOnSnapshot", "ZeroDeleted", "OtherZeroIgnored"},
+		rare: []string{"SnapshotInstalled", "StartedOnSnapshot", "ZeroDeleted"},
 		unreached: map[string]string{
-			"every node is formatted by this version, with a zero checkpoint": `FromLegacy FromDefault FromAncient WarnedOfTwo LegacyDeleted
-				AncientIgnored AncientRefused SoftwareUpgraded`,
-			"a simulated bootstrap fits into one batch": "OpenTransactionAborted RewrittenAfterAbort RewrittenAfterAbortOnly",
-			"the events of setup do not show it": `OrdinaryCommitted UncommittedBootstrapLost FormatRedone ZeroBackAfterCrash ZeroLostByCrash
-				EarlierZeroBack MetaLostByCrash LegacyBackAfterCrash`,
+			ofStarts: `FromLegacy FromDefault WarnedOfTwo LegacyDeleted AncientIgnored AncientRefused OtherZeroIgnored OpenTransactionAborted
+				RewrittenAfterAbort RewrittenAfterAbortOnly UncommittedBootstrapLost FormatRedone ZeroLostByCrash EarlierZeroBack
+				MetaLostByCrash LegacyBackAfterCrash`,
+			ofEarlierSoftware: "FromAncient SoftwareUpgraded",
+			"kraftd records that deletion only once it is durable": "ZeroBackAfterCrash",
 		},
 	}
 	clusterIDGoals = &goals{
 		module: "clusterid", properties: clusterid.Properties,
-		rare: []string{"AddedWithID", "BecameVoter", "LearnedByFetch", "LearnedFromSnapshot"},
+		rare: []string{"AddedWithID", "BecameVoter", "LearnedByFetch", "LearnedFromSnapshot", "LogTruncated", "InitialVoterStands"},
 		unreached: map[string]string{
-			"it needs a crash or a fault during the adoption of an id, which few runs have": `LearnedAtStart CompletedAtStart
-				DirectoryWentOffline WriteFailed`,
-			"the simulated operator does not cause it": `LearnedAfterUpgrade EndedWithoutID EndedAtOther JoinedOther StartRefused
-				StartedAfterFormat IDDroppedByDowngrade TransactionAborted LeaderDrewID DrawnIDLost`,
-			"only an earlier release replicates without an id": "LogDiscarded AddedWithoutID",
-			"the events of setup do not show it":               "RenameLost LogTruncated RejectedByOther VoterStands InitialVoterStands PeerErrorSurvived",
+			ofStarts: `LearnedAtStart CompletedAtStart DirectoryWentOffline WriteFailed LearnedAfterUpgrade EndedWithoutID EndedAtOther
+				JoinedOther StartRefused StartedAfterFormat IDDroppedByDowngrade TransactionAborted LeaderDrewID DrawnIDLost LogDiscarded
+				RenameLost RejectedByOther PeerErrorSurvived`,
+			ofEarlierSoftware: "AddedWithoutID",
 		},
 	}
 	leadershipGoals = &goals{
@@ -132,6 +138,36 @@ func ExpectedOfDiscovery() []string {
 		controllers.NewcomerMisdirected, controllers.NewcomerRestarted, controllers.NewcomerAddedEarly,
 		controllers.NewcomerFormatted, controllers.NewcomerDecided, controllers.NewcomerChecked,
 	}
+}
+
+func (g *goals) keysOf(reason string) (keys []string) {
+	for name := range strings.FieldsSeq(g.unreached[reason]) {
+		keys = append(keys, g.key(name))
+	}
+	return keys
+}
+
+// ExpectedOfStarts returns what the parts of [Starts] together reach.
+func ExpectedOfStarts() []string {
+	keys := []string{commits, equalStates, electionGoals.key("SnapshotInstalledOnDiverged")}
+	for _, g := range []*goals{bootstrapGoals, clusterIDGoals} {
+		keys = slices.Concat(keys, g.expected(true), g.keysOf(ofStarts))
+	}
+	return keys
+}
+
+// SetupScore says how many goals of bootstrap and of cluster ids some runs have reached, of those that a correct program can.
+func SetupScore(counts map[string]int) string {
+	score := func(g *goals) string {
+		reached, all := 0, 0
+		for _, p := range g.properties {
+			if key := g.key(p.Name); p.Kind == contract.Sometimes && !slices.Contains(g.keysOf(ofEarlierSoftware), key) {
+				reached, all = reached+min(counts[key], 1), all+1
+			}
+		}
+		return fmt.Sprintf("%d/%d", reached, all)
+	}
+	return "bootstrap " + score(bootstrapGoals) + ", cluster id " + score(clusterIDGoals)
 }
 
 // Expected returns what a few runs of some programs reach, or a campaign of them.

@@ -80,7 +80,11 @@ func (r Runner) Run(job Job) (result Result, err error) {
 	child.Env = append(os.Environ(), jobVariable+"="+string(encoded), "GOMAXPROCS=1", "GOGC=off", "GOMEMLIMIT=2GiB",
 		"GODEBUG=gcshrinkstackoff=1") // stacks would grow again after each collection
 	child.Stdout, child.Stderr = log, log
-	crashed := runWatched(child, spinLimit+job.Duration/20)
+	cpuLimit := spinLimit + job.Duration/20
+	if job.Program == Starts { // it has up to thousands of runs
+		cpuLimit *= 10
+	}
+	crashed := runWatched(child, cpuLimit)
 	if child.ProcessState == nil || errors.Is(crashed, errNoVerdict) {
 		return result, crashed
 	}

@@ -46,14 +46,17 @@ func (job Job) validate(run *simcluster.Cluster, p program) error {
 		return err
 	}
 	// The specification and porcupine judge every run, since they name a fault more exactly than a later symptom does.
+	addRecording := func(dir string) {
+		options := traces.Options{DeletedSnapshots: run.DeletedSnapshot}
+		run.Failure = joinFailures(run.Failure, checkRecording(filepath.Join(job.Dir, dir), options, run.Failure != nil, run.Counts))
+	}
 	for era := 0; era <= run.Era; era++ {
-		dir := filepath.Join(job.Dir, simcluster.TraceDir(era))
-		addFailure(run, checkRecording(dir, run))
+		addRecording(simcluster.TraceDir(era))
 	}
 	if job.Program == Discovery {
-		addFailure(run, checkRecording(filepath.Join(job.Dir, controllers.OtherTraceDir), run))
+		addRecording(controllers.OtherTraceDir)
 	}
-	addFailure(run, checkHistories(histories, run))
+	run.Failure = joinFailures(run.Failure, checkHistories(histories, run))
 	if k, ok := p.(*controllers.Program); ok && run.Failure == nil {
 		run.Failure = checkDecisions(k.Decisions(), run.Counts)
 	}
@@ -63,13 +66,15 @@ func (job Job) validate(run *simcluster.Cluster, p program) error {
 	return nil
 }
 
-// addFailure adds the result of a check, which may be nil, to that of a run.
-func addFailure(run *simcluster.Cluster, f *simcluster.Failure) {
-	if run.Failure == nil {
-		run.Failure = f
-	} else if f != nil {
-		run.Failure.Message += "\nalso " + f.Error()
+// joinFailures adds the result of a check to that of a run. Both may be nil.
+func joinFailures(ofRun, ofCheck *simcluster.Failure) *simcluster.Failure {
+	if ofRun == nil {
+		return ofCheck
 	}
+	if ofCheck != nil {
+		ofRun.Message += "\nalso " + ofCheck.Error()
+	}
+	return ofRun
 }
 
 // export copies a simulated file or directory to the real disk, without flushing.
@@ -96,14 +101,17 @@ func rejected(format string, args ...any) *simcluster.Failure {
 }
 
 // checkRecording does what quorate trace check does.
-func checkRecording(dir string, run *simcluster.Cluster) *simcluster.Failure {
-	counts, options := run.Counts, traces.Options{DeletedSnapshots: run.DeletedSnapshot}
+func checkRecording(dir string, options traces.Options, hasFailed bool, counts map[string]int) *simcluster.Failure {
 	report, err := judge.Stream(context.Background(), traces.Stream{Paths: []string{dir}}, options)
-	if run.Failure != nil && (err != nil || report.Verdict() != traces.Rejected) {
+	if hasFailed && (err != nil || report.Verdict() != traces.Rejected) {
 		return nil // the failure may have ended the run before its nodes recorded anything
 	}
 	if err == nil {
-		err = report.Broken()
+		judged := *report
+		if endsBeforeReplica(report) {
+			judged.Traces = nil
+		}
+		err = judged.Broken()
 	}
 	if err != nil {
 		return rejected("trace check of %s: %v", filepath.Base(dir), err)
@@ -126,6 +134,11 @@ func checkRecording(dir string, run *simcluster.Cluster) *simcluster.Failure {
 		}
 	}
 	return nil
+}
+
+// endsBeforeReplica reports whether a recording has only events of setup, such as a refused start.
+func endsBeforeReplica(r *judge.Report) bool {
+	return r.Setup != nil && r.Traces.Stats.Events == 0 && r.Traces.Verdict != traces.Rejected
 }
 
 func checkDecisions(history exchange.History, counts map[string]int) *simcluster.Failure {

@@ -61,6 +61,7 @@ type Computer struct {
 	maxDescriptors int   // with FewDescriptors
 	clockError     int64 // in seconds
 	hasBadSectors  bool
+	beforeChange   func(verb, name string) error
 }
 
 // NewComputer adds a computer with an empty disk. It takes the name over if another computer has it.
@@ -116,6 +117,14 @@ func (c *Computer) Inject(t Fault, d time.Duration) {
 
 func (c *Computer) has(t Fault) bool { return pending(c.until[t]) }
 
+// BeforeChange calls f before each change of the disk by a live process. f may use the world, and so end that process.
+// The change fails with any error that f returns.
+func (c *Computer) BeforeChange(f func(verb, name string) error) {
+	c.w.mu.Lock()
+	defer c.w.mu.Unlock()
+	c.beforeChange = f
+}
+
 // Cut holds back the packets from c to another computer for d. The other direction still works.
 func (c *Computer) Cut(to *Computer, d time.Duration) {
 	c.w.mu.Lock()
@@ -144,8 +153,15 @@ func (c *Computer) PowerOff(d time.Duration) {
 	c.powerOff(d)
 }
 
-func (c *Computer) powerOff(d time.Duration) {
-	c.until[off] = later(c.until[off], time.Now().Add(d))
+// Reboot ends the processes, and keeps the unflushed data that keep selects.
+func (c *Computer) Reboot(keep fs.Chooser) {
+	c.w.mu.Lock()
+	defer c.w.mu.Unlock()
+	c.endProcesses()
+	c.disk = c.disk.Crash(keep)
+}
+
+func (c *Computer) endProcesses() {
 	c.outages++
 	for _, p := range slices.Clone(c.processes) {
 		for _, conn := range p.conns {
@@ -153,6 +169,11 @@ func (c *Computer) powerOff(d time.Duration) {
 		}
 		p.kill()
 	}
+}
+
+func (c *Computer) powerOff(d time.Duration) {
+	c.until[off] = later(c.until[off], time.Now().Add(d))
+	c.endProcesses()
 	keep := fs.KeepRandom(c.w.random.Uint64())
 	if c.w.random.IntN(2) == 0 {
 		keep = fs.KeepNone

@@ -42,6 +42,14 @@ func (p *Process) useDisk(name string, how use, op func(*fs.Double) error) error
 	if how.changes {
 		p.countEffect()
 	}
+	if hook := c.beforeChange; hook != nil && how.changes && !p.dead {
+		w.mu.Unlock()
+		err := hook(how.verb, name)
+		w.mu.Lock()
+		if err != nil {
+			return &os.PathError{Op: how.verb, Path: name, Err: err}
+		}
+	}
 	if p.dead {
 		return errKilled
 	}

@@ -1,0 +1,391 @@
+package starts
+
+import (
+	"path"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/impl/metaprops"
+	"github.com/quorate/quorate/spec/clusterid"
+)
+
+// nodeScripts interrupt one node, and quorumScripts also change the leader of three voters.
+var (
+	nodeScripts = []script{
+		{name: "format", run: format, faults: crashesAndErrors},
+		{name: "second format", run: formatAgain, faults: crashes},
+		{name: "format of a broker", run: formatBroker},
+		{name: "discovery", run: discover, faults: crashesAndErrors},
+		{name: "discovery at two clusters", run: discoverElsewhere, faults: crashes},
+		{name: "upgrade", run: upgrade, faults: crashes, long: true},
+		{name: "snapshot and trim", run: snapshotAndTrim, faults: crashes},
+		{name: "snapshot before the bootstrap", run: snapshotAtOnce, faults: crashes, long: true},
+		{name: "restart", run: restart, faults: crashes},
+		{name: "log of another cluster", run: foreignLog},
+		{name: "voter with a wrong peer", run: wrongPeer},
+	}
+	quorumScripts = []script{
+		{name: "bootstrap", run: func(t *Trial) { bootstrapQuorum(t, 1) }, faults: crashesAndDeposal},
+		{name: "bootstrap in two batches", run: func(t *Trial) { bootstrapQuorum(t, batchRecords) }, faults: []fault{powerLoss, deposal}, long: true},
+		{name: "revision 2", run: drawID, faults: crashesAndDeposal},
+		{name: "discovery during a bootstrap", run: discoverEarly, faults: crashesAndDeposal, long: true},
+		{name: "uncommitted upgrade", run: upgradeInVain},
+		{name: "snapshots of a quorum", run: snapshotQuorum, faults: crashesAndDeposal, long: true},
+		{name: "installation of a snapshot", run: install, faults: crashesAndDeposal},
+	}
+)
+
+// batchRecords is the most records in a batch of a bootstrap.
+const batchRecords = 10_000
+
+// newStandalone adds an unformatted controller that is to be a dynamic quorum by itself.
+func (t *Trial) newStandalone() *node {
+	n := t.newNode(1)
+	n.setServer(n)
+	return n
+}
+
+// startFormatted formats and starts an only voter.
+func (n *node) startFormatted(id clusterid.ID) *node {
+	n.t.must(n.format(id))
+	n.start()
+	n.t.awaitRegistered(n)
+	return n
+}
+
+// newQuorum adds three static voters with empty directories.
+func (t *Trial) newQuorum() []*node {
+	voters := []*node{t.newNode(1), t.newNode(2), t.newNode(3)}
+	for _, n := range voters {
+		n.setVoters(voters...)
+	}
+	return voters
+}
+
+// newObserver adds an unformatted controller that waits long for its cluster.
+func (t *Trial) newObserver(server *node) *node {
+	n := t.newNode(4)
+	n.setServer(server)
+	n.settings[joinKey] = patience.Milliseconds()
+	return n
+}
+
+// keepLittle makes a node take a snapshot after every few records, and delete all older files.
+func (n *node) keepLittle() {
+	n.settings["metadata.log.max.record.bytes.between.snapshots"] = 512
+	n.settings["internal.metadata.log.segment.bytes"] = 512
+	n.settings["metadata.max.retention.bytes"] = 1
+	n.settings["quorate.catchup.max.bytes"] = 1
+	n.settings["controller.quorum.fetch.snapshot.max.bytes"] = 512
+}
+
+// writeUntilTrimmed writes until a node has deleted all segments that it has now.
+func (t *Trial) writeUntilTrimmed(n *node) {
+	segments := n.files(".log")
+	t.await("the log is trimmed", func() bool {
+		t.write()
+		return !n.has(path.Join(logDir, segments[len(segments)-1]))
+	})
+}
+
+func format(t *Trial) { formatAndStart(t, t.newNode(1)) }
+
+// formatAgain follows a format with another id, which has written only its zero checkpoint.
+func formatAgain(t *Trial) {
+	n := t.newStandalone()
+	n.writeZero(metadataWith(clusterid.OfB))
+	formatAndStart(t, n)
+}
+
+// formatAndStart formats a voter. If that fails, the node must either refuse to start, or have its whole bootstrap.
+func formatAndStart(t *Trial, n *node) {
+	t.arm(n)
+	err := n.format(clusterid.OfA)
+	t.disarm()
+	if t.takeVictim() != nil {
+		n.start()
+		t.await("the node exits or registers", func() bool { return !n.runs() || n.said("msg=registered") })
+		n.stop()
+		err = n.format(clusterid.OfA)
+	}
+	t.must(err)
+	t.require(n.has(zeroFile) && !n.has(legacyFile), "format has not written just the zero checkpoint")
+	n.start()
+	t.converge(n)
+	t.require(n.finalizedVersion() == metadata.ClusterIDVersion, "the cluster lacks the version that it was formatted with")
+}
+
+func formatBroker(t *Trial) {
+	leader := t.newStandalone().startFormatted(clusterid.OfA)
+	n := t.newObserver(leader)
+	n.setBroker()
+	t.must(n.format(clusterid.OfA))
+	t.require(!n.has(zeroFile) && !n.has(legacyFile), "a broker was formatted with a checkpoint")
+	n.start()
+	t.converge(leader, n)
+}
+
+// discover lets an unformatted controller find its id in a snapshot, and join the voters by itself.
+func discover(t *Trial) {
+	leader := t.newStandalone()
+	leader.keepLittle()
+	t.writeUntilTrimmed(leader.startFormatted(clusterid.OfA))
+	n := t.newObserver(leader)
+	n.settings["controller.quorum.auto.join.enable"] = true
+	t.arm(n)
+	n.start()
+	t.awaitRegistered(n)
+	t.converge(leader, n)
+	time.Sleep(2 * fetchTimeout)
+}
+
+// discoverElsewhere starts a broker at another cluster after its interruption. It belongs to the first once any
+// directory has that id.
+func discoverElsewhere(t *Trial) {
+	first, second := t.newStandalone(), t.newStandalone()
+	delete(first.settings, traceKey)
+	delete(second.settings, traceKey)
+	n := t.newNode(4)
+	n.setBroker()
+	n.setServer(first.startFormatted(clusterid.OfA))
+	n.BeforeChange(func(verb, name string) error {
+		if strings.HasPrefix(name, logDir) { // its replica starts
+			t.disarm()
+		}
+		return t.beforeChange(n, verb, name)
+	})
+	t.arm(n)
+	n.start()
+	time.Sleep(deadline)
+	t.takeVictim()
+	n.stop()
+	first.stop() // the log may have its address
+
+	want, hasID := idText(clusterid.OfB), storedIDs(n.Disk()) != [clusterid.MaxDirs]string{}
+	if hasID {
+		want = idText(clusterid.OfA)
+	}
+	n.setServer(second.startFormatted(clusterid.OfB))
+	n.start()
+	t.await("the node exits or registers", func() bool { return !n.runs() || n.said("msg=registered") })
+	t.require(n.runs() != hasID, "it had an id: %t, and is admitted to another cluster: %t", hasID, n.runs())
+	t.require(storedIDs(n.Disk()) == [...]string{want, want}, "it has stored %q, want %s", storedIDs(n.Disk()), want)
+}
+
+// upgrade gives a cluster its id while a controller waits for that. The operator then adds it as a voter.
+func upgrade(t *Trial) {
+	leader := t.newStandalone()
+	leader.settings["quorate.format.release.version"] = metadata.LatestProduction
+	n := t.newObserver(leader.startFormatted(clusterid.OfA))
+	n.start()
+	time.Sleep(fetchTimeout)
+	p, err := metaprops.Read(n.Disk(), dirs[0])
+	t.require(err == nil && p.Version == 2 && p.ClusterID == "", "a node that waits for its id has %+v: %v", p, err)
+	t.arm(leader, n)
+	t.perform(upgradeRequest())
+	t.awaitRegistered(n)
+	t.converge(leader, n)
+	t.perform(addVoterRequest(n))
+	t.converge(leader, n)
+}
+
+// snapshotAndTrim lets a voter take snapshots, and delete its zero checkpoint and its first segments.
+func snapshotAndTrim(t *Trial) {
+	n := t.newStandalone()
+	n.keepLittle()
+	t.must(n.format(clusterid.OfA))
+	t.arm(n)
+	n.start()
+	t.awaitRegistered(n)
+	t.writeUntilTrimmed(n)
+	t.converge(n)
+	t.await("the zero checkpoint is deleted", func() bool { return !n.has(zeroFile) })
+}
+
+// snapshotAtOnce makes a snapshot due after each batch, also before the cluster has a metadata.version.
+func snapshotAtOnce(t *Trial) {
+	n := t.newStandalone()
+	n.keepLittle()
+	n.settings["metadata.log.max.record.bytes.between.snapshots"] = 1
+	t.must(n.format(clusterid.OfA))
+	t.arm(n)
+	n.start()
+	t.awaitRegistered(n)
+	t.converge(n)
+	t.require(n.finalizedVersion() == metadata.ClusterIDVersion, "the cluster lacks the version that it was formatted with")
+}
+
+// restart stops a voter, and starts it on a snapshot, which makes its bootstrap.checkpoint obsolete.
+func restart(t *Trial) {
+	n := t.newNode(1)
+	n.keepLittle()
+	n.settings["quorate.bootstrap.checkpoint.delete"] = true
+	n.writeMeta(formattedWith(clusterid.OfA))
+	n.writeLegacy(metadataWith(clusterid.NoID))
+	n.start()
+	t.awaitRegistered(n)
+	t.writeUntilTrimmed(n)
+	t.arm(n)
+	n.stop()
+	t.takeVictim()
+	n.start()
+	t.awaitRegistered(n)
+	t.converge(n)
+	t.require(!n.has(legacyFile), "bootstrap.checkpoint is not deleted")
+}
+
+// foreignLog starts a voter whose log has another id than its meta.properties. Only the replay can show that.
+func foreignLog(t *Trial) {
+	n := t.newNode(1)
+	n.writeMeta(formattedWith(clusterid.OfA))
+	n.writeLog(storedLog{batches: []batch{{epoch: 1, values: metadataWith(clusterid.OfB)}}}, n.id)
+	n.start()
+	t.await("SingleID: the node exits", func() bool { return !n.runs() })
+	t.require(n.said("the log has cluster id"), "the node has exited for another reason")
+	t.require(storedIDs(n.Disk())[0] == idText(clusterid.OfA), "SingleID: the stored id has changed")
+}
+
+// wrongPeer runs a quorum whose third voter was formatted for another cluster. All go on, and that one gets nothing.
+func wrongPeer(t *Trial) {
+	voters := t.newQuorum()
+	ours, other := voters[:2], voters[2]
+	delete(other.settings, traceKey)
+	t.must(other.format(clusterid.OfB))
+	other.start()
+	startQuorum(t, ours)
+	time.Sleep(2 * deadline)
+	t.converge(ours...)
+	t.require(other.runs() && other.readBatches(0) == nil, "the other cluster's voter has exited, or has records")
+}
+
+func startQuorum(t *Trial, voters []*node) {
+	for _, n := range voters {
+		t.must(n.format(clusterid.OfA))
+	}
+	for _, n := range voters {
+		n.start()
+	}
+}
+
+// bootstrapQuorum starts voters whose bootstraps differ in a setting, which each has many times. A client writes as soon
+// as there is a leader.
+func bootstrapQuorum(t *Trial, settings int) {
+	voters := t.newQuorum()
+	for _, n := range voters {
+		zero := metadataWith(clusterid.OfA)
+		for range settings {
+			zero = append(zero, settingRecord(int(n.id)))
+		}
+		n.writeMeta(formattedWith(clusterid.OfA))
+		n.writeZero(zero)
+	}
+	voters[0].start()
+	time.Sleep(fetchTimeout / 2)
+	t.require(voters[0].finalizedVersion() == 0, "ApiUnknown: a version is reported as finalized before it is committed")
+	voters[1].start()
+	voters[2].start()
+	t.armAtElection(voters)
+	t.write()
+	t.converge(voters...)
+}
+
+// armAtElection arms some nodes as soon as there is a leader, before it has written a record.
+func (t *Trial) armAtElection(nodes []*node) {
+	for end := time.Now().Add(patience); t.leader() == nil; time.Sleep(time.Millisecond) {
+		t.require(time.Now().Before(end), "no leader is elected")
+	}
+	t.arm(nodes...)
+}
+
+// drawID starts unformatted voters, whose first leader draws the cluster id.
+func drawID(t *Trial) {
+	voters := t.newQuorum()
+	for _, n := range voters {
+		n.settings["quorate.unformatted.voters"] = true
+		n.start()
+	}
+	t.armAtElection(voters)
+	t.awaitRegistered(voters...)
+	t.converge(voters...)
+}
+
+// discoverEarly lets a broker look for its id while the voters bootstrap.
+func discoverEarly(t *Trial) {
+	voters := t.newQuorum()
+	n := t.newObserver(voters[0])
+	n.setBroker()
+	delete(n.settings, serversKey)
+	n.setVoters(voters...)
+	n.settings["broker.session.timeout.ms"] = deadline.Milliseconds()
+	n.start()
+	startQuorum(t, voters)
+	t.armAtElection(t.nodes)
+	t.awaitRegistered(n)
+	t.converge(t.nodes...)
+}
+
+// upgradeInVain lets a leader without its voters append the cluster id, while a node reads its log.
+func upgradeInVain(t *Trial) {
+	voters := t.newQuorum()
+	for _, n := range voters {
+		n.settings["quorate.format.release.version"] = metadata.LatestProduction
+	}
+	startQuorum(t, voters)
+	t.converge(voters...)
+	leader := t.leader()
+	n := t.newObserver(leader)
+	n.start()
+	t.await("the node has read the log", func() bool { return n.said("has no cluster id") })
+	leader.BeforeChange(func(string, string) error {
+		for _, voter := range voters {
+			leader.Cut(voter.Computer, patience)
+		}
+		return nil
+	})
+	_, err := leader.ask(upgradeRequest())
+	t.require(err != nil && leader.hasText(idText(clusterid.OfA)), "the upgrade has succeeded, or not begun: %v", err)
+	t.require(storedIDs(n.Disk())[0] == "", "CommittedOnly: the node has stored an id that is not committed")
+}
+
+// smallQuorum returns three running voters that keep little of their logs.
+func smallQuorum(t *Trial) []*node {
+	voters := t.newQuorum()
+	for _, n := range voters {
+		n.keepLittle()
+	}
+	startQuorum(t, voters)
+	t.converge(voters...)
+	return voters
+}
+
+func snapshotQuorum(t *Trial) {
+	voters := smallQuorum(t)
+	t.arm(t.leader())
+	t.writeUntilTrimmed(t.leader())
+	t.converge(voters...)
+}
+
+// install makes a former leader install a snapshot. Its state has a setting that the snapshot lacks, and its log
+// records that were never committed, which reach beyond the snapshot.
+func install(t *Trial) {
+	const deleted, uncommitted, isolation = 1, 2, 12 * fetchTimeout
+	voters := smallQuorum(t)
+	t.perform(alterSetting(deleted, kmsg.IncrementalAlterConfigOpSet))
+	old, healed := t.leader(), time.Now().Add(isolation)
+	t.isolate(old, isolation)
+	_, err := old.ask(withMoreSettings(alterSetting(uncommitted, kmsg.IncrementalAlterConfigOpSet)))
+	t.require(err != nil && old.hasSetting(uncommitted), "an isolated leader has acknowledged a write, or not begun it: %v", err)
+	old.ResetConnections()
+	t.perform(alterSetting(deleted, kmsg.IncrementalAlterConfigOpDelete))
+	t.writeUntilTrimmed(t.leader())
+
+	time.Sleep(time.Until(healed))
+	t.arm(old)
+	t.await("the former leader catches up", func() bool { return old.hasSetting(t.written[len(t.written)-1]) })
+	t.converge(voters...)
+	t.writeUntilTrimmed(old) // its next snapshot shows its state
+	t.require(!old.hasSetting(deleted) && !old.hasSetting(uncommitted), "the former leader keeps what the snapshot has replaced")
+}

@@ -1,0 +1,101 @@
+package defects
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/internal/shared/testlevel"
+)
+
+// subjectFaults has two faults for each of election, commit, snapshots, bootstrap and cluster ids, modelled on published bugs.
+var subjectFaults = []Defect{
+	{Name: "vote-erased", Wrong: "a step-down within an epoch erases the vote (CCF 8094)", Edits: []Edit{
+		in("roles.go", "if epoch > r.epoch || !r.cfg.PreVote {", "if true {"),
+	}},
+	{Name: "observer-refuses", Wrong: "a node that takes itself for an observer does not vote (etcd 10998)", Edits: []Edit{
+		in("election.go", "yes := grant(", "yes := r.self >= 0 && grant("),
+	}},
+	{Name: "removed-leader-commits", Wrong: "with one voter left, a removed leader commits by its own log (RedisLabs/raft 13)", Edits: []Edit{
+		in("commit.go", "\thw := majorityOffset(l.scratch)\n", "\thw := majorityOffset(l.scratch)\nif len(l.voters) == 1 {\nhw = r.log.flushed\n}\n"),
+	}},
+	{Name: "observer-counts", Wrong: "an observer's fetch counts towards a commit (octo-im 43)", Edits: []Edit{
+		in("fetch_leader.go", "\tr.lead.follow(r, m.From, m.Offset)\n", `r.lead.follow(r, m.From, m.Offset)
+			if other := (r.self + 1) % len(r.lead.voters); other != r.self && m.From.ID >= 0 && voterIndex(r.voters, m.From) < 0 {
+				r.lead.voters[other].end = max(r.lead.voters[other].end, m.Offset)
+				r.advanceHighWatermark()
+			}
+		`),
+	}},
+	{Name: "conflicting-log-kept", Wrong: "a conflicting log survives a crash during an installation (openraft 559)", Edits: []Edit{
+		{"impl/driver/snapshots.go", "n > 0 && !contains(d.log, ids[n-1])", "n > 0 && d.log.EndOffset() < ids[n-1].End"},
+	}},
+	{Name: "snapshot-without-version", Wrong: "a snapshot is written before anything was applied (nats-server 3844)", Edits: []Edit{
+		{"impl/internal/replay/snapshot.go", "m.Version() == 0 || ", ""},
+	}},
+	{Name: "bootstrap-skipped", Wrong: "the bootstrap is skipped if the log has an earlier leader's records (Redpanda 7079)", Edits: []Edit{
+		activation("\tif version > 0 {\n", "\tif version > 0 || !open && c.state.last > 0 && c.term.Load().epoch > 1 {\n"),
+	}},
+	{Name: "empty-source", Wrong: "a zero checkpoint without metadata is taken as the bootstrap (ziti 4104)", Edits: []Edit{
+		sources("\tif len(records) == 0 {\n", "\tif len(records) == 0 {\n\t\tc.zero = &bootstrap{source: c.cfg.ZeroName}\n"),
+	}},
+	{Name: "snapshot-without-id", Wrong: "snapshots omit the cluster id (diom 1321)", Edits: []Edit{
+		{"impl/internal/replay/snapshot.go", "m.Copy(), s.Cluster", `m.Copy(), ""`},
+	}},
+	{Name: "snapshot-not-compared", Wrong: "a start does not compare the snapshot's id with the stored one (Redpanda 11109)", Edits: []Edit{
+		startup(`case o.Snapshot != "" && o.Snapshot != id:`, "case false:"),
+	}},
+}
+
+// runsOfCheck returns the commands by which make check runs the shipped code.
+func runsOfCheck(t *testing.T) (commands []string) {
+	makefile, err := os.ReadFile(filepath.Join(root(t), "Makefile"))
+	require.NoError(t, err)
+	for _, line := range regexp.MustCompile(`call brief,[^,]*,((?:bin/tracegen|go test) .*)\)`).FindAllSubmatch(makefile, -1) {
+		commands = append(commands, string(line[1]))
+	}
+	require.Len(t, commands, 4)
+	return commands
+}
+
+// requireCheckFails requires the runs of make check to pass without a defect, and to fail with each.
+func requireCheckFails(t *testing.T, list []Defect) {
+	testlevel.Require(t, testlevel.Release)
+	files := withSwitches(t, list)
+	overlayFile, err := files.Write(root(t), t.TempDir())
+	require.NoError(t, err)
+	tracegen := string(buildSimulator(t, files))
+	failure := func(t *testing.T, defect string) string {
+		planted := strings.NewReplacer("bin/tracegen", tracegen, "go test", "go test -overlay "+overlayFile, "out/check", t.TempDir())
+		for _, command := range runsOfCheck(t) {
+			args := strings.Fields(planted.Replace(command))
+			run := exec.Command(args[0], args[1:]...)
+			run.Dir, run.Env = root(t), append(os.Environ(), Switch+"="+defect)
+			if output, err := run.CombinedOutput(); err != nil {
+				require.Equal(t, 1, run.ProcessState.ExitCode(), "%s", output)
+				return command + "\n" + string(output)
+			}
+		}
+		return ""
+	}
+	t.Run("none", func(t *testing.T) { require.Empty(t, failure(t, "")) })
+	for _, d := range list {
+		t.Run(d.Name, func(t *testing.T) {
+			found := failure(t, d.Name)
+			require.NotEmpty(t, found, d.Wrong)
+			t.Log(found)
+		})
+	}
+}
+
+func TestSubjectFaultsApply(t *testing.T) {
+	withSwitches(t, subjectFaults)
+	runsOfCheck(t)
+}
+
+func TestSubjectFaults(t *testing.T) { requireCheckFails(t, subjectFaults) }
