@@ -359,7 +359,14 @@ func (l *liveRun) build(opt *explore.Options) (err error) {
 	})
 	sink.Plain = true
 	ended := explore.ContextOf(opt)
+	depth, endOfLevel := 0, l.n
 	for from = 0; int(from) < l.n; from++ {
+		if int(from) == endOfLevel {
+			depth, endOfLevel = depth+1, l.n
+		}
+		if opt.MaxDistinct > 0 && uint64(l.n) > opt.MaxDistinct || opt.MaxDepth > 0 && depth > opt.MaxDepth {
+			return fmt.Errorf("%s: liveness: the limit on states or depth leaves the state graph incomplete, so infinite behaviours cannot be checked", l.info.Name)
+		}
 		if from%4096 == 0 && ended.Err() != nil {
 			l.canceled = true
 			return nil

@@ -29,7 +29,7 @@ import (
 // Otherwise there is a counterexample: a shortest path to a fair component that violates the property, followed by
 // a cycle that meets all fairness conditions.
 //
-// Run returns an error for options that would make the result unsound: limits on states or depth, symmetry, states
+// Run returns an error for options that would make the result unsound: an exceeded limit on states or depth, symmetry, states
 // identified by only some of their parts, and a bound or budget that disables a step in the suffix, unless that
 // step is in Finally.Never. The property would then hold or fail because of the bound instead of the protocol; see
 // [LimitError]. Options.WithinBounds or Liveness.WithinBounds requests the verdict on the bounded model instead.
@@ -128,8 +128,6 @@ func (l *liveRun) refuse(opt *explore.Options) error {
 		return fmt.Errorf("%s: liveness: %s", l.info.Name, fmt.Sprintf(format, args...))
 	}
 	switch {
-	case opt.MaxDistinct > 0 || opt.MaxDepth > 0:
-		return fail("a limit on states or depth leaves the state graph incomplete, so infinite behaviours cannot be checked")
 	case opt.Symmetry:
 		return fail("symmetry cannot be used: a cycle of orbits need not be a cycle of states, and fairness applies to individual processes")
 	case opt.Projected:

@@ -32,8 +32,8 @@ func TestLivenessRefuses(t *testing.T) {
 		change func(g *labelled, o *explore.Options)
 		want   string
 	}{
-		"states":    {func(_ *labelled, o *explore.Options) { o.MaxDistinct = 9 }, "leaves the state graph incomplete"},
-		"depth":     {func(_ *labelled, o *explore.Options) { o.MaxDepth = 9 }, "leaves the state graph incomplete"},
+		"states":    {func(_ *labelled, o *explore.Options) { o.MaxDistinct = 2 }, "leaves the state graph incomplete"},
+		"depth":     {func(_ *labelled, o *explore.Options) { o.MaxDepth = 1 }, "leaves the state graph incomplete"},
 		"symmetry":  {func(_ *labelled, o *explore.Options) { o.Symmetry = true }, "a cycle of orbits need not be a cycle of states"},
 		"projected": {func(_ *labelled, o *explore.Options) { o.Projected = true }, "states that differ only in budget counters"},
 		"bound": {func(g *labelled, _ *explore.Options) { g.bounds[2] = 0 },

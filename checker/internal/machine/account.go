@@ -94,6 +94,7 @@ func (a *audit) account(r *checker.Result) {
 	}
 	d.accountForSteps(f)
 	a.judgeRefusals(f, r.Distinct)
+	a.accountForKept(f, r.Distinct)
 	f.warn(a.clockValues()...)
 	if a.isPart(r) {
 		a.accountForPart(f)
