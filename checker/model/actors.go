@@ -50,6 +50,7 @@ func NewActors[S, N, M any](m *Model[S], nodes func(s *S) []N, network func(s *S
 	}
 	shared.FIFO = slices.ContainsFunc(d.Declared(), func(s machine.State) bool { return network((*S)(s)).FIFO })
 	a.group = d.AddGroup(shared, func(s machine.State) (any, any) { return nodes((*S)(s)), network((*S)(s)) })
+	a.group.Assign = func(to, from machine.State) { *(*N)(to) = *(*N)(from) }
 	for i := range a.group.Count {
 		a.audience.peers = append(a.audience.peers, Actor(a.group.First+i))
 	}

@@ -75,7 +75,8 @@ func NewValidator(spec *Erased, opt *Options) *Validator {
 
 // Init emits the initial states.
 func (v *Validator) Init(out *RawSink) {
-	if !v.off && v.checked == nil && v.probe == nil {
+	_, isListed := v.spec.Original.(Sampled) // its initial states are data, and may be millions
+	if !v.off && !isListed && v.checked == nil && v.probe == nil {
 		first := slices.Clone(v.steps(nil, v.zero))
 		if action, differ := firstDifference(first, v.steps(nil, v.zero)); differ {
 			panic(v.unrepeatable("Init", action))

@@ -47,9 +47,12 @@ type Group struct {
 	Name string
 	// The group has Count actors from First on, and the model Total.
 	First, Count, Total int
+	// Assign copies a node.
+	Assign func(to, from State)
 
 	d               *Definition
 	field           int
+	offset          uintptr      // of that field
 	typ             reflect.Type // of a node
 	plain, permuted *value.Codec
 	length          []byte // the encoding of Count if the nodes are in a slice
@@ -264,6 +267,7 @@ func (a *Actors) compile(d *Definition) {
 		if d.typ.Field(g.field).Type.Kind() == reflect.Slice {
 			g.length = binary.AppendUvarint(nil, uint64(g.Count))
 		}
+		g.offset = d.typ.Field(g.field).Offset
 		g.plain, _ = value.Compile(g.typ)
 		g.permuted, _ = value.Compile(g.typ, d.domains...)
 		a.groupOf = append(a.groupOf, slices.Repeat([]*Group{g}, g.Count)...)

@@ -2,6 +2,7 @@ package machine
 
 import (
 	"reflect"
+	"unsafe"
 
 	"github.com/quorate/quorate/checker/internal/value"
 )
@@ -12,22 +13,39 @@ type assembler struct {
 	state   State // shares memory with the parts, so functions get only copies of it
 	frame   *part
 	nodes   []*part
-	places  []reflect.Value // of the nodes in state
+	places  []State         // of the nodes in state
 	others  []reflect.Value // the fields of state that hold no nodes
 	fields  []int           // their indexes
 	decoder value.Scratch   // is replaced when the cache forgets the parts, and never reset
+
+	network   stateField
+	ofFrame   []stateField
+	envelopes []State
 }
+
+type stateField struct {
+	offset uintptr
+	codec  *value.Codec
+}
+
+func (f stateField) in(s State) State { return unsafe.Add(s, f.offset) }
 
 func (c *cache) prepareAssembler() {
 	d := c.w.d
 	a := &assembler{state: d.Decode(stringBytes(d.starts[0])), nodes: make([]*part, len(c.groupOf))}
 	holdsNodes := map[int]bool{}
 	for actor, g := range c.groupOf {
-		a.places, holdsNodes[g.field] = append(a.places, value.Field(d.value(a.state), g.field).Index(actor-g.First)), true
+		a.places, holdsNodes[g.field] = append(a.places, value.Field(d.value(a.state), g.field).Index(actor-g.First).Addr().UnsafePointer()), true
 	}
 	for f, field := range value.Fields(d.value(a.state)) {
 		if !holdsNodes[f.Index[0]] {
 			a.others, a.fields = append(a.others, field), append(a.fields, f.Index[0])
+		}
+		codec, _ := value.Compile(f.Type)
+		if f.Index[0] == c.networkField {
+			a.network = stateField{f.Offset, codec}
+		} else if !holdsNodes[f.Index[0]] {
+			a.ofFrame = append(a.ofFrame, stateField{f.Offset, codec})
 		}
 	}
 	c.assembler = a
@@ -49,17 +67,35 @@ func (c *cache) assemble(s *parts) {
 		if a.nodes[actor] == node {
 			continue
 		}
-		if g := c.groupOf[actor]; !node.decoded.IsValid() {
+		g := c.groupOf[actor]
+		if !node.decoded.IsValid() {
 			c.decode(node, stringBytes(node.plain), g.typ, g.plain)
 		}
 		a.nodes[actor] = node
-		a.places[actor].Set(node.decoded)
+		g.Assign(a.places[actor], node.memory)
 	}
+}
+
+// assembleFor gives a worker a whole state. It is equivalent to decoding the result of join.
+func (c *cache) assembleFor(w *Worker, s *parts) {
+	a := c.assembler
+	c.assemble(s)
+	a.envelopes = a.envelopes[:0]
+	for _, m := range s.messages {
+		a.envelopes = append(a.envelopes, c.envelopeOf(m))
+	}
+	w.scratch.Reset()
+	w.assign(w.parent, a.state)
+	w.scratch.Gather(a.network.codec, a.network.in(w.parent), s.frame.frame.order, a.envelopes)
+	if w.deep {
+		w.scratch.Detach(w.codec, w.parent)
+	}
+	w.prepareCopies()
 }
 
 func (c *cache) decode(p *part, encoded []byte, t reflect.Type, codec *value.Codec) {
 	v := reflect.New(t)
 	c.assembler.decoder.Decode(encoded, codec, v.UnsafePointer())
-	p.decoded = v.Elem()
+	p.decoded, p.memory = v.Elem(), v.UnsafePointer()
 	c.bytes += int(t.Size()) + 8*len(encoded)
 }

@@ -28,9 +28,11 @@ type cache struct {
 	numbered      numberedState
 	record        *effect // of the monitors on the frame, while a step that they observe is applied
 	// skipped leaves out the cached steps.
-	skipped  bool
-	loaded   bool // the worker has decoded the current state
-	expanded int
+	skipped bool
+	loaded  bool // the worker has decoded the current state
+	// hasChanged leaves out the remaining actions, once a step has shown that the state is not an end.
+	hasChanged bool
+	expanded   int
 	// verifying makes the cache compute everything again for the current state, and compare.
 	verifying bool
 	handlers
@@ -82,8 +84,7 @@ func (c *cache) enter(state []byte) []byte {
 // load decodes the current state for the worker.
 func (c *cache) load() {
 	if !c.loaded {
-		c.joined = c.join(c.joined[:0], &c.current)
-		c.w.decode(c.joined)
+		c.assembleFor(c.w, &c.current)
 		c.loaded = true
 	}
 }
@@ -104,6 +105,8 @@ func (c *cache) steps(state []byte) {
 	}
 	for id, r := range c.w.d.rules {
 		switch {
+		case c.hasChanged:
+			return
 		case !r.cached() || !cacheable:
 			c.load()
 			c.w.rules[id]()
@@ -278,11 +281,12 @@ func (c *cache) checkStep(s *Step) {
 // commit emits the step of an ordinary rule.
 func (c *cache) commit(s *Step) {
 	w, room := c.w, s.State
-	c.joined = w.scratch.Append(c.joined[:0], w.codec, w.work)
-	if s.State = c.joined; !w.plain {
+	c.disassemble(w.work, &c.next)
+	if !w.plain {
+		c.joined = c.join(c.joined[:0], &c.next)
+		s.State, w.scratch.Normalized = c.joined, true
 		w.checkStep(s)
 	}
-	c.split(c.joined, &c.next)
 	if r := w.d.rules[s.Action]; c.monitored && r.role == uncached && w.reports && !r.unmonitored.Load() {
 		c.noteUnmonitored(r)
 	}

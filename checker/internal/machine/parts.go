@@ -32,6 +32,7 @@ type part struct {
 	plain  string
 	// decoded is a node, or for a frame some state that has it. It is set when it is first needed.
 	decoded reflect.Value
+	memory  State // of decoded
 
 	// Of a node: its steps without a message, and a hash table of the others.
 	local      []*effect
@@ -293,9 +294,11 @@ func startsWith(b []byte, p *part) bool {
 	return p != nil && len(b) >= len(p.plain) && string(b[:len(p.plain)]) == p.plain
 }
 
+const nodesVary = "the number of nodes must be the same in all states: mark a node as absent with a field"
+
 func (c *cache) splitNodes(b []byte, g *Group, s *parts) []byte {
 	if len(b) < len(g.length) || string(b[:len(g.length)]) != string(g.length) {
-		panic("the number of nodes must be the same in all states: mark a node as absent with a field")
+		panic(nodesVary)
 	}
 	b = b[len(g.length):]
 	for i := g.First; i < g.First+g.Count; i++ {

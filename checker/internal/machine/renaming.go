@@ -65,6 +65,7 @@ func visitOrbit[C any](x *auditor, of *class, call C, isNew bool, rename func(C,
 
 // meet reports whether a hash is new.
 func (x *auditor) meet(hash uint64) (isNew bool) {
-	isNew, x.seen[hash] = !x.seen[hash], true
-	return isNew
+	before := len(x.seen)
+	x.seen[hash] = true
+	return len(x.seen) > before
 }

@@ -93,8 +93,9 @@ func (d *Definition) text(state []byte) string {
 // emptied reports whether the search has stored an empty slice as nil.
 func (a *audit) emptied() bool {
 	var scratch value.Scratch
+	var encoded []byte
 	for _, s := range a.setup.d.initial {
-		scratch.Append(nil, a.setup.d.codec, s)
+		encoded = scratch.Append(encoded[:0], a.setup.d.codec, s)
 	}
 	return scratch.Emptied || a.anyJournal(func(j *journal) bool {
 		c := j.worker.cache

@@ -113,10 +113,12 @@ func (c *cache) check(state []byte) (violated, reached contract.PropSet) {
 }
 
 // changes reports whether any step changes the current state, which has the given encoding.
-func (c *cache) changes(state []byte) (any bool) {
-	c.w.emit = func(s *Step) { any = any || string(s.State) != string(state) }
+func (c *cache) changes(state []byte) bool {
+	defer func(plain bool) { c.w.plain, c.hasChanged = plain, false }(c.w.plain)
+	c.w.plain = true // The search checks the steps when it expands the state.
+	c.w.emit = func(s *Step) { c.hasChanged = c.hasChanged || string(s.State) != string(state) }
 	c.steps(state)
-	return any
+	return c.hasChanged
 }
 
 func (s *parts) key(reads reading) uint64 {
@@ -207,8 +209,7 @@ func (c *cache) evaluate(t *verdictTable, s *parts, reads reading) verdict {
 	if reads < readsMessages {
 		c.assemble(s)
 	} else {
-		c.encoded = c.join(c.encoded[:0], s)
-		c.evaluator.decode(c.encoded)
+		c.assembleFor(c.evaluator, s)
 	}
 	c.mark, c.withheld = [...]value.Order{value.Hidden, value.Counted, 0}[reads], len(s.messages)
 	return t.evaluate()

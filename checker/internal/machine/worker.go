@@ -128,6 +128,11 @@ func (w *Worker) decode(state []byte) {
 	w.scratch.Reset()
 	w.scratch.Role = parentRole
 	w.scratch.Decode(state, w.codec, w.parent)
+	w.prepareCopies()
+}
+
+// prepareCopies must follow each change of the parent.
+func (w *Worker) prepareCopies() {
 	w.scratch.Mark()
 	w.assign(w.fresh, w.parent)
 	w.spared = w.flat && w.spare.Attach(&w.scratch, w.codec, w.fresh)
@@ -359,6 +364,8 @@ func (w *Worker) excluded() bool {
 
 // enabled reports whether any action changes the worker's state, even beyond a bound.
 func (w *Worker) enabled() (any bool) {
+	defer w.restorePlain(w.plain)
+	w.plain = true // The search checks the steps when it expands the state.
 	w.best = w.scratch.Append(w.best[:0], w.codec, w.parent)
 	w.emit = func(s *Step) { any = any || !bytes.Equal(s.State, w.best) }
 	for i := 0; i < len(w.rules) && !any; i++ {
@@ -366,6 +373,8 @@ func (w *Worker) enabled() (any bool) {
 	}
 	return any
 }
+
+func (w *Worker) restorePlain(plain bool) { w.plain = plain }
 
 func (w *Worker) atoms(state []byte) (atoms contract.Atoms) {
 	w.loadLasting(state)

@@ -85,6 +85,7 @@ type typedItems interface {
 	// gather copies the values with the given numbers to the free part of an arena, and reports whether no number is 0.
 	gather(arena, values unsafe.Pointer, numbers []byte) bool
 	assign(to, from unsafe.Pointer)
+	assignEach(to unsafe.Pointer, from []unsafe.Pointer)
 }
 
 func isCollection(t reflect.Type) bool {
@@ -112,6 +113,13 @@ func (Collection[T]) gather(to, values unsafe.Pointer, numbers []byte) bool {
 }
 
 func (Collection[T]) assign(to, from unsafe.Pointer) { *(*T)(to) = *(*T)(from) }
+
+func (Collection[T]) assignEach(to unsafe.Pointer, from []unsafe.Pointer) {
+	items := unsafe.Slice((*T)(to), len(from))
+	for i, item := range from {
+		items[i] = *(*T)(item)
+	}
+}
 
 // InArena reports whether the items lie in an arena. Their type then holds no slices or maps.
 func (c *Collection[T]) InArena() bool { return cap(c.Items) > len(c.Items) }

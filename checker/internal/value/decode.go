@@ -161,6 +161,32 @@ func (s *Scratch) decodeComposite(b []byte, o *op, p unsafe.Pointer) []byte {
 	return b
 }
 
+// Gather is like Decode for the last field of the struct at p, a collection whose items are decoded and sorted already.
+// All calls must have the same codec. Unless Lasting is set, the next one may reuse the memory.
+func (s *Scratch) Gather(c *Codec, p unsafe.Pointer, order Order, items []unsafe.Pointer) {
+	if len(items) == 0 {
+		order = 0
+	}
+	o := &c.ops[len(c.ops)-1]
+	list := slice{s.gathered.data, len(items), len(items)}
+	switch {
+	case s.Lasting || !o.elem.pointers || len(items) == 0:
+		list = s.allocate(o, len(items))
+	case len(items) > s.gathered.len:
+		s.gathered = s.allocate(o, len(items))
+		list = s.gathered
+	}
+	o.items.assignEach(list.data, items)
+	*(*collection)(unsafe.Add(p, o.offset)) = collection{list, order}
+}
+
+// Gathered returns the memory, the number and the order of the items of such a field.
+func (c *Codec) Gathered(p unsafe.Pointer) (items unsafe.Pointer, n int, order Order) {
+	list := (*collection)(unsafe.Add(p, c.ops[len(c.ops)-1].offset))
+	list.order.RequireItems()
+	return list.data, list.len, list.order
+}
+
 func (s *Scratch) intern(b []byte) string {
 	text, ok := s.strings[string(b)]
 	if !ok {

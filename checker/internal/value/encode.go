@@ -36,6 +36,8 @@ type Scratch struct {
 	arenas  []*numbering
 	strings map[string]string
 	blocks  []*block
+	// gathered is the memory of Gather, for items with pointers.
+	gathered slice
 }
 
 // item locates the encoding of an element. Items are sorted by the bytes from from to key.
@@ -261,6 +263,15 @@ func (s *Scratch) sort(b []byte, start, first int, distinct bool) []byte {
 	}
 	return append(truncate(b, start), s.sorted...)
 }
+
+// IsCopy reports whether a value is an unchanged copy of another, which may be nil. It is faster than Equal, but false
+// for some equal values.
+func (c *Codec) IsCopy(p, original unsafe.Pointer) bool {
+	return !c.deep && original != nil && unsafe.String((*byte)(p), c.size) == unsafe.String((*byte)(original), c.size)
+}
+
+// Size returns the size of a value in memory.
+func (c *Codec) Size() uintptr { return c.size }
 
 // Equal reports whether two values have the same encoding.
 func (c *Codec) Equal(p, q unsafe.Pointer) bool {
