@@ -10,9 +10,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/quorate/quorate/checker/internal/chromium"
 	"github.com/quorate/quorate/checker/model"
 	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/internal/shared/chromium"
 	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 

@@ -15,11 +15,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/checker"
-	"github.com/quorate/quorate/checker/internal/chromium"
 	"github.com/quorate/quorate/checker/model"
 	"github.com/quorate/quorate/checker/model/modeltest"
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/checker/report"
+	"github.com/quorate/quorate/internal/shared/chromium"
 	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 

@@ -9,6 +9,7 @@ import (
 	"io"
 	"math"
 	"os"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -17,7 +18,7 @@ import (
 )
 
 // A picture should fit one screen. maxDrawn is the most operations around a violation, and maxLabel the most characters in
-// the label of one. An object without hints needs more operations, maxDrawnBlindly, since its state cannot be inferred.
+// the label of one. Up to maxDrawnBlindly are drawn if the state before them is unknown.
 const maxDrawn, maxDrawnBlindly, maxLabel = 8, 60, 22
 
 // WriteHTML draws the operations around a violation that Check found. It writes a self-contained page to path, with
@@ -44,11 +45,74 @@ func WriteHTML(path string, ops []Op, opt Options, v *Violation) error {
 // WriteRegisterHTML draws the neighbourhood of a violation that CheckRegister
 // found.
 func WriteRegisterHTML(path string, ops []RegisterOp, v *Violation, name func(uint64) string) error {
-	var until int64 = never
-	if v.Later >= 0 {
-		until = ops[v.Later].Return
+	if v.Later < 0 {
+		return draw(path, RegisterModel(name), latest(RegisterOperations(ops, never)), v, nil)
 	}
-	return draw(path, RegisterModel(name), latest(RegisterOperations(ops, until)), v, nil)
+	last := ops[v.Later]
+	ofKey := slices.DeleteFunc(slices.Clone(ops), func(op RegisterOp) bool { return op.Key != last.Key })
+	model, drawn := lastOperations(RegisterModel(name), RegisterOperations(ofKey, last.Return))
+	return draw(path, model, drawn, v, []Note{violationNote(last.Call, last.Return, v)})
+}
+
+// violationRow is the name of the row that marks a violation. The page scrolls to it.
+const violationRow, violationLabel = "violation", "not linearizable"
+
+func violationNote(call, returned int64, v *Violation) Note {
+	return Note{Who: violationRow, From: call, To: returned, What: violationLabel, Details: v.Text}
+}
+
+// lastOperations returns the end of one object's history, which stops being linearizable there. Its model starts in the
+// state that the longest linearization has reached by then.
+func lastOperations(model porcupine.Model, all []porcupine.Operation) (porcupine.Model, []porcupine.Operation) {
+	if len(all) <= maxDrawn {
+		return model, all
+	}
+	order, found := longestOrder(model, all)
+	if !found {
+		return model, latest(all)
+	}
+	// A pending operation without an effect adds nothing to the picture.
+	var drawn []porcupine.Operation
+	states := []any{model.Init()}
+	for _, op := range order {
+		before := states[len(states)-1]
+		if _, after := model.Step(before, op.Input, op.Output); op.Return != never || !reflect.DeepEqual(before, after) {
+			drawn, states = append(drawn, op), append(states, after)
+		}
+	}
+	ordered := map[any]bool{}
+	for _, op := range order {
+		ordered[op.Input] = true
+	}
+	first := max(0, len(drawn)-maxDrawn+1)
+	for _, op := range all {
+		if op.Return != never && !ordered[op.Input] {
+			drawn = append(drawn, op)
+		}
+	}
+	model.Init = func() any { return states[first] }
+	return model, drawn[first:]
+}
+
+// longestOrder returns the order that explains the most responses, unless the search ends far from the violation.
+func longestOrder(model porcupine.Model, all []porcupine.Operation) (order []porcupine.Operation, found bool) {
+	verdict, info := porcupine.CheckOperationsVerbose(model, all, 2*time.Second)
+	most := -1
+	for _, partial := range info.PartialLinearizationsOperations()[0] {
+		if n := countReturned(partial); n > most {
+			order, most = partial, n
+		}
+	}
+	return order, verdict == porcupine.Illegal || countReturned(all)-most <= maxDrawn
+}
+
+func countReturned(ops []porcupine.Operation) (n int) {
+	for _, op := range ops {
+		if op.Return != never {
+			n++
+		}
+	}
+	return n
 }
 
 // latest returns the most recently called operations, as many as fit in a picture.
@@ -75,15 +139,13 @@ func withLabels(model porcupine.Model, ops []porcupine.Operation, label func(inp
 // anyValue is the state of a register before the first operation in a picture.
 type anyValue struct{}
 
-// aroundRegister returns the last operations of a register that suffice to show a violation, and their model.
-func (o *Object) aroundRegister(all []porcupine.Operation) (model porcupine.Model, drawn []porcupine.Operation) {
-	for count := maxDrawn; count <= maxDrawnBlindly; count += 2 {
+// aroundRegister returns the last operations of a register, and their model, if a few suffice to show a violation.
+func (o *Object) aroundRegister(all []porcupine.Operation) (model porcupine.Model, drawn []porcupine.Operation, found bool) {
+	for count := maxDrawn; o.value != nil && count <= 2*maxDrawn && !found; count += 2 {
 		model, drawn = o.lastOfRegister(all, count)
-		if porcupine.CheckOperationsTimeout(model, drawn, time.Second) != porcupine.Ok {
-			break
-		}
+		found = len(drawn) <= 3*maxDrawn && porcupine.CheckOperationsTimeout(model, drawn, time.Second) == porcupine.Illegal
 	}
-	return model, drawn
+	return model, drawn, found
 }
 
 // lastOfRegister returns the last operations that have returned, and the overlapping ones whose values those have seen. Its
@@ -202,7 +264,11 @@ func WriteTimeline(w io.Writer, model porcupine.Model, ops []porcupine.Operation
 	for _, n := range notes {
 		if n.To >= at && n.From <= until {
 			from, to := max(n.From, at)-at, min(n.To, until)-at
-			info.AddAnnotations([]porcupine.Annotation{{Tag: n.Who, Start: from, End: to, Description: n.What, Details: n.Details, BackgroundColor: "#d6e4ff"}})
+			color := "#d6e4ff"
+			if n.Who == violationRow {
+				color = "#ffc9c9"
+			}
+			info.AddAnnotations([]porcupine.Annotation{{Tag: n.Who, Start: from, End: to, Description: n.What, Details: n.Details, BackgroundColor: color}})
 		}
 	}
 	var page strings.Builder
@@ -213,7 +279,9 @@ func WriteTimeline(w io.Writer, model porcupine.Model, ops []porcupine.Operation
 	reason := `<p style="margin: 50px 10px -30px; max-width: 70em"><b>Not linearizable:</b> ` + html.EscapeString(why) + "</p>"
 	numbers, _ := json.Marshal(clients) // cannot fail
 	nameRows := fmt.Sprintf(`<script>const rows = document.querySelectorAll('#canvas text[text-anchor="end"]');`+
-		`%s.forEach((client, row) => rows[row].textContent = client)</script>`, numbers)
+		`%s.forEach((client, row) => rows[row].textContent = client);`+
+		`([...document.querySelectorAll('#canvas text')].find(t => t.textContent === %q) ?? document.querySelector('.linearization-invalid'))`+
+		`?.scrollIntoView({block: 'nearest', inline: 'nearest'})</script>`, numbers, violationLabel)
 	_, err = io.WriteString(w, strings.NewReplacer(canvas, reason+canvas, "</body>", nameRows+"</body>").Replace(page.String()))
 	return err
 }

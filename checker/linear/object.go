@@ -152,8 +152,36 @@ func CheckObject(ops []ObjectOp, o Object, l Limits) (res Result, err error) {
 	op := &ops[v.Later]
 	v.Text = fmt.Sprintf("the history is linearizable until time %s, but not with the response that client %d then received (called at %s): %s",
 		timeText(o.Time, op.Return), op.Client, timeText(o.Time, op.Call), model.DescribeOperation(op, nil))
+	if v.Earlier = o.failedSource(ops, op); v.Earlier >= 0 {
+		write := &ops[v.Earlier]
+		v.Text += fmt.Sprintf("; only a failed write has that value, which client %d called at %s", write.Client, timeText(o.Time, write.Call))
+	}
 	res.Violation = v
 	return res, nil
+}
+
+// failedSource returns a failed write of the value that an operation has seen, if no other write has that value, or -1.
+func (o *Object) failedSource(ops []ObjectOp, op *ObjectOp) int {
+	source := -1
+	if o.value == nil {
+		return source
+	}
+	sees, _, _ := o.value(op)
+	for i, write := range ops {
+		hasFailed := write.Outcome == Failed
+		if hasFailed {
+			write.Outcome = Unknown
+		}
+		_, leaves, writes := o.value(&write)
+		switch {
+		case !writes || sees == nil || sees == o.Init || leaves != sees || write.Key != op.Key || write.Call > op.Return:
+		case hasFailed:
+			source = i
+		default:
+			return -1
+		}
+	}
+	return source
 }
 
 // firstToFail returns which of the responses at a time makes the history not linearizable, if they arrive in their order.
@@ -198,13 +226,18 @@ func WriteObjectHTML(path string, ops []ObjectOp, o Object, v *Violation, notes 
 	key, until := ops[v.Later].Key, ops[v.Later].Return
 	of := slices.DeleteFunc(slices.Clone(ops), func(op ObjectOp) bool { return op.Key != key })
 	all := objectOperations(of, until)
-	model, drawn := o.model(), latest(all)
-	if o.value != nil {
-		model, drawn = o.aroundRegister(all)
+	model, drawn, found := o.aroundRegister(all)
+	if !found {
+		model, drawn = lastOperations(o.model(), all)
 	}
 	label := o.label
 	if label == nil {
 		label = o.Describe
+	}
+	notes = append(slices.Clone(notes), violationNote(ops[v.Later].Call, until, v))
+	if v.Earlier >= 0 {
+		write := &ops[v.Earlier]
+		notes = append(notes, Note{Who: "failed", From: write.Call, To: max(write.Return, ops[v.Later].Call), What: label(write), Details: o.Describe(write)})
 	}
 	model, drawn = withLabels(model, drawn, func(input any) string { return label(input.(*ObjectOp)) })
 	return draw(path, model, drawn, v, notes)

@@ -208,6 +208,10 @@ func registerStale(ops []RegisterOp, v *Violation, read *RegisterOp, model porcu
 		}
 	}
 	if source < 0 {
+		isSource := func(w RegisterOp) bool { return w.Write && w.Key == read.Key && w.Value == read.Value }
+		if failed := slices.IndexFunc(ops, isSource); failed >= 0 && read.Value != 0 {
+			return fmt.Sprintf("; only a failed write has that value, which client %d called at %d", ops[failed].Client, ops[failed].Call)
+		}
 		if read.Value != 0 {
 			return "; no client wrote that value"
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/quorate/quorate/checker/internal/chromium"
+	"github.com/quorate/quorate/internal/shared/chromium"
 	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 

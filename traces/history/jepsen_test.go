@@ -113,3 +113,21 @@ func TestJepsenFaults(t *testing.T) {
 		require.ErrorContains(t, err, want, text)
 	}
 }
+
+func TestUneditedJepsenLog(t *testing.T) {
+	const noise = "java.io.IOException: refused\n\tat java.net.Socket.connect(Socket.java:1)\nn1\tup\n"
+	for _, logger := range []string{
+		"INFO [2024-03-01 10:00:01,000] jepsen worker 0 - jepsen.util ",
+		"2024-03-01 10:00:01,000{GMT}\tINFO\t[jepsen worker 0] jepsen.util: ",
+		"[10:00:01] ",
+	} {
+		log := logger + "Running test:\n" + strings.Repeat(" :option false\n", 10_000) + noise +
+			logger + "0\t:invoke\t:write\t1\n" + noise + logger + "0\t:ok\t:write\t1\n"
+		for _, text := range []string{log, "\ufeff" + strings.ReplaceAll(log, "\n", "\r\n")} {
+			h, err := ReadObjects(strings.NewReader(text), "jepsen.log")
+			require.NoError(t, err, logger)
+			require.Len(t, h.Ops, 1)
+			require.Equal(t, linear.Known, h.Ops[0].Outcome)
+		}
+	}
+}

@@ -25,10 +25,22 @@ type jepsenLines struct{ *ndjson.Lines }
 
 var jepsenLine = regexp.MustCompile(`(?m)(?:^|[ \t])(\d+|:[\w-]+)[ \t]+(:invoke|:ok|:info|:fail)[ \t]+(:.*)$`)
 
+// mayBeOperation matches the start of a damaged operation. Stack traces and the output of nodes have tabs too.
+var mayBeOperation = regexp.MustCompile(`^(\d+|:[\w-]+)\t|^[^\t]*\t:(invoke|ok|info|fail)\b`)
+
+// logPrefix matches the brackets that a logger may put at the start of a line, around a time or a level.
+var logPrefix = regexp.MustCompile(`^\[\w`)
+
+// beginsJepsenText reports whether a file is text, and neither JSON nor EDN. The first operation may be anywhere in it.
 func beginsJepsenText(lines *ndjson.Lines) bool {
-	head, _ := lines.Peek(4096)
-	head = bytes.TrimSpace(head)
-	return len(head) > 0 && bytes.IndexByte([]byte("{([#;"), head[0]) < 0 && jepsenLine.Match(head)
+	head, err := lines.Peek(4096)
+	head = bytes.TrimLeft(head, "\ufeff \t\r\n,")
+	if len(head) == 0 || bytes.IndexByte(head, 0) >= 0 {
+		return false
+	}
+	isData := bytes.IndexByte([]byte("{([#;"), head[0]) >= 0 && !logPrefix.Match(head)
+	isWhole := err != nil
+	return !isData && (!isWhole || jepsenLine.Match(head))
 }
 
 // Next returns the next entry, or io.EOF. It skips unrelated log lines.
@@ -39,7 +51,7 @@ func (l jepsenLines) Next() (edn.Value, error) {
 			return edn.Value{}, err
 		}
 		parts := jepsenLine.FindSubmatch(line)
-		if parts == nil && (bytes.Contains(line, []byte("jepsen")) || bytes.IndexByte(line, '\t') < 0) {
+		if parts == nil && (bytes.Contains(line, []byte("jepsen")) || !mayBeOperation.Match(line)) {
 			continue
 		} else if parts == nil {
 			return edn.Value{}, l.Wrap(fmt.Errorf("want process, type, function and value, found %.60q", line))
