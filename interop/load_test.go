@@ -94,6 +94,23 @@ func (l *load) write(what string, until func() bool) {
 	}
 }
 
+// keepWriting produces in the background, until the result is called.
+func (l *load) keepWriting() (stop func()) {
+	ctx, cancel := context.WithCancel(l.ctx)
+	var writing sync.WaitGroup
+	writing.Go(func() {
+		for ; ctx.Err() == nil; time.Sleep(50 * time.Millisecond) {
+			if l.client.ProduceSync(l.ctx, kgo.StringRecord(fmt.Sprint(l.written))).FirstErr() == nil {
+				l.written++
+			}
+		}
+	})
+	return func() {
+		cancel()
+		writing.Wait()
+	}
+}
+
 // inSync reports whether each partition has a leader and n in-sync replicas.
 func (l *load) inSync(n int) func() bool {
 	return func() bool {

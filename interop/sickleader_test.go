@@ -55,23 +55,8 @@ var faultLogs = map[int32]string{
 // Kafka's brokers with their default timeouts. The controllers run in this process, so that their system calls can fail.
 func TestSickLeaderFencesNoBroker(t *testing.T) {
 	testlevel.Require(t, testlevel.Release) // it takes three minutes; the simulation covers it with scripted brokers
-	const name, lasts, threeFetchTimeouts = "interop-sick-leader", 16 * time.Second, 6 * time.Second
-	var decisions launch.Buffer
-	defer slog.SetDefault(slog.Default())
-	slog.SetDefault(slog.New(slog.NewTextHandler(&decisions, nil)))
-	all := cluster(t, 5)
-	var controllers []*sickNode
-	for _, m := range all[:3] {
-		m.voters, m.settings["quorate.check.interval.ms"] = votersOf(all[:3]), "500"
-		m.formatKraftd(t, name)
-		controllers = append(controllers, &sickNode{member: m})
-		controllers[m.id-1].start(t)
-	}
-	for _, m := range all[3:] {
-		m.settings["broker.heartbeat.interval.ms"] = "2000"
-	}
-	startBrokers(t, name, all[3:], all[:3])
-	l := newLoad(t, all[3:], "1")
+	const lasts, threeFetchTimeouts = 16 * time.Second, 6 * time.Second
+	controllers, l, decisions := startSickCluster(t, 2*time.Second)
 	for fault := fullDisk; fault <= damagedFile; fault++ {
 		l.write("all are there", l.inSync(2))
 		leader := awaitHealthyLeader(t, controllers)
@@ -104,6 +89,75 @@ func TestSickLeaderFencesNoBroker(t *testing.T) {
 		}
 	}
 	l.allRead()
+}
+
+// startSickCluster starts three controllers and two brokers. The buffer gets the controllers' decisions.
+func startSickCluster(t *testing.T, fetchTimeout time.Duration) ([]*sickNode, *load, *launch.Buffer) {
+	const name = "interop-sick-leader"
+	decisions, former := new(launch.Buffer), slog.Default()
+	t.Cleanup(func() { slog.SetDefault(former) })
+	slog.SetDefault(slog.New(slog.NewTextHandler(decisions, nil)))
+	all := cluster(t, 5)
+	var controllers []*sickNode
+	for _, m := range all {
+		m.settings["controller.quorum.fetch.timeout.ms"] = fmt.Sprint(fetchTimeout.Milliseconds())
+	}
+	for _, m := range all[:3] {
+		m.voters, m.settings["quorate.check.interval.ms"] = votersOf(all[:3]), "500"
+		m.formatKraftd(t, name)
+		controllers = append(controllers, &sickNode{member: m})
+		controllers[m.id-1].start(t)
+	}
+	for _, m := range all[3:] {
+		m.settings["broker.heartbeat.interval.ms"] = "2000"
+	}
+	startBrokers(t, name, all[3:], all[:3])
+	return controllers, newLoad(t, all[3:], "1"), decisions
+}
+
+// requireNoFencing produces while a fault lasts, and until the controllers have recovered from it.
+func requireNoFencing(l *load, controllers []*sickNode, decisions *launch.Buffer, lasts time.Duration, logs string, fault func(leader *sickNode)) {
+	l.write("all are there", l.inSync(2))
+	leader, stopWriting := awaitHealthyLeader(l.T, controllers), l.keepWriting()
+	logged := len(leader.log.String())
+	fault(leader)
+	time.Sleep(lasts)
+	for _, n := range controllers {
+		n.fault.Store(healthy)
+	}
+	awaitHealthyLeader(l.T, controllers)
+	stopWriting()
+	require.Contains(l, leader.log.String()[logged:], logs)
+	require.NotContains(l, decisions.String(), "fencing a broker")
+	l.allRead()
+}
+
+func TestCombinedFaultsFenceNoBroker(t *testing.T) {
+	testlevel.Require(t, testlevel.Release) // it takes two minutes
+	const lasts = 22 * time.Second
+	controllers, l, decisions := startSickCluster(t, 2*time.Second)
+	requireNoFencing(l, controllers, decisions, lasts, faultLogs[slowDisk], func(*sickNode) {
+		for _, n := range controllers {
+			n.fault.Store(slowDisk)
+		}
+	})
+	requireNoFencing(l, controllers, decisions, lasts, faultLogs[damagedFile], func(leader *sickNode) {
+		leader.fault.Store(slowDisk)
+		leader.damage(t)
+	})
+	requireNoFencing(l, controllers, decisions, lasts, faultLogs[fullDisk], func(leader *sickNode) {
+		leader.fault.Store(failedFlush) // which ends it without a hand-over
+		<-leader.ended
+		leader.fault.Store(fullDisk)
+		leader.start(t)
+	})
+}
+
+func TestLongFetchTimeoutFencesNoBroker(t *testing.T) {
+	testlevel.Require(t, testlevel.Release) // it takes two minutes
+	const fetchTimeout = 20 * time.Second
+	controllers, l, decisions := startSickCluster(t, fetchTimeout)
+	requireNoFencing(l, controllers, decisions, 7*fetchTimeout/2, faultLogs[hungDisk], func(leader *sickNode) { leader.fault.Store(hungDisk) })
 }
 
 // slowest repeats a request for some time, and returns its longest duration.

@@ -148,7 +148,13 @@ func TestDynamicContainers(t *testing.T) {
 	code, out, _ := keep("1,7", "1s")
 	require.Equal(t, 1, code)
 	require.Empty(t, out)
-	require.Eventually(t, func() bool { code, _, _ := keep("1", "30s"); return code == 0 }, 2*time.Minute, 50*time.Millisecond)
+	var warnings string
+	require.Eventually(t, func() bool {
+		code, _, stderr := keep("1", "30s")
+		warnings += stderr
+		return code == 0
+	}, 2*time.Minute, 50*time.Millisecond)
+	require.Contains(t, warnings, "brokers must already have the address")
 	c.stop(2, 3)
 	c.awaitVoters(1, directory)
 }

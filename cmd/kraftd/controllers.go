@@ -26,10 +26,11 @@ import (
 // voterChanger applies and prints changes to the voter set.
 type voterChanger struct {
 	quorumFlags
-	dryRun bool
-	force  bool
-	quorum *quorumClient
-	out    io.Writer
+	dryRun      bool
+	force       bool
+	quorum      *quorumClient
+	out, stderr io.Writer
+	warned      bool
 }
 
 func (c *voterChanger) define(cmd *cobra.Command, fileUsage string) {
@@ -38,7 +39,7 @@ func (c *voterChanger) define(cmd *cobra.Command, fileUsage string) {
 }
 
 func (c *voterChanger) open(cmd *cobra.Command) (err error) {
-	c.out = cmd.OutOrStdout()
+	c.out, c.stderr = cmd.OutOrStdout(), cmd.ErrOrStderr()
 	c.quorum, err = c.connect()
 	return err
 }
@@ -54,6 +55,12 @@ func (c *voterChanger) do(doing, done, what string, q kmsg.Request) error {
 }
 
 func (c *voterChanger) remove(id int32, directory [16]byte) error {
+	// No request shows which addresses the brokers have, so any voter may be the last that they know.
+	if !c.warned {
+		c.warned = true
+		fmt.Fprintln(c.stderr, "kraftd quorum: warning: brokers must already have the address of a remaining controller in "+
+			"controller.quorum.bootstrap.servers. Those that know only removed controllers are fenced (docs/brokers.md)")
+	}
 	q := kmsg.NewPtrRemoveRaftVoterRequest()
 	q.VoterID, q.VoterDirectoryID = id, directory
 	if c.force {
@@ -191,7 +198,7 @@ each step it waits until all given controllers are voters and have caught up. Re
 			if err := c.open(cmd); err != nil {
 				return err
 			}
-			return c.keep(ids, cmd.ErrOrStderr())
+			return c.keep(ids)
 		},
 	}
 	cmd.Flags().Func("controller-ids", "the node `IDS` of the voters to keep, separated by commas", appendIDs(&ids))
@@ -200,7 +207,7 @@ each step it waits until all given controllers are voters and have caught up. Re
 }
 
 // keep removes the voters that are not among ids.
-func (c *voterChanger) keep(ids []int32, stderr io.Writer) error {
+func (c *voterChanger) keep(ids []int32) error {
 	var removed []int32
 	for {
 		q, err := c.quorum.describe()
@@ -229,7 +236,7 @@ func (c *voterChanger) keep(ids []int32, stderr io.Writer) error {
 	}
 	for _, id := range removed {
 		if err := c.unregister(id); err != nil { // older metadata.versions do not support unregistration
-			fmt.Fprintf(stderr, "kraftd quorum: warning: controller %d is still registered: %v\n", id, err)
+			fmt.Fprintf(c.stderr, "kraftd quorum: warning: controller %d is still registered: %v\n", id, err)
 		}
 	}
 	return nil

@@ -7,8 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorate/quorate/impl/image"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/quorate/quorate/impl/image"
 )
 
 // Sessions tracks the brokers' sessions at one active controller. It starts empty, and gives each unfenced broker a
@@ -26,6 +27,7 @@ type Sessions struct {
 	// latest is the latest time given to any method. After due, the controller counts as paused until the next Tick.
 	latest, due time.Time
 	paused      time.Duration
+	grace       time.Duration // see [Sessions.AwaitBrokers]
 }
 
 // life identifies a broker by id and epoch. A heartbeat with an earlier epoch does not extend the session.
@@ -36,6 +38,7 @@ type life struct {
 
 type session struct {
 	contact time.Time  // on the sessions' clock
+	heard   bool       // a heartbeat has arrived
 	holds   int        // the heartbeats that are waiting for a response
 	read    int64      // the broker's metadata offset, or -1 if unknown
 	left    int64      // the offset at which the broker gave up all leadership, or -1 if it is not shutting down
@@ -60,6 +63,14 @@ func (noLock) Unlock() {}
 // the brokers, so a heartbeat can be recorded while a decision runs (KAFKA-17793).
 func NewSharedSessions(timeout time.Duration, mu Locker) *Sessions {
 	return &Sessions{timeout: timeout, mu: mu, all: map[life]*session{}, buckets: map[entity]*bucket{}}
+}
+
+// AwaitBrokers postpones the fencing of a broker that has sent no heartbeat to this controller. It may stay with the former one
+// for as long as that one's lease lasts. A third of a session is left for that in any case.
+func (s *Sessions) AwaitBrokers(lease time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.grace = max(0, lease-s.timeout/3)
 }
 
 // Tick reports that the controller is running, and that it will call Tick again within the given time. If that call
@@ -90,7 +101,7 @@ func (s *Sessions) Heard(q *kmsg.BrokerHeartbeatRequest, now time.Time) {
 	s.lock(now)
 	defer s.mu.Unlock()
 	x := s.open(life{q.BrokerID, q.BrokerEpoch})
-	x.contact, x.read = s.clock(), max(x.read, q.CurrentMetadataOffset)
+	x.heard, x.contact, x.read = true, s.clock(), max(x.read, q.CurrentMetadataOffset)
 	if len(q.OfflineLogDirs) > len(x.failed) {
 		x.failed = q.OfflineLogDirs
 	}
@@ -155,7 +166,12 @@ func (s *Sessions) Ended(m *image.Image, now time.Time) (id int32, ok bool) {
 		if b.Fenced {
 			continue
 		}
-		if silence := s.silence(s.of(b)); silence > longest || ok && silence == longest && b.BrokerID < id {
+		x := s.of(b)
+		silence := s.silence(x)
+		if !x.heard {
+			silence -= s.grace
+		}
+		if silence > longest || ok && silence == longest && b.BrokerID < id {
 			id, longest, ok = b.BrokerID, silence, true
 		}
 	}

@@ -8,6 +8,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/quorate/quorate/impl/brokers"
 	"github.com/quorate/quorate/impl/configdef"
 	"github.com/quorate/quorate/impl/core"
@@ -15,8 +18,6 @@ import (
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/setup"
 	"github.com/quorate/quorate/impl/wire"
-	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // These are the APIs that the controller serves.
@@ -141,6 +142,8 @@ type Config struct {
 	// SessionTimeout is how long a broker may send no heartbeat before it is fenced (broker.session.timeout.ms).
 	// Zero means 9 seconds.
 	SessionTimeout time.Duration
+	// FetchTimeout is that of the quorum. It bounds how long brokers may stay with a former leader.
+	FetchTimeout time.Duration
 	// Balance is the interval at which leadership moves back to preferred replicas. 0 means 5 minutes.
 	Balance time.Duration
 	// UncleanInterval is the interval at which partitions without a leader get an unclean election, where that is

@@ -10,8 +10,8 @@ import (
 )
 
 // DigestVersion changes with whatever [Image.Digest] hashes. Only digests of the same version are compared. Version 0
-// hashed what Kafka's snapshots do not keep.
-const DigestVersion = 1
+// hashed what Kafka's snapshots do not keep, and version 1 the settings that Kafka drops.
+const DigestVersion = 2
 
 // Digest returns a hash of the metadata, and about the number of bytes that it covers. Images with the same metadata
 // have the same digest, whether they replayed a log or loaded a snapshot, be it Kafka's ([records.Canonical]).

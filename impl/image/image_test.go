@@ -8,9 +8,10 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/kafka/records"
-	"github.com/stretchr/testify/require"
 )
 
 // source generates random records about a small set of entities, so that the records interact.
@@ -143,7 +144,9 @@ func canonical(m *Image) (all [][]byte) {
 		if p, ok := r.(*records.PartitionRecord); ok && !slices.ContainsFunc(p.Directories, func(id records.UUID) bool { return id != records.UUID{} }) {
 			r = Changed(p, &records.PartitionChangeRecord{Leader: NoChange, LeaderRecoveryState: -1, Directories: []records.UUID{}})
 		}
-		all = append(all, Encode(records.Canonical(r), m.Version()))
+		if r = records.Canonical(r); r != nil {
+			all = append(all, Encode(r, m.Version()))
+		}
 	}
 	return all
 }
@@ -187,7 +190,7 @@ func TestDigestOfKafkasSnapshot(t *testing.T) {
 		require.NoError(t, errors.Join(fromLog.Replay(pair[0], 0), fromSnapshot.Replay(pair[1], 0)))
 		require.Equal(t, digest(fromLog), digest(fromSnapshot), records.Name(pair[0]))
 	}
-	require.Equal(t, [2]uint64{1, 0x13ff8d57b7467317}, [2]uint64{DigestVersion, digest(fromLog)}, "another digest needs another version")
+	require.Equal(t, [2]uint64{2, 0x13ff8d57b7467317}, [2]uint64{DigestVersion, digest(fromLog)}, "another digest needs another version")
 }
 
 func digest(m *Image) uint64 {

@@ -69,6 +69,7 @@ func (d *discovery) controller(decided func(waited, took time.Duration)) *contro
 		cfg.CheckNode = o.access.check
 	}
 	b := o.file.Brokers
+	cfg.FetchTimeout = time.Duration(o.node.Core.WithTimes().FetchTimeout) * time.Millisecond
 	cfg.MaxIdle, cfg.SessionTimeout, cfg.Balance = o.file.Log.MaxIdle, b.SessionTimeout, b.Balance
 	cfg.UncleanInterval, cfg.Static = o.file.UncleanInterval, o.file.Static
 	cfg.Authorizer, cfg.AllowWithoutACL = o.file.Authorizer, o.file.AllowWithoutACL

@@ -31,7 +31,8 @@ func (o *options) load(name string, overrides ...string) error {
 func (o *options) use(c *config.Config) error {
 	o.file, o.warnings, o.metrics = c, c.Warnings, cmp.Or(o.metrics, c.Quorate.MetricsListener)
 	if c.Broker && c.Controller {
-		return fmt.Errorf("%s: process.roles: kraftd cannot serve clients as a broker: run the controller as a separate node, with process.roles=controller", c.File)
+		return fmt.Errorf("%s: process.roles: kraftd cannot serve clients as a broker: run the controller as a separate node, with process.roles=controller. "+
+			"To move a cluster of combined nodes, see docs/brokers.md#migrate-combined-nodes", c.File)
 	}
 	listener := c.ControllerListener()
 	o.node = node.Config{

@@ -102,15 +102,16 @@ const (
 	diskChecks = 8
 	// minDiskLimit keeps a short fetch timeout from turning each slow flush into a change of leader.
 	minDiskLimit = 2 * time.Second
-	// slowHandOverGap is the number of time limits between two hand-overs for a disk that is merely slow. All disks may be.
-	slowHandOverGap = 30
+	// fullHandOverGap is the number of time limits between two hand-overs for a disk that is full. All disks may be.
+	fullHandOverGap = 30
 	// shortageLimits is the number of time limits for which a leader keeps its role during a shortage.
 	shortageLimits = 3
 	// twinMemory is the number of time limits for which a duplicate voter is reported after its last message.
 	twinMemory = 5
 )
 
-// watchDisk reports a disk that is slow, hangs or is short of something, until the node stops. A leader then hands over.
+// watchDisk reports a disk that is slow, hangs or is short of something, until the node stops. A leader then hands over,
+// unless its disk is merely slow. All disks may be, and an election needs more flushes in a row than a commit.
 func (n *Node) watchDisk() {
 	limit := max(time.Duration(n.coreCfg.FetchTimeout)*time.Millisecond, minDiskLimit)
 	var last disk.Timing
@@ -125,14 +126,16 @@ func (n *Node) watchDisk() {
 		if seen++; !pending || oldest != last {
 			last, seen = oldest, 0
 		}
-		text, gap := slowFlushes(n.disk.Flushes(), limit), slowHandOverGap*limit
-		if waited := time.Since(oldest.Began); seen >= diskChecks/2 && waited >= limit {
+		text, gap := slowFlushes(n.disk.Flushes(), limit), fullHandOverGap*limit
+		waited := time.Since(oldest.Began)
+		hangs := seen >= diskChecks/2 && waited >= limit
+		if hangs {
 			text, gap = fmt.Sprintf("the disk hangs: its attempt to %s has not ended for %v", oldest.What, waited.Round(time.Second)), 2*limit
 		}
 		n.impair(CauseSlowDisk, text)
 		n.noteTwin(twinMemory * limit)
 		staysShort := seenShort >= shortageLimits*diskChecks
-		unfit := text != "" || staysShort
+		unfit := hangs || staysShort
 		leave := n.handOver
 		if staysShort && shortage == CauseDescriptors {
 			leave, gap = n.leaveWithoutDescriptors, 2*limit
@@ -163,7 +166,7 @@ func slowFlushes(latest []disk.Timing, limit time.Duration) string {
 	if quick || time.Since(last.Began.Add(last.Took)) > recent*limit {
 		return ""
 	}
-	return fmt.Sprintf("the disk is slow: the last %d flushes of the log each took over %v, the last one %v",
+	return fmt.Sprintf("the disk is slow: the last %d flushes each took over %v, the last one %v",
 		len(latest), limit/4, last.Took.Round(time.Millisecond))
 }
 

@@ -312,13 +312,12 @@ func TestLeaderThatCannotConnectStepsDown(t *testing.T) {
 	})
 }
 
-// After a hand-over for a slow disk, the next one for that reason waits a minute.
 func TestRecentHandOverDoesNotDelayAnUrgentOne(t *testing.T) {
 	a := new(ailments)
 	onDamageable(t, 3, ailing(a, prometheus.NewRegistry()), func(c *damageable) {
 		defer a.noDescriptors.Store(false)
 		defer a.flushTime.Store(0)
-		a.flushTime.Store(int64(time.Second))
+		a.flushTime.Store(int64(time.Hour))
 		for began := time.Now(); c.nodes[2].Status().Leader == 1; c.add(2, 1) {
 			require.Less(c.t, time.Since(began), 15*time.Second)
 		}
@@ -344,7 +343,7 @@ func TestLeaderWithoutDescriptorsStaysIfItsVoteIsNeeded(t *testing.T) {
 	})
 }
 
-func TestLeaderWithABadDiskHandsOver(t *testing.T) {
+func TestLeaderHandsOverOnlyIfItsDiskHangs(t *testing.T) {
 	for want, flushTime := range map[string]time.Duration{"the disk hangs": time.Hour, "the disk is slow": time.Second} {
 		a, registry := new(ailments), prometheus.NewRegistry()
 		onDamageable(t, 3, ailing(a, registry), func(c *damageable) {
@@ -355,7 +354,8 @@ func TestLeaderWithABadDiskHandsOver(t *testing.T) {
 			}
 			require.Contains(c.t, c.nodes[1].Status().Trouble, want)
 			require.Equal(c.t, []string{node.CauseSlowDisk}, impairedBy(registry))
-			require.Contains(c.t, []int{2, 3}, c.nodes[2].Status().Leader)
+			leaders := map[time.Duration][]int{time.Hour: {2, 3}, time.Second: {1}}
+			require.Contains(c.t, leaders[flushTime], c.nodes[2].Status().Leader)
 
 			a.flushTime.Store(0)
 			time.Sleep(15 * time.Second)

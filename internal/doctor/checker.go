@@ -167,7 +167,11 @@ func (c *checker) note(format string, args ...any) {
 
 // enter makes the property of a cause the current one, after all have been checked.
 func (c *checker) enter(cause diagnosis.Cause, nodes []int32) {
-	at := slices.IndexFunc(checks, func(p check) bool { return p.name == "nodes-up" })
+	fallback := "nodes-up"
+	if len(nodes) == 1 && !c.down[nodes[0]] && len(c.node(nodes[0]).failedDirs) > 0 { // it runs on its other directories
+		fallback = "disks"
+	}
+	at := slices.IndexFunc(checks, func(p check) bool { return p.name == fallback })
 	for i, p := range checks {
 		if slices.Contains(p.causes, cause) {
 			at = i

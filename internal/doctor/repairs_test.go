@@ -1,11 +1,20 @@
 package doctor
 
 import (
+	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/impl/snapshot"
+	"github.com/quorate/quorate/kafka/records"
 )
 
 func kraftdLine(node, second int, text string) string {
@@ -76,7 +85,39 @@ func TestReportedDifferenceBlamesNobody(t *testing.T) {
 	expect(t, r, "unknown", "states")
 	assert.Contains(t, r.Summary, "files give the same metadata")
 
+	// A snapshot of node 3 lacks the topic, so the files show which node differs.
+	dir, id := t.TempDir(), snapshot.ID{End: int64(len(history(4))), Epoch: 1}
+	w, err := snapshot.Create(fs.OS{}, dir, id, 1000)
+	require.NoError(t, err)
+	require.NoError(t, errors.Join(w.Append([][]byte{records.Append(nil, history(4)[0], 0)}), w.Freeze()))
+	content, err := os.ReadFile(filepath.Join(dir, id.FileName()))
+	require.NoError(t, err)
+	d["d3/__cluster_metadata-0/"+id.FileName()] = string(content)
+	r = examine(t, d)
+	expect(t, r, "metadata-differs [3]", "states")
+	for _, f := range r.Findings {
+		assert.NotContains(t, f.Summary, "node 2 reports")
+	}
+
 	logs := s.files()
 	logs["kraftd.log"] = report
 	expect(t, examine(t, logs), "metadata-differs []", "states")
+}
+
+func TestRunningBrokerWithAFailedDirectoryIsNotDown(t *testing.T) {
+	s := newScene("1, 2, 3")
+	s.at(9, 4, "ERROR Error while appending records to t-0 in dir /b (kafka.server.LogDirFailureChannel)\njava.io.IOException: No space left on device")
+	s.at(9, 4, "WARN Stopping serving logs in dir /b (kafka.log.LogManager)")
+	r := examine(t, s.files())
+	expect(t, r, "disk-full [4]", "disks")
+	up := slices.IndexFunc(r.Properties, func(p Property) bool { return p.Name == "nodes-up" })
+	require.Equal(t, Holds, r.Properties[up].Status)
+}
+
+func TestFencedBrokersOfOneReleaseHaveNotDeparted(t *testing.T) {
+	newer := []records.ControllerFeature{{Name: metadata.VersionFeature, MinSupportedVersion: 1, MaxSupportedVersion: 30}}
+	d := newDisks(newScene("1, 2, 3"))
+	d.setLog(1000, append(history(4)[:3], &records.RegisterControllerRecord{ControllerID: 1, Features: newer}), 1, 2, 3, 4, 5)
+	_, text := outcome(t, examine(t, d))
+	require.NotContains(t, text, "holds metadata.version")
 }

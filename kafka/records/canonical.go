@@ -30,6 +30,10 @@ func Canonical(r Record) Record {
 		return &c
 	case *ProducerIdsRecord: // ProducerIdsImage does not know which broker asked
 		return &ProducerIdsRecord{BrokerID: -1, BrokerEpoch: -1, NextProducerID: r.NextProducerID}
+	case *ConfigRecord:
+		if mayBeDropped(r) {
+			return nil
+		}
 	case *FeatureLevelRecord:
 		if r.Name == "kraft.version" { // Kafka 3.9 wrote it, and later releases skip it (KAFKA-18979)
 			return nil

@@ -6,6 +6,8 @@ type report struct {
 	key     string
 	process int
 	at      position
+	// mayLackSettings is that of the process.
+	mayLackSettings bool
 }
 
 // reported describes how an offset was reported before. A higher value is more useful.

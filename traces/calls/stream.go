@@ -43,6 +43,9 @@ type node struct {
 	key      string       // of its digests
 	stateKey string       // key, with the version of its digests of states
 	saved    *event.Event // the last snapshot before the recording, until it is noted
+	// isController is set once the process has a setup event. hashesAll is set if its version of a controller's digests covers
+	// the settings that Kafka drops, and mayLackSettings once it has loaded a snapshot that may be Kafka's.
+	isController, hashesAll, mayLackSettings bool
 	machine
 	whole     bool    // the process is recorded from its start
 	committed int64   // the highest offset that its replica has known to be committed
@@ -108,7 +111,11 @@ func (s *Stream) node(it *segments.Item) *node {
 	}
 	if it.Segment != nil {
 		s.nodes[i].key = it.Segment.Key
+		s.nodes[i].hashesAll = it.Segment.StateVersion < 2
 		s.nodes[i].stateKey = it.Segment.Key + "/" + strconv.Itoa(int(it.Segment.StateVersion))
+	}
+	if it.Setup != nil || it.Segment != nil && it.Segment.Controller != nil {
+		s.nodes[i].isController = true
 	}
 	return s.nodes[i]
 }
@@ -177,7 +184,7 @@ func (s *Stream) apply(it *segments.Item, n *node, at position) {
 		v.State.OtherKey.Batches++
 		fallthrough
 	default:
-		batches.put(e.Base, report{digest, n.key, n.process, at})
+		batches.put(e.Base, report{digest: digest, key: n.key, process: n.process, at: at})
 	}
 	for i, digest := range e.Records {
 		n.records.put(e.Base+int64(i), record{epoch: e.Epoch, digest: digest})
@@ -224,11 +231,15 @@ func (s *Stream) compareState(it *segments.Item, n *node, e *event.Event, at pos
 	}
 	g := s.group(it)
 	first, found := g.snapshots.get(e.End, n.stateKey)
+	if e.Action == event.Load && e.End > 0 {
+		isUnknown := found != withSameKey || first.mayLackSettings
+		n.mayLackSettings = n.isController && n.hashesAll && isUnknown
+	}
 	if state, better := g.states.get(e.End, n.stateKey); better > found {
 		first, found = state, better
 	}
 	if found != withSameKey {
-		first = report{e.State, n.stateKey, n.process, at}
+		first = report{e.State, n.stateKey, n.process, at, n.mayLackSettings}
 	} else if first.process == n.process {
 		found = never
 	}
@@ -238,6 +249,9 @@ func (s *Stream) compareState(it *segments.Item, n *node, e *event.Event, at pos
 		what = "the state loaded from the snapshot"
 	case event.Apply:
 		table = &g.states
+	}
+	if first.digest != e.State && (n.mayLackSettings || first.mayLackSettings) {
+		return withOtherKey // the digests cannot tell whether more than those settings differs
 	}
 	table.put(e.End, first)
 	if first.digest != e.State {

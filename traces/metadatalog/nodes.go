@@ -69,6 +69,14 @@ func (j *validator) listRegistrations(voters []Voter) {
 			reachable = min(cmp.Or(reachable, r.Max), r.Max)
 		}
 	}
+	// If all brokers are fenced, they have not all departed. The newest stands for those that will return.
+	var newestBroker int16
+	for _, r := range all {
+		if r.Role == "broker" {
+			newestBroker = max(newestBroker, r.Max)
+		}
+	}
+	reachable = min(reachable, cmp.Or(newestBroker, reachable))
 	for i, r := range all {
 		all[i].BlocksUpgrade = absent(r) && r.Max > 0 && r.Max < reachable && j.features[metadataVersion] < reachable
 	}

@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"net"
 	"time"
@@ -122,11 +123,14 @@ func (c *Conn) Serves(api kmsg.Key) int16 {
 	return -1
 }
 
+// ErrNotServed means that a node does not list a request, which was therefore not sent.
+var ErrNotServed = errors.New("does not serve")
+
 // Ask sends a request in the newest version that both ends support, and returns the response.
 func (c *Conn) Ask(q kmsg.Request) (kmsg.Response, error) {
 	version := c.Serves(kmsg.Key(q.Key()))
 	if version < 0 {
-		return nil, fmt.Errorf("does not serve %s", kmsg.NameForKey(q.Key()))
+		return nil, fmt.Errorf("%w %s", ErrNotServed, kmsg.NameForKey(q.Key()))
 	}
 	q.SetVersion(min(version, q.MaxVersion()))
 	r, _, err := c.exchange(q)

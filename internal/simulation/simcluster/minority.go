@@ -1,6 +1,7 @@
 package simcluster
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -40,7 +41,22 @@ func lastingFaults() []lastingFault {
 			}
 		}
 	}
+	both := func(first, second func(*Node, []*Node, time.Duration)) func(*Node, []*Node, time.Duration) {
+		return func(victim *Node, others []*Node, d time.Duration) {
+			first(victim, others, d)
+			second(victim, others, d)
+		}
+	}
+	restart := func(victim *Node, _ []*Node, _ time.Duration) { victim.Process.Kill() }
 	return []lastingFault{
+		{"restart-with-full-disk", both(of(simhost.FullDisk), restart), ""},
+		{"restart-with-slow-disk", both(of(simhost.SlowDisk), restart), ""},
+		{"isolate-with-hung-disk", both(of(simhost.HungDisk), cut(true, true)), ""},
+		{"all-slow-disks", func(victim *Node, others []*Node, d time.Duration) {
+			for _, n := range append(others, victim) {
+				n.Computer.SlowFlushes(d/lastingUnits*7/20, d) // about a third of a fetch timeout
+			}
+		}, ""},
 		{"pause", of(simhost.Paused), ""},
 		{"power", func(victim *Node, _ []*Node, d time.Duration) { victim.Computer.PowerOff(d) }, ""},
 		{"deaf", cut(true, false), ""},
@@ -66,7 +82,18 @@ func (c *Cluster) outlastMinority() {
 	if leader := c.Node(c.program.Leader()); leader != nil && leader.Voter && r.OneIn(2) {
 		victim = leader
 	}
-	others := slices.DeleteFunc(voters, func(n *Node) bool { return n == victim })
+	c.outlast(victim, fault)
+}
+
+// OutlastEach gives the leader each lasting fault in turn.
+func (c *Cluster) OutlastEach() {
+	for _, fault := range lastingFaults() {
+		c.outlast(cmp.Or(c.Node(c.program.Leader()), c.Nodes[0]), fault)
+	}
+}
+
+func (c *Cluster) outlast(victim *Node, fault lastingFault) {
+	others := slices.DeleteFunc(c.VoterNodes(), func(n *Node) bool { return n == victim })
 	stopWatching := c.program.WatchMinority(victim, fault.says == node.CauseSlowDisk || fault.says == node.CauseDiskFull)
 	began, lasts := c.Now(), lastingUnits*c.Unit
 	c.Logf("node %d gets a lasting fault: %s", victim.ID, fault.name)

@@ -3,6 +3,7 @@ package simhost
 import (
 	"net/netip"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/quorate/quorate/impl/fs"
@@ -44,6 +45,8 @@ const (
 
 // Computer has a name, an address and a disk.
 type Computer struct {
+	fixedFlush atomic.Int64 // see [Computer.SlowFlushes]
+
 	w         *World
 	name      string
 	ip        netip.Addr
@@ -200,4 +203,10 @@ func (c *Computer) Blocks() bool {
 	c.w.mu.Lock()
 	defer c.w.mu.Unlock()
 	return c.has(Paused) || c.has(HungDisk) || c.has(FullDisk) || c.has(FewDescriptors)
+}
+
+// SlowFlushes makes each flush take the same time, for a while.
+func (c *Computer) SlowFlushes(each, lasts time.Duration) {
+	c.fixedFlush.Store(int64(each))
+	time.AfterFunc(lasts, func() { c.fixedFlush.Store(0) })
 }

@@ -84,6 +84,8 @@ func (p *Process) awaitDisk(name string, how use) {
 	switch {
 	case how.flushes && p.computer.has(SlowDisk):
 		p.sleep(p.w.about(slowFactor * hardware.Flush))
+	case how.flushes && p.computer.fixedFlush.Load() > 0:
+		p.sleep(time.Duration(p.computer.fixedFlush.Load()))
 	case how.flushes:
 		p.sleep(p.w.about(hardware.Flush))
 	case how.bytes >= cachedWrite && hardware.DiskRate > 0:

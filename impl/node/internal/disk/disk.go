@@ -37,7 +37,7 @@ type FS struct {
 
 	mu      sync.Mutex
 	pending []*operation // oldest first; guarded by mu
-	flushes [3]Timing    // the latest flushes of a segment, oldest first; guarded by mu
+	flushes [3]Timing    // the latest flushes of a segment or a vote, oldest first; guarded by mu
 }
 
 // Timing describes an operation.
@@ -85,7 +85,7 @@ func (d *FS) Oldest() (t Timing, ok bool) {
 	return t, false
 }
 
-// Flushes returns the latest flushes of the log, oldest first.
+// Flushes returns the latest flushes of the log and the vote, oldest first.
 func (d *FS) Flushes() []Timing {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -116,7 +116,8 @@ func (d *FS) do(verb, name string, mayRepeat func(error) bool, attempt func() er
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.pending = slices.DeleteFunc(d.pending, func(other *operation) bool { return other == op })
-	if verb == flush && strings.HasSuffix(name, ".log") {
+	isVote := strings.HasSuffix(name, "quorum-state.tmp") // without a leader, the log is not flushed
+	if verb == flush && (isVote || strings.HasSuffix(name, ".log")) {
 		copy(d.flushes[:], d.flushes[1:])
 		d.flushes[len(d.flushes)-1] = Timing{What: name, Began: op.began, Took: time.Since(op.began)}
 	}

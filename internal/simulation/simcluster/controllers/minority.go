@@ -1,11 +1,15 @@
 package controllers
 
 import (
+	"cmp"
 	"errors"
 	"os"
-	"slices"
+	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/quorate/quorate/internal/shared/client"
 
 	"github.com/quorate/quorate/internal/simulation/simcluster"
 )
@@ -32,21 +36,51 @@ func (k *Program) WatchMinority(victim *simcluster.Node, responds bool) (stop fu
 	}
 }
 
-// keepSession sends heartbeats, and fails the run if the broker is fenced. Like Kafka's broker, it stays with a controller
-// until a heartbeat fails or times out.
+// These are Kafka's broker.heartbeat.interval.ms, the time limit of a heartbeat, and the delay before a retry.
+const heartbeatInterval, heartbeatTimeout, brokerBackoff = 2 * time.Second, sessionTimeout / 2, 100 * time.Millisecond
+
+// keepSession sends heartbeats, and fails the run if the broker is fenced. Like Kafka's broker, it takes the leader that its
+// Raft client knows only after a disconnect, a timeout or NOT_CONTROLLER (NodeToControllerRequestThread.handleResponse).
 func (k *Program) keepSession(beat *kmsg.BrokerHeartbeatRequest, stopped *bool) {
-	c, voters := k.c, k.c.VoterNodes()
-	at := max(0, slices.Index(voters, c.Node(k.leader)))
-	for !*stopped {
-		fenced, err := k.isFenced(voters[at], beat)
+	c, leader := k.c, cmp.Or(k.c.Node(k.leader), k.c.VoterNodes()[0])
+	c.Go(func() { k.followLeader(stopped, leader, func(n *simcluster.Node) { leader = n }) })
+	for controller := leader; !*stopped; {
+		response, err := k.sendWithin(heartbeatTimeout, controller.Addr(), beat)
+		isDisconnected := response == nil && !errors.Is(err, client.ErrNotServed)
 		switch {
-		case err != nil:
-			at = (at + 1) % len(voters)
-			c.Sleep(c.Unit / 20)
-		case fenced:
-			c.Failf("fenced", "node %d has fenced a healthy broker, although only one controller has a fault", voters[at].ID)
+		case isDisconnected || errors.Is(err, kerr.NotController):
+			c.Sleep(brokerBackoff)
+			controller = leader
+		case err == nil && response.(*kmsg.BrokerHeartbeatResponse).IsFenced:
+			c.Failf("fenced", "node %d has fenced a healthy broker, although a majority of the controllers works", controller.ID)
 		default:
-			c.Sleep(c.Unit)
+			c.Sleep(heartbeatInterval)
+		}
+	}
+}
+
+// followLeader finds the leaders as a broker's Raft client does. It asks other voters only if its leader knows none, or has not
+// responded for a fetch timeout (KafkaRaftClient.pollFollowerAsObserver).
+func (k *Program) followLeader(stopped *bool, leader *simcluster.Node, found func(*simcluster.Node)) {
+	c, voters, epoch := k.c, k.c.VoterNodes(), int32(0)
+	for turn, expires := 0, c.Now()+c.Unit; !*stopped; turn++ {
+		c.Sleep(2 * brokerBackoff)
+		asked := leader
+		if c.Now() >= expires {
+			asked = voters[turn%len(voters)]
+		}
+		response, _ := k.sendWithin(heartbeatInterval, asked.Addr(), firstFetch())
+		fetched, ok := response.(*kmsg.FetchResponse)
+		if !ok || len(fetched.Topics) == 0 {
+			continue
+		}
+		current := fetched.Topics[0].Partitions[0].CurrentLeader
+		switch named := c.Node(int(current.LeaderID)); {
+		case named == nil:
+			expires = 0
+		case current.LeaderEpoch > epoch || named == asked && current.LeaderEpoch == epoch:
+			leader, epoch, expires = named, current.LeaderEpoch, c.Now()+c.Unit
+			found(leader)
 		}
 	}
 }
@@ -56,7 +90,7 @@ func (k *Program) requireResponses(victim *simcluster.Node, stopped *bool) {
 	c := k.c
 	for ; !*stopped; c.Sleep(c.Unit / 2) {
 		p := victim.Process
-		_, err := k.sendWithin(releaseUnits, victim.Addr(), kmsg.NewPtrListPartitionReassignmentsRequest())
+		_, err := k.sendWithin(releaseUnits*c.Unit, victim.Addr(), kmsg.NewPtrListPartitionReassignmentsRequest())
 		if errors.Is(err, os.ErrDeadlineExceeded) && !errors.Is(err, errNotSent) && p != nil && !p.Dead() {
 			c.Failf("stuck", "node %d has a failing disk, and holds a request for %d fetch timeouts", victim.ID, releaseUnits)
 		}

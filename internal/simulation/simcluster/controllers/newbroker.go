@@ -19,14 +19,20 @@ import (
 // newBrokerID is the id of the brokers that only send their first fetch.
 const newBrokerID = 12
 
-// askForLeader sends a new broker's first fetch to a node that has just started, and so may know little. A broker of
-// Kafka exits if the response names a leader without its address.
-func (k *Program) askForLeader(n *simcluster.Node, p *simhost.Process) {
+// firstFetch returns a fetch of epoch 0. A node refuses it, and names its leader.
+func firstFetch() *kmsg.FetchRequest {
 	partition := kmsg.NewFetchRequestTopicPartition()
 	partition.CurrentLeaderEpoch, partition.LastFetchedEpoch, partition.PartitionMaxBytes = 0, 0, 1
 	fetch := kmsg.NewPtrFetchRequest()
 	fetch.ReplicaState.ID = newBrokerID
 	fetch.Topics = []kmsg.FetchRequestTopic{{TopicID: [16]byte{15: 1}, Partitions: []kmsg.FetchRequestTopicPartition{partition}}}
+	return fetch
+}
+
+// askForLeader sends a new broker's first fetch to a node that has just started, and so may know little. A broker of
+// Kafka exits if the response names a leader without its address.
+func (k *Program) askForLeader(n *simcluster.Node, p *simhost.Process) {
+	fetch := firstFetch()
 	for wait := k.c.Hardware.Flush; !p.Dead() && wait < k.c.Unit; wait += wait / 2 {
 		k.c.Sleep(wait)
 		response, _ := k.send(n.Addr(), fetch)

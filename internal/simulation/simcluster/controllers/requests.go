@@ -28,18 +28,18 @@ var errNotSent = errors.New("the request was not sent")
 
 // send sends a request to an address. The error includes the first one in the response, as a *kerr.Error.
 func (k *Program) send(addr string, q kmsg.Request) (kmsg.Response, error) {
-	return k.sendWithin(requestUnits, addr, q)
+	return k.sendWithin(requestUnits*k.c.Unit, addr, q)
 }
 
-func (k *Program) sendWithin(units int, addr string, q kmsg.Request) (response kmsg.Response, err error) {
+func (k *Program) sendWithin(timeout time.Duration, addr string, q kmsg.Request) (response kmsg.Response, err error) {
 	var conn *client.Conn
 	if idle := k.idle[addr]; len(idle) > 0 {
 		conn, k.idle[addr] = idle[len(idle)-1], idle[:len(idle)-1]
 	}
 	returned, topicsReturned := k.decisions.called(addr, q), k.recordTopics(q)
 	var sent time.Time
-	err = k.c.Call(units, func(ctx context.Context) error {
-		deadline, _ := ctx.Deadline()
+	err = k.c.Call(0, func(context.Context) error {
+		deadline := time.Now().Add(timeout)
 		if conn == nil {
 			conn, err = k.dialer.Dial(addr, deadline)
 			if err != nil {
