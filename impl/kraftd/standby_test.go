@@ -68,6 +68,10 @@ func TestBrokersLeaveANodeThatStandsBy(t *testing.T) {
 	want := listedAPIs(t, addr)
 	_, err := sendOnce(addr, new(kmsg.BrokerHeartbeatRequest))
 	require.NoError(t, err)
+	require.Eventually(t, func() bool { // until then, the node has nothing to lose
+		_, err := os.Stat(filepath.Join(dir, "m", metadata.LogDir, "quorum-state"))
+		return err == nil
+	}, time.Minute, 10*time.Millisecond)
 	running.Kill()
 
 	require.NoError(t, os.RemoveAll(filepath.Join(dir, "m", metadata.LogDir)))

@@ -24,8 +24,6 @@ func (c *checker) knownCauses() {
 			c.enter(f.Cause, nil)
 			c.unknown(f.Summary+", while the voters' files give the same metadata", "the logs after a restart of that node, which loads its metadata from those files")
 			c.current.Required = true
-		case f.Cause == diagnosis.StatesDiffer && c.copies != nil && len(c.copies.Differences) > 0: // the files show which node differs
-			c.note("%s", f.Summary)
 		case c.waitsForRestart(f), f.Cause == diagnosis.DuplicateBroker && c.waitsForOwnSession(symptoms):
 		case f.Cause == diagnosis.Unreachable && len(symptoms) == 0: // see brokenLinks
 		case f.Cause == diagnosis.FatalFault && diagnosis.IsConsequence(strings.TrimPrefix(f.Summary[strings.Index(f.Summary, ": "):], ": ")):

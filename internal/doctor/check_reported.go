@@ -1,6 +1,10 @@
 package doctor
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/quorate/quorate/internal/doctor/diagnosis"
+)
 
 // A node's own diagnosis is added first, so that it gives the summary of its cause. Its property fails after all others
 // have been checked.
@@ -12,10 +16,14 @@ var (
 // reportedCauses adds the causes that live kraftd nodes name.
 func (c *checker) reportedCauses() {
 	for _, l := range c.live {
-		if l.cause == "" {
+		filesShowWhich := l.cause == diagnosis.StatesDiffer && c.copies != nil && len(c.copies.Differences) > 0
+		if l.cause == "" || filesShowWhich {
 			continue
 		}
 		f := c.add(l.cause, nil, c.reportedBy(&l), l.evidence())
+		if l.cause == diagnosis.StatesDiffer {
+			f.Advice = diagnosis.CompareCopies
+		}
 		if f.Fill("HOST:PORT", l.Address); slices.Contains(shortages, l.cause) { // other causes may lie with a peer
 			f.Blame(c.nodeAt(l.Address))
 		}
@@ -33,5 +41,9 @@ func (c *checker) reportedFailures() {
 
 // reportedBy states the diagnosis of a controller, and names it.
 func (c *cluster) reportedBy(l *Response) string {
-	return nodeOrAddress(c.nodeAt(l.Address), l.Address) + " " + l.cause.Problem()
+	problem := l.cause.Problem()
+	if l.cause == diagnosis.StatesDiffer {
+		problem = diagnosis.ReportsDifference
+	}
+	return nodeOrAddress(c.nodeAt(l.Address), l.Address) + " " + problem
 }

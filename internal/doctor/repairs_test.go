@@ -14,7 +14,9 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/snapshot"
+	"github.com/quorate/quorate/internal/doctor/diagnosis"
 	"github.com/quorate/quorate/kafka/records"
+	"github.com/quorate/quorate/traces/metadatalog"
 )
 
 func kraftdLine(node, second int, text string) string {
@@ -120,4 +122,15 @@ func TestFencedBrokersOfOneReleaseHaveNotDeparted(t *testing.T) {
 	d.setLog(1000, append(history(4)[:3], &records.RegisterControllerRecord{ControllerID: 1, Features: newer}), 1, 2, 3, 4, 5)
 	_, text := outcome(t, examine(t, d))
 	require.NotContains(t, text, "holds metadata.version")
+}
+
+func TestLiveReporterIsNotTakenForTheNodeThatDiffers(t *testing.T) {
+	findings := func(files *metadatalog.Report) []diagnosis.Finding {
+		live := []Response{{Address: "c1:9093", cause: diagnosis.StatesDiffer}}
+		c := &checker{cluster: &cluster{live: live, copies: files}, report: new(Report)}
+		c.reportedCauses()
+		return c.report.Findings
+	}
+	require.Contains(t, findings(nil)[0].Summary, "reports that")
+	require.Empty(t, findings(&metadatalog.Report{Differences: make([]metadatalog.Difference, 1)}), "the files name the node")
 }

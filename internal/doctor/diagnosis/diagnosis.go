@@ -390,3 +390,9 @@ func Nodes(ids ...int32) string {
 		return "nodes " + strings.Join(words[:n-1], ", ") + " and " + words[n-1]
 	}
 }
+
+// The problem and the advice for a node that reports [StatesDiffer]. Both ends of a comparison do, and either may be wrong.
+const (
+	ReportsDifference = "reports that its metadata differs from a peer's at the same offset"
+	CompareCopies     = "Change nothing yet. Copy the metadata directories of all voters, and run the doctor on them to see which one differs."
+)

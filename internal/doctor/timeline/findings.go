@@ -282,8 +282,8 @@ func (d *diagnoser) namedCauses() {
 				f.Summary = diagnosis.Nodes(s.Node) + " is configured with other voters than it had before: " + s.Stated()
 			}
 		case diagnosis.StatesDiffer: // both ends of a comparison report it, and either may be the wrong one
-			f.Blame().Summary = diagnosis.Nodes(s.Node) + " reports that its metadata differs from a peer's at the same offset"
-			f.Advice = "Change nothing yet. Copy the metadata directories of all voters, and run the doctor on them to see which one differs."
+			f.Blame().Summary = diagnosis.Nodes(s.Node) + " " + diagnosis.ReportsDifference
+			f.Advice = diagnosis.CompareCopies
 		case diagnosis.ClusterID:
 			d.clusterID(f, list)
 		case diagnosis.DirectoryID:

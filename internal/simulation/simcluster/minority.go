@@ -113,6 +113,10 @@ func (c *Cluster) outlast(victim *Node, fault lastingFault) {
 	if fault.name != "pause" && fault.name != "power" {
 		c.checkExplanation(victim, fault, began)
 	}
+	if fault.name == "all-slow-disks" { // no election might succeed, so the leader must stay
+		c.Sleep(began + servesUnits*c.Unit - c.Now())
+		c.within(began+lasts-c.Unit, func() error { return c.Probe(others[0]) }, "the quorum stops serving on slow disks")
+	}
 	c.Sleep(began + lasts - c.Now())
 	c.Settle()
 	stopWatching()
