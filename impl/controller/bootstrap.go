@@ -89,7 +89,7 @@ func (c *Controller) source() (bootstrap, error) {
 	case l.Err != nil:
 		// The cause is not wrapped. The node would take it for damage of its log, which a repair could fix.
 		return bootstrap{}, fmt.Errorf("the cluster has no bootstrap yet, and %s is unusable: %v: "+
-			"restore that file, or copy another controller's", metadata.LegacyFile, l.Err)
+			"make that file readable, restore it, or copy another controller's", metadata.LegacyFile, l.Err)
 	case l.Name != "" && len(l.Records) > 0:
 		return newBootstrap(l.Name, l.Records)
 	}

@@ -106,10 +106,10 @@ func (o *options) defectOf(checkpointErr error, set metaprops.Set) string {
 		return event.BadCheckpoint
 	}
 	for i, d := range set.Dirs {
-		hasSameID := func(other metaprops.Dir) bool { return other.Directory == d.Directory }
-		isDuplicate := d.Directory != metaprops.DirectoryID{} && slices.ContainsFunc(set.Dirs[:i], hasSameID)
+		hasSameID := func(other metaprops.Dir) bool { return other.Err == nil && other.Directory == d.Directory }
+		isDuplicate := d.Err == nil && d.Directory != metaprops.DirectoryID{} && slices.ContainsFunc(set.Dirs[:i], hasSameID)
 		switch {
-		case d.Formatted && d.NodeID != metaprops.NoNode && d.NodeID != o.file.NodeID:
+		case d.Err == nil && d.Formatted && d.NodeID != metaprops.NoNode && d.NodeID != o.file.NodeID:
 			return event.OtherNodeID
 		case isDuplicate || errors.Is(d.Err, metaprops.ErrReserved):
 			return event.BadDirectoryID

@@ -73,6 +73,7 @@ var negatedRows = []Defect{
 	}},
 	{Name: "uncommitted-adopted", Wrong: "only a committed id", Edits: []Edit{scanning(" && batches.Batch().End <= int64(m.HighWatermark)", "")}},
 	{Name: "id-changes", Wrong: "the id never changes", Edits: editsOf("id-of-others")},
+	{Name: "foreign-registration", Wrong: "the id never changes", Edits: []Edit{{"impl/brokers/register.go", "if q.ClusterID != e.ClusterID {", "if false {"}}},
 	{Name: "no-timeout", Wrong: "a node restarted against another", Edits: []Edit{
 		joining("(!d.o.waitsForPeers() || n.Inconsistent())", "!d.o.waitsForPeers() && !n.Inconsistent()"),
 	}},

@@ -12,16 +12,21 @@ import (
 
 // This file checks that a process which exits with an error has a cause that the specification allows.
 
-// refusedStart checks an exit over the log directories. mustExit is the specification's decision.
-func refusedStart(e *event.Event, mustExit bool) {
-	// The specification compares each data directory only with the metadata directory.
+// isUnusable reports whether directories have a defect that the specification does not see. It compares each data
+// directory only with the metadata directory.
+func isUnusable(f *event.Found) bool {
 	var ids []string
-	for _, d := range e.Found.Dirs {
+	for _, d := range f.Dirs {
 		if d.Cluster != "" && !slices.Contains(ids, d.Cluster) {
 			ids = append(ids, d.Cluster)
 		}
 	}
-	if !mustExit && len(ids) < 2 && e.Found.Defect == event.NoDefect {
+	return f.Defect != "" && (len(ids) > 1 || f.Defect != event.NoDefect)
+}
+
+// refusedStart checks an exit over the log directories. mayExit is the specification's decision.
+func refusedStart(e *event.Event, mayExit bool) {
+	if !mayExit && e.Found.Defect == event.NoDefect && !isUnusable(e.Found) {
 		because("the node can start on these directories, but exits: %s", e.Fatal).raise("StartTable")
 	}
 }

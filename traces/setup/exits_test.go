@@ -26,16 +26,23 @@ func TestExitsNeedACause(t *testing.T) {
 			{Action: "Exit", Fatal: why, System: system},
 		}
 	}
+	lastHasID := found("")
+	lastHasID.Dirs = append([]event.Meta{{Form: "V2", Directory: "a"}, {Form: "V2", Directory: "b"}}, lastHasID.Dirs...)
+	runs := func(f *event.Found) []event.Event {
+		return []event.Event{{Action: "Start", Found: f, ID: new(cluster)}}
+	}
 	for name, row := range map[string]struct {
 		events []event.Event
 		want   string
 	}{
-		"usable directory":   {refuses(event.NoDefect), "can start on these directories"},
-		"another node's":     {refuses(event.OtherNodeID), ""},
-		"an earlier release": {refuses(""), ""},
-		"unneeded file":      {exits("bootstrap.checkpoint is too old", false), "not about to write a bootstrap"},
-		"failing disk":       {exits("remove bootstrap.checkpoint: input/output error", true), ""},
-		"a peer's refusal":   {exits("node 2 answers "+refusalCode, false), "not at its deadline"},
+		"id in the last directory": {runs(lastHasID), ""},
+		"runs on another node's":   {runs(found(event.OtherNodeID)), "fatal"},
+		"usable directory":         {refuses(event.NoDefect), "can start on these directories"},
+		"another node's":           {refuses(event.OtherNodeID), ""},
+		"an earlier release":       {refuses(""), ""},
+		"unneeded file":            {exits("bootstrap.checkpoint is too old", false), "not about to write a bootstrap"},
+		"failing disk":             {exits("remove bootstrap.checkpoint: input/output error", true), ""},
+		"a peer's refusal":         {exits("node 2 answers "+refusalCode, false), "not at its deadline"},
 	} {
 		for i := range row.events {
 			e := &row.events[i]

@@ -35,7 +35,7 @@ func (v *validator) start(_ *node, s *state, e *event.Event) {
 	ids := v.ids
 	ids.Rules = &rules
 	s.namesCauses = f.Defect != ""
-	drops, exits := false, false
+	drops, mayExit := false, false
 	ok := v.onNode(clusterid.Start, s, 0, func(n *clusterid.Node) bool {
 		n.SnapID = snapID // the committed part of the log is unknown
 		if f.Log {
@@ -43,12 +43,12 @@ func (v *validator) start(_ *node, s *state, e *event.Event) {
 		}
 		started := ids.Start(n, 1)
 		drops = f.Log && n.Log[0] == 0
-		exits = exits || n.Stage == clusterid.Exited
+		mayExit = mayExit || n.Stage == clusterid.Exited // for the metadata directory and one data directory
 		return started
 	})
 	v.enabled(e, ok)
 	if e.Fatal != "" {
-		refusedStart(e, exits)
+		refusedStart(e, mayExit)
 		s.n.Stage, s.stopped = clusterid.Exited, true
 		return
 	}
@@ -56,7 +56,7 @@ func (v *validator) start(_ *node, s *state, e *event.Event) {
 	if e.ID != nil {
 		id = *e.ID
 	}
-	target := s.n.Target
+	target, exits := s.n.Target, s.n.Stage == clusterid.Exited || isUnusable(f)
 	agree(e.Action, "fatal", exits, false, "clusterId", v.clusterName(target), id, "drops", drops, e.Drops)
 	if e.Drops {
 		v.reached.ClusterID |= clusterid.LogDiscarded

@@ -149,7 +149,7 @@ func (g *goals) keysOf(reason string) (keys []string) {
 
 // ExpectedOfStarts returns what the parts of [Starts] together reach.
 func ExpectedOfStarts() []string {
-	keys := []string{commits, equalStates, electionGoals.key("SnapshotInstalledOnDiverged")}
+	keys := []string{interruptions, commits, equalStates, electionGoals.key("SnapshotInstalledOnDiverged")}
 	for _, g := range []*goals{bootstrapGoals, clusterIDGoals} {
 		keys = slices.Concat(keys, g.expected(true), g.keysOf(ofStarts))
 	}

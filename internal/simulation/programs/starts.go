@@ -15,6 +15,8 @@ import (
 // Starts is kraftd on the disks of the models, and under enumerated interruptions. It runs only if it is named.
 const Starts = "starts"
 
+const interruptions, missedPoints = "action: interruption", "excuse: a point of interruption did not recur"
+
 // performStarts runs and validates trials, up to the first that fails. It leaves the log and the recording of that one.
 func (job Job) performStarts() (Result, error) {
 	debug.SetGCPercent(400)
@@ -32,7 +34,9 @@ func (job Job) performStarts() (Result, error) {
 		failure = joinFailures(failure, rejection)
 		result.Counts["checked: "+t.Group]++
 		if t.Interrupted {
-			result.Counts["action: interruption"]++
+			result.Counts[interruptions]++
+		} else if t.Missed() {
+			result.Counts[missedPoints]++
 		}
 		if failure != nil {
 			failure.Message = fmt.Sprintf("%s, %s: %s", t.Group, t.Name, failure.Message)
@@ -40,6 +44,9 @@ func (job Job) performStarts() (Result, error) {
 			_, err := os.Stdout.Write(t.Log.Bytes())
 			return result, err
 		}
+	}
+	if missed := result.Counts[missedPoints]; 10*missed > result.Counts[interruptions] {
+		result.Failure = &simcluster.Failure{Kind: "differs", Message: fmt.Sprintf("%d interruptions did not happen", missed)}
 	}
 	return result, nil
 }

@@ -104,6 +104,9 @@ func (e *enumeration) interruptEach(scripts []script) {
 	}
 }
 
+// Missed reports whether the point of the trial's fault did not recur.
+func (t *Trial) Missed() bool { return t.fault != "" && !t.Interrupted }
+
 // arm makes the disk changes of some nodes count as points.
 func (t *Trial) arm(nodes ...*node) {
 	t.mu.Lock()

@@ -25,6 +25,12 @@ var (
 		{name: "snapshot before the bootstrap", run: snapshotAtOnce, faults: crashes, long: true},
 		{name: "restart", run: restart, faults: crashes},
 		{name: "log of another cluster", run: foreignLog},
+		{name: "log without an id", run: dropLog, faults: crashes},
+		{name: "id from a snapshot", run: completeFromSnapshot, faults: crashes, long: true},
+		{name: "requests of another cluster", run: foreignRequests},
+		{name: "directory of another node", run: refusesDirectories(ofAnotherNode)},
+		{name: "copied directory", run: refusesDirectories(copied)},
+		{name: "log in a data directory", run: refusesDirectories(withStrayLog)},
 		{name: "voter with a wrong peer", run: wrongPeer},
 	}
 	quorumScripts = []script{
@@ -175,6 +181,36 @@ func discoverElsewhere(t *Trial) {
 	t.require(storedIDs(n.Disk()) == [...]string{want, want}, "it has stored %q, want %s", storedIDs(n.Disk()), want)
 }
 
+// dropLog starts a broker with a log but no id, which must drop the log.
+func dropLog(t *Trial) { joinWithLog(t, storedLog{batches: []batch{{1, metadataWith(clusterid.OfB)}}}) }
+
+// completeFromSnapshot starts a broker whose id is only in its snapshot.
+func completeFromSnapshot(t *Trial) {
+	own := metadataWith(clusterid.OfA)
+	joinWithLog(t, storedLog{batches: []batch{{1, own}}, snapshotEnd: 1, contents: own})
+}
+
+func joinWithLog(t *Trial, stored storedLog) {
+	leader := t.newNode(1)
+	delete(leader.settings, traceKey) // no recorded node has written these logs
+	leader.writeMeta(formattedWith(clusterid.OfA))
+	leader.writeLog(storedLog{batches: []batch{{1, metadataWith(clusterid.OfA)}}}, leader.id)
+	leader.settings["broker.session.timeout.ms"] = deadline.Milliseconds()
+	leader.start()
+	n := t.newNode(4)
+	delete(n.settings, traceKey)
+	n.setBroker()
+	n.setVoters(leader)
+	n.settings[joinKey] = patience.Milliseconds()
+	n.writeMeta([...]clusterid.Meta{{Form: clusterid.V2}, {Form: clusterid.V2}})
+	n.writeLog(stored, leader.id)
+	t.arm(n)
+	n.start()
+	t.awaitRegistered(n)
+	t.converge(leader, n)
+	t.require(!n.hasText(idText(clusterid.OfB)), "NoCrossing: the broker keeps a record of another cluster")
+}
+
 // upgrade gives a cluster its id while a controller waits for that. The operator then adds it as a voter.
 func upgrade(t *Trial) {
 	leader := t.newStandalone()
@@ -235,30 +271,6 @@ func restart(t *Trial) {
 	t.awaitRegistered(n)
 	t.converge(n)
 	t.require(!n.has(legacyFile), "bootstrap.checkpoint is not deleted")
-}
-
-// foreignLog starts a voter whose log has another id than its meta.properties. Only the replay can show that.
-func foreignLog(t *Trial) {
-	n := t.newNode(1)
-	n.writeMeta(formattedWith(clusterid.OfA))
-	n.writeLog(storedLog{batches: []batch{{epoch: 1, values: metadataWith(clusterid.OfB)}}}, n.id)
-	n.start()
-	t.await("SingleID: the node exits", func() bool { return !n.runs() })
-	t.require(n.said("the log has cluster id"), "the node has exited for another reason")
-	t.require(storedIDs(n.Disk())[0] == idText(clusterid.OfA), "SingleID: the stored id has changed")
-}
-
-// wrongPeer runs a quorum whose third voter was formatted for another cluster. All go on, and that one gets nothing.
-func wrongPeer(t *Trial) {
-	voters := t.newQuorum()
-	ours, other := voters[:2], voters[2]
-	delete(other.settings, traceKey)
-	t.must(other.format(clusterid.OfB))
-	other.start()
-	startQuorum(t, ours)
-	time.Sleep(2 * deadline)
-	t.converge(ours...)
-	t.require(other.runs() && other.readBatches(0) == nil, "the other cluster's voter has exited, or has records")
 }
 
 func startQuorum(t *Trial, voters []*node) {

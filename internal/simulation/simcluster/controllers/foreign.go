@@ -9,9 +9,9 @@ import (
 	"github.com/quorate/quorate/internal/simulation/simcluster"
 )
 
-// foreignRequests returns one of each request that a controller of another cluster could send to a voter. That cluster has the
+// ForeignRequests returns one of each request that a controller of another cluster could send to a voter. That cluster has the
 // same node ids, and a later epoch.
-func foreignRequests(from, to int32) []kmsg.Request {
+func ForeignRequests(from, to int32) []kmsg.Request {
 	const topic, epoch = "__cluster_metadata", 1000
 	cluster := new(otherClusterID)
 	fetch := kmsg.NewPtrFetchRequest()
@@ -43,7 +43,7 @@ func foreignRequests(from, to int32) []kmsg.Request {
 func (k *Program) sendForeign(r simcluster.Random, n *simcluster.Node) {
 	k.c.Await(n)
 	process, from := n.Process, simcluster.Pick(r, k.c.VoterNodes()...)
-	for _, q := range foreignRequests(int32(from.ID), int32(n.ID)) {
+	for _, q := range ForeignRequests(int32(from.ID), int32(n.ID)) {
 		response, err := k.send(n.Addr(), q)
 		switch {
 		case response == nil || n.Process != process: // a node that is starting may refuse for another reason
