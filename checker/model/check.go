@@ -42,7 +42,6 @@ func check(d *machine.Definition, opt checker.Options) (_ *Result, err error) {
 	}
 	name, status, violations := s.Info().Name, r.Safety.Status, r.Safety.Violations
 	if opt.Symmetry = false; status == checker.Holds && live {
-		opt.MaxDistinct, opt.MaxDepth = 0, 0 // The model is within them, if only with its symmetry.
 		opt.WithinBounds = opt.WithinBounds || !d.CutsFairSteps()
 		if r.Liveness, err = s.RunLiveness(opt); err != nil {
 			return nil, err

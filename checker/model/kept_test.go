@@ -79,7 +79,10 @@ var convergenceClaims = []func(*model.Model[gossipers]){
 		m.StepInvariant("Claim", func(_, after *gossipers) bool { return after.converged() })
 	},
 	func(m *model.Model[gossipers]) {
-		m.Invariant("Claim", func(s *gossipers) bool { return s.agree() || s.has(func(gossip) bool { return true }) })
+		m.Invariant("Claim", func(s *gossipers) bool { return s.agree() || s.hasUpdate() })
+	},
+	func(m *model.Model[gossipers]) {
+		m.Invariant("Claim", func(s *gossipers) bool { return s.converged() && !s.has(func(g gossip) bool { return g.Value == 0 }) })
 	},
 }
 
@@ -132,6 +135,11 @@ func TestNetworkAsHistory(t *testing.T) {
 	})
 	m.Invariant("Counted", func(s *gossipers) bool {
 		return s.Net.Len() == model.Count(s.Nodes[:], func(n gossiper) bool { return n.Wrote })
+	})
+	m.Invariant("NotEmpty", func(s *gossipers) bool { return !s.Nodes[0].Wrote || !s.isQuiet() })
+	m.Invariant("Two", func(s *gossipers) bool { return !s.Nodes[0].Wrote || !s.Nodes[1].Wrote || s.Net.Len() >= 2 })
+	m.Invariant("FromFirst", func(s *gossipers) bool {
+		return !s.Nodes[0].Wrote || slices.ContainsFunc(slices.Collect(s.Net.All()), func(e model.Envelope[gossip]) bool { return e.From == 0 })
 	})
 	m.StepInvariant("Grows", func(before, after *gossipers) bool { return after.Net.Len() >= before.Net.Len() })
 	assert.Contains(t, passes(t, m), stays)

@@ -98,7 +98,8 @@ func TestJepsenFaults(t *testing.T) {
 		"{:a 1}":                 "f:1: byte 0: want a Jepsen operation",
 		"0\t:invoke\t:read":      "f:1: byte 0: :value: the field is missing",
 		"0\t:invoke\t:write\t[1": "f:1: byte 0: :value: unexpected end of file in the form",
-		"0\t:invoke\t:read\tnil\n0\t:gone\t:read\tnil": "f:2: byte 20: want process, type, function and value",
+		"0\t:invoke\t:read\tnil\n0\t:gone\t:read\tnil":     "f:2: byte 20: want process, type, function and value",
+		"0\t:invoke\t:read\tnil\nINFO w - 0\tok\t:read\t1": "want process, type, function and value",
 		"; no more":                                                                "the history has no client operations",
 		entries("invoke txn [[:r 1 2]]"):                                           "f:1: byte 0: :f :txn: want :read, :write or :cas",
 		entries("ok read 1"):                                                       "process 0 completes an operation that it has not invoked",
@@ -115,7 +116,7 @@ func TestJepsenFaults(t *testing.T) {
 }
 
 func TestUneditedJepsenLog(t *testing.T) {
-	const noise = "java.io.IOException: refused\n\tat java.net.Socket.connect(Socket.java:1)\nn1\tup\n"
+	const noise = "java.io.IOException: refused\n\tat java.net.Socket.connect(Socket.java:1)\n4096\t/var/lib\n"
 	for _, logger := range []string{
 		"INFO [2024-03-01 10:00:01,000] jepsen worker 0 - jepsen.util ",
 		"2024-03-01 10:00:01,000{GMT}\tINFO\t[jepsen worker 0] jepsen.util: ",

@@ -25,8 +25,8 @@ type jepsenLines struct{ *ndjson.Lines }
 
 var jepsenLine = regexp.MustCompile(`(?m)(?:^|[ \t])(\d+|:[\w-]+)[ \t]+(:invoke|:ok|:info|:fail)[ \t]+(:.*)$`)
 
-// mayBeOperation matches the start of a damaged operation. Stack traces and the output of nodes have tabs too.
-var mayBeOperation = regexp.MustCompile(`^(\d+|:[\w-]+)\t|^[^\t]*\t:(invoke|ok|info|fail)\b`)
+// mayBeOperation matches a damaged operation. Stack traces and the output of nodes have tabs too, but no keywords.
+var mayBeOperation = regexp.MustCompile(`\t:[a-z]`)
 
 // logPrefix matches the brackets that a logger may put at the start of a line, around a time or a level.
 var logPrefix = regexp.MustCompile(`^\[\w`)

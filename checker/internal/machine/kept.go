@@ -18,17 +18,15 @@ const keptSample = 512
 
 // keptAudit tries the functions of a model with other contents of one network.
 type keptAudit struct {
-	d       *Definition
-	network *network
-	worker  *Worker
-	states  []string // in the plain encoding
+	d        *Definition
+	network  *network
+	worker   *Worker
+	states   []string // in the plain encoding
+	messages []reflect.Value
 }
 
 // messageEdit returns a list of envelopes in place of another, which it may modify.
 type messageEdit func(envelopes reflect.Value) reflect.Value
-
-// call is a function with its arguments, to whose network it applies an edit first.
-type call func(messageEdit) bool
 
 func (a *audit) accountForKept(f *findings, distinct uint64) {
 	d := a.setup.d
@@ -69,16 +67,16 @@ func (k *keptAudit) mayEmpty(state string) bool {
 // awaiting returns the properties and bounds that take the messages to be in flight.
 func (k *keptAudit) awaiting(selected contract.PropSet) (names []string) {
 	for i, p := range k.d.properties {
-		switch {
-		case !selected.Has(i) || p.Kind == contract.Sometimes: // a goal that is not reached fails by itself
-		case p.State != nil && (hasFixedLimit(k.inStates(p.State)) || k.excusesSettledState(p.State)),
-			p.State == nil && hasFixedLimit(k.inSteps(&p)):
+		// A goal that is not reached fails by itself.
+		if selected.Has(i) && p.Kind != contract.Sometimes && k.isPostponed(k.asInvariant(&p)) {
 			names = append(names, p.Name)
 		}
 	}
 	for _, p := range k.d.liveness {
 		for i, atom := range k.d.atoms {
-			if (p.P|p.Q)>>i&1 == 1 && hasFixedLimit(k.inStates(atom.holds)) {
+			negated := func(s State) bool { return !atom.holds(s) }
+			isPremise, isGoal := p.P>>i&1 == 1, p.Q>>i&1 == 1
+			if isPremise && k.hasFixedLimit(negated, k.excused(negated)) || isGoal && k.isPostponed(atom.holds) {
 				names = append(names, p.Name)
 			}
 		}
@@ -91,20 +89,58 @@ func (k *keptAudit) awaiting(selected contract.PropSet) (names []string) {
 	return slices.Compact(names)
 }
 
-// hasFixedLimit reports whether the result of a function changes at one number of messages, whichever they are.
-func hasFixedLimit(calls []call) bool {
+// asInvariant applies a property of steps to a step that changes nothing, with some argument of its action.
+func (k *keptAudit) asInvariant(p *Property) func(State) bool {
+	switch {
+	case p.State != nil:
+		return p.State
+	case p.Step != nil:
+		return func(s State) bool { return p.Step(s, s) }
+	}
+	var argument State
+	for i := 0; i < len(k.states) && argument == nil; i++ {
+		k.worker.Next(stringBytes(k.states[i]), func(s *Step) {
+			if k.d.rules[s.Action].main == p.rule {
+				argument = p.rule.copyOf(s.argument).UnsafePointer()
+			}
+		})
+	}
+	return func(s State) bool { return argument == nil || p.ofRule(s, s, argument) }
+}
+
+// isExcused reports whether a claim holds in a state only because of its messages.
+func (k *keptAudit) isExcused(claim func(State) bool, state string) bool {
+	return !k.holds(claim, state, firstMessages(0)) && k.holds(claim, state, unchanged)
+}
+
+func (k *keptAudit) excused(claim func(State) bool) []string {
+	return slices.DeleteFunc(slices.Clone(k.states), func(state string) bool { return !k.isExcused(claim, state) })
+}
+
+// isPostponed reports whether messages excuse a claim that their deliveries are meant to make true. No delivery
+// changes that something was sent.
+func (k *keptAudit) isPostponed(claim func(State) bool) bool {
+	excused := k.excused(claim)
+	counts := k.hasFixedLimit(claim, excused)
+	readsFields := slices.ContainsFunc(excused, func(state string) bool { return !k.holds(claim, state, onlyKinds) })
+	if len(excused) == 0 || readsFields && !counts {
+		return false
+	}
+	recovers, stays := k.deliverAll(claim, excused)
+	return (counts || stays) && (recovers || k.needsAgreement(claim, excused))
+}
+
+// hasFixedLimit reports whether one number of messages excuses a claim in all of some states, whichever they are.
+func (k *keptAudit) hasFixedLimit(claim func(State) bool, excused []string) bool {
 	const mostLimit = 64
 	limit := 0
-	for _, c := range calls {
-		actual := c(unchanged)
-		if c(firstMessages(0)) == actual {
-			continue
-		}
+	for _, state := range excused[:min(len(excused), keptSample)] {
 		least := 1
-		for least < mostLimit && c(firstMessages(least)) != actual {
+		for least < mostLimit && !k.holds(claim, state, firstMessages(least)) {
 			least++
 		}
-		if limit > 0 && least != limit || c(blanked) != actual {
+		isNoExcuse := func(e reflect.Value) bool { return !k.holds(claim, state, copiesOf(e)) }
+		if limit > 0 && least != limit || slices.ContainsFunc(k.someMessages(), isNoExcuse) {
 			return false
 		}
 		limit = least
@@ -112,32 +148,62 @@ func hasFixedLimit(calls []call) bool {
 	return limit > 0
 }
 
-// excusesSettledState reports whether an invariant waits for some kinds of message: deliveries can make it true without
-// them, but it also needs them in a state where no delivery has any more effect.
-func (k *keptAudit) excusesSettledState(invariant func(State) bool) bool {
-	var recovers, stays bool
-	isExcused := func(state string) bool { return !k.inState(invariant, state)(firstMessages(0)) }
-	visited := map[string]bool{}
-	for _, state := range k.states {
-		for !visited[state] && len(visited) < smallModel && isExcused(state) && k.inState(invariant, state)(unchanged) {
-			visited[state] = true
-			if !k.inState(invariant, state)(onlyKinds) {
-				return false
+// someMessages returns distinct envelopes of the states.
+func (k *keptAudit) someMessages() []reflect.Value {
+	const most = 32
+	if k.messages != nil {
+		return k.messages
+	}
+	seen := map[string]bool{}
+	for _, state := range k.states[:min(len(k.states), keptSample)] {
+		for _, e := range k.network.envelopes(k.d.Decode(stringBytes(state))).Seq2() {
+			if text := value.Format(e); !seen[text] && len(seen) < most {
+				seen[text], k.messages = true, append(k.messages, e)
 			}
+		}
+	}
+	return k.messages
+}
+
+// deliverAll follows deliveries from some states. It reports whether one makes a claim true without any message, and
+// whether the claim stays excused in a state where none has any more effect.
+func (k *keptAudit) deliverAll(claim func(State) bool, excused []string) (recovers, stays bool) {
+	visited := map[string]bool{}
+	for _, state := range excused {
+		for !visited[state] && len(visited) < smallModel && k.isExcused(claim, state) {
+			visited[state] = true
 			next, settled := state, true
 			k.worker.Next(stringBytes(state), func(s *Step) {
 				if k.d.rules[s.Action].received == nil || string(s.State) == state {
 					return
 				}
-				if settled = false; s.Bound == 0 {
+				settled = false
+				if s.Bound == 0 {
 					next = string(s.State)
-					recovers = recovers || !isExcused(next)
+					recovers = recovers || k.holds(claim, next, firstMessages(0))
 				}
 			})
 			state, stays = next, stays || settled
 		}
 	}
-	return recovers && stays
+	return recovers, stays
+}
+
+// needsAgreement reports whether a claim holds without messages in each of some states, once all nodes of a role equal any one.
+func (k *keptAudit) needsAgreement(claim func(State) bool, excused []string) bool {
+	return k.d.group != nil && slices.ContainsFunc(k.d.group.groups, func(g *Group) bool {
+		for i := range g.Count {
+			withEqualNodes := func(s State) bool {
+				nodes := value.Field(k.d.value(s), g.field)
+				copiesOf(nodes.Index(i))(nodes)
+				return claim(s)
+			}
+			if slices.ContainsFunc(excused, func(state string) bool { return !k.holds(withEqualNodes, state, firstMessages(0)) }) {
+				return false
+			}
+		}
+		return true
+	})
 }
 
 // cutsByCount reports whether a bound excludes a step only for the number of its messages, on any link or of any kind.
@@ -145,54 +211,21 @@ func (k *keptAudit) cutsByCount(bound int) (cuts bool) {
 	for _, state := range k.states {
 		k.worker.Next(stringBytes(state), func(s *Step) {
 			if s.Bound == bound+1 && !cuts {
-				within := k.inState(k.d.bounds[bound].holds, string(s.State))
-				cuts = within(firstMessages(0)) && !within(onlyKinds)
+				within, after := k.d.bounds[bound].holds, string(s.State)
+				cuts = k.holds(within, after, firstMessages(0)) && !k.holds(within, after, onlyKinds)
 			}
 		})
 	}
 	return cuts
 }
 
-func (k *keptAudit) inStates(holds func(State) bool) (calls []call) {
-	for _, state := range k.states {
-		calls = append(calls, k.inState(holds, state))
-	}
-	return calls
-}
-
-func (k *keptAudit) inState(holds func(State) bool, state string) call {
-	return withoutPanic(func(edit messageEdit) bool { return holds(k.edited(state, edit)) })
-}
-
-func (k *keptAudit) inSteps(p *Property) (calls []call) {
-	for _, before := range k.states[:min(len(k.states), keptSample)] {
-		k.worker.Next(stringBytes(before), func(s *Step) {
-			holds, after := p.Step, string(s.State)
-			if p.rule == k.d.rules[s.Action].main && !s.ignored {
-				argument := p.rule.copyOf(s.argument).UnsafePointer()
-				holds = func(before, after State) bool { return p.ofRule(before, after, argument) }
-			}
-			if holds != nil && s.Bound == 0 {
-				calls = append(calls, withoutPanic(func(edit messageEdit) bool { return holds(k.edited(before, edit), k.edited(after, edit)) }))
-			}
-		})
-	}
-	return calls
-}
-
-// withoutPanic takes a panic for false. A function may rely on messages that an edit has removed.
-func withoutPanic(c call) call {
-	return func(edit messageEdit) bool {
-		defer func() { _ = recover() }()
-		return c(edit)
-	}
-}
-
-func (k *keptAudit) edited(state string, edit messageEdit) State {
+// holds evaluates a function after an edit of a state. A panic counts as false, since it may rely on the original messages.
+func (k *keptAudit) holds(f func(State) bool, state string, edit messageEdit) bool {
 	s := k.d.Decode(stringBytes(state))
 	envelopes := k.network.envelopes(s)
 	envelopes.Set(edit(envelopes))
-	return s
+	defer func() { _ = recover() }()
+	return f(s)
 }
 
 func unchanged(envelopes reflect.Value) reflect.Value { return envelopes }
@@ -204,10 +237,13 @@ func firstMessages(most int) messageEdit {
 	}
 }
 
-// blanked leaves only the number of messages.
-func blanked(envelopes reflect.Value) reflect.Value {
-	envelopes.Clear()
-	return envelopes
+func copiesOf(one reflect.Value) messageEdit {
+	return func(list reflect.Value) reflect.Value {
+		for _, item := range list.Seq2() {
+			item.Set(one)
+		}
+		return list
+	}
 }
 
 // onlyKinds leaves the sender, the receiver and the kind of each message.
