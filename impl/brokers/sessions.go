@@ -66,11 +66,19 @@ func NewSharedSessions(timeout time.Duration, mu Locker) *Sessions {
 }
 
 // AwaitBrokers postpones the fencing of a broker that has sent no heartbeat to this controller. It may stay with the former one
-// for as long as that one's lease lasts. A third of a session is left for that in any case.
+// for as long as that one's lease lasts. A third of a session is left for that in any case. [Sessions.Expired] does not
+// wait, since a restarted broker would give up its registration meanwhile.
 func (s *Sessions) AwaitBrokers(lease time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.grace = max(0, lease-s.timeout/3)
+}
+
+// LimitWait shortens the postponement of AwaitBrokers to the time after which no former leader was left.
+func (s *Sessions) LimitWait(to time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.grace = min(s.grace, to)
 }
 
 // Tick reports that the controller is running, and that it will call Tick again within the given time. If that call

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/node"
@@ -31,6 +32,14 @@ func (c *Controller) leadsIn(epoch int32) bool {
 		}
 	}
 	return true
+}
+
+func (c *Controller) leaseTime() time.Duration { return c.cfg.FetchTimeout * 3 / 2 }
+
+// allVotersFollow reports whether each voter would send a broker to this term's leader.
+func (c *Controller) allVotersFollow(t *term) bool {
+	n, ok := (*c.quorum.Load()).(interface{ AllVotersFollow(context.Context) bool })
+	return ok && n.AllVotersFollow(t.lease)
 }
 
 // watchLease returns the lease of a term.

@@ -33,7 +33,13 @@ func (c *Controller) startTasks(t *term) {
 		}
 		return nil
 	})
-	go c.every(t, check, func() error { return c.fenceExpired(t) })
+	began := time.Now()
+	go c.every(t, check, func() error {
+		if waited := time.Since(began); waited < c.leaseTime() && c.allVotersFollow(t) {
+			t.sessions.LimitWait(waited)
+		}
+		return c.fenceExpired(t)
+	})
 	go c.every(t, check, func() error { return c.resumeIfIdle(t) })
 	balance := cmp.Or(c.cfg.Balance, defaultBalance)
 	go c.every(t, balance, func() error { return c.elect(brokers.ElectPreferred) })

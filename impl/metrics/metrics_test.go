@@ -11,12 +11,13 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/quorate/quorate/impl/controller"
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/image"
 	"github.com/quorate/quorate/impl/node"
-	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 )
 
 var (
@@ -205,7 +206,9 @@ func TestHandler(t *testing.T) {
 	network := node.Network{Trouble: "nobody answers"} // the node still names a leader that does not respond
 	tr.Watch(func() node.Network { return network })
 	says("/readyz", 503, "node 1 knows no leader: nobody answers")
-	network.Trouble = ""
+	network.Impairment = "the disk is slow"
+	says("/readyz", 503, "node 1 knows no leader, and the disk is slow. Also, nobody answers")
+	network = node.Network{}
 	says("/readyz", 200, "ok")
 	code, text := get(t, h, "/metrics")
 	require.Equal(t, 200, code)

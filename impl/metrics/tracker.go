@@ -10,10 +10,12 @@
 package metrics
 
 import (
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/internal/figures"
 	"github.com/quorate/quorate/impl/node"
@@ -200,6 +202,8 @@ func (t *Tracker) Ready() (reason string) {
 	switch {
 	case !t.stepped:
 		return "starts"
+	case w.Trouble != "" && !strings.Contains(w.Trouble, w.Impairment):
+		return "knows no leader, and " + w.Impairment + ". Also, " + w.Trouble
 	case w.Trouble != "":
 		return "knows no leader: " + w.Trouble
 	case w.Stalls.Text != "":

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
@@ -47,6 +48,13 @@ func (n *Node) WhileLeading(ctx context.Context, epoch int32) (context.Context, 
 		}
 	}()
 	return ctx, cancel
+}
+
+// AllVotersFollow reports whether this node leads, and every other voter has caught up in its epoch. None then has a lease.
+// One fetch would not do: its sender may be stuck in saving the epoch, and so unable to name the leader.
+func (n *Node) AllVotersFollow(ctx context.Context) bool {
+	followers, voters := n.activeFollowers(ctx)
+	return len(followers) == voters-1 && !slices.ContainsFunc(followers, func(p core.Progress) bool { return p.LastCaughtUp == core.Never })
 }
 
 // askUnlessStuck returns the result of a call between two steps. It gives up if the node stops, or if the loop takes no

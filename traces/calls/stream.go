@@ -1,6 +1,8 @@
 package calls
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 	"strconv"
 
@@ -27,6 +29,8 @@ type StateStats struct {
 	LoadsCompared int `json:"loadsCompared"`
 	// OtherKey counts what other processes have reported too, but only with digests of another key or version.
 	OtherKey Uncompared `json:"notCompared,omitzero"`
+	// Undecided describes the first difference of states that may be only in the settings that Kafka drops.
+	Undecided string `json:"undecided,omitempty"`
 }
 
 // Uncompared counts batches, states and loaded snapshots that could not be compared.
@@ -251,7 +255,10 @@ func (s *Stream) compareState(it *segments.Item, n *node, e *event.Event, at pos
 		table = &g.states
 	}
 	if first.digest != e.State && (n.mayLackSettings || first.mayLackSettings) {
-		return withOtherKey // the digests cannot tell whether more than those settings differs
+		s.v.State.Undecided = cmp.Or(s.v.State.Undecided, fmt.Sprintf("the states at offset %d differ in %s:%d and %s:%d. "+
+			"These earlier digests cover settings that Kafka drops: compare the directories with quorate doctor",
+			e.End, at.file, at.line, first.at.file, first.at.line))
+		return never // the digests cannot tell whether more than those settings differs
 	}
 	table.put(e.End, first)
 	if first.digest != e.State {

@@ -32,5 +32,6 @@ func TestEarlierDigestsAfterKafkasSnapshot(t *testing.T) {
 			s.compareState(&it, s.node(&it), &e, position{})
 		}
 		require.Equal(t, c.accepted, s.v.Violation == nil, name)
+		require.Equal(t, c.accepted, s.v.State.Undecided != "", name)
 	}
 }

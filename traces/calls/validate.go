@@ -45,6 +45,9 @@ func (r *Result) Text() string {
 			text += fmt.Sprintf("; not compared, for lack of a shared key or version: %d batches, %d states, %d loaded snapshots",
 				k.Batches, k.States, k.Loads)
 		}
+		if s.Undecided != "" {
+			text += "; warning: " + s.Undecided
+		}
 	}
 	return text
 }

@@ -60,7 +60,7 @@ func (k *Program) keepSession(beat *kmsg.BrokerHeartbeatRequest, stopped *bool) 
 }
 
 // followLeader finds the leaders as a broker's Raft client does. It asks other voters only if its leader knows none, or has not
-// responded for a fetch timeout (KafkaRaftClient.pollFollowerAsObserver).
+// served a fetch for a fetch timeout (KafkaRaftClient.pollFollowerAsObserver).
 func (k *Program) followLeader(stopped *bool, leader *simcluster.Node, found func(*simcluster.Node)) {
 	c, voters, epoch := k.c, k.c.VoterNodes(), int32(0)
 	for turn, expires := 0, c.Now()+c.Unit; !*stopped; turn++ {
@@ -69,16 +69,19 @@ func (k *Program) followLeader(stopped *bool, leader *simcluster.Node, found fun
 		if c.Now() >= expires {
 			asked = voters[turn%len(voters)]
 		}
-		response, _ := k.sendWithin(heartbeatInterval, asked.Addr(), firstFetch())
+		fetch := firstFetch()
+		fetch.Topics[0].Partitions[0].CurrentLeaderEpoch = epoch
+		response, _ := k.sendWithin(heartbeatInterval, asked.Addr(), fetch)
 		fetched, ok := response.(*kmsg.FetchResponse)
 		if !ok || len(fetched.Topics) == 0 {
 			continue
 		}
 		current := fetched.Topics[0].Partitions[0].CurrentLeader
+		succeeded := fetched.Topics[0].Partitions[0].ErrorCode == 0 // a resigned leader still names itself, but with an error
 		switch named := c.Node(int(current.LeaderID)); {
 		case named == nil:
 			expires = 0
-		case current.LeaderEpoch > epoch || named == asked && current.LeaderEpoch == epoch:
+		case current.LeaderEpoch > epoch || named == asked && succeeded:
 			leader, epoch, expires = named, current.LeaderEpoch, c.Now()+c.Unit
 			found(leader)
 		}
