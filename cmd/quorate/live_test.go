@@ -43,7 +43,7 @@ func TestLiveByName(t *testing.T) {
 		{"live -mutate no-deadlin", exitUsage, []string{`unknown mutation "no-deadlin", did you mean "no-deadline"`}},
 		{"live -model live-kafkasql", exitUsage, []string{`unknown live model "live-kafkasql", did you mean "live-kafkasql-t"`}},
 		{"live -help", exitHolds, []string{"live-kafkasql-writer", "live-bootstrap", "damaged-counts-as-recent", "etcd-8243"}},
-		{"__complete live -model live-c", exitHolds, []string{"live-cluster-id-booting\tthe same of a cluster"}},
+		{"__complete live -model live-c", exitHolds, []string{"live-cluster-id-booting\ta node without an id"}},
 		{"__complete live -mutate mov", exitHolds, []string{"moving-target\tan instance is ready only when"}},
 		{"check -mutate moving-target", exitUsage, []string{"moving-target breaks only a liveness property; check it with: quorate live -mutate moving-target"}},
 		{"check -mutate moving-target -model kafkasql-t-endless", exitHolds, []string{"kafkasql-t-endless"}}, // no safety property detects it
