@@ -93,7 +93,8 @@ func TestPrintedCommandsOfTheManual(t *testing.T) {
 		text, err := os.ReadFile(page)
 		require.NoError(t, err)
 		for _, m := range otherCommand.FindAllStringSubmatch(string(text), -1) {
-			words := strings.Fields(m[1] + " " + m[2] + " -h -h") // the first may become the value of a flag
+			args := strings.ReplaceAll(m[2], " $ID ", " 1 ")      // a node id is parsed as a number
+			words := strings.Fields(m[1] + " " + args + " -h -h") // the first may become the value of a flag
 			if words[0] != "go" {
 				words[0] = "bin/" + words[0]
 			}
