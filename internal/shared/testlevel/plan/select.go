@@ -11,13 +11,24 @@ import (
 // markers has for each level the names whose use makes a test do more there. CI runs the quick level with only Go and make, so
 // a test that looks for another program runs again too.
 var markers = map[string][]string{
-	"merge":   {"testlevel.Merge", "testlevel.Pick", "testlevel.Current", "exec.LookPath", "chromium.Run"},
-	"release": {"testlevel.Release", "testlevel.Pick", "testlevel.Current"},
+	"merge":   {"testlevel.Merge", "testlevel.Pick", "testlevel.Current", "interrupt.Each", "exec.LookPath", "chromium.Run"},
+	"release": {"testlevel.Release", "testlevel.Pick", "testlevel.Current", "interrupt.Each"},
 }
 
-// testsOf returns the tests in the files of a package that use a marker of a level, directly or through other declarations of
-// those files. It compares only names, so it may return too many.
+// testsOf returns the tests in the files of a package that use a marker of a level.
 func testsOf(level string, files []string) (tests []string, err error) {
+	names, err := usersOf(level, files)
+	for _, name := range names {
+		if strings.HasPrefix(name, "Test") || strings.HasPrefix(name, "Fuzz") {
+			tests = append(tests, name)
+		}
+	}
+	return tests, err
+}
+
+// usersOf returns the declarations in some files that use a marker of a level, directly or through each other. It compares only
+// names, so it may return too many.
+func usersOf(level string, files []string) ([]string, error) {
 	users := usage{}
 	for _, name := range files {
 		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.SkipObjectResolution)
@@ -34,12 +45,7 @@ func testsOf(level string, files []string) (tests []string, err error) {
 			}
 		}
 	}
-	for _, name := range reached {
-		if strings.HasPrefix(name, "Test") || strings.HasPrefix(name, "Fuzz") {
-			tests = append(tests, name)
-		}
-	}
-	return tests, nil
+	return reached[len(markers[level]):], nil
 }
 
 // usage maps a name to the top-level declarations that use it.

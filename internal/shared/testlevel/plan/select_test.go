@@ -1,8 +1,12 @@
 package main
 
 import (
+	"go/build"
+	"go/token"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -33,4 +37,43 @@ func TestSelection(t *testing.T) {
 		require.NoError(t, err)
 		require.ElementsMatch(t, want, found, level)
 	}
+}
+
+// Only test files are searched, so a library's function that asks for the level has to be a marker itself.
+func TestLibrariesThatAskAreMarkers(t *testing.T) {
+	libraries := importersOfTestlevel(t)
+	require.NotEmpty(t, libraries)
+	for _, library := range libraries {
+		var files []string
+		for _, name := range library.GoFiles {
+			files = append(files, filepath.Join(library.Dir, name))
+		}
+		for level := range markers {
+			names, err := usersOf(level, files)
+			require.NoError(t, err)
+			for _, name := range names {
+				if token.IsExported(name) {
+					require.Contains(t, markers[level], library.Name+"."+name, "make test-%s would omit its callers", level)
+				}
+			}
+		}
+	}
+}
+
+// importersOfTestlevel returns the packages that import testlevel outside their tests.
+func importersOfTestlevel(t *testing.T) (importers []*build.Package) {
+	require.NoError(t, filepath.WalkDir("../../../..", func(dir string, entry fs.DirEntry, err error) error {
+		if err != nil || !entry.IsDir() {
+			return err
+		}
+		if slices.Contains([]string{".git", "out", "testdata"}, entry.Name()) {
+			return fs.SkipDir
+		}
+		found, _ := build.ImportDir(dir, 0) // a directory without Go files has no imports
+		if slices.Contains(found.Imports, "github.com/quorate/quorate/internal/shared/testlevel") {
+			importers = append(importers, found)
+		}
+		return nil
+	}))
+	return importers
 }
