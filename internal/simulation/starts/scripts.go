@@ -3,6 +3,7 @@ package starts
 import (
 	"path"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -37,6 +38,7 @@ var (
 		{name: "bootstrap", run: func(t *Trial) { bootstrapQuorum(t, 1) }, faults: crashesAndDeposal},
 		{name: "bootstrap in two batches", run: func(t *Trial) { bootstrapQuorum(t, batchRecords) }, faults: []fault{powerLoss, deposal}, long: true},
 		{name: "revision 2", run: drawID, faults: crashesAndDeposal},
+		{name: "lost draw", run: drawInVain},
 		{name: "discovery during a bootstrap", run: discoverEarly, faults: crashesAndDeposal, long: true},
 		{name: "uncommitted upgrade", run: upgradeInVain},
 		{name: "snapshots of a quorum", run: snapshotQuorum, faults: crashesAndDeposal, long: true},
@@ -312,14 +314,42 @@ func (t *Trial) armAtElection(nodes []*node) {
 	t.arm(nodes...)
 }
 
-// drawID starts unformatted voters, whose first leader draws the cluster id.
-func drawID(t *Trial) {
+// startUnformatted starts three voters, whose first leader draws the cluster id.
+func startUnformatted(t *Trial) []*node {
 	voters := t.newQuorum()
 	for _, n := range voters {
 		n.settings["quorate.unformatted.voters"] = true
 		n.start()
 	}
+	return voters
+}
+
+func drawID(t *Trial) {
+	voters := startUnformatted(t)
 	t.armAtElection(voters)
+	t.awaitRegistered(voters...)
+	t.converge(voters...)
+}
+
+// drawInVain holds back the first leader's packets once a follower has its first record. The leader still hears that this
+// is committed, so it draws an id and writes a bootstrap, which the next leader replaces. An interruption at the leader's own
+// write is usually too late for that, since the records are already on their way.
+func drawInVain(t *Trial) {
+	voters := startUnformatted(t)
+	var muted atomic.Bool
+	for _, n := range voters {
+		n.BeforeChange(func(verb, name string) error {
+			leader := t.leader()
+			follows := leader != nil && leader != n
+			appends := verb == "write" && path.Ext(name) == ".log"
+			if follows && appends && muted.CompareAndSwap(false, true) {
+				for _, other := range voters {
+					leader.Cut(other.Computer, 10*fetchTimeout)
+				}
+			}
+			return nil
+		})
+	}
 	t.awaitRegistered(voters...)
 	t.converge(voters...)
 }
