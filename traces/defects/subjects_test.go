@@ -63,6 +63,19 @@ func runsOfCheck(t *testing.T) (commands []string) {
 	return commands
 }
 
+// cheapestFirst returns commands that fail only if one of make check does, but sooner. tracegen continues after a failed seed,
+// so the parts of the starts run one by one. Their goals need all parts, and come last.
+func cheapestFirst(t *testing.T) (commands []string) {
+	const allParts = " -all-met -seeds 1-4 "
+	runs := runsOfCheck(t)
+	starts, others := runs[0], runs[1:]
+	require.Contains(t, starts, allParts)
+	for _, seed := range []string{"1", "3", "4", "2"} {
+		commands = append(commands, strings.Replace(starts, allParts, " -seeds "+seed+" ", 1))
+	}
+	return append(append(commands, others...), starts)
+}
+
 // requireCheckFails requires the runs of make check to pass without a defect, and to fail with each.
 func requireCheckFails(t *testing.T, list []Defect) {
 	testlevel.Require(t, testlevel.Release)
@@ -70,9 +83,9 @@ func requireCheckFails(t *testing.T, list []Defect) {
 	overlayFile, err := files.Write(root(t), t.TempDir())
 	require.NoError(t, err)
 	tracegen := string(buildSimulator(t, files))
-	failure := func(t *testing.T, defect string) string {
+	failure := func(t *testing.T, defect string, commands []string) string {
 		planted := strings.NewReplacer("bin/tracegen", tracegen, "go test", "go test -overlay "+overlayFile, "out/check", t.TempDir())
-		for _, command := range runsOfCheck(t) {
+		for _, command := range commands {
 			args := strings.Fields(planted.Replace(command))
 			run := exec.Command(args[0], args[1:]...)
 			run.Dir, run.Env = root(t), append(os.Environ(), Switch+"="+defect)
@@ -83,10 +96,10 @@ func requireCheckFails(t *testing.T, list []Defect) {
 		}
 		return ""
 	}
-	t.Run("none", func(t *testing.T) { require.Empty(t, failure(t, "")) })
+	t.Run("none", func(t *testing.T) { require.Empty(t, failure(t, "", runsOfCheck(t))) })
 	for _, d := range list {
 		t.Run(d.Name, func(t *testing.T) {
-			found := failure(t, d.Name)
+			found := failure(t, d.Name, cheapestFirst(t))
 			require.NotEmpty(t, found, d.Wrong)
 			t.Log(found)
 		})
@@ -95,7 +108,7 @@ func requireCheckFails(t *testing.T, list []Defect) {
 
 func TestSubjectFaultsApply(t *testing.T) {
 	withSwitches(t, subjectFaults)
-	runsOfCheck(t)
+	cheapestFirst(t)
 }
 
 func TestSubjectFaults(t *testing.T) { requireCheckFails(t, subjectFaults) }
