@@ -65,13 +65,13 @@ func NewSharedSessions(timeout time.Duration, mu Locker) *Sessions {
 	return &Sessions{timeout: timeout, mu: mu, all: map[life]*session{}, buckets: map[entity]*bucket{}}
 }
 
-// AwaitBrokers postpones the fencing of a broker that has sent no heartbeat to this controller. It may stay with the former one
-// for as long as that one's lease lasts. A third of a session is left for that in any case. [Sessions.Expired] does not
-// wait, since a restarted broker would give up its registration meanwhile.
-func (s *Sessions) AwaitBrokers(lease time.Duration) {
+// AwaitBrokers postpones the fencing of a broker that has sent no heartbeat to this controller. It may need the time search
+// to learn of the election. It then has two thirds of a session, since its last heartbeat to the former leader times out after
+// half of one. [Sessions.Expired] does not wait, since a restarted broker would give up its registration meanwhile.
+func (s *Sessions) AwaitBrokers(search time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.grace = max(0, lease-s.timeout/3)
+	s.grace = max(0, search-s.timeout/3)
 }
 
 // LimitWait shortens the postponement of AwaitBrokers to the time after which no former leader was left.

@@ -107,7 +107,7 @@ func (c *Controller) LeaderChange(l node.Leadership) {
 	c.claims(l.Epoch)
 	t := &term{epoch: l.Epoch, activated: make(chan struct{}), ended: make(chan struct{}), lease: c.watchLease(l.Epoch)}
 	t.sessions = brokers.NewSharedSessions(cmp.Or(c.cfg.SessionTimeout, defaultSessions), new(sync.Mutex))
-	t.sessions.AwaitBrokers(c.leaseTime())
+	t.sessions.AwaitBrokers(c.searchTime())
 	t.pipeline.c, t.pipeline.t = c, t
 	c.publish(t, t.epoch)
 	t.interrupted.Store(brokers.MayResume(c.image))

@@ -34,7 +34,19 @@ func (c *Controller) leadsIn(epoch int32) bool {
 	return true
 }
 
-func (c *Controller) leaseTime() time.Duration { return c.cfg.FetchTimeout * 3 / 2 }
+// brokerRequestTimeout is the default of a broker's controller.quorum.request.timeout.ms.
+const brokerRequestTimeout = 2 * time.Second
+
+// searchTime returns how long after an election a broker may still take the former leader for the current one. That one's lease
+// must end. If it then stops responding, two fetches can time out: the pending one, and the first to a bootstrap server, which
+// may be the same node (KafkaRaftClient.pollFollowerAsObserver).
+func (c *Controller) searchTime() time.Duration {
+	if c.cfg.FetchTimeout == 0 {
+		return 0
+	}
+	lease := c.cfg.FetchTimeout * 3 / 2
+	return lease + 2*brokerRequestTimeout
+}
 
 // allVotersFollow reports whether each voter would send a broker to this term's leader.
 func (c *Controller) allVotersFollow(t *term) bool {

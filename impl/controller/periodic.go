@@ -35,7 +35,7 @@ func (c *Controller) startTasks(t *term) {
 	})
 	began := time.Now()
 	go c.every(t, check, func() error {
-		if waited := time.Since(began); waited < c.leaseTime() && c.allVotersFollow(t) {
+		if waited := time.Since(began); waited < c.searchTime() && c.allVotersFollow(t) {
 			t.sessions.LimitWait(waited)
 		}
 		return c.fenceExpired(t)

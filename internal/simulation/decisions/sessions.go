@@ -146,6 +146,10 @@ func (j *judge) endsInTime(s session) error {
 		}
 		silent := max(active[w.Epoch], j.Log[s.from-1].Applied, j.lastContact(s, w))
 		expired := silent + j.SessionTimeout + checkSlack
+		heardInEpoch := func(x *exchange.Exchange) bool { return heard(x) && x.Epoch == w.Epoch && x.Call < w.Return }
+		if !slices.ContainsFunc(s.beats, heardInEpoch) {
+			expired = max(expired, active[w.Epoch]+j.Grace+j.SessionTimeout+checkSlack)
+		}
 		switch first := flushed[w.Epoch]; {
 		case w.Call < expired:
 		case first == nil || first.Call < expired:

@@ -15,6 +15,8 @@ type History struct {
 	Exchanges []*Exchange
 	// SessionTimeout is broker.session.timeout.ms.
 	SessionTimeout time.Duration
+	// Grace is how much longer a new leader may wait for a broker that it has not heard from.
+	Grace time.Duration
 	// Calm is when the faults that can hold a request back have ended.
 	Calm time.Duration
 }

@@ -28,6 +28,21 @@ import (
 // fetchTimeout is the default of a node.
 const fetchTimeout = 2 * time.Second
 
+// unusualEvery selects the seeds with which kraftd has a fetch timeout far from the default. It is coprime to the other
+// periods of the seeds.
+const unusualEvery = 19
+
+// unit returns the fetch timeout of a job. The timeouts of elections and requests follow it, but those of brokers do not.
+func (job Job) unit() time.Duration {
+	switch {
+	case job.Program != "kraftd" || job.Damage || job.Seed%unusualEvery != 0:
+		return fetchTimeout
+	case job.Hostile || job.Seed%2 == 0: // a hostile run needs at least the default
+		return 10 * fetchTimeout
+	}
+	return fetchTimeout / 5
+}
+
 // ServeChild performs a job and exits, if a [Runner] has started this process. Otherwise it returns at once.
 func ServeChild() {
 	encoded := os.Getenv(jobVariable)
@@ -83,9 +98,11 @@ func (job Job) perform() (Result, error) {
 	default:
 		p = checksumProgram(job)
 	}
+	unit := job.unit()
+	duration := max(job.Duration, job.Duration*(unit/fetchTimeout)) // so that a long timeout has as many faults
 	run := simcluster.Run(simcluster.Config{
 		Hostile: job.Hostile && !job.Damage && script == nil, Schedule: job.Schedule,
-		Seed: job.Seed, Voters: job.Voters, Unit: fetchTimeout, Duration: job.Duration, Operator: script == nil, Script: script,
+		Seed: job.Seed, Voters: job.Voters, Unit: unit, Duration: duration, Operator: script == nil, Script: script,
 		DamageTrial: job.Damage, BoundLatency: !job.Damage && script == nil, Record: true, Log: os.Stdout,
 		Omit: func(e simcluster.Event) bool {
 			return slices.ContainsFunc(job.Skip, func(r sim.Range) bool { return r.First <= int64(e.Number) && int64(e.Number) <= r.Last })

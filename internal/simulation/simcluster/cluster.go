@@ -29,7 +29,7 @@ type Config struct {
 	Seed uint64
 	// Voters is the initial number of voters. 0 lets the seed choose.
 	Voters int
-	// Unit is the nodes' fetch timeout. All other times of a run are proportional to it.
+	// Unit is the nodes' fetch timeout. The other times of a run are proportional to it, but see [Cluster.hardwareUnit].
 	Unit time.Duration
 	// Duration is the time during which there are faults and clients.
 	Duration time.Duration
@@ -156,13 +156,13 @@ func Run(cfg Config, program Program) *Cluster {
 }
 
 func (c *Cluster) run() {
-	r := c.Random
+	r, unit := c.Random, c.hardwareUnit()
 	c.Hardware = simhost.Hardware{
-		Latency: c.Unit / Pick[time.Duration](r, 10_000, 1000, 100), Flush: c.Unit / Pick[time.Duration](r, 4000, 400),
+		Latency: unit / Pick[time.Duration](r, 10_000, 1000, 100), Flush: unit / Pick[time.Duration](r, 4000, 400),
 		Window: Pick(r, 16<<10, 1<<20),
 	}
 	if r.OneIn(6) {
-		c.Hardware.Bandwidth = int(80_000 / c.Unit.Seconds())
+		c.Hardware.Bandwidth = int(80_000 / unit.Seconds())
 	}
 	c.drawSizes()
 	c.World = simhost.NewWorld(c.Seed, c.Hardware)
@@ -208,6 +208,10 @@ func (c *Cluster) run() {
 	}
 	c.end()
 }
+
+// hardwareUnit scales the speed of links, disks and goroutines. A fetch timeout above the default does not slow them further,
+// since probes and heartbeats have time limits of their own.
+func (c *Cluster) hardwareUnit() time.Duration { return min(c.Unit, 2*time.Second) }
 
 // Now returns the time since the start.
 func (c *Cluster) Now() time.Duration { return time.Since(c.began) }

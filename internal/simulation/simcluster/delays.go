@@ -16,7 +16,7 @@ func (c *Cluster) drawDelays() {
 	trip := 2 * c.Hardware.Latency
 	c.World.Delay(simhost.Delays{
 		Seed: r.Uint64(), Share: Pick(r, 4, 8, 16), Weight: delayWeight, Until: c.began.Add(c.Duration),
-		Lengths: []time.Duration{time.Microsecond, 2 * c.Hardware.Flush, 2 * trip, c.Unit / 100, c.Unit / 20},
+		Lengths: []time.Duration{time.Microsecond, 2 * c.Hardware.Flush, 2 * trip, c.hardwareUnit() / 100, c.hardwareUnit() / 20},
 	})
 	c.disturb(c.Duration)
 }

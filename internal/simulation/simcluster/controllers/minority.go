@@ -39,6 +39,9 @@ func (k *Program) WatchMinority(victim *simcluster.Node, responds bool) (stop fu
 // These are Kafka's broker.heartbeat.interval.ms, the time limit of a heartbeat, and the delay before a retry.
 const heartbeatInterval, heartbeatTimeout, brokerBackoff = 2 * time.Second, sessionTimeout / 2, 100 * time.Millisecond
 
+// fetchLimit is a broker's controller.quorum.request.timeout.ms.
+const fetchLimit = 2 * time.Second
+
 // keepSession sends heartbeats, and fails the run if the broker is fenced. Like Kafka's broker, it takes the leader that its
 // Raft client knows only after a disconnect, a timeout or NOT_CONTROLLER (NodeToControllerRequestThread.handleResponse).
 func (k *Program) keepSession(beat *kmsg.BrokerHeartbeatRequest, stopped *bool) {
@@ -71,7 +74,7 @@ func (k *Program) followLeader(stopped *bool, leader *simcluster.Node, found fun
 		}
 		fetch := firstFetch()
 		fetch.Topics[0].Partitions[0].CurrentLeaderEpoch = epoch
-		response, _ := k.sendWithin(heartbeatInterval, asked.Addr(), fetch)
+		response, _ := k.sendWithin(fetchLimit, asked.Addr(), fetch)
 		fetched, ok := response.(*kmsg.FetchResponse)
 		if !ok || len(fetched.Topics) == 0 {
 			continue

@@ -38,7 +38,7 @@ func (k *Program) checkSession() {
 			}
 		}
 		beat.CurrentMetadataOffset = -1 // otherwise a heartbeat would undo a fencing, and hide it
-		for end := c.Now() + sessionTimeout + c.Unit; c.Now() < end; c.Sleep(c.Unit) {
+		for end := c.Now() + sessionTimeout + c.Unit; c.Now() < end; c.Sleep(heartbeatInterval) {
 			fenced, err := k.isFenced(leader, beat)
 			if err != nil {
 				return err
@@ -85,7 +85,7 @@ func (k *Program) startSteadyBroker() (*kmsg.BrokerHeartbeatRequest, error) {
 // heartbeat changes nothing, so its response must not wait for the write's commit.
 func (k *Program) beatWhileWriteWaits(leader *simcluster.Node, beat *kmsg.BrokerHeartbeatRequest) error {
 	c := k.c
-	outage := c.Unit / 2
+	outage := min(c.Unit, heartbeatInterval) / 2
 	healed := c.Now() + outage
 	c.Partition([]*simcluster.Node{leader}, outage)
 	c.Go(func() { k.write(registerClients, 0) }) // the history has the outcome
