@@ -23,11 +23,17 @@ func (c *checker) statesAgree() {
 		nodeOf := func(name string) int32 {
 			return m.Copies[slices.IndexFunc(m.Copies, func(own metadatalog.Copy) bool { return own.Name == name })].Node
 		}
+		differFrom := map[string][]int32{} // the findings are merged, and only the first summary remains
+		for _, d := range m.Differences {
+			differFrom[d.Other] = append(differFrom[d.Other], nodeOf(d.Copy))
+		}
 		for _, d := range m.Differences {
 			odd, other := nodeOf(d.Copy), nodeOf(d.Other)
 			blamed, summary := one(odd), fmt.Sprintf("%s has other metadata than %s at offset %d", diagnosis.Nodes(odd), diagnosis.Nodes(other), d.Offset)
 			if d.Copy == d.Other {
 				summary = "the latest snapshot of " + diagnosis.Nodes(odd) + " differs from its log"
+			} else if all := differFrom[d.Other]; len(all) > 1 {
+				summary = fmt.Sprintf("%s have other metadata than %s", diagnosis.Nodes(all...), diagnosis.Nodes(other))
 			} else if m.Compared == 2 { // neither has a majority
 				blamed = append(blamed, other)
 			}

@@ -101,6 +101,11 @@ func TestReportedDifferenceBlamesNobody(t *testing.T) {
 		assert.NotContains(t, f.Summary, "node 2 reports")
 	}
 
+	d["d5/__cluster_metadata-0/"+id.FileName()] = string(content)
+	r = examine(t, d)
+	expect(t, r, "metadata-differs [3 5]", "states")
+	assert.Contains(t, r.Findings[0].Summary, "nodes 3 and 5 have other metadata")
+
 	logs := s.files()
 	logs["kraftd.log"] = report
 	expect(t, examine(t, logs), "metadata-differs []", "states")
