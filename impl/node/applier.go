@@ -183,7 +183,7 @@ func (a *applier) catchUpTo(s *loop.State) error {
 		}
 		a.endGroupAtDigest()
 		if err := a.apply(); err != nil {
-			a.undefined = true
+			a.undefined = !errors.Is(err, ErrNeedsSnapshot)
 			return err
 		}
 		a.release()

@@ -25,6 +25,10 @@ import (
 // ErrDamaged is wrapped by the error of a node that has stopped for a repair. See [Config].Repair.
 var ErrDamaged = errors.New("the directory needs a repair")
 
+// ErrNeedsSnapshot is returned by a machine that cannot replay a repaired log from its beginning, before it has changed its
+// state. With [Config].Repair, the node then stops for another repair.
+var ErrNeedsSnapshot = errors.New("the leader has sent no snapshot in place of the lost one")
+
 // Resume describes a machine that has outlived its node, for [Config].Resume.
 type Resume struct {
 	applied, timestamp int64
@@ -59,7 +63,7 @@ func (n *Node) repairCause() error {
 	cause, found := n.group.Err(), n.damage.Load()
 	switch {
 	case !n.cfg.Repair || n.server == nil: // the latter if Start has failed
-	case isCorrupt(cause), n.missesLogFile(cause):
+	case isCorrupt(cause), n.missesLogFile(cause), errors.Is(cause, ErrNeedsSnapshot):
 		return cause
 	case cause == nil && found != nil && n.loop.Resigned():
 		return *found
@@ -150,7 +154,9 @@ func (n *Node) prepareRepair() error {
 	if n.group.Err() != nil { // otherwise the log is yet to be flushed, and its Close notes the end
 		warn(n.storage.NoteStopped())
 	}
-	n.applier.goroutines.Go(func() { warn(n.applier.salvage()) })
+	if !errors.Is(n.group.Err(), ErrNeedsSnapshot) { // only a peer's would do
+		n.applier.goroutines.Go(func() { warn(n.applier.salvage()) })
+	}
 	return n.applier.wait()
 }
 

@@ -88,7 +88,11 @@ func (h *healer) examine(ctx context.Context) error {
 		return err
 	}
 	h.lostVote = h.own.last.CheckVote()
-	if h.damage = cmp.Or(h.lostVote, h.own.refusal); h.damage == nil {
+	h.damage = cmp.Or(h.lostVote, h.own.refusal)
+	if h.NeedsSnapshot && !slices.ContainsFunc(h.own.last.LogNames, isLaterSnapshot) {
+		h.damage = cmp.Or(h.damage, node.ErrNeedsSnapshot)
+	}
+	if h.damage == nil {
 		return nil
 	}
 	if err := h.own.scan(); err != nil {
@@ -102,6 +106,12 @@ func (h *healer) examine(ctx context.Context) error {
 	h.needsZero = h.own.damagedZero && h.own.remaining().lacksBootstrap(h.cfg, h.own.committed)
 	h.own.knowsEnd, h.spans = h.own.knowsEnd && !h.needsZero, spansOf(h.own.runs)
 	return nil
+}
+
+// isLaterSnapshot reports whether a file is a snapshot other than the zero checkpoint.
+func isLaterSnapshot(name string) bool {
+	id, ok := snapshot.ParseFileName(name)
+	return ok && id.End > 0
 }
 
 // identify completes the configuration. It returns false if the node refuses the directory whatever is repaired, because that

@@ -40,6 +40,7 @@ func (p *program) Configure(previous *node.Node) (node.Config, recovery.HealOpti
 	heal := recovery.HealOptions{Replacing: n.noteFormerID}
 	if n.machine.OnDisk() {
 		heal.CanLoad, heal.Rewinding = n.canLoad, n.noteRewind
+		heal.NeedsSnapshot = !n.canLoad(nil, 0)
 	}
 	return cfg, heal, nil
 }

@@ -3,6 +3,7 @@ package replicated_test
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -364,6 +365,37 @@ func TestRepairOfADiskMachine(t *testing.T) {
 		require.NoError(c.t, c.open(time.Minute, 3))
 		c.requireIntact(3)
 		require.Equal(c.t, 1, c.databases[3].restores)
+	})
+}
+
+// The voter that leads after the cut was down when the damaged node asked for snapshots.
+func TestDiskMachineMeetsALeaderWithoutASnapshot(t *testing.T) {
+	onDisk := func(c *damageable) {
+		c.databases = map[int]*database{1: newDatabase(), 2: newDatabase(), 3: newDatabase()}
+	}
+	onDamageable(t, 3, onDisk, func(c *damageable) {
+		c.add(1, 10)
+		c.trim(1)
+		c.trim(3)
+		c.close(3, 2)
+		c.flip(3, ".checkpoint", 0.5)
+		opened := make(chan error)
+		cfg, ctx := c.config(3), c.within(time.Minute)
+		var third *replicated.Node
+		go func() {
+			var err error
+			third, err = replicated.Open(ctx, cfg)
+			opened <- err
+		}()
+		hasCut := func() bool { return strings.Contains(c.logs.String(), "cut the log") }
+		require.Eventually(c.t, hasCut, time.Minute, time.Millisecond)
+		c.kill(1)
+		err := errors.Join(c.open(time.Minute, 2), <-opened)
+		c.nodes[3] = third
+		require.NoError(c.t, err)
+		c.add(3, 1)
+		c.requireIntact(2, 3)
+		require.Contains(c.t, c.logs.String(), node.ErrNeedsSnapshot.Error())
 	})
 }
 

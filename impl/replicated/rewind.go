@@ -7,11 +7,13 @@ import (
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/internal/smallfile"
+	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/snapshot"
 )
 
 // A machine on disk has its results only from its node's log start on, and the sessions need them when the log is replayed.
-// If a repair loses the checkpoint there, the leader may send an older one. The machine then takes the leader's state too.
+// If a repair loses the checkpoint there, the leader may send an older one. The machine then takes the leader's state too. If
+// the leader sends none, the node repeats the repair, which asks it to take one.
 
 // resultsFromFile holds that log start, until the machine has the results for the node's new log.
 const resultsFromFile = "results-from"
@@ -56,8 +58,7 @@ func (n *Node) endRewind() error {
 // checkResults returns an error if the machine would have to replay a command whose result it no longer has.
 func (n *Node) checkResults(offset int64) error {
 	if below := n.lacksResultsBelow.Load(); offset < below && offset <= n.machine.Index() {
-		return fmt.Errorf("the state machine has no results below index %d, and the leader has sent no snapshot in place of the damaged one: "+
-			"Remove this node and Join with an empty directory and an empty machine", below)
+		return fmt.Errorf("the state machine has no results below index %d, and %w", below, node.ErrNeedsSnapshot)
 	}
 	return nil
 }
