@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -80,28 +81,20 @@ func (l Loss) String() string {
 	return text
 }
 
+// section writes a list, unless it is empty. Without a bullet, its items are numbered.
+func section[T any](b *strings.Builder, title, bullet string, items []T) {
+	if len(items) > 0 {
+		fmt.Fprintf(b, "\n%s:\n", title)
+	}
+	for i, item := range items {
+		mark := cmp.Or(bullet, fmt.Sprint(i+1, "."))
+		fmt.Fprintf(b, "  %s %s\n", mark, strings.ReplaceAll(fmt.Sprint(item), "\n", "\n  "+strings.Repeat(" ", len(mark)+1)))
+	}
+}
+
 // String returns the plan as text for an operator.
 func (p *Plan) String() string {
 	var b strings.Builder
-	section := func(title, bullet string, lines []string) {
-		if len(lines) > 0 {
-			fmt.Fprintf(&b, "\n%s:\n", title)
-		}
-		for i, line := range lines {
-			mark := bullet
-			if mark == "" {
-				mark = fmt.Sprint(i+1, ".")
-			}
-			fmt.Fprintf(&b, "  %s %s\n", mark, strings.ReplaceAll(line, "\n", "\n  "+strings.Repeat(" ", len(mark)+1)))
-		}
-	}
-	losses := func(title string, all []Loss) {
-		var lines []string
-		for _, l := range all {
-			lines = append(lines, l.String())
-		}
-		section(title, "-", lines)
-	}
 	if len(p.Copies) > 0 {
 		table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 		fmt.Fprintln(table, "copy\tnode\toffsets\tlast epoch\tepoch seen\tknown committed\ttopics\tpartitions on disk")
@@ -111,24 +104,20 @@ func (p *Plan) String() string {
 		table.Flush()
 	}
 	for _, c := range p.Copies {
-		section("Damage in "+c.Dir, "-", c.Damage)
-		section("Notes on "+c.Dir, "-", c.Notes)
+		section(&b, "Damage in "+c.Dir, "-", c.Damage)
+		section(&b, "Notes on "+c.Dir, "-", c.Notes)
 		if c.Dir != p.Chosen && c.End > 0 {
-			losses(fmt.Sprintf("Continuing from %s would lose", c.Dir), c.Losses)
+			section(&b, fmt.Sprintf("Continuing from %s would lose", c.Dir), "-", c.Losses)
 		}
 	}
-	section("Plan", "-", p.Changes)
-	losses("This plan loses", p.Losses)
+	section(&b, "Plan", "-", p.Changes)
+	section(&b, "This plan loses", "-", p.Losses)
 	if p.Action == Rebuild && len(p.Losses) == 0 {
 		b.WriteString("\nThe recovered log has all the metadata that these copies have.\n")
 	}
-	var leaders []string
-	for _, l := range p.Leaders {
-		leaders = append(leaders, l.String())
-	}
-	section("Messages after these steps", "-", leaders)
-	section("Before you proceed", "-", p.Warnings)
-	section("Next", "", p.Steps)
+	section(&b, "Messages after these steps", "-", p.Leaders)
+	section(&b, "Before you proceed", "-", p.Warnings)
+	section(&b, "Next", "", p.Steps)
 	return strings.TrimPrefix(b.String(), "\n")
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/image"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metadata"
 )
@@ -36,10 +37,13 @@ type Copy struct {
 
 // comparison holds the copies of one log. The first is the node's own.
 type comparison struct {
-	replicas []*replica
-	states   map[*history]*summary
-	// partitions are the partitions in the given directories, once addPartitions has read them.
+	replicas  []*replica
+	clusterID string // empty if no copy has one
+	// partitions are the partitions in the given directories, once addPartitions has read them. perDir counts them, and
+	// present identifies them by node, topic id and number alone.
 	partitions []partition
+	perDir     map[string]int
+	present    map[partition]bool
 }
 
 func compare(fsys fs.FS, cfg log.Config, dirs ...string) (*comparison, error) {
@@ -51,7 +55,7 @@ func compare(fsys fs.FS, cfg log.Config, dirs ...string) (*comparison, error) {
 }
 
 func readCopies(fsys fs.FS, cfg log.Config, dirs ...string) (*comparison, error) {
-	c := &comparison{states: map[*history]*summary{}}
+	c := &comparison{perDir: map[string]int{}, present: map[partition]bool{}}
 	var first *replica // the first copy that has a cluster id
 	for _, dir := range dirs {
 		r, err := readReplica(fsys, path.Clean(dir), cfg)
@@ -62,15 +66,16 @@ func readCopies(fsys fs.FS, cfg log.Config, dirs ...string) (*comparison, error)
 			r.close()
 			continue
 		}
+		r.image = image.New()
 		c.replicas = append(c.replicas, r)
 		switch id := r.meta.ClusterID; {
 		case len(c.replicas) > 1 && len(r.files) == 0 && id == "" && !r.last.HasRun() && !slices.ContainsFunc(r.last.Names, isPartition):
 			return c, fmt.Errorf("%s holds no log: specify a directory that contains %s, and unpack archives first", dir, metadata.LogDir)
 		case id == "":
 		case first == nil:
-			first = r
-		case id != first.meta.ClusterID:
-			return c, fmt.Errorf("%s belongs to cluster %s, but %s to cluster %s: use copies of one cluster only", r.dir, id, first.dir, first.meta.ClusterID)
+			first, c.clusterID = r, id
+		case id != c.clusterID:
+			return c, fmt.Errorf("%s belongs to cluster %s, but %s to cluster %s: use copies of one cluster only", r.dir, id, first.dir, c.clusterID)
 		}
 	}
 	link(c.replicas)
@@ -82,7 +87,7 @@ func (c *comparison) replay(replicas []*replica) error {
 	for _, r := range replicas {
 		state, err := r.history.replay(r.history.end().end)
 		if err == nil {
-			c.states[r.history] = summarize(state.Image())
+			r.summary = summarize(state.Image())
 		} else if isFault(err) { // a plan would omit the partitions that are lost
 			return err
 		} else if r.meta.ClusterID != "" {
@@ -98,25 +103,16 @@ func (c *comparison) close() {
 	}
 }
 
-// state returns the metadata at the end of a copy's history, or nil if the log does not hold Kafka's metadata.
-func (c *comparison) state(h *history) *summary { return c.states[h] }
-
 func (c *comparison) copies() (all []Copy) {
 	for _, r := range c.replicas {
 		h := r.history
 		topics := -1
-		if s := c.state(h); s != nil {
-			topics = len(slices.Collect(s.image.Topics()))
-		}
-		partitions := 0
-		for i := range c.partitions {
-			if c.partitions[i].dir == r.dataDir() {
-				partitions++
-			}
+		if r.hasMetadata() {
+			topics = len(slices.Collect(r.image.Topics()))
 		}
 		all = append(all, Copy{
 			Dir: r.dir, Node: r.meta.NodeID, Start: h.start.end, End: h.end().end, LastEpoch: h.end().epoch, Epoch: r.epoch(),
-			Committed: r.committed, Topics: topics, Partitions: partitions, Damage: r.damage, Notes: r.notes, Losses: c.losses(h),
+			Committed: r.committed, Topics: topics, Partitions: c.perDir[r.dataDir()], Damage: r.damage, Notes: r.notes, Losses: c.losses(r),
 		})
 	}
 	return all

@@ -145,7 +145,7 @@ func configOf(d *fs.Double, id core.ReplicaID, static ...core.ReplicaID) node.Co
 type opened struct {
 	disk   core.DiskState
 	topics string
-	state  *summary
+	state  summary
 }
 
 // start opens a copy of a node's directory as the node does, and replays it.
@@ -171,8 +171,8 @@ func start(t testing.TB, cfg node.Config) (opened, error) {
 	}
 	found, err := compare(disk, cfg.Log, cfg.Dir)
 	require.NoError(t, err)
-	o := opened{disk: d.Disk(), state: found.state(found.replicas[0].history)}
-	if o.state != nil {
+	o := opened{disk: d.Disk(), state: found.replicas[0].summary}
+	if o.state.hasMetadata() {
 		for topic := range o.state.image.Topics() {
 			o.topics += topic.Name
 		}

@@ -129,16 +129,12 @@ func (r *replica) complete(run []batch, all []*replica) *history {
 	}
 	slices.SortStableFunc(h.snapshots, func(a, b *snapshot.Reader) int { return a.ID().Compare(b.ID()) })
 	h.snapshots = slices.CompactFunc(h.snapshots, func(a, b *snapshot.Reader) bool { return a.ID() == b.ID() })
-	switch {
-	case run[0].base == 0:
+	if run[0].base == 0 {
 		h.zero = r.zero
-	case len(h.snapshots) == 0:
+	} else if len(h.snapshots) == 0 {
 		return nil
-	default:
-		h.start = endOf(h.snapshots[0])
-		h.batches = run[find(run, h.start.end-1)+1:]
 	}
-	return h
+	return h.startingAt(run[0].base)
 }
 
 // has reports whether the replica has an intact copy of a batch.
@@ -271,16 +267,14 @@ var errNoVersion = fmt.Errorf("no record sets %s", metadata.VersionFeature)
 // replay returns the Kafka metadata at an offset, which must not be below the start.
 func (h *history) replay(end int64) (*replay.Log, error) {
 	state, from := replay.NewLog(), int64(0)
-	for _, s := range slices.Backward(h.snapshots) {
-		if s.ID().End <= end {
-			if err := state.Load(s); err != nil {
-				return nil, fmt.Errorf("snapshot %s: %w", s.ID(), err)
-			}
-			from = s.ID().End
-			break
+	prefix := h.endingAt(end)
+	if s := prefix.latest(); s != nil {
+		if err := state.Load(s); err != nil {
+			return nil, fmt.Errorf("snapshot %s: %w", s.ID(), err)
 		}
+		from = s.ID().End
 	}
-	err := readBatches(h.batches[find(h.batches, from-1)+1:find(h.batches, end-1)+1], func(b log.Batch) error {
+	err := readBatches(prefix.startingAt(from).batches, func(b log.Batch) error {
 		if b.Control {
 			return nil
 		}

@@ -61,14 +61,12 @@ func (l Leadership) String() string {
 // predictLeaders works out who leads each partition after the steps, and whether that broker has the messages
 // (Restart and ElectUncleanly in spec/recovery).
 func (p *planner) predictLeaders() {
-	result := p.state(p.chosen.history)
-	if result == nil || p.Rehearse == nil {
+	if !p.chosen.hasMetadata() || p.Rehearse == nil {
 		return
 	}
-	before := result.image
+	before := p.chosen.image
 	previous := p.cleanStops()
 	after := p.Rehearse(before, p.startOrder(before), previous)
-	have := p.partitionSet()
 
 	type outcome struct {
 		leader   int32
@@ -76,7 +74,7 @@ func (p *planner) predictLeaders() {
 	}
 	groups := map[outcome][]string{}
 	for was := range before.Partitions() {
-		has := func(id int32) bool { return have[partition{node: id, topicID: was.TopicID, number: was.PartitionID}] }
+		has := func(id int32) bool { return p.hasPartition(id, was) }
 		o := outcome{leader: after.Partition(was.TopicID, was.PartitionID).Leader}
 		_, clean := previous[o.leader]
 		switch {

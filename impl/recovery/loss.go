@@ -58,7 +58,7 @@ func (h *history) endFor(r *replica) position {
 // majority of the old voters is complete (showsLoss in spec/recovery).
 func (p *planner) listLosses() {
 	h, old := p.chosen.history, p.oldVoters()
-	p.Losses = p.losses(h)
+	p.Losses = p.losses(p.chosen)
 	if p.Action == Rebuild && 2*len(p.presentVoters(old)) > len(old) {
 		return
 	}
@@ -69,9 +69,10 @@ func (p *planner) listLosses() {
 	}
 }
 
-// losses returns the records and partitions that the copies have and h lacks. It omits records that cannot have been committed,
-// and records that change no metadata.
-func (c *comparison) losses(h *history) (losses []Loss) {
+// losses returns the records and partitions that the copies have and one of them lacks. It omits records that cannot have
+// been committed, and records that change no metadata.
+func (c *comparison) losses(kept *replica) (losses []Loss) {
+	h := kept.history
 	committed := int64(0)
 	for _, r := range c.replicas {
 		if h.contains(r.committedEnd()) {
@@ -81,7 +82,7 @@ func (c *comparison) losses(h *history) (losses []Loss) {
 	for _, r := range c.replicas {
 		if own := r.history; !h.contains(own.end()) {
 			loss := Loss{Copy: r.dir, From: h.shared(own), To: own.end().end, Committed: !h.contains(r.committedEnd())}
-			if (loss.Committed || loss.From >= committed || h.reusesEpoch(own)) && c.describe(&loss, h, own) {
+			if (loss.Committed || loss.From >= committed || h.reusesEpoch(own)) && loss.describe(kept, r) {
 				losses = append(losses, loss)
 			}
 		}
@@ -93,39 +94,42 @@ func (c *comparison) losses(h *history) (losses []Loss) {
 			losses = append(losses, Loss{Copy: r.dir, From: from, To: r.claimed.end, Committed: r.committed > from, Unreadable: true})
 		}
 	}
-	return append(losses, c.lostPartitions(h)...)
+	return append(losses, c.lostPartitions(kept)...)
 }
 
-// describe fills in the changes that other has and h lacks, and reports whether anything is lost.
-func (c *comparison) describe(loss *Loss, h, other *history) bool {
-	kept, theirs := c.state(h), c.state(other)
-	if kept == nil || theirs == nil {
+// describe fills in the changes that theirs has and kept lacks, and reports whether anything is lost.
+func (l *Loss) describe(kept, theirs *replica) bool {
+	h, other := kept.history, theirs.history
+	if !kept.hasMetadata() || !theirs.hasMetadata() {
 		data := other.last(func(b *batch) bool { return b.control == nil })
-		return other.start.end > loss.From || data != nil && data.end > loss.From
+		return other.start.end > l.From || data != nil && data.end > l.From
 	}
-	base := kept // the metadata at the point where the two logs diverge
-	if loss.From < h.end().end && loss.From >= h.start.end {
-		if state, err := h.replay(loss.From); err == nil {
+	base := kept.summary // the metadata at the point where the two logs diverge
+	if l.From < h.end().end && l.From >= h.start.end {
+		if state, err := h.replay(l.From); err == nil {
 			base = summarize(state.Image())
 		}
 	}
+	var topics []string
 	for _, name := range slices.Sorted(maps.Keys(theirs.items)) {
 		value := theirs.items[name]
 		switch was, existed := base.items[name]; {
 		case value == was || value == kept.items[name]:
 		case existed:
-			loss.Changes = append(loss.Changes, "a change of "+name)
+			l.Changes = append(l.Changes, "a change of "+name)
+		case strings.HasPrefix(name, "topic "):
+			topics = append(topics, name)
 		default:
-			loss.Changes = append(loss.Changes, name)
+			l.Changes = append(l.Changes, name)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(base.items)) {
 		if theirs.items[name] == "" && kept.items[name] != "" {
-			loss.Changes = append(loss.Changes, "the deletion of "+name)
+			l.Changes = append(l.Changes, "the deletion of "+name)
 		}
 	}
 	// Topics come first, since they hold messages.
-	slices.SortStableFunc(loss.Changes, func(a, b string) int { return topicsFirst(a) - topicsFirst(b) })
+	l.Changes = append(topics, l.Changes...)
 	moved := 0
 	for p := range theirs.image.Partitions() {
 		if was := base.image.Partition(p.TopicID, p.PartitionID); was != nil && was.PartitionEpoch < p.PartitionEpoch {
@@ -133,16 +137,9 @@ func (c *comparison) describe(loss *Loss, h, other *history) bool {
 		}
 	}
 	if moved > 0 {
-		loss.Changes = append(loss.Changes, fmt.Sprintf("later leaders or ISRs of %s: a lagging replica may become their leader and lose messages", count(moved, "partition")))
+		l.Changes = append(l.Changes, fmt.Sprintf("later leaders or ISRs of %s: a lagging replica may become their leader and lose messages", count(moved, "partition")))
 	}
-	return len(loss.Changes) > 0
-}
-
-func topicsFirst(change string) int {
-	if strings.HasPrefix(change, "topic ") {
-		return 0
-	}
-	return 1
+	return len(l.Changes) > 0
 }
 
 // summary is the metadata that an operator would miss: a value for each name. Registrations are
@@ -152,8 +149,11 @@ type summary struct {
 	items map[string]string
 }
 
-func summarize(m *image.Image) *summary {
-	s := &summary{image: m, items: map[string]string{}}
+// hasMetadata reports whether the log was replayed, and holds Kafka's metadata.
+func (s summary) hasMetadata() bool { return s.items != nil }
+
+func summarize(m *image.Image) summary {
+	s := summary{image: m, items: map[string]string{}}
 	topic, partitions := "", 0
 	for r := range m.All() {
 		name := ""

@@ -136,6 +136,10 @@ func (d directory) resume(m mark) error {
 		}
 		d.remove(partial, smallfile.StateFile) // the latter describes the log that goes
 		logs, kept := d.mkdir(metadata.LogDir), d.sub(m.in)
+		// Earlier releases did not keep the incarnation, and a node that has run here would miss it.
+		if fs.Exists(d.fsys, kept.join(lastrun.KeptFiles)) && !d.has(metaprops.CopyName) {
+			d.remove(lastrun.IncarnationFile)
+		}
 		logs.remove(logs.list()...)
 		kept.copy(logs, kept.list()...)
 		kept.sub(lastrun.KeptFiles).copy(d, outside...)
@@ -146,9 +150,9 @@ func (d directory) resume(m mark) error {
 	return d.err()
 }
 
-// command locks a node's directory if apply is set, and calls next unless an interrupted command must be ended instead. If
-// repeats is set, it also calls next once it has taken back an interrupted recovery.
-func command(cfg node.Config, apply, repeats bool, next func(directory) (*Plan, error)) (*Plan, error) {
+// run plans a recovery or its undoing, unless an interrupted command must be ended instead. If apply is set, it locks the
+// node's directory and carries the plan out. An interrupted recovery is then taken back, and begins again.
+func run(cfg node.Config, o Options, apply, isUndo bool) (*Plan, error) {
 	d := directoryOf(cfg)
 	if cfg.Dir == "" {
 		return nil, errors.New("the node's configuration names no directory")
@@ -167,30 +171,34 @@ func command(cfg node.Config, apply, repeats bool, next func(directory) (*Plan, 
 	if err != nil {
 		return nil, err
 	}
-	if m.in == "" || apply && repeats && m.out == partial {
-		return next(d)
+	if beginsAgain := apply && !isUndo && m.out == partial; m.in != "" && !beginsAgain {
+		step := "Follow the steps that the interrupted command printed."
+		if m.out == partial {
+			step = "The log is then as it was before the recovery. Unless you use -undo, the recovery begins again."
+		}
+		change := "end the interrupted command: the log gets the files of " + d.join(m.in)
+		return &Plan{Action: Resume, Changes: []string{change}, Steps: []string{step}}, nil
 	}
-	step := "Follow the steps that the interrupted command printed."
-	if m.out == partial {
-		step = "The log is then as it was before the recovery. Unless you use -undo, the recovery begins again."
+	c, err := compare(d.fsys, cfg.Log, append([]string{d.path}, o.From...)...)
+	defer c.close()
+	if err != nil {
+		return nil, err
 	}
-	change := "end the interrupted command: the log gets the files of " + d.join(m.in)
-	return &Plan{Action: Resume, Changes: []string{change}, Steps: []string{step}}, nil
+	p := &planner{Options: o, comparison: c, node: cfg, dir: d, own: c.replicas[0]}
+	if isUndo {
+		return p.undo(apply)
+	}
+	return p.recover(apply)
 }
 
 // Undo restores the log that the last [Apply] replaced, and keeps the recovered log. If the node has run since the
 // recovery, acceptLoss must be set. With dryRun, Undo only returns the plan.
 func Undo(cfg node.Config, acceptLoss, dryRun bool) (*Plan, error) {
-	return command(cfg, !dryRun, false, func(d directory) (*Plan, error) { return d.undo(cfg, acceptLoss, dryRun) })
+	return run(cfg, Options{AcceptLoss: acceptLoss}, !dryRun, true)
 }
 
-func (d directory) undo(cfg node.Config, acceptLoss, dryRun bool) (*Plan, error) {
-	c, err := compare(d.fsys, cfg.Log, d.path)
-	defer c.close()
-	if err != nil {
-		return nil, err
-	}
-	r := c.replicas[0]
+func (p *planner) undo(apply bool) (_ *Plan, err error) {
+	d, r := p.dir, p.own
 	number := lastKept(r.last.Names, original)
 	if number == 0 {
 		return nil, fmt.Errorf("%s has no %sN%s, so there is no recovery to undo", d.path, original, stray)
@@ -201,16 +209,16 @@ func (d directory) undo(cfg node.Config, acceptLoss, dryRun bool) (*Plan, error)
 		Changes: []string{"keep the current log in " + d.join(m.out), "bring back " + d.join(m.in)},
 		Steps:   []string{"Undo the recovery on every other node that received it, and restore their configurations, before you start any."},
 	}
-	if plan.Losses, err = c.lossesOfUndo(d.join(m.in)); err != nil {
+	if plan.Losses, err = p.lossesOfUndo(d.join(m.in)); err != nil {
 		return nil, err
 	}
 	if plan.Losses != nil {
 		plan.Warnings = []string{"The node has run since the recovery. It will lose the records and votes from that time, and nodes that fetched those records will be ahead of it."}
 	}
 	switch {
-	case dryRun:
+	case !apply:
 		return plan, nil
-	case plan.Losses != nil && !acceptLoss:
+	case plan.Losses != nil && !p.AcceptLoss:
 		return plan, ErrLoss
 	}
 	d.keep() // before the mark, so that the node can still start if there is no space
@@ -235,10 +243,9 @@ func (c *comparison) lossesOfUndo(kept string) ([]Loss, error) {
 	if err := cmp.Or(err, c.addPartitions(r.fsys, nil)); err != nil {
 		return nil, err
 	}
-	old := before.replicas[0].history
-	c.states[old] = before.state(old)
-	loss := Loss{Copy: r.dir, From: old.shared(r.history), To: r.claimed.end, Committed: r.committed > end}
-	c.describe(&loss, old, r.history)
+	old := before.replicas[0]
+	loss := Loss{Copy: r.dir, From: old.history.shared(r.history), To: r.claimed.end, Committed: r.committed > end}
+	loss.describe(old, r)
 	loss.From = min(end, loss.To)
 	return append([]Loss{loss}, c.lostPartitions(old)...), nil
 }

@@ -30,7 +30,7 @@ func TestRecoveryThroughALink(t *testing.T) {
 		require.DirExists(t, volume+"/lost+found")
 	}
 	segment := path.Join(volume, segmentName(0))
-	require.NoError(t, os.Chmod(segment, 0o600))
+	require.NoError(t, errors.Join(os.Chmod(segment, 0o600), os.Chmod(volume, 0o700)))
 	_, err := Apply(cfg, Options{Voters: voters(1)})
 	require.NoError(t, err)
 	requireEpoch(1001)
@@ -39,6 +39,9 @@ func TestRecoveryThroughALink(t *testing.T) {
 	info, err := os.Stat(segment)
 	require.NoError(t, err)
 	require.EqualValues(t, 0o600, info.Mode())
+	info, err = os.Stat(volume)
+	require.NoError(t, err)
+	require.EqualValues(t, 0o700, info.Mode().Perm())
 }
 
 // Earlier releases wrote a new log directory, and exchanged the two by renaming them.
@@ -95,5 +98,15 @@ func TestUndoWithoutSpaceLeavesTheNodeUsable(t *testing.T) {
 	})
 	require.Error(t, undo(configOf(d, 1)))
 	d.Fail(nil)
+	require.Equal(t, "a", mustStart(t, configOf(d, 1)).topics)
+}
+
+func TestUndoLeavesNoIncarnationInKafkasDirectory(t *testing.T) {
+	d := cluster(t, "E1 v21 +a", "")
+	remove("recovery-point")(t, d)
+	recoverWith(Options{Voters: voters(1)}).done(t, d)
+	require.True(t, fs.Exists(d, "n1/incarnation"))
+	require.NoError(t, undo(configOf(d, 1)))
+	require.False(t, fs.Exists(d, "n1/incarnation"))
 	require.Equal(t, "a", mustStart(t, configOf(d, 1)).topics)
 }

@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path"
@@ -33,11 +34,14 @@ func isPartition(name string) bool {
 	return partitionName.MatchString(name) && !strings.HasPrefix(name, metadata.LogDir)
 }
 
-// readPartitions lists the partitions in a log directory of a node. It reads their ids and sizes, not their messages.
-func readPartitions(fsys fs.FS, dir string, node int32) (all []partition, err error) {
-	names, err := fsys.List(dir)
+// readPartitions adds the partitions in a log directory of a node, once. It reads their ids and sizes, not their messages.
+func (c *comparison) readPartitions(fsys fs.FS, dir string, node int32) error {
+	if dir == "" || c.perDir[dir] > 0 {
+		return nil
+	}
+	names, err := fs.ReadView{FS: fsys}.List(dir)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	for _, name := range slices.DeleteFunc(names, func(name string) bool { return !isPartition(name) }) {
 		number, err := strconv.ParseInt(partitionName.FindStringSubmatch(name)[1], 10, 32)
@@ -47,12 +51,14 @@ func readPartitions(fsys fs.FS, dir string, node int32) (all []partition, err er
 		p := partition{dir: dir, name: name, node: node, number: int32(number)}
 		found, err := p.read(fsys)
 		if err != nil {
-			return nil, fmt.Errorf("the partition %s cannot be examined: %w", path.Join(dir, name), err)
+			return fmt.Errorf("the partition %s cannot be examined: %w", path.Join(dir, name), err)
 		} else if found {
-			all = append(all, p)
+			c.partitions = append(c.partitions, p)
+			c.perDir[dir]++
+			c.present[partition{node: node, topicID: p.topicID, number: p.number}] = true
 		}
 	}
-	return all, nil
+	return nil
 }
 
 // read fills in the id and the size, and reports whether the directory is that of a partition.
@@ -107,29 +113,14 @@ func (p *partition) stray(m *image.Image) string {
 }
 
 // addPartitions reads the partitions next to each copy, and in the other log directories of the first copy's node.
-func (c *comparison) addPartitions(fsys fs.FS, logDirs []string) error {
-	read := map[string]bool{}
-	add := func(dir string, node int32) error {
-		if dir = path.Clean(dir); read[dir] {
-			return nil
-		}
-		found, err := readPartitions(fsys, dir, node)
-		read[dir], c.partitions = true, append(c.partitions, found...)
-		return err
-	}
+func (c *comparison) addPartitions(fsys fs.FS, logDirs []string) (err error) {
 	for _, r := range c.replicas {
-		if dir := r.dataDir(); dir != "" {
-			if err := add(dir, r.meta.NodeID); err != nil {
-				return err
-			}
-		}
+		err = cmp.Or(err, c.readPartitions(fsys, r.dataDir(), r.meta.NodeID))
 	}
 	for _, dir := range logDirs {
-		if err := add(dir, c.replicas[0].meta.NodeID); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return err
-		}
+		err = cmp.Or(err, c.readPartitions(fsys, path.Clean(dir), c.replicas[0].meta.NodeID))
 	}
-	return nil
+	return err
 }
 
 // dataDir returns the directory in which the copy's node may keep partitions, or "" if only a log was given.
@@ -144,18 +135,16 @@ func (r *replica) dataDir() string {
 }
 
 // lostPartitions returns, for each directory, the partitions that its broker does not keep if the quorum continues
-// from h. It omits those that h itself deletes or moves away.
-func (c *comparison) lostPartitions(h *history) (losses []Loss) {
-	result := c.state(h)
-	if result == nil {
+// from a copy. It omits those that the copy's log itself deletes or moves away.
+func (c *comparison) lostPartitions(result *replica) (losses []Loss) {
+	h := result.history
+	if !result.hasMetadata() {
 		return nil
 	}
-	for i := range c.partitions {
-		p := &c.partitions[i]
+	for _, p := range c.partitions {
 		why := p.stray(result.image)
 		removed := func(r *replica) bool {
-			s := c.state(r.history)
-			return s != nil && p.stray(s.image) == "" && r.history.end().end >= h.start.end && h.contains(r.history.end())
+			return p.stray(r.image) == "" && r.history.end().end >= h.start.end && h.contains(r.history.end())
 		}
 		if why == "" || p.topicID == (records.UUID{}) && p.bytes == 0 || slices.ContainsFunc(c.replicas, removed) {
 			continue
@@ -170,28 +159,17 @@ func (c *comparison) lostPartitions(h *history) (losses []Loss) {
 	return losses
 }
 
-// missingPartitions returns the partitions that h assigns to a node, and that none of the given directories of that
-// node has. A replica outside the ISR counts too: it can be elected from the ELR, as the last leader, or uncleanly.
-func (c *comparison) missingPartitions(h *history, node int32) (names []string) {
-	result := c.state(h)
-	if result == nil {
-		return nil
-	}
-	have := c.partitionSet()
-	for p := range result.image.Partitions() {
-		if slices.Contains(p.Replicas, node) && !have[partition{node: node, topicID: p.TopicID, number: p.PartitionID}] {
-			names = append(names, partitionNameOf(result.image, p))
+// missingPartitions returns the partitions that a node should have, and that none of its given directories has.
+func (c *comparison) missingPartitions(m *image.Image, node int32, shouldHave func(*records.PartitionRecord) bool) (names []string) {
+	for p := range m.PartitionsOn(node) {
+		if shouldHave(p) && !c.hasPartition(node, p) {
+			names = append(names, partitionNameOf(m, p))
 		}
 	}
 	slices.Sort(names)
 	return names
 }
 
-// partitionSet returns the partitions in the given directories, identified by node, topic id and number alone.
-func (c *comparison) partitionSet() map[partition]bool {
-	have := map[partition]bool{}
-	for _, p := range c.partitions {
-		have[partition{node: p.node, topicID: p.topicID, number: p.number}] = true
-	}
-	return have
+func (c *comparison) hasPartition(node int32, p *records.PartitionRecord) bool {
+	return c.present[partition{node: node, topicID: p.TopicID, number: p.PartitionID}]
 }

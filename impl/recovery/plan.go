@@ -109,28 +109,17 @@ type planner struct {
 
 // NewPlan compares the directory of a stopped node with other copies, and returns the plan that [Apply] would
 // execute. It changes nothing. On error, it may still return the comparison.
-func NewPlan(cfg node.Config, o Options) (*Plan, error) { return run(cfg, o, false) }
+func NewPlan(cfg node.Config, o Options) (*Plan, error) { return run(cfg, o, false, false) }
 
 // Apply carries out the plan of [NewPlan], and keeps the old log for [Undo]. If it is interrupted,
 // the node either has its old log, or refuses to start until Apply is called again, and begins anew.
-func Apply(cfg node.Config, o Options) (*Plan, error) { return run(cfg, o, true) }
+func Apply(cfg node.Config, o Options) (*Plan, error) { return run(cfg, o, true, false) }
 
-func run(cfg node.Config, o Options, apply bool) (*Plan, error) {
-	return command(cfg, apply, true, func(d directory) (*Plan, error) { return recoverIn(d, cfg, o, apply) })
-}
-
-func recoverIn(dir directory, cfg node.Config, o Options, apply bool) (_ *Plan, err error) {
-	p := &planner{Options: o, node: cfg, dir: dir}
-	p.comparison, err = compare(dir.fsys, cfg.Log, append([]string{dir.path}, o.From...)...)
-	defer p.close()
-	if err != nil {
-		return nil, err
+func (p *planner) recover(apply bool) (*Plan, error) {
+	if p.own.logDir == p.dir.path {
+		return nil, fmt.Errorf("%s is the log inside a node's directory: configure its parent", p.dir.path)
 	}
-	p.own = p.replicas[0]
-	if p.own.logDir == dir.path {
-		return nil, fmt.Errorf("%s is the log inside a node's directory: configure its parent", dir.path)
-	}
-	if err := p.addPartitions(dir.fsys, o.LogDirs); err != nil {
+	if err := p.addPartitions(p.dir.fsys, p.LogDirs); err != nil {
 		return nil, err
 	}
 	p.Action, p.Copies = None, p.copies()
@@ -148,19 +137,19 @@ func recoverIn(dir directory, cfg node.Config, o Options, apply bool) (_ *Plan, 
 		}
 	}
 	mayLead := p.contents.election.Floor == quorumstate.Floor{}
-	if h := p.contents.history; mayLead && p.chosen.damagedZero && h.lacksBootstrap(cfg, h.end().end) {
+	if h := p.contents.history; mayLead && p.chosen.damagedZero && h.lacksBootstrap(p.node, h.end().end) {
 		p.Losses = append(p.Losses, Loss{Copy: p.chosen.dir, Unreadable: true, Changes: []string{"the formatted bootstrap records"}})
 	}
 	kept := p.own.nextName(original)
 	p.Chosen, p.Epoch = p.chosen.dir, p.contents.election.Epoch
-	p.Changes = append(p.Changes, fmt.Sprintf("keep the current log in %s", path.Join(dir.path, kept)))
+	p.Changes = append(p.Changes, fmt.Sprintf("keep the current log in %s", p.dir.join(kept)))
 	switch {
 	case !apply:
 		return &p.Plan, nil
-	case len(p.Losses) > 0 && !o.AcceptLoss:
+	case len(p.Losses) > 0 && !p.AcceptLoss:
 		return &p.Plan, ErrLoss
 	}
-	return &p.Plan, dir.install(p.own, &p.contents, kept)
+	return &p.Plan, p.dir.install(p.own, &p.contents, kept)
 }
 
 func (p *planner) decide() (err error) {

@@ -201,9 +201,9 @@ func (p *planner) checkMember() error {
 
 // satisfied reports whether the chosen log already has the requested voters and registrations.
 func (p *planner) satisfied() bool {
-	h := p.chosen.history
-	if s := p.state(h); s != nil && (slices.ContainsFunc(p.DropControllers, func(id int32) bool { return s.image.Controllers[id] != nil }) ||
-		slices.ContainsFunc(p.DropBrokers, func(id int32) bool { return s.image.Brokers[id] != nil })) {
+	h, m := p.chosen.history, p.chosen.image
+	if slices.ContainsFunc(p.DropControllers, func(id int32) bool { return m.Controllers[id] != nil }) ||
+		slices.ContainsFunc(p.DropBrokers, func(id int32) bool { return m.Brokers[id] != nil }) {
 		return false
 	}
 	if len(p.Voters) == 0 {

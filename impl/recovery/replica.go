@@ -50,6 +50,8 @@ type replica struct {
 	cutOff  []*replica
 	files   []io.Closer
 	history *history
+	// summary is the metadata at the end of the history. It is empty until a comparison has replayed that.
+	summary
 }
 
 // intact is what the segments and snapshots of a copy show.

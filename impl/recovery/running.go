@@ -43,12 +43,10 @@ func (p *planner) addresses() map[string]int32 {
 	}
 	for _, r := range p.replicas {
 		// A static quorum's old addresses are only in the registrations, once the configuration lists the new voters.
-		if s := p.state(r.history); s != nil {
-			for id, c := range s.image.Controllers {
-				for i, e := range c.EndPoints {
-					if i == 0 || e.Name == p.listener() {
-						add(net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))), id)
-					}
+		for id, c := range r.image.Controllers {
+			for i, e := range c.EndPoints {
+				if i == 0 || e.Name == p.listener() {
+					add(net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))), id)
 				}
 			}
 		}
@@ -83,7 +81,7 @@ func (p *planner) checkRunning() error {
 		}
 		wg.Wait()
 		for i, a := range answers {
-			foreign := a.Cluster != "" && p.clusterID() != "" && a.Cluster != p.clusterID()
+			foreign := a.Cluster != "" && p.clusterID != "" && a.Cluster != p.clusterID
 			recovered := p.Action == Adopt && (!a.Leads || a.Epoch >= p.chosen.history.end().epoch)
 			if !a.Running || foreign || recovered {
 				continue
@@ -116,17 +114,8 @@ func (p *planner) checkRunning() error {
 
 // formerVoters returns the old voters or, if a static quorum's log does not record them, the registered controllers.
 func (p *planner) formerVoters() []int32 {
-	if s := p.state(p.chosen.history); p.oldVoters() == nil && s != nil {
-		return slices.Sorted(maps.Keys(s.image.Controllers))
+	if p.oldVoters() == nil {
+		return slices.Sorted(maps.Keys(p.chosen.image.Controllers))
 	}
 	return p.oldVoters()
-}
-
-func (c *comparison) clusterID() string {
-	for _, r := range c.replicas {
-		if r.meta.ClusterID != "" {
-			return r.meta.ClusterID
-		}
-	}
-	return ""
 }

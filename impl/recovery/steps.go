@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
+	"github.com/quorate/quorate/kafka/records"
 )
 
 // nodeSteps are the steps for one node, in order.
@@ -28,10 +29,8 @@ func (s nodeSteps) under(format string, args ...any) string {
 // listSteps adds one list of steps for each node: the new voters, the other brokers, and the other controllers. No
 // step deletes a file, or touches a partition.
 func (p *planner) listSteps(voters []int32) {
-	brokers, controllers := p.brokers(), p.formerVoters()
-	if s := p.state(p.chosen.history); s != nil {
-		controllers = slices.AppendSeq(controllers, maps.Keys(s.image.Controllers))
-	}
+	brokers := p.brokers()
+	controllers := slices.AppendSeq(p.oldVoters(), maps.Keys(p.chosen.image.Controllers))
 	controllers = slices.Compact(slices.Sorted(slices.Values(controllers)))
 	p.Steps = []string{"Stop all nodes, and keep each one stopped until its steps below start it. " +
 		"On a broker, leave the partition directories and meta.properties in place. " +
@@ -50,11 +49,13 @@ func (p *planner) listSteps(voters []int32) {
 			}
 			s.add("Run kraftd recover -config FILE -from COPY, read its plan, and carry it out.")
 		}
+		title := controllerTitle
 		if slices.Contains(brokers, id) {
+			title = combinedTitle
 			p.savePartitions(&s, id, delayVoter)
 		}
 		s.add("Start it.")
-		p.Steps = append(p.Steps, s.under("%s: it is a voter of the new quorum.", title(id, slices.Contains(brokers, id), true)))
+		p.Steps = append(p.Steps, s.under(title+": it is a voter of the new quorum.", id))
 	}
 	for _, id := range brokers {
 		switch {
@@ -76,21 +77,13 @@ func (p *planner) listSteps(voters []int32) {
 	p.electSurvivors()
 }
 
-func title(id int32, broker, controller bool) string {
-	switch {
-	case broker && controller:
-		return fmt.Sprintf("Node %d (broker and controller)", id)
-	case broker:
-		return fmt.Sprint("Broker ", id)
-	}
-	return fmt.Sprint("Controller ", id)
-}
+const controllerTitle, combinedTitle = "Controller %d", "Node %d (broker and controller)"
 
 // brokers returns the nodes that have partitions, or that any copy registers as brokers, except those being dropped.
 func (p *planner) brokers() []int32 {
 	var ids []int32
-	for _, s := range p.states {
-		ids = slices.AppendSeq(ids, maps.Keys(s.image.Brokers))
+	for _, r := range p.replicas {
+		ids = slices.AppendSeq(ids, maps.Keys(r.image.Brokers))
 	}
 	ids = slices.DeleteFunc(ids, func(id int32) bool { return slices.Contains(p.DropBrokers, id) })
 	for _, found := range p.partitions {
@@ -124,7 +117,7 @@ func (p *planner) setVoters() string {
 var plainID = regexp.MustCompile(`^[\w-]+$`)
 
 func (p *planner) formatCommand() string {
-	id := p.clusterID()
+	id := p.clusterID
 	if !plainID.MatchString(id) {
 		id = "CLUSTER-ID"
 	}
@@ -150,7 +143,9 @@ func (p *planner) savePartitions(s *nodeSteps, id int32, delay string) {
 	if !examined && id != int32(p.node.ID) {
 		s.add("Back up its partitions: none was given to -from, and the broker will set aside or delete any that the result lacks.")
 	}
-	if missing := p.missingPartitions(p.chosen.history, id); len(missing) > 0 {
+	// A replica outside the ISR counts too: it can be elected from the ELR, as the last leader, or uncleanly.
+	isAssigned := func(r *records.PartitionRecord) bool { return slices.Contains(r.Replicas, id) }
+	if missing := p.missingPartitions(p.chosen.image, id, isAssigned); len(missing) > 0 {
 		s.add("Check that it has %s, which the given directories lack. If it has lost any, %s", some(missing), delay)
 		p.unverified = append(p.unverified, id)
 	}
@@ -213,7 +208,7 @@ func (p *planner) combinedSteps(id int32) string {
 	if p.dynamic() {
 		s.add("It keeps its process.roles, and follows as an observer. %s", addController)
 	}
-	return s.under("%s: it is no longer a voter.", title(id, true, true))
+	return s.under(combinedTitle+": it is no longer a voter.", id)
 }
 
 const addController = "To make it a voter again, run kraftd quorum add-controller -bootstrap-controller HOST:PORT -command-config FILE"
@@ -229,7 +224,7 @@ func (p *planner) brokerSteps(id int32) string {
 		s.add("Replace its metadata log: " + replaceLog)
 	}
 	s.add("Start it.")
-	return s.under("%s: %s.", title(id, true, false), state)
+	return s.under("Broker %d: %s.", id, state)
 }
 
 // brokerCopy describes a broker's copy of the log, and reports whether the result contains it.
@@ -260,5 +255,5 @@ func (p *planner) controllerSteps(id int32) string {
 		s.add("Start it.")
 		s.add(addController)
 	}
-	return s.under("%s: it is not a voter of the new quorum.", title(id, false, true))
+	return s.under(controllerTitle+": it is not a voter of the new quorum.", id)
 }

@@ -44,28 +44,25 @@ func newSurvey(fsys fs.FS, copies, logDirs []string) (*Survey, error) {
 		return nil, err
 	}
 	s := &Survey{Rewind: c.findRewind()}
-	if s.Rewind != nil {
-		return s, nil
-	}
 	best, _ := c.choose() // nil after an error
-	if best != nil {
-		c.replay([]*replica{best})
-	}
-	if best == nil || c.state(best.history) == nil {
+	if s.Rewind != nil || best == nil {
 		return s, nil
 	}
-	s.Metadata, s.Source = c.state(best.history).image, best.dir
+	c.replay([]*replica{best})
+	if !best.hasMetadata() {
+		return s, nil
+	}
+	s.Metadata, s.Source = best.image, best.dir
 	owners := map[string]metaprops.Properties{} // of the directories that have partitions; others may be partial copies
 	for _, dir := range logDirs {
 		meta, err := metaprops.Read(fsys, dir)
 		if err != nil {
 			continue
 		}
-		found, err := readPartitions(fsys, path.Clean(dir), meta.NodeID)
-		if err != nil {
+		if err := c.readPartitions(fsys, path.Clean(dir), meta.NodeID); err != nil {
 			return nil, err
 		}
-		if c.partitions = append(c.partitions, found...); len(found) > 0 {
+		if c.perDir[path.Clean(dir)] > 0 {
 			owners[dir] = meta
 		}
 	}
@@ -81,26 +78,22 @@ func newSurvey(fsys fs.FS, copies, logDirs []string) (*Survey, error) {
 // compareDisks sets Stray and Missing.
 func (s *Survey) compareDisks(c *comparison, best *replica, owners map[string]metaprops.Properties) {
 	s.Stray, s.Missing = nil, nil
-	for _, l := range c.lostPartitions(best.history) {
+	for _, l := range c.lostPartitions(best) {
 		s.Stray = append(s.Stray, Misplaced{l.Copy, l.node, l.Partitions})
 	}
-	have := c.partitionSet()
 	for dir, meta := range owners {
 		m := s.Metadata
 		for _, r := range c.replicas {
-			if own := c.state(r.history); own != nil && r.meta.NodeID == meta.NodeID {
-				m = own.image
+			if r.hasMetadata() && r.meta.NodeID == meta.NodeID {
+				m = r.image
 			}
 		}
-		var names []string
-		for p := range m.PartitionsOn(meta.NodeID) {
+		isInSyncHere := func(p *records.PartitionRecord) bool {
 			i := slices.Index(p.Replicas, meta.NodeID)
 			here := i >= 0 && i < len(p.Directories) && p.Directories[i] == records.UUID(meta.Directory)
-			if here && slices.Contains(p.Isr, meta.NodeID) && !have[partition{node: meta.NodeID, topicID: p.TopicID, number: p.PartitionID}] {
-				names = append(names, partitionNameOf(m, p))
-			}
+			return here && slices.Contains(p.Isr, meta.NodeID)
 		}
-		if slices.Sort(names); len(names) > 0 {
+		if names := c.missingPartitions(m, meta.NodeID, isInSyncHere); len(names) > 0 {
 			s.Missing = append(s.Missing, Misplaced{dir, meta.NodeID, names})
 		}
 	}
@@ -133,7 +126,7 @@ func (c *comparison) findRewind() *Rewind {
 	for _, o := range originals {
 		loss := Loss{Copy: o.dir, From: found.history.shared(o.history), To: o.history.end().end}
 		loss.Committed = o.committed > loss.From
-		c.describe(&loss, found.history, o.history)
+		loss.describe(found, o)
 		rewind.Losses = append(rewind.Losses, loss)
 	}
 	return rewind
