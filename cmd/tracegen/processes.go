@@ -174,7 +174,11 @@ func setAside(path string) error {
 		return err
 	}
 	defer r.Close()
-	if _, first := r.Content(); first != nil {
+	content, first := r.Content()
+	if content == event.NoContent { // the validator would take an empty rotated file for an unfinished copy
+		return os.Remove(path)
+	}
+	if first != nil {
 		return os.Rename(path, event.RotatedName(path, first.File))
 	}
 	// This version was killed before it recorded, so the trace lacks a process.

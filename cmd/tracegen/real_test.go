@@ -71,3 +71,14 @@ func TestRealUsage(t *testing.T) {
 	require.NoError(t, err)
 	require.Empty(t, entries)
 }
+
+// A node that is killed as it starts leaves an empty recording.
+func TestEmptyRecordingIsNotRotated(t *testing.T) {
+	dir := t.TempDir()
+	recording := filepath.Join(dir, "node-1.events")
+	require.NoError(t, os.WriteFile(recording, nil, 0o600))
+	require.NoError(t, setAside(recording))
+	left, err := recordedFiles(dir)
+	require.NoError(t, err)
+	require.Empty(t, left)
+}
