@@ -1,4 +1,4 @@
-# What `make dist` builds (docs/install.md). Names of versions come from git.
+# What `make dist` builds (docs/install.md). It passes VERSION, so no git tag is needed.
 version: 2
 project_name: quorate
 dist: out/dist
@@ -41,7 +41,7 @@ checksum:
   name_template: checksums.txt
 
 snapshot:
-  version_template: "0.0.0-{{ .ShortCommit }}"
+  version_template: "{{ .Env.VERSION }}"
 
 nfpms:
   - &package
@@ -79,6 +79,7 @@ dockers:
   - ids: [kraftd]
     dockerfile: packaging/Dockerfile
     image_templates: ["quorate/kraftd:{{ .Version }}"]
+    build_flag_templates: ["--label=org.opencontainers.image.version={{ .Version }}"]
 
 release:
   github: {owner: quorate, name: quorate}

@@ -9,7 +9,7 @@ CHAOSSEED ?= 1
 SIMSEEDS ?= 1-2000
 PROGRAMSEEDS ?= 1-300
 SIMTIME  ?= 1h
-RELEASED ?= f2d244ae
+RELEASED ?= b2690de0
 SINCE    ?= HEAD
 PARALLEL ?= 2
 MPICC    ?= mpicc
@@ -115,6 +115,7 @@ deep-nodes:
 	$(MAKE) soak
 	$(MAKE) chaos CHAOS=300
 	$(MAKE) upgrade
+	$(MAKE) upgrade RELEASED=f2d244ae
 	$(MAKE) upgrade RELEASED=521bfe27
 	$(MAKE) upgrade RELEASED=9e644c3d
 	$(MAKE) upgrade RELEASED=2bf5c36
@@ -322,7 +323,7 @@ DISTGO ?= $(or $(shell go list -m -f 'go{{.Version}}' go@patch),$(error cannot l
 dist: ## Build archives, packages and checksums into out/dist (SYSTEMS=linux builds only for Linux)
 	@mkdir -p out
 	sed '$(if $(SYSTEMS),s/goos: \[.*\]/goos: [$(SYSTEMS)]/; s/goarch: \[.*\]/goarch: [$(shell go env GOARCH)]/)' .goreleaser.yaml > out/goreleaser.yaml
-	GOTOOLCHAIN=$(DISTGO) goreleaser release --snapshot --clean --skip=docker -f out/goreleaser.yaml
+	VERSION=$$(cat internal/shared/version/VERSION) GOTOOLCHAIN=$(DISTGO) goreleaser release --snapshot --clean --skip=docker -f out/goreleaser.yaml
 
 installed: ## Test installation from archives, packages and this clone's git URL
 	$(MAKE) dist SYSTEMS=linux DISTGO=local

@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/internal/shared/version"
 )
 
 // The systemd unit hides the log from other users, and restarts a node after any crash.
@@ -29,4 +31,12 @@ func TestServiceUnit(t *testing.T) {
 	assert.Equal(t, "on-failure", unit["Restart"])
 	assert.Equal(t, "0", unit["StartLimitIntervalSec"], "systemd gives up after five crashes")
 	assert.NotContains(t, unit, "RestartPreventExitStatus", "Go's runtime exits with 2 after a panic, as kraftd does for a wrong configuration")
+}
+
+func TestChartHasTheVersion(t *testing.T) {
+	chart, err := os.ReadFile("packaging/chart/Chart.yaml")
+	require.NoError(t, err)
+	for _, key := range []string{"version", "appVersion"} {
+		assert.Contains(t, string(chart), "\n"+key+": "+version.Number()+"\n")
+	}
 }

@@ -4,13 +4,14 @@
 # The commands are read from docs/install.md.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
+version=$(cat "$root/internal/shared/version/VERSION")
 work=$(mktemp -d)
 trap 'kill $(jobs -p) 2>/dev/null || :; rm -rf "$work"' EXIT
 
 job() { # job HOW BIN: smoke-tests the programs in BIN
-  local bin=$2 dir port
+  local bin=$2 dir port program
   dir=$(mktemp -d -p "$work") && cd "$dir"
-  "$bin/quorate" --version
+  for program in quorate kraftd; do "$bin/$program" --version | grep -F " $version"; done
   "$bin/quorate" check -mutate KAFKA-12619 >bug && return 1
   grep -q 'C votes for' bug || grep -q KAFKA-12619 bug
   "$bin/quorate" examples >/dev/null
@@ -42,7 +43,10 @@ mv quorate_*/ "$work/archive"
 ls "$work"/archive/{tracegen,registry,kraftd.service,manual/quorate.1} >/dev/null
 job 'the archive' "$work/archive"
 if command -v dpkg >/dev/null; then
-  for deb in "$root"/out/dist/*.deb; do dpkg -x "$deb" "$work/deb"; done
+  for deb in "$root"/out/dist/*.deb; do
+    [ "$(dpkg-deb -f "$deb" Version)" = "$version" ]
+    dpkg -x "$deb" "$work/deb"
+  done
   job 'the packages for Debian' "$work/deb/usr/bin"
 fi
 
@@ -60,5 +64,5 @@ cd "$work"
 documented 'With Go'
 cd "$root"
 documented 'The schema registry'
-"$work/go/registry" --version
+"$work/go/registry" --version | grep -F " $version"
 job 'go install' "$work/go"

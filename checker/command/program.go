@@ -19,6 +19,7 @@ import (
 	"github.com/quorate/quorate/checker/gate"
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/checker/report"
+	"github.com/quorate/quorate/internal/shared/version"
 )
 
 // Program is a command line for modules: check, find, why, diff, live, graph, simulate, replay, models, bugs, and
@@ -152,7 +153,7 @@ shows the shortest counterexample to each violated property.
 Exit codes: 0 properties hold, 1 a property is violated, 2 usage, input or I/O error,
 3 inconclusive: a limit was reached.`,
 		Example:       p.Example,
-		Version:       version(),
+		Version:       version.OfProgram(),
 		SilenceErrors: true,
 		SilenceUsage:  true,
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/checker/gate"
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/checker/report"
+	"github.com/quorate/quorate/internal/shared/version"
 )
 
 // runReport records one run of a command that checks several models.
@@ -76,7 +77,7 @@ func writeReport(w io.Writer, tool, kind string, runs []*runReport) error {
 		OK    int          `json:"ok"`
 		Cut   int          `json:"cut"`
 		Wrong int          `json:"wrong"`
-	}{Tool: tool + " " + version(), Runs: runs}
+	}{Tool: tool + " " + version.OfProgram(), Runs: runs}
 	if runs == nil {
 		out.Runs = []*runReport{}
 	}

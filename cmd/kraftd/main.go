@@ -17,11 +17,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/quorate/quorate/cmd/internal/version"
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/kraftd"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/internal/shared/cmdline"
+	"github.com/quorate/quorate/internal/shared/version"
 )
 
 func main() { os.Exit(run(os.Args[1:], os.Stdout, os.Stderr)) }
@@ -48,7 +48,7 @@ Flags may have one dash or two. Exit codes: 0 success, 1 failure, 2 invalid usag
 		Args: cobra.ArbitraryArgs, SuggestionsMinimumDistance: 2,
 	}
 	showVersion := root.Flags().Bool("version", false, "print the version")
-	printVersion := func(cmd *cobra.Command, _ []string) { version.Write(cmd.OutOrStdout(), "kraftd") }
+	printVersion := func(cmd *cobra.Command, _ []string) { fmt.Fprintln(cmd.OutOrStdout(), "kraftd", version.OfProgram()) }
 	root.RunE = func(cmd *cobra.Command, args []string) error {
 		switch {
 		case len(args) > 0:

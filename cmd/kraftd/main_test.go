@@ -16,7 +16,7 @@ func TestImports(t *testing.T) {
 	const module = "github.com/quorate/quorate/"
 	for p := range strings.FieldsSeq(string(out)) {
 		if rest, ours := strings.CutPrefix(p, module); ours {
-			require.True(t, strings.HasPrefix(rest, "impl/") || strings.HasPrefix(rest, "kafka/") || strings.HasPrefix(rest, "traces/event") || strings.HasPrefix(rest, "cmd/kraftd") || rest == "cmd/internal/version" || rest == "internal/shared/cmdline" || rest == "internal/shared/client" ||
+			require.True(t, strings.HasPrefix(rest, "impl/") || strings.HasPrefix(rest, "kafka/") || strings.HasPrefix(rest, "traces/event") || strings.HasPrefix(rest, "cmd/kraftd") || rest == "internal/shared/version" || rest == "internal/shared/cmdline" || rest == "internal/shared/client" ||
 				rest == "internal/shared/host" || rest == "internal/shared/observe", p)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/quorate/quorate/cmd/internal/version"
+	"github.com/quorate/quorate/internal/shared/version"
 	"github.com/quorate/quorate/internal/simulation/programs"
 )
 
@@ -139,7 +139,7 @@ func (p *program) addOldFlags(root, sim, real *cobra.Command) {
 		mode, chosen := "sim", sim
 		switch nodes := flags.Changed("nodes") && p.real.nodes != 0; {
 		case *printVersion:
-			version.Write(cmd.OutOrStdout(), "tracegen")
+			fmt.Fprintln(cmd.OutOrStdout(), "tracegen", version.OfProgram())
 			return nil
 		case *simulate && nodes:
 			return errors.New("-sim and -nodes cannot be used together")

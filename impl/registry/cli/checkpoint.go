@@ -8,7 +8,6 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"runtime/debug"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -215,11 +214,4 @@ func table(w io.Writer, all []checkpoint.Commit, verdicts []string) error {
 		fmt.Fprintln(t)
 	}
 	return t.Flush()
-}
-
-func version() string {
-	if info, ok := debug.ReadBuildInfo(); ok {
-		return info.Main.Version
-	}
-	return ""
 }

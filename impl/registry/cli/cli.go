@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/impl/registry/checkpoint"
 	"github.com/quorate/quorate/impl/registry/journal"
 	"github.com/quorate/quorate/impl/registry/objects"
+	"github.com/quorate/quorate/internal/shared/version"
 	"github.com/spf13/cobra"
 )
 
@@ -50,7 +51,7 @@ Flags may be given with one dash or with two.
 
 Exit codes: 0 success, 1 failure, 2 usage, 3 no checkpoint is usable and the journal has
 been trimmed, 4 the journal does not match the checkpoints.`,
-		Version:      version(),
+		Version:      version.Number(),
 		SilenceUsage: true, SilenceErrors: true,
 		Args: subcommand, RunE: needsSubcommand,
 	}
@@ -63,7 +64,7 @@ been trimmed, 4 the journal does not match the checkpoints.`,
 func versionCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "version", Short: "Print the version", Args: noArgs,
-		Run: func(*cobra.Command, []string) { fmt.Println("registry version", version()) },
+		Run: func(*cobra.Command, []string) { fmt.Println("registry version", version.Number()) },
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"github.com/quorate/quorate/impl/registry/state"
 	"github.com/quorate/quorate/impl/registry/trace"
+	"github.com/quorate/quorate/internal/shared/version"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/sr"
 )
@@ -199,5 +200,5 @@ func TestUsage(t *testing.T) {
 }
 
 func TestVersion(t *testing.T) {
-	require.Equal(t, "registry version "+version()+"\n", do(t, 0, "version"))
+	require.Equal(t, "registry version "+version.Number()+"\n", do(t, 0, "version"))
 }

@@ -23,6 +23,7 @@ import (
 	"github.com/quorate/quorate/impl/registry/server"
 	"github.com/quorate/quorate/impl/registry/trace"
 	"github.com/quorate/quorate/impl/ssl"
+	"github.com/quorate/quorate/internal/shared/version"
 	"github.com/spf13/cobra"
 )
 
@@ -133,7 +134,7 @@ func (c *command) serve(ctx context.Context, f *runFlags) error {
 	metrics.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	cfg := registry.Config{
 		Dir: filepath.Join(f.dir, "registry"), Journal: j, Objects: store, Keep: f.keep, Grace: f.grace, Every: f.every, Jitter: f.jitter,
-		Least: f.least, Trim: f.trim, CheckpointCPU: f.cpu, StateDigest: f.digest, AcceptNewJournal: f.accept, Version: version(), Metrics: metrics,
+		Least: f.least, Trim: f.trim, CheckpointCPU: f.cpu, StateDigest: f.digest, AcceptNewJournal: f.accept, Version: version.Number(), Metrics: metrics,
 	}
 	if f.trace != "" {
 		w, err := os.OpenFile(f.trace, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o640)
