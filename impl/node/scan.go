@@ -8,6 +8,9 @@ import (
 	"os"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/internal/copies"
 	"github.com/quorate/quorate/impl/log"
@@ -60,6 +63,7 @@ type scan struct {
 	next      core.Offset
 	lastEpoch core.Epoch
 	done      bool
+	described bool // the reader has the voters
 }
 
 // ask sends a request in the peer's epoch, which a refusal reveals.
@@ -84,6 +88,9 @@ func (s *scan) ask(q core.Message, configuredBytes int32) (core.Message, error) 
 func (s *scan) fetch() error {
 	q := core.Message{Kind: core.Fetch, Offset: s.next, LastEpoch: s.lastEpoch, HighWatermark: core.UnknownOffset}
 	m, err := s.ask(q, s.cfg.Core.MaxFetchBytes)
+	if err == nil && !s.described { // the peer leads, and so can answer
+		err, s.described = s.describe(), true
+	}
 	switch {
 	case err != nil:
 		return err
@@ -107,6 +114,34 @@ func (s *scan) fetch() error {
 		return batches.Err()
 	}
 	return nil
+}
+
+// describe passes the leader's static voters to the reader.
+func (s *scan) describe() error {
+	response, err := s.conn.conn.Ask(wire.DescribeQuorumRequest(), s.conn.timeout)
+	if err != nil {
+		return fmt.Errorf("asking for its voters: %w", err)
+	}
+	r := response.(*kmsg.DescribeQuorumResponse)
+	switch code := wire.FirstError(r); {
+	case code == kerr.ClusterAuthorizationFailed.Code:
+		return s.reader.StaticVoters(nil, false)
+	case code != 0:
+		return fmt.Errorf("it answers DescribeQuorum with %s", dial.CodeName(core.ErrorCode(code)))
+	case len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1:
+		return errors.New("it describes no quorum")
+	}
+	// A static leader lists itself without a directory id, but may list a follower with the one that it has last sent.
+	var ids []int32
+	isStatic := false
+	for _, voter := range r.Topics[0].Partitions[0].CurrentVoters {
+		ids = append(ids, voter.ReplicaID)
+		isStatic = isStatic || voter.ReplicaDirectoryID == core.DirectoryID{}
+	}
+	if !isStatic {
+		ids = nil
+	}
+	return s.reader.StaticVoters(ids, true)
 }
 
 // fetchSnapshot reads a snapshot. It keeps only the batch that a chunk leaves incomplete.

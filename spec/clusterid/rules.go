@@ -24,6 +24,8 @@ type Rules struct {
 	MayRead func(b Batch) bool
 	// ResumesScan continues a scan over the next connection.
 	ResumesScan bool
+	// IgnoresStaticVoters lets a node join a quorum in which a static voter has its node id.
+	IgnoresStaticVoters bool
 	// Found returns the id that a scan has found, if any. claimed is the id that the leader gives as its own.
 	Found func(s *Scan, claimed ID) ID
 	// Seen returns the id that a replica without one takes from its log. hw is the high watermark.

@@ -1,5 +1,7 @@
 package clusterid
 
+import "slices"
+
 // Discovery. A node without a cluster id cannot tell two clusters apart: their leaders may have the same node ids,
 // epochs and offsets. So it is no replica yet. It reads one leader's committed records over one connection, stores
 // none of them, and adopts the id that they set. Only the static voters of R2 replicate without an id, since they must
@@ -57,6 +59,12 @@ func (x *Ctx) Disconnect(s *Scan) {
 	if !x.Rules.ResumesScan {
 		*s = Scan{}
 	}
+}
+
+// MayJoinQuorum reports whether a node may adopt the id of a leader with these static voters. That leader knows them only
+// by their node ids, so it would count the fetches of a second node with one of them towards a majority.
+func (x *Ctx) MayJoinQuorum(node int32, staticVoters []int32) bool {
+	return x.Rules.IgnoresStaticVoters || !slices.Contains(staticVoters, node)
 }
 
 // AdoptScanned adopts the id that a scan has found. claimed is the id that the leader gives as its own.

@@ -54,6 +54,8 @@ type Model struct {
 	R2 bool
 	// Downgrades lets a client's record be a downgrade to a metadata.version without cluster ids.
 	Downgrades bool
+	// SharesID gives the last observer the node id of a static voter (sharedid.go).
+	SharesID bool
 }
 
 func (m *Model) isController(id kraft.ID) bool {
@@ -139,6 +141,7 @@ func (m *Model) constants() string {
 	add(m.Earlier, "an observer of an earlier release")
 	add(m.Downgrades, "downgrades")
 	add(m.R2, "R2")
+	add(m.SharesID, "an observer with the node id of B")
 	return t
 }
 
@@ -315,6 +318,14 @@ var Models = []Model{
 			Unsafe: "NoCrossing",
 		},
 		Controllers: 2, ClusterID: true, R2: true, OtherCluster: true,
+	},
+	{
+		Model: kraft.Model{
+			Name: "discovery-shared-id", Why: "an unformatted broker reaches two clusters, and has the node id of a static voter of one",
+			Voters: 3, Observers: 1, Epochs: 2, Records: 1, InFlight: 1, Immediate: requests, Silent: silent,
+			Stand: kraft.Stand(kraft.JustA, kraft.JustC), MergeFlush: true,
+		},
+		Meets: "JoinedOtherCluster", Controllers: 3, ClusterID: true, WholeFetches: true, OtherCluster: true, SharesID: true,
 	},
 	{
 		Model: kraft.Model{

@@ -79,11 +79,15 @@ func (s *System) deliverRequest(p *Process, m Msg, out *stepList) {
 	if m.Purpose == ForScan {
 		m.Epoch = p.Election.Epoch
 	}
-	first := len(out.List)
+	first, sender := len(out.List), m.Src
+	if !m.Anonymous {
+		m.Src = s.model.nodeID(sender)
+	}
 	s.handle(p, &m, out)
 	for i := first; i < len(out.List); i++ {
 		if step := &out.List[i]; step.SendN > 0 {
 			step.Sends[0].Purpose, step.Sends[0].Elsewhere = m.Purpose, m.Elsewhere
+			step.Sends[0].Dst = sender
 		}
 	}
 }

@@ -24,7 +24,8 @@ type Scan struct {
 // committed one. Until then it asks for more, or loses its connection.
 func (s *System) scan(p *Process, out *stepList) {
 	next := *p
-	if s.ids.AdoptScanned(&next.Node, &next.Scan.Scan, s.claimedID(p)) {
+	mayJoin := s.ids.MayJoinQuorum(int32(s.model.nodeID(p.ID)), s.staticVoters(p))
+	if mayJoin && s.ids.AdoptScanned(&next.Node, &next.Scan.Scan, s.claimedID(p)) {
 		next.Scan, next.Peer = Scan{}, 0
 		s.add(p, &next, Adopt, 0, out)
 		return

@@ -15,16 +15,18 @@ type scanned struct {
 	snapshot int64
 	// lackedID is set if a metadata.version without cluster ids has been in effect.
 	lackedID bool
+	// mayJoin is set unless a static voter of the leader has the node's id.
+	mayJoin bool
 }
 
 // read validates a batch. A node records its first one, and then only those with relevant records.
-func (v *validator) read(_ *node, s *state, e *event.Event) {
+func (v *validator) read(n *node, s *state, e *event.Event) {
 	need(v.ids.Scans(&s.n), "only a node without a cluster id and without a replica scans a log")
 	scan := &s.scan
 	need(e.Connection >= max(1, scan.connection), "connection %d is not the node's latest", e.Connection)
 	if e.Connection != scan.connection {
 		v.ids.Disconnect(&scan.Scan)
-		*scan = scanned{Scan: scan.Scan, connection: e.Connection}
+		*scan = scanned{Scan: scan.Scan, connection: e.Connection, mayJoin: v.ids.MayJoinQuorum(n.id, e.StaticVoters)}
 	} else if e.Snap == nil && e.Base > scan.Next {
 		v.ids.ReadBatch(&scan.Scan, clusterid.Batch{Base: scan.Next, End: e.Base, HighWatermark: e.Base})
 	}
@@ -52,6 +54,7 @@ func (v *validator) read(_ *node, s *state, e *event.Event) {
 // adoptScanned validates the id that a scan has found.
 func (v *validator) adoptScanned(s *state, e *event.Event) {
 	v.enabled(e, s.nodes(0, func(n *clusterid.Node) bool { return v.ids.AdoptScanned(n, &s.scan.Scan, clusterid.NoID) }))
+	need(s.scan.mayJoin, "a static voter of that cluster has the same node id")
 	agree(e.Action, "clusterId", v.clusterName(s.n.Target), *e.ID)
 	switch {
 	case s.scan.snapshot > 0:

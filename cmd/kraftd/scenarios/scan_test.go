@@ -52,6 +52,30 @@ func TestAdviceLeavesNoForeignRecord(t *testing.T) {
 	require.Equal(t, ours.places[0].data(), p.data())
 }
 
+// The leader would count the node's fetches as those of its voter, and commit records that no majority has.
+func TestScanRefusesAStaticVotersNodeID(t *testing.T) {
+	t.Parallel()
+	other, ours := newQuorum(t, 3, "B", bootstrapOf("B")), newQuorum(t, 1, "A", bootstrapOf("A"))
+	other.start()
+	other.set("leads", "1")
+	addrs := ports(t, 2)
+	p := newNodeDirs(t, dynamic(2, addrs[0], other.addrs[0]+","+ours.addrs[0], "quorate.metrics.listener="+addrs[1])...)
+	s := p.launch()
+	eventually(t, "the node names the conflict", func() bool {
+		response, err := http.Get("http://" + addrs[1] + "/readyz")
+		if err != nil {
+			return false
+		}
+		defer response.Body.Close()
+		page, _ := io.ReadAll(response.Body)
+		return strings.Contains(string(page), "has a static voter with node id 2")
+	})
+	ours.start()
+	p.knows("A", s)
+	s.stop()
+	require.Contains(t, p.read(traceFile), `"staticVoters":[1]`)
+}
+
 func TestScanSkipsAnAbortedID(t *testing.T) {
 	t.Parallel()
 	q := newQuorum(t, 1, "A", bootstrapOf("A"))

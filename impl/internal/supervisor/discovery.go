@@ -126,7 +126,7 @@ func (d *discoverer) ask(ctx context.Context, addr string) (id string, err error
 // scan reads over one connection. Nothing carries over to the next, which may lead to another cluster.
 func (d *discoverer) scan(ctx context.Context, addr string) (id, leader string, err error) {
 	d.connections++
-	r := &idReader{connection: d.connections, record: d.Record}
+	r := &idReader{node: d.cfg.ID, connection: d.connections, record: d.Record}
 	r.progress = func(lacksID bool) {
 		if d.leader != addr || lacksID && !d.lacksID {
 			d.leader, d.lacksID = addr, lacksID
@@ -142,6 +142,9 @@ func (d *discoverer) scan(ctx context.Context, addr string) (id, leader string, 
 	if err != nil {
 		return "", leader, err
 	}
+	if !r.votersKnown { // a node needs only the permission to fetch
+		d.s.log.Warn("cannot check that no static voter has this node's id: allow it to describe the cluster", "leader", addr)
+	}
 	return r.settled.id, "", nil
 }
 
@@ -156,7 +159,7 @@ func (d *discoverer) obstacle() string {
 	case len(d.failures) == 0:
 		return "asking " + addrs
 	}
-	text := fmt.Sprintf("none of %s responded as the leader of a quorum", addrs)
+	text := fmt.Sprintf("none of %s responded as the leader of a quorum that this node can join", addrs)
 	for _, addr := range slices.Sorted(maps.Keys(d.failures)) {
 		text += fmt.Sprintf("; %s: %v", addr, d.failures[addr])
 	}

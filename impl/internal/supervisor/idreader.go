@@ -2,6 +2,7 @@ package supervisor
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/log"
@@ -12,10 +13,14 @@ import (
 
 // idReader looks for a cluster id in the committed batches of one connection. It implements copies.Reader.
 type idReader struct {
+	node       core.ReplicaID
 	connection int
 	record     func(setup.Event)
 	// progress is called for each batch, and with lacksID if all are read and a bootstrap has taken effect.
 	progress func(lacksID bool)
+
+	staticVoters []int32
+	votersKnown  bool
 
 	begun    bool
 	snapshot core.SnapshotID // the last one
@@ -30,13 +35,23 @@ type identity struct {
 	id      string
 }
 
+// StaticVoters refuses a leader that would count this node's fetches as those of one of its voters.
+func (r *idReader) StaticVoters(ids []int32, known bool) error {
+	r.staticVoters, r.votersKnown = ids, known
+	if slices.Contains(ids, int32(r.node)) {
+		return fmt.Errorf("its quorum has a static voter with node id %d: correct this node's addresses or its node.id", r.node)
+	}
+	return nil
+}
+
 func (r *idReader) LogBatch(b log.Batch, highWatermark core.Offset) (done bool, err error) {
 	return r.read(b, setup.Event{Base: b.Base, End: b.End, Epoch: b.Epoch, HighWatermark: max(0, int64(highWatermark))})
 }
 
 func (r *idReader) SnapshotBatch(b log.Batch, of core.SnapshotID) (done bool, err error) {
 	if of != r.snapshot {
-		*r = idReader{connection: r.connection, record: r.record, progress: r.progress, snapshot: of}
+		r.snapshot, r.begun = of, false
+		r.latest, r.settled, r.inTransaction = identity{}, identity{}, false
 	}
 	return r.read(b, setup.Event{Snap: &setup.Snap{End: int64(of.End), Epoch: int32(of.Epoch)}})
 }
@@ -63,6 +78,9 @@ func (r *idReader) read(b log.Batch, e setup.Event) (done bool, err error) {
 	}
 	if err != nil {
 		return false, fmt.Errorf("batch at offset %d: %w", b.Base, err)
+	}
+	if !r.begun {
+		e.StaticVoters = r.staticVoters
 	}
 	if !r.begun || e.Records != nil {
 		e.Connection, r.begun = r.connection, true

@@ -58,6 +58,8 @@ var outsideProof = map[string]string{
 	"zero-over-snapshot": "the same",
 	"old-log-kept":       "NoCrossing assumes that no earlier release has replicated without an id",
 	"old-log-formatted":  "the same",
+
+	"joins-as-static-voter": "the proof assumes that no two nodes have the id of a static voter",
 }
 
 // withoutMessage has the mutations that need a message which spec/composed omits, with the change to its receiver.

@@ -45,6 +45,8 @@ type Event struct {
 	Connection    int   `json:"connection,omitempty" min:"0" doc:"Read: numbers the connections of a start, from 1."`
 	HighWatermark int64 `json:"highWatermark,omitempty" min:"0" doc:"Read: the high watermark in the response that had the batch."`
 
+	StaticVoters []int32 `json:"staticVoters,omitempty" doc:"Read: the node ids of the leader's static voters, in the first event of a connection."`
+
 	Old    bool   `json:"old,omitempty" doc:"The zero checkpoint is loaded as software before KIP-1170 does."`
 	Zero   *File  `json:"zero,omitempty" doc:"The zero checkpoint: as loaded (Start of bootstrap), or as renamed (RenameZero)."`
 	Legacy *File  `json:"legacy,omitempty" doc:"bootstrap.checkpoint, as it was read (Start of bootstrap)."`
