@@ -9,6 +9,9 @@ CHAOSSEED ?= 1
 SIMSEEDS ?= 1-2000
 PROGRAMSEEDS ?= 1-300
 SIMTIME  ?= 1h
+SQLITETIME ?= 10m
+DEEPCHAOS ?= 300
+DEEPKAFKATIME ?= 5m
 RELEASED ?= b2690de0
 SINCE    ?= HEAD
 PARALLEL ?= 2
@@ -113,13 +116,13 @@ deep-simulation:
 deep-nodes:
 	TESTLEVEL=merge $(MAKE) race TESTFLAGS='-short=false -timeout 2h'
 	$(MAKE) soak
-	$(MAKE) chaos CHAOS=300
+	$(MAKE) chaos CHAOS=$(DEEPCHAOS)
 	$(MAKE) upgrade
 	$(MAKE) upgrade RELEASED=f2d244ae
 	$(MAKE) upgrade RELEASED=521bfe27
 	$(MAKE) upgrade RELEASED=9e644c3d
 	$(MAKE) upgrade RELEASED=2bf5c36
-	cd bench/sqlite && go run . -for 10m
+	cd bench/sqlite && go run . -for $(SQLITETIME)
 
 deep-interop deep-suite deep-pods deep-kafka crash walk: export TESTLEVEL = release
 
@@ -138,7 +141,7 @@ deep-pods:
 	$(MAKE) deploy
 
 deep-kafka:
-	$(MAKE) kafka KAFKA=3.9.0,4.0.0,4.1.0,4.2.0,latest KAFKATIME=5m
+	$(MAKE) kafka KAFKA=3.9.0,4.0.0,4.1.0,4.2.0,latest KAFKATIME=$(DEEPKAFKATIME)
 
 prove: build ## Prove safety for any size with z3 or cvc5 (SOLVERS=z3,cvc5 for both)
 	bin/quorate prove -smt $(if $(SOLVERS),-solver $(SOLVERS))

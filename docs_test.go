@@ -117,3 +117,23 @@ func TestRemarksAreComments(t *testing.T) {
 		}
 	}
 }
+
+// Readers cannot order hashes. So a release's commit stands only in the table of versions and in that of formats.
+func TestManualNamesVersions(t *testing.T) {
+	install, err := os.ReadFile("docs/install.md")
+	require.NoError(t, err)
+	row := regexp.MustCompile(`(?m)^\| commit \| (.*) \|$`).FindStringSubmatch(string(install))
+	require.NotNil(t, row)
+	commit := regexp.MustCompile(strings.ReplaceAll(row[1], " ", ""))
+	formats := regexp.MustCompile(`(?s)\n## Formats\n.*?\n## `)
+	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md"} {
+		pages, err := filepath.Glob(pattern)
+		require.NoError(t, err)
+		for _, page := range pages {
+			text, err := os.ReadFile(page)
+			require.NoError(t, err)
+			rest := formats.ReplaceAllString(strings.Replace(string(text), row[0], "", 1), "")
+			assert.Empty(t, commit.FindAllString(rest, -1), page)
+		}
+	}
+}

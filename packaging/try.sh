@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Installs Quorate as users do, from the archive and packages of `make dist` and by `go install`
-# from this clone as a git URL, and smoke-tests each installation in an empty folder.
+# in this clone and from its git URL, and smoke-tests each installation in an empty folder.
 # The commands are read from docs/install.md.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
@@ -61,8 +61,10 @@ else echo 'the image: SKIPPED: the root cannot be changed here'; fi
 export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0="url.file://$root/.insteadOf" GIT_CONFIG_VALUE_0=https://github.com/quorate/quorate
 export GOPRIVATE=github.com/quorate GOBIN=$work/go
 cd "$work"
-documented 'With Go'
+GOBIN=$work/by-url go install github.com/quorate/quorate/cmd/...@latest
+job 'go install from a git URL' "$work/by-url"
 cd "$root"
+documented 'With Go'
 documented 'The schema registry'
 "$work/go/registry" --version | grep -F " $version"
 job 'go install' "$work/go"

@@ -32,4 +32,11 @@
 //	                  property, the global engine tries them instead.
 //
 // The package does not depend on the recorded implementation.
+//
+// Traces with missing events need a search:
+//
+//   - After a search for hidden steps, properties are checked along one of the remaining behaviours.
+//   - An untraced node is checked last and alone.
+//   - Harmless differences from the specification are tolerated and counted. Differences in internal/step/conform.go
+//     justifies each.
 package traces

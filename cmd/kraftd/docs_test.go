@@ -36,6 +36,8 @@ func TestManualCommands(t *testing.T) {
 		"kraftd.md":      {"Status  \t", "kafka_server_raft_metrics_current_leader", "\nClusterId:", "\norders retention.ms=86400000\n"},
 		"check-a-run.md": {`tuesday/node-1.events","events":`, `{"file":"",`, "\nnode-1.events\n"},
 		"voters.md":      {"Added controller 2 ", "Added controller 3 ", "Removed KRaft controller 2 ", `CurrentObservers:       [{"id": 2, `},
+
+		"formatting.md# Join without formatting": {"\ncluster.id=example\n"},
 	} {
 		t.Run(page, func(t *testing.T) {
 			script := firstScript(t, page)
@@ -80,10 +82,13 @@ until curl -sf 127.0.0.1:9191/readyz; do kill -0 $! || exit; sleep .05; done
 ls traces/tuesday
 kill $!`
 
+// firstScript returns the first script of a page, or the first after a heading, as in "page.md# Heading".
 func firstScript(t *testing.T, page string) string {
+	page, heading, _ := strings.Cut(page, "#")
 	text, err := os.ReadFile("../../docs/" + page)
 	require.NoError(t, err)
-	_, script, ok := strings.Cut(string(text), "```sh\n")
+	_, section, _ := strings.Cut(string(text), "#"+heading)
+	_, script, ok := strings.Cut(section, "```sh\n")
 	require.True(t, ok, page)
 	script, _, _ = strings.Cut(script, "```")
 	return script

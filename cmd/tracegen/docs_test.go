@@ -19,7 +19,7 @@ func TestDocumentedSimulations(t *testing.T) {
 		t.Skip("slow with the race detector")
 	}
 	command := regexp.MustCompile("bin/tracegen (-?sim [^`\n]+)")
-	for _, page := range []string{"docs/benchmarks.md", "docs/check-a-run.md", "docs/simulation.md", "traces/README.md"} {
+	for _, page := range []string{"bench/README.md", "docs/check-a-run.md", "docs/simulation.md", "traces/README.md"} {
 		text, err := os.ReadFile("../../" + page)
 		require.NoError(t, err)
 		found := command.FindAllStringSubmatch(string(text), -1)

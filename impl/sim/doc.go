@@ -30,4 +30,17 @@
 //
 // The simulator has one goroutine and no real clock, and its results never depend on map iteration order. The
 // package does not import the specification; a sink may validate the events against it.
+//
+// # Checks
+//
+//   - Safety: cluster-wide invariants after every event, durability at every restart, and the whole trace against the
+//     specification.
+//   - Linearizability: by offsets, and again by searching for an order in windows of 16 operations (40 for every eighth
+//     seed).
+//   - Progress: faults stop once mid-run ([Config].Heals) and at the end. The cluster must then elect a leader within 4
+//     rounds, commit within 6, and converge and answer all clients within 12. A round is the sum of all timeouts. The
+//     final leader must survive two idle rounds.
+//   - Catching up: with [Config].SlowLinks, clients use up to half of a link, responses can outlast every timeout, and
+//     retention keeps one snapshot. Every replica must reach the high watermark while the writes go on. Rounds then
+//     include the time of transfers.
 package sim

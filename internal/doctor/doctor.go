@@ -6,6 +6,31 @@
 // report_*.go print it.
 //
 // A finding needs a state or a fatal line that proves it. Other errors are listed as unexplained.
+//
+// # When an error counts
+//
+// The properties decide whether something is wrong, and the messages in the logs explain why. If all properties hold
+// for a node, an error in its log is over, and appears only as a note.
+//
+// An error that no rule knows is listed under Not explained, unless it ended the process, or comes from the operating
+// system or the JVM and recurs on a node that fails.
+//
+// The doctor also compares a broker's settings with those of its previous successful start, and notes up to three
+// changes. A change is the cause only if a fatal line or a failed connection names the setting or its address, or if
+// the node cannot be reached since its listeners changed.
+//
+// A paste is a single file of up to 300 log entries, such as an excerpt from a bug report. It shows too little state,
+// so the finding quotes the innermost error that ended a start. Failing that, it quotes an exception or a script's line
+// that gives a reason, if the node does not go on after it. Some errors have many possible causes: timeouts, failed
+// connections or handshakes, missing replicas and violated invariants. The doctor lists those under Not enough
+// evidence.
+//
+// A fault holds until its node has started again and run. A repeated message holds if it continues to the end of its
+// node's log. A refusal is over once the node has been accepted, even if Kafka repeats the old error.
+//
+// An election storm is three leader changes in the last 30 minutes that no stop or crash explains, or five failed
+// elections in a row. It has passed once a leader has stayed twice as long as those before it. Logs cannot show whether
+// a slow disk or a short timeout caused it.
 package doctor
 
 import (

@@ -7,7 +7,7 @@
 //
 //   - state.go and record.go: a [Process], a message and a record.
 //   - controller.go, node.go, scan.go and replica.go: the actions.
-//   - othercluster.go and operator.go: the environment of a node without a cluster id.
+//   - othercluster.go, sharedid.go and operator.go: the environment of a node without a cluster id.
 //   - properties.go: each property in a sentence. invariants.go and goals.go define them.
 //
 // Models omit concerns, so that each pair of the five

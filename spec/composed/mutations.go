@@ -83,10 +83,10 @@ var Mutations = []Mutation{
 			r.Bootstrap.MayWrite = func(c *bootstrap.Controller) bool { return c.Phase != bootstrap.Standby }
 		}),
 
-	mutation("replica-without-id", "a node replicates before it has an id, and drops its log at each start", "kraftd up to b2690de0",
+	mutation("replica-without-id", "a node replicates before it has an id, and drops its log at each start", "kraftd up to 0.7",
 		"C is added as a voter, and completes the majority for a record. It restarts without that record, and elects B.",
 		"discovery-voter", "CommittedStable", 12, replicaWithoutID),
-	mutation("replica-without-id-mixes", "a replica without an id takes a leader's node id for the cluster", "kraftd up to b2690de0",
+	mutation("replica-without-id-mixes", "a replica without an id takes a leader's node id for the cluster", "kraftd up to 0.7",
 		"Both leaders have the same node id and epoch, so C appends the records of one to those of the other.",
 		"discovery-transaction", "NoCrossing", 7, replicaWithoutID),
 	mutation("replica-keeps-log", "a node replicates before it has an id, and never drops its log", "KIP-1262",

@@ -50,4 +50,31 @@
 //	prop_*.go                    the history, the goals, and the evaluation of properties
 //	text_*.go                    the wording of states and counterexamples
 //	trace_*.go                   the properties of recorded runs
+//
+// # State
+//
+//   - Logs retain the records before their start offset for properties. Actions see only the last one's epoch, which is
+//     part of the snapshot's name.
+//   - Snapshots consist of a name and any corruption caused by a bug. A transfer has several chunks; the last delivers
+//     the records.
+//   - Voter sets are log records. The active set is stored separately and must always match the latest one.
+//
+// # Steps
+//
+// Handlers also use guards to choose a branch after a change. HandleVoteRequest first adopts a newer epoch; VoteAllowed
+// and FirstVote then deny the vote, not the action. The same applies after learn, which adopts the leader named in a
+// response.
+//
+// Steps are as fine-grained as in the real system wherever that exposes bugs:
+//
+//   - AppendLeaderChange is separate from BecomeLeader, and a fetch may return any non-empty prefix of the remaining
+//     records (KAFKA-12619; figure 8 of the Raft paper).
+//   - Flush is separate from appends and truncations (KAFKA-10533). With slow-flush, it may miss writes made after it
+//     began.
+//   - With queue, a leader takes a record and writes it later, or drops it if it no longer leads that epoch.
+//   - With slow-snapshots, BeginSnapshot and FinishSnapshot are separate. The replica deletes the snapshot if it has
+//     installed a later one meanwhile. Kafka does not.
+//   - Crash keeps any part of the unflushed changes, including truncations (Survivors).
+//
+// Writes to the quorum-state file are atomic and durable, because the file is replaced as a whole.
 package kraft

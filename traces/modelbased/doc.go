@@ -21,7 +21,8 @@
 // does not take, are counted by reason.
 //
 // In each state of a replica, its core is also asked for every action that the specification forbids, and its timers
-// expire. So each guard is seen both to allow and to refuse, or coverage_test.go says why it cannot.
+// expire. So each guard is seen both to allow and to refuse, or coverage_test.go says why it cannot. For a step that the
+// core takes by itself, a refusal means only that it was not taken in a state where the guard was false.
 //
 // Simulation (impl/sim) covers long runs but misses corner cases. This package covers every case of a small model.
 package modelbased

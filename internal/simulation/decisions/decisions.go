@@ -5,6 +5,21 @@
 // each change of a broker's registration needs a request or an expired session (sessions.go).
 //
 // The package replays the log by itself (states.go), and uses no code of the controller.
+//
+// These must hold:
+//
+//   - changes of an ISR, elections, registrations, heartbeats, broker epochs, and whether a topic exists: some state
+//     between the call and the return allows the acceptance or that refusal, and an accepted change is in the log by
+//     the return.
+//   - unfencing: a heartbeat of a broker that has caught up asked for it.
+//   - fencing, or a second process for an unfenced broker: the broker asked for it, or the controller of that epoch may
+//     have missed it for a whole session.
+//   - a silent broker: a controller that commits writes fences it, also after a failover.
+//   - producer ids: no block is given out twice.
+//   - a busy controller: a heartbeat is answered while an earlier write waits for its commit.
+//
+// Other responses, such as those about configurations, ACLs and reassignments, are checked only through the log that
+// they leave.
 package decisions
 
 import (

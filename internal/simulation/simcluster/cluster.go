@@ -1,11 +1,3 @@
-// Package simcluster runs a cluster of whole programs on simulated computers, under faults and an operator.
-//
-// [Run] draws the hardware and a schedule of [Event]s from a seed. It supervises the nodes of a [Program], performs the
-// schedule, and then requires progress of every node. Package embedded is the program for package replicated.
-//
-// The programs under test run in parallel, but the code that drives them does not: its goroutines start with
-// [Cluster.Go], and hold one lock except in [Cluster.Sleep] and [Cluster.Call]. So it needs no locks of its own, and
-// must put every call that may block into Call. Both end their goroutine once the run is over.
 package simcluster
 
 import (

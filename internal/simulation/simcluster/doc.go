@@ -1,0 +1,34 @@
+// Package simcluster runs a cluster of whole programs on simulated computers, under faults and an operator.
+//
+// [Run] draws the hardware and a schedule of [Event]s from a seed. It supervises the nodes of a [Program], performs the
+// schedule, and then requires progress of every node. Package embedded is the program for package replicated.
+//
+// The programs under test run in parallel, but the code that drives them does not: its goroutines start with
+// [Cluster.Go], and hold one lock except in [Cluster.Sleep] and [Cluster.Call]. So it needs no locks of its own, and
+// must put every call that may block into Call. Both end their goroutine once the run is over.
+//
+// # Delays and sizes of hostile runs
+//
+// In three runs of four, the seed picks between a quarter and a sixteenth of the places in impl that lock, unlock, use
+// a channel or do I/O. Each gets its own delay, from a microsecond to 100 ms.
+//
+// Seeds draw segments, retention, fetches, chunks and socket buffers down to a few hundred bytes or kilobytes. Every
+// fifth seed also writes about 5 MiB of large values, up to the limit of a command or a request, and has snapshots of
+// up to a megabyte or a topic with 1,100 partitions.
+//
+// # Excuses
+//
+// The totals count each excuse: a documented reason for which a node exited or needed the operator. An exit is excused
+// only if its cause is that one typed error, and the node must still make progress in the end. Besides errors of the
+// disk and timeouts of a start or a stop, the excuses are:
+//
+//   - disk-full, out-of-descriptors: the shortage lasted 30 s, or met a node that was starting, stopping or being
+//     repaired.
+//   - lost-disk-not-yet-removed: an embedded node refused to join while its predecessor was still a voter.
+//   - static-voter-needs-format: an empty static voter missed the creation of its quorum, and the operator ran kraftd
+//     format.
+//   - observer-knows-no-voter: no configured address of an observer was a voter's any more, and the operator restarted
+//     it with new ones.
+//   - survivor-ahead-of-its-log: Open refused a survivor's DiskMachine, and the operator restored another node.
+//   - survivor-without-records: the same, for an observer that had fetched nothing yet.
+package simcluster
