@@ -321,11 +321,11 @@ var Models = []Model{
 	},
 	{
 		Model: kraft.Model{
-			Name: "discovery-shared-id", Why: "an unformatted broker reaches two clusters, and has the node id of a static voter of one",
+			Name: "discovery-shared-id", Why: "an unformatted broker has the node id of a static voter, and must not join",
 			Voters: 3, Observers: 1, Epochs: 2, Records: 1, InFlight: 1, Immediate: requests, Silent: silent,
 			Stand: kraft.Stand(kraft.JustA, kraft.JustC), MergeFlush: true,
 		},
-		Meets: "JoinedOtherCluster", Controllers: 3, ClusterID: true, WholeFetches: true, OtherCluster: true, SharesID: true,
+		Controllers: 3, ClusterID: true, WholeFetches: true, SharesID: true,
 	},
 	{
 		Model: kraft.Model{

@@ -26,7 +26,7 @@ var pins = map[string]module.Pin{
 	"discovery-old-log":              {Distinct: 486777, Depth: 37},
 	"discovery-r2":                   {Distinct: 14798, Depth: 39},
 	"discovery-r2-two-clusters":      {Distinct: 657, Depth: 19},
-	"discovery-shared-id":            {Distinct: 1, Depth: 1},
+	"discovery-shared-id":            {Distinct: 327612, Depth: 26},
 	"controller-installs":            {Distinct: 6145, Depth: 25},
 	"upgrade-downgrade":              {Distinct: 3599, Depth: 25},
 	"bootstrap-floor":                {Distinct: 9680, Depth: 30},
