@@ -73,9 +73,16 @@ both = { $(1) & first=$$!; $(2); second=$$?; wait $$first && [ $$second = 0 ]; }
 first-checker:
 	go build -o bin/first/ ./spec/quorate/kraft
 
+# The rest of a passing report is for someone who edits the specification.
+first_verdict = if report=$$(bin/first/kraft check -model election 2>&1); \
+	then printf '%s\n' "$$report" | sed -n 's/^ *\([0-9,]*\) distinct states.*/No guarantee is broken in any of its \1 states./p'; \
+	else printf '%s\n' "$$report"; false; fi
+
 check: first-checker ## Check models, bugs, and fresh and stored runs, and smoke-test the benchmarks: 2 to 5 minutes
 	@mkdir -p out
-	@$(call both,$(MAKE) --no-print-directory build,bin/first/kraft check -model election)
+	@echo 'While the programs compile, the checker tries every order of events in two elections among three nodes.'
+	@$(call both,$(MAKE) -s build,$(first_verdict))
+	@echo 'Next come all small models, then known bugs, then runs of the programs. A summary follows.'
 	bin/quorate check -summary out/guarantees.txt $(if $(DETAILS),-details)
 	$(call brief,known bugs; benchmark smoke test,$(call both,bin/quorate bugs,go test -vet=off -run '^$$' -bench '$(SMOKE)' -benchtime 0.5s ./bench))
 	@rm -rf out/check out/goals.txt
