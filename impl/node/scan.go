@@ -8,7 +8,6 @@ import (
 	"os"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/quorate/quorate/impl/core"
@@ -124,8 +123,6 @@ func (s *scan) describe() error {
 	}
 	r := response.(*kmsg.DescribeQuorumResponse)
 	switch code := wire.FirstError(r); {
-	case code == kerr.ClusterAuthorizationFailed.Code:
-		return s.reader.StaticVoters(nil, false)
 	case code != 0:
 		return fmt.Errorf("it answers DescribeQuorum with %s", dial.CodeName(core.ErrorCode(code)))
 	case len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1:
@@ -141,7 +138,7 @@ func (s *scan) describe() error {
 	if !isStatic {
 		ids = nil
 	}
-	return s.reader.StaticVoters(ids, true)
+	return s.reader.StaticVoters(ids)
 }
 
 // fetchSnapshot reads a snapshot. It keeps only the batch that a chunk leaves incomplete.

@@ -52,7 +52,8 @@ func requireIDAfterLearning(t *testing.T, p *recorder, id string) {
 	for _, r := range p.requestsSeen() {
 		known = known || strings.HasSuffix(r, " "+id)
 		require.False(t, known && strings.HasSuffix(r, " null"), "%v", p.requestsSeen())
-		require.Contains(t, []string{"ApiVersions", "Fetch null", "FetchSnapshot null", "Fetch " + id, "FetchSnapshot " + id, "BrokerRegistration " + id}, r)
+		ofScan := []string{"ApiVersions", "Fetch null", "DescribeQuorum", "FetchSnapshot null"}
+		require.Contains(t, append(ofScan, "Fetch "+id, "FetchSnapshot "+id, "BrokerRegistration "+id), r)
 	}
 	eventually(t, "the registration carries the id", func() bool { return slices.Contains(p.requestsSeen(), "BrokerRegistration "+id) })
 }
@@ -177,7 +178,7 @@ func beforeID(t *testing.T) {
 	s := p.launch()
 	p.waitsForID(s)
 	for _, r := range proxy.requestsSeen() {
-		require.Contains(t, []string{"ApiVersions", "Fetch null"}, r)
+		require.Contains(t, []string{"ApiVersions", "Fetch null", "DescribeQuorum"}, r)
 	}
 	q.upgrade(idVersion, 1)
 	p.knows("A", s)

@@ -9,9 +9,8 @@ import (
 
 // Reader receives a leader's committed batches from node.Scan, in order. It must not keep their bytes.
 type Reader interface {
-	// StaticVoters is called before the first batch, with no ids if the quorum is dynamic. known is false if the node is
-	// not authorized to ask. An error ends the scan.
-	StaticVoters(ids []int32, known bool) error
+	// StaticVoters is called before the first batch, with no ids if the quorum is dynamic. An error ends the scan.
+	StaticVoters(ids []int32) error
 	// LogBatch reads a batch of the log, which came with a high watermark. It reports whether the scan may end.
 	LogBatch(b log.Batch, highWatermark core.Offset) (done bool, err error)
 	// SnapshotBatch is LogBatch for a batch of a snapshot, which replaces all that came before that snapshot.

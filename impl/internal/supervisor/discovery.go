@@ -142,9 +142,6 @@ func (d *discoverer) scan(ctx context.Context, addr string) (id, leader string, 
 	if err != nil {
 		return "", leader, err
 	}
-	if !r.votersKnown { // a node needs only the permission to fetch
-		d.s.log.Warn("cannot check that no static voter has this node's id: allow it to describe the cluster", "leader", addr)
-	}
 	return r.settled.id, "", nil
 }
 

@@ -20,7 +20,6 @@ type idReader struct {
 	progress func(lacksID bool)
 
 	staticVoters []int32
-	votersKnown  bool
 
 	begun    bool
 	snapshot core.SnapshotID // the last one
@@ -36,8 +35,8 @@ type identity struct {
 }
 
 // StaticVoters refuses a leader that would count this node's fetches as those of one of its voters.
-func (r *idReader) StaticVoters(ids []int32, known bool) error {
-	r.staticVoters, r.votersKnown = ids, known
+func (r *idReader) StaticVoters(ids []int32) error {
+	r.staticVoters = ids
 	if slices.Contains(ids, int32(r.node)) {
 		return fmt.Errorf("its quorum has a static voter with node id %d: correct this node's addresses or its node.id", r.node)
 	}
