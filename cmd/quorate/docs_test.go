@@ -9,6 +9,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // Commands in the documents print the output that the documents show. A line with only an ellipsis matches any
@@ -34,6 +36,7 @@ func TestCommandsOfTheDocuments(t *testing.T) {
 // TestCommandsOfTheManual runs the remaining commands of all pages, in order. Long runs are cut short, and sample
 // files replace the reader's own input. Commands that need more than that, or cannot be shortened, are only parsed.
 func TestCommandsOfTheManual(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	root, err := filepath.Abs("../..")
 	require.NoError(t, err)
 	t.Chdir(t.TempDir()) // a scratch directory for the files that the commands write

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/quorate/quorate/internal/kafkatest"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/spec/audit"
 	"github.com/quorate/quorate/spec/kraft"
 )
@@ -24,6 +25,7 @@ func TestKafkaCheckShowsWhatTheLastScreenSays(t *testing.T) {
 }
 
 func TestVerdictsOnReleases(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	for _, row := range []struct {
 		args string
 		code int

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/checker/gate"
 	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/spec/audit"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/spec/kraft/models"
@@ -128,6 +129,7 @@ expect = "violates OneLeaderPerTerm"
 
 // The files in docs/models state their expected results, and meet them.
 func TestModelsOfTheDocuments(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	files, err := filepath.Glob("../../docs/models/*.toml")
 	require.NoError(t, err)
 	require.NotEmpty(t, files)

@@ -9,12 +9,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/traces"
 )
 
 // TestDocumentedSimulations runs each simulation command in the manual with one short seed, which is too little to
 // hit all rare events.
 func TestDocumentedSimulations(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	if testing.Short() {
 		t.Skip("slow with the race detector")
 	}

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 func TestSeedsWithSlowLinks(t *testing.T) {
@@ -20,6 +22,7 @@ func TestSeedsWithSlowLinks(t *testing.T) {
 
 // The simulator finds the starvation that each defence against slow links prevents.
 func TestSlowLinksFindStarvation(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	for name, remove := range map[string]func(*knobs){
 		"followers ignore arriving bytes":     func(k *knobs) { k.noArriving = true },
 		"leaders ignore responses in transit": func(k *knobs) { k.noInTransit = true },

@@ -7,10 +7,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // An idle quorum keeps its leader for ten minutes, with any valid timeouts.
 func TestIdle(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	refused, set := 0, 0
 	for seed := uint64(1); seed <= seeds(50); seed++ {
 		r := &rng{state: mix(seed ^ 0x69646c65)}

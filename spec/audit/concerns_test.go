@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/gate"
 	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/spec/audit"
 	"github.com/quorate/quorate/spec/kraft"
 )
@@ -100,6 +101,7 @@ func TestConcerns(t *testing.T) {
 
 // TestConcernMutations enables each mutation in turn. A mutation that is marked harmless must violate no property.
 func TestConcernMutations(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	for _, c := range listed {
 		for _, mu := range c.Mutations {
 			if m, ok := c.ModelNamed(mu.Model); !ok || m.Distinct > small {

@@ -63,6 +63,7 @@ func TestProofsHold(t *testing.T) {
 
 // Each proof step fails under the change that ProofBreaks lists for it.
 func TestProofsBreak(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	broken := map[string]bool{}
 	for i := range ProofBreaks {
 		b := &ProofBreaks[i]
