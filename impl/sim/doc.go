@@ -43,4 +43,21 @@
 //   - Catching up: with [Config].SlowLinks, clients use up to half of a link, responses can outlast every timeout, and
 //     retention keeps one snapshot. Every replica must reach the high watermark while the writes go on. Rounds then
 //     include the time of transfers.
+//
+// # Faults
+//
+// Most runs have only some of these:
+//
+//   - loss, duplicate, slow, reset: messages are dropped, duplicated or delayed, or reset their connection.
+//   - partition, one-way, isolate, flap: network partitions.
+//   - crash, crash-leader, crash-all: crashes that keep an arbitrary part of the unflushed data.
+//   - crash-in-step, crash-at-write, crash-again: crashes at any disk operation, near critical ones, or during startup.
+//   - storage: a failed or torn write or flush stops the process.
+//   - full-disk: the disk stays full across restarts.
+//   - bit-flip, damage: corrupt reads; corrupt snapshot chunks in transit.
+//   - wipe: an observer loses its disk.
+//   - pause: a process is suspended.
+//   - drift: clocks drift by up to 10 %.
+//   - slow-flush: flushes take up to 300 ms.
+//   - resign, reset-connections, client-loss: forced resignations, closed connections, lost client messages.
 package sim

@@ -31,4 +31,13 @@
 //     it with new ones.
 //   - survivor-ahead-of-its-log: Open refused a survivor's DiskMachine, and the operator restored another node.
 //   - survivor-without-records: the same, for an observer that had fetched nothing yet.
+//
+// # A lasting fault
+//
+// After the schedule, half of the runs with three or more voters give one of them a fault for 40 s: of its process,
+// disk, descriptors or links, or two of those, such as an immediate restart on a full disk. All disks may be slow
+// instead. The others must serve within 24 s. If the node itself makes no progress, it must say why in its log or its
+// status, and for a disk or descriptors name the cause. A broker sends heartbeats throughout, changes controllers by
+// Kafka's rules, and must not be fenced. TestBrokerOutlastsEachFault also tries each fault with a fetch timeout of 30
+// s. A controller with a full or hung disk must answer each request within 6 s.
 package simcluster
