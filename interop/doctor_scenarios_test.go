@@ -91,7 +91,11 @@ var scenarios = map[string]func(r *incident){
 		})
 	},
 	"damaged-snapshot": func(r *incident) {
-		r.damaged("*1.checkpoint", map[string]string{between: "1000"}, func(b []byte) []byte {
+		settings := map[string]string{between: "1000"}
+		if !r.java { // kraftd would repair the snapshot from a log that is not trimmed
+			settings["internal.metadata.log.segment.bytes"], settings["metadata.max.retention.bytes"] = "512", "1"
+		}
+		r.damaged("*1.checkpoint", settings, func(b []byte) []byte {
 			b[len(b)/2] ^= 0x55
 			return [][]byte{nil, b[:len(b)/3], b}[r.IntN(3)]
 		})
@@ -234,6 +238,9 @@ func (r *incident) damaged(pattern string, settings map[string]string, change fu
 	b, err := os.ReadFile(name)
 	require.NoError(r, err)
 	require.NoError(r, os.WriteFile(name, change(b), 0o644))
+	if pattern == "quorum-state" { // kraftd would restore it from its second copy
+		require.NoError(r, os.Remove(filepath.Join(m.dir, "replica-state")))
+	}
 	r.run(m)
 	r.linger(8)
 }
