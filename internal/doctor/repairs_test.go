@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -119,6 +120,26 @@ func TestRunningBrokerWithAFailedDirectoryIsNotDown(t *testing.T) {
 	expect(t, r, "disk-full [4]", "disks")
 	up := slices.IndexFunc(r.Properties, func(p Property) bool { return p.Name == "nodes-up" })
 	require.Equal(t, Holds, r.Properties[up].Status)
+}
+
+func TestUpgradeThatKraftdRefuses(t *testing.T) {
+	const handled = `level=INFO msg="handled an administrative request" request=`
+	refused := kraftdLog(t, false, "a") + kraftdLine(1, 30, `level=INFO msg="refused an administrative request" request=UpdateFeatures `+
+		`error=INVALID_UPDATE_VERSION reason="Invalid update version 21 for feature metadata.version. Broker 28 supports levels 1 to 19."`)
+	for next, remains := range map[string]bool{
+		"CreateTopics":     true,
+		"UpdateFeatures":   false,
+		"UnregisterBroker": false,
+	} {
+		got, text := outcome(t, examine(t, disks{"1.log": refused + kraftdLine(1, 31, handled+next)}))
+		assert.Equal(t, remains, got == "departed-node", "%s: %s", next, text)
+		if remains {
+			assert.Contains(t, text, "node 28 is registered with an older release")
+		}
+	}
+	imitated := strings.Replace(refused, "1 to 19.", "1 to 19. This controller does not know this feature.", 1)
+	got, text := outcome(t, examine(t, disks{"1.log": imitated}))
+	assert.Equal(t, "healthy", got, text)
 }
 
 func TestFencedBrokersOfOneReleaseHaveNotDeparted(t *testing.T) {

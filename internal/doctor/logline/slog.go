@@ -12,6 +12,9 @@ import (
 // Kraftd is the value of line.context for entries logged by kraftd.
 const Kraftd = "kraftd"
 
+// OlderNode is the attribute with the id of the node whose registration has made kraftd refuse an upgrade.
+const OlderNode = "olderNode"
+
 // kraftdExit matches the error that kraftd prints when it ends.
 var kraftdExit = regexp.MustCompile(`(?:^|\s)kraftd (?:start|format): (?:node (\d+): )?(.*)`)
 
@@ -62,6 +65,9 @@ var (
 	requestAttributes = []string{"from", "request"}
 	// clientAttributes are those of other lines that a client has chosen.
 	clientAttributes = []string{"subjects", "principal", "client", "itsCluster", "topic", "keys"}
+	// blockedUpgrade matches a whole reason, so that a client cannot imitate it with the name of a feature.
+	blockedUpgrade = regexp.MustCompile(`^(?:The update failed for all features since the following feature had an error: )?` +
+		`(Invalid update version \d{1,5} for feature metadata\.version\. (?:Broker|Controller) (\d{1,10}) supports levels \d{1,5} to \d{1,5}\.)$`)
 )
 
 // fromKraftd returns the entry in an object that kraftd has logged. Only its name gives a field a meaning.
@@ -87,6 +93,11 @@ func fromKraftd(object map[string]any) (l Entry, ok bool) {
 		case key == "log", key == "message": // a collector's copy of the whole line
 		default:
 			l.Attributes[key] = HideSecrets(text)
+		}
+	}
+	if l.Attributes["request"] == "UpdateFeatures" {
+		if m := blockedUpgrade.FindStringSubmatch(fmt.Sprint(object["reason"])); m != nil {
+			l.Attributes["reason"], l.Attributes[OlderNode] = m[1], m[2]
 		}
 	}
 	return l, true

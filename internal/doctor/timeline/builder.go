@@ -77,6 +77,8 @@ type Builder struct {
 	truncated bool
 	// registered is the last time that a controller logged a broker's registration.
 	registered int64
+	// unblocked is the last time that kraftd updated features or removed a registration, which outdates a refused upgrade.
+	unblocked  int64
 	recurring  recurring
 	conditions map[conditionKey]*condition
 	entries    int

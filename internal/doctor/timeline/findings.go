@@ -71,6 +71,8 @@ func (t *Builder) holds(f *fact, exited bool) bool {
 		return max(n.caughtUp, n.led) < max(f.last, 1) && n.end-f.last < fresh && (t.to > 0 || !n.ran)
 	case f.peer >= 0 && n.connected[f.peer] >= max(f.last, 1) && (f.kind == Unreachable || f.open && f.kind == Refused), f.kind == Refused && f.peer < 0 && n.registered > f.last:
 		return false
+	case f.cause == diagnosis.DepartedNode && t.unblocked > f.last:
+		return false
 	case f.cause == diagnosis.DuplicateBroker && f.kind == Reported && t.registered > f.last:
 		return false
 	case f.kind == Unreachable && peer != nil && peer.started > 0 && peer.led >= peer.started && peer.led > f.last-int64(2*time.Second):

@@ -10,6 +10,9 @@ import (
 	"github.com/quorate/quorate/internal/doctor/logline"
 )
 
+// unblockingRequests are those after which an earlier refusal of an upgrade may no longer apply.
+var unblockingRequests = []string{"UpdateFeatures", "UnregisterBroker", "UnregisterController"}
+
 // kraftdLine processes an entry logged by kraftd. It uses attributes where possible, since they change less often
 // than messages.
 func (t *Builder) kraftdLine(n *nodeLog, l *logline.Entry) {
@@ -78,7 +81,14 @@ func (t *Builder) kraftdLine(n *nodeLog, l *logline.Entry) {
 			}
 		}
 		t.add(l, &f)
+	case has(logline.OlderNode):
+		f.kind, f.open, f.text, f.cause = Reported, true, l.Attributes["reason"], diagnosis.DepartedNode
+		f.peer = number(logline.OlderNode)
+		t.add(l, &f)
 	default:
+		if l.Text == "handled an administrative request" && slices.Contains(unblockingRequests, l.Attributes["request"]) {
+			t.unblocked = max(t.unblocked, l.When)
+		}
 		if l.Text == "registered a broker" {
 			t.registered = max(t.registered, l.When)
 		}
