@@ -53,6 +53,14 @@ quorate.format=bootstrap`
 	}
 }
 
+func TestDropLogSurvivesPowerFailure(t *testing.T) {
+	const log = "/data/" + metadata.LogDir
+	disk := fs.NewDouble()
+	require.NoError(t, errors.Join(fs.MkdirAll(disk, log), fs.WriteFile(disk, log+"/a", nil)))
+	require.NoError(t, dropLog(disk, "/data"))
+	require.False(t, fs.Exists(disk.Crash(fs.KeepNone), log+"/a"))
+}
+
 // A crash while an observer drops its log leaves all of the files or none.
 func TestDropLogInterrupted(t *testing.T) {
 	simulate(t, func(t *testing.T) {
