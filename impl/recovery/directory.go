@@ -57,7 +57,11 @@ func (d directory) list() []string {
 	return slices.DeleteFunc(names, func(name string) bool { return name == "lost+found" || name == lastrun.KeptFiles || name[0] == '.' })
 }
 
-func (d directory) has(name string) bool { return slices.Contains(d.list(), name) }
+func (d directory) has(name string) bool {
+	names, err := fs.ReadView{FS: d.fsys}.List(d.path)
+	d.check(err)
+	return slices.Contains(names, name)
+}
 
 // mkdir returns a directory below d, which it creates if need be.
 func (d directory) mkdir(name string) directory {

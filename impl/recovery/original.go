@@ -39,6 +39,9 @@ const (
 // resultFile holds the end offset, epoch and incarnation of a recovered node, which lets Undo detect that it has run.
 const resultFile = "recovered"
 
+// volumeFile is in the log directory while a command changes it. Another volume may be mounted there after an interruption.
+const volumeFile = ".recovering"
+
 // outside are the files that describe a log directory from beside it.
 var outside = []string{smallfile.StateFile, lastrun.IncarnationFile}
 
@@ -76,7 +79,8 @@ func (r *replica) keptEpoch() (epoch int32, err error) {
 // keep copies the log directory to partial, with the files that describe it from outside.
 func (d directory) keep() {
 	d.remove(partial)
-	logs, kept := d.sub(metadata.LogDir), d.mkdir(partial)
+	logs, kept := d.mkdir(metadata.LogDir), d.mkdir(partial)
+	logs.put(volumeFile, nil)
 	logs.copy(kept, logs.list()...)
 	d.copy(kept.mkdir(lastrun.KeptFiles), outside...)
 	if d.err() != nil {
@@ -123,21 +127,26 @@ func (d directory) install(own *replica, c *contents, kept string) error {
 	d.rename(partial, kept)
 	c.write(d, own)
 	d.setMark("", "")
+	d.sub(metadata.LogDir).remove(volumeFile)
 	return d.err()
 }
 
 // resume replaces the log by the files of m.in, and removes the mark. That directory goes last, so all steps can be repeated.
 func (d directory) resume(m mark) error {
 	d.flush() // for the last step of a killed process
+	logs, kept := d.mkdir(metadata.LogDir), d.sub(m.in)
 	if d.has(m.in) {
+		isOfThisRelease := kept.has(lastrun.KeptFiles)
+		if isOfThisRelease && !logs.has(volumeFile) {
+			d.check(fmt.Errorf("%s is missing: mount the volume that the interrupted command used (docs/recovery.md)", logs.join(volumeFile)))
+		}
 		if m.out != partial && !d.has(m.out) {
 			d.keep()
 			d.rename(partial, m.out)
 		}
 		d.remove(partial, smallfile.StateFile) // the latter describes the log that goes
-		logs, kept := d.mkdir(metadata.LogDir), d.sub(m.in)
 		// Earlier releases did not keep the incarnation, and a node that has run here would miss it.
-		if fs.Exists(d.fsys, kept.join(lastrun.KeptFiles)) && !d.has(metaprops.CopyName) {
+		if isOfThisRelease && !d.has(metaprops.CopyName) {
 			d.remove(lastrun.IncarnationFile)
 		}
 		logs.remove(logs.list()...)
@@ -146,6 +155,7 @@ func (d directory) resume(m mark) error {
 		d.rename(m.in, partial)
 	}
 	d.remove(partial)
+	logs.remove(volumeFile)
 	d.setMark("", "")
 	return d.err()
 }

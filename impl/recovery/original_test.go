@@ -44,6 +44,49 @@ func TestRecoveryThroughALink(t *testing.T) {
 	require.EqualValues(t, 0o700, info.Mode().Perm())
 }
 
+func TestRecoveryThroughALinkToAnAbsentVolume(t *testing.T) {
+	d, root := cluster(t, "E1 v21 +a +b", "E1 v21 +a"), t.TempDir()
+	cfg := node.Config{ID: 1, Dir: root + "/n1"}
+	link := path.Join(cfg.Dir, metadata.LogDir)
+	require.NoError(t, errors.Join(simhost.Copy(fs.OS{}, cfg.Dir, d, "n1"), simhost.Copy(fs.OS{}, root+"/n2", d, "n2")))
+	require.NoError(t, errors.Join(os.Rename(link, root+"/unmounted"), os.Symlink(root+"/volume", link)))
+	_, err := Apply(cfg, Options{From: []string{root + "/n2"}, Voters: voters(1), AcceptLoss: true})
+	require.ErrorIs(t, err, fs.ErrNotExist)
+	require.False(t, Interrupted(cfg))
+
+	require.NoError(t, os.Rename(root+"/unmounted", root+"/volume"))
+	_, err = Undo(cfg, true, false)
+	require.ErrorContains(t, err, "no recovery to undo")
+	found, err := Verify(cfg.Dir)
+	require.NoError(t, err)
+	require.Equal(t, 2, found.Topics)
+}
+
+// The recovery began on an empty mount point, so it has no copy of the log on the volume.
+func TestVolumeIsMountedAfterAnInterruption(t *testing.T) {
+	const kept = original + "1" + stray
+	d := cluster(t, "E1 v21 +a")
+	cfg := configOf(d, 1)
+	dir := directoryOf(cfg)
+	dir.rename(metadata.LogDir, "volume")
+	dir.keep()
+	dir.setMark(kept, partial)
+	dir.rename(partial, kept)
+	dir.rename(metadata.LogDir, "mount point")
+	dir.rename("volume", metadata.LogDir)
+	files := dir.sub(metadata.LogDir).list()
+
+	_, err := Apply(cfg, Options{Voters: voters(1)})
+	require.ErrorContains(t, err, "mount the volume")
+	require.ErrorContains(t, undo(cfg), "mount the volume")
+	require.Equal(t, files, dir.sub(metadata.LogDir).list())
+
+	dir.rename(metadata.LogDir, "volume")
+	dir.rename("mount point", metadata.LogDir)
+	require.NoError(t, errors.Join(dir.err(), undo(cfg)))
+	require.False(t, Interrupted(cfg))
+}
+
 // Earlier releases wrote a new log directory, and exchanged the two by renaming them.
 func TestInterruptedRecoveryOfAnEarlierRelease(t *testing.T) {
 	const kept = original + "1" + stray
