@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
+	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/internal/copies"
 	"github.com/quorate/quorate/impl/internal/lastrun"
 	"github.com/quorate/quorate/impl/internal/smallfile"
@@ -89,11 +90,12 @@ func (h *healer) examine(ctx context.Context) error {
 	}
 	h.lostVote = h.own.last.CheckVote()
 	h.damage = cmp.Or(h.lostVote, h.own.refusal)
-	if h.NeedsSnapshot && !slices.ContainsFunc(h.own.last.LogNames, isLaterSnapshot) {
+	latest, _, err := snapshot.Latest(fs.ReadView{FS: d.fsys}, h.own.logDir)
+	if h.NeedsSnapshot && latest.End == 0 {
 		h.damage = cmp.Or(h.damage, node.ErrNeedsSnapshot)
 	}
-	if h.damage == nil {
-		return nil
+	if h.damage == nil || err != nil {
+		return err
 	}
 	if err := h.own.scan(); err != nil {
 		return err
@@ -106,12 +108,6 @@ func (h *healer) examine(ctx context.Context) error {
 	h.needsZero = h.own.damagedZero && h.own.remaining().lacksBootstrap(h.cfg, h.own.committed)
 	h.own.knowsEnd, h.spans = h.own.knowsEnd && !h.needsZero, spansOf(h.own.runs)
 	return nil
-}
-
-// isLaterSnapshot reports whether a file is a snapshot other than the zero checkpoint.
-func isLaterSnapshot(name string) bool {
-	id, ok := snapshot.ParseFileName(name)
-	return ok && id.End > 0
 }
 
 // identify completes the configuration. It returns false if the node refuses the directory whatever is repaired, because that
@@ -196,10 +192,9 @@ func (h *healer) canLoad(latest *snapshot.Reader) bool {
 // lastVoters returns the last voter set that can still be read, or nil.
 func (r *replica) lastVoters() []log.Voter {
 	for _, run := range slices.Backward(r.runs) {
-		for _, b := range slices.Backward(run) {
-			if b.setsVoters() && (b.end > r.lastSnapshot.end || r.snapshotVoters == nil) {
-				return b.control.voters
-			}
+		b := (&history{batches: run}).last((*batch).setsVoters)
+		if b != nil && (b.end > r.lastSnapshot.end || r.snapshotVoters == nil) {
+			return b.control.voters
 		}
 	}
 	return r.snapshotVoters

@@ -113,16 +113,17 @@ func (h *healer) canRefill(a *answer) bool {
 
 // askForSnapshots reports whether each running peer has a snapshot, and asks the others to take one. A machine that cannot
 // start from an empty log needs that, whichever of them will lead.
-func (s *survey) askForSnapshots(ctx context.Context) (allHaveOne bool) {
-	allHaveOne = true
+func (h *healer) askForSnapshots(ctx context.Context, s *survey) (allHaveOne bool) {
+	failures := len(s.failures)
+	hasFetchedInVain := h.damage == node.ErrNeedsSnapshot && h.own.end.end > 0
 	for _, a := range s.answers {
-		if !a.Running || a.Observes || a.fetchOnly || len(a.Snapshots) > 0 {
-			continue
+		if a.fetchOnly && hasFetchedInVain { // another cut would only fill the disk
+			s.fail(a.addr, errors.New("enable its repairs, so that it can be asked for a snapshot"))
+		} else if a.Running && !a.Observes && !a.fetchOnly && len(a.Snapshots) == 0 {
+			s.fail(a.addr, cmp.Or(a.remote.Refresh(ctx), errors.New("it has no snapshot yet, and this node's state machine needs one")))
 		}
-		allHaveOne = false
-		s.fail(a.addr, cmp.Or(a.remote.Refresh(ctx), errors.New("it has no snapshot yet, and this node's state machine needs one")))
 	}
-	return allHaveOne
+	return len(s.failures) == failures
 }
 
 // hopeless reports whether all known peers have answered, and those that run are too few to elect a leader.

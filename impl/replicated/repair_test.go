@@ -399,6 +399,31 @@ func TestDiskMachineMeetsALeaderWithoutASnapshot(t *testing.T) {
 	})
 }
 
+// Peers without repairs cannot be asked for a snapshot. Each further cut would keep another copy of the log.
+func TestDiskMachineWaitsForPeersWithRepairs(t *testing.T) {
+	peersRepair := false
+	onDisk := func(c *damageable) {
+		c.databases = map[int]*database{1: newDatabase(), 2: newDatabase(), 3: newDatabase()}
+		c.tune = func(cfg *replicated.Config) { cfg.DisableRepair = cfg.ID != 3 && !peersRepair }
+	}
+	onDamageable(t, 3, onDisk, func(c *damageable) {
+		c.add(1, 10)
+		c.trim(3)
+		c.close(3)
+		c.flip(3, ".checkpoint", 0.5)
+		require.NoError(c.t, c.open(time.Minute, 3))
+		namesRemedy := func() bool { return strings.Contains(c.nodes[3].Status().Trouble, "enable its repairs") }
+		require.Eventually(c.t, namesRemedy, time.Minute, time.Second)
+		require.Equal(c.t, 1, strings.Count(c.logs.String(), "cut the log"))
+
+		c.close(1, 2)
+		peersRepair = true
+		require.NoError(c.t, c.open(time.Minute, 1, 2))
+		c.add(3, 1)
+		c.requireIntact(1, 2, 3)
+	})
+}
+
 // Every log starts at the snapshot, and with a later epoch, so no record overlaps with that.
 func TestRepairOfASnapshotBeforeAnElection(t *testing.T) {
 	onDamageable(t, 3, nil, func(c *damageable) {
