@@ -435,3 +435,12 @@ func withMinISR(value string) *testLog {
 		&records.ConfigRecord{ResourceType: 4, Name: "min.insync.replicas", Value: new("1")},
 		&records.ConfigRecord{ResourceType: 2, ResourceName: "orders", Name: "min.insync.replicas", Value: &value})
 }
+
+// A leader cannot reorder an ISR that has a broker in controlled shutdown.
+func TestReorderedISRMustBeEligible(t *testing.T) {
+	require.True(t, checked(t, three().op(change(noChange, 1, 3, 2))).Accepted())
+	stopping := &records.BrokerRegistrationChangeRecord{BrokerID: 1, InControlledShutdown: 1}
+	violations := checked(t, three().op(stopping, change(noChange, 1, 3, 2))).Violations
+	require.Len(t, violations, 1)
+	require.Contains(t, violations[0].Says, "it changes nothing")
+}

@@ -404,7 +404,9 @@ func (j *validator) changePartition(r *records.PartitionChangeRecord) {
 	why := j.explain(p, &old, r)
 	if same(&old, n) && r.Replicas == nil && r.Directories == nil && r.LastKnownElr == nil {
 		why = reason{} // the record changes nothing
-		if r.Isr != nil && orderOf(r.Isr) != p.isrOrder && old.Leader != leadership.None {
+		reordered := r.Isr != nil && orderOf(r.Isr) != p.isrOrder
+		_, eligible := on.joining() // AlterPartition checks every member of the ISR, not only the new ones
+		if reordered && old.Leader != leadership.None && n.ISR&^eligible == 0 {
 			why = reason{cause: alterISR, broker: old.Leader} // controllers compare ISRs as lists
 		}
 	}
