@@ -6,12 +6,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -38,6 +40,8 @@ type recordedRun struct {
 	nodes, voters []*member
 	stranger      *member // a node of another cluster
 	kills         int
+	// createdTopic is set once the client has succeeded in that, which needs a registered broker.
+	createdTopic atomic.Bool
 }
 
 const recordedCluster = "interop-recording-0000"
@@ -254,6 +258,9 @@ func (r *recordedRun) operate(between func()) error {
 		between()
 	}
 	time.Sleep(r.pause)
+	if err == nil && !r.createdTopic.Load() {
+		return errors.New("the client has created no topic")
+	}
 	return err
 }
 
@@ -262,6 +269,9 @@ func (r *recordedRun) write() {
 	for i := 0; r.t.Context().Err() == nil; i++ {
 		for _, m := range r.nodes {
 			response, _ := askWithin(time.Second, m.addr, r.change(i))
+			if c, ok := response.(*kmsg.CreateTopicsResponse); ok && len(c.Topics) > 0 && c.Topics[0].ErrorCode == 0 {
+				r.createdTopic.Store(true)
+			}
 			if b, ok := response.(*kmsg.BrokerRegistrationResponse); ok && b.ErrorCode == 0 {
 				askWithin(time.Second, m.addr, &kmsg.BrokerHeartbeatRequest{
 					BrokerID: scriptedBroker, BrokerEpoch: b.BrokerEpoch, CurrentMetadataOffset: 1 << 40,
@@ -325,7 +335,7 @@ func anyFeatureLevel() (list []kmsg.BrokerRegistrationRequestFeature) {
 		metadata.VersionFeature, metadata.KRaftVersionFeature, metadata.ELRFeature,
 		"group.version", "transaction.version", "share.version", "streams.version",
 	} {
-		list = append(list, kmsg.BrokerRegistrationRequestFeature{Name: name, MaxSupportedVersion: 100})
+		list = append(list, kmsg.BrokerRegistrationRequestFeature{Name: name, MaxSupportedVersion: math.MaxInt16})
 	}
 	return list
 }
