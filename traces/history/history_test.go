@@ -252,7 +252,17 @@ func TestWriterRefuses(t *testing.T) {
 }
 
 // Any accepted input can be written and read again, and no input panics.
+// requirePosition requires an error to name a line, unless it says that the whole file has no content.
+func requirePosition(t *testing.T, err error) {
+	switch err.Error() {
+	case "the file is empty: want a history header", "the history has no client operations":
+	default:
+		require.ErrorAs(t, err, new(*ndjson.FileError))
+	}
+}
+
 func FuzzRead(f *testing.F) {
+	f.Add([]byte("\n"))
 	h, _ := simulate(2, 6)
 	f.Add(encode(f, h))
 	h.Marks = append(h.Marks, Mark{What: LeaderChange, From: 1, To: 2, Note: "\"\x00é"})
@@ -260,10 +270,7 @@ func FuzzRead(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		h, err := Read(bytes.NewReader(data), "f")
 		if err != nil {
-			var at *ndjson.FileError
-			if len(data) > 0 {
-				require.ErrorAs(t, err, &at)
-			}
+			requirePosition(t, err)
 			return
 		}
 		again, err := Read(bytes.NewReader(encode(t, h)), "f")

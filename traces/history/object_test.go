@@ -11,7 +11,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/checker/linear"
-	"github.com/quorate/quorate/traces/event/ndjson"
 )
 
 // recorded opens the history of a real run. One run has three registries on a Kafka topic that were killed and
@@ -242,6 +241,8 @@ func TestDeletesInFile(t *testing.T) {
 
 // Any accepted input can be written and read again, and no input panics.
 func FuzzReadObjects(f *testing.F) {
+	f.Add([]byte("\n"))
+	f.Add([]byte(";"))
 	for _, text := range samples {
 		f.Add([]byte(text))
 	}
@@ -249,10 +250,7 @@ func FuzzReadObjects(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		h, err := ReadObjects(bytes.NewReader(data), "f")
 		if err != nil {
-			var at *ndjson.FileError
-			if len(data) > 0 {
-				require.ErrorAs(t, err, &at)
-			}
+			requirePosition(t, err)
 			return
 		}
 		var out bytes.Buffer
