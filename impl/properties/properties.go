@@ -191,12 +191,17 @@ func Append(dst []byte, entries []Entry) []byte {
 // appendEscaped escapes text as Properties.store does. It escapes all spaces in a key, but only a leading space in
 // a value.
 func appendEscaped(dst []byte, s string, key bool) []byte {
+	if rest, marked := strings.CutPrefix(s, "\ufeff"); marked && key { // Parse would drop a byte order mark
+		dst, s = append(dst, `\uFEFF`...), rest
+	}
 	for i := 0; i < len(s); i++ {
 		switch c := s[i]; c {
 		case '\t', '\n', '\r', '\f':
 			dst = append(dst, '\\', "tnrf"[strings.IndexByte("\t\n\r\f", c)])
 		case '\\', '=', ':', '#', '!':
 			dst = append(dst, '\\', c)
+		case 0: // Parse would take zero bytes for UTF-16
+			dst = append(dst, `\u0000`...)
 		case ' ':
 			if key || i == 0 {
 				dst = append(dst, '\\')

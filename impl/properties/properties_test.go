@@ -62,7 +62,7 @@ func TestAppend(t *testing.T) {
 }
 
 func FuzzParse(f *testing.F) {
-	for _, s := range []string{"a=b", "a = b\\\n  c\nd:e", `\u0041\t=\ud83d\ude00`, "# c\n!d\n\f=\n", "a=\\", "=", "a\\\r\nb c"} {
+	for _, s := range []string{"a=b", "a = b\\\n  c\nd:e", `\u0041\t=\ud83d\ude00`, "# c\n!d\n\f=\n", "a=\\", "=", "a\\\r\nb c", "00\x000\x00", `\ufeffa`} {
 		f.Add([]byte(s))
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
