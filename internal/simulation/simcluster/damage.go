@@ -40,10 +40,13 @@ func (h *harm) needsOperator() bool {
 	return lostIdentity || h.isStaticVoter && h.hasLost(quorumstate.FileName, "replica-state")
 }
 
-// KeepsDamage reports whether a trial has damaged a node's meta.properties together with its copy. Nothing can restore that
-// file, although the node may run on what is left of it.
+// KeepsDamage reports whether a trial has damaged a node's meta.properties together with its copy. Only the operator of a
+// rebuild restores that file, although the node may run on what is left of it.
 func (c *Cluster) KeepsDamage(n *Node) bool {
-	return c.trial != nil && c.trial.victims[n] != nil && c.trial.victims[n].hasLost(metaprops.FileName, metaprops.CopyName)
+	if c.trial == nil || c.trial.outcome == TrialRebuilt {
+		return false
+	}
+	return c.trial.victims[n] != nil && c.trial.victims[n].hasLost(metaprops.FileName, metaprops.CopyName)
 }
 
 // damageDisk damages one file, several files or the whole log directory. It ends the trial if that is not tolerated.
