@@ -58,6 +58,9 @@ func newRecordedRun(t *testing.T, program string, brokers int, settings ...strin
 			m.settings[key] = value
 		}
 	}
+	for _, m := range r.brokers {
+		clear(m.settings) // those of a controller
+	}
 	key := traceKeyFile(t)
 	for i, m := range r.nodes {
 		name := fmt.Sprintf("node-%d.%s", m.id, []string{"ndjson", "events"}[i%2])
