@@ -239,8 +239,11 @@ const counterSetting = "retention.ms"
 
 func (c *counters) topic(key int) string { return fmt.Sprint(c.prefix, "-", key) }
 
+// run writes until load ends. The client picks a node at random, and only the leader answers, so most attempts fail.
+// They are repeated promptly: the directories must reach their retention early, or their size cannot level off.
 func (c *counters) run(load context.Context) {
-	for key := 0; load.Err() == nil; time.Sleep(40 * time.Millisecond) {
+	const afterAttempt, afterWrite = 2 * time.Millisecond, 20 * time.Millisecond
+	for key := 0; load.Err() == nil; time.Sleep(afterAttempt) {
 		ctx, cancel := context.WithTimeout(load, 5*time.Second)
 		if k := &c.keys[key]; c.verify(ctx, key) == nil {
 			k.sent++
@@ -248,6 +251,7 @@ func (c *counters) run(load context.Context) {
 				k.acknowledged = k.sent
 				c.acknowledged++
 				key = (key + 1) % len(c.keys)
+				time.Sleep(afterWrite)
 			}
 		}
 		cancel()
