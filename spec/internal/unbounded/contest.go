@@ -11,7 +11,7 @@ func (s *schedule) contest() bool {
 	for _, a := range s.cut.Replicas {
 		for _, b := range s.cut.Replicas[a.ID.Index()+1:] {
 			if side, ok := s.divide(a, b); ok && s.oneIn(contestEvery) {
-				s.electOnBothSides(side, a, b)
+				s.separateAndElect(side, a, b)
 				return true
 			}
 		}
@@ -38,7 +38,8 @@ func (s *schedule) divide(a, b *kraft.Replica) (side kraft.Set, ok bool) {
 	return 0, false
 }
 
-func (s *schedule) electOnBothSides(side kraft.Set, a, b *kraft.Replica) {
+// separateAndElect cuts one side off from the others, and lets some replicas ask for votes.
+func (s *schedule) separateAndElect(side kraft.Set, candidates ...*kraft.Replica) {
 	s.stalled = 0
 	for _, r := range s.cut.Replicas {
 		if s.side[r.ID.Index()] = 0; side.Has(r.ID) {
@@ -47,7 +48,7 @@ func (s *schedule) electOnBothSides(side kraft.Set, a, b *kraft.Replica) {
 		// Followers refuse pre-votes until their own timers have fired.
 		s.first(event{who: r.ID}, kraft.ActionCheckQuorumResign, kraft.ActionResign, kraft.ActionBecomeProspective)
 	}
-	for _, r := range []*kraft.Replica{a, b} {
+	for _, r := range candidates {
 		for range 4 { // a pre-vote and a vote
 			s.seekLeader(s.replica(r.ID))
 		}

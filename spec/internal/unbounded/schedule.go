@@ -46,6 +46,8 @@ type schedule struct {
 	stalled  int
 	exchange int
 	striking bool
+	// nextStale is the number of events before which electStale does nothing.
+	nextStale int
 }
 
 // Take takes one walk. watch, if not nil, is called with its constants after each step.
@@ -266,6 +268,9 @@ func (s *schedule) tick() {
 		s.repartition()
 	}
 	if s.change > 0 && s.contest() {
+		return
+	}
+	if s.damage > 0 && s.electStale() {
 		return
 	}
 	if len(s.delayed) > 0 && s.oneIn(3) {
