@@ -188,16 +188,25 @@ func TestCallsShareAnOverloadedMachine(t *testing.T) {
 }
 
 func TestFollowerWhoseLogIsStuckHoldsCommandsBack(t *testing.T) {
-	onDamageable(t, 3, nil, func(c *damageable) {
-		n, one := c.warmUp(2), fmt.Appendf(nil, "%0900000d", 1)
-		c.computers[2].Inject(simhost.FullDisk, 10*time.Second)
-		_, err := n.Apply(c.within(time.Second), one)
-		require.ErrorIs(c.t, err, replicated.ErrUnknown)
-		_, err = n.Apply(c.within(time.Second), one)
-		require.ErrorIs(c.t, err, context.DeadlineExceeded)
-		require.NotErrorIs(c.t, err, replicated.ErrUnknown)
-		require.Equal(c.t, "2", string(must(n.Apply(c.within(time.Minute), one))))
-	})
+	for name, write := range map[string]func(*replicated.Node, context.Context, []byte) ([]byte, error){
+		"Apply": (*replicated.Node).Apply,
+		"Submit": func(n *replicated.Node, ctx context.Context, command []byte) ([]byte, error) {
+			return n.Submit(ctx, command).Result()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onDamageable(t, 3, nil, func(c *damageable) {
+				n, one := c.warmUp(2), fmt.Appendf(nil, "%0900000d", 1)
+				c.computers[2].Inject(simhost.FullDisk, 10*time.Second)
+				_, err := write(n, c.within(time.Second), one)
+				require.ErrorIs(c.t, err, replicated.ErrUnknown)
+				_, err = write(n, c.within(time.Second), one)
+				require.ErrorIs(c.t, err, context.DeadlineExceeded)
+				require.NotErrorIs(c.t, err, replicated.ErrUnknown)
+				require.Equal(c.t, "2", string(must(write(n, c.within(time.Minute), one))))
+			})
+		})
+	}
 }
 
 // sleeper is a machine that sleeps for as many microseconds as a command says.
