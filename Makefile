@@ -32,7 +32,7 @@ MEMORY   := $(shell cat /proc/meminfo /sys/fs/cgroup/memory.max /sys/fs/cgroup/m
 least = $(shell a=$$(($(1))) b=$$(($(2))); echo $$((a < b ? a : b)))
 TOOLMEMORY := $(call least,3072,$(MEMORY) / 3)
 
-# The compiler, the linters and the tests allocate mostly short-lived memory, so collecting garbage
+# The compiler and the linters allocate mostly short-lived memory, so collecting garbage
 # less often saves a quarter of the time.
 build first-checker dist installed lint gofmt vet staticcheck govulncheck systems test test-merge wrappers race: export GOGC ?= 800
 build first-checker dist installed lint gofmt vet staticcheck govulncheck systems test test-merge wrappers race: export GOMEMLIMIT ?= $(TOOLMEMORY)MiB
@@ -191,8 +191,9 @@ upgrade: build ## Switch three nodes under load between the release (RELEASED) a
 # with_tla compiles the tracing hooks of etcd's raft.
 # make lint runs go vet. The packages are compiled first, or else the modules would compile the same ones at once.
 # On a busy machine, the slowest package needs more than the ten minutes that Go allows by default.
+# With the compiler's GOGC, tests would take four times the memory, and hardly less time.
 JOBS ?= $(call least,2 * $(CPUS),($(MEMORY) + 1023) / 1024)
-test_with = GOMEMLIMIT=$(call least,3072,$(MEMORY) / 2 / $(1))MiB go test -vet=off -timeout=20m -p=$(1)
+test_with = GOMEMLIMIT=$(call least,3072,$(MEMORY) / 2 / $(1))MiB GOGC=200 go test -toolexec 'env GOGC=$(GOGC)' -vet=off -timeout=20m -p=$(1)
 TEST = $(call test_with,$(JOBS))
 test: ## Run the quick tests, except those of make wrappers (for example, TESTFLAGS=-v)
 	@mkdir -p out; go list -e -export ./... github.com/stretchr/testify/require >/dev/null; \
@@ -287,7 +288,7 @@ KAFKATIME ?= 1m
 kafka: ## Test Kafka's own Raft code (KAFKA=4.1.0,latest and KAFKATIME; needs a JDK and Maven)
 	go test -tags interop -count=1 -timeout 2h -v ./internal/kafkatest -kafka $(KAFKA) -kafka.time $(KAFKATIME)
 
-# It needs helm, kubectl, kube-apiserver, etcd and prometheus in PATH; conda-forge has them. Real pods also need
+# It needs helm, kubectl, kube-apiserver, etcd, prometheus and promtool in PATH (.ci/kubernetes). Real pods also need
 # root, kubelet, kube-controller-manager, kube-scheduler, coredns, containerd, runc and the CNI plug-ins.
 deploy: ## Test the Helm chart and the alert rules (needs Kubernetes's tools and Prometheus)
 	go test -tags deploy -count=1 -timeout 3h -v ./packaging
