@@ -78,7 +78,7 @@ first_verdict = if report=$$(bin/first/kraft check -model election 2>&1); \
 	then printf '%s\n' "$$report" | sed -n 's/^ *\([0-9,]*\) distinct states.*/No guarantee is broken in any of its \1 states./p'; \
 	else printf '%s\n' "$$report"; false; fi
 
-check: first-checker ## Check models, bugs, and fresh and stored runs, and smoke-test the benchmarks: 2 to 5 minutes
+check: first-checker ## Check models, bugs, and fresh and stored runs, and smoke-test the benchmarks: 3 to 7 minutes
 	@mkdir -p out
 	@echo 'While the programs compile, the checker tries every order of events in two elections among three nodes.'
 	@$(call both,$(MAKE) -s build,$(first_verdict))
