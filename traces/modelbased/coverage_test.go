@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/spec/kraft"
 )
 
@@ -131,8 +132,10 @@ var neverRefuse = map[string]string{
 		HandleBeginQuorumEpochResponse.NoError HandleEndQuorumEpochResponse.NoError HandleFetchResponse.NoError`,
 	"a core that leaves its leader or its transfer has given up the request, and drops the response unread": `
 		HandleFetchSnapshotResponse.FromLeader HandleFetchSnapshotResponse.IsReceiving`,
-	"the request is refused only from a newer epoch": "HandleBeginQuorumEpochResponse.NewerEpoch",
 }
+
+// refusesInLargeModels is a guard that only the models of the release level make refuse.
+const refusesInLargeModels = "HandleBeginQuorumEpochResponse.NewerEpoch"
 
 // neverAllow has the guards that cannot be seen to allow: the sender of these requests knows the leader of its epoch.
 var neverAllow = []string{
@@ -144,6 +147,9 @@ func (v *coverage) checkGuards(t *testing.T) {
 	var excused []string
 	for _, names := range neverRefuse {
 		excused = append(excused, strings.Fields(names)...)
+	}
+	if testing.Short() || !testlevel.AtLeast(testlevel.Release) {
+		excused = append(excused, refusesInLargeModels)
 	}
 	for a := range kraft.RecordedActions {
 		for _, g := range kraft.GuardsOf(a) {
