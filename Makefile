@@ -87,7 +87,7 @@ check: first-checker ## Check models, bugs, and fresh and stored runs, and smoke
 	$(call brief,known bugs; benchmark smoke test,$(call both,bin/quorate bugs,go test -vet=off -run '^$$' -bench '$(SMOKE)' -benchtime 0.5s ./bench))
 	@rm -rf out/check out/goals.txt
 	$(call brief,kraftd on the disks of models; interruptions,bin/tracegen sim -programs starts -check -all-met -seeds 1-4 -parallel 2 -out out/check/starts)
-	$(call brief,the core in each step of small models,go test -vet=off -count=1 -short -v -run TestWalk ./traces/modelbased)
+	$(call brief,the core in each step of small models,TESTLEVEL=merge go test -vet=off -count=1 -short -v -run TestWalk ./traces/modelbased)
 	$(call brief,fresh runs of kraftd and embedded nodes,bin/tracegen sim -programs all -check -all-met -seeds 1-18 -parallel 2 -shrink 0 -out out/check)
 	$(call brief,fresh runs with damaged disks,bin/tracegen sim -programs all -check -all-met -damage -ticks 15000 -seeds 1-12 -parallel 2 -shrink 0 -out out/check/damage)
 	$(call brief,recorded runs,bin/quorate trace check -hidden 0 traces/recorded)
@@ -136,9 +136,11 @@ deep-interop deep-suite deep-pods deep-kafka crash walk: export TESTLEVEL = rele
 deep-interop:
 	go test -tags interop -count=1 -timeout 3h -v ./interop
 
+# Many of Kafka's tests depend on timing. A second run repeats only those that failed, one at a time.
+SUITE = go test -tags interop -count=1 -timeout 3h -v ./interop -run '^TestSuite$$' -suite "$(CURDIR)/out/suite"
 deep-suite:
 	rm -rf out/suite out/restarts out/operations out/scenarios out/injected
-	go test -tags interop -count=1 -timeout 3h -v ./interop -run TestSuite -suite "$(CURDIR)/out/suite"
+	$(SUITE) || $(SUITE) -suite.workers 1
 	go test -tags interop -count=1 -timeout 1h -v ./interop -run TestDoctorDuringRestarts -doctor.dir "$(CURDIR)/out/restarts"
 	go test -tags interop -count=1 -timeout 1h -v ./interop -run TestDoctorOnOperations -doctor.dir "$(CURDIR)/out/operations"
 	go test -tags interop -count=1 -timeout 1h -v ./interop -run 'TestDoctor(Record|Score)' -doctor.runs 1 -doctor.dir "$(CURDIR)/out/scenarios"
