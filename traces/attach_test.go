@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/impl/sim"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/traces"
 	"github.com/quorate/quorate/traces/event"
 )
@@ -53,6 +54,7 @@ func TestAttached(t *testing.T) {
 // TestAttachedDamaged checks that the state in an Attach event is compared with later events. A wrong value must be
 // rejected in every run, or in some runs if the value may go unused.
 func TestAttachedDamaged(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	if testing.Short() {
 		t.Skip("slow with the race detector")
 	}

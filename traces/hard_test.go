@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/impl/sim"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/traces"
 	"github.com/quorate/quorate/traces/event"
 )
@@ -30,6 +31,7 @@ func hardCase(t testing.TB, seed uint64, change bool) (*traces.HardCase, traces.
 
 // A valid run is accepted regardless of the omitted data, and a changed run gets a verdict.
 func TestHard(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	if testing.Short() {
 		t.Skip("slow with the race detector")
 	}

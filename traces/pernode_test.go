@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/traces/event"
 )
 
@@ -72,6 +73,7 @@ func changeOne(rng *rand.Rand, all [][]event.Event) bool {
 // because it tries only one order of an untraced node's messages. If only the global search rejects a run, the
 // expected verdict is the run's known validity.
 func TestPerNodeAgrees(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	cases := uint64(400)
 	if testing.Short() {
 		cases = 150

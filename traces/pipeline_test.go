@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/impl/sim"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/traces"
 	"github.com/quorate/quorate/traces/event"
 	"github.com/stretchr/testify/require"
@@ -76,6 +77,7 @@ func TestWrongPipelines(t *testing.T) {
 
 // The followers' traces alone are enough to accept a leader's pipelined responses.
 func TestPipelinesOfUntracedLeader(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	var byNode map[int32][]event.Event
 	var run *traces.Run
 	var leader int32

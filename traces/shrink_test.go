@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/traces/event"
 )
 
@@ -22,6 +23,7 @@ func shrunkInputs(s *Shrunk) (inputs []Input) {
 // TestShrink checks that a recorded run with one changed event shrinks to a few events, which are rejected for the
 // same reason. Without the change, these events are accepted.
 func TestShrink(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	if testing.Short() {
 		t.Skip("slow with the race detector")
 	}

@@ -80,6 +80,7 @@ func TestGenerated(t *testing.T) {
 }
 
 func TestGeneratedLong(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	if testing.Short() {
 		t.Skip("slow with the race detector")
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/event"
 	"github.com/quorate/quorate/traces/internal/step"
@@ -116,6 +117,7 @@ func TestCopyEvent(t *testing.T) {
 // Kafka's observers refuse pre-votes once they have fetched. That refusal is tolerated, but a refusal by a follower
 // that has not fetched is not.
 func TestObserverRefuses(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	if testing.Short() {
 		t.Skip("slow with the race detector")
 	}

@@ -126,6 +126,7 @@ func (r *run) test(tests, dir string, edit int, which string) (verdict, error) {
 // underEdit runs a program with an edit enabled. The verdict's By field is empty if the program succeeds.
 func underEdit(cmd *exec.Cmd, edit int) (v verdict, err error) {
 	cmd.Env = append(os.Environ(), fmt.Sprint(on.Variable, "=", edit), "GOGC=500")
+	cmd.Env = append(cmd.Env, "TESTLEVEL=merge") // the quick level skips most of the walk
 	out, err := cmd.CombinedOutput()
 	v.Seconds = cpu(cmd)
 	if failed(err) {

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 const kafkaLogFile = "../../traces/kafkalog/testdata/initial-election.log.zst"
@@ -36,6 +38,7 @@ func TestImportKafkaLog(t *testing.T) {
 
 // An import keeps the verdict of logs with voter changes, snapshots, replaced disks and bugs.
 func TestImportKeepsVerdict(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	for name, want := range map[string]int{
 		"new-disk": exitHolds, "upgrade": exitHolds, "stale-voter-set": exitViolated, "skipped-upgrade": exitViolated, "undecided": exitLimit,
 	} {

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/checker/linear"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/traces"
 	"github.com/quorate/quorate/traces/history"
 )
@@ -19,6 +20,7 @@ import (
 // TestChaos checks that a run with all kinds of faults is accepted without hidden steps, and that its client
 // history is linearizable.
 func TestChaos(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	out := t.TempDir()
 	var stdout, stderr bytes.Buffer
 	code := run([]string{"-nodes", "3", "-crashes", "6", "-seconds", "8", "-faults", "all", "-snapshot-bytes", "3000", "-out", out}, &stdout, &stderr)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/traces/event"
 	"github.com/quorate/quorate/traces/history"
 )
@@ -83,6 +84,7 @@ func TestSimPlain(t *testing.T) {
 // TestSimViolated checks the exit code for a violated property. A voter that restarts without its disk eventually
 // causes a violation.
 func TestSimViolated(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	if testing.Short() {
 		t.Skip("slow with the race detector")
 	}

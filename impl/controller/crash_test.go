@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/snapshot"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/stretchr/testify/require"
 )
 
@@ -233,4 +234,7 @@ func activationCase(version metadata.Version, legacy bool, want, before [][]byte
 // TestEveryCrash crashes an activation at each file operation, keeping none, some or all of the unflushed data.
 // Afterwards the bootstrap must be absent or complete, and complete if the controller was active. If it is absent,
 // the next start writes it exactly once.
-func TestEveryCrash(t *testing.T) { crashtest.Sweep(t, activationCases()) }
+func TestEveryCrash(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
+	crashtest.Sweep(t, activationCases())
+}

@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/fs/crashtest"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/traces/event"
 )
 
@@ -182,7 +183,10 @@ func crashCases() []crashtest.Case[disks] {
 // TestEveryCrash crashes at every file operation of a snapshot install, a log start advance with its deletions, and
 // a vote. The disk must be in the old or the new state, and in the new state once the call has returned. Packages
 // log, snapshot and quorumstate test the individual flushes.
-func TestEveryCrash(t *testing.T) { crashtest.Sweep(t, crashCases()) }
+func TestEveryCrash(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
+	crashtest.Sweep(t, crashCases())
+}
 
 // Every I/O error names the operation and the file, and no data is lost.
 func TestEveryFailure(t *testing.T) { crashtest.Failures(t, crashCases()) }

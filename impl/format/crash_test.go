@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/stretchr/testify/require"
 )
 
@@ -200,6 +201,7 @@ func crashCases() (all []crashtest.Case[known]) {
 
 // After any power loss, each directory is unformatted or complete, and running format again completes it.
 func TestEveryCrash(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	total := crashtest.Sweep(t, crashCases())
 	require.Greater(t, total.Points, 50)
 }

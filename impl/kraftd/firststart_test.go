@@ -15,11 +15,13 @@ import (
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/internal/shared/cmdline"
 	"github.com/quorate/quorate/internal/shared/host"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
 // A node that creates a quorum becomes its leader, wherever a crash has interrupted its first start.
 func TestFirstStartInterrupted(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	const settings = `node.id=1
 process.roles=controller
 controller.listener.names=CONTROLLER

@@ -246,12 +246,14 @@ func foreignCase(name string, cfg Config, do steps) crashtest.Case[used] {
 
 // No crash at any operation may lose flushed data, leave a gap, or leave a log that cannot be opened.
 func TestEveryCrash(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	skipSlowRace(t)
 	crashtest.Sweep(t, crashCases(!testing.Short()))
 }
 
 // TestEveryFlush checks that every flush is necessary for crash safety.
 func TestEveryFlush(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	skipSlowRace(t)
 	crashtest.Flushes(t, crashCases(false), map[string]string{
 		"syncdir fs.WriteFile < log.(*Log).openMetadata < log.(*Log).open":           "the directory is flushed again before Open returns",
@@ -262,6 +264,7 @@ func TestEveryFlush(t *testing.T) {
 
 // Every I/O failure is reported with its operation and file, and loses no data.
 func TestEveryFailure(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	skipSlowRace(t)
 	crashtest.Failures(t, crashCases(false))
 }

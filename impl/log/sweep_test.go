@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/stretchr/testify/require"
 )
 
@@ -153,6 +154,7 @@ var scripts = flag.Uint64("scripts", 3, "number of random scripts to crash at ev
 
 // TestStartSweep is like TestCrashSweep, for operations that move the log start.
 func TestStartSweep(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	skipSlowRace(t)
 	for _, cfg := range some(testConfigs) {
 		points, crashes := sweep(t, cfg, startScript(t), fs.Crash, 1)
@@ -163,6 +165,7 @@ func TestStartSweep(t *testing.T) {
 }
 
 func TestCrashSweepRandomScripts(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	points, crashes := 0, 0
 	n := *scripts
 	if testing.Short() {

@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/fs/crashtest"
 	"github.com/quorate/quorate/impl/log"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // crashCase runs an operation on node 1. After a crash, the node must refuse to start, or find its old or its new
@@ -61,6 +62,7 @@ func crashCase(name, script string, prepare, operation func(*fs.Double) error) c
 }
 
 func TestEveryCrash(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	nothing := func(*fs.Double) error { return nil }
 	apply := func(o Options) func(*fs.Double) error {
 		return func(d *fs.Double) error {

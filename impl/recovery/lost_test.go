@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/quorumstate"
 	"github.com/quorate/quorate/impl/snapshot"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // In these tests, node 1 has acknowledged wholeLog, and node 2 lags.
@@ -226,6 +227,7 @@ func TestStateOutlastsTheLogDirectory(t *testing.T) {
 
 // Wherever the damage is, a recovery saves as much after the cut as before.
 func TestCutKeepsWhatARecoveryCanSave(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	intact := stoppedBesideLaggard(t)
 	saved := func(d *fs.Double) string {
 		cfg := configOf(d.Clone(), 1, 1)

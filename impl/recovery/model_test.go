@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	spec "github.com/quorate/quorate/spec/recovery"
 )
 
@@ -94,6 +95,7 @@ func disagreement(t *testing.T, copies []spec.Node, rules ...*spec.Rules) (diffe
 // The tool chooses the copy and the epoch, and announces losses, as spec/recovery does. The same comparison
 // rejects each mistaken rule of the specification that concerns these.
 func TestPlansOfTheModel(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	if testing.Short() {
 		t.Skip("slow with the race detector")
 	}

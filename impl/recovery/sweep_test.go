@@ -241,6 +241,7 @@ func (s *swept) subsets(random *rand.Rand) (all [][]string) {
 
 // A node loses its segment, and any subset of its other files. It must never return as the same replica without a floor.
 func TestSweep(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	for _, kind := range []string{"only voter", "founder", "static voter"} {
 		for _, killed := range []bool{false, true} {
 			t.Run(fmt.Sprint(kind, ", killed=", killed), func(t *testing.T) {

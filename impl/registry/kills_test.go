@@ -166,6 +166,7 @@ func TestLinearizable(t *testing.T) {
 
 // Processes that are repeatedly killed and paused take only steps that the specification allows.
 func TestKilledProcesses(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	if testing.Short() {
 		t.Skip("slow with the race detector")
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/impl/registry/checkpoint"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/stretchr/testify/require"
 )
 
@@ -116,6 +117,7 @@ var mutations = []struct {
 
 // Each mutation is detected by its scenarios. A scenario that passes without its rule would prove nothing.
 func TestMutation(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	if testing.Short() {
 		t.Skip("slow with the race detector")
 	}

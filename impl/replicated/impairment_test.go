@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/replicated"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
@@ -208,6 +209,7 @@ func (d briefShortage) List(dir string) ([]string, error) {
 }
 
 func TestRepairOutlastsAShortageAtEachOperation(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	if testing.Short() {
 		t.Skip("slow with the race detector")
 	}

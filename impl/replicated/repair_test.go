@@ -22,6 +22,7 @@ import (
 	"github.com/quorate/quorate/impl/recovery"
 	"github.com/quorate/quorate/impl/replicated"
 	"github.com/quorate/quorate/impl/snapshot"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
@@ -520,6 +521,7 @@ func TestRepairOfTheClusterID(t *testing.T) {
 
 // A crash ends the repair at each of its changes of the disk and writes to sockets. Every other time, more is damaged then.
 func TestRepairInterrupted(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	if testing.Short() {
 		t.Skip("slow with the race detector")
 	}

@@ -4,10 +4,13 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // All checks hold with pipelined fetches and leadership transfers, together with each other feature.
 func TestSeedsWithPipelines(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	first, last := uint64(1), seeds(50)
 	if *seedFlag > 0 {
 		first, last = *seedFlag, *seedFlag

@@ -5,11 +5,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/traces/event"
 )
 
 // Dropped and refused connections make followers suspect their leader, but never cause a new election.
 func TestDroppedConnectionsRaiseNoEpoch(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	doubts, resets := 0, int64(0)
 	for seed := range seeds(8) {
 		leaders := 0

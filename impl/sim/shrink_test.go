@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // dataLossBugs lists injected bugs that show only after a fault: a replica loses data in a crash.
@@ -103,6 +105,7 @@ func TestRanges(t *testing.T) {
 
 // Disabled and skipped faults are never injected.
 func TestWithout(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	for k := range numKnobs {
 		for seed := uint64(1); seed <= 3; seed++ {
 			cfg := Config{Seed: seed, Snapshots: true, Pauses: true, Without: Knobs(0).With(k), Skip: Ranges{{5, 20}}}

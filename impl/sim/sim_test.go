@@ -26,7 +26,7 @@ func seeds(n int) uint64 {
 }
 
 func TestSeeds(t *testing.T) {
-	first, last := uint64(1), seeds(250)
+	first, last := uint64(1), seeds(testlevel.Pick(25, 250, 250))
 	if *seedFlag > 0 {
 		first, last = *seedFlag, *seedFlag
 	}
@@ -51,7 +51,7 @@ func TestSeeds(t *testing.T) {
 
 // All checks also pass with snapshots.
 func TestSeedsWithSnapshots(t *testing.T) {
-	onlyInCI(t)
+	testlevel.Require(t, testlevel.Merge)
 	first, last := uint64(1), seeds(250)
 	if *seedFlag > 0 {
 		first, last = *seedFlag, *seedFlag
@@ -77,7 +77,7 @@ func TestSeedsWithSnapshots(t *testing.T) {
 
 // All checks also pass with voter changes.
 func TestSeedsWithMembers(t *testing.T) {
-	onlyInCI(t)
+	testlevel.Require(t, testlevel.Merge)
 	first, last := uint64(1), seeds(60)
 	if *seedFlag > 0 {
 		first, last = *seedFlag, *seedFlag
@@ -104,7 +104,7 @@ func TestSeedsWithMembers(t *testing.T) {
 
 // All checks also pass with paused processes.
 func TestSeedsWithPauses(t *testing.T) {
-	onlyInCI(t)
+	testlevel.Require(t, testlevel.Merge)
 	first, last := uint64(1), seeds(60)
 	if *seedFlag > 0 {
 		first, last = *seedFlag, *seedFlag
@@ -132,6 +132,7 @@ func TestSeedsWithPauses(t *testing.T) {
 
 // Whenever faults stop, including in the middle of a run, the cluster makes progress within the bounds.
 func TestHeals(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	var total Stats
 	for seed := uint64(1); seed <= seeds(30); seed++ {
 		s, err := Run(Config{Seed: seed, Snapshots: true, Pauses: true, Heals: 3}, Sinks{})
@@ -284,8 +285,4 @@ func BenchmarkRunTraced(b *testing.B) {
 		steps += s.Steps
 	}
 	b.ReportMetric(float64(steps)/b.Elapsed().Seconds(), "steps/s")
-}
-
-func onlyInCI(t *testing.T) {
-	testlevel.Require(t, testlevel.Merge)
 }

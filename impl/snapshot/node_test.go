@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/log"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/stretchr/testify/require"
 )
 
@@ -197,6 +198,7 @@ func restart(t testing.TB, fsys fs.FS) (*log.Log, []string) {
 // next process must find either a prefix of the history with all flushed records, or the history that was being
 // installed.
 func TestNodeSweep(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	start := func() (*fs.Double, *disk) {
 		d := newDir(t)
 		l, _, err := log.Open(d, dir, diskConfig)

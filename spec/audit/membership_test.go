@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/checker"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/spec/kraft/models"
 )
@@ -52,6 +53,7 @@ var changesUnguarded = []withoutGuard{
 // Removing any guard of a voter set change either violates a property or has a stated reason why it need not. Every
 // such guard must be listed.
 func TestChangesOfVotersNeedTheirGuards(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	left := map[kraft.ActionID][]kraft.Guard{}
 	for _, c := range changesUnguarded {
 		left[c.action] = append(left[c.action], c.guard)

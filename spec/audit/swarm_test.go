@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/gate"
 	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 func moduleNamed(t *testing.T, name string) *module.Module {
@@ -59,6 +60,7 @@ func TestSwarmsSetEveryConstant(t *testing.T) {
 
 // A failure of the swarm ends as the shortest counterexample of a small model.
 func TestSwarmShrinksAFailure(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	so := gate.SwarmOptions{Seed: 1, Outcomes: true, Variant: module.Variant{DropGuard: "BecomeLeader.HasMajority"}}
 	r, err := gate.RunSwarm(moduleNamed(t, "election"), so, checker.Options{})
 	require.NoError(t, err)

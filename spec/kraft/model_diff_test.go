@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/checker/ask"
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/report"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/spec/kraft/models"
 )
@@ -31,6 +32,7 @@ func model(t *testing.T, name string, v kraft.Variant, set ...string) checker.Ru
 // Every mutation changes the behaviours of the model that catches it. If the mutation drops a guard, that guard
 // refuses the first step that only the mutated protocol takes.
 func TestEveryMutationDiffers(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	for i := range models.Mutations {
 		mu := &models.Mutations[i]
 		t.Run(mu.ID, func(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/checker/checkertest"
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 func modelOf(t *testing.T, name string) *Model {
@@ -24,6 +25,7 @@ func modelOf(t *testing.T, name string) *Model {
 // Interning and memoization must not change the result. The flat engine recomputes the steps of every state and
 // must produce the same counts. `quorate check` validates these models.
 func TestEnginesAgree(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	for _, name := range []string{"single", "truncation", "commit", "observer"} {
 		t.Run(name, func(t *testing.T) {
 			m := modelOf(t, name)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/spec/kraft/models"
 )
@@ -78,7 +79,8 @@ func TestAttemptsAreTheStepsOfTheModel(t *testing.T) {
 			m, ok := models.ModelNamed(name)
 			require.True(t, ok)
 			w := &watched{System: kraft.NewSystem(m, kraft.Variant{}), t: t, refused: map[refusal]int{}}
-			_, err := checker.Run(checker.Interned(w), checker.Options{Workers: 1, MaxDistinct: 100_000, SkipValidation: true})
+			states := testlevel.Pick[uint64](5_000, 100_000, 100_000)
+			_, err := checker.Run(checker.Interned(w), checker.Options{Workers: 1, MaxDistinct: states, SkipValidation: true})
 			require.NoError(t, err)
 			assert.NotZero(t, w.refused[refusal{kraft.ActionBecomeLeader, "HasMajority"}])
 			assert.NotZero(t, w.refused[refusal{kraft.ActionBecomeLeader, "IsCandidate"}])

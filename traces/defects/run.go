@@ -176,6 +176,7 @@ func (m *mutant) run(ctx context.Context, pkg string, args ...string) (out strin
 	cmd.Dir = filepath.Join(m.root, filepath.FromSlash(pkg))
 	cmd.Env = append([]string{"GOGC=400"}, os.Environ()...) // saves a third of the time; the environment can override it
 	cmd.Env = append(cmd.Env, Switch+"="+m.defect)
+	cmd.Env = append(cmd.Env, "TESTLEVEL=merge") // the quick level skips crash sweeps and most of the walk
 	cmd.WaitDelay = time.Second
 	text, err := cmd.CombinedOutput()
 	var failed *exec.ExitError

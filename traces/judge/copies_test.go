@@ -22,6 +22,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/traces"
 	"github.com/quorate/quorate/traces/event"
 	"github.com/quorate/quorate/traces/judge"
@@ -33,6 +34,7 @@ var schedules = flag.Int("schedules", 4, "the number of seeds of TestCopies")
 // and one that follows never reject a healthy run, never accept a divergence of which both sides are copied, and give the
 // complete copy the verdict of the original.
 func TestCopies(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	if testing.Short() {
 		t.Skip("slow with the race detector")
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/traces"
 	"github.com/quorate/quorate/traces/kafkalog"
 )
@@ -176,6 +177,7 @@ var inbound = regexp.MustCompile(`(InboundRequest\([^)]*\), |OutboundResponse\()
 // TestPerNodeLogs validates the same runs in the form that an operator has: one file for each node, in Kafka's
 // log4j layout, with correlation ids local to each node. Requests must then be matched by content.
 func TestPerNodeLogs(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	for _, name := range names {
 		files := map[string][]string{}
 		for _, text := range linesOf(t, name) {

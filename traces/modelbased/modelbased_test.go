@@ -113,6 +113,9 @@ func walkedModels(t *testing.T) []walked {
 	return list
 }
 
+// quickEdges is the size of the largest models that the quick level walks. It takes no random paths.
+const quickEdges = 2000
+
 // TestWalk drives cores through every step of small models that they can take, and then along random paths. After
 // each step the cores must match the specification. make check runs it with -short, without the random paths.
 func TestWalk(t *testing.T) {
@@ -121,12 +124,15 @@ func TestWalk(t *testing.T) {
 	all, walks, seen := walkedModels(t), 0, new(coverage)
 	for _, m := range all {
 		t.Run(m.model.Name, func(t *testing.T) {
+			if m.covered > quickEdges {
+				testlevel.Require(t, testlevel.Merge)
+			}
 			walks++
 			g, err := modelbased.Explore(&m.model, 2_000_000)
 			require.NoError(t, err)
 			w := newWalk(g, nil, seen)
 			require.NoError(t, w.all())
-			if !testing.Short() {
+			if !testing.Short() && testlevel.AtLeast(testlevel.Merge) {
 				require.NoError(t, w.walkRandomly(1, 200, 200))
 			}
 			t.Log(w.report())

@@ -50,6 +50,7 @@ func TestCounts(t *testing.T) {
 }
 
 func TestDepthFirst(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	for _, twice := range []bool{false, true} {
 		if twice && testing.Short() {
 			continue // slow with the race detector, and a depth-first search has one goroutine

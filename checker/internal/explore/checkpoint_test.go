@@ -232,6 +232,7 @@ const childDir = "QUORATE_TEST_CHECKPOINT"
 // TestKilledRuns repeatedly kills a process at a random moment while it writes checkpoints, and resumes it, until a
 // run completes.
 func TestKilledRuns(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	spec := func() Spec[loopState] { return &loops{size: 60_000, back: 59_990} }
 	opt := Options{Workers: 2, Mem: minBudget[loopState](t, 2), KeepGoing: true}
 	if dir := os.Getenv(childDir); dir != "" {

@@ -6,9 +6,11 @@ import (
 	"github.com/quorate/quorate/checker/checkertest"
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/explore"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 func TestEnginesAgree(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	for name, sys := range explore.Relays() {
 		if testing.Short() {
 			sys = explore.SmallRelay(sys)

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/traces"
 	"github.com/quorate/quorate/traces/event"
 	"github.com/quorate/quorate/traces/event/calls"
@@ -68,6 +69,7 @@ func withoutTails(list []event.Entry, count func() int) (kept []event.Entry) {
 
 // Each check rejects an edit of a healthy recording, and no loss of its last entries is rejected.
 func TestEdits(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	if testing.Short() {
 		t.Skip("slow with the race detector")
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/internal/proof/logic"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/spec/kraft/models"
 )
@@ -116,6 +117,7 @@ func TestAxioms(t *testing.T) {
 
 // Every known bug in scope fails the refinement check if it violates a property that is proved.
 func TestUnsafeMutationsDoNotRefine(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	if testing.Short() {
 		t.Skip("slow with the race detector")
 	}

@@ -25,6 +25,7 @@ var outsideTheProof = map[*kraft.Switch]string{
 }
 
 func TestDifferencesOfKafka(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	if testing.Short() {
 		t.Skip("slow with the race detector")
 	}

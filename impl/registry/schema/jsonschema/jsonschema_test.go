@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/registry/schema"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/stretchr/testify/require"
 )
 
@@ -238,6 +239,7 @@ func (m maker) change(v any, depth int) any {
 // A compatible reader accepts every document that the writer's schema does. The documents and their validator are
 // independent of the comparison.
 func TestCompatibleWithDocuments(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	m := maker{rand.New(rand.NewPCG(1, 2))}
 	documents := make([]any, 300)
 	for i := range documents {
