@@ -51,6 +51,8 @@ type walk struct {
 	long    bool
 	replica kraft.Replica
 	weights [kraft.NumActions]float64
+	// chunkEpoch is the epoch in which the replica last accepted a chunk of a snapshot.
+	chunkEpoch kraft.Epoch
 	// queued holds the messages that the replica has sent to itself.
 	queued []kraft.Msg
 	// steps lists the enabled steps, and received has the message of each, or nil.
@@ -58,19 +60,24 @@ type walk struct {
 	received []*kraft.Msg
 }
 
+// newWalk returns the walk of a seed that has a given number. It reports to r.
+func newWalk(t *logic.Theory, v kraft.Variant, r *Refinement, seed, number uint64) *walk {
+	random := rand.New(rand.NewPCG(seed, number))
+	m := randomModel(random, int(number%kraft.MaxReplicas)+1)
+	if v.Kafka != nil {
+		v.Kafka.Limit(m)
+	}
+	return &walk{watcher: newWatcher(t, m, v, r), random: random, long: random.IntN(longWalks) == 0}
+}
+
 func generate(ctx context.Context, t *logic.Theory, v kraft.Variant, limits Limits) *Refinement {
 	r := &Refinement{Model: Generated.Name, Taken: map[string]int{}, Extent: &Extent{}}
 	decided := map[decision]bool{}
 	for i := uint64(0); i < limits.Walks && r.Failure == "" && ctx.Err() == nil; i++ {
-		random := rand.New(rand.NewPCG(limits.Seed, i))
-		m := randomModel(random, int(i%kraft.MaxReplicas)+1)
-		if v.Kafka != nil {
-			v.Kafka.Limit(m)
-		}
-		w := &walk{watcher: newWatcher(t, m, v, r), random: random, long: random.IntN(longWalks) == 0}
+		w := newWalk(t, v, r, limits.Seed, i)
 		w.decided = decided
 		if w.run(); r.Failure != "" {
-			r.Failure += fmt.Sprintf("\nThe replica was generated, and its state may be unreachable. Its quorum: %s.", quorumOf(m))
+			r.Failure += fmt.Sprintf("\nThe replica was generated, and its state may be unreachable. Its quorum: %s.", quorumOf(w.Model()))
 		}
 	}
 	for _, action := range byMajority {
@@ -210,6 +217,9 @@ func (w *walk) advance(ambitious bool) {
 	}
 	if chosen >= 0 {
 		s := &list[chosen]
+		if s.Next.Fetching.Position > w.replica.Fetching.Position {
+			w.chunkEpoch = s.Next.Election.Epoch
+		}
 		if w.replica = s.Next; w.enqueues(s) {
 			w.queued = []kraft.Msg{s.Sends[0]}
 		}

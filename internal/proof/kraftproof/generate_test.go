@@ -201,6 +201,16 @@ func TestHarmlessRulesRefine(t *testing.T) {
 	}
 }
 
+// In this walk, a follower gets a chunk, and is then told of another leader of the same epoch. Chunks from both would make a
+// damaged snapshot, which no real run can have.
+func TestChunksOfAnEpochHaveOneSender(t *testing.T) {
+	r := &Refinement{Taken: map[string]int{}, Extent: &Extent{}}
+	w := newWalk(theory(t), kraft.Variant{}, r, 1, 2839)
+	w.run()
+	assert.Empty(t, r.Failure)
+	assert.NotZero(t, w.chunkEpoch, "the walk no longer receives a chunk")
+}
+
 // Too few walks are reported, and do not count as a pass.
 func TestMissingDecisionsAreReported(t *testing.T) {
 	r, err := Refine(t.Context(), theory(t), Generated, kraft.Variant{}, Limits{Walks: 4})

@@ -11,7 +11,8 @@ import (
 //   - an epoch starts at the same offset in every log;
 //   - a truncation spares the committed records;
 //   - successive voter sets differ in one replica;
-//   - a grant comes from the directory that was asked.
+//   - a grant comes from the directory that was asked;
+//   - an epoch has one leader, so all its chunks of snapshots have one sender.
 
 // message returns a message for the replica.
 func (w *walk) message() kraft.Msg {
@@ -26,6 +27,10 @@ func (w *walk) message() kraft.Msg {
 	m.Kind, m.Response = w.kind()
 	if leader := r.Election.Leader; m.Response && m.Kind >= kraft.Fetch && leader != kraft.Nobody && leader != r.ID && !w.oneIn(8) {
 		m.Src = leader
+	}
+	isChunk := m.Response && m.Kind == kraft.FetchSnapshot
+	if isChunk && r.Fetching.Position > 0 && m.Epoch == w.chunkEpoch {
+		m.Src = r.Fetching.From
 	}
 	known := w.knownAsNew(m.Src)
 	m.NewDirectory = known != (w.Model().Disks > 0 && w.oneIn(6))
