@@ -194,7 +194,7 @@ func (g *group) giveUp(i int) ([]byte, error) {
 	case g.n.acknowledge(g.applied):
 		return c.result, nil
 	default:
-		g.n.missedCommit.Store(g.applied) // the group's goroutine may notice it only after the caller's next command
+		raise(&g.n.missedCommit, g.applied) // the group's goroutine may notice it only after the caller's next command
 		return nil, g.n.opError(c.ctx.Err(), reasonCommitUnknown, true)
 	}
 }

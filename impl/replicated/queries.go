@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
@@ -99,7 +100,7 @@ func (n *Node) awaitOwn(ctx context.Context, offset int64) error {
 		}
 	}
 	if n.await(ctx, "the commit", func(node.State) bool { return n.acknowledge(offset) }) != nil {
-		n.missedCommit.Store(offset)
+		raise(&n.missedCommit, offset)
 		return n.opError(cmp.Or(ctx.Err(), ErrStopped), reasonCommitUnknown, true)
 	}
 	return nil
@@ -111,10 +112,15 @@ func (n *Node) acknowledge(offset int64) bool {
 	if s := n.node.State(); max(int64(s.HighWatermark), s.Applied) < offset {
 		return false
 	}
-	for old := n.acknowledged.Load(); old < offset && !n.acknowledged.CompareAndSwap(old, offset); {
-		old = n.acknowledged.Load()
-	}
+	raise(&n.acknowledged, offset)
 	return true
+}
+
+// raise stores an offset, unless a higher one is stored. Calls can end in another order than that of the log.
+func raise(highest *atomic.Int64, offset int64) {
+	for old := highest.Load(); old < offset && !highest.CompareAndSwap(old, offset); {
+		old = highest.Load()
+	}
 }
 
 func answerQuery(view session.View, query []byte) ([]byte, error) {

@@ -158,7 +158,7 @@ func (s *stream) endIfAbandoned(e *entry, trouble string) {
 	case s.n.acknowledge(e.applied):
 		s.end(e)
 	default:
-		s.n.missedCommit.Store(e.applied)
+		raise(&s.n.missedCommit, e.applied)
 		s.fail(e, e.ctx.Err(), reasonCommitUnknown)
 	}
 }
