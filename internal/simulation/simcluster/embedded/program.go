@@ -259,8 +259,8 @@ func (e *Program) Leader() int {
 // Dynamic implements [simcluster.Program].
 func (*Program) Dynamic() bool { return true }
 
-// Goroutines allows for those of package replicated and of the simulated application.
-func (*Program) Goroutines() int { return 9 }
+// Goroutines counts the two with which package replicated watches the node and the machine, and the application's for signals.
+func (*Program) Goroutines() int { return 2 + 1 }
 
 // Promote implements [simcluster.Program]. A node joins by itself, once the voter with its lost disk is removed.
 func (e *Program) Promote(n *simcluster.Node) error {
