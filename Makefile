@@ -13,6 +13,7 @@ SQLITETIME ?= 10m
 DEEPCHAOS ?= 300
 DEEPKAFKATIME ?= 5m
 RELEASED ?= b2690de0
+UPGRADE  := out/upgrade
 SINCE    ?= HEAD
 PARALLEL ?= 2
 MPICC    ?= mpicc
@@ -89,7 +90,7 @@ check: first-checker ## Check models, bugs, and fresh and stored runs, and smoke
 	$(call brief,kraftd on the disks of models; interruptions,bin/tracegen sim -programs starts -check -all-met -seeds 1-4 -parallel 2 -out out/check/starts)
 	$(call brief,the core in each step of small models,TESTLEVEL=merge go test -vet=off -count=1 -short -v -run TestWalk ./traces/modelbased)
 	$(call brief,fresh runs of kraftd and embedded nodes,bin/tracegen sim -programs all -check -all-met -seeds 1-18 -parallel 2 -shrink 0 -out out/check)
-	$(call brief,fresh runs with damaged disks,bin/tracegen sim -programs all -check -all-met -damage -ticks 15000 -seeds 1-12 -parallel 2 -shrink 0 -out out/check/damage)
+	$(call brief,fresh runs with damaged disks,bin/tracegen sim -programs all -check -all-met -damage -ticks 15000 -seeds 1-18 -parallel 2 -shrink 0 -out out/check/damage)
 	$(call brief,recorded runs,bin/quorate trace check -hidden 0 traces/recorded)
 	$(call brief,recorded histories,bin/quorate history check traces/recorded)
 	@cat out/guarantees.txt
@@ -102,52 +103,53 @@ DEEP := deep-models test-release deep-simulation deep-nodes deep-interop deep-su
 check-deep: ## Run what a release needs beyond .ci/run: large models, long tests and simulations (SIMTIME), Kafka, pods and fuzzing
 	$(MAKE) -k -j1 $(DEEP)
 
-deep-models: build
-	bin/quorate check -deep -details
-	bin/quorate live -model live-kafkasql-a-lock -set unread=6
-	bin/quorate bugs
-	bin/quorate prove -deep
-	@if command -v cvc5 >/dev/null; then $(MAKE) prove SOLVERS=cvc5; else echo 'prove: SKIPPED: cvc5 is not installed'; fi
-	bin/quorate prove -refine -deep
+# A part has one double-colon rule for each check, so that make -k continues after a failure.
+deep-models:: build; bin/quorate check -deep -details
+deep-models:: build; bin/quorate live -model live-kafkasql-a-lock -set unread=6
+deep-models:: build; bin/quorate bugs
+deep-models:: build; bin/quorate prove -deep
+deep-models:: build; bin/quorate prove -smt -solver cvc5
+deep-models:: build; bin/quorate prove -refine -deep
 
 # This is a part of test-release.
 deep-coverage:
 	$(MAKE) test-release PACKAGES='./spec/... ./checker/...'
 
-deep-simulation:
-	$(MAKE) defects
-	$(MAKE) simulate EXACT=1 SIMFLAGS='-for $(SIMTIME)'
-	bin/tracegen sim -programs all -check -exact -all-met -seeds 1001-4000 -parallel $(PARALLEL) -out out/simulated/paths
-	bin/tracegen sim -programs discovery -check -all-met -seeds 1001-1500 -parallel $(PARALLEL) -out out/simulated
+deep-simulation:: ; $(MAKE) defects
+deep-simulation:: ; $(MAKE) simulate EXACT=1 SIMFLAGS='-for $(SIMTIME)'
+deep-simulation:: build; bin/tracegen sim -programs all -check -exact -all-met -seeds 1001-4000 -parallel $(PARALLEL) -out out/simulated/paths
+deep-simulation:: build; bin/tracegen sim -programs discovery -check -all-met -seeds 1001-1500 -parallel $(PARALLEL) -out out/simulated
 
-deep-nodes:
-	TESTLEVEL=merge $(MAKE) race TESTFLAGS='-short=false -timeout 2h'
-	$(MAKE) soak
-	$(MAKE) chaos CHAOS=$(DEEPCHAOS)
-	$(MAKE) upgrade
-	$(MAKE) upgrade RELEASED=f2d244ae
-	$(MAKE) upgrade RELEASED=521bfe27
-	$(MAKE) upgrade RELEASED=9e644c3d
-	$(MAKE) upgrade RELEASED=2bf5c36
-	cd bench/sqlite && go run . -for $(SQLITETIME)
+deep-nodes:: ; CGO_ENABLED=1 TESTLEVEL=merge $(MAKE) race TESTFLAGS='-short=false -timeout 2h'
+deep-nodes:: ; $(MAKE) soak
+deep-nodes:: ; $(MAKE) chaos CHAOS=$(DEEPCHAOS)
+deep-nodes:: ; $(MAKE) upgrade
+deep-nodes:: ; $(MAKE) upgrade RELEASED=f2d244ae UPGRADE=out/upgrade-0.6
+deep-nodes:: ; $(MAKE) upgrade RELEASED=521bfe27 UPGRADE=out/upgrade-0.5
+deep-nodes:: ; $(MAKE) upgrade RELEASED=9e644c3d UPGRADE=out/upgrade-0.4
+deep-nodes:: ; $(MAKE) upgrade RELEASED=2bf5c36 UPGRADE=out/upgrade-0.1
+deep-nodes:: ; cd bench/sqlite && go run . -for $(SQLITETIME)
 
-deep-interop deep-suite deep-pods deep-kafka crash walk: export TESTLEVEL = release
+deep-pods deep-kafka crash walk: export TESTLEVEL = release
 
+# Several tests compare kraftd with this release of Kafka, and skip others.
+QUORATE_KAFKA_VERSION ?= 4.4.0
+DEEPINTEROP = TESTLEVEL=release QUORATE_KAFKA_VERSION=$(QUORATE_KAFKA_VERSION) go test -tags interop -count=1 -timeout 3h -v ./interop
 deep-interop:
-	go test -tags interop -count=1 -timeout 3h -v ./interop
+	$(DEEPINTEROP)
 
 # Many of Kafka's tests depend on timing. A second run repeats only those that failed, one at a time.
-SUITE = go test -tags interop -count=1 -timeout 3h -v ./interop -run '^TestSuite$$' -suite "$(CURDIR)/out/suite"
-deep-suite:
-	rm -rf out/suite out/restarts out/operations out/scenarios out/injected
-	$(SUITE) || $(SUITE) -suite.workers 1
-	go test -tags interop -count=1 -timeout 1h -v ./interop -run TestDoctorDuringRestarts -doctor.dir "$(CURDIR)/out/restarts"
-	go test -tags interop -count=1 -timeout 1h -v ./interop -run TestDoctorOnOperations -doctor.dir "$(CURDIR)/out/operations"
-	go test -tags interop -count=1 -timeout 1h -v ./interop -run 'TestDoctor(Record|Score)' -doctor.runs 1 -doctor.dir "$(CURDIR)/out/scenarios"
-	go test -tags interop -count=1 -timeout 1h -v ./interop -run TestInject -doctor.seeds 10 -doctor.dir "$(CURDIR)/out/injected"
+SUITE = $(DEEPINTEROP) -run '^TestSuite$$' -suite "$(CURDIR)/out/suite"
+deep-suite:: ; rm -rf out/suite out/restarts out/operations out/scenarios out/injected
+deep-suite:: ; $(SUITE) || $(SUITE) -suite.workers 1
+deep-suite:: ; $(DEEPINTEROP) -run TestDoctorDuringRestarts -doctor.dir "$(CURDIR)/out/restarts"
+deep-suite:: ; $(DEEPINTEROP) -run TestDoctorOnOperations -doctor.dir "$(CURDIR)/out/operations"
+deep-suite:: ; $(DEEPINTEROP) -run 'TestDoctor(Record|Score)' -doctor.runs 1 -doctor.dir "$(CURDIR)/out/scenarios"
+deep-suite:: ; $(DEEPINTEROP) -run TestInject -doctor.seeds 10 -doctor.dir "$(CURDIR)/out/injected"
 
 deep-pods:
 	$(MAKE) deploy
+	@[ -n "$$KAFKA_HOME" ] || { echo 'deep-pods: no broker has used the pods: set KAFKA_HOME to an unpacked release of Kafka'; exit 1; }
 
 deep-kafka:
 	$(MAKE) kafka KAFKA=3.9.0,4.0.0,4.1.0,4.2.0,latest KAFKATIME=$(DEEPKAFKATIME)
@@ -164,7 +166,7 @@ crash: ## Crash-test storage at every operation, including the removal of two se
 	go test -count=1 -v -timeout 30m -run 'TestEvery(Crash|Flush|Failure)' ./impl/snapshot ./impl/driver ./impl/quorumstate ./impl/metaprops
 
 walk: ## Run the replica's model-based tests on larger models than make test
-	go test -count=1 -v -timeout 30m -run TestWalk ./traces/modelbased
+	go test -count=1 -v -timeout 2h -run TestWalk ./traces/modelbased
 
 soak: build ## Kill and restart three nodes under load for SOAK seconds, with snapshots, and validate the run
 	rm -rf out/soak
@@ -180,12 +182,12 @@ chaos: build ## Inject kills, pauses, network faults and full disks for CHAOS se
 
 # The first two releases have no impl/replicated.
 upgrade: build ## Switch three nodes under load between the release (RELEASED) and this version, and validate the run
-	rm -rf out/upgrade out/released && mkdir -p out/upgrade out/released
+	rm -rf $(UPGRADE) out/released && mkdir -p $(UPGRADE) out/released
 	git archive $(RELEASED) | tar -x -C out/released
-	cd out/released && go build -o ../upgrade/tracegen ./cmd/tracegen && rm -r ../released
-	bin/tracegen run -nodes 3 -seconds 20 -crashes 20 -workers 6 -snapshot-bytes 16000 -other out/upgrade/tracegen -out out/upgrade
-	bin/quorate trace check -hidden 0 out/upgrade
-	bin/quorate history check out/upgrade
+	cd out/released && go build -o ../../$(UPGRADE)/tracegen ./cmd/tracegen && rm -r ../released
+	bin/tracegen run -nodes 3 -seconds 20 -crashes 20 -workers 6 -snapshot-bytes 16000 -other $(UPGRADE)/tracegen -out $(UPGRADE)
+	bin/quorate trace check -hidden 0 $(UPGRADE)
+	bin/quorate history check $(UPGRADE)
 	$(if $(filter 2bf5c36 e1c7505,$(RELEASED)),,go test -tags released -count=1 -run TestMixedCluster ./impl/replicated -released $(RELEASED))
 
 # Many tests wait for processes and disks, so two packages per CPU are tested at once, if each has a GiB. The other
@@ -193,10 +195,12 @@ upgrade: build ## Switch three nodes under load between the release (RELEASED) a
 # with_tla compiles the tracing hooks of etcd's raft.
 # make lint runs go vet. The packages are compiled first, or else the modules would compile the same ones at once.
 # On a busy machine, the slowest package needs more than the ten minutes that Go allows by default.
-# With the compiler's GOGC, tests would take four times the memory, and hardly less time.
+# With the compiler's GOGC, tests would take four times the memory, and hardly less time. The user's own settings apply to both.
 JOBS ?= $(call least,2 * $(CPUS),($(MEMORY) + 1023) / 1024)
-test_with = GOMEMLIMIT=$(call least,3072,$(MEMORY) / 2 / $(1))MiB GOGC=200 go test -toolexec 'env GOGC=$(GOGC)' -vet=off -timeout=20m -p=$(1)
-TEST = $(call test_with,$(JOBS))
+TESTGOGC := $(or $(GOGC),200)
+USERLIMIT := $(GOMEMLIMIT)
+TESTLIMIT = $(or $(USERLIMIT),$(call least,3072,$(MEMORY) / 2 / $(JOBS))MiB)
+TEST = GOMEMLIMIT=$(TESTLIMIT) GOGC=$(TESTGOGC) go test -toolexec 'env GOGC=$(GOGC)' -vet=off -timeout=20m -p=$(JOBS)
 test: ## Run the quick tests, except those of make wrappers (for example, TESTFLAGS=-v)
 	@mkdir -p out; go list -e -export ./... github.com/stretchr/testify/require >/dev/null; \
 	(rc=0; for m in $(filter-out ./ $(WRAPPERS),$(TESTED)); do (cd $$m && $(TEST) $(TESTFLAGS) -tags with_tla ./...) || rc=1; done; exit $$rc) >out/test-others 2>&1 & \
@@ -225,6 +229,7 @@ CONCURRENT = case $$package in ./checker/internal/* | ./checker/examples/elect |
 	*) grep -qE --exclude='*_test.go' '^[[:space:]]*go [a-z]|\.Go\(|AfterFunc\(' $$package/*.go ;; esac
 # .ci/run replaces RACE, to compile the tests in advance.
 RACE = $(TEST) -race -short $(TESTFLAGS)
+race: export TESTLEVEL ?= merge
 race: ## Test the concurrent packages of every module with the race detector
 	@if [ "$$(go env CGO_ENABLED)" != 1 ]; then echo 'race: SKIPPED: the race detector needs cgo and a C compiler'; exit 0; fi; \
 	rc=0; for m in $(TESTED); do (cd $$m; packages=; \

@@ -113,7 +113,8 @@ func (truth *injection) namedBy(cause string, nodes []int) bool {
 	return rightNode && (slices.Contains(causesOf[truth.Kind], cause) || slices.Contains(truth.Causes, cause))
 }
 
-// TestInjectScore prints the doctor's score on the recorded seeds, for each kind of input.
+// TestInjectScore prints the doctor's score on the recorded seeds, for each kind of input. With all inputs, four of
+// five answers must be right.
 func TestInjectScore(t *testing.T) {
 	testlevel.Require(t, testlevel.Release)
 	if *doctorDir == "" {
@@ -158,6 +159,10 @@ func TestInjectScore(t *testing.T) {
 		}
 		for _, result := range slices.Sorted(maps.Keys(score)) {
 			fmt.Printf("%-5s %3d %s\n", input, score[result], result)
+		}
+		if input == "all" {
+			right := score["broken: right node and kind"] + score["healthy: nothing is wrong"]
+			require.GreaterOrEqual(t, right, len(runs)*4/5, "right answers")
 		}
 	}
 }

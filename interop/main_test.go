@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/kafkatest/kafkajars"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // kafka and kraftd are the two implementations under test.
@@ -36,13 +37,13 @@ func TestMain(m *testing.M) {
 	os.Exit(prepare(m))
 }
 
-// prepare sets up and runs the tests, and returns the exit code. A missing prerequisite is reported but is not a
-// failure.
+// prepare sets up and runs the tests, and returns the exit code. A missing prerequisite is reported, and is a
+// failure only at the release level.
 func prepare(m *testing.M) int {
 	var err error
 	if kafka, err = resolve(); err != nil {
 		var missing *kafkajars.MissingError
-		if errors.As(err, &missing) {
+		if errors.As(err, &missing) && !testlevel.AtLeast(testlevel.Release) {
 			fmt.Printf("interop: SKIPPED: all tests: %v\n", err)
 			return 0
 		}

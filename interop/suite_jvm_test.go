@@ -20,6 +20,7 @@ import (
 
 	"github.com/quorate/quorate/internal/kafkatest/kafkajars"
 	"github.com/quorate/quorate/internal/shared/launch"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // methodTimeout ends a test method that ignores JUnit's timeout.
@@ -29,7 +30,7 @@ const methodTimeout = 6 * time.Minute
 func buildShim(t *testing.T, controller string, classes []string) string {
 	javac, err := kafkajars.Tool("javac")
 	if err != nil {
-		t.Skip(err)
+		testlevel.Missing(t, err)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), fetchTimeout)
 	defer cancel()

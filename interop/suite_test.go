@@ -33,6 +33,8 @@ const (
 	suiteRelease = "4.4.0"
 	// suiteMinimum is how many methods must pass in a whole run.
 	suiteMinimum = 800
+	// suiteMostRepeated is how many methods may pass only when they are repeated with the same kraftd.
+	suiteMostRepeated = 20
 )
 
 // These are the outcomes of a method, besides the reasons in exceptions.txt.
@@ -56,6 +58,8 @@ type suiteResult struct {
 	Failure string
 	Wording []string // the comparisons of error messages that were let pass
 	Leaked  bool     // threads remain that would fail the next test
+
+	repeated bool // the method has failed before, with the same build
 }
 
 // outcome classifies a result, given the reason that exceptions.txt has for the method.
@@ -76,6 +80,7 @@ func (r suiteResult) outcome(reason string) string {
 // those in classes.txt. A method that does not pass must be in exceptions.txt.
 func TestSuite(t *testing.T) {
 	if kafka.version != suiteRelease {
+		require.Empty(t, *suiteDir, "-suite needs %s=%s", versionVar, suiteRelease)
 		t.Skipf("the suite needs %s=%s", versionVar, suiteRelease)
 	}
 	s := &suite{t: t, dir: *suiteDir, controller: "kraftd", reasons: suiteExceptions(t)}
@@ -183,6 +188,7 @@ func (s *suite) results() map[string]suiteResult {
 	for line := range strings.Lines(string(text)) {
 		var result suiteResult
 		if json.Unmarshal([]byte(line), &result) == nil { // an interruption can cut a line
+			result.repeated = results[result.Method].Build == result.Build
 			results[result.Method] = result
 		}
 	}
@@ -192,7 +198,7 @@ func (s *suite) results() map[string]suiteResult {
 func (s *suite) report(methods []string, build string) map[string]int {
 	results := s.results()
 	counts := map[string]int{}
-	otherBuild := 0
+	otherBuild, repeated := 0, 0
 	for _, method := range methods {
 		result, ran := results[method]
 		require.True(s.t, ran, "%s has no result", method)
@@ -200,6 +206,10 @@ func (s *suite) report(methods []string, build string) map[string]int {
 		counts[outcome]++
 		if result.Build != build {
 			otherBuild++
+		}
+		if result.repeated && outcome != suiteFailed {
+			repeated++
+			s.t.Logf("%s passed only when it was repeated", method)
 		}
 		switch {
 		case outcome == suiteFailed:
@@ -212,6 +222,7 @@ func (s *suite) report(methods []string, build string) map[string]int {
 	for _, outcome := range slices.Sorted(maps.Keys(counts)) {
 		fmt.Printf("interop: %5d %s\n", counts[outcome], outcome)
 	}
+	assert.LessOrEqual(s.t, repeated, suiteMostRepeated, "methods that passed only when they were repeated")
 	return counts
 }
 

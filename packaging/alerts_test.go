@@ -23,6 +23,7 @@ import (
 	"github.com/quorate/quorate/impl/node/loopback"
 	"github.com/quorate/quorate/impl/wire"
 	"github.com/quorate/quorate/internal/shared/client"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // quorum is a release of the chart, which Prometheus scrapes as one job.
@@ -164,6 +165,7 @@ func startPrometheus(t *testing.T) func(expr string) []map[string]string {
 
 // TestAlerts triggers each alert in a separate release on real pods. Each must fire exactly the expected alerts.
 func TestAlerts(t *testing.T) {
+	testlevel.Require(t, testlevel.Release)
 	if !inNamespaces(t, false, "prometheus") {
 		return
 	}

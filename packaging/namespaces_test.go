@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -45,11 +46,11 @@ func inNamespaces(t *testing.T, withReleased bool, moreTools ...string) bool {
 		"etcd", "kube-apiserver", "kubectl", "helm",
 	}, moreTools...) {
 		if _, err := exec.LookPath(tool); err != nil {
-			t.Skip(err)
+			testlevel.Missing(t, err)
 		}
 	}
 	if cniDir() == "" {
-		t.Skip("CNI's plug-in host-local is not in PATH, /usr/lib/cni or /opt/cni/bin")
+		testlevel.Missing(t, errors.New("CNI's plug-in host-local is not in PATH, /usr/lib/cni or /opt/cni/bin"))
 	}
 	ids := []syscall.SysProcIDMap{{HostID: mappedRoot, Size: 1 << 16}}
 	isolated := &syscall.SysProcAttr{
@@ -59,7 +60,7 @@ func inNamespaces(t *testing.T, withReleased bool, moreTools ...string) bool {
 	probe := exec.Command("sh", "-c", "mount -t proc proc /proc && ip link add name probe type bridge && command -v kubelet containerd helm")
 	probe.SysProcAttr, probe.Dir = isolated, "/"
 	if out, err := probe.CombinedOutput(); err != nil {
-		t.Skipf("pods need root, user namespaces with bridges, and tools that all users can run: %v: %q", err, out)
+		testlevel.Missing(t, fmt.Errorf("pods need root, user namespaces with bridges, and tools that all users can run: %w: %q", err, out))
 	}
 
 	dir, err := os.MkdirTemp("", "pods") // the paths of sockets must be short

@@ -9,12 +9,14 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // TestAlertsOnSamples evaluates the rules whose causes the pods of TestAlerts cannot have. In each, only node a has the fault.
 func TestAlertsOnSamples(t *testing.T) {
 	if _, err := exec.LookPath("promtool"); err != nil {
-		t.Skip(err)
+		testlevel.Missing(t, err)
 	}
 	rules, err := filepath.Abs("monitoring/alerts.yaml")
 	require.NoError(t, err)

@@ -23,7 +23,8 @@ jobs:
         with:
           go-version: "1.26"
           check-latest: true
-      - run: make ${{ matrix.part }}
+      - run: sudo apt-get update -q && sudo apt-get install -qy cvc5 z3 xfsprogs
+      - run: sudo -E env "PATH=$PATH" make -k ${{ matrix.part }} # root mounts loop devices
   pods: # this part needs root and Kubernetes's programs
     runs-on: ubuntu-latest
     timeout-minutes: 200
@@ -36,4 +37,5 @@ jobs:
           go-version: "1.26"
           check-latest: true
       - uses: mamba-org/setup-micromamba@v2
-      - run: sudo env "PATH=$PATH" .ci/kubernetes make deep-pods
+      - run: curl -fsSL https://archive.apache.org/dist/kafka/4.4.0/kafka_2.13-4.4.0.tgz | sudo tar -xz -C /opt
+      - run: sudo env "PATH=$PATH" KAFKA_HOME=/opt/kafka_2.13-4.4.0 .ci/kubernetes make deep-pods

@@ -165,7 +165,7 @@ func TestStartSweep(t *testing.T) {
 }
 
 func TestCrashSweepRandomScripts(t *testing.T) {
-	testlevel.Require(t, testlevel.Merge)
+	testlevel.RequireUnlessSet(t, testlevel.Merge, "scripts")
 	points, crashes := 0, 0
 	n := *scripts
 	if testing.Short() {

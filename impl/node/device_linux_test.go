@@ -33,7 +33,7 @@ type device struct {
 // blockBytes is the size of a block of the test's file systems.
 const blockBytes = 4096
 
-// mountDevice skips the test if it lacks the tools or the rights.
+// mountDevice ends the test if it lacks the tools or the rights.
 func mountDevice(t *testing.T, mkfs []string) device {
 	const imageBytes = 320 << 20 // XFS needs 300 MB
 	image, err := os.Create(filepath.Join(t.TempDir(), "image"))
@@ -43,7 +43,7 @@ func mountDevice(t *testing.T, mkfs []string) device {
 	dir := t.TempDir()
 	for _, command := range [][]string{append(mkfs, image.Name()), {"mount", "-o", "loop", image.Name(), dir}} {
 		if out, err := exec.Command(command[0], command[1:]...).CombinedOutput(); err != nil {
-			t.Skipf("%s: %v: %s", command[0], err, out)
+			testlevel.Missing(t, fmt.Errorf("%s: %w: %s", command[0], err, out))
 		}
 	}
 	t.Cleanup(func() { require.NoError(t, exec.Command("umount", dir).Run()) })

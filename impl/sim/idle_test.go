@@ -12,7 +12,7 @@ import (
 
 // An idle quorum keeps its leader for ten minutes, with any valid timeouts.
 func TestIdle(t *testing.T) {
-	testlevel.Require(t, testlevel.Merge)
+	testlevel.RequireUnlessSet(t, testlevel.Merge, "QUORATE_SEEDS")
 	refused, set := 0, 0
 	for seed := uint64(1); seed <= seeds(50); seed++ {
 		r := &rng{state: mix(seed ^ 0x69646c65)}

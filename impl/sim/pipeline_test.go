@@ -10,7 +10,7 @@ import (
 
 // All checks hold with pipelined fetches and leadership transfers, together with each other feature.
 func TestSeedsWithPipelines(t *testing.T) {
-	testlevel.Require(t, testlevel.Merge)
+	testlevel.RequireUnlessSet(t, testlevel.Merge, "seed", "QUORATE_SEEDS")
 	first, last := uint64(1), seeds(50)
 	if *seedFlag > 0 {
 		first, last = *seedFlag, *seedFlag

@@ -11,7 +11,7 @@ import (
 
 // Dropped and refused connections make followers suspect their leader, but never cause a new election.
 func TestDroppedConnectionsRaiseNoEpoch(t *testing.T) {
-	testlevel.Require(t, testlevel.Merge)
+	testlevel.RequireUnlessSet(t, testlevel.Merge, "QUORATE_SEEDS")
 	doubts, resets := 0, int64(0)
 	for seed := range seeds(8) {
 		leaders := 0

@@ -51,7 +51,7 @@ func TestSeeds(t *testing.T) {
 
 // All checks also pass with snapshots.
 func TestSeedsWithSnapshots(t *testing.T) {
-	testlevel.Require(t, testlevel.Merge)
+	testlevel.RequireUnlessSet(t, testlevel.Merge, "seed", "QUORATE_SEEDS")
 	first, last := uint64(1), seeds(250)
 	if *seedFlag > 0 {
 		first, last = *seedFlag, *seedFlag
@@ -77,7 +77,7 @@ func TestSeedsWithSnapshots(t *testing.T) {
 
 // All checks also pass with voter changes.
 func TestSeedsWithMembers(t *testing.T) {
-	testlevel.Require(t, testlevel.Merge)
+	testlevel.RequireUnlessSet(t, testlevel.Merge, "seed", "QUORATE_SEEDS")
 	first, last := uint64(1), seeds(60)
 	if *seedFlag > 0 {
 		first, last = *seedFlag, *seedFlag
@@ -104,7 +104,7 @@ func TestSeedsWithMembers(t *testing.T) {
 
 // All checks also pass with paused processes.
 func TestSeedsWithPauses(t *testing.T) {
-	testlevel.Require(t, testlevel.Merge)
+	testlevel.RequireUnlessSet(t, testlevel.Merge, "seed", "QUORATE_SEEDS")
 	first, last := uint64(1), seeds(60)
 	if *seedFlag > 0 {
 		first, last = *seedFlag, *seedFlag
@@ -132,7 +132,7 @@ func TestSeedsWithPauses(t *testing.T) {
 
 // Whenever faults stop, including in the middle of a run, the cluster makes progress within the bounds.
 func TestHeals(t *testing.T) {
-	testlevel.Require(t, testlevel.Merge)
+	testlevel.RequireUnlessSet(t, testlevel.Merge, "QUORATE_SEEDS")
 	var total Stats
 	for seed := uint64(1); seed <= seeds(30); seed++ {
 		s, err := Run(Config{Seed: seed, Snapshots: true, Pauses: true, Heals: 3}, Sinks{})
@@ -174,7 +174,7 @@ func record(t *testing.T, cfg Config) (r recording, stats Stats) {
 
 // The same seed produces a byte-identical run.
 func TestDeterminism(t *testing.T) {
-	testlevel.Require(t, testlevel.Merge)
+	testlevel.RequireUnlessSet(t, testlevel.Merge, "QUORATE_SEEDS")
 	for seed := range seeds(40) {
 		cfg := Config{Seed: seed}
 		a, statsA := record(t, cfg)

@@ -25,6 +25,7 @@ import (
 	"github.com/quorate/quorate/internal/kafkatest/judge"
 	"github.com/quorate/quorate/internal/kafkatest/kafkajars"
 	"github.com/quorate/quorate/internal/shared/bundle"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces"
 	"github.com/quorate/quorate/traces/kafkalog"
@@ -61,7 +62,7 @@ func TestImporter(t *testing.T) {
 		t.Run(filepath.Base(build), func(t *testing.T) {
 			software, err := kafkatest.Prepare(t.Context(), build, t.Output())
 			if _, missing := errors.AsType[*kafkajars.MissingError](err); missing {
-				t.Skip(err)
+				testlevel.Missing(t, err)
 			}
 			require.NoError(t, err)
 			env := kafkatest.Environment{Software: []*kafkatest.Software{software}, JavaOptions: []string{"-XX:TieredStopAtLevel=1"}}
@@ -169,7 +170,7 @@ func TestDoctorOnScripts(t *testing.T) {
 	for build := range strings.SplitSeq(*importerBuilds, ",") {
 		software, err := kafkatest.Prepare(t.Context(), build, t.Output())
 		if _, missing := errors.AsType[*kafkajars.MissingError](err); missing {
-			t.Skip(err)
+			testlevel.Missing(t, err)
 		}
 		require.NoError(t, err)
 		env := kafkatest.Environment{Software: []*kafkatest.Software{software}, JavaOptions: []string{"-XX:TieredStopAtLevel=1"}}

@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/internal/kafkatest/kafkajars"
 	"github.com/quorate/quorate/internal/shared/campaign"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/spec"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/spec/kraft/models"
@@ -41,7 +42,7 @@ func eachBuild(t *testing.T, test func(*testing.T, Environment), with ...string)
 				software, err := Prepare(t.Context(), name, os.Stderr)
 				if _, missing := errors.AsType[*kafkajars.MissingError](err); missing {
 					fmt.Println("kafka: SKIPPED:", err)
-					t.SkipNow()
+					testlevel.Missing(t, err)
 				}
 				require.NoError(t, err)
 				e.Software = append(e.Software, software)
@@ -169,7 +170,7 @@ func TestOrigins(t *testing.T) {
 	}
 	software, err := Prepare(t.Context(), strings.Join(append(dirs, "latest"), string(os.PathListSeparator)), t.Output())
 	if _, missing := errors.AsType[*kafkajars.MissingError](err); missing {
-		t.Skip(err)
+		testlevel.Missing(t, err)
 	}
 	require.NoError(t, err)
 	e := Environment{Software: []*Software{software}}

@@ -121,6 +121,7 @@ func TestPublishedFaults(t *testing.T) {
 	testlevel.Require(t, testlevel.Release)
 	tracegen := buildSimulator(t, withSwitches(t, publishedFaults))
 	ordinary, trials := seedsOfCheck(t)
+	var missedByCheck []string
 	for _, d := range publishedFaults {
 		t.Run(d.Name, func(t *testing.T) {
 			var used time.Duration
@@ -137,6 +138,7 @@ func TestPublishedFaults(t *testing.T) {
 					return
 				}
 			}
+			missedByCheck = append(missedByCheck, d.Name)
 			for seed := 101; used < time.Minute; seed++ {
 				if isFound("the campaign", false, seed) || isFound("the campaign", true, seed) {
 					return
@@ -148,4 +150,5 @@ func TestPublishedFaults(t *testing.T) {
 			t.Errorf("no run fails, although %s", d.Wrong)
 		})
 	}
+	require.LessOrEqual(t, len(missedByCheck), 6, "make check finds fewer than docs/evidence.md says, and misses %v", missedByCheck)
 }

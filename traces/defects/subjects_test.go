@@ -56,7 +56,7 @@ var subjectFaults = []Defect{
 func runsOfCheck(t *testing.T) (commands []string) {
 	makefile, err := os.ReadFile(filepath.Join(root(t), "Makefile"))
 	require.NoError(t, err)
-	for _, line := range regexp.MustCompile(`call brief,[^,]*,((?:bin/tracegen|go test) .*)\)`).FindAllSubmatch(makefile, -1) {
+	for _, line := range regexp.MustCompile(`call brief,[^,]*,(?:TESTLEVEL=merge )?((?:bin/tracegen|go test) .*)\)`).FindAllSubmatch(makefile, -1) {
 		commands = append(commands, string(line[1]))
 	}
 	require.Len(t, commands, 4)
@@ -88,7 +88,7 @@ func requireCheckFails(t *testing.T, list []Defect) {
 		for _, command := range commands {
 			args := strings.Fields(planted.Replace(command))
 			run := exec.Command(args[0], args[1:]...)
-			run.Dir, run.Env = root(t), append(os.Environ(), Switch+"="+defect)
+			run.Dir, run.Env = root(t), append(os.Environ(), Switch+"="+defect, "TESTLEVEL=merge")
 			if output, err := run.CombinedOutput(); err != nil {
 				require.Equal(t, 1, run.ProcessState.ExitCode(), "%s", output)
 				return command + "\n" + string(output)

@@ -34,7 +34,7 @@ var schedules = flag.Int("schedules", 4, "the number of seeds of TestCopies")
 // and one that follows never reject a healthy run, never accept a divergence of which both sides are copied, and give the
 // complete copy the verdict of the original.
 func TestCopies(t *testing.T) {
-	testlevel.Require(t, testlevel.Merge)
+	testlevel.RequireUnlessSet(t, testlevel.Merge, "schedules")
 	if testing.Short() {
 		t.Skip("slow with the race detector")
 	}

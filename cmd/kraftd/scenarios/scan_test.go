@@ -151,7 +151,11 @@ func TestNoVoterWhoseClusterIDIsNotKnown(t *testing.T) {
 func TestScanOfManyRecords(t *testing.T) {
 	record := setting("a", strings.Repeat("x", 100))
 	batch := slices.Repeat([][]byte{record}, 1000)
-	filler := slices.Repeat([][][]byte{batch}, testlevel.Pick(4<<20, 4<<20, 1<<30)/len(record)/len(batch))
+	size := 4 << 20
+	if testlevel.AtLeast(testlevel.Release) {
+		size = 1 << 30
+	}
+	filler := slices.Repeat([][][]byte{batch}, size/len(record)/len(batch))
 	for name, fill := range map[string]func(*nodeDirs){
 		"log": func(p *nodeDirs) {
 			p.history(1, slices.Concat([][][]byte{leaderChange, {mv(20)}}, filler, [][][]byte{bootstrapOf("A")})...)

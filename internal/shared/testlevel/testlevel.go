@@ -7,6 +7,7 @@
 package testlevel
 
 import (
+	"flag"
 	"fmt"
 	"os"
 	"slices"
@@ -53,6 +54,27 @@ func Require(t testing.TB, l Level) {
 	t.Helper()
 	if !AtLeast(l) {
 		t.Skipf("set %s=%s to run it", Variable, l)
+	}
+}
+
+// RequireUnlessSet is like [Require], unless one of the named flags or environment variables is set. Someone who repeats a
+// failed seed must not get "ok" from a skipped test.
+func RequireUnlessSet(t testing.TB, l Level, settings ...string) {
+	t.Helper()
+	isSet := slices.ContainsFunc(settings, func(name string) bool { return os.Getenv(name) != "" })
+	flag.Visit(func(f *flag.Flag) { isSet = isSet || slices.Contains(settings, f.Name) })
+	if !isSet {
+		Require(t, l)
+	}
+}
+
+// Missing ends a test that lacks a program or a permission. It skips the test, but fails it at the release level.
+func Missing(t testing.TB, reason error) {
+	t.Helper()
+	if AtLeast(Release) {
+		t.Fatalf("the release level needs this test, which cannot run: %v", reason)
+	} else {
+		t.Skip(reason)
 	}
 }
 
