@@ -235,6 +235,9 @@ func activationCase(version metadata.Version, legacy bool, want, before [][]byte
 // Afterwards the bootstrap must be absent or complete, and complete if the controller was active. If it is absent,
 // the next start writes it exactly once.
 func TestEveryCrash(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	testlevel.Require(t, testlevel.Merge)
 	crashtest.Sweep(t, activationCases())
 }

@@ -62,6 +62,9 @@ func crashCase(name, script string, prepare, operation func(*fs.Double) error) c
 }
 
 func TestEveryCrash(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	testlevel.Require(t, testlevel.Merge)
 	nothing := func(*fs.Double) error { return nil }
 	apply := func(o Options) func(*fs.Double) error {

@@ -17,6 +17,9 @@ import (
 // TestRepair damages each file of a node in many ways. With another copy, the repair must restore
 // every record. Without one, it must do so or refuse.
 func TestRepair(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	const script, logDir = "e1 v21 +a | +b s | e2 +c ! +d", "n1/__cluster_metadata-0"
 	intact := cluster(t, script, script)
 	want := mustStart(t, configOf(intact, 1, 1, 2, 3))

@@ -117,6 +117,9 @@ type interrupted struct {
 }
 
 func TestEveryInterruption(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	const (
 		lagging = "E1 v21 c5 +a1 +b2 +c3"
 		whole   = lagging + " ! +d4 | e2 +e5"

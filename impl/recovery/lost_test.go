@@ -227,6 +227,9 @@ func TestStateOutlastsTheLogDirectory(t *testing.T) {
 
 // Wherever the damage is, a recovery saves as much after the cut as before.
 func TestCutKeepsWhatARecoveryCanSave(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	testlevel.Require(t, testlevel.Merge)
 	intact := stoppedBesideLaggard(t)
 	saved := func(d *fs.Double) string {

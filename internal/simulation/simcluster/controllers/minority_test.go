@@ -14,7 +14,11 @@ import (
 // No fault of the leader gets a broker fenced, whatever the fetch timeout is.
 func TestBrokerOutlastsEachFault(t *testing.T) {
 	testlevel.Require(t, testlevel.Merge) // it simulates hours
-	for _, fetchTimeout := range []time.Duration{2 * time.Second, 30 * time.Second} {
+	fetchTimeouts := []time.Duration{2 * time.Second}
+	if !testing.Short() { // slow with the race detector
+		fetchTimeouts = append(fetchTimeouts, 30*time.Second)
+	}
+	for _, fetchTimeout := range fetchTimeouts {
 		k := new(Program)
 		run := simcluster.Run(simcluster.Config{
 			Seed: 2, Voters: 3, Unit: fetchTimeout, Hostile: true, Log: io.Discard, Script: func() { k.c.OutlastEach() },
