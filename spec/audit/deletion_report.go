@@ -20,7 +20,7 @@ var (
 // wherever a listed reason covers the deletion.
 const (
 	deletionsCaught     = 133
-	deepDeletionsCaught = 157
+	deepDeletionsCaught = 169
 )
 
 // guardsCaught pins, for each module, the number of guard removals that a property detects.
