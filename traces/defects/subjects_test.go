@@ -56,7 +56,8 @@ var subjectFaults = []Defect{
 func runsOfCheck(t *testing.T) (commands []string) {
 	makefile, err := os.ReadFile(filepath.Join(root(t), "Makefile"))
 	require.NoError(t, err)
-	for _, line := range regexp.MustCompile(`call brief,[^,]*,(?:TESTLEVEL=merge )?((?:bin/tracegen|go test) .*)\)`).FindAllSubmatch(makefile, -1) {
+	step := regexp.MustCompile(`call brief,[^,]*,(?:TESTLEVEL=merge )?((?:bin/tracegen|go test) .*)\)`)
+	for _, line := range step.FindAllSubmatch(makefile, -1) {
 		commands = append(commands, string(line[1]))
 	}
 	require.Len(t, commands, 4)
