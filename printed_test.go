@@ -86,7 +86,7 @@ func TestPrintedCommandsOfTheManual(t *testing.T) {
 	require.NoError(t, err)
 	goFlags, err := exec.Command("sh", "-c", "go help testflag; go help test; go help build").Output()
 	require.NoError(t, err)
-	testFlags, err := exec.Command("grep", "-rhE", `flag\.[A-Z]\w+\(`, "--include=*_test.go", ".").Output()
+	testFlags, err := exec.Command("grep", "-rhE", `flag\.[A-Z]\w+\(`, "--include=*_test.go", "--exclude-dir=out", ".").Output()
 	require.NoError(t, err)
 	parsed := 0
 	for _, page := range append(pages, "CONTRIBUTING.md", "bench/README.md", "traces/README.md", "interop/README.md") {

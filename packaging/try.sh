@@ -17,6 +17,7 @@ job() { # job HOW BIN: smoke-tests the programs in BIN
   "$bin/quorate" examples >/dev/null
   "$bin/quorate" trace check traces/recorded/real-20 >/dev/null
   port=$((20000 + RANDOM % 10000))
+  while (: <"/dev/tcp/127.0.0.1/$port") 2>/dev/null; do port=$((port + 1)); done # other tests may be running
   printf '%s\n' node.id=1 process.roles=controller controller.listener.names=C "listeners=C://127.0.0.1:$port" \
     "controller.quorum.voters=1@127.0.0.1:$port" log.dirs=data >node.properties
   "$bin/kraftd" format -config node.properties -cluster-id "$("$bin/kraftd" random-uuid)" >/dev/null
