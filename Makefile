@@ -297,7 +297,7 @@ kafka: ## Test Kafka's own Raft code (KAFKA=4.1.0,latest and KAFKATIME; needs a 
 
 # It needs helm, kubectl, kube-apiserver, etcd, prometheus and promtool in PATH (.ci/kubernetes). Real pods also need
 # root, kubelet, kube-controller-manager, kube-scheduler, coredns, containerd, runc and the CNI plug-ins.
-deploy: ## Test the Helm chart and the alert rules (needs Kubernetes's tools and Prometheus)
+deploy: ## Test the Helm chart and the alert rules, all on real pods with TESTLEVEL=release (needs Kubernetes's tools and Prometheus)
 	go test -tags deploy -count=1 -timeout 3h -v ./packaging
 
 # pip, npm and Maven download packages into a cache (docs/registry.md). Missing dependencies are reported.

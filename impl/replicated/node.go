@@ -68,7 +68,7 @@ type Node struct {
 	checkpoints      checkpoints
 	deferredSnapshot atomic.Pointer[func()] // resumes the queries that wait for it, or is nil
 	deferredDigest   deferredDigest
-	// missedCommit is the offset of the last commit that has not reached this node in time for its caller.
+	// missedCommit is the highest offset of a commit that has not reached this node in time for its caller.
 	missedCommit      atomic.Int64
 	lacksResultsBelow atomic.Int64 // see resultsFromFile; 0 without it
 	pulling           iolock.Mutex // held while another node's state is staged
