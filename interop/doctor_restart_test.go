@@ -20,7 +20,7 @@ import (
 // TestDoctorDuringRestarts restarts each node of a Kafka cluster in turn, and keeps asking the doctor, which must never
 // name a cause. The injector asks at only one moment of a restart.
 func TestDoctorDuringRestarts(t *testing.T) {
-	testlevel.Require(t, testlevel.Release)
+	testlevel.RequireUnlessSet(t, testlevel.Release, "doctor.dir")
 	if *doctorDir == "" {
 		t.Skip("needs -doctor.dir")
 	}

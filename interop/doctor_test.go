@@ -37,7 +37,7 @@ var (
 // TestDoctorRecord breaks real clusters in known ways and saves the files that an operator would collect. It skips
 // existing runs, so an interrupted campaign can be resumed.
 func TestDoctorRecord(t *testing.T) {
-	testlevel.Require(t, testlevel.Release)
+	testlevel.RequireUnlessSet(t, testlevel.Release, "doctor.dir")
 	if *doctorDir == "" {
 		t.Skip("needs -doctor.dir")
 	}
@@ -71,7 +71,7 @@ func TestDoctorRecord(t *testing.T) {
 // TestDoctorScore gives each recorded run to quorate doctor, once for each log layout, and prints
 // how often it names the cause: from the logs alone, and with configurations and data directories.
 func TestDoctorScore(t *testing.T) {
-	testlevel.Require(t, testlevel.Release)
+	testlevel.RequireUnlessSet(t, testlevel.Release, "doctor.dir")
 	if *doctorDir == "" {
 		t.Skip("needs -doctor.dir")
 	}

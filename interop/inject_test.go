@@ -52,7 +52,7 @@ var injectSeeds = flag.Int("doctor.seeds", 60, "number of seeds for TestInject, 
 // TestInject makes one random change to a Kafka cluster for each seed. It saves the truth, the files, and the doctor's
 // answers while the cluster still runs. It skips seeds that are already recorded.
 func TestInject(t *testing.T) {
-	testlevel.Require(t, testlevel.Release)
+	testlevel.RequireUnlessSet(t, testlevel.Release, "doctor.dir")
 	if *doctorDir == "" {
 		t.Skip("needs -doctor.dir")
 	}
@@ -116,7 +116,7 @@ func (truth *injection) namedBy(cause string, nodes []int) bool {
 // TestInjectScore prints the doctor's score on the recorded seeds, for each kind of input. With all inputs, four of
 // five answers must be right.
 func TestInjectScore(t *testing.T) {
-	testlevel.Require(t, testlevel.Release)
+	testlevel.RequireUnlessSet(t, testlevel.Release, "doctor.dir")
 	if *doctorDir == "" {
 		t.Skip("needs -doctor.dir")
 	}

@@ -30,7 +30,7 @@ var migrations = flag.Int("migrations", 10, "the number of migrations of TestMig
 // metadata changes and Kafka writes a snapshot, so one kraftd loads from it what another has replayed. The nodes must compare
 // their states without an alert, and their recordings must be accepted.
 func TestMigrationsRaiseNoAlert(t *testing.T) {
-	testlevel.Require(t, testlevel.Release) // each migration takes a minute
+	testlevel.RequireUnlessSet(t, testlevel.Release, "migrations") // each migration takes a minute
 	const name = "interop-migrations"
 	all := cluster(t, 4)
 	controllers, broker, key := all[:3], all[3], traceKeyFile(t)

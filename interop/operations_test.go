@@ -34,7 +34,7 @@ var operationsOnly = flag.String("doctor.faults", "", "run only the faults of Te
 // TestDoctorOnOperations applies each of operationalFaults and brokerFaults to one cluster of three kraftd and three Kafka brokers, asks the
 // doctor, and undoes it. It saves the reports, and fails if the doctor misses a fault altogether or changes the metadata.
 func TestDoctorOnOperations(t *testing.T) {
-	testlevel.Require(t, testlevel.Release)
+	testlevel.RequireUnlessSet(t, testlevel.Release, "doctor.dir")
 	if *doctorDir == "" {
 		t.Skip("needs -doctor.dir")
 	}

@@ -82,7 +82,7 @@ func TestPlantedFaults(t *testing.T) {
 // TestRecording follows the bounded recordings of a cluster with Kafka's brokers, through kills, changes of the voters
 // and a replaced disk. Then it checks random windows of them, and lets a node diverge.
 func TestRecording(t *testing.T) {
-	testlevel.Require(t, testlevel.Release)
+	testlevel.RequireUnlessSet(t, testlevel.Release, "recording.for", "recording.limit")
 	faults := planted.Read(t, plantedFaults)
 	i := slices.IndexFunc(faults, func(f planted.Fault) bool { return f.Name == "StandbyDropsLastRecord" })
 	divergent := planted.Build(t, "cmd/kraftd", faults[i].Sources(t))

@@ -334,7 +334,7 @@ func TestPodMistakes(t *testing.T) {
 // TestPodOperations begins with the released chart, and runs every operation. Then it runs OPERATIONS more, in an
 // order that SEED selects.
 func TestPodOperations(t *testing.T) {
-	testlevel.RequireUnlessSet(t, testlevel.Release, "OPERATIONS")
+	testlevel.RequireUnlessSet(t, testlevel.Release, "OPERATIONS", "SEED")
 	operations, err := strconv.Atoi(cmp.Or(os.Getenv("OPERATIONS"), "30"))
 	require.NoError(t, err)
 	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("SEED"), "1"), 10, 64)

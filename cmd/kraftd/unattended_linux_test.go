@@ -32,7 +32,7 @@ var (
 // Three processes run under load. Every minute, files of one or two of them are damaged, and one is killed and started
 // again. No process may exit by itself, and no write may be lost. Node 1 is never killed, so that its leaks would add up.
 func TestUnattended(t *testing.T) {
-	testlevel.Require(t, testlevel.Release)
+	testlevel.RequireUnlessSet(t, testlevel.Release, "unattended", "unattended.seed")
 	u := &unattended{random: rand.New(rand.NewPCG(*unattendedSeed, 0))}
 	u.voters = startVoters(t, "controller.quorum.fetch.timeout.ms=2000\ncontroller.quorum.election.timeout.ms=1000\n"+
 		"metadata.log.max.record.bytes.between.snapshots=400000\nmetadata.max.retention.bytes=1500000\n")

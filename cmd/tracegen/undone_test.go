@@ -20,7 +20,7 @@ var undoneSeeds = flag.Int("undone", 300, "the most `seeds` that TestUndoneFixes
 
 // TestUndoneFixes undoes each fix in turn, and simulates the programs until a run fails.
 func TestUndoneFixes(t *testing.T) {
-	testlevel.Require(t, testlevel.Release)
+	testlevel.RequireUnlessSet(t, testlevel.Release, "undone")
 	fixes := append(planted.Read(t, "testdata/undone-fixes.json"), planted.Read(t, "testdata/write-fixes.json")...)
 	for _, f := range fixes {
 		t.Run(f.Name, func(t *testing.T) {

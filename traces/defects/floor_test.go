@@ -81,7 +81,7 @@ func TestEachFloorMutationIsPlanted(t *testing.T) {
 // TestFloorMutations runs damage trials with each mutation, until the trace validator rejects a recording. Other failures of a
 // trial do not count.
 func TestFloorMutations(t *testing.T) {
-	testlevel.Require(t, testlevel.Release)
+	testlevel.RequireUnlessSet(t, testlevel.Release, "floor-mutations")
 	tracegen := buildSimulator(t, floorSources(t))
 	_, trialsOfCheck := seedsOfCheck(t)
 	for _, d := range floorDefects {
