@@ -89,11 +89,12 @@ Exit codes: 0 stopped by a signal, 1 the node failed, 2 invalid usage or configu
   kraftd start --id 1 --dir d1 --voters 1@127.0.0.1:9091,2@127.0.0.1:9092,3@127.0.0.1:9093`,
 		Args: cmdline.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			f.node.Host = host.FromContext(cmd.Context())
-			if err := f.resolve(cmd.Flags()); err != nil {
+			given := f // cobra never frees a flag with completions, so f must not refer to the node
+			given.node.Host = host.FromContext(cmd.Context())
+			if err := given.resolve(cmd.Flags()); err != nil {
 				return cmdline.Usagef("%w", err)
 			}
-			return run(cmd, &f.options)
+			return run(cmd, &given.options)
 		},
 	}
 	cmdline.Group(cmd, "Flags", func(s *pflag.FlagSet) {
