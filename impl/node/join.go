@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/impl/driver"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/node/internal/dial"
+	"github.com/quorate/quorate/impl/node/internal/loop"
 	"github.com/quorate/quorate/impl/node/internal/peers"
 	"github.com/quorate/quorate/impl/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -234,17 +235,24 @@ func (n *Node) dial(ctx context.Context, addr string, timeout time.Duration) (*d
 	return c, err
 }
 
-// noteRemoval records whether a new voter set removes this node. A truncation that undoes its addition is
-// no removal.
+// noteRemoval records whether a new voter set removes this node.
 func (n *Node) noteRemoval(set *core.VoterSet) {
 	if v, ok := set.Find(n.cfg.ID); ok && v.Key.Directory == n.cfg.Directory {
 		n.votesAt = &set.Offset
 		n.removed.Store(false)
 	} else if n.votesAt != nil {
-		n.removed.Store(set.Offset > *n.votesAt)
+		n.removed.Store(isRemoval(*n.votesAt, set.Offset, *n.loop.State()))
 		n.votesAt = nil
 		if n.cfg.JoinOnce && n.removed.Load() {
 			n.group.Log().Info("removed from the voters: this node stays an observer until it restarts", "node", int(n.cfg.ID))
 		}
 	}
+}
+
+// isRemoval reports whether a node was removed, given the offsets of a voter set with it and of the next one without it, and its
+// state before that. Otherwise its addition was undone: by a truncation, or by a snapshot that replaced uncommitted records.
+func isRemoval(with, without core.Offset, before loop.State) bool {
+	isFromSnapshot := before.Fetching != core.NoSnapshot
+	wasCommitted := with < max(before.Committed, before.Snapshot.End)
+	return without > with && (wasCommitted || !isFromSnapshot)
 }
