@@ -107,6 +107,10 @@ func (s *story) fence(id int32) {
 	s.write(&records.BrokerRegistrationChangeRecord{BrokerID: id, Fenced: 1})
 }
 
+func (s *story) lackDescriptors(node, seconds int) {
+	s.Shortages = append(s.Shortages, exchange.Shortage{Node: node, From: s.now, Until: s.now + time.Duration(seconds)*time.Second})
+}
+
 func TestJudge(t *testing.T) {
 	for _, c := range []struct {
 		name      string
@@ -162,6 +166,9 @@ func TestJudge(t *testing.T) {
 		{"a live broker is fenced", func(s *story) { s.work(10); s.fence(1) }, "has missed it for at most 1.0"},
 		{"a live broker is replaced", func(s *story) { s.write(&broker{BrokerID: 1, BrokerEpoch: 9, Fenced: true}) }, "fenced or replaced"},
 		{"a failover shortens a session", func(s *story) { s.work(6); s.epoch++; s.work(6); s.fence(2) }, "controller of epoch 2"},
+		{"sessions pause without descriptors", func(s *story) { s.lackDescriptors(1, 15); s.work(20) }, ""},
+		{"a pause outlasts the shortage", func(s *story) { s.lackDescriptors(1, 15); s.work(40) }, "is still unfenced"},
+		{"another node lacks descriptors", func(s *story) { s.lackDescriptors(9, 15); s.work(20) }, "is still unfenced"},
 		{"a failover forgets a session", func(s *story) { s.epoch++; s.work(20) }, "broker 2, which is unfenced at offset 5, is still"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

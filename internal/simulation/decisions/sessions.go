@@ -144,7 +144,7 @@ func (j *judge) endsInTime(s session) error {
 		if w.From < s.from || w.To >= s.to {
 			continue
 		}
-		silent := max(active[w.Epoch], j.Log[s.from-1].Applied, j.lastContact(s, w))
+		silent := max(active[w.Epoch], j.Log[s.from-1].Applied, j.lastContact(s, w), j.lastShortage(w))
 		expired := silent + j.SessionTimeout + checkSlack
 		heardInEpoch := func(x *exchange.Exchange) bool { return heard(x) && x.Epoch == w.Epoch && x.Call < w.Return }
 		if !slices.ContainsFunc(s.beats, heardInEpoch) {
@@ -170,6 +170,16 @@ func (j *judge) lastContact(s session, w *exchange.Exchange) (last time.Duration
 			last = max(last, x.Call+drainTime, j.Calm+drainTime)
 		default:
 			last = max(last, x.Return)
+		}
+	}
+	return last
+}
+
+// lastShortage returns the end of the last shortage that the node of a write has met before it.
+func (j *judge) lastShortage(w *exchange.Exchange) (last time.Duration) {
+	for _, s := range j.Shortages {
+		if s.Node == w.Node && s.From < w.Return {
+			last = max(last, s.Until)
 		}
 	}
 	return last

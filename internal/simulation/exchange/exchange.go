@@ -19,6 +19,14 @@ type History struct {
 	Grace time.Duration
 	// Calm is when the faults that can hold a request back have ended.
 	Calm time.Duration
+	// Shortages are the times for which a fault has limited a node's file descriptors.
+	Shortages []Shortage
+}
+
+// Shortage is a time in which a node may be unable to accept a broker's connection, so that its sessions may pause.
+type Shortage struct {
+	Node        int
+	From, Until time.Duration
 }
 
 // Record is a committed record.

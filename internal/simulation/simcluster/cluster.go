@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/internal/simulation/exchange"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
@@ -102,6 +103,8 @@ type Cluster struct {
 	Performed []Event
 	// Counts has the number of actions, excuses and checks by name.
 	Counts map[string]int
+	// Shortages lists the faults that have limited file descriptors.
+	Shortages []exchange.Shortage
 	// Elapsed is the simulated time.
 	Elapsed time.Duration
 	// Failure is nil if the run has passed.

@@ -95,4 +95,8 @@ func (d *decisions) called(addr string, q kmsg.Request) (returned func(kmsg.Resp
 }
 
 // Decisions returns the requests and the committed log, for package decisions.
-func (k *Program) Decisions() exchange.History { return k.decisions.history }
+func (k *Program) Decisions() exchange.History {
+	h := k.decisions.history
+	h.Shortages = k.c.Shortages
+	return h
+}
