@@ -199,10 +199,19 @@ func (c *Computer) IsOff() bool {
 }
 
 // Blocks reports whether a fault keeps the computer's processes from finishing their work.
-func (c *Computer) Blocks() bool {
+func (c *Computer) Blocks() bool { return c.BlockedWithin(0) }
+
+// BlockedWithin reports whether [Computer.Blocks] has been true at any moment of the most recent time.
+func (c *Computer) BlockedWithin(recent time.Duration) bool {
 	c.w.mu.Lock()
 	defer c.w.mu.Unlock()
-	return c.has(Paused) || c.has(HungDisk) || c.has(FullDisk) || c.has(FewDescriptors)
+	since := time.Now().Add(-recent)
+	for _, f := range []Fault{Paused, HungDisk, FullDisk, FewDescriptors} {
+		if c.until[f].After(since) {
+			return true
+		}
+	}
+	return false
 }
 
 // SlowFlushes makes each flush take the same time, for a while.

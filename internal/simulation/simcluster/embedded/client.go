@@ -181,7 +181,7 @@ func (e *Program) queryStale(n *simcluster.Node) {
 		result, err = r.QueryStale(positionOnly)
 		return err
 	})
-	if errors.Is(err, replicated.ErrBusy) && r.machine.db.position < seen && r.couldApply(n, began) {
+	if errors.Is(err, replicated.ErrBusy) && r.machine.db.position < seen && r.couldApply(n, began, e.c.Now()) {
 		e.c.Failf("stuck", "node %d has refused QueryStale, and its idle machine lacks a command that it has acknowledged: %v", n.ID, err)
 	}
 	if err != nil {
@@ -193,8 +193,8 @@ func (e *Program) queryStale(n *simcluster.Node) {
 }
 
 // couldApply reports whether neither the machine, the computer nor a repair has held the node up since a time.
-func (r *replica) couldApply(n *simcluster.Node, since time.Duration) bool {
+func (r *replica) couldApply(n *simcluster.Node, since, now time.Duration) bool {
 	isIdle := !r.machine.hung && r.machine.busyUntil <= since
 	isRepairing := strings.Contains(r.Status().Trouble, "does not vote")
-	return isIdle && !n.Computer.Blocks() && !isRepairing
+	return isIdle && !n.Computer.BlockedWithin(now-since) && !isRepairing
 }
