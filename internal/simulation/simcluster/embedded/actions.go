@@ -83,6 +83,7 @@ func (e *Program) hangMachine(r simcluster.Random, n *simcluster.Node) {
 	m.hung = true
 	e.c.Until("execute a command while a machine hangs", func() error { return e.submit(r, simcluster.Pick(r, others...)) })
 	m.hung = false
+	m.busyUntil = max(m.busyUntil, e.c.Now()) // a hung call notices only at its next poll
 }
 
 // flood slows all machines down, lets a node notice that, and submits far more than they can execute in time. The node
