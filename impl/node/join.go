@@ -238,10 +238,12 @@ func (n *Node) dial(ctx context.Context, addr string, timeout time.Duration) (*d
 // noteRemoval records whether a new voter set removes this node.
 func (n *Node) noteRemoval(set *core.VoterSet) {
 	if v, ok := set.Find(n.cfg.ID); ok && v.Key.Directory == n.cfg.Directory {
-		n.votesAt = &set.Offset
+		n.votesAt = n.votesAt.with(set.Offset)
 		n.removed.Store(false)
 	} else if n.votesAt != nil {
-		n.removed.Store(isRemoval(*n.votesAt, set.Offset, *n.loop.State()))
+		before := *n.loop.State()
+		before.Committed = max(before.Committed, n.storage.Disk().Committed) // as saved before the start
+		n.removed.Store(n.votesAt.endsByRemoval(set.Offset, before))
 		n.votesAt = nil
 		if n.cfg.JoinOnce && n.removed.Load() {
 			n.group.Log().Info("removed from the voters: this node stays an observer until it restarts", "node", int(n.cfg.ID))
@@ -249,10 +251,22 @@ func (n *Node) noteRemoval(set *core.VoterSet) {
 	}
 }
 
-// isRemoval reports whether a node was removed, given the offsets of a voter set with it and of the next one without it, and its
-// state before that. Otherwise its addition was undone: by a truncation, or by a snapshot that replaced uncommitted records.
-func isRemoval(with, without core.Offset, before loop.State) bool {
+// voterSpan has the offsets of the first and the latest of consecutive voter sets that contain a node.
+type voterSpan struct{ first, latest core.Offset }
+
+// with adds the next such set to s, which may be nil.
+func (s *voterSpan) with(offset core.Offset) *voterSpan {
+	if s == nil {
+		return &voterSpan{offset, offset}
+	}
+	return &voterSpan{min(s.first, offset), offset}
+}
+
+// endsByRemoval reports whether the node was removed, given the offset of the next set, which lacks it, and its state before
+// that. Otherwise its addition was undone: by a truncation, or by a snapshot that replaced uncommitted records.
+func (s *voterSpan) endsByRemoval(next core.Offset, before loop.State) bool {
 	isFromSnapshot := before.Fetching != core.NoSnapshot
-	wasCommitted := with < max(before.Committed, before.Snapshot.End)
-	return without > with && (wasCommitted || !isFromSnapshot)
+	// A leader changes the voters only after the previous change is committed.
+	wasCommitted := s.first < max(before.Committed, before.Snapshot.End, s.latest)
+	return next > s.latest && (wasCommitted || !isFromSnapshot)
 }

@@ -11,6 +11,7 @@ import (
 
 func TestUndoneAdditionIsNoRemoval(t *testing.T) {
 	const added = 10
+	span := (*voterSpan)(nil).with(added)
 	none, own, leaders := core.NoSnapshot, core.SnapshotID{End: added + 1, Epoch: 1}, core.SnapshotID{End: 21, Epoch: 2}
 	for name, c := range map[string]struct {
 		without, committed core.Offset
@@ -24,6 +25,8 @@ func TestUndoneAdditionIsNoRemoval(t *testing.T) {
 		"a snapshot after one with the addition":   {20, 0, own, leaders, true},
 	} {
 		before := loop.State{State: core.State{Snapshot: c.stored, Fetching: c.fetching}, Committed: c.committed}
-		assert.Equal(t, c.want, isRemoval(added, c.without, before), name)
+		assert.Equal(t, c.want, span.endsByRemoval(c.without, before), name)
 	}
+	fetching := loop.State{State: core.State{Snapshot: none, Fetching: leaders}}
+	assert.True(t, span.with(added+1).endsByRemoval(20, fetching), "a snapshot after the addition of another voter")
 }
