@@ -168,6 +168,7 @@ func TestJudge(t *testing.T) {
 		{"a failover shortens a session", func(s *story) { s.work(6); s.epoch++; s.work(6); s.fence(2) }, "controller of epoch 2"},
 		{"sessions pause without descriptors", func(s *story) { s.lackDescriptors(1, 15); s.work(20) }, ""},
 		{"a pause outlasts the shortage", func(s *story) { s.lackDescriptors(1, 15); s.work(40) }, "is still unfenced"},
+		{"a shortage restarts a session", func(s *story) { s.work(8); s.lackDescriptors(1, 1); s.work(10) }, "is still unfenced"},
 		{"another node lacks descriptors", func(s *story) { s.lackDescriptors(9, 15); s.work(20) }, "is still unfenced"},
 		{"a failover forgets a session", func(s *story) { s.epoch++; s.work(20) }, "broker 2, which is unfenced at offset 5, is still"},
 	} {

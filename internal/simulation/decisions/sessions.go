@@ -144,12 +144,13 @@ func (j *judge) endsInTime(s session) error {
 		if w.From < s.from || w.To >= s.to {
 			continue
 		}
-		silent := max(active[w.Epoch], j.Log[s.from-1].Applied, j.lastContact(s, w), j.lastShortage(w))
+		silent := max(active[w.Epoch], j.Log[s.from-1].Applied, j.lastContact(s, w))
 		expired := silent + j.SessionTimeout + checkSlack
 		heardInEpoch := func(x *exchange.Exchange) bool { return heard(x) && x.Epoch == w.Epoch && x.Call < w.Return }
 		if !slices.ContainsFunc(s.beats, heardInEpoch) {
 			expired = max(expired, active[w.Epoch]+j.Grace+j.SessionTimeout+checkSlack)
 		}
+		expired += j.shortageSince(silent, w)
 		switch first := flushed[w.Epoch]; {
 		case w.Call < expired:
 		case first == nil || first.Call < expired:
@@ -175,14 +176,14 @@ func (j *judge) lastContact(s session, w *exchange.Exchange) (last time.Duration
 	return last
 }
 
-// lastShortage returns the end of the last shortage that the node of a write has met before it.
-func (j *judge) lastShortage(w *exchange.Exchange) (last time.Duration) {
-	for _, s := range j.Shortages {
-		if s.Node == w.Node && s.From < w.Return {
-			last = max(last, s.Until)
+// shortageSince returns for how long the node of a write has had a shortage, between a time and that write.
+func (j *judge) shortageSince(since time.Duration, w *exchange.Exchange) (total time.Duration) {
+	for _, s := range j.Shortages { // by their beginnings
+		if from, until := max(since, s.From), min(s.Until, w.Return); s.Node == w.Node && from < until {
+			total, since = total+until-from, until
 		}
 	}
-	return last
+	return total
 }
 
 // isWrite reports whether an exchange has changed a configuration.
