@@ -25,7 +25,7 @@ type lastingFault struct {
 	says string
 }
 
-func lastingFaults() []lastingFault {
+func (c *Cluster) lastingFaults() []lastingFault {
 	of := func(fault simhost.Fault) func(*Node, []*Node, time.Duration) {
 		return func(victim *Node, _ []*Node, d time.Duration) { victim.Computer.Inject(fault, d) }
 	}
@@ -66,7 +66,7 @@ func lastingFaults() []lastingFault {
 		{"full-disk", of(simhost.FullDisk), node.CauseDiskFull},
 		{"failing-disk", of(simhost.FailingDisk), ""},
 		{"few-descriptors", func(victim *Node, _ []*Node, d time.Duration) {
-			victim.Computer.LimitDescriptors(-2, d)
+			c.limitDescriptors(victim, -2, d)
 		}, node.CauseDescriptors},
 	}
 }
@@ -78,7 +78,7 @@ func (c *Cluster) outlastMinority() {
 	if len(voters) < 3 || r.OneIn(2) {
 		return
 	}
-	victim, fault := Pick(r, voters...), Pick(r, lastingFaults()...)
+	victim, fault := Pick(r, voters...), Pick(r, c.lastingFaults()...)
 	if leader := c.Node(c.program.Leader()); leader != nil && leader.Voter && r.OneIn(2) {
 		victim = leader
 	}
@@ -87,7 +87,7 @@ func (c *Cluster) outlastMinority() {
 
 // OutlastEach gives the leader each lasting fault in turn.
 func (c *Cluster) OutlastEach() {
-	for _, fault := range lastingFaults() {
+	for _, fault := range c.lastingFaults() {
 		c.outlast(cmp.Or(c.Node(c.program.Leader()), c.Nodes[0]), fault)
 	}
 }
