@@ -183,7 +183,7 @@ func (p *program) Ended(n *node.Node, err error) error {
 	p.endTasks()
 	p.tasks.Wait()
 	p.discovery.noteRejection()
-	p.hasVoted = p.hasVoted || p.member.voted.Load()
+	p.hasVoted = p.hasVoted || p.member.hasVoted()
 	switch {
 	case err == nil:
 		p.log.Info("stopped", "logEnd", n.State().LogEnd)

@@ -83,6 +83,9 @@ func (m *membership) is(v core.Voter) bool {
 	return v.Key.Directory == m.cfg.Directory || v.Key.Directory == core.DirectoryID{}
 }
 
+// hasVoted reports whether the node has been a voter since its start, if only until it learned of an earlier removal.
+func (m *membership) hasVoted() bool { return m.voted.Load() || m.node.Removed() }
+
 // outside returns the reason why the node is not in a committed voter set, or "".
 func (m *membership) outside(s node.State) string {
 	switch v, listed := s.VoterSet.Find(m.cfg.ID); {
@@ -243,7 +246,7 @@ func (m *membership) watch(log *slog.Logger) {
 		}
 		remedy := ""
 		if !votes {
-			remedy = m.remedy(listed, m.voted.Load())
+			remedy = m.remedy(listed, m.hasVoted())
 		}
 		m.tracker.SetNotVoting(remedy != "")
 		if remedy == "" {

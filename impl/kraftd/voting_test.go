@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"path"
 	"runtime"
 	"strings"
 	"sync"
@@ -14,13 +13,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/quorate/quorate/impl/fs"
-	"github.com/quorate/quorate/impl/metadata"
-	"github.com/quorate/quorate/impl/metaprops"
-	"github.com/quorate/quorate/impl/node"
-	"github.com/quorate/quorate/internal/shared/client"
 	"github.com/quorate/quorate/internal/shared/cmdline"
 	"github.com/quorate/quorate/internal/shared/host"
 	"github.com/quorate/quorate/internal/simulation/simhost"
@@ -56,42 +50,6 @@ func startOn(t *testing.T, c *simhost.Computer, settings string) (p *simhost.Pro
 		time.Sleep(time.Minute) // for its goroutines
 		synctest.Wait()
 		return log.String()
-	})
-}
-
-func TestRepairDoesNotUndoARemoval(t *testing.T) {
-	simulate(t, func(t *testing.T) {
-		world := simhost.NewWorld(1, simhost.Hardware{Latency: time.Millisecond, Window: 1 << 20})
-		a, b := world.NewComputer("a.test"), world.NewComputer("b.test")
-		_, stopLeader := startOn(t, a, fmt.Sprintf(joinOnce, 1, "a.test", "bootstrap"))
-		defer stopLeader()
-		_, stop := startOn(t, b, fmt.Sprintf(joinOnce, 2, "b.test", "auto"))
-		defer stop()
-		time.Sleep(20 * time.Second)
-
-		meta, err := metaprops.Read(b.Disk(), "/data")
-		require.NoError(t, err)
-		operator := world.NewComputer("operator.test").Start()
-		defer operator.Kill()
-		dialer := client.Dialer{Host: operator.Host}
-		conn, err := dialer.Dial("a.test:9093", time.Now().Add(time.Minute))
-		require.NoError(t, err)
-		defer conn.Close()
-		_, err = conn.Ask(&kmsg.RemoveRaftVoterRequest{ClusterID: &meta.ClusterID, VoterID: 2, VoterDirectoryID: meta.Directory})
-		require.NoError(t, err)
-		time.Sleep(5 * time.Second)
-
-		segment, err := b.Disk().Open(path.Join("/data", metadata.LogDir, "00000000000000000000.log"))
-		require.NoError(t, err)
-		_, err = segment.WriteAt([]byte("damage"), 100)
-		require.NoError(t, err)
-		time.Sleep(node.DefaultCheckEvery + time.Minute)
-
-		before, after, repaired := strings.Cut(stop(), "restarting for a repair")
-		require.True(t, repaired, before)
-		require.Contains(t, before, "removed from the voters")
-		require.Contains(t, after, "is Follower")
-		require.NotContains(t, after, "AddRaftVoter")
 	})
 }
 

@@ -11,7 +11,6 @@ import (
 	"github.com/quorate/quorate/impl/driver"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/node/internal/dial"
-	"github.com/quorate/quorate/impl/node/internal/loop"
 	"github.com/quorate/quorate/impl/node/internal/peers"
 	"github.com/quorate/quorate/impl/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -233,40 +232,4 @@ func (n *Node) dial(ctx context.Context, addr string, timeout time.Duration) (*d
 		err = &OpError{Code: code, Leader: core.NoReplica}
 	}
 	return c, err
-}
-
-// noteRemoval records whether a new voter set removes this node.
-func (n *Node) noteRemoval(set *core.VoterSet) {
-	if v, ok := set.Find(n.cfg.ID); ok && v.Key.Directory == n.cfg.Directory {
-		n.votesAt = n.votesAt.with(set.Offset)
-		n.removed.Store(false)
-	} else if n.votesAt != nil {
-		before := *n.loop.State()
-		before.Committed = max(before.Committed, n.storage.Disk().Committed) // as saved before the start
-		n.removed.Store(n.votesAt.endsByRemoval(set.Offset, before))
-		n.votesAt = nil
-		if n.cfg.JoinOnce && n.removed.Load() {
-			n.group.Log().Info("removed from the voters: this node stays an observer until it restarts", "node", int(n.cfg.ID))
-		}
-	}
-}
-
-// voterSpan has the offsets of the first and the latest of consecutive voter sets that contain a node.
-type voterSpan struct{ first, latest core.Offset }
-
-// with adds the next such set to s, which may be nil.
-func (s *voterSpan) with(offset core.Offset) *voterSpan {
-	if s == nil {
-		return &voterSpan{offset, offset}
-	}
-	return &voterSpan{min(s.first, offset), offset}
-}
-
-// endsByRemoval reports whether the node was removed, given the offset of the next set, which lacks it, and its state before
-// that. Otherwise its addition was undone: by a truncation, or by a snapshot that replaced uncommitted records.
-func (s *voterSpan) endsByRemoval(next core.Offset, before loop.State) bool {
-	isFromSnapshot := before.Fetching != core.NoSnapshot
-	// A leader changes the voters only after the previous change is committed.
-	wasCommitted := s.first < max(before.Committed, before.Snapshot.End, s.latest)
-	return next > s.latest && (wasCommitted || !isFromSnapshot)
 }

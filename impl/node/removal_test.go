@@ -24,7 +24,7 @@ func TestUndoneAdditionIsNoRemoval(t *testing.T) {
 		"a snapshot after a committed addition":    {20, added + 1, none, leaders, true},
 		"a snapshot after one with the addition":   {20, 0, own, leaders, true},
 	} {
-		before := loop.State{State: core.State{Snapshot: c.stored, Fetching: c.fetching}, Committed: c.committed}
+		before := loop.State{State: core.State{Snapshot: c.stored, Fetching: c.fetching, LastEpoch: 1}, Committed: c.committed}
 		assert.Equal(t, c.want, span.endsByRemoval(c.without, before), name)
 	}
 	fetching := loop.State{State: core.State{Snapshot: none, Fetching: leaders}}

@@ -166,6 +166,7 @@ func (n *Node) open() (err error) {
 		}
 	}
 	n.completer = newCompleter(n)
+	n.votesAt = n.storedSpan()
 	cfg := loop.Config{
 		Core: n.coreCfg, Incarnation: n.incarnation, Start: n.start, Driver: n.storage, Dir: n.cfg.Dir, LogDir: n.logDir(),
 		Codec: n.codec, Dialer: &n.dialer, Addresses: &n.addresses, Recorder: n.recorder, Discover: n.cfg.Discover,
