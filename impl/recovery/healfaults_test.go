@@ -2,7 +2,9 @@ package recovery
 
 import (
 	"errors"
+	"log/slog"
 	"path"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -43,4 +45,23 @@ func (u unopenableSegment) Open(name string) (fs.File, error) {
 func TestHealReportsFaultsOfItsCheck(t *testing.T) {
 	_, err := repairAtOnce(unopenableSegment{cluster(t, "e1 v21")})
 	require.ErrorIs(t, err, syscall.EIO)
+}
+
+// unopenableFiles fails to open any file.
+type unopenableFiles struct {
+	fs.FS
+	err error
+}
+
+func (u unopenableFiles) Open(string) (fs.File, error) { return nil, u.err }
+
+func TestWrongPathIsNoFailedRepair(t *testing.T) {
+	for _, mistake := range []error{syscall.ENOTDIR, syscall.EACCES} {
+		var logged strings.Builder
+		h := &host.Host{FS: unopenableFiles{fs.NewDouble(), mistake}}
+		cfg := node.Config{Dir: "/data", Host: h, Logger: slog.New(slog.NewTextHandler(&logged, nil))}
+		_, err := Heal(t.Context(), cfg, HealOptions{})
+		require.ErrorIs(t, err, mistake)
+		require.NotContains(t, logged.String()+err.Error(), "repair")
+	}
 }
