@@ -176,6 +176,9 @@ func Expected(names []string, campaign bool) []string {
 	if slices.Contains(names, "kraftd") {
 		keys = append(keys, "checked: "+decisions.Accepted, "checked: "+decisions.Refused)
 		keys = slices.Concat(keys, bootstrapGoals.expected(campaign), clusterIDGoals.expected(campaign), leadershipGoals.expected(campaign))
+		if campaign {
+			keys = append(keys, controllers.LeaderDeposed)
+		}
 	}
 	return keys
 }

@@ -177,6 +177,10 @@ func (k *Program) Finish() {
 	if k.c.Seed%4 == 0 { // it adds a third to the length of a run
 		k.checkSession()
 	}
+	isOrdinaryRun, canReplaceLeader := !k.c.DamageTrial && !k.Discovery, len(k.c.VoterNodes()) >= 3
+	if isOrdinaryRun && canReplaceLeader {
+		k.deposeLeader()
+	}
 	if k.logHasClusterID() && len(k.c.Nodes) <= k.c.Voters { // the schedule may have added no unformatted node
 		k.c.Await(k.c.Add(&simcluster.Node{}))
 	}
