@@ -150,5 +150,5 @@ func TestPublishedFaults(t *testing.T) {
 			t.Errorf("no run fails, although %s", d.Wrong)
 		})
 	}
-	require.LessOrEqual(t, len(missedByCheck), 6, "make check finds fewer than docs/evidence.md says, and misses %v", missedByCheck)
+	require.LessOrEqual(t, len(missedByCheck), 5, "make check finds fewer than docs/evidence.md says, and misses %v", missedByCheck)
 }
