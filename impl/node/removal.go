@@ -5,7 +5,7 @@ import (
 	"github.com/quorate/quorate/impl/node/internal/loop"
 )
 
-// Removed reports whether the node has learned since its start that it was removed from the voters, and is still none.
+// Removed reports whether the node has learned since its start that it was removed from the voters, and has not rejoined.
 // An addition that was undone before its commit is no removal.
 func (n *Node) Removed() bool { return n.removed.Load() }
 
