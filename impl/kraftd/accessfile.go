@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"syscall"
 
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/fs"
@@ -33,6 +34,8 @@ func savedAccess(c *config.Config) (d config.Dynamic, fromCopy bool, err error) 
 		return config.Dynamic{}, false, nil
 	case secondErr == nil && c.Quorate.Repair:
 		return c.Applied(second), true, nil
+	case errors.Is(err, syscall.ENOTDIR), errors.Is(err, os.ErrPermission): // the files may be intact
+		return config.Dynamic{}, false, fmt.Errorf("cannot read the log directory %s: %w", c.MetadataLogDir, err)
 	}
 	return config.Dynamic{}, false, fmt.Errorf("%s: %w. It is a copy of settings in the log, and may be deleted together with %s. "+
 		"The node then applies only its own file's access rules until it has a leader", filepath.Join(c.MetadataLogDir, accessFile), err, accessCopy)

@@ -51,3 +51,11 @@ func TestAccessFiles(t *testing.T) {
 		}
 	}
 }
+
+func TestWrongPathIsNoDamagedAccessFile(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "file")
+	require.NoError(t, os.WriteFile(file, nil, 0o644))
+	_, _, err := savedAccess(&config.Config{MetadataLogDir: file})
+	require.ErrorContains(t, err, "not a directory")
+	require.NotContains(t, err.Error(), "may be deleted")
+}

@@ -136,12 +136,12 @@ func (h *healer) identify() bool {
 func (h *healer) restoreSmallFiles() error {
 	last := h.own.last
 	if last.Incarnation > max(last.FileIncarnation, 0) {
-		h.noteRestored(h.dir.join(lastrun.IncarnationFile))
 		h.dir.put(lastrun.IncarnationFile, smallfile.Number(int64(last.Incarnation)))
+		h.noteRestored(h.dir.join(lastrun.IncarnationFile))
 	}
 	if last.Election != nil && !bytes.Equal(last.Election, last.File) {
-		h.noteRestored(last.ElectionFile())
 		h.dir.mkdir(metadata.LogDir).put(quorumstate.FileName, last.Election)
+		h.noteRestored(last.ElectionFile())
 	}
 	if h.own.committedErr != nil {
 		h.log.Warn("deleting a damaged file", "error", h.own.committedErr)
@@ -150,9 +150,9 @@ func (h *healer) restoreSmallFiles() error {
 	return h.dir.err()
 }
 
+// noteRestored reports a restored file, unless its write has failed.
 func (h *healer) noteRestored(name string) {
-	h.log.Warn("restored a damaged file", "file", name)
-	if h.Restored != nil {
+	if err := h.announce("restored a damaged file", "file", name); err == nil && h.Restored != nil {
 		h.Restored(name)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/impl/quorumstate"
 	"github.com/quorate/quorate/internal/shared/host"
 )
 
@@ -64,4 +65,21 @@ func TestWrongPathIsNoFailedRepair(t *testing.T) {
 		require.ErrorIs(t, err, mistake)
 		require.NotContains(t, logged.String()+err.Error(), "repair")
 	}
+}
+
+type unwritableDisk struct{ fs.FS }
+
+func (unwritableDisk) Create(string) (fs.File, error) { return nil, syscall.EACCES }
+
+func TestFailedWriteRestoresNoFile(t *testing.T) {
+	disk := cluster(t, "e1 v21")
+	markStopped(t, disk)
+	require.NoError(t, fs.WriteFile(disk, path.Join("n1", metadata.LogDir, quorumstate.FileName), []byte("damage")))
+	var logged strings.Builder
+	cfg := configOf(nil, 1, 1, 2, 3)
+	cfg.FS, cfg.Logger = unwritableDisk{disk}, slog.New(slog.NewTextHandler(&logged, nil))
+	h := newHealer(cfg, HealOptions{Restored: func(name string) { t.Errorf("%s counts as restored", name) }})
+	defer h.close()
+	require.ErrorIs(t, h.examine(t.Context()), syscall.EACCES)
+	require.NotContains(t, logged.String(), "restored")
 }
