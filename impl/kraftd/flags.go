@@ -42,8 +42,9 @@ type options struct {
 	// startRecorded is set from the event Start to the end of that start.
 	startRecorded bool
 	access        *accessControl // nil unless a configuration makes the node a controller
-	// hasVoted is set if the node was a voter before this process restarted it for a repair.
-	hasVoted bool
+	// hasVoted is set if the node was a voter before this process restarted it for a repair. wasRemoved is set if it
+	// had also learned of its removal.
+	hasVoted, wasRemoved bool
 }
 
 // logs returns the log handler.

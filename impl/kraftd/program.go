@@ -54,8 +54,19 @@ func (p *program) Configure(*node.Node) (cfg node.Config, heal recovery.HealOpti
 			d, _ := p.decide(Directories(p.file)) // claim reports any error that outlasts the repair
 			return d.ClusterID
 		}
+		heal.Replacing = func(core.DirectoryID) error {
+			p.forgetDirectory()
+			return nil
+		}
 	}
 	return p.node, heal, nil
+}
+
+// forgetDirectory lets the node continue with a new directory id. No voter set has that id, so auto-join applies again,
+// unless an operator has removed the node.
+func (p *program) forgetDirectory() {
+	p.node.Directory, p.hasVoted = core.DirectoryID{}, p.wasRemoved
+	p.useBootstrap(p.file)
 }
 
 // Prepare formats and claims the directories, finds a missing cluster id, and creates the state machine.
@@ -183,7 +194,9 @@ func (p *program) Ended(n *node.Node, err error) error {
 	p.endTasks()
 	p.tasks.Wait()
 	p.discovery.noteRejection()
-	p.hasVoted = p.hasVoted || p.member.hasVoted()
+	if p.member.hasVoted() {
+		p.hasVoted, p.wasRemoved = true, n.Removed()
+	}
 	switch {
 	case err == nil:
 		p.log.Info("stopped", "logEnd", n.State().LogEnd)

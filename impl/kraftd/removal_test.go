@@ -3,6 +3,7 @@ package kraftd
 import (
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -72,14 +73,18 @@ func (q *joiningQuorum) ask(request kmsg.Request) kmsg.Response {
 	return response
 }
 
-// join starts the next node, and returns once all voters have its addition.
-func (q *joiningQuorum) join(id int32, settings string) {
-	q.start(id, settings)
+func (q *joiningQuorum) voters() []kmsg.DescribeQuorumResponseTopicPartitionReplicaState {
 	describe := &kmsg.DescribeQuorumRequest{Topics: []kmsg.DescribeQuorumRequestTopic{
 		{Topic: "__cluster_metadata", Partitions: make([]kmsg.DescribeQuorumRequestTopicPartition, 1)},
 	}}
+	return q.ask(describe).(*kmsg.DescribeQuorumResponse).Topics[0].Partitions[0].CurrentVoters
+}
+
+// join starts the next node, and returns once all voters have its addition.
+func (q *joiningQuorum) join(id int32, settings string) {
+	q.start(id, settings)
 	require.Eventually(q.t, func() bool {
-		voters := q.ask(describe).(*kmsg.DescribeQuorumResponse).Topics[0].Partitions[0].CurrentVoters
+		voters := q.voters()
 		for _, v := range voters {
 			if v.LogEndOffset != voters[0].LogEndOffset {
 				return false
@@ -89,9 +94,27 @@ func (q *joiningQuorum) join(id int32, settings string) {
 	}, time.Minute, 50*time.Millisecond)
 }
 
-func (q *joiningQuorum) remove(id int32) {
+func (q *joiningQuorum) properties(id int32) metaprops.Properties {
 	meta, err := metaprops.Read(q.computers[id].Disk(), "/data")
 	require.NoError(q.t, err)
+	return meta
+}
+
+// damageLog overwrites a part of the last segment.
+func (q *joiningQuorum) damageLog(id int32) {
+	disk, dir := q.computers[id].Disk(), path.Join("/data", metadata.LogDir)
+	names, err := disk.List(dir)
+	require.NoError(q.t, err)
+	names = slices.DeleteFunc(names, func(name string) bool { return path.Ext(name) != ".log" })
+	segment, err := disk.Open(path.Join(dir, slices.Max(names)))
+	require.NoError(q.t, err)
+	defer segment.Close()
+	_, err = segment.WriteAt([]byte("damage"), 100)
+	require.NoError(q.t, err)
+}
+
+func (q *joiningQuorum) remove(id int32) {
+	meta := q.properties(id)
 	response := q.ask(&kmsg.RemoveRaftVoterRequest{ClusterID: &meta.ClusterID, VoterID: id, VoterDirectoryID: meta.Directory})
 	require.Zero(q.t, response.(*kmsg.RemoveRaftVoterResponse).ErrorCode)
 }
@@ -113,10 +136,7 @@ func TestRepairDoesNotUndoARemoval(t *testing.T) {
 				}
 				time.Sleep(20 * time.Second)
 
-				segment, err := q.computers[3].Disk().Open(path.Join("/data", metadata.LogDir, "00000000000000000000.log"))
-				require.NoError(t, err)
-				_, err = segment.WriteAt([]byte("damage"), 100)
-				require.NoError(t, err)
+				q.damageLog(3)
 				time.Sleep(node.DefaultCheckEvery + time.Minute)
 
 				before, after, repaired := strings.Cut(q.stop[3](), "restarting for a repair")
