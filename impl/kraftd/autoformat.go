@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/config"
+	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/internal/supervisor"
 	"github.com/quorate/quorate/impl/metadata"
@@ -54,7 +55,7 @@ func (p *program) autoFormat(ctx context.Context) error {
 		}
 		options.NoInitial = c.Controller && len(c.Voters) == 0 && !standalone
 		options.IgnoreFormatted = resumes
-		p.forgetDirectory() // this process may have run on the lost files
+		o.node.Directory = core.DirectoryID{} // this process may have run on the lost files
 		return whileFormatting(fsys, c.MetadataLogDir, func() error {
 			return Format(c, options, p.stdout, func(string) {}) // the node repeats the warning
 		})

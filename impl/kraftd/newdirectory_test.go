@@ -11,8 +11,11 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/internal/smallfile"
 	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/quorumstate"
 )
+
+const frequentChecks = "\nquorate.check.interval.ms=1000"
 
 func (q *joiningQuorum) loseDirectory(id int32) {
 	require.NoError(q.t, fs.RemoveAll(q.computers[id].Disk(), "/data"))
@@ -50,7 +53,7 @@ func TestNewDirectoryIDJoinsUnlessRemoved(t *testing.T) {
 				simulate(t, func(t *testing.T) {
 					q := newJoiningQuorum(t, "")
 					q.join(2, "")
-					q.join(3, "\nquorate.check.interval.ms=1000")
+					q.join(3, frequentChecks)
 					time.Sleep(5 * time.Second)
 					if isRemoved {
 						q.remove(3)
@@ -66,5 +69,38 @@ func TestNewDirectoryIDJoinsUnlessRemoved(t *testing.T) {
 				})
 			})
 		}
+	}
+}
+
+func TestUnformattedNodeJoinsAgainAfterALostDirectory(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		const idInLog = "\nunstable.feature.versions.enable=true\nquorate.format.release.version=4.5-IV0-quorate"
+		q := newJoiningQuorum(t, idInLog)
+		q.join(2, idInLog)
+		q.join(3, idInLog+frequentChecks+"\nquorate.format=never")
+		time.Sleep(5 * time.Second)
+		q.loseDirectory(3)
+		time.Sleep(time.Minute)
+		require.True(t, q.votes(3))
+	})
+}
+
+func TestLostDirectoryCreatesNoSecondCluster(t *testing.T) {
+	const static = "\ncontroller.quorum.voters=1@a.test:9093\ncontroller.quorum.auto.join.enable=false"
+	for name, c := range map[string]struct{ settings, says string }{
+		"dynamic":        {"", "the directory is empty: waiting"},
+		"static":         {static, ErrNotFormatted.Error()},
+		"static, always": {static + "\nquorate.format=always", ErrNotFormatted.Error()},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, func(t *testing.T) {
+				q := newJoiningQuorum(t, frequentChecks+c.settings)
+				require.Len(t, q.voters(), 1)
+				q.loseDirectory(1)
+				time.Sleep(time.Minute)
+				require.False(t, fs.Exists(q.computers[1].Disk(), path.Join("/data", metaprops.FileName)), "it was formatted")
+				require.Contains(t, q.stop[1](), c.says)
+			})
+		})
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/controller"
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/internal/supervisor"
@@ -55,18 +56,19 @@ func (p *program) Configure(*node.Node) (cfg node.Config, heal recovery.HealOpti
 			return d.ClusterID
 		}
 		heal.Replacing = func(core.DirectoryID) error {
-			p.forgetDirectory()
+			p.node.Directory = core.DirectoryID{} // claim reads the new one
 			return nil
 		}
 	}
 	return p.node, heal, nil
 }
 
-// forgetDirectory lets the node continue with a new directory id. No voter set has that id, so auto-join applies again,
-// unless an operator has removed the node.
-func (p *program) forgetDirectory() {
-	p.node.Directory, p.hasVoted = core.DirectoryID{}, p.wasRemoved
-	p.useBootstrap(p.file)
+// renewAutoJoin lets a former voter join with a new directory id, which no voter set has, unless it knew of its removal.
+func (p *program) renewAutoJoin() {
+	if p.hasVoted && p.node.Directory != p.member.cfg.Directory {
+		p.hasVoted = p.wasRemoved
+		p.useBootstrap(p.file)
+	}
 }
 
 // Prepare formats and claims the directories, finds a missing cluster id, and creates the state machine.
@@ -92,6 +94,7 @@ func (p *program) Prepare(ctx context.Context) (cfg node.Config, err error) {
 		if err := p.claim(p.log); err != nil {
 			return cfg, err
 		}
+		p.renewAutoJoin()
 	}
 	p.adoptFiles(p.log)
 	if p.observes() && p.node.ClusterID == "" {
@@ -196,6 +199,9 @@ func (p *program) Ended(n *node.Node, err error) error {
 	p.discovery.noteRejection()
 	if p.member.hasVoted() {
 		p.hasVoted, p.wasRemoved = true, n.Removed()
+	}
+	if p.formatMode != config.FormatNever {
+		p.formatMode = config.FormatAuto // the cluster exists, so an empty directory now means a lost disk
 	}
 	switch {
 	case err == nil:
