@@ -27,14 +27,15 @@ func init() {
 	quorums = append(quorums, system{peer, startDragonboat, slowDisk | stateMachine | service})
 }
 
-const shard = 1
+const shard, electionRTT = 1, 20
 
 // dragonboatNode is one shard on the Tan log, which flushes before it acknowledges. It has one worker of each kind
 // and no client sessions, and takes snapshots only if the workload is about them.
 type dragonboatNode struct {
-	host    *dragonboat.NodeHost
-	id      uint64
-	session *client.Session
+	host      *dragonboat.NodeHost
+	id        uint64
+	successor uint64
+	session   *client.Session
 }
 
 func startDragonboat(c config) (node, error) {
@@ -46,8 +47,8 @@ func startDragonboat(c config) (node, error) {
 			Engine: settings.EngineConfig{ExecShards: 1, CommitShards: 1, ApplyShards: 1, SnapshotShards: 1, CloseShards: 1},
 		},
 	}
-	if c.Quick {
-		hostConfig.RTTMillisecond = 5
+	if c.Timeout > 0 {
+		hostConfig.RTTMillisecond = uint64(c.Timeout.Milliseconds() / electionRTT)
 	}
 	host, err := dragonboat.NewNodeHost(hostConfig)
 	if err != nil {
@@ -57,7 +58,7 @@ func startDragonboat(c config) (node, error) {
 	for i, addr := range c.Addrs {
 		members[uint64(i+1)] = addr
 	}
-	cfg := settings.Config{ReplicaID: uint64(c.ID), ShardID: shard, CheckQuorum: true, PreVote: true, ElectionRTT: 20, HeartbeatRTT: 1}
+	cfg := settings.Config{ReplicaID: uint64(c.ID), ShardID: shard, CheckQuorum: true, PreVote: true, ElectionRTT: electionRTT, HeartbeatRTT: 1}
 	if c.State > 0 { // as often as impl/replicated: when the log has grown by a snapshot's size
 		cfg.SnapshotEntries = uint64(c.State / c.Value)
 		cfg.CompactionOverhead = cfg.SnapshotEntries
@@ -65,7 +66,7 @@ func startDragonboat(c config) (node, error) {
 	err = host.StartConcurrentReplica(members, false, func(_, _ uint64) statemachine.IConcurrentStateMachine {
 		return &dragonboatMachine{counter: c.NewCounter()}
 	}, cfg)
-	return dragonboatNode{host, cfg.ReplicaID, host.GetNoOPSession(shard)}, err
+	return dragonboatNode{host, cfg.ReplicaID, successorOf(c), host.GetNoOPSession(shard)}, err
 }
 
 func (n dragonboatNode) Leads() bool {
@@ -76,6 +77,16 @@ func (n dragonboatNode) Leads() bool {
 	defer cancel()
 	_, err := n.Read(ctx)
 	return err == nil
+}
+
+// Close hands over to the next voter.
+func (n dragonboatNode) Close() error {
+	handOver(func() { n.host.RequestLeaderTransfer(shard, n.successor) }, func() bool {
+		leader, _, known, _ := n.host.GetLeaderID(shard)
+		return known && leader != n.id
+	})
+	n.host.Close()
+	return nil
 }
 
 func (n dragonboatNode) Write(ctx context.Context, value []byte) error {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -29,11 +30,13 @@ type raftNode struct {
 	ownLog   func(raft.Ready) error
 	buf      []byte  // of the goroutine that writes to the disk
 	flushed  durable // of the append thread
-	leading  atomic.Bool
+	leader   atomic.Uint64
 	writes   chan raftWrite
 	received chan *pb.Message
 	peers    [maxVoters + 1]chan *pb.Message
 	last     uint64
+
+	successor uint64 // takes over after a clean stop
 
 	// The queues of the two storage threads. appends is nil without AsyncStorageWrites.
 	appends, applies chan *pb.Message
@@ -48,6 +51,8 @@ type raftNode struct {
 
 // storageQueue is so long that the event loop never blocks on a thread, which may itself be waiting for the loop.
 const storageQueue = 1 << 16
+
+const electionTicks = 10
 
 type raftWrite struct {
 	value []byte
@@ -66,7 +71,7 @@ func startEtcd(c config, async bool, ownLog func(raft.Ready) error) (node, error
 		return nil, err
 	}
 	n := &raftNode{
-		id: uint64(c.ID), memory: raft.NewMemoryStorage(), disk: d, ownLog: ownLog,
+		id: uint64(c.ID), memory: raft.NewMemoryStorage(), disk: d, ownLog: ownLog, successor: successorOf(c),
 		writes: make(chan raftWrite, 4096), received: make(chan *pb.Message, 4096), waiting: map[uint64]chan error{},
 		applies: make(chan *pb.Message, storageQueue), machine: c.NewCounter(),
 	}
@@ -83,7 +88,7 @@ func startEtcd(c config, async bool, ownLog func(raft.Ready) error) (node, error
 		return nil, err
 	}
 	n.raw, err = raft.NewRawNode(&raft.Config{
-		ID: n.id, ElectionTick: 10, HeartbeatTick: 1, Storage: n.memory, Applied: begin, MaxSizePerMsg: 1 << 20, MaxInflightMsgs: 512,
+		ID: n.id, ElectionTick: electionTicks, HeartbeatTick: 1, Storage: n.memory, Applied: begin, MaxSizePerMsg: 1 << 20, MaxInflightMsgs: 512,
 		AsyncStorageWrites: async, CheckQuorum: true, PreVote: true, Logger: &raft.DefaultLogger{Logger: log.New(os.Stderr, "", 0)},
 	})
 	if err != nil {
@@ -108,15 +113,22 @@ func startEtcd(c config, async bool, ownLog func(raft.Ready) error) (node, error
 			go sendTo(addr, n.peers[i+1])
 		}
 	}
-	tick := 100 * time.Millisecond
-	if c.Quick {
-		tick = 10 * time.Millisecond
-	}
+	tick := cmp.Or(c.Timeout, time.Second) / electionTicks
 	go func() { exit(n.run(tick)) }()
 	return n, nil
 }
 
-func (n *raftNode) Leads() bool { return n.leading.Load() }
+func (n *raftNode) Leads() bool { return n.leader.Load() == n.id }
+
+// Close hands over to the next voter, as etcd's server does before it stops.
+func (n *raftNode) Close() error {
+	transfer := func() { n.received <- &pb.Message{Type: pb.MessageType_MsgTransferLeader.Enum(), From: &n.successor} }
+	handOver(transfer, func() bool {
+		leader := n.leader.Load()
+		return leader != raft.None && leader != n.id
+	})
+	return nil
+}
 
 func (n *raftNode) Write(ctx context.Context, value []byte) error {
 	if !n.Leads() {
@@ -196,7 +208,7 @@ func (n *raftNode) refuse() {
 
 func (n *raftNode) ready(r raft.Ready) error {
 	if r.SoftState != nil {
-		n.leading.Store(r.SoftState.RaftState == raft.StateLeader)
+		n.leader.Store(r.SoftState.Lead)
 		if !n.Leads() {
 			n.refuse()
 		}

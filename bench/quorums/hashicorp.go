@@ -14,14 +14,17 @@ import (
 )
 
 // hashicorpNode is a hashicorp/raft node with the newer log store and otherwise default settings.
-type hashicorpNode struct{ *raft.Raft }
+type hashicorpNode struct {
+	*raft.Raft
+	id raft.ServerID
+}
 
 func startHashicorp(c config) (node, error) {
 	cfg := raft.DefaultConfig()
 	cfg.LocalID = raft.ServerID(strconv.Itoa(c.ID))
 	cfg.Logger = hclog.New(&hclog.LoggerOptions{Level: hclog.Error, Output: os.Stderr})
-	if c.Quick {
-		cfg.HeartbeatTimeout, cfg.ElectionTimeout, cfg.LeaderLeaseTimeout = 100*time.Millisecond, 100*time.Millisecond, 100*time.Millisecond
+	if c.Timeout > 0 {
+		cfg.HeartbeatTimeout, cfg.ElectionTimeout, cfg.LeaderLeaseTimeout = c.Timeout, c.Timeout, c.Timeout
 	}
 	store, err := wal.Open(c.Dir)
 	if err != nil {
@@ -48,12 +51,21 @@ func startHashicorp(c config) (node, error) {
 		return nil, err
 	}
 	r, err := raft.NewRaft(cfg, machine{}, log, store, snapshots, transport)
-	return hashicorpNode{r}, err
+	return hashicorpNode{r, cfg.LocalID}, err
 }
 
 func (t hashicorpNode) Leads() bool { return t.State() == raft.Leader }
 
 func (t hashicorpNode) Write(_ context.Context, value []byte) error { return t.Apply(value, 0).Error() }
+
+// Close hands over to the follower that the library chooses.
+func (t hashicorpNode) Close() error {
+	handOver(func() { t.LeadershipTransfer() }, func() bool {
+		_, leader := t.LeaderWithID()
+		return leader != "" && leader != t.id
+	})
+	return t.Shutdown().Error()
+}
 
 // machine is a state machine that does nothing.
 type machine struct{}

@@ -7,12 +7,12 @@
 //	go run . -dir /dev/shm -clients 1,256 -only quorate,etcd
 //	go run . -delay 25ms -pause 200ms -clients 32 -for 4s
 //	go run . -voters 5 -only quorate -against /path/to/an/older/build
-//	go run . -kill -n 7
+//	go run . -kill -term -stop -timeout 1s -n 7
 //
 // Each quorum is three processes (or -voters) on loopback, with the writers in the leader's process. Quorums take turns in a random order,
 // and medians are printed. On a busy machine, use many short turns and read the last column, which compares each
-// turn with ours of the same round. With -kill it measures the time without a leader after kill -9, and with -stop after
-// SIGSTOP. It exits with 1 if a quorum fails, and with 2 if it cannot run.
+// turn with ours of the same round. With -kill, -term or -stop, it measures the longest time without a commit after the leader
+// gets that signal. On SIGTERM, every library hands over first. It exits with 1 if a quorum fails, and with 2 if it cannot run.
 //
 // With -workloads it runs those of BenchmarkCommit, which ../README.md describes. Otherwise flags describe the load.
 // With -delay, the nodes reach each other through proxies in this process. With -pause, writes arrive at
@@ -37,7 +37,10 @@ import (
 	"github.com/quorate/quorate/bench/internal/workload"
 )
 
-const maxVoters = 9
+const (
+	maxVoters    = 9
+	quickTimeout = 100 * time.Millisecond
+)
 
 func main() {
 	serveIfNode()
@@ -51,18 +54,32 @@ func main() {
 	flag.DurationVar(&o.lasts, "for", 700*time.Millisecond, "duration of each run")
 	flag.DurationVar(&o.delay, "delay", 0, "one-way network delay between the nodes")
 	flag.DurationVar(&o.pause, "pause", 0, "mean time between the writes of one writer; default: each follows the previous one")
-	flag.BoolVar(&o.quick, "quick", false, "with -kill or -stop, use timeouts of 100 ms")
+	flag.DurationVar(&o.timeout, "timeout", 0, "the least silence of a leader before an election; default: each library's own")
+	quick := flag.Bool("quick", false, "short for -timeout 100ms")
 	flag.DurationVar(&o.flush, "flush", 0, "time added to each flush")
 	flag.StringVar(&o.pattern, "workloads", "", "run the standard workloads: all, table (those of the summary), or a regular expression for their names")
 	flag.StringVar(&o.profile, "profile", "", "`directory` for the CPU profiles of all nodes; default: no profiles")
 	clients := flag.String("clients", "1,16,256", "comma-separated numbers of concurrent writers")
 	only := flag.String("only", "", "comma-separated quorums to measure; default: replicated, replicated-again and the peers with -workloads, else quorate,etcd,hashicorp,floor")
-	kill := flag.Bool("kill", false, "measure the time without a leader after kill -9")
-	stop := flag.Bool("stop", false, "measure the time without a leader after SIGSTOP")
+	kill := flag.Bool("kill", false, "measure the longest time without a commit after kill -9 of the leader")
+	term := flag.Bool("term", false, "measure the longest time without a commit during a clean stop of the leader")
+	stop := flag.Bool("stop", false, "measure the longest time without a commit after SIGSTOP of the leader")
 	flag.Parse()
+	if *quick {
+		o.timeout = quickTimeout
+	}
+	if *kill {
+		o.faults = append(o.faults, syscall.SIGKILL)
+	}
+	if *term {
+		o.faults = append(o.faults, syscall.SIGTERM)
+	}
+	if *stop {
+		o.faults = append(o.faults, syscall.SIGSTOP)
+	}
 	err := o.choose(*only, *clients)
 	flag.Visit(func(f *flag.Flag) {
-		if o.pattern != "" && slices.Contains([]string{"clients", "bytes", "delay", "pause", "flush", "kill", "stop"}, f.Name) {
+		if o.pattern != "" && slices.Contains([]string{"clients", "bytes", "delay", "pause", "flush", "kill", "term", "stop"}, f.Name) {
 			err = fmt.Errorf("-%s cannot be combined with -workloads", f.Name)
 		}
 	})
@@ -74,19 +91,18 @@ func main() {
 		err = fmt.Errorf("-voters must be 3 to %d", maxVoters)
 	case o.delay < 0 || o.pause < 0 || o.flush < 0:
 		err = errors.New("-flush, -delay and -pause must not be negative")
-	case o.times < 1 || o.size < 8 || o.lasts <= 0 || *kill && *stop:
-		err = errors.New("invalid flags: -n must be at least 1, -bytes at least 8 and -for positive, and -kill and -stop cannot be combined")
+	case o.times < 1 || o.size < 8 || o.lasts <= 0:
+		err = errors.New("invalid flags: -n must be at least 1, -bytes at least 8 and -for positive")
+	case o.timeout < 0 || o.timeout%quickTimeout != 0: // the libraries divide it into ticks of whole milliseconds
+		err = fmt.Errorf("-timeout must be a positive multiple of %v", quickTimeout)
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "quorums:", err)
 		os.Exit(2)
 	}
-	switch {
-	case *kill:
-		err = o.failovers(syscall.SIGKILL)
-	case *stop:
-		err = o.failovers(syscall.SIGSTOP)
-	default:
+	if len(o.faults) > 0 {
+		err = o.failovers(os.Stdout)
+	} else {
 		err = o.commits(os.Stdout)
 	}
 	if err != nil {
@@ -101,8 +117,8 @@ type options struct {
 	pattern, profile    string
 	times, size, voters int
 	lasts, delay, pause time.Duration
-	flush               time.Duration
-	quick               bool
+	flush, timeout      time.Duration
+	faults              []syscall.Signal // for the leader; without any, commits are measured
 	names               []string
 	workloads           []workload.Workload
 }
@@ -171,38 +187,6 @@ func (o *options) chooseStandard() error {
 	}
 	if len(o.workloads) == 0 {
 		return fmt.Errorf("no workload matches %q; known: %s", o.pattern, strings.Join(known, ", "))
-	}
-	return nil
-}
-
-// failovers measures how long there is no leader after a signal.
-func (o *options) failovers(signal syscall.Signal) error {
-	runs := map[string][]float64{}
-	for range o.times {
-		for _, name := range o.names {
-			if strings.HasPrefix(name, "floor") {
-				continue // this quorum has a fixed leader
-			}
-			if !systemOf(name).supports(o.workloads[0]) {
-				continue
-			}
-			q, err := o.start(name, o.workloads[0])
-			if err != nil {
-				return err
-			}
-			took, err := q.failover(signal)
-			q.end()
-			if err != nil {
-				return fmt.Errorf("%s: %w", name, err)
-			}
-			runs[name] = append(runs[name], float64(took.Milliseconds()))
-		}
-	}
-	fmt.Printf("| %s | median ms | least | most |\n|---|---:|---:|---:|\n", signal)
-	for _, name := range o.names {
-		if ms := runs[name]; len(ms) > 0 {
-			fmt.Printf("| %s | %.0f | %.0f | %.0f |\n", name, median(ms, func(v float64) float64 { return v }), slices.Min(ms), slices.Max(ms))
-		}
 	}
 	return nil
 }

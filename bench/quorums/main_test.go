@@ -39,7 +39,7 @@ func TestQuorums(t *testing.T) {
 				t.Skip("TestDelay or TestObservers runs it")
 			}
 			t.Parallel()
-			o := options{dir: t.TempDir(), quick: true}
+			o := options{dir: t.TempDir(), timeout: quickTimeout}
 			w := workload.Workload{Load: workload.Load{Clients: 4, Size: 100}}
 			if q.has&slowDisk != 0 {
 				w.Flush = time.Millisecond
@@ -54,13 +54,31 @@ func TestQuorums(t *testing.T) {
 			if q.name == "floor" {
 				return
 			}
-			took := repeated(t, func() (time.Duration, error) { return started.failover(syscall.SIGKILL) })
+			took, err := started.failover(syscall.SIGKILL)
+			require.NoError(t, err)
 			require.Positive(t, took)
 			left, err := filepath.Glob(filepath.Join(o.dir, "*"))
 			require.NoError(t, err)
 			require.Len(t, left, 1)
 		})
 	}
+}
+
+// Each library hands over on a clean stop, and replaces a frozen leader.
+func TestFailovers(t *testing.T) {
+	t.Parallel()
+	o := options{dir: t.TempDir(), times: 1, timeout: 3 * quickTimeout, faults: []syscall.Signal{syscall.SIGTERM, syscall.SIGSTOP}}
+	require.NoError(t, o.choose("", "1"))
+	var out strings.Builder
+	require.NoError(t, o.failovers(&out))
+	const rows = `\| quorate \| [1-9].*\| etcd \| [1-9].*\| hashicorp \| [1-9].*`
+	require.Regexp(t, "(?s)clean stop.*"+rows+"freeze.*"+rows, out.String())
+}
+
+// The reports of different nodes can arrive out of order.
+func TestLongestGap(t *testing.T) {
+	at := time.UnixMilli
+	require.Equal(t, 30*time.Millisecond, longestGap([]time.Time{at(0), at(40), at(10), at(41)}))
 }
 
 // No commit can be quicker than a round trip through the proxies.

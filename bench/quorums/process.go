@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -21,8 +20,8 @@ type setup struct {
 	Config config
 }
 
-// request is a command for a process: "leads", "usage", "load", "profile", "end-profile", or "lead", which waits
-// until it leads and has committed.
+// request is a command for a process: "leads", "usage", "load", "profile", "end-profile", or "write", which is the
+// last one, and gets an answer for each commit.
 type request struct {
 	Do string
 	workload.Load
@@ -61,6 +60,9 @@ func serve(text string) error {
 	if err != nil {
 		return err
 	}
+	if closer, ok := n.(io.Closer); ok {
+		closeOnSignal(closer)
+	}
 	in, out := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout)
 	for {
 		var r request
@@ -68,6 +70,10 @@ func serve(text string) error {
 			return nil
 		} else if err != nil {
 			return err
+		}
+		if r.Do == "write" {
+			go keepWriting(n, out)
+			continue
 		}
 		a, err := responseTo(n, r)
 		if err != nil {
@@ -94,14 +100,6 @@ func responseTo(n node, r request) (a answer, err error) {
 		}
 	case "end-profile":
 		pprof.StopCPUProfile()
-	case "lead":
-		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-		defer cancel()
-		value := make([]byte, 100)
-		for !n.Leads() || n.Write(ctx, value) != nil {
-			time.Sleep(500 * time.Microsecond)
-		}
-		a.At = time.Now()
 	default:
 		err = fmt.Errorf("unknown request %q", r.Do)
 	}

@@ -9,7 +9,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/quorate/quorate/bench/internal/stages"
@@ -54,7 +53,7 @@ func (o *options) start(name string, w workload.Workload) (*quorum, error) {
 		return nil, errors.Join(err, q.end())
 	}
 	for _, c := range configs {
-		c.Quick, c.Trace = o.quick, trace
+		c.Timeout, c.Trace = o.timeout, trace
 		if err := q.add(program, strings.TrimSuffix(name, other), c); err != nil {
 			return nil, errors.Join(fmt.Errorf("%s: %w", name, err), q.end())
 		}
@@ -198,37 +197,4 @@ func (q *quorum) used() (sum workload.Usage, err error) {
 		sum = sum.Plus(a.Usage)
 	}
 	return sum, nil
-}
-
-// failover sends a signal to the leader and returns the time until a new leader commits.
-func (q *quorum) failover(signal syscall.Signal) (time.Duration, error) {
-	if _, err := q.measure(workload.Workload{Load: workload.Load{Clients: 1, Size: 100}}, 300*time.Millisecond); err != nil {
-		return 0, err
-	}
-	leader, err := q.leader()
-	if err != nil {
-		return 0, err
-	}
-	// Wait a random time, because a leader can fail at any point between two heartbeats.
-	time.Sleep(time.Duration(time.Now().UnixNano() % int64(200*time.Millisecond)))
-	first := make(chan answer, len(q.nodes))
-	for i, p := range q.nodes {
-		if i != leader {
-			go func() {
-				a, _ := p.do(request{Do: "lead"})
-				first <- a
-			}()
-		}
-	}
-	time.Sleep(20 * time.Millisecond)
-	began := time.Now()
-	if err := q.nodes[leader].cmd.Process.Signal(signal); err != nil {
-		return 0, err
-	}
-	select {
-	case a := <-first:
-		return a.At.Sub(began), nil
-	case <-time.After(20 * time.Second):
-		return 0, errors.New("no new leader within 20 s")
-	}
 }

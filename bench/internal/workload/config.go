@@ -24,7 +24,7 @@ type Config struct {
 	State, Value         int           // the sizes of a snapshot and of a value, in bytes
 	Apply                time.Duration // the machine's time for a command
 	Observer             bool          // the node is not among Addrs, and does not vote
-	Quick                bool          // use 100 ms timeouts instead of the defaults
+	Timeout              time.Duration // the least silence before an election; 0 means the library's default
 	Trace                string        // the trace directory, or empty for no trace
 	// CheckEvery, if not nil, replaces the default pause between two background checks of a Quorate node.
 	CheckEvery *time.Duration

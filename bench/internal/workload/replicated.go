@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/replicated"
 )
@@ -18,8 +19,9 @@ func (c Config) Tune(cfg *node.Config) {
 	if c.CheckEvery != nil {
 		cfg.CheckEvery = *c.CheckEvery
 	}
-	if c.Quick {
-		cfg.Core.ElectionTimeout, cfg.Core.FetchTimeout = 100, 100
+	if c.Timeout > 0 {
+		ticks := core.Ticks(c.Timeout.Milliseconds())
+		cfg.Core.ElectionTimeout, cfg.Core.FetchTimeout = ticks, ticks
 	}
 	if c.Trace != "" {
 		cfg.Trace = filepath.Join(c.Trace, fmt.Sprintf("node-%d.ndjson", c.ID))
