@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -19,6 +20,7 @@ import (
 	"github.com/quorate/quorate/impl/node/internal/lifecycle"
 	"github.com/quorate/quorate/impl/node/internal/peers"
 	"github.com/quorate/quorate/impl/node/internal/server"
+	"github.com/quorate/quorate/impl/sasl"
 	"github.com/quorate/quorate/impl/wire"
 )
 
@@ -28,6 +30,10 @@ import (
 // It lists the APIs of the running node, and closes a connection that sends a request for the replica or the service. Kafka's
 // broker then repeats the request at another controller. It would stay with one that does not list the request
 // (NodeToControllerRequestThread.handleResponse).
+//
+// Kafka's admin client must move on too. It repeats DescribeCluster on an open connection until that names a leader
+// (NetworkClient.leastLoadedNode), and gives up after a rejected login (AdminMetadataManager.updateFailed). So a standby
+// describes the cluster only to this project's programs, and closes the connection of a SCRAM user that it cannot verify.
 type Standby struct {
 	Absence
 	cfg    Config
@@ -68,6 +74,11 @@ func standBy(cfg Config, source copies.Source, a Absence) (*Standby, error) {
 		cfg.StandbyAPIs = cfg.Service.APIs()
 	}
 	cfg.Service, cfg.Repair = nil, true // so that the codec knows envelopes, and asks no service for its features
+	cfg.SASL = provisional(cfg.SASL)
+	cfg.Listeners = slices.Clone(cfg.Listeners)
+	for i, l := range cfg.Listeners {
+		cfg.Listeners[i].SASL = provisional(l.SASL)
+	}
 	s := &Standby{
 		Absence: a, cfg: cfg, codec: cfg.codec(), group: lifecycle.New(cfg.Logger), source: source,
 		leaders: map[core.ReplicaID]string{},
@@ -95,6 +106,20 @@ func standBy(cfg Config, source copies.Source, a Absence) (*Standby, error) {
 	s.sockets.serve(&cfg, s.group, s.server, s.codec, func(core.ReplicaID, string) (e wire.Endpoint, known bool) { return e, false })
 	return s, nil
 }
+
+// provisional returns the SASL settings, which may be nil, for a standby. SCRAM users are in the log, so it knows at most
+// those of the replica's last run.
+func provisional(s *sasl.Server) *sasl.Server {
+	if s == nil {
+		return nil
+	}
+	copied := *s
+	copied.Provisional = true
+	return &copied
+}
+
+// isOwnClient reports whether a client id is that of kraftd's commands, a node or the doctor, in any release.
+func isOwnClient(id string) bool { return id == "kraftd" || strings.HasPrefix(id, dial.ClientPrefix) }
 
 // Leaders returns the addresses of the leaders that have announced themselves.
 func (s *Standby) Leaders() []string {
@@ -125,7 +150,7 @@ func (s *Standby) answer(ctx context.Context, dst []byte, req *wire.Request) []b
 	case req.Invalid:
 	case req.API == wire.ApiVersions:
 		return s.codec.AppendApiVersions(dst, req.Header, core.None)
-	case req.API == wire.DescribeCluster:
+	case req.API == wire.DescribeCluster && isOwnClient(req.ClientID):
 		return s.codec.AppendDescribeCluster(dst, req, core.NoReplica)
 	case req.API == wire.DescribeQuorum:
 		trouble := s.Trouble()

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -81,7 +82,11 @@ func (l Login) Authenticate(offered bool, ask func(kmsg.Request) (kmsg.Response,
 	}
 	session, token, err := mechanism.Authenticate(context.Background(), "")
 	for done := false; err == nil && !done; {
-		if r, err = ask(&kmsg.SASLAuthenticateRequest{SASLAuthBytes: token}); err != nil {
+		r, err = ask(&kmsg.SASLAuthenticateRequest{SASLAuthBytes: token})
+		if errors.Is(err, io.EOF) && l.Mechanism != Plain { // see Server.Provisional
+			return failed("the node cannot verify %s: it may not have started or loaded its users; see its log", l)
+		}
+		if err != nil {
 			return err
 		}
 		challenge := r.(*kmsg.SASLAuthenticateResponse)

@@ -49,6 +49,9 @@ type Server struct {
 	// Lifetime, if positive, is how long an authenticated connection may be used
 	// (connections.max.reauth.ms).
 	Lifetime time.Duration
+	// Provisional means that Credentials may lack users, or have old passwords. A failed SCRAM login then gets no
+	// response: Kafka's clients take a rejection as final, but try another node after a closed connection.
+	Provisional bool
 }
 
 // Credential holds the keys that a server stores for a SCRAM password.
@@ -78,7 +81,9 @@ func (s *Server) Accept(conn io.ReadWriter, codec *wire.Codec) (user string, err
 		var challenge string
 		if user, challenge, err = step(string(token)); err != nil {
 			time.Sleep(failureDelay)
-			e.reject(mechanism)
+			if mechanism == Plain || !s.Provisional {
+				e.reject(mechanism)
+			}
 			return "", err
 		}
 		if err := e.challenge([]byte(challenge)); err != nil {

@@ -35,6 +35,9 @@ type phase struct {
 	says string
 }
 
+// standsBy reports whether a standby answers in place of the replica.
+func (p phase) standsBy() bool { return p.says != "" }
+
 func form(t *testing.T, w *world, start program) {
 	for _, m := range w.members {
 		start(t, m)
@@ -106,6 +109,32 @@ var rules = map[string]func(t *testing.T, w *world, addr string, p phase){
 		message, err := describe(client.Dialer{Host: w.client, Login: admin}, addr)
 		require.NoError(t, err)
 		assert.Contains(t, message, p.says)
+	},
+	"a standby makes Kafka's admin client move on": func(t *testing.T, w *world, addr string, p phase) {
+		d := client.Dialer{Host: w.client, Login: admin, ClientID: "adminclient-1"}
+		_, err := ask(d, addr, &kmsg.DescribeClusterRequest{EndpointType: 2})
+		if p.standsBy() {
+			assert.ErrorIs(t, err, io.EOF)
+		} else {
+			assert.NoError(t, err)
+		}
+	},
+	"our tools and nodes may describe the cluster": func(t *testing.T, w *world, addr string, _ phase) {
+		for _, id := range []string{"", "kraftd", "quorate-doctor", "quorate-node-1"} { // the default, and the released ones
+			d := client.Dialer{Host: w.client, Login: admin, ClientID: id}
+			response, err := ask(d, addr, &kmsg.DescribeClusterRequest{EndpointType: 2})
+			require.NoError(t, err, id)
+			assert.Zero(t, wire.FirstError(response), id)
+		}
+	},
+	"only a replica rejects a SCRAM user": func(t *testing.T, w *world, addr string, p phase) {
+		unknown := sasl.Login{Mechanism: sasl.Scram256, Username: "new", Password: "three"}
+		_, err := describe(client.Dialer{Host: w.client, Login: unknown}, addr)
+		if p.standsBy() {
+			assert.ErrorContains(t, err, "cannot verify")
+		} else {
+			assert.ErrorContains(t, err, "rejects the name or password")
+		}
 	},
 	"a banned address is refused": func(t *testing.T, w *world, addr string, _ phase) {
 		_, err := describe(client.Dialer{Host: w.banned, Login: admin}, addr)

@@ -93,6 +93,7 @@ var programs = map[string]program{"kraftd": startKraftd, "embedded": startEmbedd
 
 func startKraftd(t *testing.T, m *member) {
 	const plain = `org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="one" user_admin="one" user_guest="two";`
+	const scram = "org.apache.kafka.common.security.scram.ScramLoginModule required;"
 	quorum := "controller.quorum.bootstrap.servers=" + strings.Join(m.addrs(), ",")
 	if m.static {
 		var voters []string
@@ -106,7 +107,8 @@ func startKraftd(t *testing.T, m *member) {
 		"quorate.format=bootstrap", "controller.quorum.auto.join.enable=true", "quorate.metrics.listener=" + m.name + httpPort,
 		"controller.listener.names=C,A", "listeners=C://" + m.name + quorumPort + ",A://" + m.name + adminPort,
 		"listener.security.protocol.map=C:SASL_PLAINTEXT,A:SASL_PLAINTEXT",
-		"sasl.enabled.mechanisms=PLAIN", "sasl.mechanism.controller.protocol=PLAIN",
+		"sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256", "sasl.mechanism.controller.protocol=PLAIN",
+		"listener.name.c.scram-sha-256.sasl.jaas.config=" + scram, "listener.name.a.scram-sha-256.sasl.jaas.config=" + scram,
 		"listener.name.c.plain.sasl.jaas.config=" + plain, "listener.name.a.plain.sasl.jaas.config=" + plain,
 		"super.users=User:admin", fmt.Sprint("max.connections=", maxConnections), "max.connections.per.ip.overrides=banned.test:0",
 	}, "\n")
@@ -123,7 +125,7 @@ func startEmbedded(t *testing.T, m *member) {
 	p := m.start()
 	banned, err := p.Host.Lookup(t.Context(), "banned.test")
 	require.NoError(t, err)
-	logins := &sasl.Server{Mechanisms: []string{"PLAIN"}, Passwords: map[string]string{"admin": "one", "guest": "two"}}
+	logins := &sasl.Server{Mechanisms: []string{"PLAIN", sasl.Scram256}, Passwords: map[string]string{"admin": "one", "guest": "two"}}
 	cfg := replicated.Config{
 		ID: m.id, Dir: dataDir, Addr: m.name + quorumPort, Bootstrap: true, Join: m.addrs(), Machine: stateless{},
 		TLS: m.tls, SuperUsers: []string{"User:admin"}, Logger: slog.New(slog.NewTextHandler(m, nil)),
