@@ -101,16 +101,20 @@ func awaitLeader(t *testing.T, members []*member) (*member, status) {
 	return nil, s
 }
 
-// setConfig sets a cluster-wide broker configuration on a kraftd or Kafka leader with IncrementalAlterConfigs.
-func (m *member) setConfig(t *testing.T, name, value string) {
-	t.Helper()
+func setConfigRequest(name, value string) kmsg.Request {
 	const broker, set = 4, 0
 	q := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	q.Version = 1
 	q.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{ResourceType: broker, Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
 		{Name: name, Op: set, Value: &value},
 	}}}
-	resp, err := ask(m.addr, q)
+	return q
+}
+
+// setConfig sets a cluster-wide broker configuration on a kraftd or Kafka leader with IncrementalAlterConfigs.
+func (m *member) setConfig(t *testing.T, name, value string) {
+	t.Helper()
+	resp, err := ask(m.addr, setConfigRequest(name, value))
 	require.NoError(t, err)
 	r := resp.(*kmsg.IncrementalAlterConfigsResponse).Resources
 	require.Len(t, r, 1)

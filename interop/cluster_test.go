@@ -94,10 +94,16 @@ func (m *member) formatKafka(t *testing.T, cluster string) {
 // startKraftd starts kraftd.
 func (m *member) startKraftd(t *testing.T) {
 	t.Helper()
+	m.startProgram(t, kraftd)
+}
+
+// startProgram starts the kraftd at a path.
+func (m *member) startProgram(t *testing.T, program string) {
+	t.Helper()
 	m.starts++
 	m.java = false
 	file := m.config(t)
-	p := launch.StartTest(t, exec.Command(kraftd, "start", "-config", file))
+	p := launch.StartTest(t, exec.Command(program, "start", "-config", file))
 	m.process = p
 	t.Cleanup(func() {
 		if !m.damaged {
