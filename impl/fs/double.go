@@ -32,6 +32,7 @@ type Double struct {
 	watch  func(op Op, now func() *Double)
 	dead   bool
 	full   bool
+	named  []*node // the files for which FileID was called
 }
 
 var _ FS = (*Double)(nil)
@@ -152,6 +153,21 @@ func (d *Double) Open(name string) (File, error) {
 		return nil, fmt.Errorf("open %s: is a directory", name)
 	}
 	return &doubleFile{d: d, n: n, name: name}, nil
+}
+
+// FileID returns a text that identifies a file on this disk under any name, as an inode number does. It returns "" if the
+// file is missing.
+func (d *Double) FileID(name string) string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	n := d.find(name)
+	if n == nil {
+		return ""
+	}
+	if !slices.Contains(d.named, n) {
+		d.named = append(d.named, n)
+	}
+	return fmt.Sprint(slices.Index(d.named, n))
 }
 
 // Rename implements [FS].

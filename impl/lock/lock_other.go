@@ -14,6 +14,9 @@ func Dir(string) (func(), error) {
 	return nil, errors.New("locks are not supported on this system")
 }
 
+// Track returns a function that reports false, because no directory can be locked.
+func Track(string) (inPlace func() bool) { return func() bool { return false } }
+
 // File grants every lock.
 func File(fs.File) (unlock func(), err error) { return func() {}, nil }
 

@@ -71,3 +71,28 @@ func testLockDir(t *testing.T, command int) {
 	_, err = lockDir(dir+"/none", command)
 	require.ErrorIs(t, err, os.ErrNotExist)
 }
+
+// A lock is in place through any link to its directory. The lock of another directory at its path is not the same.
+func TestTrack(t *testing.T) {
+	own, other, link := t.TempDir(), t.TempDir(), t.TempDir()+"/link"
+	point := func(to string) {
+		require.NoError(t, os.RemoveAll(link))
+		require.NoError(t, os.Symlink(to, link))
+	}
+	point(own)
+	require.NoError(t, os.WriteFile(own+"/.lock", nil, 0o600))
+	require.False(t, Track(link)(), "the file is not locked")
+	for _, dir := range []string{link, other} {
+		unlock, err := Dir(dir)
+		require.NoError(t, err)
+		defer unlock()
+	}
+	inPlace := Track(link)
+	require.True(t, inPlace())
+	point(other)
+	require.False(t, inPlace())
+	point(own)
+	require.True(t, inPlace())
+	require.NoError(t, os.Remove(own+"/.lock"))
+	require.False(t, inPlace())
+}

@@ -91,6 +91,22 @@ func InUse(dir string) bool {
 	return syscall.FcntlFlock(f.Fd(), syscall.F_GETLK, &whole) == nil && whole.Type != syscall.F_UNLCK
 }
 
+// Track returns a function that reports whether dir still leads to the file that the caller has locked with [Dir]. No other
+// lock counts, not even one of this process. Each call costs one stat, and is valid until the lock is released.
+func Track(dir string) (inPlace func() bool) {
+	name := dir + "/.lock"
+	mine, err := os.Stat(name)
+	held.Lock()
+	defer held.Unlock()
+	if err != nil || !isHeldFile(mine) {
+		return func() bool { return false }
+	}
+	return func() bool {
+		found, err := os.Stat(name)
+		return err == nil && os.SameFile(mine, found)
+	}
+}
+
 // File locks a file that is open for writing. It fails only if the file is locked already: a file system without locks
 // grants every one. Call unlock before closing the file.
 func File(f fs.File) (unlock func(), err error) {
@@ -111,5 +127,9 @@ func File(f fs.File) (unlock func(), err error) {
 // isHeld reports whether a file is in held, whose mutex the caller holds.
 func isHeld(name string) bool {
 	found, err := os.Stat(name)
-	return err == nil && slices.ContainsFunc(held.files, func(h os.FileInfo) bool { return os.SameFile(h, found) })
+	return err == nil && isHeldFile(found)
+}
+
+func isHeldFile(found os.FileInfo) bool {
+	return slices.ContainsFunc(held.files, func(h os.FileInfo) bool { return os.SameFile(h, found) })
 }

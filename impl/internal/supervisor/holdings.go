@@ -21,14 +21,19 @@ type holdings struct {
 	system    *host.Host
 	sockets   []*socket
 	dirs      []string // whose locks are kept. Others, such as that of a backup, may be locked by any goroutine
-	locks     map[string]func()
+	locks     map[string]heldLock
 	released  chan struct{}
 	accepting sync.WaitGroup
 }
 
+type heldLock struct {
+	unlock  func()
+	inPlace func() bool
+}
+
 // hold replaces the host in cfg. vacate is called before a socket is lent, to end the loans of an idle phase.
 func hold(cfg *node.Config, dirs []string, vacate func()) *holdings {
-	h := &holdings{system: cfg.Host.OrOS(), locks: map[string]func(){}, released: make(chan struct{})}
+	h := &holdings{system: cfg.Host.OrOS(), locks: map[string]heldLock{}, released: make(chan struct{})}
 	for _, dir := range dirs {
 		h.dirs = append(h.dirs, path.Clean(dir))
 	}
@@ -49,15 +54,16 @@ func (h *holdings) lock(dir string) (unlock func(), err error) {
 	if dir = path.Clean(dir); !slices.Contains(h.dirs, dir) {
 		return h.system.Lock(dir)
 	}
-	former := h.locks[dir]
-	if former != nil && h.system.InUse(dir) { // otherwise the lock file was deleted
+	former, hasFormer := h.locks[dir]
+	if hasFormer && former.inPlace() { // otherwise the lock file was deleted, or its volume unmounted
 		return func() {}, nil
 	}
 	if unlock, err = h.system.Lock(dir); err != nil {
 		return nil, err
 	}
-	if h.locks[dir] = unlock; former != nil {
-		former()
+	h.locks[dir] = heldLock{unlock, h.system.TrackLock(dir)}
+	if hasFormer {
+		former.unlock()
 	}
 	return func() {}, nil
 }
@@ -130,8 +136,8 @@ func (h *holdings) release() {
 		s.Close()
 	}
 	h.accepting.Wait()
-	for _, unlock := range h.locks {
-		unlock()
+	for _, l := range h.locks {
+		l.unlock()
 	}
 }
 

@@ -47,6 +47,7 @@ type member struct {
 	list     []string // the names of the nodes that it lists
 	static   bool
 	cluster  string
+	settings []string  // only for kraftd; they override the others
 	tls      *node.TLS // only for an embedded node
 	computer *simhost.Computer
 	process  *simhost.Process
@@ -111,14 +112,17 @@ func startKraftd(t *testing.T, m *member) {
 		"listener.name.c.scram-sha-256.sasl.jaas.config=" + scram, "listener.name.a.scram-sha-256.sasl.jaas.config=" + scram,
 		"listener.name.c.plain.sasl.jaas.config=" + plain, "listener.name.a.plain.sasl.jaas.config=" + plain,
 		"super.users=User:admin", fmt.Sprint("max.connections=", maxConnections), "max.connections.per.ip.overrides=banned.test:0",
-	}, "\n")
+	}, "\n") + "\n" + strings.Join(m.settings, "\n")
 	if text, _ := fs.ReadFile(m.computer.Disk(), "/settings"); string(text) != settings {
 		require.NoError(t, fs.WriteFile(m.computer.Disk(), "/settings", []byte(settings)))
 	}
 	m.start("CLUSTER_ID=" + m.cluster)
 	cmd := kraftd.StartCommand()
 	cmd.SetContext(host.NewContext(context.Background(), m.process.Host))
-	go cmdline.Run(cmd, []string{"--config", "/settings"}, io.Discard, m)
+	go func() {
+		code := cmdline.Run(cmd, []string{"--config", "/settings"}, io.Discard, m)
+		fmt.Fprintln(m, "ended: exit code", code)
+	}()
 }
 
 func startEmbedded(t *testing.T, m *member) {
@@ -140,7 +144,10 @@ func startEmbedded(t *testing.T, m *member) {
 	go func() {
 		n, err := replicated.Open(p.Context, cfg)
 		if err == nil {
-			<-signals
+			select {
+			case <-signals:
+			case <-n.Done():
+			}
 			err = n.Close()
 		}
 		fmt.Fprintln(m, "ended:", err)

@@ -10,6 +10,7 @@
 //
 // The supervisor keeps the sockets and the locks that the phases have opened (holdings.go). Whenever no replica serves, a
 // [node.Standby] does, with the same access rules. creation.go has the phase empty, and discovery.go the next.
+// In every phase, guard.go stops a node whose path has come to lead to another formatted directory.
 package supervisor
 
 import (
@@ -58,6 +59,7 @@ type Supervisor struct {
 	program Program
 	log     *slog.Logger
 	held    *holdings
+	guards  guards
 
 	// closing ends when the user stops the node, and done when no further node will start.
 	closing context.Context
@@ -80,12 +82,13 @@ type incarnation struct {
 }
 
 // New returns a supervisor that has opened nothing yet. It replaces the host and the listener in cfg by a host through
-// which the program must open the node's sockets and locks. dirs are its directories besides cfg.Dir.
+// which the program must open the node's files, sockets and locks. dirs are its directories besides cfg.Dir.
 func New(cfg *node.Config, p Program, dirs ...string) *Supervisor {
 	s := &Supervisor{program: p, log: cmp.Or(cfg.Logger, slog.Default()).With("node", int(cfg.ID)), done: make(chan struct{})}
 	s.closing, s.close = context.WithCancelCause(context.Background())
 	s.status.Store(&Status{Why: "starts"})
 	s.held = hold(cfg, append(dirs, cfg.Dir), s.closeStandby)
+	s.guards = guardDirs(cfg, s.held.dirs, s.close)
 	return s
 }
 
@@ -94,10 +97,13 @@ func (s *Supervisor) Start(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(s.closing, cancel)()
+	for _, g := range s.guards {
+		go g.watch(s.done) // one each, since a disk may hang
+	}
 	n, err := s.start(ctx, nil)
 	if err != nil {
 		s.finish(err)
-		return err
+		return cmp.Or(s.guards.failure(), err)
 	}
 	go func() { s.finish(s.supervise(n)) }()
 	return nil
@@ -179,6 +185,11 @@ func (s *Supervisor) attempt(ctx context.Context, previous *node.Node, repaired 
 		return nil, err
 	}
 	s.cfg = cfg
+	for _, g := range s.guards {
+		if err := g.beginStart(); err != nil {
+			return nil, err
+		}
+	}
 	if cfg.Repair {
 		options.Trouble = func(text string) { s.impair(node.CauseDamage, text) }
 		options.Restored = func(string) { *repaired = true }
@@ -222,7 +233,7 @@ func (s *Supervisor) finish(err error) {
 	}
 	s.closeStandby()
 	s.held.release()
-	s.err = err
+	s.err = cmp.Or(s.guards.failure(), err) // any other error is then a consequence
 	close(s.done)
 }
 

@@ -23,6 +23,8 @@ type Host struct {
 	// holds that lock.
 	Lock  func(dir string) (unlock func(), err error)
 	InUse func(dir string) bool
+	// TrackLock is called after Lock. Its result reports whether dir still leads to that lock, which a mount can change.
+	TrackLock func(dir string) (inPlace func() bool)
 	// ReadText reads a configuration file, which may be read-only or a pipe.
 	ReadText func(name string) ([]byte, error)
 
@@ -58,6 +60,7 @@ func (h Host) WithFS(fsys fs.FS) *Host {
 	h.FS = fsys
 	h.Lock = func(string) (func(), error) { return func() {}, nil }
 	h.InUse = func(string) bool { return false }
+	h.TrackLock = func(string) func() bool { return func() bool { return true } }
 	return &h
 }
 

@@ -16,7 +16,7 @@ import (
 
 // OS is the computer on which this process runs.
 var OS = &Host{
-	FS: fs.OS{}, Lock: lock.Dir, InUse: lock.InUse, ReadText: fs.ReadText,
+	FS: fs.OS{}, Lock: lock.Dir, InUse: lock.InUse, TrackLock: lock.Track, ReadText: fs.ReadText,
 	Listen: listen, Dial: new(net.Dialer).DialContext, Name: hostName, Lookup: lookup,
 	Environ: os.Environ, Notify: notify,
 }

@@ -242,6 +242,18 @@ func (f *file) Close() error {
 	return nil
 }
 
+// Exchange atomically and durably exchanges two directories of the same parent, and first creates any that is missing. To a
+// process, that is a mount or an unmount: its open files and locks stay with their directory.
+func (c *Computer) Exchange(a, b string) error {
+	c.w.mu.Lock()
+	defer c.w.mu.Unlock()
+	d, aside := c.disk, a+".exchanged"
+	if err := errors.Join(fs.MkdirAll(d, a), fs.MkdirAll(d, b)); err != nil {
+		return err
+	}
+	return errors.Join(d.Rename(a, aside), d.Rename(b, a), d.Rename(aside, b), d.SyncDir(path.Dir(a)))
+}
+
 // Copy durably copies a file or a tree from one file system to another.
 func Copy(to fs.FS, target string, from fs.FS, source string) error {
 	children, notDir := from.List(source)

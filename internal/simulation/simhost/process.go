@@ -61,7 +61,7 @@ func (c *Computer) Start(environ ...string) *Process {
 	name := c.name
 	p.Host = &host.Host{
 		Process: p,
-		FS:      files{p}, Lock: p.lock, InUse: p.inUse, Listen: p.listen, Dial: p.dial, Notify: p.notify,
+		FS:      files{p}, Lock: p.lock, InUse: p.inUse, TrackLock: p.trackLock, Listen: p.listen, Dial: p.dial, Notify: p.notify,
 		ReadText: func(name string) ([]byte, error) { return fs.ReadFile(files{p}, name) },
 		Name:     func() string { return name },
 		Environ:  func() []string { return environ },
@@ -163,16 +163,19 @@ func (p *Process) lock(dir string) (unlock func(), err error) {
 	f.Close()
 	p.w.mu.Lock()
 	defer p.w.mu.Unlock()
-	locks, dir := p.computer.locks, path.Clean(dir)
-	if p.dead || locks[dir] != nil {
+	locks, id := p.computer.locks, p.lockFile(dir)
+	if id == "" {
+		return func() {}, nil // the file has just left its path
+	}
+	if p.dead || locks[id] != nil {
 		return nil, errors.New("another process is using it")
 	}
-	locks[dir] = p
+	locks[id] = p
 	return func() {
 		p.w.mu.Lock()
 		defer p.w.mu.Unlock()
-		if locks[dir] == p {
-			delete(locks, dir)
+		if locks[id] == p {
+			delete(locks, id)
 		}
 	}, nil
 }
@@ -180,8 +183,23 @@ func (p *Process) lock(dir string) (unlock func(), err error) {
 func (p *Process) inUse(dir string) bool {
 	p.w.mu.Lock()
 	defer p.w.mu.Unlock()
-	return p.computer.locks[path.Clean(dir)] != nil
+	return p.computer.locks[p.lockFile(dir)] != nil
 }
+
+func (p *Process) trackLock(dir string) (inPlace func() bool) {
+	p.w.mu.Lock()
+	defer p.w.mu.Unlock()
+	id := p.lockFile(dir)
+	isHeld := p.computer.locks[id] == p
+	return func() bool {
+		p.w.mu.Lock()
+		defer p.w.mu.Unlock()
+		return isHeld && p.lockFile(dir) == id
+	}
+}
+
+// lockFile returns the key of a directory's lock. A lock belongs to its file, so it moves with the directory.
+func (p *Process) lockFile(dir string) string { return p.computer.disk.FileID(path.Join(dir, ".lock")) }
 
 // sleep releases the world's lock for d.
 func (p *Process) sleep(d time.Duration) {

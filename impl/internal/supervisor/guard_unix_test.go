@@ -1,0 +1,47 @@
+//go:build unix
+
+package supervisor_test
+
+import (
+	"os"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/lock"
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/impl/replicated"
+)
+
+// On real files, a node's directory and its log may be links. The node stops when its link leads to the directory of
+// another node, although the same process has locked that.
+func TestLinkedDirectory(t *testing.T) {
+	open := func(dir string) *replicated.Node {
+		cfg := replicated.Config{ID: 1, Dir: dir, Addr: "127.0.0.1:9093", Bootstrap: true, Machine: stateless{}}
+		cfg.Tune = func(c *node.Config) { c.Listen = node.DefaultListen } // an only voter is never dialled
+		n, err := replicated.Open(t.Context(), cfg)
+		require.NoError(t, err)
+		t.Cleanup(func() { n.Close() })
+		_, err = n.Apply(t.Context(), []byte("command"))
+		require.NoError(t, err)
+		return n
+	}
+	own, other, elsewhere := t.TempDir(), t.TempDir(), t.TempDir()
+	link := elsewhere + "/link"
+	require.NoError(t, open(other).Close())
+	require.NoError(t, open(own).Close())
+	require.NoError(t, os.Rename(own+"/__cluster_metadata-0", elsewhere+"/log"))
+	require.NoError(t, os.Symlink(elsewhere+"/log", own+"/__cluster_metadata-0"))
+	require.NoError(t, os.Symlink(own, link))
+	n := open(link)
+
+	unlock, err := lock.Dir(other)
+	require.NoError(t, err)
+	defer unlock()
+	before := tree(t, fs.OS{}, other)
+	require.NoError(t, os.Symlink(other, link+".new"))
+	require.NoError(t, os.Rename(link+".new", link))
+	require.ErrorContains(t, n.Close(), remedy)
+	require.Equal(t, before, tree(t, fs.OS{}, other))
+}
