@@ -35,9 +35,12 @@ type directory struct {
 
 // lockDir locks the directory, and returns what it holds. It checks the directory before it locks it, so that a
 // refusal leaves no file, and again afterwards, because another node may have changed it.
-func (c *Config) lockDir(cfg *node.Config) (d directory, err error) {
+func (c *Config) lockDir(cfg *node.Config, isRestart bool) (d directory, err error) {
 	if d, err = c.inspect(cfg); err != nil {
 		return d, err
+	}
+	if isRestart && d.isNew {
+		return d, nil // the caller refuses it
 	}
 	if err := fs.MkdirAll(fileSystem(cfg), c.Dir); err != nil {
 		return d, err

@@ -47,7 +47,7 @@ func (p *program) Configure(previous *node.Node) (node.Config, recovery.HealOpti
 
 func (p *program) Prepare(ctx context.Context) (cfg node.Config, err error) {
 	n := p.n
-	d, err := p.cfg.lockDir(&n.cfg)
+	d, err := p.cfg.lockDir(&n.cfg, p.previous != nil)
 	if p.previous != nil {
 		if err == nil && d.isNew {
 			err = fmt.Errorf("%s holds no node any more: check that its volume is mounted", p.cfg.Dir)
