@@ -3,6 +3,7 @@
 package supervisor_test
 
 import (
+	"net"
 	"os"
 	"testing"
 
@@ -18,8 +19,10 @@ import (
 // another node, although the same process has locked that.
 func TestLinkedDirectory(t *testing.T) {
 	open := func(dir string) *replicated.Node {
-		cfg := replicated.Config{ID: 1, Dir: dir, Addr: "127.0.0.1:9093", Bootstrap: true, Machine: stateless{}}
-		cfg.Tune = func(c *node.Config) { c.Listen = node.DefaultListen } // an only voter is never dialled
+		socket, err := net.Listen("tcp", "127.0.0.1:0")
+		require.NoError(t, err)
+		cfg := replicated.Config{ID: 1, Dir: dir, Addr: socket.Addr().String(), Bootstrap: true, Machine: stateless{}}
+		cfg.Tune = func(c *node.Config) { c.Listener = socket }
 		n, err := replicated.Open(t.Context(), cfg)
 		require.NoError(t, err)
 		t.Cleanup(func() { n.Close() })
