@@ -53,6 +53,7 @@ type Computer struct {
 	disk      *fs.Double
 	until     [faultKinds]time.Time
 	cutUntil  map[*Computer]time.Time // by receiver
+	routes    map[*Computer]route     // by receiver
 	processes []*Process
 	listeners map[uint16]*listener
 	locks     map[string]*Process
@@ -70,7 +71,7 @@ type Computer struct {
 // NewComputer adds a computer with an empty disk. It takes the name over if another computer has it.
 func (w *World) NewComputer(name string) *Computer {
 	c := &Computer{
-		w: w, disk: fs.NewDouble(),
+		w: w, disk: fs.NewDouble(), routes: map[*Computer]route{},
 		cutUntil: map[*Computer]time.Time{}, listeners: map[uint16]*listener{}, locks: map[string]*Process{},
 	}
 	c.Move(name, 0)

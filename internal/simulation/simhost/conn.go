@@ -35,6 +35,7 @@ type conn struct {
 	sendsUntil       time.Time // when the link has carried the bytes written so far
 	resetAt          time.Time
 	closed           bool
+	dropped          bool // a firewall discards its packets
 	dialed, accepted bool // with neither, it waits in a backlog and needs no descriptor
 }
 
@@ -72,7 +73,7 @@ func (c *conn) failure(op string, w *waiter) error {
 
 // nextArrival returns the time at which the first packet of the inbox can be read.
 func (c *conn) nextArrival() time.Time {
-	if len(c.inbox) == 0 {
+	if len(c.inbox) == 0 || c.dropped {
 		return never
 	}
 	return later(c.inbox[0].arrives, c.peer.owner.computer.cutUntil[c.owner.computer])
@@ -146,7 +147,7 @@ func (c *conn) TryWrite(b []byte) int {
 // link returns the current latency and bandwidth of the connection.
 func (c *conn) link() (latency time.Duration, bandwidth int) {
 	w, from, to := c.owner.w, c.owner.computer, c.peer.owner.computer
-	latency, bandwidth = w.about(w.hardware.Latency), w.hardware.Bandwidth
+	latency, bandwidth = from.drawLatency(to), w.hardware.Bandwidth
 	if from.has(Delayed) || to.has(Delayed) {
 		latency *= delayFactor
 	}
@@ -159,7 +160,7 @@ func (c *conn) link() (latency time.Duration, bandwidth int) {
 // send sends the part of b that fits into the window, and returns its length.
 func (c *conn) send(b []byte) int {
 	latency, bandwidth := c.link()
-	if c.peer.closed { // its computer responds with a reset, once it has power and can be reached
+	if c.peer.closed && !c.dropped { // its computer responds with a reset, once it has power and can be reached
 		from, to := c.owner.computer, c.peer.owner.computer
 		reachable := later(to.until[off], later(from.cutUntil[to], to.cutUntil[from]))
 		c.resetBy(later(time.Now(), reachable).Add(2 * latency))

@@ -122,7 +122,11 @@ func (p *Process) dial(ctx context.Context, _, addr string) (net.Conn, error) {
 	}
 	p.w.mu.Lock()
 	ips, unknown := p.lookup(name)
-	wait := 2 * p.w.about(p.w.hardware.Latency)
+	var to *Computer
+	if unknown == nil {
+		to = p.w.computers[ips[0]]
+	}
+	wait := 2 * p.computer.drawLatency(to)
 	p.w.mu.Unlock()
 	for ; ; wait = synRetry {
 		select {
@@ -158,7 +162,12 @@ func (p *Process) connect(addr netip.AddrPort) (net.Conn, error) {
 		return nil, nil
 	}
 	l := to.listeners[addr.Port()]
-	if l == nil {
+	switch filter := from.routes[to].filter; {
+	case filter == Drop:
+		return nil, nil
+	case filter == NoRoute:
+		return nil, socketError("dial", syscall.EHOSTUNREACH)
+	case filter == Refuse || l == nil:
 		return nil, socketError("dial", syscall.ECONNREFUSED)
 	}
 	client, server := p.newConn(netip.AddrPortFrom(from.ip, from.ephemeralPort())), l.owner.newConn(addr)

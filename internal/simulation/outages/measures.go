@@ -1,0 +1,137 @@
+package outages
+
+import (
+	"errors"
+	"slices"
+	"time"
+)
+
+// Measure names a figure of a run. Less is better for each.
+type Measure string
+
+// Times are in milliseconds.
+const (
+	// NoWrite and NoRead are the longest times for which clients have waited while no such call has succeeded at any node.
+	NoWrite Measure = "no-write"
+	NoRead  Measure = "no-read"
+	// Recovery is the time from the first fault until a majority of the nodes serves every kind of call, and keeps doing so.
+	// Waits below [noticeable] do not count. For kraftd, it is enough that the leader serves.
+	Recovery Measure = "recovery"
+	// Failed is the percentage of the steady calls at running nodes that have failed.
+	Failed Measure = "failed"
+	// Elections is the number of new epochs.
+	Elections Measure = "elections"
+	// Unfenced is the time for which a dead broker stays unfenced.
+	Unfenced Measure = "unfenced"
+	// Records is the number of records that reads have added to the log.
+	Records Measure = "records"
+)
+
+// AllMeasures lists the measures in the order of the table.
+var AllMeasures = []Measure{NoWrite, NoRead, Recovery, Failed, Elections, Unfenced, Records}
+
+// Measures holds the figures that apply to a scenario.
+type Measures map[Measure]int
+
+// noticeable is the shortest wait that delays a [Recovery].
+const noticeable = time.Second
+
+func milliseconds(d time.Duration) int { return int(d.Round(time.Millisecond).Milliseconds()) }
+
+// measure ends the measurement.
+func (r *run) measure() {
+	epoch, _ := r.election()
+	r.measures[Elections] = epoch - r.epoch
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	all := history{r.calls, r.began, time.Now()}
+	r.measures[Failed] = all.percentFailed()
+	timed := all.where(func(c *call) bool { return r.isTimed(c.entrance) })
+	for k, measure := range map[kind]Measure{write: NoWrite, read: NoRead} {
+		if slices.Contains(r.kinds, k) {
+			longest, _ := timed.where(func(c *call) bool { return c.kind == k }).outages()
+			r.measures[measure] = milliseconds(longest)
+		}
+	}
+	if slices.Contains(r.kinds, refusal) {
+		r.measures[Recovery] = milliseconds(all.recovery(r.program.entrances()))
+	}
+}
+
+func (r *run) isTimed(entrance int) bool {
+	return r.program.entrances() == 1 || !slices.Contains(r.untimed, r.members[entrance])
+}
+
+// history holds calls in the order in which they began, and the interval that is measured.
+type history struct {
+	calls    []*call
+	from, to time.Time
+}
+
+func (h history) where(keep func(*call) bool) history {
+	h.calls = slices.DeleteFunc(slices.Clone(h.calls), func(c *call) bool { return !keep(c) })
+	return h
+}
+
+// outages returns the longest wait between two successes, and how long after the start the last noticeable one has ended.
+func (h history) outages() (longest, over time.Duration) {
+	note := func(since, until time.Time) {
+		wait := until.Sub(since)
+		longest = max(longest, wait)
+		if wait >= noticeable {
+			over = until.Sub(h.from)
+		}
+	}
+	successes := h.where(func(c *call) bool { return c.succeeded() && c.ended.After(h.from) }).calls
+	slices.SortFunc(successes, func(a, b *call) int { return a.ended.Compare(b.ended) })
+	previous := h.from
+	for _, success := range successes {
+		note(h.waitingSince(success, previous), success.ended)
+		previous = success.ended
+	}
+	if h.to.Sub(previous) >= noticeable { // the outage outlasts the run
+		note(previous, h.to)
+	}
+	return longest, over
+}
+
+// waitingSince returns when the wait for a success began. That is at the previous success, unless the clients at its entrance
+// were then idle for longer than a busy client is.
+func (h history) waitingSince(success *call, previous time.Time) time.Time {
+	first := slices.IndexFunc(h.calls, func(c *call) bool {
+		outlastsPrevious := c.ended.IsZero() || c.ended.After(previous)
+		return c == success || c.entrance == success.entrance && outlastsPrevious
+	})
+	asked := h.calls[first].began
+	wasIdle := asked.Sub(previous) > busyPause && asked.Sub(previous) <= period
+	if wasIdle {
+		return asked
+	}
+	return previous
+}
+
+// recovery returns [Recovery].
+func (h history) recovery(entrances int) time.Duration {
+	recovered := make([]time.Duration, entrances)
+	for entrance := range recovered {
+		for _, k := range []kind{write, read, refusal} {
+			_, over := h.where(func(c *call) bool { return c.entrance == entrance && c.kind == k }).outages()
+			recovered[entrance] = max(recovered[entrance], over)
+		}
+	}
+	slices.Sort(recovered)
+	return recovered[entrances/2]
+}
+
+// percentFailed returns [Failed], rounded up. It counts only calls whose deadline lies within the interval.
+func (h history) percentFailed() int {
+	counted := h.where(func(c *call) bool {
+		isDecided := c.began.After(h.from) && c.began.Add(deadline).Before(h.to)
+		return c.steady && isDecided && !errors.Is(c.err, errDown)
+	})
+	all, failed := len(counted.calls), len(counted.where(func(c *call) bool { return !c.succeeded() }).calls)
+	if all == 0 {
+		return 100
+	}
+	return (100*failed + all - 1) / all
+}

@@ -1,0 +1,63 @@
+package outages
+
+import (
+	"context"
+	"io"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/internal/simulation/simhost"
+)
+
+// measureFault runs both programs with a fault whose effect is known beforehand.
+func measureFault(t *testing.T, f fault) (runs []Measures) {
+	var scenarios table
+	scenarios.add("*/3/near/trial", atLeader(f), mustRecover)
+	for _, s := range scenarios {
+		measures, err := s.Run(1, io.Discard)
+		require.NoError(t, err)
+		runs = append(runs, measures)
+	}
+	return runs
+}
+
+func TestPauseIsMeasured(t *testing.T) {
+	pause := everywhere(func(_ *run, m *member) { m.Inject(simhost.Paused, 1200*time.Millisecond) })
+	for _, measures := range measureFault(t, pause) {
+		assert.InDelta(t, 1200, measures[NoWrite], 10)
+		assert.InDelta(t, 1200, measures[NoRead], 10)
+		assert.InDelta(t, 1200, measures[Recovery], 20)
+		assert.Zero(t, measures[Failed])
+		assert.Zero(t, measures[Elections])
+	}
+}
+
+func TestSilenceIsAnOutage(t *testing.T) {
+	for _, measures := range measureFault(t, everywhere(killed)) {
+		for _, m := range []Measure{NoWrite, NoRead, Recovery} {
+			assert.InDelta(t, 12_000, measures[m], 10, m)
+		}
+		assert.Equal(t, 100, measures[Failed])
+	}
+}
+
+func TestRecoveryNeedsAMajorityAndEveryKindOfCall(t *testing.T) {
+	at := func(second float64) time.Time { return time.UnixMilli(int64(1000 * second)) }
+	h := history{from: at(0), to: at(20)}
+	for second := 0.25; second < 20; second += 0.5 {
+		for entrance := range 3 {
+			for _, k := range []kind{write, read, refusal} {
+				c := &call{kind: k, entrance: entrance, began: at(second), ended: at(second)}
+				relapses := k == refusal && 7 < second && second < 9
+				if entrance == 0 || entrance == 1 && relapses {
+					c.err = context.DeadlineExceeded
+				}
+				h.calls = append(h.calls, c)
+			}
+		}
+	}
+	assert.Equal(t, 9250*time.Millisecond, h.recovery(3))
+}

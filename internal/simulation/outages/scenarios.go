@@ -1,0 +1,140 @@
+package outages
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/simulation/simhost"
+)
+
+// Scenario is a row of the table.
+type Scenario struct {
+	// Name is the program, the number of voters, their distance and the fault, such as "kraftd/3/near/leader-killed".
+	Name string
+	// Limits holds the promises that every run must keep, and Goals those for the median. They apply beside the measured bounds.
+	Limits, Goals Measures
+
+	newProgram   func(*run) program
+	voters       int
+	roundTrip    time.Duration
+	timeouts     timeouts
+	kinds        []kind
+	oneAtATime   bool // a steady client waits for each call
+	watchesVotes bool // see hearsNoVotes
+	// fault must call [run.begin]. The run ends when it has returned, and lasts has passed since that call.
+	fault func(*run)
+	lasts time.Duration
+}
+
+// timeouts holds the settings that differ from the defaults.
+type timeouts struct{ fetch, request, election time.Duration }
+
+// Scenarios returns all rows, sorted by name.
+func Scenarios() []Scenario {
+	var t table
+	t.addFaultsOfNodes()
+	t.addGraphs()
+	t.addElections()
+	t.addReads()
+	t.addWaits()
+	slices.SortFunc(t, func(a, b Scenario) int { return strings.Compare(a.Name, b.Name) })
+	return t
+}
+
+func (t *table) addFaultsOfNodes() {
+	t.add("*/*/*/healthy", atLeader(healthy), limit(Elections, 0), limit(Failed, 0))
+	for name, f := range map[string]fault{
+		"killed": killed, "stopped": stopped, "without-power": withoutPower, "hung": lasting(simhost.Paused),
+		"slow-disk": flushesTake(300 * time.Millisecond), "hung-disk": lasting(simhost.HungDisk), "full-disk": lasting(simhost.FullDisk),
+	} {
+		t.add("*/*/*/leader-"+name, atLeader(f))
+		t.add("*/*/*/follower-"+name, atFollower(f), limit(Elections, 0))
+	}
+	t.change("*/*/near/leader-*", mustRecover)
+	t.add("*/*/*/rolling-restart", rolling(restarted, 0))
+	t.add("*/*/*/rolling-new-addresses", rolling(moved, 0))
+	t.add("*/3/near/rolling-new-addresses-with-pauses", rolling(moved, staleName))
+}
+
+func (t *table) addGraphs() {
+	const samples = 12
+	for name, filter := range map[string]simhost.Filter{"drop": simhost.Drop, "refuse": simhost.Refuse} {
+		for _, g := range graphsOfThree() {
+			t.add(fmt.Sprintf("*/3/near/%s-%v", name, g), atLeader(g.fault(filter)), mustRecover)
+		}
+		for seed := range uint64(samples) {
+			g := graphOfFive(seed)
+			t.add(fmt.Sprintf("*/5/near/%s-%v", name, g), atLeader(g.fault(filter)), mustRecover)
+		}
+		// In these graphs, one or two voters can win elections although no majority can fetch from them.
+		for _, text := range []string{"LB,LD,AL,AD,CL,CD,DL", "AL,CL,DL,LA,CA,DA", "BL,CL,DL,BA,CA,DA", "LA,LB,LC,LD,BL,CL,DL,CA,DA"} {
+			t.add("embedded/5/near/unfit-leaders-"+name+"-"+text, atLeader(parseGraph(text).fault(filter)), mustRecover)
+		}
+		t.add("embedded/5/near/unfit-leaders-"+name+"-after-power-loss", atLeader(parseGraph("AB,CA,DA").fault(filter), withoutPower), mustRecover)
+	}
+}
+
+// addElections adds the scenarios that a quick election makes worse, or would with a simpler rule. Both programs have the same core.
+func (t *table) addElections() {
+	for name, loss := range map[string]fault{"killed": killed, "stopped": stopped} {
+		row := "embedded/5/*/leader-" + name + "-favourite-"
+		t.add(row+"without-power", atLeader(favourite(withoutPower), loss))
+		t.add(row+"full-disk", atLeader(favourite(lasting(simhost.FullDisk)), loss))
+		t.add(row+"hung-disk", atLeader(favourite(lasting(simhost.HungDisk)), loss))
+		t.add(row+"slow-disk", atLeader(favourite(flushesTake(200*time.Millisecond)), loss))
+		t.add(row+"unreachable", atLeader(favourite(incoming(simhost.Drop)), loss))
+		t.add(row+"cannot-connect", atLeader(favourite(outgoing(simhost.NoRoute)), loss))
+		t.add(row+"reaches-one", atLeader(favourite(apartFrom(2, 3)), loss))
+		t.add(row+"apart-from-rival", atLeader(favourite(apartFrom(1)), loss))
+		t.add(row+"removed", atLeader(favourite(removedUnawares), loss))
+		t.add(row+"hears-no-votes", atLeader(favourite(hearsNoVotes), loss), func(s *Scenario) { s.watchesVotes = true })
+	}
+	t.add("embedded/3/*/leader-resets", atLeader(refusesFor(0)), limit(Elections, 0))
+	t.add("embedded/3/*/leader-refuses-50ms", atLeader(refusesFor(50*time.Millisecond)))
+	t.add("embedded/3/*/leader-refuses-10ms-beside-dead-voter", atLeader(favourite(withoutPower), refusesFor(10*time.Millisecond)))
+	t.add("embedded/*/*/transfer", atLeader(transfersToFavourite))
+	t.add("embedded/3/near/transfer-to-dead-voter", atLeader(favourite(withoutPower), transfersToFavourite))
+
+	t.add("embedded/*/near/transfer-300ms-trips", atLeader(everywhere(farAway(300*time.Millisecond)), transfersToFavourite))
+	t.add("embedded/3/near/300ms-trips-leader-killed", atLeader(everywhere(farAway(300*time.Millisecond)), killed))
+	// Only the former leader can win here, although it has lost its majority once.
+	t.add("embedded/3/near/leader-refuses-4s-beside-dead-voter", atLeader(favourite(withoutPower), refusesFor(4*time.Second)), lasts(12*time.Second))
+
+	onSlowDisks := atLeader(everywhere(flushesTake(300*time.Millisecond)), killed)
+	advised := timeouts{fetch: 6 * time.Second, request: 6 * time.Second, election: 6 * time.Second}
+	t.add("embedded/*/near/100ms-flushes-leader-killed", atLeader(everywhere(flushesTake(100*time.Millisecond)), killed))
+	t.add("*/3/near/slow-disks-leader-killed", onSlowDisks, lasts(30*time.Second))
+	t.add("*/3/near/slow-disks-leader-killed-long-timeouts", onSlowDisks, lasts(30*time.Second), with(advised))
+}
+
+func (t *table) addReads() {
+	t.add("*/*/near/leader-without-names", atLeader(withoutNames), mustRecover)
+	t.add("*/3/near/leader-cannot-connect-then-stopped", atLeader(outgoing(simhost.Drop), stopped), mustRecover)
+	t.add("*/3/near/leader-slow-links", atLeader(farAway(600*time.Millisecond)))
+
+	onlyReads := func(s *Scenario) { s.kinds = []kind{read} }
+	row := "embedded/3/near/only-reads-"
+	t.add(row+"healthy", countingRecords(healthy), onlyReads, limit(Records, 0))
+	t.add(row+"300ms-trips", countingRecords(farAway(300*time.Millisecond)), onlyReads, limit(Records, 0))
+	t.add(row+"900ms-trips", countingRecords(farAway(900*time.Millisecond)), onlyReads, limit(Records, 0))
+	t.add(row+"follower-killed", countingRecords(favourite(killed)), onlyReads, limit(Records, 0))
+	t.add(row+"leader-without-route", countingRecords(outgoing(simhost.NoRoute)), onlyReads)
+	t.add(row+"leader-dropped", countingRecords(outgoing(simhost.Drop)), onlyReads)
+}
+
+func (t *table) addWaits() {
+	oneAtATime := func(s *Scenario) { s.oneAtATime = true } // many calls would use up the dead connections together
+	t.add("embedded/3/near/follower-connections-forgotten", connectionsEnd(simhost.Drop), oneAtATime, lasts(20*time.Second))
+	t.add("embedded/3/*/follower-connections-reset", connectionsEnd(simhost.Refuse), oneAtATime)
+
+	for name, f := range map[string]fault{"healthy": healthy, "killed": killed, "restarted": restarted, "without-power": withoutPower} {
+		row := "kraftd/3/near/dead-broker-leader-" + name
+		t.add(row, deadBroker(f))
+		t.add(row+"-20s-timeout", deadBroker(f), with(timeouts{fetch: 20 * time.Second}))
+	}
+	// Once the former leader follows, a long fetch timeout no longer delays the fencing.
+	const twoSessions = 18_000
+	t.change("*/*/*/dead-broker-leader-restarted*", limit(Unfenced, twoSessions))
+}

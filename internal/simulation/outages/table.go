@@ -1,0 +1,66 @@
+package outages
+
+import (
+	"fmt"
+	"path"
+	"time"
+)
+
+// table collects scenarios.
+type table []Scenario
+
+// option changes a scenario.
+type option func(*Scenario)
+
+// add adds a fault for each cluster that a pattern matches. "kraftd/*/near/NAME" has three and five voters.
+func (t *table) add(pattern string, fault func(*run), options ...option) {
+	for programName, newProgram := range map[string]func(*run) program{"kraftd": newControllers, "embedded": newEmbedded} {
+		for _, voters := range []int{3, 5} {
+			for distance, roundTrip := range map[string]time.Duration{"near": near, "distant": distant} {
+				name := fmt.Sprintf("%s/%d/%s/%s", programName, voters, distance, path.Base(pattern))
+				if matches(pattern, name) {
+					*t = append(*t, Scenario{
+						Name: name, Limits: Measures{}, Goals: Measures{},
+						newProgram: newProgram, voters: voters, roundTrip: roundTrip,
+						kinds: []kind{write, read}, fault: fault, lasts: 8 * time.Second,
+					})
+				}
+			}
+		}
+	}
+	t.change(pattern, options...)
+}
+
+// change applies options to the rows that a pattern matches.
+func (t table) change(pattern string, options ...option) {
+	found := false
+	for i := range t {
+		if matches(pattern, t[i].Name) {
+			found = true
+			for _, apply := range options {
+				apply(&t[i])
+			}
+		}
+	}
+	if !found {
+		panic("outages: no scenario matches " + pattern)
+	}
+}
+
+func matches(pattern, name string) bool {
+	matched, err := path.Match(pattern, name)
+	return matched && err == nil
+}
+
+func limit(m Measure, most int) option { return func(s *Scenario) { s.Limits[m] = most } }
+
+func lasts(d time.Duration) option { return func(s *Scenario) { s.lasts = d } }
+
+func with(t timeouts) option { return func(s *Scenario) { s.timeouts = t } }
+
+// mustRecover is for faults that leave a majority of healthy voters connected.
+func mustRecover(s *Scenario) {
+	const threeFetchTimeouts = 6 * time.Second
+	s.kinds = []kind{write, read, refusal}
+	s.lasts = 2 * threeFetchTimeouts
+}
