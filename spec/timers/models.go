@@ -29,11 +29,18 @@ type Model struct {
 	Records, Crashes, Cuts uint8
 	// Unsafe names a property that the model is expected to violate.
 	Unsafe string
+	// FastFailover selects Quorate's timing in place of Kafka's: a node that is down refuses connections, its followers then stand
+	// early, and rivals give way to each other. It needs PreVote.
+	FastFailover bool
 }
 
 func (m *Model) constants() string {
-	return fmt.Sprintf("%d voters, pre-vote %t, formed %t, epochs %d, fetch timeout %d, election timeout from %d, lease %d, deadline %d, delays %d of at most %d, missed ticks %d, records %d, crashes %d, stays down %t, cut links %d",
+	text := fmt.Sprintf("%d voters, pre-vote %t, formed %t, epochs %d, fetch timeout %d, election timeout from %d, lease %d, deadline %d, delays %d of at most %d, missed ticks %d, records %d, crashes %d, stays down %t, cut links %d",
 		m.Voters, m.PreVote, m.Formed, m.Epochs, m.FetchTimeout, m.ElectionTimeout, m.Lease, m.Deadline, m.Delays, m.MaxDelay, m.Drift, m.Records, m.Crashes, m.StaysDown, m.Cuts)
+	if m.FastFailover {
+		text += ", fast failover"
+	}
+	return text
 }
 
 // Models lists the models of this module.
@@ -70,6 +77,11 @@ var Models = []Model{
 		Name: "timers-lease-drift", Why: "a leader's clock is slower than its lease allows for",
 		Voters: 3, PreVote: true, Formed: true, Epochs: 3, FetchTimeout: 5, ElectionTimeout: 2, Lease: 4, Deadline: 20, Cuts: 2, Drift: 3, Unsafe: "LeaseExclusive",
 	},
+	{
+		Name: "timers-fast-failover", Why: "the leader's process exits, and with Quorate's timing its successor leads before a fetch timeout has passed",
+		Voters: 3, PreVote: true, FastFailover: true, Formed: true, Epochs: 4, FetchTimeout: 10, ElectionTimeout: 4, Deadline: 6,
+		Records: 1, Crashes: 1, StaysDown: true, MaxDelay: 1, Delays: 2,
+	},
 }
 
 // Module lists the models and mutations of the timed specification.
@@ -99,6 +111,7 @@ var listing = module.Listing[Model, Rules]{
 		module.Number("records", 0, 3, func(m *Model) *uint8 { return &m.Records }),
 		module.Number("crashes", 0, 3, func(m *Model) *uint8 { return &m.Crashes }),
 		module.Number("cuts", 0, 6, func(m *Model) *uint8 { return &m.Cuts }),
+		module.Switch("fast-failover", func(m *Model) *bool { return &m.FastFailover }),
 	},
 	Rename: func(m *Model, name string) { m.Name = name },
 	New:    func(m *Model, r *Rules, _ module.Drop) module.Subject { return module.Interned(newSystem(m, r)) },

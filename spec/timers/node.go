@@ -27,7 +27,7 @@ type Node struct {
 	Cut kraft.Set
 	// Turn is set while this node acts and the others only respond.
 	Turn bool
-	//lint:ignore U1000 what is interned has no padding
+	// spare fills the padding, which an interned value must not have. See also [Node.yields].
 	spare [7]uint8
 }
 
@@ -125,6 +125,7 @@ func (s *system) DescribeProcess(n *Node) []contract.Field {
 	fields.Add("promise", fmt.Sprint(n.Promise), n.Promise > 0)
 	fields.Add("lease", fmt.Sprint(n.Lease[:s.model.Voters]), n.Lease != [kraft.MaxReplicas]uint8{})
 	fields.Add("awaits", fmt.Sprintf("%s for %d ticks", n.Awaited, n.Age), n.Awaited != kraft.Nobody)
+	fields.Add("yields", fmt.Sprint(*n.yields()), *n.yields() > 0)
 	fields.Add("cutFrom", n.Cut.String(), n.Cut != 0)
 	return fields
 }

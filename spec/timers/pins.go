@@ -13,4 +13,5 @@ var pins = map[string]module.Pin{
 	"timers-lease-slow":    {Distinct: 46927, Depth: 254},
 	"timers-lease-restart": {Distinct: 271783, Depth: 434},
 	"timers-lease-drift":   {Distinct: 257842, Depth: 254},
+	"timers-fast-failover": {Distinct: 50778, Depth: 92},
 }

@@ -17,5 +17,6 @@ var swarm = module.Swarm{
 		{"delays=0 max-delay=0", "delays=1 max-delay=1", "delays=2 max-delay=2"},
 		{"drift=0", "drift=1"},
 		{"lease=0", "lease=5"},
+		{"fast-failover=0", "fast-failover=0", "fast-failover=1 pre-vote=1"},
 	},
 }

@@ -212,6 +212,9 @@ func (s *system) Deliver(n *Node, m *kraft.Msg, out *steps) {
 	}
 	switch {
 	case m.Kind == noKind && m.Response:
+		if m.Error == refusal {
+			s.refusedBy(&next, m.Src)
+		}
 		s.add(n, &next, actionTimeOut, kraft.Args{}, nil, out)
 		return
 	case m.Kind == noKind:
@@ -219,7 +222,11 @@ func (s *system) Deliver(n *Node, m *kraft.Msg, out *steps) {
 		s.add(n, &next, actionTakeTurn, kraft.Args{}, nil, out)
 		return
 	case !m.Response && (n.Role == kraft.Down || n.Cut.Has(m.Src) || m.Kind == kraft.Vote && n.Promise > 0):
-		s.add(n, &next, actionIgnore, kraft.Args{}, []kraft.Msg{{Kind: noKind, Response: true, Src: n.ID, Dst: m.Src}}, out)
+		failure := kraft.Msg{Kind: noKind, Response: true, Src: n.ID, Dst: m.Src}
+		if s.model.FastFailover && n.Role == kraft.Down && !n.Cut.Has(m.Src) {
+			failure.Error = refusal
+		}
+		s.add(n, &next, actionIgnore, kraft.Args{}, []kraft.Msg{failure}, out)
 		return
 	}
 	a := kraft.HandlerOf(m)
@@ -234,6 +241,9 @@ func (s *system) Deliver(n *Node, m *kraft.Msg, out *steps) {
 			s.promise(&next)
 		case current && next.Role == kraft.Leader && n.Asked.Has(m.Src):
 			next.Lease[m.Src.Index()] = s.rules.LeaseLeft(s.model.Lease, n.Age)
+		}
+		if s.model.FastFailover {
+			s.giveWay(&next, m, sent)
 		}
 		s.add(n, &next, a, args, sent, out)
 		return
@@ -253,6 +263,8 @@ func (s *system) DescribeMessage(m *kraft.Msg) string {
 	switch {
 	case m.Kind != noKind:
 		return m.String()
+	case m.Error == refusal:
+		return "connection refused " + m.Src.String() + "->" + m.Dst.String()
 	case m.Response:
 		return "no response " + m.Src.String() + "->" + m.Dst.String()
 	}

@@ -1,0 +1,53 @@
+package timers
+
+import "github.com/quorate/quorate/spec/kraft"
+
+// With [Model].FastFailover, timers fire early or late by the rule that docs/availability.md describes. The models omit
+// resignations, the early retries after a lost election, and the timing of a leader from which no majority can fetch.
+
+const (
+	// turnTicks is the wait before a follower stands, and patienceTicks the time for which it gives way to a rival.
+	turnTicks, patienceTicks = 1, 2
+	// maxYields limits how often a node gives way until it next fetches.
+	maxYields = 2
+)
+
+// refusal marks the response to an ignored request as a refused connection.
+const refusal = kraft.NotLeaderOrFollower
+
+// yields counts how often the node has given way. It uses a spare byte, so that released checkpoints keep their layout.
+func (n *Node) yields() *uint8 { return &n.spare[0] }
+
+// refusedBy makes a follower grant pre-votes at once and stand soon, if its leader refuses a connection.
+func (s *system) refusedBy(n *Node, peer kraft.ID) {
+	if !n.HasFetched || n.Election.Leader != peer {
+		return
+	}
+	timer := min(n.Timer, turnTicks)
+	if _, stands := s.take(n, kraft.ActionBecomeProspective, nil, kraft.Args{}); stands {
+		s.take(n, kraft.ActionAbandonPreVote, nil, kraft.Args{})
+		n.Timer = timer
+	}
+}
+
+// giveWay follows the handler of a message. A node that has granted a pre-vote postpones its own, unless it already stands
+// and is the better candidate.
+func (s *system) giveWay(n *Node, m *kraft.Msg, sent []kraft.Msg) {
+	if n.HasFetched || n.Role == kraft.Leader {
+		*n.yields() = 0
+	}
+	hasGranted := m.PreVote && !m.Response && len(sent) == 1 && sent[0].Granted
+	if !hasGranted || *n.yields() == maxYields {
+		return
+	}
+	rivalIsBetter := m.Offset != n.Log.End() || m.LastEpoch != n.Log.LastEpoch() || m.Src < n.ID
+	waits := n.Role == kraft.Follower || n.Role == kraft.Unattached
+	switch {
+	case n.Role == kraft.Prospective && rivalIsBetter:
+		s.take(n, kraft.ActionAbandonPreVote, nil, kraft.Args{})
+	case !waits || n.Timer >= patienceTicks:
+		return
+	}
+	n.Timer = patienceTicks
+	*n.yields()++
+}
