@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/node/internal/dial"
@@ -44,9 +45,11 @@ func (n *Node) CallLeader(ctx context.Context, request []byte) ([]byte, error) {
 		}
 		conn = &pooledConn{Conn: opened, addr: addr, close: cancel}
 	}
+	began := n.idleConns.returned.Load()
 	response, err := n.call(ctx, conn.Conn, request)
 	if err != nil {
 		conn.close()
+		n.idleConns.closeUnusedSince(began)
 		return nil, &OpError{Unknown: true, Leader: leader, Cause: err}
 	}
 	n.idleConns.put(conn)
@@ -72,12 +75,16 @@ type pooledConn struct {
 	*dial.Conn
 	addr  string
 	close func()
+	// returned is the value of [connPool].returned after its last call.
+	returned int64
 }
 
 // connPool holds the idle connections of CallLeader.
 type connPool struct {
 	mu   sync.Mutex
 	idle []*pooledConn // guarded by mu
+	// returned counts the calls that have succeeded.
+	returned atomic.Int64
 }
 
 const maxIdleConns = 32
@@ -104,5 +111,17 @@ func (p *connPool) put(c *pooledConn) {
 		c.close()
 		return
 	}
+	c.returned = p.returned.Add(1)
 	p.idle = append(p.idle, c)
+}
+
+// closeUnusedSince closes the connections that have not served a call since a failed one began. A firewall or a restart may have
+// broken them too, and each would then cost another timeout.
+func (p *connPool) closeUnusedSince(returned int64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for len(p.idle) > 0 && p.idle[0].returned <= returned {
+		p.idle[0].close()
+		p.idle = p.idle[1:]
+	}
 }
