@@ -159,6 +159,10 @@ type Config struct {
 	// Below 2, the replica neither offers nor requests pipelining, and its reads do not overlap. A caller that sets it must support
 	// [Message].Pipelined and InputFetchServed.
 	FetchWindow int
+
+	// ReturnReads fails reads with BrokerNotAvailable while the leader's requests reach no majority, so that the caller can
+	// confirm them by a commit. Otherwise they wait.
+	ReturnReads bool
 }
 
 // Election is the content of the quorum-state file.

@@ -14,27 +14,6 @@ func (r *Replica) sendVoteRequests() {
 	}
 }
 
-// leaderRefuses handles a refused connection to the leader, which is stronger evidence of failure than a timeout.
-// The fetch timer fires now, and the resulting pre-vote is abandoned before any request is sent. This replica then
-// grants pre-votes, but still fetches from its leader, and starts an election unless the leader responds soon.
-// Voters start their elections in turn to avoid split votes, and each does so only once until the leader responds
-// again.
-func (r *Replica) leaderRefuses() {
-	if !r.cfg.PreVote || !r.mayStand() || !r.follow.fetched {
-		return
-	}
-	r.becomeProspective()
-	r.abandonPreVote()
-	turn := Ticks(1)
-	for _, v := range r.voters[:max(0, r.self)] {
-		if v.ID != r.leader {
-			turn++
-		}
-	}
-	r.follow.refused = true
-	r.follow.deadline = min(r.follow.deadline, r.now+turn*max(1, r.cfg.ElectionTimeout/10))
-}
-
 // sendVoteRequest sends a vote request, or a pre-vote request from a Prospective, to one voter. The request carries
 // the log end offset, not the high watermark, because voters compare logs.
 func (r *Replica) sendVoteRequest(p *peer) {
@@ -61,6 +40,9 @@ func (r *Replica) handleVoteRequest(in *Input) {
 		}
 	}
 	r.respond(actHandleVoteRequest, in, &answer)
+	if m.PreVote && answer.Error == None {
+		r.answeredPreVote(m, answer.Granted)
+	}
 }
 
 func (r *Replica) checkVoteRequest(m *Message) ErrorCode {
@@ -108,4 +90,7 @@ func (r *Replica) handleVoteResponse(in *Input, p *peer, changed bool) {
 		r.nominee.votes[p.voter] = granted
 	}
 	r.done(actHandleVoteResponse, in)
+	if !m.Granted {
+		r.rejected(p)
+	}
 }

@@ -104,11 +104,9 @@ func TestPreVoteIsNotPersisted(t *testing.T) {
 	require.False(t, g.ask(3, Message{Kind: Vote, Epoch: 3, PreVote: true}).Granted)
 	require.Equal(t, Follower, g.state().Role)
 	require.False(t, g.ask(3, Message{Kind: Vote, Epoch: 3}).Granted, "a follower never votes")
-	// After the leader resigns, a pre-vote is granted only with GrantPreVoteAfterEnd.
+	// It grants them again once the leader resigns.
 	g.ask(2, Message{Kind: EndQuorumEpoch, Epoch: 3})
-	require.False(t, g.ask(3, Message{Kind: Vote, Epoch: 3, PreVote: true}).Granted)
-	g.r.cfg.GrantPreVoteAfterEnd = true
-	g.ask(2, Message{Kind: EndQuorumEpoch, Epoch: 3})
+	require.Nil(t, g.has(OpPersist))
 	require.True(t, g.ask(3, Message{Kind: Vote, Epoch: 3, PreVote: true}).Granted)
 	g.r.cfg.PreVote = false
 	require.Equal(t, UnsupportedVersion, g.ask(3, Message{Kind: Vote, Epoch: 9, PreVote: true}).Error)
@@ -314,7 +312,7 @@ func TestElectionTimers(t *testing.T) {
 func TestEndQuorumEpoch(t *testing.T) {
 	g := newRig(t, DiskState{}, nil).follow(4)
 	g.ask(2, Message{Kind: EndQuorumEpoch, Epoch: 4, Preferred: voters(3, 1)})
-	require.Equal(t, g.now+500, g.r.follow.deadline)
+	require.Equal(t, g.now+10, g.r.follow.deadline)
 	g.ask(2, Message{Kind: EndQuorumEpoch, Epoch: 4, Preferred: voters(1, 3)})
 	require.Equal(t, []string{actHandleEndQuorumEpochRequest, actBecomeProspective}, g.actions()[:2])
 	require.Equal(t, InvalidRequest, g.ask(3, Message{Kind: EndQuorumEpoch, Epoch: 4}).Error, "another leader of the epoch")
@@ -427,41 +425,6 @@ func TestMaxEpoch(t *testing.T) {
 		g.tick(g.now + 30_000)
 		require.Equal(t, MaxEpoch, g.state().Epoch)
 	})
-}
-
-// If the leader refuses connections, a follower starts one election, in its turn and well before its fetch timeout.
-// It starts no election if the leader responds again.
-func TestLeaderRefuses(t *testing.T) {
-	refused := func(id ReplicaID) *rig {
-		g := newRig(t, DiskState{}, func(c *Config) { c.ID = id }).follow(2)
-		g.answer(g.request(2, Fetch), Message{Epoch: 2, Leader: 2, HighWatermark: UnknownOffset})
-		require.Positive(t, g.request(2, Fetch).Message.MaxWait)
-		require.False(t, g.ask(4-id, Message{Kind: Vote, Epoch: 2, PreVote: true}).Granted)
-		g.step(Input{Kind: InputRequestFailed, Peer: 2, Correlation: g.r.peer(2).correlation, Error: BrokerNotAvailable, Refused: true})
-		require.Equal(t, []string{actBecomeProspective, actAbandonPreVote}, g.actions())
-		require.Nil(t, g.has(OpPersist))
-		require.True(t, g.ask(4-id, Message{Kind: Vote, Epoch: 2, PreVote: true}).Granted)
-		return g
-	}
-	for id, turn := range map[ReplicaID]Ticks{1: 100, 3: 200} {
-		g := refused(id)
-		start := g.now
-		g.tick(start + 20)
-		fetch := g.request(2, Fetch)
-		require.Zero(t, fetch.Message.MaxWait, "an answer is wanted at once")
-		g.tick(start + turn - 1)
-		require.Equal(t, Follower, g.state().Role)
-		g.tick(start + turn)
-		require.Equal(t, Prospective, g.state().Role)
-		require.Equal(t, Epoch(2), g.state().Epoch)
-
-		g = refused(id)
-		g.tick(g.now + 20)
-		g.answer(g.request(2, Fetch), Message{Epoch: 2, Leader: 2, HighWatermark: UnknownOffset})
-		require.Positive(t, g.request(2, Fetch).Message.MaxWait)
-		g.tick(g.now + 1000)
-		require.Equal(t, Follower, g.state().Role)
-	}
 }
 
 // A restarted leader notifies the voters, so they need not wait for a timeout.

@@ -72,7 +72,7 @@ func (r *Replica) sendFetch(p *peer) {
 	if r.asksEnd() {
 		m.Offset, m.LastEpoch = r.floor.End, r.floor.Epoch
 	}
-	if r.role == Follower && p.id == r.leader && !r.follow.refused {
+	if r.role == Follower && p.id == r.leader && r.suspicion.sign != refusedConnection {
 		m.MaxWait = r.cfg.MaxFetchWait // find the leader, or confirm it, without delay
 	}
 	if r.cfg.FetchWindow > 1 {
@@ -116,8 +116,9 @@ func (r *Replica) handleFetchResponse(in *Input, p *peer, changed bool) {
 		r.appendFetched(m)
 		r.learnHighWatermark(min(r.log.end, m.HighWatermark))
 		r.keepWindow(p, m)
+		r.lostQuorum = r.lostQuorum && m.HighWatermark == UnknownOffset
 	}
-	r.follow.fetched, r.follow.refused = true, false
+	r.follow.fetched, r.suspicion = true, suspicion{}
 	r.follow.deadline = r.now + r.cfg.FetchTimeout
 	r.done(actHandleFetchResponse, in)
 }

@@ -11,6 +11,7 @@ type leaderState struct {
 	scratch       []Offset
 	progress      []Progress // progress of all fetching replicas, for Describe
 	checkQuorum   Ticks      // when the leader resigns unless a majority has fetched
+	hadQuorum     bool       // a majority has fetched in this epoch
 	heartbeat     Ticks      // when to check which voters need a BeginQuorumEpoch
 	batch         Offset     // base offset of the last client batch
 	committed     Ticks      // the last time the high watermark rose or the log was fully committed
@@ -33,7 +34,9 @@ type voterState struct {
 	hasFetch  bool
 	fetched   bool // the voter has fetched since the check-quorum timer was set
 	beginDue  bool // a BeginQuorumEpoch is to be sent
-	answered  bool // the voter has answered a BeginQuorumEpoch since the transfer began
+	answered  bool // the voter has answered a BeginQuorumEpoch, since any transfer began
+	// disconnected is set if the idle connection to the voter has ended since the last heartbeat.
+	disconnected bool
 }
 
 func (l *leaderState) start(r *Replica) {
@@ -78,6 +81,9 @@ func (r *Replica) leaderWork() {
 			// A voter that fetches knows its leader.
 			if i != r.self && (!v.hasFetch || v.lastFetch+r.heartbeatPeriod() <= r.now) {
 				v.beginDue = true
+			}
+			if v.disconnected || r.peers[i].failed { // keeps UnreachedVoters up to date
+				v.beginDue, v.disconnected = true, false
 			}
 		}
 		l.heartbeat = r.now + r.heartbeatPeriod()
@@ -138,6 +144,7 @@ func (r *Replica) handleBeginQuorumEpochResponse(in *Input, p *peer, changed boo
 	if p.voter >= 0 {
 		r.lead.voters[p.voter].answered = true
 		r.noteTrip(p.voter, r.now-p.sent)
+		r.expectFirstFetches()
 	}
 	r.done(actHandleBeginQuorumEpochResponse, in)
 }
@@ -190,17 +197,12 @@ func (r *Replica) handleEndQuorumEpochRequest(in *Input) {
 		answer.Error = InvalidRequest
 	}
 	follows := answer.Error == None && r.role == Follower && r.leader == m.From.ID
-	if follows {
-		// The message must never postpone the election, however long the backoff is.
-		r.follow.deadline = min(r.follow.deadline, r.now+endQuorumDelay(m.Preferred, r.key(), r.cfg.ElectionBackoffMax))
-		r.follow.ended = true
-		if r.cfg.GrantPreVoteAfterEnd {
-			r.follow.fetched = false
-		}
+	if follows && r.cfg.GrantPreVoteAfterEnd {
+		r.follow.fetched = false
 	}
 	r.respond(actHandleEndQuorumEpochRequest, in, &answer)
 	if follows {
-		r.yieldTo(m.Preferred)
+		r.leaderResigns(m.Preferred)
 	}
 }
 
@@ -243,7 +245,26 @@ func (r *Replica) noteQuorum(voter int) {
 		}
 	}
 	if n >= majority(len(l.voters)) {
+		l.hadQuorum, r.lostQuorum = true, false
 		r.restartCheckQuorum()
+	}
+}
+
+// expectFirstFetches leaves a new leader one fetch timeout once a majority knows of it. Voters that have not fetched by
+// then cannot connect to it, and have given up on it themselves.
+func (r *Replica) expectFirstFetches() {
+	l := &r.lead
+	if l.hadQuorum || r.hw != UnknownOffset {
+		return
+	}
+	informed := 0
+	for i := range l.voters {
+		if i == r.self || l.voters[i].answered {
+			informed++
+		}
+	}
+	if informed >= majority(len(l.voters)) {
+		l.checkQuorum = min(l.checkQuorum, r.now+r.cfg.FetchTimeout)
 	}
 }
 

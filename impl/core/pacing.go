@@ -24,7 +24,7 @@ func (r *Replica) Busy() bool {
 	switch {
 	case r.role != Leader:
 		return false
-	case r.transfer.active:
+	case r.holdsWrites():
 		return true
 	case r.Distant():
 		return r.now < r.nextBatch() || len(r.clients.waiting)-r.clients.head >= maxUncommitted

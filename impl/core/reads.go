@@ -55,6 +55,9 @@ func (r *Replica) serveReads() {
 		switch {
 		case rs.active() && r.confirmations() >= majority(len(r.voters)):
 			r.serveRead()
+		case r.cfg.ReturnReads && rs.active() && !r.reachesMajority(rs.pending[0].began):
+			r.returnReads(BrokerNotAvailable) // the rounds go on, and end this once the voters can be reached
+			return
 		case r.nextRound() <= r.now && r.hw != UnknownOffset:
 			r.startRead()
 		default:
@@ -153,12 +156,21 @@ func (r *Replica) serveRead() {
 }
 
 func (r *Replica) failReads() {
+	r.returnReads(NotLeaderOrFollower)
+	r.reads.pending = r.reads.pending[:0]
+}
+
+// returnReads fails all reads. Their rounds stay pending.
+func (r *Replica) returnReads(code ErrorCode) {
 	rs := &r.reads
 	for _, c := range rs.serving {
-		r.complete(c, Result{Error: NotLeaderOrFollower})
+		r.complete(c, Result{Error: code})
 	}
 	for _, c := range rs.waiting {
-		r.complete(c, Result{Error: NotLeaderOrFollower})
+		r.complete(c, Result{Error: code})
 	}
-	rs.pending, rs.serving, rs.waiting = rs.pending[:0], rs.serving[:0], rs.waiting[:0]
+	rs.serving, rs.waiting = rs.serving[:0], rs.waiting[:0]
+	for i := range rs.pending {
+		rs.pending[i].clients = 0
+	}
 }

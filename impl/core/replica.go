@@ -42,6 +42,9 @@ type Replica struct {
 	change           voterChange
 	follow           followerState
 	resigned         resignedState
+	suspicion        suspicion
+	hurried          bool // a candidacy has been cut short since the replica last had a leader
+	lostQuorum       bool // it has resigned for lack of fetches, and has not seen a leader with a majority since
 
 	parked    []fetchRequest // voters' fetches waiting for new data
 	observers observerQueue

@@ -27,9 +27,11 @@ type peer struct {
 	// backoff is the earliest time for the next request.
 	backoff Ticks
 	// failed is set if the last request got no response, or none from a working replica.
-	failed bool
+	failed   bool
+	failedAt Ticks
 	// reached is set once the peer has responded, which shows that the driver has its address.
 	reached bool
+	yields  yields
 }
 
 type laterRequest struct {
@@ -111,7 +113,7 @@ func (r *Replica) expireRequests() {
 	for i := range r.peers {
 		if p := &r.peers[i]; p.busy && r.now >= p.deadline {
 			p.idle()
-			p.failed = true
+			p.failed, p.failedAt = true, r.now
 		}
 	}
 }
@@ -172,6 +174,7 @@ func (r *Replica) awaited(in *Input) *peer {
 func (r *Replica) requestFailed(in *Input) {
 	p := r.awaited(in)
 	if p == nil {
+		r.idleConnectionEnded(in.Peer)
 		return
 	}
 	p.idle()
@@ -193,6 +196,7 @@ func (r *Replica) requestFailed(in *Input) {
 
 func (r *Replica) backOff(p *peer) {
 	p.failed, p.backoff = true, r.now+r.cfg.RetryBackoff
+	p.failedAt = r.now
 }
 
 func (r *Replica) handleRequest(in *Input) {
@@ -252,6 +256,9 @@ func (r *Replica) handleResponse(in *Input) {
 		case epoch != r.epoch || role != r.role:
 			r.done(action, in)
 		default:
+			if r.role == Follower && p.id == r.leader && m.Error == NotLeaderOrFollower {
+				r.leaderDenies()
+			}
 			r.backOff(p)
 			r.rediscovered(m)
 		}

@@ -28,10 +28,6 @@ type followerState struct {
 	deadline Ticks // the fetch timer
 	// fetched is set once the leader has answered a fetch in this epoch.
 	fetched bool
-	// refused is set if the leader refused a connection and has not responded since.
-	refused bool
-	// ended is set once the leader has sent EndQuorumEpoch.
-	ended bool
 	// mayBeRemoved makes a voter send its next fetch to a bootstrap server, because it may have missed its removal.
 	mayBeRemoved bool
 }
@@ -69,8 +65,11 @@ func (r *Replica) toFollower(epoch Epoch, leader ReplicaID) {
 		// a follower may become Prospective in the same epoch and must keep its vote.
 		r.voted = NoKey
 	}
+	if epoch > r.epoch || leader != r.leader {
+		r.suspicion, r.hurried = suspicion{}, false
+	}
 	r.role, r.epoch, r.leader = Follower, epoch, leader
-	r.follow = followerState{deadline: r.now + r.cfg.FetchTimeout}
+	r.follow = followerState{deadline: r.now + r.cfg.FetchTimeout + r.handicap()}
 	r.earlierLeader = NoReplica
 	r.peer(leader)
 	r.resetConnections()
@@ -108,6 +107,7 @@ func (r *Replica) becomeProspective() {
 	r.assert(r.cfg.PreVote, "Prospective without Pre-Vote")
 	r.assert(r.role == Follower || r.role == Unattached || r.role == Candidate, "became Prospective from an invalid role")
 	r.role = Prospective
+	r.suspicion.active = true
 	r.nominee.start(r.voters, r.self)
 	r.restartElectionTimer()
 	r.resetConnections()
@@ -173,6 +173,7 @@ func (r *Replica) becomeLeader() {
 	// A leader never votes in its epoch, and is Resigned in it after a restart.
 	r.role, r.leader, r.voted = Leader, r.cfg.ID, NoKey
 	r.hw = UnknownOffset // unknown until a record of this epoch is committed
+	r.hurried = false
 	r.lead.start(r)
 	r.resetConnections()
 	r.done(actBecomeLeader, nil)
@@ -228,6 +229,7 @@ func (r *Replica) expireRole() bool {
 		if r.now < r.lead.checkQuorum {
 			return false
 		}
+		r.lostQuorum = true
 		r.resign(actCheckQuorumResign)
 	case Resigned:
 		if r.now < r.electionDeadline {

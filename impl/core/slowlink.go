@@ -18,7 +18,7 @@ func (r *Replica) responseArriving(in *Input) {
 		return
 	}
 	p.deadline = r.now + r.cfg.RequestTimeout
-	if r.role == Follower && p.id == r.leader && !r.follow.ended {
+	if r.role == Follower && p.id == r.leader && r.suspicion.sign != endedEpoch {
 		r.follow.deadline = r.now + r.cfg.FetchTimeout
 	}
 }

@@ -89,7 +89,7 @@ func (r *Replica) handleFetchSnapshotResponse(in *Input, p *peer, changed bool) 
 			o.SnapshotID, o.Size, o.Transfer = s.id, s.size, s.transfer
 		}
 	}
-	r.follow.fetched, r.follow.refused = true, false
+	r.follow.fetched, r.suspicion = true, suspicion{}
 	r.follow.deadline = r.now + r.cfg.FetchTimeout
 	r.done(actHandleFetchSnapshotResponse, in)
 }

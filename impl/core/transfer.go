@@ -66,13 +66,11 @@ func (r *Replica) awaitsOthers(voter int) bool {
 	return granting < majority(len(r.voters))
 }
 
-// yieldTo makes a follower grant pre-votes at once if its leader has resigned in favor of one other voter.
-func (r *Replica) yieldTo(preferred []ReplicaKey) {
-	if len(preferred) != 1 || preferred[0].matches(r.key()) || !r.cfg.PreVote || r.self < 0 || !r.follow.fetched {
-		return
+// holdsWrites reports whether a transfer needs the log to stop growing. It does not until the chosen voter has shown that it runs.
+func (r *Replica) holdsWrites() bool {
+	if !r.transfer.active {
+		return false
 	}
-	deadline := r.follow.deadline
-	r.becomeProspective()
-	r.abandonPreVote()
-	r.follow.deadline, r.follow.ended = deadline, true
+	i := r.voterSet.index(r.transfer.to)
+	return i >= 0 && r.lead.voters[i].answered
 }

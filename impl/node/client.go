@@ -91,17 +91,17 @@ func (n *Node) propose(ctx context.Context, epoch int32, records [][]byte) (int6
 
 // Read is a barrier for linearizable reads: when it returns, this node's state machine has applied
 // everything that was acknowledged before the call. It costs one round of messages, which concurrent
-// reads share, and no write. offset is the end of the committed log. Only the leader can serve it.
+// reads share. offset is the end of the committed log. Only the leader can serve it.
 // Errors are those of [Node.Propose], but never ErrUnknown.
+//
+// It writes nothing, unless the leader's requests reach no majority. It then commits [Config].NoOp, or waits if there is none.
 func (n *Node) Read(ctx context.Context) (offset int64, err error) {
-	r := n.loop.Do(ctx, loop.NewRead())
-	return r.Offset, opError(r.Err)
+	return n.read(ctx, loop.NewRead())
 }
 
-// ReadIndex is [Node.Read] without waiting for this node's state machine.
+// ReadIndex is [Node.Read] without waiting for this node's state machine, unless it needs a commit.
 func (n *Node) ReadIndex(ctx context.Context) (offset int64, err error) {
-	r := n.loop.Do(ctx, loop.NewReadIndex())
-	return r.Offset, opError(r.Err)
+	return n.read(ctx, loop.NewReadIndex())
 }
 
 // CommitLatency returns the least time that this leader's recent appends have taken to commit, without any wait for the
@@ -136,7 +136,7 @@ func (n *Node) StopWaitingForMachine() {
 }
 
 // TransferLeadership makes another voter the leader, and returns once this node has learned of the new leader. It
-// must be called on the leader. Writes are delayed until the voter has the whole log, for at most a request
+// must be called on the leader. Once the voter has responded, writes are delayed until it has the whole log, for at most a request
 // timeout. Errors are [*OpError]: ErrNotLeader, VOTER_NOT_FOUND, and REQUEST_TIMED_OUT if the voter did not catch
 // up or another voter was elected.
 func (n *Node) TransferLeadership(ctx context.Context, to core.ReplicaID) error {

@@ -22,16 +22,19 @@ type Impairment struct {
 
 // The causes have the names under which quorate doctor reports them.
 const (
-	CauseDamage       = "damaged-file"
-	CauseDiskFull     = "disk-full"
-	CauseDescriptors  = "out-of-descriptors"
-	CauseSlowDisk     = "slow-disk"
-	CauseStatesDiffer = "metadata-differs"
-	CauseTwin         = "duplicate-voter"
+	CauseDamage        = "damaged-file"
+	CauseDiskFull      = "disk-full"
+	CauseDescriptors   = "out-of-descriptors"
+	CauseSlowDisk      = "slow-disk"
+	CauseStatesDiffer  = "metadata-differs"
+	CauseTwin          = "duplicate-voter"
+	CauseCannotConnect = "cannot-connect"
 )
 
 // ImpairmentCauses lists the causes, with the most urgent one first.
-var ImpairmentCauses = []string{CauseDamage, CauseDiskFull, CauseDescriptors, CauseSlowDisk, CauseStatesDiffer, CauseTwin}
+var ImpairmentCauses = []string{
+	CauseDamage, CauseDiskFull, CauseDescriptors, CauseSlowDisk, CauseStatesDiffer, CauseTwin, CauseCannotConnect,
+}
 
 // DefaultShortageTimeout is the [Config].ShortageTimeout of kraftd and of package replicated.
 const DefaultShortageTimeout = 30 * time.Second
@@ -134,6 +137,7 @@ func (n *Node) watchDisk() {
 		}
 		n.impair(CauseSlowDisk, text)
 		n.noteTwin(twinMemory * limit)
+		n.noteUnreached(limit + limit/4) // a voter that has died counts as fetching for a fetch timeout
 		staysShort := seenShort >= shortageLimits*diskChecks
 		unfit := hangs || staysShort
 		leave := n.handOver

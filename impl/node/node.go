@@ -50,6 +50,7 @@ type Node struct {
 	closeErr atomic.Pointer[error] // from closing the log
 
 	idleConns      connPool
+	readCommits    readCommits
 	cause          atomic.Pointer[leaderless.Cause] // the result of the last leader probe
 	completer      *completer
 	unprepared     atomic.Pointer[error] // the last error of Config.PrepareSnapshot, until a call succeeds

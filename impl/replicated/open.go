@@ -44,6 +44,8 @@ func open(ctx context.Context, cfg Config) (*Node, error) {
 	n.reads.call, n.writes.call = n.callWithCost, n.callWithCost
 	n.leadership, n.endLeadership = context.WithCancel(context.Background())
 	n.cfg.Machine, n.cfg.OnCall, n.cfg.PrepareSnapshot = machine{n}, n.onCall, n.prepareSnapshot
+	// Every version skips a command of an unknown session, and no session is opened at offset 0.
+	n.cfg.NoOp = session.AppendCommandRecord(nil, session.Header{}, nil)
 	if err := n.cfg.Core.CheckTimes(); err != nil {
 		return nil, err
 	}

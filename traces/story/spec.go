@@ -27,6 +27,8 @@ type wants struct {
 	// asked holds the replicas that a candidate has asked for votes, or that a leader has notified of its epoch or
 	// resignation.
 	asked kraft.Set
+	// rejected holds the replicas that have rejected the current pre-vote.
+	rejected kraft.Set
 	// confirm holds the replicas that were asked to confirm the current read.
 	confirm kraft.Set
 	reads   int
@@ -295,6 +297,8 @@ func (s *specCast) Deliver(m kraft.Msg) error {
 		return fmt.Errorf("%s is not handled", m.String())
 	case a == kraft.ActionHandleEndQuorumEpochRequest && r.Role == kraft.Follower && r.Election.Leader == m.Src && s.wants[m.Src-1].successor == m.Dst:
 		s.fire(m.Dst)
+	case s.cluster.FastFailover:
+		s.fireEarly(a, &m)
 	}
 	s.calm()
 	return nil

@@ -15,6 +15,9 @@ type Cluster struct {
 	PreVote           bool
 	// Dynamic is set if the voter set is stored in the log and may change (KIP-853).
 	Dynamic bool
+	// FastFailover makes the specification's replicas fire their timers early, as Quorate's do: when their leader resigns, and
+	// to give way to a rival. Otherwise they wait, as Kafka's do.
+	FastFailover bool
 }
 
 // Line is the printed state of a replica.
@@ -108,8 +111,10 @@ func (p *Play) start(args []string) (string, error) {
 			p.cluster.PreVote = value == "on"
 		case "dynamic":
 			p.cluster.Dynamic = value == "on"
+		case "fast-failover":
+			p.cluster.FastFailover = value == "on"
 		default:
-			return "", fmt.Errorf("cluster: unknown argument %q; known: voters, observers, pre-vote, dynamic", a)
+			return "", fmt.Errorf("cluster: unknown argument %q; known: voters, observers, pre-vote, dynamic, fast-failover", a)
 		}
 	}
 	cast, err := p.New(p.cluster)
@@ -225,7 +230,7 @@ func (p *Play) message(args []string) (kraft.Msg, error) {
 				fits = fits && a == kind
 			}
 		}
-		if fits {
+		if fits && !slices.Contains(found, m) { // either of two equal messages will do
 			found = append(found, m)
 		}
 	}

@@ -22,6 +22,7 @@ const (
 	kindCheckpoint = 'c' // a record of the list of checkpoints
 	kindGenesis    = 'g' // the journal's identity; only the first such record counts
 	kindTrim       = 't' // the offset at which all nodes must start their logs, in 8 bytes
+	kindNoOp       = 'n' // confirms reads; every version skips kinds that it does not know
 )
 
 // readBytes is the number of bytes read from the log at once.
@@ -66,6 +67,7 @@ func OpenKRaft(cfg node.Config, peers Peers) (*KRaft, error) {
 	ctx, stop := context.WithCancel(context.Background())
 	k := &KRaft{peers: peers, changed: make(chan struct{}), stop: stop}
 	cfg.Machine = (*kraftMachine)(k)
+	cfg.NoOp = []byte{kindNoOp}
 	cfg.Snapshots, cfg.Retention = snapshot.Policy{}, snapshot.Retention{MaxBytes: -1, MaxMs: -1}
 	cfg.Log.SegmentBytes = cmp.Or(cfg.Log.SegmentBytes, 16<<20) // a trim frees only whole segments
 	n, err := node.Start(cfg)

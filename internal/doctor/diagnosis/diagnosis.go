@@ -23,6 +23,7 @@ const (
 	NoDescriptors   Cause = "out-of-descriptors"
 	SlowDisk        Cause = "slow-disk"
 	DuplicateVoter  Cause = "duplicate-voter"
+	CannotConnect   Cause = "cannot-connect"
 	DamagedState    Cause = "damaged-quorum-state"
 	DamagedSnapshot Cause = "damaged-snapshot"
 	DamagedSegment  Cause = "damaged-segment"
@@ -186,6 +187,9 @@ var clusterCauses = []entry{
 	{BrokerStalled, "keeps its session, but does not keep up",
 		"Check that broker's disks and the kernel's log, then its garbage collections and its connection to the leader. " +
 			"It stays the leader of its partitions until it is stopped.", "iostat -x 1 5", nil},
+	{CannotConnect, "leads, but cannot connect to the voters that fetch from it",
+		"Check the voters' addresses, and this node's resolver and firewall. Until then, reads need a commit, and an election may fail.",
+		"nc -vz HOST PORT", nil},
 	{Unreachable, "cannot reach another node", "Start that node. If it is running, check its address and the firewall.", "nc -vz HOST PORT", nil},
 	{Migration, "waits in the migration from ZooKeeper", "Restart every broker with zookeeper.metadata.migration.enable=true, controller.quorum.voters and controller.listener.names, " +
 		"and enable the migration on every controller. Move partitions away from brokers that no longer exist.", "grep -E 'migration|controller.quorum|controller.listener' CONFIG", nil},

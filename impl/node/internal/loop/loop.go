@@ -121,6 +121,7 @@ type Loop struct {
 	flusher      flusher
 	stalls       stallMonitor
 	twins        twinMonitor
+	unreached    atomic.Pointer[Unreached]
 	verifying    atomic.Int32 // received snapshots that are being verified
 	leadsUntil   atomic.Int64 // see [Loop.LeadsUntil]
 	lastContact  atomic.Int64 // when the leader answered last, in nanoseconds after the start

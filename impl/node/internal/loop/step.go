@@ -277,6 +277,7 @@ func (l *stepper) publish() bool {
 		l.cfg.UseVoters(set)
 	}
 	l.leadsUntil.Store(int64(l.replica.LeadsUntil()))
+	l.publishUnreached()
 	now := State{State: l.replica.State(), VoterSet: l.voterSet}
 	was := l.state.Load()
 	now.Committed = max(was.Committed, now.HighWatermark)

@@ -1,0 +1,197 @@
+package core
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// caughtUp returns a replica with two records that has fetched from leader 2 in epoch 2.
+func caughtUp(t *testing.T, change func(*Config)) *rig {
+	g := newRig(t, logOf(2, EpochStart{Epoch: 1}), change).follow(2)
+	g.reply(2, Message{Leader: 2, HighWatermark: UnknownOffset})
+	return g
+}
+
+func withID(id ReplicaID) func(*Config) { return func(c *Config) { c.ID = id } }
+
+// reply answers the request in flight to a peer, in the replica's epoch.
+func (g *rig) reply(from ReplicaID, m Message) {
+	p := g.r.peer(from)
+	require.True(g.t, p.busy, "no request to %d", from)
+	m.Epoch = g.r.epoch
+	g.answer(&Op{Peer: from, Correlation: p.correlation, Message: Message{Kind: p.kind}}, m)
+}
+
+func (g *rig) refuse(by ReplicaID) *rig {
+	g.step(Input{Kind: InputRequestFailed, Peer: by, Correlation: g.r.peer(by).correlation, Error: BrokerNotAvailable, Refused: true})
+	return g
+}
+
+// grantsPreVote reports the answer to a rival with a log of some length.
+func (g *rig) grantsPreVote(rival ReplicaID, end Offset) bool {
+	return g.ask(rival, Message{Kind: Vote, Epoch: g.r.epoch, PreVote: true, Offset: end, LastEpoch: 1}).Granted
+}
+
+// untilStanding lets time pass until the replica asks for pre-votes, and returns how long that has taken.
+func (g *rig) untilStanding() Ticks {
+	began := g.now
+	for g.state().Role != Prospective {
+		require.Less(g.t, g.now, began+10_000)
+		g.tick(g.now + 1)
+	}
+	return g.now - began
+}
+
+func TestLeaderRefuses(t *testing.T) {
+	for id, turn := range map[ReplicaID]Ticks{1: 10, 3: 20} {
+		g := caughtUp(t, withID(id))
+		require.False(t, g.grantsPreVote(4-id, 2))
+		g.refuse(2)
+		require.Equal(t, []string{actBecomeProspective, actAbandonPreVote}, g.actions())
+		require.Nil(t, g.has(OpPersist))
+		require.Equal(t, turn, g.untilStanding())
+		require.Equal(t, Epoch(2), g.state().Epoch)
+
+		g = caughtUp(t, withID(id)).refuse(2)
+		require.True(t, g.grantsPreVote(4-id, 2))
+		require.Equal(t, 100+turn, g.untilStanding())
+	}
+}
+
+func TestLeaderAcceptsConnectionsAgain(t *testing.T) {
+	g := caughtUp(t, nil).refuse(2)
+	g.untilStanding()
+	g.reply(2, Message{Leader: 2})
+	require.Zero(t, g.request(2, Fetch).Message.MaxWait, "an answer is wanted at once")
+	g.reply(2, Message{Leader: 2, HighWatermark: UnknownOffset})
+	require.Positive(t, g.request(2, Fetch).Message.MaxWait)
+	require.False(t, g.grantsPreVote(3, 2))
+	require.Equal(t, g.r.cfg.FetchTimeout, g.untilStanding())
+}
+
+func TestDelayAfterResignation(t *testing.T) {
+	for name, c := range map[string]struct {
+		change    func(*Config)
+		preferred []ReplicaKey
+		delay     Ticks
+	}{
+		"second successor":      {nil, voters(3, 1), 10},
+		"restarted leader":      {nil, nil, 10},
+		"transfer to another":   {nil, voters(3), 1000},
+		"GrantPreVoteAfterEnd":  {func(c *Config) { c.GrantPreVoteAfterEnd = true }, voters(3, 1), 10},
+		"without Pre-Vote":      {func(c *Config) { c.PreVote = false }, voters(3, 1), 500},
+		"never after the timer": {func(c *Config) { c.ElectionBackoffMax = 9000 }, voters(3), 2000},
+	} {
+		g := caughtUp(t, c.change)
+		g.ask(2, Message{Kind: EndQuorumEpoch, Epoch: 2, Preferred: c.preferred})
+		require.Equal(t, g.now+c.delay, g.r.follow.deadline, name)
+		require.Equal(t, g.r.cfg.PreVote, g.grantsPreVote(3, 2), name)
+	}
+}
+
+func TestOneOfTwoRivalsGivesWay(t *testing.T) {
+	for name, c := range map[string]struct {
+		id                  ReplicaID
+		rivalEnd            Offset
+		rejectedEarlier     bool
+		givesWay, asksAgain bool
+	}{
+		"rival with a lower id":    {id: 3, rivalEnd: 2, givesWay: true},
+		"rival with a higher id":   {id: 1, rivalEnd: 2},
+		"rival with a longer log":  {id: 1, rivalEnd: 3, givesWay: true},
+		"rival with a shorter log": {id: 3, rivalEnd: 1},
+		// Kafka's voters never give way, so asking again would split the vote.
+		"late rival":                    {id: 1, rivalEnd: 2, rejectedEarlier: true, givesWay: true},
+		"late rival with a shorter log": {id: 1, rivalEnd: 1, rejectedEarlier: true, asksAgain: true},
+	} {
+		g, rival := caughtUp(t, withID(c.id)), 4-c.id
+		g.untilStanding()
+		if c.rejectedEarlier {
+			g.reply(rival, Message{Leader: 2})
+		}
+		g.grantsPreVote(rival, c.rivalEnd)
+		require.Equal(t, c.givesWay, g.state().Role == Follower, name)
+		require.Equal(t, c.asksAgain, g.request(rival, Vote) != nil, name)
+	}
+}
+
+func TestGivingWayIsLimited(t *testing.T) {
+	g := caughtUp(t, withID(3)).refuse(2)
+	for _, delay := range []Ticks{120, 120, 0} {
+		require.True(t, g.grantsPreVote(1, 2))
+		require.Equal(t, delay, g.untilStanding())
+	}
+}
+
+func TestVoterWithTheLongerLogStandsSoon(t *testing.T) {
+	g := caughtUp(t, nil)
+	g.untilStanding()
+	g.reply(2, Message{Leader: 2})
+	g.reply(3, Message{Leader: 2})
+	require.False(t, g.grantsPreVote(3, 1))
+	require.Equal(t, Ticks(10), g.untilStanding(), "after its own pre-vote was too early")
+
+	g = caughtUp(t, nil)
+	require.False(t, g.ask(3, Message{Kind: Vote, Epoch: 3, Offset: 1, LastEpoch: 1}).Granted)
+	require.False(t, g.grantsPreVote(3, 1))
+	require.Equal(t, Ticks(10), g.untilStanding(), "after the rival has lost an election")
+
+	g.follow(4)
+	require.False(t, g.grantsPreVote(3, 1))
+	require.Equal(t, g.r.cfg.FetchTimeout, g.untilStanding(), "not against a new leader")
+}
+
+func TestSplitVoteIsRetriedEarlyOnce(t *testing.T) {
+	const roundTrip = 40
+	g := caughtUp(t, nil)
+	split := func() Ticks {
+		g.untilStanding()
+		g.reply(3, Message{Leader: NoReplica, Granted: true})
+		g.tick(g.now + roundTrip)
+		g.reply(3, Message{Leader: NoReplica})
+		require.Equal(t, Candidate, g.state().Role)
+		return g.untilStanding()
+	}
+	require.Equal(t, Ticks(100+2*roundTrip), split())
+	require.GreaterOrEqual(t, split(), g.r.cfg.ElectionTimeout-roundTrip)
+	g.follow(9)
+	require.Equal(t, Ticks(100+2*roundTrip), split(), "after the next leader")
+}
+
+func TestLeaderDeniesLeading(t *testing.T) {
+	denied := func() *rig {
+		g := caughtUp(t, nil)
+		g.reply(2, Message{Leader: 2, Error: NotLeaderOrFollower})
+		return g
+	}
+	require.True(t, denied().grantsPreVote(3, 2))
+	require.Equal(t, Ticks(260), denied().untilStanding())
+
+	g := denied()
+	g.tick(g.now + g.r.cfg.RetryBackoff)
+	require.Equal(t, Ticks(10), g.refuse(2).untilStanding(), "the leader has exited")
+
+	g = denied()
+	g.ask(2, Message{Kind: EndQuorumEpoch, Epoch: 2, Preferred: voters(3)})
+	require.Equal(t, g.r.cfg.ElectionBackoffMax, g.untilStanding(), "it is a transfer")
+}
+
+func TestLeaderWithoutFetchesResignsEarlyAndStandsLast(t *testing.T) {
+	g := newRig(t, DiskState{}, nil).lead()
+	g.flush()
+	require.Equal(t, g.now+3000, g.r.LeadsUntil(), "the voters may need long to store the epoch")
+	g.reply(2, Message{Leader: 1})
+	g.tick(g.now + 1999)
+	require.Equal(t, Leader, g.state().Role)
+	g.tick(g.now + 1)
+	require.Equal(t, Resigned, g.state().Role)
+
+	delayAsSuccessor := func(epoch Epoch, highWatermark Offset) Ticks {
+		g.follow(epoch).reply(2, Message{Leader: 2, HighWatermark: highWatermark})
+		g.ask(2, Message{Kind: EndQuorumEpoch, Epoch: epoch, Preferred: voters(1, 3)})
+		return g.untilStanding()
+	}
+	require.Equal(t, Ticks(500), delayAsSuccessor(5, UnknownOffset))
+	require.Zero(t, delayAsSuccessor(6, 1), "after a leader that has committed")
+}
