@@ -50,8 +50,8 @@ func TestOutages(t *testing.T) {
 		q.settle(t)
 	}
 	outages := map[string][]int64{}
-	for range *outageRounds {
-		for _, fault := range faults {
+	for _, fault := range faults { // if faults alternated as leaders do, each would meet only one kind of leader
+		for range *outageRounds {
 			for _, i := range rand.Perm(len(quorums)) {
 				q := quorums[i]
 				leader, outage := q.failOver(t, fault)
