@@ -34,6 +34,8 @@ type files struct {
 	number, previous int64 // of the current file and the one before it
 	segment          int64 // the offset of the current segment's line
 	rotated          []rotatedFile
+	// moved is set while the open file no longer has the name. vanished is set if it then had none in the directory.
+	moved, vanished bool
 }
 
 type rotatedFile struct{ number, size int64 }
@@ -135,12 +137,8 @@ func (f *files) findRotated() error {
 		if name != filepath.Base(path) {
 			continue
 		}
-		file, err := fs.OpenRead(f.fsys, path)
+		size, err := f.sizeOf(path)
 		if err != nil {
-			return err
-		}
-		size, err := file.Size()
-		if err := errors.Join(err, file.Close()); err != nil {
 			return err
 		}
 		f.rotated = append(f.rotated, rotatedFile{number, size})
@@ -148,8 +146,17 @@ func (f *files) findRotated() error {
 	return nil
 }
 
+func (f *files) sizeOf(path string) (int64, error) {
+	file, err := fs.OpenRead(f.fsys, path)
+	if err != nil {
+		return 0, err
+	}
+	size, err := file.Size()
+	return size, errors.Join(err, file.Close())
+}
+
 // full reports whether the next segment begins a new file.
-func (f *files) full() bool { return f.limit > 0 && f.size >= f.limit/filesPerLimit }
+func (f *files) full() bool { return f.moved || f.limit > 0 && f.size >= f.limit/filesPerLimit }
 
 func (f *files) rotate() error {
 	f.close()
@@ -188,6 +195,11 @@ func (f *files) write(header *event.Segment, lines []byte) error {
 }
 
 func (f *files) beginSegment(header *event.Segment) error {
+	if f.moved {
+		if err := f.replaceMoved(header.Node); err != nil {
+			return err
+		}
+	}
 	if f.file == nil {
 		if err := f.open(header.Node); err != nil {
 			f.close()
@@ -276,6 +288,6 @@ func (f *files) close() {
 	}
 	if f.file != nil {
 		f.file.Close() // a reader sees if the last entries are missing
-		f.file = nil
+		f.file, f.moved = nil, false
 	}
 }

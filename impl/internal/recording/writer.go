@@ -16,7 +16,7 @@ func (r *Recorder) write(s *session, f *files) {
 	for range s.wake.C {
 		parts, stopped := r.take(s, spare)
 		spare = nil
-		var err error
+		err := f.checkCurrent()
 		for i := 0; i < len(parts) && err == nil; i++ {
 			header, lines := parts[i].header, parts[i].entries
 			spare = lines[:0]
@@ -28,6 +28,7 @@ func (r *Recorder) write(s *session, f *files) {
 			}
 			err = f.write(header, lines)
 		}
+		r.reportVanished(f)
 		lost := r.settle(s, len(parts) > 0, f.full(), err)
 		switch {
 		case lost != nil && !warned:
