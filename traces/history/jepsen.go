@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"slices"
 	"strconv"
 
 	"github.com/quorate/quorate/checker/linear"
@@ -113,6 +114,9 @@ func (j *jepsen) entry(index int64, entry *edn.Value) error {
 		default:
 			return fmt.Errorf(":f %s: want :read, :write or :cas of a register, or :acquire or :release of a lock; use Elle for transactions", f)
 		}
+		if isTransaction(value) {
+			return fmt.Errorf("%s %.60s is a transaction: want operations on one register; use Elle for transactions", f, value)
+		}
 		op := linear.ObjectOp{Client: client, Outcome: linear.Unknown, Call: index, Return: index, Reads: f.Text == ":read"}
 		if op.Key, value, err = j.split(f.Text, value); err != nil {
 			return err
@@ -147,6 +151,14 @@ func (j *jepsen) entry(index int64, entry *edn.Value) error {
 		return fmt.Errorf(":type %s: want :invoke, :ok, :fail or :info", kind)
 	}
 	return nil
+}
+
+// isTransaction reports whether a value lists operations, as [[:r k nil] [:w k 1]] does. It may follow a key.
+func isTransaction(value edn.Value) bool {
+	return slices.ContainsFunc(value.Items, func(item edn.Value) bool {
+		isOperation := len(item.Items) == 3 && slices.Contains([]string{":r", ":w", ":read", ":write", ":append"}, item.Items[0].Text)
+		return isOperation || isTransaction(item)
+	})
 }
 
 // split separates the key from a value. A write of [a b] may be a pair or a keyed value; later entries decide.
