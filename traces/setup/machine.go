@@ -65,8 +65,10 @@ func (v *validator) load(s *state, m event.Image) {
 // files compares the bootstrap files with those in the specification's state.
 func (v *validator) files(s *state, e *event.Event) {
 	switch {
-	case e.Old && e.Image != nil: // the state machine loaded the file as if it were a snapshot
-		s.c.Zero = v.zero(&event.File{Records: 1, Level: e.Image.Level})
+	case e.Old && s.zeroKnown && s.c.Zero.Content() != bootstrap.NoContent:
+		// The state machine has loaded the file as if it were a snapshot, which does not change it.
+	case e.Old && e.Image != nil: // the event shows only the file's effect, so a later start may show its records
+		s.c.Zero, s.zeroKnown = v.zero(&event.File{Records: 1, Level: e.Image.Level}), false
 	case e.Zero != nil && s.c.Zero == bootstrap.NoZero && s.zeroKnown:
 		agree(e.Action, "zero checkpoint", "none", "loaded")
 	case e.Zero != nil && s.zeroKnown && s.c.Zero != bootstrap.Torn && !v.hidesDigest(s.c.Zero, *e.Zero):

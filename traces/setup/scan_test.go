@@ -53,6 +53,9 @@ func TestEditedScan(t *testing.T) {
 	validate := func(list entries) *Rejection {
 		s := NewStream(Options{})
 		for i, e := range list {
+			if e.Setup != nil {
+				e.Setup.Node = 2
+			}
 			if !s.Take(&traces.Item{Entry: e, Node: 2, Line: int64(i + 1), Break: i == 0}) {
 				break
 			}

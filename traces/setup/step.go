@@ -37,7 +37,11 @@ func (v *validator) step(n *node, s *state, e *event.Event) (r *refusal) {
 		v.ids.Rules = v.rules.ClusterID
 	}
 	need(e.Concern != event.Bootstrap || !s.awaitsID(), noReplicaYet)
+	agree(e.Action, "node", n.id, e.Node)
 	take(n, s, e)
+	if own := v.clusterName(s.n.Mem); own != "" && e.Memory != "" {
+		agree(e.Action, "memory", own, e.Memory)
+	}
 	return nil
 }
 
