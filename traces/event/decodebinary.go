@@ -61,7 +61,18 @@ func (d *binaryDecoder) uint(field string) uint64 {
 }
 
 func (d *binaryDecoder) int(field string, min, max int64) int64 {
-	u := d.uint(field)
+	// Most fields are numbers of up to three bytes, which need neither a call nor a loop.
+	var u uint64
+	switch b := d.b[d.at:]; {
+	case len(b) > 0 && b[0] < 0x80:
+		u, d.at = uint64(b[0]), d.at+1
+	case len(b) > 1 && b[1] < 0x80:
+		u, d.at = uint64(b[0]&0x7f)|uint64(b[1])<<7, d.at+2
+	case len(b) > 2 && b[2] < 0x80:
+		u, d.at = uint64(b[0]&0x7f)|uint64(b[1]&0x7f)<<7|uint64(b[2])<<14, d.at+3
+	default:
+		u = d.uint(field)
+	}
 	v := int64(u>>1) ^ -int64(u&1)
 	if d.err != nil {
 		return 0

@@ -200,7 +200,10 @@ func (u *unpacker) frame() (slot byte, err error) {
 		if at+replaced > len(now) || replaced >= len(edits) {
 			return 0, errFrame
 		}
-		at += copy(now[at:], edits[1:1+replaced])
+		for _, b := range edits[1 : 1+replaced] { // faster than copy, for so few
+			now[at] = b
+			at++
+		}
 		edits = edits[1+replaced:]
 	}
 	u.previous[slot], u.rest = now, edits
