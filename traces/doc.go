@@ -11,11 +11,13 @@
 //	  ▲                 │            message was sent, and the properties hold
 //	  │                 ├──► calls   package calls: batches and states agree
 //	  │                 └──► setup   package setup: bootstrap and cluster ids
-//	  │                              package judge joins the three verdicts
+//	  │                              package judge gives the one verdict
 //	  └ [Stream.Shrink] and [Stream.Degrade] write recordings, which take the same path
 //
 // That is one pass, in bounded memory. Following repeats its last round as the files grow (follow.go). The calls and
 // setup files of earlier releases are converted to entries as they are read.
+//
+// Both this path and the search below pass every event to internal/commits, so that no missing part hides a lost commit.
 //
 // Traces have no clocks. Actions are local, so one order in which each message is sent before it is received
 // represents all such orders. A message that is never received counts as lost.

@@ -27,7 +27,11 @@ type pastEntry struct {
 func (r *Rejection) Behaviour(title string) report.Behaviour {
 	b := report.Behaviour{
 		Title: fmt.Sprintf("%s: %s:%d is not a step of the specification", title, short(r.File), r.Line), Bad: true,
-		Verdict: []string{r.Why}, Legend: "states are as recorded; only the events that the last event depends on are drawn",
+		Verdict: append([]string{r.Why}, r.Evidence...),
+		Legend:  "states are as recorded; only the events that the last event depends on are drawn",
+	}
+	if len(r.Properties) > 0 {
+		b.Title = fmt.Sprintf("%s: %s:%d violates %s", title, short(r.File), r.Line, strings.Join(r.Properties, ", "))
 	}
 	for _, d := range r.Differences {
 		b.Verdict = append(b.Verdict, textOf(&d))

@@ -46,6 +46,7 @@ func (p *pass) begin() {
 	v.queue = &order.Queue{Members: v.members}
 	v.global = global.New(v.members, v.step, v.queue, v.budget)
 	p.v, p.engine = v, stream.New(v.global, p.files)
+	v.stream = p.engine
 	p.engine.DeletedSnapshots = opt.DeletedSnapshots
 	p.engine.MayLoseDisk = func(id int32) bool {
 		return opt.Hidden > 0 && (opt.HiddenAt == nil || slices.Contains(opt.HiddenAt, id))

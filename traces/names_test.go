@@ -16,6 +16,9 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
+// External faults leave no event, and neither does abandoning a damaged snapshot.
+var withoutEvents = []string{"Crash", "LoseDisk", "LoseRecords", "AbandonSnapshot"}
+
 // The implementation records each action under its name in the specification, and records every action that a
 // replica takes on its own.
 func TestActionNames(t *testing.T) {
@@ -46,11 +49,9 @@ func TestActionNames(t *testing.T) {
 			return true
 		})
 	}
-	// External faults leave no event, and neither does abandoning a damaged snapshot.
-	outside := []string{"Crash", "LoseDisk", "LoseRecords", "AbandonSnapshot"}
 	var specified []string
 	for a := range kraft.RecordedActions {
-		if !slices.Contains(outside, a.String()) {
+		if !slices.Contains(withoutEvents, a.String()) {
 			specified = append(specified, a.String())
 		}
 	}

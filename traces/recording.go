@@ -146,6 +146,8 @@ func (v *validator) streamResult(engine *stream.Engine, f *stream.Failure, omitt
 	var rejection *Rejection
 	switch {
 	case f == nil || f.Stopped:
+	case f.Conflict != nil:
+		rejection = v.contradicts(f.Node, f.Conflict)
 	case f.Why == "":
 		rejection = v.rejection(f.Node, &global.Failure{State: v.global.List[0], Bad: f.Bad})
 	default:
@@ -153,11 +155,15 @@ func (v *validator) streamResult(engine *stream.Engine, f *stream.Failure, omitt
 		rejection.Why, rejection.Differences = f.Why, f.Differences
 		rejection = v.withPast(f.Node, rejection)
 	}
+	v.led = engine.Counts.Voters
 	res := v.result(rejection)
 	c, s := &engine.Counts, &res.Stats
 	s.Assumed, s.Stream = c.Assumed, &StreamStats{NewDisks: c.NewDisks, Requests: c.Requests, WithHistory: c.WithHistory}
 	s.Stream.Keys, s.Stream.LeftOut = c.Keys, omitted
-	s.JudgedFrom = c.HistoryFrom
+	s.JudgedFrom, s.Committed, s.Omitted = c.HistoryFrom, int64(engine.Committed()), c.Omitted
+	if f != nil { // some files may not have been begun
+		s.MissingVoters = slices.DeleteFunc(s.MissingVoters, func(id int32) bool { return !v.queue.Lost(v.members.Index(id)) })
+	}
 	if c.WithHistory == 0 {
 		s.JudgedFrom = -1
 	}
@@ -222,8 +228,11 @@ func (s *Stats) streamText() (list []string) {
 	if len(s.Stream.Keys) > 1 {
 		list = append(list, keysText(s.Stream.Keys))
 	}
-	return append(list,
-		fmt.Sprintf("properties of several replicas checked at %s events", thousands(s.Stream.WithHistory)),
+	properties := fmt.Sprintf("properties of several replicas checked at %s events", thousands(s.Stream.WithHistory))
+	if s.Stream.WithHistory < s.Events && len(s.Invariants) > 0 {
+		properties += " (the others follow missing events or a new disk)"
+	}
+	return append(list, properties,
 		fmt.Sprintf("cluster and directory ids checked in %s requests", thousands(s.Stream.Requests)))
 }
 

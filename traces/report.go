@@ -31,6 +31,8 @@ type Rejection struct {
 	GuardValues string `json:"guard_values,omitempty"`
 	// Properties lists the properties that the step violates.
 	Properties []string `json:"properties,omitempty"`
+	// Evidence has two statements that cannot both be true, each with the event that shows it.
+	Evidence []string `json:"evidence,omitempty"`
 	// Differences lists the fields in which the step and the event differ.
 	Differences []Difference `json:"differences,omitempty"`
 	// Received is the message that the event handles.
@@ -110,10 +112,12 @@ func (v *validator) mismatch(n int) *Rejection {
 	switch {
 	case best.Blocked:
 		r.Guard, r.GuardValues = best.Guard.String(), best.Values
-		r.Why = fmt.Sprintf("%s is not enabled: guard %s is false", r.Action, r.Guard)
+		r.Why = fmt.Sprintf("%s is not enabled: guard %s is false", cmp.Or(e.Action, best.Guessed, "the action"), r.Guard)
 		if r.GuardValues != "" {
 			r.Why += " (" + r.GuardValues + ")"
 		}
+	case v.queue.NewInc(n) && e.Action != "" && e.Action != kraft.ActionRestart.String():
+		r.Why = "the first event of each incarnation must be a Restart, also on an empty disk"
 	case v.queue.Restarts(n):
 		r.Why = "the disk state that the process found cannot result from a crash"
 		if v.budget.Each[n] == 0 && v.members.MayVote(&in.Replicas[n]) {
@@ -211,8 +215,11 @@ func (v *validator) violated(w *global.State, n int, bad contract.PropSet) *Reje
 	slices.Sort(r.Properties)
 	r.Before = ""
 	r.Why = "the event is a step of the specification, but violates a property: " + strings.Join(r.Properties, ", ")
-	for i := range v.members.IDs {
-		r.Before += fmt.Sprintf("\n    node %d after it: %s, log %s", v.members.IDs[i], v.members.Replica(&w.Replicas[i]), v.members.LogText(&w.Replicas[i].Log))
+	for i, id := range v.members.IDs {
+		if i != n && v.queue.Nodes[i].Taken == 0 {
+			continue // no event shows its state
+		}
+		r.Before += fmt.Sprintf("\n    node %d after it: %s, log %s", id, v.members.Replica(&w.Replicas[i]), v.members.HeldText(&w.Replicas[i]))
 	}
 	return v.withPast(n, r)
 }
@@ -457,6 +464,9 @@ func (r *Rejection) Text() string {
 	if r.KnownBug != "" {
 		add("  known bug of Kafka: %s (docs/findings.md)", r.KnownBug)
 	}
+	for _, fact := range r.Evidence {
+		add("    %s", fact)
+	}
 	const most = 5
 	for i, d := range r.Differences {
 		if i == most {
@@ -476,7 +486,7 @@ func (r *Rejection) Text() string {
 	}
 	if strings.HasPrefix(r.Before, "\n") {
 		lines = append(lines, strings.Split(r.Before[1:], "\n")...)
-	} else {
+	} else if r.Before != "" {
 		add("  before: %s", r.Before)
 	}
 	for _, p := range r.Waiting {

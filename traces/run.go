@@ -52,12 +52,13 @@ type Unlogged struct {
 	Nodes []int32 `json:"nodes,omitempty"`
 }
 
-// Fields that a recorder may omit: the log change, the durable data, and the records of Fetch responses. A recorder
-// that omits the records must still log their size in bytes.
+// Fields that a recorder may omit: the log change or its digest, the durable data, and the records of Fetch responses. A
+// recorder that omits the records must still log their size in bytes.
 const (
 	UnloggedLog     = "log"
 	UnloggedDurable = "durable"
 	UnloggedRecords = "records"
+	UnloggedDigest  = "digest"
 )
 
 // MaxHidden is the maximum number of hidden steps between two events of a node.
@@ -93,6 +94,8 @@ func (u *Unlogged) check() (step.Omitted, error) {
 			set.Durable = true
 		case UnloggedRecords:
 			set.Records = true
+		case UnloggedDigest:
+			set.Digest = true
 		default:
 			return set, fmt.Errorf("unlogged.fields: unknown field %q", name)
 		}

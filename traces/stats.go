@@ -16,6 +16,13 @@ import (
 // Stats describe how much of a run was checked.
 type Stats struct {
 	Nodes []int32 `json:"nodes"`
+	// Checked lists the nodes that have events, and MissingVoters the voters that have none.
+	Checked       []int32 `json:"checked,omitempty"`
+	MissingVoters []int32 `json:"missingVoters,omitempty"`
+	// Committed is the end of the records that the events show to be committed, or 0 if that is unknown.
+	Committed int64 `json:"committed,omitempty"`
+	// Omitted lists the fields that the run declares to be missing from its events.
+	Omitted []string `json:"omitted,omitempty"`
 	// Events is the number of events taken. Total is the number in the run, if some were not taken and the rest is
 	// readable.
 	Events       int64          `json:"events"`
@@ -74,6 +81,11 @@ func (v *validator) summary() Stats {
 		Reached: []string{}, NotReached: []string{}, NotTaken: []string{},
 	}
 	v.addPartialStats(&s)
+	v.addCoverage(&s)
+	s.Committed = int64(v.ledger.End())
+	if run := v.opt.Run; run != nil && run.Unlogged != nil {
+		s.Omitted = run.Unlogged.Fields
+	}
 	for a, n := range c.ByAction {
 		if n > 0 {
 			s.Actions[kraft.ActionID(a).String()] = n
@@ -163,9 +175,11 @@ func counted(of map[string]int) string {
 
 // PartialText describes the recordings that begin or end while their nodes run, and the checks that were therefore
 // skipped. It returns "" if there are none.
-func (s *Stats) PartialText() string {
+func (s *Stats) PartialText() string { return strings.Join(s.partialLines(), "; ") }
+
+func (s *Stats) partialLines() []string {
 	if len(s.Attached)+len(s.Detached)+len(s.Unlogged) == 0 && s.Stream == nil {
-		return ""
+		return nil
 	}
 	var list []string
 	if len(s.Attached) > 0 {
@@ -177,10 +191,10 @@ func (s *Stats) PartialText() string {
 	if len(s.Unlogged) > 0 {
 		list = append(list, fmt.Sprintf("there is no trace of %v", s.Unlogged))
 	}
-	list = append(list, "messages assumed: "+byKind(s.Assumed))
+	list = []string{strings.Join(append(list, "messages assumed: "+byKind(s.Assumed)), "; ")}
 	switch {
 	case s.Stream != nil:
-		return strings.Join(append(list, s.streamText()...), "; ")
+		return append(list, s.streamText()...)
 	case s.JudgedFrom > 0:
 		list = append(list, fmt.Sprintf("properties of several replicas checked from event %s on", thousands(s.JudgedFrom)))
 	case s.JudgedFrom < 0:
@@ -189,7 +203,7 @@ func (s *Stats) PartialText() string {
 	if len(s.Detached) > 0 {
 		list = append(list, "they are not checked after a recording has ended")
 	}
-	return strings.Join(list, "; ")
+	return list
 }
 
 // TornText describes the skipped torn lines, or returns "".

@@ -9,10 +9,12 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/spec/kraft"
+	"github.com/quorate/quorate/traces/internal/commits"
 	"github.com/quorate/quorate/traces/internal/global"
 	"github.com/quorate/quorate/traces/internal/order"
 	"github.com/quorate/quorate/traces/internal/pernode"
 	"github.com/quorate/quorate/traces/internal/step"
+	"github.com/quorate/quorate/traces/internal/stream"
 )
 
 // Options configures Validate.
@@ -200,8 +202,11 @@ type validator struct {
 	engine  engine // the global or the per-node engine
 	global  *global.Engine
 	perNode *pernode.Engine // nil if the global engine is in use
-	stopAt  int64           // the number of the event known to be impossible, or 0
-	quiet   bool            // report only the verdict
+	ledger  commits.Ledger
+	led     kraft.Set      // every node that was a voter for a leader
+	stopAt  int64          // the number of the event known to be impossible, or 0
+	stream  *stream.Engine // nil unless the run is a Stream
+	quiet   bool           // report only the verdict
 }
 
 func newValidator(inputs []Input, opt Options) (*validator, error) {
@@ -326,6 +331,12 @@ func (v *validator) run() (*Result, error) {
 func (v *validator) take(n int) *Rejection {
 	if f := v.engine.Take(n); f != nil {
 		return v.rejection(n, f)
+	}
+	if r := v.checkCommits(n); r != nil {
+		return r
+	}
+	if v.global.List[0].Replicas[n].Role == kraft.Leader {
+		v.led |= v.votersOf(n)
 	}
 	v.queue.Done(n)
 	if v.opt.At != nil && v.queue.Stats.Events%v.opt.Every == 0 {

@@ -1,12 +1,9 @@
 package main
 
 import (
-	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -14,7 +11,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/checker/command"
-	"github.com/quorate/quorate/checker/report"
 	"github.com/quorate/quorate/traces"
 	"github.com/quorate/quorate/traces/calls"
 	"github.com/quorate/quorate/traces/judge"
@@ -29,16 +25,6 @@ func newTraceCommand() *cobra.Command {
 }
 
 var traceExits = [...]command.Verdict{traces.Accepted: command.Holds, traces.Rejected: command.Violated, traces.OutOfBudget: command.Limit, traces.Undecided: command.Limit}
-
-// traceReport is the JSON result of one run.
-type traceReport struct {
-	Name string `json:"name"`
-	*traces.Result
-	// Concerns is the result for the bootstrap and cluster-id events, if they were recorded.
-	Concerns *setup.Result `json:"concerns,omitempty"`
-	// Calls is the result for the state machine calls and append results, if they were recorded.
-	Calls *calls.Result `json:"calls,omitempty"`
-}
 
 func newTraceCheck() *cobra.Command {
 	var opt traces.Options
@@ -63,7 +49,7 @@ it every node is a voter, with Pre-Vote. concerns-*.ndjson and calls-*.ndjson ar
 
 Exit codes: 0 all accepted, 1 one rejected, 2 malformed input or a file that cannot be
 read or written, 3 no verdict: a recording has a gap or an unread file, a search budget was
-used up, or Kafka's logs do not show enough.`,
+used up, states differ for an unknown reason, or Kafka's logs do not show enough.`,
 		Example: `  quorate trace check traces/recorded
   quorate trace check -hidden 0 out/run
   quorate trace check host1 host2 host3.tar.gz
@@ -171,48 +157,6 @@ func nameOf(files []string) string {
 	return dir
 }
 
-// setupText formats the result for the bootstrap and cluster-id events.
-func setupText(r *setup.Result) string {
-	if r.Rejection != nil {
-		return r.Verdict.String() + "\n" + r.Rejection.Text()
-	}
-	return r.Verdict.String() + ": " + r.Text()
-}
-
-// findings returns the results of a run's parts, those that are not accepted last.
-func findings(r *judge.Report) []string {
-	var accepted, others []string
-	add := func(isAccepted bool, text string) {
-		if isAccepted {
-			accepted = append(accepted, text)
-		} else {
-			others = append(others, text)
-		}
-	}
-	if r.Traces.Rejection != nil {
-		add(false, r.Traces.Verdict.String()+"\n"+r.Traces.Rejection.Text())
-	}
-	if r.Setup != nil {
-		add(r.Setup.Rejection == nil, setupText(r.Setup))
-	}
-	if r.Calls != nil {
-		add(r.Calls.Violation == nil, r.Calls.Text())
-	}
-	return append(accepted, others...)
-}
-
-// verdictText returns the last line of a report, given the number of runs with each verdict.
-func verdictText(runs map[string]int) string {
-	var list []string
-	for _, verdict := range slices.Sorted(maps.Keys(runs)) {
-		if len(runs) == 1 && runs[verdict] == 1 {
-			return "verdict: " + verdict
-		}
-		list = append(list, fmt.Sprintf("%d %s", runs[verdict], verdict))
-	}
-	return "verdicts: " + strings.Join(list, ", ")
-}
-
 // judging checks one run.
 type judging func(*traces.Recording, traces.Options) (*judge.Report, error)
 
@@ -240,92 +184,4 @@ func judgeRecording(rec *traces.Recording, opt traces.Options) (*judge.Report, e
 		run.Calls = append(run.Calls, slices.DeleteFunc(paths, isRecording)...)
 	}
 	return judge.Judge(run, judge.Options{Traces: opt})
-}
-
-func checkTraces(cmd *cobra.Command, list []traces.Recording, check judging, opt traces.Options,
-	asJSON, stats bool, out *command.Output) error {
-	w := cmd.OutOrStdout()
-	if out.Draws() && out.File == "" {
-		w = io.Discard // standard output carries the picture
-	}
-	table := report.NewColumns(w)
-	header := "run\tnodes\tevents\tcrashes\tlost\thidden\tverdict\n" // with the first row
-	worst := command.Holds
-	var reports []string
-	show := func() error {
-		if err := table.Flush(); err != nil {
-			return err
-		}
-		for _, r := range reports {
-			fmt.Fprintf(w, "\n%s\n", r)
-		}
-		return nil
-	}
-	verdicts := map[string]int{}
-	finish := func() error {
-		if len(reports) > 0 { // otherwise the table is last
-			reports = append(reports, verdictText(verdicts))
-		}
-		return show()
-	}
-	for i := range list {
-		rec := &list[i]
-		o := opt
-		o.Run = cmp.Or(opt.Run, rec.Run)
-		var cost measure
-		if stats {
-			cost.watch(&o)
-		}
-		report, err := check(rec, o)
-		if err != nil {
-			return errors.Join(show(), err)
-		}
-		res, beside, judged := report.Traces, report.Setup, report.Verdict()
-		worst = worst.Worse(traceExits[judged])
-		if res.Rejection != nil && res.Verdict != traces.Undecided && out.Draws() {
-			out.Behaviours = append(out.Behaviours, res.Rejection.Behaviour(rec.Name))
-		}
-		if beside != nil && beside.Verdict == traces.Rejected && out.Draws() {
-			out.Behaviours = append(out.Behaviours, beside.Rejection.Behaviour(rec.Name))
-		}
-		if asJSON {
-			if err := json.NewEncoder(w).Encode(traceReport{rec.Name, res, beside, report.Calls}); err != nil {
-				return err
-			}
-			continue
-		}
-		s := &res.Stats
-		fmt.Fprint(table, header)
-		header = ""
-		fmt.Fprintf(table, "%s\t%d\t%s\t%d\t%d\t%s\t%s\n", rec.Name, len(s.Nodes), s.EventsText(), s.Crashes, s.Lost, s.HiddenText(), judged)
-		note := func(text string) {
-			if text != "" {
-				reports = append(reports, rec.Name+": "+text)
-			}
-		}
-		note(s.PartialText())
-		note(s.TornText())
-		note(s.LeftOutText())
-		if stats || res.Verdict == traces.OutOfBudget {
-			note(s.UndecidedText())
-		}
-		if stats {
-			reports = append(reports, rec.Name+"\n"+cost.text(s))
-		}
-		for _, text := range findings(report) {
-			note(text)
-		}
-		verdicts[judged.String()]++
-	}
-	if out.Draws() && len(out.Behaviours) == 0 {
-		why := "accepted"
-		if worst == command.Violated {
-			why = "a rejection of calls or of a history cannot be drawn here"
-		} else if worst != command.Holds {
-			why = "not rejected"
-		}
-		fmt.Fprintf(cmd.ErrOrStderr(), "quorate: %s: no picture was written\n", why)
-		return cmp.Or(finish(), worst.Err())
-	}
-	return cmp.Or(errors.Join(finish(), out.Finish()), worst.Err())
 }

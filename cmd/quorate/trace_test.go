@@ -98,7 +98,7 @@ func TestTraceCheckCountsAll(t *testing.T) {
 	_, out = traceCheck(t, "-json", dir)
 	require.Contains(t, out, `"events":3,"total":6,`)
 	_, out = traceCheck(t, writeTrace(t, aTrace...))
-	require.NotContains(t, out, " of ")
+	require.NotContains(t, out, "6 of ")
 	changed[5] = "x" // how many there are cannot be said
 	_, out = traceCheck(t, writeTrace(t, changed...))
 	require.Contains(t, out, "state.leader")

@@ -49,7 +49,7 @@ func TestTraceCommandsTakeRecordings(t *testing.T) {
 		{"check BAD", exitViolated, "differs from the state at that offset"},
 		{"check UNREAD", exitLimit, "UNREAD/host4.tar: not read"},
 		{"check -json UNREAD", exitLimit, `"leftOut":[{"file":"UNREAD/host4.tar"`},
-		{"check -format svg BAD", exitViolated, "a rejection of calls or of a history cannot be drawn here"},
+		{"check -format svg BAD", exitViolated, "violates StateIsReplay"},
 		{"check -run ../../traces/recorded/seed-3/run.json GOOD", exitHolds, "--run does not apply"},
 		{"check -hidden 2 GOOD", exitHolds, "--hidden does not apply to the events"},
 		{"check -follow GOOD OTHER", exitUsage, "takes a single run, but found 2"},
@@ -97,7 +97,7 @@ func TestCompressedOldFiles(t *testing.T) {
 	code, out := traceCheck(t, dir)
 	require.Equal(t, exitHolds, code, out)
 	assert.Contains(t, out, "75 events of bootstrap and 108 of cluster ids (53 also")
-	assert.Contains(t, out, "accepted: 1 calls")
+	assert.Contains(t, out, "\n  1 calls")
 }
 
 // A running recording can be followed although another one lies below its directory.

@@ -17,12 +17,12 @@ func TestTraceConcerns(t *testing.T) {
 		code           int
 		says           []string
 	}{
-		{"accepted", "", "", exitHolds, []string{"accepted: 75 events of bootstrap and 108 of cluster ids"}},
+		{"accepted", "", "", exitHolds, []string{"verdict: accepted", " 75 events of bootstrap and 108 of cluster ids"}},
 		{"rejected", `"action":"Adopt","clusterId":"A"`, `"action":"Adopt","clusterId":"B"`, exitViolated, []string{
 			name + ":11: node 4, process 1, event 11: Adopt (cluster-id)\n", "clusterId: specification A, recorded B\n",
 		}},
 		{"malformed", `"seq":3,`, `"seq":4,`, exitUsage, []string{name + ":3: byte ", "event 4 of process 1 after event 2"}},
-		{"torn", "", `{"v":1,"node":4,"proc`, exitHolds, []string{"accepted: 75 events"}},
+		{"torn", "", `{"v":1,"node":4,"proc`, exitHolds, []string{"verdict: accepted", " 75 events"}},
 	} {
 		t.Run(c.what, func(t *testing.T) {
 			dir := t.TempDir()

@@ -24,8 +24,8 @@ reveal a bug that only allows more behaviours. It reveals a bug that disables or
 step, if it takes that step and records enough of it. Use quorate trace degrade to measure
 the effect of omitting a field.
 
-Exit codes: 0 all accepted, 1 one rejected, 2 malformed input, 3 a search budget was used up
-before an answer.`,
+Exit codes: 0 all accepted, 1 one rejected, 2 malformed input, 3 no verdict, as for
+quorate trace check.`,
 		Example: "  quorate trace strength traces/recorded/seed-3",
 		Args:    some("trace strength: no runs given: name directories with node-*.ndjson files, or the files themselves"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -39,7 +39,7 @@ before an answer.`,
 			for i := range list {
 				opt.Run = list[i].Run
 				noteLeftOut(cmd, list[i])
-				s, err := traces.Measure(list[i].Inputs, opt)
+				s, err := measureStrength(&list[i], opt)
 				if err != nil {
 					return err
 				}
@@ -62,4 +62,16 @@ before an answer.`,
 	hiddenFlags(cmd, &opt)
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print a line of JSON for each run")
 	return cmd
+}
+
+// measureStrength is traces.Measure with the verdict on the whole run, and not only on its replicas.
+func measureStrength(rec *traces.Recording, opt traces.Options) (*traces.Strength, error) {
+	r, err := judgeRecording(rec, opt)
+	if err != nil {
+		return nil, err
+	}
+	if s := &r.Traces.Stats; r.Verdict() != traces.Accepted {
+		return &traces.Strength{Verdict: r.Verdict(), Events: s.Events, NotTaken: s.NotTaken}, nil
+	}
+	return traces.Measure(rec.Inputs, opt)
 }

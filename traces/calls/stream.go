@@ -1,7 +1,6 @@
 package calls
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -180,9 +179,10 @@ func (s *Stream) apply(it *segments.Item, n *node, at position) {
 	switch found {
 	case withSameKey:
 		v.State.Batches++
-		if first.digest != digest {
+		if first.digest != digest && v.Violation == nil {
 			v.reject(at, "StateIsReplay", "a different batch was applied at offset %d in %s:%d",
 				e.Base, first.at.file, first.at.line)
+			v.shown = &shown{[]shownCall{{first.at, fmt.Sprint("applies a batch at offset ", e.Base)}, {at, "applies another one there"}}}
 		}
 	case withOtherKey:
 		v.State.OtherKey.Batches++
@@ -230,7 +230,7 @@ func (s *Stream) checkLoad(it *segments.Item, at position) {
 
 // compareState compares a state's digest with the others at its offset. It returns how another process reported one.
 func (s *Stream) compareState(it *segments.Item, n *node, e *event.Event, at position) reported {
-	if e.State == 0 {
+	if e.State == 0 || s.v.Violation != nil {
 		return never
 	}
 	g := s.group(it)
@@ -255,15 +255,19 @@ func (s *Stream) compareState(it *segments.Item, n *node, e *event.Event, at pos
 		table = &g.states
 	}
 	if first.digest != e.State && (n.mayLackSettings || first.mayLackSettings) {
-		s.v.State.Undecided = cmp.Or(s.v.State.Undecided, fmt.Sprintf("the states at offset %d differ in %s:%d and %s:%d. "+
-			"These earlier digests cover settings that Kafka drops: compare the directories with quorate doctor",
-			e.End, at.file, at.line, first.at.file, first.at.line))
+		if s.v.State.Undecided == "" {
+			s.v.State.Undecided = fmt.Sprintf("the states at offset %d differ in %s:%d and %s:%d. "+
+				"These earlier digests cover settings that Kafka drops: compare the directories with quorate doctor",
+				e.End, at.file, at.line, first.at.file, first.at.line)
+			s.v.shown = differingStates(e, at, first)
+		}
 		return never // the digests cannot tell whether more than those settings differs
 	}
 	table.put(e.End, first)
 	if first.digest != e.State {
 		s.v.reject(at, "StateIsReplay", "%s at offset %d differs from the state at that offset in %s:%d",
 			what, e.End, first.at.file, first.at.line)
+		s.v.shown = differingStates(e, at, first)
 	}
 	return found
 }

@@ -22,6 +22,8 @@ type Result struct {
 	Violation *Violation `json:"violation,omitempty"`
 	// State is nil for the files of earlier releases, which have no digests of the state.
 	State *StateStats `json:"state,omitempty"`
+
+	shown *shown // nil unless there is a violation or an undecided difference
 }
 
 // Violation is an event that violates a property of spec/users.
@@ -30,26 +32,6 @@ type Violation struct {
 	File     string `json:"file"`
 	Line     int    `json:"line"`
 	Reason   string `json:"reason"`
-}
-
-// Text describes the result in one line.
-func (r *Result) Text() string {
-	if v := r.Violation; v != nil {
-		return fmt.Sprintf("rejected: %s:%d violates %s: %s", v.File, v.Line, v.Property, v.Reason)
-	}
-	text := fmt.Sprintf("accepted: %d calls of state machines and clients", r.Events)
-	if s := r.State; s != nil {
-		text += fmt.Sprintf("; compared between processes: %d batches, %d states, %d of %d loaded snapshots",
-			s.Batches, s.States, s.LoadsCompared, s.Loads)
-		if k := s.OtherKey; k != (Uncompared{}) {
-			text += fmt.Sprintf("; not compared, for lack of a shared key or version: %d batches, %d states, %d loaded snapshots",
-				k.Batches, k.States, k.Loads)
-		}
-		if s.Undecided != "" {
-			text += "; warning: " + s.Undecided
-		}
-	}
-	return text
 }
 
 var oldName = regexp.MustCompile(`^calls-.*\.ndjson(\.(zst|gz|bz2|xz|lz4))?$`)
@@ -83,6 +65,7 @@ type validator struct{ Result }
 func (v *validator) reject(at position, property, format string, args ...any) {
 	if v.Violation == nil {
 		v.Violation = &Violation{property, at.file, at.line, fmt.Sprintf(format, args...)}
+		v.shown = &shown{[]shownCall{{at, "violates " + property}}}
 	}
 }
 
@@ -97,7 +80,7 @@ func Validate(paths []string) (*Result, error) {
 		return nil, err
 	}
 	// Their digests cannot be compared with those of a recording.
-	s := Stream{v: validator{Result{Events: calls, Violation: converted.v.Violation}}}
+	s := Stream{v: validator{Result{Events: calls, Violation: converted.v.Violation, shown: converted.v.shown}}}
 	if s.v.Violation == nil && len(recordings) > 0 {
 		_, err = segments.Each(segments.Selection{Paths: recordings}, s.Take)
 	}

@@ -5,7 +5,6 @@ package judge
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/quorate/quorate/checker/linear"
@@ -87,7 +86,7 @@ func judgeNodes(run Run, opt Options) (r *Report, err error) {
 		if err != nil {
 			return r, err
 		}
-		if r.Setup == nil || res.Verdict == traces.Rejected {
+		if r.Setup == nil || r.Setup.Verdict != traces.Rejected && res.Verdict != traces.Accepted {
 			r.Setup = res
 		}
 	}
@@ -130,49 +129,4 @@ func Stream(ctx context.Context, s traces.Stream, opt traces.Options) (*Report, 
 // Recording is [Stream] for the files in some directories as they are now, with the default options.
 func Recording(paths ...string) (*Report, error) {
 	return Stream(context.Background(), traces.Stream{Paths: paths}, traces.Options{})
-}
-
-// Verdict returns the overall verdict: rejected if any part is rejected, otherwise out of budget if any part is,
-// and otherwise accepted.
-func (r *Report) Verdict() traces.Verdict {
-	all := traces.Accepted
-	add := func(v traces.Verdict) {
-		if v == traces.Rejected || all == traces.Accepted {
-			all = v
-		}
-	}
-	if r.Traces != nil {
-		add(r.Traces.Verdict)
-	}
-	if r.Setup != nil {
-		add(r.Setup.Verdict)
-	}
-	if r.Calls != nil && r.Calls.Violation != nil {
-		add(traces.Rejected)
-	}
-	if r.Clients != nil {
-		add(map[linear.Verdict]traces.Verdict{linear.NotLinearizable: traces.Rejected, linear.Undecided: traces.OutOfBudget}[r.Clients.Verdict])
-	}
-	if r.Match != nil {
-		add(r.Match.Verdict)
-	}
-	return all
-}
-
-// Broken returns the reason why the run failed a check, or nil. An undecided linearizability search is not a
-// failure.
-func (r *Report) Broken() error {
-	switch t, s, c := r.Traces, r.Setup, r.Clients; {
-	case t != nil && t.Verdict != traces.Accepted:
-		return fmt.Errorf("trace %s by the specification after %d events\n%s", t.Verdict, t.Stats.Events, t.Rejection.Text())
-	case s != nil && s.Verdict != traces.Accepted:
-		return fmt.Errorf("cluster bootstrap %s by the specification\n%s", s.Verdict, s.Rejection.Text())
-	case r.Calls != nil && r.Calls.Violation != nil:
-		return fmt.Errorf("calls %s", r.Calls.Text())
-	case c != nil && c.Verdict == linear.NotLinearizable:
-		return fmt.Errorf("history is not linearizable: %s", c.Why)
-	case r.Match != nil && r.Match.Verdict != traces.Accepted:
-		return fmt.Errorf("history does not match the traces: %s", r.Match.Why)
-	}
-	return nil
 }

@@ -187,3 +187,6 @@ func (ws *Engine) startCutChecks() {
 		w.monitor.Resume(w.ptrs[:len(ws.Members.IDs)])
 	}
 }
+
+// GuessesRecords reports whether a log may have placeholders above its start.
+func (ws *Engine) GuessesRecords() bool { return ws.Cut.placeholderCopied && ws.Step.Omitted.Records }

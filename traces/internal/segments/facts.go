@@ -140,16 +140,32 @@ func (f *facts) add(o *facts) {
 }
 
 // compare counts the incarnations that both know as the same process, and as different ones.
-func (f *facts) compare(o *facts) (same, different int) {
+func (f *facts) compare(o *facts) (same, different int) { return f.compareExcept(o, nil) }
+
+// compareExcept is compare without the differences of some nodes.
+func (f *facts) compareExcept(o *facts, nodes map[int32]bool) (same, different int) {
 	for inc, ranges := range f.processes {
 		switch others := o.processes[inc]; {
 		case intersect(ranges, others):
 			same++
-		case others != nil:
+		case others != nil && !nodes[inc.node]:
 			different++
 		}
 	}
 	return same, different
+}
+
+// replaced returns the nodes that both have recorded, on different disks.
+func (f *facts) replaced(o *facts) map[int32]bool {
+	nodes := map[int32]bool{}
+	for mine := range f.disks {
+		for other := range o.disks {
+			if mine.ID == other.ID && mine.Dir != other.Dir {
+				nodes[mine.ID] = true
+			}
+		}
+	}
+	return nodes
 }
 
 // rewrites reports whether both have the same events from different recorders, as after trace shrink or trace degrade.

@@ -12,7 +12,8 @@ import (
 //
 // A directory with one unbroken sequence of files for each node stays together. Beyond that, files are joined if they
 // continue or repeat each other, or have exchanged a message. The nearest in the tree are joined first, and none that
-// contradict each other. What remains is joined if it adds other nodes of the same cluster at the same time.
+// contradict each other. What remains is joined if it adds other nodes of the same cluster at the same time, or new
+// disks of some nodes.
 
 // group is some files of one run.
 type group struct {
@@ -222,6 +223,23 @@ func complement(a, b *group) bool {
 	return together || same > 0 || a.facts.time.overlaps(b.facts.time)
 }
 
+// replacesDisks reports whether two groups are one cluster before and after some of its nodes got new disks. Such a node may
+// begin a new recording, and counts its starts from 1 again. Checking the groups separately would hide what the disks have lost.
+func replacesDisks(a, b *group) bool {
+	if !intersect(a.nodes, b.nodes) || !intersect(a.clusters, b.clusters) {
+		return false
+	}
+	replaced := a.known().replaced(b.known())
+	same, different := a.facts.compareExcept(b.facts, replaced)
+	if len(replaced) == 0 || different > 0 || a.facts.rewrites(b.facts) || a.conflict(b) != nil {
+		return false
+	}
+	// Without a node that has kept its disk, they may be two tests with one cluster id.
+	keptInA, keptInB := len(a.nodes) > len(replaced), len(b.nodes) > len(replaced)
+	together := intersect(a.homes, b.homes)
+	return same > 0 || keptInA && keptInB || together && (keptInA || keptInB)
+}
+
 // groupRuns returns the runs in some files.
 func groupRuns(sources []*source) []*group {
 	var groups []*group
@@ -238,6 +256,11 @@ func groupRuns(sources []*source) []*group {
 	links := pairsOf(groups, linked)
 	joinAll(links, func(_, _ *group) bool { return true })
 	joinAll(pairsOf(groups, complement), complement)
+	for _, p := range pairsOf(groups, replacesDisks) {
+		if a, b := p[0].root(), p[1].root(); a != b && a.mayShareCluster(b) && replacesDisks(a, b) {
+			a.join(b)
+		}
+	}
 	for _, p := range links {
 		p[0].root().noteVariant(p[1].root())
 		p[1].root().noteVariant(p[0].root())

@@ -128,6 +128,11 @@ func MayBe(e *event.Event, a kraft.ActionID) bool {
 
 // attemptAll tries every action that an unnamed event could be.
 func (v *Verifier) attemptAll(w *View, n int, base *kraft.Replica, e *event.Event, c *Comparison) {
+	if a, ok := implied(e); ok {
+		c.Guessed = a.String()
+		v.Attempt(w, n, base, a, e, c)
+		return
+	}
 	least := Comparison{N: 1 << 30}
 	for a := range kraft.RecordedActions {
 		if !MayBe(e, a) {
@@ -146,6 +151,23 @@ func (v *Verifier) attemptAll(w *View, n int, base *kraft.Replica, e *event.Even
 		}
 	}
 	*c = least
+}
+
+// implied returns the only action that can handle or send the message of an event.
+func implied(e *event.Event) (kraft.ActionID, bool) {
+	if Receives(e) {
+		for a := range kraft.RecordedActions {
+			info := &kraft.ActionTable[a]
+			if a.Handles() && info.Answer == e.Recv.Response && info.Kind.String() == e.Recv.Kind {
+				return a, true
+			}
+		}
+	}
+	if sends := Sends(e); len(sends) > 0 && !sends[0].Response {
+		a, ok := SendActions[sends[0].Kind]
+		return a, ok
+	}
+	return 0, false
 }
 
 func (v *Verifier) outcome() *Outcome {
@@ -272,6 +294,10 @@ func (v *Verifier) attemptWith(w *View, n int, base *kraft.Replica, a kraft.Acti
 		l = v.known(w, l, e.Recv)
 		m = &l.Msg
 		if h := kraft.HandlerOf(m); h != a {
+			if m.Kind.String() != e.Recv.Kind {
+				Same(c, "recv.kind", m.Kind.String(), e.Recv.Kind)
+				return
+			}
 			Same(c, "action", h.String(), a.String())
 			return
 		}
@@ -307,7 +333,7 @@ func (v *Verifier) attemptWith(w *View, n int, base *kraft.Replica, a kraft.Acti
 	if a == kraft.ActionStartRead {
 		o.Read = e.Args.Read
 		if e.Args.Read <= 0 {
-			c.Differ("args.read", "a number from 1", "0")
+			c.Differ("args.read", "a number from 1", zero)
 		} else if base.Reading {
 			Same(c, "args.read", w.Reading[n]+1, e.Args.Read)
 		}
@@ -332,7 +358,7 @@ func (v *Verifier) args(a kraft.ActionID, base *kraft.Replica, e *event.Event, c
 		args.Count, want.Count = e.Args.Count, e.Args.Count
 		if e.Args.Count < 1 {
 			if e.Action != "" {
-				c.Differ("args.count", "at least 1", "0")
+				c.Differ("args.count", "at least 1", zero)
 			} else if e.Log != nil {
 				args.Count = Count(e.Log.Appended)
 			} else if e.State.Has&event.HasLogEnd != 0 {
@@ -503,9 +529,10 @@ func (v *Verifier) digest(c *Comparison, w *View, n int, base, now *kraft.Replic
 	if !inState && e.Log == nil {
 		return
 	}
+	mayLack := w.Digestless[n] || v.Omitted.Digest
 	inLog := e.Log != nil && !e.Log.NoDigest
-	if e.Log != nil && e.Log.NoDigest && (e.Log.Digest != 0 || e.Log.Reset == 0 && !w.Digestless[n]) {
-		c.Differ("log.digest", "a digest: it may be unknown only if the log began with a snapshot", "unknown")
+	if e.Log != nil && e.Log.NoDigest && (e.Log.Digest != 0 || e.Log.Reset == 0 && !mayLack) {
+		c.Differ("log.digest", `a digest, unless the log began with a snapshot or unlogged.fields has "digest"`, absent)
 	}
 	if inLog && inState && e.Log.Digest != e.State.Digest {
 		c.Digests++
@@ -604,7 +631,7 @@ func (v *Verifier) revive(c *Comparison, w *View, n int, down, crashed *kraft.Re
 		v.durable(c, kraft.ActionRestart, down, &o.Replica, e.Durable)
 		v.digest(c, w, n, down, &o.Replica, e)
 		if e.Log != nil {
-			Same(c, "log", false, true)
+			c.Differ("log", "no change", "a change")
 		}
 	}
 	if c.N > before {

@@ -99,11 +99,35 @@ type Comparison struct {
 	// Guard is the guard that blocked the action, if known, and Values are its inputs.
 	Guard  kraft.Guard
 	Values string
+	// Guessed is the action that the message of an unnamed event implies.
+	Guessed string
 	// Digests counts the differing digests. Seen is the first event that had a digest for the same records.
 	Digests int
 	Seen    NotedDigest
 	// forgets skips the high watermark: see ResignedForgets.
 	forgets bool
+}
+
+// These describe a field that an event lacks, and one that reads as 0 if it does.
+const (
+	absent = "absent"
+	zero   = "0 or absent"
+)
+
+// markAbsent corrects the differences from an index on, which concern fields that the event does not have.
+func (c *Comparison) markAbsent(from int) {
+	for i := from; i < len(c.List); i++ {
+		c.List[i].Trace = absent
+	}
+}
+
+// optional is Same for a field that is not written if it has a certain value.
+func optional[T comparable](c *Comparison, field string, want, seen, unwritten T) {
+	listed := len(c.List)
+	Same(c, field, want, seen)
+	if seen == unwritten && len(c.List) > listed {
+		c.List[listed].Trace += " or " + absent
+	}
 }
 
 func Same[T comparable](c *Comparison, field string, want, seen T) {
@@ -117,8 +141,13 @@ func Same[T comparable](c *Comparison, field string, want, seen T) {
 
 // sameAt is like Same, for a field of a message. It builds the field's name only if the values differ.
 func sameAt[T comparable](c *Comparison, at, field string, want, seen T) {
-	if want != seen {
+	switch {
+	case want == seen:
+	case field == ".epoch" || field == ".leader" || field == ".hw": // they are required
 		Same(c, at+field, want, seen)
+	default:
+		var unwritten T
+		optional(c, at+field, want, seen, unwritten)
 	}
 }
 
@@ -308,19 +337,22 @@ func (v *Verifier) logChange(c *Comparison, a kraft.ActionID, old, now *kraft.Re
 	if l == nil && v.Omitted.Log {
 		return
 	}
-	if changed != (l != nil) {
-		Same(c, "log", changed, l != nil)
+	if l == nil {
+		if changed {
+			c.Differ("log", "a change", absent)
+		}
 		return
 	}
-	if l == nil {
+	if !changed {
+		c.Differ("log", "no change", "a change")
 		return
 	}
 	reset := int64(0)
 	if a == kraft.ActionInstallSnapshot {
 		reset, truncated, common = int64(now.LogStart), -1, now.LogStart
 	}
-	Same(c, "log.reset", reset, l.Reset)
-	Same(c, "log.truncated", truncated, l.Truncated)
+	optional(c, "log.reset", reset, l.Reset, 0)
+	optional(c, "log.truncated", truncated, l.Truncated, -1)
 	Same(c, "log.base", int64(common), l.Base)
 	appended := now.Log.Slice(common, now.Log.End())
 	v.runs(c, "log", ".appended", appended.Runs(), l.Appended)
@@ -342,7 +374,7 @@ func (v *Verifier) durable(c *Comparison, a kraft.ActionID, old, now *kraft.Repl
 			if d.Election != election {
 				v.Tolerate(ElectionRewritten)
 			}
-			Same(c, "durable.logEnd", logEnd, d.LogEnd)
+			optional(c, "durable.logEnd", logEnd, d.LogEnd, -1)
 			Same(c, "durable.snapshot", snapshot, d.Snapshot)
 			return
 		}
@@ -358,9 +390,13 @@ func (v *Verifier) durable(c *Comparison, a kraft.ActionID, old, now *kraft.Repl
 			c.Differ("durable", "a non-empty object, or no field", "nothing")
 		}
 	}
-	Same(c, "durable.election", election, seen.Election)
-	Same(c, "durable.logEnd", logEnd, seen.LogEnd)
-	Same(c, "durable.snapshot", snapshot, seen.Snapshot)
+	listed := len(c.List)
+	optional(c, "durable.election", election, seen.Election, false)
+	optional(c, "durable.logEnd", logEnd, seen.LogEnd, -1)
+	optional(c, "durable.snapshot", snapshot, seen.Snapshot, event.SnapshotID{})
+	if d == nil {
+		c.markAbsent(listed)
+	}
 }
 
 // RecordsOmitted reports whether a message is a Fetch response whose records are not logged.

@@ -65,7 +65,10 @@ func (m *Members) Replica(r *kraft.Replica) string {
 func (m *Members) LogText(l *kraft.Log) string {
 	var runs []string
 	for _, r := range l.Runs() {
-		t := fmt.Sprintf("%d@%d", r.Epoch, m.Node(r.Origin))
+		t := fmt.Sprint(r.Epoch)
+		if r.Origin != kraft.Nobody {
+			t += fmt.Sprint("@", m.Node(r.Origin))
+		}
 		if r.Kind == kraft.LeaderChange {
 			t = "L" + t
 		}
@@ -79,6 +82,15 @@ func (m *Members) LogText(l *kraft.Log) string {
 		runs = append([]string{"…"}, runs[n-most:]...)
 	}
 	return "[" + strings.Join(runs, " ") + "]"
+}
+
+// HeldText is LogText from a replica's log start on. Earlier records may be placeholders, which no trace has.
+func (m *Members) HeldText(r *kraft.Replica) string {
+	held := r.Log.Slice(r.LogStart, r.Log.End())
+	if r.LogStart == 0 {
+		return m.LogText(&held)
+	}
+	return fmt.Sprintf("%s from offset %d", m.LogText(&held), r.LogStart)
 }
 
 // guarded formats a guard's inputs, if they are few.

@@ -46,9 +46,9 @@ func (m *Members) Node(id kraft.ID) int32 {
 
 // Omitted is traces.Unlogged in the form that the validator uses.
 type Omitted struct {
-	Actions               [kraft.NumReplicaActions]bool
-	Log, Durable, Records bool
-	Node                  bool // a node's whole trace is missing
+	Actions                       [kraft.NumReplicaActions]bool
+	Log, Durable, Records, Digest bool
+	Node                          bool // a node's whole trace is missing
 }
 
 // Handles reports whether handling a message may leave no event.

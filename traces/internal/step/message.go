@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/event"
+	"github.com/quorate/quorate/traces/internal/commits"
 )
 
 // MessageID is the identity of a message.
@@ -71,6 +72,8 @@ type SentMessage struct {
 	By Origin
 	// Sender is what the engine wants to know of the sender when the message arrives.
 	Sender any
+	// After is the highest commit that has happened before it was sent.
+	After commits.Commit
 	// Past holds the late-starting recordings in the sender's causal past. Assumed is set if no event sends the
 	// message, and Unread if the read's number is unknown.
 	Past            NodeSet

@@ -8,6 +8,7 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/event"
+	"github.com/quorate/quorate/traces/internal/commits"
 	"github.com/quorate/quorate/traces/internal/global"
 	"github.com/quorate/quorate/traces/internal/order"
 	"github.com/quorate/quorate/traces/internal/segments"
@@ -29,15 +30,16 @@ type Engine struct {
 	// AssumedTooSoon is set once an event sends a message that was assumed before the last scan.
 	AssumedTooSoon bool
 
-	w       *global.State
-	convert *global.Engine // converts recorded states and messages; it knows no traces
-	nodes   [kraft.MaxReplicas]node
-	groups  map[string]*group
-	history history
-	sent    int64                        // the number of messages so far
-	spare   []*step.SentMessage          // see newMessage
-	outbox  [1]kraft.Msg                 // the message of the current move
-	stalled [kraft.MaxReplicas]stalledAt // see Overdue
+	w        *global.State
+	convert  *global.Engine // converts recorded states and messages; it knows no traces
+	nodes    [kraft.MaxReplicas]node
+	groups   map[string]*group
+	history  history
+	sent     int64                        // the number of messages so far
+	spare    []*step.SentMessage          // see newMessage
+	lastSent *step.SentMessage            // by the current event, or nil
+	outbox   [1]kraft.Msg                 // the message of the current move
+	stalled  [kraft.MaxReplicas]stalledAt // see Overdue
 }
 
 // Counts describes how much was checked.
@@ -50,6 +52,10 @@ type Counts struct {
 	WithHistory, HistoryFrom int64
 	// Attached and Detached are the nodes whose recording begins or ends while they run.
 	Attached, Detached step.NodeSet
+	// Voters has every node that was a voter for a leader.
+	Voters kraft.Set
+	// Omitted lists the fields that trace degrade has removed.
+	Omitted []string
 	// NewDisks counts the nodes that returned with another or an empty disk.
 	NewDisks int
 	// Keys lists the keys of the replicas' digests, in the order of their first use.
@@ -64,6 +70,7 @@ type Failure struct {
 	Bad         contract.PropSet
 	Why         string
 	Differences []step.Difference
+	Conflict    *commits.Conflict
 	Stopped     bool  // Observe returned false
 	Err         error // the input is unreadable or malformed
 }
@@ -92,6 +99,10 @@ type node struct {
 	key     string // of the current process's digests
 	keyUsed bool   // it is among Counts.Keys
 
+	// file is the number of its current file. otherFiles is set if that does not continue the files of its last replica.
+	file       int64
+	otherFiles bool
+
 	sender       *sender // describes the node in its messages; nil if it is out of date
 	placeholders placeholders
 	// assumed is the last of its messages that was assumed, and overdue the same at the last scan.
@@ -104,6 +115,7 @@ type node struct {
 // group holds the facts on which the nodes of one cluster must agree at any time.
 type group struct {
 	name    string
+	ledger  commits.Ledger
 	leaders map[kraft.Epoch]int32
 	digests map[step.DigestKey]step.NotedDigest
 	pruned  kraft.Offset // the log's end when digests were last dropped
@@ -238,6 +250,9 @@ func (s *Engine) read(n int) *Failure {
 		d.running, d.stopped, d.next = false, d.stopped && it.AfterClose, nil
 		d.interrupt()
 	}
+	if it.Segment != nil {
+		d.noteFile(it.Segment)
+	}
 	s.noteKey(n, it)
 	s.noteCluster(it)
 	if s.DeletedSnapshots && it.Replica != nil {
@@ -268,7 +283,7 @@ func (s *Engine) regroup(d *node, name string) {
 			name: name, leaders: map[kraft.Epoch]int32{}, digests: map[step.DigestKey]step.NotedDigest{{}: {}},
 		}
 	}
-	d.group = s.groups[name]
+	d.group, d.sender = s.groups[name], nil
 	s.w.DropDigests(0) // the cached ones
 }
 
@@ -297,7 +312,7 @@ func (s *Engine) enqueue(n int, it *segments.Item) error {
 		return fmt.Errorf("events are missing: incarnation %d, event %d follows incarnation %d, event %d",
 			e.Inc, e.Seq, d.config.Inc, d.seq)
 	}
-	d.outside = s.namePeer(e, it.Request)
+	d.outside = s.namePeer(n, e, it.Request)
 	ok := s.admitAll(e)
 	if begins {
 		for _, id := range d.next.Voters {

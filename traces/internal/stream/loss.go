@@ -91,7 +91,7 @@ func (s *Engine) forgotten(old, now *kraft.Replica, g gap) []step.Difference {
 	}
 	atLeast("state.logEnd", kept, now.Log.End())
 	if from := max(old.LogStart, now.LogStart); c.N == 0 && kept >= from && !agree(&old.Log, &now.Log, from, kept) {
-		c.Differ("attach", s.Members.LogText(&old.Log), s.Members.LogText(&now.Log))
+		c.Differ("attach", s.Members.HeldText(old), s.Members.HeldText(now))
 	}
 	return c.List
 }

@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -201,9 +202,9 @@ func (s *Engine) Overdue(limit time.Duration) (overdue bool) {
 const UnknownPeer = math.MaxInt32
 
 // namePeer decides whether the other end of an event's messages is a replica of the specification. One that only
-// fetches is not, unless it records or has been a voter. It reports whether the peer is a replica of another
+// fetches is not, unless it records or is a voter. It reports whether the peer is a replica of another
 // implementation.
-func (s *Engine) namePeer(e *event.Event, q *event.Request) (foreign bool) {
+func (s *Engine) namePeer(n int, e *event.Event, q *event.Request) (foreign bool) {
 	set := func(change func(m *event.Message)) {
 		if e.Recv != nil {
 			change(e.Recv)
@@ -221,9 +222,10 @@ func (s *Engine) namePeer(e *event.Event, q *event.Request) (foreign bool) {
 		})
 		return false
 	}
-	fetches := m.Kind == event.Fetch || m.Kind == event.FetchSnapshot
 	id := q.From.ID
-	if id < 0 || id == e.Node.ID || fetches && s.Members.Index(id) < 0 {
+	peer := s.Members.Index(id)
+	mayRecord := peer >= 0 && s.nodes[peer].source != nil && !m.External
+	if id < 0 || id == e.Node.ID || !mayRecord && s.onlyObserves(n, m, q) {
 		set(func(m *event.Message) { m.External, m.Conn.From = true, -1 })
 		return false
 	}
@@ -233,6 +235,19 @@ func (s *Engine) namePeer(e *event.Event, q *event.Request) (foreign bool) {
 	}
 	return foreign
 }
+
+// onlyObserves reports whether a message is the fetch of a node that is no voter for replica n. q may be nil.
+func (s *Engine) onlyObserves(n int, m *event.Message, q *event.Request) bool {
+	fetches := !m.Response && (m.Kind == event.Fetch || m.Kind == event.FetchSnapshot)
+	if q == nil || !fetches {
+		return false
+	}
+	peer := s.Members.Index(q.From.ID)
+	return peer < 0 || !s.VotersOf(n).Has(kraft.ID(peer+1)) || s.nodes[n].listsOther(q.From)
+}
+
+// VotersOf returns the current voter set of replica n.
+func (s *Engine) VotersOf(n int) kraft.Set { return cmp.Or(s.w.Replicas[n].Voters, s.nodes[n].initial) }
 
 // assume converts the message that node n receives next, or returns nil if the specification has no such message.
 func (s *Engine) assume(n int) *step.SentMessage {

@@ -53,7 +53,7 @@ func (s *Engine) sameLog(n int, r, stated *kraft.Replica) *Failure {
 	}
 	f := fail(n, "the log, or the voter set of its snapshot, is not what the earlier events have written")
 	f.Differences = []step.Difference{{
-		Field: "attach", Spec: s.Members.LogText(&r.Log), Trace: s.Members.LogText(&stated.Log),
+		Field: "attach", Spec: s.Members.HeldText(r), Trace: s.Members.HeldText(stated),
 	}}
 	return f
 }
@@ -64,6 +64,7 @@ func (s *Engine) begin(n int, e *event.Event) *Failure {
 	sameKey := d.started && (d.config.Dir == d.next.Dir || d.config.Dir == "")
 	follows := sameKey && e.Inc == d.config.Inc+1
 	g, voted := gap{complete: follows && d.stopped, follows: follows}, s.Step.Ctx.IsVoter(r) || r.HasFloor()
+	s.resumeCommits(n, e.Action != "", sameKey)
 	s.configure(n, e)
 	if e.Attach == nil { // a trace, which has every event
 		d.write(e.State.LogEnd, nil)
@@ -142,6 +143,7 @@ func (s *Engine) configure(n int, e *event.Event) {
 	}
 	d.config, d.next, d.running, d.stopped, d.last = *d.next, nil, true, false, 0
 	s.Members.Pre[n], s.Step.Begins[n] = d.config.PreVote, nil
+	s.Counts.Omitted = slices.Compact(slices.Sorted(slices.Values(append(s.Counts.Omitted, d.config.Omits...))))
 	clear(d.heard[:])
 	clear(d.fetched[:])
 	clear(s.w.Sizes)

@@ -21,6 +21,7 @@ type sender struct {
 	placeholders          kraft.Offset
 	dir, cluster          string
 	voters                []event.Node
+	group                 *group
 }
 
 func senderOf(m *step.SentMessage) *sender {
@@ -32,6 +33,7 @@ func senderOf(m *step.SentMessage) *sender {
 func (s *Engine) take(n int, received *step.SentMessage) *Failure {
 	d, e := &s.nodes[n], &s.Queue.Nodes[n].Event
 	s.use(d)
+	s.lastSent = nil
 	var f *Failure
 	switch {
 	case e.Action == kraft.ActionRestart.String() || !d.running:
@@ -44,10 +46,16 @@ func (s *Engine) take(n int, received *step.SentMessage) *Failure {
 	if f == nil {
 		s.complete(&e.State, &s.w.Replicas[n])
 		s.complete(&d.source.Item.Event.State, &s.w.Replicas[n]) // for Observe
+		f = s.checkCommits(n, e)
+	}
+	if f == nil {
 		f = s.noteFacts(n, e)
 	}
 	if f != nil {
 		return f
+	}
+	if s.w.Replicas[n].Role == kraft.Leader {
+		s.Counts.Voters |= s.VotersOf(n)
 	}
 	s.keepHistory(n)
 	s.Queue.Done(n)
@@ -141,8 +149,14 @@ func (s *Engine) unchanged(n int, e *event.Event) *Failure {
 // receive notes where a message comes from, before its event is applied.
 func (s *Engine) receive(n int, e *event.Event, m *step.SentMessage) {
 	d, from := &s.nodes[n], senderOf(m)
-	if from == nil || !s.history.members.Has(from.node) || from.life != s.nodes[from.node].life {
+	switch {
+	case from == nil && s.onlyObserves(n, e.Recv, d.source.Item.Request):
+		// Its progress counts only once it is added, which moveProgress handles.
+	case from == nil || !s.history.members.Has(from.node) || from.life != s.nodes[from.node].life:
 		s.disturb(n)
+	}
+	if from != nil && from.group == d.group {
+		d.group.ledger.Follow(n, m.After)
 	}
 	if from != nil {
 		heard := &d.heard[from.node]
@@ -235,7 +249,7 @@ func (s *Engine) exchange(n int, e *event.Event, o *step.Outcome, received *step
 	if d.sender == nil || d.sender.era != s.history.era || d.sender.cluster != cluster {
 		d.sender = &sender{
 			node: n, span: d.span, life: d.life, era: s.history.era, placeholders: d.placeholders.below,
-			dir: d.config.Dir, cluster: cluster, voters: d.voters(),
+			dir: d.config.Dir, cluster: cluster, voters: d.voters(), group: d.group,
 		}
 	}
 	s.sent++
@@ -244,7 +258,7 @@ func (s *Engine) exchange(n int, e *event.Event, o *step.Outcome, received *step
 		Msg: o.Sent, Read: o.SentRead, Unread: unread, Gen: s.sent, Sender: d.sender,
 		By: step.Origin{Node: e.Node.ID, Index: s.Queue.Nodes[n].Taken, Line: d.source.Line()},
 	}
-	s.w.Bag[id] = m
+	s.w.Bag[id], s.lastSent = m, m
 	if size := e.Send[0].Size; size > 0 && e.Send[0].Bytes > 0 { // until then the leader may complete the snapshot
 		s.w.Sizes[step.SizeOf{Node: n, Inc: e.Inc, Name: e.Send[0].Snapshot}] = size
 	}

@@ -1,0 +1,61 @@
+package traces
+
+import (
+	"fmt"
+
+	"github.com/quorate/quorate/spec/kraft"
+	"github.com/quorate/quorate/traces/internal/commits"
+	"github.com/quorate/quorate/traces/internal/step"
+)
+
+// checkCommits compares the event of a trace that node n has just taken with all commits so far. The ledger decides only if
+// part of the run is missing, since the specification's properties cover a whole one. But any trace may yet end early.
+func (v *validator) checkCommits(n int) *Rejection {
+	if v.budget.NoInvariants || v.perNode != nil {
+		return nil
+	}
+	d := &v.queue.Nodes[n]
+	e, r := &d.Event, v.agreedState(n)
+	if restarts := v.queue.NewInc(n); restarts || r == nil {
+		v.ledger.Resume(n, restarts, 0)
+	}
+	if r == nil {
+		return nil
+	}
+	at := commits.Place{Node: e.Node.ID, Line: d.Source.Line()}
+	c := v.ledger.Observe(n, &commits.Observation{
+		Replica: r, At: at, Process: int64(e.Inc), Guessed: v.global.GuessesRecords(), AfterHidden: v.budget.Each[n] > 0,
+	})
+	if c == nil && step.Receives(e) && e.Recv.Conn.Inc == e.Inc {
+		c = v.ledger.Received(n, e.Recv, at)
+	}
+	if c == nil || !v.global.Cut.Partial {
+		return nil
+	}
+	return v.contradicts(n, c)
+}
+
+// agreedState returns replica n, or nil if the explanations of the run differ in what the ledger reads.
+func (v *validator) agreedState(n int) *kraft.Replica {
+	r := &v.global.List[0].Replicas[n]
+	for _, w := range v.global.List[1:] {
+		o := &w.Replicas[n]
+		sameRole := o.Role == r.Role && o.Election.Epoch == r.Election.Epoch
+		sameRecords := o.HighWatermark == r.HighWatermark && o.Log.SameAs(&r.Log) && o.Snapshots.Same(&r.Snapshots)
+		if !sameRole || !sameRecords {
+			return nil
+		}
+	}
+	return r
+}
+
+// contradicts reports an event of node n that cannot be true together with another one.
+func (v *validator) contradicts(n int, c *commits.Conflict) *Rejection {
+	r := v.newRejection(n)
+	r.Properties, r.Before = []string{c.Property}, ""
+	r.Why = fmt.Sprintf("%s is violated: %s", c.Property, c.Meaning())
+	for _, f := range c.Facts {
+		r.Evidence = append(r.Evidence, fmt.Sprintf("node %d%s: %s", f.At.Node, v.place(f.At.Node, f.At.Line), f.Text))
+	}
+	return v.withPast(n, r)
+}

@@ -1,0 +1,58 @@
+package traces
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/spec/kraft"
+)
+
+// addCoverage lists the nodes that have events, and the voters that have none.
+//
+// A log that is being fetched passes through voter sets of the past. So a node counts as a voter only if it was one for a
+// leader, or is one in the most advanced log.
+func (v *validator) addCoverage(s *Stats) {
+	var latest kraft.Position
+	var voters kraft.Set
+	for n, id := range v.members.IDs {
+		if v.queue.Nodes[n].Taken == 0 {
+			continue
+		}
+		s.Checked = append(s.Checked, id)
+		if at := v.global.List[0].Replicas[n].Log.Position(); at.Reaches(latest) && v.votersOf(n) != 0 {
+			latest, voters = at, v.votersOf(n)
+		}
+	}
+	for n, id := range v.members.IDs {
+		d := &v.queue.Nodes[n]
+		if d.Taken == 0 && !d.Ready && (voters | v.led).Has(kraft.ID(n+1)) {
+			s.MissingVoters = append(s.MissingVoters, id)
+		}
+	}
+	slices.Sort(s.Checked)
+	slices.Sort(s.MissingVoters)
+}
+
+// votersOf returns the current voter set of replica n.
+func (v *validator) votersOf(n int) kraft.Set {
+	if v.stream != nil {
+		return v.stream.VotersOf(n)
+	}
+	return v.step.Ctx.VotersOf(&v.global.List[0].Replicas[n])
+}
+
+// Coverage describes what was checked of the replicas' events, and what was not, in one line for each subject.
+func (s *Stats) Coverage() []string {
+	lines := []string{fmt.Sprintf("checked %s events of nodes %v", s.EventsText(), s.Checked)}
+	switch {
+	case len(s.Invariants) == 0:
+		lines = append(lines, "properties and commits not checked, as requested")
+	case s.Committed > 0:
+		lines[0] += ", with commits up to offset " + thousands(s.Committed)
+	}
+	if len(s.Omitted) > 0 {
+		lines = append(lines, "not compared where the events omit them: "+strings.Join(s.Omitted, ", "))
+	}
+	return append(lines, s.partialLines()...)
+}
