@@ -81,7 +81,7 @@ var electionGoals = &goals{
 const (
 	ofStarts = "the program starts must reach it instead"
 	// ofEarlierSoftware marks the goals that no correct program can reach.
-	ofEarlierSoftware = "it needs software before KIP-1170, or a release that replicates without an id"
+	ofEarlierSoftware = "it needs a release that accepts an obsolete metadata.version, or one that replicates without an id"
 )
 
 // The goals of the other specifications need kraftd.
@@ -92,8 +92,8 @@ var (
 		unreached: map[string]string{
 			ofStarts: `FromLegacy FromDefault WarnedOfTwo LegacyDeleted AncientIgnored AncientRefused OtherZeroIgnored OpenTransactionAborted
 				RewrittenAfterAbort RewrittenAfterAbortOnly UncommittedBootstrapLost FormatRedone ZeroLostByCrash EarlierZeroBack
-				MetaLostByCrash LegacyBackAfterCrash`,
-			ofEarlierSoftware: "FromAncient SoftwareUpgraded",
+				MetaLostByCrash LegacyBackAfterCrash SoftwareUpgraded`,
+			ofEarlierSoftware: "FromAncient",
 			"kraftd records that deletion only once it is durable": "ZeroBackAfterCrash",
 		},
 	}

@@ -48,18 +48,20 @@ func (n *node) ask(q kmsg.Request) (kmsg.Response, error) {
 }
 
 // perform repeats a request at the leader until it succeeds.
-func (t *Trial) perform(q kmsg.Request) {
+func (t *Trial) perform(q kmsg.Request) (response kmsg.Response) {
 	t.await(kmsg.NameForKey(q.Key())+" succeeds", func() bool {
 		leader := t.leader()
 		if leader == nil {
 			return false
 		}
-		_, err := leader.ask(q)
+		var err error
+		response, err = leader.ask(q)
 		if err != nil {
 			fmt.Fprintf(&t.Log, "CLIENT: node %d: %v\n", leader.id, err)
 		}
 		return err == nil
 	})
+	return response
 }
 
 func alterSetting(number int, op kmsg.IncrementalAlterConfigOp) *kmsg.IncrementalAlterConfigsRequest {
@@ -148,5 +150,13 @@ func addVoterRequest(n *node) kmsg.Request {
 	q := kmsg.NewPtrAddRaftVoterRequest()
 	q.VoterID, q.VoterDirectoryID = n.id, p.Directory
 	q.Listeners = []kmsg.AddRaftVoterRequestListener{{Name: listenerName, Host: n.name, Port: port}}
+	return q
+}
+
+func removeVoterRequest(n *node) kmsg.Request {
+	p, err := metaprops.Read(n.Disk(), dirs[0])
+	n.t.must(err)
+	q := kmsg.NewPtrRemoveRaftVoterRequest()
+	q.VoterID, q.VoterDirectoryID = n.id, p.Directory
 	return q
 }

@@ -146,6 +146,7 @@ func (n *node) format(id clusterid.ID) error {
 	options, err := kraftd.FormatOptions(file, idText(id), n.settings[serversKey] == n.addr())
 	n.t.must(err)
 	options.IgnoreFormatted = true
+	options.NoInitial = options.Controller && !options.StaticVoters && options.Standalone == nil
 	return kraftd.Format(file, options, &n.t.Log, func(string) {})
 }
 

@@ -22,6 +22,8 @@ var (
 		{name: "discovery", run: discover, faults: crashesAndErrors},
 		{name: "discovery at two clusters", run: discoverElsewhere, faults: crashes},
 		{name: "upgrade", run: upgrade, faults: crashes, long: true},
+		{name: "upgrade to KIP-1170", run: upgradeSoftware(true)},
+		{name: "upgrade to KIP-1170, recorded after the format", run: upgradeSoftware(false)},
 		{name: "snapshot and trim", run: snapshotAndTrim, faults: crashes},
 		{name: "snapshot before the bootstrap", run: snapshotAtOnce, faults: crashes, long: true},
 		{name: "restart", run: restart, faults: crashes},
@@ -228,6 +230,24 @@ func upgrade(t *Trial) {
 	t.converge(leader, n)
 	t.perform(addVoterRequest(n))
 	t.converge(leader, n)
+}
+
+// upgradeSoftware starts a voter as before KIP-1170 and as today, twice in turn.
+func upgradeSoftware(recordsFormat bool) func(*Trial) {
+	return func(t *Trial) {
+		n := t.newNode(1)
+		n.settings["quorate.format.release.version"] = metadata.LatestProduction
+		t.must(n.format(clusterid.OfA))
+		if !recordsFormat {
+			t.must(t.World.Shared.Remove(n.settings[traceKey].(string)))
+		}
+		for _, isOld := range []bool{true, false, true, false} {
+			n.settings["quorate.internal.before.kip1170"] = isOld
+			n.start()
+			t.converge(n)
+			n.stop()
+		}
+	}
 }
 
 // snapshotAndTrim lets a voter take snapshots, and delete its zero checkpoint and its first segments.

@@ -1,0 +1,343 @@
+package starts
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/spec/clusterid"
+)
+
+// This file has runs in which an operator replaces disks, rightly or so that acknowledged writes are lost. They test the
+// validator: only the client's own reads decide which has happened.
+
+// EarlyPrefix begins the names of the files with the first part of a [Replacement]. Without them, its recording begins late.
+const EarlyPrefix = "early-"
+
+// Replacement is a finished run.
+type Replacement struct {
+	*Trial
+	Voters    int
+	SharesKey bool
+	// Lost is the number of acknowledged writes that the client's last reads have not found.
+	Lost int
+	// ReusesEpoch is set if the client has seen a leader of the same or a lower epoch after a disk was replaced.
+	ReusesEpoch bool
+
+	random                 *rand.Rand
+	voters                 []*node
+	acknowledged, newFiles int
+	// steady leaves out all needless elections, so that only the lost records show a mistake.
+	steady bool
+}
+
+type replacementScript struct {
+	name string
+	run  func(*Replacement)
+}
+
+var (
+	losingScripts = []replacementScript{
+		{"a new disk and lagging voters", func(r *Replacement) { r.loseMajority(r.reformat) }},
+		{"new disks for a majority", (*Replacement).reformatMajority},
+		{"an old copy of a disk", func(r *Replacement) { r.loseMajority(nil) }},
+		{"a dynamic voter formatted as a quorum of its own", (*Replacement).reformatStandalone},
+	}
+	healthyScripts = []replacementScript{
+		{"new disks for static voters", (*Replacement).replaceStatic},
+		{"new disks for dynamic voters", (*Replacement).replaceDynamic},
+	}
+)
+
+// ReplaceDisks performs the run that a seed selects. If wrongly is set, the operator makes a mistake that loses writes.
+func ReplaceDisks(seed uint64, wrongly bool) *Replacement {
+	scripts := healthyScripts
+	if wrongly {
+		scripts = losingScripts
+	}
+	return scripts[seed%uint64(len(scripts))].perform(seed, wrongly)
+}
+
+// RetireVoter performs a run in which a voter is removed, and returns as a broker that does not record. Its recording is early.
+func RetireVoter(seed uint64) *Replacement {
+	return replacementScript{"a voter becomes a broker", func(r *Replacement) {
+		r.form(true)
+		n := r.voters[0]
+		r.perform(removeVoterRequest(n))
+		n.stop()
+		r.splitRecordings()
+		delete(n.settings, traceKey)
+		n.setBroker()
+		n.start()
+		for range 20 {
+			r.writeSome()
+		}
+		r.write()
+		r.await("the broker follows", func() bool { return n.hasSetting(slices.Max(r.written)) })
+	}}.perform(seed, false)
+}
+
+func (script replacementScript) perform(seed uint64, wrongly bool) *Replacement {
+	r := &Replacement{random: rand.New(rand.NewPCG(seed, 0)), Voters: 3}
+	r.SharesKey, r.steady = r.oneIn(2), wrongly && !r.oneIn(3)
+	if r.oneIn(6) {
+		r.Voters = 5
+	}
+	runTrial(seed, "replaced disks", script.name, func(t *Trial) {
+		r.Trial = t
+		script.run(r)
+		r.readAll()
+	})
+	return r
+}
+
+func (r *Replacement) oneIn(n int) bool { return r.random.IntN(n) == 0 }
+
+// form starts a quorum, and leaves its voters in a random order.
+func (r *Replacement) form(dynamic bool) {
+	trims := r.oneIn(3)
+	for id := range r.Voters {
+		n := r.newNode(int32(id + 1))
+		n.settings[joinKey], n.settings["quorate.format.release.version"] = patience.Milliseconds(), metadata.LatestProduction
+		if !r.SharesKey {
+			delete(n.settings, "quorate.trace.key.file")
+		}
+		if trims {
+			n.keepLittle()
+		}
+		r.voters = append(r.voters, n)
+	}
+	for _, n := range r.voters {
+		n.setVoters(r.voters...)
+		if dynamic {
+			n.setServer(r.voters[0])
+		}
+		r.must(n.format(clusterid.OfA))
+		n.start()
+	}
+	r.catchUp()
+	if dynamic {
+		var servers []string
+		for _, n := range r.voters {
+			servers = append(servers, n.addr())
+		}
+		for i, n := range r.voters {
+			n.settings[serversKey] = strings.Join(servers, ",")
+			if i > 0 {
+				r.perform(addVoterRequest(n))
+			}
+		}
+	}
+	r.random.Shuffle(len(r.voters), func(i, j int) { r.voters[i], r.voters[j] = r.voters[j], r.voters[i] })
+}
+
+// moveLeader gives the leader of a steady run a place among the voters.
+func (r *Replacement) moveLeader(to int) {
+	if from := slices.Index(r.voters, r.leader()); r.steady && from >= 0 {
+		r.voters[from], r.voters[to] = r.voters[to], r.voters[from]
+	}
+}
+
+// catchUp waits until every voter has all acknowledged writes.
+func (r *Replacement) catchUp() { r.converge(r.voters...) }
+
+// end stops some nodes, cleanly or not.
+func (r *Replacement) end(nodes ...*node) {
+	for _, n := range nodes {
+		if r.oneIn(2) || r.steady {
+			n.process.Load().Kill()
+		}
+		n.stop()
+	}
+}
+
+// work makes some writes, with up to two elections among them.
+func (r *Replacement) work() {
+	r.writeSome()
+	for range max(0, r.random.IntN(4)-1) {
+		if leader := r.leader(); leader != nil && !r.steady {
+			r.end(leader)
+			leader.start()
+		}
+		r.writeSome()
+	}
+}
+
+// splitRecordings renames each node's file, at different times. Running nodes continue in a new one.
+func (r *Replacement) splitRecordings() {
+	for _, n := range r.voters {
+		file := n.settings[traceKey].(string)
+		r.must(r.World.Shared.Rename(file, path.Join(RecordingDir, EarlyPrefix+path.Base(file))))
+		r.await("the recording continues", func() bool {
+			r.write()
+			return !n.runs() || fs.Exists(r.World.Shared, file)
+		})
+	}
+}
+
+func (r *Replacement) wipe(n *node) {
+	for _, dir := range dirs {
+		r.must(fs.RemoveAll(n.Disk(), dir))
+	}
+}
+
+func (r *Replacement) reformat(n *node) {
+	r.wipe(n)
+	if r.oneIn(2) { // the recording was on that disk too, but had been collected
+		r.newFiles++
+		n.settings[traceKey] = fmt.Sprintf("%s/disk-%d-node-%d.events", RecordingDir, r.newFiles, n.id)
+	}
+	r.must(n.format(clusterid.OfA))
+}
+
+// loseMajority commits on a bare majority. One of those voters then loses its disk, and elects a leader with the others. If
+// replace is nil, it gets an old copy.
+func (r *Replacement) loseMajority(replace func(*node)) {
+	r.form(replace == nil && r.oneIn(2))
+	r.work()
+	r.moveLeader(r.Voters - 1)
+	lagging, victim := r.voters[:r.Voters/2], r.voters[r.Voters/2]
+	r.catchUp()
+	r.end(lagging...)
+	if replace == nil {
+		backup := victim.Disk().(*fs.Double).Clone()
+		replace = func(n *node) {
+			r.wipe(n)
+			for _, dir := range dirs {
+				n.copyFrom(backup, dir)
+			}
+		}
+	}
+	r.lose(r.voters[:r.Voters/2+1], func() { replace(victim) })
+}
+
+func (n *node) copyFrom(disk fs.FS, name string) {
+	children, notDir := disk.List(name)
+	if notDir != nil {
+		content, err := fs.ReadFile(disk, name)
+		n.t.must(err)
+		n.writeFile(name, content)
+	}
+	for _, child := range children {
+		n.copyFrom(disk, path.Join(name, child))
+	}
+}
+
+func (r *Replacement) reformatMajority() {
+	r.form(false)
+	r.moveLeader(0)
+	victims := r.voters[:r.Voters/2+1]
+	r.lose(victims, func() {
+		for _, n := range victims {
+			r.reformat(n)
+		}
+	})
+}
+
+func (r *Replacement) reformatStandalone() {
+	r.form(true)
+	r.moveLeader(0)
+	victim := r.voters[0]
+	r.lose(r.voters[:1], func() {
+		victim.setServer(victim)
+		r.reformat(victim)
+	})
+}
+
+// lose commits writes, stops all voters, makes a mistake, and commits again with some of them.
+func (r *Replacement) lose(survivors []*node, mistake func()) {
+	r.splitRecordings()
+	r.work()
+	before := r.epoch()
+	r.end(r.voters...)
+	mistake()
+	for _, n := range survivors {
+		n.start()
+	}
+	r.ReusesEpoch = r.epoch() <= before
+	r.work()
+}
+
+func (r *Replacement) replaceStatic() {
+	r.replaceEach(false, func(n *node) {
+		r.reformat(n)
+		n.start()
+	})
+}
+
+func (r *Replacement) replaceDynamic() {
+	r.replaceEach(true, func(n *node) {
+		remove := removeVoterRequest(n)
+		r.reformat(n)
+		n.start()
+		r.catchUp()
+		r.perform(remove)
+		r.perform(addVoterRequest(n))
+	})
+}
+
+// replaceEach replaces one to three disks, each only when the others have all writes.
+func (r *Replacement) replaceEach(dynamic bool, replace func(*node)) {
+	r.form(dynamic)
+	r.splitRecordings()
+	for range 1 + r.random.IntN(3) {
+		r.work()
+		r.catchUp()
+		n := r.voters[r.random.IntN(r.Voters)]
+		r.end(n)
+		if r.oneIn(2) {
+			r.writeSome()
+		}
+		replace(n)
+		r.catchUp()
+	}
+}
+
+// The client writes each register once. They are subscriptions to client metrics, which a controller also lets it read.
+const registerKey, registerValue = "interval.ms", "1234"
+
+func (r *Replacement) writeSome() {
+	for range 1 + r.random.IntN(8) {
+		r.perform(&kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
+			ResourceType: kmsg.ConfigResourceTypeClientMetrics, ResourceName: strconv.Itoa(r.acknowledged),
+			Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: registerKey, Value: new(registerValue)}},
+		}}})
+		r.acknowledged++
+	}
+	time.Sleep(time.Duration(r.random.Int64N(int64(poll))))
+}
+
+// readAll counts the lost writes.
+func (r *Replacement) readAll() {
+	q := new(kmsg.DescribeConfigsRequest)
+	for register := range r.acknowledged {
+		q.Resources = append(q.Resources, kmsg.DescribeConfigsRequestResource{
+			ResourceType: kmsg.ConfigResourceTypeClientMetrics, ResourceName: strconv.Itoa(register), ConfigNames: []string{registerKey},
+		})
+	}
+	isWritten := func(c kmsg.DescribeConfigsResponseResourceConfig) bool {
+		return c.Value != nil && *c.Value == registerValue
+	}
+	for _, register := range r.perform(q).(*kmsg.DescribeConfigsResponse).Resources {
+		if !slices.ContainsFunc(register.Configs, isWritten) {
+			r.Lost++
+		}
+	}
+	fmt.Fprintf(&r.Log, "CLIENT: %d of %d acknowledged writes are lost\n", r.Lost, r.acknowledged)
+}
+
+// epoch returns the epoch that the leader reports.
+func (r *Replacement) epoch() int32 {
+	q := &kmsg.DescribeQuorumRequest{Topics: []kmsg.DescribeQuorumRequestTopic{{
+		Topic: "__cluster_metadata", Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}},
+	}}}
+	return r.perform(q).(*kmsg.DescribeQuorumResponse).Topics[0].Partitions[0].LeaderEpoch
+}
