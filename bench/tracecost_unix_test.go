@@ -32,16 +32,28 @@ import (
 func BenchmarkTraceCost(b *testing.B) {
 	slog.SetLogLoggerLevel(slog.LevelWarn)
 	defer slog.SetLogLoggerLevel(slog.LevelInfo)
-	for _, run := range []struct {
-		name string
-		load func(b *testing.B, leader *node.Node) turn
-	}{{"clients", connections}, {"callers", callers}} {
-		b.Run(fmt.Sprintf("%s=%d", run.name, costClients), func(b *testing.B) {
+	for _, load := range []costLoad{
+		{"clients", costClients, costAppends}, {"callers", costClients, costAppends}, {"callers", 1, costAppends / 8},
+	} {
+		b.Run(fmt.Sprintf("%s=%d", load.who, load.writers), func(b *testing.B) {
 			for range b.N {
-				traceCost(b, run.name, run.load)
+				traceCost(b, load)
 			}
 		})
 	}
+}
+
+// costLoad is some clients or callers, and the appends that they make together in one turn.
+type costLoad struct {
+	who              string
+	writers, appends int
+}
+
+func (l costLoad) turn(b *testing.B, leader *node.Node) turn {
+	if l.who == "clients" {
+		return connections(b, leader)
+	}
+	return callers(b, leader, l.writers, l.appends)
 }
 
 const (
@@ -52,10 +64,10 @@ const (
 	quantile = 1.970
 )
 
-// turn makes the clients of a quorum perform costAppends appends.
+// turn makes the clients of a quorum perform their appends.
 type turn func()
 
-func traceCost(b *testing.B, who string, load func(*testing.B, *node.Node) turn) {
+func traceCost(b *testing.B, load costLoad) {
 	var quorums [2][]*node.Node
 	var turns [2]turn
 	for i := range quorums {
@@ -63,7 +75,7 @@ func traceCost(b *testing.B, who string, load func(*testing.B, *node.Node) turn)
 		leader, quorums[i] = startNodesWith(b, func(cfg *node.Config) {
 			cfg.Machine, cfg.ClientListen = discard{}, "127.0.0.1:0"
 		})
-		turns[i] = load(b, leader)
+		turns[i] = load.turn(b, leader)
 		turns[i]()
 	}
 	cost := func(quorum int) float64 {
@@ -96,24 +108,26 @@ func traceCost(b *testing.B, who string, load func(*testing.B, *node.Node) turn)
 	}
 	base, _ := interval(off)
 	mean, half := interval(more)
-	perCommit := float64(events) / costAppends / costPairs
+	appends := float64(load.appends)
+	perCommit := float64(events) / appends / costPairs
 	b.Logf("%d %s, %d pairs of turns of %d commits: %.2f µs of CPU a commit without a trace; with one %+.2f %%, of 95 %% [%.2f, %.2f]; %.2f events a commit, %.0f ns a commit",
-		costClients, who, costPairs, costAppends, base/costAppends/1e3, 100*mean/base, 100*(mean-half)/base, 100*(mean+half)/base, perCommit, mean/costAppends)
+		load.writers, load.who, costPairs, load.appends, base/appends/1e3,
+		100*mean/base, 100*(mean-half)/base, 100*(mean+half)/base, perCommit, mean/appends)
 	b.ReportMetric(100*mean/base, "%more-cpu")
 	b.ReportMetric(100*half/base, "±%")
-	b.ReportMetric(base/costAppends, "off-ns/commit")
+	b.ReportMetric(base/appends, "off-ns/commit")
 	b.ReportMetric(perCommit, "events/commit")
 	b.ReportMetric(0, "ns/op")
 }
 
 // callers returns a turn whose clients call the leader directly in this process.
-func callers(b *testing.B, leader *node.Node) turn {
+func callers(b *testing.B, leader *node.Node, writers, appends int) turn {
 	value := values(1)[0]
 	return func() {
 		var all sync.WaitGroup
-		for range costClients {
+		for range writers {
 			all.Go(func() {
-				for range costAppends / costClients {
+				for range appends / writers {
 					if _, _, err := leader.Propose(context.Background(), [][]byte{value}); err != nil {
 						b.Error(err)
 						return

@@ -90,8 +90,8 @@ func record(b *testing.B) *recording {
 	return r
 }
 
-// BenchmarkValidate validates the recorded run from events in memory.
-func BenchmarkValidate(b *testing.B) {
+// BenchmarkValidateTraces validates the simulated run from memory, with the engine for traces that have a run.json.
+func BenchmarkValidateTraces(b *testing.B) {
 	r := record(b)
 	var inputs []traces.Input
 	for i, events := range r.byNode {
