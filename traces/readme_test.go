@@ -132,12 +132,10 @@ func TestAssumedMessagesCannotUndoACommit(t *testing.T) {
 	for i, e := range []string{
 		response + `"corr":1,"error":74}`,
 		response + `"corr":2,"diverging":{"epoch":1,"endOffset":1}}`,
-		`"action":"Flush"`,
-		response + `"corr":3,"offset":1,"records":[[2,"LeaderChange",1]]}`,
 	} {
 		files["node-2.ndjson"] += fmt.Sprintf(`{"v":1,"node":{"id":2},"inc":2,"seq":%d,"step":1,%s}`+"\n", i+2, e)
 	}
 	res = validateFiles(t, files)
 	require.Equal(t, traces.Rejected, res.Verdict)
-	assert.Contains(t, res.Rejection.Text(), "epoch 2 begins at offset 1")
+	assert.Contains(t, res.Rejection.Text(), "epoch 1 ends at offset 1")
 }

@@ -2,6 +2,7 @@ package setup
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -73,6 +74,20 @@ func (v *validator) timeout(_ *node, s *state, e *event.Event) {
 	need(!blamesRefusal || s.n.Rejected == clusterid.Yes, "the node exits over a refusal that it has not recorded")
 	v.enabled(e, v.onNode(clusterid.Timeout, s, 0, v.ids.Timeout))
 	s.stopped = true
+}
+
+// lostCommit matches the error with which a follower refuses to truncate committed records.
+var lostCommit = regexp.MustCompile(`offsets \d+ to \d+ are committed, but replica \d+, the leader of epoch \d+, lacks them`)
+
+// exitsOverLoss returns the violation that such an exit shows, or nil. The response that has caused it has no event.
+func exitsOverLoss(e *event.Event) *refusal {
+	loss := lostCommit.FindString(e.Fatal)
+	if loss == "" {
+		return nil
+	}
+	r := because("committed records were lost: the node exits because %s", loss)
+	r.properties = []string{"LeaderCompleteness"}
+	return r
 }
 
 // maxExits is the number of exits that a result lists.

@@ -219,6 +219,10 @@ func (v *validator) takeSnapshot(n *node, s *state, e *event.Event) {
 		v.image(s, w, e, "SnapshotStable")
 		return
 	}
+	if w.Old == bootstrap.Yes && w.ImageAt(w.Loaded).Version == bootstrap.NoContent {
+		because("software before KIP-1170 saves a bootstrap that was never committed: " +
+			"its directory was formatted for later software").raise("NoUncommittedReplay")
+	}
 	v.enabled(e, v.boot.TakeSnapshot(&w.Controller))
 	v.image(s, w, e, "SnapshotStable")
 	s.older = append(s.older, taken{s.snapshot, s.base, s.baseIDs})

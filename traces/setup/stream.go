@@ -186,6 +186,9 @@ func (s *state) hasDirectories(f *event.Found) bool {
 // step validates a later event of a process.
 func (s *Stream) step(n *streamed, at int) *Rejection {
 	v, e := s.v, &n.lines[at].Event
+	if r := exitsOverLoss(e); r != nil {
+		return v.reject(&n.node, at, r)
+	}
 	if n.states == nil {
 		s.resume(n)
 	}

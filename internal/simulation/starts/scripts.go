@@ -22,8 +22,9 @@ var (
 		{name: "discovery", run: discover, faults: crashesAndErrors},
 		{name: "discovery at two clusters", run: discoverElsewhere, faults: crashes},
 		{name: "upgrade", run: upgrade, faults: crashes, long: true},
-		{name: "upgrade to KIP-1170", run: upgradeSoftware(true)},
-		{name: "upgrade to KIP-1170, recorded after the format", run: upgradeSoftware(false)},
+		{name: "upgrade to KIP-1170", run: upgradeSoftware(formatAsBefore)},
+		{name: "upgrade to KIP-1170 after a new format", run: upgradeSoftware(formatAsToday)},
+		{name: "upgrade to KIP-1170 after an unrecorded format", run: upgradeSoftware(formatUnrecorded)},
 		{name: "snapshot and trim", run: snapshotAndTrim, faults: crashes},
 		{name: "snapshot before the bootstrap", run: snapshotAtOnce, faults: crashes, long: true},
 		{name: "restart", run: restart, faults: crashes},
@@ -233,14 +234,10 @@ func upgrade(t *Trial) {
 }
 
 // upgradeSoftware starts a voter as before KIP-1170 and as today, twice in turn.
-func upgradeSoftware(recordsFormat bool) func(*Trial) {
+func upgradeSoftware(format func(*node)) func(*Trial) {
 	return func(t *Trial) {
 		n := t.newNode(1)
-		n.settings["quorate.format.release.version"] = metadata.LatestProduction
-		t.must(n.format(clusterid.OfA))
-		if !recordsFormat {
-			t.must(t.World.Shared.Remove(n.settings[traceKey].(string)))
-		}
+		format(n)
 		for _, isOld := range []bool{true, false, true, false} {
 			n.settings["quorate.internal.before.kip1170"] = isOld
 			n.start()
@@ -248,6 +245,24 @@ func upgradeSoftware(recordsFormat bool) func(*Trial) {
 			n.stop()
 		}
 	}
+}
+
+func formatAsBefore(n *node) {
+	n.setServer(n)
+	n.keepLittle()
+	n.writeMeta(formattedWith(clusterid.OfA))
+	n.writeCheckpoint(logDir, metadata.ZeroID, nil, n.voterRecords())
+	n.writeLegacy(versionRecord(metadata.LatestProduction))
+}
+
+func formatAsToday(n *node) {
+	n.settings["quorate.format.release.version"] = metadata.LatestProduction
+	n.t.must(n.format(clusterid.OfA))
+}
+
+func formatUnrecorded(n *node) {
+	formatAsToday(n)
+	n.t.must(n.t.World.Shared.Remove(n.settings[traceKey].(string)))
 }
 
 // snapshotAndTrim lets a voter take snapshots, and delete its zero checkpoint and its first segments.

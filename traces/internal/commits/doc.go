@@ -9,4 +9,5 @@
 //	ledger.go   the latest commit in each node's causal past. No record that is written below it afterwards is committed
 //
 // The last two find an epoch whose number is used again, although its records have the same epoch and offsets as the lost ones.
+// responses.go takes such facts from the messages of a leader that has no recording.
 package commits

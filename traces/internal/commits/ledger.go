@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/quorate/quorate/spec/kraft"
-	"github.com/quorate/quorate/traces/event"
 )
 
 // Ledger holds the commits of one cluster. The zero value is empty.
@@ -154,6 +153,9 @@ func (l *Ledger) Observe(n int, o *Observation) *Conflict {
 
 func (l *Ledger) observeCommit(n int, o *Observation) *Conflict {
 	d := &l.nodes[n]
+	if o.Log.End() < d.committed {
+		return conflict(committedStable, d.past.fact(), o.At.shows("after that, the log is truncated to offset %d", o.Log.End()))
+	}
 	d.stored = min(d.stored, o.Log.End()) // a repair may have cut the log
 	from, end := d.committed, min(max(o.HighWatermark, o.Snapshots.Latest().End, d.stored), o.Log.End())
 	if end > from {
@@ -199,16 +201,4 @@ func (d *node) checkLeader(o *Observation) *Conflict {
 			o.At.shows("after that, the leader of epoch %d has written and committed offset %d", epoch, d.lacksFrom))
 	}
 	return nil
-}
-
-// Received checks the high watermark with which a leader has answered a fetch of node n's current process. That leader needs no
-// recording.
-func (l *Ledger) Received(n int, m *event.Message, at Place) *Conflict {
-	before := &l.nodes[n].atStart
-	isLower := m.HighWatermark > 0 && kraft.Offset(m.HighWatermark) < before.End
-	if !isLower || m.Error != 0 || kraft.Epoch(m.Epoch) < before.by {
-		return nil
-	}
-	return conflict(leaderCompleteness, before.fact(),
-		at.shows("after that, the leader of epoch %d reports the high watermark %d", m.Epoch, m.HighWatermark))
 }

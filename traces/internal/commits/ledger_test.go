@@ -67,6 +67,7 @@ func TestFactsInAnyOrder(t *testing.T) {
 		"an unrecorded leader":    {states{follower(1, "111|")}, states{follower(2, "112")}, leaderCompleteness},
 		"a snapshot below":        {states{follower(1, "111|")}, states{trimmed(follower(2, "22|"))}, committedStable},
 		"two processes that lead": {states{leading(1, "11|")}, states{leading(1, "11|")}, electionSafety},
+		"a truncation":            {nil, states{follower(1, "111|"), follower(2, "11")}, committedStable},
 		"two beginnings":          {states{follower(2, "112")}, states{follower(2, "12")}, electionSafety},
 		"beyond the leader's end": {states{follower(1, "111|")}, states{leading(1, "11|"), follower(2, "11|")}, committedStable},
 	} {
@@ -92,9 +93,12 @@ func TestCommitsOfThePast(t *testing.T) {
 func TestReportedHighWatermark(t *testing.T) {
 	var l Ledger
 	require.Nil(t, l.Observe(0, &Observation{Replica: follower(2, "122|")}))
-	lower := &event.Message{Epoch: 2, HighWatermark: 2}
+	lower := &event.Message{Response: true, Epoch: 2, HighWatermark: 2}
 	assert.Nil(t, l.Received(0, lower, Place{}), "the response may be late")
 	l.Resume(0, true, 0)
 	assert.NotNil(t, l.Received(0, lower, Place{}))
-	assert.Nil(t, l.Received(0, &event.Message{Epoch: 1, HighWatermark: 1}, Place{}), "a deposed leader")
+	assert.Nil(t, l.Received(0, &event.Message{Response: true, Epoch: 1, HighWatermark: 1}, Place{}), "a deposed leader")
+
+	require.Nil(t, l.Received(0, &event.Message{Response: true, Epoch: 2, HighWatermark: 9}, Place{}))
+	assert.NotNil(t, l.Observe(1, &Observation{Replica: leading(3, "1222")}), "only that response shows the commit")
 }

@@ -141,14 +141,18 @@ func Same[T comparable](c *Comparison, field string, want, seen T) {
 
 // sameAt is like Same, for a field of a message. It builds the field's name only if the values differ.
 func sameAt[T comparable](c *Comparison, at, field string, want, seen T) {
-	switch {
-	case want == seen:
-	case field == ".epoch" || field == ".leader" || field == ".hw": // they are required
-		Same(c, at+field, want, seen)
-	default:
-		var unwritten T
-		optional(c, at+field, want, seen, unwritten)
+	if want != seen {
+		differsAt(c, at, field, want, seen)
 	}
+}
+
+func differsAt[T comparable](c *Comparison, at, field string, want, seen T) {
+	if field == ".epoch" || field == ".leader" || field == ".hw" { // they are required
+		Same(c, at+field, want, seen)
+		return
+	}
+	var unwritten T
+	optional(c, at+field, want, seen, unwritten)
 }
 
 func (c *Comparison) Differ(field, want, seen string) {
