@@ -194,7 +194,7 @@ func TestSchemaDescribesEveryField(t *testing.T) {
 func TestREADMEHasEveryField(t *testing.T) {
 	readme, err := os.ReadFile("../README.md")
 	require.NoError(t, err)
-	_, rest, _ := strings.Cut(string(readme), "(event/schema.json) is the schema")
+	_, rest, _ := strings.Cut(string(readme), "\n## An event\n")
 	table, _, _ := strings.Cut(rest, "\n\nOffsets")
 	var named []string
 	for row := range strings.Lines(table) {
@@ -239,17 +239,13 @@ func TestSchemaAgreesWithDecoder(t *testing.T) {
 	require.Greater(t, refused, 4*rounds)
 }
 
-// The example in the README is a valid event.
+// The events in the README satisfy the schema.
 func TestREADMEExample(t *testing.T) {
 	readme, err := os.ReadFile("../README.md")
 	require.NoError(t, err)
-	_, rest, ok := strings.Cut(string(readme), "\n## An event\n")
-	require.True(t, ok)
-	_, rest, ok = strings.Cut(rest, "```json\n")
-	require.True(t, ok)
-	example, _, ok := strings.Cut(rest, "```")
-	require.True(t, ok)
-	var e Event
-	require.NoError(t, Decode([]byte(example), &e))
-	require.NoError(t, againstSchema(t, []byte(example)))
+	examples := regexp.MustCompile(`(?m)^{"v":1,"node":{.*`).FindAll(readme, -1)
+	require.NotEmpty(t, examples)
+	for _, example := range examples {
+		require.NoError(t, againstSchema(t, example))
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	implnode "github.com/quorate/quorate/impl/node"
 	event "github.com/quorate/quorate/traces/event/setup"
 )
 
@@ -42,7 +43,7 @@ func TestExitsNeedACause(t *testing.T) {
 		"an earlier release":       {refuses(""), ""},
 		"unneeded file":            {exits("bootstrap.checkpoint is too old", false), "not about to write a bootstrap"},
 		"failing disk":             {exits("remove bootstrap.checkpoint: input/output error", true), ""},
-		"lost commits":             {exits("offsets 11 to 42 are committed, but replica 3, the leader of epoch 2, lacks them", false), "were lost"},
+		"lost commits":             {exits(new(implnode.LossError).Error(), false), "were lost"},
 		"a peer's refusal":         {exits("node 2 answers "+refusalCode, false), "not at its deadline"},
 	} {
 		for i := range row.events {

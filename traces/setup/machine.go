@@ -67,6 +67,8 @@ func (v *validator) files(s *state, e *event.Event) {
 	switch {
 	case e.Old && s.zeroKnown && s.c.Zero.Content() != bootstrap.NoContent:
 		// The state machine has loaded the file as if it were a snapshot, which does not change it.
+	case e.Old && e.Image != nil && e.Image.Level == 0:
+		s.c.Zero = bootstrap.ControlOnly
 	case e.Old && e.Image != nil: // the event shows only the file's effect, so a later start may show its records
 		s.c.Zero, s.zeroKnown = v.zero(&event.File{Records: 1, Level: e.Image.Level}), false
 	case e.Zero != nil && s.c.Zero == bootstrap.NoZero && s.zeroKnown:
