@@ -91,6 +91,7 @@ check: first-checker ## Check models, bugs, and fresh and stored runs, and smoke
 	$(call brief,the core in each step of small models,TESTLEVEL=merge go test -vet=off -count=1 -short -v -run TestWalk ./traces/modelbased)
 	$(call brief,fresh runs of kraftd and embedded nodes,bin/tracegen sim -programs all -check -all-met -seeds 1-18 -parallel 2 -shrink 0 -out out/check)
 	$(call brief,fresh runs with damaged disks,bin/tracegen sim -programs all -check -all-met -damage -ticks 15000 -seeds 1-18 -parallel 2 -shrink 0 -out out/check/damage)
+	$(call brief,time without service after faults,TESTLEVEL=quick go test -vet=off -count=1 -run '^TestTable' ./internal/simulation/outages)
 	$(call brief,recorded runs,bin/quorate trace check -hidden 0 traces/recorded)
 	$(call brief,recorded histories,bin/quorate history check traces/recorded)
 	@cat out/guarantees.txt

@@ -53,6 +53,9 @@ func (t *table) addFaultsOfNodes() {
 		t.add("*/*/*/follower-"+name, atFollower(f), limit(Elections, 0))
 	}
 	t.change("*/*/near/leader-*", mustRecover)
+	t.change("*/3/near/leader-killed", goal(NoWrite, 35), limit(NoWrite, 999))
+	t.change("*/3/near/leader-stopped", goal(NoWrite, 25), limit(NoWrite, 999))
+	t.change("*/3/distant/leader-without-power", goal(NoWrite, 2400))
 	t.add("*/*/*/rolling-restart", rolling(restarted, 0))
 	t.add("*/*/*/rolling-new-addresses", rolling(moved, 0))
 	t.add("*/3/near/rolling-new-addresses-with-pauses", rolling(moved, staleName))

@@ -54,6 +54,8 @@ func matches(pattern, name string) bool {
 
 func limit(m Measure, most int) option { return func(s *Scenario) { s.Limits[m] = most } }
 
+func goal(m Measure, most int) option { return func(s *Scenario) { s.Goals[m] = most } }
+
 func lasts(d time.Duration) option { return func(s *Scenario) { s.lasts = d } }
 
 func with(t timeouts) option { return func(s *Scenario) { s.timeouts = t } }
@@ -62,5 +64,6 @@ func with(t timeouts) option { return func(s *Scenario) { s.timeouts = t } }
 func mustRecover(s *Scenario) {
 	const threeFetchTimeouts = 6 * time.Second
 	s.kinds = []kind{write, read, refusal}
+	s.Limits[Recovery] = milliseconds(threeFetchTimeouts)
 	s.lasts = 2 * threeFetchTimeouts
 }

@@ -9,6 +9,7 @@ import (
 	"os"
 	"regexp"
 	"runtime"
+	"runtime/debug"
 	"slices"
 	"testing"
 
@@ -29,11 +30,13 @@ var (
 const (
 	quickRows = `/3/near/leader-(killed|stopped|without-names)$|embedded/3/distant/leader-without-power|forgotten`
 	mergeRows = quickRows + `|embedded/3/near/(leader|only|transfer|rolling)|kraftd/3/near/(dead-broker|(drop|refuse)-LA,LB)` +
-		`|embedded/5/near/leader-killed-favourite|embedded/5/distant/leader-stopped(-favourite-apart-from-rival)?$`
+		`|embedded/5/near/leader-killed-favourite|embedded/5/distant/leader-stopped(-favourite-apart-from-rival)?$` +
+		`|unfit-leaders-drop`
 )
 
 func TestMain(m *testing.M) {
-	runtime.GOMAXPROCS(1) // virtual time is about twice as fast without hand-overs between threads
+	runtime.GOMAXPROCS(1)           // a run has little parallel work
+	debug.SetMemoryLimit(256 << 20) // pools keep the nodes of earlier runs for two collections, so the heap would keep growing
 	slog.SetDefault(slog.New(slog.DiscardHandler))
 	m.Run()
 }

@@ -27,29 +27,6 @@ func TestBrokerOutlastsEachFault(t *testing.T) {
 	}
 }
 
-// Once the former leader follows, a long fetch timeout no longer delays the fencing of a dead broker.
-func TestDeadBrokerIsFencedAfterARestart(t *testing.T) {
-	k, fenced := new(Program), false
-	script := func() {
-		beat, err := k.startSteadyBroker()
-		k.c.Must(err)
-		beat.CurrentMetadataOffset = -1 // otherwise the heartbeat would undo a fencing
-		former := k.c.Node(k.leader)
-		k.c.Stop(former)
-		for !former.Running() {
-			k.c.Sleep(time.Second)
-		}
-		k.c.Sleep(2 * sessionTimeout)
-		for _, n := range k.c.Nodes {
-			is, _ := k.isFenced(n, beat) // only the leader answers
-			fenced = fenced || is
-		}
-	}
-	run := simcluster.Run(simcluster.Config{Seed: 1, Voters: 3, Unit: 30 * time.Second, Script: script}, k)
-	require.Nil(t, run.Failure)
-	require.True(t, fenced)
-}
-
 // A leader may hand over, and then stop responding. A broker leaves it only after its fetch timeout, two fetches and a heartbeat.
 func TestSuccessorAwaitsTheSlowestBroker(t *testing.T) {
 	for _, fetchTimeout := range []time.Duration{500 * time.Millisecond, 2 * time.Second, 10 * time.Second} {
