@@ -52,7 +52,10 @@ func (c *Cluster) faults() []Action {
 		lasting("failing-disk", simhost.FailingDisk),
 		lasting("delay", simhost.Delayed),
 		lasting("throttle", simhost.Throttled),
-		lasting("no-names", simhost.NoNames),
+		{Name: "no-names", Do: func(r Random, n *Node) {
+			n.Computer.Inject(simhost.NoNames, c.Outage(r))
+			n.Computer.ResetConnections() // or else a leader would need no name
+		}},
 		{Name: "reset", Do: func(_ Random, n *Node) { n.Computer.ResetConnections() }},
 		{Name: "one-way", Do: func(r Random, n *Node) { n.Computer.Cut(Pick(r, c.Nodes...).Computer, c.Outage(r)) }},
 		{Name: "isolate", Do: func(r Random, n *Node) { c.Partition([]*Node{n}, c.Outage(r)) }},

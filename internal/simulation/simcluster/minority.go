@@ -48,6 +48,7 @@ func (c *Cluster) lastingFaults() []lastingFault {
 		}
 	}
 	restart := func(victim *Node, _ []*Node, _ time.Duration) { victim.Process.Kill() }
+	reset := func(victim *Node, _ []*Node, _ time.Duration) { victim.Computer.ResetConnections() }
 	return []lastingFault{
 		{"restart-with-full-disk", both(of(simhost.FullDisk), restart), ""},
 		{"restart-with-slow-disk", both(of(simhost.SlowDisk), restart), ""},
@@ -62,6 +63,7 @@ func (c *Cluster) lastingFaults() []lastingFault {
 		{"deaf", cut(true, false), ""},
 		{"mute", cut(false, true), ""},
 		{"isolate", cut(true, true), ""},
+		{"no-names", both(of(simhost.NoNames), reset), ""},
 		{"hung-disk", of(simhost.HungDisk), node.CauseSlowDisk},
 		{"full-disk", of(simhost.FullDisk), node.CauseDiskFull},
 		{"failing-disk", of(simhost.FailingDisk), ""},
