@@ -181,6 +181,7 @@ func (r *Replica) grow(end Offset) {
 func (r *Replica) askFlush() {
 	r.flush = false
 	r.log.lastFlush++
+	r.flushTime.asked(r.log.lastFlush, r.now)
 	o := r.op(OpFlush)
 	o.Flush, o.End = r.log.lastFlush, r.log.end
 }
@@ -191,6 +192,7 @@ func (r *Replica) askFlush() {
 func (r *Replica) flushed(in *Input) {
 	l := &r.log
 	r.assert(in.Flush <= l.lastFlush, "a flush completed that was never requested")
+	r.flushTime.completed(in.Flush, r.now)
 	if in.Flush < l.truncFlush {
 		return
 	}

@@ -19,6 +19,8 @@ type suspicion struct {
 	// active is set after a sign or a fetch timeout.
 	active bool
 	sign   sign
+	// failedAgain is set if another request to the leader has failed since the sign.
+	failedAgain bool
 }
 
 // sign is the latest event, other than a timeout, that has shown the loss of the leader.
@@ -54,8 +56,13 @@ func (r *Replica) rank() Ticks {
 	return rank
 }
 
-// turn returns a delay that lets a nearby voter hear of those with a lower rank before it stands.
-func (r *Replica) turn() Ticks { return r.rank()*max(1, r.cfg.ElectionTimeout/100) + r.handicap() }
+// turn returns a delay that lets a nearby voter hear of those with a lower rank before it stands. It grows on a slow disk, where
+// a rival needs longer to store its vote, and a needless election costs more.
+func (r *Replica) turn() Ticks {
+	const flushesPerVote = 4
+	step := min(flushesPerVote*r.flushTime.latest, r.patience())
+	return r.rank()*max(step, r.cfg.ElectionTimeout/100, 1) + r.handicap()
+}
 
 // handicap delays a former leader from which no majority has fetched. Votes travel on its own connections and its log is the
 // longest, so it could otherwise win again and again, and never commit.
@@ -72,6 +79,19 @@ func (r *Replica) leaderRefuses() {
 	if r.rejectsPreVotes() || r.suspicion.sign == deniedLeading {
 		r.loseLeader(refusedConnection, r.turn())
 	}
+}
+
+// awaitsLeaderUntil returns the time before which a Prospective must not use its pre-votes. After a single refused connection, it
+// waits for the outcome of its request to the leader, which may have been unavailable for only a moment.
+func (r *Replica) awaitsLeaderUntil() Ticks {
+	isUnsure := r.suspicion.sign == refusedConnection && !r.suspicion.failedAgain
+	if r.role != Prospective || r.leader == NoReplica || !isUnsure {
+		return 0
+	}
+	if p := r.peer(r.leader); p.busy {
+		return p.sent + r.patience()
+	}
+	return 0
 }
 
 // leaderDenies handles a fetch that a resigned leader has rejected. Its EndQuorumEpoch may still name a successor, or never

@@ -195,3 +195,33 @@ func TestLeaderWithoutFetchesResignsEarlyAndStandsLast(t *testing.T) {
 	require.Equal(t, Ticks(500), delayAsSuccessor(5, UnknownOffset))
 	require.Zero(t, delayAsSuccessor(6, 1), "after a leader that has committed")
 }
+
+func TestOneRefusalDeposesNoLeader(t *testing.T) {
+	granted := func() *rig {
+		g := caughtUp(t, nil).refuse(2)
+		g.untilStanding()
+		g.reply(3, Message{Leader: 2, Granted: true})
+		require.Equal(t, Prospective, g.state().Role)
+		return g
+	}
+	require.Equal(t, Candidate, granted().refuse(2).state().Role)
+
+	g := granted()
+	g.reply(2, Message{Leader: 2})
+	require.Equal(t, Follower, g.state().Role)
+
+	g = granted()
+	require.Equal(t, g.now+100, g.out.Wake)
+	g.tick(g.out.Wake)
+	require.Equal(t, Candidate, g.state().Role, "the leader's address has become silent")
+}
+
+func TestTurnGrowsOnASlowDisk(t *testing.T) {
+	for flush, turn := range map[Ticks]Ticks{1: 10, 8: 32, 300: 100} {
+		g := newRig(t, DiskState{}, nil).lead()
+		g.now = g.r.flushTime.began + flush
+		g.flush()
+		g.follow(5).reply(2, Message{Leader: 2, HighWatermark: UnknownOffset})
+		require.Equal(t, turn, g.refuse(2).untilStanding())
+	}
+}

@@ -28,6 +28,7 @@ type Replica struct {
 	durable      Election
 	durableFloor Position
 	log          logState
+	flushTime    flushTime
 	// hw is the high watermark, or UnknownOffset, as on a new leader. hwFloor is the highest value that this
 	// process has ever known. The log must not be truncated below hwFloor.
 	hw, hwFloor Offset

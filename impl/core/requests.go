@@ -178,6 +178,9 @@ func (r *Replica) requestFailed(in *Input) {
 		return
 	}
 	p.idle()
+	if p.id == r.leader {
+		r.suspicion.failedAgain = true
+	}
 	leads := r.role == Follower && p.id == r.leader
 	switch {
 	case leads && in.Refused:
@@ -353,6 +356,9 @@ func (r *Replica) nextWake() Ticks {
 		}
 	default:
 		wake = min(wake, r.electionDeadline)
+	}
+	if until := r.awaitsLeaderUntil(); until > r.now {
+		wake = min(wake, until)
 	}
 	r.assert(wake > r.now, "a timer that is due was not handled")
 	return wake

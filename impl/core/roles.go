@@ -211,6 +211,8 @@ func (r *Replica) expireRole() bool {
 		r.stand()
 	case Prospective:
 		switch result := tally(r.nominee.votes); {
+		case result == won && r.now < min(r.awaitsLeaderUntil(), r.electionDeadline):
+			return false
 		case result == won, r.nominee.oldPeer:
 			r.becomeCandidate()
 		case result == lost || r.now >= r.electionDeadline:

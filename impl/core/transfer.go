@@ -66,11 +66,15 @@ func (r *Replica) awaitsOthers(voter int) bool {
 	return granting < majority(len(r.voters))
 }
 
-// holdsWrites reports whether a transfer needs the log to stop growing. It does not until the chosen voter has shown that it runs.
+// holdsWrites reports whether a transfer needs the log to stop growing. It does not for a voter that seems to be down.
 func (r *Replica) holdsWrites() bool {
 	if !r.transfer.active {
 		return false
 	}
 	i := r.voterSet.index(r.transfer.to)
-	return i >= 0 && r.lead.voters[i].answered
+	if i < 0 {
+		return false
+	}
+	v := &r.lead.voters[i]
+	return v.answered || v.hasFetch && r.now < v.lastFetch+r.heartbeatPeriod()
 }

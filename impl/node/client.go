@@ -96,12 +96,12 @@ func (n *Node) propose(ctx context.Context, epoch int32, records [][]byte) (int6
 //
 // It writes nothing, unless the leader's requests reach no majority. It then commits [Config].NoOp, or waits if there is none.
 func (n *Node) Read(ctx context.Context) (offset int64, err error) {
-	return n.read(ctx, loop.NewRead())
+	return n.read(ctx, loop.NewRead)
 }
 
 // ReadIndex is [Node.Read] without waiting for this node's state machine, unless it needs a commit.
 func (n *Node) ReadIndex(ctx context.Context) (offset int64, err error) {
-	return n.read(ctx, loop.NewReadIndex())
+	return n.read(ctx, loop.NewReadIndex)
 }
 
 // CommitLatency returns the least time that this leader's recent appends have taken to commit, without any wait for the
@@ -136,7 +136,7 @@ func (n *Node) StopWaitingForMachine() {
 }
 
 // TransferLeadership makes another voter the leader, and returns once this node has learned of the new leader. It
-// must be called on the leader. Once the voter has responded, writes are delayed until it has the whole log, for at most a request
+// must be called on the leader. Unless the voter is silent, writes are delayed until it has the whole log, for at most a request
 // timeout. Errors are [*OpError]: ErrNotLeader, VOTER_NOT_FOUND, and REQUEST_TIMED_OUT if the voter did not catch
 // up or another voter was elected.
 func (n *Node) TransferLeadership(ctx context.Context, to core.ReplicaID) error {

@@ -15,17 +15,27 @@ import (
 // It then writes [Config].NoOp instead: a record that was proposed after the read began follows every write that was
 // acknowledged before. Resigning would be no cure, since the followers may be unable to reach each other too.
 
-func (n *Node) read(ctx context.Context, op *loop.Op) (offset int64, err error) {
-	r := n.loop.Do(ctx, op)
-	if r.Err == nil || r.Err.Code != core.BrokerNotAvailable {
-		return r.Offset, opError(r.Err)
-	}
-	commit := n.readCommits.join(n)
-	select {
-	case <-commit.done:
-		return commit.result()
-	case <-ctx.Done():
-		return 0, &OpError{Leader: core.NoReplica, Cause: ctx.Err()}
+// askAgainAfter is how often a read that waits for a commit checks whether the voters can be asked again. The commit may take
+// much longer, since it needs this node's disk and machine.
+const askAgainAfter = 50 * time.Millisecond
+
+func (n *Node) read(ctx context.Context, newRead func() *loop.Op) (offset int64, err error) {
+	var commit *readCommit
+	for {
+		r := n.loop.Do(ctx, newRead())
+		if r.Err == nil || r.Err.Code != core.BrokerNotAvailable {
+			return r.Offset, opError(r.Err)
+		}
+		if commit == nil {
+			commit = n.readCommits.join(n)
+		}
+		select {
+		case <-commit.done:
+			return commit.result()
+		case <-ctx.Done():
+			return 0, &OpError{Leader: core.NoReplica, Cause: ctx.Err()}
+		case <-time.After(askAgainAfter):
+		}
 	}
 }
 

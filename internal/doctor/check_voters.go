@@ -9,8 +9,9 @@ import (
 
 var _ = register(check{
 	order: 30, name: "voters-follow", statement: "every voter follows the leader", required: true,
-	run:    (*checker).votersFollow,
-	causes: []diagnosis.Cause{diagnosis.Authentication, diagnosis.Authorization, diagnosis.AddressMoved, diagnosis.UnknownHost, diagnosis.Unreachable, diagnosis.SnapshotErrorLost, diagnosis.SnapshotNotAhead, diagnosis.ObserverAhead},
+	run: (*checker).votersFollow,
+	causes: []diagnosis.Cause{diagnosis.Authentication, diagnosis.Authorization, diagnosis.AddressMoved, diagnosis.UnknownHost,
+		diagnosis.CannotConnect, diagnosis.Unreachable, diagnosis.SnapshotErrorLost, diagnosis.SnapshotNotAhead, diagnosis.ObserverAhead},
 })
 
 // votersFollow checks that each voter leads, or fetches from the leader. It needs a word from or about every voter,

@@ -370,8 +370,12 @@ func (s *coreCast) Refused(id kraft.ID) error {
 	}
 	s.parked = slices.DeleteFunc(s.parked, func(p wire) bool { return p.conn == w.conn })
 	s.step(s.at(w.acceptor), core.Input{Kind: core.InputDisconnected, Conn: w.conn})
-	s.step(m, core.Input{Kind: core.InputRequestFailed, Peer: leader, Correlation: w.correlation, Error: core.BrokerNotAvailable, Refused: true})
-	s.calm()
+	for range 2 { // the retry is refused too, or else the replica would await the leader's answer to its pre-vote
+		w = m.waits[replica(leader)]
+		s.network = slices.DeleteFunc(s.network, func(p wire) bool { return p.conn == w.conn })
+		s.step(m, core.Input{Kind: core.InputRequestFailed, Peer: leader, Correlation: w.correlation, Error: core.BrokerNotAvailable, Refused: true})
+		s.calm()
+	}
 	return nil
 }
 

@@ -49,6 +49,15 @@ func (d *dialState) wait(ctx context.Context) error {
 	}
 }
 
+// skipFirstWait allows an attempt at once if only one has failed. An election must learn quickly whether the leader is really gone.
+func (d *dialState) skipFirstWait() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.failures == 1 {
+		d.next = time.Time{}
+	}
+}
+
 // dialed records the outcome of an attempt, and logs it if it differs from the previous ones.
 func (p *Pool) dialed(d *dialState, peer core.ReplicaID, addr string, err error) {
 	d.mu.Lock()

@@ -133,6 +133,9 @@ func (c *Conn) deliver(correlation int32, m *core.Message, code core.ErrorCode, 
 func (c *Conn) exchange(q *Request) (m *core.Message, code core.ErrorCode, err error) {
 	timeout := time.Duration(c.pool.cfg.Core.RequestTimeout) * time.Millisecond
 	if c.conn == nil {
+		if q.message.Kind == core.Vote {
+			c.dialState.skipFirstWait()
+		}
 		if err := c.dialState.wait(c.ctx); err != nil {
 			return nil, 0, err
 		}
