@@ -9,7 +9,7 @@ package core
 //	 0 ms  voters 1 and 2 are refused a connection
 //	10 ms  voter 1 stands, and voter 2 rejects its shorter log
 //	20 ms  voter 2 stands. Voter 1 grants the pre-vote, and gives way until 130 ms
-//	21 ms  voter 2 is the only candidate
+//	21 ms  the leader has refused voter 2 again, which becomes the only candidate
 //
 // All this only chooses when timers fire, which the specification leaves open. The messages are Kafka's, and the other
 // voters need not follow the same rule. docs/availability.md has the measured times.

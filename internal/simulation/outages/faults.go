@@ -50,12 +50,21 @@ func everywhere(f fault) fault {
 	}
 }
 
+// after lets time pass before the next fault.
+func after(d time.Duration) fault {
+	return func(r *run, _ *member) {
+		time.Sleep(d)
+		r.begin()
+	}
+}
+
 func healthy(*run, *member) {}
 
 func killed(_ *run, m *member) { m.process.Load().Kill() }
 
 func stopped(r *run, m *member) {
 	p := m.process.Load()
+	m.stopping.Store(p)
 	p.Signal(syscall.SIGTERM)
 	r.await("the node does not stop", p.Dead)
 }
@@ -200,7 +209,10 @@ func connectionsEnd(how simhost.Filter) func(*run) {
 
 // transfersToFavourite makes an embedded leader try to hand over.
 func transfersToFavourite(r *run, m *member) {
-	r.program.(*embedded).transfer(m, r.followers[0]) // Elections shows whether it has succeeded
+	r.measures[FailedTransfers] = 0
+	if r.program.(*embedded).transfer(m, r.followers[0]) != nil {
+		r.measures[FailedTransfers] = 1
+	}
 }
 
 // removedUnawares removes an embedded voter that never learns of that, and so still stands in elections.

@@ -17,7 +17,7 @@ const (
 	// Recovery is the time from the first fault until a majority of the nodes serves every kind of call, and keeps doing so.
 	// Waits below [noticeable] do not count. For kraftd, it is enough that the leader serves.
 	Recovery Measure = "recovery"
-	// Failed is the percentage of the steady calls at running nodes that have failed.
+	// Failed is the percentage of the steady calls at running nodes that have failed, except those of the last five seconds.
 	Failed Measure = "failed"
 	// Elections is the number of new epochs.
 	Elections Measure = "elections"
@@ -25,10 +25,12 @@ const (
 	Unfenced Measure = "unfenced"
 	// Records is the number of records that reads have added to the log.
 	Records Measure = "records"
+	// FailedTransfers is 1 if a transfer of the leadership has not elected the chosen voter.
+	FailedTransfers Measure = "failed-transfers"
 )
 
 // AllMeasures lists the measures in the order of the table.
-var AllMeasures = []Measure{NoWrite, NoRead, Recovery, Failed, Elections, Unfenced, Records}
+var AllMeasures = []Measure{NoWrite, NoRead, Recovery, Failed, Elections, Unfenced, Records, FailedTransfers}
 
 // Measures holds the figures that apply to a scenario.
 type Measures map[Measure]int
@@ -42,6 +44,9 @@ func milliseconds(d time.Duration) int { return int(d.Round(time.Millisecond).Mi
 func (r *run) measure() {
 	epoch, _ := r.election()
 	r.measures[Elections] = epoch - r.epoch
+	if r.needsElection && epoch == r.epoch {
+		r.must(errors.New("the fault has caused no election"))
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	all := history{r.calls, r.began, time.Now()}

@@ -49,6 +49,7 @@ var elections = []caption{
 	{"`TransferLeadership` to a dead voter", "*/3/near/transfer-to-dead-voter"},
 	{"the leader of five is killed, and the next voter's disk is slow, full or hung", "*/5/near/leader-killed-favourite-*-disk"},
 	{"the same, and nobody can connect to the next voter", "*/5/near/leader-killed-favourite-unreachable"},
+	{"the leader of five stops, and no other voter can connect to its successor", "*/5/near/leader-stopped-*-only-by-leader"},
 	{"the leader of five distant voters stops, and two others cannot reach each other", "*/5/distant/leader-stopped-*-rival"},
 	{"all flushes take 300 ms, and the leader is killed (the run ends after 30 s)", "*/3/near/slow-disks-leader-killed"},
 	{"the same, with election, fetch and request timeouts of 6 s", "*/3/near/slow-disks-leader-killed-long-timeouts"},

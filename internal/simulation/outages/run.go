@@ -47,6 +47,8 @@ type member struct {
 	*simhost.Computer
 	id      int
 	process atomic.Pointer[simhost.Process]
+	// stopping is the last process that was told to stop.
+	stopping atomic.Pointer[simhost.Process]
 	// losesVotes makes each connection fail on which the node has sent a Vote request.
 	losesVotes atomic.Bool
 }
@@ -176,6 +178,9 @@ func (r *run) start(m *member) {
 	go func() {
 		defer p.Kill()
 		r.program.serve(m, p)
+		if !p.Dead() && m.stopping.Load() != p {
+			r.must(fmt.Errorf("node %d has exited by itself", m.id))
+		}
 	}()
 }
 

@@ -16,13 +16,14 @@ type Scenario struct {
 	// Limits holds the promises that every run must keep, and Goals those for the median. They apply beside the measured bounds.
 	Limits, Goals Measures
 
-	newProgram   func(*run) program
-	voters       int
-	roundTrip    time.Duration
-	timeouts     timeouts
-	kinds        []kind
-	oneAtATime   bool // a steady client waits for each call
-	watchesVotes bool // see hearsNoVotes
+	newProgram    func(*run) program
+	voters        int
+	roundTrip     time.Duration
+	timeouts      timeouts
+	kinds         []kind
+	oneAtATime    bool // a steady client waits for each call
+	watchesVotes  bool // see hearsNoVotes
+	needsElection bool // a run without one has not had its fault
 	// fault must call [run.begin]. The run ends when it has returned, and lasts has passed since that call.
 	fault func(*run)
 	lasts time.Duration
@@ -53,6 +54,10 @@ func (t *table) addFaultsOfNodes() {
 		t.add("*/*/*/follower-"+name, atFollower(f), limit(Elections, 0))
 	}
 	t.change("*/*/near/leader-*", mustRecover)
+	t.change("*/3/near/follower-*", mustRecover)
+	for _, name := range []string{"killed", "stopped", "without-power", "hung"} {
+		t.change("*/*/*/leader-"+name, needsElection)
+	}
 	t.change("*/3/near/leader-killed", goal(NoWrite, 35), limit(NoWrite, 999))
 	t.change("*/3/near/leader-stopped", goal(NoWrite, 25), limit(NoWrite, 999))
 	t.change("*/3/distant/leader-without-power", goal(NoWrite, 2400))
@@ -72,10 +77,11 @@ func (t *table) addGraphs() {
 			t.add(fmt.Sprintf("*/5/near/%s-%v", name, g), atLeader(g.fault(filter)), mustRecover)
 		}
 		// In these graphs, one or two voters can win elections although no majority can fetch from them.
+		row := "embedded/5/near/unfit-leaders-" + name
 		for _, text := range []string{"LB,LD,AL,AD,CL,CD,DL", "AL,CL,DL,LA,CA,DA", "BL,CL,DL,BA,CA,DA", "LA,LB,LC,LD,BL,CL,DL,CA,DA"} {
-			t.add("embedded/5/near/unfit-leaders-"+name+"-"+text, atLeader(parseGraph(text).fault(filter)), mustRecover)
+			t.add(row+"-"+text, atLeader(parseGraph(text).fault(filter)), mustRecover)
 		}
-		t.add("embedded/5/near/unfit-leaders-"+name+"-after-power-loss", atLeader(parseGraph("AB,CA,DA").fault(filter), withoutPower), mustRecover)
+		t.add(row+"-after-power-loss", atLeader(parseGraph("AB,CA,DA").fault(filter), withoutPower), mustRecover)
 	}
 }
 
@@ -91,19 +97,25 @@ func (t *table) addElections() {
 		t.add(row+"cannot-connect", atLeader(favourite(outgoing(simhost.NoRoute)), loss))
 		t.add(row+"reaches-one", atLeader(favourite(apartFrom(2, 3)), loss))
 		t.add(row+"apart-from-rival", atLeader(favourite(apartFrom(1)), loss))
+		t.add(row+"reached-only-by-leader", atLeader(parseGraph("BA,CA,DA").fault(simhost.Drop), loss))
 		t.add(row+"removed", atLeader(favourite(removedUnawares), loss))
 		t.add(row+"hears-no-votes", atLeader(favourite(hearsNoVotes), loss), func(s *Scenario) { s.watchesVotes = true })
 	}
 	t.add("embedded/3/*/leader-resets", atLeader(refusesFor(0)), limit(Elections, 0))
+	t.add("embedded/3/near/leader-refuses-5ms", atLeader(refusesFor(5*time.Millisecond)), limit(Elections, 0))
+	t.add("embedded/3/near/leader-refuses-30ms-on-slow-disks",
+		atLeader(everywhere(flushesTake(300*time.Millisecond)), after(2*time.Second), refusesFor(30*time.Millisecond)))
 	t.add("embedded/3/*/leader-refuses-50ms", atLeader(refusesFor(50*time.Millisecond)))
 	t.add("embedded/3/*/leader-refuses-10ms-beside-dead-voter", atLeader(favourite(withoutPower), refusesFor(10*time.Millisecond)))
-	t.add("embedded/*/*/transfer", atLeader(transfersToFavourite))
-	t.add("embedded/3/near/transfer-to-dead-voter", atLeader(favourite(withoutPower), transfersToFavourite))
+	t.add("embedded/*/*/transfer", atLeader(transfersToFavourite), needsElection)
+	t.add("embedded/5/near/transfer-to-distant-voter", atLeader(favourite(farAway(200*time.Millisecond)), transfersToFavourite))
+	t.add("embedded/3/near/transfer-to-dead-voter", atLeader(favourite(withoutPower), after(2*time.Second), transfersToFavourite))
 
 	t.add("embedded/*/near/transfer-300ms-trips", atLeader(everywhere(farAway(300*time.Millisecond)), transfersToFavourite))
 	t.add("embedded/3/near/300ms-trips-leader-killed", atLeader(everywhere(farAway(300*time.Millisecond)), killed))
 	// Only the former leader can win here, although it has lost its majority once.
-	t.add("embedded/3/near/leader-refuses-4s-beside-dead-voter", atLeader(favourite(withoutPower), refusesFor(4*time.Second)), lasts(12*time.Second))
+	t.add("embedded/3/near/leader-refuses-4s-beside-dead-voter",
+		atLeader(favourite(withoutPower), refusesFor(4*time.Second)), lasts(12*time.Second))
 
 	onSlowDisks := atLeader(everywhere(flushesTake(300*time.Millisecond)), killed)
 	advised := timeouts{fetch: 6 * time.Second, request: 6 * time.Second, election: 6 * time.Second}
@@ -124,6 +136,8 @@ func (t *table) addReads() {
 	t.add(row+"900ms-trips", countingRecords(farAway(900*time.Millisecond)), onlyReads, limit(Records, 0))
 	t.add(row+"follower-killed", countingRecords(favourite(killed)), onlyReads, limit(Records, 0))
 	t.add(row+"leader-without-route", countingRecords(outgoing(simhost.NoRoute)), onlyReads)
+	t.add(row+"leader-briefly-without-route-on-slow-disks", atLeader(everywhere(flushesTake(time.Second)),
+		outgoing(simhost.NoRoute), after(0), outgoing(simhost.Accept)), onlyReads)
 	t.add(row+"leader-dropped", countingRecords(outgoing(simhost.Drop)), onlyReads)
 }
 

@@ -60,6 +60,8 @@ func lasts(d time.Duration) option { return func(s *Scenario) { s.lasts = d } }
 
 func with(t timeouts) option { return func(s *Scenario) { s.timeouts = t } }
 
+func needsElection(s *Scenario) { s.needsElection = true }
+
 // mustRecover is for faults that leave a majority of healthy voters connected.
 func mustRecover(s *Scenario) {
 	const threeFetchTimeouts = 6 * time.Second

@@ -126,4 +126,8 @@ func TestEveryScenarioHasBounds(t *testing.T) {
 	}
 	assert.Equal(t, names, slices.Sorted(maps.Keys(readResults(t))))
 	assert.Len(t, graphsOfThree(), 37)
+	for name, r := range readResults(t) {
+		isStatedLimit := matches("*/3/near/slow-disks-leader-killed", name) // it shows that the defaults do not suit such disks
+		assert.True(t, r[Failed].bound < 100 || isStatedLimit, "%s would pass without any service", name)
+	}
 }
