@@ -111,3 +111,21 @@ func TestFollowAboveAnotherRun(t *testing.T) {
 	require.Equal(t, exitHolds, run(ctx, []string{"trace", "check", "-follow", dir}, &out, &out), out.String())
 	assert.Contains(t, out.String(), "left out: the subdirectories")
 }
+
+// Each test has formatted three voters with the same cluster id. The first has run nodes 1 and 2, and the second 2 and 3.
+func TestTwoTestsWithOneClusterID(t *testing.T) {
+	dir := t.TempDir()
+	require.NoError(t, os.CopyFS(dir, os.DirFS("testdata/two-tests")))
+	code, out := traceCheck(t, dir)
+	require.Equal(t, exitHolds, code, out)
+
+	// If node 3 had its disk all along, they are one cluster that has lost its records.
+	file := filepath.Join(dir, "second", "node-3.ndjson.gz")
+	_, lines, _ := quorate("trace", "lines", file)
+	lines = regexp.MustCompile(`"file":\d+`).ReplaceAllString(lines, `"file":1000`)
+	require.NoError(t, os.WriteFile(file, []byte(zipped(t, lines)), 0o600))
+	require.NoError(t, os.Remove(filepath.Join(dir, "first", "node-3.ndjson.gz")))
+	code, out = traceCheck(t, dir)
+	assert.Equal(t, exitViolated, code, out)
+	assert.Contains(t, out, "an epoch has had two leaders")
+}

@@ -11,6 +11,8 @@ import (
 // facts holds the evidence in some files about the run that they come from.
 type facts struct {
 	disks map[event.Node]bool // of the recording nodes
+	// formatted has the times of the files in which each node formats a disk, in Unix milliseconds.
+	formatted map[int32]span
 	// processes has the connection ranges of each incarnation that is recorded or heard from. They are random, and so
 	// differ between runs whose ids are all equal.
 	processes map[incarnation]map[int64]bool
@@ -50,7 +52,7 @@ func widen[K comparable](spans map[K]span, key K, s span) {
 
 func newFacts() *facts {
 	return &facts{
-		disks: map[event.Node]bool{}, processes: map[incarnation]map[int64]bool{},
+		disks: map[event.Node]bool{}, formatted: map[int32]span{}, processes: map[incarnation]map[int64]bool{},
 		messages: map[connection]span{}, events: map[recorded]span{}, time: noSpan, log: noSpan,
 	}
 }
@@ -80,6 +82,9 @@ func (f *facts) read(s *source) {
 			if r := e.Replica; r != nil {
 				own = recorded{connection{incarnation{p.node, r.Inc}, r.Conns}, p.process}
 				f.noteProcess(own.connection)
+			}
+			if e.Setup != nil && (e.Setup.Action == "BeginFormat" || e.Setup.Action == "Format") {
+				widen(f.formatted, p.node, span{file, file})
 			}
 			if e.Event != nil {
 				f.noteEvent(e.Event, own)
@@ -132,6 +137,9 @@ func (f *facts) add(o *facts) {
 		for n := range ranges {
 			f.noteProcess(connection{inc, n * event.ConnsPerProcess})
 		}
+	}
+	for node, s := range o.formatted {
+		widen(f.formatted, node, s)
 	}
 	for key, s := range o.events {
 		widen(f.events, key, s)

@@ -235,9 +235,21 @@ func replacesDisks(a, b *group) bool {
 		return false
 	}
 	// Without a node that has kept its disk, they may be two tests with one cluster id.
-	keptInA, keptInB := len(a.nodes) > len(replaced), len(b.nodes) > len(replaced)
+	keptInA, keptInB := a.keepsDisk(b, replaced), b.keepsDisk(a, replaced)
 	together := intersect(a.homes, b.homes)
 	return same > 0 || keptInA && keptInB || together && (keptInA || keptInB)
+}
+
+// keepsDisk reports whether g has a disk that may have existed while o ran.
+func (g *group) keepsDisk(o *group, replaced map[int32]bool) bool {
+	for node := range g.nodes {
+		at, isFormatted := g.facts.formatted[node]
+		isLater := isFormatted && at.first > o.facts.time.last
+		if !replaced[node] && !isLater {
+			return true
+		}
+	}
+	return false
 }
 
 // groupRuns returns the runs in some files.
