@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/quorate/quorate/spec/kraft"
+	"github.com/quorate/quorate/traces/event"
 	"github.com/quorate/quorate/traces/internal/commits"
 	"github.com/quorate/quorate/traces/internal/step"
 )
@@ -29,10 +30,28 @@ func (v *validator) checkCommits(n int) *Rejection {
 	if c == nil && step.Receives(e) && e.Recv.Conn.Inc == e.Inc {
 		c = v.ledger.Received(n, e.Recv, at)
 	}
+	if c == nil {
+		c = v.checkLeaderOf(r, e, at)
+	}
 	if c == nil || !v.global.Cut.Partial {
 		return nil
 	}
 	return v.contradicts(n, c)
+}
+
+// checkLeaderOf adds the leader that a replica follows after an event. That leader needs no trace.
+func (v *validator) checkLeaderOf(r *kraft.Replica, e *event.Event, at commits.Place) *commits.Conflict {
+	// Kafka's logs do not show which process, or which disk of a node, has sent a message.
+	if r.Role != kraft.Follower || v.step.Kafka != nil {
+		return nil
+	}
+	leader := commits.Process{Node: v.members.Node(r.Election.Leader), Number: commits.SomeProcess}
+	m := e.Recv
+	isAnnouncement := step.Receives(e) && m.Kind == event.BeginQuorumEpoch && !m.Response
+	if isAnnouncement && m.Conn.From == leader.Node && kraft.Epoch(m.Epoch) == r.Election.Epoch {
+		leader.Number = int64(m.Conn.Inc)
+	}
+	return v.ledger.Led(r.Election.Epoch, leader, at)
 }
 
 // agreedState returns replica n, or nil if the explanations of the run differ in what the ledger reads.
@@ -40,7 +59,7 @@ func (v *validator) agreedState(n int) *kraft.Replica {
 	r := &v.global.List[0].Replicas[n]
 	for _, w := range v.global.List[1:] {
 		o := &w.Replicas[n]
-		sameRole := o.Role == r.Role && o.Election.Epoch == r.Election.Epoch
+		sameRole := o.Role == r.Role && o.Election.Epoch == r.Election.Epoch && o.Election.Leader == r.Election.Leader
 		sameRecords := o.HighWatermark == r.HighWatermark && o.Log.SameAs(&r.Log) && o.Snapshots.Same(&r.Snapshots)
 		if !sameRole || !sameRecords {
 			return nil

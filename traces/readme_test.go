@@ -139,3 +139,41 @@ func TestAssumedMessagesCannotUndoACommit(t *testing.T) {
 	require.Equal(t, traces.Rejected, res.Verdict)
 	assert.Contains(t, res.Rejection.Text(), "epoch 1 ends at offset 1")
 }
+
+// Node 2 has followed node 1 in epoch 1. Node 3 then hears of that epoch from a leader that has no trace either.
+func TestUntracedLeadersCannotShareAnEpoch(t *testing.T) {
+	const events = `{"v":1,"node":{"id":3},"inc":1,"seq":1,"step":1,"action":"Restart"}
+{"v":1,"node":{"id":3},"inc":1,"seq":2,"step":2,"durable":{"election":true},%s}
+`
+	announced := func(leader, inc int) string {
+		m := fmt.Sprintf(`"conn":{"from":%d,"to":3,"inc":%d,"n":1},"corr":1,"kind":"BeginQuorumEpoch","epoch":1`, leader, inc)
+		return fmt.Sprintf(`"recv":{%s,"dir":"request"},"send":[{%s,"dir":"response","leader":%d}]`, m, m, leader)
+	}
+	redirected := func(leader int) string {
+		return fmt.Sprintf(`"recv":{"conn":{"from":3,"to":4,"inc":1,"n":1},"corr":1,"dir":"response","kind":"Fetch",`+
+			`"epoch":1,"leader":%d,"hw":-1,"error":74}`, leader)
+	}
+	for e, isOther := range map[string]bool{
+		announced(1, 1): false, announced(1, 2): true, announced(4, 1): true, redirected(1): false, redirected(4): true,
+	} {
+		files := exampleFiles(t)
+		delete(files, "node-1.ndjson")
+		files["run.json"] = `{"voters":[1,2,3,4],"preVote":true,"unlogged":{"nodes":[1,4],"fields":["digest"]}}`
+		files["node-3.ndjson"] = fmt.Sprintf(events, e)
+		r := validateFiles(t, files).Rejection
+		if !isOther {
+			assert.Nil(t, r, e)
+		} else if assert.NotNil(t, r, e) {
+			assert.Contains(t, r.Text(), "an epoch has had two leaders")
+		}
+	}
+}
+
+// No hidden step loses only a part of a disk.
+func TestLostRecordIsNoLostDisk(t *testing.T) {
+	files := exampleFiles(t)
+	files["node-2.ndjson"] = strings.Replace(files["node-2.ndjson"], `"logEnd":2,"hw":-1`, `"logEnd":1,"hw":-1`, 1)
+	res := validateFiles(t, files)
+	require.NotNil(t, res.Rejection)
+	assert.Equal(t, "the disk state that the process found cannot result from a crash", res.Rejection.Why)
+}

@@ -120,7 +120,8 @@ func (v *validator) mismatch(n int) *Rejection {
 		r.Why = "the first event of each incarnation must be a Restart, also on an empty disk"
 	case v.queue.Restarts(n):
 		r.Why = "the disk state that the process found cannot result from a crash"
-		if v.budget.Each[n] == 0 && v.members.MayVote(&in.Replicas[n]) {
+		isEmpty := e.State.Epoch == 0 && e.State.LogEnd == 0
+		if isEmpty && v.budget.Each[n] == 0 && v.members.MayVote(&in.Replicas[n]) {
 			r.Why += " (a lost disk is a hidden step: -hidden 1 would allow it)"
 		}
 	case len(r.Differences) > 0 && strings.HasPrefix(r.Differences[0].Field, "recv."):

@@ -78,10 +78,11 @@ func (l *Ledger) observeEpochs(d *node, o *Observation) *Conflict {
 // Led notes that a process has led an epoch. No other can, since a leader that restarts has resigned.
 func (l *Ledger) Led(number kraft.Epoch, p Process, at Place) *Conflict {
 	e := l.epoch(number)
-	if e.leader == nil {
+	identifies := e.leader != nil && e.leader.Process == Process{p.Node, SomeProcess} && p.Number != SomeProcess
+	if e.leader == nil || identifies {
 		e.leader = &leader{p, at}
 	}
-	if e.leader.Process == p {
+	if p == e.leader.Process || p == (Process{e.leader.Node, SomeProcess}) {
 		return nil
 	}
 	return conflict(electionSafety, e.leader.at.shows("node %d leads epoch %d", e.leader.Node, number),

@@ -36,6 +36,9 @@ type Process struct {
 	Number int64
 }
 
+// SomeProcess is the Number of a [Process] of which only the node is known.
+const SomeProcess = -1
+
 // Observation is the state of a replica after an event.
 type Observation struct {
 	*kraft.Replica
