@@ -5,6 +5,7 @@ import (
 	"io"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/impl/fs"
 )
@@ -35,7 +36,11 @@ func (f *files) checkCurrent() error {
 func (f *files) replaceMoved(node int32) error {
 	dir, previous := filepath.Dir(f.path), f.number
 	names, _ := f.fsys.List(dir) // open reports the error
+	stem := strings.TrimSuffix(filepath.Base(f.path), filepath.Ext(f.path))
 	isKept := slices.ContainsFunc(names, func(name string) bool {
+		if !strings.Contains(name, stem) {
+			return false // opening another program's file may block, as a named pipe does
+		}
 		size, err := f.sizeOf(filepath.Join(dir, name))
 		return err == nil && size == f.size
 	})
