@@ -163,18 +163,20 @@ func (v *coverage) checkGuards(t *testing.T) {
 
 // otherGoals has the goals that these walks do not reach, with the reason.
 var otherGoals = map[string]string{
-	"AnswerPipelined":                 "these cores have no fetch window; the simulated programs must reach it",
 	"SnapshotInstalledOverLaterEpoch": "it needs three leaders, as in the large model snapshot-diverged",
 }
 
 // unreachable is a goal that no correct core can reach: a follower that receives a snapshot sends no fetch.
 const unreachable = "TransferReplaced"
 
+// ofPrograms is a goal outside these walks, whose cores have no fetch window. make check requires it of the simulated programs.
+const ofPrograms = "AnswerPipelined"
+
 // checkGoals requires the goals, and prints how many of each subject were reached. make check shows that line.
 func (v *coverage) checkGoals(t *testing.T) {
 	reached, all := map[kraft.Concern]int{}, map[kraft.Concern]int{}
 	for i, p := range kraft.AllProperties {
-		if p.Kind != contract.Sometimes || p.Name == unreachable {
+		if p.Kind != contract.Sometimes || p.Name == unreachable || p.Name == ofPrograms {
 			continue
 		}
 		subject := kraft.ConcernOfProperty(1 << i)
