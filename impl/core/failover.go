@@ -96,8 +96,9 @@ func (r *Replica) awaitsLeaderUntil() Ticks {
 
 // leaderDenies handles a fetch that a resigned leader has rejected. Its EndQuorumEpoch may still name a successor, or never
 // arrive. The follower waits for that, but stands before the former leader would.
-func (r *Replica) leaderDenies() {
+func (r *Replica) leaderDenies(action string, in *Input) {
 	if r.rejectsPreVotes() {
+		r.done(action, in) // the response has an effect, so it must not count as lost
 		r.loseLeader(deniedLeading, r.cfg.ElectionTimeout/4+r.turn())
 	}
 }

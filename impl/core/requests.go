@@ -260,7 +260,7 @@ func (r *Replica) handleResponse(in *Input) {
 			r.done(action, in)
 		default:
 			if r.role == Follower && p.id == r.leader && m.Error == NotLeaderOrFollower {
-				r.leaderDenies()
+				r.leaderDenies(action, in)
 			}
 			r.backOff(p)
 			r.rediscovered(m)

@@ -101,8 +101,8 @@ func (c *cluster) take(k int32) (reason, error) {
 	}
 	c.arrive(k)
 	for _, d := range later {
-		if err := c.continueStep(d.member, d.acts, nil); err != nil || c.over {
-			return taken, err
+		if !c.followEdges(d.member, d.acts) { // the last core may still be within its step, so the comparison follows that
+			return taken, nil
 		}
 	}
 	if len(acts) > 0 {
@@ -117,8 +117,16 @@ type deferred struct {
 	acts   []done
 }
 
-// continueStep finds the edges for the further actions of a core in the same step.
+// continueStep follows the further actions of a core in the same step, and then compares the cores with the graph.
 func (c *cluster) continueStep(n *member, acts []done, touched []*member) error {
+	if !c.followEdges(n, acts) {
+		return nil
+	}
+	return c.settle(touched)
+}
+
+// followEdges takes the edges for some actions of a core. It ends the path and returns false if the graph lacks one.
+func (c *cluster) followEdges(n *member, acts []done) bool {
 	for i, a := range acts {
 		if c.merged(a.action) {
 			continue
@@ -129,11 +137,11 @@ func (c *cluster) continueStep(n *member, acts []done, touched []*member) error 
 		k := c.edge(int8(n.id-1), &a)
 		if k < 0 {
 			c.over = true
-			return nil
+			return false
 		}
 		c.arrive(k)
 	}
-	return c.settle(touched)
+	return true
 }
 
 // merged reports whether the model merges an action with the preceding one.
