@@ -90,7 +90,7 @@ func TestTutorialRejection(t *testing.T) {
 	recordings, err := traces.Recordings(dir)
 	require.NoError(t, err)
 	require.Len(t, recordings, 1)
-	run, err := traces.ReadRun(filepath.Join(dir, "seed-2", "run.json"))
+	run, err := traces.ReadRun(filepath.Join(dir, "seed-1", "run.json"))
 	require.NoError(t, err)
 	res, err := traces.Validate(recordings[0].Inputs, traces.Options{Run: run})
 	require.NoError(t, err)

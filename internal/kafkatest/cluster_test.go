@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -50,11 +51,36 @@ func TestBugsOnOwnReplica(t *testing.T) {
 		gapBetweenSegments, tornSegment, "removed-voter-answers", "added-voter-refuses", "removed-leader-stays", "stale-leader-address",
 	}
 	for _, p := range played {
+		if edit := withoutGivingWay[p.bug]; edit != nil {
+			assert.Empty(t, p.outcome.Findings, p.bug)
+			p.outcome = playEdited(t, lab, p.bug, edit)
+		}
 		assert.Empty(t, p.outcome.Findings, p.bug)
 		assert.Positive(t, p.outcome.Actions, p.bug)
 		assert.NotEmpty(t, situations[p.bug], p.bug)
 		assert.Equal(t, slices.Contains(otherCourse, p.bug), p.outcome.Unreached != "", "%s: %s", p.bug, p.outcome.Unreached)
 	}
+}
+
+// Of two rivals, one of our replicas gives way. These edits keep the rivals apart, so that the scripts still reach their situations.
+var (
+	bothStand        = strings.NewReplacer("tick 2 2000\n", "tick 2 2000\nhold 1 2\nhold 2 1\nelect\nheal\n")
+	withoutGivingWay = map[string]*strings.Replacer{
+		"lost-candidate-restarts": bothStand,
+		"removed-loser":           bothStand,
+		"unknown-leader-resigns":  strings.NewReplacer("elect\n", "hold 1 2\nhold 2 1\nelect\nheal\n"),
+	}
+)
+
+func playEdited(t *testing.T, lab *Lab, name string, edit *strings.Replacer) *Outcome {
+	bug := &Bugs[slices.IndexFunc(Bugs, func(b Bug) bool { return b.Name == name })]
+	script, err := bug.schedule()
+	require.NoError(t, err)
+	script, err = ParseScript(edit.Replace(script.String()))
+	require.NoError(t, err)
+	outcome, err := lab.playFor(bug, script)
+	require.NoError(t, err)
+	return outcome
 }
 
 // refusingBuild answers no request to change the voters.

@@ -15,6 +15,11 @@ func (l *Lab) PlayBug(b *Bug) (*Outcome, error) {
 	if err != nil {
 		return nil, err
 	}
+	return l.playFor(b, script)
+}
+
+// playFor plays a script that is meant to reach the situation of a bug.
+func (l *Lab) playFor(b *Bug, script *Script) (*Outcome, error) {
 	s := &situation{stages: situations[b.Name]}
 	var damage string
 	o, err := l.run(script.Setup, func(c *cluster) {
