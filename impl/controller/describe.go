@@ -25,6 +25,9 @@ func (c *Controller) describe(q *kmsg.DescribeConfigsRequest) kmsg.Response {
 	err := node.ErrNotLeader
 	if t, quorum := c.activeTerm(), c.quorum.Load(); t != nil && quorum != nil {
 		_, err = (*quorum).Read(t.lease)
+		if needsCommit(err) {
+			err = c.confirmByCommit(t)
+		}
 		err = t.outcome(err)
 	} else if c.describesItself(q) {
 		err = nil

@@ -83,7 +83,7 @@ func (c *Controller) updateFeatures(ctx context.Context, q *kmsg.UpdateFeaturesR
 	}
 	defer end()
 	// The checks read the committed state, so wait for the earlier decisions. That also proves that this node leads.
-	if err := <-t.pipeline.submit(t.pipeline.state(), nil, nil); err != nil {
+	if err := t.pipeline.barrier(); err != nil {
 		resp.ErrorCode, resp.ErrorMessage = refusalOf(err).fields()
 		return resp
 	}

@@ -11,7 +11,6 @@ import (
 
 	"github.com/quorate/quorate/impl/brokers"
 	"github.com/quorate/quorate/impl/image"
-	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/node"
 )
 
@@ -143,10 +142,5 @@ func (c *Controller) writeNoOp(t *term, last *int64) error {
 		*last = end
 		return nil
 	}
-	if err := c.queue.enter(context.Background(), ordinary); err != nil { // a decision relies on the next offset
-		return err
-	}
-	done := t.pipeline.submit(t.pipeline.state(), [][][]byte{{metadata.AppendNoOp(nil)}}, nil)
-	c.queue.leave()
-	return <-done
+	return c.confirmByCommit(t)
 }

@@ -181,6 +181,10 @@ func (p *pipeline) write(r *run) {
 		p.mu.Unlock()
 		err := p.commit(group)
 		p.mu.Lock()
+		if needsCommit(err) {
+			p.confirmLater(r, group)
+			continue
+		}
 		if err != nil {
 			r.failed = notWritten(err)
 			p.discarded.Store(true)

@@ -15,7 +15,6 @@ import (
 	"github.com/quorate/quorate/impl/controller"
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/internal/supervisor"
-	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/metrics"
 	"github.com/quorate/quorate/impl/node"
@@ -113,7 +112,7 @@ func (p *program) Prepare(ctx context.Context) (cfg node.Config, err error) {
 	if p.node.ClientListen == "" {
 		c := p.discovery.controller(p.tracker.Decided)
 		p.discovery.controllers, p.node.Machine, p.node.Service = c, c, c
-		p.node.NoOp = metadata.AppendNoOp(nil)
+		p.node.Core.ReturnReads = true // the controller then confirms them itself
 		p.node.SASL = withCredentials(p.node.SASL, c)
 		for i := range p.node.Listeners {
 			l := &p.node.Listeners[i]

@@ -113,7 +113,7 @@ type Config struct {
 	// Creation, if not nil, is the decision that has filled the directory. The node records it first.
 	Creation *setup.Creation
 	// NoOp, if not empty, is a record that the machines of all nodes ignore. A leader that cannot connect to its followers
-	// commits it to confirm reads. Without it, reads wait for as long as that fault lasts.
+	// commits it to confirm reads. Without it, reads wait for as long as that fault lasts, or fail if Core.ReturnReads is set.
 	NoOp []byte
 	// DisablePreVote selects the behaviour before Kafka 4.0, with Vote versions up to 1.
 	DisablePreVote bool
@@ -297,7 +297,7 @@ func (c *Config) core(incarnation int32) core.Config {
 		k.Voters = append(k.Voters, core.ReplicaKey{ID: v.ID, Directory: v.Directory})
 	}
 	k.PreVote = !c.DisablePreVote
-	k.ReturnReads = len(c.NoOp) > 0
+	k.ReturnReads = k.ReturnReads || len(c.NoOp) > 0
 	if k.FetchWindow = core.MaxFetchWindow; c.DisablePipelining {
 		k.FetchWindow = 0
 	}

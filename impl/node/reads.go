@@ -23,7 +23,7 @@ func (n *Node) read(ctx context.Context, newRead func() *loop.Op) (offset int64,
 	var commit *readCommit
 	for {
 		r := n.loop.Do(ctx, newRead())
-		if r.Err == nil || r.Err.Code != core.BrokerNotAvailable {
+		if r.Err == nil || r.Err.Code != core.BrokerNotAvailable || len(n.cfg.NoOp) == 0 {
 			return r.Offset, opError(r.Err)
 		}
 		if commit == nil {
