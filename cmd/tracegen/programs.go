@@ -65,10 +65,11 @@ func (s *simulation) newProgramRuns(out string) (p *programRuns, err error) {
 	if s.programs == "all" {
 		p.names = programs.Names
 	}
-	isScripted := s.programs == programs.Discovery || s.programs == programs.Starts
+	isScripted := slices.Contains([]string{programs.Discovery, programs.Starts, programs.Volumes}, s.programs)
 	for _, name := range p.names {
 		if !slices.Contains(programs.Names, name) && !isScripted {
-			return nil, fmt.Errorf("-programs %q: want all, or some of %s, or only discovery or starts", name, strings.Join(programs.Names, ","))
+			return nil, fmt.Errorf("-programs %q: want all, or some of %s, or only discovery, starts or volumes",
+				name, strings.Join(programs.Names, ","))
 		}
 	}
 	s.flags.Visit(func(f *pflag.Flag) {
@@ -140,6 +141,8 @@ func (s *simulation) runPrograms(out string, base sim.Config, seeds [][2]uint64,
 	switch s.programs {
 	case programs.Discovery:
 		expected = programs.ExpectedOfDiscovery()
+	case programs.Volumes:
+		expected = programs.ExpectedOfVolumes()
 	case programs.Starts:
 		expected = programs.ExpectedOfStarts()
 		fmt.Fprintln(p.stdout, "goals reached:", programs.SetupScore(p.counts))

@@ -75,8 +75,11 @@ func (job Job) serve() error {
 	binary.BigEndian.PutUint64(key[:], job.Seed)
 	crand.Reader = &seededReader{source: rand.NewChaCha8(key)}
 	perform := job.perform
-	if job.Program == Starts {
+	switch job.Program {
+	case Starts:
 		perform = job.performStarts
+	case Volumes:
+		perform = job.performVolumes
 	}
 	result, err := perform()
 	if err != nil {

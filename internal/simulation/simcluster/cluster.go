@@ -118,6 +118,7 @@ type Cluster struct {
 	ctx     context.Context // ends with the run
 	end     func()
 	program Program
+	serve   func(*Node, *simhost.Process) error
 	began   time.Time
 	names   int
 	crashes []simhost.Crash // for the next processes that start
@@ -134,12 +135,25 @@ const patience = 90
 
 // Run performs one run.
 func Run(cfg Config, program Program) *Cluster {
-	c := &Cluster{Config: cfg, Random: NewRandom(cfg.Seed), Counts: map[string]int{}, program: program}
+	return RunScript(cfg, program.Serve, func(c *Cluster) {
+		c.program = program
+		c.run()
+	})
+}
+
+// RunScript performs a run without a schedule. The script adds the nodes, which are supervised as in [Run], and makes
+// its own checks. It must not use the methods that need a [Program], such as [Cluster.Settle].
+func RunScript(cfg Config, serve func(*Node, *simhost.Process) error, script func(*Cluster)) *Cluster {
+	c := &Cluster{Config: cfg, Random: NewRandom(cfg.Seed), Counts: map[string]int{}, serve: serve}
 	c.warnings = map[*simhost.Process][]warning{}
 	leak := simhost.Run(func() {
 		c.began = time.Now()
 		c.ctx, c.end = context.WithCancel(context.Background())
-		c.Go(c.run)
+		c.Go(func() {
+			c.drawWorld()
+			script(c)
+			c.end()
+		})
 		<-c.ctx.Done()
 		c.Elapsed = time.Since(c.began)
 		time.Sleep(10 * time.Minute) // for the killed processes to return
@@ -150,7 +164,7 @@ func Run(cfg Config, program Program) *Cluster {
 	return c
 }
 
-func (c *Cluster) run() {
+func (c *Cluster) drawWorld() {
 	r, unit := c.Random, c.hardwareUnit()
 	c.Hardware = simhost.Hardware{
 		Latency: unit / Pick[time.Duration](r, 10_000, 1000, 100), Flush: unit / Pick[time.Duration](r, 4000, 400),
@@ -162,7 +176,10 @@ func (c *Cluster) run() {
 	c.drawSizes()
 	c.World = simhost.NewWorld(c.Seed, c.Hardware)
 	c.drawDelays()
-	c.Voters = cmp.Or(c.Voters, Pick(r, 1, 2, 3, 3, 3, 3, 3, 5))
+}
+
+func (c *Cluster) run() {
+	c.Voters = cmp.Or(c.Voters, Pick(c.Random, 1, 2, 3, 3, 3, 3, 3, 5))
 	c.Logf("%d voters on %+v", c.Voters, c.Hardware)
 	for range c.Voters {
 		c.Add(&Node{Voter: true, Founder: true})
@@ -201,7 +218,6 @@ func (c *Cluster) run() {
 	if c.DamageTrial {
 		c.Counts[c.trial.outcome]++
 	}
-	c.end()
 }
 
 // hardwareUnit scales the speed of links, disks and goroutines. A fetch timeout above the default does not slow them further,

@@ -115,7 +115,7 @@ func (c *Cluster) supervise(r Random, n *Node) {
 		c.disturb(0)
 		c.Logf("node %d starts on %s", n.ID, n.Name)
 		c.Go(func() {
-			c.exited(n, p, c.program.Serve(n, p))
+			c.exited(n, p, c.serve(n, p))
 			p.Kill()
 		})
 		c.awaitExit(p)

@@ -1,0 +1,41 @@
+package programs
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+
+	"github.com/quorate/quorate/internal/simulation/simcluster"
+	"github.com/quorate/quorate/internal/simulation/simcluster/volumes"
+	"github.com/quorate/quorate/internal/simulation/simhost"
+	"github.com/quorate/quorate/traces"
+)
+
+// Volumes is kraftd and embedded nodes whose directories are emptied, unmounted and exchanged. It runs only if it is named.
+const Volumes = "volumes"
+
+const validatedRuns = "checked: recording of a run"
+
+// ExpectedOfVolumes returns what a few dozen runs of [Volumes] reach.
+func ExpectedOfVolumes() []string { return append(volumes.Expected(), validatedRuns) }
+
+func (job Job) performVolumes() (Result, error) {
+	if !IsExact { // a collection would reorder the goroutines
+		debug.SetGCPercent(400)
+	}
+	run := volumes.Run(simcluster.Config{Seed: job.Seed, Schedule: job.Schedule, Voters: job.Voters, Log: os.Stdout})
+	err := export(job.Dir, run.World.Shared, simhost.SharedDir)
+	if run.Record && err == nil {
+		dir := filepath.Join(job.Dir, simcluster.TraceDir(0))
+		run.Failure = joinFailures(run.Failure, checkRecording(dir, traces.Options{}, run.Failure != nil, run.Counts))
+		run.Counts[validatedRuns]++
+	}
+	if run.Failure != nil {
+		for _, n := range run.Nodes {
+			err = errors.Join(err, export(filepath.Join(job.Dir, fmt.Sprint("disk-", n.ID)), n.Computer.Disk(), "/"))
+		}
+	}
+	return Result{Failure: run.Failure, Counts: run.Counts, Simulated: run.Elapsed}, err
+}

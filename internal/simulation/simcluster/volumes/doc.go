@@ -1,0 +1,10 @@
+// Package volumes empties, unmounts and exchanges the directories of running nodes, for tracegen sim -programs volumes.
+//
+// A seed draws a plan (plan.go): a mode of kraftd or of package replicated, and an action for some nodes. The plan alone
+// decides whether the run meets a documented limit (limits.go). [Run] performs it while a client writes. No volume may lose
+// an acknowledged write, its epoch or its ids (volume.go). Once the volumes are back and their processes have restarted,
+// every node must vote, and the quorum must have every acknowledged write.
+//
+// The clients of packages controllers and embedded assume one cluster with one history. Here, nodes may rightly serve a
+// second cluster for a while, so each write also finds out which cluster has taken it. There are no other faults.
+package volumes

@@ -1,0 +1,160 @@
+package volumes
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/quorate/quorate/impl/config"
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/internal/simulation/simcluster"
+)
+
+// mode is a way to set up the nodes, which decides what they do with an empty directory.
+type mode struct {
+	name            string
+	library, static bool
+	// format is quorate.format. For the library, bootstrap means that Bootstrap stays set.
+	format string
+	// script runs kraftd format -ignore-formatted before every start, and not only before the first.
+	script bool
+	// standalone formats node 1 as the only voter. Otherwise a dynamic quorum is formatted with -initial-controllers.
+	standalone bool
+	// discovers leaves the cluster id to the log, and unformatted sets quorate.unformatted.voters.
+	discovers, unformatted bool
+}
+
+var modes = []mode{
+	{name: "library, Bootstrap and Join", library: true, format: config.FormatBootstrap},
+	{name: "library, Join", library: true, format: config.FormatAuto},
+	{name: "dynamic, never", format: config.FormatNever},
+	{name: "dynamic, discovery", format: config.FormatNever, standalone: true, discovers: true},
+	{name: "dynamic, auto", format: config.FormatAuto, standalone: true},
+	{name: "dynamic, bootstrap", format: config.FormatBootstrap},
+	{name: "dynamic, always", format: config.FormatAlways},
+	{name: "dynamic, script with -standalone", format: config.FormatNever, script: true, standalone: true},
+	{name: "dynamic, script with -initial-controllers", format: config.FormatNever, script: true},
+	{name: "static, never", static: true, format: config.FormatNever},
+	{name: "static, auto", static: true, format: config.FormatAuto},
+	{name: "static, bootstrap", static: true, format: config.FormatBootstrap},
+	{name: "static, always", static: true, format: config.FormatAlways},
+	{name: "static, unformatted voters", static: true, format: config.FormatNever, discovers: true, unformatted: true},
+}
+
+// createsCluster reports whether empty nodes create a cluster without kraftd format.
+func (m mode) createsCluster() bool {
+	return m.format == config.FormatBootstrap || m.format == config.FormatAlways || m.unformatted
+}
+
+// action is what happens to a node's directory. Only an emptied volume does not return.
+type action string
+
+const (
+	empty   action = "empty"
+	unmount action = "unmount"
+	// mountLate starts the node on its bare mount point, after a power failure.
+	mountLate    action = "mount-late"
+	otherCluster action = "exchange-for-other-cluster"
+	otherNode    action = "exchange-for-other-node"
+	olderCopy    action = "exchange-for-older-copy"
+)
+
+var actions = []action{empty, unmount, mountLate, otherCluster, otherNode, olderCopy}
+
+// change is an action on one node.
+type change struct {
+	node         int
+	action       action
+	after, lasts time.Duration
+	// restarts is set if a process that exits is started again meanwhile. Otherwise the service manager waits for the volume.
+	restarts bool
+}
+
+func (c change) String() string {
+	return fmt.Sprintf("node %d: %s after %.2f s for %.2f s, restarts=%v",
+		c.node, c.action, c.after.Seconds(), c.lasts.Seconds(), c.restarts)
+}
+
+// plan has the choices of a run.
+type plan struct {
+	mode
+	voters  int
+	changes []change // at most one for each node
+	// election, if not 0, is when the leader is restarted, so that the nodes write their votes.
+	election time.Duration
+	// grace is the time between the return of the last volume and the restarts by the operator.
+	grace      time.Duration
+	checkEvery time.Duration
+	logBytes   int64 // of a segment, and between snapshots
+	joinsOnce  bool  // quorate.auto.join.once
+	keepsLock  bool  // emptying leaves the lock file, as rm -r * does
+}
+
+func (p plan) String() string {
+	return fmt.Sprintf("%s, %d voters, check every %v, election after %.2f s, %v",
+		p.name, p.voters, p.checkEvery, p.election.Seconds(), p.changes)
+}
+
+// drawPlan draws the number of voters too if that is 0. Seeds take the modes in turn.
+func drawPlan(seed uint64, voters int) plan {
+	r := simcluster.NewRandom(seed).Fork()
+	p := plan{
+		mode: modes[seed%uint64(len(modes))], voters: cmp.Or(voters, simcluster.Pick(r, 1, 3, 3, 3, 3, 3, 3, 5)),
+		checkEvery: simcluster.Pick(r, unit/2, unit, 3*unit, node.DefaultCheckEvery),
+		logBytes:   simcluster.Pick[int64](r, 1<<10, 1<<20), joinsOnce: r.OneIn(2), keepsLock: r.OneIn(2),
+	}
+	p.grace = r.UpTo(2*p.checkEvery + 4*unit)
+	if r.OneIn(3) {
+		p.election = r.UpTo(4 * unit)
+	}
+	victims := simcluster.Pick(r, 1, 1+r.IntN(p.voters), p.voters)
+	isMixed, isStaggered := r.OneIn(4), r.OneIn(2)
+	common := p.drawChange(r, victims)
+	for _, i := range r.Perm(p.voters)[:victims] {
+		c, own := common, p.drawChange(r, victims)
+		c.node = i + 1
+		if isMixed {
+			c.action, c.restarts = own.action, own.restarts
+		}
+		if isStaggered {
+			c.after, c.lasts = own.after, own.lasts
+		}
+		p.changes = append(p.changes, c)
+	}
+	return p
+}
+
+// drawChange rarely chooses an action that always meets a limit.
+func (p plan) drawChange(r simcluster.Random, victims int) change {
+	choices := []action{unmount, unmount, unmount, mountLate, mountLate, otherCluster}
+	if p.voters > 1 {
+		choices = append(choices, otherNode)
+	}
+	if !p.isHalf(victims) || r.OneIn(6) {
+		choices = append(choices, empty, empty)
+	}
+	if r.OneIn(6) {
+		choices = append(choices, olderCopy)
+	}
+	c := change{action: simcluster.Pick(r, choices...), after: r.UpTo(2 * unit)}
+	c.restarts = r.OneIn(2) || c.action == mountLate
+	// The volume returns before the node notices, while it reacts, or after it has settled.
+	c.lasts = simcluster.Pick(r, r.UpTo(2*unit), r.UpTo(p.checkEvery+6*unit), p.checkEvery+6*unit+r.UpTo(6*unit))
+	return c
+}
+
+// isHalf reports whether the voters have no majority without some of them.
+func (p plan) isHalf(nodes int) bool { return 2*nodes >= p.voters }
+
+func (p plan) count(matches func(change) bool) (n int) {
+	for _, c := range p.changes {
+		if matches(c) {
+			n++
+		}
+	}
+	return n
+}
+
+func (p plan) has(matches func(change) bool) bool { return p.count(matches) > 0 }
+
+func is(a action) func(change) bool { return func(c change) bool { return c.action == a } }

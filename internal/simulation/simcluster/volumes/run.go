@@ -1,0 +1,208 @@
+package volumes
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/internal/simulation/simcluster"
+	"github.com/quorate/quorate/internal/simulation/simhost"
+)
+
+// unit is the fetch timeout. It is short, since each tick of a node's timers costs real time.
+const unit = 500 * time.Millisecond
+
+// The keys of [simcluster.Cluster].Counts.
+const (
+	outsideLimits = "checked: run outside the limits"
+	volumeWrites  = "checked: write on a volume"
+	servedWrites  = "checked: write that the quorum serves"
+)
+
+// Expected returns the counts that a few dozen runs reach.
+func Expected() []string {
+	keys := []string{outsideLimits, volumeWrites, servedWrites}
+	for _, a := range actions {
+		keys = append(keys, "action: "+string(a))
+	}
+	return keys
+}
+
+// program is kraftd or the library.
+type program interface {
+	serve(*simcluster.Node, *simhost.Process) error
+	// write commits a write at a node, and reports whether it went to the cluster with a certain first write.
+	write(n *simcluster.Node, name, first string) (hasFirst bool, err error)
+	// missing returns the writes that a linearizable read does not find.
+	missing(names []string) ([]string, error)
+	// allVote returns nil if each node is a voter with its present directory, and has caught up.
+	allVote() error
+	// leader returns a node that leads, or nil.
+	leader() *simcluster.Node
+	// replaceDisk takes the manual's steps for a lost disk, if the node needs any.
+	replaceDisk(*simcluster.Node)
+}
+
+type run struct {
+	*simcluster.Cluster
+	plan    plan
+	program program
+	// clusterID is the configured id. creating is set until that cluster has formed.
+	clusterID string
+	creating  bool
+	volumes   []*volume
+	// changed has the nodes whose directory has changed. Only they may exit.
+	changed map[*simcluster.Node]bool
+
+	writes int
+	// acknowledged has the writes of the cluster under test, and ofOther those of the other cluster's volumes.
+	acknowledged, ofOther []string
+}
+
+// Run performs one run, and takes over the default logger. The result has Record set if its recording can be validated.
+func Run(cfg simcluster.Config) *simcluster.Cluster {
+	r := &run{plan: drawPlan(cfg.Seed, cfg.Voters), changed: map[*simcluster.Node]bool{}}
+	limit := r.plan.limit()
+	cfg.Unit = unit
+	c := simcluster.RunScript(cfg, r.serve, r.perform)
+	switch {
+	case limit == "":
+		c.Counts[outsideLimits]++
+	case c.Failure == nil:
+		c.Counts[fmt.Sprintf("excuse: limit (%s), unharmed", limit)]++
+	case len(r.changed) > 0 && slices.Contains([]string{"lost", "stuck", "stopped"}, c.Failure.Kind):
+		c.Counts[fmt.Sprintf("excuse: limit (%s), %s", limit, c.Failure.Kind)]++
+		c.Failure = nil
+	}
+	if c.Failure != nil {
+		c.Failure.Message += fmt.Sprint("\nplan: ", r.plan)
+	}
+	return c
+}
+
+func (r *run) perform(c *simcluster.Cluster) {
+	r.Cluster = c
+	slog.SetDefault(slog.New(slog.NewTextHandler(c.Output(nil), nil))) // controllers log there
+	r.Logf("%v, limit: %q", r.plan, r.plan.limit())
+	for range r.plan.voters {
+		r.Add(&simcluster.Node{Voter: true})
+	}
+	if r.plan.has(is(otherCluster)) {
+		r.ofOther = r.create("other-cluster")
+		r.WhileStopped(r.setVolumesAside)
+	}
+	r.Record = r.plan.isSpecified()
+	r.acknowledged = r.create("own-cluster")
+	r.makeCopies()
+	r.Go(r.keepWriting)
+	r.Sleep(r.Random.UpTo(2 * unit))
+
+	r.changeDirectories()
+	r.Until("make every node a voter", r.program.allVote)
+	r.commit()
+	r.checkQuorum()
+	r.WhileStopped(r.checkVolumes)
+	for _, v := range r.volumes {
+		r.Counts[volumeWrites] += len(v.held.writes)
+	}
+}
+
+func (r *run) serve(n *simcluster.Node, p *simhost.Process) error {
+	err := r.program.serve(n, p)
+	if err != nil && r.changed[n] {
+		return simcluster.Excused{Name: "directory-changed", Err: err}
+	}
+	return err
+}
+
+// create forms a cluster on empty directories, which become volumes. It returns the cluster's first writes.
+func (r *run) create(id string) (writes []string) {
+	r.clusterID, r.creating = id, true
+	if r.plan.library {
+		r.program = newLibrary(r)
+	} else {
+		r.program = newControllers(r)
+	}
+	r.Until("create the cluster", r.program.allVote)
+	r.creating = false
+	for range 2 + r.Random.IntN(10) {
+		writes = append(writes, r.commit())
+	}
+	for _, n := range r.Nodes {
+		r.watch(n, simcluster.DataDir)
+	}
+	return writes
+}
+
+var errNoLeader = errors.New("no node leads")
+
+func (r *run) nextWrite() string {
+	r.writes++
+	return writeName(r.writes)
+}
+
+// commit waits until a new write is acknowledged.
+func (r *run) commit() string {
+	name := r.nextWrite()
+	r.Until("write", func() error {
+		leader := r.program.leader()
+		if leader == nil {
+			return errNoLeader
+		}
+		_, err := r.program.write(leader, name, name)
+		return err
+	})
+	return name
+}
+
+// keepWriting writes at all nodes in turn, since two clusters may each have a leader. It also checks the volumes.
+func (r *run) keepWriting() {
+	random := r.Random.Fork()
+	for {
+		for _, n := range r.Nodes {
+			r.Sleep(random.UpTo(unit / 4))
+			name := r.nextWrite()
+			isOwn, err := r.program.write(n, name, r.acknowledged[0])
+			switch {
+			case err != nil:
+			case isOwn:
+				r.acknowledged = append(r.acknowledged, name)
+			case r.plan.mayServeOther():
+				r.Counts["action: write to a second cluster"]++
+			default:
+				r.Failf("lost", "node %d acknowledges a write, but lacks %s", n.ID, r.acknowledged[0])
+			}
+		}
+		r.Sleep(random.UpTo(unit / 4)) // no node runs at a random instant, so the files do not change during the check
+		r.checkVolumes()
+	}
+}
+
+func (r *run) watch(n *simcluster.Node, dir string) {
+	r.volumes = append(r.volumes, &volume{n, dir, readContent(n.Computer.Disk(), dir)})
+}
+
+func (r *run) checkVolumes() {
+	acknowledged := slices.Concat(r.acknowledged, r.ofOther)
+	for _, v := range r.volumes {
+		now := readContent(v.node.Computer.Disk(), v.dir)
+		if err := now.lostSince(v.held, acknowledged); err != nil {
+			r.Failf("lost", "the volume at %s of node %d: %v", v.dir, v.node.ID, err)
+		}
+		v.held = now
+	}
+}
+
+func (r *run) checkQuorum() {
+	acknowledged := r.acknowledged
+	r.Until("read", func() error {
+		missing, err := r.program.missing(acknowledged)
+		if len(missing) > 0 {
+			r.Failf("lost", "the quorum lacks %d of %d writes, such as %s", len(missing), len(acknowledged), missing[0])
+		}
+		return err
+	})
+	r.Counts[servedWrites] += len(acknowledged)
+}
