@@ -76,7 +76,8 @@ func (k *controllers) properties(n *simcluster.Node) (file []byte) {
 		s["controller.quorum.voters"] = strings.Join(voters, ",")
 	} else {
 		s["controller.quorum.bootstrap.servers"] = strings.Join(simcluster.Addrs(k.Nodes), ",")
-		s["controller.quorum.auto.join.enable"], s["quorate.auto.join.once"] = true, k.plan.joinsOnce
+		s["controller.quorum.auto.join.enable"] = k.creating || k.plan.autoJoin || n.Replaces
+		s["quorate.auto.join.once"] = k.plan.joinsOnce
 	}
 	for _, key := range slices.Sorted(maps.Keys(s)) {
 		file = fmt.Appendf(file, "%s=%v\n", key, s[key])
@@ -150,8 +151,11 @@ func (k *controllers) format(p *simhost.Process, newCluster bool) error {
 }
 
 func (k *controllers) replaceDisk(n *simcluster.Node) {
-	joinsByItself := !k.plan.static && (k.plan.format != config.FormatNever || k.plan.discovers)
-	if joinsByItself {
+	n.Replaces = true
+	if k.plan.observesWhenEmpty() {
+		if !k.plan.autoJoin {
+			k.Stop(n) // the next process has it enabled
+		}
 		return
 	}
 	k.installEmptyDisk(n)

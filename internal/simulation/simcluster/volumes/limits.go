@@ -2,27 +2,68 @@ package volumes
 
 import "github.com/quorate/quorate/impl/config"
 
-// startsEmpty reports whether a new process may find the directory empty.
-func (c change) startsEmpty() bool {
-	return c.restarts && (c.action == empty || c.action == unmount || c.action == mountLate)
+// limit is a documented reason for which a run may lose writes or its quorum.
+type limit string
+
+const (
+	noLimit          limit = ""
+	staleVoter       limit = "an older copy"
+	lostMajority     limit = "half of the disks are lost"
+	emptyStaticVoter limit = "a static voter is formatted again"
+	sameDirectoryID  limit = "a script formats with the same directory id"
+	unopposedFounder limit = "no peer answers a second founder"
+	hiddenMajority   limit = "bare mount points replace half of the voters"
+)
+
+// excuses reports whether a limit allows a kind of failure.
+func (l limit) excuses(kind string) bool {
+	switch l {
+	case noLimit:
+		return false
+	case hiddenMajority:
+		return kind == "stuck"
+	}
+	return kind == "stuck" || kind == "lost" || kind == "stopped"
 }
 
-// limit returns the documented reason for which a run may lose writes or its quorum, or "".
-func (p plan) limit() string {
+func (p plan) limit() limit {
 	formatsStaticVoter := p.static && (p.format == config.FormatAlways || p.unformatted)
 	switch {
 	case p.has(is(olderCopy)):
-		return "an older copy"
+		return staleVoter
 	case p.isHalf(p.count(is(empty))):
-		return "most disks are lost"
+		return lostMajority
 	case formatsStaticVoter && p.has(change.startsEmpty):
-		return "a static voter is formatted again"
+		return emptyStaticVoter
 	case p.script && !p.standalone && p.has(change.startsEmpty):
-		return "a script formats with the same directory id"
-	case p.reformatsFounder() && p.voters > 1 && len(p.changes) == p.voters:
-		return "no peer answers a second founder"
+		return sameDirectoryID
+	case p.voters == 1:
+		return noLimit
+	case p.reformatsFounder() && p.mayAllBeDown():
+		return unopposedFounder
+	case p.isHalf(p.count(p.mayLoseVoter)):
+		return hiddenMajority
 	}
-	return ""
+	return noLimit
+}
+
+func (c change) looksEmpty() bool {
+	return c.action == empty || c.action == unmount || c.action == mountLate
+}
+
+// startsEmpty reports whether a new process may find the directory empty.
+func (c change) startsEmpty() bool { return c.restarts && c.looksEmpty() }
+
+// mayLoseVoter reports whether the directory that the voters list may be gone in the end. With auto-join, a node on a bare
+// mount point replaces its volume among the voters. The volume then hides that voter.
+func (p plan) mayLoseVoter(c change) bool {
+	observes := p.observesWhenEmpty() && c.looksEmpty() || p.script && c.startsEmpty()
+	return c.action == empty || p.autoJoin && observes
+}
+
+func (p plan) mayAllBeDown() bool {
+	unchanged := p.voters - len(p.changes)
+	return unchanged == 0 || unchanged == 1 && p.election > 0
 }
 
 func (p plan) reformatsFounder() bool {
@@ -43,4 +84,4 @@ func (p plan) mayServeOther() bool {
 }
 
 // isSpecified reports whether the specification covers the run, so that its recording can be validated.
-func (p plan) isSpecified() bool { return p.limit() == "" && !p.mayServeOther() }
+func (p plan) isSpecified() bool { return !p.limit().excuses("lost") && !p.mayServeOther() }

@@ -46,6 +46,14 @@ func (m mode) createsCluster() bool {
 	return m.format == config.FormatBootstrap || m.format == config.FormatAlways || m.unformatted
 }
 
+// hasAutoJoin reports whether the nodes are controllers of a dynamic quorum.
+func (m mode) hasAutoJoin() bool { return !m.library && !m.static }
+
+// observesWhenEmpty reports whether an empty controller becomes an observer without kraftd format.
+func (m mode) observesWhenEmpty() bool {
+	return m.hasAutoJoin() && (m.format != config.FormatNever || m.discovers)
+}
+
 // action is what happens to a node's directory. Only an emptied volume does not return.
 type action string
 
@@ -86,22 +94,33 @@ type plan struct {
 	grace      time.Duration
 	checkEvery time.Duration
 	logBytes   int64 // of a segment, and between snapshots
+	autoJoin   bool  // stays enabled after the creation of a dynamic quorum
 	joinsOnce  bool  // quorate.auto.join.once
 	keepsLock  bool  // emptying leaves the lock file, as rm -r * does
 }
 
 func (p plan) String() string {
-	return fmt.Sprintf("%s, %d voters, check every %v, election after %.2f s, %v",
-		p.name, p.voters, p.checkEvery, p.election.Seconds(), p.changes)
+	return fmt.Sprintf("%s, %d voters, auto-join=%v, check every %v, election after %.2f s, %v",
+		p.name, p.voters, p.autoJoin, p.checkEvery, p.election.Seconds(), p.changes)
 }
 
 // drawPlan draws the number of voters too if that is 0. Seeds take the modes in turn.
 func drawPlan(seed uint64, voters int) plan {
-	r := simcluster.NewRandom(seed).Fork()
+	r, m := simcluster.NewRandom(seed).Fork(), modes[seed%uint64(len(modes))]
+	for {
+		p := m.drawPlan(r, voters)
+		if p.limit() == noLimit || r.OneIn(3) { // a run within a limit checks little
+			return p
+		}
+	}
+}
+
+func (m mode) drawPlan(r simcluster.Random, voters int) plan {
 	p := plan{
-		mode: modes[seed%uint64(len(modes))], voters: cmp.Or(voters, simcluster.Pick(r, 1, 3, 3, 3, 3, 3, 3, 5)),
+		mode: m, voters: cmp.Or(voters, simcluster.Pick(r, 1, 3, 3, 3, 3, 3, 3, 5)),
 		checkEvery: simcluster.Pick(r, unit/2, unit, 3*unit, node.DefaultCheckEvery),
-		logBytes:   simcluster.Pick[int64](r, 1<<10, 1<<20), joinsOnce: r.OneIn(2), keepsLock: r.OneIn(2),
+		logBytes:   simcluster.Pick[int64](r, 1<<10, 1<<20),
+		autoJoin:   m.hasAutoJoin() && r.OneIn(2), joinsOnce: r.OneIn(2), keepsLock: r.OneIn(2),
 	}
 	p.grace = r.UpTo(2*p.checkEvery + 4*unit)
 	if r.OneIn(3) {
@@ -109,9 +128,9 @@ func drawPlan(seed uint64, voters int) plan {
 	}
 	victims := simcluster.Pick(r, 1, 1+r.IntN(p.voters), p.voters)
 	isMixed, isStaggered := r.OneIn(4), r.OneIn(2)
-	common := p.drawChange(r, victims)
+	common := p.drawChange(r)
 	for _, i := range r.Perm(p.voters)[:victims] {
-		c, own := common, p.drawChange(r, victims)
+		c, own := common, p.drawChange(r)
 		c.node = i + 1
 		if isMixed {
 			c.action, c.restarts = own.action, own.restarts
@@ -124,16 +143,12 @@ func drawPlan(seed uint64, voters int) plan {
 	return p
 }
 
-// drawChange rarely chooses an action that always meets a limit.
-func (p plan) drawChange(r simcluster.Random, victims int) change {
-	choices := []action{unmount, unmount, unmount, mountLate, mountLate, otherCluster}
+func (p plan) drawChange(r simcluster.Random) change {
+	choices := []action{unmount, unmount, unmount, mountLate, mountLate, mountLate, empty, empty, otherCluster}
 	if p.voters > 1 {
 		choices = append(choices, otherNode)
 	}
-	if !p.isHalf(victims) || r.OneIn(6) {
-		choices = append(choices, empty, empty)
-	}
-	if r.OneIn(6) {
+	if r.OneIn(2) {
 		choices = append(choices, olderCopy)
 	}
 	c := change{action: simcluster.Pick(r, choices...), after: r.UpTo(2 * unit)}

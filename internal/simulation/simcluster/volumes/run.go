@@ -68,11 +68,11 @@ func Run(cfg simcluster.Config) *simcluster.Cluster {
 	cfg.Unit = unit
 	c := simcluster.RunScript(cfg, r.serve, r.perform)
 	switch {
-	case limit == "":
+	case limit == noLimit:
 		c.Counts[outsideLimits]++
 	case c.Failure == nil:
 		c.Counts[fmt.Sprintf("excuse: limit (%s), unharmed", limit)]++
-	case len(r.changed) > 0 && slices.Contains([]string{"lost", "stuck", "stopped"}, c.Failure.Kind):
+	case len(r.changed) > 0 && limit.excuses(c.Failure.Kind):
 		c.Counts[fmt.Sprintf("excuse: limit (%s), %s", limit, c.Failure.Kind)]++
 		c.Failure = nil
 	}
@@ -127,6 +127,11 @@ func (r *run) create(id string) (writes []string) {
 	}
 	r.Until("create the cluster", r.program.allVote)
 	r.creating = false
+	if r.plan.hasAutoJoin() && !r.plan.autoJoin {
+		r.commit() // and with it the last voter
+		r.WhileStopped(func() {})
+		r.Until("restart without auto-join", r.program.allVote)
+	}
 	for range 2 + r.Random.IntN(10) {
 		writes = append(writes, r.commit())
 	}
