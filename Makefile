@@ -120,6 +120,7 @@ deep-simulation:: ; $(MAKE) defects
 deep-simulation:: ; $(MAKE) simulate EXACT=1 SIMFLAGS='-for $(SIMTIME)'
 deep-simulation:: build; bin/tracegen sim -programs all -check -exact -all-met -seeds 1001-4000 -parallel $(PARALLEL) -out out/simulated/paths
 deep-simulation:: build; bin/tracegen sim -programs discovery -check -all-met -seeds 1001-1500 -parallel $(PARALLEL) -out out/simulated
+deep-simulation:: build; bin/tracegen sim -programs volumes -check -all-met -seeds 1001-1500 -parallel $(PARALLEL) -out out/simulated
 
 deep-nodes:: ; CGO_ENABLED=1 TESTLEVEL=merge $(MAKE) race TESTFLAGS='-short=false -timeout 2h'
 deep-nodes:: ; $(MAKE) soak
@@ -256,6 +257,7 @@ simulate: build ## Simulate the programs (PROGRAMSEEDS=1-300, EXACT=1) and the c
 	bin/tracegen sim -check -programs all -damage -ticks 15000 -seeds $(PROGRAMSEEDS) -parallel $(PARALLEL) -out out/simulated/damage
 	bin/tracegen sim -check -programs starts -all-met -seeds 5-8 -parallel $(PARALLEL) -out out/simulated
 	bin/tracegen sim -check -programs discovery -all-met -seeds 1-40 -parallel $(PARALLEL) -out out/simulated
+	bin/tracegen sim -check -programs volumes -all-met -seeds 1-28 -parallel $(PARALLEL) -out out/simulated
 	bin/tracegen sim -check -seeds $(SIMSEEDS) -twice 50 -all-met -pairs -parallel $(PARALLEL) $(SIMFLAGS) -out out/simulated
 	bin/tracegen sim -check -members -seeds 1-300 -twice 50 -all-met -pairs -parallel $(PARALLEL) -out out/simulated
 	bin/tracegen sim -check -slow-links -seeds 1-100 -twice 50 -parallel $(PARALLEL) -out out/simulated

@@ -137,9 +137,7 @@ const collectEvery, collectLargeEvery = 15 * time.Second, 3 * time.Second
 
 func (p soleProgram) Begin(c *simcluster.Cluster) []simcluster.Action {
 	slog.SetDefault(slog.New(slog.NewTextHandler(c.Output(nil), nil)))
-	for range c.Schedule {
-		rand.Uint64() // in an exact build, this shifts the choices of select and of timers that end together
-	}
+	c.ShiftSchedule()
 	countPaths(c, p.Program)
 	every := collectEvery
 	if c.Large {

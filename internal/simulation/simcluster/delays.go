@@ -1,11 +1,19 @@
 package simcluster
 
 import (
+	"math/rand/v2"
 	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
+
+// ShiftSchedule applies [Config].Schedule to an exact build, where it shifts the choices of select and of timers that end together.
+func (c *Cluster) ShiftSchedule() {
+	for range c.Schedule {
+		rand.Uint64()
+	}
+}
 
 // drawDelays delays goroutines until the faults end, in three runs of four.
 func (c *Cluster) drawDelays() {

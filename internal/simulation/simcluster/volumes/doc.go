@@ -7,4 +7,9 @@
 //
 // The clients of packages controllers and embedded assume one cluster with one history. Here, nodes may rightly serve a
 // second cluster for a while, so each write also finds out which cluster has taken it. There are no other faults.
+//
+// Besides the limits, the totals count two excuses:
+//
+//   - directory-changed: a node exited after an action on its directory.
+//   - replaced-voter-joins-once: quorate.auto.join.once kept a returned volume out of the voters until a second restart.
 package volumes

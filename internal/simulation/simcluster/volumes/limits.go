@@ -39,6 +39,8 @@ func (p plan) limit() limit {
 		return sameDirectoryID
 	case p.voters == 1:
 		return noLimit
+	case p.static && p.mayCreateAgain(): // a volume that returns cannot tell the new voters from its own
+		return emptyStaticVoter
 	case p.reformatsFounder() && p.mayAllBeDown():
 		return unopposedFounder
 	case p.isHalf(p.count(p.mayLoseVoter)):

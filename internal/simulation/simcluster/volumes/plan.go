@@ -67,8 +67,6 @@ const (
 	olderCopy    action = "exchange-for-older-copy"
 )
 
-var actions = []action{empty, unmount, mountLate, otherCluster, otherNode, olderCopy}
-
 // change is an action on one node.
 type change struct {
 	node         int
@@ -109,7 +107,7 @@ func drawPlan(seed uint64, voters int) plan {
 	r, m := simcluster.NewRandom(seed).Fork(), modes[seed%uint64(len(modes))]
 	for {
 		p := m.drawPlan(r, voters)
-		if p.limit() == noLimit || r.OneIn(3) { // a run within a limit checks little
+		if p.limit() == noLimit || r.OneIn(4) { // a run within a limit checks little
 			return p
 		}
 	}

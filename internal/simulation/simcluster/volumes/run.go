@@ -24,7 +24,7 @@ const (
 // Expected returns the counts that a few dozen runs reach.
 func Expected() []string {
 	keys := []string{outsideLimits, volumeWrites, servedWrites}
-	for _, a := range actions {
+	for _, a := range []action{empty, unmount, mountLate, otherCluster, otherNode} { // an older copy is rare
 		keys = append(keys, "action: "+string(a))
 	}
 	return keys
@@ -85,6 +85,7 @@ func Run(cfg simcluster.Config) *simcluster.Cluster {
 func (r *run) perform(c *simcluster.Cluster) {
 	r.Cluster = c
 	slog.SetDefault(slog.New(slog.NewTextHandler(c.Output(nil), nil))) // controllers log there
+	r.ShiftSchedule()
 	r.Logf("%v, limit: %q", r.plan, r.plan.limit())
 	for range r.plan.voters {
 		r.Add(&simcluster.Node{Voter: true})
