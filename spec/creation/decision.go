@@ -3,7 +3,8 @@
 //
 // An empty directory is either new, or replaces a lost disk. The node cannot tell, so it surveys the addresses in its
 // configuration, in rounds. The answers of a round arrive at different times, and may be stale when it decides. Nodes
-// restart, lose their disks, and may have different lists or the same id.
+// restart, lose their disks, and may have different lists or the same id. A directory may also be emptied while its
+// process runs, or be formatted by hand (founder.go).
 //
 // The founders are the first voters: all nodes of a static quorum, or the node with the lowest id. Read [Rules.MayCreate]
 // first, and then the steps in system.go. The log is abstract: a node holds a cluster from its first vote or record on.
@@ -38,7 +39,8 @@ type Answer struct {
 	Stage    Stage
 	ID       uint8
 	Process  Process
-	_        uint8
+	// Listing is set only in the answers to a node that was formatted by hand.
+	Listing Listing
 }
 
 // Survey is what a node knows when it decides. It lists its own answer if its list has its address.
@@ -47,12 +49,31 @@ type Survey struct {
 	Static bool
 	// Answers has one answer for each address.
 	Answers []Answer
+	// HasRun is set if the node's process has run a replica. LeftoverVote is set if the directory has only a vote, which a
+	// replica has stored after the directory was emptied.
+	HasRun, LeftoverVote bool
 }
 
 // Rules enables mistakes in the protocol.
 type Rules struct {
 	SkipsSilent, IgnoresFounders, IgnoresDuplicateIDs, StaticJoins bool
+	// These concern a node that knows of an earlier cluster.
+	ForgetsRun, IgnoresVote, AlwaysAgrees, VoteBlocksJoin bool
+	// These concern a node that was formatted by hand.
+	LeadsUnasked, ComparesOnlyDirectories bool
 }
+
+// remembers reports whether a node knows that a cluster has existed. Its volumes may only be unmounted.
+func (r *Rules) remembers(s *Survey) bool {
+	return s.HasRun && !r.ForgetsRun || s.LeftoverVote && !r.IgnoresVote
+}
+
+// MayAgree reports whether a node may name founders in its answers.
+func (r *Rules) MayAgree(s *Survey) bool { return !r.remembers(s) || r.AlwaysAgrees }
+
+// MayVoteUnformatted reports whether a static voter that needs no formatting (revision 2 of KIP-1262) may start on an empty
+// directory. It asks nobody, so this is unsafe if a new process finds nothing.
+func (r *Rules) MayVoteUnformatted(s *Survey) bool { return s.Static && !r.remembers(s) }
 
 // Founders returns the founders according to a round, or none if the round does not determine them.
 func (r *Rules) Founders(static bool, round []Answer) (founders Processes) {
@@ -89,12 +110,15 @@ func (r *Rules) MayCreate(s *Survey) bool {
 			return false
 		}
 	}
-	return founders.Has(s.Self)
+	return founders.Has(s.Self) && !r.remembers(s)
 }
 
 // MayJoin reports whether a node may format its directory as an observer. A static voter would vote at once, and may have
 // voted before.
 func (r *Rules) MayJoin(s *Survey) bool {
+	if s.LeftoverVote && r.VoteBlocksJoin {
+		return false
+	}
 	for _, a := range s.Answers {
 		if a.Stage == Running {
 			return !s.Static || r.StaticJoins

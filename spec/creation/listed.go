@@ -16,10 +16,18 @@ type Model struct {
 	// Formed begins with a cluster that B has yet to join.
 	Formed bool
 	Deep   bool
+	// Emptied may lose a directory while its process runs. Reformatted may format a new disk as the only voter.
+	Emptied, Reformatted bool
+	// Unformatted lets static voters start on empty directories.
+	Unformatted bool
 }
 
 func (m *Model) constants() string {
-	return fmt.Sprintf("static %t, misconfigured %t, formed %t, restarts %d, lost disks %d", m.Static, m.Misconfigured, m.Formed, m.Restarts, m.Losses)
+	text := fmt.Sprintf("static %t, misconfigured %t, formed %t, restarts %d, lost disks %d", m.Static, m.Misconfigured, m.Formed, m.Restarts, m.Losses)
+	if m.Emptied || m.Reformatted || m.Unformatted { // the checkpoints of the other models have the shorter text
+		text += fmt.Sprintf(", emptied %t, reformatted %t, unformatted %t", m.Emptied, m.Reformatted, m.Unformatted)
+	}
+	return text
 }
 
 // Module lists the models and mutations of creating a cluster.
@@ -49,6 +57,11 @@ var models = []Model{
 	{Name: "creation-losses", Why: "the nodes of a cluster lose their disks while another joins", Formed: true, Losses: 3},
 	{Name: "creation-lists", Why: "the nodes have different lists, or the same id", Misconfigured: true},
 	{Name: "creation-static-lists", Why: "static voters have different lists, or the same id", Static: true, Misconfigured: true},
+	{Name: "creation-emptied", Why: "the directories of running nodes are emptied, and they restart",
+		Formed: true, Emptied: true, Losses: 2, Restarts: 1},
+	{Name: "creation-unformatted", Why: "the directories of running static voters that need no formatting are emptied",
+		Static: true, Unformatted: true, Emptied: true, Losses: 2},
+	{Name: "creation-reformatted", Why: "a script formats a new disk as the only voter", Formed: true, Reformatted: true, Losses: 2},
 	{Name: "creation-faults", Why: "one node restarts while it waits, and one loses its disk", Restarts: 1, Losses: 1, Deep: true},
 	{Name: "creation-static-faults", Why: "the same with static voters", Static: true, Restarts: 1, Losses: 1, Deep: true},
 }

@@ -15,10 +15,12 @@ type Disk uint8
 
 // The contents of a directory.
 const (
-	Blank     Disk = iota
-	Founder        // formatted as a first voter
-	Observer       // formatted to join
-	InCluster      // it has a vote or a record
+	Blank            Disk = iota
+	Founder               // formatted as a first voter
+	Observer              // formatted to join
+	InCluster             // it has a vote or a record
+	Standalone            // formatted by hand as the only voter, with a new directory id
+	StandaloneSameID      // the same, with the id of the lost directory
 )
 
 // Node is one node. Bit i of a set of nodes stands for node i.
@@ -35,7 +37,9 @@ type Node struct {
 	Disk   Disk
 	// Cluster is the cluster that the node holds, or has held last. Origin is the list of that cluster's founder.
 	Cluster, Origin uint8
-	_               [5]uint8
+	// HasRun and LeftoverVote are those of its [Survey].
+	HasRun, LeftoverVote bool
+	_                    [3]uint8
 }
 
 // State is the state of the system.
@@ -51,14 +55,24 @@ const (
 	NoForgottenVote
 	AllInCluster
 	CreatedAgain
+	NoKnownClusterReplaced
+	EmptyNodeCanJoin
+	NoSecondFounder
+	LeadsUnnoticed
 )
 
-// Properties lists the safety properties, followed by the reachability properties.
+// Properties lists the safety and reachability properties.
 var Properties = []contract.Property{
 	{Name: "OneCluster", Subject: "Create", Doc: "two clusters exist at once only if no node is in the lists of both founders"},
 	{Name: "NoForgottenVote", Kind: contract.Always, Subject: "LoseDisk", Doc: "a node that has lost its disk does not become a voter while a listed node holds its cluster"},
 	{Name: "AllInCluster", Kind: contract.Sometimes, Doc: "all nodes hold one cluster"},
 	{Name: "CreatedAgain", Kind: contract.Sometimes, Doc: "a node creates a cluster after every copy of its earlier one is lost"},
+	{Name: "NoKnownClusterReplaced", Kind: contract.Always, Subject: "EmptyDirectory",
+		Doc: "no cluster is created while the founder, or a node that it asks, has a leftover vote or a process that has run"},
+	{Name: "EmptyNodeCanJoin", Subject: "Join", Doc: "an empty node of a dynamic quorum can join once a running node has answered"},
+	{Name: "NoSecondFounder", Kind: contract.Always, Subject: "Reformat",
+		Doc: "a node that was formatted again as the only voter does not lead if a voter of its cluster has answered"},
+	{Name: "LeadsUnnoticed", Kind: contract.Sometimes, Doc: "such a node leads beside its cluster, none of which has answered"},
 }
 
 const (
@@ -70,9 +84,17 @@ const (
 	actionFetch
 	actionRestart
 	actionLoseDisk
+	actionEmptyDirectory
+	actionVoteUnformatted
+	actionReformat
+	actionLead
+	actionRefuse
 )
 
-var actionNames = []string{"Ask", "EndRound", "Create", "Join", "Start", "Fetch", "Restart", "LoseDisk"}
+var actionNames = []string{
+	"Ask", "EndRound", "Create", "Join", "Start", "Fetch", "Restart", "LoseDisk",
+	"EmptyDirectory", "VoteUnformatted", "Reformat", "Lead", "Refuse",
+}
 
 type machine struct {
 	model *Model
@@ -127,6 +149,9 @@ func (s *State) process(i int) Process { return Process(i + numNodes*int(s.Nodes
 // answer returns the answer of node i. A static founder stays Empty until its replica starts, so that the others can still
 // format.
 func (s *State) answer(i int) Answer {
+	if s.Nodes[i].Disk.isStandalone() {
+		return Answer{}
+	}
 	if n := &s.Nodes[i]; !n.Runs {
 		return Answer{Stage: Empty, ID: n.ID, Process: s.process(i), Founders: n.Founders}
 	}
@@ -136,6 +161,7 @@ func (s *State) answer(i int) Answer {
 // survey returns what node i knows. The addresses that it has not asked in this round count as silent.
 func (m *machine) survey(s *State, i int) *Survey {
 	n, survey := &s.Nodes[i], &Survey{Self: s.process(i), Static: m.model.Static}
+	survey.HasRun, survey.LeftoverVote = n.HasRun, n.LeftoverVote
 	for j := range numNodes {
 		switch {
 		case j == i:
@@ -160,10 +186,26 @@ func (s *State) forgets(i int) bool {
 	return false
 }
 
+func (n *Node) remembers() bool { return n.HasRun || n.LeftoverVote }
+
+// replacesKnownCluster reports whether founder i, or a node in its list, knows of an earlier cluster.
+func (m *machine) replacesKnownCluster(s *State, i int) bool {
+	founder := &s.Nodes[i]
+	for j := range s.Nodes {
+		// A fellow static voter may have run since it answered, in the cluster that is being created.
+		isFellow := m.model.Static && j != i && founder.Round[j].Process != s.process(j)
+		if founder.List>>j&1 == 1 && s.Nodes[j].remembers() && !isFellow {
+			return true
+		}
+	}
+	return false
+}
+
 // start starts the replica of node i. A founder then belongs to a cluster: a new one, or that of its fellow static voters.
 func (m *machine) start(s *State, i int) {
 	n := &s.Nodes[i]
 	n.Runs, n.Founders, n.Round = true, 0, [numNodes]Answer{}
+	n.HasRun, n.LeftoverVote = false, n.LeftoverVote && n.Disk == Blank
 	if n.Disk != Founder {
 		return
 	}
@@ -200,9 +242,13 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), _ func(contract
 	for i := range s.Nodes {
 		was, n := &s.Nodes[i], &t.Nodes[i]
 		survey := m.survey(s, i)
+		asks := !was.Runs && !m.model.Unformatted
 		for j := range numNodes {
-			if !was.Runs && j != i && was.List>>j&1 == 1 && was.Round[j].Stage == Silent {
+			if asks && j != i && was.List>>j&1 == 1 && was.Round[j].Stage == Silent {
 				n.Round[j] = s.answer(j)
+				if was.Disk.isStandalone() {
+					n.Round[j].Listing = s.listing(i, j)
+				}
 				step(i, actionAsk, j)
 			}
 			if was.Runs && was.Disk == Observer && s.Nodes[j].Disk == InCluster {
@@ -213,12 +259,31 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), _ func(contract
 		// An incomplete round adds nothing to what the node can do, so only complete ones end.
 		if founders := m.rules.Founders(m.model.Static, survey.Answers); !was.Runs && founders != 0 {
 			n.Founders, n.Round = founders, [numNodes]Answer{}
+			if !m.rules.MayAgree(survey) {
+				n.Founders = 0
+			}
 			step(i, actionEndRound, 0)
 		}
 		if was.Disk == Blank && m.rules.MayCreate(survey) {
 			n.Disk = Founder
 			violated, reached = NoForgottenVote.If(s.forgets(i)), CreatedAgain.If(was.Cluster != 0)
+			violated |= NoKnownClusterReplaced.If(m.replacesKnownCluster(s, i))
 			step(i, actionCreate, 0)
+		}
+		if was.Disk == Blank && m.model.Unformatted && m.rules.MayVoteUnformatted(survey) {
+			n.Disk = Founder
+			violated = NoForgottenVote.If(s.forgets(i)) | NoKnownClusterReplaced.If(was.remembers())
+			step(i, actionVoteUnformatted, 0)
+		}
+		if was.Disk.isStandalone() && m.rules.MayLead(survey) {
+			n.Disk = Founder
+			m.start(&t, i)
+			n.Origin = 0 // no list was agreed, so OneCluster does not apply
+			violated, reached = NoSecondFounder.If(s.reachedHolder(i)), LeadsUnnoticed.If(s.forgets(i))
+			step(i, actionLead, 0)
+		} else if was.Disk.isStandalone() { // it exits, and its next process asks again
+			n.Round = [numNodes]Answer{}
+			step(i, actionRefuse, 0)
 		}
 		if was.Disk == Blank && m.rules.MayJoin(survey) {
 			n.Disk, violated = Observer, NoForgottenVote.If(m.model.Static && s.forgets(i))
@@ -235,9 +300,35 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), _ func(contract
 			step(i, actionRestart, 0)
 		}
 		if was.Disk != Blank && s.Losses < m.model.Losses {
-			t.Losses, n.Disk = s.Losses+1, Blank
-			m.restart(&t, i)
-			step(i, actionLoseDisk, 0)
+			m.losses(&t, i, step)
+		}
+	}
+}
+
+// losses takes each step in which node i loses its directory. step resets t.
+func (m *machine) losses(t *State, i int, step func(int, contract.ActionID, int)) {
+	n := &t.Nodes[i]
+	lose := func() {
+		t.Losses++
+		n.Disk = Blank
+		m.restart(t, i)
+	}
+	if !m.model.Unformatted { // such a voter is known to be unsafe on a new disk
+		lose()
+		step(i, actionLoseDisk, 0)
+	}
+	if m.model.Emptied && n.Runs {
+		for arg, storesVote := range []bool{false, true} {
+			lose()
+			n.HasRun, n.LeftoverVote = true, storesVote
+			step(i, actionEmptyDirectory, arg)
+		}
+	}
+	if m.model.Reformatted && !m.model.Static {
+		for arg, disk := range []Disk{Standalone, StandaloneSameID} {
+			lose()
+			n.Disk = disk
+			step(i, actionReformat, arg)
 		}
 	}
 }
@@ -245,6 +336,10 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), _ func(contract
 // Check implements module.Spec.
 func (m *machine) Check(s *State) (violated contract.Props) {
 	for i, a := range s.Nodes {
+		foundCluster := slices.ContainsFunc(a.Round[:], func(answer Answer) bool { return answer.Stage == Running })
+		if a.Disk == Blank && foundCluster && !m.model.Static {
+			violated |= EmptyNodeCanJoin.If(!m.rules.MayJoin(m.survey(s, i)))
+		}
 		for j, b := range s.Nodes[:i] {
 			violated |= OneCluster.If(s.holds(i) && s.holds(j) && a.Cluster != b.Cluster && a.Origin&b.Origin != 0)
 		}
@@ -260,6 +355,12 @@ func formatStep(_ int, i contract.Instance) string {
 	if i.Action == actionAsk || i.Action == actionFetch {
 		return fmt.Sprintf("%s(%c)", actionNames[i.Action], 'A'+i.Args)
 	}
+	switch {
+	case i.Action == actionEmptyDirectory && i.Args == 1:
+		return "EmptyDirectory(leaves a vote)"
+	case i.Action == actionReformat && i.Args == 1:
+		return "Reformat(same directory id)"
+	}
 	return actionNames[i.Action]
 }
 
@@ -269,8 +370,13 @@ func (m *machine) Describe(s *State) []contract.Field {
 	for i, n := range s.Nodes {
 		name := string(rune('A' + i))
 		fields.Add(name+" configuration", fmt.Sprintf("id %d, lists %s", n.ID, names(Processes(n.List))), m.model.Misconfigured)
-		disk := [...]string{"empty", "formatted as a voter", "formatted as an observer", fmt.Sprint("holds cluster ", n.Cluster)}
+		disk := [...]string{
+			"empty", "formatted as a voter", "formatted as an observer", fmt.Sprint("holds cluster ", n.Cluster),
+			"formatted as the only voter", "formatted as the only voter, with its former directory id",
+		}
 		fields.Add(name+" disk", disk[n.Disk], true)
+		fields.Add(name+" process", "has run", n.HasRun)
+		fields.Add(name+" vote", "left over", n.LeftoverVote)
 		fields.Add(name+" founders", names(n.Founders), n.Founders != 0)
 		fields.Add(name+" round", roundText(&n.Round), n.Round != [numNodes]Answer{})
 	}
