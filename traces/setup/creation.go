@@ -45,6 +45,10 @@ func (s *Stream) checkCreation(n *streamed, it *traces.Item) {
 			why = fmt.Sprintf("the founders are %v, but the replica begins with the voters %v", c.founders, voters)
 		} else if action == event.Join && slices.Contains(voters, it.Node) {
 			why = "the node has decided to join, but its replica begins as a voter"
+		} else if action == event.Lead && !slices.Equal(voters, []int32{it.Node}) {
+			why = fmt.Sprintf("the node has decided to lead alone, but its replica begins with the voters %v", voters)
+		} else if action == event.Refuse {
+			why = "the node is refused as a second founder, but starts its replica"
 		}
 	}
 	if why != "" {
@@ -58,6 +62,10 @@ func (v *validator) countCreation(action string) {
 		v.res.Events[Creation] = map[string]int{}
 	}
 	v.res.Events[Creation][action]++
+}
+
+var listings = map[string]creation.Listing{
+	event.OnlyVoter: creation.OnlyVoter, event.OtherDirectory: creation.OtherDirectory, event.AmongVoters: creation.AmongVoters,
 }
 
 // decide returns the ids of the founders, or why the specification does not allow a decision.
@@ -75,10 +83,11 @@ func decide(c *event.Creation) (founders []int32, why string) {
 	}
 	number := func(process uint64) creation.Process { return creation.Process(slices.Index(processes, process)) }
 	survey := &creation.Survey{Self: number(c.Process), Static: c.Static, Answers: make([]creation.Answer, len(c.Answers))}
+	survey.HasRun, survey.LeftoverVote = c.HasRun, c.LeftoverVote
 	for i, a := range c.Answers {
 		switch to := &survey.Answers[i]; {
 		case a.Running:
-			to.Stage = creation.Running
+			to.Stage, to.Listing = creation.Running, listings[a.Listing]
 		case a.Empty:
 			*to = creation.Answer{Stage: creation.Empty, ID: uint8(slices.Index(ids, a.ID)), Process: number(a.Process)}
 			for _, p := range a.Founders {
@@ -89,6 +98,9 @@ func decide(c *event.Creation) (founders []int32, why string) {
 	rules := new(creation.Rules)
 	set := rules.Founders(c.Static, survey.Answers)
 	for i, a := range c.Answers {
+		if len(a.Founders) > 0 && !rules.MayAgree(&creation.Survey{HasRun: a.HadCluster}) {
+			return nil, fmt.Sprintf("node %d knows of an earlier cluster, but agrees to a founder", a.ID)
+		}
 		if a.Old { // it cannot disagree
 			survey.Answers[i].Founders = set
 		}
@@ -99,9 +111,18 @@ func decide(c *event.Creation) (founders []int32, why string) {
 	switch {
 	case c.Action == event.Create && !rules.MayCreate(survey):
 		why = "the node creates a cluster, but the listed nodes are not all empty and agreed that it is a founder"
+		if !rules.MayAgree(survey) {
+			why = "the node creates a cluster, but its process has run, or it has a leftover vote"
+		}
 	case c.Action == event.Join && !rules.MayJoin(survey):
 		why = "the node joins, but it is a static voter, or no listed node runs"
-	case c.Action != event.Create && c.Action != event.Join:
+	case c.Action == event.VoteUnformatted && !rules.MayVoteUnformatted(survey):
+		why = "the node votes on an empty directory, but it is no static voter, its process has run, or it has a leftover vote"
+	case c.Action == event.Lead && !rules.MayLead(survey):
+		why = "the node leads without records, but a peer knows an earlier disk of it as a voter"
+	case c.Action == event.Refuse && rules.MayLead(survey):
+		why = "the node is refused as a second founder, but no peer objects"
+	case !slices.Contains([]string{event.Create, event.Join, event.VoteUnformatted, event.Lead, event.Refuse}, c.Action):
 		why = "the specification has no such decision"
 	}
 	return slices.Compact(slices.Sorted(slices.Values(founders))), why

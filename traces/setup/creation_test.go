@@ -16,6 +16,16 @@ func TestEditedCreation(t *testing.T) {
 		event.Creation
 		voters []entry.Node
 	}
+	listed := func(action, listing string) func(*recording) {
+		return func(r *recording) {
+			r.Action, r.Answers = action, []event.Answer{{}, {Running: true, Listing: listing}}
+		}
+	}
+	unformatted := func(hasRun bool) func(*recording) {
+		return func(r *recording) {
+			r.Creation = event.Creation{Action: event.VoteUnformatted, Static: true, HasRun: hasRun}
+		}
+	}
 	for name, c := range map[string]struct {
 		edit     func(*recording)
 		rejected string
@@ -32,6 +42,18 @@ func TestEditedCreation(t *testing.T) {
 		"a join":                   {func(r *recording) { r.Action, r.voters, r.Answers[1] = event.Join, nil, event.Answer{Running: true} }, ""},
 		"a join as a voter":        {func(r *recording) { r.Action, r.Answers[1] = event.Join, event.Answer{Running: true} }, "begins as a voter"},
 		"a join of a static voter": {func(r *recording) { r.Action, r.Static, r.Answers[1] = event.Join, true, event.Answer{Running: true} }, "static voter"},
+
+		"a process that has run": {func(r *recording) { r.HasRun = true }, "its process has run"},
+		"a leftover vote":        {func(r *recording) { r.LeftoverVote = true }, "a leftover vote"},
+		"a former member agrees": {func(r *recording) { r.Answers[1].HadCluster = true }, "node 2 knows of an earlier cluster"},
+		"an unformatted voter":   {unformatted(false), ""},
+		"an emptied voter":       {unformatted(true), "its process has run"},
+		"a first founder":        {listed(event.Lead, event.OnlyVoter), ""},
+		"a second founder":       {listed(event.Lead, event.OtherDirectory), "an earlier disk"},
+		"one with the same id":   {listed(event.Lead, event.AmongVoters), "an earlier disk"},
+		"a founder of others":    {func(r *recording) { r.Action, r.voters[0].ID = event.Lead, 2 }, "lead alone"},
+		"a needless refusal":     {listed(event.Refuse, ""), "no peer objects"},
+		"an ignored refusal":     {listed(event.Refuse, event.OtherDirectory), "starts its replica"},
 	} {
 		r := recording{event.Creation{Action: event.Create, Process: 10, Answers: []event.Answer{
 			{Empty: true, ID: 1, Process: 10}, {Empty: true, ID: 2, Process: 20, Founders: []uint64{10}},

@@ -167,31 +167,50 @@ const (
 	Data         = "Data"
 )
 
-// Creation is the decision of a node with an empty directory, which spec/creation specifies. It is an entry of its own, and
+// Creation is the decision of a node with an empty or new directory, which spec/creation specifies. It is an entry of its own, and
 // precedes the first replica on that directory.
 type Creation struct {
-	// Action is Create or Join.
+	// Action is one of the constants below.
 	Action string `json:"action"`
 	// Process identifies the node's wait. Static is set if the voters are configured.
 	Process uint64 `json:"process"`
 	Static  bool   `json:"static,omitempty"`
 	// Answers are those of the last round, with the node's own if it is in its list.
 	Answers []Answer `json:"answers"`
+	// HasRun is set if the process has run a replica, and LeftoverVote if the directory has only a vote.
+	HasRun       bool `json:"hasRun,omitempty"`
+	LeftoverVote bool `json:"leftoverVote,omitempty"`
 }
 
 // Answer is what a node has answered about itself. It is the zero value if the node has not answered.
 type Answer struct {
 	Empty   bool `json:"empty,omitempty"`
 	Running bool `json:"running,omitempty"`
-	// The other fields describe an empty node. Founders lists processes. Old is set for a release that names none.
+	// The next fields describe an empty node. Founders lists processes. Old is set for a release that names none.
 	ID       int32    `json:"id,omitempty"`
 	Process  uint64   `json:"process,omitempty"`
 	Founders []uint64 `json:"founders,omitempty"`
 	Old      bool     `json:"old,omitempty"`
+	// HadCluster is set if it has run, or has a leftover vote.
+	HadCluster bool `json:"hadCluster,omitempty"`
+	// Listing, for Lead and Refuse, is how the voters of a running node of the same cluster list the node that asks, if they do.
+	Listing string `json:"listing,omitempty"`
 }
 
 // The actions of a Creation.
 const (
 	Create = "Create"
 	Join   = "Join"
+	// VoteUnformatted is the decision of a static voter that needs no formatting.
+	VoteUnformatted = "VoteUnformatted"
+	// Lead and Refuse are the decisions of an only voter without records.
+	Lead   = "Lead"
+	Refuse = "Refuse"
+)
+
+// The listings of an Answer.
+const (
+	OnlyVoter      = "only-voter"
+	OtherDirectory = "other-directory"
+	AmongVoters    = "among-voters"
 )
