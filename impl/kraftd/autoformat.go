@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/config"
-	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/internal/supervisor"
 	"github.com/quorate/quorate/impl/metadata"
@@ -41,7 +40,17 @@ func (p *program) autoFormat(ctx context.Context) error {
 	if !resumes && !allEmpty(fsys, Directories(c)) {
 		return nil
 	}
+	past, err := p.supervisor.Past()
+	if err != nil {
+		return err
+	}
+	if c.IsVoter() && past.HadCluster() {
+		return p.emptiedVoterError(past)
+	}
 	cluster := o.node.ClusterID
+	if cluster == "" && past.Vote != "" && c.File != config.Environment {
+		return nil // the node may still discover its cluster id
+	}
 	if cluster == "" && c.File != config.Environment {
 		return cmdline.Usagef("quorate.format=%s needs the cluster id: set CLUSTER_ID", o.formatMode)
 	} else if cluster == "" {
@@ -55,7 +64,6 @@ func (p *program) autoFormat(ctx context.Context) error {
 		}
 		options.NoInitial = c.Controller && len(c.Voters) == 0 && !standalone
 		options.IgnoreFormatted = resumes
-		o.node.Directory = core.DirectoryID{} // this process may have run on the lost files
 		return whileFormatting(fsys, c.MetadataLogDir, func() error {
 			return Format(c, options, p.stdout, func(string) {}) // the node repeats the warning
 		})
@@ -71,15 +79,18 @@ func (p *program) autoFormat(ctx context.Context) error {
 		return cmdline.Usagef("%s is not supported, so this controller would not vote: run kraftd format -initial-controllers, "+
 			"or set quorate.format=bootstrap and controller.quorum.auto.join.enable=true", c.InitialVoters)
 	}
-	return p.formatWithPeers(ctx, format)
+	return p.formatWithPeers(ctx, past, format)
 }
 
 // formatWithPeers formats a controller once the other controllers' answers allow it.
-func (p *program) formatWithPeers(ctx context.Context, format func(standalone bool) error) error {
+func (p *program) formatWithPeers(ctx context.Context, past supervisor.Past, format func(standalone bool) error) error {
 	c := p.file
-	creation := supervisor.Creation{Addrs: c.Bootstrap, MayCreate: p.formatMode != config.FormatAuto, Listen: listenTime}
+	creation := supervisor.Creation{Addrs: c.Bootstrap, MayCreate: p.formatMode != config.FormatAuto, Past: past, Listen: listenTime}
 	remedy := "To create a new quorum, run kraftd format -standalone on one node, or list all controllers as bootstrap servers " +
 		"and set quorate.format=bootstrap and controller.quorum.auto.join.enable=true"
+	if creation.MayCreate || past.HadCluster() {
+		remedy = "Start all controllers, with their volumes mounted. If most disks are lost, see docs/recovery.md"
+	}
 	if c.IsVoter() {
 		creation.Addrs, creation.Listed, creation.Voters = nil, true, []int32{}
 		for _, v := range c.Voters {
@@ -93,6 +104,9 @@ func (p *program) formatWithPeers(ctx context.Context, format func(standalone bo
 	wait := &formatWait{p: p, remedy: remedy, limited: !p.waitsForPeers(), began: time.Now(), logAfter: 5 * time.Second}
 	creation.Waiting = wait.waiting
 	d, err := p.supervisor.Decide(ctx, creation)
+	if errors.Is(err, supervisor.ErrFilled) {
+		return err
+	}
 	if err != nil {
 		return fmt.Errorf("%s %w: %w. Check that the right volume is mounted. %s", p.node.Dir, ErrNotFormatted, err, remedy)
 	}
@@ -109,6 +123,7 @@ func (p *program) formatWithPeers(ctx context.Context, format func(standalone bo
 		if err := d.AwaitFounders(ctx); !errors.Is(err, errTimeout) {
 			return err
 		}
+	case past.HadCluster(): // it is not one of the first controllers
 	case !d.Creates() && d.Listed && creation.MayCreate:
 		return createMarker(p.host().FS, p.node.Dir, expectedVoterFile)
 	}
@@ -141,12 +156,12 @@ func formatInterrupted(fsys fs.FS, dir string) bool {
 	return !slices.ContainsFunc(files, func(name string) bool { return !metadata.ZeroID.Owns(name) })
 }
 
-// allEmpty reports whether the directories are missing, or hold only the entries of a new volume.
+// allEmpty reports whether the directories are missing, or hold only the entries of a new volume and a leftover vote.
 func allEmpty(fsys fs.FS, dirs []string) bool {
 	for _, dir := range dirs {
 		entries, err := fsys.List(dir)
 		if err != nil && !errors.Is(err, os.ErrNotExist) || slices.ContainsFunc(entries, func(name string) bool {
-			return name != "lost+found" && !strings.HasPrefix(name, ".")
+			return name != "lost+found" && !strings.HasPrefix(name, ".") && !supervisor.IsVoteFile(name)
 		}) {
 			return false
 		}

@@ -95,6 +95,7 @@ func (o *options) use(c *config.Config) error {
 // useBootstrap applies the settings of a dynamic quorum, and reports whether the quorum is one.
 func (o *options) useBootstrap(c *config.Config) (dynamic bool) {
 	if isStatic(c) {
+		o.node.Bootstrap, o.node.AutoJoin, o.node.JoinOnce = nil, false, false
 		return false
 	}
 	hasJoinedOnce := c.Quorate.JoinOnce && o.hasVoted // a restart for a repair must not undo a removal

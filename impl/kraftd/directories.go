@@ -130,6 +130,9 @@ func (o *options) prepare(d metaprops.Decision, log *slog.Logger) error {
 			return err
 		}
 	}
+	if err := o.forgetLeftoverVote(); err != nil {
+		return err
+	}
 	if err := metaprops.Settle(o.recorded(o.host().FS), o.dirs, o.file.MetadataLogDir, o.offline(log)); err != nil {
 		return err
 	}

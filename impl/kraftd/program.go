@@ -11,7 +11,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/controller"
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/internal/supervisor"
@@ -29,6 +28,8 @@ type program struct {
 	stdout     io.Writer
 	supervisor *supervisor.Supervisor
 	http       httpServer
+	// configured is the configuration before any start has completed it.
+	configured node.Config
 
 	// These fields belong to one start.
 	tracker   *metrics.Tracker
@@ -39,8 +40,24 @@ type program struct {
 	endTasks  context.CancelFunc
 }
 
-// Configure applies the access settings, which hold in every phase.
-func (p *program) Configure(*node.Node) (cfg node.Config, heal recovery.HealOptions, err error) {
+// reset discards what earlier starts have read from the directories, which may have been emptied or replaced since. The
+// process still knows in which cluster it has run, and whether it has voted or was removed.
+func (p *program) reset(previous *node.Node) {
+	fresh := p.configured
+	if previous != nil {
+		fresh.ClusterID = previous.ClusterID()
+	}
+	fresh.SASL, fresh.Listeners = p.node.SASL, p.node.Listeners // the peers' SCRAM users must be able to log in during a repair
+	fresh.Creation = p.node.Creation                            // of an attempt that has formatted the directory, and then met a shortage
+	p.node, p.dirs, p.found, p.setup = fresh, nil, nil, nil
+	if p.file != nil && previous != nil {
+		p.useBootstrap(p.file)
+	}
+}
+
+// Configure begins with a fresh configuration, and applies the access settings, which hold in every phase.
+func (p *program) Configure(previous *node.Node) (cfg node.Config, heal recovery.HealOptions, err error) {
+	p.reset(previous)
 	if p.access != nil {
 		if restores, err := p.access.load(p.log); err != nil {
 			return cfg, heal, err
@@ -54,10 +71,6 @@ func (p *program) Configure(*node.Node) (cfg node.Config, heal recovery.HealOpti
 		heal.ClusterID = func() string {
 			d, _ := p.decide(Directories(p.file)) // claim reports any error that outlasts the repair
 			return d.ClusterID
-		}
-		heal.Replacing = func(core.DirectoryID) error {
-			p.node.Directory = core.DirectoryID{} // claim reads the new one
-			return nil
 		}
 	}
 	return p.node, heal, nil
@@ -80,6 +93,9 @@ func (p *program) Prepare(ctx context.Context) (cfg node.Config, err error) {
 		if err := p.autoFormat(ctx); err != nil {
 			return cfg, err
 		}
+	}
+	if err := p.checkUnformattedVoter(); err != nil {
+		return cfg, err
 	}
 	if err := p.node.CheckDisk(); err != nil {
 		return cfg, err
@@ -200,9 +216,6 @@ func (p *program) Ended(n *node.Node, err error) error {
 	p.discovery.noteRejection()
 	if p.member.hasVoted() {
 		p.hasVoted, p.wasRemoved = true, n.Removed()
-	}
-	if p.formatMode != config.FormatNever {
-		p.formatMode = config.FormatAuto // the cluster exists, so an empty directory now means a lost disk
 	}
 	switch {
 	case err == nil:

@@ -92,6 +92,7 @@ func (o *options) run(log *slog.Logger, signals <-chan os.Signal, stdout io.Writ
 	if p.supervisor = s; o.file != nil {
 		o.file.Host = o.node.Host
 	}
+	p.configured = o.node
 	done := make(chan struct{})
 	go func() {
 		defer close(done)

@@ -234,6 +234,7 @@ func (m *membership) watch(log *slog.Logger) {
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
 	since, logged := time.Now(), time.Time{}
+	var loggedRemoval time.Time
 	for {
 		s := m.node.State()
 		v, listed := s.VoterSet.Find(m.cfg.ID)
@@ -243,6 +244,12 @@ func (m *membership) watch(log *slog.Logger) {
 			if err := m.cfg.System().FS.Remove(filepath.Join(m.cfg.Dir, expectedVoterFile)); err != nil && !errors.Is(err, os.ErrNotExist) {
 				log.Warn("kraftd health will report this voter as left out", "error", err)
 			}
+		}
+		rejoins := m.cfg.AutoJoin && !m.cfg.JoinOnce && m.node.Removed()
+		if rejoins && time.Since(loggedRemoval) > time.Minute {
+			loggedRemoval = time.Now()
+			log.Warn("this controller was removed from the voters, and auto-join will add it again",
+				"remedy", "if nobody has removed it, another running controller has the same node.id: stop one of them")
 		}
 		remedy := ""
 		if !votes {

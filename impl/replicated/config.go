@@ -59,6 +59,8 @@ type Config struct {
 	//
 	// Together with Join, which must then list the same addresses on all nodes, including this one, it creates a
 	// cluster only if all those nodes are running and empty. Otherwise the node joins.
+	//
+	// Unset it once the cluster exists: a directory also looks empty while its volume is not mounted.
 	Bootstrap bool
 	// Join lists the Addr of one or more members of the cluster to join. After the first start they only
 	// help to find the leader.

@@ -39,13 +39,13 @@ func (n *Node) describeCluster(ctx context.Context) []byte {
 func (c *Config) sortedJoin() []string { return slices.Compact(slices.Sorted(slices.Values(c.Join))) }
 
 // findCluster returns the id of the cluster to join, or "" if this node must create the cluster.
-func (c *Config) findCluster(ctx context.Context, s *supervisor.Supervisor) (cluster string, _ *setup.Creation, err error) {
+func (c *Config) findCluster(ctx context.Context, s *supervisor.Supervisor, past supervisor.Past) (string, *setup.Creation, error) {
 	others := slices.DeleteFunc(c.sortedJoin(), func(addr string) bool { return addr == c.Addr })
 	if len(others) == 0 && !c.Bootstrap {
 		return "", nil, errors.New("Config.Join has only this node's address: list other members")
 	}
 	var found atomic.Pointer[string]
-	creation := supervisor.Creation{Addrs: others, Listed: c.Bootstrap, MayCreate: c.Bootstrap}
+	creation := supervisor.Creation{Addrs: others, Listed: c.Bootstrap, MayCreate: c.Bootstrap, Past: past}
 	if c.Bootstrap {
 		creation.Join = c.sortedJoin()
 	}

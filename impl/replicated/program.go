@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"path"
+	"slices"
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
@@ -109,9 +110,19 @@ func (p *program) prepareFirst(ctx context.Context, d *directory) (err error) {
 // identify chooses the ids of a new directory. A bootstrapped or restored cluster has a new id, so that it never
 // mixes with an earlier one.
 func (p *program) identify(ctx context.Context, d *directory) (err error) {
+	var past supervisor.Past
+	if p.cfg.Restore == "" && d.restoring.dir == "" { // a restore replaces a cluster on purpose, and writes a vote itself
+		if past, err = p.n.node.Past(); err != nil {
+			return err
+		}
+	}
+	if past.HadCluster() && !slices.ContainsFunc(p.cfg.Join, func(addr string) bool { return addr != p.cfg.Addr }) {
+		return fmt.Errorf("no cluster is created, since %v. Check that the right volume is mounted, "+
+			"or list other members in Config.Join", past)
+	}
 	cluster := ""
 	if len(p.cfg.Join) > 0 {
-		cluster, p.creation, err = p.cfg.findCluster(ctx, p.n.node.Supervisor)
+		cluster, p.creation, err = p.cfg.findCluster(ctx, p.n.node.Supervisor, past)
 	}
 	d.joining = cluster != ""
 	d.meta = metaprops.Properties{

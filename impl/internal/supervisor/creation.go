@@ -5,9 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/traces/event/setup"
 )
 
@@ -24,6 +27,8 @@ type Creation struct {
 	Voters []int32
 	// MayCreate allows a new cluster. Otherwise the node only joins.
 	MayCreate bool
+	// Past overrides MayCreate, also that of the nodes which list this one.
+	Past Past
 	// Join is the sorted list of an embedded node that may create a cluster. All such nodes must have the same.
 	Join []string
 	// Listen, if not 0, is how long the node listens for the replicas of an earlier cluster. They would accept a new one
@@ -34,6 +39,9 @@ type Creation struct {
 	// Waiting, if not nil, is called with the reason before each wait. An error ends the wait.
 	Waiting func(reason string) error
 }
+
+// ErrFilled is wrapped by the error of a node whose directory was filled by someone else.
+var ErrFilled = errors.New("has appeared while the node was waiting: start the node again once its directory is complete")
 
 // pollEvery is the delay between two rounds.
 const pollEvery = 50 * time.Millisecond
@@ -57,7 +65,12 @@ func (s *Supervisor) Decide(ctx context.Context, c Creation) (*Decision, error) 
 		return nil, err
 	}
 	d := &Decision{Creation: setup.Creation{Process: e.process, Static: c.Voters != nil}, e: e}
+	d.HasRun, d.LeftoverVote = c.Past.HasRun, c.Past.Vote != ""
+	properties := path.Join(s.cfg.Dir, metaprops.FileName)
 	err := e.poll(ctx, func(round []answer) (waitsFor string, err error) {
+		if fs.Exists(s.cfg.System().FS, properties) { // the guard does not notice files that are put beside the lock
+			return "", cmp.Or(s.guards.check(properties), fmt.Errorf("%s %w", properties, ErrFilled))
+		}
 		d.Answers = nil
 		for _, a := range round {
 			d.Answers, d.Listed = append(d.Answers, a.Answer), d.Listed || a.Process == e.process
@@ -89,8 +102,10 @@ func (e *emptyNode) poll(ctx context.Context, decide func([]answer) (waitsFor st
 	for {
 		round := e.survey(ctx)
 		if ctx.Err() == nil || waitsFor == "" { // otherwise the answers only show that ctx has ended
-			founders, _, _ := e.foundersOf(round)
-			e.founders.Store(&founders)
+			if !e.Past.HadCluster() {
+				founders, _, _ := e.foundersOf(round)
+				e.founders.Store(&founders)
+			}
 			var err error
 			if waitsFor, err = decide(round); waitsFor == "" || err != nil {
 				return err
@@ -132,8 +147,14 @@ func (e *emptyNode) decide(round []answer) (action, waitsFor string, err error) 
 	if waitsFor != "" {
 		return "", waitsFor, nil
 	}
+	if e.Past.HadCluster() {
+		return "", fmt.Sprintf("a running quorum, since %v: %s", e.Past, describe(round)), nil
+	}
 	if !e.MayCreate {
 		return "", "a running quorum: " + describe(round), nil
+	}
+	if i := slices.IndexFunc(round, func(a answer) bool { return a.HadCluster }); i >= 0 {
+		return "", fmt.Sprintf("a running quorum, since node %d at %s has been part of a cluster", round[i].ID, round[i].addr), nil
 	}
 	founders, waitsFor, err := e.foundersOf(round)
 	switch evidence := e.evidence.Load(); {

@@ -53,6 +53,8 @@ type member struct {
 	process  *simhost.Process
 	locked   func() // if not nil, is called when a process has locked the directory
 
+	onlyJoins bool // an embedded node has no Bootstrap
+
 	mu  sync.Mutex
 	log strings.Builder // with the error that has ended the process; guarded by mu
 }
@@ -92,7 +94,7 @@ type program func(t *testing.T, m *member)
 
 var programs = map[string]program{"kraftd": startKraftd, "embedded": startEmbedded}
 
-func startKraftd(t *testing.T, m *member) {
+func writeSettings(t *testing.T, m *member) {
 	const plain = `org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="one" user_admin="one" user_guest="two";`
 	const scram = "org.apache.kafka.common.security.scram.ScramLoginModule required;"
 	quorum := "controller.quorum.bootstrap.servers=" + strings.Join(m.addrs(), ",")
@@ -116,6 +118,10 @@ func startKraftd(t *testing.T, m *member) {
 	if text, _ := fs.ReadFile(m.computer.Disk(), "/settings"); string(text) != settings {
 		require.NoError(t, fs.WriteFile(m.computer.Disk(), "/settings", []byte(settings)))
 	}
+}
+
+func startKraftd(t *testing.T, m *member) {
+	writeSettings(t, m)
 	m.start("CLUSTER_ID=" + m.cluster)
 	cmd := kraftd.StartCommand()
 	cmd.SetContext(host.NewContext(context.Background(), m.process.Host))
@@ -131,7 +137,7 @@ func startEmbedded(t *testing.T, m *member) {
 	require.NoError(t, err)
 	logins := &sasl.Server{Mechanisms: []string{"PLAIN", sasl.Scram256}, Passwords: map[string]string{"admin": "one", "guest": "two"}}
 	cfg := replicated.Config{
-		ID: m.id, Dir: dataDir, Addr: m.name + quorumPort, Bootstrap: true, Join: m.addrs(), Machine: stateless{},
+		ID: m.id, Dir: dataDir, Addr: m.name + quorumPort, Bootstrap: !m.onlyJoins, Join: m.addrs(), Machine: stateless{},
 		TLS: m.tls, SuperUsers: []string{"User:admin"}, Logger: slog.New(slog.NewTextHandler(m, nil)),
 		Tune: func(cfg *node.Config) {
 			cfg.Host, cfg.SASL, cfg.Login, cfg.MaxConnections = p.Host, logins, admin, maxConnections

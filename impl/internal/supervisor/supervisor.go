@@ -10,6 +10,7 @@
 //
 // The supervisor keeps the sockets and the locks that the phases have opened (holdings.go). Whenever no replica serves, a
 // [node.Standby] does, with the same access rules. creation.go has the phase empty, and discovery.go the next.
+// founder.go refuses to start a second first voter.
 // In every phase, guard.go stops a node whose path has come to lead to another formatted directory.
 package supervisor
 
@@ -207,6 +208,9 @@ func (s *Supervisor) attempt(ctx context.Context, previous *node.Node, repaired 
 		return nil, err
 	}
 	s.cfg = cfg
+	if err := checkFounder(ctx, &cfg); err != nil {
+		return nil, err
+	}
 	return node.Start(cfg)
 }
 

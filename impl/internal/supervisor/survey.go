@@ -35,10 +35,11 @@ type emptyInfo struct {
 	ID   int32
 	Join []string
 	// Earlier releases have none of the following fields.
-	Process   uint64   `json:",omitempty"`
-	Founders  []uint64 `json:",omitempty"`
-	Cluster   string   `json:",omitempty"` // the id that is configured
-	Formatted bool     `json:",omitempty"`
+	Process    uint64   `json:",omitempty"`
+	Founders   []uint64 `json:",omitempty"`
+	Cluster    string   `json:",omitempty"` // the id that is configured
+	Formatted  bool     `json:",omitempty"`
+	HadCluster bool     `json:",omitempty"`
 }
 
 const emptyPrefix = "empty "
@@ -62,7 +63,7 @@ func newEmptyNode(s *Supervisor, c Creation) *emptyNode {
 }
 
 func (e *emptyNode) info() emptyInfo {
-	return emptyInfo{int32(e.cfg.ID), e.Join, e.process, *e.founders.Load(), e.cfg.ClusterID, e.formatted.Load()}
+	return emptyInfo{int32(e.cfg.ID), e.Join, e.process, *e.founders.Load(), e.cfg.ClusterID, e.formatted.Load(), e.Past.HadCluster()}
 }
 
 // serve answers the other nodes, until a replica takes over.
@@ -152,7 +153,7 @@ func (e *emptyNode) ask(ctx context.Context, addr string) answer {
 
 func (e *emptyNode) answerOf(addr string, info emptyInfo) answer {
 	a := answer{addr: addr, formatted: info.Formatted}
-	a.Answer = setup.Answer{Empty: true, ID: info.ID, Process: info.Process, Founders: info.Founders}
+	a.Answer = setup.Answer{Empty: true, ID: info.ID, Process: info.Process, Founders: info.Founders, HadCluster: info.HadCluster}
 	if a.Old = info.Process == 0; a.Old {
 		a.Process = 1 + uint64(uint32(info.ID))
 	}

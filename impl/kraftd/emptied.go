@@ -1,0 +1,48 @@
+package kraftd
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/quorate/quorate/impl/internal/lastrun"
+	"github.com/quorate/quorate/impl/internal/supervisor"
+	"github.com/quorate/quorate/impl/node"
+	event "github.com/quorate/quorate/traces/event/setup"
+)
+
+// This file is about nodes that start without being formatted, on a directory that may have been emptied while they ran.
+
+// checkUnformattedVoter refuses a static voter that needs no formatting, if it knows that it has lost its directory.
+func (p *program) checkUnformattedVoter() error {
+	isVoter := slices.ContainsFunc(p.node.Voters, func(v node.Voter) bool { return v.ID == p.node.ID })
+	needsFormat := p.file != nil && !p.file.Quorate.UnformattedVoters
+	if !isVoter || needsFormat || !allEmpty(p.host().FS, []string{p.node.Dir}) {
+		return nil
+	}
+	past, err := p.supervisor.Past()
+	if err != nil {
+		return err
+	}
+	if past.HadCluster() {
+		return p.emptiedVoterError(past)
+	}
+	if p.file != nil { // otherwise the recording has no events of the setup
+		p.node.Creation = &event.Creation{
+			Action: event.VoteUnformatted, Static: true, HasRun: past.HasRun, LeftoverVote: past.Vote != "",
+		}
+	}
+	return nil
+}
+
+func (p *program) emptiedVoterError(past supervisor.Past) error {
+	return fmt.Errorf("%s %w: %v, and a static voter would vote again without its log. "+
+		"Check that the right volume is mounted, or replace the disk (docs/voters.md)", p.node.Dir, ErrNotFormatted, past)
+}
+
+// forgetLeftoverVote resets the vote in an otherwise empty directory, which is about to get a new directory id.
+func (o *options) forgetLeftoverVote() error {
+	if !o.observes() || !allEmpty(o.host().FS, []string{o.node.Dir}) {
+		return nil
+	}
+	return lastrun.Forget(o.host().FS, o.node.Dir)
+}
