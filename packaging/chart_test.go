@@ -58,9 +58,14 @@ func TestChartOnAPIServer(t *testing.T) {
 		return run(t, "kubectl", "get", "configmap/q-kraftd-quorum", "statefulset/q-kraftd", "-o",
 			"jsonpath={.items[0].data.KAFKA_QUORATE_FORMAT} {.items[1].spec.replicas} {.items[1].spec.template}")
 	}
-	run(t, "helm", "install", "q", "chart", "--set", secured)
+	notes := run(t, "helm", "install", "q", "chart", "--set", secured)
 	template, ok := strings.CutPrefix(state(), "bootstrap 3 ")
 	require.True(t, ok)
+	_, step, ok := strings.Cut(strings.ReplaceAll(notes, "CHART", "chart"), "  helm ")
+	require.True(t, ok, notes)
+	require.NotContains(t, run(t, "helm", strings.Fields(step)...), "helm upgrade")
+	require.Equal(t, "auto 3 "+template, state(), "the step in the notes restarts no pod")
+	run(t, "helm", "rollback", "q", "1") // any other upgrade must switch creation off too
 	run(t, "helm", "upgrade", "q", "chart", "--reuse-values", "--set", "replicas=5")
 	require.Equal(t, "auto 5 "+template, state(), "scaling restarts no pod")
 	// The job that removes the voters never runs here, so the pods must stay.

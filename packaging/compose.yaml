@@ -1,8 +1,11 @@
 # Three kraftd controllers and three Kafka brokers. Clients connect to localhost:19092.
 #
 #   CGO_ENABLED=0 make build
-#   FORMAT=bootstrap docker compose -f packaging/compose.yaml up   # the first time
-#   docker compose -f packaging/compose.yaml up
+#   FORMAT=bootstrap docker compose -f packaging/compose.yaml up --wait   # creates the cluster
+#   docker compose -f packaging/compose.yaml up --wait                    # switches creation off
+#
+# Run the last command as soon as the cluster exists. A container keeps FORMAT when it restarts, so controllers that
+# all lack their volumes would create a second, empty cluster.
 name: kraftd
 
 x-cluster: &cluster

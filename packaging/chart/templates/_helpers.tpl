@@ -138,3 +138,8 @@ securityContext:
 {{- end }}
 {{- end }}
 {{- end }}
+
+{{/* "true" if empty controllers may create a quorum. */}}
+{{- define "kraftd.mayCreate" -}}
+{{ ternary .Values.newCluster .Release.IsInstall (kindIs "bool" .Values.newCluster) }}
+{{- end }}

@@ -1,5 +1,5 @@
 {{- $name := include "kraftd.name" . }}
-{{- $mayCreate := ternary .Values.newCluster .Release.IsInstall (kindIs "bool" .Values.newCluster) }}
+{{- $mayCreate := eq (include "kraftd.mayCreate" .) "true" }}
 # Pods of every revision read this whenever their container starts, and a change restarts none. So it has only what a
 # voter can run without. All other settings are in the pod template.
 apiVersion: v1
