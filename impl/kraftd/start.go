@@ -1,7 +1,7 @@
 // Package kraftd implements kraftd start: the process around a node.
 //
 // Begin with [Start]. flags.go parses the command line, and config.go maps a configuration onto a node.
-// autoformat.go and directories.go prepare the log directories. discover.go, clusterid.go and register.go join the
+// autoformat.go, emptied.go and directories.go prepare the log directories. discover.go, clusterid.go and register.go join the
 // cluster. voting.go reports whether the node votes, and access.go applies dynamic stores and limits.
 // certificates.go warns of certificates that expire.
 // program.go has the steps of each start, which package supervisor calls, and http.go the probes.

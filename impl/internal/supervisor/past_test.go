@@ -26,6 +26,14 @@ func emptyExcept(t *testing.T, m *member, kept string) {
 	}
 }
 
+// startBriefly starts members, and gives them the time to create a cluster.
+func startBriefly(t *testing.T, start program, members ...*member) {
+	for _, m := range members {
+		start(t, m)
+	}
+	time.Sleep(3 * time.Second)
+}
+
 func assertUnformatted(t *testing.T, members ...*member) {
 	for _, m := range members {
 		assert.False(t, fs.Exists(m.computer.Disk(), path.Join(dataDir, metaprops.FileName)), "%s is formatted", m.name)
@@ -46,13 +54,12 @@ func TestLeftoverVoteCreatesNoCluster(t *testing.T) {
 			emptyExcept(t, w.members[at], voteFile)
 			emptyExcept(t, w.members[1], "")
 			emptyExcept(t, w.members[2-at], "")
-			form(t, w, start)
+			startBriefly(t, start, w.members...)
 			assertUnformatted(t, w.members...)
-			assert.NotContains(t, w.members[0].output(), "quorate.format=bootstrap", "that is set already")
 
 			w.members[at].process.Kill()
 			emptyExcept(t, w.members[at], "")
-			form(t, &world{members: w.members[at : at+1]}, start)
+			startBriefly(t, start, w.members[at])
 			assert.True(t, isFounder(w.members[0]))
 		})
 	}
@@ -62,6 +69,7 @@ func TestLeftoverVoteCreatesNoCluster(t *testing.T) {
 		emptyExcept(t, m, voteFile)
 		form(t, &world{members: w.members[:1]}, start)
 		assertUnformatted(t, m)
+		assert.NotContains(t, m.output(), "quorate.format=bootstrap", "that is set already")
 		assert.Contains(t, m.output(), voteFile+" is left from a cluster")
 	})
 }
@@ -103,7 +111,7 @@ func TestProcessThatHasRunAgreesToNoFounder(t *testing.T) {
 		}
 		time.Sleep(15 * time.Second)
 		require.Contains(t, get(t, w, w.members[2].name+httpPort, "/readyz"), "this process has been part of a cluster")
-		form(t, others, startKraftd)
+		startBriefly(t, startKraftd, others.members...)
 		assertUnformatted(t, w.members...)
 	})
 }
@@ -140,7 +148,7 @@ func TestFilesAreCopiedToAWaitingNode(t *testing.T) {
 		disk := m.computer.Disk()
 		require.NoError(t, simhost.Copy(disk, dataDir, disk, volume))
 		before := tree(t, disk, dataDir)
-		form(t, &world{members: w.members[1:]}, start)
+		startBriefly(t, start, w.members[1:]...)
 		assert.Equal(t, before, tree(t, disk, dataDir))
 		assert.Contains(t, m.output(), "has appeared while the node was waiting")
 	})
@@ -155,12 +163,12 @@ func TestCreationSwitchedOff(t *testing.T) {
 			m.onlyJoins, m.settings = true, []string{"quorate.format=auto"}
 			require.NoError(t, m.computer.Exchange(dataDir, volume))
 		}
-		form(t, w, start)
+		startBriefly(t, start, w.members...)
 		assertUnformatted(t, w.members...)
 		for _, m := range w.members {
-			meta, err := metaprops.Read(m.computer.Disk(), volume)
-			require.NoError(t, err)
-			mountLate(t, m, dataDir, meta.Directory.String())
+			require.NoError(t, m.computer.Exchange(dataDir, volume))
+			time.Sleep(2 * time.Second)
+			assert.Contains(t, m.output(), remedy)
 		}
 		logged := len(w.members[0].output())
 		form(t, w, start)
