@@ -276,6 +276,8 @@ func (m *membership) remedy(listed, voted bool) string {
 	switch {
 	case m.cfg.AutoJoin && !(voted && m.cfg.JoinOnce):
 		return "it joins once there is a leader that can connect to " + m.cfg.Advertised
+	case listed && m.cfg.JoinOnce && m.file.AutoJoin:
+		return "restart it, unless another running controller has its node.id: it then replaces the other directory id"
 	case listed:
 		return "run kraftd quorum remove-controller with the old directory id, then kraftd quorum add-controller"
 	case LeftOut(m.file) != nil:
