@@ -71,6 +71,9 @@ func (p *nodeDirs) checkTraces() {
 		counted.events = map[string]map[string]int{recorded.Bootstrap: {}, recorded.ClusterID: {}}
 	}
 	for of, actions := range report.Setup.Events {
+		if counted.events[of] == nil {
+			counted.events[of] = map[string]int{}
+		}
 		for action, times := range actions {
 			counted.events[of][action] += times
 		}
