@@ -1,6 +1,6 @@
 # `make help` lists the targets. `build`, `test` and `check` need only Go.
 
-SMOKE    ?= Fetch|Commit/memory|Commit/disk|Commit/replicated/flush=3ms/writers
+SMOKE    ?= Overview|Fetch|Commit/memory|Commit/disk|Commit/replicated/flush=3ms/writers
 SEEDS    ?= 1-20
 FUZZTIME ?= 60s
 SOAK     ?= 600

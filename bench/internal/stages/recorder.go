@@ -2,6 +2,8 @@ package stages
 
 import (
 	"bytes"
+	"encoding/binary"
+	"math/rand/v2"
 	"sort"
 	"strings"
 	"sync"
@@ -14,22 +16,23 @@ import (
 	"github.com/quorate/quorate/impl/replicated"
 )
 
-// mark begins the command of a call that is being followed.
+// mark begins the command of a call that is being followed. The index of the call comes next.
 var mark = []byte("followed")
 
 // Recorder follows calls through the voters of a quorum. Its zero value is ready to use.
 type Recorder struct {
-	following atomic.Bool
+	// OneIn is the number of calls of which one is followed, on average. If it is 0, all are.
+	OneIn   int
+	arrived atomic.Uint64
 
 	mu       sync.Mutex // guards the following fields, and the replicas
 	replicas []*replica
 	calls    []call
-	current  call
-	caller   *replicated.Node // of the current call
 }
 
 type call struct {
-	began, ended time.Time
+	began, ended time.Time // ended is zero unless the call has succeeded
+	caller       *replicated.Node
 	leader       *replica
 	offset       core.Offset // of its batch
 }
@@ -77,27 +80,35 @@ func (r *Recorder) Watch(cfg *replicated.Config) {
 	r.replicas = append(r.replicas, p)
 }
 
-// Call calls write, which applies a command of at least eight bytes at the leader. It follows one such call at a time.
+// Call calls write, which applies a command of at least 16 bytes at the leader. It follows a random sample of the calls.
 func (r *Recorder) Call(leader *replicated.Node, command []byte, write func(command []byte) error) error {
-	if !r.following.CompareAndSwap(false, true) {
+	if !r.sample() {
 		return write(command)
 	}
-	defer r.following.Store(false)
 	command = bytes.Clone(command)
-	copy(command, mark)
 	r.mu.Lock()
-	r.current, r.caller = call{began: time.Now()}, leader
+	index := len(r.calls)
+	r.calls = append(r.calls, call{began: time.Now(), caller: leader})
 	r.mu.Unlock()
+	copy(command, mark)
+	binary.BigEndian.PutUint64(command[len(mark):], uint64(index))
 
-	err := write(command)
+	if err := write(command); err != nil {
+		return err
+	}
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.current.ended = time.Now()
-	if err == nil && r.current.leader != nil {
-		r.calls = append(r.calls, r.current)
-	}
-	return err
+	r.calls[index].ended = time.Now()
+	return nil
+}
+
+// sample decides whether to follow a call. That must not depend on the calls in progress, since the first call after a
+// commit has just missed a batch. The very first call is followed, so that the shortest run has a result.
+func (r *Recorder) sample() bool {
+	number := r.arrived.Add(1)
+	random := rand.NewPCG(number, number) // a shared generator would need a lock
+	return number == 1 || random.Uint64()%uint64(max(1, r.OneIn)) == 0
 }
 
 // Stepped implements [node.Observer].
@@ -116,7 +127,7 @@ func (p *replica) wrote() {
 	p.written = time.Now()
 }
 
-// watchedMachine finds the batch of the call that is being followed.
+// watchedMachine finds the batch of each call that is being followed.
 type watchedMachine struct {
 	replicated.StateMachine
 	replica *replica
@@ -126,7 +137,8 @@ func (m watchedMachine) Apply(command []byte) []byte {
 	if r := m.replica.recorder; bytes.HasPrefix(command, mark) {
 		r.mu.Lock()
 		if m.replica.leads {
-			r.current.leader, r.current.offset = m.replica, core.Offset(r.caller.Status().Applied)
+			c := &r.calls[binary.BigEndian.Uint64(command[len(mark):])]
+			c.leader, c.offset = m.replica, core.Offset(c.caller.Status().Applied)
 		}
 		r.mu.Unlock()
 	}

@@ -64,6 +64,9 @@ func (r *Recorder) Typical() (mean Times, err error) {
 }
 
 func (r *Recorder) criticalPath(c call) (t Times, ok bool) {
+	if c.leader == nil || c.ended.IsZero() {
+		return t, false
+	}
 	appended, _ := c.leader.appends.of(c.offset)
 	committed, ok := c.leader.commits.of(c.offset)
 	critical := r.criticalReplica(c, committed)
