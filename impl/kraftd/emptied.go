@@ -16,12 +16,15 @@ import (
 func (p *program) checkUnformattedVoter() error {
 	isVoter := slices.ContainsFunc(p.node.Voters, func(v node.Voter) bool { return v.ID == p.node.ID })
 	needsFormat := p.file != nil && !p.file.Quorate.UnformattedVoters
-	if !isVoter || needsFormat || !allEmpty(p.host().FS, []string{p.node.Dir}) {
+	if !isVoter || needsFormat {
 		return nil
 	}
 	past, err := p.supervisor.Past()
 	if err != nil {
 		return err
+	}
+	if !allEmpty(p.host().FS, []string{p.node.Dir}) {
+		return p.checkOwnFiles(past)
 	}
 	if past.HadCluster() {
 		return p.emptiedVoterError(past)
@@ -30,6 +33,22 @@ func (p *program) checkUnformattedVoter() error {
 		p.node.Creation = &event.Creation{
 			Action: event.VoteUnformatted, Static: true, HasRun: past.HasRun, LeftoverVote: past.Vote != "",
 		}
+	}
+	return nil
+}
+
+// checkOwnFiles refuses a static voter that has run in this process, if the files of that run are gone even after a repair.
+// A bare mount point need not be empty.
+func (p *program) checkOwnFiles(past supervisor.Past) error {
+	if !past.HasRun {
+		return nil
+	}
+	last, err := lastrun.Read(p.host().FS, p.node.Dir)
+	if err != nil {
+		return err
+	}
+	if last.File == nil && !slices.Contains(last.Names, lastrun.IncarnationFile) {
+		return p.emptiedVoterError(past)
 	}
 	return nil
 }

@@ -139,6 +139,25 @@ func TestEmptiedStaticVoterExits(t *testing.T) {
 	}
 }
 
+func TestUnmountedStaticVoterExitsBesideOtherEntries(t *testing.T) {
+	for _, entry := range []string{"not-mounted", path.Base(logDir)} {
+		t.Run(entry, func(t *testing.T) {
+			simulate(t, func(t *testing.T, w *world) {
+				for _, m := range static(w.members) {
+					m.settings = []string{"quorate.unformatted.voters=true", "unstable.feature.versions.enable=true"}
+				}
+				form(t, w, startKraftd)
+				m := w.members[0]
+				require.NoError(t, fs.MkdirAll(m.computer.Disk(), path.Join(volume, entry)))
+				require.NoError(t, m.computer.Exchange(dataDir, volume))
+				time.Sleep(15 * time.Second)
+				assertUnformatted(t, m)
+				assert.Contains(t, m.output(), "would vote again without its log")
+			})
+		})
+	}
+}
+
 func TestFilesAreCopiedToAWaitingNode(t *testing.T) {
 	eachProgram(t, "", func(t *testing.T, w *world, start program) {
 		m := w.members[0]
