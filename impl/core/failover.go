@@ -21,6 +21,8 @@ type suspicion struct {
 	sign   sign
 	// failedAgain is set if another request to the leader has failed since the sign.
 	failedAgain bool
+	// roundTrip is the time that a refused connection has taken.
+	roundTrip Ticks
 }
 
 // sign is the latest event, other than a timeout, that has shown the loss of the leader.
@@ -59,9 +61,13 @@ func (r *Replica) rank() Ticks {
 // turn returns a delay that lets a nearby voter hear of those with a lower rank before it stands. It grows on a slow disk, where
 // a rival needs longer to store its vote, and a needless election costs more.
 func (r *Replica) turn() Ticks {
-	const flushesPerVote = 4
-	step := min(flushesPerVote*r.flushTime.latest, r.patience())
+	step := min(r.timeToStoreVote(), r.patience())
 	return r.rank()*max(step, r.cfg.ElectionTimeout/100, 1) + r.handicap()
+}
+
+func (r *Replica) timeToStoreVote() Ticks {
+	const flushesPerVote = 4
+	return flushesPerVote * r.flushTime.latest
 }
 
 // handicap delays a former leader from which no majority has fetched. Votes travel on its own connections and its log is the
@@ -75,9 +81,10 @@ func (r *Replica) handicap() Ticks {
 
 // leaderRefuses handles a refused connection to the leader. That counts only once until the leader serves a fetch again, and
 // only with Pre-Vote, which keeps a single follower from deposing a leader.
-func (r *Replica) leaderRefuses() {
+func (r *Replica) leaderRefuses(roundTrip Ticks) {
 	if r.rejectsPreVotes() || r.suspicion.sign == deniedLeading {
 		r.loseLeader(refusedConnection, r.turn())
+		r.suspicion.roundTrip = roundTrip
 	}
 }
 
@@ -174,7 +181,7 @@ func (r *Replica) giveWay(rival int, m *Message) {
 		// A rival that has rejected this replica is not asked again, so it has no occasion to give way.
 		isInTheWay = hasLongerLog || m.From.ID < r.cfg.ID || r.wasRejectedBy(rival)
 	case Follower:
-		isInTheWay = r.follow.deadline < until
+		isInTheWay = r.follow.deadline < until && !r.turnLeavesTimeForRival()
 	case Unattached:
 		isInTheWay = r.electionDeadline < until
 	}
@@ -187,6 +194,13 @@ func (r *Replica) giveWay(rival int, m *Message) {
 		y.last = r.now
 		r.standAt(until)
 	}
+}
+
+// turnLeavesTimeForRival reports whether a rival that wins its pre-vote now will ask for votes before this follower's turn.
+// The follower then keeps its turn, so a rival that cannot win neither delays it nor lets later voters pass it.
+func (r *Replica) turnLeavesTimeForRival() bool {
+	knowsDistance := r.suspicion.sign == refusedConnection
+	return knowsDistance && r.now+2*r.suspicion.roundTrip+r.timeToStoreVote() < r.follow.deadline
 }
 
 // rejected handles a voter's "no" to this replica's vote or pre-vote.
@@ -203,4 +217,15 @@ func (r *Replica) rejected(by *peer) {
 		roundTrip := r.now - by.sent
 		r.electionDeadline = min(r.electionDeadline, r.now+r.patience()+2*r.rank()*roundTrip)
 	}
+}
+
+// missedCandidate handles a later epoch in the answer to a pre-vote. Its candidate has not asked this replica, and so may reach
+// no majority. Unless it still asks or wins, this replica stands again early, once.
+func (r *Replica) missedCandidate(roundTrip Ticks) {
+	if r.hurried || !r.mayStand() {
+		return
+	}
+	r.hurried = true
+	restOfElection := 3 * (roundTrip + r.timeToStoreVote())
+	r.standAt(min(r.electionDeadline, r.now+restOfElection+r.patience()+r.turn()))
 }

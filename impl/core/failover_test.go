@@ -55,6 +55,12 @@ func TestLeaderRefuses(t *testing.T) {
 
 		g = caughtUp(t, withID(id)).refuse(2)
 		require.True(t, g.grantsPreVote(4-id, 2))
+		require.Equal(t, turn, g.untilStanding(), "a nearby rival asks for votes before this turn")
+
+		const roundTrip = 40
+		g = caughtUp(t, withID(id))
+		g.tick(g.now + roundTrip)
+		require.True(t, g.refuse(2).grantsPreVote(4-id, 2))
 		require.Equal(t, 100+turn, g.untilStanding())
 	}
 }
@@ -118,10 +124,22 @@ func TestOneOfTwoRivalsGivesWay(t *testing.T) {
 
 func TestGivingWayIsLimited(t *testing.T) {
 	g := caughtUp(t, withID(3)).refuse(2)
+	g.untilStanding()
 	for _, delay := range []Ticks{120, 120, 0} {
 		require.True(t, g.grantsPreVote(1, 2))
 		require.Equal(t, delay, g.untilStanding())
 	}
+}
+
+func TestVoterThatACandidateHasMissedStandsAgainOnce(t *testing.T) {
+	g := caughtUp(t, nil)
+	g.untilStanding()
+	delayAfterEpoch := func(epoch Epoch) Ticks {
+		g.answer(g.request(3, Vote), Message{Epoch: epoch, Leader: NoReplica, Error: FencedLeaderEpoch})
+		return g.untilStanding()
+	}
+	require.Equal(t, Ticks(110), delayAfterEpoch(3))
+	require.GreaterOrEqual(t, delayAfterEpoch(4), g.r.cfg.ElectionTimeout)
 }
 
 func TestVoterWithTheLongerLogStandsSoon(t *testing.T) {
@@ -194,6 +212,36 @@ func TestLeaderWithoutFetchesResignsEarlyAndStandsLast(t *testing.T) {
 	}
 	require.Equal(t, Ticks(500), delayAsSuccessor(5, UnknownOffset))
 	require.Zero(t, delayAsSuccessor(6, 1), "after a leader that has committed")
+}
+
+func TestLeaderThatNobodyReachesResignsSooner(t *testing.T) {
+	const election = 30
+	// elected returns a leader of epoch 3, of which voter 3 knows.
+	elected := func(lastEpoch Epoch) *rig {
+		g := newRig(t, logOf(2, EpochStart{Epoch: lastEpoch}), nil).follow(2)
+		g.untilStanding()
+		g.reply(3, Message{Leader: 2, Granted: true})
+		g.tick(g.now + election)
+		g.reply(3, Message{Leader: NoReplica, Granted: true})
+		g.flush()
+		g.reply(3, Message{Leader: 1})
+		return g
+	}
+	g := elected(2)
+	require.Equal(t, g.now+2000, g.r.LeadsUntil(), "one voter cannot elect another leader")
+	g.reply(2, Message{Leader: 1})
+	require.Equal(t, g.now+250+2*election, g.out.Wake)
+	g.tick(g.out.Wake)
+	require.Equal(t, Resigned, g.state().Role)
+
+	g = elected(1)
+	g.reply(2, Message{Leader: 1})
+	require.Equal(t, g.now+2000, g.r.LeadsUntil(), "the previous leader may have resigned too soon")
+
+	g = elected(2)
+	g.reply(2, Message{Leader: 1})
+	g.ask(2, Message{Kind: Fetch, Epoch: 3, Offset: 9, LastEpoch: 2})
+	require.Equal(t, g.now+2000, g.r.LeadsUntil(), "a diverging voter has connected")
 }
 
 func TestOneRefusalDeposesNoLeader(t *testing.T) {

@@ -31,6 +31,9 @@ func (f *fetchRequest) hasten(r *Replica) {
 func (r *Replica) handleFetchRequest(in *Input) {
 	m := in.Message
 	observer := voterIndex(r.voters, m.From) < 0
+	if !observer {
+		r.lead.firstFetch.arrived() // even if its log diverges
+	}
 	awaitsTurn := observer && r.awaitsTurn(m) // before the fetch is recorded
 	answer, readTo := r.fetchRequest(m)
 	if r.parkPipelined(in, &answer) {

@@ -12,6 +12,7 @@ type leaderState struct {
 	progress      []Progress // progress of all fetching replicas, for Describe
 	checkQuorum   Ticks      // when the leader resigns unless a majority has fetched
 	hadQuorum     bool       // a majority has fetched in this epoch
+	firstFetch    firstFetch
 	heartbeat     Ticks      // when to check which voters need a BeginQuorumEpoch
 	batch         Offset     // base offset of the last client batch
 	committed     Ticks      // the last time the high watermark rose or the log was fully committed
@@ -48,6 +49,7 @@ func (l *leaderState) start(r *Replica) {
 		scratch:    append(l.scratch[:0], make([]Offset, n)...),
 		heartbeat:  r.now,
 		committed:  r.now,
+		firstFetch: firstFetch{isUrgent: r.succeedsWorkingLeader(), deadline: Never},
 	}
 	for i := range l.voters {
 		l.voters[i].end = UnknownOffset // includes the leader, until it flushes a record of the epoch
@@ -229,12 +231,13 @@ func (r *Replica) restartCheckQuorum() {
 }
 
 // LeadsUntil returns the time at which a leader resigns, unless a majority fetches before. It is undefined in other roles.
-func (r *Replica) LeadsUntil() Ticks { return r.lead.checkQuorum }
+func (r *Replica) LeadsUntil() Ticks { return min(r.lead.checkQuorum, r.lead.firstFetch.deadline) }
 
 // noteQuorum records a voter's fetch for check-quorum. The leader counts toward the majority if it is a voter.
 func (r *Replica) noteQuorum(voter int) {
 	l := &r.lead
 	l.voters[voter].fetched = true
+	l.firstFetch.arrived()
 	n := 0
 	if r.self >= 0 {
 		n = 1
@@ -250,26 +253,8 @@ func (r *Replica) noteQuorum(voter int) {
 	}
 }
 
-// expectFirstFetches leaves a new leader one fetch timeout once a majority knows of it. Voters that have not fetched by
-// then cannot connect to it, and have given up on it themselves.
-func (r *Replica) expectFirstFetches() {
-	l := &r.lead
-	if l.hadQuorum || r.hw != UnknownOffset {
-		return
-	}
-	informed := 0
-	for i := range l.voters {
-		if i == r.self || l.voters[i].answered {
-			informed++
-		}
-	}
-	if informed >= majority(len(l.voters)) {
-		l.checkQuorum = min(l.checkQuorum, r.now+r.cfg.FetchTimeout)
-	}
-}
-
 func (r *Replica) leaderWake() Ticks {
-	wake := min(r.lead.checkQuorum, r.clients.wake())
+	wake := min(r.LeadsUntil(), r.clients.wake())
 	if len(r.lead.voters) > 1 || r.self < 0 {
 		wake = min(wake, r.lead.heartbeat)
 	}

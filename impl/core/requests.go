@@ -184,7 +184,7 @@ func (r *Replica) requestFailed(in *Input) {
 	leads := r.role == Follower && p.id == r.leader
 	switch {
 	case leads && in.Refused:
-		r.leaderRefuses()
+		r.leaderRefuses(r.now - p.sent)
 		r.backOff(p)
 	case leads && p.kind == Fetch && in.Error == BrokerNotAvailable && !p.failed:
 		p.failed = true // the connection closed; retry at once to learn whether the peer is still up
@@ -256,6 +256,9 @@ func (r *Replica) handleResponse(in *Input) {
 		switch {
 		case !r.learn(m.Epoch, m.Leader, false):
 			r.backOff(p)
+		case role == Prospective && r.role == Unattached:
+			r.done(action, in)
+			r.missedCandidate(r.now - answered.sent)
 		case epoch != r.epoch || role != r.role:
 			r.done(action, in)
 		default:

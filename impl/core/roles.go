@@ -8,6 +8,8 @@ import "slices"
 
 type nomineeState struct {
 	votes []ballot // one for each voter
+	// stood is when the latest pre-vote began.
+	stood Ticks
 	// oldPeer is set if a voter does not support Pre-Vote. A Prospective then becomes a Candidate directly.
 	oldPeer bool
 	// Without Pre-Vote, a candidate backs off after each lost election, for longer each time.
@@ -108,6 +110,7 @@ func (r *Replica) becomeProspective() {
 	r.assert(r.role == Follower || r.role == Unattached || r.role == Candidate, "became Prospective from an invalid role")
 	r.role = Prospective
 	r.suspicion.active = true
+	r.nominee.stood = r.now
 	r.nominee.start(r.voters, r.self)
 	r.restartElectionTimer()
 	r.resetConnections()
@@ -228,7 +231,7 @@ func (r *Replica) expireRole() bool {
 		}
 		r.stand()
 	case Leader:
-		if r.now < r.lead.checkQuorum {
+		if r.now < r.LeadsUntil() {
 			return false
 		}
 		r.lostQuorum = true

@@ -346,6 +346,7 @@ func TestNoHeartbeatDuringSnapshotFetch(t *testing.T) {
 	for _, o := range []*Op{g.request(2, BeginQuorumEpoch), g.request(3, BeginQuorumEpoch)} {
 		g.answer(o, Message{Epoch: g.state().Epoch, Leader: 1})
 	}
+	g.ask(2, Message{Kind: Fetch, Epoch: g.state().Epoch}) // the response names the snapshot
 	g.tick(g.r.lead.heartbeat - 1)
 	g.ask(2, Message{Kind: FetchSnapshot, Epoch: g.state().Epoch, SnapshotID: SnapshotID{10, 3}, MaxBytes: 10})
 	g.tick(g.now + 1)

@@ -3,7 +3,8 @@ package timers
 import "github.com/quorate/quorate/spec/kraft"
 
 // With [Model].FastFailover, timers fire early or late by the rule that docs/availability.md describes. The models omit
-// resignations, the early retries after a lost election, and the timing of a leader from which no majority can fetch.
+// resignations, the early retries after a lost election, and the timing of a leader from which no majority can fetch. A turn is no
+// longer than a message takes, so the voters are never near enough to keep their turns beside a rival.
 
 const (
 	// turnTicks is the wait before a follower stands, and patienceTicks the time for which it gives way to a rival.

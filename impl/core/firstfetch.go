@@ -1,0 +1,46 @@
+package core
+
+// A candidate asks for votes on its own connections, so it can win although nobody can connect to it. Such a leader never commits.
+
+// firstFetch is a new leader's wait for a sign that some voter can connect to it.
+type firstFetch struct {
+	isUrgent bool // the leader may resign before a fetch timeout has passed
+	deadline Ticks
+}
+
+func (f *firstFetch) arrived() { *f = firstFetch{deadline: Never} }
+
+// succeedsWorkingLeader reports whether a new leader has records from a leader of the previous epoch.
+func (r *Replica) succeedsWorkingLeader() bool {
+	return r.log.end > 0 && r.log.lastEpoch() == r.epoch-1 && !r.lostQuorum
+}
+
+// expectFirstFetches shortens a new leader's wait for fetches, after a voter has answered its BeginQuorumEpoch.
+//
+// Once a majority knows of it, it waits one fetch timeout. By then, voters that have not fetched have given up on it themselves.
+//
+// If those voters are a majority without it, and none of them fetches, it resigns sooner. Its own election has shown how long
+// connections and flushes take. In case they have become slower, the next leader waits the whole time.
+func (r *Replica) expectFirstFetches() {
+	l := &r.lead
+	if l.hadQuorum || r.hw != UnknownOffset {
+		return
+	}
+	informed, others := 0, 0
+	for i := range l.voters {
+		switch {
+		case i == r.self:
+			informed++
+		case l.voters[i].answered:
+			informed++
+			others++
+		}
+	}
+	if informed >= majority(len(l.voters)) {
+		l.checkQuorum = min(l.checkQuorum, r.now+r.cfg.FetchTimeout)
+	}
+	if others >= majority(len(l.voters)) && l.firstFetch.isUrgent && r.cfg.PreVote {
+		election := r.now - r.nominee.stood
+		l.firstFetch.deadline = min(l.firstFetch.deadline, r.now+r.cfg.ElectionTimeout/4+2*election)
+	}
+}
