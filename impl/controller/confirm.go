@@ -3,6 +3,7 @@ package controller
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/metadata"
@@ -18,9 +19,30 @@ func needsCommit(err error) bool {
 	return ok && failure.Code == core.BrokerNotAvailable
 }
 
+// confirm is confirmByCommit for a read. It also keeps asking the voters, since the fault may end long before a slow commit does.
+func (c *Controller) confirm(t *term, as priority) error {
+	const askAgainAfter = 50 * time.Millisecond
+	asking, stop := context.WithCancel(t.lease)
+	committed := make(chan error, 1)
+	go func() {
+		defer stop()
+		committed <- c.confirmByCommit(t, as)
+	}()
+	for {
+		select {
+		case <-asking.Done():
+			return <-committed
+		case <-time.After(askAgainAfter):
+		}
+		if _, err := (*c.quorum.Load()).Read(asking); err == nil && !t.superseded.Load() {
+			return nil
+		}
+	}
+}
+
 // confirmByCommit proves that a term has not ended before the call. The caller must not hold up the queue or the pipeline.
-func (c *Controller) confirmByCommit(t *term) error {
-	if err := c.queue.enter(context.Background(), ordinary); err != nil { // a decision relies on the next offset
+func (c *Controller) confirmByCommit(t *term, as priority) error {
+	if err := c.queue.enter(context.Background(), as); err != nil { // a decision relies on the next offset
 		return err
 	}
 	done := t.pipeline.submitNoOp()
@@ -49,7 +71,7 @@ func (p *pipeline) confirmLater(r *run, group []*proposal) {
 		r.pending -= x.size
 	}
 	go func() {
-		err := p.c.confirmByCommit(p.t)
+		err := p.c.confirm(p.t, lifecycle) // the group may have heartbeats
 		for _, x := range group {
 			x.done <- err
 		}

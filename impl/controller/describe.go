@@ -26,7 +26,7 @@ func (c *Controller) describe(q *kmsg.DescribeConfigsRequest) kmsg.Response {
 	if t, quorum := c.activeTerm(), c.quorum.Load(); t != nil && quorum != nil {
 		_, err = (*quorum).Read(t.lease)
 		if needsCommit(err) {
-			err = c.confirmByCommit(t)
+			err = c.confirm(t, ordinary)
 		}
 		err = t.outcome(err)
 	} else if c.describesItself(q) {

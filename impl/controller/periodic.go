@@ -142,5 +142,5 @@ func (c *Controller) writeNoOp(t *term, last *int64) error {
 		*last = end
 		return nil
 	}
-	return c.confirmByCommit(t)
+	return c.confirmByCommit(t, ordinary)
 }

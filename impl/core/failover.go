@@ -21,6 +21,8 @@ type suspicion struct {
 	sign   sign
 	// failedAgain is set if another request to the leader has failed since the sign.
 	failedAgain bool
+	// hasRetried is set if a lost pre-vote has been repeated early, and isTransfer if the leader has chosen one successor.
+	hasRetried, isTransfer bool
 	// roundTrip is the time that a refused connection has taken.
 	roundTrip Ticks
 }
@@ -113,13 +115,15 @@ func (r *Replica) leaderDenies(action string, in *Input) {
 // leaderResigns handles an EndQuorumEpoch. Kafka's long delays remain without Pre-Vote, and if the leader has chosen one successor.
 func (r *Replica) leaderResigns(preferred []ReplicaKey) {
 	delay := endQuorumDelay(preferred, r.key(), r.cfg.ElectionBackoffMax)
-	switch isTransfer := len(preferred) == 1; {
+	isTransfer := len(preferred) == 1
+	switch {
 	case r.cfg.PreVote && !isTransfer:
 		delay = min(delay+r.handicap(), r.turn())
 	case r.suspicion.sign == deniedLeading:
 		r.follow.deadline = r.now + r.cfg.FetchTimeout // the chosen voter gets its full time
 	}
 	r.loseLeader(endedEpoch, delay)
+	r.suspicion.isTransfer = isTransfer
 }
 
 func (r *Replica) rejectsPreVotes() bool { return r.cfg.PreVote && r.mayStand() && r.follow.fetched }
@@ -158,6 +162,9 @@ func (r *Replica) answeredPreVote(m *Message, granted bool) {
 	case r.wasRejectedBy(rival):
 		// The rival's log is too short. It rejected this replica only because it still had a leader, so ask it again.
 		r.nominee.votes[rival] = unrecorded
+		if len(r.voters) > 3 && r.rank() > 1 { // others may wait for the same pre-vote, and would win it at the same moment
+			r.peers[rival].backoff = r.now + r.turn()
+		}
 	case r.role == Follower && r.suspicion.active:
 		// This replica has stood too early, and may be the only one that can win.
 		r.standAt(min(r.follow.deadline, r.now+r.turn()))
@@ -216,6 +223,16 @@ func (r *Replica) rejected(by *peer) {
 		r.hurried = true
 		roundTrip := r.now - by.sent
 		r.electionDeadline = min(r.electionDeadline, r.now+r.patience()+2*r.rank()*roundTrip)
+	}
+}
+
+// lostPreVote handles a majority's "no" after a refused connection. Voters that wait for a slow flush notice the loss of the
+// leader later, so this replica stands once more.
+func (r *Replica) lostPreVote() {
+	r.abandonPreVote()
+	if r.role == Follower && r.suspicion.sign == refusedConnection && !r.suspicion.hasRetried {
+		r.suspicion.hasRetried = true
+		r.standAt(r.now + r.patience())
 	}
 }
 

@@ -217,8 +217,9 @@ func TestLeaderWithoutFetchesResignsEarlyAndStandsLast(t *testing.T) {
 func TestLeaderThatNobodyReachesResignsSooner(t *testing.T) {
 	const election = 30
 	// elected returns a leader of epoch 3, of which voter 3 knows.
-	elected := func(lastEpoch Epoch) *rig {
+	elected := func(lastEpoch Epoch, successors ...ReplicaID) *rig {
 		g := newRig(t, logOf(2, EpochStart{Epoch: lastEpoch}), nil).follow(2)
+		g.ask(2, Message{Kind: EndQuorumEpoch, Epoch: 2, Preferred: voters(successors...)})
 		g.untilStanding()
 		g.reply(3, Message{Leader: 2, Granted: true})
 		g.tick(g.now + election)
@@ -233,6 +234,10 @@ func TestLeaderThatNobodyReachesResignsSooner(t *testing.T) {
 	require.Equal(t, g.now+250+2*election, g.out.Wake)
 	g.tick(g.out.Wake)
 	require.Equal(t, Resigned, g.state().Role)
+
+	g = elected(2, 1)
+	g.reply(2, Message{Leader: 1})
+	require.Equal(t, g.now+2000, g.r.LeadsUntil(), "a transfer has chosen it")
 
 	g = elected(1)
 	g.reply(2, Message{Leader: 1})

@@ -10,9 +10,10 @@ type firstFetch struct {
 
 func (f *firstFetch) arrived() { *f = firstFetch{deadline: Never} }
 
-// succeedsWorkingLeader reports whether a new leader has records from a leader of the previous epoch.
-func (r *Replica) succeedsWorkingLeader() bool {
-	return r.log.end > 0 && r.log.lastEpoch() == r.epoch-1 && !r.lostQuorum
+// mayResignEarly reports whether a new leader's wait is urgent. One that a transfer has chosen gets the whole time.
+func (r *Replica) mayResignEarly() bool {
+	succeedsWorkingLeader := r.log.end > 0 && r.log.lastEpoch() == r.epoch-1 && !r.lostQuorum
+	return succeedsWorkingLeader && !r.suspicion.isTransfer
 }
 
 // expectFirstFetches shortens a new leader's wait for fetches, after a voter has answered its BeginQuorumEpoch.

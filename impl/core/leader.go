@@ -49,7 +49,7 @@ func (l *leaderState) start(r *Replica) {
 		scratch:    append(l.scratch[:0], make([]Offset, n)...),
 		heartbeat:  r.now,
 		committed:  r.now,
-		firstFetch: firstFetch{isUrgent: r.succeedsWorkingLeader(), deadline: Never},
+		firstFetch: firstFetch{isUrgent: r.mayResignEarly(), deadline: Never},
 	}
 	for i := range l.voters {
 		l.voters[i].end = UnknownOffset // includes the leader, until it flushes a record of the epoch
