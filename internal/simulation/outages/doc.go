@@ -13,5 +13,10 @@
 // An embedded node forwards its clients' calls. A controller does not, so a call to kraftd goes to all controllers until one serves it.
 // The time that Kafka's own clients need to find the leader is therefore not included.
 //
+// # Loads
+//
+// The rows named load-* add callers of Apply, Submit, Query or QueryStale, with their own rates, sizes, costs and deadlines. Each
+// of those calls is also checked for its order and its result. The steady clients then show what the load costs other callers.
+//
 // A seed determines the faults and the hardware's delays, but not the order of goroutines or the nodes' random timeouts.
 package outages

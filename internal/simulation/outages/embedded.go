@@ -3,7 +3,6 @@ package outages
 import (
 	"context"
 	"fmt"
-	"io"
 	"log/slog"
 	"os"
 	"strings"
@@ -18,19 +17,28 @@ import (
 
 // embedded is the program of package replicated. Each node is an entrance.
 type embedded struct {
-	r     *run
-	nodes []atomic.Pointer[replicated.Node] // nil unless the node is open
+	r       *run
+	nodes   []atomic.Pointer[replicated.Node] // nil unless the node is open
+	journal journal
 }
 
 func newEmbedded(r *run) program {
-	return &embedded{r, make([]atomic.Pointer[replicated.Node], r.voters)}
+	return &embedded{r, make([]atomic.Pointer[replicated.Node], r.voters), journal{written: map[*replicated.Node]int{}}}
+}
+
+func (e *embedded) newMachine() replicated.StateMachine {
+	m := &countingMachine{journal: &e.journal}
+	if e.r.hasReports {
+		return reportingMachine{m}
+	}
+	return m
 }
 
 func (e *embedded) serve(m *member, p *simhost.Process) {
 	stop := make(chan os.Signal, 1)
 	p.Host.Notify(stop, os.Interrupt, syscall.SIGTERM)
 	cfg := replicated.Config{
-		ID: m.id, Dir: dataDir, Addr: m.addr(), Machine: emptyMachine{}, Bootstrap: true,
+		ID: m.id, Dir: dataDir, Addr: m.addr(), Machine: e.newMachine(), Bootstrap: true,
 		Logger: slog.New(slog.NewTextHandler(e.r.log, nil)),
 		Tune: func(c *node.Config) {
 			c.Host = p.Host
@@ -88,14 +96,4 @@ func (e *embedded) transfer(at, to *member) error {
 	ctx, cancel := context.WithTimeout(e.r.ctx, deadline)
 	defer cancel()
 	return e.nodes[at.id].Load().TransferLeadership(ctx, to.id)
-}
-
-// emptyMachine has no state, and takes no time.
-type emptyMachine struct{}
-
-func (emptyMachine) Apply([]byte) []byte     { return nil }
-func (emptyMachine) Query([]byte) []byte     { return nil }
-func (emptyMachine) Restore(io.Reader) error { return nil }
-func (emptyMachine) Snapshot() (func(io.Writer) error, error) {
-	return func(io.Writer) error { return nil }, nil
 }

@@ -41,6 +41,15 @@ func favourite(f fault) fault {
 	return func(r *run, _ *member) { f(r, r.followers[0]) }
 }
 
+// followersFrom gives a fault to the followers from an index on.
+func followersFrom(index int, f fault) fault {
+	return func(r *run, _ *member) {
+		for _, m := range r.followers[index:] {
+			f(r, m)
+		}
+	}
+}
+
 // everywhere gives all nodes a fault.
 func everywhere(f fault) fault {
 	return func(r *run, _ *member) {
@@ -74,6 +83,40 @@ func restarted(r *run, m *member) {
 	stopped(r, m)
 	time.Sleep(time.Second)
 	r.start(m)
+}
+
+// downFor kills a node, and starts it again later.
+func downFor(d time.Duration) fault {
+	return func(r *run, m *member) {
+		killed(r, m)
+		time.Sleep(d)
+		r.start(m)
+	}
+}
+
+// cutOffFor delays all packets of a node until some time has passed.
+func cutOffFor(d time.Duration) fault {
+	return func(r *run, m *member) {
+		for _, other := range r.others(m) {
+			m.Cut(other.Computer, d)
+			other.Cut(m.Computer, d)
+		}
+	}
+}
+
+// randomFaults gives random nodes a number of short faults, which may overlap.
+func randomFaults(count int) fault {
+	return func(r *run, _ *member) {
+		for range count {
+			time.Sleep(500*time.Millisecond + r.upTo(time.Second))
+			d := r.upTo(3 * time.Second)
+			slowDisk := func(_ *run, m *member) { m.SlowFlushes(50*time.Millisecond, d) }
+			faults := []fault{downFor(d), restarted, cutOffFor(d), refusesFor(d / 10), slowDisk}
+			victim := r.members[r.random.IntN(r.voters)]
+			r.awaitReady(victim)
+			faults[r.random.IntN(len(faults))](r, victim)
+		}
+	}
 }
 
 // staleName is how long resolvers cache an old address.

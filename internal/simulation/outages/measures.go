@@ -27,10 +27,21 @@ const (
 	Records Measure = "records"
 	// FailedTransfers is 1 if a transfer of the leadership has not elected the chosen voter.
 	FailedTransfers Measure = "failed-transfers"
+
+	// LoadFailed is the percentage of a load's calls that have failed, and LoadLatency the time within which nine in ten have returned.
+	LoadFailed  Measure = "load-failed"
+	LoadLatency Measure = "load-latency"
+	// LoadUnknown is the percentage that have ended with ErrUnknown. It includes the calls in the background.
+	LoadUnknown Measure = "load-unknown"
+	// BrokenPromises is the number of a load's calls that contradict docs/embedding.md. The log describes them.
+	BrokenPromises Measure = "broken-promises"
 )
 
 // AllMeasures lists the measures in the order of the table.
-var AllMeasures = []Measure{NoWrite, NoRead, Recovery, Failed, Elections, Unfenced, Records, FailedTransfers}
+var AllMeasures = []Measure{
+	NoWrite, NoRead, Recovery, Failed, Elections, Unfenced, Records, FailedTransfers,
+	LoadFailed, LoadUnknown, LoadLatency, BrokenPromises,
+}
 
 // Measures holds the figures that apply to a scenario.
 type Measures map[Measure]int
@@ -138,5 +149,8 @@ func (h history) percentFailed() int {
 	if all == 0 {
 		return 100
 	}
-	return (100*failed + all - 1) / all
+	return percent(failed, all)
 }
+
+// percent rounds up, so that 0 means none.
+func percent(part, all int) int { return (100*part + all - 1) / all }

@@ -19,7 +19,7 @@ type figure struct{ median, worst, bound int }
 const figureFormat = "%d %d <=%d"
 
 // slack is the least room that a bound leaves, since no run repeats exactly. A recovery is 0 or at least [noticeable].
-var slack = Measures{NoWrite: 5, NoRead: 5, Recovery: 500, Failed: 3, Unfenced: 500}
+var slack = Measures{NoWrite: 5, NoRead: 5, Recovery: 500, Failed: 3, Unfenced: 500, LoadFailed: 3, LoadUnknown: 3, LoadLatency: 5}
 
 // summarize returns the figure of some runs. Its bound ignores the worst twelfth of them, and adds a fifth.
 func summarize(runs []Measures, m Measure) figure {

@@ -97,7 +97,7 @@ func (s Scenario) Run(seed uint64, log io.Writer) (Measures, error) {
 	leaked := simhost.Run(func() {
 		var end func()
 		r.ctx, end = context.WithCancel(context.Background())
-		r.world = simhost.NewWorld(seed, simhost.Hardware{Latency: near / 2, Flush: flush, Window: 1 << 20})
+		r.world = simhost.NewWorld(seed, simhost.Hardware{Latency: near / 2, Flush: flush, Window: 1 << 20, Bandwidth: s.bandwidth})
 		r.program = s.newProgram(r)
 		if r.form() {
 			r.startSteadyClients()

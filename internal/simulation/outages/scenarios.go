@@ -19,10 +19,12 @@ type Scenario struct {
 	newProgram    func(*run) program
 	voters        int
 	roundTrip     time.Duration
+	bandwidth     int // bytes per second on each connection; 0: no limit
 	timeouts      timeouts
 	kinds         []kind
 	oneAtATime    bool // a steady client waits for each call
 	watchesVotes  bool // see hearsNoVotes
+	hasReports    bool // see reportingMachine
 	needsElection bool // a run without one has not had its fault
 	// fault must call [run.begin]. The run ends when it has returned, and lasts has passed since that call.
 	fault func(*run)
@@ -40,6 +42,7 @@ func Scenarios() []Scenario {
 	t.addElections()
 	t.addReads()
 	t.addWaits()
+	t.addLoads()
 	slices.SortFunc(t, func(a, b Scenario) int { return strings.Compare(a.Name, b.Name) })
 	return t
 }
@@ -101,6 +104,8 @@ func (t *table) addElections() {
 		t.add(row+"removed", atLeader(favourite(removedUnawares), loss))
 		t.add(row+"hears-no-votes", atLeader(favourite(hearsNoVotes), loss), func(s *Scenario) { s.watchesVotes = true })
 	}
+	t.add("kraftd/5/near/two-slow-disks-leader-killed", atLeader(followersFrom(2, flushesTake(200*ms)), after(second), killed))
+	t.add("kraftd/5/near/three-slow-disks-leader-killed", atLeader(followersFrom(1, flushesTake(150*ms)), after(second), killed))
 	t.add("embedded/3/*/leader-resets", atLeader(refusesFor(0)), limit(Elections, 0))
 	t.add("embedded/3/near/leader-refuses-5ms", atLeader(refusesFor(5*time.Millisecond)), limit(Elections, 0))
 	t.add("embedded/3/near/leader-refuses-30ms-on-slow-disks",
@@ -136,7 +141,7 @@ func (t *table) addReads() {
 	t.add(row+"900ms-trips", countingRecords(farAway(900*time.Millisecond)), onlyReads, limit(Records, 0))
 	t.add(row+"follower-killed", countingRecords(favourite(killed)), onlyReads, limit(Records, 0))
 	t.add(row+"leader-without-route", countingRecords(outgoing(simhost.NoRoute)), onlyReads)
-	t.add(row+"leader-briefly-without-route-on-slow-disks", atLeader(everywhere(flushesTake(time.Second)),
+	t.add("*/3/near/only-reads-leader-briefly-without-route-on-slow-disks", atLeader(everywhere(flushesTake(time.Second)),
 		outgoing(simhost.NoRoute), after(0), outgoing(simhost.Accept)), onlyReads)
 	t.add(row+"leader-dropped", countingRecords(outgoing(simhost.Drop)), onlyReads)
 }

@@ -60,6 +60,12 @@ func lasts(d time.Duration) option { return func(s *Scenario) { s.lasts = d } }
 
 func with(t timeouts) option { return func(s *Scenario) { s.timeouts = t } }
 
+func megabits(perSecond float64) option {
+	return func(s *Scenario) { s.bandwidth = int(perSecond * 1e6 / 8) }
+}
+
+func hasReports(s *Scenario) { s.hasReports = true }
+
 func needsElection(s *Scenario) { s.needsElection = true }
 
 // mustRecover is for faults that leave a majority of healthy voters connected.

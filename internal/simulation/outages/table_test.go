@@ -31,7 +31,8 @@ const (
 	quickRows = `/3/near/leader-(killed|stopped|without-names)$|embedded/3/distant/leader-without-power|forgotten`
 	mergeRows = quickRows + `|embedded/3/near/(leader|only|transfer|rolling)|kraftd/3/near/(dead-broker|(drop|refuse)-LA,LB)` +
 		`|embedded/5/near/leader-killed-favourite|embedded/5/distant/leader-stopped(-favourite-apart-from-rival)?$` +
-		`|unfit-leaders-drop`
+		`|unfit-leaders-drop|two-slow-disks|near/load-random|load-(mixed-deadlines-slow-disk|hung-disk)-apply` +
+		`|load-(1mbit-large-result|10mbit-dead-connection|costly-100ms-trips)-submit-at-follower`
 )
 
 func TestMain(m *testing.M) {
