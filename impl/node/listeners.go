@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"time"
 
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/core"
@@ -90,9 +91,13 @@ func (s *sockets) close() {
 
 // server returns the settings of a server that do not depend on a replica.
 func (c *Config) server(codec *wire.Codec, answer func(context.Context, []byte, *wire.Request) []byte) server.Config {
+	var keepAlive time.Duration
+	if c.OnCall != nil {
+		keepAlive = time.Duration(c.Core.WithTimes().RequestTimeout) * time.Millisecond / 2
+	}
 	return server.Config{
 		ID: c.ID, Codec: codec, SuperUsers: c.SuperUsers, MaxConnections: c.MaxConnections, Limits: c.limits,
-		Properties: c.Properties, Answer: answer,
+		Properties: c.Properties, Answer: answer, KeepAlive: keepAlive,
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/node/internal/dial"
@@ -22,12 +23,26 @@ func Call(ctx context.Context, cfg Config, addr string, request []byte) ([]byte,
 		return nil, err
 	}
 	defer conn.Close()
-	return n.call(ctx, conn, request)
+	return n.call(ctx, conn, (*dial.Conn).Ask, request)
 }
 
 // CallLeader is [Call] for the leader that this node knows, on a pooled connection. The error is an
 // [*OpError], which is ErrUnknown if the request may have arrived.
 func (n *Node) CallLeader(ctx context.Context, request []byte) ([]byte, error) {
+	return n.callLeader(ctx, (*dial.Conn).Ask, request)
+}
+
+// CallLeaderWithKeepAlive is [Node.CallLeader] without its limit of two request timeouts. It waits as long as the request or
+// the response makes progress, or the leader's OnCall runs. A dead connection still fails after that limit, as does
+// a leader before version 0.9 that has not begun to respond.
+func (n *Node) CallLeaderWithKeepAlive(ctx context.Context, request []byte) ([]byte, error) {
+	return n.callLeader(ctx, (*dial.Conn).AskWithKeepAlive, request)
+}
+
+// exchange sends a request and waits for the response.
+type exchange func(*dial.Conn, kmsg.Request, time.Duration) (kmsg.Response, error)
+
+func (n *Node) callLeader(ctx context.Context, ask exchange, request []byte) ([]byte, error) {
 	leader := n.Leader()
 	addr := n.addresses.Addr(leader)
 	if leader == core.NoReplica || addr == "" {
@@ -46,7 +61,7 @@ func (n *Node) CallLeader(ctx context.Context, request []byte) ([]byte, error) {
 		conn = &pooledConn{Conn: opened, addr: addr, close: cancel}
 	}
 	began := n.idleConns.returned.Load()
-	response, err := n.call(ctx, conn.Conn, request)
+	response, err := n.call(ctx, conn.Conn, ask, request)
 	if err != nil {
 		conn.close()
 		n.idleConns.closeUnusedSince(began)
@@ -56,9 +71,9 @@ func (n *Node) CallLeader(ctx context.Context, request []byte) ([]byte, error) {
 	return response, nil
 }
 
-func (n *Node) call(ctx context.Context, conn *dial.Conn, request []byte) ([]byte, error) {
+func (n *Node) call(ctx context.Context, conn *dial.Conn, ask exchange, request []byte) ([]byte, error) {
 	stop := context.AfterFunc(ctx, func() { conn.Close() })
-	r, err := conn.Ask(&kmsg.EnvelopeRequest{RequestData: request}, 2*n.requestTimeout())
+	r, err := ask(conn, &kmsg.EnvelopeRequest{RequestData: request}, 2*n.requestTimeout())
 	if !stop() {
 		return nil, ctx.Err()
 	} else if err != nil {

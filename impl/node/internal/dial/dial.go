@@ -133,14 +133,9 @@ func (c *Conn) versions() (core.ErrorCode, error) {
 // Ask sends one request, in the newest version that the peer and kmsg support, and waits for the
 // response.
 func (c *Conn) Ask(q kmsg.Request, timeout time.Duration) (kmsg.Response, error) {
-	version, ok := c.Peer.Offered[wire.API(q.Key())]
-	if !ok {
-		return nil, fmt.Errorf("%s of %s %w", kmsg.NameForKey(q.Key()), c.addr, ErrNotServed)
+	if err := c.chooseVersion(q); err != nil {
+		return nil, err
 	}
-	if version.Min > q.MaxVersion() {
-		return nil, fmt.Errorf("%s of %s below version %d %w", kmsg.NameForKey(q.Key()), c.addr, version.Min, ErrNotServed)
-	}
-	q.SetVersion(min(version.Max, q.MaxVersion()))
 	h := wire.Header{ClientID: c.name, Correlation: 1}
 	c.SetDeadline(time.Now().Add(timeout))
 	if _, err := c.Write(c.codec.AppendBodyRequest(nil, h, q)); err != nil {
@@ -151,6 +146,18 @@ func (c *Conn) Ask(q kmsg.Request, timeout time.Duration) (kmsg.Response, error)
 		return nil, err
 	}
 	return c.codec.ReadBody(frame, h, q)
+}
+
+func (c *Conn) chooseVersion(q kmsg.Request) error {
+	version, ok := c.Peer.Offered[wire.API(q.Key())]
+	if !ok {
+		return fmt.Errorf("%s of %s %w", kmsg.NameForKey(q.Key()), c.addr, ErrNotServed)
+	}
+	if version.Min > q.MaxVersion() {
+		return fmt.Errorf("%s of %s below version %d %w", kmsg.NameForKey(q.Key()), c.addr, version.Min, ErrNotServed)
+	}
+	q.SetVersion(min(version.Max, q.MaxVersion()))
+	return nil
 }
 
 // Reader returns the buffered reader of responses.

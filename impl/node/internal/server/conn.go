@@ -64,6 +64,8 @@ type Conn struct {
 	reader  *bufio.Reader     // owned by read, or by the watcher while it runs
 	watcher disconnectWatcher // owned by read
 
+	keepAlive keepAlive
+
 	mu      sync.Mutex
 	open    int   // requests whose responses are not written yet; guarded by mu
 	pending int   // open requests that were passed to the core; guarded by mu
@@ -185,6 +187,10 @@ func (c *Conn) request(r *bufio.Reader, buf []byte) (req *wire.Request, kept []b
 
 // readFrame reads the next frame, once there is memory for it.
 func (c *Conn) readFrame(r *bufio.Reader, buf []byte) ([]byte, error) {
+	isKeptAlive := c.wantsKeepAlive(r)
+	if isKeptAlive {
+		c.startKeepAlive()
+	}
 	limit, err := c.limit(r)
 	if err != nil {
 		return nil, err
@@ -197,6 +203,9 @@ func (c *Conn) readFrame(r *bufio.Reader, buf []byte) ([]byte, error) {
 			}
 			defer arrived()
 		}
+	}
+	if isKeptAlive {
+		return c.readWithKeepAlive(r, limit, buf)
 	}
 	return wire.ReadFrame(r, limit, buf)
 }
@@ -255,6 +264,7 @@ func (c *Conn) read() (known bool) {
 	var buf []byte
 	trial := time.Now().Add(c.s.cfg.Limits.Trial)
 	defer c.releaseMemory()
+	defer c.keepAlive.stop()
 	for {
 		c.releaseMemory()
 		if c.await(r, trial) != nil {
@@ -290,6 +300,7 @@ func (c *Conn) read() (known bool) {
 			} else {
 				f.B = c.s.cfg.Answer(c.ctx, f.B[:0], req)
 			}
+			c.keepAlive.stop()
 			if c.stopWatcher() || len(f.B) == 0 {
 				return known
 			}

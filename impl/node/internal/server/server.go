@@ -55,6 +55,8 @@ type Config struct {
 	// MaxConnections bounds the connections of clients that are not voters.
 	MaxConnections int
 	Limits         Limits // zero: DefaultLimits
+	// KeepAlive is the time between the empty frames that a call may ask for. With 0, there are none.
+	KeepAlive time.Duration
 	// Properties is the file that holds the cluster id, for log messages.
 	Properties string
 	// Answer appends the response to a request that is not for the replica. If it appends nothing, the
