@@ -99,7 +99,7 @@ func (a *applier) digestState() (digest uint64) {
 	if err != nil {
 		a.n.group.Fail(err)
 	}
-	if size >= 0 || !a.deferDigest() {
+	if size >= 0 || !a.digestMetQueries() {
 		a.digestedBytes = size
 	}
 	if err != nil || size < 0 {
@@ -108,12 +108,8 @@ func (a *applier) digestState() (digest uint64) {
 	return calls.Shorten(digest)
 }
 
-// deferDigest reports whether a machine without a digest was only busy, and lets it prepare for a later period.
-func (a *applier) deferDigest() bool {
-	machine, ok := a.machine.(interface{ DeferDigest(time.Duration) bool })
-	period := time.Duration(a.digestPeriod()) * time.Millisecond
-	if time.Since(time.UnixMilli(a.timestamp)).Abs() > 2*period {
-		period = 0 // the log is idle or is being replayed, so the clock does not tell when a digest is due
-	}
-	return ok && machine.DeferDigest(period)
+// digestMetQueries reports whether a machine without a digest was only busy.
+func (a *applier) digestMetQueries() bool {
+	machine, ok := a.machine.(interface{ DigestMetQueries() bool })
+	return ok && machine.DigestMetQueries()
 }

@@ -25,6 +25,8 @@ type attempts struct {
 	inFlight bool // an attempt awaits its response
 	inDoubt  bool // an earlier one may have had an effect
 	executed bool // the leader has returned the result
+	// applied is set with the result: it is the offset that this node must reach before it returns that.
+	applied int64
 }
 
 func (a *attempts) mayHaveEffect() bool { return a.inFlight || a.inDoubt }
@@ -33,7 +35,7 @@ func (a *attempts) mayHaveEffect() bool { return a.inFlight || a.inDoubt }
 func (a *attempts) note(r message) {
 	a.inFlight = false
 	a.inDoubt = a.inDoubt || r.mayHaveEffect()
-	a.executed = r.kind == kindOK
+	a.executed, a.applied = r.kind == kindOK, r.applied
 }
 
 // commandsPerAttempt returns how many commands the leader takes at once, or 0 if there is no leader.
@@ -61,25 +63,30 @@ func (n *Node) attempt(ctx context.Context, commands []message) []message {
 	switch s := n.node.State(); {
 	case s.Role == core.Leader:
 		return n.serveAll(ctx, commands)
-	case knowsLeader(s) && max(int64(s.HighWatermark), s.Applied) < n.missedCommit.Load():
-		// They would be executed, and then end in doubt too.
-		return slices.Repeat([]message{failure(kindRetry, reasonLogBehind)}, len(commands))
 	case knowsLeader(s):
-		return n.callWithCost(commands)
+		return n.forwardCommands(ctx, commands)
 	}
 	return slices.Repeat([]message{failure(kindRetry, reasonNoLeader)}, len(commands))
 }
 
-// backOff waits before a retry, at most until either context ends. It fails if the node has stopped.
-func (n *Node) backOff(ctx, leadership context.Context, wait time.Duration) error {
-	select {
-	case <-time.After(wait):
-	case <-leadership.Done():
-	case <-ctx.Done():
-	case <-n.node.Done():
-		return ErrStopped
+// retry repeats an attempt until it is final. The pauses grow, but end early when the leader changes. The error is the
+// context's, or ErrStopped.
+func (n *Node) retry(ctx context.Context, attempt func() (isFinal bool)) error {
+	const minBackoff, maxBackoff = 2 * time.Millisecond, 100 * time.Millisecond
+	for wait := minBackoff; ctx.Err() == nil; wait = min(2*wait, maxBackoff) {
+		leadership := n.currentLeadership()
+		if attempt() {
+			return nil
+		}
+		select {
+		case <-time.After(wait):
+		case <-leadership.Done():
+		case <-ctx.Done():
+		case <-n.node.Done():
+			return ErrStopped
+		}
 	}
-	return nil
+	return ctx.Err()
 }
 
 // opError returns the error of an operation. If the cause is the failure of another operation, such as opening a

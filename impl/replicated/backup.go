@@ -21,6 +21,8 @@ import (
 // Backup writes a verified copy of the state to a new or empty directory, for [Config].Restore. It holds
 // every command that completed before the call. After an error, the directory is empty again.
 func (n *Node) Backup(ctx context.Context, dir string) error {
+	ctx, giveBack := borrow(ctx)
+	defer giveBack()
 	if err := n.awaitLog(ctx); err != nil {
 		return err
 	}

@@ -25,6 +25,9 @@ func (n *Node) Apply(ctx context.Context, command []byte) (result []byte, err er
 	var waitsSince time.Time
 	if n.stream.isBusy() {
 		waitsSince = time.Now()
+		if err := n.holdBack(ctx); err != nil { // in the stream, it would delay later submissions
+			return nil, err
+		}
 		f, joined := n.stream.follow(ctx, command)
 		if result, err := f.Result(); joined || err != nil {
 			return result, err

@@ -2,6 +2,7 @@ package replicated_test
 
 import (
 	"io"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -11,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/replicated"
 )
 
@@ -112,14 +114,38 @@ func underQueries(t *testing.T, test func(*damageable, *replicated.Node, *report
 	})
 }
 
-func TestQueriesOnlyDeferDigests(t *testing.T) {
+func TestConstantQueriesPreventDigestsWithAWarning(t *testing.T) {
 	underQueries(t, func(c *damageable, n *replicated.Node, m *reporting) {
-		before := m.digests.Load()
-		for range 400 {
+		for range 200 {
 			must(n.Apply(c.within(m.queryTime/3), nil))
-			time.Sleep(50 * time.Millisecond)
+			must(n.Query(c.within(m.queryTime+5*time.Millisecond), nil))
 		}
-		require.GreaterOrEqual(c.t, m.digests.Load()-before, int32(5))
+		require.Equal(c.t, 1, strings.Count(c.logs.String(), "constant queries prevent digests"))
+	})
+}
+
+// takingTurns hides that a machine is a ConcurrentMachine.
+type takingTurns struct {
+	replicated.StateMachine
+	node.Digester
+}
+
+func TestDigestOfAnIdleLogStopsNoQuery(t *testing.T) {
+	m := &reporting{t: t, queryTime: reportTime}
+	onDamageable(t, 1, withMachines(func(int) replicated.StateMachine { return takingTurns{m, m} }), func(c *damageable) {
+		n := c.warmUp(1)
+		var queries sync.WaitGroup
+		for range 30 {
+			queries.Go(func() {
+				_, err := n.QueryStale(nil)
+				assert.NoError(c.t, err)
+			})
+			time.Sleep(time.Second)
+		}
+		queries.Wait()
+		digests := m.digests.Load()
+		time.Sleep(time.Minute)
+		require.Greater(c.t, m.digests.Load(), digests)
 	})
 }
 

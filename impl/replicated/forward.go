@@ -12,49 +12,44 @@ import (
 	"github.com/quorate/quorate/impl/node"
 )
 
-const (
-	minBackoff = 2 * time.Millisecond
-	maxBackoff = 100 * time.Millisecond
-)
-
 // do sends a request to the leader, and retries until it gets a final response.
 func (n *Node) do(ctx context.Context, q message) ([]byte, error) {
-	var last message
+	var r message
+	var reason string
 	unknown := false
-	fail := func(cause error, reason string) ([]byte, error) {
-		// Callers see no effect of a read or of an unused session.
-		return nil, &node.OpError{Cause: cause, Reason: reason, Unknown: unknown && q.kind != kindRead && q.kind != kindOpen, Leader: n.node.Leader()}
-	}
-	for wait := minBackoff; ctx.Err() == nil; wait = min(2*wait, maxBackoff) {
-		leadership := n.currentLeadership()
-		var r message
-		switch s := n.node.State(); {
-		case s.Role == core.Leader && q.kind == kindCommand:
-			r = n.serveAll(ctx, []message{q})[0]
-		case s.Role == core.Leader:
-			r = n.serve(ctx, q)
-		case q.kind >= kindAdd && q.kind != kindApplied: // these requests are slow or timed, so do not batch them with others
-			r = n.call(ctx, []message{q})[0]
-		default:
-			r = n.forward(ctx, q)
-		}
+	cause := n.retry(ctx, func() bool {
+		r = n.ask(ctx, q)
 		unknown = unknown || r.mayHaveEffect()
-		switch r.kind {
-		case kindOK:
-			return r.body, nil
-		case kindRetry, kindUnknown:
-			if ctx.Err() == nil {
-				last = r
-			}
-		default:
-			reason, cause := r.failure()
-			return fail(cause, reason)
+		if r.asksForRetry() && ctx.Err() == nil {
+			reason = string(r.body)
 		}
-		if err := n.backOff(ctx, leadership, wait); err != nil {
-			return fail(err, "")
-		}
+		return !r.asksForRetry()
+	})
+	switch {
+	case cause == ErrStopped:
+		reason = ""
+	case cause != nil:
+		reason = cmp.Or(n.trouble(), reason)
+	case r.kind == kindOK:
+		return r.body, nil
+	default:
+		reason, cause = r.failure()
 	}
-	return fail(ctx.Err(), cmp.Or(n.trouble(), string(last.body)))
+	// Callers see no effect of a read or of an unused session.
+	return nil, n.opError(cause, reason, unknown && q.kind != kindRead && q.kind != kindOpen)
+}
+
+// ask passes a request to the leader once.
+func (n *Node) ask(ctx context.Context, q message) message {
+	switch s := n.node.State(); {
+	case s.Role == core.Leader && q.kind == kindCommand:
+		return n.serveAll(ctx, []message{q})[0]
+	case s.Role == core.Leader:
+		return n.serve(ctx, q)
+	case q.kind >= kindAdd && q.kind != kindApplied: // these requests are slow or timed, so do not batch them with others
+		return n.call(ctx, []message{q})[0]
+	}
+	return n.forward(ctx, q)
 }
 
 func (n *Node) doForOffset(ctx context.Context, q message) (int64, error) {
@@ -83,9 +78,30 @@ func (n *Node) forward(ctx context.Context, q message) message {
 
 func knowsLeader(s node.State) bool { return s.Leader != core.NoReplica && s.Role != core.Resigned }
 
+// callInLeadership makes a call that only a change of the leader cancels.
+func (n *Node) callInLeadership(requests []message) []message {
+	return n.callWithCost(n.currentLeadership(), requests)
+}
+
+// forwardCommands makes a call for callers that have all given up when wanted ends. Later commands may wait for it, so
+// it is then cancelled. That costs a connection, and therefore happens only to a call that has taken two request timeouts.
+func (n *Node) forwardCommands(wanted context.Context, commands []message) []message {
+	ctx, cancel := context.WithCancel(n.currentLeadership())
+	defer cancel()
+	overdue := time.AfterFunc(2*n.requestTimeout(), func() {
+		select {
+		case <-wanted.Done():
+			cancel()
+		case <-ctx.Done():
+		}
+	})
+	defer overdue.Stop()
+	return n.callWithCost(ctx, commands)
+}
+
 // callWithCost is call for commands. It also asks for the cost of a command, and how far the leader has applied its log.
-func (n *Node) callWithCost(requests []message) []message {
-	leadership := n.currentLeadership()
+// The context must end when the leader changes.
+func (n *Node) callWithCost(leadership context.Context, requests []message) []message {
 	responses := n.call(leadership, append(requests, message{kind: kindCost}))
 	responses, last := responses[:len(requests)], responses[len(requests)]
 	report := parseLeaderReport(last)
@@ -102,6 +118,7 @@ func (n *Node) callWithCost(requests []message) []message {
 		}
 		applied, _ = binary.Varint(index.body)
 	}
+	n.noteCommit(applied)
 	for i := range responses {
 		responses[i].applied = applied
 	}
@@ -110,7 +127,11 @@ func (n *Node) callWithCost(requests []message) []message {
 
 // call sends requests to the leader, and returns a response for each.
 func (n *Node) call(ctx context.Context, requests []message) []message {
-	body, err := n.node.CallLeader(ctx, encode(append([]message{{kind: kindCluster, body: []byte(n.cfg.ClusterID)}}, requests...)))
+	callLeader := (*node.Node).CallLeader
+	if requests[0].kind == kindCommand { // the leader would append and replicate each repetition
+		callLeader = (*node.Node).CallLeaderWithKeepAlive
+	}
+	body, err := callLeader(n.node.now(), ctx, encode(append([]message{{kind: kindCluster, body: []byte(n.cfg.ClusterID)}}, requests...)))
 	responses, failed := decode(body), failure(kindUnknown, "the leader's response is malformed")
 	switch {
 	case err == nil && len(responses) == len(requests):

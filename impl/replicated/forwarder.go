@@ -29,7 +29,7 @@ type sharedCall struct {
 }
 
 type forwarded struct {
-	ctx               context.Context
+	abandoned         <-chan struct{}
 	request, response message
 }
 
@@ -55,7 +55,7 @@ func (f *forwarder) add(ctx context.Context, q message) (*sharedCall, int) {
 		f.queue = append(f.queue, &sharedCall{requests: make([]forwarded, 0, f.lastSize), done: make(chan struct{})})
 	}
 	c := f.queue[len(f.queue)-1]
-	c.requests = append(c.requests, forwarded{ctx: ctx, request: q, response: message{kind: kindUnknown}})
+	c.requests = append(c.requests, forwarded{abandoned: ctx.Done(), request: q, response: message{kind: kindUnknown}})
 	return c, len(c.requests) - 1
 }
 
@@ -64,7 +64,7 @@ func (f *forwarder) send() {
 	c := f.take()
 	requests, senders := make([]message, 0, len(c.requests)+1), make([]*forwarded, 0, len(c.requests))
 	for i := range c.requests {
-		if q := &c.requests[i]; q.ctx.Err() == nil { // otherwise its caller has given up
+		if q := &c.requests[i]; !isClosed(q.abandoned) {
 			requests, senders = append(requests, q.request), append(senders, q)
 		}
 	}

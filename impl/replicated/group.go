@@ -37,17 +37,27 @@ type group struct {
 	isAlone bool
 	ticket  flow.Ticket
 	// waiting counts the callers that have not given up. The context ends when none is left.
-	waiting int
-	ctx     context.Context
-	cancel  context.CancelFunc
-	reason  string // why the last attempt has failed
-	applied int64  // the offset that this node must reach before it returns the results
+	waiting  int
+	ctx      context.Context
+	cancel   context.CancelFunc
+	reason   string // why the last attempt has failed
+	answered int    // the calls that have a final response
+	applied  int64  // the offset that this node must reach before it returns the results
 
-	done     chan struct{}
+	// Callers wait for the first round, and then for each next one. Only the group's goroutine uses round, which is the last.
+	first round
+	round *round
+
 	users    atomic.Int32 // the callers that have not returned, and the group's goroutine
 	returned func()       // if not nil, it tells the log or the pacer that none is left
 	// isLent is set if a failed proposal may still refer to the buffers.
 	isLent bool
+}
+
+// round is a wait of a group's callers. There is only one, unless an attempt leaves some commands without a response.
+type round struct {
+	done chan struct{}
+	next *round // set before done is closed, unless the group has ended
 }
 
 // groupBuffers is the memory of a group. Each garbage collection scans the stacks of all callers, so garbage is costly
@@ -63,12 +73,13 @@ type groupBuffers struct {
 
 type groupedCall struct {
 	attempts
-	isOwn  bool // it is in the node's own session
-	ctx    context.Context
-	header session.Header
-	record []byte
-	result []byte
-	err    error
+	isOwn bool // it is in the node's own session
+	// abandoned is closed when the caller gives up.
+	abandoned <-chan struct{}
+	header    session.Header
+	record    []byte
+	result    []byte
+	err       error
 }
 
 // execute adds a command to a group, which takes over its ticket, and waits for the result. If h is nil, the command
@@ -85,14 +96,33 @@ func (q *groups) execute(ctx context.Context, ticket flow.Ticket, h *session.Hea
 	if g.isAlone {
 		g.runAlone()
 	}
-	select {
-	case <-g.done:
-		if c := &g.calls[i]; c.executed || c.err != nil {
-			return c.result, c.err
+	for r := &g.first; ; r = r.next {
+		select {
+		case <-r.done:
+		case <-ctx.Done():
+			return g.leave(ctx, i)
 		}
-	case <-ctx.Done():
+		c, hasEnded := &g.calls[i], r.next == nil
+		switch {
+		case hasEnded && (c.executed || c.err != nil):
+			return c.result, c.err
+		case hasEnded || g.finishEarly(ctx, c):
+			return g.leave(ctx, i)
+		}
 	}
-	return g.giveUp(i)
+}
+
+// finishEarly reports whether a call has its response while others of its group have not. If so, it waits for the local commit.
+func (g *group) finishEarly(ctx context.Context, c *groupedCall) bool {
+	g.mu.Lock()
+	isExecuted, hasFailed, applied := c.executed, c.err != nil, c.applied
+	g.mu.Unlock()
+	if isExecuted {
+		ctx, giveBack := borrow(ctx)
+		defer giveBack()
+		g.n.awaitOwn(ctx, applied) // leave checks the outcome
+	}
+	return isExecuted || hasFailed
 }
 
 // join returns a command's group and its position there, or nil if it needs the node's session and that is not open.
@@ -114,7 +144,7 @@ func (q *groups) join(ctx context.Context, ticket flow.Ticket, h *session.Header
 	}
 	start := len(g.bytes)
 	g.bytes = session.AppendCommandRecord(g.bytes, *h, command)
-	g.calls = append(g.calls, groupedCall{isOwn: isOwn, ctx: ctx, header: *h, record: slices.Clip(g.bytes[start:])})
+	g.calls = append(g.calls, groupedCall{isOwn: isOwn, abandoned: ctx.Done(), header: *h, record: slices.Clip(g.bytes[start:])})
 	g.ticket.Add(ticket)
 	g.waiting++
 	g.users.Add(1)
@@ -127,7 +157,8 @@ func (q *groups) startGroup(first context.Context) *group {
 	if !ok {
 		buffers = new(groupBuffers)
 	}
-	g := &group{groups: q, groupBuffers: buffers, done: make(chan struct{})}
+	g := &group{groups: q, groupBuffers: buffers, first: round{done: make(chan struct{})}}
+	g.round = &g.first
 	g.users.Store(1)
 	g.isAlone = q.active.Add(1) == 1 && q.n.node.State().Role == core.Leader
 	if g.isAlone {
@@ -176,9 +207,9 @@ func (g *group) seal() {
 	}
 }
 
-// giveUp returns the outcome of a call whose context has ended. No later attempt includes it.
-func (g *group) giveUp(i int) ([]byte, error) {
-	trouble := g.n.trouble()
+// leave returns the outcome of a call that has its response, or whose context has ended. No later attempt includes it.
+func (g *group) leave(ctx context.Context, i int) ([]byte, error) {
+	trouble, cause := g.n.trouble(), cmp.Or(ctx.Err(), ErrStopped)
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.waiting--
@@ -186,16 +217,17 @@ func (g *group) giveUp(i int) ([]byte, error) {
 		g.seal()
 		g.cancel()
 	}
-	switch c := &g.calls[i]; {
+	c := &g.calls[i]
+	c.abandoned = alreadyDone // in case the context's channel has changed
+	switch {
 	case c.err != nil:
 		return nil, c.err
 	case !c.executed:
-		return nil, g.n.opError(c.ctx.Err(), cmp.Or(trouble, g.reason), c.mayHaveEffect())
-	case g.n.acknowledge(g.applied):
+		return nil, g.n.opError(cause, cmp.Or(trouble, g.reason), c.mayHaveEffect())
+	case g.n.acknowledge(c.applied):
 		return c.result, nil
 	default:
-		raise(&g.n.missedCommit, g.applied) // the group's goroutine may notice it only after the caller's next command
-		return nil, g.n.opError(c.ctx.Err(), reasonCommitUnknown, true)
+		return nil, g.n.opError(cause, reasonCommitUnknown, true)
 	}
 }
 

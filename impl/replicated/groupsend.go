@@ -1,26 +1,42 @@
 package replicated
 
 import (
+	"context"
 	"errors"
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/node"
 )
 
-func (c *groupedCall) needsResponse() bool { return !c.executed && c.err == nil && c.ctx.Err() == nil }
+func (c *groupedCall) needsResponse() bool {
+	return !c.executed && c.err == nil && !isClosed(c.abandoned)
+}
 
 // run repeats a group's commands until none needs a response, and then wakes the callers.
 func (g *group) run() {
-	var stopped error
-	for wait := minBackoff; stopped == nil; wait = min(2*wait, maxBackoff) {
-		leadership := g.n.currentLeadership()
+	err := g.n.retry(g.ctx, func() bool {
+		answered := g.answered
 		g.attempt()
 		if g.isSettled() {
-			break
+			return true
 		}
-		stopped = g.n.backOff(g.ctx, leadership, wait)
+		if g.answered > answered {
+			g.nextRound()
+		}
+		return false
+	})
+	if err != ErrStopped {
+		err = nil // all callers have left
 	}
-	g.end(stopped)
+	g.end(err)
+}
+
+// nextRound lets the callers that have their responses return, for example if the others' results did not fit.
+func (g *group) nextRound() {
+	ended := g.round
+	g.round = &round{done: make(chan struct{})}
+	ended.next = g.round
+	close(ended.done)
 }
 
 // runAlone is run for the goroutine of the only caller, which must not wait beyond its context as forwarding may.
@@ -30,9 +46,10 @@ func (g *group) runAlone() {
 	}
 	if g.isSettled() {
 		g.end(nil)
-	} else {
-		go g.run()
+		return
 	}
+	g.ctx, g.cancel = context.WithCancel(context.Background()) // the goroutine may outlast the caller
+	go g.run()
 }
 
 // end wakes the callers, once local reads include their commands.
@@ -40,7 +57,7 @@ func (g *group) end(stopped error) {
 	defer g.release()
 	abandoned := g.finish(stopped, g.n.awaitOwn(g.ctx, g.applied))
 	g.n.leave(g.ticket, abandoned)
-	close(g.done)
+	close(g.round.done)
 }
 
 func (g *group) attempt() {
@@ -122,6 +139,9 @@ func (g *group) settleAll(r message) {
 // note handles the response to a call. The caller holds the lock.
 func (g *group) note(c *groupedCall, r message) {
 	c.note(r)
+	if !r.asksForRetry() {
+		g.answered++
+	}
 	switch {
 	case c.executed:
 		c.result, g.applied = r.body, max(g.applied, r.applied)

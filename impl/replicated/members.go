@@ -96,6 +96,8 @@ type Lag struct {
 // Lags asks every voter how far its machine is behind what was committed before the call. It needs a leader, but
 // waits for no machine.
 func (n *Node) Lags(ctx context.Context) ([]Lag, error) {
+	ctx, giveBack := borrow(ctx)
+	defer giveBack()
 	if err := n.awaitLog(ctx); err != nil {
 		return nil, err
 	}
@@ -116,7 +118,11 @@ func (n *Node) trouble() string {
 	if impaired := n.node.now().Impairments(); stall != "" && len(impaired) > 0 {
 		return impaired[0].Text + "; " + stall // a machine that waits for the node's disk is not at fault
 	}
-	return cmp.Or(stall, n.node.Trouble(), n.observerTrouble())
+	cause, lag := cmp.Or(stall, n.node.Trouble()), n.lagTrouble()
+	if cause != "" && lag != "" {
+		return cause + "; " + lag
+	}
+	return cmp.Or(cause, lag, n.observerTrouble())
 }
 
 // observerTrouble reports a voter that is configured as an observer.
@@ -136,6 +142,8 @@ type change struct {
 }
 
 func (n *Node) change(ctx context.Context, k kind, c change) error {
+	ctx, giveBack := borrow(ctx)
+	defer giveBack()
 	body, _ := json.Marshal(c) // strings and numbers cannot fail
 	_, err := n.do(ctx, message{kind: k, body: body})
 	return err

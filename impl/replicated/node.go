@@ -49,7 +49,9 @@ type Node struct {
 	stream   stream
 	done     chan struct{}
 
+	lag                  logLag
 	window               *flow.Window
+	measuresTrip         atomic.Bool
 	meter                flow.Meter   // of this node's machine
 	leaderCost           atomic.Int64 // as the leader has reported it to this follower, or 0
 	leaderTakesLongCalls atomic.Bool  // as its last response has shown
@@ -67,9 +69,8 @@ type Node struct {
 	appliedTo        int64 // the end of the last batch or snapshot that the machine was given; only its goroutine uses it
 	checkpoints      checkpoints
 	deferredSnapshot atomic.Pointer[func()] // resumes the queries that wait for it, or is nil
-	deferredDigest   deferredDigest
-	// missedCommit is the highest offset of a commit that has not reached this node in time for its caller.
-	missedCommit      atomic.Int64
+	missedDigests    missedDigests
+
 	lacksResultsBelow atomic.Int64 // see resultsFromFile; 0 without it
 	pulling           iolock.Mutex // held while another node's state is staged
 
@@ -115,6 +116,8 @@ func (n *Node) Err() error { return n.node.Err() }
 
 // Snapshot takes a snapshot on this node now, and returns when it is durable or has failed.
 func (n *Node) Snapshot(ctx context.Context) error {
+	ctx, giveBack := borrow(ctx)
+	defer giveBack()
 	_, err := n.node.Snapshot(ctx)
 	return err
 }

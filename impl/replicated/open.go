@@ -27,6 +27,8 @@ const (
 // when it has caught up and become a voter. A restart does not wait for other nodes, unless it needs them to repair
 // a damaged file. ctx limits only the call.
 func Open(ctx context.Context, cfg Config) (*Node, error) {
+	ctx, giveBack := borrow(ctx)
+	defer giveBack()
 	n, err := open(ctx, cfg)
 	if err != nil {
 		return nil, fmt.Errorf("open node %d: %w", cfg.ID, err)
@@ -41,7 +43,7 @@ func open(ctx context.Context, cfg Config) (*Node, error) {
 	n := &Node{cfg: cfg.node(), observer: cfg.Observer, machine: session.New(cfg.Machine), started: make(chan struct{}), done: make(chan struct{})}
 	n.groups.opening, n.window = make(chan struct{}, 1), flow.NewWindow()
 	n.stream.n, n.groups.n = n, n
-	n.reads.call, n.writes.call = n.callWithCost, n.callWithCost
+	n.reads.call, n.writes.call = n.callInLeadership, n.callInLeadership
 	n.leadership, n.endLeadership = context.WithCancel(context.Background())
 	n.cfg.Machine, n.cfg.OnCall, n.cfg.PrepareSnapshot = machine{n}, n.onCall, n.prepareSnapshot
 	// Every version skips a command of an unknown session, and no session is opened at offset 0.

@@ -29,13 +29,21 @@ func checkSize(command []byte) error {
 	return nil
 }
 
-// enter waits until there is room for a command. If the node stops, the commands in flight fail and make room.
+// enter waits until a command is not held back, and there is room for it. If the node stops, the commands in flight fail and make room.
 func (n *Node) enter(ctx context.Context, size int, waitsSince time.Time) (flow.Ticket, error) {
-	ticket, err := n.window.EnterSince(ctx, size, waitsSince)
-	if err != nil {
-		err = n.notProposed(err)
+	for {
+		ticket, err := n.window.EnterSince(ctx, size, waitsSince)
+		if err != nil {
+			return ticket, n.notProposed(err)
+		}
+		if n.heldUntil(ctx) == nil {
+			return ticket, nil
+		}
+		n.window.GiveBack(ticket)
+		if err := n.holdBack(ctx); err != nil {
+			return flow.Ticket{}, err
+		}
 	}
-	return ticket, err
 }
 
 // leave frees the places of commands. If one was abandoned in doubt, it may still be in the log, and they are kept
@@ -55,6 +63,10 @@ func (n *Node) leave(ticket flow.Ticket, abandoned bool) {
 
 // measureTrip measures the round trip for the window. A command's latency would include its wait for the machine.
 func (n *Node) measureTrip() {
+	if !n.measuresTrip.CompareAndSwap(false, true) {
+		return
+	}
+	defer n.measuresTrip.Store(false)
 	ctx, cancel := context.WithTimeout(n.currentLeadership(), n.stallTimeout())
 	defer cancel()
 	began := time.Now()

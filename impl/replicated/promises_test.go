@@ -203,7 +203,9 @@ func TestFollowerWhoseLogIsStuckHoldsCommandsBack(t *testing.T) {
 				_, err = write(n, c.within(time.Second), one)
 				require.ErrorIs(c.t, err, context.DeadlineExceeded)
 				require.NotErrorIs(c.t, err, replicated.ErrUnknown)
+				require.Contains(c.t, n.Status().Trouble, "holds back commands")
 				require.Equal(c.t, "2", string(must(write(n, c.within(time.Minute), one))))
+				require.NotContains(c.t, n.Status().Trouble, "holds back commands")
 			})
 		})
 	}

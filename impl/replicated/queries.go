@@ -100,7 +100,6 @@ func (n *Node) awaitOwn(ctx context.Context, offset int64) error {
 		}
 	}
 	if n.await(ctx, "the commit", func(node.State) bool { return n.acknowledge(offset) }) != nil {
-		raise(&n.missedCommit, offset)
 		return n.opError(cmp.Or(ctx.Err(), ErrStopped), reasonCommitUnknown, true)
 	}
 	return nil
@@ -109,7 +108,7 @@ func (n *Node) awaitOwn(ctx context.Context, offset int64) error {
 // acknowledge makes QueryStale wait until the machine has reached an offset. It refuses if the machine would need
 // another node for that.
 func (n *Node) acknowledge(offset int64) bool {
-	if s := n.node.State(); max(int64(s.HighWatermark), s.Applied) < offset {
+	if committedAt(n.node.State()) < offset {
 		return false
 	}
 	raise(&n.acknowledged, offset)

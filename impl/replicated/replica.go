@@ -61,10 +61,6 @@ func (r replica) Read(ctx context.Context) (int64, error) { return r.now().Read(
 
 func (r replica) ReadIndex(ctx context.Context) (int64, error) { return r.now().ReadIndex(ctx) }
 
-func (r replica) CallLeader(ctx context.Context, request []byte) ([]byte, error) {
-	return r.now().CallLeader(ctx, request)
-}
-
 func (r replica) TransferLeadership(ctx context.Context, to core.ReplicaID) error {
 	return r.now().TransferLeadership(ctx, to)
 }

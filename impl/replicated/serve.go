@@ -36,7 +36,8 @@ func (n *Node) onCall(ctx context.Context, call []byte) []byte {
 	if string(cluster.body) != n.cfg.ClusterID {
 		return encode(slices.Repeat([]message{failure(kindRetry, "the node at %s belongs to another cluster", n.cfg.Advertised)}, len(requests)))
 	}
-	ctx, cancel := context.WithTimeout(ctx, serveTimeout)
+	replication := time.Duration(core.TransitTime(int64(len(call)))) * time.Millisecond
+	ctx, cancel := context.WithTimeout(ctx, serveTimeout+replication)
 	defer cancel()
 	responses := n.serveAll(ctx, requests)
 	size := 0

@@ -1,6 +1,7 @@
 package replicated
 
 import (
+	"cmp"
 	"container/list"
 	"context"
 	"errors"
@@ -54,6 +55,7 @@ type stream struct {
 type streamBatch struct {
 	entries []*entry
 	ticket  flow.Ticket
+	isFull  bool // the machine has had no room for more
 	// waiting counts the entries that have not ended. The context ends when none is left.
 	waiting int
 	ctx     context.Context
@@ -102,18 +104,25 @@ func (s *stream) fence(waiting *entry) {
 // sendBatch waits until the window has room for the first command, and sends as many as fit.
 func (s *stream) sendBatch(first *entry) {
 	b := new(streamBatch)
-	ctx, size := first.ctx, len(first.command)
+	size := len(first.command)
 	var err error
-	if !s.n.window.Extend(&b.ticket, size) {
+	if s.n.heldUntil(first.ctx) != nil || !s.n.window.Extend(&b.ticket, size) {
+		ctx, giveBack := borrow(first.ctx)
+		giveBack() // the entry may end during the wait
 		s.unlocked(func() { b.ticket, err = s.n.enter(ctx, size, time.Time{}) })
 	}
 	if err != nil {
+		s.endIfAbandoned(first, s.n.trouble())
 		s.fail(first, err, "")
 		return
 	}
 	b.ctx, b.cancel = context.WithCancel(context.Background())
 	if !first.ended {
 		s.fill(b, first)
+	}
+	b.isFull = b.ticket.Full() || len(b.entries) >= s.workLimit()
+	if b.isFull { // both limits depend on the round trip
+		go s.n.measureTrip()
 	}
 	began := time.Now()
 	if err := s.send(b); err != nil {
@@ -129,7 +138,7 @@ func (s *stream) sendBatch(first *entry) {
 
 // fill moves commands from the queue to a batch, whose ticket covers the first, and numbers them.
 func (s *stream) fill(b *streamBatch, first *entry) {
-	size, limit := 0, s.batchLimit()
+	size, limit := 0, min(s.batchLimit(), s.workLimit())
 	for next := first.queued; next != nil && len(b.entries) < limit; {
 		e := next.Value.(*entry)
 		next = next.Next()
@@ -137,7 +146,8 @@ func (s *stream) fill(b *streamBatch, first *entry) {
 			continue
 		}
 		size += len(e.command)
-		if size > maxStreamBytes || e != first && !s.n.window.Extend(&b.ticket, len(e.command)) {
+		fits := e == first || size <= maxStreamBytes && s.n.heldUntil(e.ctx) == nil && s.n.window.Extend(&b.ticket, len(e.command))
+		if !fits {
 			return
 		}
 		s.queue.Remove(e.queued)
@@ -146,6 +156,13 @@ func (s *stream) fill(b *streamBatch, first *entry) {
 		b.entries = append(b.entries, e)
 		b.waiting++
 	}
+}
+
+// workLimit returns how many commands the machine executes in [flow.Backlog] and two round trips. One batch at a time then
+// keeps it busy for two thirds of the time. More would gain little, and all other callers wait for the whole batch.
+func (s *stream) workLimit() int {
+	trip := min(s.trip, s.n.window.Trip()) // the one includes the machine's work, and the other perhaps a new connection
+	return max(2, int((flow.Backlog+2*trip)/max(s.n.cost(), 1)))
 }
 
 // batchLimit returns the most commands to send at once. A long batch saves only round trips. It commits the machine to
@@ -162,8 +179,10 @@ func (s *stream) batchLimit() int {
 func (s *stream) measure(b *streamBatch, took time.Duration) {
 	const maxSlowdown = 16 // the time may include an election
 	work := time.Duration(len(b.entries)) * s.n.cost()
+	trip := s.n.window.Trip()
+	took -= max(0, trip-work/2) // the first batches are shorter than workLimit will allow, and so spend more time in transit
 	slowdown := min(float64(took)/float64(max(work, 1)), maxSlowdown)
-	machineIsLimit := b.ticket.Full() && work >= flow.Backlog/4
+	machineIsLimit := b.isFull && trip > 0 && work >= flow.Backlog/4
 	if slowdown < s.slowdown {
 		s.slowdown -= (s.slowdown - slowdown) / 16 // one quick batch must not admit a long queue
 	} else if machineIsLimit {
@@ -177,18 +196,24 @@ func (e *entry) needsResponse() bool { return !e.ended && !e.executed }
 func (e *entry) isGap() bool { return e.ended && e.inDoubt && !e.executed }
 
 // send repeats a batch until none of its commands needs a response.
-func (s *stream) send(b *streamBatch) (err error) {
-	for wait := minBackoff; err == nil && slices.ContainsFunc(b.entries, (*entry).needsResponse); {
-		leadership := s.n.currentLeadership()
-		if !s.isOpen {
-			s.unlocked(func() { s.session, err = s.n.openSession(b.ctx) })
-			s.isOpen = err == nil
-		} else if !s.attempt(b) {
-			s.unlocked(func() { err = s.n.backOff(b.ctx, leadership, wait) })
-			wait = min(2*wait, maxBackoff)
+func (s *stream) send(b *streamBatch) error {
+	s.mu.Unlock()
+	defer s.mu.Lock()
+	var unopened error
+	interrupted := s.n.retry(b.ctx, func() bool {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		for unopened == nil && slices.ContainsFunc(b.entries, (*entry).needsResponse) {
+			if !s.isOpen {
+				s.unlocked(func() { s.session, unopened = s.n.openSession(b.ctx) })
+				s.isOpen = unopened == nil
+			} else if !s.attempt(b) {
+				return false
+			}
 		}
-	}
-	return err
+		return true
+	})
+	return cmp.Or(unopened, interrupted)
 }
 
 // attempt sends a batch up to its first gap, once, and reports whether the next attempt may follow at once.
@@ -251,7 +276,7 @@ func (s *stream) settle(b *streamBatch, sent []*entry, responses []message) {
 			s.isOpen = false
 		case e.ended:
 		case e.executed:
-			e.result, e.applied = r.body, r.applied
+			e.result = r.body
 			executed, resultBytes = append(executed, e), resultBytes+len(r.body)
 		case r.asksForRetry():
 			s.reason = string(r.body)

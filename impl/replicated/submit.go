@@ -59,8 +59,6 @@ type entry struct {
 	kind  entryKind
 	ended bool // the future has its outcome
 	seq   uint64
-	// applied is set with the result: it is the offset that this node must reach before it returns that.
-	applied int64
 
 	// These are cleared at the end, since the caller may keep the future.
 	ctx     context.Context
@@ -72,7 +70,8 @@ type entry struct {
 
 // watch waits for the end of the context of consecutive entries. The stream's lock guards it.
 type watch struct {
-	done    <-chan struct{}
+	// ctx has a lender only while it is registered or unregistered, since any entry may end first.
+	ctx     borrowedContext
 	entries []*entry
 	waiting int // those that have not ended
 	stop    func() bool
@@ -128,9 +127,11 @@ func (s *stream) add(ctx context.Context, kind entryKind, command []byte) *Futur
 func (s *stream) watchContext(e *entry) {
 	w := s.watch
 	isActive := w != nil && w.waiting > 0
-	if !isActive || w.done != e.ctx.Done() || len(w.entries) == maxCallRequests {
-		w = &watch{done: e.ctx.Done()}
-		w.stop = context.AfterFunc(e.ctx, func() { s.giveUp(w) })
+	if !isActive || w.ctx.done != e.ctx.Done() || len(w.entries) == maxCallRequests {
+		w = new(watch)
+		w.ctx.init(e.ctx)
+		w.stop = context.AfterFunc(&w.ctx, func() { s.giveUp(w) })
+		w.ctx.setLender(nil)
 	}
 	s.watch, e.watch = w, w
 	w.entries = append(w.entries, e)
@@ -158,7 +159,6 @@ func (s *stream) endIfAbandoned(e *entry, trouble string) {
 	case s.n.acknowledge(e.applied):
 		s.end(e)
 	default:
-		raise(&s.n.missedCommit, e.applied)
 		s.fail(e, e.ctx.Err(), reasonCommitUnknown)
 	}
 }
@@ -182,7 +182,9 @@ func (s *stream) end(e *entry) {
 	}
 	if w := e.watch; w != nil {
 		if w.waiting--; w.waiting == 0 {
+			w.ctx.setLender(e.ctx)
 			w.stop()
+			w.ctx.setLender(nil)
 			w.entries = nil
 		}
 	}

@@ -151,6 +151,16 @@ func (w *Window) Leave(t Ticket, cost time.Duration) {
 	w.admit()
 }
 
+// GiveBack frees the places of commands that were not sent.
+func (w *Window) GiveBack(t Ticket) { w.Leave(Ticket{commands: t.commands, size: t.size}, 0) }
+
+// Trip returns how long a command takes without any wait for the machine, or 0 if that has not been measured.
+func (w *Window) Trip() time.Duration {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return max(w.trip, w.commit)
+}
+
 // Congested reports whether callers wait.
 func (w *Window) Congested() bool {
 	w.mu.Lock()
@@ -162,7 +172,7 @@ func (w *Window) Congested() bool {
 func (w *Window) AddTrip(took time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.trip = min(cmp.Or(w.trip, maxLatency), took)
+	w.trip = min(cmp.Or(w.trip, maxLatency), max(took, 1)) // 0 would mean unmeasured
 }
 
 // SetCommit records how long the leader takes to commit a command, without any wait for the machine.

@@ -6,7 +6,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 )
 
-// digestPatience is how long a digest waits for queries that run beside commands. Nodes compare digests at the same
+// digestPatience is how long a digest waits for running queries. Nodes compare digests at the same
 // offsets, so one that cannot be taken now is left to a later one of those.
 const digestPatience = 2 * time.Millisecond
 
@@ -23,11 +23,11 @@ func (m *Machine) StateDigest() (hash uint64, size int64) {
 	case <-idle:
 	case <-time.After(digestPatience):
 	}
-	m.digestMetQueries = !m.QueriesAreIdle()
+	m.digestMetQueries = !m.QueriesAreIdle() || !m.guard.lockWithin(digestPatience, inSnapshot)
 	if m.digestMetQueries {
 		return 0, -1
 	}
-	defer m.exclude(inSnapshot)()
+	defer m.guard.unlock()
 	hash, size = user.StateDigest()
 	if size < 0 {
 		return 0, -1

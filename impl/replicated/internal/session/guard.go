@@ -13,6 +13,8 @@ type guard struct {
 	turn chan struct{} // holds a token while an update has the lock or waits for it
 	rw   sync.RWMutex
 	call atomic.Int32
+	// polling makes new queries wait for the turn.
+	polling atomic.Bool
 
 	// A command that had to wait for queries leaves the lock to the next ones, until keepUntil. Otherwise each would wait again.
 	// resting is set between them, and whoever clears it has the lock. Only the holder uses keepUntil and waited.
@@ -63,6 +65,31 @@ func (g *guard) acquire() {
 	time.AfterFunc(max(wait, minKeep), g.release)
 }
 
+// lockWithin is lock for a call that gives way to long queries. It reports whether it has the lock.
+func (g *guard) lockWithin(patience time.Duration, call int32) bool {
+	isLocked := g.resting.CompareAndSwap(true, false) || g.tryAcquire(patience)
+	if isLocked {
+		g.call.Store(call)
+	}
+	return isLocked
+}
+
+// tryAcquire polls, because a writer cannot stop waiting for a [sync.RWMutex].
+func (g *guard) tryAcquire(patience time.Duration) bool {
+	g.turn <- struct{}{}
+	g.polling.Store(true)
+	defer g.polling.Store(false)
+	for began := time.Now(); !g.rw.TryLock(); time.Sleep(patience / 20) {
+		if time.Since(began) >= patience {
+			<-g.turn
+			return false
+		}
+	}
+	return true
+}
+
+func (g *guard) tryReadLock() bool { return !g.polling.Load() && g.rw.TryRLock() }
+
 // rest is unlock for a command that others may follow at once.
 func (g *guard) rest() {
 	until := g.keepUntil
@@ -102,7 +129,7 @@ func (g *guard) unlock() {
 }
 
 func (g *guard) readLock(ctx context.Context) error {
-	if g.rw.TryRLock() {
+	if g.tryReadLock() {
 		return nil
 	}
 	g.queries.Add(1)

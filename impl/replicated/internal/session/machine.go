@@ -331,7 +331,7 @@ func (m *Machine) TryView() (View, bool) {
 	if m.besideQueries {
 		return View{m}, m.gate.tryEnter() == nil
 	}
-	return View{m}, m.guard.rw.TryRLock()
+	return View{m}, m.guard.tryReadLock()
 }
 
 // Query queries the wrapped machine, and ends the view. ok is false if that machine has failed and its state is invalid.
