@@ -59,6 +59,17 @@ var deadBrokers = []caption{
 	{"stays", "healthy"}, {"is restarted", "restarted"}, {"is killed", "killed"}, {"loses power", "without-power"},
 }
 
+var loads = []caption{
+	{"its flushes take 300 ms; deadlines of 1 s, beside impatient callers with 50 ms", "mixed-deadlines-slow-disk"},
+	{"its disk hangs; deadlines of 1 s", "hung-disk"},
+	{"it catches up over a half-used link, after it was down for 5 s; deadlines of 1 s", "restart"},
+	{"a command of 3 MiB at 10 Mbit/s", "10mbit-large-command"},
+	{"a result of 1 MiB at 1 Mbit/s", "1mbit-large-result"},
+	{"round trips take 100 ms, and the machine is 40 % busy", "costly-100ms-trips"},
+	{"twice as many commands as the machine can execute; deadlines of 2 s", "overload"},
+	{"the same, with round trips of 100 ms", "overload-100ms-trips"},
+}
+
 // page renders the stored results.
 type page struct {
 	t *testing.T
@@ -117,7 +128,15 @@ func (p page) tables() map[string]string {
 		name := "kraftd/3/near/dead-broker-leader-" + fault
 		return []string{p.time(name, Unfenced), p.time(name+"-20s-timeout", Unfenced)}
 	}
+	byOutcome := func(load string) []string {
+		row := "embedded/3/near/load-" + load
+		median := func(m Measure) int {
+			return max(p.worst(row+"-apply-at-follower", m).median, p.worst(row+"-submit-at-follower", m).median)
+		}
+		return []string{fmt.Sprint(100-median(LoadFailed), " %"), fmt.Sprint(median(LoadUnknown), " %"), formatTime(median(LoadLatency))}
+	}
 	return map[string]string{
+		"loads":     markdown([]string{"situation", "calls that succeed", "unknown outcomes", "nine in ten return within"}, loads, byOutcome),
 		"nodes":     markdown([]string{"time without a write", "3 near", "5 near", "3 distant", "5 distant"}, faultsOfNodes, byCluster),
 		"links":     markdown(measures, faultsOfLinks, byMeasure),
 		"elections": markdown(measures, elections, byMeasure),
