@@ -21,8 +21,9 @@ type suspicion struct {
 	sign   sign
 	// failedAgain is set if another request to the leader has failed since the sign.
 	failedAgain bool
-	// hasRetried is set if a lost pre-vote has been repeated early, and isTransfer if the leader has chosen one successor.
-	hasRetried, isTransfer bool
+	// isTransfer is set if the leader has chosen one successor.
+	isTransfer bool
+	retries    int // of lost pre-votes
 	// roundTrip is the time that a refused connection has taken.
 	roundTrip Ticks
 }
@@ -45,6 +46,9 @@ type yields struct {
 
 // maxYields limits the delay by a rival that keeps asking, but cannot win. One is too few among distant voters.
 const maxYields = 2
+
+// maxRetries limits the early repetitions of a lost pre-vote. A voter that is cut off alone would otherwise never stop asking.
+const maxRetries = 2
 
 // patience is the time that a rival gets to become a candidate. It is short, since the rival's disk may hang.
 func (r *Replica) patience() Ticks { return r.cfg.ElectionTimeout / 10 }
@@ -216,6 +220,9 @@ func (r *Replica) rejected(by *peer) {
 	switch {
 	case r.role == Prospective && leaderIsBack:
 		r.abandonPreVote() // the leader may need this voter's fetches to commit
+	case r.role == Prospective && r.hasStoodTooEarly():
+		r.suspicion.retries++
+		r.standAt(r.now + r.patience())
 	case r.role == Candidate && r.cfg.PreVote && !r.hurried:
 		// Rivals that have not heard of each other in time may have split the vote. Each tries again early, after a
 		// different number of round trips, by when a winner would have announced itself. It does so only once,
@@ -226,14 +233,19 @@ func (r *Replica) rejected(by *peer) {
 	}
 }
 
-// lostPreVote handles a majority's "no" after a refused connection. Voters that wait for a slow flush notice the loss of the
-// leader later, so this replica stands once more.
-func (r *Replica) lostPreVote() {
-	r.abandonPreVote()
-	if r.role == Follower && r.suspicion.sign == refusedConnection && !r.suspicion.hasRetried {
-		r.suspicion.hasRetried = true
-		r.standAt(r.now + r.patience())
+// hasStoodTooEarly reports whether a pre-vote after a refused connection cannot be won without the leader, and may be repeated.
+// Voters that wait for a slow flush notice the loss of the leader later. Among three voters, the other one is asked when it stands.
+func (r *Replica) hasStoodTooEarly() bool {
+	if r.suspicion.sign != refusedConnection || r.suspicion.retries == maxRetries || len(r.voters) <= 3 {
+		return false
 	}
+	possible := 0
+	for i, vote := range r.nominee.votes {
+		if vote != rejected && r.voters[i].ID != r.leader {
+			possible++
+		}
+	}
+	return possible < majority(len(r.voters))
 }
 
 // missedCandidate handles a later epoch in the answer to a pre-vote. Its candidate has not asked this replica, and so may reach

@@ -218,9 +218,7 @@ func (r *Replica) expireRole() bool {
 			return false
 		case result == won, r.nominee.oldPeer:
 			r.becomeCandidate()
-		case result == lost:
-			r.lostPreVote()
-		case r.now >= r.electionDeadline:
+		case result == lost || r.now >= r.electionDeadline:
 			r.abandonPreVote()
 		default:
 			return false
