@@ -104,21 +104,3 @@ func TestLostDirectoryCreatesNoSecondCluster(t *testing.T) {
 		})
 	}
 }
-
-func TestReturnedVolumeReplacesItsMountPoint(t *testing.T) {
-	simulate(t, func(t *testing.T) {
-		q := newJoiningQuorum(t, "")
-		q.join(2, "")
-		q.join(3, frequentChecks)
-		time.Sleep(5 * time.Second)
-		require.NoError(t, q.computers[3].Exchange("/data", "/volume"))
-		time.Sleep(20 * time.Second)
-		require.True(t, q.votes(3))
-		q.stop[3]()
-		require.NoError(t, q.computers[3].Exchange("/data", "/volume"))
-		require.False(t, q.votes(3))
-		q.start(3, "")
-		time.Sleep(20 * time.Second)
-		require.True(t, q.votes(3))
-	})
-}

@@ -61,7 +61,6 @@ type Node struct {
 	restored       atomic.Uint64         // the small files that were restored
 	refreshing     atomic.Bool           // a snapshot is being taken for a damaged peer
 	removed        atomic.Bool           // this process has seen its removal from the voter set
-	removedEarlier bool                  // that removal was the first news after the start; owned by the loop
 	votesAt        *voterSpan            // nil unless this node is in the latest voter set; owned by the loop
 	loggedVoters   string                // the voters in the last log message; owned by the loop
 	changeLoggedAt atomic.Int64          // when a rejected voter change was last logged, in Unix nanoseconds

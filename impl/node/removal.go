@@ -36,18 +36,10 @@ func (n *Node) noteRemoval(set *core.VoterSet) {
 		before := *n.loop.State()
 		before.Committed = max(before.Committed, n.storage.Disk().Committed) // as saved before the start
 		n.removed.Store(n.votesAt.endsByRemoval(set.Offset, before))
-		n.votesAt, n.removedEarlier = nil, before.HighWatermark < 0
+		n.votesAt = nil
 		if n.cfg.JoinOnce && n.removed.Load() {
 			n.group.Log().Info("removed from the voters: this node stays an observer until it restarts", "node", int(n.cfg.ID))
 		}
-	}
-	// While its volume was not mounted, the node itself may have joined from the mount point. A node that was running
-	// meanwhile must not evict its replacement.
-	successor, listed := set.Find(n.cfg.ID)
-	hasReplacedItself := n.removedEarlier && listed && successor.Info == n.coreCfg.Info
-	if hasReplacedItself && n.cfg.JoinOnce && n.removed.Load() {
-		n.removed.Store(false)
-		n.group.Log().Info("another directory at this node's address has replaced it, so it joins again", "node", int(n.cfg.ID))
 	}
 }
 
