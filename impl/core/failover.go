@@ -21,9 +21,9 @@ type suspicion struct {
 	sign   sign
 	// failedAgain is set if another request to the leader has failed since the sign.
 	failedAgain bool
-	// isTransfer is set if the leader has chosen one successor.
-	isTransfer bool
-	retries    int // of lost pre-votes
+	// isChosen is set if the leader transfers its leadership to this replica.
+	isChosen bool
+	retries  int // of lost pre-votes
 	// roundTrip is the time that a refused connection has taken.
 	roundTrip Ticks
 }
@@ -127,7 +127,7 @@ func (r *Replica) leaderResigns(preferred []ReplicaKey) {
 		r.follow.deadline = r.now + r.cfg.FetchTimeout // the chosen voter gets its full time
 	}
 	r.loseLeader(endedEpoch, delay)
-	r.suspicion.isTransfer = isTransfer
+	r.suspicion.isChosen = isTransfer && preferred[0].matches(r.key())
 }
 
 func (r *Replica) rejectsPreVotes() bool { return r.cfg.PreVote && r.mayStand() && r.follow.fetched }
@@ -222,7 +222,7 @@ func (r *Replica) rejected(by *peer) {
 		r.abandonPreVote() // the leader may need this voter's fetches to commit
 	case r.role == Prospective && r.hasStoodTooEarly():
 		r.suspicion.retries++
-		r.standAt(r.now + r.patience())
+		r.standAt(r.now + r.patience() + r.handicap())
 	case r.role == Candidate && r.cfg.PreVote && !r.hurried:
 		// Rivals that have not heard of each other in time may have split the vote. Each tries again early, after a
 		// different number of round trips, by when a winner would have announced itself. It does so only once,

@@ -13,7 +13,7 @@ func (f *firstFetch) arrived() { *f = firstFetch{deadline: Never} }
 // mayResignEarly reports whether a new leader's wait is urgent. One that a transfer has chosen gets the whole time.
 func (r *Replica) mayResignEarly() bool {
 	succeedsWorkingLeader := r.log.end > 0 && r.log.lastEpoch() == r.epoch-1 && !r.lostQuorum
-	return succeedsWorkingLeader && !r.suspicion.isTransfer
+	return succeedsWorkingLeader && !r.suspicion.isChosen
 }
 
 // expectFirstFetches shortens a new leader's wait for fetches, after a voter has answered its BeginQuorumEpoch.

@@ -178,6 +178,7 @@ func (r *Replica) becomeLeader() {
 	r.hw = UnknownOffset // unknown until a record of this epoch is committed
 	r.hurried = false
 	r.lead.start(r)
+	r.suspicion = suspicion{}
 	r.resetConnections()
 	r.done(actBecomeLeader, nil)
 }

@@ -34,7 +34,7 @@ func (n *Node) CallLeader(ctx context.Context, request []byte) ([]byte, error) {
 
 // CallLeaderWithKeepAlive is [Node.CallLeader] without its limit of two request timeouts. It waits as long as the request or
 // the response makes progress, or the leader's OnCall runs. A dead connection still fails after that limit, as does
-// a leader before version 0.9 that has not begun to respond.
+// a leader before version 0.9 that has not begun to respond, or a request above 8 MiB.
 func (n *Node) CallLeaderWithKeepAlive(ctx context.Context, request []byte) ([]byte, error) {
 	return n.callLeader(ctx, (*dial.Conn).AskWithKeepAlive, request)
 }

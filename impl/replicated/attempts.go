@@ -49,22 +49,13 @@ func (n *Node) commandsPerAttempt() int {
 	return maxCallRequests - 1
 }
 
-// commandRequests returns the requests for some records, with room for kindCost.
-func commandRequests(records [][]byte) []message {
-	requests := make([]message, len(records), len(records)+1)
-	for i, record := range records {
-		requests[i] = message{kind: kindCommand, body: record}
-	}
-	return requests
-}
-
 // attempt passes commands to the leader once, in their order, and returns a response for each.
 func (n *Node) attempt(ctx context.Context, commands []message) []message {
 	switch s := n.node.State(); {
 	case s.Role == core.Leader:
 		return n.serveAll(ctx, commands)
 	case knowsLeader(s):
-		return n.forwardCommands(ctx, commands)
+		return n.forwardCommands(commands)
 	}
 	return slices.Repeat([]message{failure(kindRetry, reasonNoLeader)}, len(commands))
 }

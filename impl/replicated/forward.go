@@ -83,20 +83,33 @@ func (n *Node) callInLeadership(requests []message) []message {
 	return n.callWithCost(n.currentLeadership(), requests)
 }
 
-// forwardCommands makes a call for callers that have all given up when wanted ends. Later commands may wait for it, so
-// it is then cancelled. That costs a connection, and therefore happens only to a call that has taken two request timeouts.
-func (n *Node) forwardCommands(wanted context.Context, commands []message) []message {
+// forwardCommands makes a call with commands. If it is slow, and most of its bytes belong to callers that have given up, it is
+// cancelled, so that the other commands need not wait for those. A quick call is left alone, which saves its connection.
+func (n *Node) forwardCommands(commands []message) []message {
 	ctx, cancel := context.WithCancel(n.currentLeadership())
 	defer cancel()
-	overdue := time.AfterFunc(2*n.requestTimeout(), func() {
-		select {
-		case <-wanted.Done():
-			cancel()
-		case <-ctx.Done():
+	slow := time.AfterFunc(2*n.requestTimeout(), func() {
+		defer cancel()
+		for ctx.Err() == nil && !areMostlyAbandoned(commands) {
+			select {
+			case <-time.After(n.requestTimeout() / 8):
+			case <-ctx.Done():
+			}
 		}
 	})
-	defer overdue.Stop()
+	defer slow.Stop()
 	return n.callWithCost(ctx, commands)
+}
+
+func areMostlyAbandoned(commands []message) bool {
+	all, abandoned := 0, 0
+	for _, c := range commands {
+		all += len(c.body)
+		if isClosed(c.abandoned) {
+			abandoned += len(c.body)
+		}
+	}
+	return 2*abandoned > all
 }
 
 // callWithCost is call for commands. It also asks for the cost of a command, and how far the leader has applied its log.

@@ -29,14 +29,14 @@ type sharedCall struct {
 }
 
 type forwarded struct {
-	abandoned         <-chan struct{}
 	request, response message
 }
 
 // do adds a request to the next call, and waits for its response.
 func (f *forwarder) do(ctx context.Context, q message) message {
+	q.abandoned = ctx.Done()
 	f.mu.Lock()
-	c, i := f.add(ctx, q)
+	c, i := f.add(q)
 	f.mu.Unlock()
 	if i == 0 {
 		go f.pacer.do(f.send)
@@ -50,12 +50,12 @@ func (f *forwarder) do(ctx context.Context, q message) message {
 }
 
 // add queues a request, and returns its call and its position there. The caller must hold f.mu.
-func (f *forwarder) add(ctx context.Context, q message) (*sharedCall, int) {
+func (f *forwarder) add(q message) (*sharedCall, int) {
 	if len(f.queue) == 0 || len(f.queue[len(f.queue)-1].requests) == maxCallRequests-1 { // kindCost is added
 		f.queue = append(f.queue, &sharedCall{requests: make([]forwarded, 0, f.lastSize), done: make(chan struct{})})
 	}
 	c := f.queue[len(f.queue)-1]
-	c.requests = append(c.requests, forwarded{abandoned: ctx.Done(), request: q, response: message{kind: kindUnknown}})
+	c.requests = append(c.requests, forwarded{request: q, response: message{kind: kindUnknown}})
 	return c, len(c.requests) - 1
 }
 
@@ -64,7 +64,7 @@ func (f *forwarder) send() {
 	c := f.take()
 	requests, senders := make([]message, 0, len(c.requests)+1), make([]*forwarded, 0, len(c.requests))
 	for i := range c.requests {
-		if q := &c.requests[i]; !isClosed(q.abandoned) {
+		if q := &c.requests[i]; !isClosed(q.request.abandoned) {
 			requests, senders = append(requests, q.request), append(senders, q)
 		}
 	}

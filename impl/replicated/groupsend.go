@@ -79,7 +79,7 @@ func (g *group) forward() {
 		g.returned = g.pacer.hold()
 	}
 	if len(records) > 0 {
-		g.settle(g.n.attempt(g.ctx, commandRequests(records)))
+		g.settle(g.n.attempt(g.ctx, g.requests()))
 	}
 }
 
@@ -94,7 +94,7 @@ func (g *group) propose() {
 		g.responses = g.n.appendResults(g.responses[:0], g.records, base)
 		g.settle(g.responses)
 	case errors.Is(err, node.ErrTooLarge): // serveAll divides them
-		g.settle(g.n.serveAll(g.ctx, commandRequests(g.records)))
+		g.settle(g.n.serveAll(g.ctx, g.requests()))
 	default:
 		g.settleAll(response(nil, err))
 	}
@@ -113,6 +113,17 @@ func (g *group) collect() [][]byte {
 		}
 	}
 	return g.records
+}
+
+// requests returns the requests of the current attempt, with room for kindCost.
+func (g *group) requests() []message {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	requests := make([]message, len(g.sent), len(g.sent)+1)
+	for i, c := range g.sent {
+		requests[i] = message{kind: kindCommand, body: c.record, abandoned: c.abandoned}
+	}
+	return requests
 }
 
 // settle ends an attempt with a response for each record.

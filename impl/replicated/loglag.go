@@ -14,7 +14,8 @@ import (
 
 // A follower returns a result only when its own log has the commit. The lag of that log is the time for which it has lacked
 // a commit that the leader has reported. A command is held back while the lag is about as long as its caller has left, because it
-// would be executed and then end with ErrUnknown. A caller without a deadline counts as having a fetch timeout.
+// would be executed and then end with ErrUnknown. A caller without a deadline is held back only if no such commit
+// has arrived for a fetch timeout.
 //
 // For example, at a follower that has lacked a commit for 300 ms, a call with 50 ms waits, and one with a second is sent.
 
@@ -28,6 +29,7 @@ type logLag struct {
 
 	mu      sync.Mutex // guards the following fields
 	commits []reportedCommit
+	arrived time.Time // when one of them was last seen to have arrived
 	// shrunk is nil unless commands are held back. It is closed when the first commit arrives.
 	shrunk chan struct{}
 }
@@ -59,6 +61,10 @@ func (n *Node) noteCommit(offset int64) {
 
 // dropUpTo forgets the commits that have arrived. The caller holds the lock.
 func (l *logLag) dropUpTo(committed int64) {
+	if len(l.commits) == 0 || l.commits[0].offset > committed {
+		return
+	}
+	l.arrived = time.Now()
 	l.commits = slices.DeleteFunc(l.commits, func(c reportedCommit) bool { return c.offset <= committed })
 	l.isAwaiting.Store(len(l.commits) > 0)
 }
@@ -89,11 +95,12 @@ func (n *Node) heldUntil(ctx context.Context) <-chan struct{} {
 	if lag == 0 {
 		return nil
 	}
-	left := n.stallTimeout()
+	isTooLong := min(lag, time.Since(l.arrived)) >= n.stallTimeout()
 	if deadline, ok := ctx.Deadline(); ok {
-		left = time.Until(deadline)
+		left := time.Until(deadline)
+		isTooLong = lag >= left-left/64 // the command also needs some time at the leader
 	}
-	if lag < left-left/8 { // the command also needs some time at the leader
+	if !isTooLong {
 		return nil
 	}
 	if l.shrunk == nil {

@@ -13,6 +13,8 @@ type message struct {
 	body []byte
 	// applied is an offset that the leader's machine had reached with a forwarded command, or 0. It is not encoded.
 	applied int64
+	// abandoned is closed when the caller of a request has given up. It may be nil, and is not encoded either.
+	abandoned <-chan struct{}
 }
 
 type kind byte

@@ -158,7 +158,7 @@ func (d *driven) takeRead(action string, old, s *spec.State) error {
 	}
 	for i, r := range s.Reads {
 		if old.Reads[i].Phase == spec.Idle && r.Phase != spec.Idle {
-			d.forwarder.add(d.t.Context(), message{kind: kindRead, body: []byte{byte(i)}})
+			d.forwarder.add(message{kind: kindRead, body: []byte{byte(i)}})
 		}
 		if d.asked[i] != (r.Phase == spec.Asked) {
 			return fmt.Errorf("read %d is in the call: %t, and has phase %d in the model", i, d.asked[i], r.Phase)

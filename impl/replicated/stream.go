@@ -257,7 +257,7 @@ func (s *stream) requestsFor(sent []*entry) []message {
 	for i, e := range sent {
 		start := len(records)
 		records = session.AppendCommandRecord(records, session.Header{ID: s.session, Seq: e.seq, Floor: sent[0].seq}, e.command)
-		requests[i] = message{kind: kindCommand, body: slices.Clip(records[start:])}
+		requests[i] = message{kind: kindCommand, body: slices.Clip(records[start:]), abandoned: e.ctx.Done()}
 	}
 	return requests
 }

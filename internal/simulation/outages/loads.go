@@ -84,6 +84,7 @@ func (l loadRows) addMixedCallers() {
 func (l loadRows) addLaggingLogs() {
 	calls := l.own(callers{perSecond: 30, timeout: second})
 	l.add("700ms-flushes", load(4*second, favourite(flushesTake(700*ms)), calls))
+	l.add("950ms-flushes", load(4*second, favourite(flushesTake(950*ms)), calls))
 	l.add("hung-disk", load(4*second, favourite(lasting(simhost.HungDisk)), calls))
 
 	writers := callers{method: apply, at: theLeader, perSecond: 20, bytes: 6000, isBackground: true}
@@ -112,6 +113,10 @@ func (l loadRows) addTransfers() {
 	abandoned := l.own(callers{bytes: megabyte, timeout: second, isBackground: true})
 	later := l.own(callers{perSecond: 5, from: second})
 	l.add("200kbit-after-abandoned-command", load(5*second, healthy, abandoned, later), megabits(0.2))
+	// The first command keeps the stream busy, so that the others share a batch.
+	abandoned.from = ms
+	beside := l.own(callers{burst: 5, from: 2 * ms, timeout: 10 * second})
+	l.add("200kbit-beside-abandoned-command", load(second, healthy, l.own(callers{}), abandoned, beside), megabits(0.2))
 }
 
 func (l loadRows) addCostlyCommands() {

@@ -187,9 +187,8 @@ func (c *Conn) request(r *bufio.Reader, buf []byte) (req *wire.Request, kept []b
 
 // readFrame reads the next frame, once there is memory for it.
 func (c *Conn) readFrame(r *bufio.Reader, buf []byte) ([]byte, error) {
-	isKeptAlive := c.wantsKeepAlive(r)
-	if isKeptAlive {
-		c.startKeepAlive()
+	if size, ok := c.wantsKeepAlive(r); ok {
+		return c.readWithKeepAlive(r, size, buf)
 	}
 	limit, err := c.limit(r)
 	if err != nil {
@@ -203,9 +202,6 @@ func (c *Conn) readFrame(r *bufio.Reader, buf []byte) ([]byte, error) {
 			}
 			defer arrived()
 		}
-	}
-	if isKeptAlive {
-		return c.readWithKeepAlive(r, limit, buf)
 	}
 	return wire.ReadFrame(r, limit, buf)
 }

@@ -18,6 +18,9 @@ import (
 // and the next attempt may need its memory.
 const maxSilentTicks = 4
 
+// maxKeptAlive bounds the size of a request that gets empty frames.
+const maxKeptAlive = 8 << 20
+
 // keepAlive sends empty frames while a call waits for memory, arrives or is served. The caller can then tell a slow link from a
 // dead one. See [dial.KeepAliveCorrelation].
 type keepAlive struct {
@@ -36,16 +39,18 @@ func (k *keepAlive) Read(b []byte) (int, error) {
 	return k.request.Read(b)
 }
 
-// wantsKeepAlive reports whether the next request asks for empty frames, and may have them.
-func (c *Conn) wantsKeepAlive(r *bufio.Reader) bool {
+// wantsKeepAlive reports whether the next request asks for empty frames, and may have them. It also returns its size.
+func (c *Conn) wantsKeepAlive(r *bufio.Reader) (size uint32, ok bool) {
 	const keyAt, correlationAt, end = 4, 8, 12 // in the frame
 	// A sender writes these bytes at once. Waiting for them would delay the refusal of a wrong size.
 	if c.s.cfg.KeepAlive == 0 || !c.caller.Authorised || r.Buffered() < end {
-		return false
+		return 0, false
 	}
 	head, _ := r.Peek(end)
 	isEnvelope := kmsg.Key(binary.BigEndian.Uint16(head[keyAt:])) == kmsg.Envelope
-	return isEnvelope && int32(binary.BigEndian.Uint32(head[correlationAt:])) == dial.KeepAliveCorrelation
+	asks := isEnvelope && int32(binary.BigEndian.Uint32(head[correlationAt:])) == dial.KeepAliveCorrelation
+	size = binary.BigEndian.Uint32(head)
+	return size, asks && size <= maxKeptAlive
 }
 
 // startKeepAlive sends the frames until [keepAlive.stop].
@@ -61,17 +66,24 @@ func (c *Conn) startKeepAlive() {
 	}
 }
 
-// readWithKeepAlive reads such a request, even from the slowest link.
-func (c *Conn) readWithKeepAlive(r io.Reader, limit int, buf []byte) ([]byte, error) {
-	if size := max(int64(c.admitted), int64(c.large)); size > 0 {
-		transit := time.Duration(core.TransitTime(size)) * time.Millisecond
+// readWithKeepAlive reads such a request, even from the slowest link. That may take minutes, so its memory comes from the
+// budget, and never from the single place for large requests.
+func (c *Conn) readWithKeepAlive(r io.Reader, size uint32, buf []byte) ([]byte, error) {
+	c.startKeepAlive()
+	if size > smallRequest {
+		arrived, err := c.admit(int(size))
+		if err != nil {
+			return nil, err
+		}
+		defer arrived()
+		transit := time.Duration(core.TransitTime(int64(size))) * time.Millisecond
 		c.conn.SetReadDeadline(time.Now().Add(c.s.cfg.Limits.Frame + transit))
 	}
 	k := &c.keepAlive
 	k.request = r
 	k.isReceiving.Store(true)
 	defer k.isReceiving.Store(false)
-	return wire.ReadFrame(k, limit, buf)
+	return wire.ReadFrame(k, maxKeptAlive, buf)
 }
 
 func (c *Conn) sendKeepAlive() {
