@@ -62,6 +62,10 @@ var All = []Workload{
 	{Name: "rtt=20ms/rate=2000", Load: writesAt(2000, small), Delay: 10 * ms},
 	{Name: "rtt=200ms/at=leader/burst=8000", Load: bursts(8000), Delay: 100 * ms, Stretch: 2, Figure: InRoundTrips},
 	{Name: "rtt=200ms/at=follower/burst=8000", Load: bursts(8000), Delay: 100 * ms, Follower: true, Stretch: 3, Figure: InRoundTrips},
+	{
+		Name: "rtt=200ms/apply=100us/burst=8000", Load: bursts(8000), Delay: 100 * ms, Apply: 100 * time.Microsecond,
+		Stretch: 2, Figure: InRoundTrips,
+	},
 	{Name: "readers=64", Load: Load{Clients: 64, Read: true}},
 	{Name: "rtt=200ms/at=leader/reads=200", Load: readsAt(200), Delay: 100 * ms, Stretch: 2, Figure: InRoundTrips},
 	{Name: "rtt=200ms/at=follower/reads=200", Load: readsAt(200), Delay: 100 * ms, Follower: true, Stretch: 2, Figure: InRoundTrips},
