@@ -211,7 +211,8 @@ func (r *Replica) giveWay(rival int, m *Message) {
 // The follower then keeps its turn, so a rival that cannot win neither delays it nor lets later voters pass it.
 func (r *Replica) turnLeavesTimeForRival() bool {
 	knowsDistance := r.suspicion.sign == refusedConnection
-	return knowsDistance && r.now+2*r.suspicion.roundTrip+r.timeToStoreVote() < r.follow.deadline
+	canWinWithoutRival := len(r.voters)-2 >= majority(len(r.voters)) // and without the leader
+	return knowsDistance && canWinWithoutRival && r.now+2*r.suspicion.roundTrip+r.timeToStoreVote() < r.follow.deadline
 }
 
 // rejected handles a voter's "no" to this replica's vote or pre-vote.

@@ -55,12 +55,6 @@ func TestLeaderRefuses(t *testing.T) {
 
 		g = caughtUp(t, withID(id)).refuse(2)
 		require.True(t, g.grantsPreVote(4-id, 2))
-		require.Equal(t, turn, g.untilStanding(), "a nearby rival asks for votes before this turn")
-
-		const roundTrip = 40
-		g = caughtUp(t, withID(id))
-		g.tick(g.now + roundTrip)
-		require.True(t, g.refuse(2).grantsPreVote(4-id, 2))
 		require.Equal(t, 100+turn, g.untilStanding())
 	}
 }
@@ -122,9 +116,17 @@ func TestOneOfTwoRivalsGivesWay(t *testing.T) {
 	}
 }
 
+func TestFollowerAmongFiveKeepsItsTurnBesideANearbyRival(t *testing.T) {
+	for roundTrip, delay := range map[Ticks]Ticks{1: 20, 40: 120} {
+		g := caughtUp(t, func(c *Config) { c.ID, c.Voters = 3, voters(1, 2, 3, 4, 5) })
+		g.tick(g.now + roundTrip)
+		require.True(t, g.refuse(2).grantsPreVote(1, 2))
+		require.Equal(t, delay, g.untilStanding())
+	}
+}
+
 func TestGivingWayIsLimited(t *testing.T) {
 	g := caughtUp(t, withID(3)).refuse(2)
-	g.untilStanding()
 	for _, delay := range []Ticks{120, 120, 0} {
 		require.True(t, g.grantsPreVote(1, 2))
 		require.Equal(t, delay, g.untilStanding())

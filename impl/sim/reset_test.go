@@ -9,7 +9,8 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// Dropped and refused connections make followers suspect their leader, but never cause a new election.
+// Dropped and refused connections make followers suspect their leader, but cause no new election in these runs. In about
+// one run of ten they do, which is the price of the quick election after a refusal (docs/availability.md).
 func TestDroppedConnectionsRaiseNoEpoch(t *testing.T) {
 	testlevel.RequireUnlessSet(t, testlevel.Merge, "QUORATE_SEEDS")
 	doubts, resets := 0, int64(0)
