@@ -24,15 +24,21 @@ type borrowedContext struct {
 func borrow(ctx context.Context) (_ context.Context, giveBack func()) {
 	b := new(borrowedContext)
 	b.init(ctx)
-	return b, func() { b.setLender(nil) }
+	return b, b.giveBack
 }
 
 func (b *borrowedContext) init(ctx context.Context) {
 	b.done, b.deadline, b.lender = ctx.Done(), deadlineOf(ctx), ctx
 }
 
-// setLender takes nil, or a context with the same Done channel.
-func (b *borrowedContext) setLender(ctx context.Context) {
+func (b *borrowedContext) giveBack() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.lender = nil
+}
+
+// lend sets another lender, which must have the same Done channel.
+func (b *borrowedContext) lend(ctx context.Context) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.lender = ctx

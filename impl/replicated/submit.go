@@ -131,7 +131,7 @@ func (s *stream) watchContext(e *entry) {
 		w = new(watch)
 		w.ctx.init(e.ctx)
 		w.stop = context.AfterFunc(&w.ctx, func() { s.giveUp(w) })
-		w.ctx.setLender(nil)
+		w.ctx.giveBack()
 	}
 	s.watch, e.watch = w, w
 	w.entries = append(w.entries, e)
@@ -182,9 +182,9 @@ func (s *stream) end(e *entry) {
 	}
 	if w := e.watch; w != nil {
 		if w.waiting--; w.waiting == 0 {
-			w.ctx.setLender(e.ctx)
+			w.ctx.lend(e.ctx)
 			w.stop()
-			w.ctx.setLender(nil)
+			w.ctx.giveBack()
 			w.entries = nil
 		}
 	}
