@@ -6,20 +6,21 @@ import "github.com/quorate/quorate/checker/contract"
 // to fail, so its counterexample shows what the protocol does not promise. docs/specification.md lists them.
 type Exemption string
 
-// The exemptions.
+// The exemptions. Settles has one condition, live.CanWin, and one exemption, ExemptFormerVoters. Its other five are the
+// reasons for which that condition can be false.
 const (
-	// ExemptMinority: Settles needs a running majority.
+	// ExemptMinority: no majority runs.
 	ExemptMinority Exemption = "minority"
-	// ExemptUncommittedVoters: it needs one of each uncommitted voter set too.
+	// ExemptUncommittedVoters: the newest log has an uncommitted voter set, of which no majority runs.
 	ExemptUncommittedVoters Exemption = "uncommitted-voters"
-	// ExemptFormerVoters: and of a former set that some replica still uses.
+	// ExemptFormerVoters: a removed voter without Pre-Vote need not find the leader, if the voters that it knows are gone.
 	ExemptFormerVoters Exemption = "former-voters"
-	// ExemptLostDisk: a voter that has lost its disk does not count towards those majorities.
+	// ExemptLostDisk: a voter that has lost its disk counts towards no majority.
 	ExemptLostDisk Exemption = "lost-disk"
-	// ExemptFloor: nor does a voter with a floor. It needs a leader, or a candidate whose log reaches the floor.
+	// ExemptFloor: a voter with a floor does not stand, and votes only for a candidate whose log reaches the floor.
 	ExemptFloor Exemption = "floor"
-	// ExemptNewerNonVoter: nor does a replica that is no voter in its own log, if that log ends in a later epoch than
-	// those of all running voters. It votes for none of them, and does not stand.
+	// ExemptNewerNonVoter: a replica is no voter in its own log, and that log ends in a later epoch than those of all
+	// running voters. It votes for none of them, and does not stand.
 	ExemptNewerNonVoter Exemption = "newer-non-voter"
 	// ExemptUnknownHighWatermark: MonotonicHighWatermark lets a new leader, and a restarted replica, begin without one.
 	ExemptUnknownHighWatermark Exemption = "unknown-high-watermark"

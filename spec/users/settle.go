@@ -12,7 +12,7 @@ import (
 // settlesProperty follows [Properties] in models with the constant settles.
 var settlesProperty = contract.Property{
 	Name: "Settles", Kind: contract.Always, Subject: live.FaultsStop,
-	Doc: "if the faults stop and a majority can run, the quorum recovers, every machine applies the log, the leader's listener is told, and every client gets an answer",
+	Doc: "if the faults stop and a running replica can win an election, the quorum recovers, every machine applies the log, the leader's listener is told, and every client gets an answer",
 }
 
 // settle lets the replicas recover as [live.Settle] does, and then their users. It returns the lines that describe

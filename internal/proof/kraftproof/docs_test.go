@@ -84,7 +84,9 @@ func TestIndexOfSpecifications(t *testing.T) {
 	index, err := os.ReadFile(dir + "README.md")
 	require.NoError(t, err)
 	for _, s := range Subjects() {
-		assert.Regexp(t, `(?m)^\| `+s.Name+` \|.*\[`+"`"+strings.Join(s.Theorems, "`, `")+"`", string(index))
+		for _, theorem := range s.Theorems {
+			assert.Regexp(t, `(?m)^\| `+s.Name+` \|.*`+"`"+theorem+"`"+`[^]]*]\([^)]+\.fol\)`, string(index))
+		}
 	}
 	for _, link := range regexp.MustCompile("\\[`([^]]+)`]\\(([^)]+)\\)").FindAllStringSubmatch(string(index), -1) {
 		text, err := os.ReadFile(dir + link[2])

@@ -16,7 +16,7 @@ import (
 // Sources returns the files of the proof, in the order in which they build on each other.
 func Sources() ([]logic.Source, error) {
 	var sources []logic.Source
-	for _, name := range []string{"model.fol", "proof.fol", "bootstrap.fol", "cluster-ids.fol", "mutations.fol"} {
+	for _, name := range []string{"model.fol", "proof.fol", "can-win.fol", "bootstrap.fol", "cluster-ids.fol", "mutations.fol"} {
 		text, err := proofs.Files.ReadFile(name)
 		if err != nil {
 			return nil, err
@@ -53,7 +53,7 @@ type Subject struct {
 // Subjects returns the five subjects, named as in spec/composed.
 func Subjects() []Subject {
 	return []Subject{
-		{"election", []string{"ElectionSafety", "LeaderCompleteness", "OneChange"}},
+		{"election", []string{"ElectionSafety", "LeaderCompleteness", "OneChange", "SomeoneCanWin"}},
 		{"commit", []string{
 			"CommittedStable", "LogMatching", "HighWatermarkSound", "StateMachineSafety", "CommittedAgree", "CommittedOnMajority",
 			"LinearizableRead",

@@ -74,7 +74,7 @@ func (c *cluster) replica(id kraft.ID) *kraft.Replica { return c.cut.Replicas[id
 // apply takes the step of an event, and reports whether it was enabled.
 func (c *cluster) apply(e *event) bool {
 	if e.action == faultsStop {
-		run := live.Settle(c.sys, c.cut.Replicas, 0)
+		run := live.SettleEach(c.sys, c.cut.Replicas)
 		if c.excused = run.Excused; run.Problem != "" {
 			c.violated = c.violated.With(settles)
 		}

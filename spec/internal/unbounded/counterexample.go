@@ -85,7 +85,7 @@ func narrate(sys *kraft.System, events []event, property int) (trace []report.Tr
 		e, old, history := &events[i], c.copyReplicas(), c.monitor.Ghost
 		if e.action == faultsStop {
 			stop := report.TraceStep{Process: -1, Step: live.FaultsStop, Sentence: "the faults stop", Fields: c.fields()}
-			return append(trace, stop), live.Settle(sys, old, 0).Explain()
+			return append(trace, stop), live.SettleEach(sys, old).Explain()
 		}
 		c.apply(e)
 		part := contract.Part[kraft.Msg]{Process: e.who.Index(), Message: c.last.Received}

@@ -26,13 +26,14 @@ const (
 type Settling struct {
 	// Replicas has the states, which may outgrow the capacity of a model.
 	Replicas []kraft.Replica
-	// Excused is set if the replicas that can run may lack a majority, so that nothing is claimed.
+	// Excused is set if none of the replicas that can run [CanWin], so that nothing is claimed.
 	Excused bool
 	// Problem describes why the quorum does not work, or is empty.
 	Problem string
 
 	sys      *kraft.System
 	ctx      []kraft.Ctx
+	stopped  kraft.Set
 	timer    [kraft.MaxReplicas]int
 	fetchers [kraft.MaxReplicas]kraft.Set
 	// refusing has, for each leader, its epoch and the round in which it first refused a fetch from a later one.
@@ -49,29 +50,57 @@ type Settling struct {
 }
 
 // Settle runs the replicas of a system without faults. All messages in flight are lost. Replicas that are down stay
-// down if the others are a majority, and otherwise restart, unless they are in stopped. It is safe for concurrent
+// down if one of the others [CanWin], and otherwise restart, unless they are in stopped. It is safe for concurrent
 // use.
 func Settle(sys *kraft.System, replicas []*kraft.Replica, stopped kraft.Set) *Settling {
-	s := &Settling{sys: sys, Replicas: make([]kraft.Replica, len(replicas)), ctx: make([]kraft.Ctx, len(replicas))}
-	var down kraft.Set
-	for i, r := range replicas {
-		s.Replicas[i], s.ctx[i] = *r, sys.ContextOf(r.ID)
-		s.Replicas[i].Enlarge()
+	down := stopped
+	for _, r := range replicas {
 		if r.Role == kraft.Down {
 			down = down.With(r.ID)
 		}
 	}
-	if !s.hasMajority(down | stopped) {
-		if down = 0; !s.hasMajority(stopped) {
-			s.Excused = true
-			return s
+	s := newSettling(sys, replicas)
+	switch {
+	case CanWin(sys, replicas, down):
+		s.settleWithout(down)
+	case CanWin(sys, replicas, stopped):
+		s.settleWithout(stopped)
+	default:
+		s.Excused = true
+	}
+	return s
+}
+
+// SettleEach is like [Settle], but stops each set of replicas without which one of the others [CanWin], and restarts
+// the rest. It returns the first run with a problem, if there is one.
+func SettleEach(sys *kraft.System, replicas []*kraft.Replica) *Settling {
+	s := &Settling{Excused: true}
+	for stopped := range kraft.All(len(replicas)) {
+		if s.Problem == "" && CanWin(sys, replicas, stopped) {
+			s = newSettling(sys, replicas)
+			s.settleWithout(stopped)
 		}
 	}
+	return s
+}
+
+func newSettling(sys *kraft.System, replicas []*kraft.Replica) *Settling {
+	s := &Settling{sys: sys, Replicas: make([]kraft.Replica, len(replicas)), ctx: make([]kraft.Ctx, len(replicas))}
+	for i, r := range replicas {
+		s.Replicas[i], s.ctx[i] = *r, sys.ContextOf(r.ID)
+		s.Replicas[i].Enlarge()
+	}
+	return s
+}
+
+// settleWithout runs all replicas except the stopped ones.
+func (s *Settling) settleWithout(stopped kraft.Set) {
+	model := s.sys.Model()
+	s.stopped = stopped
 	for i := range s.Replicas {
-		switch r := &s.Replicas[i]; {
-		case stopped.Has(r.ID):
+		if r := &s.Replicas[i]; stopped.Has(r.ID) {
 			r.Role = kraft.Down
-		case !down.Has(r.ID):
+		} else {
 			s.take(r, kraft.ActionRestart, nil, kraft.Args{})
 		}
 		if r := &s.Replicas[i]; r.SnapshotInProgress > 0 {
@@ -80,16 +109,15 @@ func Settle(sys *kraft.System, replicas []*kraft.Replica, stopped kraft.Set) *Se
 		s.resetTimer(&s.Replicas[i])
 	}
 	s.run()
-	if s.Problem == "" && sys.Model().SkipsEpochs {
+	if s.Problem == "" && model.SkipsEpochs {
 		s.disrupted = true
 		s.run()
 	}
-	for i := 0; i < len(s.Replicas) && s.Problem == "" && sys.Model().SlowSnapshots; i++ {
+	for i := 0; i < len(s.Replicas) && s.Problem == "" && model.SlowSnapshots; i++ {
 		if r := &s.Replicas[i]; r.Role != kraft.Down && !s.finishesSnapshot(*r) {
 			s.Problem = fmt.Sprintf("%s does not finish a snapshot of its committed log", r.ID)
 		}
 	}
-	return s
 }
 
 // finishesSnapshot reports whether a replica of a working quorum can begin a snapshot of its log, and then holds it.
@@ -127,6 +155,7 @@ func (s *Settling) run() {
 		default:
 			if calm++; calm == calmRounds {
 				s.Problem = ""
+				s.stopExempt(leader)
 				return
 			}
 			s.Problem = "the quorum works only for a few rounds at a time"
@@ -152,7 +181,7 @@ func (s *Settling) judge() (leader *kraft.Replica, problem string, who kraft.ID)
 	for i := range s.Replicas {
 		r := &s.Replicas[i]
 		switch {
-		case r == leader || r.Role == kraft.Down:
+		case r == leader || r.Role == kraft.Down || s.isExempt(r, leader):
 		case r.Election.Epoch != leader.Election.Epoch || r.Role != kraft.Follower || r.Election.Leader != leader.ID:
 			return nil, "%s does not follow the leader", r.ID
 		case !r.Log.SameAs(&leader.Log):
@@ -341,6 +370,9 @@ func (s *Settling) resetTimer(r *kraft.Replica) {
 // Explain describes the problem, and the state of each replica at the end.
 func (s *Settling) Explain() []string {
 	lines := []string{fmt.Sprintf("%d rounds after the faults stop, %s", s.round, s.Problem)}
+	if s.stopped != 0 {
+		lines[0] += fmt.Sprintf(", with %s stopped", s.stopped)
+	}
 	if s.disrupted {
 		lines[0] += ", while an observer keeps fetching from later epochs"
 	}

@@ -14,7 +14,7 @@ const FaultsStop = "FaultsStop"
 // SettlesProperty is the property of that step.
 var SettlesProperty = contract.Property{
 	Name: "Settles", Kind: contract.Always, Subject: FaultsStop,
-	Doc: "if the faults stop and a majority can run, a leader is elected and stays, serves its reads and commits, and all replicas catch up",
+	Doc: "if the faults stop and a running replica can win an election, a leader is elected and stays, serves its reads and commits, and all replicas catch up",
 }
 
 const actionFaultsStop = contract.ActionID(kraft.NumActions)
