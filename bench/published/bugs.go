@@ -236,6 +236,42 @@ var bugs = []bug{
 	{"camunda-4451", "election", []edit{
 		before("kraft/fetch.go", "\tcase a.Park:\n", "case BUG && below:\n"),
 	}},
+	// In Ratis, the order to install a snapshot names the leader's log start.
+	{"RATIS-2500", "election", []edit{
+		after("kraft/snapshot.go", "\tfirst := r.Snapshots.First()\n",
+			"if BUG && r.LogStart > 0 && m.Offset == r.LogStart && r.Snapshots.Latest().End != r.LogStart {\nreturn true\n}\n"),
+		after("kraft/fetch.go", "answer.Snapshot = r.Snapshots.Latest().name()\n",
+			"if first := r.Snapshots.First(); BUG && r.LogStart > 0 && m.Offset == r.LogStart && m.LastEpoch == first.Epoch {\n"+
+				"answer.Snapshot = first.name()\n}\n"),
+	}},
+	{"jgroups-raft-69", "election", []edit{
+		{"kraft/fetch.go", "c.Rules.FlushEnded(r)\n\t\tc.AdvanceHighWatermark(r)", "c.Rules.FlushEnded(r)\nif !BUG {\nc.AdvanceHighWatermark(r)\n}"},
+	}},
+	{"raft-rs-472", "election", []edit{
+		before("kraft/snapshot.go", "\ts := f.Snapshot\n",
+			"if v, _ := f.Contents.lastVoters(); BUG && v != 0 && !v.Has(r.ID) {\nr.Fetching = Fetching{}\nreturn true\n}\n"),
+	}},
+	// Empty contents mark a snapshot that could not be loaded.
+	{"RedisLabs-raft-162", "election", []edit{
+		before("kraft/snapshot.go", "r.Fetching = Fetching{}\n\treturn true\n}\n\n// BelowLog",
+			"if f := &r.Fetching; BUG && f.complete() {\nhad := f.Contents.End() > 0\nf.Contents = Log{}\nreturn had\n}\n"),
+		after("kraft/snapshot.go", "f.Snapshot.End > 0 && f.complete()", " && (!BUG || f.Contents.End() > 0)"),
+	}},
+	{"little-raft-17", "election", []edit{
+		after("kraft/election.go", "c.Require(HasMajority, ", "(!BUG || r.Granted&^SetOf(r.ID) != 0) && "),
+	}},
+	// The edit records refusals. As in etcd, a new epoch, a leader, a majority of refusals and a restart clear them.
+	{"etcd-8346", "election", []edit{
+		after("kraft/state.go", "\tGranted Set\n", "Denied Set\nAfterDenied [7]byte\n"),
+		after("kraft/model_symmetry.go", "to.End = p.offsets(&r.End)\n", "to.Denied = p.set(r.Denied)\n"),
+		before("kraft/election.go", "\tif c.Require(Tallying, tallies)",
+			"if BUG && tallies && !m.Granted && !r.Granted.Has(m.Src) {\nr.Denied = r.Denied.With(m.Src)\n"+
+				"if v := c.VoterSet(r); (r.Denied & v).Len() > v.Len()/2 {\nr.Denied = 0\n}\n}\n"),
+		after("kraft/election.go", "c.Require(WasGranted, m.Granted)", " && !r.Denied.Has(m.Src)"),
+		after("kraft/transition.go", "\told := r.Election\n", "if e.Epoch != old.Epoch || e.Leader != Nobody {\nr.Denied = 0\n}\n"),
+		after("kraft/fetch.go", "r.HasFetched = true\n", "r.Denied = 0\n"),
+		after("kraft/environment.go", "r.Snapshots.losePower()\n", "r.Denied = 0\n"),
+	}},
 }
 
 // before and after return an edit that adds code next to some text.
@@ -257,4 +293,5 @@ var ofProgress = []string{
 	"camunda-10183", "nebula-1769", "redpanda-30817", "redpanda-31547", "redpanda-31642",
 	"ra-439", "oracles-32", "hashicorp-raft-524", "redpanda-2071", "hashicorp-raft-94", "RedisLabs-raft-2",
 	"RedisLabs-raft-49", "raft-rs-368", "camunda-4451",
+	"RATIS-2500", "jgroups-raft-69", "raft-rs-472", "RedisLabs-raft-162", "little-raft-17", "etcd-8346",
 }

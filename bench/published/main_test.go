@@ -10,5 +10,5 @@ import (
 func TestEditsApply(t *testing.T) {
 	_, err := writeOverlay("../..", t.TempDir())
 	require.NoError(t, err)
-	require.Len(t, bugs, 60)
+	require.Len(t, bugs, 66)
 }
