@@ -44,6 +44,8 @@ type member struct {
 	java     bool   // whether the current or last process is Kafka
 	damaged  bool   // the test damages its files, so it may raise alerts
 	trace    string // the log file of Kafka's raft layer; empty for none
+
+	release *distribution // the Kafka that it runs
 }
 
 // cluster returns n members with unformatted directories. Their timeouts are short but keep the ratios of Kafka's
@@ -54,7 +56,7 @@ func cluster(t *testing.T, n int, settings ...map[string]string) []*member {
 	var voters []string
 	for i := range n {
 		m := &member{id: i + 1, addr: loopback.Addr(t), dir: filepath.Join(root, fmt.Sprintf("d%d", i+1)), logs: root}
-		m.settings = map[string]string{}
+		m.settings, m.release = map[string]string{}, kafka
 		if i < len(settings) && settings[i] != nil {
 			m.settings = settings[i]
 		}
@@ -88,7 +90,7 @@ func (m *member) formatKraftd(t *testing.T, cluster string) {
 }
 
 func (m *member) formatKafka(t *testing.T, cluster string) {
-	tool(t, storageTool, "format", "-c", m.config(t), "-t", cluster)
+	m.release.tool(t, storageTool, "format", "-c", m.config(t), "-t", cluster)
 }
 
 // startKraftd starts kraftd.
@@ -144,7 +146,7 @@ func (m *member) launchKafka(t *testing.T) {
 			t.Logf("%s:\n%s", log, lastLines(string(b), 40))
 		}
 	})
-	cmd := javaCommand(context.Background(), t, log, kafkaServer, m.config(t))
+	cmd := m.release.command(context.Background(), t, log, kafkaServer, m.config(t))
 	if m.trace != "" {
 		settings, err := filepath.Abs("testdata/log4j2-trace.properties")
 		require.NoError(t, err)

@@ -196,6 +196,7 @@ func (r *incident) format(members []*member, args ...string) {
 // broker returns a formatted broker. name distinguishes two brokers with the same id.
 func (r *incident) broker(id int, name string, controllers []*member) *member {
 	m := &member{id: id, addr: loopback.Addr(r.T), logs: filepath.Join(r.dir, "files", name), voters: votersOf(controllers)}
+	m.release = kafka
 	m.dir = filepath.Join(m.logs, "data")
 	m.settings = map[string]string{
 		"process.roles": "broker", "listeners": "PLAINTEXT://" + m.addr, "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT",

@@ -30,14 +30,14 @@ type distribution struct {
 
 // resolve finds Java and Kafka's jars, in the cache or through Maven. It returns a [kafkajars.MissingError] if this
 // machine lacks a prerequisite.
-func resolve() (*distribution, error) {
+func resolve(version string) (*distribution, error) {
 	java, javaVersion, err := kafkajars.ToolVersion("java")
 	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), fetchTimeout)
 	defer cancel()
-	r, err := kafkajars.Get(ctx, os.Getenv(versionVar), func(reason error) {
+	r, err := kafkajars.Get(ctx, version, func(reason error) {
 		if !errors.Is(reason, os.ErrNotExist) {
 			fmt.Printf("interop: downloading the jars again: %v\n", reason)
 		}

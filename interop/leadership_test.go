@@ -153,5 +153,5 @@ func revertReassignment(t *testing.T, ctx context.Context, admin *kadm.Client) {
 func (m *member) startBusy(t *testing.T) {
 	m.starts++
 	m.java = true
-	m.process = launch.StartTest(t, javaCommand(context.Background(), t, m.kafkaLog(), kafkaServer, m.config(t)))
+	m.process = launch.StartTest(t, m.release.command(context.Background(), t, m.kafkaLog(), kafkaServer, m.config(t)))
 }

@@ -41,7 +41,7 @@ func TestMain(m *testing.M) {
 // failure only at the release level.
 func prepare(m *testing.M) int {
 	var err error
-	if kafka, err = resolve(); err != nil {
+	if kafka, err = resolve(os.Getenv(versionVar)); err != nil {
 		var missing *kafkajars.MissingError
 		if errors.As(err, &missing) && !testlevel.AtLeast(testlevel.Release) {
 			fmt.Printf("interop: SKIPPED: all tests: %v\n", err)

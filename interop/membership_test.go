@@ -45,16 +45,21 @@ func awaitVoters(t *testing.T, running []*member, voters ...*member) (*member, s
 	eventually(t, "the leader reports the expected voters", func() bool {
 		leader, s = awaitLeader(t, running)
 		out = kraftdRun(t, "quorum", "describe", "-status", "-bootstrap-controller", leader.addr)
-		_, list, _ := strings.Cut(out, "CurrentVoters:")
-		list, _, _ = strings.Cut(list, "\n")
-		for _, m := range voters {
-			if !strings.Contains(list, fmt.Sprintf(`"id": %d, "directoryId": "%s", "endpoints": ["CONTROLLER://%s"]`, m.id, m.directory(t), m.addr)) {
-				return false
-			}
-		}
-		return strings.Count(list, `"id"`) == len(voters)
+		return listsVoters(t, out, voters)
 	})
 	return leader, s
+}
+
+// listsVoters reports whether the output of describe -status has exactly these voters.
+func listsVoters(t *testing.T, out string, voters []*member) bool {
+	_, list, _ := strings.Cut(out, "CurrentVoters:")
+	list, _, _ = strings.Cut(list, "\n")
+	for _, m := range voters {
+		if !strings.Contains(list, fmt.Sprintf(`"id": %d, "directoryId": "%s", "endpoints": ["CONTROLLER://%s"]`, m.id, m.directory(t), m.addr)) {
+			return false
+		}
+	}
+	return strings.Count(list, `"id"`) == len(voters)
 }
 
 // TestMembership adds and removes voters in a mixed quorum (KIP-853, KIP-1186). Kafka's tool adds and removes a

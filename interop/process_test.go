@@ -35,27 +35,41 @@ var javaFlags = []string{"-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=
 
 // javaCommand returns a command that runs a Kafka class and logs to a file.
 func javaCommand(ctx context.Context, t *testing.T, log, class string, args ...string) *exec.Cmd {
+	return kafka.command(ctx, t, log, class, args...)
+}
+
+func (d *distribution) command(ctx context.Context, t *testing.T, log, class string, args ...string) *exec.Cmd {
 	settings, err := filepath.Abs("testdata/log4j2.properties")
 	require.NoError(t, err)
 	all := append([]string{}, javaFlags...)
-	all = append(all, "-Dlog4j2.configurationFile="+settings, "-Dinterop.log="+log, "-cp", strings.Join(kafka.jars, ":"), class)
-	return exec.CommandContext(ctx, kafka.java, append(all, args...)...)
+	all = append(all, "-Dlog4j2.configurationFile="+settings, "-Dinterop.log="+log, "-cp", strings.Join(d.jars, ":"), class)
+	return exec.CommandContext(ctx, d.java, append(all, args...)...)
 }
 
 // tool runs one of Kafka's tools and returns its output. The tool must succeed and log no error.
 func tool(t *testing.T, class string, args ...string) string {
 	t.Helper()
-	out, err := tryTool(t, class, args...)
+	return kafka.tool(t, class, args...)
+}
+
+func (d *distribution) tool(t *testing.T, class string, args ...string) string {
+	t.Helper()
+	out, err := d.tryTool(t, class, args...)
 	require.NoError(t, err, "%s %v:\n%s", class, args, out)
 	return out
 }
 
 func tryTool(t *testing.T, class string, args ...string) (string, error) {
 	t.Helper()
+	return kafka.tryTool(t, class, args...)
+}
+
+func (d *distribution) tryTool(t *testing.T, class string, args ...string) (string, error) {
+	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	defer cancel()
 	log := filepath.Join(t.TempDir(), "tool.log")
-	p := launch.StartTest(t, javaCommand(ctx, t, log, class, args...))
+	p := launch.StartTest(t, d.command(ctx, t, log, class, args...))
 	err := p.Wait()
 	requireNoErrors(t, log)
 	return p.Output(), err

@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -94,6 +95,11 @@ type combined struct {
 }
 
 func startCombined(t *testing.T, dynamic bool) *combined {
+	return startCombinedOf(t, kafka, dynamic, nil)
+}
+
+// startCombinedOf is like startCombined, with another release and further settings.
+func startCombinedOf(t *testing.T, release *distribution, dynamic bool, settings map[string]string) *combined {
 	r := &combined{T: t, nodes: cluster(t, 3), copy: t.TempDir()}
 	var addrs, initial []string
 	for _, m := range r.nodes {
@@ -108,12 +114,14 @@ func startCombined(t *testing.T, dynamic bool) *combined {
 			"listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT", "log.cleaner.dedupe.buffer.size": "4194304",
 			"initial.broker.registration.timeout.ms": "600000", "min.insync.replicas": "2",
 		}
+		maps.Copy(m.settings, settings)
+		m.release = release
 		format := []string{"format", "-t", recoveredCluster}
 		if dynamic {
 			m.voters, m.settings["controller.quorum.bootstrap.servers"] = "", strings.Join(addrs, ",")
 			format = append(format, "--initial-controllers", strings.Join(initial, ","))
 		}
-		tool(t, storageTool, append(format, "-c", m.config(t))...)
+		release.tool(t, storageTool, append(format, "-c", m.config(t))...)
 	}
 	for _, m := range r.nodes {
 		m.startBusy(t)

@@ -12,7 +12,6 @@ import (
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/wire"
-	"github.com/quorate/quorate/kafka/records"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -87,6 +86,7 @@ func (c *Controller) updateFeatures(ctx context.Context, q *kmsg.UpdateFeaturesR
 		resp.ErrorCode, resp.ErrorMessage = refusalOf(err).fields()
 		return resp
 	}
+	asked := q.FeatureUpdates
 	q = c.replaceLegacyVersion(q)
 	levels := c.levels()
 	for _, u := range q.FeatureUpdates {
@@ -103,6 +103,9 @@ func (c *Controller) updateFeatures(ctx context.Context, q *kmsg.UpdateFeaturesR
 			continue
 		}
 		if refused := c.checkUpdate(q.Version, u, levels); refused != nil {
+			if u.MaxVersionLevel != asked[i].MaxVersionLevel {
+				refused = c.explainLegacyVersion(refused)
+			}
 			resp.ErrorCode, resp.Results = refused.code, nil
 			resp.ErrorMessage = new("The update failed for all features since the following feature had an error: " + refused.message)
 			return resp
@@ -224,7 +227,12 @@ func (c *Controller) partitionThatNeedsELR() string {
 func (c *Controller) checkVersion(was, to metadata.Version, unsafe bool) *refusal {
 	switch {
 	case to > was && to > metadata.LatestProduction && c.cfg.StableFeatures:
-		return &refusal{invalidUpdateVersion, fmt.Sprintf("%s %s is not production-ready: set unstable.feature.versions.enable=true on the controllers to allow it.", metadata.VersionFeature, to)}
+		why := fmt.Sprintf("%s %s is not production-ready: "+
+			"set unstable.feature.versions.enable=true on the controllers to allow it.", metadata.VersionFeature, to)
+		if !to.StoresClusterID() {
+			why += " " + tooOld
+		}
+		return &refusal{invalidUpdateVersion, why}
 	case to > was && to.StoresClusterID() && c.knownID() == "":
 		return &refusal{featureUpdateFailed, "this controller does not know its cluster id, which metadata.version " + to.String() + " stores in the log"}
 	case to < was && min(was, metadata.LatestTesting).Loses(to):
@@ -274,65 +282,4 @@ const insyncReplicas = "min.insync.replicas"
 func (c *Controller) insyncRecord() []byte {
 	value := strconv.Itoa(max(c.cfg.Defaults.MinInsyncReplicas, 1))
 	return metadata.ConfigRecord{ResourceType: brokerResource, Name: insyncReplicas, Value: &value}.Append(nil)
-}
-
-// unsupported describes a registered node that does not support a level of a feature, or returns "".
-func (c *Controller) unsupported(feature string, to int16) string {
-	supported := append(Readable(), wire.Feature{Name: metadata.KRaftVersionFeature, Max: wire.MaxKRaftVersion})
-	i := slices.IndexFunc(supported, func(f wire.Feature) bool { return f.Name == feature })
-	if i < 0 {
-		return "This controller does not know this feature."
-	}
-	private := feature == metadata.VersionFeature && metadata.Version(to).StoresClusterID()
-	if own := supported[i]; !private && (to < own.Min || to > own.Max) {
-		return fmt.Sprintf("This controller supports levels %d to %d.", own.Min, own.Max)
-	}
-	c.mu.RLock()
-	defer c.mu.RUnlock()
-	for _, id := range slices.Sorted(maps.Keys(c.image.Brokers)) {
-		if has := supportOf(c.image.Brokers[id].Features, feature); to < has.MinSupportedVersion || to > has.MaxSupportedVersion {
-			return fmt.Sprintf("Broker %d supports levels %d to %d.", id, has.MinSupportedVersion, has.MaxSupportedVersion)
-		}
-	}
-	for _, id := range slices.Sorted(maps.Keys(c.image.Controllers)) {
-		if has := supportOf(c.image.Controllers[id].Features, feature); to < has.MinSupportedVersion || to > has.MaxSupportedVersion {
-			return fmt.Sprintf("Controller %d supports levels %d to %d.", id, has.MinSupportedVersion, has.MaxSupportedVersion)
-		}
-	}
-	return ""
-}
-
-// unregisteredVoter names another voter whose levels are unknown because it has never registered, or returns "".
-func (c *Controller) unregisteredVoter() string {
-	voters := c.voters()
-	c.mu.RLock()
-	defer c.mu.RUnlock()
-	if c.image.Version() < metadata.RegistersControllers {
-		return ""
-	}
-	for _, v := range voters {
-		if id := int32(v.ID); id != c.cfg.Node && c.image.Controllers[id] == nil {
-			return fmt.Sprintf("Controller %d has not registered, so it may not support this level: start it, or remove it from the voters.", id)
-		}
-	}
-	return ""
-}
-
-// supportOf returns the range of levels that a node supports. A node supports only level 0 of a feature that it
-// does not list.
-func supportOf[F records.BrokerFeature | records.ControllerFeature](all []F, feature string) records.BrokerFeature {
-	var found records.BrokerFeature
-	private := false
-	for _, f := range all {
-		switch f := records.BrokerFeature(f); f.Name {
-		case feature:
-			found = f
-		case metadata.ClusterIDSupport:
-			private = true
-		}
-	}
-	if private && feature == metadata.VersionFeature {
-		found.MaxSupportedVersion = int16(metadata.ClusterIDVersion)
-	}
-	return found
 }

@@ -139,7 +139,8 @@ func (p *Plan) versions() error {
 		return fmt.Errorf("-release-version and -feature %s are mutually exclusive", metadata.VersionFeature)
 	case ok:
 		if p.version = metadata.Version(level); !p.version.Known() {
-			return fmt.Errorf("-feature %s=%d: want %d to %d", metadata.VersionFeature, level, metadata.MinVersion, metadata.MaxVersion)
+			return fmt.Errorf("-feature %s=%d: want %d to %d; a later level of Kafka needs a newer kraftd",
+				metadata.VersionFeature, level, metadata.MinVersion, metadata.MaxVersion)
 		}
 	case o.Release != "":
 		var err error
@@ -149,7 +150,8 @@ func (p *Plan) versions() error {
 	}
 	p.version = p.version.Replacement()
 	if p.version > metadata.LatestProduction && !o.Unstable {
-		return fmt.Errorf("%s %s is not production-ready: set unstable.feature.versions.enable=true to allow it", metadata.VersionFeature, p.version)
+		return fmt.Errorf("%s %s is not production-ready: set unstable.feature.versions.enable=true to allow it; "+
+			"if you mean a level that Kafka has since released, this kraftd is too old", metadata.VersionFeature, p.version)
 	}
 	for _, name := range slices.Sorted(maps.Keys(o.Features)) {
 		if name == metadata.VersionFeature || name == metadata.KRaftVersionFeature {

@@ -110,5 +110,6 @@ func ParseVersion(name string) (Version, error) {
 	for v := MinVersion; v <= MaxVersion; v++ {
 		known = append(known, v.Replacement().String())
 	}
-	return 0, fmt.Errorf("%q is not a %s: want one of %s", name, VersionFeature, strings.Join(known, ", "))
+	return 0, fmt.Errorf("%q is not a %s: want one of %s; a later release of Kafka needs a newer kraftd",
+		name, VersionFeature, strings.Join(known, ", "))
 }

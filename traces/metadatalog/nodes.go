@@ -24,11 +24,14 @@ type Registration struct {
 	// Offset is the offset of the registration, or the end offset of the snapshot that contains it.
 	Offset int64 `json:"offset"`
 	// BlocksUpgrade reports whether the node is fenced or not a voter, and supports a lower metadata.version than
-	// all voters and unfenced brokers.
+	// all voters and unfenced brokers. With kraftd as the voters, a controller that has become a broker does not.
 	BlocksUpgrade bool `json:"blocksUpgrade,omitempty"`
 }
 
 const metadataVersion = "metadata.version"
+
+// kraftdFeature is a feature that only kraftd registers.
+const kraftdFeature = "quorate.cluster.id"
 
 func (j *validator) registerController(r *records.RegisterControllerRecord) {
 	c := Registration{Role: "controller", ID: r.ControllerID, Offset: j.now.Offset}
@@ -38,6 +41,18 @@ func (j *validator) registerController(r *records.RegisterControllerRecord) {
 		}
 	}
 	j.controllers[c.ID] = c
+	j.isKraftd[c.ID] = slices.ContainsFunc(r.Features, func(f records.ControllerFeature) bool { return f.Name == kraftdFeature })
+}
+
+// replacedByBroker reports whether the voters disregard a controller's registration, because the node has since
+// registered as a broker and is unfenced. Kafka's controllers never do.
+func (j *validator) replacedByBroker(r Registration, voters []Voter) bool {
+	hasKafka := slices.ContainsFunc(voters, func(v Voter) bool { return !j.isKraftd[v.ID] })
+	b := j.brokers[r.ID]
+	if r.Role != "controller" || hasKafka || b == nil {
+		return false
+	}
+	return b.registered && !b.fenced && b.registration.Offset >= r.Offset
 }
 
 // listRegistrations fills in Report.Registrations.
@@ -78,6 +93,9 @@ func (j *validator) listRegistrations(voters []Voter) {
 	}
 	reachable = min(reachable, cmp.Or(newestBroker, reachable))
 	for i, r := range all {
+		if j.replacedByBroker(r, voters) {
+			continue
+		}
 		all[i].BlocksUpgrade = absent(r) && r.Max > 0 && r.Max < reachable && j.features[metadataVersion] < reachable
 	}
 	slices.SortFunc(all, func(a, b Registration) int { return cmp.Or(cmp.Compare(b.Role, a.Role), cmp.Compare(a.ID, b.ID)) })

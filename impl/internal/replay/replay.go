@@ -20,6 +20,8 @@ type State struct {
 	Cluster string
 	// Transaction holds the records of the open transaction, starting with its first.
 	Transaction [][]byte
+	// ControllerOffsets holds the offset of each controller's latest registration. A snapshot does not store them.
+	ControllerOffsets map[int32]int64
 
 	decoder records.Decoder
 	newer   bool // a record had unknown fields, which a snapshot would lose
@@ -86,6 +88,12 @@ func (s *State) Record(m *image.Image, b []byte, offset int64) error {
 	}
 	if err := m.Replay(r, offset); err != nil {
 		return err
+	}
+	if c, ok := r.(*records.RegisterControllerRecord); ok {
+		if s.ControllerOffsets == nil {
+			s.ControllerOffsets = map[int32]int64{}
+		}
+		s.ControllerOffsets[c.ControllerID] = offset
 	}
 	if v := m.Version(); !v.Known() && v > metadata.MaxVersion {
 		return fmt.Errorf("the log has %s %s, and this release supports up to %s: run a newer release", metadata.VersionFeature, v, metadata.LatestTesting)

@@ -72,5 +72,6 @@ func Load(r node.SnapshotReader) (*image.Image, State, error) {
 	if err == nil && r.ID().End > 0 { // bootstrap records may leave the id to the first leader
 		err = s.checkLegacyVersion(m)
 	}
+	s.ControllerOffsets = nil // all records were applied at the same offset
 	return m, s, err
 }
