@@ -100,7 +100,7 @@ func (r *Report) notExamined() (all []string) {
 		all = append(all, "the brokers' listeners")
 	}
 	if len(r.Logs) == 0 {
-		all = append(all, "logs")
+		all = append(all, "logs", "faults that come and go", "nodes that have not joined")
 	}
 	if len(r.Copies) == 0 {
 		all = append(all, "the metadata files")

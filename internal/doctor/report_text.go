@@ -15,6 +15,9 @@ func (r *Report) Headline() string {
 	switch {
 	case r.Verdict == Healthy:
 		label = "The quorum and its metadata are healthy"
+		if len(r.Logs) == 0 { // live nodes show neither a fault that comes and goes, nor a node that cannot join
+			label += " at this moment, on the nodes that answered"
+		}
 	case r.Verdict == Broken && r.Findings[0].Symptom:
 		label = "Symptom"
 	case r.Verdict == Broken:

@@ -182,7 +182,9 @@ var clusterCauses = []entry{
 		"If its process exists, it is frozen: look for long garbage collections, swapping or a stopped container. " +
 		"If it was killed, the system journal or the pod's last state shows why.", "ss -ltnp", nil},
 	{ElectionStorm, "sees elections time out although the voters are reachable",
-		"Look for slow disks, long garbage collections and CPU limits, or raise controller.quorum.fetch.timeout.ms and controller.quorum.election.timeout.ms on all nodes.",
+		"Look for slow disks, long garbage collections and CPU limits, or raise controller.quorum.fetch.timeout.ms and controller.quorum.election.timeout.ms on all nodes. " +
+			"With a longer fetch timeout, a silent leader is replaced later, " +
+			"and a dead broker keeps its partitions for longer after a failover.",
 		"iostat -x 1 10", nil},
 	{BrokerStalled, "keeps its session, but does not keep up",
 		"Check that broker's disks and the kernel's log, then its garbage collections and its connection to the leader. " +
@@ -203,7 +205,8 @@ var clusterCauses = []entry{
 	{InternalTopic, "cannot create an internal topic", "Start as many brokers as the topic's replication factor, or lower offsets.topic.replication.factor, " +
 		"transaction.state.log.replication.factor or share.coordinator.state.topic.replication.factor on all brokers.", "grep replication.factor CONFIG", nil},
 	{DepartedNode, "cannot raise metadata.version because of a registered node",
-		"Upgrade that node. If it is permanently gone, unregister it; for a controller below metadata.version 4.4-IV2, `kraftd recover -drop-controller ID` prints a plan.",
+		"Upgrade that node. If it is permanently gone, unregister it; for a controller below metadata.version 4.4-IV2, `kraftd recover -drop-controller ID` prints a plan. " +
+			"A former controller that runs as a broker needs only a current kraftd as the leader.",
 		compare, nil},
 	{StatedError, "reports an error", "No rule knows this error: act on the quoted message. The complete logs of all nodes would show whether it is the root cause.", timeline, nil},
 	{BrokerFenced, "is fenced", "Check that the broker runs and reaches the active controller, and that broker.heartbeat.interval.ms is well below the controllers' broker.session.timeout.ms.",

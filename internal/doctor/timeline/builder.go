@@ -391,7 +391,12 @@ func (t *Builder) begin(n *nodeLog, l *logline.Entry) {
 	if starting := n.began && !n.ran && !n.stopped && !n.failed; !t.copied(l, l.Node, Started) && !starting {
 		// After SIGTERM, a broker may exit or be killed before its replica logs a shutdown.
 		if n.ran && !n.stopped && !n.failed && !n.state.signalled && n.last.When <= l.When {
-			t.add(&n.last, &fact{node: l.Node, peer: -1, kind: Killed})
+			at, killed := &n.last, fact{node: l.Node, peer: -1, kind: Killed}
+			if l.Context == logline.Kraftd {
+				// The last line does not date the kill: an idle kraftd logs nothing, and a new one logs before its start.
+				at, killed.text = l, "it starts again without having logged a shutdown"
+			}
+			t.add(at, &killed)
 		}
 		t.add(l, &fact{node: l.Node, peer: -1, kind: Started})
 		if l.When >= n.started {

@@ -313,6 +313,13 @@ func (d *diagnoser) namedCauses() {
 			}
 		case diagnosis.DepartedNode:
 			f.Blame(s.Peer).Summary = fmt.Sprintf("metadata.version cannot be raised because node %d is registered with an older release", s.Peer)
+			// No release of Kafka has the private level, which kraftd up to 0.8 also logs for a request of level 35.
+			if strings.Contains(text, "update version 10034 ") {
+				f.Summary = fmt.Sprintf("metadata.version cannot be raised to kraftd's own level, which node %d does not support",
+					s.Peer)
+				f.Advice = "If you asked for Kafka's level 35 (4.5-IV1), kraftd is too old for it: upgrade kraftd first. " +
+					"Its own level needs a current kraftd on every registered node."
+			}
 		}
 	}
 }
@@ -518,9 +525,8 @@ func (d *diagnoser) storm() {
 			failed = append(failed, d.stood(e))
 			continue
 		}
-		if previous != nil && !slices.ContainsFunc(interrupted[previous.Leader], func(s *Symptom) bool {
-			return s.order > previous.order && (s.order < e.order || s.Kind != Started && !s.At.IsZero() && s.At.Sub(e.Led) < repeatGap/2)
-		}) {
+		explains := func(s *Symptom) bool { return explainsChange(s, previous, e) }
+		if previous != nil && !slices.ContainsFunc(interrupted[previous.Leader], explains) {
 			s := d.stood(e)
 			s.Kind, s.Node, s.At, s.Text = Reported, e.Leader, e.Led, fmt.Sprintf("it leads epoch %d, although node %d, the leader of epoch %d, had not stopped", e.Epoch, previous.Leader, previous.Epoch)
 			unexplained = append(unexplained, s)
@@ -534,4 +540,17 @@ func (d *diagnoser) storm() {
 	case len(failed) >= failures && len(blocked) == 0 && d.a.Leader < 0:
 		d.report(diagnosis.ElectionStorm, fmt.Sprintf("%d elections in a row failed although all voters are reachable: nodes stall, or the timeouts are too short for them", len(failed)), failed...)
 	}
+}
+
+// explainsChange reports whether an interruption of the leader of one election explains the next election.
+func explainsChange(s *Symptom, previous, next *Election) bool {
+	switch {
+	case s.order <= previous.order:
+		return false
+	case s.order < next.order:
+		return true
+	case s.Kind == Killed && s.Epoch == previous.Epoch:
+		return true // a kill may show only at the restart, but a leader that had only stalled would have seen a later epoch
+	}
+	return s.Kind != Started && !s.At.IsZero() && s.At.Sub(next.Led) < repeatGap/2
 }

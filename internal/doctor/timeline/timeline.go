@@ -104,7 +104,7 @@ type Kind string
 const (
 	Started     Kind = "started"
 	Stopped     Kind = "stopped"            // on request
-	Killed      Kind = "killed"             // at the last line before another start
+	Killed      Kind = "killed"             // at the last line before another start; for kraftd, at that start
 	Resigned    Kind = "resigned"           // as leader
 	Stood       Kind = "stood for election" // only in Timeline.First
 	Unheard     Kind = "leader not heard"   // a follower's fetch timeout expired

@@ -185,6 +185,9 @@ func (s *Symptom) describe(all ...int32) string {
 		text = who + " is shut down"
 	case Killed:
 		text = who + " logs its last line before a restart: it was killed, or crashed"
+		if s.Text != "" {
+			text = who + " was killed earlier, or crashed"
+		}
 	case Resigned:
 		text = who + " is asked to resign"
 	case Stood:
@@ -199,6 +202,9 @@ func (s *Symptom) describe(all ...int32) string {
 		text = other + " refuses " + who
 		if strings.Contains(s.Text+s.Exception, "SSL handshake failed") { // either side may have refused the other
 			text = who + " cannot connect to " + other
+		}
+		if containsAny(s.Text+s.Exception, "tls: failed to verify certificate", "PKIX path") { // the client's own check
+			text = "the certificate of " + other + " is refused by " + who
 		}
 	case Fault:
 		text = who + map[bool]string{true: " has a fatal fault", false: " logs an error"}[s.Fatal]
