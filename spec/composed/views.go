@@ -1,6 +1,8 @@
 package composed
 
 import (
+	"fmt"
+
 	"github.com/quorate/quorate/spec/bootstrap"
 	"github.com/quorate/quorate/spec/clusterid"
 	"github.com/quorate/quorate/spec/kraft"
@@ -39,8 +41,13 @@ func metadata(l *kraft.Log) (out bootstrap.Log) {
 	return out
 }
 
+var errLogTooLong = fmt.Errorf("the log has more than %d records: lower records or epochs", clusterid.MaxLog)
+
 // ids converts a replica's log to a node's view of it.
 func ids(l *kraft.Log) (out clusterid.Log) {
+	if l.End() > clusterid.MaxLog {
+		panic(errLogTooLong)
+	}
 	at := 0
 	for _, run := range l.Runs() {
 		for range run.Count {

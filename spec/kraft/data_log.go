@@ -40,7 +40,7 @@ func (a Run) sameRecords(b Run) bool {
 	return a.Epoch == b.Epoch && a.Origin == b.Origin && a.Life == b.Life && a.Kind == b.Kind && a.Voters == b.Voters
 }
 
-// maxRuns is the maximum number of runs in a model's log. Exceeding it is a model error.
+// maxRuns is the size of a log's array. A model's log with more runs is packed (data_packedlog.go).
 const maxRuns = 10
 
 // Log is a sequence of records from offset 0, run-length coded. It is a value:
@@ -66,7 +66,7 @@ func (l *Log) Runs() []Run {
 	if l.more != nil {
 		return l.more.all()
 	}
-	return l.runs[:l.n]
+	return l.arrayRuns()
 }
 
 // LastRun returns the last run of the log, or the zero value if the log is empty.
@@ -92,7 +92,8 @@ func (l *Log) set(runs []Run) {
 	}
 	if len(runs) > maxRuns {
 		if large == 0 {
-			panic(modelError("the log has more than %d runs of records", maxRuns))
+			l.pack(runs)
+			return
 		}
 		l.more = &longLog{runs: append([]Run(nil), runs...)}
 		return
@@ -105,7 +106,7 @@ func (l *Log) Append(r Run) {
 	if r.Count == 0 {
 		return
 	}
-	if l.more == nil {
+	if l.more == nil && l.n <= maxRuns {
 		if l.n > 0 && l.runs[l.n-1].sameRecords(r) {
 			l.runs[l.n-1].Count += r.Count
 			l.end += Offset(r.Count)
@@ -123,7 +124,7 @@ func (l *Log) Append(r Run) {
 		l.end += Offset(r.Count)
 		return
 	}
-	l.set(append(append(make([]Run, 0, maxRuns+1), l.runs[:l.n]...), r))
+	l.set(withRun(l.arrayRuns(), r))
 }
 
 // AppendAll adds the records of another log.
@@ -189,7 +190,7 @@ func (l *Log) EndOffsetForEpoch(e Epoch) (Epoch, Offset) {
 
 // CommonPrefix returns the offset up to which two logs hold the same records.
 func CommonPrefix(a, b *Log) Offset {
-	at, ra, rb := Offset(0), a.runs[:a.n], b.runs[:b.n]
+	at, ra, rb := Offset(0), a.arrayRuns(), b.arrayRuns()
 	if a.more != nil || b.more != nil {
 		at, ra, rb = afterSharedPrefix(a, b)
 	}

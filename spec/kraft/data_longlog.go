@@ -56,6 +56,11 @@ func (l *longLog) with(r Run) *longLog {
 	if len(tail) == 0 && p != nil && p.last().sameRecords(r) {
 		p, tail = p.below, p.runs // r continues the prefix's last run
 	}
+	return &longLog{p, withRun(tail, r)}
+}
+
+// withRun returns a copy of some runs with the records of r appended.
+func withRun(tail []Run, r Run) []Run {
 	runs := make([]Run, len(tail), len(tail)+1)
 	copy(runs, tail)
 	if k := len(runs); k > 0 && runs[k-1].sameRecords(r) {
@@ -63,7 +68,7 @@ func (l *longLog) with(r Run) *longLog {
 	} else {
 		runs = append(runs, r)
 	}
-	return &longLog{p, runs}
+	return runs
 }
 
 // tail returns the runs after the shared prefix.
@@ -71,13 +76,13 @@ func (l *Log) tail() []Run {
 	if l.more != nil {
 		return l.more.runs
 	}
-	return l.runs[:l.n]
+	return l.arrayRuns()
 }
 
 // from returns a suffix of the runs that begins at or before offset o, and the suffix's start offset.
 func (l *Log) from(o Offset) (Offset, []Run) {
 	if l.more == nil {
-		return 0, l.runs[:l.n]
+		return 0, l.arrayRuns()
 	}
 	p := l.more.sharedPrefix
 	for p != nil && p.end > o {

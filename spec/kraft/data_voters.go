@@ -69,11 +69,11 @@ func (l *Log) cutsBatch(o Offset) bool {
 	if l.more != nil || o <= 0 || o >= l.end {
 		return false
 	}
-	at := Offset(0)
-	for i, r := range l.runs[:l.n] {
+	at, runs := Offset(0), l.arrayRuns()
+	for i, r := range runs {
 		switch {
 		case at == o:
-			return r.Kind == KRaftVersion && r.Voters == 0 || r.Kind == KRaftVoters && i > 0 && l.runs[i-1].Kind == KRaftVersion
+			return r.Kind == KRaftVersion && r.Voters == 0 || r.Kind == KRaftVoters && i > 0 && runs[i-1].Kind == KRaftVersion
 		case at > o:
 			return false
 		}

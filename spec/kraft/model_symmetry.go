@@ -73,11 +73,15 @@ func (p renaming) election(e Election) Election {
 
 func (p renaming) log(l *Log) Log {
 	to := *l
-	for i := range to.runs[:to.n] {
-		to.runs[i].Origin = p.id(to.runs[i].Origin)
-		if v := to.runs[i].Voters; v != 0 {
-			to.runs[i].Voters = p.set(v)
+	runs := to.arrayRuns()
+	for i := range runs {
+		runs[i].Origin = p.id(runs[i].Origin)
+		if v := runs[i].Voters; v != 0 {
+			runs[i].Voters = p.set(v)
 		}
+	}
+	if len(runs) > maxRuns {
+		to.pack(runs)
 	}
 	return to
 }

@@ -163,7 +163,7 @@ func TestRefusedActionsChangeNothing(t *testing.T) {
 // A log that outgrows its model causes a model error instead of being truncated.
 func TestLogOverflow(t *testing.T) {
 	var l Log
-	for e := Epoch(1); e <= maxRuns; e++ {
+	for e := Epoch(1); e <= maxPackedRuns; e++ {
 		l.Append(Run{Count: 1, Epoch: e})
 	}
 	assert.Panics(t, func() { l.Append(Run{Count: 1, Epoch: 99}) })
