@@ -184,9 +184,10 @@ func (x guarantee) sentence(list runs) (string, error) {
 	return x.words + ".", nil
 }
 
-// together describes each explored model of all five subjects, including what it lacks.
+// together describes each explored model of all five subjects, including what it lacks. The common bounds come last.
 func together(g *gate.Gate) string {
-	var texts []string
+	var sizes []string
+	var models [][]string
 	for _, m := range composed.Models {
 		r := g.Results[m.Name]
 		if len(m.Of) < len(composed.Five) || r == nil || r.Status != checker.Holds {
@@ -204,9 +205,22 @@ func together(g *gate.Gate) string {
 		if m.PreVote == 0 {
 			bounds = append(bounds, "no Pre-Vote")
 		}
-		texts = append(texts, gate.Count(r.Distinct)+" states with "+strings.Join(bounds, ", "))
+		sizes, models = append(sizes, gate.Count(r.Distinct)), append(models, bounds)
 	}
-	return strings.Join(texts, "; ")
+	if len(models) == 0 {
+		return "no model"
+	}
+	sizes[0] += " states"
+	common := slices.Clone(models[0][1:]) // each model names its voters
+	for _, bounds := range models {
+		common = slices.DeleteFunc(common, func(bound string) bool { return !slices.Contains(bounds, bound) })
+	}
+	var texts []string
+	for i, bounds := range models {
+		own := slices.DeleteFunc(bounds, func(bound string) bool { return slices.Contains(common, bound) })
+		texts = append(texts, sizes[i]+" with "+strings.Join(own, ", "))
+	}
+	return strings.Join(texts, "; ") + ". Each has " + strings.Join(common, ", ")
 }
 
 func amount(n int, one, several string) string {

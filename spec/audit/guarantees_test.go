@@ -48,7 +48,9 @@ func TestLastScreen(t *testing.T) {
 		_, rest, _ := strings.Cut(text, s.title)
 		assert.Regexp(t, `^: [1-9]\d* theorems? proved, [1-9]\d* guarantees enumerated, [1-9][\d,]* walks sampled`, rest, s.title)
 	}
-	assert.Contains(t, text, "2 voters, 1 observer, 2 epochs, 1 snapshot, no crash, no client's record")
+	assert.Contains(t, text, "3 voters, no crash, no client's record")
+	assert.Contains(t, text, "2 voters, 1 crash, 1 client's record")
+	assert.Contains(t, text, "Each has 1 observer, 2 epochs, 1 snapshot, no voter change, no Pre-Vote")
 }
 
 func TestLastScreenRefusesAnUnsupportedSentence(t *testing.T) {

@@ -245,6 +245,38 @@ var Models = []Model{
 	},
 	{
 		Model: kraft.Model{
+			Name: "five-concerns-three", Why: "all five with three voters",
+			Voters: 3, Observers: 1, Epochs: 2, Snapshots: 1, InFlight: 1, Immediate: all, Silent: silent,
+			Stand: kraft.Stand(kraft.JustA, kraft.JustC), MergeFlush: true,
+		},
+		Of: Five, Meets: "FiveMet", Controllers: 3, Bootstraps: true, Files: fresh, ClusterID: true, LazyStandbys: true,
+	},
+	{
+		Model: kraft.Model{
+			Name: "five-concerns-crash-record", Why: "all five with a crash and a client's record",
+			Voters: 2, Observers: 1, Epochs: 2, Snapshots: 1, Records: 1, Crashes: 1, InFlight: 1, Immediate: all, Silent: silent,
+			Stand: kraft.Stand(kraft.JustA, kraft.JustB), MergeFlush: true,
+		},
+		Of: Five, Meets: "FiveMet", Controllers: 2, Bootstraps: true, Files: fresh, ClusterID: true, LazyStandbys: true,
+	},
+	{
+		Model: kraft.Model{
+			Name: "five-concerns-three-crash", Why: "all five with three voters and a crash",
+			Voters: 3, Observers: 1, Epochs: 2, Snapshots: 1, Crashes: 1, InFlight: 1, Immediate: all, Silent: silent,
+			Stand: kraft.Stand(kraft.JustA, kraft.JustC), MergeFlush: true, Deep: true,
+		},
+		Of: Five, Meets: "FiveMet", Controllers: 3, Bootstraps: true, Files: fresh, ClusterID: true, LazyStandbys: true,
+	},
+	{
+		Model: kraft.Model{
+			Name: "five-concerns-three-record", Why: "all five with three voters and a client's record",
+			Voters: 3, Observers: 1, Epochs: 2, Snapshots: 1, Records: 1, InFlight: 1, Immediate: all, Silent: silent,
+			Stand: kraft.Stand(kraft.JustA, kraft.JustC), MergeFlush: true, Deep: true,
+		},
+		Of: Five, Meets: "FiveMet", Controllers: 3, Bootstraps: true, Files: fresh, ClusterID: true, LazyStandbys: true,
+	},
+	{
+		Model: kraft.Model{
 			Name: "election-bootstrap-transaction", Why: "a bootstrap transaction that is cut, or aborted, by the next leader",
 			Voters: 3, Epochs: 2, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraft.Stand(kraft.JustA, kraft.JustC), MergeFlush: true,
 		},

@@ -17,6 +17,8 @@ var pins = map[string]module.Pin{
 	"pair-snapshot-cluster-id":       {Distinct: 3947, Depth: 29},
 	"five-concerns":                  {Distinct: 248225, Depth: 48},
 	"five-concerns-deep":             {Distinct: 7535505, Depth: 52},
+	"five-concerns-three":            {Distinct: 3678501, Depth: 47},
+	"five-concerns-crash-record":     {Distinct: 601536, Depth: 47},
 	"election-bootstrap-transaction": {Distinct: 1383437, Depth: 39},
 	"kafka4-bootstrap":               {Distinct: 170652, Depth: 33},
 	"kafka4-five-concerns":           {Distinct: 19270558, Depth: 54},
