@@ -54,6 +54,7 @@ type member struct {
 	id        kraft.ID
 	spec      kraft.Replica
 	core      replica // nil: down
+	unwrapped *core.Replica
 	now       core.Ticks
 	log, disk kraft.Log
 	stored    core.Election
@@ -80,7 +81,7 @@ type member struct {
 	held [kraft.MaxReplicas]*wire
 	// waits holds the correlation id of the latest request to each replica, or 0.
 	waits [kraft.MaxReplicas]int32
-	out   core.Effects
+	out   *core.Effects
 }
 
 // wire is a message in flight.
@@ -105,6 +106,9 @@ type action struct {
 
 var cleanRules = kraft.CleanRules()
 
+// effects has the buffers of the cores. Only one cluster is in use at a time, and growing new ones takes a tenth of a walk.
+var effects [kraft.MaxReplicas]core.Effects
+
 func newCluster(g *modelbased.Graph, wrap func(replica) replica, seen *coverage, hit func(int32)) (*cluster, error) {
 	m := g.Model
 	c := &cluster{g: g, wrap: wrap, hit: hit, coverage: seen}
@@ -115,7 +119,7 @@ func newCluster(g *modelbased.Graph, wrap func(replica) replica, seen *coverage,
 		c.ctx.Old = kraft.All(m.Voters+m.Observers) &^ m.PreVote
 	}
 	for i := range g.Size() {
-		n := &member{id: kraft.ID(i + 1), spec: g.Replicas[g.States[0].Replicas[i]]}
+		n := &member{id: kraft.ID(i + 1), spec: g.Replicas[g.States[0].Replicas[i]], out: &effects[i]}
 		n.stored = emptyFile
 		c.members = append(c.members, n)
 	}
@@ -161,28 +165,20 @@ func (c *cluster) restart(n *member) ([]action, error) {
 	}
 	disk := core.DiskState{
 		Election: n.stored, HasElection: n.found, LogEnd: core.Offset(n.log.End()), LogStart: n.logStart, Snapshots: n.snapshots,
-		Floor: n.floor, VoterSets: c.voterSets(n),
+		Floor: n.floor, VoterSets: c.voterSets(n), Epochs: epochStarts(&n.log, n.logStart),
 	}
 	if m.Dynamic() {
 		cfg.Directory = voter(n.id).Key.Directory
-	}
-	at := disk.LogStart
-	kept := n.log.Slice(kraft.Offset(n.logStart), n.log.End())
-	for _, r := range kept.Runs() {
-		if k := len(disk.Epochs); k == 0 || disk.Epochs[k-1].Epoch != core.Epoch(r.Epoch) {
-			disk.Epochs = append(disk.Epochs, core.EpochStart{Epoch: core.Epoch(r.Epoch), Start: at})
-		}
-		at += core.Offset(r.Count)
 	}
 	n.flush, n.verify, n.received = nil, nil, kraft.Log{}
 	n.appends = map[core.ClientID]core.Offset{}
 	n.held, n.waits = [kraft.MaxReplicas]*wire{}, [kraft.MaxReplicas]int32{}
 	n.life++
-	r, err := core.New(cfg, disk, n.now, &n.out)
+	r, err := core.New(cfg, disk, n.now, n.out)
 	if err != nil {
 		return nil, err
 	}
-	n.core = r
+	n.core, n.unwrapped = r, r
 	if c.wrap != nil {
 		n.core = c.wrap(r)
 	}
@@ -207,7 +203,7 @@ func (c *cluster) step(n *member, in core.Input, incoming *wire) (acts []action,
 		}
 	}()
 	c.steps++
-	n.core.Step(n.now, &in, &n.out)
+	n.core.Step(n.now, &in, n.out)
 	return c.carryOut(n, incoming), nil
 }
 
@@ -451,13 +447,7 @@ func (c *cluster) compare(n *member) error {
 		}
 		return nil
 	}
-	var d differences
-	s := n.core.State()
-	d.state(r, &s)
-	d.stored(r, n)
-	d.logs("log", &r.Log, &n.log)
-	d.logs("disk", &r.Disk, &n.disk)
-	if len(d) > 0 {
+	if d := c.differences(n); len(d) > 0 {
 		return fmt.Errorf("%v: %s", n.id, strings.Join(d, "; "))
 	}
 	return n.answeredAll()

@@ -3,6 +3,7 @@ package modelbased_test
 import (
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/impl/core"
@@ -92,12 +93,18 @@ func snapshotID(s kraft.Snapshot) core.SnapshotID {
 	return core.SnapshotID{End: core.Offset(s.End), Epoch: core.Epoch(s.Epoch)}
 }
 
-// stored compares the quorum-state file, which does not exist until the first start writes it.
+// stored compares the snapshots on disk and the quorum-state file, which does not exist until the first start writes it.
 func (d *differences) stored(r *kraft.Replica, n *member) {
 	is(d, "stored epoch", core.Epoch(r.Stored.Epoch), n.stored.Epoch)
 	is(d, "stored floor", position(r.Floor), n.floor)
 	is(d, "stored leader", id(r.Stored.Leader), n.stored.Leader)
 	d.voted("stored vote", r, r.Stored.Voted, n.stored.Voted.ID)
+	is(d, "stored log start", core.Offset(r.LogStart), n.logStart)
+	for _, want := range snapshotIDs(r) {
+		if !slices.ContainsFunc(n.snapshots, func(s core.Snapshot) bool { return s.ID == want }) {
+			d.note("stored snapshots", want, n.snapshots)
+		}
+	}
 }
 
 // differ compares a replica of the specification with the state in an event.

@@ -20,6 +20,10 @@
 // the code performs in one step are walked as one. Edges between two such actions, and other edges that the code
 // does not take, are counted by reason.
 //
+// The comparison covers each field of the specification's replica that a core has too: also its voter sets, its index of
+// epochs, its snapshots, the votes that it has counted, and a leader's view of logs and reads. fields_test.go fails for a
+// field that is neither compared nor listed there with a reason.
+//
 // In each state of a replica, its core is also asked for every action that the specification forbids, and its timers
 // expire. So each guard is seen both to allow and to refuse, or coverage_test.go says why it cannot. For a step that the
 // core takes by itself, a refusal means only that it was not taken in a state where the guard was false.

@@ -54,6 +54,20 @@ var small = []walked{
 	{exchanges("remove-undone", kraft.Model{Voters: 3, Removes: 1, Changing: kraft.JustB}, kraft.JustA, kraft.JustC), 17640},
 	{exchanges("to-dynamic", kraft.Model{Voters: 2, Removes: 1, Changing: kraft.JustB, BeginsStatic: true}, kraft.JustA), 40},
 	{exchanges("floor", kraft.Model{Voters: 2, Losses: 1, Resigns: 1, Damaged: kraft.JustB}, kraft.JustA, kraft.AOrB), 2710},
+	{exchanges("floor-records", kraft.Model{Voters: 2, Records: 1, Losses: 2, Damaged: kraft.JustB}, kraft.JustA), 910},
+	{exchanges("floor-failover", kraft.Model{Voters: 2, Records: 1, Losses: 1, Damaged: kraft.JustA}, kraft.JustA, kraft.JustB), 5040},
+	{exchanges("floor-add", kraft.Model{
+		Voters: 1, Observers: 1, Adds: 1, Records: 1, Snapshots: 1, Losses: 1, Damaged: kraft.JustB,
+	}, kraft.JustA), 13700},
+	{kraft.Model{
+		Name: "floor-unflushed", Voters: 2, Epochs: 1, Records: 1, Losses: 1, Damaged: kraft.JustB, InFlight: 1, Silent: silent,
+		Stand: kraft.Stand(kraft.JustA), Immediate: kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch, kraft.Fetch),
+	}, 1170},
+	{kraft.Model{
+		Name: "reads-change", Voters: 2, Observers: 1, Epochs: 1, Reads: 1, Adds: 1, Removes: 1, Changing: kraft.JustC, InFlight: 1,
+		Stand: kraft.Stand(kraft.JustA), Immediate: kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch, kraft.Fetch), MergeFlush: true,
+	}, 3290},
+	{exchanges("to-dynamic-snapshot", kraft.Model{Voters: 1, Observers: 1, Updates: 1, Snapshots: 1, BeginsStatic: true}, kraft.JustA), 1120},
 	{exchanges("slow-snapshot", kraft.Model{Voters: 1, Observers: 1, Records: 1, Snapshots: 2, SlowSnapshots: true}, kraft.JustA), 750},
 	{exchanges("snapshot-failover", kraft.Model{Voters: 3, Snapshots: 1}, kraft.JustA, kraft.JustC), 43230},
 	{exchanges("three-pre-votes", kraft.Model{Voters: 3, PreVote: kraft.All(3)}, kraft.JustA), 7520},

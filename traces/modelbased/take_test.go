@@ -641,6 +641,8 @@ func (c *cluster) snapshot(n *member, s *modelbased.Step) ([]done, reason, error
 	n.verify = nil
 	in := core.Input{Kind: core.InputSnapshotVerified, SnapshotID: v.SnapshotID, Transfer: v.Transfer}
 	if s.Action == kraft.ActionInstallSnapshot {
+		voters, _ := n.received.VotersBelow(n.received.End())
+		in.VoterSet = votersOf(voters)
 		return c.input(n, in, nil, s.Args)
 	}
 	in.Error = core.InvalidRequest

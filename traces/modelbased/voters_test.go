@@ -25,16 +25,20 @@ func votersOf(set kraft.Set) (list []core.Voter) {
 	return list
 }
 
+func setOf(voters []core.Voter) (set kraft.Set) {
+	for _, v := range voters {
+		set = set.With(kraft.ID(v.Key.ID))
+	}
+	return set
+}
+
 // appendVoters appends the voter set of an operation, after a KRaftVersion record if withVersion is set.
 func (c *cluster) appendVoters(n *member, op *core.Op, withVersion bool) {
 	run := kraft.Run{Count: 1, Epoch: kraft.Epoch(op.Epoch), Origin: n.id, Kind: kraft.KRaftVersion}
 	if withVersion {
 		n.log.Append(c.ctx.MarkUpgrade(run))
 	}
-	run.Kind = kraft.KRaftVoters
-	for _, v := range op.VoterSet {
-		run.Voters |= kraft.SetOf(kraft.ID(v.Key.ID))
-	}
+	run.Kind, run.Voters = kraft.KRaftVoters, setOf(op.VoterSet)
 	n.log.Append(run)
 }
 
