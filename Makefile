@@ -7,6 +7,7 @@ SOAK     ?= 600
 CHAOS    ?= 60
 CHAOSSEED ?= 1
 SIMSEEDS ?= 1-2000
+MEMBERSEEDS ?= 1-300
 PROGRAMSEEDS ?= 1-300
 SIMTIME  ?= 1h
 SQLITETIME ?= 10m
@@ -89,6 +90,8 @@ check: first-checker ## Check models, bugs, and fresh and stored runs, and smoke
 	@rm -rf out/check out/goals.txt
 	$(call brief,kraftd on the disks of models; interruptions,bin/tracegen sim -programs starts -check -all-met -seeds 1-4 -parallel 2 -out out/check/starts)
 	$(call brief,the core in each step of small models,TESTLEVEL=merge go test -vet=off -count=1 -short -v -run TestWalk ./traces/modelbased)
+	$(call brief,fresh runs of the core,bin/tracegen sim -check -seeds 1-40 -parallel 2 -shrink 0 -out out/check/core)
+	$(call brief,fresh runs of the core with voter changes,bin/tracegen sim -check -members -seeds 1-40 -parallel 2 -shrink 0 -out out/check/members)
 	$(call brief,fresh runs of kraftd and embedded nodes,bin/tracegen sim -programs all -check -all-met -seeds 1-18 -parallel 2 -shrink 0 -out out/check)
 	$(call brief,fresh runs with damaged disks,bin/tracegen sim -programs all -check -all-met -damage -ticks 15000 -seeds 1-18 -parallel 2 -shrink 0 -out out/check/damage)
 	$(call brief,time without service after faults,TESTLEVEL=quick go test -vet=off -count=1 -run '^TestTable' ./internal/simulation/outages)
@@ -251,7 +254,7 @@ trace: build ## Record and validate simulated (SEEDS=1-20) and real runs
 	bin/quorate history check out/sim
 	bin/quorate history check out/real
 
-simulate: build ## Simulate the programs (PROGRAMSEEDS=1-300, EXACT=1) and the core (SIMSEEDS=1-2000), and validate each run
+simulate: build ## Simulate the programs (PROGRAMSEEDS=1-300, EXACT=1) and the core (SIMSEEDS=1-2000, MEMBERSEEDS=1-300), and validate each run
 	rm -rf out/simulated
 	bin/tracegen sim -check -programs all -seeds $(PROGRAMSEEDS) $(if $(EXACT),-exact -twice 25) -parallel $(PARALLEL) $(SIMFLAGS) -out out/simulated
 	bin/tracegen sim -check -programs all -damage -ticks 15000 -seeds $(PROGRAMSEEDS) -parallel $(PARALLEL) -out out/simulated/damage
@@ -259,7 +262,7 @@ simulate: build ## Simulate the programs (PROGRAMSEEDS=1-300, EXACT=1) and the c
 	bin/tracegen sim -check -programs discovery -all-met -seeds 1-40 -parallel $(PARALLEL) -out out/simulated
 	bin/tracegen sim -check -programs volumes -all-met -seeds 1-28 -parallel $(PARALLEL) -out out/simulated
 	bin/tracegen sim -check -seeds $(SIMSEEDS) -twice 50 -all-met -pairs -parallel $(PARALLEL) $(SIMFLAGS) -out out/simulated
-	bin/tracegen sim -check -members -seeds 1-300 -twice 50 -all-met -pairs -parallel $(PARALLEL) -out out/simulated
+	bin/tracegen sim -check -members -seeds $(MEMBERSEEDS) -twice 50 -all-met -pairs -parallel $(PARALLEL) -out out/simulated
 	bin/tracegen sim -check -slow-links -seeds 1-100 -twice 50 -parallel $(PARALLEL) -out out/simulated
 	bin/tracegen sim -check -members -begins-static -seeds 1-100 -parallel $(PARALLEL) -out out/simulated
 

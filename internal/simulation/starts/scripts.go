@@ -2,8 +2,9 @@ package starts
 
 import (
 	"path"
+	"slices"
 	"strings"
-	"sync/atomic"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -42,6 +43,8 @@ var (
 		{name: "bootstrap in two batches", run: func(t *Trial) { bootstrapQuorum(t, batchRecords) }, faults: []fault{powerLoss, deposal}, long: true},
 		{name: "revision 2", run: drawID, faults: crashesAndDeposal},
 		{name: "lost draw", run: drawInVain},
+		{name: "re-election after a lost bootstrap", run: bootstrapAgain},
+		{name: "re-election after a lost draw", run: func(t *Trial) { reelect(t, startUnformatted(t)) }},
 		{name: "discovery during a bootstrap", run: discoverEarly, faults: crashesAndDeposal, long: true},
 		{name: "uncommitted upgrade", run: upgradeInVain},
 		{name: "snapshots of a quorum", run: snapshotQuorum, faults: crashesAndDeposal, long: true},
@@ -366,27 +369,66 @@ func drawID(t *Trial) {
 	t.converge(voters...)
 }
 
-// drawInVain holds back the first leader's packets once a follower has its first record. The leader still hears that this
-// is committed, so it draws an id and writes a bootstrap, which the next leader replaces. An interruption at the leader's own
-// write is usually too late for that, since the records are already on their way.
-func drawInVain(t *Trial) {
-	voters := startUnformatted(t)
-	var muted atomic.Bool
+// muteLeaders holds back the packets of the first few leaders, each once a follower has its first record. The leader still
+// hears that this is committed, so it writes a bootstrap, which nobody receives. An interruption at the leader's own write is
+// usually too late for that, since the records are already on their way. The leaders come back in order, and far apart.
+func (t *Trial) muteLeaders(voters []*node, count int) {
+	var mu sync.Mutex
+	var muted []*node
+	mute := func(leader *node) {
+		mu.Lock()
+		defer mu.Unlock()
+		if len(muted) == count || slices.Contains(muted, leader) {
+			return
+		}
+		muted = append(muted, leader)
+		for _, other := range voters {
+			leader.Cut(other.Computer, time.Duration(len(muted))*10*fetchTimeout)
+		}
+	}
 	for _, n := range voters {
 		n.BeforeChange(func(verb, name string) error {
 			leader := t.leader()
 			follows := leader != nil && leader != n
 			appends := verb == "write" && path.Ext(name) == ".log"
-			if follows && appends && muted.CompareAndSwap(false, true) {
-				for _, other := range voters {
-					leader.Cut(other.Computer, 10*fetchTimeout)
-				}
+			if follows && appends {
+				mute(leader)
 			}
 			return nil
 		})
 	}
+}
+
+// drawInVain lets the first leader draw an id and write a bootstrap, which the next leader replaces.
+func drawInVain(t *Trial) {
+	voters := startUnformatted(t)
+	t.muteLeaders(voters, 1)
 	t.awaitRegistered(voters...)
 	t.converge(voters...)
+}
+
+// reelect lets each voter in turn lead and write a bootstrap in vain. The first loses its own when it follows the third. Its
+// log is then newer than the second's, so the same process leads again, and must write another bootstrap.
+func reelect(t *Trial, voters []*node) {
+	t.muteLeaders(voters, len(voters))
+	var first *node
+	hasBootstrap := func() bool { return len(first.readBatches(0)) > 0 }
+	t.await("a leader writes its bootstrap", func() bool {
+		first = t.leader()
+		return first != nil && hasBootstrap()
+	})
+	t.await("the first leader loses its bootstrap", func() bool { return !hasBootstrap() })
+	t.await("the first leader is elected again", func() bool { return t.leader() == first })
+	t.await("it writes another bootstrap", func() bool { return t.leader() == first && hasBootstrap() })
+	t.converge(voters...)
+	t.require(first.starts() == 1, "it has started %d times", first.starts())
+}
+
+func bootstrapAgain(t *Trial) {
+	voters := t.newQuorum()
+	startQuorum(t, voters)
+	reelect(t, voters)
+	t.require(t.leader().finalizedVersion() == metadata.ClusterIDVersion, "the cluster lacks the version that it was formatted with")
 }
 
 // discoverEarly lets a broker look for its id while the voters bootstrap.
