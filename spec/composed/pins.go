@@ -19,6 +19,8 @@ var pins = map[string]module.Pin{
 	"five-concerns-deep":             {Distinct: 7535505, Depth: 52},
 	"five-concerns-three":            {Distinct: 3678501, Depth: 47},
 	"five-concerns-crash-record":     {Distinct: 601536, Depth: 47},
+	"five-concerns-three-crash":      {Distinct: 39864851, Depth: 51},
+	"five-concerns-three-record":     {Distinct: 33189986, Depth: 52},
 	"election-bootstrap-transaction": {Distinct: 1383437, Depth: 39},
 	"kafka4-bootstrap":               {Distinct: 170652, Depth: 33},
 	"kafka4-five-concerns":           {Distinct: 19270558, Depth: 54},

@@ -63,15 +63,19 @@ func (l *Log) End() Offset { return l.end }
 
 // Runs returns the runs of the log in order. The caller must not modify the result.
 func (l *Log) Runs() []Run {
-	if l.more != nil {
-		return l.more.all()
+	if l.more != nil || l.n > maxRuns {
+		return l.longRuns()
 	}
-	return l.arrayRuns()
+	return l.runs[:l.n]
 }
 
 // LastRun returns the last run of the log, or the zero value if the log is empty.
 func (l *Log) LastRun() Run {
-	if runs := l.tail(); len(runs) > 0 {
+	runs := l.arrayRuns()
+	if l.more != nil {
+		runs = l.more.runs
+	}
+	if len(runs) > 0 {
 		return runs[len(runs)-1]
 	}
 	if l.more != nil && l.more.sharedPrefix != nil {
@@ -190,9 +194,12 @@ func (l *Log) EndOffsetForEpoch(e Epoch) (Epoch, Offset) {
 
 // CommonPrefix returns the offset up to which two logs hold the same records.
 func CommonPrefix(a, b *Log) Offset {
-	at, ra, rb := Offset(0), a.arrayRuns(), b.arrayRuns()
-	if a.more != nil || b.more != nil {
+	var at Offset
+	var ra, rb []Run
+	if a.more != nil || b.more != nil || a.n > maxRuns || b.n > maxRuns {
 		at, ra, rb = afterSharedPrefix(a, b)
+	} else {
+		ra, rb = a.runs[:a.n], b.runs[:b.n]
 	}
 	for i := 0; i < len(ra) && i < len(rb); i++ {
 		x, y := &ra[i], &rb[i]

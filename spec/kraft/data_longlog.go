@@ -71,12 +71,12 @@ func withRun(tail []Run, r Run) []Run {
 	return runs
 }
 
-// tail returns the runs after the shared prefix.
-func (l *Log) tail() []Run {
+// longRuns returns the runs of a log that has more than its array has elements.
+func (l *Log) longRuns() []Run {
 	if l.more != nil {
-		return l.more.runs
+		return l.more.all()
 	}
-	return l.arrayRuns()
+	return l.unpack()
 }
 
 // from returns a suffix of the runs that begins at or before offset o, and the suffix's start offset.
@@ -96,10 +96,10 @@ func (l *Log) from(o Offset) (Offset, []Run) {
 
 // backward calls show with each run and its end, from last to first, until show returns false.
 func (l *Log) backward(show func(r Run, end Offset) (more bool)) {
-	end, runs := l.end, l.tail()
+	end, runs := l.end, l.arrayRuns()
 	var p *sharedPrefix
 	if l.more != nil {
-		p = l.more.sharedPrefix
+		runs, p = l.more.runs, l.more.sharedPrefix
 	}
 	for {
 		for i := len(runs) - 1; i >= 0; i-- {

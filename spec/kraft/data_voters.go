@@ -8,10 +8,10 @@ func (l *Log) lastVoters() (Set, Offset) { return l.VotersBelow(l.end) }
 
 // VotersBelow is like lastVoters for the records below offset o.
 func (l *Log) VotersBelow(o Offset) (Set, Offset) {
-	end, runs := l.end, l.tail()
+	end, runs := l.end, l.arrayRuns()
 	var p *sharedPrefix
 	if l.more != nil {
-		p = l.more.sharedPrefix
+		runs, p = l.more.runs, l.more.sharedPrefix
 	}
 	for {
 		for i := len(runs) - 1; i >= 0; i-- {

@@ -130,7 +130,10 @@ func (g *Ghost) noteLeader(now *Replica) {
 func (g *Ghost) follows(l *Log) bool {
 	at, previous := Offset(0), Epoch(0)
 	starts := g.Starts.all()
-	runs := l.tail()
+	runs := l.arrayRuns()
+	if l.more != nil {
+		runs = l.more.runs
+	}
 	if l.more != nil && l.more.sharedPrefix != nil {
 		p := l.more.sharedPrefix
 		for p != nil && !p.follows {

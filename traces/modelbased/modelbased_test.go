@@ -56,9 +56,9 @@ var small = []walked{
 	{exchanges("floor", kraft.Model{Voters: 2, Losses: 1, Resigns: 1, Damaged: kraft.JustB}, kraft.JustA, kraft.AOrB), 2710},
 	{exchanges("floor-records", kraft.Model{Voters: 2, Records: 1, Losses: 2, Damaged: kraft.JustB}, kraft.JustA), 910},
 	{exchanges("floor-failover", kraft.Model{Voters: 2, Records: 1, Losses: 1, Damaged: kraft.JustA}, kraft.JustA, kraft.JustB), 5040},
-	{exchanges("floor-add", kraft.Model{
-		Voters: 1, Observers: 1, Adds: 1, Records: 1, Snapshots: 1, Losses: 1, Damaged: kraft.JustB,
-	}, kraft.JustA), 13700},
+	{exchanges("floor-add", kraft.Model{Voters: 1, Observers: 1, Adds: 1, Records: 1, Losses: 1, Damaged: kraft.JustB}, kraft.JustA), 1150},
+	{exchanges("floor-add-snapshot", kraft.Model{Voters: 1, Observers: 1, Adds: 1, Snapshots: 1, Losses: 1, Damaged: kraft.JustB}, kraft.JustA), 1690},
+	{exchanges("floor-snapshot", kraft.Model{Voters: 2, Records: 1, Snapshots: 1, Losses: 1, Damaged: kraft.JustB}, kraft.JustA), 1610},
 	{kraft.Model{
 		Name: "floor-unflushed", Voters: 2, Epochs: 1, Records: 1, Losses: 1, Damaged: kraft.JustB, InFlight: 1, Silent: silent,
 		Stand: kraft.Stand(kraft.JustA), Immediate: kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch, kraft.Fetch),
