@@ -27,8 +27,8 @@ func TestDoctorAsksNodes(t *testing.T) {
 	assert.Equal(t, 3, code)
 	assert.Contains(t, text, addr+": no answer")
 	for want, voters := range map[string][]node.Voter{
-		"are healthy at this moment, on the nodes that answered: node 1 leads the quorum.": {{ID: 1, Addr: addr}},
-		"cannot reach a majority of the voters":                                            {{ID: 1, Addr: addr}, {ID: 2, Addr: loopback.Addr(t)}, {ID: 3, Addr: loopback.Addr(t)}},
+		"are healthy: node 1 leads the quorum. This covers only this moment": {{ID: 1, Addr: addr}},
+		"cannot reach a majority of the voters":                              {{ID: 1, Addr: addr}, {ID: 2, Addr: loopback.Addr(t)}, {ID: 3, Addr: loopback.Addr(t)}},
 	} {
 		n, err := node.Start(node.Config{ID: 1, Dir: t.TempDir(), Listen: addr, Voters: voters, ClusterID: "c", Core: core.Config{ElectionTimeout: 50, FetchTimeout: 100}})
 		require.NoError(t, err)

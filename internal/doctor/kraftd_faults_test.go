@@ -65,3 +65,12 @@ func TestNewerBrokerIsNotCalledOlder(t *testing.T) {
 	assert.Contains(t, text, "kraftd is too old")
 	assert.NotContains(t, text, "older release")
 }
+
+func TestUpgradeThatAFencedFormerControllerBlocks(t *testing.T) {
+	refusal := kraftdLine(1, 30, `level=INFO msg="refused an administrative request" request=UpdateFeatures `+
+		`reason="Invalid update version 33 for feature metadata.version. Controller 4 supports levels 7 to 30. `+
+		`If it is now only a broker, start it and wait until it is unfenced."`)
+	got, text := outcome(t, examine(t, disks{"1.log": kraftdLog(t, false, "a") + refusal}))
+	assert.Equal(t, "departed-node", got, text)
+	assert.Contains(t, text, "wait until it is unfenced")
+}

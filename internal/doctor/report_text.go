@@ -9,21 +9,21 @@ import (
 	"unicode/utf8"
 )
 
-// Headline returns the verdict and the summary as a sentence.
+// Headline returns the verdict and the summary as a sentence. Scripts may match it, so a limit follows separately.
 func (r *Report) Headline() string {
-	label := "Not enough evidence"
+	label, limit := "Not enough evidence", ""
 	switch {
 	case r.Verdict == Healthy:
 		label = "The quorum and its metadata are healthy"
 		if len(r.Logs) == 0 { // live nodes show neither a fault that comes and goes, nor a node that cannot join
-			label += " at this moment, on the nodes that answered"
+			limit = " This covers only this moment, and the nodes that answered."
 		}
 	case r.Verdict == Broken && r.Findings[0].Symptom:
 		label = "Symptom"
 	case r.Verdict == Broken:
 		label = "Cause"
 	}
-	return label + ": " + r.Summary + "."
+	return label + ": " + r.Summary + "." + limit
 }
 
 // Scope returns a sentence about what a healthy verdict does not cover, or "".

@@ -67,7 +67,8 @@ var (
 	clientAttributes = []string{"subjects", "principal", "client", "itsCluster", "topic", "keys"}
 	// blockedUpgrade matches a whole reason, so that a client cannot imitate it with the name of a feature.
 	blockedUpgrade = regexp.MustCompile(`^(?:The update failed for all features since the following feature had an error: )?` +
-		`(Invalid update version \d{1,5} for feature metadata\.version\. (?:Broker|Controller) (\d{1,10}) supports levels \d{1,5} to \d{1,5}\.)$`)
+		`(Invalid update version \d{1,5} for feature metadata\.version\. (?:Broker|Controller) (\d{1,10}) supports levels \d{1,5} to \d{1,5}\.` +
+		`(?: If it is now only a broker, start it and wait until it is unfenced\.)?)$`)
 )
 
 // fromKraftd returns the entry in an object that kraftd has logged. Only its name gives a field a meaning.
