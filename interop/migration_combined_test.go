@@ -151,6 +151,7 @@ func validateMigration(t *testing.T, recording string, firstKraftd int32) {
 	out, err := exec.Command(program, "trace", "check", recording).CombinedOutput()
 	t.Logf("%s", out)
 	require.NoError(t, err)
+	require.Contains(t, string(out), "accepted without voters 1, 2 and 3 ")
 
 	stream := traces.Stream{Paths: []string{recording}}
 	whole, err := stream.Validate(t.Context(), traces.Options{})

@@ -11,7 +11,7 @@ import (
 // addCoverage lists the nodes that have events, and the voters that have none.
 //
 // A log that is being fetched passes through voter sets of the past. So a node counts as a voter only if it was one for a
-// leader, or is one in the most advanced log.
+// leader or for another voter, or is one in the most advanced log.
 func (v *validator) addCoverage(s *Stats) {
 	var latest kraft.Position
 	var voters kraft.Set
@@ -26,7 +26,7 @@ func (v *validator) addCoverage(s *Stats) {
 	}
 	for n, id := range v.members.IDs {
 		d := &v.queue.Nodes[n]
-		if d.Taken == 0 && !d.Ready && (voters | v.led).Has(kraft.ID(n+1)) {
+		if d.Taken == 0 && !d.Ready && (voters | v.voters).Has(kraft.ID(n+1)) {
 			s.MissingVoters = append(s.MissingVoters, id)
 		}
 	}

@@ -155,7 +155,7 @@ func (v *validator) streamResult(engine *stream.Engine, f *stream.Failure, omitt
 		rejection.Why, rejection.Differences = f.Why, f.Differences
 		rejection = v.withPast(f.Node, rejection)
 	}
-	v.led = engine.Counts.Voters
+	v.voters = engine.Counts.Voters
 	res := v.result(rejection)
 	c, s := &engine.Counts, &res.Stats
 	s.Assumed, s.Stream = c.Assumed, &StreamStats{NewDisks: c.NewDisks, Requests: c.Requests, WithHistory: c.WithHistory}

@@ -203,7 +203,7 @@ type validator struct {
 	global  *global.Engine
 	perNode *pernode.Engine // nil if the global engine is in use
 	ledger  commits.Ledger
-	led     kraft.Set      // every node that was a voter for a leader
+	voters  kraft.Set      // every node that was a voter for a leader or for a voter
 	stopAt  int64          // the number of the event known to be impossible, or 0
 	stream  *stream.Engine // nil unless the run is a Stream
 	quiet   bool           // report only the verdict
@@ -335,8 +335,8 @@ func (v *validator) take(n int) *Rejection {
 	if r := v.checkCommits(n); r != nil {
 		return r
 	}
-	if v.global.List[0].Replicas[n].Role == kraft.Leader {
-		v.led |= v.votersOf(n)
+	if r := &v.global.List[0].Replicas[n]; r.Role == kraft.Leader || v.step.Ctx.IsVoter(r) {
+		v.voters |= v.votersOf(n)
 	}
 	v.queue.Done(n)
 	if v.opt.At != nil && v.queue.Stats.Events%v.opt.Every == 0 {

@@ -141,3 +141,25 @@ func TestObserverRefuses(t *testing.T) {
 	_, rejected = refusing(func(r *kraft.Replica) bool { return r.Role == kraft.Follower })
 	require.Positive(t, rejected)
 }
+
+// The only recorded node never leads, and sees another voter leave.
+func TestRemovedVoterIsMissing(t *testing.T) {
+	checked := 0
+	for seed := range uint64(20) {
+		own := read(t, generate(seed, changing, 1500, false))[0]
+		end := slices.IndexFunc(own, func(e event.Event) bool {
+			return e.State.Role == "Leader" || len(e.State.Voters) == 2
+		})
+		if end < 0 || own[end].State.Role == "Leader" {
+			continue
+		}
+		run := *changing
+		run.Unlogged = &Unlogged{Nodes: []int32{2, 3, 4, 5}}
+		res, err := Validate(events([][]event.Event{own[:end+1]}), Options{Run: &run})
+		require.NoError(t, err)
+		require.Nil(t, res.Rejection)
+		require.Subset(t, res.Stats.MissingVoters, []int32{2, 3})
+		checked++
+	}
+	require.Positive(t, checked)
+}

@@ -84,7 +84,8 @@ func (r *Report) VerdictText() string {
 	if len(ids) == 1 {
 		return fmt.Sprintf("%s without voter %s (its recording is missing or empty)", verdict, ids[0])
 	}
-	return fmt.Sprintf("%s without voters %s (their recordings are missing or empty)", verdict, strings.Join(ids, " and "))
+	others, last := strings.Join(ids[:len(ids)-1], ", "), ids[len(ids)-1]
+	return fmt.Sprintf("%s without voters %s and %s (their recordings are missing or empty)", verdict, others, last)
 }
 
 // Coverage describes what was checked of the nodes, and what was not, in one line for each subject. It states no verdict.

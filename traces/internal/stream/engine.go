@@ -52,7 +52,7 @@ type Counts struct {
 	WithHistory, HistoryFrom int64
 	// Attached and Detached are the nodes whose recording begins or ends while they run.
 	Attached, Detached step.NodeSet
-	// Voters has every node that was a voter for a leader.
+	// Voters has every node that was a voter for a leader or for a voter.
 	Voters kraft.Set
 	// Omitted lists the fields that trace degrade has removed.
 	Omitted []string

@@ -54,7 +54,7 @@ func (s *Engine) take(n int, received *step.SentMessage) *Failure {
 	if f != nil {
 		return f
 	}
-	if s.w.Replicas[n].Role == kraft.Leader {
+	if r := &s.w.Replicas[n]; r.Role == kraft.Leader || s.Step.Ctx.IsVoter(r) {
 		s.Counts.Voters |= s.VotersOf(n)
 	}
 	s.keepHistory(n)
