@@ -14,6 +14,7 @@ import (
 // Node 3 registers as a controller of Kafka 4.3, and as a broker of 4.3 or 4.4.
 func TestUpgradeWithFormerController(t *testing.T) {
 	const blocks = "Controller 3 supports levels 7 to 30."
+	const advice = " If it is now only a broker, start it and wait until it is unfenced." // the doctor matches this
 	for steps, refusal := range map[string]string{
 		"controller broker-4.4 unfence":                     "",
 		"controller broker-4.4 unfence snapshot":            "",
@@ -22,9 +23,11 @@ func TestUpgradeWithFormerController(t *testing.T) {
 		"controller broker-4.3 unfence":                     "Broker 3 supports levels 7 to 30.",
 		"controller broker-4.3":                             "Broker 3 supports levels 7 to 30.",
 		"controller broker-4.4 unfence vote":                blocks,
-		"controller broker-4.4 unfence fence":               blocks + " If it is now only a broker, start it",
+		"controller broker-4.4 unfence fence":               blocks + advice,
 		"controller broker-4.4 unfence controller":          blocks,
 		"controller broker-4.4 unfence snapshot controller": blocks,
+		"controller broker-4.3 retire":                      blocks,
+		"controller broker-4.3 retire broker-4.4 unfence":   "",
 		"broker-4.4 unfence fence controller snapshot":      blocks,
 	} {
 		t.Run(steps, func(t *testing.T) {
@@ -45,6 +48,9 @@ func TestUpgradeWithFormerController(t *testing.T) {
 					require.False(t, k.beat(3).IsFenced)
 				case "fence":
 					require.True(t, k.send(kmsg.BrokerHeartbeatRequest{BrokerID: 3, WantFence: true}).IsFenced)
+				case "retire":
+					r := k.c.Handle(t.Context(), &kmsg.UnregisterBrokerRequest{BrokerID: 3})
+					require.Zero(t, r.(*kmsg.UnregisterBrokerResponse).ErrorCode)
 				case "vote":
 					k.c.cfg.Nodes = []node.Voter{{ID: 3}}
 				case "snapshot":
