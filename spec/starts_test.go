@@ -74,3 +74,16 @@ func TestExemptions(t *testing.T) {
 		}
 	}
 }
+
+// A removed leader is no voter in its own log either, but that log does not end in a later epoch.
+func TestNewerNonVoterWithdrawsNoOtherExemption(t *testing.T) {
+	for _, name := range []string{"exempt-uncommitted-voters", "exempt-former-voters"} {
+		listed, _ := models.ModelNamed(name)
+		m := *listed
+		m.Unexcused = kraft.ExemptNewerNonVoter
+		opt := checker.Options{Workers: 1, MaxDistinct: 3000, Properties: []string{"Settles"}}
+		r, err := Subject(live.WithSettling(kraft.NewSystem(&m, kraft.Variant{}))).Run(opt)
+		require.NoError(t, err)
+		assert.Zero(t, len(r.Violations), name)
+	}
+}

@@ -137,3 +137,14 @@ func TestWalksStopEachSet(t *testing.T) {
 	c.apply(&event{action: faultsStop})
 	assert.True(t, c.violated.Has(settles))
 }
+
+// A has committed its own removal without B, as in KAFKA-16530. So A does not stand, and B does not get A's vote.
+func TestWrongCommitDoesNotExcuseItself(t *testing.T) {
+	c := newCluster(kraft.NewSystem(&kraft.Model{Voters: 2, Removes: 1}, kraft.Variant{}), contract.PropSet{})
+	a := c.replica(kraft.ReplicaA)
+	a.Log.Append(kraft.Run{Count: 1, Epoch: 1, Origin: a.ID, Kind: kraft.KRaftVoters, Voters: kraft.JustB})
+	a.Disk, a.Voters, a.HighWatermark = a.Log, kraft.JustB, a.Log.End()
+	a.Election.Epoch, a.Stored.Epoch = 1, 1
+	assert.Equal(t, "there is no leader", live.Settle(c.sys, c.cut.Replicas, 0).Problem)
+	assert.Equal(t, "there is no leader", live.SettleEach(c.sys, c.cut.Replicas).Problem)
+}

@@ -14,10 +14,14 @@ import (
 // The formula is about one state. So CanWin is also false if a sitting leader can still give the others a voter set
 // that has no running majority.
 //
-// It calls no rule of the protocol, since a wrong rule could then excuse its own failures.
+// It calls no rule of the protocol, since a wrong rule could then excuse its own failures. A wrong rule can also
+// leave logs with which nobody can win. So CanWin is true if all replicas run and none has lost anything: with the right
+// rules, the theorem SomeoneCanWin then gives a winner.
 func CanWin(sys *kraft.System, replicas []*kraft.Replica, stopped kraft.Set) bool {
 	e := electorate{model: sys.Model(), quorum: sys.Ctx.Quorum(), replicas: replicas, stopped: stopped}
 	switch {
+	case stopped == 0 && !slices.ContainsFunc(replicas, hasLostData):
+		return true
 	case !e.model.Excuses(kraft.ExemptMinority):
 		return true
 	case !e.model.Excuses(kraft.ExemptUncommittedVoters) && e.committedVotersRun():
@@ -25,6 +29,8 @@ func CanWin(sys *kraft.System, replicas []*kraft.Replica, stopped kraft.Set) boo
 	}
 	return slices.ContainsFunc(replicas, e.canWin)
 }
+
+func hasLostData(r *kraft.Replica) bool { return r.HasFloor() || r.NewDirectory }
 
 // electorate is a state in which some replicas have stopped for good. A model with [kraft.Model.Unexcused] ignores one
 // reason for which they may elect nobody.
@@ -66,9 +72,17 @@ func (e *electorate) mayStand(c *kraft.Replica) bool {
 // wouldVote reports whether the log of the candidate c reaches the log and the floor of v.
 func (e *electorate) wouldVote(v, c *kraft.Replica) bool {
 	claim := c.Log.Position()
-	ignoresLog := !e.model.Excuses(kraft.ExemptNewerNonVoter) && !e.isVoter(v, &v.Log, v.Log.End())
+	ignoresLog := !e.model.Excuses(kraft.ExemptNewerNonVoter) && e.isNewerNonVoter(v)
 	ignoresFloor := !e.model.Excuses(kraft.ExemptFloor)
 	return (ignoresLog || claim.Reaches(v.Log.Position())) && (ignoresFloor || claim.Reaches(v.Floor))
+}
+
+// isNewerNonVoter reports whether v is a replica that [kraft.ExemptNewerNonVoter] describes.
+func (e *electorate) isNewerNonVoter(v *kraft.Replica) bool {
+	return !slices.ContainsFunc(e.replicas, func(r *kraft.Replica) bool {
+		isRunningVoter := !e.stopped.Has(r.ID) && e.isVoter(r, &r.Log, r.Log.End())
+		return isRunningVoter && r.Log.LastEpoch() >= v.Log.LastEpoch()
+	})
 }
 
 // mayReplaceVoters reports whether l leads without a running majority, and its log may replace that of c. A candidate
