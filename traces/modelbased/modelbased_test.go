@@ -51,6 +51,9 @@ var small = []walked{
 	{exchanges("add", kraft.Model{Voters: 1, Observers: 1, Adds: 1, Updates: 1, Crashes: 1}, kraft.JustA, kraft.AOrB), 1870},
 	{exchanges("add-snapshot", kraft.Model{Voters: 1, Observers: 2, Adds: 1, Changing: kraft.JustB, Snapshots: 1}, kraft.JustA), 5350},
 	{exchanges("remove", kraft.Model{Voters: 2, PreVote: kraft.All(2), Removes: 1, Crashes: 1}, kraft.JustA, kraft.JustB, kraft.JustA), 5020},
+	{exchanges("removed-stands", kraft.Model{
+		Voters: 2, PreVote: kraft.All(2), Removes: 1, Changing: kraft.JustA, Resigns: 1,
+	}, kraft.JustA, kraft.JustA, kraft.JustA), 2490},
 	{exchanges("remove-undone", kraft.Model{Voters: 3, Removes: 1, Changing: kraft.JustB}, kraft.JustA, kraft.JustC), 17640},
 	{exchanges("to-dynamic", kraft.Model{Voters: 2, Removes: 1, Changing: kraft.JustB, BeginsStatic: true}, kraft.JustA), 40},
 	{exchanges("floor", kraft.Model{Voters: 2, Losses: 1, Resigns: 1, Damaged: kraft.JustB}, kraft.JustA, kraft.AOrB), 2710},
