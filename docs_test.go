@@ -65,8 +65,6 @@ func TestLinks(t *testing.T) {
 // The tests, benchmarks and make targets that the documents name must exist. go test succeeds even with an unknown
 // name, and many of these commands take too long to run here.
 func TestNamesOfTheManual(t *testing.T) {
-	makefile, err := os.ReadFile("Makefile")
-	require.NoError(t, err)
 	pages := map[string]string{}
 	var functions strings.Builder
 	declared := regexp.MustCompile(`(?m)^func (Test|Benchmark)\w+`)
@@ -92,7 +90,7 @@ func TestNamesOfTheManual(t *testing.T) {
 	for _, kind := range []struct{ named, declared, in string }{
 		{`\b(Test[A-Z]\w+)`, "func %s", functions.String()},
 		{`-bench '?(\w+)`, "func Benchmark%s", functions.String()},
-		{"(?m)(?:^|`)make ([a-z-]+)", "\n%s:", string(makefile)},
+		{"(?m)(?:^|`)make ([a-z-]+)", "\n%s:", makefiles(t)},
 	} {
 		named := regexp.MustCompile(kind.named)
 		for page, text := range pages {
@@ -101,6 +99,19 @@ func TestNamesOfTheManual(t *testing.T) {
 			}
 		}
 	}
+}
+
+// makefiles returns the text of the Makefile and of the files that it includes.
+func makefiles(t *testing.T) string {
+	included, err := filepath.Glob("tools/make/*.mk")
+	require.NoError(t, err)
+	var all strings.Builder
+	for _, name := range append(included, "Makefile") {
+		text, err := os.ReadFile(name)
+		require.NoError(t, err)
+		all.Write(text)
+	}
+	return all.String()
 }
 
 // The commands in the manual can be pasted into a shell, so a remark after one is a comment.

@@ -1,0 +1,33 @@
+# The parts of `make lint`, and the other analyses of the source.
+
+.PHONY: gofmt vet staticcheck govulncheck systems api
+
+gofmt:
+	@out=$$(gofmt -l .); if [ -n "$$out" ]; then echo "gofmt: not formatted:"; echo "$$out"; exit 1; fi
+
+vet:
+	@$(call in_modules,$(MODULES)) go vet -tags with_tla ./...
+
+staticcheck: bin/tools/staticcheck
+	@$(call in_modules,$(MODULES)) "$(CURDIR)/bin/tools/staticcheck" ./...
+	@bin/tools/staticcheck -tags interop,deploy,released ./interop ./packaging ./internal/kafkatest ./impl/replicated
+	@cd impl/registry && $(CURDIR)/bin/tools/staticcheck -tags interop ./interop
+
+# The registry is scanned through its cloud command, which imports all of it.
+govulncheck: bin/tools/govulncheck
+	@$(call script,govulncheck) ./ ./impl/registry/cloud/
+
+# Types are checked from source, because compiling all imports takes minutes for each system.
+systems: bin/tools/vet ## Run go vet for the other supported operating systems
+	GOOS=darwin GOARCH=arm64 bin/tools/vet ./...
+	cd impl/registry && GOOS=darwin GOARCH=arm64 $(CURDIR)/bin/tools/vet ./...
+	@for s in freebsd openbsd netbsd; do echo $$s; GOOS=$$s GOARCH=amd64 bin/tools/vet ./cmd/... ./impl/kraftd ./impl/lock ./impl/node/... || exit 1; done
+	GOOS=windows GOARCH=amd64 bin/tools/vet ./cmd/quorate
+
+api: ## Compare the Go API with those of the releases
+	GOWORK=off go -C tools test ./api
+	GOWORK=off go -C tools build -o ../bin/tools/ ./api
+	bin/tools/api testdata/api/*.txt.gz
+
+bin/tools/%: tools/go.mod tools/go.sum
+	GOWORK=off go -C tools build -o ../bin/tools/ tool

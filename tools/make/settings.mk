@@ -1,0 +1,42 @@
+# Variables and helpers that the Makefile and the other files here share.
+
+SCRIPTS := tools/make/scripts
+# script is the command for a script, in any directory.
+script = sh $(call quoted,$(CURDIR)/$(SCRIPTS)/$(1).sh)
+# in_modules runs the command that follows it in each of some modules.
+in_modules = $(call script,in-modules) '$(1)'
+# quoted makes a text one word of the shell.
+quoted = '$(subst ','\'',$(1))'
+brief = @DETAILS='$(DETAILS)' $(call script,brief) $(call quoted,$(1)) $(call quoted,$(2))
+first_verdict = $(call script,first-verdict)
+# both runs two commands at once, and fails if either does.
+both = { $(1) & first=$$!; $(2); second=$$?; wait $$first && [ $$second = 0 ]; }
+# least evaluates two expressions, and returns the lower result.
+least = $(shell a=$$(($(1))) b=$$(($(2))); echo $$((a < b ? a : b)))
+
+MODULES  := $(dir $(shell find . -name go.mod -not -path './tools/*' -not -path './out/*'))
+# bench/sqlite has no tests, and takes long to compile. make lint compiles it.
+TESTED   := $(filter-out ./bench/sqlite/,$(MODULES))
+# These modules only wrap other projects, whose libraries take long to download and compile.
+WRAPPERS := ./impl/registry/cloud/ ./bench/quorums/
+
+# The limits of this machine or container. Go knows the usable CPUs. MEMORY is in MiB.
+PLAN := ./internal/shared/testlevel/plan
+CPUS ?= $(shell go run $(PLAN) cpus)
+MEMORY := $(shell $(call script,memory))
+TOOLMEMORY := $(call least,3072,$(MEMORY) / 3)
+PARALLEL ?= 2
+
+# The compiler and the linters allocate mostly short-lived memory, so collecting garbage
+# less often saves a quarter of the time.
+COMPILING := build first-checker dist installed lint gofmt vet staticcheck govulncheck systems test test-merge wrappers race
+$(COMPILING): export GOGC ?= 800
+$(COMPILING): export GOMEMLIMIT ?= $(TOOLMEMORY)MiB
+
+# The groups of `make help`, which lists each target that has a ## comment.
+HELP := Daily: build check test bench trace prove lint demo clean help;
+HELP += Before some commits: wrappers race api systems nearby;
+HELP += Longer checks: test-merge test-release check-deep covered simulate five walk crash soak chaos upgrade defects edits fuzz;
+HELP += Checks that need other programs: interop kafka clients tla deploy distributed installed;
+HELP += Measurements and pictures: peers quorums figures pictures;
+HELP += Other builds: mpi dist;

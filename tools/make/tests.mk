@@ -1,0 +1,61 @@
+# How Go tests are run, and those beyond `make test`. CONTRIBUTING.md explains the levels.
+
+.PHONY: test-merge test-release wrappers race covered five crash walk fuzz edits nearby
+
+# Many tests wait for processes and disks, so two packages per CPU are tested at once, if each has a GiB.
+JOBS ?= $(call least,2 * $(CPUS),($(MEMORY) + 1023) / 1024)
+# With the compiler's GOGC, tests would take four times the memory, and hardly less time. The user's own settings apply to both.
+TESTGOGC := $(or $(GOGC),200)
+USERLIMIT := $(GOMEMLIMIT)
+# The other modules are tested at the same time, and get half of the memory.
+TESTLIMIT = $(or $(USERLIMIT),$(call least,3072,$(MEMORY) / 2 / $(JOBS))MiB)
+# make lint runs go vet. On a busy machine, the slowest package needs more than the ten minutes that Go allows by default.
+TEST = GOMEMLIMIT=$(TESTLIMIT) GOGC=$(TESTGOGC) go test -toolexec 'env GOGC=$(GOGC)' -vet=off -timeout=20m -p=$(JOBS)
+
+# added_by runs the tests that a level adds or extends, with a command: in PACKAGES, or else in all modules.
+added_by = go build -o bin/tools/ $(PLAN) && $(call in_modules,$(if $(PACKAGES),./,$(TESTED))) \
+	$(call script,test-level) "$(CURDIR)/bin/tools/plan" $(1) '$(or $(PACKAGES),./...)' $(2) -tags with_tla $(TESTFLAGS)
+
+# .ci/run has the steps printed and covered for the tests that are skipped here.
+test-merge: ## Run the tests that the merge level adds to make test (PACKAGES=./impl/... selects some)
+	@$(call added_by,merge,$(TEST) -skip '^TestPrintedCommands|^TestCoverage$$')
+
+test-release: ## Run the tests that the release level adds to those, for hours (PACKAGES)
+	@$(call added_by,release,go test -count=1 -v -timeout 4h -p=1)
+
+wrappers: ## Test the modules that wrap cloud stores and the peers of benchmarks
+	@$(call in_modules,$(WRAPPERS)) $(TEST) $(TESTFLAGS) ./...
+
+# Slow tests honour -short; check-deep runs them too. .ci/run replaces RACE, to compile the tests in advance.
+RACE = $(TEST) -race -short $(TESTFLAGS)
+race: export TESTLEVEL ?= merge
+race: ## Test the concurrent packages of every module with the race detector
+	@$(call script,race) '$(TESTED)' $(RACE)
+
+covered: ## Check that prove -refine runs every branch of spec/kraft, or that a reason is listed
+	TESTLEVEL=merge go test -count=1 -v -run TestCoverage ./internal/proof/kraftproof
+
+five: ## Validate one real run covering election, commit, bootstrap, snapshot and cluster-id discovery
+	go test -count=1 -v -run TestFiveConcerns ./cmd/kraftd/scenarios
+
+crash walk: export TESTLEVEL = release
+
+# Crashes at every operation of every case, with any subset of the unflushed data surviving.
+crash: ## Crash-test storage at every operation, including the removal of two segments at once
+	@go test -count=1 -v -timeout 30m -run 'TestEvery(Crash|Flush|Failure)' ./impl/log && \
+	go test -count=1 -v -timeout 30m -run 'TestEvery(Crash|Flush|Failure)' ./impl/snapshot ./impl/driver ./impl/quorumstate ./impl/metaprops
+
+walk: ## Run the replica's model-based tests on larger models than make test
+	go test -count=1 -v -timeout 2h -run TestWalk ./traces/modelbased
+
+FUZZTIME ?= 60s
+fuzz: ## Run every fuzz target for FUZZTIME, continuing after failures
+	@$(call in_modules,$(MODULES)) $(call script,fuzz) $(FUZZTIME)
+
+# Results are kept in out/edits, and a second run resumes from them.
+edits: ## Mutation-test the specification and the core (EDITFLAGS='-module election')
+	go run ./bench/edits $(EDITFLAGS)
+
+SINCE ?= HEAD
+nearby: ## Mutation-test the specification lines you changed (SINCE=HEAD)
+	go run ./bench/edits -changed $(SINCE)
