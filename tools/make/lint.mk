@@ -27,7 +27,7 @@ systems: bin/tools/vet ## Run go vet for the other supported operating systems
 api: ## Compare the Go API with those of the releases
 	GOWORK=off go -C tools test ./api
 	GOWORK=off go -C tools build -o ../bin/tools/ ./api
-	bin/tools/api testdata/api/*.txt.gz
+	bin/tools/api internal/repository/testdata/api/*.txt.gz
 
 bin/tools/%: tools/go.mod tools/go.sum
 	GOWORK=off go -C tools build -o ../bin/tools/ tool

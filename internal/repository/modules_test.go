@@ -1,4 +1,4 @@
-package quorate
+package repository
 
 import (
 	"io/fs"
@@ -14,6 +14,7 @@ import (
 // A nested module is always built with the code beside it, which is what the tests cover. With a replace directive,
 // `go install PACKAGE@VERSION` refuses to build it. With a workspace, it would silently link an older commit.
 func TestModulesUseThisTree(t *testing.T) {
+	t.Chdir(root)
 	required := regexp.MustCompile(`(github.com/quorate/quorate\S*) v\d`)
 	checked := 0
 	require.NoError(t, filepath.WalkDir(".", func(path string, d fs.DirEntry, err error) error {

@@ -1,4 +1,4 @@
-package quorate
+package repository
 
 import (
 	"fmt"
@@ -22,6 +22,7 @@ var (
 
 // Every link in the documents points to an existing file and heading.
 func TestLinks(t *testing.T) {
+	t.Chdir(root)
 	anchors := map[string]map[string]bool{}
 	texts := map[string]string{}
 	require.NoError(t, filepath.WalkDir(".", func(path string, d fs.DirEntry, err error) error {
@@ -65,6 +66,7 @@ func TestLinks(t *testing.T) {
 // The tests, benchmarks and make targets that the documents name must exist. go test succeeds even with an unknown
 // name, and many of these commands take too long to run here.
 func TestNamesOfTheManual(t *testing.T) {
+	t.Chdir(root)
 	pages := map[string]string{}
 	var functions strings.Builder
 	declared := regexp.MustCompile(`(?m)^func (Test|Benchmark)\w+`)
@@ -116,6 +118,7 @@ func makefiles(t *testing.T) string {
 
 // The commands in the manual can be pasted into a shell, so a remark after one is a comment.
 func TestRemarksAreComments(t *testing.T) {
+	t.Chdir(root)
 	remark := regexp.MustCompile(`(?m)^(make|go|(bin/)?(quorate|kraftd|tracegen)) [^#\n]*[^#\s] {3,}[a-z].*`)
 	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md"} {
 		pages, err := filepath.Glob(pattern)
@@ -131,6 +134,7 @@ func TestRemarksAreComments(t *testing.T) {
 
 // Readers cannot order hashes. So a release's commit stands only in the table of versions and in that of formats.
 func TestManualNamesVersions(t *testing.T) {
+	t.Chdir(root)
 	install, err := os.ReadFile("docs/install.md")
 	require.NoError(t, err)
 	row := regexp.MustCompile(`(?m)^\| commit \| (.*) \|$`).FindStringSubmatch(string(install))

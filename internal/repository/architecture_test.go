@@ -1,6 +1,4 @@
-// Package quorate has no code. Its tests enforce the module's import rules, and restrict the dependencies of the
-// specification and the replica core. docs/architecture.md gives the reasons.
-package quorate
+package repository
 
 import (
 	"encoding/json"
@@ -98,6 +96,7 @@ var table = []row{
 	{"internal/doctor/diagnosis", nil, "causes and known bugs are data for the doctor, the validator and the Kafka tester"},
 	{"internal/doctor/logline", []string{"internal/shared/bundle", "traces/event/..."}, "it reads lines, and draws no conclusions"},
 	{"internal/doctor/timeline", []string{"internal/doctor/logline", "internal/shared/bundle", "internal/doctor/diagnosis", "impl/leaderless"}, "it needs no specification; a test reads kraftd's own texts"},
+	{"internal/repository", nil, "its tests only read the other packages"},
 	{"internal/proof/logic", nil, "formulas and solvers, which know no protocol"},
 	{"docs/proofs", nil, "it only holds the files of the proof"},
 	{"internal/proof/composedproof", []string{"internal/proof/...", "spec/composed", "spec/kraft", "spec/bootstrap", "spec/clusterid", "checker/..."}, "same as kraftproof"},
@@ -126,6 +125,7 @@ var table = []row{
 }
 
 func TestImports(t *testing.T) {
+	t.Chdir(root)
 	for _, f := range sources(t, ".", parser.ImportsOnly) {
 		r := rowOf(f.pkg)
 		if r == nil {
@@ -143,6 +143,7 @@ func TestImports(t *testing.T) {
 
 // TestDependencies checks the transitive dependencies of whole programs, as reported by the go command.
 func TestDependencies(t *testing.T) {
+	t.Chdir(root)
 	apart := []row{ // in these rows, may lists the forbidden dependencies
 		{"spec", []string{"impl/...", "traces/...", "cmd/...", "bench/..."}, "the specification stands alone"},
 		{"impl", []string{"spec/...", "checker/..."}, "the implementation is not derived from the specification"},
@@ -214,6 +215,7 @@ var excepted = map[string]string{
 // TestOneVersion checks that the other modules require the same library versions as the root module. Otherwise the
 // libraries, and every package that imports them, are compiled, linted and tested twice.
 func TestOneVersion(t *testing.T) {
+	t.Chdir(root)
 	required := regexp.MustCompile(`(?m)^\t(\S+\.\S+) (?:=> \S+ )?(v\S+)`) // replacements come last, and override
 	versions := func(file string) map[string]string {
 		text, err := os.ReadFile(file)
@@ -236,6 +238,7 @@ func TestOneVersion(t *testing.T) {
 }
 
 func TestPurity(t *testing.T) {
+	t.Chdir(root)
 	for _, p := range pure {
 		declared := declarations(t, p.names)
 		for _, f := range sources(t, p.folder, parser.SkipObjectResolution) {
@@ -285,6 +288,7 @@ func TestPurity(t *testing.T) {
 // TestDecisions checks that a controller's decisions depend only on the metadata, the request, and the time and
 // random source that are passed in.
 func TestDecisions(t *testing.T) {
+	t.Chdir(root)
 	acts := []string{"context", "io", "net", "os", "sync", "sync/atomic"}
 	may := map[string][]string{"time": {"Time", "Duration", "Second", "Millisecond"}, "rand": {"Rand"}}
 	for _, f := range append(sources(t, "impl/brokers", parser.SkipObjectResolution), sources(t, "impl/image", parser.SkipObjectResolution)...) {
@@ -337,6 +341,7 @@ var outsideSeam = map[string]string{
 
 // TestSeam checks that the shipped programs reach files, the network, names and signals only through a host.Host.
 func TestSeam(t *testing.T) {
+	t.Chdir(root)
 	used := map[string]bool{}
 	for _, f := range append(sources(t, "impl", parser.SkipObjectResolution), sources(t, "internal/shared/client", parser.SkipObjectResolution)...) {
 		if covers(notShipped, f.pkg) {

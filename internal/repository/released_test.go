@@ -1,4 +1,4 @@
-package quorate
+package repository
 
 import (
 	"os/exec"
@@ -12,8 +12,9 @@ import (
 // Programs written against released versions keep working. Those in testdata/released are unchanged since they were
 // written for 2bf5c36.
 func TestReleasedPrograms(t *testing.T) {
+	t.Chdir(root)
 	bin := t.TempDir()
-	out, err := exec.Command("go", "build", "-o", bin, "./testdata/released/...").CombinedOutput()
+	out, err := exec.Command("go", "build", "-o", bin, "./internal/repository/testdata/released/...").CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	for _, c := range []struct {
 		name, arg, want string

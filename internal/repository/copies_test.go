@@ -1,4 +1,4 @@
-package quorate
+package repository
 
 import (
 	"os"
@@ -14,6 +14,7 @@ import (
 // TestGenericCopies keeps builds fast. Go compiles generic code again in each package that instantiates it, even
 // through an imported type or an inlined function, and a copy of a search or of the B-tree takes seconds.
 func TestGenericCopies(t *testing.T) {
+	t.Chdir(root)
 	searches := genericReceivers(regexp.QuoteMeta(module) + `/checker/(?:internal/explore|ask|liveness|simulate)`)
 	btree := genericReceivers(`github\.com/tidwall/btree`)
 

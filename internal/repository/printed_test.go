@@ -1,4 +1,4 @@
-package quorate
+package repository
 
 import (
 	"os"
@@ -48,6 +48,7 @@ func printedCommands(t *testing.T) (commands []string) {
 // TestPrintedCommands runs each command in a shell, as it is printed.
 func TestPrintedCommands(t *testing.T) {
 	testlevel.Require(t, testlevel.Merge)
+	t.Chdir(root)
 	ci, err := os.ReadFile(".ci/run")
 	require.NoError(t, err)
 	for _, command := range printedCommands(t) {
@@ -82,6 +83,7 @@ var (
 // of quorate and of the registry run their own.
 func TestPrintedCommandsOfTheManual(t *testing.T) {
 	testlevel.Require(t, testlevel.Merge)
+	t.Chdir(root)
 	pages, err := filepath.Glob("docs/*.md")
 	require.NoError(t, err)
 	goFlags, err := exec.Command("sh", "-c", "go help testflag; go help test; go help build").Output()

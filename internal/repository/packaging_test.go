@@ -1,4 +1,4 @@
-package quorate
+package repository
 
 import (
 	"os"
@@ -14,6 +14,7 @@ import (
 
 // The systemd unit hides the log from other users, and restarts a node after any crash.
 func TestServiceUnit(t *testing.T) {
+	t.Chdir(root)
 	text, err := os.ReadFile("packaging/kraftd.service")
 	require.NoError(t, err)
 	unit := map[string]string{"StateDirectoryMode": "0755", "UMask": "0022"} // systemd's defaults
@@ -34,6 +35,7 @@ func TestServiceUnit(t *testing.T) {
 }
 
 func TestChartHasTheVersion(t *testing.T) {
+	t.Chdir(root)
 	chart, err := os.ReadFile("packaging/chart/Chart.yaml")
 	require.NoError(t, err)
 	for _, key := range []string{"version", "appVersion"} {
